@@ -3,9 +3,6 @@ package avro
 
 import (
 	"fmt"
-	"sync"
-
-	codec "github.com/twmb/avro"
 
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/internal/walk"
@@ -28,7 +25,6 @@ func Parse(source schema.Source) (schema.Parsed, error) {
 		return nil, err
 	}
 	s := &parsed{root: root, document: p.documents}
-	s.codec = sync.OnceValues(func() (*codec.Schema, error) { return compile(root) })
 	// Printing moves each definition to its first use, which can exceed the nesting limit.
 	if p.forwardReferences && !source.Lenient {
 		if canonical := s.Canonical(); canonical != source.Text {
@@ -43,12 +39,23 @@ type parsed struct {
 	walk.NoMessages
 	root     *node
 	document int
-	codec    func() (*codec.Schema, error)
 }
 
 func (s *parsed) Type() schema.Type  { return schema.Avro }
-func (s *parsed) Canonical() string  { return s.print(false) }
-func (s *parsed) Normalized() string { return s.print(true) }
+func (s *parsed) Canonical() string  { return s.print(false, false) }
+func (s *parsed) Normalized() string { return s.print(true, false) }
 func (s *parsed) Serialized() string { return s.Canonical() }
+
+// LookupKeys implements [schema.Matcher]. Like Java, it ignores which types are references, and the order of properties
+// and aliases.
+func (s *parsed) LookupKeys(bool) []string { return []string{s.print(true, true)} }
+
+// Formatted implements [schema.Formatter].
+func (s *parsed) Formatted(format string) (string, bool) {
+	if format != "resolved" {
+		return "", false
+	}
+	return s.print(false, true), true
+}
 
 func (s *parsed) RecordName([]int) (string, error) { return s.root.String(), nil }

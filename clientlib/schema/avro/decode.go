@@ -33,8 +33,8 @@ func (s *parsed) Decode(payload []byte, _ []int) ([]byte, error) {
 	return d.out, nil
 }
 
-// decoder reads a payload in one pass, and optionally prints it. Unlike the codec, it counts visited nodes, validates
-// without allocating, and keeps the order of map entries. The first error stops it.
+// decoder reads a payload in one pass, and optionally prints it. It counts visited nodes, validates without
+// allocating, and keeps the order of map entries. The first error stops it.
 type decoder struct {
 	walk.Budget
 	rest      []byte

@@ -2,31 +2,27 @@ package avro
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
+	"math"
+	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"odradek/clientlib/schema/internal/jsontree"
 	"odradek/clientlib/schema/internal/walk"
 )
 
-func (s *parsed) Encode(json []byte, _ []int) (payload []byte, err error) {
-	defer walk.Recover(&err)
-	tree, err := jsontree.Parse(json, false)
+func (s *parsed) Encode(json []byte, _ []int) ([]byte, error) {
+	tree, err := jsontree.ParseValue(json)
 	if err != nil {
 		return nil, err
 	}
-	var c converter
-	value, failure := c.convert(s.root, tree, nil)
-	if failure != nil {
-		return nil, cmp.Or(c.Err, error(failure))
+	e := encoder{out: []byte{}}
+	if failure := e.value(s.root, tree, nil); failure != nil {
+		return nil, cmp.Or(e.Err, error(failure))
 	}
-	compiled, err := s.codec()
-	if err != nil {
-		return nil, err
-	}
-	return compiled.AppendEncode([]byte{}, value)
+	return e.out, nil
 }
 
 // mismatch is a value that does not fit its type. It is formatted lazily, because unions try several branches.
@@ -34,10 +30,12 @@ type mismatch struct {
 	at     *walk.Path
 	format string
 	args   []any
+	// ambiguous is set if the value has several meanings. A union must not pick another branch instead.
+	ambiguous bool
 }
 
 func mismatchf(at *walk.Path, format string, args ...any) *mismatch {
-	return &mismatch{at, format, args}
+	return &mismatch{at: at, format: format, args: args}
 }
 
 func unexpected(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
@@ -51,191 +49,156 @@ func (m *mismatch) Error() string {
 	return fmt.Sprintf("field %q: %s", m.at.Join("."), fmt.Sprintf(m.format, m.args...))
 }
 
-// converter turns JSON into the values that the codec encodes. It fills in defaults and selects union branches by
-// their content, whereas the codec would take the first branch of the same JSON type.
-type converter struct{ walk.Budget }
+// encoder converts JSON to a payload. Equal values give equal payloads, so that equal keys reach the same partition.
+type encoder struct {
+	walk.Budget
+	out []byte
+	// inDefault is set inside a default value, where the specification selects the first branch that fits.
+	inDefault bool
+}
 
-func (c *converter) convert(n *node, v *jsontree.Value, at *walk.Path) (any, *mismatch) {
+func (e *encoder) long(number int64) { e.out = binary.AppendVarint(e.out, number) }
+
+func (e *encoder) string(text string) {
+	e.long(int64(len(text)))
+	e.out = append(e.out, text...)
+}
+
+func (e *encoder) value(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
 	if at.Depth() > walk.MaxNesting {
-		c.Err = walk.ErrNesting
+		e.Err = walk.ErrNesting
 	}
 	switch {
-	case !c.Spend(1 + len(v.Text)/64): // a long default can be repeated many times
-		return nil, unexpected(n, v, at)
+	case !e.Spend(1 + len(v.Text)/64): // a long default can be repeated many times
+		return unexpected(n, v, at)
 	case n.kind == kindUnion:
-		return c.union(n, v, at)
-	case n.kind == kindRecord && v.Is(jsontree.Object):
-		return c.record(n, v, at)
-	case n.kind == kindArray && v.Is(jsontree.Array):
-		elements := []any{}
-		for i, child := range v.Children {
-			element, failure := c.convert(n.element, child, at.Child(strconv.Itoa(i)))
-			if failure != nil {
-				return nil, failure
-			}
-			elements = append(elements, element)
-		}
-		return elements, nil
-	case n.kind == kindMap && v.Is(jsontree.Object):
-		entries := map[string]any{}
-		for _, child := range v.Children {
-			c.Spend(len(child.Key) / 64)
-			var failure *mismatch
-			if entries[child.Key], failure = c.convert(n.element, child, at.Child(child.Key)); failure != nil {
-				return nil, failure
-			}
-		}
-		return entries, nil
-	case n.kind == kindBytes || n.kind == kindFixed:
-		return convertBytes(n, v, at)
+		return e.union(n, v, at)
+	case !n.takes(v):
+		return unexpected(n, v, at)
 	}
-	if value, ok := convertScalar(n, v); ok {
-		return value, nil
-	}
-	if n.kind == kindEnum {
-		return nil, mismatchf(at, "%s is not a symbol of the enum %s, such as %.100q", v, n,
-			n.symbols[:min(len(n.symbols), 10)])
-	}
-	return nil, unexpected(n, v, at)
-}
-
-func (c *converter) record(n *node, v *jsontree.Value, at *walk.Path) (any, *mismatch) {
-	for _, member := range v.Children {
-		if !c.Spend(1) || !n.has(member.Key) {
-			return nil, mismatchf(at.Child(member.Key), "the record %s has no such field", n)
-		}
-	}
-	members, fields := v.Members(), map[string]any{}
-	for _, f := range n.fields {
-		member := cmp.Or(members[f.name], f.defaultValue)
-		if member == nil {
-			return nil, mismatchf(at.Child(f.name), "the field is missing and has no default")
-		}
-		var failure *mismatch
-		if fields[f.name], failure = c.convert(f.node, member, at.Child(f.name)); failure != nil {
-			return nil, failure
-		}
-	}
-	return fields, nil
-}
-
-// union accepts a value that is wrapped as {"TYPE": value}, or takes the first of the branches that fit best.
-func (c *converter) union(n *node, v *jsontree.Value, at *walk.Path) (any, *mismatch) {
-	var closest *mismatch
-	if v.Is(jsontree.Object) && len(v.Children) == 1 && c.Spend(len(n.branches)/16) {
-		if branch := n.branchNamed(v.Children[0].Key); branch != nil {
-			var value any
-			if value, closest = c.convert(branch, v.Children[0], at); closest == nil {
-				return tagged(branch, value), nil
-			}
-		}
-	}
-	var best any
-	wrapped, leastLoss := closest != nil, 0
-	for _, branch := range n.branches {
-		value, failure := c.convert(branch, v, at)
-		switch {
-		case c.Err != nil:
-			return nil, unexpected(n, v, at)
-		case failure == nil && loss(branch, v) == 0:
-			return tagged(branch, value), nil
-		case failure == nil:
-			if best == nil || loss(branch, v) < leastLoss {
-				best, leastLoss = tagged(branch, value), loss(branch, v)
-			}
-		case wrapped || jsonKinds[branch.kind] != v.Kind && !branch.logical.decimal():
-		case closest == nil || failure.at.Depth() > closest.at.Depth():
-			closest = failure
-		}
-	}
-	if best != nil {
-		return best, nil
-	}
-	return nil, cmp.Or(closest, unexpected(n, v, at))
-}
-
-// loss ranks how much a branch that accepts a value might round or reinterpret it. It is 0 for an exact fit.
-func loss(branch *node, v *jsontree.Value) int {
-	switch {
-	case v.Is(jsontree.String) && (branch.logical.decimal() || jsonKinds[branch.kind] == jsontree.Number):
-		return 3
-	case branch.kind == kindFloat:
-		return 2
-	case branch.kind == kindDouble, branch.kind == kindBytes && v.Is(jsontree.String):
-		return 1
-	}
-	return 0
-}
-
-func (n *node) branchNamed(text string) (found *node) {
-	full := qualify(text, "")
-	for _, branch := range n.branches {
-		if branch.kind.named() && branch.name == full || !branch.kind.named() && branch.kind.String() == text {
-			return branch
-		}
-		if found == nil && branch.kind.named() && branch.name.short == text {
-			found = branch
-		}
-	}
-	return found
-}
-
-func tagged(branch *node, value any) any {
-	if branch.kind == kindNull {
-		return nil
-	}
-	return map[string]any{branch.codecName(): value}
-}
-
-func convertScalar(n *node, v *jsontree.Value) (any, bool) {
 	switch n.kind {
-	case kindNull:
-		return nil, v.Is(jsontree.Null)
 	case kindBoolean:
-		return v.Text == "true", v.Is(jsontree.Bool)
-	case kindString, kindEnum:
-		return v.Text, v.Is(jsontree.String) && (n.kind == kindString || n.has(v.Text))
-	case kindFloat, kindDouble:
-		number, err := strconv.ParseFloat(v.Text, n.bits())
-		return number, err == nil && (v.Is(jsontree.Number) || nonFinite(v))
+		e.out = append(e.out, byte(strings.Count(v.Text, "true")))
 	case kindInt, kindLong:
-		if n.logical.name == "" || !v.Is(jsontree.String) {
-			return integer(v, n.bits())
+		number, failure := integerValue(n, v, at)
+		e.long(number)
+		return failure
+	case kindFloat, kindDouble:
+		return e.float(n, v, at)
+	case kindString:
+		if _, ok := parseUUID(v.Text); n.logical.name == "uuid" && !ok {
+			return notUUID(v, at)
 		}
-		layout := time.RFC3339
-		if n.kind == kindInt {
-			layout = time.DateOnly
+		e.string(v.Text)
+	case kindBytes, kindFixed:
+		data, failure := bytesValue(n, v, at)
+		if n.kind == kindBytes {
+			e.long(int64(len(data)))
 		}
-		instant, err := time.Parse(layout, v.Text)
-		return instant, err == nil
+		e.out = append(e.out, data...)
+		return failure
+	case kindEnum:
+		if !n.has(v.Text) {
+			return mismatchf(at, "%s is not a symbol of the enum %s, such as %.100q", v, n,
+				n.symbols[:min(len(n.symbols), 10)])
+		}
+		e.long(int64(n.positions[v.Text]))
+	case kindArray, kindMap:
+		return e.collection(n, v, at)
+	case kindRecord:
+		return e.record(n, v, at)
 	}
-	return nil, false
+	return nil
 }
 
-func convertBytes(n *node, v *jsontree.Value, at *walk.Path) (any, *mismatch) {
-	if n.logical.decimal() && v.Is(jsontree.Number) {
-		if number, ok := n.logical.parseDecimal(v.Text); ok {
-			return number, nil
+// takes reports whether a type other than a union has a form of the value's JSON type.
+func (n *node) takes(v *jsontree.Value) bool {
+	switch {
+	case v.Kind == jsonKinds[n.kind]:
+		return true
+	case v.Kind == jsontree.Number:
+		return n.logical.decimal()
+	case n.kind == kindFloat || n.kind == kindDouble:
+		return v.Kind == jsontree.String && nonFinite(v)
+	}
+	return v.Kind == jsontree.String && n.logical.calendar()
+}
+
+// float rounds a number to the nearest value of the type, but neither to infinity nor to zero.
+func (e *encoder) float(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
+	number, err := strconv.ParseFloat(v.Text, n.bits())
+	digits, _, _ := strings.Cut(strings.ToLower(v.Text), "e")
+	if err != nil || number == 0 && strings.ContainsAny(digits, "123456789") {
+		return mismatchf(at, "%s is out of range for a %s", v, n)
+	}
+	if math.IsNaN(number) {
+		number = math.Float64frombits(0x7ff8 << 48) // as in Java
+	}
+	if n.kind == kindFloat {
+		e.out = binary.LittleEndian.AppendUint32(e.out, math.Float32bits(float32(number)))
+	} else {
+		e.out = binary.LittleEndian.AppendUint64(e.out, math.Float64bits(number))
+	}
+	return nil
+}
+
+// collection writes an array, or a map in the order of its keys.
+func (e *encoder) collection(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
+	children := v.Children
+	if n.kind == kindMap {
+		children = slices.Clone(children)
+		slices.SortFunc(children, func(a, b *jsontree.Value) int { return strings.Compare(a.Key, b.Key) })
+		e.Spend(len(children) / 8)
+	}
+	if len(children) > 0 {
+		e.long(int64(len(children)))
+	}
+	for i, child := range children {
+		name := child.Key
+		if n.kind == kindMap {
+			e.Spend(len(name) / 64)
+			e.string(name)
+		} else {
+			name = strconv.Itoa(i)
 		}
-		return nil, mismatchf(at, "%s does not fit a decimal with precision %d and scale %d",
-			v, n.logical.precision, n.logical.scale)
-	}
-	if !v.Is(jsontree.String) {
-		return nil, unexpected(n, v, at)
-	}
-	// A string holds the bytes of a decimal, so "12.50" would silently become a different number.
-	if n.logical.decimal() && len(v.Text) > 2 && strings.Trim(strings.TrimPrefix(v.Text, "-"), "0123456789") == "." {
-		return nil, mismatchf(at, "write the decimal %s as a number, without quotes", v)
-	}
-	data := make([]byte, 0, len(v.Text))
-	for _, r := range v.Text {
-		if r > 0xff {
-			return nil, mismatchf(at, `%q is not a byte; write bytes as \u0000 to \u00ff`, r)
+		if failure := e.value(n.element, child, at.Child(name)); failure != nil {
+			return failure
 		}
-		data = append(data, byte(r))
 	}
-	if n.kind == kindFixed && len(data) != n.size {
-		return nil, mismatchf(at, "expected %d bytes, but found %d", n.size, len(data))
+	e.long(0)
+	return nil
+}
+
+func (e *encoder) record(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
+	for _, member := range v.Children {
+		if !e.Spend(1) || !n.has(member.Key) {
+			return mismatchf(at.Child(member.Key), "the record %s has no such field", n)
+		}
 	}
-	return data, nil
+	members := v.Members()
+	for _, f := range n.fields {
+		var failure *mismatch
+		switch member := members[f.name]; {
+		case member != nil:
+			failure = e.value(f.node, member, at.Child(f.name))
+		case f.defaultValue != nil:
+			failure = e.fieldDefault(f, at.Child(f.name))
+		default:
+			failure = mismatchf(at.Child(f.name), "the field is missing and has no default")
+		}
+		if failure != nil {
+			return failure
+		}
+	}
+	return nil
+}
+
+func (e *encoder) fieldDefault(f *field, at *walk.Path) *mismatch {
+	outer := e.inDefault
+	e.inDefault = true
+	failure := e.value(f.node, f.defaultValue, at)
+	if e.inDefault = outer; failure != nil && !outer {
+		failure.format = "the field is missing, and its default is unusable: " + failure.format
+	}
+	return failure
 }

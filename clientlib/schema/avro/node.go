@@ -76,7 +76,6 @@ type node struct {
 	branches   []*node // of a union
 
 	name     name
-	serial   int  // distinguishes the named types
 	document int  // the number of the schema or reference that defines the type
 	complete bool // the parser has reached the end of the definition
 	aliases  []name
@@ -122,6 +121,9 @@ type describe struct{ *node }
 func (d describe) String() string {
 	if d.kind.named() {
 		return d.kind.String() + " " + d.name.String()
+	}
+	if d.logical.name != "" && d.logical.name != opaque {
+		return d.kind.String() + " (" + d.logical.name + ")"
 	}
 	if d.kind != kindUnion {
 		return d.kind.String()

@@ -110,7 +110,7 @@ func (p *parser) lookup(text, space string) *node {
 }
 
 func (p *parser) declare(full name) *node {
-	n := &node{kind: kindUndefined, name: full, serial: len(p.all)}
+	n := &node{kind: kindUndefined, name: full}
 	p.named[full], p.all = n, append(p.all, n)
 	return n
 }

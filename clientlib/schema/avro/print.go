@@ -13,14 +13,15 @@ import (
 type printer struct {
 	json     jsontree.Printer
 	document int
+	resolve  bool // print the definitions of referenced types too
 	printed  map[*node]bool
 	out      []byte
 }
 
-func (s *parsed) print(normalize bool) string {
+func (s *parsed) print(normalize, resolve bool) string {
 	p := printer{
 		json: jsontree.Printer{SortKeys: normalize, Number: javaNumber}, document: s.document,
-		printed: map[*node]bool{},
+		resolve: resolve, printed: map[*node]bool{},
 	}
 	p.node(s.root, "")
 	return string(p.out)
@@ -67,7 +68,7 @@ func (p *printer) node(n *node, space string) {
 		printList(p, n.branches, func(branch *node) { p.node(branch, space) })
 	case n.kind.primitive() && len(n.properties) == 0:
 		p.quoted(n.kind.String())
-	case n.kind.named() && (p.printed[n] || n.document != p.document):
+	case n.kind.named() && (p.printed[n] || n.document != p.document && !p.resolve):
 		p.quoted(n.name.within(space))
 	case n.kind.named():
 		p.definition(n, space)

@@ -50,12 +50,14 @@ func appendDatum(dst []byte, n *node, random *rand.Rand, depth int) []byte {
 
 // The codec's schema resolution is an independent check that a compatible reader can read the writer's data.
 func TestCompatibleReaderDecodesWriterData(t *testing.T) {
-	compatible := 0
+	compatible, roundTrips := 0, 0
 	for seed := range uint64(400) {
 		readerText, writerText := avrogen.Pair(seed)
 		writer := format.Must(t, writerText)
 		payload := appendDatum(nil, writer.(*parsed).root, rand.New(rand.NewPCG(seed, 0)), 0)
-		checkRoundTrip(t, writer, payload)
+		if checkRoundTrip(t, writer, payload) {
+			roundTrips++
+		}
 		if found, err := format.Must(t, readerText).Compare(writer, schema.Strict); found != nil || err != nil {
 			continue
 		}
@@ -71,12 +73,13 @@ func TestCompatibleReaderDecodesWriterData(t *testing.T) {
 			t.Errorf("seed %d: %v\nreader %s\nwriter %s", seed, err, readerText, writerText)
 		}
 	}
-	if compatible < 100 || compatible > 330 {
-		t.Errorf("%d of 400 pairs are compatible; the generator is unbalanced", compatible)
+	if compatible < 100 || compatible > 330 || roundTrips < 350 {
+		t.Errorf("of 400 pairs, %d are compatible and %d unambiguous; the generator is unbalanced", compatible,
+			roundTrips)
 	}
 }
 
-func checkRoundTrip(t *testing.T, s schema.Parsed, payload []byte) {
+func checkRoundTrip(t *testing.T, s schema.Parsed, payload []byte) (checked bool) {
 	decoded, err := s.Decode(payload, nil)
 	if err != nil {
 		t.Fatalf("%s: %v", s.Canonical(), err)
@@ -86,10 +89,14 @@ func checkRoundTrip(t *testing.T, s schema.Parsed, payload []byte) {
 	s = format.Must(t, strings.ReplaceAll(s.Canonical(), `"default"`, `"x"`))
 	var want, got any
 	again := ft.RoundTrip(s, string(decoded))
+	if strings.Contains(again, " fits both ") { // the output does not name the branch of a union
+		return false
+	}
 	if json.Unmarshal(decoded, &want) != nil || json.Unmarshal([]byte(again), &got) != nil ||
 		!reflect.DeepEqual(got, want) {
 		t.Errorf("%s changes %s to %s", s.Canonical(), decoded, again)
 	}
+	return true
 }
 
 func FuzzAvro(f *testing.F) {

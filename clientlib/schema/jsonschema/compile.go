@@ -30,6 +30,9 @@ type compiled struct {
 	negated *node
 	// dynamic holds the possible targets of $dynamicRef by anchor, and those of $recursiveRef under "".
 	dynamic map[string][]*node
+	// invalid prevents every validation, and an error in undecided prevents those that reach its node.
+	invalid   error
+	undecided map[*node]error
 }
 
 func compile(tree *jsontree.Value, source schema.Source) (_ *compiled, err error) {
@@ -51,14 +54,18 @@ func compile(tree *jsontree.Value, source schema.Source) (_ *compiled, err error
 	if err != nil {
 		return nil, explainCompileError(err)
 	}
-	c := &compiled{root: negated.Not.Ref, negated: negated, dynamic: map[string][]*node{}}
+	c := &compiled{root: negated.Not.Ref, negated: negated, dynamic: map[string][]*node{}, undecided: map[*node]error{}}
 	roots := []*node{c.root}
 	for _, location := range l.anchors {
 		if anchored, err := compiler.Compile(location); err == nil { // otherwise, it is not a subschema
 			roots = append(roots, anchored)
 		}
 	}
-	c.prepare(reachable(roots))
+	nodes := reachable(roots)
+	for _, n := range nodes {
+		c.findUnusable(n, l.sources[n.Location])
+	}
+	c.prepare(nodes)
 	return c, nil
 }
 

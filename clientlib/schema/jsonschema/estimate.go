@@ -8,11 +8,12 @@ import (
 )
 
 // estimate computes an upper bound for the nodes that a validation visits. The library cannot be interrupted, and a
-// few references that each use the next one twice make it take exponential time and memory.
+// few references that each use the next one twice make it take exponential time and memory. The estimate
+// also fails if the validation could reach a keyword that the library cannot evaluate.
 type estimate struct {
 	walk.Budget
-	dynamic map[string][]*node
-	known   map[visit]int // the cost of each reference's target; 0 while it is in progress
+	*compiled
+	known map[visit]int // the cost of each reference's target; 0 while it is in progress
 }
 
 type visit struct {
@@ -32,6 +33,9 @@ func (e *estimate) cost(n *node, v *jsontree.Value, depth int) int {
 	if n == nil || !e.Visit(depth) {
 		return 0
 	}
+	if err := e.undecided[n]; err != nil {
+		e.Err = err
+	}
 	total := 1 + depth/64 + len(v.Text)/1024 // the library searches its stack for cycles
 	if n.Enum != nil {
 		e.add(&total, int(min(int64(len(n.Enum.Values))*int64(e.equalityCost(v))/64, walk.MaxNodes)))
@@ -40,7 +44,9 @@ func (e *estimate) cost(n *node, v *jsontree.Value, depth int) int {
 		e.add(&total, e.equalityCost(v)/64)
 	}
 	if p, ok := n.Pattern.(*pattern); ok {
-		e.add(&total, p.cost(v.Text))
+		if e.add(&total, p.cost(v.Text)); p.regexp == nil && v.Is(jsontree.String) {
+			e.Err = p.unsupported(n, "pattern")
+		}
 	}
 	for _, child := range inPlace(n) {
 		e.Spend(1)
@@ -118,7 +124,11 @@ func (e *estimate) members(n *node, v *jsontree.Value, depth int) (total int) {
 		property, declared := n.Properties[member.Key]
 		e.add(&total, e.cost(property, member, depth))
 		for key, patternProperty := range n.PatternProperties {
-			cost := key.(*pattern).cost(member.Key)
+			p := key.(*pattern)
+			if p.regexp == nil {
+				e.Err = p.unsupported(n, "patternProperties")
+			}
+			cost := p.cost(member.Key)
 			if e.add(&total, cost); e.Spend(cost-1) && key.MatchString(member.Key) {
 				declared = true
 				e.add(&total, e.cost(patternProperty, member, depth))

@@ -54,7 +54,7 @@ func (s *parsed) RecordName([]int) (string, error) {
 }
 
 func (s *parsed) Encode(text []byte, _ []int) ([]byte, error) {
-	if err := s.Validate(text, nil); err != nil {
+	if _, err := s.parseValid(text); err != nil {
 		return nil, err
 	}
 	return compact(text)

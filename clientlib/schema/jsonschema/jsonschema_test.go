@@ -68,10 +68,10 @@ func TestLenient(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := ft.RoundTrip(s, `{"a":1}`); got != `{"a":1}` {
-		t.Error(got)
+	if found, err := s.Compare(s, schema.Strict); found != nil || err != nil {
+		t.Error(found, err)
 	}
-	ft.WantError(t, s.Validate([]byte(`{"a":""}`), nil), "want integer")
+	ft.WantError(t, s.Validate([]byte(`{}`), nil), `cannot evaluate the keyword "multipleOf" at "#/properties/a"`)
 }
 
 func TestValidate(t *testing.T) {
@@ -80,8 +80,8 @@ func TestValidate(t *testing.T) {
 		{object("required:[a]"), "{\"b\": 1,\n\"a\": 9007199254740993}", `{"b":1,"a":9007199254740993}`},
 		{object("items:{required:[a]}"), `[{}]`, `field "0": missing property 'a'`},
 		{object("format:email"), `"x"`, `"x"`},
-		{`{"pattern":"^(?!a)"}`, `"a"`, `"a"`},
-		{`{"patternProperties":{"^(?!a)":false}}`, `{"a":1}`, `{"a":1}`},
+		{`true`, `{"a":1,"a":2}`, `invalid JSON: the key "a" appears twice`},
+		{`true`, `"\ud800"`, `invalid JSON: \ud800 is half`},
 		{`{"pattern":"^\\u0041"}`, `"B"`, `'B' does not match`},
 		{`{"$ref":"https://json-schema.org/draft/2020-12/schema"}`, `{"not":{"title":1}}`, `field "not.title"`},
 		{`{"$ref":"https://json-schema.org/draft/2019-09/schema"}`, `{"not":{"not":{}}}`, `{"not":{"not":{}}}`},

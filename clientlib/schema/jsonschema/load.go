@@ -39,13 +39,22 @@ type loader struct {
 	texts   map[string]string // by URL
 	ids     map[string]string // the text of the imports by $id; built on demand
 	anchors []string          // the locations of dynamic and recursive anchors
+	sources map[string]subschema
+	// hasDraft is set while the loader scans a document that has a known $schema.
+	hasDraft bool
 
 	subschemas, values, pathBytes int
 	resources                     map[string]bool
 }
 
+// subschema is the source of a node.
+type subschema struct {
+	keywords map[string]any
+	hasDraft bool
+}
+
 func newLoader(root *jsontree.Value, source schema.Source) *loader {
-	l := &loader{source: source, root: root, rootURL: strictBase + rootName,
+	l := &loader{source: source, root: root, rootURL: strictBase + rootName, sources: map[string]subschema{},
 		urls: map[string]string{}, texts: map[string]string{}, resources: map[string]bool{}}
 	if source.Lenient {
 		l.rootURL = lenientBase + rootName
@@ -75,7 +84,8 @@ func (l *loader) Load(address string) (document any, err error) {
 	if document, err = native(tree); err != nil {
 		return nil, err
 	}
-	if object, ok := document.(map[string]any); ok && !knownDraft(tree.GetString("$schema")) {
+	l.hasDraft = knownDraft(tree.GetString("$schema"))
+	if object, ok := document.(map[string]any); ok && !l.hasDraft {
 		delete(object, "$schema")
 	}
 	if !l.scan(document, address+"#") {
@@ -140,6 +150,7 @@ func (l *loader) scan(value any, location string) bool {
 		}
 	case map[string]any:
 		l.subschemas++
+		l.sources[location] = subschema{value, l.hasDraft}
 		l.scanKeywords(value, location)
 		for key, member := range value {
 			token := url.PathEscape(strings.ReplaceAll(strings.ReplaceAll(key, "~", "~0"), "/", "~1"))

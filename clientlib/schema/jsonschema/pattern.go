@@ -17,7 +17,7 @@ import (
 var errPatterns = fmt.Errorf("%w: the regular expressions are too large", schema.ErrLimit)
 
 // pattern is one use of a regular expression. A pattern that Go does not support, such as one with a lookahead,
-// matches every string.
+// matches every string in a comparison, and stops a validation that needs it.
 type pattern struct {
 	text     string
 	regexp   func() *regexp.Regexp // nil if the pattern is not supported
@@ -29,6 +29,12 @@ func (p *pattern) String() string { return p.text }
 
 func (p *pattern) MatchString(text string) bool {
 	return p.regexp == nil || p.regexp().MatchString(text)
+}
+
+// unsupported returns the error for a validation that needs a pattern that Go does not support.
+func (p *pattern) unsupported(n *node, keyword string) error {
+	return cannotEvaluate(n, keyword, fmt.Sprintf("the regular expression %.100q is not supported; write it without "+
+		"lookaheads, lookbehinds, backreferences and repetition counts above 1,000", p.text))
 }
 
 // cost returns the time of a match, in visited nodes.
@@ -43,23 +49,16 @@ type patternCompiler struct {
 	known   map[string]pattern
 }
 
-// escapes matches each escape sequence, so that an escaped backslash does not start another.
-var escapes = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\\(u[0-9a-fA-F]{4}|.)`) })
-
 func (c *patternCompiler) compile(text string) (lib.Regexp, error) {
 	if p, ok := c.known[text]; ok {
 		return &p, nil
 	}
-	const unicodeClassSize = 200
-	if !c.Spend(len(text) + unicodeClassSize*strings.Count(strings.ToLower(text), `\p`)) {
+	const unicodeClassSize, spaceClassSize = 200, 20
+	if !c.Spend(len(text) + unicodeClassSize*strings.Count(strings.ToLower(text), `\p`) +
+		spaceClassSize*(strings.Count(strings.ToLower(text), `\s`)+strings.Count(text, "."))) {
 		return nil, errPatterns
 	}
-	translated := escapes().ReplaceAllStringFunc(text, func(escape string) string {
-		if len(escape) == len(`\u0000`) {
-			return `\x{` + escape[2:] + `}`
-		}
-		return escape
-	})
+	translated := translatePattern(text)
 	p := pattern{text: text}
 	if tree, err := syntax.Parse(translated, syntax.Perl); err == nil {
 		p.weight = programSize(tree)

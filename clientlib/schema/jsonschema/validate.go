@@ -18,17 +18,33 @@ import (
 // maxExplained is the largest check whose error names the field. Details need memory for every failed node.
 const maxExplained = 50_000
 
-func (s *parsed) Validate(payload []byte, _ []int) (err error) {
+func (s *parsed) Validate(payload []byte, _ []int) error {
+	tree, err := jsontree.Parse(payload, false)
+	if err != nil {
+		return err
+	}
+	return s.validate(tree)
+}
+
+// parseValid parses and validates a value to encode.
+func (s *parsed) parseValid(text []byte) (*jsontree.Value, error) {
+	tree, err := jsontree.ParseValue(text)
+	if err != nil {
+		return nil, err
+	}
+	return tree, s.validate(tree)
+}
+
+func (s *parsed) validate(tree *jsontree.Value) (err error) {
 	defer walk.Recover(&err)
 	c, err := s.compiled()
 	if err != nil {
 		return err
 	}
-	tree, err := jsontree.Parse(payload, false)
-	if err != nil {
-		return err
+	if c.invalid != nil {
+		return c.invalid
 	}
-	e := estimate{dynamic: c.dynamic}
+	e := estimate{compiled: c}
 	cost := e.cost(c.root, tree, 0)
 	if e.Err != nil {
 		return e.Err

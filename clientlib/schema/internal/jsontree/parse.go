@@ -163,7 +163,10 @@ func Parse(text []byte, stored bool) (*Value, error) {
 }
 
 // parser reads text that is known to be valid.
-type parser struct{ rest string }
+type parser struct {
+	rest     string
+	repeated *Value // the last member whose key its object already had
+}
 
 func (p *parser) peek() byte {
 	for p.rest[0] <= ' ' || p.rest[0] == ',' || p.rest[0] == ':' {
@@ -220,7 +223,7 @@ func (p *parser) object() *Value {
 		member := p.value()
 		member.Key = key
 		if i, repeated := positions[key]; repeated {
-			object.Children[i] = member
+			object.Children[i], p.repeated = member, member
 			continue
 		}
 		positions[key], object.Children = len(object.Children), append(object.Children, member)

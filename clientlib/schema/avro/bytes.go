@@ -1,0 +1,67 @@
+package avro
+
+import (
+	"encoding/hex"
+	"strings"
+	"unicode"
+
+	"odradek/clientlib/schema/internal/jsontree"
+	"odradek/clientlib/schema/internal/walk"
+)
+
+// bytesValue converts the value of a bytes or a fixed. In a string, each character stands for one byte.
+func bytesValue(n *node, v *jsontree.Value, at *walk.Path) ([]byte, *mismatch) {
+	if v.Is(jsontree.Number) {
+		return n.decimalBytes(n.logical.parseDecimal(v.Text), v, at)
+	}
+	switch name := n.logical.name; {
+	case name == "uuid":
+		if id, ok := parseUUID(v.Text); ok {
+			return id, nil
+		} else if printableASCII(v.Text) {
+			return nil, notUUID(v, at)
+		}
+	case name == "decimal" && readsAsText(v.Text):
+		return nil, mismatchf(at, "write the decimal %s as a number, without quotes", v)
+	case name == opaque && readsAsText(v.Text):
+		return nil, mismatchf(at, `%s looks like text, but this logical type accepts only its encoded bytes, `+
+			`from \u0000 to \u00ff`, v)
+	}
+	data := make([]byte, 0, len(v.Text))
+	for _, r := range v.Text {
+		if r > 0xff {
+			return nil, mismatchf(at, `%q is not a byte; write bytes as \u0000 to \u00ff`, r)
+		}
+		data = append(data, byte(r))
+	}
+	if n.kind == kindFixed && len(data) != n.size {
+		return nil, mismatchf(at, "expected %d bytes, but found %d", n.size, len(data))
+	}
+	if n.logical.decimal() {
+		return n.decimalBytes(unscaledValue(data), v, at)
+	}
+	return data, nil
+}
+
+// readsAsText reports whether a person could have written a string as text, such as "12", "£5" or "n/a". Its
+// characters are also the bytes of an unrelated value.
+func readsAsText(text string) bool {
+	control := func(r rune) bool { return unicode.IsControl(r) && r != '\t' && r != '\n' && r != '\r' }
+	return printableASCII(text) || strings.ContainsAny(text, "0123456789") && !strings.ContainsFunc(text, control)
+}
+
+func printableASCII(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' })
+}
+
+func parseUUID(text string) ([]byte, bool) {
+	if len(text) != 36 || text[8] != '-' || text[13] != '-' || text[18] != '-' || text[23] != '-' {
+		return nil, false
+	}
+	id, err := hex.DecodeString(strings.ReplaceAll(text, "-", ""))
+	return id, err == nil && len(id) == 16
+}
+
+func notUUID(v *jsontree.Value, at *walk.Path) *mismatch {
+	return mismatchf(at, `%s is not a UUID, such as "123e4567-e89b-12d3-a456-426614174000"`, v)
+}
