@@ -105,7 +105,9 @@ func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, 
 			return nil
 		}
 		message := f.record(topic, line.text)
-		if err = line.err; err == nil {
+		if err = line.err; err == nil && f.encoding.Skips(message) {
+			continue
+		} else if err == nil {
 			err = f.encoding.Encode(message)
 		}
 		if err == nil {

@@ -95,7 +95,7 @@ func (d *decoder) part(r *clientlib.Consumed, part schemas.Part) (decoded []byte
 	if !d.off {
 		ctx, cancel := context.WithTimeout(d.ctx, registryTimeout-d.wasted) // cached schemas need no time
 		defer cancel()
-		decoded, err = d.serde.Decode(ctx, *part.Data, part.Header)
+		decoded, err = part.Decode(ctx, d.serde, r.Topic)
 	}
 	d.spent, d.Decoded = d.spent+time.Since(began), d.Decoded || decoded != nil
 	if err == nil || errors.Is(err, schema.ErrNoID) || errors.Is(err, schemas.ErrNoRegistry) {

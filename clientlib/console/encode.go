@@ -37,7 +37,11 @@ func (s *session) encode(r *http.Request, topic string, choice schemaChoice) ([]
 	if err != nil {
 		return nil, wrong("cannot use the %s schema: %v", choice.Field, err)
 	}
-	data, err := encoder.Encode([]byte(r.FormValue(choice.Field)))
+	encode := encoder.Encode
+	if choice.Field == "key" {
+		encode = encoder.EncodeKey
+	}
+	data, err := encode([]byte(r.FormValue(choice.Field)))
 	if err != nil {
 		return nil, wrong("the %s does not match its schema: %v", choice.Field, err)
 	}

@@ -72,7 +72,16 @@ func (f format) encode(data []byte) ([]byte, error) {
 		return nil, errors.New("this format needs a string; use the JSON format for other values")
 	}
 	if f == formatString {
+		if strings.Count(text, "\ufffd") > replacementCharacters(data) {
+			return nil, errors.New("the string has half of a surrogate pair; use the binary format with base64")
+		}
 		return []byte(text), nil
 	}
 	return base64.StdEncoding.DecodeString(text)
+}
+
+// replacementCharacters counts the U+FFFD that a JSON string spells out. Decoding adds one for each invalid escape.
+func replacementCharacters(quoted []byte) int {
+	text := strings.ToLower(strings.ReplaceAll(string(quoted), `\\`, " "))
+	return strings.Count(text, "\ufffd") + strings.Count(text, `\ufffd`)
 }

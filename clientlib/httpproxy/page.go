@@ -96,11 +96,11 @@ func (p *page) convert(r *record.Record, out *readRecord) error {
 		out.Headers = append(out.Headers, header{string(h.Key), bytes.Clone(h.Value)})
 	}
 	var keyErr, valueErr error
-	out.Key, keyErr = p.embed(r.Key, keyHeader)
+	out.Key, keyErr = p.embed(r.Key, keyHeader, "-key")
 	if errors.Is(keyErr, errOtherFormat) && utf8.Valid(r.Key) { // plain text keys are common in every format
 		out.Key, keyErr = json.Marshal(string(r.Key))
 	}
-	out.Value, valueErr = p.embed(r.Value, valueHeader)
+	out.Value, valueErr = p.embed(r.Value, valueHeader, "-value")
 	p.size += int64(size + len(out.Key) + len(out.Value))
 	return cmp.Or(keyErr, valueErr, p.ctx.Err())
 }
@@ -109,7 +109,7 @@ var errOtherFormat = errorf(codeConversion, "it is not in the requested format; 
 	formatBinary.mediaType())
 
 // embed converts a key or value to JSON. The result does not alias the batch.
-func (p *page) embed(data, idHeader []byte) (json.RawMessage, error) {
+func (p *page) embed(data, idHeader []byte, subjectSuffix string) (json.RawMessage, error) {
 	switch {
 	case data == nil || p.format == formatBinary:
 		return json.Marshal(data)
@@ -120,10 +120,10 @@ func (p *page) embed(data, idHeader []byte) (json.RawMessage, error) {
 	if err != nil || p.format == formatJSON {
 		return nil, errOtherFormat
 	}
-	if err := p.requireReadable(frame); err != nil {
+	if err := p.requireReadable(frame, p.topic+subjectSuffix); err != nil {
 		return nil, err
 	}
-	decoded, err := p.schemas.serde.Decode(p.ctx, data, idHeader)
+	decoded, err := p.schemas.serde.ForSubject(p.topic+subjectSuffix).Decode(p.ctx, data, idHeader)
 	if err != nil {
 		return nil, p.unlessTransient(err, codeConversion)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"time"
 
 	"odradek/clientlib/schema"
@@ -52,9 +53,10 @@ type registration struct {
 	at          time.Time
 }
 
-// schemaEncoder returns the encoder of a schema, and completes the choice.
-func (c *call) schemaEncoder(choice *schemaChoice) (encoder, error) {
+// schemaEncoder returns the encoder of a schema for the part "key" or "value", and completes the choice.
+func (c *call) schemaEncoder(choice *schemaChoice, part string) (encoder, error) {
 	var err error
+	subject := cmp.Or(choice.Subject, c.topic+"-"+part)
 	switch {
 	case c.schemas == nil:
 		err = errNoRegistry
@@ -67,18 +69,20 @@ func (c *call) schemaEncoder(choice *schemaChoice) (encoder, error) {
 		choice.ID, choice.Version = found.ID, found.Version
 	}
 	if err == nil {
-		err = c.requireReadable(schema.Frame{ID: choice.ID})
+		err = c.requireReadable(schema.Frame{ID: choice.ID}, subject)
 	}
 	if err != nil {
 		return nil, err
 	}
-	e, err := c.schemas.serde.Encoder(c.ctx, choice.ID, "")
+	e, err := c.schemas.serde.ForSubject(subject).Encoder(c.ctx, choice.ID, "")
 	if err != nil {
 		return nil, c.unlessTransient(err, codeInvalidSchema)
 	}
 	for f, t := range schemaTypes {
 		if t == e.Type() && (choice.Type == "" || choice.Type == f) {
-			choice.Type = f
+			if choice.Type = f; part == "key" {
+				return e.EncodeKey, nil
+			}
 			return e.Encode, nil
 		}
 	}
@@ -113,8 +117,8 @@ func (c *call) register(choice *schemaChoice) error {
 }
 
 // requireReadable lets the registry check that the caller may read a frame's schema.
-func (c *call) requireReadable(frame schema.Frame) (err error) {
-	path := fmt.Sprintf("/schemas/ids/%d", frame.ID)
+func (c *call) requireReadable(frame schema.Frame, subject string) (err error) {
+	path := fmt.Sprintf("/schemas/ids/%d?subject=%s", frame.ID, url.QueryEscape(subject))
 	if frame.HasGUID {
 		path = "/schemas/guids/" + frame.GUID.String()
 	}

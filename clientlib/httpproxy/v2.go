@@ -62,12 +62,12 @@ func (c *call) produceV2() error {
 	var results []delivery
 	if err := c.withSession(c.produces, func() error {
 		keys, err := c.v2Encoder(schemaChoice{Type: f, Subject: c.topic + "-key", ID: req.KeySchemaID,
-			Text: req.KeySchema}, &resp.KeySchemaID)
+			Text: req.KeySchema}, "key", &resp.KeySchemaID)
 		if err != nil {
 			return err
 		}
 		values, err := c.v2Encoder(schemaChoice{Type: f, Subject: c.topic + "-value", ID: req.ValueSchemaID,
-			Text: req.ValueSchema}, &resp.ValueSchemaID)
+			Text: req.ValueSchema}, "value", &resp.ValueSchemaID)
 		if err != nil {
 			return err
 		}
@@ -103,12 +103,12 @@ func (r *v2Request) check(f format) error {
 }
 
 // v2Encoder returns the encoder for keys or values, and sets id if it uses a schema.
-func (c *call) v2Encoder(choice schemaChoice, id **int) (encoder, error) {
+func (c *call) v2Encoder(choice schemaChoice, part string, id **int) (encoder, error) {
 	if choice.ID == 0 && choice.Text == "" {
 		return choice.Type.encode, nil
 	}
 	*id = &choice.ID
-	return c.schemaEncoder(&choice)
+	return c.schemaEncoder(&choice, part)
 }
 
 // encode converts all records before any is sent. A partition in the URL overrides those of the records.

@@ -143,7 +143,7 @@ func (c *call) encodeV3(name string, d *v3Data) (data []byte, _ *v3Encoded, err 
 		if d.Subject == "" && d.ID == 0 {
 			d.Subject = c.topic + "-" + name
 		}
-		if encode, err = c.schemaEncoder(&d.schemaChoice); err != nil {
+		if encode, err = c.schemaEncoder(&d.schemaChoice, name); err != nil {
 			return nil, nil, err
 		}
 	}

@@ -15,7 +15,8 @@ type call struct {
 	store         *Store
 	route         *route
 	query         url.Values
-	offset, limit int // of a list; a negative limit means all
+	offset, limit int    // of a list; a negative limit means all
+	language      string // see clientLanguage
 	request       state.Request
 	response      state.Response
 }
@@ -85,7 +86,8 @@ func (c *call) parseQuery(scope string) *state.Error {
 	c.request = state.Request{Kind: c.route.kind, Prefix: c.query.Get("subjectPrefix"),
 		Normalize: c.flag("normalize"), Deleted: c.flag("deleted"), DeletedOnly: c.flag("deletedOnly"),
 		LatestOnly: c.flag("latestOnly"), Permanent: c.flag("permanent"), Force: c.flag("force"),
-		DefaultToGlobal: c.flag("defaultToGlobal"), FetchMaxID: c.flag("fetchMaxId")}
+		DefaultToGlobal: c.flag("defaultToGlobal"), FetchMaxID: c.flag("fetchMaxId"), Verbose: c.flag("verbose"),
+		Aliases: c.flag("aliases"), DeletedAsNegative: c.flag("deletedAsNegative"), RuleType: c.query.Get("ruleType")}
 	r := &c.request
 	if r.Kind == state.ListSubjects && !c.query.Has("subjectPrefix") {
 		r.Prefix = ":*:"
@@ -94,11 +96,8 @@ func (c *call) parseQuery(scope string) *state.Error {
 		r.Prefix = state.Qualify(scope, strings.TrimPrefix(r.Prefix, ":*:"))
 	}
 	if keys, values := c.query["key"], c.query["value"]; r.Kind == state.GetByMetadata {
-		if len(keys) != len(values) {
-			return state.Errorf(http.StatusBadRequest, "Each key parameter needs one value parameter.")
-		}
 		r.Properties = map[string]string{}
-		for i, key := range keys {
+		for i, key := range keys[:min(len(keys), len(values))] {
 			r.Properties[key] = values[i]
 		}
 	}

@@ -5,10 +5,8 @@ import (
 	"io"
 	"iter"
 	"slices"
-	"strings"
 
 	"odradek/clientlib/registry/state"
-	"odradek/clientlib/schema"
 )
 
 // rawText is a response that is written without JSON encoding.
@@ -54,6 +52,7 @@ type schemaBody struct {
 	RuleSet    json.RawMessage   `json:"ruleSet,omitempty"`
 	Schema     string            `json:"schema"`
 	Deleted    bool              `json:"deleted,omitempty"`
+	Aliases    []string          `json:"aliases,omitempty"`
 	MaxID      int32             `json:"maxId,omitempty"`
 }
 
@@ -61,24 +60,16 @@ type schemaBody struct {
 func (c *call) describe(v *state.Version) (schemaBody, *state.Error) {
 	body := schemaBody{Subject: v.Subject, ID: &v.ID, Version: v.Number, GUID: v.GUID.String(), Type: v.Type,
 		References: v.References, Metadata: []byte(v.Metadata), RuleSet: []byte(v.RuleSet), Schema: v.Text,
-		Deleted: v.Deleted}
-	if schema.Type(v.Type) != schema.Protobuf {
-		return body, nil
+		Deleted: v.Deleted, Aliases: c.response.Aliases[v.Subject]}
+	if c.query.Get("referenceFormat") == "qualified" {
+		body.References = slices.Clone(v.References)
+		for i, r := range v.References {
+			body.References[i].Subject = state.Qualify(v.Subject, r.Subject)
+		}
 	}
-	serialize := strings.EqualFold(c.query.Get("format"), "serialized")
-	if storedAsText := strings.ContainsAny(v.Text, ";{"); storedAsText && !serialize {
-		return body, nil
-	}
-	parsed, err := c.store.Parsed(c.store.View(), v)
-	switch {
-	case err != nil && serialize:
-		return body, state.Errorf(state.InvalidSchema, "Invalid schema: cannot serialize schema %d: %v", v.ID, err)
-	case serialize:
-		body.Schema = parsed.Serialized()
-	case err == nil:
-		body.Schema = parsed.Canonical()
-	}
-	return body, nil
+	var err *state.Error
+	body.Schema, err = c.formatText(v)
+	return body, err
 }
 
 // renderOne renders the response's version, after shape has selected the parts to return.
@@ -97,10 +88,13 @@ func renderRegistered(c *call) any {
 	return c.renderOne(func(b schemaBody) any { b.Subject = ""; return b })
 }
 
-// renderSchema omits the subject, which the caller may not be allowed to see.
+// renderSchema names a subject only if the request does, and the caller may see it.
 func renderSchema(c *call) any {
 	return c.renderOne(func(b schemaBody) any {
 		b.Subject, b.ID, b.Version, b.Deleted, b.MaxID = "", nil, 0, false, c.response.MaxID
+		if use := c.response.Use; use != nil {
+			b.Subject, b.Version = use.Subject, use.Number
+		}
 		return b
 	})
 }
@@ -154,6 +148,15 @@ func renderUsingVersions(c *call) any {
 		uses = append(uses, map[string]any{"subject": version.Subject, "version": version.Number})
 	}
 	return uses
+}
+
+func renderContextIDs(c *call) any {
+	ids := []any{}
+	for _, version := range c.response.Versions {
+		context, _ := state.SplitSubject(version.Subject)
+		ids = append(ids, map[string]any{"context": context, "id": version.ID})
+	}
+	return ids
 }
 
 func renderCompatibility(c *call) any {

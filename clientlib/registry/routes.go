@@ -25,6 +25,7 @@ var routes = []route{
 	{"GET", "schemas/ids/{id}/subjects", "ListSchemaUses", state.ListUses, nil, renderUsingSubjects},
 	{"GET", "schemas/ids/{id}/versions", "ListSchemaUses", state.ListUses, nil, renderUsingVersions},
 	{"GET", "schemas/guids/{guid}", "GetSchema", state.GetByGUID, nil, renderSchema},
+	{"GET", "schemas/guids/{guid}/ids", "ListSchemaUses", state.ListIDs, nil, renderContextIDs},
 	{"GET", "schemas", "ListSchemas", state.ListSchemas, nil, renderVersions},
 	{"GET", "schemas/types", "ListTypes", 0, nil, constant([]string{"JSON", "PROTOBUF", "AVRO"})},
 

@@ -65,7 +65,8 @@ func (a api) send(line string) string {
 	return fmt.Sprint(failure.Code, " ", failure.Message)
 }
 
-// run executes lines of the form "METHOD PATH [BODY] => RESPONSE". In RESPONSE, * matches any text.
+// run executes lines of the form "METHOD PATH [BODY] => RESPONSE". In RESPONSE, * matches any text, and
+// \n a line break.
 func (a api) run(script string) {
 	a.t.Helper()
 	for line := range strings.Lines(strings.ReplaceAll(script, "\n  ", " ")) { // two spaces continue a line
@@ -73,7 +74,7 @@ func (a api) run(script string) {
 			continue
 		}
 		request, want, _ := strings.Cut(expand(line), " => ")
-		pattern := "(?s)^" + strings.ReplaceAll(regexp.QuoteMeta(want), `\*`, ".*") + "$"
+		pattern := "(?s)^" + strings.NewReplacer(`\*`, ".*", `\\n`, `\n`).Replace(regexp.QuoteMeta(want)) + "$"
 		if got := a.send(request); !regexp.MustCompile(pattern).MatchString(got) {
 			a.t.Errorf("%.300s\n got: %.600s\nwant: %s", request, got, want)
 		}

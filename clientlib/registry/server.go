@@ -47,7 +47,7 @@ func NewServer(store *Store) *Server {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	started := time.Now()
 	w.Header().Set("Content-Type", contentType)
-	c := &call{store: s.store}
+	c := &call{store: s.store, language: clientLanguage(r)}
 	var err *state.Error
 	if bug := fault.Catch(func() { err = s.handle(w, r, c) }); bug != nil {
 		s.store.log.Error("schema-request-failed", "reason", bug.Reason, "where", bug.Where)
@@ -88,6 +88,7 @@ func (s *Server) handle(w http.ResponseWriter, r *http.Request, c *call) *state.
 		if err != nil {
 			return err
 		}
+		c.translateRequest()
 	}
 	if c.route.kind != 0 {
 		access := &topicAccess{caller: caller}

@@ -2,7 +2,10 @@ package schema
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 )
@@ -12,11 +15,20 @@ import (
 type Serde struct {
 	client  *Client
 	format  Format
-	schemas cache
+	schemas *cache
+	subject string
 }
 
 // NewSerde returns a Serde that fetches schemas with the client. Pass formats.Parse to support every schema type.
-func NewSerde(client *Client, format Format) *Serde { return &Serde{client: client, format: format} }
+func NewSerde(client *Client, format Format) *Serde {
+	return &Serde{client: client, format: format, schemas: new(cache)}
+}
+
+// ForSubject returns a Serde that shares the cache, and that looks up an ID in the context where the subject has it.
+// Each context counts IDs from 1, so use it whenever you know the topic of the data.
+func (s *Serde) ForSubject(subject string) *Serde {
+	return &Serde{client: s.client, format: s.format, schemas: s.schemas, subject: subject}
+}
 
 // Decode converts a key or value to one line of JSON. Pass the value of the record's last [KeyHeader] or
 // [ValueHeader], or nil. Decode returns [ErrNoID] for null and for data that is not in the wire format.
@@ -29,7 +41,7 @@ func (s *Serde) Decode(ctx context.Context, data, header []byte) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	key := schemaKey{frame.ID, frame.GUID, frame.HasGUID}
+	key := schemaKey{id: frame.ID, guid: frame.GUID, hasGUID: frame.HasGUID}
 	parsed, err := s.fetch(ctx, key)
 	if err != nil {
 		return nil, err
@@ -67,10 +79,17 @@ func (s *Serde) SubjectEncoder(ctx context.Context, subject string, version int,
 	return newEncoder(parsed, found.ID, message)
 }
 
+// Parse parses a schema that the registry has returned, and fetches its references.
+func (s *Serde) Parse(ctx context.Context, found Schema) (Parsed, error) {
+	parsed, _, err := s.parse(ctx, found)
+	return parsed, err
+}
+
 type schemaKey struct {
 	id      int
 	guid    GUID
 	hasGUID bool
+	subject string
 }
 
 func (k schemaKey) String() string {
@@ -81,12 +100,11 @@ func (k schemaKey) String() string {
 }
 
 func (s *Serde) fetch(ctx context.Context, key schemaKey) (Parsed, error) {
+	if !key.hasGUID {
+		key.subject = s.subject
+	}
 	parsed, err := s.schemas.get(ctx, key, func() (Parsed, int, error) {
-		path := "/schemas/ids/"
-		if key.hasGUID {
-			path = "/schemas/guids/"
-		}
-		found, err := s.client.getSchema(ctx, path+key.String())
+		found, err := s.request(ctx, key)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -96,6 +114,21 @@ func (s *Serde) fetch(ctx context.Context, key schemaKey) (Parsed, error) {
 		return nil, fmt.Errorf("cannot load schema %s: %w", key, err)
 	}
 	return parsed, nil
+}
+
+func (s *Serde) request(ctx context.Context, key schemaKey) (Schema, error) {
+	if key.hasGUID {
+		return s.client.getSchema(ctx, "/schemas/guids/"+key.String())
+	}
+	path := "/schemas/ids/" + key.String()
+	if key.subject != "" {
+		// If the URL selects a context, the registry finds the ID only if that very subject has it.
+		found, err := s.client.getSchema(ctx, path+"?subject="+url.QueryEscape(key.subject))
+		if failure, ok := errors.AsType[*Error](err); !ok || failure.Status != http.StatusNotFound {
+			return found, err
+		}
+	}
+	return s.client.getSchema(ctx, path)
 }
 
 // parse fetches a schema's references and parses it. It also returns the size of all text.
@@ -145,7 +178,18 @@ func (e *Encoder) Type() Type { return e.parsed.Type() }
 
 // Encode converts a JSON value to the wire format. The error names the field that does not match the schema.
 func (e *Encoder) Encode(json []byte) ([]byte, error) {
-	payload, err := e.parsed.Encode(json, e.index)
+	return e.frame(e.parsed.Encode(json, e.index))
+}
+
+// EncodeKey is like Encode, but equal values give equal bytes in every format, and therefore the same partition.
+func (e *Encoder) EncodeKey(json []byte) ([]byte, error) {
+	if keys, ok := e.parsed.(KeyEncoder); ok {
+		return e.frame(keys.EncodeKey(json))
+	}
+	return e.Encode(json)
+}
+
+func (e *Encoder) frame(payload []byte, err error) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}

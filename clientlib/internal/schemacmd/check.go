@@ -2,8 +2,10 @@ package schemacmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -36,6 +38,9 @@ func checkCommand() Command {
 		err = client.Do(ctx, http.MethodPost, path+query, loaded, &response)
 		if err != nil && ignoreMissing(err) == nil { // some registries need a version
 			err = client.Do(ctx, http.MethodPost, path+"/latest"+query, loaded, &response)
+		}
+		if err == nil && len(response.Messages) == 1 && strings.HasPrefix(response.Messages[0], "Invalid schema") {
+			err = errors.New(response.Messages[0]) // with verbose, a registry reports it as a difference
 		}
 		if errorCode(err) == codeNoSubject {
 			response.Compatible = true

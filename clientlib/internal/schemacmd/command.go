@@ -35,7 +35,7 @@ type Command struct {
 // Commands returns the subcommands of odradek schema.
 func Commands() []Command {
 	return []Command{listCommand(), getCommand(), registerCommand(), checkCommand(), deleteCommand(), configCommand(),
-		exportCommand(), importCommand()}
+		exportCommand(), importCommand(), auditCommand()}
 }
 
 // The CLI's exit codes.

@@ -29,7 +29,7 @@ func Decoding(ctx context.Context, s *Session, consume func(decode func(*clientl
 	serde, failures := schema.NewSerde(client, formats.Parse), 0
 	err = consume(func(r *clientlib.Consumed) {
 		for _, part := range schemas.Parts(r) {
-			decoded, err := serde.Decode(ctx, *part.Data, part.Header)
+			decoded, err := part.Decode(ctx, serde, r.Topic)
 			if err == nil {
 				*part.Data = decoded
 			} else if !errors.Is(err, schema.ErrNoID) {

@@ -61,6 +61,11 @@ func (e *Encoding) Prepare(ctx context.Context, s *Session, topic, separator str
 	return nil
 }
 
+// Skips reports whether a record comes from a blank line, which cannot be the JSON that a value needs.
+func (e *Encoding) Skips(record *clientlib.Message) bool {
+	return e.value.encoder != nil && record.Key == nil && record.Value != nil && len(bytes.TrimSpace(record.Value)) == 0
+}
+
 // Cut splits a line at the first separator that is not inside a JSON key or value.
 func (e *Encoding) Cut(line []byte, separator string) (key, value []byte, found bool) {
 	if e.value.encoder != nil && json.Valid(line) && !bytes.HasPrefix(line, []byte(separator)) &&
@@ -89,7 +94,11 @@ func (p *partEncoding) encode(data []byte) ([]byte, error) {
 	if p.encoder == nil || data == nil {
 		return data, nil
 	}
-	data, err := p.encoder.Encode(data)
+	encode := p.encoder.Encode
+	if p.name == "key" {
+		encode = p.encoder.EncodeKey
+	}
+	data, err := encode(data)
 	if err != nil {
 		return nil, fmt.Errorf("the %s does not match its schema: %w", p.name, err)
 	}

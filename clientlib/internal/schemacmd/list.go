@@ -88,7 +88,8 @@ func latestVersions(ctx context.Context, client *schema.Client, deleted bool) ([
 
 func latestVersion(ctx context.Context, client *schema.Client, subject string, deleted bool) (summary, error) {
 	found, err := client.Version(ctx, subject, schema.Latest)
-	if !deleted || schemas.Status(err) != http.StatusNotFound {
+	elsewhere := err == nil && found.Subject != subject // a registry also searches the other contexts
+	if !deleted || schemas.Status(err) != http.StatusNotFound && !elsewhere {
 		return summarize(found), err
 	}
 	versions, err := client.Versions(ctx, subject, true)

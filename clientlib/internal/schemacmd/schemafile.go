@@ -12,6 +12,7 @@ import (
 
 	"odradek/clientlib/internal/schemas"
 	"odradek/clientlib/schema"
+	"odradek/clientlib/schema/jsonschema"
 	"odradek/internal/input/textfile"
 )
 
@@ -85,10 +86,22 @@ func (f *schemaFile) read(cmd *cobra.Command, path string) (s schema.Schema, err
 		s.Type = detectType(path, s.Text)
 	}
 	if s.Type == "" {
+		if err := jsonSyntaxError(s.Text); err != nil {
+			return s, fmt.Errorf("%s: %w", textfile.ArgumentName(path), err)
+		}
 		return s, fmt.Errorf("cannot detect the schema type of %s: specify --type avro, protobuf or json",
 			textfile.ArgumentName(path))
 	}
 	return s, nil
+}
+
+// jsonSyntaxError returns the error in a text that starts as a JSON object. Such an error hides the schema's type.
+func jsonSyntaxError(text string) error {
+	if !strings.HasPrefix(strings.TrimSpace(text), "{") || json.Valid([]byte(text)) {
+		return nil
+	}
+	_, err := jsonschema.Parse(schema.Source{Text: text, Lenient: true})
+	return err
 }
 
 // detectType returns "" if the text could be of several types, as {"type":"string"} is.

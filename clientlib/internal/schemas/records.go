@@ -47,7 +47,7 @@ func Encoder(ctx context.Context, serde *schema.Serde, selector, subject, messag
 		if err != nil {
 			return nil, err
 		}
-		return serde.Encoder(ctx, id, message)
+		return serde.ForSubject(subject).Encoder(ctx, id, message)
 	}
 	if selector == "latest" {
 		selector = subject
@@ -64,6 +64,11 @@ type Part struct {
 	Name   string
 	Data   *[]byte
 	Header []byte // the schema ID header, or nil
+}
+
+// Decode converts the part of a record from the given topic to JSON.
+func (p Part) Decode(ctx context.Context, serde *schema.Serde, topic string) ([]byte, error) {
+	return serde.ForSubject(topic+"-"+p.Name).Decode(ctx, *p.Data, p.Header)
 }
 
 // Parts returns the key and the value of a record.

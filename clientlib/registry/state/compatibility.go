@@ -60,17 +60,19 @@ func (d *decision) checkCompatibility() *Error {
 	if r.Version > 0 || r.Version == Latest && len(earlier) > 0 {
 		version, err := d.findVersion(false)
 		if err != nil {
-			return err
+			return versionNotFound(r.Subject, r.Version)
 		}
 		earlier = []*Version{version}
 	}
 	c, err := d.parseCandidate()
-	if err != nil {
-		return err
+	if err == nil && c.rejected != nil && d.view.match(earlier, c) == nil {
+		err = c.rejected
 	}
-	if c.rejected != nil && d.view.match(earlier, c) == nil {
-		return c.rejected
+	if err == nil {
+		d.response.Differences, err = d.view.differences(c, earlier, d.view.effectiveConfig(r.Subject))
 	}
-	d.response.Differences, err = d.view.differences(c, earlier, d.view.effectiveConfig(r.Subject))
+	if err != nil && err.Code == InvalidSchema && r.Verbose {
+		d.response.Differences, err = []string{err.Message}, nil
+	}
 	return err
 }

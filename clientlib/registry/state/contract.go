@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -100,15 +101,40 @@ func (s *ruleSet) rules() []rule {
 	return slices.Concat(s.MigrationRules, s.DomainRules, s.EncodingRules)
 }
 
-// inheritMetadata returns the previous version's metadata for the version with the given number.
-func inheritMetadata(previous string, number int32) string {
-	const versionProperty = "confluent:version"
-	text, _ := rewrite(previous, func(m *metadata) {
-		if _, ok := m.Properties[versionProperty]; ok {
+// versionProperty is the metadata property that repeats a version's number.
+const versionProperty = "confluent:version"
+
+// metadataFor returns metadata for the version with the given number. It updates versionProperty, and adds that
+// property if add is set.
+func metadataFor(text string, number int32, add bool) string {
+	if add && text == "" {
+		text = "{}"
+	}
+	text, _ = rewrite(text, func(m *metadata) {
+		if _, ok := m.Properties[versionProperty]; ok || add {
+			m.Properties = maps.Collect(maps.All(m.Properties)) // never nil
 			m.Properties[versionProperty] = scalar(strconv.Itoa(int(number)))
 		}
 	})
 	return text
+}
+
+// cutVersion separates a numeric versionProperty from the other metadata.
+func cutVersion(text string) (rest string, number int, found bool) {
+	rest, _ = rewrite(cmp.Or(text, "{}"), func(m *metadata) {
+		var err error
+		if number, err = strconv.Atoi(string(m.Properties[versionProperty])); err == nil {
+			delete(m.Properties, versionProperty)
+			found = true
+		}
+	})
+	return rest, number, found
+}
+
+// hasRuleOfType reports whether a rule set has a rule of the given type.
+func hasRuleOfType(text, ruleType string) bool {
+	set := decoded[ruleSet](text)
+	return slices.ContainsFunc(set.rules(), func(r rule) bool { return r.Type == ruleType })
 }
 
 // appendMetadata appends the bytes that metadata contributes to a GUID.

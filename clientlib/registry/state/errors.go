@@ -46,6 +46,10 @@ func subjectNotFound(subject string) *Error {
 	return Errorf(SubjectNotFound, "Subject '%s' not found.", subject)
 }
 
+func versionNotFound(subject string, number int32) *Error {
+	return Errorf(VersionNotFound, "Version %d not found in subject '%s'.", number, subject)
+}
+
 func schemaNotFound(subject string) *Error {
 	return Errorf(SchemaNotFound, "Schema not found in subject '%s'.", subject)
 }

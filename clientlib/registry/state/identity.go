@@ -19,6 +19,7 @@ type candidate struct {
 	parsed     Parsed
 	digest     [sha256.Size]byte
 	normalized bool
+	keys       [][sha256.Size]byte // see lookupKeys; computed on first use
 	// rejected is the reason why the schema cannot become a new version outside IMPORT mode. The schema may still match
 	// a version that an older registry accepted.
 	rejected *Error
@@ -54,7 +55,7 @@ func (d *decision) parseCandidate() (*candidate, *Error) {
 			return nil, c.rejected
 		}
 	}
-	if c.normalized {
+	if c.normalized = c.normalized && (!r.KeepIndexes || keepsIndexes(c.parsed)); c.normalized {
 		c.Text, c.References = c.parsed.Normalized(), sortedReferences(c.References)
 	} else {
 		c.Text = c.parsed.Canonical()
@@ -125,9 +126,11 @@ func (v *View) sameDefinition(stored *Version, c *candidate, normalize bool) boo
 	if normalize {
 		references = sortedReferences(references)
 	}
+	return stored.Type == c.Type && slices.Equal(references, c.References) && v.sameText(stored, c, normalize)
+}
+
+func (v *View) sameText(stored *Version, c *candidate, normalize bool) bool {
 	switch {
-	case stored.Type != c.Type || !slices.Equal(references, c.References):
-		return false
 	case stored.Text == c.Text:
 		return true
 	case stored.canonical && !normalize:
@@ -139,29 +142,12 @@ func (v *View) sameDefinition(stored *Version, c *candidate, normalize bool) boo
 	}
 	if cached.Load() == nil {
 		var digest [sha256.Size]byte // an invalid schema matches only its exact text
-		if parsed, err := v.parse(stored); err == nil {
+		if parsed, err := v.parse(stored); err == nil && (!normalize || keepsIndexes(parsed)) {
 			digest = digestOf(text(parsed))
 		}
 		cached.Store(&digest)
 	}
 	return *cached.Load() == c.digest
-}
-
-// match returns the latest of a subject's versions that equals the candidate. A candidate without metadata or a rule
-// set also matches a version that has them, because that version may have inherited them.
-func (v *View) match(history []*Version, c *candidate) (inherited *Version) {
-	for _, stored := range slices.Backward(history) {
-		exact := stored.sameContract(&c.Schema)
-		inherits := (c.Metadata == "" || c.Metadata == stored.Metadata) &&
-			(c.RuleSet == "" || c.RuleSet == stored.RuleSet)
-		if inherits && v.sameDefinition(stored, c, c.normalized) {
-			if exact {
-				return stored
-			}
-			inherited = cmp.Or(inherited, stored)
-		}
-	}
-	return inherited
 }
 
 // findEqual returns a version in the subject's context whose ID stands for the candidate, or nil.
@@ -185,22 +171,6 @@ func (v *View) findEqual(subject string, c *candidate) *Version {
 		if equal(stored, false) {
 			return stored
 		}
-	}
-	return nil
-}
-
-func (d *decision) lookup() *Error {
-	r := &d.request
-	history := d.view.history(r.Subject, r.Deleted)
-	if len(history) == 0 {
-		return subjectNotFound(r.Subject)
-	}
-	c, err := d.parseCandidate()
-	if err != nil {
-		return err
-	}
-	if d.response.Version = d.view.match(history, c); d.response.Version == nil {
-		return cmp.Or(c.rejected, schemaNotFound(r.Subject))
 	}
 	return nil
 }

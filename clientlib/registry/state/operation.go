@@ -63,7 +63,7 @@ func NewOperation(request Request, writeID string) *Operation {
 // needs no catch-up. Every other result could be outdated.
 func (o *Operation) Start(view *View) Step {
 	if r := &o.request; r.Kind == GetByGUID || r.Kind == GetByID && !r.FetchMaxID {
-		if response, hit := o.fromMemory(view); hit {
+		if response, hit := o.fromMemory(view); hit && !response.provisional {
 			return Step{Response: response}
 		}
 	}
@@ -75,8 +75,8 @@ func (o *Operation) fromMemory(view *View) (response Response, hit bool) {
 	if response.Err != nil || response.Changed {
 		return response, false
 	}
-	// A match in another context is valid only if the requested context really lacks the ID.
-	return response, o.request.Kind != GetByID || response.Version.context == contextOf(o.request.Subject)
+	// A match in another context is valid only if the requested context really lacks one.
+	return response, !response.provisional || response.Version.context == defaultContext
 }
 
 // CaughtUp continues after a successful CatchUp step.

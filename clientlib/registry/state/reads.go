@@ -18,10 +18,12 @@ func (d *decision) findVersion(deleted bool) (*Version, *Error) {
 	case len(d.view.history(r.Subject, deleted)) == 0:
 		return nil, subjectNotFound(r.Subject)
 	}
-	return nil, Errorf(VersionNotFound, "Version %d not found in subject '%s'.", r.Version, r.Subject)
+	return nil, versionNotFound(r.Subject, r.Version)
 }
 
-func (d *decision) getVersion() *Error {
+func (d *decision) getVersion() *Error { return d.inAnyContext((*decision).getOwnVersion) }
+
+func (d *decision) getOwnVersion() *Error {
 	version, err := d.findVersion(d.request.Deleted && d.request.Version != Latest)
 	if err != nil && d.request.Deleted { // the latest version is a deleted one only if all are deleted
 		version, err = d.findVersion(true)
@@ -37,10 +39,7 @@ func (d *decision) getVersion() *Error {
 
 func (d *decision) getByID() *Error {
 	r := &d.request
-	owner := d.view.owner(contextOf(r.Subject), r.ID)
-	if owner == nil && r.Subject != "" && contextOf(r.Subject) == defaultContext {
-		owner = d.ownerInOtherContext()
-	}
+	owner, use := d.findID()
 	if owner == nil {
 		return Errorf(SchemaNotFound, "Schema %d not found.", r.ID)
 	}
@@ -48,36 +47,48 @@ func (d *decision) getByID() *Error {
 	if r.FetchMaxID {
 		d.response.MaxID = d.view.maxID(owner.context)
 	}
+	if use != nil && d.allows(Describe, use.Subject) {
+		d.response.Use = use
+		return nil
+	}
 	for use := range d.view.withID(owner.context, r.ID) {
 		if d.readable(use) {
+			if r.Subject != "" && d.allows(Describe, use.Subject) {
+				d.response.Use = use
+			}
 			return nil
 		}
 	}
 	return schemaForbidden(r.ID)
 }
 
-// ownerInOtherContext serves a deserializer that knows the name of its subject, but not the context.
-func (d *decision) ownerInOtherContext() *Version {
-	for use := range d.view.byID.within(func(x *Version) int { return x.compareID(x.context, d.request.ID) }) {
-		if _, name := SplitSubject(use.Subject); name == d.request.Subject {
-			return d.view.owner(use.context, use.ID)
+// readableWithGUID returns one version for each context that has the request's GUID. The default context is first.
+func (d *decision) readableWithGUID() (versions []*Version) {
+	seen := map[string]bool{}
+	for use := range d.view.withGUID(d.request.GUID) {
+		if !seen[use.context] && d.readable(use) {
+			seen[use.context], versions = true, append(versions, use)
 		}
 	}
-	return nil
+	slices.SortFunc(versions, func(a, b *Version) int { return strings.Compare(a.context, b.context) })
+	return versions
 }
 
 func (d *decision) getByGUID() *Error {
 	guid := d.request.GUID
-	for use := range d.view.withGUID(guid) {
-		if d.readable(use) {
-			d.response.Version = use
-			return nil
-		}
+	if versions := d.readableWithGUID(); len(versions) > 0 {
+		d.response.Version = versions[0]
+		return nil
 	}
 	if d.view.ByGUID(guid) != nil {
 		return schemaForbidden(guid)
 	}
 	return Errorf(SchemaNotFound, "Schema %s not found.", guid)
+}
+
+func (d *decision) listIDs() *Error {
+	d.response.Versions = d.readableWithGUID()
+	return nil
 }
 
 func (d *decision) getByMetadata() *Error {
@@ -131,8 +142,46 @@ func (d *decision) listSubjects() *Error {
 }
 
 func (d *decision) listSchemas() *Error {
-	d.response.Versions = d.visible(d.request.Deleted, d.request.LatestOnly)
+	r := &d.request
+	versions := d.visible(r.Deleted, r.LatestOnly)
+	if r.Aliases {
+		versions = d.addAliased(versions)
+	}
+	d.response.Versions = slices.DeleteFunc(versions, func(v *Version) bool {
+		return r.RuleType != "" && !hasRuleOfType(v.RuleSet, r.RuleType)
+	})
 	return nil
+}
+
+// addAliased finds the aliases that match the request's prefix, and adds the versions of the subjects that they name.
+func (d *decision) addAliased(versions []*Version) []*Version {
+	r := &d.request
+	d.response.Aliases = map[string][]string{}
+	for s := range d.view.settings.within(func(s *setting) int { return strings.Compare(s.key.kind, keyConfig) }) {
+		alias := s.key.subject
+		if !s.config.hasAlias() || !matchesPrefix(alias, r.Prefix) || !d.allows(Describe, alias) {
+			continue
+		}
+		target := Qualify(alias, *s.config.Alias)
+		if d.response.Aliases[target] == nil && !matchesPrefix(target, r.Prefix) && d.allows(Describe, target) {
+			history := d.view.history(target, r.Deleted)
+			if r.LatestOnly {
+				history = history[max(len(history)-1, 0):]
+			}
+			versions = append(versions, history...)
+		}
+		d.response.Aliases[target] = append(d.response.Aliases[target], alias)
+	}
+	slices.SortFunc(versions, compareVersions)
+	return versions
+}
+
+func matchesPrefix(subject, prefix string) bool {
+	context, name := SplitSubject(subject)
+	if wanted, anyContext := strings.CutPrefix(prefix, allContexts); anyContext {
+		return strings.HasPrefix(name, wanted)
+	}
+	return context == contextOf(prefix) && strings.HasPrefix(subject, Qualify("", prefix))
 }
 
 func (d *decision) listVersions() *Error {
@@ -141,8 +190,13 @@ func (d *decision) listVersions() *Error {
 	if len(history) == 0 {
 		return subjectNotFound(r.Subject)
 	}
+	if r.DeletedAsNegative {
+		history = d.view.history(r.Subject, true)
+	}
 	for _, version := range history {
-		if version.Deleted || !r.DeletedOnly {
+		if version.Deleted && r.DeletedAsNegative {
+			d.response.Numbers = append(d.response.Numbers, -version.Number)
+		} else if version.Deleted || !r.DeletedOnly || r.DeletedAsNegative {
 			d.response.Numbers = append(d.response.Numbers, version.Number)
 		}
 	}
@@ -162,14 +216,19 @@ func (d *decision) listUses() *Error {
 	return nil
 }
 
-func (d *decision) listReferrers() *Error {
+func (d *decision) listReferrers() *Error { return d.inAnyContext((*decision).listOwnReferrers) }
+
+func (d *decision) listOwnReferrers() *Error {
+	if err := d.require(Describe, d.request.Subject); err != nil {
+		return err
+	}
 	version, err := d.findVersion(d.request.Version != Latest)
 	if err != nil {
 		return err
 	}
 	var ids []int32
 	for dependent := range d.view.dependents(version) {
-		if referrer := dependent.referrer; !referrer.Deleted && d.allows(Describe, referrer.Subject) {
+		if referrer := dependent.referrer; (!referrer.Deleted || d.request.Deleted) && d.allows(Describe, referrer.Subject) {
 			ids = append(ids, referrer.ID)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -110,6 +111,22 @@ type schemaValue struct {
 	Schema     *string         `json:"schema"`
 	Deleted    bool            `json:"deleted"`
 	Canonical  bool            `json:"odradekCanonical,omitempty"`
+	// ProtobufForm replaces Canonical for Protobuf, whose canonical text depends on the release.
+	ProtobufForm int `json:"odradekProtobufForm,omitempty"`
+}
+
+// protobufForm numbers the rules for canonical Protobuf text.
+const protobufForm = 2
+
+// isCanonical reports whether a stored text is known to be canonical. The first form of Protobuf text ordered some
+// declarations differently.
+func (s *schemaValue) isCanonical() bool {
+	if s.Type != protobufType {
+		return s.Canonical
+	}
+	reordered := func(word string) bool { return strings.Contains(*s.Schema, word) }
+	return s.ProtobufForm == protobufForm || s.Canonical &&
+		!slices.ContainsFunc([]string{"map<", "group ", "oneof ", "extend ", "import public"}, reordered)
 }
 
 type deleteSubjectValue struct {
@@ -138,6 +155,9 @@ func (v *Version) encode() []byte {
 	value := schemaValue{Subject: v.Subject, Version: v.Number, ID: &v.ID, Type: v.Type, References: v.References,
 		Metadata: []byte(v.Metadata), RuleSet: []byte(v.RuleSet), Schema: &v.Text, Deleted: v.Deleted,
 		Canonical: v.canonical}
+	if v.canonical && v.Type == protobufType {
+		value.Canonical, value.ProtobufForm = false, protobufForm
+	}
 	if v.GUID != v.guid() { // another registry assigned it
 		value.GUID = v.GUID.String()
 	}
@@ -153,7 +173,7 @@ func decodeVersion(key recordKey, offset int64, data []byte) (*Version, error) {
 		return nil, errors.New("the id or the schema is missing")
 	}
 	v := &Version{Subject: key.subject, Number: key.version, ID: *value.ID, Deleted: value.Deleted,
-		canonical: value.Canonical, context: contextOf(key.subject), offset: offset,
+		canonical: value.isCanonical(), context: contextOf(key.subject), offset: offset,
 		digests: new(textDigests),
 		Schema: Schema{cmp.Or(value.Type, defaultType), *value.Schema, value.References, string(value.Metadata),
 			string(value.RuleSet)}}

@@ -3,7 +3,6 @@ package state
 import (
 	"cmp"
 	"math"
-	"slices"
 	"strings"
 )
 
@@ -15,14 +14,12 @@ func (d *decision) register() *Error {
 	if err := checkScope(r.Subject); err != nil && !d.view.hasSubject(r.Subject) {
 		return err
 	}
+	d.reuseLatestText()
 	c, err := d.parseCandidate()
 	if err != nil {
 		return err
 	}
-	requested := slices.DeleteFunc(d.view.history(r.Subject, false), func(v *Version) bool {
-		return r.ID > 0 && v.ID != r.ID || r.Version > 0 && v.Number != r.Version
-	})
-	if d.response.Version = d.view.match(requested, c); d.response.Version != nil {
+	if d.response.Version = d.view.match(d.requestedVersions(), c); d.response.Version != nil {
 		return nil
 	}
 	if err := cmp.Or(d.require(Write, r.Subject), d.requireWritable()); err != nil {
@@ -72,9 +69,9 @@ func (d *decision) assignNew(version *Version, c *candidate) *Error {
 			"(compatibility level %s): %s", r.Subject, config.Level, strings.Join(differences, "; "))
 	}
 	if previous := last(live); previous != nil {
-		c.Metadata = cmp.Or(c.Metadata, inheritMetadata(previous.Metadata, version.Number))
-		c.RuleSet = cmp.Or(c.RuleSet, previous.RuleSet)
+		c.Metadata, c.RuleSet = cmp.Or(c.Metadata, previous.Metadata), cmp.Or(c.RuleSet, previous.RuleSet)
 	}
+	c.Metadata = metadataFor(c.Metadata, version.Number, r.Version != 0)
 	if equal := d.view.findEqual(r.Subject, c); equal != nil {
 		version.shareSchema(equal)
 		return nil

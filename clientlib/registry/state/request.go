@@ -14,7 +14,7 @@ const (
 	Lookup                             // Subject, Schema, Normalize, Deleted: Version
 	CheckCompatibility                 // Subject, Schema, Version (0: as the level requires): Differences
 	GetVersion                         // Subject, Version, Deleted: Version
-	GetByID                            // ID, Subject, FetchMaxID: Version, MaxID
+	GetByID                            // ID, Subject, FetchMaxID: Version, MaxID, Use
 	GetByGUID                          // GUID: Version
 	GetByMetadata                      // Subject, Properties, Deleted: Version
 	ListSubjects                       // Prefix, Deleted, DeletedOnly: Names
@@ -31,6 +31,7 @@ const (
 	GetMode                            // Subject, DefaultToGlobal: Mode
 	SetMode                            // Subject, Mode, Force: Mode
 	DeleteMode                         // Subject: Mode
+	ListIDs                            // GUID: Versions (one for each context)
 )
 
 // Request is a request of the REST API.
@@ -45,8 +46,12 @@ type Request struct {
 	Config     Config
 	Mode       string
 	Properties map[string]string
+	RuleType   string // ListSchemas returns only the versions that have such a rule
 
 	Normalize, Deleted, DeletedOnly, LatestOnly, Permanent, Force, DefaultToGlobal, FetchMaxID bool
+	Aliases, DeletedAsNegative, Verbose                                                        bool
+	// KeepIndexes turns normalization off for a schema whose Protobuf messages it would renumber.
+	KeepIndexes bool
 
 	Access Access // nil allows everything
 }
@@ -62,9 +67,13 @@ type Response struct {
 	Config      Config
 	Mode        string
 	MaxID       int32
+	Use         *Version            // a version that has the ID, if the request names a subject or a context
+	Aliases     map[string][]string // by the subject that they name
 
 	Changed bool // the request appended records
 	Stale   bool // the node could not catch up, and responded from memory
+	// provisional is set if the response is valid only while the requested subject lacks a better match.
+	provisional bool
 }
 
 // decision holds one evaluation of a request.
@@ -93,7 +102,8 @@ var handlers = map[Kind]struct {
 	ListVersions:       {(*decision).listVersions, Describe, true},
 	ListSchemas:        {(*decision).listSchemas, "", false},
 	ListUses:           {(*decision).listUses, "", true},
-	ListReferrers:      {(*decision).listReferrers, Describe, true},
+	ListReferrers:      {(*decision).listReferrers, "", true},
+	ListIDs:            {(*decision).listIDs, "", false},
 	ListContexts:       {(*decision).listContexts, "", false},
 	DeleteSubject:      {(*decision).deleteSubject, Delete, true},
 	DeleteVersion:      {(*decision).deleteVersion, Delete, true},

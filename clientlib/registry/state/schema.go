@@ -11,7 +11,11 @@ import (
 	"sync/atomic"
 )
 
-const defaultType = "AVRO"
+const (
+	defaultType  = "AVRO"
+	protobufType = "PROTOBUF"
+	jsonType     = "JSON"
+)
 
 // Reference names a version that a schema depends on.
 type Reference struct {
@@ -47,6 +51,7 @@ type Version struct {
 // textDigests identify the canonical and the normalized text of a stored schema.
 type textDigests struct {
 	canonical, normalized atomic.Pointer[[sha256.Size]byte]
+	keys, normalizedKeys  atomic.Pointer[[][sha256.Size]byte]
 }
 
 func digestOf(text string) [sha256.Size]byte { return sha256.Sum256([]byte(text)) }
@@ -67,6 +72,14 @@ type Parsed interface {
 	Normalized() string
 	// Differences returns the reasons why this schema cannot read the writer's data under a compatibilityPolicy.
 	Differences(writer Parsed, policy string) ([]string, error)
+}
+
+// Matcher is implemented by a Parsed schema that a lookup can find under other spellings than its canonical text.
+type Matcher interface {
+	// LookupKeys returns texts that identify the schema. Two schemas match if they have a key in common.
+	LookupKeys(normalize bool) []string
+	// KeepsIndexes reports whether every Protobuf message has the same index in the normalized text.
+	KeepsIndexes() bool
 }
 
 // GUID identifies a schema by its contents, independently of registry and context.

@@ -1,0 +1,163 @@
+package state
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"slices"
+	"strings"
+)
+
+// This file finds the version of a subject that a schema stands for. The rules are listed in
+// docs/reference/schema-registry-api.md.
+
+func (d *decision) lookup() *Error {
+	err := d.inAnyContext((*decision).lookupOwn)
+	if err != nil && err.Code == SchemaNotFound && d.request.KeepIndexes {
+		// Top-level messages, which most producers write, keep their indexes in a normalized version.
+		d.request.KeepIndexes = false
+		return d.inAnyContext((*decision).lookupOwn)
+	}
+	return err
+}
+
+func (d *decision) lookupOwn() *Error {
+	r := &d.request
+	if err := d.require(Describe, r.Subject); err != nil {
+		return err
+	}
+	history := d.view.history(r.Subject, r.Deleted)
+	var rejected *Error
+	if strings.TrimSpace(r.Schema.Text) != "" {
+		c, err := d.parseCandidate()
+		if err != nil {
+			return err
+		}
+		d.response.Version, rejected = d.view.match(history, c), c.rejected
+	}
+	switch {
+	case len(history) == 0:
+		return subjectNotFound(r.Subject)
+	case d.response.Version == nil:
+		return cmp.Or(rejected, schemaNotFound(r.Subject))
+	}
+	return nil
+}
+
+// reuseLatestText completes a registration that changes only the metadata or the rule set.
+func (d *decision) reuseLatestText() {
+	s := &d.request.Schema
+	if strings.TrimSpace(s.Text) != "" || s.Metadata == "" && s.RuleSet == "" || d.request.ID > 0 {
+		return
+	}
+	if latest := d.view.Version(d.request.Subject, Latest); latest != nil {
+		s.Type, s.Text, s.References = latest.Type, latest.Text, latest.References
+	}
+}
+
+// requestedVersions returns the versions that a registration can return instead of adding one.
+func (d *decision) requestedVersions() []*Version {
+	r := &d.request
+	live := d.view.history(r.Subject, false)
+	if r.Version == Latest {
+		live = live[max(len(live)-1, 0):]
+	}
+	return slices.DeleteFunc(live, func(v *Version) bool {
+		return r.ID > 0 && v.ID != r.ID || r.Version > 0 && v.Number != r.Version
+	})
+}
+
+// match returns the one of a subject's versions that the candidate stands for, or nil. If none has the candidate's
+// contract, it tries the contract that a new version would inherit.
+func (v *View) match(history []*Version, c *candidate) *Version {
+	found := v.matchContract(history, c, &c.Schema)
+	if found != nil || len(history) == 0 {
+		return found
+	}
+	latest := v.Version(history[0].Subject, Latest)
+	if latest == nil {
+		return nil
+	}
+	inherited := Schema{Metadata: cmp.Or(c.Metadata, latest.Metadata), RuleSet: cmp.Or(c.RuleSet, latest.RuleSet)}
+	if inherited.sameContract(&c.Schema) {
+		return nil
+	}
+	return v.matchContract(history, c, &inherited)
+}
+
+// matchContract prefers an identical version to an equivalent one, and a later version to an earlier one.
+func (v *View) matchContract(history []*Version, c *candidate, contract *Schema) *Version {
+	for _, stored := range slices.Backward(history) {
+		if stored.sameContract(contract) && v.sameDefinition(stored, c, c.normalized) {
+			return stored
+		}
+	}
+	for _, stored := range slices.Backward(history) {
+		if stored.RuleSet == contract.RuleSet && v.equivalent(stored, c) && stored.hasMetadata(contract.Metadata) {
+			return stored
+		}
+	}
+	return nil
+}
+
+// hasMetadata compares metadata. It ignores a versionProperty that only one side has, unless that contradicts the
+// version's number.
+func (v *Version) hasMetadata(text string) bool {
+	if v.Metadata == text {
+		return true
+	}
+	own, _, ownHasNumber := cutVersion(v.Metadata)
+	other, number, otherHasNumber := cutVersion(text)
+	return own == other && ownHasNumber != otherHasNumber && (ownHasNumber || number == int(v.Number))
+}
+
+// equivalent reports whether a candidate is another spelling of a version. A candidate without references can have
+// the definitions of the version's references inline.
+func (v *View) equivalent(stored *Version, c *candidate) bool {
+	references := stored.References
+	if c.normalized {
+		references = sortedReferences(references)
+	}
+	// Only a strict parse of a JSON Schema notices that it lacks references.
+	inline := len(c.References) == 0 && (c.Type != jsonType || c.rejected == nil)
+	if stored.Type != c.Type || !inline && !slices.Equal(references, c.References) {
+		return false
+	}
+	matcher, ok := c.parsed.(Matcher)
+	if !ok || !hasSpellings(stored, c) {
+		return v.sameText(stored, c, c.normalized)
+	}
+	if c.keys == nil {
+		c.keys = lookupKeys(matcher, c.normalized)
+	}
+	cached := &stored.digests.keys
+	if c.normalized {
+		cached = &stored.digests.normalizedKeys
+	}
+	if cached.Load() == nil {
+		var keys [][sha256.Size]byte // an invalid schema has none
+		if parsed, err := v.parse(stored); err == nil && (!c.normalized || keepsIndexes(parsed)) {
+			keys = lookupKeys(parsed.(Matcher), c.normalized)
+		}
+		cached.Store(&keys)
+	}
+	return slices.ContainsFunc(*cached.Load(), func(key [sha256.Size]byte) bool { return slices.Contains(c.keys, key) })
+}
+
+// hasSpellings is false if the canonical texts decide, which spares parsing every version of a subject.
+func hasSpellings(stored *Version, c *candidate) bool {
+	return c.Type == defaultType || c.Type == protobufType &&
+		(!stored.canonical || strings.Contains(stored.Text, "group") || strings.Contains(c.Text, "group"))
+}
+
+// keepsIndexes is false for a stored version that a normalizing producer must not use: it would write other indexes.
+func keepsIndexes(parsed Parsed) bool {
+	matcher, ok := parsed.(Matcher)
+	return !ok || matcher.KeepsIndexes()
+}
+
+func lookupKeys(matcher Matcher, normalize bool) (keys [][sha256.Size]byte) {
+	for _, key := range matcher.LookupKeys(normalize) {
+		keys = append(keys, digestOf(key))
+	}
+	return keys
+}
