@@ -120,6 +120,37 @@ func TestProduceAndConsumeWithSchemas(t *testing.T) {
 	s.run("consume orders --decode", exitFailed, "last\n", "cannot decode the value of orders-0 at offset 5")
 }
 
+func TestSchemaFileErrors(t *testing.T) {
+	s := newSchemaShell(t)
+	for _, command := range []string{"register", "check"} {
+		s.run("schema "+command+" s - < {\n\"$schema\": \"x\",\n}", exitUsage, "line 3, column 1")
+		s.run("schema "+command+" s - < {\"type\": \"record\",", exitUsage, "invalid JSON")
+	}
+	s.run(`schema check s - < {"type":"record"}`, exitFailed, "cannot check", "Invalid schema")
+}
+
+func TestProduceSkipsBlankLinesAndOrdersKeys(t *testing.T) {
+	s := newSchemaShell(t)
+	s.run("schema register :.eu:orders-value v1.avsc", 0, "\t1\t1\t")
+	s.run("schema register orders-key key.json", 0, "\t1\t1\t")
+	s.run("produce orders -k = --key-schema latest --value-schema 1 < \n{\"z\":1.0,\"k\":2}={\"id\":1}\n \t\r\n\n", 0,
+		"1 record sent")
+	s.run("consume orders --decode -f %k|%v;", 0, `{"k":2,"z":1}|{"id":1};`)
+	s.run("produce orders -k = --value-schema latest < key=", exitFailed, "line 1")
+}
+
+func TestSchemaAudit(t *testing.T) {
+	s := newSchemaShell(t)
+	const text = `syntax = \"proto3\"; message M { map<bool, bool> m = 1; message A {} message B {} }`
+	s.run("schema register new - < "+strings.ReplaceAll(text, `\`, ""), 0)
+	s.run("schema register avro v1.avsc", 0)
+	s.run("schema audit -o json", 0, "[]")
+	s.run(`schema import - < {"schemas":[{"subject":"old","version":1,"id":9,"schemaType":"PROTOBUF","schema":"`+text+
+		`"}]}`, 0)
+	s.run("schema delete old", 0)
+	s.run("schema audit", exitFailed, "old\t1\t9\tM.A\tM.B\nold\t1\t9\tM.B\t-\n")
+}
+
 func TestSchemaExportAndImport(t *testing.T) {
 	s := newSchemaShell(t)
 	for _, line := range []string{"register gap bad.avsc", "delete gap", "delete gap --permanent",

@@ -35,7 +35,7 @@ func FuzzProxyRequest(f *testing.F) {
 		messages, err := v2.encode(t.Context(), format.encode, format.encode, nil)
 		accepted(err)
 		for _, m := range messages {
-			embedded, err := (&page{readRequest: readRequest{format: format}}).embed(m.Value, nil)
+			embedded, err := (&page{readRequest: readRequest{format: format}}).embed(m.Value, nil, "")
 			must(t, err)
 			again, err := encoder(format.encode).apply("value", embedded)
 			if err != nil || !bytes.Equal(again, m.Value) || (again == nil) != (m.Value == nil) {

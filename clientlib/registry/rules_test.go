@@ -10,6 +10,7 @@ import (
 
 	"odradek/clientlib/odradektest"
 	"odradek/clientlib/schema"
+	"odradek/clientlib/schema/formats"
 	"odradek/clientlib/schema/protobuf"
 )
 
@@ -99,5 +100,25 @@ GET /schemas/ids/1/schema?format=serialized => ` + descriptor)
 		javaScript.run(`GET /schemas/ids/1/schema?format=serialized => ` + protobuf.ForJavaScript(descriptor) + `
 POST /subjects/:.imported:s/versions ` + body + `,"id":1} => {"id":1,*map_entry*
 GET /contexts/.imported/schemas/ids/1/schema?format=serialized => ` + descriptor)
+	})
+}
+
+func TestSerdeFindsTheContextOfASubject(t *testing.T) {
+	inMemory(t, func(t *testing.T, _ *odradektest.Broker, a api) {
+		a.run(shorthands.Replace(`POST /subjects/hash/versions {"schema":'{"type":"fixed","name":"Hash","size":1}'} => *
+POST /subjects/other/versions {"schema":'"string"'} => {"id":2,*
+POST /subjects/:.eu:hash/versions {HASH} => {"id":1,*
+POST /subjects/:.eu:t-value/versions {LIST,"references":[REF]} => {"id":2,*`))
+		for _, c := range [][3]string{
+			{"", "t-value", `{"h":"\u0006abc"}`}, {"", "unknown-value", `"abc"`},
+			{"/contexts/.eu", "unknown-value", `{"h":"\u0006abc"}`},
+		} {
+			client, err := schema.NewClient(schema.ClientConfig{URL: a.url + c[0], HTTPClient: a.client})
+			must(t, err)
+			serde := schema.NewSerde(client, formats.Parse).ForSubject(c[1])
+			if got, err := serde.Decode(t.Context(), []byte("\x00\x00\x00\x00\x02\x06abc"), nil); string(got) != c[2] {
+				t.Errorf("%q: got %s, %v", c, got, err)
+			}
+		}
 	})
 }

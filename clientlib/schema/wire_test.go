@@ -23,7 +23,7 @@ func TestFrames(t *testing.T) {
 	} {
 		frame, err := ParseFrame([]byte(c.data), append([]byte(nil), c.header...))
 		payload, index, payloadErr := frame.Payload(c.kind)
-		got := fmt.Sprintf("%s %v %q", schemaKey{frame.ID, frame.GUID, frame.HasGUID}, index, payload)
+		got := fmt.Sprintf("%s %v %q", schemaKey{frame.ID, frame.GUID, frame.HasGUID, ""}, index, payload)
 		if err = errors.Join(err, payloadErr); err != nil {
 			got = err.Error()
 		} else if again := append(AppendPrefix(nil, c.kind, frame.ID, index), payload...); c.header == "" &&

@@ -1,6 +1,7 @@
 package formats
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,7 +10,7 @@ import (
 	ft "odradek/clientlib/schema/internal/formattest"
 )
 
-// BenchmarkParse reports the time for a Protobuf schema as a multiple of the time for the same records in Avro. A
+// BenchmarkParse reports the median time for a Protobuf schema as a multiple of that for the same records in Avro. A
 // registration also prints the canonical text. A stored schema is only parsed.
 func BenchmarkParse(b *testing.B) {
 	avro := schema.Source{Type: schema.Avro, Text: "[" + ft.Series(5, `{"type":"record","name":"shop.RTHIS","fields":[`+
@@ -19,15 +20,16 @@ func BenchmarkParse(b *testing.B) {
 		"FIELDS", ft.Series(10, "string field_NEXT = NEXT;", "\n"))
 	options := text + `import "confluent/meta.proto"; import "google/protobuf/timestamp.proto";
 		message T { google.protobuf.Timestamp at = 1 [(confluent.field_meta).tags = "PII"]; }`
+	descriptor := ft.Format(byType[schema.Protobuf]).Must(b, text).Serialized()
 	for _, c := range []struct {
 		name, text string
 		stored     bool
 	}{
-		{"register-text", text, false}, {"register-descriptor", ft.Format(parseProtobuf).Must(b, text).Serialized(), false},
+		{"register-text", text, false}, {"register-descriptor", descriptor, false},
 		{"register-options", options, false}, {"stored-text", text, true}, {"stored-options", options, true},
 	} {
 		b.Run(c.name, func(b *testing.B) {
-			var spent [2]time.Duration
+			var spent [2][]time.Duration
 			for b.Loop() {
 				for i, source := range []schema.Source{avro, {Type: schema.Protobuf, Text: c.text}} {
 					source.Lenient = c.stored
@@ -39,12 +41,15 @@ func BenchmarkParse(b *testing.B) {
 					if !c.stored {
 						parsed.Canonical()
 					}
-					spent[i] += time.Since(began)
+					spent[i] = append(spent[i], time.Since(began))
 				}
 			}
-			b.ReportMetric(float64(spent[1])/float64(spent[0]), "protobuf/avro")
+			b.ReportMetric(median(spent[1])/median(spent[0]), "protobuf/avro")
 		})
 	}
 }
 
-var parseProtobuf = byType[schema.Protobuf]
+func median(times []time.Duration) float64 {
+	slices.Sort(times)
+	return float64(times[len(times)/2])
+}

@@ -22,13 +22,14 @@ type loader struct {
 	started map[string]bool
 	loaded  map[string]compiledFile
 	files   *protoregistry.Files // the same files as in loaded
+	visible map[string]*visibleFile
 	// missing holds the imports without a reference. They are empty files, which is enough if nothing uses them.
 	missing []string
 }
 
 func newLoader(imports []schema.Import) *loader {
 	l := &loader{texts: map[string]string{}, started: map[string]bool{}, loaded: map[string]compiledFile{},
-		files: new(protoregistry.Files)}
+		files: new(protoregistry.Files), visible: map[string]*visibleFile{}}
 	for _, imported := range imports {
 		l.texts[imported.Name] = imported.Text
 	}

@@ -231,6 +231,11 @@ func TestImports(t *testing.T) {
 		!strings.Contains(unused.Canonical(), "absent.proto") {
 		t.Errorf("an unused import without a reference belongs only in the text:\n%s", unused.Canonical())
 	}
+	base := schema.Import{Name: "base.proto", Text: "package base; message B { extensions 1; }"}
+	format.Must(t, `import "ext.proto"; import "base.proto"; message M { optional base.B b = 1; }`, base,
+		schema.Import{Name: "ext.proto", Text: `import "base.proto"; extend base.B { optional int32 x = 1; }`})
+	ft.WantError(t, ft.Second(Parse(schema.Source{Text: `import "via.proto"; message M { optional base.B b = 1; }`,
+		Imports: []schema.Import{base, {Name: "via.proto", Text: `import "base.proto";`}}})), "unknown type base.B")
 	own := schema.Import{Name: "confluent/type/decimal.proto", Text: "package confluent.type; message Other {}"}
 	format.Must(t, `import "confluent/types/decimal.proto"; message M { optional confluent.type.Other o = 1; }`, own)
 }

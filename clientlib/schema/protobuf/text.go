@@ -87,6 +87,9 @@ func (l *loader) compileTree(tree *ast.FileNode, lenient, dropOptions bool) (par
 	for i, path := range descriptor.Dependency {
 		file, err := l.load(path)
 		if err == nil {
+			file, err = l.visiblePart(file)
+		}
+		if err == nil {
 			imports[i], err = linker.NewFileRecursive(file)
 		}
 		if err != nil {

@@ -1,0 +1,87 @@
+package registry_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"odradek/clientlib/odradektest"
+	"odradek/clientlib/schema"
+	"odradek/clientlib/schema/formats"
+)
+
+// released is what the release f2c5dfca wrote: its schemas topic, its responses to registrations of each Protobuf
+// schema as text and as a descriptor, and the records that odradek produce encoded.
+type released struct {
+	Topic         []struct{ Key, Value string }
+	Registrations []struct {
+		Subject, Query, GUID, Served string
+		Request                      json.RawMessage
+		ID, Version                  int
+	}
+	Records []struct {
+		Topic, JSON string
+		Value       []byte
+	}
+}
+
+func withReleasedData(t *testing.T, test func(*testing.T, released, api)) {
+	var data released
+	must(t, json.Unmarshal([]byte(readFile(t, "testdata/f2c5dfca.json")), &data))
+	inMemory(t, func(t *testing.T, k *odradektest.Broker, a api) {
+		for _, r := range data.Topic {
+			k.Send("_schemas", odradektest.Message{Key: []byte(r.Key), Value: []byte(r.Value)})
+		}
+		test(t, data, a)
+	})
+}
+
+func TestReleasedSchemasKeepIDsAndVersions(t *testing.T) {
+	withReleasedData(t, func(t *testing.T, data released, a api) {
+		for i, r := range data.Registrations {
+			var got schema.Schema
+			must(t, json.Unmarshal([]byte(a.send(fmt.Sprintf("GET /subjects/%s/versions/%d", r.Subject, r.Version))), &got))
+			if got.ID != r.ID || got.GUID != r.GUID || got.Text != r.Served {
+				t.Errorf("%s: got %+v", r.Subject, got)
+			}
+			response := a.send("POST /subjects/" + r.Subject + "/versions" + r.Query + " " + string(r.Request))
+			same := strings.HasPrefix(response, fmt.Sprintf(`{"id":%d,"version":%d,`, r.ID, r.Version))
+			// The producer of this descriptor wrote indexes that contradict the stored text.
+			isDescriptor := !strings.Contains(string(r.Request), ";") && strings.Contains(string(r.Request), "PROTOBUF")
+			if r.Subject == "map-first-value" && isDescriptor {
+				if !strings.Contains(response, `"version":2,`) || !strings.Contains(response, "map_entry") {
+					t.Errorf("%s needs a new version, and got %s", r.Subject, response)
+				}
+				continue
+			}
+			if !same {
+				t.Errorf("%s: registering %s again gives %s", r.Subject, r.Request, response)
+			}
+			// The text of map-first equals that of map-last now, and a descriptor's group has an index of its own.
+			if r.Query == "" && r.Subject != "map-first-value" && !(r.Subject == "group-last-value" && isDescriptor) {
+				response = a.send(fmt.Sprintf("POST /subjects/copy%d/versions %s", i, r.Request))
+				if !strings.HasPrefix(response, fmt.Sprintf(`{"id":%d,`, r.ID)) {
+					t.Errorf("%s: another subject gets %s", r.Subject, response)
+				}
+			}
+		}
+	})
+}
+
+func TestReleasedRecordsStayReadable(t *testing.T) {
+	withReleasedData(t, func(t *testing.T, data released, a api) {
+		client, err := schema.NewClient(schema.ClientConfig{URL: a.url, HTTPClient: a.client})
+		must(t, err)
+		serde := schema.NewSerde(client, formats.Parse)
+		for _, r := range data.Records {
+			want := r.JSON
+			if r.Topic == "map-first" && want == `{"item":"x"}` { // the two meanings conflict, and Java's applies
+				want = `{"reason":"x"}`
+			}
+			if got, err := serde.ForSubject(r.Topic+"-value").Decode(t.Context(), r.Value, nil); string(got) != want {
+				t.Errorf("%s: got %s, %v, want %s", r.Topic, got, err, want)
+			}
+		}
+	})
+}
