@@ -34,7 +34,7 @@ var (
 		"config describe", "config explain", "config show", "console", "consume", "doctor", "dump", "export",
 		"group describe", "group list", "produce", "profile add", "profile list", "profile use",
 		"quorum status", "quota list", "recording save", "replay", "serve", "sim", "sim shrink", "test-broker",
-		"schema check", "schema export", "schema get", "schema list",
+		"schema audit", "schema check", "schema export", "schema get", "schema list",
 		"backup create", "backup list", "tier status", "tier verify",
 		"topic create", "topic describe", "topic list", "txn describe", "txn find-hanging", "txn list", "version",
 	}

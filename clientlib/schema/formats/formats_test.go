@@ -10,8 +10,8 @@ import (
 	ft "odradek/clientlib/schema/internal/formattest"
 )
 
-// BenchmarkParse reports the median time for a Protobuf schema as a multiple of that for the same records in Avro. A
-// registration also prints the canonical text. A stored schema is only parsed.
+// BenchmarkParse reports the time for a Protobuf schema as a multiple of that for the same records in Avro. It takes
+// the shortest times, which other programs affect least. A registration also prints the canonical text.
 func BenchmarkParse(b *testing.B) {
 	avro := schema.Source{Type: schema.Avro, Text: "[" + ft.Series(5, `{"type":"record","name":"shop.RTHIS","fields":[`+
 		"FIELDS]}", ",") + "]"}
@@ -44,12 +44,7 @@ func BenchmarkParse(b *testing.B) {
 					spent[i] = append(spent[i], time.Since(began))
 				}
 			}
-			b.ReportMetric(median(spent[1])/median(spent[0]), "protobuf/avro")
+			b.ReportMetric(float64(slices.Min(spent[1]))/float64(slices.Min(spent[0])), "protobuf/avro")
 		})
 	}
-}
-
-func median(times []time.Duration) float64 {
-	slices.Sort(times)
-	return float64(times[len(times)/2])
 }

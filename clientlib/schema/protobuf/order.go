@@ -38,7 +38,7 @@ func gather[K comparable](fields []*fieldProto, key func(*fieldProto) K, then fu
 }
 
 // orderDeclarations puts oneofs after the other fields, and merges the extensions of each message.
-func orderDeclarations(s scope, normalize bool, syntax protoreflect.Syntax) {
+func orderDeclarations(s scope, normalize bool) {
 	fields, then := s.message.GetField(), func(_, _ *fieldProto) int { return 0 }
 	if normalize {
 		then = byNumber
@@ -47,7 +47,7 @@ func orderDeclarations(s scope, normalize bool, syntax protoreflect.Syntax) {
 		sortRanges(s.message.GetExtensionRange())
 		slices.Sort(s.message.GetReservedName())
 		for _, enum := range s.enums {
-			sortEnum(enum, syntax)
+			sortEnum(enum)
 		}
 	}
 	stablePartition(fields, inOneof)
@@ -61,13 +61,14 @@ func sortRanges[R interface{ GetStart() int32 }](ranges []R) {
 	slices.SortFunc(ranges, func(a, b R) int { return cmp.Compare(a.GetStart(), b.GetStart()) })
 }
 
-func sortEnum(enum *descriptorpb.EnumDescriptorProto, syntax protoreflect.Syntax) {
+func sortEnum(enum *descriptorpb.EnumDescriptorProto) {
+	startsWithZero := enum.Value[0].GetNumber() == 0
 	sortRanges(enum.ReservedRange)
 	slices.Sort(enum.ReservedName)
 	slices.SortFunc(enum.Value, func(a, b *descriptorpb.EnumValueDescriptorProto) int {
 		return cmp.Or(cmp.Compare(a.GetNumber(), b.GetNumber()), strings.Compare(a.GetName(), b.GetName()))
 	})
-	if syntax != protoreflect.Proto2 { // an open enum must start with zero
+	if startsWithZero { // as proto3 and map values require
 		stablePartition(enum.Value, func(v *descriptorpb.EnumValueDescriptorProto) bool { return v.GetNumber() != 0 })
 	}
 }

@@ -39,7 +39,7 @@ func (s *parsed) print(f form) (_ string, err error) {
 	orderImports(descriptor, f.normalize)
 	l := layout{form: f, implicit: s.file.implicit}
 	eachScope(descriptor, func(sc scope) {
-		orderDeclarations(sc, f.normalize, s.file.Syntax())
+		orderDeclarations(sc, f.normalize)
 		l.arrange(sc)
 	})
 	descriptor.SourceCodeInfo = &descriptorpb.SourceCodeInfo{Location: l.locations}
@@ -53,10 +53,10 @@ func (s *parsed) print(f form) (_ string, err error) {
 }
 
 // needsSecondCompile reports whether to compile the canonical text before a registry stores it. A descriptor has not
-// passed the compiler's checks yet, and the printer is not reliable for the values of custom options and features.
+// passed the compiler's checks yet, and the printer is not reliable for features, or for an extension or an Any inside
+// the value of an option.
 func needsSecondCompile(file compiledFile, source, canonical string) bool {
-	return !strings.ContainsAny(source, ";{") || file.Syntax() == protoreflect.Editions ||
-		strings.Contains(canonical, "(.") || strings.Contains(canonical, "default = ")
+	return !strings.ContainsAny(source, ";{") || file.Syntax() == protoreflect.Editions || strings.Contains(canonical, "]:")
 }
 
 // fixExtensionNames removes the leading dot that the printer gives an extension inside an option's value, where the

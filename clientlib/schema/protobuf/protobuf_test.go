@@ -116,6 +116,28 @@ func TestPrintingKeepsMessageIndexes(t *testing.T) {
 	ft.WantError(t, ft.Second(original.RecordName([]int{0, 9})), "no message at the index [0 9]")
 }
 
+// Most texts are compiled only once, so the printer must be right for every kind of value.
+func TestOptionValuesSurvivePrinting(t *testing.T) {
+	for kind, values := range map[string][]string{
+		"string": {`""`, `"\"'\\\n\001é😀]"`}, "bytes": {`"\377\000?"`}, "bool": {"false"}, "E": {"N", "inf"},
+		"int64": {"-9223372036854775808"}, "uint64": {"18446744073709551615"}, "sfixed32": {"-1"},
+		"float": {"inf", "-inf", "nan", "1e38"}, "double": {"-inf", "nan", "5e-324", "1e308", "100000000"},
+	} {
+		for _, value := range values {
+			text := strings.NewReplacer("KIND", kind, "VALUE", value).Replace(`package a.a;
+				import "google/protobuf/descriptor.proto"; import "confluent/meta.proto";
+				enum E { Z = 0; N = -1; inf = 2; }
+				message V { optional KIND v = 1 [default = VALUE]; repeated KIND l = 2; map<int32, KIND> m = 3;
+					repeated V n = 4; optional group G = 5 { optional KIND v = 1; } }
+				extend google.protobuf.FieldOptions { repeated KIND s = 5000; optional V o = 5001; }
+				message M { optional int32 f = 1 [(s) = VALUE, (s) = VALUE, (confluent.field_meta).doc = "d", (o) = {
+					v: VALUE l: [VALUE, VALUE] m { key: -1 value: VALUE } n { v: VALUE } n {} G { v: VALUE } }]; }`)
+			format.Must(t, text)
+			format.CheckProperties(t, text, nil)
+		}
+	}
+}
+
 func TestInvalid(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("local.proto", []byte(proto3("message Local {}")), 0o600); err != nil {
