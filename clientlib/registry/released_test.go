@@ -41,7 +41,8 @@ func TestReleasedSchemasKeepIDsAndVersions(t *testing.T) {
 	withReleasedData(t, func(t *testing.T, data released, a api) {
 		for i, r := range data.Registrations {
 			var got schema.Schema
-			must(t, json.Unmarshal([]byte(a.send(fmt.Sprintf("GET /subjects/%s/versions/%d", r.Subject, r.Version))), &got))
+			stored := a.send(fmt.Sprintf("GET /subjects/%s/versions/%d", r.Subject, r.Version))
+			must(t, json.Unmarshal([]byte(stored), &got))
 			if got.ID != r.ID || got.GUID != r.GUID || got.Text != r.Served {
 				t.Errorf("%s: got %+v", r.Subject, got)
 			}

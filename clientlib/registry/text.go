@@ -65,7 +65,7 @@ func (c *call) formatText(v *state.Version) (string, *state.Error) {
 	parsed, err := c.store.Parsed(c.store.View(), v)
 	switch {
 	case err != nil && converts:
-		return v.Text, state.Errorf(state.InvalidSchema, "Invalid schema: cannot convert schema %d to the format %s: %v",
+		return v.Text, state.Errorf(state.InvalidSchema, "Invalid schema: cannot convert schema %d to %s: %v",
 			v.ID, format, err)
 	case err != nil:
 		return v.Text, nil

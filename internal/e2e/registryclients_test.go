@@ -41,7 +41,8 @@ func TestOutsideRegistryJavaScript(t *testing.T) {
 		env: []string{"NODE_PATH=" + tool(t, "client-tools", "js-registry")}}
 	n, url := startWithRegistry(t)
 	const want = "book references=1"
-	js.answers(t, [][2]string{{"avro", want}, {"json", want}, {"protobuf", want}}, n.address, url)
+	js.answers(t, [][2]string{{"avro", want}, {"json", want}, {"protobuf", want}, {"nested", "Placed"}},
+		n.address, url)
 }
 
 // franzCase has an order schema that references an item schema. franz-go has no codecs, so the payload is given.

@@ -228,7 +228,8 @@ func (d *decision) listOwnReferrers() *Error {
 	}
 	var ids []int32
 	for dependent := range d.view.dependents(version) {
-		if referrer := dependent.referrer; (!referrer.Deleted || d.request.Deleted) && d.allows(Describe, referrer.Subject) {
+		referrer := dependent.referrer
+		if (!referrer.Deleted || d.request.Deleted) && d.allows(Describe, referrer.Subject) {
 			ids = append(ids, referrer.ID)
 		}
 	}

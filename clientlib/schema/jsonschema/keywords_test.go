@@ -29,7 +29,7 @@ func TestInvalidKeywordStopsValidation(t *testing.T) {
 		propertyNames if then else allOf anyOf oneOf not unevaluatedItems unevaluatedProperties dependencies`)
 	for _, keyword := range keywords {
 		invalid := 0
-		for _, value := range []string{`null`, `"5"`, `-1`, `1.5`, `2`, `true`, `[1]`, `["a"]`, `[{}]`, `{"a":1}`, `{}`} {
+		for value := range strings.FieldsSeq(`null "5" -1 1.5 2 true [1] ["a"] [{}] {"a":1} {}`) {
 			text := fmt.Sprintf(`{%s,"properties":{"a b/c":{%q:%s}}}`, draft2020, keyword, value)
 			strict, got := format.Error(text), validateStored(t, text, `{}`)
 			if strict != nil {
@@ -87,7 +87,8 @@ func TestUnsupportedPatternStopsValidation(t *testing.T) {
 func TestPatternsMeanWhatTheyDoInECMAScript(t *testing.T) {
 	for _, c := range [][3]string{ // a pattern, a text that matches, and one that does not
 		{`^\s$`, "\u00a0", "a"}, {`^\S$`, "a", "\u2003"}, {`^[\s\S]$`, "\v", "ab"}, {`^[^\S]$`, "\ufeff", "é"},
-		{`^.$`, "😀", "\r"}, {`^[.]$`, ".", "a"}, {`^\.\\s$`, `.\s`, `a\s`}, {`^[^]$`, "\n", ""}, {`^a[]?$`, "a", "a]"},
+		{`^.$`, "😀", "\r"}, {`^[.]$`, ".", "a"}, {`^\.\\s$`, `.\s`, `a\s`}, {`^[^]$`, "\n", ""},
+		{`^a[]?$`, "a", "a]"},
 		{`^\ud83d\ude00$`, "😀", "a"}, {`^\u{1F600}$`, "😀", "a"}, {`^\cJ$`, "\n", "J"}, {`^[\b]$`, "\b", "b"},
 		{`^[a[].$`, "[a", "[\r"}, {`^[[:alpha:].]$`, ".", "1"},
 	} {

@@ -14,7 +14,8 @@ func TestEveryFormKeepsItsMeaningOrIsRejected(t *testing.T) {
 	for value, want := range map[string]string{ // "" means rejected
 		`"i":"12"`: `"i":12`, `"i":1e2`: `"i":100`, `"i":1.5`: "", `"i":2147483648`: "", `"i":""`: "", `"i":true`: "",
 		`"u":18446744073709551615`: `"u":"18446744073709551615"`, `"u":-1`: "", `"f":1e39`: "", `"b":1`: "",
-		`"b":"true"`: "", `"s":1`: "", `"s":"\ud800"`: "", `"y":"a b"`: "", `"e":2`: `"e":"B"`, `"e":3`: "", `"e":"C"`: "",
+		`"b":"true"`: "", `"s":1`: "", `"s":"\ud800"`: "", `"y":"a b"`: "", `"e":2`: `"e":"B"`,
+		`"e":3`: "", `"e":"C"`: "",
 		`"l":[1,3]`: "", `"l":1`: "", `"m":{"1":3}`: "", `"m":{"1":1,"1":2}`: "", `"m":{"1":1,"01":2}`: "",
 		`"n":{"e":9}`: "", `"i":1,"i":2`: "", `"p":1,"q":2`: "", `"t":"1970-01-01T00:00:01"`: "", `"t":1`: "",
 		`"t":"1970-01-01T01:00:01+01:00"`: `"t":"1970-01-01T00:00:01Z"`, `"t":"1970-01-01T00:00:00.0000000001Z"`: "",
@@ -26,7 +27,8 @@ func TestEveryFormKeepsItsMeaningOrIsRejected(t *testing.T) {
 	}
 	want, _ := s.Encode([]byte(`{"i":1,"m":{"1":1,"2":2,"3":1},"p":1}`), nil)
 	for range 20 {
-		if got, _ := s.Encode([]byte(`{"p":"1","m":{"3":"A","2":"B","1":1},"i":1.0}`), nil); string(got) != string(want) {
+		got, _ := s.Encode([]byte(`{"p":"1","m":{"3":"A","2":"B","1":1},"i":1.0}`), nil)
+		if string(got) != string(want) {
 			t.Fatalf("equal values have the bytes %x and %x", got, want)
 		}
 	}

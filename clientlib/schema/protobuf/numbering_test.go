@@ -105,21 +105,24 @@ func checkConsumers(t *testing.T, producer, served string, written indexes) {
 		}
 		for consumer, read := range consumers {
 			if !slices.Equal(read[name], index) {
-				t.Fatalf("%s writes %s as %v, and %s has %v in\n%s", producer, name, index, consumer, read[name], served)
+				t.Fatalf("%s writes %s as %v, and %s has %v in\n%s", producer, name, index, consumer, read[name],
+					served)
 			}
 		}
 		ours, err := s.MessageIndex(name)
 		if read, _ := s.RecordName(index); read != name || !slices.Equal(ours, index) {
-			t.Fatalf("%s writes %s as %v; we read %s, and write %v (%v) for\n%s", producer, name, index, read, ours, err,
-				served)
+			t.Fatalf("%s writes %s as %v; we read %s, and write %v (%v) for\n%s", producer, name, index, read, ours,
+				err, served)
 		}
 	}
 }
 
 func TestEveryOrderOfDeclarationsKeepsMessageIndexes(t *testing.T) {
-	parts := []string{"message A {}", "message B { map<int32, A> inner = 1; message C {} }", "map<string, B> labels = 1;"}
+	parts := []string{"message A {}", "message B { map<int32, A> inner = 1; message C {} }",
+		"map<string, B> labels = 1;"}
 	var orders [][]string
-	for _, last := range []string{"optional group G = 2 {}", "oneof o { A a = 3; group G = 2 {} }", "optional A g = 2;"} {
+	for _, last := range []string{"optional group G = 2 {}", "oneof o { A a = 3; group G = 2 {} }",
+		"optional A g = 2;"} {
 		orders = slices.AppendSeq(orders, permutations(append(slices.Clone(parts), last)))
 	}
 	for i, order := range orders {
@@ -138,7 +141,8 @@ func TestEveryOrderOfDeclarationsKeepsMessageIndexes(t *testing.T) {
 
 		const value = `{"labels":{"k":{}},"g":{}}`
 		want, _ := fromText.Encode([]byte(value), nil)
-		if got, err := format.Must(t, fromDescriptor.Canonical()).Encode([]byte(value), nil); string(got) != string(want) {
+		got, err := format.Must(t, fromDescriptor.Canonical()).Encode([]byte(value), nil)
+		if string(got) != string(want) {
 			t.Fatalf("got %x, %v, want %x from\n%s", got, err, want, fromDescriptor.Canonical())
 		}
 		sameIndexes, inText, inCode := true, countText(text), countDescriptor(t, descriptor, false)
@@ -164,7 +168,8 @@ func TestOrderThatHasNoMeaningIsNotIdentity(t *testing.T) {
 		template string
 		parts    []string
 	}{
-		{"message M { %s }", []string{"optional A a = 1;", "oneof o { A b = 2; }", "message A {}", "enum E { X = 0; }"}},
+		{"message M { %s }", []string{"optional A a = 1;", "oneof o { A b = 2; }", "message A {}",
+			"enum E { X = 0; }"}},
 		{"message M { %s }", []string{"map<string, int32> tags = 1;", "message A {}", "reserved 5;", "extensions 9;"}},
 		{"%s", []string{`import "google/protobuf/any.proto";`, `import public "google/protobuf/empty.proto";`,
 			"message M {}", "enum E { X = 0; }"}},

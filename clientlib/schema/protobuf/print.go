@@ -56,7 +56,8 @@ func (s *parsed) print(f form) (_ string, err error) {
 // passed the compiler's checks yet, and the printer is not reliable for features, or for an extension or an Any inside
 // the value of an option.
 func needsSecondCompile(file compiledFile, source, canonical string) bool {
-	return !strings.ContainsAny(source, ";{") || file.Syntax() == protoreflect.Editions || strings.Contains(canonical, "]:")
+	return !strings.ContainsAny(source, ";{") || file.Syntax() == protoreflect.Editions ||
+		strings.Contains(canonical, "]:")
 }
 
 // fixExtensionNames removes the leading dot that the printer gives an extension inside an option's value, where the
@@ -92,7 +93,8 @@ func (l *layout) arrange(s scope) {
 	marked := map[*messageProto]bool{}
 	for _, message := range declared {
 		if owner := owners[message.GetName()]; isGroup(owner) {
-			owner.Type, marked[message] = descriptorpb.FieldDescriptorProto_TYPE_MESSAGE.Enum(), l.groups != unmarkedGroups
+			owner.Type = descriptorpb.FieldDescriptorProto_TYPE_MESSAGE.Enum()
+			marked[message] = l.groups != unmarkedGroups
 		} else if isEntry(message) {
 			spellOutEntry(message)
 		}
@@ -143,8 +145,9 @@ func (l *layout) split(s scope, owners map[string]*fieldProto) (declared []*mess
 // spellOutEntry makes the printer treat a map entry as an ordinary message that has the option map_entry.
 func spellOutEntry(entry *messageProto) {
 	entry.Options.MapEntry = nil
+	name := &descriptorpb.UninterpretedOption_NamePart{NamePart: new("map_entry"), IsExtension: new(false)}
 	entry.Options.UninterpretedOption = []*descriptorpb.UninterpretedOption{{
-		Name:            []*descriptorpb.UninterpretedOption_NamePart{{NamePart: new("map_entry"), IsExtension: new(false)}},
+		Name:            []*descriptorpb.UninterpretedOption_NamePart{name},
 		IdentifierValue: new("true"),
 	}}
 }

@@ -93,7 +93,8 @@ func TestNormalize(t *testing.T) {
 	if unsorted.Normalized() != sorted.Canonical() || unsorted.Canonical() == sorted.Canonical() {
 		t.Errorf("got\n%s\nwant\n%s", unsorted.Normalized(), sorted.Canonical())
 	}
-	unsorted = format.Must(t, proto3(`enum E { Z = 0; B = 2; A = -1; reserved 9, 7; } message M { reserved "b", "a"; }`))
+	unsorted = format.Must(t, proto3(`enum E { Z = 0; B = 2; A = -1; reserved 9, 7; }
+		message M { reserved "b", "a"; }`))
 	sorted = format.Must(t, proto3(`enum E { Z = 0; A = -1; B = 2; reserved 7, 9; } message M { reserved "a", "b"; }`))
 	if unsorted.Normalized() != sorted.Canonical() {
 		t.Errorf("got\n%s\nwant\n%s", unsorted.Normalized(), sorted.Canonical())

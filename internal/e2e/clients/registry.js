@@ -32,6 +32,17 @@ async function roundTrip(topic, serializer, Deserializer, value) {
   await Promise.all([producer.disconnect(), consumer.disconnect()])
 }
 
+// Prints the message that Java's deserializer would find at the index which this library writes.
+async function nestedAfterMap() {
+  const Event = createFileRegistry(fromJson(FileDescriptorSetSchema, schemas.NESTED)).getMessage('Order.Placed')
+  const serializer = new sr.ProtobufSerializer(registry(), VALUE, { autoRegisterSchemas: true })
+  serializer.registry.add(Event)
+  const value = await serializer.serialize('nested', create(Event))
+  const { schema } = await registry().getLatestSchemaMetadata('nested-value')
+  const declared = [...schema.matchAll(/message (\w+)/g)].slice(1)
+  console.log(`nested\t${declared[value[7] / 2][1]}`)
+}
+
 async function main() {
   const latest = { useLatestVersion: true, validate: true }
   await register('avro', 'AVRO')
@@ -42,6 +53,7 @@ async function main() {
   const serializer = new sr.ProtobufSerializer(registry(), VALUE, { autoRegisterSchemas: true })
   serializer.registry.add(Order)
   await roundTrip('protobuf', serializer, sr.ProtobufDeserializer, create(Order, order))
+  await nestedAfterMap()
 }
 
 main().catch((error) => {
