@@ -1,4 +1,4 @@
-# See docs/operations/kubernetes.md. An unknown or invalid value fails the install.
+# See docs/operations/kubernetes.md. An invalid value fails the install, and an unknown one causes a warning.
 
 # Cluster ID (required). Never change it after the first install. To generate one, run:
 #   head -c 16 /dev/urandom | basenc --base64url | head -c 22

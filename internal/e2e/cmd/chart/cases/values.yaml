@@ -41,31 +41,31 @@
     - 'RETENTION_HOURS, value: "720"'
     - 'SEGMENT_BYTES, value: "1048576"'
   lacks: [BROKER_RACK]
-- {short: true, values: "config: {log.retention.hour: 1}", error: is not a broker property}
-- {values: "config: {retention.ms: 1}", error: is not a broker property}
-- {values: "config: {listener.name.clients.ssl.clientauth: required}", error: is not a broker property}
-- {values: "config: {listener.name.client.ssl.client.auth: required}", error: applies to no listener}
+- {short: true, values: "config: {log.retention.hour: 1}", has: [WARNING, is not a broker property]}
+- {values: "config: {retention.ms: 1}", has: [WARNING, is not a broker property]}
+- {values: "config: {listener.name.clients.ssl.clientauth: required}", has: [WARNING, is not a broker property]}
+- {values: "config: {listener.name.client.ssl.client.auth: required}", has: [WARNING, applies to no listener]}
 - {short: true, values: "config: {log.retention.hours: 30d}", error: expected an integer}
 - {values: "config: {num.partitions: 1.5}", error: expected an integer}
 - {values: "config: {num.partitions: 0}", error: expected an integer from 1}
 - {values: "config: {log.retention.ms: '9223372036854775808'}", error: expected an integer}
-- {values: "config: {log.retention.ms: 9007199254740993}", error: quote it}
-- {values: "config: {cluster.name: 1.10}", error: quote it}
-- {values: "config: {ssl.key.password: no}", error: quote it}
+- {values: "config: {log.retention.ms: 9007199254740993}", has: [WARNING, quote it]}
+- {values: "config: {cluster.name: 1.10}", has: [WARNING, quote it]}
+- {values: "config: {ssl.key.password: no}", has: [WARNING, quote it]}
 - {values: "config: {log.cleaner.min.cleanable.ratio: 50}", error: from 0 to 1}
 - {values: "config: {delete.topic.enable: 1}", error: true or false}
 - {values: "config: {log.cleanup.policy: [compact, remove]}", error: expected one of}
 - {values: "config: {log.preallocate: true}", error: no other value}
 - {values: "config: {num.partitions: [1, 2]}", error: not a list}
 - {values: "config: {super.users: [{User: a}]}", error: must be strings}
-- {values: "config: {num.partitions: 1}", flags: [--set, config.num.partitions=2], error: two different values}
+- {values: "config: {num.partitions: 1}", flags: [--set, config.num.partitions=2], has: [overrides the nested]}
 
 # Properties that cannot work in a pod.
 - {short: true, values: "config: {log.dirs: /data}", error: not on a writable volume}
 - {values: "config: {metadata.log.dir: /var/lib/odradek/../metadata}", error: not on a writable volume}
-- {values: "config: {recorder.path: /etc/odradek/client}", error: not on a writable volume}
-- {values: "config: {admin.token.file: /etc/odradek/token}", error: not on a volume}
-- {short: true, values: "config: {log.dir: /var/lib/odradek/a}", error: set log.dirs}
+- {values: "config: {recorder.path: /etc/odradek/client}", has: [WARNING, not on a writable volume]}
+- {values: "config: {admin.token.file: /etc/odradek/token}", has: [WARNING, not on a volume]}
+- {short: true, values: "config: {log.dir: /var/lib/odradek/a}", has: [WARNING, set log.dirs]}
 - {values: "config: {node.id: 1}", error: from the name of its pod}
 - {values: "config: {admin.listener: ''}", error: the probes need admin.listener}
 - {values: "config: {admin.listener: ':9092'}", error: both use port 9092}
@@ -81,8 +81,8 @@
   error: would deny the nodes
 
 # Other values.
-- {short: true, values: "nodeSelectors: {a: b}", error: nodeSelectors}
-- {values: "tls: {secretName: a}", error: secretName}
+- {short: true, values: "nodeSelectors: {a: b}", has: [WARNING, nodeSelectors]}
+- {values: "tls: {secretName: a}", has: [WARNING, secretName]}
 - {values: "podSecurityContext: {runAsUsr: 1}", error: runAsUsr}
 - {values: "external: {type: Ingress}", error: type}
 - {flags: [--set, clusterId=], error: clusterId is required}

@@ -1,7 +1,23 @@
 {{/*
-odradek.flatten copies config into the model's flat map user. `--set config.log.retention.hours=24` creates nested maps,
-so it joins their keys with dots. It takes (list MODEL PREFIX MAP).
+odradek.config copies config into the model's flat map user. A dotted key overrides a nested one, which
+`--set config.log.retention.hours=24` creates.
 */}}
+{{- define "odradek.config" }}
+{{- $_ := set . "nested" dict }}
+{{- include "odradek.flatten" (list . "" .values.config) }}
+{{- $dotted := deepCopy .user }}
+{{- range $key, $p := .nested }}
+  {{- if hasKey $dotted $key }}
+    {{- if ne (get $dotted $key) $p.text }}
+      {{- include "odradek.warn" (list $ (printf "config: the dotted key %s overrides the nested one" $key)) }}
+    {{- end }}
+  {{- else if not (include "odradek.withholds" (list $ $dotted $p)) }}
+    {{- include "odradek.accept" (list $ $p) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* odradek.flatten accepts the dotted keys, and collects the nested ones. It takes (list MODEL PREFIX MAP). */}}
 {{- define "odradek.flatten" }}
 {{- $m := index . 0 }}
 {{- $prefix := index . 1 }}
@@ -13,58 +29,69 @@ so it joins their keys with dots. It takes (list MODEL PREFIX MAP).
   {{- else if not (kindIs "map" $value) }}
     {{- $p := dict "key" $key }}
     {{- include "odradek.describe" (list $m $p) }}
-    {{- $text := include "odradek.text" (list $p $value) }}
-    {{- if and (hasKey $m.user $key) (ne (get $m.user $key) $text) }}
-      {{- fail (printf "config: %s has two different values; to override a dotted key, write --set 'config.%s=VALUE'"
-        $key (replace "." "\\." $key)) }}
+    {{- $_ := set $p "text" (include "odradek.text" (list $p $value)) }}
+    {{- if eq (include "odradek.escape" (list $m $p $p.text)) (replace "$" "$$" $p.text) }}
+      {{- include "odradek.checkValue" (list $p (trim $p.text)) }}
     {{- end }}
-    {{- if eq (include "odradek.escape" (list $m $p $text)) (replace "$" "$$" $text) }}
-      {{- include "odradek.checkValue" (list $p (trim $text)) }}
-    {{- end }}
-    {{- $_ := set $m.user $key $text }}
-    {{- if $p.ignored }}{{ $_ := set $m "ignored" (append $m.ignored $key) }}{{ end }}
+    {{- if $prefix }}{{ $_ := set $m.nested $key $p }}{{ else }}{{ include "odradek.accept" (list $m $p) }}{{ end }}
   {{- else if hasKey $m.table $key }}
-    {{- fail (printf "config: %s is an empty map; set a value, or null to remove the property" $key) }}
+    {{- include "odradek.warn" (list $m (printf "config: %s is an empty map, and has no effect" $key)) }}
   {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* odradek.accept passes a property to the nodes, unless they would reject it. It takes (list MODEL PROPERTY). */}}
+{{- define "odradek.accept" }}
+{{- $m := index . 0 }}
+{{- $p := index . 1 }}
+{{- with $p.error }}{{ fail . }}{{ end }}
+{{- if $p.unknown }}
+  {{- include "odradek.warn" (list $m (printf
+    "config: %s is not a broker property; run `odradek config explain %[1]s` for a suggestion" $p.key)) }}
+{{- else if $p.changed }}
+  {{- include "odradek.warn" (list $m (printf
+    "config: YAML may have changed the value of %s; quote it, or use --set-string" $p.key)) }}
+{{- end }}
+{{- $_ := set $m.user $p.key $p.text }}
+{{- if $p.ignored }}{{ $_ := set $m "ignored" (append $m.ignored $p.key) }}{{ end }}
 {{- end }}
 
 {{/* odradek.describe adds the row of files/properties.json to a map with a key. It takes (list MODEL MAP). */}}
 {{- define "odradek.describe" }}
 {{- $m := index . 0 }}
 {{- $p := index . 1 }}
-{{- $base := regexReplaceAll "^(listener\\.name\\.[^.]+\\.)?((plain|scram-sha-(256|512)|oauthbearer)\\.)?" $p.key "" }}
-{{- if not (hasKey $m.table $base) }}
-  {{- fail (printf "config: %s is not a broker property; run `odradek config explain %[1]s` for a suggestion" $p.key) }}
-{{- end }}
-{{- $_ := merge $p (get $m.table $base) (dict "base" $base) }}
+{{- $prefixes := "^(listener\\.name\\.[^.]+\\.)?((plain|scram-sha-(256|512)|oauthbearer|gssapi)\\.)?" }}
+{{- $base := regexReplaceAll $prefixes $p.key "" }}
+{{- $_ := merge $p (get $m.table $base | default (dict "type" "list" "unknown" true)) (dict "base" $base) }}
 {{- if and (ne $base $p.key) (not (regexMatch "^(ssl\\.|sasl\\.|connections\\.max\\.reauth\\.ms$)" $base)) }}
-  {{- $_ := set $p "ignored" true }}
+  {{- $_ := set $p "ignored" (not $p.unknown) }}
 {{- end }}
 {{- end }}
 
-{{/* odradek.text prints a YAML value in the syntax of server.properties. It takes (list PROPERTY VALUE). */}}
+{{/*
+odradek.text prints a YAML value in the syntax of server.properties, and may set the property's error or changed. It
+takes (list PROPERTY VALUE).
+*/}}
 {{- define "odradek.text" }}
 {{- $p := index . 0 }}
 {{- $value := index . 1 }}
 {{- $freeText := and (has $p.type (list "string" "password" "list")) (not $p.values) }}
-{{- $quoteIt := printf "config: YAML has changed the value of %s; quote it, or use --set-string" $p.key }}
 {{- if kindIs "slice" $value }}
   {{- $separator := get (dict "super.users" ";" "console.oidc.scope" " " "ssl.principal.mapping.rules" ","
     "listener.security.protocol.map" "," "max.connections.per.ip.overrides" ",") $p.base }}
   {{- if not (or $separator (eq $p.type "list")) }}
-    {{- fail (printf "config: %s takes one value, not a list" $p.key) }}
+    {{- $_ := set $p "error" (printf "config: %s takes one value, not a list" $p.key) }}
   {{- end }}
   {{- $items := list }}
   {{- range $value }}
-    {{- if has (kindOf .) (list "map" "slice" "invalid") }}
-      {{- fail (printf "config: the items of %s must be strings; quote each item" $p.key) }}
+    {{- if and (has (kindOf .) (list "map" "slice" "invalid")) (not $p.unknown) }}
+      {{- $_ := set $p "error" (printf "config: the items of %s must be strings; quote each item" $p.key) }}
     {{- end }}
     {{- $items = append $items (include "odradek.text" (list $p .)) }}
   {{- end }}
   {{- join ($separator | default ",") $items }}
 {{- else if kindIs "bool" $value }}
-  {{- if $freeText }}{{ fail $quoteIt }}{{ end }}
+  {{- $_ := set $p "changed" $freeText }}
   {{- ternary "off" (toString $value) (and (not $value) (has "off" ($p.values | default list))) }}
 {{- else if not (kindIs "float64" $value) }}
   {{- toString $value }}
@@ -77,11 +104,12 @@ so it joins their keys with dots. It takes (list MODEL PREFIX MAP).
 {{- else if and (eq $p.type "integer") (ne (floor $value) $value) }}
   {{- toString $value }}
 {{- else }}
-  {{- fail $quoteIt }}
+  {{- $_ := set $p "changed" true }}
+  {{- ternary (int64 $value) $value (eq (float64 (int64 $value)) $value) }}
 {{- end }}
 {{- end }}
 
-{{/* odradek.checkValue rejects a value that the node would reject. It takes (list PROPERTY TEXT). */}}
+{{/* odradek.checkValue sets the error of a value that the node would reject. It takes (list PROPERTY TEXT). */}}
 {{- define "odradek.checkValue" }}
 {{- $p := index . 0 }}
 {{- $text := regexReplaceAll "^(?:\"([^\"]*)\"|'([^']*)')$" (index . 1) "${1}${2}" }}
@@ -114,7 +142,9 @@ so it joins their keys with dots. It takes (list MODEL PREFIX MAP).
     {{- end }}
   {{- end }}
 {{- end }}
-{{- if $expected }}{{ fail (printf "config: invalid value %s=%s; expected %s" $p.key $text $expected) }}{{ end }}
+{{- if and $expected (not $p.error) }}
+  {{- $_ := set $p "error" (printf "config: invalid value %s=%s; expected %s" $p.key $text $expected) }}
+{{- end }}
 {{- end }}
 
 {{/*

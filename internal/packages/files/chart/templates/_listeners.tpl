@@ -114,8 +114,8 @@ advertised.listeners and listener.security.protocol.map override the chart's ent
 {{- range $key, $_ := .user }}
   {{- $name := regexFind "^listener\\.name\\.[^.]+" $key | trimPrefix "listener.name." | upper }}
   {{- if and $name (not (or (hasKey $.byName $name) (has $name $controllers) (eq $name "EXTERNAL"))) }}
-    {{- fail (printf "config: %s applies to no listener; the listeners are %s" $key
-      (keys $.byName | sortAlpha | join ", ")) }}
+    {{- include "odradek.warn" (list $ (printf "config: %s applies to no listener; the listeners are %s" $key
+      (keys $.byName | sortAlpha | join ", "))) }}
   {{- end }}
 {{- end }}
 {{- $_ := set . "controller" (first $controllers) }}
@@ -146,7 +146,7 @@ advertised.listeners and listener.security.protocol.map override the chart's ent
 {{- if and $tls (not (or $ownKeystore .hasKeystore)) }}
   {{- fail "config: admin.ssl=true needs a certificate; set tls.secret or admin.ssl.keystore.location" }}
 {{- else if and $ownKeystore (not $tls) }}
-  {{- fail "config: admin.ssl.keystore.location has no effect without admin.ssl=true" }}
+  {{- include "odradek.warn" (list . "config: admin.ssl.keystore.location has no effect without admin.ssl=true") }}
 {{- end }}
 {{- if and .values.metrics.serviceMonitor.enabled (not $admin.exposed) }}
   {{- fail "metrics.serviceMonitor.enabled: Prometheus cannot reach admin.listener on a loopback address" }}

@@ -4,6 +4,8 @@ odradek.load validates the values and stores everything that the templates deriv
   values      .Values, with defaults for the values that --reuse-values omits
   user        the properties under config, as a flat map of strings
   ignored     the properties under config that have no effect
+  withheld    the nested properties that an upgrade does not apply
+  warnings    what the notes report about the values
   listeners   a list of {name, port, portName, protocol, exposed}
   admin       {host, port, scheme, exposed}
   published   the listeners, the admin listener and the HTTP APIs, each with {port, portName, exposed}
@@ -23,8 +25,16 @@ odradek.load validates the values and stores everything that the templates deriv
   {{- $_ = set $m "table" (.Files.Get "files/properties.json" | fromJson) }}
   {{- $_ = set $m "defaults" dict }}
   {{- $_ = set $m "merged" dict }}
+  {{- $_ = set $m "warnings" list }}
+  {{- $_ = set $m "withheld" list }}
+  {{- $_ = set $m "upgrades" .Release.IsUpgrade }}
+  {{- $_ = set $m "installed" dict }}
+  {{- if $m.upgrades }}
+    {{- $_ = set $m "installed" (lookup "v1" "ConfigMap" .Release.Namespace (print $m.name "-chart")) }}
+  {{- end }}
+  {{- include "odradek.findUnknown" (list $m "" $v (.Files.Get "files/defaults.yaml" | fromYaml)) }}
   {{- include "odradek.checkValues" $m }}
-  {{- include "odradek.flatten" (list $m "" $v.config) }}
+  {{- include "odradek.config" $m }}
   {{- include "odradek.listeners" $m }}
   {{- include "odradek.quorum" $m }}
   {{- include "odradek.security" $m }}
@@ -37,6 +47,12 @@ odradek.load validates the values and stores everything that the templates deriv
 {{- end }}
 {{- end }}
 
+{{/* odradek.warn reports a problem with which the nodes still run. It takes (list MODEL TEXT). */}}
+{{- define "odradek.warn" }}
+{{- $m := index . 0 }}
+{{- $_ := set $m "warnings" (append $m.warnings (regexReplaceAll "[^ -~]" (index . 1) "?")) }}
+{{- end }}
+
 {{/* odradek.checkValues rejects the combinations that values.schema.json cannot explain well. */}}
 {{- define "odradek.checkValues" }}
 {{- $v := .values }}
@@ -44,6 +60,9 @@ odradek.load validates the values and stores everything that the templates deriv
 {{- if lt .replicas 1 }}{{ fail "replicas must be at least 1" }}{{ end }}
 {{- if and $v.users.secret (not $v.tls.secret) }}
   {{- fail "users.secret needs tls.secret: without TLS, the nodes would send their password unencrypted" }}
+{{- end }}
+{{- if and $v.metrics.annotations (ne (toString $v.metrics.annotations) "true") }}
+  {{- include "odradek.warn" (list . "metrics.annotations is not a Boolean, and counts as true") }}
 {{- end }}
 {{- range $key, $_ := $v.podLabels }}
   {{- if hasKey $.selector $key }}{{ fail (printf "podLabels: the chart sets the label %s; remove it" $key) }}{{ end }}

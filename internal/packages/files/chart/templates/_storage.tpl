@@ -1,5 +1,5 @@
 {{/*
-odradek.storage lists the pod's volumes, and rejects a path under config that is on none of them. The root file system
+odradek.storage lists the pod's volumes, and reports a path under config that is on none of them. The root file system
 is read-only, and anything on it would be lost when the pod restarts.
 */}}
 {{- define "odradek.storage" }}
@@ -17,7 +17,8 @@ is read-only, and anything on it would be lost when the pod restarts.
 {{- range $name, $secret := dict "tls" $v.tls.secret "users" $v.users.secret
   "external" (ternary $v.external.tlsSecret "" $v.external.enabled) }}
   {{- if $secret }}
-    {{- $volumes = append $volumes (dict "name" $name "secret" (dict "secretName" $secret "defaultMode" 0440)) }}
+    {{- $volumes = append $volumes (dict "name" $name "secret"
+      (dict "secretName" (toString $secret) "defaultMode" 0440)) }}
     {{- $mounts = append $mounts (dict "name" $name "mountPath" (print "/etc/odradek/" $name) "readOnly" true) }}
   {{- end }}
 {{- end }}
@@ -35,7 +36,7 @@ is read-only, and anything on it would be lost when the pod restarts.
 {{- end }}
 {{- $_ := merge . (dict "claims" $claims "volumes" $volumes "mounts" $mounts) }}
 {{- if hasKey .user "log.dir" }}
-  {{- fail "config: the image sets log.dirs, which overrides log.dir; set log.dirs" }}
+  {{- include "odradek.warn" (list . "config: the image sets log.dirs, which overrides log.dir; set log.dirs") }}
 {{- end }}
 {{- $first := get .user "log.dirs" | splitList "," | first | trim | clean }}
 {{- range $mounts }}
@@ -68,7 +69,9 @@ is read-only, and anything on it would be lost when the pod restarts.
 {{- end }}
 {{- /* A custom image or a sidecar injector can provide files, but not persistent storage. */}}
 {{- if and (not $found) (or $written (hasPrefix "/etc/odradek/" $path)) }}
-  {{- fail (printf "config: %s=%s is not on a%s volume of the pod; change the path, or add extraVolumeMounts"
-    (index . 1) (index . 2) (ternary " writable" "" $written)) }}
+  {{- $text := printf "config: %s=%s is not on a%s volume of the pod; change the path, or add extraVolumeMounts"
+    (index . 1) (index . 2) (ternary " writable" "" $written) }}
+  {{- if has (index . 1) (list "log.dirs" "metadata.log.dir") }}{{ fail $text }}{{ end }}
+  {{- include "odradek.warn" (list (index . 0) $text) }}
 {{- end }}
 {{- end }}

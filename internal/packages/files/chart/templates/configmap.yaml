@@ -1,6 +1,9 @@
 {{- include "odradek.load" . }}
 {{- $m := .odradek }}
 {{- $clients := $m.clients }}
+{{- range $m.warnings }}{{/* helm template omits the notes */}}
+# WARNING: {{ . }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -10,6 +13,8 @@ data:
   # The preflight Job of the next upgrade compares its values with these two.
   replicas: {{ quote $m.replicas }}
   min-insync-replicas: {{ get $m.user "min.insync.replicas" | trim | quote }}
+  # The nested properties that the next upgrade must not apply either.
+  withheld: {{ join "," $m.withheld | quote }}
   # For odradek commands in a pod.
   client.properties: |
     bootstrap.servers={{ $m.domain }}:{{ $clients.port }}
