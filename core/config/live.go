@@ -15,6 +15,7 @@ var liveKeys = [...]string{
 	"errors.deadletterqueue.topic.name.prefix", PerIPOverrides, verificationKey, consumerAssignKey,
 	"group.streams.assignment.interval.ms",
 	tierFetchWaitKey, tierListKey, tierReadersKey, tierCopyRateKey, tierFetchRateKey, tierFollowKey,
+	RegistryAssignedKey, RegistryRestoredKey,
 }
 
 // PerIPOverrides is the property that sets Node.PerIP.

@@ -653,6 +653,9 @@ var NodeKeys = slices.Concat([]Key{
 	{Name: "schema.registry.advertised.url", Type: String, Internal: true,
 		Doc: "URL of this node's schema registry that the CLI and the console discover. If empty, the node derives " +
 			"it from schema.registry.listener."},
+	{Name: RegistryAssignedKey, Type: String, Internal: true,
+		Doc: "Summary of the schema IDs that this broker has assigned. The broker stores it as a dynamic property, " +
+			"so that the registry does not reuse IDs that its topic has lost. Do not set it."},
 	{Name: "schema.registry.compatibility.level", Type: String, Default: "BACKWARD", AnyCase: true, Internal: true,
 		Valid: []string{"none", "backward", "backward_transitive", "forward", "forward_transitive", "full",
 			"full_transitive"},
@@ -670,6 +673,9 @@ var NodeKeys = slices.Concat([]Key{
 		Internal: true,
 		Doc: "Maximum rate of schema registry requests that contain a schema or make a change, per user " +
 			"and node."},
+	{Name: RegistryRestoredKey, Type: String, Internal: true,
+		Doc: "Identifies the latest restore, as a dynamic property for all brokers. After it changes, the schema " +
+			"registry skips the IDs that the backup may lack. odradek restore sets it."},
 	{Name: "schema.registry.ssl", Type: Bool, Default: "false", Internal: true,
 		Doc: "Whether schema.registry.listener uses TLS, with the node's certificate."},
 	{Name: "schema.registry.topic", Type: String, Default: "_schemas", Internal: true,

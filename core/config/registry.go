@@ -11,6 +11,12 @@ const (
 	HTTPProxyListenerKey = "http.proxy.listener"
 )
 
+// Dynamic properties that protect schema IDs from being assigned twice; see design record 82.
+const (
+	RegistryAssignedKey = "schema.registry.assigned.ids"
+	RegistryRestoredKey = "schema.registry.restored"
+)
+
 // Registry is the configuration of the schema registry.
 type Registry struct {
 	Listener           string // HOST:PORT, or empty if this node does not serve the registry

@@ -3,6 +3,7 @@ package metadata
 import (
 	"slices"
 
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/controller"
 	"odradek/core/image"
@@ -49,7 +50,8 @@ func (tail *TailBatch) configured(topics *topicSet) {
 				topics.add(t.ID)
 			}
 		case image.ResourceBroker:
-			tail.Defaults = true
+			// The registry sets its key with each new schema, and no partition depends on it.
+			tail.Defaults = tail.Defaults || set.Name != config.RegistryAssignedKey
 		}
 	}
 }
@@ -197,6 +199,9 @@ func (l *Log) LeadershipEnded() bool {
 	l.ended = false
 	return ended
 }
+
+// BeginWith replaces the records that an empty log begins with, as bootstrap.checkpoint does.
+func (l *Log) BeginWith(records []image.Record) { l.bootstrap = records }
 
 // BootstrapRecords are what an empty log begins with.
 func (l *Log) BootstrapRecords() []image.Record {

@@ -190,3 +190,16 @@ func TestSeedsLikeARecording(t *testing.T) {
 		}
 	}
 }
+
+// scripts/promises -record has made these recordings with the released binaries.
+func TestRecordingsOfReleasesReplay(t *testing.T) {
+	files, _ := filepath.Glob("../../internal/promises/recordings/*/*/*.odr")
+	if len(files) == 0 {
+		t.Fatal("there are no recordings")
+	}
+	for _, file := range files {
+		if said, code := typed(Replay(), "", file); code != 0 || strings.Contains(said, "the replay stops") {
+			t.Errorf("%s: exit code %d:\n%s", file, code, said)
+		}
+	}
+}

@@ -28,7 +28,11 @@ type Player struct {
 	Lenient bool
 	// Restores has each piece that has a state begin from it, though the core could go on.
 	Restores bool
+	// Tolerant compares only what clients and other nodes could observe, so that another release can replay. It needs
+	// whole pieces, without Feed.
+	Tolerant bool
 
+	adapter  adapter
 	reader   *recording.Reader
 	comparer recording.Comparer
 }
@@ -65,6 +69,10 @@ func (p *Player) Begin(piece []byte) error {
 	}
 	follows := p.Core != nil && p.Head().Incarnation == r.Head.Incarnation && p.Head().Piece+1 == r.Head.Piece
 	p.reader, p.Stop = r, nil
+	if !follows || r.State != nil && p.Restores {
+		p.adapter.reset()
+	}
+	p.adapter.ahead = lookahead{piece: piece}
 	switch {
 	case r.Head.Piece == 0:
 		p.Core = core.New()
@@ -110,12 +118,39 @@ func (p *Player) run() *Stop {
 		return &Stop{Kind: Gap, Why: "an event was too large to be recorded"}
 	}
 	p.Effects.Explain = p.Explain
-	if f := fault.Catch(func() { p.Core.Step(s.Now, s.Event, &p.Effects) }); f != nil {
+	var stop *Stop
+	if f := fault.Catch(func() {
+		if p.Tolerant {
+			stop = p.runTolerantly()
+			return
+		}
+		p.Core.Step(s.Now, s.Event, &p.Effects)
+		stop = p.compare()
+	}); f != nil {
 		return &Stop{Kind: Panics, Why: fmt.Sprintf("%s, in %s", f.Reason, f.Where)}
 	}
 	if p.Lenient {
 		return nil
 	}
+	return stop
+}
+
+func (p *Player) runTolerantly() *Stop {
+	if p.adapter.step(p.Core, &p.Step, &p.Effects, func() bool { return p.compare() == nil }) {
+		return nil
+	}
+	stop := p.compareObservable()
+	for stop != nil && p.adapter.hasten(p.Core, p.Step.Now, &p.Effects) {
+		if p.compareObservable() == nil {
+			return nil
+		}
+	}
+	return stop
+}
+
+// compare returns how the effects differ from the recorded ones, or nil.
+func (p *Player) compare() *Stop {
+	s := &p.Step
 	if s.Decision != nil {
 		if d := p.comparer.Recorded(p.reader, s.Decision, &p.Effects); d != nil {
 			return &Stop{Kind: Differs, Difference: d}
@@ -123,6 +158,21 @@ func (p *Player) run() *Stop {
 	}
 	if s.Ended && s.Sum != recording.Sum(&p.Effects) {
 		return &Stop{Kind: Differs}
+	}
+	return nil
+}
+
+// compareObservable is like compare, but ignores the differences that no client or other node could observe.
+func (p *Player) compareObservable() *Stop {
+	s := &p.Step
+	if s.Decision == nil {
+		if p.adapter.explains(s.Sum, &p.Effects) {
+			return nil
+		}
+		return &Stop{Kind: Differs}
+	}
+	if d := p.comparer.Observable(p.reader, s.Decision, &p.Effects); d != nil {
+		return &Stop{Kind: Differs, Difference: d}
 	}
 	return nil
 }

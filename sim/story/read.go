@@ -52,8 +52,8 @@ func (c *clock) at(now contract.Now) time.Time {
 }
 
 func newReader(s *Story, n *Node) *reader {
-	return &reader{story: s, node: n, player: replay.Player{Explain: true, Lenient: s.options.Lenient},
-		image: image.Empty()}
+	return &reader{story: s, node: n, image: image.Empty(),
+		player: replay.Player{Explain: true, Tolerant: true, Lenient: s.options.Lenient}}
 }
 
 func (r *reader) read() {

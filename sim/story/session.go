@@ -221,7 +221,7 @@ func (x *Session) rewind(piece int) error {
 		if from > 0 && !head.Stands {
 			continue
 		}
-		x.player, x.clock = replay.Player{Explain: true}, clock{}
+		x.player, x.clock = replay.Player{Explain: true, Tolerant: true}, clock{}
 		if err := x.begin(from); err != nil || x.player.Core != nil || from == 0 {
 			x.clock.at(head.Began)
 			return err
