@@ -56,7 +56,7 @@ type check struct {
 
 var checks = []check{
 	{"packages", checkPackages}, {"examples", checkExamples}, {"flags", checkFlags}, {"commands", checkCommands}, {"node", checkNode}, {"data", checkData},
-	{"tier", checkTier}, {"store", checkStore},
+	{"tier", checkTier}, {"store", checkStore}, {"recordings", checkRecordings}, {"chart", checkChart},
 }
 
 func main() {
@@ -93,6 +93,7 @@ func promises(ctx context.Context, args []string) error {
 	whole := flags.Bool("whole", false, "check every release and every shutdown scenario (default: the short form)")
 	planted := flags.Bool("planted", false,
 		"plant one incompatibility of each kind in a copy of the tree, and verify that it is detected")
+	records := flags.Bool("record", false, "store flight recordings of the releases that have none in "+recordingsDir)
 	only := flags.String("only", "", "run only this check: "+strings.Join(names(checks), ", "))
 	keep := flags.Bool("keep", false, "keep the working directory (source trees, data and output) and print its path")
 	if err := flags.Parse(args); err != nil {
@@ -117,6 +118,9 @@ func promises(ctx context.Context, args []string) error {
 	list, err := readReleases(filepath.Join(repo, "internal/promises/released.txt"))
 	if err != nil {
 		return err
+	}
+	if *records {
+		return recordAll(ctx, repo, work, list)
 	}
 	if *planted {
 		return plantAll(ctx, repo, work, list[len(list)-1], *only)

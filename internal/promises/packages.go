@@ -14,7 +14,8 @@ import (
 
 // promised are the packages that programs are written against: clientlib, the judges, and what clientlib's functions take and return.
 var promised = []string{"clientlib", "clientlib/proto", "core/api", "core/errcode", "core/record", "linearizability",
-	"clientlib/odradektest", "clientlib/balance", "clientlib/moves", "clientlib/health", "clientlib/lag"}
+	"clientlib/odradektest", "clientlib/balance", "clientlib/moves", "clientlib/health", "clientlib/lag",
+	"clientlib/schema"}
 
 // checkPackages compares what the promised packages export, as the compiler sees it.
 func checkPackages(ctx context.Context, r *run) error {

@@ -43,6 +43,13 @@ var plants = []plant{
 		"Timestamp: record.UnixMillis(be.Uint64(p[26:]))", "Timestamp: record.UnixMillis(be.Uint64(p[34:]))"}}},
 	{"a field is added to restore points", "store", "cannot use the objects of the previous release",
 		[]edit{{"disk/object/backup.go", "\tc.fixed(p.Catalog[:])", "\tc.flag(&p.Partial)\n\tc.fixed(p.Catalog[:])"}}},
+	{"a new cluster gets another min.insync.replicas", "recordings", "the replay diverges",
+		[]edit{{"core/controlling.go", "c.metadata.Append(c.metadata.BootstrapRecords())",
+			"c.metadata.Append(controller.Bootstrap(nil, 7, nil))"}}},
+	{"a chart value is rejected", "chart", "are rejected", []edit{{chartDir + "/values.schema.json",
+		`["LoadBalancer", "NodePort"]`, `["LoadBalancer"]`}}},
+	{"the chart drops nested properties", "chart", "KAFKA_LOG_RETENTION_HOURS is , was",
+		[]edit{{chartDir + "/templates/_config.tpl", "range $key, $p := .nested", "range $key, $p := dict"}}},
 }
 
 // plantAll makes each break in a copy of the tree and demands that its check finds it.
@@ -100,7 +107,7 @@ func (p *plant) make(dir string) error {
 	for _, e := range p.edits {
 		done := false
 		err := filepath.WalkDir(filepath.Join(dir, e.path), func(path string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") {
+			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") && path != filepath.Join(dir, e.path) {
 				return err
 			}
 			text, err := os.ReadFile(path)

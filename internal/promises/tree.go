@@ -58,6 +58,8 @@ type tree struct {
 	dir  string
 	out  string // where its programs go
 
+	commit string // of a release
+
 	building sync.Mutex
 }
 
@@ -86,7 +88,7 @@ func extract(ctx context.Context, repo, commit, dir string) (*tree, error) {
 	if err := os.CopyFS(filepath.Join(dir, witness), os.DirFS(filepath.Join(repo, witness))); err != nil {
 		return nil, err
 	}
-	return &tree{name: "the released", dir: dir, out: filepath.Join(dir, ".out")}, nil
+	return &tree{name: "the released", dir: dir, out: filepath.Join(dir, ".out"), commit: commit}, nil
 }
 
 // program builds a package of the tree, once, and returns the path of the program.

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const (
+	chartDir = "internal/packages/files/chart"
+	// valuesDir has a file for each release. Each line has values with which that release's chart ran a cluster.
+	valuesDir = "internal/promises/values"
+)
+
+var (
+	brokerVariable = regexp.MustCompile(`\{name: (KAFKA_[^,]+), value: (".*")\}`)
+	deletesData    = regexp.MustCompile(`RETENTION|CLEANUP_POLICY`)
+)
+
+// checkChart renders the stored values of a release with its chart and with the current one. The current chart must
+// accept them and pass the same properties to the nodes, and an upgrade must add no property that deletes data.
+func checkChart(ctx context.Context, r *run) error {
+	if !r.released.has(chartDir) {
+		return nil
+	}
+	if _, err := exec.LookPath("helm"); err != nil {
+		fmt.Println("chart: skipped, because helm is not installed")
+		return nil
+	}
+	old, oldErr := copyChart(r.released, filepath.Join(r.work, "chart-released"))
+	now, err := copyChart(r.today, filepath.Join(r.work, "chart-current"))
+	if err = errors.Join(oldErr, err); err != nil {
+		return err
+	}
+	defaults, err := old.render(ctx, "{}")
+	if err != nil {
+		return err
+	}
+	return eachLine(filepath.Join(r.repo, valuesDir, r.released.commit+".txt"), func(values string) error {
+		before, err := old.render(ctx, values)
+		if err != nil {
+			return fmt.Errorf("the released chart rejects %s: %w", values, err)
+		}
+		installed, err := now.render(ctx, values)
+		upgraded, upgradeErr := now.render(ctx, values, "--is-upgrade")
+		if err = errors.Join(err, upgradeErr); err != nil {
+			r.broken("chart", "the values %s are rejected: %s", values, strings.Join(strings.Fields(err.Error()), " "))
+			return nil
+		}
+		for _, name := range slices.Sorted(maps.Keys(before)) {
+			// The first chart printed a nested property as a Go map, which no node read.
+			if was := before[name]; was != defaults[name] && was != installed[name] && !strings.Contains(was, "map[") {
+				r.broken("chart", "with the values %s, %s is %s, was %s", values, name, installed[name], was)
+			}
+		}
+		for name, value := range upgraded {
+			if deletesData.MatchString(name) && before[name] == "" {
+				r.broken("chart", "with the values %s, an upgrade sets %s to %s", values, name, value)
+			}
+		}
+		return nil
+	})
+}
+
+// chart is the directory of a Helm chart.
+type chart string
+
+// copyChart copies the chart of a tree, and gives it a version as the packager does.
+func copyChart(t *tree, dir string) (chart, error) {
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(t.dir, chartDir))); err != nil {
+		return "", err
+	}
+	path := filepath.Join(dir, "Chart.yaml")
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return "", err
+	}
+	return chart(dir), os.WriteFile(path, []byte(strings.ReplaceAll(string(text), "SEMANTIC", "0.1.0")), 0o644)
+}
+
+// render returns the variables that configure the nodes.
+func (c chart) render(ctx context.Context, values string, flags ...string) (map[string]string, error) {
+	file := string(c) + "-values.yaml"
+	if err := os.WriteFile(file, []byte(values), 0o644); err != nil {
+		return nil, err
+	}
+	manifests, err := output(ctx, filepath.Dir(file), "helm", append([]string{"template", "shop",
+		filepath.Base(string(c)), "--set=clusterId=RxHNQsgnSI2RAZrc8Zo57w", "--values=" + filepath.Base(file)},
+		flags...)...)
+	variables := map[string]string{}
+	for _, match := range brokerVariable.FindAllStringSubmatch(manifests, -1) {
+		variables[match[1]] = match[2]
+	}
+	if err == nil && len(variables) == 0 {
+		err = errors.New("the manifests have no KAFKA_ variable in the expected form")
+	}
+	return variables, err
+}
