@@ -23,6 +23,7 @@ type Policy struct {
 	Level                int  // of Compression, where that is a codec
 	Compacted            bool // cleanup.policy has compact: every record needs a key
 	Schemas              SchemaPolicy
+	Producer             string // the principal's name, set by the connection
 }
 
 // DefaultPolicy is that of a topic without configuration (Kafka 4.x defaults).

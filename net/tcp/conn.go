@@ -225,7 +225,7 @@ func (c *conn) serve(f wire.Frame) error {
 	var submit bool
 	var err error
 	if f.Key != api.Produce && len(f.Data) > lightMax {
-		c.s.cfg.Heavy.Do(func() { ev, submit, err = c.decide(f, arrived) })
+		c.s.cfg.Heavy.Do(c.machine.Principal().Name, func() { ev, submit, err = c.decide(f, arrived) })
 	} else {
 		ev, submit, err = c.decide(f, arrived)
 	}
@@ -277,6 +277,9 @@ func (c *conn) decide(f wire.Frame, arrived time.Time) (ev contract.Event, submi
 
 // enter gives a decoded request its place among the answers.
 func (c *conn) enter(f wire.Frame, v wire.Verdict, arrived time.Time) (ev contract.Event, submit bool) {
+	if f.Key == api.Produce {
+		c.s.cfg.Heavy.noteProduce(arrived)
+	}
 	if v.Batches == 0 && f.ID != record.NoFrame {
 		// Nothing aliases the frame any more: the core need not hear of it.
 		c.drop(f.ID)

@@ -1,29 +1,57 @@
 package tcp
 
 import (
+	"context"
+	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"odradek/net/tcp/fair"
 )
 
-// Turn is taken by work that costs far more than the bytes that ask for it: a batch that decompresses to a hundred times its size, a request that names
-// thousands of partitions. It is done one at a time, and then rests, so that others are served whatever comes. The longer it takes, the longer is the rest: what
-// is over in a moment gets a quarter of a processor, what takes five milliseconds or more a hundredth, since whoever comes meanwhile waits for it and one in a
-// hundred is what others may notice.
-type Turn struct {
-	taken chan struct{} // no mutex: under testing/synctest time stands still while somebody waits for one
-	once  sync.Once
-	ended chan struct{}
+// HeavyWorkers is how many principals can do heavy work at the same time.
+const HeavyWorkers = 2
 
+// Turn limits work that costs far more than the bytes that ask for it: a batch that decompresses to a hundred times
+// its size, or a request that names thousands of partitions. A principal does one piece at a time. While producers
+// are active, it also rests between two pieces, so that few of their requests meet one. The zero value is ready.
+type Turn struct {
+	once    sync.Once
+	workers *fair.Slots
+	epoch   time.Time
+	ended   chan struct{}
 	closing sync.Once
+
+	produced atomic.Int64 // when the latest Produce request arrived, in nanoseconds since epoch
+
+	mu         sync.Mutex
+	principals map[string]*heavyUser
 }
 
-func (t *Turn) end() chan struct{} {
-	t.once.Do(func() { t.ended, t.taken = make(chan struct{}), make(chan struct{}, 1) })
-	return t.ended
+// heavyUser is a principal that has work waiting, or a rest to finish.
+type heavyUser struct {
+	callers int           // guarded by Turn.mu
+	gate    chan struct{} // its holder owns the other fields; under testing/synctest, a mutex would stop the clock
+
+	began time.Time // of the previous piece
+	took  time.Duration
+}
+
+func (u *heavyUser) rested() time.Time { return u.began.Add(u.took + restAfter(u.took)) }
+
+func (t *Turn) init() {
+	t.once.Do(func() {
+		t.workers, t.epoch, t.ended = fair.NewSlots(HeavyWorkers), time.Now(), make(chan struct{})
+		t.principals = map[string]*heavyUser{}
+	})
 }
 
 // Close ends all rests: what waits is done, one after the other. It may be called again.
-func (t *Turn) Close() { t.closing.Do(func() { close(t.end()) }) }
+func (t *Turn) Close() {
+	t.init()
+	t.closing.Do(func() { close(t.ended) })
+}
 
 const (
 	restLeast = 3 // times the work
@@ -32,23 +60,66 @@ const (
 	restMax   = 10 * time.Second
 )
 
-// restAfter is how long the next work waits after one that took so long.
+// restAfter is the longest rest after a piece of work. Short pieces get a quarter of a core, and pieces of five
+// milliseconds or more get a hundredth, which keeps them out of the 99th percentile of other requests.
 func restAfter(work time.Duration) time.Duration {
 	times := min(max(work/restStep, restLeast), restMost)
 	return min(times*work, restMax)
 }
 
-// Do does the work in its turn. Whoever asked waits for the rest, too: that holds back those who ask again and again.
-func (t *Turn) Do(work func()) {
-	ended := t.end()
-	t.taken <- struct{}{}
-	defer func() { <-t.taken }()
-	began := time.Now()
-	work()
-	rest := time.NewTimer(restAfter(time.Since(began)))
-	defer rest.Stop()
-	select {
-	case <-rest.C:
-	case <-ended:
+// noteProduce records the arrival of a Produce request. It writes shared memory at most once per millisecond.
+func (t *Turn) noteProduce(arrived time.Time) {
+	t.init()
+	if at := int64(arrived.Sub(t.epoch)); at-t.produced.Load() >= int64(time.Millisecond) {
+		t.produced.Store(at)
 	}
+}
+
+// Do does a principal's work in its turn.
+func (t *Turn) Do(principal string, work func()) {
+	t.init()
+	u := t.join(principal)
+	u.gate <- struct{}{}
+	defer t.leave(u)
+	t.rest(u)
+	_ = t.workers.Acquire(context.Background(), principal) // fails only if the context ends
+	defer t.workers.Release(principal)
+	u.began = time.Now()
+	work()
+	u.took = time.Since(u.began)
+}
+
+// rest ends when it is over, when the turn is closed, or when no producer has come for as long as the work took.
+func (t *Turn) rest(u *heavyUser) {
+	for {
+		produced := t.epoch.Add(time.Duration(t.produced.Load()))
+		wait := min(time.Until(u.rested()), time.Until(produced.Add(u.took)))
+		if wait <= 0 || !produced.After(u.began) { // the work's own request arrived before it began
+			return
+		}
+		select {
+		case <-time.After(wait):
+		case <-t.ended:
+			return
+		}
+	}
+}
+
+func (t *Turn) join(principal string) *heavyUser {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := time.Now()
+	maps.DeleteFunc(t.principals, func(_ string, u *heavyUser) bool { return u.callers == 0 && u.rested().Before(now) })
+	if t.principals[principal] == nil {
+		t.principals[principal] = &heavyUser{gate: make(chan struct{}, 1)}
+	}
+	t.principals[principal].callers++
+	return t.principals[principal]
+}
+
+func (t *Turn) leave(u *heavyUser) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	u.callers--
+	<-u.gate
 }

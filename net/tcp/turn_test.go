@@ -1,8 +1,10 @@
 package tcp
 
 import (
+	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -28,7 +30,7 @@ func TestHeavyRequestsTakeTurns(t *testing.T) {
 		many.Topics = append(many.Topics, topic)
 	}
 	held, release := make(chan struct{}), make(chan struct{})
-	go heavy.Do(func() { close(held); <-release })
+	go heavy.Do("ANONYMOUS", func() { close(held); <-release })
 	<-held
 	c, other := dial(t, b.server), dial(t, b.server)
 	c.send(1, many)
@@ -55,21 +57,49 @@ func TestRests(t *testing.T) {
 			t.Errorf("after work of %v rests %v, want %v", work, got, want)
 		}
 	}
-	var turn Turn
-	began := time.Now()
-	for range 3 {
-		turn.Do(func() { time.Sleep(time.Millisecond) })
-	}
-	if took := time.Since(began); took < 60*time.Millisecond {
-		t.Errorf("three works of 1 ms took %v: nobody rested", took)
-	}
-	resting := make(chan struct{})
-	go turn.Do(func() { time.Sleep(100 * time.Millisecond); close(resting) }) // and rests for ten seconds
-	<-resting
-	turn.Close()
-	began = time.Now()
-	turn.Do(func() {})
-	if took := time.Since(began); took > 5*time.Second {
-		t.Errorf("a rest went on for %v after the end", took)
+}
+
+// Each case starts when the principal "a" has worked for 100 ms, and times a further request of 10 ms.
+func TestWhoWaitsForATurn(t *testing.T) {
+	const work, ms = 100 * time.Millisecond, time.Millisecond
+	for _, c := range []struct {
+		name, principal string
+		producersFor    time.Duration
+		queued          int // further requests of "a"
+		closed          bool
+		want            time.Duration
+	}{
+		{name: "an idle broker", principal: "a"},
+		{name: "producers have stopped", principal: "a", producersFor: 2 * work, want: 2 * work},
+		{name: "producers are active", principal: "a", producersFor: time.Minute, want: 99 * work},
+		{name: "the node stops", principal: "a", producersFor: time.Minute, closed: true},
+		{name: "another principal rests", principal: "b", producersFor: time.Minute, queued: 20},
+		{name: "another principal has a backlog", principal: "b", queued: 20},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var turn Turn
+			var running sync.WaitGroup
+			running.Go(func() {
+				for range c.producersFor / (10 * ms) {
+					time.Sleep(10 * ms) // simulated, like all times in this test
+					turn.noteProduce(time.Now())
+				}
+			})
+			turn.Do("a", func() { time.Sleep(work) })
+			for range c.queued {
+				running.Go(func() { turn.Do("a", func() { time.Sleep(work) }) })
+			}
+			if synctest.Wait(); c.closed {
+				turn.Close()
+			}
+			asked := time.Now()
+			turn.Do(c.principal, func() {
+				if waited := time.Since(asked); waited != c.want {
+					t.Errorf("%s: waited %v, want %v", c.name, waited, c.want)
+				}
+				time.Sleep(10 * ms)
+			})
+			running.Wait()
+		})
 	}
 }

@@ -94,6 +94,8 @@ func prepareFor(view *query.View, known *Policies, topic string, id record.UUID,
 type Policies struct {
 	at    image.At // of the image of which they are: every change of metadata makes another one
 	known map[string]*record.Policy
+
+	producer string // the name of the connection's principal
 }
 
 // of returns the policy of a topic.
@@ -108,7 +110,7 @@ func (p *Policies) of(view *query.View, topic string) *record.Policy {
 			p.known = make(map[string]*record.Policy)
 		}
 		own := *policyOf(view, topic) // a copy: an idle connection must not hold on to a view of long ago
-		own.Schemas.Topic = topic
+		own.Schemas.Topic, own.Producer = topic, p.producer
 		policy = &own
 		p.known[topic] = policy
 	}

@@ -102,6 +102,7 @@ func (conn *Conn) prepare(env *Env, i int, topic string, id record.UUID, partiti
 	if env.Rules != nil && !noTopic && !conn.mayWriteTo(env, topic, id) {
 		return api.ProducePartition{Topic: topic, TopicID: id, Partition: partition, Err: errcode.TopicAuthorizationFailed, NoBatch: true}, false
 	}
+	conn.policies.producer = conn.subject.Principal.Name
 	switch {
 	case conn.light:
 		return env.Light(&conn.policies, topic, id, partition, data, f.ID, f.Version)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"odradek/core/config"
+	"odradek/net/tcp/fair"
 	"odradek/node/internal/authlimit"
 	"odradek/node/weborigin"
 )
@@ -37,12 +38,14 @@ type Options struct {
 
 // Endpoint is an HTTP listener. Create it with New, and then call Listen and Serve.
 type Endpoint struct {
-	options  Options
-	policy   policy
-	failures authlimit.Limiter
-	listener net.Listener
-	server   *http.Server
-	stop     context.CancelFunc
+	options     Options
+	policy      policy
+	failures    *authlimit.UserLimiter
+	requests    *fair.Slots // that are in progress
+	connections *connectionLimit
+	listener    net.Listener
+	server      *http.Server
+	stop        context.CancelFunc
 }
 
 // New validates an endpoint's configuration and reads its certificate. It opens no socket.
@@ -51,7 +54,8 @@ func New(options Options, cfg *config.Node, entries []config.Entry) (*Endpoint, 
 	if err != nil {
 		return nil, err
 	}
-	return &Endpoint{options: options, policy: p}, nil
+	return &Endpoint{options: options, policy: p, failures: authlimit.NewUserLimiter(),
+		requests: fair.NewSlots(maxConnections), connections: newConnectionLimit(maxConnections)}, nil
 }
 
 func (e *Endpoint) key() string { return e.options.Name + ".listener" }
@@ -94,7 +98,8 @@ func (e *Endpoint) Serve(node Node, handler http.Handler) {
 	}
 	e.server = &http.Server{Handler: e.Guard(node, handler), ReadHeaderTimeout: headerTimeout,
 		ReadTimeout: requestTimeout, WriteTimeout: responseTimeout, IdleTimeout: idleTimeout,
-		MaxHeaderBytes: maxHeaderBytes, ConnState: newConnectionLimit(maxConnections).track, ErrorLog: e.errorLog()}
+		MaxHeaderBytes: maxHeaderBytes, ConnState: e.connections.track, ConnContext: withConnection,
+		ErrorLog: e.errorLog()}
 	go e.server.Serve(listener)
 }
 

@@ -22,6 +22,7 @@ const (
 // Node provides the users and the ACLs. runtime.Node implements it.
 type Node interface {
 	Authenticate(user string, secret security.Secret) (access.Principal, error)
+	Authenticates() (sasl, certificates bool)
 	ACLs() *access.Rules
 }
 
@@ -53,9 +54,38 @@ func (e *Endpoint) Guard(node Node, next http.Handler) http.Handler {
 		case origins.Check(r) != nil:
 			WriteError(w, forbidden, "Cross-origin requests from a browser are not allowed.")
 		case e.authenticate(w, r, caller):
-			next.ServeHTTP(w, r.WithContext(WithCaller(r.Context(), caller)))
+			e.admit(w, r, caller, next)
 		}
 	})
+}
+
+// admit serves a request, unless its principal would occupy more than its share of the connections.
+func (e *Endpoint) admit(w http.ResponseWriter, r *http.Request, c *Caller, next http.Handler) {
+	if !e.requests.TryAcquire(c.Principal.Name) {
+		w.Header().Set("Retry-After", "1")
+		w.Header().Set("Connection", "close")
+		WriteError(w, tooManyRequests, fmt.Sprintf("%s has too many requests in progress on this node; send fewer "+
+			"at a time.", c.Principal))
+		return
+	}
+	defer e.requests.Release(c.Principal.Name)
+	defer e.connections.protect(r.Context())()
+	next.ServeHTTP(w, r.WithContext(WithCaller(r.Context(), c)))
+}
+
+// verify checks a password or a token. Only guesses at a password are blocked, because a token cannot be guessed.
+func (e *Endpoint) verify(c *Caller) (blocked bool, err error) {
+	if blocked = !e.failures.Allows(c.Host, c.User); blocked && c.User != "" {
+		return true, nil
+	}
+	switch c.Principal, err = c.node.Authenticate(c.User, c.Secret); {
+	case err == nil:
+		e.failures.Succeed(c.Host, c.User)
+		return false, nil
+	case !blocked:
+		e.failures.Fail(c.Host, c.User, string(c.Secret))
+	}
+	return blocked, err
 }
 
 // authenticate sets the caller's principal, or writes an error and returns false.
@@ -65,37 +95,36 @@ func (e *Endpoint) authenticate(w http.ResponseWriter, r *http.Request, c *Calle
 		secret, given = strings.TrimSpace(token), true
 	}
 	var err error
-	switch {
-	case e.policy.passwords && given:
-		if !e.failures.Allows(c.Host) {
+	passwords, certificates := c.node.Authenticates() // dynamic properties can add listeners
+	switch passwords = passwords || e.policy.passwords; {
+	case passwords && given:
+		c.User, c.Secret = user, security.Secret(secret)
+		var blocked bool
+		if blocked, err = e.verify(c); blocked {
 			w.Header().Set("Retry-After", "60")
 			WriteError(w, tooManyRequests, "Too many failed authentication attempts; try again in a minute.")
 			return false
 		}
-		c.User, c.Secret = user, security.Secret(secret)
-		if c.Principal, err = c.node.Authenticate(user, c.Secret); err != nil {
-			e.failures.Fail(c.Host, user+":"+secret)
-		}
 	case e.policy.mutualTLS && r.TLS != nil && len(r.TLS.PeerCertificates) > 0:
 		c.Principal, err = secure.User(r.TLS, e.policy.names)
-	case e.policy.passwords:
-		e.challenge(w, "Authentication is required; send your Kafka user name and password with HTTP Basic "+
-			"authentication, or send a bearer token.")
+	case passwords:
+		challenge(w, passwords, "Authentication is required; send your Kafka user name and password with HTTP "+
+			"Basic authentication, or send a bearer token.")
 		return false
-	case e.policy.required:
-		e.challenge(w, "Authentication is required; connect with a TLS client certificate.")
+	case e.policy.required || certificates:
+		challenge(w, passwords, "Authentication is required; connect with a TLS client certificate.")
 		return false
 	}
 	if err != nil {
 		e.options.Log.Warn("http-authentication-failed", "listener", e.key(), "user", fmt.Sprintf("%.256s", user),
 			"host", c.Host, "reason", err.Error())
-		e.challenge(w, "Authentication failed: "+err.Error()+".")
+		challenge(w, passwords, "Authentication failed: "+err.Error()+".")
 	}
 	return err == nil
 }
 
-func (e *Endpoint) challenge(w http.ResponseWriter, message string) {
-	if e.policy.passwords {
+func challenge(w http.ResponseWriter, passwords bool, message string) {
+	if passwords {
 		w.Header().Set("WWW-Authenticate", `Basic realm="odradek", charset="UTF-8"`)
 	}
 	WriteError(w, unauthenticated, message)

@@ -1,8 +1,10 @@
 package httpapi
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +13,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,6 +21,7 @@ import (
 	"odradek/core/access"
 	"odradek/core/security"
 	"odradek/internal/testcerts"
+	"odradek/node/internal/authlimit"
 	"odradek/node/settings"
 )
 
@@ -26,11 +30,13 @@ type oneUser struct{}
 
 func (oneUser) ACLs() *access.Rules { return nil }
 
-func (oneUser) Authenticate(_ string, secret security.Secret) (access.Principal, error) {
+func (oneUser) Authenticates() (sasl, certificates bool) { return false, false }
+
+func (oneUser) Authenticate(user string, secret security.Secret) (access.Principal, error) {
 	if secret != "secret" {
 		return access.Principal{}, errors.New("invalid credentials")
 	}
-	return access.Principal{Type: "User", Name: "app"}, nil
+	return access.Principal{Type: "User", Name: cmp.Or(user, "app")}, nil
 }
 
 var printCaller = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -71,6 +77,37 @@ func TestAnOpenListenerRejectsOnlyForeignWebPages(t *testing.T) {
 	expect(t, e, "localhost:8081", "Origin", "http://page.test", "40301")
 }
 
+func basic(user, password string) string {
+	return "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password))
+}
+
+func TestOnePrincipalGetsHalfOfTheRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e, err := newEndpoint(t, false, "listeners=SASL_PLAINTEXT://127.0.0.1:2",
+			"sasl.enabled.mechanisms=SCRAM-SHA-512")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var running sync.WaitGroup
+		release := make(chan struct{})
+		stall := e.Guard(oneUser{}, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-release }))
+		for range maxConnections {
+			r := httptest.NewRequest("POST", "http://localhost", nil)
+			r.SetBasicAuth("busy", "secret")
+			running.Go(func() { stall.ServeHTTP(httptest.NewRecorder(), r) })
+		}
+		synctest.Wait()
+		if held, _ := e.requests.Usage(); held != maxConnections/2 {
+			t.Errorf("%d requests are in progress", held)
+		}
+		expect(t, e, "localhost", "Authorization", basic("busy", "secret"), "too many requests in progress")
+		expect(t, e, "localhost", "Authorization", basic("other", "secret"), "User:other")
+		close(release)
+		running.Wait()
+		expect(t, e, "localhost", "Authorization", basic("busy", "secret"), "User:busy")
+	})
+}
+
 func TestFailedAttemptsAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e, err := newEndpoint(t, false, "listeners=PLAINTEXT://127.0.0.1:1,SASL_PLAINTEXT://127.0.0.1:2",
@@ -83,13 +120,22 @@ func TestFailedAttemptsAreLimited(t *testing.T) {
 			try("", "40101")
 			try("Bearer expired", "40101")
 		}
-		try("Basic YXBwOnNlY3JldA==", "User:app")
-		for guess := range 4 {
-			try(fmt.Sprint("Bearer ", guess), "40101")
+		for guess := range authlimit.MaxFailures {
+			try(basic("app", fmt.Sprint(guess)), "40101")
+			try(fmt.Sprint("Bearer ", guess), `"error_code":4`)
 		}
-		try("Bearer secret", "42901")
-		time.Sleep(2 * time.Minute) // simulated
+		try(basic("app", "secret"), "42901")
+		try("Bearer invalid", "42901")
 		try("Bearer secret", "User:app")
+		try(basic("regular", "secret"), "User:regular")
+		for guess := range authlimit.MaxHostFailures {
+			try(basic(fmt.Sprint("user", guess), "guess"), `"error_code":4`)
+		}
+		try(basic("newcomer", "secret"), "42901")
+		try(basic("regular", "secret"), "User:regular")
+		time.Sleep(2 * time.Minute) // simulated
+		try(basic("app", "secret"), "User:app")
+		try(basic("newcomer", "secret"), "User:newcomer")
 	})
 }
 
@@ -135,21 +181,40 @@ func TestMutualTLS(t *testing.T) {
 	}
 }
 
-func TestTheConnectionLimitClosesIdleConnectionsFirst(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		limit := newConnectionLimit(2)
-		var conns []net.Conn
-		for _, state := range []http.ConnState{http.StateActive, http.StateIdle, http.StateActive, http.StateActive} {
-			conn, _ := net.Pipe()
-			limit.track(conn, http.StateNew)
-			limit.track(conn, state)
-			conns = append(conns, conn)
-		}
-		synctest.Wait()
-		for i, conn := range conns {
-			if closed := conn.SetDeadline(time.Time{}) != nil; closed != (i%2 == 1) {
-				t.Errorf("connection %d: closed is %t", i, closed)
+type connFrom struct {
+	net.Conn
+	host string
+}
+
+func (c connFrom) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.ParseIP(c.host), Port: 1} }
+
+func TestWhichConnectionMakesRoom(t *testing.T) {
+	for want, connections := range [][]string{ // the index is that of the connection to close
+		{"::1 stalled", "::1 stalled", "::1 admitted", "::2 stalled"},
+		{"::1 stalled", "::2 idle", "::1 stalled", "::1 stalled"},
+		{"::1 stalled", "::2 admitted", "::2 stalled", "::2 stalled"},
+		{"::1 admitted", "::1 admitted", "::1 admitted", "::2 stalled"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			limit := newConnectionLimit(3)
+			var conns []net.Conn
+			for _, c := range connections {
+				host, state, _ := strings.Cut(c, " ")
+				pipe, _ := net.Pipe()
+				conn := connFrom{pipe, host}
+				if limit.track(conn, http.StateNew); state == "idle" {
+					limit.track(conn, http.StateIdle)
+				} else if state == "admitted" {
+					limit.protect(withConnection(t.Context(), conn))
+				}
+				conns = append(conns, conn)
 			}
-		}
-	})
+			synctest.Wait()
+			for i, conn := range conns {
+				if closed := conn.SetDeadline(time.Time{}) != nil; closed != (i == want) {
+					t.Errorf("%v: connection %d: closed is %t", connections, i, closed)
+				}
+			}
+		})
+	}
 }

@@ -45,8 +45,10 @@ func TestBombsTakeTurns(t *testing.T) {
 	}
 	large, small := compressed(t, record.CodecZstd, 3*smallMax), compressed(t, record.CodecGzip, smallMax/2)
 	done := make(chan errcode.Code, 1)
-	n.large.mu.Lock()
-	unlock := sync.OnceFunc(n.large.mu.Unlock)
+	held, release := make(chan struct{}), make(chan struct{})
+	go n.heavy.Do("ANONYMOUS", func() { close(held); <-release }) // the principal of both connections
+	<-held
+	unlock := sync.OnceFunc(func() { close(release) })
 	defer unlock() // the node cannot end before
 	go func() { done <- produce(bomber, large) }()
 	for range 20 {
@@ -67,10 +69,10 @@ func TestBombsTakeTurns(t *testing.T) {
 	if code := produce(bomber, compressed(t, record.CodecZstd, record.MaxDecompressed+1)); code != errcode.MessageTooLarge {
 		t.Error(code)
 	}
-	if !n.large.mu.TryLock() {
+	if !n.large[0].mu.TryLock() {
 		t.Fatal("the turn was not given back")
 	}
-	n.large.mu.Unlock()
+	n.large[0].mu.Unlock()
 }
 
 // Batches of the usual largest size, 1 MB and a little more when decompressed, use one buffer again and again: to grow it anew for each took a third of a produce's time.

@@ -79,8 +79,8 @@ func (p *preparation) Compress(dst, src []byte, id record.CodecID, level int) ([
 	return p.codec.Compress(dst, src, id, level)
 }
 
-// large is what prepares large batches, in turn. They share one buffer, which the garbage collector knows nothing of: were it on the heap, a heap three times as
-// large would pass for normal.
+// large is what prepares large batches, in turn. Each worker has one buffer, which the garbage collector
+// knows nothing of: were it on the heap, a heap three times as large would pass for normal.
 type large struct {
 	mu     sync.Mutex
 	work   *preparation
@@ -101,10 +101,20 @@ func (l *large) init(c *codec.Codec) {
 	})
 }
 
-// prepare prepares one batch.
+// lockLarge returns the first worker that is free, so that a single producer needs only one buffer.
+func (n *Node) lockLarge() *large {
+	for i := range n.large {
+		if n.large[i].mu.TryLock() {
+			return &n.large[i]
+		}
+	}
+	n.large[0].mu.Lock() // a worker is just releasing its buffer
+	return &n.large[0]
+}
+
+// prepare prepares one batch, and unlocks the worker.
 func (l *large) prepare(p *record.Policy, schemas record.SchemaChecker, now record.UnixMillis, data []byte,
 	frame record.FrameID) (record.Batch, *record.Refusal) {
-	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.memory == nil {
 		l.memory = system.Reserve(largeBuffer) // without it the heap serves
@@ -128,7 +138,9 @@ func (n *Node) prepareOnce(p *record.Policy, data []byte, frame record.FrameID) 
 	if !beyond {
 		return b, refusal
 	}
-	n.heavy.Do(func() { b, refusal = n.large.prepare(p, n.checkerFor(p, false), n.wall(), data, frame) })
+	n.heavy.Do(p.Producer, func() {
+		b, refusal = n.lockLarge().prepare(p, n.checkerFor(p, false), n.wall(), data, frame)
+	})
 	return b, refusal
 }
 
@@ -141,5 +153,8 @@ func (n *Node) prepareLight(p *record.Policy, data []byte, frame record.FrameID)
 	defer n.lights.Put(pr)
 	pr.beyond, pr.light, pr.Schemas = false, true, n.checkerFor(p, true)
 	b, refusal = pr.Prepare(p, n.wall(), data, frame)
-	return b, refusal, pr.beyond || refusal != nil && refusal.UnknownSchema
+	if later = pr.beyond || refusal != nil && refusal.UnknownSchema; !later {
+		n.countValidation(p, refusal)
+	}
+	return b, refusal, later
 }

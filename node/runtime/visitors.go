@@ -1,8 +1,10 @@
 package runtime
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
+	"slices"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -10,16 +12,19 @@ import (
 	"odradek/core/access"
 	"odradek/core/image"
 	"odradek/core/security"
+	"odradek/net/tcp/fair"
 )
 
 // visitors are those who log in beside Kafka's protocol, such as Prometheus, which does so with
 // each scrape.
 type visitors struct {
-	hashing sync.Mutex // a password takes some milliseconds of a processor: one at a time
-
-	mu    sync.Mutex
-	known map[[sha256.Size]byte]bool // digests of names, passwords and what the metadata log had of them
+	once    sync.Once
+	hashing *fair.Slots                          // a password takes some milliseconds of a core; by user name
+	known   *fair.Cache[[sha256.Size]byte, bool] // digests of names, passwords and their stored credentials
 }
+
+// hashers is how many passwords are verified at the same time.
+const hashers = 2
 
 // visitorsMax is how many are remembered.
 const visitorsMax = 10_000
@@ -31,12 +36,12 @@ var (
 		"--allow NAME --operation describe --cluster")
 )
 
-// Visit reports why who gives this name and password may not look at the node as a whole; nil: he
-// may, as he may describe the cluster by Kafka's protocol. Users are those of SCRAM, whichever
-// mechanisms the listeners have, and those of PLAIN. Without a name the password is a token of an
-// identity provider's.
+// Visit returns an error unless the credentials belong to a user who may describe the cluster. Without a name, the
+// password is an OAuth token. It accepts what any listener of the node accepts. If clients use no SASL listener here,
+// as on a controller, the operator has chosen no mechanisms for them, and it also accepts SCRAM users.
 func (n *Node) Visit(user string, password security.Secret, host string) error {
-	principal, err := n.Authenticate(user, password)
+	sasl, _ := n.Authenticates()
+	principal, err := n.authenticate(n.guard.bound(), !sasl, user, password)
 	if err != nil {
 		return err
 	}
@@ -48,17 +53,45 @@ func (n *Node) Visit(user string, password security.Secret, host string) error {
 	return nil
 }
 
-// Authenticate verifies the password of a PLAIN or SCRAM user. If user is empty, the secret is an OAuth token.
-func (n *Node) Authenticate(user string, secret security.Secret) (principal access.Principal, err error) {
+// Authenticate verifies the password of a PLAIN or SCRAM user. If user is empty, the secret is an OAuth token. It
+// accepts only the credentials that a broker listener of this node currently accepts.
+func (n *Node) Authenticate(user string, secret security.Secret) (access.Principal, error) {
+	return n.authenticate(n.brokerListeners(), false, user, secret)
+}
+
+// Authenticates reports whether a broker listener currently uses SASL, and whether one requires client certificates.
+func (n *Node) Authenticates() (sasl, certificates bool) {
+	for _, p := range n.guard.listeners() { // any order: one is enough
+		if n.servesClients(p) {
+			sasl, certificates = sasl || p.spec.Protocol.SASL(), certificates || p.wantsCertificates()
+		}
+	}
+	return sasl, certificates
+}
+
+func (n *Node) servesClients(p *protection) bool {
+	return p.spec.Bound && !n.cfg.ControllerListener(p.spec.Name)
+}
+
+func (n *Node) brokerListeners() []*protection {
+	return slices.DeleteFunc(n.guard.sorted(), func(p *protection) bool { return !n.servesClients(p) })
+}
+
+func (n *Node) authenticate(listeners []*protection, anySCRAM bool, user string, secret security.Secret) (
+	principal access.Principal, err error) {
 	if user == "" {
-		user, err = n.bearer(secret)
-	} else if !n.knows(user, secret) {
+		user, err = bearer(listeners, secret)
+	} else if !n.knows(listeners, anySCRAM, user, secret) {
 		err = ErrVisitor
 	}
 	if err != nil {
 		return principal, err
 	}
 	return access.Principal{Type: "User", Name: user}, nil
+}
+
+func (p *protection) enables(mechanism string) bool {
+	return p.spec.Protocol.SASL() && p.Logins != nil && slices.Contains(p.Logins.Mechanisms, mechanism)
 }
 
 // ACLs returns the current authorization rules, or nil if the node has no authorizer.
@@ -70,10 +103,10 @@ func (n *Node) ACLs() *access.Rules {
 }
 
 // bearer returns whose a token is.
-func (n *Node) bearer(token security.Secret) (user string, err error) {
+func bearer(listeners []*protection, token security.Secret) (user string, err error) {
 	err = errors.New("invalid token")
-	for _, p := range n.guard.sorted() {
-		if p.issuer == nil {
+	for _, p := range listeners {
+		if p.issuer == nil || !p.enables(security.OAuthBearer) {
 			continue
 		}
 		if user, _, err = p.issuer.Verify(token); err == nil {
@@ -83,14 +116,15 @@ func (n *Node) bearer(token security.Secret) (user string, err error) {
 	return user, err
 }
 
-func (n *Node) knows(user string, password security.Secret) bool {
-	for _, by := range n.guard.listeners() { // any order: one is enough
-		if by.Logins != nil && by.Logins.Fits(user, password) {
+func (n *Node) knows(listeners []*protection, anySCRAM bool, user string, password security.Secret) bool {
+	for _, p := range listeners {
+		if p.enables(security.Plain) && p.Logins.Fits(user, password) {
 			return true
 		}
 	}
 	for _, mechanism := range []string{security.ScramSHA256, security.ScramSHA512} {
-		if of, ok := n.Image().ScramCredential(user, security.ScramNumber(mechanism)); ok &&
+		enabled := anySCRAM || slices.ContainsFunc(listeners, func(p *protection) bool { return p.enables(mechanism) })
+		if of, ok := n.Image().ScramCredential(user, security.ScramNumber(mechanism)); ok && enabled &&
 			n.guard.visitors.fits(of, password) {
 			return true
 		}
@@ -104,22 +138,13 @@ func (v *visitors) fits(of *image.UserScramCredentialRecord, password security.S
 		digest.Write(part)
 	}
 	key := [sha256.Size]byte(digest.Sum(nil))
-	v.mu.Lock()
-	known := v.known[key]
-	v.mu.Unlock()
-	if known {
+	v.once.Do(func() {
+		v.hashing, v.known = fair.NewSlots(hashers), fair.NewCache[[sha256.Size]byte, bool](visitorsMax)
+	})
+	if v.known.Get(key) {
 		return true
 	}
-	v.hashing.Lock()
-	fits := security.Fits(of, password)
-	v.hashing.Unlock()
-	if fits {
-		v.mu.Lock()
-		if v.known == nil || len(v.known) >= visitorsMax {
-			v.known = map[[sha256.Size]byte]bool{}
-		}
-		v.known[key] = true
-		v.mu.Unlock()
-	}
-	return fits
+	_ = v.hashing.Acquire(context.Background(), of.Name) // fails only if the context ends
+	defer v.hashing.Release(of.Name)
+	return v.known.Get(key) || security.Fits(of, password) && v.known.Put(of.Name, key, true, 1)
 }

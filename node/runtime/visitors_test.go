@@ -26,7 +26,8 @@ func TestVisitors(t *testing.T) {
 	}
 	dir := t.TempDir()
 	o := Options{FS: []vfs.FS{osfs.New(dir)}, Paths: []string{dir}, Log: slog.New(slog.DiscardHandler), Users: users}
-	for _, line := range []string{"listeners=SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms=PLAIN",
+	for _, line := range []string{"listeners=SASL_PLAINTEXT://127.0.0.1:0",
+		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512",
 		"super.users=User:admin;User:bob",
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 		"sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required " +
@@ -51,5 +52,19 @@ func TestVisitors(t *testing.T) {
 		if err := n.Visit(c.user, c.password, "10.0.0.1"); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, want %v", c.user, err, c.want)
 		}
+	}
+}
+
+func TestOneUserDoesNotHoldUpThePasswordChecksOfAnother(t *testing.T) {
+	var v visitors
+	check := func(name string) bool {
+		u, err := security.NewCredential(name, security.ScramSHA256, "pencil", []byte("salt"), security.IterationsMin)
+		return err == nil && v.fits(u, "pencil")
+	}
+	first := check("busy")
+	for v.hashing.TryAcquire("busy") {
+	}
+	if !first || !check("other") || !check("busy") { // the last one is in the cache
+		t.Error("a valid password is rejected")
 	}
 }

@@ -1,0 +1,87 @@
+package authlimit
+
+import (
+	"crypto/sha256"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"odradek/net/tcp/fair"
+)
+
+const (
+	// MaxHostFailures is the number of failed attempts per minute after which an address can try no further users.
+	MaxHostFailures = 100
+	maxTrusted      = 10_000
+)
+
+// login is a user name at an address. The name is a digest, because a client chooses its length.
+type login struct {
+	host string
+	user [sha256.Size]byte
+}
+
+type userFailure struct {
+	failure
+	login login
+}
+
+// UserLimiter counts failed attempts by user and address, because applications often share the address of a proxy.
+// The failures of other users never block a user that has authenticated from the same address before.
+type UserLimiter struct {
+	trusted *fair.Cache[login, bool]
+
+	mu       sync.Mutex
+	failures map[string][]userFailure // by address
+}
+
+// NewUserLimiter returns a limiter without failures.
+func NewUserLimiter() *UserLimiter {
+	return &UserLimiter{trusted: fair.NewCache[login, bool](maxTrusted), failures: map[string][]userFailure{}}
+}
+
+func loginOf(host, user string) login { return login{host, sha256.Sum256([]byte(user))} }
+
+func (f userFailure) expired() bool { return time.Since(f.at) > window }
+
+// Allows reports whether a user may make another attempt from an address.
+func (l *UserLimiter) Allows(host, user string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.failures) >= maxHosts {
+		maps.DeleteFunc(l.failures, func(_ string, list []userFailure) bool { return list[len(list)-1].expired() })
+	}
+	who, own, all := loginOf(host, user), 0, 0
+	for _, f := range l.failures[host] {
+		if f.expired() {
+			continue
+		}
+		if all++; f.login == who {
+			own++
+		}
+	}
+	return own < MaxFailures &&
+		(all < MaxHostFailures && (all > 0 || len(l.failures) < maxHosts) || l.trusted.Get(who))
+}
+
+// Fail counts a failed attempt that Allows has permitted. Attempts with the same credentials count once.
+func (l *UserLimiter) Fail(host, user, secret string) {
+	attempt := userFailure{failure{time.Now(), sha256.Sum256([]byte(secret))}, loginOf(host, user)}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	recent := slices.DeleteFunc(l.failures[host], userFailure.expired)
+	if !slices.ContainsFunc(recent, func(f userFailure) bool {
+		return f.login == attempt.login && f.credentials == attempt.credentials
+	}) {
+		recent = append(recent, attempt)
+	}
+	l.failures[host] = recent
+}
+
+// Succeed records that a user has authenticated from an address.
+func (l *UserLimiter) Succeed(host, user string) {
+	if who := loginOf(host, user); !l.trusted.Get(who) {
+		l.trusted.Put(user, who, true, 1)
+	}
+}
