@@ -60,14 +60,15 @@ func registryOf() (runtime.Schemas, node.StartRegistry) {
 			return node.Registry{}, err
 		}
 		if broker.Config().Registry.Listener == "" {
-			return node.Registry{Stop: store.Close}, nil
+			return node.Registry{Stop: store.Close, Validation: validator.Metrics()}, nil
 		}
 		server := registry.NewServer(store)
-		return node.Registry{Handler: server, Metrics: server.Metrics(), Stop: store.Close}, nil
+		return node.Registry{Handler: server, Metrics: server.Metrics(), Stop: store.Close,
+			Validation: validator.Metrics()}, nil
 	}
 }
 
-func proxyOf(broker *runtime.Node, schemas http.Handler) (http.Handler, func()) {
+func proxyOf(broker *runtime.Node, schemas http.Handler) (http.Handler, prometheus.Collector, func()) {
 	proxy := httpproxy.New(broker, schemas)
-	return proxy, proxy.Close
+	return proxy, proxy.Metrics(), proxy.Close
 }

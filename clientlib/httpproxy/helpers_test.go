@@ -25,6 +25,9 @@ type fixture struct {
 	kafka *clientlib.Client // with the node's own identity
 	url   string
 
+	proxy     *Proxy
+	validator *validation.Validator
+
 	client        *http.Client
 	authorization string
 }
@@ -37,15 +40,29 @@ func must(t testing.TB, err error) {
 }
 
 func start(t *testing.T, settings ...string) fixture {
-	validator, log := new(validation.Validator), slog.New(slog.DiscardHandler)
-	var entries []config.Entry
+	fixtures, _ := startCluster(t, 1, settings...)
+	return fixtures[0]
+}
+
+// startCluster returns a fixture for each node.
+func startCluster(t *testing.T, nodes int, settings ...string) (fixtures []fixture, _ testcluster.LocalCluster) {
+	validators, entries := make([]validation.Validator, nodes), make([][]config.Entry, nodes)
 	settings = append([]string{"schema.registry.listener=127.0.0.1:0"}, settings...)
-	node := testcluster.InProcess(t, testcluster.Config{Settings: settings}, func(_ int, o *runtime.Options) {
-		o.Schemas = validator
-		for _, e := range o.Config {
-			entries = append(entries, config.Entry(e))
-		}
-	})[0].Node
+	cluster := testcluster.InProcess(t, testcluster.Config{Nodes: nodes, Settings: settings},
+		func(id int, o *runtime.Options) {
+			o.Schemas = &validators[id-1]
+			for _, e := range o.Config {
+				entries[id-1] = append(entries[id-1], config.Entry(e))
+			}
+		})
+	for i, n := range cluster {
+		fixtures = append(fixtures, attach(t, n.Node, &validators[i], entries[i]))
+	}
+	return fixtures, cluster
+}
+
+func attach(t *testing.T, node *runtime.Node, validator *validation.Validator, entries []config.Entry) fixture {
+	log := slog.New(slog.DiscardHandler)
 	store, err := registry.NewStore(node, log)
 	must(t, err)
 	validator.Attach(store, nil)
@@ -61,7 +78,8 @@ func start(t *testing.T, settings ...string) fixture {
 	for _, stop := range []func(){store.Close, proxy.Close, endpoint.Close, kafka.Close} {
 		t.Cleanup(stop)
 	}
-	return fixture{t: t, node: node, kafka: kafka, url: endpoint.URL(), client: &http.Client{Timeout: 3 * time.Minute}}
+	return fixture{t: t, node: node, kafka: kafka, url: endpoint.URL(), proxy: proxy, validator: validator,
+		client: &http.Client{Timeout: 3 * time.Minute}}
 }
 
 func (f fixture) create(topic string, partitions int32, configs ...string) {

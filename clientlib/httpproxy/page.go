@@ -40,10 +40,10 @@ type readRecord struct {
 
 // addBatches adds fetched records until the page is full.
 func (p *page) addBatches(data []byte) error {
-	if err := p.decoders.acquire(p.ctx); err != nil {
+	if err := p.acquire(p.decoders); err != nil {
 		return err
 	}
-	defer p.decoders.release()
+	defer p.decoders.Release(p.caller.Principal.Name)
 	batches := record.StoredBatches(data)
 	for batches.Next() {
 		b := &batches.Batch

@@ -3,20 +3,25 @@
 package httpproxy
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
 	"strconv"
+	"sync/atomic"
 	"time"
 
+	"odradek/core/config"
 	"odradek/net/codec"
+	"odradek/net/tcp/fair"
 	"odradek/node/httpapi"
 	"odradek/node/runtime"
 )
 
 const (
-	// maxRequests bounds the produce requests in progress, and separately the reads, which can wait.
-	maxRequests     = 128
+	// maxRequests bounds the produce requests in progress, and separately the reads, which can wait. One principal
+	// gets at most half of these and of the other slots.
+	maxRequests     = 256
 	queueTimeout    = 10 * time.Second
 	deliveryTimeout = 30 * time.Second
 	// requestTimeout is longer than the other timeouts together, because their errors name the cause.
@@ -34,7 +39,10 @@ type Proxy struct {
 	codec    codec.Codec
 	mux      http.ServeMux
 
-	produces, reads, largeBodies, decoders semaphore
+	metrics *metrics
+	config  atomic.Pointer[config.Node] // with the dynamic properties of a recent image
+
+	produces, reads, largeBodies, decoders *fair.Slots
 }
 
 // call is one request.
@@ -46,21 +54,25 @@ type call struct {
 	caller   *httpapi.Caller
 	topic    string
 	session  *session        // set by withSession
-	held     []semaphore     // released after the response
+	code     int             // of the response, for the metrics
+	held     []*fair.Slots   // released after the response
 	readable map[string]bool // the registry paths that the caller may read
 }
 
 // New returns the proxy of a running broker. registry is the handler of its schema registry, or nil.
 func New(node *runtime.Node, registry http.Handler) *Proxy {
-	p := &Proxy{node: node, schemas: newSchemas(registry), produces: make(semaphore, maxRequests),
-		reads: make(semaphore, maxRequests), largeBodies: make(semaphore, maxLargeBodies),
-		decoders: make(semaphore, maxDecoders)}
-	p.route(http.MethodGet, "/topics", (*call).listTopics)
-	p.route(http.MethodPost, "/topics/{topic}", (*call).produceV2)
-	p.route(http.MethodPost, "/topics/{topic}/partitions/{partition}", (*call).produceV2)
-	p.route(http.MethodGet, "/topics/{topic}/partitions/{partition}/records", (*call).read)
-	p.route(http.MethodPost, "/v3/clusters/{cluster}/topics/{topic}/records", (*call).produceV3)
+	p := &Proxy{node: node, schemas: newSchemas(registry), produces: fair.NewSlots(maxRequests),
+		reads: fair.NewSlots(maxRequests), largeBodies: fair.NewSlots(maxLargeBodies),
+		decoders: fair.NewSlots(maxDecoders)}
+	p.metrics = newMetrics(p)
+	p.config.Store(node.Config())
+	p.route("ListTopics", http.MethodGet, "/topics", (*call).listTopics)
+	p.route("Produce", http.MethodPost, "/topics/{topic}", (*call).produceV2)
+	p.route("Produce", http.MethodPost, "/topics/{topic}/partitions/{partition}", (*call).produceV2)
+	p.route("Read", http.MethodGet, "/topics/{topic}/partitions/{partition}/records", (*call).read)
+	p.route("ProduceV3", http.MethodPost, "/v3/clusters/{cluster}/topics/{topic}/records", (*call).produceV3)
 	p.mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
+		p.metrics.observe("Unknown", http.StatusNotFound, 0)
 		writeError(w, errorf(http.StatusNotFound, "No such route. This API produces with POST /topics/TOPIC and reads "+
 			"with GET /topics/TOPIC/partitions/N/records; it has no consumer instances or administration."))
 	})
@@ -73,39 +85,44 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) { p.mux.ServeH
 // Close closes the idle connections to brokers, and the others when their requests end.
 func (p *Proxy) Close() { p.sessions.close() }
 
-func (p *Proxy) route(method, path string, handle func(*call) error) {
+func (p *Proxy) route(name, method, path string, handle func(*call) error) {
 	p.mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
 		c := &call{Proxy: p, w: w, r: r, ctx: r.Context(), caller: httpapi.CallerOf(r.Context()),
 			topic: r.PathValue("topic"), readable: map[string]bool{}}
 		defer func() {
 			for _, s := range c.held {
-				s.release()
+				s.Release(c.caller.Principal.Name)
 			}
 		}()
+		var err error
+		started := time.Now()
 		switch {
 		case c.caller == nil:
-			writeError(w, errorf(codeUnauthenticated, "The request was not authenticated."))
+			err = errorf(codeUnauthenticated, "The request was not authenticated.")
 		case r.Method != method:
 			w.Header().Set("Allow", method)
-			writeError(w, errorf(http.StatusMethodNotAllowed, "This route supports only %s.", method))
+			err = errorf(http.StatusMethodNotAllowed, "This route supports only %s.", method)
 		default:
-			if err := handle(c); err != nil {
-				writeError(w, err)
-			}
+			err = handle(c)
 		}
+		if err != nil {
+			c.code = classify(err).code
+			writeError(w, err)
+		}
+		p.metrics.observe(name, cmp.Or(c.code, http.StatusOK), time.Since(started))
 	})
 }
 
 // withSession runs the part of a request that needs the cluster. Its time limit starts here, so
 // that uploading a body over a slow link does not count.
-func (c *call) withSession(limit semaphore, run func() error) (err error) {
+func (c *call) withSession(limit *fair.Slots, run func() error) (err error) {
 	var cancel context.CancelFunc
 	c.ctx, cancel = context.WithTimeout(c.ctx, requestTimeout)
 	defer cancel()
 	if err := c.hold(limit); err != nil {
 		return err
 	}
-	if c.session, err = c.sessions.get(c.ctx, c.node, c.caller); err != nil {
+	if c.session, err = c.sessions.get(c.ctx, c.node, c.caller, c.batchSize()); err != nil {
 		return err
 	}
 	reusable := false // after a timeout, the connection may still be busy with this request
@@ -115,9 +132,9 @@ func (c *call) withSession(limit semaphore, run func() error) (err error) {
 	return err
 }
 
-// hold acquires a semaphore until the response has been written.
-func (c *call) hold(s semaphore) error {
-	err := s.acquire(c.ctx)
+// hold acquires a slot until the response has been written.
+func (c *call) hold(s *fair.Slots) error {
+	err := c.acquire(s)
 	if err == nil {
 		c.held = append(c.held, s)
 	}
@@ -146,17 +163,12 @@ func (c *call) respond(status int, contentType string, body any) {
 	_ = encoder.Encode(body) // fails only if the client is gone
 }
 
-type semaphore chan struct{}
-
-func (s semaphore) acquire(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, queueTimeout)
+// acquire waits for one of the slots that the caller's principal may have.
+func (c *call) acquire(s *fair.Slots) error {
+	ctx, cancel := context.WithTimeout(c.ctx, queueTimeout)
 	defer cancel()
-	select {
-	case s <- struct{}{}:
-		return nil
-	case <-ctx.Done():
+	if s.Acquire(ctx, c.caller.Principal.Name) != nil {
 		return errorf(codeBusy, "Too many requests are in progress on this node; retry later.")
 	}
+	return nil
 }
-
-func (s semaphore) release() { <-s }

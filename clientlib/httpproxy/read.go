@@ -71,6 +71,7 @@ func (c *call) read() error {
 	if err := c.withSession(c.reads, p.fill); err != nil {
 		return err
 	}
+	c.metrics.countRecords("read", len(p.records))
 	c.respond(http.StatusOK, req.format.mediaType(), p.records)
 	return nil
 }

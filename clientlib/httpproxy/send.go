@@ -4,6 +4,9 @@ import (
 	"context"
 
 	"odradek/clientlib"
+	"odradek/core/config"
+	"odradek/core/image"
+	"odradek/core/record"
 )
 
 // maxEncodedBytes bounds the records of a request. Schema defaults can make them larger than the body.
@@ -13,6 +16,25 @@ const maxEncodedBytes = 16 << 20
 type delivery struct {
 	clientlib.Sent
 	err error
+}
+
+const maxBatchBytes = 64 << 10
+
+// batchSize returns the size up to which the topic accepts a batch of several records.
+func (c *call) batchSize() int {
+	img := c.node.Image()
+	cfg := c.config.Load().At(img)
+	c.config.Store(cfg)
+	policy := cfg.Topic.Policy
+	if entries := config.Entries(img, image.ResourceTopic, c.topic); len(entries) > 0 {
+		topic, _ := config.StoredTopic(cfg, entries) // the broker ignores the same invalid entries
+		policy = topic.Policy
+	}
+	size := int(policy.MaxMessageBytes)
+	if policy.Compression != record.CodecProducer && policy.Compression != record.CodecNone {
+		size -= size/16 + 128 // the limit applies after compression, which can make random data larger
+	}
+	return min(max(size, 1), maxBatchBytes)
 }
 
 // maxSessionTopics bounds the topics for which a session's producer keeps state.
@@ -31,7 +53,7 @@ func (s *session) prepareProducer(ctx context.Context, topic string, partitions 
 	}
 	if s.producer == nil {
 		s.partitions = map[string]int32{}
-		s.producer, err = s.client.NewProducer(clientlib.ProducerConfig{BatchSize: 64 << 10,
+		s.producer, err = s.client.NewProducer(clientlib.ProducerConfig{BatchSize: s.batchSize,
 			MaxRequestSize: 2 * maxEncodedBytes, DeliveryTimeout: deliveryTimeout})
 	}
 	s.partitions[topic] = partitions
@@ -60,7 +82,16 @@ func (c *call) send(messages []clientlib.Message) (_ []delivery, err error) {
 		}
 	}
 	if err := s.producer.Flush(c.ctx); err != nil {
+		c.metrics.countRecords("failed", len(messages))
 		return nil, errorf(codeRetriable, "The records were not acknowledged in time, and some may be stored: %v.", err)
 	}
+	failed := 0
+	for i := range results {
+		if results[i].err != nil {
+			failed++
+		}
+	}
+	c.metrics.countRecords("produced", len(results)-failed)
+	c.metrics.countRecords("failed", failed)
 	return results, nil
 }

@@ -25,7 +25,9 @@ const (
 // session is a Kafka client with one caller's credentials. It serves one request at a time, so an
 // invalid record never shares a batch with another request, and a waiting read delays no other.
 type session struct {
+	principal   string
 	credentials [sha256.Size]byte
+	batchSize   int // of its producer
 	door        runtime.Door
 	client      *clientlib.Client
 	producer    *clientlib.Producer // created on first use
@@ -41,9 +43,10 @@ type sessionPool struct {
 	closed bool
 }
 
-func (p *sessionPool) get(ctx context.Context, node *runtime.Node, caller *httpapi.Caller) (*session, error) {
+func (p *sessionPool) get(ctx context.Context, node *runtime.Node, caller *httpapi.Caller, batchSize int) (
+	*session, error) {
 	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", caller.Principal, caller.User, string(caller.Secret)))
-	if s := p.take(func(s *session) bool { return s.credentials == key }); s != nil {
+	if s := p.take(func(s *session) bool { return s.credentials == key && s.batchSize == batchSize }); s != nil {
 		return s, nil
 	}
 	err := errorf(codeUnauthenticated, "No Kafka listener of this node accepts the credentials of %s; check "+
@@ -51,8 +54,8 @@ func (p *sessionPool) get(ctx context.Context, node *runtime.Node, caller *httpa
 	for _, door := range doorsFor(node, caller) {
 		var client *clientlib.Client
 		if client, err = connect(ctx, door); err == nil {
-			return &session{credentials: key, door: door, client: client,
-				registered: map[[sha256.Size]byte]registration{}}, nil
+			return &session{principal: caller.Principal.Name, credentials: key, batchSize: batchSize, door: door,
+				client: client, registered: map[[sha256.Size]byte]registration{}}, nil
 		}
 		if !errors.Is(err, proto.ErrLogin) {
 			break
@@ -85,15 +88,26 @@ func (p *sessionPool) put(s *session, reusable bool) {
 			}
 		})
 		if p.idle, surplus = append(p.idle, s), nil; len(p.idle) > maxIdleSessions {
-			surplus = p.idle[0]
+			i := oldestOfLargest(p.idle)
+			surplus = p.idle[i]
 			surplus.expiry.Stop()
-			p.idle = slices.Delete(p.idle, 0, 1)
+			p.idle = slices.Delete(p.idle, i, i+1)
 		}
 	}
 	p.mu.Unlock()
 	if surplus != nil {
 		surplus.client.Close()
 	}
+}
+
+// oldestOfLargest returns the index of the first session of the principal that has the most.
+func oldestOfLargest(sessions []*session) int {
+	counts, most := map[string]int{}, 0
+	for _, s := range sessions {
+		counts[s.principal]++
+		most = max(most, counts[s.principal])
+	}
+	return slices.IndexFunc(sessions, func(s *session) bool { return counts[s.principal] == most })
 }
 
 func (p *sessionPool) close() {

@@ -80,6 +80,7 @@ func (c *call) produceV2() error {
 		return err
 	}
 	c.respond(resp.setResults(results), v2ContentType, &resp)
+	c.code = resp.ErrorCode
 	return nil
 }
 

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"odradek/clientlib/schema"
+	"odradek/net/tcp/fair"
 	"odradek/node/runtime"
 )
 
@@ -17,4 +19,18 @@ func NewTestStore(t testing.TB, node *runtime.Node, door runtime.Door, log *slog
 	store.catchUpTimeout, store.writeTimeout = 2*time.Minute, 2*time.Minute
 	t.Cleanup(store.Close)
 	return store
+}
+
+// Slots returns the slots that the server's users share, and the prefix of a user's name in each.
+func (s *Server) Slots() map[*fair.Slots]string {
+	return map[*fair.Slots]string{s.largeBodies: "", s.store.formats.workers: "user "}
+}
+
+// Writing returns the turn of the node's writes.
+func (s *Server) Writing() *fair.Slots { return s.store.writing }
+
+// Cached reports whether the cache of parsed schemas has an Avro schema.
+func (s *Server) Cached(text string) bool {
+	key, _ := digestSource(&schema.Source{Type: schema.Avro, Text: text})
+	return s.store.formats.parsed.Get(key) != nil
 }

@@ -1,42 +1,48 @@
 package registry
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"runtime"
-	"sync"
 
 	"odradek/clientlib/registry/state"
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/formats"
+	"odradek/net/tcp/fair"
 )
 
 const (
-	// cacheBytes bounds the source text in each half of the cache. A parsed schema is 10 to 50 times as large.
-	cacheBytes     = 1 << 20
+	// cacheBytes bounds the source text in the cache. A parsed schema is 10 to 50 times as large.
+	cacheBytes     = 4 << 20
+	maxParsers     = 4 // bounds the CPU and memory that schemas take from the broker
 	cacheEntryCost = 512
 	maxDifferences = 100
 )
 
 type sourceDigest [sha256.Size]byte
 
-// formatCache connects the state machine to the schema formats, and keeps recently used schemas parsed.
+// formatCache connects the state machine to the schema formats, and keeps recent schemas parsed.
 type formatCache struct {
-	workers chan struct{} // bounds the CPU and memory that schemas take from the broker
-
-	mu           sync.Mutex
-	young, older map[sourceDigest]schema.Parsed
-	youngBytes   int
+	workers *fair.Slots
+	parsed  *fair.Cache[sourceDigest, schema.Parsed]
+	owner   string // whose share of both this copy uses
 }
 
 func newFormatCache() *formatCache {
-	return &formatCache{workers: make(chan struct{}, min(max(runtime.GOMAXPROCS(0)/2, 2), 4))}
+	return &formatCache{workers: fair.NewSlots(maxParsers),
+		parsed: fair.NewCache[sourceDigest, schema.Parsed](cacheBytes)}
+}
+
+// as returns a copy that uses the given owner's share.
+func (c formatCache) as(owner string) *formatCache {
+	c.owner = owner
+	return &c
 }
 
 func (c *formatCache) acquire() (release func()) {
-	c.workers <- struct{}{}
-	return func() { <-c.workers }
+	_ = c.workers.Acquire(context.Background(), c.owner) // fails only if the context ends
+	return func() { c.workers.Release(c.owner) }
 }
 
 // Parse implements state.Formats.
@@ -64,7 +70,7 @@ func (c *formatCache) parse(view *state.View, subject string, s *state.Schema, l
 	}
 	source := schema.Source{Type: schema.Type(s.Type), Text: s.Text, Imports: imports, Lenient: lenient}
 	key, cost := digestSource(&source)
-	if parsed := c.keep(key, cost, nil); parsed != nil {
+	if parsed := c.parsed.Get(key); parsed != nil {
 		return parsed, nil
 	}
 	defer c.acquire()()
@@ -72,7 +78,7 @@ func (c *formatCache) parse(view *state.View, subject string, s *state.Schema, l
 	if err != nil {
 		return nil, err
 	}
-	return c.keep(key, cost, parsed), nil
+	return c.parsed.Put(c.owner, key, parsed, cost), nil
 }
 
 func qualified(parent string, references []state.Reference) []schema.Reference {
@@ -91,26 +97,6 @@ func digestSource(source *schema.Source) (key sourceDigest, cost int) {
 		cost += n
 	}
 	return sourceDigest(hash.Sum(nil)), cost + cacheEntryCost
-}
-
-// keep returns the cached schema, or else the given one, which may be nil. It marks the result as recently used.
-func (c *formatCache) keep(key sourceDigest, cost int, parsed schema.Parsed) schema.Parsed {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if cached := c.young[key]; cached != nil {
-		return cached
-	}
-	if cached := c.older[key]; cached != nil {
-		parsed = cached
-	}
-	if parsed == nil {
-		return nil
-	}
-	if c.youngBytes += cost; c.young == nil || c.youngBytes > cacheBytes {
-		c.older, c.young, c.youngBytes = c.young, map[sourceDigest]schema.Parsed{}, cost
-	}
-	c.young[key] = parsed
-	return parsed
 }
 
 // parsedSchema implements state.Parsed.

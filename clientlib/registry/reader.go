@@ -64,6 +64,9 @@ func (r *reader) readToEnd(ctx context.Context) error {
 	if !r.following {
 		r.following = true
 		s.running.Go(s.follow)
+		if s.cfg.Listener != "" { // an earlier release or another registry may have assigned the IDs
+			s.running.Go(s.recordAssigned)
+		}
 	}
 	return nil
 }

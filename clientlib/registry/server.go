@@ -2,6 +2,7 @@ package registry
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 
 	"odradek/clientlib/registry/state"
 	"odradek/core/fault"
+	"odradek/net/tcp/fair"
 	"odradek/node/httpapi"
 )
 
@@ -21,7 +23,7 @@ const (
 
 	maxBodyBytes   = 4 << 20
 	smallBodyBytes = 64 << 10
-	maxLargeBodies = 8 // in memory at the same time
+	maxLargeBodies = 16 // in memory at the same time
 )
 
 // Server serves the REST API. It must run behind httpapi.Endpoint.Guard, which authenticates the callers.
@@ -29,7 +31,7 @@ type Server struct {
 	store       *Store
 	writeLimit  *rateLimit
 	readLimit   *rateLimit
-	largeBodies chan struct{}
+	largeBodies *fair.Slots
 	metrics     *metrics
 }
 
@@ -40,7 +42,7 @@ func NewServer(store *Store) *Server {
 	}
 	writes := float64(store.cfg.MaxWritesPerSecond)
 	return &Server{store: store, writeLimit: newRateLimit(writes), readLimit: newRateLimit(max(5000, 50*writes)),
-		largeBodies: make(chan struct{}, maxLargeBodies), metrics: newMetrics(store)}
+		largeBodies: fair.NewSlots(maxLargeBodies), metrics: newMetrics(store)}
 }
 
 // ServeHTTP handles a request of the REST API.
@@ -80,7 +82,7 @@ func (s *Server) handle(w http.ResponseWriter, r *http.Request, c *call) *state.
 			"raise schema.registry.max.writes.per.second.", caller.Principal, limit.perSecond)
 	}
 	if c.route.body != nil {
-		body, release, err := s.readBody(w, r)
+		body, release, err := s.readBody(w, r, caller.Principal.Name)
 		defer release()
 		if err == nil {
 			err = c.route.body(body, &c.request)
@@ -93,7 +95,7 @@ func (s *Server) handle(w http.ResponseWriter, r *http.Request, c *call) *state.
 		access := &topicAccess{caller: caller}
 		c.request.Access = access
 		var appended bool
-		c.response, appended = s.store.execute(r.Context(), c.request)
+		c.response, appended = s.store.execute(r.Context(), caller.Principal.Name, c.request)
 		if access.audit(c, appended); c.response.Err != nil {
 			return c.response.Err
 		}
@@ -102,7 +104,8 @@ func (s *Server) handle(w http.ResponseWriter, r *http.Request, c *call) *state.
 }
 
 // readBody reads a request's body. Call release when the request is finished, also after an error.
-func (s *Server) readBody(w http.ResponseWriter, r *http.Request) (body []byte, release func(), _ *state.Error) {
+func (s *Server) readBody(w http.ResponseWriter, r *http.Request, principal string) (
+	body []byte, release func(), _ *state.Error) {
 	release = func() {}
 	limit := max(maxBodyBytes, 4*int64(s.store.cfg.MaxSchemaBytes))
 	tooLarge := state.Errorf(http.StatusRequestEntityTooLarge, "The request body exceeds the limit of %d bytes.", limit)
@@ -113,13 +116,13 @@ func (s *Server) readBody(w http.ResponseWriter, r *http.Request) (body []byte, 
 	source := http.MaxBytesReader(w, r.Body, limit)
 	n, err := buffer.ReadFrom(io.LimitReader(source, smallBodyBytes))
 	if err == nil && n == smallBodyBytes {
-		select {
-		case s.largeBodies <- struct{}{}:
-			release = func() { <-s.largeBodies }
-			_, err = buffer.ReadFrom(source)
-		case <-time.After(s.store.writeTimeout):
+		ctx, cancel := context.WithTimeout(r.Context(), s.store.writeTimeout)
+		defer cancel()
+		if s.largeBodies.Acquire(ctx, principal) != nil {
 			return nil, release, state.Errorf(codeRateLimit, "Too many large requests are in progress; retry later.")
 		}
+		release = func() { s.largeBodies.Release(principal) }
+		_, err = buffer.ReadFrom(source)
 	}
 	if _, exceeded := errors.AsType[*http.MaxBytesError](err); exceeded {
 		return nil, release, tooLarge

@@ -18,6 +18,7 @@ import (
 	"odradek/clientlib/registry/state"
 	"odradek/clientlib/schema"
 	"odradek/core/config"
+	"odradek/net/tcp/fair"
 	"odradek/node/runtime"
 )
 
@@ -39,8 +40,11 @@ type Store struct {
 	loaded    atomic.Bool   // the store has reached the end of the topic at least once
 	conflicts atomic.Int64  // appends whose condition failed
 	wake      chan struct{} // signals that requested has increased
-	writing   chan struct{} // held while a request appends, so that this node's writes do not conflict
+	writing   *fair.Slots   // held while a request appends, so that this node's writes do not conflict
+	recording chan struct{} // held during recordAssigned
 	reader    *reader       // owned by the goroutine that runs the rounds
+
+	storeConflict atomic.Bool // the latest result of checkStoreOwner
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -65,7 +69,8 @@ func NewStore(node *runtime.Node, log *slog.Logger) (*Store, error) {
 func newStore(node *runtime.Node, door runtime.Door, cfg config.Registry, log *slog.Logger) (*Store, error) {
 	s := &Store{node: node, nodeID: door.NodeID, cfg: cfg, log: log, formats: newFormatCache(),
 		catchUpTimeout: 5 * time.Second, writeTimeout: 10 * time.Second,
-		wake: make(chan struct{}, 1), writing: make(chan struct{}, 1), progress: make(chan struct{})}
+		wake: make(chan struct{}, 1), writing: fair.NewSlots(1), recording: make(chan struct{}, 1),
+		progress: make(chan struct{})}
 	for _, client := range []**clientlib.Client{&s.reads, &s.polls, &s.writes} {
 		var err error
 		*client, err = clientlib.New(clientlib.Config{Bootstrap: door.Address, Login: door.Login, Dial: door.Dial,
@@ -99,7 +104,8 @@ func (s *Store) View() *state.View { return s.view.Load() }
 
 // Parsed parses a version of the given view, or returns it from a bounded cache.
 func (s *Store) Parsed(view *state.View, version *state.Version) (schema.Parsed, error) {
-	return s.formats.parse(view, version.Subject, &version.Schema, true)
+	_, topic := resourceOf(version.Subject)
+	return s.formats.as("topic "+topic).parse(view, version.Subject, &version.Schema, true)
 }
 
 // CatchUp waits, for at most five seconds, until View includes every change that any node acknowledged before the

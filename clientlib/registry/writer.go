@@ -18,27 +18,50 @@ import (
 // compressAbove is the batch size from which compression is needed to fit Kafka's default max.message.bytes.
 const compressAbove = 512 << 10
 
-// execute performs the steps of a request's operation. appended reports whether it sent a batch.
-func (s *Store) execute(ctx context.Context, request state.Request) (response state.Response, appended bool) {
+// execute performs the steps of a principal's request. appended reports whether it sent a batch.
+func (s *Store) execute(ctx context.Context, principal string, request state.Request) (
+	_ state.Response, appended bool) {
 	op := state.NewOperation(request, rand.Text())
-	step := op.Start(s.View())
+	formats := s.formats.as("user " + principal)
+	step := op.Start(s.View().For(formats, state.Evidence{})) // it only looks for an existing ID
 	if step.Action == state.CatchUp {
-		step = s.catchUpFor(ctx, op)
+		step = s.catchUpFor(ctx, op, formats)
 	}
 	if step.Action == state.Respond {
 		return step.Response, false
 	}
+	if request.Kind == state.Register {
+		s.checkStoreOwner(ctx)
+	}
+	response, appended := s.write(ctx, principal, op, step)
+	if appended && request.Kind == state.Register {
+		s.recordAssigned()
+	}
+	return response, appended
+}
+
+func (s *Store) viewFor(formats *formatCache) *state.View {
+	known := evidence(s.node.Image(), time.Now())
+	if s.storeConflict.Load() {
+		known.Restore += "/conflict"
+	}
+	return s.View().For(formats, known)
+}
+
+// write performs the steps from the first append on. Principals take turns.
+func (s *Store) write(ctx context.Context, principal string, op *state.Operation, step state.Step) (
+	_ state.Response, appended bool) {
 	ctx, cancel := context.WithTimeout(ctx, s.writeTimeout)
 	defer cancel()
 	defer context.AfterFunc(s.ctx, cancel)()
-	select {
-	case s.writing <- struct{}{}:
-		defer func() { <-s.writing }()
-	case <-ctx.Done():
+	if s.writing.Acquire(ctx, principal) != nil {
 		return op.Expire().Response, false
 	}
-	if view := s.View(); view.End() != step.Offset { // the writes ahead of this one have outdated its decision
-		step = op.CaughtUp(view)
+	defer s.writing.Release(principal)
+	formats := s.formats.as("writer") // all writes wait for this one, so it must not queue behind its user's parsing
+	// The writes ahead of this one, or new evidence of a restore, may have outdated its decision.
+	if s.View().End() != step.Offset || s.storeConflict.Load() {
+		step = op.CaughtUp(s.viewFor(formats))
 	}
 	for step.Action != state.Respond {
 		backoff := time.Duration(step.BackoffMillis) * time.Millisecond
@@ -46,7 +69,7 @@ func (s *Store) execute(ctx context.Context, request state.Request) (response st
 		case backoff > 0 && !sleep(ctx, mathrand.N(backoff)):
 			step = op.Expire()
 		case step.Action == state.CatchUp:
-			step = s.catchUpFor(ctx, op)
+			step = s.catchUpFor(ctx, op, formats)
 		default:
 			outcome, cause := s.append(ctx, step)
 			appended = appended || outcome == state.Committed || outcome == state.Unknown
@@ -56,17 +79,17 @@ func (s *Store) execute(ctx context.Context, request state.Request) (response st
 	return step.Response, appended
 }
 
-func (s *Store) catchUpFor(ctx context.Context, op *state.Operation) state.Step {
+func (s *Store) catchUpFor(ctx context.Context, op *state.Operation, formats *formatCache) state.Step {
 	switch err := s.CatchUp(ctx); {
 	case err == nil:
-		return op.CaughtUp(s.View())
+		return op.CaughtUp(s.viewFor(formats))
 	case ctx.Err() != nil:
 		return op.Expire()
 	case !s.loaded.Load():
 		return state.Step{Response: state.Response{Err: state.Errorf(codeLoading, "The schema registry has not "+
 			"loaded its schemas yet: %v. Retry the request.", err)}}
 	default:
-		return op.Unavailable(s.View(), err.Error())
+		return op.Unavailable(s.viewFor(formats), err.Error())
 	}
 }
 

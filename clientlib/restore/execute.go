@@ -56,6 +56,9 @@ func (r *run) execute(ctx context.Context) (err error) {
 	if err := inParallel(len(groups), func(i int) error { return r.commit(ctx, &groups[i]) }); err != nil {
 		return err
 	}
+	if err := r.markRestored(ctx); err != nil {
+		return err
+	}
 	var ids []record.UUID
 	for _, name := range r.names() {
 		ids = append(ids, r.created[name])

@@ -29,7 +29,8 @@ type Beside struct {
 	// If it is nil, the node has neither.
 	Registry func() (runtime.Schemas, StartRegistry)
 	// Proxy starts the HTTP API for records. registry may be nil. If Proxy is nil, the node serves no such API.
-	Proxy func(broker *runtime.Node, registry http.Handler) (handler http.Handler, stop func())
+	Proxy func(broker *runtime.Node, registry http.Handler) (handler http.Handler, metrics prometheus.Collector,
+		stop func())
 }
 
 // Pages are what a console is to show, and to whom.

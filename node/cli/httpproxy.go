@@ -41,7 +41,8 @@ func (s *startup) serveHTTP(b *Beside, a *attached, node *runtime.Node, log *slo
 	if err != nil || s.proxy == nil {
 		return err
 	}
-	handler, stop := b.Proxy(node, registry)
+	handler, metrics, stop := b.Proxy(node, registry)
+	a.metrics = append(a.metrics, metrics)
 	s.proxy.Serve(node, handler)
 	// The proxy stops first, because its requests use the registry.
 	a.proxy, a.stops = s.proxy.URL(), append([]func(){s.proxy.Close, stop}, a.stops...)

@@ -23,6 +23,8 @@ type Registry struct {
 	Handler http.Handler
 	Metrics prometheus.Collector
 	Stop    func()
+
+	Validation prometheus.Collector // also of a node without the listener
 }
 
 // registryListener is the HTTP listener of the schema registry.
@@ -106,6 +108,9 @@ func (r *registryListener) launch(a *attached, node *runtime.Node, log *slog.Log
 		r.endpoint.Serve(node, registry.Handler)
 		a.guardedRegistry = r.endpoint.Guard(node, registry.Handler)
 		a.registry, a.metrics = r.endpoint.URL(), append(a.metrics, registry.Metrics)
+	}
+	if registry.Validation != nil {
+		a.metrics = append(a.metrics, registry.Validation)
 	}
 	a.stops = append(a.stops, r.endpoint.Close, registry.Stop)
 	return registry.Handler, nil

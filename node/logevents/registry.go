@@ -18,6 +18,11 @@ var registryEvents = []Event{
 	{Msg: "schema-id-conflict", Level: slog.LevelWarn, Fields: "topic offset reason",
 		Description: "two schemas in the topic have the same ID; the registry serves the first one for that ID",
 		Action:      "Delete the second version permanently and register it again to give it a new ID."},
+	{Msg: "schema-ids-not-recorded", Level: slog.LevelWarn, Fields: "reason",
+		Description: "the broker could not record the latest schema IDs in the cluster's metadata, so they could be " +
+			"reused if the schemas topic loses them",
+		Action: "Check that the controller is available, and that the node's own principal is a super user. The next " +
+			"registration records them."},
 	{Msg: "schema-request-failed", Level: slog.LevelError, Fields: "reason where",
 		Description: "a schema registry request failed because of a bug; other requests are not affected",
 		Action:      "Report the bug with this log line."},

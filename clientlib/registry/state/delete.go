@@ -89,10 +89,7 @@ func (d *decision) requireDeletable(version *Version) *Error {
 
 // removeVersions writes tombstones, and the highest IDs so that none is reused after compaction.
 func (d *decision) removeVersions(versions []*Version) {
-	highest := noopValue{map[string]int32{}}
-	for used := range d.view.maxIDs.all() {
-		highest.MaxIDs[used.context] = used.id
-	}
+	highest := d.view.highestIDs()
 	d.write(recordKey{kind: keyNoop}, marshal(highest))
 	for _, version := range versions {
 		d.write(version.key(), nil)

@@ -33,10 +33,10 @@ func (d *decision) register() *Error {
 	if len(history) > 0 {
 		version.Number = last(history).Number + 1
 	}
-	if d.view.effectiveMode(r.Subject) == modeImport {
+	if floor := d.skipLostIDs(); d.view.effectiveMode(r.Subject) == modeImport {
 		err = d.assignImported(version, c)
 	} else {
-		err = d.assignNew(version, c)
+		err = d.assignNew(version, c, floor)
 	}
 	if err = cmp.Or(err, d.checkCapacity(version, len(history))); err != nil {
 		return err
@@ -50,8 +50,8 @@ func (d *decision) register() *Error {
 	return nil
 }
 
-// assignNew checks compatibility, and sets the schema and the ID of a new version.
-func (d *decision) assignNew(version *Version, c *candidate) *Error {
+// assignNew checks compatibility, and sets the schema and the ID of a new version. A new ID is above the floor.
+func (d *decision) assignNew(version *Version, c *candidate, floor int32) *Error {
 	r := &d.request
 	switch {
 	case r.ID > 0:
@@ -79,7 +79,7 @@ func (d *decision) assignNew(version *Version, c *candidate) *Error {
 		version.shareSchema(equal)
 		return nil
 	}
-	highest := d.view.maxID(version.context)
+	highest := max(d.view.maxID(version.context), floor)
 	if highest == math.MaxInt32 {
 		return Errorf(NotPermitted, "Context '%s' has used the highest schema ID; use another context.",
 			version.context)
@@ -109,6 +109,9 @@ func (d *decision) assignImported(version *Version, c *candidate) *Error {
 		version.shareSchema(owner)
 		return nil
 	}
+	if err := d.requireImportableID(version.context); err != nil {
+		return err
+	}
 	version.Schema, version.ID = c.Schema, r.ID
 	version.Text = r.Schema.Text
 	version.GUID, version.canonical = version.guid(), version.Text == c.parsed.Canonical()
@@ -130,7 +133,7 @@ func (d *decision) checkCapacity(version *Version, versions int) *Error {
 		return Errorf(NotPermitted, "The registry has reached the limit of %d bytes of schema text; delete unused "+
 			"subjects permanently.", limits.MaxTotalBytes)
 	}
-	return d.checkSize(&version.Schema)
+	return cmp.Or(d.checkSize(&version.Schema), d.checkVersionShare(version), d.checkContextShare())
 }
 
 // writeVersion stores a version. If the version defines an ID that other schemas claim too, their records are written

@@ -138,7 +138,8 @@ func (d *decision) getMode() *Error {
 func (d *decision) setConfig() *Error {
 	subject, update := d.request.Subject, d.request.Config
 	update.Level, update.Policy = strings.ToUpper(update.Level), strings.ToUpper(update.Policy)
-	if err := cmp.Or(checkScope(subject), update.check(subject), d.requireWritable()); err != nil {
+	if err := cmp.Or(checkScope(subject), update.check(subject), d.requireWritable(),
+		d.checkSettingShare(keyConfig)); err != nil {
 		return err
 	}
 	type object = map[string]json.RawMessage
@@ -179,7 +180,7 @@ func (d *decision) setMode() *Error {
 	if !slices.Contains(modes, mode) {
 		return Errorf(InvalidMode, "Invalid mode %.40q; use one of %s.", r.Mode, strings.Join(modes, ", "))
 	}
-	if err := checkScope(r.Subject); err != nil {
+	if err := cmp.Or(checkScope(r.Subject), d.checkSettingShare(keyMode)); err != nil {
 		return err
 	}
 	if mode == modeImport && !r.Force && d.view.effectiveMode(r.Subject) != modeImport {

@@ -14,6 +14,8 @@ type View struct {
 	end     int64
 	stats   Stats
 
+	evidence Evidence // set by For
+
 	versions   tree[*Version]    // by subject and number
 	byID       tree[*Version]    // by ID, context and offset, so the first claim of an ID sorts first
 	byGUID     tree[*Version]    // by GUID, subject and number

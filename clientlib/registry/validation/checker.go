@@ -54,7 +54,7 @@ func (c *checker) CheckSchema(p record.SchemaPolicy, f record.SchemaField) (verd
 			version, verdict = c.checkSubject(u, frame)
 		}
 		if version != nil && p.Payload {
-			verdict = c.checkPayload(version, frame)
+			verdict = c.checkPayload(u.topic, version, frame)
 		}
 	}); bug != nil {
 		return invalid("internal error with schema %s: %s (%s)", u, bug.Reason, bug.Where)
@@ -101,7 +101,7 @@ func (c *checker) subject(u use, version *state.Version, frame schema.Frame) (st
 	case u.strategy == record.TopicName:
 		return u.topic + "-value", nil
 	}
-	parsed, _, index, err := c.open(version, frame)
+	parsed, _, index, err := c.open(u.topic, version, frame)
 	if err != nil {
 		return "", err
 	}
@@ -113,8 +113,8 @@ func (c *checker) subject(u use, version *state.Version, frame schema.Frame) (st
 }
 
 // open parses a frame's schema, and splits the frame into the payload and the message index.
-func (c *checker) open(version *state.Version, frame schema.Frame) (schema.Parsed, []byte, []int, error) {
-	parsed, err := c.parse(version)
+func (c *checker) open(topic string, version *state.Version, frame schema.Frame) (schema.Parsed, []byte, []int, error) {
+	parsed, err := c.parse(topic, version)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -122,11 +122,11 @@ func (c *checker) open(version *state.Version, frame schema.Frame) (schema.Parse
 	return parsed, payload, index, err
 }
 
-func (c *checker) checkPayload(version *state.Version, frame schema.Frame) record.SchemaVerdict {
+func (c *checker) checkPayload(topic string, version *state.Version, frame schema.Frame) record.SchemaVerdict {
 	if time.Until(c.deadline) < 0 {
 		return invalid("checking the batch took more than %s; send smaller batches", batchTimeout)
 	}
-	parsed, payload, index, err := c.open(version, frame)
+	parsed, payload, index, err := c.open(topic, version, frame)
 	if err == nil {
 		err = parsed.Validate(payload, index)
 	}

@@ -126,3 +126,28 @@ func TestQuickCheck(t *testing.T) {
 		t.Error("a cached result outlived the deletion of its schema")
 	}
 }
+
+func TestNoTopicEvictsTheCachedResultsOfAnother(t *testing.T) {
+	_, store := newValidator()
+	s := newSnapshot(store, store.view)
+	version := func(padding int) *state.Version {
+		return &state.Version{Schema: state.Schema{Type: "AVRO", Text: `"int"` + strings.Repeat(" ", padding)}}
+	}
+	small, first := version(0), version(maxParsedBytes/5)
+	_, err := s.parse("other", small)
+	must(t, err)
+	s.accept(use{topic: "other"}, small)
+	for _, large := range []*state.Version{first, version(maxParsedBytes / 2), version(maxParsedBytes / 2)} {
+		_, err := s.parse("busy", large)
+		must(t, err)
+	}
+	for id := range int32(2 * maxAccepted) {
+		s.accept(use{topic: "busy", id: id}, small)
+	}
+	if s.cachedSchema(small) == nil || s.acceptedVersion(use{topic: "other"}) == nil {
+		t.Error("the other topic has lost an entry")
+	}
+	if s.cachedSchema(first) != nil || s.acceptedVersion(use{topic: "busy"}) != nil {
+		t.Error("the busy topic has kept its oldest entry")
+	}
+}

@@ -1,14 +1,13 @@
 package validation
 
 import (
-	"sync"
-
 	"odradek/clientlib/registry/state"
 	"odradek/clientlib/schema"
 	"odradek/core/record"
+	"odradek/net/tcp/fair"
 )
 
-// A cache that reaches its limit is emptied.
+// The topics share each cache equally.
 const (
 	maxAccepted    = 1 << 16
 	maxParsedBytes = 4 << 20 // of schema text
@@ -22,10 +21,8 @@ type snapshot struct {
 	view  *state.View
 	quick checker
 
-	mu          sync.RWMutex
-	accepted    map[use]*state.Version
-	parsed      map[*state.Version]schema.Parsed
-	parsedBytes int
+	accepted *fair.Cache[use, *state.Version]
+	parsed   *fair.Cache[*state.Version, schema.Parsed]
 }
 
 // use is a schema ID or GUID in the keys or the values of a topic.
@@ -39,34 +36,19 @@ type use struct {
 }
 
 func newSnapshot(store Store, view *state.View) *snapshot {
-	s := &snapshot{store: store, view: view, accepted: map[use]*state.Version{},
-		parsed: map[*state.Version]schema.Parsed{}}
+	s := &snapshot{store: store, view: view, accepted: fair.NewCache[use, *state.Version](maxAccepted),
+		parsed: fair.NewCache[*state.Version, schema.Parsed](maxParsedBytes)}
 	s.quick.snapshot = s
 	return s
 }
 
-func (s *snapshot) acceptedVersion(u use) *state.Version {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.accepted[u]
-}
+func (s *snapshot) acceptedVersion(u use) *state.Version { return s.accepted.Get(u) }
 
-func (s *snapshot) accept(u use, version *state.Version) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.accepted) >= maxAccepted {
-		clear(s.accepted)
-	}
-	s.accepted[u] = version
-}
+func (s *snapshot) accept(u use, version *state.Version) { s.accepted.Put(u.topic, u, version, 1) }
 
-func (s *snapshot) cachedSchema(version *state.Version) schema.Parsed {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	return s.parsed[version]
-}
+func (s *snapshot) cachedSchema(version *state.Version) schema.Parsed { return s.parsed.Get(version) }
 
-func (s *snapshot) parse(version *state.Version) (schema.Parsed, error) {
+func (s *snapshot) parse(topic string, version *state.Version) (schema.Parsed, error) {
 	if parsed := s.cachedSchema(version); parsed != nil {
 		return parsed, nil
 	}
@@ -74,13 +56,6 @@ func (s *snapshot) parse(version *state.Version) (schema.Parsed, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.parsedBytes > maxParsedBytes {
-		clear(s.parsed)
-		s.parsedBytes = 0
-	}
-	s.parsed[version] = parsed
-	s.parsedBytes += len(version.Text) + parsedOverhead + referenceCost*len(version.References)
-	return parsed, nil
+	cost := len(version.Text) + parsedOverhead + referenceCost*len(version.References)
+	return s.parsed.Put(topic, version, parsed, cost), nil
 }

@@ -34,6 +34,8 @@ type Validator struct {
 	source  atomic.Pointer[source]
 	current atomic.Pointer[snapshot]
 	failure atomic.Pointer[failure]
+
+	counters counters
 }
 
 type source struct {

@@ -1,0 +1,149 @@
+package state
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+// doWith is do with evidence. It returns the summary that a broker would record.
+func (l *testLog) doWith(e Evidence, request Request) (Response, Assigned) {
+	response, records := l.View().For(&l.format, e).Decide(request)
+	_ = l.append(records...)
+	return response, l.View().Assigned()
+}
+
+// Brokers register and delete schemas in three contexts, while the topic loses any part and every broker restarts. The
+// metadata either survives, or returns to an earlier state with a new restore mark.
+func TestAnIDNeverMeansTwoSchemas(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		l, meanings := newLog(Options{Level: "NONE"}), map[string]string{}
+		evidence := Evidence{Assigned: make([]Assigned, 3)}
+		ends := []int{0} // of the batches
+		for step := range rapid.IntRange(1, 40).Draw(t, "steps") {
+			subject := rapid.SampledFrom([]string{"a", "b", ":.x:a", ":.y:a"}).Draw(t, "subject")
+			evidence.NowMillis += 1000
+			switch event := rapid.SampledFrom([]string{"register", "register", "register", "delete", "truncate",
+				"restore"}).Draw(t, "event"); event {
+			case "register":
+				text := fmt.Sprint("w", rapid.IntRange(0, step).Draw(t, "schema"))
+				response, assigned := l.doWith(evidence, registration(subject, text))
+				if response.Err != nil {
+					t.Fatal(response.Err)
+				} else if response.Changed {
+					evidence.Assigned[rapid.IntRange(0, 2).Draw(t, "broker")] = assigned
+				}
+				id := fmt.Sprint(contextOf(subject), response.Version.ID)
+				if was, used := meanings[id]; used && was != text {
+					t.Fatalf("ID %s was %s and is %s", id, was, text)
+				}
+				meanings[id] = text
+			case "delete":
+				l.do(Request{Kind: DeleteSubject, Subject: subject})
+				l.do(Request{Kind: DeleteSubject, Subject: subject, Permanent: true})
+			default:
+				ends = ends[:rapid.IntRange(1, len(ends)).Draw(t, "batches")]
+				kept := l.records[:ends[len(ends)-1]]
+				l = newLog(Options{Level: "NONE"})
+				if _ = l.append(kept...); event == "restore" {
+					evidence.Assigned, evidence.Restore = make([]Assigned, 3), fmt.Sprint(step)
+				}
+			}
+			ends = append(ends, len(l.records))
+		}
+	})
+}
+
+func TestIDsSkipOnlyOnceAndOnlyAfterALoss(t *testing.T) {
+	l, evidence := newLog(Options{}), Evidence{Assigned: make([]Assigned, 1)}
+	register := func(subject string) int32 {
+		var response Response
+		response, evidence.Assigned[0] = l.doWith(evidence, registration(subject, subject))
+		return response.Version.ID
+	}
+	if a, b, x := register("a"), register("b"), register(":.x:a"); a != 1 || b != 2 || x != 1 {
+		t.Errorf("without a loss, the IDs are %d, %d and %d", a, b, x)
+	}
+	l = newLog(Options{})
+	if c, d := register("c"), register("d"); c != 3 || d != 4 {
+		t.Errorf("in a recreated topic, the IDs are %d and %d", c, d)
+	}
+	evidence.Restore = "point-1"
+	if e, f := register("e"), register("f"); e <= restoreMargin || f != e+1 {
+		t.Errorf("after a restore, the IDs are %d and %d", e, f)
+	}
+}
+
+// team may do everything with the subjects whose name or context starts with its own.
+type team string
+
+func (n team) Allows(_ Permission, subject string) bool {
+	_, name := SplitSubject(subject)
+	return name != "" && strings.HasPrefix(strings.TrimPrefix(subject, ":."), string(n))
+}
+
+func (team) Denial(Permission, string) string { return "denied" }
+
+// Each case uses as much as it can of something that all users share. Another user and an administrator still get some.
+func TestNoUserExhaustsTheRegistry(t *testing.T) {
+	for _, c := range []struct {
+		name, rejection string
+		prepare         func(*testLog)
+		request         func(team string, n int) Request
+	}{
+		{"IDs", "too few IDs", func(l *testLog) {
+			l.do(Request{Kind: SetMode, Subject: "greedy", Mode: modeImport})
+		}, func(team string, n int) Request {
+			r := registration(team, fmt.Sprint(team, " ", n))
+			if team == "greedy" {
+				r.ID = int32(min(int64(n+1)<<27, math.MaxInt32))
+			}
+			return r
+		}},
+		{"text", "bytes of schema text", nil, func(team string, n int) Request {
+			return registration(fmt.Sprint(team, n), fmt.Sprint(team, n, strings.Repeat("x", 100_000)))
+		}},
+		{"versions", "registry's versions", func(l *testLog) {
+			for n := range int32(sharedVersions/2 - 2) {
+				l.draft.versions.put(l.generation, &Version{Subject: "greedy-old", Number: n + 1})
+				l.draft.stats.Versions++
+			}
+		}, func(team string, n int) Request { return registration(fmt.Sprint(team, n), "w") }},
+		{"contexts", "context names", nil, func(team string, n int) Request {
+			return registration(fmt.Sprintf(":.%s%0900d:a", team, n), "w")
+		}},
+		{"settings", "configs and modes", func(l *testLog) {
+			for n := range sharedSettings/2 - 2 {
+				key := recordKey{kind: keyMode, subject: fmt.Sprint("greedy-", n)}
+				l.draft.settings.put(l.generation, &setting{key: key})
+			}
+		}, func(team string, n int) Request {
+			return Request{Kind: []Kind{SetConfig, SetMode}[n%2], Subject: fmt.Sprint(team, n), Mode: modeReadOnly,
+				Config: Config{Level: "FULL"}}
+		}},
+	} {
+		l := newLog(Options{MaxTotalBytes: 1 << 20})
+		if c.prepare != nil {
+			c.prepare(l)
+		}
+		do := func(name string, access Access, n int) *Error {
+			request := c.request(name, n)
+			request.Access = access
+			return l.do(request).Err
+		}
+		var err *Error
+		n := 0
+		for ; err == nil && n < 1000; n++ {
+			err = do("greedy", team("greedy"), n)
+		}
+		if n < 2 || err == nil || !strings.Contains(err.Message, c.rejection) {
+			t.Errorf("%s: request %d of the greedy user: %v", c.name, n, err)
+		}
+		if other, admin := do("other", team("other"), 0), do("greedy", nil, n); other != nil || admin != nil {
+			t.Errorf("%s: another user gets %v, and an administrator %v", c.name, other, admin)
+		}
+	}
+}

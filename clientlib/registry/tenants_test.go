@@ -1,0 +1,101 @@
+package registry_test
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"odradek/clientlib/registry"
+	"odradek/core/config"
+	"odradek/internal/testcluster"
+	"odradek/net/tcp/fair"
+	"odradek/node/httpapi"
+	"odradek/node/runtime"
+)
+
+// serveUsers returns a registry without ACLs, and its API for the users "reader" and "writer".
+func serveUsers(t *testing.T) (_ *registry.Server, busy, other api) {
+	var entries []config.Entry
+	node := testcluster.InProcess(t, testcluster.Config{Settings: secured[:5]}, func(_ int, o *runtime.Options) {
+		for _, e := range o.Config {
+			entries = append(entries, config.Entry(e))
+		}
+	}).Node(1).Node
+	door, _ := node.OwnDoor()
+	log := slog.New(slog.DiscardHandler)
+	endpoint, err := httpapi.New(httpapi.Options{Address: "127.0.0.1:0", Log: log}, node.Config(), entries)
+	must(t, err)
+	must(t, endpoint.Listen())
+	t.Cleanup(endpoint.Close)
+	server := registry.NewServer(registry.NewTestStore(t, node, door, log))
+	endpoint.Serve(node, server)
+	as := func(user string) api {
+		return api{t, http.DefaultClient, "http://" + user + ":pw@" + endpoint.Address()}
+	}
+	return server, as("reader"), as("writer")
+}
+
+func awaitWaiting(t *testing.T, slots *fair.Slots, want int) {
+	t.Helper()
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
+		if _, waiting := slots.Usage(); waiting == want {
+			return
+		} else if time.Now().After(deadline) {
+			t.Fatalf("%d requests wait, want %d", waiting, want)
+		}
+	}
+}
+
+func fixed(name string, padding int) string {
+	return fmt.Sprintf(`{"type":"fixed","name":%q,"size":1,"doc":%q}`, name, strings.Repeat("x", padding))
+}
+
+func register(subject string, padding int) string {
+	return fmt.Sprintf(`POST /subjects/%s/versions {"schema":%q}`, subject, fixed(subject, padding))
+}
+
+func TestNoUserTakesAllSlots(t *testing.T) {
+	server, busy, other := serveUsers(t)
+	for slots, prefix := range server.Slots() { // any order: each by itself
+		held := 0
+		for ; slots.TryAcquire(prefix + "reader"); held++ {
+		}
+		var waiter sync.WaitGroup
+		waiter.Go(func() { busy.run(register(fmt.Sprint("busy", held), 100_000) + ` => {"id":*`) })
+		awaitWaiting(t, slots, 1)
+		other.run(register(fmt.Sprint("other", held), 100_000) + ` => {"id":*`)
+		for range held {
+			slots.Release(prefix + "reader")
+		}
+		waiter.Wait()
+	}
+}
+
+func TestAWriteOvertakesTheBacklogOfAnotherUser(t *testing.T) {
+	server, busy, other := serveUsers(t)
+	server.Writing().TryAcquire("reader")
+	var writers sync.WaitGroup
+	for n := range 10 {
+		writers.Go(func() { busy.run(register(fmt.Sprint("busy", n), 0) + ` => {"id":*`) })
+	}
+	awaitWaiting(t, server.Writing(), 10)
+	writers.Go(func() { other.run(register("other", 0) + ` => {"id":1,*`) })
+	awaitWaiting(t, server.Writing(), 11)
+	server.Writing().Release("reader")
+	writers.Wait()
+}
+
+func TestNoUserEvictsTheParsedSchemasOfAnother(t *testing.T) {
+	server, busy, other := serveUsers(t)
+	other.run(register("other", 0) + ` => {"id":1,*`)
+	for n := range 6 {
+		busy.run(register(fmt.Sprint("busy", n), 900_000) + ` => {"id":*`)
+	}
+	if kept, first := server.Cached(fixed("other", 0)), server.Cached(fixed("busy0", 900_000)); !kept || first {
+		t.Errorf("the other user's schema is cached: %t; the first large one: %t", kept, first)
+	}
+}
