@@ -137,7 +137,7 @@ func TestNoTopicEvictsTheCachedResultsOfAnother(t *testing.T) {
 	_, err := s.parse("other", small)
 	must(t, err)
 	s.accept(use{topic: "other"}, small)
-	for _, large := range []*state.Version{first, version(maxParsedBytes / 2), version(maxParsedBytes / 2)} {
+	for _, large := range []*state.Version{first, version(maxParsedBytes * 3 / 5), version(maxParsedBytes / 2)} {
 		_, err := s.parse("busy", large)
 		must(t, err)
 	}
