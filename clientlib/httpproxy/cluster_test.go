@@ -76,9 +76,9 @@ func TestMetrics(t *testing.T) {
 	for name, want := range map[string]float64{
 		"http_proxy_requests_total 200 Produce": 1, "http_proxy_requests_total 40002 Produce": 2,
 		"http_proxy_requests_total 200 Read": 1, "http_proxy_requests_total 40401 Read": 1,
-		"http_proxy_records_total produced": 1, "http_proxy_records_total failed": 2, "http_proxy_records_total read": 1,
-		"schema_validation_batches_total accepted": 1, "schema_validation_batches_total rejected": 2,
-		"schema_validation_rejected_batches_total t": 2,
+		"http_proxy_records_total produced": 1, "http_proxy_records_total failed": 2,
+		"http_proxy_records_total read": 1, "schema_validation_batches_total accepted": 1,
+		"schema_validation_batches_total rejected": 2, "schema_validation_rejected_batches_total t": 2,
 	} { // any order: each by itself
 		if got[name] != want {
 			t.Errorf("%s is %v, want %v", name, got[name], want)

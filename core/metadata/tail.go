@@ -200,8 +200,12 @@ func (l *Log) LeadershipEnded() bool {
 	return ended
 }
 
-// BeginWith replaces the records that an empty log begins with, as bootstrap.checkpoint does.
-func (l *Log) BeginWith(records []image.Record) { l.bootstrap = records }
+// BeginWith sets the records that an empty log begins with, unless bootstrap.checkpoint has set them.
+func (l *Log) BeginWith(records []image.Record) {
+	if l.bootstrap == nil {
+		l.bootstrap = records
+	}
+}
 
 // BootstrapRecords are what an empty log begins with.
 func (l *Log) BootstrapRecords() []image.Record {

@@ -36,7 +36,8 @@ func TestWhatAReleaseMayChange(t *testing.T) {
 		{"a state file", false, func(fx effects) { fx.Stores = append(fx.Stores, contract.Store{}) }},
 		{"a checkpoint", false,
 			func(fx effects) { fx.Disk = append(fx.Disk, contract.DiskOp{Kind: contract.DiskCheckpoint}) }},
-		{"a call's ID and lane", false, func(fx effects) { fx.Calls[0].ID, fx.Calls[0].Lane = 9, contract.LaneForward }},
+		{"a call's ID and lane", false,
+			func(fx effects) { fx.Calls[0].ID, fx.Calls[0].Lane = 9, contract.LaneForward }},
 		{"a feature", false, func(fx effects) { body(fx).Features = make([]kmsg.BrokerRegistrationRequestFeature, 1) }},
 		{"a tagged field", false, func(fx effects) { body(fx).UnknownTags.Set(10_000, []byte{1}) }},
 		{"the order of connections", false,
@@ -46,7 +47,8 @@ func TestWhatAReleaseMayChange(t *testing.T) {
 		{"a missing request", true, func(fx effects) { fx.Calls = nil }},
 		{"a missing response", true, func(fx effects) { fx.Replies = fx.Replies[:1] }},
 		{"a missing sync", true, func(fx effects) { fx.Disk[0].Sync = false }},
-		{"a deletion", true, func(fx effects) { fx.Disk = append(fx.Disk, contract.DiskOp{Kind: contract.DiskDelete}) }},
+		{"a deletion", true,
+			func(fx effects) { fx.Disk = append(fx.Disk, contract.DiskOp{Kind: contract.DiskDelete}) }},
 		{"a halt", true, func(fx effects) { fx.Halts = make([]contract.Halt, 1) }},
 	} {
 		replayed := recorded()

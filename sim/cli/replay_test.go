@@ -150,12 +150,12 @@ func TestReplayOfBadFiles(t *testing.T) {
 // What a recording says was decided is changed, as if another program had made it.
 func TestReplaySaysWhichDecisionDiffers(t *testing.T) {
 	piece := recorded(t, scenario.Brief, 3, nil)[0]
-	if !bytes.Contains(piece, []byte("metadata.version")) {
-		t.Fatal("no feature is named")
+	if !bytes.Contains(piece, []byte("Bootstrap records")) {
+		t.Fatal("the first transaction has no name")
 	}
-	piece = bytes.Replace(piece, []byte("metadata.version"), []byte("metadata.edition"), 1)
+	piece = bytes.Replace(piece, []byte("Bootstrap records"), []byte("Bootstrap entries"), 1)
 	said, code := typed(Replay(), "", fileOf(t, [][]byte{piece}))
-	if code != 23 || !strings.Contains(said, `was "metadata.edition" in the recording and is "metadata.version"`) {
+	if code != 23 || !strings.Contains(said, `was "Bootstrap entries" in the recording and is "Bootstrap records"`) {
 		t.Errorf("exit code %d:\n%s", code, said)
 	}
 }

@@ -29,8 +29,8 @@ func (u *usage) add(amount int64, own bool) {
 // admit lets a user have no more than remains free for the others, which is at most half.
 func (u usage) admit(more, limit int64, what, fix string) *Error {
 	if u.own+more > limit-u.all {
-		return Errorf(NotPermitted, "Your subjects have used their share of the registry's %s: they have %d, and %d of "+
-			"%d remain for all users. %s", what, u.own, max(limit-u.all, 0), limit, fix)
+		return Errorf(NotPermitted, "Your subjects have used their share of the registry's %s: they have %d, and "+
+			"%d of %d remain for all users. %s", what, u.own, max(limit-u.all, 0), limit, fix)
 	}
 	return nil
 }
