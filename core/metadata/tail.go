@@ -3,6 +3,7 @@ package metadata
 import (
 	"slices"
 
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/controller"
 	"odradek/core/image"
@@ -49,7 +50,8 @@ func (tail *TailBatch) configured(topics *topicSet) {
 				topics.add(t.ID)
 			}
 		case image.ResourceBroker:
-			tail.Defaults = true
+			// The registry sets its key with each new schema, and no partition depends on it.
+			tail.Defaults = tail.Defaults || set.Name != config.RegistryAssignedKey
 		}
 	}
 }
@@ -196,6 +198,13 @@ func (l *Log) LeadershipEnded() bool {
 	ended := l.ended
 	l.ended = false
 	return ended
+}
+
+// BeginWith sets the records that an empty log begins with, unless bootstrap.checkpoint has set them.
+func (l *Log) BeginWith(records []image.Record) {
+	if l.bootstrap == nil {
+		l.bootstrap = records
+	}
 }
 
 // BootstrapRecords are what an empty log begins with.

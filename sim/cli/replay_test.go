@@ -150,12 +150,12 @@ func TestReplayOfBadFiles(t *testing.T) {
 // What a recording says was decided is changed, as if another program had made it.
 func TestReplaySaysWhichDecisionDiffers(t *testing.T) {
 	piece := recorded(t, scenario.Brief, 3, nil)[0]
-	if !bytes.Contains(piece, []byte("metadata.version")) {
-		t.Fatal("no feature is named")
+	if !bytes.Contains(piece, []byte("Bootstrap records")) {
+		t.Fatal("the first transaction has no name")
 	}
-	piece = bytes.Replace(piece, []byte("metadata.version"), []byte("metadata.edition"), 1)
+	piece = bytes.Replace(piece, []byte("Bootstrap records"), []byte("Bootstrap entries"), 1)
 	said, code := typed(Replay(), "", fileOf(t, [][]byte{piece}))
-	if code != 23 || !strings.Contains(said, `was "metadata.edition" in the recording and is "metadata.version"`) {
+	if code != 23 || !strings.Contains(said, `was "Bootstrap entries" in the recording and is "Bootstrap records"`) {
 		t.Errorf("exit code %d:\n%s", code, said)
 	}
 }
@@ -187,6 +187,19 @@ func TestSeedsLikeARecording(t *testing.T) {
 		"replicas=3 min-insync=3", "idempotent=true", "power loss"} {
 		if code != 0 || !strings.Contains(said, want) {
 			t.Fatalf("exit code %d, want %q:\n%s", code, want, said)
+		}
+	}
+}
+
+// scripts/promises -record has made these recordings with the released binaries.
+func TestRecordingsOfReleasesReplay(t *testing.T) {
+	files, _ := filepath.Glob("../../internal/promises/recordings/*/*/*.odr")
+	if len(files) == 0 {
+		t.Fatal("there are no recordings")
+	}
+	for _, file := range files {
+		if said, code := typed(Replay(), "", file); code != 0 || strings.Contains(said, "the replay stops") {
+			t.Errorf("%s: exit code %d:\n%s", file, code, said)
 		}
 	}
 }
