@@ -197,7 +197,7 @@ func (c *sessionClient) change() {
 // TestSessionsAgainstFullFetch compares, after each answer, what an incremental client has put
 // together with what a full fetch says of all its partitions.
 func TestSessionsAgainstFullFetch(t *testing.T) {
-	var answers, refused int
+	var answers, refused, runs int
 	rapid.Check(t, func(rt *rapid.T) {
 		n := &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}, files: map[string][]byte{}}
 		run := func(format string, args ...any) { n.command(strings.Fields(fmt.Sprintf(format, args...))) }
@@ -239,14 +239,10 @@ func TestSessionsAgainstFullFetch(t *testing.T) {
 			}
 			n.out.Reset()
 		}
-		answers, refused = answers+c.answers, refused+c.refused
+		answers, refused, runs = answers+c.answers, refused+c.refused, runs+1
 	})
-	least := 100
-	if testing.Short() { // a fifth of the tests
-		least = 10
-	}
 	t.Logf("%d answers, %d refusals", answers, refused)
-	if answers < least || refused > 0 {
+	if answers < runs || refused > 0 {
 		t.Fatalf("%d answers were compared, %d fetches refused", answers, refused)
 	}
 }

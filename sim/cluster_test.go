@@ -3,14 +3,15 @@ package sim
 import (
 	"testing"
 
+	"odradek/internal/checks/need"
 	"odradek/sim/cluster"
 	"odradek/sim/mark"
 	"odradek/sim/scenario"
 )
 
-// fewer is how many seeds are run: a fraction of them with -short.
+// fewer is how many seeds are run: a fraction of them in the short form.
 func fewer(seeds uint64) uint64 {
-	if testing.Short() {
+	if !need.IsLong() {
 		return max(2, seeds/8)
 	}
 	return seeds
@@ -44,10 +45,10 @@ func sweepOf(t *testing.T, p scenario.Profile, seeds uint64) (sum Result) {
 	return sum
 }
 
-// wants demands that seeds have come to what is rare; the few of -short need not.
+// wants demands that seeds have come to what is rare; the few of the short form need not.
 func (r *Result) wants(t *testing.T, marks []mark.Mark, kinds []scenario.FaultKind) {
 	t.Helper()
-	if testing.Short() {
+	if !need.IsLong() {
 		return
 	}
 	for _, m := range marks {
@@ -85,7 +86,7 @@ func TestClusterSeeds(t *testing.T) {
 		scenario.IsolateNode, scenario.SplitNodes, scenario.CutWay, scenario.LossyWays,
 		scenario.RollingRestart, scenario.PowerLoss, scenario.SyncError,
 	})
-	if !testing.Short() && (r.Acked < 2500 || r.Read < 5000) {
+	if need.IsLong() && (r.Acked < 2500 || r.Read < 5000) {
 		t.Errorf("only %d records were acknowledged and %d read", r.Acked, r.Read)
 	}
 }

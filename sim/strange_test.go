@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/internal/checks/need"
 	"odradek/internal/strange"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
@@ -47,10 +48,7 @@ func (s *strangeTalk) Unfinished() string         { return "" }
 
 // TestStrangeRequests: requests of every key, valid one by one and strange together, end no node and cost nobody the service, also where the node starts again with what they have left. Each is answered.
 func TestStrangeRequests(t *testing.T) {
-	first, worlds := uint64(1), uint64(12)
-	if testing.Short() {
-		worlds = 4
-	}
+	first, worlds := uint64(1), need.Count[uint64](4, 12)
 	if *strangeWorlds > 0 {
 		first, worlds = 1_000_000, uint64(*strangeWorlds)
 	}

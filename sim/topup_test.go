@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"odradek/internal/checks/need"
 	"odradek/sim/cluster"
 	"odradek/sim/scenario"
 )
@@ -11,10 +12,7 @@ import (
 // Every seed of the standard profile has its share of faults, whatever its kinds draw and find.
 func TestFaultsOfEverySeed(t *testing.T) {
 	t.Parallel()
-	seeds := 120
-	if testing.Short() {
-		seeds = 20
-	}
+	seeds := need.Count(20, 120)
 	shared := cluster.NewCodec()
 	var faults, events []int
 	for seed := range uint64(seeds) {

@@ -255,9 +255,6 @@ func TestEnough(t *testing.T) {
 
 // Only what is suspected is run again, with a profile that is told in short; what has one already, or none that says anything, is left alone.
 func TestProfile(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes half a second of CPU")
-	}
 	dir := filepath.Join(t.TempDir(), "profiles")
 	ran := map[string]int{}
 	slow := func(_ context.Context, a *Arena, c *Cell, e Entrant) (Values, error) {

@@ -14,6 +14,7 @@ import (
 	"odradek/bench/load"
 	"odradek/bench/measure"
 	"odradek/bench/target"
+	"odradek/internal/checks/need"
 )
 
 // cost is what requests cost on average.
@@ -52,9 +53,7 @@ func withoutCheckpoints() []string {
 }
 
 func TestCostOfARequest(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the node, and sends for seconds")
-	}
+	need.Long(t)
 	dir := t.TempDir()
 	binary, err := target.Build(context.Background(), dir)
 	if err != nil {
@@ -158,9 +157,7 @@ const fetches = 400
 
 // A catch-up fetch is sent by the kernel: nothing of it passes through the node's memory.
 func TestCostOfAFetch(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the node, and sends for seconds")
-	}
+	need.Long(t)
 	dir := t.TempDir()
 	binary, err := target.Build(context.Background(), dir)
 	if err != nil {

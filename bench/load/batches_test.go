@@ -8,10 +8,12 @@ import (
 	"odradek/bench/cell"
 	"odradek/bench/payload"
 	"odradek/core/record"
+	"odradek/internal/checks/need"
 )
 
 // Prepared batches are what a broker accepts: the CRC is right, also after a stamp; they hold as many records as fit, and no more.
 func TestPreparedBatches(t *testing.T) {
+	need.NoRace(t)
 	const wall = 1_795_000_000_000
 	policy := record.DefaultPolicy()
 	policy.MaxMessageBytes = 2 << 20 // random bytes grow a little when they are compressed

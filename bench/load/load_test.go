@@ -7,6 +7,7 @@ import (
 	"odradek/bench/cell"
 	"odradek/bench/measure"
 	"odradek/bench/target"
+	"odradek/internal/checks/need"
 )
 
 // runOn runs a cell against a fake broker, with a consumer if it is open.
@@ -71,9 +72,7 @@ func open(change func(*cell.Cell)) Config {
 
 // A broker that stands still for 500 ms is seen as such by every slot that was due meanwhile, not by the few requests that were under way.
 func TestStallShowsInFull(t *testing.T) {
-	if testing.Short() {
-		t.Skip("measures for seconds")
-	}
+	need.Long(t)
 	for _, mode := range []cell.Mode{cell.Broker, cell.Client} {
 		t.Run(string(mode), func(t *testing.T) {
 			cfg := open(func(c *cell.Cell) {
@@ -145,9 +144,8 @@ func TestOneWriteHoldsABatchOnce(t *testing.T) {
 
 // A broker that takes 10 ms longer moves the time from record to consumer by 10 ms.
 func TestDelayMovesEndToEnd(t *testing.T) {
-	if testing.Short() {
-		t.Skip("measures for seconds")
-	}
+	need.NoRace(t)
+	need.Long(t)
 	for _, c := range []struct {
 		name   string
 		change func(*cell.Cell)
@@ -191,9 +189,7 @@ func TestDelayMovesEndToEnd(t *testing.T) {
 
 // What the generator itself can do. No claim on a busy machine: the figures are in the log.
 func TestNullTarget(t *testing.T) {
-	if testing.Short() {
-		t.Skip("measures for seconds")
-	}
+	need.Long(t)
 	cfg := Config{Cell: cell.Default(), Warmup: 100 * time.Millisecond, Length: time.Second, Workers: 1, Seed: 1}
 	cfg.Cell.Batch, cfg.Cell.Payload = 64<<10, "random"
 	r, _ := runOn(t, target.FakeOptions{}, cfg, nil)

@@ -70,9 +70,6 @@ func TestParse(t *testing.T) {
 
 // A profile that was just made is read by way of the toolchain.
 func TestRead(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes half a second of CPU")
-	}
 	path := filepath.Join(t.TempDir(), "cpu.pprof")
 	f, err := os.Create(path)
 	if err != nil {

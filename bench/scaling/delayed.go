@@ -59,7 +59,8 @@ func (l *Load) delayed(ctx context.Context, o *Options, workers int) (rate float
 	}
 	defer os.RemoveAll(dir)
 	wait := func() { time.Sleep(o.Delay) }
-	nodes, err := testcluster.StartInProcess(ctx, testcluster.Config{Dir: dir}, func(_ int, ro *runtime.Options) {
+	config := testcluster.Config{Dir: dir, Path: testcluster.ByCores}
+	nodes, err := testcluster.StartInProcess(ctx, config, func(_ int, ro *runtime.Options) {
 		ro.Workers, ro.Surroundings.BeforeSocketWrite, ro.FS[0] = workers, wait, delayedFS{ro.FS[0], wait}
 	})
 	if err != nil {

@@ -54,7 +54,8 @@ func startBroker(ctx context.Context, binary, parent string, settings ...string)
 	if err != nil {
 		return b, err
 	}
-	if b.Node, err = testcluster.Process(binary, testcluster.Config{Dir: dir, Settings: settings}); err != nil {
+	config := testcluster.Config{Dir: dir, Settings: settings, Path: testcluster.ByCores}
+	if b.Node, err = testcluster.Process(binary, config); err != nil {
 		return b, err
 	}
 	if b.client, err = clientlib.New(clientlib.Config{Bootstrap: b.Clients}); err != nil {

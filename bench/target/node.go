@@ -41,7 +41,8 @@ func NewNode(binary, dir string, set []string) *Node {
 
 // NewMember describes a node that is one of several.
 func NewMember(binary, dir string, set []string, place testcluster.Place, voters []testcluster.Place) *Node {
-	spec := testcluster.Spec{Place: place, Data: filepath.Join(dir, "data"), Voters: voters, Settings: set}
+	spec := testcluster.Spec{Place: place, Data: filepath.Join(dir, "data"), Voters: voters, Settings: set,
+		Path: testcluster.ByCores}
 	process := &testcluster.Node{Broker: testcluster.Broker{Name: "the node"}, Spec: spec, Binary: binary}
 	return &Node{running: running{&process.Broker}, process: process}
 }

@@ -16,6 +16,7 @@ import (
 
 	"odradek/bench/kafka"
 	"odradek/core/record"
+	"odradek/internal/checks/need"
 	"odradek/internal/testcluster"
 )
 
@@ -28,9 +29,7 @@ func TestUnreachable(t *testing.T) {
 
 // The embedded node is built, started, asked, paused and ended.
 func TestNode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the node")
-	}
+	need.Long(t)
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	dir := t.TempDir()

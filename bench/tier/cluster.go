@@ -68,6 +68,7 @@ func (b *bench) start(ctx context.Context, nodes int, settings ...string) *clust
 		"remote.log.manager.task.interval.ms=100", "log.retention.check.interval.ms=100", "log.initial.task.delay.ms=0",
 		"offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3"}, settings)
 	c.nodes, c.err = testcluster.Processes(b.Binary, testcluster.Config{Nodes: nodes, Dir: filepath.Join(c.dir, "data"),
+		Path:     testcluster.ByCores,
 		Settings: settings})
 	c.do(func() error { return c.nodes.Start(ctx, patience) })
 	c.do(func() (err error) {

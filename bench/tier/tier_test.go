@@ -5,12 +5,11 @@ import (
 	"testing"
 
 	"odradek/bench/target"
+	"odradek/internal/checks/need"
 )
 
 func TestUploadsMeetTheirTargets(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds and runs the broker")
-	}
+	need.Long(t)
 	dir := t.TempDir()
 	binary, err := target.Build(t.Context(), dir)
 	if err != nil {

@@ -134,7 +134,7 @@ func TestRecordsComeAndGo(t *testing.T) {
 // Two hundred brokers are there at the same time, each with a client.
 func TestManyAtOnce(t *testing.T) {
 	n := 200
-	if testing.Short() || raced {
+	if raced {
 		n = 20
 	}
 	var served, ended sync.WaitGroup

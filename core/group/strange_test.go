@@ -15,6 +15,7 @@ import (
 	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/timer"
+	"odradek/internal/checks/need"
 )
 
 // Requests that clients may send, one by one, and that nobody would send in this order: members who
@@ -32,7 +33,7 @@ const (
 func TestStrangeRequests(t *testing.T) {
 	sent, first, worlds := 0, uint64(1), uint64(strangeWorlds)
 	answered := map[string]int{}
-	if testing.Short() {
+	if !need.IsLong() {
 		worlds /= 3
 	}
 	if *strangeFor > 0 {

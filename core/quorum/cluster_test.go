@@ -13,6 +13,7 @@ import (
 	"odradek/core/prng"
 	"odradek/core/record"
 	"odradek/core/stream"
+	"odradek/internal/checks/need"
 )
 
 // cluster is a quorum on a network that delays and loses, with disks that forget what was not synced. It is the machine's own test: the simulator runs it with the
@@ -453,10 +454,7 @@ func trouble(t testing.TB, seed uint64, voters, observers int) (leaders, agreed 
 // TestTrouble: one leader an epoch, nothing committed that a majority does not have on disk or that another node sees otherwise, a watermark that never falls,
 // and agreement when faults end (oracles Q1, Q3, Q4, Q5, L3).
 func TestTrouble(t *testing.T) {
-	seeds := uint64(400)
-	if testing.Short() {
-		seeds = 40
-	}
+	seeds := need.Count[uint64](40, 400)
 	leaders, agreed := 0, 0
 	for seed := range seeds {
 		l, a := trouble(t, seed, 1+int(seed)%5, int(seed/5)%3)

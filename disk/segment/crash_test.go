@@ -14,6 +14,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
+	"odradek/internal/checks/need"
 )
 
 // model is what one stream must still have after any crash.
@@ -101,10 +102,7 @@ func (w *world) fatalf(format string, args ...any) {
 // TestPowerLossAtAnyOperation runs random work, ends it by a power loss or a process crash at a random file operation (of recovery too), and checks
 // that what was promised is there, that nothing is there that was never appended or was durably cut, and that the work goes on.
 func TestPowerLossAtAnyOperation(t *testing.T) {
-	seeds := uint64(1500)
-	if testing.Short() {
-		seeds = 60
-	}
+	seeds := need.Count[uint64](60, 1500)
 	zeros := 0
 	for seed := range seeds {
 		w := &world{t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 3)), disk: memory.New(), points: map[string]record.Offset{}}

@@ -9,6 +9,7 @@ import (
 	"odradek/core/stream"
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs/memory"
+	"odradek/internal/checks/need"
 )
 
 // TestEveryByteFlipped flips one bit of each byte of a closed 64 KiB segment and of the last one, which is as long. Whoever recovers it, whether from the recovery
@@ -17,7 +18,7 @@ import (
 func TestEveryByteFlipped(t *testing.T) {
 	const batches = 64
 	step := max(1, 65536 / *thorough)
-	if testing.Short() {
+	if !need.IsLong() {
 		step *= 8
 	}
 	for _, c := range []struct {

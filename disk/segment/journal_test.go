@@ -13,6 +13,7 @@ import (
 	"odradek/disk/segment/formats"
 	"odradek/disk/vfs"
 	"odradek/disk/vfs/memory"
+	"odradek/internal/checks/need"
 )
 
 // journalled is what one log of TestJournalAtAnyPowerLoss must have.
@@ -31,10 +32,7 @@ type journalledLog struct {
 
 // TestJournalAtAnyPowerLoss appends to several logs, cuts and rolls some, and loses the power at any operation, those of the replay included. What was promised is there, and nothing that was cut.
 func TestJournalAtAnyPowerLoss(t *testing.T) {
-	seeds := uint64(3000)
-	if testing.Short() {
-		seeds = 200
-	}
+	seeds := need.Count[uint64](200, 3000)
 	var used, again, voided int
 	for seed := range seeds {
 		rng := rand.New(rand.NewPCG(seed, 19))

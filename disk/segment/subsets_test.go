@@ -9,6 +9,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/disk/vfs/memory"
+	"odradek/internal/checks/need"
 )
 
 // thorough bounds what the exhaustive tests of this package look at: crashes at one place, and bytes flipped. scripts/exhaustive sets it.
@@ -211,7 +212,7 @@ func (w *world) reopen() bool {
 // dependencies allows, and checks what the next process finds, twice.
 func TestEveryCrashSubset(t *testing.T) {
 	limit, torn := *thorough, 20 // combinations of one place, and crashes that tear writes
-	if testing.Short() {
+	if !need.IsLong() {
 		limit, torn = max(1, limit/10), 2
 	}
 	for _, s := range scenes() {

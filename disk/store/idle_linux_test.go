@@ -14,9 +14,6 @@ import (
 
 // Four hundred partitions with an append each: their indexes take neither disk nor memory.
 func TestIdlePartitionsTakeNoMemory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("makes a thousand files")
-	}
 	k := newSink(t)
 	root := t.TempDir()
 	s, _ := open(t, osfs.New(root), k)

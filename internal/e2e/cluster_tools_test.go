@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -77,6 +78,7 @@ const (
 
 // TestOutsideJavaClusterTools runs Apache Kafka's own tools against a cluster: whole, with a node that was killed, and with that node back.
 func TestOutsideJavaClusterTools(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	classpath := java(t)
 	path, err := binary()

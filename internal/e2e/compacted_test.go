@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -43,6 +44,7 @@ func compacted(t *testing.T, n *node, topic string, upTo int64) {
 
 // TestOutsideStreamsTable: a table of Kafka Streams keeps its counts in a compacted changelog, and has them again after that was compacted, the node was killed and the local state is gone.
 func TestOutsideStreamsTable(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	table := javaProgram(t, "JavaTable")
 	n := start(t, cleans...)
@@ -172,6 +174,7 @@ func (w *connectWorker) configure(name string, config map[string]string) {
 // TestOutsideConnect: Kafka Connect in distributed mode keeps connectors, offsets and states in three compacted topics. After they were compacted, the node was killed and the worker began anew, it goes on
 // where it was: each line of a file arrives once in another.
 func TestOutsideConnect(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	n := start(t, cleans...)
 	dir := t.TempDir()
@@ -227,6 +230,7 @@ func TestOutsideConnect(t *testing.T) {
 // TestOutsideMirror copies a topic and the place of its group from one node to another by MirrorMaker: its connectors run in Kafka Connect, which keeps everything on the second one. After that was
 // killed, it goes on where it was.
 func TestOutsideMirror(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	from, to := start(t), start(t, cleans...)
 	source := client(t, from, kgo.RecordPartitioner(kgo.ManualPartitioner()))

@@ -19,9 +19,7 @@ import (
 // TestConsole looks into a node of ours and into Apache Kafka with a browser, by keyboard alone: finds a record, sends it again, moves a group back, follows a topic.
 func TestConsole(t *testing.T) {
 	t.Parallel()
-	if browser.Find() == "" {
-		t.Skip("chromium is missing; get it with: apt-get install chromium")
-	}
+	needBrowser(t)
 	t.Run("ours", func(t *testing.T) {
 		n := start(t)
 		byKeyboard(t, n.address, "http://"+n.admin)
@@ -295,9 +293,7 @@ func (h *hands) doubtful(bootstrap, console string) {
 // TestConsoleOfDeadNode: a page that is left open never looks better than the cluster.
 func TestConsoleOfDeadNode(t *testing.T) {
 	t.Parallel()
-	if browser.Find() == "" {
-		t.Skip("chromium is missing; get it with: apt-get install chromium")
-	}
+	needBrowser(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	n := start(t)

@@ -17,9 +17,7 @@ const markupInSchema = `</pre><img src=x onerror=alert(1)>`
 // TestConsoleSchemas uses the schema pages in a browser. If SCREENSHOTS names a directory, it saves each page there.
 func TestConsoleSchemas(t *testing.T) {
 	t.Parallel()
-	if browser.Find() == "" {
-		t.Skip("chromium is missing; get it with: apt-get install chromium")
-	}
+	needBrowser(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	n := start(t, "schema.registry.listener=127.0.0.1:0")

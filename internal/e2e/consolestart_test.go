@@ -13,9 +13,7 @@ import (
 // TestConsoleWhileNodesStart: who opens the console of the first of three nodes sees that it waits, and then the console, without doing anything.
 func TestConsoleWhileNodesStart(t *testing.T) {
 	t.Parallel()
-	if browser.Find() == "" {
-		t.Skip("chromium is missing; get it with: apt-get install chromium")
-	}
+	needBrowser(t)
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)

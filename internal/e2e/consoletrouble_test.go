@@ -16,9 +16,7 @@ import (
 // a group that stands still for whom it waits.
 func TestConsoleTellsTrouble(t *testing.T) {
 	t.Parallel()
-	if browser.Find() == "" {
-		t.Skip("chromium is missing; get it with: apt-get install chromium")
-	}
+	needBrowser(t)
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)

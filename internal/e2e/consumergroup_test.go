@@ -12,6 +12,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -30,6 +31,7 @@ func TestGroupsOfOurClient(t *testing.T) {
 
 // TestOutsideKafkaGroups runs our client in groups of Apache Kafka's.
 func TestOutsideKafkaGroups(t *testing.T) {
+	need.Long(t)
 	at, kafka := coordinating(t)
 	inGroups(t, at)
 	t.Run("with Java", func(t *testing.T) { shareGroup(t, at, javaMember) })

@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -122,6 +123,7 @@ func TestDelegationTokens(t *testing.T) {
 
 // kafka-delegation-tokens makes a token, and Java's producer and our command log in with it.
 func TestOutsideDelegationTool(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	tokens, address := javaTool(t, "DelegationTokenCommand"), startDelegating(t).Nodes[0].Address
 	file := func(mechanism, module, options string) string {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -124,6 +125,7 @@ func TestMoveBetweenDirectories(t *testing.T) {
 // TestOutsideJavaLogDirs has Kafka's tools move a partition to another directory, and look at its
 // copy before and after the node is killed.
 func TestOutsideJavaLogDirs(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	classpath := java(t)
 	n, dirs := startWithTwoDirs(t)

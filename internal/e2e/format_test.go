@@ -12,6 +12,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/cli/format"
+	"odradek/internal/checks/need"
 )
 
 // pieces that layouts are made of; each is complete.
@@ -87,9 +88,7 @@ func kgos(c *clientlib.Consumed) *kgo.Record {
 
 // The layouts of odradek consume --kcat -f are kcat's: the same output from the same topic.
 func TestFormatIsKcats(t *testing.T) {
-	if _, err := exec.LookPath("kcat"); err != nil {
-		t.Skip("kcat is missing; get it with: apt-get install kcat")
-	}
+	need.Tool(t, "kcat")
 	at := start(t).address
 	odradek, err := binary()
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -17,6 +18,7 @@ func TestGroupsOutliveCoordinators(t *testing.T) {
 }
 
 func TestOutsideGroupsOutliveCoordinators(t *testing.T) {
+	need.Long(t)
 	outliveCoordinators(t, "java", "kafka-python", "confluent-kafka-go")
 }
 

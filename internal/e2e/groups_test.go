@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -82,6 +83,7 @@ func TestOutsideGroups(t *testing.T) {
 
 // TestOutsideMixedGroups has clients of several makes in one group: the assignor that all know is range.
 func TestOutsideMixedGroups(t *testing.T) {
+	need.Long(t)
 	for _, of := range [][3]string{{"java", "franz-go", "confluent-kafka-go"}, {"sarama", "java", "kafka-python"}, {"kcat", "aiokafka", "java"}} {
 		t.Run(of[0]+" "+of[1]+" "+of[2], func(t *testing.T) { losesMembers(t, of[0], of[1], of[2]) })
 	}
@@ -90,7 +92,10 @@ func TestOutsideMixedGroups(t *testing.T) {
 // TestGroupsCooperative: who joins is given a share, and the other keeps the rest all the while.
 func TestGroupsCooperative(t *testing.T) { cooperates(t, "franz-go", "assignor=cooperative") }
 
-func TestOutsideGroupsCooperative(t *testing.T) { cooperates(t, "java", "assignor=cooperative") }
+func TestOutsideGroupsCooperative(t *testing.T) {
+	need.Long(t)
+	cooperates(t, "java", "assignor=cooperative")
+}
 
 func cooperates(t *testing.T, make string, options ...string) {
 	t.Helper()
@@ -127,7 +132,10 @@ func cooperatesAt(t *testing.T, address string, c *kgo.Client, enough func(), ma
 // TestGroupsStatic: a member with an instance id is killed, and comes back within its session: it has its partitions again, and the others hear nothing of it.
 func TestGroupsStatic(t *testing.T) { returns(t, "franz-go") }
 
-func TestOutsideGroupsStatic(t *testing.T) { returns(t, "java") }
+func TestOutsideGroupsStatic(t *testing.T) {
+	need.Long(t)
+	returns(t, "java")
+}
 
 func returns(t *testing.T, make string) {
 	t.Helper()

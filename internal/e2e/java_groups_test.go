@@ -7,10 +7,13 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/checks/need"
 )
 
 // TestOutsideJavaVerifiableGroups runs the consumers that Kafka's own system tests and benchmarks use: both read in a group only.
 func TestOutsideJavaVerifiableGroups(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	verifiable, perf := javaTool(t, "VerifiableConsumer"), javaTool(t, "ConsumerPerformance")
 	n := start(t)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -44,9 +45,7 @@ var javaClasses struct {
 // javaProgram is one of the classes in clients.
 func javaProgram(t *testing.T, class string) *program {
 	t.Helper()
-	if _, err := exec.LookPath("javac"); err != nil {
-		t.Skip("javac is missing; get it with: apt-get install openjdk-17-jdk-headless")
-	}
+	need.Tool(t, "javac")
 	classpath := java(t)
 	javaClasses.Do(func() {
 		if javaClasses.dir, javaClasses.err = os.MkdirTemp("", "javaclasses"); javaClasses.err != nil {
@@ -140,6 +139,7 @@ const consoleLines = 20_000
 // TestOutsideJavaConsole sends lines of headers, key and value with the console producer, some with each codec, and reads each partition with the console
 // consumer. The producer spreads keys by their hash, so what counts is that each line is there once, and in order in its partition.
 func TestOutsideJavaConsole(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	producer, consumer := javaTool(t, "ConsoleProducer"), javaTool(t, "consumer.ConsoleConsumer")
 	n := start(t)
@@ -189,6 +189,7 @@ func TestOutsideJavaConsole(t *testing.T) {
 
 // TestOutsideJavaVerifiable runs the producers that Kafka's own system tests and benchmarks use.
 func TestOutsideJavaVerifiable(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	verifiable, perf := javaTool(t, "VerifiableProducer"), javaTool(t, "ProducerPerformance")
 	n := start(t)

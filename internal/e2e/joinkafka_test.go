@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -26,6 +27,7 @@ type finding struct {
 // TestOutsideJoinKafka has odradek doctor --join look at Apache Kafka with Kafka's own configuration: of a fresh cluster nothing stands in the way, and what is only finalized has its advice.
 // Where __consumer_offsets has another number of partitions than the configuration, that is found.
 func TestOutsideJoinKafka(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	classpath := java(t)
 	odradek, err := binary()

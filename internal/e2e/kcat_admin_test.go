@@ -10,6 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/checks/need"
 )
 
 // kcat runs kcat with some input and returns what it prints on both outputs, and whether it ended well.
@@ -23,9 +25,7 @@ func kcat(t *testing.T, n *node, input string, args ...string) (said string, ok 
 
 // TestKcatQueries lists metadata, asks for offsets by time, reads parts of a topic, and reads kcat's own words for what is refused.
 func TestKcatQueries(t *testing.T) {
-	if _, err := exec.LookPath("kcat"); err != nil {
-		t.Skip("kcat is missing; get it with: apt-get install kcat")
-	}
+	need.Tool(t, "kcat")
 	n := start(t, "auto.create.topics.enable=false")
 	c := client(t, n)
 	if _, err := kadm.NewClient(c).CreateTopic(deadline(t, 10*time.Second), 2, 1, map[string]*string{"max.message.bytes": text("500")}, "q"); err != nil {

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/checks/need"
 )
 
 // The delimiters that kcat splits its input at; no key or value holds them.
@@ -28,9 +30,7 @@ var allCodecs = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 // TestKcat sends 200 000 records with kcat (librdkafka), a fifth with each codec, and reads them back twice with kcat and once with franz-go.
 func TestKcat(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("kcat"); err != nil {
-		t.Skip("kcat is missing; get it with: apt-get install kcat")
-	}
+	need.Tool(t, "kcat")
 	n := start(t)
 	topic := "kcat"
 	createTopic(t, client(t, n), topic, partitions)
@@ -192,9 +192,7 @@ func kcatParse(t *testing.T, line string, in io.Reader) (partition int, r *kgo.R
 
 // TestKcatNull sends what has no bytes at all: null and empty are kept apart.
 func TestKcatNull(t *testing.T) {
-	if _, err := exec.LookPath("kcat"); err != nil {
-		t.Skip("kcat is missing; get it with: apt-get install kcat")
-	}
+	need.Tool(t, "kcat")
 	n := start(t)
 	c := client(t, n)
 	createTopic(t, c, "null", 1)

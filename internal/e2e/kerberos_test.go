@@ -2,11 +2,11 @@ package e2e
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/testkdc"
 )
@@ -49,9 +49,7 @@ func TestOutsideKerberos(t *testing.T) {
 	cli.expect(t, "consume t --group g --config "+ada, "", 0, "from Java")
 	awaitPage(t, n, "/metrics/detail", `kafka_consumergroup_lag\{consumergroup="g"`) // the node connects to itself
 
-	if _, err := exec.LookPath("kcat"); err != nil {
-		t.Skip("kcat is missing; install it with: apt-get install kcat libsasl2-modules-gssapi-mit")
-	}
+	need.Tool(t, "kcat")
 	kcat := &program{args: []string{"kcat", "-b", address, "-X", "security.protocol=SASL_PLAINTEXT", "-X",
 		"sasl.kerberos.min.time.before.relogin=0", "-X", "broker.address.family=v4", "-m", "60"},
 		env: []string{"KRB5CCNAME=" + kdc.Kinit("ada/kcat", kdc.Keytab("ada/kcat"))}}

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"odradek/internal/checks/need"
 )
 
 func readPage(t *testing.T, path string) string {
@@ -105,9 +107,7 @@ func quickStartScript(page string) (script string, outputs map[string]string) {
 // runInOwnNetwork runs a script in a new network namespace, where the default ports are free.
 func runInOwnNetwork(t *testing.T, dir, script string) {
 	t.Helper()
-	if _, err := exec.LookPath("ip"); err != nil {
-		t.Skip("ip is missing; get it with: apt-get install iproute2")
-	}
+	need.Tool(t, "ip")
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-c", script)

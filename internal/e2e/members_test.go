@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/testcluster"
 )
 
@@ -65,9 +66,7 @@ func makeMember(t *testing.T, client string) *program {
 	case "kafkajs":
 		return &program{args: []string{"node", "clients/member.js"}, env: []string{"NODE_PATH=" + tool(t, "client-tools", "js")}}
 	case "kcat":
-		if _, err := exec.LookPath("kcat"); err != nil {
-			t.Skip("kcat is missing; get it with: apt-get install kcat")
-		}
+		need.Tool(t, "kcat")
 		return &program{args: []string{"kcat"}}
 	}
 	if goMembers[client] == nil {

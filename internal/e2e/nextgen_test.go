@@ -5,6 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/checks/need"
 )
 
 // The same as TestGroups by the consumer protocol (KIP-848), in which the coordinator assigns.
@@ -28,6 +30,7 @@ func TestGroupsNextGenKeep(t *testing.T) {
 }
 
 func TestOutsideGroupsNextGenKeep(t *testing.T) {
+	need.Long(t)
 	for _, client := range []string{"java", "confluent-kafka"} {
 		t.Run(client, func(t *testing.T) { cooperates(t, client, "protocol=consumer") })
 	}
@@ -35,6 +38,7 @@ func TestOutsideGroupsNextGenKeep(t *testing.T) {
 
 // TestOutsideKafkaNextGenKeep tells how long the partitions that a member keeps rest beside Apache Kafka.
 func TestOutsideKafkaNextGenKeep(t *testing.T) {
+	need.Long(t)
 	for _, client := range []string{"franz-go", "confluent-kafka-go", "java"} {
 		t.Run(client, func(t *testing.T) {
 			address, c, enough := groupKafka(t, "shared")
@@ -49,6 +53,7 @@ func TestGroupsPattern(t *testing.T) {
 }
 
 func TestOutsideGroupsPattern(t *testing.T) {
+	need.Long(t)
 	losesMembers(t, "java", "confluent-kafka", "java", "protocol=consumer", "pattern=^sh.*d$")
 }
 
@@ -69,6 +74,7 @@ func (g *membership) isNextGen(c *kgo.Client) {
 // TestOutsideProtocolChanges restarts five members one by one, first with the consumer protocol and then back, while the topic is written to. No record is skipped, and nobody begins where nobody
 // has committed. It tells how long partitions rested, beside Apache Kafka.
 func TestOutsideProtocolChanges(t *testing.T) {
+	need.Long(t)
 	t.Run("odradek", func(t *testing.T) {
 		n, enough := groupNode(t, "shared")
 		changesProtocols(t, n.address, client(t, n), enough)

@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/checks/need"
+	"odradek/internal/e2e/browser"
 )
 
 // The tests TestOutside… drive clients that are no Go modules. scripts/e2e foreign-clients runs them, and gets what they need.
@@ -24,12 +27,20 @@ func tool(t testing.TB, name string, args ...string) string {
 	cmd.Stderr = &said
 	out, err := cmd.Output()
 	if err != nil && cmd.ProcessState != nil && cmd.ProcessState.ExitCode() == 3 {
-		t.Skip(strings.TrimSpace(said.String()))
+		need.Missing(t, strings.TrimSpace(said.String()))
 	}
 	if err != nil {
 		t.Fatalf("%v: %v\n%s", cmd.Args, err, said.String())
 	}
 	return strings.TrimSpace(string(out))
+}
+
+// needBrowser skips a test of the console if no browser is installed.
+func needBrowser(t *testing.T) {
+	t.Helper()
+	if browser.Find() == "" {
+		need.Tool(t, "chromium")
+	}
 }
 
 // program is a client in another language.

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -86,9 +86,7 @@ func TestThrottledReaders(t *testing.T) {
 		until(t, "it has all", func() bool { return len(p.Messages()) == batches })
 	})
 	reads("rdkafka", func(t *testing.T) {
-		if _, err := exec.LookPath("kcat"); err != nil {
-			t.Skip("kcat is missing: apt-get install kcat")
-		}
+		need.Tool(t, "kcat")
 		new(secured).run(t, "", "012", &program{args: []string{"kcat"}}, "-b", n.address, "-C", "-t", "t", "-e", "-q", "-f", "%o")
 	})
 }

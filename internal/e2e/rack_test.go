@@ -11,11 +11,13 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
 // TestOutsideJavaRack reads from two brokers of Apache Kafka, each in a rack of its own, that send a consumer to the replica of its rack: from that replica, and from the leader when it has gone.
 func TestOutsideJavaRack(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	classpath := java(t)
 	selector := "org.apache.kafka.common.replica.RackAwareReplicaSelector"

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/checks/need"
 )
 
 // The stream of test records: 99.9 % up to 1 KB and one in a thousand of 100–900 KB.
@@ -16,13 +16,9 @@ const (
 	partitions = 4
 )
 
-// recordCount is how many each client sends and reads: 200 000, at most 300 MB, or what RECORDS says. scripts/test sends a fifth.
-var recordCount = func() int {
-	if n, err := strconv.Atoi(os.Getenv("RECORDS")); err == nil && n > 0 {
-		return n - n%100 // each codec and partition has as many
-	}
-	return 200_000
-}()
+// recordCount is how many records each client sends and reads. The long form has at most 300 MB. It is a multiple of
+// 100, so that each codec and partition gets the same number.
+var recordCount = need.Count(20_000, 200_000)
 
 // makeRecord returns the i-th record of a stream: equal for equal i and seed. Keys and values are null now and then, headers come in zero to three,
 // timestamps step back and forth.

@@ -11,6 +11,7 @@ import (
 
 	"odradek/clientlib/schema"
 	"odradek/clientlib/schema/formats"
+	"odradek/internal/checks/need"
 )
 
 func startWithRegistry(t *testing.T) (n *node, url string) {
@@ -36,6 +37,7 @@ func TestOutsideRegistryPython(t *testing.T) {
 }
 
 func TestOutsideRegistryJavaScript(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	js := &program{args: []string{"node", "clients/registry.js"},
 		env: []string{"NODE_PATH=" + tool(t, "client-tools", "js-registry")}}

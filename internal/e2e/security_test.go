@@ -25,6 +25,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/testcerts"
 	"odradek/internal/testcluster"
 )
@@ -149,10 +150,7 @@ func TestSecuredClients(t *testing.T) {
 	if err := franz(s.login, secure, kgo.SASL(plain.Auth{User: "mallory", Pass: "m"}.AsMechanism())); err == nil || !strings.Contains(err.Error(), "TOPIC_AUTHORIZATION_FAILED") {
 		t.Errorf("who has no right is told %v", err)
 	}
-	kcat, err := exec.LookPath("kcat")
-	if err != nil {
-		t.Skip("kcat is missing: apt-get install kcat")
-	}
+	kcat := need.Tool(t, "kcat")
 	ca := "ssl.ca.location=" + s.authority.Path("ca.pem")
 	for _, mechanism := range mechanisms {
 		p := &program{args: []string{kcat, "-b", s.login, "-X", "security.protocol=SASL_SSL", "-X", ca, "-X", "sasl.mechanisms=" + mechanism, "-X", "sasl.username=alice", "-X", "sasl.password=" + alicesPassword}}

@@ -28,6 +28,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"software.sslmate.com/src/go-pkcs12"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/testcerts"
 )
@@ -50,9 +51,7 @@ type securityAttempt struct {
 }
 
 func newSecuritySetup(t *testing.T) *securitySetup {
-	if _, err := exec.LookPath("keytool"); err != nil {
-		t.Skip("keytool is missing; install a JDK")
-	}
+	need.Tool(t, "keytool")
 	s := &securitySetup{t: t, plain: freeAddress(t), authority: testcerts.New(t)}
 	controller := freeAddress(t)
 	s.set = map[string]string{"controller.quorum.voters": "1@" + controller, "controller.listener.names": "CONTROLLER",
@@ -237,6 +236,7 @@ func TestSecuritySettings(t *testing.T) {
 
 // Apache Kafka accepts and rejects the same clients.
 func TestOutsideKafkaSecuritySettings(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	classpath, s := java(t), newSecuritySetup(t)
 	kafka, err := brokers.StartKafkaAt(classpath, t.TempDir(), s.plain, s.set,

@@ -14,6 +14,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/testcluster"
 )
@@ -63,9 +64,7 @@ func groupNextGen(t *testing.T, at string) {
 
 // kcatMember is of librdkafka.
 func kcatMember(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func()) {
-	if _, err := exec.LookPath("kcat"); err != nil {
-		t.Skip("kcat is missing; get it with: apt-get install kcat")
-	}
+	need.Tool(t, "kcat")
 	if a == proto.AssignSticky {
 		t.Skip("librdkafka has no such assignor")
 	}

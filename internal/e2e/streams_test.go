@@ -4,21 +4,20 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os"
 	"os/exec"
 	"strconv"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/checks/need"
 )
 
 // TestOutsideStreamsOnce has Kafka Streams count records by key, exactly once, while it and the node are killed: what it tells of each key is 1, 2, 3 and so on, without a gap or a repetition. It takes about a
 // minute: scripts/e2e streams-check runs it.
 func TestOutsideStreamsOnce(t *testing.T) {
-	if os.Getenv("STREAMS_CHECK") == "" {
-		t.Skip("scripts/e2e streams-check runs it")
-	}
+	need.Long(t)
 	withBothProtocols(t, countOnce)
 }
 

@@ -2,8 +2,8 @@ package e2e
 
 import (
 	"context"
+	"flag"
 	"fmt"
-	"os"
 	"os/exec"
 	"strings"
 	"sync/atomic"
@@ -12,18 +12,18 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/testcluster"
 )
 
-// TestOutsideStreamsCluster has two instances of Kafka Streams count over three nodes for as long as STREAMS_CHECK says, while an instance and a node are killed in turn, and another one as soon as
-// counting has gone on. Each input counts once.
+var streamsFor = flag.Duration("streams-for", time.Minute, "how long TestOutsideStreamsCluster kills processes")
+
+// TestOutsideStreamsCluster has two instances of Kafka Streams count over three nodes. It kills an instance and a node
+// in turn, each as soon as counting has resumed. Each input must count once.
 func TestOutsideStreamsCluster(t *testing.T) {
-	length, err := time.ParseDuration(os.Getenv("STREAMS_CHECK"))
-	if err != nil {
-		t.Skip("scripts/e2e streams-check runs it")
-	}
-	withBothProtocols(t, func(t *testing.T, properties string) { countInCluster(t, properties, length) })
+	need.Long(t)
+	withBothProtocols(t, func(t *testing.T, properties string) { countInCluster(t, properties, *streamsFor) })
 }
 
 func countInCluster(t *testing.T, properties string, length time.Duration) {

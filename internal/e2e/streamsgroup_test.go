@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/testcluster"
 )
@@ -57,9 +58,6 @@ const (
 )
 
 func newStreamsRig(t *testing.T, first string) *streamsRig {
-	if os.Getenv("STREAMS_CHECK") == "" {
-		t.Skip("scripts/e2e streams-check runs it")
-	}
 	r, dir := &streamsRig{T: t, app: javaProgram(t, "JavaOnce")}, t.TempDir()
 	path, err := binary()
 	r.check(err)
@@ -139,6 +137,7 @@ func (r *streamsRig) stable(n int) (members []string) {
 // TestOutsideStreamsDirectory moves the data directory of a running streams group to the other broker and back. The
 // members keep their IDs and tasks, a second instance joins the stored topology, and each record is counted once.
 func TestOutsideStreamsDirectory(t *testing.T) {
+	need.Long(t)
 	for _, order := range [][2]string{{onKafka, onOdradek}, {onOdradek, onKafka}} {
 		t.Run(order[0]+"First", func(t *testing.T) {
 			r := newStreamsRig(t, order[0])
@@ -172,6 +171,7 @@ func TestOutsideStreamsDirectory(t *testing.T) {
 // TestOutsideStreamsStart prints how long after KafkaStreams.start the first and the second instance run a task, with
 // each broker's default configuration. The second instance starts as soon as the first one runs.
 func TestOutsideStreamsStart(t *testing.T) {
+	need.Long(t)
 	for _, broker := range []string{onKafka, onOdradek} {
 		t.Run(broker, func(t *testing.T) {
 			r := newStreamsRig(t, broker)

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/record"
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -338,6 +339,7 @@ const transactionsTool = "org.apache.kafka.tools.TransactionsCommand"
 
 // TestOutsideJavaTransactionTools runs every command of kafka-transactions.sh while a transaction is open, and while one hangs.
 func TestOutsideJavaTransactionTools(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	n := start(t, "transaction.partition.verification.enable=false")
 	createTopic(t, client(t, n), "in", 1)

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/idp"
 )
@@ -131,6 +132,7 @@ func TestWrongTokens(t *testing.T) {
 
 // Apache Kafka refuses the same tokens, but for those that say why not.
 func TestOutsideKafkaTokens(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	classpath, p := java(t), startProvider(t, time.Hour)
 	plain, logins, controller := freeAddress(t), freeAddress(t), freeAddress(t)

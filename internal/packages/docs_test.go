@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/checks/need"
 	"odradek/node/runtime/trouble"
 )
 
@@ -53,9 +54,7 @@ func TestDocsAreShipped(t *testing.T) {
 // unpack writes content to the file "package" in a new directory, and runs a command there.
 func unpack(t *testing.T, content []byte, program string, args ...string) fs.FS {
 	t.Helper()
-	if _, err := exec.LookPath(program); err != nil {
-		t.Skipf("%s is missing; get it with: apt-get install %s", program, strings.TrimSuffix(program, "-deb"))
-	}
+	need.Tool(t, program)
 	cmd := exec.Command(program, args...)
 	cmd.Dir = t.TempDir()
 	if err := os.WriteFile(filepath.Join(cmd.Dir, "package"), content, 0o644); err != nil {

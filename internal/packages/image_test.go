@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"odradek/internal/checks/need"
 )
 
 // TestDockerArchive follows the steps of docker load: manifest.json names the configuration and the layers, and the
@@ -60,9 +62,7 @@ func TestDockerArchive(t *testing.T) {
 
 // TestSkopeoReadsImage has an independent implementation read the archive in both formats.
 func TestSkopeoReadsImage(t *testing.T) {
-	if _, err := exec.LookPath("skopeo"); err != nil {
-		t.Skip("skopeo is missing; get it with: apt-get install skopeo")
-	}
+	need.Tool(t, "skopeo")
 	archive, err := (&release{version: "1.2.3", arch: "amd64", binary: []byte("program")}).image()
 	path := filepath.Join(t.TempDir(), "image.tar")
 	if err != nil || os.WriteFile(path, archive, 0o644) != nil {

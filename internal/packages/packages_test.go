@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"odradek/internal/checks/need"
 )
 
 // TestSameBytes: what is made of one release is the same each time, and Debian's own tool reads its package.
@@ -25,9 +27,7 @@ func TestSameBytes(t *testing.T) {
 	if text, _ := r.kubernetes(); !strings.Contains(string(text), "image: odradek:1.2.3") {
 		t.Error("the example for Kubernetes does not name the release")
 	}
-	if _, err := exec.LookPath("dpkg-deb"); err != nil {
-		t.Skip("dpkg-deb is missing; get it with: apt-get install dpkg")
-	}
+	need.Tool(t, "dpkg-deb")
 	deb, err := r.deb()
 	path := filepath.Join(t.TempDir(), "odradek.deb")
 	if err != nil || os.WriteFile(path, deb, 0o644) != nil {

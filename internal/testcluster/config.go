@@ -26,6 +26,9 @@ type Config struct {
 	ClusterID string
 	// Places are the ids and addresses of the nodes. The default is free loopback ports.
 	Places []Place
+	// Path is the I/O path of the nodes. With the default, Parallel, the last node of a cluster
+	// stays on the inline path, so that each cluster test covers both.
+	Path Path
 }
 
 // Spec is the part of a Config that concerns one node.
@@ -36,6 +39,7 @@ type Spec struct {
 	Voters    []Place  // the static quorum; empty if the node runs alone or Settings define one
 	ClusterID string
 	Settings  []string // key=value; the last value of a key counts
+	Path      Path
 }
 
 // specs assigns addresses and directories to the nodes.
@@ -62,7 +66,11 @@ func (c Config) specs() ([]Spec, error) {
 		for i := range c.Directories {
 			s.LogDirs = append(s.LogDirs, filepath.Join(s.Data, fmt.Sprint("disk", i+1)))
 		}
+		s.Path = c.Path
 		specs = append(specs, s)
+	}
+	if len(specs) > 1 && c.Path == Parallel {
+		specs[len(specs)-1].Path = Inline
 	}
 	return specs, nil
 }

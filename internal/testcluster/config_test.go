@@ -4,8 +4,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
+
+	"odradek/internal/checks/need"
 )
 
 func TestArgs(t *testing.T) {
@@ -74,5 +78,42 @@ func TestInProcess(t *testing.T) {
 	meta, err := os.ReadFile(filepath.Join(dir, "n2", "disk2", "meta.properties"))
 	if !strings.Contains(string(meta), "node.id=2") || !strings.Contains(string(meta), ClusterID) {
 		t.Errorf("meta.properties of node 2: %q, %v", meta, err)
+	}
+}
+
+func TestPaths(t *testing.T) {
+	for _, c := range []struct {
+		config Config
+		want   []Path
+	}{
+		{Config{}, []Path{Parallel}},
+		{Config{Nodes: 3}, []Path{Parallel, Parallel, Inline}},
+		{Config{Nodes: 2, Path: Inline}, []Path{Inline, Inline}},
+		{Config{Nodes: 2, Path: ByCores}, []Path{ByCores, ByCores}},
+	} {
+		specs, err := c.config.specs()
+		if err != nil || !slices.EqualFunc(specs, c.want, func(s Spec, p Path) bool { return s.Path == p }) {
+			t.Errorf("%+v: nodes %+v, error %v; want the paths %v", c.config, specs, err, c.want)
+		}
+	}
+}
+
+// A node chooses the parallel path if its GOMAXPROCS is at least 4.
+func TestPathOfAProcess(t *testing.T) {
+	shell := need.Tool(t, "sh")
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
+	for _, c := range []struct {
+		path            Path
+		inherited, want string
+	}{{Parallel, "", "4"}, {Inline, "", "2"}, {ByCores, "", ""}, {Inline, "16", "16"}} {
+		t.Setenv("GOMAXPROCS", c.inherited)
+		n := &Node{Spec: Spec{Path: c.path}, Prefix: []string{shell, "-c", `printf %s "$GOMAXPROCS"`}}
+		if err := n.Start(); err != nil {
+			t.Fatal(err)
+		}
+		need.Eventually(t, "the process exits", func() bool { return !n.Running() })
+		if got := n.Said(); got != c.want {
+			t.Errorf("%+v: the process has GOMAXPROCS=%s", c, got)
+		}
 	}
 }

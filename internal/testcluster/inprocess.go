@@ -85,6 +85,7 @@ func StartInProcess(ctx context.Context, c Config, adjust ...func(id int, o *run
 
 func (n *LocalNode) start(ctx context.Context, adjust []func(int, *runtime.Options)) (err error) {
 	o := runtime.Options{ClusterID: n.spec.clusterID(), Paths: n.spec.LogDirs, Log: slog.New(slog.DiscardHandler)}
+	o.Workers = n.spec.Path.workers()
 	if len(o.Paths) == 0 {
 		o.Paths = []string{n.spec.Data}
 	}

@@ -3,6 +3,7 @@ package testcluster
 import (
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
 	"slices"
 	"time"
@@ -76,6 +77,7 @@ func (n *Node) Start() error {
 	} else {
 		line := slices.Concat(n.Prefix, []string{n.Binary}, n.Args())
 		cmd = exec.Command(line[0], line[1:]...)
+		cmd.Env = append(os.Environ(), n.Path.environment()...)
 	}
 	cmd.Dir = n.WorkDir
 	return n.Run(cmd)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/checks/need"
 	"odradek/node/freeport"
 )
 
@@ -53,9 +54,7 @@ type KDC struct {
 func Start(t testing.TB) *KDC {
 	t.Setenv("PATH", os.Getenv("PATH")+string(os.PathListSeparator)+"/usr/sbin")
 	for _, program := range []string{"krb5kdc", "kadmin.local", "kinit"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("%s is missing; install it with: apt-get install krb5-kdc krb5-admin-server krb5-user", program)
-		}
+		need.Tool(t, program)
 	}
 	dir := t.TempDir()
 	k := &KDC{t: t, Config: filepath.Join(dir, "krb5.conf")}

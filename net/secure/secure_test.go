@@ -18,6 +18,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"odradek/core/security"
+	"odradek/internal/checks/need"
 	"odradek/internal/testcerts"
 )
 
@@ -105,10 +106,7 @@ func TestStores(t *testing.T) {
 
 // keytool makes what most of Kafka's users have.
 func TestKeytoolsStores(t *testing.T) {
-	keytool, err := exec.LookPath("keytool")
-	if err != nil {
-		t.Skip("keytool is missing: apt-get install openjdk-17-jre-headless")
-	}
+	keytool := need.Tool(t, "keytool")
 	dir := t.TempDir()
 	run := func(args ...string) {
 		t.Helper()

@@ -15,9 +15,6 @@ import (
 
 // A process that is confined to one processor while it runs goes on with two for Go code.
 func TestTunedForGood(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for the runtime to look at its processors: 3 s")
-	}
 	var all unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &all); err != nil {
 		t.Skip(err)

@@ -12,12 +12,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/internal/checks/need"
 	"odradek/net/loglimit"
 	"odradek/net/tcp"
 	"odradek/node/freeport"
 )
 
-var floodRequests = flag.Int("flood", 2000, "failing requests of each key")
+var floodRequests = flag.Int("flood", need.Count(200, 2000), "failing requests of each key")
 
 // floodLines is the most that one key may log in a window: three kinds of lines, each with its summary.
 const floodLines = 3 * (loglimit.ClientLines + 1)
@@ -29,9 +30,6 @@ const (
 
 // TestNoRequestFloodsTheLog repeats a failing request of every key that a listener serves.
 func TestNoRequestFloodsTheLog(t *testing.T) {
-	if testing.Short() {
-		*floodRequests = min(*floodRequests, 200)
-	}
 	free, err := freeport.Addresses(1)
 	if err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 
 	"odradek/core/recording"
 	"odradek/disk/archive"
+	"odradek/internal/checks/need"
 	"odradek/sim"
 	"odradek/sim/scenario"
 	"odradek/sim/story"
@@ -162,10 +163,7 @@ func TestReplaySaysWhichDecisionDiffers(t *testing.T) {
 
 // The oracle for recordings finds nothing where all the others find nothing, and every story can be told.
 func TestRecordingsOfSeeds(t *testing.T) {
-	seeds := uint64(60)
-	if testing.Short() {
-		seeds = 6
-	}
+	seeds := need.Count[uint64](6, 60)
 	for seed := range seeds {
 		profile := []string{scenario.Duel, scenario.Txns, scenario.Change}[seed%3]
 		path := fileOf(t, recorded(t, profile, seed, nil))

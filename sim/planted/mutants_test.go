@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"odradek/internal/checks/need"
 )
 
 // A file of results is gone on with, the later line of a mutant counts, and one of another draw is refused.
@@ -132,9 +134,7 @@ func TestProbes(t *testing.T) {
 
 // Seeds kill what breaks a promise, what hangs, and what uses up the memory; they do not kill the tree as it is. A change that does nothing gives the same binary.
 func TestMutantsDie(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the simulator several times")
-	}
+	need.Long(t)
 	tr, err := copyTree(filepath.Join("..", ".."))
 	if err != nil {
 		t.Fatal(err)

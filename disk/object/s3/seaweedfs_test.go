@@ -11,13 +11,14 @@ import (
 	"odradek/disk/object"
 	"odradek/disk/object/s3"
 	"odradek/disk/object/storetest"
+	"odradek/internal/checks/need"
 )
 
 func TestSeaweedFS(t *testing.T) {
 	storetest.UseCredentials(t.Setenv)
 	server, err := storetest.StartSeaweedFS(t.TempDir())
 	if errors.Is(err, storetest.ErrNoSeaweedFS) {
-		t.Skip(err)
+		need.Missing(t, err.Error())
 	}
 	if err != nil {
 		t.Fatal(err)

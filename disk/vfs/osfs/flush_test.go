@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"odradek/internal/checks/need"
 )
 
 // SyncAll has the drive empty its cache each time, whatever was written: the kernel counts the flushes of a block device. It needs a file system of its own on a loop device, so it runs only as
@@ -55,9 +57,7 @@ func mounted(t *testing.T, kind string) (dir, device string) {
 	if os.Getuid() != 0 {
 		t.Skipf("no file system of %s can be made here: that takes root", kind)
 	}
-	if _, err := exec.LookPath("mkfs." + kind); err != nil {
-		t.Skipf("mkfs.%s is missing; get it with: apt-get install %s", kind, map[string]string{"ext4": "e2fsprogs", "xfs": "xfsprogs", "btrfs": "btrfs-progs"}[kind])
-	}
+	need.Tool(t, "mkfs."+kind)
 	image, dir := filepath.Join(t.TempDir(), "image"), t.TempDir()
 	check(t, os.WriteFile(image, nil, 0o600))
 	check(t, os.Truncate(image, 512<<20))

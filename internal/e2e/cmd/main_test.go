@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/internal/checks/table"
 	"odradek/internal/e2e/harness"
 )
 
@@ -34,5 +35,13 @@ func TestHelpAndUsage(t *testing.T) {
 	}
 	if code, _ := run("no-such-subcommand"); code != harness.ExitUsage {
 		t.Errorf("an unknown subcommand: exit code %d", code)
+	}
+}
+
+func TestEverySubcommandHasARow(t *testing.T) {
+	for _, c := range commands {
+		if c.Summary != "" && !table.Runs("scripts/e2e "+c.Name) {
+			t.Errorf("scripts/e2e %s has no row; add one to internal/checks/table", c.Name)
+		}
 	}
 }

@@ -7,9 +7,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"odradek/internal/checks/need"
 )
 
-var allRestores = flag.Bool("all-restores", false, "run every combination of TestRestoredBroker")
+var allRestores = flag.Bool("all-restores", need.IsLong(), "run every combination of TestRestoredBroker")
 
 var (
 	early = []string{"a", "b"}

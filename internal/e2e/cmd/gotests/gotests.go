@@ -10,7 +10,9 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/cmd/kafkaclasses"
 	"odradek/internal/e2e/harness"
 )
@@ -56,7 +58,18 @@ func streams(ctx context.Context, env *harness.Env) error {
 	if *quick {
 		pattern = "^TestOutsideStreamsOnce$/^streams$"
 	}
-	cmd := goTest(ctx, env, "2h", pattern, "STREAMS_CHECK="+append(args, "1m")[0])
+	length, err := time.ParseDuration(append(args, "1m")[0])
+	if err != nil {
+		return harness.Usagef("DURATION: %v", err)
+	}
+	if err := harness.RequireJavac(); err != nil {
+		return err
+	}
+	if _, err := env.Classpath(ctx); err != nil {
+		return err
+	}
+	cmd := goTest(ctx, env, "2h", pattern)
+	cmd.Args = append(cmd.Args, ".", "-streams-for", length.String())
 	return harness.Forward(cmd.Run())
 }
 
@@ -71,7 +84,7 @@ func Run(ctx context.Context, env *harness.Env, pattern string, variables ...str
 
 func goTest(ctx context.Context, env *harness.Env, timeout, pattern string, variables ...string) *exec.Cmd {
 	cmd := env.Command(ctx, "go", "test", "-buildvcs=false", "-count=1", "-v", "-timeout", timeout, "-run", pattern)
-	cmd.Env = append(os.Environ(), variables...)
+	cmd.Env = slices.Concat(os.Environ(), []string{need.LongVariable + "=1"}, variables)
 	// The go command does not pass a signal on to the test, so the whole group receives it.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }

@@ -1,0 +1,133 @@
+// Command checks runs the rows of package table. Start it with scripts/test, from the root of the repository.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"runtime"
+	"strings"
+	"syscall"
+	"time"
+
+	"odradek/internal/checks/need"
+	"odradek/internal/checks/table"
+)
+
+// Exit codes. A row's command uses exitMissing.
+const (
+	exitFailed      = 1
+	exitUsage       = 2
+	exitMissing     = 3
+	exitInterrupted = 130
+)
+
+const usage = `Usage:
+  scripts/test                      run the default rows, as CI does
+  scripts/test --quick              run lint, the architecture rules and go test ./...
+  scripts/test --long [--for 20m]   run the long rows, least recently passed first
+  scripts/test NAME...              run these rows
+  scripts/test --list               print the name, tier, features and command of each row
+
+Flags:
+  --for DURATION   start no further row after this time
+  --jobs N         run at most N rows at the same time
+  --record         ignore cached test results, and record the time of the default run, or of
+                   go-test alone, in ` + recordFile + `
+
+Exit codes: 0 no row failed, 1 a row failed, 2 invalid arguments, 130 interrupted.
+`
+
+type options struct {
+	quick, long, list, record bool
+	budget                    time.Duration
+	jobs                      int
+	names                     []string
+}
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	r := &runner{root: ".", rows: table.All(), build: `go build -o "$ODRADEK" .`, cores: runtime.GOMAXPROCS(0),
+		strict: need.IsStrict(), timeout: 25 * time.Minute, out: os.Stdout}
+	code := r.main(ctx, os.Args[1:], os.Stderr)
+	stop()
+	os.Exit(code)
+}
+
+// main returns the exit code.
+func (r *runner) main(ctx context.Context, args []string, stderr io.Writer) int {
+	o, err := parseOptions(args)
+	var rows []table.Check
+	if err == nil {
+		rows, err = selectRows(r.rows, o, func() map[string]int { return r.record().ages() })
+	}
+	switch {
+	case errors.Is(err, flag.ErrHelp):
+		fmt.Fprint(r.out, usage)
+		return 0
+	case err != nil:
+		fmt.Fprintf(stderr, "scripts/test: %v\nRun scripts/test --help for the usage.\n", err)
+		return exitUsage
+	case o.list:
+		for _, c := range r.rows {
+			fmt.Fprintf(r.out, "%s\t%s\t%s\t%s\n", c.Name, c.Tier, strings.Join(c.Features, ","), c.Command)
+		}
+		return 0
+	}
+	passed, err := r.run(ctx, rows, o)
+	switch {
+	case ctx.Err() != nil:
+		return exitInterrupted
+	case err != nil:
+		fmt.Fprintln(stderr, "scripts/test:", err)
+		return exitFailed
+	case !passed:
+		return exitFailed
+	}
+	return 0
+}
+
+// parseOptions accepts flags before and after the names of rows.
+func parseOptions(args []string) (o options, err error) {
+	flags := flag.NewFlagSet("", flag.ContinueOnError)
+	flags.SetOutput(io.Discard)
+	flags.BoolVar(&o.quick, "quick", false, "")
+	flags.BoolVar(&o.long, "long", false, "")
+	flags.BoolVar(&o.list, "list", false, "")
+	flags.BoolVar(&o.record, "record", false, "")
+	flags.DurationVar(&o.budget, "for", 0, "")
+	flags.IntVar(&o.jobs, "jobs", 0, "")
+	for ; ; args = args[1:] {
+		if err := flags.Parse(args); err != nil {
+			return o, err
+		}
+		if args = flags.Args(); len(args) == 0 {
+			return o, o.validate()
+		}
+		o.names = append(o.names, args[0])
+	}
+}
+
+func (o options) validate() error {
+	modes := 0
+	for _, set := range []bool{o.quick, o.long, o.list, len(o.names) > 0} {
+		if set {
+			modes++
+		}
+	}
+	switch {
+	case modes > 1:
+		return errors.New("--quick, --long, --list and the names of rows exclude each other; use one of them")
+	case o.budget < 0 || o.jobs < 0:
+		return errors.New("--for and --jobs must not be negative")
+	case o.budget > 0 && !o.long && len(o.names) == 0:
+		return errors.New("--for needs --long or the names of rows, because the other runs must be complete")
+	case o.record && modes > 0 && strings.Join(o.names, " ") != goTestRow:
+		return errors.New("--record applies to the default run and to go-test; long rows are always recorded")
+	}
+	return nil
+}

@@ -1,0 +1,80 @@
+// Package need lets a test declare its tier and its prerequisites in its own text.
+//
+// Every test runs in its short form by default. With ODRADEK_LONG=1, the long tests run too, and Count returns the
+// long counts. The long rows of scripts/test set that variable.
+package need
+
+import (
+	"os"
+	"time"
+)
+
+// Environment variables. The value 1 enables each.
+const (
+	// LongVariable selects the long forms.
+	LongVariable = "ODRADEK_LONG"
+	// StrictVariable turns a missing tool from a skip into a failure. .ci/run sets it.
+	StrictVariable = "ODRADEK_REQUIRE_TOOLS"
+)
+
+// LongReason is the message of a test that Long skips.
+const LongReason = "long test: set " + LongVariable + "=1 to run it"
+
+// TB is the part of testing.TB that this package uses.
+type TB interface {
+	Helper()
+	Skip(args ...any)
+	Fatal(args ...any)
+}
+
+// IsLong reports whether the long forms are selected.
+func IsLong() bool { return os.Getenv(LongVariable) == "1" }
+
+// IsStrict reports whether a missing tool is a failure.
+func IsStrict() bool { return os.Getenv(StrictVariable) == "1" }
+
+// Long skips the test unless the long forms are selected.
+func Long(t TB) {
+	t.Helper()
+	if !IsLong() {
+		t.Skip(LongReason)
+	}
+}
+
+// Count returns the value for the selected form, such as a number of seeds or a duration.
+func Count[T any](short, long T) T {
+	if IsLong() {
+		return long
+	}
+	return short
+}
+
+// NoRace skips a test that measures time if the race detector is on, because it slows the code down too much.
+func NoRace(t TB) {
+	t.Helper()
+	if Race {
+		t.Skip("the race detector distorts this measurement")
+	}
+}
+
+// hangTimeout only ends a wait that hangs. No test depends on its value.
+const hangTimeout = 2 * time.Minute
+
+// Eventually waits until the condition holds. It fails the test after two minutes. what describes the condition,
+// such as "node 2 leaves the ISR".
+func Eventually(t TB, what string, condition func() bool) {
+	t.Helper()
+	eventually(t, hangTimeout, what, condition)
+}
+
+func eventually(t TB, timeout time.Duration, what string, condition func() bool) {
+	t.Helper()
+	deadline := time.Now().Add(timeout)
+	for pause := time.Millisecond; !condition(); pause = min(2*pause, 100*time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("timed out after " + timeout.String() + " waiting until " + what)
+			return
+		}
+		time.Sleep(pause)
+	}
+}

@@ -1,0 +1,94 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"odradek/internal/checks/need"
+)
+
+// report prints the result of each row when it ends, and then the totals.
+type report struct {
+	out        io.Writer
+	results    []*result
+	notStarted int
+	wall       time.Duration
+}
+
+func (r *report) add(res *result) {
+	r.results = append(r.results, res)
+	r.printRow(res)
+}
+
+func (r *report) printRow(res *result) {
+	fmt.Fprintf(r.out, "%-26s %-7s %4.0fs, %4.0fs CPU\n", res.check.Name, res.status, res.wall.Seconds(),
+		res.cpu.Seconds())
+	if res.status == statusFailed {
+		fmt.Fprintf(r.out, "%s  %s\n", res.output.excerpt(), res.reason)
+	}
+}
+
+// finish prints what was skipped, what failed and the totals. It returns whether no row failed. The totals count Go
+// tests, and each row without Go tests as one test.
+func (r *report) finish() bool {
+	var passed, failed, skipped int
+	var cpu time.Duration
+	fmt.Fprintln(r.out)
+	r.printSkips()
+	for _, res := range r.results {
+		skipped, cpu = skipped+len(res.output.skips), cpu+res.cpu
+		switch res.status {
+		case statusOK:
+			passed += max(res.output.passed, 1)
+		case statusNotRun:
+			skipped++
+		case statusFailed:
+			passed, failed = passed+res.output.passed, failed+max(res.output.failed, 1)
+			r.printFailure(res)
+		}
+	}
+	if r.wall > 0 {
+		fmt.Fprintf(r.out, "The run took %v, and %v of CPU time.\n", r.wall.Round(time.Second), cpu.Round(time.Second))
+	}
+	fmt.Fprintf(r.out, "%d passed, %d failed, %d skipped\n", passed, failed, skipped)
+	return failed == 0
+}
+
+func (r *report) printFailure(res *result) {
+	fmt.Fprintf(r.out, "FAILED: %s\n", res.check.Name)
+	if res.check.Tier != "" { // the build is not a row
+		fmt.Fprintf(r.out, "  repeat it with: scripts/test %s\n", res.check.Name)
+	}
+	if res.log != "" {
+		fmt.Fprintf(r.out, "  whole output: %s\n", res.log)
+	}
+}
+
+func (r *report) printSkips() {
+	var lines []string
+	long := 0
+	for _, res := range r.results {
+		if res.status == statusNotRun {
+			lines = append(lines, res.check.Name+" not run: "+res.reason)
+		}
+		for _, s := range res.output.skips {
+			if s.reason == need.LongReason {
+				long++
+			} else {
+				lines = append(lines, s.test+" not run: "+s.reason)
+			}
+		}
+	}
+	slices.Sort(lines)
+	for _, line := range slices.Compact(lines) {
+		fmt.Fprintln(r.out, line)
+	}
+	if long > 0 {
+		fmt.Fprintf(r.out, "Long tests, which scripts/test --long runs: %d\n", long)
+	}
+	if r.notStarted > 0 {
+		fmt.Fprintf(r.out, "Rows that did not start before the time was up: %d\n", r.notStarted)
+	}
+}

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"odradek/internal/checks/table"
+)
+
+// The lines of the record that stand for whole runs.
+const (
+	defaultRun = "default"
+	goTestRow  = "go-test"
+)
+
+// runner runs rows in a repository.
+type runner struct {
+	root    string
+	rows    []table.Check
+	build   string // the command that writes $ODRADEK
+	cores   int
+	strict  bool          // a missing tool fails its row
+	timeout time.Duration // ends a default or long row that hangs
+	out     io.Writer
+
+	// Set before the first row starts.
+	dir string // holds the binary, and the output and scratch directory of each row
+	env []string
+
+	// Guarded by probeMu, which also keeps two probes from downloading into one directory.
+	probeMu sync.Mutex
+	probed  map[*table.Tool]string // why each tool is missing; empty if it is available
+}
+
+func (r *runner) record() record { return record{root: r.root} }
+
+// run builds the binary, runs the rows and prints the report. It returns whether no row failed.
+func (r *runner) run(ctx context.Context, rows []table.Check, o options) (passed bool, err error) {
+	if r.dir, err = os.MkdirTemp("", "odradek-checks-"); err != nil {
+		return false, err
+	}
+	defer r.cleanUp()
+	r.env, r.probed = environment(r.root, filepath.Join(r.dir, "odradek"), o.record), map[*table.Tool]string{}
+	start, commit := time.Now(), r.record().cleanCommit()
+	report := &report{out: r.out}
+	build := r.execute(ctx, table.Check{Name: "build", Command: r.build})
+	if build.status != statusOK {
+		report.add(build)
+		return report.finish(), nil
+	}
+	report.printRow(build)
+	report.notStarted = r.runRows(ctx, rows, o, func(res *result) {
+		report.add(res)
+		if res.check.Tier == table.Long && res.complete() {
+			r.recordPass(res.check.Name, commit, res.wall)
+		}
+	})
+	if ctx.Err() != nil {
+		return false, nil
+	}
+	if o.record && !slices.ContainsFunc(report.results, func(res *result) bool { return !res.complete() }) {
+		r.recordPass(append(o.names, defaultRun)[0], commit, time.Since(start))
+	} else if o.record {
+		fmt.Fprintln(r.out, "  not recorded, because a row failed or lacked a prerequisite")
+	}
+	report.wall = time.Since(start)
+	return report.finish(), nil
+}
+
+// runRows calls done, on the caller's goroutine, for each row that ends. It returns the number of rows that it did
+// not start, because the time was up or the run was interrupted.
+func (r *runner) runRows(ctx context.Context, rows []table.Check, o options, done func(*result)) int {
+	s := &scheduler{cores: r.cores, jobs: o.jobs, waiting: slices.Clone(rows)}
+	if s.jobs == 0 {
+		// Long rows run many processes each, and some fail if they get too little CPU time.
+		if s.jobs = 2 * r.cores; slices.ContainsFunc(rows, func(c table.Check) bool { return c.Tier == table.Long }) {
+			s.jobs = r.cores
+		}
+	}
+	start, results := time.Now(), make(chan *result)
+	for {
+		for ctx.Err() == nil && (o.budget == 0 || time.Since(start) < o.budget) {
+			c, ok := s.next()
+			if !ok {
+				break
+			}
+			go func() { results <- r.execute(ctx, c) }()
+		}
+		if len(s.running) == 0 {
+			return len(s.waiting)
+		}
+		res := <-results // every command ends, at the latest by its timeout or after an interrupt
+		if s.finish(res.check.Name); ctx.Err() == nil {
+			done(res)
+		}
+	}
+}
+
+// recordPass records a pass if the tree was clean, and at the same commit, before and after it.
+func (r *runner) recordPass(name, commit string, wall time.Duration) {
+	if commit == "" || r.record().cleanCommit() != commit {
+		fmt.Fprintf(r.out, "  %s is not recorded, because the tree has uncommitted changes or has changed\n", name)
+	} else if err := r.record().update(name, commit, wall); err != nil {
+		fmt.Fprintf(r.out, "  %s is not recorded: %v\n", name, err)
+	}
+}
+
+// cleanUp leaves only the files of the rows that failed.
+func (r *runner) cleanUp() {
+	_ = os.Remove(filepath.Join(r.dir, "odradek"))
+	_ = os.Remove(r.dir) // fails if a row left its output
+}

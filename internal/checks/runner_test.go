@@ -1,0 +1,213 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"odradek/internal/checks/need"
+	"odradek/internal/checks/table"
+)
+
+// repository is a Git repository with a table of its own.
+type repository struct {
+	*runner
+	t *testing.T
+}
+
+func newRepository(t *testing.T, rows ...table.Check) *repository {
+	need.Tool(t, "bash")
+	need.Tool(t, "git")
+	t.Setenv("TMPDIR", t.TempDir()) // for the output of failed rows
+	r := &repository{t: t, runner: &runner{root: t.TempDir(), rows: rows, build: `echo binary >"$ODRADEK"`, cores: 2,
+		timeout: time.Minute}}
+	r.sh("git init -q && mkdir -p internal/checks && touch " + recordFile)
+	r.commit()
+	return r
+}
+
+func (r *repository) sh(command string) string {
+	r.t.Helper()
+	cmd := exec.Command("bash", "-c", command)
+	cmd.Dir = r.root
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		r.t.Fatalf("%s: %v\n%s", command, err, out)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+func (r *repository) commit() string {
+	r.t.Helper()
+	return r.sh("git add -A && git -c user.name=test -c user.email=test@example.invalid -c commit.gpgsign=false " +
+		"commit -q --no-verify --allow-empty -m test && git rev-parse --short=12 HEAD")
+}
+
+// expect runs the program, and checks its exit code and that its output matches each pattern.
+func (r *repository) expect(args string, code int, patterns ...string) string {
+	r.t.Helper()
+	var out strings.Builder
+	r.out = &out
+	if got := r.main(r.t.Context(), strings.Fields(args), &out); got != code {
+		r.t.Errorf("%q: exit code %d, want %d\n%s", args, got, code, &out)
+	}
+	for _, pattern := range patterns {
+		if !regexp.MustCompile("(?ms)" + pattern).MatchString(out.String()) {
+			r.t.Errorf("%q: the output does not match %q\n%s", args, pattern, &out)
+		}
+	}
+	return out.String()
+}
+
+func (r *repository) recorded() string { return r.sh("cut -f 1,2 " + recordFile) }
+
+func row(name string, tier table.Tier, command string) table.Check {
+	return table.Check{Name: name, Tier: tier, Command: command}
+}
+
+// goTestEvents is a command that prints the events of a test with one message.
+func goTestEvents(test, action, text string) string {
+	return fmt.Sprintf(`echo '{"Action":"output","Package":"p","Test":%q,"Output":"    a_test.go:1: %s\n"}'; `+
+		`echo '{"Action":%q,"Package":"p","Test":%[1]q}'; `, test, text, action)
+}
+
+func TestTiersAndEnvironment(t *testing.T) {
+	quick := row("quick", table.Default, `test -s "$ODRADEK" && test -d "$SCRATCH" && test $CGO_ENABLED = 0`)
+	quick.Quick, quick.Features = true, []string{"a", "b"}
+	r := newRepository(t, quick, row("short", table.Default, `test $ODRADEK_LONG = 0`),
+		row("long", table.Long, `test $ODRADEK_LONG = 1 && [[ $GOFLAGS = *-trimpath*-count=1 ]]`),
+		row("manual", table.Manual, "false"))
+	r.expect("", 0, "^quick +ok", "^short +ok", `^2 passed, 0 failed, 0 skipped\n\z`)
+	r.expect("--quick", 0, "^quick +ok", "^1 passed")
+	r.expect("--long", 0, "^long +ok", "^1 passed")
+	r.expect("manual short short", exitFailed, "^1 passed, 1 failed")
+	r.expect("--list", 0, "^quick\tdefault\ta,b\ttest -s", "^manual\tmanual\t\tfalse$")
+	r.expect("--help", 0, "^Usage")
+	for _, args := range []string{"nonesuch", "--nonesuch", "--quick --long", "--long short", "--for 1m",
+		"--long --for soon", "--long --record", "--jobs -1"} {
+		r.expect(args, exitUsage, "^scripts/test: ")
+	}
+	r.build = "echo syntax error; false"
+	r.expect("", exitFailed, "syntax error", `^0 passed, 1 failed, 0 skipped\n\z`)
+}
+
+func TestFailedRowKeepsItsOutputAndRunsOnce(t *testing.T) {
+	r := newRepository(t, row("bad", table.Default, "echo run >>runs; seq 1000; "+
+		goTestEvents("TestA", "pass", "fine")+goTestEvents("TestB", "fail", "lost a record")+"false | cat"))
+	out := r.expect("", exitFailed, "lost a record", "repeat it with: scripts/test bad$", "^1 passed, 1 failed")
+	_, log, _ := strings.Cut(out, "whole output: ")
+	whole, err := os.ReadFile(strings.Fields(log + " missing")[0])
+	if err != nil || !strings.HasPrefix(string(whole), "1\n2\n") || strings.Contains(out, "fine") {
+		t.Errorf("%v; the file has %.20q, and the report is:\n%s", err, whole, out)
+	}
+	if runs := r.sh("cat runs"); runs != "run" {
+		t.Errorf("the row ran more than once: %q", runs)
+	}
+}
+
+func TestRowFailsDespiteItsExitCode(t *testing.T) {
+	dropped := row("dropped", table.Default, goTestEvents("TestA", "skip", need.LongReason))
+	dropped.Tests = []string{"TestA"}
+	r := newRepository(t, dropped, row("hidden", table.Default, goTestEvents("TestB", "fail", "wrong")))
+	r.expect("", exitFailed, "must run these tests, but did not: TestA", "^0 passed, 2 failed, 1 skipped")
+}
+
+func TestMissingPrerequisites(t *testing.T) {
+	tool := &table.Tool{Name: "kcat", Probe: "echo probe >>probes; false", Install: "get kcat"}
+	a, b, c := row("a", table.Default, "false"), row("b", table.Default, "false"), row("c", table.Default, "false")
+	a.Needs, b.Needs = []*table.Tool{tool}, []*table.Tool{tool}
+	c.Needs = []*table.Tool{{Name: "root", Probe: "false", Machine: true}}
+	r := newRepository(t, a, b, c, row("d", table.Default, "echo helm is missing; exit 3"))
+	r.expect("", 0, "^a not run: .*kcat; get it with: get kcat", "^d not run: helm is missing", "0 failed, 4 skipped")
+	if probes := r.sh("cat probes"); probes != "probe" {
+		t.Errorf("the probe ran more than once: %q", probes)
+	}
+	r.strict = true
+	r.expect("", exitFailed, "^c not run", "^0 passed, 3 failed, 1 skipped")
+}
+
+func TestLongRowsTakeTurns(t *testing.T) {
+	r := newRepository(t, row("a", table.Long, "true"), row("b", table.Long, "true"), row("bad", table.Long, "false"),
+		row("partial", table.Long, goTestEvents("TestA", "skip", need.MissingPrefix+"kcat")))
+	first := r.commit()
+	r.expect("b", 0)
+	second := r.commit()
+	r.expect("a", 0)
+	if got, want := r.recorded(), "a\t"+second+"\nb\t"+first; got != want {
+		t.Errorf("recorded %q, want %q", got, want)
+	}
+	r.expect("--long --jobs 1", exitFailed, "^bad +FAIL.*^partial +ok.*^b +ok.*^a +ok")
+	if got, want := r.recorded(), "a\t"+second+"\nb\t"+second; got != want {
+		t.Errorf("recorded %q, want %q", got, want)
+	}
+}
+
+func TestTimeLimitStartsNoFurtherRow(t *testing.T) {
+	r := newRepository(t, row("a", table.Long, "sleep 1"), row("b", table.Long, "false"))
+	r.expect("--long --jobs 1 --for 1s", 0, "before the time was up: [12]$")
+}
+
+func TestOnlyCleanTreesAreRecorded(t *testing.T) {
+	r := newRepository(t, row("edits", table.Long, "touch new"), row("restores", table.Long, "rm new"),
+		row(goTestRow, table.Default, "test ! -e fail"))
+	r.expect("edits", 0, "edits is not recorded")
+	r.expect("restores", 0, "restores is not recorded")
+	r.expect("", 0)
+	if got := r.recorded(); got != "" {
+		t.Errorf("recorded %q", got)
+	}
+	commit := r.commit()
+	r.expect("--record", 0)
+	r.expect("--record go-test", 0)
+	r.sh("touch fail")
+	r.commit()
+	r.expect("--record", exitFailed, "not recorded")
+	if got, want := r.recorded(), "default\t"+commit+"\ngo-test\t"+commit; got != want {
+		t.Errorf("recorded %q, want %q", got, want)
+	}
+}
+
+// hangs starts a grandchild that writes its process id and then waits.
+const hangs = `bash -c 'echo $$ >pid.part && mv pid.part pid && exec sleep 600' & wait`
+
+func TestInterruptEndsAllProcesses(t *testing.T) {
+	r := newRepository(t, row("hangs", table.Default, hangs))
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	var out strings.Builder
+	r.out = &out
+	code := make(chan int, 1)
+	go func() { code <- r.main(ctx, nil, &out) }()
+	var pid int
+	need.Eventually(t, "the row starts", func() bool {
+		text, _ := os.ReadFile(filepath.Join(r.root, "pid"))
+		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
+		return pid > 0
+	})
+	interrupt()
+	if got := <-code; got != exitInterrupted {
+		t.Errorf("exit code %d\n%s", got, &out)
+	}
+	need.Eventually(t, "the row's processes end", func() bool {
+		state, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+		return syscall.Kill(pid, 0) != nil || strings.Contains(string(state), ") Z ")
+	})
+}
+
+func TestTimeout(t *testing.T) {
+	r := newRepository(t)
+	r.dir, r.timeout = t.TempDir(), 50*time.Millisecond
+	r.env = os.Environ()
+	res := r.execute(t.Context(), row("hangs", table.Default, "exec sleep 600"))
+	if res.status != statusFailed || res.reason != "timed out after 50ms" {
+		t.Errorf("status %q, reason %q", res.status, res.reason)
+	}
+}

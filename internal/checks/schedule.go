@@ -1,0 +1,46 @@
+package main
+
+import (
+	"slices"
+
+	"odradek/internal/checks/table"
+)
+
+// scheduler decides which rows run at the same time. Only one goroutine uses it.
+type scheduler struct {
+	cores   int // the limit for computing rows
+	jobs    int // the limit for all rows
+	waiting []table.Check
+	running []table.Check
+}
+
+// next returns the first waiting row that can start now, and counts it as running. No row overtakes one that waits
+// to run alone, which would otherwise never start.
+func (s *scheduler) next() (table.Check, bool) {
+	if len(s.running) >= s.jobs || s.count(table.Alone) > 0 {
+		return table.Check{}, false
+	}
+	for i, c := range s.waiting {
+		if c.Load == table.Alone && len(s.running) > 0 {
+			break
+		}
+		if c.Load != table.Computes || s.count(table.Computes) < s.cores {
+			s.waiting, s.running = slices.Delete(s.waiting, i, i+1), append(s.running, c)
+			return c, true
+		}
+	}
+	return table.Check{}, false
+}
+
+func (s *scheduler) count(load table.Load) (n int) {
+	for _, c := range s.running {
+		if c.Load == load {
+			n++
+		}
+	}
+	return n
+}
+
+func (s *scheduler) finish(name string) {
+	s.running = slices.DeleteFunc(s.running, func(c table.Check) bool { return c.Name == name })
+}

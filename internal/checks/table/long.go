@@ -1,0 +1,185 @@
+package table
+
+import (
+	"fmt"
+	"time"
+)
+
+// Split a long row that takes over 15 minutes.
+
+// longCodeRows run the long forms of the Go tests, the race detector, the fuzzer and other builds.
+var longCodeRows = []Check{
+	{Name: "go-test-long", Features: features("unit"), Load: Computes, Takes: 5 * minute,
+		Command: goTest + "$(go list ./... | grep -v -e ^odradek/sim -e ^odradek/bench)"},
+	{Name: "bench-tests", Features: features("performance"), Load: Alone, Takes: 2 * minute,
+		Command: goTest + "./bench/...", Tests: []string{"TestCostOfARequest"}},
+	{Name: "bench-jetstream", Features: features("performance", "lint"), Load: Computes, Takes: 2 * minute,
+		Command: `cd bench/jetstream && test -z "$(gofmt -l . | tee /dev/stderr)" && go vet ./... && ` +
+			goTest + "./... && ../../scripts/lint bench/jetstream"},
+	{Name: "lint-e2e", Features: features("lint"), Needs: needs(gcc), Load: Computes, Takes: 2 * minute,
+		Command: "scripts/lint internal/e2e"},
+	{Name: "crash-subsets", Features: features("power-loss"), Load: Computes, Takes: 8 * minute,
+		Command: goTest + "./disk/segment -run TestEveryCrashSubset -thorough 100000",
+		Tests:   []string{"TestEveryCrashSubset"}},
+	{Name: "byte-flips", Features: features("corruption"), Load: Computes, Takes: 5 * minute,
+		Command: goTest + "./disk/segment -run TestEveryByteFlipped -thorough 100000",
+		Tests:   []string{"TestEveryByteFlipped"}},
+	{Name: "seeded-hosts", Features: features("concurrency"), Load: Computes, Takes: 5 * minute,
+		Command: goTest + "./disk/store ./net/tcp ./node/runtime -run TestSeeded -seeds 0-1999",
+		Tests:   []string{"TestSeeded"}},
+	{Name: "race-node", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: 8 * minute,
+		Command: race + "./disk/store/... ./net/tcp/... ./node/..."},
+	{Name: "race-clients", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: 10 * minute,
+		Command: race + "./clientlib/... ./bench/load ./bench/run ./bench/target"},
+	{Name: "fuzz", Features: features("fuzz"), Load: Alone, Takes: 10 * minute, Command: "scripts/fuzz 3"},
+	{Name: "portable", Features: features("platforms"), Load: Computes, Takes: 10 * minute,
+		Command: "ODRADEK_LONG=0 " + goTest + "-tags=portable ./..."},
+	{Name: "portable-clients", Features: features("platforms"), Takes: 10 * minute,
+		Command: `export GOFLAGS="$GOFLAGS -tags=portable" ODRADEK_LONG=0 ODRADEK=$SCRATCH/odradek; ` +
+			"go build -o $ODRADEK . && " + e2eTest + "-parallel 4 . ./safety"},
+	{Name: "cross-vet", Features: features("platforms"), Load: Computes, Takes: 5 * minute,
+		Command: "scripts/cross --short"},
+	cross("darwin", "arm64"), cross("darwin", "amd64"), cross("windows", "amd64"), cross("linux", "arm64"),
+	proveChecks(1), proveChecks(2), proveChecks(3),
+}
+
+func cross(system, arch string) Check {
+	return Check{Name: "cross-" + system + "-" + arch, Features: features("platforms"), Load: Computes,
+		Takes: 11 * minute, Command: "scripts/cross " + system + "/" + arch}
+}
+
+func proveChecks(part int) Check {
+	return Check{Name: fmt.Sprint("prove-checks-", part), Features: features("mutation"), Needs: needs(gcc, root),
+		Load: Computes, Takes: 10 * minute, Command: fmt.Sprintf("ODRADEK_LONG=0 scripts/prove-checks %d/3", part)}
+}
+
+var longSimulatorRows = []Check{
+	{Name: "simulator-tests", Features: features("simulator"), Load: Computes, Takes: 8 * minute,
+		Command: goTest + "./sim/..."},
+	{Name: "simulator-long", Features: features("simulator"), Load: Computes, Takes: 3 * minute,
+		Command: "scripts/sweep $ODRADEK 1"},
+	{Name: "determinism-race", Features: features("simulator", "race"), Needs: needs(gcc), Load: Computes,
+		Takes: 3 * minute, Command: "scripts/same-digest $ODRADEK"},
+	{Name: "planted", Features: features("simulator", "mutation"), Load: Computes, Takes: 3 * minute,
+		Command: "go run ./sim/planted --sample 4"},
+	{Name: "planted-compile", Features: features("mutation"), Load: Computes, Takes: 5 * minute,
+		Command: "go run ./sim/planted --compile"},
+	{Name: "shrinker", Features: features("simulator"), Load: Alone, Takes: 2 * minute,
+		Command: "scripts/shrink-check fsync-tried-again"},
+}
+
+// clientShards is the number of rows that share the long forms of the tests in internal/e2e.
+const clientShards = 6
+
+func longClientRows() []Check {
+	rows := []Check{
+		{Name: "connect", Features: features("connect"), Needs: needs(kafka, kafkaBefore), Takes: minute,
+			Command: "scripts/e2e foreign-clients $ODRADEK '^TestOutsideConnect$'"},
+		{Name: "mirrormaker", Features: features("mirrormaker"), Needs: needs(kafka, kafkaBefore), Takes: minute,
+			Command: "scripts/e2e foreign-clients $ODRADEK '^TestOutsideMirror$'"},
+		{Name: "streams-long", Features: features("streams"), Needs: needs(javac, kafka), Takes: 8 * minute,
+			Command: "scripts/e2e streams-check"},
+		{Name: "share-groups-long", Features: features("share-groups"), Needs: needs(javac, kafka, python),
+			Takes: 2 * minute, Command: "scripts/e2e share-check $ODRADEK"},
+		{Name: "client-race", Features: features("go-client", "performance"), Takes: 30 * second,
+			Command: "scripts/e2e client-race $ODRADEK -rounds 1 -scale 10"},
+		{Name: "testkits", Features: features("test-broker"), Needs: needs(javac, maven, npm, python),
+			Takes: 6 * minute, Command: "scripts/testkits-check"},
+		{Name: "e2e-packages-long", Features: features("restore", "full-disk", "slow-network"), Takes: 4 * minute,
+			Command: withCgo + "cd internal/e2e && " + goTest + "-parallel 6 $(go list ./... | grep -v /e2e$)"},
+	}
+	for shard := 1; shard <= clientShards; shard++ {
+		rows = append(rows, Check{Name: fmt.Sprint("clients-long-", shard), Features: features("clients"),
+			Needs: needs(gcc, javac, kafka, kafkaBefore, kcat, chromium), Takes: 6 * minute,
+			Command: fmt.Sprintf(`scripts/client-tools all && %s%s-run "$(scripts/shard %d/%d internal/e2e)" .`,
+				withCgo, e2eTest, shard, clientShards)})
+	}
+	return rows
+}
+
+// longClusterRows put real nodes under faults.
+var longClusterRows = []Check{
+	{Name: "torture", Features: features("history", "torture"), Needs: needs(gcc), Takes: 90 * second,
+		Command: "CGO_ENABLED=1 scripts/e2e torture $ODRADEK 0.75 45s"},
+	{Name: "torture-many-cores", Features: features("history", "torture"), Needs: needs(gcc), Takes: 90 * second,
+		Command: "CGO_ENABLED=1 GOMAXPROCS=16 scripts/e2e torture $ODRADEK 0.75 45s"},
+	{Name: "race-cluster", Features: features("race-cluster"), Needs: needs(gcc), Load: Computes, Takes: 4 * minute,
+		Command: "scripts/race-cluster"},
+	{Name: "history-long", Features: features("history"), Needs: needs(gcc), Takes: minute,
+		Command: "CGO_ENABLED=1 scripts/e2e history-check $ODRADEK"},
+	{Name: "power-loss", Features: features("power-loss"), Needs: needs(root, xfs), Takes: 30 * second,
+		Command: "scripts/e2e power-loss $ODRADEK"},
+	{Name: "stalls", Features: features("latency"), Takes: minute,
+		Command: "scripts/e2e stalls $ODRADEK -partitions 100"},
+	{Name: "reassignment", Features: features("reassignment"), Takes: 2 * minute,
+		Command: "scripts/e2e moves $ODRADEK manual faults"},
+	{Name: "voters", Features: features("quorum"), Takes: 3 * minute,
+		Command: "scripts/e2e voters-check $ODRADEK kubernetes lost-volume lost-majority"},
+	{Name: "tiered-storage-long", Features: features("tiered-storage"), Takes: 5 * minute,
+		Needs: needs(javac, kafka, kcat, seaweedFS), Command: "scripts/e2e tier-check $ODRADEK"},
+	{Name: "tiered-storage-files", Features: features("tiered-storage"), Takes: 2 * minute,
+		Needs: needs(javac, kafka, kcat), Command: "scripts/e2e tier-check $ODRADEK -short -files"},
+	{Name: "backup-long", Features: features("backup"), Needs: needs(seaweedFS), Takes: 2 * minute,
+		Command: "scripts/e2e backup-drill $ODRADEK"},
+	{Name: "recording-planted", Features: features("flight-recorder"), Load: Computes, Takes: 4 * minute,
+		Command: "scripts/e2e recording-check planted"},
+}
+
+// longKafkaRows compare Odradek with Apache Kafka, or run the two together.
+func longKafkaRows() []Check {
+	rows := []Check{
+		withKafka("kafka-classes", "tooling", 5*second, "scripts/e2e kafka-classes"),
+		withKafka("kafka-keys", "configuration", 15*second, "scripts/kafka-keys --check"),
+		withKafka("avro", "schema-registry", 20*second, "scripts/e2e avro-check 500"),
+		withKafka("go-client", "go-client", 30*second, "scripts/e2e client-check $ODRADEK"),
+		withKafka("dump", "migration", 40*second, "scripts/e2e dump-check $ODRADEK"),
+		withKafka("apply", "apply", minute, "scripts/e2e apply-check $ODRADEK -topics 500"),
+		withKafka("kafka-tools", "tools", 3*minute, "scripts/e2e tools-check $ODRADEK"),
+		withKafka("differ-long", "protocol", 90*second, "scripts/e2e differ $ODRADEK --seed 2 && "+
+			"scripts/e2e differ $ODRADEK --rights --requests 800 && scripts/e2e differ $ODRADEK --share --requests 800"),
+		withKafka("kafka-directory-long", "migration", 2*minute, "scripts/e2e kafka-dir-check $ODRADEK kill,tiered"),
+		withKafka("share-migration", "share-groups", minute, "scripts/e2e share-migration $ODRADEK directory -short"),
+		withKafka("beside-kafka", "migration", 3*minute, "scripts/e2e beside-kafka $ODRADEK 1"),
+		withKafka("voters-kafka", "quorum", 5*minute, "scripts/e2e voters-check $ODRADEK ours formats static"),
+		withKafka("reassignment-kafka", "reassignment", 4*minute, "scripts/e2e moves $ODRADEK tool cruise kafka"),
+		{Name: "quotas", Features: features("quotas"), Needs: needs(kafka), Load: Alone, Takes: 4 * minute,
+			Command: "scripts/e2e quotas $ODRADEK rates"},
+		withKafka("bench-compare", "performance", minute, "go run ./bench compare --kafka .kafka --cells catchup/1M "+
+			"--rounds 1 --length 500ms --warm 1s --reread 50M --out $SCRATCH/results"),
+		{Name: "kafka-suite-sample", Features: features("kafka-suite"), Needs: needs(javac, kafkaTests), Takes: minute,
+			Command: "scripts/e2e kafka-suite $ODRADEK -jobs 2 " +
+				"{TxnOffsetCommit,OffsetFetch,OffsetsForLeaderEpoch,DescribeQuorum,DescribeCluster}RequestTest " +
+				"{MetadataQuorum,UserScramCredentials}CommandTest TransactionsTest.testFencingOnCommit " +
+				"'ConsumerGroupHeartbeatRequestTest.testStaticMembersRejoinWithDifferent*'"},
+	}
+	for _, part := range []string{"clients", "tools", "core", "transactions", "server", "storage", "connect", "mirror",
+		"streams"} {
+		rows = append(rows, Check{Name: "kafka-suite-" + part, Features: features("kafka-suite"), Load: Alone,
+			Needs: needs(javac, kafkaTests), Takes: 12 * minute, Command: "scripts/e2e kafka-suite $ODRADEK " + part})
+	}
+	return rows
+}
+
+func withKafka(name, feature string, takes time.Duration, command string) Check {
+	return Check{Name: name, Features: features(feature), Needs: needs(javac, kafka), Takes: takes, Command: command}
+}
+
+// longReleaseRows test the packages, and upgrades from earlier releases.
+var longReleaseRows = []Check{
+	{Name: "compatibility-all", Features: features("compatibility"), Needs: needs(releases), Takes: 12 * minute,
+		Command: "scripts/promises -whole"},
+	{Name: "compatibility-planted", Features: features("compatibility", "mutation"), Needs: needs(releases),
+		Load: Computes, Takes: 12 * minute, Command: "scripts/promises -planted"},
+	{Name: "upgrade-simulation", Features: features("compatibility", "simulator"), Needs: needs(releases),
+		Load: Computes, Takes: 3 * minute, Command: "scripts/releases --seeds 0-9"},
+	{Name: "recording-released", Features: features("compatibility", "flight-recorder"), Needs: needs(releases),
+		Load: Computes, Takes: 5 * minute, Command: "scripts/e2e recording-check released"},
+	{Name: "compose", Features: features("compose"), Needs: needs(namespaces), Takes: 20 * second,
+		Command: "scripts/e2e compose-check $ODRADEK"},
+	{Name: "chart-long", Features: features("helm"), Needs: needs(helm, namespaces), Takes: 2 * minute,
+		Command: "scripts/e2e chart-check internal/packages/files/chart $ODRADEK"},
+	{Name: "kubernetes", Features: features("helm", "kubernetes"), Takes: 6 * minute,
+		Needs: needs(helm, apiServer, namespaces, releases), Command: "scripts/e2e kubernetes-check $ODRADEK"},
+	{Name: "debian-package", Features: features("packages"), Needs: needs(root, debootstrap, nspawn),
+		Takes: 5 * minute, Command: "scripts/package-check"},
+}

@@ -1,0 +1,90 @@
+// Package table lists every check of the project. scripts/test runs the rows.
+//
+// A Go test needs no row: the rows that run whole packages include it, and it chooses its tier with package need.
+package table
+
+import (
+	"regexp"
+	"slices"
+	"time"
+)
+
+// Tier decides when a row runs.
+type Tier string
+
+// The tiers.
+const (
+	Default Tier = "default" // on every commit
+	Long    Tier = "long"    // in turns, with the long forms of the tests
+	Manual  Tier = "manual"  // only by name
+)
+
+// Load tells the scheduler what may run at the same time as a row.
+type Load int
+
+// The kinds of load.
+const (
+	Waits    Load = iota // mostly waits for nodes and clients
+	Computes             // keeps a core busy
+	Alone                // measures time, so no other row may run
+)
+
+// Check is one row.
+type Check struct {
+	Name     string
+	Tier     Tier
+	Quick    bool     // scripts/test --quick runs it too
+	Features []string // what the row tests, for people who search the list
+	Needs    []*Tool
+	// Command is a Bash command that runs in the root of the repository. $ODRADEK is the binary of this tree, and
+	// $SCRATCH is an empty directory. Exit code 3 means that a prerequisite is missing. Pass -json to go test, so
+	// that the runner can count the tests.
+	Command string
+	// Tests are Go tests that the command must run. They keep a feature from dropping out of a row that runs whole
+	// packages, if its test is renamed or becomes a long test.
+	Tests []string
+	Load  Load
+	// Takes is roughly the duration on two idle cores. It only decides the order of the rows.
+	Takes  time.Duration
+	Reason string // why a manual row cannot run unattended
+}
+
+// All returns every row.
+func All() []Check {
+	return slices.Concat(
+		inTier(Default, defaultRows),
+		inTier(Long, longCodeRows, longSimulatorRows, longClientRows(), longClusterRows, longKafkaRows(),
+			longReleaseRows),
+		inTier(Manual, manualRows))
+}
+
+// Runs reports whether the command of some row contains these whole words.
+func Runs(words string) bool {
+	pattern := regexp.MustCompile(regexp.QuoteMeta(words) + `($|[ ;])`)
+	return slices.ContainsFunc(All(), func(c Check) bool { return pattern.MatchString(c.Command) })
+}
+
+func inTier(tier Tier, groups ...[]Check) []Check {
+	rows := slices.Concat(groups...)
+	for i := range rows {
+		rows[i].Tier = tier
+	}
+	return rows
+}
+
+// Parts of commands.
+const (
+	goTest  = "go test -json -vet=off -timeout 20m "
+	e2eTest = "go -C internal/e2e test -json -vet=off -timeout 20m -count=1 "
+	// withCgo lets Go use cgo if there is a C compiler. The tests with librdkafka need it.
+	withCgo = "unset CGO_ENABLED; "
+	race    = "CGO_ENABLED=1 " + goTest + "-race "
+)
+
+const (
+	second = time.Second
+	minute = time.Minute
+)
+
+func features(names ...string) []string { return names }
+func needs(tools ...*Tool) []*Tool      { return tools }

@@ -1,0 +1,72 @@
+package table
+
+import (
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"odradek/internal/checks/need"
+)
+
+func TestRowsAreWellFormed(t *testing.T) {
+	names := map[string]bool{"default": true, "build": true} // the runner uses these
+	word := regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
+	var commands strings.Builder
+	for _, c := range All() {
+		if names[c.Name] || !word.MatchString(c.Name) {
+			t.Errorf("%q: the name is taken, or is not a lowercase word", c.Name)
+		}
+		names[c.Name] = true
+		if len(c.Features) == 0 || c.Command == "" || strings.ContainsAny(c.Command, "\t\n") {
+			t.Errorf("%s: a row needs a feature and a command on one line", c.Name)
+		}
+		if (c.Tier == Manual) != (c.Reason != "") || (c.Tier == Manual) != (c.Takes == 0) {
+			t.Errorf("%s: a manual row needs Reason, and every other row needs Takes", c.Name)
+		}
+		if strings.Contains(c.Command, "-skip") || c.Quick && (c.Tier != Default || len(c.Needs) > 0) {
+			t.Errorf("%s: a row must not skip tests by name, and a quick row must need only Go", c.Name)
+		}
+		commands.WriteString(c.Command + "\n")
+	}
+	if len(manualRows) > 5 {
+		t.Errorf("%d rows are manual, at most 5", len(manualRows))
+	}
+	if out, err := exec.Command(need.Tool(t, "bash"), "-n", "-c", commands.String()).CombinedOutput(); err != nil {
+		t.Errorf("a command is not valid Bash: %v\n%s", err, out)
+	}
+}
+
+func TestFeaturesHaveRows(t *testing.T) {
+	for tier, wanted := range map[Tier][]string{
+		Default: {"streams", "console-browser", "drain-under-load", "history", "confluent-serializers"},
+		Long:    {"connect", "mirrormaker", "power-loss", "fuzz", "race-cluster"},
+	} {
+		for _, feature := range wanted {
+			has := func(c Check) bool { return c.Tier == tier && slices.Contains(c.Features, feature) }
+			if !slices.ContainsFunc(All(), has) {
+				t.Errorf("no %s row has the feature %s", tier, feature)
+			}
+		}
+	}
+}
+
+// The subcommands of scripts/e2e have the same test in internal/e2e/cmd.
+func TestEveryScriptHasARow(t *testing.T) {
+	notChecks := []string{"test", "exhaustive", "differ", "kafka-suite", // other names of commands
+		"kafka-jars", "rdkafka-performance", "package", "testkits", "tools.mod", "tools.sum"}
+	scripts, err := os.ReadDir("../../../scripts")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, script := range scripts {
+		if name := script.Name(); !slices.Contains(notChecks, name) && !Runs("scripts/"+name) {
+			t.Errorf("scripts/%s has no row; add one to internal/checks/table", name)
+		}
+	}
+	if Runs("scripts/package") || Runs("scripts/nonesuch") {
+		t.Error("Runs matches a command that no row has")
+	}
+}

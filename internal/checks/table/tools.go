@@ -1,0 +1,65 @@
+package table
+
+import "odradek/internal/checks/need"
+
+// Tool is a prerequisite of a row.
+type Tool struct {
+	Name string
+	// Probe is a Bash command that succeeds if the tool is available. It may download the tool into .kafka or
+	// .clients, so that no test spends its timeout on that.
+	Probe   string
+	Install string // how to get the tool
+	// Machine marks a property of the machine or the clone, which .ci/run cannot install. Without it, the row is
+	// reported as not run, also under .ci/run.
+	Machine bool
+}
+
+func program(name string) *Tool {
+	return &Tool{Name: name, Probe: "PATH=$PATH:/usr/sbin command -v " + name, Install: need.InstallCommand(name)}
+}
+
+// ProgramDirs returns the directories in .clients whose bin directory the runner adds to the PATH.
+func ProgramDirs() []string { return []string{"helm", "kubernetes", "postgresql", "seaweedfs"} }
+
+// conda returns a program from conda-forge. dir is one of ProgramDirs.
+func conda(name, dir, packages string) *Tool {
+	return &Tool{Name: name, Probe: "command -v " + name,
+		Install: "micromamba create -y -p .clients/" + dir + " --override-channels -c conda-forge " + packages}
+}
+
+func kafkaJars(name, flags string) *Tool {
+	return &Tool{Name: name, Probe: "scripts/kafka-jars " + flags,
+		Install: "apt-get install openjdk-17-jdk-headless maven"}
+}
+
+// The prerequisites.
+var (
+	gcc         = program("gcc")
+	javac       = program("javac")
+	kcat        = program("kcat")
+	maven       = program("mvn")
+	npm         = program("npm")
+	chromium    = program("chromium")
+	prometheus  = program("prometheus")
+	debootstrap = program("debootstrap")
+	nspawn      = program("systemd-nspawn")
+	xfs         = program("mkfs.xfs")
+
+	helm      = conda("helm", "helm", "kubernetes-helm")
+	seaweedFS = conda("weed", "seaweedfs", "seaweedfs=4.18")
+	apiServer = conda("kube-apiserver", "kubernetes", "kubernetes-client kubernetes-server etcd")
+
+	// The class archive halves the start time of Kafka's JVMs.
+	kafka       = kafkaJars("Apache Kafka", "&& scripts/e2e kafka-classes")
+	kafkaBefore = kafkaJars("the previous Apache Kafka release", "-before")
+	kafkaTests  = kafkaJars("Apache Kafka's tests", "-tests")
+
+	python = &Tool{Name: "the Python clients", Probe: "scripts/client-tools python",
+		Install: "apt-get install python3-venv"}
+
+	root       = &Tool{Name: "root privileges", Probe: `test "$(id -u)" = 0`, Install: "sudo", Machine: true}
+	namespaces = &Tool{Name: "user and network namespaces", Probe: "unshare -rnm ip link add name probe type veth",
+		Install: "apt-get install iproute2, and allow user namespaces", Machine: true}
+	releases = &Tool{Name: "the Git history of the latest release", Install: "git fetch --unshallow", Machine: true,
+		Probe: `git cat-file -e "$(tail -n 1 internal/promises/released.txt | cut -f 1)^{commit}"`}
+)
