@@ -14,7 +14,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "regenerate docs/reference/cli.md")
 
-// TestCommandsPage checks that the CLI reference matches the commands. go test . -rewrite regenerates it.
+// TestCommandsPage checks that the CLI reference matches the commands. scripts/generate regenerates it.
 func TestCommandsPage(t *testing.T) {
 	const page = "docs/reference/cli.md"
 	t.Setenv("ODRADEK_BOOTSTRAP", "") // it sets the default of --bootstrap
@@ -25,7 +25,7 @@ func TestCommandsPage(t *testing.T) {
 		}
 	}
 	if got, err := os.ReadFile(page); err != nil || string(got) != want {
-		t.Errorf("%s is stale or unreadable (%v): run go test . -rewrite", page, err)
+		t.Errorf("%s is stale or unreadable (%v): run scripts/generate", page, err)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 const referenceIntroduction = `# CLI reference
 
 This page lists every command and flag of the ` + "`odradek`" + ` binary. Add ` + "`--help`" + ` to a command to print
-the same text. To update this page, run ` + "`go test . -rewrite`" + `.
+the same text. To update this page, run ` + "`scripts/generate`" + `.
 
 Commands write data to standard output and messages to standard error. For profiles and client properties, see
 [Configure the command-line client](../operations/configuration.md#configure-the-command-line-client).

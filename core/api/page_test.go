@@ -216,7 +216,7 @@ func TestPage(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if string(text) != want {
-		t.Errorf("%s is stale: go test ./core/api -rewrite", page)
+		t.Errorf("%s is stale: run scripts/generate", page)
 	}
 }
 

@@ -12,7 +12,8 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// thorough bounds what the exhaustive tests of this package look at: crashes at one place, and bytes flipped. scripts/exhaustive sets it.
+// thorough bounds what the exhaustive tests of this package look at: crashes at one place, and bytes flipped. The rows
+// crash-subsets and byte-flips of scripts/test raise it.
 var thorough = flag.Int("thorough", 200, "crashes at one place; one byte in 65536/thorough is flipped")
 
 // odometer makes choices so that every combination of them comes up once: each run follows the last one up to the last choice that can still be raised.

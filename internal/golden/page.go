@@ -20,7 +20,7 @@ func Page(t *testing.T, path, want string) {
 		t.Fatal(err)
 	}
 	if string(got) != want {
-		t.Errorf("%s is stale; run this test with -rewrite: %s", path, firstDifference(want, string(got)))
+		t.Errorf("%s is stale; run scripts/generate: %s", path, firstDifference(want, string(got)))
 	}
 }
 

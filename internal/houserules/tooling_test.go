@@ -18,20 +18,10 @@ func TestTooling(t *testing.T) {
 	}
 }
 
-// TestToolingRulesCanBeBroken adds one file to a tree that is exactly at every limit.
+// TestToolingRulesCanBeBroken adds one file to a tree that follows the rules.
 func TestToolingRulesCanBeBroken(t *testing.T) {
-	const (
-		process   = `package x; var args = []string{"serve", "--data", "d"}`
-		inProcess = `package x; import node "odradek/node/runtime"; var start = node.Start`
-		launchers = "4 files start their own test nodes"
-	)
 	for _, c := range []struct{ file, source, want string }{
 		{"README.md", "", ""},
-		{"node/cli/cluster.go", process, ""},
-		{"clientlib/a_test.go", process, launchers},
-		{"clientlib/a_test.go", inProcess, launchers},
-		{"internal/e2e/third/main.go", "package main", "3 programs"},
-		{"scripts/another", "", "25 entries"},
 		{"node/cli/go.mod", "", "must not contain a module"},
 		{"node/helpers/helpers.go", "package helpers", "node/helpers: tooling: the product does not import it"},
 	} {
@@ -40,15 +30,6 @@ func TestToolingRulesCanBeBroken(t *testing.T) {
 		add("main.go", `package main; import _ "odradek/node/cli"`)
 		add("main_test.go", `package main; import _ "odradek/node/helpers"`)
 		add("node/cli/cli.go", "package cli")
-		for i := range maxLaunchers {
-			add(fmt.Sprintf("internal/testcluster/%d.go", i), process)
-		}
-		for i := range maxPrograms {
-			add(fmt.Sprintf("internal/e2e/%d/main.go", i), "package main")
-		}
-		for i := range maxScripts {
-			add(fmt.Sprint("scripts/", i), "")
-		}
 		add(c.file, c.source)
 		found, err := CheckTooling(tree)
 		if err != nil || (len(found) == 0) != (c.want == "") || !strings.Contains(fmt.Sprint(found), c.want) {

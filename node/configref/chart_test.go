@@ -80,7 +80,7 @@ func TestPageOfChartDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := "# Generated from values.yaml by go test ./node/configref -rewrite.\n"
+	text := "# Generated from values.yaml by scripts/generate.\n"
 	for line := range strings.Lines(string(values)) {
 		line, _, _ = strings.Cut(line, "#")
 		if line = strings.TrimRight(line, " \n"); line != "" {

@@ -21,7 +21,7 @@ To set properties, see [Configure a node](../operations/configuration.md).
 - [Ignored Kafka properties](#ignored-kafka-properties)
 
 The *Default* column includes the default of Apache Kafka 4.4 where it differs. For the reasons, see
-[Changed defaults](kafka-differences.md#changed-defaults). To update this page, run ´go test ./node/configref -rewrite´.
+[Changed defaults](kafka-differences.md#changed-defaults). To update this page, run ´scripts/generate´.
 `
 
 var sections = []struct {

@@ -38,7 +38,7 @@ you can alert on it. The ´description´ field explains the event in plain Engli
 wording of ´hint´, ´meaning´, ´reason´ and ´remedy´. A record has only those of the listed fields that apply.
 
 For the log format, see [Logging](../operations/monitoring.md#logging). To update this page, run
-´go test ./node/logevents -rewrite´.
+´scripts/generate´.
 `
 
 func TestPage(t *testing.T) {

@@ -156,7 +156,7 @@ configuration and recommended alerts, see [Monitoring](../operations/monitoring.
 - A broker that serves the schema registry has [more metrics](../operations/schema-registry.md#metrics).
 - The node also exports the standard ´go_´ and ´process_´ metrics of the Prometheus Go client.
 
-To update this page, run ´go test ./node/metrics -run TestPage -rewrite´.
+To update this page, run ´scripts/generate´.
 
 | Metric | Type | Labels | Description |
 |---|---|---|---|

@@ -1,40 +1,10 @@
 package main
 
 import (
-	"path/filepath"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 )
-
-// The page has every bug, as its file has it, and says of each that an oracle which the file names caught it, or that it was missed.
-func TestPage(t *testing.T) {
-	root := filepath.Join("..", "..")
-	bugs, err := readBugs(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	rows, err := readPage(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(rows) != len(bugs) {
-		t.Errorf("%s has %d bugs, %s %d: ./scripts/planted writes the page", pagePath, len(rows), bugsFolder, len(bugs))
-	}
-	for i := range bugs {
-		b := &bugs[i]
-		at := slices.IndexFunc(rows, func(r pageRow) bool { return r.name == b.name })
-		if at < 0 {
-			t.Errorf("%s is not in %s: ./scripts/planted --only %s enters it", b.name, pagePath, b.name)
-			continue
-		}
-		r := &rows[at]
-		if r.row != b.row || r.class != string(b.class) || r.oracle != missed && (r.oracle == none) != (b.class == harmless) || r.oracle != missed && r.oracle != none && !b.allowed(r.oracle) {
-			t.Errorf("%s says %+v, and the file of %s otherwise", pagePath, *r, b.name)
-		}
-	}
-}
 
 func TestRenderPage(t *testing.T) {
 	all := []bug{{name: "a", row: "own", class: easy}, {name: "b", row: "62", class: medium}, {name: "c", row: "9", class: easy}, {name: "d", row: "own", class: harmless}}

@@ -1,4 +1,4 @@
-# Generated from values.yaml by go test ./node/configref -rewrite.
+# Generated from values.yaml by scripts/generate.
 clusterId: ""
 replicas: 3
 image:

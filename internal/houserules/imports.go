@@ -1,0 +1,122 @@
+package houserules
+
+import (
+	"fmt"
+	"go/ast"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// direction lists, for each top-level directory, what its packages may import from the others. "" is package main.
+var direction = map[string][]string{
+	"core":            nil,
+	"linearizability": nil,
+	"disk":            {"core"},
+	"net":             {"core", "disk/vfs"},
+	"node":            {"core", "disk", "net"},
+	"clientlib":       {"core", "disk", "net", "node", "docs", "internal/testcluster"},
+	"docs":            {"core", "clientlib", "internal/testcluster"},
+	"sim":             {"core", "disk", "net", "clientlib", "linearizability"},
+	"bench":           {"core", "disk", "net", "node", "clientlib", "sim", "internal/testcluster"},
+	"internal":        {"core", "disk", "net", "node", "clientlib"},
+	"":                {"node", "clientlib", "sim", "bench", "linearizability", "internal/kubernetes"},
+}
+
+// utilities may be imported by every package that is not pure.
+var utilities = []string{"internal/input", "internal/allocs", "node/freeport"}
+
+// testUtilities may be imported by every test.
+var testUtilities = []string{"internal", "disk/vfs/memory", "disk/vfs/osfs", "net/codec"}
+
+// low are the subpackages of core that the others may import; each only those before it.
+var low = []string{
+	"core/errcode", "core/fault", "core/record", "core/stream", "core/api", "core/coder", "core/streams",
+	"core/group/records", "core/limit", "core/tier",
+	"core/group/progress", "core/prng", "core/mask", "core/timer", "core/image", "core/config", "core/access",
+	"core/security", "core/quota", "core/producer", "core/evidence", "core/contract", "core/coordinator",
+	"core/tier/tiermsg", "core/request",
+}
+
+// rooms are the components of a node, from the lowest up. Each owns its state, and may import the state machines of
+// core and the components before it.
+var rooms = []string{"core/env", "core/logdir", "core/joining", "core/metadata", "core/lifecycle", "core/replica",
+	"core/remote", "core/leader", "core/follower", "core/assignment", "core/shards", "core/sharing", "core/backup",
+	"core/recording"}
+
+// carriers run the core's state machine. Every other package imports core/contract instead of core.
+var carriers = []string{"node/runtime", "node/metrics", "node/recorder", "sim/scenario", "sim/cluster", "sim/inject",
+	"sim/workload", "sim", "sim/replay", "sim/story", "sim/largecluster", "internal/sharetest"}
+
+// simLayers are the layers of the simulator, from the lowest up. Of package sim and its subpackages, each may import
+// only simShared and the layers before it.
+var (
+	simLayers = []string{"sim/scenario", "sim/cluster", "sim/inject", "sim/drill", "sim/objectstore", "sim/workload"}
+	simShared = []string{"sim/clock", "sim/mark", "sim/oracle", "sim/simnet", "sim/replay"}
+)
+
+// within reports whether a package is a directory or below it.
+func within(folder, pkg string) bool { return pkg == folder || strings.HasPrefix(pkg, folder+"/") }
+
+// indexWithin returns the position of the first directory that contains a package, or -1.
+func indexWithin(folders []string, pkg string) int {
+	return slices.IndexFunc(folders, func(folder string) bool { return within(folder, pkg) })
+}
+
+func withinAny(folders []string, pkg string) bool { return indexWithin(folders, pkg) >= 0 }
+
+func topLevel(pkg string) string {
+	top, _, _ := strings.Cut(pkg, "/")
+	return top
+}
+
+func (c *checker) imports(f *ast.File) {
+	for _, spec := range f.Imports {
+		path, _ := strconv.Unquote(spec.Path.Value)
+		if ours, ok := strings.CutPrefix(path, "odradek/"); ok {
+			if reason := c.whyNotImport(ours); reason != "" {
+				c.add(spec.Pos(), "direction", fmt.Sprintf("%s must not import %s: %s", c.name(), ours, reason))
+			}
+		} else if c.pure != nil && !c.test && !c.pure.allows(path) {
+			c.add(spec.Pos(), "imports", "a pure package must not import "+path)
+		}
+	}
+}
+
+// whyNotImport returns the rule that an import of one of the module's packages breaks, or "".
+func (c *checker) whyNotImport(path string) string {
+	top := topLevel(c.pkg)
+	switch {
+	case c.test && withinAny(testUtilities, path), c.pure == nil && withinAny(utilities, path):
+		return ""
+	case c.test && c.pkg == "core/group" && path == "core/sharestate":
+		return "" // the tests of share groups use the real share coordinator
+	case topLevel(path) != top && !withinAny(direction[top], path):
+		return "imports between top-level directories point downward"
+	case path == "core" && c.pkg != "core" && !slices.Contains(carriers, c.pkg):
+		return "only its carriers do, others import core/contract"
+	case c.pure != nil && !c.test && pureGroupOf(path) == nil && !withinAny(deterministic, path):
+		return "a pure package imports only pure packages"
+	case top == "core" && !coreOrderAllows(c.pkg, path):
+		return "machines of core know only what lies below them"
+	case top == "sim" && within("sim", path) && !simOrderAllows(c.pkg, path):
+		return "a layer of the simulator imports only the layers below it"
+	}
+	return ""
+}
+
+func coreOrderAllows(pkg, path string) bool {
+	if pkg == "core" || within(path, pkg) {
+		return true
+	}
+	if room, other := slices.Index(rooms, pkg), slices.Index(rooms, path); room >= 0 && other < room {
+		return true
+	}
+	to, from := slices.Index(low, path), slices.Index(low, pkg)
+	return to >= 0 && (from < 0 || to <= from)
+}
+
+func simOrderAllows(pkg, path string) bool {
+	from, to := indexWithin(simLayers, pkg), indexWithin(simLayers, path)
+	return from < 0 || withinAny(simShared, path) || to >= 0 && to <= from
+}

@@ -1,0 +1,60 @@
+package houserules
+
+import (
+	"slices"
+	"strings"
+)
+
+// pureImports are the packages outside the module that all pure code may import. None of them reads a clock, waits,
+// or keeps hidden state.
+var pureImports = []string{"bytes", "cmp", "encoding/base64", "encoding/binary", "errors", "fmt", "hash", "hash/crc32",
+	"iter", "math", "math/bits", "net/netip", "regexp", "regexp/syntax", "slices", "sort", "strconv", "strings",
+	"unicode", "unicode/utf8", "unicode/utf16", "crypto/sha256", "crypto/sha512", "crypto/hmac", "crypto/pbkdf2",
+	"crypto/subtle", "github.com/twmb/franz-go/pkg/kmsg", "github.com/cespare/xxhash/v2"}
+
+// pureGroup is a set of pure directories, with what they may import in addition to pureImports.
+type pureGroup struct {
+	folders string // separated by spaces
+	extra   string // separated by spaces; a final * matches any suffix
+}
+
+// purePackages lists the pure directories, including their subdirectories. The first match counts.
+var purePackages = []pureGroup{
+	{"core/fault", "path runtime"}, // it names the calls that led to an error
+	{"disk/vfs/memory", "io"},
+	{"core disk/vfs net/wire clientlib/proto clientlib/balance clientlib/internal/retention", ""},
+	// Two Dirs share the list of streams, and a swap and a round report failures to each other.
+	{"disk/segment", "io path sync sync/atomic"},
+	{"disk/object", "io path context sync crypto/aes crypto/cipher crypto/hkdf"},
+	{"net/codec", "io sync compress/gzip github.com/klauspost/compress/* github.com/pierrec/lz4/*"},
+	// Views share digests that are computed on first use.
+	{"clientlib/registry/state", "crypto/md5 encoding/hex encoding/json maps sync/atomic"},
+	{"clientlib/restore/plan clientlib/internal/apply/plan", "context maps"},
+	{"sim/drill sim/oracle/shape", "io path reflect encoding/json"}, // they check responses of any type
+	{"sim", "io path context"},
+}
+
+// notPure are the exceptions below the pure directories.
+var notPure = []string{"core/recording/values", "disk/vfs/osfs", "disk/vfs/filecache", "disk/object/progress",
+	"disk/object/s3", "disk/object/filestore", "disk/object/connect", "disk/object/storetest",
+	"clientlib/internal/retention/live", "sim/cli", "sim/rehearse", "sim/story", "sim/releases", "sim/planted"}
+
+// deterministic packages do not follow the purity rules, but pure code may import them.
+var deterministic = []string{"core/recording/values", "disk/object/progress", "clientlib/units", "linearizability"}
+
+// pureGroupOf returns nil for a package that is not pure.
+func pureGroupOf(pkg string) *pureGroup {
+	for i, group := range purePackages {
+		if withinAny(strings.Fields(group.folders), pkg) && !withinAny(notPure, pkg) {
+			return &purePackages[i]
+		}
+	}
+	return nil
+}
+
+func (g *pureGroup) allows(path string) bool {
+	return slices.Contains(pureImports, path) || slices.ContainsFunc(strings.Fields(g.extra), func(extra string) bool {
+		prefix, wildcard := strings.CutSuffix(extra, "*")
+		return path == extra || wildcard && strings.HasPrefix(path, prefix)
+	})
+}
