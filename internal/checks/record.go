@@ -16,6 +16,9 @@ import (
 // recordFile has a line for the last pass of each long row: name, commit and seconds, separated by tabs.
 const recordFile = "internal/checks/passed.tsv"
 
+// plantedResults is written by the row planted.
+const plantedResults = "sim/planted/results.md"
+
 // record is the record file of a repository.
 type record struct{ root string }
 
@@ -26,9 +29,10 @@ func (r record) git(args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// cleanCommit returns the current commit, or "" if any file other than the record differs from it.
+// cleanCommit returns the current commit, or "" if a file differs from it that the checks do not write.
 func (r record) cleanCommit() string {
-	if changes, err := r.git("status", "--porcelain", "--", ".", ":!"+recordFile); err != nil || changes != "" {
+	changes, err := r.git("status", "--porcelain", "--", ".", ":!"+recordFile, ":!"+plantedResults)
+	if err != nil || changes != "" {
 		return ""
 	}
 	commit, err := r.git("rev-parse", "--short=12", "HEAD")

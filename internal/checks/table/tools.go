@@ -19,7 +19,7 @@ func program(name string) *Tool {
 }
 
 // ProgramDirs returns the directories in .clients whose bin directory the runner adds to the PATH.
-func ProgramDirs() []string { return []string{"helm", "kubernetes", "postgresql", "seaweedfs"} }
+func ProgramDirs() []string { return []string{"helm", "kubernetes", "seaweedfs"} }
 
 // conda returns a program from conda-forge. dir is one of ProgramDirs.
 func conda(name, dir, packages string) *Tool {
@@ -53,7 +53,11 @@ var (
 	kafka       = kafkaJars("Apache Kafka", "&& scripts/e2e kafka-classes")
 	kafkaBefore = kafkaJars("the previous Apache Kafka release", "-before")
 	kafkaTests  = kafkaJars("Apache Kafka's tests", "-tests")
+	flink       = kafkaJars("Apache Flink", "-flink")
+	debezium    = kafkaJars("Debezium", "-debezium")
 
+	postgres = &Tool{Name: "PostgreSQL", Probe: "command -v initdb || ls /usr/lib/postgresql/*/bin/initdb",
+		Install: "apt-get install postgresql"}
 	python = &Tool{Name: "the Python clients", Probe: "scripts/client-tools python",
 		Install: "apt-get install python3-venv"}
 

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"odradek/internal/e2e/cmd/applycheck"
+	"odradek/internal/e2e/cmd/apps"
 	"odradek/internal/e2e/cmd/avrocheck"
 	"odradek/internal/e2e/cmd/beside"
 	"odradek/internal/e2e/cmd/boards"
@@ -45,7 +46,7 @@ var commands = []harness.Command{
 	dumpcheck.KafkaDirCommand, suite.Command, chart.KubernetesCommand, moves.Command, pictures.Command,
 	powerloss.Command, quotas.Command, recording.Command, sharecheck.Command, stalls.Command, gotests.Streams,
 	toolscheck.Command, torture.Command, beside.VotersCommand,
-	beside.ShareCommand, tiercheck.Command, tiercheck.DrillCommand,
+	beside.ShareCommand, tiercheck.Command, tiercheck.DrillCommand, apps.Flink, apps.Debezium,
 
 	powerloss.Worker, sharecheck.Worker, torture.Worker, torture.Relay, // internal
 }
