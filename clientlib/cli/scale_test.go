@@ -12,9 +12,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/nodes"
-	"odradek/disk/vfs/osfs"
 	"odradek/internal/testcluster"
-	"odradek/node/runtime"
 )
 
 var fullScale = flag.Bool("full-scale", false, "run TestCommandsAtScale with 10,000 partitions and 5,000 groups")
@@ -161,11 +159,6 @@ func numbered(prefix string, n int) (names []string) {
 	return names
 }
 
-// emptyDisk reports all of its space as free, so that plans do not depend on how full the machine's disk is.
-type emptyDisk struct{ *osfs.FS }
-
-func (d emptyDisk) Total() (int64, error) { return d.Free() }
-
 func startLargeCluster(t *testing.T) *largeCluster {
 	partitions, groupCount, txnCount := 1_200, 600, 300
 	if *fullScale {
@@ -176,8 +169,7 @@ func startLargeCluster(t *testing.T) *largeCluster {
 		"transaction.state.log.num.partitions=3", "allow.everyone.if.no.acl.found=true",
 		"offsets.topic.replication.factor=1", "transaction.state.log.replication.factor=1",
 		"transaction.state.log.min.isr=1",
-		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"}},
-		func(_ int, o *runtime.Options) { o.FS[0] = emptyDisk{o.FS[0].(*osfs.FS)} })
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"}})
 	c := &largeCluster{first: cluster.Node(1).Address(), second: cluster.Node(2).Address()}
 	mustRun(t, "cluster health --wait --timeout 2m --bootstrap "+c.first)
 	small, groups, txns := numbered("small-", partitions/4), numbered("group-", groupCount), numbered("txn-", txnCount)

@@ -93,7 +93,7 @@ func (n *LocalNode) start(ctx context.Context, adjust []func(int, *runtime.Optio
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
 		}
-		o.FS = append(o.FS, osfs.New(dir))
+		o.FS = append(o.FS, emptyDisk{osfs.New(dir)})
 	}
 	for _, setting := range n.spec.AllSettings() {
 		key, value, _ := strings.Cut(setting, "=")

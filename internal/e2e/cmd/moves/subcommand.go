@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/internal/e2e/harness"
+	"odradek/internal/testcluster"
 )
 
 // Command is scripts/e2e moves.
@@ -84,12 +85,18 @@ func subcommand(ctx context.Context, env *harness.Env) error {
 			return err
 		}
 	}
+	roomy, remove := testcluster.RoomyDir(env.Dir)
+	defer remove()
 	passed := true
 	for _, p := range chosen {
 		fmt.Println(p.name)
 		began := time.Now()
 		r := &run{ctx: ctx, binary: binary, classpath: classpath}
-		if err := r.play(p, env.Dir); err != nil {
+		dir := env.Dir // a measurement needs the real disk
+		if slices.Contains(tests, p.name) {
+			dir = roomy
+		}
+		if err := r.play(p, dir); err != nil {
 			fmt.Printf("  FAILED: %v\n", err)
 			passed = false
 		}
