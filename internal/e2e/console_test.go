@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/browser"
 )
@@ -25,6 +26,7 @@ func TestConsole(t *testing.T) {
 		byKeyboard(t, n.address, "http://"+n.admin)
 	})
 	t.Run("kafka", func(t *testing.T) {
+		need.Long(t)
 		kafka, err := brokers.StartKafka(java(t), t.TempDir(), nil)
 		if err != nil {
 			t.Fatal(err)
@@ -235,7 +237,13 @@ func byKeyboard(t *testing.T, bootstrap, console string) {
 // line goes through the time line: it is one stop on the way to the records, and the arrow keys lead along it.
 func (h *hands) line(console string) {
 	h.t.Helper()
-	h.must(h.Visit(h.ctx, console+"/messages?topic=payments"))
+	// The console omits the time line if the brokers need more than 400 ms for it.
+	need.Eventually(h.t, "the page has a time line", func() bool {
+		h.must(h.Visit(h.ctx, console+"/messages?topic=payments"))
+		found, err := h.Ask(h.ctx, `document.querySelector(".line a") !== null`)
+		h.must(err)
+		return found == "true"
+	})
 	h.to("Search")
 	const bar = `[...document.querySelectorAll(".line a")].indexOf(document.activeElement)`
 	h.must(h.Press(h.ctx, "Tab"))

@@ -18,6 +18,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
 	"odradek/core/record"
+	"odradek/internal/checks/need"
 	"odradek/internal/frames"
 )
 
@@ -146,6 +147,7 @@ func readOurs(t *testing.T, ctx context.Context, n *node, count int) (got []stri
 
 // TestOutsideJavaFrames has Apache Kafka judge every frame as its broker does, and its consumer read what a node has taken.
 func TestOutsideJavaFrames(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	program := javaProgram(t, "JavaFrames")
 	lines := func(in io.Reader, args ...string) []string {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -40,6 +41,7 @@ func failureMessages(output string) (messages []string) {
 
 // TestFranzGoOwnTests runs franz-go's tests, from its source as the module proxy has it, against one node and against three.
 func TestFranzGoOwnTests(t *testing.T) {
+	need.Long(t)
 	const pkg = "github.com/twmb/franz-go/pkg/kgo"
 	tests := filepath.Join(t.TempDir(), "kgo.test")
 	if out, err := exec.Command("go", "test", "-c", "-o", tests, pkg).CombinedOutput(); err != nil {

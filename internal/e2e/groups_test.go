@@ -77,7 +77,12 @@ func TestGroups(t *testing.T) {
 // TestOutsideGroups is the same with clients that are no Go modules.
 func TestOutsideGroups(t *testing.T) {
 	for _, client := range []string{"java", "kafka-python", "aiokafka", "kafkajs"} {
-		t.Run(client, func(t *testing.T) { losesMembers(t, client, client, client) })
+		t.Run(client, func(t *testing.T) {
+			if client != "java" {
+				need.Long(t)
+			}
+			losesMembers(t, client, client, client)
+		})
 	}
 }
 

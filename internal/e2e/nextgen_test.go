@@ -18,6 +18,7 @@ func TestGroupsNextGen(t *testing.T) {
 }
 
 func TestOutsideGroupsNextGen(t *testing.T) {
+	need.Long(t)
 	t.Run("java", func(t *testing.T) { losesMembers(t, "java", "java", "java", "protocol=consumer") })
 	t.Run("mixed", func(t *testing.T) { losesMembers(t, "java", "franz-go", "confluent-kafka-go", "protocol=consumer") })
 }

@@ -14,11 +14,13 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
 // TestOwnTransactions has our client begin, commit and abort transactions, by both protocols, at Apache Kafka.
 func TestOwnTransactions(t *testing.T) {
+	need.Long(t)
 	for _, version := range []int16{2, 1} {
 		t.Run(fmt.Sprint("transaction.version ", version), func(t *testing.T) {
 			kafka, err := brokers.StartKafka(java(t), t.TempDir(), map[string]string{"auto.create.topics.enable": "false",

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/checks/need"
 )
 
 func python(t *testing.T, script string) *program {
@@ -17,6 +19,7 @@ func TestOutsideKafkaPython(t *testing.T) {
 }
 
 func TestOutsideAiokafka(t *testing.T) {
+	need.Long(t)
 	sendAndRead(t, python(t, "aio_kafka.py"), "aiokafka", func(i int) *kgo.Record { return pythonRecord("aiokafka", 8, i) })
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 )
 
@@ -151,6 +152,7 @@ func TestRollingRestart(t *testing.T) {
 
 // TestOutsideJavaRollingRestart is the same with Apache Kafka's own clients.
 func TestOutsideJavaRollingRestart(t *testing.T) {
+	need.Long(t)
 	client := javaClient(t)
 	rolling(t, map[string]func(*application, []string, string, context.Context){"java": func(a *application, bootstrap []string, topic string, sending context.Context) {
 		rollingJava(a, client.command(t, "rolling", strings.Join(bootstrap, ","), topic), sending)
