@@ -28,18 +28,32 @@ func (c cost) String() string {
 	return fmt.Sprintf("%.2f allocations, %.2f read and write calls, %.3f fsyncs a request", c.allocations, c.calls, c.fsyncs)
 }
 
-// The loads, with the most that a request may cost: what was measured and some more, since rounds of the commit and wake-ups differ from run to run.
+// limits has the most that a request may cost on each path. Each is the measured cost with a margin, because group
+// commits and wake-ups differ from run to run.
+type limits struct{ inline, parallel cost }
+
+// onBothPaths runs a test with the GOMAXPROCS that selects each path, on every machine.
+func onBothPaths(t *testing.T, most limits, test func(t *testing.T, procs int, most cost)) {
+	t.Run("inline", func(t *testing.T) { test(t, 2, most.inline) })
+	t.Run("parallel", func(t *testing.T) { test(t, 4, most.parallel) })
+}
+
+func connections(n int) func(*cell.Cell) {
+	return func(c *cell.Cell) { c.Producers, c.InFlight, c.Partitions = n, 1, 1 }
+}
+
 var bounds = []struct {
 	name    string
 	change  func(*cell.Cell)
 	relaxed bool
-	most    cost
+	most    limits
 }{
-	{"one at a time, durable", func(c *cell.Cell) { c.Producers, c.InFlight, c.Partitions = 1, 1, 1 }, false, cost{10, 3.4, 1.05}},
-	{"one at a time, relaxed", func(c *cell.Cell) { c.Producers, c.InFlight, c.Partitions = 1, 1, 1 }, true, cost{5.0, 3.8, 0.01}},
-	{"64 connections, durable", func(c *cell.Cell) { c.Producers, c.InFlight, c.Partitions = 64, 1, 1 }, false, cost{4.4, 2.4, 0.15}},
-	{"64 connections, relaxed", func(c *cell.Cell) { c.Producers, c.InFlight, c.Partitions = 64, 1, 1 }, true, cost{4.2, 2.4, 0.01}},
-	{"16K batches, relaxed", func(c *cell.Cell) { c.Batch = 16 << 10 }, true, cost{5.0, 2.0, 0.01}},
+	{"one at a time, durable", connections(1), false, limits{cost{10, 3.4, 1.05}, cost{10, 4.2, 1.05}}},
+	{"one at a time, relaxed", connections(1), true, limits{cost{5.0, 3.8, 0.01}, cost{5.5, 4.8, 0.01}}},
+	{"64 connections, durable", connections(64), false, limits{cost{4.4, 2.4, 0.15}, cost{4.6, 2.7, 0.15}}},
+	{"64 connections, relaxed", connections(64), true, limits{cost{4.2, 2.4, 0.01}, cost{4.6, 2.7, 0.01}}},
+	{"16K batches, relaxed", func(c *cell.Cell) { c.Batch = 16 << 10 }, true,
+		limits{cost{5.0, 2.0, 0.01}, cost{5.4, 2.2, 0.01}}},
 }
 
 // requests is how many are sent to learn what one costs, after as many that are not counted.
@@ -65,17 +79,19 @@ func TestCostOfARequest(t *testing.T) {
 			if b.relaxed {
 				set = append(set, "log.flush.interval.messages=10000000")
 			}
-			n := target.NewNode(binary, t.TempDir(), set)
-			n.SetProcs(2) // the limits are those of the inline path, on every machine
-			defer n.Close()
-			got, err := measured(n, b.change)
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Log(got)
-			if got.allocations > b.most.allocations || got.calls > b.most.calls || got.fsyncs > b.most.fsyncs {
-				t.Errorf("a request costs %v; at most %v", got, b.most)
-			}
+			onBothPaths(t, b.most, func(t *testing.T, procs int, most cost) {
+				n := target.NewNode(binary, t.TempDir(), set)
+				n.SetProcs(procs)
+				defer n.Close()
+				got, err := measured(n, b.change)
+				if err != nil {
+					t.Fatal(err)
+				}
+				t.Log(got)
+				if got.allocations > most.allocations || got.calls > most.calls || got.fsyncs > most.fsyncs {
+					t.Errorf("a request costs %v; at most %v", got, most)
+				}
+			})
 		})
 	}
 }
@@ -151,7 +167,7 @@ func topic(addresses []string, partitions int) ([]string, error) {
 }
 
 // The most that a fetch of 1 MB in batches of 16 KB may cost: the socket takes twice socket.send.buffer.bytes at a time.
-var fetchMost = cost{36, 22, 0.01}
+var fetchLimits = limits{cost{36, 22, 0.01}, cost{37, 22, 0.01}}
 
 const fetches = 400
 
@@ -163,9 +179,15 @@ func TestCostOfAFetch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := target.NewNode(binary, dir, append(withoutCheckpoints(), "log.flush.interval.messages=10000000"))
-	n.SetProcs(2) // the limits are those of the inline path, on every machine
-	defer n.Close()
+	onBothPaths(t, fetchLimits, func(t *testing.T, procs int, most cost) {
+		n := target.NewNode(binary, t.TempDir(), append(withoutCheckpoints(), "log.flush.interval.messages=10000000"))
+		n.SetProcs(procs)
+		defer n.Close()
+		checkFetches(t, n, most)
+	})
+}
+
+func checkFetches(t *testing.T, n *target.Node, most cost) {
 	if _, err := measured(n, func(c *cell.Cell) { c.Batch, c.Partitions = 16<<10, 1 }); err != nil {
 		t.Fatal(err)
 	}
@@ -197,8 +219,8 @@ func TestCostOfAFetch(t *testing.T) {
 	u := after.Sub(before)
 	got := cost{float64(then-allocated) / fetches, float64(u.Reads+u.Writes) / fetches, float64(u.Fsyncs) / fetches}
 	t.Log(got)
-	if got.allocations > fetchMost.allocations || got.calls > fetchMost.calls || got.fsyncs > fetchMost.fsyncs {
-		t.Errorf("a fetch costs %v; at most %v", got, fetchMost)
+	if got.allocations > most.allocations || got.calls > most.calls || got.fsyncs > most.fsyncs {
+		t.Errorf("a fetch costs %v; at most %v", got, most)
 	}
 	e, err := n.Extents()
 	if err != nil {
