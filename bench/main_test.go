@@ -16,6 +16,7 @@ import (
 	"odradek/bench/siege"
 	"odradek/bench/target"
 	"odradek/bench/transactions"
+	"odradek/internal/checks/need"
 )
 
 func TestSweepCommand(t *testing.T) {
@@ -71,6 +72,7 @@ func TestExitCodes(t *testing.T) {
 
 // TestTransactionsCommand races a node with itself alone: every load goes through, and each has its line.
 func TestTransactionsCommand(t *testing.T) {
+	need.Long(t)
 	p := &transactions.Plan{Producers: 3, Records: []int{1, 5}, Size: 100, Rate: 200, Rounds: 1, Warm: 200 * time.Millisecond, Length: 200 * time.Millisecond}
 	var out, messages bytes.Buffer
 	if err := raceTransactions(t.Context(), t.TempDir(), "", p, &out, &messages); err != nil {
@@ -100,6 +102,7 @@ func TestNoTailOfTooFewTransactions(t *testing.T) {
 // TestSiegeCommand besieges a node with a connection of each kind: the well-behaved clients are
 // served meanwhile.
 func TestSiegeCommand(t *testing.T) {
+	need.Long(t)
 	kinds, err := siege.Enemies("")
 	if err != nil {
 		t.Fatal(err)
@@ -121,6 +124,7 @@ func TestSiegeCommand(t *testing.T) {
 
 // TestRestartCommand stops, kills and starts a node: each has its time.
 func TestRestartCommand(t *testing.T) {
+	need.Long(t)
 	p := &restart.Plan{Partitions: 5, Bytes: 1 << 20, Again: 1 << 20, Rounds: 2}
 	var out bytes.Buffer
 	if err := compareRestarts(t.Context(), t.TempDir(), "", p, &out); err != nil {

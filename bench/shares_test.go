@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"odradek/bench/shares"
+	"odradek/internal/checks/need"
 )
 
 func TestSharesCommand(t *testing.T) {
+	need.Long(t)
 	var out strings.Builder
 	p := &shares.Plan{Backlog: shares.MinBacklog, Rounds: 1, Length: 20 * time.Millisecond}
 	if err := compareShares(t.Context(), t.TempDir(), "", p, &out, io.Discard); err != nil {

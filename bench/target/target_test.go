@@ -84,6 +84,7 @@ func TestBuildSaysWhatIsWrong(t *testing.T) {
 
 // A held node answers nobody until it is released; it can be ended while it is held.
 func TestHold(t *testing.T) {
+	need.Long(t)
 	dir := t.TempDir()
 	binary, err := Build(context.Background(), dir)
 	if err != nil {
@@ -122,6 +123,7 @@ func TestHold(t *testing.T) {
 
 // Three nodes find one another, and a topic of three replicas is served.
 func TestSeveral(t *testing.T) {
+	need.Long(t)
 	dir := t.TempDir()
 	binary, err := Build(context.Background(), dir)
 	if err != nil {

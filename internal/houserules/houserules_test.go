@@ -20,7 +20,7 @@ import (
 
 // listed is what go list tells of a package.
 type listed struct {
-	ImportPath, Dir, Export, ForTest   string
+	ImportPath, Dir, Export            string
 	GoFiles, TestGoFiles, XTestGoFiles []string
 	Module                             *struct{ Path string }
 	DepOnly                            bool
@@ -32,7 +32,8 @@ func TestHouseRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := command(root, "go", "list", "-export", "-deps", "-test", "-json=ImportPath,Dir,Export,ForTest,GoFiles,TestGoFiles,XTestGoFiles,Module,DepOnly", "./...")
+	out, err := command(root, "go", "list", "-export", "-deps",
+		"-json=ImportPath,Dir,Export,GoFiles,TestGoFiles,XTestGoFiles,Module,DepOnly", "./...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,10 +46,8 @@ func TestHouseRules(t *testing.T) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if p.ForTest == "" {
-			exports[p.ImportPath] = p.Export
-		}
-		if !p.DepOnly && p.ForTest == "" && !strings.HasSuffix(p.ImportPath, ".test") {
+		exports[p.ImportPath] = p.Export
+		if !p.DepOnly {
 			ours = append(ours, p)
 		}
 	}
