@@ -2,6 +2,7 @@ package apps
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -33,7 +34,8 @@ func findPostgres() (string, error) {
 	if len(found) == 0 {
 		return "", harness.Missingf("PostgreSQL is missing; get it with: apt-get install postgresql")
 	}
-	return filepath.Dir(found[len(found)-1]), nil
+	initdb, err := filepath.EvalSymlinks(found[len(found)-1]) // a link may not have the other programs next to it
+	return filepath.Dir(initdb), err
 }
 
 // start creates a database in a temporary directory. Call stop, also after an error.
@@ -67,10 +69,12 @@ func (p *postgres) start(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return p.process.Await(ctx, hangTimeout, func(ctx context.Context) bool {
-		_, err := p.query(ctx, "SELECT 1")
-		return err == nil
+	var last error
+	err = p.process.Await(ctx, hangTimeout, func(ctx context.Context) bool {
+		_, last = p.query(ctx, "SELECT 1")
+		return last == nil
 	})
+	return errors.Join(err, last)
 }
 
 // query runs each statement in a transaction of its own, and returns the rows.
