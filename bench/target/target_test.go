@@ -16,6 +16,7 @@ import (
 
 	"odradek/bench/kafka"
 	"odradek/core/record"
+	"odradek/internal/checks/need"
 	"odradek/internal/testcluster"
 )
 
@@ -28,9 +29,7 @@ func TestUnreachable(t *testing.T) {
 
 // The embedded node is built, started, asked, paused and ended.
 func TestNode(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the node")
-	}
+	need.Long(t)
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	dir := t.TempDir()
@@ -85,6 +84,7 @@ func TestBuildSaysWhatIsWrong(t *testing.T) {
 
 // A held node answers nobody until it is released; it can be ended while it is held.
 func TestHold(t *testing.T) {
+	need.Long(t)
 	dir := t.TempDir()
 	binary, err := Build(context.Background(), dir)
 	if err != nil {
@@ -123,6 +123,7 @@ func TestHold(t *testing.T) {
 
 // Three nodes find one another, and a topic of three replicas is served.
 func TestSeveral(t *testing.T) {
+	need.Long(t)
 	dir := t.TempDir()
 	binary, err := Build(context.Background(), dir)
 	if err != nil {

@@ -9,9 +9,11 @@ import (
 	"odradek/core/contract"
 	"odradek/core/record"
 	"odradek/disk/vfs/memory"
+	"odradek/internal/checks/need"
 )
 
-// thorough bounds what the exhaustive tests of this package look at: crashes at one place, and bytes flipped. scripts/exhaustive sets it.
+// thorough bounds what the exhaustive tests of this package look at: crashes at one place, and bytes flipped. The rows
+// crash-subsets and byte-flips of scripts/test raise it.
 var thorough = flag.Int("thorough", 200, "crashes at one place; one byte in 65536/thorough is flipped")
 
 // odometer makes choices so that every combination of them comes up once: each run follows the last one up to the last choice that can still be raised.
@@ -211,7 +213,7 @@ func (w *world) reopen() bool {
 // dependencies allows, and checks what the next process finds, twice.
 func TestEveryCrashSubset(t *testing.T) {
 	limit, torn := *thorough, 20 // combinations of one place, and crashes that tear writes
-	if testing.Short() {
+	if !need.IsLong() {
 		limit, torn = max(1, limit/10), 2
 	}
 	for _, s := range scenes() {

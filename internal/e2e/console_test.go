@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/internal/checks/need"
 	"odradek/internal/e2e/brokers"
 	"odradek/internal/e2e/browser"
 )
@@ -19,14 +20,13 @@ import (
 // TestConsole looks into a node of ours and into Apache Kafka with a browser, by keyboard alone: finds a record, sends it again, moves a group back, follows a topic.
 func TestConsole(t *testing.T) {
 	t.Parallel()
-	if browser.Find() == "" {
-		t.Skip("chromium is missing; get it with: apt-get install chromium")
-	}
+	needBrowser(t)
 	t.Run("ours", func(t *testing.T) {
 		n := start(t)
 		byKeyboard(t, n.address, "http://"+n.admin)
 	})
 	t.Run("kafka", func(t *testing.T) {
+		need.Long(t)
 		kafka, err := brokers.StartKafka(java(t), t.TempDir(), nil)
 		if err != nil {
 			t.Fatal(err)
@@ -237,7 +237,13 @@ func byKeyboard(t *testing.T, bootstrap, console string) {
 // line goes through the time line: it is one stop on the way to the records, and the arrow keys lead along it.
 func (h *hands) line(console string) {
 	h.t.Helper()
-	h.must(h.Visit(h.ctx, console+"/messages?topic=payments"))
+	// The console omits the time line if the brokers need more than 400 ms for it.
+	need.Eventually(h.t, "the page has a time line", func() bool {
+		h.must(h.Visit(h.ctx, console+"/messages?topic=payments"))
+		found, err := h.Ask(h.ctx, `document.querySelector(".line a") !== null`)
+		h.must(err)
+		return found == "true"
+	})
 	h.to("Search")
 	const bar = `[...document.querySelectorAll(".line a")].indexOf(document.activeElement)`
 	h.must(h.Press(h.ctx, "Tab"))
@@ -295,9 +301,7 @@ func (h *hands) doubtful(bootstrap, console string) {
 // TestConsoleOfDeadNode: a page that is left open never looks better than the cluster.
 func TestConsoleOfDeadNode(t *testing.T) {
 	t.Parallel()
-	if browser.Find() == "" {
-		t.Skip("chromium is missing; get it with: apt-get install chromium")
-	}
+	needBrowser(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	n := start(t)

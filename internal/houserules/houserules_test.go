@@ -20,7 +20,7 @@ import (
 
 // listed is what go list tells of a package.
 type listed struct {
-	ImportPath, Dir, Export, ForTest   string
+	ImportPath, Dir, Export            string
 	GoFiles, TestGoFiles, XTestGoFiles []string
 	Module                             *struct{ Path string }
 	DepOnly                            bool
@@ -32,7 +32,8 @@ func TestHouseRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := command(root, "go", "list", "-export", "-deps", "-test", "-json=ImportPath,Dir,Export,ForTest,GoFiles,TestGoFiles,XTestGoFiles,Module,DepOnly", "./...")
+	out, err := command(root, "go", "list", "-export", "-deps",
+		"-json=ImportPath,Dir,Export,GoFiles,TestGoFiles,XTestGoFiles,Module,DepOnly", "./...")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,10 +46,8 @@ func TestHouseRules(t *testing.T) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if p.ForTest == "" {
-			exports[p.ImportPath] = p.Export
-		}
-		if !p.DepOnly && p.ForTest == "" && !strings.HasSuffix(p.ImportPath, ".test") {
+		exports[p.ImportPath] = p.Export
+		if !p.DepOnly {
 			ours = append(ours, p)
 		}
 	}
@@ -131,6 +130,9 @@ func TestRulesCanBeBroken(t *testing.T) {
 			"sim/inject must not import sim/workload"},
 		{"sim from workload", "sim/workload", `package x; import _ "odradek/sim"`, "sim/workload must not import sim"},
 		{"node from sim", "sim", `package x; import _ "odradek/node/runtime"`, "sim must not import node/runtime"},
+		{"impure from pure", "disk/segment", `package x; import _ "odradek/disk/vfs/osfs"`, "only pure packages"},
+		{"client from node", "node/admin", `package x; import _ "odradek/clientlib"`, "point downward"},
+		{"store from network", "net/tcp", `package x; import _ "odradek/disk/store"`, "point downward"},
 		{"machine to machine", "core/partition", `package x; import _ "odradek/core/quorum"`, "machines of core know only what lies below"},
 		{"core without carrying it", "disk/segment", `package x; import _ "odradek/core"`, "disk/segment must not import core: only its carriers do"},
 		{"upwards in core", "core/record", `package x; import _ "odradek/core/image"`, "machines of core know only what lies below"},

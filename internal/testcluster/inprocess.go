@@ -85,6 +85,7 @@ func StartInProcess(ctx context.Context, c Config, adjust ...func(id int, o *run
 
 func (n *LocalNode) start(ctx context.Context, adjust []func(int, *runtime.Options)) (err error) {
 	o := runtime.Options{ClusterID: n.spec.clusterID(), Paths: n.spec.LogDirs, Log: slog.New(slog.DiscardHandler)}
+	o.Workers = n.spec.Path.workers()
 	if len(o.Paths) == 0 {
 		o.Paths = []string{n.spec.Data}
 	}
@@ -92,7 +93,7 @@ func (n *LocalNode) start(ctx context.Context, adjust []func(int, *runtime.Optio
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
 		}
-		o.FS = append(o.FS, osfs.New(dir))
+		o.FS = append(o.FS, emptyDisk{osfs.New(dir)})
 	}
 	for _, setting := range n.spec.AllSettings() {
 		key, value, _ := strings.Cut(setting, "=")
