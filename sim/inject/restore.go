@@ -321,6 +321,7 @@ func (w *Injector) replaceFiles(r *restore) {
 	if r.folder == "" {
 		n.RestoredAt = w.Newest
 	}
+	n.Outdated = append(n.Outdated, w.movingInto(r)...)
 	if w.Restored(n, ids); r.hitsMetadata() {
 		w.Quorum.Restored(n.Self(), w.provable(r))
 	}
@@ -333,6 +334,25 @@ func (w *Injector) replaceFiles(r *restore) {
 	if r.kind == scenario.WipedInService && w.firstBoot != nil {
 		w.firstBoot.wiped(n)
 	}
+}
+
+// movingInto returns the replicas that are being moved into the restored log directory. The metadata names the
+// destination before the move ends, so the controller may take them for restored, although they have lost nothing.
+func (w *Injector) movingInto(r *restore) (ids []stream.ID) {
+	if r.dir == wholeDisk || r.folder != "" {
+		return nil
+	}
+	names, _ := r.n.Disk.Names(r.path())
+	for t := range w.Newest.Topics() {
+		for i := range t.Partitions {
+			if slices.ContainsFunc(names, func(name string) bool {
+				return strings.HasPrefix(name, fmt.Sprintf("%s-%d.", t.Name, i)) && strings.HasSuffix(name, "-future")
+			}) {
+				ids = append(ids, stream.ID{Topic: t.ID, Partition: int32(i)})
+			}
+		}
+	}
+	return ids
 }
 
 // removeDuplicates follows the instructions of a node that finds a partition in the restored log directory and in the
