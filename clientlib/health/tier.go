@@ -63,6 +63,7 @@ var failureEffects = map[string]string{
 	"copy":      "restored topics still depend on the objects of their source",
 	"delete":    "expired records and restore points stay in the store",
 	"download":  "consumers of tiered records and new replicas wait",
+	"expiry":    "restore points stay in the store beyond backup.retention.ms",
 	"point":     "the brokers cannot create restore points",
 	"restore":   "a restore makes no progress",
 	"retention": "expired records stay in the store",
@@ -91,6 +92,9 @@ func (a *assessment) storeErrors() {
 		t := Trouble{Urgency: Soon, Broker: -1, Key: "store", Next: tierPage, Since: a.At.Add(-s.For),
 			Text:   fmt.Sprintf("%s cannot use the object store: %s", trouble.Brokers(s.brokers), s.Reason),
 			Effect: "pending uploads: " + units.Size(s.pending)}
+		if s.Operation == "expiry" { // the store may work
+			t.Text = s.Reason
+		}
 		if i > 0 {
 			t.Key += " " + s.Operation
 		}

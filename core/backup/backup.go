@@ -51,6 +51,7 @@ const (
 	timerCoordinator
 	timerTick
 	timerExpiry
+	timerCheck
 )
 
 // New returns a Host on the components below it.
@@ -120,6 +121,8 @@ func (h *Host) OnDone(job contract.JobID, done *contract.TierDone) {
 		h.onPacked(done)
 	case h.coordinator.job:
 		h.onCoordinatorJob(done)
+	case h.coordinator.check.job:
+		h.onExpiryChecked(done)
 	}
 }
 

@@ -46,6 +46,7 @@ type coordinator struct {
 	retaken  int64  // the latest point that was stored although it is damaged
 
 	expiry expiry
+	check  expiryCheck
 }
 
 func (h *Host) wake(ms int64) { h.After(env.Key(env.TimerBackup, timerCoordinator), max(ms, 1)) }
@@ -56,6 +57,7 @@ func (h *Host) coordinate(b *tier.Backup) {
 	if !cfg.Backup && b.Oldest == 0 && b.Phase == tier.Idle || h.remote.Coordinator() != h.Self {
 		*c = coordinator{job: c.job, writes: c.writes}
 		h.remote.Resolve(contract.TierExpirePoints)
+		h.remote.Resolve(contract.TierCheckExpiry)
 		return
 	}
 	if !c.leads { // continue the predecessor's schedule
@@ -65,6 +67,7 @@ func (h *Host) coordinate(b *tier.Backup) {
 		h.phaseChanged(b)
 	}
 	h.tick(b)
+	h.checkExpired(b)
 	switch {
 	case b.Phase == tier.Idle:
 		if !h.expirePoints(b) && cfg.Backup {

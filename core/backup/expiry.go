@@ -1,13 +1,9 @@
 package backup
 
 import (
-	"slices"
-
 	"odradek/core/contract"
 	"odradek/core/env"
-	"odradek/core/stream"
 	"odradek/core/tier"
-	"odradek/core/tier/tiermsg"
 )
 
 // The bounds of the time between two ticks. A coordinator that is replaced loses the time since its latest one.
@@ -22,32 +18,6 @@ type expiry struct {
 	horizon  int64 // of the latest job
 	nextAt   int64 // before which no job repeats that horizon
 	failures int
-
-	kept stream.ID // whose lost object has kept the latest job from deleting a point
-	// givenUp are the partitions whose lost records the operator does not want to restore from an expired point.
-	// consents says whether the running job has them.
-	givenUp  []stream.ID
-	consents bool
-}
-
-// giveUpRecords takes a verification with --delete-unknown. It applies only to losses that have been reported.
-func (h *Host) giveUpRecords(req *tiermsg.ManageTierRequest) {
-	x := &h.coordinator.expiry
-	if x.kept == (stream.ID{}) {
-		return
-	}
-	x.givenUp, x.consents, x.nextAt, h.changed = nil, false, 0, true
-	for t := range h.Committed.Topics() {
-		if !req.AllTopics && !slices.Contains(req.Topics, t.Name) {
-			continue
-		}
-		for i := range t.Partitions {
-			id := stream.ID{Topic: t.ID, Partition: int32(i)}
-			if id == x.kept || h.Committed.TierPointer(t.ID, id.Partition).Damaged > 0 {
-				x.givenUp = append(x.givenUp, id)
-			}
-		}
-	}
 }
 
 // tick advances the clock while some point has been replaced.
@@ -75,14 +45,13 @@ func (h *Host) tick(b *tier.Backup) {
 
 // expirePoints starts the deletion of old points if that is due. It reports whether the next point must wait.
 func (h *Host) expirePoints(b *tier.Backup) (busy bool) {
-	c, cfg := &h.coordinator, &h.Config.Tier
+	c := &h.coordinator
 	if c.job != 0 {
 		return true
 	}
-	x, horizon := &c.expiry, min(b.Horizon(cfg.BackupRetentionMs), b.Current(!cfg.Backup))
+	x, horizon := &c.expiry, min(h.horizon(b), c.check.point)
 	if b.Oldest == 0 || b.Oldest >= horizon || h.Committed.Borrows() {
 		h.remote.Resolve(contract.TierExpirePoints)
-		x.kept, x.givenUp = stream.ID{}, nil
 		return false
 	}
 	// The timer of the ticks brings the next attempt.
@@ -93,18 +62,14 @@ func (h *Host) expirePoints(b *tier.Backup) (busy bool) {
 		h.After(env.Key(env.TimerBackup, timerExpiry), retryMs/5)
 		return false
 	}
-	c.writes, c.jobPoint, x.horizon, x.consents = false, b.Number, horizon, true
-	c.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierExpirePoints, Backup: b, Point: horizon,
-		Image: h.Committed, Streams: x.givenUp})
+	c.writes, c.jobPoint, x.horizon = false, b.Number, horizon
+	c.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierExpirePoints, Backup: b, Point: horizon})
 	return true
 }
 
 func (h *Host) onExpired(done *contract.TierDone) {
 	c, cfg := &h.coordinator, &h.Config.Tier
 	x, wait := &c.expiry, cfg.BackupIntervalMs
-	if x.kept = done.Stream; done.Failure == contract.TierOK && x.consents {
-		x.givenUp = nil
-	}
 	if x.failures++; done.Failure != contract.TierOK {
 		wait = min(cfg.BackoffMs<<min(x.failures-1, 20), cfg.BackoffMaxMs)
 	} else if x.failures = 0; done.Point != h.Committed.Backup().Oldest && (done.Point != 0 || !cfg.Backup) {

@@ -71,8 +71,6 @@ const (
 	TierWritePoint
 	// TierExpirePoints deletes the points whose number is below Point. It then deletes the packs and catalogs that
 	// neither the remaining points nor points from Backup.Number on can need.
-	// It stops at a point that may have the last copy of records that a tiered partition of Image still has, unless
-	// Streams names that partition. It fails if that is the oldest point, and then names the partition in Stream.
 	// Result: Point, the oldest remaining one, or 0.
 	TierExpirePoints
 	// TierAdopt writes a manifest that borrows the objects which Restore.Source has for the partition. Result: Pointer.
@@ -104,11 +102,16 @@ const (
 	// TierTrim replaces the first object with a copy that lacks the batches below the log start. Result: Pointer (zero
 	// if the object has no such batches), Bytes.
 	TierTrim
+	// TierCheckExpiry checks some of the points from Point up to Purged, beginning at the cut with the index Excess.
+	// The records of tiered partitions that a point has in packs, and its successor does not, must be in readable
+	// objects of Image's pointers. It reads their footers or, with All, their content. It skips Streams in Point.
+	// Result: Point and Count, the point and the cut at which to continue. A failure names its partition in Stream.
+	TierCheckExpiry
 )
 
 var tierKindNames = [...]string{"?", "check", "own", "conflict", "upload", "expire", "purge", "audit", "drop-topic",
 	"read", "evict", "find-time", "load-state", "pack", "write-point", "expire-points", "adopt", "copy", "restore",
-	"survey", "sweep", "confirm", "scrub", "check-point", "count-keys", "trim"}
+	"survey", "sweep", "confirm", "scrub", "check-point", "count-keys", "trim", "check-expiry"}
 
 // String returns the kind's name.
 func (k TierKind) String() string { return tierKindNames[k] }

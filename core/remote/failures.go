@@ -18,7 +18,8 @@ import (
 const failingLogMs = 10_000
 
 // Operations are the names under which failures are reported.
-var Operations = []string{"audit", "copy", "delete", "download", "owner", "point", "restore", "retention", "upload"}
+var Operations = []string{"audit", "copy", "delete", "download", "expiry", "owner", "point", "restore", "retention",
+	"upload"}
 
 // operationOf returns one of Operations, or "" for a job that is not repeated after a failure.
 func operationOf(kind contract.TierKind) string {
@@ -31,6 +32,8 @@ func operationOf(kind contract.TierKind) string {
 		return "delete"
 	case contract.TierRead, contract.TierFindTime, contract.TierLoadState:
 		return "download"
+	case contract.TierCheckExpiry:
+		return "expiry"
 	case contract.TierCheck, contract.TierOwn, contract.TierConflict:
 		return "owner"
 	case contract.TierPack, contract.TierWritePoint:
@@ -107,6 +110,9 @@ func (h *Host) noteOutcome(p *part, r *running, done *contract.TierDone) {
 }
 
 func consequence(operation string) string {
+	if operation == "expiry" {
+		return "this restore point and all later ones stay in the store"
+	}
 	if operation == "delete" {
 		return "expired objects and restore points stay in the store until deletions work again"
 	}

@@ -242,9 +242,11 @@ func (h *Host) onLeaderFailure(p *part, r *running, done *contract.TierDone) {
 	}
 }
 
-// storeIsDown reports whether a failure suggests that other jobs would fail too. A bucket may deny only deletions.
+// storeIsDown reports whether a failure suggests that other jobs would fail too. A bucket may deny only deletions, and
+// a point that must not expire is a failure even if the store works.
 func storeIsDown(r *running, done *contract.TierDone) bool {
-	return done.Failure == contract.TierUnavailable && !done.UnknownKey && !deletes(r.kind)
+	return done.Failure == contract.TierUnavailable && !done.UnknownKey && !deletes(r.kind) &&
+		r.kind != contract.TierCheckExpiry
 }
 
 // noteStore tracks whether the store works.
@@ -254,6 +256,7 @@ func (h *Host) noteStore(r *running, done *contract.TierDone) {
 		g.failure = done.Reason
 	case done.Failure != contract.TierOK:
 	case deletes(r.kind) || r.kind == contract.TierFindTime: // these may make no request
+	case r.kind == contract.TierCheckExpiry: // it succeeds if a request fails after some progress
 	case r.kind == contract.TierCheck && g.retry.failures > 0: // the store may refuse only writes
 	default:
 		g.failure = ""

@@ -31,8 +31,9 @@ func (s *scrape) tier(traffic *objects.Traffic, t *core.TierStats, whole bool) {
 		"the broker has stopped writing to the store, otherwise 0.", flag(t.Failing))
 	for _, operation := range remote.Operations {
 		s.gauge("odradek_tier_operation_failing", "1 from a failed attempt of an operation on the object store "+
-			"(audit, copy, delete, download, owner, point, restore, retention or upload) until that attempt has been "+
-			"repeated successfully, otherwise 0.", flag(slices.Contains(t.Failures, operation)), "operation", operation)
+			"(audit, copy, delete, download, expiry, owner, point, restore, retention or upload) until that attempt "+
+			"has been repeated successfully, otherwise 0.",
+			flag(slices.Contains(t.Failures, operation)), "operation", operation)
 	}
 	s.gauge("odradek_tier_cache_bytes", "Size in bytes of the disk cache for data from the object store.", t.CacheBytes)
 	if t.BackupEnabled {

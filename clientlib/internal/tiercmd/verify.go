@@ -39,7 +39,7 @@ func Verify() Command {
 	var o clientlib.VerifyOptions
 	cmd.Flags().BoolVar(&o.ReadData, "read-data", false, "also download all objects, and verify their content")
 	cmd.Flags().BoolVar(&o.DeleteUnknown, "delete-unknown", false,
-		"delete the objects that tier claim has kept and the expired restore points that damage has kept, although "+
+		"delete the objects that tier claim has kept and the expired restore point that cluster health names, although "+
 			"they may have the only copy of some records")
 	return Command{Command: cmd, Action: func(ctx context.Context, s *Session, names []string) error {
 		topics, err := s.Client.Admin().Topics(ctx, names...)
@@ -104,7 +104,8 @@ func lossOf(partitions []clientlib.TierPartition) error {
 		return nil
 	}
 	return exitError{fmt.Errorf("objects are missing or corrupt; restore them in the store and run odradek tier "+
-		"verify, or accept the loss by deleting these records:\n%s", strings.Join(losses, "\n")), exitDamaged}
+		"verify, or restore the topic from a point before their upload, or else accept the loss by deleting these "+
+		"records:\n%s", strings.Join(losses, "\n")), exitDamaged}
 }
 
 func damagedPoint(p clientlib.RestorePoint) error {

@@ -87,8 +87,7 @@ func (c *cluster) takePoint(logs ...*testLog) int64 {
 
 // expirePoints keeps the points from a number on.
 func (c *cluster) expirePoints(keep int64) {
-	c.backup.Oldest = c.do(contract.TierJob{Kind: contract.TierExpirePoints, Backup: &c.backup, Point: keep,
-		Image: image.Empty()}).Point
+	c.backup.Oldest = c.do(contract.TierJob{Kind: contract.TierExpirePoints, Backup: &c.backup, Point: keep}).Point
 }
 
 func (c *cluster) reader() *points.Reader { return points.New(c.store, c.root.Prefix, c.runner.Keys) }
@@ -166,7 +165,7 @@ func TestRequestsOfPoints(t *testing.T) {
 		taking := c.counted(func() { c.takePoint(logs...) })
 		expiring := c.counted(func() { c.expirePoints(max(1, round-1)) })
 		if round > 2 && (!maps.Equal(taking, map[string]int{"PUT": 2, "GET": 3, "LIST": 1}) ||
-			!maps.Equal(expiring, map[string]int{"LIST": 1, "GET": 2, "DELETE": 2})) {
+			!maps.Equal(expiring, map[string]int{"LIST": 1, "DELETE": 2})) {
 			t.Fatalf("round %d makes the requests %v and %v", round, taking, expiring)
 		}
 	}

@@ -30,20 +30,24 @@ func uploadedAfterPoints(t *testing.T) *testLog {
 	return l
 }
 
-// expireAll repeats the expiry of all points but the newest for as long as that makes progress.
+// expireAll checks and deletes all points but the newest. It returns the failure that has stopped it, if any.
 func (l *testLog) expireAll(deleted bool, givenUp ...stream.ID) *contract.TierDone {
-	img := image.Empty()
+	job := contract.TierJob{Kind: contract.TierCheckExpiry, Backup: &l.backup, Image: image.Empty(), All: true,
+		Point: l.backup.Oldest, Purged: l.backup.Newest.Number, Streams: givenUp}
 	if !deleted {
-		img = imageOf(l.t, []*testLog{l}, &image.TierPointerRecord{TopicID: l.id.Topic, Pointer: l.pointer})
+		job.Image = imageOf(l.t, []*testLog{l}, &image.TierPointerRecord{TopicID: l.id.Topic, Pointer: l.pointer})
 	}
-	for {
-		done := l.try(contract.TierJob{Kind: contract.TierExpirePoints, Backup: &l.backup, Image: img,
-			Point: l.backup.Newest.Number, Streams: givenUp})
-		if done.Failure != contract.TierOK || done.Point == l.backup.Oldest {
-			return done
+	done := new(contract.TierDone)
+	for job.Point < job.Purged {
+		if done = l.try(job); done.Failure != contract.TierOK {
+			break
 		}
-		l.backup.Oldest = done.Point
+		if job.Excess = done.Count; done.Point > job.Point {
+			job.Point, job.Streams = done.Point, nil
+		}
 	}
+	l.expirePoints(job.Point)
+	return done
 }
 
 // TestLastCopyDoesNotExpire combines each way to lose a segment object with each way in which the loss ends.
@@ -57,6 +61,10 @@ func TestLastCopyDoesNotExpire(t *testing.T) {
 		"removed and audited": func(l *testLog, segment string) {
 			l.store.Remove(segment)
 			l.audit(false, record.NoOffset)
+		},
+		"corrupt": func(l *testLog, segment string) {
+			data, _ := l.store.Bytes(segment)
+			l.store.Set(segment, slices.Concat(data[:70], []byte{^data[70]}, data[71:]))
 		},
 		"corrupt and audited": func(l *testLog, segment string) {
 			data, _ := l.store.Bytes(segment)
@@ -91,6 +99,22 @@ func TestLastCopyDoesNotExpire(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// Giving up one point says nothing about the next one that has the last copy of other offsets.
+func TestEachKeptPointNeedsItsOwnConsent(t *testing.T) {
+	l := uploadedAfterPoints(t)
+	l.fill(1)
+	l.takePoint(l)
+	l.upload()
+	l.takePoint(l)
+	for _, key := range l.keys(".segment") {
+		l.store.Remove(key)
+	}
+	l.expireAll(false)
+	if done := l.expireAll(false, l.id); l.backup.Oldest != 5 || !strings.Contains(done.Reason, "offsets 10 to 19") {
+		t.Errorf("the oldest point is %d, want 5: %s", l.backup.Oldest, done.Reason)
 	}
 }
 

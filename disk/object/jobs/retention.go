@@ -16,7 +16,6 @@ type expiry struct {
 	points []object.PointInfo // ascending; the expired ones are removed
 	listed []pointObject      // everything but the point objects
 	seen   map[int64]bool     // the points that the listing has
-	kept   *keptPoint         // the expired point at which the deletions have stopped
 }
 
 type pointObject struct {
@@ -34,7 +33,7 @@ func ignoreNotFound(err error) error {
 
 func (t *task) expirePoints() error {
 	x := expiry{task: t, seen: map[int64]bool{}}
-	if err := run(x.list, x.findKept, x.deletePoints); err != nil {
+	if err := run(x.list, x.deletePoints); err != nil {
 		return err
 	}
 	// The job's Point was stored and confirmed. A later one may have been abandoned, and then does not tell which
@@ -48,23 +47,6 @@ func (t *task) expirePoints() error {
 			if err := t.bucket.Delete(t.ctx, o.key); err != nil {
 				return err
 			}
-		}
-	}
-	if x.kept != nil && t.done.Point <= t.job.Backup.Oldest { // otherwise, the next job reports it
-		return x.kept
-	}
-	return nil
-}
-
-// findKept finds the first expired point that may have the last copy of a record.
-func (x *expiry) findKept() error {
-	for i := 0; i < len(x.points) && x.expired(&x.points[i]); i++ {
-		var next int64
-		if i+1 < len(x.points) {
-			next = x.points[i+1].Number
-		}
-		if err := x.checkSuccessor(x.points[i].Number, next); err != nil && !errors.As(err, &x.kept) {
-			return err
 		}
 	}
 	return nil
@@ -94,9 +76,7 @@ func (x *expiry) deletePoints() error {
 	return nil
 }
 
-func (x *expiry) expired(p *object.PointInfo) bool {
-	return p.Number < x.job.Point && (x.kept == nil || p.Number < x.kept.point)
-}
+func (x *expiry) expired(p *object.PointInfo) bool { return p.Number < x.job.Point }
 
 func (x *expiry) list() error {
 	var numbers []int64

@@ -92,6 +92,7 @@ var handlers = [...]func(*task) error{
 	contract.TierSurvey:  (*task).survey, contract.TierSweep: (*task).sweep, contract.TierConfirm: (*task).confirm,
 	contract.TierScrub: (*task).scrub, contract.TierCheckPoint: (*task).checkPoint,
 	contract.TierCountKeys: (*task).countKeys, contract.TierTrim: (*task).trim,
+	contract.TierCheckExpiry: (*task).checkExpiry,
 }
 
 // Do executes a JobTier and returns its EvTier event.

@@ -66,11 +66,6 @@ func (c *Copies) checkLastPoint(node record.NodeID, number int64) {
 	if delete(c.inPacks, number); c.removed[c.Root().PointKey(number)] || c.GivenUp {
 		return
 	}
-	// Expiry reads the point and then the footers of the objects, so it must know of every earlier visible damage.
-	known, read := c.damagesAtRead[pointRead{node, c.Root().PointKey(number)}]
-	if !read {
-		known = len(c.damages)
-	}
 	for _, l := range c.logs {
 		var needed []batchID
 		for _, b := range c.covered(l) {
@@ -82,12 +77,7 @@ func (c *Copies) checkLastPoint(node record.NodeID, number int64) {
 				needed = append(needed, id)
 			}
 		}
-		for i, d := range c.damages {
-			if strings.HasSuffix(d.key, ".segment") && (d.silent || i >= known) {
-				needed = without(needed, d.batches)
-			}
-		}
-		if needed = c.withoutLocal(c.withoutIntact(needed, ""), l, c.Disks()); len(needed) > 0 {
+		if needed = c.withoutLocal(c.withoutStored(needed, node, ""), l, c.Disks()); len(needed) > 0 {
 			c.broken("O8", l, "node %d removes point %d, which has the last copy of the committed offsets %d to %d",
 				node, number, needed[0].base, needed[0].next-1)
 		}
@@ -159,12 +149,6 @@ func (c *Copies) withoutStored(list []batchID, node record.NodeID, key string) [
 			list = without(list, d.batches)
 		}
 	}
-	return c.withoutIntact(list, key)
-}
-
-// withoutIntact removes the batches that are readable in another object than the given one. Without a key, only segment
-// objects count.
-func (c *Copies) withoutIntact(list []batchID, key string) []batchID {
 	for _, other := range slices.Backward(c.Store.Keys()) {
 		if len(list) == 0 {
 			break

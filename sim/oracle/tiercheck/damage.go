@@ -19,17 +19,8 @@ type damage struct {
 	silent  bool            // its footer is intact, so only a download of its batches shows the damage
 }
 
-// pointRead is a node's latest read of a point object.
-type pointRead struct {
-	node record.NodeID
-	key  string
-}
-
 // NoteRead records that a node has read an object.
 func (o *Objects) NoteRead(node record.NodeID, key string) {
-	if strings.HasSuffix(key, "/point") {
-		o.damagesAtRead[pointRead{node, key}] = len(o.damages)
-	}
 	if !slices.Contains(o.readers[key], node) {
 		o.readers[key] = append(o.readers[key], node)
 	}

@@ -24,8 +24,6 @@ type Objects struct {
 	readers map[string][]record.NodeID // by key
 	decoded map[string]decoded         // by key
 	inPacks map[int64]packedRanges     // by the number of a point that has not expired
-	// damagesAtRead is how many damages there were at the time.
-	damagesAtRead map[pointRead]int
 	// needs caches the keys that a manifest needs, by its key.
 	needs map[string][]need
 }
@@ -40,7 +38,7 @@ type need struct {
 func NewObjects(c *Checker, store *memstore.Store, prefix string, keys object.Keyring) *Objects {
 	return &Objects{Checker: c, store: store, bucket: object.NewBucket(store, keys), prefix: prefix,
 		removed: map[string]bool{}, needs: map[string][]need{}, readers: map[string][]record.NodeID{},
-		decoded: map[string]decoded{}, inPacks: map[int64]packedRanges{}, damagesAtRead: map[pointRead]int{}}
+		decoded: map[string]decoded{}, inPacks: map[int64]packedRanges{}}
 }
 
 // Root returns the cluster's part of the store.

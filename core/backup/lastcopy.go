@@ -1,0 +1,89 @@
+package backup
+
+import (
+	"slices"
+
+	"odradek/core/contract"
+	"odradek/core/env"
+	"odradek/core/stream"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+)
+
+// minBacklog is how many expired points may always wait for checks that read all content.
+const minBacklog = 8
+
+// expiryCheck is the coordinator's search for expired points that have the last copy of a record. It only reads, so it
+// runs beside new points. A new coordinator starts again at the oldest point.
+type expiryCheck struct {
+	job        contract.JobID
+	point, cut int64 // the next to check. Earlier points may be deleted
+	failures   int
+	nextAt     int64
+
+	kept    stream.ID   // whose unreadable object has stopped the check
+	givenUp []stream.ID // the partitions that the operator does not want to restore from point
+}
+
+// horizon returns the number below which points have expired.
+func (h *Host) horizon(b *tier.Backup) int64 {
+	return min(b.Horizon(h.Config.Tier.BackupRetentionMs), b.Current(!h.Config.Tier.Backup))
+}
+
+// checkExpired starts the next check if that is due.
+func (h *Host) checkExpired(b *tier.Backup) {
+	x, cfg, horizon := &h.coordinator.check, &h.Config.Tier, h.horizon(b)
+	if x.job == 0 && x.point < b.Oldest {
+		*x = expiryCheck{point: b.Oldest}
+	}
+	switch {
+	case x.job != 0:
+	case b.Oldest == 0 || x.point >= horizon:
+		h.remote.Resolve(contract.TierCheckExpiry)
+		x.kept = stream.ID{}
+	case h.NowMs() < x.nextAt:
+		h.After(env.Key(env.TimerBackup, timerCheck), x.nextAt-h.NowMs())
+	case h.Committed.Borrows(): // nothing expires meanwhile
+	case !h.remote.Owns(false): // a store that is not mounted would seem to have no points
+		h.After(env.Key(env.TimerBackup, timerCheck), retryMs/5)
+	default:
+		// One broker cannot download all that a large cluster uploads. It reads only footers while it is behind.
+		keepsUp := horizon-x.point <= max(cfg.BackupRetentionMs/cfg.BackupIntervalMs/4, minBacklog)
+		x.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierCheckExpiry, Backup: b, Image: h.Committed,
+			Point: x.point, Excess: x.cut, Purged: horizon, Streams: x.givenUp, All: keepsUp})
+	}
+}
+
+func (h *Host) onExpiryChecked(done *contract.TierDone) {
+	x, cfg := &h.coordinator.check, &h.Config.Tier
+	switch {
+	case done.Failure != contract.TierOK:
+		x.nextAt = h.NowMs() + min(cfg.BackoffMs<<min(x.failures, 20), cfg.BackoffMaxMs)
+		x.job, x.kept, x.failures = 0, done.Stream, x.failures+1
+	case done.Point == x.point:
+		*x = expiryCheck{point: x.point, cut: done.Count, givenUp: x.givenUp}
+	default:
+		*x = expiryCheck{point: done.Point, cut: done.Count}
+	}
+}
+
+// giveUpRecords takes a verification with --delete-unknown. It applies only to the point that has been reported.
+func (h *Host) giveUpRecords(req *tiermsg.ManageTierRequest) {
+	x := &h.coordinator.check
+	if x.kept == (stream.ID{}) {
+		return
+	}
+	x.givenUp, x.failures, x.nextAt, h.changed = slices.Clone(x.givenUp), 0, 0, true
+	for t := range h.Committed.Topics() {
+		if !req.AllTopics && !slices.Contains(req.Topics, t.Name) {
+			continue
+		}
+		for i := range t.Partitions {
+			id := stream.ID{Topic: t.ID, Partition: int32(i)}
+			lost := id == x.kept || h.Committed.TierPointer(t.ID, id.Partition).Damaged > 0
+			if lost && !slices.Contains(x.givenUp, id) {
+				x.givenUp = append(x.givenUp, id)
+			}
+		}
+	}
+}
