@@ -20,6 +20,7 @@ type expiryCheck struct {
 	point, cut int64 // the next to check. Earlier points may be deleted
 	failures   int
 	nextAt     int64
+	passed     bool // the latest job has succeeded
 
 	kept    stream.ID   // whose unreadable object has stopped the check
 	givenUp []stream.ID // the partitions that the operator does not want to restore from point
@@ -47,10 +48,11 @@ func (h *Host) checkExpired(b *tier.Backup) {
 	case !h.remote.Owns(false): // a store that is not mounted would seem to have no points
 		h.After(env.Key(env.TimerBackup, timerCheck), retryMs/5)
 	default:
-		// One broker cannot download all that a large cluster uploads. It reads only footers while it is behind.
+		// One broker cannot download all that a large cluster uploads. It reads only footers while it is behind,
+		// but never where it has failed or begins: a corrupt object would pass once it has caused a backlog.
 		keepsUp := horizon-x.point <= max(cfg.BackupRetentionMs/cfg.BackupIntervalMs/4, minBacklog)
 		x.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierCheckExpiry, Backup: b, Image: h.Committed,
-			Point: x.point, Excess: x.cut, Purged: horizon, Streams: x.givenUp, All: keepsUp})
+			Point: x.point, Excess: x.cut, Purged: horizon, Streams: x.givenUp, All: keepsUp || !x.passed})
 	}
 }
 
@@ -59,11 +61,11 @@ func (h *Host) onExpiryChecked(done *contract.TierDone) {
 	switch {
 	case done.Failure != contract.TierOK:
 		x.nextAt = h.NowMs() + min(cfg.BackoffMs<<min(x.failures, 20), cfg.BackoffMaxMs)
-		x.job, x.kept, x.failures = 0, done.Stream, x.failures+1
+		x.job, x.kept, x.failures, x.passed = 0, done.Stream, x.failures+1, false
 	case done.Point == x.point:
-		*x = expiryCheck{point: x.point, cut: done.Count, givenUp: x.givenUp}
+		*x = expiryCheck{point: x.point, cut: done.Count, givenUp: x.givenUp, passed: true}
 	default:
-		*x = expiryCheck{point: done.Point, cut: done.Count}
+		*x = expiryCheck{point: done.Point, cut: done.Count, passed: true}
 	}
 }
 
