@@ -100,6 +100,18 @@ func (l *Log) commit(b *batch) {
 	l.batches = append(l.batches, b)
 }
 
+// decided returns the outcome of a batch's transaction, even if its marker is not committed yet: the coordinator has
+// decided before it sends one. As in Kafka, a leader that has recovered its log does not wait for such a marker.
+func (l *Log) decided(b *batch) outcome {
+	for i := 0; b.outcome == open && i < len(l.all); i++ {
+		if m := l.all[i]; m.marks != open && m.ProducerID == b.ProducerID && m.BaseOffset >= l.End &&
+			m.LeaderEpoch >= b.LeaderEpoch {
+			return m.marks
+		}
+	}
+	return b.outcome
+}
+
 // truncate drops the batches from a position on. Transactions above the tier end whose markers go are open again.
 func (l *Log) truncate(at int) {
 	kept := l.batches[:at]

@@ -73,10 +73,12 @@ func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next
 			delete(abortedNow, b.ProducerID)
 		}
 		hidden := b.Attributes&record.AttrTransactional != 0 && abortedNow[b.ProducerID]
-		if r.Committed && !b.Control() && (b.outcome == open || hidden != (b.outcome == aborted)) &&
-			c.settled(r, b.next) {
+		if !r.Committed || b.Control() {
+			continue
+		}
+		if o := l.decided(b); (o == open || hidden != (o == aborted)) && c.settled(r, b.next) {
 			c.broken("O1", l, "a read_committed fetch at offset %d treats the batch at offset %d as aborted=%t, but "+
-				"its outcome is %d (0 open, 1 committed, 2 aborted)", r.Offset, b.BaseOffset, hidden, b.outcome)
+				"its outcome is %d (0 open, 1 committed, 2 aborted)", r.Offset, b.BaseOffset, hidden, o)
 		}
 	}
 	return next
