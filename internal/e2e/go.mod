@@ -83,4 +83,3 @@ require (
 
 replace odradek => ../..
 
-tool odradek/internal/e2e/cmd
