@@ -17,7 +17,7 @@ const (
 )
 
 // readBody decodes the JSON body of a request.
-func (c *call) readBody(into any) error {
+func (c *call) readBody(into any, want *object) error {
 	if encoding := c.r.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" {
 		return errorf(http.StatusUnsupportedMediaType, "Content-Encoding %.20q is not supported; send the body "+
 			"uncompressed.", encoding)
@@ -35,7 +35,7 @@ func (c *call) readBody(into any) error {
 	}
 	switch err {
 	case io.EOF:
-		return decodeBody(body.Bytes(), into)
+		return decodeBody(body.Bytes(), into, want)
 	case nil:
 		return errorf(http.StatusRequestEntityTooLarge, "The body exceeds the limit of %d bytes; send fewer records "+
 			"per request.", maxBodyBytes)
@@ -43,9 +43,12 @@ func (c *call) readBody(into any) error {
 	return errorf(http.StatusBadRequest, "Cannot read the body: %v.", err)
 }
 
-func decodeBody(body []byte, into any) error {
+func decodeBody(body []byte, into any, want *object) error {
 	err := json.Unmarshal(body, into)
-	if _, ours := errors.AsType[*apiError](err); ours || err == nil {
+	if err == nil {
+		return checkMembers(body, want)
+	}
+	if _, ours := errors.AsType[*apiError](err); ours {
 		return err
 	}
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {

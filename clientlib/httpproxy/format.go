@@ -72,7 +72,7 @@ func (f format) encode(data []byte) ([]byte, error) {
 		return nil, errors.New("this format needs a string; use the JSON format for other values")
 	}
 	if f == formatString {
-		if strings.Count(text, "\ufffd") > replacementCharacters(data) {
+		if !isText(data) {
 			return nil, errors.New("the string has half of a surrogate pair; use the binary format with base64")
 		}
 		return []byte(text), nil

@@ -26,10 +26,10 @@ func FuzzProxyRequest(f *testing.F) {
 			t.Fatalf("accepted %+v", r)
 		}
 		var v3 v3Request
-		accepted(cmp.Or(decodeBody(body, &v3), v3.check()))
+		accepted(cmp.Or(decodeBody(body, &v3, v3Body), v3.check()))
 		var v2 v2Request
 		format, known := formatOf(mediaType)
-		if !accepted(cmp.Or(decodeBody(body, &v2), v2.check(format))) || !known || schemaTypes[format] != "" {
+		if !accepted(cmp.Or(decodeBody(body, &v2, v2Body), v2.check(format))) || !known || schemaTypes[format] != "" {
 			return
 		}
 		messages, err := v2.encode(t.Context(), format.encode, format.encode, nil)

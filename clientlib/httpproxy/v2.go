@@ -52,7 +52,7 @@ func (c *call) produceV2() error {
 		return errorf(http.StatusUnsupportedMediaType, "Set Content-Type to %s.", mediaTypes)
 	}
 	var req v2Request
-	if err := c.readBody(&req); err != nil {
+	if err := c.readBody(&req, v2Body); err != nil {
 		return err
 	}
 	if err := req.check(f); err != nil {

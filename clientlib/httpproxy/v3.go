@@ -18,7 +18,7 @@ type v3Request struct {
 	Headers   boundedList[header] `json:"headers"`
 	Key       *v3Data             `json:"key"`
 	Value     *v3Data             `json:"value"`
-	Timestamp time.Time           `json:"timestamp"`
+	Timestamp *time.Time          `json:"timestamp"`
 }
 
 type header struct {
@@ -60,7 +60,7 @@ func (c *call) produceV3() error {
 		return errorf(http.StatusUnsupportedMediaType, "Set Content-Type to application/json.")
 	}
 	var req v3Request
-	if err := c.readBody(&req); err != nil {
+	if err := c.readBody(&req, v3Body); err != nil {
 		return err
 	}
 	if err := req.check(); err != nil {
@@ -78,7 +78,7 @@ func (r *v3Request) check() error {
 		return errorf(http.StatusUnprocessableEntity, `The body needs a key or a value, such as `+
 			`{"value":{"type":"JSON","data":...}}.`)
 	}
-	if !r.Timestamp.IsZero() && r.Timestamp.UnixMilli() < 0 {
+	if r.Timestamp != nil && r.Timestamp.UnixMilli() < 0 {
 		return errorf(http.StatusUnprocessableEntity, "The timestamp must not be before 1970.")
 	}
 	return cmp.Or(r.Key.check("key"), r.Value.check("value"))
@@ -112,9 +112,9 @@ func (d *v3Data) check(name string) error {
 }
 
 func (c *call) sendV3(req *v3Request, resp *v3Response) (err error) {
-	m := clientlib.Message{Partition: req.Partition, Timestamp: req.Timestamp}
-	if m.Timestamp.IsZero() {
-		m.Timestamp = time.Now()
+	m := clientlib.Message{Partition: req.Partition, Timestamp: time.Now()}
+	if req.Timestamp != nil {
+		m.Timestamp = *req.Timestamp
 	}
 	for _, h := range req.Headers {
 		m.Headers = append(m.Headers, clientlib.Header{Key: h.Name, Value: h.Value})
