@@ -25,6 +25,7 @@ type fixture struct {
 	kafka *clientlib.Client // with the node's own identity
 	url   string
 
+	endpoint  *httpapi.Endpoint
 	proxy     *Proxy
 	validator *validation.Validator
 
@@ -79,7 +80,7 @@ func attach(t *testing.T, node *runtime.Node, validator *validation.Validator, e
 		t.Cleanup(stop)
 	}
 	return fixture{t: t, node: node, kafka: kafka, url: endpoint.URL(), proxy: proxy, validator: validator,
-		client: &http.Client{Timeout: 3 * time.Minute}}
+		endpoint: endpoint, client: &http.Client{Timeout: 3 * time.Minute}}
 }
 
 func (f fixture) create(topic string, partitions int32, configs ...string) {

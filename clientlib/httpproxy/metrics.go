@@ -48,7 +48,7 @@ type metrics struct {
 func newMetrics(p *Proxy) *metrics {
 	return &metrics{requests: map[string]*requestStats{}, records: map[string]int{},
 		slots: map[string]*fair.Slots{"produce": p.produces, "read": p.reads, "large-body": p.largeBodies,
-			"decode": p.decoders}}
+			"decode": p.decoders, "parser": p.parsers}}
 }
 
 // Metrics returns the collector of the proxy's Prometheus metrics.

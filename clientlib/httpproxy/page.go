@@ -120,12 +120,12 @@ func (p *page) embed(data, idHeader []byte, subjectSuffix string) (json.RawMessa
 	if err != nil || p.format == formatJSON {
 		return nil, errOtherFormat
 	}
-	if err := p.requireReadable(frame, p.topic+subjectSuffix); err != nil {
-		return nil, err
+	parsed, err := p.parsedSchema(frame, p.topic+subjectSuffix)
+	if err == nil {
+		data, err = frame.Decode(parsed)
 	}
-	decoded, err := p.schemas.serde.ForSubject(p.topic+subjectSuffix).Decode(p.ctx, data, idHeader)
 	if err != nil {
 		return nil, p.unlessTransient(err, codeConversion)
 	}
-	return decoded, nil
+	return data, nil
 }

@@ -42,28 +42,28 @@ type Proxy struct {
 	metrics *metrics
 	config  atomic.Pointer[config.Node] // with the dynamic properties of a recent image
 
-	produces, reads, largeBodies, decoders *fair.Slots
+	produces, reads, largeBodies, decoders, parsers *fair.Slots
 }
 
 // call is one request.
 type call struct {
 	*Proxy
-	w        http.ResponseWriter
-	r        *http.Request
-	ctx      context.Context
-	caller   *httpapi.Caller
-	topic    string
-	session  *session        // set by withSession
-	code     int             // of the response, for the metrics
-	held     []*fair.Slots   // released after the response
-	readable map[string]bool // the registry paths that the caller may read
+	w       http.ResponseWriter
+	r       *http.Request
+	ctx     context.Context
+	caller  *httpapi.Caller
+	topic   string
+	session *session                // set by withSession
+	code    int                     // of the response, for the metrics
+	held    []*fair.Slots           // released after the response
+	digests map[string]schemaDigest // of the schemas that the registry has returned, by path
 }
 
 // New returns the proxy of a running broker. registry is the handler of its schema registry, or nil.
 func New(node *runtime.Node, registry http.Handler) *Proxy {
 	p := &Proxy{node: node, schemas: newSchemas(registry), produces: fair.NewSlots(maxRequests),
 		reads: fair.NewSlots(maxRequests), largeBodies: fair.NewSlots(maxLargeBodies),
-		decoders: fair.NewSlots(maxDecoders)}
+		decoders: fair.NewSlots(maxDecoders), parsers: fair.NewSlots(maxParsers)}
 	p.metrics = newMetrics(p)
 	p.config.Store(node.Config())
 	p.route("ListTopics", http.MethodGet, "/topics", (*call).listTopics)
@@ -88,7 +88,7 @@ func (p *Proxy) Close() { p.sessions.close() }
 func (p *Proxy) route(name, method, path string, handle func(*call) error) {
 	p.mux.HandleFunc(path, func(w http.ResponseWriter, r *http.Request) {
 		c := &call{Proxy: p, w: w, r: r, ctx: r.Context(), caller: httpapi.CallerOf(r.Context()),
-			topic: r.PathValue("topic"), readable: map[string]bool{}}
+			topic: r.PathValue("topic"), digests: map[string]schemaDigest{}}
 		defer func() {
 			for _, s := range c.held {
 				s.Release(c.caller.Principal.Name)

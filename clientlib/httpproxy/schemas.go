@@ -6,11 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"time"
 
 	"odradek/clientlib/schema"
-	"odradek/clientlib/schema/formats"
+	"odradek/net/tcp/fair"
 	"odradek/node/httpapi"
 )
 
@@ -23,11 +22,10 @@ const (
 var errNoRegistry = errorf(codeInvalidSchema, "Formats with a schema need the schema registry; set "+
 	"schema.registry.listener on this node.")
 
-// schemas calls the node's registry as the caller in the context. All callers share the cache of
-// parsed schemas, so each request must call requireReadable first.
+// schemas calls the node's registry as the caller in the context.
 type schemas struct {
 	client *schema.Client
-	serde  *schema.Serde
+	parsed *fair.Cache[schemaDigest, schema.Parsed]
 }
 
 func newSchemas(registry http.Handler) *schemas {
@@ -36,7 +34,7 @@ func newSchemas(registry http.Handler) *schemas {
 	}
 	client, _ := schema.NewClient(schema.ClientConfig{URL: "http://localhost", // only an invalid URL fails
 		HTTPClient: httpapi.LocalClient(registry)})
-	return &schemas{client, schema.NewSerde(client, formats.Parse)}
+	return &schemas{client, fair.NewCache[schemaDigest, schema.Parsed](maxParsedBytes)}
 }
 
 // schemaChoice selects a schema by ID, by text, or as a version of a subject. The default is the latest version.
@@ -68,13 +66,14 @@ func (c *call) schemaEncoder(choice *schemaChoice, part string) (encoder, error)
 		found, err = c.schemas.client.Version(c.ctx, choice.Subject, cmp.Or(choice.Version, schema.Latest))
 		choice.ID, choice.Version = found.ID, found.Version
 	}
-	if err == nil {
-		err = c.requireReadable(schema.Frame{ID: choice.ID}, subject)
-	}
 	if err != nil {
 		return nil, err
 	}
-	e, err := c.schemas.serde.ForSubject(subject).Encoder(c.ctx, choice.ID, "")
+	var e *schema.Encoder
+	parsed, err := c.parsedSchema(schema.Frame{ID: choice.ID}, subject)
+	if err == nil {
+		e, err = schema.NewEncoder(parsed, choice.ID, "")
+	}
 	if err != nil {
 		return nil, c.unlessTransient(err, codeInvalidSchema)
 	}
@@ -90,9 +89,10 @@ func (c *call) schemaEncoder(choice *schemaChoice, part string) (encoder, error)
 		choice.Type)
 }
 
-// unlessTransient gives a code to a Serde's error, unless the registry or a timeout caused it.
+// unlessTransient gives a code to the error of a schema, unless the registry, a limit or a timeout caused it.
 func (c *call) unlessTransient(err error, code int) error {
-	if _, fromRegistry := errors.AsType[*schema.Error](err); fromRegistry || c.ctx.Err() != nil {
+	_, hasCode := errors.AsType[*apiError](err)
+	if _, fromRegistry := errors.AsType[*schema.Error](err); hasCode || fromRegistry || c.ctx.Err() != nil {
 		return err
 	}
 	return errorf(code, "%v", err)
@@ -114,17 +114,4 @@ func (c *call) register(choice *schemaChoice) error {
 	}
 	choice.ID, choice.Version = known[key].id, known[key].version
 	return nil
-}
-
-// requireReadable lets the registry check that the caller may read a frame's schema.
-func (c *call) requireReadable(frame schema.Frame, subject string) (err error) {
-	path := fmt.Sprintf("/schemas/ids/%d?subject=%s", frame.ID, url.QueryEscape(subject))
-	if frame.HasGUID {
-		path = "/schemas/guids/" + frame.GUID.String()
-	}
-	if !c.readable[path] {
-		err = c.schemas.client.Do(c.ctx, http.MethodGet, path, nil, nil)
-		c.readable[path] = err == nil
-	}
-	return err
 }

@@ -38,7 +38,8 @@ func TestNoUserTakesAllSlots(t *testing.T) {
 	f := withUsers(t, "PLAIN")
 	f.create("t", 1)
 	large := `{"records":[{"value":"` + strings.Repeat("x", smallBodyBytes) + `"}]}`
-	use := func(user string) { // needs a slot of each kind
+	use := func(user, kind string) { // needs a slot of each kind
+		f.as(user, "p").expect("/topics/"+user+kind, "avro", privateRecord, 200)
 		f.as(user, "p").expect("/topics/t", "json", large, 200)
 		f.as(user, "p").expect(from("t", "0"), "json", "", 200, "xxx")
 	}
@@ -47,9 +48,9 @@ func TestNoUserTakesAllSlots(t *testing.T) {
 		for ; slots.TryAcquire("busy"); held++ {
 		}
 		var waiter sync.WaitGroup
-		waiter.Go(func() { use("busy") })
+		waiter.Go(func() { use("busy", kind) })
 		eventually(t, "the user waits for a slot: "+kind, func() bool { _, n := slots.Usage(); return n == 1 })
-		use("other")
+		use("other", kind)
 		for range held {
 			slots.Release("busy")
 		}

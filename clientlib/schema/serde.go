@@ -41,20 +41,26 @@ func (s *Serde) Decode(ctx context.Context, data, header []byte) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	key := schemaKey{id: frame.ID, guid: frame.GUID, hasGUID: frame.HasGUID}
-	parsed, err := s.fetch(ctx, key)
+	parsed, err := s.fetch(ctx, frame.key())
 	if err != nil {
 		return nil, err
 	}
-	payload, index, err := frame.Payload(parsed.Type())
+	return frame.Decode(parsed)
+}
+
+// Decode converts the frame's payload to one line of JSON, given the schema that the frame identifies.
+func (f Frame) Decode(parsed Parsed) (text []byte, err error) {
+	payload, index, err := f.Payload(parsed.Type())
 	if err == nil {
-		data, err = parsed.Decode(payload, index)
+		text, err = parsed.Decode(payload, index)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the data does not match schema %s: %w", key, err)
+		return nil, fmt.Errorf("the data does not match schema %s: %w", f.key(), err)
 	}
-	return data, nil
+	return text, nil
 }
+
+func (f Frame) key() schemaKey { return schemaKey{id: f.ID, guid: f.GUID, hasGUID: f.HasGUID} }
 
 // Encoder returns an encoder for the schema with an ID. The message is the full name of a Protobuf message, or empty
 // for the first message and for the other formats.
@@ -63,7 +69,7 @@ func (s *Serde) Encoder(ctx context.Context, id int, message string) (*Encoder, 
 	if err != nil {
 		return nil, err
 	}
-	return newEncoder(parsed, id, message)
+	return NewEncoder(parsed, id, message)
 }
 
 // SubjectEncoder is like Encoder, for a version of a subject or the [Latest] one. It always asks the registry.
@@ -76,7 +82,7 @@ func (s *Serde) SubjectEncoder(ctx context.Context, subject string, version int,
 	if err != nil {
 		return nil, err
 	}
-	return newEncoder(parsed, found.ID, message)
+	return NewEncoder(parsed, found.ID, message)
 }
 
 // Parse parses a schema that the registry has returned, and fetches its references.
@@ -165,7 +171,8 @@ type Encoder struct {
 	index  []int
 }
 
-func newEncoder(parsed Parsed, id int, message string) (*Encoder, error) {
+// NewEncoder is like [Serde.Encoder], for a schema that you have parsed.
+func NewEncoder(parsed Parsed, id int, message string) (*Encoder, error) {
 	index, err := parsed.MessageIndex(message)
 	if err != nil {
 		return nil, err
