@@ -13,7 +13,7 @@ func (v *View) namesakes(subject string) iter.Seq[string] {
 		if subject == "" || contextOf(subject) != defaultContext {
 			return
 		}
-		for used := range v.maxIDs.all() {
+		for used := range v.usedContexts() {
 			other := joinSubject(used.context, subject)
 			if used.context != defaultContext && v.hasSubject(other) && !yield(other) {
 				return

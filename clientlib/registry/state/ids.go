@@ -2,12 +2,14 @@ package state
 
 import (
 	"fmt"
+	"iter"
 	"strings"
 )
 
-// The highest IDs have two kinds of entries that are not contexts. Earlier releases preserve them too.
+// The highest IDs have two kinds of entries that are not contexts. Earlier releases preserve them too,
+// and would list an entry named "*" as a context.
 const (
-	floorEntry   = "*"        // no context may assign this ID or a lower one
+	floorEntry   = "floor"    // no context may assign this ID or a lower one
 	restoreEntry = "restore " // followed by an Evidence.Restore for which the floor has been raised
 )
 
@@ -60,6 +62,17 @@ func (v *View) Assigned() (a Assigned) {
 		}
 	}
 	return a
+}
+
+// usedContexts iterates over the contexts that have assigned an ID.
+func (v *View) usedContexts() iter.Seq[contextID] {
+	return func(yield func(contextID) bool) {
+		for used := range v.maxIDs.all() {
+			if strings.HasPrefix(used.context, ".") && !yield(used) {
+				return
+			}
+		}
+	}
 }
 
 // Covers reports whether the view can no longer assign any of the IDs of a summary.

@@ -77,6 +77,21 @@ func TestIDsSkipOnlyOnceAndOnlyAfterALoss(t *testing.T) {
 	}
 }
 
+func TestTheEntriesOfARestoreAreNotContexts(t *testing.T) {
+	l := newLog(Options{})
+	for _, subject := range []string{":.x:b", ":" + floorEntry + ":a", ":" + restoreEntry + "1:a"} {
+		if response, _ := l.doWith(Evidence{Restore: "1"}, registration(subject, subject)); response.Err != nil {
+			t.Fatal(response.Err)
+		}
+	}
+	if names := l.do(Request{Kind: ListContexts}).Names; fmt.Sprint(names) != "[. .x]" {
+		t.Errorf("the contexts are %q", names)
+	}
+	if found := l.do(Request{Kind: GetVersion, Subject: "a", Version: Latest}); found.Err == nil {
+		t.Errorf("the subject a has a version of %s", found.Version.Subject)
+	}
+}
+
 // team may do everything with the subjects whose name or context starts with its own.
 type team string
 

@@ -247,7 +247,7 @@ func (d *decision) listContexts() *Error {
 			names = append(names, declared.key.subject)
 		}
 	}
-	for used := range d.view.maxIDs.all() {
+	for used := range d.view.usedContexts() {
 		for version := range d.view.withPrefix(joinSubject(used.context, "")) {
 			if used.context == defaultContext || d.allows(Describe, version.Subject) {
 				names = append(names, used.context)
