@@ -10,7 +10,7 @@ import (
 )
 
 // bytesValue converts the value of a bytes or a fixed. In a string, each character stands for one byte.
-func bytesValue(n *node, v *jsontree.Value, at *walk.Path) ([]byte, *mismatch) {
+func bytesValue(n *node, v *jsontree.Value, inDefault bool, at *walk.Path) ([]byte, *mismatch) {
 	if v.Is(jsontree.Number) {
 		return n.decimalBytes(n.logical.parseDecimal(v.Text), v, at)
 	}
@@ -21,6 +21,8 @@ func bytesValue(n *node, v *jsontree.Value, at *walk.Path) ([]byte, *mismatch) {
 		} else if printableASCII(v.Text) {
 			return nil, notUUID(v, at)
 		}
+	case inDefault && v.Text != "" && !strings.ContainsAny(v.Text, "0123456789"):
+		// Tools write the default 1.00 as "d", and every consumer reads it so. People write "0" or "" for zero.
 	case name == "decimal" && readsAsText(v.Text):
 		return nil, mismatchf(at, "write the decimal %s as a number, without quotes", v)
 	case name == opaque && readsAsText(v.Text):

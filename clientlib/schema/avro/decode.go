@@ -1,10 +1,12 @@
 package avro
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -41,7 +43,8 @@ type decoder struct {
 	printing  bool
 	out       []byte
 	maxOutput int
-	failedIn  string // the path of the field that caused the error
+	trials    walk.Budget // of looksWrapped
+	failedIn  string      // the path of the field that caused the error
 }
 
 func (d *decoder) run(root *node) error {
@@ -137,7 +140,7 @@ func (d *decoder) value(n *node, depth int) {
 		}
 	case kindUnion:
 		if i, ok := d.choice(n, len(n.branches)); ok {
-			d.value(n.branches[i], depth)
+			d.branch(n, n.branches[i], depth)
 		}
 	case kindArray:
 		d.blocks(n, "[", "]", depth+1)
@@ -146,6 +149,37 @@ func (d *decoder) value(n *node, depth int) {
 	default:
 		d.record(n, depth+1)
 	}
+}
+
+// branch prints the value of a union. It wraps the value only if the encoder would take it for a wrapped one.
+func (d *decoder) branch(union, n *node, depth int) {
+	start := len(d.out)
+	if d.value(n, depth); d.printing && d.Err == nil && d.looksWrapped(union, d.out[start:]) {
+		opening := jsontree.AppendKey([]byte("{"), n.String())
+		d.out = append(slices.Insert(d.out, start, opening...), '}')
+	}
+}
+
+// looksWrapped reports whether printed text is an object whose only key names a branch that accepts its value.
+func (d *decoder) looksWrapped(union *node, text []byte) bool {
+	rest, isObject := bytes.CutPrefix(text, []byte(`{"`))
+	if !isObject {
+		return false
+	}
+	key, _, _ := bytes.Cut(rest, []byte(`"`))
+	named := union.branchesNamed(string(key))
+	if d.Spend(len(union.branches) / 16); len(named) == 0 || !d.Spend(len(text)/64) {
+		return false
+	}
+	v, err := jsontree.Parse(text, false)
+	if err != nil || len(v.Children) != 1 {
+		return false
+	}
+	trial := encoder{Budget: d.trials}
+	defer func() { d.trials = trial.Budget }()
+	return slices.ContainsFunc(named, func(i int) bool {
+		return trial.value(union.branches[i], v.Children[0], nil) == nil
+	})
 }
 
 func (d *decoder) record(n *node, depth int) {

@@ -53,7 +53,8 @@ func (m *mismatch) Error() string {
 type encoder struct {
 	walk.Budget
 	out []byte
-	// inDefault is set inside a default value, where the specification selects the first branch that fits.
+	// inDefault is set inside a default value, where the specification selects the first branch that fits, and
+	// allows only a string for bytes.
 	inDefault bool
 }
 
@@ -91,7 +92,7 @@ func (e *encoder) value(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
 		}
 		e.string(v.Text)
 	case kindBytes, kindFixed:
-		data, failure := bytesValue(n, v, at)
+		data, failure := bytesValue(n, v, e.inDefault, at)
 		if n.kind == kindBytes {
 			e.long(int64(len(data)))
 		}

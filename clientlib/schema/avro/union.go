@@ -14,6 +14,9 @@ type reading struct {
 	loss    int
 }
 
+// wrappedLoss ranks Avro's own JSON encoding first. Otherwise a union with a map would have no way to name a branch.
+const wrappedLoss = -1
+
 // union encodes the reading that fits best. It rejects a value that fits equally well with two meanings.
 func (e *encoder) union(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
 	var best, rival *reading
@@ -60,7 +63,7 @@ func (e *encoder) readings(n *node, v *jsontree.Value) (readings []reading) {
 	e.Spend(len(n.branches) / 16)
 	if v.Is(jsontree.Object) && len(v.Children) == 1 && !e.inDefault {
 		for _, branch := range n.branchesNamed(v.Children[0].Key) {
-			readings = append(readings, reading{branch: branch, wrapped: true})
+			readings = append(readings, reading{branch: branch, wrapped: true, loss: wrappedLoss})
 		}
 	}
 	for i, branch := range n.branches {

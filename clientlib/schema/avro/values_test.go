@@ -129,7 +129,8 @@ func TestUnionsAndObjects(t *testing.T) {
 		{twins, `{"f":1}`, `fits both record a.S and record b.S; write {"a.S": VALUE}`},
 		{twins, `{"S":{"f":1}}`, `fits both record a.S and record b.S`},
 		{`[` + named("S") + `,{"type":"map","values":"int"}]`, `{"f":1}`, `fits both record S and map`},
-		{`["string",` + stringMap + `]`, `{"string":"a"}`, `fits both string and map`},
+		{`["string",` + stringMap + `]`, `{"string":"a"}`, "\x00\x02a"},
+		{`["int","long",{"type":"map","values":"long"}]`, `{"long":1}`, "\x02\x02"},
 		{`["string",` + stringMap + `]`, `{"map":{"string":"a"}}`, "\x02\x02\x0cstring\x02a\x00"},
 		{`["int",` + logical("long", "timestamp-millis") + `]`, `1`, `fits both int and long (timestamp-millis)`},
 		{`["string",` + fixed(1, "") + `]`, `"a"`, `fits both string and fixed F`},
@@ -137,6 +138,9 @@ func TestUnionsAndObjects(t *testing.T) {
 			`field "f": an object fits both`},
 		{withType(twins + `,"default":{}`), `{}`, "\x00\x00"},
 		{withType(money + `,"default":"0"`), `{}`, `its default is unusable: write the decimal "0" as a number`},
+		{withType(money + `,"default":""`), `{}`, `its default is unusable`},
+		{withType(money + `,"default":"d"`), `{}`, "\x02d"},
+		{withType(`[` + money + `,"null"],"default":"N "`), `{}`, "\x00\x04N "},
 		{withType(`"int"`), `{"f":1,"f":2}`, `the key "f" appears twice`},
 		{stringMap, `{"a":"x","\u0061":"y"}`, `the key "a" appears twice`},
 		{`"string"`, `"\ud83d\ude00\\ud800"`, "\x14😀\\ud800"},
@@ -146,6 +150,27 @@ func TestUnionsAndObjects(t *testing.T) {
 		payload, err := format.Must(t, c[0]).Encode([]byte(c[1]), nil)
 		if err == nil && string(payload) != c[2] || err != nil && !strings.Contains(err.Error(), c[2]) {
 			t.Errorf("%s with %s: got %q, %v, want %q", c[0], c[1], payload, err, c[2])
+		}
+	}
+}
+
+func TestADecodedUnionKeepsItsBranch(t *testing.T) {
+	const stringMap = `{"type":"map","values":"string"}`
+	const odd = `{"type":"record","name":"a.R","fields":[{"name":"int","type":"int"}]}`
+	for _, c := range [][2]string{
+		{`["string",` + stringMap + `]`, `"a"`},
+		{`["string",` + stringMap + `]`, `{"key":"a"}`},
+		{`["string",` + stringMap + `]`, `{"map":"a"}`},
+		{`["string",` + stringMap + `]`, `{"string":"a","z":"b"}`},
+		{`["string",` + stringMap + `]`, `{"map":{"string":"a"}}`},
+		{`["null",{"type":"map","values":["null","int"]}]`, `{"map":{"null":null}}`},
+		{`["null",` + odd + `]`, `{"int":1}`},
+		{`["int",` + odd + `]`, `{"a.R":{"int":1}}`},
+	} {
+		s := format.Must(t, c[0])
+		payload, err := s.Encode([]byte(c[1]), nil)
+		if got, _ := s.Decode(payload, nil); string(got) != c[1] {
+			t.Errorf("%s with %s: got %s, %v", c[0], c[1], got, err)
 		}
 	}
 }
