@@ -29,21 +29,38 @@ func evidence(img *image.Image, now time.Time) state.Evidence {
 	return e
 }
 
-// checkStoreOwner asks whether the object store has a later history than the metadata, or a clone. After a restore
+// checkStoreOwner finds out whether the object store has a later history than the metadata, or a clone. After a restore
 // from disk snapshots, that is the only evidence until the operator claims the store.
 func (s *Store) checkStoreOwner(ctx context.Context) {
+	const pollInterval = 20 * time.Millisecond
 	if s.node.Image().TierStore().ID.IsZero() {
 		return
 	}
+	for !s.askStoreOwner(ctx) && s.firstOwnerCheckPending() && sleep(ctx, pollInterval) {
+	}
+}
+
+// firstOwnerCheckPending reports whether the brokers may not have read the store since this node started. They commit
+// a new token once they have found the store to be theirs.
+func (s *Store) firstOwnerCheckPending() bool {
+	token := s.node.ReadyToken()
+	return !token.IsZero() && s.node.Image().TierStore().Newest() == token &&
+		time.Since(s.started) < s.ownerCheckTimeout
+}
+
+// askStoreOwner updates storeConflict. It returns true if the brokers report a conflict or cannot use the store.
+func (s *Store) askStoreOwner(ctx context.Context) (unowned bool) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	status, err := s.reads.Admin().BrokerTierStatus(ctx, s.nodeID, s.cfg.Topic)
 	if err == nil && !status.Conflict && status.Coordinator >= 0 && status.Coordinator != s.nodeID {
 		status, err = s.reads.Admin().BrokerTierStatus(ctx, status.Coordinator, s.cfg.Topic)
 	}
-	if err == nil {
-		s.storeConflict.Store(status.Conflict)
+	if err != nil {
+		return false
 	}
+	s.storeConflict.Store(status.Conflict)
+	return status.Conflict || status.StoreError != "" || status.URL == ""
 }
 
 // recordAssigned stores a summary of the assigned IDs in the cluster's metadata, which outlasts a loss of the topic.

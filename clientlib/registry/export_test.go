@@ -17,6 +17,7 @@ func NewTestStore(t testing.TB, node *runtime.Node, door runtime.Door, log *slog
 		t.Fatal(err)
 	}
 	store.catchUpTimeout, store.writeTimeout = 2*time.Minute, 2*time.Minute
+	store.ownerCheckTimeout = 2 * time.Minute
 	t.Cleanup(store.Close)
 	return store
 }

@@ -35,6 +35,9 @@ type Store struct {
 	reads, polls, writes *clientlib.Client
 
 	catchUpTimeout, writeTimeout time.Duration
+	ownerCheckTimeout            time.Duration // counts from started
+
+	started time.Time
 
 	view      atomic.Pointer[state.View]
 	loaded    atomic.Bool   // the store has reached the end of the topic at least once
@@ -68,8 +71,9 @@ func NewStore(node *runtime.Node, log *slog.Logger) (*Store, error) {
 
 func newStore(node *runtime.Node, door runtime.Door, cfg config.Registry, log *slog.Logger) (*Store, error) {
 	s := &Store{node: node, nodeID: door.NodeID, cfg: cfg, log: log, formats: newFormatCache(),
-		catchUpTimeout: 5 * time.Second, writeTimeout: 10 * time.Second,
-		wake: make(chan struct{}, 1), writing: fair.NewSlots(1), recording: make(chan struct{}, 1),
+		catchUpTimeout: 5 * time.Second, writeTimeout: 10 * time.Second, ownerCheckTimeout: 5 * time.Second,
+		started: time.Now(),
+		wake:    make(chan struct{}, 1), writing: fair.NewSlots(1), recording: make(chan struct{}, 1),
 		progress: make(chan struct{})}
 	for _, client := range []**clientlib.Client{&s.reads, &s.polls, &s.writes} {
 		var err error

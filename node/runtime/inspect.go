@@ -9,6 +9,7 @@ import (
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/core/record"
 	"odradek/net/tcp"
 	"odradek/node/runtime/objects"
 )
@@ -113,6 +114,9 @@ func (n *Node) inspect() {
 
 // Image returns the published metadata.
 func (n *Node) Image() *image.Image { return n.image.Load() }
+
+// ReadyToken returns the object store's latest owner token at the time when the node became ready.
+func (n *Node) ReadyToken() record.UUID { return n.token }
 
 // Connections returns how many connections are open, by the name of their listener.
 func (n *Node) Connections() map[string]int { return n.server.Connections() }
