@@ -161,6 +161,26 @@ func TestLookupsOutlastAnOutage(t *testing.T) {
 	}, odradektest.Nodes(2))
 }
 
+func TestKnownIDsWaitOnlyOnceInAnOutage(t *testing.T) {
+	inMemory(t, func(t *testing.T, k *odradektest.Broker, a api) {
+		placeTopic(t, k, 2)
+		a.run(registerInt)
+		k.Kill(2)
+		a.run(`GET /schemas/ids/1/schema?subject=other => "int"`)
+		before := time.Now() // the clock is simulated
+		for _, query := range []string{"", "?subject=a", "?subject=other"} {
+			a.run(`GET /schemas/ids/1/schema` + query + ` => "int"`)
+		}
+		if waited := time.Since(before); waited > time.Second {
+			t.Errorf("known IDs took %v", waited)
+		}
+		a.run(`GET /schemas/ids/2?subject=other => 50002 *no leader*`)
+		k.Start(2)
+		a.run(`POST /subjects/:.x:other/versions {"schema":'"long"'} => {"id":1,*
+			GET /schemas/ids/1/schema?subject=other => "long"`)
+	}, odradektest.Nodes(2))
+}
+
 // An unclean election has the same effect on the topic as a restore from an old backup.
 func TestLostRecordsAreForgottenButTheirIDsAreNotReused(t *testing.T) {
 	for _, regrown := range []int{0, 1, 3} { // the new log is shorter than the old one, as long, or longer

@@ -22,7 +22,10 @@ import (
 	"odradek/node/runtime"
 )
 
-var errStopping = errors.New("the node is shutting down")
+var (
+	errStopping       = errors.New("the node is shutting down")
+	errCatchUpTimeout = errors.New("the catch-up timed out")
+)
 
 // Store is a broker's copy of the schemas topic. It opens no connection and starts no goroutine until it is used.
 type Store struct {
@@ -42,6 +45,7 @@ type Store struct {
 	view      atomic.Pointer[state.View]
 	loaded    atomic.Bool   // the store has reached the end of the topic at least once
 	conflicts atomic.Int64  // appends whose condition failed
+	inOutage  atomic.Bool   // a catch-up has timed out since the latest round that succeeded
 	wake      chan struct{} // signals that requested has increased
 	writing   *fair.Slots   // held while a request appends, so that this node's writes do not conflict
 	recording chan struct{} // held during recordAssigned
@@ -116,11 +120,14 @@ func (s *Store) Parsed(view *state.View, version *state.Version) (schema.Parsed,
 // call. Concurrent calls share one request to the partition's leader. It never creates the topic.
 func (s *Store) CatchUp(ctx context.Context) error {
 	ticket := s.requestRound()
-	ctx, cancel := context.WithTimeout(ctx, s.catchUpTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, s.catchUpTimeout, errCatchUpTimeout)
 	defer cancel()
 	for {
 		s.mu.Lock()
 		done, progress, failure := s.completed >= ticket, s.progress, s.failure
+		if !done && context.Cause(ctx) == errCatchUpTimeout {
+			s.inOutage.Store(true)
+		}
 		s.mu.Unlock()
 		switch {
 		case done:
@@ -182,6 +189,7 @@ func (s *Store) round() error {
 	defer s.mu.Unlock()
 	if s.failure = err; err == nil {
 		s.loaded.Store(true)
+		s.inOutage.Store(false)
 		close(s.progress)
 		s.completed, s.progress = tickets, make(chan struct{})
 	}

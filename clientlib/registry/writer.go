@@ -24,6 +24,13 @@ func (s *Store) execute(ctx context.Context, principal string, request state.Req
 	op := state.NewOperation(request, rand.Text())
 	formats := s.formats.as("user " + principal)
 	step := op.Start(s.View().For(formats, state.Evidence{})) // it only looks for an existing ID
+	if step.Action == state.CatchUp && request.Kind == state.GetByID && s.inOutage.Load() {
+		// The catch-up would only rule out that another context has the ID, and would time out like the previous one.
+		if known := op.Unavailable(s.viewFor(formats), "a catch-up timed out"); known.Response.Err == nil {
+			s.requestRound()
+			step = known
+		}
+	}
 	if step.Action == state.CatchUp {
 		step = s.catchUpFor(ctx, op, formats)
 	}
