@@ -82,4 +82,3 @@ require (
 )
 
 replace odradek => ../..
-

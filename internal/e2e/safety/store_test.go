@@ -211,7 +211,8 @@ var storeEvents = []struct {
 	claim   string // what tier claim prints
 }{
 	{"metadata restored", restoreMetadata, true, "orders-0: adopted offsets 4-"},
-	{"cluster restored", restoreCluster, true, "orders-0: adopted offsets 4-"},
+	// The leader's first audit may adopt offsets 4 and 5, which it also has locally, before the claim.
+	{"cluster restored", restoreCluster, true, "-15 from the store"},
 	{"clone", startClone, false, "another cluster still uses the store"},
 	{"changed URL", changeURL, false, "--allow-empty"},
 	{"not mounted", unmountStore, false, "--allow-empty"},
