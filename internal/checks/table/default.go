@@ -11,7 +11,7 @@ var defaultRows = []Check{
 		Command: race + "./disk/store ./net/tcp"},
 
 	{Name: "simulator", Features: features("simulator"), Load: Computes, Takes: minute,
-		Command: "scripts/sweep $ODRADEK 5"},
+		Command: "scripts/sweep $ODRADEK 10"},
 	{Name: "determinism", Features: features("simulator"), Load: Computes, Takes: 15 * second,
 		Command: "scripts/same-digest $ODRADEK --no-race"},
 	{Name: "mutations-apply", Features: features("mutation"), Takes: 5 * second,
