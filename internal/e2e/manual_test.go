@@ -112,6 +112,8 @@ func runInOwnNetwork(t *testing.T, dir, script string) {
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "bash", "-c", script)
 	cmd.Dir, cmd.Env = dir, []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "ODRADEK=" + mustBinary(t)}
+	// Ports are reserved in a temporary file. A local cluster outside the namespace must not take the default ones.
+	cmd.Env = append(cmd.Env, "TMPDIR="+dir)
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Setpgid:     true,
 		Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET,
