@@ -30,6 +30,7 @@ type stale struct {
 	recovered      bool           // it was found to be behind, and has caught up since
 	committed      record.Offset  // of that log, by its recovery point and the histories
 	founded        bool           // this process has written the first record of the log
+	hadPeers       bool           // its voter set has had another voter
 	older          bool           // another log directory shows that the log once went further
 	noHistory      bool           // the metadata directory listed no incarnations at the start
 	registered     []record.UUID  // incarnations of this controller that its log has registered
@@ -160,6 +161,14 @@ func (l *Log) startedBefore(p evidence.Point) bool {
 // it has abstained and caught up, it has all committed records, and the others were rightly replaced.
 func (l *Log) mayHaveForked(uncommitted evidence.Point) bool {
 	return l.stale.founded || !l.stale.recovered && l.startedBefore(uncommitted)
+}
+
+// leadsOwnCluster reports whether this process has founded a quorum, has committed records in it, and has always been
+// its only voter. Any other leader then belongs to another cluster, although its offsets and epochs may fit this log.
+func (l *Log) leadsOwnCluster() bool {
+	s := &l.stale
+	s.hadPeers = s.hadPeers || len(l.Quorum.VoterIDs()) > 1
+	return s.founded && !s.hadPeers && l.Quorum.Alone() && l.committedEnd() > 0
 }
 
 // stopForked stops this node for good: it has built on metadata that was out of date.

@@ -9,6 +9,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/env"
 	"odradek/core/errcode"
+	"odradek/core/evidence"
 	"odradek/core/quorum"
 	"odradek/core/record"
 	"odradek/core/stream"
@@ -57,7 +58,9 @@ func (l *Log) carryOutQuorum(f *quorum.Facts) {
 	} else if f.Cut {
 		l.truncate(f.To)
 	}
-	if f.Records != nil {
+	if alone := l.leadsOwnCluster(); f.Records != nil && alone {
+		l.stopForked(l.Quorum.LeaderID(), evidence.Point{End: l.Quorum.Ends.Log})
+	} else if f.Records != nil {
 		l.acceptMetadata(f.Records)
 	}
 	if f.Empty != nil {
