@@ -65,6 +65,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 40004369, "a replica is out of sync while the leader's tombstones expire"},
 		{scenario.Operator, 41006475, "a log directory is restored while a replica is being moved into it"},
 		{scenario.Tier, 40008277, "a restarted leader has a marker that it cannot commit with too few replicas"},
+		{scenario.Operator, 41007623, "a wiped controller founds a cluster whose epochs fit the real log"},
+		{scenario.Operator, 41007646, "a throttled replica joins the ISR between two rounds of its cleaner"},
 		{scenario.Tier, 327, "a node waits for an empty disk while the only other replica is a restored one"},
 		{scenario.Tier, 30000452, "retention empties an idle backed-up topic after an upload has failed"},
 		{scenario.Groups, 10000883, "a new coordinator reads its log before the disk has created the partition"},

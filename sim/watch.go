@@ -139,6 +139,8 @@ func checkCleaned(n *cluster.Node) {
 	for t := range p.View.Image.Topics() {
 		for i := 0; i < len(t.Partitions) && (t.Name == workload.KeptTopic || config.InternalTopic(t.Name)); i++ {
 			s, here := p.Core.Look(stream.ID{Topic: t.ID, Partition: int32(i)})
+			// A replica that is catching up syncs rarely, and compaction must wait for its markers to be durable.
+			here = here && slices.Contains(t.Partitions[i].Isr, n.Self())
 			if here && s.Dirty > 500_000 && s.HighWatermark == s.LogEnd && !s.Failed && !s.Damaged && !s.Uncleanable {
 				dirty = fmt.Sprintf("%s-%d", t.Name, i)
 			}
