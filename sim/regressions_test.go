@@ -67,6 +67,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 40008277, "a restarted leader has a marker that it cannot commit with too few replicas"},
 		{scenario.Operator, 41007623, "a wiped controller founds a cluster whose epochs fit the real log"},
 		{scenario.Operator, 41007646, "a throttled replica joins the ISR between two rounds of its cleaner"},
+		{scenario.Tier, 40011091, "the trimmed copy of an object is lost before the original is purged"},
 		{scenario.Tier, 327, "a node waits for an empty disk while the only other replica is a restored one"},
 		{scenario.Tier, 30000452, "retention empties an idle backed-up topic after an upload has failed"},
 		{scenario.Groups, 10000883, "a new coordinator reads its log before the disk has created the partition"},

@@ -67,6 +67,9 @@ func (t *task) purge() error {
 
 // lists reports whether the current manifest has a segment object. An audit that rebuilds a lost manifest cannot know
 // the pending deletions of the earlier ones, and may have entered such an object in place of a lost one.
+//
+// It also reports true if the object may have tiered offsets that are lost, because their replacement is. An audit then
+// finds it as an unknown object, and either enters it again or shows that it is dispensable.
 func (t *task) lists(name object.Name) (bool, error) {
 	offset := max(record.Offset(name.Number), t.job.Pointer.LogStart)
 	if name.Kind != object.KindSegment || offset >= t.job.Pointer.End {
@@ -76,6 +79,9 @@ func (t *task) lists(name object.Name) (bool, error) {
 	index, err := t.index()
 	if err == nil {
 		entry, err = index.Find(t.ctx, offset)
+	}
+	if index != nil && t.job.Pointer.Tiered && index.Intact(object.Range{From: offset, To: offset + 1}) != nil {
+		return true, nil
 	}
 	if object.IsMissing(err) {
 		return false, nil
