@@ -63,7 +63,7 @@ func TestHostile(t *testing.T) {
 		}
 	}
 	serves()
-	before := n.memory()
+	before := n.resident("RssAnon:")
 	closed := func() int { return strings.Count(n.Said(), "connection closed") }
 	lines := 0
 	for name, said := range hostile() {
@@ -84,7 +84,7 @@ func TestHostile(t *testing.T) {
 			t.Fatalf("%s: %d lines in the log after %d connections", name, got, lines)
 		}
 	}
-	if grown := n.memory() - before; grown > 10<<20 {
+	if grown := n.resident("RssAnon:") - before; grown > 10<<20 {
 		t.Errorf("%d bytes more are resident", grown)
 	}
 }

@@ -105,18 +105,22 @@ func (n *node) stop() {
 }
 
 // memory returns the resident set of the process in bytes.
-func (n *node) memory() int64 {
+func (n *node) memory() int64 { return n.resident("VmRSS:") }
+
+// resident returns a size from the process's status. "RssAnon:" leaves out the pages of the executable, which the node
+// unmaps after its start and maps again as it runs new code.
+func (n *node) resident(field string) int64 {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.PID()))
 	if err != nil {
 		n.t.Fatal(err)
 	}
 	for s := bufio.NewScanner(bytes.NewReader(text)); s.Scan(); {
-		if rest, ok := strings.CutPrefix(s.Text(), "VmRSS:"); ok {
+		if rest, ok := strings.CutPrefix(s.Text(), field); ok {
 			var kb int64
 			fmt.Sscan(rest, &kb)
 			return kb << 10
 		}
 	}
-	n.t.Fatal("no VmRSS")
+	n.t.Fatal("no " + field)
 	return 0
 }
