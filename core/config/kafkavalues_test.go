@@ -82,7 +82,8 @@ func covers(names map[string]bool, key string) (found bool) {
 	return found
 }
 
-// Each value that Apache Kafka takes is taken, each that it refuses is refused, and what is taken is read in the same way; where not, kafka-values.md says why.
+// Each value that Apache Kafka takes is taken, each that it refuses is refused, and what is taken
+// is read in the same way; where not, kafka-values.md says why.
 func TestValuesAreKafkas(t *testing.T) {
 	topics, err := ParseNode(alone)
 	if err != nil {

@@ -153,7 +153,8 @@ configuration and recommended alerts, see [Monitoring](../operations/monitoring.
   U+FFFD itself are escaped in the same way, so different names always have different series.
 - The metrics of [tiered storage and backup](../operations/tiered-storage.md#monitoring) appear only on a broker with
   ´tier.url´.
-- A broker that serves the schema registry has [more metrics](../operations/schema-registry.md#metrics).
+- A broker that serves the schema registry has [more metrics](../operations/schema-registry.md#metrics), and so do
+  [schema validation](../operations/schema-validation.md) and the [HTTP API](../develop/http-api.md).
 - The node also exports the standard ´go_´ and ´process_´ metrics of the Prometheus Go client.
 
 To update this page, run ´scripts/generate´.

@@ -39,8 +39,8 @@ func Verify() Command {
 	var o clientlib.VerifyOptions
 	cmd.Flags().BoolVar(&o.ReadData, "read-data", false, "also download all objects, and verify their content")
 	cmd.Flags().BoolVar(&o.DeleteUnknown, "delete-unknown", false,
-		"delete the objects that tier claim has kept and the expired restore point that cluster health names, although "+
-			"they may have the only copy of some records")
+		"delete the objects that tier claim has kept and the expired restore point that cluster health names, "+
+			"although they may have the only copy of some records")
 	return Command{Command: cmd, Action: func(ctx context.Context, s *Session, names []string) error {
 		topics, err := s.Client.Admin().Topics(ctx, names...)
 		if err != nil {

@@ -94,7 +94,7 @@ func (p packedRanges) have(b batchID) bool {
 // pointHas reports whether a point that has not expired has a batch in its packs. With intact, the point object
 // must be readable too.
 func (c *Copies) pointHas(b batchID, intact bool) bool {
-	for number, ranges := range c.inPacks { // any order
+	for number, ranges := range c.inPacks { // any order: the result is a disjunction
 		if ranges.have(b) && !(intact && c.removed[c.Root().PointKey(number)]) {
 			return true
 		}

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// rule explains lines that only one of the brokers makes a tool print, in the commands of the script that name it. ../differ/README.md has a section for each.
+// rule explains lines that only one of the brokers makes a tool print, in the commands of the script that name it.
+// ../differ/README.md has a section for each.
 type rule struct {
 	name        string
 	kafka, ours []rewrite           // give the lines that only one has a common form
