@@ -47,6 +47,8 @@ type coordinator struct {
 
 	expiry expiry
 	check  expiryCheck
+	// keylessUpTo is the latest point that may expire although its key is not configured.
+	keylessUpTo int64
 }
 
 func (h *Host) wake(ms int64) { h.After(env.Key(env.TimerBackup, timerCoordinator), max(ms, 1)) }

@@ -24,6 +24,7 @@ type expiryCheck struct {
 
 	kept    stream.ID   // whose unreadable object has stopped the check
 	givenUp []stream.ID // the partitions that the operator does not want to restore from point
+	keyless bool        // point has stopped the check, because its key is not configured
 }
 
 // horizon returns the number below which points have expired.
@@ -41,7 +42,7 @@ func (h *Host) checkExpired(b *tier.Backup) {
 	case x.job != 0:
 	case b.Oldest == 0 || x.point >= horizon:
 		h.remote.Resolve(contract.TierCheckExpiry)
-		x.kept = stream.ID{}
+		x.kept, x.keyless = stream.ID{}, false
 	case h.NowMs() < x.nextAt:
 		h.After(env.Key(env.TimerBackup, timerCheck), x.nextAt-h.NowMs())
 	case h.Committed.Borrows(): // nothing expires meanwhile
@@ -52,8 +53,17 @@ func (h *Host) checkExpired(b *tier.Backup) {
 		// but never where it has failed or begins: a corrupt object would pass once it has caused a backlog.
 		keepsUp := horizon-x.point <= max(cfg.BackupRetentionMs/cfg.BackupIntervalMs/4, minBacklog)
 		x.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierCheckExpiry, Backup: b, Image: h.Committed,
-			Point: x.point, Excess: x.cut, Purged: horizon, Streams: x.givenUp, All: keepsUp || !x.passed})
+			Point: x.point, Excess: x.cut, Purged: horizon, Streams: h.coordinator.released(),
+			All: keepsUp || !x.passed})
 	}
+}
+
+// released returns what the next check skips. The zero ID stands for the points whose key is not configured.
+func (c *coordinator) released() []stream.ID {
+	if c.check.point <= c.keylessUpTo {
+		return append(slices.Clone(c.check.givenUp), stream.ID{})
+	}
+	return c.check.givenUp
 }
 
 func (h *Host) onExpiryChecked(done *contract.TierDone) {
@@ -62,6 +72,7 @@ func (h *Host) onExpiryChecked(done *contract.TierDone) {
 	case done.Failure != contract.TierOK:
 		x.nextAt = h.NowMs() + min(cfg.BackoffMs<<min(x.failures, 20), cfg.BackoffMaxMs)
 		x.job, x.kept, x.failures, x.passed = 0, done.Stream, x.failures+1, false
+		x.keyless = done.UnknownKey && done.Stream == stream.ID{}
 	case done.Point == x.point:
 		*x = expiryCheck{point: x.point, cut: done.Count, givenUp: x.givenUp, passed: true}
 	default:
@@ -69,9 +80,13 @@ func (h *Host) onExpiryChecked(done *contract.TierDone) {
 	}
 }
 
-// giveUpRecords takes a verification with --delete-unknown. It applies only to the point that has been reported.
+// giveUpRecords takes a verification with --delete-unknown. It applies only to the point that has been reported. A
+// missing key is an exception: it concerns all topics and many points, and one consent releases them all.
 func (h *Host) giveUpRecords(req *tiermsg.ManageTierRequest) {
 	x := &h.coordinator.check
+	if x.keyless && req.AllTopics {
+		h.coordinator.keylessUpTo, x.failures, x.nextAt, h.changed = h.Committed.Backup().Number, 0, 0, true
+	}
 	if x.kept == (stream.ID{}) {
 		return
 	}

@@ -104,7 +104,8 @@ const (
 	TierTrim
 	// TierCheckExpiry checks some of the points from Point up to Purged, beginning at the cut with the index Excess.
 	// The records of tiered partitions that a point has in packs, and its successor does not, must be in readable
-	// objects of Image's pointers. It reads their footers or, with All, their content. It skips Streams in Point.
+	// objects of Image's pointers. It reads their footers or, with All, their content. It skips Streams in Point,
+	// and points without a configured key if Streams has the zero ID.
 	// Result: Point and Count, the point and the cut at which to continue. A failure names its partition in Stream.
 	TierCheckExpiry
 )

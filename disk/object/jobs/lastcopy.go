@@ -56,7 +56,11 @@ func (x *expiryCheck) enough() bool {
 // checkCuts advances the position within one point, or to the next point.
 func (x *expiryCheck) checkCuts() error {
 	p, err := x.fetchPoint(x.done.Point)
-	if err != nil {
+	if object.IsUnknownKey(err) && x.keepsKeyless() {
+		return fmt.Errorf("restore point %d does not expire, because it may have the last copy of tiered records, and "+
+			"cannot be checked (%w); if the key is lost, run odradek tier verify --delete-unknown", x.done.Point, err)
+	}
+	if err = ignoreUnreadable(err); err != nil {
 		return err
 	}
 	successor := new(object.Point)
@@ -81,12 +85,28 @@ func (x *expiryCheck) checkCuts() error {
 	return err
 }
 
+// keepsKeyless reports whether a point must stay if its key is not configured. The point may be intact, and only its
+// cuts would tell which segment objects replace its packs.
+func (x *expiryCheck) keepsKeyless() bool {
+	if slices.Contains(x.job.Streams, stream.ID{}) {
+		return false
+	}
+	for topic := range x.job.Image.Topics() {
+		for i := range topic.Partitions {
+			if pointer := x.job.Image.TierPointer(topic.ID, int32(i)); pointer.Tiered && !pointer.Empty() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // fetchPoint avoids the cache, which would hide that a point is lost. A point that cannot be read has no cuts.
 func (x *expiryCheck) fetchPoint(number int64) (*object.Point, error) {
 	x.objects++
 	p, _, err := object.Fetch[object.Point](x.ctx, x.bucket, x.root.PointKey(number))
 	if err != nil {
-		return new(object.Point), ignoreUnreadable(err)
+		return new(object.Point), err
 	}
 	return p, nil
 }
@@ -95,6 +115,7 @@ func (x *expiryCheck) successorOf(number int64) (p *object.Point, err error) {
 	p, last := new(object.Point), min(number+successorTries, x.job.Backup.Newest.Number)
 	for n := number + 1; err == nil && p.Number == 0 && n <= last; n++ {
 		p, err = x.fetchPoint(n)
+		err = ignoreUnreadable(err)
 	}
 	return p, err
 }

@@ -118,6 +118,33 @@ func TestEachKeptPointNeedsItsOwnConsent(t *testing.T) {
 	}
 }
 
+func TestPointWithoutItsKey(t *testing.T) {
+	for name, end := range map[string]func(l *testLog) *contract.TierDone{
+		"key added": func(l *testLog) *contract.TierDone {
+			l.runner.Keys = object.Keyring{{2}, {1}}
+			l.restart()
+			return l.expireAll(false)
+		},
+		"records deleted": func(l *testLog) *contract.TierDone { l.pointer.LogStart = 10; return l.expireAll(false) },
+		"topic deleted":   func(l *testLog) *contract.TierDone { return l.expireAll(true) },
+		"given up":        func(l *testLog) *contract.TierDone { return l.expireAll(false, stream.ID{}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := uploadedAfterPoints(t)
+			l.runner.Keys = object.Keyring{{2}}
+			l.restart()
+			done := l.expireAll(false, l.id)
+			if len(l.keys("/point")) != 4 || !done.UnknownKey || done.Stream != (stream.ID{}) ||
+				!strings.Contains(done.Reason, "restore point 1 does not expire") {
+				t.Fatalf("%v remain, want four points; the job returns %+v", l.keys("/point"), done)
+			}
+			if done := end(l); len(l.keys("/point")) != 1 {
+				t.Errorf("in the end, %v remain, want only point 4: %s", l.keys("/point"), done.Reason)
+			}
+		})
+	}
+}
+
 // TestExpiryWithoutLoss also fails each request of the job in turn.
 func TestExpiryWithoutLoss(t *testing.T) {
 	l := uploadedAfterPoints(t)

@@ -56,14 +56,6 @@ func (t *task) writePoint() error {
 		t.markFork, t.markDamage, t.checkToken, func() error { return t.save(t.root.PointKey(p.Number), p) })
 }
 
-// markFork records that the points since the newest one of this history belong to another.
-func (t *task) markFork() error {
-	if b := t.job.Backup; b.Forked() && b.Fork > b.Newest.Number {
-		return t.save(t.root.ForkKey(b.Newest.Number, b.Fork), &object.Fork{})
-	}
-	return nil
-}
-
 // markDamage lets a listing show that the point lacks records.
 func (t *task) markDamage() error {
 	if t.done.Count == 0 {

@@ -170,10 +170,17 @@ func TestForkedPoints(t *testing.T) {
 	restore(2)
 	take(2)
 	abandoned(3, 4, 5)
+	c.store.Remove(c.keys("fork")[0])
+	abandoned()
+	take(1) // replaces the marker
+	abandoned(3, 4, 5)
 	restore(4) // back to the first history
 	take(1)
-	abandoned(5, 6, 7)
-	if c.expirePoints(8); len(c.keys("fork")) > 0 || len(c.keys("point")) != 1 {
+	abandoned(5, 6, 7, 8)
+	c.store.Remove(c.keys("fork")[1])
+	take(20)
+	abandoned(5, 6, 7, 8)
+	if c.expirePoints(c.backup.Number); len(c.keys("fork")) > 0 || len(c.keys("point")) != 1 {
 		t.Errorf("the store has %v", c.keys(""))
 	}
 }

@@ -1,0 +1,68 @@
+package backup
+
+import (
+	"slices"
+	"testing"
+
+	"odradek/core/contract"
+	"odradek/core/image"
+	"odradek/core/stream"
+	"odradek/core/tier"
+	"odradek/core/tier/tiermsg"
+	"odradek/internal/parts"
+)
+
+// TestConsentReleasesOnlyWhatWasReported runs sequences of job results and consents, which begin at point 3.
+func TestConsentReleasesOnlyWhatWasReported(t *testing.T) {
+	type step func(h *Host)
+	id, keyless := parts.New(t).ID, stream.ID{}
+	result := func(done contract.TierDone) step { return func(h *Host) { h.onExpiryChecked(&done) } }
+	consent := func(topics ...string) step {
+		return func(h *Host) { h.giveUpRecords(&tiermsg.ManageTierRequest{Topics: topics, AllTopics: topics == nil}) }
+	}
+	lost := result(contract.TierDone{Failure: contract.TierUnavailable, Stream: id})
+	noKey := result(contract.TierDone{Failure: contract.TierUnavailable, UnknownKey: true})
+	outage := result(contract.TierDone{Failure: contract.TierUnavailable})
+	reach := func(point, cut int64) step { return result(contract.TierDone{Point: point, Count: cut}) }
+	for _, c := range []struct {
+		name  string
+		steps []step
+		want  []stream.ID
+	}{
+		{"nothing is reported", []step{consent()}, nil},
+		{"the consent precedes the report", []step{consent(), lost}, nil},
+		{"the store fails", []step{outage, consent()}, nil},
+		{"another topic", []step{lost, consent("b")}, nil},
+		{"the topic", []step{lost, consent("a")}, []stream.ID{id}},
+		{"all topics, twice", []step{lost, consent(), consent()}, []stream.ID{id}},
+		{"progress within the point", []step{lost, consent(), reach(3, 1)}, []stream.ID{id}},
+		{"an outage after the consent", []step{lost, consent(), outage}, []stream.ID{id}},
+		{"the next point", []step{lost, consent(), reach(4, 0), lost}, nil},
+		{"a repair before the consent", []step{lost, reach(3, 1), consent()}, nil},
+		{"a missing key and one topic", []step{noKey, consent("a")}, nil},
+		{"a missing key", []step{noKey, consent()}, []stream.ID{keyless}},
+		{"a missing key in the next points", []step{noKey, consent(), reach(9, 0)}, []stream.ID{keyless}},
+		{"a missing key in a point after the consent", []step{noKey, consent(), reach(10, 0), noKey}, nil},
+		{"the key is added before the consent", []step{noKey, reach(4, 0), consent()}, nil},
+	} {
+		h := New(parts.New(t).Env, nil, nil, nil)
+		withNewestPoint(t, h, 9)
+		h.coordinator.check.point = 3
+		for _, step := range c.steps {
+			step(h)
+		}
+		if got := h.coordinator.released(); !slices.Equal(got, c.want) {
+			t.Errorf("%s: the next check skips %v, want %v", c.name, got, c.want)
+		}
+	}
+}
+
+func withNewestPoint(t *testing.T, h *Host, number int64) {
+	t.Helper()
+	img, err := h.Committed.Replay([]image.Record{&image.BackupRecord{Backup: tier.Backup{Number: number, Oldest: 3}}},
+		image.At{Offset: 10})
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.Committed = img
+}
