@@ -45,11 +45,11 @@ func bytesValue(n *node, v *jsontree.Value, inDefault bool, at *walk.Path) ([]by
 	return data, nil
 }
 
-// readsAsText reports whether a person could have written a string as text, such as "12", "£5" or "n/a". Its
-// characters are also the bytes of an unrelated value.
+// readsAsText reports whether a person could have written a string as text, such as "12", "£5", "½" or "n/a".
+// Its characters are also the bytes of an unrelated value.
 func readsAsText(text string) bool {
 	control := func(r rune) bool { return unicode.IsControl(r) && r != '\t' && r != '\n' && r != '\r' }
-	return printableASCII(text) || strings.ContainsAny(text, "0123456789") && !strings.ContainsFunc(text, control)
+	return printableASCII(text) || strings.ContainsFunc(text, unicode.IsNumber) && !strings.ContainsFunc(text, control)
 }
 
 func printableASCII(text string) bool {

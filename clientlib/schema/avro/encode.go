@@ -87,7 +87,7 @@ func (e *encoder) value(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
 	case kindFloat, kindDouble:
 		return e.float(n, v, at)
 	case kindString:
-		if _, ok := parseUUID(v.Text); n.logical.name == "uuid" && !ok {
+		if _, ok := parseUUID(v.Text); n.logical.name == "uuid" && !ok && !e.inDefault {
 			return notUUID(v, at)
 		}
 		e.string(v.Text)

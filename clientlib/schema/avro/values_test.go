@@ -42,7 +42,7 @@ var jsonForms = []string{`null`, `true`, `12`, `-5`, `12.5`, `12.345`, `1e2`, `8
 	`"£5"`, `"true"`, `"NaN"`, `"n/a"`, `"1234"`, `"\u0004\u00d2"`, `"\u0000\u0000\u0004\u00d2"`,
 	`"\u007f\u00ff\u00ff\u00ff"`, `"\ud800"`, `"€"`, `"P1Y2M3DT4H5M"`, twelveRaw, `"0123456789abcdef"`, uuidText,
 	`"1970-01-03"`, `"1970-02-30"`, `"12:00:00"`, oneSecond, zoned, unzoned, withMilli, withMicro, withNano,
-	`"1970-01-01T00:00:00.0000000001Z"`, farFuture}
+	`"1970-01-01T00:00:00.0000000001Z"`, `"1970-01-01T00:00:00,0000000001Z"`, farFuture, `"½"`}
 
 // with returns accepted forms: those of a base, and pairs of an input and its decoded output.
 func with(base map[string]string, pairs ...string) map[string]string {
@@ -137,6 +137,7 @@ func TestUnionsAndObjects(t *testing.T) {
 		{`[` + withType(twins) + `,{"type":"map","values":{"type":"map","values":"int"}}]`, `{"f":{"f":1}}`,
 			`field "f": an object fits both`},
 		{withType(twins + `,"default":{}`), `{}`, "\x00\x00"},
+		{withType(logical("string", "uuid") + `,"default":""`), `{}`, "\x00"},
 		{withType(money + `,"default":"0"`), `{}`, `its default is unusable: write the decimal "0" as a number`},
 		{withType(money + `,"default":""`), `{}`, `its default is unusable`},
 		{withType(money + `,"default":"d"`), `{}`, "\x02d"},

@@ -20,9 +20,10 @@ import (
 func (s *parsed) Encode(text []byte, index []int) (payload []byte, err error) {
 	defer walk.Recover(&err)
 	descriptor, err := s.message(index)
-	if err == nil {
-		err = jsontree.Check(text, false)
+	if err != nil {
+		return nil, err
 	}
+	value, err := jsontree.ParseValue(text)
 	if err != nil {
 		return nil, err
 	}
@@ -30,7 +31,7 @@ func (s *parsed) Encode(text []byte, index []int) (payload []byte, err error) {
 	if err := (protojson.UnmarshalOptions{Resolver: s.types}).Unmarshal(text, message); err != nil {
 		return nil, nameField(err, text)
 	}
-	if err := checkClosedEnums(message); err != nil {
+	if err := cmp.Or(s.checkPrecision(descriptor, value), checkClosedEnums(message)); err != nil {
 		return nil, err
 	}
 	payload, err = proto.MarshalOptions{Deterministic: true}.Marshal(message)

@@ -1,6 +1,7 @@
 package protobuf
 
 import (
+	"strings"
 	"testing"
 
 	ft "odradek/clientlib/schema/internal/formattest"
@@ -30,6 +31,34 @@ func TestEveryFormKeepsItsMeaningOrIsRejected(t *testing.T) {
 		got, _ := s.Encode([]byte(`{"p":"1","m":{"3":"A","2":"B","1":1},"i":1.0}`), nil)
 		if string(got) != string(want) {
 			t.Fatalf("equal values have the bytes %x and %x", got, want)
+		}
+	}
+}
+
+// Each position of a number or a timestamp gets a value that fits, and one that the JSON mapping would change.
+func TestNoValueLosesItsPrecisionSilently(t *testing.T) {
+	s := format.Must(t, `package p; import "google/protobuf/timestamp.proto"; import "google/protobuf/wrappers.proto";
+		import "google/protobuf/struct.proto"; import "google/protobuf/any.proto";
+		message M { optional float small_f = 1; optional double d = 2; repeated float l = 3; map<string, float> m = 4;
+			optional M n = 5; optional google.protobuf.FloatValue w = 6; optional google.protobuf.DoubleValue x = 7;
+			optional google.protobuf.Struct s = 8; optional google.protobuf.Any a = 9;
+			optional group G = 10 { optional float f = 1; } repeated google.protobuf.Timestamp t = 11;
+			extensions 100; }
+		extend M { optional float e = 100; }`)
+	float, double := [2]string{"1e-30", "1e-60"}, [2]string{"1e-60", "-1e-400"}
+	timestamp := [2]string{`"1970-01-01T00:00:00.1Z"`, `"1970-01-01T00:00:00,0000000001Z"`}
+	for position, values := range map[string][2]string{
+		`"small_f":%s`: float, `"smallF":"%s"`: float, `"d":%s`: double, `"l":[0e-99,%s]`: float, `"m":{"k":%s}`: float,
+		`"n":{"n":{"d":%s}}`: double, `"w":%s`: float, `"x":%s`: double, `"s":{"k":["1e-400",{"k":%s}]}`: double,
+		`"a":{"@type":"x/p.M","smallF":%s}`:                       float,
+		`"a":{"@type":"x/google.protobuf.FloatValue","value":%s}`: float,
+		`"g":{"f":%s}`: float, `"[p.e]":%s`: float, `"t":[%s]`: timestamp, `"a":{},"n":null,"d":%s`: double,
+	} {
+		for i, value := range values {
+			text := "{" + strings.Replace(position, "%s", value, 1) + "}"
+			if _, err := s.Encode([]byte(text), nil); (err != nil) != (i == 1) {
+				t.Errorf("%s: got the error %v", text, err)
+			}
 		}
 	}
 }
