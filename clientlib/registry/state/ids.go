@@ -113,9 +113,15 @@ func (d *decision) skipLostIDs() int32 {
 	return floor
 }
 
-// requireImportableID keeps one user from using up the IDs of a context.
-func (d *decision) requireImportableID(context string) *Error {
-	if id := d.request.ID; id > max(maxTenantID, d.view.maxID(context)) && !d.administers() {
+// requireImportableID keeps one user from using up the IDs of a context, and from taking an ID that the lost schema of
+// another user may have had.
+func (d *decision) requireImportableID(context string, floor int32) *Error {
+	switch id := d.request.ID; {
+	case d.administers():
+	case id <= floor:
+		return Errorf(Forbidden, "ID %d may belong to a schema that the registry has lost; import as a user with "+
+			"ALTER_CONFIGS permission on the cluster.", id)
+	case id > max(maxTenantID, d.view.maxID(context)):
 		return Errorf(Forbidden, "Importing ID %d would leave too few IDs for other subjects; use an ID up to %d, or "+
 			"import as a user with ALTER_CONFIGS permission on the cluster.", id, maxTenantID)
 	}

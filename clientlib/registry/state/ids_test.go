@@ -102,6 +102,24 @@ func (n team) Allows(_ Permission, subject string) bool {
 
 func (team) Denial(Permission, string) string { return "denied" }
 
+func TestOnlyAnAdministratorImportsALostID(t *testing.T) {
+	for name, evidence := range map[string]Evidence{
+		"a recreated topic": {Assigned: []Assigned{{Sum: 9, Highest: 9}}}, "a restore": {Restore: "1"},
+	} {
+		l := newLog(Options{})
+		l.do(Request{Kind: SetMode, Subject: "a", Mode: modeImport})
+		request := registration("a", "w")
+		request.ID, request.Access = 9, team("a")
+		if response, _ := l.doWith(evidence, request); response.Err == nil || response.Err.Code != Forbidden {
+			t.Errorf("after %s, a user who imports ID 9 gets the error %v", name, response.Err)
+		}
+		request.Access = nil
+		if response, _ := l.doWith(evidence, request); response.Err != nil {
+			t.Errorf("after %s, an administrator gets the error %v", name, response.Err)
+		}
+	}
+}
+
 // Each case uses as much as it can of something that all users share. Another user and an administrator still get some.
 func TestNoUserExhaustsTheRegistry(t *testing.T) {
 	for _, c := range []struct {

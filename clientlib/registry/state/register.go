@@ -31,7 +31,7 @@ func (d *decision) register() *Error {
 		version.Number = last(history).Number + 1
 	}
 	if floor := d.skipLostIDs(); d.view.effectiveMode(r.Subject) == modeImport {
-		err = d.assignImported(version, c)
+		err = d.assignImported(version, c, floor)
 	} else {
 		err = d.assignNew(version, c, floor)
 	}
@@ -86,7 +86,7 @@ func (d *decision) assignNew(version *Version, c *candidate, floor int32) *Error
 }
 
 // assignImported takes the ID, the number and the exact text of a new version from the request.
-func (d *decision) assignImported(version *Version, c *candidate) *Error {
+func (d *decision) assignImported(version *Version, c *candidate, floor int32) *Error {
 	r := &d.request
 	if r.ID <= 0 {
 		return Errorf(NotPermitted, "Subject '%s' is in IMPORT mode; send an id, or set the mode to READWRITE.",
@@ -106,7 +106,7 @@ func (d *decision) assignImported(version *Version, c *candidate) *Error {
 		version.shareSchema(owner)
 		return nil
 	}
-	if err := d.requireImportableID(version.context); err != nil {
+	if err := d.requireImportableID(version.context, floor); err != nil {
 		return err
 	}
 	version.Schema, version.ID = c.Schema, r.ID
