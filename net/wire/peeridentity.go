@@ -10,9 +10,9 @@ import (
 
 	"odradek/core/api"
 	"odradek/core/contract"
-	"odradek/core/controller"
 	"odradek/core/errcode"
 	"odradek/core/record"
+	"odradek/core/request"
 )
 
 // An address can pass to another node while DNS or the metadata still has it. A Peer therefore
@@ -119,15 +119,35 @@ func rejection(resp kmsg.Response) (code errcode.Code, telling bool) {
 			code = errcode.Code(t[0].Topics[0].Partitions[0].ErrorCode)
 		}
 	default:
-		o, ok := controller.Operations[api.Key(resp.Key())]
-		if !ok {
+		if !slices.Contains(decidedByController, api.Key(resp.Key())) {
 			return errcode.None, false
 		}
-		if code = o.FirstCode(resp); code == errcode.UnknownTopicID || code == errcode.UnknownTopicOrPartition {
+		if code = firstErrorCode(resp); code == errcode.UnknownTopicID || code == errcode.UnknownTopicOrPartition {
 			code = errcode.None // the active controller has decided so
 		}
 	}
 	return misdirected(code), true
+}
+
+// decidedByController lists the requests that only the active controller decides. It repeats the keys of
+// controller.Operations, so that the Go client, which uses this package, does not compile the controller.
+var decidedByController = []api.Key{api.CreateTopics, api.DeleteTopics, api.CreatePartitions, api.ElectLeaders,
+	api.AlterConfigs, api.IncrementalAlterConfigs, api.UpdateFeatures, api.CreateACLs, api.DeleteACLs,
+	api.AlterClientQuotas, api.AlterUserSCRAM, api.CreateDelegationToken, api.RenewDelegationToken,
+	api.ExpireDelegationToken, api.UnregisterController, api.UnregisterBroker, api.AlterReassignments,
+	api.ListPartitionReassignments, api.RestoreBackup, api.AddRaftVoter, api.RemoveRaftVoter, api.BrokerRegistration,
+	api.BrokerHeartbeat, api.ControllerRegistration, api.AlterPartition, api.AllocateProducerIDs,
+	api.AssignReplicasToDirs, api.AlterTier}
+
+// firstErrorCode returns the error code of the first part of a response.
+func firstErrorCode(resp kmsg.Response) (first errcode.Code) {
+	seen := false
+	request.VisitErrors(resp, func(code *int16, _ **string) {
+		if !seen {
+			first, seen = errcode.Code(*code), true
+		}
+	})
+	return first
 }
 
 // fetchRejection is rejection for a fetch, which counts only if it rejects every partition.

@@ -1,12 +1,15 @@
 package wire
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
+	"odradek/core/controller"
 	"odradek/core/errcode"
 	"odradek/core/prng"
 	"odradek/core/record"
@@ -111,5 +114,12 @@ func TestPeerLeavesNodeThatRejects(t *testing.T) {
 		if c.leaves && (left != 8 || reports != 1) || !c.leaves && left+reports > 0 {
 			t.Errorf("%+v: %d connections are left, with %d reports", c.resp, left, reports)
 		}
+	}
+}
+
+func TestPeerKnowsTheRequestsOfTheController(t *testing.T) {
+	got, want := slices.Sorted(slices.Values(decidedByController)), slices.Sorted(maps.Keys(controller.Operations))
+	if !slices.Equal(got, want) {
+		t.Errorf("decidedByController has %v, want %v", got, want)
 	}
 }
