@@ -86,7 +86,7 @@ func authorizeAlterConfigs(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response, Af
 			return e.Name, e.Value == nil
 		})
 		return malformed || times[configured{c.ResourceType, c.ResourceName}] > 1 ||
-			j.isOtherBroker(c.ResourceType, c.ResourceName) || j.mayConfigure(s, c.ResourceType, c.ResourceName)
+			j.mayConfigure(s, c.ResourceType, c.ResourceName)
 	})
 	req.Resources = kept
 	return nil, func(r kmsg.Response) {
@@ -138,7 +138,7 @@ func authorizeIncrementalAlterConfigs(j *Judge, s *Spec, r kmsg.Request) (kmsg.R
 			return e.Name, e.Value == nil && e.Op != kmsg.IncrementalAlterConfigOpDelete
 		})
 		return malformed || times[configured{c.ResourceType, c.ResourceName}] > 1 ||
-			j.isOtherBroker(c.ResourceType, c.ResourceName) || j.mayConfigure(s, c.ResourceType, c.ResourceName)
+			j.mayConfigure(s, c.ResourceType, c.ResourceName)
 	})
 	req.Resources = kept
 	return nil, func(r kmsg.Response) {
@@ -175,12 +175,6 @@ func configError(s *Spec, kind kmsg.ConfigResourceType) (int16, *string) {
 	code := needOf(s, kind).Code
 	message := refusal(code)
 	return int16(code), &message
-}
-
-// isOtherBroker reports whether a broker is asked to configure another broker. That error is
-// reported before a missing permission.
-func (j *Judge) isOtherBroker(kind kmsg.ConfigResourceType, name string) bool {
-	return !j.AtController && kind == kmsg.ConfigResourceTypeBroker && name != "" && name != j.Self
 }
 
 // configured is a resource whose configs a request changes. Naming it twice is an error.
