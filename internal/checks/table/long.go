@@ -146,6 +146,8 @@ func longKafkaRows() []Check {
 		withKafka("share-migration", "share-groups", minute, "scripts/e2e share-migration $ODRADEK directory -short"),
 		withKafka("beside-kafka", "migration", 3*minute, "scripts/e2e beside-kafka $ODRADEK 1"),
 		withKafka("voters-kafka", "quorum", 5*minute, "scripts/e2e voters-check $ODRADEK ours formats static"),
+		withKafka("voters-mixed", "quorum", 6*minute,
+			"scripts/e2e voters-check $ODRADEK kafka-first ours-first static-mix"),
 		withKafka("reassignment-kafka", "reassignment", 4*minute, "scripts/e2e moves $ODRADEK tool cruise kafka"),
 		{Name: "quotas", Features: features("quotas"), Needs: needs(kafka), Load: Alone, Takes: 4 * minute,
 			Command: "scripts/e2e quotas $ODRADEK rates"},

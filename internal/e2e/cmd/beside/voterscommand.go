@@ -69,7 +69,7 @@ func runScenario(ctx context.Context, env *harness.Env, binary, name string) (er
 	fmt.Println("==", name)
 	p := plan{binary: binary, dir: env.Dir, story: name, example: env.Tree("internal/packages/files/kubernetes.yaml")}
 	if name != "kubernetes" && name != "elections" && !strings.HasPrefix(name, "lost-") {
-		if p.classpath, err = env.Classpath(ctx, "-before"); err != nil {
+		if p.classpath, err = env.Classpath(ctx); err != nil {
 			return err
 		}
 	}

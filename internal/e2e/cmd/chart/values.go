@@ -61,7 +61,7 @@ func checkValues(ctx context.Context, h *helm, short bool) error {
 func (c *valueCase) check(ctx context.Context, h *helm) error {
 	flags := c.Flags
 	if c.Notes {
-		flags = []string{"--api-versions", "notes", "--show-only", notesTemplate}
+		flags = slices.Concat(flags, []string{"--api-versions", "notes", "--show-only", notesTemplate})
 	}
 	text, err := h.template(ctx, "prod", c.Values, flags...)
 	if c.Error != "" && (err == nil || !strings.Contains(err.Error(), c.Error)) {

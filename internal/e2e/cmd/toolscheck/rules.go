@@ -80,6 +80,7 @@ func rewritten(lines []string, all []rewrite) []string {
 var placed = []string{"broker.heartbeat.interval.ms", "broker.id", "broker.session.timeout.ms", "controller.quorum.fetch.timeout.ms",
 	"controller.listener.names", "controller.quorum.voters", "listener.security.protocol.map", "listeners", "log.dir", "log.dirs", "node.id",
 	"socket.connection.setup.timeout.ms", "socket.connection.setup.timeout.max.ms",
+	"follower.fetch.last.tiered.offset.enable",
 	"process.roles", "queued.max.request.bytes", "socket.receive.buffer.bytes", "socket.send.buffer.bytes", "super.users"}
 
 // brokerConfigs: keys that Kafka alone has, our own one, and those that are placed.
