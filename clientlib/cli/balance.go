@@ -10,6 +10,7 @@ import (
 
 	"odradek/clientlib/balance"
 	"odradek/clientlib/moves"
+	"odradek/internal/input/quantity"
 	"odradek/internal/input/textfile"
 )
 
@@ -17,7 +18,7 @@ import (
 const sampleMost = time.Hour
 
 func sampleFlag(cmd *cobra.Command, into *time.Duration) *cobra.Command {
-	cmd.Flags().DurationVar(into, "sample", 10*time.Second,
+	cmd.Flags().Var(quantity.DurationFlag(into, 10*time.Second), "sample",
 		"how long to measure partition throughput before planning; 0 skips the measurement")
 	return cmd
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/quantity"
 )
 
 // Commands returns all of them. extra are those of others that belong under odradek config.
@@ -52,7 +53,8 @@ func onCluster(cmd *cobra.Command, run func(ctx context.Context, s *session, arg
 		"comma-separated bootstrap brokers, as HOST:PORT; ODRADEK_BOOTSTRAP sets the default")
 	flags.StringArrayVarP(&f.settings, "set", "X", nil,
 		"client property as key=value (repeatable); -X help lists the keys")
-	flags.DurationVar(&f.timeout, "timeout", defaultTimeout, "time limit for each request, including retries")
+	flags.Var(quantity.DurationFlag(&f.timeout, defaultTimeout), "timeout",
+		"time limit for each request, including retries")
 	flags.StringVar(&f.password, "password-file", "",
 		"file that contains the password for sasl.username (default: prompt on the terminal)")
 	flags.StringVar(&f.profile, "profile", "", "connection profile to use (see odradek profile add)")

@@ -2,19 +2,15 @@ package cli
 
 import (
 	"context"
-	"math"
 	"strconv"
 	"strings"
 	"time"
 
 	"odradek/clientlib"
 	"odradek/clientlib/proto"
-	"odradek/clientlib/units"
 	"odradek/core/record"
+	"odradek/internal/input/quantity"
 )
-
-// timeLayouts are those that --from takes, in local time where no zone is said.
-var timeLayouts = []string{time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04", "2006-01-02"}
 
 // parseFrom reads where to begin.
 func parseFrom(text string, now time.Time) (start proto.Start, atEnd bool, err error) {
@@ -33,25 +29,10 @@ func parseFrom(text string, now time.Time) (start proto.Start, atEnd bool, err e
 		}
 		return proto.At(record.Offset(n)), false, nil
 	}
-	at := func(t time.Time) (proto.Start, bool, error) {
-		return proto.AtTime(record.UnixMillis(t.UnixMilli())), false, nil
-	}
-	if ms, ok := strings.CutPrefix(text, "@"); ok {
-		if n, err := strconv.ParseInt(ms, 10, 64); err == nil && n >= 0 {
-			return at(time.UnixMilli(n))
-		}
-	}
-	if ago, ok := strings.CutPrefix(text, "-"); ok {
-		if d, err := parseSpan(ago); err == nil {
-			return at(now.Add(-d))
-		} else if err := units.CheckDuration(text); err != nil {
-			return start, false, usagef("invalid --from %s: %w", given, err)
-		}
-	}
-	for _, layout := range timeLayouts {
-		if t, err := time.ParseInLocation(layout, text, time.Local); err == nil {
-			return at(t)
-		}
+	if at, _, err := quantity.ParseTime(text, now, time.Local); err == nil {
+		return proto.AtTime(record.UnixMillis(at.UnixMilli())), false, nil
+	} else if err := quantity.CheckDuration(text); err != nil {
+		return start, false, usagef("invalid --from %s: %w", given, err)
 	}
 	return start, false, usagef("invalid --from %s: expected earliest, latest, an offset, -N for the last N records, "+
 		"a time such as 2026-01-31T12:00 or @MILLISECONDS, or -10m for ten minutes ago", given)
@@ -61,21 +42,8 @@ func isStart(text string) bool { return among([]string{"earliest", "start", "beg
 
 func isEnd(text string) bool { return among([]string{"latest", "end"}, text) }
 
-// parseSpan reads how long something is: 90m and 1h30m as Go has it, and 7d or 2 weeks.
-func parseSpan(text string) (time.Duration, error) {
-	d, err := time.ParseDuration(text)
-	if err == nil {
-		return d, nil
-	}
-	if ms, wrong := strconv.ParseInt(units.Read("span.ms", text), 10, 64); wrong == nil && strings.TrimLeft(text, "0123456789") != "" &&
-		ms >= 0 && ms <= math.MaxInt64/int64(time.Millisecond) {
-		return time.Duration(ms) * time.Millisecond, nil
-	}
-	return 0, err
-}
-
 // looksLikeMillis is from where on an offset that no partition reaches is taken for a time in milliseconds, as Kafka's tools want them: September 2001.
-const looksLikeMillis = 1_000_000_000_000
+const looksLikeMillis = quantity.MinBareMillis
 
 // reached looks at a --from that is an offset which no partition has come to. A time in milliseconds it reads as such; of another one it says why nothing will come. ends are those of the
 // partitions with records; nil: not asked for yet.

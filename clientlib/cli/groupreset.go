@@ -2,9 +2,7 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"time"
 
@@ -12,7 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/queues"
-	"odradek/clientlib/units"
+	"odradek/internal/input/quantity"
 )
 
 // resetFlags are those of odradek group reset-offsets.
@@ -69,7 +67,7 @@ func groupReset() *cobra.Command {
 	flags.Int64Var(&f.offset, "to-offset", 0, "reset to this offset")
 	flags.Int64Var(&f.shift, "shift-by", 0, "move the offset forward by this many records, or backward if negative")
 	flags.StringVar(&f.datetime, "to-datetime", "",
-		"reset to the first record at or after this time, such as 2026-01-31T12:00; UTC if no zone is given")
+		"reset to the first record at or after this time, such as 2026-01-31T12:00 or -1h; UTC if no zone is given")
 	flags.StringVar(&f.duration, "by-duration", "",
 		"reset to the first record that is at most this old, such as 90m or PT1H30M")
 	flags.BoolVar(&f.share, "share", false, "if the group does not exist, create it as a share group")
@@ -227,14 +225,11 @@ func (s *session) resetTimes(ctx context.Context, f *resetFlags,
 
 // parseDatetime reads a time. Without a zone it is UTC, as with the flag of Kafka's tool.
 func parseDatetime(text string) (at time.Time, zoned bool, err error) {
-	for i, layout := range append([]string{"2006-01-02T15:04:05.000Z07"}, timeLayouts...) {
-		if t, err := time.ParseInLocation(layout, text, time.UTC); err == nil {
-			return t, i < 2, nil // the first two layouts have a zone
-		}
+	at, form, err := quantity.ParseTime(text, time.Now(), time.UTC)
+	if err != nil {
+		return at, false, usagef("invalid --to-datetime %s: %w", text, err)
 	}
-	return time.Time{}, false,
-		usagef("invalid --to-datetime %s: expected a time such as 2026-01-31T12:00 (UTC) or 2026-01-31T12:00:00+01:00",
-			text)
+	return at, !form.NeedsZone(), nil
 }
 
 // sayZone tells of a time without a zone where clocks do not show UTC.
@@ -244,32 +239,13 @@ func (s *session) sayZone(text string, at time.Time) {
 	}
 }
 
-var isoDuration = regexp.MustCompile(`^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$`)
-
-// parseDuration reads 90m, and PT1H30M.
+// parseDuration reads --by-duration.
 func parseDuration(text string) (time.Duration, error) {
-	wrong := usagef("invalid --by-duration %s: expected a duration such as 90m or PT1H30M", text)
-	if m := isoDuration.FindStringSubmatch(text); m != nil && text != "P" && text != "PT" {
-		var all time.Duration
-		var failed error
-		for i, unit := range []time.Duration{24 * time.Hour, time.Hour, time.Minute, time.Second} {
-			if m[i+1] == "" {
-				continue
-			}
-			n, err := strconv.ParseFloat(m[i+1], 64)
-			all, failed = all+time.Duration(n*float64(unit)), errors.Join(failed, err)
-		}
-		if failed != nil || all < 0 {
-			return 0, wrong
-		}
-		return all, nil
-	}
-	if err := units.CheckDuration(text); err != nil {
+	d, err := quantity.ParseDuration(text)
+	if err != nil {
 		return 0, usagef("invalid --by-duration %s: %w", text, err)
-	}
-	d, err := parseSpan(text)
-	if err != nil || d < 0 {
-		return 0, wrong
+	} else if d < 0 {
+		return 0, usagef("invalid --by-duration %s: expected a duration that is not negative, such as 90m", text)
 	}
 	return d, nil
 }

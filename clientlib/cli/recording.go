@@ -18,6 +18,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/disk/archive"
+	"odradek/internal/input/quantity"
 	"odradek/internal/input/textfile"
 	"odradek/node/weborigin"
 )
@@ -44,7 +45,7 @@ func recordingCommand() *cobra.Command {
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, f.run)
 	flags := save.Flags()
-	flags.DurationVar(&f.last, "last", 0,
+	flags.Var(quantity.DurationFlag(&f.last, 0), "last",
 		"save only the most recent events, covering this duration, such as 15m (default: everything)")
 	flags.StringVar(&f.out, "out", ".", "output directory")
 	flags.StringSliceVar(&f.admins, "admin", nil,

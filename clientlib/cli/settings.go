@@ -14,6 +14,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/record"
 	"odradek/core/security"
+	"odradek/internal/input/quantity"
 )
 
 // clientConfig is what -X sets.
@@ -207,7 +208,11 @@ func parseSettings(given []givenSetting) (*clientConfig, error) {
 		if k := shownAs(key); k.Type != config.Password {
 			value = config.Unquoted(k, value)
 		}
-		if err := settings[i].set(c, value); err != nil {
+		plain, err := quantity.Property(key, value)
+		if err == nil {
+			err = settings[i].set(c, plain)
+		}
+		if err != nil {
 			return nil, g.invalid(shown(key, value), err)
 		}
 	}

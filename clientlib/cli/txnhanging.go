@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/quantity"
 )
 
 // hangingAfter is how long nothing must have come of a transaction before it counts as hanging: the longest timeout that brokers allow by default, and five minutes.
@@ -66,7 +67,7 @@ func txnFindHanging() *cobra.Command {
 			lines, err)
 	})
 	cmd.Flags().StringArrayVar(&topics, "topic", nil, "search only TOPIC or TOPIC:PARTITION,... (repeatable)")
-	cmd.Flags().DurationVar(&after, "older-than", hangingAfter,
+	cmd.Flags().Var(quantity.DurationFlag(&after, hangingAfter), "older-than",
 		"report only transactions that have been idle for at least this long")
 	cmd.Flags().IntVar(&minutes, "max-transaction-timeout", 0,
 		"same as --older-than, but in minutes; provided for compatibility with Kafka's tools")

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/internal/input/quantity"
 	"odradek/node/settings"
 )
 
@@ -54,7 +55,8 @@ func preflightCommand() *cobra.Command {
 	f.Int32Var(&p.replicas, "replicas", 0, "number of pods after the upgrade")
 	f.StringVar(&p.minISR, "min-insync-replicas", "", "min.insync.replicas after the upgrade")
 	f.BoolVar(&p.allowUnready, "allow-unready-pods", false, "skip the check that the pods are ready")
-	f.DurationVar(&p.timeout, "timeout", 30*time.Second, "time limit for each request to the cluster")
+	f.Var(quantity.DurationFlag(&p.timeout, 30*time.Second), "timeout",
+		"time limit for each request to the cluster")
 	return cmd
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/disk/archive"
+	"odradek/internal/input/quantity"
 	"odradek/node/recorder"
 	"odradek/node/weborigin"
 )
@@ -33,7 +34,7 @@ func (s *Server) serveRecording(w http.ResponseWriter, r *http.Request) {
 	dir, last := s.ring.dir.Load(), time.Duration(0)
 	var err error
 	if given := r.URL.Query().Get("last"); given != "" {
-		last, err = time.ParseDuration(given)
+		last, err = quantity.ParseDuration(given)
 	}
 	switch {
 	case s.strangers.Load() == nil && !(weborigin.Loopback(r.RemoteAddr) && weborigin.Direct(r)):

@@ -17,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/internal/input/quantity"
 	"odradek/node/system"
 )
 
@@ -60,7 +61,8 @@ stops them when you press Ctrl-C.`,
 	cmd.Flags().StringVar(&data, "data", clusterData, "data directory of the local cluster")
 	cmd.Flags().StringArrayVar(&set, "set", nil,
 		"set a broker property on every node, as key=value (repeatable); applies only if the cluster is not running")
-	cmd.Flags().DurationVar(&within, "timeout", time.Minute, "time to wait for the nodes to become ready")
+	cmd.Flags().Var(quantity.DurationFlag(&within, time.Minute), "timeout",
+		"time to wait for the nodes to become ready")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, err := clusterCalled(cmd, data, args)
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/internal/input/quantity"
 	"odradek/node/doctor"
 	"odradek/node/doctor/join"
 	"odradek/node/settings"
@@ -89,7 +90,8 @@ The exit code is 0 if all checks pass, 10 if a check fails, and 3 if the broker 
 		"with --join: set a client property, as key=value, such as security.protocol=SSL (repeatable)")
 	flags.StringVar(&f.client.PasswordFile, "password-file", "",
 		"with --join: file that contains the password of sasl.username")
-	flags.DurationVar(&f.client.Timeout, "timeout", joinTimeout, "with --join: time to wait for a broker's response")
+	flags.Var(quantity.DurationFlag(&f.client.Timeout, joinTimeout), "timeout",
+		"with --join: time to wait for a broker's response")
 	return cmd
 }
 

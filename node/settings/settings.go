@@ -81,6 +81,9 @@ func Gather(s Sources) (*Settings, error) {
 	if err := out.resolveReferences(s.Environ); err != nil {
 		return nil, err
 	}
+	if err := out.convertUnits(); err != nil {
+		return nil, err
+	}
 	return out, nil
 }
 

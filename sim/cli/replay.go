@@ -16,6 +16,7 @@ import (
 	"odradek/core/record"
 	"odradek/core/recording"
 	"odradek/disk/archive"
+	"odradek/internal/input/quantity"
 	"odradek/internal/input/textfile"
 	"odradek/sim/story"
 )
@@ -61,7 +62,7 @@ The exit code is 23 if this binary makes a different decision than the recorded 
 	flags.StringVar(&f.page, "html", "", "write the timeline to this file as an HTML page")
 	flags.StringVar(&f.names, "names", "shown",
 		"how to print topic, group, client and host names: shown (unchanged)\nor hidden (replaced with pseudonyms)")
-	flags.DurationVar(&f.slow, "slow", story.DefaultSlow,
+	flags.Var(quantity.DurationFlag(&f.slow, story.DefaultSlow), "slow",
 		"report an acknowledgement or fsync as slow if it takes longer than this duration")
 	flags.BoolVar(&f.all, "all", false, "also show minor events")
 	return cmd

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/internal/input/quantity"
 	"odradek/sim"
 	"odradek/sim/cli/shrink"
 	"odradek/sim/cluster"
@@ -57,7 +58,7 @@ The exit code is that of the failure (20, 21 or 22), or 1 if the seed does not f
 	_ = cmd.MarkFlagRequired("seed") // the flag is there
 	cmd.Flags().IntVar(&f.jobs, "jobs", runtime.GOMAXPROCS(0),
 		"number of simulations to run in parallel; does not affect the result")
-	cmd.Flags().DurationVar(&f.most, "most", time.Minute,
+	cmd.Flags().Var(quantity.DurationFlag(&f.most, time.Minute), "most",
 		"stop searching after this duration and report the smallest failing run found")
 	cmd.Flags().StringVar(&f.out, "out", "", "file to save the minimal run to (default shrunk-SEED.json)")
 	cmd.Flags().StringVar(&f.page, "html", "", "write an HTML report with a timeline to this file")

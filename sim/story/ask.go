@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"odradek/internal/input/quantity"
 )
 
 // Question is what somebody has seen, and wants explained.
@@ -136,26 +138,14 @@ func (s *Story) find(q Question, kinds []Kind) (found []*Happening) {
 // ParseTime reads a time as somebody finds it in a log or a story. One without a day lies on the last
 // day on which the recordings have it.
 func (s *Story) ParseTime(text string) (time.Time, error) {
-	text = strings.ToUpper(strings.Replace(strings.Trim(text, ` "'`), ",", ".", 1))
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", time.DateTime, "2006-01-02 15:04"} {
-		if at, err := time.ParseInLocation(layout, text, time.Local); err == nil {
-			return at, nil
-		}
-	}
 	from, to := s.Span()
-	for _, layout := range []string{time.TimeOnly, "15:04"} {
-		clock, err := time.Parse(layout, text)
-		if err != nil {
-			continue
-		}
-		on := func(day time.Time) time.Time {
-			return time.Date(day.Year(), day.Month(), day.Day(), clock.Hour(), clock.Minute(), clock.Second(),
-				clock.Nanosecond(), time.Local)
-		}
-		if earlier := on(to.AddDate(0, 0, -1)); on(to).After(to) && !earlier.Before(from) {
-			return earlier, nil
-		}
-		return on(to), nil
+	at, form, err := quantity.ParseTime(text, to, time.Local)
+	if err != nil {
+		return at, fmt.Errorf("invalid time %q: use the form 02:38:36.517 or 2026-03-14 02:38:36, or -5m for five "+
+			"minutes before the end of the recordings", text)
 	}
-	return time.Time{}, fmt.Errorf("invalid time %q: use the form 02:38:36.517 or 2026-03-14 02:38:36", text)
+	if form == quantity.TimeOfDay && at.Before(from) && at.Day() != to.Local().Day() {
+		at = at.AddDate(0, 0, 1) // on no day of the recordings, so after their end
+	}
+	return at, nil
 }

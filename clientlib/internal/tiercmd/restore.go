@@ -14,6 +14,7 @@ import (
 	"odradek/clientlib/restore/plan"
 	"odradek/clientlib/units"
 	"odradek/core/config"
+	"odradek/internal/input/quantity"
 	"odradek/node/runtime/trouble"
 )
 
@@ -46,7 +47,8 @@ func Restore() Command {
 	f, flags := &restoreFlags{}, cmd.Flags()
 	sourceFlags(cmd, &f.From)
 	flags.Int64Var(&f.Point, "point", 0, "number of the restore point (default: the newest)")
-	flags.StringVar(&f.at, "at", "", "use the newest restore point that is not after this RFC 3339 time")
+	flags.StringVar(&f.at, "at", "",
+		"use the newest restore point that is not after this time, such as 2026-01-31T12:00Z or -1h")
 	flags.StringArrayVar(&f.topics, "topic", nil, "topic to restore, as NAME or NAME=NEW to rename it (repeatable)")
 	flags.BoolVar(&f.Offsets, "offsets", false, "with --topic, also restore the committed offsets of those topics")
 	flags.Int16VarP(&f.ReplicationFactor, "replicas", "r", 0,
@@ -60,7 +62,7 @@ func Restore() Command {
 	flags.BoolVar(&f.AllowLoss, "allow-loss", false,
 		"restore what is left of a damaged restore point, and list the lost offsets (reads all records first)")
 	flags.BoolVar(&f.SecurityOnly, "security-only", false, "restore only the SCRAM users, ACLs and quotas")
-	flags.DurationVar(&f.StallTimeout, "stall-timeout", restore.DefaultStallTimeout,
+	flags.Var(quantity.DurationFlag(&f.StallTimeout, restore.DefaultStallTimeout), "stall-timeout",
 		"fail after this long without progress if the cluster reports a problem, or else after ten times as long")
 	action := func(ctx context.Context, s *Session, _ []string) error {
 		o, err := f.options(cmd)
@@ -94,9 +96,12 @@ func (f *restoreFlags) options(cmd *cobra.Command) (o restore.Options, err error
 	case given("replicas") && o.ReplicationFactor < 1:
 		return o, usagef("invalid --replicas %d: expected at least 1", o.ReplicationFactor)
 	}
-	if o.At, err = time.Parse(time.RFC3339, f.at); given("at") && (err != nil || o.At.Unix() < 0) {
-		return o, usagef("invalid --at %q: expected a time with a zone, such as 2026-01-31T12:00:00Z or "+
-			"2026-01-31T13:00:00+01:00", f.at)
+	if given("at") {
+		if o.At, _, err = quantity.ParseTime(f.at, time.Now(), nil); err != nil {
+			return o, usagef("invalid --at %q: %w", f.at, err)
+		} else if o.At.Unix() < 0 {
+			return o, usagef("invalid --at %q: expected a time after 1970", f.at)
+		}
 	}
 	for _, text := range f.topics {
 		from, to, renamed := strings.Cut(text, "=")

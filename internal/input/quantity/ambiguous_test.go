@@ -1,4 +1,4 @@
-package units
+package quantity
 
 import (
 	"strings"
@@ -25,19 +25,23 @@ func TestEverySpellingIsReadOrRejectedAsAmbiguous(t *testing.T) {
 		ambiguous string
 		meanings  string
 	}{
-		{"retention.ms", times, "M", "minutes or months"},
-		{"retention.bytes", sizes, "", ""},
-		{"", sizes, "Tb Tib Gb Gib Mb Mib Kb Kib", "bits or bytes"},
+		{"retention.ms", durationUnits, "M", "minutes or months"},
+		{"retention.bytes", sizeUnits, "", ""},
+		{"", sizeUnits, "Pb Pib Tb Tib Gb Gib Mb Mib Kb Kib", "bits or bytes"},
 	} {
 		var rejected []string
 		for _, u := range c.units {
-			for _, typed := range u.typed {
+			for _, typed := range u.spellings {
 				for _, spelling := range spellings(typed) {
 					text := "6 " + spelling
-					read, err := Read(c.key, text) != text, Check(c.key, text)
+					if u.factor < 1e6 {
+						text = "6000000 " + spelling // whole milliseconds
+					}
+					plain, err := Property(c.key, text)
+					read := plain != text || spelling == ""
 					if c.key == "" {
-						_, read = Rate(text + "/s")
-						err = CheckRate(text + "/s")
+						_, err = ParseRate("0.5 " + spelling + "/s")
+						read, err = err == nil, CheckRate(text+"/s")
 					}
 					if read != (err == nil) || err != nil && !strings.Contains(err.Error(), c.meanings) {
 						t.Errorf("%s=%s: read is %t, and the error is %v", c.key, text, read, err)
