@@ -25,6 +25,10 @@ func (r *reader) document(n *yaml.Node) {
 		return
 	}
 	kind, version := o.text("kind"), o.text("apiVersion")
+	if kind != "" && isForeign(kind, version) {
+		r.warn(o.node, "skipping a resource of kind %s", plan.Printable(kind[:min(len(kind), 100)]))
+		return
+	}
 	if slices.Contains(nativeKinds, kind) && version != "" && version != apiVersion {
 		r.fail(o.values["apiVersion"], "unsupported apiVersion %.100q for kind %s: expected %s", version, kind,
 			apiVersion)

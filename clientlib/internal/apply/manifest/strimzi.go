@@ -16,8 +16,8 @@ const clusterLabel = "strimzi.io/cluster"
 var (
 	strimziVersions = []string{"kafka.strimzi.io/v1", "kafka.strimzi.io/v1beta2", "kafka.strimzi.io/v1beta1",
 		"kafka.strimzi.io/v1alpha1"}
-	// skippedKinds usually share a file or a directory with topics and users. Any other kind is an
-	// error, because skipping a misspelled kind would prune its resource.
+	// skippedKinds usually share a file or a directory with topics and users. Any other kind that is not
+	// foreign is an error, because skipping a misspelled kind would prune its resource.
 	skippedKinds = []string{"Kafka", "KafkaNodePool", "KafkaConnect", "KafkaConnector", "KafkaBridge",
 		"KafkaMirrorMaker", "KafkaMirrorMaker2", "KafkaRebalance", "StrimziPodSet", "Kustomization", "Namespace",
 		"ConfigMap"}
