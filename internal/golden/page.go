@@ -24,9 +24,10 @@ func Page(t *testing.T, path, want string) {
 	}
 }
 
-// codeWord matches what a plain text cannot mark as code: names with dots, underscores or slashes, assignments,
-// flags, and * as a value.
-var codeWord = regexp.MustCompile(`--[a-z][a-z-]*|(/|__)?\b[A-Za-z]\w*([._/=]+[\w*-]+)+|\B/[a-z]+|\b__\w+|\*`)
+// codeWord matches what a plain text cannot mark as code: URLs, names with dots, underscores or slashes,
+// assignments, flags, and * as a value.
+var codeWord = regexp.MustCompile(`([\w.]+=)?\b\w+://([^\s()]*[^\s().,;:])?|` +
+	`--[a-z][a-z-]*|(/|__)?\b[A-Za-z]\w*([._/=]+[\w*-]+)+|\B/[a-z]+|\b__\w+|\*`)
 
 // Cell formats plain text as a cell of a Markdown table. Code spans in the text stay as they are.
 func Cell(text string) string {
