@@ -220,7 +220,7 @@ func (g *Group) waited(ended error) error {
 	e := &proto.Error{Op: "consumer group " + g.cfg.ID, Partition: -1, Cause: ended}
 	if why := g.machine.Obstacle(g.c.machine); why != nil {
 		e.Broker, e.Hint = why.Broker, why.Hint
-		if why.Cause != proto.ErrTimeout || e.Hint == "" {
+		if !errors.Is(why.Cause, proto.ErrTimeout) || e.Hint == "" {
 			e.Broker, e.Hint = "", why.Error()
 		}
 		return e

@@ -295,10 +295,17 @@ func (g *Group) closedError() *Error {
 	return &Error{Op: "consumer group " + g.cfg.ID, Partition: -1, Cause: ErrClosed}
 }
 
+// rebalancing is the cause of an obstacle that is not a failure. It matches ErrTimeout, because it explains why a
+// caller's deadline has passed, but the member itself has no deadline that could have passed.
+type rebalancing struct{}
+
+func (rebalancing) Error() string        { return "no assignment yet" }
+func (rebalancing) Is(target error) bool { return target == ErrTimeout }
+
 // Obstacle says why nothing comes of the group as a whole; nil: it is joined, and what there is to
 // say concerns partitions.
 func (g *Group) Obstacle(c *Client) *Error {
-	e := &Error{Op: "consumer group " + g.cfg.ID, Partition: -1, Cause: ErrTimeout}
+	e := &Error{Op: "consumer group " + g.cfg.ID, Partition: -1, Cause: rebalancing{}}
 	find := c.coordinator(GroupCoordinator, g.cfg.ID)
 	e.Broker = c.CoordinatorAddress(GroupCoordinator, g.cfg.ID)
 	switch {

@@ -265,8 +265,8 @@ func (c *Client) TransactionVersion() int16 { return c.transactionVersion }
 func (c *Client) unsupported(p *peer, op string, key api.Key, most int16) *Error {
 	hint := "this operation requires a newer broker version"
 	if _, ok := api.Find(api.TierServed, key); ok {
-		hint = "this broker has no object store: tiered storage and backup require a current release of Odradek " +
-			"with tier.url set on all brokers"
+		hint = "this broker has no object store: set tier.url on all brokers and restart them (Apache Kafka does " +
+			"not support tier.url)"
 	}
 	if served, ok := p.link.versions[int16(key)]; ok {
 		hint = fmt.Sprintf("the broker supports versions %d to %d, and this client supports up to version %d",

@@ -15,7 +15,7 @@ func TestWithoutAStore(t *testing.T) {
 	c := start(t, 1, "")
 	c.store = t.TempDir()
 	for _, line := range []string{"tier status", "tier verify", "tier claim", "backup create", "restore FROM"} {
-		c.want(1, "tier.url set on all brokers", line)
+		c.want(1, "set tier.url on all brokers", line)
 	}
 	c.want(1, "remote.log.storage.system.enable=true", "topic create a"+tiered)
 	c.want(5, "there is no backup at --from", "backup list FROM")
