@@ -22,7 +22,7 @@ func storeCommand(c tiercmd.Command) *cobra.Command {
 	c.Args = args(c.Args, c.Arguments)
 	run := func(ctx context.Context, s *session, args []string) error {
 		return c.Action(ctx, &tiercmd.Session{Command: s.cmd, Client: s.client, Show: s.show, Log: s.say,
-			Bytes: s.bytes}, args)
+			Bytes: s.bytes, Table: terminal(s.cmd.OutOrStdout()) && !s.json()}, args)
 	}
 	if !c.Offline {
 		return onCluster(c.Command, run)

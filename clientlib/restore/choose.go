@@ -24,6 +24,7 @@ func (r *run) choosePoint(ctx context.Context, ownStore string) (*points.Point, 
 		r.note("continuing the interrupted restore of point %d", point.Number)
 		return point, nil
 	}
+	r.skipEmptyTarget(ctx, ownStore)
 	history, err := r.backup.history(ctx, ownStore)
 	if err != nil {
 		return nil, err

@@ -23,6 +23,8 @@ type Session struct {
 	Log func(format string, args ...any)
 	// Bytes formats a size for a terminal, or as a number for a pipe.
 	Bytes func(int64) string
+	// Table is set if Show prints a table on a terminal.
+	Table bool
 }
 
 // Command is a command without the flags that all client commands have.

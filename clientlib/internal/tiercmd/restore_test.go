@@ -97,6 +97,9 @@ func TestRestoreClusterOfAnotherSize(t *testing.T) {
 	old.untilTiered("history")
 	old.commit("billing", "history", 33)
 	old.point()
+	if rows := old.run("tier status"); !strings.HasPrefix(rows, "empty\t") || !strings.Contains(rows, "\n__consumer") {
+		t.Errorf("tier status does not list the internal topics last:\n%s", rows)
+	}
 	history, plain := old.records("history"), old.records("plain")
 	lists := []string{"user list", "acl list", "quota list", "config describe --group billing",
 		"config describe --brokers"}
@@ -112,6 +115,12 @@ func TestRestoreClusterOfAnotherSize(t *testing.T) {
 	}
 
 	c := start(t, 2, store, append(secured, "offsets.topic.replication.factor=2")...)
+	c.point()
+	c.want(0, "restoring from store "+filepath.Base(source), "restore FROM --dry-run")
+	c.want(2, "(this cluster)", "restore FROM --security-only")
+	c.run("topic create deleted")
+	c.point()
+	c.run("topic delete deleted")
 	c.point()
 	c.want(2, "(this cluster)", "restore FROM")
 	c.want(0, "topic history is reduced to 2", "restore FROM --source "+filepath.Base(source))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -34,11 +35,13 @@ func Status() Command {
 		Long: "List each partition that is tiered, backed up or being restored. The object store has the offsets " +
 			"from LOG-START up to TIER-END, and the leader's disk has those from LOCAL-START up to LOG-END.\n\n" +
 			"PENDING is the size of the closed segments that are not uploaded yet. BORROWED is the size of the " +
-			"objects that are still in the source of a restore.",
+			"objects that are still in the source of a restore.\n\n" +
+			"Internal topics are listed last. On a terminal, they are listed only with --internal or by name.",
 		Example: "  odradek tier status\n  odradek tier status orders -o json\n  odradek tier status --keys",
 		Args:    cobra.ArbitraryArgs,
 	}
 	keys := cmd.Flags().Bool("keys", false, "instead list the encryption keys, and how many objects need each")
+	internal := cmd.Flags().BoolP("internal", "i", false, "on a terminal, also list internal topics")
 	return Command{Command: cmd, Action: func(ctx context.Context, s *Session, names []string) error {
 		topics, err := s.Client.Admin().Topics(ctx, names...)
 		if err != nil {
@@ -53,7 +56,7 @@ func Status() Command {
 		}
 		partitions := clientlib.TierPartitions(brokers)
 		list, lines := []statusJSON{}, [][]string{}
-		for _, p := range partitions {
+		for _, p := range s.listed(partitions, *internal || len(names) > 0) {
 			list = append(list, statusJSON{p.Topic, p.Partition, p.LogStart, p.LocalStart, p.TierEnd, p.LogEnd,
 				p.StoredBytes, p.PendingBytes, p.BorrowedBytes, p.LocalBytes, p.Tiered, p.Error, p.UnknownObjects})
 			lines = append(lines, []string{p.Topic, fmt.Sprint(p.Partition), fmt.Sprint(p.LogStart),
@@ -70,6 +73,24 @@ func Status() Command {
 		return s.Show(list, []string{"TOPIC", "PARTITION", "LOG-START", "LOCAL-START", "TIER-END", "LOG-END", "STORED",
 			"PENDING", "BORROWED"}, lines, err)
 	}}
+}
+
+// listed moves the partitions of internal topics to the end. It omits them from a table, unless all are wanted.
+func (s *Session) listed(partitions []clientlib.TierPartition, all bool) (list []clientlib.TierPartition) {
+	var internal []clientlib.TierPartition
+	for _, p := range partitions {
+		if strings.HasPrefix(p.Topic, "__") {
+			internal = append(internal, p)
+		} else {
+			list = append(list, p)
+		}
+	}
+	if all || !s.Table || len(internal) == 0 {
+		return append(list, internal...)
+	}
+	s.Log("the list omits %s of internal topics: add --internal to see them",
+		trouble.Plural(len(internal), "partition"))
+	return list
 }
 
 func (s *Session) warnOfBrokers(brokers []clientlib.TierStatus) {
