@@ -2,10 +2,14 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"odradek/clientlib"
+	"odradek/core/errcode"
 )
 
 func quorumUnregister() *cobra.Command {
@@ -22,7 +26,10 @@ func quorumUnregister() *cobra.Command {
 		if err != nil {
 			return usagef("invalid node.id %q: expected a number, such as 4", given[0])
 		}
-		if err := s.admin().UnregisterController(ctx, int32(id)); err != nil {
+		if err := s.admin().UnregisterController(ctx, int32(id)); clientlib.Code(err) == errcode.UnsupportedVersion {
+			return fmt.Errorf("%w; first run odradek cluster features upgrade metadata.version=33, which you cannot "+
+				"undo; until you need a higher feature level, the registration does no harm", err)
+		} else if err != nil {
 			return err
 		}
 		return s.show([]voterJSON{{ID: int32(id), Change: "unregistered"}}, []string{"NODE", "CHANGE"},
