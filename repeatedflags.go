@@ -25,6 +25,8 @@ var (
 		"schema config", "schema delete", "schema import", "schema register", "group redrive",
 		"restore", "tier claim", "cluster features downgrade",
 		"topic alter", "topic delete",
+		"topic delete-records", "topic export", "topic import", "group delete-internal-topics",
+		"token create", "token expire", "token list", "token renew",
 		"txn abort",
 		"user add", "user delete", "user list",
 	}
@@ -35,6 +37,8 @@ var (
 		"group describe", "group list", "produce", "profile add", "profile list", "profile use",
 		"quorum status", "quota list", "recording save", "replay", "serve", "sim", "sim shrink", "test-broker",
 		"schema audit", "schema check", "schema export", "schema get", "schema list",
+		"cluster api-versions", "config subscriptions", "group topology", "topic offsets", "topic partitions",
+		"txn producers",
 		"backup create", "backup list", "tier status", "tier verify",
 		"topic create", "topic describe", "topic list", "txn describe", "txn find-hanging", "txn list", "version",
 	}

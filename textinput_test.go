@@ -97,6 +97,11 @@ func textInputs(t *testing.T) map[string]textInput {
 		"user add --new-password-file": blank("user add ann --new-password-file FILE"),
 		"recording save --admin-ca": {"recording save --admin-ca FILE --admin no-port", string(testcerts.New(t).CA()),
 			"invalid --admin no-port"},
+
+		"group reset-offsets --from-file": {"group reset-offsets g --from-file FILE", "t,0,zwölf\n",
+			`"t,0,zwölf"`},
+		"topic delete-records --offset-json-file": json("topic delete-records --offset-json-file FILE", "partitions"),
+		"topic import": {"topic import t FILE", "\n{\"zwölf\": 1}\n", `line 2: unknown field "zwölf"`},
 	}
 }
 
@@ -105,7 +110,7 @@ var notTextInputs = []string{
 	// Output files.
 	"broker add --undo-file", "broker drain --undo-file", "broker move --undo-file", "cluster balance --undo-file",
 	"cluster features upgrade --save", "replay --html", "sim --history", "sim --trace", "sim shrink --html",
-	"kubernetes init", "sim shrink --out",
+	"kubernetes init", "sim shrink --out", "topic export --file",
 	// Files that a node wrote, which must be read byte for byte.
 	"dump", "dump --files", "replay",
 	// The help mentions ODRADEK_ADD_SCRAM_FILE, which is tested in node/cli.
@@ -152,6 +157,7 @@ func TestEveryFileInputIsClassified(t *testing.T) {
 func TestTextFileEncodings(t *testing.T) {
 	broker := startBroker(t)
 	t.Chdir(t.TempDir())
+	runCommand(t, "", "topic", "create", "t")
 	path := filepath.Join(t.TempDir(), "input")
 	fill := strings.NewReplacer("FILE", path, "BROKER", broker).Replace
 	for key, input := range textInputs(t) {

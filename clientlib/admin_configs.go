@@ -22,6 +22,10 @@ type Resource struct {
 
 	Loggers       bool // with Broker: its log levels instead of its configuration
 	ClientMetrics bool // Name is a client metrics subscription
+
+	// With Broker: the node is the client's only bootstrap address. A node that is only a controller is in no
+	// metadata, so it cannot be found by its ID.
+	Direct bool
 }
 
 // LoggersResource is the log levels of a broker. They last until it restarts.
@@ -60,7 +64,7 @@ func (r Resource) wire() kmsg.ConfigResourceType {
 
 // target is who knows: a broker of its own configuration, anyone of the rest.
 func (r Resource) target() (proto.Target, error) {
-	if !r.Broker || r.Name == "" {
+	if !r.Broker || r.Name == "" || r.Direct {
 		return proto.Any(), nil
 	}
 	id, err := strconv.ParseInt(r.Name, 10, 32)

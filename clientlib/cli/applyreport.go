@@ -120,13 +120,5 @@ func (s *session) confirmPlan(ctx context.Context, p plan.Plan, stdin io.Reader)
 	if len(effects) == 0 {
 		return nil
 	}
-	summary := "the plan " + strings.Join(effects, ", ")
-	if !isKeyboard(stdin) {
-		return usagef("%s; nothing was changed, because standard input is not a terminal: add --yes to confirm",
-			summary)
-	}
-	if !confirmed(ctx, stdin, s.cmd.ErrOrStderr(), summary) {
-		return errors.New("the plan was not confirmed, and nothing was changed")
-	}
-	return nil
+	return s.confirm(ctx, stdin, "the plan "+strings.Join(effects, ", "))
 }

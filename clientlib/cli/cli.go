@@ -26,7 +26,8 @@ func Commands(extra ...*cobra.Command) []*cobra.Command {
 	configs := configCommand()
 	configs.AddCommand(extra...)
 	return []*cobra.Command{topicCommand(), produceCommand(), consumeCommand(), groupCommand(), txnCommand(), configs, clusterCommand(), brokerCommand(), quorumCommand(), userCommand(), aclCommand(),
-		quotaCommand(), applyCommand(), exportCommand(), recordingCommand(), profileCommand(), versionCommand()}
+		quotaCommand(), applyCommand(), exportCommand(), recordingCommand(), profileCommand(), versionCommand(),
+		tokenCommand()}
 }
 
 // defaultTimeout is less than that of an application: a person waits.

@@ -10,12 +10,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/admincmd"
 	"odradek/clientlib/proto"
 )
 
 func clusterCommand() *cobra.Command {
 	return group("cluster", "Inspect or balance a cluster, or run a local cluster", clusterInfo(), clusterStatus(),
-		clusterHealth(), clusterFeatures(), clusterBalance(), clusterMoves(), clusterElect())
+		clusterHealth(), clusterFeatures(), clusterBalance(), clusterMoves(), clusterElect(),
+		adopt(admincmd.APIVersions()))
 }
 
 type clusterJSON struct {

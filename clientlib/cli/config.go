@@ -8,12 +8,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/admincmd"
 	"odradek/clientlib/units"
 )
 
 func configCommand() *cobra.Command {
 	return also(group("config", "Describe and change the configuration of topics, brokers and groups",
-		configDescribe(), configAlter()), "configs")
+		configDescribe(), configAlter(), adopt(admincmd.Subscriptions())), "configs")
 }
 
 type configJSON struct {
@@ -46,7 +47,7 @@ func configLines(list []configJSON) [][]string {
 // resourceFlags say whose configuration is meant.
 type resourceFlags struct {
 	topic, broker, group, logger, metrics string
-	brokers                               bool
+	brokers, controller                   bool
 }
 
 func (f *resourceFlags) add(cmd *cobra.Command) {
@@ -56,6 +57,8 @@ func (f *resourceFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.logger, "logger", "", "use the log levels of the broker with this node ID")
 	cmd.Flags().StringVar(&f.metrics, "client-metrics", "", "use the client metrics subscription with this name")
 	cmd.Flags().BoolVar(&f.brokers, "brokers", false, "use the cluster-wide defaults for all brokers")
+	cmd.Flags().BoolVar(&f.controller, "controller", false,
+		"with --logger or --broker: the node is only a controller, and --bootstrap is its controller listener")
 	_ = cmd.RegisterFlagCompletionFunc("topic", func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		names, err := topicNames(cmd)
 		if err != nil {
@@ -81,6 +84,9 @@ func (f *resourceFlags) resource() (clientlib.Resource, error) {
 			return clientlib.Resource{},
 				usagef("invalid %s %s: expected a node ID; run odradek cluster info to list the brokers", flag, id)
 		}
+	}
+	if given[0].Direct = f.controller; f.controller && f.broker+f.logger == "" {
+		return clientlib.Resource{}, usagef("--controller requires --logger ID or --broker ID")
 	}
 	return given[0], nil
 }

@@ -11,23 +11,33 @@ import (
 )
 
 func clusterElect() *cobra.Command {
-	var accept bool
+	var accept, preferred, dryRun bool
 	cmd := onCluster(&cobra.Command{
-		Use: "elect [TOPIC-PARTITION...]", Short: "Elect leaders for offline partitions, accepting data loss",
-		Long: "Run an unclean leader election: elect a leader for offline partitions although no available replica " +
+		Use: "elect [TOPIC-PARTITION...]", Short: "Elect preferred leaders, or leaders for offline partitions",
+		Long: "With --preferred, move the leadership of each partition to its first replica, which loses no records. " +
+			"The command exits with code 1 if such a replica is not in sync.\n\n" +
+			"Otherwise, run an unclean leader election: " +
+			"elect a leader for offline partitions although no available replica " +
 			"is known to have all acknowledged records. The controller chooses the most complete log among the " +
 			"running brokers, so first start every broker that you can. The other replicas truncate any records that " +
 			"the new leader does not have.\n\n" +
 			"Without partition names, the command applies to all offline partitions. Without --accept-data-loss, it " +
 			"only lists them.",
-		Example: `  odradek cluster elect
+		Example: `  odradek cluster elect --preferred
+  odradek cluster elect
   odradek cluster elect --accept-data-loss orders-7`,
 	}, func(ctx context.Context, s *session, names []string) error {
-		offline, err := s.offlinePartitions(ctx, names)
+		if preferred && accept {
+			return usagef("--preferred and --accept-data-loss cannot be combined: a preferred election loses no data")
+		} else if preferred {
+			return s.electPreferred(ctx, names, dryRun)
+		}
+		offline, err := s.partitionsWhere(ctx, names,
+			func(_ clientlib.TopicPartition, p *clientlib.Partition) bool { return p.Leader < 0 })
 		if err != nil {
 			return err
 		}
-		if !accept || len(offline) == 0 {
+		if !accept || dryRun || len(offline) == 0 {
 			return s.showElected(offline, "offline")
 		}
 		if err := s.admin().ElectUnclean(ctx, offline...); err != nil {
@@ -36,11 +46,14 @@ func clusterElect() *cobra.Command {
 		return s.showElected(offline, "elected")
 	})
 	cmd.Flags().BoolVar(&accept, "accept-data-loss", false, "elect the leaders; acknowledged records may be lost")
+	cmd.Flags().BoolVar(&preferred, "preferred", false, "run a preferred leader election instead of an unclean one")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only list the partitions")
 	return cmd
 }
 
-// offlinePartitions returns the named partitions that have no leader, or all that have none.
-func (s *session) offlinePartitions(ctx context.Context, names []string) (offline []clientlib.TopicPartition, _ error) {
+// partitionsWhere returns those of the named partitions, or of all partitions, that meet a condition.
+func (s *session) partitionsWhere(ctx context.Context, names []string,
+	condition func(clientlib.TopicPartition, *clientlib.Partition) bool) (found []clientlib.TopicPartition, _ error) {
 	named, err := partitionsNamed(names)
 	if err != nil {
 		return nil, err
@@ -65,18 +78,18 @@ func (s *session) offlinePartitions(ctx context.Context, names []string) (offlin
 		}
 		for _, p := range t.Partitions {
 			id := clientlib.TopicPartition{Topic: t.Name, Partition: p.Partition}
-			if p.Leader < 0 && (len(named) == 0 || slices.Contains(named, id)) {
-				offline = append(offline, id)
+			if (len(named) == 0 || slices.Contains(named, id)) && condition(id, &p) {
+				found = append(found, id)
 			}
 		}
 	}
-	return offline, nil
+	return found, nil
 }
 
 type electedJSON struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	State     string `json:"state"` // offline or elected
+	State     string `json:"state"` // offline, eligible, out-of-sync or elected
 }
 
 func (s *session) showElected(partitions []clientlib.TopicPartition, state string) error {

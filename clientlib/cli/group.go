@@ -11,12 +11,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/admincmd"
 	"odradek/clientlib/internal/queues"
 )
 
 func groupCommand() *cobra.Command {
 	return also(group("group", "Manage consumer, share and streams groups and their offsets",
-		groupList(), groupDescribe(), groupReset(), groupDelete(), groupDeleteOffsets(), groupRedrive()), "groups")
+		groupList(), groupDescribe(), groupReset(), groupDelete(), groupDeleteOffsets(), groupRedrive(),
+		adopt(admincmd.Topology()), adopt(admincmd.DeleteInternalTopics())), "groups")
 }
 
 // groupsFlag has a command take the groups that are its arguments with --group, too.

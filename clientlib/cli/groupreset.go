@@ -22,6 +22,10 @@ type resetFlags struct {
 	datetime, duration            string
 	execute, dryRun               bool
 	toOffset, shiftBy, byDuration bool // were given
+
+	file     string
+	export   bool
+	fromFile map[clientlib.TopicPartition]int64
 }
 
 type resetJSON struct {
@@ -55,6 +59,9 @@ func groupReset() *cobra.Command {
 		if err := f.check(); err != nil {
 			return err
 		}
+		if err := f.readFile(s, id); err != nil {
+			return err
+		}
 		return s.resetOffsets(ctx, id, f)
 	}))
 	flags := cmd.Flags()
@@ -70,6 +77,8 @@ func groupReset() *cobra.Command {
 		"reset to the first record at or after this time, such as 2026-01-31T12:00 or -1h; UTC if no zone is given")
 	flags.StringVar(&f.duration, "by-duration", "",
 		"reset to the first record that is at most this old, such as 90m or PT1H30M")
+	flags.StringVar(&f.file, "from-file", "", "reset to the offsets in this CSV file, as written by --export")
+	flags.BoolVar(&f.export, "export", false, "print the new offsets as lines of TOPIC,PARTITION,OFFSET")
 	flags.BoolVar(&f.share, "share", false, "if the group does not exist, create it as a share group")
 	flags.BoolVar(&f.execute, "execute", false, "apply the new offsets")
 	flags.BoolVar(&f.dryRun, "dry-run", false, "only preview the new offsets (the default)")
@@ -79,7 +88,7 @@ func groupReset() *cobra.Command {
 func (f *resetFlags) check() error {
 	ways := 0
 	for _, given := range []bool{f.earliest, f.latest, f.current, f.toOffset, f.shiftBy, f.datetime != "",
-		f.byDuration} {
+		f.byDuration, f.file != ""} {
 		if given {
 			ways++
 		}
@@ -87,13 +96,29 @@ func (f *resetFlags) check() error {
 	switch {
 	case ways != 1:
 		return usagef("specify exactly one of --to-earliest, --to-latest, --to-current, --to-offset, --shift-by, " +
-			"--to-datetime and --by-duration")
+			"--to-datetime, --by-duration and --from-file")
 	case f.execute && f.dryRun:
 		return usagef("--execute and --dry-run cannot be combined")
-	case f.allTopics == (len(f.topics) > 0):
+	case f.file != "" && (f.allTopics || len(f.topics) > 0):
+		return usagef("--from-file determines the partitions: remove --topic and --all-topics")
+	case f.file == "" && f.allTopics == (len(f.topics) > 0):
 		return usagef("specify exactly one of --topic TOPIC and --all-topics")
 	}
 	return nil
+}
+
+// readFile selects the partitions and offsets of --from-file.
+func (f *resetFlags) readFile(s *session, group string) (err error) {
+	if f.export && s.json() {
+		return usagef("--export and -o json cannot be combined")
+	}
+	if f.file != "" {
+		f.fromFile, err = readOffsetFile(f.file, group)
+	}
+	for id := range f.fromFile { // any order: the result is sorted
+		f.topics = append(f.topics, fmt.Sprintf("%s:%d", id.Topic, id.Partition))
+	}
+	return err
 }
 
 func (s *session) resetOffsets(ctx context.Context, id string, f *resetFlags) error {
@@ -141,6 +166,9 @@ func (s *session) resetOffsets(ctx context.Context, id string, f *resetFlags) er
 		}
 	} else if !f.execute {
 		s.say("odradek: dry run: use --execute to apply these offsets")
+	}
+	if f.export {
+		return writeOffsetFile(s.cmd.OutOrStdout(), list)
 	}
 	return s.show(list, []string{"GROUP", "TOPIC", "PARTITION", "OLD-OFFSET", "NEW-OFFSET"}, lines, nil)
 }
@@ -193,8 +221,8 @@ func (s *session) resetTo(ctx context.Context, f *resetFlags, parts []clientlib.
 	return out, nil
 }
 
-// resetTimes are the offsets at the time that --to-datetime or --by-duration says; nil without
-// them.
+// resetTimes are the offsets at the time that --to-datetime or --by-duration says, or else those of
+// --from-file.
 func (s *session) resetTimes(ctx context.Context, f *resetFlags,
 	parts []clientlib.TopicPartition) (map[clientlib.TopicPartition]int64, error) {
 	var at time.Time
@@ -210,7 +238,7 @@ func (s *session) resetTimes(ctx context.Context, f *resetFlags,
 		back, err = parseDuration(f.duration)
 		at = time.Now().Add(-back)
 	default:
-		return nil, nil
+		return f.fromFile, nil
 	}
 	if err != nil {
 		return nil, err

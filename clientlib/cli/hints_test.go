@@ -72,7 +72,7 @@ func TestAtEnd(t *testing.T) {
 func TestParseSpan(t *testing.T) {
 	for text, want := range map[string]time.Duration{"90m": 90 * time.Minute, "1h30m": 90 * time.Minute, "7d": 7 * 24 * time.Hour,
 		"2 weeks": 14 * 24 * time.Hour, "1.5 Days": 36 * time.Hour, "90": 0, "soon": 0, "": 0, "99999999999w": 0} { // any order: each by itself
-		if got, err := parseSpan(text); got != want || (err == nil) != (want > 0) {
+		if got, err := parseDuration(text); got != want || (err == nil) != (want > 0) {
 			t.Errorf("%q is %v, %v; want %v", text, got, err, want)
 		}
 	}

@@ -39,6 +39,21 @@ var permissionCases = []permissionCase{
 	{line: "produce orders -X enable.idempotence=false"},
 	{line: "consume orders"},
 	{line: "consume orders --group readers -n 1"},
+	{line: "topic export orders"},
+	{line: "topic import orders DIR/records"},
+	{line: "topic offsets orders"},
+	{line: "topic offsets"},
+	{line: "topic partitions --only at-min-isr"},
+	{line: "topic delete-records orders --before -1 --yes"},
+	{line: "txn producers orders"},
+	{line: "group topology billing", granted: exitNotFound},
+	{line: "group delete-internal-topics billing --yes"},
+	{line: "config subscriptions"},
+	{line: "cluster api-versions", first: public},
+	{line: "token create", first: public, granted: exitFailed}, // the node has no secret key
+	{line: "token list", first: public, granted: exitFailed},
+	{line: "token renew ID", first: public, granted: exitFailed},
+	{line: "token expire ID", first: public, granted: exitFailed},
 	{line: "group list --lag", first: filteredListing},
 	{line: "group describe billing"},
 	{line: "group describe --all-groups", first: filteredListing},
@@ -125,6 +140,10 @@ func TestEveryCommandNamesMissingACLs(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "password"), []byte("secret\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	records := strings.Repeat(`{"partition": 0, "value": "v"}`+"\n", 2)
+	if err := os.WriteFile(filepath.Join(dir, "records"), []byte(records), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	mustRun(t, "topic create orders -p 2"+as("admin"))
 	mustRun(t, "topic create dlq.orders -c errors.deadletterqueue.group.enable=true"+as("admin"))
 	mustRun(t, "config alter --group workers share.auto.offset.reset=earliest "+
@@ -141,7 +160,7 @@ func TestEveryCommandNamesMissingACLs(t *testing.T) {
 
 func (c permissionCase) check(t *testing.T, line, asAdmin string) {
 	r := runLine(t, line)
-	if want := map[outcome]int{denied: exitAuth}[c.first]; r.code != want {
+	if want := map[outcome]int{denied: exitAuth, public: c.granted}[c.first]; r.code != want {
 		t.Fatalf("exit code %d without ACLs, want %d\n%s%s", r.code, want, r.stdout, r.stderr)
 	}
 	granted := map[string]bool{}

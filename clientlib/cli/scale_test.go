@@ -31,6 +31,11 @@ type scaleCase struct {
 var scaleCases = []scaleCase{
 	{line: "topic list", rows: "topics"},
 	{line: "topic describe TOPICS", rows: "partitions"},
+	{line: "topic partitions --only at-min-isr"},
+	{line: "topic offsets", rows: "partitions"},
+	{line: "topic delete-records TOPICS --before latest --dry-run"},
+	{line: "txn producers TOPICS"},
+	{line: "config subscriptions"},
 	{line: "group list", rows: "groups"},
 	{line: "group list --lag", rows: "groups"},
 	{line: "group describe --all-groups", rows: "groups"},
@@ -74,7 +79,9 @@ var scaleChanges = []scaleCase{
 var unscaled = []string{"topic create", "topic alter", "topic delete", "produce", "consume", "txn abort",
 	"config alter", "broker move", "broker remove", "quorum add", "quorum remove", "quorum replace",
 	"quorum unregister", "user add", "user delete", "acl add", "acl delete", "quota set", "quota delete",
-	"recording save", "group redrive", "cluster features downgrade"}
+	"recording save", "group redrive", "cluster features downgrade", "topic export", "topic import",
+	"group topology", "group delete-internal-topics", "cluster api-versions", "token create", "token list",
+	"token renew", "token expire"}
 
 // TestCommandsAtScale checks that no listing or planning command sends a request for each topic,
 // partition, group or transactional ID, and that none exits with code 0 after a partial result.

@@ -13,11 +13,12 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/health"
+	"odradek/clientlib/internal/admincmd"
 )
 
 func txnCommand() *cobra.Command {
 	return also(group("txn", "List, describe and abort transactions",
-		txnList(), txnDescribe(), txnAbort(), txnFindHanging()), "transactions")
+		txnList(), txnDescribe(), txnAbort(), txnFindHanging(), adoptWithTopics(admincmd.Producers())), "transactions")
 }
 
 type txnJSON struct {

@@ -97,6 +97,7 @@ func TestReplay(t *testing.T) {
 			0, `the leader changes from.*because.*the node's recording ends without a graceful shutdown`},
 		{[]string{"why", "no-such-topic"}, "", 1, `no matching errors or delays`},
 		{[]string{"why", "one", "two"}, "", 2, `at most one partition`},
+		{[]string{"--from", "-1d", "--to", "now"}, "", 0, `the leader changes from`},
 		{[]string{"--at", "at night"}, "", 2, `invalid time`},
 		{[]string{"--names", "hidden", "--about", "t0"}, "", 0, `topic1\S*( \S+)?: the leader changes from node \d`},
 		{[]string{"--html", page}, "", 0, `all replayed`},

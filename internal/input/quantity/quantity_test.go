@@ -9,8 +9,8 @@ import (
 func TestParseDuration(t *testing.T) {
 	for want, texts := range map[time.Duration][]string{
 		0: {"0", "0s", "PT0S", "-0"},
-		90 * time.Minute: {"90m", "1h30m", "1.5h", "1h 30min", "90 minutes", "PT1H30M", "pt90m", "+90m", "1.5H", `"90m"`,
-			"5400000ms", "5.4e3s"},
+		90 * time.Minute: {"90m", "1h30m", "1.5h", "1h 30min", "90 minutes", "PT1H30M", "pt90m", "+90m", "1.5H",
+			`"90m"`, "5400000ms", "5.4e3s"},
 		-36 * time.Hour:         {"-36h", "-1d12h", "-1.5d", "-P1DT12H"},
 		14 * day:                {"2w", "2 weeks", "14D", "P14D", "P2W", "P14DT"},
 		1100 * time.Millisecond: {"1.1s", "PT1.1S", "1.1 seconds", "1s100000µs"},
@@ -49,7 +49,8 @@ func TestParseTime(t *testing.T) {
 		{"1970-01-01T00:00:00.005Z", Absolute, []string{"@5"}},
 		{"2026-01-31T11:00:00Z", Relative, []string{"-1h", "1h", "1h ago", "-60 minutes ago", "-PT1H"}},
 		{"2026-01-31T12:00:00Z", Relative, []string{"now", "-0s"}},
-		{"2026-01-31T11:00:00Z", Unzoned, []string{"2026-01-31T13:00", "2026-01-31 13:00:00", "2026-01-31 13:00:00,000"}},
+		{"2026-01-31T11:00:00Z", Unzoned, []string{"2026-01-31T13:00", "2026-01-31 13:00:00",
+			"2026-01-31 13:00:00,000"}},
 		{"2026-01-30T22:00:00Z", Unzoned, []string{"2026-01-31"}},
 		{"2026-01-31T11:00:00.5Z", TimeOfDay, []string{"13:00:00.5", "13:00:00,500"}},
 		{"2026-01-30T12:30:00Z", TimeOfDay, []string{"14:30"}},
@@ -65,7 +66,8 @@ func TestParseTime(t *testing.T) {
 		}
 	}
 	for want, texts := range map[string][]string{
-		"expected a time":   {"", "yesterday", "01/02/2026", "2026-02-30", "25:00", "-5", "@-5", "2026-01-31 12:00 CET"},
+		"expected a time": {"", "yesterday", "01/02/2026", "2026-02-30", "25:00", "-5", "@-5",
+			"2026-01-31 12:00 CET"},
 		"Unix seconds":      {"1769857200", "0", "20260131"},
 		"in the past":       {"+1h"},
 		"minutes or months": {"-6M", "6M ago"},
@@ -82,7 +84,8 @@ func TestParseTime(t *testing.T) {
 func TestProperty(t *testing.T) {
 	for _, c := range [][3]string{
 		{"retention.ms", "1h30m", "5400000"}, {"retention.ms", "P7D", "604800000"}, {"retention.ms", "1.1s", "1100"},
-		{"retention.ms", "999999w", "604799395200000"}, {"retention.ms", "500us", "500us"}, {"retention.ms", "1e3", "1e3"},
+		{"retention.ms", "999999w", "604799395200000"}, {"retention.ms", "500us", "500us"},
+		{"retention.ms", "1e3", "1e3"},
 		{"log.retention.hours", "7d", "168"}, {"log.retention.hours", "90m", "90m"}, {"log.scrub.days", "2w", "14"},
 		{"offsets.retention.minutes", "1d", "1440"}, {"quota.window.size.seconds", "1m", "60"},
 		{"segment.bytes", "1Gi", "1073741824"}, {"segment.bytes", "512Mi", "536870912"}, {"batch.size", "1Ki", "1024"},

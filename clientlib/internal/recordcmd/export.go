@@ -1,0 +1,216 @@
+package recordcmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/clientlib"
+	"odradek/clientlib/internal/subcommand"
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+	"odradek/core/record"
+)
+
+// pollInterval is how often an export that receives nothing checks its position.
+const pollInterval = 50 * time.Millisecond
+
+type exporter struct {
+	selection
+	path                   string
+	overwrite, uncommitted bool
+
+	s        *subcommand.Session
+	consumer *clientlib.Consumer
+	encoder  *json.Encoder
+	progress *progress
+}
+
+// Export returns odradek topic export.
+func Export() subcommand.Command {
+	cmd := &cobra.Command{
+		Use: "export TOPIC", Short: "Save records as JSON Lines",
+		Long: "Write one JSON object for each record, with its partition, offset, timestamp, key, value and headers. " +
+			"Data that is not UTF-8 is written in Base64. odradek topic import produces the records again.\n\n" +
+			"The command reads one partition after another, up to the end offsets that it found at startup. It omits " +
+			"records of aborted and open transactions. A time selects the first offset whose record is not older.\n\n" +
+			"With --file, the file appears only when the export is complete.",
+		Example: `  odradek topic export orders --file orders.jsonl
+  odradek topic export orders --from -2h --until -1h --key-match '^alice$'
+  odradek topic export orders -p 3 --from 4000 --until 5000 | gzip > orders-3.jsonl.gz`,
+		Args: cobra.ExactArgs(1),
+	}
+	e := &exporter{}
+	e.addFlags(cmd)
+	cmd.Flags().StringVarP(&e.path, "file", "f", "-", "file to create, or - for standard output")
+	cmd.Flags().BoolVar(&e.overwrite, "overwrite", false, "replace the file if it exists")
+	cmd.Flags().BoolVar(&e.uncommitted, "uncommitted", false, "include records of aborted and open transactions")
+	return subcommand.Command{Command: cmd, Arguments: "a topic name", Action: e.run}
+}
+
+func (e *exporter) run(ctx context.Context, s *subcommand.Session, args []string) error {
+	e.s = s
+	if err := errors.Join(e.parse(s), s.RejectEmpty("file")); err != nil {
+		return err
+	}
+	config := s.Consumer
+	config.ReadCommitted = !e.uncommitted && (config.ReadCommitted || !s.IsSet("isolation.level"))
+	// A fetch that waited at the end of one partition would delay the next partition of the same broker.
+	config.Reset, config.MaxWait, config.NoSessions = proto.ResetNone, -1, true
+	ranges, total, err := e.ranges(ctx, args[0], config.ReadCommitted)
+	if err != nil {
+		return err
+	}
+	if e.consumer, err = s.Client.NewConsumer(config); err != nil {
+		return err
+	}
+	out, err := createOutput(e.path, e.overwrite, s.Command.OutOrStdout())
+	if err != nil {
+		return err
+	}
+	e.encoder = json.NewEncoder(out)
+	e.encoder.SetEscapeHTML(false)
+	e.progress = startProgress(s, "exported", total)
+	for i := 0; i < len(ranges) && err == nil; i++ {
+		err = e.exportRange(ctx, ranges[i])
+	}
+	e.progress.finish()
+	if err == nil {
+		err = out.commit()
+	}
+	if err != nil {
+		s.Log("odradek: the export is incomplete: %s", out.abandon())
+		return err
+	}
+	s.Log("%s exported from %s", countRecords(e.progress.records.Load()), args[0])
+	return nil
+}
+
+// ranges returns the offsets to read, and their number.
+func (e *exporter) ranges(ctx context.Context, topic string, committed bool) (ranges []extent, total int64, _ error) {
+	if len(e.partitions) > 0 {
+		var numbers []string
+		for _, n := range e.partitions {
+			numbers = append(numbers, strconv.Itoa(int(n)))
+		}
+		topic += ":" + strings.Join(numbers, ",")
+	}
+	partitions, err := e.s.Partitions(ctx, []string{topic})
+	if err != nil {
+		return nil, 0, err
+	}
+	logs, err := logExtents(ctx, e.s.Admin(), committed, partitions)
+	if err != nil {
+		return nil, 0, err
+	}
+	from, fromErr := e.from.resolve(ctx, e.s.Admin(), logs)
+	until, untilErr := e.until.resolve(ctx, e.s.Admin(), logs)
+	if err := errors.Join(fromErr, untilErr); err != nil {
+		return nil, 0, err
+	}
+	for i, log := range logs {
+		if from[i] < log.start {
+			return nil, 0, fmt.Errorf("offset %d of %s-%d is already deleted: the log starts at %d, which "+
+				"--from earliest selects", from[i], log.Topic, log.Partition, log.start)
+		}
+		if r := (extent{log.TopicPartition, from[i], min(until[i], log.end)}); r.start < r.end {
+			ranges, total = append(ranges, r), total+r.end-r.start
+		}
+	}
+	if committed {
+		err = e.noteOpenTransactions(ctx, logs, until)
+	}
+	return ranges, total, err
+}
+
+// noteOpenTransactions warns of partitions whose export ends early.
+func (e *exporter) noteOpenTransactions(ctx context.Context, logs []extent, until []int64) error {
+	ends, err := offsetsOf(ctx, e.s.Admin(), clientlib.OffsetLatest, false, logs)
+	if err != nil {
+		return err
+	}
+	// A last stable offset that is read after the end offset is lower only because of a transaction.
+	stable, err := offsetsOf(ctx, e.s.Admin(), clientlib.OffsetLatest, true, logs)
+	for i := range stable {
+		if log := logs[i]; stable[i] < ends[i] && until[i] >= log.end {
+			e.s.Log("odradek: the export of %s-%d ends before offset %d because of an open transaction", log.Topic,
+				log.Partition, log.end)
+		}
+	}
+	return err
+}
+
+func (e *exporter) exportRange(ctx context.Context, r extent) error {
+	if e.isFull(e.progress.records.Load()) {
+		return nil
+	}
+	start := proto.At(record.Offset(r.start))
+	if e.from.kind == atStart {
+		start = proto.Earliest() // retention may have moved it during the export of the earlier partitions
+	}
+	e.consumer.Assign(r.Topic, r.Partition, start)
+	defer e.consumer.Unassign(r.Topic, r.Partition)
+	for next, advanced := r.start, time.Now(); next < r.end; {
+		records, err := e.poll(ctx)
+		if full, writeErr := e.write(records, r.end); full || writeErr != nil {
+			return writeErr
+		}
+		position, _, _ := e.consumer.Position(r.Topic, r.Partition)
+		switch position = min(position, r.end); {
+		case position >= r.end && ctx.Err() == nil: // any error concerns later records
+		case clientlib.Code(err) == errcode.OffsetOutOfRange:
+			return fmt.Errorf("records were deleted during the export; raise the topic's retention, or select a "+
+				"later --from: %w", err)
+		case err != nil:
+			return err
+		case position <= next && time.Since(advanced) > e.s.StallTimeout:
+			return e.stalled(r, next)
+		}
+		if position > next {
+			e.progress.done.Add(position - next)
+			next, advanced = position, time.Now()
+		}
+	}
+	return nil
+}
+
+// poll returns the next records, or none after pollInterval.
+func (e *exporter) poll(ctx context.Context) ([]clientlib.Consumed, error) {
+	wait, cancel := context.WithTimeout(ctx, pollInterval)
+	defer cancel()
+	fetched, err := e.consumer.PollPartition(wait)
+	if ctx.Err() != nil || errors.Is(err, context.DeadlineExceeded) {
+		err = ctx.Err()
+	}
+	return fetched.Records, err
+}
+
+// write writes the selected records below an offset, and reports whether -n is reached.
+func (e *exporter) write(records []clientlib.Consumed, end int64) (full bool, _ error) {
+	for i := range records {
+		if r := &records[i]; r.Offset < end && e.matches(r) {
+			if err := e.encoder.Encode(toJSON(r)); err != nil {
+				return false, err
+			}
+			if e.isFull(e.progress.records.Add(1)) {
+				return true, nil
+			}
+		}
+	}
+	return false, nil
+}
+
+func (e *exporter) stalled(r extent, next int64) error {
+	causes := []error{fmt.Errorf("%s-%d: %w: received no records from offset %d for %v; check odradek cluster health, "+
+		"or raise --timeout", r.Topic, r.Partition, proto.ErrTimeout, next, e.s.StallTimeout)}
+	for _, w := range e.consumer.Waiting() {
+		causes = append(causes, w.Err)
+	}
+	return errors.Join(causes...)
+}
