@@ -2,9 +2,7 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"time"
 
@@ -12,7 +10,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/queues"
-	"odradek/clientlib/units"
+	"odradek/internal/input/quantity"
 )
 
 // resetFlags are those of odradek group reset-offsets.
@@ -24,6 +22,10 @@ type resetFlags struct {
 	datetime, duration            string
 	execute, dryRun               bool
 	toOffset, shiftBy, byDuration bool // were given
+
+	file     string
+	export   bool
+	fromFile map[clientlib.TopicPartition]int64
 }
 
 type resetJSON struct {
@@ -57,6 +59,9 @@ func groupReset() *cobra.Command {
 		if err := f.check(); err != nil {
 			return err
 		}
+		if err := f.readFile(s, id); err != nil {
+			return err
+		}
 		return s.resetOffsets(ctx, id, f)
 	}))
 	flags := cmd.Flags()
@@ -69,9 +74,11 @@ func groupReset() *cobra.Command {
 	flags.Int64Var(&f.offset, "to-offset", 0, "reset to this offset")
 	flags.Int64Var(&f.shift, "shift-by", 0, "move the offset forward by this many records, or backward if negative")
 	flags.StringVar(&f.datetime, "to-datetime", "",
-		"reset to the first record at or after this time, such as 2026-01-31T12:00; UTC if no zone is given")
+		"reset to the first record at or after this time, such as 2026-01-31T12:00 or -1h; UTC if no zone is given")
 	flags.StringVar(&f.duration, "by-duration", "",
 		"reset to the first record that is at most this old, such as 90m or PT1H30M")
+	flags.StringVar(&f.file, "from-file", "", "reset to the offsets in this CSV file, as written by --export")
+	flags.BoolVar(&f.export, "export", false, "print the new offsets as lines of TOPIC,PARTITION,OFFSET")
 	flags.BoolVar(&f.share, "share", false, "if the group does not exist, create it as a share group")
 	flags.BoolVar(&f.execute, "execute", false, "apply the new offsets")
 	flags.BoolVar(&f.dryRun, "dry-run", false, "only preview the new offsets (the default)")
@@ -81,7 +88,7 @@ func groupReset() *cobra.Command {
 func (f *resetFlags) check() error {
 	ways := 0
 	for _, given := range []bool{f.earliest, f.latest, f.current, f.toOffset, f.shiftBy, f.datetime != "",
-		f.byDuration} {
+		f.byDuration, f.file != ""} {
 		if given {
 			ways++
 		}
@@ -89,13 +96,29 @@ func (f *resetFlags) check() error {
 	switch {
 	case ways != 1:
 		return usagef("specify exactly one of --to-earliest, --to-latest, --to-current, --to-offset, --shift-by, " +
-			"--to-datetime and --by-duration")
+			"--to-datetime, --by-duration and --from-file")
 	case f.execute && f.dryRun:
 		return usagef("--execute and --dry-run cannot be combined")
-	case f.allTopics == (len(f.topics) > 0):
+	case f.file != "" && (f.allTopics || len(f.topics) > 0):
+		return usagef("--from-file determines the partitions: remove --topic and --all-topics")
+	case f.file == "" && f.allTopics == (len(f.topics) > 0):
 		return usagef("specify exactly one of --topic TOPIC and --all-topics")
 	}
 	return nil
+}
+
+// readFile selects the partitions and offsets of --from-file.
+func (f *resetFlags) readFile(s *session, group string) (err error) {
+	if f.export && s.json() {
+		return usagef("--export and -o json cannot be combined")
+	}
+	if f.file != "" {
+		f.fromFile, err = readOffsetFile(f.file, group)
+	}
+	for id := range f.fromFile { // any order: the result is sorted
+		f.topics = append(f.topics, fmt.Sprintf("%s:%d", id.Topic, id.Partition))
+	}
+	return err
 }
 
 func (s *session) resetOffsets(ctx context.Context, id string, f *resetFlags) error {
@@ -143,6 +166,9 @@ func (s *session) resetOffsets(ctx context.Context, id string, f *resetFlags) er
 		}
 	} else if !f.execute {
 		s.say("odradek: dry run: use --execute to apply these offsets")
+	}
+	if f.export {
+		return writeOffsetFile(s.cmd.OutOrStdout(), list)
 	}
 	return s.show(list, []string{"GROUP", "TOPIC", "PARTITION", "OLD-OFFSET", "NEW-OFFSET"}, lines, nil)
 }
@@ -195,8 +221,8 @@ func (s *session) resetTo(ctx context.Context, f *resetFlags, parts []clientlib.
 	return out, nil
 }
 
-// resetTimes are the offsets at the time that --to-datetime or --by-duration says; nil without
-// them.
+// resetTimes are the offsets at the time that --to-datetime or --by-duration says, or else those of
+// --from-file.
 func (s *session) resetTimes(ctx context.Context, f *resetFlags,
 	parts []clientlib.TopicPartition) (map[clientlib.TopicPartition]int64, error) {
 	var at time.Time
@@ -212,7 +238,7 @@ func (s *session) resetTimes(ctx context.Context, f *resetFlags,
 		back, err = parseDuration(f.duration)
 		at = time.Now().Add(-back)
 	default:
-		return nil, nil
+		return f.fromFile, nil
 	}
 	if err != nil {
 		return nil, err
@@ -227,14 +253,11 @@ func (s *session) resetTimes(ctx context.Context, f *resetFlags,
 
 // parseDatetime reads a time. Without a zone it is UTC, as with the flag of Kafka's tool.
 func parseDatetime(text string) (at time.Time, zoned bool, err error) {
-	for i, layout := range append([]string{"2006-01-02T15:04:05.000Z07"}, timeLayouts...) {
-		if t, err := time.ParseInLocation(layout, text, time.UTC); err == nil {
-			return t, i < 2, nil // the first two layouts have a zone
-		}
+	at, form, err := quantity.ParseTime(text, time.Now(), time.UTC)
+	if err != nil {
+		return at, false, usagef("invalid --to-datetime %s: %w", text, err)
 	}
-	return time.Time{}, false,
-		usagef("invalid --to-datetime %s: expected a time such as 2026-01-31T12:00 (UTC) or 2026-01-31T12:00:00+01:00",
-			text)
+	return at, !form.NeedsZone(), nil
 }
 
 // sayZone tells of a time without a zone where clocks do not show UTC.
@@ -244,32 +267,13 @@ func (s *session) sayZone(text string, at time.Time) {
 	}
 }
 
-var isoDuration = regexp.MustCompile(`^P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$`)
-
-// parseDuration reads 90m, and PT1H30M.
+// parseDuration reads --by-duration.
 func parseDuration(text string) (time.Duration, error) {
-	wrong := usagef("invalid --by-duration %s: expected a duration such as 90m or PT1H30M", text)
-	if m := isoDuration.FindStringSubmatch(text); m != nil && text != "P" && text != "PT" {
-		var all time.Duration
-		var failed error
-		for i, unit := range []time.Duration{24 * time.Hour, time.Hour, time.Minute, time.Second} {
-			if m[i+1] == "" {
-				continue
-			}
-			n, err := strconv.ParseFloat(m[i+1], 64)
-			all, failed = all+time.Duration(n*float64(unit)), errors.Join(failed, err)
-		}
-		if failed != nil || all < 0 {
-			return 0, wrong
-		}
-		return all, nil
-	}
-	if err := units.CheckDuration(text); err != nil {
+	d, err := quantity.ParseDuration(text)
+	if err != nil {
 		return 0, usagef("invalid --by-duration %s: %w", text, err)
-	}
-	d, err := parseSpan(text)
-	if err != nil || d < 0 {
-		return 0, wrong
+	} else if d < 0 {
+		return 0, usagef("invalid --by-duration %s: expected a duration that is not negative, such as 90m", text)
 	}
 	return d, nil
 }
