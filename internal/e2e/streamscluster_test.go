@@ -99,7 +99,12 @@ func countInCluster(t *testing.T, properties string, length time.Duration) {
 				}
 			})
 			for time.Sleep(time.Millisecond); int64(i) > counts.Load()+2000; {
-				time.Sleep(10 * time.Millisecond)
+				select {
+				case <-stop:
+					written <- i + 1
+					return
+				case <-time.After(10 * time.Millisecond):
+				}
 			}
 		}
 	}()
