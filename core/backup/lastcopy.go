@@ -21,10 +21,18 @@ type expiryCheck struct {
 	failures   int
 	nextAt     int64
 	passed     bool // the latest job has succeeded
+	inherited  bool // point is the first that this coordinator checks
 
 	kept    stream.ID   // whose unreadable object has stopped the check
 	givenUp []stream.ID // the partitions that the operator does not want to restore from point
 	keyless bool        // point has stopped the check, because its key is not configured
+}
+
+// advanceTo skips the points that have been deleted.
+func (x *expiryCheck) advanceTo(oldest int64) {
+	if x.job == 0 && x.point < oldest {
+		*x = expiryCheck{point: oldest, inherited: x.point == 0}
+	}
 }
 
 // horizon returns the number below which points have expired.
@@ -34,10 +42,8 @@ func (h *Host) horizon(b *tier.Backup) int64 {
 
 // checkExpired starts the next check if that is due.
 func (h *Host) checkExpired(b *tier.Backup) {
-	x, cfg, horizon := &h.coordinator.check, &h.Config.Tier, h.horizon(b)
-	if x.job == 0 && x.point < b.Oldest {
-		*x = expiryCheck{point: b.Oldest}
-	}
+	x, horizon := &h.coordinator.check, h.horizon(b)
+	x.advanceTo(b.Oldest)
 	switch {
 	case x.job != 0:
 	case b.Oldest == 0 || x.point >= horizon:
@@ -49,13 +55,19 @@ func (h *Host) checkExpired(b *tier.Backup) {
 	case !h.remote.Owns(false): // a store that is not mounted would seem to have no points
 		h.After(env.Key(env.TimerBackup, timerCheck), retryMs/5)
 	default:
-		// One broker cannot download all that a large cluster uploads. It reads only footers while it is behind,
-		// but never where it has failed or begins: a corrupt object would pass once it has caused a backlog.
-		keepsUp := horizon-x.point <= max(cfg.BackupRetentionMs/cfg.BackupIntervalMs/4, minBacklog)
 		x.job = h.remote.StartForeign(&contract.TierJob{Kind: contract.TierCheckExpiry, Backup: b, Image: h.Committed,
 			Point: x.point, Excess: x.cut, Purged: horizon, Streams: h.coordinator.released(),
-			All: keepsUp || !x.passed})
+			All: h.readsContent(horizon)})
 	}
+}
+
+// readsContent reports whether the next check reads whole objects. One broker cannot download all that a large cluster
+// uploads, so it reads only footers while it is behind. But a corrupt object must not pass once it has caused a
+// backlog, so it reads all content after a failure, and in the point at which its predecessor may have stopped.
+func (h *Host) readsContent(horizon int64) bool {
+	x, cfg := &h.coordinator.check, &h.Config.Tier
+	keepsUp := horizon-x.point <= max(cfg.BackupRetentionMs/cfg.BackupIntervalMs/4, minBacklog)
+	return keepsUp || !x.passed || x.inherited
 }
 
 // released returns what the next check skips. The zero ID stands for the points whose key is not configured.
@@ -74,7 +86,7 @@ func (h *Host) onExpiryChecked(done *contract.TierDone) {
 		x.job, x.kept, x.failures, x.passed = 0, done.Stream, x.failures+1, false
 		x.keyless = done.UnknownKey && done.Stream == stream.ID{}
 	case done.Point == x.point:
-		*x = expiryCheck{point: x.point, cut: done.Count, givenUp: x.givenUp, passed: true}
+		*x = expiryCheck{point: x.point, cut: done.Count, givenUp: x.givenUp, passed: true, inherited: x.inherited}
 	default:
 		*x = expiryCheck{point: done.Point, cut: done.Count, passed: true}
 	}

@@ -57,6 +57,29 @@ func TestConsentReleasesOnlyWhatWasReported(t *testing.T) {
 	}
 }
 
+// The point with a corrupt object may take many jobs to check, and a new coordinator finds a backlog behind it.
+func TestANewCoordinatorReadsAllContentOfItsFirstPoint(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		horizon int64
+		done    contract.TierDone
+		want    bool
+	}{
+		{"within the first point", 100, contract.TierDone{Point: 3, Count: 1}, true},
+		{"in the next point", 100, contract.TierDone{Point: 4, Count: 1}, false},
+		{"in the next point without a backlog", 5, contract.TierDone{Point: 4, Count: 1}, true},
+		{"after a failure", 100, contract.TierDone{Failure: contract.TierUnavailable}, true},
+	} {
+		h := New(parts.New(t).Env, nil, nil, nil)
+		h.Config.Tier.BackupIntervalMs, h.Config.Tier.BackupRetentionMs = 1000, 1000
+		h.coordinator.check.advanceTo(3)
+		h.onExpiryChecked(&c.done)
+		if got := h.readsContent(c.horizon); got != c.want {
+			t.Errorf("%s: the check reads all content: %t, want %t", c.name, got, c.want)
+		}
+	}
+}
+
 func withNewestPoint(t *testing.T, h *Host, number int64) {
 	t.Helper()
 	img, err := h.Committed.Replay([]image.Record{&image.BackupRecord{Backup: tier.Backup{Number: number, Oldest: 3}}},

@@ -53,6 +53,12 @@ func (x *expiryCheck) enough() bool {
 	return x.objects >= objectsPerJob || x.done.Bytes >= x.Limits.Bytes(bytesPerJob)
 }
 
+// readsContent reports whether the check reads whole objects at its position. It always does in its first cut, because
+// the previous job may have found corrupt content there, and reported only its progress.
+func (x *expiryCheck) readsContent() bool {
+	return x.job.All || x.done.Point == x.job.Point && x.done.Count == x.job.Excess
+}
+
 // checkCuts advances the position within one point, or to the next point.
 func (x *expiryCheck) checkCuts() error {
 	p, err := x.fetchPoint(x.done.Point)
@@ -147,7 +153,7 @@ func (x *expiryCheck) checkUploaded(point int64, c *object.PointCut, r object.Ra
 			err = index.Intact(object.Range{From: r.From, To: min(e.End, r.To)})
 		}
 		if err == nil {
-			err = x.bucket.Check(x.ctx, part, e, x.job.All)
+			err = x.bucket.Check(x.ctx, part, e, x.readsContent())
 		}
 		if err != nil {
 			break

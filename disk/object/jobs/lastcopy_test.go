@@ -118,6 +118,23 @@ func TestEachKeptPointNeedsItsOwnConsent(t *testing.T) {
 	}
 }
 
+// A job that has made progress does not report its failure. The next job does, even if it is to read only footers.
+func TestCorruptionIsReportedDuringABacklog(t *testing.T) {
+	l := uploadedAfterPoints(t)
+	segment := l.keys(".segment")[0]
+	data, _ := l.store.Bytes(segment)
+	l.store.Set(segment, slices.Concat(data[:70], []byte{^data[70]}, data[71:]))
+	l.restart()
+	job := contract.TierJob{Kind: contract.TierCheckExpiry, Backup: &l.backup, All: true, Point: 1, Purged: 4,
+		Image: imageOf(t, []*testLog{l}, &image.TierPointerRecord{TopicID: l.id.Topic, Pointer: l.pointer})}
+	done := l.do(job)
+	job.Point, job.Excess, job.All = done.Point, done.Count, false
+	if done = l.try(job); done.Stream != l.id || !strings.Contains(done.Reason, "restore point 2 ") {
+		t.Errorf("the check advances from point %d to %d, want a failure at point 2: %s", job.Point, done.Point,
+			done.Reason)
+	}
+}
+
 func TestPointWithoutItsKey(t *testing.T) {
 	for name, end := range map[string]func(l *testLog) *contract.TierDone{
 		"key added": func(l *testLog) *contract.TierDone {
