@@ -47,7 +47,10 @@ func TestNoValueLosesItsPrecisionSilently(t *testing.T) {
 		extend M { optional float e = 100; }`)
 	float, double := [2]string{"1e-30", "1e-60"}, [2]string{"1e-60", "-1e-400"}
 	timestamp := [2]string{`"1970-01-01T00:00:00.1Z"`, `"1970-01-01T00:00:00,0000000001Z"`}
+	comma := [2]string{`"1970-01-01T00:00:00,123456789000+01:00"`, `"1970-01-01T00:00:00,123456789001+01:00"`}
 	for position, values := range map[string][2]string{
+		`"n":{"t":[%s]}`: comma,
+
 		`"small_f":%s`: float, `"smallF":"%s"`: float, `"d":%s`: double, `"l":[0e-99,%s]`: float, `"m":{"k":%s}`: float,
 		`"n":{"n":{"d":%s}}`: double, `"w":%s`: float, `"x":%s`: double, `"s":{"k":["1e-400",{"k":%s}]}`: double,
 		`"a":{"@type":"x/p.M","smallF":%s}`:                       float,

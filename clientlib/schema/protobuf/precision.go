@@ -3,6 +3,7 @@ package protobuf
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -11,8 +12,12 @@ import (
 	"odradek/clientlib/schema/internal/jsontree"
 )
 
+// belowNanosecond matches a fraction whose digits after the ninth are not all zero. The JSON mapping rejects such a
+// fraction only after a period.
+var belowNanosecond = regexp.MustCompile(`,\d{9}0*[1-9]`)
+
 // checkPrecision rejects the values that the JSON mapping has accepted but changed: a number that it has rounded to
-// zero, and a timestamp whose digits after a comma it may have cut.
+// zero, and a timestamp whose digits after a comma it has cut.
 func (s *parsed) checkPrecision(message protoreflect.MessageDescriptor, v *jsontree.Value) error {
 	switch message.FullName() {
 	case "google.protobuf.FloatValue":
@@ -22,8 +27,8 @@ func (s *parsed) checkPrecision(message protoreflect.MessageDescriptor, v *jsont
 	case "google.protobuf.Value", "google.protobuf.Struct", "google.protobuf.ListValue":
 		return checkUntyped(v)
 	case "google.protobuf.Timestamp":
-		if strings.Contains(v.Text, ",") {
-			return fmt.Errorf("%s has a comma; write the fraction of a second with a period", v)
+		if belowNanosecond.MatchString(v.Text) {
+			return fmt.Errorf("%s is more precise than a nanosecond; write at most nine digits of the fraction", v)
 		}
 		return nil
 	case "google.protobuf.Any":
