@@ -121,3 +121,33 @@ func TestEachOperationHasItsOwnFailure(t *testing.T) {
 		c.until("the recovery of "+x.operation, func() bool { return failure(x.operation).Operation == "" })
 	}
 }
+
+// TestVerifyNamesThePointThatItReleases keeps a point by denying reads of the segment object that replaces its pack.
+func TestVerifyNamesThePointThatItReleases(t *testing.T) {
+	b := &bucket{Store: memstore.New()}
+	server := httptest.NewServer(b)
+	t.Cleanup(server.Close)
+	storetest.UseCredentials(t.Setenv)
+	b.denied.Store(regexp.MustCompile(`^PUT .*\.segment`))
+	c := start(t, 1, t.TempDir(), "tier.url="+storetest.URL(server.URL, "prod"), backup, "backup.interval.ms=100",
+		"backup.retention.ms=400")
+	c.run("topic create a-1" + tiered)
+	c.run("topic create b" + tiered)
+	c.point()
+	c.want(0, "releasing no restore point", "tier verify b --delete-unknown")
+	c.produce("a-1", 0, 1)
+	c.point()
+	b.denied.Store(regexp.MustCompile(`^GET .*\.segment`))
+	kept := func() bool {
+		brokers, _ := c.admin.TierStatus(t.Context())
+		return slices.ContainsFunc(brokers[0].Failures,
+			func(f clientlib.StoreFailure) bool { return f.Operation == "expiry" })
+	}
+	c.until("a kept point", kept)
+	c.want(0, "stays, because it may have the last copy of offsets 0 to ", "tier verify b --delete-unknown")
+	_, _, log := c.try("tier verify a-1 --delete-unknown --timeout 1s")
+	if !regexp.MustCompile(`releasing restore point \d+, .* of a-1-0\n`).MatchString(log) {
+		t.Errorf("the command prints %q, want the released point", log)
+	}
+	c.until("the release of the point", func() bool { return !kept() })
+}

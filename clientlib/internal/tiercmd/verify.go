@@ -46,7 +46,9 @@ func Verify() Command {
 		if err != nil {
 			return err
 		}
-		o.Topics = names
+		if o.Topics = names; o.DeleteUnknown {
+			s.logRelease(ctx, names)
+		}
 		report, err := s.Client.Admin().VerifyTierWith(ctx, o, s.progress())
 		if err != nil {
 			return err
