@@ -86,11 +86,19 @@ func (a *Admin) CreateACLs(ctx context.Context, acls ...ACL) error {
 
 // DeleteACLs removes the ACLs that a filter chooses, and returns them.
 func (a *Admin) DeleteACLs(ctx context.Context, f ACLFilter) ([]ACL, error) {
+	return a.deleteACLs(ctx, f)
+}
+
+// deleteACLs applies several filters in one request.
+func (a *Admin) deleteACLs(ctx context.Context, filters ...ACLFilter) ([]ACL, error) {
 	req := kmsg.NewPtrDeleteACLsRequest()
-	q := kmsg.NewDeleteACLsRequestFilter()
-	q.ResourceName, q.Principal, q.Host = f.fill()
-	q.ResourceType, q.ResourcePatternType, q.Operation, q.PermissionType = f.Type, f.Pattern, f.Operation, f.Permission
-	req.Filters = append(req.Filters, q)
+	for _, f := range filters {
+		q := kmsg.NewDeleteACLsRequestFilter()
+		q.ResourceName, q.Principal, q.Host = f.fill()
+		q.ResourceType, q.ResourcePatternType = f.Type, f.Pattern
+		q.Operation, q.PermissionType = f.Operation, f.Permission
+		req.Filters = append(req.Filters, q)
+	}
 	resp, broker, err := ask(ctx, a, req, proto.Controller(), func(r *kmsg.DeleteACLsResponse) errcode.Code {
 		return anyMoved(len(r.Results), func(i int) int16 { return r.Results[i].ErrorCode })
 	})

@@ -7,13 +7,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/aclcheck"
 	"odradek/core/access"
 )
 
 // tellFutile tells of new ACLs that change nothing, since another one or super.users comes before
 // them. Who may not see the ACLs is told nothing.
 func (s *session) tellFutile(ctx context.Context, acls []clientlib.ACL) {
-	rules, err := s.rules(ctx)
+	checker, err := aclcheck.Load(ctx, s.admin())
 	if err != nil {
 		return
 	}
@@ -23,8 +24,9 @@ func (s *session) tellFutile(ctx context.Context, acls []clientlib.ACL) {
 		if name == "*" || a.Name == "*" { // others are meant by it, too
 			continue
 		}
-		who := &access.Subject{Principal: access.Principal{Type: kind, Name: name}, Host: strings.Trim(a.Host, "*")}
-		why := rules.Why(who, a.Operation, a.Type, a.Name)
+		d, _ := checker.Check(aclcheck.Request{Principal: access.Principal{Type: kind, Name: name}, // has no groups
+			Host: strings.Trim(a.Host, "*"), Operation: a.Operation, Type: a.Type, Name: a.Name})
+		why := d.Reason
 		text := ""
 		switch {
 		case why == "super.users" && a.Permission == kmsg.ACLPermissionTypeDeny:
