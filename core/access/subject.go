@@ -9,6 +9,7 @@ type Subject struct {
 	Host      string // address of the client, without its port
 	Listener  string // by which it came: its name in listeners
 	ByToken   bool   // it has logged in with a delegation token of the principal's
+	Groups    Groups // from its OAuth token or certificate; Rules adds the stored groups
 }
 
 // Principal is who a client is by its login. In ACLs it reads Type:Name.

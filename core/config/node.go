@@ -138,6 +138,7 @@ type Node struct {
 	ProducerCheckMs      int64  // producer.id.expiration.check.interval.ms
 	VerifiesTransactions bool   // transaction.partition.verification.enable
 	Groups               Groups
+	GroupSources         GroupSources
 	Transactions         Transactions
 	Shares               Shares
 	Streams              Streams
@@ -218,6 +219,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 		},
 	}
 	n.readTenants(&v)
+	n.readGroupSources(&v)
 	n.Live = readLive(&v)
 	n.ownLive = n.Live
 	n.replicate(&v)

@@ -18,6 +18,9 @@ const aclsMax = 10_000
 // CreateACLs returns the records that make ACLs. One that is there already is made, too.
 func (s *State) CreateACLs(img *image.Image, req *kmsg.CreateACLsRequest) ([]image.Record, *kmsg.CreateACLsResponse) {
 	response := req.ResponseKind().(*kmsg.CreateACLsResponse)
+	if response.Results = s.rejectGroupACLs(img, req); response.Results != nil {
+		return nil, response
+	}
 	there := map[image.AccessControlEntryRecord]bool{}
 	for a := range img.ACLs() {
 		there[withoutID(a)] = true
@@ -36,8 +39,7 @@ func (s *State) CreateACLs(img *image.Image, req *kmsg.CreateACLsRequest) ([]ima
 			continue
 		}
 		response.Results = append(response.Results, out)
-		a := image.AccessControlEntryRecord{ResourceType: int8(c.ResourceType), ResourceName: c.ResourceName, PatternType: int8(c.ResourcePatternType), Principal: c.Principal, Host: c.Host,
-			Operation: int8(c.Operation), PermissionType: int8(c.PermissionType)}
+		a := recordOfACL(c)
 		if there[a] {
 			continue
 		}

@@ -23,6 +23,7 @@ type Refused struct {
 	whole       []placed[kmsg.AlterConfigsResponseResource]
 	deletions   []placed[kmsg.DeleteTopicsResponseTopic]
 	partitions  []placed[kmsg.CreatePartitionsResponseTopic]
+	acls        []kmsg.CreateACLsResponseResult // of a whole request
 }
 
 // Put puts them among the controller's. nil: there are none.
@@ -39,6 +40,8 @@ func (r *Refused) Put(resp kmsg.Response) {
 		all.Topics = merge(all.Topics, r.deletions)
 	case *kmsg.CreatePartitionsResponse:
 		all.Topics = merge(all.Topics, r.partitions)
+	case *kmsg.CreateACLsResponse:
+		all.Results = append(all.Results, r.acls...)
 	}
 }
 

@@ -46,6 +46,7 @@ func (s *State) restoreSettings(img *image.Image, settings []image.Record,
 		}
 		response.Settings = append(response.Settings, result)
 	}
+	first = cmp.Or(first, s.checkRestoredGroupACLs(img, records))
 	return append(records, s.harden(img, s.settleConfigs(img, configs))...), first
 }
 

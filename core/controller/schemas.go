@@ -40,6 +40,11 @@ func checkValidationSupport(img *image.Image, before, after []config.Entry) *Pro
 // of Foreign, and changes that would damage its schemas topic. The controller cannot check these,
 // because it may have no registry configuration. The results are as for Foreign.
 func (s *State) Screen(img *image.Image, body kmsg.Request) (rest kmsg.Request, refused *Refused) {
+	if req, ok := body.(*kmsg.CreateACLsRequest); ok { // the active controller may not know ACLs for groups
+		if results := s.rejectGroupACLs(img, req); results != nil {
+			return nil, &Refused{acls: results}
+		}
+	}
 	if _, exists := img.Topic(s.Config.Registry.Topic); exists && s.Config.Registry.Listener != "" {
 		switch req := body.(type) {
 		case *kmsg.DeleteTopicsRequest:

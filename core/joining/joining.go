@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/config"
 	"odradek/core/contract"
@@ -227,7 +228,9 @@ func (j *Joining) RegistrationRefused(code errcode.Code, kraft int16) {
 		if j.Committed.Feature(image.MetadataVersion) == 0 {
 			return // what is finalized is not read yet, and this broker asks again
 		}
-		remedy = j.levelsRemedy(kraft)
+		if remedy = j.levelsRemedy(kraft); !j.Config.Authorizer && access.ReliesOnGroupDeny(j.Committed) {
+			remedy = "the cluster has DENY ACLs for groups, which this broker would ignore: set authorizer.class.name"
+		}
 	}
 	if cause := "registration " + code.String(); !j.told[cause] {
 		j.Note(contract.NoteRegistrationRefused, env.Text("reason", code.String()))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
@@ -28,7 +29,7 @@ func (l *Lifecycle) needsAsker(r *contract.Request) bool {
 }
 
 // wrap puts a client's request into an envelope.
-func wrap(r *contract.Request, body kmsg.Request) *kmsg.EnvelopeRequest {
+func wrap(r *contract.Request, body kmsg.Request, readsGroups bool) *kmsg.EnvelopeRequest {
 	compact := func(dst []byte, s string) []byte { return append(binary.AppendUvarint(dst, uint64(len(s))+1), s...) }
 	e := kmsg.NewPtrEnvelopeRequest()
 	e.RequestData = kmsg.NewRequestFormatter(kmsg.FormatterClientID(r.ClientID)).AppendRequest(nil, body, 0)[4:]
@@ -36,6 +37,11 @@ func wrap(r *contract.Request, body kmsg.Request) *kmsg.EnvelopeRequest {
 	e.RequestPrincipal = append(compact(compact([]byte{0, 0}, r.Principal.Type), r.Principal.Name), 0, 0)
 	if r.ByToken {
 		e.RequestPrincipal[len(e.RequestPrincipal)-2] = 1
+	}
+	if r.Groups != "" || readsGroups { // even an empty set, which differs from unknown groups
+		e.RequestPrincipal[len(e.RequestPrincipal)-1] = 1
+		e.RequestPrincipal = binary.AppendUvarint(e.RequestPrincipal, access.GroupsTag)
+		e.RequestPrincipal = append(binary.AppendUvarint(e.RequestPrincipal, uint64(len(r.Groups))), r.Groups...)
 	}
 	host, err := netip.ParseAddr(r.Host)
 	if err != nil {

@@ -117,7 +117,7 @@ func (l *Lifecycle) SendAgain(id uint64) (*Forwarded, kmsg.Response) {
 	body, named := f.body, forClient && l.needsAsker(f.Request)
 	toSelf := l.metadata.Quorum.LeaderID() == l.Self
 	if named && !toSelf {
-		body = wrap(f.Request, body)
+		body = wrap(f.Request, body, l.Config.CredentialGroups())
 	}
 	timeoutMs := min(f.left, int64(env.LaneTimeout(l.Config, contract.LaneForward).FirstMs))
 	if !l.ask(contract.LaneForward, int32(timeoutMs), body,

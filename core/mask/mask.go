@@ -145,7 +145,7 @@ const (
 
 func (m *Masks) word(word string) string {
 	switch word {
-	case "", "User", "Group", anonymous, "CN", "OU", "O", "L", "ST", "C", "DC":
+	case "", "User", "Group", "Member", anonymous, "CN", "OU", "O", "L", "ST", "C", "DC":
 		return word
 	}
 	if known, ok := m.words[word]; ok {

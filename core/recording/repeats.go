@@ -202,7 +202,7 @@ func (s *sender) asksAgain(r *contract.Request) bool {
 		r.FromNode == was.FromNode && q.Acks == s.produce.Acks && q.TimeoutMs == s.produce.TimeoutMs &&
 		q.TransactionalID == s.produce.TransactionalID && r.ClientID == was.ClientID &&
 		r.Address == was.Address && r.Host == was.Host && r.Listener == was.Listener &&
-		r.Principal.Type == was.Principal.Type && r.Principal.Name == was.Principal.Name
+		r.Principal.Type == was.Principal.Type && r.Principal.Name == was.Principal.Name && r.Groups == was.Groups
 }
 
 func (rs *repeats) appendProduce(dst []byte, now contract.Now, s *sender, r *contract.Request) []byte {

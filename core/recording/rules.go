@@ -22,6 +22,7 @@ func Rules(m *mask.Masks) []mask.Rule {
 	return slices.Concat(image.Masks(m, config.Secret), config.Masks(m), memberRules(m), userRules(m),
 		rightRules(m), tokenRules(m), configRules(), schemaRules(), []mask.Rule{
 			mask.Of(func(p *access.Principal) { p.Name = m.User(p.Name) }),
+			mask.Of(func(s *access.Subject) { s.Groups = access.Groups(m.User(string(s.Groups))) }),
 			mask.Keep[kmsg.Tags](),
 			// Their bytes are evidence of restores: ids and offsets, no payload.
 			mask.Keep[contract.Dir](), mask.Keep[contract.QuorumStart](), mask.Keep[api.FetchRequest](),

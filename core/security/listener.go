@@ -17,6 +17,7 @@ type Listener struct {
 	TLS      TLS
 	Logins   *Logins      // nil: nobody logs in
 	Own      *Credentials // with which this node logs in to others; nil: it does not
+	Groups   *GroupReader // may be nil
 	Notes    []Note
 }
 
@@ -65,6 +66,9 @@ func readListener(n *config.Node, entries []config.Entry, name string) (*Listene
 	l := &Listener{Name: name, Protocol: n.Protocol(name)}
 	get, own := lookup(entries, name)
 	var err error
+	if l.Groups, err = NewGroupReader(n); err != nil {
+		return nil, err
+	}
 	if l.Protocol.SASL() {
 		if err = l.readLogins(n, get); err != nil {
 			return nil, err
@@ -98,7 +102,7 @@ func readListener(n *config.Node, entries []config.Entry, name string) (*Listene
 func (l *Listener) readLogins(n *config.Node, get Lookup) error {
 	const enabled = "sasl.enabled.mechanisms"
 	controllers := n.ControllersListener() == l.Name || n.ControllerListener(l.Name)
-	l.Logins = &Logins{users: map[string][32]byte{}, sessions: map[string]int64{}}
+	l.Logins = &Logins{users: map[string][32]byte{}, sessions: map[string]int64{}, Groups: l.Groups}
 	for mechanism := range strings.SplitSeq(get.text(enabled, "GSSAPI"), ",") {
 		mechanism = strings.ToUpper(strings.TrimSpace(mechanism))
 		switch {

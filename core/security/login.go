@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/core/access"
 	"odradek/core/image"
 )
 
@@ -22,6 +23,9 @@ type Logins struct {
 
 	Kerberos *Kerberos         // nil: GSSAPI is not enabled
 	Accept   func() Acceptance // set by the host that has read the keytab
+
+	Groups       *GroupReader   // of OAuth tokens; may be nil
+	VerifyClaims ClaimsVerifier // set by the host; takes precedence over Verify
 }
 
 // SessionMs is after how long who has logged in by a mechanism must do so again; 0: never.
@@ -40,6 +44,8 @@ type Login struct {
 	User      string // whom the client says it is, as far as that is known
 	HoldsMs   int64  // for how long its token does; 0: it has shown none
 	scram     *scramServer
+
+	Groups access.Groups // of its OAuth token
 
 	acceptance Acceptance
 }

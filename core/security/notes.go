@@ -68,7 +68,7 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 			}
 		}
 	}
-	out = append(out, unspoken(entries, listeners)...)
+	out = slices.Concat(out, unspoken(entries, listeners), groupNotes(n))
 	idle, _ := n.CheckListenerKeys(entries) // Read has looked at it
 	for _, key := range idle {
 		out = append(out, Note{config.Legible(key),

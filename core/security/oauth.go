@@ -232,10 +232,8 @@ func (l *Login) bearer(message []byte) (err error) {
 		return errors.New("the OAUTHBEARER message is malformed")
 	case len(token) > TokenMax:
 		return errors.New("the token is larger than " + strconv.Itoa(TokenMax) + " bytes")
-	case l.by.Verify == nil:
-		return errors.New("OAuth token validation is not configured on this listener")
 	}
-	if l.User, l.HoldsMs, err = l.by.Verify(Secret(token)); err != nil {
+	if l.User, l.Groups, l.HoldsMs, err = l.by.VerifyToken(Secret(token)); err != nil {
 		return err
 	}
 	if as != "" && unescaped(as[len("a="):]) != l.User {

@@ -25,28 +25,33 @@ const (
 
 // Verify is the security.Verifier of the issuer's tokens. It may wait some seconds for keys.
 func (k *Keys) Verify(token security.Secret) (user string, holdsMs int64, err error) {
+	user, holdsMs, _, err = k.VerifyClaims(token)
+	return user, holdsMs, err
+}
+
+// VerifyClaims is Verify as a security.ClaimsVerifier.
+func (k *Keys) VerifyClaims(token security.Secret) (user string, holdsMs int64, all map[string]any, err error) {
 	var std jwt.Claims
-	var all map[string]any
 	if err := k.open(token, &std, &all); err != nil {
-		return "", 0, err
+		return "", 0, nil, err
 	}
 	now, skew := time.Now(), milliseconds(k.of.SkewMs)
 	if err := k.check(&std, now, skew); err != nil {
-		return "", 0, err
+		return "", 0, nil, err
 	}
 	user, _ = all[k.of.UserClaim].(string)
 	switch user = strings.TrimSpace(user); {
 	case user == "":
-		return "", 0, fmt.Errorf("the token has no user name in its claim %q (sasl.oauthbearer.sub.claim.name)",
+		return "", 0, nil, fmt.Errorf("the token has no user name in its claim %q (sasl.oauthbearer.sub.claim.name)",
 			k.of.UserClaim)
 	case len(user) > userMax || strings.ContainsFunc(user, unicode.IsControl) || user == access.Anonymous().Name:
-		return "", 0, fmt.Errorf("the token's claim %q is not a valid user name", k.of.UserClaim)
+		return "", 0, nil, fmt.Errorf("the token's claim %q is not a valid user name", k.of.UserClaim)
 	}
 	holds := std.Expiry.Time().Sub(now)
 	if holds < time.Second { // by the issuer's clock it may hold on
 		holds += skew
 	}
-	return user, max(holds.Milliseconds(), 1), nil
+	return user, max(holds.Milliseconds(), 1), all, nil
 }
 
 // open looks at the signature, and then reads the claims.

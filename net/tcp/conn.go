@@ -80,11 +80,12 @@ type socket interface {
 
 // newConn makes a connection for a client that has its place. nc says where it comes from. The
 // socket that open returns is released in the end, also after an error.
-func (s *Server) newConn(l listener, p place, nc net.Conn, user access.Principal,
+func (s *Server) newConn(l listener, p place, nc net.Conn, who access.Subject,
 	open func(*conn) socket) (*conn, error) {
 	frames, listener, by := s.broker.Frames(), l.name, l.by
 	id, peer := contract.ConnID(s.lastID.Add(1)), nc.RemoteAddr().String()
-	info := wire.Info{Conn: id, Subject: access.Subject{Principal: user, Host: access.Host(peer), Listener: listener}, Address: nc.LocalAddr().String(), Peer: peer,
+	who.Host, who.Listener = access.Host(peer), listener
+	info := wire.Info{Conn: id, Subject: who, Address: nc.LocalAddr().String(), Peer: peer,
 		Control: slices.Contains(s.cfg.Controllers, listener)}
 	if by != nil && by.Logins != nil {
 		info.Logins, info.Random, info.Now, info.Wall = by.Logins, newRandom(), now, wall

@@ -20,6 +20,8 @@ type Security struct {
 	Names        security.NameRules   // of users, by their certificates
 	Logins       *security.Logins     // nil: nobody logs in
 	RefusedAfter time.Duration        // connection.failed.authentication.delay.ms: who guesses passwords waits for each answer
+
+	Groups *security.GroupReader // of certificates; may be nil
 }
 
 // handshakeMax bounds a TLS handshake. A load balancer that looks whether a port is open connects
@@ -27,16 +29,20 @@ type Security struct {
 const handshakeMax = 10 * time.Second
 
 // shake does the handshake of t, which lies over nc, and returns who the client is.
-func (s *Server) shake(nc net.Conn, t *tls.Conn, by *Security) (access.Principal, error) {
+func (s *Server) shake(nc net.Conn, t *tls.Conn, by *Security) (who access.Subject, err error) {
 	stop := context.AfterFunc(s.stopping, func() { _ = nc.Close() })
 	defer stop()
 	_ = nc.SetDeadline(time.Now().Add(max(handshakeMax, s.cfg.SetupMax)))
 	if err := t.Handshake(); err != nil {
-		return access.Principal{}, err
+		return who, err
 	}
 	_ = nc.SetDeadline(time.Time{})
 	state := t.ConnectionState()
-	return secure.User(&state, by.Names)
+	// With SASL, the certificate does not identify the user.
+	if who.Principal, err = secure.User(&state, by.Names); err == nil && by.Logins == nil {
+		who.Groups, err = secure.Groups(&state, who.Principal, by.Groups)
+	}
+	return who, err
 }
 
 // refuseHandshake ends a connection under TLS that has not come about.

@@ -80,7 +80,7 @@ func (s *Server) plain(l listener, nc net.Conn, p place) error {
 		return err
 	}
 	s.cfg.sizeBuffers(fd)
-	c, err := s.newConn(l, p, nc, access.Anonymous(), polledAt(fd))
+	c, err := s.newConn(l, p, nc, access.Subject{Principal: access.Anonymous()}, polledAt(fd))
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ type streamed struct {
 }
 
 func (s *Server) plainStream(l listener, nc net.Conn, p place) error {
-	return s.serveStream(l, p, &streamed{nc: nc, under: nc}, access.Anonymous())
+	return s.serveStream(l, p, &streamed{nc: nc, under: nc}, access.Subject{Principal: access.Anonymous()})
 }
 
 func (s *Server) secureStream(l listener, nc net.Conn, p place, by *Security) error {
@@ -53,7 +53,7 @@ func (s *Server) secureStream(l listener, nc net.Conn, p place, by *Security) er
 	return s.serveStream(l, p, &streamed{nc: t, under: nc}, user)
 }
 
-func (s *Server) serveStream(l listener, p place, st *streamed, user access.Principal) error {
+func (s *Server) serveStream(l listener, p place, st *streamed, user access.Subject) error {
 	if t, ok := st.under.(*net.TCPConn); ok { // one that the system refuses keeps its own: it works
 		if s.cfg.ReceiveBuffer > 0 {
 			_ = t.SetReadBuffer(s.cfg.ReceiveBuffer)

@@ -334,15 +334,17 @@ func BenchmarkProduce(b *testing.B) {
 	}
 }
 
-func produceRound() func() {
+func produceRound() func() { return produceRoundAs(Info{}, &Env{}, nil) }
+
+func produceRoundAs(info Info, env *Env, transactionalID *string) func() {
 	req := kmsg.NewPtrProduceRequest()
 	req.SetVersion(11)
-	req.Acks = -1
+	req.Acks, req.TransactionID = -1, transactionalID
 	req.Topics = []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: 1, Records: bytes.Repeat([]byte{1}, 16<<10)}}}}
 	f := frameOf(1, req)
 	f.ID = 1
-	c := NewConn(Info{})
-	env := &Env{Prepare: plainPrepare}
+	c := NewConn(info)
+	env.Prepare = plainPrepare
 	resp := &api.ProduceResponse{Partitions: []api.ProduceResult{{Topic: "orders", Partition: 1, CurrentLeader: record.NoNode}}}
 	var r contract.Reply
 	return func() {

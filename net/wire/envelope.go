@@ -53,7 +53,7 @@ func (c *Conn) decodeEnvelope(env *Env, f Frame, v *Verdict) error {
 			return err
 		}
 	}
-	if code := c.unwrap(outer, req, v); code != errcode.None {
+	if code := c.unwrap(env, outer, req, v); code != errcode.None {
 		resp := outer.ResponseKind().(*kmsg.EnvelopeResponse)
 		resp.ErrorCode = int16(code)
 		v.slot.done, v.slot.reply.Body = true, resp
@@ -63,8 +63,8 @@ func (c *Conn) decodeEnvelope(env *Env, f Frame, v *Verdict) error {
 }
 
 // unwrap makes req the request that an envelope holds, of who it says has asked.
-func (c *Conn) unwrap(e *kmsg.EnvelopeRequest, req *contract.Request, v *Verdict) errcode.Code {
-	principal, byToken, ok := readPrincipal(e.RequestPrincipal)
+func (c *Conn) unwrap(env *Env, e *kmsg.EnvelopeRequest, req *contract.Request, v *Verdict) errcode.Code {
+	who, ok := readPrincipal(e.RequestPrincipal, env.Rules != nil && env.Rules.CredentialGroups())
 	if !ok {
 		return errcode.PrincipalDeserialization
 	}
@@ -95,8 +95,8 @@ func (c *Conn) unwrap(e *kmsg.EnvelopeRequest, req *contract.Request, v *Verdict
 		return errcode.UnsupportedVersion
 	}
 	req.Key, req.Version, req.Body, req.ClientID, req.Enveloped = key, version, body, string(clientID), true
-	req.Subject = access.Subject{Principal: principal, Host: host.Unmap().String(), Listener: c.info.Listener,
-		ByToken: byToken}
+	who.Host, who.Listener = host.Unmap().String(), c.info.Listener
+	req.Subject = who
 	v.slot.key, v.slot.version = key, version
 	v.slot.envelope = &envelope{correlation, responseTags(key, flex)}
 	return errcode.None
@@ -104,13 +104,21 @@ func (c *Conn) unwrap(e *kmsg.EnvelopeRequest, req *contract.Request, v *Verdict
 
 // readPrincipal reads who a client is as Kafka's brokers write it down (DefaultPrincipalData): its type,
 // its name, and whether a delegation token stood for it.
-func readPrincipal(data []byte) (who access.Principal, byToken, ok bool) {
+// If this node reads groups from credentials, a broker that sends none leaves them unknown.
+func readPrincipal(data []byte, readsGroups bool) (who access.Subject, ok bool) {
 	cur := cursor{b: data, flex: true}
 	version := cur.i16()
-	who = access.Principal{Type: string(cur.str()), Name: string(cur.str())}
-	byToken = cur.i8() != 0
-	cur.tags(nil)
-	return who, byToken, cur.err == nil && version == 0 && len(cur.b) == 0 && who.Type != ""
+	who.Principal = access.Principal{Type: string(cur.str()), Name: string(cur.str())}
+	if who.ByToken = cur.i8() != 0; readsGroups {
+		who.Groups = access.UnknownGroups
+	}
+	var invalid error
+	cur.tags(func(tag uint32, data []byte) {
+		if tag == access.GroupsTag && invalid == nil {
+			who.Groups, invalid = access.ParseGroups(data)
+		}
+	})
+	return who, cur.err == nil && invalid == nil && version == 0 && len(cur.b) == 0 && who.Principal.Type != ""
 }
 
 // wrap puts an answer into the envelope that its request came in. One of a node that does not control

@@ -156,7 +156,11 @@ const sessionMostMs = 1 << 40
 func (c *Conn) admit() (sessionMs int64) {
 	l := &c.login
 	by := l.under
+	was := c.subject
 	c.subject.Principal, c.subject.ByToken = access.Principal{Type: "User", Name: by.User}, by.Token() != nil
+	if c.subject.Groups = by.Groups; c.subject != was {
+		c.rights = rights{} // the cached verdicts and the fetch session depend on the groups
+	}
 	*l = login{mechanism: by.Mechanism, by: by.Credential(), token: by.Token()}
 	if sessionMs = c.info.Logins.SessionMs(l.mechanism); sessionMs == 0 || by.HoldsMs > 0 && by.HoldsMs < sessionMs {
 		sessionMs = by.HoldsMs

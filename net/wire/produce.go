@@ -3,8 +3,6 @@ package wire
 import (
 	"encoding/binary"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
@@ -38,7 +36,7 @@ type produceCall struct {
 func (conn *Conn) readProduce(env *Env, c *cursor, call *produceCall, f Frame) (batches int, later bool) {
 	req := &call.produce
 	req.TransactionalID = string(c.str())
-	unwritable := env.Rules != nil && req.TransactionalID != "" && !env.Rules.Allows(&conn.subject, kmsg.ACLOperationWrite, kmsg.ACLResourceTypeTransactionalId, req.TransactionalID)
+	unwritable := env.Rules != nil && req.TransactionalID != "" && !conn.mayTransact(env.Rules, req.TransactionalID)
 	req.Acks = c.i16()
 	req.TimeoutMs = c.i32()
 	req.Partitions = call.first[:0]

@@ -32,6 +32,7 @@ type rights struct {
 	user  access.Principal
 	write map[string]bool // by topic
 	read  map[string]bool
+	txn   string // the transactional ID that was last allowed
 
 	// Of the answering half: the fetch session that the last answer named, and the rules by which its partitions were judged.
 	session  int32
@@ -42,6 +43,7 @@ func (c *Conn) remembered(rules *access.Rules) *rights {
 	r := &c.rights
 	if r.rules != rules || r.user != c.subject.Principal || len(r.write)+len(r.read) >= namesMax {
 		r.rules, r.user, r.write, r.read = rules, c.subject.Principal, map[string]bool{}, map[string]bool{}
+		r.txn = ""
 	}
 	return r
 }
@@ -54,6 +56,14 @@ func (c *Conn) mayWrite(rules *access.Rules, topic string) bool {
 		r.write[topic] = may
 	}
 	return may
+}
+
+func (c *Conn) mayTransact(rules *access.Rules, id string) bool {
+	r := c.remembered(rules)
+	if id != r.txn && rules.Allows(&c.subject, kmsg.ACLOperationWrite, kmsg.ACLResourceTypeTransactionalId, id) {
+		r.txn = id
+	}
+	return id == r.txn
 }
 
 func (c *Conn) mayRead(rules *access.Rules, topic string) bool {
@@ -147,7 +157,7 @@ func (c *Conn) judgeFetch(env *Env, req *api.FetchRequest, fromNode bool, v *Ver
 		v.slot.done, v.slot.reply.Fetch = true, resp
 		return true
 	}
-	node := c.mayActAsNode(env)
+	node := (c.info.Control || req.ReplicaID >= 0) && c.mayActAsNode(env)
 	if c.info.Control && !node {
 		return answer(errcode.ClusterAuthorizationFailed)
 	}

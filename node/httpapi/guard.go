@@ -26,6 +26,13 @@ type Node interface {
 	ACLs() *access.Rules
 }
 
+// GroupNode is a Node whose tokens and certificates can name groups. runtime.Node implements it.
+type GroupNode interface {
+	Node
+	Identify(user string, secret security.Secret) (access.Principal, access.Groups, error)
+	GroupReader() *security.GroupReader
+}
+
 // WriteError writes an error in the format of Confluent's REST APIs. The code starts with the HTTP status.
 func WriteError(w http.ResponseWriter, code int, message string) {
 	status := code
@@ -78,7 +85,12 @@ func (e *Endpoint) verify(c *Caller) (blocked bool, err error) {
 	if blocked = !e.failures.Allows(c.Host, c.User); blocked && c.User != "" {
 		return true, nil
 	}
-	switch c.Principal, err = c.node.Authenticate(c.User, c.Secret); {
+	if node, ok := c.node.(GroupNode); ok {
+		c.Principal, c.Groups, err = node.Identify(c.User, c.Secret)
+	} else {
+		c.Principal, err = c.node.Authenticate(c.User, c.Secret)
+	}
+	switch {
 	case err == nil:
 		e.failures.Succeed(c.Host, c.User)
 		return false, nil
@@ -107,6 +119,9 @@ func (e *Endpoint) authenticate(w http.ResponseWriter, r *http.Request, c *Calle
 		}
 	case e.policy.mutualTLS && r.TLS != nil && len(r.TLS.PeerCertificates) > 0:
 		c.Principal, err = secure.User(r.TLS, e.policy.names)
+		if node, ok := c.node.(GroupNode); ok && err == nil {
+			c.Groups, err = secure.Groups(r.TLS, c.Principal, node.GroupReader())
+		}
 	case passwords:
 		challenge(w, passwords, "Authentication is required; send your Kafka user name and password with HTTP "+
 			"Basic authentication, or send a bearer token.")

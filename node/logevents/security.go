@@ -89,6 +89,10 @@ var securityEvents = []Event{
 			"(../operations/dynamic-configuration.md#if-a-change-cannot-be-applied)."},
 	{Msg: "dynamic-config-applied", Level: slog.LevelInfo,
 		Description: "all stored dynamic properties are in force again after a failure"},
+	{Msg: "group-deny-not-enforced", Level: slog.LevelWarn, Fields: "broker",
+		Description: "the cluster has DENY ACLs for groups, but a registered broker ignores them, so the members " +
+			"of these groups keep their other permissions on that broker",
+		Action: "Run this release of Odradek with authorizer.class.name on that broker, or stop and unregister it."},
 	{Msg: "jwks-key-skipped", Level: slog.LevelWarn, Fields: "url kid reason",
 		Description: "the broker cannot use one of the identity provider's public keys, and rejects OAuth tokens " +
 			"signed with that key",

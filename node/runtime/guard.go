@@ -21,6 +21,9 @@ type guard struct {
 	rights   *access.Settings                       // nil: everybody may do everything
 	warned   sync.Map                               // listener → days ahead of which its owner was told last
 	visitors visitors
+
+	groups        *security.GroupReader // may be nil
+	groupDenyOpen bool                  // watchGroupDeny has logged its warning
 }
 
 // read reads what the configuration says of each listener, and the files that it names. A listener with unusable
@@ -32,6 +35,7 @@ func (g *guard) read(cfg *config.Node, entries []config.Entry, log *slog.Logger)
 		return err
 	}
 	g.rights, _ = access.SettingsOf(cfg) // security.Read has looked at it
+	g.groups, _ = security.NewGroupReader(cfg)
 	g.alone = aloneLogin(cfg, entries)
 	for _, note := range security.Notes(cfg, entries, listeners) {
 		log.Warn("a key of security does not do what it says", "key", note.Key, "reason", note.Why)

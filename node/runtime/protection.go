@@ -33,11 +33,11 @@ type protection struct {
 // without one. It returns a broken protection together with an error.
 func (g *guard) protect(cfg *config.Node, spec config.ListenerSpec, l *security.Listener) (*protection, error) {
 	p := &protection{spec: spec, settings: l, Security: &tcp.Security{Names: l.TLS.Names, Logins: l.Logins,
-		RefusedAfter: time.Duration(cfg.RefusedLoginMs) * time.Millisecond}}
+		RefusedAfter: time.Duration(cfg.RefusedLoginMs) * time.Millisecond, Groups: l.Groups}}
 	var err error
 	if l.Logins != nil && l.Logins.Issuer != nil {
 		if p.issuer, err = oauth.NewKeys(l.Logins.Issuer, g.log.With("listener", l.Name)); err == nil {
-			l.Logins.Verify = p.issuer.Verify
+			l.Logins.VerifyClaims = p.issuer.VerifyClaims
 		}
 	}
 	if err == nil {

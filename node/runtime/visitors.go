@@ -41,11 +41,11 @@ var (
 // as on a controller, the operator has chosen no mechanisms for them, and it also accepts SCRAM users.
 func (n *Node) Visit(user string, password security.Secret, host string) error {
 	sasl, _ := n.Authenticates()
-	principal, err := n.authenticate(n.guard.bound(), !sasl, user, password)
+	principal, groups, err := n.authenticate(n.guard.bound(), !sasl, user, password)
 	if err != nil {
 		return err
 	}
-	who := &access.Subject{Principal: principal, Host: host}
+	who := &access.Subject{Principal: principal, Host: host, Groups: groups}
 	if rules := n.ACLs(); rules != nil && !rules.Allows(who, kmsg.ACLOperationDescribe,
 		kmsg.ACLResourceTypeCluster, access.ClusterName) {
 		return ErrMayNot
@@ -56,6 +56,12 @@ func (n *Node) Visit(user string, password security.Secret, host string) error {
 // Authenticate verifies the password of a PLAIN or SCRAM user. If user is empty, the secret is an OAuth token. It
 // accepts only the credentials that a broker listener of this node currently accepts.
 func (n *Node) Authenticate(user string, secret security.Secret) (access.Principal, error) {
+	principal, _, err := n.Identify(user, secret)
+	return principal, err
+}
+
+// Identify is Authenticate, and also returns the groups of a token. Authorization needs both.
+func (n *Node) Identify(user string, secret security.Secret) (access.Principal, access.Groups, error) {
 	return n.authenticate(n.brokerListeners(), false, user, secret)
 }
 
@@ -78,16 +84,16 @@ func (n *Node) brokerListeners() []*protection {
 }
 
 func (n *Node) authenticate(listeners []*protection, anySCRAM bool, user string, secret security.Secret) (
-	principal access.Principal, err error) {
+	principal access.Principal, groups access.Groups, err error) {
 	if user == "" {
-		user, err = bearer(listeners, secret)
+		user, groups, err = bearer(listeners, secret)
 	} else if !n.knows(listeners, anySCRAM, user, secret) {
 		err = ErrVisitor
 	}
 	if err != nil {
-		return principal, err
+		return principal, "", err
 	}
-	return access.Principal{Type: "User", Name: user}, nil
+	return access.Principal{Type: "User", Name: user}, groups, nil
 }
 
 func (p *protection) enables(mechanism string) bool {
@@ -103,17 +109,17 @@ func (n *Node) ACLs() *access.Rules {
 }
 
 // bearer returns whose a token is.
-func bearer(listeners []*protection, token security.Secret) (user string, err error) {
+func bearer(listeners []*protection, token security.Secret) (user string, groups access.Groups, err error) {
 	err = errors.New("invalid token")
 	for _, p := range listeners {
 		if p.issuer == nil || !p.enables(security.OAuthBearer) {
 			continue
 		}
-		if user, _, err = p.issuer.Verify(token); err == nil {
+		if user, groups, _, err = p.Logins.VerifyToken(token); err == nil {
 			break
 		}
 	}
-	return user, err
+	return user, groups, err
 }
 
 func (n *Node) knows(listeners []*protection, anySCRAM bool, user string, password security.Secret) bool {

@@ -1,0 +1,46 @@
+package config
+
+import "strings"
+
+// The keys that select where a client's groups for ACLs come from. They apply to all listeners, so that a client cannot
+// escape a DENY by connecting to another one.
+const (
+	GroupsClaimKey     = "authorizer.groups.claim"
+	GroupsRequiredKey  = "authorizer.groups.claim.required"
+	GroupsDelimiterKey = "authorizer.groups.claim.delimiter"
+	GroupsAttributeKey = "authorizer.groups.certificate.attribute"
+)
+
+// GroupSources is the configuration of the groups in tokens and certificates.
+type GroupSources struct {
+	Claim         string // a name or a path; empty if tokens carry no groups
+	ClaimRequired bool
+	Delimiter     string // comma, space or none
+	Attribute     string // ou or o; empty if certificates carry no groups
+}
+
+var groupSourceKeys = []Key{
+	{Name: GroupsClaimKey, Type: String, Internal: true,
+		Doc: "Claim of an OAuth token that lists the client's groups for ACLs: a name such as groups, or a path such " +
+			"as $.realm_access.roles. If empty, tokens carry no groups."},
+	{Name: GroupsRequiredKey, Type: Bool, Default: "true", Internal: true,
+		Doc: "Whether the node rejects an OAuth token without the claim that authorizer.groups.claim names. If " +
+			"false, such a token has no groups. Super users never need the claim."},
+	{Name: GroupsDelimiterKey, Type: String, Default: "comma", Valid: []string{"comma", "space", "none"},
+		AnyCase: true, Internal: true,
+		Doc: "Delimiter between the groups if the claim that authorizer.groups.claim names is a string instead of a " +
+			"list. With none, the string is one group."},
+	{Name: GroupsAttributeKey, Type: String, Valid: []string{"", "ou", "o"}, AnyCase: true, Internal: true,
+		Doc: "Attribute of a client certificate's subject whose values are the client's groups for ACLs: OU or O. If " +
+			"empty, certificates carry no groups."},
+}
+
+func (n *Node) readGroupSources(v *values) {
+	n.GroupSources = GroupSources{Claim: v.text(GroupsClaimKey), ClaimRequired: v.flag(GroupsRequiredKey),
+		Delimiter: strings.ToLower(v.text(GroupsDelimiterKey)), Attribute: strings.ToLower(v.text(GroupsAttributeKey))}
+}
+
+// CredentialGroups reports whether the node reads groups from tokens or certificates.
+func (n *Node) CredentialGroups() bool {
+	return n.Authorizer && (n.GroupSources.Claim != "" || n.GroupSources.Attribute != "")
+}

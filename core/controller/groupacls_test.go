@@ -1,0 +1,179 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/access"
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/record"
+	"odradek/core/tier/tiermsg"
+)
+
+type aclRecord = image.AccessControlEntryRecord
+
+func topicACL(permission kmsg.ACLPermissionType, principal string) aclRecord {
+	return aclRecord{ResourceType: int8(kmsg.ACLResourceTypeTopic), ResourceName: "t", Principal: principal, Host: "*",
+		PatternType: int8(kmsg.ACLResourcePatternTypeLiteral), Operation: int8(kmsg.ACLOperationRead),
+		PermissionType: int8(permission)}
+}
+
+var (
+	userAllow  = topicACL(kmsg.ACLPermissionTypeAllow, "User:*")
+	groupAllow = topicACL(kmsg.ACLPermissionTypeAllow, "Group:eng")
+	groupDeny  = topicACL(kmsg.ACLPermissionTypeDeny, "Group:temps")
+	membership = access.MembershipRecord("alice", "temps")
+)
+
+func creationOf(acls []aclRecord) *kmsg.CreateACLsRequest {
+	req := new(kmsg.CreateACLsRequest)
+	for _, a := range acls {
+		req.Creations = append(req.Creations, kmsg.CreateACLsRequestCreation{Principal: a.Principal, Host: a.Host,
+			ResourceType: kmsg.ACLResourceType(a.ResourceType), ResourceName: a.ResourceName,
+			ResourcePatternType: kmsg.ACLResourcePatternType(a.PatternType), Operation: kmsg.ACLOperation(a.Operation),
+			PermissionType: kmsg.ACLPermissionType(a.PermissionType)})
+	}
+	return req
+}
+
+// groupWorld has an authorizer, the voter 1, the brokers 2 and 3, and some ACLs that no check has seen.
+func groupWorld(t *testing.T, stored ...aclRecord) *world {
+	w := newWorld(t, false)
+	w.s.Config.Authorizer = true
+	w.take([]image.Record{&image.RegisterControllerRecord{ControllerID: 1, Features: access.Features(w.s.Config)}})
+	w.up(2)
+	w.up(3)
+	for i, a := range stored {
+		a.ID = record.UUID{9, byte(i >> 8), byte(i)}
+		w.take([]image.Record{&a})
+	}
+	return w
+}
+
+// registerWithoutGroups registers a broker as Apache Kafka or an earlier release does.
+func (w *world) registerWithoutGroups(id record.NodeID) errcode.Code {
+	cfg := *w.s.Config
+	cfg.NodeID, cfg.Authorizer = id, false
+	w.s.Sessions.forget(id)
+	records, resp := w.s.RegisterBroker(w.img,
+		BrokerRegistration(&cfg, "c", record.UUID{77, byte(w.s.Next)}, []record.UUID{{8, byte(id)}}, -1))
+	w.take(records)
+	return errcode.Code(resp.ErrorCode)
+}
+
+// aclEntrances are all ways in which ACLs enter a cluster. Each returns the error message, or "" for success.
+var aclEntrances = map[string]func(w *world, acls []aclRecord) string{
+	"controller": func(w *world, acls []aclRecord) string {
+		records, resp := w.s.CreateACLs(w.img, creationOf(acls))
+		if len(records) > 0 {
+			return ""
+		}
+		return *resp.Results[len(acls)-1].ErrorMessage
+	},
+	"forwarding broker": func(w *world, acls []aclRecord) string {
+		rest, refused := w.s.Screen(w.img, creationOf(acls))
+		if rest != nil {
+			return ""
+		}
+		resp := new(kmsg.CreateACLsResponse)
+		refused.Put(resp)
+		return *resp.Results[len(acls)-1].ErrorMessage
+	},
+	"restore": func(w *world, acls []aclRecord) string {
+		var settings []image.Record
+		for _, a := range acls {
+			settings = append(settings, &a)
+		}
+		if _, p := w.s.restoreSettings(w.img, settings, new(tiermsg.RestoreBackupResponse)); p != nil {
+			return p.Message
+		}
+		return ""
+	},
+}
+
+func TestGroupDenyNeedsEveryNode(t *testing.T) {
+	clusters := map[string]func(w *world){
+		"": func(*world) {},
+		"broker 3 ignores": func(w *world) {
+			w.take([]image.Record{&image.RegisterBrokerRecord{BrokerID: 3, BrokerEpoch: 99}})
+		},
+		"controller 1 ignores": func(w *world) { w.take([]image.Record{&image.RegisterControllerRecord{ControllerID: 1}}) },
+		"controller 1 has not": func(w *world) { w.take([]image.Record{&image.UnregisterControllerRecord{ControllerID: 1}}) },
+	}
+	for _, c := range []struct {
+		stored, added []aclRecord
+		unsafe        bool
+	}{
+		{nil, []aclRecord{groupAllow, membership}, false},
+		{[]aclRecord{groupDeny}, []aclRecord{userAllow}, false},
+		{nil, []aclRecord{groupDeny}, true},
+		{nil, []aclRecord{userAllow, groupDeny, groupAllow}, true},
+		{[]aclRecord{groupDeny}, []aclRecord{membership}, true},
+	} {
+		for why, change := range clusters {
+			for name, enter := range aclEntrances {
+				w := groupWorld(t, c.stored...)
+				change(w)
+				if got := enter(w, c.added); (got != "") != (c.unsafe && why != "") || got != "" && !strings.Contains(got, why) {
+					t.Errorf("%s, %q, adding %v to %v: got %q", name, why, c.added, c.stored, got)
+				}
+			}
+		}
+	}
+}
+
+func TestGroupDenyKeepsOtherBrokersOut(t *testing.T) {
+	for _, c := range []struct {
+		stored []aclRecord
+		claim  string
+		want   errcode.Code
+	}{
+		{[]aclRecord{groupDeny}, "", errcode.None}, // no client has a group
+		{[]aclRecord{groupAllow, membership}, "groups", errcode.None},
+		{[]aclRecord{groupDeny, membership}, "", errcode.UnsupportedVersion},
+		{[]aclRecord{groupDeny}, "groups", errcode.UnsupportedVersion},
+	} {
+		for _, id := range []record.NodeID{3, 4} { // a rollback, and a new broker
+			w := groupWorld(t, c.stored...)
+			w.s.Config.GroupSources.Claim = c.claim
+			w.restartWith(w.s.Config.Tier, 2)
+			if got := w.registerWithoutGroups(id); got != c.want {
+				t.Errorf("broker %d with %v and claim %q: got %v, want %v", id, c.stored, c.claim, got, c.want)
+			}
+		}
+	}
+	w := groupWorld(t, groupDeny)
+	w.registerWithoutGroups(3)
+	w.s.Config.GroupSources.Claim = "groups"
+	w.restartWith(w.s.Config.Tier, 2)
+	if got := w.registerWithoutGroups(3); got != errcode.None {
+		t.Errorf("a broker that is not upgraded yet cannot restart: %v", got)
+	}
+}
+
+func TestInvalidMemberships(t *testing.T) {
+	var full []aclRecord
+	for i := range access.MaxGroups {
+		full = append(full, access.MembershipRecord("alice", fmt.Sprint(i)))
+	}
+	fromHost := access.MembershipRecord("bob", "g")
+	fromHost.Host = "10.0.0.1"
+	w := groupWorld(t, full...)
+	for name, enter := range aclEntrances {
+		for want, a := range map[string]aclRecord{"limit is 1000": membership, "LITERAL entry": fromHost,
+			"wildcard": access.MembershipRecord("*", "g"), "space": access.MembershipRecord("bob", "g "),
+			"limit is 512": access.MembershipRecord("bob", strings.Repeat("x", 513))} {
+			if got := enter(w, []aclRecord{userAllow, a}); !strings.Contains(got, want) {
+				t.Errorf("%s: got %q, want %q", name, got, want)
+			}
+		}
+		if got := enter(w, slices.Concat(full[:1], []aclRecord{access.MembershipRecord("bob", "g")})); got != "" {
+			t.Errorf("%s: an existing membership counts twice: %s", name, got)
+		}
+	}
+}

@@ -1,0 +1,17 @@
+package secure
+
+import (
+	"crypto/tls"
+
+	"odradek/core/access"
+	"odradek/core/security"
+)
+
+// Groups returns the groups in the certificate of the client that User has identified.
+func Groups(state *tls.ConnectionState, user access.Principal, reader *security.GroupReader) (access.Groups, error) {
+	if len(state.PeerCertificates) == 0 {
+		return "", nil
+	}
+	subject := &state.PeerCertificates[0].Subject
+	return reader.FromCertificate(user.Name, subject.OrganizationalUnit, subject.Organization)
+}
