@@ -26,7 +26,7 @@ var (
 		"restore", "tier claim", "cluster features downgrade",
 		"topic alter", "topic delete",
 		"txn abort",
-		"user add", "user delete", "user list",
+		"user add", "user delete", "user list", "user groups add", "user groups list", "user groups remove",
 	}
 	warningCommands = []string{
 		"broker dirs", "check",

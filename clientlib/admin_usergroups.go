@@ -7,14 +7,17 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/access"
 )
 
 // MembershipACL returns the entry in which a cluster stores that a user belongs to a group. It grants nothing by
 // itself. Both names have no prefix.
 func MembershipACL(user, group string) ACL {
-	return ACL{Principal: "Member:" + user, Host: "*", Operation: kmsg.ACLOperationDescribe,
-		Permission: kmsg.ACLPermissionTypeAllow, Type: kmsg.ACLResourceTypeUser,
-		Pattern: kmsg.ACLResourcePatternTypeLiteral, Name: "Group:" + group}
+	r := access.MembershipRecord(user, group)
+	return ACL{Principal: r.Principal, Host: r.Host, Operation: kmsg.ACLOperation(r.Operation),
+		Permission: kmsg.ACLPermissionType(r.PermissionType), Type: kmsg.ACLResourceType(r.ResourceType),
+		Pattern: kmsg.ACLResourcePatternType(r.PatternType), Name: r.ResourceName}
 }
 
 // Membership reports whether an entry of Admin.ACLs is a stored group membership instead of a rule.

@@ -86,6 +86,7 @@ func aclAdd() *cobra.Command {
 		Example: `  odradek acl add --allow alice --producer --topic orders
   odradek acl add --allow bob --consumer --topic orders --group billing
   odradek acl add --allow carol --operation read,describe --topic logs- --resource-pattern-type prefixed
+  odradek acl add --allow Group:billing --producer --topic invoices
   odradek acl add --deny '*' --operation delete --topic orders`,
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
@@ -101,15 +102,11 @@ func aclAdd() *cobra.Command {
 			return err
 		}
 		s.tellFutile(ctx, acls)
-		if slices.ContainsFunc(acls, func(a clientlib.ACL) bool { return strings.HasPrefix(a.Principal, "Group:") }) {
-			s.say("odradek: an ACL for a Group: principal takes effect only with a custom principal builder; by " +
-				"default, Odradek and Apache Kafka have only User: principals")
-		}
 		return s.showACLs(acls)
 	})
 	of.add(cmd, "literal")
-	cmd.Flags().StringArrayVar(&allow, "allow", nil, "user to allow, or * for all users (repeatable)")
-	cmd.Flags().StringArrayVar(&deny, "deny", nil, "user to deny, or * for all users (repeatable)")
+	cmd.Flags().StringArrayVar(&allow, "allow", nil, "user or Group:NAME to allow, or * for all users (repeatable)")
+	cmd.Flags().StringArrayVar(&deny, "deny", nil, "user or Group:NAME to deny, or * for all users (repeatable)")
 	cmd.Flags().StringArrayVar(&hosts, "host", nil,
 		"client IP address that the ACL applies to, or a range such as 10.0.0.0/8 (repeatable; default: *)")
 	cmd.Flags().BoolVar(&producer, "producer", false, "select the operations that a producer needs on each resource")
@@ -212,6 +209,11 @@ type aclJSON struct {
 	Host       string `json:"host"`
 }
 
+func jsonOfACL(a clientlib.ACL) aclJSON {
+	return aclJSON{a.Principal, a.Permission.String(), a.Operation.String(), a.Type.String(), a.Name,
+		a.Pattern.String(), a.Host}
+}
+
 func (s *session) showACLs(acls []clientlib.ACL) error {
 	slices.SortFunc(acls, func(a, b clientlib.ACL) int {
 		return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Pattern, b.Pattern), cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.Permission, b.Permission),
@@ -220,7 +222,7 @@ func (s *session) showACLs(acls []clientlib.ACL) error {
 	list := []aclJSON{}
 	var lines [][]string
 	for _, a := range acls {
-		l := aclJSON{a.Principal, a.Permission.String(), a.Operation.String(), a.Type.String(), a.Name, a.Pattern.String(), a.Host}
+		l := jsonOfACL(a)
 		list = append(list, l)
 		lines = append(lines, []string{l.Principal, l.Permission, l.Operation, l.Type, l.Name, l.Pattern, l.Host})
 	}
@@ -300,10 +302,10 @@ func aclList() *cobra.Command {
 			}
 			all = append(all, found...)
 		}
-		return s.showACLs(all)
+		return s.showACLs(withoutMemberships(all))
 	})
 	of.add(cmd, "any")
-	cmd.Flags().StringArrayVar(&users, "user", nil, "list only the ACLs of this user (repeatable)")
+	cmd.Flags().StringArrayVar(&users, "user", nil, "list only the ACLs of this user or Group:NAME (repeatable)")
 	return cmd
 }
 
@@ -336,6 +338,6 @@ func aclDelete() *cobra.Command {
 		return s.showACLs(gone)
 	})
 	of.add(cmd, "any")
-	cmd.Flags().StringArrayVar(&users, "user", nil, "delete only the ACLs of this user (repeatable)")
+	cmd.Flags().StringArrayVar(&users, "user", nil, "delete only the ACLs of this user or Group:NAME (repeatable)")
 	return cmd
 }

@@ -14,11 +14,16 @@ import (
 
 func aclExplain() *cobra.Command {
 	var host string
+	var groups []string
+	var delegated bool
 	cmd := onCluster(&cobra.Command{
 		Use:   "explain USER OPERATION TYPE:NAME",
 		Short: "Check whether a user may perform an operation, and show the deciding ACL",
+		Long: "Check whether a user may perform an operation, and show the deciding ACL and group. The command reads " +
+			"the user's stored groups from the cluster. Name the groups of a token or a certificate with --member-of.",
 		Example: `  odradek acl explain alice write topic:orders
-  odradek acl explain bob read group:billing --host 10.0.0.7`,
+  odradek acl explain bob read group:billing --host 10.0.0.7
+  odradek acl explain carol read topic:salaries --member-of finance --member-of contractors`,
 		Args: args(cobra.ExactArgs(3), "a user, an operation and a resource"),
 	}, func(ctx context.Context, s *session, given []string) error {
 		request, err := asked(given)
@@ -26,29 +31,71 @@ func aclExplain() *cobra.Command {
 			err = address("host", host)
 		}
 		if err == nil {
-			err = filled(s.cmd, "host")
+			err = filled(s.cmd, "host", "member-of")
+		}
+		if err == nil {
+			request.Groups, err = groupNames(groups)
+		}
+		if err == nil && delegated && len(groups) > 0 {
+			err = usagef("a delegation token carries no groups: omit --member-of or --delegation-token")
 		}
 		if err != nil {
 			return err
 		}
-		checker, err := aclcheck.Load(ctx, s.admin())
-		if err != nil {
-			return err
-		}
-		request.Host = host
-		d, err := checker.Check(request)
-		if err != nil {
-			return err
-		}
-		verdict, why := "denied", d.Reason
-		if d.Allowed {
-			verdict = "allowed"
-		}
-		return s.show(map[string]string{"verdict": verdict, "why": why}, []string{"VERDICT", "REASON"},
-			[][]string{{verdict, why}}, nil)
+		request.Host, request.DelegationToken = host, delegated
+		return s.explainRequest(ctx, request)
 	})
 	cmd.Flags().StringVar(&host, "host", "", "IP address that the client connects from")
+	cmd.Flags().StringArrayVar(&groups, "member-of", nil, "group in the client's token or certificate (repeatable)")
+	cmd.Flags().BoolVar(&delegated, "delegation-token", false, "the client uses a delegation token of the user")
 	return cmd
+}
+
+type decisionJSON struct {
+	Verdict     string   `json:"verdict"`
+	Why         string   `json:"why"`
+	Rule        *aclJSON `json:"rule,omitempty"`
+	Group       string   `json:"group,omitempty"`
+	GroupSource string   `json:"groupSource,omitempty"`
+}
+
+func (s *session) explainRequest(ctx context.Context, r aclcheck.Request) error {
+	checker, err := aclcheck.Load(ctx, s.admin())
+	if err != nil {
+		return err
+	}
+	d, err := checker.Check(r)
+	if err != nil {
+		return usagef("invalid --member-of: %v", err)
+	}
+	switch reads := checker.CredentialGroups(); {
+	case reads && len(r.Groups) == 0 && !r.DelegationToken && r.Principal.Type == "User":
+		s.say("odradek: this result omits the groups of the user's token or certificate; name them with --member-of")
+	case !reads && len(r.Groups) > 0:
+		s.say("odradek: the brokers read no groups from tokens or certificates yet; set %s or %s",
+			config.GroupsClaimKey, config.GroupsAttributeKey)
+	}
+	out := decisionJSON{Verdict: "denied", Why: d.Reason, Group: d.Group}
+	if d.Allowed {
+		out.Verdict = "allowed"
+	}
+	if d.Rule != nil {
+		out.Rule = new(jsonOfACL(*d.Rule))
+	}
+	reason := d.Reason
+	if d.Group != "" && r.Principal.Type == "User" {
+		var source string
+		switch {
+		case d.Stored:
+			out.GroupSource, source = "stored", "a stored group"
+		case r.DelegationToken:
+			out.GroupSource, source = "unknown", "the groups of a delegation token are unknown"
+		default:
+			out.GroupSource, source = "credential", "a group of the token or certificate"
+		}
+		reason += " for " + groupPrefix + d.Group + " (" + source + ")"
+	}
+	return s.show(out, []string{"VERDICT", "REASON"}, [][]string{{out.Verdict, reason}}, nil)
 }
 
 // asked parses the arguments of explain.

@@ -9,6 +9,7 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/internal/aclcheck"
 	"odradek/core/access"
+	"odradek/core/config"
 )
 
 // tellFutile tells of new ACLs that change nothing, since another one or super.users comes before
@@ -21,12 +22,20 @@ func (s *session) tellFutile(ctx context.Context, acls []clientlib.ACL) {
 	told := map[string]bool{}
 	for _, a := range acls {
 		kind, name, _ := strings.Cut(a.Principal, ":")
+		if kind == access.GroupType && !checker.CredentialGroups() && !checker.HasMembers(name) && !told[a.Principal] {
+			told[a.Principal] = true
+			s.say("odradek: %s has no members yet: add them with odradek user groups add, or set %s or %s", a.Principal,
+				config.GroupsClaimKey, config.GroupsAttributeKey)
+		}
 		if name == "*" || a.Name == "*" { // others are meant by it, too
 			continue
 		}
-		d, _ := checker.Check(aclcheck.Request{Principal: access.Principal{Type: kind, Name: name}, // has no groups
+		d, _ := checker.Check(aclcheck.Request{Principal: access.Principal{Type: kind, Name: name}, // cannot fail
 			Host: strings.Trim(a.Host, "*"), Operation: a.Operation, Type: a.Type, Name: a.Name})
 		why := d.Reason
+		if d.Stored {
+			why += " for " + groupPrefix + d.Group
+		}
 		text := ""
 		switch {
 		case why == "super.users" && a.Permission == kmsg.ACLPermissionTypeDeny:

@@ -55,6 +55,7 @@ var scaleCases = []scaleCase{
 	{line: "broker drain 3 --dry-run", tolerant: "a plan that uses fewer brokers still drains the broker"},
 	{line: "quorum status"},
 	{line: "user list"},
+	{line: "user groups list"},
 	{line: "acl list"},
 	{line: "acl explain alice read topic:wide"},
 	{line: "quota list"},
@@ -74,6 +75,7 @@ var scaleChanges = []scaleCase{
 var unscaled = []string{"topic create", "topic alter", "topic delete", "produce", "consume", "txn abort",
 	"config alter", "broker move", "broker remove", "quorum add", "quorum remove", "quorum replace",
 	"quorum unregister", "user add", "user delete", "acl add", "acl delete", "quota set", "quota delete",
+	"user groups add", "user groups remove",
 	"recording save", "group redrive", "cluster features downgrade"}
 
 // TestCommandsAtScale checks that no listing or planning command sends a request for each topic,

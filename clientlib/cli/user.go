@@ -14,7 +14,8 @@ import (
 )
 
 func userCommand() *cobra.Command {
-	return also(group("user", "Manage SCRAM users (authentication)", userAdd(), userList(), userDelete()), "users")
+	return also(group("user", "Manage SCRAM users (authentication) and stored groups", userAdd(), userList(), userDelete(),
+		userGroupsCommand()), "users")
 }
 
 func userAdd() *cobra.Command {
@@ -54,6 +55,7 @@ func userAdd() *cobra.Command {
 			return err
 		}
 		s.tellIdle(ctx, name)
+		s.noteStoredGroups(ctx, name)
 		// at the end: it may be the password of this login
 		return s.admin().SetPassword(ctx, name, password, mechanisms...)
 	})
@@ -155,6 +157,7 @@ func userDelete() *cobra.Command {
 	}, func(ctx context.Context, s *session, names []string) error {
 		var failed error
 		for _, name := range names {
+			s.noteStoredGroups(ctx, name) // first, because this may be the client's own user
 			if err := s.admin().DeleteUser(ctx, name); err != nil && failed == nil {
 				failed = coded{err, codeOf(err)}
 			} else if err != nil {

@@ -56,9 +56,15 @@ const privateRecord = `{"value_schema":"\"int\"","records":[{"value":1}]}`
 func signedToken(t *testing.T, user string) (token string, keys []byte) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	must(t, err)
+	return tokenSignedBy(t, key, user, "")
+}
+
+// tokenSignedBy is signedToken with further claims, each of which ends with a comma.
+func tokenSignedBy(t *testing.T, key *ecdsa.PrivateKey, user, claims string) (token string, keys []byte) {
 	encode := base64.RawURLEncoding.EncodeToString
 	token = encode([]byte(`{"alg":"ES256","kid":"k"}`)) + "." + encode(fmt.Appendf(nil,
-		`{"sub":%q,"iss":"test","aud":"kafka","iat":%d,"exp":%d}`, user, time.Now().Unix(), time.Now().Unix()+3600))
+		`{%s"sub":%q,"iss":"test","aud":"kafka","iat":%d,"exp":%d}`, claims, user, time.Now().Unix(),
+		time.Now().Unix()+3600))
 	digest := sha256.Sum256([]byte(token))
 	r, s, err := ecdsa.Sign(rand.Reader, key, digest[:])
 	must(t, err)

@@ -88,9 +88,9 @@ func (a *Authority) PEM(key *ecdsa.PrivateKey, leaf *x509.Certificate) (keyPEM, 
 }
 
 // Identity issues a certificate for a common name and returns the PEM file that holds it with its key.
-func (a *Authority) Identity(name string) string {
+func (a *Authority) Identity(name string, units ...string) string {
 	a.t.Helper()
-	key, leaf := a.Issue(pkix.Name{CommonName: name})
+	key, leaf := a.Issue(pkix.Name{CommonName: name, OrganizationalUnit: units})
 	k, c := a.PEM(key, leaf)
 	return a.Write(name+".pem", append(k, c...))
 }

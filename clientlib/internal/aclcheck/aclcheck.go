@@ -2,6 +2,8 @@
 package aclcheck
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,6 +22,8 @@ type Request struct {
 	Operation kmsg.ACLOperation // one that access.Supports; ALL stands for every operation of the resource type
 	Type      kmsg.ACLResourceType
 	Name      string // access.ClusterName for the cluster
+
+	DelegationToken bool // the client authenticates with a delegation token of Principal
 }
 
 // Decision is the result of a Request.
@@ -33,14 +37,17 @@ type Decision struct {
 
 // Checker holds the ACLs and stored groups of a cluster at one time. It is safe for concurrent use.
 type Checker struct {
-	rules *access.Rules
-	acls  []clientlib.ACL
+	rules     *access.Rules
+	populated map[string]bool // the groups that have stored members
 }
 
 // New returns a Checker for the result of Admin.ACLs, which includes the stored groups.
 func New(acls []clientlib.ACL, settings *access.Settings) (*Checker, error) {
-	d := image.Empty().Draft()
+	d, populated := image.Empty().Draft(), map[string]bool{}
 	for i, a := range acls {
+		if _, group, ok := a.Membership(); ok {
+			populated[group], populated["*"] = true, true
+		}
 		r := &image.AccessControlEntryRecord{ID: record.UUID{1, byte(i >> 16), byte(i >> 8), byte(i)},
 			ResourceType: int8(a.Type), ResourceName: a.Name, PatternType: int8(a.Pattern), Principal: a.Principal,
 			Host: a.Host, Operation: int8(a.Operation), PermissionType: int8(a.Permission)}
@@ -52,57 +59,53 @@ func New(acls []clientlib.ACL, settings *access.Settings) (*Checker, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Checker{access.NewRules(settings, img, true), acls}, nil
+	return &Checker{access.NewRules(settings, img, true), populated}, nil
 }
 
 // StoredGroups returns the stored groups of a principal.
-func (c *Checker) StoredGroups(who access.Principal) (groups []string) {
-	for _, a := range c.acls {
-		if user, group, ok := a.Membership(); ok && who == (access.Principal{Type: "User", Name: user}) {
-			groups = append(groups, group)
-		}
-	}
-	return groups
-}
+func (c *Checker) StoredGroups(who access.Principal) []string { return c.rules.StoredGroups(who) }
+
+// HasMembers reports whether a group has stored members. The name * stands for any group.
+func (c *Checker) HasMembers(group string) bool { return c.populated[group] }
+
+// CredentialGroups reports whether the brokers read groups from tokens or certificates. If they do, a Decision is exact
+// only if Request.Groups is complete.
+func (c *Checker) CredentialGroups() bool { return c.rules.CredentialGroups() }
 
 // Check decides a request. For ALL, it returns the first denial, if there is one. It fails for invalid groups.
 func (c *Checker) Check(r Request) (d Decision, err error) {
+	s := &access.Subject{Principal: r.Principal, Host: r.Host, ByToken: r.DelegationToken}
+	if s.Groups, err = access.NewGroups(r.Groups...); err != nil {
+		return d, err
+	}
 	operations := []kmsg.ACLOperation{r.Operation}
 	if r.Operation == kmsg.ACLOperationAll {
 		operations = access.Operations(r.Type)
 	}
 	for _, r.Operation = range operations {
-		if d = c.decide(r); !d.Allowed {
+		if d = c.decide(s, &r); !d.Allowed {
 			break
 		}
 	}
 	return d, nil
 }
 
-func (c *Checker) decide(r Request) Decision {
-	d := c.decideFor(r.Principal, r)
-	stored := c.StoredGroups(r.Principal)
-	for i, group := range append(stored, r.Groups...) {
-		g := c.decideFor(access.Principal{Type: "Group", Name: group}, r)
-		final := d.Reason == "super.users" || d.Rule != nil && !d.Allowed
-		if !final && g.Rule != nil && g.Rule.Principal != "User:*" && (!g.Allowed || !d.Allowed) {
-			d, d.Group, d.Stored = g, group, i < len(stored)
-		}
-	}
-	return d
-}
-
-func (c *Checker) decideFor(who access.Principal, r Request) Decision {
-	s := &access.Subject{Principal: who, Host: r.Host}
+func (c *Checker) decide(s *access.Subject, r *Request) Decision {
 	d := Decision{Allowed: c.rules.Allows(s, r.Operation, r.Type, r.Name),
 		Reason: c.rules.Why(s, r.Operation, r.Type, r.Name)}
-	for i, a := range c.acls {
-		if d.Reason == strings.Join([]string{a.Permission.String(), a.Pattern.String(), a.Name}, " ") {
-			if one, err := New(c.acls[i:i+1], &access.Settings{}); err == nil &&
-				one.rules.Why(s, r.Operation, r.Type, r.Name) == d.Reason {
-				d.Rule = &a
-			}
+	a := c.rules.DecidingACL(s, r.Operation, r.Type, r.Name)
+	if a == nil {
+		return d
+	}
+	d.Rule = &clientlib.ACL{Principal: a.Principal, Host: a.Host, Operation: kmsg.ACLOperation(a.Operation),
+		Permission: kmsg.ACLPermissionType(a.PermissionType), Type: kmsg.ACLResourceType(a.ResourceType),
+		Pattern: kmsg.ACLResourcePatternType(a.PatternType), Name: a.ResourceName}
+	if group, ok := strings.CutPrefix(a.Principal, access.GroupType+":"); ok {
+		stored := c.StoredGroups(r.Principal)
+		if group == "*" { // applies through any group
+			group = cmp.Or(slices.Concat(stored, r.Groups, []string{group})...)
 		}
+		d.Group, d.Stored = group, slices.Contains(stored, group)
 	}
 	return d
 }

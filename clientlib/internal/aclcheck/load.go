@@ -7,6 +7,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/access"
+	"odradek/core/config"
 )
 
 // Load reads the ACLs, the stored groups and a broker's authorizer properties. It requires DESCRIBE and
@@ -32,7 +33,7 @@ func loadSettings(ctx context.Context, admin *clientlib.Admin) (*access.Settings
 		return nil, errors.New("cannot read super.users, because no broker is online; try again later")
 	}
 	configs, err := admin.Configs(ctx, clientlib.BrokerResource(cluster.Brokers[0].ID), "super.users",
-		"allow.everyone.if.no.acl.found")
+		"allow.everyone.if.no.acl.found", config.GroupsClaimKey, config.GroupsAttributeKey)
 	if err != nil {
 		return nil, err
 	}
@@ -46,5 +47,6 @@ func loadSettings(ctx context.Context, admin *clientlib.Admin) (*access.Settings
 	if bad != "" {
 		return nil, fmt.Errorf("cannot parse the entry %q in the broker's super.users", bad)
 	}
+	settings.CredentialGroups = given[config.GroupsClaimKey] != "" || given[config.GroupsAttributeKey] != ""
 	return settings, nil
 }

@@ -16,7 +16,7 @@ import (
 // apiVersion is the version of Odradek's own format. Documents may omit it.
 const apiVersion = "odradek/v1"
 
-var nativeKinds = []string{"Topic", "User", "ACL", "Quota"}
+var nativeKinds = []string{"Topic", "User", "ACL", "Quota", "UserGroup"}
 
 // document adds the resources of a document or of an item in a list.
 func (r *reader) document(n *yaml.Node) {
@@ -42,6 +42,8 @@ func (r *reader) document(n *yaml.Node) {
 		r.user(o.only("apiVersion", "kind", "name", "mechanisms", "password").require("name"))
 	case "ACL":
 		r.acl(o.only("apiVersion", "kind", "principal", "rules").require("principal", "rules"))
+	case "UserGroup":
+		r.group(o.only("apiVersion", "kind", "name", "members").require("name", "members"))
 	case "Quota":
 		r.quota(o.only("apiVersion", "kind", "user", "clientId", "ip", "limits").require("limits"))
 	default:

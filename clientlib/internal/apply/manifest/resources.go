@@ -124,15 +124,19 @@ func (r *reader) addACLs(rule, resource *object, a plan.ACL, operations []*yaml.
 	}
 	for _, operation := range operations {
 		a.Operation = kmsg.ACLOperation(r.choice(operation, "operation", plan.Operations))
-		if r.State.ACLs[a] || r.stopped() { // rules may overlap
-			continue
-		}
-		id := plan.ID{Kind: plan.KindACL, Name: a.String()}
-		r.State.ACLs[a], r.Positions[id] = true, r.position(rule.node)
-		// A rule repeats its principal and name for each operation, as an alias would.
-		if r.aclBytes += len(id.Name); r.aclBytes > maxTotalBytes {
-			r.fail(rule.node, "the ACLs expand to more than %d MiB; apply them in parts", maxTotalBytes>>20)
-		}
+		r.addACL(rule.node, a)
+	}
+}
+
+func (r *reader) addACL(at *yaml.Node, a plan.ACL) {
+	if r.State.ACLs[a] || r.stopped() { // rules may overlap
+		return
+	}
+	id := plan.ID{Kind: plan.KindACL, Name: a.String()}
+	r.State.ACLs[a], r.Positions[id] = true, r.position(at)
+	// A rule repeats its principal and name for each operation, as an alias would.
+	if r.aclBytes += len(id.Name); r.aclBytes > maxTotalBytes {
+		r.fail(at, "the ACLs expand to more than %d MiB; apply them in parts", maxTotalBytes>>20)
 	}
 }
 

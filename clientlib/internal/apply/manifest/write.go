@@ -24,6 +24,7 @@ type document struct {
 	ReplicationFactor int16          `yaml:"replicationFactor,omitempty" json:"replicationFactor,omitempty"`
 	Config            map[string]any `yaml:"config,omitempty" json:"config,omitempty"`
 	Mechanisms        []string       `yaml:"mechanisms,omitempty,flow" json:"mechanisms,omitempty"`
+	Members           []string       `yaml:"members,omitempty" json:"members,omitempty"`
 	Principal         string         `yaml:"principal,omitempty" json:"principal,omitempty"`
 	Rules             []*rule        `yaml:"rules,omitempty" json:"rules,omitempty"`
 	User              string         `yaml:"user,omitempty" json:"user,omitempty"`
@@ -83,7 +84,7 @@ func documents(state plan.State) []*document {
 	for _, name := range slices.Sorted(maps.Keys(state.Users)) {
 		list = append(list, &document{Kind: "User", Name: name, Mechanisms: state.Users[name]})
 	}
-	list = append(list, aclDocuments(state.ACLs)...)
+	list = append(append(list, groupDocuments(state.ACLs)...), aclDocuments(state.ACLs)...)
 	for _, e := range plan.SortedKeys(state.Quotas) {
 		list = append(list, &document{Kind: "Quota", User: e.User, ClientID: e.ClientID, IP: e.IP,
 			Limits: typed(state.Quotas[e])})
@@ -98,6 +99,9 @@ func documents(state plan.State) []*document {
 func aclDocuments(acls map[plan.ACL]bool) (list []*document) {
 	principals, rules := map[string]*document{}, map[plan.ACL]*rule{}
 	for _, a := range plan.SortedKeys(acls) {
+		if _, _, isMembership := a.Membership(); isMembership {
+			continue
+		}
 		if principals[a.Principal] == nil {
 			principals[a.Principal] = &document{Kind: "ACL", Principal: a.Principal}
 			list = append(list, principals[a.Principal])

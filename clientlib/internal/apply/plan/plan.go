@@ -166,8 +166,7 @@ func (p *planner) users() {
 func (p *planner) createACLs() {
 	missing := maps.Clone(p.desired.ACLs)
 	maps.DeleteFunc(missing, func(a ACL, _ bool) bool { return p.actual.ACLs[a] })
-	// An interrupted plan must not leave an ALLOW without the DENY that narrows it.
-	for _, a := range permissionFirst(kmsg.ACLPermissionTypeDeny, missing) {
+	for _, a := range p.inSafeOrder(Create, missing) {
 		id := ID{KindACL, a.String()}
 		p.add(Change{Action: Create, ID: id, ACL: a})
 		if a.Permission == kmsg.ACLPermissionTypeDeny && p.Self != "" && p.controlsOwnAccess(a) {
@@ -176,41 +175,33 @@ func (p *planner) createACLs() {
 	}
 }
 
-func permissionFirst(first kmsg.ACLPermissionType, acls map[ACL]bool) []ACL {
-	var front, back []ACL
-	for _, a := range SortedKeys(acls) {
-		if a.Permission == first {
-			front = append(front, a)
-		} else {
-			back = append(back, a)
-		}
-	}
-	return append(front, back...)
-}
-
 // controlsOwnAccess reports whether an ACL may decide if the applying user can manage ACLs.
 func (p *planner) controlsOwnAccess(a ACL) bool {
 	return a.Type == kmsg.ACLResourceTypeCluster &&
 		(a.Operation == kmsg.ACLOperationAlter || a.Operation == kmsg.ACLOperationAll) &&
-		(p.Self == "" || a.Principal == "User:*" || a.Principal == "User:"+p.Self)
+		(p.Self == "" || a.Principal == "User:*" || a.Principal == "User:"+p.Self ||
+			strings.HasPrefix(a.Principal, "Group:"))
 }
 
 func (p *planner) pruneACLs() {
 	declared := map[string]bool{}
 	for a := range p.desired.ACLs { // any order: fills a set
-		declared[a.Principal] = true
+		declared[a.owner()] = true
 	}
 	extra := maps.Clone(p.actual.ACLs)
 	maps.DeleteFunc(extra, func(a ACL, _ bool) bool { return p.desired.ACLs[a] })
-	for _, a := range permissionFirst(kmsg.ACLPermissionTypeAllow, extra) {
+	for _, a := range p.inSafeOrder(Delete, extra) {
 		id, allows := ID{KindACL, a.String()}, a.Permission == kmsg.ACLPermissionTypeAllow
 		user, isUser := strings.CutPrefix(a.Principal, "User:")
+		member, _, isMembership := a.Membership()
 		switch {
 		case isUser && p.Unmanaged[ID{KindUser, user}]:
 		case !p.Prune.HasACL(a):
-			if declared[a.Principal] || isUser && p.desired.Users[user] != nil {
+			if declared[a.owner()] || isUser && p.desired.Users[user] != nil {
 				p.warn(id, "not in the files, but kept; to delete it, use --prune with an acls scope")
 			}
+		case isMembership && member == p.Self:
+			p.warn(id, "not pruned, because your own access may depend on it; use odradek user groups remove")
 		case allows && (p.Self != "" && a.Principal == "User:"+p.Self || p.controlsOwnAccess(a)):
 			p.warn(id, "not pruned, because your own access may depend on it; use odradek acl delete")
 		default:

@@ -63,7 +63,7 @@ func (s Scope) Has(kind Kind, name string) bool {
 // HasACL reports whether the scope selects an ACL's principal, with or without the type User.
 func (s Scope) HasACL(a ACL) bool {
 	user, isUser := strings.CutPrefix(a.Principal, "User:")
-	return s.Has(KindACL, a.Principal) || isUser && s.Has(KindACL, user)
+	return s.Has(KindACL, a.owner()) || isUser && s.Has(KindACL, user)
 }
 
 // HasQuota reports whether the scope selects the user of an entity, or else its only name.

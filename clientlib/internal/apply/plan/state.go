@@ -92,6 +92,9 @@ type ACL struct {
 
 // String returns a text that no other ACL has, such as "User:ann allow read on topic orders".
 func (a ACL) String() string {
+	if user, _, ok := a.Membership(); ok {
+		return word(a.Name) + " has member " + word("User:"+user)
+	}
 	text := fmt.Sprintf("%s %s %s on %s", word(a.Principal), NameOf(Permissions, a.Permission),
 		NameOf(Operations, a.Operation), NameOf(ResourceTypes, a.Type))
 	if a.Pattern != kmsg.ACLResourcePatternTypeLiteral {

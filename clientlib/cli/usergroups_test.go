@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"odradek/core/config"
+	"odradek/internal/testcerts"
+)
+
+// TestACLsForGroups follows the manual. The certificates of ann and tim name the group eng, and tim's also temps.
+func TestACLsForGroups(t *testing.T) {
+	ca := testcerts.New(t)
+	at := startNodeWith(t, "listeners=SSL://127.0.0.1:0", "inter.broker.listener.name=SSL", "ssl.client.auth=required",
+		"ssl.keystore.location="+ca.Identity("admin"), "ssl.truststore.location="+ca.Path("ca.pem"),
+		"ssl.principal.mapping.rules=RULE:^CN=([^,]*).*$/$1/", "authorizer.class.name="+config.StandardAuthorizer,
+		"super.users=User:admin", config.GroupsAttributeKey+"=OU", "offsets.topic.num.partitions=1",
+		"share.coordinator.state.topic.num.partitions=1")
+	ca.Identity("ann", "eng")
+	ca.Identity("tim", "eng", "temps")
+	ca.Identity("sam")
+	ca.Write("password", []byte("secret\n"))
+	ca.Write("eng.yaml", []byte("kind: UserGroup\nname: eng\nmembers: [bob]\n"))
+	const prune = "apply -f DIR/eng.yaml --prune --yes --scope acls=Group:temps"
+	for _, c := range []struct {
+		who, line string
+		code      int
+		says, not string
+	}{
+		{"admin", "topic create orders", 0, "", ""},
+		{"admin", "config alter --group workers share.auto.offset.reset=earliest", 0, "", ""},
+		{"admin", "acl add --allow Group:eng --producer --consumer --topic orders --group *", 0, "", "no members"},
+		{"admin", "acl add --deny Group:temps --operation all --topic ord --resource-pattern-type prefixed", 0, "", ""},
+		{"ann", "produce orders", 0, "", ""},
+		{"ann", "consume orders --group readers -n 1", 0, "record", ""},
+		{"ann", "consume orders --share workers -n 1", 0, "record", ""},
+		{"tim", "produce orders", exitAuth, "TOPIC_AUTHORIZATION_FAILED", ""},
+		{"sam", "produce orders", exitAuth, "TOPIC_AUTHORIZATION_FAILED", ""},
+		{"sam", "user groups add sam eng", exitAuth, "CLUSTER_AUTHORIZATION_FAILED", ""},
+		{"admin", "acl add --allow sam --operation alter_configs,describe,create --cluster", 0, "", ""},
+		{"sam", "user groups add sam eng", exitAuth, "CLUSTER_AUTHORIZATION_FAILED", ""},
+		{"admin", "user groups add User:sam Group:eng", 0, "sam\teng\n", ""},
+		{"sam", "produce orders", 0, "", ""},
+		{"admin", "acl list", 0, "Group:eng", "Member:"},
+		{"admin", "acl explain sam write topic:orders", 0, "allowed\tALLOW LITERAL orders for Group:eng (a stored", ""},
+		{"admin", "acl explain tim write topic:orders", 0, "name them with --member-of", ""},
+		{"admin", "acl explain tim write topic:orders --member-of eng --member-of temps", 0,
+			"denied\tDENY PREFIXED ord for Group:temps (a group of the token or certificate)", ""},
+		{"admin", "acl explain sam write topic:orders --delegation-token -o json", 0, `"unknown"`, "allowed"},
+		{"admin", "user groups add sam temps", 0, "", ""},
+		{"sam", "produce orders", exitAuth, "TOPIC_AUTHORIZATION_FAILED", ""},
+		{"admin", "user add sam --new-password-file DIR/password", 0, "", ""},
+		{"admin", "user delete sam", 0, "keeps its stored groups (eng, temps)", ""},
+		{"admin", "user groups list sam", 0, "sam\teng\nsam\ttemps\n", ""},
+		{"admin", "export --scope acls=Group:eng", 0, "kind: UserGroup\nname: eng\nmembers:\n  - sam\n", "temps"},
+		{"admin", prune, 0, "Group:eng has member User:bob", ""},
+		{"admin", "user groups list", 0, "bob\teng\nsam\teng\n", "temps"},
+		{"admin", "user groups remove sam eng ops", 0, "ops is not a stored group of sam", ""},
+		{"sam", "produce orders", exitAuth, "TOPIC_AUTHORIZATION_FAILED", ""},
+		{"admin", "user groups add sam a,b", exitUsage, "name each group separately", ""},
+		{"admin", "user groups add Group:eng sam", exitUsage, "the user comes first", ""},
+		{"admin", "user groups add sam *", exitUsage, "not a group name", ""},
+	} {
+		own := ca.Path(c.who + ".pem")
+		r := runLine(t, strings.ReplaceAll(c.line, "DIR", ca.Dir)+" --timeout 30s --bootstrap "+at+
+			" -X security.protocol=ssl -X ssl.ca.location="+ca.Path("ca.pem")+" -X ssl.certificate.location="+own+
+			" -X ssl.key.location="+own)
+		if out := r.stdout + r.stderr; r.code != c.code || !strings.Contains(out, c.says) ||
+			c.not != "" && strings.Contains(out, c.not) {
+			t.Errorf("%s: %s: exit code %d\n%s", c.who, c.line, r.code, out)
+		}
+	}
+}

@@ -1,0 +1,61 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/access"
+	"odradek/core/image"
+)
+
+// MembershipACL returns the entry that stores a user's membership in a group. A State holds it among its ACLs.
+func MembershipACL(user, group string) ACL {
+	r := access.MembershipRecord(user, group)
+	return ACL{r.Principal, r.Host, kmsg.ACLOperation(r.Operation), kmsg.ACLPermissionType(r.PermissionType),
+		kmsg.ACLResourceType(r.ResourceType), kmsg.ACLResourcePatternType(r.PatternType), r.ResourceName}
+}
+
+// Membership reports whether an entry is a stored group membership instead of a rule.
+func (a ACL) Membership() (user, group string, ok bool) {
+	return access.Membership(&image.AccessControlEntryRecord{Principal: a.Principal, Host: a.Host,
+		Operation: int8(a.Operation), PermissionType: int8(a.Permission), ResourceType: int8(a.Type),
+		PatternType: int8(a.Pattern), ResourceName: a.Name})
+}
+
+// owner returns the principal that an entry belongs to. A membership belongs to its group.
+func (a ACL) owner() string {
+	if _, _, ok := a.Membership(); ok {
+		return a.Name
+	}
+	return a.Principal
+}
+
+// inSafeOrder sorts entries so that an interrupted plan never leaves an ALLOW without the DENY that narrows it. DENY
+// entries are created first and deleted last. Next to them are the memberships through which they apply.
+func (p *planner) inSafeOrder(action Action, acls map[ACL]bool) []ACL {
+	denied := map[string]bool{}
+	for _, all := range []map[ACL]bool{p.actual.ACLs, p.desired.ACLs} {
+		for a := range all { // any order: fills a set
+			denied[a.Principal] = denied[a.Principal] || a.Permission == kmsg.ACLPermissionTypeDeny
+		}
+	}
+	rank := func(a ACL) int {
+		switch _, _, member := a.Membership(); {
+		case a.Permission == kmsg.ACLPermissionTypeDeny:
+			return 0
+		case member && (denied[a.Name] || denied[access.GroupType+":*"]):
+			return 1
+		}
+		return 2
+	}
+	sorted := SortedKeys(acls)
+	slices.SortStableFunc(sorted, func(a, b ACL) int {
+		if action == Delete {
+			a, b = b, a
+		}
+		return cmp.Compare(rank(a), rank(b))
+	})
+	return sorted
+}
