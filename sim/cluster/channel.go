@@ -6,7 +6,6 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"odradek/core/access"
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
@@ -111,7 +110,7 @@ func (n *Node) accept(ch *Channel) {
 	c := &serverConn{n: n, ch: ch, ID: p.last, asked: oracle.Conn{Name: ch.Name},
 		reader: wire.NewFrameReader(p.pool, wire.DefaultFrameMax)}
 	c.Machine = p.Core.NewConn(wire.Info{Conn: c.ID,
-		Subject: access.Subject{Principal: ch.User(), Host: access.Host(ch.Name), Listener: ListenerName(ch.control)},
+		Subject: ch.subject(),
 		Control: ch.control, Address: n.Address(ch.control), Peer: ch.Name})
 	p.Conns[c.ID] = c
 	ch.Server, ch.Taken, ch.Life, ch.Powers, ch.Since = c, true, n.Life, n.powers, int64(n.W.Events)

@@ -87,16 +87,28 @@ func (w *World) AddActor(a Actor) ActorID {
 // WakeAt schedules a call of the actor.
 func (w *World) WakeAt(at Time, id ActorID) { w.At(Event{Kind: EvWake, At: at, Who: int32(id)}) }
 
-// The client's end of a connection may implement any of the next three interfaces.
+// The client's end of a connection may implement any of the next four interfaces.
 
 // Authenticated is a client that may connect as another user than the anonymous one.
 type Authenticated interface{ User() access.Principal }
+
+// GroupMember is a client whose credential may name groups for ACLs.
+type GroupMember interface{ Groups() access.Groups }
 
 // Fuzzer is a client that may send invalid requests. The broker may then close its connection.
 type Fuzzer interface{ SendsInvalid() bool }
 
 // RequestWatcher is a client that must know when the core receives each of its requests.
 type RequestWatcher interface{ Arrives(correlation int32) }
+
+// subject returns the identity of the client on a connection.
+func (ch *Channel) subject() access.Subject {
+	s := access.Subject{Principal: ch.User(), Host: access.Host(ch.Name), Listener: ListenerName(ch.control)}
+	if m, ok := ch.End.(GroupMember); ok {
+		s.Groups = m.Groups()
+	}
+	return s
+}
 
 // User returns the principal of the client on a connection.
 func (ch *Channel) User() access.Principal {

@@ -123,6 +123,7 @@ func (d *Drill) createUsers() {
 			acls = append(acls, p.acl(minimalUser(key), allow),
 				permission{p.on, kmsg.ACLOperationAll}.acl(deniedUser(key), allow))
 		}
+		acls = d.throughGroups(key, acls)
 		d.do(step{to: d.anyBroker, req: &kmsg.CreateACLsRequest{Version: 1, Creations: acls}})
 		d.propagate()
 	}

@@ -7,6 +7,7 @@ import (
 
 	"odradek/clientlib/proto"
 	"odradek/core/access"
+	"odradek/core/config"
 	"odradek/core/contract"
 	"odradek/core/limit"
 	"odradek/core/prng"
@@ -571,7 +572,13 @@ func drawRights(o *Options) {
 func (o *Options) enableAuthorizer() {
 	o.set("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
 	o.set("super.users", access.Anonymous().String())
+	if rng := Source(o.Seed, ForRights+0xfe); rng.IntN(3) > 0 && o.Profile.Release == nil {
+		o.set(config.GroupsClaimKey, "groups")
+	}
 }
+
+// GroupACLs reports whether clients have groups, and ACLs name them.
+func (o *Options) GroupACLs() bool { return o.has(config.GroupsClaimKey) }
 
 // drawTrims has one client of one seed in four delete records of its topic.
 func drawTrims(o *Options) {

@@ -30,6 +30,8 @@ func (l *Line) User() access.Principal {
 // grant is an ACL for the guest, about its client's topic.
 type grant struct {
 	deny, prefixed bool
+	group          string // that the ACL names instead of the guest
+	member         string // if set, the entry is not an ACL, but this user's membership in the group
 	there          bool
 	doubt          uint32 // the life of the node's in which a request about it may still come to pass, since its answer was lost
 	unsure         bool
@@ -42,7 +44,7 @@ type granting struct {
 	rng     prng.Source
 	left    int
 	again   Time
-	acls    [4]grant
+	acls    []grant
 	at      int // the ACL that the request under way is about
 	busy    bool
 	asked   uint32 // the node's life then
@@ -52,6 +54,11 @@ type granting struct {
 func newGranting(c *Client) *granting {
 	g := &granting{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForRights+scenario.Purpose(c.id)),
 		left: c.opt.Rights}
+	if c.W.Opt.GroupACLs() {
+		g.acls = groupGrants()
+		return g
+	}
+	g.acls = make([]grant, 4)
 	for i := range g.acls {
 		g.acls[i].deny, g.acls[i].prefixed = i%2 == 1, i/2 == 1
 	}
@@ -74,19 +81,15 @@ func (g *granting) Poll(now Time) kmsg.Request {
 	if a.deny {
 		permission = kmsg.ACLPermissionTypeDeny
 	}
-	user, host := "User:"+guestLine, "*"
+	acl := a.forGroup(kmsg.CreateACLsRequestCreation{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: name,
+		ResourcePatternType: pattern, Principal: "User:" + guestLine, Host: "*", Operation: kmsg.ACLOperationDescribe,
+		PermissionType: permission})
 	if !a.there {
-		req := kmsg.NewPtrCreateACLsRequest()
-		req.SetVersion(3)
-		req.Creations = append(req.Creations, kmsg.CreateACLsRequestCreation{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: name, ResourcePatternType: pattern,
-			Principal: user, Host: host, Operation: kmsg.ACLOperationDescribe, PermissionType: permission})
-		return req
+		return &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{acl}}
 	}
-	req := kmsg.NewPtrDeleteACLsRequest()
-	req.SetVersion(3)
-	req.Filters = append(req.Filters, kmsg.DeleteACLsRequestFilter{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: &name, ResourcePatternType: pattern,
-		Principal: &user, Host: &host, Operation: kmsg.ACLOperationDescribe, PermissionType: permission})
-	return req
+	return &kmsg.DeleteACLsRequest{Version: 3, Filters: []kmsg.DeleteACLsRequestFilter{{ResourceType: acl.ResourceType,
+		ResourceName: &acl.ResourceName, ResourcePatternType: pattern, Principal: &acl.Principal, Host: &acl.Host,
+		Operation: acl.Operation, PermissionType: permission}}}
 }
 
 func (g *granting) Answered(_ kmsg.Request, resp kmsg.Response) {
@@ -131,8 +134,8 @@ func (g *granting) allows() (allowed, sure bool) {
 		if a.unsure || g.busy {
 			return false, false
 		}
-		denied = denied || a.there && a.deny
-		allowed = allowed || a.there && !a.deny
+		denied = denied || g.applies(a) && a.deny
+		allowed = allowed || g.applies(a) && !a.deny
 	}
 	return allowed && !denied, true
 }

@@ -1,0 +1,65 @@
+package drill
+
+import (
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/access"
+	"odradek/core/image"
+	"odradek/core/record"
+)
+
+// In a run with ACLs for groups, two of three request types are authorized through a group. The user has that group
+// from its credential or from the stored list. Its name is the user's name with a prefix.
+
+const claimedPrefix, storedPrefix = "claimed-", "stored-"
+
+// Groups implements cluster.GroupMember.
+func (c *conn) Groups() access.Groups {
+	if c.user == "" || !c.d.w.Opt.GroupACLs() {
+		return ""
+	}
+	groups, _ := access.NewGroups("all", claimedPrefix+c.user, "visitors") // the names are valid
+	return groups
+}
+
+// throughGroups rewrites the ACLs of a request type's two users. The denied user keeps its own ALLOW, which the DENY
+// for its group must override.
+func (d *Drill) throughGroups(key kmsg.Key, acls []kmsg.CreateACLsRequestCreation) []kmsg.CreateACLsRequestCreation {
+	prefix := [...]string{"", claimedPrefix, storedPrefix}[(d.w.Opt.Seed+uint64(key))%3]
+	if prefix == "" || !d.w.Opt.GroupACLs() || !d.allEnforceGroups() {
+		return acls
+	}
+	for i, a := range acls {
+		user := strings.TrimPrefix(a.Principal, "User:")
+		if user == minimalUser(key) || a.PermissionType == kmsg.ACLPermissionTypeDeny {
+			acls[i].Principal = "Group:" + prefix + user
+		}
+	}
+	if prefix == storedPrefix {
+		for _, user := range []string{minimalUser(key), deniedUser(key)} {
+			acls = append(acls, kmsg.CreateACLsRequestCreation{Principal: "Member:" + user, Host: "*",
+				ResourceType: kmsg.ACLResourceTypeUser, ResourceName: "Group:" + prefix + user,
+				ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral, Operation: toDescribe,
+				PermissionType: kmsg.ACLPermissionTypeAllow})
+		}
+	}
+	return acls
+}
+
+// allEnforceGroups reports whether the registration of every node lets the controller accept a DENY for a group.
+func (d *Drill) allEnforceGroups() bool {
+	for _, n := range d.w.Nodes {
+		var features []image.FeatureRange
+		if b, ok := d.image().Broker(record.NodeID(n.ID)); ok {
+			features = b.Features
+		} else if c := d.image().Controller(record.NodeID(n.ID)); c != nil {
+			features = c.Features
+		}
+		if !image.Offers(features, access.GroupACLsFeature) {
+			return false
+		}
+	}
+	return true
+}
