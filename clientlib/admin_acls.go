@@ -65,6 +65,9 @@ func (a *Admin) ACLs(ctx context.Context, f ACLFilter) ([]ACL, error) {
 
 // CreateACLs makes ACLs; those that are there already stay.
 func (a *Admin) CreateACLs(ctx context.Context, acls ...ACL) error {
+	if err := a.CheckGroupDeny(ctx, acls...); err != nil {
+		return err
+	}
 	req := kmsg.NewPtrCreateACLsRequest()
 	for _, e := range acls {
 		c := kmsg.NewCreateACLsRequestCreation()

@@ -128,17 +128,22 @@ type Registered struct {
 // Registered lists the brokers, fenced ones too where the cluster tells of them (from Kafka 4.0). Which of them are
 // Apache Kafka a node of Odradek knows; Kafka does not say.
 func (a *Admin) Registered(ctx context.Context) ([]Registered, error) {
+	brokers, _, err := a.registeredAt(ctx, proto.Any())
+	return brokers, err
+}
+
+// registeredAt is Registered with the view of one broker. known reports whether that broker recognizes Kafka.
+func (a *Admin) registeredAt(ctx context.Context, to proto.Target) (out []Registered, known bool, err error) {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.EndpointType, req.IncludeFencedBrokers = 1, true
 	req.UnknownTags.Set(api.TagOurs, nil)
-	resp, broker, err := ask[*kmsg.DescribeClusterResponse](ctx, a, req, proto.Any(), nil)
+	resp, broker, err := ask[*kmsg.DescribeClusterResponse](ctx, a, req, to, nil)
 	if err == nil {
 		err = refusal("DescribeCluster", "", -1, broker, resp.ErrorCode, resp.ErrorMessage)
 	}
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
-	var out []Registered
 	ours := map[int32]bool{}
 	for i := range resp.Brokers {
 		b := &resp.Brokers[i]
@@ -153,7 +158,7 @@ func (a *Admin) Registered(ctx context.Context) ([]Registered, error) {
 		out[i].Kafka = len(ours) > 0 && !ours[out[i].ID]
 	}
 	slices.SortFunc(out, func(a, b Registered) int { return cmp.Compare(a.ID, b.ID) })
-	return out, nil
+	return out, len(ours) > 0, nil
 }
 
 // Eligible is who may lead a partition besides its ISR (KIP-966).

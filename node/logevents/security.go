@@ -93,6 +93,11 @@ var securityEvents = []Event{
 		Description: "the cluster has DENY ACLs for groups, but a registered broker ignores them, so the members " +
 			"of these groups keep their other permissions on that broker",
 		Action: "Run this release of Odradek with authorizer.class.name on that broker, or stop and unregister it."},
+	{Msg: "group-deny-requires-support", Level: slog.LevelWarn,
+		Description: "the controller rejected a broker with UNSUPPORTED_VERSION; the cluster has DENY ACLs for " +
+			"groups, so Apache Kafka, earlier releases and brokers without an authorizer cannot join",
+		Action: "Run this release of Odradek with authorizer.class.name on that broker. To roll back, first " +
+			"replace the DENY ACLs for groups."},
 	{Msg: "jwks-key-skipped", Level: slog.LevelWarn, Fields: "url kid reason",
 		Description: "the broker cannot use one of the identity provider's public keys, and rejects OAuth tokens " +
 			"signed with that key",

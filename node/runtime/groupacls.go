@@ -1,7 +1,10 @@
 package runtime
 
 import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/access"
+	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/security"
 )
@@ -21,4 +24,13 @@ func (g *guard) watchGroupDeny(img *image.Image) {
 		g.log.Warn("group-deny-not-enforced", "broker", b.ID)
 	}
 	g.groupDenyOpen = open
+}
+
+// explainRejection logs a possible cause of a rejected registration that the broker itself may not know.
+func (g *guard) explainRejection(img *image.Image, response kmsg.Response) {
+	r, ok := response.(*kmsg.BrokerRegistrationResponse)
+	if ok && errcode.Code(r.ErrorCode) == errcode.UnsupportedVersion && g.rights != nil &&
+		access.ReliesOnGroupDeny(img) {
+		g.log.Warn("group-deny-requires-support")
+	}
 }

@@ -293,6 +293,13 @@ func (c *Cluster) requireClusterAlter(ctx context.Context, request string) error
 
 // validateNewACLs checks the permission, and that the cluster supports address ranges if needed.
 func (c *Cluster) validateNewACLs(ctx context.Context, changes []plan.Change) (rejections, error) {
+	var acls []clientlib.ACL
+	for _, change := range changes {
+		acls = append(acls, clientlib.ACL(change.ACL))
+	}
+	if err := c.Client.Admin().CheckGroupDeny(ctx, acls...); err != nil {
+		return nil, err
+	}
 	rejected := rejections{}
 	for _, change := range changes {
 		if strings.Contains(change.ACL.Host, "/") {
