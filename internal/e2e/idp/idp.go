@@ -33,6 +33,7 @@ type Provider struct {
 	keys   []*key // the last one signs
 	closed map[string]bool
 	issued map[string]int
+	claims sync.Map // by account
 
 	person, callback string // see SignIn
 }
@@ -165,8 +166,15 @@ func (s *storage) CreateAccessToken(_ context.Context, r op.TokenRequest) (strin
 	return rand.Text(), time.Now().Add(s.p.life), nil
 }
 
-func (s *storage) GetPrivateClaimsFromScopes(context.Context, string, string, []string) (map[string]any, error) {
-	return nil, nil
+func (s *storage) GetPrivateClaimsFromScopes(_ context.Context, user, _ string, _ []string) (map[string]any, error) {
+	claims, _ := s.p.claims.Load(user)
+	private, _ := claims.(map[string]any)
+	return private, nil
+}
+
+// SetClaims adds claims to the tokens that an account gets from now on.
+func (p *Provider) SetClaims(account string, claims map[string]any) {
+	p.claims.Store(account, claims)
 }
 
 // account is a client of the provider's, likewise.

@@ -60,6 +60,10 @@
       authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
       super.users: User:node
       allow.everyone.if.no.acl.found: false
+      authorizer.groups.certificate.attribute: OU
+      authorizer.groups.claim: groups
+      authorizer.groups.claim.delimiter: space
+      authorizer.groups.claim.required: false
 
 - name: PEM text from a Secret, and an admin token
   scrape: /metrics
