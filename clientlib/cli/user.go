@@ -14,8 +14,8 @@ import (
 )
 
 func userCommand() *cobra.Command {
-	return also(group("user", "Manage SCRAM users (authentication) and stored groups", userAdd(), userList(), userDelete(),
-		userGroupsCommand()), "users")
+	return also(group("user", "Manage SCRAM users (authentication) and stored groups", userAdd(), userList(),
+		userDelete(), userGroupsCommand()), "users")
 }
 
 func userAdd() *cobra.Command {

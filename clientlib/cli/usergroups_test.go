@@ -39,6 +39,7 @@ func TestACLsForGroups(t *testing.T) {
 		{"sam", "user groups add sam eng", exitAuth, "CLUSTER_AUTHORIZATION_FAILED", ""},
 		{"admin", "acl add --allow sam --operation alter_configs,describe,create --cluster", 0, "", ""},
 		{"sam", "user groups add sam eng", exitAuth, "CLUSTER_AUTHORIZATION_FAILED", ""},
+		{"sam", "config alter --brokers authorizer.groups.certificate.attribute=O", exitFailed, "dynamic", ""},
 		{"admin", "user groups add User:sam Group:eng", 0, "sam\teng\n", ""},
 		{"sam", "produce orders", 0, "", ""},
 		{"admin", "acl list", 0, "Group:eng", "Member:"},

@@ -27,7 +27,8 @@ func TestEveryCombinationOfGroupACLs(t *testing.T) {
 	principals := []string{"User:alice", "Group:claimed", "Group:stored", "Group:claim"} // alice is not in the last
 	for _, pattern := range []string{"orders", "ord prefixed", "*"} {
 		for subset := range 1 << (2 * len(principals)) {
-			lines := []string{"allow Member:alice describe user Group:stored", "allow Member:bob describe user Group:claim"}
+			lines := []string{"allow Member:alice describe user Group:stored",
+				"allow Member:bob describe user Group:claim"}
 			var allowed, denied bool
 			for i, p := range principals {
 				if subset>>(2*i)&1 != 0 {
@@ -135,7 +136,8 @@ func TestGroupLimits(t *testing.T) {
 func tenThousandACLs(t testing.TB) *image.Image {
 	var lines []string
 	for _, group := range numbered(5000) {
-		lines = append(lines, "allow Group:"+group+" read topic ord prefixed", "allow Group:"+group+" write topic orders")
+		lines = append(lines, "allow Group:"+group+" read topic ord prefixed",
+			"allow Group:"+group+" write topic orders")
 	}
 	return acls(t, lines...)
 }

@@ -79,7 +79,8 @@ func (s *State) whoIgnoresGroups(img *image.Image) string {
 // groups before may restart, so that a rolling upgrade survives a crash.
 func (s *State) opensGroupDeny(img *image.Image, id record.NodeID, features []image.FeatureRange) bool {
 	old, known := img.Broker(id)
-	if image.Offers(features, access.GroupACLsFeature) || known && !image.Offers(old.Features, access.GroupACLsFeature) {
+	if image.Offers(features, access.GroupACLsFeature) ||
+		known && !image.Offers(old.Features, access.GroupACLsFeature) {
 		return false
 	}
 	return access.ReliesOnGroupDeny(img) && s.Config.Authorizer

@@ -102,8 +102,12 @@ func TestGroupDenyNeedsEveryNode(t *testing.T) {
 		"broker 3 ignores": func(w *world) {
 			w.take([]image.Record{&image.RegisterBrokerRecord{BrokerID: 3, BrokerEpoch: 99}})
 		},
-		"controller 1 ignores": func(w *world) { w.take([]image.Record{&image.RegisterControllerRecord{ControllerID: 1}}) },
-		"controller 1 has not": func(w *world) { w.take([]image.Record{&image.UnregisterControllerRecord{ControllerID: 1}}) },
+		"controller 1 ignores": func(w *world) {
+			w.take([]image.Record{&image.RegisterControllerRecord{ControllerID: 1}})
+		},
+		"controller 1 has not": func(w *world) {
+			w.take([]image.Record{&image.UnregisterControllerRecord{ControllerID: 1}})
+		},
 	}
 	for _, c := range []struct {
 		stored, added []aclRecord
@@ -119,7 +123,8 @@ func TestGroupDenyNeedsEveryNode(t *testing.T) {
 			for name, enter := range aclEntrances {
 				w := groupWorld(t, c.stored...)
 				change(w)
-				if got := enter(w, c.added); (got != "") != (c.unsafe && why != "") || got != "" && !strings.Contains(got, why) {
+				got := enter(w, c.added)
+				if (got != "") != (c.unsafe && why != "") || got != "" && !strings.Contains(got, why) {
 					t.Errorf("%s, %q, adding %v to %v: got %q", name, why, c.added, c.stored, got)
 				}
 			}

@@ -75,7 +75,8 @@ func TestGroupsFromClaims(t *testing.T) {
 
 func TestInvalidClaimPaths(t *testing.T) {
 	for _, path := range []string{"$", "$.", "$groups", "$..a", "$.a.", "$.a[0]", "$.a[*]", "$.*", "$['a", "$['']"} {
-		if _, err := groupReader(t, "claim="+path); err == nil || !strings.Contains(err.Error(), config.GroupsClaimKey) {
+		_, err := groupReader(t, "claim="+path)
+		if err == nil || !strings.Contains(err.Error(), config.GroupsClaimKey) {
 			t.Errorf("%s: got %v", path, err)
 		}
 	}
@@ -85,10 +86,12 @@ func TestGroupsFromCertificates(t *testing.T) {
 	for settings, want := range map[string]access.Groups{"": "", "claim=groups": "", "certificate.attribute=OU": "a\nb",
 		"certificate.attribute=o": "acme"} {
 		reader, _ := groupReader(t, settings)
-		if got, err := reader.FromCertificate("alice", []string{"b", "a"}, []string{"acme"}); got != want || err != nil {
+		got, err := reader.FromCertificate("alice", []string{"b", "a"}, []string{"acme"})
+		if got != want || err != nil {
 			t.Errorf("%s: got %q, %v; want %q", settings, got, err, want)
 		}
-		if _, err := reader.FromCertificate("alice", []string{"a\x00"}, []string{"a\x00"}); (err != nil) != (want != "") {
+		_, err = reader.FromCertificate("alice", []string{"a\x00"}, []string{"a\x00"})
+		if (err != nil) != (want != "") {
 			t.Errorf("%s: an invalid name: got %v", settings, err)
 		}
 	}

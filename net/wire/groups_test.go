@@ -47,8 +47,8 @@ func withACLs(t testing.TB, before *Env, acls ...aclRecord) *Env {
 		t.Fatal(err)
 	}
 	env := &Env{Image: img, Prepare: plainPrepare}
-	env.Authorize(&access.Settings{CredentialGroups: true, SuperUsers: []access.Principal{{Type: "User", Name: "node"}}},
-		before, true)
+	env.Authorize(&access.Settings{CredentialGroups: true,
+		SuperUsers: []access.Principal{{Type: "User", Name: "node"}}}, before, true)
 	return env
 }
 
@@ -161,8 +161,8 @@ func TestEnvelopeCarriesGroups(t *testing.T) {
 		e := enveloped(c.user, create)
 		if c.groups != nil {
 			e.RequestPrincipal[len(e.RequestPrincipal)-1] = 1
-			e.RequestPrincipal = append(binary.AppendUvarint(e.RequestPrincipal, access.GroupsTag), byte(len(*c.groups)))
-			e.RequestPrincipal = append(e.RequestPrincipal, *c.groups...)
+			e.RequestPrincipal = binary.AppendUvarint(e.RequestPrincipal, access.GroupsTag)
+			e.RequestPrincipal = append(append(e.RequestPrincipal, byte(len(*c.groups))), *c.groups...)
 		}
 		node := access.Subject{Principal: access.Principal{Type: "User", Name: "node"}}
 		v, err := NewConn(Info{Control: true, Subject: node}).Frame(env, frameOf(1, e))

@@ -564,7 +564,9 @@ func drawRights(o *Options) {
 	rng := Source(o.Seed, ForRights+0xff)
 	if n, who := Between(&rng, 5, 40), rng.IntN(len(o.Clients)); rng.IntN(6) == 0 {
 		o.Clients[who].Rights = n
-		o.enableAuthorizer()
+		if o.enableAuthorizer(); o.GroupACLs() {
+			o.Clients[who].Rights *= 3 // there are more entries to change
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -72,7 +73,7 @@ func (g *granting) Poll(now Time) kmsg.Request {
 	g.left--
 	g.busy, g.again, g.asked = true, now+Time(g.rng.N(uint64(g.c.W.Opt.Safety)/uint64(g.c.opt.Rights))), g.line.Ch.Life
 	g.changes++
-	g.at = g.rng.IntN(len(g.acls))
+	g.at = g.pick()
 	a := &g.acls[g.at]
 	name, pattern, permission := g.c.topic.Name, kmsg.ACLResourcePatternTypeLiteral, kmsg.ACLPermissionTypeAllow
 	if a.prefixed {
@@ -128,16 +129,10 @@ func (g *granting) Unfinished() string { return "" }
 
 // allows says what holds for the guest, and whether that is known.
 func (g *granting) allows() (allowed, sure bool) {
-	denied := false
-	for i := range g.acls {
-		a := &g.acls[i]
-		if a.unsure || g.busy {
-			return false, false
-		}
-		denied = denied || g.applies(a) && a.deny
-		allowed = allowed || g.applies(a) && !a.deny
+	if g.busy {
+		return false, false
 	}
-	return allowed && !denied, true
+	return verdictOf(slices.Clone(g.acls))
 }
 
 // visiting asks as a guest where the topic's first partition begins, and is refused unless an ACL allows it.

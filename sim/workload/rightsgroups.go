@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -37,22 +38,45 @@ func groupGrants() []grant {
 func (a *grant) forGroup(acl kmsg.CreateACLsRequestCreation) kmsg.CreateACLsRequestCreation {
 	switch {
 	case a.member != "":
-		acl.Principal, acl.ResourceType, acl.ResourceName = "Member:"+a.member, kmsg.ACLResourceTypeUser, "Group:"+a.group
+		acl.Principal = "Member:" + a.member
+		acl.ResourceType, acl.ResourceName = kmsg.ACLResourceTypeUser, "Group:"+a.group
 	case a.group != "":
 		acl.Principal = "Group:" + a.group
 	}
 	return acl
 }
 
-// applies is the model of group membership: it reports whether an entry is a rule that applies to the guest.
-func (g *granting) applies(a *grant) bool {
-	if !a.there || a.member != "" {
-		return false
-	}
-	for _, m := range g.acls {
-		if m.there && m.member == guestLine && m.group == a.group {
-			return true
+// pick returns the entry to change next. With groups, it creates a DENY less often, or one would nearly always hide
+// the other entries.
+func (g *granting) pick() int {
+	for {
+		at := g.rng.IntN(len(g.acls))
+		if a := &g.acls[at]; !g.c.W.Opt.GroupACLs() || !a.deny || a.there || g.rng.IntN(3) == 0 {
+			return at
 		}
 	}
-	return a.group == "" || a.group == claimedGroup
+}
+
+// verdictOf is the model of authorization. The verdict is sure if it does not depend on the entries that are in doubt.
+func verdictOf(acls []grant) (allowed, sure bool) {
+	if i := slices.IndexFunc(acls, func(a grant) bool { return a.unsure }); i >= 0 {
+		acls[i].unsure, acls[i].there = false, true
+		with, sureWith := verdictOf(slices.Clone(acls))
+		acls[i].there = false
+		without, sureWithout := verdictOf(acls)
+		return with, sureWith && sureWithout && with == without
+	}
+	principals := []string{"", claimedGroup}
+	for _, a := range acls {
+		if a.there && a.member == guestLine {
+			principals = append(principals, a.group)
+		}
+	}
+	denied := false
+	for _, a := range acls {
+		if a.there && a.member == "" && slices.Contains(principals, a.group) {
+			allowed, denied = allowed || !a.deny, denied || a.deny
+		}
+	}
+	return allowed && !denied, true
 }
