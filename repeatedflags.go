@@ -28,7 +28,7 @@ var (
 		"topic delete-records", "topic export", "topic import", "group delete-internal-topics",
 		"token create", "token expire", "token list", "token renew",
 		"txn abort",
-		"user add", "user delete", "user list",
+		"user add", "user delete", "user list", "user groups add", "user groups list", "user groups remove",
 	}
 	warningCommands = []string{
 		"broker dirs", "check",

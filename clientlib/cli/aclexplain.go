@@ -2,66 +2,109 @@ package cli
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/clientlib"
+	"odradek/clientlib/internal/aclcheck"
 	"odradek/core/access"
 	"odradek/core/config"
-	"odradek/core/image"
-	"odradek/core/record"
 )
 
 func aclExplain() *cobra.Command {
 	var host string
+	var groups []string
+	var delegated bool
 	cmd := onCluster(&cobra.Command{
 		Use:   "explain USER OPERATION TYPE:NAME",
 		Short: "Check whether a user may perform an operation, and show the deciding ACL",
+		Long: "Check whether a user may perform an operation, and show the deciding ACL and group. The command reads " +
+			"the user's stored groups from the cluster. Name the groups of a token or a certificate with --member-of.",
 		Example: `  odradek acl explain alice write topic:orders
-  odradek acl explain bob read group:billing --host 10.0.0.7`,
+  odradek acl explain bob read group:billing --host 10.0.0.7
+  odradek acl explain carol read topic:salaries --member-of finance --member-of contractors`,
 		Args: args(cobra.ExactArgs(3), "a user, an operation and a resource"),
 	}, func(ctx context.Context, s *session, given []string) error {
-		who, on, name, operations, err := asked(given)
+		request, err := asked(given)
 		if err == nil && host != "" {
 			err = address("host", host)
 		}
 		if err == nil {
-			err = filled(s.cmd, "host")
+			err = filled(s.cmd, "host", "member-of")
+		}
+		if err == nil {
+			request.Groups, err = groupNames(groups)
+		}
+		if err == nil && delegated && len(groups) > 0 {
+			err = usagef("a delegation token carries no groups: omit --member-of or --delegation-token")
 		}
 		if err != nil {
 			return err
 		}
-		rules, err := s.rules(ctx)
-		if err != nil {
-			return err
-		}
-		subject := &access.Subject{Principal: who, Host: host}
-		verdict, why := "allowed", ""
-		for _, operation := range operations {
-			if why = rules.Why(subject, operation, on, name); !rules.Allows(subject, operation, on, name) {
-				verdict = "denied"
-				break
-			}
-		}
-		return s.show(map[string]string{"verdict": verdict, "why": why}, []string{"VERDICT", "REASON"},
-			[][]string{{verdict, why}}, nil)
+		request.Host, request.DelegationToken = host, delegated
+		return s.explainRequest(ctx, request)
 	})
 	cmd.Flags().StringVar(&host, "host", "", "IP address that the client connects from")
+	cmd.Flags().StringArrayVar(&groups, "member-of", nil, "group in the client's token or certificate (repeatable)")
+	cmd.Flags().BoolVar(&delegated, "delegation-token", false, "the client uses a delegation token of the user")
 	return cmd
 }
 
-// asked reads the arguments of explain: who wants to do what, and with which resource. All stands
-// for each operation.
-func asked(given []string) (who access.Principal, on kmsg.ACLResourceType, name string, operations []kmsg.ACLOperation,
-	err error) {
+type decisionJSON struct {
+	Verdict     string   `json:"verdict"`
+	Why         string   `json:"why"`
+	Rule        *aclJSON `json:"rule,omitempty"`
+	Group       string   `json:"group,omitempty"`
+	GroupSource string   `json:"groupSource,omitempty"`
+}
+
+func (s *session) explainRequest(ctx context.Context, r aclcheck.Request) error {
+	checker, err := aclcheck.Load(ctx, s.admin())
+	if err != nil {
+		return err
+	}
+	d, err := checker.Check(r)
+	if err != nil {
+		return usagef("invalid --member-of: %v", err)
+	}
+	switch reads := checker.CredentialGroups(); {
+	case reads && len(r.Groups) == 0 && !r.DelegationToken && r.Principal.Type == "User":
+		s.say("odradek: this result omits the groups of the user's token or certificate; name them with --member-of")
+	case !reads && len(r.Groups) > 0:
+		s.say("odradek: the brokers read no groups from tokens or certificates yet; set %s or %s",
+			config.GroupsClaimKey, config.GroupsAttributeKey)
+	}
+	out := decisionJSON{Verdict: "denied", Why: d.Reason, Group: d.Group}
+	if d.Allowed {
+		out.Verdict = "allowed"
+	}
+	if d.Rule != nil {
+		out.Rule = new(jsonOfACL(*d.Rule))
+	}
+	reason := d.Reason
+	if d.Group != "" && r.Principal.Type == "User" {
+		var source string
+		switch {
+		case d.Stored:
+			out.GroupSource, source = "stored", "a stored group"
+		case r.DelegationToken:
+			out.GroupSource, source = "unknown", "the groups of a delegation token are unknown"
+		default:
+			out.GroupSource, source = "credential", "a group of the token or certificate"
+		}
+		reason += " for " + groupPrefix + d.Group + " (" + source + ")"
+	}
+	return s.show(out, []string{"VERDICT", "REASON"}, [][]string{{out.Verdict, reason}}, nil)
+}
+
+// asked parses the arguments of explain.
+func asked(given []string) (r aclcheck.Request, err error) {
 	user, err := principal(given[0])
 	if err != nil {
-		return who, 0, "", nil, err
+		return r, err
 	}
-	who.Type, who.Name, _ = strings.Cut(user, ":")
+	r.Principal.Type, r.Principal.Name, _ = strings.Cut(user, ":")
 	operation, unknown := kmsg.ParseACLOperation(given[1])
 	kind, name, ok := strings.Cut(given[2], ":")
 	on, bad := kmsg.ParseACLResourceType(kind)
@@ -77,60 +120,7 @@ func asked(given []string) (who access.Principal, on kmsg.ACLResourceType, name 
 		err = usagef("operation %s does not apply to %s; %s", given[1], given[2], operationsOf(on))
 	case on == kmsg.ACLResourceTypeTopic && config.CheckTopicName(name) != nil:
 		err = usagef("%s does not contain a valid topic name", given[2])
-	case operation == kmsg.ACLOperationAll:
-		operations = access.Operations(on)
-	default:
-		operations = []kmsg.ACLOperation{operation}
 	}
-	return who, on, name, operations, err
-}
-
-// rules are those of the cluster, as a broker has them.
-func (s *session) rules(ctx context.Context) (*access.Rules, error) {
-	acls, err := s.admin().ACLs(ctx, clientlib.ACLFilter{})
-	if err != nil {
-		return nil, err
-	}
-	d := image.Empty().Draft()
-	for i, a := range acls {
-		r := &image.AccessControlEntryRecord{ID: record.UUID{1, byte(i >> 16), byte(i >> 8), byte(i)},
-			ResourceType: int8(a.Type), ResourceName: a.Name, PatternType: int8(a.Pattern), Principal: a.Principal,
-			Host: a.Host, Operation: int8(a.Operation), PermissionType: int8(a.Permission)}
-		if err := d.Replay(r); err != nil {
-			return nil, err
-		}
-	}
-	img, err := d.Freeze(image.At{})
-	if err != nil {
-		return nil, err
-	}
-	settings, err := s.rightsSettings(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return access.NewRules(settings, img, true), nil
-}
-
-// rightsSettings asks a broker for what holds beside the ACLs.
-func (s *session) rightsSettings(ctx context.Context) (*access.Settings, error) {
-	cluster, err := s.admin().Cluster(ctx)
-	if err != nil || len(cluster.Brokers) == 0 {
-		return nil, err
-	}
-	configs, err := s.admin().Configs(ctx, clientlib.BrokerResource(cluster.Brokers[0].ID), "super.users",
-		"allow.everyone.if.no.acl.found")
-	if err != nil {
-		return nil, err
-	}
-	given := map[string]string{} // Apache Kafka tells neither
-	for _, c := range configs {
-		if c.Value != nil {
-			given[c.Name] = *c.Value
-		}
-	}
-	settings, bad := access.ReadSettings(given["super.users"], given["allow.everyone.if.no.acl.found"] == "true")
-	if bad != "" {
-		return nil, fmt.Errorf("cannot parse the entry %q in the broker's super.users", bad)
-	}
-	return settings, nil
+	r.Operation, r.Type, r.Name = operation, on, name
+	return r, err
 }

@@ -7,24 +7,35 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/aclcheck"
 	"odradek/core/access"
+	"odradek/core/config"
 )
 
 // tellFutile tells of new ACLs that change nothing, since another one or super.users comes before
 // them. Who may not see the ACLs is told nothing.
 func (s *session) tellFutile(ctx context.Context, acls []clientlib.ACL) {
-	rules, err := s.rules(ctx)
+	checker, err := aclcheck.Load(ctx, s.admin())
 	if err != nil {
 		return
 	}
 	told := map[string]bool{}
 	for _, a := range acls {
 		kind, name, _ := strings.Cut(a.Principal, ":")
+		if kind == access.GroupType && !checker.CredentialGroups() && !checker.HasMembers(name) && !told[a.Principal] {
+			told[a.Principal] = true
+			s.say("odradek: %s has no members yet: add them with odradek user groups add, or set %s or %s", a.Principal,
+				config.GroupsClaimKey, config.GroupsAttributeKey)
+		}
 		if name == "*" || a.Name == "*" { // others are meant by it, too
 			continue
 		}
-		who := &access.Subject{Principal: access.Principal{Type: kind, Name: name}, Host: strings.Trim(a.Host, "*")}
-		why := rules.Why(who, a.Operation, a.Type, a.Name)
+		d, _ := checker.Check(aclcheck.Request{Principal: access.Principal{Type: kind, Name: name}, // cannot fail
+			Host: strings.Trim(a.Host, "*"), Operation: a.Operation, Type: a.Type, Name: a.Name})
+		why := d.Reason
+		if d.Stored {
+			why += " for " + groupPrefix + d.Group
+		}
 		text := ""
 		switch {
 		case why == "super.users" && a.Permission == kmsg.ACLPermissionTypeDeny:

@@ -60,6 +60,7 @@ var scaleCases = []scaleCase{
 	{line: "broker drain 3 --dry-run", tolerant: "a plan that uses fewer brokers still drains the broker"},
 	{line: "quorum status"},
 	{line: "user list"},
+	{line: "user groups list"},
 	{line: "acl list"},
 	{line: "acl explain alice read topic:wide"},
 	{line: "quota list"},
@@ -81,7 +82,7 @@ var unscaled = []string{"topic create", "topic alter", "topic delete", "produce"
 	"quorum unregister", "user add", "user delete", "acl add", "acl delete", "quota set", "quota delete",
 	"recording save", "group redrive", "cluster features downgrade", "topic export", "topic import",
 	"group topology", "group delete-internal-topics", "cluster api-versions", "token create", "token list",
-	"token renew", "token expire"}
+	"token renew", "token expire", "user groups add", "user groups remove"}
 
 // TestCommandsAtScale checks that no listing or planning command sends a request for each topic,
 // partition, group or transactional ID, and that none exits with code 0 after a partial result.

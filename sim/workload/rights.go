@@ -2,6 +2,7 @@ package workload
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -30,6 +31,8 @@ func (l *Line) User() access.Principal {
 // grant is an ACL for the guest, about its client's topic.
 type grant struct {
 	deny, prefixed bool
+	group          string // that the ACL names instead of the guest
+	member         string // if set, the entry is not an ACL, but this user's membership in the group
 	there          bool
 	doubt          uint32 // the life of the node's in which a request about it may still come to pass, since its answer was lost
 	unsure         bool
@@ -42,7 +45,7 @@ type granting struct {
 	rng     prng.Source
 	left    int
 	again   Time
-	acls    [4]grant
+	acls    []grant
 	at      int // the ACL that the request under way is about
 	busy    bool
 	asked   uint32 // the node's life then
@@ -52,6 +55,11 @@ type granting struct {
 func newGranting(c *Client) *granting {
 	g := &granting{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForRights+scenario.Purpose(c.id)),
 		left: c.opt.Rights}
+	if c.W.Opt.GroupACLs() {
+		g.acls = groupGrants()
+		return g
+	}
+	g.acls = make([]grant, 4)
 	for i := range g.acls {
 		g.acls[i].deny, g.acls[i].prefixed = i%2 == 1, i/2 == 1
 	}
@@ -65,7 +73,7 @@ func (g *granting) Poll(now Time) kmsg.Request {
 	g.left--
 	g.busy, g.again, g.asked = true, now+Time(g.rng.N(uint64(g.c.W.Opt.Safety)/uint64(g.c.opt.Rights))), g.line.Ch.Life
 	g.changes++
-	g.at = g.rng.IntN(len(g.acls))
+	g.at = g.pick()
 	a := &g.acls[g.at]
 	name, pattern, permission := g.c.topic.Name, kmsg.ACLResourcePatternTypeLiteral, kmsg.ACLPermissionTypeAllow
 	if a.prefixed {
@@ -74,19 +82,15 @@ func (g *granting) Poll(now Time) kmsg.Request {
 	if a.deny {
 		permission = kmsg.ACLPermissionTypeDeny
 	}
-	user, host := "User:"+guestLine, "*"
+	acl := a.forGroup(kmsg.CreateACLsRequestCreation{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: name,
+		ResourcePatternType: pattern, Principal: "User:" + guestLine, Host: "*", Operation: kmsg.ACLOperationDescribe,
+		PermissionType: permission})
 	if !a.there {
-		req := kmsg.NewPtrCreateACLsRequest()
-		req.SetVersion(3)
-		req.Creations = append(req.Creations, kmsg.CreateACLsRequestCreation{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: name, ResourcePatternType: pattern,
-			Principal: user, Host: host, Operation: kmsg.ACLOperationDescribe, PermissionType: permission})
-		return req
+		return &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{acl}}
 	}
-	req := kmsg.NewPtrDeleteACLsRequest()
-	req.SetVersion(3)
-	req.Filters = append(req.Filters, kmsg.DeleteACLsRequestFilter{ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: &name, ResourcePatternType: pattern,
-		Principal: &user, Host: &host, Operation: kmsg.ACLOperationDescribe, PermissionType: permission})
-	return req
+	return &kmsg.DeleteACLsRequest{Version: 3, Filters: []kmsg.DeleteACLsRequestFilter{{ResourceType: acl.ResourceType,
+		ResourceName: &acl.ResourceName, ResourcePatternType: pattern, Principal: &acl.Principal, Host: &acl.Host,
+		Operation: acl.Operation, PermissionType: permission}}}
 }
 
 func (g *granting) Answered(_ kmsg.Request, resp kmsg.Response) {
@@ -125,16 +129,10 @@ func (g *granting) Unfinished() string { return "" }
 
 // allows says what holds for the guest, and whether that is known.
 func (g *granting) allows() (allowed, sure bool) {
-	denied := false
-	for i := range g.acls {
-		a := &g.acls[i]
-		if a.unsure || g.busy {
-			return false, false
-		}
-		denied = denied || a.there && a.deny
-		allowed = allowed || a.there && !a.deny
+	if g.busy {
+		return false, false
 	}
-	return allowed && !denied, true
+	return verdictOf(slices.Clone(g.acls))
 }
 
 // visiting asks as a guest where the topic's first partition begins, and is refused unless an ACL allows it.
