@@ -143,7 +143,8 @@ func (r *Reader) look(ctx context.Context) ([]Group, error) {
 			stands = append(stands, &groups[i].Partitions[j])
 		}
 	}
-	r.settle(ctx, now, stands)
+	r.settle(ctx, now, append(stands, withoutAge(shares)...))
+	sumShares(shares)
 	for i := range groups {
 		groups[i].sum()
 	}

@@ -38,9 +38,35 @@ func (r *Reader) shareGroups(ctx context.Context, listed []clientlib.ListedGroup
 			}
 		}
 		g.Partly = !known
+	}
+	return groups, errors.Join(statusErr, membersErr)
+}
+
+// withoutAge returns the partitions with a backlog whose leader has reported no age, which is the case until it has
+// served a fetch of the group. It marks them so that settle reads their oldest record.
+func withoutAge(groups []Group) (parts []*Partition) {
+	for i := range groups {
+		for j := range groups[i].Partitions {
+			if p := &groups[i].Partitions[j]; p.Lag > 0 && p.Seconds < 0 {
+				p.Seconds, p.Longer = 0, true
+				parts = append(parts, p)
+			}
+		}
+	}
+	return parts
+}
+
+// sumShares computes the totals of share groups after settle. An age that settle could not read is unknown again.
+func sumShares(groups []Group) {
+	for i := range groups {
+		g := &groups[i]
+		for j := range g.Partitions {
+			if p := &g.Partitions[j]; p.Longer {
+				p.Seconds, p.Longer = -1, false
+			}
+		}
 		if g.sum(); g.Lag > 0 && g.Seconds == 0 {
 			g.Seconds = -1
 		}
 	}
-	return groups, errors.Join(statusErr, membersErr)
 }
