@@ -28,7 +28,7 @@ func consoleOf(p node.Pages) (http.Handler, func(), error) {
 	cfg := through(&p.Door)
 	cfg.ClientID = "odradek-console"
 	options := console.Options{Cluster: cfg, Mechanisms: p.Door.Mechanisms, ReadOnly: p.ReadOnly,
-		Provider: p.Provider, URL: p.URL, Bootstrap: p.Door.Address, Refuse: p.Refuse}
+		Provider: p.Provider, URL: p.URL, Bootstrap: p.Door.Address, Refuse: p.Refuse, Log: p.Log}
 	if p.Registry != nil { // the node may be unable to reach its advertised URL, or to verify its own certificate
 		options.Registry.URL, options.Registry.HTTPClient = "http://localhost", httpapi.LocalClient(p.Registry)
 	}

@@ -32,8 +32,8 @@ type clientsPage struct {
 	paging
 }
 
-func (p *clientsPage) command() string {
-	return "odradek config describe --client-metrics " + consoleSubscription
+func (p *clientsPage) command() command {
+	return odradek("config describe").with("--client-metrics", consoleSubscription)
 }
 
 func (c *Console) clients(w http.ResponseWriter, r *http.Request, s *session) error {

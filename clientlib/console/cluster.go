@@ -136,11 +136,11 @@ type clusterPage struct {
 	Failed   string // why there are none
 }
 
-func (p *clusterPage) command() string {
+func (p *clusterPage) command() command {
 	if p.Broker != "" {
-		return "odradek config describe --broker " + p.Broker
+		return odradek("config describe").with("--broker", p.Broker)
 	}
-	return "odradek cluster status"
+	return odradek("cluster status")
 }
 
 func (c *Console) cluster(w http.ResponseWriter, r *http.Request, s *session) error {

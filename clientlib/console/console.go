@@ -4,8 +4,8 @@ package console
 
 import (
 	"embed"
-	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"sync"
 	"time"
@@ -33,6 +33,8 @@ type Options struct {
 	// Registry configures the schema registry. By default, the console uses the URL that the cluster advertises, with
 	// the TLS settings of Cluster and the credentials of each user.
 	Registry schema.ClientConfig
+	// Log receives an audit event for each attempted change. The default is slog.Default().
+	Log *slog.Logger
 }
 
 // Limits of what all who use a console may do at a time.
@@ -91,23 +93,24 @@ func (c *Console) Close() {
 // page is who answers a request for one page, or why it cannot.
 type page func(w http.ResponseWriter, r *http.Request, s *session) error
 
-func (c *Console) routes(mux *http.ServeMux) {
+// router is the part of http.ServeMux that routes uses. A test lists the routes through it.
+type router interface {
+	HandleFunc(pattern string, handler func(http.ResponseWriter, *http.Request))
+}
+
+func (c *Console) routes(mux router) {
 	for path, p := range map[string]page{ // any order: the mux knows which counts
 		"/{$}": c.overview, "/topics": c.topics, "/topic": c.topic, "/messages": c.messages, "/record": c.record, "/save": c.save, "/groups": c.groups, "/group": c.group,
 		"/reset": c.previewReset, "/cluster": c.cluster, "/transactions": c.transactions, "/find": c.find, "/produce": c.produceForm,
 		"/moves": c.moves, "/drain": c.previewDrain, manualRoot: c.manual, "/schemas": c.subjects, "/schema": c.schema,
-		"/redrive": c.redrive, "/clients": c.clients,
+		"/redrive": c.redrive, "/clients": c.clients, "/backup": c.backup, "/schema/edit": c.editSchema,
+		"/users": c.users, "/user": c.user, "/acls": c.acls, "/access": c.access,
+		"/quotas": c.quotas, "/quota": c.quota,
 	} {
 		mux.HandleFunc("GET "+path, c.serve(p))
 	}
-	for path, p := range map[string]page{ // any order, likewise
-		"/produce": c.produce, "/topics/create": c.createTopic, "/topic/config": c.configureTopic, "/topic/grow": c.growTopic, "/topic/delete": c.deleteTopic,
-		"/reset": c.reset, "/group/delete": c.deleteGroup, "/redrive": c.redrive,
-		"/clients/subscribe": c.subscribeToClients,
-		"/drain":             c.drain, "/undrain": c.undrain,
-		"/moves/cancel": c.cancelMoves, "/moves/throttle": c.throttleMoves,
-	} {
-		mux.HandleFunc("POST "+path, c.serve(c.changing(p)))
+	for _, route := range c.changes() {
+		mux.HandleFunc("POST "+route.path, c.serve(c.changing(route)))
 	}
 	mux.HandleFunc("GET /login", c.loginForm)
 	mux.HandleFunc("POST /login", c.login)
@@ -167,24 +170,4 @@ func (p *problem) Error() string { return p.text }
 
 func wrong(format string, args ...any) error {
 	return &problem{http.StatusBadRequest, fmt.Sprintf(format, args...)}
-}
-
-// changing lets a page run that changes something.
-func (c *Console) changing(p page) page {
-	return func(w http.ResponseWriter, r *http.Request, s *session) error {
-		if c.options.ReadOnly {
-			return &problem{http.StatusForbidden, "this console is read-only: to allow changes, set " +
-				"console.mode=write on the node, or run odradek console without --read-only"}
-		}
-		if err := r.ParseForm(); err != nil {
-			var large *http.MaxBytesError
-			if errors.As(err, &large) {
-				return &problem{http.StatusRequestEntityTooLarge,
-					fmt.Sprintf("the form is larger than %d MiB: use odradek produce to send large records",
-						formMax>>20)}
-			}
-			return wrong("cannot parse the form: %v", err)
-		}
-		return p(w, r, s)
-	}
 }

@@ -177,9 +177,8 @@ func TestWalk(t *testing.T) {
 	p.shortensRetention()
 	p.wants(p.post(http.StatusOK, "/topic/grow", "name", "orders", "partitions", "3"), "Partitions 3")
 	p.wants(p.post(http.StatusBadRequest, "/topic/delete", "name", "orders", "typed", "order"), "nothing was deleted")
-	if page := p.post(http.StatusOK, "/topic/delete", "name", "orders", "typed", "orders"); strings.Contains(words(page), "orders") {
-		t.Errorf("it is still there: %s", words(page))
-	}
+	p.wants(p.post(http.StatusOK, "/topic/delete", "name", "orders", "typed", "orders"), "No topics.",
+		"odradek topic delete orders --bootstrap "+at)
 	p.wants(p.gets(http.StatusNotFound, "/topic", "name", "orders"), "UNKNOWN_TOPIC_OR_PARTITION")
 }
 

@@ -47,6 +47,13 @@ func (s *session) registry(ctx context.Context) (*schema.Client, *schema.Serde, 
 	return c.client, c.serde, nil
 }
 
+// forget drops the cached schemas, so that the next record is encoded with a version that was just registered.
+func (c *registryCache) forget() {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.expires = time.Time{}
+}
+
 // decoder converts the records of one request to JSON. It contacts the registry only if a record has a schema ID.
 type decoder struct {
 	ctx     context.Context
@@ -63,12 +70,12 @@ func (s *session) decoder(r *http.Request) decoder {
 	return decoder{ctx: r.Context(), session: s, off: r.URL.Query().Has("raw")}
 }
 
-// flag returns the option with which odradek consume prints the same records.
-func (d *decoder) flag() string {
+// flags returns the options with which odradek consume prints the same records.
+func (d *decoder) flags() []string {
 	if d.Decoded {
-		return " --decode"
+		return []string{"--decode"}
 	}
-	return ""
+	return nil
 }
 
 // record returns a copy of a record in which the key and the value are JSON, where that is possible.

@@ -42,6 +42,18 @@ func TestMeant(t *testing.T) {
 	}
 }
 
+func TestTimesKeepTheirMeaning(t *testing.T) {
+	const noon = 1769860800000 // 2026-01-31T12:00:00Z
+	for text, want := range map[string]int64{"2026-01-31 12:00:00.000": noon, "2026-01-31T12:00:00.000": noon,
+		"2026-01-31T12:00:00": noon, "2026-01-31T12:00": noon, " 2026-01-31 12:00 ": noon, "2026-01-31 12:00:00": noon,
+		"2026-01-31": noon - 12*3600_000, "2026-01-31T13:00:00.25+01:00": noon + 250, "1769860800000": noon, "5": 5,
+		"@5": 5, "2026-01-31 13:00+01:00": noon} {
+		if at, err := parseTime(text); err != nil || at.UnixMilli() != want {
+			t.Errorf("%q is %s, %v", text, at, err)
+		}
+	}
+}
+
 // TestTimes: a time may be typed as people say it.
 func TestTimes(t *testing.T) {
 	now := time.Now()
@@ -52,7 +64,7 @@ func TestTimes(t *testing.T) {
 			t.Errorf("%q is %s, which is off by %s, %v", text, at, off, err)
 		}
 	}
-	for _, text := range []string{"", "soon", "-0s", "25:00", "d", "-99999999999d"} {
+	for _, text := range []string{"", "soon", "0", "6M", "25:00", "d", "-99999999999d"} {
 		if at, err := parseTime(text); err == nil {
 			t.Errorf("%q is %s", text, at)
 		}

@@ -33,6 +33,8 @@ type groupRow struct {
 	Seconds float64
 	Longer  bool
 	Grows   int
+
+	DeadLetters *deadLetters
 }
 
 type groupsPage struct {
@@ -42,11 +44,12 @@ type groupsPage struct {
 	Rows         []groupRow
 	Silent       bool // a broker does not answer: what it coordinates is missing
 	Counting     bool // lags are not there yet
+	DeadLetters  bool // a group on this page has a dead-letter topic
 	At           time.Time
 	paging
 }
 
-func (p *groupsPage) command() string { return "odradek group list" }
+func (p *groupsPage) command() command { return odradek("group list") }
 
 // allGroups lists the groups of all brokers that answer. silent: not all of them do.
 func (s *session) allGroups(ctx context.Context) (list []clientlib.ListedGroup, silent bool, err error) {
@@ -105,6 +108,7 @@ func (c *Console) groups(w http.ResponseWriter, r *http.Request, s *session) err
 		slices.SortStableFunc(rows, func(a, b groupRow) int { return cmp.Or(cmp.Compare(b.Lag, a.Lag), cmp.Compare(a.ID, b.ID)) })
 	}
 	page.Rows, page.paging = cut(r, rows)
+	s.countDeadLetters(r.Context(), page)
 	return c.show(w, r, s, "groups", "Groups", page)
 }
 
@@ -123,7 +127,7 @@ type groupPage struct {
 	Share *shareView // nil for a consumer group
 }
 
-func (p *groupPage) command() string { return "odradek group describe " + shell(p.ID) }
+func (p *groupPage) command() command { return odradek("group describe", p.ID) }
 
 // Reader is the client that has a partition; nothing: nobody has.
 func (p *groupPage) Reader(tp clientlib.TopicPartition) string {

@@ -35,7 +35,7 @@ type messagesPage struct {
 	Last       time.Time
 	Missing    []missing
 	Wrong      string // what was typed, and why it is not understood
-	flags      string
+	flags      []string
 	stable     url.Values // the address of what is shown, with times and offsets as they are now
 }
 
@@ -101,8 +101,8 @@ func (p *messagesPage) Record(m messageRow) string {
 // searchKeys are what the address of a record keeps of the search that found it.
 var searchKeys = []string{"filter", "committed", "raw", "from", "value"}
 
-func (p *messagesPage) command() string {
-	return "odradek consume " + shell(p.Topic) + p.flags + p.Decoder.flag()
+func (p *messagesPage) command() command {
+	return odradek("consume", p.Topic).with(p.flags...).with(p.Decoder.flags()...)
 }
 
 // messages shows what an address says of a topic's records.
@@ -127,7 +127,7 @@ func (c *Console) messages(w http.ResponseWriter, r *http.Request, s *session) e
 				wrong("topic %s has no partition %q: its partition count is %d, numbered from 0", t.Name,
 					page.Partition, len(parts)))
 		}
-		parts, page.flags = parts[n:n+1], " -p "+strconv.Itoa(n)
+		parts, page.flags = parts[n:n+1], []string{"-p", strconv.Itoa(n)}
 	}
 	parts, leaderless := led(t, parts)
 	if leaderless.Partitions != nil {
@@ -141,6 +141,9 @@ func (c *Console) messages(w http.ResponseWriter, r *http.Request, s *session) e
 		return err
 	}
 	defer done()
+	if q.Has("download") {
+		return s.download(w, r, page, look, t, parts)
+	}
 	line := make(chan struct{})
 	go func() { // beside the search
 		defer close(line)
@@ -248,9 +251,9 @@ func (s *session) look(ctx context.Context, page *messagesPage, look *search, pa
 	page.keep(q)
 	switch page.From {
 	case "newest":
-		page.flags += " --from -" + strconv.Itoa(shownMax)
+		page.flags = append(page.flags, "--from", strconv.Itoa(-shownMax))
 	case "start":
-		page.flags += " --from earliest"
+		page.flags = append(page.flags, "--from", "earliest")
 	case "offset":
 		n, err := strconv.ParseInt(page.Value, 10, 64)
 		if err != nil || n < 0 {
@@ -259,7 +262,7 @@ func (s *session) look(ctx context.Context, page *messagesPage, look *search, pa
 		for partition, start := range look.from {
 			look.from[partition] = min(max(start, n), look.to[partition])
 		}
-		page.flags += " --from " + page.Value
+		page.flags = append(page.flags, "--from", page.Value)
 	case "time":
 		at, err := parseTime(page.Value)
 		if err != nil {
@@ -276,7 +279,7 @@ func (s *session) look(ctx context.Context, page *messagesPage, look *search, pa
 			}
 			look.from[partition] = offset
 		}
-		page.flags += " --from " + at.UTC().Format("2006-01-02T15:04:05.000Z")
+		page.flags = append(page.flags, "--from", at.UTC().Format(commandTime))
 	default:
 		return wrong("invalid URL parameter from=%s: expected newest, start, offset or time", page.From)
 	}
@@ -325,7 +328,7 @@ func (s *session) run(ctx context.Context, page *messagesPage, look *search, bac
 	for i := range look.found {
 		page.Rows = append(page.Rows, messageRow{Consumed: &look.found[i]})
 	}
-	if !page.Committed {
+	if !page.Committed && look.want <= shownMax { // a download has no column for them
 		s.fates(ctx, page)
 	}
 	if !maps.Equal(next, end) {

@@ -33,8 +33,8 @@ type cordonedRow struct {
 	Replicas int
 }
 
-func (p *movesPage) command() string { return "odradek cluster moves" }
-func (p *movesPage) alarms() int     { return p.Blocked }
+func (p *movesPage) command() command { return odradek("cluster moves") }
+func (p *movesPage) alarms() int      { return p.Blocked }
 
 // Time is what is left of a move.
 func (*movesPage) Time(p moves.Progress) string {
@@ -132,11 +132,12 @@ type drainPage struct {
 	rate            int64
 }
 
-func (p *drainPage) command() string {
+func (p *drainPage) command() command {
+	throttle := "off"
 	if p.rate > 0 {
-		return fmt.Sprintf("odradek broker drain %d --throttle %s", p.Broker, shell(p.Throttle))
+		throttle = p.Throttle
 	}
-	return fmt.Sprintf("odradek broker drain %d --throttle off", p.Broker)
+	return odradek("broker drain", fmt.Sprint(p.Broker)).with("--throttle", throttle)
 }
 
 // Duration says how long the copies take; nothing: nobody knows.

@@ -17,7 +17,7 @@ type overviewPage struct {
 	Create   bool   // that topic is not there yet
 }
 
-func (p *overviewPage) command() string { return "odradek cluster health" }
+func (p *overviewPage) command() command { return odradek("cluster health") }
 
 // alarms is how many things are wrong, for the title of the page: it is seen in a tab.
 func (p *overviewPage) alarms() int { return p.Count() }

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"net/http"
@@ -23,11 +24,8 @@ type produceForm struct {
 	Error            string
 }
 
-func (p *produceForm) command() string {
-	if p.Topic == "" {
-		return "odradek produce TOPIC"
-	}
-	return "odradek produce " + shell(p.Topic)
+func (p *produceForm) command() command {
+	return odradek("produce", cmp.Or(p.Topic, "TOPIC"))
 }
 
 var kinds = []string{"text", "null", "base64", schemaKind}

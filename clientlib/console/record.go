@@ -18,56 +18,12 @@ import (
 	"odradek/clientlib/console/stored"
 )
 
-const (
-	shownBytes   = 4 << 10 // of a value, unless the whole is asked for
-	previewBytes = 200     // of a value in a list
-	hexBytes     = 24      // of one that is no text
-)
+const shownBytes = 4 << 10 // of a value, unless the whole is asked for
 
 // messageRow is a record in a list.
 type messageRow struct {
 	*clientlib.Consumed
 	Fate string // of its transaction: aborted, or open; nothing: consumers with read_committed get it
-}
-
-// none says what stands for a key or a value that has no text: null, or empty.
-func none(b []byte) string {
-	switch {
-	case b == nil:
-		return "null"
-	case len(b) == 0:
-		return "empty"
-	}
-	return ""
-}
-
-// NoKey and NoValue are none of a record.
-func (m messageRow) NoKey() string   { return none(m.Key) }
-func (m messageRow) NoValue() string { return none(m.Value) }
-
-// KeyText and ValueText are what a list shows.
-func (m messageRow) KeyText() string {
-	if stored.Coordinators(m.Topic) {
-		about, _ := stored.Record(m.Topic, m.Key, m.Value)
-		return previewStored(about, m.Key)
-	}
-	return preview(m.Key)
-}
-
-func (m messageRow) ValueText() string {
-	if stored.Coordinators(m.Topic) {
-		_, lines := stored.Record(m.Topic, m.Key, m.Value)
-		return previewStored(strings.Join(lines, ", "), m.Value)
-	}
-	return preview(m.Value)
-}
-
-// previewStored is what a coordinator's bytes say, or else the bytes.
-func previewStored(words string, b []byte) string {
-	if words == "" {
-		return hexOf(b)
-	}
-	return preview([]byte(words))
 }
 
 // registered takes off what serializers of a schema registry write before a value: 0, and the schema's id in four bytes. Eight bytes are a number: so Java writes a long.
@@ -79,31 +35,6 @@ func registered(b []byte) (schema uint32, rest []byte, ok bool) {
 		return 0, b, false
 	}
 	return schema, b[5:], true
-}
-
-func preview(b []byte) string {
-	schema, rest, ok := registered(b)
-	switch {
-	case b == nil:
-		return "null"
-	case ok && json.Valid(rest):
-		return fmt.Sprintf("schema %d: %s", schema, preview(rest))
-	case ok:
-		return fmt.Sprintf("schema %d, %s", schema, hexOf(rest))
-	case !readable(b):
-		return hexOf(b)
-	case len(b) > previewBytes:
-		return cutText(b, previewBytes) + "…"
-	}
-	return string(b)
-}
-
-func hexOf(b []byte) string {
-	more := ""
-	if len(b) > hexBytes {
-		more = "…"
-	}
-	return strconv.Itoa(len(b)) + " bytes: " + hex.EncodeToString(b[:min(len(b), hexBytes)]) + more
 }
 
 func readable(b []byte) bool {
@@ -187,9 +118,9 @@ type recordPage struct {
 	kept    url.Values
 }
 
-func (p *recordPage) command() string {
-	return "odradek consume " + shell(p.Topic) + " -p " + strconv.Itoa(int(p.Partition)) + " --from " +
-		strconv.FormatInt(p.Offset, 10) + " -n 1 -o json" + p.Decoder.flag()
+func (p *recordPage) command() command {
+	return odradek("consume", p.Topic).with("-p", strconv.Itoa(int(p.Partition)),
+		"--from", strconv.FormatInt(p.Offset, 10), "-n", "1", "-o", "json").with(p.Decoder.flags()...)
 }
 
 var codecs = []string{"none", "gzip", "snappy", "lz4", "zstd"}
@@ -254,6 +185,9 @@ func (c *Console) save(w http.ResponseWriter, r *http.Request, s *session) error
 	_, err = w.Write(content)
 	return err
 }
+
+// JSON reports whether the text is JSON, or the start of it.
+func (p shownPart) JSON() bool { return strings.HasSuffix(p.Kind, "JSON") }
 
 // Bytes64 is how large the part is.
 func (p shownPart) Bytes64() int64 { return int64(p.Bytes) }

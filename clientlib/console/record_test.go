@@ -24,7 +24,7 @@ func TestPreview(t *testing.T) {
 		strings.Repeat("ü", 150):                 strings.Repeat("ü", 100) + "…",
 		"null":                                   "null",
 	} {
-		if got := preview([]byte(value)); got != want {
+		if got := preview([]byte(value)).Text; got != want {
 			t.Errorf("%q is shown as %q, want %q", value, got, want)
 		}
 	}

@@ -33,9 +33,10 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 	if err != nil {
 		panic(err) // they are part of this package
 	}
+	shared := template.Must(template.New("").Funcs(functions).ParseFS(pages, "pages/frame.html", "pages/security.html"))
 	for _, f := range list {
-		if name := strings.TrimSuffix(f.Name(), ".html"); name != "frame" {
-			out[name] = template.Must(template.New(name).Funcs(functions).ParseFS(pages, "pages/frame.html", "pages/"+f.Name()))
+		if name := strings.TrimSuffix(f.Name(), ".html"); name != "frame" && name != "security" {
+			out[name] = template.Must(template.Must(shared.Clone()).ParseFS(pages, "pages/"+f.Name()))
 		}
 	}
 	return out
@@ -53,6 +54,7 @@ type view struct {
 	Live     int    // milliseconds after which the page is fetched again; 0: it is not
 	Alarms   int    // things that are wrong
 	Said     string // what was done before this page
+	Receipt  string // the equivalent commands of that change
 	Page     any
 }
 
@@ -63,13 +65,20 @@ var done = map[string]string{"created": "The topic was created.", "deleted": "De
 	"draining": "The drain has started.", "undrained": "The broker is uncordoned and accepts new replicas.",
 	"draining-open": "The drain has started. The broker could not be cordoned, so new partitions may still be " +
 		"assigned to it.",
-	"cancelled": "The reassignments were cancelled.", "throttled": "The throttle was updated."}
+	"cancelled": "The reassignments were cancelled.", "throttled": "The throttle was updated.",
+	"point": "The restore point was created.", "registered": "The schema was registered.",
+	"point-incomplete": "The restore point was created, but it is partial or damaged.",
+
+	"user-created": "The user was created.", "user-deleted": "The user's passwords were deleted.",
+	"password-set": "The password was set.", "groups-changed": "The user's groups were updated.",
+	"acls-created": "The ACLs were created.", "acl-deleted": "The ACL was deleted.",
+	"quotas-changed": "The quotas were updated."}
 
 // alarming is a page that people leave open to see when something goes wrong.
 type alarming interface{ alarms() int }
 
 // commander is a page that has a command.
-type commander interface{ command() string }
+type commander interface{ command() command }
 
 // serve finds the session, and shows errors.
 func (c *Console) serve(p page) http.HandlerFunc {
@@ -90,6 +99,11 @@ func (c *Console) serve(p page) http.HandlerFunc {
 }
 
 func (c *Console) fail(w http.ResponseWriter, r *http.Request, s *session, err error) {
+	c.render(w, r, s, statusOf(err), "error", "Request failed", strings.Split(err.Error(), "\n"))
+}
+
+// statusOf returns the HTTP status for an error.
+func statusOf(err error) int {
 	status := http.StatusBadGateway
 	var own *problem
 	switch {
@@ -101,19 +115,20 @@ func (c *Console) fail(w http.ResponseWriter, r *http.Request, s *session, err e
 		status = http.StatusUnauthorized
 	default:
 		switch clientlib.Code(err) {
-		case errcode.UnknownTopicOrPartition, errcode.GroupIDNotFound, errcode.UnknownTopicID:
+		case errcode.UnknownTopicOrPartition, errcode.GroupIDNotFound, errcode.UnknownTopicID,
+			errcode.ResourceNotFound:
 			status = http.StatusNotFound
 		case errcode.InvalidTopicException, errcode.InvalidConfig, errcode.InvalidRequest, errcode.InvalidPartitions, errcode.InvalidReplicationFactor:
 			status = http.StatusBadRequest
 		case errcode.TopicAuthorizationFailed, errcode.GroupAuthorizationFailed, errcode.ClusterAuthorizationFailed,
 			errcode.TxnIDAuthorizationFailed:
 			status = http.StatusForbidden
-		case errcode.None:
+		case errcode.None, errcode.RequestTimedOut:
 		default:
 			status = http.StatusConflict
 		}
 	}
-	c.render(w, r, s, status, "error", "Request failed", strings.Split(err.Error(), "\n"))
+	return status
 }
 
 func (c *Console) show(w http.ResponseWriter, r *http.Request, s *session, name, title string, p any) error {
@@ -124,7 +139,7 @@ func (c *Console) show(w http.ResponseWriter, r *http.Request, s *session, name,
 func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, status int, name, title string, p any) {
 	v := view{Title: title, Cluster: c.identity(r.Context(), s), Path: r.URL.Path, LogsIn: c.everyone == nil, ReadOnly: c.options.ReadOnly, Page: p, Said: done[r.URL.Query().Get("done")]}
 	if s != nil {
-		v.User = s.user
+		v.User, v.Receipt = s.user, s.receipts.find(r.URL.Query().Get("change"))
 	}
 	if r.URL.Query().Has("live") {
 		v.Live = 2000
@@ -133,9 +148,10 @@ func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, sta
 		v.Live, v.Alarms = 5000, p.alarms()
 	}
 	if p, ok := p.(commander); ok {
-		if v.Command = p.command(); v.Command != "" && c.options.Bootstrap != "" {
-			v.Command += " --bootstrap " + shell(c.options.Bootstrap)
-		}
+		v.Command = p.command().line(c.options.Bootstrap)
+	}
+	if a := attemptOf(r); a != nil {
+		a.status, v.Command = status, a.script
 	}
 	var out bytes.Buffer // a template that fails must not leave half a page
 	if err := templates()[name].ExecuteTemplate(&out, "frame.html", &v); err != nil {
@@ -152,6 +168,7 @@ var functions = template.FuncMap{
 	"number": spaced, "digits": number, "size": size, "when": when, "ago": ago, "waited": waited, "join": join, "add": func(a, b int) int { return a + b },
 	"minus": func(n int) int { return -n }, "clock": clock, "trend": trend, "rate": perSecond, "seconds": func(d time.Duration) string { return wait(d.Seconds()) }, "meaning": meaning, "shell": shell,
 	"severity": health.Severity, "sentence": sentence, "nextStep": nextStepOf, "inManual": inManual,
+	"securityTab": securityTab,
 }
 
 // number writes a number with all its digits, in groups of three.
@@ -252,15 +269,4 @@ func join(list []int32) string {
 		out[i] = strconv.Itoa(int(n))
 	}
 	return strings.Join(out, ", ")
-}
-
-// shell quotes a text for a command line, where it needs that.
-func shell(text string) string {
-	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-/:=,@%+", r)
-	}
-	if text != "" && strings.IndexFunc(text, func(r rune) bool { return !plain(r) }) < 0 {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/clientlib"
+	"odradek/internal/input/quantity"
 )
 
 type resetRow struct {
@@ -27,10 +28,10 @@ type resetPage struct {
 	Group, Topic, To, Value string
 	Members                 []clientlib.DescribedMember
 	Rows                    []resetRow
-	commandText             string
+	equivalent              command
 }
 
-func (p *resetPage) command() string { return p.commandText }
+func (p *resetPage) command() command { return p.equivalent }
 
 // previewReset shows where a group would go on. Nothing is changed.
 func (c *Console) previewReset(w http.ResponseWriter, r *http.Request, s *session) error {
@@ -70,9 +71,10 @@ func (c *Console) previewReset(w http.ResponseWriter, r *http.Request, s *sessio
 		}
 		page.Rows = append(page.Rows, row)
 	}
-	page.commandText = "odradek group reset-offsets " + shell(page.Group) + " " + flag + " --execute --all-topics"
-	if page.Topic != "" {
-		page.commandText = "odradek group reset-offsets " + shell(page.Group) + " " + flag + " --execute --topic " + shell(page.Topic)
+	page.equivalent = odradek("group reset-offsets", page.Group).with(strings.Fields(flag)...).with("--execute").
+		withValue("--topic", page.Topic)
+	if page.Topic == "" {
+		page.equivalent = page.equivalent.with("--all-topics")
 	}
 	return c.show(w, r, s, "reset", "Reset offsets of "+g.ID, page)
 }
@@ -196,39 +198,17 @@ func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) erro
 	return back(w, r, "/group", "reset", "id", g.ID)
 }
 
-// times are how forms take a time: the first is how pages show it, the second how browsers send it.
-var times = []string{layout, "2006-01-02T15:04:05.000", "2006-01-02T15:04:05", "2006-01-02T15:04", "2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02", time.RFC3339Nano}
-
-// parseTime reads a time in UTC, one of today such as 14:30, milliseconds since 1970, or how long ago: -1h, 7d.
+// parseTime reads a time, in UTC unless it has a zone. Unlike in a command, any positive number is Unix milliseconds,
+// because the forms ask separately whether a value is an offset.
 func parseTime(text string) (time.Time, error) {
-	text = strings.TrimSpace(text)
-	for _, layout := range times {
-		if t, err := time.ParseInLocation(layout, text, time.UTC); err == nil {
-			return t, nil
-		}
-	}
-	now := time.Now().UTC()
-	for _, layout := range []string{"15:04", "15:04:05", "15:04:05.000"} {
-		if t, err := time.ParseInLocation(layout, text, time.UTC); err == nil {
-			t = time.Date(now.Year(), now.Month(), now.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), time.UTC)
-			if t.After(now) { // it is yesterday's
-				t = t.AddDate(0, 0, -1)
-			}
-			return t, nil
-		}
-	}
-	back := strings.TrimPrefix(strings.TrimSpace(strings.TrimSuffix(text, "ago")), "-")
-	if days, err := strconv.ParseUint(strings.TrimSuffix(back, "d"), 10, 16); err == nil && strings.HasSuffix(back, "d") {
-		return now.AddDate(0, 0, -int(days)), nil
-	}
-	if back, err := time.ParseDuration(back); err == nil && back > 0 {
-		return now.Add(-back), nil
-	}
-	if ms, err := strconv.ParseInt(text, 10, 64); err == nil && ms > 0 {
+	if ms, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64); err == nil && ms > 0 {
 		return time.UnixMilli(ms), nil
 	}
-	return time.Time{}, wrong("invalid time %q: expected a UTC time such as 2026-01-31 12:00 or 14:30, a relative "+
-		"time such as -90m or -7d, or Unix milliseconds", text)
+	at, _, err := quantity.ParseTime(text, time.Now().UTC(), time.UTC)
+	if err != nil {
+		return time.Time{}, wrong("invalid time %q: %v", text, err)
+	}
+	return at, nil
 }
 
 // Means says what a reset does to the group.

@@ -21,7 +21,7 @@ type subjectsPage struct {
 	paging
 }
 
-func (p *subjectsPage) command() string { return "odradek schema list" }
+func (p *subjectsPage) command() command { return odradek("schema list") }
 
 func (c *Console) subjects(w http.ResponseWriter, r *http.Request, s *session) error {
 	page := &subjectsPage{Search: strings.TrimSpace(r.URL.Query().Get("q"))}
@@ -67,18 +67,21 @@ type schemaPage struct {
 	Uses     []schema.Reference
 }
 
-func (p *schemaPage) command() string {
+func (p *schemaPage) command() command {
 	switch {
-	case p.Versions != nil && !strings.HasPrefix(p.Subject, "-"): // such a subject would be read as a flag
-		return "odradek schema get " + shell(p.Subject+"@"+strconv.Itoa(p.Version))
+	case p.Versions != nil:
+		return odradek("schema get", p.Subject+"@"+strconv.Itoa(p.Version))
 	case p.ID > 0:
-		return "odradek schema get --id " + strconv.Itoa(p.ID)
+		return odradek("schema get").with("--id", strconv.Itoa(p.ID))
 	}
-	return ""
+	return command{}
 }
 
 // Indented returns the schema's text for reading.
 func (p *schemaPage) Indented() string { return schemas.Indent(p.Text) }
+
+// Levels returns the compatibility levels that a subject can have.
+func (p *schemaPage) Levels() []string { return compatibilityLevels }
 
 // SubjectOf returns the subject of a reference, with its context.
 func (p *schemaPage) SubjectOf(ref schema.Reference) string {
@@ -130,9 +133,7 @@ func (p *schemaPage) loadVersion(
 	if err != nil && schemas.Status(err) != http.StatusForbidden {
 		return err
 	}
-	var config struct{ CompatibilityLevel string }
-	_ = client.Do(ctx, http.MethodGet, schemas.Path("/config", subject)+"?defaultToGlobal=true", nil, &config)
-	p.Title, p.Level = subject, config.CompatibilityLevel
+	p.Title, p.Level = subject, levelOf(ctx, client, subject)
 	if i := slices.Index(p.Versions, p.Version); p.Compared == 0 && i > 0 {
 		p.Compared = p.Versions[i-1]
 	}

@@ -25,6 +25,7 @@ const (
 	oneBatch    = 1       // byte of a partition: its first batch comes whole in any case
 	chunkFirst  = 50      // records of a partition that are looked at first, from the end backwards
 	chunkMost   = 50_000
+	foundBytes  = 256 // that a match costs in addition to its data
 )
 
 // search looks for records of a topic.
@@ -36,6 +37,7 @@ type search struct {
 	to     map[int32]int64 // first that is not
 
 	decoder *decoder
+	stored  bool // found has the stored bytes, although the filter applies to the decoded ones
 
 	looked int
 	bytes  int64
@@ -243,6 +245,7 @@ func (q *search) take(r *clientlib.Consumed) verdict {
 		return stop
 	}
 	q.looked++
+	stored := r
 	r = new(q.decoder.record(*r))
 	q.bytes += int64(len(r.Key) + len(r.Value))
 	if q.oldest.IsZero() || r.Timestamp.Before(q.oldest) {
@@ -252,7 +255,13 @@ func (q *search) take(r *clientlib.Consumed) verdict {
 		q.latest = r.Timestamp
 	}
 	if q.filter.matches(r) {
-		q.found = append(q.found, *r)
+		if q.stored {
+			r = stored
+		}
+		q.found, q.bytes = append(q.found, *r), q.bytes+foundBytes
+		for _, h := range r.Headers {
+			q.bytes += int64(len(h.Key) + len(h.Value))
+		}
 	}
 	return goOn
 }

@@ -49,6 +49,7 @@ type session struct {
 	topics topicCache
 
 	troubles health.Memory
+	receipts receipts
 	rates    rates
 	schemas  registryCache
 	watcher  moves.Watcher
@@ -75,6 +76,14 @@ func (s *session) lapsed() bool {
 	}
 	_, err := s.config.Login.Tokens.Token()
 	return err != nil
+}
+
+// login returns the name with which the session authenticates, or "" if it has none.
+func (s *session) login() string {
+	if s.config.Login == nil {
+		return ""
+	}
+	return s.config.Login.User
 }
 
 func (s *session) admin() *clientlib.Admin { return s.client.Admin() }

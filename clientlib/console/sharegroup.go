@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net/http"
 	"slices"
@@ -10,14 +11,44 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/queues"
-	"odradek/core/config"
 )
 
 // shareView is the part of a group's page that only share groups have.
 type shareView struct {
 	Partitions      []queues.Partition
-	DeadLetterTopic string
+	DeadLetters     *deadLetters
 	DeadLetterError string
+	Pending, Lost   int64 // dead letters that the leaders have not written yet, or have dropped
+
+	written map[clientlib.LogPosition]time.Time // the timestamps of the oldest unfinished records
+}
+
+func oldestOf(p queues.Partition) clientlib.LogPosition {
+	return clientlib.LogPosition{TopicPartition: p.TopicPartition, Offset: p.StartOffset}
+}
+
+// Age returns the age in seconds of a partition's oldest unfinished record, or -1 if it is unknown.
+func (v *shareView) Age(p queues.Partition) float64 {
+	if at, known := v.written[oldestOf(p)]; known {
+		return max(time.Since(at).Seconds(), 0)
+	}
+	return p.AgeSeconds()
+}
+
+// readShareAges reads the oldest unfinished records whose age no leader has reported. A leader knows it only after it
+// has served a fetch of the group.
+func (s *session) readShareAges(ctx context.Context, v *shareView) {
+	var unknown []clientlib.LogPosition
+	for _, p := range v.Partitions {
+		if p.Lag > 0 && p.StartOffset >= 0 && p.AgeSeconds() < 0 {
+			unknown = append(unknown, oldestOf(p))
+		}
+	}
+	if len(unknown) > 0 {
+		ctx, cancel := context.WithTimeout(ctx, brokerPatience)
+		defer cancel()
+		v.written, _ = s.admin().Impatient(measurePatience).RecordTimes(ctx, unknown...) // needs READ on the topic
+	}
 }
 
 func (c *Console) shareGroup(w http.ResponseWriter, r *http.Request, s *session, g *clientlib.DescribedGroup) error {
@@ -25,18 +56,19 @@ func (c *Console) shareGroup(w http.ResponseWriter, r *http.Request, s *session,
 	if err != nil {
 		return err
 	}
-	page := &groupPage{DescribedGroup: *g, Share: &shareView{}}
-	// A user without DESCRIBE_CONFIGS still gets the rest of the page.
-	page.Share.DeadLetterTopic, _ = queues.Config(r.Context(), s.admin(), g.ID, config.ShareDeadLetterTopic)
+	page := &groupPage{DescribedGroup: *g, Share: &shareView{DeadLetters: s.deadLettersOf(r.Context(), g.ID)}}
 	for _, p := range status[g.ID] {
 		page.Lag, page.Topics = page.Lag+max(p.Lag, 0), append(page.Topics, p.Topic)
 		if p.Detail != nil {
 			page.Share.DeadLetterError = cmp.Or(page.Share.DeadLetterError, p.Detail.DeadLetterError)
+			page.Share.Pending += p.Detail.DeadLettersPending
+			page.Share.Lost += p.Detail.DeadLettersLost
 		}
 	}
 	page.Topics = slices.Compact(page.Topics)
 	page.Share.Partitions, page.More = few(r, status[g.ID],
 		func(a, b queues.Partition) int { return cmp.Compare(b.Lag, a.Lag) })
+	s.readShareAges(r.Context(), page.Share)
 	return c.show(w, r, s, "group", "Group "+g.ID, page)
 }
 
@@ -54,11 +86,8 @@ type redrivePage struct {
 	SkipCause string // of the first skipped dead letter
 }
 
-func (p *redrivePage) command() string {
-	if p.To != "" {
-		return "odradek group redrive " + shell(p.Group) + " --to " + shell(p.To)
-	}
-	return "odradek group redrive " + shell(p.Group)
+func (p *redrivePage) command() command {
+	return odradek("group redrive", p.Group).withValue("--to", p.To)
 }
 
 // redrive counts a group's dead letters, or republishes them for a POST request. It stops early enough to respond.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,7 +43,7 @@ type topicPage struct {
 	Remote     int64 // bytes in the object store
 }
 
-func (p *topicPage) command() string { return "odradek topic describe " + shell(p.Name) }
+func (p *topicPage) command() command { return odradek("topic describe", p.Name) }
 
 // named finds the one topic that a request is about.
 func (s *session) named(ctx context.Context, name string) (*clientlib.Topic, error) {
@@ -161,16 +160,6 @@ func (s *session) ends(ctx context.Context, t *clientlib.Topic) (starts, ends ma
 		starts, ends, _ = s.bounds(ctx, parts)
 	}
 	return starts, ends
-}
-
-// back sends a browser to a page that tells what was done.
-func back(w http.ResponseWriter, r *http.Request, path, what string, query ...string) error {
-	q := url.Values{"done": {what}}
-	for i := 0; i < len(query); i += 2 {
-		q.Set(query[i], query[i+1])
-	}
-	http.Redirect(w, r, path+"?"+q.Encode(), http.StatusSeeOther)
-	return nil
 }
 
 // count reads a field that is a number; nothing is what stands for none.

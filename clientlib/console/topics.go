@@ -130,7 +130,7 @@ type topicsPage struct {
 	NewPartitions, NewReplicas string // that a new topic gets if nobody says; nothing: that is not known
 }
 
-func (p *topicsPage) command() string { return "odradek topic list" }
+func (p *topicsPage) command() command { return odradek("topic list") }
 
 func rowOf(t *clientlib.Topic) topicRow {
 	row := topicRow{Name: t.Name, Internal: t.Internal, Partitions: len(t.Partitions), Records: -1, Lag: -1}

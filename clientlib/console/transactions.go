@@ -26,7 +26,7 @@ type transactionsPage struct {
 	paging
 }
 
-func (p *transactionsPage) command() string { return "odradek txn list" }
+func (p *transactionsPage) command() command { return odradek("txn list") }
 
 // allTransactions lists the transactional ids of all brokers that answer. silent: not all of them do.
 func (s *session) allTransactions(ctx context.Context) (list []clientlib.ListedTransaction, silent bool, err error) {

@@ -41,6 +41,7 @@ type Pages struct {
 	URL      string                     // console.url
 	Refuse   func(*http.Request) string // why a request is not served; nothing: it is
 	Registry http.Handler               // the node's schema registry, with authentication; may be nil
+	Log      *slog.Logger               // for the audit events of the console
 }
 
 // attached is what runs beside a node.
@@ -115,7 +116,7 @@ func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, give
 	provider, err := codeFlow(given, &door)
 	if err == nil {
 		pages, stop, err = b.Console(Pages{door, mode == "read", provider, given.Process("console.url"),
-			func(r *http.Request) string { return refusal(r, node, &door, local, asked) }, a.guardedRegistry})
+			func(r *http.Request) string { return refusal(r, node, &door, local, asked) }, a.guardedRegistry, log})
 	}
 	if err != nil {
 		log.Warn("there is no console", "reason", err.Error())

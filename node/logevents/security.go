@@ -6,6 +6,8 @@ import "log/slog"
 var securityEvents = []Event{
 	{Msg: "change", Level: slog.LevelInfo, Fields: "user host listener request on more outcome",
 		Description: "audit record of an administrative request"},
+	{Msg: "console change", Level: slog.LevelInfo, Fields: "user host request command outcome",
+		Description: "audit record of a change that a user attempted in the web console"},
 	{Msg: "refused by the ACLs", Level: slog.LevelInfo, Fields: "user host listener request lacks",
 		Description: "authorization failed: the user lacks a permission",
 		Action: "If the request is legitimate, use `odradek acl add` to grant the permission named in the " +

@@ -1,4 +1,4 @@
-// Pages work without this script. It renews a page that is followed, walks through lists by the arrow keys, and copies commands.
+// Pages work without this script. It refreshes live pages, handles the arrow keys, copies commands and highlights JSON.
 "use strict";
 
 const typing = (e) => e.target.closest("input, textarea, select") !== null;
@@ -29,13 +29,44 @@ document.addEventListener("keydown", (e) => {
   }
 });
 
-const command = document.querySelector("code.command");
-if (command && navigator.clipboard) {
-  const copy = document.createElement("button");
-  copy.textContent = "Copy";
-  copy.addEventListener("click", () => navigator.clipboard.writeText(command.textContent).then(() => { copy.textContent = "Copied"; }));
-  command.after(copy);
+function addCopyButtons(root) {
+  if (!navigator.clipboard) return;
+  for (const command of root.querySelectorAll("code.command")) {
+    const copy = document.createElement("button");
+    copy.textContent = "Copy";
+    copy.addEventListener("click", async () => {
+      await navigator.clipboard.writeText(command.textContent);
+      copy.textContent = "Copied";
+    });
+    command.after(copy);
+  }
 }
+
+// A string, which a clipped value may leave open, with the colon that makes it a key; a number; a literal.
+const jsonToken = /("(?:[^"\\]|\\.)*"?)(\s*:)?|(-?\d[\d.eE+-]*)|\b(?:true|false|null)\b/g;
+const highlightMax = 256 * 1024; // characters of one value
+
+// highlight colors JSON. It creates only text nodes and spans, and never parses a number, so the text stays the same.
+function highlight(root) {
+  for (const element of root.querySelectorAll(".json")) {
+    const text = element.textContent;
+    if (text.length > highlightMax) continue;
+    const parts = document.createDocumentFragment();
+    let end = 0;
+    for (const match of text.matchAll(jsonToken)) {
+      const [token, string, colon, number] = match;
+      const span = document.createElement("span");
+      span.className = colon ? "json-key" : string ? "json-string" : number ? "json-number" : "json-literal";
+      span.textContent = string ?? token;
+      parts.append(text.slice(end, match.index), span);
+      end = match.index + span.textContent.length;
+    }
+    element.replaceChildren(parts, text.slice(end));
+  }
+}
+
+addCopyButtons(document);
+highlight(document);
 
 let seen = new Date();
 
@@ -62,6 +93,8 @@ async function renew(every) {
       if (answer.ok) {
         const page = new DOMParser().parseFromString(await answer.text(), "text/html");
         main.replaceChildren(...page.querySelector("main").childNodes);
+        addCopyButtons(main);
+        highlight(main);
         document.title = page.title;
         seen = new Date();
       } else {

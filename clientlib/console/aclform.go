@@ -1,0 +1,185 @@
+package console
+
+import (
+	"cmp"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib"
+	"odradek/core/access"
+	"odradek/core/config"
+)
+
+// resourceKind is a type of resource for which the console and the CLI create ACLs.
+type resourceKind struct {
+	Type  kmsg.ACLResourceType
+	Label string
+	flag  string
+}
+
+var resourceKinds = []resourceKind{
+	{kmsg.ACLResourceTypeTopic, "Topic", "--topic"},
+	{kmsg.ACLResourceTypeGroup, "Consumer group", "--group"},
+	{kmsg.ACLResourceTypeTransactionalId, "Transactional ID", "--transactional-id"},
+	{kmsg.ACLResourceTypeCluster, "Cluster", "--cluster"},
+}
+
+var aclOperations = strings.Fields("READ WRITE CREATE DELETE ALTER DESCRIBE DESCRIBE_CONFIGS ALTER_CONFIGS " +
+	"CLUSTER_ACTION IDEMPOTENT_WRITE ALL")
+
+// aclFields are the fields of the forms that create and delete ACLs.
+var aclFields = []string{"principal", "permission", "operation", "type", "pattern", "name", "host"}
+
+// aclChoices gives templates the choices of the forms.
+type aclChoices struct{}
+
+func (aclChoices) Kinds() []resourceKind { return resourceKinds }
+func (aclChoices) Operations() []string  { return aclOperations }
+
+func kindOf(name string) (resourceKind, bool) {
+	i := slices.IndexFunc(resourceKinds, func(k resourceKind) bool { return k.Type.String() == name })
+	if i < 0 {
+		return resourceKind{}, false
+	}
+	return resourceKinds[i], true
+}
+
+// principalOf adds "User:" to a name that has no principal type.
+func principalOf(typed string) string {
+	kind, name, typedKind := strings.Cut(typed, ":")
+	for _, known := range []string{"User", "Group"} {
+		if typedKind && strings.EqualFold(kind, known) {
+			return known + ":" + strings.TrimSpace(name)
+		}
+	}
+	return "User:" + typed
+}
+
+func parsePrincipal(typed string) (access.Principal, error) {
+	kind, name, _ := strings.Cut(principalOf(typed), ":")
+	err := checkName("principal's name", name)
+	if clean := access.CertificateName(name); err == nil && kind == "User" && clean != name {
+		err = wrong("certificate name %s is not in the form that brokers use: write %s", name, clean)
+	}
+	return access.Principal{Type: kind, Name: name}, err
+}
+
+// parseResource validates the fields "type" and "name".
+func parseResource(form url.Values, prefixed bool) (kmsg.ACLResourceType, string, error) {
+	kind, known := kindOf(form.Get("type"))
+	name := field(form, "name")
+	switch {
+	case !known:
+		return 0, "", wrong("invalid resource type %q: expected TOPIC, GROUP, TRANSACTIONAL_ID or CLUSTER",
+			form.Get("type"))
+	case kind.Type == kmsg.ACLResourceTypeCluster && (prefixed || name != "" && name != access.ClusterName):
+		return 0, "", wrong("the cluster has no name or prefix: leave the name empty, or select another resource type")
+	case kind.Type == kmsg.ACLResourceTypeCluster:
+		return kind.Type, access.ClusterName, nil
+	case name == "*" && !prefixed:
+		return kind.Type, name, nil
+	case strings.HasSuffix(name, "*"):
+		return 0, "", wrong("%q is not a wildcard: for all names, use the exact name *; for all names that start "+
+			"with a text, use that text as a prefix", name)
+	}
+	err, topic := checkName("resource name", name), name
+	if prefixed {
+		topic += "0" // . and .. are valid prefixes
+	}
+	if err == nil && kind.Type == kmsg.ACLResourceTypeTopic && config.CheckTopicName(topic) != nil {
+		err = wrong("invalid topic name %q: it has at most 249 letters, digits, dots, hyphens and underscores", name)
+	}
+	return kind.Type, name, err
+}
+
+func parseOperation(name string, on kmsg.ACLResourceType) (kmsg.ACLOperation, error) {
+	operation, _ := kmsg.ParseACLOperation(name)
+	if slices.Contains(aclOperations, name) && access.Supports(on, operation) {
+		return operation, nil
+	}
+	valid := slices.DeleteFunc(slices.Clone(aclOperations), func(name string) bool {
+		operation, _ := kmsg.ParseACLOperation(name)
+		return !access.Supports(on, operation)
+	})
+	return 0, wrong("operation %q does not apply to a %s resource: select %s", name, on, strings.Join(valid, ", "))
+}
+
+// parseNewACLs returns one ACL for each selected operation.
+func parseNewACLs(form url.Values) (acls []clientlib.ACL, err error) {
+	who, err := parsePrincipal(field(form, "principal"))
+	if err != nil {
+		return nil, err
+	}
+	a := aclOf(form)
+	a.Principal, a.Host = who.String(), cmp.Or(field(form, "host"), "*")
+	_, notAddress := netip.ParseAddr(a.Host)
+	switch {
+	case a.Permission != kmsg.ACLPermissionTypeAllow && a.Permission != kmsg.ACLPermissionTypeDeny:
+		return nil, wrong("invalid permission %q: expected ALLOW or DENY", form.Get("permission"))
+	case a.Pattern != kmsg.ACLResourcePatternTypeLiteral && a.Pattern != kmsg.ACLResourcePatternTypePrefixed:
+		return nil, wrong("invalid pattern type %q: expected LITERAL or PREFIXED", form.Get("pattern"))
+	case a.Host != "*" && notAddress != nil && !access.Network(a.Host).IsValid():
+		return nil, wrong("invalid host %q: expected an IP address, a range such as 10.0.0.0/8, or *", a.Host)
+	case len(form["operation"]) == 0:
+		return nil, wrong("no operation is selected: select at least one")
+	}
+	if a.Type, a.Name, err = parseResource(form, a.Pattern == kmsg.ACLResourcePatternTypePrefixed); err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(form["operation"]))) {
+		if a.Operation, err = parseOperation(name, a.Type); err != nil {
+			return nil, err
+		}
+		acls = append(acls, a)
+	}
+	return acls, nil
+}
+
+// aclOf returns the ACL that a form names, without validation. An invalid enumerated value becomes UNKNOWN.
+func aclOf(form url.Values) clientlib.ACL {
+	a := clientlib.ACL{Principal: form.Get("principal"), Host: form.Get("host"), Name: form.Get("name")}
+	a.Permission, _ = kmsg.ParseACLPermissionType(form.Get("permission"))
+	a.Operation, _ = kmsg.ParseACLOperation(form.Get("operation"))
+	a.Type, _ = kmsg.ParseACLResourceType(form.Get("type"))
+	a.Pattern, _ = kmsg.ParseACLResourcePatternType(form.Get("pattern"))
+	return a
+}
+
+// onResource adds the flags that name an ACL's resource. The CLI has none for delegation tokens and users, for which
+// the result is a comment that describes the ACL.
+func onResource(c command, a clientlib.ACL) command {
+	kind, known := kindOf(a.Type.String())
+	switch {
+	case !known:
+		return comment("use kafka-acls.sh for this resource type: "+c.name, a.Principal, a.Permission.String(),
+			a.Operation.String(), a.Type.String(), a.Pattern.String(), a.Name, a.Host)
+	case a.Type == kmsg.ACLResourceTypeCluster:
+		return c.with(kind.flag)
+	}
+	return c.with(kind.flag, a.Name, "--resource-pattern-type", strings.ToLower(a.Pattern.String()))
+}
+
+func addACLCommand(a clientlib.ACL, operations ...string) command {
+	c := odradek("acl add").with("--"+strings.ToLower(a.Permission.String()), a.Principal,
+		"--operation", strings.ToLower(strings.Join(operations, ",")))
+	if a.Host != "*" {
+		c = c.withValue("--host", a.Host)
+	}
+	return onResource(c, a)
+}
+
+func createACLsCommand(form url.Values) command {
+	a := aclOf(form)
+	a.Principal, a.Name, a.Host = principalOf(field(form, "principal")), field(form, "name"), field(form, "host")
+	return addACLCommand(a, form["operation"]...)
+}
+
+func deleteACLCommand(form url.Values) command {
+	a := aclOf(form)
+	return onResource(odradek("acl delete").with("--user", a.Principal,
+		"--operation", strings.ToLower(a.Operation.String())), a)
+}

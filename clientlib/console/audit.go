@@ -1,0 +1,39 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"net"
+	"net/http"
+
+	"odradek/net/loglimit"
+)
+
+// auditedBytes is the length at which an audit event truncates a command.
+const auditedBytes = 2200
+
+// audit logs an attempted change. The brokers' own audit events lack the browser's address, produced records and offset
+// resets, and they require an authorizer.
+func (c *Console) audit(r *http.Request, a *attempt) {
+	host, _, _ := net.SplitHostPort(r.RemoteAddr)
+	outcome, rule := "done", loglimit.Rule{}
+	switch {
+	case a.status == http.StatusUnauthorized || a.status == http.StatusForbidden:
+		outcome, rule = "denied", loglimit.ForClient("console change", host)
+	case a.status >= http.StatusInternalServerError: // the cluster may have applied the change
+		outcome = "unknown"
+	case a.status >= http.StatusBadRequest: // a change with several steps may have been applied in part
+		outcome = "failed"
+	}
+	cmp.Or(c.options.Log, slog.Default()).Log(loglimit.With(context.Background(), rule), slog.LevelInfo,
+		"console change", "user", a.session.login(), "host", host, "request", r.URL.Path,
+		"command", shorten(a.script, auditedBytes), "outcome", outcome)
+}
+
+func shorten(text string, most int) string {
+	if len(text) <= most {
+		return text
+	}
+	return cutText([]byte(text), most) + "…"
+}

@@ -1,0 +1,167 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"odradek/clientlib"
+	"odradek/clientlib/health"
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+)
+
+// rangesMax is the number of lost offset ranges that the backup page lists for a topic.
+const rangesMax = 5
+
+type backupPage struct {
+	clientlib.BackupStatus
+	NoStore  bool
+	URL      string // tier.url
+	StoreID  string
+	Silent   []int32 // brokers that did not report
+	Offline  int     // partitions without a leader, which no broker reports
+	Troubles []health.Trouble
+	Total    backupRow
+
+	Search string
+	Rows   []backupRow
+	paging
+}
+
+// backupRow is what the object store has of one topic.
+type backupRow struct {
+	Topic           string
+	Tiered          bool
+	Partitions      int
+	Stored, Pending int64
+	Damaged         int64    // offsets
+	Ranges          []string // the first of the damaged ranges
+	MoreRanges      int
+	Activity, Error string
+}
+
+func (p *backupPage) command() command { return odradek("tier status") }
+
+func (p *backupPage) alarms() int { return (&health.Report{Troubles: p.Troubles}).Count() }
+
+// Restorable returns the newest point that odradek restore accepts without further flags, or nil. Damage is recorded
+// for a point together with all earlier ones, so the brokers know of no other candidate.
+func (p *backupPage) Restorable() *clientlib.RestorePoint {
+	if p.Complete.Number == 0 || p.Complete.Damaged {
+		return nil
+	}
+	return &p.Complete
+}
+
+// Commands returns the commands that list and check the restore points. They read the store directly.
+func (p *backupPage) Commands() string {
+	from := []string{"--from", p.URL, "--source", p.StoreID}
+	check := odradek("restore").with(from...).with("--dry-run")
+	if p.Newest.Damaged {
+		check = check.with("--allow-loss")
+	}
+	return script([]command{odradek("backup list").with(from...), check}, "")
+}
+
+func (c *Console) backup(w http.ResponseWriter, r *http.Request, s *session) error {
+	found, err := s.cluster(r.Context())
+	if err != nil {
+		return err
+	}
+	if len(found.Tier) == 0 { // the health check drops the cause
+		ctx, cancel := context.WithTimeout(r.Context(), brokerPatience)
+		defer cancel()
+		if found.Tier, err = s.admin().TierStatus(ctx); len(found.Tier) == 0 && !errors.Is(err, proto.ErrUnsupported) {
+			return cmp.Or(err, errors.New("no broker has reported the state of the backup: see the Overview page"))
+		}
+	}
+	page := backupOf(found.Report)
+	page.Search = field(r.URL.Query(), "q")
+	page.Rows, page.paging = cut(r, slices.DeleteFunc(page.Rows,
+		func(row backupRow) bool { return !contains(row.Topic, page.Search) }))
+	return c.show(w, r, s, "backup", "Backup", page)
+}
+
+// contains reports whether a text matches a search, regardless of case.
+func contains(text, search string) bool {
+	return strings.Contains(strings.ToLower(text), strings.ToLower(search))
+}
+
+func backupOf(report *health.Report) *backupPage {
+	page := &backupPage{NoStore: len(report.Tier) == 0, Offline: report.Offline()}
+	for i := range report.Tier {
+		if b := &report.Tier[i]; i == 0 || b.Backup.Enabled && (!page.Enabled || b.Broker == b.Coordinator) {
+			page.BackupStatus, page.URL, page.StoreID = b.Backup, b.URL, b.StoreID
+		}
+	}
+	if u, err := url.Parse(page.URL); err == nil && u.User != nil {
+		page.URL = u.Redacted()
+	}
+	for _, b := range report.Brokers {
+		if !slices.ContainsFunc(report.Tier, func(t clientlib.TierStatus) bool { return t.Broker == b.ID }) {
+			page.Silent = append(page.Silent, b.ID)
+		}
+	}
+	for _, t := range report.Troubles {
+		if strings.HasPrefix(t.Key, "store") || strings.HasPrefix(t.Key, "backup") || t.Key == "restore" {
+			page.Troubles = append(page.Troubles, t)
+		}
+	}
+	for _, p := range clientlib.TierPartitions(report.Tier) {
+		if len(page.Rows) == 0 || page.Rows[len(page.Rows)-1].Topic != p.Topic {
+			page.Rows = append(page.Rows, backupRow{Topic: p.Topic, Tiered: p.Tiered})
+		}
+		page.Rows[len(page.Rows)-1].add(&p)
+		page.Total.add(&p)
+	}
+	slices.SortStableFunc(page.Rows, func(a, b backupRow) int { return cmp.Compare(a.rank(), b.rank()) })
+	return page
+}
+
+func (row *backupRow) add(p *clientlib.TierPartition) {
+	row.Partitions++
+	row.Stored += p.StoredBytes
+	row.Pending += p.PendingBytes
+	row.Damaged += p.DamagedOffsets
+	row.Error = cmp.Or(row.Error, p.Error)
+	for _, m := range p.Missing {
+		if len(row.Ranges) == rangesMax {
+			row.MoreRanges++
+		} else {
+			row.Ranges = append(row.Ranges, fmt.Sprintf("partition %d: offsets %d to %d", p.Partition, m.From, m.To-1))
+		}
+	}
+	if p.Restoring {
+		row.Activity = "being restored"
+	} else if p.Verifying {
+		row.Activity = cmp.Or(row.Activity, "being verified")
+	}
+}
+
+// rank puts damaged topics first, and healthy internal topics last.
+func (row *backupRow) rank() int {
+	return slices.Index([]bool{row.Damaged > 0, row.Error != "", !strings.HasPrefix(row.Topic, "__"), true}, true)
+}
+
+func (c *Console) createRestorePoint(w http.ResponseWriter, r *http.Request, s *session) error {
+	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout-brokerPatience)
+	defer cancel()
+	status := "waiting for the brokers"
+	point, err := s.admin().CreateRestorePoint(ctx, func(latest string) { status = latest })
+	switch {
+	case err != nil && ctx.Err() != nil && clientlib.Code(err) == errcode.None:
+		return &problem{http.StatusGatewayTimeout, "the restore point is not stored yet (" + status + "): the " +
+			"brokers keep trying, and the Backup page shows the point when they succeed"}
+	case err != nil:
+		return err
+	case point.Damaged || point.Partial:
+		return back(w, r, "/backup", "point-incomplete")
+	}
+	return back(w, r, "/backup", "point")
+}

@@ -1,0 +1,100 @@
+package console
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// command is an invocation of the CLI that shows or changes the same as a page. It never contains a password or the
+// content of a record. The zero value stands for no command.
+type command struct {
+	name  string // such as "topic create"
+	args  []string
+	flags []string // names and values, not yet quoted
+
+	comment bool // name is the text of a shell comment, because the CLI has no equivalent
+}
+
+func odradek(name string, args ...string) command { return command{name: name, args: args} }
+
+func comment(text string, words ...string) command {
+	return command{name: text, flags: words, comment: true}
+}
+
+// with adds flags and their values.
+func (c command) with(words ...string) command {
+	c.flags = slices.Concat(c.flags, words)
+	return c
+}
+
+// withValue adds a flag unless its value is empty.
+func (c command) withValue(flag, value string) command {
+	if value == "" {
+		return c
+	}
+	return c.with(flag, value)
+}
+
+// line returns the command for a shell. Arguments that look like flags follow "--".
+func (c command) line(bootstrap string) string {
+	if c.name == "" {
+		return ""
+	}
+	line, flags := []string{"odradek", c.name}, c.withValue("--bootstrap", bootstrap).flags
+	if c.comment {
+		line[0], flags = "#", c.flags
+	}
+	words := slices.Concat(c.args, flags)
+	if slices.ContainsFunc(c.args, func(arg string) bool { return strings.HasPrefix(arg, "-") }) {
+		words = slices.Concat(flags, []string{"--"}, c.args)
+	}
+	for _, word := range words {
+		line = append(line, shell(word))
+	}
+	return strings.Join(line, " ")
+}
+
+// commandTime is the layout of a UTC time in a command or a file.
+const commandTime = "2006-01-02T15:04:05.000Z"
+
+// commandsMax is the number of commands that the console shows for one change.
+const commandsMax = 20
+
+// script returns commands for a shell, one on each line.
+func script(commands []command, bootstrap string) string {
+	var lines []string
+	for _, c := range commands[:min(len(commands), commandsMax)] {
+		lines = append(lines, c.line(bootstrap))
+	}
+	if more := len(commands) - commandsMax; more > 0 {
+		lines = append(lines, fmt.Sprintf("# and %d more", more))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// shell quotes a word for a command line, if it needs that. It escapes characters that a page cannot show or a
+// terminal would act on.
+func shell(text string) string {
+	special := func(r rune) bool {
+		return r >= utf8.RuneSelf || !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-/:=,@%+", r)
+	}
+	invisible := func(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) }
+	switch {
+	case text != "" && text[0] != '=' && !strings.ContainsFunc(text, special): // zsh expands a leading =
+		return text
+	case !strings.ContainsFunc(text, invisible):
+		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	}
+	var out strings.Builder
+	for _, b := range []byte(text) {
+		if b < ' ' || b > '~' || strings.IndexByte(`\'!`, b) >= 0 {
+			fmt.Fprintf(&out, `\%03o`, b)
+		} else {
+			out.WriteByte(b)
+		}
+	}
+	return "$'" + out.String() + "'"
+}

@@ -1,0 +1,49 @@
+package console
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+)
+
+// confirmPage asks before a destructive change. Its form repeats the request, with the field "confirmed".
+type confirmPage struct {
+	Title    string
+	Effect   string
+	Items    []string // what the change applies to
+	Warnings []string
+	Name     string // that the user must type; empty if the button is enough
+	Password bool   // the form asks for a new password
+	Button   string
+	Cancel   string // the URL of the previous page
+
+	Action string
+	Fields url.Values
+	Wrong  string
+}
+
+// confirmed reports whether the request answers a confirmation page, and otherwise renders that page. The page repeats
+// only the named fields, so that it never contains a password.
+func (c *Console) confirmed(w http.ResponseWriter, r *http.Request, s *session, p *confirmPage, fields ...string) bool {
+	typed, status := r.FormValue("typed"), http.StatusOK
+	switch {
+	case r.FormValue("confirmed") == "" || p.Name != "" && !r.Form.Has("typed"): // a warning may be new
+		attemptOf(r).proposed = true
+	case p.Name != "" && typed != p.Name:
+		p.Wrong = fmt.Sprintf("nothing was changed: you typed %q, but the name is %q", typed, p.Name)
+		status = http.StatusBadRequest
+	case p.Wrong != "":
+		status = http.StatusBadRequest
+	default:
+		return true
+	}
+	if status == http.StatusOK {
+		p.Wrong = ""
+	}
+	p.Action, p.Fields = r.URL.Path, url.Values{}
+	for _, name := range fields {
+		p.Fields[name] = r.Form[name]
+	}
+	c.render(w, r, s, status, "confirm", p.Title, p)
+	return false
+}

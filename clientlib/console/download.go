@@ -1,0 +1,143 @@
+package console
+
+import (
+	"bufio"
+	"encoding/base64"
+	"encoding/json"
+	"io"
+	"maps"
+	"mime"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"odradek/clientlib"
+)
+
+const (
+	// downloadMax is the number of records in a download. The limits of a search apply too.
+	downloadMax = 10_000
+	// downloadTime is how long a browser may take to receive a file, during which it occupies a search slot.
+	downloadTime = 2 * time.Minute
+)
+
+// downloadFormat is a file format for the results of a search. The file name extension is its key in downloadFormats.
+type downloadFormat struct {
+	contentType string
+	stored      bool // it has the stored bytes, and not the decoded ones
+	write       func(io.Writer, []clientlib.Consumed) error
+}
+
+var downloadFormats = map[string]downloadFormat{
+	"jsonl": {"application/x-ndjson", true, writeJSONLines},
+	"csv":   {"text/csv; charset=utf-8", false, writeCSV},
+}
+
+// Download returns the URL of a file with the page's records and those of the following pages.
+func (p *messagesPage) Download(format string) string {
+	q := maps.Clone(p.stable)
+	q.Set("download", format)
+	return "/messages?" + q.Encode()
+}
+
+// DownloadMax returns the number of records that a download can have.
+func (p *messagesPage) DownloadMax() int { return downloadMax }
+
+// download runs a search, and responds with its results as a file, oldest first. The caller holds a search slot.
+func (s *session) download(w http.ResponseWriter, r *http.Request, page *messagesPage, look *search,
+	topic *clientlib.Topic, parts []clientlib.TopicPartition) error {
+	extension := r.URL.Query().Get("download")
+	format, known := downloadFormats[extension]
+	if !known {
+		return wrong("invalid URL parameter download=%s: expected jsonl or csv", extension)
+	}
+	look.want, look.stored = downloadMax, format.stored
+	if format.stored && page.Filter == "" {
+		page.Decoder.off = true
+	}
+	if err := s.look(r.Context(), page, look, parts, r.URL.Query()); err != nil {
+		return err
+	}
+	if page.From == "newest" {
+		slices.Reverse(look.found)
+	}
+	name := "records-" + topic.Name
+	if page.Next != "" || page.Missing != nil || silent(topic, parts, look.to).Partitions != nil {
+		name += "-partial"
+	}
+	w.Header().Set("Content-Type", format.contentType)
+	w.Header().Set("Content-Disposition",
+		mime.FormatMediaType("attachment", map[string]string{"filename": name + "." + extension}))
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(downloadTime))
+	out := bufio.NewWriter(w)
+	if format.write(out, look.found) != nil || out.Flush() != nil {
+		panic(http.ErrAbortHandler) // the browser must not take a truncated file for a complete one
+	}
+	return nil
+}
+
+func writeCSV(w io.Writer, records []clientlib.Consumed) error {
+	err := writeRow(w, "topic", "partition", "offset", "timestamp", "key", "key_encoding", "value", "value_encoding",
+		"headers")
+	for i := 0; i < len(records) && err == nil; i++ {
+		r := &records[i]
+		key, keyEncoding := cellOf(r.Key)
+		value, valueEncoding := cellOf(r.Value)
+		err = writeRow(w, r.Topic, strconv.Itoa(int(r.Partition)), strconv.FormatInt(r.Offset, 10),
+			r.Timestamp.UTC().Format(commandTime), key, keyEncoding, value, valueEncoding,
+			headersCell(r.Headers))
+	}
+	return err
+}
+
+func cellOf(b []byte) (text, encoding string) {
+	switch {
+	case b == nil:
+		return "", "null"
+	case readable(b):
+		return string(b), "text"
+	}
+	return base64.StdEncoding.EncodeToString(b), "base64"
+}
+
+// headersCell returns a JSON array, because names can repeat.
+func headersCell(headers []clientlib.Header) string {
+	type header struct {
+		Name     string `json:"name"`
+		Value    string `json:"value"`
+		Encoding string `json:"encoding"`
+	}
+	list := make([]header, len(headers))
+	for i, h := range headers {
+		list[i].Name = h.Key
+		list[i].Value, list[i].Encoding = cellOf(h.Value)
+	}
+	text, _ := json.Marshal(list) // strings cannot fail
+	return string(text)
+}
+
+// writeRow quotes every cell, which encoding/csv cannot do. A spreadsheet that splits at semicolons would otherwise
+// find the start of a formula inside a cell.
+func writeRow(w io.Writer, cells ...string) error {
+	for i, cell := range cells {
+		cells[i] = `"` + strings.ReplaceAll(defuse(cell), `"`, `""`) + `"`
+	}
+	_, err := io.WriteString(w, strings.Join(cells, ",")+"\r\n")
+	return err
+}
+
+// defuse puts an apostrophe before a cell that a spreadsheet could evaluate as a formula. It does the same for a cell
+// that starts with an apostrophe, so that removing one always restores the text.
+func defuse(cell string) string {
+	first, _ := utf8.DecodeRuneInString(strings.TrimLeftFunc(cell, func(r rune) bool {
+		return unicode.IsSpace(r) || !unicode.IsPrint(r)
+	}))
+	if strings.ContainsRune("=+-@＝＋－＠'", first) || strings.IndexAny(cell, "\t\r\n") == 0 {
+		return "'" + cell
+	}
+	return cell
+}

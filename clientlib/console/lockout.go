@@ -1,0 +1,139 @@
+package console
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib"
+	"odradek/clientlib/internal/aclcheck"
+	"odradek/core/access"
+)
+
+// principal returns the session's principal, as far as the console knows it. It is wrong for a client certificate, and
+// if the brokers map names.
+func (s *session) principal() access.Principal {
+	if s.login() == "" {
+		return access.Anonymous()
+	}
+	return access.Principal{Type: "User", Name: s.login()}
+}
+
+// authorizerSettings returns no super users if the user may not read the brokers' configuration.
+func (s *session) authorizerSettings(ctx context.Context) *access.Settings {
+	const superUsers, everyone = "super.users", "allow.everyone.if.no.acl.found"
+	found := s.ofBrokers(ctx, superUsers, everyone)
+	if settings, bad := access.ReadSettings(found[superUsers], found[everyone] == "true"); bad == "" {
+		return settings
+	}
+	return &access.Settings{}
+}
+
+// aclChange is a planned change of ACLs or stored groups.
+type aclChange struct {
+	settings               *access.Settings
+	before, added, removed []clientlib.ACL
+
+	user          access.Principal // who makes the change
+	unknownGroups bool             // the user may have groups from a token or a certificate
+}
+
+// foresee adds the side effects of a change to its confirmation page. If the user may lock themselves out, the page
+// asks for their name.
+func (s *session) foresee(ctx context.Context, ask *confirmPage, before, added, removed []clientlib.ACL) error {
+	login := s.config.Login
+	change := aclChange{settings: s.authorizerSettings(ctx), before: before, added: added, removed: removed,
+		user: s.principal(), unknownGroups: login == nil && s.config.TLS != nil || login != nil && login.Tokens != nil}
+	lockout, others, err := change.warnings()
+	if lockout != "" {
+		ask.Warnings, ask.Name = append(ask.Warnings, lockout), change.user.Name
+	}
+	if others != "" {
+		ask.Warnings = append(ask.Warnings, others)
+	}
+	return err
+}
+
+// warnings returns the effect on the user's own permission to manage ACLs, and the effect on clients that no ACL names.
+func (c *aclChange) warnings() (lockout, others string, err error) {
+	kept := slices.DeleteFunc(slices.Clone(c.before), func(a clientlib.ACL) bool { return slices.Contains(c.removed, a) })
+	before, err := aclcheck.New(c.before, c.settings)
+	if err != nil {
+		return "", "", err
+	}
+	after, err := aclcheck.New(append(kept, c.added...), c.settings)
+	if err != nil {
+		return "", "", err
+	}
+	return c.lockout(before, after), c.strangers(before, after), nil
+}
+
+func allows(c *aclcheck.Checker, r aclcheck.Request) bool {
+	d, err := c.Check(r)
+	return err == nil && d.Allowed
+}
+
+func (c *aclChange) lockout(before, after *aclcheck.Checker) string {
+	const remedy = " Only a super user or another administrator can then restore your access."
+	if slices.Contains(c.settings.SuperUsers, c.user) {
+		return ""
+	}
+	explained := true // the ACLs that the console can evaluate give the user the permission to make this change
+	for _, operation := range []kmsg.ACLOperation{kmsg.ACLOperationAlter, kmsg.ACLOperationDescribe} {
+		r := aclcheck.Request{Principal: c.user, Operation: operation, Type: kmsg.ACLResourceTypeCluster,
+			Name: access.ClusterName}
+		if !allows(before, r) {
+			explained = false
+		} else if !allows(after, r) {
+			return "You will lock yourself out: " + c.user.String() + " loses the " + operation.String() +
+				" permission on the cluster, which you need to manage users and ACLs." + remedy
+		}
+	}
+	risky := slices.ContainsFunc(c.removed, func(a clientlib.ACL) bool {
+		return !explained && (managesACLs(a) && a.Permission == kmsg.ACLPermissionTypeAllow || c.ownGroup(a))
+	}) || slices.ContainsFunc(c.added, func(a clientlib.ACL) bool {
+		if !managesACLs(a) || a.Permission == kmsg.ACLPermissionTypeAllow {
+			return !explained && c.ownGroup(a)
+		}
+		return !explained || a.Host != "*" || c.unknownGroups && strings.HasPrefix(a.Principal, "Group:")
+	})
+	if risky {
+		return "You may lock yourself out. The change affects who can manage users and ACLs, and the console does " +
+			"not know all of your groups, your address or whether you are a super user." + remedy
+	}
+	return ""
+}
+
+// managesACLs reports whether an ACL concerns the permissions that the security pages need.
+func managesACLs(a clientlib.ACL) bool {
+	return a.Type == kmsg.ACLResourceTypeCluster && slices.Contains([]kmsg.ACLOperation{kmsg.ACLOperationAll,
+		kmsg.ACLOperationAlter, kmsg.ACLOperationDescribe}, a.Operation)
+}
+
+func (c *aclChange) ownGroup(a clientlib.ACL) bool {
+	user, _, ok := a.Membership()
+	return ok && user == c.user.Name
+}
+
+// strangers describes how allow.everyone.if.no.acl.found closes a resource with its first ACL, and opens it again when
+// its last ACL is deleted.
+func (c *aclChange) strangers(before, after *aclcheck.Checker) string {
+	for _, a := range slices.Concat(c.added, c.removed) {
+		if _, _, member := a.Membership(); member || !c.settings.Everyone {
+			continue
+		}
+		r := aclcheck.Request{Principal: access.Principal{Type: "User"}, Operation: kmsg.ACLOperationAll, Type: a.Type,
+			Name: a.Name}
+		switch was, will := allows(before, r), allows(after, r); {
+		case was && !will:
+			return "The resource is open to all users, because of allow.everyone.if.no.acl.found. After its first " +
+				"ACL, each client needs an ACL that allows it."
+		case will && !was:
+			return "This change opens the resource to all users. allow.everyone.if.no.acl.found does that for a " +
+				"resource without ACLs."
+		}
+	}
+	return ""
+}
