@@ -9,6 +9,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/aclcheck"
+	"odradek/core/access"
 	"odradek/core/errcode"
 )
 
@@ -25,6 +26,7 @@ type accessPage struct {
 	Decision     *aclcheck.Decision // nil until the form is sent
 	Rule         aclTable           // has the deciding ACL, if there is one
 	StoredGroups []string
+	MoreGroups   bool // the brokers read groups from tokens or certificates, and the form has none
 	NoAuthorizer bool
 }
 
@@ -35,6 +37,9 @@ func (p *accessPage) command() command {
 	r := &p.Request
 	c := odradek("acl explain", r.Principal.String(), strings.ToLower(r.Operation.String()),
 		strings.ToLower(r.Type.String())+":"+r.Name).withValue("--host", r.Host)
+	if r.DelegationToken {
+		c = c.with("--delegation-token")
+	}
 	for _, group := range r.Groups {
 		c = c.with("--member-of", group)
 	}
@@ -66,6 +71,7 @@ func (p *accessPage) decide(r *http.Request, s *session) (err error) {
 	if err != nil {
 		return wrong("%v", err)
 	}
+	p.MoreGroups = checker.CredentialGroups() && p.Request.Groups == nil && !p.Request.DelegationToken
 	if p.Decision, p.StoredGroups = &decision, checker.StoredGroups(p.Request.Principal); decision.Rule != nil {
 		p.Rule.Rows = []aclRow{{*decision.Rule}}
 	}
@@ -79,6 +85,7 @@ func parseAccess(form url.Values) (r aclcheck.Request, err error) {
 		badUser = wrong("%s is not one user: enter a user name, and list groups in their own field", r.Principal)
 	}
 	r.Groups, badGroups = parseGroups(form.Get("groups"))
+	r.DelegationToken = form.Has("delegated")
 	if r.Host = field(form, "host"); r.Host != "" {
 		if _, err := netip.ParseAddr(r.Host); err != nil {
 			badHost = wrong("invalid host %q: expected an IP address such as 10.0.0.7", r.Host)
@@ -109,8 +116,8 @@ func parseGroups(text string) ([]string, error) {
 		return nil, wrong("the form has %d groups: the console accepts at most %d", len(groups), groupsMax)
 	}
 	for _, group := range groups {
-		if err := checkName("group name", group); err != nil {
-			return nil, err
+		if err := access.CheckGroupName(group); err != nil {
+			return nil, wrong("%v", err)
 		}
 	}
 	return groups, nil

@@ -62,6 +62,9 @@ func principalOf(typed string) string {
 func parsePrincipal(typed string) (access.Principal, error) {
 	kind, name, _ := strings.Cut(principalOf(typed), ":")
 	err := checkName("principal's name", name)
+	if invalid := access.CheckGroupName(name); kind == access.GroupType && invalid != nil {
+		err = wrong("%v", invalid)
+	}
 	if clean := access.CertificateName(name); err == nil && kind == "User" && clean != name {
 		err = wrong("certificate name %s is not in the form that brokers use: write %s", name, clean)
 	}

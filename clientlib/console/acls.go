@@ -87,7 +87,8 @@ func (c *Console) showACLs(w http.ResponseWriter, r *http.Request, s *session, s
 	words := strings.Fields(page.Search)
 	page.Rows, page.paging = cut(r, aclRows(all, func(a aclRow) bool {
 		text := strings.Join([]string{a.Principal, a.Permission.String(), a.Operation.String(), a.Name, a.Host}, " ")
-		return cmp.Or(page.Principal, a.Principal) == a.Principal && cmp.Or(page.Kind, a.Type.String()) == a.Type.String() &&
+		return cmp.Or(page.Principal, a.Principal) == a.Principal &&
+			cmp.Or(page.Kind, a.Type.String()) == a.Type.String() &&
 			!slices.ContainsFunc(words, func(word string) bool { return !contains(text, word) })
 	}))
 	page.editing = c.mayEdit(r.Context(), s, kmsg.ACLOperationAlter)
@@ -142,7 +143,8 @@ func (c *Console) deleteACL(w http.ResponseWriter, r *http.Request, s *session) 
 	}
 	// In a filter, an empty or unknown value would match every ACL.
 	if !slices.Contains(before, a) || a.Principal == "" || a.Host == "" || a.Name == "" || a.Operation == 0 {
-		return &problem{http.StatusNotFound, "nothing was deleted, because the cluster has no such ACL: reload the list"}
+		return &problem{http.StatusNotFound,
+			"nothing was deleted, because the cluster has no such ACL: reload the list"}
 	}
 	attemptOf(r).script = script(exactDeletion(r.Form, before), c.options.Bootstrap)
 	ask := &confirmPage{Title: "Delete an ACL", Button: "Delete", Cancel: "/acls", Items: []string{aclRow{a}.String()},

@@ -23,8 +23,10 @@ func (c *Console) audit(r *http.Request, a *attempt) {
 		outcome, rule = "denied", loglimit.ForClient("console change", host)
 	case a.status >= http.StatusInternalServerError: // the cluster may have applied the change
 		outcome = "unknown"
-	case a.status >= http.StatusBadRequest: // a change with several steps may have been applied in part
+	case a.status == http.StatusConflict: // a change with several steps may have been applied in part
 		outcome = "failed"
+	case a.status >= http.StatusBadRequest:
+		outcome, rule = "invalid", loglimit.ForClient("console change", host)
 	}
 	cmp.Or(c.options.Log, slog.Default()).Log(loglimit.With(context.Background(), rule), slog.LevelInfo,
 		"console change", "user", a.session.login(), "host", host, "request", r.URL.Path,

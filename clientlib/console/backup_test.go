@@ -13,7 +13,8 @@ import (
 // TestBackupStates renders each state of a backup. The browser test shows the healthy and the damaged one on a node.
 func TestBackupStates(t *testing.T) {
 	point := func(number int64, partial, damaged bool) clientlib.RestorePoint {
-		return clientlib.RestorePoint{Number: number, Time: time.Now().Add(-time.Hour), Partial: partial, Damaged: damaged}
+		return clientlib.RestorePoint{Number: number, Time: time.Now().Add(-time.Hour),
+			Partial: partial, Damaged: damaged}
 	}
 	status := func(newest, complete clientlib.RestorePoint) clientlib.BackupStatus {
 		return clientlib.BackupStatus{Enabled: true, Age: 90 * time.Second, Newest: newest, Complete: complete}
@@ -31,8 +32,8 @@ func TestBackupStates(t *testing.T) {
 		{clientlib.BackupStatus{}, false, "not enabled. Set backup.enable=true"},
 		{clientlib.BackupStatus{Enabled: true, Blocked: hostile[0]}, false, "no complete restore point yet"},
 		{status(point(1, true, false), clientlib.RestorePoint{}), false, "needs --allow-partial"},
-		{status(whole, whole), true, "A restore from point 7 has all records"},
-		{status(point(8, true, false), whole), true, "A restore from point 7 has all records"},
+		{status(whole, whole), true, "Point 7 was taken at"},
+		{status(point(8, true, false), whole), true, "Point 7 was taken at"},
 		{status(lost, lost), false, "Point 7 and earlier points may lack records"},
 		{status(point(8, true, false), lost), false, "newest complete restore point is damaged"},
 	} {
@@ -43,7 +44,8 @@ func TestBackupStates(t *testing.T) {
 				Missing: []clientlib.OffsetRange{{From: 40, To: 60}}}}
 		state := &health.State{Brokers: brokers, Tier: []clientlib.TierStatus{
 			{Broker: 1, Coordinator: 2, Backup: clientlib.BackupStatus{Enabled: test.status.Enabled}, URL: "s3://b"},
-			{Broker: 2, Coordinator: 2, Backup: test.status, URL: "s3://u:" + sampleSecret + "@b", Partitions: partitions}}}
+			{Broker: 2, Coordinator: 2, Backup: test.status, URL: "s3://u:" + sampleSecret + "@b",
+				Partitions: partitions}}}
 		w, p := httptest.NewRecorder(), &person{t: t}
 		_ = new(Console).show(w, httptest.NewRequest("GET", "/backup", nil), nil, "backup", "Backup",
 			backupOf(&health.Report{State: state}))
@@ -51,7 +53,8 @@ func TestBackupStates(t *testing.T) {
 		p.harmless(page)
 		p.wants(page, test.want, "Brokers that did not report: 3.", "State c 1 0 B 0 B Lost offsets: 20 partition 3: "+
 			"offsets 40 to 59 b 1 0 B 0 B "+hostile[1]+" a 1 0 B 0 B no known damage __consumer_offsets")
-		if strings.Contains(page, "newest restorable point is") != test.restorable || strings.Contains(page, sampleSecret) {
+		if strings.Contains(page, "newest restorable point is") != test.restorable ||
+			strings.Contains(page, sampleSecret) {
 			t.Errorf("%+v: %s", test.status, words(page))
 		}
 	}

@@ -43,7 +43,8 @@ var sampleChanges = []struct {
 	{"/group/delete", []string{"id", "it's", "typed", "it's"}, `group delete 'it'\''s'`},
 	{"/redrive", []string{"id", "workers", "to", "jobs"}, "group redrive workers --to jobs"},
 	{"/clients/subscribe", nil,
-		"config alter metrics=" + consoleMetrics + " interval.ms=30000 --client-metrics odradek-console --delete match"},
+		"config alter metrics=" + consoleMetrics + " interval.ms=30000 " +
+			"--client-metrics odradek-console --delete match"},
 	{"/backup/create", nil, "backup create"},
 	{"/schema/register", []string{"subject", "jobs-value", "type", "AVRO", "schema", sampleSchema,
 		"checked", (&schemaForm{Subject: "jobs-value", Type: "AVRO", Text: sampleSchema}).Digest()},
@@ -58,10 +59,10 @@ var sampleChanges = []struct {
 	{"/user/groups/remove", []string{"name", "a b", "group", "eng", "confirmed", "1"}, "user groups remove 'a b' eng"},
 	{"/user/delete", []string{"name", "a b", "typed", "a b", "confirmed", "1"}, "user delete 'a b'"},
 	{"/acls/create", []string{"principal", "*", "permission", "DENY", "operation", "READ", "operation", "WRITE",
-		"type", "TOPIC", "pattern", "PREFIXED", "name", "x-", "host", "10.0.0.0/8", "confirmed", "1"},
-		"acl add --deny 'User:*' --operation read,write --host 10.0.0.0/8 --topic x- --resource-pattern-type prefixed"},
+		"type", "TOPIC", "pattern", "PREFIXED", "name", "x-", "host", "10.0.0.7", "confirmed", "1"},
+		"acl add --deny 'User:*' --operation read,write --host 10.0.0.7 --topic x- --resource-pattern-type prefixed"},
 	{"/acls/delete", []string{"principal", "User:*", "permission", "DENY", "operation", "READ", "type", "TOPIC",
-		"pattern", "PREFIXED", "name", "x-", "host", "10.0.0.0/8", "confirmed", "1"},
+		"pattern", "PREFIXED", "name", "x-", "host", "10.0.0.7", "confirmed", "1"},
 		"acl delete --user 'User:*' --operation read --topic x- --resource-pattern-type prefixed"},
 	{"/quota/set", []string{"user", "bob", "default-client-id", "1", "produce", "1Mi/s", "request", "50%"},
 		"quota set --user bob --default-client-id --produce 1Mi/s --request 50%"},
@@ -139,15 +140,18 @@ func TestEveryChangeIsGuarded(t *testing.T) {
 			}
 			events = append(events, e.User+" "+e.Outcome)
 		}
-		if want := []string{"admin denied", "mallory denied", "viewer denied", "admin done"}; !slices.Equal(events, want) {
+		want := []string{"admin denied", "mallory denied", "viewer denied", "admin done"}
+		if !slices.Equal(events, want) {
 			t.Errorf("%s: audit events %q, want %q", sample.path, events, want)
 		}
 		c.awaitBrokers(sample.path)
 	}
-	if strings.Contains(c.audit.String(), sampleSecret) {
-		t.Errorf("the audit log has a password or a record:\n%s", c.audit)
+	admin.post(http.StatusBadRequest, "/topics/create", "name", "t", "configs", "ssl.key.password="+sampleSecret)
+	if log := c.audit.String(); strings.Contains(log, sampleSecret) || !strings.Contains(log, `"outcome":"invalid"`) {
+		t.Errorf("the audit log has a password or a record, or lacks the invalid request:\n%s", c.audit)
 	}
-	for _, path := range []string{"/users", "/user?name=viewer", "/acls", "/quotas", "/quota?user=bob&default-client-id=1",
+	for _, path := range []string{"/users", "/user?name=viewer", "/acls", "/quotas",
+		"/quota?user=bob&default-client-id=1",
 		"/backup", "/schemas", "/schema?subject=jobs-value"} {
 		path, query, _ := strings.Cut(path, "?")
 		page := reader.get(path, strings.FieldsFunc(query, func(r rune) bool { return r == '=' || r == '&' })...)
@@ -169,6 +173,7 @@ func (c *secured) awaitBrokers(after string) {
 func startForChanges(t *testing.T) *secured {
 	nodes := testcluster.InProcess(t, testcluster.Config{Nodes: 2, Voters: []int{1}, Settings: slices.Concat(
 		securedSettings, []string{"tier.url=file://" + t.TempDir(), "backup.enable=true",
+			"remote.log.manager.task.interval.ms=50", "remote.log.manager.task.retry.backoff.ms=20",
 			"schema.registry.listener=127.0.0.1:0"})})
 	c, ctx := useSecured(t, nodes.Node(1).Address()), t.Context()
 	c.nodes = nodes

@@ -79,7 +79,8 @@ func script(commands []command, bootstrap string) string {
 // terminal would act on.
 func shell(text string) string {
 	special := func(r rune) bool {
-		return r >= utf8.RuneSelf || !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-/:=,@%+", r)
+		return r >= utf8.RuneSelf ||
+			!unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-/:=,@%+", r)
 	}
 	invisible := func(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) }
 	switch {

@@ -31,7 +31,7 @@ func SampleCommands() (lines []string) {
 		lines = append(lines, "odradek "+sample.command)
 	}
 	request, _ := parseAccess(form([]string{"user", "a", "groups", "g", "host", "10.0.0.1", "operation", "WRITE",
-		"type", "TRANSACTIONAL_ID", "name", "t"}))
+		"type", "TRANSACTIONAL_ID", "name", "t", "delegated", "1"}))
 	for _, c := range []command{
 		(&accessPage{Request: request, Decision: new(aclcheck.Decision)}).command(),
 		(&quotaPage{Form: form([]string{"default-ip", "1"})}).command(),

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"net/url"
+	"regexp"
 	"strings"
 )
 
@@ -33,7 +34,7 @@ func createTopicCommand(form url.Values) command {
 	var configs []string
 	for line := range strings.Lines(form.Get("configs")) {
 		if key, value, ok := strings.Cut(line, "="); ok {
-			configs = append(configs, "-c", strings.TrimSpace(key)+"="+strings.TrimSpace(value))
+			configs = append(configs, "-c", configArgument(strings.TrimSpace(key), strings.TrimSpace(value)))
 		}
 	}
 	return c.with(configs...)
@@ -44,7 +45,17 @@ func configureTopicCommand(form url.Values) command {
 	if form.Get("default") != "" {
 		return c.with("--delete", field(form, "key"))
 	}
-	return c.with("-c", field(form, "key")+"="+form.Get("value"))
+	return c.with("-c", configArgument(field(form, "key"), form.Get("value")))
+}
+
+var secretKey = regexp.MustCompile(`(?i)password|secret|jaas|keystore\.key`)
+
+// configArgument hides a secret. No topic config has one, but a user can paste a client's properties by mistake.
+func configArgument(key, value string) string {
+	if secretKey.MatchString(key) {
+		value = "HIDDEN"
+	}
+	return key + "=" + value
 }
 
 func growTopicCommand(form url.Values) command {

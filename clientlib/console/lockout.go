@@ -58,7 +58,8 @@ func (s *session) foresee(ctx context.Context, ask *confirmPage, before, added, 
 
 // warnings returns the effect on the user's own permission to manage ACLs, and the effect on clients that no ACL names.
 func (c *aclChange) warnings() (lockout, others string, err error) {
-	kept := slices.DeleteFunc(slices.Clone(c.before), func(a clientlib.ACL) bool { return slices.Contains(c.removed, a) })
+	kept := slices.DeleteFunc(slices.Clone(c.before),
+		func(a clientlib.ACL) bool { return slices.Contains(c.removed, a) })
 	before, err := aclcheck.New(c.before, c.settings)
 	if err != nil {
 		return "", "", err

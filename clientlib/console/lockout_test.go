@@ -34,7 +34,8 @@ func TestWarningsBeforeACLChanges(t *testing.T) {
 		"token's group deleted": {aclChange{before: acls{ops}, removed: acls{ops}}, may, ""},
 		"denied group joined": {aclChange{before: acls{own, denyInterns},
 			added: acls{clientlib.MembershipACL("me", "interns")}}, will, ""},
-		"all denied":         {aclChange{before: acls{own}, added: acls{rule(deny, "User:*", describe, cluster)}}, will, ""},
+		"all denied": {aclChange{before: acls{own},
+			added: acls{rule(deny, "User:*", describe, cluster)}}, will, ""},
 		"host denied":        {aclChange{before: acls{own}, added: acls{denyHost}}, may, ""},
 		"other group denied": {aclChange{before: acls{own}, added: acls{denyInterns}}, "", ""},
 		"group denied, with a token": {aclChange{before: acls{own}, added: acls{denyInterns}, unknownGroups: true},
@@ -44,7 +45,8 @@ func TestWarningsBeforeACLChanges(t *testing.T) {
 			added: acls{rule(deny, "User:*", all, cluster)}}, "", ""},
 		"first ACL of the cluster": {aclChange{settings: open, added: acls{bobs}}, will, closes},
 		"first ACL of a topic":     {aclChange{settings: open, added: acls{onTopic}}, "", closes},
-		"last ACL of a topic":      {aclChange{settings: open, before: acls{onTopic}, removed: acls{onTopic}}, "", opens},
+		"last ACL of a topic": {aclChange{settings: open, before: acls{onTopic},
+			removed: acls{onTopic}}, "", opens},
 	} {
 		if test.user = me; test.settings == nil {
 			test.settings = &access.Settings{}

@@ -89,7 +89,8 @@ func previewText(b []byte) (c cell) {
 	if c.Text = string(b[:min(len(b), previewBytes)]); len(b) > previewBytes {
 		c.Text = cutText(b, previewBytes)
 	}
-	if lines := strings.SplitAfterN(c.Text, "\n", previewLines+1); len(lines) > previewLines && lines[previewLines] != "" {
+	lines := strings.SplitAfterN(c.Text, "\n", previewLines+1)
+	if len(lines) > previewLines && lines[previewLines] != "" {
 		c.Text = strings.TrimSuffix(strings.Join(lines[:previewLines], ""), "\n")
 	}
 	if c.Clipped = len(c.Text) < len(b); c.Clipped {

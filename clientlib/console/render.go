@@ -9,6 +9,7 @@ import (
 	"html/template"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -99,7 +100,7 @@ func (c *Console) serve(p page) http.HandlerFunc {
 }
 
 func (c *Console) fail(w http.ResponseWriter, r *http.Request, s *session, err error) {
-	c.render(w, r, s, statusOf(err), "error", "Request failed", strings.Split(err.Error(), "\n"))
+	c.render(w, r, s, statusOf(err), "error", "Request failed", slices.Compact(strings.Split(err.Error(), "\n")))
 }
 
 // statusOf returns the HTTP status for an error.

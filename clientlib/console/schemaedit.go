@@ -183,7 +183,8 @@ func checkCompatibility(
 	v := &compatibility{Latest: latest.Version, Level: levelOf(ctx, client, subject)}
 	path := schemas.Path("/compatibility/subjects", subject) + "/versions"
 	if err = client.Do(ctx, http.MethodPost, path+"?verbose=true", proposed, v); missing(err) {
-		err = client.Do(ctx, http.MethodPost, path+"/latest?verbose=true", proposed, v) // some registries need a version
+		// Some registries need a version.
+		err = client.Do(ctx, http.MethodPost, path+"/latest?verbose=true", proposed, v)
 	}
 	switch {
 	case missing(err) && v.Latest == 0:

@@ -17,7 +17,8 @@ func TestSchemaEditor(t *testing.T) {
 	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: broker.Addr()}})
 	order := func(fields string) []string {
 		return []string{"subject", "orders-value", "type", "AVRO",
-			"schema", `{"type":"record",` + "\r\n" + `"name":"Order","fields":[{"name":"id","type":"int"}` + fields + `]}`}
+			"schema", `{"type":"record",` + "\r\n" +
+				`"name":"Order","fields":[{"name":"id","type":"int"}` + fields + `]}`}
 	}
 	// check returns the form with the field of the Register button, or nil if the page has no such button.
 	check := func(form []string, want ...string) []string {
@@ -39,7 +40,8 @@ func TestSchemaEditor(t *testing.T) {
 	// An edit after the verdict leads to a new verdict.
 	second := check(with(optional, first[:2]...), "Compatible at the level BACKWARD", `+ "name": "n",`)
 	p.wants(p.post(http.StatusOK, "/schema/register", second...), "Version 2")
-	p.wants(p.post(http.StatusOK, "/produce", "topic", "orders", "value-kind", "schema", "value", `{"id":1}`), "schema 2")
+	p.wants(p.post(http.StatusOK, "/produce", "topic", "orders", "value-kind", "schema", "value", `{"id":1}`),
+		"schema 2")
 	p.wants(p.get("/schema/edit", "subject", "orders-value"), `"default": 0`)
 
 	p.wants(p.post(http.StatusOK, "/schema/config", "subject", "orders-value", "level", "NONE"), "Turn off checks")
@@ -53,9 +55,10 @@ func TestSchemaEditor(t *testing.T) {
 	p.post(http.StatusOK, "/schema/register", check(user, "The subject is new")...)
 	p.wants(p.get("/schema/edit", "subject", "users-value"), "Order=orders-value@2")
 
-	for want, fields := range map[string][]string{"subject is empty": {"subject", " "}, "invalid schema type": {"type", ""},
-		"schema is empty": {"schema", " "}, "invalid reference": {"references", "Order=orders-value"},
-		"at most 1.0 MiB": {"schema", strings.Repeat("x", schemaMax+1)}} {
+	for want, fields := range map[string][]string{"subject is empty": {"subject", " "},
+		"invalid schema type": {"type", ""}, "schema is empty": {"schema", " "},
+		"invalid reference": {"references", "Order=orders-value"},
+		"at most 1.0 MiB":   {"schema", strings.Repeat("x", schemaMax+1)}} {
 		p.wants(p.post(http.StatusBadRequest, "/schema/register", with(user, fields...)...), want)
 	}
 	for _, subject := range []string{"users-value", "new-value"} {

@@ -87,6 +87,7 @@ func (c *secured) signInWith(mechanism, user, password string, readOnly bool) *p
 	options.ReadOnly = readOnly
 	p := open(c.t, options)
 	p.Jar, _ = cookiejar.New(nil)
-	p.post(http.StatusOK, "/login", "user", user, "password", password, "mechanism", mechanism, "next", "/docs/README.md")
+	p.post(http.StatusOK, "/login", "user", user, "password", password, "mechanism", mechanism,
+		"next", "/docs/README.md")
 	return p
 }

@@ -52,7 +52,8 @@ func (c *Console) mayEdit(ctx context.Context, s *session, needs kmsg.ACLOperati
 		return editing{Editable: true}
 	}
 	// The operations are negative if the broker omits them, and 0 for a user without DESCRIBE.
-	if allowed := resp.(*kmsg.DescribeClusterResponse).ClusterAuthorizedOperations; allowed > 0 && allowed>>needs&1 == 0 {
+	allowed := resp.(*kmsg.DescribeClusterResponse).ClusterAuthorizedOperations
+	if allowed > 0 && allowed>>needs&1 == 0 {
 		return editing{Lacks: needs.String()}
 	}
 	return editing{Editable: true}

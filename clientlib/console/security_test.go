@@ -135,10 +135,12 @@ func (c *secured) explainsAccess(p *person) {
 	ask := []string{"user", "alice", "operation", "READ", "type", "TOPIC", "name", "orders"}
 	p.wants(p.get("/access", ask...), "Denied. alice may not perform READ on TOPIC orders",
 		"odradek acl explain User:alice read topic:orders")
-	p.wants(p.get("/access", with(ask, "host", "10.0.0.7")...), "Allowed.", "User:alice ALLOW READ TOPIC orders 10.0.0.7")
+	p.wants(p.get("/access", with(ask, "host", "10.0.0.7")...), "Allowed.",
+		"User:alice ALLOW READ TOPIC orders 10.0.0.7")
 	p.wants(p.post(http.StatusOK, "/user/groups/add", "name", "alice", "groups", "eng"), "Group:eng ALLOW READ")
 	p.wants(p.get("/access", ask...), "Allowed.", "through the group eng , which is one of the user's stored groups")
-	p.wants(p.get("/access", with(ask, "groups", "interns")...), "Denied.", "Group:interns DENY READ", "that you entered")
+	p.wants(p.get("/access", with(ask, "groups", "interns")...), "Denied.",
+		"Group:interns DENY READ", "that you entered")
 	p.wants(p.get("/access", with(ask, "user", "admin")...), "Allowed.", "super.users")
 	p.wants(p.gets(http.StatusBadRequest, "/access", with(ask, "user", "Group:eng")...), "is not one user")
 	p.wants(p.get("/users", "q", "ENG"), "1 user found", "alice none eng 1")
@@ -150,7 +152,8 @@ func (c *secured) editsQuotas(p *person) {
 		"user=alice 1.0 MiB/s 50%")
 	p.wants(p.post(http.StatusOK, "/quota/set", "user", "alice", "consume", "2MB/s"), "1.0 MiB/s 2.0 MiB/s 50%")
 	p.wants(p.post(http.StatusOK, "/quota/set", "default-user", "1", "request", "1"), "your own session")
-	p.wants(p.post(http.StatusOK, "/quota/delete", "user", "alice"), "Nothing has been changed yet", "Request time: 50%")
+	p.wants(p.post(http.StatusOK, "/quota/delete", "user", "alice"), "Nothing has been changed yet",
+		"Request time: 50%")
 	p.post(http.StatusOK, "/quota/delete", "user", "alice", "only", "consume", "confirmed", "1")
 	p.wants(p.get("/user", "name", "alice"), "user=alice 1.0 MiB/s 50%")
 	p.post(http.StatusNotFound, "/quota/delete", "user", "alice", "only", "typo", "confirmed", "1")

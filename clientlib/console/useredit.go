@@ -42,7 +42,8 @@ func (c *Console) createUser(w http.ResponseWriter, r *http.Request, s *session)
 		if exists, err = s.hasPassword(r.Context(), name); err != nil {
 			return err
 		} else if exists {
-			err = &problem{http.StatusConflict, "user " + name + " already has a password: change it on the user's page"}
+			err = &problem{http.StatusConflict,
+				"user " + name + " already has a password: change it on the user's page"}
 		}
 	}
 	if err != nil {
@@ -194,8 +195,8 @@ func (c *Console) removeUserGroup(w http.ResponseWriter, r *http.Request, s *ses
 		return &problem{http.StatusNotFound, "nothing was changed, because " + name + " has no stored group " + group}
 	}
 	ask := &confirmPage{Title: "Remove " + name + " from group " + group, Button: "Remove", Cancel: userURL(name),
-		Effect: "The group's ACLs, including each DENY, stop applying to the user at once, unless the user's token or " +
-			"certificate also names the group."}
+		Effect: "The group's ACLs, including each DENY, stop applying to the user at once, unless the user's " +
+			"token or certificate also names the group."}
 	if err := s.foresee(r.Context(), ask, before, nil, []clientlib.ACL{membership}); err != nil {
 		return err
 	}

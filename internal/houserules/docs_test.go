@@ -24,7 +24,7 @@ var pages = []string{
 	"operations/client-telemetry.md", "operations/kerberos.md", "operations/log-levels.md",
 	"develop/schemas.md", "reference/schema-compatibility.md",
 	"operations/backup.md", "operations/configuration.md", "operations/consumer-groups.md",
-	"operations/continuous-backup.md",
+	"operations/console.md", "operations/continuous-backup.md",
 	"operations/dynamic-configuration.md",
 	"operations/controller-quorum.md", "operations/flight-recorder.md", "operations/kubernetes.md",
 	"operations/monitoring.md", "operations/production.md", "operations/quotas.md", "operations/scaling.md",
