@@ -28,6 +28,7 @@ type backupPage struct {
 	Offline  int     // partitions without a leader, which no broker reports
 	Troubles []health.Trouble
 	Total    backupRow
+	Commands string // that read the object store
 
 	Search string
 	Rows   []backupRow
@@ -59,14 +60,18 @@ func (p *backupPage) Restorable() *clientlib.RestorePoint {
 	return &p.Complete
 }
 
-// Commands returns the commands that list and check the restore points. They read the store directly.
-func (p *backupPage) Commands() string {
-	from := []string{"--from", p.URL, "--source", p.StoreID}
-	check := odradek("restore").with(from...).with("--dry-run")
+// commands returns the commands that list the restore points and check one topic, preferably a damaged one. A restore
+// rejects a topic that exists, even in a dry run, so the check uses another name.
+func (p *backupPage) commands(bootstrap string) string {
+	from, topic := []string{"--from", p.URL, "--source", p.StoreID}, "TOPIC"
+	if len(p.Rows) > 0 && !strings.HasPrefix(p.Rows[0].Topic, "_") {
+		topic = p.Rows[0].Topic
+	}
+	check := odradek("restore").with(from...).with("--topic", topic+"=restore-check", "--dry-run")
 	if p.Newest.Damaged {
 		check = check.with("--allow-loss")
 	}
-	return script([]command{odradek("backup list").with(from...), check}, "")
+	return odradek("backup list").with(from...).line("") + "\n" + check.line(bootstrap)
 }
 
 func (c *Console) backup(w http.ResponseWriter, r *http.Request, s *session) error {
@@ -85,6 +90,7 @@ func (c *Console) backup(w http.ResponseWriter, r *http.Request, s *session) err
 	page.Search = field(r.URL.Query(), "q")
 	page.Rows, page.paging = cut(r, slices.DeleteFunc(page.Rows,
 		func(row backupRow) bool { return !contains(row.Topic, page.Search) }))
+	page.Commands = page.commands(c.options.Bootstrap)
 	return c.show(w, r, s, "backup", "Backup", page)
 }
 
@@ -146,7 +152,7 @@ func (row *backupRow) add(p *clientlib.TierPartition) {
 
 // rank puts damaged topics first, and healthy internal topics last.
 func (row *backupRow) rank() int {
-	return slices.Index([]bool{row.Damaged > 0, row.Error != "", !strings.HasPrefix(row.Topic, "__"), true}, true)
+	return slices.Index([]bool{row.Damaged > 0, row.Error != "", !strings.HasPrefix(row.Topic, "_"), true}, true)
 }
 
 func (c *Console) createRestorePoint(w http.ResponseWriter, r *http.Request, s *session) error {

@@ -45,7 +45,7 @@ func SampleCommands() (lines []string) {
 	}
 	backup := backupPage{URL: "s3://b/p?region=r", StoreID: "-id"}
 	backup.Newest.Damaged = true
-	return append(lines, backup.Commands())
+	return append(lines, backup.commands("localhost:1"))
 }
 
 func TestShellPassesEveryWordUnchanged(t *testing.T) {

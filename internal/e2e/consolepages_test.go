@@ -313,6 +313,11 @@ func (c *tour) backup() {
 func (c *tour) lockout() {
 	c.signIn(markedUser, "second", "SCRAM-SHA-256")
 	c.open("/user", "name", markedUser)
+	c.submit("Set password…")
+	c.submit("Set password", "password", "third", "repeated", "third")
+	c.shows("disconnected", "Your password was changed.")
+	c.signIn(markedUser, "third", "SCRAM-SHA-256")
+	c.open("/user", "name", markedUser)
 	c.shows("user-restricted", "AUTHORIZATION_FAILED") // of the quotas
 	c.submit("Delete user…")
 	c.shows("user-lockout", "You will lock yourself out")
