@@ -52,6 +52,9 @@ func TestTimesKeepTheirMeaning(t *testing.T) {
 			t.Errorf("%q is %s, %v", text, at, err)
 		}
 	}
+	if at, err := parseTime("+1h"); err != nil || time.Since(at).Round(time.Hour) != time.Hour {
+		t.Errorf("+1h is %s, %v", at, err)
+	}
 }
 
 // TestTimes: a time may be typed as people say it.

@@ -199,12 +199,12 @@ func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) erro
 }
 
 // parseTime reads a time, in UTC unless it has a zone. Unlike in a command, any positive number is Unix milliseconds,
-// because the forms ask separately whether a value is an offset.
+// because the forms ask separately whether a value is an offset, and +1h is one hour ago, as in earlier releases.
 func parseTime(text string) (time.Time, error) {
 	if ms, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64); err == nil && ms > 0 {
 		return time.UnixMilli(ms), nil
 	}
-	at, _, err := quantity.ParseTime(text, time.Now().UTC(), time.UTC)
+	at, _, err := quantity.ParseTime(strings.TrimPrefix(strings.TrimSpace(text), "+"), time.Now().UTC(), time.UTC)
 	if err != nil {
 		return time.Time{}, wrong("invalid time %q: %v", text, err)
 	}
