@@ -17,9 +17,8 @@ type Judge struct {
 	Rules        *access.Rules
 	Subject      *access.Subject
 	Image        *image.Image
-	Self         string // node ID of this broker
-	AtController bool   // the request arrived on a controller listener
-	AutoCreate   bool   // Metadata creates topics that do not exist
+	AtController bool // the request arrived on a controller listener
+	AutoCreate   bool // Metadata creates topics that do not exist
 	key          api.Key
 	Act          *Act // records denials; nil until the first one, unless the request is audited
 }

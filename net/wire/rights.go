@@ -91,7 +91,7 @@ func (c *Conn) may(rules *access.Rules, key api.Key, operation kmsg.ACLOperation
 // judge judges a request other than Produce and Fetch. done: it is answered.
 func (c *Conn) judge(env *Env, req *contract.Request, v *Verdict) (done bool, err error) {
 	subject := req.Subject
-	j := &request.Judge{Rules: env.Rules, Subject: &subject, Image: env.Image, Self: env.Self,
+	j := &request.Judge{Rules: env.Rules, Subject: &subject, Image: env.Image,
 		AtController: c.info.Control, AutoCreate: env.Creates, Act: request.ActOf(&subject, req.Body)}
 	refused, after, ok := j.Request(req.Body)
 	v.slot.audit = j.Act
