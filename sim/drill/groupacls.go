@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/access"
 	"odradek/core/image"
-	"odradek/core/record"
 )
 
 // In a run with ACLs for groups, two of three request types are authorized through a group. The user has that group
@@ -52,9 +51,9 @@ func (d *Drill) throughGroups(key kmsg.Key, acls []kmsg.CreateACLsRequestCreatio
 func (d *Drill) allEnforceGroups() bool {
 	for _, n := range d.w.Nodes {
 		var features []image.FeatureRange
-		if b, ok := d.image().Broker(record.NodeID(n.ID)); ok {
+		if b, ok := d.image().Broker(n.Cfg.NodeID); ok {
 			features = b.Features
-		} else if c := d.image().Controller(record.NodeID(n.ID)); c != nil {
+		} else if c := d.image().Controller(n.Cfg.NodeID); c != nil {
 			features = c.Features
 		}
 		if !image.Offers(features, access.GroupACLsFeature) {
