@@ -35,7 +35,9 @@ var groupSourceKeys = []Key{
 			"empty, certificates carry no groups."},
 }
 
-func (n *Node) readGroupSources(v *values) {
+func (n *Node) readAuthorizer(v *values) {
+	n.Authorizer, n.SuperUsers = v.text("authorizer.class.name") != "", v.text("super.users")
+	n.AllowEveryone = v.flag("allow.everyone.if.no.acl.found")
 	n.GroupSources = GroupSources{Claim: v.text(GroupsClaimKey), ClaimRequired: v.flag(GroupsRequiredKey),
 		Delimiter: strings.ToLower(v.text(GroupsDelimiterKey)), Attribute: strings.ToLower(v.text(GroupsAttributeKey))}
 }

@@ -200,9 +200,6 @@ func ParseNode(entries []Entry) (*Node, error) {
 		QueuedMaxBytes:    queuedMost(&v),
 		MaxIdleMs:         unbounded(v.long("connections.max.idle.ms")),
 		RefusedLoginMs:    v.long("connection.failed.authentication.delay.ms"),
-		Authorizer:        v.text("authorizer.class.name") != "",
-		SuperUsers:        v.text("super.users"),
-		AllowEveryone:     v.flag("allow.everyone.if.no.acl.found"),
 		FetchSessions:     int(v.long("max.incremental.fetch.session.cache.slots")),
 		RetentionCheckMs:  v.long("log.retention.check.interval.ms"),
 		ProducerCheckMs:   v.long("producer.id.expiration.check.interval.ms"),
@@ -219,7 +216,7 @@ func ParseNode(entries []Entry) (*Node, error) {
 		},
 	}
 	n.readTenants(&v)
-	n.readGroupSources(&v)
+	n.readAuthorizer(&v)
 	n.Live = readLive(&v)
 	n.ownLive = n.Live
 	n.replicate(&v)

@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/access"
+	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/security"
@@ -11,6 +12,18 @@ import (
 
 // GroupReader returns the reader of the groups in tokens and certificates, which may be nil.
 func (n *Node) GroupReader() *security.GroupReader { return n.guard.groups }
+
+// logGroupDeny logs the warnings about a DENY for a group that the effects of this turn call for.
+func (n *Node) logGroupDeny() {
+	if n.fx.Publish != nil && n.served { // before the node serves, the image may be an old one
+		n.guard.watchGroupDeny(n.fx.Publish)
+	}
+	for i := range n.fx.Replies {
+		if r := &n.fx.Replies[i]; r.Key == api.BrokerRegistration {
+			n.guard.explainRejection(n.Image(), r.Body)
+		}
+	}
+}
 
 // watchGroupDeny logs when a broker starts to undermine a DENY for a group. A controller of this release prevents
 // that, but a controller of Apache Kafka or of an earlier release does not. Only the core's goroutine may call it.
