@@ -24,6 +24,8 @@ type resources struct {
 	cluster              bool
 	pattern              string
 	operations           []string
+	tokenResources
+	entryFilter
 }
 
 func (r *resources) add(cmd *cobra.Command, pattern string) {
@@ -32,12 +34,14 @@ func (r *resources) add(cmd *cobra.Command, pattern string) {
 	f.StringArrayVar(&r.groups, "group", nil, "consumer group ID, or * for all groups (repeatable)")
 	f.StringArrayVar(&r.txns, "transactional-id", nil, "transactional ID, or * for all IDs (repeatable)")
 	f.BoolVar(&r.cluster, "cluster", false, "use the cluster as the ACL's resource")
+	r.addTokenFlags(cmd)
 	f.StringVar(&r.pattern, "resource-pattern-type", pattern,
 		"resource pattern type: literal for an exact name, prefixed for a prefix"+
 			map[bool]string{true: "; to filter, also match (all ACLs that apply to the name) or any (every " +
 				"pattern type)"}[pattern == "any"])
 	f.StringSliceVar(&r.operations, "operation", nil, "comma-separated operations: read, write, create, delete, "+
-		"alter, describe, cluster_action, describe_configs, alter_configs, idempotent_write, all")
+		"alter, describe, cluster_action, describe_configs, alter_configs, idempotent_write, create_tokens, "+
+		"describe_tokens, all")
 }
 
 // about returns what the flags name, with the pattern that they ask for.
@@ -60,7 +64,7 @@ func (r *resources) about(cmd *cobra.Command) (out []clientlib.ACL, err error) {
 	if r.cluster {
 		out = append(out, clientlib.ACL{Type: kmsg.ACLResourceTypeCluster, Name: access.ClusterName, Pattern: kmsg.ACLResourcePatternTypeLiteral})
 	}
-	return out, nil
+	return r.appendTokenResources(cmd, out, pattern)
 }
 
 func (r *resources) does() (out []kmsg.ACLOperation, err error) {
@@ -139,7 +143,7 @@ func (r *resources) newACLs(cmd *cobra.Command, allow, deny []string, host strin
 		return nil, err
 	}
 	for _, operation := range operations {
-		if !slices.ContainsFunc(about, func(a clientlib.ACL) bool { return access.Supports(a.Type, operation) }) {
+		if !slices.ContainsFunc(about, func(a clientlib.ACL) bool { return supports(a.Type, operation) }) {
 			return nil, usagef("--operation %s does not apply to a %s resource; %s", operation, about[0].Type,
 				operationsOf(about[0].Type))
 		}
@@ -150,7 +154,7 @@ func (r *resources) newACLs(cmd *cobra.Command, allow, deny []string, host strin
 		}
 		does := slices.Concat(operations, roleOperations(a.Type, producer, consumer))
 		if !slices.ContainsFunc(does, func(operation kmsg.ACLOperation) bool {
-			return access.Supports(a.Type, operation)
+			return supports(a.Type, operation)
 		}) {
 			return nil, usagef("none of the selected operations applies to %s %s: %s", a.Type, a.Name,
 				operationsOf(a.Type))
@@ -173,7 +177,7 @@ func (r *resources) newACLs(cmd *cobra.Command, allow, deny []string, host strin
 // operationsOf says what can be done to a kind of resource.
 func operationsOf(on kmsg.ACLResourceType) string {
 	var names []string
-	for _, operation := range access.Operations(on) {
+	for _, operation := range supportedOperations(on) {
 		if name := operation.String(); name != "UNKNOWN" { // newer than the library that has the names
 			names = append(names, strings.ToLower(name))
 		}
@@ -241,7 +245,8 @@ func (r *resources) filters(cmd *cobra.Command, who string) (out []clientlib.ACL
 		}
 	}
 	if len(about) == 0 {
-		about = []clientlib.ACL{{}}
+		pattern, _ := kmsg.ParseACLResourcePatternType(r.pattern) // validated by about
+		about = []clientlib.ACL{{Pattern: pattern}}
 	}
 	operations, err := r.does()
 	if err != nil {
@@ -269,7 +274,7 @@ func (r *resources) filtersForUsers(cmd *cobra.Command, users []string) (all []c
 		}
 		all = append(all, filters...)
 	}
-	return all, nil
+	return r.narrow(cmd, all)
 }
 
 // distinctOr returns the values of a list flag without duplicates, or its default if the flag was not given.
@@ -305,6 +310,7 @@ func aclList() *cobra.Command {
 		return s.showACLs(withoutMemberships(all))
 	})
 	of.add(cmd, "any")
+	of.addFilterFlags(cmd)
 	cmd.Flags().StringArrayVar(&users, "user", nil, "list only the ACLs of this user or Group:NAME (repeatable)")
 	return cmd
 }
@@ -315,14 +321,15 @@ func aclDelete() *cobra.Command {
 	cmd := onCluster(&cobra.Command{
 		Use: "delete", Short: "Delete ACLs and print the deleted entries",
 		Example: `  odradek acl delete --user alice --topic orders
-  odradek acl delete --topic logs- --resource-pattern-type prefixed --operation write`,
+  odradek acl delete --topic logs- --resource-pattern-type prefixed --operation write
+  odradek acl delete --user bob --permission deny --host 10.0.0.7`,
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
 		filters, err := of.filtersForUsers(s.cmd, users)
 		if err != nil {
 			return err
 		}
-		if len(users) == 0 && len(of.topics)+len(of.groups)+len(of.txns) == 0 && !of.cluster {
+		if len(users) == 0 && filters[0].Name == "" {
 			return usagef("this command would delete all ACLs: specify --user, or a resource such as --topic NAME")
 		}
 		var gone []clientlib.ACL
@@ -338,6 +345,7 @@ func aclDelete() *cobra.Command {
 		return s.showACLs(gone)
 	})
 	of.add(cmd, "any")
+	of.addFilterFlags(cmd)
 	cmd.Flags().StringArrayVar(&users, "user", nil, "delete only the ACLs of this user or Group:NAME (repeatable)")
 	return cmd
 }

@@ -78,7 +78,8 @@ func address(flag, host string) error {
 // checkNew refuses an ACL that would be about nothing.
 func checkNew(a *clientlib.ACL, typed bool) error {
 	flag := map[kmsg.ACLResourceType]string{kmsg.ACLResourceTypeTopic: "topic", kmsg.ACLResourceTypeGroup: "group",
-		kmsg.ACLResourceTypeTransactionalId: "transactional-id"}[a.Type]
+		kmsg.ACLResourceTypeTransactionalId: "transactional-id", kmsg.ACLResourceTypeUser: "user-principal",
+		kmsg.ACLResourceTypeDelegationToken: "delegation-token"}[a.Type]
 	prefixed := a.Pattern == kmsg.ACLResourcePatternTypePrefixed
 	stem, starred := strings.CutSuffix(a.Name, "*")
 	switch {

@@ -70,6 +70,8 @@ func codeOf(err error) int {
 	switch clientlib.Code(err) {
 	case errcode.TopicAuthorizationFailed, errcode.GroupAuthorizationFailed, errcode.TxnIDAuthorizationFailed, errcode.ClusterAuthorizationFailed, errcode.SaslAuthenticationFailed:
 		return exitAuth
+	case errcode.TokenAuthorizationFailed:
+		return exitAuth
 	case errcode.UnknownTopicOrPartition, errcode.UnknownTopicID, errcode.ResourceNotFound, groupIDNotFound, transactionalIDNotFound:
 		return exitNotFound
 	case errcode.TopicAlreadyExists:
