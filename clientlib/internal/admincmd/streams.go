@@ -48,8 +48,9 @@ func DeleteInternalTopics() subcommand.Command {
 		Short: "Delete the changelog and repartition topics of a Kafka Streams application",
 		Long: "Delete the internal topics of a stopped Kafka Streams application, and with them its state. The " +
 			"command prints the topics and asks for confirmation.\n\n" +
-			"It recognizes the topics by their names, such as APPLICATION-ID-counts-changelog, and omits those whose " +
-			"names start with the longer ID of another group. Check the list, and use --topic if it has too many.",
+			"It recognizes the topics by their names, such as APPLICATION-ID-counts-changelog, and omits the " +
+			"application's input topics and those that may belong to another group. Check the list, and use --topic " +
+			"if it has too many.",
 		Example: "  odradek group delete-internal-topics wordcount --dry-run\n" +
 			"  odradek group delete-internal-topics wordcount --topic wordcount-counts-changelog",
 		Args: cobra.ExactArgs(1),
@@ -77,6 +78,9 @@ func DeleteInternalTopics() subcommand.Command {
 			s.Log("nothing to delete: %s has no internal topics", args[0])
 			return nil
 		}
+		if err := checkHiddenGroups(ctx, s, len(*only) > 0); err != nil {
+			return err
+		}
 		count := trouble.Plural(len(names), "topic")
 		if allowed, err := guard.Allows(ctx, s, "the plan permanently deletes "+count); !allowed {
 			return err
@@ -89,6 +93,23 @@ func DeleteInternalTopics() subcommand.Command {
 		return err
 	}
 	return subcommand.Command{Command: cmd, Arguments: "an application ID", Action: action}
+}
+
+// checkHiddenGroups makes a user who may not see all groups check the list, because it can have their topics.
+func checkHiddenGroups(ctx context.Context, s *subcommand.Session, named bool) error {
+	if named {
+		return nil
+	}
+	if restricted, err := s.Admin().Restricted(ctx); err != nil || !restricted {
+		return err
+	}
+	const risk = "ACLs may hide other applications from you, so the list can have their topics"
+	yes, _ := s.Command.Flags().GetBool("yes")
+	if dryRun, _ := s.Command.Flags().GetBool("dry-run"); yes && !dryRun {
+		return subcommand.Usagef("%s: name each topic with --topic, or confirm on a terminal without --yes", risk)
+	}
+	s.Log("odradek: warning: %s", risk)
+	return nil
 }
 
 // requireStopped accepts a group that has no members or does not exist.
@@ -113,19 +134,58 @@ func internalTopics(ctx context.Context, s *subcommand.Session, application stri
 	if err = cmp.Or(err, groupsErr); err != nil {
 		return nil, err
 	}
+	foreign, err := foreignTopics(ctx, s.Admin(), application, groups)
+	if err != nil {
+		return nil, err
+	}
 	for _, t := range topics {
 		rest, hasPrefix := strings.CutPrefix(t.Name, application+"-")
 		if !hasPrefix || !internalTopicName.MatchString(rest) {
 			continue
 		}
-		owner := slices.IndexFunc(groups, func(g clientlib.ListedGroup) bool {
+		if owner := slices.IndexFunc(groups, func(g clientlib.ListedGroup) bool {
 			return len(g.ID) > len(application) && strings.HasPrefix(t.Name, g.ID+"-")
-		})
-		if owner < 0 {
-			names = append(names, t.Name)
+		}); owner >= 0 {
+			foreign[t.Name] = "may belong to the group " + groups[owner].ID
+		}
+		if reason := foreign[t.Name]; reason != "" {
+			s.Log("odradek: omitting %s, which %s; odradek topic delete can delete it", t.Name, reason)
 		} else {
-			s.Log("odradek: omitting %s, which may belong to the group %s", t.Name, groups[owner].ID)
+			names = append(names, t.Name)
 		}
 	}
 	return names, s.RequireVisibleTopics(ctx, len(topics))
+}
+
+// foreignTopics returns the topics that are not internal to an application, whatever their names, with the reason.
+func foreignTopics(ctx context.Context, admin *clientlib.Admin, application string, groups []clientlib.ListedGroup) (
+	map[string]string, error) {
+	const isInput = "is an input of the application"
+	reasons := map[string]string{}
+	offsets, err := admin.GroupOffsets(ctx, application)
+	if err != nil && clientlib.Code(err) != errcode.GroupIDNotFound {
+		return nil, err
+	}
+	for _, o := range offsets {
+		if strings.HasSuffix(o.Topic, "-changelog") { // Kafka Streams commits no offsets for its own changelogs
+			reasons[o.Topic] = isInput
+		}
+	}
+	for _, g := range groups {
+		if g.Type != "streams" || !strings.HasPrefix(application+"-", g.ID+"-") {
+			continue
+		}
+		topology, err := admin.StreamsTopology(ctx, g.ID)
+		if err != nil {
+			return nil, err
+		}
+		for _, t := range topology {
+			if g.ID == application && t.Role == "source" {
+				reasons[t.Topic] = isInput
+			} else if g.ID != application && t.Role != "source" {
+				reasons[t.Topic] = "is in the topology of the group " + g.ID
+			}
+		}
+	}
+	return reasons, nil
 }
