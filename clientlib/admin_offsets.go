@@ -37,7 +37,7 @@ const (
 )
 
 // OffsetAt is the first offset whose record is not before t.
-func OffsetAt(t time.Time) OffsetSpec { return OffsetSpec(t.UnixMilli()) }
+func OffsetAt(t time.Time) OffsetSpec { return OffsetSpec(max(t.UnixMilli(), 0)) }
 
 // ListedOffset is an offset that was asked for.
 type ListedOffset struct {

@@ -30,7 +30,7 @@ func parseFrom(text string, now time.Time) (start proto.Start, atEnd bool, err e
 		return proto.At(record.Offset(n)), false, nil
 	}
 	if at, _, err := quantity.ParseTime(text, now, time.Local); err == nil {
-		return proto.AtTime(record.UnixMillis(at.UnixMilli())), false, nil
+		return proto.AtTime(record.UnixMillis(clientlib.OffsetAt(at))), false, nil
 	} else if err := quantity.CheckDuration(text); err != nil {
 		return start, false, usagef("invalid --from %s: %w", given, err)
 	}

@@ -30,10 +30,14 @@ func readOffsetFile(path, group string) (map[clientlib.TopicPartition]int64, err
 		} else if err != nil {
 			return nil, usagef("%s: %w", path, err)
 		}
-		if len(fields) == 4 && fields[0] != group || strings.Trim(strings.Join(fields, ""), " \t") == "" {
+		if strings.Trim(strings.Join(fields, ""), " \t") == "" {
 			continue
 		}
-		if err := addOffsetRow(offsets, fields); err != nil {
+		into := offsets
+		if len(fields) == 4 && fields[0] != group { // validated too, because it may be a damaged line of this group
+			into = map[clientlib.TopicPartition]int64{}
+		}
+		if err := addOffsetRow(into, fields); err != nil {
 			line, _ := rows.FieldPos(0)
 			return nil, usagef("%s, line %d: %w", path, line, err)
 		}
