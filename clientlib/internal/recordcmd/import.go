@@ -110,6 +110,7 @@ func (m *importer) run(ctx context.Context, s *subcommand.Session, args []string
 	if m.target, err = describeTarget(ctx, s, args[0]); err != nil {
 		return err
 	}
+	s.Producer.BatchSize = m.target.batchSize(s.Producer.BatchSize)
 	var selected int64
 	if size > 0 || m.dryRun {
 		if selected, err = m.validate(ctx, section(source, file, size), size); err != nil {
@@ -263,7 +264,7 @@ func (m *importer) send(ctx context.Context, source io.Reader, total int64) (int
 		err = fmt.Errorf("%s, %w", m.name, o.failure)
 	}
 	if err = cmp.Or(err, flushErr); err != nil {
-		m.s.Log("odradek: the import is incomplete: %s", o.advice())
+		m.s.Log("odradek: the import is incomplete: %s", o.advice(m.count))
 	}
 	return o.stored, err
 }

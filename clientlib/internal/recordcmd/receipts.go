@@ -73,9 +73,12 @@ func (r *receipts) outcome(handled int64) outcome {
 	return o
 }
 
-// advice describes how to continue an incomplete import.
-func (o outcome) advice() string {
-	text := fmt.Sprintf("to continue, run the command again with --skip-lines %d", o.resumeAfter)
+// advice describes how to continue an incomplete import. count is the value of -n, or 0.
+func (o outcome) advice(count int64) string {
+	text := fmt.Sprintf("to continue, run the command again on identical input with --skip-lines %d", o.resumeAfter)
+	if left := count - (o.stored - o.storedLater); left > 0 {
+		text += fmt.Sprintf(" -n %d", left)
+	}
 	if o.storedLater > 0 {
 		text += fmt.Sprintf("; that duplicates %s that the topic already has from later lines",
 			countRecords(o.storedLater))
