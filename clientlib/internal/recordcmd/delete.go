@@ -3,6 +3,9 @@ package recordcmd
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -47,8 +50,8 @@ func DeleteRecords() subcommand.Command {
 		Long: "Delete all records before a position, by advancing the log start offset. You cannot undo this. The " +
 			"command prints its plan and asks for confirmation. Records that arrive after the plan are not " +
 			"deleted.\n\n" +
-			"--before takes latest for all records, a time with a zone, a relative time such as -7d, -N to keep the " +
-			"last N offsets, or an offset if you select one partition.",
+			"--before takes latest for all records, a past time with a zone, a relative time such as -7d, -N to " +
+			"keep the last N offsets, or an offset if you select one partition.",
 		Example: `  odradek topic delete-records orders --before -30d --dry-run
   odradek topic delete-records orders:3 --before 4711
   odradek topic delete-records orders --before latest --yes
@@ -78,6 +81,10 @@ func (d *deleter) run(ctx context.Context, s *subcommand.Session, selections []s
 	if err != nil {
 		return err
 	}
+	ids, err := topicIDs(ctx, s.Admin(), logs)
+	if err != nil {
+		return err
+	}
 	list, lines, total := []deletionJSON{}, [][]string{}, int64(0)
 	var deletions []clientlib.DeleteTo
 	for i, log := range logs {
@@ -93,15 +100,38 @@ func (d *deleter) run(ctx context.Context, s *subcommand.Session, selections []s
 				fmt.Sprint(offsets[i]), fmt.Sprint(log.end)})
 		}
 	}
+	if err := requireDeletePolicy(ctx, s.Admin(), deletions); err != nil {
+		return err
+	}
 	headings := []string{"TOPIC", "PARTITION", "LOG-START", "NEW-LOG-START", "LOG-END"}
 	if err := s.Show(list, headings, lines, nil); err != nil {
 		return err
 	}
-	return d.execute(ctx, s, deletions, total)
+	return d.execute(ctx, s, deletions, total, ids)
+}
+
+// requireDeletePolicy prevents a plan that the brokers would execute only in part. They check the topics whose
+// configuration the user may not read.
+func requireDeletePolicy(ctx context.Context, admin *clientlib.Admin, deletions []clientlib.DeleteTo) error {
+	var names []string
+	for _, d := range deletions {
+		names = append(names, d.Topic)
+	}
+	names = slices.Compact(names)
+	configs, _ := admin.TopicConfigs(ctx, names, "cleanup.policy")
+	for _, name := range names {
+		for _, e := range configs[name] {
+			if e.Name == "cleanup.policy" && e.Value != nil && strings.TrimSpace(*e.Value) == "compact" {
+				return fmt.Errorf("nothing was deleted, because %s has cleanup.policy=compact: the policy must "+
+					"include delete", name)
+			}
+		}
+	}
+	return nil
 }
 
 func (d *deleter) execute(ctx context.Context, s *subcommand.Session, deletions []clientlib.DeleteTo,
-	total int64) error {
+	total int64, ids map[string][16]byte) error {
 	if len(deletions) == 0 {
 		s.Log("nothing to delete: no partition has records before that position")
 		return nil
@@ -110,6 +140,9 @@ func (d *deleter) execute(ctx context.Context, s *subcommand.Session, deletions 
 	// Compaction and transaction markers make the number of records lower than that of offsets.
 	summary := fmt.Sprintf("the plan permanently deletes up to %s from %s", countRecords(total), partitions)
 	if allowed, err := d.Allows(ctx, s, summary); !allowed {
+		return err
+	}
+	if err := requireSameTopics(ctx, s.Admin(), ids); err != nil {
 		return err
 	}
 	done, err := s.Admin().DeleteRecords(ctx, deletions...)
@@ -126,6 +159,10 @@ func (d *deleter) resolveFlag(ctx context.Context, s *subcommand.Session, select
 	before, err := parsePosition("before", d.before, nil)
 	if err != nil {
 		return nil, nil, err
+	}
+	if before.kind == atTime && before.value > time.Now().UnixMilli() {
+		return nil, nil, subcommand.Usagef("--before %s is in the future: check the year, the zone and the unit, or "+
+			"use --before latest to delete all records", d.before)
 	}
 	partitions, err := s.Partitions(ctx, selections)
 	if err != nil {

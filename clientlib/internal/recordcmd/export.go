@@ -2,7 +2,6 @@ package recordcmd
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -28,7 +27,7 @@ type exporter struct {
 
 	s        *subcommand.Session
 	consumer *clientlib.Consumer
-	encoder  *json.Encoder
+	encoder  *Encoder
 	progress *progress
 }
 
@@ -67,20 +66,26 @@ func (e *exporter) run(ctx context.Context, s *subcommand.Session, args []string
 	if err != nil {
 		return err
 	}
-	if e.consumer, err = s.Client.NewConsumer(config); err != nil {
-		return err
-	}
-	out, err := createOutput(e.path, e.overwrite, s.Command.OutOrStdout())
+	ids, err := topicIDs(ctx, s.Admin(), ranges)
 	if err != nil {
 		return err
 	}
-	e.encoder = json.NewEncoder(out)
-	e.encoder.SetEscapeHTML(false)
+	if e.consumer, err = s.Client.NewConsumer(config); err != nil {
+		return err
+	}
+	out, err := createOutput(ctx, e.path, e.overwrite, s.Command.OutOrStdout())
+	if err != nil {
+		return err
+	}
+	e.encoder = NewEncoder(out, false)
 	e.progress = startProgress(s, "exported", total)
 	for i := 0; i < len(ranges) && err == nil; i++ {
 		err = e.exportRange(ctx, ranges[i])
 	}
 	e.progress.finish()
+	if err == nil { // the consumer continues at its offset in a new topic of the same name
+		err = requireSameTopics(ctx, s.Admin(), ids)
+	}
 	if err == nil {
 		err = out.commit()
 	}
@@ -150,11 +155,7 @@ func (e *exporter) exportRange(ctx context.Context, r extent) error {
 	if e.isFull(e.progress.records.Load()) {
 		return nil
 	}
-	start := proto.At(record.Offset(r.start))
-	if e.from.kind == atStart {
-		start = proto.Earliest() // retention may have moved it during the export of the earlier partitions
-	}
-	e.consumer.Assign(r.Topic, r.Partition, start)
+	e.consumer.Assign(r.Topic, r.Partition, proto.At(record.Offset(r.start)))
 	defer e.consumer.Unassign(r.Topic, r.Partition)
 	for next, advanced := r.start, time.Now(); next < r.end; {
 		records, err := e.poll(ctx)
@@ -165,8 +166,10 @@ func (e *exporter) exportRange(ctx context.Context, r extent) error {
 		switch position = min(position, r.end); {
 		case position >= r.end && ctx.Err() == nil: // any error concerns later records
 		case clientlib.Code(err) == errcode.OffsetOutOfRange:
-			return fmt.Errorf("records were deleted during the export; raise the topic's retention, or select a "+
-				"later --from: %w", err)
+			if position, err = e.skipDeleted(ctx, r, next); err != nil {
+				return err
+			}
+			r.start = position
 		case err != nil:
 			return err
 		case position <= next && time.Since(advanced) > e.s.StallTimeout:
@@ -178,6 +181,28 @@ func (e *exporter) exportRange(ctx context.Context, r extent) error {
 		}
 	}
 	return nil
+}
+
+// skipDeleted handles a next offset that is no longer in the log. An export from the log start continues at the new
+// log start, which it returns, unless that would leave a gap after records of the same partition.
+func (e *exporter) skipDeleted(ctx context.Context, r extent, next int64) (int64, error) {
+	starts, err := offsetsOf(ctx, e.s.Admin(), clientlib.OffsetEarliest, false, []extent{r})
+	if err != nil {
+		return 0, err
+	}
+	start := min(starts[0], r.end)
+	if start <= next {
+		return 0, fmt.Errorf("%s-%d no longer has offset %d, because the log was truncated or the topic was created "+
+			"again: repeat the export", r.Topic, r.Partition, next)
+	}
+	deleted := fmt.Sprintf("offsets %d to %d of %s-%d were deleted during the export", next, start-1, r.Topic,
+		r.Partition)
+	if e.from.kind != atStart || next > r.start {
+		return 0, fmt.Errorf("%s: raise the topic's retention, or select a later --from", deleted)
+	}
+	e.s.Log("odradek: warning: %s, so it omits them", deleted)
+	e.consumer.Seek(r.Topic, r.Partition, proto.At(record.Offset(start)))
+	return start, nil
 }
 
 // poll returns the next records, or none after pollInterval.
@@ -195,7 +220,7 @@ func (e *exporter) poll(ctx context.Context) ([]clientlib.Consumed, error) {
 func (e *exporter) write(records []clientlib.Consumed, end int64) (full bool, _ error) {
 	for i := range records {
 		if r := &records[i]; r.Offset < end && e.matches(r) {
-			if err := e.encoder.Encode(toJSON(r)); err != nil {
+			if err := e.encoder.Encode(r); err != nil {
 				return false, err
 			}
 			if e.isFull(e.progress.records.Add(1)) {

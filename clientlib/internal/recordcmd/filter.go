@@ -53,11 +53,20 @@ func (f *selection) parse(s *subcommand.Session) (err error) {
 		f.from.value > f.until.value {
 		return subcommand.Usagef("--from %s is after --until %s: swap them", f.fromText, f.untilText)
 	}
+	warnOfSeconds(s, "from", f.from)
+	warnOfSeconds(s, "until", f.until)
 	if f.key, err = compile("key-match", f.keyText); err != nil {
 		return err
 	}
 	f.value, err = compile("value-match", f.valueText)
 	return err
+}
+
+// warnOfSeconds warns of an offset with ten digits, like the output of date +%s.
+func warnOfSeconds(s *subcommand.Session, flag string, p position) {
+	if p.kind == atOffset && p.value >= 1e9 && p.value < 1e10 {
+		s.Log("odradek: warning: --%s %d is an offset: for a time in Unix seconds, write @%[2]d000", flag, p.value)
+	}
 }
 
 func compile(flag, pattern string) (*regexp.Regexp, error) {

@@ -2,8 +2,10 @@ package recordcmd
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -41,6 +43,19 @@ const (
 	// zeroTimeMillis is what odradek consume prints for a record without a timestamp.
 	zeroTimeMillis = -62135596800000
 )
+
+// Encoder writes records in the format that odradek topic import reads.
+type Encoder struct{ lines *json.Encoder }
+
+// NewEncoder returns an Encoder. With escapeHTML, the output has no <, > or &.
+func NewEncoder(w io.Writer, escapeHTML bool) *Encoder {
+	lines := json.NewEncoder(w)
+	lines.SetEscapeHTML(escapeHTML)
+	return &Encoder{lines}
+}
+
+// Encode writes one record as one line.
+func (e *Encoder) Encode(r *clientlib.Consumed) error { return e.lines.Encode(toJSON(r)) }
 
 func toJSON(r *clientlib.Consumed) *recordJSON {
 	j := &recordJSON{Topic: r.Topic, Partition: &r.Partition, Offset: &r.Offset, Timestamp: new(int64(absent))}

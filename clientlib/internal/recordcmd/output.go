@@ -2,11 +2,14 @@ package recordcmd
 
 import (
 	"bufio"
+	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 
 	"odradek/clientlib/internal/subcommand"
 )
@@ -18,14 +21,16 @@ type output struct {
 	path      string
 	file      *os.File // nil for standard output
 	temporary bool     // file is renamed to path at the end
+	overwrite bool
 }
 
-func createOutput(path string, overwrite bool, stdout io.Writer) (*output, error) {
+func createOutput(ctx context.Context, path string, overwrite bool, stdout io.Writer) (*output, error) {
 	const bufferSize = 256 << 10
 	if path == "-" {
+		stdout = interruptible{ctx, stdout}
 		return &output{buffer: bufio.NewWriterSize(stdout, bufferSize), path: "standard output"}, nil
 	}
-	o := &output{path: path}
+	o := &output{path: path, overwrite: overwrite}
 	info, err := os.Stat(path)
 	switch {
 	case err == nil && !info.Mode().IsRegular(): // a pipe or a device
@@ -42,8 +47,41 @@ func createOutput(path string, overwrite bool, stdout io.Writer) (*output, error
 	if err != nil {
 		return nil, fmt.Errorf("cannot create %s: %w", path, err)
 	}
-	o.buffer = bufio.NewWriterSize(o.file, bufferSize)
+	var destination io.Writer = o.file
+	if !o.temporary {
+		destination = interruptible{ctx, o.file}
+	}
+	o.buffer = bufio.NewWriterSize(destination, bufferSize)
 	return o, nil
+}
+
+// writeGrace is how long an interrupted export waits for the reader of a pipe. It is a variable for the tests.
+var writeGrace = time.Second
+
+// interruptible lets an interrupt end a write to a pipe whose reader has stopped. Do not use it after an error.
+type interruptible struct {
+	ctx  context.Context
+	pipe io.Writer
+}
+
+func (w interruptible) Write(data []byte) (int, error) {
+	var n int
+	done, owned := make(chan error, 1), bytes.Clone(data) // the write can outlast this call
+	go func() {
+		var err error
+		n, err = w.pipe.Write(owned)
+		done <- err
+	}()
+	for interrupt, expired := w.ctx.Done(), (<-chan time.Time)(nil); ; {
+		select {
+		case err := <-done:
+			return n, err
+		case <-interrupt:
+			interrupt, expired = nil, time.After(writeGrace)
+		case <-expired:
+			return 0, w.ctx.Err()
+		}
+	}
 }
 
 func (o *output) Write(data []byte) (int, error) {
@@ -71,9 +109,25 @@ func (o *output) commit() error {
 		err = o.file.Close()
 	}
 	if err == nil && o.temporary {
-		err = os.Rename(o.file.Name(), o.path)
+		err = o.publish()
 	}
 	return o.describe(err)
+}
+
+// publish gives the temporary file its name.
+func (o *output) publish() error {
+	if _, err := os.Stat(o.path); err == nil && !o.overwrite {
+		return errors.New("another process has created the file: choose another name, or add --overwrite")
+	}
+	if err := os.Rename(o.file.Name(), o.path); err != nil {
+		return err
+	}
+	// The user may delete the records next, so the name must survive a power failure.
+	if dir, err := os.Open(filepath.Dir(o.path)); err == nil {
+		_ = dir.Sync() // not all file systems can sync a directory
+		_ = dir.Close()
+	}
+	return nil
 }
 
 // abandon ends an incomplete output, and returns a description of what is left.

@@ -1,8 +1,10 @@
 package recordcmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,7 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
+	"odradek/clientlib/odradektest"
+	"odradek/clientlib/proto"
 	"odradek/internal/checks/need"
 )
 
@@ -68,7 +73,7 @@ func TestAbandonedOutputKeepsTheOldFile(t *testing.T) {
 	if err := os.WriteFile(path, []byte("old"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	out, err := createOutput(path, true, nil)
+	out, err := createOutput(t.Context(), path, true, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,5 +84,56 @@ func TestAbandonedOutputKeepsTheOldFile(t *testing.T) {
 	content, _ := os.ReadFile(path)
 	if files, _ := os.ReadDir(dir); len(files) != 1 || string(content) != "old" {
 		t.Errorf("the directory has %v, and the file has %d bytes", files, len(content))
+	}
+}
+
+func TestOutputKeepsAFileThatAppearsDuringTheExport(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "records")
+	out, err := createOutput(t.Context(), path, false, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte("other"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	err = out.commit()
+	if content, _ := os.ReadFile(path); err == nil || string(content) != "other" {
+		t.Errorf("the file has %q, and the error is %v", content, err)
+	}
+}
+
+// The range has an offset that the broker never returns.
+func TestStalledExport(t *testing.T) {
+	client := odradektest.Start(t, odradektest.Topic("orders", 1)).Client()
+	consumer, err := client.NewConsumer(clientlib.ConsumerConfig{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	e := &exporter{s: &subcommand.Session{Client: client, StallTimeout: 2 * pollInterval}, consumer: consumer,
+		progress: &progress{}}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	began := time.Now()
+	err = e.exportRange(ctx, extent{clientlib.TopicPartition{Topic: "orders"}, 0, 1})
+	if !errors.Is(err, proto.ErrTimeout) || !strings.Contains(err.Error(), "no records from offset 0 for 100ms") ||
+		time.Since(began) < e.s.StallTimeout {
+		t.Errorf("after %v: %v", time.Since(began), err)
+	}
+}
+
+func TestInterruptEndsABlockedWrite(t *testing.T) {
+	defer func(usual time.Duration) { writeGrace = usual }(writeGrace)
+	writeGrace = time.Millisecond
+	unread, pipe := io.Pipe()
+	defer time.AfterFunc(10*time.Second, func() { unread.Close() }).Stop()
+	defer unread.Close()
+	ctx, interrupt := context.WithCancel(t.Context())
+	out, err := createOutput(ctx, "-", false, pipe)
+	if err != nil {
+		t.Fatal(err)
+	}
+	interrupt()
+	if _, err := out.Write(make([]byte, 1<<20)); !errors.Is(err, context.Canceled) {
+		t.Errorf("the write returned %v", err)
 	}
 }
