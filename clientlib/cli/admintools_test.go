@@ -91,6 +91,8 @@ func TestStreamsAndSubscriptionCommands(t *testing.T) {
 	s.prints("topic list",
 		"shop-changelog\t1\t1\nshop-orders\t1\t1\nshop-v2-a-changelog\t1\t1\nshopping-a-changelog\t1\t1\n")
 
+	testInputTopicsAreNotInternal(s)
+
 	s.run("config subscriptions", 0, "no client metrics subscriptions")
 	s.run("config alter --client-metrics all metrics=* interval.ms=1m", 0)
 	s.eventuallyPrints("config subscriptions", "^all\n$")

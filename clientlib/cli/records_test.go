@@ -46,6 +46,8 @@ func TestRecordCommands(t *testing.T) {
 		"round trip": testRoundTrip, "filters": testRecordFilters, "invalid input": testInvalidImports,
 		"output": testExportOutput, "interrupt": testInterruptedImport, "transactions": testExportOfTransactions,
 		"offsets": testTopicOffsets, "delete": testDeleteRecords, "offset file": testOffsetFile,
+		"changes during an export": testChangesDuringAnExport, "import limits": testImportLimits,
+		"deletion guards": testDeletionGuards, "times before 1970": testTimesBefore1970,
 	} {
 		t.Run(name, func(t *testing.T) { test(schemaShell{t}) })
 	}
@@ -109,8 +111,9 @@ func testInvalidImports(s schemaShell) {
 	s.run("topic import strict", 0, "standard input is empty")
 	s.prints("topic export strict", "")
 
-	s.run("topic import strict < \n"+`{"value":"`+strings.Repeat("x", 300)+`"}`, exitFailed, "line 2: ",
-		"MESSAGE_TOO_LARGE", "--skip-lines 1")
+	// Only the broker checks the size of a compressed batch.
+	s.run("topic import strict -X compression.type=snappy < \n"+`{"value":"`+strings.Repeat("x", 30_000)+`"}`,
+		exitFailed, "line 2: ", "MESSAGE_TOO_LARGE", "--skip-lines 1")
 	s.run("topic import strict < "+`{"value":"a"}`+"\n\n{", exitUsage, "line 3: ", "1 record imported",
 		"--skip-lines 2")
 	s.run("topic import strict records.jsonl --repartition --new-timestamps -n 1", 0)
@@ -244,7 +247,8 @@ func testOffsetFile(s schemaShell) {
 	s.run("group reset-offsets billing --from-file offsets.csv --execute", 0)
 	s.prints("group reset-offsets billing --all-topics --to-current --export", "source,0,1\nsource,1,0\nsource,2,2\n")
 	for content, want := range map[string]string{"": "has no offsets", "source;0;1": "separated by commas",
-		"topic,partition,offset": "header line", "source,0,1\nsource,0,2": "line 2: source-0 appears twice"} {
+		"topic,partition,offset": "header line", "source,0,1\nsource,0,2": "line 2: source-0 appears twice",
+		"source,0,1,\nsource,1,0": "line 1: expected TOPIC"} {
 		s.write("offsets.csv", content)
 		s.run("group reset-offsets billing --from-file offsets.csv", exitUsage, want)
 	}
