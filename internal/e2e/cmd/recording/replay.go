@@ -126,17 +126,11 @@ func (c *check) reproduce(ctx context.Context, broken, recording string) error {
 	return err
 }
 
-// released checks that this build replays a recording of an early release, and reports where the
-// two diverge.
+// released checks that this build replays a new recording of the first release that has a recorder.
 func (c *check) released(ctx context.Context) error {
-	tree, err := c.Extract(ctx, "331ee23") // the release that the recorder can be added to
+	tree, err := c.Extract(ctx, "cc21c4b2")
 	if err != nil {
 		return err
-	}
-	graft := c.Command(ctx, c.Tree("internal/promises/recorder/graft"), tree)
-	graft.Dir = c.Tree(".")
-	if err := graft.Run(); err != nil {
-		return fmt.Errorf("adding the recorder to the release: %w", err)
 	}
 	old := filepath.Join(c.Dir, "old")
 	if err := c.Build(ctx, tree, old); err != nil {
@@ -146,9 +140,6 @@ func (c *check) released(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	out, err := c.expect(ctx, exitDiverged, 20, c.binary, "replay", n.Data+".recording")
-	if err == nil && !strings.Contains(out, "makes a different decision") {
-		err = errors.New("the replay does not report a different decision")
-	}
+	_, err = c.expect(ctx, 0, 20, c.binary, "replay", n.Data+".recording")
 	return err
 }

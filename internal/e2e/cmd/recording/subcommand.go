@@ -20,7 +20,7 @@ var Command = harness.Command{
 
   incidents OUT  run five incidents, and keep their recordings, explanations and pages in OUT
   planted        kill a node with a planted bug, and turn its recording into a failing seed
-  released       add the recorder to the latest release, and replay its recording with this build
+  released       record a node of an earlier release, and replay the recording with this build
   cost           measure nodes with and without the recorder in turn; needs an idle machine`,
 	Run:   command,
 	Grace: 5 * time.Second, // enough to stop a child process; cost ignores its context
