@@ -3,26 +3,26 @@ package settings
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"odradek/core/config"
+	"odradek/internal/input/lazyregexp"
 	"odradek/internal/input/textfile"
 )
 
 // others match the variables, without KAFKA_, of Kafka's start scripts and images, and those by
 // which Kubernetes tells of a service whose name begins with kafka.
 var (
-	others  = regexp.MustCompile(`(^|_)(OPTS|HOME|VERSION|DEBUG)$|^(LOG4J|JMX|GC|DEBUG|HEAP|JVM|RUN)_`)
-	service = regexp.MustCompile(`(^|_)SERVICE_(HOST|PORT)(_|$)|(^|_)PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$`)
-	link    = regexp.MustCompile(`^(tcp|udp|sctp)://`)
+	others  = lazyregexp.New(`(^|_)(OPTS|HOME|VERSION|DEBUG)$|^(LOG4J|JMX|GC|DEBUG|HEAP|JVM|RUN)_`)
+	service = lazyregexp.New(`(^|_)SERVICE_(HOST|PORT)(_|$)|(^|_)PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$`)
+	link    = lazyregexp.New(`^(tcp|udp|sctp)://`)
 )
 
 // ofOthers reports whether a variable is plainly not the configuration of a node.
 func ofOthers(rest, value string) bool {
-	return others.MatchString(rest) || service.MatchString(rest) ||
-		strings.HasSuffix(rest, "PORT") && link.MatchString(value)
+	return others().MatchString(rest) || service().MatchString(rest) ||
+		strings.HasSuffix(rest, "PORT") && link().MatchString(value)
 }
 
 // secretsDir is where Kafka's image looks for the files that its variables name.

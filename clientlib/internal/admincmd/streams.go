@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -13,11 +12,12 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
 	"odradek/core/errcode"
+	"odradek/internal/input/lazyregexp"
 	"odradek/node/runtime/trouble"
 )
 
 // internalTopicName matches what follows the application ID and a hyphen in the name of an internal topic.
-var internalTopicName = regexp.MustCompile(`.-(changelog|repartition|subscription-(registration|response)-topic)$|` +
+var internalTopicName = lazyregexp.New(`.-(changelog|repartition|subscription-(registration|response)-topic)$|` +
 	`KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\d+-topic$`)
 
 // Topology returns odradek group topology.
@@ -140,7 +140,7 @@ func internalTopics(ctx context.Context, s *subcommand.Session, application stri
 	}
 	for _, t := range topics {
 		rest, hasPrefix := strings.CutPrefix(t.Name, application+"-")
-		if !hasPrefix || !internalTopicName.MatchString(rest) {
+		if !hasPrefix || !internalTopicName().MatchString(rest) {
 			continue
 		}
 		if owner := slices.IndexFunc(groups, func(g clientlib.ListedGroup) bool {

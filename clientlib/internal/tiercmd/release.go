@@ -3,14 +3,15 @@ package tiercmd
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
+
+	"odradek/internal/input/lazyregexp"
 )
 
 // The reasons for which the store coordinator keeps an expired restore point. It reports them only as text.
 var (
-	keptForOffsets = regexp.MustCompile(`^restore point (\d+) does not expire, .*? (offsets \d+ to \d+ of (\S+)-\d+) `)
-	keptForKey     = regexp.MustCompile(`^restore point (\d+) does not expire, .*? and cannot be checked `)
+	keptForOffsets = lazyregexp.New(`^restore point (\d+) does not expire, .*? (offsets \d+ to \d+ of (\S+)-\d+) `)
+	keptForKey     = lazyregexp.New(`^restore point (\d+) does not expire, .*? and cannot be checked `)
 )
 
 // logRelease prints what --delete-unknown is about to do to the expired restore points.
@@ -33,14 +34,14 @@ func (s *Session) logRelease(ctx context.Context, topics []string) {
 
 // describeRelease returns the effect of --delete-unknown for some topics, or for all if there are none.
 func describeRelease(reason string, topics []string) string {
-	if m := keptForKey.FindStringSubmatch(reason); m != nil {
+	if m := keptForKey().FindStringSubmatch(reason); m != nil {
 		if len(topics) > 0 {
 			return fmt.Sprintf("restore point %s stays, because its key is not configured: to release it, run the "+
 				"command without a topic", m[1])
 		}
 		return fmt.Sprintf("releasing restore point %s and the later points whose key is not configured", m[1])
 	}
-	switch m := keptForOffsets.FindStringSubmatch(reason); {
+	switch m := keptForOffsets().FindStringSubmatch(reason); {
 	case m == nil:
 		return "releasing no restore point, because the brokers report none that does not expire"
 	case len(topics) > 0 && !slices.Contains(topics, m[3]):

@@ -4,9 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"strings"
 	"time"
+
+	"odradek/internal/input/lazyregexp"
 )
 
 const day = 24 * time.Hour
@@ -24,9 +25,9 @@ var durationUnits = []unit{
 
 var (
 	// M is minutes in ISO 8601 times, but months in ISO 8601 dates and in systemd.
-	capitalM     = regexp.MustCompile(`^([+-]?(?:[\d.]+[a-zA-Z]+)*[\d.]+(?:[eE][+-]?\d+)?)M((?:[\d.]+[a-zA-Z]+)*)$`)
-	durationTerm = regexp.MustCompile(`^[\d.]+[a-zA-Zµμ]+`)
-	isoDuration  = regexp.MustCompile(`(?i)^P(\d+W)?(\d+D)?(?:T(\d+H)?(\d+M)?(\d+(?:\.\d+)?S)?)?$`)
+	capitalM     = lazyregexp.New(`^([+-]?(?:[\d.]+[a-zA-Z]+)*[\d.]+(?:[eE][+-]?\d+)?)M((?:[\d.]+[a-zA-Z]+)*)$`)
+	durationTerm = lazyregexp.New(`^[\d.]+[a-zA-Zµμ]+`)
+	isoDuration  = lazyregexp.New(`(?i)^P(\d+W)?(\d+D)?(?:T(\d+H)?(\d+M)?(\d+(?:\.\d+)?S)?)?$`)
 
 	errDuration = errors.New("expected a duration with a unit, such as 30s, 1h30m, 7d or PT1H30M")
 	errTooLong  = errors.New("the duration is too long: the limit is 106751d")
@@ -34,7 +35,7 @@ var (
 
 // CheckDuration returns an error with both meanings if a duration has an ambiguous unit.
 func CheckDuration(text string) error {
-	m := capitalM.FindStringSubmatch(withoutSpaces(unquoted(text)))
+	m := capitalM().FindStringSubmatch(withoutSpaces(unquoted(text)))
 	if m == nil {
 		return nil
 	}
@@ -68,12 +69,12 @@ func durationIn(text string, base time.Duration) (float64, error) {
 		return number * (float64(factor) / float64(base)), nil
 	}
 	text, negative := strings.CutPrefix(text, "-")
-	if m := isoDuration.FindStringSubmatch(text); m != nil {
+	if m := isoDuration().FindStringSubmatch(text); m != nil {
 		text = strings.Join(m[1:], "")
 	}
 	var sum float64
 	for first := true; first || text != ""; first = false {
-		term := durationTerm.FindString(text)
+		term := durationTerm().FindString(text)
 		number, factor, ok := splitUnit(term, durationUnits)
 		if !ok {
 			return 0, errDuration

@@ -3,9 +3,10 @@ package quantity
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"odradek/internal/input/lazyregexp"
 )
 
 // All prefixes are powers of 1024.
@@ -19,7 +20,7 @@ var sizeUnits = []unit{
 }
 
 // Network speeds are written as Mb/s for megabits. Sizes on disk are never counted in bits.
-var bitSymbol = regexp.MustCompile(`^([\d.]+(?:[eE][+-]?\d+)?)([KMGTP]i?)b(?:/[sS])?$`)
+var bitSymbol = lazyregexp.New(`^([\d.]+(?:[eE][+-]?\d+)?)([KMGTP]i?)b(?:/[sS])?$`)
 
 // ParseSize parses a whole number of bytes, such as 4096, 512MB or 1Gi. The result can be negative.
 func ParseSize(text string) (int64, error) {
@@ -36,7 +37,7 @@ func ParseSize(text string) (int64, error) {
 
 // CheckRate returns an error with both meanings if a rate has an ambiguous unit.
 func CheckRate(text string) error {
-	m := bitSymbol.FindStringSubmatch(withoutSpaces(unquoted(text)))
+	m := bitSymbol().FindStringSubmatch(withoutSpaces(unquoted(text)))
 	if m == nil {
 		return nil
 	}

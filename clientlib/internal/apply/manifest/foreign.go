@@ -1,15 +1,15 @@
 package manifest
 
 import (
-	"regexp"
 	"slices"
 
 	"odradek/core/config"
+	"odradek/internal/input/lazyregexp"
 )
 
 var (
 	// The core API group of Kubernetes has no name.
-	groupVersion = regexp.MustCompile(`^(?:([a-z0-9.-]+)/)?v\d+(?:(?:alpha|beta)\d+)?$`)
+	groupVersion = lazyregexp.New(`^(?:([a-z0-9.-]+)/)?v\d+(?:(?:alpha|beta)\d+)?$`)
 	// managedKinds define resources that --prune can delete, or contain such definitions.
 	managedKinds = append([]string{"KafkaTopic", "KafkaUser", "KafkaTopicList", "KafkaUserList", "List"},
 		nativeKinds...)
@@ -18,7 +18,7 @@ var (
 // isForeign reports whether a document belongs to another program. A document that could be a misspelled topic, user,
 // ACL or quota is not foreign, because skipping it would prune its resource.
 func isForeign(kind, version string) bool {
-	m := groupVersion.FindStringSubmatch(version)
+	m := groupVersion().FindStringSubmatch(version)
 	if m == nil {
 		return false
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v4/plugin/loaderlimits"
 
 	"odradek/clientlib/internal/apply/plan"
+	"odradek/internal/input/lazyregexp"
 )
 
 // The limits of the input. docs/operations/apply.md lists them.
@@ -152,12 +152,12 @@ func oversizedDocument(text string) int {
 var errTooDeep = fmt.Errorf("the document is nested more than %d levels deep", maxDepth)
 
 // quotedInput matches the parts of the library's messages that repeat input, such as a password.
-var quotedInput = regexp.MustCompile("(?s)(anchor|found character|construct \\S+) ['`].*['`]")
+var quotedInput = lazyregexp.New("(?s)(anchor|found character|construct \\S+) ['`].*['`]")
 
 func (r *reader) syntaxError(err error) {
 	at, message := &yaml.Node{Line: 1}, "the file cannot be parsed"
 	if load := (*yaml.LoadError)(nil); errors.As(err, &load) {
-		at.Line, message = max(load.Mark.Line, 1), quotedInput.ReplaceAllString(load.Message, "$1")
+		at.Line, message = max(load.Mark.Line, 1), quotedInput().ReplaceAllString(load.Message, "$1")
 		if start := load.ContextMark.Line; start > 0 && start != at.Line {
 			message += fmt.Sprintf(" (%s that starts at line %d)", load.ContextMsg, start)
 		}

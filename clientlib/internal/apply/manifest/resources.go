@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"odradek/core/access"
 	"odradek/core/config"
 	"odradek/core/quota"
+	"odradek/internal/input/lazyregexp"
 )
 
 // This file validates and adds resources, whichever format they are written in.
@@ -75,18 +75,18 @@ func (r *reader) configValue(key string, n *yaml.Node) string {
 }
 
 var (
-	groupedDigits = regexp.MustCompile(`^-?\d+(_\d+)+$`)
-	realNumber    = regexp.MustCompile(`^-?\d+(\.\d*|(\.\d*)?[eE][+-]?\d+)$`)
+	groupedDigits = lazyregexp.New(`^-?\d+(_\d+)+$`)
+	realNumber    = lazyregexp.New(`^-?\d+(\.\d*|(\.\d*)?[eE][+-]?\d+)$`)
 )
 
 // wholeNumber converts 604_800_000, and 6.048e+08 as Helm renders it, to 604800000. It returns any
 // other text unchanged.
 func wholeNumber(text string) string {
-	if groupedDigits.MatchString(text) {
+	if groupedDigits().MatchString(text) {
 		return strings.ReplaceAll(text, "_", "")
 	}
 	n, err := strconv.ParseFloat(text, 64)
-	if err == nil && realNumber.MatchString(text) && n == math.Trunc(n) && math.Abs(n) < 1<<53 {
+	if err == nil && realNumber().MatchString(text) && n == math.Trunc(n) && math.Abs(n) < 1<<53 {
 		return strconv.FormatInt(int64(n), 10)
 	}
 	return text

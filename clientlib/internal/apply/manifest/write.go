@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 
@@ -13,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"odradek/clientlib/internal/apply/plan"
+	"odradek/internal/input/lazyregexp"
 )
 
 // document has the fields of all kinds in Odradek's own format.
@@ -66,13 +66,13 @@ func JSON(state plan.State) ([]byte, error) {
 		Kind  string      `json:"kind"`
 		Items []*document `json:"items"`
 	}{"List", documents(state)})
-	return notInYAML.ReplaceAllFunc(out.Bytes(), func(char []byte) []byte {
+	return notInYAML().ReplaceAllFunc(out.Bytes(), func(char []byte) []byte {
 		return fmt.Appendf(nil, `\u%04x`, bytes.Runes(char)[0])
 	}), err
 }
 
 // notInYAML matches the characters that JSON allows in a string, but YAML only as an escape.
-var notInYAML = regexp.MustCompile(`[\x{7f}-\x{9f}\x{feff}\x{fffe}\x{ffff}]`)
+var notInYAML = lazyregexp.New(`[\x{7f}-\x{9f}\x{feff}\x{fffe}\x{ffff}]`)
 
 func documents(state plan.State) []*document {
 	list := []*document{}
