@@ -15,7 +15,7 @@ const (
 type GroupSources struct {
 	Claim         string // a name or a path; empty if tokens carry no groups
 	ClaimRequired bool
-	Delimiter     string // comma, space or none
+	Delimiter     string // comma, space or none; empty if the operator has not chosen one
 	Attribute     string // ou or o; empty if certificates carry no groups
 }
 
@@ -26,10 +26,11 @@ var groupSourceKeys = []Key{
 	{Name: GroupsRequiredKey, Type: Bool, Default: "true", Internal: true,
 		Doc: "Whether the node rejects an OAuth token without the claim that authorizer.groups.claim names. If " +
 			"false, such a token has no groups. Super users never need the claim."},
-	{Name: GroupsDelimiterKey, Type: String, Default: "comma", Valid: []string{"comma", "space", "none"},
-		AnyCase: true, Internal: true,
+	{Name: GroupsDelimiterKey, Type: String, Valid: []string{"", "comma", "space", "none"}, AnyCase: true,
+		Internal: true,
 		Doc: "Delimiter between the groups if the claim that authorizer.groups.claim names is a string instead of a " +
-			"list. With none, the string is one group."},
+			"list. With none, the string is one group. If empty, the node rejects a string that contains a comma or " +
+			"a space."},
 	{Name: GroupsAttributeKey, Type: String, Valid: []string{"", "ou", "o"}, AnyCase: true, Internal: true,
 		Doc: "Attribute of a client certificate's subject whose values are the client's groups for ACLs: OU or O. If " +
 			"empty, certificates carry no groups."},

@@ -103,7 +103,7 @@ func (g *GroupReader) claimed(claims map[string]any) (names []string, err error)
 	case nil:
 		return nil, g.missing()
 	case string:
-		return g.split(value), nil
+		return g.split(strings.TrimSpace(value))
 	case []any:
 		for _, item := range value {
 			name, ok := item.(string)
@@ -136,14 +136,23 @@ func (g *GroupReader) missing() error {
 		config.GroupsRequiredKey + "=false")
 }
 
-func (g *GroupReader) split(text string) []string {
-	switch g.config.Delimiter {
-	case "comma":
-		return strings.Split(text, ",")
-	case "space":
-		return strings.Fields(text)
+// split does not guess a delimiter. Many providers send a string for a user with one group, whose name may contain
+// commas or spaces, and others join all groups into a string. The wrong reading would skip a DENY.
+func (g *GroupReader) split(text string) ([]string, error) {
+	switch delimiter := g.config.Delimiter; {
+	case delimiter == "none":
+	case strings.HasPrefix(text, "[") && strings.HasSuffix(text, "]"):
+		return nil, errors.New("the value is a list inside a string; configure the identity provider to send a JSON " +
+			"array, or set " + config.GroupsDelimiterKey + "=none if the brackets are part of one name")
+	case delimiter == "comma":
+		return strings.Split(text, ","), nil
+	case delimiter == "space":
+		return strings.Fields(text), nil
+	case strings.ContainsAny(text, ", "):
+		return nil, errors.New("the value is a string with a comma or a space, and may be one group or several; set " +
+			config.GroupsDelimiterKey + " to none, comma or space")
 	}
-	return []string{text}
+	return []string{text}, nil
 }
 
 // FromCertificate returns the groups of a verified certificate, given the values of its subject's OU and O attributes.
