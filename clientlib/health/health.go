@@ -127,6 +127,7 @@ type State struct {
 	truncated map[int32]evidence.Truncations // by broker
 	unapplied []*Trouble                     // by position in Cluster.Brokers; nil if all is applied
 	shares    []clientlib.ShareDetail        // sorted by group
+	groupDeny trouble.GroupDenyGaps
 }
 
 // Assess says what is wrong.
@@ -137,6 +138,7 @@ func (s *State) Assess() *Report {
 	a.directories()
 	a.truncations()
 	a.dynamicConfigs()
+	a.report.Troubles = append(a.report.Troubles, s.groupDeny.Troubles()...)
 	a.permissions()
 	a.partitions()
 	a.followers()

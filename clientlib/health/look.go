@@ -144,6 +144,7 @@ func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
 	s.unapplied = make([]*Trouble, len(s.Cluster.Brokers))
 	var asking sync.WaitGroup
 	var throttled atomic.Bool
+	var merging sync.Mutex
 	for i := range s.Cluster.Brokers {
 		asking.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, l.Patience)
@@ -152,6 +153,9 @@ func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
 			if dirs[i], resp, errs[i] = l.dirsOf(ctx, s.Cluster.Brokers[i].ID); errs[i] == nil {
 				truncated[i] = evidence.TruncationsIn(resp)
 				s.unapplied[i] = trouble.ConfigFailureIn(resp, s.Cluster.Brokers[i].ID)
+				merging.Lock()
+				s.groupDeny.Merge(resp)
+				merging.Unlock()
 			}
 			if errs[i] == nil && (&moves.Mover{Admin: l.Client.Admin()}).HasThrottle(ctx, s.Cluster.Brokers[i].ID) {
 				throttled.Store(true)

@@ -190,4 +190,9 @@ func TestOutsideGroupDenyBesideKafka(t *testing.T) {
 		_, _ = kadm.NewClient(client(t, &node{address: addresses[0]})).CreateACLs(t.Context(), deny)
 		return strings.Contains(ours.Said(), "group-deny-not-enforced")
 	})
+	for _, address := range addresses {
+		if out := odradek(address, "cluster health"); !strings.Contains(out, "broker 1 ignores the cluster's DENY") {
+			t.Errorf("cluster health through %s: %s", address, out)
+		}
+	}
 }

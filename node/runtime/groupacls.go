@@ -7,7 +7,9 @@ import (
 	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/request"
 	"odradek/core/security"
+	"odradek/node/runtime/trouble"
 )
 
 // GroupReader returns the reader of the groups in tokens and certificates, which may be nil.
@@ -46,4 +48,43 @@ func (g *guard) explainRejection(img *image.Image, response kmsg.Response) {
 		access.ReliesOnGroupDeny(img) {
 		g.log.Warn("group-deny-requires-support")
 	}
+}
+
+// reportGroupDeny extends after, which may be nil, to report the gaps in DENY ACLs for groups to odradek cluster
+// health. Only a client that may describe the cluster learns of them, because they show where to escape a DENY.
+func (n *Node) reportGroupDeny(req *kmsg.DescribeLogDirsRequest, after request.After) request.After {
+	if n.guard.rights == nil {
+		return after
+	}
+	_, asked := api.Tagged(&req.UnknownTags, access.GroupsTag)
+	gaps := groupDenyGaps(n.Image())
+	return func(body kmsg.Response) {
+		if after != nil {
+			after(body)
+		}
+		if resp := body.(*kmsg.DescribeLogDirsResponse); resp.ErrorCode == 0 && len(resp.Dirs) > 0 { // authorized
+			gaps.AddTo(resp, asked)
+		}
+	}
+}
+
+func groupDenyGaps(img *image.Image) (gaps trouble.GroupDenyGaps) {
+	anySource := false
+	for b := range img.Brokers() {
+		switch {
+		case !image.Offers(b.Features, access.GroupACLsFeature):
+			gaps.Ignoring = append(gaps.Ignoring, int32(b.ID))
+		case !image.Offers(b.Features, access.CredentialGroupsFeature):
+			gaps.Sourceless = append(gaps.Sourceless, int32(b.ID))
+		default:
+			anySource = true
+		}
+	}
+	if !anySource {
+		gaps.Sourceless = nil
+	}
+	if len(gaps.Ignoring)+len(gaps.Sourceless) == 0 || !access.ReliesOnGroupDeny(img) {
+		return trouble.GroupDenyGaps{}
+	}
+	return gaps
 }

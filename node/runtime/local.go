@@ -30,7 +30,7 @@ func (n *Node) serveLocally(r *contract.Request, from wire.Client) (kmsg.Respons
 	case *kmsg.AlterConfigsRequest:
 		return n.alter(req)
 	case *kmsg.DescribeLogDirsRequest:
-		return nil, n.describeLogDirs()
+		return nil, n.reportGroupDeny(req, n.describeLogDirs())
 	}
 	return n.telemetry.Serve(n.Image(), r, from)
 }
