@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/clientlib/proto"
 	"odradek/core/access"
+	"odradek/core/api"
 	"odradek/core/errcode"
 	"odradek/core/image"
 )
@@ -42,4 +45,21 @@ func (a *Admin) CheckGroupDeny(ctx context.Context, acls ...ACL) error {
 		}
 	}
 	return nil
+}
+
+// EnforcesGroups reports whether a broker applies ACLs for groups. Apache Kafka and earlier releases only store them.
+// The request requires DESCRIBE permission on the cluster.
+func (a *Admin) EnforcesGroups(ctx context.Context, broker int32) (bool, error) {
+	req := kmsg.NewPtrDescribeLogDirsRequest()
+	req.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would list all replicas
+	req.UnknownTags.Set(access.GroupsTag, nil)
+	resp, from, err := ask[*kmsg.DescribeLogDirsResponse](ctx, a, req, proto.Broker(broker), nil)
+	if err == nil {
+		err = refusal("DescribeLogDirs", "", -1, from, resp.ErrorCode, nil)
+	}
+	if err != nil {
+		return false, err
+	}
+	_, enforces := api.Tagged(&resp.UnknownTags, access.GroupsTag)
+	return enforces, nil
 }

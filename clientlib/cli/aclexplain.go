@@ -69,6 +69,8 @@ func (s *session) explainRequest(ctx context.Context, r aclcheck.Request) error 
 		return usagef("invalid --member-of: %v", err)
 	}
 	switch reads := checker.CredentialGroups(); {
+	case checker.GroupsIgnored && (checker.HasGroupACLs() || len(r.Groups) > 0):
+		s.say("odradek: %s", groupsIgnored)
 	case reads && len(r.Groups) == 0 && !r.DelegationToken && r.Principal.Type == "User":
 		s.say("odradek: this result omits the groups of the user's token or certificate; name them with --member-of")
 	case !reads && len(r.Groups) > 0:

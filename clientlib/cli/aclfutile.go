@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,18 +17,14 @@ import (
 // them. Who may not see the ACLs is told nothing.
 func (s *session) tellFutile(ctx context.Context, acls []clientlib.ACL) {
 	checker, err := aclcheck.Load(ctx, s.admin())
-	if err != nil {
-		return
-	}
 	told := map[string]bool{}
 	for _, a := range acls {
 		kind, name, _ := strings.Cut(a.Principal, ":")
-		if kind == access.GroupType && !checker.CredentialGroups() && !checker.HasMembers(name) && !told[a.Principal] {
-			told[a.Principal] = true
-			s.say("odradek: %s has no members yet: add them with odradek user groups add, or set %s or %s", a.Principal,
-				config.GroupsClaimKey, config.GroupsAttributeKey)
+		if text := groupWarning(kind, name, checker); text != "" && !told[text] {
+			told[text] = true
+			s.say("odradek: %s", text)
 		}
-		if name == "*" || a.Name == "*" { // others are meant by it, too
+		if err != nil || name == "*" || a.Name == "*" { // others are meant by it, too
 			continue
 		}
 		d, _ := checker.Check(aclcheck.Request{Principal: access.Principal{Type: kind, Name: name}, // cannot fail
@@ -48,4 +45,27 @@ func (s *session) tellFutile(ctx context.Context, acls []clientlib.ACL) {
 			s.say("odradek: %s", text)
 		}
 	}
+}
+
+// groupWarning returns why an ACL's principal may not match the intended group, or "". The checker may be nil.
+func groupWarning(kind, name string, checker *aclcheck.Checker) string {
+	who := kind + ":" + name
+	switch invalid := access.CheckGroupName(name); {
+	case kind == "User" && strings.HasPrefix(strings.ToLower(name), "group:"):
+		return who + " is a user: for a group, write Group:NAME"
+	case kind != access.GroupType:
+	case checker != nil && checker.GroupsIgnored:
+		return groupsIgnored
+	case invalid != nil:
+		return fmt.Sprintf("the ACL matches no group: %v", invalid)
+	case checker != nil && checker.HasMembers(name):
+	case name != "*" && strings.Contains(name, "*"):
+		return who + " is not a wildcard, and matches only a group with exactly this name: name each group"
+	case strings.Contains(name, ",") && !strings.Contains(name, "="):
+		return who + " is one group: for several groups, repeat --allow or --deny"
+	case checker != nil && !checker.CredentialGroups():
+		return fmt.Sprintf("%s has no members yet: add them with odradek user groups add, or set %s or %s", who,
+			config.GroupsClaimKey, config.GroupsAttributeKey)
+	}
+	return ""
 }

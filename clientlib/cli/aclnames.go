@@ -50,11 +50,6 @@ func principals(flag string, names []string) (out []string, err error) {
 		case kind != "User" && kind != "Group":
 			return nil, usagef("--%s %s has an unknown principal type: for a user with this name, write User:%s", flag,
 				name, name)
-		case kind == access.GroupType && access.CheckGroupName(rest) != nil:
-			return nil, usagef("--%s %s matches no group: %v", flag, name, access.CheckGroupName(rest))
-		case kind == "User" && strings.HasPrefix(strings.ToLower(name), "group:"):
-			return nil, usagef("--%s %s names a user: for a group, write Group:NAME; for a user with this name, write "+
-				"User:%s", flag, name, name)
 		case kind == "User" && strings.Contains(rest, ",") && !strings.Contains(rest, "=") &&
 			!strings.HasPrefix(name, "User:"):
 			return nil, usagef("--%s %s contains a comma: for several users, write --%s %s; for one user with this "+

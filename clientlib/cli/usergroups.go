@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/aclcheck"
 	"odradek/core/access"
 )
 
@@ -32,6 +33,9 @@ func userGroupsAdd() *cobra.Command {
 		}
 		if err != nil {
 			return err
+		}
+		if _, ignored, _ := aclcheck.FindGroupSupport(ctx, s.admin()); ignored { // the change has succeeded anyway
+			s.say("odradek: %s", groupsIgnored)
 		}
 		return s.showUserGroups(map[string][]string{user: groups})
 	})
@@ -118,6 +122,9 @@ func groupNames(given []string) (groups []string, err error) {
 }
 
 const groupPrefix = access.GroupType + ":"
+
+const groupsIgnored = "the brokers ignore ACLs for groups, including DENY ACLs, because they run Apache Kafka or an " +
+	"earlier release: upgrade them, or create the ACLs for each user"
 
 // checkGroupList rejects a list of groups in one argument. An LDAP name also has commas.
 func checkGroupList(typed string) error {

@@ -4,6 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib"
 	"odradek/core/config"
 	"odradek/internal/testcerts"
 )
@@ -40,7 +43,7 @@ func TestACLsForGroups(t *testing.T) {
 		{"admin", "acl add --allow sam --operation alter_configs,describe,create --cluster", 0, "", ""},
 		{"sam", "user groups add sam eng", exitAuth, "CLUSTER_AUTHORIZATION_FAILED", ""},
 		{"sam", "config alter --brokers authorizer.groups.certificate.attribute=O", exitFailed, "dynamic", ""},
-		{"admin", "user groups add User:sam Group:eng", 0, "sam\teng\n", ""},
+		{"admin", "user groups add User:sam Group:eng", 0, "sam\teng\n", "ignore"},
 		{"sam", "produce orders", 0, "", ""},
 		{"admin", "acl list", 0, "Group:eng", "Member:"},
 		{"admin", "acl explain sam write topic:orders", 0, "allowed\tALLOW LITERAL orders for Group:eng (a stored", ""},
@@ -70,5 +73,64 @@ func TestACLsForGroups(t *testing.T) {
 			c.not != "" && strings.Contains(out, c.not) {
 			t.Errorf("%s: %s: exit code %d\n%s", c.who, c.line, r.code, out)
 		}
+	}
+}
+
+// withoutGroupSupport responds as Apache Kafka or an earlier release does. It stores that sam is in the group eng,
+// which may read the topic t.
+func withoutGroupSupport(at string) answers {
+	known := well(at)
+	known[29] = func(req kmsg.Request) kmsg.Response {
+		resp := req.ResponseKind().(*kmsg.DescribeACLsResponse)
+		rule := clientlib.ACL{Principal: "Group:eng", Host: "*", Operation: kmsg.ACLOperationRead, Name: "t",
+			Permission: kmsg.ACLPermissionTypeAllow, Type: kmsg.ACLResourceTypeTopic,
+			Pattern: kmsg.ACLResourcePatternTypeLiteral}
+		for _, a := range []clientlib.ACL{rule, clientlib.MembershipACL("sam", "eng")} {
+			resp.Resources = append(resp.Resources, kmsg.DescribeACLsResponseResource{ResourceType: a.Type,
+				ResourceName: a.Name, ResourcePatternType: a.Pattern, ACLs: []kmsg.DescribeACLsResponseResourceACL{
+					{Principal: a.Principal, Host: a.Host, Operation: a.Operation, PermissionType: a.Permission}}})
+		}
+		return resp
+	}
+	known[30] = func(req kmsg.Request) kmsg.Response {
+		resp := req.ResponseKind().(*kmsg.CreateACLsResponse)
+		resp.Results = make([]kmsg.CreateACLsResponseResult, len(req.(*kmsg.CreateACLsRequest).Creations))
+		return resp
+	}
+	known[32] = func(req kmsg.Request) kmsg.Response {
+		resp, asked := req.ResponseKind().(*kmsg.DescribeConfigsResponse), req.(*kmsg.DescribeConfigsRequest)
+		resp.Resources = []kmsg.DescribeConfigsResponseResource{{ResourceType: asked.Resources[0].ResourceType,
+			ResourceName: asked.Resources[0].ResourceName}}
+		return resp
+	}
+	return known
+}
+
+func TestCommandsReportBrokersThatIgnoreGroups(t *testing.T) {
+	const ignored = "the brokers ignore ACLs for groups"
+	walk(t, []typed{
+		{"acl explain sam read topic:t", 0, "denied", "allowed"},
+		{"acl explain sam read topic:t", 0, ignored, ""},
+		{"acl add --deny Group:temps --operation read --topic t", 0, ignored, "user groups add"},
+		{"acl add --deny tim --operation read --topic t", 0, "User:tim", ignored},
+		{"user groups add tim temps", 0, ignored, ""},
+	}, "--bootstrap", broken(t, withoutGroupSupport))
+}
+
+func TestHealthNamesBrokersThatIgnoreGroupDeny(t *testing.T) {
+	const ignoring, sourceless = 10_085, 10_086 // the tagged fields, which other releases also read
+	for tag, want := range map[uint32]typed{
+		ignoring:   {"cluster health", exitUnhealthy, "broker 7 ignores the cluster's DENY ACLs for groups", ""},
+		sourceless: {"cluster health", 0, "broker 7 reads no groups from tokens or certificates", ""},
+	} {
+		walk(t, []typed{want}, "--bootstrap", broken(t, func(at string) answers {
+			known := well(at)
+			known[35] = func(req kmsg.Request) kmsg.Response {
+				resp := req.ResponseKind().(*kmsg.DescribeLogDirsResponse)
+				resp.UnknownTags.Set(tag, []byte{0, 0, 0, 7})
+				return resp
+			}
+			return known
+		}))
 	}
 }

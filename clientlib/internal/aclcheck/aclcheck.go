@@ -37,14 +37,18 @@ type Decision struct {
 
 // Checker holds the ACLs and stored groups of a cluster at one time. It is safe for concurrent use.
 type Checker struct {
+	GroupsIgnored bool // no broker enforces ACLs for groups, so Load has left out the stored groups
+
 	rules     *access.Rules
 	populated map[string]bool // the groups that have stored members
+	groupACLs bool
 }
 
 // New returns a Checker for the result of Admin.ACLs, which includes the stored groups.
 func New(acls []clientlib.ACL, settings *access.Settings) (*Checker, error) {
-	d, populated := image.Empty().Draft(), map[string]bool{}
+	d, populated, groupACLs := image.Empty().Draft(), map[string]bool{}, false
 	for i, a := range acls {
+		groupACLs = groupACLs || strings.HasPrefix(a.Principal, access.GroupType+":")
 		if _, group, ok := a.Membership(); ok {
 			populated[group], populated["*"] = true, true
 		}
@@ -59,8 +63,11 @@ func New(acls []clientlib.ACL, settings *access.Settings) (*Checker, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Checker{access.NewRules(settings, img, true), populated}, nil
+	return &Checker{rules: access.NewRules(settings, img, true), populated: populated, groupACLs: groupACLs}, nil
 }
+
+// HasGroupACLs reports whether any ACL names a group.
+func (c *Checker) HasGroupACLs() bool { return c.groupACLs }
 
 // StoredGroups returns the stored groups of a principal.
 func (c *Checker) StoredGroups(who access.Principal) []string { return c.rules.StoredGroups(who) }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"odradek/clientlib"
 	"odradek/core/access"
@@ -17,22 +18,51 @@ func Load(ctx context.Context, admin *clientlib.Admin) (*Checker, error) {
 	if err != nil {
 		return nil, err
 	}
-	settings, err := loadSettings(ctx, admin)
+	broker, ignored, err := FindGroupSupport(ctx, admin)
 	if err != nil {
 		return nil, err
 	}
-	return New(acls, settings)
+	settings, err := loadSettings(ctx, admin, broker)
+	if err != nil {
+		return nil, err
+	}
+	if ignored {
+		acls = slices.DeleteFunc(acls, func(a clientlib.ACL) bool {
+			_, _, isMembership := a.Membership()
+			return isMembership
+		})
+	}
+	c, err := New(acls, settings)
+	if err == nil {
+		c.GroupsIgnored = ignored
+	}
+	return c, err
 }
 
-func loadSettings(ctx context.Context, admin *clientlib.Admin) (*access.Settings, error) {
+// FindGroupSupport returns a broker that enforces ACLs for groups, or else any broker. ignored reports that every
+// broker is known to ignore them.
+func FindGroupSupport(ctx context.Context, admin *clientlib.Admin) (broker int32, ignored bool, err error) {
 	cluster, err := admin.Cluster(ctx)
 	if err != nil {
-		return nil, err
+		return 0, false, err
 	}
 	if len(cluster.Brokers) == 0 {
-		return nil, errors.New("cannot read super.users, because no broker is online; try again later")
+		return 0, false, errors.New("cannot read the authorizer's properties, because no broker is online; try again " +
+			"later")
 	}
-	configs, err := admin.Configs(ctx, clientlib.BrokerResource(cluster.Brokers[0].ID), "super.users",
+	ignored = true
+	for _, b := range cluster.Brokers {
+		enforces, err := admin.EnforcesGroups(ctx, b.ID)
+		if enforces {
+			return b.ID, false, nil
+		}
+		ignored = ignored && err == nil
+	}
+	return cluster.Brokers[0].ID, ignored, nil
+}
+
+func loadSettings(ctx context.Context, admin *clientlib.Admin, broker int32) (*access.Settings, error) {
+	configs, err := admin.Configs(ctx, clientlib.BrokerResource(broker), "super.users",
 		"allow.everyone.if.no.acl.found", config.GroupsClaimKey, config.GroupsAttributeKey)
 	if err != nil {
 		return nil, err
