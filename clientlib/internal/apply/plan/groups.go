@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -58,4 +59,42 @@ func (p *planner) inSafeOrder(action Action, acls map[ACL]bool) []ACL {
 		return cmp.Compare(rank(a), rank(b))
 	})
 	return sorted
+}
+
+// isOwnGroup reports whether a principal is a stored group of the applying user, now or after the plan. A user whose
+// name is known has authenticated without a token or certificate, and so has no other groups.
+func (p *planner) isOwnGroup(principal string) bool {
+	name, isGroup := strings.CutPrefix(principal, access.GroupType+":")
+	if own := MembershipACL(p.Self, name); !isGroup || name != "*" {
+		return isGroup && (p.actual.ACLs[own] || p.desired.ACLs[own])
+	}
+	for _, all := range []map[ACL]bool{p.actual.ACLs, p.desired.ACLs} {
+		for a := range all { // any order: one is enough
+			if user, _, ok := a.Membership(); ok && user == p.Self {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// undeclaredDeniedGroups returns a test for the principals of groups that keep a DENY after the plan, while the files
+// list none of their members. Such files do not manage the members, and pruning those would grant access.
+func (p *planner) undeclaredDeniedGroups() func(principal string) bool {
+	denied, declared := map[string]bool{}, map[string]bool{}
+	for a := range p.actual.ACLs { // any order: fills a set
+		if a.Permission == kmsg.ACLPermissionTypeDeny && !p.Prune.HasACL(a) {
+			denied[a.Principal] = true
+		}
+	}
+	for a := range p.desired.ACLs { // any order: fills sets
+		if _, _, ok := a.Membership(); ok {
+			declared[a.Name] = true
+		} else if a.Permission == kmsg.ACLPermissionTypeDeny {
+			denied[a.Principal] = true
+		}
+	}
+	return func(principal string) bool {
+		return !declared[principal] && (denied[principal] || denied[access.GroupType+":*"])
+	}
 }

@@ -179,8 +179,7 @@ func (p *planner) createACLs() {
 func (p *planner) controlsOwnAccess(a ACL) bool {
 	return a.Type == kmsg.ACLResourceTypeCluster &&
 		(a.Operation == kmsg.ACLOperationAlter || a.Operation == kmsg.ACLOperationAll) &&
-		(p.Self == "" || a.Principal == "User:*" || a.Principal == "User:"+p.Self ||
-			strings.HasPrefix(a.Principal, "Group:"))
+		(p.Self == "" || a.Principal == "User:*" || a.Principal == "User:"+p.Self || p.isOwnGroup(a.Principal))
 }
 
 func (p *planner) pruneACLs() {
@@ -188,7 +187,7 @@ func (p *planner) pruneACLs() {
 	for a := range p.desired.ACLs { // any order: fills a set
 		declared[a.owner()] = true
 	}
-	extra := maps.Clone(p.actual.ACLs)
+	extra, liftsDeny := maps.Clone(p.actual.ACLs), p.undeclaredDeniedGroups()
 	maps.DeleteFunc(extra, func(a ACL, _ bool) bool { return p.desired.ACLs[a] })
 	for _, a := range p.inSafeOrder(Delete, extra) {
 		id, allows := ID{KindACL, a.String()}, a.Permission == kmsg.ACLPermissionTypeAllow
@@ -202,6 +201,9 @@ func (p *planner) pruneACLs() {
 			}
 		case isMembership && member == p.Self:
 			p.warn(id, "not pruned, because your own access may depend on it; use odradek user groups remove")
+		case isMembership && liftsDeny(a.Name):
+			p.warn(id, "not pruned, because that would lift a DENY, and the files list no member of the group; list "+
+				"the members in a UserGroup, or use odradek user groups remove")
 		case allows && (p.Self != "" && a.Principal == "User:"+p.Self || p.controlsOwnAccess(a)):
 			p.warn(id, "not pruned, because your own access may depend on it; use odradek acl delete")
 		default:
