@@ -168,6 +168,7 @@ func (b *builder) addSecurity() {
 			b.Settings = append(b.Settings, r)
 		}
 	}
+	b.arrangeACLs()
 }
 
 func (b *builder) addSettings() {
@@ -176,6 +177,7 @@ func (b *builder) addSettings() {
 			b.Settings = append(b.Settings, r)
 		}
 	}
+	b.arrangeACLs()
 	if _, ok := b.catalog.Topic(config.ShareStateTopic); ok {
 		b.warn("the progress of share groups is not restored: set their start offsets with odradek group reset-offsets")
 	}
