@@ -84,10 +84,29 @@ func (c *Checker) Check(r Request) (d Decision, err error) {
 	}
 	for _, r.Operation = range operations {
 		if d = c.decide(s, &r); !d.Allowed {
+			d = c.orOnCluster(s, r, d)
+		}
+		if !d.Allowed {
 			break
 		}
 	}
 	return d, nil
+}
+
+// orOnCluster replaces a denial if the user may create or delete topics through the same operation on the cluster.
+// Odradek and Apache Kafka then ignore the topic's ACLs, including a DENY.
+func (c *Checker) orOnCluster(s *access.Subject, r Request, denial Decision) Decision {
+	if r.Type != kmsg.ACLResourceTypeTopic ||
+		r.Operation != kmsg.ACLOperationCreate && r.Operation != kmsg.ACLOperationDelete {
+		return denial
+	}
+	r.Type, r.Name = kmsg.ACLResourceTypeCluster, access.ClusterName
+	d := c.decide(s, &r)
+	if !d.Allowed {
+		return denial
+	}
+	d.Reason = r.Operation.String() + " on the cluster covers every topic: " + d.Reason
+	return d
 }
 
 func (c *Checker) decide(s *access.Subject, r *Request) Decision {

@@ -4,11 +4,29 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"odradek/clientlib"
 	"odradek/core/access"
 	"odradek/core/config"
+	"odradek/core/errcode"
 )
+
+const (
+	superUsersKey = "super.users"
+	everyoneKey   = "allow.everyone.if.no.acl.found"
+
+	// nextBrokerAfter is how long LoadAuthorizer waits for a broker before it also asks the next one.
+	nextBrokerAfter = 300 * time.Millisecond
+)
+
+// Authorizer has a broker's authorizer properties.
+type Authorizer struct {
+	access.Settings
+
+	// Apache Kafka reports that super.users or allow.everyone.if.no.acl.found is set, but not its value.
+	SuperUsersUnknown, EveryoneUnknown bool
+}
 
 // Load reads the ACLs, the stored groups and a broker's authorizer properties. It requires DESCRIBE and
 // DESCRIBE_CONFIGS permission on the cluster.
@@ -17,36 +35,77 @@ func Load(ctx context.Context, admin *clientlib.Admin) (*Checker, error) {
 	if err != nil {
 		return nil, err
 	}
-	settings, err := loadSettings(ctx, admin)
+	authorizer, err := LoadAuthorizer(ctx, admin)
 	if err != nil {
 		return nil, err
 	}
-	return New(acls, settings)
+	return New(acls, &authorizer.Settings)
 }
 
-func loadSettings(ctx context.Context, admin *clientlib.Admin) (*access.Settings, error) {
+// LoadAuthorizer reads the properties of the first broker that responds. It requires DESCRIBE_CONFIGS permission on the
+// cluster.
+func LoadAuthorizer(ctx context.Context, admin *clientlib.Admin) (*Authorizer, error) {
 	cluster, err := admin.Cluster(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if len(cluster.Brokers) == 0 {
-		return nil, errors.New("cannot read super.users, because no broker is online; try again later")
-	}
-	configs, err := admin.Configs(ctx, clientlib.BrokerResource(cluster.Brokers[0].ID), "super.users",
-		"allow.everyone.if.no.acl.found", config.GroupsClaimKey, config.GroupsAttributeKey)
+	configs, err := firstResponse(ctx, cluster.Brokers,
+		func(ctx context.Context, broker int32) ([]clientlib.ConfigEntry, error) {
+			return admin.Configs(ctx, clientlib.BrokerResource(broker), superUsersKey, everyoneKey,
+				config.GroupsClaimKey, config.GroupsAttributeKey)
+		})
 	if err != nil {
 		return nil, err
 	}
-	given := map[string]string{} // Apache Kafka returns neither value
+	return authorizerOf(configs)
+}
+
+func authorizerOf(configs []clientlib.ConfigEntry) (*Authorizer, error) {
+	given, hidden := map[string]string{}, map[string]bool{}
 	for _, c := range configs {
 		if c.Value != nil {
 			given[c.Name] = *c.Value
+		} else {
+			hidden[c.Name] = c.Sensitive
 		}
 	}
-	settings, bad := access.ReadSettings(given["super.users"], given["allow.everyone.if.no.acl.found"] == "true")
+	settings, bad := access.ReadSettings(given[superUsersKey], given[everyoneKey] == "true")
 	if bad != "" {
 		return nil, fmt.Errorf("cannot parse the entry %q in the broker's super.users", bad)
 	}
 	settings.CredentialGroups = given[config.GroupsClaimKey] != "" || given[config.GroupsAttributeKey] != ""
-	return settings, nil
+	return &Authorizer{*settings, hidden[superUsersKey], hidden[everyoneKey]}, nil
+}
+
+// firstResponse asks the brokers in turn, because the metadata lists a failed broker until the controller fences it.
+func firstResponse(ctx context.Context, brokers []clientlib.Broker,
+	ask func(context.Context, int32) ([]clientlib.ConfigEntry, error),
+) ([]clientlib.ConfigEntry, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	type response struct {
+		configs []clientlib.ConfigEntry
+		err     error
+	}
+	responses := make(chan response, len(brokers))
+	last := response{err: errors.New("cannot read super.users, because no broker is online; try again later")}
+	for asked, failed := 0, 0; failed < len(brokers); {
+		var next <-chan time.Time
+		if asked < len(brokers) {
+			go func(broker int32) {
+				configs, err := ask(ctx, broker)
+				responses <- response{configs, err}
+			}(brokers[asked].ID)
+			asked, next = asked+1, time.After(nextBrokerAfter)
+		}
+		select {
+		case <-next:
+		case last = <-responses:
+			if last.err == nil || clientlib.Code(last.err) == errcode.ClusterAuthorizationFailed {
+				return last.configs, last.err
+			}
+			failed++
+		}
+	}
+	return nil, last.err
 }
