@@ -66,7 +66,8 @@ func (s *session) download(w http.ResponseWriter, r *http.Request, page *message
 		slices.Reverse(look.found)
 	}
 	name := "records-" + topic.Name
-	if page.Next != "" || page.Missing != nil || silent(topic, parts, look.to).Partitions != nil {
+	unfiltered := page.Filter != "" && page.Decoder.Failure != "" // an undecoded record may have matched
+	if page.Next != "" || page.Missing != nil || unfiltered || silent(topic, parts, look.to).Partitions != nil {
 		name += "-partial"
 	}
 	w.Header().Set("Content-Type", format.contentType)
@@ -85,8 +86,8 @@ func writeCSV(w io.Writer, records []clientlib.Consumed) error {
 		"headers")
 	for i := 0; i < len(records) && err == nil; i++ {
 		r := &records[i]
-		key, keyEncoding := cellOf(r.Key)
-		value, valueEncoding := cellOf(r.Value)
+		key, keyEncoding := columnOf(r.Key)
+		value, valueEncoding := columnOf(r.Value)
 		err = writeRow(w, r.Topic, strconv.Itoa(int(r.Partition)), strconv.FormatInt(r.Offset, 10),
 			r.Timestamp.UTC().Format(commandTime), key, keyEncoding, value, valueEncoding,
 			headersCell(r.Headers))
@@ -104,6 +105,37 @@ func cellOf(b []byte) (text, encoding string) {
 	return base64.StdEncoding.EncodeToString(b), "base64"
 }
 
+// columnOf is cellOf for a key or value, which has a column of its own.
+func columnOf(b []byte) (text, encoding string) {
+	if text, encoding = cellOf(b); hasInnerFormula(text) {
+		return jsonCell(text), "json"
+	}
+	return text, encoding
+}
+
+// hasInnerFormula reports whether a formula follows a semicolon, a tab or a line break. A spreadsheet whose separator
+// is not the comma ignores the quotes around all but the first cell, and starts a new cell there.
+func hasInnerFormula(text string) bool {
+	atStart := false
+	for _, r := range text {
+		switch {
+		case strings.ContainsRune(";\t\r\n", r):
+			atStart = true
+		case atStart && strings.ContainsRune(formulaStarts, r):
+			return true
+		case r != '"' && !blank(r):
+			atStart = false
+		}
+	}
+	return false
+}
+
+// jsonCell returns JSON without semicolons, tabs and line breaks.
+func jsonCell(value any) string {
+	text, _ := json.Marshal(value) // strings cannot fail
+	return strings.ReplaceAll(string(text), ";", `\u003b`)
+}
+
 // headersCell returns a JSON array, because names can repeat.
 func headersCell(headers []clientlib.Header) string {
 	type header struct {
@@ -116,12 +148,11 @@ func headersCell(headers []clientlib.Header) string {
 		list[i].Name = h.Key
 		list[i].Value, list[i].Encoding = cellOf(h.Value)
 	}
-	text, _ := json.Marshal(list) // strings cannot fail
-	return string(text)
+	return jsonCell(list)
 }
 
-// writeRow quotes every cell, which encoding/csv cannot do. A spreadsheet that splits at semicolons would otherwise
-// find the start of a formula inside a cell.
+// writeRow quotes every cell, which encoding/csv cannot do. A spreadsheet that splits at both commas and spaces would
+// otherwise find the start of a formula inside a cell.
 func writeRow(w io.Writer, cells ...string) error {
 	for i, cell := range cells {
 		cells[i] = `"` + strings.ReplaceAll(defuse(cell), `"`, `""`) + `"`
@@ -130,13 +161,15 @@ func writeRow(w io.Writer, cells ...string) error {
 	return err
 }
 
+const formulaStarts = "=+-@＝＋－＠"
+
+func blank(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) }
+
 // defuse puts an apostrophe before a cell that a spreadsheet could evaluate as a formula. It does the same for a cell
 // that starts with an apostrophe, so that removing one always restores the text.
 func defuse(cell string) string {
-	first, _ := utf8.DecodeRuneInString(strings.TrimLeftFunc(cell, func(r rune) bool {
-		return unicode.IsSpace(r) || !unicode.IsPrint(r)
-	}))
-	if strings.ContainsRune("=+-@＝＋－＠'", first) || strings.IndexAny(cell, "\t\r\n") == 0 {
+	first, _ := utf8.DecodeRuneInString(strings.TrimLeftFunc(cell, blank))
+	if strings.ContainsRune(formulaStarts+"'", first) || strings.IndexAny(cell, "\t\r\n") == 0 {
 		return "'" + cell
 	}
 	return cell

@@ -2,6 +2,7 @@ package console
 
 import (
 	"encoding/csv"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"strings"
@@ -60,7 +61,7 @@ func TestJSONLinesKeepEveryByte(t *testing.T) {
 func TestCSVHasNoFormulas(t *testing.T) {
 	for text, want := range map[string]string{"=1+1": "'=1+1", "+1": "'+1", "-1": "'-1", "@A1": "'@A1", "\tx": "'\tx",
 		"\rx": "'\rx", "\nx": "'\nx", " =1": "' =1", "\ufeff=1": "'\ufeff=1", "＝1": "'＝1", "'x": "''x", "\xf8": "'+A==",
-		`a","=1`: `a","=1`, "a;=1": "a;=1", "a\n=1": "a\n=1", "plain": "plain", "": ""} {
+		`a","=1`: `a","=1`, "a;b=1": "a;b=1", "a\nb": "a\nb", "plain": "plain", "": ""} {
 		var out strings.Builder
 		must(t, writeCSV(&out, []clientlib.Consumed{{Topic: "-t", Key: []byte(text), Value: []byte(text),
 			Headers: []clientlib.Header{{Key: text, Value: []byte(text)}}}}))
@@ -81,6 +82,28 @@ func TestEveryClippedCellIsMarked(t *testing.T) {
 		strings.Repeat("\x01", hexBytes): false, strings.Repeat("\x01", hexBytes+1): true, frame + long: true} {
 		if c := preview([]byte(value)); c.Clipped != clipped || c.Bytes != int64(len(value)) {
 			t.Errorf("%q: %+v", value, c)
+		}
+	}
+}
+
+// TestCSVHasNoFormulasWithAnySeparator reads the file as a spreadsheet does whose locale has another list separator.
+func TestCSVHasNoFormulasWithAnySeparator(t *testing.T) {
+	for _, text := range []string{"a;=1;", "a\n=1", "a\t@A1", `a;"=1"`, "a; +1", "a\r-1"} {
+		var out strings.Builder
+		must(t, writeCSV(&out, []clientlib.Consumed{{Topic: "t", Key: []byte(text), Value: []byte(text),
+			Headers: []clientlib.Header{{Key: text, Value: []byte(text)}}}}))
+		for cell := range strings.FieldsFuncSeq(out.String(), func(r rune) bool {
+			return strings.ContainsRune(";\t\r\n", r)
+		}) {
+			if strings.IndexAny(strings.TrimLeft(cell, `" `), "=+-@") == 0 {
+				t.Errorf("%q results in the formula %s", text, cell)
+			}
+		}
+		rows, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()
+		must(t, err)
+		var value string
+		if err := json.Unmarshal([]byte(rows[1][6]), &value); err != nil || value != text || rows[1][7] != "json" {
+			t.Errorf("%q is written as %q", text, rows[1][6:8])
 		}
 	}
 }
