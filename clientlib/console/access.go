@@ -5,16 +5,18 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 
 	"odradek/clientlib"
 	"odradek/clientlib/internal/aclcheck"
 	"odradek/core/access"
-	"odradek/core/errcode"
 )
 
 // groupsMax is the number of groups in a form.
 const groupsMax = 100
+
+const groupPrefix = access.GroupType + ":"
 
 // accessPage answers whether a user may perform an operation, as odradek acl explain does.
 type accessPage struct {
@@ -28,6 +30,8 @@ type accessPage struct {
 	StoredGroups []string
 	MoreGroups   bool // the brokers read groups from tokens or certificates, and the form has none
 	NoAuthorizer bool
+	Unknown      []string // conditions that would turn the denial into a permission, and that the broker hides
+	Kafka        string   // why the result ignores groups, if it does
 }
 
 func (p *accessPage) command() command {
@@ -41,7 +45,7 @@ func (p *accessPage) command() command {
 		c = c.with("--delegation-token")
 	}
 	for _, group := range r.Groups {
-		c = c.with("--member-of", group)
+		c = c.with("--member-of", groupArgument(group))
 	}
 	return c
 }
@@ -61,21 +65,59 @@ func (p *accessPage) decide(r *http.Request, s *session) (err error) {
 	if p.Request, err = parseAccess(p.Form); err != nil {
 		return err
 	}
-	checker, err := aclcheck.Load(r.Context(), s.admin())
-	if p.NoAuthorizer = clientlib.Code(err) == errcode.SecurityDisabled; p.NoAuthorizer {
-		return nil
-	} else if err != nil {
+	acls, enabled, err := s.allACLs(r.Context())
+	if p.NoAuthorizer = !enabled; p.NoAuthorizer || err != nil {
+		return err
+	}
+	authorizer, err := aclcheck.LoadAuthorizer(r.Context(), s.admin())
+	if err != nil {
+		return err
+	}
+	kafka, err := s.admin().HasKafkaBrokers(r.Context())
+	if err != nil {
+		return err
+	}
+	return p.evaluate(acls, authorizer, kafka)
+}
+
+func (p *accessPage) evaluate(acls []clientlib.ACL, authorizer *aclcheck.Authorizer, kafka bool) error {
+	if kafka && slices.ContainsFunc(acls, concernsGroup) {
+		p.Kafka, acls = kafkaIgnoresGroups, withoutGroups(acls)
+	}
+	checker, err := aclcheck.New(acls, &authorizer.Settings)
+	if err != nil {
 		return err
 	}
 	decision, err := checker.Check(p.Request)
 	if err != nil {
 		return wrong("%v", err)
 	}
+	if !decision.Allowed && authorizer.SuperUsersUnknown {
+		p.Unknown = append(p.Unknown, "the user is in super.users")
+	}
+	if !decision.Allowed && authorizer.EveryoneUnknown {
+		open, err := aclcheck.New(acls, &access.Settings{Everyone: true})
+		if err == nil && allows(open, p.Request) {
+			p.Unknown = append(p.Unknown, "allow.everyone.if.no.acl.found is true")
+		}
+	}
 	p.MoreGroups = checker.CredentialGroups() && p.Request.Groups == nil && !p.Request.DelegationToken
 	if p.Decision, p.StoredGroups = &decision, checker.StoredGroups(p.Request.Principal); decision.Rule != nil {
 		p.Rule.Rows = []aclRow{{*decision.Rule}}
 	}
 	return nil
+}
+
+// withoutGroups returns the ACLs as Apache Kafka applies them. An ACL for a group matches no client there, but it still
+// ends allow.everyone.if.no.acl.found for its resource.
+func withoutGroups(acls []clientlib.ACL) []clientlib.ACL {
+	acls = slices.Clone(acls)
+	for i := range acls {
+		if strings.HasPrefix(acls[i].Principal, groupPrefix) {
+			acls[i].Principal = "Ignored" + acls[i].Principal
+		}
+	}
+	return acls
 }
 
 func parseAccess(form url.Values) (r aclcheck.Request, err error) {
@@ -85,7 +127,9 @@ func parseAccess(form url.Values) (r aclcheck.Request, err error) {
 		badUser = wrong("%s is not one user: enter a user name, and list groups in their own field", r.Principal)
 	}
 	r.Groups, badGroups = parseGroups(form.Get("groups"))
-	r.DelegationToken = form.Has("delegated")
+	if r.DelegationToken = form.Has("delegated"); r.DelegationToken && r.Groups != nil {
+		badGroups = wrong("a delegation token carries no groups: clear the groups or the checkbox")
+	}
 	if r.Host = field(form, "host"); r.Host != "" {
 		if _, err := netip.ParseAddr(r.Host); err != nil {
 			badHost = wrong("invalid host %q: expected an IP address such as 10.0.0.7", r.Host)
@@ -103,7 +147,7 @@ func parseAccess(form url.Values) (r aclcheck.Request, err error) {
 // groupNames returns the groups in a field that has one on each line. A name can contain commas.
 func groupNames(text string) (groups []string) {
 	for line := range strings.Lines(text) {
-		if line = strings.TrimPrefix(strings.TrimSpace(line), "Group:"); line != "" {
+		if line = strings.TrimPrefix(strings.TrimSpace(line), groupPrefix); line != "" {
 			groups = append(groups, line)
 		}
 	}
@@ -114,6 +158,12 @@ func parseGroups(text string) ([]string, error) {
 	groups := groupNames(text)
 	if len(groups) > groupsMax {
 		return nil, wrong("the form has %d groups: the console accepts at most %d", len(groups), groupsMax)
+	}
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); looksLikeList(line, groupPrefix) {
+			return nil, wrong("group %s contains a comma: enter one group on each line, or write Group:%[1]s for one "+
+				"group with this name", line)
+		}
 	}
 	for _, group := range groups {
 		if err := access.CheckGroupName(group); err != nil {

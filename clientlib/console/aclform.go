@@ -117,6 +117,10 @@ func parseNewACLs(form url.Values) (acls []clientlib.ACL, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if typed := field(form, "principal"); looksLikeList(typed, who.Type+":") {
+		return nil, wrong("principal %s contains a comma: create the ACLs of each principal separately, or write %s "+
+			"for one principal with this name", typed, who)
+	}
 	a := aclOf(form)
 	a.Principal, a.Host = who.String(), cmp.Or(field(form, "host"), "*")
 	_, notAddress := netip.ParseAddr(a.Host)
@@ -142,28 +146,51 @@ func parseNewACLs(form url.Values) (acls []clientlib.ACL, err error) {
 	return acls, nil
 }
 
+// twoPhaseCommit is an operation of Kafka 4.1 for which kmsg has no name.
+const twoPhaseCommit kmsg.ACLOperation = 15
+
+func operationName(operation kmsg.ACLOperation) string {
+	if operation == twoPhaseCommit {
+		return "TWO_PHASE_COMMIT"
+	}
+	return operation.String()
+}
+
 // aclOf returns the ACL that a form names, without validation. An invalid enumerated value becomes UNKNOWN.
 func aclOf(form url.Values) clientlib.ACL {
 	a := clientlib.ACL{Principal: form.Get("principal"), Host: form.Get("host"), Name: form.Get("name")}
 	a.Permission, _ = kmsg.ParseACLPermissionType(form.Get("permission"))
 	a.Operation, _ = kmsg.ParseACLOperation(form.Get("operation"))
+	if form.Get("operation") == operationName(twoPhaseCommit) {
+		a.Operation = twoPhaseCommit
+	}
 	a.Type, _ = kmsg.ParseACLResourceType(form.Get("type"))
 	a.Pattern, _ = kmsg.ParseACLResourcePatternType(form.Get("pattern"))
 	return a
 }
 
-// onResource adds the flags that name an ACL's resource. The CLI has none for delegation tokens and users, for which
-// the result is a comment that describes the ACL.
+// onResource adds the flags that name an ACL's resource. If the CLI cannot name the ACL, as for delegation tokens and
+// users, the result is a comment that describes it.
 func onResource(c command, a clientlib.ACL) command {
 	kind, known := kindOf(a.Type.String())
 	switch {
-	case !known:
-		return comment("use kafka-acls.sh for this resource type: "+c.name, a.Principal, a.Permission.String(),
-			a.Operation.String(), a.Type.String(), a.Pattern.String(), a.Name, a.Host)
+	case !known || a.Operation == twoPhaseCommit || padded(a.Name) || !canonical(a.Principal):
+		return describeACL("the CLI cannot name this ACL", c, a)
 	case a.Type == kmsg.ACLResourceTypeCluster:
 		return c.with(kind.flag)
 	}
 	return c.with(kind.flag, a.Name, "--resource-pattern-type", strings.ToLower(a.Pattern.String()))
+}
+
+func describeACL(why string, c command, a clientlib.ACL) command {
+	return comment("no equivalent, because "+why+": "+c.name, a.Permission.String(), a.Principal,
+		operationName(a.Operation), a.Pattern.String(), a.Type.String(), a.Name, a.Host)
+}
+
+// canonical reports whether the CLI reads a principal unchanged.
+func canonical(principal string) bool {
+	name, user := strings.CutPrefix(principal, "User:")
+	return principalOf(principal) == principal && (!user || access.CertificateName(name) == name)
 }
 
 func addACLCommand(a clientlib.ACL, operations ...string) command {
@@ -183,6 +210,10 @@ func createACLsCommand(form url.Values) command {
 
 func deleteACLCommand(form url.Values) command {
 	a := aclOf(form)
-	return onResource(odradek("acl delete").with("--user", a.Principal,
-		"--operation", strings.ToLower(a.Operation.String())), a)
+	c := odradek("acl delete").with("--user", a.Principal, "--operation", strings.ToLower(a.Operation.String()))
+	if a.Type == kmsg.ACLResourceTypeCluster &&
+		(a.Name != access.ClusterName || a.Pattern != kmsg.ACLResourcePatternTypeLiteral) {
+		return describeACL("the CLI cannot name this ACL", c, a)
+	}
+	return onResource(c, a)
 }

@@ -28,6 +28,9 @@ func (a aclRow) Denies() bool { return a.Permission == kmsg.ACLPermissionTypeDen
 // Prefixed reports whether the ACL applies to all names that start with its name.
 func (a aclRow) Prefixed() bool { return a.Pattern == kmsg.ACLResourcePatternTypePrefixed }
 
+// OperationName returns Kafka's name of the ACL's operation.
+func (a aclRow) OperationName() string { return operationName(a.Operation) }
+
 // Link returns the URL of the principal's page, or of its ACLs if it is not one user.
 func (a aclRow) Link() string {
 	if user, ok := strings.CutPrefix(a.Principal, "User:"); ok && user != "*" {
@@ -37,8 +40,8 @@ func (a aclRow) Link() string {
 }
 
 func (a aclRow) String() string {
-	return fmt.Sprintf("%s %s %s on %s %s %s from host %s", a.Permission, a.Principal, a.Operation, a.Pattern, a.Type,
-		a.Name, a.Host)
+	return fmt.Sprintf("%s %s %s on %s %s %s from host %s", a.Permission, visible(a.Principal), a.OperationName(),
+		a.Pattern, a.Type, visible(a.Name), visible(a.Host))
 }
 
 // aclRows returns the matching ACLs in the order of odradek acl list, without the stored group memberships.
@@ -86,7 +89,7 @@ func (c *Console) showACLs(w http.ResponseWriter, r *http.Request, s *session, s
 	page.Enabled, page.Search, page.Principal, page.Kind = enabled, field(q, "q"), q.Get("principal"), q.Get("type")
 	words := strings.Fields(page.Search)
 	page.Rows, page.paging = cut(r, aclRows(all, func(a aclRow) bool {
-		text := strings.Join([]string{a.Principal, a.Permission.String(), a.Operation.String(), a.Name, a.Host}, " ")
+		text := strings.Join([]string{a.Principal, a.Permission.String(), a.OperationName(), a.Name, a.Host}, " ")
 		return cmp.Or(page.Principal, a.Principal) == a.Principal &&
 			cmp.Or(page.Kind, a.Type.String()) == a.Type.String() &&
 			!slices.ContainsFunc(words, func(word string) bool { return !contains(text, word) })
@@ -146,7 +149,7 @@ func (c *Console) deleteACL(w http.ResponseWriter, r *http.Request, s *session) 
 		return &problem{http.StatusNotFound,
 			"nothing was deleted, because the cluster has no such ACL: reload the list"}
 	}
-	attemptOf(r).script = script(exactDeletion(r.Form, before), c.options.Bootstrap)
+	attemptOf(r).script = exactDeletion(r.Form, before).line(c.options.Bootstrap)
 	ask := &confirmPage{Title: "Delete an ACL", Button: "Delete", Cancel: "/acls", Items: []string{aclRow{a}.String()},
 		Effect: "Clients that depend on this ACL lose their access at once."}
 	if (aclRow{a}).Denies() {
@@ -165,16 +168,16 @@ func (c *Console) deleteACL(w http.ResponseWriter, r *http.Request, s *session) 
 	return back(w, r, "/acls", "acl-deleted", "principal", a.Principal)
 }
 
-// exactDeletion returns the commands that delete one ACL. odradek acl delete also deletes the ACLs that differ only in
-// their host or permission, so further commands create those again.
-func exactDeletion(form url.Values, all []clientlib.ACL) []command {
-	a, commands := aclOf(form), []command{deleteACLCommand(form)}
-	for _, other := range aclRows(all, func(other aclRow) bool {
-		differs := other.ACL != a
+// exactDeletion returns the command that deletes one ACL, or a comment if there is none. odradek acl delete also
+// deletes the ACLs that differ only in their host or permission, such as a DENY for one host.
+func exactDeletion(form url.Values, all []clientlib.ACL) command {
+	a := aclOf(form)
+	if slices.ContainsFunc(all, func(other clientlib.ACL) bool {
+		differs := other != a
 		other.Host, other.Permission = a.Host, a.Permission
-		return differs && other.ACL == a
+		return differs && other == a
 	}) {
-		commands = append(commands, addACLCommand(other.ACL, other.Operation.String()))
+		return describeACL("the CLI would also delete similar ACLs", odradek("acl delete"), a)
 	}
-	return commands
+	return deleteACLCommand(form)
 }

@@ -24,6 +24,7 @@ type backupPage struct {
 	NoStore  bool
 	URL      string // tier.url
 	StoreID  string
+	Excluded string  // backup.exclude.topics, if the user may read it
 	Silent   []int32 // brokers that did not report
 	Offline  int     // partitions without a leader, which no broker reports
 	Troubles []health.Trouble
@@ -87,6 +88,10 @@ func (c *Console) backup(w http.ResponseWriter, r *http.Request, s *session) err
 		}
 	}
 	page := backupOf(found.Report)
+	if page.Enabled {
+		const key = "backup.exclude.topics"
+		page.Excluded = s.ofBrokers(r.Context(), key)[key]
+	}
 	page.Search = field(r.URL.Query(), "q")
 	page.Rows, page.paging = cut(r, slices.DeleteFunc(page.Rows,
 		func(row backupRow) bool { return !contains(row.Topic, page.Search) }))

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+
+	"odradek/clientlib/proto"
 )
 
 // change is a route that changes the cluster.
@@ -36,7 +38,7 @@ func (c *Console) changes() []change {
 		{"/schema/register", c.registerSchema, one(registerCommand)},
 		{"/schema/config", c.configureSubject, one(configureSubjectCommand)},
 		{"/users/create", c.createUser, one(createUserCommand)},
-		{"/user/password", c.setPassword, named("user add", "name")},
+		{"/user/password", c.setPassword, one(setPasswordCommand)},
 		{"/user/delete", c.deleteUser, named("user delete", "name")},
 		{"/user/groups/add", c.addUserGroups, one(addGroupsCommand)},
 		{"/user/groups/remove", c.removeUserGroup, one(removeGroupCommand)},
@@ -96,12 +98,25 @@ func (c *Console) changing(route change) page {
 		if !a.proposed {
 			c.audit(r, a)
 		}
+		if !a.proposed && uncertain(err) {
+			return errors.Join(err, errors.New("the change may have been applied: check before you repeat it"))
+		}
 		return err
 	}
 }
 
+// uncertain reports whether an error, such as a timeout, leaves open whether the cluster has applied a change.
+func uncertain(err error) bool {
+	_, own := errors.AsType[*problem](err)
+	return err != nil && !own && statusOf(err) >= http.StatusInternalServerError &&
+		!errors.Is(err, proto.ErrUnsupported)
+}
+
 func parseForm(r *http.Request) error {
 	err := r.ParseForm()
+	if err == nil {
+		err = decodeFields(r.Form)
+	}
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		return &problem{http.StatusRequestEntityTooLarge, fmt.Sprintf("the form is larger than %d MiB: use odradek "+
 			"produce for a large record, and odradek schema register for a large schema", formMax>>20)}

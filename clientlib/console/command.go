@@ -82,11 +82,10 @@ func shell(text string) string {
 		return r >= utf8.RuneSelf ||
 			!unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-/:=,@%+", r)
 	}
-	invisible := func(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) }
 	switch {
 	case text != "" && text[0] != '=' && !strings.ContainsFunc(text, special): // zsh expands a leading =
 		return text
-	case !strings.ContainsFunc(text, invisible):
+	case !strings.ContainsFunc(text, unprintable):
 		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 	}
 	var out strings.Builder

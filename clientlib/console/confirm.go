@@ -1,6 +1,7 @@
 package console
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -23,10 +24,14 @@ type confirmPage struct {
 }
 
 // confirmed reports whether the request answers a confirmation page, and otherwise renders that page. The page repeats
-// only the named fields, so that it never contains a password.
+// only the named fields, so that it never contains a password. It asks again if the items or warnings have changed.
 func (c *Console) confirmed(w http.ResponseWriter, r *http.Request, s *session, p *confirmPage, fields ...string) bool {
 	typed, status := r.FormValue("typed"), http.StatusOK
+	seen := fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q", p.Items, p.Warnings)))
 	switch {
+	case r.Form.Has("seen") && r.FormValue("seen") != seen:
+		attemptOf(r).proposed, status = true, http.StatusConflict
+		p.Wrong = "the effect of this change is different from the one that you confirmed: review it again"
 	case r.FormValue("confirmed") == "" || p.Name != "" && !r.Form.Has("typed"): // a warning may be new
 		attemptOf(r).proposed = true
 	case p.Name != "" && typed != p.Name:
@@ -40,7 +45,7 @@ func (c *Console) confirmed(w http.ResponseWriter, r *http.Request, s *session, 
 	if status == http.StatusOK {
 		p.Wrong = ""
 	}
-	p.Action, p.Fields = r.URL.Path, url.Values{}
+	p.Action, p.Fields = r.URL.Path, url.Values{"seen": {seen}}
 	for _, name := range fields {
 		p.Fields[name] = r.Form[name]
 	}

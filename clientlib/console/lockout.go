@@ -21,14 +21,24 @@ func (s *session) principal() access.Principal {
 	return access.Principal{Type: "User", Name: s.login()}
 }
 
-// authorizerSettings returns no super users if the user may not read the brokers' configuration.
-func (s *session) authorizerSettings(ctx context.Context) *access.Settings {
-	const superUsers, everyone = "super.users", "allow.everyone.if.no.acl.found"
-	found := s.ofBrokers(ctx, superUsers, everyone)
-	if settings, bad := access.ReadSettings(found[superUsers], found[everyone] == "true"); bad == "" {
-		return settings
+// authorizer marks the properties as unknown if the user may not read the brokers' configuration, or if no broker
+// responds in time.
+func (s *session) authorizer(ctx context.Context) *aclcheck.Authorizer {
+	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
+	defer cancel()
+	if found, err := aclcheck.LoadAuthorizer(ctx, s.admin()); err == nil {
+		return found
 	}
-	return &access.Settings{}
+	return &aclcheck.Authorizer{SuperUsersUnknown: true, EveryoneUnknown: true}
+}
+
+const kafkaIgnoresGroups = "This cluster has Apache Kafka brokers. Kafka's standard authorizer stores groups and " +
+	"their ACLs, but ignores them, including each DENY."
+
+// concernsGroup reports whether an ACL names a group of users or stores a membership.
+func concernsGroup(a clientlib.ACL) bool {
+	_, _, member := a.Membership()
+	return member || strings.HasPrefix(a.Principal, groupPrefix)
 }
 
 // aclChange is a planned change of ACLs or stored groups.
@@ -43,12 +53,33 @@ type aclChange struct {
 // foresee adds the side effects of a change to its confirmation page. If the user may lock themselves out, the page
 // asks for their name.
 func (s *session) foresee(ctx context.Context, ask *confirmPage, before, added, removed []clientlib.ACL) error {
+	kafka, err := s.admin().HasKafkaBrokers(ctx)
+	if err != nil {
+		return err
+	}
 	login := s.config.Login
-	change := aclChange{settings: s.authorizerSettings(ctx), before: before, added: added, removed: removed,
-		user: s.principal(), unknownGroups: login == nil && s.config.TLS != nil || login != nil && login.Tokens != nil}
-	lockout, others, err := change.warnings()
+	change := aclChange{before: before, added: added, removed: removed, user: s.principal(),
+		unknownGroups: login == nil && s.config.TLS != nil || login != nil && login.Tokens != nil}
+	return change.explain(ask, *s.authorizer(ctx), kafka)
+}
+
+func (c *aclChange) explain(ask *confirmPage, authorizer aclcheck.Authorizer, kafka bool) error {
+	if c.settings = &authorizer.Settings; kafka {
+		if slices.ContainsFunc(c.added, concernsGroup) {
+			ask.Warnings = append(ask.Warnings, kafkaIgnoresGroups)
+		}
+		c.before, c.added, c.removed = withoutGroups(c.before), withoutGroups(c.added), withoutGroups(c.removed)
+	}
+	lockout, others, err := c.warnings()
 	if lockout != "" {
-		ask.Warnings, ask.Name = append(ask.Warnings, lockout), change.user.Name
+		ask.Warnings, ask.Name = append(ask.Warnings, lockout), c.user.Name
+	}
+	if err == nil && authorizer.EveryoneUnknown {
+		c.settings.Everyone = true
+		if _, others, err = c.warnings(); others != "" {
+			others = "The console cannot read allow.everyone.if.no.acl.found. If it is true, this warning applies: " +
+				others
+		}
 	}
 	if others != "" {
 		ask.Warnings = append(ask.Warnings, others)

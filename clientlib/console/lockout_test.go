@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib"
+	"odradek/clientlib/internal/aclcheck"
 	"odradek/core/access"
 )
 
@@ -56,6 +57,23 @@ func TestWarningsBeforeACLChanges(t *testing.T) {
 			if err != nil || !strings.Contains(text[0], text[1]) || text[1] == "" && text[0] != "" {
 				t.Errorf("%s: got %q, %v; want %q", name, text[0], err, text[1])
 			}
+		}
+	}
+}
+
+func TestGroupsPreventNoLockoutOnKafka(t *testing.T) {
+	const allow, cluster = kmsg.ACLPermissionTypeAllow, kmsg.ACLResourceTypeCluster
+	own, ops := rule(allow, "User:me", kmsg.ACLOperationAll, cluster), rule(allow, "Group:ops", kmsg.ACLOperationAll,
+		cluster)
+	for _, kafka := range []bool{false, true} {
+		var ask confirmPage
+		change := aclChange{before: []clientlib.ACL{own, clientlib.MembershipACL("me", "ops")},
+			added: []clientlib.ACL{ops}, removed: []clientlib.ACL{own},
+			user: access.Principal{Type: "User", Name: "me"}}
+		must(t, change.explain(&ask, aclcheck.Authorizer{}, kafka))
+		text := strings.Join(ask.Warnings, " ")
+		if strings.Contains(text, "You will lock") != kafka || strings.Contains(text, kafkaIgnoresGroups) != kafka {
+			t.Errorf("Kafka %t: the warnings are %q", kafka, text)
 		}
 	}
 }

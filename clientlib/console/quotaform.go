@@ -56,6 +56,9 @@ func (k quotaKind) parse(text string) (float64, error) {
 		strings.ToLower(k.Label), text, k.Example)
 }
 
+// defaultName stands for the default entity in lists and in the CLI. It is also a valid name.
+const defaultName = "<default>"
+
 // entityKind is a part of a quota entity. Its form fields are Field for a name, and "default-" + Field.
 type entityKind struct{ Field, Label string }
 
@@ -103,7 +106,7 @@ func checkNewEntity(e clientlib.QuotaEntity) error {
 		_, notAddress := netip.ParseAddr(name)
 		switch {
 		case name == "":
-		case name == "<default>" || name == "*":
+		case name == defaultName || name == "*":
 			return wrong("%s is not a wildcard: clear the field %s, and select its default", name, kind.Label)
 		case kind.Field == quota.User && strings.HasPrefix(name, "User:"):
 			return wrong("invalid user name %s: omit the User: prefix", name)
@@ -151,18 +154,35 @@ func entityCommand(name string, form url.Values) command {
 	return c
 }
 
+// ambiguousEntity reports whether the CLI would read the form's entity as another one.
+func ambiguousEntity(form url.Values) bool {
+	return strings.HasPrefix(form.Get(quota.User), "User:") || slices.ContainsFunc(entityKinds,
+		func(kind entityKind) bool { return padded(form.Get(kind.Field)) || form.Get(kind.Field) == defaultName })
+}
+
+// entityText is QuotaEntity.String with quotes around a name that could be taken for another one, or for the default.
+func entityText(e clientlib.QuotaEntity) string {
+	shown := clientlib.QuotaEntity{}
+	for kind, name := range e { // any order: String sorts
+		if shown[kind] = visible(name); name == defaultName {
+			shown[kind] = strconv.Quote(name)
+		}
+	}
+	return shown.String()
+}
+
 func setQuotasCommand(form url.Values) command {
 	c := entityCommand("quota set", form)
 	for _, k := range quotaKinds {
 		c = c.withValue("--"+k.Field, field(form, k.Field))
 	}
-	return c
+	return c.unless(ambiguousEntity(form))
 }
 
 func deleteQuotasCommand(form url.Values) command {
 	c := entityCommand("quota delete", form)
 	if slices.ContainsFunc(quotaKinds, func(k quotaKind) bool { return k.Field == form.Get("only") }) {
-		return c.with("--" + form.Get("only"))
+		c = c.with("--" + form.Get("only"))
 	}
-	return c
+	return c.unless(ambiguousEntity(form))
 }

@@ -29,7 +29,7 @@ type quotaValue struct {
 
 func quotaRows(quotas []clientlib.Quota) (rows quotaTable) {
 	for _, q := range quotas {
-		row := quotaRow{Entity: q.Entity.String(), Link: "/quota?" + entityForm(q.Entity).Encode()}
+		row := quotaRow{Entity: entityText(q.Entity), Link: "/quota?" + entityForm(q.Entity).Encode()}
 		for _, k := range quotaKinds {
 			v := quotaValue{quotaKind: k}
 			if value, set := q.Values[k.key()]; set {
@@ -59,7 +59,7 @@ func (c *Console) quotas(w http.ResponseWriter, r *http.Request, s *session) err
 	page := &quotasPage{Search: field(r.URL.Query(), "q"),
 		editing: c.mayEdit(r.Context(), s, kmsg.ACLOperationAlterConfigs)}
 	all, page.paging = cut(r, slices.DeleteFunc(all,
-		func(q clientlib.Quota) bool { return !contains(q.Entity.String(), page.Search) }))
+		func(q clientlib.Quota) bool { return !contains(entityText(q.Entity), page.Search) }))
 	page.Rows = quotaRows(all)
 	return c.show(w, r, s, "quotas", "Quotas", page)
 }
@@ -73,7 +73,9 @@ type quotaPage struct {
 	Wrong   string
 }
 
-func (p *quotaPage) command() command { return entityCommand("quota list", p.Form) }
+func (p *quotaPage) command() command {
+	return entityCommand("quota list", p.Form).unless(ambiguousEntity(p.Form))
+}
 
 // EntityKinds returns the fields for a new entity.
 func (p *quotaPage) EntityKinds() []entityKind { return entityKinds }
@@ -134,7 +136,7 @@ func (c *Console) setQuotas(w http.ResponseWriter, r *http.Request, s *session) 
 		return c.showQuota(w, r, s, &quotaPage{Form: r.Form, Wrong: err.Error()})
 	}
 	if set[quota.Keys[quota.Request]] > 0 && s.matches(of) {
-		ask := &confirmPage{Title: "Set quotas for " + of.String(), Button: "Set quotas", Cancel: "/quotas",
+		ask := &confirmPage{Title: "Set quotas for " + entityText(of), Button: "Set quotas", Cancel: "/quotas",
 			Effect: "Brokers delay the responses to clients that exceed a quota.",
 			Warnings: []string{"This request quota can apply to your own session. If it is too low, the console " +
 				"becomes too slow to remove it again."}}
@@ -165,7 +167,7 @@ func (c *Console) deleteQuotas(w http.ResponseWriter, r *http.Request, s *sessio
 	if err != nil {
 		return err
 	}
-	ask := &confirmPage{Title: "Remove quotas of " + of.String(), Button: "Remove", Cancel: "/quotas",
+	ask := &confirmPage{Title: "Remove quotas of " + entityText(of), Button: "Remove", Cancel: "/quotas",
 		Effect: "The next less specific quota then applies to these clients. Without one, they have no limit."}
 	var remove []string
 	for _, k := range quotaKinds {
@@ -174,7 +176,7 @@ func (c *Console) deleteQuotas(w http.ResponseWriter, r *http.Request, s *sessio
 		}
 	}
 	if remove == nil {
-		return &problem{http.StatusNotFound, "nothing was removed, because " + of.String() + " has no such quota"}
+		return &problem{http.StatusNotFound, "nothing was removed, because " + entityText(of) + " has no such quota"}
 	}
 	if !c.confirmed(w, r, s, ask, append([]string{"only"}, entityFields...)...) {
 		return nil
@@ -193,5 +195,5 @@ func (s *session) alterQuotas(
 		return !slices.ContainsFunc(slices.AppendSeq(slices.Clone(remove), maps.Keys(set)),
 			func(key string) bool { return values[key] != set[key] }), err
 	})
-	return back(w, r, "/quotas", "quotas-changed", "q", of.String())
+	return back(w, r, "/quotas", "quotas-changed", "q", entityText(of))
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"html/template"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -87,7 +86,7 @@ func (c *Console) serve(p page) http.HandlerFunc {
 		s := c.everyone
 		if s == nil {
 			if s = c.logins.find(r); s == nil {
-				http.Redirect(w, r, "/login?next="+url.QueryEscape(r.URL.RequestURI()), http.StatusSeeOther)
+				http.Redirect(w, r, c.loginURL(r), http.StatusSeeOther)
 				return
 			}
 		}
@@ -169,7 +168,7 @@ var functions = template.FuncMap{
 	"number": spaced, "digits": number, "size": size, "when": when, "ago": ago, "waited": waited, "join": join, "add": func(a, b int) int { return a + b },
 	"minus": func(n int) int { return -n }, "clock": clock, "trend": trend, "rate": perSecond, "seconds": func(d time.Duration) string { return wait(d.Seconds()) }, "meaning": meaning, "shell": shell,
 	"severity": health.Severity, "sentence": sentence, "nextStep": nextStepOf, "inManual": inManual,
-	"securityTab": securityTab,
+	"securityTab": securityTab, "visible": visible, "hidden": hiddenField,
 }
 
 // number writes a number with all its digits, in groups of three.

@@ -39,6 +39,7 @@ type schemaForm struct {
 
 	Verdict *compatibility // nil before the check
 	Wrong   string
+	Unsure  bool // Wrong leaves open whether the registry has registered the schema
 }
 
 // compatibility is the registry's verdict on a schema that is not registered yet.
@@ -51,7 +52,13 @@ type compatibility struct {
 	Latest      int        `json:"-"` // the subject's latest version; 0 if it has none
 	Existing    int        `json:"-"` // the version that already has this schema, or 0
 	Diff        []diffLine `json:"-"` // from the latest version
+
+	// Basis identifies the state of the registry that the verdict depends on.
+	Basis string `json:"-"`
 }
+
+var errStaleVerdict = &problem{http.StatusConflict,
+	"the subject or one of the references has changed since your check: review the new verdict"}
 
 func schemaFormOf(form url.Values) *schemaForm {
 	return &schemaForm{Subject: field(form, "subject"), Type: schema.Type(form.Get("type")),
@@ -110,7 +117,7 @@ func (c *Console) editSchema(w http.ResponseWriter, r *http.Request, s *session)
 }
 
 // registerSchema shows the compatibility verdict. It registers the schema only if the user has seen the verdict on
-// exactly this content.
+// exactly this content, compared with the version that is still the latest.
 func (c *Console) registerSchema(w http.ResponseWriter, r *http.Request, s *session) error {
 	ctx, form := r.Context(), schemaFormOf(r.Form)
 	saving := r.FormValue("checked") == form.Digest()
@@ -120,18 +127,23 @@ func (c *Console) registerSchema(w http.ResponseWriter, r *http.Request, s *sess
 	if err == nil {
 		proposed, err = form.parse(ctx, client)
 	}
-	if err == nil && !saving {
+	if err == nil {
 		form.Verdict, err = checkCompatibility(ctx, client, form.Subject, proposed)
-	} else if err == nil {
+	}
+	if err == nil && saving && r.Form.Has("basis") && r.FormValue("basis") != form.Verdict.Basis {
+		attemptOf(r).proposed, err = true, errStaleVerdict
+	}
+	if err == nil && saving {
 		if proposed, err = client.Register(ctx, form.Subject, proposed, false); err == nil {
 			s.schemas.forget()
 			return back(w, r, "/schema", "registered", "subject", form.Subject,
 				"version", strconv.Itoa(cmp.Or(proposed.Version, schema.Latest)))
 		}
+		form.Verdict, form.Unsure = nil, uncertain(err)
 	}
 	status := http.StatusOK
 	if err != nil { // an error page would lose the user's text
-		status, form.Wrong, form.Verdict = statusOf(err), err.Error(), nil
+		status, form.Wrong = statusOf(err), err.Error()
 	}
 	c.render(w, r, s, status, "schemaedit", "Register a schema", form)
 	return nil
@@ -181,6 +193,8 @@ func checkCompatibility(
 		return nil, err
 	}
 	v := &compatibility{Latest: latest.Version, Level: levelOf(ctx, client, subject)}
+	v.Basis = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%d %d %s %v", latest.Version, latest.ID, v.Level,
+		proposed.References)))
 	path := schemas.Path("/compatibility/subjects", subject) + "/versions"
 	if err = client.Do(ctx, http.MethodPost, path+"?verbose=true", proposed, v); missing(err) {
 		// Some registries need a version.

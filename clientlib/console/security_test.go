@@ -108,7 +108,7 @@ func (c *secured) deletesExactlyOneACL(p *person) {
 		"ALLOW User:alice READ on LITERAL TOPIC orders from host *")
 	p.wants(p.get("/acls", "q", "ALICE orders"), "2 ACLs found")
 	p.wants(p.post(http.StatusOK, "/acls/delete", with(readOrders, "confirmed", "1")...), "1 ACL of User:alice",
-		"orders 10.0.0.7", "odradek acl add --allow User:alice --operation read --host 10.0.0.7 --topic orders")
+		"orders 10.0.0.7", "# no equivalent, because the CLI would also delete similar ACLs")
 }
 
 func (c *secured) searchesAndPages(p *person) {

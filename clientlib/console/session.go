@@ -221,7 +221,25 @@ func (c *Console) loginForm(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 		return
 	}
-	c.render(w, r, nil, http.StatusOK, "login", "Sign in", c.loginPage(next(r)))
+	form := c.loginPage(next(r))
+	if r.URL.Query().Has("unsent") {
+		form.Error = "Nothing was changed, because your session had ended. Sign in, and submit the form again."
+	}
+	c.render(w, r, nil, http.StatusOK, "login", "Sign in", form)
+}
+
+// loginURL returns the sign-in page for a request without a session. A browser cannot repeat a submitted form after
+// the sign-in, so it returns to the page that had the form.
+func (c *Console) loginURL(r *http.Request) string {
+	if r.Method != http.MethodPost {
+		return "/login?next=" + url.QueryEscape(r.URL.RequestURI())
+	}
+	to := "/"
+	if from, err := url.Parse(r.Referer()); err == nil &&
+		!slices.ContainsFunc(c.changes(), func(route change) bool { return route.path == from.Path }) {
+		to = from.RequestURI()
+	}
+	return "/login?unsent=1&next=" + url.QueryEscape(to)
 }
 
 func (c *Console) login(w http.ResponseWriter, r *http.Request) {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/url"
@@ -28,14 +29,23 @@ func newPassword(r *http.Request) (security.Secret, error) {
 
 func createUserCommand(form url.Values) command { return odradek("user add", field(form, "name")) }
 
+func setPasswordCommand(form url.Values) command {
+	return odradek("user add", form.Get("name")).unless(padded(form.Get("name")))
+}
+
+func checkNewUser(name string) error {
+	if strings.HasPrefix(name, "User:") || name == "*" {
+		return wrong("invalid user name %s: enter the name with which one user signs in, without User:", name)
+	}
+	return checkName("user name", name)
+}
+
 // createUser never replaces a password: setPassword does that, after a confirmation.
 func (c *Console) createUser(w http.ResponseWriter, r *http.Request, s *session) error {
 	name := field(r.Form, "name")
 	password, err := newPassword(r)
-	if invalid := checkName("user name", name); invalid != nil {
+	if invalid := checkNewUser(name); invalid != nil {
 		err = invalid
-	} else if strings.HasPrefix(name, "User:") || name == "*" {
-		err = wrong("invalid user name %s: enter the name with which one user signs in, without User:", name)
 	}
 	if err == nil {
 		var exists bool
@@ -70,7 +80,12 @@ func (s *session) usesPasswordOf(name string) bool {
 
 // warnOfSuperUser adds a warning for a user that the brokers may authenticate as.
 func (s *session) warnOfSuperUser(ctx context.Context, ask *confirmPage, name string) {
-	for _, p := range s.authorizerSettings(ctx).SuperUsers {
+	authorizer := s.authorizer(ctx)
+	if authorizer.SuperUsersUnknown {
+		ask.Warnings = append(ask.Warnings, "The console cannot read super.users. If the brokers authenticate to "+
+			"each other as this user, this change disconnects all of them.")
+	}
+	for _, p := range authorizer.SuperUsers {
 		if p.String() == "User:"+name {
 			ask.Warnings = append(ask.Warnings, name+" is a super user. If the brokers authenticate to each other "+
 				"with this password, this change disconnects all of them.")
@@ -85,7 +100,12 @@ func (c *Console) setPassword(w http.ResponseWriter, r *http.Request, s *session
 	if name == "" {
 		return errNoUser
 	}
-	ask := &confirmPage{Title: "Set the password of " + name, Password: true, Button: "Set password",
+	if invalid := checkNewUser(name); invalid != nil {
+		if exists, err := s.hasPassword(r.Context(), name); !exists { // another tool may have created the user
+			return cmp.Or(err, invalid)
+		}
+	}
+	ask := &confirmPage{Title: "Set the password of " + visible(name), Password: true, Button: "Set password",
 		Cancel: userURL(name), Effect: "The password applies to SCRAM-SHA-256 and SCRAM-SHA-512. " +
 			"Clients that use an earlier password are disconnected."}
 	if s.usesPasswordOf(name) {
@@ -115,7 +135,7 @@ func (c *Console) deleteUser(w http.ResponseWriter, r *http.Request, s *session)
 	if name == "" {
 		return errNoUser
 	}
-	ask := &confirmPage{Title: "Delete user " + name, Name: name, Button: "Delete", Cancel: userURL(name),
+	ask := &confirmPage{Title: "Delete user " + visible(name), Name: name, Button: "Delete", Cancel: userURL(name),
 		Effect: "This deletes the user's SCRAM passwords, and closes the connections that use them. The user's ACLs, " +
 			"stored groups and quotas remain, and apply to a new user with the same name."}
 	if s.usesPasswordOf(name) {
@@ -143,7 +163,18 @@ func (c *Console) disconnected(w http.ResponseWriter, r *http.Request, result st
 }
 
 func addGroupsCommand(form url.Values) command {
-	return odradek("user groups add", append([]string{form.Get("name")}, groupNames(form.Get("groups"))...)...)
+	return groupsCommand("user groups add", form.Get("name"), groupNames(form.Get("groups"))...)
+}
+
+func groupsCommand(name, user string, groups ...string) command {
+	c := odradek(name, user)
+	if strings.Contains(user, ":") { // the CLI would take the first part for a principal type
+		c = odradek(name, "User:"+user)
+	}
+	for _, group := range groups {
+		c.args = append(c.args, groupArgument(group))
+	}
+	return c.unless(padded(user) || slices.ContainsFunc(groups, padded))
 }
 
 func (c *Console) addUserGroups(w http.ResponseWriter, r *http.Request, s *session) error {
@@ -181,7 +212,7 @@ func (c *Console) addUserGroups(w http.ResponseWriter, r *http.Request, s *sessi
 }
 
 func removeGroupCommand(form url.Values) command {
-	return odradek("user groups remove", form.Get("name"), form.Get("group"))
+	return groupsCommand("user groups remove", form.Get("name"), form.Get("group"))
 }
 
 func (c *Console) removeUserGroup(w http.ResponseWriter, r *http.Request, s *session) error {

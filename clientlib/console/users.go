@@ -69,7 +69,7 @@ func (s *session) directory(ctx context.Context) (d directory, err error) {
 			d.user(name).ACLs++
 		}
 	}
-	for _, p := range s.authorizerSettings(ctx).SuperUsers {
+	for _, p := range s.authorizer(ctx).SuperUsers {
 		if p.Type == "User" {
 			d.user(p.Name).Super = true
 		}

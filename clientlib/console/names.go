@@ -1,0 +1,77 @@
+package console
+
+import (
+	"fmt"
+	"html/template"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Other tools can store names that the console's forms and the CLI would not create, such as "alice ". The functions in
+// this file keep such a name distinct from the name that it resembles.
+
+// padded reports whether a name has surrounding whitespace, which the CLI removes.
+func padded(name string) bool { return name != strings.TrimSpace(name) }
+
+func unprintable(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) }
+
+// visible quotes a name or a principal if a page would hide a part of it.
+func visible(name string) string {
+	if padded(name) || strings.Contains(name, ": ") || strings.ContainsFunc(name, unprintable) {
+		return strconv.Quote(name)
+	}
+	return name
+}
+
+// encodedField is a form field whose value is a URL query with further fields.
+const encodedField = "encoded"
+
+// hiddenField returns an input whose value reaches the console unchanged. Browsers rewrite line breaks, NUL and invalid
+// UTF-8 in a value.
+func hiddenField(name, value string) template.HTML {
+	if strings.ContainsFunc(value, unprintable) {
+		name, value = encodedField, url.Values{name: {value}}.Encode()
+	}
+	return template.HTML(fmt.Sprintf(`<input type="hidden" name="%s" value="%s">`,
+		template.HTMLEscapeString(name), template.HTMLEscapeString(value)))
+}
+
+// decodeFields adds the fields that hiddenField has encoded to a form.
+func decodeFields(form url.Values) error {
+	for _, query := range form[encodedField] {
+		fields, err := url.ParseQuery(query)
+		if err != nil {
+			return err
+		}
+		for name, values := range fields { // any order: url.Values has none
+			form[name] = append(form[name], values...)
+		}
+	}
+	return nil
+}
+
+// unless returns a comment instead of a command that the CLI would apply to something else.
+func (c command) unless(ambiguous bool) command {
+	if !ambiguous || c.comment {
+		return c
+	}
+	return comment("no equivalent, because the CLI would read a different name: "+c.name,
+		slices.Concat(c.args, c.flags)...)
+}
+
+// looksLikeList reports whether a typed name is probably several names. A certificate or LDAP name also has commas.
+func looksLikeList(typed, prefix string) bool {
+	return strings.Contains(typed, ",") && !strings.Contains(typed, "=") && !strings.HasPrefix(typed, prefix)
+}
+
+// groupArgument returns the argument that the CLI reads as this group.
+func groupArgument(group string) string {
+	if looksLikeList(group, groupPrefix) || strings.HasPrefix(group, groupPrefix) {
+		return groupPrefix + group
+	}
+	return group
+}
