@@ -169,21 +169,27 @@ func aclOf(form url.Values) clientlib.ACL {
 	return a
 }
 
-// onResource adds the flags that name an ACL's resource. If the CLI cannot name the ACL, as for delegation tokens and
-// users, the result is a comment that describes it.
+// onResource adds the flags that name an ACL's resource. If the CLI cannot name the ACL, the result is a comment that
+// describes it.
 func onResource(c command, a clientlib.ACL) command {
 	kind, known := kindOf(a.Type.String())
+	if a.Type == kmsg.ACLResourceTypeDelegationToken {
+		kind.flag, known = "--delegation-token", true
+	} else if a.Type == kmsg.ACLResourceTypeUser {
+		kind.flag = "--user-principal"
+		known = a.Name == "*" || strings.HasPrefix(a.Name, "User:") && a.Name != "User:*" && canonical(a.Name)
+	}
 	switch {
 	case !known || a.Operation == twoPhaseCommit || padded(a.Name) || !canonical(a.Principal):
-		return describeACL("the CLI cannot name this ACL", c, a)
+		return describeACL(c, a)
 	case a.Type == kmsg.ACLResourceTypeCluster:
 		return c.with(kind.flag)
 	}
 	return c.with(kind.flag, a.Name, "--resource-pattern-type", strings.ToLower(a.Pattern.String()))
 }
 
-func describeACL(why string, c command, a clientlib.ACL) command {
-	return comment("no equivalent, because "+why+": "+c.name, a.Permission.String(), a.Principal,
+func describeACL(c command, a clientlib.ACL) command {
+	return comment("no equivalent, because the CLI cannot name this ACL: "+c.name, a.Permission.String(), a.Principal,
 		operationName(a.Operation), a.Pattern.String(), a.Type.String(), a.Name, a.Host)
 }
 
@@ -210,10 +216,11 @@ func createACLsCommand(form url.Values) command {
 
 func deleteACLCommand(form url.Values) command {
 	a := aclOf(form)
-	c := odradek("acl delete").with("--user", a.Principal, "--operation", strings.ToLower(a.Operation.String()))
-	if a.Type == kmsg.ACLResourceTypeCluster &&
+	c := odradek("acl delete").with("--user", a.Principal, "--operation", strings.ToLower(a.Operation.String()),
+		"--permission", strings.ToLower(a.Permission.String()), "--host", a.Host)
+	if padded(a.Host) || a.Type == kmsg.ACLResourceTypeCluster &&
 		(a.Name != access.ClusterName || a.Pattern != kmsg.ACLResourcePatternTypeLiteral) {
-		return describeACL("the CLI cannot name this ACL", c, a)
+		return describeACL(c, a)
 	}
 	return onResource(c, a)
 }

@@ -149,7 +149,6 @@ func (c *Console) deleteACL(w http.ResponseWriter, r *http.Request, s *session) 
 		return &problem{http.StatusNotFound,
 			"nothing was deleted, because the cluster has no such ACL: reload the list"}
 	}
-	attemptOf(r).script = exactDeletion(r.Form, before).line(c.options.Bootstrap)
 	ask := &confirmPage{Title: "Delete an ACL", Button: "Delete", Cancel: "/acls", Items: []string{aclRow{a}.String()},
 		Effect: "Clients that depend on this ACL lose their access at once."}
 	if (aclRow{a}).Denies() {
@@ -166,18 +165,4 @@ func (c *Console) deleteACL(w http.ResponseWriter, r *http.Request, s *session) 
 	}
 	s.awaitACL(r, a, false)
 	return back(w, r, "/acls", "acl-deleted", "principal", a.Principal)
-}
-
-// exactDeletion returns the command that deletes one ACL, or a comment if there is none. odradek acl delete also
-// deletes the ACLs that differ only in their host or permission, such as a DENY for one host.
-func exactDeletion(form url.Values, all []clientlib.ACL) command {
-	a := aclOf(form)
-	if slices.ContainsFunc(all, func(other clientlib.ACL) bool {
-		differs := other != a
-		other.Host, other.Permission = a.Host, a.Permission
-		return differs && other == a
-	}) {
-		return describeACL("the CLI would also delete similar ACLs", odradek("acl delete"), a)
-	}
-	return deleteACLCommand(form)
 }

@@ -63,7 +63,8 @@ var sampleChanges = []struct {
 		"acl add --deny 'User:*' --operation read,write --host 10.0.0.7 --topic x- --resource-pattern-type prefixed"},
 	{"/acls/delete", []string{"principal", "User:*", "permission", "DENY", "operation", "READ", "type", "TOPIC",
 		"pattern", "PREFIXED", "name", "x-", "host", "10.0.0.7", "confirmed", "1"},
-		"acl delete --user 'User:*' --operation read --topic x- --resource-pattern-type prefixed"},
+		"acl delete --user 'User:*' --operation read --permission deny --host 10.0.0.7 --topic x- " +
+			"--resource-pattern-type prefixed"},
 	{"/quota/set", []string{"user", "bob", "default-client-id", "1", "produce", "1Mi/s", "request", "50%"},
 		"quota set --user bob --default-client-id --produce 1Mi/s --request 50%"},
 	{"/quota/delete", []string{"user", "bob", "default-client-id", "1", "only", "produce", "confirmed", "1"},

@@ -38,6 +38,8 @@ func SampleCommands() (lines []string) {
 		(&schemaForm{Subject: "-s", Type: "PROTOBUF", References: "a.proto=a@1"}).command(),
 		produceCommand(form([]string{"topic", "t", "key", "k", "key-kind", "schema", "value-kind", "schema",
 			"value-message", "M"})),
+		deleteACLCommand(form(with(readOrders, "type", "DELEGATION_TOKEN", "operation", "DESCRIBE"))),
+		deleteACLCommand(form(with(readOrders, "type", "USER", "name", "User:a", "operation", "CREATE_TOKENS"))),
 		subscribeCommand(form([]string{"stop", "1"})),
 		configureTopicCommand(form([]string{"name", "t", "key", "k", "default", "1"})),
 	} {

@@ -108,7 +108,7 @@ func (c *secured) deletesExactlyOneACL(p *person) {
 		"ALLOW User:alice READ on LITERAL TOPIC orders from host *")
 	p.wants(p.get("/acls", "q", "ALICE orders"), "2 ACLs found")
 	p.wants(p.post(http.StatusOK, "/acls/delete", with(readOrders, "confirmed", "1")...), "1 ACL of User:alice",
-		"orders 10.0.0.7", "# no equivalent, because the CLI would also delete similar ACLs")
+		"orders 10.0.0.7", "--permission allow --host '*' --topic orders")
 }
 
 func (c *secured) searchesAndPages(p *person) {
