@@ -3,8 +3,11 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"odradek/internal/checks/table"
 )
 
 // scripts/promises -planted takes many minutes to reach a change that no longer applies.
@@ -21,6 +24,18 @@ func TestPlantedChangesApply(t *testing.T) {
 			if !found {
 				t.Errorf("%s: %s no longer contains %q; update the planted change", p.name, e.path, e.old)
 			}
+		}
+	}
+}
+
+func TestEveryPlantedChangeHasARow(t *testing.T) {
+	for _, p := range plants {
+		runs := func(c table.Check) bool {
+			return strings.Contains(c.Command, "promises -planted") &&
+				slices.Contains(strings.Fields(strings.ReplaceAll(c.Command, ";", " ")), p.check)
+		}
+		if !slices.ContainsFunc(table.All(), runs) {
+			t.Errorf("%s: no row of internal/checks/table plants the changes of the check %s", p.name, p.check)
 		}
 	}
 }

@@ -175,8 +175,9 @@ func withKafka(name, feature string, takes time.Duration, command string) Check 
 var longReleaseRows = []Check{
 	{Name: "compatibility-all", Features: features("compatibility"), Needs: needs(releases), Takes: 12 * minute,
 		Command: "scripts/promises -whole"},
-	{Name: "compatibility-planted", Features: features("compatibility", "mutation"), Needs: needs(releases),
-		Load: Computes, Takes: 12 * minute, Command: "scripts/promises -planted"},
+	plantedBreaks("programs", "packages examples flags commands chart"),
+	plantedBreaks("node", "node recordings"),
+	plantedBreaks("data", "data store"),
 	{Name: "upgrade-simulation", Features: features("compatibility", "simulator"), Needs: needs(releases),
 		Load: Computes, Takes: 3 * minute, Command: "scripts/releases --seeds 0-9"},
 	{Name: "recording-released", Features: features("compatibility", "flight-recorder"), Needs: needs(releases),
@@ -189,4 +190,11 @@ var longReleaseRows = []Check{
 		Needs: needs(helm, apiServer, namespaces, releases), Command: "scripts/e2e kubernetes-check $ODRADEK"},
 	{Name: "debian-package", Features: features("packages"), Needs: needs(root, debootstrap, nspawn),
 		Takes: 5 * minute, Command: "scripts/package-check"},
+}
+
+// plantedBreaks returns a row that plants the breaks of a promise that some checks of scripts/promises must find.
+func plantedBreaks(name, checks string) Check {
+	return Check{Name: "compatibility-planted-" + name, Features: features("compatibility", "mutation"),
+		Needs: needs(releases), Load: Computes, Takes: 8 * minute,
+		Command: "for check in " + checks + "; do scripts/promises -planted -only $check || exit; done"}
 }
