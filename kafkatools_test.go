@@ -2,13 +2,12 @@ package main
 
 import (
 	"io/fs"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
-
-	"odradek/docs"
 )
 
 // kafkaToolOptions are the options and subcommands of the tools of Kafka 4.4, without those that all tools have.
@@ -79,7 +78,7 @@ var (
 
 func readPage(t *testing.T, path string) string {
 	t.Helper()
-	text, err := fs.ReadFile(docs.Files, path)
+	text, err := fs.ReadFile(os.DirFS("docs"), path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +142,7 @@ func hasFlag(cmd *cobra.Command, name string) bool {
 
 func TestNoProcedureNeedsAJavaTool(t *testing.T) {
 	for _, pattern := range []string{"get-started/*.md", "operations/*.md", "develop/*.md", "concepts/*.md"} {
-		pages, _ := fs.Glob(docs.Files, pattern)
+		pages, _ := fs.Glob(os.DirFS("docs"), pattern)
 		for _, page := range pages {
 			text := readPage(t, page)
 			steps := toolInStep.FindAllString(text, -1)
