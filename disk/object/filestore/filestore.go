@@ -22,6 +22,10 @@ import (
 // maxCalls bounds the goroutines, and therefore the threads, that a hung file system can block.
 const maxCalls = 64
 
+// cancelGrace is how long a canceled request waits for its call. Unless the file system hangs, a node that has stopped
+// therefore changes no more files.
+const cancelGrace = time.Second
+
 // Store is the file system, as seen by a cluster with one base directory.
 type Store struct {
 	base    string
@@ -49,12 +53,13 @@ func pathOf(key string) string {
 func (s *Store) do(ctx context.Context, verb, key string, call func(context.Context, *progress.Watch) error) error {
 	ctx, watch := progress.Start(ctx, s.timeout)
 	defer watch.End()
-	done := make(chan error, 1)
+	done, started := make(chan error, 1), false
 	if slices.Contains(strings.Split(filepath.ToSlash(key), "/"), "..") {
 		done <- errors.New("a key must not contain \"..\"")
 	} else if ctx.Err() == nil {
 		select {
 		case s.calls <- struct{}{}:
+			started = true
 			go func() {
 				defer func() { <-s.calls }()
 				done <- call(ctx, watch)
@@ -68,6 +73,11 @@ func (s *Store) do(ctx context.Context, verb, key string, call func(context.Cont
 	case <-ctx.Done():
 		if err = context.Cause(ctx); errors.Is(err, progress.ErrStalled) {
 			err = fmt.Errorf("%w: check that the file system responds", err)
+		} else if watch.End(); started {
+			select {
+			case <-done:
+			case <-time.After(cancelGrace):
+			}
 		}
 	}
 	if errors.Is(err, fs.ErrPermission) {

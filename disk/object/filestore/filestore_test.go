@@ -6,7 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"odradek/disk/object"
@@ -110,4 +112,20 @@ func TestHungFileSystem(t *testing.T) {
 			t.Fatalf("a hung request returned %v", err)
 		}
 	}
+}
+
+func TestCanceledRequestWaitsForItsCall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		var ended atomic.Bool
+		err := New("store", time.Hour).do(ctx, "PUT", "key", func(context.Context, *progress.Watch) error {
+			cancel()
+			time.Sleep(cancelGrace / 2)
+			ended.Store(true)
+			return nil
+		})
+		if !errors.Is(err, context.Canceled) || !ended.Load() {
+			t.Errorf("the request returned %v; its call has ended: %t", err, ended.Load())
+		}
+	})
 }
