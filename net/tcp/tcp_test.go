@@ -328,8 +328,8 @@ func TestKindsAlternate(t *testing.T) {
 	if second.Key != api.Metadata || len(inFlight) != 0 {
 		t.Fatal("Produce did not wait for Metadata")
 	}
-	b.server.Reply(&contract.Reply{Conn: second.Conn, Correlation: second.Correlation, Key: second.Key, Body: kmsg.NewPtrMetadataResponse(), ThrottleMs: 30}, nil)
 	muted := time.Now()
+	b.server.Reply(&contract.Reply{Conn: second.Conn, Correlation: second.Correlation, Key: second.Key, Body: kmsg.NewPtrMetadataResponse(), ThrottleMs: 30}, nil)
 	b.produced(<-inFlight, errcode.None)
 	if time.Since(muted) < 25*time.Millisecond {
 		t.Error("the throttled connection was not muted")
