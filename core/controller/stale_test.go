@@ -304,6 +304,26 @@ func TestLateRegistrationIsNoRestore(t *testing.T) {
 	}
 }
 
+// The candidate may be an earlier snapshot. Replicas delete their local copies of tiered records at different times.
+func TestLongerTieredLogLeadsWhereverItsLocalSegmentsBegin(t *testing.T) {
+	for _, starts := range [][2]record.Offset{{5, 2}, {2, 5}, {5, 5}} {
+		w := offline(t, true, 1)
+		topic, _ := w.img.Topic("t")
+		w.take([]image.Record{&image.TierPointerRecord{TopicID: topic.ID,
+			Pointer: tier.Pointer{Sequence: 1, Tiered: true, End: 5}}})
+		for _, id := range nodes(1, 2) {
+			w.reregister(id, restart{level: evidence.Unverified})
+		}
+		candidate, witness := doubted(logTo(5, 5), 2), logTo(9, 5)
+		candidate.Start, witness.Start = starts[0], starts[1]
+		w.report(1, candidate)
+		w.report(2, witness)
+		if leader := w.partition("t").Leader; leader != 2 {
+			t.Errorf("with the local starts %v, %d leads, want 2", starts, leader)
+		}
+	}
+}
+
 func TestReplicaIsNotStaleForRecordsInTheStore(t *testing.T) {
 	for end, leads := range map[record.Offset]bool{5: false, 6: true} {
 		w := offline(t, true, 1)

@@ -33,7 +33,7 @@ type reports struct {
 
 // takeReports stores the reports of a heartbeat and returns them. A broker that wants to stay fenced
 // has not looked at all its replicas yet.
-func (s *State) takeReports(b *image.Broker, req *kmsg.BrokerHeartbeatRequest) []evidence.Report {
+func (s *State) takeReports(img *image.Image, b *image.Broker, req *kmsg.BrokerHeartbeatRequest) []evidence.Report {
 	v := s.Sessions
 	list, ok := evidence.Reports(req)
 	if !ok || req.WantFence || evidence.Level(b.Features) == 0 {
@@ -45,6 +45,11 @@ func (s *State) takeReports(b *image.Broker, req *kmsg.BrokerHeartbeatRequest) [
 		now.of = make(map[stream.ID]*heardReport, len(list))
 	}
 	for _, r := range list {
+		// A replica of a tiered partition reports where its local segments begin, which says nothing about deleted
+		// records. The pointer has the log start of all replicas.
+		if pointer := img.TierPointer(r.ID.Topic, r.ID.Partition); pointer.Tiered {
+			r.Start = pointer.LogStart
+		}
 		heard := &heardReport{r, s.Now}
 		if old := before.of[r.ID]; old != nil && before.epoch == b.Epoch && old.LeaderEpoch == r.LeaderEpoch {
 			heard.since = old.since
