@@ -279,6 +279,12 @@ func (c *Sessions) Doubt(id stream.ID) {
 			p.session.replica = math.MinInt64 // no broker epoch
 		}
 	}
+	// A session is registered with its streams only at its first incremental fetch.
+	for _, s := range c.sessions { // any order: each session changes by itself
+		if s.privileged && s.Epoch == nextEpoch(api.InitialSessionEpoch) {
+			s.replica = math.MinInt64
+		}
+	}
 }
 
 // Moved tells the sessions of a stream that so many bytes more can be read, and appends to ready the parked fetches that have enough.

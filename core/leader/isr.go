@@ -55,6 +55,7 @@ func (l *Leader) updateFollowerFetchState(req *api.FetchRequest) (ignored bool) 
 		// A fetch may come late, on a connection that the follower has left. Its present session would
 		// not name an idle partition again.
 		if p.Offset < rep.Claimed(req.ReplicaID) || rep.HeardLaterProcess(req.ReplicaID, req.ReplicaEpoch) {
+			l.openParkedSession(rep.ID, req)
 			l.replica.Followers.Sessions.Doubt(rep.ID)
 		}
 		l.configureEarly(rep)
@@ -68,6 +69,17 @@ func (l *Leader) updateFollowerFetchState(req *api.FetchRequest) (ignored bool) 
 		}
 	}
 	return ignored
+}
+
+// openParkedSession answers the parked fetch that opens a follower's session, if a late fetch is about to replace a
+// higher position of it. The session exists only after that response, and must exist to be doubted.
+func (l *Leader) openParkedSession(id stream.ID, late *api.FetchRequest) {
+	for _, w := range l.replica.Followers.Waiters.All(id, nil) {
+		if q := w.Request; q != late && q.ReplicaID == late.ReplicaID && q.ReplicaEpoch >= late.ReplicaEpoch &&
+			q.SessionEpoch == api.InitialSessionEpoch {
+			l.wake(w)
+		}
+	}
 }
 
 // RetryFollowerStates enters what followers claimed before their registration was known here: they
