@@ -231,6 +231,19 @@ func (a *auditor) damage() []object.Range {
 	return within(damaged, &a.pointer)
 }
 
+// keepAgeOfLost keeps retention from passing a gap too early after the manifest was lost with the gap's objects. If the
+// latest timestamp is in no remaining object, it is in a gap, so the next object takes over that age.
+func (a *auditor) keepAgeOfLost(damaged []object.Range) {
+	latest := a.job.Pointer.MaxTimestamp
+	hasLatest := func(e object.Entry) bool { return e.MaxTimestamp >= latest }
+	if !a.rebuilt || len(damaged) == 0 || slices.ContainsFunc(a.all, hasLatest) {
+		return
+	}
+	if i := slices.IndexFunc(a.all, func(e object.Entry) bool { return e.Base >= damaged[0].To }); i >= 0 {
+		a.all[i].Time = max(a.all[i].Time, latest)
+	}
+}
+
 // findExpiring reports the offset up to which the topic's retention would delete the adopted objects at once.
 func (a *auditor) findExpiring() {
 	var bytes int64
@@ -254,6 +267,7 @@ func (a *auditor) conclude() error {
 		p.LogStart = min(damaged[0].To, a.expired)
 		damaged = within(damaged, p)
 	}
+	a.keepAgeOfLost(damaged)
 	a.findExpiring()
 	if a.dryRun() { // the local log can replace the others
 		damaged = within(damaged, &tier.Pointer{End: a.job.Review.Start})

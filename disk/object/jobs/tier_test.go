@@ -468,3 +468,25 @@ func BenchmarkUpload(b *testing.B) {
 		b.SetBytes(l.do(job).Bytes)
 	}
 }
+
+// Timestamps need not rise, so the lost object can have the latest one.
+func TestRetentionWaitsForTheAgeOfLostObjects(t *testing.T) {
+	l := uploaded(t, 3)
+	l.pointer.MaxTimestamp = 5000
+	l.store.Remove(l.keys(".segment")[0])
+	for _, key := range l.keys(".manifest") {
+		l.store.Remove(key)
+	}
+	l.restart()
+	l.audit(false, record.NoOffset)
+	for _, c := range []struct {
+		before record.UnixMillis
+		want   record.Offset
+	}{{4000, 0}, {6000, 30}} {
+		job := l.job(contract.TierExpire)
+		job.Before = c.before
+		if got := l.do(job).Pointer.LogStart; got != c.want {
+			t.Errorf("with the cutoff %d, the log starts at %d, want %d", c.before, got, c.want)
+		}
+	}
+}
