@@ -71,6 +71,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 40020053, "a manifest is lost together with the object that has the latest timestamp"},
 		{scenario.Tier, 40020200, "a restored snapshot has deleted more local segments than its witness"},
 		{scenario.Tier, 40020553, "a late fetch arrives while the fetch that opens the follower's session is parked"},
+		{scenario.Tier, 40022840, "the header of a removed marker is in the range that compaction protects"},
 		{scenario.Tier, 327, "a node waits for an empty disk while the only other replica is a restored one"},
 		{scenario.Tier, 30000452, "retention empties an idle backed-up topic after an upload has failed"},
 		{scenario.Groups, 10000883, "a new coordinator reads its log before the disk has created the partition"},

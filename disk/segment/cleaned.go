@@ -26,7 +26,7 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 	}
 	from := len(out.text)
 	horizon, has := b.Horizon()
-	idle = idle && !c.plan.Protects(b.BaseOffset)
+	idle = idle && (b.Count == 0 || !c.plan.Protects(b.BaseOffset)) // a header alone ends no transaction
 	needed, err := c.markers.Keeps(b, idle && has && horizon <= c.plan.Now)
 	if err != nil {
 		return err
