@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"odradek/core/contract"
 	"odradek/core/image"
 	"odradek/core/quorum"
 	"odradek/core/record"
@@ -85,7 +86,8 @@ func (w *World) OutdatedSince(topic string, partition int32, event int64) bool {
 // that if no other controller responds. Until it halts, the quorum oracles ignore that node, and check
 // that no other node follows it.
 func followFork(n *Node) {
-	if !n.MayFork && !n.Forked || !n.P.Booted {
+	// A core that halts at its boot has no quorum.
+	if !n.MayFork && !n.Forked || !n.P.Booted || n.lastStep().Event.Kind == contract.EvBoot && n.halts() {
 		return
 	}
 	q, wasEmpty := n.Quorum(), n.emptyLog
@@ -93,6 +95,10 @@ func followFork(n *Node) {
 	n.forkCommitted = n.Forked && (n.forkCommitted || !q.Observer && q.HighWatermark > 0)
 	if q.Role == quorum.Follower && (n.emptyLog || q.Observer && (wasEmpty || n.Forked && !n.forkCommitted)) {
 		n.Forked = false // it has found the first cluster before it had committed anything of its own
+		return
+	}
+	if n.Forked && q.Role == quorum.Follower && q.Observer && n.W.Quorum.Stores(n.Self(), n.W.Newest.Offset()) {
+		n.Forked, n.MayFork = false, false // the first cluster's snapshot has replaced its own log
 		return
 	}
 	if !n.Forked && q.Observer && n.W.Quorum.Stores(n.Self(), 0) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -437,7 +438,20 @@ func (r *Replicas) mustKeep(n *replicaNode, id stream.ID, p *partition, b Batch)
 		return true
 	}
 	has, below := n.keeps(p, b)
-	return has || below && r.rules.Deletes
+	return has || r.rules.Deletes && (below || n.durableStart(p, id) >= b.Next)
+}
+
+// durableStart returns the log start in a replica's checkpoint file, or 0. A restored partition directory can still
+// have segments below it.
+func (n *replicaNode) durableStart(p *partition, id stream.ID) record.Offset {
+	text, _ := n.Disk.DurableData(strings.TrimSuffix(n.Disk.FolderOf(p.name), p.name) + contract.LogStartCheckpoint)
+	entries, _ := contract.ParseCheckpoint(text) // a file that is missing or corrupt has no entries
+	for _, e := range entries {
+		if e.Topic == p.topic.Name && e.Partition == id.Partition {
+			return e.Offset
+		}
+	}
+	return 0
 }
 
 func (n *replicaNode) keeps(p *partition, b Batch) (has, below bool) {
