@@ -42,7 +42,7 @@ func (e *election) losesWitness(d *draft, id record.NodeID) bool {
 	if b, ok := e.img.Broker(id); ok && !heard {
 		return evidence.Level(b.Features) == evidence.Unverified
 	}
-	return r != nil && r.Unverified
+	return r != nil && (r.Unverified || r.Gone) // a directory that is gone may return as an earlier copy
 }
 
 // confirmRemovals reports whether all these brokers would send the proposal. Kafka and earlier releases do not.
