@@ -75,6 +75,8 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Operator, 41021589, "the real leader's snapshot replaces the log of a second cluster"},
 		{scenario.Operator, 41021856, "a controller that has started a second cluster halts at its next boot"},
 		{scenario.Operator, 41021949, "a partition directory is restored after all of its records were deleted"},
+		{scenario.Operator, 41022676, "an added replica leads, and leaves the ISR before its first fetch as follower"},
+		{scenario.Operator, 41022716, "a reassignment ends while a replica whose directory is gone is in the ELR"},
 		{scenario.Tier, 327, "a node waits for an empty disk while the only other replica is a restored one"},
 		{scenario.Tier, 30000452, "retention empties an idle backed-up topic after an upload has failed"},
 		{scenario.Groups, 10000883, "a new coordinator reads its log before the disk has created the partition"},

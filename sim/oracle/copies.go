@@ -36,6 +36,9 @@ const savedMost = 102 * clock.Millisecond
 
 // Observe is shown each Step.
 func (c *Copies) Observe(s *Step, now clock.Time) {
+	if s.Effects.Publish != nil {
+		c.noteInSync(s)
+	}
 	if s.Event.Kind == contract.EvAnswered && c.calls[s.Event.Call] {
 		delete(c.calls, s.Event.Call)
 		for i := range s.Effects.Disk {
@@ -48,6 +51,17 @@ func (c *Copies) Observe(s *Step, now clock.Time) {
 	for i := range s.Effects.Calls {
 		if call := &s.Effects.Calls[i]; call.Lane.Fetches() {
 			c.checkFetch(s, call, now)
+		}
+	}
+}
+
+// noteInSync finds the added replicas that have caught up. One that leads can leave the ISR before its next fetch.
+func (c *Copies) noteInSync(s *Step) {
+	for t := range s.Effects.Publish.Topics() {
+		for i, p := range t.Partitions {
+			if slices.Contains(p.Adding, s.Node) && slices.Contains(p.Isr, s.Node) {
+				c.apart[stream.ID{Topic: t.ID, Partition: int32(i)}] = true
+			}
 		}
 	}
 }
