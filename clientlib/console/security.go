@@ -18,7 +18,7 @@ import (
 // securityNameMax is the length in bytes of a user, group, client ID or resource name in a form.
 const securityNameMax = 1024
 
-// checkName rejects a new name that is empty, or that could not be told from another one on a page.
+// checkName rejects a new name that is empty, or that would look like another name on a page.
 func checkName(what, name string) error {
 	switch {
 	case name == "":
