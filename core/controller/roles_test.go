@@ -20,12 +20,15 @@ func TestDivergedLogsAfterACrash(t *testing.T) {
 	matched := func(epoch record.Epoch, end record.Offset) evidence.Standing {
 		return evidence.Standing{Bounded: true, Latest: epoch, Matched: epoch, MatchedEnd: end}
 	}
+	trimmed := log(1, 9, upTo(1))
+	trimmed.Start = 2
 	for _, c := range []struct {
 		name       string
 		one, other evidence.Report
 		leader     record.NodeID
 	}{
 		{"snapshot from before the next epoch", log(1, 9, upTo(1)), log(2, 5, upTo(3)), 2},
+		{"snapshot with a later log start", trimmed, log(2, 5, upTo(3)), 2},
 		{"snapshot from just before the truncation", log(1, 9, upTo(2)), log(2, 5, upTo(3)), 2},
 		{"it has committed its end in a later epoch", log(1, 9, upTo(3)), log(2, 5, upTo(3)), 1},
 		{"an earlier release", log(1, 9, evidence.Standing{}), log(2, 5, upTo(3)), 1},

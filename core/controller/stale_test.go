@@ -132,6 +132,8 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 	diverged := evidence.Report{End: 9, Epochs: []stream.EpochStart{{}, {Epoch: 1, Start: 3}}}
 	damaged, relaxed, trimmed := logTo(5, 5), logTo(5, 5), logTo(5, 5)
 	damaged.Damaged, relaxed.Relaxed, trimmed.Start = true, true, 2
+	longerTrimmed := logTo(7, 5)
+	longerTrimmed.Start = 2
 	shortened := damaged
 	shortened.Shortened, shortened.LostFrom = true, 3
 	type reports = map[record.NodeID]evidence.Report
@@ -152,7 +154,12 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 			reports{2: logTo(12, 0), 3: diverged}, 3, 3},
 		{"the first of two diverged witnesses has a later epoch", doubted(logTo(2, 2), 2, 3),
 			reports{2: diverged, 3: logTo(12, 0)}, 2, 2},
-		{"a witness has deleted records", doubted(trimmed, 2), reports{2: logTo(9, 5)}, 1, 1},
+		{"a witness has more, but an earlier log start", doubted(trimmed, 2), reports{2: logTo(9, 5)}, 2, 2},
+		{"a witness has no more, and an earlier log start", doubted(trimmed, 2), reports{2: logTo(5, 5)}, 1, 1},
+		{"another replica has more, but also deleted records", doubted(trimmed, 2),
+			reports{2: logTo(5, 5), 3: logTo(9, 5)}, 1, 1},
+		{"the longest witness has an earlier log start", doubted(trimmed, 2, 3),
+			reports{2: longerTrimmed, 3: logTo(9, 5)}, 3, 3},
 		{"a witness proves a loss", doubted(logTo(5, 5), 2), reports{2: logTo(9, 9)}, 0, 0},
 		{"a loss without fsync", doubted(relaxed, 2), reports{2: logTo(9, 9)}, 2, 2},
 		{"a witness has the damaged records", doubted(damaged, 2), reports{2: logTo(5, 5)}, 2, 2},

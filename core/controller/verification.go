@@ -141,13 +141,14 @@ func (e *election) verified(d *draft, candidates []record.NodeID, unclean bool) 
 	if !ready {
 		return record.NoNode
 	}
+	witnesses := e.logOf(d, best).Witnesses
 	if candidate := best; !slices.Contains(d.p.Unflushed, candidate) {
-		best = e.bestRival(d, candidate, func(r, other *evidence.Report) bool {
+		best = e.bestRival(d, candidate, witnesses, func(r, other *evidence.Report) bool {
 			// A role from beyond the metadata belongs to a history that the cluster has lost.
 			return r.Replaces(other) || r.Standing.Matched <= d.p.LeaderEpoch && r.Supersedes(other)
 		})
 	}
-	best = e.bestRival(d, best, (*evidence.Report).Replaces)
+	best = e.bestRival(d, best, witnesses, (*evidence.Report).Replaces)
 	if other := e.mostComplete(d); e.logOf(d, best).Shortened && other != record.NoNode && !e.logOf(d, other).Damaged {
 		// The other log has records where this one has lost its own, but does not know that they are
 		// committed. Under this leader it could truncate their only copy, so the operator must decide.
@@ -160,13 +161,22 @@ func (e *election) verified(d *draft, candidates []record.NodeID, unclean bool) 
 }
 
 // bestRival returns the best replica whose log can lead in place of a candidate's, or else the candidate.
-func (e *election) bestRival(d *draft, candidate record.NodeID,
+//
+// A log that starts earlier would make deleted records readable again. That does not rule out a witness, which may have
+// the only copy of acknowledged records. A witness was in sync, so a confirmed deletion has waited for it.
+func (e *election) bestRival(d *draft, candidate record.NodeID, witnesses []record.NodeID,
 	can func(r, other *evidence.Report) bool) record.NodeID {
-	best := candidate
+	best, other := candidate, &e.logOf(d, candidate).Report
 	for _, id := range d.replicas {
 		r := e.logOf(d, id)
-		if r != nil && !r.Damaged && e.serves(d, id) && can(&r.Report, &e.logOf(d, candidate).Report) &&
-			(best == candidate || r.Outranks(&e.logOf(d, best).Report)) {
+		if r == nil || r.Damaged || !e.serves(d, id) {
+			continue
+		}
+		rival := r.Report
+		if slices.Contains(witnesses, id) {
+			rival.Start = max(rival.Start, other.Start)
+		}
+		if can(&rival, other) && (best == candidate || r.Outranks(&e.logOf(d, best).Report)) {
 			best = id
 		}
 	}
