@@ -2,6 +2,7 @@ package logdir
 
 import (
 	"odradek/core/evidence"
+	"odradek/core/record"
 	"odradek/core/stream"
 )
 
@@ -16,6 +17,14 @@ func (l *Dirs) RoleOf(dir stream.DirID, id stream.ID) (role evidence.Role, ok bo
 		}
 	}
 	return role, ok
+}
+
+// ContradictsRole reports whether a log with this end and last epoch is an earlier copy of the log that its role
+// describes. A log that has matched its leader's is truncated only after a later epoch is on the disk. Until then, a
+// crash can shorten the log, but cannot put records of an earlier epoch in place of its end.
+func (l *Dirs) ContradictsRole(dir stream.DirID, id stream.ID, end record.Offset, last record.Epoch) bool {
+	role, ok := l.RoleOf(dir, id)
+	return ok && l.TracksRoles(dir) && role.Matched == role.Epoch && end >= role.End && last < role.Tail
 }
 
 // SetRole changes the role of a replica. The next write of the directory's history includes it.

@@ -24,11 +24,12 @@ func (l *Logs) StoreLastEpochs(brokerEpoch int64) {
 	}
 }
 
-// superseded reports whether a log that has all its offsets ends in an earlier epoch than it did at the shutdown.
-// A copy that lacks offsets is handled as a damaged log.
+// superseded reports whether a log that has all its offsets ends in an earlier epoch than it did at the shutdown, or
+// when its role was recorded. A copy that lacks offsets is handled as a damaged log.
 func (l *Logs) superseded(id stream.ID, o *contract.Opened) bool {
 	if o.Damage != "" || len(o.Lost) > 0 || o.LogEnd <= o.LogStart || len(o.Epochs) == 0 {
 		return false
 	}
-	return l.logdir.Superseded(o.Dir, id, o.Epochs[len(o.Epochs)-1].Epoch)
+	last := o.Epochs[len(o.Epochs)-1].Epoch
+	return l.logdir.Superseded(o.Dir, id, last) || l.logdir.ContradictsRole(o.Dir, id, o.LogEnd, last)
 }

@@ -41,3 +41,29 @@ func TestReplicaWaitsForItsRole(t *testing.T) {
 		}
 	}
 }
+
+// The broker has crashed, so only the role describes the log. The directory has offsets 0 to 2, all of epoch 0.
+func TestRoleRevealsAnEarlierCopy(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		role evidence.Role
+		want bool
+	}{
+		{"the same log", evidence.Role{Epoch: 3, Matched: 3, End: 3, Tail: 0}, false},
+		{"a diverged copy of the same length", evidence.Role{Epoch: 3, Matched: 3, End: 3, Tail: 2}, true},
+		{"a longer diverged copy", evidence.Role{Epoch: 3, Matched: 3, End: 2, Tail: 2}, true},
+		{"a power loss has removed the end", evidence.Role{Epoch: 3, Matched: 3, End: 4, Tail: 2}, false},
+		{"a later leader may have replaced the end", evidence.Role{Epoch: 4, Matched: 3, End: 3, Tail: 2}, false},
+	} {
+		for _, ranKafka := range []bool{false, true} {
+			p := parts.New(t)
+			l := New(p.Env, p.Dirs, p.Metadata)
+			l.AdoptRoles(nil)
+			p.Dirs.SetRole(0, p.ID, c.role)
+			p.Dirs.SetRanKafka(ranKafka) // Kafka truncates logs without updating their roles
+			if got := l.Open(p.ID, p.Topic, p.Log, true).Superseded; got != (c.want && !ranKafka) {
+				t.Errorf("%s (Kafka has run: %t): superseded is %t", c.name, ranKafka, got)
+			}
+		}
+	}
+}
