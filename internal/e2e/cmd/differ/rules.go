@@ -190,6 +190,8 @@ func stricter(o *op, d *difference, _ kmsg.Response) bool {
 	}
 	// A time that is out of range beside it is seen first by Kafka, whose only complaint it is.
 	late := d.kafka == int64(32) && has(o, []string{"producer epoch and time", "time delta and producer epoch"})
+	// Kafka checks the sequence after the records, so it reports that defect where we reject the records.
+	late = late || d.kafka == int64(45) && has(o, []string{"odd sequence"})
 	return d.path == "the broker" || d.plain == "Topics.Partitions.ErrorCode" && (d.kafka == int64(0) || d.kafka == int64(47) || late) && (d.ours == int64(87) || d.ours == int64(32)) ||
 		d.plain == "Topics.Partitions.ErrorRecords" || (d.plain == "Topics.Partitions.BaseOffset" || d.plain == "Topics.Partitions.LogStartOffset") && d.ours == int64(-1) || d.plain == "Topics.Partitions.LogAppendTime"
 }
