@@ -103,6 +103,17 @@ func Fail(resp kmsg.Response, code errcode.Code) {
 // VisitErrors visits each error code of a response, which must have an ErrorForm.
 func VisitErrors(resp kmsg.Response, visit Visit) { formOf(resp.Key()).parts(resp, visit) }
 
+// FirstErrorCode returns the error code of the first part of a response.
+func FirstErrorCode(resp kmsg.Response) (first errcode.Code) {
+	seen := false
+	VisitErrors(resp, func(code *int16, _ **string) {
+		if !seen {
+			first, seen = errcode.Code(*code), true
+		}
+	})
+	return first
+}
+
 // Refuse is ErrorResponse for a request that no handler answers. Authorization errors get Kafka's
 // message.
 func Refuse(req kmsg.Request, code errcode.Code) kmsg.Response {

@@ -122,7 +122,7 @@ func rejection(resp kmsg.Response) (code errcode.Code, telling bool) {
 		if !slices.Contains(decidedByController, api.Key(resp.Key())) {
 			return errcode.None, false
 		}
-		if code = firstErrorCode(resp); code == errcode.UnknownTopicID || code == errcode.UnknownTopicOrPartition {
+		if code = request.FirstErrorCode(resp); code == errcode.UnknownTopicID || code == errcode.UnknownTopicOrPartition {
 			code = errcode.None // the active controller has decided so
 		}
 	}
@@ -138,17 +138,6 @@ var decidedByController = []api.Key{api.CreateTopics, api.DeleteTopics, api.Crea
 	api.ListPartitionReassignments, api.RestoreBackup, api.AddRaftVoter, api.RemoveRaftVoter, api.BrokerRegistration,
 	api.BrokerHeartbeat, api.ControllerRegistration, api.AlterPartition, api.AllocateProducerIDs,
 	api.AssignReplicasToDirs, api.AlterTier}
-
-// firstErrorCode returns the error code of the first part of a response.
-func firstErrorCode(resp kmsg.Response) (first errcode.Code) {
-	seen := false
-	request.VisitErrors(resp, func(code *int16, _ **string) {
-		if !seen {
-			first, seen = errcode.Code(*code), true
-		}
-	})
-	return first
-}
 
 // fetchRejection is rejection for a fetch, which counts only if it rejects every partition.
 func fetchRejection(r *kmsg.FetchResponse) (code errcode.Code, telling bool) {
