@@ -118,7 +118,7 @@ func TestLinks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all = slices.Concat(all, markdownBelow(t, "../../docs"), markdownBelow(t, "../../sim/planted"))
+	all = slices.Concat(all, markdownBelow(t, "../../docs"), markdownBelow(t, "../../sim"))
 	for _, page := range all {
 		text, err := os.ReadFile(page)
 		if err != nil {
