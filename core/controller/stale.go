@@ -34,14 +34,39 @@ func staleOn(old *image.Broker, req *kmsg.BrokerRegistrationRequest) func(*image
 		earlier := old != nil && req.PreviousBrokerEpoch > 0 && req.PreviousBrokerEpoch < old.Epoch
 		return func(p *image.Partition) bool { return earlier && othersEligible(p, old.ID) }
 	}
-	var stale []record.UUID
+	stale := staleDirectories(old, req.IncarnationID, dirs)
+	return func(p *image.Partition) bool { return len(stale) > 0 && image.DirOnline(p.DirectoryOf(old.ID), stale) }
+}
+
+// staleDirectories returns the directories that are earlier copies. Each directory of the previous registration must
+// list its incarnation. A directory that has failed is no longer in that registration, and may lack the incarnation
+// for a good reason. It is stale if the same process has used it last as a stale one: both are from the same copy.
+func staleDirectories(old *image.Broker, current record.UUID, dirs []evidence.Directory) (stale []record.UUID) {
+	lastUser := func(d evidence.Directory) record.UUID {
+		for _, id := range slices.Backward(d.Incarnations) {
+			if id != current {
+				return id
+			}
+		}
+		return record.UUID{}
+	}
+	var copiedFrom []record.UUID
+	var failed []evidence.Directory
 	for i, d := range dirs {
-		used := slices.Contains(old.LogDirs, d.ID) || i == 0 && len(old.LogDirs) == 0
-		if used && !slices.Contains(d.Incarnations, old.Incarnation) {
+		switch {
+		case slices.Contains(d.Incarnations, old.Incarnation):
+		case slices.Contains(old.LogDirs, d.ID) || i == 0 && len(old.LogDirs) == 0:
+			stale, copiedFrom = append(stale, d.ID), append(copiedFrom, lastUser(d))
+		default:
+			failed = append(failed, d)
+		}
+	}
+	for _, d := range failed {
+		if slices.Contains(copiedFrom, lastUser(d)) {
 			stale = append(stale, d.ID)
 		}
 	}
-	return func(p *image.Partition) bool { return len(stale) > 0 && image.DirOnline(p.DirectoryOf(old.ID), stale) }
+	return stale
 }
 
 // superseded reports whether a process ran on a broker's disks before the registered one. Its late registration request
