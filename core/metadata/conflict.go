@@ -206,6 +206,10 @@ func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Po
 			return true
 		}
 		l.noteEpoch(epoch)
+	case !s.keepsOwn && l.leadsOwnCluster() && l.forgotten(p, false):
+		// The peer's cluster has known this node before its empty disk, however late its records were written.
+		l.stopForked(peer, p.Committed)
+		return true
 	case epoch <= q.Epoch():
 		l.onConflict(peer, p.Committed)
 		return true
