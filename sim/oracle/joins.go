@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
 )
@@ -22,8 +23,8 @@ func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
 			for _, p := range t.Partitions {
 				id := stream.ID{Topic: t.TopicID, Partition: p.Partition}
 				n.proposedIn[id] = p.PartitionEpoch
-				if epoch, _ := leaderEpoch(s.image(), id); record.Epoch(p.LeaderEpoch) < epoch {
-					continue // it waited for a controller since an earlier leader epoch, so it will be rejected
+				if p.PartitionEpoch < partitionEpoch(s.image(), id) {
+					continue // the partition has changed while it waited for a controller, so it will be rejected
 				}
 				for _, m := range p.NewEpochISR {
 					r.checkProposed(n, s, id, r.node(record.NodeID(m.BrokerID)))
@@ -31,6 +32,16 @@ func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
 			}
 		}
 	}
+}
+
+// partitionEpoch returns the epoch of a partition in an image, or -1.
+func partitionEpoch(img *image.Image, id stream.ID) int32 {
+	if img != nil {
+		if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
+			return t.Partitions[id.Partition].PartitionEpoch
+		}
+	}
+	return -1
 }
 
 func (r *Replicas) checkProposed(leader *replicaNode, s *Step, id stream.ID, member *replicaNode) {
