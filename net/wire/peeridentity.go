@@ -122,7 +122,8 @@ func rejection(resp kmsg.Response) (code errcode.Code, telling bool) {
 		if !slices.Contains(decidedByController, api.Key(resp.Key())) {
 			return errcode.None, false
 		}
-		if code = request.FirstErrorCode(resp); code == errcode.UnknownTopicID || code == errcode.UnknownTopicOrPartition {
+		code = request.FirstErrorCode(resp)
+		if code == errcode.UnknownTopicID || code == errcode.UnknownTopicOrPartition {
 			code = errcode.None // the active controller has decided so
 		}
 	}
