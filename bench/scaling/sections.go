@@ -9,15 +9,15 @@ import (
 	"odradek/bench/profile"
 )
 
-// The functions by which samples are assigned to the serial sections. TestFunctionsExist keeps them current.
+// These function names assign profile samples to the serial sections. TestFunctionsExist keeps them current.
 const (
-	attendFunc  = "odradek/node/runtime.(*mailbox).attend"
-	stepFunc    = "odradek/core.(*Core).Step"
-	reserveFunc = "odradek/disk/store.(*writer).reserve"
-	executeFunc = "odradek/disk/store.(*writer).execute"
-	endFunc     = "odradek/disk/store.(*lane).endRound"
-	syncFunc    = "odradek/disk/store.(*lane).syncStage"
-	behindFunc  = "odradek/disk/store.(*lane).behindStage"
+	attendFunc    = "odradek/node/runtime.(*mailbox).attend"
+	stepFunc      = "odradek/core.(*Core).Step"
+	reserveFunc   = "odradek/disk/store.(*writer).reserve"
+	executeFunc   = "odradek/disk/store.(*writer).execute"
+	endFunc       = "odradek/disk/store.(*lane).endRound"
+	syncFunc      = "odradek/disk/store.(*lane).syncStage"
+	writebackFunc = "odradek/disk/store.(*lane).writebackStage"
 )
 
 // shares are the percentages of a node's CPU time in the sections that run on one goroutine at a time.
@@ -48,7 +48,7 @@ func sharesOf(p *profile.Summary) (s shares, err error) {
 		}
 		add(&s.locked, holdsLock(stack.Functions))
 		add(&s.sync, in(syncFunc))
-		add(&s.behind, in(behindFunc))
+		add(&s.behind, in(writebackFunc))
 	}
 	if s.turn == 0 {
 		return s, errors.New("the CPU profile has no samples of the core; raise --length")

@@ -1,13 +1,16 @@
-// Package archive is recordings in files: the ring of a node, and what is saved of it.
+// Package archive stores flight recordings in files: the ring that a running node writes, and recordings saved from
+// that ring. Start reading at Open for saved recordings, and at Save in ring.go for the ring.
 //
-// A saved recording is packed pieces, one behind the other, so that files can be joined:
+// A recording consists of chunks, which the API calls pieces. A saved recording is a sequence of compressed chunks, so
+// files can be concatenated:
 //
-//	packed = "ODR1", length of the frame (4 bytes, little-endian), a zstd frame with the piece
+//	chunk = "ODR1", frame length (4 bytes, little-endian), one zstd frame
 //
-// A piece that its node has saved while it was writing it begins with "ODR+".
+// A chunk starts with "ODR+" instead if its node saved it while still writing to it.
 //
-// A ring is a folder of numbered files: N.odr is one packed piece. N.open is one that is being written,
-// or was when its process ended: its length (8 bytes, little-endian), the piece, and zeros.
+// A ring is a directory of numbered files. N.odr holds one compressed chunk. N.open holds a chunk that is being
+// written, or was when the process ended: its length (8 bytes, little-endian), the uncompressed chunk, and zero
+// padding.
 package archive
 
 import (
@@ -24,19 +27,19 @@ import (
 )
 
 const (
-	magic      = "ODR1"
-	magicLive  = "ODR+"
-	packedHead = len(magic) + 4
-	// OpenHead is how many bytes come before the piece in an open file.
+	magic           = "ODR1"
+	magicLive       = "ODR+"
+	chunkHeaderSize = len(magic) + 4
+	// OpenHead is the size of the length prefix in a .open file.
 	OpenHead = 8
-	// PieceMost is the size of the largest piece.
+	// PieceMost is the maximum size of an uncompressed chunk.
 	PieceMost = 16 << 20
-	// FileMost is that of the largest file that is read: it is held in memory.
+	// FileMost is the maximum size of a file that Open accepts, because Open loads it into memory.
 	FileMost = 4 << 30
 	window   = 256 << 10
 )
 
-func packer(to io.Writer) *zstd.Encoder {
+func newEncoder(to io.Writer) *zstd.Encoder {
 	z, err := zstd.NewWriter(to, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
 		zstd.WithWindowSize(window), zstd.WithLowerEncoderMem(true))
 	if err != nil {
@@ -45,48 +48,48 @@ func packer(to io.Writer) *zstd.Encoder {
 	return z
 }
 
-// Pack appends a piece, packed.
+// Pack compresses a chunk and appends it to dst.
 func Pack(dst, piece []byte) []byte {
 	at := len(dst)
-	dst = packer(nil).EncodeAll(piece, append(dst, magic+"\x00\x00\x00\x00"...))
-	binary.LittleEndian.PutUint32(dst[at+len(magic):], uint32(len(dst)-at-packedHead))
+	dst = newEncoder(nil).EncodeAll(piece, append(dst, magic+"\x00\x00\x00\x00"...))
+	binary.LittleEndian.PutUint32(dst[at+len(magic):], uint32(len(dst)-at-chunkHeaderSize))
 	return dst
 }
 
-// PackTo is Pack into an empty file, with the memory of a few blocks. It reads the piece a block at a
-// time, so its reader sets the pace.
+// PackTo is like Pack, but writes to an empty file and buffers only a few blocks. It reads the chunk one block at a
+// time, so the reader can throttle it.
 func PackTo(file io.WriterAt, piece io.Reader) error {
-	frame := io.NewOffsetWriter(file, int64(packedHead))
-	z := packer(frame)
+	frame := io.NewOffsetWriter(file, int64(chunkHeaderSize))
+	z := newEncoder(frame)
 	_, err := z.ReadFrom(piece)
 	if err = errors.Join(err, z.Close()); err != nil {
 		return err
 	}
-	size, _ := frame.Seek(0, io.SeekCurrent) // it never fails
+	size, _ := frame.Seek(0, io.SeekCurrent) // Seek cannot fail here.
 	_, err = file.WriteAt(binary.LittleEndian.AppendUint32([]byte(magic), uint32(size)), 0)
 	return err
 }
 
-// Piece is a piece that is still packed.
+// Piece is a compressed chunk of a recording.
 type Piece struct {
 	Head  recording.Head
-	Live  bool // its node was running when it was saved
+	Live  bool // the node was running when the chunk was saved
 	frame []byte
 }
 
-// unpack returns the first bytes of a frame.
-func unpack(frame io.Reader, most int) ([]byte, error) {
+// decompress returns at most limit bytes from the start of a zstd frame.
+func decompress(frame io.Reader, limit int) ([]byte, error) {
 	z, err := zstd.NewReader(frame, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(PieceMost))
 	if err != nil {
 		return nil, err
 	}
 	defer z.Close()
-	return io.ReadAll(io.LimitReader(z, int64(most)))
+	return io.ReadAll(io.LimitReader(z, int64(limit)))
 }
 
-// Bytes unpacks a piece.
+// Bytes decompresses the chunk.
 func (p *Piece) Bytes() ([]byte, error) {
-	b, err := unpack(bytes.NewReader(p.frame), PieceMost+1)
+	b, err := decompress(bytes.NewReader(p.frame), PieceMost+1)
 	if err == nil && len(b) > PieceMost {
 		err = errors.New("the decompressed data exceeds the maximum size")
 	}
@@ -96,18 +99,18 @@ func (p *Piece) Bytes() ([]byte, error) {
 	return b, nil
 }
 
-func headOf(frame io.Reader) (recording.Head, error) {
-	begins, err := unpack(frame, recording.HeadMost)
+func readHead(frame io.Reader) (recording.Head, error) {
+	prefix, err := decompress(frame, recording.HeadMost)
 	if err != nil {
 		return recording.Head{}, fmt.Errorf("the recording is corrupt: %w", err)
 	}
-	return recording.ReadHead(begins)
+	return recording.ReadHead(prefix)
 }
 
-// ErrCutShort says that a file ends within a piece. Those before it are whole.
+// ErrCutShort means that a file ends in the middle of a chunk. The preceding chunks are complete.
 var ErrCutShort = errors.New("the recording is truncated: the file was not copied completely")
 
-// Split returns the pieces of a saved recording. With an error it returns those before that.
+// Split returns the chunks of a saved recording. On an error, it also returns the chunks before the error.
 func Split(data []byte) (pieces []Piece, err error) {
 	if len(data) == 0 {
 		return nil, errors.New("the file is empty")
@@ -117,12 +120,13 @@ func Split(data []byte) (pieces []Piece, err error) {
 		if !live && !bytes.HasPrefix(data, []byte(magic)) {
 			return pieces, recording.ErrNoRecording
 		}
-		if len(data) < packedHead || int(binary.LittleEndian.Uint32(data[len(magic):])) > len(data)-packedHead {
+		if len(data) < chunkHeaderSize ||
+			int(binary.LittleEndian.Uint32(data[len(magic):])) > len(data)-chunkHeaderSize {
 			return pieces, ErrCutShort
 		}
-		end := packedHead + int(binary.LittleEndian.Uint32(data[len(magic):]))
-		p := Piece{Live: live, frame: data[packedHead:end]}
-		if p.Head, err = headOf(bytes.NewReader(p.frame)); err != nil {
+		end := chunkHeaderSize + int(binary.LittleEndian.Uint32(data[len(magic):]))
+		p := Piece{Live: live, frame: data[chunkHeaderSize:end]}
+		if p.Head, err = readHead(bytes.NewReader(p.frame)); err != nil {
 			return pieces, err
 		}
 		pieces, data = append(pieces, p), data[end:]
@@ -130,7 +134,7 @@ func Split(data []byte) (pieces []Piece, err error) {
 	return pieces, nil
 }
 
-// Open returns the pieces of a saved recording, or of a ring.
+// Open returns the chunks of a saved recording, or of a ring if path is a directory.
 func Open(path string) ([]Piece, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -153,5 +157,5 @@ func Open(path string) ([]Piece, error) {
 	return Split(data)
 }
 
-// Size is that of a piece as it is packed.
+// Size returns the compressed size of the chunk.
 func (p *Piece) Size() int { return len(p.frame) }

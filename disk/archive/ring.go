@@ -15,14 +15,14 @@ import (
 	"odradek/core/recording"
 )
 
-// File is one piece of a ring.
+// File describes the file of one chunk in a ring.
 type File struct {
 	Number int64
 	Open   bool
 	Size   int64
 }
 
-// Name is the file's, in its ring.
+// Name returns the file's name in the ring directory.
 func (f File) Name() string {
 	if f.Open {
 		return fmt.Sprintf("%010d.open", f.Number)
@@ -30,8 +30,8 @@ func (f File) Name() string {
 	return fmt.Sprintf("%010d.odr", f.Number)
 }
 
-// List returns the pieces of a ring, oldest first. Of one that is there in both forms it returns both,
-// the packed one first. Other files are not the ring's.
+// List returns the chunk files of a ring, oldest first, and ignores other files. If a chunk exists in both forms, List
+// returns both, the compressed one first.
 func List(dir string) (files []File, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
@@ -46,7 +46,7 @@ func List(dir string) (files []File, err error) {
 	return files, err
 }
 
-// ReadOpen reads what an open file has by now; nothing, if it was only made ready.
+// ReadOpen returns the current contents of a .open file. They are empty if the file has only been preallocated.
 func ReadOpen(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -62,9 +62,10 @@ func ReadOpen(path string) ([]byte, error) {
 	return piece[:n], nil
 }
 
-// PieceIn returns the part of an open file that its piece takes by now.
+// PieceIn returns the section of a .open file that its chunk currently occupies.
 func PieceIn(f io.ReaderAt) *io.SectionReader {
-	// The node sets the length after the bytes, and meanwhile a read may get halves of two lengths.
+	// The node updates the length after it writes the data. A concurrent read can see a torn length, so read until two
+	// values agree.
 	var head, again [OpenHead]byte
 	for try := 0; try == 0 || head != again && try < 1000; try++ {
 		if _, err := f.ReadAt(head[:], 0); err != nil {
@@ -75,14 +76,14 @@ func PieceIn(f io.ReaderAt) *io.SectionReader {
 	return io.NewSectionReader(f, OpenHead, int64(min(binary.LittleEndian.Uint64(head[:]), PieceMost)))
 }
 
-// saved is a piece of a ring, held so that the node cannot take it away.
-type saved struct {
+// pinnedChunk is a chunk that is held open or in memory, so that it stays readable if the node deletes its file.
+type pinnedChunk struct {
 	head   recording.Head
 	packed *os.File
-	piece  []byte // if it was open
+	piece  []byte // set if the chunk was in a .open file
 }
 
-func hold(dir string, f File) (s saved, err error) {
+func pinChunk(dir string, f File) (s pinnedChunk, err error) {
 	if f.Open {
 		if s.piece, err = ReadOpen(filepath.Join(dir, f.Name())); !errors.Is(err, fs.ErrNotExist) {
 			if err == nil {
@@ -90,26 +91,26 @@ func hold(dir string, f File) (s saved, err error) {
 			}
 			return s, err
 		}
-		f.Open = false // it was packed meanwhile
+		f.Open = false // The node has compressed the chunk in the meantime.
 	}
 	if s.packed, err = os.Open(filepath.Join(dir, f.Name())); err != nil {
 		return s, err
 	}
-	if s.head, err = headOf(io.NewSectionReader(s.packed, int64(packedHead), f.Size+PieceMost)); err != nil {
+	if s.head, err = readHead(io.NewSectionReader(s.packed, int64(chunkHeaderSize), f.Size+PieceMost)); err != nil {
 		s.packed.Close()
 	}
 	return s, err
 }
 
-// ErrEmpty says that a folder has no piece.
+// ErrEmpty means that a directory contains no chunks.
 var ErrEmpty = errors.New("the directory contains no recording: a node records to a directory next to its first log " +
 	"directory, with the suffix .recording")
 
-// Save writes the last of a ring as one file, and before it what a replay needs to get there. last is
-// counted back from the ring's newest event; 0: all of it. A node may be writing meanwhile.
+// Save writes the most recent part of a ring to w, preceded by the chunks that a replay needs to reach that part. last
+// is measured back from the ring's newest event, and 0 selects everything. A node may write to the ring concurrently.
 func Save(w io.Writer, dir string, last time.Duration) error { return save(w, dir, last, magic) }
 
-// SaveOwn is Save by the node that is writing.
+// SaveOwn is like Save, for use by the node that is writing the ring.
 func SaveOwn(w io.Writer, dir string, last time.Duration) error { return save(w, dir, last, magicLive) }
 
 func save(w io.Writer, dir string, last time.Duration, newest string) error {
@@ -117,7 +118,7 @@ func save(w io.Writer, dir string, last time.Duration, newest string) error {
 	if err != nil {
 		return err
 	}
-	var held []saved // newest first
+	var held []pinnedChunk // newest first
 	defer func() {
 		for _, s := range held {
 			s.packed.Close()
@@ -128,15 +129,15 @@ func save(w io.Writer, dir string, last time.Duration, newest string) error {
 		if i > 0 && files[i-1].Number == files[i].Number {
 			continue
 		}
-		s, err := hold(dir, files[i])
+		s, err := pinChunk(dir, files[i])
 		if errors.Is(err, fs.ErrPermission) {
 			return fmt.Errorf("%w: only the user that runs the node can read its recording", err)
 		}
-		if err != nil { // not begun yet, gone meanwhile, or lost with the power
+		if err != nil { // The chunk has not been started, was just deleted, or was lost in a power failure.
 			continue
 		}
 		if held = append(held, s); len(held) == 1 && last > 0 {
-			since = s.ends().Add(-last)
+			since = s.endTime().Add(-last)
 		}
 		if s.head.Stands && time.UnixMilli(int64(s.head.Began.Wall)).Before(since) {
 			break
@@ -159,11 +160,11 @@ func save(w io.Writer, dir string, last time.Duration, newest string) error {
 	return err
 }
 
-// ends is the time of a piece's last event.
-func (s *saved) ends() time.Time {
+// endTime returns the time of the chunk's last event.
+func (s *pinnedChunk) endTime() time.Time {
 	piece, at := s.piece, s.head.Began.Wall
 	if s.packed != nil {
-		piece, _ = unpack(io.NewSectionReader(s.packed, int64(packedHead), 2*PieceMost), PieceMost)
+		piece, _ = decompress(io.NewSectionReader(s.packed, int64(chunkHeaderSize), 2*PieceMost), PieceMost)
 	}
 	if r, err := recording.NewReader(piece); err == nil {
 		r.Lean = true

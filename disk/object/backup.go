@@ -27,7 +27,7 @@ func MarkerOf(b *record.Batch) (Marker, bool) {
 	return Marker{b.LastOffset(), b.ProducerID, m.Commit}, ok
 }
 
-// Run is consecutive offsets of one partition in one object of a pack.
+// Run is a range of consecutive offsets of one partition in one object of a pack.
 type Run struct {
 	Range
 	Part   int // 0 for the object that has the index, or else an index of Pack.Parts plus 1
@@ -113,7 +113,7 @@ func (v *Catalog) code(c *coder) { list(c, &v.Records, c.bytes) }
 // PointCut is one partition of a point.
 type PointCut struct {
 	contract.Cut
-	Pack  tier.Pack // that has the cut. It belongs to an earlier point if the cut was carried over
+	Pack  tier.Pack // the pack that has the cut; it belongs to an earlier point if the cut was carried over
 	Bytes int64     // an estimate of the batches that the cut needs from packs
 }
 

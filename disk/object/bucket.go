@@ -131,15 +131,15 @@ func (b *Bucket) Delete(ctx context.Context, key string) error {
 }
 
 // Each lists the objects below a prefix in ascending order, until visit returns false or an error.
-func (b *Bucket) Each(ctx context.Context, prefix string, folders bool, visit func(Info) (bool, error)) error {
-	return b.EachAfter(ctx, prefix, "", folders, visit)
+func (b *Bucket) Each(ctx context.Context, prefix string, dirs bool, visit func(Info) (bool, error)) error {
+	return b.EachAfter(ctx, prefix, "", dirs, visit)
 }
 
 // EachAfter is Each for the objects whose keys sort after the given one.
-func (b *Bucket) EachAfter(ctx context.Context, prefix, after string, folders bool,
+func (b *Bucket) EachAfter(ctx context.Context, prefix, after string, dirs bool,
 	visit func(Info) (bool, error)) error {
 	for {
-		page, more, err := b.Store.List(ctx, prefix, after, folders)
+		page, more, err := b.Store.List(ctx, prefix, after, dirs)
 		if err != nil {
 			return err
 		}

@@ -2,7 +2,7 @@ package object
 
 import "sync"
 
-// Cache keeps the most recently used decoded objects, which nobody may modify. It is safe for concurrent use.
+// Cache keeps the most recently used decoded objects, which callers must not modify. It is safe for concurrent use.
 type Cache struct {
 	// Parallel makes Lock wait. The simulator leaves it unset, because its jobs are coroutines of one thread.
 	Parallel bool
@@ -21,7 +21,7 @@ type cached struct {
 	prev, next *cached
 }
 
-// loader is the callers of Lock for one key.
+// loader tracks the callers of Lock for one key.
 type loader struct {
 	turn    sync.Mutex
 	callers int // guarded by Cache.mu

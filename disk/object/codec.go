@@ -56,7 +56,7 @@ func number[T ~uint8 | ~int32 | ~int64 | ~int](c *coder, v *T) {
 	}
 }
 
-// amount codes an offset, size or count. The bound leaves room for sums.
+// amount codes an offset, size or count. The bound keeps sums from overflowing.
 func amount[T ~int64 | ~int](c *coder, v *T) {
 	number(c, v)
 	c.require(*v >= 0 && int64(*v) <= math.MaxInt64/2)

@@ -35,7 +35,7 @@ const (
 	crcSize = 4
 )
 
-// Corrupt says why the bytes of an object are invalid.
+// Corrupt describes why the bytes of an object are invalid.
 type Corrupt string
 
 func (c Corrupt) Error() string { return string(c) }

@@ -13,10 +13,10 @@ import (
 // not including, Next. Compaction may have removed any of these offsets.
 type Chunk struct {
 	Base, Next   record.Offset
-	Pos          int64 // in the object
-	Bytes        int64 // without the overhead of encryption
+	Pos          int64 // position in the object
+	Bytes        int64 // size without the overhead of encryption
 	MaxTimestamp record.UnixMillis
-	CRC          uint32 // of the batches
+	CRC          uint32 // checksum of the batches
 }
 
 // wide codes a number in eight bytes, so that an upload knows the size of its footer before it reads the batches.
@@ -53,13 +53,13 @@ func FindChunk(chunks []Chunk, offset record.Offset) int {
 
 // Footer describes a segment object.
 type Footer struct {
-	Stream    stream.ID // that uploaded it. A copy keeps the source's
-	Sequence  int64     // of the pointer for which it was uploaded
+	Stream    stream.ID // the stream that uploaded it; a copy keeps the source's
+	Sequence  int64     // sequence number of the pointer for which it was uploaded
 	Uploaded  record.UnixMillis
 	Base, End record.Offset
 	Chunks    []Chunk
 	Aborted   []stream.AbortedTxn // all that overlap the object, by first offset
-	Epochs    []stream.EpochStart // of its offsets
+	Epochs    []stream.EpochStart // leader epochs of its offsets
 	Producers []byte              // Kafka's producer snapshot at End
 }
 

@@ -23,7 +23,7 @@ type Link struct {
 	Runs    []Run // their chunks have no MaxTimestamp
 	Markers []Marker
 
-	Previous tier.Pack // that has the batches up to From
+	Previous tier.Pack // the pack that has the batches up to From
 	Before   Span      // the partition's link in Previous; zero if that is unknown
 }
 
@@ -76,7 +76,7 @@ func (c *coder) block(s *Span) {
 // Head names the newest link of a partition, which is in the directory's own pack or in an earlier one.
 type Head struct {
 	Stream stream.ID
-	Point  int64 // of the pack that has the link
+	Point  int64 // the point of the pack that has the link
 	Link   Span
 	Oldest record.UnixMillis // the smallest MaxTimestamp of the chain's chunks; NoTimestamp if none has one
 }

@@ -17,10 +17,10 @@ type Entry struct {
 	Source    Origin // zero unless the object is borrowed
 	Restored  bool   // it is borrowed or was copied, so its producers are another cluster's
 
-	Bytes        int64 // of its batches, but at least 1, so that every borrowed object counts
-	Tail, Size   int64 // of the object
+	Bytes        int64 // size of its batches, but at least 1, so that every borrowed object counts
+	Tail, Size   int64 // size of the object
 	MaxTimestamp record.UnixMillis
-	Time         record.UnixMillis // from which its age counts
+	Time         record.UnixMillis // the time from which its age counts
 }
 
 // Name returns the object's name.

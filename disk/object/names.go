@@ -43,7 +43,7 @@ func (k Kind) String() string {
 // Name identifies a segment object, manifest or page within its partition.
 type Name struct {
 	Kind   Kind
-	Epoch  record.Epoch // of the leader that wrote it
+	Epoch  record.Epoch // epoch of the leader that wrote it
 	Number int64        // the base offset of a segment object, or else the sequence number of a pointer
 	Random uint64
 }
@@ -131,13 +131,13 @@ func (r Root) CatalogKey(c CatalogRef) string {
 	return fmt.Sprintf("%s%x.%s", r.PointFolder(c.Point), c.Hash[:8], KindCatalog)
 }
 
-// ForkKey returns the key of the object which says that the points above one number, up to another, belong to a history
-// that the cluster has left. The numbers are in the key, so that a listing shows them.
+// ForkKey returns the key of the object which records that the points above one number, up to another, belong to a
+// history that the cluster has left. The numbers are in the key, so that a listing shows them.
 func (r Root) ForkKey(after, last int64) string {
 	return fmt.Sprintf("%s%d.%s", r.PointFolder(last), after, KindFork)
 }
 
-// DamageKey returns the key of the object which says that a point was stored although it lacks records.
+// DamageKey returns the key of the object which records that a point was stored although it lacks records.
 func (r Root) DamageKey(number int64) string { return r.PointFolder(number) + KindDamage.String() }
 
 // ParseForkKey returns the number after which the points of a ForkKey begin.

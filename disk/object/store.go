@@ -1,5 +1,5 @@
 // Package object defines the interface to an object store, and the formats of the objects that tiered storage and
-// backup keep there. See design record 71.
+// backup keep there. See design record 71. Start reading at Store.
 package object
 
 import (
@@ -31,7 +31,7 @@ type Store interface {
 	// List returns, in ascending order, up to 1,000 objects whose keys begin with prefix and sort after the given key.
 	// more is set if others follow. With folders, it returns the next level only: a key that ends with a slash stands
 	// for all objects below it. The result may be stale.
-	List(ctx context.Context, prefix, after string, folders bool) (page []Info, more bool, err error)
+	List(ctx context.Context, prefix, after string, dirs bool) (page []Info, more bool, err error)
 	// Delete removes an object. It is no error if there is none.
 	Delete(ctx context.Context, key string) error
 	// Copy duplicates an object within the bucket, without downloading it.

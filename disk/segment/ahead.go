@@ -11,22 +11,24 @@ import (
 	"odradek/disk/vfs"
 )
 
-// To make or remove a partition durably takes several syncs, which would hold up who writes to other streams. So a part of it may be done ahead of the Create or Delete, beside the use
-// of the Dir.
+// Creating or deleting a partition durably takes several syncs, which would block writers of other streams. Part of
+// that work can therefore run before the Create or Delete operation, concurrently with other use of the Dir.
 
-// Ahead is what can be done for Creates and Deletes to come: the folders of the first are made and listed, and the streams of the others leave the list, with one sync. What an interruption leaves
-// of a Delete is found as a stream that the metadata do not know. And the batches of replicas that catch up
-// are written (catchup.go).
+// Ahead is the work that can run before a list of operations, without exclusive use of the Dir. It creates the
+// partition directories of Creates and adds them to the stream list. It removes the streams of Deletes from that list
+// with one sync. It also prewrites the batches of replicas that are catching up (catchup.go).
+//
+// If a crash interrupts a Delete after this point, recovery finds a stream that is not in the metadata.
 type Ahead struct {
-	dir     *Dir // of which its list and file system are used
-	list    []madeFolder
+	dir     *Dir // only its stream list and file system are used
+	list    []preparedDir
 	deletes []contract.DiskOp
-	placed  []placing
+	placed  []catchUpWrite
 	err     error
-	steps   atomic.Int32 // that are made
+	steps   atomic.Int32 // number of completed steps
 }
 
-type madeFolder struct {
+type preparedDir struct {
 	folder string
 	id     stream.ID
 	made   int32
@@ -35,12 +37,13 @@ type madeFolder struct {
 	err    error
 }
 
-// Ahead returns what can be done for ops, or nil. Who does it sees to it that nobody else makes or removes folders meanwhile.
+// Ahead returns the work that can run before ops, or nil if there is none. The caller must ensure that nothing else
+// creates or removes partition directories while that work runs.
 func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 	if d.fenced != nil {
 		return nil
 	}
-	a := &Ahead{dir: d, placed: d.placings(ops)}
+	a := &Ahead{dir: d, placed: d.catchUpWrites(ops)}
 	named := map[string]bool{}
 	for i := range ops {
 		op := &ops[i]
@@ -49,14 +52,15 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 		}
 		if op.Kind == contract.DiskCreate && d.logs[op.Stream] == nil {
 			folder := formats.FolderName(op.Topic, op.Stream.Partition)
-			_, tried := d.ahead[op.Stream] // its Create had to wait: an error is not forgotten because a second try succeeds
+			// A postponed Create is not prepared twice: a successful retry would hide an error.
+			_, tried := d.ahead[op.Stream]
 			if !tried && d.folders[folder] == nil && !named[folder] {
-				a.list = append(a.list, madeFolder{folder: folder, id: op.Stream, made: op.Made, topic: op.Topic})
+				a.list = append(a.list, preparedDir{folder: folder, id: op.Stream, made: op.Made, topic: op.Topic})
 			}
 			named[folder] = true
 		}
 	}
-	if len(a.list) == 0 && len(a.deletes) < 2 { // a Delete alone syncs no less
+	if len(a.list) == 0 && len(a.deletes) < 2 { // Batching saves no sync for a single Delete.
 		a.deletes = nil
 	}
 	if a.Steps() == 0 {
@@ -65,18 +69,18 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 	return a
 }
 
-// Steps returns how many steps that takes. They are made once each, in any order, or beside one another.
+// Steps returns the number of steps. Each must run exactly once. They may run in any order, or concurrently.
 func (a *Ahead) Steps() int {
 	return len(a.list) + min(len(a.deletes), 1) + min(len(a.placed), 1)
 }
 
-// Step makes one of them. It touches nothing of the Dir.
+// Step runs step i. It does not touch the state that requires exclusive use of the Dir.
 func (a *Ahead) Step(i int) {
 	switch {
 	case i < len(a.list):
-		a.make(&a.list[i])
+		a.createDir(&a.list[i])
 	case i == len(a.list) && len(a.deletes) > 0:
-		a.strike()
+		a.removeFromStreamList()
 	default:
 		for j := range a.placed {
 			a.placed[j].write(a.dir)
@@ -84,13 +88,13 @@ func (a *Ahead) Step(i int) {
 	}
 	if int(a.steps.Add(1)) == a.Steps() && a.err == nil {
 		a.syncNames()
-		a.enlist()
+		a.addToStreamList()
 	}
 }
 
-// syncNames makes the names of all new folders durable, with one sync.
+// syncNames makes the directory entries of all new partition directories durable with one sync.
 func (a *Ahead) syncNames() {
-	isNew := func(f madeFolder) bool { return f.folder != "" && f.err == nil }
+	isNew := func(f preparedDir) bool { return f.folder != "" && f.err == nil }
 	if !slices.ContainsFunc(a.list, isNew) {
 		return
 	}
@@ -102,34 +106,34 @@ func (a *Ahead) syncNames() {
 	}
 }
 
-// enlist enters the streams whose folders are durable in the list, all with one sync. Each Create
-// would else make one, while nobody can write to the directory.
-func (a *Ahead) enlist() {
+// addToStreamList adds the streams whose directories are durable to the stream list, with one sync. Otherwise each
+// Create would sync the list while it blocks all writes to the log directory.
+func (a *Ahead) addToStreamList() {
 	l := a.dir.list
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.known || slices.ContainsFunc(a.list, func(f madeFolder) bool { return f.err != nil }) {
+	if !l.known || slices.ContainsFunc(a.list, func(f preparedDir) bool { return f.err != nil }) {
 		return
 	}
 	var lines []byte
-	var made []*madeFolder
+	var created []*preparedDir
 	for i := range a.list {
 		if f := &a.list[i]; f.folder != "" {
 			l.streams[f.id] = f.topic
-			lines, made = formats.AppendStreamLine(lines, "+", f.id, f.topic), append(made, f)
+			lines, created = formats.AppendStreamLine(lines, "+", f.id, f.topic), append(created, f)
 		}
 	}
-	if len(made) == 0 {
+	if len(created) == 0 {
 		return
 	}
-	err := a.dir.enlist(lines, len(made))
-	for _, f := range made {
+	err := a.dir.enlist(lines, len(created))
+	for _, f := range created {
 		f.listed, f.err = true, err
 	}
 }
 
-// make makes a folder. One that is there already is left to its Create.
-func (a *Ahead) make(f *madeFolder) {
+// createDir creates one partition directory. It leaves an existing directory for the Create operation to handle.
+func (a *Ahead) createDir(f *preparedDir) {
 	if f.err = a.dir.fs.Mkdir(f.folder); errors.Is(f.err, vfs.ErrExist) {
 		f.folder, f.err = "", nil
 		return
@@ -138,7 +142,7 @@ func (a *Ahead) make(f *madeFolder) {
 		func() error {
 			return a.dir.writeMetadata(f.folder+"/"+formats.MetadataFile, formats.PartitionMetadata(f.id.Topic))
 		},
-		func() error { return a.dir.markMade(f.folder, f.made) },
+		func() error { return a.dir.markCreationEpoch(f.folder, f.made) },
 		func() error { return a.dir.fs.SyncDir(f.folder) },
 	} {
 		if f.err == nil {
@@ -147,11 +151,11 @@ func (a *Ahead) make(f *madeFolder) {
 	}
 }
 
-// Take has the operations find what was made. A list that could not be synced fences the directory, and
-// so do batches that could not be written.
+// Take records the results of a in the Dir, for the operations to use. It fences the log directory if the stream list
+// could not be synced or batches could not be written.
 func (d *Dir) Take(a *Ahead, events []contract.Event) []contract.Event {
 	if d.ahead == nil {
-		d.ahead = map[stream.ID]madeFolder{}
+		d.ahead = map[stream.ID]preparedDir{}
 	}
 	for _, f := range a.list {
 		if f.folder != "" {
@@ -171,7 +175,8 @@ func (d *Dir) Take(a *Ahead, events []contract.Event) []contract.Event {
 	return events
 }
 
-// createAhead carries out a Create whose folder is made; false: it is not. One that could not be made fails as if it had been tried now: a failed sync is never asked for again.
+// createAhead completes a Create whose directory was prepared, and returns false if it was not. If the preparation
+// failed, createAhead returns that error, because a failed sync must never be retried.
 func (d *Dir) createAhead(op *contract.DiskOp) (bool, error) {
 	f, ok := d.ahead[op.Stream]
 	if !ok {
@@ -189,8 +194,8 @@ func (d *Dir) createAhead(op *contract.DiskOp) (bool, error) {
 	return true, d.listNew(l)
 }
 
-// strike takes the streams of the Deletes out of the list.
-func (a *Ahead) strike() {
+// removeFromStreamList removes the streams of the Deletes from the stream list.
+func (a *Ahead) removeFromStreamList() {
 	l := a.dir.list
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -212,20 +217,21 @@ func (a *Ahead) strike() {
 	}
 }
 
-// RemoveLater has the folders of streams that are deleted from here on wait for Remove. They have names by then that recovery knows.
+// RemoveLater defers the removal of deleted streams' directories until Remove is called. By then the directories have
+// been renamed, so recovery recognizes them as deleted.
 func (d *Dir) RemoveLater() { d.later = true }
 
-// Doomed returns the folders that wait, once.
+// Doomed returns the directories that await removal, and clears that list.
 func (d *Dir) Doomed() []string {
 	names := d.doomed
 	d.doomed = nil
 	return names
 }
 
-// Remove removes a folder that Doomed returned, durably. It touches nothing of the Dir.
+// Remove durably removes a directory that Doomed returned. It can run concurrently with other use of the Dir.
 func (d *Dir) Remove(name string) error { return d.removeFolder(name) }
 
-// GiveUp fences the directory for an error that was met beside it.
+// GiveUp fences the log directory because of an error in work that ran concurrently with it.
 func (d *Dir) GiveUp(id stream.ID, err error, events []contract.Event) []contract.Event {
 	return d.fence(id, err, events)
 }

@@ -9,8 +9,9 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// TestAheadOnce: a Create may have to wait after its folder was made ahead. What failed then is not tried again: the Create fails, and the directory is given up.
-func TestAheadOnce(t *testing.T) {
+// TestAheadDoesNotRetry covers a Create that is postponed after its directory was prepared. A failed preparation must
+// not be retried: the Create fails, and the log directory goes offline.
+func TestAheadDoesNotRetry(t *testing.T) {
 	for _, kind := range []memory.OpKind{memory.OpMkdir, memory.OpSyncDir} {
 		disk := memory.New()
 		d := openDir(disk.Mount())
@@ -34,12 +35,12 @@ func TestAheadOnce(t *testing.T) {
 			d.Take(a, nil)
 		}
 		if d.Write(ops, nil); d.Err() == nil {
-			t.Errorf("%v failed, and the directory goes on", kind)
+			t.Errorf("%v failed, but the log directory is still online", kind)
 		}
 	}
 }
 
-func TestNewFoldersShareTheSyncOfTheirNames(t *testing.T) {
+func TestNewDirsShareOneParentSync(t *testing.T) {
 	disk, syncs := memory.New(), 0
 	d := openDir(disk.Mount())
 	disk.Before = func(op memory.Op) error {
@@ -48,15 +49,16 @@ func TestNewFoldersShareTheSyncOfTheirNames(t *testing.T) {
 		}
 		return nil
 	}
-	doAhead(d, []contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "a"},
+	runAhead(d, []contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "a"},
 		{Kind: contract.DiskCreate, Stream: sid("b"), Topic: "b"}})
 	if syncs != 1 {
 		t.Errorf("the directory was synced %d times", syncs)
 	}
 }
 
-// Creates whose folders were made ahead sync nothing themselves: nobody can write meanwhile.
-func TestCreatesThatWereMadeAheadSyncNothing(t *testing.T) {
+// TestPreparedCreatesDoNotSync checks that a Create with a prepared directory performs no I/O, because it blocks all
+// other writes while it runs.
+func TestPreparedCreatesDoNotSync(t *testing.T) {
 	disk := memory.New()
 	d := openDir(disk.Mount())
 	_, err := recoverAll(d)
@@ -71,7 +73,7 @@ func TestCreatesThatWereMadeAheadSyncNothing(t *testing.T) {
 	}
 	d.Take(a, nil)
 	disk.Before = func(op memory.Op) error {
-		t.Errorf("a Create does %+v", op)
+		t.Errorf("unexpected I/O during a Create: %+v", op)
 		return nil
 	}
 	d.Write(ops, nil)

@@ -12,44 +12,46 @@ import (
 	"odradek/disk/vfs"
 )
 
-// A replica that catches up brings megabytes, and nobody waits for them. So its batches are put into
-// their file ahead of their Appends, beside the use of the Dir, and sent to the disk. The Appends then
-// only enter them, and the round that acknowledgements share with them has little left to write. The
-// files of its first segment are made ahead of their Roll in the same way.
+// A replica that is catching up appends megabytes that no client is waiting for. Its batches are therefore written to
+// the segment file, and their writeback is started, before their Append operations run and concurrently with other use
+// of the Dir. The Appends then only update the log's state, and the group commit that they share with producers has
+// little left to write. The files of the replica's first segment are created before the Roll in the same way.
 //
-// Invariant: up to Log.placed the last segment's file holds the batches of the Appends that come next,
-// and nothing else is written there. A power loss meanwhile meets an append that was not reported.
+// Invariant: up to Log.placed, the active segment's file holds the batches of the next Appends, and nothing else is
+// written there. A power loss in that window looks like an append that was never reported.
 
-// placing is the next batches of one log.
-type placing struct {
+// catchUpWrite holds the next batches of one log.
+type catchUpWrite struct {
 	log   *Log
-	first *firstSegment // that is to be made for them; nil: the log has a segment
+	first *firstSegment // the segment to create for the batches, or nil if the log has one
 	prewrite.Run
 }
 
-// firstSegment is what the Roll of a log without segments makes.
+// firstSegment describes the segment that a Roll creates in a log without segments.
 type firstSegment struct {
 	folder string
 	base   record.Offset
 	index  stream.IndexLimits
 }
 
-// beginsLog reports whether an operation is such a Roll, with nothing else to write.
+// beginsLog reports whether op is a Roll that creates the log's first segment and has no state to write.
 func (l *Log) beginsLog(op *contract.DiskOp) bool {
 	return op.Kind == contract.DiskRoll && op.State == nil && l.last() == nil && !l.missing && op.Base >= l.next
 }
 
-// placings finds the Appends of replicas that catch up which come first of their streams in ops.
-func (d *Dir) placings(ops []contract.DiskOp) (found []placing) {
+// catchUpWrites collects the Appends of catching-up replicas that no other operation on the same stream precedes in
+// ops.
+func (d *Dir) catchUpWrites(ops []contract.DiskOp) (found []catchUpWrite) {
 	const ended = -1
-	of := map[stream.ID]int{} // in found
+	of := map[stream.ID]int{} // index into found
 	for i := range ops {
 		op := &ops[i]
 		at, seen := of[op.Stream]
 		l := d.logs[op.Stream]
 		if !seen && op.CatchesUp && l != nil && l.beginsLog(op) {
 			of[op.Stream] = len(found)
-			found = append(found, placing{l, &firstSegment{l.folder, op.Base, op.Index}, prewrite.Run{Stream: l.id}})
+			found = append(found,
+				catchUpWrite{l, &firstSegment{l.folder, op.Base, op.Index}, prewrite.Run{Stream: l.id}})
 			continue
 		}
 		placeable := op.CatchesUp && op.Kind == contract.DiskAppend && l != nil && l.placed == 0
@@ -60,7 +62,8 @@ func (d *Dir) placings(ops []contract.DiskOp) (found []placing) {
 		if !seen {
 			s := l.last()
 			at, of[op.Stream] = len(found), len(found)
-			found = append(found, placing{log: l, Run: prewrite.Run{Stream: l.id, File: s.file, From: int64(s.size)}})
+			found = append(found,
+				catchUpWrite{log: l, Run: prewrite.Run{Stream: l.id, File: s.file, From: int64(s.size)}})
 		}
 		found[at].Add(op)
 	}
@@ -72,21 +75,21 @@ func (d *Dir) placings(ops []contract.DiskOp) (found []placing) {
 	return found
 }
 
-// write puts the batches into the file. It touches nothing of the Dir.
-func (p *placing) write(d *Dir) {
+// write writes the batches to the segment file. It does not modify the Dir.
+func (p *catchUpWrite) write(d *Dir) {
 	if p.first != nil {
 		if p.File, p.Err = p.first.create(d); p.Err != nil {
 			return
 		}
 	}
 	p.Write()
-	from, to := p.From/hastenStep*hastenStep, (p.From+p.Size)/hastenStep*hastenStep
+	from, to := p.From/writebackStep*writebackStep, (p.From+p.Size)/writebackStep*writebackStep
 	if h, ok := p.File.(vfs.Hastener); ok && p.Err == nil && from < to {
 		h.Hasten(from, to-from)
 	}
 }
 
-// create makes the segment's files, and returns that of its batches.
+// create creates the segment's files and returns the .log file.
 func (s *firstSegment) create(d *Dir) (vfs.File, error) {
 	file, err := d.fs.Create(s.folder + "/" + formats.LogName(s.base))
 	if err != nil {
@@ -98,8 +101,8 @@ func (s *firstSegment) create(d *Dir) (vfs.File, error) {
 	return file, nil
 }
 
-// take has the Appends find their batches.
-func (p *placing) take(d *Dir) {
+// take records the prewritten batches in the log, so that the Appends skip their writes.
+func (p *catchUpWrite) take(d *Dir) {
 	if s := p.first; s != nil {
 		p.log.setLimits(s.index)
 		p.log.next = s.base
@@ -110,14 +113,14 @@ func (p *placing) take(d *Dir) {
 	}
 }
 
-// put writes what is gathered behind the last batch of s, unless it is there.
+// put writes the buffered batches at the end of s, unless they were prewritten.
 func (l *Log) put(s *segment, size int64) error {
 	end := int64(s.size) + size
-	there := end <= l.placed
+	prewritten := end <= l.placed
 	if end >= l.placed {
 		l.placed = 0
 	}
-	if there {
+	if prewritten {
 		return nil
 	}
 	s.makeRoom(end)

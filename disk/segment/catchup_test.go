@@ -13,7 +13,7 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// catchingUp returns a directory whose log has one batch, the Appends of the next three, and the bytes of all.
+// catchingUp returns a Dir whose log has one batch, the Appends of the next three batches, and the bytes of all four.
 func catchingUp(t *testing.T, disk *memory.Disk) (d *Dir, ops []contract.DiskOp, all []byte) {
 	d = OpenDirWith(disk.Mount(), 0, Options{FillStep: 1 << 10})
 	for offset := range record.Offset(4) {
@@ -33,7 +33,7 @@ func catchingUp(t *testing.T, disk *memory.Disk) (d *Dir, ops []contract.DiskOp,
 	return d, ops[1:], all
 }
 
-func doAhead(d *Dir, ops []contract.DiskOp) []contract.Event {
+func runAhead(d *Dir, ops []contract.DiskOp) []contract.Event {
 	a := d.Ahead(ops)
 	if a == nil {
 		return nil
@@ -44,42 +44,44 @@ func doAhead(d *Dir, ops []contract.DiskOp) []contract.Event {
 	return d.Take(a, nil)
 }
 
-// However the Appends are carried out after some of their batches were placed, the file is the same.
-func TestPlacedBatchesAreTheLog(t *testing.T) {
+// TestPrewrittenBatchesMatchLog checks that the file has the same contents however many batches are prewritten and
+// however the Appends are grouped.
+func TestPrewrittenBatchesMatchLog(t *testing.T) {
 	for placed := 1; placed <= 3; placed++ {
 		for each := 1; each <= 3; each++ {
 			disk := memory.New()
 			d, ops, want := catchingUp(t, disk)
-			doAhead(d, ops[:placed])
+			runAhead(d, ops[:placed])
 			for part := range slices.Chunk(ops, each) {
-				doAhead(d, part)
+				runAhead(d, part)
 				d.writeAll(part)
 			}
 			events := d.syncAll()
 			got, _ := disk.DurableData("a-0/" + formats.LogName(0))
 			if len(events) != 1 || events[0].UpTo != 4 || !bytes.HasPrefix(got, want) ||
 				batchscan.TrimZeros(got) > len(want) {
-				t.Errorf("%d placed, %d at a time: told %v, and the file has %q", placed, each, events, got)
+				t.Errorf("%d prewritten, %d at a time: got events %v, and the file has %q", placed, each, events, got)
 			}
 		}
 	}
 }
 
-func TestPlacedBatchesAreNotWrittenAgain(t *testing.T) {
+func TestPrewrittenBatchesAreNotRewritten(t *testing.T) {
 	disk := memory.New()
 	d, ops, _ := catchingUp(t, disk)
-	doAhead(d, ops)
+	runAhead(d, ops)
 	disk.Before = func(op memory.Op) error {
-		t.Errorf("the Appends do %+v", op)
+		t.Errorf("unexpected I/O during the Appends: %+v", op)
 		return nil
 	}
 	if events := d.writeAll(ops[:2]); len(events) != 1 || events[0].UpTo != 3 {
-		t.Errorf("told %v", events)
+		t.Errorf("unexpected events %v", events)
 	}
 }
 
-// The Roll and the Appends with which a copy begins find their files, and the next round covers them.
-func TestFirstSegmentIsMadeAhead(t *testing.T) {
+// TestFirstSegmentIsPrecreated checks that the initial Roll and Appends of a replica use the prepared files, and that
+// the next group commit covers them.
+func TestFirstSegmentIsPrecreated(t *testing.T) {
 	for appends := range 3 {
 		_, ops, all := catchingUp(t, memory.New())
 		want := all[len(all)/4:]
@@ -89,9 +91,9 @@ func TestFirstSegmentIsMadeAhead(t *testing.T) {
 		d := openDir(disk.Mount())
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "a"}})
 		first, rest := ops[:1+appends], ops[1+appends:]
-		doAhead(d, first)
+		runAhead(d, first)
 		disk.Before = func(op memory.Op) error {
-			t.Errorf("with %d Appends, the directory does %+v", appends, op)
+			t.Errorf("with %d Appends, unexpected I/O: %+v", appends, op)
 			return nil
 		}
 		d.writeAll(first)
@@ -100,24 +102,24 @@ func TestFirstSegmentIsMadeAhead(t *testing.T) {
 		events := d.syncAll()
 		if got, _ := disk.DurableData("a-0/" + formats.LogName(1)); len(events) != 1 || events[0].UpTo != 4 ||
 			!bytes.Equal(got, want) {
-			t.Errorf("with %d Appends: told %v, and the file has %q", appends, events, got)
+			t.Errorf("with %d Appends: got events %v, and the file has %q", appends, events, got)
 		}
 	}
 }
 
-func TestNothingIsPlacedBehindAnotherOperation(t *testing.T) {
+func TestPrewriteStopsAtOtherOperation(t *testing.T) {
 	d, ops, _ := catchingUp(t, memory.New())
 	roll := contract.DiskOp{Kind: contract.DiskRoll, Stream: sid("a"), Base: 2}
-	if found := d.placings([]contract.DiskOp{ops[0], roll, ops[1]}); len(found) != 1 || len(found[0].Bufs) != 1 {
-		t.Errorf("placed: %+v", found)
+	if found := d.catchUpWrites([]contract.DiskOp{ops[0], roll, ops[1]}); len(found) != 1 || len(found[0].Bufs) != 1 {
+		t.Errorf("want one prewritten batch, got %+v", found)
 	}
 }
 
-func TestFailedPlacingFences(t *testing.T) {
+func TestFailedPrewriteFences(t *testing.T) {
 	disk := memory.New()
 	d, ops, _ := catchingUp(t, disk)
 	disk.Before = func(memory.Op) error { return vfs.ErrIO }
-	if events := doAhead(d, ops); len(events) != 1 || events[0].Kind != contract.EvIOFailed || d.Err() == nil {
-		t.Errorf("told %v", events)
+	if events := runAhead(d, ops); len(events) != 1 || events[0].Kind != contract.EvIOFailed || d.Err() == nil {
+		t.Errorf("unexpected events %v", events)
 	}
 }

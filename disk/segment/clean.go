@@ -16,79 +16,85 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Compaction in three steps, each piece by piece beside the use of the log: the keys of what has not been cleaned yet are read into a map; the segments are copied without the records that a later one of
-// their key replaces, into files named .cleaned; and each such file takes the place of those that it was made from when the core says so (swap.go).
+// Log compaction has three phases, which run in small steps concurrently with other use of the log. First, the keys of
+// the dirty section are read into a map. Second, the segments are copied to .cleaned files, without the records that a
+// later record with the same key replaces. Third, each .cleaned file replaces its source segments when the core
+// requests it (swap.go).
 //
-// What stays, of what lies below the end of the map:
-//
-//   - the last record of each key. One without a value, a tombstone, until the horizon of its batch: the first pass that keeps it sets that;
-//   - a marker while there is data of its transaction, then until a horizon, too; nothing else of an aborted transaction;
-//   - a marker whose transaction is open in a producer snapshot (compaction.SnapshotMarkers);
-//   - records without a key: nothing replaces them;
-//   - the header of a batch that has no record left, if it is the last of its producer, whose next sequence nothing else tells; the first of a leader epoch, which replicas compare; or the last of the segments
-//     that a file replaces. A file without that would end earlier than they did, and the recovery of a swap that was interrupted would keep some of them.
+// Below the end offset of the map, compaction keeps:
+//   - The last record of each key. A tombstone is kept until the delete horizon of its batch, which is set by the first
+//     pass that keeps it.
+//   - A transaction marker while data of its transaction remains, and then also until a delete horizon. All other
+//     records of an aborted transaction are removed.
+//   - A marker whose transaction is open in a producer snapshot (compaction.SnapshotMarkers).
+//   - Records without a key, because nothing replaces them.
+//   - The header of an emptied batch, in three cases. It is its producer's last batch, the only source of the next
+//     sequence number. It is the first batch of a leader epoch, which replicas compare. Or it is the last batch of the
+//     segments that one file replaces: without it the file would end before they did, and the recovery of an
+//     interrupted swap would keep some of them.
 
 const (
-	// cleanPiece is about how many bytes a cleaner reads, or writes, at a time.
-	cleanPiece = 512 << 10
-	// cleanSlice is about how many of them a step takes in: a tenth of a millisecond's work, for others want the processor.
+	// cleanChunk is the approximate number of bytes that the cleaner reads or writes at a time.
+	cleanChunk = 512 << 10
+	// cleanSlice is the approximate number of bytes that one step processes. That is about 0.1 ms of work, so that
+	// other tasks get the CPU soon.
 	cleanSlice = 64 << 10
 )
 
-// source is a segment that is to be cleaned.
+// source is a segment to compact.
 type source struct {
 	base    record.Offset
-	next    record.Offset // base of the segment behind it
+	next    record.Offset // base offset of the following segment
 	size    int64
-	entries int64 // of its index
+	entries int64 // number of index entries
 }
 
-// Cleaning is a compaction under way. Its steps touch nothing of the Dir.
+// Cleaning is a compaction in progress. Its steps do not modify the Dir.
 type Cleaning struct {
 	id     stream.ID
 	folder string
-	dir    *Dir // its file system, and how it writes indexes
+	dir    *Dir // used for its file system and index options
 	plan   *contract.Compaction
 	filter record.Filter
 
 	sources []source
-	aborted []stream.AbortedTxn // that begin within, by first offset
+	aborted []stream.AbortedTxn // aborted transactions that start in the sources, by first offset
 
-	file vfs.File // of the source that is read
-	at   int      // its place in sources
-	pos  int64    // up to where it is read
+	file vfs.File // file of the source being read
+	at   int      // index of that source in sources
+	pos  int64    // read position in that file
 	buf  []byte
-	rest []byte // of what is read, from pos on
+	rest []byte // bytes read but not yet processed, starting at pos
 
 	mapping bool
 	keys    compaction.KeyMap
-	sums    []compaction.KeySum // of a batch's keys
-	fetched record.Offset       // so that no compiler leaves out what keyMap.fetch does
-	end     record.Offset       // of what the map knows
+	sums    []compaction.KeySum // key hashes of the current batch
+	fetched record.Offset       // result of KeyMap.Fetch, stored so that the compiler keeps its loads
+	end     record.Offset       // offset up to which the key map is complete
 	txns    compaction.TransactionsRead
 	markers compaction.SnapshotMarkers
 
 	producers map[record.ProducerID]producer.Last
-	epoch     record.Epoch // of the batch before
+	epoch     record.Epoch // leader epoch of the previous batch
 	out       *cleanedFile
-	ready     *cleanedFile // written, for Dir.Keep
+	ready     *cleanedFile // finished file, waiting for Dir.Keep
 	result    contract.Compacted
-	failed    error // of the disk: the directory is given up
-	unwritten error // of the last Flush
+	failed    error // I/O error that takes the log directory offline
+	flushErr  error // error of the last Flush
 }
 
-// cleanedFile is a file that takes the place of sources[from:to].
+// cleanedFile is the file that replaces sources[from:to].
 type cleanedFile struct {
 	segment   segment
 	from, to  int
-	last      int    // the last of them that holds something
-	text      []byte // gathered, and not yet written
-	unflushed int64  // bytes before that which were written since the last Flush
+	last      int    // index of the last non-empty source
+	buf       []byte // buffered output
+	unflushed int64  // bytes written since the last Flush
 	changed   bool
 	aborted   []stream.AbortedTxn
 }
 
-// Clean begins a compaction of a stream's segments as a view has them. The view may be given back then.
+// Clean starts a compaction of the segments in a view of a stream. The view may be released once Clean returns.
 func (d *Dir) Clean(v *View, plan *contract.Compaction, codec record.Codec) (*Cleaning, error) {
 	c := &Cleaning{id: v.id, folder: v.folder, dir: d, plan: plan, filter: record.Filter{Codec: codec}, mapping: true, producers: map[record.ProducerID]producer.Last{}, epoch: record.NoEpoch,
 		result: contract.Compacted{File: record.NoOffset}}
@@ -110,7 +116,7 @@ func (d *Dir) Clean(v *View, plan *contract.Compaction, codec record.Codec) (*Cl
 	if c.aborted, err = v.aborted(c.sources[0].base, plan.To); err != nil {
 		return nil, err
 	}
-	read := c.sources[0].base // where the map begins to read
+	read := c.sources[0].base // base offset of the first segment that is read into the map
 	for i := 0; i < len(c.sources) && c.sources[i].base <= plan.From; i++ {
 		read = c.sources[i].base
 	}
@@ -122,11 +128,12 @@ func (d *Dir) Clean(v *View, plan *contract.Compaction, codec record.Codec) (*Cl
 	return c, nil
 }
 
-// ID names the stream.
+// ID returns the stream that is being compacted.
 func (c *Cleaning) ID() stream.ID { return c.id }
 
-// Step reads, and writes, a piece. It returns how many bytes that were, and true when the core is to be told: then Dir.Keep says of what.
-func (c *Cleaning) Step() (bytes int64, tell bool) {
+// Step does a small amount of work and returns the number of bytes read and written. If notify is true, the caller must
+// call Dir.Keep to get the events for the core.
+func (c *Cleaning) Step() (bytes int64, notify bool) {
 	before := c.result.Read + c.result.Written
 	err := c.step()
 	if err != nil {
@@ -134,7 +141,7 @@ func (c *Cleaning) Step() (bytes int64, tell bool) {
 		if errors.Is(err, vfs.ErrIO) {
 			c.failed = err
 		} else if errors.Is(err, vfs.ErrNoSpace) {
-			c.result.Err = errcode.OffsetNotAvailable // the core tries again later
+			c.result.Err = errcode.OffsetNotAvailable // The core retries later.
 		}
 		c.abandon()
 	}
@@ -142,11 +149,11 @@ func (c *Cleaning) Step() (bytes int64, tell bool) {
 }
 
 func (c *Cleaning) step() error {
-	if c.unwritten != nil {
-		return c.unwritten
+	if c.flushErr != nil {
+		return c.flushErr
 	}
 	if c.at == len(c.sources) {
-		return c.passEnds()
+		return c.endPass()
 	}
 	s := &c.sources[c.at]
 	if c.mapping && s.next <= c.plan.From {
@@ -162,7 +169,7 @@ func (c *Cleaning) step() error {
 		}
 	}
 	if c.pos == s.size {
-		return c.sourceEnds()
+		return c.nextSource()
 	}
 	if c.file == nil {
 		file, err := c.dir.fs.Open(c.folder + "/" + formats.LogName(s.base))
@@ -174,16 +181,16 @@ func (c *Cleaning) step() error {
 	return c.read(s)
 }
 
-// read takes in some batches, of a new piece if there is none left of the last.
+// read processes some batches. It first reads a new chunk if the previous one is used up.
 func (c *Cleaning) read(s *source) error {
 	if len(c.rest) == 0 {
 		var err error
-		if c.rest, err = c.piece(s); err != nil {
+		if c.rest, err = c.readChunk(s); err != nil {
 			return err
 		}
 	}
 	path := c.folder + "/" + formats.LogName(s.base)
-	for begun := c.pos; len(c.rest) > 0 && c.pos-begun < c.dir.options.Limits.Bytes(cleanSlice); {
+	for startPos := c.pos; len(c.rest) > 0 && c.pos-startPos < c.dir.options.Limits.Bytes(cleanSlice); {
 		b, err := batchscan.ParseHeader(c.rest[:min(len(c.rest), record.HeaderSize)], int64(len(c.rest)))
 		if err == nil {
 			b.Data = c.rest[:b.Size]
@@ -204,7 +211,7 @@ func (c *Cleaning) read(s *source) error {
 			}
 			if full {
 				c.at = len(c.sources)
-				return c.passEnds()
+				return c.endPass()
 			}
 		} else if err := c.copyBatch(&b, c.at == c.out.last && c.pos+int64(b.Size) == s.size); err != nil {
 			return locate(path, c.pos, err)
@@ -213,15 +220,15 @@ func (c *Cleaning) read(s *source) error {
 		c.pos += int64(b.Size)
 		c.result.Read += int64(b.Size)
 	}
-	if c.out != nil && len(c.out.text) >= c.dir.options.Limits.Of(cleanPiece) {
+	if c.out != nil && len(c.out.buf) >= c.dir.options.Limits.Of(cleanChunk) {
 		return c.write()
 	}
 	return nil
 }
 
-// piece reads whole batches: as many as fit the buffer, which grows for a large one.
-func (c *Cleaning) piece(s *source) ([]byte, error) {
-	want := min(c.dir.options.Limits.Bytes(cleanPiece), s.size-c.pos)
+// readChunk reads as many whole batches as fit in the buffer. It grows the buffer for a larger batch.
+func (c *Cleaning) readChunk(s *source) ([]byte, error) {
+	want := min(c.dir.options.Limits.Bytes(cleanChunk), s.size-c.pos)
 	for {
 		if int64(len(c.buf)) < want {
 			c.buf = make([]byte, want)
@@ -235,7 +242,7 @@ func (c *Cleaning) piece(s *source) ([]byte, error) {
 		for whole+record.LogOverhead <= want {
 			size := record.LogOverhead + int64(int32(uint32(p[whole+8])<<24|uint32(p[whole+9])<<16|uint32(p[whole+10])<<8|uint32(p[whole+11])))
 			if size < record.MinLegacySize || size > s.size-c.pos-whole {
-				return p, nil // no batch: who parses it says so
+				return p, nil // Not a valid batch. The parser reports the error.
 			}
 			if whole+size > want {
 				if whole == 0 {
@@ -248,13 +255,13 @@ func (c *Cleaning) piece(s *source) ([]byte, error) {
 		if whole > 0 {
 			return p[:whole], nil
 		}
-		if int64(len(p)) >= want { // otherwise, the first batch is larger than this piece
+		if int64(len(p)) >= want { // Otherwise, the first batch is larger than this chunk.
 			return p, nil
 		}
 	}
 }
 
-// mapBatch enters the keys of a batch, and reports whether they did not all fit.
+// mapBatch adds the keys of a batch to the map, and reports whether the map became full before all were added.
 func (c *Cleaning) mapBatch(b *record.Batch) (full bool, err error) {
 	aborted, _ := c.txns.Read(b)
 	if !b.Control() && !aborted && b.LastOffset() >= c.plan.From {
@@ -262,7 +269,7 @@ func (c *Cleaning) mapBatch(b *record.Batch) (full bool, err error) {
 		if err != nil {
 			return false, batchscan.Flaw(err.Error())
 		}
-		if err := c.sum(b, raw); err != nil {
+		if err := c.hashKeys(b, raw); err != nil {
 			return false, err
 		}
 		for i := range c.sums {
@@ -275,8 +282,8 @@ func (c *Cleaning) mapBatch(b *record.Batch) (full bool, err error) {
 	return false, nil
 }
 
-// sum takes the sums of a batch's keys, in their order.
-func (c *Cleaning) sum(b *record.Batch, raw []byte) error {
+// hashKeys stores the hashes of a batch's keys in c.sums, in record order.
+func (c *Cleaning) hashKeys(b *record.Batch, raw []byte) error {
 	c.sums = c.sums[:0]
 	it := record.Keys(raw, b.Count)
 	for it.Next() {
@@ -291,10 +298,10 @@ func (c *Cleaning) sum(b *record.Batch, raw []byte) error {
 	return nil
 }
 
-// sourceEnds goes on with the next segment, and ends the file that is written if that one does not go into it.
-func (c *Cleaning) sourceEnds() error {
+// nextSource advances to the next segment. It finishes the output file if that segment belongs to another one.
+func (c *Cleaning) nextSource() error {
 	if c.file != nil {
-		_ = c.file.Close() // it was read only
+		_ = c.file.Close() // The file was only read.
 	}
 	next := c.sources[c.at].next
 	c.file, c.rest, c.pos, c.at = nil, nil, 0, c.at+1
@@ -308,8 +315,8 @@ func (c *Cleaning) sourceEnds() error {
 	return nil
 }
 
-// passEnds begins to copy when the map is there, and ends when all is copied.
-func (c *Cleaning) passEnds() error {
+// endPass switches from building the map to copying, or finishes the compaction after copying.
+func (c *Cleaning) endPass() error {
 	if !c.mapping {
 		return c.finish()
 	}

@@ -15,39 +15,40 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// xorBoth is a codec both ways.
+// xorBoth adds compression to xorCodec.
 type xorBoth struct{ xorCodec }
 
 func (c xorBoth) Compress(dst, src []byte, id record.CodecID, _ int) ([]byte, error) {
 	return c.Decompress(dst, src, id, len(src))
 }
 
-// kept is a record as it was written.
-type kept struct {
-	key, value string // value "": a tombstone
+// modelRecord is a record as the test wrote it.
+type modelRecord struct {
+	key, value string // an empty value is a tombstone
 	at         record.UnixMillis
-	pid        record.ProducerID // of a transaction; -1: of none
+	pid        record.ProducerID // transactional producer, or -1
 	committed  bool
 }
 
-// cleanLog writes a log of few keys and remembers all of it.
+// cleanLog writes a log with few distinct keys and keeps a model of every record.
 type cleanLog struct {
 	txnLog
 	disk    *memory.Disk
 	dir     *Dir
 	codec   record.Codec
-	records map[record.Offset]kept
+	records map[record.Offset]modelRecord
 	ofTxn   map[record.ProducerID][]record.Offset
 	seq     map[record.ProducerID]int32
 	cleaned record.Offset
 	now     record.UnixMillis
 	passes  int
-	base    record.Offset                       // of the last segment
-	gone    map[record.Offset]record.UnixMillis // tombstones, and when a pass has first kept them
+	base    record.Offset                       // base offset of the active segment
+	gone    map[record.Offset]record.UnixMillis // tombstones, and when a pass first kept them
 }
 
 func newCleanLog() *cleanLog {
-	w := &cleanLog{txnLog: txnLog{opened: map[record.ProducerID]record.Offset{}}, disk: memory.New(), records: map[record.Offset]kept{}, ofTxn: map[record.ProducerID][]record.Offset{},
+	w := &cleanLog{txnLog: txnLog{opened: map[record.ProducerID]record.Offset{}}, disk: memory.New(),
+		records: map[record.Offset]modelRecord{}, ofTxn: map[record.ProducerID][]record.Offset{},
 		codec: xorBoth{}, seq: map[record.ProducerID]int32{}, now: 1000, gone: map[record.Offset]record.UnixMillis{}}
 	w.dir = openDir(w.disk.Mount())
 	w.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"}})
@@ -68,7 +69,8 @@ func (w *cleanLog) put(t *rapid.T) {
 	n := rapid.IntRange(1, 4).Draw(t, "n")
 	for i := range n {
 		at := w.end + record.Offset(i)
-		r := kept{key: fmt.Sprint("key", rapid.IntRange(0, 4).Draw(t, "key")), at: w.now + record.UnixMillis(rapid.IntRange(-5, 5).Draw(t, "ts")), pid: -1, committed: pid < 1}
+		r := modelRecord{key: fmt.Sprint("key", rapid.IntRange(0, 4).Draw(t, "key")),
+			at: w.now + record.UnixMillis(rapid.IntRange(-5, 5).Draw(t, "ts")), pid: -1, committed: pid < 1}
 		var value []byte
 		if rapid.IntRange(0, 3).Draw(t, "tombstone") > 0 {
 			value = fmt.Appendf(nil, "value of %d", at)
@@ -112,7 +114,7 @@ func (w *cleanLog) roll() {
 	w.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskRoll, Stream: sid("a"), Base: w.end, State: w.state()}})
 }
 
-// plan is what the core would ask for, or false if there is nothing to clean.
+// plan returns the compaction that the core would request, or false if there is nothing to compact.
 func (w *cleanLog) plan(retention int64, memory int64) (*contract.Compaction, bool) {
 	stable, to := w.txns.Open(w.end), record.Offset(0)
 	v, _ := w.dir.View(sid("a"))
@@ -131,7 +133,7 @@ func (w *cleanLog) plan(retention int64, memory int64) (*contract.Compaction, bo
 	return p, true
 }
 
-// clean carries a plan out. It returns an error if the disk fails meanwhile.
+// clean runs a compaction and its swaps. It returns an error if the disk fails.
 func (w *cleanLog) clean(p *contract.Compaction) error {
 	v, _ := w.dir.View(sid("a"))
 	c, err := w.dir.Clean(&v, p, w.codec)
@@ -139,8 +141,8 @@ func (w *cleanLog) clean(p *contract.Compaction) error {
 		return err
 	}
 	for {
-		_, tell := c.Step()
-		if !tell {
+		_, notify := c.Step()
+		if !notify {
 			continue
 		}
 		events := w.dir.Keep(1, c, nil)
@@ -166,10 +168,10 @@ func (w *cleanLog) clean(p *contract.Compaction) error {
 	}
 }
 
-// read returns the log's records as who reads everything finds them.
-func (w *cleanLog) read(t *rapid.T) map[record.Offset]kept {
+// read returns the records that a read_uncommitted consumer would see.
+func (w *cleanLog) read(t *rapid.T) map[record.Offset]modelRecord {
 	v, _ := w.dir.View(sid("a"))
-	found := map[record.Offset]kept{}
+	found := map[record.Offset]modelRecord{}
 	for at := record.Offset(0); at < w.end; {
 		loaded := v.Load(at, 500)
 		if loaded.Err != 0 {
@@ -182,7 +184,7 @@ func (w *cleanLog) read(t *rapid.T) map[record.Offset]kept {
 		for it.Next() {
 			b := it.Batch
 			if b.NextOffset() <= at {
-				t.Fatalf("the batch %s comes behind offset %d", b.Append(nil), at)
+				t.Fatalf("the batch %s ends at or before offset %d", b.Append(nil), at)
 			}
 			at = b.NextOffset()
 			if b.Control() {
@@ -191,7 +193,8 @@ func (w *cleanLog) read(t *rapid.T) map[record.Offset]kept {
 			records := b.Records(xorBoth{}, nil)
 			for records.Next() {
 				r := &records.Record
-				found[b.BaseOffset+record.Offset(r.OffsetDelta)] = kept{key: string(r.Key), value: string(r.Value), at: b.Timestamp(r)}
+				found[b.BaseOffset+record.Offset(r.OffsetDelta)] = modelRecord{key: string(r.Key),
+					value: string(r.Value), at: b.Timestamp(r)}
 			}
 			if records.Err() != nil {
 				t.Fatal(records.Err())
@@ -201,7 +204,8 @@ func (w *cleanLog) read(t *rapid.T) map[record.Offset]kept {
 	return found
 }
 
-// check compares what is left with what was written: nothing is another record than it was, the last committed record of each key is there, and a tombstone is missing only after its time.
+// check compares the log with the model: no record has changed, the last committed record of each key exists, and a
+// tombstone is missing only after its retention time.
 func (w *cleanLog) check(t *rapid.T, retention int64) {
 	found := w.read(t)
 	last := map[string]record.Offset{}
@@ -210,41 +214,41 @@ func (w *cleanLog) check(t *rapid.T, retention int64) {
 			last[r.key] = at
 		}
 	}
-	for at, got := range found { // any order: each by itself
+	for at, got := range found { // any order: the checks are independent
 		if want := w.records[at]; got.key != want.key || got.value != want.value || got.at != want.at {
 			t.Fatalf("offset %d has %+v, and was %+v", at, got, want)
 		}
 	}
 	stable := w.txns.Open(w.end)
-	for key, at := range last { // any order: likewise
-		_, there := found[at]
-		if there || w.records[at].value == "" && w.passes > 1 && retention == 0 {
+	for key, at := range last { // any order: the checks are independent
+		_, exists := found[at]
+		if exists || w.records[at].value == "" && w.passes > 1 && retention == 0 {
 			continue
 		}
 		t.Fatalf("the last record of %s, at %d, is gone after %d passes; the log ends at %d, stable %d", key, at, w.passes, w.end, stable)
 	}
-	// Whoever reads what is committed is not shown an aborted record: it is gone, or named.
+	// A read_committed consumer must not see an aborted record, so each is either removed or in the transaction index.
 	v, _ := w.dir.View(sid("a"))
 	aborted, err := v.aborted(0, w.end)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for at := range found { // any order: likewise
+	for at := range found { // any order: the checks are independent
 		r := w.records[at]
 		if r.committed || at >= stable {
 			continue
 		}
-		named := false
+		indexed := false
 		for _, a := range aborted {
-			named = named || a.Producer == r.pid && a.First <= at && at < a.Last
+			indexed = indexed || a.Producer == r.pid && a.First <= at && at < a.Last
 		}
-		if !named {
-			t.Fatalf("the aborted record at %d is there, and no index names it: %+v", at, aborted)
+		if !indexed {
+			t.Fatalf("the aborted record at %d remains, but is in no transaction index: %+v", at, aborted)
 		}
 	}
 }
 
-// checkClean demands that nothing is left below the end of a compaction that should have gone.
+// checkClean verifies that no removable record remains below the end of the last compaction.
 func (w *cleanLog) checkClean(t *rapid.T) {
 	last := map[string]record.Offset{}
 	for at := record.Offset(0); at < w.cleaned; at++ {
@@ -252,9 +256,10 @@ func (w *cleanLog) checkClean(t *rapid.T) {
 			last[r.key] = at
 		}
 	}
-	for at, r := range w.read(t) { // any order: each by itself
+	for at, r := range w.read(t) { // any order: the checks are independent
 		if at < w.cleaned && (last[r.key] != at || !w.records[at].committed) {
-			t.Fatalf("below %d all is clean, and the record of %s at %d is there; its last is at %d", w.cleaned, r.key, at, last[r.key])
+			t.Fatalf("compacted up to %d, but the record of %s at %d remains; the key's last offset is %d", w.cleaned,
+				r.key, at, last[r.key])
 		}
 	}
 }
@@ -275,18 +280,19 @@ func (w *cleanLog) restart(t *rapid.T) {
 				continue
 			}
 			if got.Epoch != e.Epoch || got.Open != e.Open || e.Count > 0 && (got.Count == 0 || got.Batches[got.Count-1].LastSequence != e.Batches[e.Count-1].LastSequence || got.Last() != e.Last()) {
-				t.Fatalf("of producer %d a start knows %+v, want %+v", e.ID, got, e)
+				t.Fatalf("recovered state of producer %d is %+v, want %+v", e.ID, got, e)
 			}
 			e.ID = -1
 		}
 		if e.ID >= 0 {
-			t.Fatalf("a start knows nothing of producer %+v", e)
+			t.Fatalf("recovery lost producer %+v", e)
 		}
 	}
 }
 
-// Whatever is written, and however often it is cleaned, the last of each key stays, and nothing else than what was written.
-func TestCleanerKeepsTheLastOfEachKey(t *testing.T) {
+// TestCleanerKeepsLastRecordOfEachKey checks, for random writes and compactions, that the last record of each key
+// survives and that no other data appears.
+func TestCleanerKeepsLastRecordOfEachKey(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newCleanLog()
 		retention := int64(rapid.SampledFrom([]int{0, 1 << 40}).Draw(t, "retention"))
@@ -318,7 +324,8 @@ func TestCleanerKeepsTheLastOfEachKey(t *testing.T) {
 	})
 }
 
-// The power fails at each operation of a compaction, swaps included, and keeps any of what was not synced: a start finds the log whole, as it was or as it is to be.
+// TestPowerLossInASwap cuts the power at a random operation of a compaction or swap, and keeps a random part of the
+// unsynced data. Recovery must find a complete log, in either its old or its compacted form.
 func TestPowerLossInASwap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newCleanLog()
@@ -353,12 +360,12 @@ func TestPowerLossInASwap(t *testing.T) {
 			err := w.clean(p)
 			w.disk.Before = nil
 			if err == nil && off {
-				t.Fatal("the power fails, and nobody is told")
+				t.Fatal("the power failed, but the compaction reported no error")
 			}
 			if !off {
 				w.disk.PowerLoss(random.IntN)
 			}
-			w.passes++ // what was swapped in is cleaned, whoever knows
+			w.passes++ // Segments that were swapped in are compacted, even if that was never reported.
 			w.restart(t)
 			w.passes++
 			w.check(t, 0)

@@ -15,18 +15,19 @@ import (
 	"odradek/disk/vfs"
 )
 
-// copyBatch appends what stays of a batch to the file that is written. last: nothing follows in what the file replaces.
+// copyBatch appends the retained part of a batch to the output file. last is true for the final batch of the segments
+// that the file replaces.
 func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 	out := c.out
 	aborted, idle := c.txns.Read(b)
-	begins := b.LeaderEpoch != c.epoch
+	startsEpoch := b.LeaderEpoch != c.epoch
 	c.epoch = b.LeaderEpoch
 	if a, ok := c.txns.Ended(); ok {
 		out.aborted = append(out.aborted, a)
 	}
-	from := len(out.text)
+	from := len(out.buf)
 	horizon, has := b.Horizon()
-	idle = idle && (b.Count == 0 || !c.plan.Protects(b.BaseOffset)) // a header alone ends no transaction
+	idle = idle && (b.Count == 0 || !c.plan.Protects(b.BaseOffset)) // An empty marker batch ends no transaction.
 	needed, err := c.markers.Keeps(b, idle && has && horizon <= c.plan.Now)
 	if err != nil {
 		return err
@@ -35,36 +36,36 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 	switch {
 	case aborted && b.BaseOffset < c.end:
 	case !b.Control() && b.BaseOffset < c.end:
-		out.text, left, err = c.filtered(out.text, b)
+		out.buf, left, err = c.filtered(out.buf, b)
 	case !idle || needed || b.BaseOffset >= c.end:
-		out.text, left = append(out.text, b.Data...), b.Count
+		out.buf, left = append(out.buf, b.Data...), b.Count
 	case b.Count == 0, has && horizon <= c.plan.Now:
 	case has:
-		out.text, left = append(out.text, b.Data...), b.Count
+		out.buf, left = append(out.buf, b.Data...), b.Count
 	default:
-		out.text, err = b.Marked(out.text, c.horizon())
+		out.buf, err = b.Marked(out.buf, c.horizon())
 		left = b.Count
 	}
 	if err != nil {
 		return batchscan.Flaw(err.Error())
 	}
-	if len(out.text) == from {
+	if len(out.buf) == from {
 		switch {
-		case c.lastOf(b):
-			out.text = b.Emptied(out.text)
-		case begins, last: // without its producer: a header of a transaction would want its marker
+		case c.isProducersLast(b):
+			out.buf = b.Emptied(out.buf)
+		case startsEpoch, last: // Omit the producer ID, because a transactional header would require a marker.
 			gap := record.Gap(b.BaseOffset, b.NextOffset(), b.LeaderEpoch)
-			out.text = append(out.text, gap.Data...)
+			out.buf = append(out.buf, gap.Data...)
 		}
 	}
 	c.result.Removed += int64(b.Count - left)
-	if len(out.text)-from != int(b.Size) || left != b.Count {
+	if len(out.buf)-from != int(b.Size) || left != b.Count {
 		out.changed = true
 	}
-	if len(out.text) == from {
+	if len(out.buf) == from {
 		return nil
 	}
-	kept, err := record.ParseStored(out.text[from:])
+	kept, err := record.ParseStored(out.buf[from:])
 	if err != nil {
 		return err
 	}
@@ -73,27 +74,27 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 	return nil
 }
 
-// filtered appends what stays of a batch with records.
+// filtered appends the retained records of a data batch.
 func (c *Cleaning) filtered(text []byte, b *record.Batch) (_ []byte, left int32, err error) {
 	raw, err := c.filter.Raw(b)
 	if err == nil {
-		err = c.sum(b, raw)
+		err = c.hashKeys(b, raw)
 	}
 	if err != nil {
 		return text, 0, err
 	}
-	next := 0 // in the sums
+	next := 0 // index into c.sums
 	return c.filter.AppendRaw(text, b, raw, c.horizon(), func(r *record.KeyIter) bool {
 		if r.Key == nil {
 			c.result.Keyless++
 			return true
 		}
 		next++
-		return c.stays(b, r, &c.sums[next-1])
+		return c.retains(b, r, &c.sums[next-1])
 	})
 }
 
-// horizon is when tombstones and markers go that are kept for the first time now.
+// horizon returns the delete horizon for tombstones and markers that this pass is the first to keep.
 func (c *Cleaning) horizon() record.UnixMillis {
 	if c.plan.RetentionMs >= math.MaxInt64-int64(c.plan.Now) {
 		return math.MaxInt64
@@ -101,8 +102,8 @@ func (c *Cleaning) horizon() record.UnixMillis {
 	return c.plan.Now + record.UnixMillis(c.plan.RetentionMs)
 }
 
-// stays decides about one record with a key, of a batch below the end of the map.
-func (c *Cleaning) stays(b *record.Batch, r *record.KeyIter, k *compaction.KeySum) bool {
+// retains reports whether to keep a keyed record of a batch below the end of the map.
+func (c *Cleaning) retains(b *record.Batch, r *record.KeyIter, k *compaction.KeySum) bool {
 	if c.keys.Replaced(k) {
 		return false
 	}
@@ -110,8 +111,8 @@ func (c *Cleaning) stays(b *record.Batch, r *record.KeyIter, k *compaction.KeySu
 	return r.HasValue || !has || c.plan.Now < horizon || c.plan.Protects(b.LastOffset())
 }
 
-// lastOf reports whether a batch is all that tells of its producer.
-func (c *Cleaning) lastOf(b *record.Batch) bool {
+// isProducersLast reports whether b is the batch from which its producer's state must be recovered.
+func (c *Cleaning) isProducersLast(b *record.Batch) bool {
 	p, known := c.producers[b.ProducerID]
 	switch {
 	case !b.Idempotent() || !known:
@@ -122,7 +123,7 @@ func (c *Cleaning) lastOf(b *record.Batch) bool {
 	return b.Control() && b.ProducerEpoch == p.Epoch
 }
 
-// beginFile begins the file for as many segments, from the one that is due, as go into one.
+// beginFile creates the output file for the current segment and as many following ones as fit into one segment.
 func (c *Cleaning) beginFile() error {
 	first := &c.sources[c.at]
 	limits := &Options{IndexInterval: int64(c.plan.Index.Interval), IndexBytes: int64(c.plan.Index.Bytes)}
@@ -152,23 +153,24 @@ func (c *Cleaning) beginFile() error {
 	return nil
 }
 
-// write writes what is gathered.
+// write writes the buffered output to the file.
 func (c *Cleaning) write() error {
 	out := c.out
-	n := int64(len(out.text))
+	n := int64(len(out.buf))
 	if n == 0 {
 		return nil
 	}
-	if err := writeWhole(out.segment.file, out.text, int64(out.segment.size)-n); err != nil {
+	if err := writeWhole(out.segment.file, out.buf, int64(out.segment.size)-n); err != nil {
 		return err
 	}
-	out.text = out.text[:0]
+	out.buf = out.buf[:0]
 	out.unflushed += n
 	c.result.Written += n
 	return nil
 }
 
-// Flush has what the last Step wrote go to the disk, and reports whether there was anything: a sync of all of it at the end would hold up those of others. The next Step tells of an error.
+// Flush starts writing the last Step's output to disk, and reports whether there was any. Syncing everything at the end
+// instead would delay the syncs of other logs. The next Step reports any error.
 func (c *Cleaning) Flush() bool {
 	out := c.out
 	if out == nil || out.unflushed == 0 {
@@ -177,12 +179,12 @@ func (c *Cleaning) Flush() bool {
 	n := out.unflushed
 	out.unflushed = 0
 	if f, ok := out.segment.file.(vfs.Flusher); ok {
-		c.unwritten = f.Flush(int64(out.segment.size)-int64(len(out.text))-n, n)
+		c.flushErr = f.Flush(int64(out.segment.size)-int64(len(out.buf))-n, n)
 	}
 	return true
 }
 
-// endFile makes the file durable, with its indexes. One that would change nothing is dropped.
+// endFile makes the output file and its indexes durable. It discards a file that is identical to its only source.
 func (c *Cleaning) endFile() error {
 	out := c.out
 	s := &out.segment
@@ -226,7 +228,7 @@ func (c *Cleaning) endFile() error {
 	return c.dir.fs.SyncDir(c.folder)
 }
 
-// abandon closes what is open. Files that are left Dir removes with the Swap of none.
+// abandon closes all open files. The Dir removes the leftover files when it gets a Swap that names no file.
 func (c *Cleaning) abandon() {
 	if c.file != nil {
 		_ = c.file.Close()
@@ -243,7 +245,7 @@ func (f *cleanedFile) close() error {
 	return errors.Join(f.segment.file.Close(), f.segment.index.drop(), f.segment.txns.drop())
 }
 
-// End gives a compaction up from outside: the store closes, or the log is another one by now.
+// End aborts the compaction for an external reason, such as a closing store or a replaced log.
 func (c *Cleaning) End(why string) {
 	if !c.result.Done && c.result.Err == errcode.None {
 		c.result.Err, c.result.Why = errcode.KafkaStorageError, why
@@ -251,7 +253,8 @@ func (c *Cleaning) End(why string) {
 	}
 }
 
-// Keep takes over the file that a Step has finished, until the core has it swapped in or dropped, and appends what the core is to be told: of the compaction last.
+// Keep takes ownership of the file that a Step has finished, until the core swaps it in or discards it. It appends the
+// events for the core, with the compaction's event last.
 func (d *Dir) Keep(job contract.JobID, c *Cleaning, events []contract.Event) []contract.Event {
 	out := c.result
 	if c.failed != nil {
@@ -272,11 +275,11 @@ func (d *Dir) Keep(job contract.JobID, c *Cleaning, events []contract.Event) []c
 	return append(events, contract.Event{Kind: contract.EvCompacted, Stream: c.id, Job: job, Compacted: &out})
 }
 
-// cleaned is a file that waits for its Swap.
+// cleaned is a finished file that waits for its Swap.
 type cleaned struct {
 	segment segment
 	last    record.Offset // base of the last segment that it replaces
-	suffix  string        // behind the names of its files
+	suffix  string        // suffix of its file names
 }
 
 // closeUnswapped closes the compacted and repaired files that have not replaced their segments. The

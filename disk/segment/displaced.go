@@ -25,7 +25,7 @@ func displaced(file vfs.File, size int64) bool {
 
 // AppendStreams appends the ids of all streams in no particular order.
 func (d *Dir) AppendStreams(ids []stream.ID) []stream.ID {
-	for id := range d.logs { // any order: each is checked by itself
+	for id := range d.logs { // any order: the checks are independent
 		ids = append(ids, id)
 	}
 	return ids
@@ -104,8 +104,8 @@ func (d *Dir) writeBack(l *Log) error {
 	return d.fs.SyncDir(l.folder)
 }
 
-// CheckJournal replaces a journal that has lost one of its names: it syncs the logs that depend on
-// the journal, and the next round creates a new one. No round may be in flight.
+// CheckJournal replaces a journal that has lost one of its names: it syncs the logs that depend on the journal, and the
+// next group commit creates a new one. No group commit may be in flight.
 func (d *Dir) CheckJournal(events []contract.Event) []contract.Event {
 	j := &d.journal
 	if j.file == nil || d.fenced != nil || !j.displaced() {
@@ -137,7 +137,7 @@ func (d *Dir) dropJournal() error {
 	var logs []*Log
 	var files []vfs.File
 	for part := range uint64(journalParts) {
-		for _, l := range j.left(part) {
+		for _, l := range j.liveLogs(part) {
 			logs, files = append(logs, l), append(files, l.dirty...)
 		}
 	}

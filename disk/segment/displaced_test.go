@@ -8,8 +8,7 @@ import (
 	"odradek/core/record"
 )
 
-// Whatever happens to the journal's names, the logs are synced and later records go into a journal
-// that a start finds.
+// Whatever happens to the journal's names, the logs are synced and later records go into a journal that recovery finds.
 func TestJournalDisplacedWhileRunning(t *testing.T) {
 	for _, command := range append([]string{
 		"rm " + journalLink,
@@ -20,11 +19,11 @@ func TestJournalDisplacedWhileRunning(t *testing.T) {
 	}, cleanups...) {
 		t.Run(command, func(t *testing.T) {
 			d := newRealDir(t, cached)
-			if d.CheckJournal(nil); len(d.warnings) > 0 || !d.journal.holdsAlone() {
+			if d.CheckJournal(nil); len(d.warnings) > 0 || !d.journal.hasLiveEntries() {
 				t.Fatalf("an intact journal is dropped: %+v", d.warnings)
 			}
 			d.sh(command)
-			if events := d.CheckJournal(nil); len(events) > 0 || d.journal.holdsAlone() {
+			if events := d.CheckJournal(nil); len(events) > 0 || d.journal.hasLiveEntries() {
 				t.Fatalf("logs still depend on the journal: %+v", events)
 			}
 			d.wantWarning("removed or replaced the journal")
@@ -51,7 +50,7 @@ func TestSegmentDisplacedWhileRunning(t *testing.T) {
 		"roll":       op(contract.DiskRoll),
 		"checkpoint": op(contract.DiskCheckpoint),
 	}
-	for command, want := range map[string]record.Offset{ // any order: each by itself
+	for command, want := range map[string]record.Offset{ // any order: independent
 		"rm $A":                               4,
 		"rm ./*/*.log":                        4,
 		"mv $A elsewhere":                     4,
@@ -61,7 +60,7 @@ func TestSegmentDisplacedWhileRunning(t *testing.T) {
 		"mv a-0 old.dir":                      0,
 		"rm -r a-0; mkdir a-0; cp b-0/* a-0/": 0,
 	} {
-		for name, run := range checks { // any order: each by itself
+		for name, run := range checks { // any order: independent
 			t.Run(command+"/"+name, func(t *testing.T) {
 				d := newRealDir(t, cached)
 				if events := checks["periodic"](d.Dir); len(events) > 0 {

@@ -10,9 +10,10 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// A start may give the last segment its name, and end before that is synced. The next start finds the name in the page cache and nothing to sync behind the recovery point, and what is written
-// there must not be called durable before the name is.
-func TestNameOfAnEmptySegment(t *testing.T) {
+// TestEmptySegmentNameIsSynced covers a recovery that renames the active segment to its final name and crashes before
+// it syncs the directory. The next recovery sees the name in the page cache, and has nothing to sync after the recovery
+// point. Appends to that segment must still not be reported as durable before the name is.
+func TestEmptySegmentNameIsSynced(t *testing.T) {
 	disk, id := memory.New(), sid("a")
 	d := openDir(disk.Mount())
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "orders"}, {Kind: contract.DiskAppend, Stream: id, Batch: build(spec{n: 5, pid: -1})}})
@@ -21,7 +22,7 @@ func TestNameOfAnEmptySegment(t *testing.T) {
 	d.Store(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint}, Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{{Topic: "orders", Offset: 5}})})
 	check(t, d.CloseFiles())
 
-	fs := disk.Mount() // as a power loss leaves it before a round has given the segment its name
+	fs := disk.Mount() // Simulate a power loss before a group commit has renamed the segment.
 	check(t, errors.Join(fs.Rename("orders-0/"+formats.LogName(5), "orders-0/"+nextName(5)), fs.SyncDir("orders-0")))
 	_, err := recoverAll(openDir(disk.Mount()))
 	check(t, err)
@@ -31,11 +32,11 @@ func TestNameOfAnEmptySegment(t *testing.T) {
 	_, err = recoverAll(d)
 	check(t, err)
 	if names, _ := disk.DurableNames("orders-0"); slices.Contains(names, formats.LogName(5)) {
-		t.Fatal("somebody has synced the name")
+		t.Fatal("test setup: the segment's name is already durable")
 	}
 	d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: id, Batch: build(spec{base: 5, n: 3, pid: -1}), Sync: true}})
 	d.syncAll()
 	if names, _ := disk.DurableNames("orders-0"); !slices.Contains(names, formats.LogName(5)) {
-		t.Errorf("offset 5 is durable, and the disk has %q", names)
+		t.Errorf("offset 5 is durable, but its segment's name is not; the disk has %q", names)
 	}
 }

@@ -10,21 +10,21 @@ import (
 	"odradek/disk/vfs"
 )
 
-// writeEpochs brings the file of leader epochs up to date, for a log that ends at end.
+// writeEpochs updates the leader epoch file of a log that ends at end.
 //
-// Each start gives every partition a new epoch. While that has no records no batch depends on it, and
-// the file stays as a crash would leave it: to replace it for each idle partition is most of a stop.
+// Every restart gives every partition a new epoch. While that epoch has no records, no batch depends on it, so the file
+// is left as a crash would leave it. Replacing the file of every idle partition would dominate the shutdown time.
 func (d *Dir) writeEpochs(l *Log, epochs []stream.EpochStart, end record.Offset) error {
 	if slices.Equal(epochs, l.epochs) {
 		return nil
 	}
 	file := l.epochs
-	if file == nil && l.last() == nil { // recovery does not read it for a log without segments
+	if file == nil && l.last() == nil { // Recovery does not read the file of a log without segments.
 		text, err := readSmall(d.fs, l.folder+"/"+formats.EpochsFile, false)
 		if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return err
 		}
-		file, _ = formats.ParseEpochs(text) // as good as none
+		file, _ = formats.ParseEpochs(text) // Treat an invalid file as missing.
 	}
 	if lacksOnlyEmptyEpoch(file, epochs, end) {
 		return nil
@@ -32,8 +32,8 @@ func (d *Dir) writeEpochs(l *Log, epochs []stream.EpochStart, end record.Offset)
 	return d.replaceEpochs(l, epochs)
 }
 
-// lacksOnlyEmptyEpoch reports whether a file has all epochs but the last, which has no records. An
-// earlier one without records may stand in its place.
+// lacksOnlyEmptyEpoch reports whether the file has all epochs except the last, and that epoch has no records. The file
+// may have an earlier empty epoch in its place.
 func lacksOnlyEmptyEpoch(file, epochs []stream.EpochStart, end record.Offset) bool {
 	last := len(epochs) - 1
 	if len(file) == 0 || last < 0 || epochs[last].Start != end {

@@ -12,17 +12,17 @@ import (
 
 func TestEpochWithoutRecordsReplacesNoFile(t *testing.T) {
 	type epochs = []stream.EpochStart
-	first, ledAnew := epochs{{Epoch: 1}}, epochs{{Epoch: 1}, {Epoch: 3, Start: 1}}
+	first, newEpoch := epochs{{Epoch: 1}}, epochs{{Epoch: 1}, {Epoch: 3, Start: 1}}
 	for name, x := range map[string]struct {
-		empty           bool // else the log has one record
+		empty           bool // otherwise the log has one record
 		was, now, wants epochs
 	}{
-		"led anew":             {false, first, ledAnew, first},
-		"and once more":        {false, ledAnew, epochs{{Epoch: 1}, {Epoch: 5, Start: 1}}, ledAnew},
-		"an empty log":         {true, first, epochs{{Epoch: 3}}, first},
-		"an epoch of records":  {false, first, epochs{{Epoch: 2}, {Epoch: 3, Start: 1}}, nil},
-		"a later one was cut":  {false, ledAnew, epochs{{Epoch: 1}, {Epoch: 2, Start: 1}}, nil},
-		"the last one was cut": {false, ledAnew, first, nil},
+		"new empty epoch":       {false, first, newEpoch, first},
+		"second empty epoch":    {false, newEpoch, epochs{{Epoch: 1}, {Epoch: 5, Start: 1}}, newEpoch},
+		"an empty log":          {true, first, epochs{{Epoch: 3}}, first},
+		"epoch with records":    {false, first, epochs{{Epoch: 2}, {Epoch: 3, Start: 1}}, nil},
+		"later epoch truncated": {false, newEpoch, epochs{{Epoch: 1}, {Epoch: 2, Start: 1}}, nil},
+		"last epoch truncated":  {false, newEpoch, first, nil},
 	} {
 		disk := memory.New()
 		var d *Dir
@@ -37,7 +37,7 @@ func TestEpochWithoutRecordsReplacesNoFile(t *testing.T) {
 				State: &contract.LogState{Epochs: state}}})
 			d.syncAll()
 			if x.empty {
-				d.logs[sid("a")].epochs = nil // as after a start
+				d.logs[sid("a")].epochs = nil // as after a restart
 			}
 		}
 		if x.wants == nil {

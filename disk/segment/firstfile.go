@@ -6,11 +6,11 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// WriteFirstFile puts a file into the folder of a metadata log that has no segment yet. The folder
-// says whose it is first: recovery would not know it otherwise.
+// WriteFirstFile writes a file to the directory of a metadata log that has no segment yet. It writes partition.metadata
+// first, because recovery could not identify the directory without it.
 func (d *Dir) WriteFirstFile(s contract.Store) error {
-	whose := contract.Slot{Dir: d.id, Name: contract.SnapshotFolder + "/" + formats.MetadataFile}
-	if err := d.WriteSlot(contract.Store{Slot: whose,
+	metadata := contract.Slot{Dir: d.id, Name: contract.SnapshotFolder + "/" + formats.MetadataFile}
+	if err := d.WriteSlot(contract.Store{Slot: metadata,
 		Bytes: formats.PartitionMetadata(stream.MetadataTopic)}); err != nil {
 		return err
 	}

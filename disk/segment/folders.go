@@ -161,7 +161,7 @@ func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool
 		return id, false, nil
 	}
 	if segments {
-		return id, false, d.nobodys(folder, err)
+		return id, false, d.setAsideUnidentified(folder, err)
 	}
 	if folder.topic == stream.MetadataName { // slots of the quorum may have come before the log: keep them
 		if slices.Contains(names, formats.MetadataFile) {
@@ -170,7 +170,7 @@ func (d *Dir) identify(folder Folder, names []string) (id stream.ID, exists bool
 		}
 		return id, false, nil
 	}
-	if slices.ContainsFunc(names, func(n string) bool { return n != formats.MetadataFile && !isMade(n) }) {
+	if slices.ContainsFunc(names, func(n string) bool { return n != formats.MetadataFile && !isEpochMarker(n) }) {
 		d.leave(folder.Name, "the directory is named like a partition but contains other files")
 		return id, false, nil
 	}

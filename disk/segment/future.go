@@ -12,59 +12,59 @@ import (
 	"odradek/disk/vfs"
 )
 
-// A log moves to another directory by a copy of its files, which grows in a folder of its own there:
+// A log moves to another log directory by copying its files into a separate directory there:
 //
 //	<topic>-<partition>.<32 hex>-future
 //
-// Each step looks at the log as it is then: what was cut, compacted or deleted goes from the copy,
-// and what is new is read, checked and written at the same positions. So extents name the same bytes
-// in both. Nobody believes what such a folder holds before a handover (handover.go).
+// Each step compares the copy with the current log. It removes what has been truncated, compacted or deleted, and it
+// reads, verifies and writes new batches at the same file positions. A byte range therefore refers to the same data in
+// both. The contents of the directory are not trusted until the handover (handover.go).
 
 const (
 	futureSuffix = "-future"
-	movedSuffix  = "-moved" // the folder from which the future of the same digits has taken over
+	movedSuffix  = "-moved" // the old directory, once the future directory with the same ID has taken over
 )
 
-// copyName is the name of a folder that belongs to a copy.
+// copyName returns the name of one of a move's directories.
 func copyName(f *contract.Future, suffix string) string {
 	return fmt.Sprintf("%s.%x%s", formats.FolderName(f.Topic, f.Stream.Partition), f.Name[:], suffix)
 }
 
-// future is a copy under way.
+// future is a copy in progress.
 type future struct {
-	dir       *Dir // its file system
+	dir       *Dir // used for its file system
 	folder    string
-	segs      []*rewritten    // by base; all but the last are ended
-	snapshots []record.Offset // that were copied with them
+	segs      []*rewritten    // sorted by base offset; all but the last are complete
+	snapshots []record.Offset // producer snapshots copied with those segments
 }
 
 func (r *rewritten) ended() bool { return r.index.files != nil }
 
-// damaged ends a step that has met a hole.
-type damaged struct{ *hole }
+// corruptionError is the error of a step that found a corrupt range.
+type corruptionError struct{ *hole }
 
-func (d damaged) Error() string { return d.Why }
+func (d corruptionError) Error() string { return d.Why }
 
-// move makes one step.
+// move runs one step of a move.
 func (u *Upkeep) move(plan *contract.Move) (*contract.Moved, []contract.Event) {
 	out := &contract.Moved{}
 	switch plan.Step {
 	case contract.MoveCopy:
-		return out, u.tell(out, plan, u.copyOn(plan, out))
+		return out, u.reportMoveError(out, plan, u.copyStep(plan, out))
 	case contract.MoveClear:
 		if err := u.host.Dir(plan.From).clear(plan); err != nil {
 			out.Err, out.Why = errcode.KafkaStorageError, err.Error()
-			return out, u.giveUp(plan.From, plan.Stream, err)
+			return out, u.takeOffline(plan.From, plan.Stream, err)
 		}
 		return out, nil
 	}
 	u.forget(plan.Name)
-	return out, u.tell(out, plan, u.host.Dir(plan.Dir).discard(&plan.Future, futureSuffix))
+	return out, u.reportMoveError(out, plan, u.host.Dir(plan.Dir).discard(&plan.Future, futureSuffix))
 }
 
-// tell enters an error that was met while the copy's directory was written to.
-func (u *Upkeep) tell(out *contract.Moved, plan *contract.Move, err error) (events []contract.Event) {
-	var d damaged
+// reportMoveError records in out an error from a step that writes to the destination, and returns the resulting events.
+func (u *Upkeep) reportMoveError(out *contract.Moved, plan *contract.Move, err error) (events []contract.Event) {
+	var d corruptionError
 	switch {
 	case err == nil:
 		return nil
@@ -87,21 +87,22 @@ func (u *Upkeep) forget(name record.UUID) {
 	delete(u.futures, name)
 }
 
-func (u *Upkeep) copyOn(plan *contract.Move, out *contract.Moved) error {
+func (u *Upkeep) copyStep(plan *contract.Move, out *contract.Moved) error {
 	d := u.host.Dir(plan.Dir)
 	if d.failed.Load() {
-		return errBeside
+		return errDirFailed
 	}
-	// Before the copy's folder is made: a start takes one without a log for the rest of a lost log.
+	// Check for the log before creating the directory: recovery treats a copy without a log as the remains of a lost
+	// log.
 	v, done, ok := u.host.View(plan.Stream)
 	if !ok {
-		return fmt.Errorf("%w: the log no longer exists", errLater)
+		return fmt.Errorf("%w: the log no longer exists", errRetryLater)
 	}
 	defer done()
 	f := u.futures[plan.Name]
 	if f == nil {
 		f = &future{dir: d, folder: copyName(&plan.Future, futureSuffix)}
-		if err := f.make(plan.Stream.Topic); err != nil {
+		if err := f.createDir(plan.Stream.Topic); err != nil {
 			return err
 		}
 		u.futures[plan.Name] = f
@@ -116,9 +117,9 @@ func (u *Upkeep) copyOn(plan *contract.Move, out *contract.Moved) error {
 	return err
 }
 
-// make makes the folder, durably. Of one that is there nothing stays but whose it is: nothing tells
-// what has become of the log since.
-func (f *future) make(topic record.UUID) error {
+// createDir durably creates the copy's directory. If it exists, everything except partition.metadata is removed,
+// because the log may have changed in unknown ways since.
+func (f *future) createDir(topic record.UUID) error {
 	fs := f.dir.fs
 	if err := fs.Mkdir(f.folder); err != nil && !errors.Is(err, vfs.ErrExist) {
 		return err
@@ -141,7 +142,7 @@ func (f *future) make(topic record.UUID) error {
 	return f.dir.finishCreate(f.folder)
 }
 
-// follow has the copy become what a view of a log in the directory from shows, by plan.Bytes.
+// follow brings the copy closer to view v of the log in the directory from. It copies about plan.Bytes.
 func (f *future) follow(v *View, from *Dir, plan *contract.Move, buf *[]byte, out *contract.Moved) error {
 	out.Behind = true
 	if err := f.dropChanged(v); err != nil {
@@ -177,15 +178,15 @@ func (f *future) follow(v *View, from *Dir, plan *contract.Move, buf *[]byte, ou
 	return nil
 }
 
-// copyFrom appends batches until so many bytes are copied.
-func (r *rewritten) copyFrom(w *walk, most int64, copied *int64) error {
-	for *copied < most && !w.ended() {
-		batches, h, err := w.piece(most - *copied)
+// copyFrom appends batches until copied reaches limit or the segment ends.
+func (r *rewritten) copyFrom(w *walk, limit int64, copied *int64) error {
+	for *copied < limit && !w.ended() {
+		batches, h, err := w.nextBatches(limit - *copied)
 		switch {
 		case err != nil:
-			return unread(w.path, err)
+			return sourceReadError(w.path, err)
 		case h != nil:
-			return damaged{h}
+			return corruptionError{h}
 		}
 		if err := r.add(batches); err != nil {
 			return err
@@ -195,44 +196,44 @@ func (r *rewritten) copyFrom(w *walk, most int64, copied *int64) error {
 	return nil
 }
 
-// dropChanged leaves of the copy the segments with which the log begins now.
+// dropChanged keeps only those segments of the copy that match the current start of the log.
 func (f *future) dropChanged(v *View) error {
 	var kept []*rewritten
 	var errs []error
 	for _, r := range f.segs {
-		if n := len(kept); n < v.count() && r.isOf(v.segment(n)) {
+		if n := len(kept); n < v.count() && r.isCopyOf(v.segment(n)) {
 			kept = append(kept, r)
 			continue
 		}
 		f.snapshots = slices.DeleteFunc(f.snapshots, func(at record.Offset) bool { return at == r.base })
-		errs = append(errs, r.remove(), f.dir.removeThese(r.pathOf(formats.SnapshotName(r.base))))
+		errs = append(errs, r.remove(), f.dir.removeIfExist(r.pathOf(formats.SnapshotName(r.base))))
 	}
 	f.segs = kept
 	return errors.Join(errs...)
 }
 
-// seal ends a segment that does not grow any more, with the snapshot at its base.
-func (f *future) seal(r *rewritten, s *segment, from *Dir, folder string) error {
-	paths, err := f.copySnapshots(from, folder, s.base)
+// seal completes the copy of a closed segment, and copies the producer snapshot at its base offset.
+func (f *future) seal(r *rewritten, s *segment, from *Dir, dir string) error {
+	paths, err := f.copySnapshots(from, dir, s.base)
 	if err == nil {
 		err = r.end(s, true, paths...)
 	}
 	if err != nil {
-		r.source = nil // the next step begins it anew
+		r.source = nil // The next step copies the segment again.
 	}
 	return err
 }
 
-// copySnapshots copies those that are there, and returns the files to be synced.
-func (f *future) copySnapshots(from *Dir, folder string, offsets ...record.Offset) (paths []string, err error) {
+// copySnapshots copies the producer snapshots that exist at the offsets, and returns the files to sync.
+func (f *future) copySnapshots(from *Dir, dir string, offsets ...record.Offset) (paths []string, err error) {
 	for _, at := range offsets {
 		name := formats.SnapshotName(at)
-		text, err := readSmall(from.fs, folder+"/"+name, false)
+		text, err := readSmall(from.fs, dir+"/"+name, false)
 		if errors.Is(err, vfs.ErrNotExist) {
 			continue
 		}
 		if err != nil {
-			return nil, unread(name, err)
+			return nil, sourceReadError(name, err)
 		}
 		if err := f.writeSmall(name, text); err != nil {
 			return nil, err
@@ -250,8 +251,8 @@ func (f *future) writeSmall(name string, text []byte) error {
 	return errors.Join(writeWhole(file, text, 0), file.Close())
 }
 
-// discard removes a folder of a copy, if it is there. Its name goes first: a part of it must not be
-// taken for the whole.
+// discard removes one of a move's directories if it exists. It renames the directory first, so that a partly removed
+// copy is never mistaken for a complete one.
 func (d *Dir) discard(f *contract.Future, suffix string) error {
 	if d.failed.Load() {
 		return nil

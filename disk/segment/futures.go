@@ -13,11 +13,10 @@ import (
 	"odradek/disk/vfs"
 )
 
-// What a start makes of moves that were interrupted. The folder with a partition's name counts. A
-// copy gets that name only where the old folder says that it has handed over to this very copy.
+// This file recovers interrupted moves at startup. The directory that has the partition's name is authoritative. A copy
+// gets that name only if the old directory's name shows that it has handed over to this exact copy.
 
-// copies lists the folders of a directory that have the names of copies with a suffix. Their topic
-// id is zero where the folder does not say it.
+// copies lists the move directories that have the given suffix. The topic ID is zero if a directory does not record it.
 func (d *Dir) copies(suffix string) (list []contract.Future, err error) {
 	names, err := d.fs.List("")
 	if err != nil {
@@ -31,7 +30,7 @@ func (d *Dir) copies(suffix string) (list []contract.Future, err error) {
 		f, dot := contract.Future{Dir: d.id}, strings.LastIndexByte(rest, '.')
 		f.Topic, f.Stream.Partition, _ = formats.ParseFolder(rest[:dot])
 		for half := range 2 {
-			n, _ := strconv.ParseUint(rest[dot+1+16*half:][:16], 16, 64) // they are 32 digits
+			n, _ := strconv.ParseUint(rest[dot+1+16*half:][:16], 16, 64) // The name has 32 valid hex digits.
 			binary.BigEndian.PutUint64(f.Name[8*half:], n)
 		}
 		if _, err := d.fs.List(name); errors.Is(err, vfs.ErrNotDir) {
@@ -45,10 +44,11 @@ func (d *Dir) copies(suffix string) (list []contract.Future, err error) {
 	return list, nil
 }
 
-// streamIn returns whose a folder says that it is; without a topic id if it does not, or is none.
-func (d *Dir) streamIn(folder string, partition int32) (stream.ID, error) {
+// streamIn returns the stream that a directory's partition.metadata names. The topic ID is zero if that file is missing
+// or invalid, or if the path is not a directory.
+func (d *Dir) streamIn(dir string, partition int32) (stream.ID, error) {
 	id := stream.ID{Partition: partition}
-	text, err := readSmall(d.fs, folder+"/"+formats.MetadataFile, false)
+	text, err := readSmall(d.fs, dir+"/"+formats.MetadataFile, false)
 	if errors.Is(err, vfs.ErrNotExist) || errors.Is(err, vfs.ErrNotDir) {
 		return id, nil
 	}
@@ -58,11 +58,11 @@ func (d *Dir) streamIn(folder string, partition int32) (stream.ID, error) {
 	return id, err
 }
 
-// finishMoves ends the handovers that have begun in a directory. Its errors are DirErrors.
+// finishMoves completes the handovers that started in this log directory. Its errors are DirErrors.
 func (d *Dir) finishMoves(dirs []*Dir) error {
 	moved, err := d.copies(movedSuffix)
 	if err == nil && len(moved) > 0 {
-		err = d.fs.SyncDir("") // the process may have ended before it did
+		err = d.fs.SyncDir("") // The previous process may have ended before this sync.
 	}
 	if err != nil {
 		return &DirError{d.id, err}
@@ -87,7 +87,8 @@ func (d *Dir) finishMoves(dirs []*Dir) error {
 	return nil
 }
 
-// finishMove gives a copy its name, if it is here, and reports whether the directory has the log.
+// finishMove renames the copy to the partition's name if the copy is in this log directory. It reports whether this log
+// directory has the log.
 func (d *Dir) finishMove(f *contract.Future) (bool, error) {
 	name := formats.FolderName(f.Topic, f.Stream.Partition)
 	if _, err := d.fs.List(name); errors.Is(err, vfs.ErrNotExist) {
@@ -102,11 +103,11 @@ func (d *Dir) finishMove(f *contract.Future) (bool, error) {
 	return true, d.fs.SyncDir("")
 }
 
-// Futures returns the copies that are left. Call it after Moved and before the first Enlist.
+// Futures returns the remaining copies. Call it after Moved and before the first Enlist.
 //
-// A copy whose log no directory has or misses is all that tells of that log: the metadata may name
-// the copy's directory already, and the partition would be made anew there, empty and in sync. So
-// its directory takes the stream for one whose folder is lost.
+// If no log directory has or lists a copy's log, the copy is the only trace of it. The metadata may already name the
+// copy's log directory, where the partition would be recreated empty and in sync. That log directory therefore treats
+// the stream as one whose directory is lost.
 func Futures(dirs []*Dir) (all []contract.Future, err error) {
 	for _, d := range dirs {
 		list, err := d.copies(futureSuffix)
@@ -114,7 +115,7 @@ func Futures(dirs []*Dir) (all []contract.Future, err error) {
 			return nil, &DirError{d.id, err}
 		}
 		for _, f := range list {
-			if f.Stream.Topic.IsZero() { // its making was interrupted
+			if f.Stream.Topic.IsZero() { // The creation of the copy was interrupted.
 				if err := d.discard(&f, futureSuffix); err != nil {
 					return nil, &DirError{d.id, err}
 				}

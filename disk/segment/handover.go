@@ -14,30 +14,30 @@ import (
 	"odradek/disk/vfs"
 )
 
-// A copy takes over from its log so that a power loss at any moment leaves one folder that counts.
-// Nothing is asked of the stream meanwhile.
+// A copy takes over from its log in three steps, so that a power loss at any point leaves exactly one authoritative
+// directory. No operation runs on the stream during the handover.
 //
-//  1. The copy gets the rest, and is durable.
-//  2. The log's folder is renamed to <…>.<32 hex>-moved, with the digits of the copy, and that is
-//     synced: from here on a start goes on with the move (futures.go).
-//  3. The copy gets the partition's name, and its line in the list of streams.
+//	1. The rest of the log is copied and made durable.
+//	2. The log's directory is renamed to <…>.<32 hex>-moved, with the ID of the copy, and the rename is synced.
+//	   From here on, recovery completes the move (futures.go).
+//	3. The copy is renamed to the partition's name and added to the stream list.
 //
-// The old folder goes later. Its journal has forgotten the log before: a start would write what it
-// has of it into the new folder, over whatever a cut has put there.
+// The old directory is removed later. The log's entries in the old journal have been voided beforehand. Otherwise
+// recovery would replay them into the new directory, over data written after a truncation.
 
-// Handover is a DiskMove under way. Its steps are made beside the use of both directories.
+// Handover is a DiskMove in progress. Its steps run concurrently with other use of both log directories.
 type Handover struct {
 	plan   contract.Move
 	from   *Dir
-	log    *Log // nobody changes it meanwhile
+	log    *Log // not modified during the handover
 	view   View
 	step   int
 	out    contract.Moved
 	events []contract.Event
 }
 
-// HandOver begins what a DiskMove asks for, when Write has called that done. Whoever runs the Dir
-// keeps back what was asked of the stream behind it, until the last Step.
+// HandOver starts the handover of a DiskMove that Write has reported as done. The caller must hold back later
+// operations on the stream until the last Step.
 func (d *Dir) HandOver(op *contract.DiskOp) *Handover {
 	h := &Handover{plan: *op.Move, from: d}
 	if d.fenced == nil {
@@ -47,8 +47,8 @@ func (d *Dir) HandOver(op *contract.DiskOp) *Handover {
 	return h
 }
 
-// waitsToMove reports whether a round has still to do with a log, or must end before its journal
-// is written to.
+// waitsToMove reports whether the log must wait for a group commit: one still involves the log, or one must end before
+// the log's journal entries can be voided.
 func (d *Dir) waitsToMove(l *Log) bool {
 	if l.wanted || l.unsealed || d.swapping(l) {
 		return true
@@ -57,31 +57,31 @@ func (d *Dir) waitsToMove(l *Log) bool {
 	return d.round != nil && (l.entered != 0 || slices.ContainsFunc(d.round.streams, covers))
 }
 
-// Step makes the next step, and reports whether another one follows.
+// Step runs the next step and reports whether another follows.
 func (h *Handover) Step(u *Upkeep) bool {
 	h.step++
 	f := u.futures[h.plan.Name]
 	switch {
 	case h.step == 3:
-		h.arrive(u, f)
+		h.promote(u, f)
 		return false
 	case h.log == nil || f == nil || h.from.failed.Load() || f.dir.failed.Load():
-		h.events = u.tell(&h.out, &h.plan, errBeside)
+		h.events = u.reportMoveError(&h.out, &h.plan, errDirFailed)
 	case h.step == 1:
-		h.events = u.tell(&h.out, &h.plan, h.complete(u, f))
+		h.events = u.reportMoveError(&h.out, &h.plan, h.complete(u, f))
 	default:
 		if err := h.from.renameFolder(h.log.folder, copyName(&h.plan.Future, movedSuffix)); err != nil {
 			h.out.Err, h.out.Why = errcode.KafkaStorageError, err.Error()
-			h.events = u.giveUp(h.from.id, h.log.id, err)
+			h.events = u.takeOffline(h.from.id, h.log.id, err)
 		}
 	}
 	if h.out.Err != errcode.None && f != nil && len(f.segs) > 0 && f.segs[len(f.segs)-1].ended() {
-		f.segs[len(f.segs)-1].source = nil // the log grows on
+		f.segs[len(f.segs)-1].source = nil // The log continues to grow.
 	}
 	return h.out.Err == errcode.None
 }
 
-// End returns the stream, the directory that has it after the last Step, and what the core is told.
+// End returns the stream, the log directory that holds it after the last Step, and the events for the core.
 func (h *Handover) End() (stream.ID, stream.DirID, []contract.Event) {
 	in := h.from.id
 	if h.out.Swapped {
@@ -98,11 +98,11 @@ func (d *Dir) renameFolder(from, to string) error {
 	return d.fs.SyncDir("")
 }
 
-// complete gives the copy all that it lacks, durably.
+// complete copies everything that the copy still lacks and makes it durable.
 func (h *Handover) complete(u *Upkeep, f *future) error {
 	l := h.log
 	if _, err := f.dir.fs.List(l.folder); !errors.Is(err, vfs.ErrNotExist) {
-		return fmt.Errorf("%w: %s already exists in the destination log directory", errLater, l.folder)
+		return fmt.Errorf("%w: %s already exists in the destination log directory", errRetryLater, l.folder)
 	}
 	h.plan.Bytes = math.MaxInt64
 	if err := f.follow(&h.view, h.from, &h.plan, &u.moveBuf, &h.out); err != nil {
@@ -114,9 +114,9 @@ func (h *Handover) complete(u *Upkeep, f *future) error {
 	}
 	names, err := h.from.fs.List(l.folder)
 	if err != nil {
-		return unread(l.folder, err)
+		return sourceReadError(l.folder, err)
 	}
-	if err := f.dir.markMade(f.folder, madeIn(names)); err != nil {
+	if err := f.dir.markCreationEpoch(f.folder, creationEpoch(names)); err != nil {
 		return err
 	}
 	if n := len(f.segs); n > 0 {
@@ -130,8 +130,7 @@ func (h *Handover) complete(u *Upkeep, f *future) error {
 	return f.dir.fs.SyncDir(f.folder)
 }
 
-// copyState gives the copy the snapshots and the epochs that a log has, and no others. It returns
-// the files to be synced.
+// copyState gives the copy exactly the producer snapshots and leader epochs of the log. It returns the files to sync.
 func (f *future) copyState(l *Log, from *Dir) ([]string, error) {
 	names, err := f.dir.fs.List(f.folder)
 	if err != nil {
@@ -156,16 +155,17 @@ func (f *future) copyState(l *Log, from *Dir) ([]string, error) {
 		return slices.Contains(have, at)
 	})
 	paths, err := f.copySnapshots(from, l.folder, lacks...)
-	if f.snapshots = have; err != nil || l.epochs == nil { // a handover that fails does not count these
+	// If the handover fails, these snapshots must be copied again.
+	if f.snapshots = have; err != nil || l.epochs == nil {
 		return paths, err
 	}
 	return append(paths, f.folder+"/"+formats.EpochsFile),
 		f.writeSmall(formats.EpochsFile, formats.FormatEpochs(l.epochs))
 }
 
-// arrive makes the copy the log. There is no way back: where its directory fails, the log lies in
-// one that has failed, and a start goes on with the move.
-func (h *Handover) arrive(u *Upkeep, f *future) {
+// promote turns the copy into the log. This cannot be undone: if the destination fails now, the log is in a failed log
+// directory, and the next startup completes the move.
+func (h *Handover) promote(u *Upkeep, f *future) {
 	old := h.log
 	l := &Log{id: old.id, topic: old.topic, folder: old.folder, gen: old.gen, next: old.next, limits: old.limits,
 		epochs: old.epochs, stateEnd: old.stateEnd, snapshots: old.snapshots, swaps: old.swaps}
@@ -194,7 +194,7 @@ func (h *Handover) arrive(u *Upkeep, f *future) {
 	}
 }
 
-// clear removes what a log has left that has moved.
+// clear removes what a moved log has left in its old log directory.
 func (d *Dir) clear(m *contract.Move) error {
 	if d.failed.Load() {
 		return nil

@@ -11,68 +11,78 @@ import (
 	"odradek/disk/vfs"
 )
 
-// The journal makes small appends to many logs durable by one write and one sync (decision 19). A round puts into it what was appended to each log, and the logs' own files are synced later: with a
-// checkpoint, a roll, or when the journal wants its room back. Only a power loss makes anybody read it: a start then writes what it holds into the logs, before recovery looks at any of them.
+// The journal makes small appends to many logs durable with one write and one sync (design record 19). A group commit
+// writes each log's new bytes to the journal. The logs' own files are synced later: at a checkpoint, at a roll, or when
+// the journal needs to reuse its space. The journal is read only after a power loss, when startup replays it into the
+// logs before it recovers any of them.
 //
-//	append → <base>.log (page cache) ─ BeginSync ─ Write: the appended bytes → journal ─ its sync → Durable … the file's own sync: its entries are of no use any more
+//	append → <base>.log (page cache) ─ BeginSync ─ Write: appended bytes → journal ─ journal sync → Durable
+//	                                 … sync of the .log file: its journal entries become obsolete
 //
-// Its place is a folder whose name says that it is being deleted. Whoever else starts on the directory, Apache Kafka or an earlier version, removes it before anything else, and so an old journal never
-// meets logs that others have changed.
+// The journal is stored in a directory whose name marks it as deleted. Apache Kafka and earlier releases therefore
+// remove it first when they start on the log directory, so a stale journal is never replayed into logs that they have
+// changed.
 //
 // Invariants:
-//   - Of a log's last segment all bytes are in its file's last sync or in the journal, up to Log.safe. So a file is journalled only from there on, and in one piece.
-//   - A part is written over only when each log with an entry in it was synced since.
-//   - Before a log is cut its files are synced, and an entry says that all earlier ones of the log are void. Entries count for the last segment alone.
+//   - Up to Log.safe, every byte of a log's active segment is covered by the file's last sync or is in the journal. A
+//     file is therefore journaled only from that position, and without gaps.
+//   - A part of the journal is overwritten only after every log with an entry in it has been synced.
+//   - Before a log is truncated, its files are synced and an entry voids all its earlier entries. Entries apply only to
+//     the active segment.
 const (
 	journalFolder = "odradek-journal-0.ffffffffffffffffffffffffffffffff" + formats.DeleteSuffix
 	journalFile   = journalFolder + "/journal" + formats.DeletedSuffix
 )
 
-// Limits of a round that goes into the journal.
+// These constants limit a group commit that uses the journal.
 const (
-	journalEach = 128 << 10 // of one log: with more of them its file's own sync costs no more
-	journalKept = 4 << 20   // the largest buffer that is used again
+	journalMaxPerLog = 128 << 10 // maximum per log; above it, syncing the log's own file costs no more
+	journalMaxBuffer = 4 << 20   // largest buffer that is reused
 )
 
-// journalStays is for how many rounds after one of several logs those of fewer go into the journal,
-// too. Their files have no zeros ahead, and hold what earlier rounds left unsynced.
-const journalStays = 16
+// journalLinger is the number of group commits that keep using the journal after one that covered many logs, even if
+// they cover few. Those logs' files have no preallocated zeros, and still hold unsynced data from earlier commits.
+const journalLinger = 16
 
-// journalParts is how many parts take turns. A log's file is synced once while all but one of them are filled.
+// journalParts is the number of parts that the journal uses in rotation. A log's file is synced once in the time that
+// it takes to fill all parts but one.
 const journalParts = 4
 
-// A record is what one round writes: a header, and an entry with its bytes for each log.
+// Each group commit writes one record: a header, followed by an entry for each log.
 //
-//	magic 4 | CRC-32C of the rest 4 | length of the entries 4 | sequence number 8 | entries
-//	entry: topic id 16 | partition 4 | base of the segment 8 | position 8 | length 4 | length of the folder's name 2 | name | bytes
+//	record: magic 4 | CRC-32C of the rest 4 | length of the entries 4 | sequence number 8 | entries
+//	entry:  topic ID 16 | partition 4 | segment base offset 8 | position 8 | length 4 |
+//	        length of the directory name 2 | directory name | data
 const (
 	journalMagic = 0x6f646a31 // odj1
 	recordHeader = 20
 	entryHeader  = 42
-	voidLength   = 1<<32 - 1 // instead of bytes: all earlier entries of the log are void
+	voidLength   = 1<<32 - 1 // as an entry's length: voids all earlier entries of the log
 )
 
-// journal is that of one Dir. While a round is in flight it is the round's.
+// journal is the journal of one Dir. A group commit in flight has exclusive use of it.
 type journal struct {
-	file    vfs.File             // nil until the first round needs it
-	seq     uint64               // of the next record
-	size    int64                // of a part
-	part    uint64               // the one that is written to: they are counted on, and each lies at its number modulo journalParts. None has the number 0
-	at      int64                // where the next record goes, within the part
-	last    int64                // bytes of the last one
-	head    []byte               // what its last block holds before at
-	length  int64                // of the file
-	step    int64                // zeros by which it grows
-	stays   int                  // rounds for which it takes few logs, too
+	file vfs.File // nil until a group commit first needs it
+	seq  uint64   // sequence number of the next record
+	size int64    // size of one part
+	// The current part. Parts are numbered from 1, and each is stored in the slot given by its number modulo
+	// journalParts.
+	part    uint64
+	at      int64                // position of the next record within the part
+	last    int64                // size of the last record
+	head    []byte               // contents of the last block, up to at
+	length  int64                // file size
+	step    int64                // number of zero bytes by which the file grows
+	linger  int                  // remaining group commits that use the journal even for few logs
 	marked  bool                 // journalLink exists
-	linked  bool                 // and is a hard link
-	voids   int                  // entries that make others void
-	buf     []byte               // of the last write, unless it was large
-	aligned func(int) []byte     // makes buffers where the file is written past the page cache
-	live    [journalParts][]*Log // by the place of their Log.since
+	linked  bool                 // journalLink is a hard link
+	voids   int                  // number of void entries written
+	buf     []byte               // buffer of the last write, unless it was large
+	aligned func(int) []byte     // allocates buffers if the file uses direct I/O
+	live    [journalParts][]*Log // logs with live entries, by the slot of their Log.since
 }
 
-// journalled is a log's part of a round that goes into the journal.
+// journalled is one log's share of a group commit that uses the journal.
 type journalled struct {
 	log      *Log
 	id       stream.ID
@@ -80,25 +90,28 @@ type journalled struct {
 	file     vfs.File
 	base     record.Offset
 	from, to int64
-	copied   *bytes.Buffer // the bytes; nil: they are in the file alone
+	copied   *bytes.Buffer // the data, or nil if it must be read from the file
 	unread   bool
 }
 
 func (p *journalled) size() int64 { return entryHeader + int64(len(p.folder)) + p.to - p.from }
 
-// journalled returns what the next round would write of a log. Not every log can: names want a sync of their own, and so does a file that is not the last.
+// journalled returns what the next group commit would journal for the log. It returns false if the log needs a real
+// sync, for example for new directory entries or for a file other than the active segment.
 func (l *Log) journalled() (part journalled, can bool) {
 	s := l.last()
-	if s == nil || l.id == stream.Metadata || l.names || l.checkpoint || l.unsealed || l.missing || l.presses || len(l.dirty) != 1 || l.dirty[0] != s.file || l.safeIn != s.file || int64(s.size)-l.safe > journalEach {
+	if s == nil || l.id == stream.Metadata || l.names || l.checkpoint || l.unsealed || l.missing || l.presses ||
+		len(l.dirty) != 1 || l.dirty[0] != s.file || l.safeIn != s.file || int64(s.size)-l.safe > journalMaxPerLog {
 		return part, false
 	}
 	return journalled{log: l, id: l.id, folder: l.folder, file: s.file, base: s.base, from: l.safe, to: int64(s.size)}, true
 }
 
-// press asks for syncs of logs whose entries stand in the way: so the next part is free when this one is full.
-func (d *Dir) press() {
+// requestSyncs schedules syncs of the logs that have live entries in the next part, so that it is free when the current
+// part is full.
+func (d *Dir) requestSyncs() {
 	j := &d.journal
-	left := j.left(j.part + 1)
+	left := j.liveLogs(j.part + 1)
 	if len(left) == 0 || j.at < j.size/4 {
 		return
 	}
@@ -109,29 +122,31 @@ func (d *Dir) press() {
 	}
 }
 
-// left returns the logs whose first entry of use lies where a part goes. Those before the oldest part have none, so nothing else there is of use.
-func (j *journal) left(part uint64) []*Log {
+// liveLogs returns the logs whose oldest live entry is in the slot of the given part. No live entry is older than the
+// oldest part, so that slot holds no other live entries.
+func (j *journal) liveLogs(part uint64) []*Log {
 	place := part % journalParts
 	j.live[place] = slices.DeleteFunc(j.live[place], func(l *Log) bool { return l.since == 0 || l.since%journalParts != place })
 	return j.live[place]
 }
 
-// room makes sure that a record fits: in the part that is written to, or in the next one if nothing there is of use.
-func (j *journal) room(size int64) bool {
+// reserve reports whether a record fits. If the current part is full, it advances to the next one, provided that it has
+// no live entries.
+func (j *journal) reserve(size int64) bool {
 	if j.at+size <= j.size {
 		return true
 	}
-	if next := j.part + 1; len(j.left(next)) == 0 {
+	if next := j.part + 1; len(j.liveLogs(next)) == 0 {
 		j.part, j.at, j.head = next, 0, j.head[:0]
 		return true
 	}
 	return false
 }
 
-// inUse reports whether small appends go into the journal these days.
-func (j *journal) inUse() bool { return j.stays > 0 }
+// inUse reports whether small appends currently go to the journal.
+func (j *journal) inUse() bool { return j.linger > 0 }
 
-// journalRound says which logs of the next round go into the journal; none if that does not pay.
+// journalRound returns the journal write for the next group commit, or nil if using the journal would not pay off.
 func (d *Dir) journalRound() *journalWrite {
 	if d.options.JournalPart < 0 || d.closes || d.scarce {
 		return nil
@@ -143,10 +158,10 @@ func (d *Dir) journalRound() *journalWrite {
 			size += part.size()
 		}
 	}
-	if d.journal.stays = max(d.journal.stays-1, 0); logs >= d.options.JournalLeast {
-		d.journal.stays = journalStays
+	if d.journal.linger = max(d.journal.linger-1, 0); logs >= d.options.JournalLeast {
+		d.journal.linger = journalLinger
 	}
-	if logs == 0 || !d.journal.inUse() || size > d.journal.size || !d.journal.room(size) {
+	if logs == 0 || !d.journal.inUse() || size > d.journal.size || !d.journal.reserve(size) {
 		return nil
 	}
 	w := &journalWrite{journal: &d.journal, fs: d.fs, size: size, parts: make([]journalled, 0, logs)}
@@ -159,10 +174,10 @@ func (d *Dir) journalRound() *journalWrite {
 	return w
 }
 
-// ended notes that a record is durable.
-func (w *journalWrite) ended() {
+// markDurable updates the journal's state after the record has become durable.
+func (w *journalWrite) markDurable() {
 	j := w.journal
-	for i := range w.parts { // those that were left out, too: it only costs an entry more
+	for i := range w.parts { // This includes skipped logs, which at worst costs one extra void entry.
 		w.parts[i].log.entered = j.part
 	}
 	j.at += w.size
@@ -171,8 +186,8 @@ func (w *journalWrite) ended() {
 	j.seq++
 }
 
-// enters notes that a log's bytes are in the journal up to a place.
-func (j *journal) enters(l *Log, upTo int64) {
+// track records that the journal covers the log's active segment up to upTo.
+func (j *journal) track(l *Log, upTo int64) {
 	l.safe = upTo
 	if l.since != 0 {
 		return
@@ -183,58 +198,59 @@ func (j *journal) enters(l *Log, upTo int64) {
 	}
 }
 
-// holds reports whether an entry of a part can still be read.
+// holds reports whether entries of the given part can still be read.
 func (j *journal) holds(part uint64) bool {
 	first := j.part - journalParts + 1
 	if j.at == 0 {
-		first-- // nothing was written over it yet
+		first-- // The oldest part has not been overwritten yet.
 	}
 	return part != 0 && part >= first
 }
 
-// void makes the journal forget a log, whose files are about to be cut: what was there must not come back. Not while a round is in flight.
+// void invalidates a log's journal entries before the log is truncated, so that a replay cannot restore the truncated
+// data. It must not be called while a group commit is in flight.
 func (d *Dir) void(l *Log) error {
 	l.safeIn = nil
 	j := &d.journal
 	if !j.holds(l.entered) {
 		return nil
 	}
-	if err := d.seal(l); err != nil { // from here on the files stand for themselves
+	if err := d.seal(l); err != nil { // After this sync, the files no longer depend on the journal.
 		return err
 	}
 	w := &journalWrite{journal: j, fs: d.fs, size: recordHeader + entryHeader + int64(len(l.folder)), voids: true, parts: []journalled{{log: l, id: l.id, folder: l.folder}}}
-	for !j.room(w.size) {
-		if err := d.seal(j.left(j.part + 1)[0]); err != nil {
+	for !j.reserve(w.size) {
+		if err := d.seal(j.liveLogs(j.part + 1)[0]); err != nil {
 			return err
 		}
 	}
 	if err := errors.Join(w.write(), j.file.SyncData()); err != nil {
 		return err
 	}
-	w.ended()
+	w.markDurable()
 	j.voids++
 	return nil
 }
 
-// holdsAlone reports whether bytes of a log are in the journal and in no sync of its files.
-func (j *journal) holdsAlone() bool {
+// hasLiveEntries reports whether any log has data that is durable only in the journal.
+func (j *journal) hasLiveEntries() bool {
 	for part := range uint64(journalParts) {
-		if len(j.left(part)) > 0 {
+		if len(j.liveLogs(part)) > 0 {
 			return true
 		}
 	}
 	return false
 }
 
-// EndJournal closes and removes the journal, unless a log's bytes are in it alone. It comes before
-// CloseIndexes, after which the Dir removes nothing.
+// EndJournal closes the journal and removes it, unless some log's data is durable only there. Call it before
+// CloseIndexes, after which the Dir removes no files.
 func (d *Dir) EndJournal() error {
 	j := &d.journal
 	if j.file == nil {
 		return nil
 	}
 	err := j.file.Close()
-	if j.file = nil; err != nil || d.fenced != nil || j.holdsAlone() {
+	if j.file = nil; err != nil || d.fenced != nil || j.hasLiveEntries() {
 		return err
 	}
 	return d.removeJournal(j.marked)

@@ -16,24 +16,25 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// journalled is what one log of TestJournalAtAnyPowerLoss must have.
+// journalledLog is the expected state of one log in TestJournalAtAnyPowerLoss.
 type journalledLog struct {
 	topic   string
 	id      stream.ID
 	gen     stream.Generation
 	next    record.Offset
-	bytes   []byte // of its last segment: all that was appended and not cut
-	durable int    // so many were promised
+	bytes   []byte // everything appended to the active segment and not truncated
+	durable int    // number of bytes reported as durable
 	base    record.Offset
 
-	earlier     []byte // of the segment before
+	earlier     []byte // contents of the previous segment
 	earlierBase record.Offset
 }
 
-// TestJournalAtAnyPowerLoss appends to several logs, cuts and rolls some, and loses the power at any operation, those of the replay included. What was promised is there, and nothing that was cut.
+// TestJournalAtAnyPowerLoss appends to several logs, truncates and rolls some, and cuts the power at a random
+// operation, including during the replay. All data reported as durable must survive, and no truncated data may return.
 func TestJournalAtAnyPowerLoss(t *testing.T) {
 	seeds := need.Count[uint64](200, 3000)
-	var used, again, voided int
+	var used, reused, voided int
 	for seed := range seeds {
 		rng := rand.New(rand.NewPCG(seed, 19))
 		disk := memory.New()
@@ -42,7 +43,7 @@ func TestJournalAtAnyPowerLoss(t *testing.T) {
 		for i := range 3 {
 			logs = append(logs, &journalledLog{topic: fmt.Sprint("t", i), id: sid(fmt.Sprint(i))})
 		}
-		for life := range 5 {
+		for boot := range 5 {
 			lost := false
 			disk.Before = nil
 			at := disk.Ops() + 20 + rng.IntN(400)
@@ -59,13 +60,13 @@ func TestJournalAtAnyPowerLoss(t *testing.T) {
 				continue
 			}
 			if err != nil {
-				t.Fatalf("seed %d, life %d: %v", seed, life, err)
+				t.Fatalf("seed %d, boot %d: %v", seed, boot, err)
 			}
 			for _, l := range logs {
 				i := slices.IndexFunc(all, func(o *contract.Opened) bool { return o.Topic == l.topic })
 				switch {
 				case i >= 0:
-					l.recovered(t, seed, disk, all[i])
+					l.checkRecovered(t, seed, disk, all[i])
 				case l.durable > 0:
 					t.Fatalf("seed %d: %s is gone", seed, l.topic)
 				default:
@@ -73,20 +74,21 @@ func TestJournalAtAnyPowerLoss(t *testing.T) {
 				}
 			}
 			for !lost && d.Err() == nil {
-				logsWork(d, logs, rng, &lost)
+				runRandomCommit(d, logs, rng, &lost)
 			}
-			used, again = used+int(min(d.journal.seq, 2)-1), again+int(d.journal.part/journalParts-1)
+			used, reused = used+int(min(d.journal.seq, 2)-1), reused+int(d.journal.part/journalParts-1)
 			voided += int(d.journal.voids)
 		}
 	}
-	t.Logf("the journal was used in %d lives, its first part again %d times, and logs were cut that it had entries of %d times", used, again, voided)
-	if used < int(seeds) || again < int(seeds)/4 || voided < int(seeds)/10 {
-		t.Error("this looks at too little")
+	t.Logf("the journal was used in %d boots, wrapped around %d times, and voided entries %d times", used, reused,
+		voided)
+	if used < int(seeds) || reused < int(seeds)/4 || voided < int(seeds)/10 {
+		t.Error("the seeds covered too few journal writes, reuses or truncations")
 	}
 }
 
-// logsWork makes a round: some appends, sometimes a cut or a roll.
-func logsWork(d *Dir, logs []*journalledLog, rng *rand.Rand, lost *bool) {
+// runRandomCommit runs one group commit of random appends, sometimes followed by a truncation or a roll.
+func runRandomCommit(d *Dir, logs []*journalledLog, rng *rand.Rand, lost *bool) {
 	var ops []contract.DiskOp
 	for _, l := range logs {
 		if d.logs[l.id] == nil {
@@ -111,13 +113,14 @@ func logsWork(d *Dir, logs []*journalledLog, rng *rand.Rand, lost *bool) {
 	if *lost || d.Err() != nil {
 		return
 	}
-	for l, size := range sizes { // any order: each by itself
+	for l, size := range sizes { // any order: the logs are independent
 		l.durable = size
 	}
 	l := logs[rng.IntN(len(logs))]
 	switch {
 	case rng.IntN(8) == 0 && l.next > l.base+1:
-		// What is cut was promised: the core has said in its files that it is not any more. The batches that stay are.
+		// The truncated data was durable, but the core has withdrawn that guarantee in its own files. The remaining
+		// batches are still durable.
 		keep, to := 0, l.base+record.Offset(rng.IntN(int(l.next-l.base)))
 		for it := record.Batches(l.bytes); it.Next() && it.Batch.BaseOffset < to; {
 			keep += int(it.Batch.Size)
@@ -125,32 +128,33 @@ func logsWork(d *Dir, logs []*journalledLog, rng *rand.Rand, lost *bool) {
 		l.durable, l.gen = keep, l.gen+1
 		before := l.bytes
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskTruncate, Stream: l.id, Generation: l.gen, To: to}})
-		if l.bytes = before[:keep:keep]; *lost { // it may be cut, or not yet
+		if l.bytes = before[:keep:keep]; *lost { // The truncation may or may not have happened.
 			l.bytes = before
 		}
 		l.next = to
 	case rng.IntN(12) == 0 && l.next > l.base:
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskRoll, Stream: l.id, Generation: l.gen, Base: l.next}})
 		if !*lost {
-			l.earlier, l.earlierBase = l.bytes, l.base // a roll has made it durable
+			l.earlier, l.earlierBase = l.bytes, l.base // The roll has made it durable.
 			l.base, l.bytes, l.durable = l.next, nil, 0
 		}
 	}
 }
 
-// recovered compares a log with what it must have.
-func (l *journalledLog) recovered(t *testing.T, seed uint64, disk *memory.Disk, o *contract.Opened) {
+// checkRecovered compares a recovered log with the expected state, and adopts the result.
+func (l *journalledLog) checkRecovered(t *testing.T, seed uint64, disk *memory.Disk, o *contract.Opened) {
 	t.Helper()
 	if len(o.Lost) > 0 {
 		t.Fatalf("seed %d: %s has lost %+v", seed, l.topic, o.Lost)
 	}
 	if n := len(o.Segments); n > 0 && o.Segments[n-1].Base != l.base {
-		if base := o.Segments[n-1].Base; base < l.base { // the new file has lost its name
+		if base := o.Segments[n-1].Base; base < l.base { // The new file's directory entry was lost.
 			if base != l.earlierBase || l.durable > 0 {
-				t.Fatalf("seed %d: %s ends with segment %d, and %d bytes of %d were promised", seed, l.topic, base, l.durable, l.base)
+				t.Fatalf("seed %d: %s ends with segment %d, but %d bytes of segment %d were durable", seed, l.topic,
+					base, l.durable, l.base)
 			}
 			l.base, l.bytes, l.durable = base, l.earlier, len(l.earlier)
-		} else { // a roll was under way
+		} else { // A roll was in progress.
 			l.earlier, l.earlierBase = l.bytes, l.base
 			l.base, l.bytes, l.durable = base, nil, 0
 		}
@@ -161,12 +165,13 @@ func (l *journalledLog) recovered(t *testing.T, seed uint64, disk *memory.Disk, 
 		size = int(o.Segments[n-1].Size)
 	}
 	if data = data[:size]; size < l.durable || !bytes.HasPrefix(l.bytes, data) {
-		t.Fatalf("seed %d: %s has %d bytes, promised were %d; they are of what was appended: %t", seed, l.topic, size, l.durable, bytes.HasPrefix(l.bytes, data))
+		t.Fatalf("seed %d: %s has %d bytes, want at least %d; they match the appended data: %t", seed, l.topic, size,
+			l.durable, bytes.HasPrefix(l.bytes, data))
 	}
 	l.next, l.bytes, l.durable = o.LogEnd, bytes.Clone(data), size
 }
 
-// appendRound appends a batch to each of some topics, which are made with offset 0, and syncs.
+// appendRound appends one batch to each topic and syncs. At offset 0, it creates the topics first.
 func appendRound(d *Dir, offset record.Offset, records int, topics ...string) {
 	var ops []contract.DiskOp
 	for _, topic := range topics {
@@ -179,14 +184,15 @@ func appendRound(d *Dir, offset record.Offset, records int, topics ...string) {
 	d.syncAll()
 }
 
-// TestJournalOfAFolderWithoutIdentity: what is in the journal alone is not given up because the file is damaged that says whose a folder is. Somebody may restore it.
-func TestJournalOfAFolderWithoutIdentity(t *testing.T) {
+// TestJournalWithCorruptMetadataFile checks that data that exists only in the journal is replayed even if
+// partition.metadata is corrupt, because an operator may restore that file.
+func TestJournalWithCorruptMetadataFile(t *testing.T) {
 	disk := memory.New()
 	d := OpenDir(disk.Mount(), 0)
 	if _, err := recoverAll(d); err != nil {
 		t.Fatal(err)
 	}
-	for offset := range record.Offset(2) { // the first round syncs the files, the second goes into the journal
+	for offset := range record.Offset(2) { // The first commit syncs the files, and the second uses the journal.
 		appendRound(d, offset, 1, "a", "b")
 	}
 	written, _ := disk.Data("a-0/" + formats.LogName(0))
@@ -198,17 +204,17 @@ func TestJournalOfAFolderWithoutIdentity(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left, _ := disk.Data("a-0/" + formats.LogName(0)); len(left) >= len(written) {
-		t.Fatal("the power loss has taken nothing")
+		t.Fatal("test setup: the power loss dropped no data")
 	}
 	if _, err := OpenDir(disk.Mount(), 0).Replay(nil); err != nil {
 		t.Fatal(err)
 	}
 	if now, _ := disk.Data("a-0/" + formats.LogName(0)); !bytes.Equal(now, written) {
-		t.Errorf("%d bytes were acknowledged, and %d are there", len(written), len(now))
+		t.Errorf("%d bytes were acknowledged, but the file has %d", len(written), len(now))
 	}
 }
 
-// TestJournalAfterDeletes: logs that are deleted leave their entries' room to others.
+// TestJournalAfterDeletes checks that the journal reuses the space of deleted logs' entries.
 func TestJournalAfterDeletes(t *testing.T) {
 	d := OpenDirWith(memory.New().Mount(), 0, Options{JournalPart: 10_000})
 	if _, err := recoverAll(d); err != nil {
@@ -219,8 +225,10 @@ func TestJournalAfterDeletes(t *testing.T) {
 		for offset := range record.Offset(300) {
 			appendRound(d, offset, 1, topics...)
 		}
-		if rounds := d.journal.seq - before; rounds < 250 { // some sync the files: the first, since they are new, and those that make room
-			t.Errorf("%s: %d rounds of 300 went into the journal; part %d is full up to %d", topics, rounds, d.journal.part, d.journal.at)
+		// Some commits sync the files: the first one, and those that free journal space.
+		if rounds := d.journal.seq - before; rounds < 250 {
+			t.Errorf("%s: only %d of 300 commits used the journal; part %d is full up to %d", topics, rounds,
+				d.journal.part, d.journal.at)
 		}
 		for _, topic := range topics {
 			d.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid(topic), All: true}})
@@ -228,14 +236,14 @@ func TestJournalAfterDeletes(t *testing.T) {
 	}
 }
 
-// TestJournalTakesSmallAppends: where few logs get much the round syncs their files.
+// TestJournalTakesSmallAppends checks that large appends bypass the journal and sync the logs' own files.
 func TestJournalTakesSmallAppends(t *testing.T) {
-	for records, want := range map[int]bool{1: true, 4000: true, 20_000: false} { // any order: each by itself
+	for records, want := range map[int]bool{1: true, 4000: true, 20_000: false} { // any order: independent cases
 		d := OpenDir(memory.New().Mount(), 0)
 		if _, err := recoverAll(d); err != nil {
 			t.Fatal(err)
 		}
-		appendRound(d, 0, 1, "a", "b") // new files are synced
+		appendRound(d, 0, 1, "a", "b") // New files are always synced.
 		before := d.journal.seq
 		appendRound(d, 1, records, "a", "b")
 		if got := d.journal.seq > before; got != want {
@@ -244,8 +252,8 @@ func TestJournalTakesSmallAppends(t *testing.T) {
 	}
 }
 
-// A journal's writes are whole blocks within their part, and a record is read back whatever shares
-// its blocks.
+// Journal writes consist of whole blocks within one part, and every record can be read back even if it shares blocks
+// with others.
 func TestJournalWritesWholeBlocks(t *testing.T) {
 	const part = 16 * vfs.Block
 	disk := memory.New()
@@ -260,7 +268,7 @@ func TestJournalWritesWholeBlocks(t *testing.T) {
 			return nil
 		}
 		if writes++; op.Off%vfs.Block != 0 || op.Len%vfs.Block != 0 || op.Off/part != (op.Off+op.Len-1)/part {
-			t.Errorf("%d bytes are written at %d", op.Len, op.Off)
+			t.Errorf("write of %d bytes at %d is unaligned or crosses parts", op.Len, op.Off)
 		}
 		return nil
 	}
@@ -281,9 +289,9 @@ func TestJournalWritesWholeBlocks(t *testing.T) {
 	}
 }
 
-// While rounds go into the journal, those of one log do so too and its file gets no zeros. Once it has
-// been alone for a while it is synced by itself.
-func TestJournalStaysForAWhile(t *testing.T) {
+// TestJournalLingers checks that, while the journal is in use, a commit of a single log also uses it and preallocates
+// no zeros. After enough such commits, the log syncs its own file again.
+func TestJournalLingers(t *testing.T) {
 	d := OpenDirWith(memory.New().Mount(), 0, Options{FillStep: 2000})
 	if _, err := recoverAll(d); err != nil {
 		t.Fatal(err)
@@ -291,20 +299,21 @@ func TestJournalStaysForAWhile(t *testing.T) {
 	appendRound(d, 0, 1, "a", "b")
 	appendRound(d, 1, 1, "a", "b")
 	s := d.logs[sid("a")].last()
-	for i := range record.Offset(2 * journalStays) {
+	for i := range record.Offset(2 * journalLinger) {
 		before := d.journal.seq
 		appendRound(d, 2+i, 1, "a")
-		if got, want := d.journal.seq > before, i < journalStays-1; got != want || want && s.filled > int64(s.size) {
+		if got, want := d.journal.seq > before, i < journalLinger-1; got != want || want && s.filled > int64(s.size) {
 			t.Fatalf("round %d: in the journal: %t; %d bytes in a file of %d", i, got, s.size, s.filled)
 		}
 	}
 	if s.filled == 0 {
-		t.Error("the file of a log that is alone gets no zeros")
+		t.Error("a log that syncs its own file got no preallocated zeros")
 	}
 }
 
-// A log whose bytes do not read back is left out of the record, which may be a small one then.
-func TestJournalLeavesOutWhatDoesNotReadBack(t *testing.T) {
+// TestJournalSkipsUnreadableData checks that a log whose data cannot be read back is left out of the record, which may
+// then be small.
+func TestJournalSkipsUnreadableData(t *testing.T) {
 	disk := memory.New()
 	d := OpenDirWith(disk.Mount(), 0, Options{FillStep: 16 << 10, JournalLeast: 2})
 	if _, err := recoverAll(d); err != nil {

@@ -5,23 +5,25 @@ import (
 	"sync"
 )
 
-// copies lends buffers for Log.copied.
-var copies = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+// copyPool provides the buffers for Log.copied.
+var copyPool = sync.Pool{New: func() any { return new(bytes.Buffer) }}
 
-// copyFor keeps an append for the journal, which would have to read it back. The frames that it came in are given away.
+// copyFor keeps a copy of an append, so that the journal need not read it back from the file. The request buffers that
+// hold the append are about to be released.
 func (l *Log) copyFor(s *segment, size int64) {
-	if l.safeIn != s.file || size > journalEach || l.copied != nil && int64(l.copied.Len())+size > journalEach {
-		return // what is copied is less than all behind safe now, and so of no use
+	if l.safeIn != s.file || size > journalMaxPerLog ||
+		l.copied != nil && int64(l.copied.Len())+size > journalMaxPerLog {
+		return // The copy no longer covers everything after Log.safe, so it will not be used.
 	}
 	if l.copied == nil {
-		l.copied = copies.Get().(*bytes.Buffer)
+		l.copied = copyPool.Get().(*bytes.Buffer)
 	}
 	for _, b := range l.bufs {
 		l.copied.Write(b)
 	}
 }
 
-// takeCopy hands over the bytes from safe on, if all of them were copied.
+// takeCopy transfers ownership of the copied bytes, if they cover everything from Log.safe on.
 func (l *Log) takeCopy(size int64) *bytes.Buffer {
 	if l.copied == nil || int64(l.copied.Len()) != size {
 		return nil
@@ -31,11 +33,11 @@ func (l *Log) takeCopy(size int64) *bytes.Buffer {
 	return taken
 }
 
-// forgetCopy gives back what a round has not taken over.
+// forgetCopy returns a copy that no group commit has taken to the pool.
 func (l *Log) forgetCopy() {
 	if l.copied != nil {
 		l.copied.Reset()
-		copies.Put(l.copied)
+		copyPool.Put(l.copied)
 		l.copied = nil
 	}
 }

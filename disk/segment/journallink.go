@@ -14,10 +14,9 @@ import (
 	"odradek/disk/vfs"
 )
 
-// The journal's directory is named so that other brokers remove it, but cleanup jobs remove it too.
-// So the journal has a second name that nobody else removes (decision 38). A start that finds only
-// that name compares the journal with the logs. It never replays what the logs lack on its own,
-// because another broker may have truncated them on purpose.
+// The journal's directory is named so that other brokers remove it, but cleanup jobs remove it too. So the journal has
+// a second name that nobody else removes (decision 38). A recovery that finds only that name compares the journal with
+// the logs. It never replays what the logs lack on its own, because another broker may have truncated them on purpose.
 const (
 	// journalLink is a hard link to journalFile, or an empty file where links are not supported.
 	journalLink = "odradek-journal"
@@ -26,7 +25,7 @@ const (
 	journalWitness = formats.StreamsFile + formats.TmpSuffix
 )
 
-// ErrJournalRemoved is the error of a start that would lose the records of a removed journal.
+// ErrJournalRemoved is the error of a recovery that would lose the records of a removed journal.
 var ErrJournalRemoved = errors.New("the write-ahead journal directory was removed after an unclean shutdown")
 
 // link gives a new journal file its second name. The caller syncs the root.
@@ -89,7 +88,7 @@ func (d *Dir) warnIfJournalLost() {
 
 // orphanedEntries handles a journal of which only journalLink is left, given the names in the root.
 // It returns the entries that are safe to replay, or ErrJournalRemoved.
-func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]replayed, error) {
+func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]journalEntry, error) {
 	entries, err := d.readJournalAt(journalLink)
 	if err != nil {
 		return nil, err
@@ -139,9 +138,9 @@ func someOf(names []string) string {
 
 // compare returns the partition directories whose logs lack bytes of the entries. overwritten is
 // true if a log has a different, valid batch in their place, which no power loss can cause.
-func (t *journalTargets) compare(entries []replayed) (lacking []string, overwritten bool, err error) {
+func (t *journalTargets) compare(entries []journalEntry) (lacking []string, overwritten bool, err error) {
 	defer t.close()
-	err = t.each(entries, func(e *replayed, file vfs.File, _ bool) error {
+	err = t.each(entries, func(e *journalEntry, file vfs.File, _ bool) error {
 		size, err := file.Size()
 		if err != nil {
 			return err

@@ -77,7 +77,7 @@ func (d *realDir) wantWarning(text string) {
 
 var cleanups = []string{"rm -r ./*-delete", "find . -name '*.deleted' -delete"}
 
-// A cleanup after a power loss stops the start, and both commands of the error do what they say.
+// A cleanup after a power loss prevents startup, and both commands in the error message work as described.
 func TestCleanupAfterPowerLoss(t *testing.T) {
 	for _, cleanup := range cleanups {
 		for choice, want := range []record.Offset{3, 1} {
@@ -104,7 +104,7 @@ type noLinks struct{ *osfs.FS }
 
 func (noLinks) Link(_, _ string) error { return vfs.ErrIO }
 
-// In other states of the journal, a start neither stops nor undoes another broker's work.
+// In other states of the journal, recovery neither fails nor undoes another broker's work.
 func TestStartWithoutJournalDirectory(t *testing.T) {
 	foreign := stamped(spec{base: 1, n: 1, pid: -1, pad: 9})
 	for _, c := range []struct {

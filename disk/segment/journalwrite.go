@@ -11,35 +11,35 @@ import (
 	"odradek/disk/vfs"
 )
 
-// The journal is written past the page cache, so in whole blocks: what its last block holds of
-// earlier records is written again as it was, and zeros follow the record.
+// The journal uses direct I/O, so it is written in whole blocks. Each write repeats the earlier records in the last
+// block unchanged, and pads the new record with zeros.
 //
-// Invariant: a write stays within its part. The next one may hold entries that are of use.
+// Invariant: a write stays within its part, because the next part may hold live entries.
 
-// hastenStep is how much of a journalled file is sent to the disk at a time. The sync that frees the
-// journal's room has little left to write then, and the round that waits for it is a short one.
-const hastenStep = 256 << 10
+// writebackStep is how much of a journaled file is written back at a time. The sync that frees journal space then has
+// little left to write, which keeps the group commit that waits for it short.
+const writebackStep = 256 << 10
 
-// journalWrite is the record of one round.
+// journalWrite is the journal record of one group commit.
 type journalWrite struct {
 	journal *journal
 	fs      vfs.FS
 	parts   []journalled
 	size    int64
 	voids   bool
-	head    []byte // the journal's, once this record is durable
+	head    []byte // becomes journal.head once this record is durable
 }
 
-// write puts the record into the journal's file. Its sync is to follow.
+// write writes the record to the journal file. The caller must sync the file afterwards.
 func (w *journalWrite) write() error {
 	j := w.journal
 	if j.file == nil {
-		if err := j.begin(w.fs); err != nil {
+		if err := j.createFile(w.fs); err != nil {
 			return err
 		}
 	}
 	head := int64(len(j.head))
-	length := head + w.end() - j.at // it stays so where an entry is left out
+	length := head + w.end() - j.at // The length stays the same if an entry is skipped.
 	b := append(j.buffer(length), j.head...)[:head+recordHeader]
 	for i := range w.parts {
 		b = w.appendEntry(b, &w.parts[i])
@@ -53,7 +53,7 @@ func (w *journalWrite) write() error {
 	w.head = b[int64(len(b))/j.block()*j.block():]
 	b = b[:length]
 	clear(b[head+w.size:])
-	at := j.begins() + j.at - head
+	at := j.partStart() + j.at - head
 	n, err := j.file.WriteAt([][]byte{b}, at)
 	if err == nil && n != int64(len(b)) {
 		err = fmt.Errorf("%s: short write, %d of %d bytes written: %w", journalFile, n, len(b), vfs.ErrIO)
@@ -64,41 +64,43 @@ func (w *journalWrite) write() error {
 	return err
 }
 
-// end is where in the part the record's write ends. A small record that makes the file longer takes
-// a step of zeros along, as an append to a log does (fill.go).
+// end returns the position in the part at which the write ends. A small record that extends the file also preallocates
+// zeros, like an append to a log (fill.go).
 func (w *journalWrite) end() int64 {
 	j := w.journal
 	end := j.at + w.size
-	if j.begins()+end > j.length && w.size <= j.step/fillLarge {
+	if j.partStart()+end > j.length && w.size <= j.step/fillLarge {
 		end += j.step
 	}
 	return min((end+j.block()-1)/j.block()*j.block(), j.size)
 }
 
-// begins is the place in the file of the part that is written to.
-func (j *journal) begins() int64 { return int64(j.part%journalParts) * j.size }
+// partStart returns the file position of the current part.
+func (j *journal) partStart() int64 { return int64(j.part%journalParts) * j.size }
 
-// block is what writes are multiples of. The small parts of tests have several, too.
+// block returns the unit of journal writes. It is scaled down so that the small parts in tests also have several
+// blocks.
 func (j *journal) block() int64 { return max(min(vfs.Block, j.size/8), 1) }
 
-// buffer returns empty room for a write.
+// buffer returns an empty buffer with at least the given capacity.
 func (j *journal) buffer(size int64) []byte {
 	if size <= int64(cap(j.buf)) {
 		return j.buf[:0]
 	}
 	var b []byte
-	if size = max(size, min(2*size, journalKept)); j.aligned != nil {
+	if size = max(size, min(2*size, journalMaxBuffer)); j.aligned != nil {
 		b = j.aligned(int(size))
 	} else {
 		b = make([]byte, size)
 	}
-	if size <= journalKept {
+	if size <= journalMaxBuffer {
 		j.buf = b
 	}
 	return b[:0]
 }
 
-// appendEntry adds a log's part. What was not copied is read back from its file: it was written just now, and is still in memory. One that does not read as it was written is left out.
+// appendEntry appends a log's entry to the record. Data that was not copied is read back from the log's file, where it
+// was just written and is still in the page cache. If that data is not intact, the entry is skipped.
 func (w *journalWrite) appendEntry(b []byte, p *journalled) []byte {
 	before := len(b)
 	b = append(b, p.id.Topic[:]...)
@@ -118,7 +120,7 @@ func (w *journalWrite) appendEntry(b []byte, p *journalled) []byte {
 	if p.copied != nil {
 		b = append(b, p.copied.Bytes()...)
 		p.copied.Reset()
-		copies.Put(p.copied)
+		copyPool.Put(p.copied)
 		return b
 	}
 	at := len(b)
@@ -140,13 +142,13 @@ func areBatches(b []byte) bool {
 	return left == 0
 }
 
-// begin makes the journal's file, durably.
-func (j *journal) begin(fs vfs.FS) error {
+// createFile durably creates the journal file.
+func (j *journal) createFile(fs vfs.FS) error {
 	if err := fs.Mkdir(journalFolder); err != nil && !errors.Is(err, vfs.ErrExist) {
 		return err
 	}
 	file, err := fs.Create(journalFile)
-	if errors.Is(err, vfs.ErrExist) { // an earlier try had no room for all of this
+	if errors.Is(err, vfs.ErrExist) { // An earlier attempt ran out of disk space.
 		file, err = fs.Open(journalFile)
 	}
 	if err != nil {
@@ -165,21 +167,21 @@ func (j *journal) begin(fs vfs.FS) error {
 	return nil
 }
 
-// Unwritten is a part of a log's file that the journal has taken.
+// Unwritten is a range of a log's file that is durable in the journal but may not have been written back.
 type Unwritten struct {
 	File     vfs.File
 	Off, Len int64
 }
 
-// Unwritten appends the steps of journalled files that the round has completed. Whoever runs it
-// should have them sent to the disk; nothing depends on that.
+// Unwritten appends the writebackStep-aligned ranges of journaled files that this group commit has filled. The caller
+// should start their writeback, but correctness does not depend on that.
 func (r *Round) Unwritten(dst []Unwritten) []Unwritten {
 	if r.journal == nil {
 		return dst
 	}
 	for i := range r.journal.parts {
 		p := &r.journal.parts[i]
-		if from, to := p.from/hastenStep*hastenStep, p.to/hastenStep*hastenStep; from < to {
+		if from, to := p.from/writebackStep*writebackStep, p.to/writebackStep*writebackStep; from < to {
 			dst = append(dst, Unwritten{p.file, from, to - from})
 		}
 	}

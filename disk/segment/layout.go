@@ -11,7 +11,7 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Role says what a directory of a node is configured to hold.
+// Role describes what a directory of a node is configured to hold.
 type Role struct {
 	Metadata   bool // the metadata log
 	Partitions bool

@@ -14,11 +14,11 @@ func TestJournalReleasesSyncedLogs(t *testing.T) {
 	d := OpenDir(memory.New().Mount(), 0)
 	appendRound(d, 0, 1, "a", "b")
 	appendRound(d, 1, 1, "a", "b")
-	if !d.journal.holdsAlone() {
+	if !d.journal.hasLiveEntries() {
 		t.Fatal("the appends did not use the journal")
 	}
 	d.WantAll()
-	if d.syncAll(); d.journal.holdsAlone() {
+	if d.syncAll(); d.journal.hasLiveEntries() {
 		t.Error("the journal still counts logs whose segments are synced")
 	}
 }

@@ -11,10 +11,12 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Somebody may have moved a partition's folder from one directory to another while the node was stopped, as people do with Kafka: the list and the checkpoints of the first still have it, and it is
-// found in the second.
+// As with Kafka, an operator may move a partition directory to another log directory while the node is stopped.
+// Recovery then finds the partition in the new log directory, while the stream list and checkpoints of the old one
+// still name it.
 
-// AllFolders lists the partition folders of all directories, by directory. A folder that was moved gets its log start first, durably: its recovery needs it, and without it deleted records come back.
+// AllFolders lists the partition directories of each log directory. It first transfers the log start offset of each
+// moved partition durably, because recovery needs that offset to keep deleted records from reappearing.
 func AllFolders(dirs []*Dir) ([][]Folder, error) {
 	all := make([][]Folder, len(dirs))
 	for _, d := range dirs {
@@ -33,12 +35,12 @@ func AllFolders(dirs []*Dir) ([][]Folder, error) {
 			return nil, &DirError{d.id, err}
 		}
 	}
-	if err := dropTwins(dirs, all); err != nil {
+	if err := dropDuplicates(dirs, all); err != nil {
 		return nil, err
 	}
 	for i, d := range dirs {
 		for j := range all[i] {
-			if err := d.takeStart(dirs, &all[i][j]); err != nil {
+			if err := d.inheritLogStart(dirs, &all[i][j]); err != nil {
 				return nil, &DirError{d.id, err}
 			}
 		}
@@ -46,7 +48,7 @@ func AllFolders(dirs []*Dir) ([][]Folder, error) {
 	return all, nil
 }
 
-// DirError is a failure of one directory.
+// DirError is a failure of one log directory.
 type DirError struct {
 	Dir stream.DirID
 	Err error
@@ -55,8 +57,8 @@ type DirError struct {
 func (e *DirError) Error() string { return e.Err.Error() }
 func (e *DirError) Unwrap() error { return e.Err }
 
-// takeStart takes a folder's log start from the directory that still lists the same stream.
-func (d *Dir) takeStart(dirs []*Dir, f *Folder) error {
+// inheritLogStart copies a partition's log start offset from the log directory that still lists the same stream.
+func (d *Dir) inheritLogStart(dirs []*Dir, f *Folder) error {
 	for _, from := range dirs {
 		start := from.marks.starts[f.Name]
 		if from == d || f.doomed || start <= f.start {
@@ -64,21 +66,21 @@ func (d *Dir) takeStart(dirs []*Dir, f *Folder) error {
 		}
 		text, err := readSmall(d.fs, f.Name+"/"+formats.MetadataFile, false)
 		if err != nil {
-			return nil // Recover says what is wrong with it
+			return nil // Recover reports the problem.
 		}
 		topic, err := formats.ParsePartitionMetadata(text)
 		if err != nil || from.list.streams[stream.ID{Topic: topic, Partition: f.partition}] != f.topic {
 			continue
 		}
-		if err := d.beginsAt(f, start); err != nil {
+		if err := d.checkpointLogStart(f, start); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// beginsAt enters a log start in the directory's checkpoint.
-func (d *Dir) beginsAt(f *Folder, start record.Offset) error {
+// checkpointLogStart writes a log start offset to the log directory's checkpoint file.
+func (d *Dir) checkpointLogStart(f *Folder, start record.Offset) error {
 	var entries []contract.CheckpointEntry
 	text, err := d.ReadSlot(contract.LogStartCheckpoint)
 	if err == nil {
@@ -93,13 +95,14 @@ func (d *Dir) beginsAt(f *Folder, start record.Offset) error {
 	return d.WriteSlot(contract.Store{Slot: contract.Slot{Dir: d.id, Name: contract.LogStartCheckpoint}, Bytes: contract.FormatCheckpoint(entries)})
 }
 
-// Moved has a directory forget the streams that another one has now. Call it after the last Add and before the first Enlist.
+// Moved removes from each stream list the streams that are now in another log directory. Call it after the last Add and
+// before the first Enlist.
 func Moved(dirs []*Dir) {
 	for _, from := range dirs {
 		for _, id := range formats.SortedStreams(from.list.streams) {
 			if to := slices.IndexFunc(dirs, func(d *Dir) bool { return d.logs[id] != nil }); to >= 0 && dirs[to] != from {
 				delete(from.list.streams, id)
-				from.list.torn = true // so that it is written anew
+				from.list.torn = true // Force a rewrite of the list.
 			}
 		}
 	}

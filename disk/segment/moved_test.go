@@ -8,7 +8,7 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// openBoth opens two directories as a start does, and returns what it finds of the only partition.
+// openBoth recovers two log directories as at startup, and returns the location and state of their only partition.
 func openBoth(t *testing.T, disks [2]*memory.Disk) (in int, found *contract.Opened) {
 	t.Helper()
 	dirs := []*Dir{OpenDir(disks[0].Mount(), 0), OpenDir(disks[1].Mount(), 1)}
@@ -28,13 +28,14 @@ func openBoth(t *testing.T, disks [2]*memory.Disk) (in int, found *contract.Open
 		lost, err := d.Enlist()
 		check(t, err)
 		if len(lost) > 0 {
-			t.Errorf("%d is still looked for", d.id)
+			t.Errorf("log directory %d reports the partition as lost", d.id)
 		}
 	}
 	return in, found
 }
 
-// A folder that somebody moved to another directory begins where deleted records say, also where a relaxed log has lost what came before that.
+// A manually moved partition keeps the log start offset that DeleteRecords set, even if a log without fsync has lost
+// the records before that offset.
 func TestMovedFolderKeepsItsLogStart(t *testing.T) {
 	for _, start := range []record.Offset{1, 23} {
 		disks := [2]*memory.Disk{memory.New(), memory.New()}
@@ -57,7 +58,7 @@ func TestMovedFolderKeepsItsLogStart(t *testing.T) {
 			check(t, from.Remove(testFolder+"/"+name))
 		}
 		check(t, from.Remove(testFolder))
-		for range 2 { // the second time the first directory has forgotten it
+		for range 2 { // The second time, the first log directory no longer lists the partition.
 			if in, o := openBoth(t, disks); in != 1 || o.LogStart != start || o.LogEnd != max(start, 2) {
 				t.Errorf("moved to directory %d: %s, want a log start of %d", in, printOpened(o), start)
 			}

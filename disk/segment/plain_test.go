@@ -8,7 +8,7 @@ import (
 	"odradek/core/record"
 )
 
-// doubling stands for a codec: what it decompresses to is there twice.
+// doubling is a fake codec whose output is its input twice.
 type doubling struct{ err error }
 
 func (d doubling) Decompress(dst, src []byte, _ record.CodecID, _ int) ([]byte, error) {

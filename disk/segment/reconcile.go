@@ -63,8 +63,8 @@ func (r *recovery) reconcileTail(sc *batchscan.Scanner, next record.Offset) erro
 	return err
 }
 
-// reconcileState reconciles the indexes, producer snapshots and leader epochs that belong to
-// offsets above the recovery point. The next checkpoint vouches for them without rewriting them.
+// reconcileState reconciles the indexes, producer snapshots and leader epochs that belong to offsets above the recovery
+// point. The next checkpoint marks them as valid without rewriting them.
 func (r *recovery) reconcileState(names []string) error {
 	l := r.log
 	first := slices.IndexFunc(l.segs, func(s segment) bool { return s.next > r.point })

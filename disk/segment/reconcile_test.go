@@ -43,7 +43,7 @@ func (w *syncWorkload) start(fs vfs.FS) bool {
 	return err == nil
 }
 
-// do runs one operation on each of the logs, and then sync rounds until none is due.
+// do runs one operation on each of the logs, and then group commits until none is due.
 func (w *syncWorkload) do(logs []formats.ListedStream, fill func(op *contract.DiskOp)) {
 	var ops []contract.DiskOp
 	for _, l := range logs {
@@ -90,7 +90,7 @@ func (w *syncWorkload) checkpoint(logs []formats.ListedStream) {
 func (w *syncWorkload) run() {
 	all := workloadLogs
 	w.kind(all, contract.DiskCreate)
-	for range 3 { // the first round syncs the segments, the others go into the journal
+	for range 3 { // the first group commit syncs the segments, the others go into the journal
 		w.append(all, 100, true)
 	}
 	w.checkpoint(all[:2])
@@ -104,14 +104,14 @@ func (w *syncWorkload) run() {
 	w.checkpoint(all[1:2])
 }
 
-// refusingFS fails one directory sync and leaves the names pending.
-type refusingFS struct {
+// failingDirSyncFS fails one directory sync and leaves the names pending.
+type failingDirSyncFS struct {
 	vfs.FS
-	refuse func() bool
+	failAt func() bool
 }
 
-func (f refusingFS) SyncDir(path string) error {
-	if f.refuse() {
+func (f failingDirSyncFS) SyncDir(path string) error {
+	if f.failAt() {
 		return vfs.ErrIO
 	}
 	return f.FS.SyncDir(path)
@@ -216,7 +216,7 @@ func TestRestartAfterEachFailedDirectorySync(t *testing.T) {
 	for n, more := 1, true; more; n++ {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			disk, w, left := memory.New(), newSyncWorkload(t), n
-			if w.start(refusingFS{disk.Mount(), func() bool { left--; return left == 0 }}) {
+			if w.start(failingDirSyncFS{disk.Mount(), func() bool { left--; return left == 0 }}) {
 				w.run()
 			}
 			more = left <= 0

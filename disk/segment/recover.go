@@ -176,7 +176,7 @@ func (r *recovery) segment(base, next record.Offset, names []string) error {
 	if err := r.takeIn(base, next, names); err != nil {
 		return err
 	}
-	return r.settleAborted(at, names)
+	return r.writeAborted(at, names)
 }
 
 func (r *recovery) takeIn(base, next record.Offset, names []string) error {
@@ -392,7 +392,7 @@ func (r *recovery) note(b *record.Batch) {
 		r.epochs = append(r.epochs, stream.EpochStart{Epoch: b.LeaderEpoch, Start: b.BaseOffset})
 	}
 	if b.Idempotent() {
-		r.enter(b)
+		r.applyBatch(b)
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// takeProducers takes over what a snapshot says.
-func (r *recovery) takeProducers(entries []producer.Entry) {
+// restoreProducers loads the producer state of a snapshot.
+func (r *recovery) restoreProducers(entries []producer.Entry) {
 	for _, e := range entries {
 		kept := e
 		if r.producers[e.ID] = &kept; e.Open {
@@ -22,18 +22,19 @@ func (r *recovery) takeProducers(entries []producer.Entry) {
 	}
 }
 
-// enter takes in a batch of a producer that is read anew.
-func (r *recovery) enter(b *record.Batch) {
+// applyBatch updates the producer and transaction state with a batch that recovery rescans.
+func (r *recovery) applyBatch(b *record.Batch) {
 	change := r.producers.Enter(b)
 	r.txns.Change(change)
-	r.txns.Stable(change.Marker + 1) // how it ended is known
+	r.txns.Stable(change.Marker + 1) // The transaction's outcome is known.
 	if change.Kind == producer.TxnAborted {
 		r.aborted = append(r.aborted, stream.AbortedTxn{Producer: change.Producer, First: change.First, Last: change.Marker, Stable: r.txns.Open(change.Marker + 1)})
 	}
 }
 
-// openAborted takes over the index of aborted transactions of the segment taken in last, as far as it belongs to what is not read anew. That of a segment that is read whole is made anew. next is
-// the base of the segment behind it, or NoOffset.
+// openAborted opens the transaction index of the most recently added segment, and keeps the entries below the offset at
+// which rescanning starts. The index of a fully rescanned segment is rebuilt instead. next is the base offset of the
+// following segment, or NoOffset.
 func (r *recovery) openAborted(names []string, next record.Offset) error {
 	s := r.log.last()
 	name := formats.TxnIndexName(s.base)
@@ -65,8 +66,9 @@ func (r *recovery) openAborted(names []string, next record.Offset) error {
 	return nil
 }
 
-// vouchAborted demands that the marker of the last aborted transaction stands where the index of the segment taken in last says: a sector's end may have cut its entry in two.
-func (r *recovery) vouchAborted(sc *batchscan.Scanner) error {
+// verifyLastAborted checks that the last entry in the transaction index of the most recently added segment points to
+// its abort marker. A crash may have torn that entry at a sector boundary.
+func (r *recovery) verifyLastAborted(sc *batchscan.Scanner) error {
 	s := r.log.last()
 	if s.txns.count == 0 {
 		return nil
@@ -83,9 +85,9 @@ func (r *recovery) vouchAborted(sc *batchscan.Scanner) error {
 	return err
 }
 
-// settleAborted enters the aborted transactions that were read in the segment at place i. An index that is made anew replaces the old one at once: were that gone before, the next start would take
-// the segment for one without.
-func (r *recovery) settleAborted(i int, names []string) error {
+// writeAborted writes the aborted transactions found in segment i to its index. A rebuilt index replaces the old one
+// atomically. If the old one were removed first, a crash would make the segment appear to have no aborted transactions.
+func (r *recovery) writeAborted(i int, names []string) error {
 	l, s, list := r.log, &r.log.segs[i], r.aborted
 	r.aborted = nil
 	fs, name := r.dir.fs, formats.TxnIndexName(s.base)

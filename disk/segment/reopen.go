@@ -57,7 +57,7 @@ func (r *recovery) stateBefore() error {
 		if err != nil || bad != nil {
 			continue
 		}
-		r.takeProducers(entries)
+		r.restoreProducers(entries)
 		r.from = at
 		break
 	}

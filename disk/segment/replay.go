@@ -15,8 +15,8 @@ import (
 	"odradek/disk/vfs"
 )
 
-// replayed is an entry of the journal that a start has found.
-type replayed struct {
+// journalEntry is an entry read from the journal at startup.
+type journalEntry struct {
 	seq    uint64
 	id     stream.ID
 	folder string
@@ -26,8 +26,11 @@ type replayed struct {
 	void   bool
 }
 
-// Replay writes into the logs what a power loss has left in the journal alone, and removes it. Where nobody lost power the files have all of it, and it changes nothing. Before anything else of the
-// directory is read; it may be called again. It returns how many bytes it has written. Folders may have been moved to others of the node's directories since.
+// Replay writes the journal's data back into the logs, removes the journal, and returns the number of bytes written.
+// Unless there was a power loss, the files already have that data and do not change. Call Replay before reading
+// anything else in the log directory. Repeated calls are safe.
+//
+// others are the node's log directories, to which partitions may have been moved in the meantime.
 func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	names, err := d.fs.List("")
 	d.clearErrors(names)
@@ -35,17 +38,17 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	if err != nil || !marked && !slices.Contains(names, journalFolder) {
 		return 0, err
 	}
-	entries, unread := d.readJournalAt(journalFile)
-	if unread != nil && !errors.Is(unread, vfs.ErrNotExist) {
-		return 0, unread
+	entries, readErr := d.readJournalAt(journalFile)
+	if readErr != nil && !errors.Is(readErr, vfs.ErrNotExist) {
+		return 0, readErr
 	}
 	text, err := readSmall(d.fs, formats.StreamsFile, false)
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
 		return 0, err
 	}
 	logs := &journalTargets{dir: d, others: others}
-	logs.listed, _, _, _ = formats.ParseStreamMap(text) // one that is damaged stops the start later
-	if unread != nil && marked {
+	logs.listed, _, _, _ = formats.ParseStreamMap(text) // A corrupt list fails the startup later.
+	if readErr != nil && marked {
 		if entries, err = d.orphanedEntries(names, logs); err != nil {
 			return 0, err
 		}
@@ -57,7 +60,7 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 }
 
 // readJournalAt returns the entries of the journal at a path, oldest first.
-func (d *Dir) readJournalAt(path string) ([]replayed, error) {
+func (d *Dir) readJournalAt(path string) ([]journalEntry, error) {
 	file, err := d.fs.Open(path)
 	if err != nil {
 		return nil, err
@@ -74,28 +77,28 @@ func (d *Dir) readJournalAt(path string) ([]replayed, error) {
 				"acknowledged records",
 				path, err)
 	}
-	var parts [][]replayed
+	var parts [][]journalEntry
 	for part := range slices.Chunk(data, int(d.journal.size)) {
 		if entries := parsePart(part); len(entries) > 0 {
 			parts = append(parts, entries)
 		}
 	}
-	slices.SortStableFunc(parts, func(a, b []replayed) int { return cmp.Compare(a[0].seq, b[0].seq) })
+	slices.SortStableFunc(parts, func(a, b []journalEntry) int { return cmp.Compare(a[0].seq, b[0].seq) })
 	return slices.Concat(withoutTornPart(parts)...), nil
 }
 
-// withoutTornPart drops the oldest part if its reuse had begun. The blocks of that write reach the
-// disk in any order, so the part may keep an old entry and lose the later one that voids it. Such a
-// part ends before the next one begins. Its logs were synced before the reuse, and do not need it.
-func withoutTornPart(parts [][]replayed) [][]replayed {
+// withoutTornPart drops the oldest part if its reuse had started. The blocks of that write reach the disk in any order,
+// so the part may keep an old entry and lose the later one that voids it. Such a part is recognized by a gap in the
+// sequence numbers before the next part. Its logs were synced before the reuse, so they do not need it.
+func withoutTornPart(parts [][]journalEntry) [][]journalEntry {
 	if len(parts) == journalParts && parts[0][len(parts[0])-1].seq+1 < parts[1][0].seq {
 		return parts[1:]
 	}
 	return parts
 }
 
-// parsePart reads the records from the beginning of a part on, up to the first that was not written after the one before it.
-func parsePart(data []byte) (entries []replayed) {
+// parsePart reads the records of a part until one is invalid or does not have the next sequence number.
+func parsePart(data []byte) (entries []journalEntry) {
 	for next := uint64(0); len(data) >= recordHeader; {
 		length, seq := int64(binary.BigEndian.Uint32(data[8:])), binary.BigEndian.Uint64(data[12:])
 		if binary.BigEndian.Uint32(data) != journalMagic || length > int64(len(data)-recordHeader) || next != 0 && seq != next ||
@@ -112,12 +115,13 @@ func parsePart(data []byte) (entries []replayed) {
 	return entries
 }
 
-func parseRecord(seq uint64, b []byte) (entries []replayed, ok bool) {
+func parseRecord(seq uint64, b []byte) (entries []journalEntry, ok bool) {
 	for len(b) > 0 {
 		if len(b) < entryHeader {
 			return nil, false
 		}
-		e := replayed{seq: seq, base: record.Offset(binary.BigEndian.Uint64(b[20:])), pos: int64(binary.BigEndian.Uint64(b[28:]))}
+		e := journalEntry{seq: seq, base: record.Offset(binary.BigEndian.Uint64(b[20:])),
+			pos: int64(binary.BigEndian.Uint64(b[28:]))}
 		copy(e.id.Topic[:], b)
 		e.id.Partition = int32(binary.BigEndian.Uint32(b[16:]))
 		length, name := int64(binary.BigEndian.Uint32(b[36:])), int(binary.BigEndian.Uint16(b[40:]))
@@ -134,7 +138,7 @@ func parseRecord(seq uint64, b []byte) (entries []replayed, ok bool) {
 	return entries, true
 }
 
-func (e *replayed) path() string { return e.folder + "/" + formats.LogName(e.base) }
+func (e *journalEntry) path() string { return e.folder + "/" + formats.LogName(e.base) }
 
 // journalTargets finds the segment files that the entries of a journal belong to.
 type journalTargets struct {
@@ -144,8 +148,11 @@ type journalTargets struct {
 	open   []vfs.File
 }
 
-// each visits the entries that count, each with its open file. first is true once for each file.
-func (t *journalTargets) each(entries []replayed, visit func(e *replayed, file vfs.File, first bool) error) error {
+// each visits the entries that have not been voided, each with its open file. first is true for the first entry of each
+// file.
+func (t *journalTargets) each(
+	entries []journalEntry, visit func(e *journalEntry, file vfs.File, first bool) error,
+) error {
 	void := map[stream.ID]uint64{}
 	for _, e := range entries {
 		if e.void {
@@ -153,10 +160,10 @@ func (t *journalTargets) each(entries []replayed, visit func(e *replayed, file v
 		}
 	}
 	type target struct {
-		id   stream.ID // a deleted topic and its successor have the same paths
+		id   stream.ID // a recreated topic has the same paths as the deleted one
 		path string
 	}
-	files := map[target]vfs.File{} // nil: not there any more
+	files := map[target]vfs.File{} // nil if the file no longer exists
 	for _, e := range entries {
 		if e.void || e.seq < void[e.id] {
 			continue
@@ -179,11 +186,11 @@ func (t *journalTargets) each(entries []replayed, visit func(e *replayed, file v
 	return nil
 }
 
-// find opens the file of an entry in whichever directory has it; nil if none has.
-func (t *journalTargets) find(e *replayed) (vfs.File, error) {
+// find opens an entry's file in whichever log directory has it. It returns nil if none does.
+func (t *journalTargets) find(e *journalEntry) (vfs.File, error) {
 	topic, is := t.listed[e.id]
 	for _, in := range append([]*Dir{t.dir}, t.others...) {
-		file, err := in.journalled(e, e.path(), in == t.dir && is &&
+		file, err := in.openJournaled(e, e.path(), in == t.dir && is &&
 			formats.FolderName(topic, e.id.Partition) == e.folder)
 		if file != nil {
 			t.open = append(t.open, file)
@@ -197,15 +204,15 @@ func (t *journalTargets) find(e *replayed) (vfs.File, error) {
 
 func (t *journalTargets) close() {
 	for _, file := range t.open {
-		_ = file.Close() // it was synced or only read, or an error is returned already
+		_ = file.Close() // The file was synced or only read, or an error is already being returned.
 	}
 	t.open = nil
 }
 
-// apply writes the entries that count into the files that they were read from, and syncs those.
-func (t *journalTargets) apply(entries []replayed) (bytes int64, err error) {
+// apply writes the valid entries to their segment files and syncs those files.
+func (t *journalTargets) apply(entries []journalEntry) (bytes int64, err error) {
 	defer t.close()
-	err = t.each(entries, func(e *replayed, file vfs.File, first bool) error {
+	err = t.each(entries, func(e *journalEntry, file vfs.File, first bool) error {
 		if first {
 			if _, err := t.dir.reconcile(file, e.path(), e.pos); err != nil {
 				return err
@@ -222,13 +229,17 @@ func (t *journalTargets) apply(entries []replayed) (bytes int64, err error) {
 	if err != nil {
 		return bytes, err
 	}
-	// Also those of another directory: a file knows where it lies.
+	// This also works for files in other log directories, because each file knows its own file system.
 	return bytes, errors.Join(vfs.SyncFiles(t.dir.fs, t.open)...)
 }
 
-// journalled opens the file that an entry is of; nil if it is gone, or its folder another topic's. That is so if neither the list of streams nor the folder's own file says whose it is: the file
-// may be damaged, and be restored later. What is before a log's last segment was synced when that began, and may have been replaced since.
-func (d *Dir) journalled(e *replayed, path string, listed bool) (vfs.File, error) {
+// openJournaled opens the segment file of an entry. It returns nil if the file no longer exists or its directory
+// belongs to another topic. Either the stream list or partition.metadata is enough to identify the topic, because that
+// file may be corrupt and restored later.
+//
+// It also returns nil for any segment but the last. Such a segment was synced when the log rolled, and may have been
+// replaced since.
+func (d *Dir) openJournaled(e *journalEntry, path string, listed bool) (vfs.File, error) {
 	if !listed {
 		text, err := readSmall(d.fs, e.folder+"/"+formats.MetadataFile, false)
 		if errors.Is(err, vfs.ErrNotExist) {

@@ -14,7 +14,7 @@ import (
 
 // The journal can have entries of several logs that have used one directory name. Only those of the last one count.
 func TestReplayIntoAReusedDirectory(t *testing.T) {
-	for name, ids := range map[string][]stream.ID{ // any order: each by itself
+	for name, ids := range map[string][]stream.ID{ // any order: independent
 		"a recreated topic":             {sid("x"), sid("y")},
 		"a topic recreated twice":       {sid("x"), sid("y"), sid("z")},
 		"a replica that returns":        {sid("x"), sid("x")},
@@ -41,7 +41,7 @@ func replayReused(t *testing.T, ids []stream.ID, growth int) {
 				Returns: id == ids[i-1]}})
 		}
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: id, Topic: "a"}})
-		for round, records := 0, 5+i*growth; round < 3; round++ { // only the first round syncs the segment
+		for round, records := 0, 5+i*growth; round < 3; round++ { // only the first group commit syncs the segment
 			d.writeAll([]contract.DiskOp{{Kind: contract.DiskAppend, Stream: id, Sync: true,
 				Batch: build(spec{base: record.Offset(round * records), n: records, pid: -1})}})
 			d.syncAll()

@@ -23,7 +23,7 @@ func TestPrewriteWithOtherWorkInBetween(t *testing.T) {
 			d.Reclaim(func(stream.ID) bool { return false }, nil)
 		},
 	}
-	for name, other := range others { // any order: each by itself
+	for name, other := range others { // any order: independent
 		for after := range 3 {
 			disk := memory.New()
 			d, ops, want := catchingUp(t, disk)

@@ -9,26 +9,26 @@ import (
 	"odradek/disk/vfs"
 )
 
-// rewritten is a segment that is written anew beside the one that is in use: in another directory,
-// or to take its place. Its indexes are made from its batches.
+// rewritten is a new copy of a segment that is still in use. It is written to another log directory, or to replace the
+// original. Its indexes are rebuilt from its batches.
 type rewritten struct {
 	segment
-	dir    *Dir // its file system
+	dir    *Dir // used for its file system
 	folder string
-	suffix string // behind the names of its files
+	suffix string // suffix of its file names
 
-	// Of the segment that it is made from: with another file, or after a cut, that is another one.
+	// source and sourceCuts identify the original. A different file or a truncation makes it a different segment.
 	source     vfs.File
 	sourceCuts uint32
 }
 
-// rewrite begins with an empty file.
-func (d *Dir) rewrite(source *segment, folder, suffix string, x stream.IndexLimits) (*rewritten, error) {
-	file, err := d.createNew(folder + "/" + formats.LogName(source.base) + suffix)
+// rewrite starts a copy of source with an empty file.
+func (d *Dir) rewrite(source *segment, dir, suffix string, x stream.IndexLimits) (*rewritten, error) {
+	file, err := d.createNew(dir + "/" + formats.LogName(source.base) + suffix)
 	if err != nil {
 		return nil, err
 	}
-	r := &rewritten{segment: newSegment(source.base, file), dir: d, folder: folder, suffix: suffix,
+	r := &rewritten{segment: newSegment(source.base, file), dir: d, folder: dir, suffix: suffix,
 		source: source.file, sourceCuts: source.cuts}
 	switch {
 	case source.limit != nil:
@@ -41,13 +41,13 @@ func (d *Dir) rewrite(source *segment, folder, suffix string, x stream.IndexLimi
 	return r, nil
 }
 
-// isOf reports whether s still begins with what was copied of it.
-func (r *rewritten) isOf(s *segment) bool { return s.file == r.source && s.cuts == r.sourceCuts }
+// isCopyOf reports whether s still starts with the data that was copied from it.
+func (r *rewritten) isCopyOf(s *segment) bool { return s.file == r.source && s.cuts == r.sourceCuts }
 
 func (r *rewritten) pathOf(name string) string { return r.folder + "/" + name + r.suffix }
 
-// add appends batches that were checked. They go to the disk at once: a sync of all of them at the
-// end would hold up those of others.
+// add appends verified batches and starts writing them to disk. Syncing everything at the end instead would delay the
+// syncs of other logs.
 func (r *rewritten) add(batches []byte) error {
 	at := int64(r.size)
 	if err := writeWhole(r.file, batches, at); err != nil {
@@ -62,8 +62,8 @@ func (r *rewritten) add(batches []byte) error {
 	return nil
 }
 
-// end writes the indexes, and makes them durable with the batches and the files at more, all at a
-// time. Their names are not. sealed: nothing is appended to it any more.
+// end writes the indexes and syncs them together with the batches and the files named in more. It does not sync the
+// directory. sealed means that nothing more will be appended.
 func (r *rewritten) end(source *segment, sealed bool, more ...string) error {
 	if r.limit = nil; sealed {
 		r.index.addTime(r.maxTS, r.maxAt)
@@ -89,7 +89,7 @@ func (r *rewritten) end(source *segment, sealed bool, more ...string) error {
 func (r *rewritten) copyAborted(from *txnIndex) (err error) {
 	text := make([]byte, int(from.count)*formats.TxnEntry)
 	if n, err := from.file.ReadAt(text, 0); n < len(text) {
-		return unread(formats.TxnIndexName(r.base), err)
+		return sourceReadError(formats.TxnIndexName(r.base), err)
 	}
 	file, err := r.dir.createNew(r.pathOf(formats.TxnIndexName(r.base)))
 	if err != nil {
@@ -99,7 +99,7 @@ func (r *rewritten) copyAborted(from *txnIndex) (err error) {
 	return writeWhole(file, text, 0)
 }
 
-// syncTogether makes open files durable, and those at paths.
+// syncTogether syncs the open files and the files at paths in one batch.
 func (d *Dir) syncTogether(files []vfs.File, paths []string) error {
 	for _, path := range paths {
 		file, err := d.fs.Open(path)
@@ -112,18 +112,18 @@ func (d *Dir) syncTogether(files []vfs.File, paths []string) error {
 	return errors.Join(vfs.SyncFiles(d.fs, files)...)
 }
 
-func (r *rewritten) close() { _ = (&cleaned{segment: r.segment}).close() } // nothing was promised of it
+func (r *rewritten) close() { _ = (&cleaned{segment: r.segment}).close() } // The copy was never reported as durable.
 
-// remove closes it, and removes what it has of files.
+// remove closes the copy and removes its files.
 func (r *rewritten) remove() error {
 	r.close()
-	return r.dir.removeThese(r.pathOf(formats.LogName(r.base)), r.pathOf(formats.IndexName(r.base)),
+	return r.dir.removeIfExist(r.pathOf(formats.LogName(r.base)), r.pathOf(formats.IndexName(r.base)),
 		r.pathOf(formats.TimeIndexName(r.base)),
 		r.pathOf(formats.TxnIndexName(r.base)))
 }
 
-// removeThese removes the files that are there.
-func (d *Dir) removeThese(paths ...string) error {
+// removeIfExist removes the files, and ignores those that do not exist.
+func (d *Dir) removeIfExist(paths ...string) error {
 	for _, path := range paths {
 		if err := d.fs.Remove(path); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 			return err

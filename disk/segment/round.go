@@ -65,7 +65,7 @@ func (d *Dir) BeginSync() *Round {
 	if d.fenced != nil || d.round != nil || len(d.want) == 0 {
 		return nil
 	}
-	d.press()
+	d.requestSyncs()
 	r := &Round{fs: d.fs, failed: &d.failed, journal: d.journalRound()}
 	if r.journal != nil {
 		r.steps = append(r.steps, roundStep{})
@@ -289,7 +289,7 @@ func (d *Dir) EndSync(r *Round, events []contract.Event) []contract.Event {
 		return events // a Swap has met a failure, and will tell of it
 	}
 	if r.journal != nil {
-		r.journal.ended()
+		r.journal.markDurable()
 	}
 	for i := range r.streams {
 		s := &r.streams[i]
@@ -320,7 +320,7 @@ func (d *Dir) EndSync(r *Round, events []contract.Event) []contract.Event {
 func (d *Dir) safe(s *roundStream) {
 	l := s.log
 	if s.journalled {
-		d.journal.enters(l, s.size)
+		d.journal.track(l, s.size)
 		return
 	}
 	l.since = 0

@@ -11,8 +11,8 @@ import (
 // SetScarce stops or resumes the use of the journal and of zero-filled steps.
 func (d *Dir) SetScarce(scarce bool) {
 	if scarce && !d.scarce {
-		d.journal.stays = 0
-		for _, l := range d.logs { // any order: each by itself
+		d.journal.linger = 0
+		for _, l := range d.logs { // any order: independent
 			// A process that crashed may have preallocated blocks that this one does not know of.
 			if s := l.last(); s != nil && stream.Room(int64(s.size)) > 0 {
 				s.room = max(s.room, int64(s.size)+1)
@@ -22,9 +22,9 @@ func (d *Dir) SetScarce(scarce bool) {
 	d.scarce = scarce
 }
 
-// Reclaim frees that space. Call it repeatedly while space is scarce, and begin a round after each
-// call: the journal can only be removed after a round has synced the logs that depend on it. busy
-// reports the streams that may be written concurrently (see Ahead); these are skipped.
+// Reclaim frees that space. Call it repeatedly while space is scarce, and begin a group commit after each call: the
+// journal can only be removed after a group commit has synced the logs that depend on it. busy reports the streams that
+// may be written concurrently (see Ahead); these are skipped.
 func (d *Dir) Reclaim(busy func(stream.ID) bool, events []contract.Event) []contract.Event {
 	if !d.scarce || d.fenced != nil || d.closes {
 		return events
@@ -48,10 +48,10 @@ func (d *Dir) Reclaim(busy func(stream.ID) bool, events []contract.Event) []cont
 	return events
 }
 
-// dropIdleJournal removes the journal, unless a log or the round in flight still depends on it.
+// dropIdleJournal removes the journal, unless a log or the group commit in flight still depends on it.
 func (d *Dir) dropIdleJournal() error {
 	j := &d.journal
-	if j.file == nil || j.holdsAlone() || d.round != nil && d.round.journal != nil {
+	if j.file == nil || j.hasLiveEntries() || d.round != nil && d.round.journal != nil {
 		return nil
 	}
 	err := d.EndJournal()

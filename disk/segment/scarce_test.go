@@ -15,7 +15,7 @@ import (
 
 func noneBusy(stream.ID) bool { return false }
 
-// The journal is removed and recreated at random between rounds, and then the power fails.
+// The journal is removed and recreated at random between group commits, and then the power fails.
 func TestNoRecordIsLostWhenTheJournalIsReclaimed(t *testing.T) {
 	removed := 0
 	for seed := range uint64(300) {
@@ -32,7 +32,7 @@ func TestNoRecordIsLostWhenTheJournalIsReclaimed(t *testing.T) {
 			logs[list[i].topic] = list[i]
 		}
 		for range 5 + rng.IntN(30) {
-			logsWork(d, list, rng, &lost)
+			runRandomCommit(d, list, rng, &lost)
 			had := d.journal.file != nil
 			d.SetScarce(rng.IntN(3) == 0)
 			for range rng.IntN(3) {
@@ -52,7 +52,7 @@ func TestNoRecordIsLostWhenTheJournalIsReclaimed(t *testing.T) {
 			t.Fatalf("seed %d: %d logs, %v", seed, len(all), err)
 		}
 		for _, o := range all {
-			logs[o.Topic].recovered(t, seed, disk, o)
+			logs[o.Topic].checkRecovered(t, seed, disk, o)
 		}
 	}
 	if removed < 100 {

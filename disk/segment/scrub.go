@@ -5,21 +5,21 @@ import (
 	"odradek/core/stream"
 )
 
-// scrub reads on in a sealed segment, up to the first damage.
+// scrub verifies the next part of a closed segment, and stops at the first corrupt range.
 func (u *Upkeep) scrub(id stream.ID, plan *contract.Scrub) *contract.Scrubbed {
 	v, done, ok := u.host.View(id)
 	if !ok {
 		return &contract.Scrubbed{Done: true}
 	}
 	defer done()
-	s, _ := v.sealedAt(plan.Base)
+	s, _ := v.closedSegmentAt(plan.Base)
 	if s == nil || s.number != plan.File {
 		return &contract.Scrubbed{Done: true}
 	}
 	out := &contract.Scrubbed{}
 	w := walk{s: s, path: v.path(s), pos: int64(plan.Pos), next: plan.Next, buf: &u.scrubBuf}
 	for out.Read < plan.Bytes && !w.ended() {
-		batches, h, err := w.piece(plan.Bytes - out.Read)
+		batches, h, err := w.nextBatches(plan.Bytes - out.Read)
 		if h != nil {
 			out.Lost = h.lost()
 			w.skip(h)

@@ -1,35 +1,34 @@
 package segment
 
-// A request may bring a record for each of a thousand partitions. One system call after the other
-// then takes half of its time, while other processors are idle. So the batches of many logs are put
-// into their files beside one another, and their appends only enter them, as those of a copy do.
+// One request can carry a record for each of a thousand partitions. Sequential system calls then take half of its time
+// while other CPU cores are idle. The batches of many logs are therefore written to their files in parallel, and their
+// appends only update the logs' state, as in catchup.go.
 
-// Spread calls do once for each i below n, in any order or beside one another, and returns when all
-// have.
+// Spread calls do once for each i below n, in any order or concurrently, and returns when all calls have returned.
 type Spread func(n int, do func(i int))
 
-// SpreadWrites has the appends to so many logs, or more, written by spread.
-func (d *Dir) SpreadWrites(least int, spread Spread) { d.spreadLeast, d.spread = least, spread }
+// SpreadWrites makes the Dir use spread when it appends to at least the given number of logs at once.
+func (d *Dir) SpreadWrites(minLogs int, spread Spread) { d.spreadLeast, d.spread = minLogs, spread }
 
-// placeTouched writes what is gathered for many logs. It returns the error of each, by its place in
-// touched; nil: they are too few.
-func (d *Dir) placeTouched() []error {
+// writeTouched writes the buffered batches of the touched logs in parallel. It returns one error for each entry of
+// d.touched, or nil if there are too few logs to do so.
+func (d *Dir) writeTouched() []error {
 	if d.spread == nil || len(d.touched) < d.spreadLeast {
 		return nil
 	}
 	errs := make([]error, len(d.touched))
-	d.spread(len(d.touched), func(i int) { errs[i] = d.touched[i].place() })
+	d.spread(len(d.touched), func(i int) { errs[i] = d.touched[i].writePending() })
 	return errs
 }
 
-// place puts what is gathered into the last segment, if there is one. It touches no other log, and
-// nothing of the Dir.
-func (l *Log) place() error {
+// writePending writes the buffered batches to the active segment, if there is one. It touches neither other logs nor
+// the Dir.
+func (l *Log) writePending() error {
 	s := l.last()
 	if s == nil || len(l.pending) == 0 || l.placed > 0 {
 		return nil
 	}
-	l.markDirty(s.file) // before the write: a failed one may have written too
+	l.markDirty(s.file) // Mark first, because a failed write may also have modified the file.
 	size := l.gathered()
 	if err := l.put(s, size); err != nil {
 		return err

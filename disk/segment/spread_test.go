@@ -14,8 +14,8 @@ import (
 
 var spreadTopics = []string{"a", "b", "c"}
 
-// spreading returns a directory that writes to its three logs backwards, their next Appends, and what
-// each file is to hold then.
+// spreading returns a Dir that writes to its three logs in reverse order, their next Appends, and the expected contents
+// of each file.
 func spreading(t *testing.T, disk *memory.Disk) (d *Dir, ops []contract.DiskOp, want []byte) {
 	_, appends, all := catchingUp(t, memory.New())
 	d = openDir(disk.Mount())
@@ -45,7 +45,7 @@ func TestSpreadWritesEachLogOnce(t *testing.T) {
 		return nil
 	}
 	if events := d.writeAll(ops); len(events) != len(spreadTopics) || !slices.Equal(written, []string{"c", "b", "a"}) {
-		t.Errorf("told %v after writes to %v", events, written)
+		t.Errorf("got events %v after writes to %v", events, written)
 	}
 	d.WantAll()
 	d.syncAll()
@@ -56,7 +56,7 @@ func TestSpreadWritesEachLogOnce(t *testing.T) {
 	}
 }
 
-// A write that has failed is not made again, and nothing of its log is told.
+// A failed write is not retried, and its log's append is not reported as written.
 func TestFailedSpreadWriteFences(t *testing.T) {
 	disk := memory.New()
 	d, ops, _ := spreading(t, disk)
@@ -71,6 +71,6 @@ func TestFailedSpreadWriteFences(t *testing.T) {
 	events := d.writeAll(ops)
 	if len(events) != 2 || events[0].Stream != sid("a") || events[1].Kind != contract.EvIOFailed ||
 		events[1].Stream != sid("b") {
-		t.Errorf("told %v", events)
+		t.Errorf("unexpected events %v", events)
 	}
 }

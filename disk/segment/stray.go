@@ -12,12 +12,13 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// Left is an entry of the root that stays as it is although it looks like something of ours, and why.
+// Left names an entry of the log directory that looks like the node's data but that recovery did not use, and the
+// reason.
 type Left struct{ Name, Why string }
 
-// leftAlone is what recovery leaves to whoever put it there.
+// leftAlone collects the entries that recovery leaves for the operator.
 type leftAlone struct {
-	mu   sync.Mutex // folders are recovered beside one another
+	mu   sync.Mutex // partitions are recovered concurrently
 	list []Left
 }
 
@@ -27,7 +28,8 @@ func (d *Dir) leave(name, why string) {
 	d.left.list = append(d.left.list, Left{name, why})
 }
 
-// LeftAlone returns, sorted, what operators are to be told of: entries of the directory that are no stream's and were not touched, or were given another name.
+// LeftAlone returns the entries to report to the operator, sorted by name. They belong to no stream, and were either
+// left untouched or renamed.
 func (d *Dir) LeftAlone() []Left {
 	d.left.mu.Lock()
 	defer d.left.mu.Unlock()
@@ -35,28 +37,29 @@ func (d *Dir) LeftAlone() []Left {
 	return d.left.list
 }
 
-// nobodys sets a folder aside that has segments and does not say whose they are. It may be all that is left of them.
-func (d *Dir) nobodys(folder Folder, why error) error {
-	name, err := d.strayName(folder.topic, stream.ID{Partition: folder.partition})
+// setAsideUnidentified renames a directory that has segments but no topic ID. It may be the only copy of that data.
+func (d *Dir) setAsideUnidentified(dir Folder, why error) error {
+	name, err := d.strayName(dir.topic, stream.ID{Partition: dir.partition})
 	if err != nil {
 		return err
 	}
 	d.leave(name, fmt.Sprintf("the directory was renamed from %s, because it contains segments but their topic ID is "+
-		"unknown (%v): restore %s and the original name, or delete the directory", folder.Name, why,
+		"unknown (%v): restore %s and the original name, or delete the directory", dir.Name, why,
 		formats.MetadataFile))
-	return errors.Join(d.fs.Rename(folder.Name, name), d.fs.SyncDir(""))
+	return errors.Join(d.fs.Rename(dir.Name, name), d.fs.SyncDir(""))
 }
 
-// makeWay sets aside what somebody else has put where a new partition's folder is to be.
-func (d *Dir) makeWay(folder string, op *contract.DiskOp) error {
+// setAsideConflicting renames an unrelated entry that has the name of a new partition's directory.
+func (d *Dir) setAsideConflicting(dir string, op *contract.DiskOp) error {
 	name, err := d.strayName(op.Topic, op.Stream)
 	if err != nil {
 		return err
 	}
-	return errors.Join(d.fs.Rename(folder, name), d.fs.SyncDir(""))
+	return errors.Join(d.fs.Rename(dir, name), d.fs.SyncDir(""))
 }
 
-// putStray takes a stream out whose folder stays, whole and under a name that nobody opens, as Kafka names it.
+// putStray removes a stream but keeps its complete directory, under Kafka's name for stray directories, which recovery
+// does not open.
 func (d *Dir) putStray(l *Log) error {
 	name, err := d.strayName(l.topic, l.id)
 	if err != nil {
@@ -76,7 +79,8 @@ func (d *Dir) putStray(l *Log) error {
 	return err
 }
 
-// closeLog makes a log whole that nobody will append to: without zeros or room at its end, with its last index entries, and durable.
+// closeLog finalizes a log that gets no more appends. It trims preallocated space, writes the last index entries, and
+// syncs.
 func (d *Dir) closeLog(l *Log) error {
 	if err := l.trim(); err != nil {
 		return err
@@ -90,7 +94,8 @@ func (d *Dir) closeLog(l *Log) error {
 	return nil
 }
 
-// strayName returns a name that is free: a folder that was put back may be a stray once more, beside what is left of the first time.
+// strayName returns an unused name for a stray directory. A restored directory can become a stray again while its
+// earlier copy still exists.
 func (d *Dir) strayName(topic string, id stream.ID) (string, error) {
 	names, err := d.fs.List("")
 	if err != nil {

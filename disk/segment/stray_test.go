@@ -11,7 +11,8 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// A stray keeps all that was written, under a name that nobody opens. Put back, it is the stream that it was; as a stray once more it takes another name.
+// A stray directory keeps all its data, under a name that recovery does not open. If it is copied back, it is the same
+// stream again. If it becomes a stray a second time, it gets a different name.
 func TestStrayIsKept(t *testing.T) {
 	disk := memory.New()
 	d := openDir(disk.Mount())
@@ -21,13 +22,13 @@ func TestStrayIsKept(t *testing.T) {
 	for _, want := range []string{name, strings.Replace(name, "61-", "62-", 1)} {
 		d.writeAll([]contract.DiskOp{stray})
 		check(t, d.Err())
-		disk.PowerLoss(func(int) int { return 0 }) // nothing that was not synced is left
+		disk.PowerLoss(func(int) int { return 0 }) // Drop all unsynced data.
 		d = openDir(disk.Mount())
 		if all, err := recoverAll(d); err != nil || len(all) != 0 {
 			t.Fatalf("a stray is opened: %v, %v", all, err)
 		}
 		if left := d.LeftAlone(); !slices.ContainsFunc(left, func(l Left) bool { return l.Name == want }) {
-			t.Fatalf("of %s operators are told %v", want, left)
+			t.Fatalf("%s is missing from LeftAlone(): %v", want, left)
 		}
 		if want != name {
 			return
@@ -35,7 +36,7 @@ func TestStrayIsKept(t *testing.T) {
 		check(t, d.fs.Mkdir("orders-0"))
 		names, err := d.fs.List(want)
 		check(t, err)
-		for _, file := range names { // a copy of it, as cp makes one
+		for _, file := range names { // Copy the directory as cp would.
 			data, err := disk.Data(want + "/" + file)
 			check(t, err)
 			copied, err := d.fs.Create("orders-0/" + file)
@@ -45,13 +46,14 @@ func TestStrayIsKept(t *testing.T) {
 		}
 		d = openDir(disk.Mount())
 		if all, err := recoverAll(d); err != nil || len(all) != 1 || all[0].LogEnd != 6 || all[0].Damage != "" {
-			t.Fatalf("put back: %v, %v", all, err)
+			t.Fatalf("after copying the directory back: %v, %v", all, err)
 		}
 	}
 }
 
-// What people keep in a log directory stays, whatever it is called; a new partition of its name sets it aside.
-func TestStrangersStay(t *testing.T) {
+// TestUnrelatedFilesAreKept checks that unrelated files in a log directory survive whatever their names. A new
+// partition with the same name renames them.
+func TestUnrelatedFilesAreKept(t *testing.T) {
 	disk := memory.New()
 	fs := disk.Mount()
 	put := func(path string) {
@@ -62,8 +64,8 @@ func TestStrangersStay(t *testing.T) {
 	}
 	put("notes-7")
 	for _, file := range []string{"photos-2024/a.txt", "photos-2024/draft.tmp", "to-delete/a.txt", "logs-1/server.log", "old-0.backup-delete/a.txt"} {
-		folder, _, _ := strings.Cut(file, "/")
-		if err := fs.Mkdir(folder); err != nil && !strings.Contains(err.Error(), vfs.ErrExist.Error()) {
+		dir, _, _ := strings.Cut(file, "/")
+		if err := fs.Mkdir(dir); err != nil && !strings.Contains(err.Error(), vfs.ErrExist.Error()) {
 			t.Fatal(err)
 		}
 		put(file)
@@ -72,12 +74,12 @@ func TestStrangersStay(t *testing.T) {
 	if all, err := recoverAll(d); err != nil || len(all) != 0 {
 		t.Fatalf("%v, %v", all, err)
 	}
-	var told []string
+	var reported []string
 	for _, left := range d.LeftAlone() {
-		told = append(told, left.Name)
+		reported = append(reported, left.Name)
 	}
-	if !slices.Equal(told, []string{"logs-1", "notes-7", "photos-2024"}) {
-		t.Errorf("operators are told of %v", told)
+	if !slices.Equal(reported, []string{"logs-1", "notes-7", "photos-2024"}) {
+		t.Errorf("unexpected LeftAlone() entries: %v", reported)
 	}
 	notes, photos := sid("a"), sid("b")
 	notes.Partition, photos.Partition = 7, 2024

@@ -14,28 +14,32 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// A file that a cleaner has written takes the place of the segments that it was made from, so that a power loss at any moment leaves either them or it. Of names that were not synced it may keep any:
+// A compacted file replaces its source segments in steps, so that a power loss at any point leaves either the sources
+// or the new file. A power loss may keep any subset of the unsynced directory changes.
 //
-//  1. <base>.log.cleaned and its indexes are durable.
-//  2. They are renamed to .swap, and that is synced: from here on a start goes on with the swap. While one has its old name, a start drops them all.
-//  3. The old segments are removed, and that is synced.
-//  4. .swap goes from the names, and that is synced.
+//	1. <base>.log.cleaned and its indexes are made durable.
+//	2. They are renamed to .swap, and the directory is synced. From here on, recovery completes the swap. While any
+//	   of them still has its old name, recovery discards them all.
+//	3. The old segments are removed, and the directory is synced.
+//	4. The .swap suffix is removed, and the directory is synced.
 //
-// The names are Kafka's, and so is what a start does: either opens what the other left half done. One file at a time, in rising order: a tombstone must not go while an older value of its key is in a segment
-// that comes to its turn later.
+// The file names and the recovery are the same as Kafka's, so each can finish a swap that the other started. Files are
+// swapped one at a time in offset order, because a tombstone must not disappear while an older value of its key is in a
+// segment that has not been swapped yet.
 //
-// Each of these syncs may take as long as whatever else the disk has to do, so nobody who appends waits for them: a Swap goes its steps beside the use of the Dir. The old segments stay in the log until it has ended,
-// and read as before, for their files are open. What would touch them, or their folder, waits (mustWait).
+// Each of these syncs can take as long as all other pending disk work, so appends never wait for them: the steps of a
+// Swap run concurrently with other use of the Dir. The old segments stay in the log until the swap ends, and remain
+// readable because their files are open. Operations that would touch them or their directory wait (mustWait).
 
-// coming is a file whose Swap was asked for.
-type coming struct {
+// pendingSwap is a file whose Swap has been requested.
+type pendingSwap struct {
 	log  *Log
 	file cleaned
 }
 
-// Swap is a file on its way to its place.
+// Swap is the replacement of segments by a new file, in progress.
 type Swap struct {
-	dir    *Dir // of which its file system is used, and whether it has failed
+	dir    *Dir // only its file system and its failed flag are used
 	log    *Log
 	folder string
 	file   cleaned
@@ -45,17 +49,17 @@ type Swap struct {
 	err    error
 }
 
-// errBeside ends a swap whose directory is about to be given up for what another sync has met.
-var errBeside = errors.New("the log directory has failed")
+// errDirFailed ends a swap whose log directory is going offline because a concurrent sync failed.
+var errDirFailed = errors.New("the log directory has failed")
 
-// askSwap has the file for the segment at base take its place, behind those that were asked for before.
-func (d *Dir) askSwap(l *Log, op *contract.DiskOp) error {
+// queueSwap queues the swap of the replacement file for the segment at op.Base.
+func (d *Dir) queueSwap(l *Log, op *contract.DiskOp) error {
 	at := slices.IndexFunc(l.cleaned, func(c cleaned) bool { return c.segment.base == op.Base })
 	switch {
 	case op.Mended && l.mended != nil:
-		d.coming, l.mended = append(d.coming, coming{l, *l.mended}), nil
+		d.coming, l.mended = append(d.coming, pendingSwap{l, *l.mended}), nil
 	case !op.Mended && at >= 0:
-		d.coming = append(d.coming, coming{l, l.cleaned[at]})
+		d.coming = append(d.coming, pendingSwap{l, l.cleaned[at]})
 		l.cleaned = slices.Delete(l.cleaned, at, at+1)
 	default:
 		return fmt.Errorf("%s: no replacement file was written for segment %d", l.folder, op.Base)
@@ -63,15 +67,19 @@ func (d *Dir) askSwap(l *Log, op *contract.DiskOp) error {
 	return nil
 }
 
-// Swapping reports whether a log has files on their way to their place.
+// Swapping reports whether a log has a queued or running swap.
 func (d *Dir) Swapping(id stream.ID) bool { return d.swapping(d.logs[id]) }
 
 func (d *Dir) swapping(l *Log) bool {
-	return l != nil && (d.swap != nil && d.swap.log == l || slices.ContainsFunc(d.coming, func(c coming) bool { return c.log == l }))
+	return l != nil && (d.swap != nil && d.swap.log == l ||
+		slices.ContainsFunc(d.coming, func(c pendingSwap) bool { return c.log == l }))
 }
 
-// BeginSwap returns the next swap that is to be made, nil if there is none or it has to wait for the end of a round. One at a time: EndSwap first. Until the next call of this, what waits for the one that has ended goes on
-// waiting, so that its event can be told before theirs.
+// BeginSwap starts the next queued swap. It returns nil if there is none, or if the swap must wait for a group commit
+// to end. Only one swap runs at a time, so call EndSwap first.
+//
+// Operations that wait for a swap keep waiting until the next call of BeginSwap, so that the swap's event is delivered
+// before theirs.
 func (d *Dir) BeginSwap() *Swap {
 	if d.swap != nil && d.swap.ended {
 		d.swap = nil
@@ -88,7 +96,7 @@ func (d *Dir) BeginSwap() *Swap {
 	from, to := l.replacedBy(&s.file)
 	s.old = slices.Clone(l.segs[from:to])
 	for i := range s.old {
-		l.forgetIndexes(&s.old[i]) // they go, and the new ones are durable
+		l.forgetIndexes(&s.old[i]) // These indexes are about to be removed, and the new ones are durable.
 	}
 	if from == to || to == len(l.segs) {
 		s.err = fmt.Errorf("%s: the replacement file for segments %d to %d matches no closed segment", l.folder,
@@ -98,7 +106,7 @@ func (d *Dir) BeginSwap() *Swap {
 	return s
 }
 
-// replacedBy returns which segments a file was made from: those from one place up to another.
+// replacedBy returns the range l.segs[from:to] of the segments that a file replaces.
 func (l *Log) replacedBy(c *cleaned) (from, to int) {
 	for i := range l.segs {
 		if l.segs[i].base < c.segment.base {
@@ -111,16 +119,17 @@ func (l *Log) replacedBy(c *cleaned) (from, to int) {
 	return from, max(from, to)
 }
 
-// Step makes the next step, and reports whether another one follows.
+// Step runs the next step and reports whether another follows.
 func (s *Swap) Step() bool {
 	if s.err == nil {
 		s.err = s.next()
 	}
-	// What a failed sync of the same folder should have covered, a later one that goes well does not.
+	// After a failed sync of the directory, a successful one does not cover the changes that the failed one should
+	// have.
 	if s.err != nil {
 		s.dir.failed.Store(true)
 	} else if s.dir.failed.Load() {
-		s.err = errBeside
+		s.err = errDirFailed
 	}
 	s.step++
 	return s.err == nil && s.step < 3
@@ -142,13 +151,13 @@ func (s *Swap) next() error {
 	return s.dir.renameAll(s.folder, names, formats.SwapSuffix, "")
 }
 
-// EndSwap takes the file into its log when the last step is made, and appends Swapped to events; or IOFailed, if one has failed.
+// EndSwap installs the file in its log after the last step. It appends Swapped to events, or IOFailed if a step failed.
 func (d *Dir) EndSwap(s *Swap, events []contract.Event) []contract.Event {
 	s.ended = true
 	if s.err != nil || d.fenced != nil {
-		_ = s.file.close() // the directory is given up
-		if s.err == nil || errors.Is(s.err, errBeside) {
-			return events // who has met the failure tells
+		_ = s.file.close() // The log directory is going offline.
+		if s.err == nil || errors.Is(s.err, errDirFailed) {
+			return events // The operation that hit the failure reports it.
 		}
 		return d.fence(s.log.id, s.err, events)
 	}
@@ -156,27 +165,29 @@ func (d *Dir) EndSwap(s *Swap, events []contract.Event) []contract.Event {
 	from, to := l.replacedBy(&s.file)
 	l.swaps++
 	file.number = l.swaps
-	l.replaced = append(slices.Clone(l.replaced), l.segs[from:to]...) // views hold the old arrays
+	// Copy, because views still refer to the old arrays.
+	l.replaced = append(slices.Clone(l.replaced), l.segs[from:to]...)
 	l.segs = slices.Concat(l.segs[:from], []segment{*file}, l.segs[to:])
 	d.opened = append(d.opened, FileChange{Stream: l.id, Base: file.base, Number: file.number, File: file.file})
 	x := stream.Segment{Base: file.base, File: file.number, Size: file.size, MaxTimestamp: file.maxTS}
 	return append(events, contract.Event{Kind: contract.EvSwapped, Stream: l.id, Generation: l.gen, Swapped: &contract.Swapped{Segment: x, Last: s.file.last}})
 }
 
-// ID names the stream.
+// ID returns the stream whose segments are being replaced.
 func (s *Swap) ID() stream.ID { return s.log.id }
 
-// renameAll changes the ends of names, and syncs that. The log comes last: while it has its old name, nothing has happened.
-func (d *Dir) renameAll(folder string, names []string, from, to string) error {
+// renameAll changes the suffix of the files and syncs the directory. The .log file is renamed last, because the step
+// has no effect on recovery while that file has its old name.
+func (d *Dir) renameAll(dir string, names []string, from, to string) error {
 	for _, name := range names {
-		if err := d.fs.Rename(folder+"/"+name+from, folder+"/"+name+to); err != nil {
+		if err := d.fs.Rename(dir+"/"+name+from, dir+"/"+name+to); err != nil {
 			return err
 		}
 	}
-	return d.fs.SyncDir(folder)
+	return d.fs.SyncDir(dir)
 }
 
-// names are those of a file's segment, the log last.
+// names returns the names of the segment's files, with the .log file last.
 func (c *cleaned) names() []string {
 	base := c.segment.base
 	names := []string{formats.IndexName(base), formats.TimeIndexName(base)}
@@ -190,7 +201,8 @@ func (c *cleaned) close() error {
 	return errors.Join(c.segment.file.Close(), c.segment.index.drop(), c.segment.txns.drop())
 }
 
-// forgetReplaced gives up the files that were replaced, of the segments from one base to another. Of others that were replaced since the core may not have heard.
+// forgetReplaced releases the replaced segments with base offsets in [from, to]. It keeps the others, because the core
+// may not have learned yet that they were replaced.
 func (d *Dir) forgetReplaced(l *Log, from, to record.Offset) {
 	var left []segment
 	for i := range l.replaced {
@@ -203,10 +215,10 @@ func (d *Dir) forgetReplaced(l *Log, from, to record.Offset) {
 	l.replaced = left
 }
 
-// dropCleaned removes what cleaners have left in a folder and nobody wants.
+// dropCleaned removes the unused .cleaned files in a log's directory.
 func (d *Dir) dropCleaned(l *Log) error {
 	for i := range l.cleaned {
-		_ = l.cleaned[i].close() // nothing was promised of it
+		_ = l.cleaned[i].close() // The file was never part of the log.
 	}
 	l.cleaned = nil
 	names, err := d.fs.List(l.folder)
@@ -214,7 +226,7 @@ func (d *Dir) dropCleaned(l *Log) error {
 		return err
 	}
 	for _, name := range names {
-		if strings.HasSuffix(name, formats.CleanedSuffix) && !strings.HasSuffix(name, mendedSuffix) {
+		if strings.HasSuffix(name, formats.CleanedSuffix) && !strings.HasSuffix(name, repairSuffix) {
 			if err := d.fs.Remove(l.folder + "/" + name); err != nil {
 				return err
 			}
@@ -223,12 +235,13 @@ func (d *Dir) dropCleaned(l *Log) error {
 	return nil
 }
 
-// finishSwaps ends what an interruption left of swaps, ours or Kafka's, before anything of the folder is read, and returns the names of its files then.
-func (d *Dir) finishSwaps(folder string, names []string) ([]string, error) {
+// finishSwaps completes or discards swaps that Odradek or Kafka left unfinished. It runs before anything else in the
+// directory is read, and returns the resulting file names.
+func (d *Dir) finishSwaps(dir string, names []string) ([]string, error) {
 	if !slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, formats.SwapSuffix) }) {
 		return names, nil
 	}
-	lowest := "~" // of the files that were not all renamed
+	lowest := "~" // lowest base offset whose files were not all renamed
 	for _, name := range names {
 		if strings.HasSuffix(name, formats.CleanedSuffix) {
 			lowest = min(lowest, digitsOf(name))
@@ -236,47 +249,47 @@ func (d *Dir) finishSwaps(folder string, names []string) ([]string, error) {
 	}
 	for _, name := range names {
 		if strings.HasSuffix(name, formats.SwapSuffix) && digitsOf(name) >= lowest {
-			if err := d.fs.Remove(folder + "/" + name); err != nil {
+			if err := d.fs.Remove(dir + "/" + name); err != nil {
 				return nil, err
 			}
 		}
 	}
-	names, err := d.fs.List(folder)
+	names, err := d.fs.List(dir)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range names {
 		if base, ok := formats.ParseLog(strings.TrimSuffix(name, formats.SwapSuffix)); ok &&
 			strings.HasSuffix(name, formats.SwapSuffix) {
-			if err := d.finishSwap(folder, names, name, base); err != nil {
+			if err := d.finishSwap(dir, names, name, base); err != nil {
 				return nil, err
 			}
 		}
 	}
-	// Indexes whose log has its name already.
+	// Rename the indexes whose .log file already has its final name.
 	for _, name := range names {
 		final, is := strings.CutSuffix(name, formats.SwapSuffix)
 		if _, isLog := formats.ParseLog(final); is && !isLog {
-			if err := d.fs.Rename(folder+"/"+name, folder+"/"+final); err != nil {
+			if err := d.fs.Rename(dir+"/"+name, dir+"/"+final); err != nil {
 				return nil, err
 			}
 		}
 	}
-	if err := d.fs.SyncDir(folder); err != nil {
+	if err := d.fs.SyncDir(dir); err != nil {
 		return nil, err
 	}
-	return d.fs.List(folder)
+	return d.fs.List(dir)
 }
 
-// digitsOf are those that a segment's files begin with.
+// digitsOf returns the base offset part of a segment file's name.
 func digitsOf(name string) string {
 	digits, _, _ := strings.Cut(name, ".")
 	return digits
 }
 
-// finishSwap removes the segments that the file at base stands for, and gives it its name.
-func (d *Dir) finishSwap(folder string, names []string, name string, base record.Offset) error {
-	next, err := d.endOfLog(folder+"/"+name, base)
+// finishSwap removes the segments that the .swap file at base replaces, and gives the file its final name.
+func (d *Dir) finishSwap(dir string, names []string, name string, base record.Offset) error {
+	next, err := d.endOfLog(dir+"/"+name, base)
 	if err != nil {
 		return err
 	}
@@ -287,18 +300,18 @@ func (d *Dir) finishSwap(folder string, names []string, name string, base record
 			continue
 		}
 		if at, ok := formats.ParseLog(digits + formats.LogSuffix); ok && (at == base || at > base && at < next) {
-			if err := d.fs.Remove(folder + "/" + other); err != nil {
+			if err := d.fs.Remove(dir + "/" + other); err != nil {
 				return err
 			}
 		}
 	}
-	if err := d.fs.SyncDir(folder); err != nil {
+	if err := d.fs.SyncDir(dir); err != nil {
 		return err
 	}
-	if err := d.fs.Rename(folder+"/"+name, folder+"/"+formats.LogName(base)); err != nil {
+	if err := d.fs.Rename(dir+"/"+name, dir+"/"+formats.LogName(base)); err != nil {
 		return err
 	}
-	return d.fs.SyncDir(folder)
+	return d.fs.SyncDir(dir)
 }
 
 // endOfLog returns the offset that follows the last batch of a file.
@@ -319,7 +332,7 @@ func (d *Dir) endOfLog(path string, base record.Offset) (record.Offset, error) {
 		switch {
 		case err == io.EOF:
 			return base, nil
-		case errors.As(err, &f): // recovery judges it
+		case errors.As(err, &f): // Recovery handles the corruption later.
 			return base, nil
 		case err != nil:
 			return 0, err

@@ -64,7 +64,7 @@ func (r *recovery) readSnapshot(names []string, limit record.Offset) (record.Off
 		if err != nil {
 			continue // Kafka, too, takes the one before
 		}
-		r.takeProducers(entries)
+		r.restoreProducers(entries)
 		return at, nil
 	}
 	return record.NoOffset, nil

@@ -12,8 +12,9 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// A disk may be full in the middle of an entry of .txnindex. The next start must not take its half for damage, and read the whole log.
-func TestHalfAnAbortedTransaction(t *testing.T) {
+// TestTornTxnIndexEntry fills the disk in the middle of a .txnindex entry. The next startup must not treat the partial
+// entry as corruption and rescan the whole log.
+func TestTornTxnIndexEntry(t *testing.T) {
 	for kept := range int64(formats.TxnEntry) {
 		t.Run(fmt.Sprint(kept), func(t *testing.T) {
 			disk := memory.New()

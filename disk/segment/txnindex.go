@@ -13,16 +13,18 @@ import (
 	"odradek/disk/vfs"
 )
 
-// txnIndex is the .txnindex of a segment: the transactions whose abort markers lie in it, in their order. There is a file only if there are some. It is copied into views, which read what was there.
+// txnIndex is the .txnindex of a segment. It lists the transactions whose abort markers are in the segment, in marker
+// order. The file exists only if there are any. Views copy this struct, so they see the entries that existed at that
+// time.
 type txnIndex struct {
-	file  vfs.File // nil: there are none
+	file  vfs.File // nil if there are no entries
 	count int32
 }
 
-// txnChunk is how many entries are read at a time.
+// txnChunk is the number of entries that are read at a time.
 const txnChunk = 512
 
-// entries reads n entries from i on.
+// entries reads n entries, starting at entry i.
 func (x *txnIndex) entries(i, n int) ([]stream.AbortedTxn, error) {
 	buf := make([]byte, n*formats.TxnEntry)
 	if _, err := x.file.ReadAt(buf, int64(i*formats.TxnEntry)); err != nil {
@@ -38,9 +40,10 @@ func (x *txnIndex) entries(i, n int) ([]stream.AbortedTxn, error) {
 	return list, nil
 }
 
-// below counts the entries whose markers lie below an offset, up to which the file is durable. What a crash left behind them may be entries of later markers, or zeros. Anything else is damage.
+// below counts the entries whose markers are below the offset to, up to which the file is durable. After them, a crash
+// may have left entries of later markers, or zeros. Anything else is corruption.
 func (x *txnIndex) below(base, to record.Offset) (int, error) {
-	kept, last, behind := 0, base-1, false
+	kept, last, pastDurable := 0, base-1, false
 	buf := make([]byte, min(int(x.count), txnChunk)*formats.TxnEntry)
 	for at := 0; at < int(x.count); at += txnChunk {
 		buf = buf[:min(int(x.count)-at, txnChunk)*formats.TxnEntry]
@@ -49,7 +52,7 @@ func (x *txnIndex) below(base, to record.Offset) (int, error) {
 		}
 		for p := range slices.Chunk(buf, formats.TxnEntry) {
 			if zeros(p) {
-				behind = true
+				pastDurable = true
 				continue
 			}
 			a, err := formats.ParseTxn(p)
@@ -57,11 +60,11 @@ func (x *txnIndex) below(base, to record.Offset) (int, error) {
 				return kept, corrupt{err}
 			}
 			later := a.Last >= to
-			if a.Last <= last || behind && !later {
+			if a.Last <= last || pastDurable && !later {
 				return kept, corrupt{fmt.Errorf("the aborted transaction that ends at offset %d is out of order",
 					a.Last)}
 			}
-			if last, behind = a.Last, behind || later; !behind {
+			if last, pastDurable = a.Last, pastDurable || later; !pastDurable {
 				kept++
 			}
 		}
@@ -69,7 +72,7 @@ func (x *txnIndex) below(base, to record.Offset) (int, error) {
 	return kept, nil
 }
 
-// from returns the place of the first entry whose marker lies at or behind an offset.
+// from returns the index of the first entry whose marker is at or after offset.
 func (x *txnIndex) from(offset record.Offset) (int, error) {
 	var failed error
 	i := sort.Search(int(x.count), func(i int) bool {
@@ -83,7 +86,7 @@ func (x *txnIndex) from(offset record.Offset) (int, error) {
 	return i, failed
 }
 
-// add enters transactions behind those that are there.
+// addAborted appends transactions to a segment's transaction index.
 func (d *Dir) addAborted(l *Log, s *segment, list []stream.AbortedTxn) error {
 	if len(list) == 0 {
 		return nil
@@ -101,14 +104,15 @@ func (d *Dir) addAborted(l *Log, s *segment, list []stream.AbortedTxn) error {
 	}
 	end := int64(s.txns.count) * formats.TxnEntry
 	if err := writeWhole(s.txns.file, text, end); err != nil {
-		return errors.Join(err, s.txns.file.Truncate(end)) // half an entry would have the next start read the whole log
+		// A partial entry would make the next startup rescan the whole log.
+		return errors.Join(err, s.txns.file.Truncate(end))
 	}
 	s.txns.count += int32(len(list))
 	return nil
 }
 
-// cutAborted drops the transactions of a segment whose markers lie at or behind to.
-func (d *Dir) cutAborted(s *segment, to record.Offset) error {
+// truncateAborted removes the entries whose markers are at or after to.
+func (d *Dir) truncateAborted(s *segment, to record.Offset) error {
 	if s.txns.count == 0 {
 		return nil
 	}
@@ -120,15 +124,15 @@ func (d *Dir) cutAborted(s *segment, to record.Offset) error {
 	return s.txns.file.Truncate(int64(n) * formats.TxnEntry)
 }
 
-// release returns the file for whoever closes files when no view names them any more.
+// release returns the file for deferred closing, once no view refers to it.
 func (x *txnIndex) release() []vfs.Mapping {
 	if x.file == nil {
 		return nil
 	}
-	return []vfs.Mapping{lentFile{x.file}}
+	return []vfs.Mapping{sharedFile{x.file}}
 }
 
-// drop closes what no view names.
+// drop closes the file. No view may refer to it.
 func (x *txnIndex) drop() error {
 	if x.file == nil {
 		return nil
@@ -136,13 +140,13 @@ func (x *txnIndex) drop() error {
 	return x.file.Close()
 }
 
-// lentFile is a file that readers of views use, given back like a mapping.
-type lentFile struct{ vfs.File }
+// sharedFile wraps a file that views read as a vfs.Mapping, so that it is released in the same way.
+type sharedFile struct{ vfs.File }
 
-func (lentFile) Bytes() []byte  { return nil }
-func (f lentFile) Unmap() error { return f.Close() }
+func (sharedFile) Bytes() []byte  { return nil }
+func (f sharedFile) Unmap() error { return f.Close() }
 
-// aborted returns the aborted transactions that have records from an offset on and begin below limit, by first offset.
+// aborted returns the aborted transactions that end at or after from and start below limit, sorted by first offset.
 func (v *View) aborted(from, limit record.Offset) ([]stream.AbortedTxn, error) {
 	var found []stream.AbortedTxn
 	at := sort.Search(v.count(), func(i int) bool { return v.segment(i).base > from }) - 1
@@ -166,7 +170,7 @@ search:
 					found = append(found, a)
 				}
 				if a.Stable >= limit {
-					break search // whatever is aborted behind begins at or behind limit
+					break search // All later aborted transactions start at or after limit.
 				}
 			}
 		}
@@ -175,7 +179,7 @@ search:
 	return found, nil
 }
 
-// endOf returns the offset at which extents end: that of the batch behind, or limit if that cannot be told.
+// endOf returns the base offset of the batch that follows the byte ranges, or limit if that is lower or unknown.
 func (v *View) endOf(extents []stream.Extent, limit record.Offset) record.Offset {
 	x := extents[len(extents)-1]
 	for i := range v.count() {

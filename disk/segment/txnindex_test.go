@@ -15,7 +15,7 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// txnLog is what a log is told of transactions, and what it must know of them after whatever happens.
+// txnLog is a model of a log's transactions, against which the tests check the real log.
 type txnLog struct {
 	end       record.Offset
 	producers producer.State
@@ -49,7 +49,8 @@ func (m *txnLog) state() *contract.LogState {
 	return &contract.LogState{Producers: m.producers.Entries(), Epochs: m.epochs}
 }
 
-// Whatever is rolled, checkpointed and lost at a crash, a log knows its open and its aborted transactions, and finds those that concern a range.
+// After any sequence of rolls, checkpoints and crashes, a log knows its open and aborted transactions, and finds those
+// that overlap an offset range.
 func TestTransactionsSurvive(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		disk := memory.New()
@@ -132,7 +133,7 @@ func (m *txnLog) checkAborted(t *rapid.T, d *Dir) {
 	}
 }
 
-// An index of Kafka's that has rotted is made anew from the log, not taken for one without transactions.
+// A corrupt transaction index is rebuilt from the log, and not treated as empty.
 func TestDamagedTxnIndex(t *testing.T) {
 	disk := memory.New()
 	d, id := openDir(disk.Mount()), sid("a")
@@ -155,8 +156,9 @@ func TestDamagedTxnIndex(t *testing.T) {
 	}
 }
 
-// TestZerosAreNoTransactions: a power loss may leave zeros where the last entries were, and in the first segment these read as a transaction at offset 0. Nothing may stand behind them that was durable.
-func TestZerosAreNoTransactions(t *testing.T) {
+// TestZerosAreNotTransactions covers a power loss that leaves zeros in place of the last entries. In the first segment,
+// zeros would parse as a transaction at offset 0. A durable entry after the zeros is corruption.
+func TestZerosAreNotTransactions(t *testing.T) {
 	entry := func(first, last record.Offset) []byte {
 		return formats.AppendTxn(nil, &stream.AbortedTxn{Producer: 7, First: first, Last: last, Stable: last + 1})
 	}
@@ -168,8 +170,8 @@ func TestZerosAreNoTransactions(t *testing.T) {
 	}{
 		"whole":               {[][]byte{entry(1, 3), entry(4, 6)}, 2, false},
 		"zeros at the end":    {[][]byte{entry(1, 3), lost, lost}, 1, false},
-		"zeros alone":         {[][]byte{lost}, 0, false},
-		"later ones":          {[][]byte{entry(1, 3), lost, entry(20, 22)}, 1, false},
+		"only zeros":          {[][]byte{lost}, 0, false},
+		"later entries":       {[][]byte{entry(1, 3), lost, entry(20, 22)}, 1, false},
 		"zeros in the middle": {[][]byte{entry(1, 3), lost, entry(4, 6)}, 1, true},
 		"out of order":        {[][]byte{entry(4, 6), entry(1, 3)}, 1, true},
 	} {
@@ -187,8 +189,8 @@ func TestZerosAreNoTransactions(t *testing.T) {
 	}
 }
 
-// A batch that is appended between the request for a checkpoint and its sync may be the first abort marker of its
-// segment, and the first batch of a leader epoch. The checkpoint has synced neither file for it.
+// A batch appended between a checkpoint's request and its sync can be the first abort marker of its segment and the
+// first batch of a leader epoch. The checkpoint has synced neither of those files for it.
 func TestCheckpointExcludesLaterAppends(t *testing.T) {
 	for seed := range uint64(200) {
 		disk := memory.New()
@@ -205,7 +207,7 @@ func TestCheckpointExcludesLaterAppends(t *testing.T) {
 		d.Store(contract.Store{Slot: contract.Slot{Name: contract.RecoveryPointCheckpoint},
 			Bytes: contract.FormatCheckpoint([]contract.CheckpointEntry{point})})
 		d.writeAll([]contract.DiskOp{{Kind: contract.DiskRoll, Stream: id, Base: m.end, State: m.state()}})
-		check(t, syncPath(d.fs, "orders-0/"+formats.SnapshotName(m.end))) // the kernel may write it back at any time
+		check(t, syncPath(d.fs, "orders-0/"+formats.SnapshotName(m.end))) // The kernel may write it back at any time.
 		disk.PowerLoss(rand.New(rand.NewPCG(seed, 1)).IntN)
 
 		d = openDir(disk.Mount())

@@ -11,35 +11,35 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Host lends the directories of a node to work that goes on beside their use.
+// Host gives background work access to the log directories of a node while they are in use.
 type Host interface {
-	// View is Views.
+	// View returns a snapshot of a log and a function that releases it, like Views.
 	View(id stream.ID) (v View, done func(), ok bool)
-	// Dir returns a directory, of which nothing may be used but what is safe beside a Write.
+	// Dir returns a log directory. The caller may use only the parts that are safe during a concurrent Write.
 	Dir(id stream.DirID) *Dir
-	// With has do use a directory alone, and takes over what has become of a stream's files then.
+	// With calls do with exclusive access to a log directory, and then picks up the changes to the stream's files.
 	With(dir stream.DirID, id stream.ID, do func(*Dir))
 }
 
-// Upkeep carries out the jobs that move, scrub and mend logs. One of each kind may run at a time,
-// beside those of the others; a Handover counts as a move.
+// Upkeep runs the background jobs that move, scrub and repair logs. One job of each kind may run at a time,
+// concurrently with the other kinds. A Handover counts as a move.
 type Upkeep struct {
-	host    Host
-	futures map[record.UUID]*future
-	mending *mending
+	host         Host
+	futures      map[record.UUID]*future
+	activeRepair *segmentRepair
 
-	moveBuf, scrubBuf, mendBuf []byte
+	moveBuf, scrubBuf, repairBuf []byte
 }
 
-// NewUpkeep returns the upkeep of a host's directories.
+// NewUpkeep returns an Upkeep for the host's log directories.
 func NewUpkeep(host Host) *Upkeep { return &Upkeep{host: host, futures: map[record.UUID]*future{}} }
 
-// IsUpkeep reports whether a job is one for Upkeep.Do.
+// IsUpkeep reports whether Upkeep.Do handles the job.
 func IsUpkeep(job *contract.Job) bool {
 	return job.Kind == contract.JobMove || job.Kind == contract.JobScrub || job.Kind == contract.JobMend
 }
 
-// Do carries out a job. Its completion is the last of the events; IOFailed may come before it.
+// Do runs a job. The last event is its completion, which IOFailed may precede.
 func (u *Upkeep) Do(job *contract.Job) (events []contract.Event) {
 	ev := contract.Event{Stream: job.Stream, Job: job.ID}
 	switch job.Kind {
@@ -50,47 +50,50 @@ func (u *Upkeep) Do(job *contract.Job) (events []contract.Event) {
 		ev.Kind, ev.Scrubbed = contract.EvScrubbed, u.scrub(job.Stream, job.Scrub)
 	default:
 		ev.Kind = contract.EvMended
-		ev.Mended, events = u.mend(job.Stream, job.Mend)
+		ev.Mended, events = u.repair(job.Stream, job.Mend)
 	}
 	return append(events, ev)
 }
 
-// Close closes the files of what is not finished. Nothing may be under way.
+// Close closes the files of unfinished moves and repairs. No job may be running.
 func (u *Upkeep) Close() {
-	for name := range u.futures { // any order: each for itself
+	for name := range u.futures { // any order: the copies are independent
 		u.forget(name)
 	}
-	if m := u.mending; m != nil && !m.kept {
+	if m := u.activeRepair; m != nil && !m.kept {
 		m.out.close()
 	}
-	u.mending = nil
+	u.activeRepair = nil
 }
 
-// errLater ends a step that may go well another time.
-var errLater = errors.New("temporarily unavailable")
+// errRetryLater ends a step that may succeed on a later attempt.
+var errRetryLater = errors.New("temporarily unavailable")
 
-// unread is a failure to read what is copied. It says nothing of the directory that is written to.
-func unread(name string, err error) error { return fmt.Errorf("%w: %s: %v", errLater, name, err) }
+// sourceReadError wraps a failure to read the source of a copy. It is retriable, and does not affect the destination
+// directory.
+func sourceReadError(name string, err error) error {
+	return fmt.Errorf("%w: %s: %v", errRetryLater, name, err)
+}
 
-// failure says what an error means for the core. An input/output error gives up the directory that
-// was written to.
+// failure converts an error to an error code and events for the core. An I/O error takes the log directory that was
+// being written offline.
 func (u *Upkeep) failure(dir stream.DirID, id stream.ID, err error) (errcode.Code, []contract.Event) {
 	switch {
-	case errors.Is(err, errLater):
+	case errors.Is(err, errRetryLater):
 		return errcode.OffsetNotAvailable, nil
 	case errors.Is(err, vfs.ErrIO):
-		return errcode.KafkaStorageError, u.giveUp(dir, id, err)
+		return errcode.KafkaStorageError, u.takeOffline(dir, id, err)
 	}
 	return errcode.KafkaStorageError, nil
 }
 
-func (u *Upkeep) giveUp(dir stream.DirID, id stream.ID, err error) (events []contract.Event) {
+func (u *Upkeep) takeOffline(dir stream.DirID, id stream.ID, err error) (events []contract.Event) {
 	u.host.With(dir, id, func(d *Dir) { events = d.fence(id, err, nil) })
 	return events
 }
 
-// sealedAt returns the segment at base if another one follows it, and where that one begins.
-func (v *View) sealedAt(base record.Offset) (s *segment, bound record.Offset) {
+// closedSegmentAt returns the closed segment at base, and the base offset of the segment after it.
+func (v *View) closedSegmentAt(base record.Offset) (s *segment, bound record.Offset) {
 	for i := range v.sealed {
 		if v.sealed[i].base == base {
 			return &v.sealed[i], v.segment(i + 1).base

@@ -15,14 +15,14 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// twoDirs is a node with two disks, on which the partition orders-0 is made in the first.
+// twoDirs is a node with two log directories. The partition orders-0 is created in the first.
 type twoDirs struct {
 	t      *testing.T
 	disks  [2]*memory.Disk
 	dirs   []*Dir
 	upkeep *Upkeep
-	in     stream.DirID // has the partition
-	all    []byte       // its batches
+	in     stream.DirID // log directory that holds the partition
+	all    []byte       // all of the partition's batches
 	next   record.Offset
 }
 
@@ -48,7 +48,7 @@ func newTwoDirs(t *testing.T) *twoDirs {
 	return n
 }
 
-// start recovers both directories, and returns what they have of the partition and of copies.
+// start recovers both log directories, and returns the logs and copies that it finds.
 func (n *twoDirs) start() (found []*contract.Opened, futures []contract.Future) {
 	n.t.Helper()
 	n.dirs, n.upkeep = nil, NewUpkeep(n)
@@ -58,10 +58,10 @@ func (n *twoDirs) start() (found []*contract.Opened, futures []contract.Future) 
 		n.dirs = append(n.dirs, OpenDirWith(disk.Mount(), stream.DirID(i),
 			Options{IndexInterval: 400, IndexBytes: 8000, JournalLeast: 1, JournalPart: 4096}))
 	}
-	folders, err := AllFolders(n.dirs)
+	dirs, err := AllFolders(n.dirs)
 	check(n.t, err)
 	for i, d := range n.dirs {
-		for _, f := range folders[i] {
+		for _, f := range dirs[i] {
 			l, o, err := d.Recover(f, &Scratch{})
 			if check(n.t, err); l != nil {
 				check(n.t, d.Add(l))
@@ -88,7 +88,7 @@ func (n *twoDirs) do(op contract.DiskOp) {
 	n.dirs[n.in].syncAll()
 }
 
-// append appends so many batches of three records, each durably.
+// append durably appends the given number of batches, each with three records.
 func (n *twoDirs) append(batches int) {
 	for range batches {
 		s := spec{base: n.next, n: 3, pid: -1, pad: 40, ts: record.UnixMillis(1000 + len(n.all))}
@@ -97,10 +97,10 @@ func (n *twoDirs) append(batches int) {
 	}
 }
 
-// batchBytes is the size of each.
+// batchBytes is the size of each batch.
 var batchBytes = len(stamped(spec{n: 3, pid: -1, pad: 40}))
 
-func (n *twoDirs) cut(to record.Offset) {
+func (n *twoDirs) truncate(to record.Offset) {
 	n.do(contract.DiskOp{Kind: contract.DiskTruncate, To: to})
 	n.all, n.next = n.all[:int(to)/3*batchBytes], to
 }
@@ -135,8 +135,8 @@ func (n *twoDirs) handOver() *contract.Moved {
 	return events[len(events)-1].Moved
 }
 
-// whole demands that the log has all that was appended, and nothing else.
-func (n *twoDirs) whole(when string) {
+// checkComplete verifies that the log holds exactly the appended batches.
+func (n *twoDirs) checkComplete(when string) {
 	n.t.Helper()
 	v, _, _ := n.View(sid("a"))
 	if got := v.Load(0, 1<<20); !bytes.Equal(got.Bytes, n.all) {
@@ -145,8 +145,8 @@ func (n *twoDirs) whole(when string) {
 	}
 }
 
-// folders are the names of the partition's folders, without their digits.
-func (n *twoDirs) folders() (names []string) {
+// dirNames returns the partition's directories in the form "0" or "1-future": the log directory and the suffix.
+func (n *twoDirs) dirNames() (names []string) {
 	for i, disk := range n.disks {
 		all, _ := disk.Names("")
 		for _, name := range all {
@@ -158,19 +158,19 @@ func (n *twoDirs) folders() (names []string) {
 	return names
 }
 
-// failAt has the nth operation from now on, of either disk, meet a blow.
-func (n *twoDirs) failAt(nth int, blow func() error) (struck *bool) {
-	struck = new(bool)
+// failAt injects a fault at the nth operation from now on either disk. The result reports whether it has fired.
+func (n *twoDirs) failAt(nth int, fault func() error) (fired *bool) {
+	fired = new(bool)
 	for _, disk := range n.disks {
 		disk.Before = func(memory.Op) error {
 			if nth--; nth != -1 {
 				return nil
 			}
-			*struck = true
-			return blow()
+			*fired = true
+			return fault()
 		}
 	}
-	return struck
+	return fired
 }
 
 func (n *twoDirs) losePower(seed int) func() error {
@@ -183,11 +183,11 @@ func (n *twoDirs) losePower(seed int) func() error {
 	}
 }
 
-// A copy follows its log through appends, cuts and rolls, and the log goes on in it.
+// A copy follows its log through appends, truncations and rolls, and accepts appends after the handover.
 func TestCopyFollowsItsLog(t *testing.T) {
 	n := newTwoDirs(t)
 	n.catchUp()
-	n.cut(18)
+	n.truncate(18)
 	n.append(5)
 	n.catchUp()
 	n.append(1)
@@ -195,84 +195,83 @@ func TestCopyFollowsItsLog(t *testing.T) {
 		t.Fatalf("%+v, want one batch to be left for the handover", done)
 	}
 	n.append(3)
-	n.whole("moved")
+	n.checkComplete("moved")
 	n.step(contract.MoveClear)
-	if found, futures := n.start(); len(found) != 1 || len(futures) > 0 || !slices.Equal(n.folders(), []string{"1"}) {
-		t.Fatalf("a start finds %d logs and %d copies in %v", len(found), len(futures), n.folders())
+	if found, futures := n.start(); len(found) != 1 || len(futures) > 0 || !slices.Equal(n.dirNames(), []string{"1"}) {
+		t.Fatalf("recovery finds %d logs and %d copies in %v", len(found), len(futures), n.dirNames())
 	}
-	n.whole("after a start")
+	n.checkComplete("after a restart")
 }
 
-// Whichever operation of a handover the power fails at, or fails itself, a start finds one folder
-// with all records. A copy that has not taken over is told of.
+// After a power loss or an I/O error at any operation of a handover, recovery finds exactly one log with all records.
+// It reports a copy that has not taken over.
 func TestHandoverInterrupted(t *testing.T) {
 	in := map[stream.DirID]int{}
-	for at, struck := 0, new(true); *struck; at++ {
+	for at, fired := 0, new(true); *fired; at++ {
 		for seed := range 4 {
 			n := newTwoDirs(t)
 			n.catchUp()
 			n.append(2)
-			blow := n.losePower(seed)
+			fault := n.losePower(seed)
 			if seed == 0 {
-				blow = func() error { return vfs.ErrIO }
+				fault = func() error { return vfs.ErrIO }
 			}
-			struck = n.failAt(at, blow)
+			fired = n.failAt(at, fault)
 			if done := n.handOver(); done.Err == errcode.None {
 				n.step(contract.MoveClear)
 			}
 			found, futures := n.start()
 			if want := [][]string{{"0", "1-future"}, {"1"}}[n.in]; len(found) != 1 || found[0].Damage != "" ||
-				!slices.Equal(n.folders(), want) || len(futures) != len(want)-1 {
-				t.Fatalf("at operation %d: %d logs and %d copies in %v", at, len(found), len(futures), n.folders())
+				!slices.Equal(n.dirNames(), want) || len(futures) != len(want)-1 {
+				t.Fatalf("at operation %d: %d logs and %d copies in %v", at, len(found), len(futures), n.dirNames())
 			}
-			n.whole("interrupted")
+			n.checkComplete("interrupted")
 			in[n.in]++
 		}
 	}
 	if in[0] < 40 || in[1] < 40 {
-		t.Errorf("the log was found so often in each directory: %v", in)
+		t.Errorf("too few runs ended in one of the log directories: %v", in)
 	}
 }
 
-// Where a disk is lost at any operation of a handover, the log is whole on the other one, or lost.
-// What is a part of it never counts as the log, and a copy alone keeps the partition from being made
-// anew as if it had never been.
+// If a disk is lost at any operation of a handover, the log is either complete on the other disk or reported as lost. A
+// partial copy never counts as the log, and a leftover copy keeps the partition from being recreated empty.
 func TestHandoverLosesADirectory(t *testing.T) {
 	for lost := range 2 {
-		for at, struck := 0, new(true); *struck; at++ {
+		for at, fired := 0, new(true); *fired; at++ {
 			n := newTwoDirs(t)
 			n.catchUp()
 			n.append(2)
-			struck = n.failAt(at, n.losePower(at))
+			fired = n.failAt(at, n.losePower(at))
 			n.handOver()
 			n.disks[lost] = memory.New()
 			found, _ := n.start()
 			switch {
 			case len(found) != 1:
-				t.Fatalf("directory %d lost at operation %d: %d logs in %v", lost, at, len(found), n.folders())
+				t.Fatalf("directory %d lost at operation %d: %d logs in %v", lost, at, len(found), n.dirNames())
 			case found[0].Damage == "":
-				n.whole("one directory lost")
-			case !slices.Equal(n.folders(), [][]string{{"1-future"}, {"0-moved"}}[lost]):
-				t.Fatalf("directory %d lost at operation %d: the log is lost, in %v", lost, at, n.folders())
+				n.checkComplete("one directory lost")
+			case !slices.Equal(n.dirNames(), [][]string{{"1-future"}, {"0-moved"}}[lost]):
+				t.Fatalf("directory %d lost at operation %d: the log is lost, in %v", lost, at, n.dirNames())
 			}
 		}
 	}
 }
 
-// What the journal has of a log is not written into its successor: the one that has moved and was
-// cut, or one that was made anew.
-func TestJournalForgetsALogThatGoes(t *testing.T) {
+// TestJournalSkipsSuccessorLog checks that a log's journal entries are not replayed into its successor: the same log
+// after a move and a truncation, or a recreated log.
+func TestJournalSkipsSuccessorLog(t *testing.T) {
 	for _, moves := range []bool{true, false} {
 		n := newTwoDirs(t)
 		n.append(2)
 		if n.dirs[0].logs[sid("a")].entered == 0 {
-			t.Fatal("the journal has nothing")
+			t.Fatal("test setup: the journal has no entry for the log")
 		}
 		if moves {
 			n.catchUp()
 			n.handOver()
 			n.step(contract.MoveClear)
-			n.cut(39)
+			n.truncate(39)
 		} else {
 			n.do(contract.DiskOp{Kind: contract.DiskDelete, All: true, Returns: true})
 			n.do(contract.DiskOp{Kind: contract.DiskCreate, Topic: "orders"})
@@ -280,33 +279,34 @@ func TestJournalForgetsALogThatGoes(t *testing.T) {
 			n.append(1)
 		}
 		if found, _ := n.start(); found[0].LogEnd != 39 || len(found[0].Lost) > 0 {
-			t.Errorf("moved: %t; a start finds %s", moves, printOpened(found[0]))
+			t.Errorf("moved: %t; recovery finds %s", moves, printOpened(found[0]))
 		}
 	}
 }
 
-// Of two folders of one stream the later one stays, in whichever directory, also when it has moved.
-func TestLaterTwinStays(t *testing.T) {
+// TestNewerDuplicateWins checks that the newer of two directories of one stream survives in either log directory, and
+// that a move preserves its creation epoch.
+func TestNewerDuplicateWins(t *testing.T) {
 	for later := range stream.DirID(2) {
 		n := newTwoDirs(t)
 		n.do(contract.DiskOp{Kind: contract.DiskDelete, All: true, Returns: true})
 		for _, dir := range []stream.DirID{1 - later, later} {
 			n.in, n.all, n.next = dir, nil, 0
-			made, batches := int32(9), 5
+			epoch, batches := int32(9), 5
 			if dir == later {
-				made, batches = 12, 1
+				epoch, batches = 12, 1
 			}
-			n.do(contract.DiskOp{Kind: contract.DiskCreate, Topic: "orders", Made: made})
+			n.do(contract.DiskOp{Kind: contract.DiskCreate, Topic: "orders", Made: epoch})
 			n.append(batches)
 		}
-		if found, _ := n.start(); len(found) != 1 || n.in != later || len(n.folders()) != 1 {
-			t.Fatalf("%d logs in %v, want the one in %d", len(found), n.folders(), later)
+		if found, _ := n.start(); len(found) != 1 || n.in != later || len(n.dirNames()) != 1 {
+			t.Fatalf("%d logs in %v, want the one in %d", len(found), n.dirNames(), later)
 		}
-		if n.whole("twins"); later == 0 {
+		if n.checkComplete("duplicates"); later == 0 {
 			n.catchUp()
 			n.handOver()
-			if names, _ := n.disks[1].Names(testFolder); madeIn(names) != 12 {
-				t.Errorf("moved, it has %v", names)
+			if names, _ := n.disks[1].Names(testFolder); creationEpoch(names) != 12 {
+				t.Errorf("the moved directory lost its creation epoch: %v", names)
 			}
 		}
 	}
@@ -314,7 +314,7 @@ func TestLaterTwinStays(t *testing.T) {
 
 const secondSegment = testFolder + "/00000000000000000012.log"
 
-// scrub reads the second segment, and returns what is lost of it.
+// scrub scrubs the second segment and returns its corrupt offset ranges.
 func (n *twoDirs) scrub() (lost [][2]record.Offset) {
 	v, _, _ := n.View(sid("a"))
 	plan := contract.Scrub{Base: 12, File: v.sealed[1].number, Next: 12, Bytes: 300}
@@ -329,8 +329,8 @@ func (n *twoDirs) scrub() (lost [][2]record.Offset) {
 	}
 }
 
-// mend writes the second segment anew, and returns how many bytes it has asked for.
-func (n *twoDirs) mend() (taken int) {
+// repair repairs the second segment and returns the number of bytes that the repair requested.
+func (n *twoDirs) repair() (taken int) {
 	for plan := (contract.Mend{Base: 12, Bytes: 300}); ; {
 		events := n.upkeep.Do(&contract.Job{Kind: contract.JobMend, Stream: sid("a"), Mend: &plan})
 		done := events[len(events)-1].Mended
@@ -340,7 +340,7 @@ func (n *twoDirs) mend() (taken int) {
 		if done.Done {
 			break
 		}
-		if plan.Batches = nil; done.Wants.From < done.Wants.To { // one at a time
+		if plan.Batches = nil; done.Wants.From < done.Wants.To { // Supply one batch at a time.
 			plan.Batches = n.all[int(done.Wants.From)/3*batchBytes:][:batchBytes]
 		}
 		taken += len(plan.Batches)
@@ -354,9 +354,9 @@ func (n *twoDirs) mend() (taken int) {
 	return taken
 }
 
-// Whichever byte of a batch turns, a scrub finds that batch and no other, a copy does not take it,
-// and a mend asks for it alone. No CRC covers the leader epoch.
-func TestEveryByteIsFoundAndMended(t *testing.T) {
+// TestEveryFlippedByteIsRepaired corrupts each byte of a batch. A scrub must find exactly that batch, a copy must
+// reject it, and a repair must request only that batch. The leader epoch is skipped because no CRC covers it.
+func TestEveryFlippedByteIsRepaired(t *testing.T) {
 	for at := range 4 * batchBytes {
 		in := at % batchBytes
 		if in >= 12 && in < 16 || in > 70 && at%16 != 0 {
@@ -366,7 +366,7 @@ func TestEveryByteIsFoundAndMended(t *testing.T) {
 		check(t, n.disks[0].Flip(secondSegment, int64(at), at%8))
 		from := 12 + 3*record.Offset(at/batchBytes)
 		if lost := n.scrub(); !slices.Equal(lost, [][2]record.Offset{{from, from + 3}}) {
-			t.Fatalf("byte %d of the batch at %d: %v is found", in, from, lost)
+			t.Fatalf("byte %d of the batch at %d: the scrub found %v", in, from, lost)
 		}
 		done := n.step(contract.MoveCopy)
 		for done.Behind && done.Err == errcode.None {
@@ -375,15 +375,16 @@ func TestEveryByteIsFoundAndMended(t *testing.T) {
 		if done.Err != errcode.CorruptMessage || done.Lost.From != from {
 			t.Fatalf("byte %d of the batch at %d: a copy ends with %+v", in, from, done)
 		}
-		if taken := n.mend(); taken != batchBytes || len(n.scrub()) > 0 {
-			t.Fatalf("byte %d of the batch at %d: %d bytes are asked for, and %v is left", in, from, taken, n.scrub())
+		if taken := n.repair(); taken != batchBytes || len(n.scrub()) > 0 {
+			t.Fatalf("byte %d of the batch at %d: the repair requested %d bytes and left %v corrupt", in, from, taken,
+				n.scrub())
 		}
-		n.whole("mended")
+		n.checkComplete("repaired")
 	}
 }
 
-// A read that goes wrong twice is no damage. A place that the disk cannot read is, up to where the
-// index leads on.
+// Two failed reads do not count as corruption. A permanently unreadable sector does, up to the next position that the
+// index provides.
 func TestScrubOfBadReads(t *testing.T) {
 	n := newTwoDirs(t)
 	bad := func(times int) {
@@ -398,52 +399,53 @@ func TestScrubOfBadReads(t *testing.T) {
 		}
 	}
 	if bad(2); len(n.scrub()) > 0 {
-		t.Error("two reads that failed count as damage")
+		t.Error("two failed reads were reported as corruption")
 	}
 	bad(1000)
 	if lost := n.scrub(); !slices.Equal(lost, [][2]record.Offset{{15, 18}}) {
-		t.Errorf("%v is found of a bad sector in the batch at 15", lost)
+		t.Errorf("the scrub found %v, want only the batch at offset 15", lost)
 	}
-	if taken := n.mend(); taken != batchBytes {
-		t.Errorf("%d bytes are asked for", taken)
+	if taken := n.repair(); taken != batchBytes {
+		t.Errorf("the repair requested %d bytes, want one batch", taken)
 	}
 }
 
-// Wherever the power fails in a mend, the segment is as damaged as it was, or whole.
-func TestMendInterrupted(t *testing.T) {
-	for at, struck := 0, new(true); *struck; at++ {
+// TestRepairInterrupted checks that a power loss at any point of a repair leaves the segment either unchanged or fully
+// repaired.
+func TestRepairInterrupted(t *testing.T) {
+	for at, fired := 0, new(true); *fired; at++ {
 		n := newTwoDirs(t)
 		check(t, n.disks[0].Flip(secondSegment, int64(batchBytes+100), 1))
-		struck = n.failAt(at, n.losePower(at))
-		n.mend()
+		fired = n.failAt(at, n.losePower(at))
+		n.repair()
 		found, _ := n.start()
 		if lost := found[0].Lost; len(lost) == 0 {
-			n.whole("mended")
-		} else if len(lost) != 1 || lost[0].From != 15 || lost[0].To != 18 || !*struck {
+			n.checkComplete("repaired")
+		} else if len(lost) != 1 || lost[0].From != 15 || lost[0].To != 18 || !*fired {
 			t.Fatalf("at operation %d: %s", at, printOpened(found[0]))
 		}
 	}
 }
 
-// The round in flight may write a log's first entry into the journal. A start would put that over
-// the log that is made anew.
-func TestLogThatReturnsIsDeletedAfterTheRound(t *testing.T) {
+// TestDeleteOfRecreatedLogWaitsForCommit covers a group commit in flight that writes a log's first journal entry. If
+// the Delete did not wait, recovery would replay that entry into the recreated log.
+func TestDeleteOfRecreatedLogWaitsForCommit(t *testing.T) {
 	id := stream.ID{Partition: 1}
 	d := &Dir{logs: map[stream.ID]*Log{id: {}}, round: &Round{}}
 	if !d.mustWait(&contract.DiskOp{Kind: contract.DiskDelete, Stream: id, All: true, Returns: true}) {
-		t.Error("it is deleted while the round is in flight")
+		t.Error("the Delete does not wait for the group commit in flight")
 	}
 }
 
-// A move is asked for before the log's folder is made, and the process ends. The partition is made at
-// the next start: nothing is lost.
-func TestMoveOfALogThatIsNotMadeYet(t *testing.T) {
+// TestMoveBeforeLogIsCreated requests a move before the log's directory exists, and then restarts. No log may be
+// reported as lost, so that the partition is simply created.
+func TestMoveBeforeLogIsCreated(t *testing.T) {
 	n := &twoDirs{t: t, disks: [2]*memory.Disk{memory.New(), memory.New()}}
 	n.start()
 	if done := n.step(contract.MoveCopy); done.Err == errcode.None {
-		t.Fatal("a log that is not there is copied")
+		t.Fatal("copying a nonexistent log succeeded")
 	}
 	if found, futures := n.start(); len(found)+len(futures) > 0 {
-		t.Errorf("a start finds %d logs and %d copies", len(found), len(futures))
+		t.Errorf("recovery finds %d logs and %d copies", len(found), len(futures))
 	}
 }

@@ -125,7 +125,7 @@ func (r *recovery) vouch(sc *batchscan.Scanner, end record.Offset) error {
 	if err := r.vouchEpochs(sc, &r.log.last().index, end); err != nil {
 		return err
 	}
-	return r.vouchAborted(sc)
+	return r.verifyLastAborted(sc)
 }
 
 // vouchEpochs demands that the batches of the segment taken in last have the epochs that the file says, up to but not including end: that one of it begins where

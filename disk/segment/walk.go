@@ -12,68 +12,69 @@ import (
 )
 
 const (
-	// walkPiece is about how many bytes a walk reads at a time.
-	walkPiece = 512 << 10
-	// walkTries is how often a place must be bad before it is damaged: one read may have gone wrong.
+	// walkChunk is the approximate number of bytes that a walk reads at a time.
+	walkChunk = 512 << 10
+	// walkTries is the number of failed reads after which a position counts as corrupt, since one failure may be
+	// transient.
 	walkTries = 3
 )
 
-// walk reads a segment beside its use, and gives out nothing but batches that it has checked.
+// walk reads a segment concurrently with its normal use, and returns only batches that it has verified.
 type walk struct {
 	s    *segment
-	path string        // for messages
-	pos  int64         // where the next batch begins
-	next record.Offset // what follows the one before it
-	buf  *[]byte       // the caller's, for one walk after another
+	path string        // for error messages
+	pos  int64         // file position of the next batch
+	next record.Offset // offset that follows the previous batch
+	buf  *[]byte       // owned by the caller, which reuses it across walks
 }
 
-// hole is damage that a walk has met, and where the segment goes on behind it.
+// hole is a corrupt range that a walk has found, and the position at which valid data resumes.
 type hole struct {
 	contract.OffsetRange
 	pos int64
 }
 
-// lost returns the offsets. Bad bytes between two batches that follow one another stand in the way
-// of who looks for the second.
+// lost returns the unreadable offsets. The range is never empty, because corrupt bytes between two consecutive batches
+// block a search for the second.
 func (h *hole) lost() contract.OffsetRange {
 	return contract.OffsetRange{From: h.From, To: max(h.To, h.From+1), Why: h.Why}
 }
 
 func (w *walk) ended() bool { return w.pos >= int64(w.s.size) }
 
-// skip goes on behind a hole.
+// skip continues the walk after a hole.
 func (w *walk) skip(h *hole) { w.pos, w.next = h.pos, h.To }
 
-// piece returns the next batches, about most bytes of them, which are good until the next call; or
-// the hole at which the walk stands. What the disk cannot read is a hole, too. An error says that
-// nothing could be tried.
-func (w *walk) piece(most int64) (batches []byte, h *hole, err error) {
-	most = min(most, walkPiece)
+// nextBatches returns about limit bytes of batches, which stay valid until the next call, or the hole at the current
+// position. An unreadable range also counts as a hole. An error means that no read could be attempted.
+func (w *walk) nextBatches(limit int64) (batches []byte, h *hole, err error) {
+	limit = min(limit, walkChunk)
 	for range walkTries {
-		if batches, err = w.read(most); err == nil || errors.Is(err, vfs.ErrTooMany) {
+		if batches, err = w.read(limit); err == nil || errors.Is(err, vfs.ErrTooMany) {
 			return batches, nil, err
 		}
-		most = 0 // a bad sector fails the whole read, good batches before it too
+		limit = 0 // A bad sector fails the whole read, so retry with only the first batch.
 	}
 	h = &hole{contract.OffsetRange{From: w.next, To: max(w.s.next, w.next)}, int64(w.s.size)}
 	h.Why = fmt.Sprintf("cannot read segment file %s at byte %d: %v", w.path, w.pos, err)
-	if at, b := w.behind(); b != nil && b.BaseOffset >= w.next && b.LastOffset() < w.s.next {
+	if at, b := w.resync(); b != nil && b.BaseOffset >= w.next && b.LastOffset() < w.s.next {
 		h.pos, h.To = at, b.BaseOffset
 	}
 	return nil, h, nil
 }
 
-// read returns at least one batch, or why there is none.
-func (w *walk) read(most int64) ([]byte, error) {
+// read returns at least one valid batch, or an error.
+func (w *walk) read(limit int64) ([]byte, error) {
 	sc := batchscan.New(w.s.file, w.path, int64(w.s.size), record.HeaderSize)
 	first, err := sc.Header(w.pos)
-	if err == nil && first.Size > walkPiece { // no memory for a length that has rotted
+	// Verify the batch before allocating memory for a length that may be corrupt.
+	if err == nil && first.Size > walkChunk {
 		_, err = batchscan.New(w.s.file, w.path, sc.End, batchscan.RecoverChunk).Batch(w.pos)
 	}
 	if err != nil {
 		return nil, err
 	}
-	n := min(max(most, int64(first.Size)), sc.End-w.pos)
+	n := min(max(limit, int64(first.Size)), sc.End-w.pos)
 	if int64(len(*w.buf)) < n {
 		*w.buf = make([]byte, n)
 	}
@@ -88,15 +89,15 @@ func (w *walk) read(most int64) ([]byte, error) {
 			return nil, err
 		}
 		if err != nil {
-			break // cut off by the piece's end, or the next call tells
+			break // The batch extends past this chunk, or the next call reports the error.
 		}
 		good, w.pos, w.next = good+int(b.Size), w.pos+int64(b.Size), b.NextOffset()
 	}
 	return p[:good], nil
 }
 
-// check judges the batch with which p begins. No CRC covers its offset: one that leaps, as
-// compaction leaves them, must not leap beyond its successor's.
+// check validates the batch at the start of p. The CRC does not cover the base offset. Compaction leaves gaps, so an
+// offset may skip ahead, but the batch must not overlap its successor.
 func (w *walk) check(sc *batchscan.Scanner, p []byte) (record.Batch, error) {
 	b, err := batchscan.ParseHeader(p, int64(len(p)))
 	if err != nil {
@@ -112,21 +113,21 @@ func (w *walk) check(sc *batchscan.Scanner, p []byte) (record.Batch, error) {
 	if b.BaseOffset == w.next {
 		return b, nil
 	}
-	behind, err := batchscan.ParseHeader(p[b.Size:], sc.End-w.pos-int64(b.Size))
+	successor, err := batchscan.ParseHeader(p[b.Size:], sc.End-w.pos-int64(b.Size))
 	if len(p)-int(b.Size) < record.HeaderSize {
-		behind, err = sc.Header(w.pos + int64(b.Size))
+		successor, err = sc.Header(w.pos + int64(b.Size))
 	}
-	if err == nil && behind.BaseOffset < b.NextOffset() && behind.BaseOffset >= w.next {
+	if err == nil && successor.BaseOffset < b.NextOffset() && successor.BaseOffset >= w.next {
 		return b, batchscan.Flaw(fmt.Sprintf("base offset %d is inconsistent with the next batch's base offset %d",
 			b.BaseOffset,
-			behind.BaseOffset))
+			successor.BaseOffset))
 	}
 	return b, nil
 }
 
-// behind finds the batch that follows damage, as recovery does; nil if there is none. Over what
-// cannot be read only the index leads.
-func (w *walk) behind() (int64, *record.Batch) {
+// resync finds the first valid batch after a corrupt range, as recovery does, or returns nil. It uses the index to get
+// past unreadable sectors.
+func (w *walk) resync() (int64, *record.Batch) {
 	sc := batchscan.New(w.s.file, w.path, int64(w.s.size), batchscan.ReaderChunk)
 	r := &recovery{log: &Log{segs: []segment{{base: w.s.base}}, next: w.next}, epoch: record.NoEpoch}
 	if at, b, err := r.behind(sc, w.pos); err == nil {

@@ -13,12 +13,14 @@ import (
 
 var errGone = errors.New("the log no longer exists")
 
-// restMost bounds the rest after a piece was written: a disk that is slow for another reason does not hold up a compaction for ever.
-const restMost = 20 * time.Millisecond
+// maxCompactionPause limits the pause after each written chunk, so that a disk that is slow for another reason cannot
+// stall a compaction indefinitely.
+const maxCompactionPause = 20 * time.Millisecond
 
-// compact carries a compaction out, piece by piece and no faster than its plan says. It holds no lock but to hand over a file that is finished. The core asks for one at a time.
+// compact runs a compaction in small steps, throttled to the rate in its plan. It takes a lock only to hand over a
+// finished file. The core requests one compaction at a time.
 func (s *Store) compact(job *contract.Job) {
-	l, c, err := s.cleaning(job)
+	l, c, err := s.startCleaning(job)
 	if err != nil {
 		s.complete([]contract.Event{{Kind: contract.EvCompacted, Stream: job.Stream, Job: job.ID, Compacted: &contract.Compacted{Err: errcode.OffsetNotAvailable, Why: err.Error(), File: record.NoOffset}}})
 		return
@@ -29,10 +31,11 @@ func (s *Store) compact(job *contract.Job) {
 			c.End("the node is shutting down")
 			return
 		}
-		bytes, tell := c.Step()
+		bytes, notify := c.Step()
 		total += bytes
 		if flushed := time.Now(); c.Flush() {
-			time.Sleep(min(time.Since(flushed), restMost)) // half of the time the disk is there for others
+			// Leave the disk to other work for half of the time.
+			time.Sleep(min(time.Since(flushed), maxCompactionPause))
 		}
 		for wait := job.Compact.Rate < 1<<40; wait && !s.jobs.ended(); {
 			left := total/job.Compact.Rate*1000 + total%job.Compact.Rate*1000/job.Compact.Rate - time.Since(began).Milliseconds()
@@ -40,8 +43,8 @@ func (s *Store) compact(job *contract.Job) {
 				time.Sleep(min(time.Duration(left)*time.Millisecond, 100*time.Millisecond))
 			}
 		}
-		if !tell {
-			runtime.Gosched() // who is woken up while it works would else wait for up to 10 ms
+		if !notify {
+			runtime.Gosched() // Otherwise a goroutine that becomes runnable could wait for up to 10 ms.
 			continue
 		}
 		l.dirMu.Lock()
@@ -55,8 +58,8 @@ func (s *Store) compact(job *contract.Job) {
 	}
 }
 
-// cleaning begins a compaction of a stream as it is now.
-func (s *Store) cleaning(job *contract.Job) (*lane, *segment.Cleaning, error) {
+// startCleaning starts a compaction of the stream's current segments.
+func (s *Store) startCleaning(job *contract.Job) (*lane, *segment.Cleaning, error) {
 	of, v, ok := s.view(job.Stream)
 	if !ok {
 		return nil, nil, errGone

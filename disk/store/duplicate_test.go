@@ -11,7 +11,7 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// After a restore of one log directory, a partition can be in two. The error must let the operator tell them apart.
+// After a restore of one log directory, a partition can be in two. The error must let the operator distinguish them.
 func TestPartitionInTwoDirectories(t *testing.T) {
 	var dirs []*segment.Dir
 	for i, records := range []int{2, 5} {

@@ -12,7 +12,7 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// Four hundred partitions with an append each: their indexes take neither disk nor memory.
+// The indexes of 400 partitions with one append each must use almost no disk space or memory.
 func TestIdlePartitionsTakeNoMemory(t *testing.T) {
 	k := newSink(t)
 	root := t.TempDir()
@@ -48,7 +48,7 @@ func TestIdlePartitionsTakeNoMemory(t *testing.T) {
 	}
 }
 
-// resident returns the bytes of memory that the process holds.
+// resident returns the resident memory of the process in bytes.
 func resident(t *testing.T) int64 {
 	text, err := os.ReadFile("/proc/self/statm")
 	if err != nil {

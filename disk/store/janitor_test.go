@@ -17,13 +17,14 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// A removed file is given back a piece at a time, and what a socket has taken of it and not sent yet is not touched. A name that somebody has given it keeps all of it.
-func TestRemovedFileIsGivenBack(t *testing.T) {
+// TestRemovedFileIsFreedGradually checks that the space of a removed file is freed in steps, without affecting data
+// that sendfile has queued on a socket. A file with another hard link must stay intact.
+func TestRemovedFileIsFreedGradually(t *testing.T) {
 	dir := t.TempDir()
 	fs := filecache.New(osfs.New(dir), filecache.Limits{})
 	whole := make([]byte, 2*givenBack+givenBack/2)
 	random := rand.NewChaCha8([32]byte{1})
-	_, _ = random.Read(whole) // it never fails
+	_, _ = random.Read(whole) // Read cannot fail.
 	j := newJanitor()
 	defer j.end()
 	for _, linked := range []bool{false, true} {
@@ -65,18 +66,18 @@ func TestRemovedFileIsGivenBack(t *testing.T) {
 		got, err := io.ReadAll(to)
 		check(t, err)
 		if !bytes.Equal(got, whole[at:at+length]) {
-			t.Errorf("linked %t: what the socket sent is not what the file held", linked)
+			t.Errorf("linked %t: the data sent differs from the file's contents", linked)
 		}
 		check(t, f.Close())
 	}
 	backup, err := os.ReadFile(filepath.Join(dir, "backup"))
 	check(t, err)
 	if !bytes.Equal(backup, whole) {
-		t.Error("the file that somebody has linked is not what it was")
+		t.Error("the hard-linked file was modified")
 	}
 }
 
-// connected returns both ends of a connection.
+// connected returns both ends of a TCP connection.
 func connected(t *testing.T) (from, to *net.TCPConn) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)

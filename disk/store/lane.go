@@ -30,7 +30,7 @@ type lane struct {
 	swapping   bool // the swap goroutine runs, and only it begins the next swap; guarded by dirMu
 
 	queueMu    sync.Mutex
-	folders    folderQueue
+	folders    dirQueue
 	making     *sync.Cond // for the folder stage
 	ended      int        // rounds and swaps that have
 	slots      *sync.Cond // for the store stage
@@ -63,9 +63,9 @@ type lane struct {
 func newLane(s *Store, d *segment.Dir, writers int) *lane {
 	d.RemoveLater()
 	l := &lane{store: s, dir: d, pending: map[stream.ID]int{}, rounds: make(chan *segment.Round, 1),
-		unwritten: make(chan Pin, behindMost)}
+		unwritten: make(chan Pin, writebackQueueSize)}
 	if l.parallel = writers > 0; !l.parallel {
-		d.SpreadWrites(2*spreadShare, spread)
+		d.SpreadWrites(2*writesPerGoroutine, spread)
 	}
 	for range max(writers, 1) {
 		l.writers = append(l.writers, &writer{lane: l, wake: sync.NewCond(&l.queueMu)})
@@ -246,7 +246,7 @@ func (l *lane) syncStage() {
 			var events []contract.Event
 			r, events = l.endRound(r)
 			l.synced = l.tell(events)
-			l.hasten()
+			l.queueWriteback()
 		}
 	}
 }

@@ -6,15 +6,15 @@ import (
 	"odradek/core/contract"
 )
 
-// The core relies on receiving a log's Truncated and Swapped events in the order of execution. The
-// write stage, the folder stage and swaps each report their own events after they release dirMu,
-// so a stage that could overtake a truncation waits until that truncation is reported.
+// The core relies on receiving a log's Truncated and Swapped events in the order of execution. The write stage, the
+// directory stage and swaps each report their own events after they release dirMu, so a stage that could overtake a
+// truncation waits until that truncation is reported.
 
 func hasTruncated(events []contract.Event) bool {
 	return slices.ContainsFunc(events, func(ev contract.Event) bool { return ev.Kind == contract.EvTruncated })
 }
 
-// tellWritten is tell for the events that write has returned.
+// tellWritten reports the events that write has returned to the core, in the same way as tell.
 func (l *lane) tellWritten(events []contract.Event) []contract.Event {
 	truncated := hasTruncated(events)
 	events = l.tell(events)

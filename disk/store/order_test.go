@@ -12,8 +12,8 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// An append without sync is written inline, or queued if the directory is busy. In both cases it
-// must precede the later operations of the same Do, including those that the folder stage executes.
+// An append without sync is written inline, or queued if the directory is busy. In both cases it must precede the later
+// operations of the same Do, including those that the directory stage executes.
 func TestInlineAppendKeepsItsPlace(t *testing.T) {
 	id := sid(0)
 	catchingUp := appendOp(t, id, 2, 1, false)
@@ -41,8 +41,8 @@ func TestInlineAppendKeepsItsPlace(t *testing.T) {
 	}
 }
 
-// A swap behind a catch-up append goes through the folder stage. It must begin without any further
-// write to the directory.
+// A swap behind a catch-up append goes through the directory stage. It must begin without any further write to the
+// directory.
 func TestSwapBehindCatchUpBegins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, id := newSink(t), sid(0)
@@ -62,7 +62,7 @@ func TestSwapBehindCatchUpBegins(t *testing.T) {
 func TestTruncationIsNotOvertaken(t *testing.T) {
 	id := sid(0)
 	catchingUp := appendOp(t, id, 4, 1, false)
-	catchingUp.CatchesUp = true // it takes the operations behind it to the folder stage
+	catchingUp.CatchesUp = true // it takes the operations behind it to the directory stage
 	for name, next := range map[string][]contract.DiskOp{
 		"truncation": {catchingUp, {Kind: contract.DiskTruncate, Stream: id, To: 3}},
 		"swap":       {{Kind: contract.DiskSwap, Stream: id}},

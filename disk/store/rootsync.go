@@ -8,12 +8,12 @@ import (
 	"odradek/disk/vfs"
 )
 
-// GuardRoot returns fs with one change: after a sync of its root directory has failed, no later or
-// overlapping one succeeds. Open the directories of a Store on it.
+// GuardRoot returns fs with one change: after a sync of its root directory has failed, no later or overlapping one
+// succeeds. Open the directories of a Store on it.
 //
-// Several stages sync the root at the same time, each for its own names. A failed sync may drop the
-// names of all stages, and only its caller gets the error. The folder stage would then list a
-// partition, and acknowledge its records, although a power loss removes the partition's directory.
+// Several stages sync the root at the same time, each for its own names. A failed sync may drop the names of all
+// stages, and only its caller gets the error. The directory stage would then list a partition, and acknowledge its
+// records, although a power loss removes the partition's directory.
 func GuardRoot(fs vfs.FS) vfs.FS { return &rootGuard{FS: fs, running: map[chan struct{}]bool{}} }
 
 type rootGuard struct {
@@ -33,7 +33,7 @@ func (g *rootGuard) SyncDir(path string) error {
 	g.mu.Lock()
 	g.running[own] = true
 	g.mu.Unlock()
-	err := g.note(g.FS.SyncDir(""))
+	err := g.recordError(g.FS.SyncDir(""))
 	var others []chan struct{}
 	g.mu.Lock()
 	delete(g.running, own)
@@ -57,10 +57,10 @@ func (g *rootGuard) SyncDir(path string) error {
 
 // SyncAll covers the root too. SyncDir does not wait for it, because it can take as long as other
 // programs' writes do.
-func (g *rootGuard) SyncAll() error { return g.note(g.FS.SyncAll()) }
+func (g *rootGuard) SyncAll() error { return g.recordError(g.FS.SyncAll()) }
 
-// note remembers an error, unless the sync was never attempted.
-func (g *rootGuard) note(err error) error {
+// recordError remembers an error, unless the sync was never attempted.
+func (g *rootGuard) recordError(err error) error {
 	if err != nil && !errors.Is(err, vfs.ErrTooMany) {
 		g.mu.Lock()
 		g.failed = err

@@ -7,14 +7,14 @@ import (
 )
 
 const (
-	// spreadShare is how many small writes are worth waking a thread for.
-	spreadShare = 64
-	// spreadMost bounds the goroutines of one directory's writes.
-	spreadMost = 8
+	// writesPerGoroutine is the number of small writes that justifies waking another thread.
+	writesPerGoroutine = 64
+	// maxWriteGoroutines limits the goroutines that write to one log directory.
+	maxWriteGoroutines = 8
 )
 
-// spread makes n writes with a goroutine for each processor. The caller is one of them, and does all
-// if no other gets to run.
+// spread performs n writes with up to one goroutine per CPU core. The caller takes part, and does all the work if no
+// other goroutine gets to run.
 func spread(n int, do func(i int)) {
 	var next atomic.Int64
 	work := func() {
@@ -23,7 +23,7 @@ func spread(n int, do func(i int)) {
 		}
 	}
 	var wg sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), n/spreadShare, spreadMost) - 1 {
+	for range min(runtime.GOMAXPROCS(0), n/writesPerGoroutine, maxWriteGoroutines) - 1 {
 		wg.Go(work)
 	}
 	work()

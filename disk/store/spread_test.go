@@ -9,9 +9,9 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// What several goroutines have written is found by the next start, each batch in its log.
+// After concurrent writes by several goroutines, recovery must find every batch in its own log.
 func TestAppendsToManyLogs(t *testing.T) {
-	const logs, rounds = 2 * spreadShare, 3
+	const logs, rounds = 2 * writesPerGoroutine, 3
 	root, k := t.TempDir(), newSink(t)
 	s, _ := open(t, osfs.New(root), k)
 	for i := range logs {

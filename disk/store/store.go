@@ -3,8 +3,9 @@
 // Each directory has five goroutines, and so has the metadata log, which lies in the first one: a commit of metadata, and the vote and snapshots beside it, wait for no
 // partition's folder to be made, nor for a round over many files. The write stage takes what is queued and writes it; the folder stage makes and removes the folders of partitions, and writes what replicas get that catch up; the store stage replaces small files; the sync stage runs one
 // round after another, each over exactly what was written before it began, with no timer, while further writes go on. So everything that is written during
-// one round shares the next. The write-behind stage sends to the disk what the journal has taken (behind.go). Compacted files take their places beside all of them (swap.go). Appends that need no sync are written by the caller of Do, if nothing of their stream is queued. A few readers serve Locate
-// and Load.
+// one round shares the next. The write-behind stage sends to the disk what the journal has taken (writeback.go).
+// Compacted files take their places beside all of them (swap.go). Appends that need no sync are written by the caller
+// of Do, if nothing of their stream is queued. A few readers serve Locate and Load.
 //
 //	Do ─┬─ inline ────────────────────────┐
 //	    └─ queue → write stage ─ BeginSync → sync stage ─┐
@@ -136,10 +137,10 @@ func Open(o Options) (*Store, []Recovered, error) {
 			s.lanesWG.Go(w.run)
 		}
 		s.lanesWG.Add(4)
-		go l.folderStage()
+		go l.dirStage()
 		go l.syncStage()
 		go l.storeStage()
-		go l.behindStage()
+		go l.writebackStage()
 	}
 	for range readersCount {
 		s.readers.Add(1)

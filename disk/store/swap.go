@@ -6,7 +6,8 @@ import (
 	"odradek/disk/segment"
 )
 
-// beginSwap has the next compacted file take its place, beside all that is written meanwhile. Caller holds dirMu, and belongs to lanesWG.
+// beginSwap starts the next swap of a compacted file, concurrently with other writes. The caller holds dirMu and is
+// counted in lanesWG.
 func (l *lane) beginSwap() {
 	if l.swapping { // BeginSwap would release the previous swap's log before that swap is reported
 		return
@@ -17,7 +18,7 @@ func (l *lane) beginSwap() {
 	}
 }
 
-// swap makes the steps of one swap after another until none is to be made.
+// swap runs swaps one after another until none is ready.
 func (l *lane) swap(s *segment.Swap) {
 	var events []contract.Event
 	for s != nil {
@@ -30,7 +31,7 @@ func (l *lane) swap(s *segment.Swap) {
 		l.awaitTruncations()
 		events = l.tell(events)
 		l.dirMu.Lock()
-		s = l.dir.BeginSwap() // what waited for the one that has ended may go on only now
+		s = l.dir.BeginSwap() // Only now may the operations that waited for the finished swap continue.
 		l.swapping = s != nil
 		l.unblock()
 		l.dirMu.Unlock()

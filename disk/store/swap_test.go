@@ -12,7 +12,7 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// swapFS holds up the syncs of the folder orders-0 when a compacted file is on its way to its place there.
+// swapFS blocks the syncs of the directory orders-0 once a swap has started there.
 type swapFS struct {
 	vfs.FS
 	swapping atomic.Bool
@@ -33,8 +33,9 @@ func (f *swapFS) SyncDir(path string) error {
 	return f.FS.SyncDir(path)
 }
 
-// However long a compacted file takes to its place, records that come meanwhile are written and durable, in the same log, too. What would touch the files that it replaces waits, and is told of behind it.
-func TestAppendsPassSwaps(t *testing.T) {
+// TestAppendsBypassSwaps checks that appends become durable during a slow swap, even in the same log. An operation on
+// the files being replaced must wait, and be reported after the swap.
+func TestAppendsBypassSwaps(t *testing.T) {
 	k := newSink(t)
 	fs := &swapFS{FS: osfs.New(t.TempDir()), held: make(chan struct{})}
 	s, _ := open(t, fs, k)
@@ -65,6 +66,6 @@ func TestAppendsPassSwaps(t *testing.T) {
 		}
 	}
 	if len(order) != 2 || order[0] != contract.EvSwapped {
-		t.Errorf("told of %v, want the swap and then the cut", order)
+		t.Errorf("got events %v, want the swap and then the truncation", order)
 	}
 }

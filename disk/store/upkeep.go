@@ -6,7 +6,7 @@ import (
 	"odradek/disk/segment"
 )
 
-// host lends the directories to whoever moves, scrubs and mends.
+// host implements segment.Host for the jobs that move, scrub and repair logs.
 type host struct{ *Store }
 
 func (h host) View(id stream.ID) (segment.View, func(), bool) { return h.viewed(id) }
@@ -25,11 +25,11 @@ func (h host) With(dir stream.DirID, id stream.ID, do func(*segment.Dir)) {
 	}
 }
 
-// Futures returns the copies that Open has found of moves between directories.
+// Futures returns the unfinished copies of moves between log directories that Open found.
 func (s *Store) Futures() []contract.Future { return s.futures }
 
-// laneOf finds the directory of an operation's stream; nil: the operation is kept back. Caller
-// holds routeMu.
+// laneOf returns the queue of the log directory that holds an operation's stream, or nil if the operation is held back.
+// The caller holds routeMu.
 func (s *Store) laneOf(op *contract.DiskOp) *lane {
 	dir, ok := s.router.Route(op)
 	if !ok {
@@ -44,8 +44,8 @@ func (s *Store) laneOf(op *contract.DiskOp) *lane {
 	return s.dirs[dir]
 }
 
-// endHolds goes on behind those of ops that keep others back. They are carried out. Caller holds
-// dirMu.
+// endHolds continues the streams whose later operations were held back by one of ops, which have been executed. The
+// caller holds dirMu.
 func (l *lane) endHolds(ops []contract.DiskOp) {
 	for i := range ops {
 		switch op := &ops[i]; {
@@ -58,7 +58,7 @@ func (l *lane) endHolds(ops []contract.DiskOp) {
 	}
 }
 
-// handOver has a copy take over from its log, beside all that is written to others meanwhile.
+// handOver replaces a log with its copy, concurrently with writes to other logs.
 func (s *Store) handOver(h *segment.Handover) {
 	defer s.holds.Done()
 	for h.Step(s.upkeep) {
@@ -71,7 +71,7 @@ func (s *Store) handOver(h *segment.Handover) {
 	s.complete(events)
 }
 
-// resume queues what was kept back of a stream.
+// resume queues the operations of a stream that were held back.
 func (s *Store) resume(id stream.ID) {
 	s.routeMu.Lock()
 	defer s.routeMu.Unlock()

@@ -26,8 +26,7 @@ func openTwo(t *testing.T, paths [2]string, k *sink) (*Store, []Recovered) {
 	return s, found
 }
 
-// Appends that are asked for behind a DiskMove are carried out in the other directory, in their
-// order, and a pin of the old file reads on.
+// Appends queued after a DiskMove run in order in the destination directory, and a pinned old file stays readable.
 func TestMoveThereAndBackUnderAppends(t *testing.T) {
 	paths, k, id := [2]string{t.TempDir(), t.TempDir()}, newSink(t), sid(0)
 	s, _ := openTwo(t, paths, k)
@@ -77,8 +76,9 @@ func TestMoveThereAndBackUnderAppends(t *testing.T) {
 	}
 }
 
-// A stream that returns at once, into another directory, is made there when its old folder has gone.
-func TestStreamReturnsElsewhere(t *testing.T) {
+// TestStreamRecreatedInOtherDir checks that a stream that is deleted and immediately recreated in another log directory
+// is created only after its old directory is gone.
+func TestStreamRecreatedInOtherDir(t *testing.T) {
 	paths, k, id := [2]string{t.TempDir(), t.TempDir()}, newSink(t), sid(0)
 	s, _ := openTwo(t, paths, k)
 	again, last := createOp(id, "orders"), appendOp(t, id, 0, 2, true)
@@ -87,7 +87,7 @@ func TestStreamReturnsElsewhere(t *testing.T) {
 		{Kind: contract.DiskDelete, Stream: id, All: true, Returns: true}, again, last}, nil, nil)
 	k.durable(id, 1, 2)
 	if _, err := os.Stat(filepath.Join(paths[0], "orders-0")); err == nil {
-		t.Error("the old folder is there")
+		t.Error("the old directory still exists")
 	}
 	closeStore(t, s)
 	s, found := openTwo(t, paths, newSink(t))
@@ -97,13 +97,13 @@ func TestStreamReturnsElsewhere(t *testing.T) {
 	}
 }
 
-// BenchmarkHandover tells how long an append waits that comes right behind a DiskMove, as a multiple
-// of what a durable append takes else.
+// BenchmarkHandover measures the latency of an append that directly follows a DiskMove, as a multiple of the latency of
+// a normal durable append.
 func BenchmarkHandover(b *testing.B) {
 	events := make(chan contract.Event, 1024)
 	dirs := []*segment.Dir{segment.OpenDir(osfs.New(b.TempDir()), 0), segment.OpenDir(osfs.New(b.TempDir()), 1)}
-	s, _, err := Open(Options{Dirs: dirs, Complete: func(told []contract.Event) {
-		for _, ev := range told {
+	s, _, err := Open(Options{Dirs: dirs, Complete: func(completed []contract.Event) {
+		for _, ev := range completed {
 			events <- ev
 		}
 	}})
@@ -128,7 +128,7 @@ func BenchmarkHandover(b *testing.B) {
 		return contract.DiskOp{Kind: contract.DiskAppend, Stream: id, Batch: batch(b, next-1, 1), Sync: true}
 	}
 	do([]contract.DiskOp{createOp(id, "orders"), one()}, nil, contract.EvDurable)
-	var plain, behind time.Duration
+	var plain, afterMove time.Duration
 	for round := 0; b.Loop(); round++ {
 		from := stream.DirID(round % 2)
 		m := contract.Move{Future: contract.Future{Stream: id, Topic: "orders", Dir: 1 - from}, From: from,
@@ -136,11 +136,12 @@ func BenchmarkHandover(b *testing.B) {
 		job := []contract.Job{{Kind: contract.JobMove, Stream: id, Move: &m}}
 		do(nil, job, contract.EvMoved)
 		plain += do([]contract.DiskOp{one()}, nil, contract.EvDurable)
-		behind += do([]contract.DiskOp{{Kind: contract.DiskMove, Stream: id, Move: &m}, one()}, nil, contract.EvDurable,
+		afterMove += do([]contract.DiskOp{{Kind: contract.DiskMove, Stream: id, Move: &m}, one()}, nil,
+			contract.EvDurable,
 			contract.EvMoved)
 		m.Step = contract.MoveClear
 		do(nil, job, contract.EvMoved)
 	}
-	b.ReportMetric(float64(behind)/float64(plain), "appends")
-	b.ReportMetric(behind.Seconds()*1000/float64(b.N), "ms-waited")
+	b.ReportMetric(float64(afterMove)/float64(plain), "appends")
+	b.ReportMetric(afterMove.Seconds()*1000/float64(b.N), "ms-waited")
 }

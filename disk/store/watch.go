@@ -54,7 +54,7 @@ func (l *lane) watch(due []stream.ID) []stream.ID {
 	return due[count:]
 }
 
-// checkJournal checks the journal if that is due and no round is in flight. Caller holds dirMu.
+// checkJournal checks the journal if that is due and no group commit is in flight. Caller holds dirMu.
 func (l *lane) checkJournal(events []contract.Event) []contract.Event {
 	if !l.journalDue || l.inFly {
 		return events

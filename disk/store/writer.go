@@ -17,7 +17,7 @@ type writer struct {
 	// Guarded by queueMu.
 	wake    *sync.Cond
 	queue   []contract.DiskOp
-	blocked bool // the first of queue waits for the end of the round in flight, or of a swap
+	blocked bool // the first of queue waits for the end of the group commit in flight, or of a swap
 
 	resumed bool // counted in lane.resuming; guarded by dirMu
 
@@ -88,12 +88,12 @@ func (w *writer) reserve() {
 	w.dir.Reserve(w.appends.Runs)
 }
 
-// execute applies as many of ops as it can, and starts a round over them if none is in flight.
+// execute applies as many of ops as it can, and starts a group commit for them if none is in flight.
 func (w *writer) execute(ops []contract.DiskOp) (done int, events []contract.Event) {
 	w.dirMu.Lock()
 	defer w.dirMu.Unlock()
 	done, events = w.write(ops, w.dir.Confirm(w.appends.Runs, w.events[:0]))
-	if done < len(ops) { // the rest returns to the front of the queue until the round has ended
+	if done < len(ops) { // the rest returns to the front of the queue until the group commit has ended
 		w.queueMu.Lock()
 		w.queue = append(append([]contract.DiskOp(nil), ops[done:]...), w.queue...)
 		w.blocked = true
@@ -108,8 +108,8 @@ func (w *writer) execute(ops []contract.DiskOp) (done int, events []contract.Eve
 	return done, events
 }
 
-// resumeWriters continues the writers that waited for a round or a swap. No round begins until each has had its
-// turn, or the other writers could block it again and again. The caller holds dirMu and queueMu.
+// resumeWriters continues the writers that waited for a group commit or a swap. No group commit begins until each has
+// had its turn, or the other writers could block it again and again. The caller holds dirMu and queueMu.
 func (l *lane) resumeWriters() {
 	for _, w := range l.writers {
 		if w.blocked {

@@ -32,7 +32,7 @@ func TestWritersAppendInParallel(t *testing.T) {
 			s.Do([]contract.DiskOp{createOp(id, "orders"), appendOp(t, id, 0, 1, true)}, nil, nil)
 			k.durable(id, 0, 1)
 		}
-		awaitFolders(s.dirs[0])
+		awaitDirStage(s.dirs[0])
 		s.Do([]contract.DiskOp{appendOp(t, slow, 1, 1, synced)}, nil, nil)
 		<-blocked
 		s.Do([]contract.DiskOp{appendOp(t, other, 1, 1, true)}, nil, nil)
@@ -44,8 +44,8 @@ func TestWritersAppendInParallel(t *testing.T) {
 	}
 }
 
-// awaitFolders returns when the folder stage has no operations, so that further appends go to the writers.
-func awaitFolders(l *lane) {
+// awaitDirStage returns when the directory stage has no operations, so that further appends go to the writers.
+func awaitDirStage(l *lane) {
 	for busy := true; busy; runtime.Gosched() {
 		l.queueMu.Lock()
 		busy = len(l.folders.of) > 0

@@ -7,7 +7,7 @@ type Linker interface {
 	Link(from, to string) error
 }
 
-// Resolver is an FS that can tell which file a path names.
+// Resolver is an FS that can determine which file a path names.
 type Resolver interface {
 	// Resolve returns the size of the file at a path. The error is ErrNotExist if there is none, or
 	// if open is not nil and the path names a different file.
@@ -16,7 +16,7 @@ type Resolver interface {
 
 // Tracked is a File that knows the path that this process last gave it.
 type Tracked interface {
-	// Displaced reports whether another process has removed, renamed or replaced the file, or has
-	// cut it to less than size bytes. It reports false if it cannot tell.
+	// Displaced reports whether another process has removed, renamed or replaced the file, or has truncated it to less
+	// than size bytes. It reports false if it cannot determine that.
 	Displaced(size int64) bool
 }

@@ -167,7 +167,7 @@ func (d *Disk) call(kind memory.OpKind, path string, do func() error) error {
 
 // lockFree are the functions of disk/store that hold no mutex during any disk call. Timers fire
 // during their calls. A missing entry only loses schedules; a wrong entry makes a seed hang.
-var lockFree = []string{"runSteps", "(*lane).storeStage", "(*lane).behindStage"}
+var lockFree = []string{"runSteps", "(*lane).storeStage", "(*lane).writebackStage"}
 
 // mayHoldMutex looks at the innermost caller in disk/store.
 func mayHoldMutex() bool {

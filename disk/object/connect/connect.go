@@ -1,4 +1,5 @@
 // Package connect opens the object store and reads the encryption keys that a broker or a command is configured with.
+// Start reading at Open.
 package connect
 
 import (

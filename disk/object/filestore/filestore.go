@@ -1,5 +1,6 @@
 // Package filestore implements object.Store on a local or shared file system, for file:// URLs. The bucket is the root
-// of the file system and a key is an absolute path, so a restore can read another cluster's directory.
+// of the file system and a key is an absolute path, so a restore can read another cluster's directory. Start reading at
+// Store.
 package filestore
 
 import (

@@ -18,13 +18,13 @@ import (
 const pageSize = 1000
 
 // List implements object.Store.
-func (s *Store) List(ctx context.Context, prefix, after string, folders bool) ([]object.Info, bool, error) {
-	l := &listing{prefix: prefix, after: after, folders: folders}
+func (s *Store) List(ctx context.Context, prefix, after string, dirs bool) ([]object.Info, bool, error) {
+	l := &listing{prefix: prefix, after: after, folders: dirs}
 	err := s.do(ctx, "LIST", prefix, func(ctx context.Context, watch *progress.Watch) error {
-		folder := prefix[:strings.LastIndexByte(prefix, '/')+1]
-		err := l.walk(ctx, watch, folder)
+		dir := prefix[:strings.LastIndexByte(prefix, '/')+1]
+		err := l.walk(ctx, watch, dir)
 		if errors.Is(err, fs.ErrNotExist) {
-			return s.checkMounted(filepath.Join(pathOf(folder), "*"))
+			return s.checkMounted(filepath.Join(pathOf(dir), "*"))
 		}
 		return err
 	})
@@ -41,14 +41,14 @@ type listing struct {
 	page          []object.Info
 }
 
-func (l *listing) walk(ctx context.Context, watch *progress.Watch, folder string) error {
-	entries, err := os.ReadDir(pathOf(folder))
+func (l *listing) walk(ctx context.Context, watch *progress.Watch, dir string) error {
+	entries, err := os.ReadDir(pathOf(dir))
 	if err != nil {
 		return err
 	}
 	byKey := map[string]fs.DirEntry{}
 	for _, entry := range entries {
-		key := folder + entry.Name()
+		key := dir + entry.Name()
 		if entry.IsDir() {
 			key += "/"
 		}

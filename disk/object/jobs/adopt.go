@@ -16,14 +16,14 @@ import (
 // maxLaterManifests bounds the manifests that a review reads. Each lists all objects of its history.
 const maxLaterManifests = 32
 
-// later is a manifest that the metadata does not know.
-type later struct {
+// laterManifest is a manifest that the metadata does not know.
+type laterManifest struct {
 	*object.Manifest
 	entries []object.Entry // including those of its pages
 }
 
 // start returns the offset below which the manifest's history has deleted the log on purpose.
-func (m *later) start() record.Offset {
+func (m *laterManifest) start() record.Offset {
 	start := m.End
 	if len(m.entries) > 0 {
 		start = m.entries[0].Base
@@ -35,7 +35,7 @@ func (m *later) start() record.Offset {
 }
 
 // after returns the index of the first entry that ends after an offset.
-func (m *later) after(offset record.Offset) int {
+func (m *laterManifest) after(offset record.Offset) int {
 	i, _ := slices.BinarySearchFunc(m.entries, offset+1, func(e object.Entry, end record.Offset) int {
 		return cmp.Compare(e.End, end)
 	})
@@ -79,12 +79,12 @@ func (a *auditor) adopt() error {
 	return a.findOrphans()
 }
 
-func (a *auditor) readLater(name object.Name) (*later, error) {
+func (a *auditor) readLater(name object.Name) (*laterManifest, error) {
 	m, _, err := object.Fetch[object.Manifest](a.ctx, a.bucket, a.partition.Key(name))
 	if err != nil {
 		return nil, err
 	}
-	l, index := &later{Manifest: m}, object.Index{Manifest: m, Bucket: a.bucket, Partition: a.partition}
+	l, index := &laterManifest{Manifest: m}, object.Index{Manifest: m, Bucket: a.bucket, Partition: a.partition}
 	for i := range m.Pages {
 		page, err := index.Page(a.ctx, &m.Pages[i])
 		if err != nil {
@@ -98,7 +98,7 @@ func (a *auditor) readLater(name object.Name) (*later, error) {
 
 // release drops the objects of a backup that the local log has passed, but that a later manifest still lists, without
 // making them pending deletions. The topic may have been tiered in that history, so they may be the only copy.
-func (a *auditor) release(m *later) {
+func (a *auditor) release(m *laterManifest) {
 	start, from := a.job.Review.Start, m.start()
 	if from >= start {
 		return
@@ -109,7 +109,7 @@ func (a *auditor) release(m *later) {
 
 // continueWith takes the entries of a manifest that follow the last known one, and those that precede the log. whole is
 // set if no other manifest can have more to adopt.
-func (a *auditor) continueWith(m *later) (whole bool, err error) {
+func (a *auditor) continueWith(m *laterManifest) (whole bool, err error) {
 	have := a.pointer.LogStart
 	if n := len(a.all); n > 0 {
 		have = max(have, a.all[n-1].End)
@@ -132,7 +132,7 @@ func (a *auditor) continueWith(m *later) (whole bool, err error) {
 	return whole, nil
 }
 
-func (a *auditor) take(m *later, entries []object.Entry) {
+func (a *auditor) take(m *laterManifest, entries []object.Entry) {
 	end := entries[len(entries)-1].End
 	a.all, a.adopted = append(a.all, entries...), true
 	if end >= a.pointer.End {
@@ -166,7 +166,7 @@ func joinEpochs(lists ...[]stream.EpochStart) (all stream.Epochs) {
 
 // prepend lowers the log start over unknown objects that end where the log begins. They are the records of a topic that
 // became tiered after the metadata was copied. This history has never deleted them, or they would not be unknown.
-func (a *auditor) prepend(m *later) {
+func (a *auditor) prepend(m *laterManifest) {
 	r, p, start := a.job.Review, &a.pointer, a.pointer.LogStart
 	if len(a.all) > 0 {
 		start = min(start, a.all[0].Base)
@@ -175,7 +175,7 @@ func (a *auditor) prepend(m *later) {
 	if !a.reviews(tier.ByClaim) || last == len(m.entries) || m.entries[last].End != start {
 		return
 	}
-	// The records that follow must be from before the first claim, or the histories may have parted below them.
+	// The records that follow must be from before the first claim, or the histories may have diverged below them.
 	local := stream.NewEpochs(a.job.Epochs)
 	if r.End > start && p.Fence > 0 && local.At(start) >= p.Fence {
 		return
@@ -197,7 +197,7 @@ func (a *auditor) prepend(m *later) {
 }
 
 // joins reports whether a manifest has the same records as this log just below an offset, where its entry next begins.
-func (a *auditor) joins(m *later, next int, have record.Offset) (bool, error) {
+func (a *auditor) joins(m *laterManifest, next int, have record.Offset) (bool, error) {
 	known := object.Range{To: min(have, m.End)}
 	if !sameEpochs(m.Epochs, a.job.Epochs, known) || !sameEpochs(m.Epochs, a.old.Epochs, known) {
 		return false, nil
@@ -221,7 +221,7 @@ func (a *auditor) joins(m *later, next int, have record.Offset) (bool, error) {
 
 // continuation returns the first of some entries that agree with the local log. They end either within its stable
 // offsets, or beyond its end. whole is set unless the local log has other records.
-func (a *auditor) continuation(m *later, entries []object.Entry) (taken []object.Entry, whole bool, err error) {
+func (a *auditor) continuation(m *laterManifest, entries []object.Entry) (taken []object.Entry, whole bool, err error) {
 	if len(entries) == 0 {
 		return nil, true, nil
 	}
@@ -286,7 +286,7 @@ func (a *auditor) comparedEnd(from record.Offset) (record.Offset, error) {
 
 // bridges reports whether the log can continue with a history whose retention has passed the tier end, up to start. The
 // repair then uploads the local records below start, and an object without records covers what remains.
-func (a *auditor) bridges(m *later, start record.Offset) bool {
+func (a *auditor) bridges(m *laterManifest, start record.Offset) bool {
 	r, local := a.job.Review, stream.NewEpochs(a.job.Epochs)
 	end := min(start, r.End)
 	intact := end <= max(r.Start, a.pointer.End) || len(a.job.Ranges) > 0 && a.job.Ranges[0].To >= end

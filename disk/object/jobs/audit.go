@@ -15,9 +15,9 @@ import (
 // auditor compares a partition's objects with its manifest.
 type auditor struct {
 	*edit
-	listed  []object.Name    // the partition's objects
-	folders map[string]bool  // those that have been listed
-	sizes   map[string]int64 // by key
+	listed []object.Name    // the partition's objects
+	dirs   map[string]bool  // those that have been listed
+	sizes  map[string]int64 // by key
 
 	rebuilt   bool           // the manifest is lost
 	all       []object.Entry // what the manifest is to list
@@ -31,7 +31,7 @@ type auditor struct {
 
 func (t *task) newAuditor() *auditor {
 	return &auditor{edit: t.editOf(&object.Index{Manifest: new(object.Manifest), Bucket: t.bucket,
-		Partition: t.partition}), folders: map[string]bool{}, sizes: map[string]int64{}, bad: map[record.Offset]bool{}}
+		Partition: t.partition}), dirs: map[string]bool{}, sizes: map[string]int64{}, bad: map[record.Offset]bool{}}
 }
 
 func (t *task) audit() error {
@@ -46,8 +46,8 @@ func (t *task) audit() error {
 	return err
 }
 
-// findFence reports the offset from which unknown objects may belong to another history. An object whose key is lost
-// says nothing about that, and may be wanted again when the key turns up.
+// findFence reports the offset from which unknown objects may belong to another history. An object whose key is lost is
+// no evidence of that, and may be wanted again when the key turns up.
 func (a *auditor) findFence() error {
 	found := &a.done.Audit
 	found.FenceFrom = math.MaxInt64
@@ -72,8 +72,8 @@ func (t *task) reviews(scope tier.Scope) bool {
 
 func (t *task) dryRun() bool { return t.job.Review != nil && t.job.Review.DryRun }
 
-// isLost reports whether an error means that an object cannot be used. A key that is not configured may be a mistake
-// in the configuration, so only a claim gives such an object up.
+// isLost reports whether an error means that an object cannot be used. A key that is not configured may be a mistake in
+// the configuration, so only a claim abandons such an object.
 func (a *auditor) isLost(err error) bool {
 	return object.IsMissing(err) || object.IsUnknownKey(err) && a.reviews(tier.ByClaim)
 }
@@ -96,14 +96,14 @@ func (a *auditor) countOrphans() {
 
 // list lists the job's partition or a source of borrowed objects, once.
 func (a *auditor) list(p object.Partition) error {
-	folder := p.Folder()
-	if a.folders[folder] {
+	dir := p.Folder()
+	if a.dirs[dir] {
 		return nil
 	}
-	a.folders[folder] = true
-	return a.bucket.Each(a.ctx, folder, false, func(info object.Info) (bool, error) {
+	a.dirs[dir] = true
+	return a.bucket.Each(a.ctx, dir, false, func(info object.Info) (bool, error) {
 		a.sizes[info.Key] = info.Size
-		if name, ok := object.ParseName(info.Key[len(folder):]); ok && p == a.partition {
+		if name, ok := object.ParseName(info.Key[len(dir):]); ok && p == a.partition {
 			a.listed = append(a.listed, name)
 		}
 		return true, nil

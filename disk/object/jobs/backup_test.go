@@ -244,7 +244,7 @@ func TestAbandonedPointNeverLimitsPurgesForAPartialOne(t *testing.T) {
 	c.takePoint(a, b)
 	first := c.backup.Newest
 	c.takePoint(a, b)
-	c.backup.Newest = first // the controller has not heard of point 2
+	c.backup.Newest = first // the controller has not learned of point 2
 	c.packAll(a)
 	c.writePoint(imageOf(t, []*testLog{a, b}), a, b)
 	c.store.Remove(c.root.PointKey(1))

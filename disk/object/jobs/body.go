@@ -21,10 +21,10 @@ type body struct {
 	err    error
 	buffer *[]byte
 
-	window       []byte // the object's bytes from at on
+	window       []byte // the object's bytes from position at
 	at           int64
 	piece, chunk int   // the next to read
-	pos          int64 // of that chunk within the piece
+	pos          int64 // index of that chunk within the piece
 }
 
 var errBodyClosed = errors.New("the upload has ended")

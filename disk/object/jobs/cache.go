@@ -63,7 +63,7 @@ func (c *fileCache) add(f *cacheFile, data ...[]byte) (err error) {
 	if f.size, err = f.file.WriteAt(data, 0); err != nil {
 		return errors.Join(err, f.file.Close(), c.fs.Remove(path))
 	}
-	// A file with unsynced writes keeps its descriptor. Reopened, it gives the descriptor up when they are scarce.
+	// A file with unsynced writes keeps its descriptor. Reopened, it releases the descriptor when they are scarce.
 	if err = f.file.Close(); err == nil {
 		f.file, err = c.fs.Open(path)
 	}

@@ -38,7 +38,7 @@ func (t *task) purge() error {
 	pointer := t.job.Pointer
 	if t.job.Point != 0 {
 		point, err := t.points(t.Prefix).Open(t.ctx, t.job.Store, t.job.Point)
-		if err != nil { // it has expired or will expire, and the next one will be named
+		if err != nil { // The point has expired or will expire, and the next one will be named.
 			return ignoreUnreadable(err)
 		}
 		partition, _ := point.Partition(t.job.Stream)

@@ -102,7 +102,7 @@ func (e *edit) dropWhile(drop func(tier.Oldest) bool) error {
 
 func (e *edit) dropAll() error { return e.dropWhile(func(tier.Oldest) bool { return true }) }
 
-// dropDeleted drops the objects that lie wholly below the log start.
+// dropDeleted drops the objects that are entirely below the log start.
 func (e *edit) dropDeleted() error {
 	return e.dropWhile(func(o tier.Oldest) bool { return o.End <= e.pointer.LogStart })
 }

@@ -10,7 +10,7 @@ import (
 // that a reader finds all points with few downloads, and each point is described three times at most.
 var blockSizes = []int64{256, 16}
 
-// links is what a point object says about itself and about earlier points.
+// links is what a point object records about itself and about earlier points.
 type links struct {
 	object.PointInfo
 	earlier []object.PointInfo

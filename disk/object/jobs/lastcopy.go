@@ -14,7 +14,7 @@ import (
 // successorTries bounds the search for the next point. Without a successor, the check only covers more offsets.
 const successorTries = 4
 
-// keptPoint is why an expired point stays.
+// keptPoint explains why an expired point stays.
 type keptPoint struct {
 	point   int64
 	stream  stream.ID
@@ -33,7 +33,7 @@ func (k *keptPoint) Error() string {
 // expiryCheck is one execution of TierCheckExpiry. Its position is in the result.
 type expiryCheck struct {
 	*task
-	objects int // that it has read
+	objects int // number of objects read
 }
 
 // checkExpiry keeps its progress if a request fails. The next job then repeats that request.

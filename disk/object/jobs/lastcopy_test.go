@@ -102,7 +102,7 @@ func TestLastCopyDoesNotExpire(t *testing.T) {
 	}
 }
 
-// Giving up one point says nothing about the next one that has the last copy of other offsets.
+// Consent to discard one point does not cover the next one, which has the last copy of other offsets.
 func TestEachKeptPointNeedsItsOwnConsent(t *testing.T) {
 	l := uploadedAfterPoints(t)
 	l.fill(1)

@@ -16,13 +16,13 @@ type lister struct {
 }
 
 // sizes returns the objects of a directory by key. Directories must be asked for in ascending order.
-func (l *lister) sizes(folder string) (map[string]int64, error) {
+func (l *lister) sizes(dir string) (map[string]int64, error) {
 	sizes := map[string]int64{}
-	for after := folder; ; {
+	for after := dir; ; {
 		for ; len(l.page) > 0; l.page = l.page[1:] {
-			if key := l.page[0].Key; strings.HasPrefix(key, folder) {
+			if key := l.page[0].Key; strings.HasPrefix(key, dir) {
 				sizes[key], after = l.page[0].Size, key
-			} else if key > folder {
+			} else if key > dir {
 				return sizes, nil
 			}
 		}

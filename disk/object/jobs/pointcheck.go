@@ -50,7 +50,7 @@ func (t *task) packSummary(pack tier.Pack) (*packSummary, error) {
 	return t.summarizePack(o), nil
 }
 
-// fresh reports whether a cut was taken for its point. A partial point does not promise anything about the others.
+// fresh reports whether a cut was taken for its point. A partial point guarantees nothing about the others.
 func fresh(p *object.Point, c *object.PointCut) bool { return c.Pack.Point == p.Number }
 
 // neededPacks returns the packs that a point needs, and possibly some more, oldest first.
@@ -151,18 +151,18 @@ func (t *task) checkBeforeWriting(p *object.Point) error {
 }
 
 func (t *task) checkSegments(cuts []*object.PointCut) error {
-	folders := make(map[*object.PointCut]string, len(cuts))
+	dirs := make(map[*object.PointCut]string, len(cuts))
 	for _, c := range cuts {
-		folders[c] = t.root.Partition(c.Stream).Folder()
+		dirs[c] = t.root.Partition(c.Stream).Folder()
 	}
-	slices.SortFunc(cuts, func(a, b *object.PointCut) int { return cmp.Compare(folders[a], folders[b]) })
+	slices.SortFunc(cuts, func(a, b *object.PointCut) int { return cmp.Compare(dirs[a], dirs[b]) })
 	if !t.job.All {
-		cuts = cuts[sort.Search(len(cuts), func(i int) bool { return folders[cuts[i]] >= t.job.Cursor }):]
+		cuts = cuts[sort.Search(len(cuts), func(i int) bool { return dirs[cuts[i]] >= t.job.Cursor }):]
 	}
 	own := &lister{task: t, prefix: t.root.TopicsKey()}
 	for i, c := range cuts {
 		if !t.job.All && (own.pages >= pagesPerPoint || i >= t.Limits.Of(partitionsPerPoint)) {
-			t.done.Cursor = folders[c]
+			t.done.Cursor = dirs[c]
 			break
 		}
 		if err := t.checkCut(c, own); err != nil {

@@ -50,7 +50,7 @@ func overlap(a, b object.Range) bool { return max(a.From, b.From) < min(a.To, b.
 func covers(a, b object.Range) bool { return a.From <= b.From && b.To <= a.To }
 
 // fillWith enters an object in place of the bad ones that it overlaps. In a tiered log, which compaction has not
-// changed, it may also replace intact ones that lie within it.
+// changed, it may also replace intact ones that it covers.
 func (a *auditor) fillWith(c *object.Entry) (bool, error) {
 	r := c.Range()
 	first := sort.Search(len(a.all), func(i int) bool { return a.all[i].End > r.From })
@@ -84,7 +84,7 @@ func (a *auditor) fillWith(c *object.Entry) (bool, error) {
 }
 
 // belongs reports whether an object is of this history. It must agree with the local log, and one that a review has
-// kept must lie wholly within it.
+// kept must be entirely within it.
 func (a *auditor) belongs(c *object.Entry) (bool, error) {
 	p, r := &a.job.Pointer, c.Range()
 	r.From = max(r.From, p.LogStart)

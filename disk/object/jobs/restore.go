@@ -132,8 +132,8 @@ func (p *page) borrows() bool {
 	return object.Summarize(p.entries).Borrowed > 0
 }
 
-// copyEntries replaces the first borrowed objects of a list. It gives up one that the source has lost only after an
-// audit has marked it as damaged, and then leaves a gap.
+// copyEntries replaces the first borrowed objects of a list. It drops one that the source has lost only after an audit
+// has marked it as damaged, and then leaves a gap.
 func (e *edit) copyEntries(entries *[]object.Entry) error {
 	for copied := 0; copied < max(2, e.Limits.Of(copiesPerJob)); copied++ {
 		i := slices.IndexFunc(*entries, func(x object.Entry) bool { return x.Source.Borrowed() })

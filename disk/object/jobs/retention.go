@@ -36,7 +36,7 @@ func (t *task) expirePoints() error {
 	if err := run(x.list, x.deletePoints); err != nil {
 		return err
 	}
-	// The job's Point was stored and confirmed. A later one may have been abandoned, and then does not tell which
+	// The job's Point was stored and confirmed. A later one may have been abandoned, and then does not show which
 	// objects the partial points after it need.
 	if len(x.points) > 0 {
 		t.done.Point = min(x.points[0].Number, t.job.Point)

@@ -59,7 +59,7 @@ const claim = tier.ByClaim | tier.Behind | tier.Extends
 
 func TestReviewAdoptsWhatContinuesTheLog(t *testing.T) {
 	for name, c := range map[string]struct {
-		start, end record.Offset // of the local log
+		start, end record.Offset // start offset of the local log
 		diverge    record.Epoch  // if not 0, the log then gets other records in this epoch
 		scope      tier.Scope
 		tierEnd    record.Offset
@@ -193,7 +193,7 @@ func TestSweepNeedsEvidence(t *testing.T) {
 	}
 }
 
-// Without the manifests between them, nothing says which objects the oldest point needs.
+// Without the manifests between them, it is unknown which objects the oldest point needs.
 func TestSweepWaitsForPointsAfterAManifestIsLost(t *testing.T) {
 	l := uploaded(t, 2)
 	point := l.takePoint(l)
@@ -232,7 +232,7 @@ func TestFollowerSuppliesWhatTheLeaderLacks(t *testing.T) {
 	}
 }
 
-func TestOnlyAClaimGivesUpObjectsOfALostKey(t *testing.T) {
+func TestOnlyAClaimAbandonsObjectsOfALostKey(t *testing.T) {
 	old := newCluster(t, 13, object.Keyring{{1}}).newLog('a', 0)
 	old.fill(3)
 	old.upload()

@@ -1,5 +1,6 @@
-// Package jobs executes the core's tiered storage and backup jobs (contract.TierJob) on an object store. Production
-// and the simulator run the same code: it starts no goroutines, reads no clock, and holds no lock during a request.
+// Package jobs executes the core's tiered storage and backup jobs (contract.TierJob) on an object store. Production and
+// the simulator run the same code: it starts no goroutines, reads no clock, and holds no lock during a request. Start
+// reading at Runner.Do.
 package jobs
 
 import (
@@ -24,7 +25,7 @@ const CacheDir = "remote-log-index-cache"
 // Config is what a Runner works with.
 type Config struct {
 	Store  object.Store
-	Prefix string // of all keys; empty, or it ends with a slash
+	Prefix string // prefix of all keys; empty, or it ends with a slash
 	Keys   object.Keyring
 	Random io.Reader // for salts
 
@@ -40,7 +41,7 @@ type Config struct {
 	Parallel bool
 }
 
-// Production sizes, which Config.Limits scales.
+// These are the production sizes, which Config.Limits scales.
 const (
 	chunkBytes  = 4 << 20
 	partBytes   = 128 << 20

@@ -15,8 +15,8 @@ import (
 type salvage struct {
 	*edit
 	source object.Partition
-	id     stream.ID      // in the source
-	lost   []object.Range // that the restore has accepted
+	id     stream.ID      // the stream's ID in the source
+	lost   []object.Range // losses that the restore has accepted
 	next   record.Offset  // the first offset that the entries lack
 	// oldest dates the objects without batches. Retention would otherwise move the log start under the first consumers.
 	oldest record.UnixMillis

@@ -9,7 +9,7 @@ import (
 )
 
 // sweep deletes unknown objects. Most are left by uploads whose pointer was never committed. But the metadata may be
-// older than the store, so being unknown is no reason: see contract.TierSweep for the evidence that an object needs.
+// older than the store, so being unknown is not enough. See contract.TierSweep for the evidence that an object needs.
 func (t *task) sweep() error {
 	a := t.newAuditor()
 	if err := run(a.listOwn, a.readManifest, a.readPages, a.findOrphans); err != nil {
@@ -36,7 +36,7 @@ func (t *task) sweep() error {
 }
 
 func (a *auditor) deleteSegments(names []object.Name) error {
-	parted := false // the histories have, so the kept objects that follow need no download
+	parted := false // The histories have diverged, so the kept objects that follow need no download.
 	for _, name := range names {
 		kept := name.Epoch < a.job.Pointer.Fence && record.Offset(name.Number) >= a.job.Pointer.LogStart
 		if name.Kind != object.KindSegment || kept && parted {

@@ -76,7 +76,7 @@ func (t *task) putTrimmed(old *object.Entry, start record.Offset) (object.Entry,
 type trimmed struct {
 	*task
 	source   *object.Opened[object.Footer]
-	from     []object.Chunk // of the source
+	from     []object.Chunk // chunks of the source
 	start    record.Offset
 	envelope *object.Envelope
 	tail     []byte
@@ -84,9 +84,9 @@ type trimmed struct {
 	mu     sync.Mutex // guards the rest: an HTTP client may still read after Put has returned
 	err    error
 	buffer []byte
-	window []byte // the object's bytes from at on
+	window []byte // the object's bytes from position at
 	at     int64
-	next   int // of from
+	next   int // index of the next chunk in from
 }
 
 // batches returns those of a chunk that the copy keeps.

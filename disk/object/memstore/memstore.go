@@ -1,4 +1,4 @@
-// Package memstore is an object store in memory, for tests and for the simulator.
+// Package memstore is an object store in memory, for tests and for the simulator. Start reading at Store.
 package memstore
 
 import (
@@ -84,7 +84,7 @@ func (s *Store) Get(_ context.Context, key string, offset, length int64, dst []b
 }
 
 // List implements object.Store.
-func (s *Store) List(_ context.Context, prefix, after string, folders bool) ([]object.Info, bool, error) {
+func (s *Store) List(_ context.Context, prefix, after string, dirs bool) ([]object.Info, bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var page []object.Info
@@ -95,7 +95,7 @@ func (s *Store) List(_ context.Context, prefix, after string, folders bool) ([]o
 			break
 		}
 		info := object.Info{Key: key, Size: int64(len(s.objects[key]))}
-		if slash := strings.IndexByte(rest, '/'); folders && slash >= 0 {
+		if slash := strings.IndexByte(rest, '/'); dirs && slash >= 0 {
 			info = object.Info{Key: prefix + rest[:slash+1]}
 		}
 		if info.Key <= after {

@@ -12,7 +12,7 @@ import (
 
 // plan is what reading a partition needs, apart from its manifest.
 //
-// The footers tell how the transactions ended whose markers lie below settled. For the others, the plan has all
+// The footers record how the transactions ended whose markers are below settled. For the others, the plan has all
 // markers from there to the cut.
 type plan struct {
 	*tail
@@ -53,7 +53,7 @@ func (p *Point) plan(ctx context.Context, c *object.PointCut) (*plan, error) {
 	})
 }
 
-// settle finds the transactions that are open at the end of the last segment object that lies wholly below the cut.
+// settle finds the transactions that are open at the end of the last segment object that is entirely below the cut.
 func (p *Point) settle(ctx context.Context, c *object.PointCut, pl *plan) error {
 	if c.Pointer.End <= c.End {
 		// The leader had durable markers below the cut for all these objects. If an unclean election has removed one

@@ -13,8 +13,8 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// CacheBytes is the size of Reader.Cache. It has room for the indexes of 360 packs without links that have 2,000 active
-// partitions each, and for the plans of the partitions that are being read.
+// CacheBytes is the size of Reader.Cache. It is large enough for the indexes of 360 packs without links that have 2,000
+// active partitions each, and for the plans of the partitions that are being read.
 const CacheBytes = 128 << 20
 
 // cache returns the cache for what the reader knows about packs and partitions.

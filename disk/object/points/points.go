@@ -1,6 +1,6 @@
-// Package points reads the restore points of a backup. It never writes to the store. See design record 72.
-//
-// An error for which object.IsMissing is true means that the backup is damaged or incomplete, and names what it lacks.
+// Package points reads the restore points of a backup, and never writes to the store. Start reading at Reader, and see
+// design record 72. An error for which object.IsMissing is true means that the backup is damaged or incomplete, and
+// names what it lacks.
 package points
 
 import (

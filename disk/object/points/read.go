@@ -44,7 +44,7 @@ func (p *Point) Salvaging() *Point {
 	return &salvaged
 }
 
-// Salvage says how ReadRest treats a partition.
+// Salvage specifies how ReadRest treats a partition.
 type Salvage struct {
 	Committed []record.ProducerID // as for Read
 	Skip      []object.Range      // offsets that become gaps, whether they are readable or not; ascending
@@ -60,7 +60,7 @@ func Accepted(r *tier.Restore, partition int32) (skip []object.Range) {
 	return skip
 }
 
-// Loss is offsets that cannot be restored, and the cause.
+// Loss is a range of offsets that cannot be restored, and the cause.
 type Loss struct {
 	object.Range
 	Err error

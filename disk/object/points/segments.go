@@ -50,7 +50,7 @@ func (p *Point) Segments(ctx context.Context, id stream.ID) (*Segments, error) {
 	return s, nil
 }
 
-// recoverEntries appends the objects of a source that lie in a gap. It ignores uploads after the cut, whose records
+// recoverEntries appends the objects of a source that fall into a gap. It ignores uploads after the cut, whose records
 // compaction may have removed. Where objects overlap, the latest upload wins. If an earlier leader has stored other
 // records there, its later objects may belong to another history too, so they are not used.
 func (p *Point) recoverEntries(ctx context.Context, s *Segments, c *object.PointCut, source object.Origin,

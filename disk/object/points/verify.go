@@ -35,7 +35,7 @@ type verifier struct {
 	chains   map[tier.Pack]*chain // by their newest pack
 
 	id     stream.ID
-	listed map[string]bool // by folder
+	listed map[string]bool // by directory
 	sizes  map[string]int64
 }
 
@@ -115,9 +115,9 @@ func (v *verifier) gap(from, to record.Offset) {
 // audit has found damaged is read whole, because it may have been put back since.
 func (v *verifier) segment(ctx context.Context, index *object.Index, e *object.Entry) error {
 	place := index.Partition.At(e.Source)
-	if folder := place.Folder(); !v.listed[folder] {
-		v.listed[folder] = true
-		if err := index.Bucket.Each(ctx, folder, false, func(info object.Info) (bool, error) {
+	if dir := place.Folder(); !v.listed[dir] {
+		v.listed[dir] = true
+		if err := index.Bucket.Each(ctx, dir, false, func(info object.Info) (bool, error) {
 			v.sizes[info.Key] = info.Size
 			return true, nil
 		}); err != nil {

@@ -1,5 +1,5 @@
 // Package progress cancels a request to an object store when it stops making progress. A fixed deadline would have to
-// be long enough for the largest object on the slowest link.
+// be long enough for the largest object on the slowest link. Start reading at Start.
 package progress
 
 import (

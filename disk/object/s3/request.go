@@ -35,7 +35,7 @@ type request struct {
 	ctx    context.Context
 	watch  *progress.Watch
 	client *minio.Core
-	body   *progress.Body // of an upload
+	body   *progress.Body // body of an upload
 
 	status    int
 	ranged    bool // the response has a Content-Range

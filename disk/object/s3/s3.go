@@ -1,4 +1,4 @@
-// Package s3 implements object.Store for Amazon S3 and compatible services.
+// Package s3 implements object.Store for Amazon S3 and compatible services. Start reading at Store.
 package s3
 
 import (
@@ -167,12 +167,12 @@ func appendBody(dst []byte, body io.Reader, size, limit int64) ([]byte, error) {
 }
 
 // List implements object.Store.
-func (s *Store) List(ctx context.Context, prefix, after string, folders bool) ([]object.Info, bool, error) {
+func (s *Store) List(ctx context.Context, prefix, after string, dirs bool) ([]object.Info, bool, error) {
 	delimiter, start := "", after
-	if folders {
+	if dirs {
 		delimiter = "/"
 		if strings.HasSuffix(after, "/") && len(after) > len(prefix) {
-			start += "\U0010FFFF" // skips the objects below that folder
+			start += "\U0010FFFF" // skips the objects below that prefix
 		}
 	}
 	var page []object.Info
@@ -202,7 +202,7 @@ func (s *Store) List(ctx context.Context, prefix, after string, folders bool) ([
 
 func entriesOf(result *minio.ListBucketV2Result, after string) (page []object.Info) {
 	for i := range result.Contents {
-		// Consoles and some services store an empty object for each folder.
+		// Consoles and some services store an empty object for each directory.
 		if o := &result.Contents[i]; o.Key > after && !strings.HasSuffix(o.Key, "/") {
 			page = append(page, object.Info{Key: o.Key, Size: o.Size})
 		}

@@ -128,7 +128,7 @@ func TestEveryRequestTimesOut(t *testing.T) {
 	}
 }
 
-// roundTripper answers requests without a network.
+// roundTripper responds to requests without a network.
 type roundTripper func(*http.Request) *http.Response
 
 func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r), nil }

@@ -1,5 +1,6 @@
 // Package storetest supports tests of object stores: a conformance check for object.Store, a local S3 server, and a
-// proxy that injects faults. It does not import package testing, because the benchmark program uses it too.
+// proxy that injects faults. It does not import package testing, because the benchmark program uses it too. Start
+// reading at Check.
 package storetest
 
 import (
@@ -136,13 +137,13 @@ func (c *checker) copying() error {
 }
 
 // list returns all pages, as "key:size" without the checker's prefix.
-func (c *checker) list(prefix, after string, folders bool) (all []string, err error) {
+func (c *checker) list(prefix, after string, dirs bool) (all []string, err error) {
 	if after != "" {
 		after = c.prefix + after
 	}
 	for more := true; more; {
 		var page []object.Info
-		if page, more, err = c.store.List(c.ctx, c.prefix+prefix, after, folders); err != nil {
+		if page, more, err = c.store.List(c.ctx, c.prefix+prefix, after, dirs); err != nil {
 			return nil, err
 		}
 		if len(page) > 1000 || more && len(page) == 0 {

@@ -25,7 +25,7 @@ const (
 	SecretKey = "testsecret"
 )
 
-// ErrNoSeaweedFS says how to install the test server.
+// ErrNoSeaweedFS explains how to install the test server.
 var ErrNoSeaweedFS = errors.New("SeaweedFS is missing; get it with: " +
 	"micromamba create -y -p .clients/seaweedfs --override-channels -c conda-forge seaweedfs=4.18")
 

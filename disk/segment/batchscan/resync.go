@@ -9,8 +9,8 @@ import (
 	"odradek/core/record"
 )
 
-// BeforeLostWrite reports whether the rest of the sector at pos is zeros, where a header would stand: a
-// power loss has taken that write, and the log ends there, whatever was written back of later ones.
+// BeforeLostWrite reports whether the sector is all zeros from pos, where a batch header is expected, to its end. That
+// means that a power loss dropped the write. The log then ends at pos, even if later writes reached the disk.
 func BeforeLostWrite(sc *Scanner, pos int64) (bool, error) {
 	rest := int(Sector - pos%Sector)
 	w, err := sc.Window(pos, rest)
@@ -18,14 +18,14 @@ func BeforeLostWrite(sc *Scanner, pos int64) (bool, error) {
 		len(bytes.TrimLeft(w[:rest], "\x00")) == 0, err
 }
 
-// StartsAt reports whether what stands at pos begins with the base offset next.
+// StartsAt reports whether the batch header at pos has the base offset next.
 func StartsAt(sc *Scanner, pos int64, next record.Offset) (bool, error) {
 	w, err := sc.Window(pos, record.HeaderSize)
 	return err == nil && len(w) >= record.HeaderSize && record.Offset(binary.BigEndian.Uint64(w)) == next, err
 }
 
-// Chain walks from b, the valid batch at pos, over valid batches with ascending offsets. It returns the position and
-// the offset that follow them.
+// Chain scans forward from b, the valid batch at pos, for as long as batches are valid and their offsets ascend. It
+// returns the position and the offset after the last such batch.
 func Chain(sc *Scanner, pos int64, b *record.Batch) (end int64, next record.Offset, err error) {
 	end, next = pos+int64(b.Size), b.NextOffset()
 	for end < sc.End {
@@ -42,16 +42,19 @@ func Chain(sc *Scanner, pos int64, b *record.Batch) (end int64, next record.Offs
 	return end, next, nil
 }
 
-// Place is a position in a file, and the last offset before it.
+// Place is a position in a file, together with the last offset before that position.
 type Place struct {
 	Pos  int64
 	Last record.Offset
 }
 
-// Resync finds where the log continues after the invalid header at a place: at the first batch before end whose CRC is
-// valid and which another follows, or else at end. It returns 0 if there is none and end.Pos is math.MaxInt64. Without
-// it, one invalid header would hide all batches up to the next index entry. walked is the previous batch, or has the
-// position -1: if its CRC fails, its length may be what is wrong.
+// Resync finds where the log continues after the invalid header at the place at. That is the first batch before end
+// that has a valid CRC and is followed by its successor, or else end itself. Resync returns 0 if there is no such batch
+// and end.Pos is math.MaxInt64. Without this search, one invalid header would hide all batches up to the next index
+// entry.
+//
+// walked is the previous batch, or has the position -1. If that batch fails its CRC check, its length field may be the
+// corrupt part, so the search starts there.
 func Resync(sc *Scanner, walked, at, end Place) (int64, error) {
 	if walked.Pos >= 0 {
 		var f Flaw
@@ -98,11 +101,12 @@ func Resync(sc *Scanner, walked, at, end Place) (int64, error) {
 	return known, nil
 }
 
-// resyncMax bounds the bytes that are searched behind a bad header.
+// resyncMax limits how many bytes Resync searches after an invalid header.
 const resyncMax = 4 << 20
 
-// Extent returns where the batch at pos ends by the length in its header, or the end of the file if that length cannot
-// be right. An interrupted write leaves the length or zeros. The bytes after the batch belong to another write.
+// Extent returns the end of the batch at pos according to the length in its header, or the end of the file if that
+// length is impossible. An interrupted write leaves either the correct length or zeros, so the bytes after the batch
+// belong to another write.
 func Extent(header []byte, pos, fileEnd int64) (end int64, fits bool) {
 	size := int64(int32(binary.BigEndian.Uint32(header[8:]))) + record.LogOverhead
 	if size < record.HeaderSize || size > fileEnd-pos {

@@ -10,7 +10,7 @@ import (
 // Sector is the unit in which a disk loses writes at a power failure.
 const Sector = 512
 
-// Used returns where the zeros begin with which the file ends, or pos if that is later.
+// Used returns the position at which the file's trailing zeros begin, but at least pos.
 func (s *Scanner) Used(pos int64) (int64, error) {
 	for end := s.End; end > pos; {
 		from := max(pos, end-int64(len(s.Buf)))
@@ -26,7 +26,8 @@ func (s *Scanner) Used(pos int64) (int64, error) {
 	return pos, nil
 }
 
-// TrimZeros returns the length of p without the zeros at its end: a page at a time, since steps are long.
+// TrimZeros returns the length of p without its trailing zeros. It compares a page at a time, because zero-filled
+// regions are long.
 func TrimZeros(p []byte) int {
 	const page = 4 << 10
 	for len(p) >= page {
@@ -39,8 +40,8 @@ func TrimZeros(p []byte) int {
 	return len(bytes.TrimRight(p, "\x00"))
 }
 
-// FilledEnd is the end of the file as it would be without such zeros: they are left out from the next sector
-// on. It is pos if nothing else is there.
+// FilledEnd returns the size of the file without its trailing zeros, rounded up to a sector. It returns pos if the file
+// has only zeros from pos on.
 func (s *Scanner) FilledEnd(pos int64) (int64, error) {
 	used, err := s.Used(pos)
 	if used == pos {
@@ -49,11 +50,11 @@ func (s *Scanner) FilledEnd(pos int64) (int64, error) {
 	return min((used+Sector-1)/Sector*Sector, s.End), err
 }
 
-// endZeros is how many zeros the last batch is taken to end with, at most, by wholeBut.
+// endZeros is the largest number of trailing zeros that WholeBut considers part of the last batch.
 const endZeros = 64 << 10
 
-// WholeBut reports whether the bytes from pos on, up to the zeros at the file's end or to some place among
-// them, are a batch of this CRC, and where it ends.
+// WholeBut reports whether the bytes from pos on form a batch with the given CRC, regardless of its length field, and
+// returns the end of that batch. The batch must end at the start of the file's trailing zeros or within them.
 func (s *Scanner) WholeBut(pos int64, crc uint32) (bool, int64, error) {
 	end, err := s.Used(pos + record.HeaderSize)
 	if err != nil {

@@ -1,5 +1,5 @@
 // Package compaction holds the in-memory state of one log compaction: the latest offset of each key, and the
-// transactions that have been read.
+// transactions that have been read. Start reading at KeyMap.
 package compaction
 
 import (
@@ -10,31 +10,31 @@ import (
 	"odradek/core/record"
 )
 
-// KeyMap holds the last offset of each key in 24 bytes: two hashes of it, with seeds that nobody knows, stand
-// for the key. Two keys of a billion share them with a probability below 10⁻¹⁹.
+// KeyMap stores the last offset of each key in 24 bytes. A key is represented by two 64-bit hashes with secret seeds.
+// Among a billion keys, the probability of a collision is below 10⁻¹⁹.
 type KeyMap struct {
 	slots []keySlot
-	left  int // how many more keys fit
+	left  int // remaining capacity in keys
 	seeds [2]uint64
 	hash  *xxhash.Digest
 }
 
-// keySlot is free if next is 0.
+// keySlot is an entry of the hash table. It is free if next is 0.
 type keySlot struct {
 	high, low uint64
-	next      record.Offset // the one after the key's last
+	next      record.Offset // the key's last offset plus one
 }
 
 // KeySlotSize is the size of a slot in bytes.
 const KeySlotSize = 24
 
-// NewKeyMap returns a map of at most so many bytes that has room for so many keys, or as many as there can be.
+// NewKeyMap returns a map with capacity for the given number of keys, or for as many as fit in memory bytes.
 func NewKeyMap(memory, keys int64, seeds [2]uint64) KeyMap {
 	n := max(min(memory/KeySlotSize, keys+keys/8+1), 2)
 	return KeyMap{slots: make([]keySlot, n), left: int(max(n*9/10, 1)), seeds: seeds, hash: xxhash.New()}
 }
 
-// KeySum stands for a key, and says where a record of it is.
+// KeySum holds the hashes of a key and the offset of one record with that key.
 type KeySum struct {
 	high, low uint64
 	At        record.Offset
@@ -46,13 +46,13 @@ func (m *KeyMap) Sum(key []byte, at record.Offset) KeySum {
 
 func (m *KeyMap) hashed(key []byte, seed uint64) uint64 {
 	m.hash.ResetWithSeed(seed)
-	_, _ = m.hash.Write(key) // it never fails
+	_, _ = m.hash.Write(key) // Write cannot fail.
 	return m.hash.Sum64()
 }
 
-// Fetch reads the slots where keys belong, and returns something of them. Nearly each lies in memory that no
-// cache has: asked for by a loop that does nothing else they come together, and who looks them up then need
-// not wait for one after another.
+// Fetch prefetches the slots of the given keys. Almost every slot is a cache miss, and a tight loop lets the CPU
+// overlap those misses, so that later lookups need not wait for them one by one. The result only keeps the compiler
+// from removing the loads.
 func (m *KeyMap) Fetch(sums []KeySum) (any record.Offset) {
 	for i := range sums {
 		any |= m.slots[m.home(sums[i].high)].next
@@ -60,13 +60,13 @@ func (m *KeyMap) Fetch(sums []KeySum) (any record.Offset) {
 	return any
 }
 
-// home is where a key belongs, if no other has come before it.
+// home returns the slot at which the probe sequence for a hash starts.
 func (m *KeyMap) home(high uint64) uint64 {
 	at, _ := bits.Mul64(high, uint64(len(m.slots)))
 	return at
 }
 
-// find returns the slot of a key, or the free one where it belongs.
+// find returns the key's slot, or the free slot in which to insert the key.
 func (m *KeyMap) find(k *KeySum) *keySlot {
 	for at := m.home(k.high); ; {
 		if s := &m.slots[at]; s.next == 0 || s.high == k.high && s.low == k.low {
@@ -78,7 +78,7 @@ func (m *KeyMap) find(k *KeySum) *keySlot {
 	}
 }
 
-// Put enters a key's offset; false: the map is full.
+// Put records a key's offset. It returns false if the map is full.
 func (m *KeyMap) Put(k *KeySum) bool {
 	s := m.find(k)
 	if s.next == 0 {

@@ -24,8 +24,8 @@ type SnapshotMarkers struct {
 }
 
 // NewSnapshotMarkers prepares one compaction pass over the log in a directory. load reads a snapshot file.
-func NewSnapshotMarkers(fs vfs.FS, folder string, load func(path string) ([]byte, error)) SnapshotMarkers {
-	return SnapshotMarkers{fs: fs, folder: folder, load: load, open: map[record.Offset]map[record.ProducerID]bool{},
+func NewSnapshotMarkers(fs vfs.FS, dir string, load func(path string) ([]byte, error)) SnapshotMarkers {
+	return SnapshotMarkers{fs: fs, folder: dir, load: load, open: map[record.Offset]map[record.ProducerID]bool{},
 		previous: map[record.ProducerID]record.Offset{}}
 }
 

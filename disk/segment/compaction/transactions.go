@@ -5,35 +5,35 @@ import (
 	"odradek/core/stream"
 )
 
-// TransactionsRead follows the transactions of a log that is read from its start, as Kafka's
-// CleanedTransactionMetadata does.
+// TransactionsRead tracks the transactions of a log that is read in offset order, like Kafka's
+// CleanedTransactionMetadata.
 type TransactionsRead struct {
-	coming  []stream.AbortedTxn // by first offset
-	aborted map[record.ProducerID]*abortedRead
-	// producers that have data of a committed transaction here, whose marker is to come
+	upcoming []stream.AbortedTxn // aborted transactions not reached yet, by first offset
+	aborted  map[record.ProducerID]*abortedRead
+	// data holds the producers with data of a committed transaction whose marker has not been read yet.
 	data map[record.ProducerID]bool
 	done *stream.AbortedTxn
 }
 
 type abortedRead struct {
 	txn  stream.AbortedTxn
-	data bool // some of it is here
+	data bool // some of its data has been read
 }
 
 func NewTransactionsRead(aborted []stream.AbortedTxn) TransactionsRead {
-	return TransactionsRead{coming: aborted, aborted: map[record.ProducerID]*abortedRead{},
+	return TransactionsRead{upcoming: aborted, aborted: map[record.ProducerID]*abortedRead{},
 		data: map[record.ProducerID]bool{}}
 }
 
-// Read takes in the next batch. aborted: it is data of an aborted transaction. idle: it is a marker, and no
-// data of its transaction is left.
+// Read processes the next batch. aborted is true for data of an aborted transaction. idle is true for a marker whose
+// transaction has no data left in the log.
 func (t *TransactionsRead) Read(b *record.Batch) (aborted, idle bool) {
 	t.done = nil
-	for len(t.coming) > 0 && t.coming[0].First <= b.LastOffset() {
-		if a := t.coming[0]; t.aborted[a.Producer] == nil {
+	for len(t.upcoming) > 0 && t.upcoming[0].First <= b.LastOffset() {
+		if a := t.upcoming[0]; t.aborted[a.Producer] == nil {
 			t.aborted[a.Producer] = &abortedRead{txn: a}
 		}
-		t.coming = t.coming[1:]
+		t.upcoming = t.upcoming[1:]
 	}
 	if b.Attributes&record.AttrTransactional == 0 {
 		return false, false
@@ -49,7 +49,7 @@ func (t *TransactionsRead) Read(b *record.Batch) (aborted, idle bool) {
 	}
 	m, ok := b.Marker()
 	switch {
-	case !ok: // emptied before: only its header is wanted
+	case !ok: // An earlier compaction emptied this marker and kept only its header.
 		return false, true
 	case m.Commit:
 		idle = !t.data[b.ProducerID]
@@ -65,7 +65,8 @@ func (t *TransactionsRead) Read(b *record.Batch) (aborted, idle bool) {
 	return false, !a.data
 }
 
-// Ended returns the aborted transaction that the batch read last ended, if data of it is here: it stays in the index.
+// Ended returns the aborted transaction that the last batch ended, if the log still has data of it. Such a transaction
+// must stay in the transaction index.
 func (t *TransactionsRead) Ended() (stream.AbortedTxn, bool) {
 	if t.done == nil {
 		return stream.AbortedTxn{}, false

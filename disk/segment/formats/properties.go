@@ -10,13 +10,13 @@ import (
 	"odradek/core/record"
 )
 
-// PropertiesFile and lockFile lie at the root of a log directory.
+// PropertiesFile and LockFile are in the root of a log directory.
 const (
 	PropertiesFile = "meta.properties"
 	LockFile       = ".lock"
 )
 
-// Properties is meta.properties: whose log directory this is.
+// Properties is the content of meta.properties, which identifies a log directory and the node and cluster that own it.
 type Properties struct {
 	ClusterID   string
 	NodeID      record.NodeID
@@ -30,7 +30,7 @@ func (p Properties) Format() []byte {
 		"\ndirectory.id=" + p.DirectoryID.String() + "\n")
 }
 
-// ParseProperties reads the file as Kafka writes it. Keys it does not know count for nothing.
+// ParseProperties parses the file in Kafka's format. It ignores unknown keys.
 func ParseProperties(text []byte) (Properties, error) {
 	entries, err := properties.Parse(string(text))
 	if err != nil {
@@ -61,7 +61,8 @@ func ParseProperties(text []byte) (Properties, error) {
 	return p, nil
 }
 
-// Belongs says why a directory is not this node's: cluster is the one of other directories, empty if none has told.
+// Belongs returns an error if the directory belongs to another node or cluster. cluster is the cluster ID of the node's
+// other directories, or empty if none of them has one.
 func (p *Properties) Belongs(node record.NodeID, cluster string) error {
 	switch {
 	case p.NodeID != node:
@@ -74,7 +75,8 @@ func (p *Properties) Belongs(node record.NodeID, cluster string) error {
 	return nil
 }
 
-// BrokerEpoch reads what Kafka's CleanShutdownFileHandler writes. A mark of an older release is empty.
+// BrokerEpoch parses the file that Kafka's CleanShutdownFileHandler writes. It returns -1 if the file has no valid
+// epoch, as with the empty marker files of older releases.
 func BrokerEpoch(text []byte) int64 {
 	_, rest, _ := strings.Cut(string(text), `"brokerEpoch":`)
 	digits := strings.TrimLeft(rest, " ")

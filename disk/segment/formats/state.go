@@ -16,8 +16,8 @@ import (
 	"odradek/core/stream"
 )
 
-// Files of a log's state, as Kafka has them: <offset>.snapshot holds the producers as of everything
-// below the offset, leader-epoch-checkpoint where each epoch begins.
+// These files hold a log's state, in Kafka's formats. <offset>.snapshot has the producer state that results from all
+// batches below the offset, and leader-epoch-checkpoint has the start offset of each leader epoch.
 const (
 	SnapshotSuffix = ".snapshot"
 	EpochsFile     = "leader-epoch-checkpoint"
@@ -25,7 +25,8 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Sizes of a .snapshot: version i16 and CRC-32C u32 of what follows, the count i32, and an entry.
+// A .snapshot file consists of the version (int16), the CRC-32C of the rest (uint32), the number of entries (int32) and
+// the entries, which have a fixed size.
 const (
 	snapshotCRCEnd = 6
 	snapshotHeader = 10
@@ -42,9 +43,8 @@ func ParseSnapshotName(name string) (record.Offset, bool) {
 	return ParseLog(digits + LogSuffix)
 }
 
-// FormatSnapshot writes Kafka's producer snapshot, version 1. A producer has an entry for each batch
-// remembered, oldest first: of several entries of one id
-// Kafka keeps the last (decision 4).
+// FormatSnapshot encodes version 1 of Kafka's producer snapshot. It writes one entry for each retained batch of a
+// producer, oldest first, because Kafka keeps only the last entry of each producer ID (decision 4).
 func FormatSnapshot(entries []producer.Entry) []byte {
 	be := binary.BigEndian
 	out := make([]byte, snapshotHeader)
@@ -83,7 +83,7 @@ func FormatSnapshot(entries []producer.Entry) []byte {
 	return out
 }
 
-// ParseSnapshot reads what FormatSnapshot or Kafka wrote, sorted by producer id.
+// ParseSnapshot decodes a snapshot that FormatSnapshot or Kafka wrote. The result is sorted by producer ID.
 func ParseSnapshot(text []byte) ([]producer.Entry, error) {
 	be := binary.BigEndian
 	if len(text) < snapshotHeader || be.Uint16(text) != 1 {
@@ -100,7 +100,7 @@ func ParseSnapshot(text []byte) ([]producer.Entry, error) {
 	window := ProducerWindows{}
 	for p := text[snapshotHeader:]; len(p) > 0; p = p[snapshotEntry:] {
 		epoch := int16(be.Uint16(p[8:]))
-		e := window.of(record.ProducerID(be.Uint64(p)), epoch)
+		e := window.getOrCreate(record.ProducerID(be.Uint64(p)), epoch)
 		coordinator, first := int32(be.Uint32(p[34:])), record.Offset(be.Uint64(p[38:]))
 		e.Marked, e.CoordinatorEpoch = coordinator >= 0, max(coordinator, 0)
 		e.Open, e.TxnFirst = first >= 0, max(first, 0)
@@ -119,11 +119,11 @@ func ParseSnapshot(text []byte) ([]producer.Entry, error) {
 	return window.Entries(), nil
 }
 
-// ProducerWindows gathers what is known of each producer id.
+// ProducerWindows accumulates the state of each producer ID.
 type ProducerWindows map[record.ProducerID]*producer.Entry
 
-// of returns the entry of a producer id, new or not.
-func (w ProducerWindows) of(id record.ProducerID, epoch int16) *producer.Entry {
+// getOrCreate returns the entry of a producer ID, and creates it if necessary.
+func (w ProducerWindows) getOrCreate(id record.ProducerID, epoch int16) *producer.Entry {
 	e := w[id]
 	if e == nil {
 		e = &producer.Entry{ID: id, Epoch: epoch}
@@ -132,10 +132,10 @@ func (w ProducerWindows) of(id record.ProducerID, epoch int16) *producer.Entry {
 	return e
 }
 
-// Enter takes in a batch of a producer, unless a later epoch was seen: then the producer was fenced, and no
-// leader took the batch.
+// Enter applies a batch to its producer's state. It ignores a batch with an older epoch: that producer was fenced, so
+// no leader can have accepted the batch.
 func (w ProducerWindows) Enter(b *record.Batch) producer.TxnChange {
-	e := w.of(b.ProducerID, b.ProducerEpoch)
+	e := w.getOrCreate(b.ProducerID, b.ProducerEpoch)
 	if b.ProducerEpoch < e.Epoch {
 		return producer.TxnChange{}
 	}
@@ -159,8 +159,8 @@ func FormatEpochs(epochs []stream.EpochStart) []byte {
 	return out
 }
 
-// ParseEpochs reads what formatEpochs or Kafka wrote. Anything else is an error, for example the bytes that a
-// power loss leaves.
+// ParseEpochs parses a file that FormatEpochs or Kafka wrote. Any other content, such as the remains of a write that a
+// power loss interrupted, is an error.
 func ParseEpochs(text []byte) ([]stream.EpochStart, error) {
 	lines := strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 	if len(lines) < 2 || lines[0] != "0" || lines[1] != strconv.Itoa(len(lines)-2) ||

@@ -20,33 +20,32 @@ func CompareIDs(a, b stream.ID) int {
 	return int(a.Partition) - int(b.Partition)
 }
 
-// StreamsFile lies at the root of a log directory. Its first line is the version of the directory's format,
-// which an older binary refuses if it is newer. Then each
-// line names a stream that was made (+) or struck out (-); it ends with the CRC-32C of what is before it:
+// StreamsFile lists the streams of a log directory, and is in its root. The first line has the version of the
+// directory's format; a binary rejects a version that is newer than its own. Each further line records that a stream
+// was created (+) or deleted (-), and ends with the CRC-32C of the rest of the line:
 //
 //	odradek 1
 //	+ <topic id> <partition> <topic> <crc>
 //	- <topic id> <partition> <topic> <crc>
 //
-// Invariant: before Create of a stream returns, its line is durable; before its folder goes, so is the line
-// that strikes it out. So a listed stream without a
-// folder has lost it.
+// Invariant: a stream's + line is durable before Create returns, and its - line is durable before its directory is
+// removed. A listed stream without a directory has therefore lost its data.
 const StreamsFile = "odradek-streams"
 
-// FormatVersion is the newest format of directories that this code reads, and the one it writes.
+// FormatVersion is the log directory format that this code writes, and the newest that it reads.
 const FormatVersion = 1
 
 const StreamsHeader = "odradek "
 
-// ListedStream is one stream of the list.
+// ListedStream is one entry of StreamsFile.
 type ListedStream struct {
 	ID    stream.ID
 	Topic string
 }
 
-// ParseStreams reads the file and returns the streams in it, sorted, its lines and the bytes of good ones: a
-// crash may leave a line whose append was never
-// synced. The error says what to do.
+// ParseStreams parses StreamsFile. It returns the existing streams in sorted order, the number of valid entry lines,
+// and the length of the valid prefix of the file. A crash can leave an invalid last line whose append was never synced.
+// An error includes instructions for the operator.
 func ParseStreams(text []byte) (list []ListedStream, lines int, good int64, err error) {
 	streams, lines, good, err := ParseStreamMap(text)
 	for _, id := range SortedStreams(streams) {

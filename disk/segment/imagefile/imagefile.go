@@ -1,4 +1,4 @@
-// Package imagefile reads the files that hold snapshots of the metadata log.
+// Package imagefile reads the files that hold snapshots of the metadata log. Start reading at Load.
 package imagefile
 
 import (

@@ -1,5 +1,5 @@
 // Package prewrite writes the batches of appends to their segment files without the lock of the log directory, so that
-// appends to different partitions proceed in parallel (design record 75).
+// appends to different partitions proceed in parallel (design record 75). Start reading at Set.Gather.
 //
 //	Set.Gather ─▶ Dir.Reserve ─▶ Run.Write ─▶ Dir.Confirm, Dir.Write
 //	              with the lock               with the lock

@@ -1,4 +1,4 @@
-// Package routing assigns disk operations to log directories.
+// Package routing assigns disk operations to log directories. Start reading at Router.
 package routing
 
 import (
@@ -6,18 +6,18 @@ import (
 	"odradek/core/stream"
 )
 
-// Router finds the directory of each operation, and keeps a stream's operations in order where the
-// next ones may be for another directory: behind a DiskMove, and behind the Delete of a stream that
-// returns. The zero value is ready.
+// Router finds the log directory of each operation. To keep a stream's operations in order, it holds them back whenever
+// the stream may change directories: after a DiskMove, and after the Delete of a stream that will be recreated. The
+// zero value is ready to use.
 type Router struct {
 	where map[stream.ID]stream.DirID
 	held  map[stream.ID][]contract.DiskOp
 }
 
-// Holds reports whether what follows an operation is kept back until a Release.
+// Holds reports whether the stream's operations after op are held back until Release.
 func Holds(op *contract.DiskOp) bool { return op.Kind == contract.DiskMove || op.Returns }
 
-// Found enters a stream that a directory has.
+// Found records the log directory of a stream.
 func (r *Router) Found(id stream.ID, dir stream.DirID) {
 	if r.where == nil {
 		r.where, r.held = map[stream.ID]stream.DirID{}, map[stream.ID][]contract.DiskOp{}
@@ -25,7 +25,7 @@ func (r *Router) Found(id stream.ID, dir stream.DirID) {
 	r.where[id] = dir
 }
 
-// Route returns the directory that is to carry an operation out; false: it is kept back.
+// Route returns the log directory that must execute op. It returns false if it holds op back.
 func (r *Router) Route(op *contract.DiskOp) (stream.DirID, bool) {
 	if held, is := r.held[op.Stream]; is {
 		r.held[op.Stream] = append(held, *op)
@@ -45,11 +45,11 @@ func (r *Router) Route(op *contract.DiskOp) (stream.DirID, bool) {
 	return dir, true
 }
 
-// Holding reports whether operations of a stream are kept back.
+// Holding reports whether any operations of a stream are being held back.
 func (r *Router) Holding(id stream.ID) bool { return len(r.held[id]) > 0 }
 
-// Release returns what was kept back of a stream, to be routed again before anything else of it:
-// when its Delete is carried out, or its Handover has ended and Found knows where.
+// Release returns the held operations of a stream, which the caller must route again before any newer ones. Call it
+// once the Delete has been executed, or once the Handover has ended and Found has recorded the new location.
 func (r *Router) Release(id stream.ID) []contract.DiskOp {
 	ops := r.held[id]
 	delete(r.held, id)

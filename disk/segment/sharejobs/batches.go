@@ -1,5 +1,5 @@
-// Package sharejobs executes the disk jobs of share partitions: it lists the batches of a log, and
-// builds dead letters.
+// Package sharejobs executes the disk jobs of share partitions: it lists the batches of a log, and builds dead letters.
+// Start reading at Answer.
 package sharejobs
 
 import (
@@ -83,8 +83,8 @@ func (l *lister) run() errcode.Code {
 	return errcode.None
 }
 
-// listRun lists batches up to the next gap or the end of a segment. Locate then tells a gap that
-// compaction has left from a corrupt base offset, which no CRC covers.
+// listRun lists batches up to the next gap or the end of a segment. Locate then distinguishes a gap that compaction has
+// left from a corrupt base offset, which no CRC covers.
 func (l *lister) listRun() errcode.Code {
 	q := l.rest
 	q.Limit = math.MaxInt64 // a gap ends at the next batch, even if that one is beyond the limit

@@ -1,4 +1,5 @@
-// Package statefile reads the small files that hold the state of a log directory and its partitions.
+// Package statefile reads the small files that hold the state of a log directory and its partitions. Its only function
+// is Read.
 package statefile
 
 import (

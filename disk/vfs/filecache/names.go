@@ -14,8 +14,8 @@ func (fs *FS) Link(from, to string) error {
 	return errors.ErrUnsupported
 }
 
-// Displaced reports whether the file's path no longer names it. Renames and removals through this
-// FS do not count. A file without a descriptor is not opened again, and is judged by its size.
+// Displaced reports whether the file's path no longer names it. Renames and removals through this FS do not count. A
+// file without a descriptor is not opened again, so only its size is compared.
 func (f *File) Displaced(size int64) bool {
 	under, ok := f.fs.FS.(vfs.Resolver)
 	if !ok {

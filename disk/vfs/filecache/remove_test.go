@@ -10,11 +10,12 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// freeingFS has one file, and tells when its blocks go: with the last of its name and its descriptors.
+// freeingFS tracks the references to one file, which are its name and its descriptors. It calls onFree when the last
+// one is dropped, which is when a real file system frees the blocks.
 type freeingFS struct {
 	vfs.FS
 	references int
-	frees      func()
+	onFree     func()
 }
 
 type freeingFile struct {
@@ -31,18 +32,18 @@ func (fs *freeingFS) Open(path string) (vfs.File, error) {
 	return freeingFile{f, fs}, nil
 }
 
-func (fs *freeingFS) Remove(path string) error { return fs.letGo(fs.FS.Remove(path)) }
-func (f freeingFile) Close() error             { return f.fs.letGo(f.File.Close()) }
+func (fs *freeingFS) Remove(path string) error { return fs.release(fs.FS.Remove(path)) }
+func (f freeingFile) Close() error             { return f.fs.release(f.File.Close()) }
 
-func (fs *freeingFS) letGo(err error) error {
+func (fs *freeingFS) release(err error) error {
 	if fs.references--; fs.references == 0 {
-		fs.frees()
+		fs.onFree()
 	}
 	return err
 }
 
-// The blocks of a large file take long to go. Who makes a segment meanwhile holds up all appends of
-// its directory, so it must not wait for them.
+// Freeing the blocks of a large file is slow. A goroutine that creates a segment meanwhile blocks all appends in its
+// directory, so it must not wait for the removal.
 func TestFilesAreOpenedWhileOneIsFreed(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "old"), []byte("records"), 0o644); err != nil {
@@ -50,9 +51,9 @@ func TestFilesAreOpenedWhileOneIsFreed(t *testing.T) {
 	}
 	under := &freeingFS{FS: osfs.New(dir), references: 1}
 	cache, freed := New(under, Limits{}), false
-	under.frees = func() {
+	under.onFree = func() {
 		if freed = true; !cache.names.TryRLock() {
-			t.Error("no file can be opened while the blocks go")
+			t.Error("the cache blocks Open while a removed file's blocks are freed")
 			return
 		}
 		cache.names.RUnlock()
@@ -62,7 +63,7 @@ func TestFilesAreOpenedWhileOneIsFreed(t *testing.T) {
 	}
 }
 
-// A full disk is emptied by removals, also where descriptors have run out.
+// Removals are how a full disk recovers, so they must work even if no file descriptor is available.
 func TestRemovedWithoutADescriptor(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "old"), nil, 0o644); err != nil {
@@ -78,6 +79,6 @@ func TestRemovedWithoutADescriptor(t *testing.T) {
 		t.Fatal(err)
 	}
 	if names, err := cache.List(""); err != nil || len(names) != 1 {
-		t.Errorf("%v; what is left: %v", err, names)
+		t.Errorf("%v; remaining files: %v", err, names)
 	}
 }

@@ -4,8 +4,8 @@ package memory
 
 import "bytes"
 
-// same compares what lies in memory that a process may be writing to.
+// same compares memory that the simulated process may be writing to concurrently.
 func same(a, b []byte) bool { return bytes.Equal(a, b) }
 
-// take copies what lies in such memory.
+// take copies memory that the simulated process may be writing to concurrently.
 func take(to, from []byte) { copy(to, from) }

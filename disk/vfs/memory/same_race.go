@@ -4,7 +4,8 @@ package memory
 
 import "encoding/binary"
 
-// same compares what lies in memory that a process may be writing to: as the kernel does, without a lock, which is no race of the process's.
+// same compares memory that the simulated process may be writing to concurrently. Like the kernel, it takes no lock.
+// That is not a data race in the process, so it is hidden from the race detector.
 //
 //go:norace
 func same(a, b []byte) bool {
@@ -24,7 +25,7 @@ func same(a, b []byte) bool {
 	return true
 }
 
-// take copies what lies in such memory.
+// take copies memory that the simulated process may be writing to concurrently.
 //
 //go:norace
 func take(to, from []byte) {

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// gatherBytes is how many bytes of small buffers are put together for one write.
+	// gatherBytes is the size of the buffer that combines small buffers into one write.
 	gatherBytes = 256 << 10
-	// syncsMax is how many files are synced at a time.
+	// syncsMax is the number of files that are synced concurrently.
 	syncsMax = 16
 )
 
@@ -40,7 +40,7 @@ func (f *FS) open(path string, flags int, verb string) (*File, error) {
 	return &File{file: file, path: full}, nil
 }
 
-// SyncDir makes the names in a directory durable. Windows has no such call, and this fails there.
+// SyncDir makes a directory's entries durable. It fails on Windows, which has no such call.
 func (f *FS) SyncDir(path string) error {
 	dir, err := f.open(path, os.O_RDONLY, "open directory to sync")
 	if err != nil {
@@ -53,13 +53,13 @@ func (f *FS) SyncDir(path string) error {
 	return dir.Close()
 }
 
-// SyncsAll says no: only Linux has a call for it that tells of failures.
+// SyncsAll returns false, because only Linux can sync a whole file system and report errors.
 func (f *FS) SyncsAll() bool { return false }
 
-// SyncAll fails.
+// SyncAll always returns an error.
 func (f *FS) SyncAll() error { return failed("sync file system", f.root, errors.ErrUnsupported) }
 
-// SyncFiles is SyncData of each file, several at a time. None is tried again.
+// SyncFiles calls SyncData on each file, several at a time. It never retries.
 func (f *FS) SyncFiles(files []vfs.File) []error {
 	errs := make([]error, len(files))
 	for from := 0; from < len(files); from += syncsMax {
@@ -71,20 +71,20 @@ func (f *FS) SyncFiles(files []vfs.File) []error {
 
 func (f *File) descriptor() uintptr { return f.file.Fd() }
 
-// WriteAt writes all of bufs from off on. bufs is not changed.
+// WriteAt writes all of bufs at off. It does not modify bufs.
 func (f *File) WriteAt(bufs [][]byte, off int64) (written int64, err error) {
-	room := gathered.Get().(*[gatherBytes]byte)
-	defer gathered.Put(room)
+	buf := gathered.Get().(*[gatherBytes]byte)
+	defer gathered.Put(buf)
 	for len(bufs) > 0 {
 		piece := bufs[0]
-		if bufs = bufs[1:]; len(bufs) > 0 && len(piece)+len(bufs[0]) <= len(room) {
-			piece = append(room[:0], piece...)
-			for ; len(bufs) > 0 && len(piece)+len(bufs[0]) <= len(room); bufs = bufs[1:] {
+		if bufs = bufs[1:]; len(bufs) > 0 && len(piece)+len(bufs[0]) <= len(buf) {
+			piece = append(buf[:0], piece...)
+			for ; len(bufs) > 0 && len(piece)+len(bufs[0]) <= len(buf); bufs = bufs[1:] {
 				piece = append(piece, bufs[0]...)
 			}
 		}
 		n, err := f.file.WriteAt(piece, off+written)
-		if err != nil { // os does not count what a full disk still took, but the length shows it
+		if err != nil { // Package os does not count a partial write to a full disk, so derive it from the file size.
 			size, _ := f.Size()
 			return written + min(max(size-off-written, 0), int64(len(piece))), failed("write", f.path, err)
 		}
@@ -93,7 +93,7 @@ func (f *File) WriteAt(bufs [][]byte, off int64) (written int64, err error) {
 	return written, nil
 }
 
-// ReadAt fills p from off on; fewer bytes only with an error, io.EOF at the end of the file.
+// ReadAt fills p from position off. A short read returns an error, which is io.EOF at the end of the file.
 func (f *File) ReadAt(p []byte, off int64) (int, error) {
 	n, err := f.file.ReadAt(p, off)
 	if err == io.EOF {
@@ -111,7 +111,7 @@ func (f *File) Size() (int64, error) {
 	return info.Size(), nil
 }
 
-// Modified returns when the file was last written to.
+// Modified returns the file's modification time in Unix milliseconds.
 func (f *File) Modified() (int64, error) {
 	info, err := f.file.Stat()
 	if err != nil {
@@ -126,24 +126,24 @@ func (f *File) is(info os.FileInfo) (bool, error) {
 	return err == nil && os.SameFile(own, info), err
 }
 
-// SyncData is fsync. On macOS package os makes that F_FULLFSYNC: fsync alone leaves the bytes in
-// the drive's cache there.
+// SyncData calls fsync. On macOS, package os uses F_FULLFSYNC, because a plain fsync leaves the data in the drive's
+// cache.
 func (f *File) SyncData() error { return failed("fsync", f.path, f.file.Sync()) }
 
-// Truncate sets the length.
+// Truncate sets the file's size.
 func (f *File) Truncate(size int64) error { return failed("truncate", f.path, f.file.Truncate(size)) }
 
-// Map maps nothing, so indexes stay on the heap: only Linux says that a sync of a file covers what
-// was stored through a mapping.
+// Map always fails, so indexes stay on the heap. Only Linux guarantees that fsync covers data written through a memory
+// mapping.
 func (f *File) Map(int64) (vfs.Mapping, error) {
 	return nil, fmt.Errorf("map %s: %w (%w)", f.path, vfs.ErrTooMany, errors.ErrUnsupported)
 }
 
-// Hold returns the descriptor: it stays until Close.
+// Hold returns the file descriptor, which stays valid until Close.
 func (f *File) Hold() (uintptr, bool) { return f.descriptor(), true }
 
-// Drop has nothing to give back.
+// Drop does nothing, because Hold acquires nothing.
 func (f *File) Drop() {}
 
-// Close gives the descriptor back.
+// Close closes the file.
 func (f *File) Close() error { return failed("close", f.path, f.file.Close()) }

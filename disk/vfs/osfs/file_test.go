@@ -8,8 +8,7 @@ import (
 	"odradek/disk/vfs"
 )
 
-// A short write may end inside a buffer or at the end of one; what follows must start exactly
-// there.
+// A short write may end inside a buffer or at its end. The next write must start at exactly that point.
 func TestAdvance(t *testing.T) {
 	bufs := [][]byte{[]byte("abc"), nil, []byte("de"), []byte("f")}
 	for n := range 7 {
@@ -26,7 +25,7 @@ func TestAdvance(t *testing.T) {
 		}
 	}
 	if rest, skip := advance(bufs, 1, 2, 1); len(rest) != 3 || skip != 0 {
-		t.Errorf("rest of a broken buffer: %d buffers, skip %d", len(rest), skip)
+		t.Errorf("remainder of a partly written buffer: %d buffers, skip %d", len(rest), skip)
 	}
 }
 
@@ -42,19 +41,19 @@ func TestMapping(t *testing.T) {
 	_, err = f.ReadAt(got, 5000)
 	check(t, err)
 	if string(got) != "through memory" {
-		t.Fatalf("the file reads %q", got)
+		t.Fatalf("the file contains %q", got)
 	}
 	_, err = f.WriteAt([][]byte{[]byte("by a write")}, 3)
 	check(t, err)
 	if string(m.Bytes()[3:13]) != "by a write" {
-		t.Fatalf("the memory reads %q", m.Bytes()[3:13])
+		t.Fatalf("the mapping contains %q", m.Bytes()[3:13])
 	}
 	check(t, f.Truncate(5014))
 	check(t, f.SyncData())
 	check(t, f.Close())
 	check(t, fs.Remove("a"))
 	if string(m.Bytes()[5000:5014]) != "through memory" {
-		t.Fatal("the memory is lost with the name")
+		t.Fatal("the mapping lost its contents when the file was removed")
 	}
 	check(t, m.Unmap())
 	wants(t, m.Unmap(), vfs.ErrIO)

@@ -13,12 +13,12 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// SyncAll has the drive empty its cache each time, whatever was written: the kernel counts the flushes of a block device. It needs a file system of its own on a loop device, so it runs only as
-// root and where mkfs is there.
+// SyncAll must flush the drive's cache every time, whatever was written. The test reads the kernel's flush counter of a
+// block device. It needs its own file system on a loop device, so it runs only as root and where mkfs is installed.
 func TestSyncAllFlushes(t *testing.T) {
 	for _, kind := range []string{"ext4", "xfs", "btrfs"} {
 		t.Run(kind, func(t *testing.T) {
-			dir, device := mounted(t, kind)
+			dir, device := mountLoop(t, kind)
 			fs := New(dir)
 			if !fs.SyncsAll() {
 				t.Skip("syncfs is not used on this kernel")
@@ -33,10 +33,11 @@ func TestSyncAllFlushes(t *testing.T) {
 			write(strings.Repeat("x", 1<<16))
 			check(t, fs.SyncAll())
 			for i := range 300 {
-				write(strconv.Itoa(i)) // blocks that the file has already: nothing of it is in the file system's own log
-				before := flushed(t, device)
+				// Overwrite allocated blocks, so that nothing goes through the file system's journal.
+				write(strconv.Itoa(i))
+				before := flushCount(t, device)
 				check(t, fs.SyncAll())
-				if flushed(t, device) == before {
+				if flushCount(t, device) == before {
 					t.Fatalf("round %d: no flush reached the drive", i)
 				}
 			}
@@ -44,18 +45,18 @@ func TestSyncAllFlushes(t *testing.T) {
 	}
 }
 
-// mounted makes a file system and returns its root and the name of its device.
-func mounted(t *testing.T, kind string) (dir, device string) {
+// mountLoop creates and mounts a file system, and returns its root and the name of its device.
+func mountLoop(t *testing.T, kind string) (dir, device string) {
 	t.Helper()
 	run := func(name string, args ...string) string {
 		out, err := exec.Command(name, args...).CombinedOutput()
 		if err != nil {
-			t.Skipf("no file system of %s can be made here: %s: %v: %s", kind, name, err, strings.TrimSpace(string(out)))
+			t.Skipf("cannot create a %s file system: %s: %v: %s", kind, name, err, strings.TrimSpace(string(out)))
 		}
 		return strings.TrimSpace(string(out))
 	}
 	if os.Getuid() != 0 {
-		t.Skipf("no file system of %s can be made here: that takes root", kind)
+		t.Skipf("cannot create a %s file system: requires root", kind)
 	}
 	need.Tool(t, "mkfs."+kind)
 	image, dir := filepath.Join(t.TempDir(), "image"), t.TempDir()
@@ -65,12 +66,13 @@ func mounted(t *testing.T, kind string) (dir, device string) {
 	loop := run("losetup", "--find", "--show", image)
 	t.Cleanup(func() { _ = exec.Command("losetup", "--detach", loop).Run() })
 	run("mount", loop, dir)
-	t.Cleanup(func() { _ = exec.Command("umount", "--lazy", dir).Run() }) // the descriptors that syncfs needs stay open
+	// Unmount lazily, because the descriptors for syncfs stay open.
+	t.Cleanup(func() { _ = exec.Command("umount", "--lazy", dir).Run() })
 	return dir, filepath.Base(loop)
 }
 
-// flushed is how many flushes a device was sent: field 16 of its statistics.
-func flushed(t *testing.T, device string) int {
+// flushCount returns the number of flush requests of a device, which is field 16 of its statistics.
+func flushCount(t *testing.T, device string) int {
 	t.Helper()
 	text, err := os.ReadFile("/sys/block/" + device + "/stat")
 	check(t, err)

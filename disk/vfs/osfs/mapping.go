@@ -6,8 +6,8 @@ import (
 	"odradek/disk/vfs"
 )
 
-// MapUnsynced is Map of a file of this package for who never syncs what is stored there: that
-// outlives the process on every system.
+// MapUnsynced maps a file opened by this package, for callers that never sync the mapped data. Unlike Map, it works on
+// every operating system, and the data survives the end of the process.
 func MapUnsynced(file vfs.File, length int64) (vfs.Mapping, error) {
 	f := file.(*File)
 	if length == 0 {
@@ -21,19 +21,19 @@ func MapUnsynced(file vfs.File, length int64) (vfs.Mapping, error) {
 }
 
 type mapping struct {
-	bytes []byte
-	path  string
-	gone  bool
+	bytes    []byte
+	path     string
+	unmapped bool
 }
 
 func (m *mapping) Bytes() []byte { return m.bytes }
 
 func (m *mapping) Unmap() error {
 	p := m.bytes
-	if m.gone {
+	if m.unmapped {
 		return fmt.Errorf("unmap %s: %w: already unmapped", m.path, vfs.ErrIO)
 	}
-	m.bytes, m.gone = nil, true
+	m.bytes, m.unmapped = nil, true
 	if p == nil {
 		return nil
 	}

@@ -11,7 +11,7 @@ func mapFile(fd uintptr, length int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer windows.CloseHandle(section) // the view keeps it
+	defer windows.CloseHandle(section) // the mapped view holds its own reference
 	at, err := windows.MapViewOfFile(section, windows.FILE_MAP_WRITE, 0, 0, uintptr(length))
 	if err != nil {
 		return nil, err

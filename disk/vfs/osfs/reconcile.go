@@ -77,8 +77,8 @@ func (f *File) reconcileChunk(from, to int64, done *vfs.Reconciled) error {
 	return err
 }
 
-// cachedRange narrows a range to the part from its first to its last cached page. The result is
-// empty if no page is cached, and unchanged if the kernel does not tell.
+// cachedRange narrows a range to the part from its first to its last cached page. The result is empty if no page is
+// cached, and unchanged if the kernel does not report it.
 func (f *File) cachedRange(from, to int64) (first, end int64) {
 	mapped, err := unix.Mmap(f.fd, from, int(to-from), unix.PROT_READ, unix.MAP_SHARED)
 	if err != nil {

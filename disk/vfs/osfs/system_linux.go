@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Space returns what is free for an unprivileged process where a directory lies, and what there is,
-// in bytes: what df tells.
+// Space returns the bytes available to an unprivileged process and the total size of the file system that holds dir, as
+// df reports them.
 func Space(dir string) (free, total int64, err error) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
@@ -17,8 +17,7 @@ func Space(dir string) (free, total int64, err error) {
 	return free, total, nil
 }
 
-// spaceOf counts in f_frsize, as statvfs(3) has it: f_bsize is how much a file system likes to move
-// at a time.
+// spaceOf counts in units of f_frsize, as statvfs(3) specifies. f_bsize is only the preferred transfer size.
 func spaceOf(st *unix.Statfs_t) (free, total int64) {
 	unit := st.Frsize
 	if unit == 0 {
@@ -27,13 +26,12 @@ func spaceOf(st *unix.Statfs_t) (free, total int64) {
 	return int64(st.Bavail) * unit, int64(st.Blocks) * unit
 }
 
-// lock takes both locks of a file. Released nodes take flock's alone. Java knows fcntl's alone,
-// which the lock of an open file description conflicts with, but not with other descriptors of this
-// process.
+// lock takes both kinds of file lock. Earlier releases use only flock, and Java uses only fcntl locks. An open file
+// description lock conflicts with Java's, and is not affected by this process's other descriptors.
 func lock(fd uintptr) (taken bool, err error) {
 	err = unix.Flock(int(fd), unix.LOCK_EX|unix.LOCK_NB)
 	if err == nil {
-		err = unix.FcntlFlock(fd, unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}) // of the whole file
+		err = unix.FcntlFlock(fd, unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}) // Lock the whole file.
 	}
 	if errors.Is(err, unix.EWOULDBLOCK) || errors.Is(err, unix.EACCES) {
 		return false, nil

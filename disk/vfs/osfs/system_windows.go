@@ -6,8 +6,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Space returns what is free for an unprivileged process where a directory lies, and what there is,
-// in bytes.
+// Space returns the bytes available to an unprivileged process, and the total size, of the file system that holds dir.
 func Space(dir string) (free, total int64, err error) {
 	var ours, all uint64
 	name, err := windows.UTF16PtrFromString(dir)

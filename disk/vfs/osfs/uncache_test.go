@@ -10,7 +10,7 @@ import (
 	"odradek/disk/vfs"
 )
 
-// What is written past the page cache reads as written, also where the file system cannot do that.
+// Data written with direct I/O reads back unchanged, also on a file system that does not support direct I/O.
 func TestUncached(t *testing.T) {
 	dirs := []string{t.TempDir()}
 	if dir, err := os.MkdirTemp("/dev/shm", "uncached"); err == nil {
@@ -21,8 +21,8 @@ func TestUncached(t *testing.T) {
 		f, err := New(dir).Create("journal")
 		check(t, err)
 		want := make([]byte, 3*vfs.Block+1)[1:]
-		if room := f.(vfs.Uncacher).Uncache(); room != nil {
-			want = room(len(want))
+		if alloc := f.(vfs.Uncacher).Uncache(); alloc != nil {
+			want = alloc(len(want))
 		}
 		for i := range want {
 			want[i] = byte(i % 251)
@@ -35,7 +35,7 @@ func TestUncached(t *testing.T) {
 		got, err := os.ReadFile(dir + "/journal")
 		check(t, err)
 		if !bytes.Equal(got, append(make([]byte, vfs.Block), want...)) {
-			t.Errorf("%s: the file has other bytes, %d of them", dir, len(got))
+			t.Errorf("%s: unexpected file contents (%d bytes)", dir, len(got))
 		}
 	}
 }

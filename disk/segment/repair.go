@@ -12,29 +12,30 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// A damaged segment is written anew beside itself: its own batches where they are good, and those
-// that the core brings where they are not. The file takes its place as a cleaner's does (swap.go).
+// A corrupt segment is repaired by writing a new file next to it. The file gets the segment's own batches where they
+// are intact, and batches supplied by the core where they are not. It then replaces the segment in the same way as a
+// compacted file (swap.go).
 
-// mendedSuffix ends the names of its files until then. To a start they are a cleaner's.
-const mendedSuffix = ".mended" + formats.CleanedSuffix
+// repairSuffix marks the files of a repair until the swap. Recovery treats them like the files of a compaction.
+const repairSuffix = ".mended" + formats.CleanedSuffix
 
-// mending is a segment that is being written anew.
-type mending struct {
+// segmentRepair is the repair of one segment in progress.
+type segmentRepair struct {
 	id   stream.ID
 	out  *rewritten
-	pos  int64 // in the damaged file: up to here it is copied, or passed over
-	hole *hole // what the core is to bring; nil: nothing
-	kept bool  // the file is its log's, until its Swap
+	pos  int64 // position in the corrupt file up to which data has been copied or skipped
+	hole *hole // the range that the core must supply next, or nil
+	kept bool  // the log owns the file until its Swap
 }
 
-// mend makes one step.
-func (u *Upkeep) mend(id stream.ID, plan *contract.Mend) (*contract.Mended, []contract.Event) {
+// repair runs one step of a repair.
+func (u *Upkeep) repair(id stream.ID, plan *contract.Mend) (*contract.Mended, []contract.Event) {
 	out := &contract.Mended{}
 	if plan.Drop {
-		return out, u.dropMending()
+		return out, u.abortRepair()
 	}
-	if u.mending != nil && u.mending.kept { // it was swapped in
-		u.mending = nil
+	if u.activeRepair != nil && u.activeRepair.kept { // The file has been swapped in.
+		u.activeRepair = nil
 	}
 	v, done, ok := u.host.View(id)
 	if !ok {
@@ -42,7 +43,7 @@ func (u *Upkeep) mend(id stream.ID, plan *contract.Mend) (*contract.Mended, []co
 		return out, nil
 	}
 	defer done()
-	err := u.mendOn(&v, plan, out)
+	err := u.repairStep(&v, plan, out)
 	if err == nil {
 		return out, nil
 	}
@@ -52,42 +53,42 @@ func (u *Upkeep) mend(id stream.ID, plan *contract.Mend) (*contract.Mended, []co
 	return out, events
 }
 
-func (u *Upkeep) mendOn(v *View, plan *contract.Mend, out *contract.Mended) error {
-	s, bound := v.sealedAt(plan.Base)
+func (u *Upkeep) repairStep(v *View, plan *contract.Mend, out *contract.Mended) error {
+	s, bound := v.closedSegmentAt(plan.Base)
 	if s == nil {
-		return fmt.Errorf("%w: %s: no closed segment begins at offset %d", errLater, v.folder, plan.Base)
+		return fmt.Errorf("%w: %s: no closed segment begins at offset %d", errRetryLater, v.folder, plan.Base)
 	}
-	if u.mending == nil {
-		file, err := u.host.Dir(v.dir).rewrite(s, v.folder, mendedSuffix, plan.Index)
+	if u.activeRepair == nil {
+		file, err := u.host.Dir(v.dir).rewrite(s, v.folder, repairSuffix, plan.Index)
 		if err != nil {
 			return err
 		}
-		u.mending = &mending{id: v.id, out: file}
+		u.activeRepair = &segmentRepair{id: v.id, out: file}
 	}
-	m := u.mending
-	if !m.out.isOf(s) {
+	m := u.activeRepair
+	if !m.out.isCopyOf(s) {
 		return fmt.Errorf("segment file %s changed during the repair", v.path(s))
 	}
 	if err := m.fill(plan.Batches); err != nil {
 		return err
 	}
-	w := walk{s: s, path: v.path(s), pos: m.pos, next: m.out.next, buf: &u.mendBuf}
-	if err := m.copyOwn(&w, bound, plan.Bytes); err != nil {
+	w := walk{s: s, path: v.path(s), pos: m.pos, next: m.out.next, buf: &u.repairBuf}
+	if err := m.copyIntact(&w, bound, plan.Bytes); err != nil {
 		return err
 	}
 	switch {
 	case m.hole != nil:
 		out.Wants = contract.OffsetRange{From: m.out.next, To: m.hole.To}
 	case w.ended():
-		err := u.keepMended(s)
+		err := u.finishRepair(s)
 		out.Done = err == nil
 		return err
 	}
 	return nil
 }
 
-// fill appends what the core has brought for the hole.
-func (m *mending) fill(batches []byte) error {
+// fill appends the batches that the core supplied for the corrupt range.
+func (m *segmentRepair) fill(batches []byte) error {
 	if len(batches) == 0 {
 		return nil
 	}
@@ -104,15 +105,15 @@ func (m *mending) fill(batches []byte) error {
 	return nil
 }
 
-// copyOwn copies about so many bytes of good batches, up to a hole. What is missing between the
-// last one and the segment at bound is one, too.
-func (m *mending) copyOwn(w *walk, bound record.Offset, bytes int64) error {
+// copyIntact copies about the given number of bytes of intact batches, and stops at a corrupt range. A gap between the
+// last batch and the next segment, which starts at bound, also counts as corrupt.
+func (m *segmentRepair) copyIntact(w *walk, bound record.Offset, bytes int64) error {
 	defer func() { m.pos = w.pos }()
 	for m.hole == nil && bytes > 0 && !w.ended() {
-		batches, h, err := w.piece(bytes)
+		batches, h, err := w.nextBatches(bytes)
 		switch {
 		case err != nil:
-			return unread(w.path, err)
+			return sourceReadError(w.path, err)
 		case h != nil:
 			if w.skip(h); h.To > m.out.next {
 				m.hole = h
@@ -132,9 +133,9 @@ func (m *mending) copyOwn(w *walk, bound record.Offset, bytes int64) error {
 	return nil
 }
 
-// keepMended makes the file durable, and gives it to its log.
-func (u *Upkeep) keepMended(s *segment) error {
-	m := u.mending
+// finishRepair makes the file durable and hands it to its log.
+func (u *Upkeep) finishRepair(s *segment) error {
+	m := u.activeRepair
 	if err := m.out.end(s, true); err != nil {
 		return err
 	}
@@ -143,7 +144,7 @@ func (u *Upkeep) keepMended(s *segment) error {
 	}
 	u.host.With(m.out.dir.id, m.id, func(d *Dir) {
 		if l := d.logs[m.id]; l != nil && d.fenced == nil && l.folder == m.out.folder {
-			l.mended, m.kept = &cleaned{segment: m.out.segment, last: m.out.base, suffix: mendedSuffix}, true
+			l.mended, m.kept = &cleaned{segment: m.out.segment, last: m.out.base, suffix: repairSuffix}, true
 		}
 	})
 	if !m.kept {
@@ -152,10 +153,10 @@ func (u *Upkeep) keepMended(s *segment) error {
 	return nil
 }
 
-// dropMending removes what was written, unless its Swap was asked for or its log has gone.
-func (u *Upkeep) dropMending() []contract.Event {
-	m := u.mending
-	if u.mending = nil; m == nil {
+// abortRepair removes the repair's files, unless their Swap has been requested or the log no longer exists.
+func (u *Upkeep) abortRepair() []contract.Event {
+	m := u.activeRepair
+	if u.activeRepair = nil; m == nil {
 		return nil
 	}
 	d := m.out.dir

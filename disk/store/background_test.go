@@ -13,7 +13,7 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// watchedFS tells of what is done to the segments of logs.
+// watchedFS reports the writes and writeback requests on segment files.
 type watchedFS struct {
 	vfs.FS
 	writes  func(path string, off int64)
@@ -41,15 +41,16 @@ func (f *watchedFile) WriteAt(bufs [][]byte, off int64) (int64, error) {
 
 func (f *watchedFile) Hasten(off, length int64) { f.fs.hastens(f.path, off, length) }
 
-// Records are written and synced while the write of a replica that catches up hangs.
-func TestAppendsPassACopy(t *testing.T) {
-	hangs, may := make(chan struct{}, 1), make(chan struct{})
+// TestAppendsBypassCatchUp checks that records are written and synced while the write of a catching-up replica is
+// blocked.
+func TestAppendsBypassCatchUp(t *testing.T) {
+	blocked, release := make(chan struct{}, 1), make(chan struct{})
 	k := newSink(t)
 	s, _ := open(t, &watchedFS{FS: osfs.New(t.TempDir()), hastens: func(string, int64, int64) {},
 		writes: func(path string, off int64) {
 			if strings.HasPrefix(path, "copy") && off > 0 {
-				hangs <- struct{}{}
-				<-may
+				blocked <- struct{}{}
+				<-release
 			}
 		}}, k)
 	s.Do([]contract.DiskOp{createOp(sid(0), "orders"), appendOp(t, sid(0), 0, 1, true),
@@ -59,15 +60,15 @@ func TestAppendsPassACopy(t *testing.T) {
 	copied := appendOp(t, sid(1), 1, 1, true)
 	copied.CatchesUp = true
 	s.Do([]contract.DiskOp{copied}, nil, nil)
-	<-hangs
+	<-blocked
 	s.Do([]contract.DiskOp{appendOp(t, sid(0), 1, 1, true)}, nil, nil)
 	k.durable(sid(0), 0, 2)
-	close(may)
+	close(release)
 	k.durable(sid(1), 0, 2)
 	closeStore(t, s)
 }
 
-// The next start would write it into the logs again, and sync each of them.
+// A leftover journal would make the next startup replay it into the logs and sync each of them.
 func TestCleanStopLeavesNoJournal(t *testing.T) {
 	root, k := t.TempDir(), newSink(t)
 	s, _ := open(t, osfs.New(root), k)
@@ -82,18 +83,19 @@ func TestCleanStopLeavesNoJournal(t *testing.T) {
 		k.durable(sid(1), 0, end+1)
 	}
 	if closeStore(t, s); journals() != 0 {
-		t.Error("the journal is still there")
+		t.Error("the journal remains after a graceful shutdown")
 	}
 }
 
-// What only the journal has made durable is sent to the disk, and no acknowledgement waits for that.
-func TestJournalledFilesAreSentBehind(t *testing.T) {
+// TestJournaledFilesAreWrittenBack checks that data that is durable only in the journal is written back, and that no
+// acknowledgement waits for that.
+func TestJournaledFilesAreWrittenBack(t *testing.T) {
 	var mu sync.Mutex
 	var sent [][2]int64
-	may, k := make(chan struct{}), newSink(t)
+	release, k := make(chan struct{}), newSink(t)
 	s, _ := open(t, &watchedFS{FS: osfs.New(t.TempDir()), writes: func(string, int64) {},
 		hastens: func(path string, off, length int64) {
-			<-may
+			<-release
 			mu.Lock()
 			defer mu.Unlock()
 			if strings.HasPrefix(path, "a-") {
@@ -109,7 +111,7 @@ func TestJournalledFilesAreSentBehind(t *testing.T) {
 		k.durable(sid(0), 0, end+records)
 		k.durable(sid(1), 0, end+records)
 	}
-	close(may)
+	close(release)
 	closeStore(t, s)
 	if want := [][2]int64{{0, step}, {step, step}}; !slices.Equal(sent, want) {
 		t.Errorf("sent %v, want %v", sent, want)

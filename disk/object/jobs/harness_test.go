@@ -74,11 +74,11 @@ func (s *testStore) Get(ctx context.Context, key string, offset, length int64, d
 	return out, err
 }
 
-func (s *testStore) List(ctx context.Context, prefix, after string, folders bool) ([]object.Info, bool, error) {
+func (s *testStore) List(ctx context.Context, prefix, after string, dirs bool) ([]object.Info, bool, error) {
 	if err := s.request("LIST", func() error { return nil }); err != nil || s.stale {
 		return nil, false, err
 	}
-	return s.Store.List(ctx, prefix, after, folders)
+	return s.Store.List(ctx, prefix, after, dirs)
 }
 
 func (s *testStore) Delete(ctx context.Context, key string) error {
@@ -89,7 +89,7 @@ func (s *testStore) Copy(ctx context.Context, from, to string) error {
 	return s.request("COPY", func() error { return s.Store.Copy(ctx, from, to) })
 }
 
-// cluster stands for the core of one broker.
+// cluster simulates the core of one broker.
 type cluster struct {
 	t      reporter
 	store  *testStore

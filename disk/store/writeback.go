@@ -5,12 +5,11 @@ import (
 	"odradek/disk/vfs"
 )
 
-// behindMost is how many pieces wait for the write-behind stage. Further ones are left to their
-// file's sync.
-const behindMost = 256
+// writebackQueueSize is the number of ranges that can wait for writeback. Any more are left to their file's next sync.
+const writebackQueueSize = 256
 
-// pinUnwritten keeps the files open of which a round has journalled a whole step. Before EndSync:
-// until then none of them is closed.
+// pinUnwritten pins the files for which a group commit has journaled a whole writeback step. Call it before EndSync,
+// which is the earliest point at which such a file can be closed.
 func (l *lane) pinUnwritten(r *segment.Round) {
 	var few [8]segment.Unwritten
 	pieces := r.Unwritten(few[:0])
@@ -28,8 +27,9 @@ func (l *lane) pinUnwritten(r *segment.Round) {
 	}
 }
 
-// hasten hands the pinned pieces on. Behind the acknowledgements: they would wait for it.
-func (l *lane) hasten() {
+// queueWriteback passes the pinned ranges to the writeback stage. Call it after the acknowledgements, so that it does
+// not delay them.
+func (l *lane) queueWriteback() {
 	for _, p := range l.pinned {
 		select {
 		case l.unwritten <- p:
@@ -41,8 +41,8 @@ func (l *lane) hasten() {
 	l.pinned = l.pinned[:0]
 }
 
-// behindStage sends to the disk what only the journal has made durable, until the sync stage ends.
-func (l *lane) behindStage() {
+// writebackStage starts the writeback of data that is durable only in the journal. It runs until the sync stage ends.
+func (l *lane) writebackStage() {
 	defer l.store.lanesWG.Done()
 	for p := range l.unwritten {
 		if h, ok := p.File.(vfs.Hastener); ok {

@@ -64,14 +64,14 @@ func noPartition(code errcode.Code) contract.LocatedPartition {
 // indexInterval is the distance in bytes between the entries of a cache file's index.
 const indexInterval = 16 << 10
 
-// cacheFile holds one chunk. If compaction has removed its last offsets, a batch without records stands for them, so
-// that a consumer reaches the next chunk. Only users changes once the file is in the cache.
+// cacheFile holds one chunk. If compaction has removed its last offsets, a batch without records covers them, so that a
+// consumer reaches the next chunk. Only users changes once the file is in the cache.
 type cacheFile struct {
 	stream     stream.ID
 	number     uint32
 	base, next record.Offset
 	aborted    []stream.AbortedTxn
-	places     []batchscan.Place // of some batches, beginning with the first
+	places     []batchscan.Place // positions of some batches, beginning with the first
 	file       vfs.File
 	size       int64
 	users      int // the cache itself, and pins

@@ -9,22 +9,21 @@ import (
 	"odradek/disk/vfs"
 )
 
-// unusable is any failure that callers treat alike, as vfs.ErrIO. People read the system's own word
-// for it: a missing right is no broken disk.
-type unusable struct{ error }
+// ioError wraps any failure that callers treat as vfs.ErrIO. Its message keeps the operating system's wording, so that
+// an operator can distinguish a permission problem from a broken disk.
+type ioError struct{ error }
 
-func (u unusable) Error() string {
+func (u ioError) Error() string {
 	if errors.Is(u.error, fs.ErrPermission) {
 		return u.error.Error() + ": the directory and its contents must be owned by the user that runs the node"
 	}
 	return u.error.Error()
 }
 
-func (u unusable) Is(target error) bool { return target == vfs.ErrIO }
-func (u unusable) Unwrap() error        { return u.error }
+func (u ioError) Is(target error) bool { return target == vfs.ErrIO }
+func (u ioError) Unwrap() error        { return u.error }
 
-// failed names the call and the file of err, and wraps the vfs error that it amounts to; nil stays
-// nil.
+// failed adds the operation and path to err, and wraps the corresponding vfs error. It returns nil if err is nil.
 func failed(verb, path string, err error) error {
 	if err == nil {
 		return nil
@@ -46,7 +45,7 @@ func failed(verb, path string, err error) error {
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE), errors.Is(err, syscall.ENOMEM) && verb == "map":
 		kind = vfs.ErrTooMany
 	default:
-		return fmt.Errorf("%s %s: %w", verb, path, unusable{err})
+		return fmt.Errorf("%s %s: %w", verb, path, ioError{err})
 	}
 	return fmt.Errorf("%s %s: %w (%w)", verb, path, kind, err)
 }
