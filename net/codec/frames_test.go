@@ -11,25 +11,27 @@ import (
 	"odradek/internal/frames"
 )
 
-// sent is a Codec for what clients send, as a node has it.
-type sent struct{ *Codec }
+// produceCodec decompresses with the stricter rules that a node applies to produced batches.
+type produceCodec struct{ *Codec }
 
-func (s sent) Decompress(dst, src []byte, id record.CodecID, max int) ([]byte, error) {
+func (s produceCodec) Decompress(dst, src []byte, id record.CodecID, max int) ([]byte, error) {
 	return s.DecompressSent(dst, src, id, max)
 }
 
-// TestForms unpacks every form that clients send, of every content; what Apache Kafka's clients cannot read back is refused as a batch.
+// TestForms decompresses every frame format that clients send, with every test content. Validation must reject batches
+// in formats that Apache Kafka's clients cannot read.
 func TestForms(t *testing.T) {
 	var c Codec
-	node := sent{&c}
+	node := produceCodec{&c}
 	const now = 1_750_000_000_000
 	policy := record.DefaultPolicy()
-	policy.MaxMessageBytes = 16 << 20 // what is not packed must be taken, too
+	policy.MaxMessageBytes = 16 << 20 // Uncompressed batches must also fit.
 	contents := frames.Contents()
 	for i, form := range frames.Forms() {
 		t.Run(form.Name, func(t *testing.T) {
 			for j, content := range contents {
-				if (i+j)%2 > 0 && len(content.Plain) > 1<<17+1 { // the long ones in every other form
+				// Test each long content with only half of the formats.
+				if (i+j)%2 > 0 && len(content.Plain) > 1<<17+1 {
 					continue
 				}
 				packed := form.Pack(content.Plain)
@@ -39,11 +41,11 @@ func TestForms(t *testing.T) {
 				if got, err := c.Decompress(nil, packed, form.Codec, len(content.Plain)-1); len(content.Plain) > 1 && (!errors.Is(err, record.ErrTooLarge) || got != nil) {
 					t.Errorf("%s: one byte below the size: %v", content.Name, err)
 				}
-				batch, refusal := record.Prepare(&policy, now, node, form.Batch(now, content.Plain), record.NoFrame)
-				if (refusal != nil) != form.Refused {
-					t.Errorf("%s as a batch: %v", content.Name, refusal)
+				batch, rejection := record.Prepare(&policy, now, node, form.Batch(now, content.Plain), record.NoFrame)
+				if (rejection != nil) != form.Refused {
+					t.Errorf("%s as a batch: %v", content.Name, rejection)
 				}
-				if form.Refused || refusal != nil {
+				if form.Refused || rejection != nil {
 					continue
 				}
 				if it := batch.Records(&c, nil); !it.Next() || !bytes.Equal(it.Record.Value, content.Plain) {
@@ -54,7 +56,8 @@ func TestForms(t *testing.T) {
 	}
 }
 
-// TestStreamsOfLibzstd unpacks what libzstd writes when it is not told the size before: so do librdkafka and Java's client.
+// TestStreamsOfLibzstd decompresses the frames that libzstd writes if it does not know the size in advance, as in
+// librdkafka and the Java client.
 func TestStreamsOfLibzstd(t *testing.T) {
 	var c Codec
 	line := "2026-01-31 12:00:00 GET /index.html 200\n"

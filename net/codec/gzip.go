@@ -2,11 +2,12 @@ package codec
 
 import "github.com/klauspost/compress/gzip"
 
-// gzipLevels: the levels −1 (default) and 1–9; 0, which would only store, is the default too.
+// gzipLevels is the number of writer pools: one for the default level and one for each of levels 1–9. Level 0, which
+// would not compress, also selects the default.
 const gzipLevels = 10
 
 func gzipLevel(level int) int {
-	if level <= 0 { // DefaultLevel among them
+	if level <= 0 { // This includes DefaultLevel.
 		return 0
 	}
 	return min(level, gzip.BestCompression)

@@ -8,10 +8,11 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// lz4Levels: the fast one and the nine of the high compressor.
+// lz4Levels counts the fast compressor and the nine levels of the high-ratio compressor.
 const lz4Levels = 10
 
-// lz4KafkaDefault is Kafka's default level, for which it takes the fast compressor; its 10–17 have no counterpart here.
+// lz4KafkaDefault is Kafka's default level, for which Kafka uses the fast compressor. Kafka's levels 10–17 have no
+// equivalent here.
 const lz4KafkaDefault = 9
 
 var lz4Table = [lz4Levels]lz4.CompressionLevel{
@@ -25,7 +26,7 @@ func lz4Level(level int) int {
 	return min(level, lz4Levels-1)
 }
 
-// The header of an LZ4 frame: magic, flags, block size, and where the flags say so the size of the content; a checksum ends it.
+// An LZ4 frame header consists of the magic number, flags, the block size, an optional content size and a checksum.
 const (
 	lz4Magic       = 0x184D2204
 	lz4Header      = 4 + 2 + 1
@@ -44,7 +45,8 @@ var (
 		"the producer to write independent blocks")
 )
 
-// lz4Frame returns the first frame of src: Apache Kafka's clients read no further, and none of another kind.
+// lz4Frame returns the first frame of src. Apache Kafka's clients read only the first frame, and support no other kind
+// of frame.
 func lz4Frame(src []byte) ([]byte, error) {
 	at := lz4Header
 	if len(src) < at {
@@ -64,7 +66,7 @@ func lz4Frame(src []byte) ([]byte, error) {
 		if at > len(src)-4 {
 			return nil, io.ErrUnexpectedEOF
 		}
-		size := int(binary.LittleEndian.Uint32(src[at:]) &^ (1 << 31)) // the highest bit: not compressed
+		size := int(binary.LittleEndian.Uint32(src[at:]) &^ (1 << 31)) // The top bit marks an uncompressed block.
 		at += 4
 		if size == 0 {
 			break
@@ -72,7 +74,7 @@ func lz4Frame(src []byte) ([]byte, error) {
 		if flags&lz4BlockChecksums != 0 {
 			size += lz4Checksum
 		}
-		at += min(size, len(src)) // no overflow
+		at += min(size, len(src)) // min prevents an overflow.
 	}
 	if flags&lz4ContentChecksum != 0 {
 		at += lz4Checksum
@@ -97,7 +99,7 @@ func (c *Codec) unlz4(dst, src []byte, max int) ([]byte, error) {
 	}
 	out, err := readAll(dst, r, len(src), max)
 	if err == nil {
-		// After an error the reader's state is the library's own business: only a sound one goes back to the pool.
+		// The reader's state is undefined after an error, so reuse it only after a success.
 		c.lz4Readers.Put(r)
 	}
 	return out, err
@@ -109,7 +111,8 @@ func (c *Codec) lz4(dst, src []byte, level int) ([]byte, error) {
 	w, _ := c.lz4Writers[level].Get().(*lz4.Writer)
 	if w == nil {
 		w = lz4.NewWriter(out)
-		// As Kafka writes it: blocks of 64 KiB, independent, no checksums: the batch's CRC covers the bytes.
+		// Match Kafka's format: independent blocks of 64 KiB without checksums. The batch's CRC already covers the
+		// data.
 		err := w.Apply(lz4.ConcurrencyOption(1), lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false),
 			lz4.BlockChecksumOption(false), lz4.CompressionLevelOption(lz4Table[level]))
 		if err != nil {

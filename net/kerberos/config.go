@@ -1,4 +1,5 @@
 // Package kerberos implements SASL/GSSAPI (RFC 4752) for brokers and clients, with AES keys and no security layer.
+// Start reading at Acceptor for brokers, and at Initiator for clients.
 package kerberos
 
 import (

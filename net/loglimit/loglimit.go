@@ -1,4 +1,5 @@
-// Package loglimit is a log handler that suppresses repeated records and then logs how many it suppressed.
+// Package loglimit is a log handler that suppresses repeated records and then logs how many it suppressed. Start
+// reading at Wrap and Rule.
 package loglimit
 
 import (
@@ -7,7 +8,7 @@ import (
 	"time"
 )
 
-// Rule says how the handler counts a record. The zero Rule never suppresses it.
+// Rule defines how the handler counts a record. The zero Rule never suppresses it.
 type Rule struct {
 	// Kind names the records that share a window. They must all have the same limits.
 	Kind string

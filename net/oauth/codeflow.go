@@ -17,16 +17,16 @@ import (
 	"odradek/core/security"
 )
 
-// CodeFlow logs people in with their browser: OpenID Connect's code flow, with PKCE. What it gets is
-// an access token to show to brokers. They check it, so nothing here trusts a token.
+// CodeFlow authenticates users in their browser, with the OpenID Connect authorization code flow and PKCE. The result
+// is an access token to present to brokers. The brokers verify the token, so this code never has to trust it.
 type CodeFlow struct {
 	issuer    security.Issuer
-	of        security.Provider
+	provider  security.Provider
 	client    *http.Client
-	endpoints atomic.Pointer[oauth2.Endpoint] // nil: not discovered yet
+	endpoints atomic.Pointer[oauth2.Endpoint] // nil until discovered
 }
 
-// NewCodeFlow returns the flow of a client at an issuer. A public client has no secret.
+// NewCodeFlow returns the flow for one client of an issuer. A public client has no secret.
 func NewCodeFlow(issuer *security.Issuer, clientID string, secret security.Secret, scope string) (*CodeFlow, error) {
 	if u, err := url.Parse(issuer.Name); err != nil || u.Host == "" {
 		return nil, errors.New("sasl.oauthbearer.expected.issuer must be the identity provider's URL, such as " +
@@ -34,21 +34,21 @@ func NewCodeFlow(issuer *security.Issuer, clientID string, secret security.Secre
 	}
 	client, err := Client(&issuer.Endpoint)
 	return &CodeFlow{issuer: *issuer, client: client,
-		of: security.Provider{ClientID: clientID, Secret: secret, Scope: scope, Endpoint: issuer.Endpoint}}, err
+		provider: security.Provider{ClientID: clientID, Secret: secret, Scope: scope, Endpoint: issuer.Endpoint}}, err
 }
 
 // RequestAudience makes the flow request tokens for an audience. Call it before Begin.
-func (f *CodeFlow) RequestAudience(audience string) { f.of.Audience = audience }
+func (f *CodeFlow) RequestAudience(audience string) { f.provider.Audience = audience }
 
-// Attempt is a login that has begun. The browser keeps it, and nobody else may see its verifier.
+// Attempt is an authorization request in progress. The browser stores it, and its verifier must stay secret.
 type Attempt struct{ State, Verifier string }
 
-// config asks the issuer where its endpoints are, once.
+// config returns the OAuth configuration. The first successful call discovers the issuer's endpoints.
 func (f *CodeFlow) config(ctx context.Context, back string) (*oauth2.Config, error) {
 	at := f.endpoints.Load()
 	if at == nil {
 		address := strings.TrimSuffix(f.issuer.Name, "/") + "/.well-known/openid-configuration"
-		var said struct {
+		var metadata struct {
 			Issuer string `json:"issuer"`
 			Auth   string `json:"authorization_endpoint"`
 			Token  string `json:"token_endpoint"`
@@ -57,19 +57,20 @@ func (f *CodeFlow) config(ctx context.Context, back string) (*oauth2.Config, err
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", address, err)
 		}
-		if json.Unmarshal(content, &said) != nil || said.Issuer != f.issuer.Name ||
-			!strings.HasPrefix(said.Auth, "http") || !strings.HasPrefix(said.Token, "http") {
+		if json.Unmarshal(content, &metadata) != nil || metadata.Issuer != f.issuer.Name ||
+			!strings.HasPrefix(metadata.Auth, "http") || !strings.HasPrefix(metadata.Token, "http") {
 			return nil, fmt.Errorf("the OpenID configuration at %s is not valid for the issuer %s", address,
 				f.issuer.Name)
 		}
-		at = &oauth2.Endpoint{AuthURL: said.Auth, TokenURL: said.Token}
+		at = &oauth2.Endpoint{AuthURL: metadata.Auth, TokenURL: metadata.Token}
 		f.endpoints.Store(at)
 	}
-	return &oauth2.Config{ClientID: f.of.ClientID, ClientSecret: string(f.of.Secret), Endpoint: *at, RedirectURL: back,
-		Scopes: strings.Fields(f.of.Scope)}, nil
+	return &oauth2.Config{ClientID: f.provider.ClientID, ClientSecret: string(f.provider.Secret), Endpoint: *at,
+		RedirectURL: back,
+		Scopes:      strings.Fields(f.provider.Scope)}, nil
 }
 
-// Begin returns where a browser is sent. The provider sends it on to back.
+// Begin returns the URL to which to redirect the browser. The provider later redirects the browser to back.
 func (f *CodeFlow) Begin(ctx context.Context, back string) (to string, a Attempt, err error) {
 	c, err := f.config(ctx, back)
 	if err != nil {
@@ -77,33 +78,33 @@ func (f *CodeFlow) Begin(ctx context.Context, back string) (to string, a Attempt
 	}
 	a = Attempt{rand.Text(), oauth2.GenerateVerifier()}
 	options := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(a.Verifier)}
-	if f.of.Audience != "" {
-		options = append(options, oauth2.SetAuthURLParam("audience", f.of.Audience))
+	if f.provider.Audience != "" {
+		options = append(options, oauth2.SetAuthURLParam("audience", f.provider.Audience))
 	}
 	return c.AuthCodeURL(a.State, options...), a, nil
 }
 
-// Finish trades the code with which a browser has come back for credentials. They last for as long
-// as the provider renews their token.
+// Finish exchanges the authorization code from the redirect for credentials. They stay valid for as long as the
+// provider refreshes their token.
 func (f *CodeFlow) Finish(ctx context.Context, back, code string, a Attempt) (*security.Credentials, error) {
 	c, err := f.config(ctx, back)
 	if err != nil {
 		return nil, err
 	}
-	s := &Source{of: f.of}
+	s := &Source{provider: f.provider}
 	if s.url, err = parse("the provider's token_endpoint", c.Endpoint.TokenURL); err != nil {
 		return nil, err
 	}
-	through := context.WithValue(context.Background(), oauth2.HTTPClient, f.client)
-	var last *oauth2.Token // a source asks once at a time
-	s.ask = func() (next *oauth2.Token, err error) {
+	httpCtx := context.WithValue(context.Background(), oauth2.HTTPClient, f.client)
+	var last *oauth2.Token // needs no lock: a Source makes one request at a time
+	s.request = func() (next *oauth2.Token, err error) {
 		switch {
 		case last == nil:
-			next, err = c.Exchange(through, code, oauth2.VerifierOption(a.Verifier))
+			next, err = c.Exchange(httpCtx, code, oauth2.VerifierOption(a.Verifier))
 		case last.RefreshToken == "":
-			err = refusal{errors.New("the session has expired")}
+			err = permanentError{errors.New("the session has expired")}
 		default:
-			next, err = c.TokenSource(through, &oauth2.Token{RefreshToken: last.RefreshToken}).Token()
+			next, err = c.TokenSource(httpCtx, &oauth2.Token{RefreshToken: last.RefreshToken}).Token()
 		}
 		if err == nil {
 			last = next
@@ -113,12 +114,13 @@ func (f *CodeFlow) Finish(ctx context.Context, back, code string, a Attempt) (*s
 	if err := s.await(ctx); err != nil {
 		return nil, err
 	}
-	login := &security.Credentials{Mechanism: security.OAuthBearer, Tokens: s}
+	creds := &security.Credentials{Mechanism: security.OAuthBearer, Tokens: s}
 	token, _ := s.Token()
 	var claims map[string]any
 	if parsed, err := jwt.ParseSigned(string(token), algorithms); err == nil &&
-		parsed.UnsafeClaimsWithoutVerification(&claims) == nil { // a name to show; a broker says whether it is true
-		login.User, _ = claims[f.issuer.UserClaim].(string)
+		// The name is only for display. The broker verifies the token.
+		parsed.UnsafeClaimsWithoutVerification(&claims) == nil {
+		creds.User, _ = claims[f.issuer.UserClaim].(string)
 	}
-	return login, nil
+	return creds, nil
 }

@@ -1,5 +1,6 @@
-// Package oauth speaks to identity providers: it checks their tokens for a listener, and gets tokens
-// for a client. No error and no line of the log repeats a token or a secret.
+// Package oauth communicates with OAuth identity providers. It verifies their tokens for a listener (start reading at
+// Keys), and obtains tokens for a client (Source and CodeFlow). Errors and log messages never contain a token or a
+// secret.
 package oauth
 
 import (
@@ -18,10 +19,10 @@ import (
 	"odradek/net/secure"
 )
 
-// answerMax bounds what a provider says, and a file that stands for it.
-const answerMax = 1 << 20
+// maxResponseBytes limits the size of a provider's response, or of a file used in its place.
+const maxResponseBytes = 1 << 20
 
-// Client returns what asks a provider. See checkRedirect for the redirects that it follows.
+// Client returns an HTTP client for requests to a provider. See checkRedirect for the redirects that it follows.
 func Client(e *security.Endpoint) (*http.Client, error) {
 	certificates, err := secure.Read(&e.TLS)
 	if err != nil {
@@ -46,18 +47,18 @@ func checkRedirect(next *http.Request, via []*http.Request) error {
 	case via[len(via)-1].URL.Scheme == "https" && next.URL.Scheme != "https":
 		return errors.New("the server redirected from HTTPS to an unencrypted URL")
 	}
-	next.Header.Del("Referer") // the URL may contain a secret
+	next.Header.Del("Referer") // The URL may contain a secret.
 	return nil
 }
 
 func milliseconds(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 
-// backoff is the pause after so many failures in a row.
+// backoff returns the delay after the given number of consecutive failures.
 func backoff(e *security.Endpoint, failures int) time.Duration {
 	return milliseconds(min(max(e.BackoffMs, 10)<<min(failures-1, 20), max(cmp.Or(e.BackoffMaxMs, 10_000), 10)))
 }
 
-// parse reads an address.
+// parse parses the URL in the configuration property key.
 func parse(key, address string) (*url.URL, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "file" && u.Host == "" {
@@ -66,20 +67,20 @@ func parse(key, address string) (*url.URL, error) {
 	return u, nil
 }
 
-// readFile reads the text that a file: address names.
+// readFile reads the text file that a file: URL names.
 func readFile(u *url.URL) (string, error) {
-	return textfile.Read(textfile.PathOfURL(u, runtime.GOOS), answerMax)
+	return textfile.Read(textfile.PathOfURL(u, runtime.GOOS), maxResponseBytes)
 }
 
-// get returns a document of a provider's.
+// get downloads a document from a provider.
 func get(ctx context.Context, client *http.Client, address string) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return nil, plainly(err)
+		return nil, withoutURL(err)
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, plainly(err)
+		return nil, withoutURL(err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
@@ -89,17 +90,17 @@ func get(ctx context.Context, client *http.Client, address string) ([]byte, erro
 }
 
 func readAll(r io.Reader) ([]byte, error) {
-	content, err := io.ReadAll(io.LimitReader(r, answerMax+1))
-	if len(content) > answerMax {
-		return nil, fmt.Errorf("the content is larger than %d bytes", answerMax)
+	content, err := io.ReadAll(io.LimitReader(r, maxResponseBytes+1))
+	if len(content) > maxResponseBytes {
+		return nil, fmt.Errorf("the content is larger than %d bytes", maxResponseBytes)
 	}
 	return content, err
 }
 
-// plainly leaves the address out of an error: who tells it has that, without its password.
-func plainly(err error) error {
-	if of := (*url.Error)(nil); errors.As(err, &of) {
-		return of.Err
+// withoutURL strips the URL from an error. The caller adds a version with the password redacted.
+func withoutURL(err error) error {
+	if urlErr := (*url.Error)(nil); errors.As(err, &urlErr) {
+		return urlErr.Err
 	}
 	return err
 }

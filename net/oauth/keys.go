@@ -15,42 +15,43 @@ import (
 	"odradek/core/security"
 )
 
-// Keys are the public keys of an issuer, and look at its tokens. While the issuer is away the keys
-// that it had last go on holding.
+// Keys holds the public keys of an issuer and verifies its tokens. While the issuer is unreachable, the last keys
+// fetched stay valid.
 type Keys struct {
-	of      security.Issuer
+	issuer  security.Issuer
 	url     *url.URL
 	client  *http.Client
 	log     *slog.Logger
-	wanted  chan struct{} // somebody has a token that no key fits
-	skipped []skippedKey  // by the last fetch; only Run uses it
+	wanted  chan struct{} // signals that a token matched no key
+	skipped []skippedKey  // keys skipped by the last fetch; only Run uses this
 
 	mu   sync.Mutex
-	keys map[string][]jose.JSONWebKey // by kid; nil: never got
-	next chan struct{}                // closed when a fetch ends that has not begun yet
+	keys map[string][]jose.JSONWebKey // by key ID; nil until the first successful fetch
+	next chan struct{}                // closed at the end of the next fetch that starts
 }
 
 const (
-	// askEvery is the least time between two fetches: anybody can show a token with an unknown key.
-	askEvery = time.Second
-	// awaitMost is how long a login waits for keys.
-	awaitMost = 5 * time.Second
-	keysMax   = 1000
+	// minFetchInterval limits the rate of fetches, because any client can present a token with an unknown key.
+	minFetchInterval = time.Second
+	// keyWaitTimeout is how long an authentication waits for keys.
+	keyWaitTimeout = 5 * time.Second
+	keysMax        = 1000
 	// keysWithoutIDMax bounds the keys that are tried for a token without a key ID.
 	keysWithoutIDMax = 16
 )
 
-// NewKeys returns keys that Run is yet to get.
-func NewKeys(of *security.Issuer, log *slog.Logger) (*Keys, error) {
-	u, err := parse("sasl.oauthbearer.jwks.endpoint.url", of.KeysURL)
+// NewKeys returns an empty key set. Run fetches the keys.
+func NewKeys(issuer *security.Issuer, log *slog.Logger) (*Keys, error) {
+	u, err := parse("sasl.oauthbearer.jwks.endpoint.url", issuer.KeysURL)
 	if err != nil {
 		return nil, err
 	}
-	client, err := Client(&of.Endpoint)
-	return &Keys{of: *of, url: u, client: client, log: log, wanted: make(chan struct{}, 1), next: make(chan struct{})}, err
+	client, err := Client(&issuer.Endpoint)
+	return &Keys{issuer: *issuer, url: u, client: client, log: log, wanted: make(chan struct{}, 1),
+		next: make(chan struct{})}, err
 }
 
-// Run keeps the keys current until the context ends.
+// Run refreshes the keys until the context is canceled.
 func (k *Keys) Run(ctx context.Context) {
 	for failures := 0; ; {
 		k.mu.Lock()
@@ -58,16 +59,16 @@ func (k *Keys) Run(ctx context.Context) {
 		k.next = make(chan struct{})
 		k.mu.Unlock()
 		keys, err := k.fetch(ctx)
-		least, most := askEvery, milliseconds(k.of.RefreshMs)
+		minWait, maxWait := minFetchInterval, milliseconds(k.issuer.RefreshMs)
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			if failures++; failures&(failures-1) == 0 { // ever more seldom
+			if failures++; failures&(failures-1) == 0 { // Log with exponentially decreasing frequency.
 				k.log.Warn("the identity provider's keys cannot be got: tokens are judged by those of before, if any",
 					"url", k.url.Redacted(), "reason", err.Error())
 			}
-			most = backoff(&k.of.Endpoint, failures)
-			least = min(least, most)
+			maxWait = backoff(&k.issuer.Endpoint, failures)
+			minWait = min(minWait, maxWait)
 		default:
 			if failures > 0 {
 				k.log.Info("the identity provider's keys are got again", "url", k.url.Redacted())
@@ -77,13 +78,13 @@ func (k *Keys) Run(ctx context.Context) {
 			k.mu.Unlock()
 		}
 		close(ended)
-		if !pause(ctx, least, nil) || !pause(ctx, most-least, k.wanted) {
+		if !pause(ctx, minWait, nil) || !pause(ctx, maxWait-minWait, k.wanted) {
 			return
 		}
 	}
 }
 
-// pause waits for a time, or until it is woken. It reports whether the context goes on.
+// pause waits for d or a signal on wake. It returns false if the context is done.
 func pause(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -95,8 +96,8 @@ func pause(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
 	return ctx.Err() == nil
 }
 
-// find returns the keys that have an id; fresh: after the issuer was asked once more. known is false
-// while it has never answered.
+// find returns the keys with the given ID. If fresh is true, it first waits for another fetch. known is false until a
+// fetch has succeeded.
 func (k *Keys) find(id string, fresh bool) (keys []jose.JSONWebKey, known bool) {
 	if fresh {
 		k.mu.Lock()
@@ -106,7 +107,7 @@ func (k *Keys) find(id string, fresh bool) (keys []jose.JSONWebKey, known bool) 
 		case k.wanted <- struct{}{}:
 		default:
 		}
-		pause(context.Background(), awaitMost, next)
+		pause(context.Background(), keyWaitTimeout, next)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()

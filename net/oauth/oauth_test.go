@@ -25,7 +25,7 @@ import (
 	"odradek/net/wire"
 )
 
-// issue returns a token of alice's, and the key set that it needs.
+// issue returns a token for alice, and a key set that verifies it.
 func issue(t *testing.T, keyID string) (security.Secret, []byte) {
 	t.Helper()
 	public, private, _ := ed25519.GenerateKey(nil)
@@ -50,7 +50,7 @@ func running(t *testing.T, address string) *Keys {
 	return k
 }
 
-// Whoever shows unknown keys shares the fetches of all others.
+// Concurrent tokens with unknown keys must share their key fetches.
 func TestUnknownKeysCostFewFetches(t *testing.T) {
 	t.Parallel()
 	var fetches atomic.Int64
@@ -66,17 +66,17 @@ func TestUnknownKeysCostFewFetches(t *testing.T) {
 	for range 100 {
 		all.Go(func() {
 			if _, _, err := k.Verify(unknown); err == nil {
-				t.Error("it is taken")
+				t.Error("a token with an unknown key was accepted")
 			}
 		})
 	}
 	all.Wait()
-	if n := fetches.Load(); n > 1+int64(time.Since(began)/askEvery) {
+	if n := fetches.Load(); n > 1+int64(time.Since(began)/minFetchInterval) {
 		t.Errorf("%d fetches in %v", n, time.Since(began))
 	}
 }
 
-// Keys and tokens may lie in files, as editors save them. A key that is withdrawn holds no more.
+// Keys and tokens can be read from files with a BOM or CRLF. A withdrawn key is no longer valid.
 func TestFiles(t *testing.T) {
 	t.Parallel()
 	keys, token := filepath.Join(t.TempDir(), "keys"), filepath.Join(t.TempDir(), "token")
@@ -85,13 +85,13 @@ func TestFiles(t *testing.T) {
 		os.WriteFile(token, []byte(string(first)+"\r\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	login, k := &security.Credentials{Provider: &security.Provider{URL: "file:" + token}}, running(t, "file://"+keys)
-	if err := errors.Join(Equip(login), login.Tokens.(*Source).await(t.Context())); err != nil {
+	creds, k := &security.Credentials{Provider: &security.Provider{URL: "file:" + token}}, running(t, "file://"+keys)
+	if err := errors.Join(Equip(creds), creds.Tokens.(*Source).await(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	shown, _ := login.Tokens.Token()
-	if user, holdsMs, err := k.Verify(shown); user != "alice" || holdsMs < 3_000_000 || err != nil {
-		t.Fatalf("%q for %d ms: %v", user, holdsMs, err)
+	shown, _ := creds.Tokens.Token()
+	if user, validMs, err := k.Verify(shown); user != "alice" || validMs < 3_000_000 || err != nil {
+		t.Fatalf("%q for %d ms: %v", user, validMs, err)
 	}
 	second, set := issue(t, "second")
 	if err := os.WriteFile(keys, set, 0o600); err != nil {
@@ -101,27 +101,28 @@ func TestFiles(t *testing.T) {
 		t.Errorf("the next key: %v", err)
 	}
 	if _, _, err := k.Verify(first); err == nil {
-		t.Error("the withdrawn key holds")
+		t.Error("a token signed by the withdrawn key was accepted")
 	}
 }
 
-// A provider that refuses ends what waits, one that is away does not; neither is quoted or followed.
+// A rejection by the provider is a permanent error, but an outage is not. Errors must not quote the response body, and
+// redirects are not followed.
 func TestNoToken(t *testing.T) {
 	t.Parallel()
-	for status, refused := range map[int]bool{401: true, 307: true, 429: false, 503: false} { // any order: each by itself
+	for status, rejected := range map[int]bool{401: true, 307: true, 429: false, 503: false} { // any order: independent
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path != "/" {
-				t.Error("a redirect is followed")
+				t.Error("the client followed a redirect")
 			}
 			w.Header().Set("Location", "/elsewhere")
 			http.Error(w, "the secret planted is wrong", status)
 		}))
-		login := &security.Credentials{Provider: &security.Provider{URL: server.URL, ClientID: "a", Secret: "planted"}}
-		if err := Equip(login); err != nil {
+		creds := &security.Credentials{Provider: &security.Provider{URL: server.URL, ClientID: "a", Secret: "planted"}}
+		if err := Equip(creds); err != nil {
 			t.Fatal(err)
 		}
-		_, err := Before(login, func(context.Context, string) (net.Conn, error) { return nil, nil })(t.Context(), "")
-		if text := fmt.Sprint(err); errors.Is(err, wire.ErrRefused) != refused || strings.Contains(text, "planted") ||
+		_, err := Before(creds, func(context.Context, string) (net.Conn, error) { return nil, nil })(t.Context(), "")
+		if text := fmt.Sprint(err); errors.Is(err, wire.ErrRefused) != rejected || strings.Contains(text, "planted") ||
 			!strings.Contains(text, fmt.Sprint("status ", status)) {
 			t.Errorf("status %d: %v", status, err)
 		}

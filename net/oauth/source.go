@@ -19,24 +19,24 @@ import (
 	"odradek/net/wire"
 )
 
-// Source keeps a client's token. It gets the next one before that expires, for as long as tokens are
-// asked for, so nobody has to close it.
+// Source caches a client's token. It refreshes the token before it expires, but only while the token is being used, so
+// a Source needs no Close.
 type Source struct {
-	of  security.Provider
-	url *url.URL
-	ask func() (*oauth2.Token, error)
+	provider security.Provider
+	url      *url.URL
+	request  func() (*oauth2.Token, error)
 
 	mu       sync.Mutex
 	token    security.Secret
-	ends     time.Time
-	used     bool          // since it was got
-	getting  chan struct{} // closed when the provider has answered; nil: it is not being asked
-	err      error         // of the last time
+	expiry   time.Time
+	used     bool          // the token has been requested since it was fetched
+	inFlight chan struct{} // closed when the running request ends; nil if there is none
+	err      error         // error of the last request
 	failures int
-	again    time.Time // not before
+	retryAt  time.Time // earliest time for the next attempt
 }
 
-// Equip gives credentials that name a provider their source of tokens.
+// Equip attaches a token source to credentials that name a provider.
 func Equip(c *security.Credentials) error {
 	if c == nil || c.Provider == nil || c.Tokens != nil {
 		return nil
@@ -49,13 +49,14 @@ func Equip(c *security.Credentials) error {
 	if err != nil {
 		return err
 	}
-	s := &Source{of: *c.Provider, url: u}
-	grant := clientcredentials.Config{ClientID: s.of.ClientID, ClientSecret: string(s.of.Secret), TokenURL: u.String(),
-		Scopes: strings.Fields(s.of.Scope)}
-	if s.of.Audience != "" {
-		grant.EndpointParams = url.Values{"audience": {s.of.Audience}}
+	s := &Source{provider: *c.Provider, url: u}
+	grant := clientcredentials.Config{ClientID: s.provider.ClientID, ClientSecret: string(s.provider.Secret),
+		TokenURL: u.String(),
+		Scopes:   strings.Fields(s.provider.Scope)}
+	if s.provider.Audience != "" {
+		grant.EndpointParams = url.Values{"audience": {s.provider.Audience}}
 	}
-	s.ask = func() (*oauth2.Token, error) {
+	s.request = func() (*oauth2.Token, error) {
 		if u.Scheme == "file" {
 			text, err := readFile(u)
 			return &oauth2.Token{AccessToken: text}, err
@@ -69,7 +70,8 @@ func Equip(c *security.Credentials) error {
 // Dial opens a connection.
 type Dial = func(ctx context.Context, address string) (net.Conn, error)
 
-// Before has dial wait for a token, where the credentials get theirs from a provider: a login cannot.
+// Before wraps dial so that it first waits for a token, if the credentials use a provider. The SASL exchange itself
+// cannot wait.
 func Before(c *security.Credentials, dial Dial) Dial {
 	if c == nil {
 		return dial
@@ -86,30 +88,30 @@ func Before(c *security.Credentials, dial Dial) Dial {
 	}
 }
 
-// Token returns the token that there is.
+// Token returns the cached token without blocking.
 func (s *Source) Token() (security.Secret, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.used = true; time.Now().Before(s.ends) {
+	if s.used = true; time.Now().Before(s.expiry) {
 		return s.token, nil
 	}
 	return "", errors.Join(errors.New("the OAuth token has expired"), s.err)
 }
 
-// await returns when there is a token, or when the provider has given none.
+// await waits until there is a valid token or the request for one has failed.
 func (s *Source) await(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if time.Now().Before(s.ends) {
+	if time.Now().Before(s.expiry) {
 		return nil
 	}
-	if s.getting == nil && time.Now().Before(s.again) {
+	if s.inFlight == nil && time.Now().Before(s.retryAt) {
 		return s.err
 	}
-	getting := s.begin()
+	inFlight := s.begin()
 	s.mu.Unlock()
 	select {
-	case <-getting:
+	case <-inFlight:
 	case <-ctx.Done():
 	}
 	s.mu.Lock()
@@ -119,93 +121,96 @@ func (s *Source) await(ctx context.Context) error {
 	return s.err
 }
 
-// begin asks the provider, unless that is under way.
+// begin starts a token request unless one is running.
 func (s *Source) begin() <-chan struct{} {
-	if s.getting == nil {
-		s.getting = make(chan struct{})
+	if s.inFlight == nil {
+		s.inFlight = make(chan struct{})
 		go s.refresh()
 	}
-	return s.getting
+	return s.inFlight
 }
 
-// refreshAt is the part of a token's life, in percent, after which the next one is got. Connections
-// log in again at ninety.
+// refreshAt is the percentage of a token's lifetime after which it is refreshed. Connections reauthenticate at 90%.
 const refreshAt = 75
 
 func (s *Source) refresh() {
-	token, ends, err := s.get()
+	token, expiry, err := s.get()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	close(s.getting)
-	s.getting, s.err = nil, err
-	wait := max(time.Until(ends)/100*refreshAt, 100*time.Millisecond)
+	close(s.inFlight)
+	s.inFlight, s.err = nil, err
+	wait := max(time.Until(expiry)/100*refreshAt, 100*time.Millisecond)
 	if err == nil {
-		s.used = s.used && ends.Equal(s.ends) // a file may not have the next one yet
-		s.token, s.ends, s.failures = token, ends, 0
+		s.used = s.used && expiry.Equal(s.expiry) // A token file may not have been updated yet.
+		s.token, s.expiry, s.failures = token, expiry, 0
 	} else {
 		s.failures++
-		wait = backoff(&s.of.Endpoint, s.failures)
-		s.again = time.Now().Add(wait)
+		wait = backoff(&s.provider.Endpoint, s.failures)
+		s.retryAt = time.Now().Add(wait)
 	}
-	of := s.ends
+	scheduledFor := s.expiry
 	time.AfterFunc(wait, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.used && s.ends.Equal(of) && time.Now().Before(of) {
+		if s.used && s.expiry.Equal(scheduledFor) && time.Now().Before(scheduledFor) {
 			s.begin()
 		}
 	})
 }
 
-// unknownLife is how long a token is taken to hold that does not say.
-const unknownLife = 5 * time.Minute
+// defaultLifetime is the assumed lifetime of a token without an expiration time.
+const defaultLifetime = 5 * time.Minute
 
-// get asks the provider, or reads the file.
+// get requests a token from the provider, or reads it from the file.
 func (s *Source) get() (security.Secret, time.Time, error) {
-	t, err := s.ask()
+	t, err := s.request()
 	if err != nil {
 		return "", time.Time{}, s.explain(err)
 	}
-	text, ends := strings.TrimSpace(t.AccessToken), t.Expiry // by this machine's clock, if the provider says
+	// Expiry uses the local clock, and is set if the provider returned a lifetime.
+	text, expiry := strings.TrimSpace(t.AccessToken), t.Expiry
 	if text == "" || len(text) > security.TokenMax || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' }) {
-		return "", time.Time{}, refusal{fmt.Errorf("%s returned no token, or an invalid token", s.url.Redacted())}
+		return "", time.Time{},
+			permanentError{fmt.Errorf("%s returned no token, or an invalid token", s.url.Redacted())}
 	}
 	var claims jwt.Claims
-	if parsed, err := jwt.ParseSigned(text, algorithms); ends.IsZero() && err == nil &&
+	if parsed, err := jwt.ParseSigned(text, algorithms); expiry.IsZero() && err == nil &&
 		parsed.UnsafeClaimsWithoutVerification(&claims) == nil && claims.Expiry != nil {
-		ends = claims.Expiry.Time()
+		expiry = claims.Expiry.Time()
 	}
-	if ends.IsZero() {
-		ends = time.Now().Add(unknownLife)
+	if expiry.IsZero() {
+		expiry = time.Now().Add(defaultLifetime)
 	}
-	if least := time.Now().Add(time.Second); ends.Before(least) { // the broker says whether it holds
-		ends = least
+	// Let the broker decide whether the token has expired.
+	if earliest := time.Now().Add(time.Second); expiry.Before(earliest) {
+		expiry = earliest
 	}
-	return security.Secret(text), ends, nil
+	return security.Secret(text), expiry, nil
 }
 
-// refusal is an error after which it does not help to try again.
-type refusal struct{ error }
+// permanentError marks an error for which a retry cannot help.
+type permanentError struct{ error }
 
-func (refusal) Is(target error) bool { return target == wire.ErrRefused }
+func (permanentError) Is(target error) bool { return target == wire.ErrRefused }
 
-// explain says why there is no token. Of a provider's answer it takes the code alone: the rest may
-// repeat the request.
+// explain describes why there is no token. It includes only the error code of the provider's response, because the rest
+// may echo the request.
 func (s *Source) explain(err error) error {
-	answered := (*oauth2.RetrieveError)(nil)
-	if !errors.As(err, &answered) {
-		err = fmt.Errorf("no token received from %s: %w", s.url.Redacted(), plainly(err))
+	httpErr := (*oauth2.RetrieveError)(nil)
+	if !errors.As(err, &httpErr) {
+		err = fmt.Errorf("no token received from %s: %w", s.url.Redacted(), withoutURL(err))
 		if s.url.Scheme == "file" {
-			return refusal{err}
+			return permanentError{err}
 		}
 		return err
 	}
-	status := answered.Response.StatusCode
-	err = fmt.Errorf("%s issued no token to client %q: HTTP status %d %.40q", s.url.Redacted(), s.of.ClientID, status,
-		answered.ErrorCode)
+	status := httpErr.Response.StatusCode
+	err = fmt.Errorf("%s issued no token to client %q: HTTP status %d %.40q", s.url.Redacted(), s.provider.ClientID,
+		status,
+		httpErr.ErrorCode)
 	if status >= 500 || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout {
 		return err
 	}
-	return refusal{fmt.Errorf("%w: check the token endpoint URL, the client ID and secret, and the client's account",
-		err)}
+	return permanentError{fmt.Errorf(
+		"%w: check the token endpoint URL, the client ID and secret, and the client's account", err)}
 }

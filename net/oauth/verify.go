@@ -14,47 +14,47 @@ import (
 	"odradek/core/security"
 )
 
-// algorithms are those with a public key. With a shared one, whoever checks tokens can make them.
+// algorithms lists only public-key algorithms. With a shared secret, anyone who can verify tokens can also forge them.
 var algorithms = []jose.SignatureAlgorithm{jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512,
 	jose.ES256, jose.ES384, jose.ES512, jose.EdDSA}
 
 const (
-	userMax    = 1024 // bytes of a name
+	userMax    = 1024 // maximum length of a user name in bytes
 	rsaBitsMin = 2048
 )
 
-// Verify is the security.Verifier of the issuer's tokens. It may wait some seconds for keys.
-func (k *Keys) Verify(token security.Secret) (user string, holdsMs int64, err error) {
-	user, holdsMs, _, err = k.VerifyClaims(token)
-	return user, holdsMs, err
+// Verify implements security.Verifier for the issuer's tokens. It may wait several seconds for keys.
+func (k *Keys) Verify(token security.Secret) (user string, validMs int64, err error) {
+	user, validMs, _, err = k.VerifyClaims(token)
+	return user, validMs, err
 }
 
-// VerifyClaims is Verify as a security.ClaimsVerifier.
-func (k *Keys) VerifyClaims(token security.Secret) (user string, holdsMs int64, all map[string]any, err error) {
+// VerifyClaims is like Verify, but implements security.ClaimsVerifier.
+func (k *Keys) VerifyClaims(token security.Secret) (user string, validMs int64, all map[string]any, err error) {
 	var std jwt.Claims
 	if err := k.open(token, &std, &all); err != nil {
 		return "", 0, nil, err
 	}
-	now, skew := time.Now(), milliseconds(k.of.SkewMs)
+	now, skew := time.Now(), milliseconds(k.issuer.SkewMs)
 	if err := k.check(&std, now, skew); err != nil {
 		return "", 0, nil, err
 	}
-	user, _ = all[k.of.UserClaim].(string)
+	user, _ = all[k.issuer.UserClaim].(string)
 	switch user = strings.TrimSpace(user); {
 	case user == "":
 		return "", 0, nil, fmt.Errorf("the token has no user name in its claim %q (sasl.oauthbearer.sub.claim.name)",
-			k.of.UserClaim)
+			k.issuer.UserClaim)
 	case len(user) > userMax || strings.ContainsFunc(user, unicode.IsControl) || user == access.Anonymous().Name:
-		return "", 0, nil, fmt.Errorf("the token's claim %q is not a valid user name", k.of.UserClaim)
+		return "", 0, nil, fmt.Errorf("the token's claim %q is not a valid user name", k.issuer.UserClaim)
 	}
-	holds := std.Expiry.Time().Sub(now)
-	if holds < time.Second { // by the issuer's clock it may hold on
-		holds += skew
+	remaining := std.Expiry.Time().Sub(now)
+	if remaining < time.Second { // The token may still be valid by the issuer's clock.
+		remaining += skew
 	}
-	return user, max(holds.Milliseconds(), 1), all, nil
+	return user, max(remaining.Milliseconds(), 1), all, nil
 }
 
-// open looks at the signature, and then reads the claims.
+// open verifies the token's signature and decodes its claims.
 func (k *Keys) open(token security.Secret, claims ...any) error {
 	parsed, err := jwt.ParseSigned(string(token), algorithms)
 	if other := (*jose.ErrUnexpectedSignatureAlgorithm)(nil); errors.As(err, &other) {
@@ -65,13 +65,13 @@ func (k *Keys) open(token security.Secret, claims ...any) error {
 		return errors.New("the token is not a signed JSON Web Token")
 	}
 	header := parsed.Headers[0]
-	for _, fresh := range []bool{false, true} { // the issuer may have a new key
+	for _, fresh := range []bool{false, true} { // Try again with fresh keys, because the issuer may have rotated them.
 		keys, known := k.find(header.KeyID, fresh)
 		for _, key := range keys {
 			if key.Algorithm != "" && key.Algorithm != header.Algorithm || parsed.Claims(key.Key) != nil {
 				continue
 			}
-			if parsed.UnsafeClaimsWithoutVerification(claims...) != nil { // it was verified just now
+			if parsed.UnsafeClaimsWithoutVerification(claims...) != nil { // The signature has just been verified.
 				return errors.New("a claim in the token has the wrong type")
 			}
 			return nil
@@ -89,16 +89,16 @@ func (k *Keys) open(token security.Secret, claims ...any) error {
 	return err
 }
 
-// check looks at who has issued a token, for whom, and for when.
+// check validates the token's issuer, audience and validity period.
 func (k *Keys) check(c *jwt.Claims, now time.Time, skew time.Duration) error {
 	const clocks = ": check the clocks of the node and the identity provider (sasl.oauthbearer.clock.skew.seconds)"
 	switch {
 	case c.Expiry == nil || c.IssuedAt == nil:
 		return errors.New("the token has no issue time (iat) or no expiration time (exp)")
-	case len(k.of.Audiences) == 0 && len(c.Audience) > 0 && !k.of.ForAnyone:
+	case len(k.issuer.Audiences) == 0 && len(c.Audience) > 0 && !k.issuer.ForAnyone:
 		return errors.New("the token has an audience, but sasl.oauthbearer.expected.audience is not set on the node")
 	}
-	err := c.ValidateWithLeeway(jwt.Expected{Issuer: k.of.Name, AnyAudience: k.of.Audiences, Time: now}, skew)
+	err := c.ValidateWithLeeway(jwt.Expected{Issuer: k.issuer.Name, AnyAudience: k.issuer.Audiences, Time: now}, skew)
 	switch {
 	case errors.Is(err, jwt.ErrInvalidIssuer):
 		return errors.New("the token's issuer does not match sasl.oauthbearer.expected.issuer")

@@ -1,4 +1,5 @@
-// Package sasl connects a client's credentials to the service that issues its OAuth tokens or Kerberos tickets.
+// Package sasl connects a client's credentials to the service that issues its OAuth tokens or Kerberos tickets. Start
+// reading at Equip.
 package sasl
 
 import (

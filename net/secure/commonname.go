@@ -7,13 +7,13 @@ import (
 	"slices"
 )
 
-// takeCommonName has a node verify another one as Java does: where a certificate has no DNS names,
-// its common name is its host's. keytool makes such ones unless it is told otherwise.
-func takeCommonName(c *tls.Config) {
+// acceptCommonName makes a node verify its peers as Java does: if a certificate has no DNS names, its common name is
+// the host name. keytool creates such certificates by default.
+func acceptCommonName(c *tls.Config) {
 	if c.InsecureSkipVerify {
-		return // no name is looked at
+		return // Host name verification is off.
 	}
-	c.InsecureSkipVerify = true // chain and name are verified below
+	c.InsecureSkipVerify = true // VerifyConnection verifies the chain and the name instead.
 	c.VerifyConnection = func(state tls.ConnectionState) error {
 		chains, err := chainsOf(state, c.RootCAs)
 		if err != nil {
@@ -21,7 +21,8 @@ func takeCommonName(c *tls.Config) {
 		}
 		leaf := *state.PeerCertificates[0]
 		_, noAddress := netip.ParseAddr(c.ServerName)
-		if len(leaf.DNSNames) == 0 && noAddress != nil && !slices.ContainsFunc(slices.Concat(chains...), limitsNames) {
+		if len(leaf.DNSNames) == 0 && noAddress != nil &&
+			!slices.ContainsFunc(slices.Concat(chains...), hasNameConstraints) {
 			leaf.DNSNames = []string{leaf.Subject.CommonName}
 		}
 		if err := leaf.VerifyHostname(c.ServerName); err != nil {
@@ -31,8 +32,8 @@ func takeCommonName(c *tls.Config) {
 	}
 }
 
-// limitsNames reports whether an authority may vouch for some hosts only. Go holds no common name
-// against that.
-func limitsNames(c *x509.Certificate) bool {
+// hasNameConstraints reports whether a CA is restricted to certain hosts. Go does not apply such constraints to a
+// common name.
+func hasNameConstraints(c *x509.Certificate) bool {
 	return len(c.PermittedDNSDomains)+len(c.ExcludedDNSDomains) > 0
 }

@@ -9,7 +9,7 @@ import (
 	"odradek/internal/testcerts"
 )
 
-func TestCommonNameStandsForTheHost(t *testing.T) {
+func TestCommonNameAsHostName(t *testing.T) {
 	ours, other := testcerts.New(t), testcerts.New(t)
 	trusted := x509.NewCertPool()
 	trusted.AddCert(ours.Leaf)
@@ -17,7 +17,7 @@ func TestCommonNameStandsForTheHost(t *testing.T) {
 		by         *testcerts.Authority
 		name, host string
 		dnsNames   []string
-		taken      bool
+		accepted   bool
 	}{
 		{ours, "node-1", "node-1", nil, true}, {ours, "x", "node-1", []string{"node-1"}, true},
 		{ours, "node-2", "node-1", nil, false}, {ours, "node-1", "node-1", []string{"node-2"}, false},
@@ -25,9 +25,9 @@ func TestCommonNameStandsForTheHost(t *testing.T) {
 	} {
 		_, leaf := c.by.IssueLike(&x509.Certificate{Subject: pkix.Name{CommonName: c.name}, DNSNames: c.dnsNames})
 		config := &tls.Config{ServerName: c.host, RootCAs: trusted}
-		takeCommonName(config)
+		acceptCommonName(config)
 		err := config.VerifyConnection(tls.ConnectionState{PeerCertificates: []*x509.Certificate{leaf}})
-		if (err == nil) != c.taken {
+		if (err == nil) != c.accepted {
 			t.Errorf("%s %v at %s: %v", c.name, c.dnsNames, c.host, err)
 		}
 	}

@@ -14,9 +14,9 @@ import (
 	"odradek/internal/testcerts"
 )
 
-// PEM is read as editors, YAML and the configuration of Kafka leave it, and stores whose
-// certificates come in another order: who connects sees the certificate that belongs to the key.
-func TestStoresAsPeopleHaveThem(t *testing.T) {
+// TestCommonStoreVariants loads PEM as editors, YAML and Kafka's configuration format it, and stores whose certificates
+// are in an unusual order. The server must always present the certificate that matches its key.
+func TestCommonStoreVariants(t *testing.T) {
 	a := testcerts.New(t)
 	key, leaf := a.Issue(pkix.Name{CommonName: "node"})
 	k, c := a.PEM(key, leaf)
@@ -35,14 +35,14 @@ func TestStoresAsPeopleHaveThem(t *testing.T) {
 	file := func(name, text string) security.TLS {
 		return security.TLS{Keys: security.Store{Location: a.Write(name, []byte(text)), Password: "secret"}}
 	}
-	for name, server := range map[string]security.TLS{ // any order: each by itself
-		"the authority first":     file("first", all),
-		"a byte-order mark":       file("marked", "\ufeff"+strings.ReplaceAll(all, "\n", "\r\n")),
-		"UTF-16":                  file("wide", string(wide)),
-		"indented":                file("indented", "  "+strings.ReplaceAll(all, "\n", "\n  ")),
-		"PKCS #12, likewise":      file("store.p12", string(p12)),
-		"blanks for ends of line": {Keys: security.Store{Key: joined(k, " "), Certificates: joined(c, " ")}},
-		"nothing for them":        {Keys: security.Store{Key: joined(k, ""), Certificates: joined(c, "")}},
+	for name, server := range map[string]security.TLS{ // any order: the cases are independent
+		"CA first":                   file("first", all),
+		"a byte-order mark":          file("marked", "\ufeff"+strings.ReplaceAll(all, "\n", "\r\n")),
+		"UTF-16":                     file("wide", string(wide)),
+		"indented":                   file("indented", "  "+strings.ReplaceAll(all, "\n", "\n  ")),
+		"PKCS #12 with the CA first": file("store.p12", string(p12)),
+		"spaces instead of newlines": {Keys: security.Store{Key: joined(k, " "), Certificates: joined(c, " ")}},
+		"newlines removed":           {Keys: security.Store{Key: joined(k, ""), Certificates: joined(c, "")}},
 	} {
 		server.Least, server.Most = "TLSv1.2", "TLSv1.3"
 		read, err := Read(&server)
@@ -52,8 +52,8 @@ func TestStoresAsPeopleHaveThem(t *testing.T) {
 		}
 		trusting := mustRead(t, security.TLS{Trusted: security.Store{Location: a.Write("trusted",
 			[]byte("\ufeff"+string(a.CA())))}})
-		if _, err := meet(t, read, trusting); err != nil || read.Leaf().Subject.CommonName != "node" {
-			t.Errorf("%s: %s is shown: %v", name, read.Leaf().Subject, err)
+		if _, err := handshake(t, read, trusting); err != nil || read.Leaf().Subject.CommonName != "node" {
+			t.Errorf("%s: the server presents %s: %v", name, read.Leaf().Subject, err)
 		}
 	}
 	other, _ := a.Issue(pkix.Name{CommonName: "other"})
@@ -66,9 +66,9 @@ func TestStoresAsPeopleHaveThem(t *testing.T) {
 	}
 }
 
-// Connections are refused as soon as one certificate of the chain has ended, or the last authority
-// that vouches for clients.
-func TestFirstEnd(t *testing.T) {
+// TestFirstExpiry checks that connections start to fail when any certificate of the chain expires, or when the last CA
+// for client certificates does.
+func TestFirstExpiry(t *testing.T) {
 	a, clients := testcerts.New(t), testcerts.New(t)
 	long := func(by *testcerts.Authority, days int) string {
 		key, leaf := by.IssueLike(&x509.Certificate{Subject: pkix.Name{CommonName: "node"},
@@ -82,19 +82,20 @@ func TestFirstEnd(t *testing.T) {
 		trusted string
 		auth    security.ClientAuth
 		days    int
-		whom    string
+		subject string
 	}{
-		{"its own", long(a, 5), "", security.NoCertificate, 5, "CN=node"},
-		{"the authority's", long(a, 300), "", security.NoCertificate, 90, "CN=a test's authority"},
-		{"that of one in the trust store", a.Identity("alone"), a.Path("ca.pem"), security.NoCertificate, 90, ""},
-		{"clients'", long(a, 300), clients.Write("short.pem", short(clients)), security.Required, 7, "CN=short"},
-		{"clients', who show none", long(a, 300), clients.Path("short.pem"), security.NoCertificate, 90, ""},
+		{"leaf", long(a, 5), "", security.NoCertificate, 5, "CN=node"},
+		{"CA in the chain", long(a, 300), "", security.NoCertificate, 90, "CN=a test's authority"},
+		{"CA in the truststore", a.Identity("alone"), a.Path("ca.pem"), security.NoCertificate, 90, ""},
+		{"client CA", long(a, 300), clients.Write("short.pem", short(clients)), security.Required, 7, "CN=short"},
+		{"client CA without client authentication", long(a, 300), clients.Path("short.pem"), security.NoCertificate, 90,
+			""},
 	} {
 		read := mustRead(t, security.TLS{Keys: security.Store{Location: c.keys},
 			Trusted: security.Store{Location: c.trusted}, ClientAuth: c.auth})
-		at, whom := read.Ends()
-		if days := int(time.Until(at).Hours()/24 + 0.5); days != c.days || !strings.Contains(whom, c.whom) {
-			t.Errorf("%s: %s ends in %d days, want %s in %d", c.what, whom, days, c.whom, c.days)
+		at, subject := read.Ends()
+		if days := int(time.Until(at).Hours()/24 + 0.5); days != c.days || !strings.Contains(subject, c.subject) {
+			t.Errorf("%s: %s expires in %d days, want %s in %d", c.what, subject, days, c.subject, c.days)
 		}
 	}
 }
@@ -106,22 +107,22 @@ func short(by *testcerts.Authority) []byte {
 	return c
 }
 
-// A key store that holds CARoot, too, as Kafka's documentation makes it, may be the trust store:
-// clients of that authority are let in, and those of one that only vouches for the node are not.
-func TestKeyStoreThatIsTrusted(t *testing.T) {
+// TestKeystoreAsTruststore uses a keystore that also holds CARoot, as in Kafka's documentation, as the truststore.
+// Clients of an imported CA are accepted. Clients of a CA that is only in the node's own chain are not.
+func TestKeystoreAsTruststore(t *testing.T) {
 	a := testcerts.New(t)
 	key, leaf := a.Issue(pkix.Name{CommonName: "node"})
 	client := mustRead(t, security.TLS{Keys: security.Store{Location: a.Identity("alice")},
 		Trusted: security.Store{Location: a.Path("ca.pem")}})
 	for name, others := range map[string][]*x509.Certificate{"imported": {a.Leaf, a.Leaf},
-		"in the chain": {a.Leaf}} { // any order: each by itself
+		"in the chain": {a.Leaf}} { // any order: the cases are independent
 		p12, err := pkcs12.Modern.Encode(key, leaf, others, "secret")
 		if err != nil {
 			t.Fatal(err)
 		}
 		store := security.Store{Location: a.Write("both.p12", p12), Password: "secret"}
 		server := mustRead(t, security.TLS{Keys: store, Trusted: store, ClientAuth: security.Required})
-		if _, err := meet(t, server, client); (err == nil) != (name == "imported") {
+		if _, err := handshake(t, server, client); (err == nil) != (name == "imported") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// words are the attributes of a name that Java writes with a word; any other is its number, with its value in hexadecimal.
-var words = map[string]string{
+// attributeKeywords holds the attributes that Java writes with a keyword. Java writes any other attribute as its OID,
+// with the value in hexadecimal.
+var attributeKeywords = map[string]string{
 	"2.5.4.3": "CN", "2.5.4.6": "C", "2.5.4.7": "L", "2.5.4.8": "ST", "2.5.4.9": "STREET", "2.5.4.10": "O", "2.5.4.11": "OU",
 	"0.9.2342.19200300.100.1.25": "DC", "0.9.2342.19200300.100.1.1": "UID",
 }
@@ -21,10 +22,11 @@ type attribute struct {
 
 type attributes []attribute
 
-// relativeSET is one part of a name. By the end of its own name encoding/asn1 knows that it is a SET.
+// relativeSET is one relative distinguished name. The suffix of the type's name makes encoding/asn1 treat it as a SET.
 type relativeSET attributes
 
-// NameOf writes the subject of a certificate as Java does, and so Kafka's ACLs: Go's own text of it differs in order, words and escapes.
+// NameOf formats a certificate's subject as Java does, which is the form that Kafka ACLs use. Go's own format differs
+// in order, keywords and escaping.
 func NameOf(rawSubject []byte) (string, error) {
 	var parts []relativeSET
 	if rest, err := asn1.Unmarshal(rawSubject, &parts); err != nil || len(rest) > 0 {
@@ -32,34 +34,34 @@ func NameOf(rawSubject []byte) (string, error) {
 	}
 	out := make([]string, 0, len(parts))
 	for _, part := range slices.Backward(parts) {
-		several := make([]string, 0, 1)
+		values := make([]string, 0, 1)
 		for i := range part {
-			several = append(several, part[i].text())
+			values = append(values, part[i].text())
 		}
-		out = append(out, strings.Join(several, "+"))
+		out = append(out, strings.Join(values, "+"))
 	}
 	return strings.Join(out, ","), nil
 }
 
-// textTags are the kinds of values that are text.
+// textTags lists the ASN.1 string types.
 var textTags = []int{asn1.TagUTF8String, asn1.TagPrintableString, asn1.TagT61String, asn1.TagIA5String, asn1.TagGeneralString, asn1.TagBMPString, 28}
 
 func (a *attribute) text() string {
-	number := a.Type.String()
-	word, ok := words[number]
+	oid := a.Type.String()
+	keyword, ok := attributeKeywords[oid]
 	if !ok {
-		return number + "=#" + hex.EncodeToString(a.Value.FullBytes)
+		return oid + "=#" + hex.EncodeToString(a.Value.FullBytes)
 	}
 	if a.Value.Class != asn1.ClassUniversal || !slices.Contains(textTags, a.Value.Tag) {
-		return word + "=#" + hex.EncodeToString(a.Value.FullBytes)
+		return keyword + "=#" + hex.EncodeToString(a.Value.FullBytes)
 	}
-	return word + "=" + escape(strings.ToValidUTF8(string(a.Value.Bytes), "\uFFFD"))
+	return keyword + "=" + escape(strings.ToValidUTF8(string(a.Value.Bytes), "\uFFFD"))
 }
 
-// escape puts a backslash before what has a meaning in a name, and before blanks around it.
+// escape escapes special characters and leading or trailing spaces with a backslash.
 func escape(value string) string {
 	var out []rune
-	var blank []bool // a blank that was not written with a backslash
+	var blank []bool // for each output rune, whether it is an unescaped space
 	for _, r := range value {
 		switch {
 		case strings.ContainsRune(`,=+<>#;"\`, r):

@@ -13,29 +13,29 @@ import (
 	"odradek/core/properties"
 )
 
-// block is one part of PEM, whatever white space stands between its lines and before them.
-var block = regexp.MustCompile(`-----BEGIN ([^-]+)-----((?:-?[^-])*)-----END ([^-]+)-----`)
+// pemBlock matches one PEM block, with any white space between and before its lines.
+var pemBlock = regexp.MustCompile(`-----BEGIN ([^-]+)-----((?:-?[^-])*)-----END ([^-]+)-----`)
 
-// tidy writes PEM as it is defined: lines that were joined by blanks, as YAML's folded text and
-// continued lines of a file are, stand by themselves again; a byte-order mark goes.
-func tidy(content []byte) []byte {
+// normalizePEM converts text to standard PEM. It removes a byte-order mark, and splits lines that were joined with
+// spaces, as happens in folded YAML and in continued lines of a properties file.
+func normalizePEM(content []byte) []byte {
 	for _, mark := range []string{"\ufeff", "\xff\xfe", "\xfe\xff"} {
 		if text, err := properties.Decode(content); bytes.HasPrefix(content, []byte(mark)) && err == nil {
 			content = []byte(text)
 		}
 	}
-	return block.ReplaceAllFunc(content, func(part []byte) []byte {
-		m := block.FindSubmatch(part)
+	return pemBlock.ReplaceAllFunc(content, func(part []byte) []byte {
+		m := pemBlock.FindSubmatch(part)
 		body := string(m[2])
-		if !strings.Contains(body, ":") { // headers have lines of their own
+		if !strings.Contains(body, ":") { // Leave a block with headers unchanged, because they need their own lines.
 			body = "\n" + strings.Join(strings.Fields(body), "\n") + "\n"
 		}
 		return []byte("\n-----BEGIN " + string(m[1]) + "-----" + body + "-----END " + string(m[3]) + "-----\n")
 	})
 }
 
-// pairOf reads PEM that holds a key and its chain in any order.
-func pairOf(text []byte) (*tls.Certificate, error) {
+// parseKeyPair parses PEM that holds a private key and its certificate chain in any order.
+func parseKeyPair(text []byte) (*tls.Certificate, error) {
 	var certificates []*x509.Certificate
 	for rest := text; ; {
 		var b *pem.Block
@@ -54,18 +54,17 @@ func pairOf(text []byte) (*tls.Certificate, error) {
 	if err == nil {
 		return &pair, nil
 	}
-	for _, c := range certificates { // an authority may come first
+	for _, c := range certificates { // A CA certificate may come first.
 		own := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})
 		if pair, bad := tls.X509KeyPair(own, text); bad == nil {
-			return chained(pair.PrivateKey.(crypto.Signer), certificates)
+			return buildChain(pair.PrivateKey.(crypto.Signer), certificates)
 		}
 	}
 	return nil, err
 }
 
-// chained finds the certificate that belongs to a key, as Java does, and who vouches for it; the
-// others may come in any order.
-func chained(key crypto.Signer, certificates []*x509.Certificate) (*tls.Certificate, error) {
+// buildChain finds the certificate that matches the key, as Java does, and orders its issuers after it.
+func buildChain(key crypto.Signer, certificates []*x509.Certificate) (*tls.Certificate, error) {
 	public, ok := key.Public().(interface{ Equal(crypto.PublicKey) bool })
 	for _, leaf := range certificates {
 		if !ok || !public.Equal(leaf.PublicKey) {
@@ -80,18 +79,19 @@ func chained(key crypto.Signer, certificates []*x509.Certificate) (*tls.Certific
 	return nil, errors.New("no certificate in the keystore matches the private key")
 }
 
-// issuer finds who signed a certificate; nil if it signed itself, or nobody there did.
-func issuer(of *x509.Certificate, among []*x509.Certificate) *x509.Certificate {
-	if bytes.Equal(of.RawIssuer, of.RawSubject) {
+// issuer returns the certificate among the candidates that signed a certificate. It returns nil if the certificate is
+// self-signed or its issuer is missing.
+func issuer(cert *x509.Certificate, candidates []*x509.Certificate) *x509.Certificate {
+	if bytes.Equal(cert.RawIssuer, cert.RawSubject) {
 		return nil
 	}
-	for _, c := range among { // a renewed CA has the same name as the old one
-		if bytes.Equal(c.RawSubject, of.RawIssuer) && of.CheckSignatureFrom(c) == nil {
+	for _, c := range candidates { // A renewed CA has the same name as the old one, so check the signature.
+		if bytes.Equal(c.RawSubject, cert.RawIssuer) && cert.CheckSignatureFrom(c) == nil {
 			return c
 		}
 	}
-	for _, c := range among {
-		if bytes.Equal(c.RawSubject, of.RawIssuer) {
+	for _, c := range candidates {
+		if bytes.Equal(c.RawSubject, cert.RawIssuer) {
 			return c
 		}
 	}

@@ -16,30 +16,31 @@ import (
 	"odradek/core/security"
 )
 
-// Certificates are those of one listener, or of one client: who we are, and whom we trust. They are read anew when their files change; connections that stand keep what they have.
+// Certificates holds the TLS identity and the trusted CAs of one listener or client. They are reloaded when their files
+// change. Established connections are not affected.
 type Certificates struct {
 	settings security.TLS
-	now      atomic.Pointer[pair]
+	current  atomic.Pointer[tlsConfigs]
 
-	mu   sync.Mutex
-	seen [sha256.Size]byte // what the files held when they were last looked at
-	told time.Time         // when it was last said that they cannot be used
+	mu            sync.Mutex
+	fileHash      [sha256.Size]byte // hash of the files at the last check
+	errorLoggedAt time.Time         // when it was last logged that the files are unusable
 }
 
-// Read reads the stores that the settings name.
+// Read loads the keystore and truststore that the settings name.
 func Read(t *security.TLS) (*Certificates, error) {
 	c := &Certificates{settings: *t}
-	c.seen = c.look()
+	c.fileHash = c.hashFiles()
 	first, err := load(t)
 	if err != nil {
 		return nil, err
 	}
-	c.now.Store(first)
+	c.current.Store(first)
 	return c, nil
 }
 
-// look returns a digest of the files. One that cannot be read counts as empty.
-func (c *Certificates) look() [sha256.Size]byte {
+// hashFiles returns a hash of the stores' files. An unreadable file counts as empty.
+func (c *Certificates) hashFiles() [sha256.Size]byte {
 	sum := sha256.New()
 	for _, s := range []*security.Store{&c.settings.Keys, &c.settings.Trusted} {
 		content, _ := readKeystore(s.Location)
@@ -49,20 +50,20 @@ func (c *Certificates) look() [sha256.Size]byte {
 	return [sha256.Size]byte(sum.Sum(nil))
 }
 
-// Server is the configuration of connections that come.
-func (c *Certificates) Server() *tls.Config { return c.now.Load().server }
+// Server returns the TLS configuration for incoming connections.
+func (c *Certificates) Server() *tls.Config { return c.current.Load().server }
 
-// Client is the configuration of a connection to a host.
+// Client returns the TLS configuration for a connection to host.
 func (c *Certificates) Client(host string) *tls.Config {
-	own := c.now.Load().client.Clone()
+	own := c.current.Load().client.Clone()
 	own.ServerName = host
 	return own
 }
 
-// Leaf is our own certificate; nil: there is none.
-func (c *Certificates) Leaf() *x509.Certificate { return c.now.Load().leaf }
+// Leaf returns this endpoint's own certificate, or nil if it has none.
+func (c *Certificates) Leaf() *x509.Certificate { return c.current.Load().leaf }
 
-// Problem says why other nodes and Go's clients would not connect to who shows this certificate; nil: they would.
+// Problem returns the reason why other nodes and Go clients would reject this certificate, or nil.
 func Problem(leaf *x509.Certificate) error {
 	if leaf != nil && len(leaf.DNSNames)+len(leaf.IPAddresses) == 0 {
 		return errors.New("the certificate has no subject alternative name (SAN), so other nodes and odradek " +
@@ -72,16 +73,16 @@ func Problem(leaf *x509.Certificate) error {
 	return nil
 }
 
-// usable reports why a new pair must not take the place of the old one.
-func usable(old, next *pair) error {
+// checkReplacement returns an error if the reloaded stores must not replace the current ones.
+func checkReplacement(old, next *tlsConfigs) error {
 	if next.leaf == nil {
 		return nil
 	}
 	if err := checkValidity(next.leaf); err != nil {
 		return err
 	}
-	if old.vouches() == nil {
-		if err := next.vouches(); err != nil {
+	if old.checkSelfTrust() == nil {
+		if err := next.checkSelfTrust(); err != nil {
 			return fmt.Errorf("the truststore no longer trusts this node's certificate, so nodes would reject each "+
 				"other: %w", err)
 		}
@@ -98,8 +99,8 @@ func checkValidity(leaf *x509.Certificate) error {
 	return nil
 }
 
-// vouches reports why our own trust store would refuse our own certificate.
-func (p *pair) vouches() error {
+// checkSelfTrust returns an error if this endpoint's truststore would reject its own certificate.
+func (p *tlsConfigs) checkSelfTrust() error {
 	if p.leaf == nil || p.client.RootCAs == nil {
 		return nil
 	}
@@ -107,41 +108,42 @@ func (p *pair) vouches() error {
 }
 
 // trustedBy verifies our own certificate. If roots is nil, it uses the system's CAs.
-func (p *pair) trustedBy(roots *x509.CertPool) error {
-	between := x509.NewCertPool()
+func (p *tlsConfigs) trustedBy(roots *x509.CertPool) error {
+	intermediates := x509.NewCertPool()
 	for _, raw := range p.client.Certificates[0].Certificate[1:] {
 		if c, err := x509.ParseCertificate(raw); err == nil {
-			between.AddCert(c)
+			intermediates.AddCert(c)
 		}
 	}
-	_, err := p.leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: between,
+	_, err := p.leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates,
 		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	return err
 }
 
-// badAgain is how often a store that cannot be used is told of.
-const badAgain = time.Hour
+// errorLogInterval is how often an unusable store is logged.
+const errorLogInterval = time.Hour
 
-// Renew reads the stores anew if their files have changed. What cannot be used changes nothing, and is told.
+// Renew reloads the stores if their files have changed. If the new contents are unusable, it logs an error and keeps
+// the old ones.
 func (c *Certificates) Renew(log *slog.Logger, listener string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	seen := c.look()
-	if seen == c.seen && (c.told.IsZero() || time.Since(c.told) < badAgain) {
+	hash := c.hashFiles()
+	if hash == c.fileHash && (c.errorLoggedAt.IsZero() || time.Since(c.errorLoggedAt) < errorLogInterval) {
 		return
 	}
-	c.seen = seen
+	c.fileHash = hash
 	next, err := load(&c.settings)
 	if err == nil {
-		err = usable(c.now.Load(), next)
+		err = checkReplacement(c.current.Load(), next)
 	}
 	if err != nil {
-		c.told = time.Now()
+		c.errorLoggedAt = time.Now()
 		log.Error("new certificates cannot be used: the old ones stay", "listener", listener, "reason", err.Error())
 		return
 	}
-	c.told = time.Time{}
-	c.now.Store(next)
+	c.errorLoggedAt = time.Time{}
+	c.current.Store(next)
 	args := []any{"listener", listener}
 	if next.leaf != nil {
 		args = append(args, "until", next.leaf.NotAfter.Format(time.RFC3339))
@@ -160,7 +162,7 @@ func (c *Certificates) Dial(ctx context.Context, address string, dial func(ctx c
 		return nil, err
 	}
 	config := c.Client(host)
-	takeCommonName(config)
+	acceptCommonName(config)
 	conn := tls.Client(plain, config)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		plain.Close()

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Replacement says what a dynamic change of a listener's stores may do.
+// Replacement defines what a dynamic change of a listener's stores may do.
 type Replacement struct {
 	AllowSubjectChange  bool // ssl.allow.dn.changes
 	AllowAltNameRemoval bool // ssl.allow.san.changes
@@ -18,7 +18,7 @@ type Replacement struct {
 
 // CheckReplacement returns why next must not replace c.
 func (c *Certificates) CheckReplacement(next *Certificates, r Replacement) error {
-	before, after := c.now.Load(), next.now.Load()
+	before, after := c.current.Load(), next.current.Load()
 	if before.leaf == nil || after.leaf == nil {
 		return nil
 	}
@@ -50,9 +50,9 @@ func (c *Certificates) CheckValidity() error {
 	return nil
 }
 
-func checkMutualTrust(before, after *pair) error {
+func checkMutualTrust(before, after *tlsConfigs) error {
 	for _, c := range []struct {
-		identity, trust *pair
+		identity, trust *tlsConfigs
 		problem         string
 	}{
 		{after, before, "the current truststore does not trust the new certificate"},
@@ -88,6 +88,6 @@ func altNames(c *x509.Certificate) (names []string) {
 func (c *Certificates) Replace(next *Certificates) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.settings, c.seen, c.told = next.settings, next.seen, next.told
-	c.now.Store(next.now.Load())
+	c.settings, c.fileHash, c.errorLoggedAt = next.settings, next.fileHash, next.errorLoggedAt
+	c.current.Store(next.current.Load())
 }

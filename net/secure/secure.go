@@ -18,15 +18,15 @@ import (
 
 var tlsVersions = map[string]uint16{"TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13}
 
-// pair is what one reading of the stores gives: for connections that come, and for those that we make.
-type pair struct {
+// tlsConfigs holds the TLS configurations from one load of the stores, for incoming and outgoing connections.
+type tlsConfigs struct {
 	server, client *tls.Config
-	leaf           *x509.Certificate // nil: there is none
-	end            end
+	leaf           *x509.Certificate // nil if there is no keystore
+	expiry         expiry
 }
 
-// load reads the stores.
-func load(t *security.TLS) (*pair, error) {
+// load reads the stores and builds the TLS configurations.
+func load(t *security.TLS) (*tlsConfigs, error) {
 	base := &tls.Config{MinVersion: tlsVersions[t.Least], MaxVersion: tlsVersions[t.Most]}
 	for _, name := range t.CipherSuites {
 		id, err := cipherSuite(name)
@@ -37,7 +37,7 @@ func load(t *security.TLS) (*pair, error) {
 			base.CipherSuites = append(base.CipherSuites, id)
 		}
 	}
-	p := new(pair)
+	p := new(tlsConfigs)
 	if t.Keys.Set() {
 		identity, err := Identity(&t.Keys)
 		if err != nil {
@@ -49,10 +49,10 @@ func load(t *security.TLS) (*pair, error) {
 			}
 		}
 		if signer, ok := identity.PrivateKey.(crypto.Signer); ok {
-			identity.PrivateKey = turns{signer}
+			identity.PrivateKey = limitedSigner{signer}
 		}
 		base.Certificates, p.leaf = []tls.Certificate{*identity}, identity.Leaf
-		if !suits(base, p.leaf) {
+		if !suitesSupport(base, p.leaf) {
 			return nil, fmt.Errorf("ssl.cipher.suites: no listed cipher suite supports the certificate's key type %s",
 				p.leaf.PublicKeyAlgorithm)
 		}
@@ -61,7 +61,7 @@ func load(t *security.TLS) (*pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	vouch, err := authorities(&t.Trusted)
+	cas, err := trustedCerts(&t.Trusted)
 	if err != nil {
 		return nil, err
 	}
@@ -70,15 +70,15 @@ func load(t *security.TLS) (*pair, error) {
 	p.server.ClientAuth = [...]tls.ClientAuthType{tls.NoClientCert, tls.VerifyClientCertIfGiven, tls.RequireAndVerifyClientCert}[t.ClientAuth]
 	p.client.RootCAs = trusted
 	if t.AnyName {
-		p.client.InsecureSkipVerify = true // of the name; the chain is verified below
-		p.client.VerifyConnection = func(state tls.ConnectionState) error { return vouched(state, trusted) }
+		p.client.InsecureSkipVerify = true // This skips only the host name check. VerifyConnection verifies the chain.
+		p.client.VerifyConnection = func(state tls.ConnectionState) error { return verifyChain(state, trusted) }
 	}
-	p.end = p.endOf(vouch, t.ClientAuth != security.NoCertificate)
+	p.expiry = p.firstExpiry(cas, t.ClientAuth != security.NoCertificate)
 	return p, nil
 }
 
-// vouched verifies the chain of who was called, whatever its name.
-func vouched(state tls.ConnectionState, trusted *x509.CertPool) error {
+// verifyChain verifies the server's certificate chain without checking its host name.
+func verifyChain(state tls.ConnectionState, trusted *x509.CertPool) error {
 	_, err := chainsOf(state, trusted)
 	return err
 }
@@ -95,7 +95,7 @@ func chainsOf(state tls.ConnectionState, trusted *x509.CertPool) ([][]*x509.Cert
 	return chains, err
 }
 
-// cipherSuite returns the number of a suite of TLS 1.2; 0 for those of TLS 1.3, which are always on.
+// cipherSuite returns the ID of a TLS 1.2 cipher suite. It returns 0 for TLS 1.3 suites, which are always enabled.
 func cipherSuite(name string) (uint16, error) {
 	var known []string
 	for _, s := range tls.CipherSuites() {
@@ -111,8 +111,8 @@ func cipherSuite(name string) (uint16, error) {
 		strings.Join(known, ", "))
 }
 
-// suits reports whether a certificate can be shown with one of the suites that are chosen.
-func suits(c *tls.Config, leaf *x509.Certificate) bool {
+// suitesSupport reports whether one of the configured cipher suites supports the certificate's key type.
+func suitesSupport(c *tls.Config, leaf *x509.Certificate) bool {
 	if c.MaxVersion != tls.VersionTLS12 || len(c.CipherSuites) == 0 {
 		return true
 	}
@@ -125,18 +125,19 @@ func suits(c *tls.Config, leaf *x509.Certificate) bool {
 	})
 }
 
-// signing is taken for each signature: as many connections as there are processors sign at a time, and what is decided for others does not wait behind thousands.
-var signing = make(chan struct{}, runtime.GOMAXPROCS(0))
+// signSlots is a semaphore that allows one signature per CPU core at a time, so that other work does not queue behind
+// thousands of handshakes.
+var signSlots = make(chan struct{}, runtime.GOMAXPROCS(0))
 
-type turns struct{ crypto.Signer }
+type limitedSigner struct{ crypto.Signer }
 
-func (t turns) Sign(rand io.Reader, digest []byte, options crypto.SignerOpts) ([]byte, error) {
-	signing <- struct{}{}
-	defer func() { <-signing }()
+func (t limitedSigner) Sign(rand io.Reader, digest []byte, options crypto.SignerOpts) ([]byte, error) {
+	signSlots <- struct{}{}
+	defer func() { <-signSlots }()
 	return t.Signer.Sign(rand, digest, options)
 }
 
-// User returns who a client is by its certificate; ANONYMOUS without one.
+// User returns the principal of a client's certificate, or ANONYMOUS if there is none.
 func User(state *tls.ConnectionState, rules security.NameRules) (access.Principal, error) {
 	if len(state.PeerCertificates) == 0 {
 		return access.Anonymous(), nil
@@ -153,7 +154,7 @@ func User(state *tls.ConnectionState, rules security.NameRules) (access.Principa
 	return access.Principal{Type: "User", Name: user}, nil
 }
 
-// Reason says in the words of Kafka's users why no TLS connection came about, and what to do.
+// Reason explains in Kafka's terms why a TLS handshake failed, and how to fix it.
 func Reason(err error) (cause, hint string) {
 	var header tls.RecordHeaderError
 	var network net.Error

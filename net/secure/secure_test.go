@@ -22,8 +22,8 @@ import (
 	"odradek/internal/testcerts"
 )
 
-// meet has two ends shake hands over a socket, and returns what the server has seen.
-func meet(t *testing.T, server, client *Certificates) (state tls.ConnectionState, err error) {
+// handshake performs a TLS handshake over a socket and returns the server's connection state.
+func handshake(t *testing.T, server, client *Certificates) (state tls.ConnectionState, err error) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -53,8 +53,8 @@ func meet(t *testing.T, server, client *Certificates) (state tls.ConnectionState
 		defer c.Close()
 	}
 	state = <-seen
-	if there := <-failed; err == nil {
-		err = there
+	if serverErr := <-failed; err == nil {
+		err = serverErr
 	}
 	return state, err
 }
@@ -71,7 +71,7 @@ func mustRead(t *testing.T, s security.TLS) *Certificates {
 	return c
 }
 
-// The same key and certificates come from PEM in a file, PEM in a value, and PKCS #12.
+// The same key and certificates load from a PEM file, an inline PEM value and PKCS #12.
 func TestStores(t *testing.T) {
 	a := testcerts.New(t)
 	key, leaf := a.Issue(pkix.Name{CommonName: "node"})
@@ -89,23 +89,24 @@ func TestStores(t *testing.T) {
 		return security.Secret(strings.ReplaceAll(string(text), "\n", `\n`))
 	}
 	client := mustRead(t, security.TLS{Trusted: security.Store{Location: a.Path("ca.pem")}})
-	for name, keys := range map[string]security.Store{ // any order: each by itself
+	for name, keys := range map[string]security.Store{ // any order: the cases are independent
 		"PEM": {Location: file}, "inline": {Key: oneLine(keyPEM), Certificates: oneLine(certPEM)}, "PKCS #12": {Location: a.Write("node.p12", p12), Password: "hunter2"},
 	} {
-		if _, err := meet(t, mustRead(t, security.TLS{Keys: keys}), client); err != nil {
+		if _, err := handshake(t, mustRead(t, security.TLS{Keys: keys}), client); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	for name, trusted := range map[string]security.Store{"inline": {Certificates: oneLine(a.CA())}, "PKCS #12": {Location: a.Write("trust.p12", trust), Password: "hunter2"},
-		"a key store": {Location: a.Path("node.p12"), Password: "hunter2"}} { // any order, likewise
-		if _, err := meet(t, mustRead(t, security.TLS{Keys: security.Store{Location: file}}), mustRead(t, security.TLS{Trusted: trusted})); err != nil {
+		"a key store": {Location: a.Path("node.p12"), Password: "hunter2"}} { // any order: the cases are independent
+		if _, err := handshake(t, mustRead(t, security.TLS{Keys: security.Store{Location: file}}),
+			mustRead(t, security.TLS{Trusted: trusted})); err != nil {
 			t.Errorf("trust in %s: %v", name, err)
 		}
 	}
 }
 
-// keytool makes what most of Kafka's users have.
-func TestKeytoolsStores(t *testing.T) {
+// TestKeytoolStores loads stores created by keytool, which most Kafka users have.
+func TestKeytoolStores(t *testing.T) {
 	keytool := need.Tool(t, "keytool")
 	dir := t.TempDir()
 	run := func(args ...string) {
@@ -119,7 +120,8 @@ func TestKeytoolsStores(t *testing.T) {
 	run("-exportcert", "-alias", "node", "-keystore", keys, "-storepass", "hunter2", "-file", certificate)
 	run("-importcert", "-noprompt", "-alias", "ca", "-file", certificate, "-keystore", trust, "-storepass", "hunter2", "-storetype", "PKCS12")
 	server := mustRead(t, security.TLS{Keys: security.Store{Location: keys, Password: "hunter2"}})
-	if _, err := meet(t, server, mustRead(t, security.TLS{Trusted: security.Store{Location: trust, Password: "hunter2"}})); err != nil {
+	if _, err := handshake(t, server,
+		mustRead(t, security.TLS{Trusted: security.Store{Location: trust, Password: "hunter2"}})); err != nil {
 		t.Error(err)
 	}
 	old := filepath.Join(dir, "keys.jks")
@@ -138,8 +140,8 @@ func TestBadStores(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	huge := a.Write("huge", make([]byte, storeMax+1))
-	for name, c := range map[string]struct { // any order: each by itself
+	huge := a.Write("huge", make([]byte, maxStoreBytes+1))
+	for name, c := range map[string]struct { // any order: the cases are independent
 		store security.Store
 		want  string
 	}{
@@ -157,34 +159,35 @@ func TestBadStores(t *testing.T) {
 	}
 }
 
-// A new certificate is taken when its file changes; one that cannot be used leaves the old one in place.
+// A new certificate is loaded when its file changes. An unusable one leaves the old certificate in place.
 func TestRenewal(t *testing.T) {
 	a := testcerts.New(t)
 	file := a.Identity("node")
 	server := mustRead(t, security.TLS{Keys: security.Store{Location: file}, Trusted: security.Store{Location: a.Path("ca.pem")}})
-	var said strings.Builder
-	log := slog.New(slog.NewTextHandler(&said, nil))
+	var output strings.Builder
+	log := slog.New(slog.NewTextHandler(&output, nil))
 	first := server.Leaf()
 	server.Renew(log, "L")
-	if server.Leaf() != first || said.Len() > 0 {
-		t.Errorf("renewed though nothing changed: %s", said.String())
+	if server.Leaf() != first || output.Len() > 0 {
+		t.Errorf("renewed though nothing changed: %s", output.String())
 	}
 	for name, content := range map[string][]byte{"not PEM": []byte("half"), "expired": pemOf(a, &x509.Certificate{NotAfter: time.Now().Add(-time.Minute)}),
-		"of another authority": pemOf(testcerts.New(t), &x509.Certificate{})} { // any order: none is taken
+		"from another CA": pemOf(testcerts.New(t), &x509.Certificate{})} { // any order: all are rejected
 		a.Write("node.pem", content)
-		said.Reset()
+		output.Reset()
 		server.Renew(log, "L")
 		server.Renew(log, "L")
-		if server.Leaf() != first || strings.Count(said.String(), "cannot be used") != 1 {
-			t.Errorf("%s: said %q", name, said.String())
+		if server.Leaf() != first || strings.Count(output.String(), "cannot be used") != 1 {
+			t.Errorf("%s: unexpected log %q", name, output.String())
 		}
 	}
 	a.Identity("node")
 	server.Renew(log, "L")
 	if server.Leaf().Equal(first) {
-		t.Error("the new certificate is not taken")
+		t.Error("the new certificate was not loaded")
 	}
-	if _, err := meet(t, server, mustRead(t, security.TLS{Trusted: security.Store{Location: a.Path("ca.pem")}})); err != nil {
+	if _, err := handshake(t, server,
+		mustRead(t, security.TLS{Trusted: security.Store{Location: a.Path("ca.pem")}})); err != nil {
 		t.Error(err)
 	}
 }
@@ -194,7 +197,7 @@ func pemOf(a *testcerts.Authority, like *x509.Certificate) []byte {
 	return append(key, cert...)
 }
 
-// The texts are what java.security X500Principal.getName prints of the same names (testdata/names.java).
+// The expected names are the output of Java's X500Principal.getName for the same subjects (testdata/names.java).
 func TestNames(t *testing.T) {
 	golden, err := os.ReadFile("testdata/names.txt")
 	if err != nil {
@@ -207,12 +210,12 @@ func TestNames(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := NameOf(raw); i >= len(lines) || err != nil || got != lines[i] {
-			t.Errorf("name %d is %q, %v; Java says %q", i, got, err, lines[min(i, len(lines)-1)])
+			t.Errorf("name %d is %q, %v; Java prints %q", i, got, err, lines[min(i, len(lines)-1)])
 		}
 	}
 	for _, raw := range [][]byte{nil, {0x30}, {0x30, 3, 0x31, 1, 0}, {2, 1, 1}} {
 		if got, err := NameOf(raw); err == nil {
-			t.Errorf("%x is the name %q", raw, got)
+			t.Errorf("invalid subject %x was parsed as %q", raw, got)
 		}
 	}
 }

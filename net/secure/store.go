@@ -1,4 +1,5 @@
-// Package secure is TLS as Kafka's keys ask for it: key and trust stores read from files, the names in certificates, and certificates that are renewed while connections go on.
+// Package secure implements Kafka's TLS configuration: it loads keystores and truststores, derives principals from
+// certificates, and reloads certificates without interrupting connections. Start reading at Certificates in renew.go.
 package secure
 
 import (
@@ -18,25 +19,26 @@ import (
 	"odradek/internal/input/textfile"
 )
 
-// storeMax bounds a file of keys or certificates: all public authorities together take a quarter of it.
-const storeMax = 4 << 20
+// maxStoreBytes limits the size of a key or certificate file. All public CAs together take a quarter of it.
+const maxStoreBytes = 4 << 20
 
-// jks begins every file of Java's own format.
-var jks = []byte{0xfe, 0xed, 0xfe, 0xed}
+// jksMagic is the prefix of a file in Java's JKS format.
+var jksMagic = []byte{0xfe, 0xed, 0xfe, 0xed}
 
 func read(path string) ([]byte, error) {
-	return textfile.ReadTextOrBinary(path, storeMax)
+	return textfile.ReadTextOrBinary(path, maxStoreBytes)
 }
 
-// inline is PEM of a configuration value. In a variable of the environment \n stands for the end of a line.
+// inline returns the PEM in a configuration value. A literal \n stands for a newline, as used in environment variables.
 func inline(text security.Secret) []byte {
-	return tidy([]byte(strings.ReplaceAll(string(text), `\n`, "\n")))
+	return normalizePEM([]byte(strings.ReplaceAll(string(text), `\n`, "\n")))
 }
 
-// Identity reads the private key and its certificates. The error names the key of the configuration and never what is in the file.
+// Identity loads the private key and its certificate chain. An error names the configuration property and never quotes
+// the file's contents.
 func Identity(s *security.Store) (*tls.Certificate, error) {
 	if s.Key != "" {
-		pair, err := pairOf(append(append(inline(s.Certificates), '\n'), inline(s.Key)...))
+		pair, err := parseKeyPair(append(append(inline(s.Certificates), '\n'), inline(s.Key)...))
 		if err != nil {
 			return nil, fmt.Errorf("ssl.keystore.key: %w", err)
 		}
@@ -47,9 +49,9 @@ func Identity(s *security.Store) (*tls.Certificate, error) {
 	switch {
 	case err != nil:
 	case isPEM(content):
-		pair, err = pairOf(content)
+		pair, err = parseKeyPair(content)
 	default:
-		pair, err = identityOf(content, s)
+		pair, err = parsePKCS12(content, s)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("ssl.keystore.location=%s: %w", s.Location, err)
@@ -57,19 +59,19 @@ func Identity(s *security.Store) (*tls.Certificate, error) {
 	return pair, nil
 }
 
-// readStore reads a file, in PEM as editors save it.
+// readStore reads a store file and normalizes any PEM in it.
 func readStore(path string) ([]byte, error) {
 	content, err := read(path)
 	if err == nil {
-		err = refuseJKS(content, path)
+		err = rejectJKS(content, path)
 	}
-	return tidy(content), err
+	return normalizePEM(content), err
 }
 
 func isPEM(content []byte) bool { return bytes.Contains(content, []byte("-----BEGIN ")) }
 
-func refuseJKS(content []byte, path string) error {
-	if !bytes.HasPrefix(content, jks) {
+func rejectJKS(content []byte, path string) error {
+	if !bytes.HasPrefix(content, jksMagic) {
 		return nil
 	}
 	to := strings.TrimSuffix(path, ".jks") + ".p12"
@@ -77,8 +79,8 @@ func refuseJKS(content []byte, path string) error {
 		"-srckeystore %s -destkeystore %s -deststoretype PKCS12", path, to)
 }
 
-// identityOf reads PKCS #12.
-func identityOf(content []byte, s *security.Store) (*tls.Certificate, error) {
+// parsePKCS12 reads a private key and its chain from a PKCS #12 file.
+func parsePKCS12(content []byte, s *security.Store) (*tls.Certificate, error) {
 	key, leaf, chain, err := pkcs12.DecodeChain(content, string(s.Password))
 	if err != nil {
 		return nil, storeError(err, "ssl.keystore.password", s.Password)
@@ -87,7 +89,7 @@ func identityOf(content []byte, s *security.Store) (*tls.Certificate, error) {
 	if !ok {
 		return nil, fmt.Errorf("unsupported private key type %T: the key cannot create signatures", key)
 	}
-	return chained(signer, append([]*x509.Certificate{leaf}, chain...))
+	return buildChain(signer, append([]*x509.Certificate{leaf}, chain...))
 }
 
 func storeError(err error, passwordKey string, given security.Secret) error {
@@ -100,9 +102,9 @@ func storeError(err error, passwordKey string, given security.Secret) error {
 	return fmt.Errorf("the file is not valid PEM or PKCS #12: %w", err)
 }
 
-// Trusted reads the certificates that vouch for others; nil if the store is not set.
+// Trusted loads the trusted CA certificates. It returns nil if no truststore is configured.
 func Trusted(s *security.Store) (*x509.CertPool, error) {
-	certificates, err := authorities(s)
+	certificates, err := trustedCerts(s)
 	if err != nil || !s.Set() {
 		return nil, err
 	}
@@ -113,8 +115,8 @@ func Trusted(s *security.Store) (*x509.CertPool, error) {
 	return pool, nil
 }
 
-// authorities are the certificates in a trust store.
-func authorities(s *security.Store) (certificates []*x509.Certificate, err error) {
+// trustedCerts returns the certificates in a truststore.
+func trustedCerts(s *security.Store) (certificates []*x509.Certificate, err error) {
 	if !s.Set() {
 		return nil, nil
 	}
@@ -163,7 +165,7 @@ func trustedInKeystore(content []byte, password string) []*x509.Certificate {
 		return nil
 	}
 	all := append([]*x509.Certificate{first}, others...)
-	pair, err := chained(signer, all)
+	pair, err := buildChain(signer, all)
 	if err != nil {
 		return nil
 	}
@@ -177,9 +179,9 @@ func trustedInKeystore(content []byte, password string) []*x509.Certificate {
 	//lint:ignore SA1019 only the error is used
 	_, err = pkcs12.ToPEM(content, password)
 	switch imported := err != nil && strings.Contains(err.Error(), javaTrustedEntry); {
-	case !imported: // a file from another tool marks trust by repeating a certificate of the chain
+	case !imported: // Other tools mark a certificate as trusted by repeating it outside the chain.
 		all = slices.DeleteFunc(all, func(c *x509.Certificate) bool { return !slices.ContainsFunc(chain, c.Equal) })
-	case len(all) == 0: // the imported CA completes the chain
+	case len(all) == 0: // The imported CA completes the chain.
 		all = chain[len(chain)-1:]
 	}
 	return append(all, pair.Leaf)

@@ -112,7 +112,7 @@ func (s *Server) take(l listener, nc net.Conn) {
 	case by != nil && by.TLS != nil:
 		go func() {
 			if err := s.secure(l, nc, p, by); err != nil {
-				s.refuseHandshake(l, nc, p, err)
+				s.rejectHandshake(l, nc, p, err)
 			}
 		}()
 		return

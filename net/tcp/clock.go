@@ -2,10 +2,9 @@ package tcp
 
 import "time"
 
-// origin is before anything that is timed here.
+// origin precedes every time that this package measures.
 var origin = time.Now().Add(-time.Second)
 
-// clock is a time by the clock that nobody sets, in nanoseconds; never 0. Silence is counted by it:
-// after a jump of the wall clock, or a machine's sleep, every connection would else have been idle
-// for too long at once.
+// clock converts t to nanoseconds on the monotonic clock, and never returns 0. Idle time is measured with it. Otherwise
+// a jump of the wall clock, or a suspended machine, would make all connections time out at once.
 func clock(t time.Time) int64 { return int64(t.Sub(origin)) }

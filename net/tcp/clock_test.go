@@ -6,19 +6,18 @@ import (
 	"unsafe"
 )
 
-// setForward is a time as time.Now returns it once somebody has set the wall clock an hour forward:
-// its first word counts seconds from the 30th bit on, the reading of the other clock stays.
+// setForward returns t as time.Now would after the wall clock was set forward by an hour. The first word of a time.Time
+// holds the seconds from bit 30 on. The monotonic reading does not change.
 func setForward(t time.Time) time.Time {
 	*(*uint64)(unsafe.Pointer(&t)) += 3600 << 30
 	return t
 }
 
-// TestClockSetForward: a connection that was heard a moment ago is not idle because the wall clock
-// says so.
+// TestClockSetForward checks that a jump of the wall clock does not make an active connection idle.
 func TestClockSetForward(t *testing.T) {
 	now := time.Now()
 	if later := setForward(now); later.Sub(now) != 0 || later.UnixNano()-now.UnixNano() != int64(time.Hour) {
-		t.Fatal("this release of Go keeps times otherwise: setForward must know how")
+		t.Fatal("the layout of time.Time has changed in this Go release: update setForward")
 	}
 	b, log := start(t, Config{Idle: time.Minute}, 0)
 	c := dial(t, b.server)

@@ -96,7 +96,7 @@ func (s *Server) newConn(l listener, p place, nc net.Conn, who access.Subject,
 	c.socket = open(c)
 	c.heard.Store(clock(time.Now()))
 	s.lines.log.Debug("connection-opened", "peer", peer, "listener", listener)
-	c.awaitLogin()
+	c.awaitAuth()
 	if err := s.enter(l, c); err != nil {
 		if c.login != nil {
 			c.login.Stop()
@@ -270,7 +270,7 @@ func (c *conn) decide(f wire.Frame, arrived time.Time) (ev contract.Event, submi
 		}
 	}
 	if c.login != nil && c.machine.LoggedIn() {
-		c.loggedIn()
+		c.authenticated()
 	}
 	ev, submit = c.enter(f, v, arrived)
 	return ev, submit, nil

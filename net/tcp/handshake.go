@@ -14,47 +14,49 @@ import (
 	"odradek/net/secure"
 )
 
-// Security protects the connections of a listener.
+// Security holds the TLS and authentication settings of a listener.
 type Security struct {
-	TLS          *secure.Certificates // nil: none
-	Names        security.NameRules   // of users, by their certificates
-	Logins       *security.Logins     // nil: nobody logs in
-	RefusedAfter time.Duration        // connection.failed.authentication.delay.ms: who guesses passwords waits for each answer
+	TLS    *secure.Certificates // nil without TLS
+	Names  security.NameRules   // maps certificate subjects to user names
+	Logins *security.Logins     // nil without SASL
+	// RefusedAfter is connection.failed.authentication.delay.ms, which slows down password guessing.
+	RefusedAfter time.Duration
 
-	Groups *security.GroupReader // of certificates; may be nil
+	Groups *security.GroupReader // reads groups from certificates; may be nil
 }
 
-// handshakeMax bounds a TLS handshake. A load balancer that looks whether a port is open connects
-// and says nothing: it must not keep a place for long.
-const handshakeMax = 10 * time.Second
+// handshakeTimeout limits a TLS handshake. A load balancer's health check connects and sends nothing, and must not hold
+// a connection slot for long.
+const handshakeTimeout = 10 * time.Second
 
-// shake does the handshake of t, which lies over nc, and returns who the client is.
-func (s *Server) shake(nc net.Conn, t *tls.Conn, by *Security) (who access.Subject, err error) {
+// handshake performs the TLS handshake of t, which wraps nc, and returns the client's identity.
+func (s *Server) handshake(nc net.Conn, t *tls.Conn, sec *Security) (subject access.Subject, err error) {
 	stop := context.AfterFunc(s.stopping, func() { _ = nc.Close() })
 	defer stop()
-	_ = nc.SetDeadline(time.Now().Add(max(handshakeMax, s.cfg.SetupMax)))
+	_ = nc.SetDeadline(time.Now().Add(max(handshakeTimeout, s.cfg.SetupMax)))
 	if err := t.Handshake(); err != nil {
-		return who, err
+		return subject, err
 	}
 	_ = nc.SetDeadline(time.Time{})
 	state := t.ConnectionState()
 	// With SASL, the certificate does not identify the user.
-	if who.Principal, err = secure.User(&state, by.Names); err == nil && by.Logins == nil {
-		who.Groups, err = secure.Groups(&state, who.Principal, by.Groups)
+	if subject.Principal, err = secure.User(&state, sec.Names); err == nil && sec.Logins == nil {
+		subject.Groups, err = secure.Groups(&state, subject.Principal, sec.Groups)
 	}
-	return who, err
+	return subject, err
 }
 
-// refuseHandshake ends a connection under TLS that has not come about.
-func (s *Server) refuseHandshake(l listener, nc net.Conn, p place, err error) {
+// rejectHandshake closes a connection whose TLS handshake failed.
+func (s *Server) rejectHandshake(l listener, nc net.Conn, p place, err error) {
 	_ = nc.Close()
 	s.vacate(p)
 	s.conns.Done()
-	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) { // who goes without a word has only looked
+	// A peer that closes without sending anything is only probing the port.
+	if errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) {
 		return
 	}
 	if errors.Is(err, errStopping) || errors.Is(err, errListenerRemoved) {
-		return // the client did nothing wrong
+		return // The client did nothing wrong.
 	}
 	cause, hint := secure.Reason(err)
 	s.refusedLogins.Add(1)

@@ -2,38 +2,39 @@ package tcp
 
 import "testing"
 
-// takesAll is a socket that counts the bytes of files that it is given.
-type takesAll struct {
+// countingSocket accepts every write and counts the bytes that come from files.
+type countingSocket struct {
 	socket
 	inFiles int64
 }
 
-func (s *takesAll) write(it item) (item, bool, error) {
+func (s *countingSocket) write(it item) (item, bool, error) {
 	s.inFiles += it.n
 	return item{}, false, nil
 }
 
-// Whoever brings a reply may be running the core's Steps.
-func TestMuchOfManyFilesIsNotSentByWhoBringsIt(t *testing.T) {
-	for _, want := range []struct{ extents, each, atOnce int64 }{
+// TestLargeFileResponsesAreNotSentInline exists because the goroutine that delivers a response may be the one that runs
+// the core, which large sends must not block.
+func TestLargeFileResponsesAreNotSentInline(t *testing.T) {
+	for _, want := range []struct{ extents, each, inline int64 }{
 		{1, inlineMax - 1, inlineMax - 1},
 		{3, inlineMax / 4, 3 * inlineMax / 4},
 		{1, inlineMax, 0},
 		{3, inlineMax / 2, 0},
 		{1000, sendfileMin, 0},
 	} {
-		out := &takesAll{}
+		out := &countingSocket{}
 		c := &conn{s: &Server{cfg: Config{QueueMax: 1 << 20, UnreadMax: 1 << 20}}, socket: out, users: 1}
 		c.turn.L = &c.mu
 		var items []item
 		for range want.extents {
 			items = append(items, item{b: []byte("head"), more: true}, item{n: want.each})
 		}
-		c.mu.Lock() // the connection's goroutine waits for it
-		failed, atOnce := c.sendItems(items), out.inFiles
+		c.mu.Lock() // The connection's goroutine waits for this lock.
+		failed, inline := c.sendItems(items), out.inFiles
 		c.mu.Unlock()
-		if c.s.conns.Wait(); failed != nil || atOnce != want.atOnce || out.inFiles != want.extents*want.each {
-			t.Errorf("%+v: %d bytes at once, %d in the end; %v", want, atOnce, out.inFiles, failed)
+		if c.s.conns.Wait(); failed != nil || inline != want.inline || out.inFiles != want.extents*want.each {
+			t.Errorf("%+v: %d bytes sent inline, %d in total; %v", want, inline, out.inFiles, failed)
 		}
 	}
 }

@@ -13,9 +13,9 @@ import (
 
 const linesMax = loglimit.ClientLines
 
-// Who fills the log from one address hides nobody at another, and all addresses together do not
-// fill it, either.
-func TestFloodsHideNobody(t *testing.T) {
+// TestLogFloodDoesNotHideOthers checks that a flood of log lines from one address does not suppress lines about
+// another, and that the total over all addresses is limited too.
+func TestLogFloodDoesNotHideOthers(t *testing.T) {
 	var out bytes.Buffer
 	var l lines
 	l.init(slog.New(slog.NewTextHandler(&out, nil)))
@@ -39,6 +39,6 @@ func TestFloodsHideNobody(t *testing.T) {
 	out.Reset()
 	if l.stop(); !strings.Contains(out.String(), "lines=990 within=1h0m0s host=10.0.0.1") ||
 		!strings.Contains(out.String(), "lines=9911") {
-		t.Errorf("what was left out:\n%s", out.String())
+		t.Errorf("unexpected summary of suppressed lines:\n%s", out.String())
 	}
 }

@@ -121,9 +121,9 @@ func (l *loop) find(n int) {
 // serve does what a connection is ready for.
 func (l *loop) serve(c *conn, ready uint32) {
 	if ready&unix.EPOLLOUT != 0 {
-		c.roomy()
+		c.onWritable()
 	}
-	if ready&^unix.EPOLLOUT == 0 || !c.readable(l, ready) || c.round == l.rounds && c.share >= shareBytes/2 {
+	if ready&^unix.EPOLLOUT == 0 || !c.readable(l, ready) || c.iteration == l.rounds && c.share >= shareBytes/2 {
 		return // of what it has sent beyond its share of the round it is told again
 	}
 	if !c.over() && l.read(c) {
@@ -138,8 +138,8 @@ func (l *loop) read(c *conn) bool {
 	if !c.free() {
 		return false
 	}
-	if c.round != l.rounds {
-		c.round, c.share = l.rounds, 0
+	if c.iteration != l.rounds {
+		c.iteration, c.share = l.rounds, 0
 	}
 	l.heavy = l.heavy || c.heavy
 	for c.share < shareBytes/2 { // a read for less than half of it is not worth its while

@@ -9,27 +9,29 @@ import (
 )
 
 const (
-	// lowWaterLeast is the rest of an answer from which on its reader is not woken for each segment.
-	lowWaterLeast = 64 << 10
-	// lowWaterMost leaves the reader something to do while the other node sends more.
-	lowWaterMost = 512 << 10
+	// minLowWater is the smallest outstanding part of a response for which the reader sets a low-water mark, instead of
+	// waking for each TCP segment.
+	minLowWater = 64 << 10
+	// maxLowWater lets the reader process data while the other node sends more.
+	maxLowWater = 512 << 10
 )
 
-// lowWater is the number of bytes for which a connection's reader is woken (SO_RCVLOWAT).
+// lowWater manages SO_RCVLOWAT, the number of bytes that must arrive before a connection's reader wakes up.
 //
-// Invariant: it is never more than is sure to come, or the reader would sleep beside a whole answer.
+// Invariant: the mark never exceeds the number of bytes that are certain to arrive. Otherwise the reader could sleep
+// although a complete response is waiting.
 type lowWater struct {
 	conn net.Conn
-	mark int // 0: the system's, one byte
+	mark int // 0 means the system default of one byte
 }
 
-// expect is called before each read, with how many bytes are sure to come.
+// expect sets the mark before a read, given the number of bytes that are certain to arrive.
 func (w *lowWater) expect(bytes int) error {
-	mark := min(bytes, lowWaterMost)
-	if mark < lowWaterLeast {
+	mark := min(bytes, maxLowWater)
+	if mark < minLowWater {
 		mark = 0
 	}
-	conn, plain := w.conn.(*net.TCPConn) // TLS may hold some of those bytes already
+	conn, plain := w.conn.(*net.TCPConn) // TLS may already have buffered some of those bytes.
 	if mark == w.mark || !plain {
 		return nil
 	}
@@ -37,17 +39,17 @@ func (w *lowWater) expect(bytes int) error {
 	if err != nil {
 		return err
 	}
-	var refused error
+	var setErr error
 	err = raw.Control(func(fd uintptr) {
-		refused = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVLOWAT, max(mark, 1))
+		setErr = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVLOWAT, max(mark, 1))
 	})
 	switch {
 	case err != nil:
 		return err
-	case refused == nil:
+	case setErr == nil:
 		w.mark = mark
-	case mark < w.mark: // one that does not rise does no harm
-		return refused
+	case mark < w.mark: // Failing to raise the mark is harmless, but failing to lower it is not.
+		return setErr
 	}
 	return nil
 }

@@ -14,12 +14,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lowWaterOf returns for how many bytes the reader of a lane is woken.
+// lowWaterOf returns the SO_RCVLOWAT of an inter-node connection.
 func lowWaterOf(t *testing.T, l *Lane) (mark int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.link == nil {
-		t.Fatal("the connection is given up")
+		t.Fatal("the connection was closed")
 	}
 	raw, err := l.link.plain.Conn.(*net.TCPConn).SyscallConn()
 	if err == nil {
@@ -31,13 +31,14 @@ func lowWaterOf(t *testing.T, l *Lane) (mark int) {
 	return mark
 }
 
-// A lane sleeps while a large answer comes, and wakes for its last byte, and for a small one behind it.
-func TestLaneWaitsForMuchOfALargeAnswer(t *testing.T) {
-	const rest = lowWaterLeast + 1000
-	asked, goOn := make(chan struct{}), make(chan struct{})
+// TestLowWaterMarkForLargeResponse checks that the reader sleeps while a large response arrives, and wakes for its last
+// byte and for a small response after it.
+func TestLowWaterMarkForLargeResponse(t *testing.T) {
+	const rest = minLowWater + 1000
+	sizeSent, resume := make(chan struct{}), make(chan struct{})
 	l := newLaneTest(t, other(t, func(conn net.Conn) {
 		answerAll(conn, 1)
-		var head [12]byte // size, key, version, correlation
+		var head [12]byte // size, API key, version and correlation ID
 		_, _ = io.ReadFull(conn, head[:])
 		_, _ = io.CopyN(io.Discard, conn, int64(binary.BigEndian.Uint32(head[:]))-8)
 		resp := kmsg.NewPtrAllocateProducerIDsResponse()
@@ -45,9 +46,9 @@ func TestLaneWaitsForMuchOfALargeAnswer(t *testing.T) {
 		body := resp.AppendTo(append(head[8:], 0))
 		out := append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)
 		_, _ = conn.Write(out[:4])
-		close(asked)
+		close(sizeSent)
 		select {
-		case <-goOn:
+		case <-resume:
 		case <-t.Context().Done():
 			return
 		}
@@ -55,15 +56,15 @@ func TestLaneWaitsForMuchOfALargeAnswer(t *testing.T) {
 		answerAll(conn, 2)
 	}))
 	l.call(1, 60_000)
-	<-asked
-	for began := time.Now(); lowWaterOf(t, l.Lane) < lowWaterLeast; runtime.Gosched() {
+	<-sizeSent
+	for began := time.Now(); lowWaterOf(t, l.Lane) < minLowWater; runtime.Gosched() {
 		if time.Since(began) > time.Minute {
-			t.Fatal("the reader is woken for each byte")
+			t.Fatal("the low-water mark was never raised")
 		}
 	}
-	close(goOn)
+	close(resume)
 	l.call(2, 60_000)
-	if answered := l.ended(2, 30*time.Second); answered != 2 {
-		t.Errorf("%d of 2 calls are answered", answered)
+	if completed := l.ended(2, 30*time.Second); completed != 2 {
+		t.Errorf("%d of 2 requests got a response", completed)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The kernel finds out about peers that are gone without a word.
+// TCP keepalive lets the kernel detect peers that disappear without closing the connection.
 func TestKeepalive(t *testing.T) {
 	b, _ := start(t, Config{}, 0)
 	c := dial(t, b.server)
@@ -23,8 +23,7 @@ func TestKeepalive(t *testing.T) {
 	})
 }
 
-// Sockets have the buffers that are configured; where nothing is, the system decides. Linux doubles
-// what it is asked for.
+// Sockets get the configured buffer sizes, or the system's default. Linux doubles the requested size.
 func TestSocketBuffers(t *testing.T) {
 	const size = 50_000
 	for _, c := range []struct {
@@ -35,7 +34,8 @@ func TestSocketBuffers(t *testing.T) {
 		dial(t, b.server)
 		eventually(t, "connection", func() bool { n := 0; b.server.each(func(*conn) { n++ }); return n == 1 })
 		b.server.each(func(cn *conn) {
-			for option, want := range map[int]bool{unix.SO_RCVBUF: c.receive, unix.SO_SNDBUF: c.send} { // any order: each by itself
+			options := map[int]bool{unix.SO_RCVBUF: c.receive, unix.SO_SNDBUF: c.send}
+			for option, want := range options { // any order: the cases are independent
 				if got, err := unix.GetsockoptInt(descriptorOf(cn), unix.SOL_SOCKET, option); err != nil || (got == 2*size) != want {
 					t.Errorf("%+v: option %d is %d, %v", c, option, got, err)
 				}
@@ -46,7 +46,7 @@ func TestSocketBuffers(t *testing.T) {
 
 // A configured send buffer replaces the limit on unsent bytes.
 func TestUnsentLimit(t *testing.T) {
-	for buffer, want := range map[int]bool{-1: true, 50_000: false} { // any order: each by itself
+	for buffer, want := range map[int]bool{-1: true, 50_000: false} { // any order: the cases are independent
 		b, _ := start(t, Config{SendBuffer: buffer}, 0)
 		dial(t, b.server)
 		eventually(t, "connection", func() bool { return b.server.Connections()["PLAINTEXT"] == 1 })

@@ -46,7 +46,7 @@ func (c *conn) weigh(took time.Duration) bool {
 func (c *conn) home() *loop {
 	loops := c.s.loops
 	if c.heavy {
-		return loops[int(c.s.heavies.Add(1)%uint64(len(loops)))]
+		return loops[int(c.s.heavyConns.Add(1)%uint64(len(loops)))]
 	}
 	return loops[int(uint64(c.id)%uint64((len(loops)+1)/2))]
 }

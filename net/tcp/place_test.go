@@ -141,7 +141,7 @@ func TestOrderAcrossLoops(t *testing.T) {
 	}
 	clients.Wait()
 	inOrder(4)
-	if moves := b.server.heavies.Load(); moves < 4*2 {
+	if moves := b.server.heavyConns.Load(); moves < 4*2 {
 		t.Errorf("the connections became heavy %d times: too seldom for this test to say much", moves)
 	}
 }
@@ -181,7 +181,7 @@ func TestMovesOrLeaves(t *testing.T) {
 			answer(c, almost+3+i, produce(0, 1))
 		}
 	}
-	if b.server.heavies.Load() == 0 {
+	if b.server.heavyConns.Load() == 0 {
 		t.Error("no connection became heavy: this test says nothing")
 	}
 }
@@ -241,7 +241,7 @@ func TestMovedBeforeItsTurn(t *testing.T) {
 			answer(c, almost+i)
 		}
 	}
-	if b.server.heavies.Load() == 0 {
+	if b.server.heavyConns.Load() == 0 {
 		t.Error("no connection became heavy: this test says nothing")
 	}
 }

@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// copyStep is the piece in which a file without a descriptor is read and sent.
+	// copyStep is the chunk size for sending a file that has no descriptor.
 	copyStep = 64 << 10
-	// sendfileStep bounds one call of sendfile.
+	// sendfileStep limits the size of one sendfile call.
 	sendfileStep = 1 << 20
 	// unsentMax limits the bytes that wait in a socket to be sent, but not those in flight, so a link with high latency
 	// stays full. It must be at least twice the largest segment, 64 KiB: the kernel wakes the writer below half of the
@@ -28,10 +28,10 @@ const (
 	unsentMax = 128 << 10
 )
 
-// poller is the loops of a server. It has none where its connections are streams.
+// poller holds the event loops of a server. There are none if connections are served as streams (stream.go).
 type poller struct {
-	loops   []*loop
-	heavies atomic.Uint64 // connections that have become heavy
+	loops      []*loop
+	heavyConns atomic.Uint64 // number of connections that have become expensive to decode
 }
 
 func (s *Server) openLoops() error {
@@ -57,20 +57,20 @@ func (s *Server) closeLoops() {
 	}
 }
 
-// inLoop is what loops keep of a connection.
+// inLoop is the state that the event loops keep for a connection.
 type inLoop struct {
-	fd     int
-	weight time.Duration // what a request took to decode, of late
-	heavy  bool          // that is much: see weigh
-	round  uint64        // of the loop, in which it was read last
-	share  int           // bytes that it had of that round
+	fd        int
+	weight    time.Duration // recent time to decode a request
+	heavy     bool          // the weight is high; see weigh
+	iteration uint64        // loop iteration in which it was last read
+	share     int           // bytes read in that iteration
 
-	// Under the connection's mu.
-	loop     *loop  // that has it, or will have it again
-	interest uint32 // what the poll set watches for
+	// The connection's mu guards these fields.
+	loop     *loop  // the loop that owns the connection, or will again
+	interest uint32 // epoll event mask
 }
 
-// plain begins to serve a connection without TLS.
+// plain starts serving a connection without TLS.
 func (s *Server) plain(l listener, nc net.Conn, p place) error {
 	if len(s.loops) == 0 {
 		return s.plainStream(l, nc, p)
@@ -84,12 +84,12 @@ func (s *Server) plain(l listener, nc net.Conn, p place) error {
 	if err != nil {
 		return err
 	}
-	_ = nc.Close() // the connection has a descriptor of its own
+	_ = nc.Close() // The connection now has its own descriptor.
 	c.join(c.home())
 	return nil
 }
 
-// polled is the socket of a connection that a loop reads.
+// polled is the socket of a connection that an event loop reads.
 type polled struct{ c *conn }
 
 func polledAt(fd int) func(*conn) socket {
@@ -106,16 +106,16 @@ func (p polled) endReading()                       { _ = unix.Shutdown(p.c.fd, u
 func (p polled) end()                              { _ = unix.Shutdown(p.c.fd, unix.SHUT_RDWR) }
 func (p polled) release()                          { _ = unix.Close(p.c.fd) }
 
-// roomy is told by the loop that the socket takes more.
-func (c *conn) roomy() {
+// onWritable is called by the event loop when the socket can accept more data.
+func (c *conn) onWritable() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.watch(c.interest &^ unix.EPOLLOUT)
 	c.writable()
 }
 
-// sizeBuffers gives a socket the buffers that are configured. One that the system refuses keeps its
-// own: it works.
+// sizeBuffers applies the configured socket buffer sizes. It ignores errors, because the socket also works with its
+// default buffers.
 func (cfg *Config) sizeBuffers(fd int) {
 	if cfg.ReceiveBuffer > 0 {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, cfg.ReceiveBuffer)
@@ -127,8 +127,8 @@ func (cfg *Config) sizeBuffers(fd int) {
 	}
 }
 
-// descriptor returns one of our own for the same socket: that of nc is in the poll set of Go's
-// runtime, which would wake up for everything that the loop does.
+// descriptor duplicates the socket's file descriptor. The original is registered with the Go runtime's poller, which
+// would wake up for all of the event loop's traffic.
 func descriptor(nc net.Conn) (int, error) {
 	sc, ok := nc.(syscall.Conn)
 	if !ok {
@@ -146,10 +146,9 @@ func descriptor(nc net.Conn) (int, error) {
 	return fd, os.NewSyscallError("fcntl", failed)
 }
 
-// readable is told by a loop that there is something to read, or that the peer has gone, and
-// reports whether that is the loop's to deal with. While run owns the connection it is not, and the
-// poll set must not tell of it over and over. Nor is it if the connection has gone to another loop
-// since the poll set was asked.
+// readable is called by an event loop when data has arrived or the peer has disconnected. It reports whether that loop
+// should handle the event. It should not if the connection has moved to another loop since the poll. Nor should it
+// while run owns the connection, in which case readable also keeps epoll from reporting the event repeatedly.
 func (c *conn) readable(by *loop, ready uint32) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -159,7 +158,7 @@ func (c *conn) readable(by *loop, ready uint32) bool {
 	if !c.away {
 		return true
 	}
-	if ready&(unix.EPOLLHUP|unix.EPOLLERR) != 0 { // told whatever is watched for
+	if ready&(unix.EPOLLHUP|unix.EPOLLERR) != 0 { // epoll reports these events regardless of the mask.
 		c.closeLocked(fault{})
 		if c.users > 0 {
 			_ = c.loop.control(unix.EPOLL_CTL_DEL, c, 0)
@@ -170,7 +169,7 @@ func (c *conn) readable(by *loop, ready uint32) bool {
 	return false
 }
 
-// watch sets what the poll set watches for. The caller holds mu.
+// watch sets the connection's epoll event mask. The caller holds mu.
 func (c *conn) watch(interest uint32) {
 	if interest != c.interest && !c.closed {
 		c.interest = interest
@@ -178,8 +177,7 @@ func (c *conn) watch(interest uint32) {
 	}
 }
 
-// writeSome writes it until it is done or the socket is full, and returns the rest; full: the
-// socket took no more.
+// writeSome writes the item until it is complete or the socket is full, and returns the remainder.
 func writeSome(fd int, it item) (rest item, full bool, err error) {
 	for len(it.b) > 0 || it.n > 0 {
 		var n int
@@ -207,8 +205,8 @@ func writeSome(fd int, it item) (rest item, full bool, err error) {
 	return it, false, nil
 }
 
-// writeFile sends some of the file: with its descriptor, at an explicit offset, since the
-// descriptor is shared with writers and other readers; without one, by way of memory.
+// writeFile sends part of a file. If the file has a descriptor, it uses sendfile with an explicit offset, because
+// writers and other readers share the descriptor. Otherwise it copies through memory.
 func writeFile(fd int, it *item) (int, error) {
 	src, ok := it.pin.File().Hold()
 	if ok {

@@ -4,7 +4,7 @@ package tcp
 
 import "net"
 
-// Without loops every connection is a stream.
+// There are no event loops on this platform, so every connection is served as a stream.
 
 type (
 	poller struct{}
@@ -15,7 +15,7 @@ func (poller) openLoops() error { return nil }
 func (poller) runLoops()        {}
 func (poller) closeLoops()      {}
 
-// lowWater is left to the system.
+// lowWater does nothing here, so the system's default applies.
 type lowWater struct{ conn net.Conn }
 
 func (*lowWater) expect(int) error { return nil }

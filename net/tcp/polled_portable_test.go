@@ -15,4 +15,4 @@ func descriptorOf(c *conn) (fd int) {
 	return fd
 }
 
-func watchesForRequests(*Server) bool { return true } // a stream's goroutine always does
+func watchesForRequests(*Server) bool { return true } // A stream's goroutine is always reading.

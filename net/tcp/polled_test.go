@@ -15,12 +15,12 @@ import (
 	"odradek/core/contract"
 )
 
-// sendsFiles says whether the kernel sends extents from their files.
+// sendsFiles is true if the kernel sends file ranges directly, with sendfile.
 const sendsFiles = true
 
 func descriptorOf(c *conn) int { return c.fd }
 
-// watchesForRequests reports whether the poll set tells of requests, and of nothing else.
+// watchesForRequests reports whether epoll watches the connection for input and nothing else.
 func watchesForRequests(s *Server) (is bool) {
 	s.each(func(c *conn) {
 		c.mu.Lock()
@@ -30,36 +30,36 @@ func watchesForRequests(s *Server) (is bool) {
 	return is
 }
 
-// holdLoop stops the loop, where there is but one, in the middle of a round until release, so that
-// more comes meanwhile. It takes one connection.
+// holdLoop blocks the only event loop in the middle of an iteration until release is called, so that requests
+// accumulate. It uses one connection.
 func holdLoop(t *testing.T, b *fakeBroker) (release func()) {
 	t.Helper()
 	wired.Load()
-	answer := b.answer
-	stopped, goOn := make(chan struct{}), make(chan struct{})
+	response := b.answer
+	stopped, resume := make(chan struct{}), make(chan struct{})
 	var once sync.Once
 	b.answer = func(req *contract.Request) {
-		once.Do(func() { close(stopped); <-goOn })
-		answer(req)
+		once.Do(func() { close(stopped); <-resume })
+		response(req)
 	}
 	c := dial(t, b.server)
 	c.send(1, produce(1, 1))
 	<-stopped
 	return func() {
-		close(goOn)
+		close(resume)
 		if _, _, err := c.receive(produce(0, 1)); err != nil {
 			t.Error(err)
 		}
 	}
 }
 
-// What has come on many connections goes to the core as one piece, which ends with the connection
-// that fills it.
-func TestRounds(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // one loop
+// TestRequestsAreBatched checks that requests from many connections reach the core as one batch, which ends with the
+// connection that fills it.
+func TestRequestsAreBatched(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // one event loop
 	b, _ := start(t, Config{}, 0)
 	var mu sync.Mutex
-	var rounds [][]int32 // sizes of batches
+	var iterations [][]int32 // record batch sizes per loop iteration
 	b.saw = func(events []contract.Event) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -69,7 +69,7 @@ func TestRounds(t *testing.T) {
 				sizes = append(sizes, req.Produce.Partitions[0].Batch.Size)
 			}
 		}
-		rounds = append(rounds, sizes)
+		iterations = append(iterations, sizes)
 	}
 	release := holdLoop(t, b)
 	const n, size = 40, 20_000
@@ -80,7 +80,7 @@ func TestRounds(t *testing.T) {
 		clients = append(clients, c)
 	}
 	eventually(t, "connections", func() bool { return b.server.Connections()["PLAINTEXT"] == n+1 })
-	time.Sleep(20 * time.Millisecond) // the kernel has all of it
+	time.Sleep(20 * time.Millisecond) // Let the kernel receive all requests.
 	release()
 	for i, c := range clients {
 		if corr, _, err := c.receive(produce(0, 1)); err != nil || corr != int32(i) {
@@ -90,18 +90,19 @@ func TestRounds(t *testing.T) {
 	mu.Lock()
 	defer mu.Unlock()
 	largest, served := 0, 0
-	for _, sizes := range rounds[1:] {
+	for _, sizes := range iterations[1:] {
 		largest, served = max(largest, len(sizes)), served+len(sizes)
 	}
 	if most := (roundBytes+shareBytes)/size + 1; served != n || largest > most || largest < most/2 {
-		t.Errorf("%d requests in rounds of up to %d; want %d in rounds of up to %d, and no less than half of that", served, largest, n, most)
+		t.Errorf("%d requests, largest batch %d; want %d requests and a largest batch of 50-100%% of %d", served,
+			largest, n, most)
 	}
 }
 
-// A connection that sends without end has its share of a round, and no more: others are served
-// meanwhile.
-func TestShareOfARound(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // one loop
+// TestPerConnectionReadLimit checks that a connection that sends continuously gets only its share of each loop
+// iteration, so that others are served too.
+func TestPerConnectionReadLimit(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // one event loop
 	b, _ := start(t, Config{}, 0)
 	var most atomic.Int64
 	b.saw = func(events []contract.Event) {
@@ -111,7 +112,7 @@ func TestShareOfARound(t *testing.T) {
 				bytes[req.Conn] += int64(req.Produce.Partitions[0].Batch.Size)
 			}
 		}
-		for _, n := range bytes { // any order: the largest
+		for _, n := range bytes { // any order: only the maximum counts
 			most.Store(max(most.Load(), n))
 		}
 	}
@@ -134,13 +135,13 @@ func TestShareOfARound(t *testing.T) {
 		}
 	}
 	if got := most.Load(); got > shareBytes+2*size || got < shareBytes/2 {
-		t.Errorf("%d bytes of one connection in one round; its share is %d", got, shareBytes)
+		t.Errorf("%d bytes of one connection in one iteration; its share is %d", got, shareBytes)
 	}
 }
 
-// While a connection waits, the loop is not told over and over of what it does not read; and a peer
-// that resets the connection meanwhile is not waited for.
-func TestAwayIsNotTold(t *testing.T) {
+// TestPausedConnectionIsNotPolled checks that epoll does not keep reporting unread data while a connection is paused,
+// and that a reset by the peer is still detected.
+func TestPausedConnectionIsNotPolled(t *testing.T) {
 	b, _ := start(t, Config{}, 0)
 	arrived := make(chan *contract.Request, 10)
 	b.answer = func(req *contract.Request) { arrived <- req }
@@ -167,13 +168,13 @@ func TestAwayIsNotTold(t *testing.T) {
 	eventually(t, "EvConnClosed", func() bool { _, ok := b.closed.Load(contract.ConnID(1)); return ok })
 }
 
-// What is told of a connection that has gone concerns nobody, not even the next one with its
-// descriptor.
-func TestPollNumbers(t *testing.T) {
+// TestPollEntryCarriesConnectionID checks that epoll events carry the full connection ID. An event of a closed
+// connection must not reach a new connection with the same descriptor.
+func TestPollEntryCarriesConnectionID(t *testing.T) {
 	for _, id := range []contract.ConnID{1, 1 << 31, 1<<32 - 1, 1 << 32, 1<<63 + 5} {
 		entry := pollEntry(id, unix.EPOLLIN)
 		if got := pollID(&entry); got != id {
-			t.Errorf("connection %d is told of as %d", id, got)
+			t.Errorf("connection ID %d was decoded as %d", id, got)
 		}
 	}
 }

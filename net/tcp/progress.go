@@ -13,8 +13,8 @@ const (
 	writePiece = 64 << 10
 )
 
-// watched is a lane's TCP connection. It lies below TLS, and so reports the progress of handshakes
-// and of incomplete TLS records too.
+// watched is a lane's TCP connection. It is the layer below TLS, and so reports the progress of handshakes and of
+// incomplete TLS records too.
 type watched struct {
 	net.Conn
 	reading, writing func()

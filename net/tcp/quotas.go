@@ -10,15 +10,17 @@ import (
 	"odradek/net/wire"
 )
 
-// Quotas counts what only sockets and clocks know.
+// Quotas tracks the quotas that the core cannot, because they depend on sockets and real time.
 type Quotas interface {
-	// Worked counts the time that a request has taken since it began.
+	// Worked charges the time since began to the request's quota.
 	Worked(t *quota.Table, r *contract.Request, began time.Time)
-	// Connects counts a new connection. One that is to be closed is held for a time first; 0: it is taken.
+	// Connects counts a new connection from host. It returns 0 to accept the connection, or else how long to hold it
+	// before closing it.
 	Connects(host string) (hold time.Duration)
 }
 
-// decode is the machine's Decode, or DecodeLight, with its time counted where anybody has a quota of that.
+// decode calls Decode or DecodeLight on the connection's state machine. If any request time quota is configured, it
+// charges the decoding time.
 func (c *conn) decode(f wire.Frame, light bool) (v wire.Verdict, later bool, err error) {
 	env := c.s.broker.Env()
 	var began time.Time
@@ -36,11 +38,11 @@ func (c *conn) decode(f wire.Frame, light bool) (v wire.Verdict, later bool, err
 	return v, later, err
 }
 
-// heldMax bounds the connections that are held before they are closed.
-const heldMax = 200
+// maxHeld limits the number of rejected connections that are held open before they are closed.
+const maxHeld = 200
 
-// overRate closes a connection whose address makes too many, and reports whether it does. Nobody
-// else waits for that.
+// overRate closes a connection whose address exceeds its connection rate quota, and reports whether it does. The delay
+// before the close does not block other connections.
 func (s *Server) overRate(l listener, nc net.Conn, p place) bool {
 	if p.inside || s.cfg.Quotas == nil {
 		return false
@@ -51,7 +53,7 @@ func (s *Server) overRate(l listener, nc net.Conn, p place) bool {
 	}
 	s.lines.write(slog.LevelWarn, kindRate, "connection refused: its address is above its connection_creation_rate",
 		"peer", nc.RemoteAddr().String(), "listener", l.name, "hint", "to see the quota, run: odradek quota list")
-	if s.held.Add(1) > heldMax {
+	if s.held.Add(1) > maxHeld {
 		hold = 0
 	}
 	time.AfterFunc(hold, func() {

@@ -16,41 +16,44 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// securedFiles are the descriptors of a connection under TLS, once it has shaken hands: the client's socket, and a pair of sockets behind it.
+// securedFiles is the number of file descriptors that a TLS connection uses after its handshake: the client's socket
+// and a socket pair.
 const securedFiles = 3
 
-// secured is a client's connection under TLS. The loop knows one end of a pair of sockets, as any plain connection; two goroutines move the bytes between the other end and the client.
+// secured is a client's TLS connection. The event loop serves one end of a socket pair like any plaintext connection.
+// Two goroutines copy data between the other end and the client.
 //
 //	client ═TLS═▶ in  ─▶ ours ━━ pair ━━ theirs ─▶ loop
-//	       ◀═TLS═ out ◀─                       ◀─ sender
+//	       ◀═TLS═ out ◀─                        ◀─ sender
 //
-// Each end tells of itself: when the client has gone, in shuts the pair's writing half, and the loop reads an end; when the loop has closed, out sends what is left, and then that this is all.
+// A close propagates in both directions. When the client disconnects, in shuts down the pair for writing and the loop
+// reads EOF. When the loop closes its end, out sends the remaining data and then close_notify.
 type secured struct {
 	tls   *tls.Conn
 	under *tlsSocket
 	ours  *os.File
-	raw   syscall.RawConn // of ours
+	raw   syscall.RawConn // raw access to ours
 	idle  time.Duration
 }
 
-// secure makes a plain connection for the loop of one that speaks TLS.
-func (s *Server) secure(l listener, nc net.Conn, p place, by *Security) error {
+// secure performs the TLS handshake and gives the event loop a plaintext connection.
+func (s *Server) secure(l listener, nc net.Conn, p place, sec *Security) error {
 	if len(s.loops) == 0 {
-		return s.secureStream(l, nc, p, by)
+		return s.secureStream(l, nc, p, sec)
 	}
-	under := &tlsSocket{Conn: nc, waits: true}
-	t := &secured{tls: tls.Server(under, by.TLS.Server()), under: under, idle: s.cfg.Idle}
-	user, err := s.shake(nc, t.tls, by)
+	under := &tlsSocket{Conn: nc, blocking: true}
+	t := &secured{tls: tls.Server(under, sec.TLS.Server()), under: under, idle: s.cfg.Idle}
+	user, err := s.handshake(nc, t.tls, sec)
 	if err != nil {
 		return err
 	}
-	under.waits = false
+	under.blocking = false
 	if under.raw, err = nc.(syscall.Conn).SyscallConn(); err != nil {
 		return err
 	}
-	_ = under.raw.Control(func(fd uintptr) { s.cfg.sizeBuffers(int(fd)) }) // a closed socket fails at its next read
-	narrow := p.files
-	if err := s.widen(&p, securedFiles); err != nil {
+	_ = under.raw.Control(func(fd uintptr) { s.cfg.sizeBuffers(int(fd)) }) // A closed socket fails at its next read.
+	oldFiles := p.files
+	if err := s.setFileCount(&p, securedFiles); err != nil {
 		return err
 	}
 	theirs, err := t.open()
@@ -61,7 +64,7 @@ func (s *Server) secure(l listener, nc net.Conn, p place, by *Security) error {
 		}
 	}
 	if err != nil {
-		_ = s.widen(&p, narrow) // as the caller knows it
+		_ = s.setFileCount(&p, oldFiles) // Restore the count that the caller knows.
 		return err
 	}
 	s.conns.Add(1)
@@ -76,8 +79,8 @@ func (s *Server) secure(l listener, nc net.Conn, p place, by *Security) error {
 	return nil
 }
 
-// widen gives a connection that has its place another number of descriptors.
-func (s *Server) widen(p *place, files int) error {
+// setFileCount changes the number of file descriptors that are accounted to an admitted connection.
+func (s *Server) setFileCount(p *place, files int) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !p.inside {
@@ -90,7 +93,7 @@ func (s *Server) widen(p *place, files int) error {
 	return nil
 }
 
-// open makes the pair, and returns the loop's end.
+// open creates the socket pair and returns the event loop's end.
 func (t *secured) open() (theirs int, err error) {
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
@@ -104,22 +107,22 @@ func (t *secured) open() (theirs int, err error) {
 	return pair[1], err
 }
 
-// in moves what the client sends, until it has gone or nothing more is read.
+// in copies the client's data to the event loop until either side closes.
 func (t *secured) in() {
 	defer func() {
 		_ = t.raw.Control(func(fd uintptr) { _ = unix.Shutdown(int(fd), unix.SHUT_WR) })
 		t.under.release()
 	}()
 	for {
-		buf := pieces.Get().(*[]byte)
+		buf := copyBuffers.Get().(*[]byte)
 		n, err := t.decrypt(*buf)
 		if n > 0 {
 			if _, failed := t.ours.Write((*buf)[:n]); failed != nil {
 				err = failed
 			}
 		}
-		pieces.Put(buf)
-		if errors.Is(err, errNothing) {
+		copyBuffers.Put(buf)
+		if errors.Is(err, errWouldBlock) {
 			err = t.under.wait()
 		}
 		if err != nil {
@@ -128,10 +131,10 @@ func (t *secured) in() {
 	}
 }
 
-// recordMax is what a record of TLS holds at most.
+// recordMax is the maximum payload of a TLS record.
 const recordMax = 16 << 10
 
-// decrypt takes what has come, as far as there is room for another record.
+// decrypt reads the available plaintext while buf has space for another record.
 func (t *secured) decrypt(buf []byte) (filled int, err error) {
 	for len(buf)-filled >= recordMax && err == nil {
 		var n int
@@ -141,12 +144,12 @@ func (t *secured) decrypt(buf []byte) (filled int, err error) {
 	return filled, err
 }
 
-// out moves the answers, until the loop has closed or the client takes no more.
+// out copies responses to the client until the event loop closes its end or a write fails.
 func (t *secured) out() {
 	defer t.ours.Close()
-	defer t.tls.Close() // sends close_notify first: without it clients with OpenSSL 3 tell of an error
+	defer t.tls.Close() // Close sends close_notify, without which OpenSSL 3 clients report an error.
 	for {
-		buf, n, err := readPiece(t.raw)
+		buf, n, err := readPooled(t.raw)
 		if err != nil || n == 0 {
 			return
 		}
@@ -156,31 +159,31 @@ func (t *secured) out() {
 		if failed := t.under.flush(); err == nil {
 			err = failed
 		}
-		pieces.Put(buf)
+		copyBuffers.Put(buf)
 		if err != nil {
 			return
 		}
 	}
 }
 
-// pieceBytes is how much is moved at a time: four records.
-const pieceBytes = 4 * recordMax
+// copyBufferBytes is the amount of data that is copied at a time: four TLS records.
+const copyBufferBytes = 4 * recordMax
 
-// pieces is memory for bytes that are under way. An idle connection has none.
-var pieces = sync.Pool{New: func() any { b := make([]byte, pieceBytes); return &b }}
+// copyBuffers pools the buffers for data in transit, so that an idle connection holds none.
+var copyBuffers = sync.Pool{New: func() any { b := make([]byte, copyBufferBytes); return &b }}
 
-// readPiece waits until there is something to read, and only then takes memory for it. No bytes: the end.
-func readPiece(raw syscall.RawConn) (buf *[]byte, n int, err error) {
+// readPooled waits until data is available, and only then takes a buffer from the pool. Zero bytes mean EOF.
+func readPooled(raw syscall.RawConn) (buf *[]byte, n int, err error) {
 	var failed error
 	err = raw.Read(func(fd uintptr) bool {
-		buf = pieces.Get().(*[]byte)
+		buf = copyBuffers.Get().(*[]byte)
 		for {
 			if n, failed = unix.Read(int(fd), *buf); failed != unix.EINTR {
 				break
 			}
 		}
 		if failed != nil || n == 0 {
-			pieces.Put(buf)
+			copyBuffers.Put(buf)
 			buf = nil
 		}
 		return failed != unix.EAGAIN
@@ -191,35 +194,37 @@ func readPiece(raw syscall.RawConn) (buf *[]byte, n int, err error) {
 	return buf, max(n, 0), err
 }
 
-// errNothing is what a client's Read says where it would have to wait. It is temporary: TLS goes on with the next Read where it was.
-var errNothing net.Error = nothing{}
+// errWouldBlock is returned by tlsSocket.Read instead of blocking. It is a temporary error, so TLS resumes at the same
+// point on the next Read.
+var errWouldBlock net.Error = wouldBlock{}
 
-type nothing struct{}
+type wouldBlock struct{}
 
-func (nothing) Error() string   { return "no data is available on the connection yet" }
-func (nothing) Timeout() bool   { return true }
-func (nothing) Temporary() bool { return true }
+func (wouldBlock) Error() string   { return "no data is available on the connection yet" }
+func (wouldBlock) Timeout() bool   { return true }
+func (wouldBlock) Temporary() bool { return true }
 
-// tlsSocket is the client's socket below TLS. After the handshake its Read does not wait, and its Write may gather: so that many records take one system call.
+// tlsSocket is the client's socket below TLS. After the handshake, Read never blocks, and Write can buffer so that
+// several records take one system call.
 type tlsSocket struct {
 	net.Conn
-	raw   syscall.RawConn
-	waits bool // the handshake is under way
+	raw      syscall.RawConn
+	blocking bool // true during the handshake
 
-	buf   *[]byte // holds ahead; nil: there is nothing
+	buf   *[]byte // backing buffer of ahead, or nil
 	ahead []byte
 
-	mu        sync.Mutex // of writing: TLS answers changes of keys by itself
+	mu        sync.Mutex // guards writes, because TLS responds to key updates by itself
 	gathering bool
 	gathered  []byte
 }
 
 func (c *tlsSocket) Read(p []byte) (int, error) {
-	if c.waits {
+	if c.blocking {
 		return c.Conn.Read(p)
 	}
 	if len(c.ahead) == 0 {
-		return 0, errNothing
+		return 0, errWouldBlock
 	}
 	n := copy(p, c.ahead)
 	if c.ahead = c.ahead[n:]; len(c.ahead) == 0 {
@@ -228,9 +233,9 @@ func (c *tlsSocket) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// wait returns when Read has something.
+// wait blocks until Read has data.
 func (c *tlsSocket) wait() error {
-	buf, n, err := readPiece(c.raw)
+	buf, n, err := readPooled(c.raw)
 	if err == nil && n == 0 {
 		err = io.EOF
 	}
@@ -242,7 +247,7 @@ func (c *tlsSocket) wait() error {
 
 func (c *tlsSocket) release() {
 	if c.buf != nil {
-		pieces.Put(c.buf)
+		copyBuffers.Put(c.buf)
 		c.buf, c.ahead = nil, nil
 	}
 }
@@ -257,22 +262,22 @@ func (c *tlsSocket) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// gather keeps what is written until flush.
+// gather buffers all writes until flush.
 func (c *tlsSocket) gather() {
 	c.mu.Lock()
 	c.gathering = true
 	c.mu.Unlock()
 }
 
-// gatheredKept is the largest buffer of records that an idle connection keeps.
-const gatheredKept = 4 << 10
+// maxIdleWriteBuffer is the largest write buffer that an idle connection keeps.
+const maxIdleWriteBuffer = 4 << 10
 
 func (c *tlsSocket) flush() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.gathering = false
 	_, err := c.Conn.Write(c.gathered)
-	if c.gathered = c.gathered[:0]; cap(c.gathered) > gatheredKept {
+	if c.gathered = c.gathered[:0]; cap(c.gathered) > maxIdleWriteBuffer {
 		c.gathered = nil
 	}
 	return err

@@ -18,7 +18,7 @@ import (
 	"odradek/net/secure"
 )
 
-// overTLS protects the listener of start.
+// overTLS returns a configuration for start that enables TLS on the listener.
 func overTLS(t *testing.T) Config {
 	t.Helper()
 	c, err := secure.Read(&security.TLS{Keys: security.Store{Location: testcerts.New(t).Identity("node")}, Least: "TLSv1.2", Most: "TLSv1.3"})
@@ -28,7 +28,8 @@ func overTLS(t *testing.T) Config {
 	return Config{Security: map[string]*Security{"PLAINTEXT": {TLS: c}}}
 }
 
-// Whoever connects and says nothing, or stops within the handshake, holds nobody up, and gives its place back.
+// Clients that send nothing, or stall during the handshake, must not block others, and must release their connection
+// slots.
 func TestSilentHandshakes(t *testing.T) {
 	const silent = 500
 	cfg := overTLS(t)
@@ -42,7 +43,7 @@ func TestSilentHandshakes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if i%2 == 0 {
-			_, _ = nc.Write([]byte{0x16, 3, 1, 1, 0, 1, 0, 0}) // a ClientHello that is not complete
+			_, _ = nc.Write([]byte{0x16, 3, 1, 1, 0, 1, 0, 0}) // Send an incomplete ClientHello.
 		}
 		conns = append(conns, nc)
 	}
@@ -51,7 +52,8 @@ func TestSilentHandshakes(t *testing.T) {
 	if _, _, err := c.receive(metadata()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "that all are counted", func() bool { b.server.mu.RLock(); defer b.server.mu.RUnlock(); return b.server.outside == silent+1 })
+	eventually(t, "all connections to be counted",
+		func() bool { b.server.mu.RLock(); defer b.server.mu.RUnlock(); return b.server.outside == silent+1 })
 	late, err := net.Dial("tcp", address)
 	if err != nil {
 		t.Fatal(err)
@@ -59,20 +61,20 @@ func TestSilentHandshakes(t *testing.T) {
 	defer late.Close()
 	_ = late.SetReadDeadline(time.Now().Add(time.Minute))
 	if _, err := late.Read(make([]byte, 1)); err == nil || os.IsTimeout(err) {
-		t.Errorf("one too many is told %v", err)
+		t.Errorf("a connection over the limit was not closed: %v", err)
 	}
 	log.expect(t, "connection refused", "max.connections")
 	for _, nc := range conns {
 		_ = nc.Close()
 	}
-	eventually(t, "their places", func() bool {
+	eventually(t, "the connection slots to be released", func() bool {
 		b.server.mu.RLock()
 		defer b.server.mu.RUnlock()
 		return b.server.outside == 1 && b.server.files == securedFiles
 	})
 }
 
-// A client without TLS on a listener with it gives one line that says what to set.
+// A plaintext client on a TLS listener causes one log line that names the setting to change.
 func TestPlainOnTLS(t *testing.T) {
 	b, log := start(t, overTLS(t), 0)
 	nc, err := net.Dial("tcp", b.server.Endpoints()[0].Addr.String())
@@ -86,8 +88,9 @@ func TestPlainOnTLS(t *testing.T) {
 	log.expect(t, "is not using TLS", "security.protocol=SSL")
 }
 
-// What was answered arrives before the end of the connection, which TLS tells of: a client with OpenSSL 3 takes a bare end for an attack.
-func TestSecuredEnd(t *testing.T) {
+// TestTLSCloseNotify checks that a pending response arrives before the connection ends with close_notify. OpenSSL 3
+// clients treat a close without it as a truncation attack.
+func TestTLSCloseNotify(t *testing.T) {
 	b, _ := start(t, overTLS(t), 0)
 	b.answer = func(req *contract.Request) {
 		resp := kmsg.NewPtrMetadataResponse()
@@ -103,29 +106,29 @@ func TestSecuredEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n, err := c.nc.Read(make([]byte, 1)); n != 0 || err != io.EOF {
-		t.Errorf("the end is told as %v", err)
+		t.Errorf("got %v at the end of the connection, want EOF", err)
 	}
 }
 
-// A client that reads nothing keeps no goroutine once the node is done with it.
+// A client that never reads must not keep any goroutine alive after the shutdown.
 func TestSecuredPeerThatReadsNothing(t *testing.T) {
 	b, _ := start(t, overTLS(t), 0)
 	before := runtime.NumGoroutine()
 	c := dial(t, b.server)
-	answered := make(chan bool)
+	replied := make(chan bool)
 	b.answer = func(req *contract.Request) {
 		resp := kmsg.NewPtrMetadataResponse()
 		id := strings.Repeat("x", 20<<20)
 		resp.ClusterID = &id
 		b.server.Reply(&contract.Reply{Conn: req.Conn, Correlation: req.Correlation, Key: req.Key, Body: resp}, nil)
-		close(answered)
+		close(replied)
 	}
 	c.send(1, metadata())
-	<-answered
+	<-replied
 	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
 	defer cancel()
 	if err := b.server.Shutdown(ctx); err == nil {
-		t.Error("all was sent to nobody")
+		t.Error("Shutdown succeeded although the response was never read")
 	}
 	eventually(t, "end of its goroutines", func() bool { return runtime.NumGoroutine() <= before })
 }

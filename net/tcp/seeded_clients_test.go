@@ -226,7 +226,7 @@ func (w *serverWorld) runLane() {
 		Now:     func() contract.Instant { return contract.Instant(time.Since(began)) },
 		Dial:    func(ctx context.Context, to string) (net.Conn, error) { return w.network.Dial(ctx, "lane", to) },
 		Changed: func(up bool, _, reason string) { w.Logf("lane: up %v: %s", up, reason) },
-		Answer:  func(answers []wire.PeerAnswer) { w.laneAnswered(answers, ended) }})
+		Answer:  func(responses []wire.PeerAnswer) { w.laneAnswered(responses, ended) }})
 	disturbed := rng.IntN(3) > 0
 	for i := range ended {
 		call := &contract.Call{ID: contract.CallID(i + 1), Addr: seededAddress, TimeoutMs: 60_000,
@@ -257,9 +257,9 @@ func (w *serverWorld) runLane() {
 	}
 }
 
-func (w *serverWorld) laneAnswered(answers []wire.PeerAnswer, ended []chan bool) {
+func (w *serverWorld) laneAnswered(responses []wire.PeerAnswer, ended []chan bool) {
 	w.Delay("lane answer")
-	for _, a := range answers {
+	for _, a := range responses {
 		var wrong bool
 		switch resp := a.Answer.(type) {
 		case nil:

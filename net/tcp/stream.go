@@ -13,30 +13,30 @@ import (
 )
 
 const (
-	// streamRoom is how many bytes a stream takes while as many are being written.
-	streamRoom = 128 << 10
-	// streamFirst is the memory in which a stream waits for a request.
-	streamFirst = 4 << 10
-	// lingerMax is how long a peer may take to read what was written before its connection ended.
-	lingerMax = 10 * time.Second
+	// streamBufferBytes is how much output a stream buffers while the same amount is being written.
+	streamBufferBytes = 128 << 10
+	// streamIdleBytes is the size of the buffer with which a stream waits for a request.
+	streamIdleBytes = 4 << 10
+	// lingerTimeout is how long a peer may take to read the remaining output of a closed connection.
+	lingerTimeout = 10 * time.Second
 )
 
-// rooms is memory for bytes that are under way. An idle stream has none.
-var rooms = sync.Pool{New: func() any { return new([streamRoom]byte) }}
+// streamBuffers pools the output buffers, so that an idle stream holds none.
+var streamBuffers = sync.Pool{New: func() any { return new([streamBufferBytes]byte) }}
 
-// streamed is a socket made of any net.Conn. One goroutine reads it. Since a net.Conn cannot be
-// written without waiting, write fills a buffer as the kernel would, and a goroutine empties it.
+// streamed implements socket on any net.Conn, with one goroutine that reads it. A net.Conn has no non-blocking write,
+// so write fills a buffer as the kernel would, and another goroutine drains it.
 type streamed struct {
 	c     *conn
 	nc    net.Conn
-	under net.Conn // nc, or what lies below its TLS: to close that never waits
+	under net.Conn // nc, or the connection below its TLS layer, whose Close never blocks
 
 	mu       sync.Mutex
-	room     *[streamRoom]byte // nil: nothing waits
+	buf      *[streamBufferBytes]byte // buffered output, or nil
 	filled   int
 	flushing bool
-	awaited  bool   // the connection waits for room
-	released func() // closes it; nil: it is in use
+	awaited  bool   // the connection waits for buffer space
+	released func() // closes the stream; nil while it is in use
 	failed   error
 }
 
@@ -44,9 +44,9 @@ func (s *Server) plainStream(l listener, nc net.Conn, p place) error {
 	return s.serveStream(l, p, &streamed{nc: nc, under: nc}, access.Subject{Principal: access.Anonymous()})
 }
 
-func (s *Server) secureStream(l listener, nc net.Conn, p place, by *Security) error {
-	t := tls.Server(nc, by.TLS.Server())
-	user, err := s.shake(nc, t, by)
+func (s *Server) secureStream(l listener, nc net.Conn, p place, sec *Security) error {
+	t := tls.Server(nc, sec.TLS.Server())
+	user, err := s.handshake(nc, t, sec)
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (s *Server) secureStream(l listener, nc net.Conn, p place, by *Security) er
 }
 
 func (s *Server) serveStream(l listener, p place, st *streamed, user access.Subject) error {
-	if t, ok := st.under.(*net.TCPConn); ok { // one that the system refuses keeps its own: it works
+	if t, ok := st.under.(*net.TCPConn); ok { // Ignore errors, because the socket also works with its default buffers.
 		if s.cfg.ReceiveBuffer > 0 {
 			_ = t.SetReadBuffer(s.cfg.ReceiveBuffer)
 		}
@@ -69,35 +69,35 @@ func (s *Server) serveStream(l listener, p place, st *streamed, user access.Subj
 	return err
 }
 
-// read does for one connection what a loop does for many, until it ends. Between two requests it
-// waits in memory of its own: a frame of the pool would count against everybody's budget.
+// read does for one connection what an event loop does for many. Between requests, it waits with a buffer of its own,
+// because a pooled frame would count against the shared memory budget.
 func (st *streamed) read() {
 	c := st.c
 	var events []contract.Event
-	first := make([]byte, streamFirst)
-	var ahead []byte // of first
-	var ended error
+	first := make([]byte, streamIdleBytes)
+	var ahead []byte // unconsumed part of first
+	var readErr error
 	for {
-		if len(ahead) == 0 && ended == nil && !c.in.Partial() && !c.over() {
+		if len(ahead) == 0 && readErr == nil && !c.in.Partial() && !c.over() {
 			var n int
-			n, ended = st.nc.Read(first)
-			if ahead = first[:n]; ended != nil && ended != io.EOF && !c.over() {
-				c.close(fault{}) // nobody is there for what is in flight
+			n, readErr = st.nc.Read(first)
+			if ahead = first[:n]; readErr != nil && readErr != io.EOF && !c.over() {
+				c.close(fault{}) // No peer remains to receive the responses in flight.
 			}
 		}
-		goesOn := c.free()
-		if goesOn {
-			ahead, ended = st.fill(ahead, ended)
+		keepReading := c.free()
+		if keepReading {
+			ahead, readErr = st.fill(ahead, readErr)
 			now := time.Now()
 			c.heard.Store(clock(now))
-			goesOn = c.take(&events, now)
+			keepReading = c.take(&events, now)
 		}
 		if len(events) > 0 {
 			c.s.broker.Submit(events)
 			clear(events)
 			events = events[:0]
 		}
-		if !goesOn {
+		if !keepReading {
 			if c.leave(); !c.run() {
 				return
 			}
@@ -105,21 +105,21 @@ func (st *streamed) read() {
 	}
 }
 
-// fill brings bytes to the connection: those that were read ahead, or the next of a request.
-func (st *streamed) fill(ahead []byte, ended error) ([]byte, error) {
+// fill passes bytes to the connection: those already read, or the next part of a request from the socket.
+func (st *streamed) fill(ahead []byte, readErr error) ([]byte, error) {
 	c, n := st.c, 0
 	switch {
 	case len(ahead) > 0:
 		n = copy(c.in.Buffer(), ahead)
 		ahead = ahead[n:]
-	case ended != nil:
-		c.close(fault{}) // the peer has gone
-		return nil, ended
+	case readErr != nil:
+		c.close(fault{}) // The peer has disconnected.
+		return nil, readErr
 	default:
-		n, ended = st.nc.Read(c.in.Buffer())
+		n, readErr = st.nc.Read(c.in.Buffer())
 	}
 	c.in.Filled(n)
-	return ahead, ended
+	return ahead, readErr
 }
 
 func (st *streamed) write(it item) (rest item, full bool, err error) {
@@ -128,12 +128,12 @@ func (st *streamed) write(it item) (rest item, full bool, err error) {
 	if st.failed != nil {
 		return it, false, st.failed
 	}
-	if st.room == nil {
-		st.room = rooms.Get().(*[streamRoom]byte)
+	if st.buf == nil {
+		st.buf = streamBuffers.Get().(*[streamBufferBytes]byte)
 	}
-	n := copy(st.room[st.filled:], it.b)
+	n := copy(st.buf[st.filled:], it.b)
 	st.filled, it.b = st.filled+n, it.b[n:]
-	if free := st.room[st.filled:]; it.n > 0 && len(free) > 0 {
+	if free := st.buf[st.filled:]; it.n > 0 && len(free) > 0 {
 		free = free[:min(int64(len(free)), it.n)]
 		if n, err = it.pin.File().ReadAt(free, it.off); n == len(free) {
 			err = nil
@@ -143,25 +143,25 @@ func (st *streamed) write(it item) (rest item, full bool, err error) {
 			err = errShort
 		}
 	}
-	st.goFlush()
+	st.startFlush()
 	return it, err == nil && (len(it.b) > 0 || it.n > 0), err
 }
 
-// goFlush sees to it that flush runs. The caller holds mu.
-func (st *streamed) goFlush() {
+// startFlush starts the flush goroutine unless it is running. The caller holds mu.
+func (st *streamed) startFlush() {
 	if !st.flushing {
 		st.flushing = true
-		st.c.s.conns.Go(st.flush) // never from zero: whoever owns the connection still counts
+		st.c.s.conns.Go(st.flush) // The WaitGroup is not zero here, because the connection's owner still counts.
 	}
 }
 
-// flush writes until nothing waits, and closes a stream that is released.
+// flush writes until no output is buffered, and closes the stream if it has been released.
 func (st *streamed) flush() {
 	for {
 		st.mu.Lock()
-		room, filled, awaited, released := st.room, st.filled, st.awaited, st.released
-		st.room, st.filled, st.awaited = nil, 0, false
-		st.flushing = room != nil || awaited
+		buf, filled, awaited, released := st.buf, st.filled, st.awaited, st.released
+		st.buf, st.filled, st.awaited = nil, 0, false
+		st.flushing = buf != nil || awaited
 		st.mu.Unlock()
 		if awaited {
 			st.c.mu.Lock()
@@ -169,9 +169,9 @@ func (st *streamed) flush() {
 			st.c.mu.Unlock()
 		}
 		switch {
-		case room != nil:
-			st.send(room[:filled])
-			rooms.Put(room)
+		case buf != nil:
+			st.send(buf[:filled])
+			streamBuffers.Put(buf)
 		case awaited:
 		case released != nil:
 			released()
@@ -191,7 +191,7 @@ func (st *streamed) send(b []byte) {
 		st.mu.Lock()
 		st.failed = err
 		st.mu.Unlock()
-		st.c.close(fault{}) // the peer has gone: no line
+		st.c.close(fault{}) // The peer has disconnected, which is not worth a log line.
 	}
 }
 
@@ -199,7 +199,7 @@ func (st *streamed) awaitRoom() {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.awaited = true
-	st.goFlush()
+	st.startFlush()
 }
 
 func (st *streamed) resume() {}
@@ -208,15 +208,15 @@ func (st *streamed) endReading() { _ = st.under.SetReadDeadline(time.Unix(1, 0))
 
 func (st *streamed) end() {
 	st.endReading()
-	if st.c.full != 0 { // it has not been reading
+	if st.c.full != 0 { // The peer has not been reading.
 		_ = st.under.Close()
 	}
 }
 
-// release closes the stream when what waits is written, or its peer has had time for that.
+// release closes the stream once its output is written, or after lingerTimeout.
 func (st *streamed) release() {
-	cut := func() { _ = st.under.Close() }
-	late, hurried := time.AfterFunc(lingerMax, cut), context.AfterFunc(st.c.s.hurried, cut)
+	abort := func() { _ = st.under.Close() }
+	late, hurried := time.AfterFunc(lingerTimeout, abort), context.AfterFunc(st.c.s.hurried, abort)
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.released = func() {
@@ -224,5 +224,5 @@ func (st *streamed) release() {
 		late.Stop()
 		hurried()
 	}
-	st.goFlush()
+	st.startFlush()
 }

@@ -59,7 +59,7 @@ func (c *Cache[K, V]) Put(owner string, key K, value V, cost int) V {
 	return value
 }
 
-// evict divides the room equally. What a small owner does not need goes to the larger ones.
+// evict divides the capacity equally. What a small owner does not need goes to the larger ones.
 func (c *Cache[K, V]) evict(room int) {
 	owners := slices.SortedFunc(maps.Keys(c.shares), func(a, b string) int {
 		return cmp.Compare(c.shares[a].used, c.shares[b].used)

@@ -1,4 +1,5 @@
-// Package fair divides a node's slots and caches among the principals that use them. See design record 82.
+// Package fair divides a node's slots and caches among the principals that use them. See design record 82. Start
+// reading at Slots and Cache.
 package fair
 
 import (

@@ -13,13 +13,13 @@ import (
 	"odradek/net/loglimit"
 )
 
-// loginMax is how long a client may take until it has logged in.
-const loginMax = 30 * time.Second
+// authTimeout is how long a client may take to authenticate.
+const authTimeout = 30 * time.Second
 
-// began is when now counts from.
-var began = time.Now()
+// processStart is the origin of the times that now returns.
+var processStart = time.Now()
 
-func now() int64 { return int64(time.Since(began)) }
+func now() int64 { return int64(time.Since(processStart)) }
 
 func wall() record.UnixMillis { return record.UnixMillis(time.Now().UnixMilli()) }
 
@@ -31,29 +31,31 @@ func newRandom() prng.Source {
 	return prng.New(seed)
 }
 
-// awaitLogin bounds what a client may send, and how long it may take, until it has logged in.
-func (c *conn) awaitLogin() {
+// awaitAuth limits the size of a client's requests, and the time it may take, until it has authenticated.
+func (c *conn) awaitAuth() {
 	if c.machine.LoggedIn() {
 		return
 	}
 	c.in.Limit(c.by.Logins.MessageMax, false)
-	limit := max(loginMax, c.s.cfg.SetupMax)
+	limit := max(authTimeout, c.s.cfg.SetupMax)
 	c.login = time.AfterFunc(limit, func() {
 		c.close(fault{kindLogin, "the client did not authenticate within " + limit.String(),
 			"no action is needed if the peer is a TCP health check"})
 	})
 }
 
-func (c *conn) loggedIn() {
+func (c *conn) authenticated() {
 	c.login.Stop()
 	c.login = nil
 	c.in.Limit(c.s.cfg.FrameMax, true)
 }
 
-// Refusals counts the logins and TLS handshakes that were refused, and the requests of which the ACLs refused something.
+// Refusals returns the number of failed authentications and TLS handshakes, and the number of requests that ACLs denied
+// in whole or in part.
 func (s *Server) Refusals() (logins, requests int64) { return s.refusedLogins.Load(), s.denied.Load() }
 
-// audit tells operators who has changed something, each time; and who was refused something or failed, as far as that does not fill the log.
+// audit writes the audit log. It logs every successful change. Denied requests and failed changes are logged subject to
+// rate limiting.
 func (s *Server) audit(a *request.Act) {
 	args := []any{"user", a.Who.Principal.String(), "host", a.Who.Host, "listener", a.Who.Listener, "request", a.What.String()}
 	if len(a.Denied) > 0 {
@@ -73,7 +75,7 @@ func (s *Server) audit(a *request.Act) {
 		args = append(args, "more", a.More)
 	}
 	args = append(args, "outcome", outcome)
-	if !a.Done { // every part failed, or the request had none
+	if !a.Done { // Every part failed, or the request had none.
 		s.lines.write(slog.LevelInfo, kindFailed, "change", args...)
 		return
 	}
