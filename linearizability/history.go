@@ -92,14 +92,14 @@ func (o *Operation) check() error {
 			o.Return, o.Call)
 	case o.Op == Client:
 		return o.Guarantee.check()
-	case o.ofTransaction():
+	case o.isTxnOp():
 		return o.checkTransaction()
 	case o.Topic == "":
 		return errors.New("\"topic\" is missing or empty")
 	case o.Return < 0 && o.Op != Produce && o.Op != Commit:
 		return errors.New("this operation never returned (\"return\" is negative), which is allowed only for produce " +
 			"and commit; remove the operation from the history")
-	case o.ofGroup() && o.Group == "":
+	case o.isOffsetOp() && o.Group == "":
 		return errors.New("\"group\" is missing or empty")
 	}
 	switch o.Op {

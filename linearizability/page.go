@@ -7,8 +7,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// dark is what Porcupine's page lacks: it draws black on the browser's own ground.
-const dark = `<style>
+// darkModeStyle adds a dark theme to Porcupine's page, which otherwise draws black on the browser's background color.
+const darkModeStyle = `<style>
 :root { color-scheme: light dark; }
 @media (prefers-color-scheme: dark) {
   body { background: #1b2024; }
@@ -22,12 +22,12 @@ const dark = `<style>
 </style>
 </head>`
 
-// visualize writes Porcupine's page, readable in the dark, too.
+// visualize writes Porcupine's HTML visualization, with support for dark mode.
 func visualize(model porcupine.Model, info porcupine.LinearizationInfo, out io.Writer) error {
 	var page bytes.Buffer
 	if err := porcupine.Visualize(model, info, &page); err != nil {
 		return err
 	}
-	_, err := out.Write(bytes.Replace(page.Bytes(), []byte("</head>"), []byte(dark), 1))
+	_, err := out.Write(bytes.Replace(page.Bytes(), []byte("</head>"), []byte(darkModeStyle), 1))
 	return err
 }

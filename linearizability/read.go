@@ -39,7 +39,7 @@ func Read(r io.Reader) (History, error) {
 	return h, nil
 }
 
-func (o *Operation) ofPartition() bool { return o.Op != Client && !o.ofTransaction() }
+func (o *Operation) ofPartition() bool { return o.Op != Client && !o.isTxnOp() }
 
 // checkFields requires the fields that the checkers use for the operation. Other fields may be missing or null.
 func (o *Operation) checkFields(v *jsonfile.Value) error {

@@ -11,33 +11,34 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// register is where one group stands in one partition: it holds the offset that was committed last. Or it is a transactional id.
+// register is one object whose operations are checked for linearizability. It is either a group's committed offset for
+// one partition, or a transactional ID.
 type register struct {
-	name  string
-	ops   []*Operation
-	txn   bool
-	holds string // what it is about, for who reads a finding
+	name    string
+	ops     []*Operation
+	txn     bool
+	subject string // describes the operations in a finding
 }
 
-// registers sorts what a history has of committed offsets and transactions, in the order of names.
+// registers groups the offset and transaction operations of a history by register, sorted by name.
 func registers(h History) []*register {
 	all := map[string]*register{}
 	for i := range h {
 		op := &h[i]
 		var name string
 		switch {
-		case op.ofGroup():
+		case op.isOffsetOp():
 			name = fmt.Sprintf("%s of group %s", partName(op), op.Group)
-		case op.ofTransaction():
+		case op.isTxnOp():
 			name = "transactional id " + op.ID
 		default:
 			continue
 		}
 		r := all[name]
 		if r == nil {
-			r = &register{name: name, txn: op.ofTransaction(), holds: "the commits and reads of the group's offset"}
+			r = &register{name: name, txn: op.isTxnOp(), subject: "the commits and reads of the group's offset"}
 			if r.txn {
-				r.holds = "the transactions"
+				r.subject = "the transactions"
 			}
 			all[name] = r
 		}
@@ -46,15 +47,15 @@ func registers(h History) []*register {
 	return slices.SortedFunc(maps.Values(all), func(a, b *register) int { return cmp.Compare(a.name, b.name) })
 }
 
-func (o *Operation) ofGroup() bool { return o.Op == Commit || o.Op == Committed }
+func (o *Operation) isOffsetOp() bool { return o.Op == Commit || o.Op == Committed }
 
 func partName(o *Operation) string { return fmt.Sprintf("%s-%d", o.Topic, o.Partition) }
 
-// deeds are the operations for Porcupine. A commit whose outcome nobody was told may have come late, or never: it is left
-// out if nobody has seen its offset.
-func (r *register) deeds() (out []porcupine.Operation) {
+// operations converts the register's operations for Porcupine. A commit with an unknown outcome may have taken effect
+// late or never, so it is left out unless a read returned its offset.
+func (r *register) operations() (out []porcupine.Operation) {
 	if r.txn {
-		return transactionDeeds(r.ops)
+		return transactionOps(r.ops)
 	}
 	seen := map[int64]bool{}
 	for _, op := range r.ops {
@@ -73,14 +74,14 @@ func (r *register) deeds() (out []porcupine.Operation) {
 	return out
 }
 
-func (r *register) model(left *int) porcupine.Model {
+func (r *register) model(budget *int) porcupine.Model {
 	if r.txn {
-		return transactionModel(left)
+		return transactionModel(budget)
 	}
 	return porcupine.Model{
 		Init: func() any { return int64(NoOffset) },
 		Step: func(s, in, _ any) (bool, any) {
-			if *left--; *left < 0 {
+			if *budget--; *budget < 0 {
 				return false, s
 			}
 			if op := in.(*Operation); op.Op == Commit {
@@ -95,28 +96,30 @@ func (r *register) model(left *int) porcupine.Model {
 	}
 }
 
-// linearize asks Porcupine for an order in which every answer is what the register held.
-func (r *register) linearize(report func(Anomaly, *Operation, string, ...any), draw func(string) (io.WriteCloser, error)) error {
-	deeds := r.deeds()
-	left := effortLeast + effort*len(deeds)
-	model := r.model(&left)
-	if porcupine.CheckOperations(model, deeds) {
+// linearize asks Porcupine for an order of the operations in which every response matches the register's state.
+func (r *register) linearize(
+	report func(Anomaly, *Operation, string, ...any), createPage func(string) (io.WriteCloser, error),
+) error {
+	ops := r.operations()
+	budget := effortLeast + effort*len(ops)
+	model := r.model(&budget)
+	if porcupine.CheckOperations(model, ops) {
 		return nil
 	}
-	undecided := left <= 0
-	left = effortLeast + effort*len(deeds)
-	_, info := porcupine.CheckOperationsVerbose(model, deeds, 0)
-	left = math.MaxInt // what it has found is stepped again
-	if why, by := stuck(model, deeds, &info); undecided {
+	undecided := budget <= 0
+	budget = effortLeast + effort*len(ops)
+	_, info := porcupine.CheckOperationsVerbose(model, ops, 0)
+	budget = math.MaxInt // Remove the limit, because the partial result is replayed through the model.
+	if why, by := stuck(model, ops, &info); undecided {
 		report(Undecided, by, "the linearizability check reached its limit of %d search steps without a result; %s",
-			effortLeast+effort*len(deeds), why)
+			effortLeast+effort*len(ops), why)
 	} else {
-		report(Nonlinearizable, by, "%s are not linearizable; %s", r.holds, why)
+		report(Nonlinearizable, by, "%s are not linearizable; %s", r.subject, why)
 	}
-	if draw == nil {
+	if createPage == nil {
 		return nil
 	}
-	out, err := draw(r.name)
+	out, err := createPage(r.name)
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// commits reads a history of one group: "commit 5 ok 1-3" is offset 5, committed between 1 and 3.
+// commits parses a history of one group. For example, "commit 5 ok 1..3" commits offset 5 between times 1 and 3.
 func commits(t *testing.T, text string) History {
 	t.Helper()
 	var h History
@@ -35,7 +35,7 @@ func number(t *testing.T, text string) int64 {
 	return n
 }
 
-// TestRegisters judges what groups were told to have committed.
+// TestRegisters checks histories of offset commits and reads.
 func TestRegisters(t *testing.T) {
 	for _, c := range []struct{ name, history, finds string }{
 		{"the last one", "commit 5 ok 1..2; commit 7 ok 3..4; committed 7 - 5..6", ""},
@@ -43,11 +43,14 @@ func TestRegisters(t *testing.T) {
 		{"either of two at once", "commit 5 ok 1..9; commit 7 ok 1..9; committed 5 - 10..11", ""},
 		{"an older one", "commit 5 ok 1..2; commit 7 ok 3..4; committed 5 - 5..6", "nonlinearizable"},
 		{"forgotten", "commit 5 ok 1..2; committed -1 - 3..4", "nonlinearizable"},
-		{"back again", "commit 5 ok 1..9; commit 7 ok 1..9; committed 5 - 10..11; committed 7 - 12..13", "nonlinearizable"},
-		{"without an answer, and there", "commit 5 ok 1..2; commit 7 unknown 3..-1; committed 7 - 5..6", ""},
-		{"without an answer, and late", "commit 7 unknown 1..-1; commit 5 ok 3..4; committed 5 - 5..6; committed 7 - 7..8", ""},
-		{"without an answer, and gone again", "commit 5 ok 1..2; commit 7 unknown 3..-1; committed 7 - 5..6; committed 5 - 7..8", "nonlinearizable"},
-		{"refused, and there", "commit 5 ok 1..2; commit 7 fail 3..4; committed 7 - 5..6", "nonlinearizable"},
+		{"value changes without a commit",
+			"commit 5 ok 1..9; commit 7 ok 1..9; committed 5 - 10..11; committed 7 - 12..13", "nonlinearizable"},
+		{"unknown outcome, applied", "commit 5 ok 1..2; commit 7 unknown 3..-1; committed 7 - 5..6", ""},
+		{"unknown outcome, applied late",
+			"commit 7 unknown 1..-1; commit 5 ok 3..4; committed 5 - 5..6; committed 7 - 7..8", ""},
+		{"unknown outcome, applied and then lost",
+			"commit 5 ok 1..2; commit 7 unknown 3..-1; committed 7 - 5..6; committed 5 - 7..8", "nonlinearizable"},
+		{"rejected but applied", "commit 5 ok 1..2; commit 7 fail 3..4; committed 7 - 5..6", "nonlinearizable"},
 	} {
 		h := commits(t, c.history)
 		var file bytes.Buffer

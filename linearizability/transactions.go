@@ -7,18 +7,19 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// A transactional id is a register, too: it holds which process has it, and which transaction is open. Who takes it ends what the one before has open, and that one can commit nothing any
-// more (fencing).
+// A transactional ID is also modeled as a register. Its state is the process that owns the ID and the open transaction.
+// A process that takes over the ID aborts its predecessor's open transaction, and the predecessor can no longer commit
+// (fencing).
 
-// holder is what such a register holds.
-type holder struct {
-	process int    // that has the id; noProcess: nobody
-	open    uint64 // 0: nothing
+// txnState is the state of such a register.
+type txnState struct {
+	process int    // owner of the ID, or noProcess
+	open    uint64 // open transaction, or 0
 }
 
 const noProcess = -1
 
-func (o *Operation) ofTransaction() bool {
+func (o *Operation) isTxnOp() bool {
 	switch o.Op {
 	case TxnInit, TxnBegin, TxnCommit, TxnAbort, TxnRead:
 		return true
@@ -26,7 +27,7 @@ func (o *Operation) ofTransaction() bool {
 	return false
 }
 
-// transaction is which one an operation is about; 0: none.
+// transaction returns the transaction that an operation refers to, or 0.
 func (o *Operation) transaction() uint64 {
 	if len(o.Values) == 0 {
 		return 0
@@ -34,9 +35,13 @@ func (o *Operation) transaction() uint64 {
 	return o.Values[0]
 }
 
-// transactionDeeds are the operations of a transactional id for Porcupine. A commit without an answer was carried out, at some time before somebody read what it commits, or it is left out: then
-// it was not, or came when nobody could tell. What was read of a transaction whose commit nobody asked for, or which was told to be aborted, stays: it has no place in any order.
-func transactionDeeds(ops []*Operation) (out []porcupine.Operation) {
+// transactionOps converts the operations of a transactional ID for Porcupine. A commit with an unknown outcome must
+// have taken effect before the first read of its records. Without such a read it is left out, because it either did not
+// happen or had no visible effect.
+//
+// A read of a transaction that was never committed, or was reported as aborted, is kept. It fits into no valid order,
+// so the check fails.
+func transactionOps(ops []*Operation) (out []porcupine.Operation) {
 	read := map[uint64]*Operation{}
 	for _, op := range ops {
 		if op.Op == TxnRead {
@@ -70,14 +75,14 @@ func transactionDeeds(ops []*Operation) (out []porcupine.Operation) {
 	return out
 }
 
-func transactionModel(left *int) porcupine.Model {
+func transactionModel(budget *int) porcupine.Model {
 	return porcupine.Model{
-		Init: func() any { return holder{process: noProcess} },
+		Init: func() any { return txnState{process: noProcess} },
 		Step: func(s, in, _ any) (bool, any) {
-			if *left--; *left < 0 {
+			if *budget--; *budget < 0 {
 				return false, s
 			}
-			return s.(holder).step(in.(*Operation))
+			return s.(txnState).step(in.(*Operation))
 		},
 		DescribeOperation: func(in, _ any) string {
 			op := in.(*Operation)
@@ -86,25 +91,25 @@ func transactionModel(left *int) porcupine.Model {
 		DescribeState: func(s any) string {
 			return fmt.Sprintf("client process %d owns the transactional ID; the open transaction has the number %d "+
 				"(0 means none)",
-				s.(holder).process, s.(holder).open)
+				s.(txnState).process, s.(txnState).open)
 		},
 	}
 }
 
-// step reports whether an operation may come next, and what it makes of the register.
-func (h holder) step(op *Operation) (bool, holder) {
+// step reports whether op is valid in this state, and returns the next state.
+func (h txnState) step(op *Operation) (bool, txnState) {
 	mine := h.process == op.Process
 	switch op.Op {
 	case TxnInit:
-		return true, holder{process: op.Process}
-	case TxnBegin: // by itself: who was replaced has not heard of it yet
+		return true, txnState{process: op.Process}
+	case TxnBegin: // Begin is local, so it also succeeds for a process that does not know yet that it is fenced.
 		if mine {
 			h.open = op.transaction()
 		}
 		return true, h
 	case TxnCommit:
-		return mine && h.open == op.transaction(), holder{process: h.process}
-	case TxnAbort: // the coordinator may have done it long ago
+		return mine && h.open == op.transaction(), txnState{process: h.process}
+	case TxnAbort: // The coordinator may have aborted the transaction long ago.
 		if mine && h.open == op.transaction() {
 			h.open = 0
 		}

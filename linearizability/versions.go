@@ -52,7 +52,7 @@ func split(h History) []*part {
 	parts := map[key]*part{}
 	for i := range h {
 		op := &h[i]
-		if op.Op == Client || op.ofGroup() || op.ofTransaction() {
+		if op.Op == Client || op.isOffsetOp() || op.isTxnOp() {
 			continue
 		}
 		k := key{op.Topic, op.Partition}

@@ -1,5 +1,5 @@
-// Package registry checks that a history of schema registry requests is linearizable. Its
-// sequential model shares no code with the registry.
+// Package registry checks that a history of schema registry requests is linearizable. Its sequential model shares no
+// code with the registry. Start reading at Check.
 //
 // Schemas are small numbers, and Compatible is the only compatibility rule.
 package registry
@@ -127,8 +127,8 @@ func (m model) delete(r Request) (Response, model) {
 	return Response{Wrote: true}, m
 }
 
-// allowsLookup checks the response to GetByID. Nodes answer hits from memory, so a hit may outlive a
-// permanent delete, but it must return the only schema that the ID has ever had.
+// allowsLookup checks the response to GetByID. Nodes serve hits from memory, so a hit may outlive a permanent delete,
+// but it must return the only schema that the ID has ever had.
 func (m model) allowsLookup(id int, got Response) bool {
 	if len(got.Versions) == 0 {
 		return got.Code == 40403 && !slices.ContainsFunc(m.versions, func(v Version) bool { return v.ID == id })
