@@ -14,7 +14,6 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// compactFlags are those of the command.
 type compactFlags struct {
 	dir, kafkaDir string
 	mapBytes      int64
@@ -53,9 +52,9 @@ func compactCommand() *cobra.Command {
 	return cmd
 }
 
-// compareCompactions measures one broker after the other, each with the same log.
+// compareCompactions measures the brokers sequentially, each with an identical log.
 func compareCompactions(ctx context.Context, f *compactFlags, out io.Writer) error {
-	made, end, err := newMaker(ctx, f.dir, f.kafkaDir)
+	factory, end, err := newBrokerFactory(ctx, f.dir, f.kafkaDir)
 	defer end()
 	if err != nil {
 		return err
@@ -81,11 +80,11 @@ func compareCompactions(ctx context.Context, f *compactFlags, out io.Writer) err
 		}
 		return nil
 	}
-	if err := measured("odradek", target.NewNode(made.binary, made.next(), settings)); err != nil {
+	if err := measured("odradek", target.NewNode(factory.binary, factory.next(), settings)); err != nil {
 		return err
 	}
-	if made.classpath != "" {
-		kafka := target.NewKafka(made.classpath, made.next(), settings, testcluster.Place{}, nil)
+	if factory.classpath != "" {
+		kafka := target.NewKafka(factory.classpath, factory.next(), settings, testcluster.Place{}, nil)
 		if err := measured("Apache Kafka", kafka); err != nil {
 			return err
 		}

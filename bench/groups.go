@@ -45,9 +45,9 @@ func groupsCommand() *cobra.Command {
 	return cmd
 }
 
-// measureGroups measures one broker after the other, each on a fresh directory.
+// measureGroups measures the brokers sequentially, each with a new data directory.
 func measureGroups(ctx context.Context, dir, kafkaDir string, p *groups.Plan, out io.Writer) error {
-	made, end, err := newMaker(ctx, dir, kafkaDir)
+	factory, end, err := newBrokerFactory(ctx, dir, kafkaDir)
 	defer end()
 	if err != nil {
 		return err
@@ -74,11 +74,11 @@ func measureGroups(ctx context.Context, dir, kafkaDir string, p *groups.Plan, ou
 	}
 	fmt.Fprintf(table, "%d groups of %d\tmemory: no groups\tall groups\tCPU\theartbeats/s\trejected\ttime to "+
 		"join\tafter kill -9: first response\tall groups loaded\n", p.Size.Groups, p.Size.Members)
-	if err := rest("odradek", made.node()); err != nil {
+	if err := rest("odradek", factory.node()); err != nil {
 		return err
 	}
-	if made.classpath != "" {
-		if err := rest("Apache Kafka", made.kafka()); err != nil {
+	if factory.classpath != "" {
+		if err := rest("Apache Kafka", factory.kafka()); err != nil {
 			return err
 		}
 	}
@@ -86,14 +86,14 @@ func measureGroups(ctx context.Context, dir, kafkaDir string, p *groups.Plan, ou
 		return err
 	}
 	fmt.Fprintf(table, "\n%d committing clients\tcommits/s\tp50\tp99\n", p.Clients)
-	if err := commits("odradek, fsync", made.node()); err != nil {
+	if err := commits("odradek, fsync", factory.node()); err != nil {
 		return err
 	}
-	if made.classpath != "" {
-		if err := commits("Apache Kafka, fsync", made.kafka("log.flush.interval.messages=1")); err != nil {
+	if factory.classpath != "" {
+		if err := commits("Apache Kafka, fsync", factory.kafka("log.flush.interval.messages=1")); err != nil {
 			return err
 		}
-		if err := commits("Apache Kafka, no fsync (default)", made.kafka()); err != nil {
+		if err := commits("Apache Kafka, no fsync (default)", factory.kafka()); err != nil {
 			return err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"odradek/bench/groups"
 )
 
-// largeGroupCommand measures one group with many members; dir and kafkaDir are the flags of its parent.
+// largeGroupCommand measures one group with many members. dir and kafkaDir point to flags of the parent command.
 func largeGroupCommand(dir, kafkaDir *string) *cobra.Command {
 	size := groups.Large{}
 	cmd := &cobra.Command{
@@ -21,7 +21,7 @@ func largeGroupCommand(dir, kafkaDir *string) *cobra.Command {
 				return usageError{fmt.Errorf("--members must be at least 2, and --partitions and --connections at "+
 					"least 1; got %d, %d and %d", size.Members, size.Partitions, size.Connections)}
 			}
-			made, end, err := newMaker(cmd.Context(), *dir, *kafkaDir)
+			factory, end, err := newBrokerFactory(cmd.Context(), *dir, *kafkaDir)
 			defer end()
 			if err != nil {
 				return err
@@ -39,11 +39,11 @@ func largeGroupCommand(dir, kafkaDir *string) *cobra.Command {
 				fmt.Fprintf(table, "%s\t%.2f s\t%.2f s\t%.2f s\t%.2f s\t%d MB\n", name, r.Joined.Seconds(), r.JoinCPU, r.Again.Seconds(), r.CPU, r.Memory>>20)
 				return nil
 			}
-			if err := measured("odradek", made.node()); err != nil {
+			if err := measured("odradek", factory.node()); err != nil {
 				return err
 			}
-			if made.classpath != "" {
-				if err := measured("Apache Kafka", made.kafka()); err != nil {
+			if factory.classpath != "" {
+				if err := measured("Apache Kafka", factory.kafka()); err != nil {
 					return err
 				}
 			}

@@ -27,7 +27,7 @@ file and responds, so with small batches it shows how much a broker that uses fs
 				return usageError{errors.New("--rounds must be at least 1, and --warm must not be negative")}
 			}
 			a := &comparison.Arena{Plan: plan, Cells: comparison.LimitCells(), Says: cmd.ErrOrStderr()}
-			return inScratch(cmd.Context(), a, dir, kafkaDir, func() error {
+			return withScratchArena(cmd.Context(), a, dir, kafkaDir, func() error {
 				return comparison.Limit(cmd.Context(), a, rounds, cmd.OutOrStdout())
 			})
 		},
@@ -42,8 +42,9 @@ file and responds, so with small batches it shows how much a broker that uses fs
 	return cmd
 }
 
-// inScratch gives an arena Kafka, a node of this tree and a temporary directory, for one race.
-func inScratch(ctx context.Context, a *comparison.Arena, dir, kafkaDir string, race func() error) (err error) {
+// withScratchArena sets up the arena with Kafka, a build of this source tree and a temporary directory, runs one
+// comparison, and cleans up.
+func withScratchArena(ctx context.Context, a *comparison.Arena, dir, kafkaDir string, run func() error) (err error) {
 	if a.Classpath, _, err = target.Classpath(kafkaDir); err != nil {
 		return usageError{err}
 	}
@@ -54,11 +55,11 @@ func inScratch(ctx context.Context, a *comparison.Arena, dir, kafkaDir string, r
 	if a.Binary, err = target.Build(ctx, a.Dir); err != nil {
 		return err
 	}
-	err = race()
+	err = run()
 	return errors.Join(err, a.Close())
 }
 
-// bareCommand is the bare program in a process of its own. It ends with a signal.
+// bareCommand runs the minimal server until the process receives a signal.
 func bareCommand() *cobra.Command {
 	return &cobra.Command{Use: "bare ADDRESS DIR", Hidden: true, Args: oneOf(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -75,7 +75,7 @@ func TestTransactionsCommand(t *testing.T) {
 	need.Long(t)
 	p := &transactions.Plan{Producers: 3, Records: []int{1, 5}, Size: 100, Rate: 200, Rounds: 1, Warm: 200 * time.Millisecond, Length: 200 * time.Millisecond}
 	var out, messages bytes.Buffer
-	if err := raceTransactions(t.Context(), t.TempDir(), "", p, &out, &messages); err != nil {
+	if err := compareTransactions(t.Context(), t.TempDir(), "", p, &out, &messages); err != nil {
 		t.Fatalf("%v\n%s", err, messages.String())
 	}
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
@@ -91,10 +91,10 @@ func TestTransactionsCommand(t *testing.T) {
 
 func TestNoTailOfTooFewTransactions(t *testing.T) {
 	rounds := []transactions.Figures{{P99: 3 * time.Millisecond}, {P99: time.Millisecond}, {P99: 2 * time.Millisecond}}
-	if got := tailOf(rounds); got != "2.00 ms" {
+	if got := medianP99(rounds); got != "2.00 ms" {
 		t.Errorf("the tail of three rounds is %q, want 2.00 ms", got)
 	}
-	if got := tailOf(append(rounds, transactions.Figures{})); got != "too few samples" {
+	if got := medianP99(append(rounds, transactions.Figures{})); got != "too few samples" {
 		t.Errorf("with a round that has none it is %q, want too few samples", got)
 	}
 }
@@ -110,7 +110,7 @@ func TestSiegeCommand(t *testing.T) {
 	p := &siege.Plan{Idle: 5, Enemies: len(kinds), Kinds: kinds, Pause: 10 * time.Millisecond,
 		Every: 5 * time.Millisecond, Rounds: 1, Length: 300 * time.Millisecond}
 	var out, messages bytes.Buffer
-	if err := besiege(t.Context(), t.TempDir(), "", p, &out, &messages); err != nil {
+	if err := runSiege(t.Context(), t.TempDir(), "", p, &out, &messages); err != nil {
 		t.Fatalf("%v\n%s", err, messages.String())
 	}
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")

@@ -43,9 +43,9 @@ kill -9. Startup time runs from process start to the first acknowledged record.`
 	return cmd
 }
 
-// compareRestarts measures one broker after the other.
+// compareRestarts measures the brokers sequentially.
 func compareRestarts(ctx context.Context, dir, kafkaDir string, p *restart.Plan, out io.Writer) error {
-	made, end, err := newMaker(ctx, dir, kafkaDir)
+	factory, end, err := newBrokerFactory(ctx, dir, kafkaDir)
 	defer end()
 	if err != nil {
 		return err
@@ -60,25 +60,25 @@ func compareRestarts(ctx context.Context, dir, kafkaDir string, p *restart.Plan,
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", name, spread(r.Stops), spread(r.Clean), spread(r.Recover))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", name, formatRange(r.Stops), formatRange(r.Clean), formatRange(r.Recover))
 		return nil
 	}
-	if err := measured("odradek, fsync", made.node()); err != nil {
+	if err := measured("odradek, fsync", factory.node()); err != nil {
 		return err
 	}
-	if err := measured("odradek, no fsync", made.node("log.flush.interval.messages=10000")); err != nil {
+	if err := measured("odradek, no fsync", factory.node("log.flush.interval.messages=10000")); err != nil {
 		return err
 	}
-	if made.classpath != "" {
-		if err := measured("Apache Kafka", made.kafka()); err != nil {
+	if factory.classpath != "" {
+		if err := measured("Apache Kafka", factory.kafka()); err != nil {
 			return err
 		}
 	}
 	return table.Flush()
 }
 
-// spread is the median, with the least and the most.
-func spread(took []time.Duration) string {
+// formatRange formats the median, minimum and maximum.
+func formatRange(took []time.Duration) string {
 	took = slices.Sorted(slices.Values(took))
 	ms := func(i int) float64 { return took[i].Seconds() * 1000 }
 	return fmt.Sprintf("%.0f ms (%.0f to %.0f)", ms(len(took)/2), ms(0), ms(len(took)-1))

@@ -50,7 +50,7 @@ by Apache Kafka's, with the lowest and highest round in parentheses.`,
 }
 
 func compareShares(ctx context.Context, dir, kafkaDir string, p *shares.Plan, out, progress io.Writer) error {
-	made, end, err := newMaker(ctx, dir, kafkaDir)
+	made, end, err := newBrokerFactory(ctx, dir, kafkaDir)
 	defer end()
 	if err != nil {
 		return err
@@ -61,12 +61,13 @@ func compareShares(ctx context.Context, dir, kafkaDir string, p *shares.Plan, ou
 		replicas = "share.coordinator.state.topic.replication.factor=1"
 		minISR   = "share.coordinator.state.topic.min.isr=1"
 	)
-	all := []*shares.Entrant{{Name: "Odradek, fsync", Broker: made.node(heldSettings)},
-		{Name: "Odradek, no fsync", Broker: made.node(heldSettings, noFsync)}}
+	all := []*shares.Entrant{{Name: "Odradek, fsync", Broker: made.node(suspendSettings)},
+		{Name: "Odradek, no fsync", Broker: made.node(suspendSettings, noFsync)}}
 	if made.classpath != "" {
 		all = append(all,
-			&shares.Entrant{Name: "Kafka, fsync", JVM: true, Broker: made.kafka(heldSettings, replicas, minISR, fsync)},
-			&shares.Entrant{Name: "Kafka, no fsync", JVM: true, Broker: made.kafka(heldSettings, replicas, minISR)})
+			&shares.Entrant{Name: "Kafka, fsync", JVM: true,
+				Broker: made.kafka(suspendSettings, replicas, minISR, fsync)},
+			&shares.Entrant{Name: "Kafka, no fsync", JVM: true, Broker: made.kafka(suspendSettings, replicas, minISR)})
 	}
 	if err := shares.Run(ctx, all, p, progress); err != nil {
 		return err

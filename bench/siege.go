@@ -38,7 +38,7 @@ expected to be late.`,
 			if p.Kinds, err = siege.Enemies(only); err != nil {
 				return usageError{err}
 			}
-			return besiege(cmd.Context(), dir, kafkaDir, &p, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return runSiege(cmd.Context(), dir, kafkaDir, &p, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
 	f := cmd.Flags()
@@ -61,20 +61,20 @@ expected to be late.`,
 	return cmd
 }
 
-// otherFiles is how many a broker needs beside idle connections, at most.
+// otherFiles is an upper bound on the file descriptors that a broker needs in addition to the idle connections.
 const otherFiles = 1000
 
-// besiege measures one broker after the other.
-func besiege(ctx context.Context, dir, kafkaDir string, p *siege.Plan, out, messages io.Writer) error {
-	// Each connection is a file of the broker and one of this process; both may open as many as the
-	// hard limit says.
+// runSiege measures the brokers sequentially.
+func runSiege(ctx context.Context, dir, kafkaDir string, p *siege.Plan, out, messages io.Writer) error {
+	// Each connection takes one file descriptor in the broker and one in this process. Both can use up to the hard
+	// limit.
 	var files unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &files); err == nil && files.Max < uint64(p.Idle+otherFiles) {
 		fmt.Fprintf(messages,
 			"the open file limit of %d is too low for %d idle connections; raise it with ulimit -Hn\n",
 			files.Max, p.Idle)
 	}
-	made, end, err := newMaker(ctx, dir, kafkaDir)
+	factory, end, err := newBrokerFactory(ctx, dir, kafkaDir)
 	defer end()
 	if err != nil {
 		return err
@@ -89,17 +89,17 @@ func besiege(ctx context.Context, dir, kafkaDir string, p *siege.Plan, out, mess
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		ms := func(d time.Duration) string { return fmt.Sprintf("%.2f ms", d.Seconds()*1000) }
-		alone, besieged := r.Alone.Percentile(.99), r.Besieged.Percentile(.99)
+		baseline, underAttack := r.Alone.Percentile(.99), r.Besieged.Percentile(.99)
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%.1f\t%d MB\t%d MB\t%.0f %%\t%.0f\t%d\t%d\n", name,
-			ms(r.Alone.Percentile(.5)), ms(alone), ms(r.Besieged.Percentile(.5)), ms(besieged),
-			besieged.Seconds()/alone.Seconds(), r.Idle>>20, r.Most>>20, 100*r.CPU, r.Acts, r.Late, r.Logged)
+			ms(r.Alone.Percentile(.5)), ms(baseline), ms(r.Besieged.Percentile(.5)), ms(underAttack),
+			underAttack.Seconds()/baseline.Seconds(), r.Idle>>20, r.Most>>20, 100*r.CPU, r.Acts, r.Late, r.Logged)
 		return nil
 	}
-	if err := measured("odradek", made.node()); err != nil {
+	if err := measured("odradek", factory.node()); err != nil {
 		return err
 	}
-	if made.classpath != "" {
-		if err := measured("Apache Kafka", made.kafka()); err != nil {
+	if factory.classpath != "" {
+		if err := measured("Apache Kafka", factory.kafka()); err != nil {
 			return err
 		}
 	}

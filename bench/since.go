@@ -16,7 +16,7 @@ func sinceCommand() *cobra.Command {
 	var aims []int
 	var names []string
 	rounds, plan := 0, comparison.Plan{Warmup: compareWarmup, Seed: 1, Messages: compareMessages,
-		Recover: 5e9, Backlog: 1e9, Reread: 1e9} // as compare has them
+		Recover: 5e9, Backlog: 1e9, Reread: 1e9} // the same values as in the compare command
 	cmd := &cobra.Command{
 		Use:   "since BINARY",
 		Short: "Compare the performance of this source tree with an earlier build",
@@ -44,7 +44,7 @@ func sinceCommand() *cobra.Command {
 				return usageError{fmt.Errorf("BINARY must be an executable build of odradek: %w", err)}
 			}
 			a := &comparison.Arena{Earlier: earlier, Plan: plan, Cells: cells, Says: cmd.ErrOrStderr()}
-			return inScratch(cmd.Context(), a, dir, kafkaDir, func() error {
+			return withScratchArena(cmd.Context(), a, dir, kafkaDir, func() error {
 				return comparison.Since(cmd.Context(), a, rounds, cmd.OutOrStdout())
 			})
 		},

@@ -25,7 +25,7 @@ a count or a ratio within this run. The command marks results that miss their ta
 				return usageError{fmt.Errorf("--rounds must be positive, and --only one of %s; got %d and %q",
 					strings.Join(tier.Parts(), ", "), p.Rounds, p.Only)}
 			}
-			made, end, err := newMaker(cmd.Context(), p.Dir, "")
+			made, end, err := newBrokerFactory(cmd.Context(), p.Dir, "")
 			defer end()
 			if err != nil {
 				return err

@@ -37,7 +37,7 @@ The command prints the median of the rounds for these workloads:
 					"other values must be positive; got --producers %d, --records %v, --size %d, --rate %d, --rounds "+
 					"%d, --warm %v, --length %v", p.Producers, p.Records, p.Size, p.Rate, p.Rounds, p.Warm, p.Length)}
 			}
-			return raceTransactions(cmd.Context(), dir, kafkaDir, &p, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			return compareTransactions(cmd.Context(), dir, kafkaDir, &p, cmd.OutOrStdout(), cmd.ErrOrStderr())
 		},
 	}
 	f := cmd.Flags()
@@ -57,30 +57,35 @@ The command prints the median of the rounds for these workloads:
 	return cmd
 }
 
-// heldSettings keep a broker that stands still for a while from being taken for dead.
-const heldSettings = "broker.session.timeout.ms=3600000"
+// suspendSettings keeps the controller from fencing a broker while the benchmark has it suspended.
+const suspendSettings = "broker.session.timeout.ms=3600000"
 
-func raceTransactions(ctx context.Context, dir, kafkaDir string, p *transactions.Plan, out, messages io.Writer) error {
-	made, end, err := newMaker(ctx, dir, kafkaDir)
+func compareTransactions(
+	ctx context.Context, dir, kafkaDir string, p *transactions.Plan, out, messages io.Writer,
+) error {
+	factory, end, err := newBrokerFactory(ctx, dir, kafkaDir)
 	defer end()
 	if err != nil {
 		return err
 	}
-	entrants := []*transactions.Entrant{{Name: "odradek, fsync", Broker: made.node(heldSettings)}}
-	if made.classpath != "" {
+	entrants := []*transactions.Entrant{{Name: "odradek, fsync", Broker: factory.node(suspendSettings)}}
+	if factory.classpath != "" {
 		entrants = append(entrants, &transactions.Entrant{Name: "Apache Kafka, fsync",
-			Broker: made.kafka(heldSettings, "log.flush.interval.messages=1")},
-			&transactions.Entrant{Name: "Apache Kafka, no fsync (default)", Broker: made.kafka(heldSettings)})
+			Broker: factory.kafka(suspendSettings, "log.flush.interval.messages=1")},
+			&transactions.Entrant{Name: "Apache Kafka, no fsync (default)", Broker: factory.kafka(suspendSettings)})
 	}
 	figures, err := transactions.Race(ctx, entrants, p, messages)
 	if err != nil {
 		return err
 	}
-	return tellTransactions(entrants, figures, p, out)
+	return printTransactions(entrants, figures, p, out)
 }
 
-// tellTransactions prints medians of the rounds. A ratio is that of each round, of odradek to the others: of transactions a second, and for the chain of their latency to ours.
-func tellTransactions(entrants []*transactions.Entrant, figures [][][]transactions.Figures, p *transactions.Plan, out io.Writer) error {
+// printTransactions prints the medians over all repetitions. The speed-up is computed per repetition: Odradek's
+// throughput divided by the other broker's or, for the pipeline, the other broker's latency divided by Odradek's.
+func printTransactions(
+	entrants []*transactions.Entrant, figures [][][]transactions.Figures, p *transactions.Plan, out io.Writer,
+) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	median := func(of []transactions.Figures, value func(int) float64) float64 {
 		values := make([]float64, len(of))
@@ -95,7 +100,7 @@ func tellTransactions(entrants []*transactions.Entrant, figures [][][]transactio
 		for turn, e := range entrants {
 			of := figures[i][turn]
 			p50 := median(of, func(r int) float64 { return of[r].P50.Seconds() * 1000 })
-			p99 := tailOf(of)
+			p99 := medianP99(of)
 			if c.Producers == 0 {
 				fmt.Fprintf(table, "pipeline, %d records/s\t%s\t\t%.1f\t%.2f ms\t%s\t\n", p.Rate, e.Name,
 					median(of, func(r int) float64 { return float64(of[r].P50) / float64(ours[r].P50) }), p50, p99)
@@ -112,8 +117,8 @@ func tellTransactions(entrants []*transactions.Entrant, figures [][][]transactio
 	return table.Flush()
 }
 
-// tailOf is the median p99 of the rounds. One with too few transactions has none.
-func tailOf(rounds []transactions.Figures) string {
+// medianP99 formats the median p99 latency of the repetitions, unless one had too few transactions to have a p99.
+func medianP99(rounds []transactions.Figures) string {
 	var ms []float64
 	for _, f := range rounds {
 		if f.P99 == 0 {

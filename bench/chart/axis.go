@@ -7,8 +7,8 @@ import (
 	"gonum.org/v1/plot"
 )
 
-// axes chooses scales and the numbers on them.
-func (c *Chart) axes(p *plot.Plot) {
+// configureAxes sets the scale and tick labels of both axes.
+func (c *Chart) configureAxes(p *plot.Plot) {
 	if c.Categories != nil {
 		var ticks []plot.Tick
 		for i, name := range c.Categories {
@@ -17,23 +17,24 @@ func (c *Chart) axes(p *plot.Plot) {
 		p.X.Tick.Marker = plot.ConstantTicks(ticks)
 		p.X.Min, p.X.Max = -0.4, float64(len(c.Categories))-0.6
 	} else if c.LogX {
-		logarithmic(&p.X)
+		useLogScale(&p.X)
 	}
 	if c.LogY {
-		logarithmic(&p.Y)
+		useLogScale(&p.Y)
 	} else {
 		p.Y.Min = 0
 	}
 }
 
-// logarithmic makes a scale of powers of ten, with 2 and 5 between them where there is room.
-func logarithmic(a *plot.Axis) {
+// useLogScale gives the axis a logarithmic scale. It labels the powers of ten, and also their multiples of 2 and 5 if
+// the range is narrow.
+func useLogScale(a *plot.Axis) {
 	a.Scale = plot.LogScale{}
 	low, high := math.Max(a.Min, 1e-9), math.Max(a.Max, 1e-9)
 	a.Min, a.Max = low/1.15, high*1.15
-	few := high/low < 300
-	if few { // two numbers at least, however near to one another all points are
-		a.Min, a.Max = roomForTwo(a.Min, a.Max)
+	narrow := high/low < 300
+	if narrow { // Show at least two labels, however close together the points are.
+		a.Min, a.Max = widenToTwoTicks(a.Min, a.Max)
 	}
 	var ticks []plot.Tick
 	for e := math.Floor(math.Log10(low)) - 1; e <= math.Ceil(math.Log10(high)); e++ {
@@ -42,8 +43,8 @@ func logarithmic(a *plot.Axis) {
 			if t.Value < a.Min || t.Value > a.Max {
 				continue
 			}
-			if m == 1 || few && (m == 2 || m == 5) {
-				t.Label = plain(t.Value)
+			if m == 1 || narrow && (m == 2 || m == 5) {
+				t.Label = formatTick(t.Value)
 			}
 			ticks = append(ticks, t)
 		}
@@ -51,8 +52,8 @@ func logarithmic(a *plot.Axis) {
 	a.Tick.Marker = plot.ConstantTicks(ticks)
 }
 
-// plain prints a number as people write it on an axis.
-func plain(v float64) string {
+// formatTick formats an axis label, with the suffix k or M for large values.
+func formatTick(v float64) string {
 	switch {
 	case v >= 1e6:
 		return strconv.FormatFloat(v/1e6, 'g', 3, 64) + " M"
@@ -64,9 +65,10 @@ func plain(v float64) string {
 	return strconv.FormatFloat(v, 'e', 0, 64)
 }
 
-// roomForTwo widens a range until two of 1, 2 and 5 times a power of ten lie in it, on the side where less is to be added.
-func roomForTwo(low, high float64) (from, to float64) {
-	const near = 1.02 // a number at the very edge would be cut
+// widenToTwoTicks widens a range until it contains two labeled ticks (1, 2 or 5 times a power of ten). It extends the
+// side that needs the smaller extension.
+func widenToTwoTicks(low, high float64) (from, to float64) {
+	const margin = 1.02 // A label at the very edge would be clipped.
 	var below, within, above []float64
 	for e := math.Floor(math.Log10(low)) - 1; e <= math.Ceil(math.Log10(high))+1; e++ {
 		for _, m := range []float64{1, 2, 5} {
@@ -82,9 +84,9 @@ func roomForTwo(low, high float64) (from, to float64) {
 	}
 	for n := len(within); n < 2; n++ {
 		if down := below[len(below)-1]; low/down < above[0]/high {
-			low, below = down/near, below[:len(below)-1]
+			low, below = down/margin, below[:len(below)-1]
 		} else {
-			high, above = above[0]*near, above[1:]
+			high, above = above[0]*margin, above[1:]
 		}
 	}
 	return low, high

@@ -61,7 +61,7 @@ const (
 // Count counts the points of all series that have a place on the scale.
 func (c *Chart) Count() (n int) {
 	for _, s := range c.Series {
-		n += len(s.Points) - len(behind(s.Points))
+		n += len(s.Points) - len(overloadedPoints(s.Points))
 	}
 	return n
 }
@@ -163,12 +163,12 @@ func (c *Chart) on(canvas draw.Canvas) error {
 		if err := c.add(p, s, i); err != nil {
 			return err
 		}
-		for _, pt := range behind(s.Points) {
+		for _, pt := range overloadedPoints(s.Points) {
 			x := c.beside(pt.X, i)
 			p.X.Min, p.X.Max, late = math.Min(p.X.Min, x), math.Max(p.X.Max, x), true
 		}
 	}
-	c.axes(p)
+	c.configureAxes(p)
 	top := edge + 2*vg.Length(lines)
 	if late {
 		top += lines
@@ -180,9 +180,9 @@ func (c *Chart) on(canvas draw.Canvas) error {
 	write(canvas, c.XLabel, (width-legend)/2+edge, edge+lines*0.2, face(fontSize, stdfont.WeightNormal), draw.XCenter)
 	inside := p.DataCanvas(data)
 	x, y := p.Transforms(&inside)
-	c.names(canvas, inside, x, y)
+	c.drawLabels(canvas, inside, x, y)
 	if late {
-		c.behind(canvas, inside, x)
+		c.drawOverloadMarkers(canvas, inside, x)
 	}
 	return nil
 }
@@ -236,13 +236,13 @@ func (c *Chart) stretch(p *plot.Plot, points []Point, i int) error {
 	if err != nil {
 		return err
 	}
-	line.Color, line.Width = hueOf(i), vg.Points(1.6)
+	line.Color, line.Width = seriesColor(i), vg.Points(1.6)
 	dots.GlyphStyle = glyph(i)
 	intervals, err := plotter.NewYErrorBars(b)
 	if err != nil {
 		return err
 	}
-	intervals.Color = hueOf(i)
+	intervals.Color = seriesColor(i)
 	if c.Unconnected {
 		p.Add(intervals, dots)
 		return nil

@@ -82,7 +82,7 @@ func (f *Forest) on(canvas draw.Canvas) error {
 			}
 			line(s.at(v), first, s.at(v), bottom, 0.5, color.Gray{200})
 			if m == 1 || s.high/s.low < 300 {
-				write(canvas, plain(v), s.at(v), bottom-lines*0.7, small, draw.XCenter)
+				write(canvas, formatTick(v), s.at(v), bottom-lines*0.7, small, draw.XCenter)
 			}
 		}
 	}

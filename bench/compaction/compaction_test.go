@@ -10,14 +10,14 @@ import (
 	"odradek/bench/steady"
 )
 
-// What is done to files is seen, and a timeline tells it beside the produces that waited meanwhile.
+// The watcher must see file operations, and the timeline must list them next to the concurrent produce requests.
 func TestTimeline(t *testing.T) {
 	dir := t.TempDir()
 	w, err := watch(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	begun := time.Now()
+	start := time.Now()
 	made, named := filepath.Join(dir, "0042.log.cleaned"), filepath.Join(dir, "0042.log")
 	for _, err := range []error{os.WriteFile(made, nil, 0o600), os.Rename(made, named), os.Remove(named)} {
 		if err != nil {
@@ -27,10 +27,10 @@ func TestTimeline(t *testing.T) {
 	r := Result{Steps: w.end(), Busy: &steady.Produces{}}
 	var text strings.Builder
 	if err := r.Timeline(&text); err != nil || text.Len() > 0 {
-		t.Errorf("without produces there is no timeline: %v, %q", err, text.String())
+		t.Errorf("want an empty timeline without produce requests: %v, %q", err, text.String())
 	}
 	for i := range 1000 {
-		r.Busy.All = append(r.Busy.All, steady.Answered{At: begun, Took: time.Duration(i) * time.Millisecond})
+		r.Busy.All = append(r.Busy.All, steady.Answered{At: start, Took: time.Duration(i) * time.Millisecond})
 	}
 	if err := r.Timeline(&text); err != nil {
 		t.Fatal(err)

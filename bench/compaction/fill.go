@@ -13,16 +13,16 @@ import (
 )
 
 const (
-	callMax = time.Minute
-	// batchBytes is about how long a batch is.
+	callTimeout = time.Minute
+	// batchBytes is the approximate size of a batch.
 	batchBytes  = 64 << 10
 	keyBytes    = 16
 	leaderPause = 50 * time.Millisecond
-	// framesAhead is how many batches are built before they are sent.
+	// framesAhead is the number of requests that are encoded ahead of sending.
 	framesAhead = 64
 )
 
-// fill produces the log. Each broker gets the same batches, so its segments are the same.
+// fill produces the log to compact. Every broker receives the same batches, so all have identical segments.
 func fill(ctx context.Context, conn *kafka.Conn, p *Plan) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -44,26 +44,28 @@ func fill(ctx context.Context, conn *kafka.Conn, p *Plan) error {
 	return errors.Join(failed, ctx.Err())
 }
 
-// send has a batch taken. On a disk that stalls, Apache Kafka's controller takes a broker for dead: then it is asked again until it leads once more.
+// send produces one batch. If the disk stalls, Apache Kafka's controller fences the broker, so send retries until the
+// broker is the leader again.
 func send(ctx context.Context, conn *kafka.Conn, frame []byte) error {
-	for begun := time.Now(); ; time.Sleep(leaderPause) {
-		reply, err := conn.Exchange(frame, callMax)
+	for start := time.Now(); ; time.Sleep(leaderPause) {
+		reply, err := conn.Exchange(frame, callTimeout)
 		if err != nil {
 			return err
 		}
-		_, code, err := kafka.Produced(reply, compacted)
+		_, code, err := kafka.Produced(reply, compactedTopic)
 		switch {
 		case err != nil:
 			return err
 		case code == errcode.None:
 			return nil
-		case code != errcode.NotLeaderOrFollower || time.Since(begun) > callMax || ctx.Err() != nil:
-			return fmt.Errorf("produce to %s: %v", compacted, code)
+		case code != errcode.NotLeaderOrFollower || time.Since(start) > callTimeout || ctx.Err() != nil:
+			return fmt.Errorf("produce to %s: %v", compactedTopic, code)
 		}
 	}
 }
 
-// build encodes all requests. Keys come again in random order; values are bytes that no disk packs.
+// build encodes all produce requests. Keys repeat in random order, and values are random bytes so that the storage
+// cannot compress them.
 func build(ctx context.Context, p *Plan, frames chan<- []byte, used <-chan []byte) error {
 	random := rand.New(rand.NewPCG(1, 2))
 	noise := make([]byte, 1<<20)
@@ -71,7 +73,7 @@ func build(ctx context.Context, p *Plan, frames chan<- []byte, used <-chan []byt
 		noise[i] = byte(random.Uint32())
 	}
 	value := p.Size - keyBytes
-	head := kafka.ProduceHead(compacted, 0, 1)
+	head := kafka.ProduceHead(compactedTopic, 0, 1)
 	var b record.Builder
 	key := make([]byte, 0, keyBytes)
 	for left := p.Records; left > 0; {

@@ -1,4 +1,5 @@
-// Package compaction measures how a broker compacts a log: how long it takes, what it costs, and what who produces to another topic notices of it.
+// Package compaction measures log compaction: its duration, its resource usage, and its effect on the latency of
+// producers to another topic. Start reading at Measure.
 package compaction
 
 import (
@@ -18,68 +19,70 @@ import (
 	"odradek/bench/target"
 )
 
-// Broker is one that this package starts, with files that it can look at.
+// Broker is a broker that this package starts and whose files it can inspect.
 type Broker interface {
 	target.Target
-	// Data is its log directory.
+	// Data returns the broker's log directory.
 	Data() string
 }
 
-// Plan is what is measured.
+// Plan holds the parameters of the benchmark.
 type Plan struct {
-	Records int // of the log that is compacted
-	Keys    int // they have, drawn with equal chance
-	Size    int // bytes of a key and its value
+	Records int // number of records in the log to compact
+	Keys    int // number of distinct keys, uniformly distributed
+	Size    int // size of a key plus its value, in bytes
 	Segment int // size of a segment in bytes
 	Begun   time.Time
-	Quiet   time.Duration // for which produces are measured before, and after
-	Every   time.Duration // between two produces
+	Quiet   time.Duration // how long to measure produce latency before and after compaction
+	Every   time.Duration // interval between produce requests
 }
 
-// Result is what a compaction took.
+// Result holds the measurements of one compaction.
 type Result struct {
 	Took     time.Duration
 	CPU      time.Duration
-	Resident int64 // bytes before it
-	Peak     int64 // most bytes meanwhile
-	Written  int64 // bytes
-	Before   int64 // bytes of the log
-	Left     int64 // bytes of the log afterwards
+	Resident int64 // resident bytes before compaction
+	Peak     int64 // peak resident bytes during compaction
+	Written  int64 // bytes written to disk
+	Before   int64 // log size before compaction, in bytes
+	Left     int64 // log size after compaction, in bytes
 
-	Quiet, Busy *steady.Produces // without and beside it
-	Steps       []Step           // what it did to files
+	Quiet, Busy *steady.Produces // produce latencies without and during compaction
+	Steps       []Step           // file operations of the compaction
 }
 
 const (
-	compacted = "keys"
-	beside    = "beside"
-	never     = "9223372036854775807"
+	compactedTopic = "keys"
+	latencyTopic   = "beside"
+	never          = "9223372036854775807"
 )
 
-// Settings are those of both brokers: a map of so many bytes, and no wait before a log is looked at.
+// Settings returns the properties for both brokers: a deduplication buffer of mapBytes, and a short cleaner backoff.
 func Settings(mapBytes int64) []string {
 	return []string{"log.cleaner.backoff.ms=100", fmt.Sprint("log.cleaner.dedupe.buffer.size=", mapBytes)}
 }
 
-// Measure fills a broker's log, then has it compacted.
+// Measure fills a log on the broker and measures its compaction.
 func Measure(ctx context.Context, b Broker, p *Plan) (r Result, err error) {
 	addresses, err := b.Bootstrap(ctx)
 	if err != nil {
 		return r, err
 	}
-	conn, err := kafka.Dial(addresses[0], callMax)
+	conn, err := kafka.Dial(addresses[0], callTimeout)
 	if err != nil {
 		return r, err
 	}
 	defer conn.Close()
-	// Only what is produced beside the compaction is synced one by one.
-	if err := conn.CreateTopic(compacted, 1, 1, map[string]string{"cleanup.policy": "compact", "segment.bytes": fmt.Sprint(p.Segment), "min.cleanable.dirty.ratio": "1", "flush.messages": never}); err != nil {
+	// Only the topic that measures latency calls fsync for every write.
+	if err := conn.CreateTopic(compactedTopic, 1, 1, map[string]string{"cleanup.policy": "compact",
+		"segment.bytes": fmt.Sprint(p.Segment), "min.cleanable.dirty.ratio": "1",
+		"flush.messages": never}); err != nil {
 		return r, err
 	}
-	if err := conn.CreateTopic(beside, 1, 1, map[string]string{"flush.messages": "1"}); err != nil {
+	if err := conn.CreateTopic(latencyTopic, 1, 1, map[string]string{"flush.messages": "1"}); err != nil {
 		return r, err
 	}
-	for _, topic := range []string{compacted, beside} {
+	for _, topic := range []string{compactedTopic, latencyTopic} {
 		if _, err := conn.Leaders(topic, 1); err != nil {
 			return r, err
 		}
@@ -87,23 +90,23 @@ func Measure(ctx context.Context, b Broker, p *Plan) (r Result, err error) {
 	if err := fill(ctx, conn, p); err != nil {
 		return r, err
 	}
-	unix.Sync() // what was written is no load on the disk any more
-	if r.Quiet, err = steady.Produce(ctx, addresses[0], beside, p.Every, steady.For(p.Quiet)); err != nil {
+	unix.Sync() // Flush the filled log so that its writeback does not disturb the measurement.
+	if r.Quiet, err = steady.Produce(ctx, addresses[0], latencyTopic, p.Every, steady.For(p.Quiet)); err != nil {
 		return r, err
 	}
 	if err := r.compact(ctx, b, conn, addresses[0], p); err != nil {
 		return r, err
 	}
-	after, err := steady.Produce(ctx, addresses[0], beside, p.Every, steady.For(p.Quiet))
+	after, err := steady.Produce(ctx, addresses[0], latencyTopic, p.Every, steady.For(p.Quiet))
 	if err == nil {
 		r.Quiet.Merge(after)
 	}
 	return r, err
 }
 
-// compact has the broker compact the log, and produces beside it.
+// compact triggers compaction and measures produce latency until it ends.
 func (r *Result) compact(ctx context.Context, b Broker, conn *kafka.Conn, address string, p *Plan) error {
-	r.Before = b.DiskBytes(compacted)
+	r.Before = b.DiskBytes(compactedTopic)
 	before, err := b.Usage()
 	if err != nil {
 		return err
@@ -112,28 +115,28 @@ func (r *Result) compact(ctx context.Context, b Broker, conn *kafka.Conn, addres
 	if r.Resident, err = measure.ResetPeak(b.Process()); err != nil {
 		return err
 	}
-	w, err := watch(filepath.Join(b.Data(), compacted+"-0"))
+	w, err := watch(filepath.Join(b.Data(), compactedTopic+"-0"))
 	if err != nil {
 		return err
 	}
-	begun := time.Now()
-	if err := conn.SetTopicConfig(compacted, "min.cleanable.dirty.ratio", "0.01"); err != nil {
+	start := time.Now()
+	if err := conn.SetTopicConfig(compactedTopic, "min.cleanable.dirty.ratio", "0.01"); err != nil {
 		w.end()
 		return err
 	}
-	r.Busy, err = steady.Produce(ctx, address, beside, p.Every, func() bool { return !isCompacted(b.Data()) })
-	r.Took = time.Since(begun)
+	r.Busy, err = steady.Produce(ctx, address, latencyTopic, p.Every, func() bool { return !isCompacted(b.Data()) })
+	r.Took = time.Since(start)
 	r.Steps = w.end()
 	if err != nil {
 		return err
 	}
 	after, err := b.Usage()
-	r.CPU, r.Written, r.Left = after.Sub(before).CPU, measure.Written(b.Process())-written, b.DiskBytes(compacted)
+	r.CPU, r.Written, r.Left = after.Sub(before).CPU, measure.Written(b.Process())-written, b.DiskBytes(compactedTopic)
 	_, r.Peak = measure.Memory(b.Process())
 	return err
 }
 
-// isCompacted reports whether a broker has written down how far the log is clean.
+// isCompacted reports whether the broker has written a cleaner checkpoint for the compacted topic.
 func isCompacted(data string) (found bool) {
 	_ = filepath.WalkDir(data, func(path string, e fs.DirEntry, err error) error {
 		if err == nil && e.IsDir() && strings.HasSuffix(path, "-0") {
@@ -141,7 +144,7 @@ func isCompacted(data string) (found bool) {
 		}
 		if err == nil && filepath.Base(path) == "cleaner-offset-checkpoint" {
 			text, _ := os.ReadFile(path)
-			found = found || strings.Contains(string(text), "\n"+compacted+" 0 ")
+			found = found || strings.Contains(string(text), "\n"+compactedTopic+" 0 ")
 		}
 		return nil
 	})

@@ -8,14 +8,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Step is something that happened to a file of the log that is compacted.
+// Step is an operation on a file of the log that is being compacted.
 type Step struct {
 	At   time.Time
-	What string // made, renamed or removed
+	What string // "made", "renamed" or "removed"
 	File string
 }
 
-// watcher hears from the kernel what happens in a folder.
+// watcher records the file operations in a directory with inotify.
 type watcher struct {
 	fd    int
 	stop  chan struct{}
@@ -24,12 +24,12 @@ type watcher struct {
 
 var stepNames = map[uint32]string{unix.IN_CREATE: "made", unix.IN_MOVED_TO: "renamed", unix.IN_DELETE: "removed"}
 
-func watch(folder string) (*watcher, error) {
+func watch(dir string) (*watcher, error) {
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := unix.InotifyAddWatch(fd, folder, unix.IN_CREATE|unix.IN_MOVED_TO|unix.IN_DELETE); err != nil {
+	if _, err := unix.InotifyAddWatch(fd, dir, unix.IN_CREATE|unix.IN_MOVED_TO|unix.IN_DELETE); err != nil {
 		_ = unix.Close(fd)
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func watch(folder string) (*watcher, error) {
 	return w, nil
 }
 
-// run reads events until it is stopped, and once more then.
+// run reads events until the watcher is stopped, and then drains the remaining ones.
 func (w *watcher) run() {
 	var all []Step
 	buf := make([]byte, 64<<10)
@@ -60,7 +60,7 @@ func (w *watcher) run() {
 	}
 }
 
-// appendSteps reads inotify's events: 16 bytes of watch, mask, cookie and length, then a name with zeros behind it.
+// appendSteps parses inotify events. Each has a 16-byte header (watch, mask, cookie and length) and a zero-padded name.
 func appendSteps(all []Step, events []byte, at time.Time) []Step {
 	for len(events) >= unix.SizeofInotifyEvent {
 		mask, size := binary.NativeEndian.Uint32(events[4:]), int(binary.NativeEndian.Uint32(events[12:]))

@@ -11,20 +11,19 @@ import (
 	"odradek/bench/measure"
 )
 
-// bare only checks batches, syncs them and answers: see target.Ring.
+// bare is the minimal server, which only validates batches, syncs them and responds. See target.Ring.
 var bare = Entrant{Bare, true}
 
-// LimitCells are those in which Odradek, synced, is to be as fast as Kafka without a sync.
+// LimitCells returns the benchmark cases in which Odradek with fsync should be as fast as Kafka without it.
 func LimitCells() []*Cell { return []*Cell{produce()[0], produce()[1], spread()} }
 
-// Limit measures the arena's cells by turns, with the bare program as a third, and prints the ratios of
-// their speeds.
+// Limit runs the arena's benchmark cases on Odradek, Kafka and the minimal server, and prints their throughput ratios.
 func Limit(ctx context.Context, a *Arena, rounds int, out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(table,
 		"cell\tOdradek (fsync) ÷ Kafka (no fsync)\tminimal server ÷ Kafka (no fsync)\tOdradek (fsync) ÷ minimal server")
 	for _, c := range a.Cells {
-		runs, err := a.byTurns(ctx, c, []Entrant{Durable, KafkaDefault, bare}, rounds)
+		runs, err := a.runInterleaved(ctx, c, []Entrant{Durable, KafkaDefault, bare}, rounds)
 		if err != nil {
 			return err
 		}
@@ -34,8 +33,11 @@ func Limit(ctx context.Context, a *Arena, rounds int, out io.Writer) error {
 	return table.Flush()
 }
 
-// byTurns measures a cell on entrants, each round in the other order, and returns the figures of each.
-func (a *Arena) byTurns(ctx context.Context, c *Cell, entrants []Entrant, rounds int) (map[Entrant][]Values, error) {
+// runInterleaved runs one benchmark case on each entrant, reversing their order after every repetition. It returns the
+// measurements of each entrant.
+func (a *Arena) runInterleaved(
+	ctx context.Context, c *Cell, entrants []Entrant, rounds int,
+) (map[Entrant][]Values, error) {
 	runs := map[Entrant][]Values{}
 	for range rounds {
 		for _, e := range entrants {
@@ -60,7 +62,7 @@ func perPartition(v Values) string {
 		v["calls_per_partition"])
 }
 
-// speed is records a second, or rounds where a cell times those.
+// speed returns records per second or, for a case that times request cycles, cycles per second.
 func speed(v Values) float64 {
 	if ms, ok := v["round_p50"]; ok {
 		return 1000 / ms
@@ -68,7 +70,8 @@ func speed(v Values) float64 {
 	return v["records_rate"]
 }
 
-// ratios is the median of a figure's in the rounds, with its interval. A round that lacks it is left out.
+// ratios formats the median ratio of a metric over the repetitions, with its confidence interval. It skips repetitions
+// that lack the metric.
 func ratios(of, to []Values, figure func(Values) float64) string {
 	var each []float64
 	for i := range of {

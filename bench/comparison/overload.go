@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The overload rule for a load with a fixed rate.
+// These constants define when a load with a fixed rate counts as overloaded.
 const (
 	// KeptUpShare is the least share of the scheduled records that the broker must acknowledge in time.
 	KeptUpShare = 0.95

@@ -8,11 +8,11 @@ import (
 	"text/tabwriter"
 )
 
-// Since measures the arena's cells by turns on this build and an earlier one, and prints how many times
-// better each figure has become. In the cells of Limit, Kafka without a sync takes part.
+// Since runs the arena's benchmark cases alternately on this build and an earlier one, and prints the improvement
+// factor of each metric. The cases of LimitCells also run on Kafka without fsync.
 func Since(ctx context.Context, a *Arena, rounds int, out io.Writer) error {
 	for _, c := range a.Cells {
-		runs, err := a.byTurns(ctx, c, entrantsSince(c), c.repeated(rounds))
+		runs, err := a.runInterleaved(ctx, c, entrantsSince(c), c.repeated(rounds))
 		if err == nil {
 			err = printSince(out, c, runs)
 		}
@@ -35,17 +35,17 @@ func entrantsSince(c *Cell) (out []Entrant) {
 	return out
 }
 
-// printSince prints a line for each figure that the cell asks for, and for the tail of its answers.
+// printSince prints one line for each metric of the benchmark case, and one for the p99 acknowledgement latency.
 func printSince(out io.Writer, c *Cell, runs map[Entrant][]Values) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintf(table, "%s: speed-up over the earlier build\twith fsync\twithout fsync\n", c.Name)
-	var told []string
+	var printed []string
 	for _, q := range append(slices.Clone(c.Questions), Question{Metric: "ack_p99", Lower: true}) {
 		figure := func(v Values) float64 { return v[q.Metric] }
-		if slices.Contains(told, q.Metric) || c.Load == nil && q.Ours.Side == "" {
+		if slices.Contains(printed, q.Metric) || c.Load == nil && q.Ours.Side == "" {
 			continue
 		}
-		told = append(told, q.Metric)
+		printed = append(printed, q.Metric)
 		fmt.Fprintf(table, "  %s", q.Metric)
 		for _, e := range []Entrant{Durable, Relaxed} {
 			now, then := runs[e], runs[Entrant{Earlier, e.Flushed}]

@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-func TestSinceSaysHowManyTimesBetter(t *testing.T) {
+func TestSincePrintsSpeedups(t *testing.T) {
 	c := produce()[0]
 	want := []Entrant{Durable, {Earlier, true}, KafkaDefault, Relaxed, {Earlier, false}}
 	if got := entrantsSince(c); !slices.Equal(got, want) {
-		t.Fatalf("%v take part, want %v", got, want)
+		t.Fatalf("entrants = %v, want %v", got, want)
 	}
 	runs := map[Entrant][]Values{}
 	for i, v := range []Values{{"records_rate": 300, "ack_p99": 1}, {"records_rate": 100, "ack_p99": 2},
@@ -21,11 +21,11 @@ func TestSinceSaysHowManyTimesBetter(t *testing.T) {
 	if err := printSince(&out, c, runs); err != nil {
 		t.Fatal(err)
 	}
-	said := strings.Join(strings.Fields(out.String()), " ")
+	output := strings.Join(strings.Fields(out.String()), " ")
 	for _, line := range []string{"records_rate 3.00 (3.00–3.00) 0.50 (0.50–0.50)", "ack_p99 2.00 (2.00–2.00) –",
 		"speed-up of the current build over Kafka (Kafka without fsync) 1.50",
 		"speed-up of the earlier build over Kafka (Kafka without fsync) 0.50"} {
-		if strings.Count(said, line) != 1 {
+		if strings.Count(output, line) != 1 {
 			t.Errorf("want %q once in\n%s", line, &out)
 		}
 	}

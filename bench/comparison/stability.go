@@ -10,12 +10,12 @@ import (
 
 // Sample is one window of a warm-up.
 type Sample struct {
-	Rate float64       `json:"records_rate"` // of the probe, which is the same load in every window
-	CPU  time.Duration `json:"cpu_ns"`       // of the brokers, during the whole window
+	Rate float64       `json:"records_rate"` // throughput of the probe, which is the same load in every window
+	CPU  time.Duration `json:"cpu_ns"`       // CPU time of the brokers during the whole window
 	JIT  time.Duration `json:"jit_ns"`       // the part of CPU that JIT compilers used
 }
 
-// The stability rule.
+// These constants define when a broker counts as stable.
 const (
 	// StableWindows is the number of samples in each of the two groups that the rule compares.
 	StableWindows = 4

@@ -14,7 +14,7 @@ import (
 	"odradek/bench/target"
 )
 
-// Warmup is how the brokers of one side were warmed up. A resumed comparison warms them up again.
+// Warmup describes how the brokers of one side were warmed up. A resumed comparison warms them up again.
 type Warmup struct {
 	Side     Side          `json:"side"`
 	Nodes    int           `json:"nodes"`
@@ -57,8 +57,8 @@ type warmer struct {
 
 // warm puts load on a team until it is stable or the time limit has passed.
 func (a *Arena) warm(ctx context.Context, which team, b target.Target) (*Warmup, error) {
-	begun, limit := time.Now(), a.Plan.warm(which.side)
-	w := &warmer{Arena: a, team: which, brokers: b, until: begun.Add(limit)}
+	start, limit := time.Now(), a.Plan.warm(which.side)
+	w := &warmer{Arena: a, team: which, brokers: b, until: start.Add(limit)}
 	w.chooseLoads()
 	fmt.Fprintf(a.Says, "warming up %s until it is stable, for at most %v\n", b.Name(), limit)
 	result := &Warmup{Side: which.side, Nodes: which.nodes, Reason: Instability(nil)}
@@ -72,7 +72,7 @@ func (a *Arena) warm(ctx context.Context, which team, b target.Target) (*Warmup,
 			result.Reason = fmt.Sprintf("only %d of %d workloads had run", w.ran, len(w.others))
 		}
 	}
-	result.Took, result.Stable, result.Recorder = time.Since(begun), result.Reason == "", hasRecordings(b)
+	result.Took, result.Stable, result.Recorder = time.Since(start), result.Reason == "", hasRecordings(b)
 	fmt.Fprintf(a.Says, "%s after %v\n", result.Outcome(), result.Took.Round(time.Second))
 	a.settle(b)
 	return result, nil
@@ -86,8 +86,8 @@ func (w *Warmup) Outcome() string {
 	return "not stable (" + w.Reason + ")"
 }
 
-// chooseLoads takes the loads from the cells that the team will run. The probe is the first load
-// without a schedule, because only there the broker determines the rate.
+// chooseLoads takes the loads from the benchmark cases that the team will run. The probe is the first load without a
+// schedule, because only there the broker determines the rate.
 func (w *warmer) chooseLoads() {
 	loads := slices.DeleteFunc(slices.Clone(w.Cells), func(c *Cell) bool {
 		return c.Load == nil || c.Nodes != w.team.nodes

@@ -14,20 +14,20 @@ import (
 	"odradek/core/errcode"
 )
 
-// Commits is what clients that commit one offset after another came to.
+// Commits holds the throughput and latency of synchronous offset commits.
 type Commits struct {
 	PerSecond float64
 	P50, P99  time.Duration
 }
 
-// commit has clients commit for a while, each for a group of its own, one commit after another.
+// commit runs clients that commit offsets synchronously for the given time. Each client uses its own group.
 func commit(ctx context.Context, address string, clients int, length time.Duration) (Commits, error) {
 	times, errs := make([][]time.Duration, clients), make([]error, clients)
 	begin := time.Now()
 	var all sync.WaitGroup
 	for i := range clients {
 		all.Go(func() {
-			conn, err := kafka.Dial(address, callMax)
+			conn, err := kafka.Dial(address, callTimeout)
 			if err != nil {
 				errs[i] = err
 				return
@@ -61,7 +61,7 @@ func commitOne(conn *kafka.Conn, group string, offset int64) error {
 	p := kmsg.NewOffsetCommitRequestTopicPartition()
 	p.Offset, p.LeaderEpoch = offset, -1
 	req.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: topic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{p}}}
-	resp, err := conn.Call(req, callMax)
+	resp, err := conn.Call(req, callTimeout)
 	if err != nil {
 		return fmt.Errorf("%s: OffsetCommit: %w", group, err)
 	}

@@ -15,91 +15,94 @@ import (
 	"odradek/core/errcode"
 )
 
-// Large is one group of the consumer protocol (KIP-848).
+// Large describes one large group that uses the consumer protocol (KIP-848).
 type Large struct {
 	Members, Partitions int
-	Connections         int // over all of which the members are spread
+	Connections         int // number of connections that the members share
 }
 
-// Shared is what it costs to share partitions.
+// Shared holds the cost of assigning the partitions of a large group.
 type Shared struct {
-	Joined  time.Duration // until all members had their share for the first time
-	Again   time.Duration // until all partitions were given out again after one had left
-	CPU     float64       // processor seconds of the broker in that time
-	JoinCPU float64       // and in the first
+	Joined  time.Duration // time until every member had its initial assignment
+	Again   time.Duration // time until all partitions were reassigned after one member left
+	CPU     float64       // broker CPU seconds during the reassignment
+	JoinCPU float64       // broker CPU seconds during the initial assignment
 	Memory  int64         // resident bytes at the end
 }
 
 const (
 	largeTopic = "large"
 	largeGroup = "large"
-	// partitionsPerRequest is how many partitions the topic grows by at once: brokers limit what one request may make.
+	// partitionsPerRequest is the number of partitions added at a time, because brokers limit how many one request may
+	// create.
 	partitionsPerRequest = 1000
 )
 
-// consumer is a member that owns what it is given, and says so with its next heartbeat.
+// consumer is a group member that accepts every assignment and acknowledges it in its next heartbeat.
 type consumer struct {
 	id    string
 	epoch int32
 	owned []kmsg.ConsumerGroupHeartbeatRequestTopic
 	count int
-	told  bool // the coordinator knows what it owns
+	acked bool // the member has reported its assignment to the coordinator
 	next  time.Time
 }
 
-// team is all of them, by connection.
-type team struct {
-	size  Large
-	conns []*kafka.Conn
-	of    [][]*consumer
-	mu    sync.Mutex // guards what the consumers have while they beat
+// consumerGroup holds all members of the group, indexed by connection.
+type consumerGroup struct {
+	size    Large
+	conns   []*kafka.Conn
+	members [][]*consumer
+	mu      sync.Mutex // guards the consumers' state while they send heartbeats
 }
 
-// MeasureLarge has a large group come to rest, takes one member out, and waits until all partitions are given out again.
-func MeasureLarge(ctx context.Context, b Broker, size Large, say io.Writer) (r Shared, err error) {
+// MeasureLarge waits for a large group to stabilize, removes one member, and waits until all partitions are assigned
+// again.
+func MeasureLarge(ctx context.Context, b Broker, size Large, out io.Writer) (r Shared, err error) {
 	address, err := start(ctx, b)
 	if err != nil {
 		return r, err
 	}
-	t := &team{size: size, of: make([][]*consumer, size.Connections)}
+	t := &consumerGroup{size: size, members: make([][]*consumer, size.Connections)}
 	defer t.close()
 	for range size.Connections {
-		conn, err := kafka.Dial(address, callMax)
+		conn, err := kafka.Dial(address, callTimeout)
 		if err != nil {
 			return r, err
 		}
 		t.conns = append(t.conns, conn)
 	}
-	if err := t.makeTopic(); err != nil {
+	if err := t.createTopic(); err != nil {
 		return r, err
 	}
-	if err := awaitRest(ctx, b); err != nil {
+	if err := awaitIdle(ctx, b); err != nil {
 		return r, err
 	}
 	for i := range size.Members {
-		t.of[i%size.Connections] = append(t.of[i%size.Connections], &consumer{id: fmt.Sprintf("member-%04d", i)})
+		t.members[i%size.Connections] = append(t.members[i%size.Connections],
+			&consumer{id: fmt.Sprintf("member-%04d", i)})
 	}
 	if r.Joined, r.JoinCPU, err = t.settle(ctx, b); err != nil {
 		return r, err
 	}
-	fmt.Fprintf(say, "%s: the group finished rebalancing with %d members and %d partitions after %v\n", b.Name(),
+	fmt.Fprintf(out, "%s: the group finished rebalancing with %d members and %d partitions after %v\n", b.Name(),
 		size.Members, size.Partitions, r.Joined.Round(time.Millisecond))
-	if _, err := t.beat(t.conns[0], &consumer{id: t.of[0][0].id, epoch: -1, told: true}); err != nil {
+	if _, err := t.heartbeat(t.conns[0], &consumer{id: t.members[0][0].id, epoch: -1, acked: true}); err != nil {
 		return r, err
 	}
-	t.of[0] = t.of[0][1:]
+	t.members[0] = t.members[0][1:]
 	r.Again, r.CPU, err = t.settle(ctx, b)
 	r.Memory, _ = measure.Memory(b.Process())
 	return r, err
 }
 
-func (t *team) close() {
+func (t *consumerGroup) close() {
 	for _, c := range t.conns {
 		_ = c.Close()
 	}
 }
 
-func (t *team) makeTopic() error {
+func (t *consumerGroup) createTopic() error {
 	if err := t.conns[0].CreateTopic(largeTopic, min(partitionsPerRequest, t.size.Partitions), 1, nil); err != nil {
 		return err
 	}
@@ -109,7 +112,7 @@ func (t *team) makeTopic() error {
 		req.SetVersion(3)
 		req.TimeoutMillis = 60_000
 		req.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: largeTopic, Count: int32(n)}}
-		resp, err := t.conns[0].Call(req, callMax)
+		resp, err := t.conns[0].Call(req, callTimeout)
 		if err != nil {
 			return err
 		}
@@ -120,8 +123,9 @@ func (t *team) makeTopic() error {
 	return nil
 }
 
-// awaitRest waits until a broker has made what it was asked for, which it may go on with after its answer: until it uses less than a twentieth of a processor.
-func awaitRest(ctx context.Context, b Broker) error {
+// awaitIdle waits until the broker uses less than 5% of a CPU core. A broker may still be creating partitions after it
+// has responded.
+func awaitIdle(ctx context.Context, b Broker) error {
 	for ctx.Err() == nil {
 		before, err := b.Usage()
 		if err != nil {
@@ -136,47 +140,47 @@ func awaitRest(ctx context.Context, b Broker) error {
 	return ctx.Err()
 }
 
-// settle has all members beat until every partition has one owner and all are of one epoch.
-func (t *team) settle(ctx context.Context, b Broker) (took time.Duration, cpu float64, err error) {
+// settle sends heartbeats for all members until every partition has one owner and all members have the same epoch.
+func (t *consumerGroup) settle(ctx context.Context, b Broker) (took time.Duration, cpu float64, err error) {
 	before, err := b.Usage()
 	if err != nil {
 		return 0, 0, err
 	}
 	from := time.Now()
-	beating, enough := context.WithCancel(ctx)
+	heartbeatCtx, cancel := context.WithCancel(ctx)
 	errs := make([]error, len(t.conns))
 	var all sync.WaitGroup
 	for i := range t.conns {
 		all.Go(func() {
-			if errs[i] = t.beatAll(beating, i); errs[i] != nil {
-				enough()
+			if errs[i] = t.heartbeatLoop(heartbeatCtx, i); errs[i] != nil {
+				cancel()
 			}
 		})
 	}
-	for !t.settled() && beating.Err() == nil {
-		time.Sleep(pause)
+	for !t.settled() && heartbeatCtx.Err() == nil {
+		time.Sleep(pollInterval)
 	}
 	took = time.Since(from)
 	after, err := b.Usage()
-	enough()
+	cancel()
 	all.Wait()
 	return took, after.Sub(before).CPU.Seconds(), errors.Join(append(errs, err, ctx.Err())...)
 }
 
-// settled reports whether all partitions are owned, in one epoch and in even shares.
-func (t *team) settled() bool {
+// settled reports whether all partitions are assigned evenly and all members have the same epoch.
+func (t *consumerGroup) settled() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	owned, epoch, members := 0, int32(0), 0
-	for _, list := range t.of {
+	for _, list := range t.members {
 		members += len(list)
 	}
-	for _, list := range t.of {
+	for _, list := range t.members {
 		for _, c := range list {
 			if epoch == 0 {
 				epoch = c.epoch
 			}
-			if c.epoch != epoch || c.epoch == 0 || !c.told || c.count > t.size.Partitions/members+1 {
+			if c.epoch != epoch || c.epoch == 0 || !c.acked || c.count > t.size.Partitions/members+1 {
 				return false
 			}
 			owned += c.count
@@ -185,18 +189,19 @@ func (t *team) settled() bool {
 	return owned == t.size.Partitions
 }
 
-// beatAll sends the heartbeats of the members on one connection when they are due: at once where a member has new partitions.
-func (t *team) beatAll(ctx context.Context, i int) error {
+// heartbeatLoop sends the heartbeats of the members on connection i. A member with a new assignment sends one
+// immediately.
+func (t *consumerGroup) heartbeatLoop(ctx context.Context, i int) error {
 	for ctx.Err() == nil {
 		next := time.Now().Add(time.Second)
-		for _, c := range t.of[i] {
+		for _, c := range t.members[i] {
 			if time.Now().Before(c.next) {
 				if c.next.Before(next) {
 					next = c.next
 				}
 				continue
 			}
-			wait, err := t.beat(t.conns[i], c)
+			wait, err := t.heartbeat(t.conns[i], c)
 			if err != nil {
 				return err
 			}
@@ -212,31 +217,31 @@ func (t *team) beatAll(ctx context.Context, i int) error {
 	return nil
 }
 
-// beat sends one heartbeat, and returns when the next one is due.
-func (t *team) beat(conn *kafka.Conn, c *consumer) (time.Duration, error) {
+// heartbeat sends one heartbeat and returns the delay until the next one.
+func (t *consumerGroup) heartbeat(conn *kafka.Conn, c *consumer) (time.Duration, error) {
 	req := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	req.SetVersion(1)
 	req.Group, req.MemberID, req.MemberEpoch = largeGroup, c.id, c.epoch
 	if c.epoch == 0 {
 		req.RebalanceTimeoutMillis, req.SubscribedTopicNames, req.Topics = 300_000, []string{largeTopic}, []kmsg.ConsumerGroupHeartbeatRequestTopic{}
-	} else if !c.told {
+	} else if !c.acked {
 		req.Topics = c.owned
 	}
-	answer, err := conn.Call(req, callMax)
+	reply, err := conn.Call(req, callTimeout)
 	if err != nil {
 		return 0, fmt.Errorf("ConsumerGroupHeartbeat: %w", err)
 	}
-	resp := answer.(*kmsg.ConsumerGroupHeartbeatResponse)
+	resp := reply.(*kmsg.ConsumerGroupHeartbeatResponse)
 	if resp.ErrorCode != 0 {
 		return 0, fmt.Errorf("ConsumerGroupHeartbeat: %s", errcode.Code(resp.ErrorCode))
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	c.epoch, c.told = resp.MemberEpoch, true
+	c.epoch, c.acked = resp.MemberEpoch, true
 	if resp.Assignment == nil {
 		return time.Duration(resp.HeartbeatIntervalMillis) * time.Millisecond, nil
 	}
-	c.owned, c.count, c.told = []kmsg.ConsumerGroupHeartbeatRequestTopic{}, 0, false
+	c.owned, c.count, c.acked = []kmsg.ConsumerGroupHeartbeatRequestTopic{}, 0, false
 	for _, a := range resp.Assignment.Topics {
 		c.owned = append(c.owned, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: a.TopicID, Partitions: a.Partitions})
 		c.count += len(a.Partitions)

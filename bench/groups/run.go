@@ -14,40 +14,41 @@ import (
 	"odradek/core/errcode"
 )
 
-// Broker is one that this package starts, kills and starts again.
+// Broker is a broker that this package starts, kills and restarts.
 type Broker interface {
 	target.Target
 	Kill() error
 }
 
-// Plan is what is measured.
+// Plan holds the parameters of the benchmark.
 type Plan struct {
 	Size    Size
-	Rest    time.Duration // for which members only beat
-	Clients int           // that commit
-	Length  time.Duration // for which they do
+	Rest    time.Duration // how long the members only send heartbeats
+	Clients int           // number of clients that commit offsets
+	Length  time.Duration // how long those clients commit
 }
 
-// AtRest is what groups cost that nothing happens in.
+// AtRest holds the cost of idle groups.
 type AtRest struct {
-	Filled      time.Duration // until all members had joined
-	Empty, Full int64         // resident bytes before the first member came, and at the end
-	CPU         float64       // seconds of a processor for each second
-	Beats       float64       // a second
-	Refused     int           // heartbeats that were answered with an error
-	Started     time.Duration // from the end of the old process until the new one answers
-	Served      time.Duration // and until it knows every group with all its members
+	Filled      time.Duration // time until all members had joined
+	Empty, Full int64         // resident bytes before the first join, and at the end
+	CPU         float64       // CPU seconds per second
+	Beats       float64       // heartbeats per second
+	Refused     int           // heartbeats that returned an error
+	Started     time.Duration // time from the kill until the new process responds
+	Served      time.Duration // time from the kill until all groups and members are loaded
 }
 
-// MeasureRest fills a broker with groups, lets them rest, kills the broker, and waits until it serves them all again.
-func MeasureRest(ctx context.Context, b Broker, p *Plan, say io.Writer) (r AtRest, err error) {
+// MeasureRest creates the groups, measures them while they are idle, kills the broker, and waits until it serves all
+// groups again.
+func MeasureRest(ctx context.Context, b Broker, p *Plan, out io.Writer) (r AtRest, err error) {
 	address, err := start(ctx, b)
 	if err != nil {
 		return r, err
 	}
 	time.Sleep(settleTime)
 	r.Empty, _ = measure.Memory(b.Process())
-	c, err := newCrowd(address, p.Size)
+	c, err := newMemberPool(address, p.Size)
 	if err != nil {
 		return r, err
 	}
@@ -57,9 +58,10 @@ func MeasureRest(ctx context.Context, b Broker, p *Plan, say io.Writer) (r AtRes
 		return r, err
 	}
 	r.Filled = time.Since(from)
-	fmt.Fprintf(say, "%s: %d members joined their consumer groups in %v\n", b.Name(), p.Size.Groups*p.Size.Members,
+	fmt.Fprintf(out, "%s: %d members joined their consumer groups in %v\n", b.Name(), p.Size.Groups*p.Size.Members,
 		r.Filled.Round(time.Second))
-	if _, _, err := c.beat(ctx, p.Size.Beat); err != nil { // the first round is not measured: garbage of the joins is collected in it
+	// Discard the first heartbeat interval, in which the broker collects garbage from the joins.
+	if _, _, err := c.sendHeartbeats(ctx, p.Size.Beat); err != nil {
 		return r, err
 	}
 	before, err := b.Usage()
@@ -67,7 +69,7 @@ func MeasureRest(ctx context.Context, b Broker, p *Plan, say io.Writer) (r AtRes
 		return r, err
 	}
 	from = time.Now()
-	sent, refused, err := c.beat(ctx, p.Rest)
+	sent, rejected, err := c.sendHeartbeats(ctx, p.Rest)
 	if err != nil {
 		return r, err
 	}
@@ -76,14 +78,14 @@ func MeasureRest(ctx context.Context, b Broker, p *Plan, say io.Writer) (r AtRes
 		return r, err
 	}
 	took := time.Since(from).Seconds()
-	r.CPU, r.Beats, r.Refused = after.Sub(before).CPU.Seconds()/took, float64(sent)/took, refused
+	r.CPU, r.Beats, r.Refused = after.Sub(before).CPU.Seconds()/took, float64(sent)/took, rejected
 	r.Full, _ = measure.Memory(b.Process())
-	fmt.Fprintf(say, "%s: measured memory and CPU usage for %.0f s with all groups stable\n", b.Name(), took)
+	fmt.Fprintf(out, "%s: measured memory and CPU usage for %.0f s with all groups stable\n", b.Name(), took)
 	c.close()
-	return r, again(ctx, b, p.Size, &r)
+	return r, measureRecovery(ctx, b, p.Size, &r)
 }
 
-// settleTime is for what a broker does after it is ready.
+// settleTime lets a broker finish the background work that follows its startup.
 const settleTime = 5 * time.Second
 
 func start(ctx context.Context, b Broker) (address string, err error) {
@@ -91,7 +93,7 @@ func start(ctx context.Context, b Broker) (address string, err error) {
 	if err != nil {
 		return "", err
 	}
-	conn, err := kafka.Dial(addresses[0], callMax)
+	conn, err := kafka.Dial(addresses[0], callTimeout)
 	if err != nil {
 		return "", err
 	}
@@ -101,25 +103,25 @@ func start(ctx context.Context, b Broker) (address string, err error) {
 	}
 	for ctx.Err() == nil {
 		if err = conn.Coordinates(groupName(0)); err == nil {
-			err = allCoordinate(conn)
+			err = checkCoordinators(conn)
 		}
 		if err == nil {
 			return addresses[0], nil
 		}
-		time.Sleep(pause)
+		time.Sleep(pollInterval)
 	}
 	return "", fmt.Errorf("%w: %v", ctx.Err(), err)
 }
 
-// allCoordinate says what is missing until every partition of __consumer_offsets is served: the first request makes them
-// all, one after the other. A thousand names are in all of fifty.
-func allCoordinate(conn *kafka.Conn) error {
+// checkCoordinators returns an error until every partition of __consumer_offsets is being served. The first request
+// creates them one at a time. A thousand group names cover all 50 partitions.
+func checkCoordinators(conn *kafka.Conn) error {
 	req := kmsg.NewPtrDescribeGroupsRequest()
 	req.SetVersion(4)
 	for i := range 1000 {
 		req.Groups = append(req.Groups, groupName(i))
 	}
-	resp, err := conn.Call(req, callMax)
+	resp, err := conn.Call(req, callTimeout)
 	if err != nil {
 		return err
 	}
@@ -131,11 +133,11 @@ func allCoordinate(conn *kafka.Conn) error {
 	return nil
 }
 
-// pause is between two questions whether a broker is ready.
-const pause = 20 * time.Millisecond
+// pollInterval is the delay between two readiness checks.
+const pollInterval = 20 * time.Millisecond
 
-// again kills the broker and sees how long it takes until it serves all groups.
-func again(ctx context.Context, b Broker, size Size, r *AtRest) error {
+// measureRecovery kills the broker and measures the time until it serves all groups again.
+func measureRecovery(ctx context.Context, b Broker, size Size, r *AtRest) error {
 	if err := b.Kill(); err != nil {
 		return err
 	}
@@ -145,13 +147,13 @@ func again(ctx context.Context, b Broker, size Size, r *AtRest) error {
 		return err
 	}
 	r.Started = time.Since(from)
-	conn, err := kafka.Dial(addresses[0], callMax)
+	conn, err := kafka.Dial(addresses[0], callTimeout)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	for ctx.Err() == nil {
-		whole, err := served(conn, size)
+		whole, err := countStableGroups(conn, size)
 		if err != nil {
 			return err
 		}
@@ -159,18 +161,19 @@ func again(ctx context.Context, b Broker, size Size, r *AtRest) error {
 			r.Served = time.Since(from)
 			return nil
 		}
-		time.Sleep(pause)
+		time.Sleep(pollInterval)
 	}
 	return ctx.Err()
 }
 
-// MeasureCommits has clients commit to a broker that does nothing else.
+// MeasureCommits measures offset commits on an otherwise idle broker.
 func MeasureCommits(ctx context.Context, b Broker, p *Plan) (Commits, error) {
 	address, err := start(ctx, b)
 	if err != nil {
 		return Commits{}, err
 	}
-	if _, err := commit(ctx, address, p.Clients, p.Length/4); err != nil { // until code is compiled and files are open
+	// Warm up until code is JIT-compiled and files are open.
+	if _, err := commit(ctx, address, p.Clients, p.Length/4); err != nil {
 		return Commits{}, err
 	}
 	return commit(ctx, address, p.Clients, p.Length)

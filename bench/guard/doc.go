@@ -1,4 +1,4 @@
-// Package guard holds what a request may cost: allocations and system calls of a node in a process
-// of its own, counted and never timed. What a change adds to every request shows here before it
-// shows in a race. The figures are those of the forms for Linux.
+// Package guard tests the cost of a request against fixed budgets. It counts the allocations and system calls of a node
+// process and never measures time, so it detects added per-request overhead before a benchmark would. The budgets apply
+// to the Linux-specific implementations. Start reading at guard_test.go.
 package guard

@@ -6,13 +6,13 @@ import (
 	"odradek/core/errcode"
 )
 
-// resourceTopic and configSet are Kafka's numbers for a topic, and for giving a key a value.
+// resourceTopic and configSet are Kafka's codes for the TOPIC resource type and the SET operation.
 const (
 	resourceTopic = 2
 	configSet     = 0
 )
 
-// SetTopicConfig gives one key of a topic's configuration a value.
+// SetTopicConfig sets one configuration property of a topic.
 func (c *Conn) SetTopicConfig(topic, key, value string) error {
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	req.SetVersion(0)

@@ -11,7 +11,7 @@ import (
 // StepTimer measures the CPU time of short, consecutive steps on one goroutine. The results exclude
 // other programs and the garbage collector, which runs only between steps while the timer is open.
 type StepTimer struct {
-	began     int64 // of the step
+	began     int64 // start of the current step
 	sampled   int64 // when cpu was read
 	cpu       int64
 	heap      [1]metrics.Sample

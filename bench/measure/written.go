@@ -5,7 +5,7 @@ import (
 	"os"
 )
 
-// Written is how many bytes a process has had written to disks since it began; 0 where that cannot be read.
+// Written returns the number of bytes that a process has written to disk since it started, or 0 if that is unavailable.
 func Written(pid int) int64 {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
 	if err != nil {
@@ -14,7 +14,7 @@ func Written(pid int) int64 {
 	return field(string(text), "\nwrite_bytes:")
 }
 
-// ResetPeak has the greatest resident set of a process, which Memory tells, counted from now on. It returns what is resident.
+// ResetPeak resets the peak resident set size that Memory reports for a process. It returns the current resident size.
 func ResetPeak(pid int) (now int64, err error) {
 	now, _ = Memory(pid)
 	return now, os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)

@@ -31,7 +31,7 @@ func (r *Results) HTML(w io.Writer, dir string, pictures []*chart.Chart) error {
 	view := struct {
 		*Results
 		Pictures    []picture
-		Heats       []heat
+		Heats       []heatmap
 		Neighbours  []*Summary
 		Failed      []*Summary
 		Calibration []figure
@@ -39,7 +39,8 @@ func (r *Results) HTML(w io.Writer, dir string, pictures []*chart.Chart) error {
 		Least, Most int
 		Samples     int64
 		Source      string
-	}{Results: r, Source: r.source(), Heats: r.heats(), Neighbours: r.neighbours(), Calibration: r.calibration(), Sets: r.sets()}
+	}{Results: r, Source: r.source(), Heats: r.heatmaps(), Neighbours: r.neighbours(), Calibration: r.calibration(),
+		Sets: r.sets()}
 	for _, p := range pictures {
 		svg, err := os.ReadFile(filepath.Join(dir, p.Name+".svg"))
 		if err != nil {

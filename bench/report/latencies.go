@@ -17,7 +17,8 @@ func percentiles(of string) []line {
 	return []line{{"p50", of + "_p50"}, {"p99", of + "_p99"}, {"p99.9", of + "_p999"}}
 }
 
-// clientLike reports whether a cell is a single client with a schedule, gathering records by itself.
+// clientLike reports whether a benchmark case uses a single client that sends on a schedule and batches its own
+// records.
 func clientLike(c cell.Cell, change func(d, c *cell.Cell)) bool {
 	return c.Mode == cell.Client && c.Open() && like(c, func(d, c *cell.Cell) {
 		d.Mode, d.Rate, d.Producers, d.Linger = cell.Client, c.Rate, 1, c.Linger
@@ -25,7 +26,7 @@ func clientLike(c cell.Cell, change func(d, c *cell.Cell)) bool {
 	})
 }
 
-// latencyCodec shows how the latency of one application is spread, for each codec, at a rate that all can do.
+// latencyCodec plots one client's latency distribution for each codec, at a rate that all codecs sustain.
 func (r *Results) latencyCodec() *chart.Chart {
 	const batch = 16 << 10
 	c := &chart.Chart{Name: "latency-codec", Title: "Produce latency by codec at 25 000 records/s",
@@ -116,7 +117,7 @@ func (r *Results) linger(metric, name, title string) *chart.Chart {
 	return c
 }
 
-// byRate orders cells by the rate they ask for: what they get may turn back where the broker cannot follow.
+// byRate sorts benchmark cases by offered rate. The achieved rate is unsuitable because it can drop under overload.
 func byRate(cells []*Summary) []*Summary {
 	return slices.SortedStableFunc(slices.Values(cells), func(a, b *Summary) int { return cmp.Compare(a.Cell.Rate, b.Cell.Rate) })
 }

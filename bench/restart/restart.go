@@ -10,27 +10,27 @@ import (
 	"odradek/bench/target"
 )
 
-// Plan is what is measured.
+// Plan holds the parameters of the benchmark.
 type Plan struct {
 	Partitions int
-	Bytes      int64 // written before the first kill
-	Again      int64 // and before each further one
-	Rounds     int   // of each kind of restart
+	Bytes      int64 // bytes to produce before the first kill
+	Again      int64 // bytes to produce before each later kill
+	Rounds     int   // repetitions of each kind of restart
 }
 
-// Result has a time for each round. Starts last until the first record is acknowledged.
+// Result holds one duration per repetition. A startup lasts until the first record is acknowledged.
 type Result struct {
-	Stops   []time.Duration // clean ones
-	Clean   []time.Duration // starts after them
-	Recover []time.Duration // starts after kill -9
+	Stops   []time.Duration // graceful shutdowns
+	Clean   []time.Duration // startups after a graceful shutdown
+	Recover []time.Duration // startups after kill -9
 }
 
 const (
-	topic   = "many"
-	callMax = time.Minute
+	topic       = "many"
+	callTimeout = time.Minute
 )
 
-// Measure starts a broker, stops and kills it, and starts it again each time.
+// Measure times graceful shutdowns, and startups after both a graceful shutdown and a kill.
 func Measure(ctx context.Context, b target.Broker, p *Plan) (r Result, err error) {
 	if _, err := b.Bootstrap(ctx); err != nil {
 		return r, err
@@ -39,17 +39,17 @@ func Measure(ctx context.Context, b target.Broker, p *Plan) (r Result, err error
 	if err != nil {
 		return r, err
 	}
-	// A batch or more for each partition.
+	// Produce at least one batch to each partition.
 	many := load.Filling(p.Partitions)
 	if err := load.Fill(topic, leaders, int64(p.Partitions*many.Batch), many); err != nil {
 		return r, err
 	}
 	for range p.Rounds {
-		begun := time.Now()
+		start := time.Now()
 		if err := b.Close(); err != nil {
 			return r, err
 		}
-		r.Stops = append(r.Stops, time.Since(begun))
+		r.Stops = append(r.Stops, time.Since(start))
 		took, err := FirstAck(b, topic, false)
 		if err != nil {
 			return r, err
@@ -75,13 +75,12 @@ func Measure(ctx context.Context, b target.Broker, p *Plan) (r Result, err error
 }
 
 func create(address string, partitions int) (leaders []string, err error) {
-	conn, err := kafka.Dial(address, callMax)
+	conn, err := kafka.Dial(address, callTimeout)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
-	// Records get the time of their arrival. The generator's all have that of its start, which no
-	// real log looks like.
+	// Use LogAppendTime. The generator gives all records the same timestamp, which is unlike any real log.
 	arrival := map[string]string{"message.timestamp.type": "LogAppendTime"}
 	if err := conn.CreateTopic(topic, partitions, 1, arrival); err != nil {
 		return nil, err

@@ -1,5 +1,6 @@
-// Package scaling estimates how many cores one node can use, with two measurements that do not depend on the number
-// of cores of the machine: the CPU share of the serial sections, and the speed-up by workers whose writes block.
+// Package scaling estimates how many cores one node can use, with two measurements that do not depend on the number of
+// cores of the machine: the CPU share of the serial sections, and the speed-up by workers whose writes block. Start
+// reading at Serial and Delayed.
 package scaling
 
 import (
@@ -17,12 +18,12 @@ import (
 // Options configure both measurements.
 type Options struct {
 	Binary string // the odradek executable
-	Dir    string // for the nodes' data
+	Dir    string // directory for the nodes' data
 	Loads  []Load
 	Rounds int
-	Length time.Duration // of one measurement
+	Length time.Duration // duration of one measurement
 	Procs  int           // GOMAXPROCS of the parallel path
-	Delay  time.Duration // of each write
+	Delay  time.Duration // how long each write blocks
 }
 
 // Load is a workload of 1 KB records.
@@ -30,7 +31,7 @@ type Load struct {
 	Name     string
 	Cell     cell.Cell
 	Nodes    int  // also the replication factor
-	Consumed bool // a consumer reads along
+	Consumed bool // a consumer reads the records concurrently
 }
 
 // Loads returns the workloads with the given names, or all of them.

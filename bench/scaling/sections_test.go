@@ -25,7 +25,7 @@ func TestSharesOf(t *testing.T) {
 	add(8, "futex", "sync.(*Mutex).Lock", reserveFunc) // waits for the lock
 	add(16, "sync.(*Mutex).Lock", "publish", endFunc, syncFunc)
 	add(32, "fdatasync", syncFunc)
-	add(5, behindFunc)
+	add(5, writebackFunc)
 	got, err := sharesOf(p)
 	if want := (shares{turn: 3, step: 1, locked: 20, sync: 48, behind: 5}); got != want || err != nil {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
@@ -34,7 +34,7 @@ func TestSharesOf(t *testing.T) {
 
 // After a function is renamed, its section would silently have no samples.
 func TestFunctionsExist(t *testing.T) {
-	for _, name := range []string{attendFunc, stepFunc, reserveFunc, executeFunc, endFunc, syncFunc, behindFunc} {
+	for _, name := range []string{attendFunc, stepFunc, reserveFunc, executeFunc, endFunc, syncFunc, writebackFunc} {
 		parts := regexp.MustCompile(`^odradek/(.*)\.\(\*(\w+)\)\.(\w+)$`).FindStringSubmatch(name)
 		declaration := regexp.MustCompile(`(?m)^func \(\w+ \*` + parts[2] + `\) ` + parts[3] + `\(`)
 		files, _ := filepath.Glob(filepath.Join("../..", parts[1], "*.go"))

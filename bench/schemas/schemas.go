@@ -1,4 +1,5 @@
-// Package schemas measures broker-side schema validation and the schema registry on a broker process.
+// Package schemas measures broker-side schema validation and the schema registry on a broker process. Start reading at
+// Run.
 package schemas
 
 import (

@@ -34,7 +34,7 @@ type variant struct {
 
 	topic                 string
 	batch                 []byte
-	cpu, elapsed          time.Duration // of the latest round
+	cpu, elapsed          time.Duration // CPU and elapsed time of the latest round
 	nanos, cpuRatio, rate []float64
 }
 

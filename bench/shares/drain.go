@@ -52,13 +52,14 @@ func (e *Entrant) drain(ctx context.Context, c Cell, length time.Duration) (s Sa
 	}
 	consumers := make([]*consumer, c.Consumers)
 	for i := range consumers {
-		conn, err := net.DialTimeout("tcp", e.Broker.Address(), patience)
+		conn, err := net.DialTimeout("tcp", e.Broker.Address(), operationTimeout)
 		if err != nil {
 			return s, err
 		}
 		defer conn.Close()
 		consumers[i] = newConsumer(conn, group, i, e.topicID, c.Records)
-		if err := errors.Join(conn.SetDeadline(time.Now().Add(length+patience)), consumers[i].fetch()); err != nil {
+		if err := errors.Join(conn.SetDeadline(time.Now().Add(length+operationTimeout)),
+			consumers[i].fetch()); err != nil {
 			return s, err
 		}
 	}

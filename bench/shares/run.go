@@ -1,5 +1,5 @@
-// Package shares benchmarks share groups: how fast consumers drain a backlog, and how soon a new
-// consumer gets its first record.
+// Package shares benchmarks share groups: how fast consumers drain a backlog, and how soon a new consumer gets its
+// first record. Start reading at Run.
 package shares
 
 import (
@@ -19,8 +19,8 @@ const (
 	recordSize = 100
 	// MinBacklog leaves records beyond the reserve of each partition.
 	MinBacklog = 2 * partitions * reserve
-	// patience ends an operation that hangs.
-	patience = time.Minute
+	// operationTimeout ends an operation that hangs.
+	operationTimeout = time.Minute
 )
 
 // Plan describes a run.
@@ -38,7 +38,7 @@ var Cells = []Cell{{4, 500}, {4, 1}, {64, 1}}
 
 // Sample is one measurement.
 type Sample struct {
-	Records   int64 // whose acknowledgement was committed
+	Records   int64 // records whose acknowledgement was committed
 	Took, CPU time.Duration
 }
 
@@ -53,7 +53,7 @@ type Entrant struct {
 
 	client  *clientlib.Client
 	topicID [16]byte
-	end     int64 // of each partition
+	end     int64 // end offset of each partition
 	groups  int
 }
 
@@ -166,7 +166,7 @@ func (e *Entrant) newGroup() string {
 
 // subscribe returns the time from creating a client to its first record in a new group.
 func (e *Entrant) subscribe(ctx context.Context) (time.Duration, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, operationTimeout)
 	defer cancel()
 	group := e.newGroup()
 	err := e.client.Admin().AlterConfigs(ctx, clientlib.GroupResource(group), false,

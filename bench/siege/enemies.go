@@ -22,48 +22,48 @@ import (
 	"odradek/net/wire"
 )
 
-// Enemy is one kind of hostile connection: what it does on a new connection, which has a deadline.
+// Enemy is one kind of hostile client. Its act function runs on a new connection that has a deadline.
 type Enemy struct {
 	name string
 	act  func(c net.Conn, rng *rand.Rand) error
 }
 
-// What enemies say, and for how long they wait.
+// These constants set the sizes and timing of the hostile requests.
 const (
-	noiseBytes      = 64 << 10
-	promisedBytes   = 90 << 20
-	halfBytes       = 1 << 20
-	manyPartitions  = 10_000
-	bombBytes       = 100 << 20 // decompressed
-	unreadRequests  = 2_000
-	dripBytes       = 20
-	patience        = 5 * time.Second // until an act is late
-	holdUnread      = time.Second
-	betweenTheDrips = 50 * time.Millisecond
+	noiseBytes     = 64 << 10
+	announcedBytes = 90 << 20
+	partialBytes   = 1 << 20
+	manyPartitions = 10_000
+	bombBytes      = 100 << 20 // size after decompression
+	unreadRequests = 2_000
+	dripBytes      = 20
+	attackTimeout  = 5 * time.Second // an attack that takes longer counts as late
+	holdUnread     = time.Second
+	dripInterval   = 50 * time.Millisecond
 )
 
-// Enemies are all kinds, or the one with a name.
+// Enemies returns all kinds of hostile client, or only the named kind.
 func Enemies(only string) ([]Enemy, error) {
 	metadata := kmsg.NewPtrMetadataRequest()
 	metadata.SetVersion(12)
 	request := wire.AppendRequest(nil, 1, "siege", metadata)
 	join := kmsg.NewPtrJoinGroupRequest()
 	join.SetVersion(99)
-	packed, err := bomb(bad)
+	packed, err := bomb(badTopic)
 	if err != nil {
 		return nil, err
 	}
 	all := []Enemy{
-		{"random bytes", noise},
-		{"HTTP", says([]byte("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"))},
-		{"TLS", greet},
-		{"lying lengths", lie(request)},
-		{"unknown APIs", says(wire.AppendRequest(nil, 1, "siege", join))},
-		{"promises", promise},
+		{"random bytes", sendNoise},
+		{"HTTP", sendUntilClosed([]byte("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"))},
+		{"TLS", tlsHandshake},
+		{"lying lengths", corruptLength(request)},
+		{"unknown APIs", sendUntilClosed(wire.AppendRequest(nil, 1, "siege", join))},
+		{"promises", sendPartial},
 		{"byte by byte", drip(request)},
 		{"never reads", neverRead(request)},
-		{"many partitions", asks(many(bad))},
-		{"bombs", asks(packed)},
+		{"many partitions", sendExpensive(wideFetch(badTopic))},
+		{"bombs", sendExpensive(packed)},
 	}
 	if only == "" {
 		return all, nil
@@ -78,29 +78,29 @@ func Enemies(only string) ([]Enemy, error) {
 	return nil, fmt.Errorf("unknown kind of hostile connection %q: must be one of %s", only, strings.Join(names, ", "))
 }
 
-// says is an enemy that says something and waits until the broker ends the connection.
-func says(what []byte) func(net.Conn, *rand.Rand) error {
+// sendUntilClosed returns an attack that sends the bytes and waits for the broker to close the connection.
+func sendUntilClosed(what []byte) func(net.Conn, *rand.Rand) error {
 	return func(c net.Conn, _ *rand.Rand) error {
-		_, _ = c.Write(what) // it may be closed before all is said
-		if _, err := io.Copy(io.Discard, c); isLate(err) {
+		_, _ = c.Write(what) // The broker may close the connection before the write completes.
+		if _, err := io.Copy(io.Discard, c); isTimeout(err) {
 			return err
 		}
-		return nil // closed, with or without a reset
+		return nil // The broker closed the connection, with or without a reset.
 	}
 }
 
-// asks is an enemy that sends a request which costs more than it should, and takes its answer.
-func asks(frame []byte) func(net.Conn, *rand.Rand) error {
+// sendExpensive returns an attack that sends an expensive request and reads the response.
+func sendExpensive(frame []byte) func(net.Conn, *rand.Rand) error {
 	return func(c net.Conn, _ *rand.Rand) error {
 		if _, err := c.Write(frame); err != nil {
 			return err
 		}
-		return answered(c)
+		return discardResponse(c)
 	}
 }
 
-// answered takes in one response.
-func answered(c net.Conn) error {
+// discardResponse reads and discards one response.
+func discardResponse(c net.Conn) error {
 	var size [4]byte
 	if _, err := io.ReadFull(c, size[:]); err != nil {
 		return err
@@ -109,24 +109,24 @@ func answered(c net.Conn) error {
 	return err
 }
 
-func noise(c net.Conn, rng *rand.Rand) error {
+func sendNoise(c net.Conn, rng *rand.Rand) error {
 	all := make([]byte, noiseBytes)
 	for i := range all {
 		all[i] = byte(rng.Uint32())
 	}
-	all[0] |= 0x40 // a size that nobody may say
-	return says(all)(c, rng)
+	all[0] |= 0x40 // Make the frame size exceed the limit.
+	return sendUntilClosed(all)(c, rng)
 }
 
-func greet(c net.Conn, _ *rand.Rand) error {
+func tlsHandshake(c net.Conn, _ *rand.Rand) error {
 	if tls.Client(c, &tls.Config{ServerName: "localhost", MinVersion: tls.VersionTLS12}).Handshake() == nil {
 		return errors.New("a TLS handshake unexpectedly succeeded on a plaintext listener")
 	}
 	return nil
 }
 
-// lie puts a length that is too great somewhere behind the header of a request.
-func lie(request []byte) func(net.Conn, *rand.Rand) error {
+// corruptLength returns an attack that writes an oversized length at a random position after the request header.
+func corruptLength(request []byte) func(net.Conn, *rand.Rand) error {
 	return func(c net.Conn, rng *rand.Rand) error {
 		frame := bytes.Clone(request)
 		at := 14 + rng.IntN(len(frame)-14)
@@ -134,33 +134,33 @@ func lie(request []byte) func(net.Conn, *rand.Rand) error {
 		if _, err := c.Write(frame); err != nil {
 			return err
 		}
-		_ = answered(c) // some are no lies
+		_ = discardResponse(c) // Some of the modified requests are still valid.
 		return nil
 	}
 }
 
-// promise says that a large request comes, and sends little of it.
-func promise(c net.Conn, _ *rand.Rand) error {
-	head := append(binary.BigEndian.AppendUint32(nil, promisedBytes), 0, 0, 0, 9, 0, 0, 0, 1)
-	_, err := c.Write(append(head, make([]byte, halfBytes)...))
+// sendPartial announces a large request and sends only a small part of it.
+func sendPartial(c net.Conn, _ *rand.Rand) error {
+	head := append(binary.BigEndian.AppendUint32(nil, announcedBytes), 0, 0, 0, 9, 0, 0, 0, 1)
+	_, err := c.Write(append(head, make([]byte, partialBytes)...))
 	time.Sleep(holdUnread)
 	return err
 }
 
-// drip sends a request byte by byte, and never all of it.
+// drip returns an attack that sends part of a request one byte at a time.
 func drip(request []byte) func(net.Conn, *rand.Rand) error {
 	return func(c net.Conn, _ *rand.Rand) error {
 		for _, b := range request[:min(dripBytes, len(request))] {
 			if _, err := c.Write([]byte{b}); err != nil {
 				return err
 			}
-			time.Sleep(betweenTheDrips)
+			time.Sleep(dripInterval)
 		}
 		return nil
 	}
 }
 
-// neverRead sends requests and takes in no answer.
+// neverRead returns an attack that sends requests and never reads the responses.
 func neverRead(request []byte) func(net.Conn, *rand.Rand) error {
 	requests := bytes.Repeat(request, unreadRequests)
 	return func(c net.Conn, _ *rand.Rand) error {
@@ -171,8 +171,8 @@ func neverRead(request []byte) func(net.Conn, *rand.Rand) error {
 	}
 }
 
-// many is a fetch of partitions that do not exist.
-func many(topic string) []byte {
+// wideFetch encodes a Fetch request for many partitions that do not exist.
+func wideFetch(topic string) []byte {
 	req := kmsg.NewPtrFetchRequest()
 	req.SetVersion(11)
 	req.ReplicaID, req.MaxBytes, req.SessionEpoch = -1, 1<<20, -1
@@ -187,7 +187,7 @@ func many(topic string) []byte {
 	return wire.AppendRequest(nil, 1, "siege", req)
 }
 
-// bomb is a produce of zeros, packed to a thousandth of their number.
+// bomb encodes a Produce request with a batch of zeros that compresses about 1000:1.
 func bomb(topic string) ([]byte, error) {
 	var b record.Builder
 	b.Reset(record.PlainSpec(record.Attributes(record.CodecGzip)))
@@ -198,14 +198,13 @@ func bomb(topic string) ([]byte, error) {
 	return append(frame, batch.Data...), err
 }
 
-func isLate(err error) bool {
+func isTimeout(err error) bool {
 	var timeout net.Error
 	return errors.As(err, &timeout) && timeout.Timeout()
 }
 
-// fight has connections of a kind act, one after another, until the end. late counts the acts that
-// came to no end in patience.
-func (e *Enemy) fight(
+// attack repeats the attack on new connections until end is set. late counts the attacks that exceeded attackTimeout.
+func (e *Enemy) attack(
 	address string, pause time.Duration, rng *rand.Rand, end *atomic.Bool, acts, late *atomic.Int64,
 ) error {
 	time.Sleep(time.Duration(rng.Int64N(int64(pause) + 1)))
@@ -214,17 +213,17 @@ func (e *Enemy) fight(
 		if err != nil {
 			return fmt.Errorf("%s: %w", e.name, err)
 		}
-		_ = c.SetDeadline(time.Now().Add(patience))
+		_ = c.SetDeadline(time.Now().Add(attackTimeout))
 		err = e.act(c, rng)
 		c.Close()
 		switch {
-		case isLate(err):
+		case isTimeout(err):
 			late.Add(1)
 		case err != nil && !end.Load():
 			return fmt.Errorf("%s: %w", e.name, err)
 		}
 		acts.Add(1)
-		time.Sleep(pause/2 + time.Duration(rng.Int64N(int64(pause)+1))) // never in step with one another
+		time.Sleep(pause/2 + time.Duration(rng.Int64N(int64(pause)+1))) // Jitter keeps the clients from synchronizing.
 	}
 	return nil
 }

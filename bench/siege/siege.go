@@ -1,6 +1,6 @@
-// Package siege measures what well-behaved clients of a broker notice of hostile ones: how long
-// their records take alone, and among connections that say nothing and others that say what they
-// should not.
+// Package siege measures how hostile clients affect well-behaved ones. It compares produce latency on an undisturbed
+// broker with the latency among idle connections and connections that send malformed or abusive requests. Start reading
+// at Measure.
 package siege
 
 import (
@@ -19,36 +19,36 @@ import (
 	"odradek/bench/target"
 )
 
-// Plan is what is measured.
+// Plan holds the parameters of the benchmark.
 type Plan struct {
-	Idle    int           // connections that say nothing
-	Enemies int           // hostile ones
-	Kinds   []Enemy       // of which they are by turns
-	Pause   time.Duration // of a hostile connection between two acts
-	Every   time.Duration // between two records of the well-behaved clients
-	Rounds  int           // of a quiet phase and a siege
-	Length  time.Duration // of each phase
+	Idle    int           // number of idle connections
+	Enemies int           // number of hostile connections
+	Kinds   []Enemy       // kinds of hostile connection, assigned round-robin
+	Pause   time.Duration // delay between two attacks of a hostile connection
+	Every   time.Duration // interval between two records of the well-behaved clients
+	Rounds  int           // repetitions of a baseline phase followed by an attack phase
+	Length  time.Duration // duration of each phase
 }
 
-// Result is what came out, over all rounds.
+// Result holds the measurements of all repetitions.
 type Result struct {
 	Alone, Besieged steady.Produces
-	Idle, Most      int64   // resident bytes with the idle connections, and at the greatest
-	CPU             float64 // seconds of a processor for each second of siege
-	Acts            float64 // of hostile connections, a second
-	Late            int64   // acts that were neither answered nor closed in time
-	Logged          int     // lines that the broker has written
+	Idle, Most      int64   // resident bytes with the idle connections, and at the peak
+	CPU             float64 // CPU seconds per second during the attack
+	Acts            float64 // attacks per second
+	Late            int64   // attacks that got neither a response nor a close in time
+	Logged          int     // lines that the broker logged
 }
 
 const (
-	good = "good" // of the well-behaved clients
-	bad  = "bad"
-	// settleTime is until a siege has begun.
-	settleTime = 300 * time.Millisecond
-	callMax    = time.Minute
+	goodTopic = "good" // topic of the well-behaved clients
+	badTopic  = "bad"
+	// settleTime lets the hostile connections start before the measurement does.
+	settleTime  = 300 * time.Millisecond
+	callTimeout = time.Minute
 )
 
-// Measure runs quiet phases and sieges by turns on one broker.
+// Measure alternates baseline and attack phases on one broker.
 func Measure(ctx context.Context, b target.Broker, p *Plan) (r Result, err error) {
 	if _, err = b.Bootstrap(ctx); err != nil {
 		return r, err
@@ -56,14 +56,14 @@ func Measure(ctx context.Context, b target.Broker, p *Plan) (r Result, err error
 	if err := create(b.Address()); err != nil {
 		return r, err
 	}
-	if _, err := steady.Produce(ctx, b.Address(), good, p.Every, steady.For(p.Length)); err != nil { // warms up
+	if _, err := steady.Produce(ctx, b.Address(), goodTopic, p.Every, steady.For(p.Length)); err != nil { // warm-up
 		return r, err
 	}
 	for range p.Rounds {
-		alone, err := steady.Produce(ctx, b.Address(), good, p.Every, steady.For(p.Length))
+		baseline, err := steady.Produce(ctx, b.Address(), goodTopic, p.Every, steady.For(p.Length))
 		if err == nil {
-			r.Alone.Merge(alone)
-			err = r.besiege(ctx, b, p)
+			r.Alone.Merge(baseline)
+			err = r.measureAttack(ctx, b, p)
 		}
 		if err != nil {
 			return r, err
@@ -76,12 +76,12 @@ func Measure(ctx context.Context, b target.Broker, p *Plan) (r Result, err error
 }
 
 func create(address string) error {
-	conn, err := kafka.Dial(address, callMax)
+	conn, err := kafka.Dial(address, callTimeout)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	for _, topic := range []string{good, bad} {
+	for _, topic := range []string{goodTopic, badTopic} {
 		if err := conn.CreateTopic(topic, 1, 1, nil); err != nil {
 			return err
 		}
@@ -92,9 +92,9 @@ func create(address string) error {
 	return nil
 }
 
-// besiege is one siege.
-func (r *Result) besiege(ctx context.Context, b target.Broker, p *Plan) error {
-	idle, err := idlers(b.Address(), p.Idle)
+// measureAttack runs one attack phase.
+func (r *Result) measureAttack(ctx context.Context, b target.Broker, p *Plan) error {
+	idle, err := openIdle(b.Address(), p.Idle)
 	defer func() {
 		for _, c := range idle {
 			c.Close()
@@ -103,7 +103,7 @@ func (r *Result) besiege(ctx context.Context, b target.Broker, p *Plan) error {
 	if err != nil {
 		return err
 	}
-	if r.Idle == 0 { // a siege before would show in it
+	if r.Idle == 0 { // Measure only once, because an earlier attack would inflate the value.
 		r.Idle, _ = measure.Memory(b.Process())
 	}
 	var end atomic.Bool
@@ -113,15 +113,15 @@ func (r *Result) besiege(ctx context.Context, b target.Broker, p *Plan) error {
 	for i := range p.Enemies {
 		all.Go(func() {
 			rng := rand.New(rand.NewPCG(1, uint64(i)))
-			errs[i] = p.Kinds[i%len(p.Kinds)].fight(b.Address(), p.Pause, rng, &end, &acts, &late)
+			errs[i] = p.Kinds[i%len(p.Kinds)].attack(b.Address(), p.Pause, rng, &end, &acts, &late)
 		})
 	}
 	time.Sleep(settleTime)
 	acts.Store(0)
 	before, err1 := b.Usage()
-	begun := time.Now()
-	besieged, err2 := steady.Produce(ctx, b.Address(), good, p.Every, steady.For(p.Length))
-	took := time.Since(begun).Seconds()
+	start := time.Now()
+	underAttack, err2 := steady.Produce(ctx, b.Address(), goodTopic, p.Every, steady.For(p.Length))
+	took := time.Since(start).Seconds()
 	after, err3 := b.Usage()
 	r.Acts += float64(acts.Load()) / took
 	r.CPU += after.Sub(before).CPU.Seconds() / took
@@ -131,12 +131,12 @@ func (r *Result) besiege(ctx context.Context, b target.Broker, p *Plan) error {
 	if err := errors.Join(append(errs, err1, err2, err3)...); err != nil {
 		return err
 	}
-	r.Besieged.Merge(besieged)
+	r.Besieged.Merge(underAttack)
 	return nil
 }
 
-// idlers opens connections that say nothing.
-func idlers(address string, count int) (conns []net.Conn, err error) {
+// openIdle opens connections that send nothing.
+func openIdle(address string, count int) (conns []net.Conn, err error) {
 	for range count {
 		c, err := net.Dial("tcp", address)
 		if err != nil {

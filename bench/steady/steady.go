@@ -1,4 +1,4 @@
-// Package steady produces small records at an even pace, and tells how long each took.
+// Package steady produces small records at a constant rate and records the latency of each. Start reading at Produce.
 package steady
 
 import (
@@ -14,21 +14,22 @@ import (
 	"odradek/core/record"
 )
 
-// Answered is a produce that was.
+// Answered is a completed produce request.
 type Answered struct {
 	At   time.Time // when it was sent
 	Took time.Duration
 }
 
-// Produces are those of a while.
+// Produces holds the completed produce requests of a period.
 type Produces struct {
-	All []Answered // by when they were sent
+	All []Answered // sorted by send time
 }
 
-// Merge adds what was measured at another time.
+// Merge appends the measurements of another period.
 func (p *Produces) Merge(o *Produces) { p.All = append(p.All, o.All...) }
 
-// Percentile returns the time within which that part of them was answered; with so few that none lies beyond, the longest.
+// Percentile returns the latency at the quantile part, from 0 to 1. If there are too few samples for that quantile, it
+// returns the maximum.
 func (p *Produces) Percentile(part float64) time.Duration {
 	if len(p.All) == 0 {
 		return 0
@@ -41,20 +42,20 @@ func (p *Produces) Percentile(part float64) time.Duration {
 	return took[min(int(float64(len(took))*part), len(took)-1)]
 }
 
-// For tells for so long from now on that more is wanted.
+// For returns a function that reports true until d has elapsed.
 func For(d time.Duration) func() bool {
 	end := time.Now().Add(d)
 	return func() bool { return time.Now().Before(end) }
 }
 
-// callMax bounds an answer.
-const callMax = time.Minute
+// callTimeout limits the wait for a response.
+const callTimeout = time.Minute
 
-// connections share the produces, so that one that is late holds up few others.
+// Requests are spread over this many connections, so that a slow one delays few others.
 const connections = 32
 
-// Produce sends one small record after another to a topic of one partition, each at its time, while
-// wanted says so. Where all connections wait, what is due counts from when it was due.
+// Produce sends small records on a fixed schedule to a topic with one partition, for as long as wanted returns true. If
+// a record's connection is still busy, its latency counts from its scheduled send time.
 func Produce(ctx context.Context, address, topic string, every time.Duration, wanted func() bool) (*Produces, error) {
 	frame, err := smallBatch(topic)
 	if err != nil {
@@ -62,13 +63,13 @@ func Produce(ctx context.Context, address, topic string, every time.Duration, wa
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	begun := time.Now()
+	start := time.Now()
 	found, errs := make([][]Answered, connections), make([]error, connections)
 	var all sync.WaitGroup
 	for i := range connections {
 		all.Go(func() {
-			due := begun.Add(every * time.Duration(i))
-			if found[i], errs[i] = one(ctx, address, topic, frame, due, every*connections); errs[i] != nil {
+			due := start.Add(every * time.Duration(i))
+			if found[i], errs[i] = produceLoop(ctx, address, topic, frame, due, every*connections); errs[i] != nil {
 				stop()
 			}
 		})
@@ -87,11 +88,11 @@ func Produce(ctx context.Context, address, topic string, every time.Duration, wa
 	return out, early
 }
 
-// one sends the produces of a connection.
-func one(
+// produceLoop sends the requests of one connection.
+func produceLoop(
 	ctx context.Context, address, topic string, frame []byte, due time.Time, every time.Duration,
 ) (out []Answered, err error) {
-	conn, err := kafka.Dial(address, callMax)
+	conn, err := kafka.Dial(address, callTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -104,12 +105,12 @@ func one(
 			case <-ctx.Done():
 				return out, nil
 			}
-			from = time.Now() // that this program woke up late is not the broker's
+			from = time.Now() // Do not charge this program's timer delay to the broker.
 		}
 		if ctx.Err() != nil {
 			return out, nil
 		}
-		reply, err := conn.Exchange(frame, callMax)
+		reply, err := conn.Exchange(frame, callTimeout)
 		if err != nil {
 			return out, err
 		}

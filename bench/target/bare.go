@@ -10,24 +10,24 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// Bare is a Fake with a Ring in a process of its own: this program, started again.
+// Bare is the minimal server: a Fake with a Ring, which runs in a child process of this program.
 type Bare struct {
 	running
 	dir   string
 	place testcluster.Place
 }
 
-// NewBare describes one that is not started yet.
+// NewBare returns a minimal server that has not been started.
 func NewBare(dir string) *Bare {
 	b := &Bare{dir: dir}
 	b.Broker = &testcluster.Broker{Name: b.Name()}
 	return b
 }
 
-// Name is what it is.
+// Name returns the name to use in reports.
 func (b *Bare) Name() string { return "the minimal server" }
 
-// Bootstrap starts it, if it does not run.
+// Bootstrap starts the server if it is not running, and returns its address.
 func (b *Bare) Bootstrap(ctx context.Context) ([]string, error) {
 	if b.Running() {
 		return []string{b.place.Clients}, nil
@@ -51,5 +51,5 @@ func (b *Bare) Bootstrap(ctx context.Context) ([]string, error) {
 	return addresses, nil
 }
 
-// DiskBytes is nothing: it has no logs.
+// DiskBytes returns 0, because the minimal server keeps no logs.
 func (b *Bare) DiskBytes(string) int64 { return 0 }

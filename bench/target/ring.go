@@ -10,36 +10,36 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Ring makes bytes durable in the cheapest way that is known here: all that has come goes into one
-// file that has its blocks already, by one write past the page cache and one fdatasync. It keeps no
-// log and no index: a broker that syncs what it acknowledges has all this to do, and more.
+// Ring makes bytes durable in the cheapest way we know. It writes all pending bytes to one preallocated file, with one
+// O_DIRECT write and one fdatasync. It keeps no log or index, so it is a lower bound on the work of any broker that
+// syncs before it acknowledges.
 type Ring struct {
 	file *os.File
 	at   int64
 
 	mu      sync.Mutex
 	changed *sync.Cond
-	next    round // gathers while the other one is written
-	other   round
+	next    commitGroup // collects new batches while the other group is being written
+	other   commitGroup
 	closed  bool
 	err     error
 	done    chan struct{}
 }
 
-// round is bytes that become durable together, and the answers that wait for that.
-type round struct {
-	bytes   []byte
-	answers map[net.Conn][]byte
+// commitGroup holds bytes that are synced together and the responses that wait for that sync.
+type commitGroup struct {
+	bytes     []byte
+	responses map[net.Conn][]byte
 }
 
 const (
-	ringBlock = 4096
-	roundMost = 2 * frameMax
-	// RingSize is a size at which the disk meets each block again only after a while.
-	RingSize = 8 * roundMost
+	ringBlock     = 4096
+	maxGroupBytes = 2 * frameMax
+	// RingSize is large enough that the same disk block is not rewritten in quick succession.
+	RingSize = 8 * maxGroupBytes
 )
 
-// NewRing makes its file in dir. size is a multiple of 32 MiB.
+// NewRing creates the ring's file in dir. size must be a multiple of 32 MiB.
 func NewRing(dir string, size int64) (*Ring, error) {
 	made, err := os.CreateTemp(dir, "ring-")
 	if err != nil {
@@ -58,28 +58,28 @@ func NewRing(dir string, size int64) (*Ring, error) {
 	return r, nil
 }
 
-// prepare takes memory that is aligned, and writes all of the file once.
+// prepare allocates aligned buffers and writes the whole file once, so that all its blocks exist.
 func (r *Ring) prepare(size int64) error {
-	for _, each := range []*round{&r.next, &r.other} {
-		memory, err := unix.Mmap(-1, 0, roundMost, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON)
+	for _, each := range []*commitGroup{&r.next, &r.other} {
+		memory, err := unix.Mmap(-1, 0, maxGroupBytes, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON)
 		if err != nil {
 			return err
 		}
-		each.bytes, each.answers = memory[:0], map[net.Conn][]byte{}
+		each.bytes, each.responses = memory[:0], map[net.Conn][]byte{}
 	}
-	for at := int64(0); at < size; at += roundMost {
-		if _, err := r.file.WriteAt(r.next.bytes[:roundMost], at); err != nil {
+	for at := int64(0); at < size; at += maxGroupBytes {
+		if _, err := r.file.WriteAt(r.next.bytes[:maxGroupBytes], at); err != nil {
 			return err
 		}
 	}
 	return r.file.Sync()
 }
 
-// put has an answer sent when the batches are durable.
-func (r *Ring) put(batches [][]byte, c net.Conn, answer []byte) error {
+// put queues the batches, and the response to send once they are durable.
+func (r *Ring) put(batches [][]byte, c net.Conn, response []byte) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for len(r.next.bytes) > roundMost-frameMax && !r.closed {
+	for len(r.next.bytes) > maxGroupBytes-frameMax && !r.closed {
 		r.changed.Wait()
 	}
 	if r.closed {
@@ -88,16 +88,16 @@ func (r *Ring) put(batches [][]byte, c net.Conn, answer []byte) error {
 	for _, b := range batches {
 		r.next.bytes = append(r.next.bytes, b...)
 	}
-	r.next.answers[c] = append(r.next.answers[c], answer...)
+	r.next.responses[c] = append(r.next.responses[c], response...)
 	r.changed.Broadcast()
 	return nil
 }
 
-// take waits for something to write; false: the ring is closed.
+// take waits for pending data and swaps the buffers. It returns false if the ring is closed.
 func (r *Ring) take() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for len(r.next.answers) == 0 && !r.closed {
+	for len(r.next.responses) == 0 && !r.closed {
 		r.changed.Wait()
 	}
 	r.next, r.other = r.other, r.next
@@ -105,7 +105,7 @@ func (r *Ring) take() bool {
 	return !r.closed
 }
 
-// commit runs one round after another. After an error nothing is answered any more.
+// commit runs group commits in a loop. After an error, it sends no more responses.
 func (r *Ring) commit(size int64) {
 	defer close(r.done)
 	for r.take() {
@@ -122,11 +122,11 @@ func (r *Ring) commit(size int64) {
 			return
 		}
 		r.at += int64(len(b))
-		for c, answers := range r.other.answers { // any order: each connection has its own
-			_, _ = c.Write(answers) // its reader finds out
+		for c, responses := range r.other.responses { // any order: the connections are independent
+			_, _ = c.Write(responses) // The connection's reader detects a failure.
 		}
 		r.other.bytes = r.other.bytes[:0]
-		clear(r.other.answers)
+		clear(r.other.responses)
 	}
 }
 
@@ -137,10 +137,10 @@ func (r *Ring) end(err error) {
 	r.changed.Broadcast()
 }
 
-// Close ends it, and returns the error that has stopped it, if one has.
+// Close stops the ring. It returns the error that stopped the ring earlier, if any.
 func (r *Ring) Close() error {
 	r.end(nil)
 	<-r.done
-	return errors.Join(r.err, r.file.Close(), unix.Munmap(r.next.bytes[:roundMost]),
-		unix.Munmap(r.other.bytes[:roundMost]))
+	return errors.Join(r.err, r.file.Close(), unix.Munmap(r.next.bytes[:maxGroupBytes]),
+		unix.Munmap(r.other.bytes[:maxGroupBytes]))
 }

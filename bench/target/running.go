@@ -8,13 +8,13 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// running is a broker that this program starts and ends.
+// running is a broker process that this program starts and stops.
 type running struct{ *testcluster.Broker }
 
-// Process is its number; 0 where it does not run.
+// Process returns the process ID, or 0 if the broker is not running.
 func (r *running) Process() int { return r.PID() }
 
-// Usage reads /proc.
+// Usage reads the process's resource usage from /proc.
 func (r *running) Usage() (measure.Usage, error) {
 	if err := r.Signal(0); err != nil {
 		return measure.Usage{Fsyncs: -1}, err
@@ -22,14 +22,13 @@ func (r *running) Usage() (measure.Usage, error) {
 	return measure.ProcessUsage(r.PID())
 }
 
-// Logged is how many lines it has written.
+// Logged returns the number of lines that the broker has logged.
 func (r *running) Logged() int { return strings.Count(r.Said(), "\n") }
 
-const stopMax = 20 * time.Second
+const stopTimeout = 20 * time.Second
 
-// Close ends the process, also one that is held, however it takes it; its directory is the
-// caller's.
+// Close stops the process, even a suspended one, and ignores its exit status. The caller must remove its directory.
 func (r *running) Close() error {
-	_ = r.Stop(stopMax)
+	_ = r.Stop(stopTimeout)
 	return nil
 }

@@ -116,7 +116,7 @@ func TestHold(t *testing.T) {
 		t.Fatal(err)
 	}
 	begun := time.Now()
-	if _ = n.Close(); n.Process() != 0 || time.Since(begun) >= stopMax {
+	if _ = n.Close(); n.Process() != 0 || time.Since(begun) >= stopTimeout {
 		t.Errorf("a held node ends after %v", time.Since(begun))
 	}
 }
@@ -189,7 +189,7 @@ func TestClasspath(t *testing.T) {
 
 // The bare program answers what its file holds, and nothing that fails its CRC.
 func TestRingHoldsWhatIsAcknowledged(t *testing.T) {
-	ring, err := NewRing(t.TempDir(), roundMost)
+	ring, err := NewRing(t.TempDir(), maxGroupBytes)
 	if errors.Is(err, unix.EINVAL) {
 		t.Skip("the temporary directory does not take O_DIRECT")
 	} else if err != nil {

@@ -93,7 +93,7 @@ func (b *bench) restore(ctx context.Context) error {
 	source := b.start(ctx, 1, settings...)
 	topics := []string{"short", "long"}
 	for i, count := range []int{4, 40} {
-		source.create(ctx, topics[i], 1, tiered, keepsLittle)
+		source.create(ctx, topics[i], 1, tiered, shortLocalRetention)
 		source.write(ctx, topics[i], 1, (count*segment+segment/4)/recordBytes, recordBytes)
 		source.awaitOneSegment(ctx, topics[i], 0)
 	}
@@ -146,7 +146,7 @@ func (b *bench) produce(ctx context.Context) error {
 	return nil
 }
 
-// allocationsOf returns the objects that the broker allocates during so many produce requests.
+// allocationsOf returns the objects that the broker allocates during the given number of produce requests.
 func (c *cluster) allocationsOf(ctx context.Context, topic string, requests int) float64 {
 	const page, line = "/debug/pprof/heap?debug=1", "# Mallocs = "
 	first, second := c.values(ctx, page, line), c.values(ctx, page, line)

@@ -21,11 +21,11 @@ import (
 )
 
 const (
-	patience = 3 * time.Minute // only ends a benchmark that hangs
-	mib      = 1 << 20
+	hangTimeout = 3 * time.Minute // only ends a benchmark that hangs
+	mib         = 1 << 20
 )
 
-// The series that the benchmark reads.
+// These are the metric series that the benchmark reads.
 const (
 	puts       = `odradek_tier_requests_total{result="ok",verb="put"}`
 	uploaded   = `odradek_tier_bytes_total{direction="upload"}`
@@ -37,10 +37,10 @@ const (
 	lag        = perBroker + "remotecopylagsegments "
 )
 
-// The topic configurations that the benchmark uses.
+// These are the topic configurations that the benchmark uses.
 const (
-	tiered      = "remote.storage.enable=true"
-	keepsLittle = "local.retention.bytes=1"
+	tiered              = "remote.storage.enable=true"
+	shortLocalRetention = "local.retention.bytes=1"
 )
 
 // withBackup takes points only on request.
@@ -49,8 +49,8 @@ var withBackup = []string{"backup.enable=true", "backup.interval.ms=86400000"}
 // defaultIntervals keeps periodic work out of a count.
 var defaultIntervals = []string{"remote.log.manager.task.interval.ms=30000", "log.retention.check.interval.ms=300000"}
 
-// cluster is nodes with their own prefix in the store, and a client with a producer. Its methods do nothing after the
-// first failure, which err holds.
+// cluster is a set of nodes with their own prefix in the store, and a client with a producer. Its methods do nothing
+// after the first failure, which err holds.
 type cluster struct {
 	nodes    testcluster.Cluster
 	dir, url string
@@ -70,7 +70,7 @@ func (b *bench) start(ctx context.Context, nodes int, settings ...string) *clust
 	c.nodes, c.err = testcluster.Processes(b.Binary, testcluster.Config{Nodes: nodes, Dir: filepath.Join(c.dir, "data"),
 		Path:     testcluster.ByCores,
 		Settings: settings})
-	c.do(func() error { return c.nodes.Start(ctx, patience) })
+	c.do(func() error { return c.nodes.Start(ctx, hangTimeout) })
 	c.do(func() (err error) {
 		if c.client, err = c.connect(); err == nil {
 			c.producer, err = c.client.NewProducer(clientlib.ProducerConfig{BatchSize: 64 << 10})
@@ -100,13 +100,13 @@ func (c *cluster) do(step func() error) {
 }
 
 func (c *cluster) connect() (*clientlib.Client, error) {
-	return clientlib.New(clientlib.Config{Bootstrap: c.nodes[0].Clients, Timeout: patience})
+	return clientlib.New(clientlib.Config{Bootstrap: c.nodes[0].Clients, Timeout: hangTimeout})
 }
 
 // command runs a command of the binary against the cluster.
 func (c *cluster) command(ctx context.Context, args ...string) {
 	c.do(func() error {
-		ctx, cancel := context.WithTimeout(ctx, patience)
+		ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 		defer cancel()
 		cmd := exec.CommandContext(ctx, c.nodes[0].Binary, append(args, "--bootstrap", c.nodes[0].Clients)...)
 		if out, err := cmd.CombinedOutput(); err != nil {
@@ -118,7 +118,8 @@ func (c *cluster) command(ctx context.Context, args ...string) {
 
 // create creates a topic with one replica and configurations in the form key=value.
 func (c *cluster) create(ctx context.Context, topic string, partitions int, configs ...string) {
-	args := []string{"topic", "create", topic, "-p", fmt.Sprint(partitions), "-r", "1", "--timeout", patience.String()}
+	args := []string{"topic", "create", topic, "-p", fmt.Sprint(partitions), "-r", "1", "--timeout",
+		hangTimeout.String()}
 	for _, config := range configs {
 		args = append(args, "-c", config)
 	}
@@ -147,7 +148,7 @@ func (c *cluster) write(ctx context.Context, topic string, partitions, count, si
 
 // read consumes the first count records of a partition, and returns the bytes of their values.
 func (c *cluster) read(ctx context.Context, topic string, partition, count int) (bytes int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	client, err := c.connect()
 	if err != nil {
@@ -210,7 +211,7 @@ func (c *cluster) cpu() (seconds float64) {
 
 // await polls until a condition holds.
 func (c *cluster) await(ctx context.Context, what string, holds func() bool) {
-	for end := time.Now().Add(patience); c.err == nil && !holds(); time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(hangTimeout); c.err == nil && !holds(); time.Sleep(50 * time.Millisecond) {
 		if c.err == nil && (ctx.Err() != nil || time.Now().After(end)) {
 			c.err = errors.Join(fmt.Errorf("waiting until %s", what), ctx.Err())
 		}

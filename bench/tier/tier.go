@@ -1,4 +1,4 @@
-// Package tier measures the cost of tiered storage, backup and restore on real nodes.
+// Package tier measures the cost of tiered storage, backup and restore on real nodes. Start reading at Run.
 package tier
 
 import (
@@ -23,7 +23,7 @@ type Plan struct {
 	Files       bool   // use file:// even if SeaweedFS is installed
 }
 
-// Result is one measure.
+// Result is one measurement.
 type Result struct {
 	Name    string
 	Value   float64
@@ -65,7 +65,7 @@ func Parts() (names []string) {
 
 type bench struct {
 	*Plan
-	endpoint string // of SeaweedFS; empty: file://
+	endpoint string // SeaweedFS endpoint; empty for file://
 	clusters []*cluster
 	started  int // clusters so far
 	results  []Result

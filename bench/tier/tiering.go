@@ -105,7 +105,7 @@ func (c *cluster) fillAndUpload(ctx context.Context, topic string) (localRead, u
 		return err
 	})
 	read := c.cpu()
-	c.command(ctx, "topic", "alter", topic, "-c", tiered, "-c", keepsLittle)
+	c.command(ctx, "topic", "alter", topic, "-c", tiered, "-c", shortLocalRetention)
 	c.awaitOneSegment(ctx, topic, 0)
 	return read - start, c.cpu() - read, (c.sum(ctx, copied) - stored) / (1 << 30)
 }
@@ -133,7 +133,7 @@ func (c *cluster) download(ctx context.Context, topic string, consumers int) flo
 // bareClient returns this process's CPU seconds per GiB for uploads from memory, and for reads in ranges of 4 MiB.
 func (b *bench) bareClient(ctx context.Context, name string) (put, get float64, err error) {
 	const chunk, gib = 4 * mib, float64(cpuSegments*cpuSegment) / (1 << 30)
-	store, prefix, err := connect.Open(b.url("bare"), patience)
+	store, prefix, err := connect.Open(b.url("bare"), hangTimeout)
 	data := make([]byte, cpuSegment)
 	_, _ = rand.Read(data) // it never fails
 	cpu := func() float64 {
@@ -157,7 +157,7 @@ func (b *bench) bareClient(ctx context.Context, name string) (put, get float64, 
 func (b *bench) memory(ctx context.Context) error {
 	const partitions, topic, size = 2, "memory", 40 << 10 // one record fills a batch and a segment
 	c := b.start(ctx, 1, fmt.Sprint("tier.segment.bytes=", size), "tier.cache.bytes=0")
-	c.create(ctx, topic, partitions, tiered, keepsLittle)
+	c.create(ctx, topic, partitions, tiered, shortLocalRetention)
 	var heap, resident []float64
 	for _, more := range []int{101, 900} {
 		c.write(ctx, topic, partitions, more*partitions, size-1000)

@@ -12,21 +12,23 @@ import (
 	"odradek/clientlib"
 )
 
-// writers are producers that do nothing but commit transactions.
+// writers is a set of producers that only commit transactions.
 type writers struct {
 	clients   []*clientlib.Client
 	producers []*clientlib.Producer
 	value     []byte
-	plain     *clientlib.Producer // has no transactions
+	plain     *clientlib.Producer // the non-transactional producer
 }
 
-// written is the topic of the writers; each has a partition of its own.
-const written = "written"
+// writersTopic has one partition for each writer.
+const writersTopic = "written"
 
-// newWriters makes them. They connect with their first transactions, which wait until there are coordinators.
+// newWriters creates the producers. They connect with their first transaction, which waits until the coordinators are
+// available.
 func newWriters(ctx context.Context, address string, p *Plan) (*writers, error) {
 	w := &writers{value: make([]byte, p.Size)}
-	if err := makeTopics(ctx, address, clientlib.NewTopic{Name: written, Partitions: int32(p.Producers)}); err != nil {
+	if err := createTopics(ctx, address,
+		clientlib.NewTopic{Name: writersTopic, Partitions: int32(p.Producers)}); err != nil {
 		return w, err
 	}
 	for i := range p.Producers {
@@ -51,11 +53,12 @@ func (w *writers) close() {
 	w.clients = nil
 }
 
-// write commits one transaction of a producer, to a partition that only it writes to. Without
-// records it sends one by itself instead.
+// write commits one transaction of producer i to that producer's own partition. If records is 0, it sends one
+// non-transactional record instead.
 func (w *writers) write(ctx context.Context, i, records int) error {
 	if records == 0 {
-		_, err := w.plain.ProduceWait(ctx, &clientlib.Message{Topic: written, Partition: new(int32(0)), Value: w.value})
+		_, err := w.plain.ProduceWait(ctx,
+			&clientlib.Message{Topic: writersTopic, Partition: new(int32(0)), Value: w.value})
 		return err
 	}
 	txn, err := w.producers[i].Begin(ctx)
@@ -63,7 +66,7 @@ func (w *writers) write(ctx context.Context, i, records int) error {
 		return err
 	}
 	for range records {
-		if err := txn.Produce(ctx, &clientlib.Message{Topic: written, Partition: new(int32(i)), Value: w.value},
+		if err := txn.Produce(ctx, &clientlib.Message{Topic: writersTopic, Partition: new(int32(i)), Value: w.value},
 			nil); err != nil {
 			return err
 		}
@@ -71,10 +74,10 @@ func (w *writers) write(ctx context.Context, i, records int) error {
 	return txn.Commit(ctx)
 }
 
-// writesLeast is how many transactions each producer commits, however slow they are: fewer have no median.
-const writesLeast = 10
+// minTransactions is how many transactions each producer commits however slow they are, so that there is a median.
+const minTransactions = 10
 
-// run has the producers of a cell commit one transaction after another for a while.
+// run lets the producers of a benchmark case commit transactions back to back for the given time.
 func (w *writers) run(ctx context.Context, b target.Target, c Cell, length time.Duration) (f Figures, err error) {
 	times, errs := make([]*measure.Histogram, c.Producers), make([]error, c.Producers)
 	before, err := b.Usage()
@@ -86,7 +89,8 @@ func (w *writers) run(ctx context.Context, b target.Target, c Cell, length time.
 	for i := range c.Producers {
 		times[i] = measure.NewHistogram()
 		all.Go(func() {
-			for from, n := began, 0; (from.Sub(began) < length || n < writesLeast) && errs[i] == nil; from, n = time.Now(), n+1 {
+			for from, n := began, 0; (from.Sub(began) < length || n < minTransactions) &&
+				errs[i] == nil; from, n = time.Now(), n+1 {
 				errs[i] = w.write(ctx, i, c.Records)
 				times[i].Record(int64(time.Since(from)))
 			}
@@ -105,7 +109,7 @@ func (w *writers) run(ctx context.Context, b target.Target, c Cell, length time.
 	return f, nil
 }
 
-func makeTopics(ctx context.Context, address string, topics ...clientlib.NewTopic) error {
+func createTopics(ctx context.Context, address string, topics ...clientlib.NewTopic) error {
 	c, err := clientlib.New(clientlib.Config{Bootstrap: address})
 	if err != nil {
 		return err
@@ -115,7 +119,7 @@ func makeTopics(ctx context.Context, address string, topics ...clientlib.NewTopi
 	return err
 }
 
-// newProducer connects a client that has a producer; the client is nil where that fails.
+// newProducer creates a client and a producer on it. On an error, it returns neither.
 func newProducer(address string, cfg clientlib.ProducerConfig) (*clientlib.Client, *clientlib.Producer, error) {
 	c, err := clientlib.New(clientlib.Config{Bootstrap: address})
 	if err != nil {

@@ -83,7 +83,7 @@ func ratios(s section) *chart.Forest {
 	f := &chart.Forest{Name: s.key, Title: s.title, XLabel: "Speed-up over Kafka (orange: Kafka is better)"}
 	for _, r := range published(s.rows) {
 		if r.against && r.hasRatio() {
-			f.Rows = append(f.Rows, chart.Ratio{Name: r.words(), Value: r.Ratio})
+			f.Rows = append(f.Rows, chart.Ratio{Name: r.label(), Value: r.Ratio})
 		}
 	}
 	return f
@@ -121,7 +121,7 @@ func (c *Comparison) byCell(f figure) *chart.Chart {
 		}
 	}
 	for _, e := range entrants {
-		s := chart.Series{Name: short(e)}
+		s := chart.Series{Name: seriesLabel(e)}
 		for i, cell := range cells {
 			s.Points = append(s.Points, c.point(float64(i), cell, f.metric, e)...)
 		}
@@ -153,7 +153,7 @@ var percentiles = map[string][]times{
 func (c *Comparison) percentiles(t times) *chart.Chart {
 	p := &chart.Chart{Name: t.name, Title: t.title, YLabel: t.label, LogY: true, Categories: []string{"p50", "p99", "p99.9", "p99.99", "max"}}
 	for _, e := range entrants {
-		s := chart.Series{Name: short(e)}
+		s := chart.Series{Name: seriesLabel(e)}
 		if slices.ContainsFunc(c.cells, func(cell *comparison.Cell) bool {
 			return cell.Name == t.cell && len(overloaded(cell, t.of+"_p50", c.Runs, e)) > 0
 		}) {

@@ -44,7 +44,7 @@ func (r *Row) pairingRank() int {
 	return neitherFsync
 }
 
-// headlineRow returns the row of a headline for one pairing. It has no figures if the cell did not run.
+// headlineRow returns the row of a headline for one pairing. It has no figures if the benchmark case did not run.
 func (c *Comparison) headlineRow(h headline, pairing int) (row Row, ran bool) {
 	i := slices.IndexFunc(c.Rows, func(r Row) bool {
 		return r.Cell == h.cell && r.Metric == h.metric && r.pairingRank() == pairing

@@ -10,8 +10,8 @@ import (
 	"odradek/bench/cell"
 )
 
-// heat is a table of batch sizes and codecs whose cells are darker the greater they are.
-type heat struct {
+// heatmap is a table of batch sizes by codec, in which higher values have a darker background.
+type heatmap struct {
 	Title   string
 	Columns []string
 	Rows    []heatRow
@@ -28,8 +28,8 @@ type heatCell struct {
 	Behind bool
 }
 
-// heats answer what most people ask of a sweep: which codec, in which batches, at what latency?
-func (r *Results) heats() (out []heat) {
+// heatmaps returns the tables that compare throughput and latency across codecs and batch sizes.
+func (r *Results) heatmaps() (out []heatmap) {
 	for _, h := range []struct {
 		title, metric string
 		batches       []int
@@ -41,15 +41,15 @@ func (r *Results) heats() (out []heat) {
 		{"p99 produce latency in ms at 25 000 records/s (darker: slower)", "ack_p99", cell.CodecBatches(),
 			cell.Cell.Compressed},
 	} {
-		if table := r.heat(h.title, h.metric, h.batches, h.is); table != nil {
+		if table := r.heatmap(h.title, h.metric, h.batches, h.is); table != nil {
 			out = append(out, *table)
 		}
 	}
 	return out
 }
 
-// heat fills a table; nil: not even two of its cells were measured.
-func (r *Results) heat(title, metric string, batches []int, is func(cell.Cell) bool) *heat {
+// heatmap builds one table. It returns nil if fewer than two of its entries were measured.
+func (r *Results) heatmap(title, metric string, batches []int, is func(cell.Cell) bool) *heatmap {
 	cells := map[[2]string]heatCell{}
 	values := map[[2]string]float64{}
 	for _, s := range r.Cells {
@@ -67,15 +67,15 @@ func (r *Results) heat(title, metric string, batches []int, is func(cell.Cell) b
 	}
 	sorted := slices.Sorted(maps.Values(values))
 	least, most := sorted[0], sorted[len(sorted)-1]
-	for at, v := range values { // any order: a map is filled
-		share := 0.0 // where it lies between the least and the greatest, by factors
+	for at, v := range values { // any order: the loop only fills a map
+		share := 0.0 // position between the minimum and the maximum, on a logarithmic scale
 		if most > least {
 			share = math.Log(v/least) / math.Log(most/least)
 		}
-		// From nearly white to a blue on which black text can still be read.
+		// The shade ranges from almost white to a blue on which black text is still readable.
 		cells[at] = heatCell{Text: Digits(v), Style: template.CSS(fmt.Sprintf("background: hsl(210 70%% %.0f%%)", 97-35*share))}
 	}
-	out := &heat{Title: title, Columns: cell.Codecs()}
+	out := &heatmap{Title: title, Columns: cell.Codecs()}
 	for _, batch := range batches {
 		row := heatRow{Name: cell.BatchName(batch)}
 		known := false

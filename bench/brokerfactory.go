@@ -10,17 +10,17 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// coordinatorSettings are those of both brokers: as many partitions of the internal topics as either makes if nobody says anything.
+// coordinatorSettings apply to both brokers. The internal topics get the default number of partitions.
 var coordinatorSettings = []string{"offsets.topic.num.partitions=50", "transaction.state.log.num.partitions=50", "group.initial.rebalance.delay.ms=200"}
 
-// maker makes brokers, each with a directory of its own.
-type maker struct {
+// brokerFactory creates brokers, each with its own directory.
+type brokerFactory struct {
 	dir, binary, classpath string
 	n                      int
 }
 
-// newMaker builds the node. end removes the directory, if it was a temporary one.
-func newMaker(ctx context.Context, dir, kafkaDir string) (m *maker, end func(), err error) {
+// newBrokerFactory builds the node binary. end removes the directory if it is a temporary one.
+func newBrokerFactory(ctx context.Context, dir, kafkaDir string) (m *brokerFactory, end func(), err error) {
 	end = func() {}
 	if dir == "" {
 		if dir, err = os.MkdirTemp("", "bench-coordinators-"); err != nil {
@@ -28,22 +28,22 @@ func newMaker(ctx context.Context, dir, kafkaDir string) (m *maker, end func(), 
 		}
 		end = func() { _ = os.RemoveAll(dir) }
 	}
-	m = &maker{dir: dir}
+	m = &brokerFactory{dir: dir}
 	if m.binary, err = target.Build(ctx, dir); err == nil && kafkaDir != "" {
 		m.classpath, _, err = target.Classpath(kafkaDir)
 	}
 	return m, end, err
 }
 
-func (m *maker) next() string {
+func (m *brokerFactory) next() string {
 	m.n++
 	return filepath.Join(m.dir, fmt.Sprint("broker", m.n))
 }
 
-func (m *maker) node(set ...string) target.Broker {
+func (m *brokerFactory) node(set ...string) target.Broker {
 	return target.NewNode(m.binary, m.next(), append(set, coordinatorSettings...))
 }
 
-func (m *maker) kafka(set ...string) target.Broker {
+func (m *brokerFactory) kafka(set ...string) target.Broker {
 	return target.NewKafka(m.classpath, m.next(), append(set, coordinatorSettings...), testcluster.Place{}, nil)
 }

@@ -1,4 +1,5 @@
-// Package transactions races brokers by transactions: how many producers commit a second, and how long a record takes through a chain that reads, writes, and commits both together.
+// Package transactions compares the transaction performance of brokers: commits per second, and the latency of a record
+// through a consume-transform-produce pipeline. Start reading at Race.
 package transactions
 
 import (
@@ -12,22 +13,22 @@ import (
 	"odradek/bench/target"
 )
 
-// Plan is what is measured.
+// Plan holds the parameters of the benchmark.
 type Plan struct {
-	Producers int           // that commit at the same time, each with a transactional id of its own
-	Records   []int         // of a transaction, by cell
-	Size      int           // bytes of a record
-	Rate      int           // records a second that go through the chain
-	Rounds    int           // in which every broker is measured in every cell
-	Warm      time.Duration // under load, before the first round
-	Length    time.Duration // of a cell
+	Producers int           // number of concurrent producers, each with its own transactional ID
+	Records   []int         // records per transaction, one value per benchmark case
+	Size      int           // record size in bytes
+	Rate      int           // input rate of the pipeline, in records per second
+	Rounds    int           // repetitions of every benchmark case on every broker
+	Warm      time.Duration // warm-up load before the first repetition
+	Length    time.Duration // duration of each benchmark case
 }
 
-// Cell is one load. Without producers it is the chain; with one and no records, plain records
-// one after another.
+// Cell is one benchmark case. Zero producers select the pipeline. One producer with zero records sends
+// non-transactional records one at a time.
 type Cell struct{ Producers, Records int }
 
-// Cells are those of a plan.
+// Cells returns the benchmark cases of the plan.
 func (p *Plan) Cells() (out []Cell) {
 	for _, records := range p.Records {
 		out = append(out, Cell{1, records}, Cell{p.Producers, records})
@@ -35,24 +36,25 @@ func (p *Plan) Cells() (out []Cell) {
 	return append(out, Cell{}, Cell{Producers: 1})
 }
 
-// Figures are what one run came to.
+// Figures holds the measurements of one run.
 type Figures struct {
-	PerSecond float64       // transactions
-	P50, P99  time.Duration // of a transaction, from the first Send to the end of Commit; or of a record's way through the chain
-	CPU       time.Duration // of the broker, for each transaction
+	PerSecond float64       // transactions per second
+	P50, P99  time.Duration // latency from the first Produce to the end of Commit, or through the pipeline
+	CPU       time.Duration // broker CPU time per transaction
 }
 
-// Entrant is a broker in the race.
+// Entrant is a broker that takes part in the comparison.
 type Entrant struct {
 	Name   string
 	Broker target.Broker
 
-	address string
-	writers *writers
-	chains  int
+	address      string
+	writers      *writers
+	pipelineRuns int
 }
 
-// Race measures brokers by turns: in every round each of them in each cell, in the next one the other way round. Who is not measured stands still. It returns the figures by cell, broker and round.
+// Race runs every benchmark case on every broker, and reverses the order of the brokers in every other repetition. All
+// brokers except the measured one are suspended. The result is indexed by case, broker and repetition.
 func Race(ctx context.Context, entrants []*Entrant, p *Plan, say io.Writer) ([][][]Figures, error) {
 	defer func() {
 		for _, e := range entrants {
@@ -88,7 +90,7 @@ func Race(ctx context.Context, entrants []*Entrant, p *Plan, say io.Writer) ([][
 	return out, nil
 }
 
-// start starts a broker and puts both kinds of load on it: a virtual machine compiles what it sees often.
+// start starts the broker and warms it up with both kinds of load, so that a JVM has compiled its hot paths.
 func (e *Entrant) start(ctx context.Context, p *Plan) error {
 	addresses, err := e.Broker.Bootstrap(ctx)
 	if err != nil {
@@ -101,7 +103,7 @@ func (e *Entrant) start(ctx context.Context, p *Plan) error {
 	if _, err := e.writers.run(ctx, e.Broker, Cell{p.Producers, p.Records[0]}, p.Warm/2); err != nil {
 		return err
 	}
-	_, err = e.chain(ctx, p, p.Warm/2)
+	_, err = e.runPipeline(ctx, p, p.Warm/2)
 	return err
 }
 
@@ -112,20 +114,20 @@ func (e *Entrant) close() {
 	_ = e.Broker.Close()
 }
 
-// measure runs one cell.
+// measure resumes the broker, runs one benchmark case, and suspends the broker again.
 func (e *Entrant) measure(ctx context.Context, c Cell, p *Plan) (f Figures, err error) {
 	if err := e.Broker.Release(); err != nil {
 		return f, err
 	}
 	if c.Producers == 0 {
-		f, err = e.chain(ctx, p, p.Length)
+		f, err = e.runPipeline(ctx, p, p.Length)
 	} else {
 		f, err = e.writers.run(ctx, e.Broker, c, p.Length)
 	}
 	return f, errors.Join(err, e.Broker.Hold())
 }
 
-// percentiles are the median and the 99th; 0 where there are too few.
+// percentiles returns p50 and p99. Each is 0 if there are too few samples for it.
 func percentiles(h *measure.Histogram) (p50, p99 time.Duration) {
 	a, _ := h.Percentile(50)
 	b, _ := h.Percentile(99)

@@ -7,8 +7,8 @@ import (
 	"odradek/bench/comparison"
 )
 
-// figureWords are figures as people say them.
-var figureWords = map[string]string{
+// metricLabels maps metric names to their labels in charts.
+var metricLabels = map[string]string{
 	"records_rate": "records/s", "batches_rate": "requests/s", "throughput": "MB/s", "cpu_per_gb": "CPU per GB",
 	"cpu_per_gb_kernel": "broker + kernel CPU/GB",
 	"cpu_per_record":    "CPU per record", "ack_p50": "p50", "ack_p99": "p99", "ack_p999": "p99.9",
@@ -20,8 +20,9 @@ var figureWords = map[string]string{
 	"read_cpu_per_gb": "CPU per GB read", "drained": "backlog MB/s",
 }
 
-// cellWords are cells as people say them; "": the figure says it all.
-var cellWords = map[string]string{
+// caseLabels maps the names of benchmark cases to their labels in charts. An empty label means that the metric's label
+// is enough.
+var caseLabels = map[string]string{
 	"produce/16Kx1KB": "16 KB batches", "produce/1Mx1KB": "1 MB batches", "produce/16Kx100B": "16 KB batches of 100 B", "unbatched/64": "64 connections",
 	"e2e/10Kx1KB": "end to end", "synchronous/p1": "1 partition", "synchronous/p64": "64 partitions", "rounds/p1000": "1 000 partitions", "memory": "", "start": "",
 	"recovery": "", "catchup/16K": "16 KB batches", "catchup/1M": "1 MB batches", "three/16Kx1KB": "16 KB batches", "three/1Mx1KB": "1 MB batches",
@@ -30,25 +31,26 @@ var cellWords = map[string]string{
 	"tool/consumer-perf": "consumer-perf-test", "tool/rdkafka-produce": "rdkafka -P", "tool/rdkafka-consume": "rdkafka -C",
 }
 
-// words names an answer for who sees only the picture: the figure, the load, and who makes records durable.
-func (r *Row) words() string {
-	cell, figure := strings.TrimPrefix(r.Cell, "pinned/"), figureWords[r.Metric]
-	load, known := cellWords[cell]
+// label describes a result for a reader who sees only the chart: the metric, the workload, and which brokers call
+// fsync.
+func (r *Row) label() string {
+	cell, figure := strings.TrimPrefix(r.Cell, "pinned/"), metricLabels[r.Metric]
+	load, known := caseLabels[cell]
 	if !known {
 		load = cell
 	}
 	if figure == "" {
 		figure = r.Metric
 	}
-	out := []string{figure, load, pairing(r)}
+	out := []string{figure, load, fsyncLabel(r)}
 	if load == "" {
 		out = []string{figure, out[2]}
 	}
 	return strings.Join(out, ", ")
 }
 
-// pairing says who syncs what it acknowledges.
-func pairing(r *Row) string {
+// fsyncLabel states which of the two brokers call fsync before they acknowledge.
+func fsyncLabel(r *Row) string {
 	switch {
 	case r.Theirs == comparison.KafkaFlushed.String():
 		return "both fsync"
@@ -69,8 +71,8 @@ var reportNames = map[string]string{
 // reportName returns the report's name for an entrant. Other baselines, such as sendfile, keep their names.
 func reportName(stored string) string { return cmp.Or(reportNames[stored], stored) }
 
-// short is an entrant's name at its line.
-func short(e comparison.Entrant) string {
+// seriesLabel returns the label of an entrant's line in a chart.
+func seriesLabel(e comparison.Entrant) string {
 	switch e {
 	case comparison.Durable:
 		return "Odradek, fsync"
