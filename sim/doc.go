@@ -1,16 +1,17 @@
-// Package sim is the simulator: nodes with their disks, a network and clients on virtual time, all drawn from
-// a seed. The node's core, its files, its protocol
-// and the clients' machines are those of production; what is made here is only what lies between them, and it
-// does no more for them than what
-// core/contract promises.
+// Package sim is the deterministic simulator. It runs nodes with their disks, a network and clients on virtual time,
+// and generates the whole scenario from a seed. Start reading at Run.
 //
-//	            ┌── heap of events by (time, sequence) ──┐
+// The core, the storage code, the wire protocol and the clients' state machines are the production code. The simulator
+// replaces only the runtime between them, and provides no more than core/contract guarantees.
+//
+//	            ┌── event heap, ordered by (time, sequence) ──┐
 //	clients ── simnet ── wire.Conn ── core.Core ── segment.Dir ── memory
-//	   └── ledger: what was acknowledged, what was read ──┘
+//	   └── oracles: what was acknowledged, what was read ─────┘
 //
-// The same seed gives the same run, event for event: everything is drawn from generators of the seed, each
-// with one purpose.
+// The same seed always produces the same events, because all randomness comes from PRNGs that are derived from the
+// seed, one for each purpose.
 //
-// A run has four phases. In the first, faults happen. Then they stop: in half of the worlds with a last power loss,
-// in the others so that processes stay as they are. Clients must get rid of all they have within a bound of virtual
+// A run moves through the phases of cluster.Phase. Faults are injected in the first phase. After they stop, the clients
+// must finish their work within a bounded virtual time. The simulator then reads the logs, checks the clients' history,
+// and shuts the nodes down.
 package sim

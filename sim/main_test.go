@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestMain lets the heap grow: worlds are small and short, and collecting them takes a seventh of the time.
+// TestMain lets the heap grow. Simulation runs are small and short, and garbage collection would take a seventh of the
+// time.
 func TestMain(m *testing.M) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400)

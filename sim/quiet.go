@@ -9,26 +9,27 @@ import (
 	"odradek/sim/oracle"
 )
 
-// When the last reader has gone, and before the nodes stop, all must be at rest: nothing waits for anybody, every replica has the same records, and no file lies about that
-// nobody knows. What lingers does no harm in a minute; in a month it does.
+// After the final read and before the nodes stop, the cluster must become idle: no work is pending, all replicas have
+// the same records, and no unknown files remain. Such a leak is harmless for a minute, but not for a month.
 
 const (
-	quietLook  = 200 * Millisecond
-	quietBound = 40 * Second // longer than any client's request may wait for its time
+	quietPoll    = 200 * Millisecond
+	quietTimeout = 40 * Second // longer than the timeout of any client request
 )
 
-// growQuiet ends all clients.
-func (w *run) growQuiet() {
+// startQuiesce stops all clients and starts to wait for an idle cluster.
+func (w *run) startQuiesce() {
 	w.quietSince = w.Now
 	w.StopClients()
-	w.After(quietLook, cluster.Event{Kind: cluster.EvQuiet})
+	w.After(quietPoll, cluster.Event{Kind: cluster.EvQuiet})
 }
 
-// unnamed tells of a controller that a broker does not know as it is now: tools list them by what is registered.
-func (w *run) unnamed() string {
+// unregisteredController describes a controller whose current registration is missing from a node's metadata, or
+// returns "". Tools list the controllers from those registrations.
+func (w *run) unregisteredController() string {
 	for _, v := range w.Voters() {
 		if v.P.Core.Released() && w.Opt.FirstLevels()[0].From < image.MetadataVersionControllers {
-			continue // it may have been refused, and does not ask again
+			continue // An earlier release may have been rejected, and does not retry.
 		}
 		for _, n := range w.Nodes {
 			if im := n.P.View.Image; im == nil || im.Feature(image.MetadataVersion) < image.MetadataVersionControllers {
@@ -47,64 +48,64 @@ func (w *run) unnamed() string {
 	return ""
 }
 
-// checkQuiet goes on to the end when everything is at rest (L6).
+// checkQuiet advances to the shutdown phase once the cluster is idle (oracle L6).
 func (w *run) checkQuiet() {
 	if w.Phase != cluster.PhaseQuiet || w.Failure != nil {
 		return
 	}
-	waits := ""
+	pending := ""
 	for _, n := range w.Nodes {
 		if !n.Serving() && !(n.P != nil && n.P.Booted && !w.Opt.Nodes[n.ID].Broker) {
-			waits += n.Name + " is not serving requests; "
+			pending += n.Name + " is not serving requests; "
 			continue
 		}
 		if list := n.P.Core.Waits(); len(list) > 0 {
-			waits += n.Name + " still has pending work: " + strings.Join(list, ", ") + "; "
+			pending += n.Name + " still has pending work: " + strings.Join(list, ", ") + "; "
 		}
 		if files := n.Logs.Strays(); files != "" && !w.Cfg.BlackBox {
-			waits += n.Name + " has leftover files: " + files + "; "
+			pending += n.Name + " has leftover files: " + files + "; "
 		}
-		waits += n.P.Overdue()
-		// Where retention looks seldom nobody can tell.
-		looks := n.Cfg.RetentionCheckMs*int64(Millisecond) <= int64(quietBound)/4
-		looks = looks && !n.P.Core.Released() // which keeps a last segment without records
-		if looks && !w.Cfg.BlackBox && w.Newest != nil {
-			waits += n.Logs.DeletedKept(w.Newest, n.P.CoreView())
+		pending += n.P.Overdue()
+		// Skip this check if retention runs too seldom to finish in time.
+		checkable := n.Cfg.RetentionCheckMs*int64(Millisecond) <= int64(quietTimeout)/4
+		checkable = checkable && !n.P.Core.Released() // An earlier release keeps an empty last segment.
+		if checkable && !w.Cfg.BlackBox && w.Newest != nil {
+			pending += n.Logs.DeletedKept(w.Newest, n.P.CoreView())
 		}
 	}
 	if w.Shares != nil && w.Opt.Shares.PrunesOften {
-		waits += w.Shares.Unpruned()
+		pending += w.Shares.Unpruned()
 	}
-	if waits == "" && !w.Alone() {
-		waits = w.unnamed()
+	if pending == "" && !w.Alone() {
+		pending = w.unregisteredController()
 	}
-	if waits == "" {
-		waits = w.differ()
+	if pending == "" {
+		pending = w.differ()
 	}
 	switch left, misplaced := w.Moves.Leftovers(), w.Misplaced(); {
-	case waits == "" && left == "" && misplaced == "":
+	case pending == "" && left == "" && misplaced == "":
 		w.Enter(cluster.PhaseStop)
-	case misplaced != "" && w.Now > w.quietSince+quietBound:
+	case misplaced != "" && w.Now > w.quietSince+quietTimeout:
 		w.Fail(cluster.Liveness, "M6", fmt.Sprintf(
 			"replicas are still in the wrong log directories %s after the last client disconnected: %s",
 			w.Now-w.quietSince,
 			misplaced))
-	case left != "" && w.Now > w.quietSince+quietBound:
+	case left != "" && w.Now > w.quietSince+quietTimeout:
 		w.Fail(cluster.Liveness, "M5", fmt.Sprintf(
 			"obsolete files still exist %s after the last client disconnected: %s",
 			w.Now-w.quietSince, left))
-	case w.Now > w.quietSince+quietBound:
+	case w.Now > w.quietSince+quietTimeout:
 		w.Fail(cluster.Liveness, "L6", fmt.Sprintf(
 			"the cluster is still not idle %s after the last client disconnected: %s",
-			w.Now-w.quietSince, waits))
-	case w.Opt.Tier.Backup: // the checks must not all coincide with the commits of periodic restore points
-		w.After(quietLook+7*Millisecond, cluster.Event{Kind: cluster.EvQuiet})
+			w.Now-w.quietSince, pending))
+	case w.Opt.Tier.Backup: // Offset the checks, so that they do not all coincide with periodic restore points.
+		w.After(quietPoll+7*Millisecond, cluster.Event{Kind: cluster.EvQuiet})
 	default:
-		w.After(quietLook, cluster.Event{Kind: cluster.EvQuiet})
+		w.After(quietPoll, cluster.Event{Kind: cluster.EvQuiet})
 	}
 }
 
-// differ says which replicas do not have the records that their leader has; "": all do.
+// differ describes the replicas whose records differ from their leader's, or returns "".
 func (w *run) differ() string {
 	if w.Alone() || w.Cfg.BlackBox || w.Newest == nil {
 		return ""

@@ -7,8 +7,8 @@ import (
 	"odradek/sim/scenario"
 )
 
-// Seeds that sweeps have found. Each shows what stands beside it for as long as its world stays the
-// same; afterwards it is one more seed.
+// These seeds failed in sweeps. Each reproduces the situation described next to it for as long as its scenario stays
+// the same. After that, it is just one more seed.
 func TestSeedsThatFailed(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -16,19 +16,19 @@ func TestSeedsThatFailed(t *testing.T) {
 		seed    uint64
 		shows   string
 	}{
-		{scenario.Cluster, 1957, "the last reader is sent to a start that the next leader has not come to"},
+		{scenario.Cluster, 1957, "the final reader gets a log start offset that the next leader has not reached"},
 		{scenario.Cluster, 2646,
-			"a repeat is acknowledged, and a replica leads that has lost the batch with the power"},
-		{scenario.Cluster, 6713, "a damaged log loses its end, and other producers write at those offsets"},
+			"a retry is acknowledged, and the next leader lost the batch in a power loss"},
+		{scenario.Cluster, 6713, "a corrupt log loses its end, and other producers write at those offsets"},
 		{scenario.Cluster, 7666,
 			"a controller places a partition while its predecessor's registration lacks a directory"},
-		{scenario.Cluster, 8094, "the journal writes over damage that lies behind other damage"},
-		{scenario.Cluster, 11109, "a leader commits on the word of a follower that has crashed since"},
-		{scenario.Cluster, 15352, "a leader that has a successor acknowledges a repeat of what it has deleted"},
-		{scenario.Cluster, 18747, "a follower is cut behind a gap that its cleaner has left"},
-		{scenario.Cluster, 19224, "a log rots between its last copy and the handover"},
+		{scenario.Cluster, 8094, "the journal overwrites corruption that follows other corruption"},
+		{scenario.Cluster, 11109, "a leader commits on the fetch of a follower that has crashed since"},
+		{scenario.Cluster, 15352, "a deposed leader acknowledges a retry of a batch that it has deleted"},
+		{scenario.Cluster, 18747, "a follower is truncated after a gap that compaction has left"},
+		{scenario.Cluster, 19224, "a log is corrupted between its last copy and the handover"},
 		{scenario.Change, 8537,
-			"a directory's report is refused while the replica is away, and it comes back unnoticed"},
+			"a directory's report is rejected while the replica is gone, and it returns unnoticed"},
 		{scenario.Quorum, 5, "the sync of a metadata batch completes before its write, and the voters' fetches wait"},
 		{scenario.Quorum, 33, "a broker that is not a voter must find a new controller before its session ends"},
 		{scenario.Quorum, 150, "a connection for forwarded requests is still half-open when the drill begins"},
@@ -87,7 +87,7 @@ func TestSeedsThatFailed(t *testing.T) {
 			"a follower whose log names it as the only voter gets a fetch response as it stops"},
 		{scenario.Change, 10002888,
 			"a replica is deleted and created again while the results of its swaps are delayed"},
-		{scenario.Brief, 11666, "a whole batch has gone astray into a folder that an operator would copy"},
+		{scenario.Brief, 11666, "a misdirected write puts a whole batch in a directory that an operator copies"},
 		{scenario.Operator, 2263, "a wiped voter restarts before it has caught up, and is asked for its vote"},
 		{scenario.Operator, 2484, "a wiped controller meets the real leader just after it has begun a second log"},
 		{scenario.Operator, 100056, "a restored partition directory has a batch that was never committed"},
@@ -138,7 +138,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 9946, "a power loss removes the marker of a transaction whose records are in the store"},
 	} {
 		o := scenario.Draw(c.seed, scenario.Profile{Name: c.profile, Rate: scenario.Usual})
-		o.ParallelWrites = o.ParallelWrites && c.seed >= 9_000_000 // the smaller seeds failed on the inline path
+		o.ParallelWrites = o.ParallelWrites && c.seed >= 9_000_000 // The smaller seeds failed on the inline write path.
 		if r := Run(cluster.Config{Options: o}); r.Outcome != cluster.OK {
 			t.Errorf("%s %d, where %s: %s: %s", c.profile, c.seed, c.shows, r.Oracle, r.Found)
 		}

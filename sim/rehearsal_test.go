@@ -12,9 +12,9 @@ import (
 	"odradek/sim/scenario"
 )
 
-// kafkaLeft is a cluster as Apache Kafka 3.6 leaves it: five controllers, and six brokers apart
-// from them.
-func kafkaLeft() *scenario.Rehearsal {
+// kafkaCluster describes a cluster that was migrated from Apache Kafka 3.6, with five controllers and six separate
+// brokers.
+func kafkaCluster() *scenario.Rehearsal {
 	return &scenario.Rehearsal{
 		Nodes: slices.Concat(slices.Repeat([]scenario.Roles{{Voter: true}}, 5),
 			slices.Repeat([]scenario.Roles{{Broker: true}}, 6)),
@@ -29,9 +29,9 @@ func kafkaLeft() *scenario.Rehearsal {
 	}
 }
 
-func TestWorldsAreLikeTheCluster(t *testing.T) {
+func TestScenariosResembleTheCluster(t *testing.T) {
 	for seed := range uint64(100) {
-		o := scenario.Draw(seed, scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: kafkaLeft()})
+		o := scenario.Draw(seed, scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: kafkaCluster()})
 		if o.VoterCount() != scenario.RehearsedVoters || o.BrokerCount() != scenario.RehearsedBrokers ||
 			len(o.Upgrade.Installs) != len(o.Nodes) {
 			t.Fatalf("seed %d: nodes %+v, restarts %+v", seed, o.Nodes, o.Upgrade.Installs)
@@ -48,14 +48,14 @@ func TestWorldsAreLikeTheCluster(t *testing.T) {
 		}
 		if o.Txns.Version == 0 &&
 			(topic.Replicas != 3 || topic.MinInsync != 2 || topic.Durable() || o.Clients[0].Keeps == 0) {
-			t.Fatalf("seed %d: %+v, and a keeper does %d things", seed, topic, o.Clients[0].Keeps)
+			t.Fatalf("seed %d: %+v, and the compacted-topic client does %d operations", seed, topic, o.Clients[0].Keeps)
 		}
 	}
 }
 
-// Nodes begin with the cluster's levels, and end with those that were asked for.
+// Nodes start with the cluster's feature levels and end with the requested ones.
 func TestRehearsalRaisesTheClustersLevels(t *testing.T) {
-	o := scenario.Draw(1, scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: kafkaLeft()})
+	o := scenario.Draw(1, scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: kafkaCluster()})
 	r := Run(cluster.Config{Options: o})
 	if r.Outcome != cluster.OK {
 		t.Fatalf("%s: %s", r.Oracle, r.Found)
@@ -66,23 +66,23 @@ func TestRehearsalRaisesTheClustersLevels(t *testing.T) {
 	}
 }
 
-// oldRelease runs metadata.version up to 13.
+// oldRelease supports metadata.version only up to 13.
 type oldRelease struct{ sameRelease }
 
 func (oldRelease) Runs(_ string, level int16) bool { return level <= 13 }
 
 func TestReleaseTakesPartIfItRunsTheLevels(t *testing.T) {
 	for release, takesPart := range map[scenario.Release]bool{sameRelease{}: true, oldRelease{}: false} {
-		o := scenario.Draw(0, scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: kafkaLeft(),
+		o := scenario.Draw(0, scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: kafkaCluster(),
 			Release: release})
 		if (o.Profile.Release != nil) != takesPart {
-			t.Errorf("%T: the world has %v", release, o.Profile.Release)
+			t.Errorf("%T: the scenario uses release %v", release, o.Profile.Release)
 		}
 	}
 }
 
-func TestRehearsalsThatCannotBe(t *testing.T) {
-	for want, spoil := range map[string]func(*scenario.Rehearsal){
+func TestInvalidRehearsals(t *testing.T) {
+	for want, invalidate := range map[string]func(*scenario.Rehearsal){
 		"one voter and one broker":     func(r *scenario.Rehearsal) { r.Nodes = r.Nodes[:5] },
 		"directories: must be":         func(r *scenario.Rehearsal) { r.Dirs = 0 },
 		"topics: at least one":         func(r *scenario.Rehearsal) { r.Topics = nil },
@@ -94,11 +94,11 @@ func TestRehearsalsThatCannotBe(t *testing.T) {
 		"requires metadata.version 23": func(r *scenario.Rehearsal) { r.Levels[0].To = 22 },
 		`"kraft.version" is unknown`:   func(r *scenario.Rehearsal) { r.Levels[1].Name = image.KRaftFeature },
 	} {
-		r := kafkaLeft()
+		r := kafkaCluster()
 		if err := r.Check(); err != nil {
 			t.Fatal(err)
 		}
-		if spoil(r); r.Check() == nil || !strings.Contains(r.Check().Error(), want) {
+		if invalidate(r); r.Check() == nil || !strings.Contains(r.Check().Error(), want) {
 			t.Errorf("%v, want %q", r.Check(), want)
 		}
 	}

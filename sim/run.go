@@ -16,29 +16,29 @@ import (
 	"odradek/sim/workload/tiered"
 )
 
-// Result is what a run tells.
+// Result is the outcome of a run, with its statistics.
 type Result struct {
 	Seed    uint64
 	Outcome cluster.Outcome
-	Oracle  string // that failed
-	Found   string // by it
+	Oracle  string // the oracle that failed
+	Found   string // that oracle's message
 	Digest  cluster.Digest
 	Events  int
 	Faults  [scenario.FaultKinds]int
-	Acked   int // records
-	Read    int // records
+	Acked   int // records acknowledged
+	Read    int // records read
 	Virtual Time
 	Marks   [mark.Kinds]bool
-	// Decisions are the faults that fell and the batches that were given; with them in Config.Edit the run is
-	// the same again.
+	// Decisions lists the faults that were injected and the batches that clients sent. Pass it as Config.Edit to repeat
+	// the run.
 	Decisions scenario.Edit
-	Allowed   map[linearizability.Anomaly]int // what the history shows and its clients' settings allow
-	Judged    int                             // operations of the history
-	Known     []workload.Known                // what the first protocol of transactions allows, and readers saw
-	Silenced  bool                            // an oracle of Config.Silenced has found something
+	Allowed   map[linearizability.Anomaly]int // anomalies in the history that the clients' settings allow
+	Judged    int                             // operations of the history that were checked
+	Known     []workload.Known                // anomalies that readers saw and transaction protocol 1 allows
+	Silenced  bool                            // an oracle in Config.Silenced has found a violation
 }
 
-// FaultCount is the number of faults of all kinds.
+// FaultCount returns the number of injected faults of all kinds.
 func (r *Result) FaultCount() int {
 	n := 0
 	for _, f := range r.Faults {
@@ -47,15 +47,15 @@ func (r *Result) FaultCount() int {
 	return n
 }
 
-// eventsMax bounds a run that goes in circles.
-const eventsMax = 2_000_000
+// maxEvents ends a run that loops without making progress.
+const maxEvents = 2_000_000
 
 // run is one simulated run. It moves through the phases and makes the checks that end each one.
 type run struct {
 	*workload.Driver
 
-	quietSince    Time          // when the last client went
-	restarted     *cluster.Node // while nobody writes
+	quietSince    Time          // when the last client stopped
+	restarted     *cluster.Node // the node that is restarted while no client writes
 	restartedLife uint32
 	restartedAt   Time
 	workloads     []workload.Workload
@@ -100,8 +100,8 @@ func Run(cfg cluster.Config) (result Result) {
 			break
 		}
 		w.Now = e.At
-		if w.Events++; w.Events > eventsMax {
-			w.Fail(cluster.Liveness, "progress", fmt.Sprintf("the run did not finish within %d events", eventsMax))
+		if w.Events++; w.Events > maxEvents {
+			w.Fail(cluster.Liveness, "progress", fmt.Sprintf("the run did not finish within %d events", maxEvents))
 			break
 		}
 		if r := cfg.Record; r != nil {
@@ -157,7 +157,7 @@ func (w *run) begin() {
 	w.After(w.Ends(), cluster.Event{Kind: cluster.EvPhase, N: uint64(cluster.PhaseDrain)})
 }
 
-// handle lets one event happen.
+// handle dispatches one event.
 func (w *run) handle(e *cluster.Event) {
 	switch e.Kind {
 	case cluster.EvVoters:
@@ -205,7 +205,7 @@ func (w *run) Enter(p cluster.Phase) {
 	case cluster.PhaseRead:
 		w.stopWorkloads()
 	case cluster.PhaseQuiet:
-		w.growQuiet()
+		w.startQuiesce()
 	case cluster.PhaseStop:
 		for _, n := range w.Nodes {
 			n.Strike(scenario.CleanRestart)
@@ -225,24 +225,24 @@ func (w *run) stopWorkloads() {
 	}
 }
 
-// Check moves on when a phase has reached its end, or ends the run when it takes too long.
+// Check begins the next phase if the current one is complete, or fails the run if the phase is overdue.
 func (w *run) Check() {
 	if w.Phase != cluster.PhaseDrain && w.Phase != cluster.PhaseRead || w.Failure != nil {
 		return
 	}
 	done, late := true, w.Now > w.Healed+cluster.DrainBound
-	var waits string
+	var pending string
 	for _, l := range w.workloads {
 		if !done && !late {
 			break
 		}
 		if why := l.Pending(); why != "" {
-			done, waits = false, waits+" "+why
+			done, pending = false, pending+" "+why
 		}
 	}
 	switch {
 	case w.Failure != nil:
-	// L2 bounds how long
+	// keep waiting; oracle L2 limits the wait
 	case done && w.Phase == cluster.PhaseDrain && !w.Alone() && (w.Unmended() != "" || w.AnyApart() || w.restartIdle()):
 	case done && w.Phase == cluster.PhaseDrain:
 		w.Enter(cluster.PhaseRead)
@@ -257,7 +257,7 @@ func (w *run) Check() {
 		w.Enter(cluster.PhaseStop)
 	case late:
 		w.Fail(cluster.Liveness, "drain", fmt.Sprintf("%s after the faults stopped, clients have not finished:%s",
-			w.Now-w.Healed, waits))
+			w.Now-w.Healed, pending))
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// BenchmarkSeeds runs the first seeds of each profile. Compare two trees by the same -benchtime Nx.
+// BenchmarkSeeds runs the first seeds of each profile. To compare two source trees, use the same -benchtime Nx.
 func BenchmarkSeeds(b *testing.B) {
 	for _, name := range scenario.ProfileNames() {
 		if (scenario.Profile{Name: name}).NeedsRelease() {

@@ -15,71 +15,73 @@ import (
 	"odradek/sim/workload"
 )
 
-var strangeWorlds = flag.Int("strange", 0, "worlds in which strangers talk, from other seeds than the usual ones")
+var strangeRuns = flag.Int("strange", 0, "number of runs with random clients, on other seeds than the default ones")
 
-// strangeTalk is a client that sends whatever is valid by itself, one request after another.
-type strangeTalk struct {
-	drawer *strange.Drawer
-	left   *int
-	busy   kmsg.Request
-	since  Time
-	heard  map[api.Key]int
-	w      *run
+// randomClient sends random, individually valid requests one at a time.
+type randomClient struct {
+	generator *strange.Drawer
+	left      *int
+	busy      kmsg.Request
+	since     Time
+	responses map[api.Key]int
+	w         *run
 }
 
-func (s *strangeTalk) Poll(now Time) kmsg.Request {
+func (s *randomClient) Poll(now Time) kmsg.Request {
 	if s.busy != nil || *s.left == 0 {
 		return nil
 	}
 	*s.left--
-	s.busy, s.since = s.drawer.Request(), now
+	s.busy, s.since = s.generator.Request(), now
 	return s.busy
 }
 
-func (s *strangeTalk) Answered(req kmsg.Request, resp kmsg.Response) {
+func (s *randomClient) Answered(req kmsg.Request, resp kmsg.Response) {
 	s.busy = nil
-	s.heard[api.Key(req.Key())]++
-	s.drawer.Learn(resp)
+	s.responses[api.Key(req.Key())]++
+	s.generator.Learn(resp)
 }
 
-func (s *strangeTalk) Lost()                      { s.busy = nil }
-func (s *strangeTalk) Deadline(Time) (Time, bool) { return 0, false }
-func (s *strangeTalk) Unfinished() string         { return "" }
+func (s *randomClient) Lost()                      { s.busy = nil }
+func (s *randomClient) Deadline(Time) (Time, bool) { return 0, false }
+func (s *randomClient) Unfinished() string         { return "" }
 
-// TestStrangeRequests: requests of every key, valid one by one and strange together, end no node and cost nobody the service, also where the node starts again with what they have left. Each is answered.
+// TestStrangeRequests sends requests for every API key that are valid individually but senseless in combination. Each
+// must get a response. They must neither crash a node nor disrupt other clients, even after a restart with the state
+// that they left.
 func TestStrangeRequests(t *testing.T) {
-	first, worlds := uint64(1), need.Count[uint64](4, 12)
-	if *strangeWorlds > 0 {
-		first, worlds = 1_000_000, uint64(*strangeWorlds)
+	first, runs := uint64(1), need.Count[uint64](4, 12)
+	if *strangeRuns > 0 {
+		first, runs = 1_000_000, uint64(*strangeRuns)
 	}
-	shared, heard := cluster.NewCodec(), map[api.Key]int{}
-	for seed := first; seed < first+worlds; seed++ {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { strangeWorld(t, shared, seed, heard) })
+	shared, responses := cluster.NewCodec(), map[api.Key]int{}
+	for seed := first; seed < first+runs; seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { runRandomClients(t, shared, seed, responses) })
 	}
 	total := 0
 	for _, row := range api.Served {
-		if total += heard[row.Key]; heard[row.Key] == 0 {
-			t.Errorf("no %s is answered", row.Name)
+		if total += responses[row.Key]; responses[row.Key] == 0 {
+			t.Errorf("no %s request got a response", row.Name)
 		}
 	}
-	t.Logf("%d requests are answered", total)
+	t.Logf("%d requests got a response", total)
 }
 
-func strangeWorld(t *testing.T, shared *cluster.Codec, seed uint64, heard map[api.Key]int) {
+func runRandomClients(t *testing.T, shared *cluster.Codec, seed uint64, responses map[api.Key]int) {
 	s := newStranger(t, shared)
-	left, drawer := 600, strange.New(seed, api.Served)
+	left, generator := 600, strange.New(seed, api.Served)
 	var lines []*workload.Line
 	for i := range 5 {
-		talk := &strangeTalk{drawer: drawer, left: &left, heard: heard, w: s.w}
-		lines = append(lines, &workload.Line{W: s.w.Driver, C: s.line.C, Name: fmt.Sprint("stranger ", i), Talk: talk,
+		client := &randomClient{generator: generator, left: &left, responses: responses, w: s.w}
+		lines = append(lines, &workload.Line{W: s.w.Driver, C: s.line.C, Name: fmt.Sprint("stranger ", i), Talk: client,
 			Patient: 1 << 60})
 	}
 	rng := scenario.Source(seed, scenario.ForClient)
 	for rounds := 0; left > 0; rounds++ {
 		for _, l := range lines {
 			l.Work()
-			if busy := l.Talk.(*strangeTalk); busy.busy != nil && s.w.Now-busy.since > strangerPatience {
-				t.Fatalf("no answer to %T %+v", busy.busy, busy.busy)
+			if busy := l.Talk.(*randomClient); busy.busy != nil && s.w.Now-busy.since > strangerPatience {
+				t.Fatalf("no response to %T %+v", busy.busy, busy.busy)
 			}
 		}
 		s.pass(Time(rng.N(uint64(300 * Millisecond))))
@@ -91,13 +93,13 @@ func strangeWorld(t *testing.T, shared *cluster.Codec, seed uint64, heard map[ap
 	}
 	s.pass(strangerPatience)
 	for _, l := range lines {
-		if busy := l.Talk.(*strangeTalk).busy; busy != nil {
-			t.Fatalf("no answer to %T %+v", busy, busy)
+		if busy := l.Talk.(*randomClient).busy; busy != nil {
+			t.Fatalf("no response to %T %+v", busy, busy)
 		}
 	}
 }
 
-// pass lets the world go on for a while.
+// pass advances the simulation by d.
 func (s *stranger) pass(d Time) {
 	s.w.Events = 0
 	end := s.w.Now + d

@@ -11,7 +11,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// sameRelease is today's code in the place of a released main: tests have no other.
+// sameRelease uses the current code in place of an earlier release, because tests cannot build another one.
 type sameRelease struct{}
 
 func (sameRelease) Commit() string { return "today" }
@@ -24,7 +24,8 @@ func (sameRelease) Start(func() record.UnixMillis) (scenario.Core, scenario.Wire
 
 var upgradeProfile = scenario.Profile{Name: scenario.Upgrade, Rate: scenario.Usual, Release: sameRelease{}}
 
-// Only who runs the release is upgraded, only who was goes back, and a level is asked for only where none does.
+// Only a node on the earlier release is upgraded, and only an upgraded node rolls back. Feature levels are upgraded
+// only in scenarios without rollbacks.
 func TestInstallsAlternate(t *testing.T) {
 	for seed := range uint64(300) {
 		o := scenario.Draw(seed, upgradeProfile)
@@ -41,13 +42,13 @@ func TestInstallsAlternate(t *testing.T) {
 	}
 }
 
-func TestReleasesMeet(t *testing.T) {
+func TestMixedReleases(t *testing.T) {
 	var sum Result
 	for seed, left := uint64(0), 3; left > 0; seed++ {
 		o := scenario.Draw(seed, upgradeProfile)
 		if o.Upgrade.Like != scenario.Duel ||
 			!slices.ContainsFunc(o.Upgrade.Installs, func(in scenario.Install) bool { return in.Back }) {
-			continue // duels are short
+			continue // Use only duel scenarios, because they are short.
 		}
 		left--
 		r := Run(cluster.Config{Options: o})

@@ -12,15 +12,15 @@ import (
 	"odradek/sim/workload"
 )
 
-// Some questions are asked of processes as they run: a restart would take the answer with it.
+// These checks run periodically on live processes, because a restart would destroy the evidence.
 
 const (
 	watchEvery = 250 * Millisecond
 	// loadBound is how long a healthy node may lead a coordinator's partition without serving it.
 	loadBound = 4 * Second
-	// letInBound is how long a broker may wait that has read its registration, once faults have stopped.
-	letInBound = 10 * Second
-	// cleanBound is how much longer than its pause a cleaner may have nothing to do beside a dirty log.
+	// unfenceBound is how long a broker may stay fenced after it has read its registration, once faults have stopped.
+	unfenceBound = 10 * Second
+	// cleanBound is how long, beyond its backoff, a cleaner may stay idle while a log is dirty.
 	cleanBound = 1500 * Millisecond
 )
 
@@ -31,31 +31,31 @@ func (w *run) watch() {
 	w.After(watchEvery, cluster.Event{Kind: cluster.EvWatch})
 	for _, n := range w.Nodes {
 		if n.P != nil && !n.P.Ready {
-			n.P.Watched.Cleans = 0 // the cleaner starts when the broker is ready
+			n.P.Watched.Cleans = 0 // The cleaner starts when the broker is ready.
 		}
 		switch {
 		case n.P == nil || n.P.View.Image == nil || n.P.Ends() || !w.Opt.Nodes[n.ID].Broker:
-		case n.P.Ready && n.P.Core.Released(): // it cannot be asked these
+		case n.P.Ready && n.P.Core.Released(): // An earlier release does not expose this state.
 		case n.P.Ready:
-			checkServed(n)
+			checkCoordinatorLoad(n)
 			checkMemory(n)
 			checkCleaned(n)
 		default:
-			checkLetIn(n)
+			checkUnfenced(n)
 		}
 	}
 	w.CheckStableOffsets()
 	w.CheckFullReplicas()
 }
 
-// checkServed: who leads a partition of a coordinator's topic serves it within a bound, whatever
-// happens to other nodes (L8).
-func checkServed(n *cluster.Node) {
+// checkCoordinatorLoad verifies that the leader of a coordinator's partition serves it within a bound, whatever happens
+// to other nodes (oracle L8).
+func checkCoordinatorLoad(n *cluster.Node) {
 	p, was := n.P, n.P.Watched.Unserved
 	p.Watched.Unserved = nil
 	for _, name := range []string{config.GroupsTopic, config.TransactionsTopic, config.ShareStateTopic} {
-		t, there := p.View.Image.Topic(name)
-		for i := 0; there && i < len(t.Partitions); i++ {
+		t, exists := p.View.Image.Topic(name)
+		for i := 0; exists && i < len(t.Partitions); i++ {
 			id := stream.ID{Topic: t.ID, Partition: int32(i)}
 			if t.Partitions[i].Leader != n.Self() || p.Core.Coordinating(id) {
 				continue
@@ -65,7 +65,7 @@ func checkServed(n *cluster.Node) {
 				continue
 			}
 			bound := loadBound
-			if n.W.Opt.Limits > 0 { // each batch may need a read of its own
+			if n.W.Opt.Limits > 0 { // Each batch may need its own read.
 				bound += Time(s.LogEnd-s.LogStart) * n.W.Opt.LongestTrip()
 			}
 			since, known := was[id]
@@ -86,9 +86,9 @@ func checkServed(n *cluster.Node) {
 	}
 }
 
-// checkLetIn: a broker that has read its own registration is let in within a bound, whatever else is
-// written (L9).
-func checkLetIn(n *cluster.Node) {
+// checkUnfenced verifies that a broker that has read its own registration is unfenced within a bound, whatever else is
+// being written (oracle L9).
+func checkUnfenced(n *cluster.Node) {
 	w, p := n.W, n.P
 	if b, ok := p.View.Image.Broker(n.Self()); !ok || b.Incarnation != p.Incarnation || w.Phase != cluster.PhaseDrain ||
 		!w.Opt.Profile.Replicates() {
@@ -98,14 +98,14 @@ func checkLetIn(n *cluster.Node) {
 	if p.Watched.Registered == 0 {
 		p.Watched.Registered = w.Now
 	}
-	if waited := w.Now - p.Watched.Registered; waited > letInBound {
+	if waited := w.Now - p.Watched.Registered; waited > unfenceBound {
 		w.Fail(cluster.Liveness, "L9", fmt.Sprintf("broker %s should have been unfenced, but is still fenced %s "+
 			"after it read its own registration from the metadata log", n.Name,
 			waited))
 	}
 }
 
-// checkMemory shows an oracle what one of the node's replicas knows of producers: each in its turn.
+// checkMemory checks the producer state of one of the node's partitions. Successive calls rotate through them.
 func checkMemory(n *cluster.Node) {
 	p := n.P
 	var ids []stream.ID
@@ -131,8 +131,8 @@ func checkMemory(n *cluster.Node) {
 	n.Logs.CheckMemory(id, &now, known)
 }
 
-// checkCleaned: a log that is committed to its end, and half of which nobody has compacted, has its
-// turn whatever other logs wait for (L10).
+// checkCleaned verifies that a fully committed log that is at least half dirty gets compacted, whatever other logs are
+// waiting for (oracle L10).
 func checkCleaned(n *cluster.Node) {
 	w, p := n.W, n.P
 	dirty := ""

@@ -11,7 +11,7 @@ import (
 	"odradek/sim/cli/shrink"
 )
 
-// failure is a seed that failed.
+// failure describes a seed that failed.
 type failure struct {
 	seed    uint64
 	outcome sim.Outcome
@@ -19,10 +19,10 @@ type failure struct {
 	found   string
 }
 
-// seedsNamed is how many seeds of one oracle a summary names.
-const seedsNamed = 8
+// seedsListed is the number of seeds that the summary lists for each oracle.
+const seedsListed = 8
 
-// summarize tells which oracles fired, each with its seeds and one finding, and what to type next.
+// summarize prints the oracles that failed, each with its seeds and one finding, and the command to run next.
 func summarize(out io.Writer, f *flags, failures []failure) {
 	if len(failures) == 0 {
 		return
@@ -30,16 +30,16 @@ func summarize(out io.Writer, f *flags, failures []failure) {
 	slices.SortFunc(failures, func(a, b failure) int {
 		return cmp.Or(cmp.Compare(b.outcome, a.outcome), strings.Compare(a.oracle, b.oracle), cmp.Compare(a.seed, b.seed))
 	})
-	several := "s"
+	plural := "s"
 	if len(failures) == 1 {
-		several = ""
+		plural = ""
 	}
-	fmt.Fprintf(out, "\n%d seed%s failed\n", len(failures), several)
+	fmt.Fprintf(out, "\n%d seed%s failed\n", len(failures), plural)
 	for first := 0; first < len(failures); {
 		end := first
 		var seeds []string
 		for ; end < len(failures) && failures[end].oracle == failures[first].oracle; end++ {
-			if len(seeds) < seedsNamed {
+			if len(seeds) < seedsListed {
 				seeds = append(seeds, fmt.Sprint(failures[end].seed))
 			}
 		}
@@ -50,11 +50,11 @@ func summarize(out io.Writer, f *flags, failures []failure) {
 		fmt.Fprintf(out, "  %-22s %s   %s\n", failures[first].oracle, strings.Join(seeds, " "), finding)
 		first = end
 	}
-	fmt.Fprintf(out, "next: %s\n\n", f.shrinks(failures[0].seed))
+	fmt.Fprintf(out, "next: %s\n\n", f.shrinkCommandLine(failures[0].seed))
 }
 
-// shrinks is the command that makes a failing seed small, and tells it as a story.
-func (f *flags) shrinks(seed uint64) string {
-	again := strings.Replace(f.again(seed), " --seed", " shrink --seed", 1)
-	return strings.Replace(again, " --judges", "", 1) + fmt.Sprintf(" --html seed-%d.html", seed)
+// shrinkCommandLine returns the command that shrinks a failing seed and writes its timeline as HTML.
+func (f *flags) shrinkCommandLine(seed uint64) string {
+	command := strings.Replace(f.again(seed), " --seed", " shrink --seed", 1)
+	return strings.Replace(command, " --judges", "", 1) + fmt.Sprintf(" --html seed-%d.html", seed)
 }

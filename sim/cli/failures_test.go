@@ -8,7 +8,8 @@ import (
 	"odradek/sim/scenario"
 )
 
-// TestSummary: what failed is told by its oracle, with records by their names and the next command.
+// TestSummary checks that failures are grouped by oracle, that records appear under their names, and that the next
+// command is printed.
 func TestSummary(t *testing.T) {
 	var out bytes.Buffer
 	f := &flags{profile: "brief"}
@@ -30,6 +31,6 @@ next: odradek sim shrink --seed 5 --profile brief --html seed-5.html
 	}
 	out.Reset()
 	if summarize(&out, f, nil); out.Len() > 0 {
-		t.Errorf("nothing failed: %s", out.String())
+		t.Errorf("want no output without failures, got %s", out.String())
 	}
 }

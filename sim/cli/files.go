@@ -13,8 +13,9 @@ import (
 	"odradek/sim/cluster"
 )
 
-// keep has a run keep its history and draw its pages where the flags say. What it returns writes the history when the run is over, however it ended.
-func (f *flags) keep(cfg *sim.Config) (write func() error, err error) {
+// setupOutputFiles configures a run to record its history and write HTML pages, as the flags specify. Call the returned
+// function after the run, whatever its outcome, to write the history.
+func (f *flags) setupOutputFiles(cfg *sim.Config) (write func() error, err error) {
 	if f.pages != "" {
 		if err := os.MkdirAll(f.pages, 0o755); err != nil {
 			return nil, fmt.Errorf("--html: %w", err)
@@ -43,15 +44,15 @@ func (f *flags) keep(cfg *sim.Config) (write func() error, err error) {
 	}, nil
 }
 
-// page is one of Porcupine's on its way into a file.
+// page buffers one of Porcupine's HTML pages before it is written to a file.
 type page struct {
 	bytes.Buffer
 	file    *os.File
 	clients int
-	records bool // it is of records, not of what a group has committed, whose clients have other names
+	records bool // the page shows records, not committed offsets, whose clients are named differently
 }
 
-// Close writes the page, with the names that the story has.
+// Close writes the page, with the client and record names that the timeline uses.
 func (p *page) Close() error {
 	text := p.Bytes()
 	if p.records {

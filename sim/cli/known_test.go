@@ -16,11 +16,13 @@ var rewrite = flag.Bool("rewrite", false, "write seeds into docs/concepts/guaran
 
 const guarantees = "../../docs/concepts/guarantees.md"
 
-// anomalyRow is a row that says what readers see, and with which seed.
+// anomalyRow matches a table row that names an anomaly and a seed that shows it.
 var anomalyRow = regexp.MustCompile("(?m)^\\| (aborted read|lost write|torn transaction) \\| `odradek sim --seed (\\d+) --profile txn` \\|")
 
-// TestKnownAnomalies: each seed that guarantees.md names for transaction.version 1 shows what stands there, and ends well. The seeds are others when anything in a world happens at another time:
-// go test ./sim/cli -run TestKnownAnomalies -rewrite finds them.
+// TestKnownAnomalies checks that each seed that guarantees.md lists for transaction.version 1 shows its anomaly and
+// otherwise passes. Any change to the timing of a simulation changes the seeds. To find new ones, run:
+//
+//	go test ./sim/cli -run TestKnownAnomalies -rewrite
 func TestKnownAnomalies(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile(guarantees)
@@ -35,7 +37,7 @@ func TestKnownAnomalies(t *testing.T) {
 	for _, row := range rows {
 		anomaly, seed := row[1], row[2]
 		if *rewrite {
-			seed = shows(t, anomaly)
+			seed = findSeed(t, anomaly)
 			page = strings.Replace(page, row[0], strings.Replace(row[0], "--seed "+row[2], "--seed "+seed, 1), 1)
 		}
 		out, err := run("--seed", seed, "--profile", scenario.Txns)
@@ -50,8 +52,8 @@ func TestKnownAnomalies(t *testing.T) {
 	}
 }
 
-// shows finds the first seed that shows an anomaly.
-func shows(t *testing.T, anomaly string) string {
+// findSeed returns the first seed that shows an anomaly.
+func findSeed(t *testing.T, anomaly string) string {
 	for seed := range uint64(2000) {
 		o := scenario.Draw(seed, scenario.Profile{Name: scenario.Txns, Rate: scenario.Usual})
 		if o.Txns.Version > 1 || !o.Txns.OnlyEnds {

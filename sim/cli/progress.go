@@ -12,18 +12,19 @@ import (
 	"odradek/sim/cli/shrink"
 )
 
-// rarely is how much of a search's time lies between two lines that nobody waits for at a terminal.
-const rarely = 10 * time.Second
+// progressInterval is the time between two progress lines if the output is not a terminal.
+const progressInterval = 10 * time.Second
 
-// progress tells how far a search has come: on a terminal in one line that is renewed, elsewhere in a line now and then.
+// progress reports the progress of shrinking. It updates one line on a terminal, and otherwise prints a line
+// periodically.
 type progress struct {
-	out   io.Writer
-	whole shrink.Size
-	said  bool
-	left  time.Duration // when the last line was written
-	lines *mpb.Progress // nil: no terminal
-	line  *mpb.Bar
-	text  atomic.Value
+	out     io.Writer
+	initial shrink.Size
+	started bool
+	left    time.Duration // time remaining when the last line was printed
+	lines   *mpb.Progress // nil if the output is not a terminal
+	line    *mpb.Bar
+	text    atomic.Value
 }
 
 func newProgress(out io.Writer) *progress {
@@ -34,35 +35,35 @@ func newProgress(out io.Writer) *progress {
 	return p
 }
 
-// tell is given the size of the least run so far, and how long the search may still take.
-func (p *progress) tell(now shrink.Size, left time.Duration) {
-	if !p.said {
-		p.whole = now
+// update takes the size of the smallest failing run so far, and the remaining time.
+func (p *progress) update(now shrink.Size, left time.Duration) {
+	if !p.started {
+		p.initial = now
 	}
 	text := fmt.Sprintf("shrinking the failing run: faults %s, clients %s, batches %s, at most %.0f s remaining",
-		fell(p.whole.Faults, now.Faults), fell(p.whole.Clients, now.Clients),
-		fell(p.whole.Batches, now.Batches), left.Seconds())
+		formatChange(p.initial.Faults, now.Faults), formatChange(p.initial.Clients, now.Clients),
+		formatChange(p.initial.Batches, now.Batches), left.Seconds())
 	p.text.Store(text)
 	switch {
-	case p.lines == nil && (!p.said || p.left-left >= rarely):
+	case p.lines == nil && (!p.started || p.left-left >= progressInterval):
 		p.left = left
 		fmt.Fprintln(p.out, text)
 	case p.lines != nil && p.line == nil:
 		p.line = p.lines.New(0, mpb.NopStyle(), mpb.BarRemoveOnComplete(),
 			mpb.PrependDecorators(decor.Any(func(decor.Statistics) string { return p.text.Load().(string) })))
 	}
-	p.said = true
+	p.started = true
 }
 
-// fell writes what there was and what there is, or one number if they are the same.
-func fell(whole, now int) string {
-	if whole == now {
+// formatChange formats the initial and the current value, or one number if they are equal.
+func formatChange(initial, now int) string {
+	if initial == now {
 		return fmt.Sprint(now)
 	}
-	return fmt.Sprintf("%d → %d", whole, now)
+	return fmt.Sprintf("%d → %d", initial, now)
 }
 
-// end takes the line away.
+// end removes the progress line.
 func (p *progress) end() {
 	if p.line != nil {
 		p.line.Abort(true)

@@ -17,8 +17,8 @@ import (
 	"odradek/sim/story"
 )
 
-// judgeRecordings shows the replay of each node to the oracles that need no platter.
-func judgeRecordings(out, errOut io.Writer, paths []string) error {
+// checkRecordings replays each node's recording through the oracles that do not need disk contents.
+func checkRecordings(out, errOut io.Writer, paths []string) error {
 	pieces, err := openRecordings(paths, errOut)
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func judgeRecordings(out, errOut io.Writer, paths []string) error {
 	}
 	s := story.Tell(pieces, story.Options{Slow: story.DefaultSlow, Watch: watch})
 	_, now = s.Span()
-	judged := w.End()
+	checked := w.End()
 	for _, line := range s.Summary() {
 		fmt.Fprintln(out, line)
 	}
@@ -50,18 +50,18 @@ func judgeRecordings(out, errOut io.Writer, paths []string) error {
 	case found > 0:
 		fmt.Fprintf(out, "%s  %s: %s\n%d produce acknowledgements checked, %d violations\n",
 			story.Clock(firstAt), oracle,
-			first, judged, found)
+			first, checked, found)
 		return Failure{sim.Correctness, "the recording violates a guarantee: oracle " + oracle}
 	case s.Differs():
-		fmt.Fprintf(out, "%d acknowledgements checked before the replay diverged, no guarantee violated\n", judged)
-		return differs{}
+		fmt.Fprintf(out, "%d acknowledgements checked before the replay diverged, no guarantee violated\n", checked)
+		return divergedError{}
 	}
-	fmt.Fprintf(out, "%d acknowledgements checked, no guarantee violated\n", judged)
+	fmt.Fprintf(out, "%d acknowledgements checked, no guarantee violated\n", checked)
 	return nil
 }
 
-// likeRecordings has the seeds of f vary what its recordings show, if it names some.
-func (f *flags) likeRecordings(errOut io.Writer) error {
+// modelOnRecordings makes the seeds simulate variations of the incident in the recordings, if the flags name any.
+func (f *flags) modelOnRecordings(errOut io.Writer) error {
 	if len(f.recordings) == 0 {
 		return nil
 	}
@@ -76,8 +76,8 @@ func (f *flags) likeRecordings(errOut io.Writer) error {
 	return err
 }
 
-// mishaps are what each kind of happening stands for.
-var mishaps = map[story.Kind]scenario.Mishaps{story.Ended: scenario.Ends, story.Stopping: scenario.Stops,
+// faultsByEvent maps each kind of timeline event to the faults that reproduce it.
+var faultsByEvent = map[story.Kind]scenario.Mishaps{story.Ended: scenario.Ends, story.Stopping: scenario.Stops,
 	story.StoodStill: scenario.Pauses,
 	story.DiskFull:   scenario.FullDisks, story.DiskSlow: scenario.SlowDisks, story.DiskFailed: scenario.FailedDisk}
 
@@ -106,17 +106,17 @@ func incidentOf(s *story.Story) (*scenario.Incident, error) {
 	for _, id := range slices.Sorted(maps.Keys(roles)) {
 		in.Nodes = append(in.Nodes, roles[id])
 	}
-	in.Nodes = fewest(in.Nodes)
+	in.Nodes = limitNodes(in.Nodes)
 	for _, h := range s.Happenings {
-		if in.Mishap |= mishaps[h.Kind]; h.Kind == story.Unanswered && !h.Quiet && s.Why(h).BlamesNetwork() {
+		if in.Mishap |= faultsByEvent[h.Kind]; h.Kind == story.Unanswered && !h.Quiet && s.Why(h).BlamesNetwork() {
 			in.Mishap |= scenario.Silences
 		}
 	}
 	return in, nil
 }
 
-// fewest leaves three voters and four other brokers at most.
-func fewest(all []scenario.NodeOptions) (nodes []scenario.NodeOptions) {
+// limitNodes keeps at most three voters and four other brokers.
+func limitNodes(all []scenario.NodeOptions) (nodes []scenario.NodeOptions) {
 	left := map[bool]int{true: 3, false: 4}
 	for _, n := range all {
 		if left[n.Voter]--; left[n.Voter] >= 0 {

@@ -15,57 +15,58 @@ import (
 	"odradek/sim/scenario"
 )
 
-// rehearsalMax bounds the file of a rehearsal: room for some 50 000 kinds of topics.
+// rehearsalMax limits the size of a rehearsal file. It allows about 50,000 distinct topic configurations.
 const rehearsalMax = 16 << 20
 
-// readRehearsal reads what Rehearse has written of a cluster.
+// readRehearsal reads the cluster description that Rehearse wrote.
 func readRehearsal(path string) (*scenario.Rehearsal, error) {
 	text, err := textfile.Read(path, rehearsalMax)
 	if err != nil {
 		return nil, err
 	}
-	own := &scenario.Rehearsal{}
-	if _, err := jsonfile.Decode(text, own, jsonfile.RejectUnknown); err != nil {
+	spec := &scenario.Rehearsal{}
+	if _, err := jsonfile.Decode(text, spec, jsonfile.RejectUnknown); err != nil {
 		return nil, fmt.Errorf("%s is not a valid rehearsal file (create one with odradek cluster features upgrade "+
 			"--rehearse --save FILE): %w", path, err)
 	}
-	if err := own.Check(); err != nil {
+	if err := spec.Check(); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return own, nil
+	return spec, nil
 }
 
-func writeRehearsal(path string, own *scenario.Rehearsal) error {
-	text, err := json.MarshalIndent(own, "", "  ")
+func writeRehearsal(path string, spec *scenario.Rehearsal) error {
+	text, err := json.MarshalIndent(spec, "", "  ")
 	if err != nil {
 		return err
 	}
 	return os.WriteFile(path, append(text, '\n'), 0o644)
 }
 
-// defaultRehearsal is where the cluster of a failing seed is kept, if nobody has said where.
+// defaultRehearsal is the file to which the cluster description is saved if a seed fails and no path was given.
 const defaultRehearsal = "rehearsal.json"
 
-// Rehearsed is how the seeds of a rehearsal ended.
+// Rehearsed summarizes the outcomes of a rehearsal's seeds.
 type Rehearsed struct {
 	Seeds, Raised, WentBack int
 	Failed                  []uint64
 }
 
-// Rehearse runs seeds, given as A-B, in worlds that are like a cluster. It writes the cluster to
-// path, or without one where a seed fails, and tells of each such seed how it is run again.
+// Rehearse simulates a range of seeds, given as A-B, on a model of a cluster. It saves the cluster description to path
+// or, if path is empty and a seed fails, to a default file. For each failing seed, it prints the command that repeats
+// the run.
 func Rehearse(
-	ctx context.Context, errOut io.Writer, own *scenario.Rehearsal, release scenario.Release, seeds, path string,
+	ctx context.Context, errOut io.Writer, spec *scenario.Rehearsal, release scenario.Release, seeds, path string,
 ) (Rehearsed, error) {
 	first, last, err := parseSeeds(seeds)
 	if err != nil {
 		return Rehearsed{}, UsageError{err}
 	}
 	f := &flags{jobs: runtime.GOMAXPROCS(0), rehearsal: path,
-		drawn: scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: own, Release: release}}
+		drawn: scenario.Profile{Name: scenario.Rehearse, Rate: scenario.Usual, Own: spec, Release: release}}
 	if path == "" {
 		f.rehearsal = defaultRehearsal
-	} else if err := writeRehearsal(path, own); err != nil {
+	} else if err := writeRehearsal(path, spec); err != nil {
 		return Rehearsed{}, fmt.Errorf("--save: %w", err)
 	}
 	s := runSeeds(ctx, errOut, errOut, f, first, last)
@@ -75,7 +76,7 @@ func Rehearse(
 		r.Failed = append(r.Failed, failed.seed)
 	}
 	if err = s.verdict(); s.failed > 0 && path == "" {
-		err = errors.Join(err, writeRehearsal(defaultRehearsal, own))
+		err = errors.Join(err, writeRehearsal(defaultRehearsal, spec))
 	}
 	return r, err
 }

@@ -11,10 +11,10 @@ const smallCluster = `{"nodes": [{"voter": true, "broker": true}], "directories"
 	"levels": [{"name": "metadata.version", "from": 29, "to": 30}],
 	"topics": [{"name": "orders", "partitions": 1, "replicas": 1, "configs": {"flush.ms": "5"}}]}`
 
-// People edit the file of a rehearsal: what no world can be like is refused, with its cause.
+// Users edit rehearsal files, so a description that cannot be simulated must be rejected with the cause.
 func TestReadRehearsal(t *testing.T) {
 	edited := func(old, with string) string { return strings.Replace(smallCluster, old, with, 1) }
-	for _, c := range []struct{ text, refusal string }{
+	for _, c := range []struct{ text, wantErr string }{
 		{smallCluster, ""},
 		{"\ufeff" + strings.ReplaceAll(smallCluster, "\n", "\r\n"), ""},
 		{"", "is not a valid rehearsal file"},
@@ -33,8 +33,8 @@ func TestReadRehearsal(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := readRehearsal(file)
-		if (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
-			t.Errorf("%.300s: %v, want %q", c.text, err, c.refusal)
+		if (err == nil) != (c.wantErr == "") || err != nil && !strings.Contains(err.Error(), c.wantErr) {
+			t.Errorf("%.300s: %v, want %q", c.text, err, c.wantErr)
 		}
 	}
 }

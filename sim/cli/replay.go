@@ -30,7 +30,7 @@ type replayFlags struct {
 	all          bool
 }
 
-// Replay returns `odradek replay`.
+// Replay returns the `odradek replay` command.
 func Replay() *cobra.Command {
 	var f replayFlags
 	cmd := &cobra.Command{
@@ -68,24 +68,24 @@ The exit code is 23 if this binary makes a different decision than the recorded 
 	return cmd
 }
 
-// differs ends a replay in which a decision does.
-type differs struct{}
+// divergedError is the result of a replay in which the binary makes a different decision than the recording.
+type divergedError struct{}
 
-func (differs) Error() string {
+func (divergedError) Error() string {
 	return "the replay diverged: this binary makes a different decision than the recorded node did"
 }
-func (differs) ExitCode() int { return 23 }
+func (divergedError) ExitCode() int { return 23 }
 
-// openRecordings reads files. One that is cut short is read as far as it goes.
+// openRecordings reads recording files. It uses the intact part of a truncated file.
 func openRecordings(paths []string, errOut io.Writer) (all []archive.Piece, err error) {
 	if len(paths) == 0 {
 		return nil, UsageError{errors.New("no recording files specified; create them with odradek recording save")}
 	}
 	for _, path := range paths {
 		pieces, err := archive.Open(path)
-		var notThere *fs.PathError
+		var pathErr *fs.PathError
 		switch {
-		case errors.As(err, &notThere):
+		case errors.As(err, &pathErr):
 			return nil, err
 		case err != nil && len(pieces) == 0:
 			return nil, fmt.Errorf("%s: %w", path, err)
@@ -94,11 +94,12 @@ func openRecordings(paths []string, errOut io.Writer) (all []archive.Piece, err 
 		}
 		all = append(all, pieces...)
 	}
-	return all, oneCluster(all)
+	return all, checkSameCluster(all)
 }
 
-// oneCluster refuses nodes that have nothing to do with one another. A ring may have older clusters, too.
-func oneCluster(pieces []archive.Piece) error {
+// checkSameCluster rejects recordings of nodes from different clusters. It compares only each node's newest chunk,
+// because a ring may also hold chunks from an earlier cluster.
+func checkSameCluster(pieces []archive.Piece) error {
 	newest := map[record.NodeID]recording.Head{}
 	for _, p := range pieces {
 		if p.Head.Began.Wall >= newest[p.Head.Node].Began.Wall {
@@ -151,16 +152,18 @@ func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 	if hidden {
 		s.HideNames()
 	}
-	if err := f.tell(cmd, s, filter, q, asks >= 0); err != nil || !s.Differs() {
+	if err := f.print(cmd, s, filter, q, asks >= 0); err != nil || !s.Differs() {
 		return err
 	}
-	return differs{}
+	return divergedError{}
 }
 
-// chainsMost is how many different things why explains at once.
-const chainsMost = 8
+// maxExplanations is the number of distinct problems that "why" explains at once.
+const maxExplanations = 8
 
-func (f *replayFlags) tell(cmd *cobra.Command, s *story.Story, filter story.Filter, q story.Question, asks bool) error {
+func (f *replayFlags) print(
+	cmd *cobra.Command, s *story.Story, filter story.Filter, q story.Question, asks bool,
+) error {
 	if f.page == "" && f.at != "" && !asks {
 		s.Step(textfile.NewReader(cmd.InOrStdin(), nil), cmd.OutOrStdout(), q.At)
 		return nil
@@ -172,15 +175,15 @@ func (f *replayFlags) tell(cmd *cobra.Command, s *story.Story, filter story.Filt
 		err = writePage(f.page, s, filter, q)
 	case asks:
 		chains := s.Answer(q)
-		for i, chain := range chains[:min(len(chains), chainsMost)] {
+		for i, chain := range chains[:min(len(chains), maxExplanations)] {
 			if i > 0 {
 				fmt.Fprintln(out)
 			}
 			chain.Print(out)
 		}
-		if len(chains) > chainsMost {
+		if len(chains) > maxExplanations {
 			fmt.Fprintf(out, "\n%d more not shown; to narrow the search, specify a partition, topic, group or node, "+
-				"or a time with --at\n", len(chains)-chainsMost)
+				"or a time with --at\n", len(chains)-maxExplanations)
 		}
 		if len(chains) == 0 {
 			err = errors.New("the recordings contain no matching errors or delays; run odradek replay without " +

@@ -20,7 +20,7 @@ import (
 	"odradek/sim/story"
 )
 
-// recorded returns the pieces of all nodes of a seed.
+// recorded runs a seed and returns the recording chunks of all its nodes.
 func recorded(t *testing.T, profile string, seed uint64, change func(*scenario.Options)) (pieces [][]byte) {
 	t.Helper()
 	cfg := sim.Config{Options: scenario.Draw(seed, scenario.Profile{Name: profile, Rate: scenario.Usual}), Shadow: true,
@@ -34,7 +34,7 @@ func recorded(t *testing.T, profile string, seed uint64, change func(*scenario.O
 	return pieces
 }
 
-func fileOf(t *testing.T, pieces [][]byte) string {
+func writeRecording(t *testing.T, pieces [][]byte) string {
 	t.Helper()
 	var packed []byte
 	for _, piece := range pieces {
@@ -47,8 +47,8 @@ func fileOf(t *testing.T, pieces [][]byte) string {
 	return path
 }
 
-// typed runs a command with some input, and returns all that it prints, and its exit code.
-func typed(cmd *cobra.Command, input string, args ...string) (string, int) {
+// execute runs a command with the given input, and returns all its output and its exit code.
+func execute(cmd *cobra.Command, input string, args ...string) (string, int) {
 	var out bytes.Buffer
 	cmd.SetOut(&out)
 	cmd.SetErr(&out)
@@ -65,7 +65,7 @@ func typed(cmd *cobra.Command, input string, args ...string) (string, int) {
 	return out.String(), 0
 }
 
-// crashes is a world of three nodes whose clocks are far apart, and whose processes end.
+// crashes configures three nodes that have widely differing clocks and that crash.
 func crashes(o *scenario.Options) {
 	like := scenario.Incident{Mishap: scenario.Ends, Nodes: []scenario.NodeOptions{{Voter: true, Broker: true},
 		{Voter: true, Broker: true, SkewMs: 20_000}, {Voter: true, Broker: true, SkewMs: -7000}},
@@ -77,8 +77,8 @@ func crashes(o *scenario.Options) {
 
 func TestReplay(t *testing.T) {
 	pieces := recorded(t, scenario.Cluster, 1, crashes)
-	path := fileOf(t, pieces)
-	whole, code := typed(Replay(), "", path, path) // twice is as once
+	path := writeRecording(t, pieces)
+	whole, code := execute(Replay(), "", path, path) // Naming a file twice has no effect.
 	leads := regexp.MustCompile(`(?m)^(\S+) .* t0\S*( \S+)?: the leader changes from node \d to node`).
 		FindStringSubmatch(whole)
 	if code != 0 || leads == nil || strings.Count(whole, "all replayed") != strings.Count(whole, " from 20") {
@@ -105,71 +105,73 @@ func TestReplay(t *testing.T) {
 			`because.*= leader \d.*= log start offset.*no recording of node 9.*` +
 				`no partition or group named "x".*step \[N\]`},
 	} {
-		said, code := typed(Replay(), c.input, append([]string{path}, c.args...)...)
-		if code != c.code || !regexp.MustCompile("(?s)"+c.want).MatchString(said) {
-			t.Errorf("%v: exit code %d, want %d and %s:\n%s", c.args, code, c.code, c.want, said)
+		output, code := execute(Replay(), c.input, append([]string{path}, c.args...)...)
+		if code != c.code || !regexp.MustCompile("(?s)"+c.want).MatchString(output) {
+			t.Errorf("%v: exit code %d, want %d and %s:\n%s", c.args, code, c.code, c.want, output)
 		}
 	}
-	if hidden, _ := typed(Replay(), "", path, "--names", "hidden", "--all"); regexp.MustCompile(`\bt0\b|"c\d"`).MatchString(hidden) {
+	if hidden, _ := execute(Replay(), "", path, "--names", "hidden",
+		"--all"); regexp.MustCompile(`\bt0\b|"c\d"`).MatchString(hidden) {
 		t.Errorf("names are shown:\n%s", hidden)
 	}
 	if text, err := os.ReadFile(page); err != nil || !bytes.Contains(text, []byte("the leader changes from")) {
 		t.Errorf("the page: %v", err)
 	}
-	// Back is the way that was come, also from one piece into the one before.
-	walked, _ := typed(Replay(), "step 900\nback 900\n", path, "--at", leads[1])
+	// Stepping back must retrace the same events, also across a chunk boundary.
+	walked, _ := execute(Replay(), "step 900\nback 900\n", path, "--at", leads[1])
 	if events := regexp.MustCompile(`(?m)^(node \d at \S+ )?> .*`).FindAllString(walked, -1); len(events) < 2 ||
 		!strings.Contains(walked, "end of this node's recording") &&
 			!strings.HasSuffix(events[len(events)-1], events[0]) {
-		t.Errorf("there and back:\n%s", walked)
+		t.Errorf("stepping back did not return to the first event:\n%s", walked)
 	}
 }
 
 func TestReplayOfBadFiles(t *testing.T) {
 	pieces := recorded(t, scenario.Brief, 3, nil)
-	whole, _ := os.ReadFile(fileOf(t, pieces))
+	whole, _ := os.ReadFile(writeRecording(t, pieces))
 	for want, data := range map[string][]byte{"is empty": {}, "not an Odradek flight recording": []byte("hello, world"),
 		"not copied completely": whole[:len(whole)-10]} {
 		path := filepath.Join(t.TempDir(), "bad.odr")
 		if err := os.WriteFile(path, data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if said, _ := typed(Replay(), "", path); !strings.Contains(said, want) {
-			t.Errorf("want %q:\n%s", want, said)
+		if output, _ := execute(Replay(), "", path); !strings.Contains(output, want) {
+			t.Errorf("want %q:\n%s", want, output)
 		}
 	}
-	// A power loss leaves zeros, and other things, anywhere in an open piece.
+	// A power loss can leave zeros or garbage anywhere in an open chunk.
 	first := pieces[0]
 	for at := recording.HeadMost / 8; at < len(first); at += len(first) / 60 {
 		changed := slices.Clone(first)
 		clear(changed[at:min(at+at%40+1, len(first))])
-		if said, code := typed(Replay(), "", fileOf(t, [][]byte{changed})); code != 0 && code != 23 {
-			t.Fatalf("zeros at %d: exit code %d:\n%s", at, code, said)
+		if output, code := execute(Replay(), "", writeRecording(t, [][]byte{changed})); code != 0 && code != 23 {
+			t.Fatalf("zeros at %d: exit code %d:\n%s", at, code, output)
 		}
 	}
 }
 
-// What a recording says was decided is changed, as if another program had made it.
-func TestReplaySaysWhichDecisionDiffers(t *testing.T) {
+// TestReplayReportsDivergence edits a recorded decision, as if a different binary had made it.
+func TestReplayReportsDivergence(t *testing.T) {
 	piece := recorded(t, scenario.Brief, 3, nil)[0]
 	if !bytes.Contains(piece, []byte("Bootstrap records")) {
 		t.Fatal("the first transaction has no name")
 	}
 	piece = bytes.Replace(piece, []byte("Bootstrap records"), []byte("Bootstrap entries"), 1)
-	said, code := typed(Replay(), "", fileOf(t, [][]byte{piece}))
-	if code != 23 || !strings.Contains(said, `was "Bootstrap entries" in the recording and is "Bootstrap records"`) {
-		t.Errorf("exit code %d:\n%s", code, said)
+	output, code := execute(Replay(), "", writeRecording(t, [][]byte{piece}))
+	if code != 23 || !strings.Contains(output, `was "Bootstrap entries" in the recording and is "Bootstrap records"`) {
+		t.Errorf("exit code %d:\n%s", code, output)
 	}
 }
 
-// The oracle for recordings finds nothing where all the others find nothing, and every story can be told.
+// The recording oracle must find nothing in runs that pass all other oracles, and every recording must render as a
+// timeline.
 func TestRecordingsOfSeeds(t *testing.T) {
 	seeds := need.Count[uint64](6, 60)
 	for seed := range seeds {
 		profile := []string{scenario.Duel, scenario.Txns, scenario.Change}[seed%3]
-		path := fileOf(t, recorded(t, profile, seed, nil))
-		if said, code := typed(Command(), "", "--recording", path); code != 0 {
-			t.Errorf("seed %d of %s: exit code %d:\n%s", seed, profile, code, said)
+		path := writeRecording(t, recorded(t, profile, seed, nil))
+		if output, code := execute(Command(), "", "--recording", path); code != 0 {
+			t.Errorf("seed %d of %s: exit code %d:\n%s", seed, profile, code, output)
 		}
 		pieces, _ := archive.Open(path)
 		s := story.Tell(pieces, story.Options{Slow: story.DefaultSlow})
@@ -180,25 +182,25 @@ func TestRecordingsOfSeeds(t *testing.T) {
 }
 
 func TestSeedsLikeARecording(t *testing.T) {
-	path := fileOf(t, recorded(t, scenario.Cluster, 1, crashes))
-	said, code := typed(Command(), "", "--recording", path, "--seed", "5")
+	path := writeRecording(t, recorded(t, scenario.Cluster, 1, crashes))
+	output, code := execute(Command(), "", "--recording", path, "--seed", "5")
 	for _, want := range []string{"n2 ", "partitions=2 flush.messages=1 ",
 		"replicas=3 min-insync=3", "idempotent=true", "power loss"} {
-		if code != 0 || !strings.Contains(said, want) {
-			t.Fatalf("exit code %d, want %q:\n%s", code, want, said)
+		if code != 0 || !strings.Contains(output, want) {
+			t.Fatalf("exit code %d, want %q:\n%s", code, want, output)
 		}
 	}
 }
 
-// scripts/promises -record has made these recordings with the released binaries.
+// These recordings were made with the released binaries, by scripts/promises -record.
 func TestRecordingsOfReleasesReplay(t *testing.T) {
 	files, _ := filepath.Glob("../../internal/promises/recordings/*/*/*.odr")
 	if len(files) == 0 {
 		t.Fatal("there are no recordings")
 	}
 	for _, file := range files {
-		if said, code := typed(Replay(), "", file); code != 0 || strings.Contains(said, "the replay stops") {
-			t.Errorf("%s: exit code %d:\n%s", file, code, said)
+		if output, code := execute(Replay(), "", file); code != 0 || strings.Contains(output, "the replay stops") {
+			t.Errorf("%s: exit code %d:\n%s", file, code, output)
 		}
 	}
 }

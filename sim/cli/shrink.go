@@ -44,7 +44,7 @@ The exit code is that of the failure (20, 21 or 22), or 1 if the seed does not f
 			if err := f.choose(cmd, args); err != nil {
 				return err
 			}
-			if err := f.likeRecordings(cmd.ErrOrStderr()); err != nil {
+			if err := f.modelOnRecordings(cmd.ErrOrStderr()); err != nil {
 				return err
 			}
 			if f.jobs < 1 || f.most <= 0 {
@@ -79,7 +79,7 @@ The exit code is that of the failure (20, 21 or 22), or 1 if the seed does not f
 func (f *shrinkFlags) shrink(out, errOut io.Writer) error {
 	p := newProgress(errOut)
 	s := &shrink.Search{Config: sim.Config{Options: scenario.Draw(f.seed, f.drawn.Of(f.seed)), BlackBox: f.blackBox},
-		Jobs: f.jobs, Most: f.most, Told: p.tell}
+		Jobs: f.jobs, Most: f.most, Told: p.update}
 	probe := s.Config // the shadow doubles the time of each try, so it is there only if it is what fails
 	probe.Options, probe.Shadow = scenario.Draw(f.seed, f.drawn.Of(f.seed)), true
 	s.Config.Shadow = cluster.OfShadow(sim.Run(probe).Oracle)

@@ -161,9 +161,9 @@ Exit codes:
 				return err
 			}
 			if len(f.recordings) > 0 && f.seeds == "" && !cmd.Flags().Changed("seed") {
-				return judgeRecordings(cmd.OutOrStdout(), cmd.ErrOrStderr(), f.recordings)
+				return checkRecordings(cmd.OutOrStdout(), cmd.ErrOrStderr(), f.recordings)
 			}
-			if err := f.likeRecordings(cmd.ErrOrStderr()); err != nil {
+			if err := f.modelOnRecordings(cmd.ErrOrStderr()); err != nil {
 				return err
 			}
 			if f.seeds == "" {
@@ -260,7 +260,7 @@ func one(out io.Writer, f *flags) error {
 		}
 		closeTrace = func() error { return errors.Join(w.Flush(), file.Close()) }
 	}
-	write, err := f.keep(&cfg)
+	write, err := f.setupOutputFiles(&cfg)
 	if err != nil {
 		return err
 	}

@@ -92,7 +92,7 @@ func TestStory(t *testing.T) {
 func TestPages(t *testing.T) {
 	f, cfg := &flags{pages: t.TempDir()},
 		sim.Config{Options: scenario.Draw(3, scenario.Profile{Name: scenario.Brief, Rate: scenario.Usual})}
-	if _, err := f.keep(&cfg); err != nil {
+	if _, err := f.setupOutputFiles(&cfg); err != nil {
 		t.Fatal(err)
 	}
 	for part, named := range map[string]bool{"t0-1": true, "t0-1 of group g": false} {

@@ -84,7 +84,7 @@ func (s *telling) tell(out io.Writer, f *flags, cfg *sim.Config, r *sim.Result) 
 func (f *flags) conclude(out io.Writer, r *sim.Result) {
 	fmt.Fprintf(out, "oracle %s: %s\nreproduce: %s\n", r.Oracle, shrink.Named(r.Found), f.again(f.seed)+f.edited())
 	if f.edit == "" {
-		fmt.Fprintf(out, "next: %s\n", f.shrinks(f.seed))
+		fmt.Fprintf(out, "next: %s\n", f.shrinkCommandLine(f.seed))
 	}
 }
 

@@ -1,9 +1,9 @@
-// Package clock has the virtual time of simulated worlds.
+// Package clock defines Time, the virtual time of a simulation run.
 package clock
 
 import "fmt"
 
-// Time is virtual time in nanoseconds since the world began.
+// Time is the virtual time since the start of the run, in nanoseconds.
 type Time int64
 
 // Units of Time.
@@ -13,7 +13,7 @@ const (
 	Second           = 1000 * Millisecond
 )
 
-// String writes a time in its largest whole unit.
+// String formats a time in the largest unit that divides it.
 func (t Time) String() string {
 	switch {
 	case t%Second == 0:

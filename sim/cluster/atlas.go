@@ -82,7 +82,7 @@ func (n *Node) MayHurt(topic int, partition int32, batches []oracle.Batch) bool 
 	if !ok || len(part.harms) > 0 && part.HurtBy != n {
 		return false
 	}
-	if n.swaps(id) {
+	if n.isSwapping(id) {
 		return false // judges look at the new file when the core hears of it
 	}
 	if n.RotsTail {

@@ -10,8 +10,9 @@ import (
 	"odradek/sim/oracle"
 )
 
-// TestHarmLies: damage is there until all that it hit is whole again, whoever wrote it: a start of the node writes from its journal what was appended last, and no more.
-func TestHarmLies(t *testing.T) {
+// TestCorruptionPersists checks that injected corruption counts as present until all affected bytes have been
+// rewritten. A restart rewrites only the most recent appends from the journal.
+func TestCorruptionPersists(t *testing.T) {
 	var whole []byte
 	var ends []int
 	var builder record.Builder
@@ -27,38 +28,39 @@ func TestHarmLies(t *testing.T) {
 		whole = append(whole, b.Data...)
 		ends = append(ends, len(whole))
 	}
-	// the end of the first, the second, and what the third begins with
+	// Corrupt the end of the first batch, all of the second, and the start of the third.
 	h := Harm{At: int64(ends[0] - 50), Bad: bytes.Repeat([]byte{0xee}, ends[1]-ends[0]+100)}
-	hurt := slices.Clone(whole)
-	copy(hurt[h.At:], h.Bad)
-	half := slices.Clone(hurt)
+	corrupt := slices.Clone(whole)
+	copy(corrupt[h.At:], h.Bad)
+	half := slices.Clone(corrupt)
 	copy(half[ends[1]:], whole[ends[1]:])
-	behind := int(h.At) + len(h.Bad)
+	end := int(h.At) + len(h.Bad)
 	for name, c := range map[string]struct {
-		data []byte
-		lies bool
+		data    []byte
+		present bool
 	}{
-		"as it was hit":        {hurt, true},
-		"partly written again": {half, true},
-		"wholly written again": {whole, false},
-		"the file is gone":     {nil, false},
-		"cut before it":        {whole[:ends[0]], false},
-		"cut, and zeros ahead": {append(slices.Clone(whole[:ends[0]]), make([]byte, behind)...), false},
+		"still corrupt":                      {corrupt, true},
+		"partly rewritten":                   {half, true},
+		"fully rewritten":                    {whole, false},
+		"the file is gone":                   {nil, false},
+		"truncated before it":                {whole[:ends[0]], false},
+		"truncated, with preallocated zeros": {append(slices.Clone(whole[:ends[0]]), make([]byte, end)...), false},
 	} {
-		if h.liesIn(c.data) != c.lies {
-			t.Errorf("%s: it lies there: %v", name, !c.lies)
+		if h.liesIn(c.data) != c.present {
+			t.Errorf("%s: corruption present = %v", name, !c.present)
 		}
 	}
 }
 
-// TestEmptied: a start that finds damage has the log emptied. If the power fails meanwhile the next start may take all behind that damage for lost, and nothing else.
+// TestEmptied covers a restart that finds corruption and empties the log. If the power fails during that, the next
+// restart may report everything from the corruption on as lost, and nothing else.
 func TestEmptied(t *testing.T) {
 	p := partLedger{harms: []Harm{{Hit: []oracle.Batch{{Base: 8, Next: 12}}}}}
 	if p.emptied(contract.OffsetRange{From: 8, To: 100}) {
-		t.Error("no start has found the damage")
+		t.Error("the log counts as emptied before any restart found the corruption")
 	}
 	p.foundLost([]contract.OffsetRange{{From: 8, To: 12}})
 	if !p.emptied(contract.OffsetRange{From: 8, To: 100}) || p.emptied(contract.OffsetRange{From: 12, To: 100}) {
-		t.Errorf("found damage %+v", p.harms[0])
+		t.Errorf("wrong emptied range after finding %+v", p.harms[0])
 	}
 }

@@ -320,7 +320,7 @@ func (c *serverConn) serve(f wire.Frame) {
 		c.refuse("request", err)
 		return
 	}
-	c.begins(v.Request, &f)
+	c.quotaRequest(v.Request, &f)
 	if v.Batches == 0 && f.ID != record.NoFrame {
 		p.pool.Release(f.ID)
 		if v.Request != nil {
@@ -408,7 +408,7 @@ func (c *serverConn) reply(r *contract.Reply, extents [][]byte) {
 	if !c.n.W.Cfg.BlackBox {
 		c.n.P.answers.Answered(&c.asked, c.n.moment(), r, extents)
 	}
-	c.brings(r)
+	c.quotaFetched(r)
 	if c.n.W.Mixed() {
 		c.markCopied(r, extents)
 	}
@@ -453,7 +453,7 @@ func (c *serverConn) acknowledges(r *api.ProduceResult, sent *record.Batch, acks
 		k.ID, k.All = stream.ID{Topic: t.ID, Partition: r.Partition}, acks < 0
 	}
 	if d := n.DirOf(r.Topic, r.Partition); d != nil {
-		known = d.known()
+		known = d.oracleView()
 	}
 	if k.Durable = n.W.Durable(r.Topic) || single && n.durableNow(r.Topic); k.Durable {
 		led, _ := n.W.LogStart(r.Topic, r.Partition)
@@ -487,7 +487,7 @@ func (c *serverConn) flush() {
 				bytes = append(bytes, piece.Bytes...)
 			}
 		}
-		if c.leaves(bytes, out.MuteMs); len(bytes) == 0 {
+		if c.quotaResponse(bytes, out.MuteMs); len(bytes) == 0 {
 			continue
 		}
 		if c.ch.LosesReply && !c.ch.broken {

@@ -13,28 +13,28 @@ import (
 	"odradek/sim/oracle"
 )
 
-// place of a batch on the platter.
+// Stored is the location of a batch in the durable contents of a disk.
 type Stored struct {
 	Path     string
 	Pos, End int64
 	Batch    record.Batch
-	Last     bool // in the last file of its log
+	Last     bool // the batch is in the last file of its log
 }
 
-// LogPaths returns the paths of a partition's log files on the platter, in order of their offsets.
+// LogPaths returns the paths of a partition's durable log files, in offset order.
 func (n *Node) LogPaths(topic string, partition int32) []string {
-	folder := n.Disk.FolderOf(fmt.Sprintf("%s-%d", topic, partition))
-	names, _ := n.Disk.DurableNames(folder)
-	return oracle.LogFiles(folder, names)
+	dir := n.Disk.FolderOf(fmt.Sprintf("%s-%d", topic, partition))
+	names, _ := n.Disk.DurableNames(dir)
+	return oracle.LogFiles(dir, names)
 }
 
-// BatchesOf returns what the platter has of logs: whole batches, as processes see them, too.
+// BatchesOf returns the intact batches of the given files that are durable and that a process would read unchanged.
 func (n *Node) BatchesOf(paths []string) (all []Stored) {
 	for i, path := range paths {
 		data, _ := n.Disk.DurableData(path)
 		seen, err := n.Disk.Peek(path)
 		if err != nil {
-			continue // its name is about to change
+			continue // a rename or removal of the file is not yet durable
 		}
 		pos := int64(0)
 		for it := record.Batches(data); it.Next(); {
@@ -50,7 +50,7 @@ func (n *Node) BatchesOf(paths []string) (all []Stored) {
 	return all
 }
 
-// PartOf finds whose log a path is.
+// PartOf returns the partition that a file belongs to, given its path.
 func (w *World) PartOf(path string) (topic int, partition int32, ok bool) {
 	parts := strings.Split(path, "/")
 	if len(parts) < 2 {
@@ -67,16 +67,16 @@ func (w *World) PartOf(path string) (topic int, partition int32, ok bool) {
 	return 0, 0, false
 }
 
-// checkLost compares what recovery calls lost with what was hit: nothing else may be, and of a durable topic
-// no offset that was hit may be given out again.
-func (n *Node) checkLost(root, folder string, o *contract.Opened) {
-	topic, partition, ok := n.W.PartOf(folder + "/")
+// checkLost compares the offsets that recovery reports as lost with those that the simulator has corrupted. Recovery
+// must lose no other acknowledged offsets, and a durable topic must not reuse a corrupted offset that was acknowledged.
+func (n *Node) checkLost(root, dir string, o *contract.Opened) {
+	topic, partition, ok := n.W.PartOf(dir + "/")
 	if !ok {
 		if r := n.W.Refusal; len(o.Lost) > 0 && (r == nil || !r.Rotten) {
 			n.W.Fail(Correctness, "damage",
 				fmt.Sprintf("%s: log recovery reported offsets %d to %d as lost, but the simulator had not corrupted "+
 					"those offsets: %s",
-					folder, o.Lost[0].From, o.Lost[0].To, o.Lost[0].Why))
+					dir, o.Lost[0].From, o.Lost[0].To, o.Lost[0].Why))
 		}
 		return
 	}
@@ -97,7 +97,7 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 		if x.From >= x.To {
 			n.W.Fail(Correctness, "damage", fmt.Sprintf(
 				"%s: log recovery reported a loss of data, but the reported offset range %d to %d is empty: %s",
-				folder, x.From, x.To, x.Why))
+				dir, x.From, x.To, x.Why))
 		}
 		if x.To == o.LogEnd {
 			n.W.Reach(mark.LostAtEnd)
@@ -106,10 +106,10 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 			n.W.Fail(Correctness, "damage",
 				fmt.Sprintf(
 					"%s: log recovery reported offset %d as lost, but the simulator had not corrupted that offset: %s",
-					folder, at, x.Why))
+					dir, at, x.Why))
 			return
 		}
-		// What was not hit was never acknowledged: a reader finds nothing there.
+		// Any offsets in the range that were not corrupted were never acknowledged, so readers find nothing there.
 		p.Damaged = append(p.Damaged, oracle.Span{From: x.From, To: x.To})
 	}
 	if n.W.Alone() {
@@ -122,12 +122,12 @@ func (n *Node) checkLost(root, folder string, o *contract.Opened) {
 		if o.LogEnd < min(h.To, p.AckedEnd) {
 			n.W.Fail(Correctness, "damage", fmt.Sprintf("%s: offsets %d to %d were corrupted, and after recovery the "+
 				"log ends at %d, so new records would reuse acknowledged offsets",
-				folder, h.From, h.To, o.LogEnd))
+				dir, h.From, h.To, o.LogEnd))
 		}
 	}
 }
 
-// unexplained finds an offset in a range called lost that was acknowledged and not hit.
+// unexplained returns an offset in a lost range that was acknowledged and not corrupted, if there is one.
 func (p *partLedger) unexplained(x contract.OffsetRange) (record.Offset, bool) {
 	for at := x.From; at < min(x.To, p.AckedEnd); at++ {
 		to, hit := p.DamagedAt(at)
@@ -139,12 +139,12 @@ func (p *partLedger) unexplained(x contract.OffsetRange) (record.Offset, bool) {
 	return 0, false
 }
 
-// Hurt enters offsets that damage has hit.
+// Hurt records that the simulator has corrupted a range of offsets.
 func (l *ledger) Hurt(topic int, partition int32, s oracle.Span) {
 	p := l.Part(topic, partition)
 	for _, h := range p.Damaged {
-		// One good batch between two damaged ones: where no header is left behind it, nothing tells it from
-		// the contents of a record.
+		// A single intact batch between two corrupt ones counts as lost too. Without a valid header after it, recovery
+		// cannot distinguish it from the payload of a record.
 		for _, between := range []oracle.Span{{From: h.To, To: s.From}, {From: s.To, To: h.From}} {
 			if n := between.To - between.From; n > 0 && n <= l.batchMost {
 				p.Damaged = append(p.Damaged, between)
@@ -154,18 +154,18 @@ func (l *ledger) Hurt(topic int, partition int32, s oracle.Span) {
 	p.Damaged = append(p.Damaged, s)
 }
 
-// HurtFrom reports whether anything at or behind an offset was hit.
+// HurtFrom reports whether any offset from the given one on was corrupted.
 func (p *partLedger) HurtFrom(offset record.Offset) bool {
 	return slices.ContainsFunc(p.Damaged, func(h oracle.Span) bool { return h.To > offset })
 }
 
-// hurtIn reports whether a partition was hit.
-func (n *Node) hurtIn(topic string, partition int32) bool {
+// isCorrupted reports whether the node's replica of a partition was corrupted or replaced with a stale copy.
+func (n *Node) isCorrupted(topic string, partition int32) bool {
 	p := n.W.Ledger.Named(topic, partition)
 	return p != nil && p.HurtHere(n) || hasStaleCopy(n, topic, partition)
 }
 
-// Named finds a partition; nil if no client's ledger has it.
+// Named returns the oracle state of a partition, or nil if it is not a partition of a client's topic.
 func (l *ledger) Named(topic string, partition int32) *partLedger {
 	for i := range l.topics {
 		if l.w.Opt.Topics[i].Name == topic && int(partition) < len(l.topics[i]) {
@@ -175,7 +175,7 @@ func (l *ledger) Named(topic string, partition int32) *partLedger {
 	return nil
 }
 
-// ledgerOf finds the partition of a stream; nil if no client's ledger has it.
+// ledgerOf returns the oracle state of a stream's partition, or nil if it is not a partition of a client's topic.
 func (n *Node) ledgerOf(id stream.ID) *partLedger {
 	if n.P.View.Image == nil {
 		return nil

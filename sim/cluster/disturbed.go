@@ -10,9 +10,10 @@ import (
 	"odradek/core/stream"
 )
 
-// What excuses a partition that does not get on: faults of the nodes that it needs, and of no others.
+// This file decides when a partition is excused from making progress. Only faults of the nodes that the partition needs
+// count as an excuse.
 
-// Place is a partition as some metadata have it.
+// Place is a partition's state in one metadata image.
 type Place struct {
 	*image.Partition
 	Topic string
@@ -23,7 +24,7 @@ func PlaceOf(t *image.Topic, partition int32) Place {
 	return Place{t.Partitions[partition], t.Name, stream.ID{Topic: t.ID, Partition: partition}}
 }
 
-// knows reports whether a node serves, and has the same leader and ISR of a partition.
+// knows reports whether the node is serving and has the same partition epoch, and therefore the same leader and ISR.
 func (n *Node) knows(p Place) bool {
 	if !n.Serving() || n.P.View.Image == nil {
 		return false
@@ -33,7 +34,7 @@ func (n *Node) knows(p Place) bool {
 		t.Partitions[p.ID.Partition].PartitionEpoch == p.PartitionEpoch
 }
 
-// LeaderIn returns the leader of a partition; nil if it has none, or one that has not begun.
+// LeaderIn returns the leader of a partition. It returns nil if there is none, or if that node has not started to lead.
 func (w *World) LeaderIn(p Place) *Node {
 	if p.Leader < 1 || !w.Nodes[p.Leader-1].knows(p) {
 		return nil
@@ -45,9 +46,9 @@ func (w *World) LeaderIn(p Place) *Node {
 	return n
 }
 
-// takesWrites reports whether a partition has its leader and enough replicas in sync. That a
-// coordinator loads its log in time is asked elsewhere (L8).
-func (w *World) takesWrites(p Place) bool {
+// acceptsWrites reports whether a partition has an active leader and enough in-sync replicas. Oracle L8 checks
+// separately that a coordinator loads its log in time.
+func (w *World) acceptsWrites(p Place) bool {
 	leader := w.LeaderIn(p)
 	if leader == nil || config.InternalTopic(p.Topic) && !leader.P.Core.Coordinating(p.ID) {
 		return false
@@ -56,7 +57,7 @@ func (w *World) takesWrites(p Place) bool {
 	return len(p.Isr) >= min(int(s.MinInsync), len(p.Replicas))
 }
 
-// IsAnyAway reports whether a replica outside a partition's ISR is down, asleep or cut off from the leader.
+// IsAnyAway reports whether a replica outside the partition's ISR is down, paused or partitioned from the leader.
 func (w *World) IsAnyAway(p Place) bool {
 	for _, id := range p.Replicas {
 		n := w.Nodes[id-1]
@@ -67,11 +68,11 @@ func (w *World) IsAnyAway(p Place) bool {
 	return false
 }
 
-// DisturbedUntil is when a fault last may have kept some partitions from committing.
+// DisturbedUntil returns the latest time at which a fault may have kept the partitions from committing.
 func (w *World) DisturbedUntil(places []Place) Time {
 	needed := make([]bool, len(w.Nodes))
 	for _, p := range places {
-		if !w.takesWrites(p) {
+		if !w.acceptsWrites(p) {
 			return w.Now
 		}
 		for _, id := range p.Isr {
@@ -83,14 +84,14 @@ func (w *World) DisturbedUntil(places []Place) Time {
 			return w.Now
 		}
 	}
-	// A leader waits for a replica that it has proposed for the ISR, until the controller answers.
-	short := slices.ContainsFunc(places, func(p Place) bool { return len(p.Isr) < len(p.Replicas) })
-	if short && !w.needQuorum(needed) {
+	// A leader waits for a replica that it has proposed for the ISR until the controller responds.
+	underReplicated := slices.ContainsFunc(places, func(p Place) bool { return len(p.Isr) < len(p.Replicas) })
+	if underReplicated && !w.needQuorum(needed) {
 		return w.Now
 	}
 	for _, p := range places {
 		if p.Topic == config.TransactionsTopic {
-			w.LeaderIn(p).needMarked(needed)
+			w.LeaderIn(p).needMarkerTargets(needed)
 		}
 	}
 	until := w.Healed
@@ -102,18 +103,18 @@ func (w *World) DisturbedUntil(places []Place) Time {
 	return min(until, w.Now)
 }
 
-// markerCall is a request with markers that is not answered yet.
+// markerCall is a WriteTxnMarkers request in flight.
 type markerCall struct {
 	id   contract.CallID
 	to   record.NodeID
 	sent Time
 }
 
-// markerPatience is how long a coordinator may wait for its answer.
-const markerPatience = 5 * Second
+// markerTimeout is how long a coordinator may wait for the response.
+const markerTimeout = 5 * Second
 
-// noteMarkers keeps the list of them.
-func (n *Node) noteMarkers(ev *contract.Event) {
+// trackMarkerCalls updates the list of WriteTxnMarkers requests in flight.
+func (n *Node) trackMarkerCalls(ev *contract.Event) {
 	calls := &n.P.Watched.markers
 	if ev.Kind == contract.EvAnswered {
 		*calls = slices.DeleteFunc(*calls, func(c markerCall) bool { return c.id == ev.Call })
@@ -125,16 +126,16 @@ func (n *Node) noteMarkers(ev *contract.Event) {
 	}
 }
 
-// needMarked adds the nodes from which a coordinator awaits an answer to markers. One that
-// went to a former leader is sent to the next only when that call has failed.
-func (n *Node) needMarked(needed []bool) {
+// needMarkerTargets adds the nodes from which a coordinator awaits a WriteTxnMarkers response. Markers sent to a former
+// leader go to the new one only after that request has failed.
+func (n *Node) needMarkerTargets(needed []bool) {
 	for _, c := range n.P.Watched.markers {
-		needed[c.to-1] = needed[c.to-1] || n.W.Now <= c.sent+markerPatience
+		needed[c.to-1] = needed[c.to-1] || n.W.Now <= c.sent+markerTimeout
 	}
 }
 
-// needQuorum adds the active controller to the nodes that are needed, and the other voters unless it has
-// a majority among them. It reports whether there is one.
+// needQuorum adds the active controller to the needed nodes. It also adds the other voters, unless the needed nodes
+// already form a majority. It reports whether there is an active controller.
 func (w *World) needQuorum(needed []bool) bool {
 	active := w.QuorumLeader()
 	if active == nil {
@@ -153,7 +154,7 @@ func (w *World) needQuorum(needed []bool) bool {
 	return true
 }
 
-// disturbedUntil is when the faults end of a node, and of its ways to some others.
+// disturbedUntil returns the time at which the faults of the node, and of its links to the given other nodes, end.
 func (n *Node) disturbedUntil(others []bool) Time {
 	w := n.W
 	if !n.Serving() || n.P.Ends() || n.anyDirFailed() || blocksMarkers(n) || n.Misrouted != nil {
@@ -169,7 +170,7 @@ func (n *Node) disturbedUntil(others []bool) Time {
 	for _, l := range n.P.Peers {
 		switch {
 		case l.Ch == nil || l.To < 1 || !others[l.To-1]:
-		case l.Ch.broken: // and the node has not learned of it
+		case l.Ch.broken: // The node has not noticed the broken connection yet.
 			until = max(until, w.Now)
 		case l.Ch.throttled:
 			until = max(until, Time(l.Ch.Net.StalledUntil()), Time(l.Ch.Net.BusyUntil()))

@@ -37,7 +37,7 @@ func (w *World) StorageFailedSince(topic string, partition int32, event int64) b
 	})
 }
 
-// followAppends notes whether the batches that leaders append to a client's partition form one sequence.
+// followAppends records whether the batches that leaders append to a client's partition form one sequence.
 func followAppends(n *Node) {
 	for i := range n.P.Fx.Disk {
 		op := &n.P.Fx.Disk[i]

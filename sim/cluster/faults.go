@@ -5,7 +5,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// Source is that of a part of the world whose draws no decision names.
+// Source returns the PRNG for random choices that are not recorded as decisions. Edit.Salt varies them in a replay.
 func (w *World) Source(p scenario.Purpose) prng.Source {
 	if w.Cfg.Edit != nil {
 		p |= scenario.Purpose(w.Cfg.Edit.Salt << 16)
@@ -13,28 +13,28 @@ func (w *World) Source(p scenario.Purpose) prng.Source {
 	return scenario.Source(w.Opt.Seed, p)
 }
 
-// Decided writes down that a fault falls, whose generator stood at drawn.
+// Decided records a fault in the run's decisions. drawn is the position of the fault's PRNG, for a replay.
 func (w *World) Decided(k scenario.FaultKind, from scenario.Origin, drawn uint64) {
 	w.Decisions.Faults = append(w.Decisions.Faults,
 		scenario.Blow{Kind: scenario.Fault(k), At: w.Now, From: from, Drawn: drawn})
 }
 
-// Strike is what is drawn for each fault, whether its kind uses it or not.
+// Strike holds the random parameters of a fault. All are generated for every fault, even if its kind ignores them.
 type Strike struct {
-	RNG   *prng.Source // of the kind, for what else it draws
+	RNG   *prng.Source // the PRNG of the fault kind, for further choices
 	N     *Node
-	Size  Time // below a second
-	Small int  // below 40
+	Size  Time // less than a second
+	Small int  // less than 40
 	Half  bool
 }
 
-// Struck counts a fault.
+// Struck counts an injected fault, and adds it to the trace.
 func (w *World) Struck(k scenario.FaultKind, who string) {
 	w.Counts[k]++
 	w.Note(who, "fault "+scenario.FaultTable[k].Name)
 }
 
-// OpenLinks are the connections that neither side knows to be broken.
+// OpenLinks returns the connections that neither side knows to be broken.
 func (w *World) OpenLinks() []*Channel {
 	var open []*Channel
 	for _, ch := range w.Links {
@@ -45,7 +45,7 @@ func (w *World) OpenLinks() []*Channel {
 	return open
 }
 
-// Awaited is a blow that falls with the next power loss.
+// Awaited is a fault that is deferred until the next power loss.
 type Awaited struct {
 	Kind scenario.FaultKind
 	Blow Strike

@@ -10,8 +10,8 @@ import (
 	"odradek/sim/scenario"
 )
 
-// findings is all that oracles know of the World: it takes what they find, and answers the few
-// questions of the interfaces that sim/oracle has for it.
+// findings is the oracles' only view of the World. It receives their findings and implements the query interfaces of
+// sim/oracle.
 type findings struct{ w *World }
 
 func (f findings) Broken(oracle, found string) { f.w.Fail(Correctness, oracle, found) }
@@ -19,12 +19,12 @@ func (f findings) Stuck(oracle, found string)  { f.w.Fail(Liveness, oracle, foun
 func (f findings) Reach(m mark.Mark)           { f.w.Reach(m) }
 func (f findings) Event() int64                { return int64(f.w.Events) }
 
-// IsDamaged reports whether damage lies in a node's replica.
+// IsDamaged reports whether a node's replica contains injected corruption.
 func (f findings) IsDamaged(node record.NodeID, topic string, partition int32) bool {
-	return f.w.Nodes[node-1].hurtIn(topic, partition)
+	return f.w.Nodes[node-1].isCorrupted(topic, partition)
 }
 
-// Partition returns what is known of a client's partition; nil if it is none.
+// Partition returns the oracle state of a client partition, or nil for any other partition.
 func (f findings) Partition(topic string, partition int32) *oracle.Partition {
 	if p := f.w.Ledger.Named(topic, partition); p != nil {
 		return &p.Partition
@@ -32,37 +32,37 @@ func (f findings) Partition(topic string, partition int32) *oracle.Partition {
 	return nil
 }
 
-// LeaderEpoch is the latest of a partition that anybody has published.
+// LeaderEpoch returns the highest leader epoch of a partition that any node has published.
 func (f findings) LeaderEpoch(topic string, partition int32) record.Epoch {
 	return f.w.EpochOf(topic, partition)
 }
 
-// Deposed reports whether a node still leads a partition that another one leads by now.
+// Deposed reports whether a node still acts as the leader of a partition that has a newer leader.
 func (f findings) Deposed(topic string, partition int32) bool { return f.w.ledTwice(topic, partition) }
 
-// Overrun reports whether somebody has led a relaxed partition without committed batches.
+// Overrun reports whether a partition without fsync has had a leader that lacked committed batches.
 func (f findings) Overrun(topic string, partition int32) bool {
 	at := slices.IndexFunc(f.w.Opt.Topics, func(t scenario.TopicOptions) bool { return t.Name == topic })
 	id, ok := f.w.streamOf(at, partition)
 	return ok && f.w.Replicas.Overrun(id)
 }
 
-// LogStart is where a partition begins.
+// LogStart returns a partition's log start offset.
 func (f findings) LogStart(topic string, partition int32) record.Offset {
 	return f.w.Beginning(topic, partition)
 }
 
-// Unclear reports whether a client does not know what became of some batch.
+// Unclear reports whether a client has a batch with an unknown outcome.
 func (f findings) Unclear(client int, partition int32) bool {
 	return f.w.ClientHooks.HasUnknownOutcome(client, partition)
 }
 
-// WasFull reports whether a disk has had no room.
+// WasFull reports whether any disk has run out of space.
 func (f findings) WasFull() bool {
 	return f.w.Counts[scenario.DiskFull]+f.w.Counts[scenario.NoSpace]+f.w.Counts[scenario.FilledDisk] > 0
 }
 
-// Retention says what of a node's replica is to be kept.
+// Retention returns the retention limits of a node's replica.
 func (f findings) Retention(node record.NodeID, topic string, partition int32) oracle.Retention {
 	n := f.w.Nodes[node-1]
 	r := oracle.Retention{Asked: f.w.ClientHooks.DeletedBelow(topic, partition), Now: n.wall(), Ms: -1, Bytes: -1}
@@ -73,30 +73,30 @@ func (f findings) Retention(node record.NodeID, topic string, partition int32) o
 	return r
 }
 
-// Unfound are the damaged batches of a partition that no start has found.
+// Unfound returns the corrupted batches of a partition that no recovery has detected.
 func (f findings) Unfound(topic string, partition int32) []oracle.Batch {
 	return f.w.Ledger.Named(topic, partition).Unfound()
 }
 
-// LeadsDamaged reports whether a node that begins to lead is damaged, and there is nobody else.
+// LeadsDamaged reports whether a new leader has a corrupt replica and no other replica is available.
 func (f findings) LeadsDamaged(node record.NodeID, id stream.ID) bool {
 	return f.w.Nodes[node-1].leadsHurt(id)
 }
 
-// WatchedNodes are the nodes as oracles know them.
+// WatchedNodes returns the oracles' view of the nodes.
 func (w *World) WatchedNodes() (list []oracle.Node) {
 	for _, n := range w.Nodes {
-		list = append(list, n.known())
+		list = append(list, n.oracleView())
 	}
 	return list
 }
 
-// known is a log directory as oracles know it.
-func (d *LogDir) known() *oracle.Directory {
+// oracleView returns the oracles' view of a log directory.
+func (d *LogDir) oracleView() *oracle.Directory {
 	return &oracle.Directory{ID: d.Dir.ID(), Root: d.root, Lost: d.Lost, Failed: d.failed, Files: d.Dir}
 }
 
-func (n *Node) known() oracle.Node {
+func (n *Node) oracleView() oracle.Node {
 	return oracle.Node{ID: n.Self(), Name: n.Name, Voter: n.W.Opt.Nodes[n.ID].Voter, Disk: n.Disk}
 }
 

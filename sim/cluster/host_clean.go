@@ -13,7 +13,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// cleaner is a compaction that a process has under way, piece by piece with other events between them.
+// cleaner is a compaction in progress. Its steps are interleaved with other events.
 type cleaner struct {
 	job contract.JobID
 	dir *LogDir
@@ -22,7 +22,7 @@ type cleaner struct {
 	check *cleancheck.Pass
 }
 
-// compact begins a compaction of a stream as it is now.
+// compact starts a compaction of the stream's current segments.
 func (n *Node) compact(job *contract.Job) {
 	d := n.P.Where[job.Stream]
 	v, ok := n.view(job.Stream)
@@ -36,8 +36,8 @@ func (n *Node) compact(job *contract.Job) {
 		if err == nil {
 			n.P.Cleaner = &cleaner{job: job.ID, dir: d, c: c}
 			if t, ok := n.P.Core.lookAtLog(job.Stream); ok && !n.W.Cfg.BlackBox {
-				folder := fmt.Sprintf("%s%s-%d", d.root, t.Topic, job.Stream.Partition)
-				n.P.Cleaner.check = cleancheck.Begin(findings{n.W}, n.Disk, folder, job.Compact, n.codec())
+				dir := fmt.Sprintf("%s%s-%d", d.root, t.Topic, job.Stream.Partition)
+				n.P.Cleaner.check = cleancheck.Begin(findings{n.W}, n.Disk, dir, job.Compact, n.codec())
 			}
 			n.later(EvClean, 0)
 			return
@@ -48,14 +48,14 @@ func (n *Node) compact(job *contract.Job) {
 	n.Tell(laneOf(&ev), ev)
 }
 
-// cleanPiece carries the compaction on.
-func (n *Node) cleanPiece() {
+// cleanStep runs the next step of the compaction.
+func (n *Node) cleanStep() {
 	x := n.P.Cleaner
-	_, tell := x.c.Step()
+	_, notify := x.c.Step()
 	if n.Cut {
 		return
 	}
-	if tell {
+	if notify {
 		events := x.dir.Dir.Keep(x.job, x.c, nil)
 		x.dir.checkPassedOver()
 		if !readsMayDiffer(n.W) {
@@ -72,24 +72,24 @@ func (n *Node) cleanPiece() {
 	n.later(EvClean, 0)
 }
 
-// readsMayDiffer reports whether a fault may have given the cleaner other bytes than its oracle has copied.
+// readsMayDiffer reports whether a fault may have made the cleaner read different bytes than its oracle copied.
 func readsMayDiffer(w *World) bool {
 	return w.Counts[scenario.BitRot]+w.Counts[scenario.MisdirectedWrite]+w.Counts[scenario.MisdirectedRead]+
 		w.Counts[scenario.StaleRead]+w.Counts[scenario.StateRot] > 0
 }
 
-// armSwap has the next compacted file take its place, if one is to, step by step with other events between them.
+// armSwap schedules the next swap of a compacted file, if there is one. Its steps are interleaved with other events.
 func (d *LogDir) armSwap() {
 	if d.Swap != nil {
 		return
 	}
 	if d.Swap = d.Dir.BeginSwap(); d.Swap != nil {
-		d.n.aimAtSwap()
+		d.n.maybeFailDuringSwap()
 		d.later(EvSwap)
 	}
 }
 
-// swapStep makes the next step of a swap.
+// swapStep runs the next step of a swap.
 func (d *LogDir) swapStep() {
 	s := d.Swap
 	more := s.Step()
@@ -104,8 +104,8 @@ func (d *LogDir) swapStep() {
 	d.checkPassedOver()
 	d.takeChanges()
 	for i := range events {
-		d.n.swapped(&events[i], 1)
-		d.n.hearLate(&events[i])
+		d.n.countSwap(&events[i], 1)
+		d.n.delaySwapEvent(&events[i])
 		d.n.Tell(laneOf(&events[i]), events[i])
 	}
 	d.Swap, d.blocked = nil, false
@@ -113,39 +113,41 @@ func (d *LogDir) swapStep() {
 	d.arm()
 }
 
-// swapUnheard is the longest that a core may not have heard of a swap.
-const swapUnheard = 200 * Millisecond
+// maxSwapEventDelay is the longest time for which the core may be unaware of a swap.
+const maxSwapEventDelay = 200 * Millisecond
 
-// hearLate has the core hear of a swap only after a while, now and then, and who keeps the log read it meanwhile: the answer must be what the replaced file holds at the place that the core names.
-func (n *Node) hearLate(ev *contract.Event) {
+// delaySwapEvent randomly delays the event that reports a swap to the core, and prompts a client to read the log in the
+// meantime. The response must contain what the replaced file holds at the position that the core specifies.
+func (n *Node) delaySwapEvent(ev *contract.Event) {
 	if ev.Kind != contract.EvSwapped || n.RNG.IntN(2) == 0 {
 		return
 	}
 	key := laneOf(ev)
-	n.P.told[key] = max(n.P.told[key], n.W.Now+Time(n.RNG.N(uint64(swapUnheard))))
+	n.P.told[key] = max(n.P.told[key], n.W.Now+Time(n.RNG.N(uint64(maxSwapEventDelay))))
 	n.W.ClientHooks.OnCompacted()
 }
 
-// aimAtSwap has the power fail at one of the operations by which a compacted file takes its place, now and then, in seeds where it fails at operations. They are few, and each must leave a log that is whole.
-func (n *Node) aimAtSwap() {
+// maybeFailDuringSwap sometimes schedules a power loss at one of a swap's disk operations, in seeds that inject power
+// losses at operations. Random timing would seldom hit these few operations, and each must leave a complete log.
+func (n *Node) maybeFailDuringSwap() {
 	w := n.W
 	if w.Phase != PhaseSafety || w.Opt.Faults[scenario.PowerLossAt] == 0 {
 		return
 	}
-	if draw := n.RNG.IntN(100); draw < 16 {
-		n.CutAt = n.Disk.Ops() + 1 + draw
+	if roll := n.RNG.IntN(100); roll < 16 {
+		n.CutAt = n.Disk.Ops() + 1 + roll
 	}
 }
 
-// swapped notes that a compacted file has taken its place, of which the core hears by and by.
-func (n *Node) swapped(ev *contract.Event, by int) {
+// countSwap adjusts the number of finished swaps that have not yet been delivered to the core.
+func (n *Node) countSwap(ev *contract.Event, delta int) {
 	if ev.Kind != contract.EvSwapped {
 		return
 	}
 	if n.P.swapping == nil {
 		n.P.swapping = map[stream.ID]int{}
 	}
-	n.P.swapping[ev.Stream] += by
+	n.P.swapping[ev.Stream] += delta
 	n.W.Reach(mark.Swapped)
 	n.W.Swaps++
 }

@@ -63,7 +63,7 @@ func (n *Node) step(ev *contract.Event) {
 	t.line = append(t.line, "> "...)
 	t.line = ev.Append(t.line)
 	t.end()
-	n.swapped(ev, -1)
+	n.countSwap(ev, -1)
 	p.Fx.Reset()
 	if r, is := ev.Answer.(*kmsg.BrokerHeartbeatResponse); is && errcode.Code(r.ErrorCode) != errcode.NotController && errcode.Code(r.ErrorCode) != errcode.RequestTimedOut {
 		p.answered = n.W.Now
@@ -80,8 +80,8 @@ func (n *Node) step(ev *contract.Event) {
 	}
 	p.Booted = p.Booted || ev.Kind == contract.EvBoot
 	n.W.FaultHooks.AfterStep(n)
-	n.noteCompaction(ev)
-	n.noteStates()
+	n.trackCompaction(ev)
+	n.recordStates()
 	n.observe(ev)
 	n.settleFrame(ev)
 	n.carryOut()
@@ -122,7 +122,7 @@ func (n *Node) carryOut() {
 		if !n.W.Cfg.Broken.Unjudged {
 			p.env.Authorize(p.rights, before, true)
 		}
-		n.meters(before)
+		n.applyQuotas(before)
 		if n.W.Mixed() {
 			n.markReleases()
 		}
@@ -142,7 +142,7 @@ func (n *Node) carryOut() {
 	for i := range fx.Calls {
 		call := &fx.Calls[i]
 		if n.W.Opt.Nodes[n.ID].Kafkas {
-			hidesItsMake(call)
+			stripOdradekFeatures(call)
 		}
 		if call.Node == n.Self() {
 			n.Tell(Lane{Kind: contract.EvRequest, conn: contract.LoopbackConn}, p.loopback.Request(call))
@@ -156,7 +156,7 @@ func (n *Node) carryOut() {
 	}
 	for i := range fx.Notes {
 		n.checkReadable(&fx.Notes[i])
-		switch n.noteUpkeep(&fx.Notes[i]); fx.Notes[i].Kind {
+		switch n.markUpkeep(&fx.Notes[i]); fx.Notes[i].Kind {
 		case contract.NoteReady:
 			if p.Ready = true; n.W.Scribing > 1 {
 				n.W.Reach(mark.JoinedAmidWrites)
@@ -195,10 +195,10 @@ func (n *Node) obeyHalts() (lives bool) {
 	for i := range fx.Halts {
 		h := &fx.Halts[i]
 		switch {
-		case h.Scope == contract.HaltNode && n.W.Refusal.refuses(h.Reason):
+		case h.Scope == contract.HaltNode && n.W.Refusal.recordHalt(h.Reason):
 			n.refused(h.Reason)
 			return false
-		case h.Scope == contract.HaltStream && n.W.Refusal.mayRefuse() &&
+		case h.Scope == contract.HaltStream && n.W.Refusal.mayFail() &&
 			strings.Contains(h.Reason, "partition.metadata"):
 			// The others are served: see judgeServed.
 		case h.Scope == contract.HaltStream && slices.Contains(p.lacks, h.Stream):

@@ -102,7 +102,7 @@ func (n *Node) queueDisk() {
 				x.check = nil // the core has abandoned the pass, and its files are deleted while it runs
 			}
 		case contract.DiskCreate:
-			n.Logs.CheckCreated(p.Dirs[op.Dir].known(), op)
+			n.Logs.CheckCreated(p.Dirs[op.Dir].oracleView(), op)
 		}
 		n.route(op)
 	}
@@ -182,7 +182,8 @@ func (d *LogDir) write() {
 	d.checkPassedOver()
 	d.endHolds(ops[:done])
 	if !n.W.Cfg.BlackBox {
-		n.Logs.CheckMirror(d.known(), CoreView{n.P.Core}, slices.DeleteFunc(slices.Clone(ops[:done]), n.isBehind),
+		n.Logs.CheckMirror(d.oracleView(), CoreView{n.P.Core},
+			slices.DeleteFunc(slices.Clone(ops[:done]), n.hasHeldOps),
 			d.queue, n.P.swapping)
 	}
 	for i := range events {
@@ -256,7 +257,7 @@ func (d *LogDir) checkPassedOver() {
 		return
 	}
 	if !n.Cut {
-		n.Logs.CheckPassedOver(d.known(), n.injected)
+		n.Logs.CheckPassedOver(d.oracleView(), n.injected)
 	}
 	n.injected = ""
 }
@@ -336,7 +337,7 @@ func (d *LogDir) store() {
 	d.stores = d.stores[1:]
 	d.storing = false
 	if !d.n.W.Cfg.BlackBox {
-		d.n.Logs.CheckStored(d.known(), &s, d.n.P.View.Image)
+		d.n.Logs.CheckStored(d.oracleView(), &s, d.n.P.View.Image)
 	}
 	ev, ok := d.Dir.Store(s)
 	if d.n.Cut {

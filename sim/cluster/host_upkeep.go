@@ -10,7 +10,7 @@ import (
 	"odradek/sim/mark"
 )
 
-// upkeepHost lends a process's directories to whoever moves, scrubs and mends.
+// upkeepHost implements segment.Host for the jobs that move, scrub and repair logs.
 type upkeepHost struct{ n *Node }
 
 func (h upkeepHost) View(id stream.ID) (segment.View, func(), bool) { return h.n.viewed(id) }
@@ -19,7 +19,7 @@ func (h upkeepHost) Dir(id stream.DirID) *segment.Dir { return h.n.P.Dirs[id].Di
 
 func (h upkeepHost) With(dir stream.DirID, _ stream.ID, do func(*segment.Dir)) { do(h.Dir(dir)) }
 
-// route queues an operation where its stream lies, unless it has to wait.
+// route queues an operation in the log directory of its stream, unless it must be held back.
 func (n *Node) route(op *contract.DiskOp) {
 	p := n.P
 	dir, ok := p.router.Route(op)
@@ -32,7 +32,7 @@ func (n *Node) route(op *contract.DiskOp) {
 	p.Dirs[dir].queue = append(p.Dirs[dir].queue, *op)
 }
 
-// endHolds goes on behind those of ops that keep others back. They are carried out.
+// endHolds continues the streams whose later operations were held back by one of ops, which have been executed.
 func (d *LogDir) endHolds(ops []contract.DiskOp) {
 	for i := range ops {
 		switch op := &ops[i]; {
@@ -45,12 +45,12 @@ func (d *LogDir) endHolds(ops []contract.DiskOp) {
 	}
 }
 
-// isBehind reports whether the files of an operation's stream lack more than its queue shows.
-func (n *Node) isBehind(op contract.DiskOp) bool {
+// hasHeldOps reports whether the stream of op has pending operations that its queue does not show.
+func (n *Node) hasHeldOps(op contract.DiskOp) bool {
 	return segment.Holds(&op) || n.P.router.Holding(op.Stream)
 }
 
-// resume queues what was kept back of a stream.
+// resume queues the operations of a stream that were held back.
 func (n *Node) resume(id stream.ID) {
 	ops := n.P.router.Release(id)
 	for i := range ops {
@@ -61,7 +61,7 @@ func (n *Node) resume(id stream.ID) {
 	}
 }
 
-// handoverStep makes the next step of a handover, with other events between them.
+// handoverStep runs the next step of a handover. Its steps are interleaved with other events.
 func (n *Node) handoverStep() {
 	p := n.P
 	n.W.FaultHooks.BeforeHandoverStep(n)
@@ -76,21 +76,21 @@ func (n *Node) handoverStep() {
 	id, dir, events := p.handover.End()
 	p.router.Found(id, dir)
 	if p.Where[id], p.handover = p.Dirs[dir], nil; dir == p.handsOver.Dir {
-		n.Logs.HandedOver(&p.handsOver, p.Dirs[dir].known())
+		n.Logs.HandedOver(&p.handsOver, p.Dirs[dir].oracleView())
 		n.W.mendedAll()
 	}
-	n.upkept(events)
+	n.deliverUpkeep(events)
 	n.resume(id)
 }
 
-// upkeep carries out a job that moves, scrubs or mends.
+// upkeep runs a job that moves, scrubs or repairs a log.
 func (n *Node) upkeep(job *contract.Job) {
 	if events := n.P.upkeep.Do(job); !n.Cut {
-		n.upkept(events)
+		n.deliverUpkeep(events)
 	}
 }
 
-func (n *Node) upkept(events []contract.Event) {
+func (n *Node) deliverUpkeep(events []contract.Event) {
 	for _, d := range n.P.Dirs {
 		d.checkPassedOver()
 		d.takeChanges()
@@ -100,8 +100,8 @@ func (n *Node) upkept(events []contract.Event) {
 	}
 }
 
-// noteUpkeep takes what a Step tells operators of damage and of moves.
-func (n *Node) noteUpkeep(note *contract.Note) {
+// markUpkeep records the coverage marks for a log event about corruption or a move.
+func (n *Node) markUpkeep(note *contract.Note) {
 	switch note.Kind {
 	case contract.NoteMoved:
 		n.W.Reach(mark.DirMoveEnded)
@@ -119,35 +119,35 @@ func (n *Node) noteUpkeep(note *contract.Note) {
 	}
 }
 
-// swaps reports whether a file is taking the place of a log's segments, as far as the core knows.
-func (n *Node) swaps(id stream.ID) bool {
+// isSwapping reports whether a log has a swap that is running, or that the core has not learned of yet.
+func (n *Node) isSwapping(id stream.ID) bool {
 	return n.P != nil && (n.P.swapping[id] > 0 || n.P.Where[id] != nil && n.P.Where[id].Dir.Swapping(id))
 }
 
-// leftOfMoves lists the folders that moves have left in a node's directories, with their roots.
-func (n *Node) leftOfMoves() (folders []string) {
+// moveLeftovers returns the paths of the directories that moves have left in the node's log directories.
+func (n *Node) moveLeftovers() (dirs []string) {
 	for i := range n.W.Opt.Dirs {
 		names, _ := n.Disk.Names(strings.TrimSuffix(n.Disk.Root(i), "/"))
 		for _, name := range names {
 			if strings.HasSuffix(name, "-future") || strings.HasSuffix(name, "-moved") {
-				folders = append(folders, n.Disk.Root(i)+name)
+				dirs = append(dirs, n.Disk.Root(i)+name)
 			}
 		}
 	}
-	return folders
+	return dirs
 }
 
-// markMoves notes what a start is about to find of moves.
+// markMoves records the leftovers of moves that recovery is about to find.
 func (n *Node) markMoves() {
-	left := n.leftOfMoves()
+	left := n.moveLeftovers()
 	if slices.ContainsFunc(left, func(name string) bool { return strings.HasSuffix(name, "-moved") }) {
 		n.W.Reach(mark.HandoverCut)
 	}
 	n.moveCut = n.moveCut || len(left) > 0
 }
 
-// mayLack reports whether a start may find of a log no more than what a move has left: its directory
-// was lost, or the replica went before its copy did.
+// mayLack reports whether recovery may legitimately find only the leftovers of a move instead of the log. That happens
+// if the log directory was lost, or if the replica was removed before its copy.
 func (n *Node) mayLack(id stream.ID) bool {
 	if n.moveCut && n.Logs.PromisedNothing(id) {
 		n.P.lacks = append(n.P.lacks, id)

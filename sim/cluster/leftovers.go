@@ -9,40 +9,40 @@ import (
 	"odradek/sim/mark"
 )
 
-// Baring is what somebody has removed before a start.
+// Baring describes the index files that the injector deleted before a node started.
 type Baring struct {
 	Folder  string
-	Entries map[string]bool // of each index file that went: whether it must have entries again
+	Entries map[string]bool // by deleted index file: whether the rebuilt file must have entries
 }
 
-// checkIndexed: the index files that somebody removed are there again, and those of closed segments that had
-// entries have some: of the last segment the power may have taken what they
-// stood for. What an entry says R12 judges.
+// checkIndexed checks that recovery has rebuilt the deleted index files. The index of a closed segment must have
+// entries if it had any before. The last segment is exempt, because a power loss may have removed the indexed batches.
+// Oracle R12 checks the content of the entries.
 func (n *Node) checkIndexed() {
-	gone := n.Gone
-	if n.Gone = nil; gone == nil {
+	deleted := n.Gone
+	if n.Gone = nil; deleted == nil {
 		return
 	}
-	names, _ := n.Disk.Names(gone.Folder)
+	names, _ := n.Disk.Names(deleted.Folder)
 	last := ""
-	for _, name := range names { // sorted, so by base
+	for _, name := range names { // sorted, and so in offset order
 		if strings.HasSuffix(name, ".log") {
 			last = name
 		}
 	}
 	for _, name := range names {
 		base, isLog := strings.CutSuffix(name, ".log")
-		for _, ending := range []string{".index", ".timeindex"} {
-			had, removed := gone.Entries[base+ending]
+		for _, suffix := range []string{".index", ".timeindex"} {
+			hadEntries, removed := deleted.Entries[base+suffix]
 			if !isLog || !removed {
 				continue
 			}
-			data, err := n.Disk.Peek(gone.Folder + "/" + base + ending)
-			had = had && !n.corrupt(gone.Folder+"/"+name) // the indexed batch may be unreadable
-			if err != nil || had && name != last && strings.Trim(string(data), "\x00") == "" {
+			data, err := n.Disk.Peek(deleted.Folder + "/" + base + suffix)
+			hadEntries = hadEntries && !n.corrupt(deleted.Folder+"/"+name) // the indexed batch may be unreadable
+			if err != nil || hadEntries && name != last && strings.Trim(string(data), "\x00") == "" {
 				n.W.Fail(Correctness, "indexed",
 					fmt.Sprintf("%s: index file %s/%s%s was deleted, and recovery did not rebuild it", n.Name,
-						gone.Folder, base, ending))
+						deleted.Folder, base, suffix))
 				return
 			}
 			n.W.Reach(mark.IndexMade)
@@ -50,16 +50,17 @@ func (n *Node) checkIndexed() {
 	}
 }
 
-// PutBack is a folder that nobody but its owner may remove.
+// PutBack is a directory that the injector placed in a log directory, and that the broker must not delete.
 type PutBack struct {
-	Name string // what its own begins with, whatever is added to it
-	Log  []byte // of its first segment
+	Name string // prefix of the directory's name; the broker may append a suffix
+	Log  []byte // content of its first segment
 }
 
-// checkPutBack: what somebody put into a log directory is there, though the metadata does not know it.
+// checkPutBack checks that the directories that the injector placed in a log directory still exist, although the
+// metadata does not list them.
 func (n *Node) checkPutBack() {
 	for _, b := range n.Back {
-		if !n.has(&b) {
+		if !n.hasDirectory(&b) {
 			n.W.Fail(Correctness, "stray",
 				fmt.Sprintf("%s: the broker deleted the directory %s or its records, but must not modify a directory "+
 					"that it does not recognize", n.Name, b.Name))
@@ -68,7 +69,7 @@ func (n *Node) checkPutBack() {
 	}
 }
 
-func (n *Node) has(b *PutBack) bool {
+func (n *Node) hasDirectory(b *PutBack) bool {
 	for i := range n.W.Opt.Dirs {
 		names, _ := n.Disk.Names(strings.TrimSuffix(n.Disk.Root(i), "/"))
 		for _, name := range names {

@@ -7,21 +7,22 @@ import (
 	"odradek/sim/scenario"
 )
 
-// machine is what runs in a process.
+// machine holds the state machines that run in a process.
 type machine struct {
 	scenario.Core
 	scenario.Wire
 	today
 }
 
-// today has the methods that Core has not. Where a release runs it is nil, and nobody may call them.
+// today provides the methods that scenario.Core lacks. Its Core is nil if the process runs an earlier release, and the
+// methods must not be called then.
 type today struct{ *core.Core }
 
-func todays(c *core.Core) *machine { return &machine{c, TodaysWire{}, today{c}} }
+func newCurrentMachine(c *core.Core) *machine { return &machine{c, TodaysWire{}, today{c}} }
 
 func (m *machine) Released() bool { return m.today.Core == nil }
 
-// lookAtLog is Look, by the short way where the core has one.
+// lookAtLog returns the state of a partition like Look, but uses the cheaper LookAtLog if the core has it.
 func (m *machine) lookAtLog(id stream.ID) (core.PartitionState, bool) {
 	if m.Released() {
 		s, here := m.Look(id)
@@ -39,5 +40,6 @@ func (TodaysWire) NewPeer(clientID string, limits wire.PeerLimits, pool wire.Poo
 	return wire.NewPeer(clientID, limits, pool)
 }
 
-// A process is pure machines: a core, one for each connection, and one for each lane to another node. They
-// are today's or those of a released main, which speak in today's types through sim/releases.
+// A process consists of pure state machines: a core, one for each inbound connection, and one for each connection to
+// another node. They come either from the current code or from an earlier release. Package sim/releases converts the
+// types of an earlier release to the current ones.

@@ -103,7 +103,7 @@ func receivingFrom(n *Node) *Node {
 	return nil
 }
 
-// checkContact checks that a follower has not given up on the leader whose response it is receiving.
+// checkContact checks that a follower has not abandoned the leader whose response it is receiving.
 func checkContact(n *Node, leader *Node) {
 	if leader == nil {
 		return

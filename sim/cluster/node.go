@@ -135,7 +135,7 @@ func newNode(w *World, id int32) *Node {
 		disks: w.Source(scenario.ForDisk + scenario.Purpose(id)), RNG: w.Source(scenario.ForNode +
 			scenario.Purpose(id)), ids: scenario.Source(w.Opt.Seed, scenario.ForIDs+scenario.Purpose(id))}
 	n.session = w.Opt.Session()
-	n.Logs = oracle.NewLogs(findings{w}, n.known(), len(w.Opt.Nodes), w.Opt.Rules(), findings{w}, w.Codec)
+	n.Logs = oracle.NewLogs(findings{w}, n.oracleView(), len(w.Opt.Nodes), w.Opt.Rules(), findings{w}, w.Codec)
 	n.HookDisk()
 	return n
 }
@@ -212,7 +212,7 @@ func (n *Node) handle(e *Event) {
 	case EvPeer:
 		n.P.Peers[e.N].due(e.At)
 	case EvClean:
-		n.cleanPiece()
+		n.cleanStep()
 	case EvHandover:
 		n.handoverStep()
 	case EvCutShort:
@@ -257,7 +257,7 @@ func (n *Node) Down(why string) {
 		n.checkPutBack()
 		n.checkCoordinators()
 	}
-	n.forgetStates()
+	n.recordProcessEnd()
 	n.Life++
 	n.PausedUntil = 0
 	n.P = nil
@@ -360,7 +360,7 @@ func (n *Node) start() {
 		n.Down("halted: " + segment.ErrJournalRemoved.Error())
 		return
 	}
-	if err != nil && n.W.Refusal.refuses(err.Error()) {
+	if err != nil && n.W.Refusal.recordHalt(err.Error()) {
 		n.refused(err.Error())
 		return
 	}

@@ -15,10 +15,10 @@ import (
 	"odradek/sim/oracle/local"
 )
 
-// The judges of sim/oracle are shown every event of the core and what it led to, and what each
-// start has found.
+// This file shows the oracles of sim/oracle every event of the core with its effects, and the results of every
+// recovery.
 
-// CoreView is what oracles see of a core.
+// CoreView is the oracles' view of a core.
 type CoreView struct{ C *machine }
 
 func (v CoreView) Look(id stream.ID) (oracle.LogState, bool) {
@@ -41,7 +41,7 @@ func (v CoreView) Coordinates() (list []stream.ID) {
 	return list
 }
 
-// lastStep is what the node has done last, as oracles are shown it.
+// lastStep returns the node's most recent step, in the form that oracles see.
 func (n *Node) lastStep() *oracle.Step { return &n.P.did }
 
 // observe shows the oracles an event of the core with its effects.
@@ -56,7 +56,7 @@ func (n *Node) observe(ev *contract.Event) {
 		if !n.halts() {
 			w.Quorum.Observe(n.lastStep())
 		}
-		if n.P.Fx.Publish != nil { // what it changes acts within the Step
+		if n.P.Fx.Publish != nil { // The new metadata already takes effect within this step.
 			w.publishes(n.P.Fx.Publish)
 		}
 		w.Replicas.Observe(n.lastStep())
@@ -81,11 +81,11 @@ func (n *Node) observe(ev *contract.Event) {
 	}
 	if w.Txns != nil {
 		w.Txns.Observe(n.lastStep())
-		n.noteMarkers(ev)
+		n.trackMarkerCalls(ev)
 	}
 	switch ev.Kind {
 	case contract.EvIOFailed:
-		n.Logs.CheckGivenUp(n.lastStep(), n.P.Dirs[ev.Dir].known())
+		n.Logs.CheckGivenUp(n.lastStep(), n.P.Dirs[ev.Dir].oracleView())
 	case contract.EvRequest:
 		if c := n.P.Conns[ev.Request.Conn]; c != nil && !w.Cfg.BlackBox {
 			n.P.answers.Asked(&c.asked, n.moment(), ev.Request)
@@ -125,7 +125,7 @@ func checkOutcomes(n *Node) {
 	}}.Observe(n.lastStep())
 }
 
-// moment is how things stand with the process. The result is valid until the next call.
+// moment returns the current conditions of the process. The result is valid until the next call.
 func (n *Node) moment() *oracle.Moment {
 	n.P.moment = oracle.Moment{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost, Lossy: n.W.LossyUntil,
 		Stopping: n.P.Stopping, Unheard: !n.W.Alone() && n.W.Now-n.P.answered > n.session/2,
@@ -133,7 +133,7 @@ func (n *Node) moment() *oracle.Moment {
 	return &n.P.moment
 }
 
-// observeImage shows the oracles metadata that are about to be published.
+// observeImage shows the oracles a metadata image that is about to be published.
 func (n *Node) observeImage(img *image.Image) {
 	w := n.W
 	switch {
@@ -143,12 +143,12 @@ func (n *Node) observeImage(img *image.Image) {
 		if !w.Cfg.BlackBox && w.Quorum.Published(n.Self(), img) {
 			w.Replicas.FirstPublished(img)
 		}
-	case !w.Cfg.BlackBox && w.Refusal == nil: // damaged metadata may be the beginning of others
+	case !w.Cfg.BlackBox && w.Refusal == nil: // Corrupt metadata may start a different history.
 		w.images.Published(img)
 	}
 }
 
-// observeStart shows the oracles what recovery has made of the disk.
+// observeStart shows the oracles the result of recovery.
 func (n *Node) observeStart(opened []contract.Event) {
 	w := n.W
 	if !w.Alone() && !n.Forked {
@@ -160,7 +160,7 @@ func (n *Node) observeStart(opened []contract.Event) {
 		return
 	}
 	for _, d := range n.P.Dirs {
-		n.Logs.CheckLeftovers(d.known())
+		n.Logs.CheckLeftovers(d.oracleView())
 	}
 	if w.Refusal == nil {
 		n.checkPutBack()
@@ -168,15 +168,15 @@ func (n *Node) observeStart(opened []contract.Event) {
 	}
 	n.Logs.Started()
 	if !n.P.Core.Released() {
-		n.P.local = local.New(findings{w}, n.known())
+		n.P.local = local.New(findings{w}, n.oracleView())
 	}
 	for i := range opened {
 		id, o := opened[i].Stream, opened[i].Opened
 		d, name := n.P.Where[id], fmt.Sprintf("%s-%d", o.Topic, id.Partition)
-		if d == nil { // its folder is lost
+		if d == nil { // The partition's directory is lost.
 			continue
 		}
-		r := oracle.Recovery{ID: id, Opened: o, Dir: d.known(), Folder: d.root + name + "/"}
+		r := oracle.Recovery{ID: id, Opened: o, Dir: d.oracleView(), Folder: d.root + name + "/"}
 		if n.Logs.Recovered(&r); n.P.local != nil {
 			n.P.local.Recovered(&r)
 		}
@@ -189,21 +189,20 @@ func (n *Node) observeStart(opened []contract.Event) {
 	}
 }
 
-// checkCoordinators shows an oracle what each coordinator has, and the files of its log, which hold
-// all that was appended.
+// checkCoordinators compares each coordinator's state with its log files, which hold everything that was appended.
 func (n *Node) checkCoordinators() {
 	if n.P.Core.Released() {
 		return
 	}
 	for _, at := range n.P.Core.Coordinates() {
 		name := fmt.Sprintf("%s-%d", config.GroupsTopic, at.Stream.Partition)
-		folder := n.P.Where[at.Stream].root + name
-		names, err := n.Disk.Names(folder)
+		dir := n.P.Where[at.Stream].root + name
+		names, err := n.Disk.Names(dir)
 		if err != nil {
-			continue // its name is about to change
+			continue // The directory is about to be renamed.
 		}
 		var files [][]byte
-		for _, path := range oracle.LogFiles(folder, names) {
+		for _, path := range oracle.LogFiles(dir, names) {
 			data, _ := n.Disk.Peek(path)
 			files = append(files, data)
 		}

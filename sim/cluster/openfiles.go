@@ -37,19 +37,19 @@ func CheckOpenFiles(n *Node) (done bool) {
 			break
 		}
 		done = done && d.round == nil
-		n.upkept(events)
+		n.deliverUpkeep(events)
 	}
 	n.settle()
 	return done
 }
 
 // ActiveFiles returns the segment files of a partition directory, if the running process has its log open.
-func ActiveFiles(n *Node, folder string) []string {
+func ActiveFiles(n *Node, dir string) []string {
 	for _, d := range n.P.Dirs {
 		for _, id := range d.Dir.Streams() {
-			if s, ok := n.P.Core.Look(id); ok && folder == fmt.Sprintf("%s%s-%d", d.root, s.Topic, id.Partition) {
-				names, _ := n.Disk.Names(folder)
-				return oracle.WrittenFiles(folder, names)
+			if s, ok := n.P.Core.Look(id); ok && dir == fmt.Sprintf("%s%s-%d", d.root, s.Topic, id.Partition) {
+				names, _ := n.Disk.Names(dir)
+				return oracle.WrittenFiles(dir, names)
 			}
 		}
 	}

@@ -8,13 +8,13 @@ import (
 	"odradek/core/record"
 )
 
-// Quorum is the state of the node's part in the quorum.
+// Quorum returns the node's state in the metadata quorum.
 func (n *Node) Quorum() core.QuorumState { return n.P.Core.Quorum() }
 
-// Leads reports whether a node leads the quorum, by its own word.
+// Leads reports whether a node considers itself the quorum leader.
 func Leads(q *core.QuorumState) bool { return q.Role == quorum.Leader }
 
-// QuorumLeader is the node that leads in the latest epoch; nil if none is known.
+// QuorumLeader returns the leader of the latest quorum epoch, or nil if there is none.
 func (w *World) QuorumLeader() *Node {
 	for _, n := range w.Voters() {
 		if n.P == nil || !n.P.Booted || n.Forked {
@@ -27,7 +27,7 @@ func (w *World) QuorumLeader() *Node {
 	return nil
 }
 
-// States is what each node says of the quorum.
+// States describes each node's view of the quorum, for failure messages.
 func (w *World) States() (text string) {
 	for _, n := range w.Nodes {
 		if n.P == nil || !n.P.Booted {
@@ -42,7 +42,8 @@ func (w *World) States() (text string) {
 	return text
 }
 
-// Disagree says how nodes differ; "": all have the same log, and all of it is committed.
+// Disagree describes how the nodes' metadata differs. It returns "" if there is one leader, and all nodes have the
+// same, fully committed and applied metadata log.
 func (w *World) Disagree() string {
 	leaders := 0
 	end := record.NoOffset

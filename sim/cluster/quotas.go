@@ -11,11 +11,11 @@ import (
 	"odradek/sim/oracle/quotacheck"
 )
 
-// meter is a process's wire.Meter, and the judge of it.
+// meter implements wire.Meter for a process, and holds the oracle that checks it.
 type meter struct {
-	n      *Node
-	counts quota.Meter
-	judge  *quotacheck.Quotas
+	n       *Node
+	counts  quota.Meter
+	checker *quotacheck.Quotas
 }
 
 func (m *meter) now() int64 { return int64(m.n.W.Now / Millisecond) }
@@ -28,33 +28,33 @@ func (m *meter) Told(t *quota.Table, kind quota.Kind, who quota.Who, throttleMs 
 	m.counts.Told(t, kind, who, throttleMs, m.now())
 }
 
-// meters has the process count by the quotas of its image.
-func (n *Node) meters(before *wire.Env) {
+// applyQuotas makes the process enforce the quotas of its metadata image.
+func (n *Node) applyQuotas(before *wire.Env) {
 	p := n.P
 	if p.meter == nil {
-		p.meter = &meter{n: n, judge: quotacheck.NewQuotas(findings{n.W}, n.Cfg.QuotaWindowMs)}
+		p.meter = &meter{n: n, checker: quotacheck.NewQuotas(findings{n.W}, n.Cfg.QuotaWindowMs)}
 	}
 	p.env.Limit(n.Cfg, p.meter, before)
 }
 
-// throttling is what a connection knows of quotas.
+// throttling is the quota state of a connection.
 type throttling struct {
 	mutedUntil Time
 	owed       quotacheck.Owed
-	uses       map[int32]quotacheck.Use // by the client's correlation id
-	last       int32                    // of these
+	uses       map[int32]quotacheck.Use // requests in flight, by the client's correlation ID
+	last       int32                    // correlation ID of the latest one
 }
 
-// judged reports whether the oracle of quotas looks at a connection.
-func (c *serverConn) judged() bool { return c.n.W.Opt.Quotas.Every > 0 && c.n.P.meter != nil }
+// quotasChecked reports whether the quota oracle checks this connection.
+func (c *serverConn) quotasChecked() bool { return c.n.W.Opt.Quotas.Every > 0 && c.n.P.meter != nil }
 
-// begins shows the oracle a request that is taken from the connection.
-func (c *serverConn) begins(r *contract.Request, f *wire.Frame) {
-	if r == nil || !c.judged() {
+// quotaRequest shows the oracle a request that was read from the connection.
+func (c *serverConn) quotaRequest(r *contract.Request, f *wire.Frame) {
+	if r == nil || !c.quotasChecked() {
 		return
 	}
 	m := c.n.P.meter
-	m.judge.Begins(&c.owed, c.ch.Name, m.now())
+	m.checker.Begins(&c.owed, c.ch.Name, m.now())
 	u := quotacheck.Use{User: r.Principal.Name, Client: r.ClientID, Image: c.n.P.env.Image}
 	switch {
 	case r.Produce != nil:
@@ -65,7 +65,7 @@ func (c *serverConn) begins(r *contract.Request, f *wire.Frame) {
 		return
 	}
 	if r.Produce != nil && r.Produce.Acks == 0 {
-		m.judge.Unanswered(u)
+		m.checker.Unanswered(u)
 		return
 	}
 	if c.uses == nil {
@@ -74,15 +74,15 @@ func (c *serverConn) begins(r *contract.Request, f *wire.Frame) {
 	c.uses[f.Correlation], c.last = u, f.Correlation
 }
 
-// brings enters the records of a fetch that is answered.
-func (c *serverConn) brings(r *contract.Reply) {
-	u, ok := c.uses[c.last] // a fetch is alone in flight
-	const around = 64       // what an answer and a partition have beside records
+// quotaFetched records the size bounds of a fetch response.
+func (c *serverConn) quotaFetched(r *contract.Reply) {
+	u, ok := c.uses[c.last] // A fetch is the only request in flight.
+	const overhead = 64     // bytes of a response or a partition, apart from records
 	if ok && r.Key == api.ShareFetch {
 		for _, x := range slices.Concat(r.Records...) {
 			u.Least += int64(x.Len)
 		}
-		u.Most = u.Least + around*int64(1+len(r.Records))
+		u.Most = u.Least + overhead*int64(1+len(r.Records))
 		c.uses[c.last] = u
 	}
 	if !ok || r.Fetch == nil {
@@ -91,17 +91,17 @@ func (c *serverConn) brings(r *contract.Reply) {
 	for i := range r.Fetch.Partitions {
 		u.Least += r.Fetch.Partitions[i].Size()
 	}
-	u.Most = u.Least + around*int64(1+len(r.Fetch.Partitions))
+	u.Most = u.Least + overhead*int64(1+len(r.Fetch.Partitions))
 	c.uses[c.last] = u
 }
 
-// leaves shows the oracle an answer, and reads nothing for as long as it says.
-func (c *serverConn) leaves(answer []byte, muteMs int32) {
-	if len(answer) > 0 && len(c.uses) > 0 {
-		correlation := int32(binary.BigEndian.Uint32(answer[4:]))
+// quotaResponse shows the oracle a response, and mutes the connection for the throttle time.
+func (c *serverConn) quotaResponse(response []byte, muteMs int32) {
+	if len(response) > 0 && len(c.uses) > 0 {
+		correlation := int32(binary.BigEndian.Uint32(response[4:]))
 		if u, ok := c.uses[correlation]; ok {
 			delete(c.uses, correlation)
-			c.n.P.meter.judge.Answered(&c.owed, u, c.n.P.meter.now(), muteMs)
+			c.n.P.meter.checker.Answered(&c.owed, u, c.n.P.meter.now(), muteMs)
 		}
 	}
 	if until := c.n.W.Now + Time(muteMs)*Millisecond; muteMs > 0 && until > c.mutedUntil {
@@ -110,7 +110,7 @@ func (c *serverConn) leaves(answer []byte, muteMs int32) {
 	}
 }
 
-// unmute has the node read on, unless it is paused.
+// unmute resumes reading from the connection. If the node is paused, it does so after the pause.
 func (ch *Channel) unmute(e *Event) {
 	switch n := ch.Node; {
 	case e.Life != n.Life:

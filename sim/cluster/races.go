@@ -5,26 +5,27 @@ import (
 	"odradek/core/stream"
 )
 
-// races is what is remembered of one process for them.
+// races is the state that the injector keeps for one process, to provoke race conditions between coordinators.
 type races struct {
 	Commits   map[string]string // the group of the last TxnOffsetCommit, by transactional id
 	Questions []Question
 	Lost      map[stream.ID]LostLead
-	Requests  map[RequestID]ClientAt // that it has not answered yet as a coordinator
+	Requests  map[RequestID]ClientAt // coordinator requests that have no response yet
 }
 
-// Question is under way to a transaction's coordinator: whether the transaction is open in a partition.
+// Question is an in-flight verification request, which asks a transaction coordinator whether a transaction includes a
+// partition.
 type Question struct {
 	Call       contract.CallID
 	At         Place
-	Group      string // whose offsets it is asked for; "": for records
+	Group      string // the group whose offsets are being committed; "" for a produce request
 	Generation int32
 }
 
-// LostLead is a partition of a coordinator's topic that a process has ceased to lead.
+// LostLead records that a process has lost the leadership of a coordinator partition.
 type LostLead struct {
 	At    Time
-	Taken bool // another node has led it since
+	Taken bool // another node has become its leader since
 }
 
 type RequestID struct {
@@ -32,7 +33,7 @@ type RequestID struct {
 	Correlation int32
 }
 
-// ClientAt is a client of the coordinators of one partition.
+// ClientAt identifies a client of one coordinator partition.
 type ClientAt struct {
 	Name string
 	ID   stream.ID

@@ -83,7 +83,7 @@ func (n *Node) recoverDirs() ([]contract.Event, error) {
 		return nil, err
 	}
 	for _, d := range p.Dirs {
-		n.Logs.CheckEntries(d.known(), events[1:])
+		n.Logs.CheckEntries(d.oracleView(), events[1:])
 	}
 	n.observeStart(events[1:])
 	boot.Streams = len(events) - 1

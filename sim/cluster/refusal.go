@@ -12,36 +12,38 @@ import (
 	"odradek/disk/segment"
 )
 
-// Refusal is what is known of the node before the last faults, and what became of it.
+// Refusal describes the final faults of a run, after which a node may decline to start or to serve a partition. It
+// holds the node's earlier state, the damage and the outcome.
 type Refusal struct {
 	Topics  map[string]record.UUID
 	Cluster string
 	InDir   map[stream.ID]stream.DirID
-	Rotten  bool // the metadata log
-	// that where no recovery point says that it was durable: there rot can look like what an interrupted
-	// write leaves, and is cut
+	Rotten  bool // the metadata log was corrupted
+	// Above is set if the corruption is above the recovery point. There it can look like an interrupted write, which
+	// recovery truncates.
 	Above   bool
-	Unread  bool     // that where a snapshot stands for the log: no start reads it
-	Spoiled []string // other files
-	Wiped   []bool   // by directory
+	Unread  bool     // the corruption is below a snapshot, where recovery does not read
+	Spoiled []string // other files that were corrupted
+	Wiped   []bool   // by log directory
 	Halted  string   // why the node did not start
-	Before  heldBefore
+	Before  stateBefore
 }
 
-// mayRefuse reports whether the node has a reason not to serve something.
-func (r *Refusal) mayRefuse() bool { return r != nil && (r.Rotten || r.Wiped[0] || len(r.Spoiled) > 0) }
+// mayFail reports whether the damage entitles the node not to start, or not to serve a partition.
+func (r *Refusal) mayFail() bool { return r != nil && (r.Rotten || r.Wiped[0] || len(r.Spoiled) > 0) }
 
-// refuses takes note that the node does not start; false if it has no reason.
-func (r *Refusal) refuses(why string) bool {
-	if !r.mayRefuse() {
+// recordHalt records that the node does not start. It returns false if the damage does not justify that.
+func (r *Refusal) recordHalt(why string) bool {
+	if !r.mayFail() {
 		return false
 	}
 	r.Halted = why
 	return true
 }
 
-// LacksName reports whether the file is damaged that says which partition a folder holds; or the line of the
-// list may be that struck a deleted one out.
+// LacksName reports whether the node may be unable to identify a partition's directory. That is the case if its
+// partition.metadata is corrupt, or if the corrupt line of the stream list may be the one that recorded the deletion of
+// an earlier topic of that name.
 func (r *Refusal) LacksName(topic string, partition int32) bool {
 	return slices.ContainsFunc(r.Spoiled, func(file string) bool {
 		return path.Base(file) == segment.StreamsFile && topic == ChurnTopic ||
@@ -49,10 +51,9 @@ func (r *Refusal) LacksName(topic string, partition int32) bool {
 	})
 }
 
-// heldBefore is what the node held when the last faults struck. Where they do not stop its start, all of it
-// is there afterwards: metadata that was settled, and the files
-// of every partition, of one that cannot be served, too.
-type heldBefore struct {
-	Image *image.Image        // nil: a change of it was under way
-	Logs  map[string][]string // by folder
+// stateBefore is what the node stored before the final faults. If the node still starts, all of it must survive: the
+// committed metadata, and the files of every partition, including one that the node cannot serve.
+type stateBefore struct {
+	Image *image.Image        // nil if a metadata change was in progress
+	Logs  map[string][]string // by partition directory
 }

@@ -9,7 +9,7 @@ import (
 	"odradek/core/record"
 )
 
-// Apart names the partitions that lack a leader or somebody in sync.
+// Apart describes the partitions that are offline or under-replicated.
 func (w *World) Apart() (lacking string) {
 	for at, p := range w.PartsApart {
 		lacking += fmt.Sprintf("%s-%d is offline or under-replicated: leader %d, replicas %v, ISR %v, ELR %v, last "+
@@ -19,7 +19,8 @@ func (w *World) Apart() (lacking string) {
 	return lacking
 }
 
-// AnyApart is apart without words: it is asked after each doing of a client.
+// AnyApart reports whether Apart would describe any partition. It builds no text, because it is called after every
+// client action.
 func (w *World) AnyApart() bool {
 	for range w.PartsApart {
 		return true
@@ -47,11 +48,11 @@ func (w *World) PartsApart(yield func(proto.TopicPartition, *image.Partition) bo
 	}
 }
 
-// DirPath is what a node calls a log directory.
+// DirPath returns the path of a log directory in a node's configuration.
 func DirPath(dir int) string { return fmt.Sprintf("/disk%d", dir) }
 
-// Unscrubbed names damage that a scrub must come to find and have mended: it lies in a sealed
-// segment, and is not deleted (M7).
+// Unscrubbed describes corruption that the scrubber must still find and repair (M7): corruption in a closed segment
+// that has not been deleted.
 func (w *World) Unscrubbed() (text string) {
 	if w.Opt.Disks.ScrubMs == 0 {
 		return ""
@@ -67,7 +68,7 @@ func (w *World) Unscrubbed() (text string) {
 			paths := part.HurtBy.LogPaths(name, int32(p))
 			for _, h := range part.harms {
 				at := slices.Index(paths, h.Path)
-				if here && at >= 0 && at < len(paths)-1 && h.ends() > log.LogStart && !part.HurtBy.onlyCopy(id) {
+				if here && at >= 0 && at < len(paths)-1 && h.endOffset() > log.LogStart && !part.HurtBy.onlyCopy(id) {
 					text += fmt.Sprintf("node %s has unrepaired corruption in file %s at byte %d; ",
 						part.HurtBy.Name, h.Path, h.At)
 				}
@@ -77,10 +78,10 @@ func (w *World) Unscrubbed() (text string) {
 	return text
 }
 
-// ends is the offset behind the last batch that was hit.
-func (h *Harm) ends() record.Offset { return h.Hit[len(h.Hit)-1].Next }
+// endOffset returns the offset after the last corrupted batch.
+func (h *Harm) endOffset() record.Offset { return h.Hit[len(h.Hit)-1].Next }
 
-// Misplaced tells of folders that do not lie where the metadata say (M6).
+// Misplaced describes replicas that are not in the log directory that the metadata assigns them to (M6).
 func (w *World) Misplaced() (text string) {
 	for _, n := range w.Nodes {
 		if w.Opt.Disks.Every > 0 && !w.Cfg.BlackBox && w.Newest != nil {

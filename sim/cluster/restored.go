@@ -11,8 +11,8 @@ import (
 	"odradek/sim/mark"
 )
 
-// Restored tells the oracles that replicas of a stopped node are about to be replaced with an earlier or
-// an empty copy.
+// Restored notifies the oracles that replicas of a stopped node are about to be replaced with an earlier or an empty
+// copy.
 func (w *World) Restored(n *Node, ids []stream.ID) {
 	w.Replicas.Restored(n.Self(), ids)
 	n.Logs.DirLost(ids)

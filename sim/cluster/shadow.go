@@ -10,71 +10,72 @@ import (
 	"odradek/sim/replay"
 )
 
-// shadow records a process as a node's recorder does, and has a second core replay that at once. So
-// each seed shows that the core is deterministic (D1), that a recording is complete though it has
-// neither payloads nor secrets, and that a replay can begin at any event (D2).
+// shadow records a process as the flight recorder does, and immediately replays each step on a second core. Every seed
+// thereby checks three things: that the core is deterministic (oracle D1), that a recording is complete although it has
+// no payloads or secrets, and that a replay can start at any event (D2).
 type shadow struct {
-	masks    *mask.Masks
-	writer   *recording.Writer
-	player   replay.Player
-	comparer recording.Comparer
-	head     recording.Head
-	draws    prng.Source // its own: a world is the same with and without it
-	left     int         // steps, until the next piece begins
-	step     []byte
-	kept     int  // place of the present piece in Config.Pieces
-	off      bool // it is not wanted, or has failed
+	masks      *mask.Masks
+	writer     *recording.Writer
+	player     replay.Player
+	comparer   recording.Comparer
+	head       recording.Head
+	rng        prng.Source // a separate source, so that the run is the same without the replay
+	left       int         // steps until the next chunk starts
+	step       []byte
+	chunkIndex int  // index of the current chunk in Config.Pieces
+	off        bool // the replay is disabled or has failed
 }
 
-// Steps of a process's first piece, and of later ones, at most.
+// These limit the number of steps in a process's first chunk and in later ones, and the size of a state snapshot.
 const (
-	firstPieceMost = 600
-	pieceMost      = 4000
-	stateMost      = 1 << 28
+	maxFirstChunkSteps = 600
+	maxChunkSteps      = 4000
+	maxStateBytes      = 1 << 28
 )
 
-// OfShadow reports whether an oracle is one of the two that need Config.Shadow.
+// OfShadow reports whether an oracle is one of the two that require Config.Shadow.
 func OfShadow(oracle string) bool { return oracle == "D1" || oracle == "D2" }
 
 func (n *Node) newShadow(of *machine) *shadow {
 	if !n.W.Cfg.Shadow || of.Released() {
 		return &shadow{off: true}
 	}
-	s := &shadow{draws: prng.FromNumber(n.W.Opt.Seed, 1<<32|uint64(n.ID)<<24|uint64(n.Life)),
+	s := &shadow{rng: prng.FromNumber(n.W.Opt.Seed, 1<<32|uint64(n.ID)<<24|uint64(n.Life)),
 		head: recording.Head{Release: "simulated", Node: n.Self(), Piece: -1}, player: replay.Player{Restores: true}}
 	var key [32]byte
-	s.draws.Bytes(key[:])
+	s.rng.Bytes(key[:])
 	s.masks = mask.New(key, false)
 	s.writer = recording.NewWriter(s.masks)
 	return s
 }
 
-// record writes an event down before its Step.
+// record records an event before the core handles it.
 func (n *Node) record(now contract.Now, ev *contract.Event) {
 	s := n.P.shadow
 	if s.off {
 		return
 	}
 	if s.left--; s.left < 0 {
-		n.beginPiece(now, ev)
+		n.beginChunk(now, ev)
 	}
 	b, _ := s.writer.Event(now, ev)
 	s.step = append(s.step[:0], b...)
 }
 
-func (n *Node) beginPiece(now contract.Now, ev *contract.Event) {
+func (n *Node) beginChunk(now contract.Now, ev *contract.Event) {
 	s := n.P.shadow
-	s.head.Piece, s.head.Began, s.left = s.head.Piece+1, now, s.draws.IntN(pieceMost)
+	s.head.Piece, s.head.Began, s.left = s.head.Piece+1, now, s.rng.IntN(maxChunkSteps)
 	var state []byte
 	var err error
 	if ev.Kind == contract.EvBoot {
-		s.head.Cluster, s.head.Incarnation, s.left = ev.Boot.ClusterID, ev.Boot.Incarnation, s.draws.IntN(firstPieceMost)
+		s.head.Cluster, s.head.Incarnation, s.left = ev.Boot.ClusterID, ev.Boot.Incarnation,
+			s.rng.IntN(maxFirstChunkSteps)
 	} else {
-		state, err = n.P.Core.AppendState(nil, s.masks, stateMost)
+		state, err = n.P.Core.AppendState(nil, s.masks, maxStateBytes)
 	}
 	piece := s.writer.Begin(s.head, state)
 	if all := n.W.Cfg.Pieces; all != nil {
-		s.kept, *all = len(*all), append(*all, piece)
+		s.chunkIndex, *all = len(*all), append(*all, piece)
 	}
 	if err == nil {
 		err = s.player.Begin(piece)
@@ -89,7 +90,7 @@ func (n *Node) beginPiece(now contract.Now, ev *contract.Event) {
 	}
 }
 
-// replay has the second core take the Step that the first one has taken.
+// replay runs the latest step on the second core and compares the effects.
 func (n *Node) replay(ev *contract.Event) {
 	s := n.P.shadow
 	if s.off {
@@ -97,7 +98,7 @@ func (n *Node) replay(ev *contract.Event) {
 	}
 	s.step = append(s.step, s.writer.Outcome(ev, &n.P.Fx, recording.Mark{})...)
 	if all := n.W.Cfg.Pieces; all != nil {
-		(*all)[s.kept] = append((*all)[s.kept], s.step...)
+		(*all)[s.chunkIndex] = append((*all)[s.chunkIndex], s.step...)
 	}
 	s.player.Feed(s.step)
 	var why string

@@ -48,13 +48,13 @@ func MeasureSpace(n *Node) {
 		if n.Cut {
 			break
 		}
-		n.upkept(events)
+		n.deliverUpkeep(events)
 		d.armSync()
 	}
 	n.settle()
 }
 
-// The free space below which the manual says that producers' records, and markers, are no longer written.
+// The free space below which, according to the manual, producers' records, and markers, are no longer written.
 const (
 	markerFloor   = 2 << 20
 	leaderFloor   = 16 << 20

@@ -8,14 +8,14 @@ import (
 	"odradek/core/stream"
 )
 
-// Pair is a change that a run has seen: of a replica, or of a controller, from one state to another.
+// Pair is a state transition of a replica or a controller that a run has seen.
 type Pair struct{ Of, From, To string }
 
-// isDown is the state of whatever a process had when it ended.
-const isDown = "down"
+// stateDown is the state of every replica and controller of a process that has ended.
+const stateDown = "down"
 
-// noteStates takes down how the states of a node's replicas and of its controller have changed.
-func (n *Node) noteStates() {
+// recordStates records the state transitions of a node's replicas and controller.
+func (n *Node) recordStates() {
 	if n.W.Cfg.Pairs == nil || !n.P.Booted || n.halts() {
 		return
 	}
@@ -24,20 +24,21 @@ func (n *Node) noteStates() {
 	}
 	for _, id := range n.W.Replicas.On(n.Self()) {
 		if now := n.stateOf(id); now != "" {
-			n.states[id] = n.W.changes("replica", n.states[id], now)
+			n.states[id] = n.W.recordTransition("replica", n.states[id], now)
 		}
 	}
 	if q := n.Quorum(); !q.Observer {
-		n.role = n.W.changes("controller", n.role, q.Role.String())
+		n.role = n.W.recordTransition("controller", n.role, q.Role.String())
 	}
 }
 
-// halts reports whether the node gives up: of what it knows nothing counts any more.
+// halts reports whether the node halts in this step, after which its state no longer matters.
 func (n *Node) halts() bool {
 	return slices.ContainsFunc(n.P.Fx.Halts, func(h contract.Halt) bool { return h.Scope == contract.HaltNode })
 }
 
-// stateOf says of a replica whether it leads, who is in sync, and whether it has records that are not committed; "": it is not here.
+// stateOf describes a replica's role, its ISR membership, and whether it has uncommitted records. It returns "" if the
+// node has no such replica.
 func (n *Node) stateOf(id stream.ID) string {
 	s, here := n.P.Core.Look(id)
 	img := n.P.View.Image
@@ -71,22 +72,22 @@ func (n *Node) stateOf(id stream.ID) string {
 	return "behind" + tail
 }
 
-func (w *World) changes(of, was, now string) string {
+func (w *World) recordTransition(of, was, now string) string {
 	if was != now {
 		w.Cfg.Pairs[Pair{of, was, now}] = true
 	}
 	return now
 }
 
-// forgetStates takes down that a process has ended.
-func (n *Node) forgetStates() {
+// recordProcessEnd records the transitions caused by the end of a process.
+func (n *Node) recordProcessEnd() {
 	if n.W.Cfg.Pairs == nil {
 		return
 	}
-	for id, was := range n.states { // any order: a set
-		n.states[id] = n.W.changes("replica", was, isDown)
+	for id, was := range n.states { // any order: the result is a set
+		n.states[id] = n.W.recordTransition("replica", was, stateDown)
 	}
 	if n.role != "" {
-		n.role = n.W.changes("controller", n.role, isDown)
+		n.role = n.W.recordTransition("controller", n.role, stateDown)
 	}
 }

@@ -5,14 +5,15 @@ import (
 	"odradek/core/image"
 )
 
-// durableNow reports whether acknowledgements of a topic that leave now are durable, by what is published: an
-// alter may have made a relaxed topic so.
+// durableNow reports whether a topic's acknowledgements currently guarantee durability, according to the node's
+// published metadata. A config change may have made a relaxed topic durable.
 func (n *Node) durableNow(topic string) bool {
 	if n.W.Durable(topic) {
 		return true
 	}
 	img := n.P.View.Image
-	if topic == ChurnTopic || img == nil { // its records go again while retries of them are answered
+	// The churn topic's records may be deleted while their retries are acknowledged.
+	if topic == ChurnTopic || img == nil {
 		return false
 	}
 	cfg, _ := config.StoredTopic(n.P.View.Config.At(img), config.Entries(img, image.ResourceTopic, topic))
@@ -28,11 +29,11 @@ func (w *World) Durable(topic string) bool {
 	return false
 }
 
-// ChurnTopic is the name, with the first and the last of each kind of characters that a name may have.
-// Invariant: no other client uses it.
+// ChurnTopic is the topic that is repeatedly created and deleted. Its name has the first and the last character of each
+// range that is legal in topic names. Invariant: only the churn client uses it.
 const ChurnTopic = "churn.aA_0-zZ9"
 
-// Coordinators is how many partitions __consumer_offsets has.
+// Coordinators returns the number of partitions of __consumer_offsets.
 func (w *World) Coordinators() int32 {
 	for _, kv := range w.Opt.Node {
 		if kv.Key == "offsets.topic.num.partitions" {

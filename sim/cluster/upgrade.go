@@ -8,29 +8,29 @@ import (
 	"odradek/sim/mark"
 )
 
-// installed is what a machine knows of releases.
+// installed records which release a node runs.
 type installed struct {
-	Upgraded bool // its next process is today's
-	wasToday bool // such a one has booted on it
+	Upgraded   bool // its next process runs the current source tree
+	ranCurrent bool // such a process has booted on this node
 }
 
-// Mixed reports whether a released main takes part in the world.
+// Mixed reports whether an earlier release takes part in the run.
 func (w *World) Mixed() bool { return w.Opt.Profile.Release != nil }
 
-// newMachine makes what runs in the node's next process.
+// newMachine creates the core for the node's next process.
 func (n *Node) newMachine() *machine {
 	if !n.W.Mixed() || n.Upgraded {
-		return todays(core.New())
+		return newCurrentMachine(core.New())
 	}
 	m := &machine{}
 	m.Core, m.Wire = n.W.Opt.Profile.Release.Start(n.wall)
 	return m
 }
 
-// markReleases notes who runs beside whom, when a process has published metadata.
+// markReleases records the coverage marks for rollbacks and mixed versions, after a process has published metadata.
 func (n *Node) markReleases() {
 	released := n.P.Core.Released()
-	if n.wasToday = n.wasToday || !released; released && n.wasToday {
+	if n.ranCurrent = n.ranCurrent || !released; released && n.ranCurrent {
 		n.W.Reach(mark.WentBack)
 	}
 	if slices.ContainsFunc(n.W.Nodes, func(other *Node) bool {
@@ -40,7 +40,7 @@ func (n *Node) markReleases() {
 	}
 }
 
-// markCopied notes that a node of one release gets records from one of the other.
+// markCopied records the coverage marks for replication between nodes of different releases.
 func (c *serverConn) markCopied(r *contract.Reply, extents [][]byte) {
 	from, released := c.ch.From, c.n.P.Core.Released()
 	if r.Fetch == nil || len(extents) == 0 || from == nil || c.ch.orphaned() || from.P.Core.Released() == released {

@@ -12,20 +12,21 @@ import (
 	"odradek/sim/mark"
 )
 
-// watched is what is remembered of a process between two looks.
+// watched is the state that the periodic liveness checks keep for a process.
 type watched struct {
-	Unserved   map[stream.ID]Time // since when
-	Registered Time               // since when it knows that it is; 0: it does not
-	Cleans     Time               // when its cleaner last had something to do, or no reason to
-	Next       int                // of its replicas: the one whose memory is looked at next
+	Unserved   map[stream.ID]Time // since when each replica has been out of service
+	Registered Time               // since when the process has known that it is registered, or 0
+	Cleans     Time               // when its log cleaner last made progress or had no work
+	Next       int                // index of the replica whose memory is checked next
 	markers    []markerCall
 	scarce     map[stream.DirID]bool // the last free space that the core has received is too little to compact
 	Races      races
 
-	truncated map[stream.ID][]producer.Entry // of each log that is being truncated
+	truncated map[stream.ID][]producer.Entry // producer state of each log that is being truncated
 }
 
-// checkReadable: no coordinator says that it cannot read its log. No fault here damages one.
+// checkReadable fails the run if a coordinator reports that it cannot read its log, because no fault corrupts such
+// logs.
 func (n *Node) checkReadable(note *contract.Note) {
 	switch note.Kind {
 	case contract.NoteGroupsUnreadable, contract.NoteTransactionsUnreadable, contract.NoteGroupsDamaged,
@@ -45,8 +46,9 @@ func (n *Node) anyDirFailed() bool {
 	return false
 }
 
-// noteCompaction notes what the cleaner does, and that a coordinator reads a log that it has been at.
-func (n *Node) noteCompaction(ev *contract.Event) {
+// trackCompaction records the log cleaner's progress, and sets a coverage mark when a coordinator loads a compacted
+// log.
+func (n *Node) trackCompaction(ev *contract.Event) {
 	switch ev.Kind {
 	case contract.EvSpace:
 		if n.P.Watched.scarce == nil {
@@ -81,7 +83,7 @@ func (n *Node) CleanerBlocked() bool {
 	return n.RoomAt > 0
 }
 
-// Coordinates reports whether a log is of a coordinator's topic.
+// Coordinates reports whether a log belongs to an internal topic of a coordinator.
 func (n *Node) Coordinates(id stream.ID) bool {
 	if n.P.View.Image == nil {
 		return false

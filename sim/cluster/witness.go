@@ -9,14 +9,14 @@ import (
 	"odradek/sim/replay"
 )
 
-// Witness shows replays of real nodes to the oracle that can judge them.
+// Witness passes replays of real nodes' recordings to the oracle that can check them.
 type Witness struct {
-	// Broken takes each finding; the first one counts.
+	// Broken receives each finding. The first one is the one to report.
 	Broken func(oracle, found string)
 
-	judge *oracle.Witness
-	core  *core.Core
-	life  uint32
+	checker *oracle.Witness
+	core    *core.Core
+	life    uint32
 }
 
 type witnessRun struct{ w *Witness }
@@ -26,10 +26,10 @@ func (r witnessRun) Stuck(oracle, found string)  { r.w.Broken(oracle, found) }
 func (witnessRun) Reach(mark.Mark)               {}
 func (witnessRun) Event() int64                  { return 0 }
 
-// Observe takes the Step that a player has run.
+// Observe checks the step that a player has just run.
 func (w *Witness) Observe(node record.NodeID, p *replay.Player) {
-	if w.judge == nil {
-		w.judge = oracle.NewWitness(witnessRun{w})
+	if w.checker == nil {
+		w.checker = oracle.NewWitness(witnessRun{w})
 	}
 	if w.core != p.Core {
 		w.core, w.life = p.Core, w.life+1
@@ -37,20 +37,20 @@ func (w *Witness) Observe(node record.NodeID, p *replay.Player) {
 	if p.Core.Committed == nil {
 		return
 	}
-	w.judge.Observe(&oracle.Replayed{Now: p.Step.Now.Mono,
+	w.checker.Observe(&oracle.Replayed{Now: p.Step.Now.Mono,
 		Step: oracle.Step{Node: node, Life: w.life, Event: p.Step.Event, Effects: &p.Effects,
-			Core: CoreView{todays(p.Core)}, Image: p.Core.Committed},
+			Core: CoreView{newCurrentMachine(p.Core)}, Image: p.Core.Committed},
 		Durable: func(id stream.ID) bool {
 			state, _ := p.Core.Look(id)
 			return state.Syncs
 		}})
 }
 
-// End judges all nodes together, and returns how many acknowledgements were judged.
+// End runs the checks that span all nodes, and returns the number of acknowledgements checked.
 func (w *Witness) End() int {
-	if w.judge == nil {
+	if w.checker == nil {
 		return 0
 	}
-	w.judge.End()
-	return w.judge.Acknowledged
+	w.checker.End()
+	return w.checker.Acknowledged
 }

@@ -119,7 +119,7 @@ func (d *Drill) prepareRetention() func() string {
 	}
 }
 
-// prepareCompaction: of the sealed segments, only the last record remains.
+// prepareCompaction: compaction keeps only the last record of the closed segments.
 func (d *Drill) prepareCompaction() func() string {
 	if !d.config().Cleaner.Enabled || slices.ContainsFunc(d.brokers(), (*cluster.Node).CleanerBlocked) {
 		return nil

@@ -1,7 +1,7 @@
-// Package drill is the last phase of a simulated run. On the cluster that the faults have left behind, one client
-// sends every kind of request: first with all nodes healthy, then while one node is out, and again after it has
-// returned. Nothing else disturbs the cluster, so every error, delay and metadata change needs a cause that the drill
-// knows. Five oracles apply to all requests:
+// Package drill is the last phase of a simulated run. On the cluster that the faults have left behind, one client sends
+// every kind of request: first with all nodes healthy, then while one node is out, and again after it has returned.
+// Nothing else disturbs the cluster, so every error, delay and metadata change needs a cause that the drill knows. Five
+// oracles apply to all requests: Start reading at Start.
 //
 //	deadline      a request or a recovery finishes within its bound once the nodes that it needs are healthy
 //	no-cause      a valid request does not fail while the nodes that it needs are healthy

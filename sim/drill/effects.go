@@ -68,7 +68,7 @@ func (w *idleWork) complain(n *cluster.Node, fx *contract.Effects) (complaint st
 		} else {
 			count(2, "disk operation ", op.Kind, " on ", op.Stream, " at ", op.Base, op.To)
 			if op.Kind == contract.DiskDelete { // retention has changed a log, so checkpoints are due again
-				for work := range w.done[n] { // any order: each by itself
+				for work := range w.done[n] { // any order: independent
 					if strings.HasPrefix(work, "storing ") {
 						delete(w.done[n], work)
 					}

@@ -30,19 +30,19 @@ func (d *Drill) prepareSnapshots() func() string {
 }
 
 func metadataFilesComplaint(n *cluster.Node, end int64) string {
-	folder := n.Disk.Root(0) + stream.MetadataName + "-0/"
-	names, _ := n.Disk.Names(strings.TrimSuffix(folder, "/"))
+	dir := n.Disk.Root(0) + stream.MetadataName + "-0/"
+	names, _ := n.Disk.Names(strings.TrimSuffix(dir, "/"))
 	var snapshots []int64
 	var bytes int64
 	for _, name := range names {
 		var offset, epoch int64
 		if _, err := fmt.Sscanf(name, "%d-%d.checkpoint", &offset, &epoch); err == nil && offset > 0 &&
 			strings.HasSuffix(name, ".checkpoint") {
-			data, _ := n.Disk.Peek(folder + name)
+			data, _ := n.Disk.Peek(dir + name)
 			snapshots, bytes = append(snapshots, offset), bytes+int64(len(data))
 		}
 	}
-	segments := oracle.LogFiles(folder, names)
+	segments := oracle.LogFiles(dir, names)
 	switch limits := &n.Cfg.Metadata; {
 	case limits.SnapshotMs > 0 && limits.SnapshotMs <= snapshotPeriodMs &&
 		(len(snapshots) == 0 || slices.Max(snapshots) < end):
@@ -114,7 +114,7 @@ func (d *Drill) preparePurge() func() string {
 
 const firstSegment = "00000000000000000000"
 
-// prepareScrub: each replica reads the new sealed segments within log.scrub.days.
+// prepareScrub: each replica reads the new closed segments within log.scrub.days.
 func (d *Drill) prepareScrub() func() string {
 	if d.w.Opt.Groups.WallSpeed != 0 { // the schedule follows the wall clock
 		return nil

@@ -47,7 +47,7 @@ type outage struct {
 
 func (o *outage) affects(n *cluster.Node) bool { return o.stage > planned && n == o.node }
 
-// abandons reports whether a client would give up its request to a node, because the cluster has moved on without it.
+// abandons reports whether a client would abandon its request to a node, because the cluster has moved on without it.
 func (o *outage) abandons(n *cluster.Node) bool { return o.stage == handled && n == o.node }
 
 func (o *outage) due() Time {

@@ -19,9 +19,9 @@ func checkRolling(d *Drill) {
 	for _, age := range []record.UnixMillis{0, segmentMs, segmentMs + 1, segmentMs + 2} {
 		d.do(step{to: to, req: produceRequest(t.name, 0, record.PlainSpec(0), oldTimestamp+age, "v")})
 	}
-	folder := to().Disk.FolderOf(t.name + "-0")
-	names, _ := to().Disk.Names(folder)
-	d.equal("base offsets of the segments of "+t.name, printed(oracle.LogFiles(folder, names),
+	dir := to().Disk.FolderOf(t.name + "-0")
+	names, _ := to().Disk.Names(dir)
+	d.equal("base offsets of the segments of "+t.name, printed(oracle.LogFiles(dir, names),
 		func(path string) string { return fmt.Sprint(oracle.BaseOffset(path)) }), []int{0, 2})
 	d.deleteTopic(t)
 }

@@ -51,18 +51,18 @@ func (w *Injector) runCleanupJob(b *cluster.Strike) (removed bool) {
 // the guarantees do not cover the records of a node that crashes before that check.
 func (w *Injector) removeSegment(b *cluster.Strike) bool {
 	n := b.N
-	folders := partitionFolders(n)
-	if !n.Serving() || n.P.Ends() || cluster.AnyDirFailed(n) || len(folders) == 0 {
+	dirs := partitionDirs(n)
+	if !n.Serving() || n.P.Ends() || cluster.AnyDirFailed(n) || len(dirs) == 0 {
 		return false
 	}
-	folder := folders[b.Small%len(folders)]
-	files := cluster.ActiveFiles(n, folder)
+	dir := dirs[b.Small%len(dirs)]
+	files := cluster.ActiveFiles(n, dir)
 	if len(files) == 0 {
 		return false
 	}
 	w.Note(n.Name, "operator: a cleanup job removes "+files[len(files)-1])
 	asAnotherProcess(n, func() error {
-		err := errors.Join(n.Disk.Unlink(files[len(files)-1]), n.Disk.Mount().SyncDir(folder))
+		err := errors.Join(n.Disk.Unlink(files[len(files)-1]), n.Disk.Mount().SyncDir(dir))
 		cluster.CheckOpenFiles(n)
 		return err
 	})

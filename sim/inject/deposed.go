@@ -6,25 +6,25 @@ import (
 	"odradek/sim/scenario"
 )
 
-// deposed is a leader that is cut off while clients still reach it. The next leader is crashed or
-// cut off soon after. So the first one comes back with a log that may be longer than the others',
-// and of an older epoch: elections and followers must tell the two apart.
+// deposed is a fault that partitions a leader from the other nodes while clients can still reach it. Soon afterwards,
+// it crashes or partitions the next leader. The first leader therefore returns with a log that may be longer than the
+// others but has an older epoch. Elections and followers must distinguish the two.
 type deposed struct {
-	who   *cluster.Node // nil: nobody is
-	topic string        // of whose first partition; "": of the metadata quorum
-	ends  Time          // it comes back by then
-	falls Time          // when its successor does; 0: there is none yet
-	blow  cluster.Strike
+	node             *cluster.Node // the partitioned leader, or nil
+	topic            string        // it leads this topic's first partition or, if empty, the metadata quorum
+	ends             Time          // time by which it is reconnected
+	successorFailsAt Time          // when its successor fails; 0 until there is one
+	params           cluster.Strike
 }
 
-// deposedStep is how long it is cut off at a time.
+// deposedStep is the interval at which the network partition is renewed.
 const deposedStep = 10 * Millisecond
 
-// rules returns the node that leads in the latest epoch, by its own word; nil: none does.
-func (d *deposed) rules(w *Injector) (ruler *cluster.Node) {
+// currentLeader returns the node that considers itself the leader in the highest epoch, or nil.
+func (d *deposed) currentLeader(w *Injector) (leader *cluster.Node) {
 	if d.topic != "" {
-		ruler, _, _ = w.Leads(d.topic, 0)
-		return ruler
+		leader, _, _ = w.Leads(d.topic, 0)
+		return leader
 	}
 	latest := record.NoEpoch
 	for _, n := range w.Voters() {
@@ -32,48 +32,48 @@ func (d *deposed) rules(w *Injector) (ruler *cluster.Node) {
 			continue
 		}
 		if q := n.Quorum(); cluster.Leads(&q) && q.Epoch > latest {
-			ruler, latest = n, q.Epoch
+			leader, latest = n, q.Epoch
 		}
 	}
-	return ruler
+	return leader
 }
 
-// depose begins to cut a leader off: that of the quorum, or of a topic that clients write to.
+// depose starts to isolate the leader of the quorum, or of a topic that clients write to.
 func (w *Injector) depose(b *cluster.Strike) bool {
-	d := deposed{ends: w.Now + 6*Second, blow: *b}
+	d := deposed{ends: w.Now + 6*Second, params: *b}
 	if len(w.Opt.Topics) > 0 && (b.Small%2 == 0 || len(w.Voters()) < 3) {
 		d.topic = w.Opt.Topics[b.Small/2%len(w.Opt.Topics)].Name
 	}
-	if d.who = d.rules(w); w.deposed.who != nil || d.who == nil {
+	if d.node = d.currentLeader(w); w.deposed.node != nil || d.node == nil {
 		return false
 	}
 	w.deposed = d
-	w.staysDeposed()
+	w.keepDeposed()
 	return true
 }
 
-// staysDeposed keeps the leader cut off until its successor falls.
-func (w *Injector) staysDeposed() {
+// keepDeposed keeps the old leader isolated until its successor fails.
+func (w *Injector) keepDeposed() {
 	d := &w.deposed
-	next := d.rules(w)
-	succeeded := next != nil && next != d.who
-	if w.Phase != cluster.PhaseSafety || w.Now >= d.ends || d.falls > 0 && w.Now >= d.falls {
+	next := d.currentLeader(w)
+	succeeded := next != nil && next != d.node
+	if w.Phase != cluster.PhaseSafety || w.Now >= d.ends || d.successorFailsAt > 0 && w.Now >= d.successorFailsAt {
 		if w.Phase == cluster.PhaseSafety && succeeded {
-			w.fallsToo(next)
+			w.failSuccessor(next)
 		}
-		d.who = nil
+		d.node = nil
 		return
 	}
-	if d.falls == 0 && succeeded {
-		d.falls = w.Now + Time(1+d.blow.Small)*deposedStep
+	if d.successorFailsAt == 0 && succeeded {
+		d.successorFailsAt = w.Now + Time(1+d.params.Small)*deposedStep
 	}
-	w.Isolate(d.who, 2*deposedStep)
+	w.Isolate(d.node, 2*deposedStep)
 	w.After(deposedStep, cluster.Event{Kind: cluster.EvDeposed})
 }
 
-// fallsToo has the successor fall.
-func (w *Injector) fallsToo(n *cluster.Node) {
-	switch b := &w.deposed.blow; {
+// failSuccessor crashes or isolates the new leader.
+func (w *Injector) failSuccessor(n *cluster.Node) {
+	switch b := &w.deposed.params; {
 	case b.Half:
 		w.Isolate(n, 2*Second+b.Size)
 	case b.Size%2 == 0:

@@ -9,33 +9,34 @@ import (
 	"odradek/sim/scenario"
 )
 
-// aimAtHandover has a blow fall at one of the operations by which a copy takes over, now and then:
-// the power fails, or one of the two directories does.
-func aimAtHandover(n *cluster.Node) {
+// targetHandover sometimes injects a fault while a moved replica replaces its original: a power loss, a process crash,
+// or the failure of one of the two log directories.
+func targetHandover(n *cluster.Node) {
 	if w := n.W; w.Phase != cluster.PhaseSafety || !w.Opt.Disks.Aims {
 		return
 	}
-	switch draw := n.RNG.IntN(12); {
-	case draw < 3:
+	switch choice := n.RNG.IntN(12); {
+	case choice < 3:
 		n.CutAt = n.Disk.Ops() + 1 + n.RNG.IntN(12)
-	case draw == 3:
+	case choice == 3:
 		armDisk(n, scenario.Pick(&n.RNG, scenario.WriteError, scenario.SyncError),
 			scenario.Pick(&n.RNG, "d0/", "d1/", "d1/"), false, 0)
-	case draw == 4:
+	case choice == 4:
 		n.W.After(1, cluster.Event{Kind: cluster.EvCutShort, Who: n.ID, Life: n.Life})
 	}
 }
 
-// handoverBlow ends the process between two steps of a handover.
-func handoverBlow(n *cluster.Node) {
+// interruptHandover ends the process between two steps of a handover.
+func interruptHandover(n *cluster.Node) {
 	if n.W.Phase == cluster.PhaseSafety && (n.RNG.IntN(2) == 0 || !losesDir(n)) {
 		n.Strike(scenario.ProcessCrash)
 	}
 }
 
-// aimAtTail has a batch rot that a follower has just synced and not claimed yet, now and then, and
-// the power fail. Where records need that follower, the batch is not committed when it comes back.
-func aimAtTail(n *cluster.Node, ev *contract.Event) (struck bool) {
+// corruptUnreportedBatch corrupts a batch that a follower has just synced but not yet reported to its leader, and then
+// cuts the power. It does so only if no record can be committed without this follower, so the batch is still
+// uncommitted when the follower returns. It reports whether it injected the fault.
+func corruptUnreportedBatch(n *cluster.Node, ev *contract.Event) (injected bool) {
 	w := n.W
 	if ev.Kind != contract.EvDurable || !w.Opt.Disks.Rots || !w.Opt.Disks.Aims || w.Phase != cluster.PhaseSafety ||
 		w.Newest == nil {
@@ -47,10 +48,10 @@ func aimAtTail(n *cluster.Node, ev *contract.Event) (struck bool) {
 	if !here || log.Leading || topic < 0 || !w.Opt.Eligible {
 		return false
 	}
-	least := w.Opt.Topics[topic].MinInsync
-	// Nothing can be committed without this one, so the others stay eligible.
+	minISR := w.Opt.Topics[topic].MinInsync
+	// Nothing can be committed without this follower, so the other replicas stay eligible.
 	if t, ok := w.Newest.TopicByID(ev.Stream.Topic); !ok ||
-		len(t.Partitions[ev.Stream.Partition].Isr) > least || least < 2 {
+		len(t.Partitions[ev.Stream.Partition].Isr) > minISR || minISR < 2 {
 		return false
 	}
 	all := n.BatchesOf(n.LogPaths(log.Topic, ev.Stream.Partition))
@@ -60,10 +61,10 @@ func aimAtTail(n *cluster.Node, ev *contract.Event) (struck bool) {
 	v := &all[len(all)-2]
 	data, _ := n.Disk.DurableData(v.Path)
 	n.RotsTail = true
-	struck = overwrite(n, topic, ev.Stream.Partition, v, v.End-2, []byte{^data[v.End-2]})
-	if n.RotsTail = false; struck {
+	injected = overwrite(n, topic, ev.Stream.Partition, v, v.End-2, []byte{^data[v.End-2]})
+	if n.RotsTail = false; injected {
 		w.Struck(scenario.BitRot, n.Name)
 		n.Strike(scenario.PowerLoss)
 	}
-	return struck
+	return injected
 }

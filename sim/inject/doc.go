@@ -1,3 +1,3 @@
-// Package inject injects faults into a simulated cluster: at random times, aimed at an operation that is
-// in progress, or as a saved edit lists them.
+// Package inject injects faults into a simulated cluster: at random times, targeted at an operation in progress, or as
+// listed in a saved edit. Start reading at Injector.
 package inject

@@ -7,8 +7,8 @@ import (
 	"odradek/sim/scenario"
 )
 
-// Edit changes the options as the edit says, and has its faults fall. The options are this run's own, but for
-// what their slices hold.
+// Edit applies Config.Edit to the options, and schedules the faults that it lists. The run has its own copy of the
+// options, but shares the contents of their slices.
 func (w *Injector) Edit() {
 	e := w.Cfg.Edit
 	if err := e.Check(w.Opt); err != nil {
@@ -34,7 +34,7 @@ func (w *Injector) Edit() {
 	}
 }
 
-// Ends is when faults stop.
+// Ends returns the time at which fault injection stops.
 func (w *Injector) Ends() Time {
 	if w.Cfg.Edit == nil {
 		return w.Opt.Safety
@@ -42,22 +42,23 @@ func (w *Injector) Ends() Time {
 	return min(w.Opt.Safety, w.Cfg.Edit.Ends)
 }
 
-// replay lets a fault of the edit fall as it did: from the same place of its generator, with the same draws.
+// replay injects a recorded fault. It first moves the fault's PRNG to the recorded position, so that the fault gets the
+// same parameters.
 func (w *Injector) replay(b *scenario.Blow) {
 	k := scenario.FaultKind(b.Kind)
 	switch {
 	case w.Phase != cluster.PhaseSafety:
 	case b.From == scenario.FromTopUp:
-		w.more.Seek(b.Drawn)
+		w.extraRNG.Seek(b.Drawn)
 		w.fallBesides()
 	case b.From == scenario.FromAim:
-		w.aimed.Seek(b.Drawn)
-		w.fallAimed(w.Nodes[b.Node], w.Nodes[b.Other])
+		w.targetedRNG.Seek(b.Drawn)
+		w.injectTargeted(w.Nodes[b.Node], w.Nodes[b.Other])
 	case b.From == scenario.FromStart:
 		w.Faults[k].Seek(b.Drawn)
 		w.Nodes[b.Node].CutSoon()
 	default:
 		w.Faults[k].Seek(b.Drawn)
-		w.fall(k)
+		w.fire(k)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// NextFault draws when a kind strikes again.
+// NextFault schedules the next fault of a kind at a random time.
 func (w *Injector) NextFault(k scenario.FaultKind) {
 	mean := w.Opt.Faults[k]
 	if mean == 0 || k.IsLast() {
@@ -21,20 +21,21 @@ func (w *Injector) NextFault(k scenario.FaultKind) {
 	}
 }
 
-// inject lets one fault happen. What a kind draws does not depend on whether it can strike just now.
+// inject injects one fault, unless the fault phase is over. The random numbers that a kind consumes do not depend on
+// whether the fault can take effect at the moment.
 func (w *Injector) inject(k scenario.FaultKind) {
 	if w.Phase != cluster.PhaseSafety {
 		return
 	}
-	w.fall(k)
+	w.fire(k)
 }
 
-// fall draws how a fault strikes, and when the next of its kind does.
-func (w *Injector) fall(k scenario.FaultKind) {
+// fire generates the parameters of a fault, schedules the next fault of its kind, and applies it.
+func (w *Injector) fire(k scenario.FaultKind) {
 	w.Decided(k, scenario.FromKind, w.Faults[k].Drawn())
 	b := w.DrawBlow(&w.Faults[k])
 	w.NextFault(k)
-	w.land(k, &b)
+	w.applyAndCount(k, &b)
 }
 
 func (w *Injector) DrawBlow(rng *prng.Source) cluster.Strike {
@@ -42,14 +43,15 @@ func (w *Injector) DrawBlow(rng *prng.Source) cluster.Strike {
 		Small: rng.IntN(40), Half: rng.IntN(2) == 0}
 }
 
-func (w *Injector) land(k scenario.FaultKind, b *cluster.Strike) {
-	if w.hit(k, b) {
+func (w *Injector) applyAndCount(k scenario.FaultKind, b *cluster.Strike) {
+	if w.apply(k, b) {
 		w.Struck(k, b.N.Name)
 	}
 }
 
-// hit reports whether a fault struck at once. One that waits for its occasion counts when it comes.
-func (w *Injector) hit(k scenario.FaultKind, b *cluster.Strike) bool {
+// apply applies a fault, and reports whether it took effect at once. A fault that waits for a later operation is
+// counted when that operation happens.
+func (w *Injector) apply(k scenario.FaultKind, b *cluster.Strike) bool {
 	n := b.N
 	switch k {
 	case scenario.ProcessCrash, scenario.PowerLoss, scenario.CleanRestart:
@@ -57,7 +59,7 @@ func (w *Injector) hit(k scenario.FaultKind, b *cluster.Strike) bool {
 	case scenario.PowerLossAt:
 		n.CutAt = n.Disk.Ops() + 1 + b.Small
 	case scenario.WriteError, scenario.SyncError, scenario.ShortWrite, scenario.MisdirectedRead, scenario.StaleRead:
-		armDisk(n, k, w.dirOf(b.Small), b.Half && k != scenario.MisdirectedRead && k != scenario.StaleRead, b.Size)
+		armDisk(n, k, w.failingDir(b.Small), b.Half && k != scenario.MisdirectedRead && k != scenario.StaleRead, b.Size)
 	case scenario.ConnReset:
 		return w.onOpenLink(b.RNG, func(ch *cluster.Channel) { ch.Reset(b.Half) })
 	case scenario.ConnStall:
@@ -69,7 +71,7 @@ func (w *Injector) hit(k scenario.FaultKind, b *cluster.Strike) bool {
 	case scenario.SwizzleClog:
 		return w.swizzle(b)
 	case scenario.OneWayCut:
-		cutOff(n, b.Half, b.Size+Second/10)
+		blockOneWay(n, b.Half, b.Size+Second/10)
 		return true
 	case scenario.BitRot:
 		return w.Rot(n, b)
@@ -97,16 +99,16 @@ func (w *Injector) hit(k scenario.FaultKind, b *cluster.Strike) bool {
 	case scenario.LeaderDeposed:
 		return w.depose(b)
 	case scenario.FoldersMoved:
-		return isTidied(n, b)
+		return crashAndMoveDirs(n, b)
 	case scenario.IndexesGone:
-		return losesIndexes(n, b)
+		return crashAndDeleteIndexes(n, b)
 	case scenario.NodePause:
 		n.PausedUntil = max(n.PausedUntil, w.Now+b.Size)
 		return true
 	case scenario.DiskFull:
-		return fill(n, b)
+		return reportDiskFull(n, b)
 	case scenario.NoSpace:
-		limit(n, int64(b.Small)*50, 2*b.Size)
+		limitDiskSpace(n, int64(b.Small)*50, 2*b.Size)
 	case scenario.SlowDisk:
 		n.SlowUntil, n.SlowBy = w.Now+2*b.Size, Time(10+5*b.Small)
 		return true
@@ -114,41 +116,42 @@ func (w *Injector) hit(k scenario.FaultKind, b *cluster.Strike) bool {
 		n.Skew += record.UnixMillis(int64(b.Size/Microsecond)%20_000) - 10_000
 		return true
 	case scenario.ClockSkew:
-		runSkewed(n, int64(b.Size/Microsecond)%200_000-100_000, 10*b.Size)
+		skewClock(n, int64(b.Size/Microsecond)%200_000-100_000, 10*b.Size)
 		return true
 	}
-	return w.hitOperator(k, b)
+	return w.applyOperatorFault(k, b)
 }
 
-// dirOf draws where a write or fsync fails: of two directories, mostly in the second, which the node can do without.
-func (w *Injector) dirOf(draw int) string {
-	if w.Opt.Dirs > 1 && draw%4 > 0 {
+// failingDir chooses the directory in which a write or fsync fails. With two directories, it prefers the second,
+// because the node keeps running without that one.
+func (w *Injector) failingDir(choice int) string {
+	if w.Opt.Dirs > 1 && choice%4 > 0 {
 		return "d1/"
 	}
 	return ""
 }
 
-// onOpenLink picks a connection that neither side knows to be broken.
+// onOpenLink calls do with a random connection that neither side knows to be broken. It returns false if there is none.
 func (w *Injector) onOpenLink(rng *prng.Source, do func(*cluster.Channel)) bool {
-	draw := rng.Uint64()
+	choice := rng.Uint64()
 	open := w.OpenLinks()
 	if len(open) == 0 {
 		return false
 	}
-	ch := open[draw%uint64(len(open))]
+	ch := open[choice%uint64(len(open))]
 	w.Note(ch.Name, fmt.Sprintf("hit, of %d", len(open)))
 	do(ch)
 	return true
 }
 
-// swizzle stops a drawn part of the connections one after another, in both directions, and lets them go on in
-// another order.
+// swizzle stalls a random subset of the connections one after another, in both directions, and then resumes them in a
+// different order.
 func (w *Injector) swizzle(b *cluster.Strike) bool {
 	open := w.OpenLinks()
 	gap := b.Size / 20
 	for i := range open {
-		draw, last := b.RNG.IntN(3), Time(b.RNG.N(uint64(b.Size+Second)))
-		if draw > 0 {
+		choice, last := b.RNG.IntN(3), Time(b.RNG.N(uint64(b.Size+Second)))
+		if choice > 0 {
 			until := w.Now + Time(len(open))*gap + last
 			w.After(Time(i)*gap, cluster.Event{Kind: cluster.EvClog, Who: open[i].ID, N: uint64(until)})
 		}

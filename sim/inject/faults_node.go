@@ -8,13 +8,13 @@ import (
 	"odradek/sim/simnet"
 )
 
-// armDisk has the next write or fsync in a directory fail.
+// armDisk makes the next write or fsync in a directory fail.
 func armDisk(n *cluster.Node, k scenario.FaultKind, dir string, small bool, keep Time) {
 	n.Armed[k], n.FailIn, n.FailSmall, n.Keep = n.P != nil, dir, small, keep
 }
 
-// fill has the core hear that a directory is nearly full, and after a while that it is not.
-func fill(n *cluster.Node, b *cluster.Strike) bool {
+// reportDiskFull reports to the core that a directory is nearly full, and some time later that it has space again.
+func reportDiskFull(n *cluster.Node, b *cluster.Strike) bool {
 	if !n.Serving() {
 		return false
 	}
@@ -26,24 +26,24 @@ func fill(n *cluster.Node, b *cluster.Strike) bool {
 	return true
 }
 
-// limit gives the disk room for so many bytes more, for a while.
-func limit(n *cluster.Node, room int64, d Time) {
-	n.Disk.SetQuota(n.Disk.Used() + room)
+// limitDiskSpace limits the disk to the given number of additional bytes for the duration d.
+func limitDiskSpace(n *cluster.Node, freeBytes int64, d Time) {
+	n.Disk.SetQuota(n.Disk.Used() + freeBytes)
 	n.Met = false
 	n.RoomAt = max(n.RoomAt, n.W.Now+d)
 	n.W.After(d, cluster.Event{Kind: cluster.EvMend, Who: n.ID, N: cluster.MendQuota})
 }
 
-// runSkewed has the wall clock run too fast or too slow, in a million, for a while.
-func runSkewed(n *cluster.Node, drift int64, d Time) {
+// skewClock makes the node's wall clock drift for the duration d. drift is in parts per million.
+func skewClock(n *cluster.Node, drift int64, d Time) {
 	n.SettleDrift()
 	n.Drift = drift
 	n.DriftEnds = n.W.Now + d
 	n.W.After(d, cluster.Event{Kind: cluster.EvMend, Who: n.ID, N: cluster.MendDrift})
 }
 
-// cutOff has nothing reach the node, or nothing its clients, for a while.
-func cutOff(n *cluster.Node, clients bool, d Time) {
+// blockOneWay blocks all traffic to the node, or else all traffic to its clients, for the duration d.
+func blockOneWay(n *cluster.Node, clients bool, d Time) {
 	side := simnet.Server
 	if clients {
 		side = simnet.Client

@@ -25,7 +25,7 @@ type firstBoot struct {
 	discard []bool         // by node: its next start has --discard-metadata --accept-data-loss
 }
 
-// UseFirstBootFlags makes the quorum dynamic, if the scenario says so. Call it before the nodes start.
+// UseFirstBootFlags makes the quorum dynamic, if the scenario asks for that. Call it before the nodes start.
 func (w *Injector) UseFirstBootFlags() {
 	if w.Opt.FirstBoot == "" {
 		return
@@ -85,8 +85,8 @@ func (f *firstBoot) wiped(n *cluster.Node) {
 	n.MayFork = f.founds(n)
 }
 
-// prepare formats an empty disk as the flags say. If the node has halted because it had started a second
-// cluster, the operator follows its instructions and discards the metadata.
+// prepare formats an empty disk according to the flags. If the node has halted because it had started a second cluster,
+// the operator follows its instructions and discards the metadata.
 func (f *firstBoot) prepare(n *cluster.Node) {
 	asAnotherProcess(n, func() error {
 		dir := segment.OpenDir(n.Disk.Mount(), contract.MetadataDir)

@@ -12,17 +12,17 @@ import (
 type Injector struct {
 	*cluster.World
 
-	answeredBy map[cluster.ClientAt]reign
-	lateAnswer prng.Source
-	more       prng.Source // topUp
-	aimed      prng.Source
-	aims       []aiming // by Options.Aims
-	lastHit    int32    // the node that an aimed blow hit last
-	rough      rough    // until Options.Settles
-	deposed    deposed
-	restoring  *restore   // nil: none is in progress
-	firstBoot  *firstBoot // nil: the quorum is static, or the voters profile runs it
-	rollingOut bool
+	answeredBy      map[cluster.ClientAt]coordinatorTerm
+	lateResponseRNG prng.Source
+	extraRNG        prng.Source // for the extra faults that reach a profile's minimum
+	targetedRNG     prng.Source
+	targets         []targetState // one for each of Options.Aims
+	lastTarget      int32         // the node that the last targeted fault hit
+	deferred        conditions    // takes effect at Options.Settles
+	deposed         deposed
+	restoring       *restore   // nil if no restore is in progress
+	firstBoot       *firstBoot // nil: the quorum is static, or the voters profile runs it
+	rollingOut      bool
 }
 
 // NewInjector returns the injector of a cluster, and installs its hooks.
@@ -35,15 +35,15 @@ func NewInjector(world *cluster.World) *Injector {
 // StartFaults schedules the first fault of each kind, unless the run replays an edit.
 func (w *Injector) StartFaults() {
 	o := w.Opt
-	w.lateAnswer = scenario.Source(o.Seed, scenario.ForRaces+1)
-	w.aimed, w.aims = scenario.Source(o.Seed, scenario.ForAims), make([]aiming, len(o.Aims))
+	w.lateResponseRNG = scenario.Source(o.Seed, scenario.ForRaces+1)
+	w.targetedRNG, w.targets = scenario.Source(o.Seed, scenario.ForAims), make([]targetState, len(o.Aims))
 	for k := range w.Faults {
 		w.Faults[k] = scenario.Source(o.Seed, scenario.ForFault+scenario.Purpose(k))
 		if w.Cfg.Edit == nil {
 			w.NextFault(scenario.FaultKind(k))
 		}
 	}
-	if w.more = scenario.Source(o.Seed, scenario.ForTopUp); o.Profile.FaultsLeast() > 0 && w.Cfg.Edit == nil {
+	if w.extraRNG = scenario.Source(o.Seed, scenario.ForTopUp); o.Profile.FaultsLeast() > 0 && w.Cfg.Edit == nil {
 		w.After(o.Safety/topUps, cluster.Event{Kind: cluster.EvTopUp})
 	}
 	w.beginUpgrade()
@@ -53,7 +53,7 @@ func (w *Injector) StartFaults() {
 func (w *Injector) HandleFault(e *cluster.Event) bool {
 	switch e.Kind {
 	case cluster.EvSettled:
-		w.settled()
+		w.restoreConditions()
 	case cluster.EvInstall:
 		w.install(&w.Opt.Upgrade.Installs[e.N])
 	case cluster.EvNewSessions:
@@ -63,9 +63,9 @@ func (w *Injector) HandleFault(e *cluster.Event) bool {
 	case cluster.EvFault:
 		w.inject(scenario.FaultKind(e.N))
 	case cluster.EvDeposed:
-		w.staysDeposed()
+		w.keepDeposed()
 	case cluster.EvAim:
-		w.fallAimed(w.Nodes[e.Who], w.Nodes[e.N])
+		w.injectTargeted(w.Nodes[e.Who], w.Nodes[e.N])
 	case cluster.EvTopUp:
 		w.topUp()
 	case cluster.EvReplay:
@@ -83,8 +83,8 @@ func (w *Injector) DelaysStart(n *cluster.Node) bool {
 
 // BeforeRecovery implements cluster.FaultHooks.
 func (w *Injector) BeforeRecovery(n *cluster.Node) {
-	tidied(n)
-	w.bared(n)
+	moveDirs(n)
+	w.deleteIndexes(n)
 	if w.firstBoot != nil {
 		w.firstBoot.prepare(n)
 	}
@@ -92,22 +92,24 @@ func (w *Injector) BeforeRecovery(n *cluster.Node) {
 }
 
 // Intercepts implements cluster.FaultHooks.
-func (w *Injector) Intercepts(n *cluster.Node, ev *contract.Event) bool { return aimAtTail(n, ev) }
+func (w *Injector) Intercepts(n *cluster.Node, ev *contract.Event) bool {
+	return corruptUnreportedBatch(n, ev)
+}
 
 // AfterStep implements cluster.FaultHooks.
 func (w *Injector) AfterStep(n *cluster.Node) {
-	w.takeAim(n)
+	w.checkTriggers(n)
 	w.interruptCatchUp(n)
 }
 
 // AfterGroupStep implements cluster.FaultHooks.
-func (w *Injector) AfterGroupStep(n *cluster.Node, ev *contract.Event) { w.noteRaces(n, ev) }
+func (w *Injector) AfterGroupStep(n *cluster.Node, ev *contract.Event) { w.markRaces(n, ev) }
 
 // BeforeHandoverStep implements cluster.FaultHooks.
-func (w *Injector) BeforeHandoverStep(n *cluster.Node) { aimAtHandover(n) }
+func (w *Injector) BeforeHandoverStep(n *cluster.Node) { targetHandover(n) }
 
 // InterruptHandover implements cluster.FaultHooks.
-func (w *Injector) InterruptHandover(n *cluster.Node) { handoverBlow(n) }
+func (w *Injector) InterruptHandover(n *cluster.Node) { interruptHandover(n) }
 
 // AfterPowerLoss implements cluster.FaultHooks.
 func (w *Injector) AfterPowerLoss(n *cluster.Node) { spoilAtLoss(n) }

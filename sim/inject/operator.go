@@ -7,8 +7,8 @@ import (
 	"odradek/sim/scenario"
 )
 
-// hitOperator is hit for the faults of the operator profile. It returns false for other kinds.
-func (w *Injector) hitOperator(k scenario.FaultKind, b *cluster.Strike) bool {
+// applyOperatorFault is apply for the faults of the operator profile. It returns false for other kinds.
+func (w *Injector) applyOperatorFault(k scenario.FaultKind, b *cluster.Strike) bool {
 	switch k {
 	case scenario.RestoredBackup, scenario.RestoredSnapshot, scenario.WipedInService, scenario.RestoredPartition:
 		w.beginRestore(k, b)
@@ -35,7 +35,7 @@ func (w *Injector) hitOperator(k scenario.FaultKind, b *cluster.Strike) bool {
 // failWriteback makes the next fsync of a file fail. The node then restarts without a reboot, so the
 // page cache still shows the bytes that the disk lacks.
 func (w *Injector) failWriteback(b *cluster.Strike) {
-	armDisk(b.N, scenario.FailedWriteback, w.dirOf(b.Small), b.Small%5 == 0, 0)
+	armDisk(b.N, scenario.FailedWriteback, w.failingDir(b.Small), b.Small%5 == 0, 0)
 	if w.Opt.Dirs > 1 {
 		w.restartSoon(b.N, b)
 	}

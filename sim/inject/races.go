@@ -16,39 +16,39 @@ import (
 	"odradek/sim/mark"
 )
 
-// Marks of the races that coordinators must survive. Each is told from what a process was given and
-// did, whichever fault has led there.
+// This file records coverage marks for the race conditions that coordinators must survive. Each is detected from the
+// inputs and outputs of a process, whichever fault caused it.
 
-// returnsWithin is how soon a leadership must be back for its mark.
+// returnsWithin is how soon a node must regain a leadership for the mark LeadReturned.
 const returnsWithin = Second
 
-// reign is a node that coordinates in a leader epoch.
-type reign struct {
+// coordinatorTerm is a node that acts as coordinator in a leader epoch.
+type coordinatorTerm struct {
 	by    *cluster.Node
 	epoch record.Epoch
 }
 
-// noteRaces looks at a Step. The node's metadata are still those of before it.
-func (w *Injector) noteRaces(n *cluster.Node, ev *contract.Event) {
+// markRaces examines a step. The node's metadata image is still the one from before the step.
+func (w *Injector) markRaces(n *cluster.Node, ev *contract.Event) {
 	if n.P.View.Image == nil || n.P.Core.Released() {
 		return
 	}
 	if w.Txns != nil {
-		w.noteQuestions(n, ev)
+		w.trackVerifications(n, ev)
 	}
 	if w.Alone() {
 		return
 	}
 	if n.P.Fx.Publish != nil {
-		noteLeads(n, n.P.View.Image, n.P.Fx.Publish)
+		markLeaderReturns(n, n.P.View.Image, n.P.Fx.Publish)
 	}
 	if ev.Kind == contract.EvRequest && ev.Request.Body != nil {
-		w.noteRequest(n, ev.Request)
+		w.markStaleRequest(n, ev.Request)
 	}
-	w.noteAnswers(n)
+	w.trackResponses(n)
 }
 
-// placeFor finds a partition in the node's metadata.
+// placeFor looks up a partition in the node's metadata.
 func placeFor(n *cluster.Node, topic string, partition int32) (cluster.Place, bool) {
 	t, ok := n.P.View.Image.Topic(topic)
 	if !ok || int(partition) >= len(t.Partitions) {
@@ -57,8 +57,9 @@ func placeFor(n *cluster.Node, topic string, partition int32) (cluster.Place, bo
 	return cluster.PlaceOf(t, partition), true
 }
 
-// noteQuestions compares how things stood when a transaction was asked about, and when the answer comes.
-func (w *Injector) noteQuestions(n *cluster.Node, ev *contract.Event) {
+// trackVerifications compares the state at the time of a transaction verification request with the state at its
+// response.
+func (w *Injector) trackVerifications(n *cluster.Node, ev *contract.Event) {
 	r := &n.P.Watched.Races
 	if ev.Kind == contract.EvRequest {
 		if q, ok := ev.Request.Body.(*kmsg.TxnOffsetCommitRequest); ok {
@@ -68,7 +69,7 @@ func (w *Injector) noteQuestions(n *cluster.Node, ev *contract.Event) {
 	if ev.Kind == contract.EvAnswered {
 		r.Questions = slices.DeleteFunc(r.Questions, func(q cluster.Question) bool {
 			if q.Call == ev.Call && ev.Answer != nil {
-				noteAnswered(n, &q)
+				markVerified(n, &q)
 			}
 			return q.Call == ev.Call
 		})
@@ -77,13 +78,15 @@ func (w *Injector) noteQuestions(n *cluster.Node, ev *contract.Event) {
 		call := &n.P.Fx.Calls[i]
 		if req, ok := call.Body.(*kmsg.AddPartitionsToTxnRequest); ok {
 			for k := range req.Transactions {
-				w.noteAsked(n, call, &req.Transactions[k])
+				w.trackVerification(n, call, &req.Transactions[k])
 			}
 		}
 	}
 }
 
-func (w *Injector) noteAsked(n *cluster.Node, call *contract.Call, txn *kmsg.AddPartitionsToTxnRequestTransaction) {
+func (w *Injector) trackVerification(
+	n *cluster.Node, call *contract.Call, txn *kmsg.AddPartitionsToTxnRequestTransaction,
+) {
 	r := &n.P.Watched.Races
 	for _, t := range txn.Topics {
 		at, ok := placeFor(n, t.Topic, t.Partitions[0])
@@ -97,11 +100,11 @@ func (w *Injector) noteAsked(n *cluster.Node, call *contract.Call, txn *kmsg.Add
 			}
 		}
 		r.Questions = append(r.Questions, q)
-		w.delayQuestion(n, call, txn.TransactionalID, q.Group != "")
+		w.delayVerification(n, call, txn.TransactionalID, q.Group != "")
 	}
 }
 
-func noteAnswered(n *cluster.Node, q *cluster.Question) {
+func markVerified(n *cluster.Node, q *cluster.Question) {
 	if now, ok := placeFor(n, q.At.Topic, q.At.ID.Partition); ok && now.LeaderEpoch > q.At.LeaderEpoch {
 		n.W.Reach(mark.EpochAmidQuestion)
 	}
@@ -110,7 +113,7 @@ func noteAnswered(n *cluster.Node, q *cluster.Question) {
 	}
 }
 
-// generation is that of a group which the node serves from a partition.
+// generation returns the generation of a group that the node coordinates in the given partition.
 func generation(n *cluster.Node, id stream.ID, name string) (int32, bool) {
 	for _, at := range n.P.Core.Coordinates() {
 		if at.Stream == id {
@@ -120,15 +123,15 @@ func generation(n *cluster.Node, id stream.ID, name string) (int32, bool) {
 	return 0, false
 }
 
-// noteLeads looks for a partition of a coordinator's topic that is back from another leader.
-func noteLeads(n *cluster.Node, was, now *image.Image) {
+// markLeaderReturns detects a partition of a coordinator topic that returns to this node from another leader.
+func markLeaderReturns(n *cluster.Node, was, now *image.Image) {
 	r := &n.P.Watched.Races
 	for _, name := range []string{config.GroupsTopic, config.TransactionsTopic} {
 		old, known := was.Topic(name)
-		t, there := now.Topic(name)
-		for i := 0; known && there && i < min(len(old.Partitions), len(t.Partitions)); i++ {
+		t, exists := now.Topic(name)
+		for i := 0; known && exists && i < min(len(old.Partitions), len(t.Partitions)); i++ {
 			p := cluster.PlaceOf(t, int32(i))
-			lost, away := r.Lost[p.ID]
+			lost, wasLost := r.Lost[p.ID]
 			switch {
 			case p.Leader == n.Self():
 				if delete(r.Lost, p.ID); lost.Taken && n.W.Now-lost.At <= returnsWithin {
@@ -136,15 +139,15 @@ func noteLeads(n *cluster.Node, was, now *image.Image) {
 				}
 			case old.Partitions[i].Leader == n.Self() && n.P.Ready:
 				put(&r.Lost, p.ID, cluster.LostLead{At: n.W.Now, Taken: p.Leader != record.NoNode})
-			case away && p.Leader != record.NoNode:
+			case wasLost && p.Leader != record.NoNode:
 				r.Lost[p.ID] = cluster.LostLead{At: lost.At, Taken: true}
 			}
 		}
 	}
 }
 
-// noteRequest looks for a client that has had an answer from a later coordinator than this one.
-func (w *Injector) noteRequest(n *cluster.Node, req *contract.Request) {
+// markStaleRequest detects a request from a client that already had a response from a newer coordinator.
+func (w *Injector) markStaleRequest(n *cluster.Node, req *contract.Request) {
 	topic, key := coordinatedBy(req.Body)
 	t, ok := n.P.View.Image.Topic(topic)
 	if !ok || len(t.Partitions) == 0 {
@@ -161,8 +164,8 @@ func (w *Injector) noteRequest(n *cluster.Node, req *contract.Request) {
 	put(&n.P.Watched.Races.Requests, cluster.RequestID{Conn: req.Conn, Correlation: req.Correlation}, client)
 }
 
-// noteAnswers remembers the latest coordinator that has answered each client.
-func (w *Injector) noteAnswers(n *cluster.Node) {
+// trackResponses records the newest coordinator that has responded to each client.
+func (w *Injector) trackResponses(n *cluster.Node) {
 	r := &n.P.Watched.Races
 	for i := 0; i < len(n.P.Fx.Replies) && len(r.Requests) > 0; i++ {
 		reply := &n.P.Fx.Replies[i]
@@ -176,13 +179,13 @@ func (w *Injector) noteAnswers(n *cluster.Node) {
 		}
 		t, _ := n.P.View.Image.TopicByID(client.ID.Topic)
 		if epoch := t.Partitions[client.ID.Partition].LeaderEpoch; epoch >= w.answeredBy[client].epoch {
-			put(&w.answeredBy, client, reign{n, epoch})
+			put(&w.answeredBy, client, coordinatorTerm{n, epoch})
 		}
 	}
 }
 
-// coordinatedBy returns the topic of the coordinator that a client's request is for, and the group or
-// transactional id; "": it is for none.
+// coordinatedBy returns the coordinator topic for a client request, and the group or transactional ID. Both are empty
+// if the request is not for a coordinator.
 func coordinatedBy(body kmsg.Request) (topic, key string) {
 	switch q := body.(type) {
 	case *kmsg.JoinGroupRequest:
@@ -202,14 +205,14 @@ func coordinatedBy(body kmsg.Request) (topic, key string) {
 	case *kmsg.EndTxnRequest:
 		return config.TransactionsTopic, q.TransactionalID
 	case *kmsg.AddPartitionsToTxnRequest:
-		if q.Version < 4 { // later ones are brokers'
+		if q.Version < 4 { // Later versions are sent by brokers.
 			return config.TransactionsTopic, q.TransactionalID
 		}
 	}
 	return "", ""
 }
 
-// put enters something in a map that may not be made yet.
+// put adds an entry to a map, and allocates the map if it is nil.
 func put[K comparable, V any](m *map[K]V, key K, value V) {
 	if *m == nil {
 		*m = map[K]V{}

@@ -17,15 +17,14 @@ import (
 	"odradek/sim/scenario"
 )
 
-// An operator copies a node's disk or one of its log directories, and later puts the copy back. A wipe
-// is the restore of an empty copy. One fault decision covers both steps, so that shrinking keeps or
-// drops them together. The restore happens only in a state for which the guarantees page promises
-// that no acknowledged record is lost.
+// An operator copies a node's disk or one of its log directories, and later puts the copy back. A wipe is the restore
+// of an empty copy. One fault decision covers both steps, so that shrinking keeps or drops them together. The restore
+// happens only in a state for which the manual guarantees that no acknowledged record is lost.
 
 // restorePatience is how long a restore waits for such a state.
 const restorePatience = 2 * Second
 
-// startOrder says what happens to the other nodes around a restore.
+// startOrder selects what happens to the other nodes around a restore.
 type startOrder int
 
 const (
@@ -79,7 +78,7 @@ func (w *Injector) beginRestore(k scenario.FaultKind, b *cluster.Strike) {
 	if k == scenario.WipedInService && w.Opt.FirstBoot == scenario.Standalone && b.Small%4 > 0 {
 		r.n, r.order = w.Voters()[0], scenario.Pick(b.RNG, r.order, startsFirst)
 	}
-	if k == scenario.WipedInService && r.dir == 0 { // without its metadata directory, a node refuses to start
+	if k == scenario.WipedInService && r.dir == 0 { // without its metadata directory, a node does not start
 		r.dir = wholeDisk
 	}
 	if k == scenario.RestoredPartition && !w.choosePartition(r, b) {
@@ -239,7 +238,7 @@ func (w *Injector) placesOn(r *restore) (places []cluster.Place) {
 	return places
 }
 
-// restorable reports whether the guarantees promise that the restore loses nothing now.
+// restorable reports whether the manual guarantees that the restore loses nothing now.
 func (w *Injector) restorable(r *restore) bool {
 	if w.hitsVoter(r) && (!w.quorumSurvives(r) || w.firstBoot != nil && !w.firstBoot.complete()) {
 		return false

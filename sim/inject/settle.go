@@ -6,21 +6,22 @@ import (
 	"odradek/sim/simnet"
 )
 
-// rough is how network and disk are to be when the nodes have found one another.
-type rough struct {
+// conditions are the network and disk delays of a scenario. The injector withholds them until the nodes have had time
+// to form a cluster.
+type conditions struct {
 	network    simnet.Weather
 	disk, core scenario.Delays
 }
 
 func (w *Injector) Settle() {
 	o := w.Opt
-	w.rough = rough{o.Network, o.Disk, o.Core}
+	w.deferred = conditions{o.Network, o.Disk, o.Core}
 	o.Calm()
 	w.After(o.Settles, cluster.Event{Kind: cluster.EvSettled})
 }
 
-func (w *Injector) settled() {
+func (w *Injector) restoreConditions() {
 	if w.Phase == cluster.PhaseSafety {
-		w.Opt.Network, w.Opt.Disk, w.Opt.Core = w.rough.network, w.rough.disk, w.rough.core
+		w.Opt.Network, w.Opt.Disk, w.Opt.Core = w.deferred.network, w.deferred.disk, w.deferred.core
 	}
 }

@@ -32,11 +32,11 @@ func (w *Injector) fallBesides() {
 			on = append(on, scenario.FaultKind(k))
 		}
 	}
-	drawn := w.more.Drawn()
-	b := w.DrawBlow(&w.more)
-	k := scenario.Pick(&w.more, on...)
+	drawn := w.extraRNG.Drawn()
+	b := w.DrawBlow(&w.extraRNG)
+	k := scenario.Pick(&w.extraRNG, on...)
 	w.Decided(k, scenario.FromTopUp, drawn)
-	w.land(k, &b)
+	w.applyAndCount(k, &b)
 }
 
 // What a kind draws may be little, and what it draws may find no occasion: no connection is open, no process runs. So that no seed of the standard profile is a quiet

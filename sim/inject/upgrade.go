@@ -10,16 +10,18 @@ func (w *Injector) beginUpgrade() {
 		w.At(cluster.Event{Kind: cluster.EvInstall, At: in.At, N: uint64(i)})
 	}
 	if w.Mixed() {
-		w.After(w.Ends()+sessionsEnd, cluster.Event{Kind: cluster.EvNewSessions})
+		w.After(w.Ends()+sessionResetDelay, cluster.Event{Kind: cluster.EvNewSessions})
 	}
 }
 
-// sessionsEnd is how long after the last fault all brokers have registered, and less than L5 waits.
-const sessionsEnd = 3 * Second
+// sessionResetDelay is the time after the last fault by which all brokers have registered. It is shorter than the limit
+// of oracle L5.
+const sessionResetDelay = 3 * Second
 
-// endReleasedSessions breaks the connections of followers to released leaders, once. Such a leader hears
-// of an idle partition only when a session begins, and forgets that if the follower registers anew or an
-// older fetch comes late. What is still out of sync afterwards has another cause, and is judged.
+// endReleasedSessions resets, once, the connections from followers to leaders that run the earlier release. Such a
+// leader learns about an idle partition only at the start of a fetch session, and forgets it if the follower registers
+// again or an older fetch arrives late. A replica that is still out of sync afterwards has another cause, which the
+// oracles report.
 func (w *Injector) endReleasedSessions() {
 	for _, ch := range w.OpenLinks() {
 		if l, ok := ch.End.(*cluster.PeerLane); ok && l.Lane.Fetches() && ch.Node.P != nil &&
@@ -29,7 +31,8 @@ func (w *Injector) endReleasedSessions() {
 	}
 }
 
-// install has a machine start with another release from now on. A process that is stopping stops first.
+// install switches a node to the other release, which takes effect when its process restarts. A shutdown in progress
+// completes first.
 func (w *Injector) install(in *scenario.Install) {
 	if w.Phase != cluster.PhaseSafety {
 		return
@@ -43,5 +46,5 @@ func (w *Injector) install(in *scenario.Install) {
 	n.Strike(in.Ends)
 }
 
-// In the profile upgrade every machine begins with a released main. Today's code is installed on one after
-// another, and on some the release again.
+// In the upgrade profile, every node starts with an earlier release. The injector upgrades the nodes to the current
+// code one by one, and downgrades some of them again.

@@ -1,8 +1,8 @@
-// Package largecluster counts the work that failures and restarts cause in a large cluster.
+// Package largecluster counts the work that failures and restarts cause in a large cluster. Start reading at Run.
 //
-// Every controller and broker is the real core, and the nodes exchange real Kafka frames through
-// net/wire. The clock, the network and the disks are models, the partitions hold no records, and a
-// step takes no simulated time. The main simulator's disks and oracles are too costly at this size.
+// Every controller and broker is the real core, and the nodes exchange real Kafka frames through net/wire. The clock,
+// the network and the disks are models, the partitions hold no records, and a step takes no simulated time. The main
+// simulator's disks and oracles are too costly at this size.
 package largecluster
 
 import (

@@ -53,7 +53,7 @@ func (l *metadataLog) truncate(op *contract.DiskOp) {
 	}
 }
 
-// deleteBelow removes the segments that lie wholly below offset.
+// deleteBelow removes the segments that are entirely below offset.
 func (l *metadataLog) deleteBelow(offset record.Offset) {
 	keep := l.active
 	if i := l.search(offset); i < len(l.batches) {

@@ -1,11 +1,12 @@
-// Package mark names rare states that some seeds must reach: a sweep lists those that none did. A
-// test that never comes near a state proves nothing of it.
+// Package mark defines coverage marks: rare states that some seeds must reach. A sweep lists the marks that no seed
+// reached, because a test that never reaches a state proves nothing about it. Start reading at Names, which describes
+// each mark.
 package mark
 
-// Mark is a rare state.
+// Mark identifies a rare state.
 type Mark uint8
 
-// The marks.
+// These are the coverage marks. Names describes each of them.
 const (
 	CutInRecovery Mark = iota
 	TornTail
@@ -209,7 +210,7 @@ const (
 	Kinds
 )
 
-// Names are the marks' names, in their order.
+// Names holds the description of each mark.
 var Names = [Kinds]string{
 	CutInRecovery:      "a node lost power while log recovery was writing to disk",
 	TornTail:           "recovery truncated a partially written batch",

@@ -15,7 +15,7 @@ type client struct{ *host }
 
 // write sends a request that changes an object, and waits for its response.
 func (c client) write(verb, key string, apply func()) error {
-	f := c.store.draw()
+	f := c.store.randomFate()
 	c.note(verb, key, f)
 	if f.applies >= 0 {
 		c.store.schedule(f.applies, key, apply)
@@ -82,7 +82,7 @@ func (c client) Copy(_ context.Context, from, to string) error {
 
 // read waits until a request that changes nothing reaches the store, and returns the time left until its response.
 func (c client) read(verb, key string) (f fate) {
-	f = c.store.draw()
+	f = c.store.randomFate()
 	c.note(verb, key, f)
 	if f.err != nil {
 		c.wait(f.responds)
@@ -111,13 +111,13 @@ func (c client) Get(ctx context.Context, key string, offset, length int64, dst [
 	return out, err
 }
 
-func (c client) List(ctx context.Context, prefix, after string, folders bool) ([]object.Info, bool, error) {
+func (c client) List(ctx context.Context, prefix, after string, dirs bool) ([]object.Info, bool, error) {
 	f := c.read("LIST", prefix)
 	if f.err != nil {
 		return nil, false, wrap("LIST", prefix, f.err)
 	}
-	page, more, err := c.store.Objects.List(ctx, prefix, after, folders)
-	if f.garbled && !more && !folders {
+	page, more, err := c.store.Objects.List(ctx, prefix, after, dirs)
+	if f.garbled && !more && !dirs {
 		page = c.store.stale(page, prefix, after)
 	}
 	c.wait(f.responds)

@@ -1,5 +1,5 @@
-// Package objectstore simulates an object store with its faults, and runs the production jobs of disk/object/jobs on
-// it as coroutines.
+// Package objectstore simulates an object store with its faults, and runs the production jobs of disk/object/jobs on it
+// as coroutines. Start reading at Store.
 package objectstore
 
 import (
@@ -66,7 +66,7 @@ type recentChange struct {
 // staleFor is how long a listing may lag behind.
 const staleFor = 150 * clock.Millisecond
 
-// New gives a world its store. objects may be the content of another world's.
+// New creates the store of a simulated cluster. objects may be the content of another cluster's store.
 func New(w *cluster.World, objects *memstore.Store) *Store {
 	s := &Store{Objects: objects, w: w, opt: &w.Opt.Tier, rng: scenario.Source(w.Opt.Seed, scenario.ForTier+1),
 		hosts: make([]*host, len(w.Opt.Nodes))}
@@ -103,7 +103,7 @@ func (s *Store) schedule(after clock.Time, key string, apply func()) {
 
 // fate is what happens to one request.
 type fate struct {
-	responds clock.Time // after which the sender has its response, or gives up
+	responds clock.Time // after which the sender has its response, or times out
 	applies  clock.Time // after which the request takes effect; negative: never
 	err      error
 	garbled  bool // a download is corrupt, or a listing is stale
@@ -122,7 +122,7 @@ const (
 
 func (s *Store) upTo(limit clock.Time) clock.Time { return 1 + clock.Time(s.rng.N(uint64(limit))) }
 
-func (s *Store) draw() fate {
+func (s *Store) randomFate() fate {
 	timeout := clock.Time(s.opt.TimeoutMs) * clock.Millisecond
 	delay := s.upTo(scenario.Pick(&s.rng, 2*clock.Millisecond, 2*clock.Millisecond, 20*clock.Millisecond))
 	if s.Condition == Slow {

@@ -15,7 +15,7 @@ var checkpointFiles = []string{contract.LogStartCheckpoint, contract.RecoveryPoi
 
 func entryOf(topic string, partition int32) string { return fmt.Sprintf("%s %d", topic, partition) }
 
-// checkpoint reads a file of checkpoints as the disk has it, by topic and partition.
+// checkpoint reads a checkpoint file from the disk, keyed by topic and partition.
 func (l *Logs) checkpoint(d *Directory, name string) map[string]record.Offset {
 	out := map[string]record.Offset{}
 	text, err := l.node.Disk.Peek(d.Root + name)
@@ -32,9 +32,9 @@ func (l *Logs) checkpoint(d *Directory, name string) map[string]record.Offset {
 	return out
 }
 
-// CheckStopped: after a clean stop every directory that stands is marked, and every recovery point
-// is its log's end, so that the next start reads nothing. One that was given up has no mark. img is
-// what the node has published; nil: nothing.
+// CheckStopped checks a log directory after a graceful shutdown. An online directory must have the clean shutdown
+// marker, and every recovery point must equal its log's end, so that the next startup scans nothing. An offline
+// directory must not have the marker. img is the node's published metadata, or nil.
 func (l *Logs) CheckStopped(d *Directory, img *image.Image) {
 	_, marked := l.node.Disk.DurableData(d.Root + contract.CleanMark)
 	if marked && d.Lost || !marked && !d.Lost && !d.Failed {
@@ -47,12 +47,12 @@ func (l *Logs) CheckStopped(d *Directory, img *image.Image) {
 	}
 	points := l.checkpoint(d, contract.RecoveryPointCheckpoint)
 	for _, id := range d.Files.Streams() {
-		// Of several nodes another one may not have told yet that all is committed.
-		if id == stream.Metadata && l.alone {
+		// In a cluster, the node may not have learned yet that all metadata is committed.
+		if id == stream.Metadata && l.singleNode {
 			l.checkStoppedLog(d, id, stream.MetadataName, points)
 		}
-		// One that is hit stands before that, so that each start looks again. One that has no topic
-		// is on its way out.
+		// The recovery point of a corrupt log stays before the corruption, so that every startup rescans it. A log
+		// without a topic is being deleted.
 		if t, ok := img.TopicByID(id.Topic); ok && !l.ledger.IsDamaged(l.node.ID, t.Name, id.Partition) {
 			l.checkStoppedLog(d, id, t.Name, points)
 		}
@@ -65,9 +65,9 @@ func (l *Logs) checkStoppedLog(d *Directory, id stream.ID, topic string, points 
 		l.broken("stop", "%s-%d: after a graceful shutdown the recovery point is %d, expected the log end offset %d",
 			topic, id.Partition, point, view.Next())
 	}
-	folder := fmt.Sprintf("%s%s-%d", d.Root, topic, id.Partition)
-	names, _ := l.node.Disk.DurableNames(folder)
-	for _, file := range LogFiles(folder, names) { // Kafka goes by their lengths
+	dir := fmt.Sprintf("%s%s-%d", d.Root, topic, id.Partition)
+	names, _ := l.node.Disk.DurableNames(dir)
+	for _, file := range LogFiles(dir, names) { // Kafka relies on the file lengths.
 		data, _ := l.node.Disk.DurableData(file)
 		rest := int64(len(data))
 		for it := record.Batches(data); it.Next(); {
@@ -81,8 +81,8 @@ func (l *Logs) checkStoppedLog(d *Directory, id stream.ID, topic string, points 
 	}
 }
 
-// CheckEntries: no file of checkpoints says more of a log than recovery found, be it that what was
-// durable is not there or that the entry was another topic's, of the same name.
+// CheckEntries verifies that no checkpoint entry is beyond the recovered end of its log. That would mean that durable
+// data is missing, or that the entry belongs to an earlier topic of the same name.
 func (l *Logs) CheckEntries(d *Directory, opened []contract.Event) {
 	for _, name := range checkpointFiles {
 		entries := l.checkpoint(d, name)
@@ -100,8 +100,8 @@ func (l *Logs) CheckEntries(d *Directory, opened []contract.Event) {
 	}
 }
 
-// CheckCreated: a partition is made only when no file of checkpoints has an entry of its name: it
-// would be taken for the new one's.
+// CheckCreated verifies that no checkpoint file has an entry with a new partition's name, which would be mistaken for
+// the new partition's entry.
 func (l *Logs) CheckCreated(d *Directory, op *contract.DiskOp) {
 	for _, name := range checkpointFiles {
 		if at, ok := l.checkpoint(d, name)[entryOf(op.Topic, op.Stream.Partition)]; ok {
@@ -113,8 +113,8 @@ func (l *Logs) CheckCreated(d *Directory, op *contract.DiskOp) {
 	}
 }
 
-// CheckStored is asked when a file of recovery points or high watermarks is about to be written:
-// the disk must have everything below them, whatever the core believes.
+// CheckStored runs before a checkpoint of recovery points or high watermarks is written. Everything below those offsets
+// must be durable on disk, whatever the core believes.
 func (l *Logs) CheckStored(d *Directory, s *contract.Store, img *image.Image) {
 	if s.Slot.Name != contract.RecoveryPointCheckpoint && s.Slot.Name != contract.HighWatermarkCheckpoint {
 		return
@@ -125,27 +125,27 @@ func (l *Logs) CheckStored(d *Directory, s *contract.Store, img *image.Image) {
 		return
 	}
 	l.checkKept(d, s.Slot.Name, entries, img)
-	starts := l.checkpoint(d, contract.LogStartCheckpoint) // below a log start nothing need be there
+	starts := l.checkpoint(d, contract.LogStartCheckpoint) // No data is required below the log start offset.
 	for _, e := range entries {
 		id, ok := d.streamOf(img, e.Topic, e.Partition)
 		if !ok || l.ledger.IsDamaged(l.node.ID, e.Topic, e.Partition) {
 			continue
 		}
-		folder := fmt.Sprintf("%s%s-%d", d.Root, e.Topic, e.Partition)
-		if end := max(l.durableEnd(d, folder, id), starts[entryOf(e.Topic, e.Partition)]); e.Offset > end {
+		dir := fmt.Sprintf("%s%s-%d", d.Root, e.Topic, e.Partition)
+		if end := max(l.durableEnd(d, dir, id), starts[entryOf(e.Topic, e.Partition)]); e.Offset > end {
 			l.broken("checkpoint",
 				"checkpoint file %s records offset %d for %s, but the log is synced to disk only up to offset %d",
-				s.Slot.Name, e.Offset, folder, end)
+				s.Slot.Name, e.Offset, dir, end)
 		}
 	}
 }
 
-// checkKept: a file does not stop speaking of a partition that this node has, be it taken up or
-// not: the next start would take for an interrupted write what it finds wrong below.
+// checkKept verifies that a checkpoint file keeps its entry for every partition on the node, even one that is not
+// loaded. Without the entry, the next startup would mistake corruption below it for an interrupted write.
 func (l *Logs) checkKept(d *Directory, name string, entries []contract.CheckpointEntry, img *image.Image) {
-	said := map[string]bool{}
+	listed := map[string]bool{}
 	for _, e := range entries {
-		said[entryOf(e.Topic, e.Partition)] = true
+		listed[entryOf(e.Topic, e.Partition)] = true
 	}
 	for _, id := range d.Files.Streams() {
 		o := l.logs[id]
@@ -153,27 +153,28 @@ func (l *Logs) checkKept(d *Directory, name string, entries []contract.Checkpoin
 			continue
 		}
 		topic := strings.TrimSuffix(o.name, fmt.Sprintf("-%d", id.Partition))
-		if key := entryOf(topic, id.Partition); said[key] || l.checkpoint(d, name)[key] == 0 {
+		if key := entryOf(topic, id.Partition); listed[key] || l.checkpoint(d, name)[key] == 0 {
 			continue
 		}
 		if now, ok := d.streamOf(img, topic, id.Partition); img != nil && (!ok || now != id) {
-			continue // its topic is gone
+			continue // The topic has been deleted.
 		}
-		if _, err := l.node.Disk.Peek(d.Root + o.name + "/partition.metadata"); err == nil { // else it is made anew
+		// Without that file, the partition is being recreated.
+		if _, err := l.node.Disk.Peek(d.Root + o.name + "/partition.metadata"); err == nil {
 			l.broken("checkpoint", "checkpoint file %s lost its entry for %s, although the partition still exists",
 				name, o.name)
 		}
 	}
 }
 
-// streamOf finds the log that a partition's folder holds; false while the topic is gone, or
-// another's folder still has its place.
+// streamOf finds the log in a partition's directory. It returns false if the topic is deleted, or if another topic's
+// directory still has the name.
 func (d *Directory) streamOf(img *image.Image, topic string, partition int32) (stream.ID, bool) {
 	if topic == stream.MetadataName {
 		return stream.Metadata, true
 	}
 	if img == nil {
-		return stream.ID{}, false // nothing is taken up yet: what is said of a partition is what the start found
+		return stream.ID{}, false // No partition is loaded yet, so the entries are those that recovery found.
 	}
 	t, ok := img.Topic(topic)
 	if !ok {
@@ -184,11 +185,11 @@ func (d *Directory) streamOf(img *image.Image, topic string, partition int32) (s
 	return id, ok
 }
 
-// durableEnd is the offset behind the last batch that the disk has of a folder. An empty log ends
-// where its last segment begins, or anywhere if it has none.
-func (l *Logs) durableEnd(d *Directory, folder string, id stream.ID) record.Offset {
-	names, _ := l.node.Disk.DurableNames(folder)
-	files := LogFiles(folder, names)
+// durableEnd returns the offset after the last durable batch in a partition directory. An empty log ends at the base
+// offset of its last segment. Without segments, any end is valid.
+func (l *Logs) durableEnd(d *Directory, dir string, id stream.ID) record.Offset {
+	names, _ := l.node.Disk.DurableNames(dir)
+	files := LogFiles(dir, names)
 	if len(files) == 0 {
 		view, _ := d.Files.View(id)
 		return view.Next()

@@ -10,9 +10,9 @@ import (
 	"odradek/core/stream"
 )
 
-// checkClaims: a replica that is not in sync asks for an offset that its disk does not have only
-// where that lies below the end of what is committed. From there on its leader lets it join the ISR.
-// What members claim is judged when it is committed (R5).
+// checkClaims verifies the fetch offsets of replicas outside the ISR. Such a replica may report an offset that is not
+// durable on its disk only below the committed end, because from there on the leader adds it to the ISR. The offsets of
+// ISR members are checked when they are committed (oracle R5).
 func (r *Replicas) checkClaims(n *replicaNode, s *Step) {
 	for i := range s.Effects.Calls {
 		call := &s.Effects.Calls[i]

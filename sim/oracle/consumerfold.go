@@ -11,10 +11,10 @@ import (
 	"odradek/core/record"
 )
 
-// What the fold knows of groups whose coordinator assigns (KIP-848). kmsg has no such records: they
-// are read here by Kafka's schemas.
+// This file extends fold to groups with server-side assignment (KIP-848). kmsg does not define their records, so they
+// are decoded here from Kafka's schemas.
 
-// foldedGroup is the last record of each key of such a group.
+// foldedGroup holds the latest record of each key of such a group.
 type foldedGroup struct {
 	epoch, assigned int32
 	hash            int64
@@ -23,59 +23,60 @@ type foldedGroup struct {
 }
 
 type foldedMember struct {
-	said            string // what it has said of itself, written down
-	topics          []string
-	pattern         string
-	epoch, previous int32
-	state           int8
-	has, gives      []foldedPlace // assigned, and to be given up
-	target          []foldedPlace
-	stored          map[foldedPlace]int32 // the epoch in which it got each that it has or gives up, as its record says
-	since           map[foldedPlace]int32 // and as its records tell together
+	metadata           string // the member's metadata, formatted as text
+	topics             []string
+	pattern            string
+	epoch, previous    int32
+	state              int8
+	assigned, revoking []foldedPartition // assigned partitions, and those pending revocation
+	target             []foldedPartition
+	// Assignment epoch of each of those partitions, according to the latest record.
+	stored map[foldedPartition]int32
+	since  map[foldedPartition]int32 // the same, derived from the sequence of records
 }
 
-type foldedPlace struct {
+type foldedPartition struct {
 	topic     record.UUID
 	partition int32
 }
 
-// flexible reads a value in Kafka's flexible encoding. It panics at its end: readConsumers makes an
-// error of that.
-type flexible struct{ b []byte }
+// flexReader reads a value in Kafka's flexible encoding. It panics at the end of the data, and readConsumers converts
+// that to an error.
+type flexReader struct{ b []byte }
 
-func (r *flexible) take(n int) []byte {
+func (r *flexReader) take(n int) []byte {
 	b := r.b[:n]
 	r.b = r.b[n:]
 	return b
 }
 
-func (r *flexible) number() int {
+func (r *flexReader) number() int {
 	u, n := binary.Uvarint(r.b)
 	r.take(n)
 	return int(u)
 }
 
-func (r *flexible) int32() int32 { return int32(binary.BigEndian.Uint32(r.take(4))) }
-func (r *flexible) int64() int64 { return int64(binary.BigEndian.Uint64(r.take(8))) }
+func (r *flexReader) int32() int32 { return int32(binary.BigEndian.Uint32(r.take(4))) }
+func (r *flexReader) int64() int64 { return int64(binary.BigEndian.Uint64(r.take(8))) }
 
-func (r *flexible) text() string { return string(r.take(max(r.number()-1, 0))) }
+func (r *flexReader) text() string { return string(r.take(max(r.number()-1, 0))) }
 
-func (r *flexible) texts() (list []string) {
+func (r *flexReader) texts() (list []string) {
 	for range r.number() - 1 {
 		list = append(list, r.text())
 	}
 	return list
 }
 
-// places reads partitions, and into since the epoch that each may have.
-func (r *flexible) places(since map[foldedPlace]int32) (list []foldedPlace) {
+// partitions reads a list of partitions, and stores their optional assignment epochs in since.
+func (r *flexReader) partitions(since map[foldedPartition]int32) (list []foldedPartition) {
 	for range r.number() - 1 {
 		topic := record.UUID(r.take(16))
 		first := len(list)
 		for range r.number() - 1 {
-			list = append(list, foldedPlace{topic, r.int32()})
+			list = append(list, foldedPartition{topic, r.int32()})
 		}
-		if r.number() > 0 { // the one tag
+		if r.number() > 0 { // There is only one tagged field.
 			r.take(1)
 			r.number()
 			r.number()
@@ -84,24 +85,26 @@ func (r *flexible) places(since map[foldedPlace]int32) (list []foldedPlace) {
 			}
 		}
 	}
-	slices.SortFunc(list, func(a, b foldedPlace) int {
+	slices.SortFunc(list, func(a, b foldedPartition) int {
 		return cmp.Or(slices.Compare(a.topic[:], b.topic[:]), cmp.Compare(a.partition, b.partition))
 	})
 	return list
 }
 
-// short reads a string of a key.
-func (r *flexible) short() string { return string(r.take(int(binary.BigEndian.Uint16(r.take(2))))) }
+// keyString reads a non-compact string of a record key.
+func (r *flexReader) keyString() string {
+	return string(r.take(int(binary.BigEndian.Uint16(r.take(2)))))
+}
 
-// readConsumers takes in a record of such a group.
+// readConsumers applies one record of such a group.
 func (f *fold) readConsumers(kind uint16, key, value []byte) (group string, err error) {
 	defer func() {
 		if recover() != nil {
 			err = errors.New("the record is truncated")
 		}
 	}()
-	k := flexible{key[2:]}
-	group = k.short()
+	k := flexReader{key[2:]}
+	group = k.keyString()
 	g := f.consumers[group]
 	if g == nil {
 		if value == nil {
@@ -119,25 +122,25 @@ func (f *fold) readConsumers(kind uint16, key, value []byte) (group string, err 
 			delete(f.consumers, group)
 			return group, nil
 		}
-		v := flexible{value}
+		v := flexReader{value}
 		g.epoch, g.hash = v.int32(), 0
-		if v.number() > 0 { // the one tag
+		if v.number() > 0 { // There is only one tagged field.
 			v.take(2)
 			g.hash = v.int64()
 		}
 	case 6:
 		if g.assigned = 0; value != nil {
-			g.assigned = (&flexible{value}).int32()
+			g.assigned = (&flexReader{value}).int32()
 		}
 	case 16:
-		expression := k.short()
+		expression := k.keyString()
 		if delete(g.patterns, expression); value != nil {
-			v := flexible{value}
+			v := flexReader{value}
 			topics := v.texts()
 			g.patterns[expression] = fmt.Sprintf("%q by %d at %d", topics, v.int64(), v.int64())
 		}
 	case 5, 7, 8:
-		g.readMember(kind, k.short(), value)
+		g.readMember(kind, k.keyString(), value)
 	}
 	return group, nil
 }
@@ -155,47 +158,48 @@ func (g *foldedGroup) readMember(kind uint16, id string, value []byte) {
 		m = &foldedMember{}
 		g.members[id] = m
 	}
-	v := flexible{value}
+	v := flexReader{value}
 	switch {
 	case kind == 5:
 		instance, rack, client, host := v.text(), v.text(), v.text(), v.text()
 		m.topics, m.pattern = v.texts(), v.text()
 		rebalance := v.int32()
 		slices.Sort(m.topics)
-		m.said = fmt.Sprintf("instance %q rack %q client %q host %q topics %q pattern %q rebalance %d assignor %q", instance, rack,
+		m.metadata = fmt.Sprintf("instance %q rack %q client %q host %q topics %q pattern %q rebalance %d assignor %q",
+			instance, rack,
 			client, host, m.topics, m.pattern, rebalance, v.text())
 	case kind == 7:
 		if m.target = nil; value != nil {
-			m.target = v.places(nil)
+			m.target = v.partitions(nil)
 		}
 	case value == nil:
-		m.epoch, m.previous, m.state, m.has, m.gives, m.stored, m.since = 0, 0, 0, nil, nil, nil, nil
+		m.epoch, m.previous, m.state, m.assigned, m.revoking, m.stored, m.since = 0, 0, 0, nil, nil, nil, nil
 	default:
-		before, had := m.since, m.has
+		before, had := m.since, m.assigned
 		m.epoch, m.previous, m.state = v.int32(), v.int32(), int8(v.take(1)[0])
-		m.stored = map[foldedPlace]int32{}
-		m.has, m.gives = v.places(m.stored), v.places(m.stored)
-		m.date(before, had)
+		m.stored = map[foldedPartition]int32{}
+		m.assigned, m.revoking = v.partitions(m.stored), v.partitions(m.stored)
+		m.deriveEpochs(before, had)
 	}
 }
 
-// date finds since which epoch the member has what it has. One that is new may have taken another's
-// place: there its record counts.
-func (m *foldedMember) date(before map[foldedPlace]int32, had []foldedPlace) {
+// deriveEpochs derives the epoch in which the member received each of its partitions. A new member may have replaced
+// another one, so its record is taken as is.
+func (m *foldedMember) deriveEpochs(before map[foldedPartition]int32, had []foldedPartition) {
 	if before == nil {
 		m.since = m.stored
 		return
 	}
-	m.since = map[foldedPlace]int32{}
-	for _, p := range m.has {
+	m.since = map[foldedPartition]int32{}
+	for _, p := range m.assigned {
 		if m.since[p] = before[p]; !slices.Contains(had, p) {
 			m.since[p] = m.epoch
 		}
-		if m.epoch < 0 { // it is away, and whoever comes back by its name has them from the beginning
+		if m.epoch < 0 { // The static member has left. Its replacement owns the partitions from epoch 0.
 			m.since[p] = 0
 		}
 	}
-	for _, p := range m.gives {
+	for _, p := range m.revoking {
 		m.since[p] = before[p]
 	}
 }
@@ -208,20 +212,21 @@ func sortedKeys[V any](m map[string]V) (keys []string) {
 	return keys
 }
 
-// owners are who has which partition, or has still to give it up; twice is one that two have.
-func (g *foldedGroup) owners() (owner map[foldedPlace]string, twice string) {
-	owner = map[foldedPlace]string{}
+// owners returns the member that owns, or must still revoke, each partition. conflict describes a partition with two
+// owners, if there is one.
+func (g *foldedGroup) owners() (owner map[foldedPartition]string, conflict string) {
+	owner = map[foldedPartition]string{}
 	for _, id := range sortedKeys(g.members) {
-		for _, p := range slices.Concat(g.members[id].has, g.members[id].gives) {
+		for _, p := range slices.Concat(g.members[id].assigned, g.members[id].revoking) {
 			if other, taken := owner[p]; taken {
-				twice = fmt.Sprintf("partition %d of topic %s must have one owner, but is owned by group members %s "+
-					"and %s",
+				conflict = fmt.Sprintf("partition %d of topic %s must have one owner, but is owned by "+
+					"group members %s and %s",
 					p.partition, p.topic, other, id)
 			}
 			owner[p] = id
 		}
 	}
-	return owner, twice
+	return owner, conflict
 }
 
 func (g *foldedGroup) appendStored(dst []byte, id string) []byte {
@@ -231,23 +236,24 @@ func (g *foldedGroup) appendStored(dst []byte, id string) []byte {
 	}
 	for _, name := range sortedKeys(g.members) {
 		m := g.members[name]
-		dst = fmt.Appendf(dst, "consumer %q of %q %s epoch %d before %d state %d assigned %s revoking %s target %s\n", name, id, m.said,
-			m.epoch, m.previous, m.state, m.describe(m.has), m.describe(m.gives), describeFolded(m.target))
+		dst = fmt.Appendf(dst, "consumer %q of %q %s epoch %d before %d state %d assigned %s revoking %s target %s\n",
+			name, id, m.metadata,
+			m.epoch, m.previous, m.state, m.describe(m.assigned), m.describe(m.revoking), describeFolded(m.target))
 	}
 	return dst
 }
 
-// agrees reports whether its record says of each partition since when it has it.
-func (m *foldedMember) agrees() bool {
-	for p, epoch := range m.since { // any order: each by itself
-		if stored, there := m.stored[p]; !there || stored != epoch {
+// epochsAgree reports whether the stored assignment epochs match the derived ones.
+func (m *foldedMember) epochsAgree() bool {
+	for p, epoch := range m.since { // any order: the checks are independent
+		if stored, exists := m.stored[p]; !exists || stored != epoch {
 			return false
 		}
 	}
 	return len(m.stored) == len(m.since)
 }
 
-func (m *foldedMember) describe(list []foldedPlace) string {
+func (m *foldedMember) describe(list []foldedPartition) string {
 	if len(list) == 0 {
 		return ""
 	}
@@ -258,7 +264,7 @@ func (m *foldedMember) describe(list []foldedPlace) string {
 	return fmt.Sprintf("%s since %v", describeFolded(list), since)
 }
 
-func describeFolded(list []foldedPlace) (text string) {
+func describeFolded(list []foldedPartition) (text string) {
 	for i := 0; i < len(list); {
 		var partitions []int32
 		topic := list[i].topic
@@ -270,7 +276,7 @@ func describeFolded(list []foldedPlace) (text string) {
 	return text
 }
 
-// subscribes reports whether any member names a topic, or has a pattern that does.
+// subscribes reports whether any member subscribes to the topic, by name or by pattern.
 func (g *foldedGroup) subscribes(topic string) bool {
 	if g == nil {
 		return false

@@ -9,29 +9,29 @@ import (
 	"odradek/sim/mark"
 )
 
-// CheckCoordinator: what a coordinator has is what another one would load from its log, and what a
-// plain reading of the log says: nothing of a group's state is in memory alone, and nothing is read
-// otherwise than it was written. It is looked at when a process has stopped in order, since then
-// the files hold all that was appended.
-func CheckCoordinator(run Run, node, partition string, has coordinator.Machine, files [][]byte) {
+// CheckCoordinator verifies that a coordinator's state equals both what a new coordinator would load from the log and
+// what an independent decoder reads from it. This shows that no group state exists only in memory, and that records are
+// read as they were written. The check runs after a graceful shutdown, when the files hold everything that was
+// appended.
+func CheckCoordinator(run Run, node, partition string, machine coordinator.Machine, files [][]byte) {
 	fresh, read := group.New(group.Defaults()), newFold()
 	for _, data := range files {
 		for it := record.Batches(data); it.Next(); {
 			if it.Batch.CheckCRC() != nil || replayInto(fresh, &it.Batch) != nil || read.readBatch(&it.Batch) != nil {
-				return // something has hit it
+				return // The log is corrupt.
 			}
 		}
 	}
-	f, state := findings{run}, has.(*group.Shard).AppendStored(nil)
-	if loads := fresh.AppendStored(nil); !bytes.Equal(state, loads) {
+	f, state := findings{run}, machine.(*group.Shard).AppendStored(nil)
+	if reloaded := fresh.AppendStored(nil); !bytes.Equal(state, reloaded) {
 		f.broken("P4",
 			"%s: the coordinator's in-memory state for %s differs from the state after a reload from the log; in "+
 				"memory:\n%s\nafter a reload:\n%s",
-			node, partition, state, loads)
-	} else if says := read.appendStored(nil); !bytes.Equal(withoutShareGroups(state), says) {
+			node, partition, state, reloaded)
+	} else if inLog := read.appendStored(nil); !bytes.Equal(withoutShareGroups(state), inLog) {
 		f.broken("P4", "%s: the coordinator's in-memory state for %s differs from the records in the log; in "+
 			"memory:\n%s\nin the log:\n%s",
-			node, partition, state, says)
+			node, partition, state, inLog)
 	} else if len(state) > 0 {
 		f.reach(mark.GroupsCompared)
 	}

@@ -6,8 +6,8 @@ import (
 	"odradek/sim/mark"
 )
 
-// checkDeleted looks at segments of a client's topic that go: they must be committed (R6), and
-// clients have asked for that, or they are too old, or more than is to be kept without them (R9).
+// checkDeleted checks the deletion of segments of a client topic. The segments must be committed (oracle R6). Their
+// deletion must also be justified by DeleteRecords, by their age, or by the size of the remaining log (R9).
 func (l *Logs) checkDeleted(s *Step, op *contract.DiskOp, o *log) {
 	if op.All || o.topic == nil {
 		if !op.All {
@@ -33,9 +33,9 @@ func (l *Logs) checkDeleted(s *Step, op *contract.DiskOp, o *log) {
 	switch {
 	case op.To <= keep.Asked:
 		l.reach(mark.Trimmed)
-	case now.Leading || l.alone:
+	case now.Leading || l.singleNode:
 		l.checkRetention(op, o, &now, &keep)
-	case keep.Led && op.To > max(keep.LeaderStart, o.part.Start): // else its leader has deleted them
+	case keep.Led && op.To > max(keep.LeaderStart, o.part.Start): // Otherwise the leader has deleted them too.
 		l.broken("R6", "%s: a follower deleted records below offset %d, but must not delete past the leader's log "+
 			"start offset, %d",
 			o.name, op.To, keep.LeaderStart)
@@ -43,23 +43,23 @@ func (l *Logs) checkDeleted(s *Step, op *contract.DiskOp, o *log) {
 }
 
 func (l *Logs) checkRetention(op *contract.DiskOp, o *log, now *LogState, keep *Retention) {
-	folder, disk := o.root+o.name, l.node.Disk
-	names, _ := disk.Names(folder)
-	paths := WrittenFiles(folder, names)
-	left := now.Bytes // what is kept, and what goes behind paths[i]
+	dir, disk := o.root+o.name, l.node.Disk
+	names, _ := disk.Names(dir)
+	paths := WrittenFiles(dir, names)
+	left := now.Bytes // bytes that are kept, plus deleted bytes after paths[i]
 	for i := len(paths) - 1; i >= 0 && !l.damaged(o); i-- {
 		data, _ := disk.Peek(paths[i])
-		youngest, next := record.NoTimestamp, record.NoOffset
+		newest, next := record.NoTimestamp, record.NoOffset
 		for it := record.Batches(data); it.Next(); {
-			youngest, next = max(youngest, it.Batch.MaxTimestamp), it.Batch.NextOffset()
+			newest, next = max(newest, it.Batch.MaxTimestamp), it.Batch.NextOffset()
 		}
 		if i == len(paths)-1 && next < op.To {
-			return // what goes is not written yet: nothing tells how much it is
+			return // The deleted data has not been written yet, so its size is unknown.
 		}
 		if next == record.NoOffset || next > op.To || next <= o.part.startBefore(l.run.Event()) {
-			continue // it stays, or an earlier leader has deleted it
+			continue // The segment stays, or an earlier leader deleted it.
 		}
-		if (keep.Bytes < 0 || left < keep.Bytes) && (keep.Ms < 0 || int64(keep.Now)-int64(youngest) <= keep.Ms) {
+		if (keep.Bytes < 0 || left < keep.Bytes) && (keep.Ms < 0 || int64(keep.Now)-int64(newest) <= keep.Ms) {
 			l.broken("R9", "%s: retention deleted records below offset %d too early: segment %s is within "+
 				"retention.ms (%d), and the %d bytes in later segments do not reach retention.bytes",
 				o.name, op.To, paths[i], keep.Ms, left)

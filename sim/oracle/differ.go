@@ -12,9 +12,8 @@ import (
 	"odradek/core/stream"
 )
 
-// Differ says which replicas do not have the records that their leader has, up to its high
-// watermark; "": all do. The judges of logs and the cores are in the order of their nodes' ids from
-// 1.
+// Differ describes the in-sync replicas whose records differ from their leader's below its high watermark, or returns
+// "". logs and cores are indexed by node ID minus one.
 func Differ(img *image.Image, logs []*Logs, cores []Core) (text string) {
 	for t := range img.Topics() {
 		for i, p := range t.Partitions {
@@ -49,7 +48,7 @@ func Differ(img *image.Image, logs []*Logs, cores []Core) (text string) {
 	return text
 }
 
-// anyDamaged reports whether damage lies in a partition, or has: then replicas may differ.
+// anyDamaged reports whether a partition has or had corruption, in which case its replicas may differ.
 func (l *Logs) anyDamaged(topic string, partition int32, nodes int) bool {
 	p := l.ledger.Partition(topic, partition)
 	for id := record.NodeID(1); p != nil && int(id) <= nodes; id++ {
@@ -60,7 +59,7 @@ func (l *Logs) anyDamaged(topic string, partition int32, nodes int) bool {
 	return false
 }
 
-// differsByBatch compares what two nodes have of a log, byte by byte.
+// differsByBatch compares two replicas of a log byte by byte.
 func differsByBatch(leader, other *Logs, id stream.ID, topic string, from, to record.Offset) string {
 	if leader.sumBatches(id, topic, from, to) == other.sumBatches(id, topic, from, to) {
 		return ""
@@ -68,8 +67,8 @@ func differsByBatch(leader, other *Logs, id stream.ID, topic string, from, to re
 	return fmt.Sprintf("the replica's batches differ from the leader's from offset %d to %d", from, to)
 }
 
-// differsByRecord compares what two nodes have of a compacted log. Each replica cleans by itself:
-// they are equal record by record, and one may have a record that another has not any more.
+// differsByRecord compares two replicas of a compacted log record by record. Each replica compacts independently, so
+// one may still have a record that the other has removed.
 func differsByRecord(leader, other *Logs, id stream.ID, topic string, from, to record.Offset) string {
 	all, has := leader.sumRecords(id, topic, from, to), other.sumRecords(id, topic, from, to)
 	for at := from; at < to; at++ {
@@ -80,11 +79,11 @@ func differsByRecord(leader, other *Logs, id stream.ID, topic string, from, to r
 	return ""
 }
 
-// batchesOf gives each batch that a node's files hold of a log.
+// batchesOf calls do for each batch in a node's files of a log.
 func (l *Logs) batchesOf(id stream.ID, topic string, do func(*record.Batch)) {
-	folder, disk := fmt.Sprintf("%s%s-%d", l.log(id).root, topic, id.Partition), l.node.Disk
-	names, _ := disk.Names(folder)
-	for _, path := range WrittenFiles(folder, names) {
+	dir, disk := fmt.Sprintf("%s%s-%d", l.log(id).root, topic, id.Partition), l.node.Disk
+	names, _ := disk.Names(dir)
+	for _, path := range WrittenFiles(dir, names) {
 		data, _ := disk.Data(path)
 		for it := record.Batches(data); it.Next(); {
 			do(&it.Batch)
@@ -92,18 +91,18 @@ func (l *Logs) batchesOf(id stream.ID, topic string, do func(*record.Batch)) {
 	}
 }
 
-// sumBatches sums up the batches of a part of a log.
+// sumBatches hashes the batches in an offset range.
 func (l *Logs) sumBatches(id stream.ID, topic string, from, to record.Offset) uint64 {
 	sum := xxhash.New()
 	l.batchesOf(id, topic, func(b *record.Batch) {
 		if b.BaseOffset >= from && b.NextOffset() <= to {
-			_, _ = sum.Write(b.Data) // never fails
+			_, _ = sum.Write(b.Data) // Write cannot fail.
 		}
 	})
 	return sum.Sum64()
 }
 
-// sumRecords sums up each record of a part of a log.
+// sumRecords hashes each record in an offset range.
 func (l *Logs) sumRecords(id stream.ID, topic string, from, to record.Offset) map[record.Offset]uint64 {
 	sums := map[record.Offset]uint64{}
 	var text []byte

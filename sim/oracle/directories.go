@@ -13,26 +13,25 @@ import (
 	"odradek/sim/mark"
 )
 
-// Directory is a log directory as the host has it.
+// Directory is the host's view of a log directory.
 type Directory struct {
 	ID     stream.DirID
-	Root   string // where it lies on the disk
-	Lost   bool   // the core has given it up
-	Failed bool   // it has failed, whether the core knows or not
+	Root   string // its path on the disk
+	Lost   bool   // the core has taken it offline
+	Failed bool   // it has failed, whether or not the core knows
 	Files  Files
 }
 
-// Files are the files of a log directory.
+// Files gives access to the logs of a log directory.
 type Files interface {
 	Streams() []stream.ID
 	View(stream.ID) (segment.View, bool)
-	Swapping(stream.ID) bool // a compacted file is about to take the place of segments
+	Swapping(stream.ID) bool // a compacted file is about to replace segments
 	Err() error
 }
 
-// CheckGivenUp demands that the core gives up, in the Step in which it hears of it, a directory in
-// which a write or an fsync has failed: until the host is told it goes on writing there, and what
-// it writes nobody may trust.
+// CheckGivenUp verifies that the core takes a log directory offline in the same step in which it learns of a failed
+// write or fsync. Until then the host keeps writing there, and that data cannot be trusted.
 func (l *Logs) CheckGivenUp(s *Step, d *Directory) {
 	if !d.Lost && !slices.ContainsFunc(s.Effects.Halts, func(h contract.Halt) bool {
 		return h.Scope == contract.HaltDir && h.Dir == d.ID
@@ -42,8 +41,7 @@ func (l *Logs) CheckGivenUp(s *Step, d *Directory) {
 	}
 }
 
-// CheckPassedOver: an error of a write or an fsync is never passed over: the host gives its
-// directory up.
+// CheckPassedOver verifies that the host never ignores a failed write or fsync: it must fence the log directory.
 func (l *Logs) CheckPassedOver(d *Directory, failed string) {
 	if d.Files.Err() == nil {
 		l.broken("passed over",
@@ -51,7 +49,7 @@ func (l *Logs) CheckPassedOver(d *Directory, failed string) {
 	}
 }
 
-// CheckLeftovers: what a removal left unfinished is gone when a start is done with a directory.
+// CheckLeftovers verifies that recovery has completed all interrupted deletions in a log directory.
 func (l *Logs) CheckLeftovers(d *Directory) {
 	names, _ := l.node.Disk.Names(strings.TrimSuffix(d.Root, "/"))
 	for _, name := range names {
@@ -61,8 +59,8 @@ func (l *Logs) CheckLeftovers(d *Directory) {
 	}
 }
 
-// CheckCleanMark: a start says that a directory had the mark of a clean stop if it had, and takes
-// it away.
+// CheckCleanMark verifies that startup reports a clean shutdown exactly if the marker file existed, and removes that
+// file.
 func (l *Logs) CheckCleanMark(path string, had, clean bool) {
 	if _, gone := l.node.Disk.Peek(path); clean != had || gone == nil {
 		l.broken("stop",
@@ -72,20 +70,20 @@ func (l *Logs) CheckCleanMark(path string, had, clean bool) {
 	}
 }
 
-// LookForZeros notes that recovery is about to meet a step of zeros.
-func (l *Logs) LookForZeros(folder string) {
-	names, _ := l.node.Disk.Names(folder)
-	for _, path := range LogFiles(folder, names) {
+// LookForZeros records a coverage mark if recovery is about to find preallocated zeros.
+func (l *Logs) LookForZeros(dir string) {
+	names, _ := l.node.Disk.Names(dir)
+	for _, path := range LogFiles(dir, names) {
 		if data, _ := l.node.Disk.Peek(path); len(data)-len(bytes.TrimRight(data, "\x00")) > record.HeaderSize {
 			l.reach(mark.FilledAtStart)
 		}
 	}
 }
 
-// CheckMirror: when the disk has carried out all that was asked of a log, its files are what the
-// core believes them to be, in size and number. When some are deleted none is left that lies wholly
-// below the log start. Those that a start finds there go when retention looks for them. swapped are
-// compacted files of which the core has not heard.
+// CheckMirror compares the core's view of a log with its files, once the disk has executed all operations on it. Their
+// size and end offset must match. After a deletion, no segment may remain that is entirely below the log start offset.
+// Such segments found by recovery remain until the next retention check. swapped counts the swaps that the core has not
+// learned of.
 func (l *Logs) CheckMirror(d *Directory, c Core, done, queue []contract.DiskOp, swapped map[stream.ID]int) {
 	if d.Lost || d.Files.Err() != nil {
 		return
@@ -100,8 +98,7 @@ func (l *Logs) CheckMirror(d *Directory, c Core, done, queue []contract.DiskOp, 
 	}
 }
 
-// settled reports whether a log's files are to be what the core believes them to be: damage has not
-// hit it, and it is not being truncated.
+// settled reports whether a log's files should match the core's view: the log is neither corrupt nor being truncated.
 func (l *Logs) settled(id stream.ID) bool {
 	o := l.log(id)
 	return o != nil && !l.damaged(o) && !o.truncating
@@ -109,17 +106,17 @@ func (l *Logs) settled(id stream.ID) bool {
 
 func (l *Logs) checkFiles(d *Directory, c Core, id stream.ID, deletes bool) {
 	now, here := c.Look(id)
-	view, there := d.Files.View(id)
-	if !here || !there || now.Failed {
+	view, exists := d.Files.View(id)
+	if !here || !exists || now.Failed {
 		return
 	}
 	name := fmt.Sprintf("%s-%d", now.Topic, id.Partition)
-	folder := d.Root + name // also of a topic that was deleted while the node stops
-	names, _ := l.node.Disk.Names(folder)
+	dir := d.Root + name // This also works for a topic that was deleted during the shutdown.
+	names, _ := l.node.Disk.Names(dir)
 	var size int64
 	var bases []record.Offset
 	var last []byte
-	for _, path := range WrittenFiles(folder, names) {
+	for _, path := range WrittenFiles(dir, names) {
 		last, _ = l.node.Disk.Peek(path)
 		size += int64(len(last))
 		bases = append(bases, BaseOffset(path))
@@ -139,11 +136,11 @@ func (l *Logs) checkFiles(d *Directory, c Core, id stream.ID, deletes bool) {
 	}
 }
 
-// isFilled reports whether a log's last file may have so many bytes behind its batches: zeros, of
-// which a durable log's is given a step at a time.
-func (l *Logs) isFilled(file []byte, more int64) bool {
-	if more <= 0 || more > min(l.rules.Fill, int64(len(file))/4) ||
-		len(bytes.Trim(file[int64(len(file))-more:], "\x00")) > 0 {
+// isFilled reports whether the extra bytes at the end of a log's last file are valid preallocated zeros, which a log
+// with fsync gets one step at a time.
+func (l *Logs) isFilled(file []byte, extra int64) bool {
+	if extra <= 0 || extra > min(l.rules.Fill, int64(len(file))/4) ||
+		len(bytes.Trim(file[int64(len(file))-extra:], "\x00")) > 0 {
 		return false
 	}
 	l.reach(mark.Filled)

@@ -10,37 +10,35 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// Disk is a node's disk as an oracle looks at it: above all, what of a log would be there after a
-// power loss.
+// Disk is an oracle's view of a node's disk. Above all, it determines what would remain of a log after a power loss.
 type Disk struct {
 	*memory.Disk
-	Rotten      map[string]bool // files that rot has hit, as far as nobody has written them anew
-	dirs        int             // log directories
-	journalPart int             // bytes of a part of the journal
+	Rotten      map[string]bool // corrupted files that have not been rewritten since
+	dirs        int             // number of log directories
+	journalPart int             // size of a journal part in bytes
 	logs        map[string]*durableLog
-	journals    map[string]durableJournal // by root
+	journals    map[string]durableJournal // by the root of the log directory
 }
 
-// durableLog is what was found out of a log's folder. It counts until that changes: oracles ask for
-// the same batch again and again.
+// durableLog caches the durable state of a log's directory until that changes, because oracles ask about the same batch
+// repeatedly.
 type durableLog struct {
-	at    memory.Stamp // of the folder
+	at    memory.Stamp // version of the directory
 	files []string
 	bases []record.Offset
 
 	file  memory.Stamp
 	batch Batch
-	has   bool // as it was answered for batch, which is to be in file
+	has   bool // cached result for batch in file
 }
 
-// NewDisk returns a disk with so many log directories, whose journals have parts of so many bytes.
+// NewDisk returns a disk with the given number of log directories and journal part size.
 func NewDisk(disk *memory.Disk, dirs, journalPart int) *Disk {
 	return &Disk{Disk: disk, Rotten: map[string]bool{}, dirs: dirs, journalPart: journalPart,
 		logs: map[string]*durableLog{}, journals: map[string]durableJournal{}}
 }
 
-// Root is where a log directory lies: nowhere else than the disk, if there is one, or in a folder
-// with a slash.
+// Root returns the path prefix of a log directory. It is empty if there is only one, and otherwise ends with a slash.
 func (d *Disk) Root(dir int) string {
 	if d.dirs == 1 {
 		return ""
@@ -48,7 +46,7 @@ func (d *Disk) Root(dir int) string {
 	return fmt.Sprintf("d%d/", dir)
 }
 
-// FolderOf finds a partition's folder in whichever log directory has it.
+// FolderOf returns the path of a partition's directory, in whichever log directory has it.
 func (d *Disk) FolderOf(partition string) string {
 	for i := range d.dirs {
 		if _, ok := d.DurableNames(d.Root(i) + partition); ok {
@@ -58,8 +56,8 @@ func (d *Disk) FolderOf(partition string) string {
 	return cmp.Or(d.handingOver(partition), d.Root(0)+partition)
 }
 
-// hasFolder reports whether a log directory has a partition's folder, in use or set aside.
-func (d *Disk) hasFolder(partition string, topic record.UUID) bool {
+// hasPartitionDir reports whether any log directory has the partition's directory, in use or renamed.
+func (d *Disk) hasPartitionDir(partition string, topic record.UUID) bool {
 	aside := fmt.Sprintf("%s.%x", partition, topic[:])
 	for i := range d.dirs {
 		names, _ := d.Names(strings.TrimSuffix(d.Root(i), "/"))
@@ -70,18 +68,18 @@ func (d *Disk) hasFolder(partition string, topic record.UUID) bool {
 	return false
 }
 
-// Keeps reports whether a log's folder would have a whole batch after a power loss; below: the log
-// is there, and begins behind the batch.
-func (d *Disk) Keeps(folder string, b Batch) (has, below bool) {
-	l := d.logs[folder]
-	if at := d.DurableStamp(folder); l == nil || l.at != at {
+// Keeps reports whether a batch would be intact in a log's directory after a power loss. below means that the log
+// exists but starts after the batch.
+func (d *Disk) Keeps(dir string, b Batch) (has, below bool) {
+	l := d.logs[dir]
+	if at := d.DurableStamp(dir); l == nil || l.at != at {
 		l = &durableLog{at: at}
-		names, _ := d.DurableNames(folder)
-		l.files = LogFiles(folder, names)
+		names, _ := d.DurableNames(dir)
+		l.files = LogFiles(dir, names)
 		for _, path := range l.files {
 			l.bases = append(l.bases, BaseOffset(path))
 		}
-		d.logs[folder] = l
+		d.logs[dir] = l
 	}
 	i := len(l.files) - 1
 	for i >= 0 && l.bases[i] > b.Base {
@@ -90,7 +88,7 @@ func (d *Disk) Keeps(folder string, b Batch) (has, below bool) {
 	if i < 0 {
 		return false, len(l.files) > 0
 	}
-	// What is not in the file may have come into the journal since.
+	// Do not cache a negative result, because the batch may have reached the journal since.
 	if file := d.DurableStamp(l.files[i]); file != l.file || b != l.batch || !l.has {
 		l.file, l.batch, l.has = file, b, d.fileKeeps(l.files[i], b)
 	}
@@ -106,25 +104,25 @@ func (d *Disk) fileKeeps(path string, b Batch) bool {
 	return false
 }
 
-// LogFiles are the paths of a folder's log files, in the order of their names.
-func LogFiles(folder string, names []string) []string { return pathsOf(folder, names, ".log") }
+// LogFiles returns the paths of a directory's .log files, in name order.
+func LogFiles(dir string, names []string) []string { return pathsOf(dir, names, ".log") }
 
-// WrittenFiles are LogFiles and, behind them, the one that begins before what is before it is
-// durable.
-func WrittenFiles(folder string, names []string) []string {
-	return pathsOf(folder, names, ".log", ".log.next")
+// WrittenFiles is like LogFiles, but also includes a .log.next file, which is a segment that was started before its
+// predecessor was durable.
+func WrittenFiles(dir string, names []string) []string {
+	return pathsOf(dir, names, ".log", ".log.next")
 }
 
-func pathsOf(folder string, names []string, suffixes ...string) (paths []string) {
+func pathsOf(dir string, names []string, suffixes ...string) (paths []string) {
 	for _, name := range names {
 		if slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) }) {
-			paths = append(paths, folder+"/"+name)
+			paths = append(paths, dir+"/"+name)
 		}
 	}
 	return paths
 }
 
-// BaseOffset is the base offset in the name of a segment's file.
+// BaseOffset returns the base offset in the name of a segment file.
 func BaseOffset(path string) (base record.Offset) {
 	name := strings.TrimSuffix(strings.TrimSuffix(path[strings.LastIndexByte(path, '/')+1:], ".next"), ".log")
 	for _, digit := range name {

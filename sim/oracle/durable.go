@@ -8,26 +8,26 @@ import (
 	"odradek/core/stream"
 )
 
-// Acknowledgement is what a producer is about to be told of a batch.
+// Acknowledgement describes a batch that is about to be acknowledged to its producer.
 type Acknowledgement struct {
 	ID       stream.ID
 	Result   *api.ProduceResult
 	Sent     *record.Batch
 	All      bool          // acks=all
-	Single   bool          // it is alone in its request
-	Durable  bool          // its topic is durable, or has just been made so
-	LogStart record.Offset // of the leader
+	Single   bool          // it is the only batch in its request
+	Durable  bool          // its topic uses fsync, or has just been configured to
+	LogStart record.Offset // the leader's log start offset
 }
 
-// Acknowledged: the disk has a batch of a durable topic that is acknowledged, whatever the core
-// believes. It reads what the disk would have after a power loss that kept nothing else. A batch
-// that is alone in its request is acknowledged when it is decided. Of several one may wait for the
-// others while its directory is given up, or while its topic is made durable; or, of several nodes,
-// while it ceases to lead: then it may delete the batch, or be copied anew, and only what was
-// committed counts.
+// Acknowledged verifies that an acknowledged batch of a topic with fsync is on disk, whatever the core believes. It
+// reads what would remain after a power loss that drops all unsynced data.
+//
+// The only batch of a request is acknowledged as soon as its outcome is known. In a request with several, one may wait
+// for the others while its log directory goes offline or its topic switches to fsync. In a cluster, the node may also
+// lose the leadership in that time. It may then delete or refetch the batch, so only the committed data counts.
 func (a *Answers) Acknowledged(m *Moment, k *Acknowledgement, d *Directory) {
 	r, l := k.Result, a.logs
-	if k.All && !a.alone {
+	if k.All && !a.singleNode {
 		a.replicas.acknowledged(l.node.Name, k.ID, r.BaseOffset+record.Offset(k.Sent.Count))
 	}
 	if d.Lost && k.Single {
@@ -35,19 +35,19 @@ func (a *Answers) Acknowledged(m *Moment, k *Acknowledgement, d *Directory) {
 			"the partition's log directory is offline", r.Topic,
 			r.Partition, r.BaseOffset)
 	}
-	if !k.Durable || !k.Single && !a.alone && m.Image != nil && !m.part(r.Topic, r.Partition).serves {
+	if !k.Durable || !k.Single && !a.singleNode && m.Image != nil && !m.part(r.Topic, r.Partition).serves {
 		return
 	}
 	if r.BaseOffset < k.LogStart || l.ledger.IsDamaged(l.node.ID, r.Topic, r.Partition) {
-		return // what was hit may hide it from a simple look
+		return // Corruption may hide the batch from this simple scan.
 	}
-	folder, file := fmt.Sprintf("%s%s-%d", d.Root, r.Topic, r.Partition), ""
-	names, there := l.node.Disk.DurableNames(folder)
-	if !there { // it is changing its place
-		folder = l.node.Disk.FolderOf(folder[len(d.Root):])
-		names, _ = l.node.Disk.DurableNames(folder)
+	dir, file := fmt.Sprintf("%s%s-%d", d.Root, r.Topic, r.Partition), ""
+	names, exists := l.node.Disk.DurableNames(dir)
+	if !exists { // The partition is moving to another log directory.
+		dir = l.node.Disk.FolderOf(dir[len(d.Root):])
+		names, _ = l.node.Disk.DurableNames(dir)
 	}
-	for _, path := range LogFiles(folder, names) {
+	for _, path := range LogFiles(dir, names) {
 		if BaseOffset(path) <= r.BaseOffset {
 			file = path
 		}
@@ -58,19 +58,19 @@ func (a *Answers) Acknowledged(m *Moment, k *Acknowledgement, d *Directory) {
 			continue
 		}
 		if err := b.CheckCRC(); err != nil {
-			a.broken("durable", "%s: the batch acknowledged at offset %d is corrupt on disk: %v", folder, r.BaseOffset,
+			a.broken("durable", "%s: the batch acknowledged at offset %d is corrupt on disk: %v", dir, r.BaseOffset,
 				err)
 		} else if !isSame(b, k.Sent) {
 			a.broken("durable", "%s: the batch on disk at offset %d differs from the batch that was acknowledged",
-				folder, r.BaseOffset)
+				dir, r.BaseOffset)
 		}
 		return
 	}
-	a.broken("durable", "%s: the batch acknowledged at offset %d is not on disk", folder, r.BaseOffset)
+	a.broken("durable", "%s: the batch acknowledged at offset %d is not on disk", dir, r.BaseOffset)
 }
 
-// isSame reports whether a stored batch is the one that was sent. A retry of an idempotent producer
-// may have been stamped anew, and then only its number tells.
+// isSame reports whether a stored batch is the one that was sent. A retry of an idempotent producer may have a new
+// timestamp, so it is identified by its sequence number.
 func isSame(stored, sent *record.Batch) bool {
 	if sent.Idempotent() {
 		return stored.ProducerID == sent.ProducerID && stored.ProducerEpoch == sent.ProducerEpoch &&

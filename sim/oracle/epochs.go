@@ -6,13 +6,13 @@ import (
 	"odradek/core/stream"
 )
 
-// Epochs judges who appends in which leader epoch (R8): one process of one node, whatever was lost
-// between two. Followers append what they are given.
+// Epochs verifies that only one process of one node appends as the leader in each leader epoch, whatever data was lost
+// between two processes (oracle R8). Appends by followers are not checked.
 type Epochs struct {
 	findings
-	alone bool // there is one node
-	by    map[logEpoch]process
-	last  map[stream.ID]logEpochOf // of the one node
+	singleNode bool // the cluster has a single node
+	by         map[logEpoch]process
+	last       map[stream.ID]logEpochOf // used only with a single node
 }
 
 // logEpoch is one leader epoch of a log.
@@ -21,31 +21,31 @@ type logEpoch struct {
 	epoch record.Epoch
 }
 
-// logEpochOf is the last leader epoch in which a log was appended to, and by which process.
+// logEpochOf is the latest leader epoch in which a log was appended to, and the process that did so.
 type logEpochOf struct {
 	epoch record.Epoch
 	by    process
 }
 
-// process is one run of a node's program.
+// process identifies one incarnation of a node.
 type process struct {
 	node record.NodeID
 	life uint32
 }
 
-// NewEpochs returns a judge of so many nodes.
+// NewEpochs returns the checker for a cluster with the given number of nodes.
 func NewEpochs(run Run, nodes int) *Epochs {
-	return &Epochs{findings: findings{run}, alone: nodes == 1, by: map[logEpoch]process{},
+	return &Epochs{findings: findings{run}, singleNode: nodes == 1, by: map[logEpoch]process{},
 		last: map[stream.ID]logEpochOf{}}
 }
 
-// DiskLost forgets what was appended: with an empty disk everything begins anew.
+// DiskLost forgets all appends, because epochs start again on an empty disk.
 func (e *Epochs) DiskLost() { clear(e.last) }
 
-// Appended is shown each batch that a node appends.
+// Appended checks a batch that a node appends.
 func (e *Epochs) Appended(s *Step, op *contract.DiskOp) {
 	by, epoch := process{s.Node, s.Life}, op.Batch.LeaderEpoch
-	if e.alone {
+	if e.singleNode {
 		last, known := e.last[op.Stream]
 		if known && (epoch < last.epoch || epoch == last.epoch && last.by != by) {
 			e.broken("R8", "%v: a restarted broker appended in leader epoch %d, expected an epoch above %d",
@@ -66,7 +66,8 @@ func (e *Epochs) Appended(s *Step, op *contract.DiskOp) {
 	e.by[at] = by
 }
 
-// leadsIn reports whether a node leads a log. Of partitions it appends in no epoch but its own.
+// leadsIn reports whether a node leads a log. A partition leader appends only in its own epoch, so epoch matters only
+// for the metadata log.
 func leadsIn(s *Step, id stream.ID, epoch record.Epoch) bool {
 	if id == stream.Metadata {
 		q := s.Core.Quorum()

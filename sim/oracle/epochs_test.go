@@ -8,14 +8,14 @@ import (
 	"odradek/core/stream"
 )
 
-// leading is a core that leads every log, and has nothing else to tell.
+// leading is a stub core that leads every log.
 type leading struct{}
 
 func (leading) Look(stream.ID) (LogState, bool) { return LogState{Leading: true}, true }
 func (leading) Quorum() QuorumState             { return QuorumState{} }
 func (leading) Coordinates() []stream.ID        { return nil }
 
-// One process of one node appends in a leader epoch, whatever becomes of it.
+// Only one process of one node may append in a leader epoch.
 func TestEpochs(t *testing.T) {
 	type append struct {
 		node  record.NodeID
@@ -30,7 +30,7 @@ func TestEpochs(t *testing.T) {
 	}{
 		{"one process", 1, []append{{1, 1, 0}, {1, 1, 0}, {1, 1, 1}}, false},
 		{"a restart begins an epoch", 1, []append{{1, 1, 0}, {1, 2, 1}}, false},
-		{"a restart goes on in the epoch of before", 1, []append{{1, 1, 0}, {1, 2, 0}}, true},
+		{"a restart reuses the previous epoch", 1, []append{{1, 1, 0}, {1, 2, 0}}, true},
 		{"an epoch goes back", 1, []append{{1, 1, 1}, {1, 1, 0}}, true},
 		{"another node begins an epoch", 2, []append{{1, 1, 0}, {2, 1, 1}}, false},
 		{"two nodes lead in one epoch", 2, []append{{1, 1, 0}, {2, 1, 0}}, true},

@@ -12,31 +12,30 @@ import (
 	"odradek/sim/mark"
 )
 
-// FetchLate is how long a fetch may take beyond what it is to wait, where neither a pause nor a
-// slow disk came between.
+// FetchLate is how long a fetch may exceed its maximum wait time, if the node was not paused and its disk was not slow.
 const FetchLate = 1200 * clock.Millisecond
 
 // fetchRequest is a Fetch in flight.
 type fetchRequest struct {
 	correlation int32
 	at          clock.Time
-	request     *api.FetchRequest // nil: none is
+	request     *api.FetchRequest // nil if no fetch is in flight
 }
 
-// Fetching notes a Fetch of a client that the core is about to get. When it is answered, or nobody
-// waits for it any more, it must not be late.
+// Fetching records a client's Fetch that the core is about to receive. Its duration is checked when the core responds
+// or the connection closes.
 func (a *Answers) Fetching(c *Conn, now clock.Time, r *contract.Request) {
 	c.fetch = fetchRequest{r.Correlation, now, r.Fetch}
 }
 
-// FetchDue looks for a Fetch that must be answered by now.
+// FetchDue checks that the given Fetch is not overdue.
 func (a *Answers) FetchDue(c *Conn, m *Moment, correlation int32) {
 	if c.fetch.correlation == correlation {
 		a.checkFetchTime(c, m)
 	}
 }
 
-// checkFetchTime: no Fetch is under way that should have been answered (L4).
+// checkFetchTime verifies that the Fetch in flight is not overdue (oracle L4).
 func (a *Answers) checkFetchTime(c *Conn, m *Moment) {
 	f := &c.fetch
 	if f.request == nil || m.Stopping {
@@ -50,8 +49,8 @@ func (a *Answers) checkFetchTime(c *Conn, m *Moment) {
 	}
 }
 
-// answeredFetch looks at what a client is given.
-func (a *Answers) answeredFetch(c *Conn, m *Moment, r *contract.Reply, extents [][]byte) {
+// checkFetchResponse checks a Fetch response to a client.
+func (a *Answers) checkFetchResponse(c *Conn, m *Moment, r *contract.Reply, extents [][]byte) {
 	q, at := c.fetch.request, c.fetch.at
 	if q == nil || c.fetch.correlation != r.Correlation {
 		return
@@ -82,14 +81,14 @@ func (a *Answers) answeredFetch(c *Conn, m *Moment, r *contract.Reply, extents [
 		if len(bytes) > 0 && t.Partitions[p.Partition].Leader != a.logs.node.ID {
 			a.reach(mark.FollowerRead)
 		}
-		// The answer is then in the order of the request, and has no error to tell.
-		if empty && !failed && q.SessionEpoch == api.FinalSessionEpoch && a.alone {
-			a.logs.servedNothing(m.Core, id, q.Partitions[i].Offset)
+		// Such a response lists the partitions in request order and has no errors.
+		if empty && !failed && q.SessionEpoch == api.FinalSessionEpoch && a.singleNode {
+			a.logs.checkEmptyFetch(m.Core, id, q.Partitions[i].Offset)
 		}
 	}
 }
 
-// checkFetchHints looks at what an answer says of who leads.
+// checkFetchHints checks the leader hints in a response.
 func (a *Answers) checkFetchHints(m *Moment, r *api.FetchResponse) {
 	for i := range r.Partitions {
 		p := &r.Partitions[i]
@@ -104,8 +103,8 @@ func (a *Answers) checkFetchHints(m *Moment, r *api.FetchResponse) {
 	}
 }
 
-// CheckParked: a Fetch that there is something for is not made to wait: it is answered in the same
-// Step, or the disk is asked (L4).
+// CheckParked verifies that a Fetch for which data is available does not wait. The core must respond in the same step
+// or start a disk read (oracle L4).
 func (a *Answers) CheckParked(m *Moment, s *Step) {
 	q := s.Event.Request.Fetch
 	if q == nil || m.Image == nil || m.Stopping || len(s.Effects.Jobs) > 0 ||
@@ -132,7 +131,8 @@ func (a *Answers) CheckParked(m *Moment, s *Step) {
 		}
 		if b, ok := m.Image.Broker(q.ReplicaID); ok && !b.Ours() ||
 			q.ReplicaID >= 0 && configOf(m.Image, now.Topic, leaderThrottled) != "" {
-			continue // a follower of Kafka's may wait for its leader to hear of an epoch, any for a throttle
+			// A Kafka follower may wait for its leader to learn of an epoch, and any follower may be throttled.
+			continue
 		}
 		if ok && now.Leading && !now.Failed && p.Offset >= now.LogStart && p.Offset < end {
 			a.stuck("L4", "%s-%d: a fetch at offset %d should have returned the records that are available below "+
@@ -150,11 +150,10 @@ type sessionPart struct {
 	partition int32
 }
 
-// ends are the ends of a partition that a session was told last.
-type ends struct{ watermark, start record.Offset }
+// sessionOffsets holds the offsets of a partition that were last sent in a fetch session.
+type sessionOffsets struct{ watermark, start record.Offset }
 
-// checkSession: an answer within a fetch session names only partitions of which there is news
-// (KIP-227).
+// checkSession verifies that an incremental fetch response includes only partitions that have changed (KIP-227).
 func (a *Answers) checkSession(m *Moment, q *api.FetchRequest, r *api.FetchResponse) {
 	if r.Err != errcode.None || r.SessionID == 0 || m.Image == nil {
 		return
@@ -165,13 +164,14 @@ func (a *Answers) checkSession(m *Moment, q *api.FetchRequest, r *api.FetchRespo
 	}
 	for i := range r.Partitions {
 		p := &r.Partitions[i]
-		key, now := sessionPart{r.SessionID, p.TopicID, p.Topic, p.Partition}, ends{p.HighWatermark, p.LogStart}
+		key, now := sessionPart{r.SessionID, p.TopicID, p.Topic, p.Partition},
+			sessionOffsets{p.HighWatermark, p.LogStart}
 		if r.ByID {
 			key.name = ""
 		}
 		was, known := a.sessions[key]
-		news := p.Err != errcode.None || len(p.Extents) > 0 || p.Diverges || p.Redirects || !known || was != now
-		if q.SessionEpoch > api.InitialSessionEpoch && !news {
+		changed := p.Err != errcode.None || len(p.Extents) > 0 || p.Diverges || p.Redirects || !known || was != now
+		if q.SessionEpoch > api.InitialSessionEpoch && !changed {
 			a.broken("session", "%s-%d: an incremental fetch response includes the partition although nothing "+
 				"changed (no records, high watermark %d, log start offset %d)",
 				p.Topic, p.Partition, now.watermark, now.start)

@@ -12,20 +12,19 @@ import (
 	"odradek/core/record"
 )
 
-// fold is what the log of a partition of __consumer_offsets says of groups, found in the simplest
-// way: of each key the last record. It knows Kafka's schemas of stored records, and nothing of the
-// coordinator.
+// fold is the group state in one partition of __consumer_offsets, computed in the simplest way: the last record of each
+// key wins. It knows Kafka's record schemas and shares no code with the coordinator.
 type fold struct {
 	groups    map[string]*kmsg.GroupMetadataValue
-	offsets   map[offsetPlace]foldedOffset
+	offsets   map[offsetKey]foldedOffset
 	consumers map[string]*foldedGroup
 
-	within record.ProducerID // the records that are read are of its transaction; NoProducer: of none
-	held   map[record.ProducerID]map[offsetPlace]foldedOffset
+	within  record.ProducerID // producer of the transaction being read, or NoProducer
+	pending map[record.ProducerID]map[offsetKey]foldedOffset
 }
 
-// offsetPlace is what an offset is committed for.
-type offsetPlace struct {
+// offsetKey identifies a committed offset.
+type offsetKey struct {
 	group, topic string
 	partition    int32
 }
@@ -36,20 +35,22 @@ type foldedOffset struct {
 }
 
 func newFold() *fold {
-	return &fold{groups: map[string]*kmsg.GroupMetadataValue{}, offsets: map[offsetPlace]foldedOffset{}, consumers: map[string]*foldedGroup{},
-		within: record.NoProducer, held: map[record.ProducerID]map[offsetPlace]foldedOffset{}}
+	return &fold{groups: map[string]*kmsg.GroupMetadataValue{}, offsets: map[offsetKey]foldedOffset{},
+		consumers: map[string]*foldedGroup{},
+		within:    record.NoProducer, pending: map[record.ProducerID]map[offsetKey]foldedOffset{}}
 }
 
-// storedRecord is a record of the log, decoded. Of others than groups and offsets neither is set.
+// storedRecord is a decoded record of the log. For other record types than groups and offsets, neither group nor place
+// is set.
 type storedRecord struct {
 	at        record.Offset
 	group     string
-	place     offsetPlace // of an offset
+	place     offsetKey // set for an offset commit
 	offset    bool
-	consumers bool // of a group whose coordinator assigns
+	consumers bool // the group uses server-side assignment
 }
 
-// read takes in a record.
+// read applies one record.
 func (f *fold) read(at record.Offset, key, value []byte) (r storedRecord, err error) {
 	r.at = at
 	if len(key) < 2 {
@@ -64,21 +65,21 @@ func (f *fold) read(at record.Offset, key, value []byte) (r storedRecord, err er
 		if err := k.ReadFrom(key); err != nil {
 			return r, err
 		}
-		r.group, r.place, r.offset = k.Group, offsetPlace{k.Group, k.Topic, k.Partition}, true
+		r.group, r.place, r.offset = k.Group, offsetKey{k.Group, k.Topic, k.Partition}, true
 		if value == nil {
 			delete(f.offsets, r.place)
-			for _, held := range f.held { // any order: each by itself
-				delete(held, r.place)
+			for _, pending := range f.pending { // any order: the deletions are independent
+				delete(pending, r.place)
 			}
 			return r, nil
 		}
 		o := foldedOffset{at: at}
 		err = o.ReadFrom(value)
 		if f.within != record.NoProducer {
-			if f.held[f.within] == nil {
-				f.held[f.within] = map[offsetPlace]foldedOffset{}
+			if f.pending[f.within] == nil {
+				f.pending[f.within] = map[offsetKey]foldedOffset{}
 			}
-			f.held[f.within][r.place] = o
+			f.pending[f.within][r.place] = o
 			return r, err
 		}
 		f.offsets[r.place] = o
@@ -98,7 +99,7 @@ func (f *fold) read(at record.Offset, key, value []byte) (r storedRecord, err er
 	return r, err
 }
 
-// readBatch takes in the records of a batch.
+// readBatch applies the records of a batch.
 func (f *fold) readBatch(b *record.Batch) error {
 	if m, ends := b.Marker(); ends {
 		f.mark(b.ProducerID, m.Commit)
@@ -115,27 +116,27 @@ func (f *fold) readBatch(b *record.Batch) error {
 	return records.Err()
 }
 
-// begin notes whose the records of a batch are.
+// begin records the transaction, if any, to which a batch belongs.
 func (f *fold) begin(b *record.Batch) {
 	if f.within = record.NoProducer; b.Attributes&record.AttrTransactional != 0 {
 		f.within = b.ProducerID
 	}
 }
 
-// mark ends a transaction: of its offsets those count that nobody has committed a later one over.
+// mark ends a transaction. On a commit, each of its offsets takes effect unless a later commit has overwritten it.
 func (f *fold) mark(of record.ProducerID, commit bool) {
-	for place, o := range f.held[of] { // any order: each by itself
-		if was, there := f.offsets[place]; commit && (!there || o.at > was.at) {
+	for place, o := range f.pending[of] { // any order: the offsets are independent
+		if was, exists := f.offsets[place]; commit && (!exists || o.at > was.at) {
 			f.offsets[place] = o
 		}
 	}
-	delete(f.held, of)
+	delete(f.pending, of)
 }
 
-// appendStored writes all of it down, as a coordinator does of what it has.
+// appendStored formats the whole state in the same way as a coordinator formats its own.
 func (f *fold) appendStored(dst []byte) []byte {
 	var ids []string
-	places := map[string][]offsetPlace{}
+	places := map[string][]offsetKey{}
 	for id := range f.groups { // any order: sorted below
 		ids = append(ids, id)
 	}
@@ -143,10 +144,10 @@ func (f *fold) appendStored(dst []byte) []byte {
 		ids = append(ids, place.group)
 		places[place.group] = append(places[place.group], place)
 	}
-	for _, held := range f.held { // any order: sorted below
-		for place := range held { // any order: sorted below
+	for _, pending := range f.pending { // any order: sorted below
+		for place := range pending { // any order: sorted below
 			ids = append(ids, place.group)
-			if _, twice := f.offsets[place]; !twice && !slices.Contains(places[place.group], place) {
+			if _, committed := f.offsets[place]; !committed && !slices.Contains(places[place.group], place) {
 				places[place.group] = append(places[place.group], place)
 			}
 		}
@@ -162,7 +163,7 @@ func (f *fold) appendStored(dst []byte) []byte {
 		if g := f.consumers[id]; g != nil {
 			dst = g.appendStored(dst, id)
 		}
-		slices.SortFunc(places[id], func(a, b offsetPlace) int {
+		slices.SortFunc(places[id], func(a, b offsetKey) int {
 			return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
 		})
 		for _, place := range places[id] {
@@ -192,25 +193,26 @@ func appendGroup(dst []byte, id string, g *kmsg.GroupMetadataValue) []byte {
 	return dst
 }
 
-func (f *fold) appendOffset(dst []byte, place offsetPlace) []byte {
-	if o, there := f.offsets[place]; there {
+func (f *fold) appendOffset(dst []byte, place offsetKey) []byte {
+	if o, exists := f.offsets[place]; exists {
 		dst = o.append(dst, place, record.NoProducer)
 	}
 	var by []record.ProducerID
-	for id, held := range f.held { // any order: sorted below
-		if _, there := held[place]; there {
+	for id, pending := range f.pending { // any order: sorted below
+		if _, exists := pending[place]; exists {
 			by = append(by, id)
 		}
 	}
-	slices.SortFunc(by, func(a, b record.ProducerID) int { return cmp.Compare(f.held[a][place].at, f.held[b][place].at) })
+	slices.SortFunc(by,
+		func(a, b record.ProducerID) int { return cmp.Compare(f.pending[a][place].at, f.pending[b][place].at) })
 	for _, id := range by {
-		o := f.held[id][place]
+		o := f.pending[id][place]
 		dst = o.append(dst, place, id)
 	}
 	return dst
 }
 
-func (o *foldedOffset) append(dst []byte, place offsetPlace, by record.ProducerID) []byte {
+func (o *foldedOffset) append(dst []byte, place offsetKey, by record.ProducerID) []byte {
 	expires, epoch := int64(-1), int32(-1)
 	if o.Version == 1 {
 		expires = o.ExpireTimestamp
@@ -230,8 +232,8 @@ func orEmpty(s *string) string {
 	return *s
 }
 
-// subscribes reports whether anybody of a stored generation reads a topic. Members of other kinds
-// than consumers read none.
+// subscribes reports whether any member of a stored generation subscribes to a topic. Members that are not consumers
+// subscribe to none.
 func subscribes(g *kmsg.GroupMetadataValue, topic string) bool {
 	for i := range g.Members {
 		meta := kmsg.NewConsumerMemberMetadata()
@@ -242,7 +244,7 @@ func subscribes(g *kmsg.GroupMetadataValue, topic string) bool {
 	return false
 }
 
-// AssignedIn are the partitions that a member of a stored generation has.
+// AssignedIn decodes the partitions in a member's stored assignment.
 func AssignedIn(assignment []byte) (list []proto.TopicPartition) {
 	a := kmsg.NewConsumerMemberAssignment()
 	if len(assignment) == 0 || a.ReadFrom(assignment) != nil {

@@ -22,9 +22,9 @@ import (
 	"odradek/sim/mark"
 )
 
-// Groups judges coordinators of groups. It knows what each node has appended to __consumer_offsets,
-// and of what a leader has said to be committed, the state of groups at every moment. Times are
-// numbers of events.
+// Groups checks the group coordinators. It tracks what each node has appended to __consumer_offsets. From the records
+// that a leader has reported as committed, it derives the state of every group at every moment. Times are event
+// numbers.
 type Groups struct {
 	OnCommitted func(*record.Batch) // optional: receives each committed batch once
 
@@ -32,122 +32,121 @@ type Groups struct {
 
 	findings
 	rules GroupRules
-	nodes []Node      // by node.id, from 1
-	parts []*groupLog // by partition
+	nodes []Node      // indexed by node ID minus one
+	parts []*groupLog // indexed by partition
 
-	offsets   map[offsetPlace][]offsetVersion
-	stored    map[string][]groupVersion
-	commits   map[string]commitRecord // by the name that its client gave it
-	refused   map[string]errcode.Code // commits that clients were told to have failed
-	consumers map[string][]consumerVersion
-	held      map[heldPlace]int64 // since which event
-	forgetful bool                // what was committed may be lost
+	offsets     map[offsetKey][]offsetVersion
+	stored      map[string][]groupVersion
+	commits     map[string]commitRecord // keyed by the name that the client gave the commit
+	rejected    map[string]errcode.Code // commits for which the client received an error
+	consumers   map[string][]consumerVersion
+	pending     map[pendingKey]int64 // event at which each pending offset was written
+	mayHaveLost bool                 // committed data may have been lost
 }
 
-// GroupRules are what a run has of groups.
+// GroupRules describes the group settings of a run.
 type GroupRules struct {
-	Partitions  int   // of __consumer_offsets
-	RetentionMs int64 // of offsets
-	Deletes     bool  // administrators delete offsets, too
-	Relaxed     bool  // brokers flush seldom: a power loss may take what was committed
-	Transacts   bool  // transactions commit offsets, too
+	Partitions  int   // partitions of __consumer_offsets
+	RetentionMs int64 // offset retention
+	Deletes     bool  // administrators also delete offsets
+	Relaxed     bool  // brokers seldom flush, so a power loss may destroy committed data
+	Transacts   bool  // transactions also commit offsets
 	TopicID     func(topic string) record.UUID
 }
 
-// groupLog is one partition.
+// groupLog is one partition of __consumer_offsets.
 type groupLog struct {
-	has    map[record.NodeID][]record.Batch
-	fold   *fold
-	folded record.Offset // what is before is committed
-	reigns []groupReign
+	batches map[record.NodeID][]record.Batch
+	fold    *fold
+	folded  record.Offset // committed records below this offset have been applied to fold
+	terms   []leaderTerm
 }
 
-// groupReign is since when a node leads, by the newest metadata.
-type groupReign struct {
+// leaderTerm records the event since which a node leads, according to the newest metadata.
+type leaderTerm struct {
 	leader record.NodeID
 	epoch  record.Epoch
 	since  int64
 }
 
-// KeepsOffsets reports whether an offset stays until the next one is committed.
+// KeepsOffsets reports whether a committed offset always remains until the next commit.
 func (l *Groups) KeepsOffsets() bool {
 	return l.rules.RetentionMs >= KeptMs && !l.rules.Deletes && !l.rules.Relaxed && !l.rules.Transacts
 }
 
-// PowerLost is told that the power of a node has failed. Where brokers flush seldom, nobody can say
-// from then on what was committed; that groups come to rest, and that coordinators know what their
-// logs say, is judged all the same.
-func (l *Groups) PowerLost() { l.forgetful = l.forgetful || l.rules.Relaxed }
+// PowerLost is called when a node loses power. If brokers seldom flush, the committed state is unknown from then on.
+// The run still checks that groups stabilize and that coordinators match their logs.
+func (l *Groups) PowerLost() { l.mayHaveLost = l.mayHaveLost || l.rules.Relaxed }
 
 func (l *Groups) broken(oracle, format string, args ...any) {
-	if !l.exempt(l.forgetful, mark.ExemptUnsyncedGroups) {
+	if !l.exempt(l.mayHaveLost, mark.ExemptUnsyncedGroups) {
 		l.findings.broken(oracle, format, args...)
 	}
 }
 
-// KeptMs is a retention that no run is long enough for.
+// KeptMs is a retention time that exceeds the length of any run.
 const KeptMs = 10_000 * 60_000
 
-// Reign is one process that coordinates a group for as long as nobody else does.
+// Reign identifies an uninterrupted period in which one process coordinates a group.
 type Reign struct {
-	by     process
-	reigns int
+	by   process
+	term int
 }
 
-// ReignOf returns the reign of a node's process over a group.
+// ReignOf returns the current Reign of a node's process for a group.
 func (l *Groups) ReignOf(node record.NodeID, life uint32, group string) Reign {
-	return Reign{process{node, life}, len(l.of(group).reigns)}
+	return Reign{process{node, life}, len(l.logOf(group).terms)}
 }
 
-// Assigned reports whether a generation may have been assigned.
+// Assigned reports whether a generation may have received its assignment.
 func (l *Groups) Assigned(group string, generation int32) bool {
-	return l.forgetful || slices.ContainsFunc(l.stored[group], func(v groupVersion) bool {
+	return l.mayHaveLost || slices.ContainsFunc(l.stored[group], func(v groupVersion) bool {
 		return v.group != nil && v.group.Generation == generation
 	})
 }
 
-// offsetVersion is what was committed from an event on.
+// offsetVersion is the committed offset from an event on.
 type offsetVersion struct {
 	since  int64
-	offset int64 // -1: nothing
+	offset int64 // -1 if there is none
 }
 
 type groupVersion struct {
 	since int64
-	group *kmsg.GroupMetadataValue // nil: it is not stored
+	group *kmsg.GroupMetadataValue // nil if the group was deleted
 }
 
-// commitRecord is what was stored of the group when a commit was.
+// commitRecord is the stored state of a group at the time of an offset commit.
 type commitRecord struct {
 	at     record.Offset
 	group  *kmsg.GroupMetadataValue
-	epochs map[string]int32 // of members, where the coordinator assigns
-	since  map[string]int32 // the epoch in which a member got the partition that it still has
+	epochs map[string]int32 // member epochs, with server-side assignment
+	since  map[string]int32 // epoch in which each current owner received the partition
 }
 
-// NewGroups returns a judge of the groups of some nodes, in the order of their ids from 1.
+// NewGroups returns the group checker. nodes is indexed by node ID minus one.
 func NewGroups(run Run, nodes []Node, rules GroupRules) *Groups {
-	l := &Groups{findings: findings{run}, rules: rules, nodes: nodes, offsets: map[offsetPlace][]offsetVersion{},
+	l := &Groups{findings: findings{run}, rules: rules, nodes: nodes, offsets: map[offsetKey][]offsetVersion{},
 		stored: map[string][]groupVersion{}, commits: map[string]commitRecord{},
-		refused: map[string]errcode.Code{}, consumers: map[string][]consumerVersion{}, held: map[heldPlace]int64{}}
+		rejected: map[string]errcode.Code{}, consumers: map[string][]consumerVersion{}, pending: map[pendingKey]int64{}}
 	for range rules.Partitions {
-		l.parts = append(l.parts, &groupLog{has: map[record.NodeID][]record.Batch{}, fold: newFold()})
+		l.parts = append(l.parts, &groupLog{batches: map[record.NodeID][]record.Batch{}, fold: newFold()})
 	}
 	return l
 }
 
-// of is the log that a group is in.
-func (l *Groups) of(group string) *groupLog {
+// logOf returns the partition of __consumer_offsets that stores a group.
+func (l *Groups) logOf(group string) *groupLog {
 	return l.parts[coordinator.PartitionFor(group, int32(len(l.parts)))]
 }
 
-// Observe is shown each Step of a node, and the newest metadata; nil: there is one node.
+// Observe checks one step of a node. newest is the newest metadata, or nil in a single-node cluster.
 func (l *Groups) Observe(s *Step, newest *image.Image) {
 	l.observeLeaders(newest)
 	for i := range s.Effects.Disk {
 		op := &s.Effects.Disk[i]
 		if op.Kind != contract.DiskAppend {
-			continue // what is cut may be back after a power loss, and is replaced by what is appended next
+			continue // Ignore truncations: a power loss may undo one, and the next append replaces the data.
 		}
 		if p := l.part(s, op.Stream); p != nil {
 			p.append(s.Node, op.Batch)
@@ -160,7 +159,7 @@ func (l *Groups) Observe(s *Step, newest *image.Image) {
 	}
 }
 
-// part is the partition that a stream is; nil if it is of another topic.
+// part returns the state of a stream, or nil if the stream is not a partition of __consumer_offsets.
 func (l *Groups) part(s *Step, id stream.ID) *groupLog {
 	if id == stream.Metadata || int(id.Partition) >= len(l.parts) {
 		return nil
@@ -171,23 +170,23 @@ func (l *Groups) part(s *Step, id stream.ID) *groupLog {
 	return l.parts[id.Partition]
 }
 
-// append enters a batch in place of all that a node had from there on.
+// append records a batch, and discards everything that the node had from that offset on.
 func (p *groupLog) append(node record.NodeID, b record.Batch) {
-	all := p.has[node]
+	all := p.batches[node]
 	i, _ := slices.BinarySearchFunc(all, b.BaseOffset, byBase)
 	b.Data = slices.Clone(b.Data)
-	p.has[node] = append(all[:i], b)
+	p.batches[node] = append(all[:i], b)
 }
 
 func byBase(b record.Batch, to record.Offset) int { return cmp.Compare(b.BaseOffset, to) }
 
-// commit reads on where a leader says that more is committed.
+// commit applies the batches that a leader has newly reported as committed.
 func (l *Groups) commit(s *Step, p *groupLog, id stream.ID) {
 	now, _ := s.Core.Look(id)
 	if now.HighWatermark <= p.folded {
 		return
 	}
-	all := p.has[s.Node]
+	all := p.batches[s.Node]
 	first, _ := slices.BinarySearchFunc(all, p.folded, byBase)
 	for i := range all[first:] {
 		b := &all[first+i]
@@ -212,7 +211,7 @@ func (l *Groups) commit(s *Step, p *groupLog, id stream.ID) {
 
 func (l *Groups) readCommitted(p *groupLog, b *record.Batch) error {
 	if m, ends := b.Marker(); ends {
-		l.endHeld(p.fold, b.ProducerID, m.Commit)
+		l.resolvePending(p.fold, b.ProducerID, m.Commit)
 		return nil
 	}
 	p.fold.begin(b)
@@ -232,45 +231,45 @@ func (l *Groups) readCommitted(p *groupLog, b *record.Batch) error {
 				moved = append(moved, got.group)
 			}
 		case got.offset && p.fold.within != record.NoProducer:
-			l.enterHeld(p.fold, &got)
+			l.recordPending(p.fold, &got)
 		case got.offset:
-			l.enterOffset(p.fold, &got)
+			l.recordOffset(p.fold, &got)
 		case got.group != "":
 			g := p.fold.groups[got.group]
 			l.stored[got.group] = append(l.stored[got.group], groupVersion{l.event(), g})
 			l.checkGeneration(got.group, g)
 		}
 	}
-	for _, group := range moved { // a batch is there whole, or not at all
-		l.enterConsumers(p.fold, group)
+	for _, group := range moved { // Check only after the whole batch, because a batch is atomic.
+		l.recordConsumers(p.fold, group)
 	}
 	return records.Err()
 }
 
 func (l *Groups) event() int64 { return l.run.Event() }
 
-func (l *Groups) enterOffset(f *fold, got *storedRecord) {
+func (l *Groups) recordOffset(f *fold, got *storedRecord) {
 	v := offsetVersion{l.event(), -1}
 	if o, ok := f.offsets[got.place]; ok {
 		v.offset = o.Offset
 		l.commits[o.Metadata] = l.commitRecord(f, got, &o)
-		if code, refused := l.refused[o.Metadata]; refused {
+		if code, rejected := l.rejected[o.Metadata]; rejected {
 			l.broken("G2", "group %s: offset commit %s was written to __consumer_offsets at offset %d, although the "+
 				"client received the error %s",
 				got.group, o.Metadata, got.at, code)
 		}
 	} else {
 		l.reach(mark.OffsetRemoved)
-		for at := range l.held { // any order: each by itself
-			if at.offsetPlace == got.place {
-				l.held[at] = 0 // it may be held anew
+		for at := range l.pending { // any order: the entries are independent
+			if at.offsetKey == got.place {
+				l.pending[at] = 0 // A transaction may write the offset again.
 			}
 		}
 	}
 	l.offsets[got.place] = append(l.offsets[got.place], v)
 }
 
-// commitRecord is what the log says of a group where one of its offsets lies.
+// commitRecord returns the group's state at the log position of one of its offset commits.
 func (l *Groups) commitRecord(f *fold, got *storedRecord, o *foldedOffset) commitRecord {
 	c := commitRecord{at: got.at, group: f.groups[got.group]}
 	g := f.consumers[got.group]
@@ -278,21 +277,21 @@ func (l *Groups) commitRecord(f *fold, got *storedRecord, o *foldedOffset) commi
 		return c
 	}
 	topic := o.TopicID
-	if topic == (record.UUID{}) { // a record that says when it expires does not say it
+	if topic == (record.UUID{}) { // The record version with an expiration time has no topic ID.
 		topic = l.rules.TopicID(got.place.topic)
 	}
 	c.epochs, c.since = map[string]int32{}, map[string]int32{}
 	for id, m := range g.members { // any order: a copy
 		c.epochs[id] = m.epoch
-		if epoch, has := m.since[foldedPlace{topic, got.place.partition}]; has {
+		if epoch, has := m.since[foldedPartition{topic, got.place.partition}]; has {
 			c.since[id] = epoch
 		}
 	}
 	return c
 }
 
-// checkGeneration: in one generation no partition is two members', and no instance is there twice
-// (G1).
+// checkGeneration verifies that, within one generation, no partition has two owners and no instance ID occurs twice
+// (oracle G1).
 func (l *Groups) checkGeneration(id string, g *kmsg.GroupMetadataValue) {
 	if g == nil {
 		return
@@ -331,23 +330,23 @@ func (l *Groups) Deleting(group string) {
 	}
 }
 
-// checkRemoval: a committed offset is only removed when its time is over, or when a client has asked to delete
-// offsets of its group, and never while members consume its topic (G4).
+// checkRemoval verifies that a committed offset is removed only after its retention time or at a client's request, and
+// never while members consume its topic (oracle G4).
 func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) {
 	var k kmsg.OffsetCommitKey
 	if r.Value != nil || len(r.Key) < 2 || r.Key[0] != 0 || r.Key[1] > 1 || k.ReadFrom(r.Key) != nil {
 		return
 	}
-	place := offsetPlace{k.Group, k.Topic, k.Partition}
+	place := offsetKey{k.Group, k.Topic, k.Partition}
 	asked := slices.Contains(l.deleted, k.Group)
-	if l.heldSince(place) != 0 && !asked {
+	if l.pendingSince(place) != 0 && !asked {
 		l.broken("G4",
 			"group %s: the committed offset of %s-%d was deleted while a transaction had a pending offset commit for "+
 				"that partition",
 			k.Group, k.Topic, k.Partition)
 	}
-	o, there := f.offsets[place]
-	if !there {
+	o, exists := f.offsets[place]
+	if !exists {
 		return
 	}
 	from, why := record.UnixMillis(o.CommitTimestamp), "it was committed"
@@ -373,7 +372,7 @@ func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) 
 	}
 }
 
-// observeLeaders takes note of who leads by the newest metadata.
+// observeLeaders records the leaders of __consumer_offsets in the newest metadata.
 func (l *Groups) observeLeaders(newest *image.Image) {
 	if newest == nil {
 		return
@@ -387,29 +386,29 @@ func (l *Groups) observeLeaders(newest *image.Image) {
 			return
 		}
 		part := l.parts[i]
-		if n := len(part.reigns); n > 0 && part.reigns[n-1].leader == p.Leader {
+		if n := len(part.terms); n > 0 && part.terms[n-1].leader == p.Leader {
 			continue
 		}
-		part.reigns = append(part.reigns, groupReign{p.Leader, p.LeaderEpoch, l.event()})
-		if len(part.reigns) > 2 {
+		part.terms = append(part.terms, leaderTerm{p.Leader, p.LeaderEpoch, l.event()})
+		if len(part.terms) > 2 {
 			l.reach(mark.CoordinatorMoved)
 		}
 	}
 }
 
-// Asked is when a node was asked for a group, and what it knew then.
+// Asked records when a node received a request for a group, and what it knew at that time.
 type Asked struct {
-	Call  int64
-	group string
-	node  record.NodeID
-	epoch record.Epoch // in which somebody leads the group's partition, as far as the node had heard
-	loads bool         // or nobody serves there: then it answers without looking
+	Call    int64
+	group   string
+	node    record.NodeID
+	epoch   record.Epoch // leader epoch of the group's partition, as far as the node knew
+	loading bool         // the node is not serving that partition yet, so it responds without checking the group
 }
 
-// Ask is told that a node is about to be asked for a group, by what metadata it goes, and which
-// partitions it coordinates; nil: none, and it does not run.
+// Ask is called before a node receives a request for a group. img is the node's metadata, or nil if it is not running.
+// serves lists the partitions that it coordinates.
 func (l *Groups) Ask(node record.NodeID, group string, img *image.Image, serves []stream.ID) Asked {
-	a := Asked{Call: l.event(), group: group, node: node, epoch: record.NoEpoch, loads: true}
+	a := Asked{Call: l.event(), group: group, node: node, epoch: record.NoEpoch, loading: true}
 	if img == nil {
 		return a
 	}
@@ -418,15 +417,15 @@ func (l *Groups) Ask(node record.NodeID, group string, img *image.Image, serves 
 		a.epoch = t.Partitions[partition].LeaderEpoch
 	}
 	for _, at := range serves {
-		a.loads = a.loads && at.Partition != partition
+		a.loading = a.loading && at.Partition != partition
 	}
 	return a
 }
 
-// since is from when on an answer may tell of the state of a group: from its call, or, of a node
-// that had not heard of its successor, from when that one came to lead.
+// since returns the earliest event whose group state a response may reflect. That is the time of the request or, if the
+// node had not learned of its successor, the time at which the successor took over.
 func (l *Groups) since(a *Asked) int64 {
-	for _, r := range l.of(a.group).reigns {
+	for _, r := range l.logOf(a.group).terms {
 		if r.epoch > a.epoch && r.leader != a.node {
 			return min(a.Call, r.since)
 		}
@@ -434,13 +433,13 @@ func (l *Groups) since(a *Asked) int64 {
 	return a.Call
 }
 
-// Certain reports whether an answer tells of the state after the call.
+// Certain reports whether the response must reflect the state after the request was sent.
 func (l *Groups) Certain(a *Asked) bool { return l.since(a) == a.Call }
 
-// CheckFetched: an offset that was asked for was the last one committed at some moment between call
-// and answer (G3).
+// CheckFetched verifies that a fetched offset was the latest committed one at some point between the request and the
+// response (oracle G3).
 func (l *Groups) CheckFetched(a *Asked, topic string, partition int32, offset int64) {
-	place := offsetPlace{a.group, topic, partition}
+	place := offsetKey{a.group, topic, partition}
 	from := l.since(a)
 	versions := l.offsets[place]
 	until := int64(math.MaxInt64)
@@ -451,17 +450,17 @@ func (l *Groups) CheckFetched(a *Asked, topic string, partition int32, offset in
 		until = versions[i].since
 	}
 	if offset == -1 && until >= from {
-		return // nothing was committed yet
+		return // Nothing had been committed yet.
 	}
 	l.broken("G3", "group %s: %s returned the committed offset %d for %s-%d (requested at simulator event %d), but "+
 		"__consumer_offsets has%s",
 		place.group, l.nodes[a.node-1].Name, offset, place.topic, place.partition, a.Call, l.versions(place))
 }
 
-// Stored is what the log of a group's partition says of all its groups.
-func (l *Groups) Stored(group string) []byte { return l.of(group).fold.appendStored(nil) }
+// Stored formats the state of all groups in the partition that stores the given group.
+func (l *Groups) Stored(group string) []byte { return l.logOf(group).fold.appendStored(nil) }
 
-func (l *Groups) versions(place offsetPlace) string {
+func (l *Groups) versions(place offsetKey) string {
 	var text strings.Builder
 	for _, v := range l.offsets[place][max(0, len(l.offsets[place])-6):] {
 		fmt.Fprintf(&text, " %d since event %d,", v.offset, v.since)
@@ -472,20 +471,20 @@ func (l *Groups) versions(place offsetPlace) string {
 	return text.String()
 }
 
-// CheckCommitted: an acknowledged commit is in the log, where its member was in the group and its
-// generation the present one; one that was refused is not (G2). It returns what the client knows
-// now.
+// CheckCommitted verifies the result of an offset commit (oracle G2). An acknowledged commit must be in the log, at a
+// position where its member belonged to the group's current generation. A rejected commit must not be in the log. It
+// returns the outcome as the client sees it.
 func (l *Groups) CheckCommitted(group, name, member string, generation int32,
 	code errcode.Code) linearizability.Outcome {
-	c, there := l.commits[name]
+	c, exists := l.commits[name]
 	switch code {
 	case errcode.None:
-		l.checkCommitter(group, name, member, generation, c, there)
+		l.checkCommitter(group, name, member, generation, c, exists)
 		return linearizability.OK
 	case errcode.NotCoordinator, errcode.CoordinatorNotAvailable, errcode.RequestTimedOut:
-		return linearizability.Unknown // it may be in a log, and come to be committed
+		return linearizability.Unknown // The commit may be in a log, and may still be committed.
 	}
-	if l.refused[name] = code; there {
+	if l.rejected[name] = code; exists {
 		l.broken("G2", "group %s: offset commit %s was written to __consumer_offsets at offset %d, although the "+
 			"client received the error %s", group,
 			name, c.at, code)
@@ -493,12 +492,12 @@ func (l *Groups) CheckCommitted(group, name, member string, generation int32,
 	return linearizability.Fail
 }
 
-func (l *Groups) checkCommitter(group, name, member string, generation int32, c commitRecord, there bool) {
+func (l *Groups) checkCommitter(group, name, member string, generation int32, c commitRecord, exists bool) {
 	switch {
-	case !there:
+	case !exists:
 		l.broken("G2", "group %s: offset commit %s was acknowledged but is missing from __consumer_offsets (checked "+
 			"up to offset %d)",
-			group, name, l.of(group).folded)
+			group, name, l.logOf(group).folded)
 	case generation < 0:
 		if c.group != nil && len(c.group.Members) > 0 || len(c.epochs) > 0 {
 			l.broken("G2",
@@ -507,9 +506,9 @@ func (l *Groups) checkCommitter(group, name, member string, generation int32, c 
 				group, name, c.at)
 		}
 	case c.epochs != nil:
-		// The member may have processed a record before it heard of its next epoch.
+		// The member may have processed a record before it learned of its next epoch.
 		since, has := c.since[member]
-		if epoch, there := c.epochs[member]; !there || epoch != generation &&
+		if epoch, exists := c.epochs[member]; !exists || epoch != generation &&
 			(epoch < generation || !has || generation < since) {
 			l.broken("G2", "group %s: offset commit %s should have been rejected because member %s sent the wrong "+
 				"epoch %d, but was stored at offset %d; __consumer_offsets has the member epochs %v and the "+
@@ -539,11 +538,11 @@ func describe(g *kmsg.GroupMetadataValue) string {
 	return text
 }
 
-// CheckMember: whom a coordinator takes for a member of a generation is one by the log, at some
-// moment between call and answer (G2).
+// CheckMember verifies that a member that the coordinator accepted for a generation was in that generation, according
+// to the log, at some point between the request and the response (oracle G2).
 func (l *Groups) CheckMember(a *Asked, member string, generation int32, what string) {
-	if a.loads {
-		return // a Heartbeat is welcome while the group is not known yet
+	if a.loading {
+		return // A coordinator accepts heartbeats while it is loading.
 	}
 	group, from := a.group, l.since(a)
 	versions := l.stored[group]
@@ -556,7 +555,7 @@ func (l *Groups) CheckMember(a *Asked, member string, generation int32, what str
 	}
 	if slices.ContainsFunc(l.consumers[group+" "+member],
 		func(v consumerVersion) bool { return v.epoch == generation }) {
-		return // the coordinator assigns: its generation is the member's epoch
+		return // With server-side assignment, the generation is the member's epoch.
 	}
 	l.broken("G2", "group %s: a %s request from %s for generation %d (sent at simulator event %d) was accepted by "+
 		"%s, but should have been rejected because the sender was not a member of that generation; "+
@@ -572,11 +571,11 @@ func (l *Groups) last(group string) string {
 	return text
 }
 
-// CheckAssigned: a member is told what the log says that it was assigned in its generation (G1).
-func (l *Groups) CheckAssigned(group, member string, generation int32, told []byte) {
+// CheckAssigned verifies that a member receives the assignment that the log stores for its generation (oracle G1).
+func (l *Groups) CheckAssigned(group, member string, generation int32, reported []byte) {
 	versions := l.stored[group]
-	if l.of(group).fold.consumers[group] != nil {
-		return // what it has may have changed since
+	if l.logOf(group).fold.consumers[group] != nil {
+		return // With server-side assignment, it may have changed since.
 	}
 	for i := len(versions) - 1; i >= 0; i-- {
 		g := versions[i].group
@@ -585,9 +584,9 @@ func (l *Groups) CheckAssigned(group, member string, generation int32, told []by
 		}
 		for k := range g.Members {
 			if m := &g.Members[k]; m.MemberID == member {
-				if !bytes.Equal(m.Assignment, told) {
+				if !bytes.Equal(m.Assignment, reported) {
 					l.broken("G1", "group %s, generation %d: member %s received the assignment %v, expected %v",
-						group, generation, member, AssignedIn(told), AssignedIn(m.Assignment))
+						group, generation, member, AssignedIn(reported), AssignedIn(m.Assignment))
 				}
 				return
 			}
@@ -595,24 +594,23 @@ func (l *Groups) CheckAssigned(group, member string, generation int32, told []by
 	}
 }
 
-// consumerVersion is what was stored of a member from an event on.
+// consumerVersion is a member's stored epoch from an event on.
 type consumerVersion struct {
 	since int64
 	epoch int32
 }
 
-// enterConsumers takes note of where the members of a group are. No partition is ever two members'
-// (G1).
-func (l *Groups) enterConsumers(f *fold, group string) {
+// recordConsumers records the member epochs of a group, and verifies that no partition has two owners (oracle G1).
+func (l *Groups) recordConsumers(f *fold, group string) {
 	g := f.consumers[group]
 	if g == nil {
 		return
 	}
-	if _, twice := g.owners(); twice != "" {
-		l.broken("G1", "%s", group+": "+twice)
+	if _, conflict := g.owners(); conflict != "" {
+		l.broken("G1", "%s", group+": "+conflict)
 	}
-	for id, m := range g.members { // any order: each by itself
-		if !m.agrees() {
+	for id, m := range g.members { // any order: the members are independent
+		if !m.epochsAgree() {
 			l.broken("G2", "group %s: __consumer_offsets records that member %s received its partitions in the "+
 				"epochs %v, expected %v", group,
 				id, m.stored, m.since)
@@ -627,7 +625,8 @@ func (l *Groups) enterConsumers(f *fold, group string) {
 	}
 }
 
-// CheckConsumer: a member is told an epoch that the log says it had since it asked (G2).
+// CheckConsumer verifies that a member receives an epoch that, according to the log, it had at some point since its
+// request (oracle G2).
 func (l *Groups) CheckConsumer(group, id string, epoch int32, call int64) {
 	versions := l.consumers[group+" "+id]
 	for i := len(versions) - 1; i >= 0; i-- {

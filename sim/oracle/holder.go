@@ -7,22 +7,22 @@ import (
 	"odradek/core/stream"
 )
 
-// Holder is the transaction whose first record keeps readers of what is committed from going on, as
-// the committed log of its coordinator has it.
+// Holder describes the transaction whose first record blocks read_committed consumers, according to its coordinator's
+// committed log.
 type Holder struct {
-	ID        string // transactional id; "": no transaction begins there
-	Open      bool   // it is not decided yet
+	ID        string // transactional ID, or "" if no transaction starts at the offset
+	Open      bool   // it has been neither committed nor aborted
 	TimeoutMs int32
-	Decisions int // of its producer so far
+	Decisions int // number of transactions that its producer has ended
 }
 
-// Holder returns whose transaction begins at an offset of a node's log.
+// Holder returns the transaction that starts at an offset of a node's log.
 func (l *Txns) Holder(node record.NodeID, id stream.ID, at record.Offset) Holder {
 	i := slices.IndexFunc(l.logs, func(p *txnLog) bool { return p.id == id })
 	if i < 0 {
 		return Holder{}
 	}
-	batches := l.logs[i].has[node]
+	batches := l.logs[i].batches[node]
 	k, found := slices.BinarySearchFunc(batches, at, byBase)
 	if !found || batches[k].Attributes&record.AttrTransactional == 0 || batches[k].Control() {
 		return Holder{}

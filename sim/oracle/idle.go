@@ -9,35 +9,34 @@ import (
 	"odradek/sim/clock"
 )
 
-// idleBound is how long a replica that lacks nothing may be out of sync when nothing is in its way:
-// a lost AlterPartition is asked again after two seconds.
+// idleBound is how long a caught-up replica may stay out of the ISR in the absence of faults. A lost AlterPartition
+// request is retried after two seconds.
 const idleBound = 5 * clock.Second
 
-// Idle judges replicas when nobody writes.
+// Idle checks that replicas rejoin the ISR when no client is writing.
 type Idle struct {
 	findings
-	since map[replicaOf]clock.Time // that are out of sync and lack nothing
+	since map[replicaOf]clock.Time // since when each caught-up replica has been outside the ISR
 }
 
-// replicaOf is a partition's replica on a node.
+// replicaOf identifies a partition's replica on a node.
 type replicaOf struct {
 	id   stream.ID
 	node record.NodeID
 }
 
-// Process is a node's process as others see it.
+// Process is the oracle's view of a node's process.
 type Process struct {
-	Serves bool // and is not about to stop
-	Core   Core // of one that serves
+	Serves bool // it is serving and not shutting down
+	Core   Core // set if it is serving
 }
 
-// NewIdle returns a judge of idle replicas.
+// NewIdle returns the checker for idle replicas.
 func NewIdle(run Run) *Idle { return &Idle{findings: findings{run}} }
 
-// Look: a replica that has everything, of a broker that takes part, comes to be in sync though
-// nobody writes (L5). Until then min.insync.replicas refuses records. img are the newest metadata;
-// nil: there are none, or nobody leads the quorum. The processes are in the order of their nodes'
-// ids from 1.
+// Look verifies that a caught-up replica on an eligible broker rejoins the ISR even without writes (oracle L5). Until
+// it does, min.insync.replicas rejects records. img is the newest metadata, or nil if there is none or the quorum has
+// no leader. processes is indexed by node ID minus one.
 func (o *Idle) Look(now clock.Time, img *image.Image, processes []Process) {
 	was := o.since
 	o.since = map[replicaOf]clock.Time{}
@@ -48,7 +47,7 @@ func (o *Idle) Look(now clock.Time, img *image.Image, processes []Process) {
 		for i, p := range t.Partitions {
 			for _, r := range p.Replicas {
 				at := replicaOf{stream.ID{Topic: t.ID, Partition: int32(i)}, r}
-				if slices.Contains(p.Isr, r) || !lacksNothing(img, p, at, processes) {
+				if slices.Contains(p.Isr, r) || !isCaughtUp(img, p, at, processes) {
 					continue
 				}
 				since, known := was[at]
@@ -65,9 +64,9 @@ func (o *Idle) Look(now clock.Time, img *image.Image, processes []Process) {
 	}
 }
 
-// lacksNothing reports whether a replica has its leader's log, on nodes that serve.
-func lacksNothing(img *image.Image, p *image.Partition, at replicaOf, processes []Process) bool {
-	if !takesPart(img, p, at.node) || p.Leader == record.NoNode {
+// isCaughtUp reports whether a replica has its leader's whole log, and both nodes are serving.
+func isCaughtUp(img *image.Image, p *image.Partition, at replicaOf, processes []Process) bool {
+	if !isAvailable(img, p, at.node) || p.Leader == record.NoNode {
 		return false
 	}
 	own, leader := &processes[at.node-1], &processes[p.Leader-1]

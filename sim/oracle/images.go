@@ -6,8 +6,8 @@ import (
 	"odradek/core/stream"
 )
 
-// Images judges the metadata that a lone node publishes. What is committed is durable: its epochs
-// outlive processes.
+// Images checks the metadata that a single-node cluster publishes. Committed metadata is durable, so its epochs must
+// survive restarts.
 type Images struct {
 	findings
 	node         record.NodeID
@@ -15,16 +15,16 @@ type Images struct {
 	nextProducer record.ProducerID
 }
 
-// partitionEpochs is how far a partition's epochs have come.
+// partitionEpochs holds the latest leader epoch and partition epoch of a partition.
 type partitionEpochs struct{ leader, partition int32 }
 
-// NewImages returns a judge of what a node publishes.
+// NewImages returns the metadata checker for a node.
 func NewImages(run Run, node record.NodeID) *Images {
 	return &Images{findings: findings{run}, node: node, epochs: map[stream.ID]partitionEpochs{}}
 }
 
-// Published: the node leads what lies in directories that it has, and nothing else; no epoch goes
-// back, and each change of a leader is one of the partition, too.
+// Published verifies that the node leads exactly the partitions in its online log directories, that no epoch decreases,
+// and that each leader change also increases the partition epoch.
 func (m *Images) Published(img *image.Image) {
 	b, registered := img.Broker(m.node)
 	for t := range img.Topics() {
@@ -55,7 +55,7 @@ func (m *Images) Published(img *image.Image) {
 	m.nextProducer = img.NextProducerID()
 }
 
-// CheckRegistered: a broker that serves is registered as what it is.
+// CheckRegistered verifies that a serving broker has a complete, unfenced registration for its current incarnation.
 func CheckRegistered(run Run, img *image.Image, node record.NodeID, incarnation record.UUID) {
 	f := findings{run}
 	b, ok := img.Broker(node)

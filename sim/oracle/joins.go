@@ -10,13 +10,13 @@ import (
 	"odradek/core/stream"
 )
 
-// checkProposals: whom a leader proposes for the ISR has had all that the leader counts as committed,
-// in relaxed topics as well. What it may have lost since, the controller hears of by its broker epoch.
+// checkProposals verifies that each replica that a leader proposes for the ISR has had all committed records, also in
+// topics without fsync. If the replica has lost data since, the controller detects that from its broker epoch.
 func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
 	for i := range s.Effects.Calls {
 		req, ok := s.Effects.Calls[i].Body.(*kmsg.AlterPartitionRequest)
 		if !ok || req == n.proposal {
-			continue // one that is sent again was judged when it was made
+			continue // A retry was checked when it was first sent.
 		}
 		n.proposal = req
 		for _, t := range req.Topics {
@@ -24,7 +24,8 @@ func (r *Replicas) checkProposals(n *replicaNode, s *Step) {
 				id := stream.ID{Topic: t.TopicID, Partition: p.Partition}
 				n.proposedIn[id] = p.PartitionEpoch
 				if p.PartitionEpoch < partitionEpoch(s.image(), id) {
-					continue // the partition has changed while it waited for a controller, so it will be rejected
+					// The partition changed while the request waited for a controller, so it will be rejected.
+					continue
 				}
 				for _, m := range p.NewEpochISR {
 					r.checkProposed(n, s, id, r.node(record.NodeID(m.BrokerID)))
@@ -48,7 +49,7 @@ func (r *Replicas) checkProposed(leader *replicaNode, s *Step, id stream.ID, mem
 	p := r.part(id)
 	now, here := s.Core.Look(id)
 	if _, isr := leaderEpoch(s.image(), id); p == nil || !here || slices.Contains(isr, member.ID) ||
-		now.HighWatermark <= max(now.LogStart, member.anew[id]) {
+		now.HighWatermark <= max(now.LogStart, member.restartedAt[id]) {
 		return
 	}
 	batches := leader.log(id).batches
@@ -60,7 +61,7 @@ func (r *Replicas) checkProposed(leader *replicaNode, s *Step, id stream.ID, mem
 	}
 }
 
-// hadBatch is a batch that a node has appended to a log at some time.
+// hadBatch is a batch that a node has appended to a log at some point.
 type hadBatch struct {
 	id stream.ID
 	Batch

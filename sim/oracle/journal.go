@@ -13,41 +13,39 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// JournalFolder is where a log directory keeps what a power loss must not take, and what the logs'
-// own files do not have yet.
+// JournalFolder is the directory of the journal, which holds durable data that the logs' own files may not have yet.
 const JournalFolder = "odradek-journal-0.ffffffffffffffffffffffffffffffff-delete"
 
-// The names of the journal's file in a log directory.
+// These are the paths of the journal file within a log directory.
 const (
 	JournalFile = JournalFolder + "/journal.deleted"
 	JournalLink = "odradek-journal" // a hard link, from which an operator can restore a removed JournalFile
 )
 
-// journalBytes are bytes of a log's file that the journal has.
-type journalBytes struct {
+// journalEntry is a range of a log file that the journal holds.
+type journalEntry struct {
 	seq   uint64
-	place string // topic id and partition
-	path  string // below the directory
+	place string // topic ID and partition
+	path  string // relative to the log directory
 	pos   int
 	bytes []byte
 	void  bool
 }
 
-// DurableLog is what a log's file has when a power loss has kept nothing but what was synced, and a
-// start has put the journal's bytes over it. It reads the journal by its format, not by the code
-// that writes it.
+// DurableLog returns the contents of a log file after a power loss that drops all unsynced data, followed by a journal
+// replay. It parses the journal independently of the code that writes it.
 func (d *Disk) DurableLog(path string) []byte {
 	root := ""
 	if strings.Count(path, "/") > 1 {
 		root = path[:strings.IndexByte(path, '/')+1]
 	}
 	data, _ := d.DurableData(path)
-	folder, file, _ := strings.Cut(strings.TrimPrefix(path, root), "/")
-	names, _ := d.DurableNames(root + folder)
+	dir, file, _ := strings.Cut(strings.TrimPrefix(path, root), "/")
+	names, _ := d.DurableNames(root + dir)
 	if slices.ContainsFunc(names, func(name string) bool {
 		return len(name) == len(file) && strings.HasSuffix(name, ".log") && name > file
 	}) {
-		return data // what is before the last segment stands for itself
+		return data // The journal applies only to the last segment.
 	}
 	entries := d.journalOf(root)[path[len(root):]]
 	if len(entries) == 0 {
@@ -55,8 +53,8 @@ func (d *Disk) DurableLog(path string) []byte {
 	}
 	data = slices.Clone(data)
 	for _, e := range entries {
-		if !d.hasTopic(root, folder, record.UUID([]byte(e.place[:16]))) {
-			continue // of an earlier topic of the name
+		if !d.hasTopic(root, dir, record.UUID([]byte(e.place[:16]))) {
+			continue // The entry belongs to an earlier topic of the same name.
 		}
 		if end := e.pos + len(e.bytes); end > len(data) {
 			data = append(data, make([]byte, end-len(data))...)
@@ -66,9 +64,9 @@ func (d *Disk) DurableLog(path string) []byte {
 	return data
 }
 
-// hasTopic reports whether a folder's own file or the directory's list durably names a topic.
-func (d *Disk) hasTopic(root, folder string, topic record.UUID) bool {
-	metadata, _ := d.DurableData(root + folder + "/partition.metadata")
+// hasTopic reports whether partition.metadata or the stream list durably names the topic.
+func (d *Disk) hasTopic(root, dir string, topic record.UUID) bool {
+	metadata, _ := d.DurableData(root + dir + "/partition.metadata")
 	if bytes.Contains(metadata, []byte(topic.String())) {
 		return true
 	}
@@ -77,15 +75,14 @@ func (d *Disk) hasTopic(root, folder string, topic record.UUID) bool {
 	return slices.ContainsFunc(listed, func(s segment.ListedStream) bool { return s.ID.Topic == topic })
 }
 
-// durableJournal is what was read of a journal. It counts until the file changes.
+// durableJournal caches a parsed journal until its file changes.
 type durableJournal struct {
 	at    memory.Stamp
-	files map[string][]journalBytes
+	files map[string][]journalEntry
 }
 
-// journalOf returns what a directory's journal durably has of each file, oldest first, without what
-// a later entry makes void.
-func (d *Disk) journalOf(root string) map[string][]journalBytes {
+// journalOf returns the durable journal entries of each file in a log directory, oldest first, without voided entries.
+func (d *Disk) journalOf(root string) map[string][]journalEntry {
 	path := root + JournalFile
 	if _, ok := d.DurableData(path); !ok {
 		path = root + JournalLink
@@ -95,18 +92,18 @@ func (d *Disk) journalOf(root string) map[string][]journalBytes {
 		return j.files
 	}
 	text, _ := d.DurableData(path)
-	var entries []journalBytes
+	var entries []journalEntry
 	for part := range slices.Chunk(text, max(d.journalPart, 1)) {
 		entries = appendJournalPart(entries, part)
 	}
-	slices.SortStableFunc(entries, func(a, b journalBytes) int { return int(int64(a.seq - b.seq)) })
-	voided := map[string]int{} // behind the last void of each place
+	slices.SortStableFunc(entries, func(a, b journalEntry) int { return int(int64(a.seq - b.seq)) })
+	voided := map[string]int{} // index after the last void entry of each partition
 	for i, e := range entries {
 		if e.void {
 			voided[e.place] = i + 1
 		}
 	}
-	files := map[string][]journalBytes{}
+	files := map[string][]journalEntry{}
 	for i, e := range entries {
 		if i >= voided[e.place] {
 			files[e.path] = append(files[e.path], e)
@@ -116,7 +113,7 @@ func (d *Disk) journalOf(root string) map[string][]journalBytes {
 	return files
 }
 
-func appendJournalPart(entries []journalBytes, b []byte) []journalBytes {
+func appendJournalPart(entries []journalEntry, b []byte) []journalEntry {
 	u32 := func(at int) int { return int(binary.BigEndian.Uint32(b[at:])) }
 	for last := uint64(0); len(b) >= 20 && u32(0) == 0x6f646a31 && u32(8) <= len(b)-20; {
 		end, seq := 20+u32(8), binary.BigEndian.Uint64(b[12:])
@@ -126,7 +123,7 @@ func appendJournalPart(entries []journalBytes, b []byte) []journalBytes {
 		}
 		for at := 20; at < end; {
 			length, name := u32(at+36), int(binary.BigEndian.Uint16(b[at+40:]))
-			e := journalBytes{seq: seq, place: string(b[at : at+20]), void: length == 1<<32-1,
+			e := journalEntry{seq: seq, place: string(b[at : at+20]), void: length == 1<<32-1,
 				pos: int(binary.BigEndian.Uint64(b[at+28:]))}
 			if e.void {
 				length = 0

@@ -10,15 +10,14 @@ import (
 	"odradek/sim/mark"
 )
 
-// Configurations that oracles go by.
+// These are the topic properties that the oracles read.
 const (
 	UncleanElection = "unclean.leader.election.enable"
-	FlushMessages   = "flush.messages" // 1: what replicas write is durable. No client changes the brokers' default
+	FlushMessages   = "flush.messages" // A value of 1 means fsync on every write. No client changes the broker default.
 )
 
-// FirstPublished is shown each image that nobody has published before. No partition is without a
-// leader while somebody may lead it: who is in sync or eligible, or whoever serves, where the topic
-// allows that.
+// FirstPublished checks each metadata image when it is first published. No partition may be leaderless while a replica
+// is eligible: a member of the ISR or ELR or, with unclean leader election, any available replica.
 func (r *Replicas) FirstPublished(img *image.Image) {
 	for t := range img.Topics() {
 		unclean := configOf(img, t.Name, UncleanElection) == "true"
@@ -27,15 +26,15 @@ func (r *Replicas) FirstPublished(img *image.Image) {
 				r.checkISR(img, t, i)
 				continue
 			}
-			able := p.Isr
-			if len(able) == 0 {
-				able = p.Elr
+			candidates := p.Isr
+			if len(candidates) == 0 {
+				candidates = p.Elr
 			}
 			if r.awaitsVerification(img, t, i) {
 				continue
 			}
 			for _, id := range p.Replicas {
-				if takesPart(img, p, id) && (unclean || slices.Contains(able, id)) {
+				if isAvailable(img, p, id) && (unclean || slices.Contains(candidates, id)) {
 					r.broken("leaderless",
 						"%s-%d has no leader, although replica %d is eligible for election (replicas %v, ISR %v, "+
 							"eligible leader replicas %v, %s=%t)",
@@ -46,16 +45,16 @@ func (r *Replicas) FirstPublished(img *image.Image) {
 	}
 }
 
-// awaitsVerification reports whether all replicas that may lead a partition, and serve, are damaged
-// or on brokers that started after a crash. The controller then compares the logs of the replicas first.
+// awaitsVerification reports whether all available candidates for a partition's leadership are corrupt or on brokers
+// that restarted after a crash. The controller then compares the replicas' logs before it elects one.
 func (r *Replicas) awaitsVerification(img *image.Image, t *image.Topic, partition int) (awaits bool) {
 	p := t.Partitions[partition]
-	able := slices.Concat(p.Isr, p.Elr)
-	if len(able) == 0 {
-		able = p.LastKnownElr
+	candidates := slices.Concat(p.Isr, p.Elr)
+	if len(candidates) == 0 {
+		candidates = p.LastKnownElr
 	}
-	for _, id := range able {
-		if b, _ := img.Broker(id); takesPart(img, p, id) {
+	for _, id := range candidates {
+		if b, _ := img.Broker(id); isAvailable(img, p, id) {
 			doubted := evidence.Level(b.Features) == evidence.Unverified ||
 				r.damage.IsDamaged(id, t.Name, int32(partition))
 			if awaits = doubted && len(p.Replicas) > 1; !awaits {
@@ -66,18 +65,19 @@ func (r *Replicas) awaitsVerification(img *image.Image, t *image.Topic, partitio
 	return awaits
 }
 
-// takesPart reports whether a broker serves, and has the directory that its replica lies in.
-func takesPart(img *image.Image, p *image.Partition, id record.NodeID) bool {
+// isAvailable reports whether a broker is unfenced and not shutting down, and the log directory of its replica is
+// online.
+func isAvailable(img *image.Image, p *image.Partition, id record.NodeID) bool {
 	b, ok := img.Broker(id)
 	return ok && !b.Fenced && !b.InControlledShutdown && image.DirOnline(p.DirectoryOf(id), b.LogDirs)
 }
 
-// checkISR: whoever is in sync with a leader takes part. Else acknowledgements would wait for a
-// broker that cannot follow, until it has lagged for long enough.
+// checkISR verifies that every ISR member of a partition with a leader is available. Otherwise acknowledgements would
+// wait for a broker that cannot replicate, until the lag timeout removes it.
 func (r *Replicas) checkISR(img *image.Image, t *image.Topic, i int) {
 	p := t.Partitions[i]
 	for _, id := range p.Isr {
-		if !takesPart(img, p, id) {
+		if !isAvailable(img, p, id) {
 			b, _ := img.Broker(id)
 			r.broken("members", "%s-%d: replica %d should have left the ISR %v, because its broker or its log "+
 				"directory %v is offline; broker registration: %+v", t.Name, i, id,
@@ -86,10 +86,11 @@ func (r *Replicas) checkISR(img *image.Image, t *image.Topic, i int) {
 	}
 }
 
-// checkEpochs: a leader is elected anew where its topic becomes durable, since what followers claim
-// is durable from the next epoch on, or a replica leaves, or a follower that consumers may read from
-// leaves the ISR, and else never: each epoch has all followers ask where their logs part, and all
-// clients ask who leads. A topic without fsync also gets a new epoch when it begins to sync its markers.
+// checkEpochs verifies that the leader epoch changes without a change of leader only when necessary. Each new epoch
+// makes all followers check for divergence and all clients refresh their metadata. These changes require one:
+//   - The topic switches to fsync, because followers' fetch offsets imply durability from the next epoch on.
+//   - A topic without fsync starts to sync its transaction markers.
+//   - A replica is removed, or a follower that consumers may read from leaves the ISR.
 func (r *Replicas) checkEpochs(was, img *image.Image) {
 	for t := range img.Topics() {
 		old, ok := was.TopicByID(t.ID)
@@ -111,12 +112,13 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 					"%s-%d: changing flush.messages to 1 should start a new leader epoch, but broker %d still leads "+
 						"in epoch %d",
 					t.Name, i, p.Leader, p.LeaderEpoch)
-			case img.TierPointer(t.ID, int32(i)).Fence > old.Partitions[i].LeaderEpoch: // a review has fenced the epoch
+			// A review of the tier pointer has fenced the epoch.
+			case img.TierPointer(t.ID, int32(i)).Fence > old.Partitions[i].LeaderEpoch:
 			case epochs == 1 && from == to && !marks && !toggled && before.Incarnation == after.Incarnation &&
-				len(but(old.Partitions[i].Replicas, p.Replicas)) == 0 &&
-				!cameToBeLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p) &&
+				len(without(old.Partitions[i].Replicas, p.Replicas)) == 0 &&
+				!wasMarkedLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p) &&
 				!r.exempt(r.mayHaveDropped(t, i, old.Partitions[i]), mark.ExemptMergedChanges):
-				// Of two elections, the first may have had another one lead.
+				// This checks only single elections: of two, the first may have chosen another leader.
 				r.broken("epochs", "%s-%d: unnecessary leader epoch change: broker %d leads in epoch %d and also led "+
 					"in the previous epoch", t.Name, i, p.Leader,
 					p.LeaderEpoch)
@@ -125,21 +127,21 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 	}
 }
 
-// mayHaveDropped reports whether a replica may have come and gone between two states of a partition.
+// mayHaveDropped reports whether a replica may have been added and removed between two states of a partition.
 func (r *Replicas) mayHaveDropped(t *image.Topic, i int, was *image.Partition) bool {
 	return r.rules.Moves && t.Partitions[i].PartitionEpoch > was.PartitionEpoch+1 &&
 		len(r.moves.part(stream.ID{Topic: t.ID, Partition: int32(i)}).open) > 0
 }
 
-// recallsConsumers reports whether a follower may have left the ISR, where consumers read from followers.
+// recallsConsumers reports whether a follower may have left the ISR in a run in which consumers read from followers.
 func (r *Replicas) recallsConsumers(was, is *image.Partition) bool {
-	return r.rules.Nearest && (len(but(was.Isr, is.Isr)) > 0 ||
+	return r.rules.Nearest && (len(without(was.Isr, is.Isr)) > 0 ||
 		r.exempt(is.PartitionEpoch > was.PartitionEpoch+1, mark.ExemptMergedChanges))
 }
 
 func flushMessages(img *image.Image, topic string) string { return configOf(img, topic, FlushMessages) }
 
-// configOf is what the metadata say of a topic's key; "": nothing.
+// configOf returns the value of a topic property in the metadata, or "" if it is not set.
 func configOf(img *image.Image, topic, key string) string {
 	for _, e := range img.Config(image.ResourceTopic, topic) {
 		if e.Name == key {

@@ -13,81 +13,81 @@ import (
 	"odradek/sim/mark"
 )
 
-// Logs judges the logs of one node, over all its processes. What it remembers of each is a few
-// numbers.
+// Logs checks the logs of one node across all its restarts. It keeps only a few numbers for each log.
 type Logs struct {
 	findings
 	rules        Rules
 	node         Node
-	alone        bool // there is no other node
+	singleNode   bool // the cluster has a single node
 	ledger       Ledger
 	codec        record.Codec
 	logs         map[stream.ID]*log
-	powers       int               // power losses so far
-	wall, latest record.UnixMillis // the node's clock at its last step, and the latest time that it has shown
-	dirs         []contract.Dir    // of the last start
+	powerLosses  int               // number of power losses so far
+	wall, latest record.UnixMillis // the node's clock at its last step, and the highest value it has shown
+	dirs         []contract.Dir    // log directories at the last startup
 }
 
-// log is what is known of one log.
+// log is the oracle's state of one log.
 type log struct {
 	lookedUp string // the topic name for which name, topic and part were set
 
 	name      string
 	partition int32
-	topic     *Topic     // nil: no client's
-	part      *Partition // likewise
+	topic     *Topic     // nil if it is not a client topic
+	part      *Partition // nil if it is not a client topic
 
-	// Of the process that runs.
-	hw, start  record.Offset
-	durable    record.Offset // what the host has told to be durable, or recovery to be committed
-	behind     clock.Time    // since when it tells less than was acknowledged; 0: it does not
-	producers  map[record.ProducerID]sequence
-	appended   map[record.ProducerID]record.UnixMillis // when each last appended a batch
-	generation stream.Generation                       // the latest that the disk has heard of
-	truncating bool
-	uncut      record.Offset     // what was durable before the last truncation
-	truncated  stream.Generation // that a truncation began: what is told of earlier ones does not count
+	// These fields describe the current process.
+	hw, start     record.Offset
+	durable       record.Offset // offset that the host reported as durable, or recovery as committed
+	behind        clock.Time    // since when it has served less than was acknowledged, or 0
+	producers     map[record.ProducerID]sequence
+	appended      map[record.ProducerID]record.UnixMillis // when each producer last appended a batch
+	generation    stream.Generation                       // the latest generation in a disk operation
+	truncating    bool
+	durableBefore record.Offset     // durable offset before the last truncation
+	truncated     stream.Generation // generation of the last truncation; events of earlier ones are ignored
 
-	// Of all processes.
-	root     string                   // of the log directory that has it
-	batches  map[record.Offset]uint32 // CRCs as they were served
-	powers   int                      // power losses before they were
-	promised record.Offset            // told to be durable
-	outlive  map[record.ProducerID]lastBatch
-	pointed  int // power losses before its last Checkpoint
-	deleted  bool
+	// These fields persist across restarts.
+	root             string                   // root of the log directory that holds it
+	batches          map[record.Offset]uint32 // CRCs of the batches that were served
+	powerLosses      int                      // number of power losses before they were served
+	everDurable      record.Offset            // highest offset that was reported as durable
+	lastBatches      map[record.ProducerID]lastBatch
+	checkpointLosses int // number of power losses before its last checkpoint
+	deleted          bool
 
 	unexpired map[record.ProducerID]record.Offset // last offsets of the producers that the previous process had kept
 }
 
-// sequence is where a producer has come to.
+// sequence is the latest state of a producer.
 type sequence struct {
 	epoch int16
 	next  int32
 	last  record.Offset
-	open  bool // a transaction is: until its end the producer does not expire
+	open  bool // it has an open transaction, so it cannot expire
 }
 
-// NewLogs returns a judge of the logs of one of so many nodes.
+// NewLogs returns the log checker for one node of a cluster with the given number of nodes.
 func NewLogs(run Run, node Node, nodes int, rules Rules, ledger Ledger, codec record.Codec) *Logs {
-	return &Logs{findings: findings{run}, rules: rules, node: node, alone: nodes == 1, ledger: ledger, codec: codec,
-		logs: map[stream.ID]*log{}}
+	return &Logs{findings: findings{run}, rules: rules, node: node, singleNode: nodes == 1, ledger: ledger,
+		codec: codec,
+		logs:  map[stream.ID]*log{}}
 }
 
-// PowerLost is told that the power of the node has failed.
-func (l *Logs) PowerLost() { l.powers++ }
+// PowerLost is called when the node loses power.
+func (l *Logs) PowerLost() { l.powerLosses++ }
 
-// DiskLost forgets all logs: the disk came back empty.
+// DiskLost forgets all logs, after the disk was wiped.
 func (l *Logs) DiskLost() { clear(l.logs) }
 
-// DirLost forgets the logs of a log directory that came back empty.
+// DirLost forgets the logs of a log directory that was wiped.
 func (l *Logs) DirLost(lost []stream.ID) {
 	for _, id := range lost {
 		delete(l.logs, id)
 	}
 }
 
-// log returns what is known of a log; nil for the metadata log, which others judge.
+// log returns the state of a log. It returns nil for the metadata log, which Quorum checks.
 func (l *Logs) log(id stream.ID) *log {
 	if id == stream.Metadata {
 		return nil
@@ -100,8 +100,8 @@ func (l *Logs) log(id stream.ID) *log {
 	return o
 }
 
-// named says which topic a log is of.
-func (l *Logs) named(o *log, topic string) {
+// setTopic associates a log with its topic.
+func (l *Logs) setTopic(o *log, topic string) {
 	if o.topic != nil || o.part != nil || topic != "" && o.lookedUp == topic {
 		return
 	}
@@ -111,15 +111,15 @@ func (l *Logs) named(o *log, topic string) {
 	}
 }
 
-// damaged reports whether damage has hit a log.
+// damaged reports whether a log contains injected corruption.
 func (l *Logs) damaged(o *log) bool {
 	return o.part != nil && l.ledger.IsDamaged(l.node.ID, o.topic.Name, o.partition)
 }
 
-// Observe is shown each Step of the node, and the newest metadata; nil: there is no other node.
+// Observe checks one step of the node. newest is the newest metadata, or nil in a single-node cluster.
 func (l *Logs) Observe(s *Step, newest *image.Image) {
 	l.wall, l.latest = s.Wall, max(l.latest, s.Wall)
-	l.checkRefused(s)
+	l.checkSequenceErrors(s)
 	l.observeEvent(s)
 	l.checkHandovers(s)
 	for i := range s.Effects.Disk {
@@ -136,7 +136,7 @@ func (l *Logs) Observe(s *Step, newest *image.Image) {
 			o.root, o.deleted = l.node.Disk.Root(int(op.Dir)), false
 		case contract.DiskAppend:
 			if op.Copied {
-				o.forgets(&op.Batch)
+				o.forgetDeletedProducer(&op.Batch)
 			}
 			l.checkAppended(o, &op.Batch, op.Copied, op.Copied && isCompacted(newest, op.Stream))
 		case contract.DiskRoll:
@@ -154,7 +154,7 @@ func (l *Logs) Observe(s *Step, newest *image.Image) {
 	}
 }
 
-// observeEvent takes in what the host has told the core of a log.
+// observeEvent processes an event in which the host reports on a log to the core.
 func (l *Logs) observeEvent(s *Step) {
 	ev := s.Event
 	if !slices.Contains([]contract.EventKind{contract.EvDurable, contract.EvCheckpointed, contract.EvTruncated,
@@ -166,60 +166,61 @@ func (l *Logs) observeEvent(s *Step) {
 	case o == nil:
 		return
 	case ev.Kind == contract.EvTruncated && ev.Generation < o.truncated:
-		return // of a replica that has moved away since, and come back
+		return // The event is from a replica that has since moved away and come back.
 	case ev.Kind == contract.EvTruncated:
-		if o.truncating = false; len(ev.Opened.Lost) > 0 { // the disk has met damage, and cut nothing
-			o.durable = max(o.durable, o.uncut)
+		if o.truncating = false; len(ev.Opened.Lost) > 0 { // The disk found corruption and truncated nothing.
+			o.durable = max(o.durable, o.durableBefore)
 		}
 		return
 	case ev.Kind == contract.EvWritten:
 	case ev.Generation < o.truncated:
-		return // what it tells of is being truncated
+		return // The event refers to data that is being truncated.
 	default:
 		if ev.Kind == contract.EvCheckpointed {
-			o.pointed = l.powers
+			o.checkpointLosses = l.powerLosses
 		}
-		o.durable, o.promised = max(o.durable, ev.UpTo), max(o.promised, ev.UpTo)
+		o.durable, o.everDurable = max(o.durable, ev.UpTo), max(o.everDurable, ev.UpTo)
 	}
 	l.checkEnds(s, ev.Stream, o)
 }
 
-// truncate takes note that a log loses what a follower had besides its leader, or all of it.
+// truncate records that a follower truncates its divergent tail, or its whole log.
 func (o *log) truncate(op *contract.DiskOp) {
 	if op.All && o.part != nil {
 		o.part.AnewFrom = max(o.part.AnewFrom, op.Base)
 	}
-	o.uncut = o.durable
-	o.promised, o.durable = min(o.promised, op.To), min(o.durable, op.To)
+	o.durableBefore = o.durable
+	o.everDurable, o.durable = min(o.everDurable, op.To), min(o.durable, op.To)
 	o.appended = nil
-	o.producers, o.outlive, o.truncating, o.truncated = nil, nil, true, op.Generation
+	o.producers, o.lastBatches, o.truncating, o.truncated = nil, nil, true, op.Generation
 	if !o.isDurable() {
-		o.batches = nil // who leads now has lost some of what this node served, as one of a relaxed topic may
+		o.batches = nil // Without fsync, the new leader may have lost some of what this node served.
 	}
 }
 
-// drop takes note that a log goes. It may come again, as a new one.
+// drop records that a log is deleted. It may later be recreated.
 func (o *log) drop() {
-	*o = log{name: o.name, partition: o.partition, topic: o.topic, part: o.part, root: o.root, powers: o.powers,
-		deleted: true, generation: o.generation, truncated: o.generation + 1}
+	*o = log{name: o.name, partition: o.partition, topic: o.topic, part: o.part, root: o.root,
+		powerLosses: o.powerLosses,
+		deleted:     true, generation: o.generation, truncated: o.generation + 1}
 }
 
-// isDurable reports whether a log is of a client's topic of which nothing acknowledged is lost.
+// isDurable reports whether a log belongs to a client topic with fsync, which never loses acknowledged records.
 func (o *log) isDurable() bool { return o.topic != nil && o.topic.Durable }
 
-// checkEnds: a log's ends are in order, and never go back (R6). In durable mode nothing is
-// committed that was not told to be durable (R9).
+// checkEnds verifies that a log's offsets are consistent and never decrease (oracle R6). With fsync, the high watermark
+// must not pass the offset reported as durable (R9).
 func (l *Logs) checkEnds(s *Step, id stream.ID, o *log) {
 	now, ok := s.Core.Look(id)
 	if !ok {
 		return
 	}
-	l.named(o, now.Topic)
-	// A replica of a relaxed topic follows a leader that has lost some. One that is damaged, or
-	// behind what its leader has deleted, begins anew.
-	emptied := !l.alone && o.part != nil && max(o.part.Start, o.part.AnewFrom) > 0 && !now.Leading &&
+	l.setTopic(o, now.Topic)
+	// Offsets may decrease in two cases. Without fsync, a replica may follow a leader that has lost data. A replica
+	// that is corrupt, or behind its leader's log start offset, restarts from an empty log.
+	emptied := !l.singleNode && o.part != nil && max(o.part.Start, o.part.AnewFrom) > 0 && !now.Leading &&
 		now.HighWatermark == now.LogStart
-	stays := l.alone || o.isDurable() && !l.damaged(o) && !emptied
+	monotonic := l.singleNode || o.isDurable() && !l.damaged(o) && !emptied
 	switch {
 	case now.LogStart > now.HighWatermark || now.HighWatermark > now.LogEnd || now.Durable > now.LogEnd ||
 		now.Written > now.LogEnd:
@@ -227,12 +228,13 @@ func (l *Logs) checkEnds(s *Step, id stream.ID, o *log) {
 			"%s: the log's offsets should be in ascending order, but are: log start %d, high watermark %d, synced to "+
 				"disk %d, written %d, log end %d",
 			o.name, now.LogStart, now.HighWatermark, now.Durable, now.Written, now.LogEnd)
-	case (now.HighWatermark < o.hw || now.LogStart < o.start) && stays:
+	case (now.HighWatermark < o.hw || now.LogStart < o.start) && monotonic:
 		l.broken("R6", "%s: the high watermark and log start offset must never decrease, but are now %d and %d after "+
 			"being %d and %d",
 			o.name, now.HighWatermark, now.LogStart, o.hw, o.start)
-	case o.isDurable() && !now.Failed && now.HighWatermark > max(o.durable, now.LogStart) && (now.Leading || l.alone):
-		// A follower hears of it before its own disk is done.
+	case o.isDurable() && !now.Failed && now.HighWatermark > max(o.durable, now.LogStart) &&
+		(now.Leading || l.singleNode):
+		// A follower is exempt, because it can learn the high watermark before its own fsync completes.
 		l.broken("R9", "%s: the high watermark advanced to %d, although only offsets below %d are synced to disk",
 			o.name,
 			now.HighWatermark, o.durable)
@@ -243,12 +245,13 @@ func (l *Logs) checkEnds(s *Step, id stream.ID, o *log) {
 	}
 }
 
-// checkTimestamps: the first record of a batch has the batch's base timestamp, and none a later one
-// than its largest.
+// checkTimestamps verifies that a batch's first record has the base timestamp, and that no record exceeds the maximum
+// timestamp.
 func (l *Logs) checkTimestamps(log string, b *record.Batch) {
 	it := b.Records(l.codec, nil)
 	_, horizon := b.Horizon()
-	whole := b.Count == b.LastOffsetDelta+1 && !horizon // compaction has taken none, and set no other base
+	// Compaction has neither removed records nor replaced the base timestamp.
+	whole := b.Count == b.LastOffsetDelta+1 && !horizon
 	for i := 0; it.Next(); i++ {
 		late := b.BaseTimestamp+record.UnixMillis(it.Record.TimestampDelta) > b.MaxTimestamp
 		if i == 0 && whole && it.Record.TimestampDelta != 0 || late && b.Attributes&record.AttrLogAppendTime == 0 {
@@ -263,7 +266,7 @@ func (l *Logs) checkTimestamps(log string, b *record.Batch) {
 	}
 }
 
-// isCompacted reports whether a log is of a compacted topic.
+// isCompacted reports whether a log belongs to a compacted topic.
 func isCompacted(newest *image.Image, id stream.ID) bool {
 	if newest == nil {
 		return false

@@ -9,27 +9,27 @@ import (
 	"odradek/sim/mark"
 )
 
-// Producer is what a log says of one, or a leader knows.
+// Producer is the state of a producer, according to a log or to its leader.
 type Producer struct {
 	ID    record.ProducerID
 	Epoch int16
-	Last  record.Offset // of its last record in that epoch; NoOffset: it has none
-	Open  bool          // a transaction is
-	First record.Offset // of that
+	Last  record.Offset // offset of its last record in that epoch, or NoOffset
+	Open  bool          // it has an open transaction
+	First record.Offset // first offset of that transaction
 }
 
-// CheckMemory: what a leader knows of producers is what its files say, at any moment at which all is
-// written. Of what is deleted it may know more.
+// CheckMemory verifies that a leader's producer state matches its log files. It can run whenever all appends have been
+// written. The leader may also remember producers whose records are deleted.
 func (l *Logs) CheckMemory(id stream.ID, now *LogState, known []Producer) {
 	o := l.log(id)
-	if l.named(o, now.Topic); l.damaged(o) || o.part != nil && o.part.LedDamaged {
+	if l.setTopic(o, now.Topic); l.damaged(o) || o.part != nil && o.part.LedDamaged {
 		return
 	}
-	says, end := l.producersOf(o, now)
+	inLog, end := l.producersOf(o, now)
 	if end != now.LogEnd {
-		return // its folder is changing its place
+		return // The partition is moving to another log directory.
 	}
-	for _, is := range says {
+	for _, is := range inLog {
 		i := slices.IndexFunc(known, func(p Producer) bool { return p.ID == is.ID })
 		switch {
 		case i < 0 && !is.Open && l.mayHaveExpired(o, is.ID):
@@ -44,7 +44,7 @@ func (l *Logs) CheckMemory(id stream.ID, now *LogState, known []Producer) {
 		}
 	}
 	for _, k := range known {
-		if k.Last >= now.LogStart && !slices.ContainsFunc(says, func(p Producer) bool { return p.ID == k.ID }) {
+		if k.Last >= now.LogStart && !slices.ContainsFunc(inLog, func(p Producer) bool { return p.ID == k.ID }) {
 			l.broken("memory",
 				"partition %s: node %s has state for producer %+v in memory, but the log has no batch from that "+
 					"producer",
@@ -53,23 +53,23 @@ func (l *Logs) CheckMemory(id stream.ID, now *LogState, known []Producer) {
 	}
 }
 
-func (l *Logs) agrees(o *log, known, says Producer, start record.Offset) bool {
-	if known.Open && known.First < start { // its beginning is deleted
-		known.First = says.First
+func (l *Logs) agrees(o *log, known, inLog Producer, start record.Offset) bool {
+	if known.Open && known.First < start { // The start of the transaction has been deleted.
+		known.First = inLog.First
 	}
 	if known.Last < start {
 		known.Last = record.NoOffset
 	}
 	// A marker may have arrived after the producer had expired.
-	return known == says ||
-		l.exempt(!says.Open && !known.Open && l.mayHaveExpired(o, says.ID), mark.ExemptExpiredProducer)
+	return known == inLog ||
+		l.exempt(!inLog.Open && !known.Open && l.mayHaveExpired(o, inLog.ID), mark.ExemptExpiredProducer)
 }
 
-// producersOf reads a log from its start on, and returns where it ends.
+// producersOf rebuilds the producer state from the whole log, and returns it with the log's end offset.
 func (l *Logs) producersOf(o *log, now *LogState) (list []Producer, end record.Offset) {
-	folder := fmt.Sprintf("%s%s-%d", o.root, now.Topic, o.partition)
-	names, _ := l.node.Disk.Names(folder)
-	for _, path := range WrittenFiles(folder, names) {
+	dir := fmt.Sprintf("%s%s-%d", o.root, now.Topic, o.partition)
+	names, _ := l.node.Disk.Names(dir)
+	for _, path := range WrittenFiles(dir, names) {
 		data, _ := l.node.Disk.Peek(path)
 		for it := record.Batches(data); it.Next(); {
 			b := &it.Batch
@@ -80,13 +80,13 @@ func (l *Logs) producersOf(o *log, now *LogState) (list []Producer, end record.O
 			if i < 0 {
 				i, list = len(list), append(list, Producer{ID: b.ProducerID, Last: record.NoOffset})
 			}
-			list[i].enter(b)
+			list[i].apply(b)
 		}
 	}
 	return list, end
 }
 
-func (p *Producer) enter(b *record.Batch) {
+func (p *Producer) apply(b *record.Batch) {
 	if b.ProducerEpoch != p.Epoch {
 		p.Epoch, p.Last = b.ProducerEpoch, record.NoOffset
 	}

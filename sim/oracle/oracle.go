@@ -1,7 +1,9 @@
-// Package oracle judges what a simulated cluster does. Whoever runs the cluster shows an oracle
-// what happens; the oracle keeps books of its own, and says what is wrong. It knows core/contract
-// and Kafka's rules, not the core's code, and nothing of the simulator's World: no import leads
-// there. The names of oracles are those of docs/FAULTS.md.
+// Package oracle checks the invariants of a simulated cluster. The simulator shows each oracle what happens, and the
+// oracle keeps its own state and reports violations. Oracles know core/contract and Kafka's rules. They depend neither
+// on the core's implementation nor on the simulator's World.
+//
+// Start reading at Run and Step in this file, and then at Logs (one node), Replicas (replication), Quorum (metadata)
+// and Records (what clients observe). docs/internals/fault-model.md lists the oracles by name.
 package oracle
 
 import (
@@ -15,20 +17,19 @@ import (
 	"odradek/sim/mark"
 )
 
-// Run is the run that an oracle watches.
+// Run is the simulation run that an oracle checks.
 type Run interface {
-	// Broken says that a promise is broken, and which oracle has found it. The first one ends the
-	// run.
+	// Broken reports that the named oracle found a violated guarantee. The first report ends the run.
 	Broken(oracle, found string)
-	// Stuck says that something does not get on in its time, likewise.
+	// Stuck is like Broken, for a lack of progress.
 	Stuck(oracle, found string)
-	// Reach says that a rare state was reached.
+	// Reach records that the run reached a rare state.
 	Reach(mark.Mark)
-	// Event is the number of the present event: the time by which histories go.
+	// Event returns the number of the current event, which histories use as their time.
 	Event() int64
 }
 
-// findings is what every oracle has: whom it tells.
+// findings is embedded in every oracle, to report to the run.
 type findings struct{ run Run }
 
 func (f findings) broken(oracle, format string, args ...any) {
@@ -49,72 +50,72 @@ func (f findings) exempt(applies bool, exemption mark.Mark) bool {
 	return applies
 }
 
-// Node is a machine as oracles know it.
+// Node is the oracles' view of a node.
 type Node struct {
 	ID    record.NodeID
 	Name  string
-	Voter bool // of the metadata quorum
+	Voter bool // it is a voter of the metadata quorum
 	Disk  *Disk
 }
 
-// Step is what a node has just done.
+// Step is an event that a node has just handled, and its effects.
 type Step struct {
 	Node    record.NodeID
-	Life    uint32            // of its process: no two have the same
+	Life    uint32            // identifies the node's current process
 	Wall    record.UnixMillis // the node's clock
 	Event   *contract.Event
 	Effects *contract.Effects
-	Core    Core         // behind the event
-	Image   *image.Image // that was published before; nil: none was
+	Core    Core         // state after the event
+	Image   *image.Image // metadata published before the event, or nil
 
-	Released bool // the core is a released main's: what it is known to lack is not asked of it
+	Released bool // the core is from an earlier release, so its known limitations are exempt
 }
 
-// Core is what the core tells of its logs between two events.
+// Core gives access to the core's state between two events.
 type Core interface {
-	// Look returns the state of a log; false if the node has it not.
+	// Look returns the state of a log, or false if the node does not have it.
 	Look(stream.ID) (LogState, bool)
 	Quorum() QuorumState
-	// Coordinates are the partitions of __consumer_offsets that the node serves groups from.
+	// Coordinates returns the partitions of __consumer_offsets for which the node serves groups.
 	Coordinates() []stream.ID
 }
 
-// LogState is a log as the core has it.
+// LogState is the core's state of a log.
 type LogState struct {
 	Topic                           string
 	LogStart, HighWatermark, LogEnd record.Offset
-	Remote                          record.Offset // so many offsets below LogStart are only in the object store
-	Written                         record.Offset // what is below it is in the file
-	Durable                         record.Offset // and below it survives a power loss
-	Bytes                           int64         // in its segments
+	Remote                          record.Offset // number of offsets below LogStart that are only in the object store
+	Written                         record.Offset // records below this offset are in the file
+	Durable                         record.Offset // records below this offset survive a power loss
+	Bytes                           int64         // total size of its segments
 	Leading                         bool
-	Failed                          bool // its directory is given up
+	Failed                          bool // its log directory is offline
 	Shortened                       bool // it has lost its last records
 }
 
-// QuorumState is a node's part in the metadata quorum.
+// QuorumState is a node's state in the metadata quorum.
 type QuorumState struct {
-	Leads         bool          // by its own word
+	Leads         bool          // it considers itself the leader
 	Active        bool          // it is the active controller
-	Leader        record.NodeID // that it knows; NoNode: none
+	Leader        record.NodeID // the leader that it knows, or NoNode
 	Epoch         record.Epoch
 	HighWatermark record.Offset
 	Applied       record.Offset // the last record that it has applied, which it may not have published yet
 }
 
-// Batch is a batch as an oracle remembers it. Equal batches are the same one.
+// Batch is an oracle's summary of a batch. Equal summaries identify the same batch.
 type Batch struct {
 	Base, Next record.Offset
 	Epoch      record.Epoch
 	CRC        uint32
 }
 
-// findBatch returns the place of the batch that begins at an offset.
-func findBatch(rising []Batch, base record.Offset) (i int, ok bool) {
-	return slices.BinarySearchFunc(rising, base, func(b Batch, to record.Offset) int { return int(b.Base - to) })
+// findBatch returns the index of the batch that starts at an offset, in a sorted list.
+func findBatch(sorted []Batch, base record.Offset) (i int, ok bool) {
+	return slices.BinarySearchFunc(sorted, base, func(b Batch, to record.Offset) int { return int(b.Base - to) })
 }
 
-// BatchOf is what an oracle remembers of a batch.
+// BatchOf returns the summary of a batch.
 func BatchOf(b *record.Batch) Batch {
 	return Batch{b.BaseOffset, b.NextOffset(), b.LeaderEpoch, b.CRC}
 }

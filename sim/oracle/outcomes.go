@@ -75,12 +75,12 @@ func lastDecidingMarker(log []record.Batch, end record.Offset) (marker record.Ba
 
 // written returns the batches in the files of a partition, or none if a file is corrupt.
 func (d *Disk) written(partition string) (log []record.Batch) {
-	folder := d.FolderOf(partition)
-	if d.rotIn(folder) {
+	dir := d.FolderOf(partition)
+	if d.hasCorruptFile(dir) {
 		return nil
 	}
-	names, _ := d.Names(folder) // a missing directory has no batches
-	for _, path := range WrittenFiles(folder, names) {
+	names, _ := d.Names(dir) // a missing directory has no batches
+	for _, path := range WrittenFiles(dir, names) {
 		data, _ := d.Peek(path)
 		for it := record.Batches(data); it.Next(); {
 			log = append(log, it.Batch)
@@ -97,9 +97,9 @@ func (d *Disk) hasUnsynced(partition string, marker *record.Batch) bool {
 	if !slices.ContainsFunc(d.written(partition), same) {
 		return false
 	}
-	folder := d.FolderOf(partition)
-	names, _ := d.DurableNames(folder)
-	for _, path := range LogFiles(folder, names) {
+	dir := d.FolderOf(partition)
+	names, _ := d.DurableNames(dir)
+	for _, path := range LogFiles(dir, names) {
 		for it := record.Batches(d.DurableLog(path)); it.Next(); {
 			if same(it.Batch) {
 				return false

@@ -2,37 +2,37 @@ package oracle
 
 import "odradek/core/record"
 
-// Ledger is what the run knows of the partitions of its clients.
+// Ledger provides the run's state of the client partitions.
 type Ledger interface {
-	// Partition returns one; nil if it is no client's.
+	// Partition returns the state of a partition, or nil if it does not belong to a client topic.
 	Partition(topic string, partition int32) *Partition
-	// IsDamaged reports whether damage lies in a node's replica: then little can be told from
-	// outside.
+	// IsDamaged reports whether a node's replica contains injected corruption, which disables most checks on it.
 	IsDamaged(node record.NodeID, topic string, partition int32) bool
-	// Retention says what of a node's replica is to be kept.
+	// Retention returns the retention limits of a node's replica.
 	Retention(node record.NodeID, topic string, partition int32) Retention
 }
 
-// Partition is what is known of a client's partition over all nodes. Whoever finds something out
-// enters it.
+// Partition is the cluster-wide state of a client partition. All oracles share and update it.
 type Partition struct {
-	AckedEnd   record.Offset // what every acknowledged record lies below
-	AnewFrom   record.Offset // highest start of a replica that has begun anew: of producers it knows what is behind it
-	LedDamaged bool          // a damaged replica has led: of what it lost, and of its producers, nothing is known there
-	Doubts     int           // wrong reads whose outcome nobody has seen yet
+	AckedEnd record.Offset // every acknowledged record is below this offset
+	// AnewFrom is the highest offset at which a replica restarted with an empty log. Such a replica knows only later
+	// producers.
+	AnewFrom   record.Offset
+	LedDamaged bool // a corrupt replica has led, so its lost records and their producer state are gone
+	Doubts     int  // number of faulty reads whose outcome has not been observed yet
 
-	Damaged []Span // offsets that damage has hit
-	Posed   []Span // offsets that damaged headers say they are of
-	Passed  []Span // what the last reader passed over, told that it is damaged, or finding so
+	Damaged []Span // offsets affected by corruption
+	Posed   []Span // offsets that corrupt headers claim
+	Passed  []Span // offsets that the final reader skipped because they were corrupt
 
-	// Start is the highest log start: a power loss may bring back what retention has deleted, when
-	// a reader has gone on already.
+	// Start is the highest log start offset seen. A power loss may bring back records that retention had deleted, after
+	// a reader has already skipped them.
 	Start   record.Offset
-	earlier record.Offset // the one before the event in which that came to be
+	earlier record.Offset // value of Start before the event that last changed it
 	movedIn int64
 }
 
-// startsAt takes note of where a log was seen to begin.
+// startsAt records an observed log start offset.
 func (p *Partition) startsAt(start record.Offset, event int64) {
 	if start > p.Start {
 		if p.movedIn != event {
@@ -42,7 +42,7 @@ func (p *Partition) startsAt(start record.Offset, event int64) {
 	}
 }
 
-// startBefore is the highest log start before the present event.
+// startBefore returns the highest log start offset before the given event.
 func (p *Partition) startBefore(event int64) record.Offset {
 	if p.movedIn == event {
 		return p.earlier
@@ -50,36 +50,35 @@ func (p *Partition) startBefore(event int64) record.Offset {
 	return p.Start
 }
 
-// Retention is what is to be kept of a log.
+// Retention describes which records of a log must be kept.
 type Retention struct {
-	Asked       record.Offset // clients have asked for the records below it to be deleted
+	Asked       record.Offset // clients have requested the deletion of the records below this offset
 	LeaderStart record.Offset
-	Led         bool  // somebody leads the partition
-	Ms, Bytes   int64 // negative: no bound
+	Led         bool  // the partition has a leader
+	Ms, Bytes   int64 // negative means unlimited
 	Now         record.UnixMillis
 }
 
-// lost reports whether some of a partition, or of what was known of its producers, is gone by
-// damage.
+// lost reports whether corruption has destroyed records or producer state of the partition.
 func (p *Partition) lost() bool { return len(p.Damaged) > 0 || p.LedDamaged }
 
-// Span is offsets from From up to but not including To.
+// Span is the offset range [From, To).
 type Span struct{ From, To record.Offset }
 
-// DamagedAt reports whether damage has hit an offset, and where the batch that was hit ends.
+// DamagedAt reports whether corruption affects an offset, and where the affected batch ends.
 func (p *Partition) DamagedAt(offset record.Offset) (to record.Offset, ok bool) {
-	return reach(p.Damaged, offset)
+	return spanEnd(p.Damaged, offset)
 }
 
-// PosedAt reports whether a damaged header says that it is of an offset that others hold, and where
-// that ends. Who asks for the offset may be given the damaged batch, and be told so by its CRC,
-// until the next start reads the log.
+// PosedAt reports whether a corrupt header claims an offset that belongs to another batch, and where the claimed range
+// ends. Until the next recovery scans the log, a fetch of that offset may return the corrupt batch, which the client
+// detects by its CRC.
 func (p *Partition) PosedAt(offset record.Offset) (to record.Offset, ok bool) {
-	return reach(p.Posed, offset)
+	return spanEnd(p.Posed, offset)
 }
 
-// reach reports whether an offset lies in one of the spans, and where the last of them ends.
-func reach(spans []Span, offset record.Offset) (to record.Offset, ok bool) {
+// spanEnd reports whether one of the spans contains the offset, and the highest end of those that do.
+func spanEnd(spans []Span, offset record.Offset) (to record.Offset, ok bool) {
 	for _, h := range spans {
 		if h.From <= offset && offset < h.To {
 			to, ok = max(to, h.To), true

@@ -9,33 +9,32 @@ import (
 	"odradek/sim/mark"
 )
 
-// lastBatch is the last batch that a producer has in a log.
+// lastBatch identifies a producer's last batch in a log.
 type lastBatch struct {
 	epoch  int16
 	offset record.Offset
 }
 
-// checkAppended: what a producer may have in a log: sequences one after another (P2), none twice
-// (P1), no epoch after a later one (P3). leaps: the batch is copied from a log that compaction has
-// taken others from.
-func (l *Logs) checkAppended(o *log, b *record.Batch, copied, leaps bool) {
+// checkAppended verifies a producer's batches in a log: sequence numbers are consecutive (oracle P2), none repeats
+// (P1), and the epoch never decreases (P3). mayHaveGaps is true for a batch that is copied from a compacted log.
+func (l *Logs) checkAppended(o *log, b *record.Batch, copied, mayHaveGaps bool) {
 	if o.appended == nil {
 		o.appended = map[record.ProducerID]record.UnixMillis{}
 	}
 	expired := !o.producers[b.ProducerID].open && l.mayHaveExpired(o, b.ProducerID)
-	if !expired || !b.Control() { // a marker does not bring back the sequence of an expired producer
+	if !expired || !b.Control() { // A marker does not restore the sequence of an expired producer.
 		o.appended[b.ProducerID] = l.wall
 	}
 	if was, known := o.producers[b.ProducerID]; known && b.Control() {
 		was.open = false
 		o.producers[b.ProducerID] = was
 	}
-	// Coordinators write offsets of a transaction without a sequence.
+	// Coordinators write transactional offsets without a sequence number.
 	if !b.Idempotent() || b.Control() || b.BaseSequence < 0 {
 		return
 	}
 	was, known := o.producers[b.ProducerID]
-	ahead := int64(b.BaseSequence) - int64(was.next) // numbers go round: 0 follows 2³¹−1
+	ahead := int64(b.BaseSequence) - int64(was.next) // Sequence numbers wrap around from 2³¹−1 to 0.
 	if ahead > 1<<30 {
 		ahead -= 1 << 31
 	} else if ahead < -1<<30 {
@@ -45,11 +44,13 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, copied, leaps bool) {
 	case !known, b.ProducerEpoch == was.epoch && ahead == 0, b.ProducerEpoch > was.epoch && b.BaseSequence == 0:
 	case l.exempt(l.damaged(o) || o.part != nil && o.part.LedDamaged, mark.ExemptCorruptProducers):
 	case l.exempt(expired, mark.ExemptExpiredProducer):
-	case l.exempt(copied && l.rules.Forgets && !was.open, mark.ExemptExpiredProducer): // the leader's clock decides
+	// Expiration depends on the leader's clock.
+	case l.exempt(copied && l.rules.Forgets && !was.open, mark.ExemptExpiredProducer):
 	case b.ProducerEpoch < was.epoch:
 		l.broken("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
 			o.name, b.ProducerID, b.ProducerEpoch, was.epoch)
-	case !leaps && (b.ProducerEpoch > was.epoch && b.BaseSequence != 0 || b.ProducerEpoch == was.epoch && ahead > 0):
+	case !mayHaveGaps &&
+		(b.ProducerEpoch > was.epoch && b.BaseSequence != 0 || b.ProducerEpoch == was.epoch && ahead > 0):
 		l.broken("P2", "%s: sequence gap: producer %d (epoch %d) appended sequence %d, expected %d (epoch %d)", o.name,
 			b.ProducerID, b.ProducerEpoch, b.BaseSequence, was.next, was.epoch)
 	case b.ProducerEpoch == was.epoch && ahead < 0:
@@ -65,10 +66,10 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, copied, leaps bool) {
 	}
 	o.producers[b.ProducerID] = sequence{b.ProducerEpoch, next, b.LastOffset(),
 		b.Attributes&record.AttrTransactional != 0}
-	if o.outlive == nil {
-		o.outlive = map[record.ProducerID]lastBatch{}
+	if o.lastBatches == nil {
+		o.lastBatches = map[record.ProducerID]lastBatch{}
 	}
-	o.outlive[b.ProducerID] = lastBatch{b.ProducerEpoch, b.LastOffset()}
+	o.lastBatches[b.ProducerID] = lastBatch{b.ProducerEpoch, b.LastOffset()}
 }
 
 // mayHaveExpired reports whether this node may have dropped the state of a producer. If the running process has
@@ -82,7 +83,7 @@ func (l *Logs) mayHaveExpired(o *log, id record.ProducerID) bool {
 // noteUnexpired records, when a process has ended, which producers it cannot have expired.
 func (l *Logs) noteUnexpired(o *log) {
 	o.unexpired = map[record.ProducerID]record.Offset{}
-	for id, at := range o.producers { // any order: into a map
+	for id, at := range o.producers { // any order: the loop only fills a map
 		if at.open || !l.mayHaveExpired(o, id) {
 			o.unexpired[id] = at.last
 		}
@@ -95,10 +96,10 @@ func (l *Logs) expiredBeforeRestart(o *log, id record.ProducerID, last record.Of
 	return l.exempt(l.rules.Forgets && (!kept || at != last), mark.ExemptExpiredProducer)
 }
 
-// checkRefused checks P2 from its other side, in a Produce that is answered at once: what follows
-// upon a producer's last batch is not refused as out of order. Clients would not tell: they begin
-// anew under another id.
-func (l *Logs) checkRefused(s *Step) {
+// checkSequenceErrors checks the converse of oracle P2 on a Produce request that gets an immediate response: a batch
+// with the expected sequence number must not be rejected as out of order. Clients would hide such an error, because
+// they continue with a new producer ID.
+func (l *Logs) checkSequenceErrors(s *Step) {
 	ev := s.Event
 	if ev.Kind != contract.EvRequest || ev.Request.Key != api.Produce {
 		return
@@ -125,17 +126,18 @@ func (l *Logs) checkRefused(s *Step) {
 	}
 }
 
-// forgets: a leader need not know a producer whose last batch was deleted, if its log has begun
-// anew behind that, as with Kafka, or is of a relaxed topic and may have lost it: then it takes any
-// sequence, and who copies that takes it, too, whatever it knows itself.
-func (o *log) forgets(b *record.Batch) {
+// forgetDeletedProducer drops the state of a producer that the leader may not know because its last batch was deleted.
+// As in Kafka, that happens if the leader's log restarted after that batch. It also happens if a topic without fsync
+// lost the state. The leader then accepts any sequence number, and so do its followers.
+func (o *log) forgetDeletedProducer(b *record.Batch) {
 	was, known := o.producers[b.ProducerID]
 	if !known || o.topic == nil {
 		return
 	}
 	switch {
 	case o.topic.Durable && was.last < o.part.AnewFrom && b.BaseSequence != was.next:
-		// What was deleted is there again: docs/GUARANTEES.md has this gap of exactly once.
+		// A deleted record may be appended again. docs/concepts/guarantees.md describes this limit of exactly-once
+		// delivery.
 		o.part.LedDamaged = true
 		delete(o.producers, b.ProducerID)
 	case !o.topic.Durable && was.last < o.part.Start:
@@ -143,30 +145,30 @@ func (o *log) forgets(b *record.Batch) {
 	}
 }
 
-// checkOutlived: a producer whose last batch was durable is known to each later process with that
-// batch or a later one, be the batch still there or deleted: its next one must be told from a retry
-// (P4). What was not durable may be gone, and after a power loss so may the files that say it,
-// until they are made anew.
-func (l *Logs) checkOutlived(r *Recovery, o *log) {
+// checkProducersSurvive verifies that every later process knows a producer whose last batch was durable, with that
+// batch or a later one, even if the batch is deleted. Otherwise it could not distinguish the producer's next batch from
+// a retry (oracle P4). State that was not durable may be lost. After a power loss, so may the snapshot files, until
+// they are rewritten.
+func (l *Logs) checkProducersSurvive(r *Recovery, o *log) {
 	known := map[record.ProducerID]lastBatch{}
 	for i := range r.Opened.Producers {
-		last := r.Opened.Producers[i].Last() // of an epoch that began with a marker there is none
+		last := r.Opened.Producers[i].Last() // An epoch that started with a marker has no last batch.
 		known[last.ID] = lastBatch{last.Epoch, last.Offset}
 	}
 	lost := record.Offset(-1)
-	for producer, was := range o.outlive { // any order: a maximum, and each for itself
+	for producer, was := range o.lastBatches { // any order: a maximum, and independent deletions
 		switch now, ok := known[producer]; {
-		case was.offset >= o.promised:
-			delete(o.outlive, producer)
+		case was.offset >= o.everDurable:
+			delete(o.lastBatches, producer)
 		case !ok || now.epoch < was.epoch || now.epoch == was.epoch && now.offset < was.offset:
 			if !l.expiredBeforeRestart(o, producer, was.offset) {
 				lost = max(lost, was.offset)
 			}
-			delete(o.outlive, producer) // where it may be forgotten it stays so
+			delete(o.lastBatches, producer) // Once the producer may have been forgotten, it stays forgotten.
 		}
 	}
-	if lost >= 0 && o.pointed == l.powers && !l.node.Disk.rotIn(r.Folder) {
+	if lost >= 0 && o.checkpointLosses == l.powerLosses && !l.node.Disk.hasCorruptFile(r.Folder) {
 		l.broken("P4", "%s: log recovery lost a producer's state, although the producer's last batch (offset %d) was "+
-			"on disk; the log was synced up to offset %d", o.name, lost, o.promised)
+			"on disk; the log was synced up to offset %d", o.name, lost, o.everDurable)
 	}
 }

@@ -13,59 +13,58 @@ import (
 	"odradek/sim/oracle/imagesum"
 )
 
-// Quorum judges the metadata quorum of several nodes. It knows what each has in its log, what each
-// disk holds, and what each says to be committed, over all processes.
+// Quorum checks the metadata quorum of a multi-node cluster. Across restarts, it tracks each node's log, the contents
+// of each disk, and what each node reports as committed.
 type Quorum struct {
 	findings
-	nodes      []*quorumNode  // by node.id, from 1
-	committed  []Batch        // by anybody's word
-	in         []record.Epoch // by place in committed: the epoch whose leader made it so
-	leaders    map[record.Epoch]record.NodeID
-	epoch      record.Epoch // the latest with a leader
-	votes      map[vote]record.NodeID
-	lostVotes  map[vote]record.NodeID // cast by a disk that was lost since; they still count for their candidate
-	images     map[record.Offset]imageSeen
-	controls   map[Batch]bool // batches that only say who leads, or where a snapshot begins
-	barriers   map[Batch]bool // appended while the leader had a request in verifying
-	latest     record.Offset  // in images
-	hasher     imagesum.Hasher
-	released   map[record.Epoch]bool           // in which a released main leads
-	owed       map[record.NodeID]record.Offset // the metadata that a restored voter must regain before it votes
-	Forked     record.NodeID                   // the leader of a second cluster; 0: there is none
-	rolledBack []confirmation                  // what voters had when they were restored or wiped
-	changing   *changing                       // nil: the voters never change
+	nodes       []*quorumNode  // indexed by node ID minus one
+	committed   []Batch        // batches that any node has reported as committed
+	committedIn []record.Epoch // for each committed batch, the epoch in which it was committed
+	leaders     map[record.Epoch]record.NodeID
+	epoch       record.Epoch // the latest epoch that had a leader
+	votes       map[vote]record.NodeID
+	lostVotes   map[vote]record.NodeID // cast by a disk that was lost since; they still count for their candidate
+	images      map[record.Offset]imageSeen
+	controls    map[Batch]bool // control batches, which only record a leader or the start of a snapshot
+	barriers    map[Batch]bool // appended while the leader had a request in verifying
+	latest      record.Offset  // highest offset in images
+	hasher      imagesum.Hasher
+	released    map[record.Epoch]bool           // epochs whose leader runs an earlier release
+	owed        map[record.NodeID]record.Offset // the metadata that a restored voter must regain before it votes
+	Forked      record.NodeID                   // the leader of a second cluster, or 0
+	rolledBack  []confirmation                  // what voters had when they were restored or wiped
+	changing    *voterHistory                   // nil if the voters never change
 }
 
-// quorumNode is a node with its metadata log as its core has it, and how far the node says that it
-// is committed.
+// quorumNode holds a node's metadata log as its core sees it, and the node's high watermark.
 type quorumNode struct {
 	Node
-	directory record.UUID                       // of its disk, where voters change
-	knew      map[contract.CallID]record.Offset // the high watermark, when each fetch without an answer left
-	batches   []Batch                           // rising
-	start     record.Offset                     // what lies below only a snapshot has
-	hw        record.Offset
-	checked   int // of batches: those below hw
-	epoch     record.Epoch
-	leads     bool
-	asked     map[voteRequest]candidacy // requests for votes without an answer
-	verifying []*contract.Request       // unanswered AlterTier requests that ask for a commit even without a change
+	directory    record.UUID                       // directory ID of its disk, if the voters can change
+	hwAtFetch    map[contract.CallID]record.Offset // the high watermark at the time each pending fetch was sent
+	batches      []Batch                           // sorted by offset
+	start        record.Offset                     // records below this offset exist only in a snapshot
+	hw           record.Offset
+	checked      int // number of batches below hw that have been checked
+	epoch        record.Epoch
+	leads        bool
+	pendingVotes map[voteRequest]candidacy // pending Vote requests
+	verifying    []*contract.Request       // pending AlterTier requests that require a commit even without a change
 
-	lastState struct { // what quorum-state said when it was read last
+	lastState struct { // cached contents of the quorum-state file
 		text  []byte
 		state image.QuorumState
 	}
 }
 
-// imageSeen is what an image at some offset sums to, and who published it first.
+// imageSeen holds the hash of the image at an offset, and the node that published it first.
 type imageSeen struct {
 	sum uint64
 	by  string
 }
 
-const metadataFolder = stream.MetadataName + "-0"
+const metadataDir = stream.MetadataName + "-0"
 
-// NewQuorum returns a judge of the quorum of some nodes, in the order of their ids from 1.
+// NewQuorum returns the quorum checker. nodes is indexed by node ID minus one.
 func NewQuorum(run Run, nodes []Node) *Quorum {
 	q := &Quorum{findings: findings{run}, leaders: map[record.Epoch]record.NodeID{},
 		votes: map[vote]record.NodeID{}, images: map[record.Offset]imageSeen{}, controls: map[Batch]bool{},
@@ -78,13 +77,13 @@ func NewQuorum(run Run, nodes []Node) *Quorum {
 
 func (q *Quorum) node(id record.NodeID) *quorumNode { return q.nodes[id-1] }
 
-// Epoch is the latest in which anybody has led.
+// Epoch returns the latest epoch that had a leader.
 func (q *Quorum) Epoch() record.Epoch { return q.epoch }
 
-// EpochOf is the epoch that a node was in last.
+// EpochOf returns a node's latest epoch.
 func (q *Quorum) EpochOf(id record.NodeID) record.Epoch { return q.node(id).epoch }
 
-// EndOf is the offset behind a node's last metadata record.
+// EndOf returns the end offset of a node's metadata log.
 func (q *Quorum) EndOf(id record.NodeID) record.Offset {
 	if n := q.node(id); len(n.batches) > 0 {
 		return n.batches[len(n.batches)-1].Next
@@ -92,17 +91,17 @@ func (q *Quorum) EndOf(id record.NodeID) record.Offset {
 	return 0
 }
 
-// Recovered reads what recovery has left of a node's metadata log.
+// Recovered reads a node's metadata log after recovery.
 func (q *Quorum) Recovered(id record.NodeID) {
 	n := q.node(id)
-	*n = quorumNode{Node: n.Node, directory: n.directory, asked: map[voteRequest]candidacy{},
-		knew: map[contract.CallID]record.Offset{}}
-	folder := n.Disk.Root(0) + metadataFolder
-	names, err := n.Disk.Names(folder)
+	*n = quorumNode{Node: n.Node, directory: n.directory, pendingVotes: map[voteRequest]candidacy{},
+		hwAtFetch: map[contract.CallID]record.Offset{}}
+	dir := n.Disk.Root(0) + metadataDir
+	names, err := n.Disk.Names(dir)
 	if err != nil {
 		return
 	}
-	for i, path := range LogFiles(folder, names) {
+	for i, path := range LogFiles(dir, names) {
 		if i == 0 {
 			n.start = BaseOffset(path)
 		}
@@ -113,7 +112,7 @@ func (q *Quorum) Recovered(id record.NodeID) {
 	}
 }
 
-// Observe is shown each Step of a node that does not give up.
+// Observe checks one step of a node that does not halt.
 func (q *Quorum) Observe(s *Step) {
 	n, now := q.node(s.Node), s.Core.Quorum()
 	if r := s.Event.Request; r != nil {
@@ -143,7 +142,7 @@ func (q *Quorum) Observe(s *Step) {
 	}
 }
 
-// logChanged follows a node's log. What is committed is never cut.
+// logChanged applies a disk operation to a node's log, and verifies that no committed batch is truncated.
 func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epoch) {
 	switch op.Kind {
 	case contract.DiskAppend:
@@ -187,20 +186,20 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 	}
 }
 
-// find returns the place of the committed batch that begins at an offset.
+// find returns the index of the committed batch that starts at an offset.
 func (q *Quorum) find(base record.Offset) (i int, ok bool) {
 	return findBatch(q.committed, base)
 }
 
-// committedBy reports whether a batch was committed in an epoch or before. A node that has not
-// heard of a later one may still follow a leader that lacks what was committed in that: nobody
-// counted it.
+// committedBy reports whether a batch was committed in the given epoch or earlier. A node that has not learned of a
+// later epoch may still follow a leader that lacks what was committed in it, because that node was not part of the
+// majority.
 func (q *Quorum) committedBy(b Batch, epoch record.Epoch) bool {
 	i, ok := q.find(b.Base)
-	return ok && q.committed[i] == b && q.in[i] <= epoch
+	return ok && q.committed[i] == b && q.committedIn[i] <= epoch
 }
 
-// end is the offset behind what is committed.
+// end returns the end offset of the committed batches.
 func (q *Quorum) end() record.Offset {
 	if n := len(q.committed); n > 0 {
 		return q.committed[n-1].Next
@@ -208,15 +207,16 @@ func (q *Quorum) end() record.Offset {
 	return 0
 }
 
-// checkLeader: one leader in an epoch (Q1), which has all that was committed in earlier ones
-// (leader completeness).
+// checkLeader verifies that each epoch has at most one leader (oracle Q1), and that the leader has everything committed
+// in earlier epochs (Raft's leader completeness).
 func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 	if now.Epoch < n.epoch {
 		q.broken("Q1", "the controller quorum epoch on %s must never decrease, but went from %d to %d",
 			n.Name, n.epoch, now.Epoch)
 	}
 	led := n.leads && n.epoch == now.Epoch
-	// Who needs no vote but its own leads when its disk knows of it: until then nobody has heard.
+	// A node that needs only its own vote counts as leader once the epoch is durable. Until then, no other node knows
+	// of it.
 	n.epoch, n.leads = now.Epoch, now.Leads && (led || now.Active || q.durableState(n).Epoch >= now.Epoch)
 	if !n.leads || led {
 		return
@@ -240,12 +240,12 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 	}
 }
 
-// missing returns the first batch that was committed before an epoch and that a node has not. A log
-// that begins with a snapshot has what lies below.
+// missing returns the first batch that was committed before an epoch and that the node lacks. A log that starts with a
+// snapshot counts as having everything below it.
 func (q *Quorum) missing(n *quorumNode, epoch record.Epoch) (Batch, bool) {
 	has := n.batches
 	for i, b := range q.committed {
-		if q.in[i] >= epoch {
+		if q.committedIn[i] >= epoch {
 			break
 		}
 		if b.Base < n.start {
@@ -261,9 +261,9 @@ func (q *Quorum) missing(n *quorumNode, epoch record.Epoch) (Batch, bool) {
 	return Batch{}, false
 }
 
-// checkCommitted: what a node says to be committed is what others said it is (Q4). When it is said
-// first, a majority of the voters has it on disk (Q3), with a batch of the leader's own epoch (Q5).
-// It is never unsaid.
+// checkCommitted verifies that all nodes agree on the committed batches (oracle Q4). When a batch is first reported as
+// committed, a majority of the voters must have it on disk (Q3), together with a batch of the leader's own epoch (Q5).
+// The high watermark never decreases.
 func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 	if now.HighWatermark < n.hw {
 		q.broken(q.rule("Q3", "V4"),
@@ -281,7 +281,7 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 		} else if known || b.Base < q.end() {
 			continue
 		}
-		q.committed, q.in = append(q.committed, b), append(q.in, now.Epoch)
+		q.committed, q.committedIn = append(q.committed, b), append(q.committedIn, now.Epoch)
 		if q.changing != nil && q.changing.written[b] != nil {
 			q.changing.committed = append(q.changing.committed, b)
 		}
@@ -302,15 +302,15 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 	}
 }
 
-// keeps reports whether a batch of the metadata log would be there after a power loss. What is
-// below the log start a snapshot has.
+// keeps reports whether a batch of the metadata log would survive a power loss. A snapshot covers everything below the
+// log start offset.
 func (n *quorumNode) keeps(b Batch) bool {
-	has, below := n.Disk.Keeps(n.Disk.Root(0)+metadataFolder, b)
+	has, below := n.Disk.Keeps(n.Disk.Root(0)+metadataDir, b)
 	return has || below
 }
 
-// Replaces reports whether a voter has on its disk all that is committed, and the last batch that
-// another one has said to have: then that one's disk may be lost.
+// Replaces reports whether a voter's disk holds everything that is committed, and also the last batch of the node lost.
+// If so, that node's disk can safely be wiped.
 func (q *Quorum) Replaces(voter, lost record.NodeID) bool {
 	v, other := q.node(voter), q.node(lost)
 	if _, misses := q.missing(v, math.MaxInt32); misses {
@@ -320,8 +320,8 @@ func (q *Quorum) Replaces(voter, lost record.NodeID) bool {
 		(len(other.batches) == 0 || v.keeps(other.batches[len(other.batches)-1]))
 }
 
-// Published: images of one offset are the same on all nodes (Q4). It reports whether this is the
-// first of its offset.
+// Published verifies that all nodes have the same image at the same offset (oracle Q4). It reports whether this is the
+// first image at its offset.
 func (q *Quorum) Published(id record.NodeID, img *image.Image) (first bool) {
 	n, sum := q.node(id), q.hasher.Sum(img)
 	if was, seen := q.images[img.Offset()]; seen {
@@ -337,9 +337,8 @@ func (q *Quorum) Published(id record.NodeID, img *image.Image) (first bool) {
 	return true
 }
 
-// checkChange: what is committed to the metadata changes them (Q8). A record that says what is
-// known already would be written again with every heartbeat, and the log would grow while nobody
-// asks for anything.
+// checkChange verifies that each committed batch changes the metadata (oracle Q8). A redundant record would be written
+// again for every heartbeat, and the log would grow in an idle cluster.
 func (q *Quorum) checkChange(at record.Offset) {
 	before := q.latest
 	if at <= before {
@@ -355,7 +354,7 @@ func (q *Quorum) checkChange(at record.Offset) {
 			changes, barrier = changes+1, q.barriers[b]
 		}
 	}
-	if changes == 1 && !q.exempt(barrier, mark.ExemptBarrier) { // of two, the second may have undone the first
+	if changes == 1 && !q.exempt(barrier, mark.ExemptBarrier) { // Of two batches, the second may undo the first.
 		q.broken("Q8", "the controller wrote a metadata batch that changed nothing: the cluster metadata at offset "+
 			"%d equals the metadata at offset %d", at,
 			before)

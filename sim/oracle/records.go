@@ -13,25 +13,25 @@ import (
 	"odradek/core/record"
 )
 
-// Records judges what clients gave, what they were told, and what they read. It knows nothing of
-// cores and disks, only what a user could write down, and how often the power failed: a relaxed
-// topic may lose records then, and only then.
+// Records checks what clients produced, the results they received, and what they read. It knows nothing of cores or
+// disks. It sees only what a user could record, plus the number of power losses, which are the only events that let a
+// topic without fsync lose records.
 type Records struct {
 	findings
-	rules   Rules
-	clients []Client
-	alone   bool // there is one node
-	cluster Cluster
-	parts   [][]readPartition
-	given   [][]given // by client, in the order given
-	names   map[string]place
-	acked   int
-	read    int
-	powers  int // power losses so far
-	scratch []byte
+	rules       Rules
+	clients     []Client
+	singleNode  bool // the cluster has a single node
+	cluster     Cluster
+	parts       [][]readPartition
+	produced    [][]producedRecord // per client, in the order produced
+	names       map[string]recordRef
+	acked       int
+	read        int
+	powerLosses int // number of power losses so far
+	scratch     []byte
 }
 
-// Client is how a client produces.
+// Client holds a client's producer settings.
 type Client struct {
 	Name       string
 	Topic      int
@@ -40,38 +40,39 @@ type Client struct {
 	InFlight   int
 }
 
-// Cluster is what judges of records ask the run.
+// Cluster provides the facts about the run that Records needs.
 type Cluster interface {
 	Ledger
-	// LeaderEpoch is the latest of a partition that anybody has published.
+	// LeaderEpoch returns the highest leader epoch of a partition that any node has published.
 	LeaderEpoch(topic string, partition int32) record.Epoch
-	// Deposed reports whether a node still leads a partition that another one leads by now.
+	// Deposed reports whether a node still acts as the leader of a partition that has a newer leader.
 	Deposed(topic string, partition int32) bool
-	// Overrun reports whether somebody has led a relaxed partition without committed batches, as
-	// too many had lost them.
+	// Overrun reports whether a partition without fsync has had a leader that lacked committed batches, because too
+	// many replicas had lost them.
 	Overrun(topic string, partition int32) bool
-	// LogStart is where a partition begins.
+	// LogStart returns a partition's log start offset.
 	LogStart(topic string, partition int32) record.Offset
-	// Unclear reports whether a client does not know what became of some batch.
+	// Unclear reports whether a client has a batch with an unknown outcome.
 	Unclear(client int, partition int32) bool
-	// WasFull reports whether a disk has had no room.
+	// WasFull reports whether any disk has run out of space.
 	WasFull() bool
 }
 
-// readPartition is a client's partition as readers have seen it.
+// readPartition is a client partition as consumers have seen it.
 type readPartition struct {
 	*Partition
 	served byOffset
-	last   []LastRead // what the last reader read, in order
+	last   []LastRead // records of the final read, in order
 }
 
-// byOffset holds records by offset. Behind a damaged end a log may go on far away.
+// byOffset stores records by offset. Low offsets use a slice and high ones a map, because a log may continue at a far
+// higher offset after a corrupt tail.
 type byOffset struct {
 	near []readRecord
 	far  map[record.Offset]*readRecord
 }
 
-// nearMax bounds the offsets that lie close together.
+// nearMax is the first offset that is stored in the map.
 const nearMax = 1 << 20
 
 func (b *byOffset) at(offset record.Offset) *readRecord {
@@ -90,13 +91,13 @@ func (b *byOffset) at(offset record.Offset) *readRecord {
 	return b.far[offset]
 }
 
-// LastRead is a record as the last reader read it.
+// LastRead is a record of the final read.
 type LastRead struct {
 	Offset record.Offset
 	readRecord
 }
 
-// lastAt returns what the last reader read at an offset; nothing if it read none there.
+// lastAt returns the record of the final read at an offset, or the zero value.
 func (p *readPartition) lastAt(offset record.Offset) readRecord {
 	i, ok := slices.BinarySearchFunc(p.last, offset, func(r LastRead, at record.Offset) int {
 		return cmp.Compare(r.Offset, at)
@@ -109,33 +110,33 @@ func (p *readPartition) lastAt(offset record.Offset) readRecord {
 
 // readRecord is a record as it was read.
 type readRecord struct {
-	hash   uint64 // 0: never
-	Name   string
-	powers int // power losses before it was read
+	hash        uint64 // 0 if it was never read
+	Name        string
+	powerLosses int // number of power losses before it was read
 }
 
-// given is one record that a client gave.
-type given struct {
-	partition int32
-	name      string
-	hash      uint64
-	timestamp record.UnixMillis
-	acked     bool
-	refused   bool
-	offset    record.Offset // NoOffset: the client was not told
-	powers    int           // power losses before the process that acknowledged it
-	before    int           // and before it was given
-	safe      bool          // a clean stop has synced it
-	epoch     record.Epoch  // of the partition's leader when it was given, as far as anybody knew
+// producedRecord is one record that a client produced.
+type producedRecord struct {
+	partition    int32
+	name         string
+	hash         uint64
+	timestamp    record.UnixMillis
+	acked        bool
+	rejected     bool
+	offset       record.Offset // NoOffset if the client received none
+	powerLosses  int           // power losses before the start of the process that acknowledged it
+	lossesAtSend int           // power losses before it was produced
+	synced       bool          // a graceful shutdown has synced it
+	epoch        record.Epoch  // the highest known leader epoch when it was produced
 }
 
-// place says where a record was given.
-type place struct{ client, index int }
+// recordRef identifies a record by its client and its index there.
+type recordRef struct{ client, index int }
 
-// NewRecords returns a judge of the records of some clients.
+// NewRecords returns the record checker for the given clients.
 func NewRecords(run Run, rules Rules, clients []Client, nodes int, cluster Cluster) *Records {
-	l := &Records{findings: findings{run}, rules: rules, clients: clients, alone: nodes == 1, cluster: cluster,
-		names: map[string]place{}, given: make([][]given, len(clients))}
+	l := &Records{findings: findings{run}, rules: rules, clients: clients, singleNode: nodes == 1, cluster: cluster,
+		names: map[string]recordRef{}, produced: make([][]producedRecord, len(clients))}
 	for _, t := range rules.Topics {
 		parts := make([]readPartition, t.Partitions)
 		for i := range parts {
@@ -148,76 +149,79 @@ func NewRecords(run Run, rules Rules, clients []Client, nodes int, cluster Clust
 
 func (l *Records) topicOf(client int) *Topic { return &l.rules.Topics[l.clients[client].Topic] }
 
-// Powers is how often the power has failed.
-func (l *Records) Powers() int { return l.powers }
+// Powers returns the number of power losses so far.
+func (l *Records) Powers() int { return l.powerLosses }
 
-// Count returns how many records were acknowledged, and how many read.
+// Count returns the numbers of acknowledged and of consumed records.
 func (l *Records) Count() (acked, read int) { return l.acked, l.read }
 
-// Last is what the last reader has read of a partition.
+// Last returns the records of a partition's final read.
 func (l *Records) Last(topic int, partition int32) []LastRead { return l.parts[topic][partition].last }
 
-// Place returns the client that gave a record, and its number there from 0; false if nobody did.
+// Place returns the client that produced a record, and the record's zero-based index there. It returns false if no
+// client did.
 func (l *Records) Place(name string) (client, index int, ok bool) {
 	at, ok := l.names[name]
 	return at.client, at.index, ok
 }
 
-// Pending gives the records of a client, by number from 0, of which it was told nothing.
+// Pending calls yield for each record of a client that has no result yet, with its zero-based index.
 func (l *Records) Pending(client int, yield func(index int, partition int32)) {
-	for i := range l.given[client] {
-		if g := &l.given[client][i]; !g.acked && !g.refused {
+	for i := range l.produced[client] {
+		if g := &l.produced[client][i]; !g.acked && !g.rejected {
 			yield(i, g.partition)
 		}
 	}
 }
 
-// Give enters a record. id is its place in the client's order, from 1.
+// Give records that a client produces a message. id numbers the client's messages from 1.
 func (l *Records) Give(client int, id uint64, partition int32, m *proto.Message) {
 	t := l.topicOf(client)
-	g := given{partition: partition, name: nameOf(m.Key, m.Value), timestamp: m.Timestamp, offset: record.NoOffset,
-		before: l.powers, hash: l.hash(t, m.Key, m.Value, m.Headers, m.Timestamp),
+	g := producedRecord{partition: partition, name: nameOf(m.Key, m.Value), timestamp: m.Timestamp,
+		offset:       record.NoOffset,
+		lossesAtSend: l.powerLosses, hash: l.hash(t, m.Key, m.Value, m.Headers, m.Timestamp),
 		epoch: l.cluster.LeaderEpoch(t.Name, partition)}
 	if l.cluster.Deposed(t.Name, partition) {
-		g.epoch = record.NoEpoch // with acks=1 it may go to the leader of before, and be lost with it
+		g.epoch = record.NoEpoch // With acks=1, the record may go to the deposed leader and be lost with it.
 	}
-	l.names[g.name] = place{client, len(l.given[client])}
-	l.given[client] = append(l.given[client], g)
-	if len(l.given[client]) != int(id) {
+	l.names[g.name] = recordRef{client, len(l.produced[client])}
+	l.produced[client] = append(l.produced[client], g)
+	if len(l.produced[client]) != int(id) {
 		panic("a simulated producer did not number its records consecutively from 1")
 	}
 }
 
-// Delivered enters what a client was told of one record. powers counts the losses before the
-// process that answered.
+// Delivered records the delivery result of one message. powerLosses counts the power losses before the start of the
+// process that responded.
 func (l *Records) Delivered(client int, id uint64, partition int32, offset record.Offset, code errcode.Code,
-	powers int) {
-	g, c := &l.given[client][id-1], &l.clients[client]
+	powerLosses int) {
+	g, c := &l.produced[client][id-1], &l.clients[client]
 	part := &l.parts[c.Topic][g.partition]
 	switch {
-	case g.acked || g.refused:
+	case g.acked || g.rejected:
 		l.broken("delivery", "%s: the producer should report one delivery result for record %s, but reported two",
 			c.Name, g.name)
 	case partition != g.partition:
 		l.broken("delivery", "%s: record %s was sent to partition %d but was delivered to partition %d",
 			c.Name, g.name, g.partition, partition)
 	case code != errcode.None:
-		g.refused = true
-		if !part.lost() { // with its batches the broker lost what it knew of the producer
+		g.rejected = true
+		// Corruption excuses the error, because the broker lost the producer's state with its batches.
+		if !part.lost() {
 			l.broken("refused", "%s: record %s was rejected with a non-retriable error: %v", c.Name, g.name, code)
 		}
 	default:
-		g.acked, g.offset, g.powers = true, offset, powers
+		g.acked, g.offset, g.powerLosses = true, offset, powerLosses
 		l.acked++
-		if (l.topicOf(client).Durable || powers == l.powers) && (c.Acks < 0 || l.alone) {
+		if (l.topicOf(client).Durable || powerLosses == l.powerLosses) && (c.Acks < 0 || l.singleNode) {
 			part.AckedEnd = max(part.AckedEnd, offset+1)
 		}
 	}
 }
 
-// PowerLost counts a loss. Watermarks of relaxed topics prove nothing any more.
+// PowerLost counts a power loss. The acknowledged end offsets of topics without fsync are no longer guaranteed.
 func (l *Records) PowerLost() {
-	l.powers++
+	l.powerLosses++
 	for i := range l.parts {
 		for j := range l.parts[i] {
 			if !l.rules.Topics[i].Durable {
@@ -227,55 +231,54 @@ func (l *Records) PowerLost() {
 	}
 }
 
-// Stopped enters a clean stop: what was acknowledged since the last power loss is synced, but in
-// directories that were given up.
+// Stopped records a graceful shutdown. It syncs everything acknowledged since the last power loss, except in offline
+// log directories.
 func (l *Records) Stopped(lost func(topic string, partition int32) bool) {
-	for i := range l.given {
+	for i := range l.produced {
 		topic := l.topicOf(i).Name
-		for j := range l.given[i] {
-			if g := &l.given[i][j]; g.acked && g.powers == l.powers && !lost(topic, g.partition) {
-				g.safe = true
+		for j := range l.produced[i] {
+			if g := &l.produced[i][j]; g.acked && g.powerLosses == l.powerLosses && !lost(topic, g.partition) {
+				g.synced = true
 			}
 		}
 	}
 }
 
-// Served enters one record that a reader got, and checks that its offset held the same before.
-// powers counts the losses before the process that served it: a relaxed topic may serve something
-// else after one.
-func (l *Records) Served(topic int, partition int32, r *proto.Received, powers int) {
+// Served records one consumed record, and verifies that earlier reads of its offset returned the same. powerLosses
+// counts the power losses before the start of the serving process, because a topic without fsync may return different
+// data after one.
+func (l *Records) Served(topic int, partition int32, r *proto.Received, powerLosses int) {
 	l.read++
 	t := &l.rules.Topics[topic]
-	s := l.seen(t, r, powers)
+	s := l.seen(t, r, powerLosses)
 	old := l.parts[topic][partition].served.at(r.Offset)
-	// One that lost its end may lead where others had it.
-	replaced := !l.alone && l.cluster.LeaderEpoch(t.Name, partition) > 0
-	if old.hash != 0 && old.hash != s.hash && (t.Durable || old.powers == powers && !replaced) {
+	// A replica that lost its tail may become the leader and reuse offsets that others had.
+	replaced := !l.singleNode && l.cluster.LeaderEpoch(t.Name, partition) > 0
+	if old.hash != 0 && old.hash != s.hash && (t.Durable || old.powerLosses == powerLosses && !replaced) {
 		l.broken("R4", "%s-%d: the record at offset %d changed from %q to %q between two reads",
 			t.Name, partition, r.Offset, old.Name, s.Name)
 	}
-	if old.hash == 0 || powers >= old.powers {
+	if old.hash == 0 || powerLosses >= old.powerLosses {
 		*old = s
 	}
-	l.checkGiven(topic, partition, r.Offset, &s)
+	l.checkProduced(topic, partition, r.Offset, &s)
 }
 
-// ServedLate looks at a record that has waited while the power failed: nobody knows which process
-// served it.
-func (l *Records) ServedLate(topic int, partition int32, r *proto.Received, powers int) {
-	s := l.seen(&l.rules.Topics[topic], r, powers)
-	l.checkGiven(topic, partition, r.Offset, &s)
+// ServedLate checks a record that was buffered during a power loss, so it is unknown which process served it.
+func (l *Records) ServedLate(topic int, partition int32, r *proto.Received, powerLosses int) {
+	s := l.seen(&l.rules.Topics[topic], r, powerLosses)
+	l.checkProduced(topic, partition, r.Offset, &s)
 }
 
-// checkGiven compares a record that was read with what was given under its name (S2).
-func (l *Records) checkGiven(topic int, partition int32, offset record.Offset, s *readRecord) {
+// checkProduced compares a consumed record with the produced record of the same name (oracle S2).
+func (l *Records) checkProduced(topic int, partition int32, offset record.Offset, s *readRecord) {
 	at, ok := l.names[s.Name]
 	t := l.rules.Topics[topic].Name
 	if !ok {
 		l.broken("S2", "%s-%d: offset %d holds %q, which no client produced", t, partition, offset, s.Name)
 		return
 	}
-	g := &l.given[at.client][at.index]
+	g := &l.produced[at.client][at.index]
 	if g.hash != s.hash || g.partition != partition || l.clients[at.client].Topic != topic {
 		l.broken("S2",
 			"%s-%d: offset %d holds %q, which was produced with different contents or to a different partition",
@@ -283,26 +286,26 @@ func (l *Records) checkGiven(topic int, partition int32, offset record.Offset, s
 	}
 }
 
-// ServedLast enters what the last reader got.
+// ServedLast records one record of the final read.
 func (l *Records) ServedLast(topic int, partition int32, r *proto.Received) {
 	p := &l.parts[topic][partition]
-	p.last = append(p.last, LastRead{r.Offset, l.seen(&l.rules.Topics[topic], r, l.powers)})
+	p.last = append(p.last, LastRead{r.Offset, l.seen(&l.rules.Topics[topic], r, l.powerLosses)})
 }
 
-func (l *Records) seen(t *Topic, r *proto.Received, powers int) readRecord {
-	return readRecord{l.hash(t, r.Key, r.Value, r.Headers, r.Timestamp), nameOf(r.Key, r.Value), powers}
+func (l *Records) seen(t *Topic, r *proto.Received, powerLosses int) readRecord {
+	return readRecord{l.hash(t, r.Key, r.Value, r.Headers, r.Timestamp), nameOf(r.Key, r.Value), powerLosses}
 }
 
-// FirstSince returns the lowest acknowledged offset below another one that holds a record at least
-// as young as a timestamp; NoOffset if nobody knows any.
+// FirstSince returns the lowest acknowledged offset under below whose record has a timestamp of at least since, or
+// NoOffset if none is known.
 func (l *Records) FirstSince(topic int, partition int32, since record.UnixMillis, below record.Offset) record.Offset {
 	first := record.NoOffset
-	for client := range l.given {
+	for client := range l.produced {
 		if l.clients[client].Topic != topic || l.rules.Topics[topic].AppendTime {
 			continue
 		}
-		for i := range l.given[client] {
-			g := &l.given[client][i]
+		for i := range l.produced[client] {
+			g := &l.produced[client][i]
 			if g.partition == partition && g.offset >= 0 && g.offset < below && g.timestamp >= since &&
 				(first < 0 || g.offset < first) {
 				first = g.offset
@@ -312,7 +315,7 @@ func (l *Records) FirstSince(topic int, partition int32, since record.UnixMillis
 	return first
 }
 
-// NameOf is the part of a record that no other has.
+// NameOf returns the unique name of a record.
 func NameOf(r *proto.Received) string { return nameOf(r.Key, r.Value) }
 
 func nameOf(key, value []byte) string {
@@ -323,10 +326,10 @@ func nameOf(key, value []byte) string {
 	return string(name)
 }
 
-// hash covers everything of a record that must come back as it was given.
+// hash covers all parts of a record that must be returned unchanged.
 func (l *Records) hash(t *Topic, key, value []byte, headers []record.Header, at record.UnixMillis) uint64 {
 	if t.AppendTime {
-		at = 0 // the broker's
+		at = 0 // The broker sets the timestamp.
 	}
 	b := fmt.Appendf(l.scratch[:0], "%d %t %t %d %d %d|", at, key == nil, value == nil, len(key), len(value),
 		len(headers))

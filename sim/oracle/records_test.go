@@ -108,7 +108,7 @@ func TestServedAndOrder(t *testing.T) {
 	l.Served(0, 0, &proto.Received{Offset: 0, Value: []byte("b")}, 0)
 	l.ServedLast(0, 0, &proto.Received{Offset: 0, Value: []byte("b")})
 	l.ServedLast(0, 0, &proto.Received{Offset: 1, Value: []byte("a")})
-	l.judgePartition(0, 0)
+	l.checkPartition(0, 0)
 	if w.fired != "order" {
 		t.Fatalf("found %q", w.fired)
 	}

@@ -11,17 +11,17 @@ import (
 	"odradek/sim/mark"
 )
 
-// Recovery is what a start has found of a log.
+// Recovery is the result of recovering one log at startup.
 type Recovery struct {
 	ID     stream.ID
 	Opened *contract.Opened
 	Dir    *Directory
-	Folder string // of its files, with a slash
+	Folder string // the partition's directory, with a trailing slash
 }
 
-// Started begins a process: nothing is known of what it does.
+// Started resets the per-process state when a new process starts.
 func (l *Logs) Started() {
-	for _, o := range l.logs { // any order: each by itself
+	for _, o := range l.logs { // any order: the logs are independent
 		l.noteUnexpired(o)
 		o.hw, o.start, o.durable, o.behind, o.producers, o.truncating, o.truncated = 0, 0, 0, 0, nil, false, 0
 		o.appended = nil
@@ -29,33 +29,31 @@ func (l *Logs) Started() {
 	}
 }
 
-// Recovered looks at what recovery made of a log, by a reading of its own: from the first byte to
-// the last.
+// Recovered checks the result of a log's recovery, by reading the whole log independently.
 func (l *Logs) Recovered(r *Recovery) {
 	o, opened := l.log(r.ID), r.Opened
 	if o == nil {
 		return
 	}
-	if o.root = r.Dir.Root; opened.Damage != "" { // of what is refused whole nothing is read
+	if o.root = r.Dir.Root; opened.Damage != "" { // The whole log was rejected, so there is nothing to read.
 		return
 	}
-	l.named(o, opened.Topic)
+	l.setTopic(o, opened.Topic)
 	o.durable = max(opened.HighWatermark, opened.Durable)
 	o.start = opened.LogStart
 	l.forgetServed(o)
 	if opened.Cut > 0 {
 		l.reach(mark.TornTail)
 	}
-	if !l.damaged(o) && opened.LogEnd < o.promised {
+	if !l.damaged(o) && opened.LogEnd < o.everDurable {
 		l.broken("S1", "%s: the recovered log ends at %d, but all offsets below %d had been synced to disk and "+
 			"should have survived",
-			o.name, opened.LogEnd, o.promised)
+			o.name, opened.LogEnd, o.everDurable)
 	}
-	// Also where damage keeps the log from being read here: other batches will come to these
-	// offsets.
-	for producer, was := range o.outlive { // any order: each for itself
+	// Do this even if corruption prevents the check below, because other batches will reuse these offsets.
+	for producer, was := range o.lastBatches { // any order: the producers are independent
 		if was.offset >= opened.LogEnd {
-			delete(o.outlive, producer)
+			delete(o.lastBatches, producer)
 		}
 	}
 	o.producers, o.appended = map[record.ProducerID]sequence{}, nil
@@ -70,15 +68,15 @@ func (l *Logs) Recovered(r *Recovery) {
 	}
 }
 
-// CheckFound: the folder of a log that was durable is there after a start (S5).
+// CheckFound verifies that the directory of every log with durable records still exists after a restart (oracle S5).
 func (l *Logs) CheckFound(opened []contract.Event) {
 	found := map[stream.ID]bool{}
 	for i := range opened {
 		found[opened[i].Stream] = true
 	}
-	var missing string          // the lowest
+	var missing string          // the lowest missing log
 	for id, o := range l.logs { // any order: a minimum
-		if o.promised > 0 && !o.deleted && !found[id] && (missing == "" || id.String() < missing) {
+		if o.everDurable > 0 && !o.deleted && !found[id] && (missing == "" || id.String() < missing) {
 			missing = id.String()
 		}
 	}
@@ -88,17 +86,17 @@ func (l *Logs) CheckFound(opened []contract.Event) {
 	}
 }
 
-// forgetServed forgets, after a power loss, what a relaxed topic has served: it may hold something
-// else there now.
+// forgetServed forgets the served batches of a topic without fsync after a power loss, because their offsets may now
+// hold other data.
 func (l *Logs) forgetServed(o *log) {
-	if o.powers != l.powers && !o.isDurable() {
+	if o.powerLosses != l.powerLosses && !o.isDurable() {
 		o.batches = nil
 	}
-	o.powers = l.powers
+	o.powerLosses = l.powerLosses
 }
 
-// reread reads a log from its start and compares what recovery says: the epoch of every batch
-// (R10), the producers (P4), the end, and every entry of an index (R12).
+// reread reads a log from its start and checks the results of recovery: the epoch of every batch (oracle R10), the
+// producers (P4), the end offset, and every index entry (R12).
 func (l *Logs) reread(r *Recovery, o *log) {
 	opened, disk := r.Opened, l.node.Disk
 	epochs := stream.NewEpochs(opened.Epochs)
@@ -111,7 +109,7 @@ func (l *Logs) reread(r *Recovery, o *log) {
 			l.broken("S1", "%s: %v", o.name, err)
 			return
 		}
-		ends := map[int64]record.Offset{} // position of each batch: its last offset
+		ends := map[int64]record.Offset{} // last offset of the batch at each file position
 		times := map[record.Offset]record.UnixMillis{}
 		pos := int64(0)
 		for it := record.Batches(data[:min(int64(s.Size), int64(len(data)))]); it.Next(); pos += int64(it.Batch.Size) {
@@ -132,23 +130,23 @@ func (l *Logs) reread(r *Recovery, o *log) {
 		l.checkTimeIndex(path+".timeindex", s.Base, times, o)
 	}
 	view, _ := r.Dir.Files.View(r.ID)
-	behind := len(opened.Segments) > 0 && opened.LogEnd > end &&
+	pastEnd := len(opened.Segments) > 0 && opened.LogEnd > end &&
 		opened.LogEnd > opened.Segments[len(opened.Segments)-1].Base
-	if behind || end > opened.LogEnd || view.Next() != opened.LogEnd {
+	if pastEnd || end > opened.LogEnd || view.Next() != opened.LogEnd {
 		l.broken("S1", "%s: recovery reported the log end offset %d, but the segment files end at %d",
 			o.name, opened.LogEnd, end)
 	}
 	l.checkProducers(r, o, last)
-	l.checkOutlived(r, o)
+	l.checkProducersSurvive(r, o)
 	l.checkWork(r, o)
 }
 
-// checkIndex compares an index file with the batches of its segment. Behind its entries there may
-// be zeros.
+// checkIndex compares an offset index with the batches of its segment. Zeros may follow the entries.
 func (l *Logs) checkIndex(path string, base record.Offset, ends map[int64]record.Offset, o *log) {
 	data, err := l.node.Disk.Peek(path)
 	if err != nil || l.node.Disk.Rotten[path] {
-		return // it is made when it is needed; of one that has rotted nothing is believed that the log does not say
+		// A missing index is created on demand, and entries of a corrupt one are used only if the log confirms them.
+		return
 	}
 	for ; len(data) >= 8; data = data[8:] {
 		rel, pos := binary.BigEndian.Uint32(data), binary.BigEndian.Uint32(data[4:])
@@ -164,8 +162,8 @@ func (l *Logs) checkIndex(path string, base record.Offset, ends map[int64]record
 	}
 }
 
-// checkTimeIndex compares a time index with the batches of its segment: each entry names the last
-// offset of a batch that has its timestamp, and both rise. Behind the entries there may be zeros.
+// checkTimeIndex compares a time index with the batches of its segment. Each entry must name the last offset of a batch
+// with its timestamp, and both values must increase. Zeros may follow the entries.
 func (l *Logs) checkTimeIndex(path string, base record.Offset, times map[record.Offset]record.UnixMillis, o *log) {
 	data, err := l.node.Disk.Peek(path)
 	if err != nil || l.node.Disk.Rotten[path] {
@@ -188,14 +186,14 @@ func (l *Logs) checkTimeIndex(path string, base record.Offset, times map[record.
 	}
 }
 
-// checkProducers: of every producer that the log has batches of, recovery knows the last one (P4).
+// checkProducers verifies that recovery knows the last batch of every producer that has batches in the log (oracle P4).
 func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]record.Batch) {
 	known := map[record.ProducerID]bool{}
 	for i := range r.Opened.Producers {
 		e := &r.Opened.Producers[i]
 		b, ok := last[e.ID]
 		if known[e.ID] = true; !ok || e.Count == 0 || b.NextOffset() <= r.Opened.LogStart {
-			continue // its batches were deleted
+			continue // Its batches were deleted.
 		}
 		a := e.Batches[e.Count-1]
 		if e.Epoch != b.ProducerEpoch || a.LastSequence != lastSequence(&b) || a.LastOffset != b.LastOffset() {
@@ -218,7 +216,8 @@ func (l *Logs) checkProducers(r *Recovery, o *log, last map[record.ProducerID]re
 	}
 }
 
-// lastSequence of a batch without one, as coordinators write them, is none.
+// lastSequence returns a batch's last sequence number, or NoSequence for the batches that coordinators write without
+// one.
 func lastSequence(b *record.Batch) int32 {
 	if b.BaseSequence < 0 {
 		return record.NoSequence
@@ -226,37 +225,38 @@ func lastSequence(b *record.Batch) int32 {
 	return b.LastSequence()
 }
 
-// checkWork: a start reads no more of a log than it must. Below its recovery point segments are
-// known by their indexes, and the rest of it by its epochs and its snapshot; from there on every
-// batch is read, of the segment that the point lies in perhaps all (docs/decisions/0004). Where the
-// log or a file of it has rotted, or something had to be cut, more may be read; and after a power
-// loss, which may take the files that belong to the point while they are replaced.
+// checkWork verifies that recovery scans no more of a log than necessary. Below the recovery point, it relies on the
+// indexes, the leader epoch file and the producer snapshot. It reads every batch from there on, and possibly the whole
+// segment that contains the point (design record 4).
+//
+// It may read more after corruption or a truncation. It may also after a power loss, which can destroy the files for
+// the recovery point while they are being replaced.
 func (l *Logs) checkWork(r *Recovery, o *log) {
 	disk, opened := l.node.Disk, r.Opened
-	if l.damaged(o) || disk.rotIn(r.Folder) || disk.Rotten[r.Dir.Root+contract.RecoveryPointCheckpoint] ||
-		o.pointed != l.powers ||
+	if l.damaged(o) || disk.hasCorruptFile(r.Folder) || disk.Rotten[r.Dir.Root+contract.RecoveryPointCheckpoint] ||
+		o.checkpointLosses != l.powerLosses ||
 		opened.Cut > 0 || len(opened.Lost) > 0 {
 		return
 	}
 	point := l.checkpoint(r.Dir, contract.RecoveryPointCheckpoint)[entryOf(opened.Topic, r.ID.Partition)]
-	must := int64(0)
+	required := int64(0)
 	for i, s := range opened.Segments {
 		if i+1 == len(opened.Segments) || opened.Segments[i+1].Base > point {
-			must += int64(s.Size)
+			required += int64(s.Size)
 		}
 	}
-	if opened.Scanned > must {
+	if opened.Scanned > required {
 		l.broken("work",
 			"%s: recovery scanned %d bytes, but should scan only the segments from the recovery point (offset %d) "+
 				"onward, which hold %d bytes",
-			o.name, opened.Scanned, point, must)
+			o.name, opened.Scanned, point, required)
 	}
 }
 
-// rotIn reports whether rot has hit a file of a folder.
-func (d *Disk) rotIn(folder string) bool {
-	for path := range d.Rotten { // any order: a disjunction
-		if strings.HasPrefix(path, folder) {
+// hasCorruptFile reports whether any file in a directory has been corrupted.
+func (d *Disk) hasCorruptFile(dir string) bool {
+	for path := range d.Rotten { // any order: one match is enough
+		if strings.HasPrefix(path, dir) {
 			return true
 		}
 	}

@@ -15,115 +15,113 @@ import (
 	"odradek/sim/mark"
 )
 
-// Replicas judges the replicated partitions of several nodes. It knows what each replica has in its
-// log and on disk, what each says to be committed, and who is in the ISR by the newest committed
-// metadata.
+// Replicas checks the replicated partitions of a multi-node cluster. It tracks each replica's log and disk contents,
+// what each replica reports as committed, and the ISR in the newest committed metadata.
 type Replicas struct {
 	findings
 	moves  *Moves
 	rules  Rules
 	damage Damage
-	nodes  []*replicaNode // by node.id, from 1
+	nodes  []*replicaNode // indexed by node ID minus one
 	parts  map[stream.ID]*partition
-	newest *image.Image // that anybody has published
+	newest *image.Image // the newest image that any node has published
 
 	settings epochSettings
 }
 
-// Rules are what a run has of replicated topics.
+// Rules describes the topics and features of a run that affect the checks.
 type Rules struct {
-	Topics   []Topic // of clients: others are not judged
-	Eligible bool    // eligible leader replicas are on, at least at first
-	Deletes  bool    // somebody deletes records
-	Moves    bool    // somebody moves partitions
-	Nearest  bool    // consumers read from their rack
-	Forgets  bool    // producer ids expire within the run
-	ExpiryMs int64   // producer.id.expiration.ms, if they do
-	Fill     int64   // zeros that a durable log's file is given at a time
+	Topics   []Topic // the client topics; other topics are not checked
+	Eligible bool    // eligible leader replicas are enabled, at least initially
+	Deletes  bool    // records can be deleted
+	Moves    bool    // partitions can be reassigned
+	Nearest  bool    // consumers fetch from a replica in their rack
+	Forgets  bool    // producer IDs expire within the run
+	ExpiryMs int64   // producer.id.expiration.ms, if Forgets is set
+	Fill     int64   // number of zero bytes that a log with fsync preallocates at a time
 }
 
-// Topic is a topic of clients.
+// Topic describes a client topic.
 type Topic struct {
 	Name                string
-	Durable             bool // what is acknowledged survives a power loss
+	Durable             bool // acknowledged records survive a power loss
 	MinInsync, Replicas int
 	Partitions          int32
-	AppendTime          bool // records have the broker's time
+	AppendTime          bool // the topic uses LogAppendTime
 }
 
-// Damage is what the run knows of bytes that a disk has changed. Nobody promises that they are
-// there.
+// Damage provides the run's knowledge of injected corruption. No guarantee applies to corrupted bytes.
 type Damage interface {
-	// IsDamaged reports whether damage lies in a node's replica.
+	// IsDamaged reports whether a node's replica contains injected corruption.
 	IsDamaged(node record.NodeID, topic string, partition int32) bool
-	// Unfound are the damaged batches of a partition that no start has found.
+	// Unfound returns the corrupted batches of a partition that no recovery has detected.
 	Unfound(topic string, partition int32) []Batch
-	// LeadsDamaged is asked when a node begins to lead: is its replica damaged, and was there
-	// nobody else?
+	// LeadsDamaged reports whether a new leader has a corrupt replica and no other replica was available.
 	LeadsDamaged(node record.NodeID, id stream.ID) bool
 }
 
-// replicaNode is a node with its replicas, in the order in which they came.
+// replicaNode holds a node's replicas, in the order of their creation.
 type replicaNode struct {
 	Node
-	logs    []*replica
-	newDisk bool     // a disk or a directory of it came back empty
-	remade  []string // partitions of which its replica was damaged, and is copied anew
-	ended   int64    // the epoch of its broker when a process last did not stop in order
+	logs         []*replica
+	newDisk      bool     // a disk or log directory was wiped
+	recopied     []string // partitions whose replica was corrupt and has been copied again
+	crashedEpoch int64    // broker epoch at the last unclean shutdown
 
-	dropped    map[stream.ID][]Batch // what replicas had that have moved away
-	rolledBack map[hadBatch]bool     // what it had when it was restored or wiped
+	dropped    map[stream.ID][]Batch // batches of replicas that were reassigned away
+	rolledBack map[hadBatch]bool     // batches that it had when it was restored or wiped
 
-	had        map[hadBatch]bool
-	anew       map[stream.ID]record.Offset // where a log last restarted, after an earlier leader deleted the rest
-	proposal   *kmsg.AlterPartitionRequest // its last one
-	proposedIn map[stream.ID]int32         // the partition epoch of its last proposal
+	had map[hadBatch]bool
+	// Offset at which a log last restarted, after an earlier leader deleted the rest.
+	restartedAt map[stream.ID]record.Offset
+	proposal    *kmsg.AlterPartitionRequest // its latest AlterPartition request
+	proposedIn  map[stream.ID]int32         // the partition epoch of its last proposal
 }
 
-// replica is a replica on one node.
+// replica is the oracle's state of one replica on one node.
 type replica struct {
-	id      stream.ID
-	batches []Batch // rising
-	uncut   []Batch // as they were before the last Truncate
-	hw      record.Offset
-	checked int // of batches: those below hw
-	leads   bool
+	id             stream.ID
+	batches        []Batch // sorted by offset
+	beforeTruncate []Batch // the batches before the last truncation
+	hw             record.Offset
+	checked        int // number of batches below hw that have been checked
+	leads          bool
 
-	part *partition   // nil: not known yet
-	in   *image.Image // in which it was looked for last
+	part       *partition   // nil until it is known
+	lookedUpIn *image.Image // the image in which part was last looked up
 }
 
-// partition is what is known of a partition over all nodes and processes.
+// partition is the oracle's state of a partition, across all nodes and restarts.
 type partition struct {
-	name      string
-	topic     *Topic
-	committed []Batch        // by a leader's word
-	in        []record.Epoch // by place: the epoch whose leader made it so
-	batches   map[batchPlace]Batch
-	relaxed   []relaxedBatch // committed, of a relaxed topic
-	overrun   bool           // somebody led without some of them, since too many had lost them
+	name        string
+	topic       *Topic
+	committed   []Batch        // batches that a leader has reported as committed
+	committedIn []record.Epoch // for each committed batch, the epoch in which it was committed
+	batches     map[batchKey]Batch
+	relaxed     []relaxedBatch // committed batches, if the topic does not use fsync
+	overrun     bool           // a leader lacked some of them, because too many replicas had lost them
 }
 
-// batchPlace is where a batch begins, and of which epoch it is: no two differ that agree in both
-// (R3).
-type batchPlace struct {
+// batchKey is the base offset and leader epoch of a batch. Batches with the same key must be identical (oracle R3).
+type batchKey struct {
 	base  record.Offset
 	epoch record.Epoch
 }
 
-// NewReplicas returns a judge of the replicas of some nodes, in the order of their ids from 1.
+// NewReplicas returns the replication checker. nodes is indexed by node ID minus one.
 func NewReplicas(run Run, nodes []Node, rules Rules, damage Damage) *Replicas {
 	r := &Replicas{findings: findings{run}, rules: rules, damage: damage, parts: map[stream.ID]*partition{}}
 	for _, n := range nodes {
-		r.nodes = append(r.nodes, &replicaNode{Node: n, had: map[hadBatch]bool{}, anew: map[stream.ID]record.Offset{},
-			rolledBack: map[hadBatch]bool{}, proposedIn: map[stream.ID]int32{}})
+		r.nodes = append(r.nodes,
+			&replicaNode{Node: n, had: map[hadBatch]bool{}, restartedAt: map[stream.ID]record.Offset{},
+				rolledBack: map[hadBatch]bool{}, proposedIn: map[stream.ID]int32{}})
 	}
 	return r
 }
 
 func (r *Replicas) node(id record.NodeID) *replicaNode { return r.nodes[id-1] }
 
-// On are the partitions of which a node has a replica.
+// On returns the partitions of which a node has a replica.
 func (r *Replicas) On(id record.NodeID) (list []stream.ID) {
 	for _, l := range r.node(id).logs {
 		list = append(list, l.id)
@@ -131,7 +129,7 @@ func (r *Replicas) On(id record.NodeID) (list []stream.ID) {
 	return list
 }
 
-// log returns what is known of a node's replica.
+// log returns the state of a node's replica, and creates it if necessary.
 func (n *replicaNode) log(id stream.ID) *replica {
 	for _, l := range n.logs {
 		if l.id == id {
@@ -143,8 +141,8 @@ func (n *replicaNode) log(id stream.ID) *replica {
 	return l
 }
 
-// part returns what is known of a partition; nil if no client asked for it, or nobody has heard of
-// it.
+// part returns the state of a partition. It returns nil if the partition is not in a client topic or not yet in the
+// metadata.
 func (r *Replicas) part(id stream.ID) *partition {
 	if p := r.parts[id]; p != nil {
 		return p
@@ -160,7 +158,7 @@ func (r *Replicas) part(id stream.ID) *partition {
 	if of == nil {
 		return nil
 	}
-	p := &partition{name: fmt.Sprintf("%s-%d", t.Name, id.Partition), topic: of, batches: map[batchPlace]Batch{}}
+	p := &partition{name: fmt.Sprintf("%s-%d", t.Name, id.Partition), topic: of, batches: map[batchKey]Batch{}}
 	r.parts[id] = p
 	return p
 }
@@ -174,11 +172,10 @@ func (r *Rules) topic(name string) *Topic {
 	return nil
 }
 
-// Started is told that a node starts: what it has, Recovered says.
+// Started is called when a node starts. Recovered then adds its replicas.
 func (r *Replicas) Started(id record.NodeID) { r.node(id).logs = nil }
 
-// DiskLost is told that a node has an empty disk, or an empty log directory, and which replicas lay
-// there.
+// DiskLost is called when a node's disk or log directory is wiped, with the replicas that it held.
 func (r *Replicas) DiskLost(id record.NodeID, lost []stream.ID) {
 	n := r.node(id)
 	n.newDisk = true
@@ -188,23 +185,23 @@ func (r *Replicas) DiskLost(id record.NodeID, lost []stream.ID) {
 // HasNewDisk reports whether a disk or log directory of a node was ever replaced with an empty one.
 func (r *Replicas) HasNewDisk(id record.NodeID) bool { return r.node(id).newDisk }
 
-// Remade is told that a node's damaged replica is whole again.
+// Remade is called when a node's corrupt replica is intact again.
 func (r *Replicas) Remade(id record.NodeID, partition string) {
 	n := r.node(id)
-	n.remade = append(n.remade, partition)
+	n.recopied = append(n.recopied, partition)
 }
 
-// Recovered reads what recovery has left of a replica in a folder.
-func (r *Replicas) Recovered(node record.NodeID, id stream.ID, o *contract.Opened, folder string) {
+// Recovered reads a replica's directory after recovery.
+func (r *Replicas) Recovered(node record.NodeID, id stream.ID, o *contract.Opened, dir string) {
 	n := r.node(node)
-	l, hit := n.log(id), r.damage.IsDamaged(node, o.Topic, id.Partition)
+	l, corrupt := n.log(id), r.damage.IsDamaged(node, o.Topic, id.Partition)
 	for _, s := range o.Segments {
-		data, err := n.Disk.Peek(fmt.Sprintf("%s%020d.log", folder, s.Base))
+		data, err := n.Disk.Peek(fmt.Sprintf("%s%020d.log", dir, s.Base))
 		if err != nil {
 			continue
 		}
 		data = data[:min(int64(s.Size), int64(len(data)))]
-		if hit {
+		if corrupt {
 			l.batches = append(l.batches, goodBatches(data)...)
 			continue
 		}
@@ -212,14 +209,14 @@ func (r *Replicas) Recovered(node record.NodeID, id stream.ID, o *contract.Opene
 			l.batches = append(l.batches, BatchOf(&it.Batch))
 		}
 	}
-	if hit { // what nobody has found is there, as far as the node can know
+	if corrupt { // The node still believes that it has the batches whose corruption is undetected.
 		l.batches = append(l.batches, r.damage.Unfound(o.Topic, id.Partition)...)
 		slices.SortFunc(l.batches, func(a, b Batch) int { return cmp.Compare(a.Base, b.Base) })
 		l.batches = slices.Compact(l.batches)
 	}
 }
 
-// goodBatches finds the batches of a damaged log file.
+// goodBatches returns the intact batches of a corrupt log file.
 func goodBatches(data []byte) (list []Batch) {
 	for i := 0; len(data)-i >= record.HeaderSize; {
 		it := record.Batches(data[i:])
@@ -233,12 +230,12 @@ func goodBatches(data []byte) (list []Batch) {
 	return list
 }
 
-// Observe is shown each Step of a node. What it publishes is shown to Published before.
+// Observe checks one step of a node. If the step publishes metadata, call Published first.
 func (r *Replicas) Observe(s *Step) {
 	n := r.node(s.Node)
-	r.checkMends(n, s)
+	r.checkRepairs(n, s)
 	if ev := s.Event; ev.Kind == contract.EvTruncated && ev.Stream != stream.Metadata && len(ev.Opened.Lost) > 0 {
-		n.notCut(ev.Stream)
+		n.undoTruncate(ev.Stream)
 	}
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Stream != stream.Metadata {
@@ -256,8 +253,8 @@ func (r *Replicas) Observe(s *Step) {
 	}
 }
 
-// logChanged follows a replica's log: equal epoch and offset are equal bytes (R3), and what is
-// committed is cut by nobody who may come to lead (R7).
+// logChanged applies a disk operation to a replica's log. Batches with the same epoch and offset must be identical
+// (oracle R3), and a replica that may become leader must not truncate committed batches (R7).
 func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 	l, p := n.log(op.Stream), r.part(op.Stream)
 	switch op.Kind {
@@ -267,19 +264,19 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 		if p == nil {
 			return
 		}
-		at := batchPlace{b.Base, b.Epoch}
+		at := batchKey{b.Base, b.Epoch}
 		if other, known := p.batches[at]; known && other != b && p.topic.Durable {
 			r.broken("R3", "%s: the replicas diverged: %s has batch %+v, but another replica has %+v",
 				p.name, n.Name, b, other)
 		}
 		p.batches[at] = b
 	case contract.DiskTruncate:
-		if l.uncut = slices.Clone(l.batches); op.All {
-			n.anew[l.id] = op.Base
+		if l.beforeTruncate = slices.Clone(l.batches); op.All {
+			n.restartedAt[l.id] = op.Base
 		}
 		for k := len(l.batches); k > 0 && (op.All || l.batches[k-1].Next > op.To); k-- {
 			b := l.batches[k-1]
-			below := op.All && b.Next <= op.Base // its leader's log start: there all may go
+			below := op.All && b.Next <= op.Base // Everything below the leader's log start offset may be removed.
 			if p != nil && p.topic.Durable && p.has(b) && !below && r.mayLead(l.id, n.ID) {
 				r.broken("R7", "%s: replica %s truncated its log to %d and removed the committed batch at offset %d "+
 					"(epoch %d), although the replica is eligible to become leader",
@@ -300,11 +297,11 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 	}
 }
 
-// notCut gives a replica its batches back: the disk has met damage, and cut nothing.
-func (n *replicaNode) notCut(id stream.ID) {
+// undoTruncate restores a replica's batches, because the disk found corruption and truncated nothing.
+func (n *replicaNode) undoTruncate(id stream.ID) {
 	for _, l := range n.logs {
-		if l.id == id && l.uncut != nil {
-			l.batches, l.uncut = l.uncut, nil
+		if l.id == id && l.beforeTruncate != nil {
+			l.batches, l.beforeTruncate = l.beforeTruncate, nil
 		}
 	}
 }
@@ -321,19 +318,19 @@ func (p *partition) end() record.Offset {
 	return 0
 }
 
-// checkReplica: who begins to lead has all that was committed before (R1). What anybody says to be
-// committed is the same everywhere (R3), and on the disk of every member of the ISR when a leader
-// says so first (R5, R9).
+// checkReplica verifies that a new leader has everything that was committed before (oracle R1), and that all replicas
+// agree on the committed batches (R3). When a leader first reports a batch as committed, it must be on the disk of
+// every ISR member (R5, R9).
 func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogState) {
-	if l.part == nil && l.in != r.newest {
-		l.part, l.in = r.part(l.id), r.newest
+	if l.part == nil && l.lookedUpIn != r.newest {
+		l.part, l.lookedUpIn = r.part(l.id), r.newest
 	}
 	p := l.part
 	if p == nil {
 		return
 	}
 	more := l.checked < len(l.batches) && l.batches[l.checked].Next <= now.HighWatermark
-	if now.Leading == l.leads && !more { // nobody begins to lead, and nothing more is committed
+	if now.Leading == l.leads && !more { // The leadership has not changed, and nothing new is committed.
 		l.hw = now.HighWatermark
 		return
 	}
@@ -346,7 +343,7 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 	epoch, isr := leaderEpoch(s.image(), l.id)
 	if began && !r.damage.LeadsDamaged(n.ID, l.id) {
 		for i, b := range p.committed {
-			if p.in[i] < epoch && b.Next > now.LogStart && !slices.Contains(l.batches, b) {
+			if p.committedIn[i] < epoch && b.Next > now.LogStart && !slices.Contains(l.batches, b) {
 				r.broken("R1",
 					"partition %s: node %s is the leader in epoch %d, but its log is missing the committed batch at "+
 						"offset %d (epoch %d)",
@@ -358,14 +355,14 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 	for l.checked < len(l.batches) && l.batches[l.checked].Next <= l.hw {
 		b := l.batches[l.checked]
 		if !p.has(b) && r.exempt(now.Shortened && !now.Leading, mark.ExemptShortenedFollower) {
-			return // it serves no consumer, and the batch is checked again when the log is repaired or leads
+			return // It serves no consumer. The batch is checked again when the log is repaired or leads.
 		}
 		l.checked++
 		switch {
 		case p.has(b):
 		case b.Base < p.end() &&
 			!slices.ContainsFunc(p.committed, func(c Batch) bool { return c.Base < b.Next && b.Base < c.Next }):
-			// It had rotted on the leader before that committed what follows it.
+			// The batch was corrupted on the leader before that leader committed the following ones.
 		case b.Base < p.end():
 			r.broken("R3",
 				"partition %s: node %s considers batch %+v committed, but other replicas committed a different batch "+
@@ -375,13 +372,13 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 			r.broken("R4", "%s: follower %s considers offset %d committed, but no leader has committed it", p.name,
 				n.Name, b.Base)
 		default:
-			p.committed, p.in = append(p.committed, b), append(p.in, epoch)
+			p.committed, p.committedIn = append(p.committed, b), append(p.committedIn, epoch)
 			r.checkMembers(s.image(), l.id, p, b, isr)
 		}
 	}
 }
 
-// image is what the node went by in its last Step: what it publishes acts within it.
+// image returns the metadata that the node used in the step. A newly published image takes effect within the step.
 func (s *Step) image() *image.Image {
 	if s.Effects.Publish != nil {
 		return s.Effects.Publish
@@ -389,7 +386,7 @@ func (s *Step) image() *image.Image {
 	return s.Image
 }
 
-// leaderEpoch is that of a partition by some metadata, and who is in the ISR.
+// leaderEpoch returns a partition's leader epoch and ISR in an image.
 func leaderEpoch(img *image.Image, id stream.ID) (record.Epoch, []record.NodeID) {
 	if img != nil {
 		if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
@@ -399,21 +396,21 @@ func leaderEpoch(img *image.Image, id stream.ID) (record.Epoch, []record.NodeID)
 	return record.NoEpoch, nil
 }
 
-// checkMembers: what has just been committed is on the disk of all who are in the ISR, by the
-// leader's word and by the newest metadata, and of min.insync.replicas at least.
+// checkMembers verifies that a newly committed batch is on the disk of every ISR member, according to both the leader
+// and the newest metadata, and of at least min.insync.replicas replicas.
 func (r *Replicas) checkMembers(img *image.Image, id stream.ID, p *partition, b Batch, isr []record.NodeID) {
 	have := 0
 	for _, n := range r.nodes {
 		has, may := r.mustKeep(n, id, p, b), r.mayLead(id, n.ID)
-		// A leader that has not heard of the end of a move counts what a replica had before it went.
+		// A leader that has not learned that a reassignment is complete counts what a removed replica had.
 		if has || !may && slices.Contains(n.dropped[id], b) ||
 			r.exempt(n.lostToRestore(img, id, b), mark.ExemptRestoredReplica) {
 			have++
 			continue
 		}
-		// A leader that has not heard yet who has left the ISR counts what that one had said before
-		// its disk was lost, or its log damaged.
-		left := !may && (n.newDisk || slices.Contains(n.remade, p.name))
+		// A leader that has not learned that a replica left the ISR counts what that replica reported before its disk
+		// was wiped or its log corrupted.
+		left := !may && (n.newDisk || slices.Contains(n.recopied, p.name))
 		if slices.Contains(isr, n.ID) && !left {
 			r.broken("R5", "%s: offset %d is committed but is not on the disk of %s, which is in the ISR %v",
 				p.name, b.Base, n.Name, isr)
@@ -425,14 +422,14 @@ func (r *Replicas) checkMembers(img *image.Image, id stream.ID, p *partition, b 
 				b.Base, n.Name)
 		}
 	}
-	if least := min(max(p.topic.MinInsync, 1), max(p.topic.Replicas, 1)); have < least {
+	if minISR := min(max(p.topic.MinInsync, 1), max(p.topic.Replicas, 1)); have < minISR {
 		r.broken("R9", "%s: offset %d is committed, but only %d replicas have it on disk; min.insync.replicas is %d",
-			p.name, b.Base, have, least)
+			p.name, b.Base, have, minISR)
 	}
 }
 
-// mustKeep reports whether a batch would be there after a power loss, or need not be: it is
-// deleted, or the replica is damaged, and its headers may tell nothing.
+// mustKeep reports whether a batch would survive a power loss on the node, or is exempt. It is exempt if it has been
+// deleted, or if the replica is corrupt, so that its headers may be meaningless.
 func (r *Replicas) mustKeep(n *replicaNode, id stream.ID, p *partition, b Batch) bool {
 	if r.damage.IsDamaged(n.ID, p.topic.Name, id.Partition) {
 		return true
@@ -445,7 +442,7 @@ func (r *Replicas) mustKeep(n *replicaNode, id stream.ID, p *partition, b Batch)
 // have segments below it.
 func (n *replicaNode) durableStart(p *partition, id stream.ID) record.Offset {
 	text, _ := n.Disk.DurableData(strings.TrimSuffix(n.Disk.FolderOf(p.name), p.name) + contract.LogStartCheckpoint)
-	entries, _ := contract.ParseCheckpoint(text) // a file that is missing or corrupt has no entries
+	entries, _ := contract.ParseCheckpoint(text) // A missing or corrupt file has no entries.
 	for _, e := range entries {
 		if e.Topic == p.topic.Name && e.Partition == id.Partition {
 			return e.Offset
@@ -458,8 +455,7 @@ func (n *replicaNode) keeps(p *partition, b Batch) (has, below bool) {
 	return n.Disk.Keeps(n.Disk.FolderOf(p.name), b)
 }
 
-// mayLead reports whether a node may come to lead a partition by the newest metadata: it is in its
-// ISR or an eligible leader.
+// mayLead reports whether a node is in a partition's ISR or ELR in the newest metadata, and so may become its leader.
 func (r *Replicas) mayLead(id stream.ID, who record.NodeID) bool {
 	if r.newest == nil {
 		return false
@@ -472,18 +468,17 @@ func (r *Replicas) mayLead(id stream.ID, who record.NodeID) bool {
 	return slices.Contains(p.Isr, who) || slices.Contains(p.Elr, who)
 }
 
-// Committed reports whether a leader has said that a batch is committed.
+// Committed reports whether a leader has reported a batch as committed.
 func (r *Replicas) Committed(id stream.ID, b Batch) bool {
 	p := r.part(id)
 	return p != nil && (p.has(b) || slices.ContainsFunc(p.relaxed, func(l relaxedBatch) bool { return l.Batch == b }))
 }
 
-// Spare reports whether another node that may come to lead a partition has one of its batches on
-// disk.
-func (r *Replicas) Spare(id stream.ID, b Batch, but record.NodeID) bool {
+// Spare reports whether another node that may become the partition's leader has the batch on disk.
+func (r *Replicas) Spare(id stream.ID, b Batch, except record.NodeID) bool {
 	p := r.part(id)
 	return p != nil && slices.ContainsFunc(r.nodes, func(n *replicaNode) bool {
-		if n.ID == but || !r.mayLead(id, n.ID) {
+		if n.ID == except || !r.mayLead(id, n.ID) {
 			return false
 		}
 		has, _ := n.keeps(p, b)
@@ -491,8 +486,8 @@ func (r *Replicas) Spare(id stream.ID, b Batch, but record.NodeID) bool {
 	})
 }
 
-// Published is shown each image that is newer than all before. Whoever comes to be in an ISR has
-// all that is committed (R2).
+// Published checks each metadata image that is newer than all earlier ones. A replica that joins the ISR must have
+// everything that is committed (oracle R2).
 func (r *Replicas) Published(img *image.Image) {
 	was := r.newest
 	if r.newest = img; was == nil {
@@ -500,13 +495,14 @@ func (r *Replicas) Published(img *image.Image) {
 	}
 	r.checkEpochs(was, img)
 	for _, n := range r.nodes {
-		before, there := was.Broker(n.ID)
+		before, exists := was.Broker(n.ID)
 		after, _ := img.Broker(n.ID)
-		if there && (after == nil || after.Epoch != before.Epoch && after.Incarnation == before.Incarnation) {
-			r.EndedUnclean(n.ID) // unregistered while it lived: nobody need believe that it has kept anything
+		if exists && (after == nil || after.Epoch != before.Epoch && after.Incarnation == before.Incarnation) {
+			// The broker was unregistered while it ran, so the controller need not assume that it kept its data.
+			r.EndedUnclean(n.ID)
 		}
 		for _, l := range n.logs {
-			if r.writtenOff(n, l.id) {
+			if r.markedCorrupt(n, l.id) {
 				r.mayHaveLost(n, l)
 			}
 		}
@@ -542,7 +538,7 @@ func (r *Replicas) checkJoins(was *image.Image, t *image.Topic, partition int) {
 	}
 }
 
-// acknowledged: what a node acknowledges to a producer with acks=all is committed (R9).
+// acknowledged verifies that records acknowledged with acks=all are committed (oracle R9).
 func (r *Replicas) acknowledged(node string, id stream.ID, end record.Offset) {
 	if p := r.part(id); p != nil && p.topic.Durable && end > p.end() {
 		r.broken("R9", "%s: %s acknowledged offset %d with acks=all, but only offsets below %d are committed",
@@ -550,22 +546,21 @@ func (r *Replicas) acknowledged(node string, id stream.ID, end record.Offset) {
 	}
 }
 
-// toldLatest: a leader that tells the latest offset tells none below what was committed in epochs
-// before its own. Its high watermark may lag behind that at first: then it answers
-// OFFSET_NOT_AVAILABLE.
-func (r *Replicas) toldLatest(node string, id stream.ID, told record.Offset, epoch record.Epoch) {
+// checkLatestOffset verifies that the latest offset that a leader returns is not below what was committed in earlier
+// epochs. A new leader's high watermark may be lower at first, in which case it must return OFFSET_NOT_AVAILABLE.
+func (r *Replicas) checkLatestOffset(node string, id stream.ID, returned record.Offset, epoch record.Epoch) {
 	p := r.part(id)
 	if p == nil || !p.topic.Durable {
 		return
 	}
 	for k := len(p.committed) - 1; k >= 0; k-- {
-		if p.in[k] >= epoch {
+		if p.committedIn[k] >= epoch {
 			continue
 		}
-		if told < p.committed[k].Next {
+		if returned < p.committed[k].Next {
 			r.broken("watermark",
 				"partition %s: node %s, the leader in epoch %d, returned %d as the latest offset, but an earlier "+
-					"leader had committed up to %d", p.name, node, epoch, told, p.committed[k].Next)
+					"leader had committed up to %d", p.name, node, epoch, returned, p.committed[k].Next)
 		}
 		return
 	}

@@ -69,7 +69,7 @@ func (r *Replicas) Restored(node record.NodeID, ids []stream.ID) {
 // lostToRestore reports whether a node had a batch before it was restored, and the given metadata
 // still has the registration of a process from before that.
 func (n *replicaNode) lostToRestore(img *image.Image, id stream.ID, b Batch) bool {
-	return n.rolledBack[hadBatch{id, b}] && n.spokeBeforeItsEnd(img)
+	return n.rolledBack[hadBatch{id, b}] && n.registeredBeforeCrash(img)
 }
 
 // Stores reports whether a node has the committed metadata record at an offset on its disk.
@@ -78,9 +78,9 @@ func (q *Quorum) Stores(node record.NodeID, offset record.Offset) bool {
 	return i >= 0 && q.node(node).keeps(q.committed[i])
 }
 
-// Restored records that the metadata directory of a node goes back to an earlier state. The node
-// forgets its votes, and the current leader may still count the batches that the node had confirmed.
-// provable says that every other voter has evidence of the restore.
+// Restored records that the metadata directory of a node goes back to an earlier state. The node forgets its votes, and
+// the current leader may still count the batches that the node had confirmed. provable means that every other voter has
+// evidence of the restore.
 func (q *Quorum) Restored(node record.NodeID, provable bool) {
 	q.DiskLost(node)
 	n := q.node(node)

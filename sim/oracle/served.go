@@ -8,18 +8,18 @@ import (
 	"odradek/sim/mark"
 )
 
-// newsLate is how long a node may tell less of a durable partition than was acknowledged: longer
-// than one that has just started needs to sync what it kept on a slow disk.
-const newsLate = 20 * clock.Second
+// watermarkLagLimit is how long a node may return a high watermark below the acknowledged offsets of a partition with
+// fsync. It exceeds the time that a restarted node needs to sync its recovered data on a slow disk.
+const watermarkLagLimit = 20 * clock.Second
 
-// served looks at what a Fetch is answered of a partition, without an error, and the bytes of each
-// extent. It reports whether the partition is a client's.
+// served checks the successful Fetch result of one partition, given the bytes of each of its file ranges. It reports
+// whether the partition belongs to a client topic.
 func (l *Logs) served(id stream.ID, p *api.FetchResult, extents [][]byte, asked, now clock.Time) bool {
 	o := l.log(id)
 	if o.part == nil {
 		return false
 	}
-	l.checkNews(o, p, asked, now)
+	l.checkWatermarkLag(o, p, asked, now)
 	if len(extents) > 1 {
 		l.reach(mark.ManyExtents)
 	}
@@ -29,23 +29,23 @@ func (l *Logs) served(id stream.ID, p *api.FetchResult, extents [][]byte, asked,
 	return true
 }
 
-// checkNews: of a durable topic, what was acknowledged is told sooner or later, to readers with and
-// without sessions.
-func (l *Logs) checkNews(o *log, p *api.FetchResult, asked, now clock.Time) {
+// checkWatermarkLag verifies that acknowledged records of a topic with fsync eventually become visible, with or without
+// fetch sessions.
+func (l *Logs) checkWatermarkLag(o *log, p *api.FetchResult, asked, now clock.Time) {
 	switch {
-	case !o.topic.Durable || p.HighWatermark >= o.part.AckedEnd || !l.alone:
+	case !o.topic.Durable || p.HighWatermark >= o.part.AckedEnd || !l.singleNode:
 		o.behind = 0
 	case o.behind == 0:
 		o.behind = now
-	case asked-o.behind > newsLate:
+	case asked-o.behind > watermarkLagLimit:
 		l.stuck("L4", "%s: the high watermark in fetch responses has stayed at %d for %s, although the broker has "+
 			"acknowledged all offsets below %d", o.name,
 			p.HighWatermark, now-o.behind, o.part.AckedEnd)
 	}
 }
 
-// servedNothing: an answer without any records is one only if there are none.
-func (l *Logs) servedNothing(c Core, id stream.ID, offset record.Offset) {
+// checkEmptyFetch verifies that a fetch returns no records only if there are none.
+func (l *Logs) checkEmptyFetch(c Core, id stream.ID, offset record.Offset) {
 	now, ok := c.Look(id)
 	end := min(now.HighWatermark, now.Written)
 	if o := l.log(id); ok && !now.Failed && now.Leading && !l.damaged(o) && offset >= now.LogStart && offset < end {
@@ -55,8 +55,8 @@ func (l *Logs) servedNothing(c Core, id stream.ID, offset record.Offset) {
 	}
 }
 
-// checkServed: what is served lies below the high watermark, follows upon one another, and is what
-// was served before (R4).
+// checkServed verifies that the served batches are below the high watermark, consecutive, and equal to what was served
+// before (oracle R4).
 func (l *Logs) checkServed(o *log, p *api.FetchResult, extents [][]byte) {
 	l.forgetServed(o)
 	if o.batches == nil {

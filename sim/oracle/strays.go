@@ -10,11 +10,10 @@ import (
 	"odradek/disk/segment"
 )
 
-// halfDone are the endings of what somebody has begun to write or to remove. When all is at rest nobody is at it any more.
-var halfDone = []string{"-delete", ".deleted", ".tmp", ".cleaned", ".swap"}
+// temporarySuffixes mark files that are being written or removed. An idle node must have none.
+var temporarySuffixes = []string{"-delete", ".deleted", ".tmp", ".cleaned", ".swap"}
 
-// Strays lists the files and folders of the node that nobody will ever look at again; "": there are
-// none.
+// Strays lists the files and directories that the node will never use again, or returns "".
 func (l *Logs) Strays() (text string) {
 	disk := l.node.Disk
 	for dir := range disk.dirs {
@@ -22,19 +21,21 @@ func (l *Logs) Strays() (text string) {
 		names, _ := disk.Names(root)
 		for _, name := range names {
 			switch {
-			case name == JournalFolder: // its name is for others
+			case name == JournalFolder: // Its -delete suffix is meant for Kafka and earlier releases.
 				continue
-			case name == segment.StreamsFile+".tmp" && slices.Contains(names, JournalLink): // the link's marker file
+			// This is the link's marker file.
+			case name == segment.StreamsFile+".tmp" && slices.Contains(names, JournalLink):
 				continue
 			case isStray(name, nil):
 				text += name + ", "
 				continue
-			case strings.HasSuffix(name, "-moved"): // each start tells of it
+			case strings.HasSuffix(name, "-moved"): // Every startup reports it.
 				continue
-			case strings.HasPrefix(name, "archive"): // somebody's copy, as it was when it was made
+			// The simulated operator made this copy, and it must stay unchanged.
+			case strings.HasPrefix(name, "archive"):
 				continue
 			}
-			files, _ := disk.Names(root + "/" + name) // none, if it is a file
+			files, _ := disk.Names(root + "/" + name) // The result is empty for a plain file.
 			for _, file := range files {
 				if isStray(file, files) {
 					text += name + "/" + file + ", "
@@ -45,17 +46,17 @@ func (l *Logs) Strays() (text string) {
 	return strings.TrimSuffix(text, ", ")
 }
 
-// isStray reports whether a file is half done, or the index of a segment that is gone from beside it.
-func isStray(name string, beside []string) bool {
-	if slices.ContainsFunc(halfDone, func(end string) bool { return strings.HasSuffix(name, end) }) {
+// isStray reports whether a file is temporary, or is the index of a segment that is not among its siblings.
+func isStray(name string, siblings []string) bool {
+	if slices.ContainsFunc(temporarySuffixes, func(end string) bool { return strings.HasSuffix(name, end) }) {
 		return true
 	}
 	base, ending, _ := strings.Cut(name, ".")
-	return (ending == "index" || ending == "timeindex" || ending == "txnindex") && !slices.Contains(beside, base+".log")
+	return (ending == "index" || ending == "timeindex" || ending == "txnindex") &&
+		!slices.Contains(siblings, base+".log")
 }
 
-// DeletedKept tells of a replica all of whose records are deleted, and which has them on its disk
-// still; "": there is none.
+// DeletedKept describes the replicas that still store data although all their records are deleted, or returns "".
 func (l *Logs) DeletedKept(img *image.Image, c Core) (text string) {
 	for t := range img.Topics() {
 		for i := range t.Partitions {

@@ -16,7 +16,7 @@ func (l *Logs) CheckTruncatedProducers(id stream.ID, before []producer.Entry, af
 	if o == nil || len(after.Lost) > 0 {
 		return
 	}
-	if l.named(o, after.Topic); l.damaged(o) {
+	if l.setTopic(o, after.Topic); l.damaged(o) {
 		return
 	}
 	for _, was := range before {

@@ -14,8 +14,8 @@ import (
 	"odradek/sim/mark"
 )
 
-// Txns judges the logs that transactions are in: what each node has appended, and what of that is
-// committed. It knows Kafka's schemas, and nothing of the coordinator.
+// Txns checks the logs that take part in transactions. It tracks what each node has appended and which of that is
+// committed. It knows Kafka's record schemas and shares no code with the coordinator.
 type Txns struct {
 	findings
 	rules     TxnRules
@@ -23,67 +23,65 @@ type Txns struct {
 	logs      []*txnLog
 	last      map[string]*kmsg.TxnMetadataValue
 	decisions map[txnEpoch][]txnDecision
-	ended     map[record.ProducerID][]txnDecision // the same, of all epochs
-	owners    map[record.ProducerID]string        // transactional ids
+	ended     map[record.ProducerID][]txnDecision // the same decisions, over all epochs
+	owners    map[record.ProducerID]string        // transactional ID of each producer
 }
 
-// TxnRules are what a run has of transactions.
+// TxnRules describes the transaction settings of a run.
 type TxnRules struct {
-	Topics     []string // that programs read and write
-	FirstEpoch int16    // of a producer
-	First      bool     // they go by the first protocol, in which a late marker may end the next transaction
-	Forgets    bool     // producer ids expire: a marker that comes again may be taken for a new one
+	Topics     []string // topics that the applications read and write
+	FirstEpoch int16    // initial epoch of a producer
+	First      bool     // transaction.version 1, in which a late marker may end the next transaction
+	Forgets    bool     // producer IDs expire, so a repeated marker may be taken for a new one
 	Codec      record.Codec
 }
 
-// Programs know what they have done in their transactions.
+// Programs provides what the simulated applications know about their transactions.
 type Programs interface {
-	// Mixed reports whether records of two transactions may lie in one: something late may have had
-	// a part in them.
+	// Mixed reports whether a delayed request may have merged the records of two transactions into one.
 	Mixed(one, other string) bool
-	// EndedLate is told that a marker has come late, and has ended the next transaction.
+	// EndedLate is called when a delayed marker has ended the next transaction.
 	EndedLate(txn string)
 }
 
-// txnLog is one partition of __transaction_state, of a topic that programs write, or of
-// __consumer_offsets.
+// txnLog is one partition of __transaction_state, of __consumer_offsets, or of a topic that the applications write.
 type txnLog struct {
 	groupLog
 	id     stream.ID
 	topic  string
-	states bool                          // it is of __transaction_state
-	open   map[record.ProducerID]txnOpen // whose records lie there since the producer's last marker
-	ends   map[txnEpoch]int              // markers
+	states bool                          // it belongs to __transaction_state
+	open   map[record.ProducerID]txnOpen // each producer's transaction with records since its last marker
+	ends   map[txnEpoch]int              // number of markers
 }
 
-// txnOpen is a transaction that has records in a partition, and no end yet.
+// txnOpen is a transaction that has records in a partition but no marker yet.
 type txnOpen struct {
 	name  string
-	since int // so many transactions of the producer were decided then
+	since int // number of the producer's decisions when it started
 }
 
-// txnEpoch is a producer in one epoch: by the second protocol, one transaction.
+// txnEpoch is a producer in one epoch. With transaction.version 2, it identifies one transaction.
 type txnEpoch struct {
 	producer record.ProducerID
 	epoch    int16
 }
 
-// txnDecision is a Prepare… that is committed.
+// txnDecision is a committed PrepareCommit or PrepareAbort record.
 type txnDecision struct {
-	commit bool
-	places []proto.TopicPartition
+	commit     bool
+	partitions []proto.TopicPartition
 }
 
 const txnTopic = "__transaction_state"
 
-// NewTxns returns a judge of the transactions of some programs.
+// NewTxns returns the transaction checker for the given applications.
 func NewTxns(run Run, rules TxnRules, programs Programs) *Txns {
 	return &Txns{findings: findings{run}, rules: rules, programs: programs, last: map[string]*kmsg.TxnMetadataValue{},
 		decisions: map[txnEpoch][]txnDecision{}, ended: map[record.ProducerID][]txnDecision{},
 		owners: map[record.ProducerID]string{}}
 }
 
-// Observe is shown each Step of a node.
+// Observe checks one step of a node.
 func (l *Txns) Observe(s *Step) {
 	for i := range s.Effects.Disk {
 		op := &s.Effects.Disk[i]
@@ -102,7 +100,7 @@ func (l *Txns) Observe(s *Step) {
 	}
 }
 
-// log is the partition that a stream is; nil if it is of another topic.
+// log returns the state of a stream, or nil if its topic takes no part in transactions.
 func (l *Txns) log(s *Step, id stream.ID) *txnLog {
 	if id == stream.Metadata {
 		return nil
@@ -116,17 +114,17 @@ func (l *Txns) log(s *Step, id stream.ID) *txnLog {
 	if !ok || now.Topic != txnTopic && now.Topic != config.GroupsTopic && !slices.Contains(l.rules.Topics, now.Topic) {
 		return nil
 	}
-	p := &txnLog{groupLog: groupLog{has: map[record.NodeID][]record.Batch{}}, id: id, topic: now.Topic,
+	p := &txnLog{groupLog: groupLog{batches: map[record.NodeID][]record.Batch{}}, id: id, topic: now.Topic,
 		states: now.Topic == txnTopic, open: map[record.ProducerID]txnOpen{}, ends: map[txnEpoch]int{}}
 	l.logs = append(l.logs, p)
 	return p
 }
 
-// commit reads on where a node says that more is committed.
+// commit processes the batches that a node has newly reported as committed.
 func (l *Txns) commit(s *Step, p *txnLog) {
-	all := p.has[s.Node]
+	all := p.batches[s.Node]
 	if len(all) == 0 || all[len(all)-1].BaseOffset < p.folded {
-		return // most Steps: the node has nothing that is not read yet
+		return // In most steps, the node has no unprocessed batches.
 	}
 	now, ok := s.Core.Look(p.id)
 	if !ok || now.HighWatermark <= p.folded {
@@ -146,15 +144,15 @@ func (l *Txns) commit(s *Step, p *txnLog) {
 	}
 }
 
-// stable is how far who reads what is committed may read on a node, by a naive look at its log: up
-// to the first record of a transaction whose end it cannot read.
+// stable computes the last stable offset of a node's log with a naive scan. It is the first record of the earliest
+// transaction without a marker below end.
 func (l *Txns) stable(node record.NodeID, id stream.ID, end record.Offset) record.Offset {
 	i := slices.IndexFunc(l.logs, func(p *txnLog) bool { return p.id == id })
 	if i < 0 {
 		return end
 	}
 	open := map[record.ProducerID]record.Offset{}
-	for _, b := range l.logs[i].has[node] {
+	for _, b := range l.logs[i].batches[node] {
 		if b.NextOffset() > end {
 			break
 		}
@@ -170,7 +168,7 @@ func (l *Txns) stable(node record.NodeID, id stream.ID, end record.Offset) recor
 	return end
 }
 
-// End is what is committed of a partition, whoever knows that just now.
+// End returns the committed end offset of a partition, regardless of which nodes know it.
 func (l *Txns) End(of proto.TopicPartition) record.Offset {
 	for _, p := range l.logs {
 		if p.topic == of.Topic && p.id.Partition == of.Partition {
@@ -201,7 +199,7 @@ func (l *Txns) readStates(b *record.Batch) {
 	}
 }
 
-// States of a transactional id, as they are stored.
+// These are the states of a transactional ID, as stored in __transaction_state.
 const (
 	txnEmpty = iota
 	txnOngoing
@@ -211,7 +209,7 @@ const (
 	txnCompleteAbort
 )
 
-// step is T6: what follows what.
+// step checks one state transition of a transactional ID (oracle T6).
 func (l *Txns) step(id string, next *kmsg.TxnMetadataValue) {
 	last := l.last[id]
 	if l.last[id] = next; next == nil {
@@ -223,18 +221,18 @@ func (l *Txns) step(id string, next *kmsg.TxnMetadataValue) {
 		return
 	}
 	l.owners[record.ProducerID(next.ProducerID)] = id
-	if why := l.wrongStep(last, next); why != "" {
+	if why := l.invalidTransition(last, next); why != "" {
 		l.broken("T6", "transactional ID %s made an invalid transition from %s to %s: %s",
 			id, txnState(last), txnState(next), why)
 	}
 	if next.State == txnPrepareCommit || next.State == txnPrepareAbort {
 		of := txnEpoch{record.ProducerID(next.ProducerID), next.ProducerEpoch}
-		d := txnDecision{next.State == txnPrepareCommit, txnPlaces(next)}
+		d := txnDecision{next.State == txnPrepareCommit, txnPartitions(next)}
 		l.decisions[of], l.ended[of.producer] = append(l.decisions[of], d), append(l.ended[of.producer], d)
 	}
 }
 
-func (l *Txns) wrongStep(last, next *kmsg.TxnMetadataValue) string {
+func (l *Txns) invalidTransition(last, next *kmsg.TxnMetadataValue) string {
 	if last == nil {
 		if next.State != txnEmpty || next.ProducerEpoch != l.rules.FirstEpoch {
 			return "a new transactional ID must start in state Empty with the initial epoch"
@@ -245,12 +243,12 @@ func (l *Txns) wrongStep(last, next *kmsg.TxnMetadataValue) string {
 	if last.ProducerID != next.ProducerID {
 		l.reach(mark.EpochsUsedUp)
 	}
-	raised := last.ProducerID == next.ProducerID && next.ProducerEpoch == last.ProducerEpoch+1
-	anew := last.ProducerID != next.ProducerID && next.ProducerEpoch == 0
+	bumped := last.ProducerID == next.ProducerID && next.ProducerEpoch == last.ProducerEpoch+1
+	newID := last.ProducerID != next.ProducerID && next.ProducerEpoch == 0
 	complete := last.State == txnEmpty || last.State >= txnCompleteCommit
 	switch next.State {
 	case txnEmpty:
-		if !complete || !raised && !anew {
+		if !complete || !bumped && !newID {
 			return "initializing a producer requires that the previous transaction is complete, and must increment " +
 				"the producer epoch or assign a new producer ID"
 		}
@@ -259,19 +257,19 @@ func (l *Txns) wrongStep(last, next *kmsg.TxnMetadataValue) string {
 			return "a producer can start a transaction or add partitions only in its current epoch, and not while a " +
 				"commit or abort is in progress"
 		}
-		if last.State == txnOngoing && slices.ContainsFunc(txnPlaces(last),
-			func(p proto.TopicPartition) bool { return !slices.Contains(txnPlaces(next), p) }) {
+		if last.State == txnOngoing && slices.ContainsFunc(txnPartitions(last),
+			func(p proto.TopicPartition) bool { return !slices.Contains(txnPartitions(next), p) }) {
 			return "a partition was removed from the ongoing transaction, which may only gain partitions"
 		}
 	case txnPrepareCommit, txnPrepareAbort:
-		if last.State != txnOngoing && !(complete && next.State == txnPrepareAbort && raised) || !same && !raised {
+		if last.State != txnOngoing && !(complete && next.State == txnPrepareAbort && bumped) || !same && !bumped {
 			return "the coordinator began a commit or abort, but the producer has no ongoing transaction in that epoch"
 		}
-		if last.State == txnOngoing && !slices.Equal(txnPlaces(last), txnPlaces(next)) {
+		if last.State == txnOngoing && !slices.Equal(txnPartitions(last), txnPartitions(next)) {
 			return "the transaction's set of partitions changed when the commit or abort began"
 		}
 	case txnCompleteCommit, txnCompleteAbort:
-		if last.State != next.State-2 || !same && !anew {
+		if last.State != next.State-2 || !same && !newID {
 			return "CompleteCommit must follow PrepareCommit, and CompleteAbort must follow PrepareAbort, in the " +
 				"same producer epoch"
 		}
@@ -281,7 +279,7 @@ func (l *Txns) wrongStep(last, next *kmsg.TxnMetadataValue) string {
 	return ""
 }
 
-func txnPlaces(v *kmsg.TxnMetadataValue) (list []proto.TopicPartition) {
+func txnPartitions(v *kmsg.TxnMetadataValue) (list []proto.TopicPartition) {
 	for _, t := range v.Topics {
 		for _, p := range t.Partitions {
 			list = append(list, proto.TopicPartition{Topic: t.Topic, Partition: p})
@@ -301,17 +299,16 @@ func txnState(v *kmsg.TxnMetadataValue) string {
 		return "no state"
 	}
 	return fmt.Sprintf("transaction state code %d (producer ID %d, producer epoch %d, partitions %v)",
-		v.State, v.ProducerID, v.ProducerEpoch, txnPlaces(v))
+		v.State, v.ProducerID, v.ProducerEpoch, txnPartitions(v))
 }
 
-// checkDecided: a marker is written when what it says is decided for good, and in every partition
-// once (T6, T5). By the first protocol one that comes late is taken for that of the next
-// transaction.
+// checkDecided verifies that a marker is written only after its outcome is committed, and once in each partition
+// (oracles T6 and T5). With transaction.version 1, a late marker is taken for that of the next transaction.
 func (l *Txns) checkDecided(p *txnLog, b *record.Batch, commit bool) {
 	of, at := txnEpoch{b.ProducerID, b.ProducerEpoch}, proto.TopicPartition{Topic: p.topic, Partition: p.id.Partition}
 	times := 0
 	for _, d := range l.decisions[of] {
-		if d.commit == commit && slices.Contains(d.places, at) {
+		if d.commit == commit && slices.Contains(d.partitions, at) {
 			times++
 		}
 	}
@@ -323,7 +320,8 @@ func (l *Txns) checkDecided(p *txnLog, b *record.Batch, commit bool) {
 	}
 }
 
-// readData is T5: between the first record of a producer and its marker lies one transaction.
+// readData verifies that the records between a producer's first record and its marker belong to one transaction (oracle
+// T5).
 func (l *Txns) readData(p *txnLog, b *record.Batch) {
 	of := txnEpoch{b.ProducerID, b.ProducerEpoch}
 	if m, ends := b.Marker(); ends {
@@ -357,8 +355,8 @@ func (l *Txns) readData(p *txnLog, b *record.Batch) {
 	}
 }
 
-// isEndOf reports whether a marker may be that of the transaction that is open: it was decided so
-// since.
+// isEndOf reports whether a marker can belong to the open transaction, because that outcome has been decided since it
+// started.
 func (l *Txns) isEndOf(open txnOpen, producer record.ProducerID, commit bool) bool {
 	since := l.ended[producer][open.since:]
 	return len(since) > 0 && since[len(since)-1].commit == commit

@@ -13,11 +13,11 @@ import (
 	"odradek/core/stream"
 )
 
-// Moves between the directories of a node (M6), and ranges that are mended (M7). That a start finds
-// all that was durable, in one folder, is S1 and S5 as ever.
+// This file checks moves between the log directories of a node (oracle M6) and repairs of corrupt ranges (M7). As
+// always, S1 and S5 check that recovery finds all durable data, in one directory.
 
-// checkHandovers: a copy takes over only where the committed metadata name its directory. Else the
-// loss of that directory would look like a partition that is still to be made.
+// checkHandovers verifies that a copy takes over only once the committed metadata names its log directory. Otherwise
+// the loss of that directory would look like a partition that has not been created yet.
 func (l *Logs) checkHandovers(s *Step) {
 	if s.Event.Kind == contract.EvBoot {
 		l.dirs = s.Event.Boot.Dirs
@@ -36,13 +36,12 @@ func (l *Logs) checkHandovers(s *Step) {
 	}
 }
 
-// HandedOver: the new folder has all that the old one had, byte for byte, and a power loss takes
-// nothing of it.
+// HandedOver verifies that the new directory has the same bytes as the old one, and that all of them are durable.
 func (l *Logs) HandedOver(m *contract.Move, to *Directory) {
 	o, disk := l.log(m.Stream), l.node.Disk
 	name := fmt.Sprintf("%s-%d", m.Topic, m.Stream.Partition)
 	old := fmt.Sprintf("%s%s.%x-moved", disk.Root(int(m.From)), name, m.Name[:])
-	o.root, o.pointed = to.Root, -1 // its recovery point comes later
+	o.root, o.checkpointLosses = to.Root, -1 // Its recovery point is written later.
 	names, _ := disk.Names(old)
 	for _, file := range names {
 		disk.Rotten[to.Root+name+"/"+file] = disk.Rotten[disk.Root(int(m.From))+name+"/"+file]
@@ -66,14 +65,15 @@ func (l *Logs) HandedOver(m *contract.Move, to *Directory) {
 	}
 }
 
-// PromisedNothing reports whether nobody counts on what the node has had of a log.
+// PromisedNothing reports whether no guarantee depends on the node's copy of a log: it is deleted, or none of it was
+// ever reported as durable.
 func (l *Logs) PromisedNothing(id stream.ID) bool {
 	o := l.logs[id]
-	return o == nil || o.deleted || o.promised == 0
+	return o == nil || o.deleted || o.everDurable == 0
 }
 
-// Misplaced tells of replicas that have not exactly one folder, in the directory that the metadata
-// name, and of what moves have left; "": there is none.
+// Misplaced describes leftovers of moves, and replicas that do not have exactly one directory in the log directory that
+// the metadata names. It returns "" if there are none.
 func (l *Logs) Misplaced(img *image.Image) (text string) {
 	disk := l.node.Disk
 	for dir := range l.dirs {
@@ -100,14 +100,14 @@ func (l *Logs) Misplaced(img *image.Image) (text string) {
 	return text
 }
 
-// handingOver returns the copy of a partition to which its old folder has handed over; "": none.
+// handingOver returns the path of the copy to which a partition's old directory has handed over, or "".
 func (d *Disk) handingOver(partition string) string {
 	for from := range d.dirs {
 		names, _ := d.DurableNames(strings.TrimSuffix(d.Root(from), "/"))
 		for _, name := range names {
 			stem, is := strings.CutSuffix(name, "-moved")
 			for to := 0; is && strings.HasPrefix(name, partition+".") && to < d.dirs; to++ {
-				if _, there := d.DurableNames(d.Root(to) + stem + "-future"); there {
+				if _, exists := d.DurableNames(d.Root(to) + stem + "-future"); exists {
 					return d.Root(to) + stem + "-future"
 				}
 			}
@@ -116,8 +116,8 @@ func (d *Disk) handingOver(partition string) string {
 	return ""
 }
 
-// checkMends: what takes the place of a lost batch is committed, so it is the one that was lost.
-func (r *Replicas) checkMends(n *replicaNode, s *Step) {
+// checkRepairs verifies that each batch used for a repair is committed, and is therefore the batch that was lost.
+func (r *Replicas) checkRepairs(n *replicaNode, s *Step) {
 	for i := range s.Effects.Jobs {
 		job := &s.Effects.Jobs[i]
 		if job.Kind != contract.JobMend {
@@ -133,24 +133,24 @@ func (r *Replicas) checkMends(n *replicaNode, s *Step) {
 	}
 	for i := range s.Effects.Notes {
 		if s.Effects.Notes[i].Kind == contract.NoteMended {
-			r.checkMended(n, s.Event.Stream, s.Event.Swapped.Segment.Base)
+			r.checkRepaired(n, s.Event.Stream, s.Event.Swapped.Segment.Base)
 		}
 	}
 }
 
-// checkMended: a mended segment has every batch that the replica is known to have had in it, and no
-// offset is missing between them. Those that it had lost count from now on.
-func (r *Replicas) checkMended(n *replicaNode, id stream.ID, base record.Offset) {
+// checkRepaired verifies that a repaired segment has every batch that the replica is known to have had in it, with no
+// gaps. The restored batches count as the replica's from then on.
+func (r *Replicas) checkRepaired(n *replicaNode, id stream.ID, base record.Offset) {
 	p, l := r.part(id), n.log(id)
 	if p == nil {
 		return
 	}
-	folder := n.Disk.FolderOf(p.name)
-	names, _ := n.Disk.DurableNames(folder)
-	files := LogFiles(folder, names)
+	dir := n.Disk.FolderOf(p.name)
+	names, _ := n.Disk.DurableNames(dir)
+	files := LogFiles(dir, names)
 	at := slices.IndexFunc(files, func(path string) bool { return BaseOffset(path) == base })
 	if at < 0 || at == len(files)-1 {
-		return // deleted since
+		return // The segment has been deleted since.
 	}
 	data, _ := n.Disk.DurableData(files[at])
 	next := base
@@ -174,9 +174,9 @@ func (r *Replicas) checkMended(n *replicaNode, id stream.ID, base record.Offset)
 	}
 }
 
-// cameToBeLost reports whether a replica was written down as damaged between two states of its
-// partition: what it has claimed ends with the leader epoch.
-func cameToBeLost(was, is *image.Partition) bool {
+// wasMarkedLost reports whether a replica was marked as corrupt between two states of its partition. A new leader epoch
+// then invalidates the offsets that it had reported.
+func wasMarkedLost(was, is *image.Partition) bool {
 	return slices.ContainsFunc(is.Replicas, func(id record.NodeID) bool {
 		return is.DirectoryOf(id) == image.DirLost && was.DirectoryOf(id) != image.DirLost
 	})

@@ -11,31 +11,31 @@ import (
 	"odradek/sim/mark"
 )
 
-// Where voters change, who votes is read from the logs, as each node has them.
+// With a dynamic quorum, the oracle reads the voter set from each node's own log.
 
-// Voter is a node with one disk. A static one has no directory, and is whichever disk the node has.
+// Voter is a node with one particular disk. A static voter has no directory ID, and matches any disk of the node.
 type Voter struct {
 	ID        record.NodeID
 	Directory record.UUID
 }
 
-// Is reports whether a voter is a node with a certain disk.
+// Is reports whether the voter matches a node with the given disk.
 func (v Voter) Is(disk Voter) bool {
 	return v.ID == disk.ID && (v.Directory.IsZero() || v.Directory == disk.Directory)
 }
 
-// Voters are those of one record, or those that a world begins with.
+// Voters is the voter set of one record, or the initial set of a run.
 type Voters []Voter
 
-// Has reports whether a node with a certain disk is among them.
+// Has reports whether the set includes a node with the given disk.
 func (s Voters) Has(disk Voter) bool {
 	return slices.ContainsFunc(s, func(v Voter) bool { return v.Is(disk) })
 }
 
-// Static reports whether they are those of the configuration.
+// Static reports whether the set comes from the static configuration.
 func (s Voters) Static() bool { return len(s) > 0 && s[0].Directory.IsZero() }
 
-// Majority reports whether something holds for more than half of them.
+// Majority reports whether holds is true for more than half of the voters.
 func (s Voters) Majority(holds func(Voter) bool) bool {
 	n := 0
 	for _, v := range s {
@@ -53,34 +53,34 @@ func (s Voters) String() (text string) {
 	return "{" + text + " }"
 }
 
-// changing is the book of a quorum whose voters change.
-type changing struct {
-	first     Voters
-	written   map[Batch]Voters
-	committed []Batch // of written, rising
-	drawer    map[Voter]*Disk
+// voterHistory is the oracle's state for a quorum whose voters change.
+type voterHistory struct {
+	first        Voters
+	written      map[Batch]Voters
+	committed    []Batch // the committed keys of written, sorted by offset
+	removedDisks map[Voter]*Disk
 }
 
-// Changes has the judge read the voters from the logs. first count until a log says otherwise.
+// Changes makes the oracle read the voters from the logs. first applies until a log contains a voter set.
 func (q *Quorum) Changes(first Voters) {
-	q.changing = &changing{first: first, written: map[Batch]Voters{}, drawer: map[Voter]*Disk{}}
+	q.changing = &voterHistory{first: first, written: map[Batch]Voters{}, removedDisks: map[Voter]*Disk{}}
 }
 
-// Swapped tells that a node which is down has another disk now. The one before is kept as out, and
-// what it has promised counts on.
+// Swapped records that a stopped node now has a different disk. The old disk is kept as out, and its data still counts
+// for the majorities that it was part of.
 func (q *Quorum) Swapped(now Voter, out *Disk) {
 	n := q.node(now.ID)
 	if out != nil {
-		q.changing.drawer[n.disk()] = out
+		q.changing.removedDisks[n.disk()] = out
 	}
-	delete(q.changing.drawer, now)
+	delete(q.changing.removedDisks, now)
 	n.directory = now.Directory
 	q.Recovered(now.ID)
 }
 
 func (n *quorumNode) disk() Voter { return Voter{n.ID, n.directory} }
 
-// rule is the name of a rule: some have another where voters change.
+// rule returns the name of an oracle. Some have a different name with a dynamic quorum.
 func (q *Quorum) rule(static, dynamic string) string {
 	if q.changing != nil {
 		return dynamic
@@ -88,8 +88,8 @@ func (q *Quorum) rule(static, dynamic string) string {
 	return static
 }
 
-// committedBelow returns the committed voters that are in force where a log ends.
-func (c *changing) committedBelow(end record.Offset) Voters {
+// committedBelow returns the committed voter set that is in effect at an offset.
+func (c *voterHistory) committedBelow(end record.Offset) Voters {
 	for _, b := range slices.Backward(c.committed) {
 		if b.Next <= end {
 			return c.written[b]
@@ -98,13 +98,13 @@ func (c *changing) committedBelow(end record.Offset) Voters {
 	return c.first
 }
 
-// Committed returns the last voters that are.
+// Committed returns the latest committed voter set.
 func (q *Quorum) Committed() Voters { return q.changing.committedBelow(q.end()) }
 
-// Changed is how many records of voters are committed.
+// Changed returns the number of committed voter set records.
 func (q *Quorum) Changed() int { return len(q.changing.committed) }
 
-// CommittedSince returns the voters of the records that were committed after so many.
+// CommittedSince returns the committed voter sets after the given number of records.
 func (q *Quorum) CommittedSince(changed int) (sets []Voters) {
 	for _, b := range q.changing.committed[changed:] {
 		sets = append(sets, q.changing.written[b])
@@ -112,16 +112,16 @@ func (q *Quorum) CommittedSince(changed int) (sets []Voters) {
 	return sets
 }
 
-// StoredEpoch is the epoch that a node's disk knows of.
+// StoredEpoch returns the quorum epoch that is durable on a node's disk.
 func (q *Quorum) StoredEpoch(id record.NodeID) record.Epoch { return q.durableState(q.node(id)).Epoch }
 
-// InQuestion returns the voters by which somebody may yet be elected: the last that are committed,
-// and behind them those of logs that go further, the latest first.
+// InQuestion returns the voter sets under which a leader may still be elected: the latest committed set, followed by
+// the uncommitted sets in any log, newest first.
 func (q *Quorum) InQuestion() []Voters {
 	var open []Batch
 	for _, n := range q.nodes {
 		for _, b := range n.batches {
-			if _, says := q.changing.written[b]; says && b.Next > q.end() && !slices.Contains(open, b) {
+			if _, ok := q.changing.written[b]; ok && b.Next > q.end() && !slices.Contains(open, b) {
 				open = append(open, b)
 			}
 		}
@@ -134,7 +134,7 @@ func (q *Quorum) InQuestion() []Voters {
 	return sets
 }
 
-// votersOf returns who votes by a node's log.
+// votersOf returns the voter set according to a node's log.
 func (q *Quorum) votersOf(n *quorumNode) (voters Voters) {
 	if q.changing == nil {
 		for _, v := range q.nodes {
@@ -145,14 +145,14 @@ func (q *Quorum) votersOf(n *quorumNode) (voters Voters) {
 		return voters
 	}
 	for _, b := range slices.Backward(n.batches) {
-		if voters, says := q.changing.written[b]; says {
+		if voters, ok := q.changing.written[b]; ok {
 			return voters
 		}
 	}
 	return q.changing.committedBelow(n.start)
 }
 
-// voterKeeps reports whether a voter's disk has a batch, be it in its node or not.
+// voterKeeps reports whether a voter's disk has a batch, even if the disk has been removed from its node.
 func (q *Quorum) voterKeeps(v Voter, b Batch) bool {
 	if n := q.node(v.ID); v.Is(n.disk()) && n.keeps(b) {
 		return true
@@ -160,15 +160,15 @@ func (q *Quorum) voterKeeps(v Voter, b Batch) bool {
 	if q.changing == nil {
 		return false
 	}
-	for of, disk := range q.changing.drawer { // any order: one is enough
-		if has, below := disk.Keeps(disk.Root(0)+metadataFolder, b); v.Is(of) && (has || below) {
+	for of, disk := range q.changing.removedDisks { // any order: one is enough
+		if has, below := disk.Keeps(disk.Root(0)+metadataDir, b); v.Is(of) && (has || below) {
 			return true
 		}
 	}
 	return false
 }
 
-// votersIn returns the voters that a control batch names; nil: it names none.
+// votersIn returns the voter set in a control batch, or nil.
 func votersIn(b *record.Batch) (voters Voters) {
 	for records := b.Records(nil, nil); b.Control() && records.Next(); {
 		kind, _ := record.ParseControlKey(records.Record.Key)
@@ -183,9 +183,9 @@ func votersIn(b *record.Batch) (voters Voters) {
 	return voters
 }
 
-// checkChangeOfVoters looks at a batch before it enters a log. New voters differ by one at most
-// from those before, which are committed; and who changes them has committed a record of its own
-// epoch (V2). Else two majorities may not meet.
+// checkChangeOfVoters checks a batch before it is appended (oracle V2). A new voter set differs from the previous one
+// by at most one voter, the previous set is committed, and the leader has committed a record in its own epoch.
+// Otherwise two majorities might not overlap.
 func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	b, next := BatchOf(batch), votersIn(batch)
 	if _, known := q.changing.written[b]; next == nil || known {
@@ -230,7 +230,7 @@ func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	}
 }
 
-// checkElected: who leads has the votes of a majority of the voters that its log names (V1).
+// checkElected verifies that a leader has the votes of a majority of the voters in its log (oracle V1).
 func (q *Quorum) checkElected(n *quorumNode) {
 	voters := q.votersOf(n)
 	if !voters.Majority(func(v Voter) bool {
@@ -248,8 +248,8 @@ func (q *Quorum) checkElected(n *quorumNode) {
 	}
 }
 
-// checkAsked: a candidate asks the voters that its log names (V2).
-func (q *Quorum) checkAsked(n *quorumNode, req *kmsg.VoteRequest) {
+// checkVoteRequest verifies that a candidate requests votes only from the voters in its log (oracle V2).
+func (q *Quorum) checkVoteRequest(n *quorumNode, req *kmsg.VoteRequest) {
 	asked := Voter{record.NodeID(req.VoterID), req.Topics[0].Partitions[0].VoterDirectoryID}
 	if voters := q.votersOf(n); !slices.Contains(voters, asked) {
 		q.broken("V2", "%s requested a vote from %v, which is not one of the voters %v in the candidate's metadata log",
@@ -257,7 +257,7 @@ func (q *Quorum) checkAsked(n *quorumNode, req *kmsg.VoteRequest) {
 	}
 }
 
-// checkSnapshotVoters: a snapshot names the voters that are in force at its end (V2).
+// checkSnapshotVoters verifies that a snapshot lists the voters that are in effect at its end offset (oracle V2).
 func (q *Quorum) checkSnapshotVoters(n *quorumNode, end record.Offset, file []byte) {
 	it := record.Batches(file)
 	if !it.Next() {

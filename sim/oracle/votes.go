@@ -53,8 +53,8 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 	if ev.Kind != contract.EvAnswered {
 		return
 	}
-	knew := n.knew[ev.Call] // an answer that was given up may be overtaken
-	delete(n.knew, ev.Call)
+	knew := n.hwAtFetch[ev.Call] // an answer that was given up may be overtaken
+	delete(n.hwAtFetch, ev.Call)
 	r, ok := ev.Answer.(*kmsg.FetchResponse)
 	if !ok || len(r.Topics) != 1 || r.Topics[0].TopicID != stream.MetadataTopic || len(r.Topics[0].Partitions) != 1 {
 		return
@@ -83,15 +83,15 @@ func (n *quorumNode) noteVoteRequest(r *contract.Request) {
 		return
 	}
 	if p := &b.Topics[0].Partitions[0]; !p.PreVote {
-		n.asked[voteRequest{r.Conn, r.Correlation}] = candidacy{record.Epoch(p.CandidateEpoch),
+		n.pendingVotes[voteRequest{r.Conn, r.Correlation}] = candidacy{record.Epoch(p.CandidateEpoch),
 			record.NodeID(p.CandidateID)}
 	}
 }
 
 func (q *Quorum) checkReply(n *quorumNode, r *contract.Reply) {
 	key := voteRequest{r.Conn, r.Correlation}
-	asked, voted := n.asked[key]
-	delete(n.asked, key)
+	asked, voted := n.pendingVotes[key]
+	delete(n.pendingVotes, key)
 	switch b := r.Body.(type) {
 	case *kmsg.VoteResponse:
 		if b.ErrorCode != int16(errcode.None) || len(b.Topics) != 1 {
@@ -117,7 +117,7 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 				n.Name)
 		}
 		if q.changing != nil {
-			q.checkAsked(n, b)
+			q.checkVoteRequest(n, b)
 		}
 		if p := &b.Topics[0].Partitions[0]; !p.PreVote {
 			q.checkVote(n, record.Epoch(p.CandidateEpoch), n.ID)
@@ -127,7 +127,7 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 	case *kmsg.FetchRequest:
 		if c.Lane == contract.LaneQuorum && len(b.Topics) == 1 {
 			p := &b.Topics[0].Partitions[0]
-			n.knew[c.ID] = n.hw
+			n.hwAtFetch[c.ID] = n.hw
 			q.checkEpoch(n, record.Epoch(p.CurrentLeaderEpoch), "fetched metadata")
 			q.checkFetchOffset(n, record.Offset(p.FetchOffset))
 		}
@@ -213,7 +213,7 @@ func (q *Quorum) checkFetchOffset(n *quorumNode, offset record.Offset) {
 
 // checkSnapshot: a snapshot that is stored holds what the log up to its end makes (Q7).
 func (q *Quorum) checkSnapshot(n *quorumNode, s *contract.Store) {
-	name, ok := strings.CutPrefix(s.Slot.Name, metadataFolder+"/")
+	name, ok := strings.CutPrefix(s.Slot.Name, metadataDir+"/")
 	if s.Remove || !ok || !strings.HasSuffix(name, ".checkpoint") {
 		return
 	}

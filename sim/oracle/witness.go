@@ -12,56 +12,57 @@ import (
 	"odradek/core/stream"
 )
 
-// Witness judges recordings of real nodes. It sees events and effects and no platter, may come in at
-// any Step, and is shown one node after another. So it asks less than the other oracles do, under their
-// names: it believes a disk that says that it has synced.
+// Witness checks flight recordings of real nodes. It sees events and effects but no disk contents, may start at any
+// step, and processes the nodes one after another. Its checks are therefore weaker than those of the other oracles,
+// although they use the same names. In particular, it trusts a disk's report of a sync.
 type Witness struct {
 	findings
-	life     uint32
-	logs     map[stream.ID]*witnessed
-	produces map[[2]uint64]*contract.Request // by connection and correlation id
-	reigns   map[stream.ID]map[record.Epoch]*reign
-	unclean  map[string]bool // topics whose leaders may lack records
-	// Acknowledged is how many batches it has judged.
+	life        uint32
+	logs        map[stream.ID]*witnessed
+	produces    map[[2]uint64]*contract.Request // keyed by connection and correlation ID
+	leaderships map[stream.ID]map[record.Epoch]*leadership
+	unclean     map[string]bool // topics whose leaders may lack records
+	// Acknowledged is the number of acknowledged batches that it has checked.
 	Acknowledged int
 }
 
-// witnessed is a log in one process.
+// witnessed is the state of a log within one process.
 type witnessed struct {
-	synced    record.Offset // NoOffset: not known
-	durable   record.Offset // from here on all batches were appended while the topic was durable
-	reign     *reign        // nil: it does not lead
-	claims    map[record.NodeID]record.Offset
-	producers map[record.ProducerID]heardOf
+	synced       record.Offset // NoOffset if unknown
+	durable      record.Offset // all batches from this offset on were appended while the topic used fsync
+	leadership   *leadership   // nil if the node is not the leader
+	fetchOffsets map[record.NodeID]record.Offset
+	producers    map[record.ProducerID]seenProducer
 }
 
-type heardOf struct {
+type seenProducer struct {
 	sequence
 	at contract.Instant
 }
 
-// reign is one leadership of a partition.
-type reign struct {
+// leadership is one leader epoch of a partition.
+type leadership struct {
 	name, topic  string
 	node         record.NodeID
 	epoch        record.Epoch
-	begins       record.Offset // the log end when it was first seen
-	acknowledged record.Offset // with acks=all, durably
+	begins       record.Offset // the log end offset when it was first observed
+	acknowledged record.Offset // end of the records acknowledged with acks=all and fsync
 }
 
-// NewWitness returns a judge of recordings.
+// NewWitness returns the checker for recordings.
 func NewWitness(run Run) *Witness {
-	return &Witness{findings: findings{run}, reigns: map[stream.ID]map[record.Epoch]*reign{}, unclean: map[string]bool{}}
+	return &Witness{findings: findings{run}, leaderships: map[stream.ID]map[record.Epoch]*leadership{},
+		unclean: map[string]bool{}}
 }
 
-// Replayed is a Step of a replay. Image is the committed one behind it.
+// Replayed is one step of a replay. Its Image is the committed metadata after the step.
 type Replayed struct {
 	Step
 	Now     contract.Instant
-	Durable func(stream.ID) bool // the topic is not relaxed
+	Durable func(stream.ID) bool // reports whether the topic uses fsync
 }
 
-// Observe takes a Step. Life is another number wherever Steps are missing before it.
+// Observe checks one step. Life must change whenever steps are missing before it.
 func (w *Witness) Observe(s *Replayed) {
 	if w.logs == nil || s.Life != w.life {
 		w.life, w.logs, w.produces = s.Life, map[stream.ID]*witnessed{}, map[[2]uint64]*contract.Request{}
@@ -75,7 +76,7 @@ func (w *Witness) Observe(s *Replayed) {
 		w.produces[[2]uint64{uint64(ev.Request.Conn), uint64(ev.Request.Correlation)}] = ev.Request
 	case ev.Kind == contract.EvRequest && ev.Request.Fetch != nil && ev.Request.Fetch.ReplicaID >= 0:
 		for _, p := range ev.Request.Fetch.Partitions {
-			claims := w.log(stream.ID{Topic: p.TopicID, Partition: p.Partition}).claims
+			claims := w.log(stream.ID{Topic: p.TopicID, Partition: p.Partition}).fetchOffsets
 			claims[ev.Request.Fetch.ReplicaID] = max(claims[ev.Request.Fetch.ReplicaID], p.Offset)
 		}
 	}
@@ -92,15 +93,15 @@ func (w *Witness) Observe(s *Replayed) {
 		key := [2]uint64{uint64(r.Conn), uint64(r.Correlation)}
 		if q := w.produces[key]; q != nil && r.Produce != nil {
 			delete(w.produces, key)
-			w.answered(s, q, r)
+			w.checkAcks(s, q, r)
 		}
 	}
 }
 
 func (w *Witness) log(id stream.ID) *witnessed {
 	if w.logs[id] == nil {
-		w.logs[id] = &witnessed{synced: record.NoOffset, claims: map[record.NodeID]record.Offset{},
-			producers: map[record.ProducerID]heardOf{}}
+		w.logs[id] = &witnessed{synced: record.NoOffset, fetchOffsets: map[record.NodeID]record.Offset{},
+			producers: map[record.ProducerID]seenProducer{}}
 	}
 	return w.logs[id]
 }
@@ -112,8 +113,9 @@ func topicAndPartition(img *image.Image, id stream.ID) (*image.Topic, *image.Par
 	return nil, nil
 }
 
-// forgetsIn is how long a producer is known for sure: a node may be set to forget it, too.
-const forgetsIn = 1_000_000_000
+// producerMemory is how long a node is certain to remember a producer, in nanoseconds. It may be configured to expire
+// producers soon.
+const producerMemory = 1_000_000_000
 
 func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
 	l, b := w.log(op.Stream), &op.Batch
@@ -124,9 +126,9 @@ func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
 		return
 	case op.Kind != contract.DiskAppend || t == nil || !state.Leading:
 		return
-	case l.reign == nil || l.reign.epoch != b.LeaderEpoch:
+	case l.leadership == nil || l.leadership.epoch != b.LeaderEpoch:
 		clear(l.producers)
-		l.reign, l.durable = w.begin(s, op.Stream, t.Name, b), b.BaseOffset
+		l.leadership, l.durable = w.begin(s, op.Stream, t.Name, b), b.BaseOffset
 	}
 	if !s.Durable(op.Stream) {
 		l.durable = b.NextOffset()
@@ -136,32 +138,33 @@ func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
 	}
 	was, known := l.producers[b.ProducerID]
 	switch {
-	case !known || s.Now-was.at > forgetsIn:
+	case !known || s.Now-was.at > producerMemory:
 	case b.ProducerEpoch < was.epoch:
 		w.broken("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
-			l.reign.name, b.ProducerID, b.ProducerEpoch, was.epoch)
+			l.leadership.name, b.ProducerID, b.ProducerEpoch, was.epoch)
 	case b.ProducerEpoch > was.epoch || b.BaseSequence == was.next:
-	case (b.BaseSequence-was.next)&(1<<30) != 0: // numbers go round
+	case (b.BaseSequence-was.next)&(1<<30) != 0: // Sequence numbers wrap around.
 		w.broken("P1", "%s: duplicate batch: producer %d appended sequence %d again at offset %d",
-			l.reign.name, b.ProducerID, b.BaseSequence, b.BaseOffset)
+			l.leadership.name, b.ProducerID, b.BaseSequence, b.BaseOffset)
 	default:
-		w.broken("P2", "%s: sequence gap: producer %d appended sequence %d, expected %d", l.reign.name, b.ProducerID,
+		w.broken("P2", "%s: sequence gap: producer %d appended sequence %d, expected %d", l.leadership.name,
+			b.ProducerID,
 			b.BaseSequence, was.next)
 	}
 	next := record.AddSequence(b.LastSequence(), 1)
-	l.producers[b.ProducerID] = heardOf{sequence{b.ProducerEpoch, next, b.LastOffset(), false}, s.Now}
+	l.producers[b.ProducerID] = seenProducer{sequence{b.ProducerEpoch, next, b.LastOffset(), false}, s.Now}
 }
 
-// begin takes the first batch that a leader is seen to append in its epoch.
-func (w *Witness) begin(s *Replayed, id stream.ID, topic string, b *record.Batch) *reign {
-	if w.reigns[id] == nil {
-		w.reigns[id] = map[record.Epoch]*reign{}
+// begin records the first batch that a leader is seen to append in its epoch.
+func (w *Witness) begin(s *Replayed, id stream.ID, topic string, b *record.Batch) *leadership {
+	if w.leaderships[id] == nil {
+		w.leaderships[id] = map[record.Epoch]*leadership{}
 	}
-	r := w.reigns[id][b.LeaderEpoch]
+	r := w.leaderships[id][b.LeaderEpoch]
 	if r == nil {
-		r = &reign{name: topic + "-" + strconv.Itoa(int(id.Partition)), topic: topic, node: s.Node,
+		r = &leadership{name: topic + "-" + strconv.Itoa(int(id.Partition)), topic: topic, node: s.Node,
 			epoch: b.LeaderEpoch, begins: b.BaseOffset}
-		w.reigns[id][b.LeaderEpoch] = r
+		w.leaderships[id][b.LeaderEpoch] = r
 	}
 	if r.node != s.Node {
 		w.broken("R8", "%s: nodes %d and %d both appended as leader in epoch %d", r.name, r.node, s.Node, r.epoch)
@@ -169,15 +172,16 @@ func (w *Witness) begin(s *Replayed, id stream.ID, topic string, b *record.Batch
 	return r
 }
 
-// answered judges acknowledgements of what this leadership has appended.
-func (w *Witness) answered(s *Replayed, q *contract.Request, reply *contract.Reply) {
+// checkAcks checks the acknowledgements of batches that the current leadership appended.
+func (w *Witness) checkAcks(s *Replayed, q *contract.Request, reply *contract.Reply) {
 	for i := range min(len(reply.Produce.Partitions), len(q.Produce.Partitions)) {
 		given, result := &q.Produce.Partitions[i], &reply.Produce.Partitions[i]
 		id := stream.ID{Topic: given.TopicID, Partition: given.Partition}
 		l, end := w.log(id), result.BaseOffset+record.Offset(given.Batch.LastOffsetDelta)+1
 		_, p := topicAndPartition(s.Image, id)
-		if result.Err != errcode.None || q.Produce.Acks == 0 || l.reign == nil || result.BaseOffset < l.reign.begins ||
-			p == nil || p.LeaderEpoch != l.reign.epoch {
+		if result.Err != errcode.None || q.Produce.Acks == 0 || l.leadership == nil ||
+			result.BaseOffset < l.leadership.begins ||
+			p == nil || p.LeaderEpoch != l.leadership.epoch {
 			continue
 		}
 		if w.Acknowledged++; !s.Durable(id) || result.BaseOffset < l.durable {
@@ -186,28 +190,29 @@ func (w *Witness) answered(s *Replayed, q *contract.Request, reply *contract.Rep
 		if l.synced != record.NoOffset && l.synced < end {
 			w.broken("R9",
 				"%s: node %d acknowledged records up to offset %d, but had synced its log to disk only up to offset %d",
-				l.reign.name,
+				l.leadership.name,
 				s.Node, end, l.synced)
 		}
 		if q.Produce.Acks != -1 {
 			continue
 		}
-		l.reign.acknowledged = max(l.reign.acknowledged, end)
+		l.leadership.acknowledged = max(l.leadership.acknowledged, end)
 		for _, member := range p.Isr {
-			if claim, known := l.claims[member]; known && claim < end {
+			if claim, known := l.fetchOffsets[member]; known && claim < end {
 				w.broken("R5", "%s: node %d acknowledged up to offset %d with acks=all, but ISR member %d had "+
-					"replicated only up to %d", l.reign.name, s.Node, end, member, claim)
+					"replicated only up to %d", l.leadership.name, s.Node, end, member, claim)
 			}
 		}
 	}
 }
 
-// End judges what only all nodes together show: who leads has all that was acknowledged before (R1).
+// End runs the check that needs all nodes: each leader has everything that was acknowledged before its epoch (oracle
+// R1).
 func (w *Witness) End() {
-	for _, id := range keysBy(w.reigns, stream.ID.Compare) {
-		var most *reign
-		for _, epoch := range keysBy(w.reigns[id], cmp.Compare) {
-			r := w.reigns[id][epoch]
+	for _, id := range keysBy(w.leaderships, stream.ID.Compare) {
+		var most *leadership
+		for _, epoch := range keysBy(w.leaderships[id], cmp.Compare) {
+			r := w.leaderships[id][epoch]
 			if most != nil && r.begins < most.acknowledged && !w.unclean[r.topic] {
 				w.broken("R1", "%s: acknowledged records were lost: node %d had acknowledged records up to offset "+
 					"%d, but the new leader, node %d (epoch %d), resumed writing at offset %d",

@@ -10,7 +10,7 @@ import (
 	"odradek/core/stream"
 )
 
-// scene shows a witness the Steps of nodes that lead one partition, with both in sync.
+// scene feeds a Witness the steps of the leader of one partition that has two in-sync replicas.
 type scene struct {
 	*testing.T
 	witness *Witness
@@ -33,7 +33,7 @@ func (s *scene) step(ev contract.Event, fx contract.Effects) {
 		Step: Step{Node: s.node, Life: uint32(s.node), Event: &ev, Effects: &fx, Core: leading{}, Image: img}})
 }
 
-// appends is a request of one record, which the leader appends.
+// appends simulates a Produce request with one record, which the leader appends.
 func (s *scene) appends(offset record.Offset, producerEpoch int16, sequence int32) {
 	b := record.Batch{BaseOffset: offset, LeaderEpoch: s.epoch, Count: 1, ProducerID: 5, ProducerEpoch: producerEpoch,
 		BaseSequence: sequence}
@@ -43,7 +43,7 @@ func (s *scene) appends(offset record.Offset, producerEpoch int16, sequence int3
 		contract.Effects{Disk: []contract.DiskOp{{Kind: contract.DiskAppend, Stream: witnessedLog, Batch: b}}})
 }
 
-// acknowledges appends at offset 0, and answers when the disk and the follower have so much.
+// acknowledges appends at offset 0, and responds once the disk and the follower have reached the given offsets.
 func (s *scene) acknowledges(synced, fetched record.Offset) {
 	s.appends(0, 0, 0)
 	s.step(contract.Event{Kind: contract.EvDurable, Stream: witnessedLog, UpTo: synced}, contract.Effects{})
@@ -63,9 +63,9 @@ func TestWitness(t *testing.T) {
 		name, fires string
 		play        func(*scene)
 	}{
-		{"all is in order", "", func(s *scene) { s.acknowledges(1, 1); s.appends(1, 0, 1); s.succeeds(1, 1) }},
+		{"no violation", "", func(s *scene) { s.acknowledges(1, 1); s.appends(1, 0, 1); s.succeeds(1, 1) }},
 		{"acknowledged before the sync", "R9", func(s *scene) { s.acknowledges(0, 1) }},
-		{"so may a relaxed topic", "", func(s *scene) { s.relaxed = true; s.acknowledges(0, 1) }},
+		{"acknowledged before the sync, without fsync", "", func(s *scene) { s.relaxed = true; s.acknowledges(0, 1) }},
 		{"acknowledged before the follower has it", "R5", func(s *scene) { s.acknowledges(1, 0) }},
 		{"the next leader lacks it", "R1", func(s *scene) { s.acknowledges(1, 1); s.succeeds(1, 0) }},
 		{"two leaders in one epoch", "R8", func(s *scene) { s.acknowledges(1, 1); s.succeeds(0, 1) }},

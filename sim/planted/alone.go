@@ -18,22 +18,22 @@ import (
 	"odradek/sim/scenario"
 )
 
-// --alone shows that an oracle is needed: with those silenced that a bug's file names, its seeds must
-// pass. An oracle that is first with a bug may else be one that another would have stood in for.
+// The flag --alone shows that an oracle is necessary: with the oracles that a bug's file names disabled, the seeds must
+// pass. An oracle that detects a bug first could otherwise be redundant with another one.
 
-// aloneMore is how many seeds are run beyond the one that caught the bug, at least.
-const aloneMore = 100
+// minExtraSeeds is the minimum number of seeds to run beyond the one that detected the bug.
+const minExtraSeeds = 100
 
-// unaided is what the other oracles make of a bug.
-type unaided struct {
-	Seeds  int // that were run
-	Missed int // of them those in which a silenced oracle found something, and no other
-	// The lowest seed that failed all the same; Oracle is "" if none did.
+// aloneResult is the result of a sweep with a bug's own oracles disabled.
+type aloneResult struct {
+	Seeds  int // number of seeds run
+	Missed int // seeds in which only a disabled oracle found something
+	// These describe the lowest seed that still failed. Oracle is "" if none did.
 	Seed         int
 	Oracle, Text string
 }
 
-func (u *unaided) String() string {
+func (u *aloneResult) String() string {
 	if u.Oracle != "" {
 		return fmt.Sprintf("NOT ALONE: oracle %s also detects the bug in seed %d, after %d seeds in which only the "+
 			"bug's own oracles did: %s", u.Oracle, u.Seed, u.Missed, u.Text)
@@ -42,24 +42,24 @@ func (u *unaided) String() string {
 		"the seeds", u.Seeds, u.Missed)
 }
 
-// sweepSilenced has the simulator with a bug run seeds without the bug's oracles.
-func (t *tree) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*unaided, error) {
+// sweepSilenced runs seeds on the simulator with the bug planted and the bug's oracles disabled.
+func (t *tree) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*aloneResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.patience)
 	defer cancel()
-	seeds := max(v.caught.seed+1+max(aloneMore, v.caught.seed), f.seeds)
+	seeds := max(v.caught.seed+1+max(minExtraSeeds, v.caught.seed), f.seeds)
 	args := append([]string{"silenced", v.bug.profile, strconv.Itoa(seeds), strconv.Itoa(f.jobs)}, v.bug.oracles...)
 	cmd := exec.CommandContext(ctx, filepath.Join(t.root, simulator), args...)
-	var said bytes.Buffer
-	cmd.Env, cmd.Stderr = append(os.Environ(), t.env...), &said
+	var output bytes.Buffer
+	cmd.Env, cmd.Stderr = append(os.Environ(), t.env...), &output
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("sweep with the bug's oracles disabled: %w: %s", err, bytes.TrimSpace(said.Bytes()))
+		return nil, fmt.Errorf("sweep with the bug's oracles disabled: %w: %s", err, bytes.TrimSpace(output.Bytes()))
 	}
-	u := new(unaided)
+	u := new(aloneResult)
 	return u, json.Unmarshal(out, u)
 }
 
-// runSilenced is that simulator's part.
+// runSilenced is the subcommand that sweepSilenced runs in that simulator.
 func runSilenced(args []string) error {
 	if len(args) < 4 {
 		return errors.New("silenced: expected a profile, a seed count, a job count and oracle names")
@@ -70,15 +70,15 @@ func runSilenced(args []string) error {
 	if err := errors.Join(err, errSeeds, errJobs); err != nil {
 		return err
 	}
-	debug.SetGCPercent(400) // as a sweep does
+	debug.SetGCPercent(400) // Use the same setting as a normal sweep.
 	return json.NewEncoder(os.Stdout).Encode(tallySeeds(seeds, jobs, func(seed int, codec *cluster.Codec) sim.Result {
 		return sim.Run(sim.Config{Options: scenario.Draw(uint64(seed), profile), Codec: codec, Silenced: args[3:]})
 	}))
 }
 
-// tallySeeds runs seeds from 0 on until one fails. They are handed out in order, and those under way are
-// run to their end: so the one that is told is the lowest.
-func tallySeeds(seeds, jobs int, run func(seed int, codec *cluster.Codec) sim.Result) (u unaided) {
+// tallySeeds runs seeds from 0 until one fails. Seeds are started in order and always run to their end, so the reported
+// failure is the lowest one.
+func tallySeeds(seeds, jobs int, run func(seed int, codec *cluster.Codec) sim.Result) (u aloneResult) {
 	var mu sync.Mutex
 	var workers sync.WaitGroup
 	for range max(jobs, 1) {

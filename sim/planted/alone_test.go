@@ -7,7 +7,7 @@ import (
 	"odradek/sim/cluster"
 )
 
-// A bug is its oracles' alone if no seed fails without them; else the lowest that does is told.
+// A bug belongs to its oracles alone if no seed fails without them. Otherwise the lowest failing seed is reported.
 func TestAlone(t *testing.T) {
 	for _, c := range []struct {
 		failsFrom int

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// compileAll sees that every bug fits the tree and compiles, and names all that do not.
+// compileAll checks that every bug applies to the source tree and compiles, and lists all that do not.
 func compileAll(ctx context.Context, out io.Writer, t *tree, bugs []bug) error {
 	var fit []bug
 	var wrong []error
@@ -38,8 +38,8 @@ func compileAll(ctx context.Context, out io.Writer, t *tree, bugs []bug) error {
 	return nil
 }
 
-// compileRound compiles many bugs at once. If they do not compile, each is compiled by itself: a
-// change of one file may break what another one relies on, and the compiler names only lines.
+// compileRound compiles many bugs at once. If that fails, it compiles each one separately, because a change in one file
+// may break another bug, and the compiler reports only line numbers.
 func compileRound(ctx context.Context, t *tree, round []bug) (broken []error, err error) {
 	together, err := compileBugs(ctx, t, round)
 	if together == nil || err != nil || ctx.Err() != nil {
@@ -48,12 +48,12 @@ func compileRound(ctx context.Context, t *tree, round []bug) (broken []error, er
 	var names []string
 	for i := range round {
 		names = append(names, round[i].name)
-		alone, err := compileBugs(ctx, t, round[i:i+1])
+		failure, err := compileBugs(ctx, t, round[i:i+1])
 		if err != nil || ctx.Err() != nil {
 			return nil, errors.Join(err, ctx.Err())
 		}
-		if alone != nil {
-			broken = append(broken, fmt.Errorf("%s: %w", round[i].name, alone))
+		if failure != nil {
+			broken = append(broken, fmt.Errorf("%s: %w", round[i].name, failure))
 		}
 	}
 	if len(broken) == 0 {
@@ -63,8 +63,7 @@ func compileRound(ctx context.Context, t *tree, round []bug) (broken []error, er
 	return broken, nil
 }
 
-// compileBugs plants bugs that change different files, compiles what they change, and takes them
-// out.
+// compileBugs plants bugs that change different files, compiles the affected packages, and reverts the bugs.
 func compileBugs(ctx context.Context, t *tree, bugs []bug) (broken, err error) {
 	for i := range bugs {
 		if err := t.plant(&bugs[i]); err != nil {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Whoever changes a file that bugs quote is told at once which of them have to follow.
+// A developer who changes a file that bugs quote must get a list of all bugs that need updating.
 func TestCompileNamesEachBug(t *testing.T) {
 	here := &tree{root: t.TempDir(), pristine: map[string]string{}}
 	for name, text := range map[string]string{
@@ -32,7 +32,7 @@ func TestCompileNamesEachBug(t *testing.T) {
 	}
 	err := compileAll(t.Context(), io.Discard, here, bugs)
 	if err == nil {
-		t.Fatal("bugs that do not fit are passed over")
+		t.Fatal("compileAll ignored bugs that do not apply")
 	}
 	for _, want := range []string{"3 of 4", "gone: b/b.go: the text", "gone-too: a/a.go: the text",
 		"unused: go build"} {

@@ -11,14 +11,15 @@ import (
 	"strings"
 )
 
-// marked is a block whose runs are counted.
+// marked is a code block whose executions are counted.
 type marked struct {
 	path string
 	line int
 	text string // its first line
 }
 
-// reachPackage keeps which blocks a seed has run, and prints in how many seeds each was.
+// reachPackage is the source of a package that records the blocks that a seed executes, and prints the number of seeds
+// for each.
 const reachPackage = `package reached
 
 // At says which blocks were run.
@@ -58,14 +59,14 @@ func init() {
 }
 `
 
-// markBlocks has every block of some folders say that it is run.
-func (t *tree) markBlocks(folders []string) (all []marked, err error) {
-	for _, folder := range folders {
-		paths, err := filepath.Glob(filepath.Join(t.root, folder, "*.go"))
+// markBlocks instruments every code block in the given directories to record that it was executed.
+func (t *tree) markBlocks(dirs []string) (all []marked, err error) {
+	for _, dir := range dirs {
+		paths, err := filepath.Glob(filepath.Join(t.root, dir, "*.go"))
 		if err != nil {
 			return nil, err
 		}
-		for _, path := range paths { // sorted
+		for _, path := range paths { // Glob returns sorted paths.
 			name, err := filepath.Rel(t.root, path)
 			if name = filepath.ToSlash(name); err != nil || !isMutated(name) {
 				continue
@@ -80,7 +81,7 @@ func (t *tree) markBlocks(folders []string) (all []marked, err error) {
 		}
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("reach: found no code blocks in %s", strings.Join(folders, ", "))
+		return nil, fmt.Errorf("reach: found no code blocks in %s", strings.Join(dirs, ", "))
 	}
 	dir := filepath.Join(t.root, "core", "reached")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -92,20 +93,20 @@ func (t *tree) markBlocks(folders []string) (all []marked, err error) {
 	return all, os.WriteFile(filepath.Join(t.root, "sim", "planted", "reach_run.go"), []byte(reachMain), 0o644)
 }
 
-// markFile marks the blocks of a file; the first gets the number from.
+// markFile instruments the blocks of a file, and numbers them starting at from.
 func markFile(path, source string, from int) (string, []marked, error) {
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
 	if err != nil {
 		return "", nil, err
 	}
-	var at []int // where marks go
+	var at []int // positions at which to insert a marker
 	for _, d := range file.Decls {
 		fn, ok := d.(*ast.FuncDecl)
 		if !ok || fn.Body == nil || leftOutFunction(path, fn) {
 			continue
 		}
-		switches := map[*ast.BlockStmt]bool{} // their blocks hold clauses, no statements
+		switches := map[*ast.BlockStmt]bool{} // their bodies hold clauses, not statements
 		ast.Inspect(fn.Body, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.SwitchStmt:
@@ -146,7 +147,7 @@ func markFile(path, source string, from int) (string, []marked, error) {
 	}
 }
 
-// onlyPanics reports whether a block is run by nobody as long as the core's invariants hold.
+// onlyPanics reports whether a block is only a panic, which never runs while the core's invariants hold.
 func onlyPanics(list []ast.Stmt) bool {
 	if len(list) != 1 {
 		return false

@@ -8,19 +8,19 @@ import (
 	"strings"
 )
 
-// reasonsFile says of which blocks no world comes to, and why.
+// reasonsFile lists the blocks that no simulation reaches, and why.
 const reasonsFile = "sim/planted/unreached.txt"
 
-// outOfReach is why no world comes to some blocks: those of a file whose first line has a text in it.
-type outOfReach struct {
+// unreachable explains why no simulation reaches the blocks of a file whose first line contains text.
+type unreachable struct {
 	path, text, reason string
 }
 
-func (r *outOfReach) fits(b *marked) bool {
+func (r *unreachable) matches(b *marked) bool {
 	return r.path == b.path && strings.Contains(b.text, r.text)
 }
 
-func readReasons(root string) ([]outOfReach, error) {
+func readReasons(root string) ([]unreachable, error) {
 	data, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(reasonsFile)))
 	if err != nil {
 		return nil, err
@@ -28,36 +28,38 @@ func readReasons(root string) ([]outOfReach, error) {
 	return parseReasons(string(data))
 }
 
-// parseReasons takes lines of a path, a text and a reason, with " | " between; an empty text stands for every block of the file. Lines that begin with # say something to the reader.
-func parseReasons(text string) (list []outOfReach, err error) {
+// parseReasons parses lines of the form "path | text | reason". An empty text matches every block of the file. Lines
+// that start with # are comments.
+func parseReasons(text string) (list []unreachable, err error) {
 	for i, line := range strings.Split(strings.TrimSpace(text), "\n") {
 		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
 			continue
 		}
-		cells := strings.Split(line, " | ")
-		if len(cells) != 3 || cells[0] == "" || cells[2] == "" {
+		fields := strings.Split(line, " | ")
+		if len(fields) != 3 || fields[0] == "" || fields[2] == "" {
 			return nil, fmt.Errorf("%s:%d: expected PATH | TEXT | REASON, where TEXT is empty or part of the block's "+
 				"first line: %q", reasonsFile, i+1, line)
 		}
-		list = append(list, outOfReach{path: strings.TrimSpace(cells[0]), text: strings.TrimSpace(cells[1]), reason: strings.TrimSpace(cells[2])})
+		list = append(list, unreachable{path: strings.TrimSpace(fields[0]), text: strings.TrimSpace(fields[1]),
+			reason: strings.TrimSpace(fields[2])})
 	}
 	return list, nil
 }
 
-// reasonFor returns why no world comes to a block; "": nothing is known.
-func reasonFor(list []outOfReach, b *marked) string {
+// reasonFor returns the reason why a block is unreachable, or "" if none is listed.
+func reasonFor(list []unreachable, b *marked) string {
 	for i := range list {
-		if list[i].fits(b) {
+		if list[i].matches(b) {
 			return list[i].reason
 		}
 	}
 	return ""
 }
 
-// stale returns the lines that fit no block of the tree.
-func stale(list []outOfReach, blocks []marked) (out []string) {
+// stale returns the entries that match no block in the source tree.
+func stale(list []unreachable, blocks []marked) (out []string) {
 	for _, r := range list {
-		if !slices.ContainsFunc(blocks, func(b marked) bool { return r.fits(&b) }) {
+		if !slices.ContainsFunc(blocks, func(b marked) bool { return r.matches(&b) }) {
 			out = append(out, r.path+" | "+r.text)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestReasonsFitTheTree: each line of unreached.txt is of a block that there is.
+// TestReasonsFitTheTree checks that each line of unreached.txt matches an existing block.
 func TestReasonsFitTheTree(t *testing.T) {
 	root, err := findRoot()
 	if err != nil {
@@ -34,7 +34,7 @@ func TestReasonsFitTheTree(t *testing.T) {
 		blocks = append(blocks, found...)
 	}
 	for _, line := range stale(reasons, blocks) {
-		t.Errorf("%s: no block fits %q", reasonsFile, line)
+		t.Errorf("%s: no block matches %q", reasonsFile, line)
 	}
 }
 
@@ -49,6 +49,6 @@ func TestReasons(t *testing.T) {
 		}
 	}
 	if _, err := parseReasons("a.go | x"); err == nil {
-		t.Error("a line without a reason is taken")
+		t.Error("a line without a reason was accepted")
 	}
 }

@@ -16,39 +16,39 @@ import (
 	"odradek/sim/scenario"
 )
 
-// survey is what a cluster says of itself. It only reads.
+// survey collects the description of a cluster. It sends only read requests.
 type survey struct {
 	admin *clientlib.Admin
-	own   scenario.Rehearsal
-	// leftOut has what is set in the cluster and in no world, by name alone: a value may be a
-	// secret.
+	spec  scenario.Rehearsal
+	// leftOut holds the properties that are set in the cluster but not simulated. It holds only names, because a value
+	// may be a secret.
 	leftOut map[string]bool
 }
 
-func (s *survey) take(ctx context.Context, wanted map[string]int16) error {
-	if err := s.takeLevels(ctx, wanted); err != nil {
+func (s *survey) read(ctx context.Context, wanted map[string]int16) error {
+	if err := s.readLevels(ctx, wanted); err != nil {
 		return err
 	}
-	first, err := s.takeNodes(ctx)
+	first, err := s.readNodes(ctx)
 	if err != nil {
 		return err
 	}
-	inherited, err := s.takeSettings(ctx, first)
+	inherited, err := s.readSettings(ctx, first)
 	if err != nil {
 		return err
 	}
-	if err := s.takeTopics(ctx); err != nil {
+	if err := s.readTopics(ctx); err != nil {
 		return err
 	}
-	if len(s.own.Topics) == 0 {
-		s.own.Topics = []scenario.RehearsedTopic{inherited}
+	if len(s.spec.Topics) == 0 {
+		s.spec.Topics = []scenario.RehearsedTopic{inherited}
 	}
-	return s.own.Check()
+	return s.spec.Check()
 }
 
-// takeLevels raises what is wanted, or else all that this program can run: the cluster's nodes may
-// not have this program yet.
-func (s *survey) takeLevels(ctx context.Context, wanted map[string]int16) error {
+// readLevels determines the feature upgrades: the requested ones or, by default, the highest levels that this binary
+// supports. The cluster's nodes may not run this binary yet.
+func (s *survey) readLevels(ctx context.Context, wanted map[string]int16) error {
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		if name == image.KRaftFeature {
 			return fmt.Errorf("%s cannot be rehearsed on a model of your cluster; to test it on generated clusters, "+
@@ -75,14 +75,14 @@ func (s *survey) takeLevels(ctx context.Context, wanted map[string]int16) error 
 			l.To = max(f.Max, l.From)
 		}
 		if slices.Contains(scenario.RehearsedFeatures, f.Name) {
-			s.own.Levels = append(s.own.Levels, l)
+			s.spec.Levels = append(s.spec.Levels, l)
 		}
 	}
 	return nil
 }
 
-// takeNodes returns the broker with the lowest number.
-func (s *survey) takeNodes(ctx context.Context) (first int32, err error) {
+// readNodes records the roles of the nodes, and returns the lowest broker ID.
+func (s *survey) readNodes(ctx context.Context) (first int32, err error) {
 	cluster, err := s.admin.Cluster(ctx)
 	if err != nil {
 		return 0, err
@@ -101,35 +101,36 @@ func (s *survey) takeNodes(ctx context.Context) (first int32, err error) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(roles)) {
-		s.own.Nodes = append(s.own.Nodes, roles[id])
+		s.spec.Nodes = append(s.spec.Nodes, roles[id])
 	}
 	return first, nil
 }
 
-// ofEachNode begin the keys that say who and where a node is. Nobody expects a world to have these.
-var ofEachNode = []string{"node.id", "broker.id", "process.roles", "listener", "advertised.", "admin.listener",
+// perNodePrefixes match the properties that define a node's identity and location. They are not reported as ignored,
+// because no user expects a simulation to use them.
+var perNodePrefixes = []string{"node.id", "broker.id", "process.roles", "listener", "advertised.", "admin.listener",
 	"inter.broker.listener.name", "controller.listener.names", "controller.quorum.voters", "log.dir",
 	"controller.quorum.bootstrap.servers"}
 
-// inheritedAs are the keys of brokers from which a topic has those of scenario.RehearsedTopicKeys.
+// inheritedAs maps broker properties to the topic properties in scenario.RehearsedTopicKeys whose defaults they set.
 var inheritedAs = map[string]string{"log.cleanup.policy": "cleanup.policy", "compression.type": "compression.type",
 	"log.flush.interval.messages": "flush.messages", "log.flush.interval.ms": "flush.ms",
 	"log.message.timestamp.type": "message.timestamp.type", "min.insync.replicas": "min.insync.replicas"}
 
-// takeSettings takes those of one broker, and returns the topic that it would make if told nothing.
-func (s *survey) takeSettings(ctx context.Context, broker int32) (scenario.RehearsedTopic, error) {
+// readSettings records the properties of one broker, and returns the topic that it would create by default.
+func (s *survey) readSettings(ctx context.Context, broker int32) (scenario.RehearsedTopic, error) {
 	t := scenario.RehearsedTopic{Name: "a new topic", Partitions: 1, Replicas: 1, Configs: map[string]string{}}
 	entries, err := s.admin.Configs(ctx, clientlib.Resource{Broker: true, Name: fmt.Sprint(broker)})
-	s.own.Settings, s.own.Dirs = map[string]string{}, 1
+	s.spec.Settings, s.spec.Dirs = map[string]string{}, 1
 	for _, e := range entries {
 		var value string
 		if e.Value != nil {
 			value = *e.Value
 		}
-		number, _ := strconv.Atoi(value) // 0 where it is none
+		number, _ := strconv.Atoi(value) // The result is 0 for a value that is not a number.
 		switch {
 		case value != "" && slices.Contains(scenario.RehearsedNodeKeys, e.Name):
-			s.own.Settings[e.Name] = value
+			s.spec.Settings[e.Name] = value
 		case value != "" && inheritedAs[e.Name] != "":
 			t.Configs[inheritedAs[e.Name]] = value
 		case e.Name == "num.partitions":
@@ -137,8 +138,9 @@ func (s *survey) takeSettings(ctx context.Context, broker int32) (scenario.Rehea
 		case e.Name == "default.replication.factor":
 			t.Replicas = max(number, 1)
 		case e.Name == "log.dirs":
-			s.own.Dirs = 1 + strings.Count(value, ",")
-		case e.Default || slices.ContainsFunc(ofEachNode, func(p string) bool { return strings.HasPrefix(e.Name, p) }):
+			s.spec.Dirs = 1 + strings.Count(value, ",")
+		case e.Default ||
+			slices.ContainsFunc(perNodePrefixes, func(p string) bool { return strings.HasPrefix(e.Name, p) }):
 		default:
 			s.leftOut[e.Name] = true
 		}
@@ -146,33 +148,34 @@ func (s *survey) takeSettings(ctx context.Context, broker int32) (scenario.Rehea
 	return t, err
 }
 
-// topicsAtOnce bounds the configs that are in memory together.
+// topicsAtOnce limits the number of topic configurations in memory.
 const topicsAtOnce = 1000
 
-// takeTopics takes one topic of each kind.
-func (s *survey) takeTopics(ctx context.Context) error {
+// readTopics records one topic for each distinct replication factor and configuration.
+func (s *survey) readTopics(ctx context.Context) error {
 	all, err := s.admin.Topics(ctx)
 	if err != nil {
 		return err
 	}
 	all = slices.DeleteFunc(all, func(t clientlib.Topic) bool { return t.Internal || len(t.Partitions) == 0 })
 	kinds := map[string]bool{}
-	for some := range slices.Chunk(all, topicsAtOnce) {
+	for chunk := range slices.Chunk(all, topicsAtOnce) {
 		var names []string
-		for _, t := range some {
+		for _, t := range chunk {
 			names = append(names, t.Name)
 		}
 		values, err := s.admin.TopicValues(ctx, names)
-		if err != nil && clientlib.Code(err) != errcode.UnknownTopicOrPartition { // else it was deleted meanwhile
+		// Ignore a topic that was deleted in the meantime.
+		if err != nil && clientlib.Code(err) != errcode.UnknownTopicOrPartition {
 			return err
 		}
-		for _, t := range some {
+		for _, t := range chunk {
 			if values[t.Name] == nil {
 				continue
 			}
-			own := s.topicOf(&t, values[t.Name])
-			if kind := fmt.Sprint(own.Replicas, own.Configs); !kinds[kind] {
-				kinds[kind], s.own.Topics = true, append(s.own.Topics, own)
+			topic := s.topicOf(&t, values[t.Name])
+			if kind := fmt.Sprint(topic.Replicas, topic.Configs); !kinds[kind] {
+				kinds[kind], s.spec.Topics = true, append(s.spec.Topics, topic)
 			}
 		}
 	}
@@ -180,14 +183,14 @@ func (s *survey) takeTopics(ctx context.Context) error {
 }
 
 func (s *survey) topicOf(t *clientlib.Topic, values map[string]string) scenario.RehearsedTopic {
-	own := scenario.RehearsedTopic{Name: t.Name, Partitions: int32(len(t.Partitions)),
+	topic := scenario.RehearsedTopic{Name: t.Name, Partitions: int32(len(t.Partitions)),
 		Replicas: len(t.Partitions[0].Replicas), Configs: map[string]string{}}
 	for name, value := range values {
 		if slices.Contains(scenario.RehearsedTopicKeys, name) {
-			own.Configs[name] = value
+			topic.Configs[name] = value
 		} else if key, known := config.Find(config.TopicKeys, name); known && value != key.Default {
 			s.leftOut[name] = true
 		}
 	}
-	return own
+	return topic
 }

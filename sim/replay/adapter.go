@@ -92,7 +92,7 @@ func (a *adapter) step(c *core.Core, s *recording.Step, fx *contract.Effects, sa
 	return exact
 }
 
-// follow takes note of new effects, and completes the writes among them that the recording does not complete.
+// follow records new effects, and completes the writes among them that the recording does not complete.
 func (a *adapter) follow(c *core.Core, now contract.Now, fx *contract.Effects, exact bool) {
 	for a.stores < len(fx.Stores) || a.disk < len(fx.Disk) {
 		var done contract.Event

@@ -1,5 +1,5 @@
-// Package replay runs recordings again: a second core is told what the first one was, and what it
-// decides is compared with what was written down.
+// Package replay replays flight recordings. It feeds the recorded events to a new core, and compares that core's
+// effects with the recorded ones. Start reading at Player.
 package replay
 
 import (
@@ -13,23 +13,24 @@ import (
 	"odradek/core/recording/values"
 )
 
-// Player replays the pieces of one node, in their order.
+// Player replays the chunks (pieces) of one node's recording in order.
 type Player struct {
-	// Core has taken all steps so far; nil: steps are read and not run, until a piece stands alone.
+	// Core has run all steps so far. If it is nil, steps are only read, until a chunk starts with a state snapshot or a
+	// boot.
 	Core    *core.Core
-	Step    recording.Step   // the last one
-	Effects contract.Effects // of it: as replayed, or else as far as they were written down
-	Ran     bool             // it was replayed
-	Stop    *Stop            // why the replay has ended at this step or piece; nil: it has not
+	Step    recording.Step   // the latest step
+	Effects contract.Effects // its effects: replayed if possible, and otherwise those that were recorded
+	Ran     bool             // the step was replayed
+	Stop    *Stop            // why the replay stopped at this step or chunk, or nil
 
-	// Explain has the core give its reasons.
+	// Explain makes the core report the reasons for its decisions.
 	Explain bool
-	// Lenient has the core go on though a decision differs.
+	// Lenient continues the replay even if a decision differs.
 	Lenient bool
-	// Restores has each piece that has a state begin from it, though the core could go on.
+	// Restores restarts the core from each chunk's state snapshot, even if it could continue.
 	Restores bool
-	// Tolerant compares only what clients and other nodes could observe, so that another release can replay. It needs
-	// whole pieces, without Feed.
+	// Tolerant compares only what clients and other nodes could observe, so that another release can replay the
+	// recording. It needs whole chunks, without Feed.
 	Tolerant bool
 
 	adapter  adapter
@@ -37,31 +38,31 @@ type Player struct {
 	comparer recording.Comparer
 }
 
-// Stop says why steps are not run any more.
+// Stop describes why the replay has stopped.
 type Stop struct {
 	Kind       StopKind
-	Difference *values.Difference // Differs: One was recorded; nil: only the sum says so
+	Difference *values.Difference // for Differs; its field One is the recorded value; nil if only the checksum differs
 	Why        string
 }
 
 // StopKind is the kind of a Stop.
 type StopKind uint8
 
-// Why a replay stops.
+// These are the reasons why a replay stops.
 const (
-	Differs      StopKind = iota + 1 // this program decides otherwise
-	Panics                           // the core fails at an event
-	Gap                              // something was not recorded
-	OtherProgram                     // the state that a piece begins with is of another program
+	Differs      StopKind = iota + 1 // this binary makes a different decision
+	Panics                           // the core panics on an event
+	Gap                              // part of the input was not recorded
+	OtherProgram                     // the chunk's state snapshot is from a different binary
 )
 
-// Head is that of the present piece.
+// Head returns the header of the current chunk.
 func (p *Player) Head() *recording.Head { return &p.reader.Head }
 
-// Feed gives the player more of the present piece.
+// Feed appends data to the current chunk.
 func (p *Player) Feed(more []byte) { p.reader.Feed(more) }
 
-// Begin goes on with another piece.
+// Begin continues with the next chunk.
 func (p *Player) Begin(piece []byte) error {
 	r, err := recording.NewReader(piece)
 	if err != nil {
@@ -87,7 +88,7 @@ func (p *Player) Begin(piece []byte) error {
 	return err
 }
 
-// Read reads the next step of the piece, without running it; false: there is none.
+// Read reads the chunk's next step without running it. It returns false at the end of the chunk.
 func (p *Player) Read() (bool, error) {
 	p.Stop, p.Ran = nil, false
 	return p.reader.Next(&p.Step)
@@ -103,7 +104,7 @@ func (p *Player) Run() {
 			return
 		}
 		if p.Core = nil; p.Stop.Kind == Differs {
-			return // who asks sees what this program would have done
+			return // Keep the effects, so that the caller can see what this binary would have done.
 		}
 		p.Effects.Reset()
 	}
@@ -177,7 +178,7 @@ func (p *Player) compareObservable() *Stop {
 	return nil
 }
 
-// Next reads a step and runs it; false: the piece has no more.
+// Next reads and runs a step. It returns false at the end of the chunk.
 func (p *Player) Next() (bool, error) {
 	more, err := p.Read()
 	if more {

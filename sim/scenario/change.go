@@ -8,13 +8,13 @@ import (
 	"odradek/core/prng"
 )
 
-// MoveOptions say how a world's partitions move, and from where consumers read.
+// MoveOptions controls the partition reassignments of a scenario, and which replicas consumers read from.
 type MoveOptions struct {
-	Every        Time  // longest time between two requests of the mover; 0: there is none
-	LeaderRate   int64 // of throttles, in bytes a second; 0: none
+	Every        Time  // maximum time between two reassignment requests; 0 disables them
+	LeaderRate   int64 // replication throttle in bytes per second, or 0
 	FollowerRate int64
-	Racks        int  // brokers stand in so many, and consumers read from theirs; 0: from leaders
-	Newcomer     Time // the last broker starts only then
+	Racks        int  // number of racks; consumers read from their own rack, or from leaders if this is 0
+	Newcomer     Time // the last broker starts only at this time
 }
 
 func (m *MoveOptions) lines() []string {
@@ -25,7 +25,7 @@ func (m *MoveOptions) lines() []string {
 		m.Every, m.LeaderRate, m.FollowerRate, m.Racks, m.Newcomer)}
 }
 
-// Rack is where a node or a client stands; "": nowhere.
+// Rack returns the rack of a node or client, or "" if there are no racks.
 func (m *MoveOptions) Rack(id int32) string {
 	if m.Racks == 0 {
 		return ""
@@ -33,9 +33,9 @@ func (m *MoveOptions) Rack(id int32) string {
 	return fmt.Sprintf("rack-%d", int(id)%m.Racks)
 }
 
-// drawChange draws a small world whose partitions move: there are more brokers than replicas, and
-// blows are aimed at what is under way.
-func drawChange(seed uint64, p Profile) Options {
+// generateChange generates a small scenario with partition reassignments. It has more brokers than replicas, and faults
+// that target operations in progress.
+func generateChange(seed uint64, p Profile) Options {
 	rng := Source(seed, ForChange)
 	o := Options{Seed: seed, Profile: p, Dirs: Pick(&rng, 1, 2), SyncAll: Pick(&rng, 16, 1), Seal: drawSeal(seed),
 		Fill: drawFill(seed), Journal: drawJournal(seed),
@@ -48,7 +48,7 @@ func drawChange(seed uint64, p Profile) Options {
 	if voters == 0 {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: true})
 	}
-	drawPatience(&rng, &o)
+	generateTimeouts(&rng, &o)
 	o.Node = append(o.Node, contract.KeyValue{Key: "replica.fetch.response.max.bytes",
 		Value: Pick(&rng, "300", "10485760")})
 	if rng.IntN(3) == 0 {
@@ -67,14 +67,14 @@ func drawChange(seed uint64, p Profile) Options {
 	drawMachines(&o)
 	drawRetention(&o)
 	drawTrims(&o)
-	if rng.IntN(4) == 0 { // coordinators and compacted logs move, too
-		drawGroups(&o)
-		drawKeeper(&o)
+	if rng.IntN(4) == 0 { // Also reassign coordinator partitions and compacted logs.
+		generateGroups(&o)
+		generateCompaction(&o)
 	}
 	o.Eligible = rng.IntN(3) > 0
-	drawMoves(&rng, &o, Pick(&rng, 100*Millisecond, 400*Millisecond, Second))
-	drawQuotas(&o)
-	drawDisks(&o, 2)
+	generateMoves(&rng, &o, Pick(&rng, 100*Millisecond, 400*Millisecond, Second))
+	generateQuotas(&o)
+	generateDiskOptions(&o, 2)
 	if !o.Nodes[brokers-1].Voter && o.Groups.Partitions == 0 && rng.IntN(3) == 0 {
 		o.Moves.Newcomer = o.Settles + Time(rng.N(uint64(Second)))
 	}
@@ -83,13 +83,13 @@ func drawChange(seed uint64, p Profile) Options {
 		return o
 	}
 	for range Between(&rng, 0, 6) {
-		o.Aims = append(o.Aims, drawAim(&rng))
+		o.Aims = append(o.Aims, generateAim(&rng))
 	}
 	return o
 }
 
-// drawMoves gives a world its mover, and maybe throttles and racks.
-func drawMoves(rng *prng.Source, o *Options, every Time) {
+// generateMoves enables reassignments, and sometimes throttles and racks.
+func generateMoves(rng *prng.Source, o *Options, every Time) {
 	m := MoveOptions{Every: every, LeaderRate: Pick[int64](rng, 0, 0, 4000, 50_000),
 		FollowerRate: Pick[int64](rng, 0, 0, 4000, 50_000), Racks: Pick(rng, 0, 2, 3)}
 	if m.LeaderRate > 0 {

@@ -119,7 +119,7 @@ func drawCluster(seed uint64, p Profile) Options {
 	o.Safety = p.safety(&rng)
 	o.Node = append(o.Node, drawSessions(seed, o.Clients)...)
 	drawFaults(&o)
-	drawSpells(&o)
+	generateFaultPeriods(&o)
 	o.Node = append(o.Node, contract.KeyValue{Key: "log.flush.offset.checkpoint.interval.ms",
 		Value: Pick(&rng, "60000", "1000", "100")},
 		contract.KeyValue{Key: "replica.high.watermark.checkpoint.interval.ms",
@@ -127,14 +127,14 @@ func drawCluster(seed uint64, p Profile) Options {
 	drawMachines(&o)
 	drawRetention(&o)
 	drawTrims(&o)
-	drawGroups(&o)
-	drawKeeper(&o)
+	generateGroups(&o)
+	generateCompaction(&o)
 	if !p.upgrades() { // the released main has no brokers of Kafka's beside it, and moves no replicas
-		drawKafkas(&o)
+		generateKafkaTiming(&o)
 		if moves := Source(seed, ForChange); moves.IntN(4) == 0 {
-			drawMoves(&moves, &o, Pick(&moves, Second, 4*Second))
+			generateMoves(&moves, &o, Pick(&moves, Second, 4*Second))
 		}
-		drawDisks(&o, 4)
+		generateDiskOptions(&o, 4)
 	}
 	format := Source(seed, ForFormat)
 	o.Eligible = format.IntN(3) > 0

@@ -7,17 +7,17 @@ import (
 )
 
 const (
-	forDisks   Purpose = 0x1100 // of the options
+	forDisks   Purpose = 0x1100 // the PRNG stream for DiskOptions
 	ForShifter Purpose = 0x1101
 )
 
-// DiskOptions say how a world's replicas move between directories, rot, and are scrubbed.
+// DiskOptions describe how replicas are moved between log directories, corrupted and scrubbed in a run.
 type DiskOptions struct {
-	Every   Time  // longest time between two doings of the shifter; 0: there is none
-	Rate    int64 // of copies between directories, in bytes a second; 0: no bound
-	ScrubMs int64 // 0: as long as by default, so never
-	Rots    bool  // the shifter has batches rot, too
-	Aims    bool  // blows are aimed at handovers, and at what a follower has not claimed yet
+	Every   Time  // longest time between two actions of the log directory mover; 0 disables it
+	Rate    int64 // throttle for moves, in bytes per second; 0 means unlimited
+	ScrubMs int64 // scrub period; 0 keeps the default, which outlasts any run
+	Rots    bool  // the mover also corrupts batches
+	Aims    bool  // faults target handovers, and batches that a follower has not yet reported
 }
 
 func (d *DiskOptions) lines() []string {
@@ -28,8 +28,8 @@ func (d *DiskOptions) lines() []string {
 		d.Rots, d.Aims)}
 }
 
-// drawDisks gives one world of so many its shifter.
-func drawDisks(o *Options, oneOf int) {
+// generateDiskOptions enables the log directory mover in one of every oneOf runs.
+func generateDiskOptions(o *Options, oneOf int) {
 	rng := Source(o.Seed, forDisks)
 	if rng.IntN(oneOf) > 0 {
 		return
@@ -41,11 +41,11 @@ func drawDisks(o *Options, oneOf int) {
 			Value: fmt.Sprint(d.Rate)})
 	}
 	if d.Rots {
-		d.ScrubMs = 2592 // so that it is a whole number of 1E-5 days
+		d.ScrubMs = 2592 // equal to the log.scrub.days below
 		o.Node = append(o.Node, contract.KeyValue{Key: "log.scrub.days", Value: "0.00003"})
 	}
 	if t := &o.Topics[0]; d.Rots && d.Aims && o.Profile.spec().rotsTails && t.Replicas > 1 {
-		t.MinInsync, o.Eligible = t.Replicas, true // see aimAtTail
+		t.MinInsync, o.Eligible = t.Replicas, true // required by corruptUnreportedBatch in sim/inject
 	}
 	o.Disks = d
 }

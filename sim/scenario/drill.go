@@ -17,5 +17,5 @@ func (o *Options) Drills() bool {
 
 // generated reports whether the seed alone determines the cluster, and all its nodes run the current code.
 func (p Profile) generated() bool {
-	return p.spec().draw != nil && p.Like == nil && p.Own == nil && !p.upgrades()
+	return p.spec().generate != nil && p.Like == nil && p.Own == nil && !p.upgrades()
 }

@@ -6,26 +6,27 @@ import (
 	"odradek/core/prng"
 )
 
-// drawDuel draws a small world: two or three brokers, one or two partitions, few records, and blows aimed at what is under way. In little time it comes to what a large world
-// hardly does: logs that part in all their forms, leaders that come back within an epoch or two, elections where nobody writes.
-func drawDuel(seed uint64, p Profile) Options {
+// generateDuel generates a small scenario with two or three brokers, one or two partitions, few records, and faults
+// that target operations in progress. It quickly reaches states that large scenarios seldom do: every form of log
+// divergence, leaders that return within an epoch or two, and elections without writes.
+func generateDuel(seed uint64, p Profile) Options {
 	rng := Source(seed, ForDuel)
 	o := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: Pick(&rng, 16, 1), Seal: drawSeal(seed),
 		Fill: drawFill(seed), Journal: drawJournal(seed),
 		Index: Indexing{Bytes: 1000, Interval: Pick[int32](&rng, 300, 1)}}
 	brokers := Pick(&rng, 2, 3, 3)
 	voters := Pick(&rng, 1, brokers, brokers)
-	apart := rng.IntN(2) == 0 // the controller is a node of its own, which no blow at a leader hits
-	if apart {
+	dedicated := rng.IntN(2) == 0 // Use a dedicated controller, which faults at partition leaders do not affect.
+	if dedicated {
 		voters = 0
 	}
 	for i := range brokers {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: i < voters, Broker: true})
 	}
-	if apart {
+	if dedicated {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: true})
 	}
-	drawPatience(&rng, &o)
+	generateTimeouts(&rng, &o)
 	if rng.IntN(3) == 0 {
 		o.Node = append(o.Node, drawSnapshots(seed)...)
 	}
@@ -42,13 +43,13 @@ func drawDuel(seed uint64, p Profile) Options {
 	c := drawClient(&rng, 0, p)
 	c.Churn, c.Elects = 0, Pick(&rng, 0, 300*Millisecond, Second)
 	o.Clients = []ClientOptions{c}
-	if rng.IntN(2) == 0 { // one writes to the leader of before while the other has heard of the new one
+	if rng.IntN(2) == 0 { // One client can write to the old leader while the other knows the new one.
 		other := drawClient(&rng, 0, p)
 		other.Churn = 0
 		o.Clients = append(o.Clients, other)
 	}
 	drawDelays(&rng, &o)
-	if rng.IntN(3) == 0 { // answers and reads are under way while others are elected
+	if rng.IntN(3) == 0 { // Long delays keep responses and reads in flight during elections.
 		o.Network.Usual, o.Network.Most, o.Network.Slow = int64(5*Millisecond), int64(Second), 200_000
 		o.Disk = Delays{Least: 10 * Microsecond, Usual: 5 * Millisecond, Most: Second / 2, Slow: 200_000}
 	}
@@ -59,24 +60,24 @@ func drawDuel(seed uint64, p Profile) Options {
 	drawMachines(&o)
 	drawRetention(&o)
 	drawTrims(&o)
-	if !o.Deletes && rng.IntN(3) == 0 { // logs that begin at different offsets part, too
+	if !o.Deletes && rng.IntN(3) == 0 { // Also let logs with different start offsets diverge.
 		o.Clients[0].Trims, o.Deletes = Between(&rng, 5, 30), true
 	}
-	drawGroups(&o)
-	drawKeeper(&o)
+	generateGroups(&o)
+	generateCompaction(&o)
 	o.Eligible = rng.IntN(3) > 0
 	if rng.IntN(2) == 0 {
-		o.Aims = drawRally(&rng)
+		o.Aims = generateLeaderFaults(&rng)
 		return o
 	}
 	for range Between(&rng, 3, 10) {
-		o.Aims = append(o.Aims, drawAim(&rng))
+		o.Aims = append(o.Aims, generateAim(&rng))
 	}
 	return o
 }
 
-// drawPatience draws how soon nodes of a small world give one another up: everything is quicker than in production.
-func drawPatience(rng *prng.Source, o *Options) {
+// generateTimeouts generates the timeouts of a small scenario. All are shorter than in production.
+func generateTimeouts(rng *prng.Source, o *Options) {
 	o.set("auto.create.topics.enable", "false")
 	o.set("log.index.size.max.bytes", fmt.Sprint(o.Index.Bytes))
 	o.set("log.index.interval.bytes", fmt.Sprint(o.Index.Interval))
@@ -95,8 +96,9 @@ func drawPatience(rng *prng.Source, o *Options) {
 	o.set("replica.high.watermark.checkpoint.interval.ms", Pick(rng, "5000", "1000", "100"))
 }
 
-// drawRally has leaders struck again and again as they begin to lead, or have something that others lack: so leadership goes to and fro, and logs part.
-func drawRally(rng *prng.Source) (aims []Aim) {
+// generateLeaderFaults repeatedly fails leaders just as they are elected or have records that others lack. Leadership
+// then moves back and forth, and logs diverge.
+func generateLeaderFaults(rng *prng.Source) (aims []Aim) {
 	if rng.IntN(2) == 0 {
 		aims = append(aims, Aim{At: Pick(rng, OnCopy, OnFetch), Nth: Between(rng, 1, 12), Whom: WhoActs,
 			After: 1 + Time(rng.N(uint64(20*Millisecond))), Sleep: true})

@@ -15,17 +15,18 @@ const (
 	forExtras Purpose = 0x3441
 )
 
-// drawLimits shrinks the broker's size limits in an eighth of the runs, so that small workloads cross them.
-func drawLimits(o *Options) {
+// generateLimits shrinks the broker's size limits in an eighth of the runs, so that small workloads cross them.
+func generateLimits(o *Options) {
 	if rng := Source(o.Seed, forLimits); rng.IntN(8) == 0 && o.Profile.generated() && o.Limits == 0 {
 		o.Limits = Pick[limit.Scale](&rng, 7, 9, 14, 20)
 		o.set(config.LimitScale, fmt.Sprint(o.Limits))
 	}
 }
 
-// drawExtras gives an eighth of the runs features that their profile otherwise lacks, so that each feature meets the
-// faults and the features of the other profiles. Each of the draw functions enables its feature only in some seeds.
-func drawExtras(o *Options) {
+// generateExtras gives an eighth of the runs features that their profile otherwise lacks, so that each feature meets
+// the faults and the features of the other profiles. Each of the generator functions enables its feature only in some
+// seeds.
+func generateExtras(o *Options) {
 	rng := Source(o.Seed, forExtras)
 	if rng.IntN(8) != 0 || !o.Profile.generated() {
 		return
@@ -45,20 +46,20 @@ func drawExtras(o *Options) {
 			drawTrims(o)
 		}
 		if !o.has("log.cleaner.backoff.ms") {
-			drawKeeper(o)
+			generateCompaction(o)
 		}
 	}
 	if o.BrokerCount() < 2 {
 		return
 	}
 	if o.Moves == (MoveOptions{}) && rng.IntN(2) == 0 {
-		drawMoves(&rng, o, Pick(&rng, 400*Millisecond, Second))
+		generateMoves(&rng, o, Pick(&rng, 400*Millisecond, Second))
 	}
 	if o.Disks.Every == 0 && o.Dirs > 1 && rng.IntN(2) == 0 {
 		o.Disks.Every = o.Safety / 10
 	}
 	if o.Quotas.Every == 0 && !o.has("authorizer.class.name") { // tenants have no ACLs
-		drawQuotas(o)
+		generateQuotas(o)
 	}
 }
 

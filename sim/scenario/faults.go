@@ -8,62 +8,65 @@ import (
 	"odradek/disk/segment"
 )
 
-// FaultKind is a kind of fault. Each has a generator of its own, so that removing one kind shifts no other.
+// FaultKind is a kind of fault. Each kind has its own PRNG, so disabling one does not change the others.
 type FaultKind int
 
-// The kinds. Invariant: a kind keeps its number, which its generator is drawn from; new ones come at the end.
+// The fault kinds. Invariant: a kind never changes its number, because the number seeds its PRNG. Add new kinds at the
+// end.
 const (
-	ProcessCrash FaultKind = iota // the process ends, the page cache stays
-	PowerLoss                     // at any time
-	PowerLossAt                   // just before a file operation, of recovery too
-	CleanRestart                  // the process stops in order
-	ConnReset                     // of one connection
-	ConnStall                     // one direction delivers nothing for a while
-	NodePause                     // the process does nothing for a while
-	ClockJump                     // the wall clock of the node
-	WriteError                    // one write fails; the process gives up
-	SyncError                     // one fsync fails; the process gives up, then the power fails
-	DiskFull                      // the node hears that its disk is nearly full, and after a while that it is not
-	ShortWrite                    // a write fails after some of its bytes
-	NoSpace                       // the disk has a quota for a while: writes fail where it ends
+	ProcessCrash FaultKind = iota // the process crashes, and the page cache survives
+	PowerLoss                     // the node loses power at a random time
+	PowerLossAt                   // the node loses power just before a file operation, even during recovery
+	CleanRestart                  // the process shuts down gracefully and restarts
+	ConnReset                     // one connection is reset
+	ConnStall                     // one direction of a connection delivers nothing for a while
+	NodePause                     // the process is suspended for a while
+	ClockJump                     // the node's wall clock jumps
+	WriteError                    // one write fails, and the process halts
+	SyncError                     // one fsync fails, the process halts, and then the node loses power
+	DiskFull                      // the node's disk is reported as nearly full for a while
+	ShortWrite                    // a write fails after writing some of its bytes
+	NoSpace                       // the disk has a quota for a while, and writes beyond it fail
 	SlowDisk                      // every file operation takes much longer for a while
-	// for a while nothing reaches the node, or nothing its clients, on any connection, new ones too
+	// OneWayCut blocks all traffic to the node, or all traffic to its clients, for a while. It also affects new
+	// connections.
 	OneWayCut
-	HalfOpen         // a connection breaks, and one side learns of it much later
-	SwizzleClog      // some connections stop one after another and go on in another order
-	ClockSkew        // the wall clock of the node runs too fast or too slow for a while
-	ReplyLost        // a request is carried out, and its connection breaks before the answer is sent
-	BitRot           // a batch on the platter changes
-	MisdirectedWrite // a sector that was meant for elsewhere lands on a log
-	MisdirectedRead  // a read of a log brings bytes of elsewhere, once
-	StaleRead        // a read of a log brings what was there before it was written, once
-	MetadataRot      // a record of the metadata log changes; the run ends
-	Wipe             // the disk comes back empty, or one of two directories; the run ends
-	IndexRot         // an index file changes
-	StateRot         // a file of what is known of a log's producers or epochs changes
-	CheckpointRot    // recovery points, high watermarks or the clean mark change
-	// a file that says whose a directory is, or what was promised, changes; the run ends
+	HalfOpen         // a connection breaks, and one side notices much later
+	SwizzleClog      // some connections stall one after another, and resume in a different order
+	ClockSkew        // the node's wall clock runs too fast or too slow for a while
+	ReplyLost        // a request is executed, but its connection breaks before the response is sent
+	BitRot           // a batch is corrupted on disk
+	MisdirectedWrite // a sector that was meant for another location overwrites part of a log
+	MisdirectedRead  // one read of a log returns bytes from another location
+	StaleRead        // one read of a log returns the bytes from before the last write
+	MetadataRot      // a record of the metadata log is corrupted; ends the run
+	Wipe             // the disk, or one of two log directories, is wiped; ends the run
+	IndexRot         // an index file is corrupted
+	StateRot         // a producer snapshot or leader epoch checkpoint is corrupted
+	CheckpointRot    // the recovery points, high watermarks or clean shutdown marker are corrupted
+	// IdentityRot corrupts a file that cannot be rebuilt, such as meta.properties or quorum-state. It ends the run.
 	IdentityRot
-	ImageRot       // a snapshot of the metadata changes; the run ends
-	IsolateNode    // no other node reaches a node for a while, nor it them
-	SplitNodes     // the nodes are parted in two for a while
-	CutWay         // one node does not reach another one for a while
-	LossyWays      // packets between nodes are lost for a while, and sent again
-	RollingRestart // the nodes stop in order, one after another
-	WipeNode       // the disk of a node comes back empty, where the others can do without it
-	Darkness       // the power of all nodes fails at once
-	WipeDir        // a log directory of a node comes back empty, where the others can do without it
-	// while a node is down somebody copies and moves partitions' folders in its directories
+	ImageRot       // a metadata snapshot is corrupted; ends the run
+	IsolateNode    // a node is disconnected from all other nodes for a while
+	SplitNodes     // the network between the nodes is partitioned in two for a while
+	CutWay         // one node cannot reach one other node for a while
+	LossyWays      // packets between nodes are dropped and retransmitted for a while
+	RollingRestart // the nodes restart gracefully, one after another
+	WipeNode       // a node's disk is wiped, if the other nodes have its data
+	Darkness       // all nodes lose power at once
+	WipeDir        // one log directory is wiped, if the other nodes have its data
+	// FoldersMoved copies and moves partition directories between the log directories of a stopped node.
 	FoldersMoved
-	// who leads the metadata quorum or a partition is cut off, and back when the next leader falls
+	// LeaderDeposed isolates the leader of the metadata quorum or of a partition, and reconnects it when its successor
+	// fails.
 	LeaderDeposed
-	IndexesGone // while a node is down somebody removes index files of a partition
+	IndexesGone // the index files of a partition are deleted while the node is down
 
 	// The remaining kinds occur only in the operator profile.
 
 	RestoredBackup    // a node or a log directory is restored from a backup of the stopped node
 	RestoredSnapshot  // likewise, from a disk snapshot of the running node
-	WipedInService    // likewise, it is wiped although the cluster counts on it, and keeps its flags
+	WipedInService    // likewise, it is wiped although the cluster depends on it, and keeps its flags
 	FailedWriteback   // an fsync fails, and the node restarts without a reboot
 	FilledDisk        // another program fills the disk of any node for some seconds
 	CleanupJob        // another process removes the *-delete directories, with the journal
@@ -81,7 +84,7 @@ const (
 // firstOperatorKind is the first of the kinds that only the operator profile injects.
 const firstOperatorKind = RestoredBackup
 
-// FaultNames are the kinds' names, in the order of Result.Faults.
+// FaultNames returns the names of the fault kinds, in the order of Result.Faults.
 func FaultNames() []string {
 	var names []string
 	for _, f := range FaultTable {
@@ -90,7 +93,7 @@ func FaultNames() []string {
 	return names
 }
 
-// FaultTable says how often a kind is on, in percent of seeds.
+// FaultTable has the name of each fault kind, and the percentage of seeds that enable it.
 var FaultTable = [FaultKinds]struct {
 	Name    string
 	percent int
@@ -122,12 +125,12 @@ var FaultTable = [FaultKinds]struct {
 	{"partition restored", 30},
 }
 
-// LastFaults are the kinds after which a run ends.
+// LastFaults are the kinds that end a run.
 var LastFaults = []FaultKind{MetadataRot, Wipe, IdentityRot, ImageRot}
 
 func (k FaultKind) IsLast() bool { return slices.Contains(LastFaults, k) }
 
-// Spoils reports whether a kind of rot hits files of this name.
+// Spoils reports whether a kind of corruption applies to files with the given name.
 func (k FaultKind) Spoils(name string) bool {
 	switch k {
 	case IndexRot:

@@ -9,31 +9,31 @@ import (
 	"odradek/sim/oracle"
 )
 
-// GroupOptions are those of a world's consumer groups.
+// GroupOptions describes the consumer groups of a scenario.
 type GroupOptions struct {
-	Partitions  int   // of __consumer_offsets; 0: the world has no groups
-	RetentionMs int64 // of committed offsets, by the wall clock
+	Partitions  int   // partitions of __consumer_offsets; 0 if the scenario has no groups
+	RetentionMs int64 // retention of committed offsets, by the wall clock
 	Deletes     bool  // administrators delete groups and offsets
-	WallSpeed   int   // how much faster wall clocks run: offsets are kept for minutes at least; 0: they do not
+	WallSpeed   int   // speed-up of wall clocks, because the minimum retention is a minute; 0 for none
 	Teams       []TeamOptions
 }
 
-// TeamOptions are one group's.
+// TeamOptions describes one consumer group.
 type TeamOptions struct {
-	Manual      bool // nobody joins: programs that choose their partitions themselves commit offsets
-	Cooperative bool // members keep what they have while they join
-	NextGen     bool // the coordinator assigns (KIP-848)
-	Mixed       bool // members change their protocol when they begin anew
+	Manual      bool // clients assign partitions manually and only commit offsets
+	Cooperative bool // members keep their partitions during a rebalance
+	NextGen     bool // server-side assignment (KIP-848)
+	Mixed       bool // members switch protocols when they restart
 	Assignor    string
 	Members     []SubscriberOptions
 }
 
-// SubscriberOptions are one member's.
+// SubscriberOptions describes one group member.
 type SubscriberOptions struct {
-	Instance  string // group.instance.id; "": it has none
+	Instance  string // group.instance.id, or "" for a dynamic member
 	Session   Time
 	Rebalance Time
-	Restless  int // of so many things that it does one is to leave, to end, or to be silent for too long
+	Restless  int // one in this many actions is to leave, crash or miss the session timeout
 }
 
 func (g *GroupOptions) lines() (out []string) {
@@ -53,12 +53,12 @@ func (g *GroupOptions) lines() (out []string) {
 	return out
 }
 
-// ConsumerSession is that of members whose coordinator assigns: the broker says how long it is.
+// ConsumerSession is the session timeout with server-side assignment, where the broker sets it.
 const ConsumerSession = Second
 
-// drawGroupWorld draws a small world whose consumers share partitions and commit offsets: one broker or several, one to
-// six members in up to three groups, and limits that they come to.
-func drawGroupWorld(seed uint64, p Profile) Options {
+// generateGroupScenario generates a small scenario whose consumers share partitions and commit offsets. It has one or
+// more brokers, one to six members in up to three groups, and limits low enough to be reached.
+func generateGroupScenario(seed uint64, p Profile) Options {
 	rng := Source(seed, ForTeams)
 	o := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: Pick(&rng, 16, 1), Seal: drawSeal(seed),
 		Fill: drawFill(seed), Journal: drawJournal(seed),
@@ -72,12 +72,12 @@ func drawGroupWorld(seed uint64, p Profile) Options {
 	if p.Own != nil {
 		o.Nodes, brokers = p.Own.nodes(&rng)
 	}
-	o.Groups = drawTeams(&rng)
+	o.Groups = generateMembers(&rng)
 	o.Groups.WallSpeed = 60
 	o.set("auto.create.topics.enable", "false")
 	o.set("log.index.size.max.bytes", fmt.Sprint(o.Index.Bytes))
 	o.set("log.index.interval.bytes", fmt.Sprint(o.Index.Interval))
-	o.Node = append(o.Node, drawCoordinators(&rng, &o.Groups, brokers)...)
+	o.Node = append(o.Node, generateGroupConfig(&rng, &o.Groups, brokers)...)
 	if len(o.Nodes) > 1 {
 		o.Node = append(o.Node, drawQuorumTimes(&rng)...)
 		o.Node = append(o.Node, drawReplication(&rng, "50")...)
@@ -100,8 +100,8 @@ func drawGroupWorld(seed uint64, p Profile) Options {
 	return o
 }
 
-// drawCoordinators draws the nodes' configuration of groups.
-func drawCoordinators(rng *prng.Source, g *GroupOptions, replicas int) []contract.KeyValue {
+// generateGroupConfig generates the brokers' group coordinator properties.
+func generateGroupConfig(rng *prng.Source, g *GroupOptions, replicas int) []contract.KeyValue {
 	return []contract.KeyValue{
 		{Key: "offsets.topic.num.partitions", Value: fmt.Sprint(g.Partitions)},
 		{Key: "offsets.topic.replication.factor", Value: fmt.Sprint(replicas)},
@@ -117,48 +117,48 @@ func drawCoordinators(rng *prng.Source, g *GroupOptions, replicas int) []contrac
 	}
 }
 
-// drawGroups has one seed in two of a world that is about something else read its topics in groups.
-func drawGroups(o *Options) {
+// generateGroups adds consumer groups to half of the seeds of a profile that tests something else.
+func generateGroups(o *Options) {
 	rng := Source(o.Seed, ForGroups)
 	if rng.IntN(2) == 0 {
 		return
 	}
-	g := drawTeams(&rng)
+	g := generateMembers(&rng)
 	g.RetentionMs, g.Deletes = oracle.KeptMs, false
 	for i := range g.Teams {
 		g.Teams[i].Manual = rng.IntN(3) == 0
 	}
 	o.Groups = g
-	o.Node = append(o.Node, drawCoordinators(&rng, &g, min(3, o.BrokerCount()))...)
+	o.Node = append(o.Node, generateGroupConfig(&rng, &g, min(3, o.BrokerCount()))...)
 }
 
-// LosesGroups reports whether a power loss may take what coordinators have acknowledged: brokers are
-// configured to flush seldom.
+// LosesGroups reports whether a power loss may destroy what coordinators have acknowledged, because brokers do not
+// flush every write.
 func (o *Options) LosesGroups() bool {
 	return o.BrokerFlush > 0 || slices.ContainsFunc(o.Node, func(kv contract.KeyValue) bool {
 		return kv.Key == "log.flush.interval.messages" && kv.Value != "1"
 	})
 }
 
-// drawTeams draws who is in which group.
-func drawTeams(rng *prng.Source) GroupOptions {
+// generateMembers generates the groups and their members.
+func generateMembers(rng *prng.Source) GroupOptions {
 	g := GroupOptions{Partitions: Between(rng, 1, 3),
 		RetentionMs: 60_000 * int64(Pick(rng, 1, 1, 3, oracle.KeptMs/60_000, oracle.KeptMs/60_000)),
 		Deletes:     rng.IntN(4) == 0}
-	left := Between(rng, 1, 6)
-	for n := Between(rng, 1, 3); n > 0 && left > 0; n-- {
+	remaining := Between(rng, 1, 6)
+	for n := Between(rng, 1, 3); n > 0 && remaining > 0; n-- {
 		t := TeamOptions{Cooperative: rng.IntN(2) == 0, NextGen: rng.IntN(2) == 0, Mixed: rng.IntN(3) == 0,
 			Assignor: Pick(rng, "", "uniform", "range")}
-		members := left
+		members := remaining
 		if n > 1 {
-			members = Between(rng, 1, left)
+			members = Between(rng, 1, remaining)
 		}
-		left -= members
+		remaining -= members
 		for range members {
 			m := SubscriberOptions{Session: Pick(rng, 300*Millisecond, Second, 3*Second),
 				Rebalance: Pick(rng, 300*Millisecond, Second, 3*Second), Restless: Pick(rng, 10, 30, 100)}
 			if rng.IntN(3) == 0 {
-				m.Instance = fmt.Sprintf("instance%d", rng.IntN(members)) // some have the same one
+				m.Instance = fmt.Sprintf("instance%d", rng.IntN(members)) // Some members share an instance ID.
 			}
 			t.Members = append(t.Members, m)
 		}

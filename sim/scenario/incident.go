@@ -8,15 +8,15 @@ import (
 	"odradek/core/record"
 )
 
-// Incident is what a recording says of a cluster and of what befell it. Seeds vary it: their worlds
-// have its nodes, topics and producers, and its kinds of faults at other times and other nodes.
+// Incident describes a cluster and its failures, as derived from flight recordings. Seeds generate variations of it:
+// they have the same nodes, topics, producers and kinds of faults, but inject the faults at other times and nodes.
 type Incident struct {
 	Nodes  []NodeOptions
 	Topics []IncidentTopic
 	Mishap Mishaps
 }
 
-// IncidentTopic is a topic, and how it was written to.
+// IncidentTopic describes a topic and its producers.
 type IncidentTopic struct {
 	Partitions          int32
 	Replicas, MinInsync int
@@ -24,39 +24,40 @@ type IncidentTopic struct {
 	Producers           []IncidentProducer
 }
 
-// IncidentProducer is one way in which a topic was written to.
+// IncidentProducer is one producer configuration that was used for a topic.
 type IncidentProducer struct {
 	Acks       int16
 	Idempotent bool
 	Codec      record.CodecID
 }
 
-// Mishaps are what nodes have seen go wrong.
+// Mishaps is a set of failure kinds that the nodes observed.
 type Mishaps uint8
 
-// The mishaps.
+// These are the failure kinds.
 const (
-	Ends     Mishaps = 1 << iota // a process without a stop: nobody can tell a kill from a power loss
-	Stops                        // in order
-	Pauses                       // a process
-	Silences                     // between nodes that ran
+	Ends     Mishaps = 1 << iota // a process ended abruptly; a kill and a power loss look the same
+	Stops                        // graceful shutdowns
+	Pauses                       // a process was paused
+	Silences                     // running nodes could not reach each other
 	FullDisks
 	SlowDisks
-	FailedDisk // a write or a sync
+	FailedDisk // a write or a sync failed
 )
 
-// mishapKinds are the faults that may have been each mishap.
-var mishapKinds = [...][]FaultKind{{ProcessCrash, PowerLoss, PowerLossAt}, {CleanRestart, RollingRestart}, {NodePause},
+// faultsByMishap lists, for each bit of Mishaps, the faults that could have caused it.
+var faultsByMishap = [...][]FaultKind{{ProcessCrash, PowerLoss, PowerLossAt}, {CleanRestart, RollingRestart},
+	{NodePause},
 	{IsolateNode, SplitNodes, CutWay}, {DiskFull, NoSpace}, {SlowDisk}, {WriteError, SyncError}}
 
-// Limits of a world that is like an incident: seeds have to be short.
+// These limits keep the runs of an incident short.
 const (
 	incidentTopics     = 2
 	incidentPartitions = 3
 )
 
-// drawIncident takes a world of the profile for all that a recording does not say.
-func drawIncident(seed uint64, p Profile) Options {
+// generateIncident generates a variation of an incident. The profile supplies everything that the recordings do not.
+func generateIncident(seed uint64, p Profile) Options {
 	in, rng := p.Like, Source(seed, ForIncident)
 	p.Like = nil
 	o := draw(seed, p)
@@ -72,7 +73,7 @@ func drawIncident(seed uint64, p Profile) Options {
 			brokers++
 		}
 	}
-	if len(like.Nodes) > 1 { // times are the simulator's: those of production would fill a seed with waiting
+	if len(like.Nodes) > 1 { // Use the simulator's timeouts, because production values would fill a run with waiting.
 		like.Node = append(append(like.Node, drawQuorumTimes(&rng)...), drawReplication(&rng, "100")...)
 		like.Settles = Second
 	}
@@ -88,18 +89,18 @@ func drawIncident(seed uint64, p Profile) Options {
 		for j := range max(len(given.Producers), 2) {
 			c, by := drawClient(&rng, i, p), given.Producers[j%len(given.Producers)]
 			c.Churn, c.Acks, c.Idempotent, c.Codec = 0, by.Acks, by.Idempotent, by.Codec
-			c.Versions.Produce = max(c.Versions.Produce, 7) // what zstd needs
+			c.Versions.Produce = max(c.Versions.Produce, 7) // zstd requires version 7.
 			like.Clients = append(like.Clients, c)
 		}
 	}
-	for bit, kinds := range mishapKinds {
+	for bit, kinds := range faultsByMishap {
 		for _, k := range kinds {
 			if in.Mishap&(1<<bit) != 0 && k.strikes(&like) {
 				like.Faults[k] = like.Safety / Pick[Time](&rng, 1, 3, 6)
 			}
 		}
 	}
-	like.Faults[ConnReset] = like.Safety / 3 // each incident has them
+	like.Faults[ConnReset] = like.Safety / 3 // Every incident includes connection resets.
 	drawMachines(&like)
 	return like
 }

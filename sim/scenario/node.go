@@ -8,11 +8,12 @@ import (
 	"odradek/core/contract"
 )
 
-// NodeOptions are one node's.
+// NodeOptions are the options of one node.
 type NodeOptions struct {
 	Voter, Broker bool
 	SkewMs        int64
-	Kafkas        bool // it shows signs of life as seldom as brokers of Apache Kafka do, and does not say whose it is
+	// The broker heartbeats as rarely as an Apache Kafka broker, and does not identify itself as Odradek.
+	Kafkas bool
 }
 
 func (o *NodeOptions) line() string {
@@ -34,21 +35,21 @@ func (o *NodeOptions) Roles() string {
 	return strings.Join(roles, ",")
 }
 
-// drawKafkas has one broker in one seed of four live as Kafka's do.
-func drawKafkas(o *Options) {
+// generateKafkaTiming gives one broker Apache Kafka's heartbeat timing in a quarter of the seeds.
+func generateKafkaTiming(o *Options) {
 	rng := Source(o.Seed, ForKafkas)
 	if i := rng.IntN(len(o.Nodes)); rng.IntN(4) == 0 && o.Nodes[i].Broker {
 		o.Nodes[i].Kafkas = true
 	}
 }
 
-// KafkasTimes are Kafka's defaults.
+// KafkasTimes returns Apache Kafka's default heartbeat interval and session timeout.
 func KafkasTimes() []contract.KeyValue {
 	return []contract.KeyValue{{Key: "broker.heartbeat.interval.ms", Value: "2000"},
 		{Key: "broker.session.timeout.ms", Value: "9000"}}
 }
 
-// Session is broker.session.timeout.ms.
+// Session returns the value of broker.session.timeout.ms.
 func (o *Options) Session() Time {
 	ms := int64(1500)
 	for _, kv := range o.Node {

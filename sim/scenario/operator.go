@@ -10,7 +10,7 @@ import (
 
 // The purposes of the operator profile's PRNG streams.
 const (
-	forOperatorWorld Purpose = 0x2300
+	forOperatorScenario Purpose = 0x2300
 	// ForRecovery is the stream of the operator who brings offline partitions back.
 	ForRecovery Purpose = 0x2301
 	// forOperatorMoves decides whether partitions are reassigned during the faults.
@@ -28,29 +28,29 @@ const (
 var backgroundKinds = []FaultKind{ProcessCrash, PowerLoss, PowerLossAt, CleanRestart, ConnReset, NodePause, SlowDisk,
 	ReplyLost, IsolateNode, CutWay, Darkness}
 
-// drawOperator generates a scenario in which operators, cleanup jobs and the environment work
+// generateOperator generates a scenario in which operators, cleanup jobs and the environment work
 // against the nodes. The cluster is a single node, runs transactions, or has plain replicated topics.
-func drawOperator(seed uint64, p Profile) (o Options) {
-	rng := Source(seed, forOperatorWorld)
+func generateOperator(seed uint64, p Profile) (o Options) {
+	rng := Source(seed, forOperatorScenario)
 	switch rng.IntN(8) {
 	case 0:
 		o = drawOneNode(seed, p)
 	case 1, 2:
-		o = drawTxnWorld(seed, p)
+		o = generateTxnScenario(seed, p)
 	default:
-		o = drawOperatedCluster(&rng, seed, p)
+		o = generateOperatedCluster(&rng, seed, p)
 	}
 	if o.Txns.OnlyEnds { // that scenario has no faults
-		o = drawOperatedCluster(&rng, seed, p)
+		o = generateOperatedCluster(&rng, seed, p)
 	}
 	// The larger parts of the journal span several pages, and 5000 is not aligned with them.
 	o.Operated, o.Journal.Part = true, Pick[int64](&rng, 1500, 5000, 5000, 8192, 8192, 1<<20, -1)
-	drawOperatorFaults(&rng, &o)
+	generateOperatorFaults(&rng, &o)
 	return o
 }
 
-// drawOperatedCluster generates a cluster with the settings that the guarantees after a restore need.
-func drawOperatedCluster(rng *prng.Source, seed uint64, p Profile) Options {
+// generateOperatedCluster generates a cluster with the settings that the guarantees after a restore need.
+func generateOperatedCluster(rng *prng.Source, seed uint64, p Profile) Options {
 	o := Options{Seed: seed, Profile: p, Dirs: Pick(rng, 1, 1, 2), SyncAll: Pick(rng, 16, 16, 1),
 		Seal: drawSeal(seed), Fill: drawFill(seed), Journal: drawJournal(seed),
 		Index: Indexing{Bytes: 1000, Interval: 300}, Eligible: rng.IntN(4) > 0}
@@ -67,7 +67,7 @@ func drawOperatedCluster(rng *prng.Source, seed uint64, p Profile) Options {
 			o.Dirs = 1
 		}
 	}
-	drawPatience(rng, &o)
+	generateTimeouts(rng, &o)
 	o.set("controller.quorum.fetch.max.bytes", Pick(rng, "1024", "1024", "1048576"))
 	if rng.IntN(3) == 0 {
 		o.Node = append(o.Node, drawSnapshots(seed)...)
@@ -87,7 +87,7 @@ func drawOperatedCluster(rng *prng.Source, seed uint64, p Profile) Options {
 	o.Settles = Second
 	o.Safety = o.Settles + p.safety(rng)
 	drawMachines(&o)
-	drawGroups(&o)
+	generateGroups(&o)
 	o.Moves.Racks = Pick(rng, 0, 0, brokers) // for a rolling change that enables fetching from followers
 	if moves := Source(seed, forOperatorMoves); moves.IntN(4) == 0 {
 		o.Moves.Every = Pick(&moves, 100*Millisecond, 400*Millisecond)
@@ -95,8 +95,8 @@ func drawOperatedCluster(rng *prng.Source, seed uint64, p Profile) Options {
 	return o
 }
 
-// drawOperatorFaults enables a few background faults and at least one operator fault.
-func drawOperatorFaults(rng *prng.Source, o *Options) {
+// generateOperatorFaults enables a few background faults and at least one operator fault.
+func generateOperatorFaults(rng *prng.Source, o *Options) {
 	clear(o.Faults[:])
 	for _, k := range backgroundKinds {
 		if mean := o.Safety / Pick[Time](rng, 1, 2, 4); rng.IntN(4) == 0 && k.strikes(o) {

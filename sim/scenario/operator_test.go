@@ -6,7 +6,7 @@ import "testing"
 func TestOperatorFaultsOccurOnlyInTheirProfile(t *testing.T) {
 	for _, row := range profileTable() {
 		var enabled [FaultKinds]bool
-		for seed := uint64(0); seed < 200 && row.draw != nil; seed++ {
+		for seed := uint64(0); seed < 200 && row.generate != nil; seed++ {
 			for k, mean := range Draw(seed, Profile{Name: row.name, Rate: Usual}).Faults {
 				enabled[k] = enabled[k] || mean > 0
 			}

@@ -272,21 +272,21 @@ func drawAll(seed uint64, p Profile) Options {
 	end := Source(seed, ForEnd)
 	o.Stays = end.IntN(2) == 0
 	if p.Like == nil {
-		drawHardships(&o)
-		drawSettings(&o)
-		drawLimits(&o)
-		drawExtras(&o)
-		drawStreams(&o)
-		drawRecreation(&o)
+		generateStress(&o)
+		generateSettings(&o)
+		generateLimits(&o)
+		generateExtras(&o)
+		generateStreams(&o)
+		generateRecreation(&o)
 	}
 	return o
 }
 
 func draw(seed uint64, p Profile) Options {
 	if p.Like != nil {
-		return drawIncident(seed, p)
+		return generateIncident(seed, p)
 	}
-	return p.spec().draw(seed, p)
+	return p.spec().generate(seed, p)
 }
 
 // drawOneNode generates the options of a single-node cluster.
@@ -330,8 +330,8 @@ func drawOneNode(seed uint64, p Profile) Options {
 	drawRetention(&o)
 	drawTrims(&o)
 	drawRights(&o)
-	drawGroups(&o)
-	drawKeeper(&o)
+	generateGroups(&o)
+	generateCompaction(&o)
 	drawLongLife(&o)
 	return o
 }

@@ -47,7 +47,8 @@ const All = "all"
 // other decisions depend on the remainders of the seed.
 func (p Profile) Of(seed uint64) Profile {
 	if p.Name == All {
-		rows := slices.DeleteFunc(profileTable(), func(row profileSpec) bool { return row.draw == nil || row.notInAll })
+		rows := slices.DeleteFunc(profileTable(),
+			func(row profileSpec) bool { return row.generate == nil || row.notInAll })
 		rng := Source(seed, ForProfile)
 		p.Name = Pick(&rng, rows...).name
 	}

@@ -26,11 +26,11 @@ func TestAllCoversEveryProfileWithEveryRemainder(t *testing.T) {
 
 func TestProfileRowsAreComplete(t *testing.T) {
 	for _, row := range profileTable() {
-		if row.summary == "" || (row.draw == nil) == (row.derive == nil) {
+		if row.summary == "" || (row.generate == nil) == (row.derive == nil) {
 			t.Errorf("profile %s needs a summary and exactly one of draw and derive", row.name)
 		}
 		sizes := min(row.clients, len(row.faultPhase), len(row.fetchWaitMs), len(row.fetchMinBytes))
-		if row.draw != nil && sizes == 0 {
+		if row.generate != nil && sizes == 0 {
 			t.Errorf("profile %s lacks clients, faultPhase, fetchWaitMs or fetchMinBytes", row.name)
 		}
 	}

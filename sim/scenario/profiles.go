@@ -11,11 +11,11 @@ type profileSpec struct {
 	name    string
 	summary string // for --help
 
-	// draw generates the options of a seed. A profile that modifies the scenario of another profile
-	// has derive instead, and none of the sizes.
-	draw, derive func(seed uint64, p Profile) Options
-	// hardships adds load on the coordinators or the controller to the options. It may be nil.
-	hardships func(rng *prng.Source, o *Options)
+	// generate builds the options of a seed. A profile that modifies the scenario of another profile has derive
+	// instead, and none of the sizes.
+	generate, derive func(seed uint64, p Profile) Options
+	// addStress adds load on the coordinators or the controller to the options. It may be nil.
+	addStress func(rng *prng.Source, o *Options)
 
 	clients       int
 	faultPhase    []Time                     // how long faults are injected
@@ -33,8 +33,8 @@ type profileSpec struct {
 	notInAll     bool // adding it to All would change the profile of every recorded seed
 }
 
-// profileTable returns all profiles. It is a function because the draw functions read the table: as a
-// variable it would be an initialization cycle.
+// profileTable returns all profiles. It is a function because the generator functions read the table: as a variable it
+// would be an initialization cycle.
 func profileTable() []profileSpec {
 	var (
 		shortest = []Time{2 * Second, 3 * Second, 5 * Second}
@@ -50,48 +50,48 @@ func profileTable() []profileSpec {
 	)
 	return []profileSpec{
 		{name: Single, summary: "simulate one node and four clients for one minute",
-			draw: drawOneNode, clients: 4, faultPhase: minute, batches: manyBatches,
+			generate: drawOneNode, clients: 4, faultPhase: minute, batches: manyBatches,
 			fetchWaitMs: longWait, fetchMinBytes: someBytes, minFaults: 20},
 		{name: Brief, summary: "simulate one node and two clients for a few seconds",
-			draw: drawOneNode, clients: 2, faultPhase: short,
+			generate: drawOneNode, clients: 2, faultPhase: short,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, recreates: true},
 		{name: Quorum, summary: "test controller elections and metadata replication",
-			draw: drawQuorum, clients: 4, faultPhase: []Time{10 * Second, 20 * Second, 30 * Second},
+			generate: drawQuorum, clients: 4, faultPhase: []Time{10 * Second, 20 * Second, 30 * Second},
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, metadataOnly: true},
 		{name: Cluster, summary: "brokers with replicated partitions",
-			draw: drawCluster, clients: 2, faultPhase: []Time{8 * Second, 12 * Second, 20 * Second},
-			fetchWaitMs: midWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawControllerHardships},
+			generate: drawCluster, clients: 2, faultPhase: []Time{8 * Second, 12 * Second, 20 * Second},
+			fetchWaitMs: midWait, fetchMinBytes: anyBytes, replicated: true, addStress: generateControllerStress},
 		{name: Duel, summary: "test replication under faults, with two or three brokers",
-			draw: drawDuel, clients: 1, faultPhase: shortest, batches: fewBatches,
-			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawControllerHardships},
+			generate: generateDuel, clients: 1, faultPhase: shortest, batches: fewBatches,
+			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, addStress: generateControllerStress},
 		{name: Groups, summary: "test consumer groups and committed offsets",
-			draw: drawGroupWorld, streams: true, clients: 1, faultPhase: short, batches: fewBatches,
-			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawCoordinatorHardships},
+			generate: generateGroupScenario, streams: true, clients: 1, faultPhase: short, batches: fewBatches,
+			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, addStress: generateCoordinatorStress},
 		{name: Txns, summary: "transactional read-process-write applications",
-			draw: drawTxnWorld, clients: 1, faultPhase: short, batches: fewBatches,
-			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, hardships: drawTransactionHardships},
+			generate: generateTxnScenario, clients: 1, faultPhase: short, batches: fewBatches,
+			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, addStress: generateTxnProfileStress},
 		{name: Change, summary: "test partition reassignments, log directory moves and quotas",
-			draw: drawChange, clients: 4, faultPhase: shortest, batches: fewBatches,
+			generate: generateChange, clients: 4, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, rotsTails: true},
 		{name: Voters, summary: "test adding, removing and replacing controllers",
-			draw: drawVoters, clients: 4, faultPhase: minute,
+			generate: generateVoters, clients: 4, faultPhase: minute,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},
 		{name: Operator, summary: "test restores, full disks, cleanup jobs, slow links and rolling changes",
-			draw: drawOperator, clients: 2, faultPhase: []Time{5 * Second, 8 * Second}, batches: manyBatches,
+			generate: generateOperator, clients: 2, faultPhase: []Time{5 * Second, 8 * Second}, batches: manyBatches,
 			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true},
 		{name: Registry, summary: "test concurrent writes to the schema registry",
-			draw: drawRegistry, clients: 1, faultPhase: shortest, batches: fewBatches,
+			generate: generateRegistry, clients: 1, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, notInAll: true},
 		{name: Share, summary: "test share groups and dead-letter topics",
-			draw: drawShare, clients: 1, faultPhase: shortest, batches: fewBatches,
+			generate: generateShare, clients: 1, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: longWait, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
 		{name: Tier, summary: "test tiered storage, backup and restore",
-			draw: drawTier, clients: 1, faultPhase: shortest, batches: fewBatches,
+			generate: generateTier, clients: 1, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: longWait, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
 		{name: Upgrade, summary: "test a rolling upgrade and rollback (run with scripts/releases)",
-			derive: drawUpgrade, replicated: true, needsRelease: true},
+			derive: generateUpgrade, replicated: true, needsRelease: true},
 		{name: Rehearse, summary: "test a rolling restart and feature upgrade on a model of your cluster",
-			derive: drawRehearsal, replicated: true},
+			derive: generateRehearsal, replicated: true},
 	}
 }
 
@@ -110,7 +110,7 @@ func ProfileNames() (names []string) {
 // GeneratedProfiles returns the names of the profiles that need neither an earlier release nor a user's cluster.
 func GeneratedProfiles() (names []string) {
 	for _, row := range profileTable() {
-		if row.draw != nil {
+		if row.generate != nil {
 			names = append(names, row.name)
 		}
 	}

@@ -18,9 +18,9 @@ type RegistryOptions struct {
 	SegmentBytes int
 }
 
-// drawRegistry adds registry nodes to the cluster and the faults of a duel, with little other load.
-func drawRegistry(seed uint64, p Profile) Options {
-	o := drawDuel(seed, p)
+// generateRegistry adds registry nodes to the cluster and the faults of the duel profile, with little other load.
+func generateRegistry(seed uint64, p Profile) Options {
+	o := generateDuel(seed, p)
 	rng := Source(seed, ForRegistry)
 	o.Registry = RegistryOptions{Nodes: Between(&rng, 2, 4), Pause: Pick(&rng, 40*Millisecond, 150*Millisecond),
 		Lifetime: Pick(&rng, Second, 4*Second), Timeout: Pick(&rng, 300*Millisecond, 2*Second),

@@ -9,39 +9,40 @@ import (
 	"odradek/core/image"
 )
 
-// Rehearsal is what a real cluster says of itself before the levels of its features are raised. The
-// worlds of the profile rehearsal have that, and draw clients, times and faults.
+// Rehearsal describes a real cluster before an upgrade of its feature levels. The scenarios of the rehearsal profile
+// copy it, and generate clients, timing and faults at random.
 type Rehearsal struct {
-	Nodes    []Roles           `json:"nodes"`
-	Dirs     int               `json:"directories"` // of a broker
-	Levels   []Level           `json:"levels"`
-	Settings map[string]string `json:"settings" input:"optional,nullable"` // of brokers, those of RehearsedNodeKeys
+	Nodes  []Roles `json:"nodes"`
+	Dirs   int     `json:"directories"` // log directories per broker
+	Levels []Level `json:"levels"`
+	// Settings holds the broker properties that RehearsedNodeKeys lists.
+	Settings map[string]string `json:"settings" input:"optional,nullable"`
 	Topics   []RehearsedTopic  `json:"topics"`
 }
 
-// Roles are a node's.
+// Roles holds the roles of a node.
 type Roles struct {
 	Voter  bool `json:"voter"`
 	Broker bool `json:"broker"`
 }
 
-// Level is the finalized level of a feature, and the one that it is raised to.
+// Level holds the finalized level of a feature, and the level to upgrade to.
 type Level struct {
 	Name string `json:"name"`
 	From int16  `json:"from"`
 	To   int16  `json:"to"`
 }
 
-// RehearsedTopic stands for all topics that have its replicas and configs.
+// RehearsedTopic represents all topics with the same replication factor and configuration.
 type RehearsedTopic struct {
 	Name       string            `json:"name"`
 	Partitions int32             `json:"partitions"`
 	Replicas   int               `json:"replicas"`
-	Configs    map[string]string `json:"configs" input:"optional,nullable"` // those of RehearsedTopicKeys
+	Configs    map[string]string `json:"configs" input:"optional,nullable"` // only the keys in RehearsedTopicKeys
 }
 
-// The keys that worlds take from the cluster. Times and sizes stay the simulator's: with those of
-// production no session would end within a seed, and no segment.
+// These are the properties that scenarios copy from the cluster. Timeouts and sizes keep the simulator's values,
+// because with production values no session would expire and no segment would roll within a run.
 var (
 	RehearsedNodeKeys = []string{"auto.leader.rebalance.enable", "fetch.max.bytes",
 		"max.incremental.fetch.session.cache.slots", "offsets.topic.replication.factor", "replica.fetch.max.bytes",
@@ -51,11 +52,11 @@ var (
 		"message.timestamp.type", "min.insync.replicas"}
 )
 
-// RehearsedFeatures are those whose levels worlds have. Their voters are static.
+// RehearsedFeatures lists the features whose levels a rehearsal simulates. Its quorum is always static.
 var RehearsedFeatures = []string{image.MetadataVersion, image.EligibleLeaders, image.GroupVersion,
 	image.TransactionVersion}
 
-// level returns what becomes of a feature; one that is not named is off, and stays so.
+// level returns the upgrade of a feature. A feature that is not listed is disabled and stays so.
 func (r *Rehearsal) level(name string) Level {
 	if i := slices.IndexFunc(r.Levels, func(l Level) bool { return l.Name == name }); i >= 0 {
 		return r.Levels[i]
@@ -63,7 +64,7 @@ func (r *Rehearsal) level(name string) Level {
 	return Level{Name: name}
 }
 
-// Check says why no world can be like the cluster.
+// Check returns an error if the cluster cannot be simulated.
 func (r *Rehearsal) Check() error {
 	switch {
 	case !slices.ContainsFunc(r.Nodes, func(n Roles) bool { return n.Voter }),
@@ -89,9 +90,9 @@ func (r *Rehearsal) Check() error {
 	return r.checkLevels()
 }
 
-func checkKeys(values map[string]string, taken []string, table []config.Key) error {
+func checkKeys(values map[string]string, allowed []string, table []config.Key) error {
 	known := 0
-	for _, name := range taken {
+	for _, name := range allowed {
 		if value, set := values[name]; set {
 			key, _ := config.Find(table, name)
 			if err := key.Check(value); err != nil {
@@ -101,7 +102,7 @@ func checkKeys(values map[string]string, taken []string, table []config.Key) err
 		}
 	}
 	if known < len(values) {
-		return fmt.Errorf("a rehearsal does not support this configuration key; the supported keys are %v", taken)
+		return fmt.Errorf("a rehearsal does not support this configuration key; the supported keys are %v", allowed)
 	}
 	return nil
 }
@@ -131,7 +132,7 @@ func (r *Rehearsal) checkLevels() error {
 	return nil
 }
 
-// RunsOn reports whether a release can run the levels that the cluster has now.
+// RunsOn reports whether a release supports the cluster's current feature levels.
 func (r *Rehearsal) RunsOn(release Release) bool {
 	return release != nil && !slices.ContainsFunc(r.Levels, func(l Level) bool { return !release.Runs(l.Name, l.From) })
 }

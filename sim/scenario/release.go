@@ -9,7 +9,7 @@ import (
 	"odradek/net/wire"
 )
 
-// Core is what the simulator asks of the core of any release.
+// Core is the interface through which the simulator drives the core of any release.
 type Core interface {
 	Step(now contract.Now, ev *contract.Event, fx *contract.Effects)
 	Deadline() (contract.Instant, bool)
@@ -19,7 +19,7 @@ type Core interface {
 	Waits() []string
 }
 
-// Conn is wire.Conn of any release. A released one goes by its own core's metadata, not by env.
+// Conn is the wire.Conn of any release. That of an earlier release uses its own core's metadata and ignores env.
 type Conn interface {
 	CanRead() bool
 	Admits(key api.Key) bool
@@ -31,7 +31,7 @@ type Conn interface {
 	Close()
 }
 
-// Peer is wire.Peer of any release.
+// Peer is the wire.Peer of any release.
 type Peer interface {
 	Call(now contract.Instant, call *contract.Call, fx *wire.PeerEffects)
 	Connected(now contract.Instant, fx *wire.PeerEffects)
@@ -42,16 +42,16 @@ type Peer interface {
 	Partial() bool
 }
 
-// Wire makes the machines of a process's connections.
+// Wire creates the protocol state machines for the connections of a process.
 type Wire interface {
 	NewConn(info wire.Info) Conn
 	NewPeer(clientID string, limits wire.PeerLimits, pool wire.Pool) Peer
 }
 
-// Release is a released main. Several worlds may use it at once.
+// Release is an earlier release of Odradek. Several runs may use it concurrently.
 type Release interface {
 	Commit() string
 	Runs(feature string, level int16) bool
-	// Start returns the machines of a new process. wall stamps its batches.
+	// Start returns the state machines of a new process. wall provides the timestamps of its batches.
 	Start(wall func() record.UnixMillis) (Core, Wire)
 }

@@ -6,14 +6,14 @@ import (
 	"odradek/sim/oracle"
 )
 
-// Rules are what oracles know of the world's topics.
+// Rules returns the facts about the scenario and its topics that the oracles need.
 func (o *Options) Rules() oracle.Rules {
 	r := oracle.Rules{Eligible: o.Eligible, Deletes: o.Deletes, Fill: o.Fill,
 		Moves: o.Moves.Every > 0 || o.Tier.Moves}
 	r.Nearest, r.Forgets = o.Moves.Racks > 0, o.Hardships.Forgets || o.Tier.ClockJumps
 	for _, setting := range o.Node {
 		if setting.Key == "producer.id.expiration.ms" {
-			r.ExpiryMs, _ = strconv.ParseInt(setting.Value, 10, 64) // the scenario has drawn a number
+			r.ExpiryMs, _ = strconv.ParseInt(setting.Value, 10, 64) // generated values are always numeric
 		}
 	}
 	for i := range o.Topics {

@@ -31,8 +31,8 @@ var optionalSettings = []struct {
 	{"transaction.max.timeout.ms", []string{"600000"}},
 }
 
-// drawSettings gives a quarter of the runs a random third of the optional settings.
-func drawSettings(o *Options) {
+// generateSettings gives a quarter of the runs a random third of the optional settings.
+func generateSettings(o *Options) {
 	rng := Source(o.Seed, ForSettings)
 	if rng.IntN(4) != 0 || !o.Profile.generated() {
 		return

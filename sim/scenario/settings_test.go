@@ -13,7 +13,7 @@ import (
 func variedSettings() map[string]bool {
 	varied := map[string]bool{}
 	for _, row := range profileTable() {
-		for seed := uint64(0); seed < 200 && row.draw != nil; seed++ {
+		for seed := uint64(0); seed < 200 && row.generate != nil; seed++ {
 			for _, setting := range Draw(seed, Profile{Name: row.name, Rate: Usual}).Node {
 				varied[setting.Key] = true
 			}
@@ -22,7 +22,7 @@ func variedSettings() map[string]bool {
 	return varied
 }
 
-// A new broker property fails this test until seeds vary it, or the list says why they do not.
+// A new broker property fails this test until seeds vary it, or the list explains why they do not.
 func TestEverySettingIsVariedOrExplained(t *testing.T) {
 	const list = "testdata/fixed-settings.txt"
 	text, err := os.ReadFile(list)

@@ -47,7 +47,7 @@ type ShareWorker struct {
 	TroubleOneIn int  // at one in this many steps it stalls, dies, disconnects or restarts
 }
 
-func drawShare(seed uint64, p Profile) Options {
+func generateShare(seed uint64, p Profile) Options {
 	rng := Source(seed, ForShare)
 	o := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: Pick(&rng, 16, 1), Seal: drawSeal(seed),
 		Fill: drawFill(seed), Journal: drawJournal(seed), Eligible: true,
@@ -60,7 +60,7 @@ func drawShare(seed uint64, p Profile) Options {
 	if o.VoterCount() == 0 {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: true})
 	}
-	drawPatience(&rng, &o)
+	generateTimeouts(&rng, &o)
 	t := drawTopic(&rng, 0)
 	t.Partitions, t.Inherits, t.Replicas, t.FlushMessages, t.FlushMs = 1, false, brokers, 1, 0
 	c := drawClient(&rng, 0, p)
@@ -70,18 +70,18 @@ func drawShare(seed uint64, p Profile) Options {
 	o.Downtime, o.Settles = Pick(&rng, 20*Millisecond, 200*Millisecond, Second), 1500*Millisecond
 	o.Safety = o.Settles + p.safety(&rng)
 	drawMachines(&o)
-	o.Shares = drawShareClients(&rng, brokers)
+	o.Shares = generateShareClients(&rng, brokers)
 	if o.Shares.StateReplicas = brokers; brokers > 1 && rng.IntN(8) == 0 {
 		o.loseShareCoordinator()
 	} else {
-		drawShareFaults(&rng, &o)
+		generateShareFaults(&rng, &o)
 	}
-	drawShareSettings(&rng, &o)
+	generateShareSettings(&rng, &o)
 	o.Shares.AddsPartition = o.Shares.Partitions > 1 && rng.IntN(2) == 0
 	return o
 }
 
-func drawShareClients(rng *prng.Source, brokers int) ShareOptions {
+func generateShareClients(rng *prng.Source, brokers int) ShareOptions {
 	s := ShareOptions{Batches: Between(rng, 4, 16), BatchMax: Pick(rng, 2, 8, 8, 40),
 		Codec:        Pick(rng, record.CodecNone, record.CodecNone, record.CodecSnappy),
 		Transactions: rng.IntN(3) == 0, SegmentBytes: Pick(rng, 1000, 1000, 1<<20),
@@ -109,7 +109,7 @@ func drawShareClients(rng *prng.Source, brokers int) ShareOptions {
 	return s
 }
 
-func drawShareSettings(rng *prng.Source, o *Options) {
+func generateShareSettings(rng *prng.Source, o *Options) {
 	o.set("offsets.topic.replication.factor", fmt.Sprint(o.BrokerCount()))
 	o.set("transaction.state.log.replication.factor", fmt.Sprint(o.BrokerCount()))
 	o.set("share.coordinator.state.topic.replication.factor", fmt.Sprint(o.Shares.StateReplicas))
@@ -134,19 +134,19 @@ func drawShareSettings(rng *prng.Source, o *Options) {
 	o.set("log.cleaner.backoff.ms", "300")
 	o.set("log.cleaner.dedupe.buffer.size", "65536")
 	o.set("log.retention.check.interval.ms", "500")
-	o.Deletes = true // keeps drawExtras from setting a second retention interval
+	o.Deletes = true // keeps generateExtras from setting a second retention interval
 }
 
-// loseShareCoordinator gives the state a single replica, which the workload stops while leaders keep
-// running. With small limits, they soon give up their writes.
+// loseShareCoordinator gives the state a single replica, which the workload stops while leaders keep running. With
+// small limits, they soon abandon their writes.
 func (o *Options) loseShareCoordinator() {
 	o.Shares.StateReplicas, o.Downtime, o.Limits = 1, 3*Second, 7
 	o.set(config.LimitScale, fmt.Sprint(o.Limits))
 	o.Faults[ConnReset] = Second * o.Profile.rare()
 }
 
-// drawShareFaults selects only faults that cannot destroy committed data.
-func drawShareFaults(rng *prng.Source, o *Options) {
+// generateShareFaults selects only faults that cannot destroy committed data.
+func generateShareFaults(rng *prng.Source, o *Options) {
 	period := (o.Safety - o.Settles) * o.Profile.rare()
 	for _, k := range append([]FaultKind{HalfOpen, ConnStall}, backgroundKinds...) {
 		if mean := period / Pick[Time](rng, 1, 2); rng.IntN(6) == 0 && k.strikes(o) {
@@ -162,7 +162,7 @@ func drawShareFaults(rng *prng.Source, o *Options) {
 		return
 	}
 	for n := Between(rng, 1, 4); n > 0 && len(o.Nodes) > 1; n-- {
-		a := drawAim(rng)
+		a := generateAim(rng)
 		a.At = Pick(rng, OnShareWrite, OnShareWrite, OnShareWrite, OnShareRead, OnDeadLetter, OnCoordinate)
 		a.Whom, a.Sleep, a.Then = Pick(rng, WhoActs, WhoElse), rng.IntN(5) == 0, false
 		if a.At == OnShareWrite || a.At == OnCoordinate {

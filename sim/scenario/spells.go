@@ -1,20 +1,23 @@
 package scenario
 
-// Spells are when faults fall: from First on for so long, and again after each Every. Between them the nodes find one another again, and serve. Zero: at any time.
+// Spells defines the periods in which faults are injected. The first starts at First, each lasts for Length, and they
+// repeat at the interval Every. In between, the nodes reconnect and serve requests. The zero value allows faults at any
+// time.
 type Spells struct{ First, Length, Every Time }
 
-// After is when so much time of spells has gone by.
+// After returns the time at which span has elapsed since now, counting only time within fault periods.
 func (s Spells) After(now, span Time) Time {
 	if s.Every == 0 {
 		return now + span
 	}
 	now = max(0, now-s.First)
-	gone := now/s.Every*s.Length + min(now%s.Every, s.Length) + span
-	return s.First + gone/s.Length*s.Every + gone%s.Length
+	elapsed := now/s.Every*s.Length + min(now%s.Every, s.Length) + span
+	return s.First + elapsed/s.Length*s.Every + elapsed%s.Length
 }
 
-// drawSpells has faults fall in spells, as many as without them. Else one follows the other before anybody leads again, and nothing is served that could be lost.
-func drawSpells(o *Options) {
+// generateFaultPeriods concentrates the same number of faults into periods. Otherwise each fault follows the previous
+// one before a leader is elected, and nothing is served that could be lost.
+func generateFaultPeriods(o *Options) {
 	rng := Source(o.Seed, ForSpells)
 	part := Pick[Time](&rng, 2, 4)
 	o.Spells.Every = Pick(&rng, 3*Second, 5*Second, 8*Second)

@@ -17,7 +17,7 @@ type StreamsOptions struct {
 	Static        bool
 	Lifetime      Time // the longest time that a thread runs
 	Downtime      Time // the longest time until it is replaced
-	Rebalance     Time // the time that a thread has to give up tasks
+	Rebalance     Time // the time that a thread has to revoke tasks
 }
 
 // SubtopologyOptions describe one part of the topology.
@@ -30,10 +30,10 @@ type SubtopologyOptions struct {
 // StreamsSession is the session timeout of the application's members.
 const StreamsSession = Second
 
-// drawStreams adds a streams application to half of the seeds of the profile Groups. Its oracle needs every committed
-// record of __consumer_offsets to survive, so it leaves out the runs that can lose some. The previous release has no
-// streams groups.
-func drawStreams(o *Options) {
+// generateStreams adds a streams application to half of the seeds of the profile Groups. Its oracle needs every
+// committed record of __consumer_offsets to survive, so it leaves out the runs that can lose some. The previous release
+// has no streams groups.
+func generateStreams(o *Options) {
 	rng := Source(o.Seed, ForStreams)
 	loses := o.LosesGroups() || slices.ContainsFunc(LastFaults, func(k FaultKind) bool { return o.Faults[k] > 0 })
 	if !o.Profile.spec().streams || o.Profile.Own != nil || o.Profile.Release != nil || loses || rng.IntN(2) == 0 {

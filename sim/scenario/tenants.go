@@ -2,9 +2,9 @@ package scenario
 
 import "fmt"
 
-// QuotaOptions say who shares a world with its clients, and how often their quotas change.
+// QuotaOptions describe the additional clients (tenants) that are subject to quotas, and how often the quotas change.
 type QuotaOptions struct {
-	Every   Time // longest time between two changes; 0: there are no quotas
+	Every   Time // longest time between two changes; 0 disables quotas
 	Tenants int
 }
 
@@ -15,8 +15,8 @@ func (q *QuotaOptions) lines() []string {
 	return []string{fmt.Sprintf("quotas every<=%s tenants=%d", q.Every, q.Tenants)}
 }
 
-// drawQuotas gives a third of the worlds quotas.
-func drawQuotas(o *Options) {
+// generateQuotas enables quotas in a third of the runs.
+func generateQuotas(o *Options) {
 	if rng := Source(o.Seed, ForQuotas); rng.IntN(3) == 0 {
 		o.Quotas = QuotaOptions{Every: Pick(&rng, 200*Millisecond, 500*Millisecond), Tenants: Between(&rng, 1, 3)}
 	}

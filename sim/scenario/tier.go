@@ -26,7 +26,7 @@ type TierOptions struct {
 	TimeoutMs, RetainsPointsMs int
 
 	FailOneIn    int  // requests that fail by themselves; 0: none
-	Spell        Time // the mean time between two periods in which the store is down, slow or refuses; 0: none
+	Spell        Time // the mean time between two periods in which the store is down, slow or denies access; 0: none
 	LosesObjects bool
 	Cloned       bool // another cluster overwrites the owner object
 	Outage       bool // the store is down for a while after all other faults have stopped
@@ -66,7 +66,7 @@ const (
 // Lossy reports whether the topics may lose committed records that are not in the store yet.
 func (t *TierOptions) Lossy() bool { return t.Relaxed || t.Unclean }
 
-func drawTier(seed uint64, p Profile) Options {
+func generateTier(seed uint64, p Profile) Options {
 	rng := Source(seed, ForTier)
 	o := tierCluster(&rng, seed, p, Pick(&rng, 1, 2, 2, 3, 3))
 	brokers := o.BrokerCount()
@@ -77,8 +77,8 @@ func drawTier(seed uint64, p Profile) Options {
 	o.Topics, o.Clients = []TopicOptions{t}, []ClientOptions{c}
 	o.Safety = o.Settles + p.safety(&rng)
 	drawMachines(&o)
-	o.Tier = drawTierOptions(&rng, brokers)
-	o.drawTierSettings(&rng)
+	o.Tier = generateTierOptions(&rng, brokers)
+	o.generateTierSettings(&rng)
 	period := (o.Safety - o.Settles) * p.rare()
 	for _, k := range append([]FaultKind{HalfOpen, ConnStall, WipeNode}, backgroundKinds...) {
 		oneIn := 6
@@ -94,16 +94,16 @@ func drawTier(seed uint64, p Profile) Options {
 			o.Faults[k] = period / 3
 		}
 	}
-	drawTierVariant(&o, period)
-	drawTierEvents(&o)
+	generateTierVariant(&o, period)
+	generateTierEvents(&o)
 	return o
 }
 
-// forTierEvents is the stream of drawTierEvents.
+// forTierEvents is the stream of generateTierEvents.
 const forTierEvents Purpose = 0x7c41
 
-// drawTierEvents adds the events after which the metadata, the store and the clocks disagree.
-func drawTierEvents(o *Options) {
+// generateTierEvents adds the events after which the metadata, the store and the clocks disagree.
+func generateTierEvents(o *Options) {
 	rng, t := Source(o.Seed, forTierEvents), &o.Tier
 	t.DamagesObjects, t.ClockJumps, t.RunsClone = rng.IntN(5) == 0, rng.IntN(6) == 0, rng.IntN(8) == 0
 	if t.ClockJumps {
@@ -122,11 +122,11 @@ func drawTierEvents(o *Options) {
 	}
 }
 
-// forTierVariant is the stream of drawTierVariant.
+// forTierVariant is the stream of generateTierVariant.
 const forTierVariant Purpose = 0x7c40
 
-// drawTierVariant gives some runs an upload lag, a topic without backup, or restores of disk snapshots.
-func drawTierVariant(o *Options, period Time) {
+// generateTierVariant gives some runs an upload lag, a topic without backup, or restores of disk snapshots.
+func generateTierVariant(o *Options, period Time) {
 	rng, t := Source(o.Seed, forTierVariant), &o.Tier
 	switch variant := rng.IntN(5); {
 	case variant == 0 && t.Backup:
@@ -151,13 +151,13 @@ func tierCluster(rng *prng.Source, seed uint64, p Profile, brokers int) Options 
 	if o.VoterCount() == 0 {
 		o.Nodes = append(o.Nodes, NodeOptions{Voter: true})
 	}
-	drawPatience(rng, &o)
+	generateTimeouts(rng, &o)
 	drawDelays(rng, &o)
 	o.Downtime, o.Settles = Pick(rng, 20*Millisecond, 200*Millisecond, Second), 1500*Millisecond
 	return o
 }
 
-func drawTierOptions(rng *prng.Source, brokers int) TierOptions {
+func generateTierOptions(rng *prng.Source, brokers int) TierOptions {
 	oneIn := func(n int) bool { return rng.IntN(n) == 0 }
 	t := TierOptions{Enabled: true, Backup: oneIn(2), Encrypted: oneIn(4), TimeoutMs: Pick(rng, 200, 500),
 		RetainsPointsMs: Pick(rng, 500, 1500, 3000), FailOneIn: Pick(rng, 0, 8, 30, 100),
@@ -184,7 +184,7 @@ func drawTierOptions(rng *prng.Source, brokers int) TierOptions {
 	return t
 }
 
-func (o *Options) drawTierSettings(rng *prng.Source) {
+func (o *Options) generateTierSettings(rng *prng.Source) {
 	t, replicas := &o.Tier, fmt.Sprint(o.BrokerCount())
 	o.set("tier.url", TierURL)
 	o.set("remote.log.storage.system.enable", "true")
@@ -215,7 +215,7 @@ func (o *Options) drawTierSettings(rng *prng.Source) {
 	o.set("log.cleaner.backoff.ms", Pick(rng, "100", "300"))
 	o.set("log.cleaner.dedupe.buffer.size", "65536")
 	o.set("log.retention.check.interval.ms", "500")
-	o.Deletes = true // keeps drawExtras from setting a second retention interval
+	o.Deletes = true // keeps generateExtras from setting a second retention interval
 	if o.Limits = Pick[limit.Scale](rng, 0, 0, 7, 9, 14); o.Limits > 0 {
 		o.set(config.LimitScale, fmt.Sprint(o.Limits))
 	}
@@ -230,7 +230,7 @@ func (o *Options) RestoreTarget() Options {
 	target.Calm()
 	target.Downtime, target.Settles, target.Tier = 50*Millisecond, 0, o.Tier
 	target.Tier.Backup, target.Tier.Spell = false, 0
-	target.drawTierSettings(&rng)
+	target.generateTierSettings(&rng)
 	return target
 }
 

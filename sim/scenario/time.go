@@ -5,10 +5,10 @@ import (
 	"odradek/sim/clock"
 )
 
-// WallBase is the wall-clock time at which worlds begin.
+// WallBase is the wall-clock time at which every run starts.
 const WallBase record.UnixMillis = 1_750_000_000_000
 
-// Time is virtual time in nanoseconds since the world began.
+// Time is virtual time in nanoseconds since the start of the run.
 type Time = clock.Time
 
 // Units of Time.

@@ -8,58 +8,60 @@ import (
 	"odradek/core/prng"
 )
 
-// TxnOptions are those of the worlds that are about transactions: programs read records, write what follows from them, and commit both at once.
+// TxnOptions describes a transaction scenario, in which applications consume records, produce results, and commit both
+// atomically.
 type TxnOptions struct {
-	Version    int16 // transaction.version; 0: the world has no such programs
+	Version    int16 // transaction.version; 0 if the scenario has no such applications
 	Stages     []StageOptions
-	LosesEnds  int  // of so many answers to EndTxn one is lost; 0: none by itself
-	Lates      int  // of so many requests of transactions one comes late; 0: none by itself
-	OnlyEnds   bool // of these: no others do, and nothing else fails
+	LosesEnds  int  // one in this many EndTxn responses is dropped; 0 for none
+	Lates      int  // one in this many transactional requests is delayed; 0 for none
+	OnlyEnds   bool // only requests that end a transaction are delayed, and no other fault occurs
 	TimeoutMax Time
-	FirstEpoch int16 // of a new transactional id's producer
+	FirstEpoch int16 // initial producer epoch of a new transactional ID
 }
 
-// StageOptions are those of the programs that read one topic and write the next.
+// StageOptions describes the applications that consume one topic and produce to the next.
 type StageOptions struct {
-	Partitions int32 // of the topic that is written
+	Partitions int32 // partitions of the output topic
 	NextGen    bool
 	Workers    []WorkerOptions
 }
 
-// WorkerOptions are one program's. The next process of it has the same transactional id.
+// WorkerOptions describes one application. It keeps its transactional ID across restarts.
 type WorkerOptions struct {
 	Timeout  Time // transaction.timeout.ms
-	Session  Time // of its group
-	Restless int  // of so many transactions one is disturbed
+	Session  Time // session timeout in its group
+	Restless int  // one in this many transactions is disrupted
 	MaxBytes int32
 	Linger   Time
-	Keeps    bool // its epoch after an abort, as Kafka's own client does by the first protocol
-	Patience Time // for an answer
-	Aborts   int  // of so many transactions it aborts one; 0: none by itself
-	Thinks   Time // at most, between the records of a transaction, and before its offsets
-	Delivers Time // delivery.timeout.ms; 0: longer than any fault
+	Keeps    bool // it keeps its epoch after an abort, like Kafka's client with transaction.version 1
+	Patience Time // request timeout
+	Aborts   int  // it aborts one in this many transactions; 0 for none
+	Thinks   Time // maximum pause between the records of a transaction, and before its offsets
+	Delivers Time // delivery.timeout.ms; 0 means longer than any fault
 }
 
-// drawTxnWorld draws a world of groups whose members write transactions.
-func drawTxnWorld(seed uint64, p Profile) Options {
-	o := drawGroupWorld(seed, p)
+// generateTxnScenario generates a scenario with groups whose members write transactions.
+func generateTxnScenario(seed uint64, p Profile) Options {
+	o := generateGroupScenario(seed, p)
 	o.Groups.Teams, o.Groups.WallSpeed = nil, 0
 	rng := Source(seed, ForTxns)
 	brokers := o.BrokerCount()
 	o.set("transaction.state.log.num.partitions", fmt.Sprint(Between(&rng, 1, 3)))
 	o.set("transaction.state.log.replication.factor", fmt.Sprint(brokers))
 	o.set("transaction.state.log.min.isr", fmt.Sprint(min(brokers, Between(&rng, 1, 2))))
-	o.Txns = drawStages(&rng)
-	drawLates(seed, &o.Txns)
+	o.Txns = generateStages(&rng)
+	generateTxnDelays(seed, &o.Txns)
 	o.set("internal.transaction.first.epoch", fmt.Sprint(o.Txns.FirstEpoch))
-	o.Settles = 3 * Second // until then the topics are made, and the groups have dealt their partitions
+	o.Settles = 3 * Second // By then the topics exist and the groups have assigned their partitions.
 	o.Safety = o.Settles + max(o.Safety, 5*Second)
-	if brokers < 3 || o.Faults[WipeNode] > 0 { // what is damaged may be the only copy, and then programs get no further
+	// A corrupt replica could be the only one, which would block the applications.
+	if brokers < 3 || o.Faults[WipeNode] > 0 {
 		for _, k := range slices.Concat(rotKinds, aloneKinds) {
 			o.Faults[k] = 0
 		}
 	}
-	// where something fails all the time no transaction gets far
+	// Make faults rarer, because no transaction completes under constant failures.
 	for k, rarer := 0, Pick[Time](&rng, 1, 4, 10); k < len(o.Faults); k++ {
 		o.Faults[k] *= rarer
 	}
@@ -68,13 +70,14 @@ func drawTxnWorld(seed uint64, p Profile) Options {
 	c.Idempotent, c.Acks, c.Elects = true, -1, Pick(&rng, 0, 0, Second)
 	c.Codec = Pick(&rng, c.Codec, 0)
 	if rng.IntN(6) == 0 {
-		o.overtakes()
+		o.delayOnlyEnds()
 	}
 	return o
 }
 
-// overtakes makes a world in which nothing fails but that the ends of transactions come late: when the next one is open. There it shows whether they count for that.
-func (o *Options) overtakes() {
+// delayOnlyEnds configures a scenario whose only fault is that the end of a transaction arrives late, while the next
+// one is open. This shows whether the broker applies it to the wrong transaction.
+func (o *Options) delayOnlyEnds() {
 	clear(o.Faults[:])
 	o.Calm()
 	t := &o.Txns
@@ -89,7 +92,7 @@ func (o *Options) overtakes() {
 	o.Clients[0].Batches, o.Clients[0].BatchMax = 80, 5
 }
 
-func drawStages(rng *prng.Source) TxnOptions {
+func generateStages(rng *prng.Source) TxnOptions {
 	t := TxnOptions{Version: Pick[int16](rng, 2, 2, 1), LosesEnds: Pick(rng, 0, 3, 10)}
 	for range Between(rng, 1, 2) {
 		s := StageOptions{Partitions: int32(Between(rng, 1, 3)), NextGen: rng.IntN(3) == 0}
@@ -105,8 +108,8 @@ func drawStages(rng *prng.Source) TxnOptions {
 	return t
 }
 
-// drawLates draws what is late, and who is open to it.
-func drawLates(seed uint64, t *TxnOptions) {
+// generateTxnDelays generates the delayed requests, and the application settings that are sensitive to them.
+func generateTxnDelays(seed uint64, t *TxnOptions) {
 	rng := Source(seed, ForTxns+0x11)
 	t.Lates, t.FirstEpoch = Pick(&rng, 0, 5, 20),
 		Pick(&rng, 0, 0, int16(Between(&rng, math.MaxInt16-10, math.MaxInt16-1)))
@@ -120,7 +123,7 @@ func drawLates(seed uint64, t *TxnOptions) {
 	}
 }
 
-// lines are the options as text.
+// lines formats the options as text.
 func (t *TxnOptions) lines() (out []string) {
 	if t.Version == 0 {
 		return nil
@@ -135,8 +138,8 @@ func (t *TxnOptions) lines() (out []string) {
 	return out
 }
 
-// drawRaces adds it to some worlds of transactions with several nodes.
-func drawRaces(o *Options) {
+// generateRaces adds coordinator race conditions to some multi-node transaction scenarios.
+func generateRaces(o *Options) {
 	if o.Txns.Version == 0 || len(o.Nodes) == 1 {
 		return
 	}
@@ -147,8 +150,8 @@ func drawRaces(o *Options) {
 	}
 }
 
-// loseCoordinator makes a world in which a coordinator sleeps or is cut off for long, at its nth write.
-// The other nodes are left alone, so that they must get on without it.
+// loseCoordinator pauses or isolates a coordinator for a long time at its nth write. The other nodes get no faults, so
+// they must make progress without it.
 func (o *Options) loseCoordinator(nth int) {
 	for k := range o.Faults {
 		switch FaultKind(k) {

@@ -11,38 +11,38 @@ import (
 	"odradek/internal/input/quantity"
 )
 
-// Question is what somebody has seen, and wants explained.
+// Question describes a symptom that a user wants explained.
 type Question struct {
-	Subject string    // a partition, topic, group or node; "": anything
-	Kinds   []Kind    // nil: whatever clients have seen, else any change
-	At      time.Time // zero: the last time
+	Subject string    // a partition, topic, group or node; "" matches all
+	Kinds   []Kind    // nil matches what clients noticed or, failing that, any change
+	At      time.Time // zero means any time
 }
 
-// seen are the kinds that clients notice, the most telling first.
-var seen = []Kind{Missing, Refused, Rejected, Lost, Slow, Rebalances, Removed, JoinWaits, Leads, OutOfSync}
+// clientVisible lists the kinds of events that clients notice, the most informative first.
+var clientVisible = []Kind{Missing, Refused, Rejected, Lost, Slow, Rebalances, Removed, JoinWaits, Leads, OutOfSync}
 
-// asks are the words by which somebody says what he saw.
-var asks = map[string][]Kind{
+// symptoms maps the words that a user can type after "why" to kinds of events.
+var symptoms = map[string][]Kind{
 	"refused": {Refused, Rejected}, "slow": {Slow, JoinWaits}, "leader": {Leads}, "isr": {OutOfSync},
 	"rebalance": {Rebalances, Removed}, "lost": {Missing, Lost, Cut}, "waited": {Slow, JoinWaits, Idle},
 	"fenced": {Fenced},
 }
 
-// Asks lists those words.
+// Asks lists the symptom words for help texts.
 const Asks = "refused, slow, waited, leader, isr, rebalance, lost, fenced"
 
-// ParseQuestion reads the words behind "why".
+// ParseQuestion parses the arguments after "why".
 func ParseQuestion(words []string) (q Question, err error) {
 	for i := 0; i < len(words); i++ {
 		word := strings.TrimSpace(words[i])
-		kinds, isAsk := asks[strings.ToLower(word)]
+		kinds, isSymptom := symptoms[strings.ToLower(word)]
 		switch lower := strings.ToLower(word); {
-		case isAsk && q.Kinds == nil:
+		case isSymptom && q.Kinds == nil:
 			q.Kinds = kinds
 		case q.Subject != "":
 			return q, fmt.Errorf("invalid arguments \"why %s\": specify at most one partition, topic, group or node, "+
 				"and at most one of %s",
-				plain(strings.Join(words, " ")), Asks)
+				sanitize(strings.Join(words, " ")), Asks)
 		case lower == "node" && i+1 < len(words):
 			i++
 			q.Subject = "node-" + words[i]
@@ -56,7 +56,7 @@ func ParseQuestion(words []string) (q Question, err error) {
 	return q, nil
 }
 
-// About reports whether a happening names a partition, topic, group or node.
+// About reports whether the event concerns the given partition, topic, group or node.
 func (h *Happening) About(subject string) bool {
 	if subject == "" || subject == h.Topic || subject == h.Group {
 		return true
@@ -72,15 +72,14 @@ func (h *Happening) About(subject string) bool {
 	return subject[:at] == h.Topic && slices.Contains(h.Partitions, int32(number))
 }
 
-// aroundAt is how far from the time that somebody names he may have seen it.
-const aroundAt = 2 * time.Second
+// timeTolerance is how far an event may be from the time that the user specifies.
+const timeTolerance = 2 * time.Second
 
-// Answer returns the chains that answer a question: one for each different thing that was seen, the
-// most telling first.
+// Answer returns the causal chains for a question, one for each distinct symptom, the most informative first.
 func (s *Story) Answer(q Question) (chains []Chain) {
 	kinds := q.Kinds
 	if kinds == nil {
-		kinds = seen
+		kinds = clientVisible
 	}
 	found := s.find(q, kinds)
 	if len(found) == 0 && q.Kinds == nil {
@@ -91,7 +90,7 @@ func (s *Story) Answer(q Question) (chains []Chain) {
 		detail string
 		at     time.Time
 	}
-	told, within := map[end]bool{}, map[*Happening]bool{}
+	explained, within := map[end]bool{}, map[*Happening]bool{}
 	for _, h := range found {
 		chain := s.Why(h)
 		last := chain[len(chain)-1]
@@ -99,26 +98,27 @@ func (s *Story) Answer(q Question) (chains []Chain) {
 		if len(chain) == 1 || last.Kind == 0 {
 			key.at = time.Time{}
 		}
-		if told[key] || within[h] {
+		if explained[key] || within[h] {
 			continue
 		}
-		told[key], chains = true, append(chains, chain)
+		explained[key], chains = true, append(chains, chain)
 		for _, link := range chain {
 			within[link] = true
 		}
 	}
-	slices.SortStableFunc(chains, func(a, b Chain) int { return min(len(b), 2) - min(len(a), 2) }) // those with a cause first
+	// Chains with a cause come first.
+	slices.SortStableFunc(chains, func(a, b Chain) int { return min(len(b), 2) - min(len(a), 2) })
 	return chains
 }
 
-// find returns what fits a question: near its time, or else the last before it.
+// find returns the events that match a question near its time or, if there are none, the last one before it.
 func (s *Story) find(q Question, kinds []Kind) (found []*Happening) {
 	var last *Happening
 	for _, h := range s.Happenings {
 		if !slices.Contains(kinds, h.Kind) || !h.About(q.Subject) || h.Quiet && q.Kinds == nil {
 			continue
 		}
-		if q.At.IsZero() || h.At.Before(q.At.Add(aroundAt)) && h.Until.After(q.At.Add(-aroundAt)) {
+		if q.At.IsZero() || h.At.Before(q.At.Add(timeTolerance)) && h.Until.After(q.At.Add(-timeTolerance)) {
 			found = append(found, h)
 		}
 		if h.At.Before(q.At) {
@@ -135,8 +135,8 @@ func (s *Story) find(q Question, kinds []Kind) (found []*Happening) {
 	return found
 }
 
-// ParseTime reads a time as somebody finds it in a log or a story. One without a day lies on the last
-// day on which the recordings have it.
+// ParseTime parses a time as it appears in a log or a timeline. A time without a date refers to the last day on which
+// the recordings include it.
 func (s *Story) ParseTime(text string) (time.Time, error) {
 	from, to := s.Span()
 	at, form, err := quantity.ParseTime(text, to, time.Local)
@@ -145,7 +145,7 @@ func (s *Story) ParseTime(text string) (time.Time, error) {
 			"minutes before the end of the recordings", text)
 	}
 	if form == quantity.TimeOfDay && at.Before(from) && at.Day() != to.Local().Day() {
-		at = at.AddDate(0, 0, 1) // on no day of the recordings, so after their end
+		at = at.AddDate(0, 0, 1) // No recorded day includes it, so it is after their end.
 	}
 	return at, nil
 }

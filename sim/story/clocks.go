@@ -12,31 +12,31 @@ import (
 	"odradek/core/record"
 )
 
-// Clocks differ. A request arrives after it was sent, and so does its answer: each call bounds the
-// difference between two clocks from both sides. Clocks are moved as little as these bounds ask for, anew
-// for each stretch of time, so that no effect comes before its cause.
+// The nodes' clocks differ. A request arrives after it was sent, and so does its response, so each request bounds the
+// offset between two clocks from both sides. This file shifts the clocks as little as those bounds require, separately
+// for each window of time, so that no effect appears before its cause.
 
-// stretch is how long a correction holds.
-const stretch = 10 * time.Second
+// clockWindow is how long one correction applies.
+const clockWindow = 10 * time.Second
 
-// shift is what is added to a clock from a time on, by that clock.
+// shift is the correction of a clock, starting at a time on that clock.
 type shift struct {
 	from time.Time
 	by   time.Duration
 }
 
-// Arrow is a request of one node to another that is no routine.
+// Arrow is a non-routine request from one node to another.
 type Arrow struct {
 	At       time.Time
 	From, To record.NodeID
 	What     string
 }
 
-// pair is an exchange as both nodes saw it.
+// pair is one request and its response, as both nodes recorded them.
 type pair struct{ asked, served *exchange }
 
-// apart is roughly how far the server's clock is ahead.
-func (p *pair) apart() time.Duration { return p.served.ended.Sub(p.asked.ended) }
+// offset is the approximate time by which the server's clock is ahead.
+func (p *pair) offset() time.Duration { return p.served.ended.Sub(p.asked.ended) }
 
 func (s *Story) pairs() []pair {
 	served := map[exchangeID][]*exchange{}
@@ -52,29 +52,29 @@ func (s *Story) pairs() []pair {
 	for _, n := range s.Nodes {
 		byServer := map[record.NodeID][]pair{}
 		for _, r := range n.Runs {
-			for i := range r.asked {
-				for _, x := range served[r.asked[i].exchangeID] {
-					byServer[x.to] = append(byServer[x.to], pair{&r.asked[i], x})
+			for i := range r.sent {
+				for _, x := range served[r.sent[i].exchangeID] {
+					byServer[x.to] = append(byServer[x.to], pair{&r.sent[i], x})
 				}
 			}
 		}
 		for _, id := range slices.Sorted(maps.Keys(byServer)) {
-			all = append(all, agreeing(byServer[id])...)
+			all = append(all, consistentPairs(byServer[id])...)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b pair) int { return a.asked.began.Compare(b.asked.began) })
 	return all
 }
 
-// agreeing leaves the pairs that agree with most of their time. Each process of a node counts its calls
-// from 1, so some have met the request of another one; and a clock may be set.
-func agreeing(pairs []pair) (kept []pair) {
+// consistentPairs keeps the pairs whose clock offset agrees with most others at their time. Each process numbers its
+// requests from 1, so some pairs match requests of different processes. A clock may also have been reset.
+func consistentPairs(pairs []pair) (kept []pair) {
 	const within, others, least = 250 * time.Millisecond, 16, 20
-	slices.SortFunc(pairs, func(a, b pair) int { return cmp.Compare(a.apart(), b.apart()) })
+	slices.SortFunc(pairs, func(a, b pair) int { return cmp.Compare(a.offset(), b.offset()) })
 	for round := 0; round <= others && len(pairs) > 0; round++ {
 		var most []pair
 		for from, to := 0, 0; to < len(pairs); to++ {
-			for pairs[to].apart()-pairs[from].apart() > within {
+			for pairs[to].offset()-pairs[from].offset() > within {
 				from++
 			}
 			if to+1-from > len(most) {
@@ -92,7 +92,7 @@ func agreeing(pairs []pair) (kept []pair) {
 	return kept
 }
 
-// bound says that a clock is to be moved at least so much further than another.
+// bound requires the clock ahead to be shifted by at least by more than the clock of.
 type bound struct {
 	ahead, of record.NodeID
 	by        time.Duration
@@ -101,17 +101,18 @@ type bound struct {
 func (s *Story) setClocks() {
 	all, shifts := s.pairs(), map[record.NodeID]time.Duration{}
 	for rest := all; len(rest) > 0; {
-		end := sort.Search(len(rest), func(i int) bool { return rest[i].asked.began.Sub(rest[0].asked.began) > stretch })
+		end := sort.Search(len(rest),
+			func(i int) bool { return rest[i].asked.began.Sub(rest[0].asked.began) > clockWindow })
 		s.settle(rest[:end], shifts)
 		rest = rest[end:]
 	}
-	right := middle(slices.Collect(maps.Values(shifts))) // most clocks are
+	reference := median(slices.Collect(maps.Values(shifts))) // Assume that most clocks are correct.
 	for _, n := range s.Nodes {
 		for i := range n.shifts {
-			n.shifts[i].by -= right
+			n.shifts[i].by -= reference
 		}
 		for _, r := range n.Runs {
-			r.From, r.To, r.asked, r.served = n.Corrected(r.From), n.Corrected(r.To), nil, nil
+			r.From, r.To, r.sent, r.served = n.Corrected(r.From), n.Corrected(r.To), nil, nil
 		}
 	}
 	drawn := map[exchangeID]time.Time{}
@@ -128,13 +129,13 @@ func (s *Story) setClocks() {
 	}
 }
 
-// routine reports whether a call says nothing to who reads a story.
+// routine reports whether a request is of no interest to the reader of a timeline.
 func routine(x *exchange) bool {
 	return x.lane > contract.LaneForward ||
 		slices.Contains([]api.Key{api.Fetch, api.BrokerHeartbeat, api.ControllerRegistration, api.UpdateRaftVoter}, x.key)
 }
 
-func middle(all []time.Duration) time.Duration {
+func median(all []time.Duration) time.Duration {
 	if len(all) == 0 {
 		return 0
 	}
@@ -142,7 +143,7 @@ func middle(all []time.Duration) time.Duration {
 	return all[(len(all)-1)/2]
 }
 
-// settle finds shifts under which no arrow of a stretch points back.
+// settle finds shifts for one window under which no message arrives before it was sent.
 func (s *Story) settle(pairs []pair, shifts map[record.NodeID]time.Duration) {
 	var bounds []bound
 	first := map[record.NodeID]time.Time{}
@@ -162,13 +163,13 @@ func (s *Story) settle(pairs []pair, shifts map[record.NodeID]time.Duration) {
 		tighten(bound{p.asked.from, p.asked.to, p.served.ended.Sub(p.asked.ended)}, p.asked.began)
 	}
 	next := maps.Clone(shifts)
-	for range first { // so many rounds settle all bounds that can be
+	for range first { // This many passes satisfy all constraints that can be satisfied.
 		for _, b := range bounds {
 			next[b.ahead] = max(next[b.ahead], next[b.of]+b.by)
 		}
 	}
-	if slices.ContainsFunc(bounds, func(b bound) bool { return next[b.of]+b.by-next[b.ahead] > jump }) {
-		return // a clock was set within the stretch: no one shift is right
+	if slices.ContainsFunc(bounds, func(b bound) bool { return next[b.of]+b.by-next[b.ahead] > maxDrift }) {
+		return // A clock was reset within the window, so no single shift is correct.
 	}
 	var moved []time.Duration
 	for id := range first {
@@ -177,13 +178,13 @@ func (s *Story) settle(pairs []pair, shifts map[record.NodeID]time.Duration) {
 		}
 	}
 	for id, at := range first {
-		shifts[id] = next[id] - middle(moved)
+		shifts[id] = next[id] - median(moved)
 		n := s.NodeOf(id)
 		n.shifts = append(n.shifts, shift{at, shifts[id]})
 	}
 }
 
-// Corrected turns a time by a node's clock into one of the story.
+// Corrected converts a time on the node's clock to the common timeline.
 func (n *Node) Corrected(at time.Time) time.Time {
 	if len(n.shifts) == 0 {
 		return at
@@ -192,7 +193,7 @@ func (n *Node) Corrected(at time.Time) time.Time {
 	return at.Add(n.shifts[max(i-1, 0)].by)
 }
 
-// Wrong is how far a node's clock was moved, at most.
+// Wrong returns the largest correction of the node's clock.
 func (n *Node) Wrong() (most time.Duration) {
 	for _, s := range n.shifts {
 		if s.by.Abs() > most.Abs() {

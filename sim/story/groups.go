@@ -11,22 +11,22 @@ import (
 	"odradek/core/errcode"
 )
 
-// groups is what a coordinator has heard of members.
+// groups holds the requests that a coordinator has received from group members.
 type groups struct {
 	members map[memberID]*member
-	waits   map[asked]groupRequest
-	closed  map[contract.ConnID]time.Time // connections of members; zero: it is open
+	pending map[requestKey]groupRequest
+	closed  map[contract.ConnID]time.Time // when each member connection closed; zero while it is open
 }
 
 type memberID struct{ group, id string }
 
 type member struct {
-	client string
-	conn   contract.ConnID
-	heard  time.Time
+	client   string
+	conn     contract.ConnID
+	lastSeen time.Time
 }
 
-// groupRequest is one that is not answered yet.
+// groupRequest is a request that has no response yet.
 type groupRequest struct {
 	memberID
 	client string
@@ -34,11 +34,11 @@ type groupRequest struct {
 }
 
 func newGroups() groups {
-	return groups{map[memberID]*member{}, map[asked]groupRequest{}, map[contract.ConnID]time.Time{}}
+	return groups{map[memberID]*member{}, map[requestKey]groupRequest{}, map[contract.ConnID]time.Time{}}
 }
 
-// joinLeast is how long members must have waited for one another to be told of.
-const joinLeast = time.Second
+// minJoinWait is how long members must wait for each other before the timeline reports it.
+const minJoinWait = time.Second
 
 func (r *reader) watchGroups() {
 	ev, fx, g := r.player.Step.Event, &r.player.Effects, &r.groups
@@ -46,7 +46,7 @@ func (r *reader) watchGroups() {
 		g.closed[ev.Conn] = r.now
 	}
 	if ev.Kind == contract.EvRequest {
-		r.memberAsks(ev.Request)
+		r.onMemberRequest(ev.Request)
 	}
 	var removed *Happening
 	for _, why := range fx.Reasons {
@@ -54,15 +54,15 @@ func (r *reader) watchGroups() {
 		case contract.RuleRemoves:
 			removed = r.removed(&why)
 		case contract.RuleRebalances:
-			r.tell(r.ofGroup(why.Group, &Happening{Kind: Rebalances, Member: why.Member, Because: why.Because,
+			r.report(r.ofGroup(why.Group, &Happening{Kind: Rebalances, Member: why.Member, Because: why.Because,
 				Text: fmt.Sprintf("group %q rebalances", why.Group), cause: removed}))
 		}
 	}
-	for i := 0; i < len(fx.Replies) && len(g.waits) > 0; i++ {
-		at := asked{fx.Replies[i].Conn, fx.Replies[i].Correlation}
-		if q, ok := g.waits[at]; ok {
-			delete(g.waits, at)
-			r.memberHears(&q, fx.Replies[i].Body, removed)
+	for i := 0; i < len(fx.Replies) && len(g.pending) > 0; i++ {
+		at := requestKey{fx.Replies[i].Conn, fx.Replies[i].Correlation}
+		if q, ok := g.pending[at]; ok {
+			delete(g.pending, at)
+			r.onMemberResponse(&q, fx.Replies[i].Body, removed)
 		}
 	}
 }
@@ -70,8 +70,8 @@ func (r *reader) watchGroups() {
 func (r *reader) ofGroup(group string, h *Happening) *Happening {
 	h.Group, h.Lines = group, r.stepLines()
 	for _, line := range r.player.Core.ExplainGroup(group) {
-		if len(h.Lines) < 2*linesMost {
-			h.Lines = append(h.Lines, plain("= "+line))
+		if len(h.Lines) < 2*maxStepLines {
+			h.Lines = append(h.Lines, sanitize("= "+line))
 		}
 	}
 	return h
@@ -93,23 +93,23 @@ func memberOf(body kmsg.Request) (memberID, bool) {
 	return memberID{}, false
 }
 
-func (r *reader) memberAsks(q *contract.Request) {
+func (r *reader) onMemberRequest(q *contract.Request) {
 	id, ok := memberOf(q.Body)
 	if !ok {
 		return
 	}
 	g := &r.groups
-	g.waits[asked{q.Conn, q.Correlation}] = groupRequest{id, q.ClientID, r.now}
+	g.pending[requestKey{q.Conn, q.Correlation}] = groupRequest{id, q.ClientID, r.now}
 	m := g.members[id]
 	if m == nil {
 		m = &member{}
 		g.members[id] = m
 	}
-	m.client, m.conn, m.heard, g.closed[q.Conn] = q.ClientID, q.Conn, r.now, time.Time{}
-	// In the consumer protocol nothing stands still: a member comes or goes, and partitions follow.
+	m.client, m.conn, m.lastSeen, g.closed[q.Conn] = q.ClientID, q.Conn, r.now, time.Time{}
+	// The consumer protocol has no global rebalance: a member joins or leaves, and partitions move.
 	if b, ok := q.Body.(*kmsg.ConsumerGroupHeartbeatRequest); ok && b.MemberEpoch <= 0 {
 		verb := map[bool]string{true: "joins", false: "leaves"}[b.MemberEpoch == 0]
-		r.once(repeat{kind: Rebalances, detail: id.group + id.id + verb}, func() *Happening {
+		r.reportOnce(repeat{kind: Rebalances, detail: id.group + id.id + verb}, func() *Happening {
 			return r.ofGroup(id.group, &Happening{Kind: Rebalances, Member: id.id,
 				Text: fmt.Sprintf("group %q rebalances", id.group), Because: fmt.Sprintf("%q %s", q.ClientID, verb)})
 		})
@@ -121,7 +121,8 @@ func (r *reader) removed(why *contract.Reason) *Happening {
 	var silent *Happening
 	if m != nil {
 		name = m.client
-		silent = &Happening{Kind: Silent, Quiet: true, At: m.heard, Group: why.Group, Member: why.Member, Lines: []string{},
+		silent = &Happening{Kind: Silent, Quiet: true, At: m.lastSeen, Group: why.Group, Member: why.Member,
+			Lines: []string{},
 			Text: fmt.Sprintf("receives the last request from member %q before the member is removed from its group",
 				name),
 			Because: "the client's connection stayed open, so the client was paused or overloaded, or the network " +
@@ -129,17 +130,18 @@ func (r *reader) removed(why *contract.Reason) *Happening {
 		switch closed := r.groups.closed[m.conn]; {
 		case !closed.IsZero():
 			silent.Because = fmt.Sprintf("the connection closed %s later, so the client exited without leaving the "+
-				"group or lost its connection", span(closed.Sub(m.heard)))
+				"group or lost its connection", formatDuration(closed.Sub(m.lastSeen)))
 		case !strings.Contains(why.Because, "session.timeout.ms"):
 			silent.Because = "the client kept sending heartbeats, so it was running but took too long between two polls"
 		}
-		r.tell(silent)
+		r.report(silent)
 	}
-	return r.tell(r.ofGroup(why.Group, &Happening{Kind: Removed, Member: why.Member, Because: why.Because, cause: silent,
-		Text: fmt.Sprintf("removes member %q from group %q", name, why.Group)}))
+	return r.report(r.ofGroup(why.Group,
+		&Happening{Kind: Removed, Member: why.Member, Because: why.Because, cause: silent,
+			Text: fmt.Sprintf("removes member %q from group %q", name, why.Group)}))
 }
 
-// codeOf is the first error in an answer to a member.
+// codeOf returns the first error code in a response to a member.
 func codeOf(body kmsg.Response) errcode.Code {
 	switch b := body.(type) {
 	case *kmsg.HeartbeatResponse:
@@ -162,27 +164,27 @@ func codeOf(body kmsg.Response) errcode.Code {
 	return errcode.None
 }
 
-func (r *reader) memberHears(q *groupRequest, body kmsg.Response, removed *Happening) {
+func (r *reader) onMemberResponse(q *groupRequest, body kmsg.Response, removed *Happening) {
 	code := codeOf(body)
 	_, commits := body.(*kmsg.OffsetCommitResponse)
 	_, joins := body.(*kmsg.JoinGroupResponse)
 	switch waited := r.now.Sub(q.at); {
 	case code == errcode.UnknownMemberID || code == errcode.FencedInstanceID || commits && code != errcode.None:
 		what := map[bool]string{true: "an offset commit", false: "a request"}[commits]
-		r.once(repeat{kind: Rejected, detail: q.group + q.client + what + code.String()}, func() *Happening {
+		r.reportOnce(repeat{kind: Rejected, detail: q.group + q.client + what + code.String()}, func() *Happening {
 			return r.ofGroup(q.group, &Happening{Kind: Rejected, Code: code, Member: q.id,
 				Text: fmt.Sprintf("rejects %s from %q in group %q: %v", what, q.client, q.group, code)})
 		})
-	case joins && code == errcode.None && waited >= joinLeast:
+	case joins && code == errcode.None && waited >= minJoinWait:
 		h := &Happening{Kind: JoinWaits, cause: removed,
 			Text: fmt.Sprintf("responds to the JoinGroup request of member %q in group %q after %s",
-				q.client, q.group, span(waited)),
+				q.client, q.group, formatDuration(waited)),
 			Because: "the first rebalance waits group.initial.rebalance.delay.ms for more members"}
 		if last := r.player.Step.Event.Request; last != nil {
 			h.Because = fmt.Sprintf("the rebalance waited for all members to join, and %q joined last", last.ClientID)
 		} else if removed != nil {
 			h.Because = "the rebalance waited for all members to join, and one member did not join"
 		}
-		r.once(repeat{kind: JoinWaits, detail: q.group}, func() *Happening { return r.ofGroup(q.group, h) })
+		r.reportOnce(repeat{kind: JoinWaits, detail: q.group}, func() *Happening { return r.ofGroup(q.group, h) })
 	}
 }

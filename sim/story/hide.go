@@ -10,24 +10,24 @@ import (
 	"odradek/core/config"
 )
 
-// quoted finds what the story has in quotes: names of clients and groups, and what clients have said.
-// places finds addresses and paths.
+// quoted matches the quoted text in a timeline: names of clients and groups, and strings that clients sent. locations
+// matches addresses and paths.
 var (
-	quoted = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-	places = regexp.MustCompile(`[^\s="]*[/\\][^\s;,]*|\b\d+\.\d+\.\d+\.\d+\b`)
-	words  = regexp.MustCompile(`[A-Za-z0-9._-]+`)
-	number = regexp.MustCompile(`-\d+$`)
+	quoted    = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	locations = regexp.MustCompile(`[^\s="]*[/\\][^\s;,]*|\b\d+\.\d+\.\d+\.\d+\b`)
+	words     = regexp.MustCompile(`[A-Za-z0-9._-]+`)
+	number    = regexp.MustCompile(`-\d+$`)
 )
 
-// HideNames gives topics, groups, clients, hosts and paths other names, so that the story may be shown
-// to strangers. Events are left out, and so are the details of the lines of the nodes' logs.
+// HideNames replaces the names of topics, groups, clients, hosts and paths, so that the timeline can be shared. It also
+// removes the raw events and the details of the nodes' log lines.
 func (s *Story) HideNames() {
-	others := map[string]string{}
-	other := func(name, kind string) string {
-		if others[kind+name] == "" {
-			others[kind+name] = fmt.Sprintf("%s%d", kind, len(others)+1)
+	aliases := map[string]string{}
+	alias := func(name, kind string) string {
+		if aliases[kind+name] == "" {
+			aliases[kind+name] = fmt.Sprintf("%s%d", kind, len(aliases)+1)
 		}
-		return others[kind+name]
+		return aliases[kind+name]
 	}
 	topics := map[string]bool{}
 	for _, h := range s.Happenings {
@@ -38,17 +38,17 @@ func (s *Story) HideNames() {
 	}
 	maps.DeleteFunc(topics, func(name string, _ bool) bool { return name == "" || config.InternalTopic(name) })
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
-		other(topic, "topic")
+		alias(topic, "topic")
 	}
 	hide := func(text string) string {
-		text = quoted.ReplaceAllStringFunc(text, func(q string) string { return `"` + other(q, "name") + `"` })
-		text = places.ReplaceAllStringFunc(text, func(p string) string { return other(p, "place") })
+		text = quoted.ReplaceAllStringFunc(text, func(q string) string { return `"` + alias(q, "name") + `"` })
+		text = locations.ReplaceAllStringFunc(text, func(p string) string { return alias(p, "place") })
 		return words.ReplaceAllStringFunc(text, func(word string) string {
 			if topics[word] {
-				return other(word, "topic")
+				return alias(word, "topic")
 			}
 			if topic := number.ReplaceAllString(word, ""); topics[topic] {
-				return other(topic, "topic") + word[len(topic):]
+				return alias(topic, "topic") + word[len(topic):]
 			}
 			return word
 		})

@@ -11,30 +11,30 @@ import (
 	"odradek/core/stream"
 )
 
-// logs is what is known of a process's logs, and of those who wait for them.
+// logs holds the state of a process's logs, and the requests that wait for them.
 type logs struct {
 	of       map[stream.ID]*log
-	before   map[stream.ID]*log // of the process before it
-	produces map[asked]*produce
-	fetches  map[asked]fetch
+	before   map[stream.ID]*log // the logs of the previous process
+	produces map[requestKey]*produce
+	fetches  map[requestKey]fetch
 }
 
 type log struct {
 	written, synced record.Offset
-	acknowledged    record.Offset // by this node, as a leader
-	relaxed         bool
-	unsynced        []appended // by rising offset
+	acknowledged    record.Offset // end of what this node acknowledged as leader
+	noFsync         bool
+	unsynced        []appended // sorted by offset
 	followers       map[record.NodeID]record.Offset
 	waiting         []*batch
 }
 
-// appended is a batch that is to be synced.
+// appended is a batch that waits for a sync.
 type appended struct {
 	end record.Offset
 	at  time.Time
 }
 
-// fetch is a consumer's that waits.
+// fetch is a consumer's Fetch request in flight.
 type fetch struct {
 	at     time.Time
 	client string
@@ -42,7 +42,7 @@ type fetch struct {
 }
 
 func newLogs(before map[stream.ID]*log) logs {
-	return logs{map[stream.ID]*log{}, before, map[asked]*produce{}, map[asked]fetch{}}
+	return logs{map[stream.ID]*log{}, before, map[requestKey]*produce{}, map[requestKey]fetch{}}
 }
 
 func (r *reader) log(id stream.ID) *log {
@@ -85,7 +85,7 @@ func (r *reader) watchLogs() {
 	}
 	for _, why := range fx.Reasons {
 		if why.Rule == contract.RuleLags {
-			r.once(repeat{Lags, why.Stream, "", why.Node}, func() *Happening {
+			r.reportOnce(repeat{Lags, why.Stream, "", why.Node}, func() *Happening {
 				return r.about(why.Stream, &Happening{Kind: Lags, Other: why.Node, Quiet: true, Because: why.Because,
 					Text: fmt.Sprintf("asks the controller to remove node %d from the ISR of %s",
 						why.Node, r.name(why.Stream))})
@@ -97,7 +97,7 @@ func (r *reader) watchLogs() {
 func (r *reader) watchDisk(op *contract.DiskOp) {
 	switch l := r.log(op.Stream); {
 	case op.Kind == contract.DiskAppend:
-		if l.relaxed = !op.Sync; op.Sync {
+		if l.noFsync = !op.Sync; op.Sync {
 			l.unsynced = append(l.unsynced, appended{op.Batch.NextOffset(), r.now})
 		}
 	case op.Kind == contract.DiskTruncate && op.Stream != stream.Metadata:
@@ -107,7 +107,7 @@ func (r *reader) watchDisk(op *contract.DiskOp) {
 			h.Text = fmt.Sprintf("truncates the log of %s at offset %d", r.name(op.Stream), op.To)
 			h.Because = fmt.Sprintf("the leader, node %d, does not have the truncated records", h.Other)
 		}
-		r.tell(r.about(op.Stream, h))
+		r.report(r.about(op.Stream, h))
 	}
 }
 
@@ -118,7 +118,7 @@ func (r *reader) leaderOf(id stream.ID) record.NodeID {
 	return record.NoNode
 }
 
-// opened compares what a start finds with what the process before it had written.
+// opened compares the result of recovery with what the previous process had written.
 func (r *reader) opened(id stream.ID, o *contract.Opened) {
 	*r.log(id) = log{written: o.LogEnd, synced: o.Durable, followers: map[record.NodeID]record.Offset{}}
 	was := r.logs.before[id]
@@ -136,13 +136,13 @@ func (r *reader) opened(id stream.ID, o *contract.Opened) {
 		h.Because = fmt.Sprintf(
 			"the disk had confirmed an fsync up to offset %d, so the disk lost data or was replaced",
 			was.synced)
-	case was.relaxed:
+	case was.noFsync:
 		h.Because = fmt.Sprintf("for this topic, the broker acknowledges without fsync (flush.messages is not 1); "+
 			"only offsets up to %d were synced, and a power loss destroys unsynced records", was.synced)
 	default:
 		h.Because, h.Quiet = "the missing records had been neither synced to disk nor acknowledged to a producer", true
 	}
-	r.tell(r.about(id, h))
+	r.report(r.about(id, h))
 }
 
 func (r *reader) synced(id stream.ID, upTo record.Offset) {
@@ -161,13 +161,13 @@ func (r *reader) synced(id stream.ID, upTo record.Offset) {
 		return
 	}
 	key := repeat{kind: DiskSlow}
-	h := r.again(key)
+	h := r.countRepeat(key)
 	if h == nil {
-		h = r.tell(&Happening{Kind: DiskSlow, At: r.now.Add(-took)})
+		h = r.report(&Happening{Kind: DiskSlow, At: r.now.Add(-took)})
 		r.repeats[key] = h
 	}
 	if took > h.worst {
-		h.worst, h.Text = took, "has a slow disk: a write and fsync take up to "+span(took)
+		h.worst, h.Text = took, "has a slow disk: a write and fsync take up to "+formatDuration(took)
 	}
 }
 
@@ -186,7 +186,7 @@ func (r *reader) requested(q *contract.Request) {
 			l.followers[f.ReplicaID] = p.Offset
 		}
 	case f != nil:
-		r.logs.fetches[asked{q.Conn, q.Correlation}] = fetch{r.now, q.ClientID, f}
+		r.logs.fetches[requestKey{q.Conn, q.Correlation}] = fetch{r.now, q.ClientID, f}
 	}
 }
 
@@ -197,10 +197,10 @@ func (r *reader) streamOf(topic string, id record.UUID, partition int32) stream.
 	return stream.ID{Topic: id, Partition: partition}
 }
 
-// fetched looks at what a consumer is answered.
+// fetched examines a Fetch response to a consumer.
 func (r *reader) fetched(reply *contract.Reply) {
-	f, ok := r.logs.fetches[asked{reply.Conn, reply.Correlation}]
-	if delete(r.logs.fetches, asked{reply.Conn, reply.Correlation}); !ok {
+	f, ok := r.logs.fetches[requestKey{reply.Conn, reply.Correlation}]
+	if delete(r.logs.fetches, requestKey{reply.Conn, reply.Correlation}); !ok {
 		return
 	}
 	got := false
@@ -211,15 +211,15 @@ func (r *reader) fetched(reply *contract.Reply) {
 			continue
 		}
 		id := r.streamOf(p.Topic, p.TopicID, p.Partition)
-		r.once(repeat{Missing, id, f.client, 0}, func() *Happening { return r.missing(id, &f, p.Err) })
+		r.reportOnce(repeat{Missing, id, f.client, 0}, func() *Happening { return r.missing(id, &f, p.Err) })
 	}
 	for i := 0; !got && i < len(f.Partitions) && r.now.Sub(f.at) >= r.story.options.Slow; i++ {
 		p := &f.Partitions[i]
 		id := r.streamOf(p.Topic, p.TopicID, p.Partition)
-		r.once(repeat{Idle, id, f.client, 0}, func() *Happening {
+		r.reportOnce(repeat{Idle, id, f.client, 0}, func() *Happening {
 			return r.about(id, &Happening{Kind: Idle, Quiet: true,
 				Text: fmt.Sprintf("a fetch from client %q waits %s for records of partition %s",
-					f.client, span(r.now.Sub(f.at)), r.name(id)),
+					f.client, formatDuration(r.now.Sub(f.at)), r.name(id)),
 				Because: fmt.Sprintf("the fetch requested at least %s from offset %d, but less data than that was "+
 					"committed within fetch.max.wait.ms", counted(int(f.MinBytes), "byte"), p.Offset)})
 		})
@@ -242,5 +242,5 @@ func (r *reader) missing(id stream.ID, f *fetch, code errcode.Code) *Happening {
 	return r.about(id, h)
 }
 
-// belowStart is the Member of a Missing whose offset was deleted.
+// belowStart is the value of Member in a Missing event whose offset had been deleted.
 const belowStart = "below"

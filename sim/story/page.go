@@ -19,10 +19,10 @@ var pageTemplate = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("page").Funcs(template.FuncMap{"clock": Clock}).Parse(pageText))
 })
 
-// Limits of a page.
+// These limit the size of a page.
 const (
-	rowsMost    = 2000
-	answersMost = 6
+	maxRows         = 2000
+	maxExplanations = 6
 )
 
 type page struct {
@@ -30,21 +30,21 @@ type page struct {
 	Day     string
 	Summary []string
 	Answers []Chain
-	More    int // answers that are left out
+	More    int // number of omitted explanations
 	Lanes   []string
 	Rows    []row
 	Dropped int
 }
 
-// row is a happening in its node's lane, or an arrow across lanes.
+// row is an event in its node's column, or an arrow across columns.
 type row struct {
 	At       time.Time
-	Column   int // of the grid, in which the times are the first
+	Column   int // grid column; the first holds the times
 	Columns  int
 	Class    string
 	H        *Happening
 	Causes   Chain
-	From, To string // of an arrow
+	From, To string // set for an arrow
 	What     string
 }
 
@@ -60,8 +60,8 @@ func classOf(h *Happening) string {
 	return "plain"
 }
 
-// lanes are the nodes that have a recording, and those that are only spoken of.
-func (s *Story) lanes() (ids []record.NodeID) {
+// nodeColumns returns the nodes that have a recording or that an event mentions.
+func (s *Story) nodeColumns() (ids []record.NodeID) {
 	for _, n := range s.Nodes {
 		ids = append(ids, n.ID)
 	}
@@ -74,7 +74,7 @@ func (s *Story) lanes() (ids []record.NodeID) {
 	return ids
 }
 
-// Page writes the story as one file for a browser, which needs no other.
+// Page writes the timeline as a self-contained HTML file.
 func (s *Story) Page(w io.Writer, f Filter, q Question) error {
 	from, _ := s.Span()
 	p := page{Title: "Incident timeline", Day: from.Format(dayLayout), Summary: s.Summary()}
@@ -83,16 +83,16 @@ func (s *Story) Page(w io.Writer, f Filter, q Question) error {
 			p.Answers = append(p.Answers, chain)
 		}
 	}
-	p.Answers, p.More = p.Answers[:min(len(p.Answers), answersMost)], max(len(p.Answers)-answersMost, 0)
-	lanes := s.lanes()
-	for _, id := range lanes {
+	p.Answers, p.More = p.Answers[:min(len(p.Answers), maxExplanations)], max(len(p.Answers)-maxExplanations, 0)
+	nodes := s.nodeColumns()
+	for _, id := range nodes {
 		name := fmt.Sprint("node ", id)
 		if s.NodeOf(id) == nil {
 			name += " (no recording)"
 		}
 		p.Lanes = append(p.Lanes, name)
 	}
-	column := func(id record.NodeID) int { return slices.Index(lanes, id) + 2 }
+	column := func(id record.NodeID) int { return slices.Index(nodes, id) + 2 }
 	for _, h := range s.Happenings {
 		if f.Takes(h) {
 			p.Rows = append(p.Rows, row{At: h.At, Column: column(h.Node), Columns: 1, Class: classOf(h), H: h})
@@ -107,7 +107,7 @@ func (s *Story) Page(w io.Writer, f Filter, q Question) error {
 		}
 	}
 	slices.SortStableFunc(p.Rows, func(a, b row) int { return a.At.Compare(b.At) })
-	p.Dropped = max(len(p.Rows)-rowsMost, 0)
+	p.Dropped = max(len(p.Rows)-maxRows, 0)
 	p.Rows = p.Rows[p.Dropped:]
 	for i := range p.Rows {
 		if r := &p.Rows[i]; r.H != nil {

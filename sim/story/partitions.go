@@ -16,19 +16,19 @@ import (
 	"odradek/core/stream"
 )
 
-// partitions are the states of each partition that any node has published.
+// partitions holds every state of each partition that any node has published.
 type partitions map[stream.ID]*history
 
 type history struct {
 	topic     string
-	states    map[int32]*state // by partition epoch
+	states    map[int32]*state // keyed by partition epoch
 	decisions []decision
 }
 
 type state struct {
 	*image.Partition
-	offset record.Offset // of the first image that had it
-	seen   []sighting    // by nodes that took part at that time
+	offset record.Offset // offset of the first image that had this state
+	seen   []sighting    // when nodes that were up to date published it
 }
 
 type sighting struct {
@@ -37,7 +37,7 @@ type sighting struct {
 	place Place
 }
 
-// decision is a change that the active controller has appended.
+// decision is a partition change that the active controller has appended.
 type decision struct {
 	offset record.Offset
 	*Happening
@@ -50,7 +50,7 @@ func (p partitions) of(id stream.ID) *history {
 	return p[id]
 }
 
-// published takes note of what an image has changed. live: the node is not reading old metadata.
+// published records the partition changes in an image. live is false while the node is reading old metadata.
 func (r *reader) published(img *image.Image, live bool) {
 	for t := range img.Topics() {
 		before, was := r.image.TopicByID(t.ID)
@@ -76,18 +76,18 @@ func (r *reader) published(img *image.Image, live bool) {
 	r.story.Shape.published(img)
 }
 
-// watchController looks at what the active controller decides.
+// watchController records the decisions of the active controller.
 func (r *reader) watchController() {
 	c, fx := r.player.Core, &r.player.Effects
-	began := c.Active && !r.life.controls
-	if c.Active != r.life.controls && !c.Halted && !c.Config.Alone() {
+	began := c.Active && !r.life.isController
+	if c.Active != r.life.isController && !c.Halted && !c.Config.Alone() {
 		h := &Happening{Kind: Controls, Text: "is no longer the active controller"}
 		if began {
 			h.Text = fmt.Sprintf("becomes the active controller in epoch %d", c.Quorum().Epoch)
 		}
-		r.tell(h)
+		r.report(h)
 	}
-	if r.life.controls = c.Active; !c.Active {
+	if r.life.isController = c.Active; !c.Active {
 		return
 	}
 	var decided *Happening
@@ -99,7 +99,7 @@ func (r *reader) watchController() {
 		for _, rec := range recording.AppendRecords(nil, &op.Batch) {
 			if change, ok := rec.(*image.PartitionChangeRecord); ok {
 				if decided == nil {
-					decided = r.tell(r.whyDecided(began))
+					decided = r.report(r.whyDecided(began))
 				}
 				h := r.story.partitions.of(stream.ID{Topic: change.TopicID, Partition: change.PartitionID})
 				h.decisions = append(h.decisions, decision{op.Batch.BaseOffset, decided})
@@ -108,17 +108,17 @@ func (r *reader) watchController() {
 	}
 }
 
-// whyDecided says what has had the controller change partitions in the present Step.
+// whyDecided describes what caused the controller to change partitions in the current step.
 func (r *reader) whyDecided(began bool) *Happening {
 	h := &Happening{Kind: Decided, Quiet: true, Other: record.NoNode,
 		Text:    "the controller elects the preferred leaders",
 		Because: "auto.leader.rebalance.enable is true"}
-	for _, told := range slices.Backward(r.story.Happenings) {
-		if told.Place != r.place || told.run != r.run {
+	for _, reported := range slices.Backward(r.story.Happenings) {
+		if reported.Place != r.place || reported.run != r.run {
 			break
 		}
-		if told.Kind == Fenced {
-			h.cause, h.Text, h.Because = told,
+		if reported.Kind == Fenced {
+			h.cause, h.Text, h.Because = reported,
 				"the controller removes the fenced broker from all ISRs and partition leaderships",
 				""
 		}
@@ -130,40 +130,40 @@ func (r *reader) whyDecided(began bool) *Happening {
 	if q == nil || q.Body == nil {
 		return h
 	}
-	say := func(id int32, format string) { h.Other, h.Text = record.NodeID(id), fmt.Sprintf(format, id) }
+	describe := func(id int32, format string) { h.Other, h.Text = record.NodeID(id), fmt.Sprintf(format, id) }
 	switch b := q.Body.(type) {
 	case *kmsg.AlterPartitionRequest:
-		say(b.BrokerID, "the controller applies the ISR change that the leader, node %d, requested")
+		describe(b.BrokerID, "the controller applies the ISR change that the leader, node %d, requested")
 		h.Code = byLeader
 	case *kmsg.BrokerRegistrationRequest:
-		say(b.BrokerID, "the controller registers node %d after its restart")
+		describe(b.BrokerID, "the controller registers node %d after its restart")
 	case *kmsg.BrokerHeartbeatRequest:
 		switch {
 		case b.WantShutdown:
-			say(b.BrokerID, "the controller receives a controlled shutdown request from node %d")
+			describe(b.BrokerID, "the controller receives a controlled shutdown request from node %d")
 		case len(b.OfflineLogDirs) > 0:
-			say(b.BrokerID, "node %d reports an offline log directory to the controller")
+			describe(b.BrokerID, "node %d reports an offline log directory to the controller")
 		case len(controller.ReadFullDirs(&b.UnknownTags)) > 0:
-			say(b.BrokerID, "the controller receives a heartbeat from node %d, which has a full log directory")
+			describe(b.BrokerID, "the controller receives a heartbeat from node %d, which has a full log directory")
 			h.Code = byFullBroker
 		default:
-			say(b.BrokerID, "the controller unfences node %d")
+			describe(b.BrokerID, "the controller unfences node %d")
 		}
 	case *kmsg.AssignReplicasToDirsRequest:
-		say(b.BrokerID, "node %d reports to the controller that a replica is lost or in a different log directory")
+		describe(b.BrokerID, "node %d reports to the controller that a replica is lost or in a different log directory")
 	default:
 		h.Text = fmt.Sprintf("the controller receives a %v request from %q", q.Key, q.ClientID)
 	}
 	return h
 }
 
-// byLeader is the Code of a decision that a leader has asked for.
+// byLeader is the Code of a decision that a leader requested.
 const byLeader = 1
 
 // byFullBroker is the Code of a decision that follows a heartbeat with full directories.
 const byFullBroker = 2
 
-// change is what makes the changes of several partitions one line.
+// change is the key by which the changes of several partitions are merged into one line.
 type change struct {
 	kind     Kind
 	topic    string
@@ -171,23 +171,23 @@ type change struct {
 	offset   record.Offset
 }
 
-// tellPartitions tells each change of a leader or an ISR once, where it was first seen.
-func (s *Story) tellPartitions() {
-	told := map[change]*Happening{}
+// reportPartitions reports each leader or ISR change once, at the node that saw it first.
+func (s *Story) reportPartitions() {
+	reported := map[change]*Happening{}
 	for _, id := range slices.SortedFunc(maps.Keys(s.partitions), stream.ID.Compare) {
 		h := s.partitions[id]
 		epochs := slices.Sorted(maps.Keys(h.states))
 		for i := 1; i < len(epochs); i++ {
 			before, after := h.states[epochs[i-1]], h.states[epochs[i]]
 			for _, c := range changesOf(before, after, h.topic) {
-				if told[c] == nil {
-					told[c] = s.tellChange(c, after, h.decided(before, after))
+				if reported[c] == nil {
+					reported[c] = s.reportChange(c, after, h.decided(before, after))
 				}
-				told[c].Partitions = append(told[c].Partitions, id.Partition)
+				reported[c].Partitions = append(reported[c].Partitions, id.Partition)
 			}
 		}
 	}
-	for c, h := range told {
+	for c, h := range reported {
 		name := partitionsOf(c.topic, h.Partitions)
 		switch {
 		case c.kind == OutOfSync:
@@ -197,7 +197,7 @@ func (s *Story) tellPartitions() {
 		case c.from < 0:
 			h.Text = fmt.Sprintf("%s: node %d becomes the leader of the partition, which had no leader", name, c.to)
 		default:
-			h.Text = fmt.Sprintf("%s: the leader changes from node %d to %s", name, c.from, nodeOrNobody(c.to))
+			h.Text = fmt.Sprintf("%s: the leader changes from node %d to %s", name, c.from, nodeOrNone(c.to))
 		}
 	}
 	s.partitions = nil
@@ -223,11 +223,11 @@ func changesOf(before, after *state, topic string) (list []change) {
 	return list
 }
 
-// decided is the first decision that lies between two states; nil: that controller's recording is not there.
+// decided returns the first decision between two states. It returns nil if that controller's recording is missing.
 func (h *history) decided(before, after *state) (first *Happening) {
 	at := after.offset + 1
 	for _, d := range h.decisions {
-		// Of two at one offset the later one was committed.
+		// Of two decisions at the same offset, the later one was committed.
 		if d.offset > before.offset && (d.offset < at || d.offset == at && first != nil && d.At.After(first.At)) {
 			first, at = d.Happening, d.offset
 		}
@@ -235,7 +235,7 @@ func (h *history) decided(before, after *state) (first *Happening) {
 	return first
 }
 
-func (s *Story) tellChange(c change, after *state, decided *Happening) *Happening {
+func (s *Story) reportChange(c change, after *state, decided *Happening) *Happening {
 	when := func(x sighting) time.Time { return x.run.node.Corrected(x.at) }
 	first := slices.MinFunc(after.seen, func(a, b sighting) int { return when(a).Compare(when(b)) })
 	at := when(first)

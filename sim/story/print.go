@@ -7,23 +7,23 @@ import (
 	"time"
 )
 
-// Filter says which happenings are told.
+// Filter selects the events to print.
 type Filter struct {
-	From, To time.Time // zero: no bound
+	From, To time.Time // zero means unbounded
 	Subject  string
-	All      bool // the quiet ones, too
+	All      bool // include minor events
 }
 
 func (f *Filter) within(from, to time.Time) bool {
 	return !to.Before(f.From) && (f.To.IsZero() || !from.After(f.To))
 }
 
-// Takes reports whether a happening is told.
+// Takes reports whether the filter selects an event.
 func (f *Filter) Takes(h *Happening) bool {
 	return (f.All || !h.Quiet) && f.within(h.At, h.Until) && h.About(f.Subject)
 }
 
-// Summary says, a line for each process, what is recorded and how far it was replayed.
+// Summary returns one line for each process, which states what was recorded and how much of it was replayed.
 func (s *Story) Summary() (lines []string) {
 	for _, n := range s.Nodes {
 		for _, r := range n.Runs {
@@ -42,7 +42,7 @@ func (s *Story) Summary() (lines []string) {
 		if wrong := n.Wrong(); wrong.Abs() >= 10*time.Millisecond {
 			way := map[bool]string{true: "behind", false: "ahead"}[wrong > 0]
 			lines = append(lines, fmt.Sprintf("node %d: its clock was %s %s; the times shown are corrected",
-				n.ID, span(wrong.Abs()), way))
+				n.ID, formatDuration(wrong.Abs()), way))
 		}
 	}
 	if lines = append(lines, s.Damage...); s.Dropped > 0 {
@@ -52,7 +52,7 @@ func (s *Story) Summary() (lines []string) {
 	return lines
 }
 
-// Differs reports whether this program has decided anything otherwise than the recorded one.
+// Differs reports whether this binary made any decision that differs from the recordings.
 func (s *Story) Differs() bool {
 	for _, n := range s.Nodes {
 		for _, r := range n.Runs {
@@ -64,7 +64,7 @@ func (s *Story) Differs() bool {
 	return false
 }
 
-// Who is the node of a happening, in words.
+// Who returns the name of the event's node.
 func (h *Happening) Who() string {
 	if h.Node < 0 {
 		return ""
@@ -74,10 +74,10 @@ func (h *Happening) Who() string {
 
 const dayLayout = "Monday, 2 January 2006 (MST)"
 
-// indent is where the text of a line begins.
+// indent is the column at which the text of a line starts.
 const indent = len("15:04:05.000  node 10  ")
 
-// Print writes one happening.
+// Print writes one event.
 func (h *Happening) Print(w io.Writer) {
 	head := fmt.Sprintf("%s  %s", Clock(h.At), h.Who())
 	if h.Node < 0 {
@@ -92,8 +92,8 @@ func (h *Happening) Print(w io.Writer) {
 	}
 }
 
-// Print writes the story, and returns how many happenings that were.
-func (s *Story) Print(w io.Writer, f Filter) (told int) {
+// Print writes the timeline and returns the number of events printed.
+func (s *Story) Print(w io.Writer, f Filter) (count int) {
 	day := ""
 	for _, h := range s.Happenings {
 		if !f.Takes(h) {
@@ -104,12 +104,12 @@ func (s *Story) Print(w io.Writer, f Filter) (told int) {
 			fmt.Fprintln(w, d)
 		}
 		h.Print(w)
-		told++
+		count++
 	}
-	return told
+	return count
 }
 
-// Print writes a chain.
+// Print writes a causal chain.
 func (c Chain) Print(w io.Writer) {
 	for i, h := range c {
 		if i > 0 {

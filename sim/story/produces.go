@@ -11,7 +11,7 @@ import (
 	"odradek/core/stream"
 )
 
-// produce is a request that waits for its answer.
+// produce is a Produce request in flight.
 type produce struct {
 	at      time.Time
 	client  string
@@ -19,15 +19,15 @@ type produce struct {
 	batches []batch
 }
 
-// batch is one of its partitions.
+// batch is one partition of such a request.
 type batch struct {
 	id      stream.ID
 	records int32
-	end     record.Offset   // 0: it was not appended when it came
-	inSync  []record.NodeID // when it came
+	end     record.Offset   // end offset; 0 if it was not appended on arrival
+	inSync  []record.NodeID // the ISR on arrival
 	synced  time.Time
-	copied  time.Time     // by the follower that has fetched it last so far
-	last    record.NodeID // that one
+	copied  time.Time     // when the slowest follower so far fetched it
+	last    record.NodeID // that follower
 }
 
 func (r *reader) producing(q *contract.Request) {
@@ -46,24 +46,24 @@ func (r *reader) producing(q *contract.Request) {
 			b.end, disk, l.waiting = disk[j].Batch.NextOffset(), disk[j+1:], append(l.waiting, b)
 		}
 	}
-	r.logs.produces[asked{q.Conn, q.Correlation}] = p
+	r.logs.produces[requestKey{q.Conn, q.Correlation}] = p
 }
 
-// produced looks at what a producer is answered.
+// produced examines a Produce response.
 func (r *reader) produced(reply *contract.Reply) {
-	p := r.logs.produces[asked{reply.Conn, reply.Correlation}]
-	delete(r.logs.produces, asked{reply.Conn, reply.Correlation})
+	p := r.logs.produces[requestKey{reply.Conn, reply.Correlation}]
+	delete(r.logs.produces, requestKey{reply.Conn, reply.Correlation})
 	if p == nil || len(p.batches) != len(reply.Produce.Partitions) {
 		return
 	}
-	var last *batch // that the answer has waited for
+	var last *batch // the batch that delayed the response
 	for i := range p.batches {
 		b, result := &p.batches[i], &reply.Produce.Partitions[i]
 		l := r.log(b.id)
 		l.waiting = slices.DeleteFunc(l.waiting, func(other *batch) bool { return other == b })
 		if result.Err != errcode.None {
-			r.once(repeat{Refused, b.id, p.client + " " + result.Err.String(), 0}, func() *Happening {
-				return r.refused(p, b, result.Topic, result.Err, result.Message)
+			r.reportOnce(repeat{Refused, b.id, p.client + " " + result.Err.String(), 0}, func() *Happening {
+				return r.rejected(p, b, result.Topic, result.Err, result.Message)
 			})
 			continue
 		}
@@ -79,7 +79,7 @@ func (r *reader) produced(reply *contract.Reply) {
 	}
 }
 
-// concerns reports whether the present event is about a partition.
+// concerns reports whether the current event affects a partition.
 func (r *reader) concerns(id stream.ID) bool {
 	ev := r.player.Step.Event
 	if ev.Kind != contract.EvRequest || ev.Request.Fetch == nil {
@@ -93,7 +93,7 @@ func (r *reader) concerns(id stream.ID) bool {
 	return false
 }
 
-func (r *reader) refused(p *produce, b *batch, topic string, code errcode.Code, message string) *Happening {
+func (r *reader) rejected(p *produce, b *batch, topic string, code errcode.Code, message string) *Happening {
 	h := &Happening{Kind: Refused, Code: code, Topic: topic, Because: message, Other: record.NoNode,
 		Text: fmt.Sprintf("rejects a batch from client %q for partition %s-%d: %v", p.client, topic, b.id.Partition,
 			code)}
@@ -105,14 +105,14 @@ func (r *reader) refused(p *produce, b *batch, topic string, code errcode.Code, 
 	if waited := r.now.Sub(p.at); waited > 0 {
 		h.Text = fmt.Sprintf("fails a produce request from client %q for %s-%d with error %v after %s",
 			p.client, topic, b.id.Partition,
-			code, span(waited))
+			code, formatDuration(waited))
 		h.Other, h.Because = r.waitedFor(p, b)
 		h.worst = waited
 	}
 	return r.about(b.id, h)
 }
 
-// waitedFor says whom a batch has waited for until now: a follower, or else NoNode.
+// waitedFor returns the follower that a batch has been waiting for, or NoNode, and an explanation.
 func (r *reader) waitedFor(p *produce, b *batch) (record.NodeID, string) {
 	if b.end == 0 {
 		return record.NoNode,
@@ -121,8 +121,8 @@ func (r *reader) waitedFor(p *produce, b *batch) (record.NodeID, string) {
 	l, own := r.log(b.id), "the leader had not synced the batch to disk"
 	switch {
 	case !b.synced.IsZero():
-		own = "the leader synced the batch to disk after " + span(b.synced.Sub(p.at))
-	case l.relaxed && l.written >= b.end:
+		own = "the leader synced the batch to disk after " + formatDuration(b.synced.Sub(p.at))
+	case l.noFsync && l.written >= b.end:
 		own = "the leader had written the batch to its log"
 	}
 	for _, id := range b.inSync {
@@ -131,9 +131,9 @@ func (r *reader) waitedFor(p *produce, b *batch) (record.NodeID, string) {
 				"%s; follower node %d was in the ISR when the batch arrived, but has not fetched the batch", own, id)
 		}
 	}
-	if p.acks == -1 && b.copied.After(b.synced) && (l.relaxed || !b.synced.IsZero()) {
+	if p.acks == -1 && b.copied.After(b.synced) && (l.noFsync || !b.synced.IsZero()) {
 		return b.last, fmt.Sprintf("%s; node %d was the last follower to replicate the batch, after %s",
-			own, b.last, span(b.copied.Sub(p.at)))
+			own, b.last, formatDuration(b.copied.Sub(p.at)))
 	}
 	return record.NoNode, own
 }
@@ -141,14 +141,15 @@ func (r *reader) waitedFor(p *produce, b *batch) (record.NodeID, string) {
 func (r *reader) slow(p *produce, b *batch, took time.Duration) {
 	other, because := r.waitedFor(p, b)
 	key := repeat{Slow, b.id, "", other}
-	h := r.again(key)
+	h := r.countRepeat(key)
 	if h == nil {
-		h = r.tell(r.about(b.id, &Happening{Kind: Slow, Other: other}))
+		h = r.report(r.about(b.id, &Happening{Kind: Slow, Other: other}))
 		r.repeats[key] = h
 	}
 	if took > h.worst {
 		h.worst, h.Because = took, because
-		h.Text = fmt.Sprintf("takes %s to acknowledge a batch from client %q for partition %s", span(took), p.client,
+		h.Text = fmt.Sprintf("takes %s to acknowledge a batch from client %q for partition %s", formatDuration(took),
+			p.client,
 			r.name(b.id))
 	}
 }

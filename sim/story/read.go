@@ -14,7 +14,7 @@ import (
 	"odradek/sim/replay"
 )
 
-// reader replays one node.
+// reader replays the recording of one node.
 type reader struct {
 	story  *Story
 	node   *Node
@@ -22,30 +22,31 @@ type reader struct {
 	place  Place
 	run    *Run
 	clock  clock
-	now    time.Time    // of the present Step, by the node's clock
-	image  *image.Image // as published last
-	lines  []string     // of the present Step, once somebody has wanted them
+	now    time.Time    // time of the current step, on the node's clock
+	image  *image.Image // the latest published metadata
+	lines  []string     // the current step as text, computed on demand
 
 	repeats map[repeat]*Happening
-	life    life
+	life    lifecycle
 	peers   peers
 	logs    logs
 	groups  groups
 }
 
-// clock turns the times of Steps into times of day that are finer than a millisecond.
+// clock converts the times of steps to wall-clock times with sub-millisecond precision.
 type clock struct {
 	wall time.Time
 	mono contract.Instant
 }
 
-// jump is how far the wall clock may part from the monotonic one before it counts as set.
-const jump = 20 * time.Millisecond
+// maxDrift is how far the wall clock may deviate from the monotonic clock before it counts as reset.
+const maxDrift = 20 * time.Millisecond
 
 func (c *clock) at(now contract.Now) time.Time {
 	at, wall := c.wall.Add(time.Duration(now.Mono-c.mono)), time.UnixMilli(int64(now.Wall))
-	// The wall clock is cut to milliseconds: the time lies behind it, and soon one has just begun.
-	if at.Before(wall) || at.Sub(wall) > jump {
+	// The recorded wall clock is truncated to milliseconds, so the true time is never earlier. Moving up to it
+	// converges on a millisecond boundary.
+	if at.Before(wall) || at.Sub(wall) > maxDrift {
 		c.wall, c.mono, at = wall, now.Mono, wall
 	}
 	return at
@@ -60,7 +61,7 @@ func (r *reader) read() {
 	for i := range r.node.Pieces {
 		r.place = Place{Piece: i}
 		piece, err := r.node.Pieces[i].Bytes()
-		if err == nil { // whatever a damaged piece holds, the others are told
+		if err == nil { // A corrupt chunk must not prevent the replay of the others.
 			if f := fault.Catch(func() { err = r.readPiece(piece) }); f != nil {
 				err = fmt.Errorf("%s, in %s", f.Reason, f.Where)
 			}
@@ -87,10 +88,10 @@ func (r *reader) readPiece(piece []byte) error {
 	r.now = r.clock.at(p.Head().Began)
 	switch {
 	case p.Stop != nil && ran:
-		r.tellStop()
+		r.reportStop()
 	case p.Core != nil && !ran:
 		r.forget()
-		r.tell(&Happening{Kind: Replay, Text: "the replay resumes here"})
+		r.report(&Happening{Kind: Replay, Text: "the replay resumes here"})
 	}
 	if p.Core != nil && p.Core.Committed != nil && r.image != p.Core.Committed {
 		r.published(p.Core.Committed, false)
@@ -111,9 +112,9 @@ func (r *reader) beginRun(head *recording.Head) {
 	r.forget()
 }
 
-// forget drops what is known of things under way.
+// forget drops the state of everything in progress.
 func (r *reader) forget() {
-	r.repeats, r.life, r.peers, r.groups = map[repeat]*Happening{}, life{}, newPeers(), newGroups()
+	r.repeats, r.life, r.peers, r.groups = map[repeat]*Happening{}, lifecycle{}, newPeers(), newGroups()
 	r.logs, r.image = newLogs(r.logs.before), image.Empty()
 }
 
@@ -124,7 +125,7 @@ func (r *reader) step() {
 	r.run.Events++
 	r.watchPause()
 	if p.Run(); p.Stop != nil {
-		r.tellStop()
+		r.reportStop()
 		if p.Stop.Kind == replay.Differs {
 			return
 		}
@@ -132,7 +133,7 @@ func (r *reader) step() {
 	if p.Step.Gap {
 		return
 	}
-	r.watchLife()
+	r.watchLifecycle()
 	if !p.Ran {
 		return
 	}
@@ -150,7 +151,7 @@ func (r *reader) step() {
 	}
 }
 
-func (r *reader) tellStop() {
+func (r *reader) reportStop() {
 	stop, head := r.player.Stop, r.player.Head()
 	h := &Happening{Kind: Replay, Text: "the replay stops here; later events in the recording are shown but not " +
 		"re-executed",
@@ -171,7 +172,7 @@ func (r *reader) tellStop() {
 		h.Because = fmt.Sprintf("the recording no longer includes the node's startup, and only %s can read the "+
 			"recording's state snapshot; replay the recording with that binary", releaseOf(head))
 	}
-	r.run.Stops = append(r.run.Stops, r.tell(h))
+	r.run.Stops = append(r.run.Stops, r.report(h))
 }
 
 func releaseOf(h *recording.Head) string {
@@ -181,8 +182,8 @@ func releaseOf(h *recording.Head) string {
 	return "odradek " + h.Release
 }
 
-// tell adds a happening of the present Step.
-func (r *reader) tell(h *Happening) *Happening {
+// report adds an event for the current step to the timeline.
+func (r *reader) report(h *Happening) *Happening {
 	if h.At.IsZero() {
 		h.At = r.now
 	}
@@ -190,7 +191,7 @@ func (r *reader) tell(h *Happening) *Happening {
 		h.Other = record.NoNode
 	}
 	h.Until, h.Node, h.Count, h.Place, h.run = r.now, r.node.ID, 1, r.place, r.run
-	if len(r.story.Happenings) >= happeningsMost {
+	if len(r.story.Happenings) >= maxHappenings {
 		r.story.Dropped++
 		return h
 	}
@@ -201,11 +202,11 @@ func (r *reader) tell(h *Happening) *Happening {
 	return h
 }
 
-// aboutOthers are the kinds whose Other is always set: 0 is a node, too.
+// aboutOthers lists the kinds that always set Other, for which 0 is a valid node ID.
 var aboutOthers = map[Kind]bool{Unanswered: true, Answered: true, Fenced: true, Decided: true, Leads: true,
 	OutOfSync: true, InSync: true, Lags: true, Slow: true, Cut: true, Refused: true}
 
-// repeat is what makes happenings the same.
+// repeat is the key by which repeated events are merged.
 type repeat struct {
 	kind   Kind
 	stream stream.ID
@@ -213,11 +214,12 @@ type repeat struct {
 	other  record.NodeID
 }
 
-// repeatsWithin is how soon the same thing must happen again to be counted with the first.
+// repeatsWithin is how soon an event must recur to be merged with the previous one.
 const repeatsWithin = 5 * time.Second
 
-// again counts a happening with one before it, and returns that; nil: it is the first.
-func (r *reader) again(key repeat) *Happening {
+// countRepeat merges an occurrence into the previous event with the same key and returns that event. It returns nil if
+// there is no recent one.
+func (r *reader) countRepeat(key repeat) *Happening {
 	h := r.repeats[key]
 	if h == nil || r.now.Sub(h.Until) > repeatsWithin {
 		return nil
@@ -226,46 +228,47 @@ func (r *reader) again(key repeat) *Happening {
 	return h
 }
 
-// once tells a happening, unless it only repeats one.
-func (r *reader) once(key repeat, make func() *Happening) {
-	if r.again(key) == nil {
-		r.repeats[key] = r.tell(make())
+// reportOnce adds an event to the timeline, unless it repeats a recent one.
+func (r *reader) reportOnce(key repeat, make func() *Happening) {
+	if r.countRepeat(key) == nil {
+		r.repeats[key] = r.report(make())
 	}
 }
 
-// Limits of the lines that are kept of a Step.
+// These limit the number and length of the lines that are kept for a step.
 const (
-	linesMost = 12
-	lineMost  = 400
+	maxStepLines  = 12
+	maxLineLength = 400
 )
 
-// stepLines are the present event and its effects.
+// stepLines returns the current event and its effects as text.
 func (r *reader) stepLines() []string {
 	if r.lines == nil && r.player.Step.Event != nil {
-		r.lines = Lines(&r.player, r.image, linesMost)
+		r.lines = Lines(&r.player, r.image, maxStepLines)
 	}
 	return r.lines[:len(r.lines):len(r.lines)]
 }
 
-// Lines are the last Step of a player: ">" the event, "<" each effect. Topics have their names.
-func Lines(p *replay.Player, img *image.Image, most int) []string {
+// Lines formats a player's last step, with ">" before the event and "<" before each effect. It replaces topic IDs with
+// names.
+func Lines(p *replay.Player, img *image.Image, limit int) []string {
 	lines := []string{"> " + string(p.Step.Append(nil))}
 	for line := range strings.Lines(string(p.Effects.Append(nil))) {
-		if len(lines) == most {
-			return named(append(lines, "< …"), img)
+		if len(lines) == limit {
+			return withTopicNames(append(lines, "< …"), img)
 		}
 		lines = append(lines, "< "+strings.TrimSuffix(line, "\n"))
 	}
-	return named(lines, img)
+	return withTopicNames(lines, img)
 }
 
-// idLength is that of a topic's id as it is printed.
+// idLength is the length of a printed topic ID.
 const idLength = 22
 
-func named(lines []string, img *image.Image) []string {
+func withTopicNames(lines []string, img *image.Image) []string {
 	for i, line := range lines {
-		if len(line) > lineMost {
-			line = line[:lineMost] + "…"
+		if len(line) > maxLineLength {
+			line = line[:maxLineLength] + "…"
 		}
 		words := strings.Split(line, " ")
 		for j, word := range words {
@@ -276,7 +279,7 @@ func named(lines []string, img *image.Image) []string {
 				words[j] = topicName(img, id) + word[idLength:]
 			}
 		}
-		lines[i] = plain(strings.Join(words, " "))
+		lines[i] = sanitize(strings.Join(words, " "))
 	}
 	return lines
 }
@@ -291,7 +294,7 @@ func topicName(img *image.Image, id record.UUID) string {
 	return id.String()
 }
 
-// about makes a happening one of a partition, and adds how that stands.
+// about associates an event with a partition, and adds the partition's state to it.
 func (r *reader) about(id stream.ID, h *Happening) *Happening {
 	if h.Topic == "" {
 		h.Topic = topicName(r.image, id.Topic)

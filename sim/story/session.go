@@ -18,16 +18,17 @@ import (
 	"odradek/sim/replay"
 )
 
-// Session stands at one Step of one node, and moves as somebody says.
+// Session is an interactive debugger. It is positioned at one step of one node's recording, and moves on the user's
+// commands.
 type Session struct {
 	story  *Story
 	out    io.Writer
 	node   *Node
 	player replay.Player
-	place  Place // of the Step that was taken last; Step is -1 before a piece's first
+	place  Place // the last step that was run; Step is -1 before the first of a chunk
 	clock  clock
 	now    time.Time
-	steps  []int // of the pieces that were read to their end, by piece; else 0
+	steps  []int // number of steps in each chunk; 0 until it has been read to its end
 }
 
 const sessionHelp = `step [N]       process the next event, or the next N events
@@ -42,7 +43,7 @@ quit           exit`
 
 var errEnd = errors.New("end of this node's recording")
 
-// Step lets somebody step through the story from a time on, until he quits or his input ends.
+// Step starts an interactive session at the given time. It returns when the user quits or the input ends.
 func (s *Story) Step(in io.Reader, out io.Writer, at time.Time) {
 	x := &Session{story: s, out: out}
 	x.choose(s.Nodes[0])
@@ -60,7 +61,7 @@ func (s *Story) Step(in io.Reader, out io.Writer, at time.Time) {
 		if verb := strings.ToLower(words[0]); verb == "quit" || verb == "q" || verb == "exit" {
 			return
 		}
-		x.do(func() error { return x.obey(strings.ToLower(words[0]), words[1:]) })
+		x.do(func() error { return x.execute(strings.ToLower(words[0]), words[1:]) })
 	}
 	fmt.Fprintln(out)
 }
@@ -77,11 +78,11 @@ func (x *Session) do(command func() error) {
 		err = errors.New("the recording is corrupt at this point: " + f.Reason)
 	}
 	if err != nil {
-		fmt.Fprintln(x.out, plain(err.Error()))
+		fmt.Fprintln(x.out, sanitize(err.Error()))
 	}
 }
 
-func (x *Session) obey(verb string, args []string) error {
+func (x *Session) execute(verb string, args []string) error {
 	arg, n := strings.Join(args, " "), 1
 	if given, err := strconv.Atoi(arg); err == nil {
 		n = given
@@ -92,7 +93,7 @@ func (x *Session) obey(verb string, args []string) error {
 	case "step", "s":
 		return x.until(func() bool { n--; return n <= 0 })
 	case "next", "n":
-		return x.until(func() bool { return len(x.told()) > 0 })
+		return x.until(func() bool { return len(x.currentEvents()) > 0 })
 	case "back", "b":
 		return x.back(n)
 	case "at":
@@ -118,8 +119,8 @@ func (x *Session) obey(verb string, args []string) error {
 
 func (x *Session) why(words []string) error {
 	q, err := ParseQuestion(words)
-	if told := x.told(); err == nil && len(words) == 0 && len(told) > 0 {
-		x.story.Why(told[len(told)-1]).Print(x.out)
+	if events := x.currentEvents(); err == nil && len(words) == 0 && len(events) > 0 {
+		x.story.Why(events[len(events)-1]).Print(x.out)
 		return nil
 	}
 	if q.At = x.now; err != nil {
@@ -133,9 +134,9 @@ func (x *Session) why(words []string) error {
 	return nil
 }
 
-// told are the happenings of the present Step.
-func (x *Session) told() (list []*Happening) {
-	x.story.latest(x.now.Add(-sameTime), x.now.Add(sameTime), func(h *Happening) bool {
+// currentEvents returns the timeline events of the current step.
+func (x *Session) currentEvents() (list []*Happening) {
+	x.story.latest(x.now.Add(-clockTolerance), x.now.Add(clockTolerance), func(h *Happening) bool {
 		if h.Node == x.node.ID && h.Place == x.place && !h.Quiet {
 			list = append(list, h)
 		}
@@ -152,20 +153,20 @@ func (x *Session) image() *image.Image {
 	return x.story.Shape.Image
 }
 
-// stepLinesMost is how many effects of a Step are printed.
-const stepLinesMost = 60
+// maxPrintedEffects is the number of a step's effects that are printed.
+const maxPrintedEffects = 60
 
 func (x *Session) print() {
 	if x.place.Step < 0 {
 		return
 	}
-	for _, line := range Lines(&x.player, x.image(), stepLinesMost) {
+	for _, line := range Lines(&x.player, x.image(), maxPrintedEffects) {
 		fmt.Fprintln(x.out, line)
 	}
 	if !x.player.Ran {
 		fmt.Fprintln(x.out, "(this event is shown from the recording but was not re-executed)")
 	}
-	for _, h := range x.told() {
+	for _, h := range x.currentEvents() {
 		h.Print(x.out)
 	}
 }
@@ -176,12 +177,12 @@ func (x *Session) begin(piece int) error {
 		err = x.player.Begin(b)
 	}
 	if x.place = (Place{piece, -1}); x.node.Pieces[piece].Head.Piece == 0 {
-		x.clock = clock{} // of another process
+		x.clock = clock{} // The chunk starts a new process.
 	}
 	return err
 }
 
-// advance takes one Step.
+// advance runs one step.
 func (x *Session) advance() error {
 	for {
 		more, err := x.player.Next()
@@ -202,19 +203,19 @@ func (x *Session) advance() error {
 	}
 }
 
-func (x *Session) until(enough func() bool) error {
+func (x *Session) until(done func() bool) error {
 	for {
 		if err := x.advance(); err != nil {
 			return err
 		}
-		if enough() {
+		if done() {
 			x.print()
 			return nil
 		}
 	}
 }
 
-// rewind begins anew at the last piece from which a replay gets to one.
+// rewind restarts the replay at the latest chunk from which it can reach the given one.
 func (x *Session) rewind(piece int) error {
 	for from := piece; ; from-- {
 		head := &x.node.Pieces[from].Head
@@ -229,7 +230,7 @@ func (x *Session) rewind(piece int) error {
 	}
 }
 
-// seek goes to a Step, and prints nothing.
+// seek moves to a step without printing anything.
 func (x *Session) seek(to Place) error {
 	err := x.rewind(to.Piece)
 	for err == nil && (x.place.Piece < to.Piece || x.place.Piece == to.Piece && x.place.Step < to.Step) {
@@ -242,7 +243,7 @@ func (x *Session) back(n int) error {
 	to := Place{x.place.Piece, x.place.Step - max(n, 0)}
 	for ; to.Step < 0 && to.Piece > 0; to.Piece-- {
 		if x.steps[to.Piece-1] == 0 {
-			_ = x.seek(Place{to.Piece - 1, math.MaxInt}) // to count its steps
+			_ = x.seek(Place{to.Piece - 1, math.MaxInt}) // Read the chunk only to count its steps.
 		}
 		to.Step += x.steps[to.Piece-1]
 	}
@@ -252,7 +253,8 @@ func (x *Session) back(n int) error {
 	return err
 }
 
-// goTo stops at the first Step from a time on; within its millisecond, at the first that the story tells of.
+// goTo moves to the first step at or after a time. Within that millisecond, it prefers a step that has a timeline
+// event.
 func (x *Session) goTo(at time.Time) error {
 	if h := x.story.latest(at, at.Add(time.Millisecond), func(h *Happening) bool {
 		return h.Node == x.node.ID && !h.Quiet && h.Until.Equal(h.At) && h.Lines != nil
@@ -273,7 +275,7 @@ func (x *Session) goTo(at time.Time) error {
 	return x.until(func() bool { return !x.now.Before(at) })
 }
 
-// state is how a partition or a group stands; nil: the node does not have it.
+// state describes a partition or group, or returns nil if the node does not have it.
 func (x *Session) state(name string) []string {
 	c := x.player.Core
 	if c == nil || c.Committed == nil {
@@ -295,7 +297,7 @@ func (x *Session) show(name string, watch bool) (err error) {
 			"partition such as orders-5", x.node.ID, name)
 	}
 	if watch {
-		// Ages of fetches change with each event, and are no change.
+		// Ignore the ages of follower fetches, which change with every event.
 		steady := func(lines []string) []string {
 			return slices.DeleteFunc(slices.Clone(lines), func(l string) bool { return strings.HasPrefix(l, "node ") })
 		}
@@ -303,7 +305,7 @@ func (x *Session) show(name string, watch bool) (err error) {
 		err = x.until(func() bool { return !slices.Equal(was, steady(x.state(name))) })
 	}
 	for _, line := range x.state(name) {
-		fmt.Fprintln(x.out, plain("= "+line))
+		fmt.Fprintln(x.out, sanitize("= "+line))
 	}
 	return err
 }

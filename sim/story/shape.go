@@ -7,21 +7,21 @@ import (
 	"odradek/core/stream"
 )
 
-// Shape is what kind of cluster was recorded, and what it was used for: a simulated one is made like it.
+// Shape describes the recorded cluster and its workload, so that a simulation can resemble it.
 type Shape struct {
-	Image     *image.Image // the newest
+	Image     *image.Image // the newest metadata
 	Voters    []record.NodeID
-	Producers map[string]*Producers // by topic
+	Producers map[string]*Producers // keyed by topic
 }
 
-// Producers is how a topic was written to.
+// Producers summarizes the writes to a topic.
 type Producers struct {
 	Batches    int
 	Durable    bool
 	MinInsync  int32
 	Acks       map[int16]bool
 	Idempotent bool
-	Plain      bool // some were not idempotent
+	Plain      bool // some batches were not idempotent
 	Codec      record.CodecID
 }
 

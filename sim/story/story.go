@@ -1,9 +1,9 @@
-// Package story tells what happened in a cluster, from the recordings of its nodes: who did what to
-// whom, when, and why. It is for somebody who was called at night and knows the manual, not the code.
+// Package story builds a timeline of a cluster from the flight recordings of its nodes: what happened, when, and why.
+// The timeline is meant for an on-call operator who knows the manual but not the code. Its events are called
+// happenings, to distinguish them from the core's input events.
 //
-// Each recording is replayed once (read.go). Watchers look at each Step and write happenings down. Then
-// the nodes' clocks are set against one another (clocks.go), and all is sorted. Causes are found among
-// the happenings when somebody asks (why.go).
+// Start reading at Tell. It replays each recording once (read.go), and watchers examine each step and add timeline
+// events. It then aligns the nodes' clocks (clocks.go) and sorts the events. Causes are determined on demand (why.go).
 package story
 
 import (
@@ -18,73 +18,73 @@ import (
 	"odradek/sim/replay"
 )
 
-// Kind is what sort of thing has happened.
+// Kind is the type of a timeline event.
 type Kind uint8
 
-// The kinds of happenings.
+// These are the kinds of timeline events.
 const (
-	Told       Kind = iota + 1 // a line of the node's log that no other kind stands for
-	Started                    // a process
-	Ready                      // it serves
-	Stopping                   // it was told to stop
-	Ended                      // without a stop, or by a halt
-	StoodStill                 // it did nothing, though it had to
-	Unanswered                 // Other does not answer it
-	Answered                   // it does again
-	Controls                   // it becomes the active controller, or ceases to be
-	Fenced                     // Other is, by the active controller
-	Decided                    // the active controller writes changes of partitions down
-	Leads                      // partitions have another leader, in place of Other
-	OutOfSync                  // Other leaves their ISR
-	InSync                     // it enters
-	Lags                       // a leader proposes that Other leaves
+	Told       Kind = iota + 1 // a log event that has no kind of its own
+	Started                    // a process started
+	Ready                      // the node started to serve
+	Stopping                   // the node received a shutdown request
+	Ended                      // the process crashed or halted
+	StoodStill                 // the process was paused
+	Unanswered                 // node Other stopped responding
+	Answered                   // node Other responds again
+	Controls                   // the node became, or stopped being, the active controller
+	Fenced                     // the active controller fenced node Other
+	Decided                    // the active controller wrote partition changes
+	Leads                      // partitions have a new leader in place of Other
+	OutOfSync                  // Other left the ISR
+	InSync                     // Other joined the ISR
+	Lags                       // a leader proposed to remove Other from the ISR
 	DiskFull
 	DiskFailed
 	DiskSlow
-	CannotCopy // a follower does not take what it is sent
-	Lost       // a start does not find what was written
-	Cut        // a follower drops records that its leader lacks
-	Deleted    // by retention
-	Refused    // batches
-	Missing    // a consumer asks for an offset that is not there
-	Slow       // acknowledgements; they waited for Other, if it is a node
+	CannotCopy // a follower cannot append what it fetched
+	Lost       // recovery did not find data that had been written
+	Cut        // a follower truncated records that its leader lacks
+	Deleted    // retention deleted records
+	Refused    // batches were rejected
+	Missing    // a consumer requested an offset that does not exist
+	Slow       // acknowledgements were slow; they waited for Other if it is set
 	Idle       // a consumer's fetch waited for records
 	Rebalances
-	Removed   // a member
-	Silent    // what a member did before it was removed
-	Rejected  // a member's request
-	JoinWaits // members waited for one
-	Replay    // it ends or begins again
+	Removed   // a member was removed from its group
+	Silent    // a member's last activity before its removal
+	Rejected  // a member's request was rejected
+	JoinWaits // members waited for another one to join
+	Replay    // the replay stopped or resumed
 )
 
-// Happening is one line of the story.
+// Happening is one event of the timeline.
 type Happening struct {
-	At, Until  time.Time // by the corrected clock
+	At, Until  time.Time // on the corrected clock
 	Node       record.NodeID
 	Kind       Kind
 	Text       string
-	Because    string // the numbers that decided
+	Because    string // the facts that led to it
 	Topic      string
 	Partitions []int32
 	Group      string
 	Member     string
-	Other      record.NodeID // whom it is about; NoNode: nobody
+	Other      record.NodeID // the other node involved, or NoNode
 	Code       errcode.Code
-	Count      int      // how often it was, from At to Until
-	Quiet      bool     // it is told only as a cause
-	Place      Place    // of its Step
-	Lines      []string // the event, its effects, and the state behind it
+	Count      int      // number of occurrences from At to Until
+	Quiet      bool     // a minor event, shown only as a cause
+	Place      Place    // the step that caused it
+	Lines      []string // the input event, its effects, and the resulting state
 
-	run   *Run
-	cause *Happening // where the Step itself has it
-	worst time.Duration
-	lasts bool // it has not ended by Until
+	run     *Run
+	cause   *Happening // set if the step itself reveals the cause
+	worst   time.Duration
+	ongoing bool // it was still going on at Until
 }
 
-// Place is a Step of a node's recording.
+// Place identifies a step in a node's recording.
 type Place struct{ Piece, Step int }
 
-// Node is what is recorded of one node.
+// Node holds the recordings of one node.
 type Node struct {
 	ID     record.NodeID
 	Pieces []archive.Piece
@@ -93,65 +93,65 @@ type Node struct {
 	shifts []shift
 }
 
-// Run is one process of a node, as far as it is recorded.
+// Run is the recorded part of one process of a node.
 type Run struct {
-	Head        recording.Head // of its first piece that is there
+	Head        recording.Head // header of its first available chunk
 	From, To    time.Time
-	Events, Ran int // how many there are, and were replayed
+	Events, Ran int // numbers of recorded and of replayed events
 	Stops       []*Happening
-	Differs     bool // some decision does
+	Differs     bool // a decision differed in the replay
 
 	node    *Node
-	stopped bool // in order, or by a halt
-	asked   []exchange
+	stopped bool // it shut down gracefully or halted
+	sent    []exchange
 	served  []exchange
 }
 
-// Story is what some recordings tell.
+// Story is the timeline of a set of recordings.
 type Story struct {
-	Nodes      []*Node      // by id
-	Happenings []*Happening // by time
-	Arrows     []Arrow      // by time
+	Nodes      []*Node      // sorted by ID
+	Happenings []*Happening // sorted by time
+	Arrows     []Arrow      // sorted by time
 	Shape      Shape
-	Damage     []string // pieces that could not be read to their end
-	Dropped    int      // happenings beyond happeningsMost
+	Damage     []string // describes the chunks that could not be read to their end
+	Dropped    int      // number of events beyond maxHappenings
 
 	options    Options
 	partitions partitions
 }
 
-// Options say what is worth telling.
+// Options controls what the timeline reports.
 type Options struct {
-	Slow time.Duration // an acknowledgement that takes so long is slow
-	// Lenient has a replay go on behind a decision that differs. What it tells from there on may be
-	// false, and is good enough to say what kind of cluster it was.
+	Slow time.Duration // threshold from which an acknowledgement counts as slow
+	// Lenient continues a replay after a decision differs. The timeline may be wrong from there on, but is good enough
+	// to determine the cluster's Shape.
 	Lenient bool
-	// Watch is shown each Step, in the order of each node; nil: nobody is.
+	// Watch, if not nil, is called for every step, in order for each node.
 	Watch func(node record.NodeID, at time.Time, p *replay.Player)
 }
 
-// DefaultSlow is Options.Slow where nobody says otherwise.
+// DefaultSlow is the default for Options.Slow.
 const DefaultSlow = 250 * time.Millisecond
 
-// happeningsMost bounds memory where something goes wrong all night.
-const happeningsMost = 200_000
+// maxHappenings limits memory use when a problem lasts for hours.
+const maxHappenings = 200_000
 
-// Tell replays recordings, and returns their story. Pieces may come in any order, and twice.
+// Tell replays recordings and returns their timeline. The chunks may be in any order and may contain duplicates.
 func Tell(pieces []archive.Piece, o Options) *Story {
 	s := &Story{options: o, Nodes: byNode(pieces), partitions: partitions{}, Shape: newShape()}
 	for _, n := range s.Nodes {
 		newReader(s, n).read()
 	}
 	s.setClocks()
-	s.tellEnds()
-	s.tellPartitions()
+	s.reportCrashes()
+	s.reportPartitions()
 	slices.SortStableFunc(s.Happenings, func(a, b *Happening) int { return a.At.Compare(b.At) })
-	s.dropEchoes()
+	s.dropDuplicates()
 	return s
 }
 
 func byNode(pieces []archive.Piece) (nodes []*Node) {
-	began := map[record.UUID]record.UnixMillis{} // of each process: the wall clock may jump within one
+	began := map[record.UUID]record.UnixMillis{} // start time of each process; the wall clock may jump within one
 	for _, p := range pieces {
 		if at, ok := began[p.Head.Incarnation]; !ok || p.Head.Began.Wall < at {
 			began[p.Head.Incarnation] = p.Head.Began.Wall
@@ -163,7 +163,7 @@ func byNode(pieces []archive.Piece) (nodes []*Node) {
 			cmp.Compare(began[a.Head.Incarnation], began[b.Head.Incarnation]),
 			slices.Compare(a.Head.Incarnation[:], b.Head.Incarnation[:]), cmp.Compare(a.Head.Piece, b.Head.Piece))
 	}
-	// Of a piece that was saved twice while it grew, the longer one counts.
+	// If a chunk was saved twice while it grew, keep the longer copy.
 	slices.SortStableFunc(pieces, func(a, b archive.Piece) int { return cmp.Or(same(a, b), b.Size()-a.Size()) })
 	for _, p := range slices.CompactFunc(pieces, func(a, b archive.Piece) bool { return same(a, b) == 0 }) {
 		if len(nodes) == 0 || nodes[len(nodes)-1].ID != p.Head.Node {
@@ -175,7 +175,7 @@ func byNode(pieces []archive.Piece) (nodes []*Node) {
 	return nodes
 }
 
-// NodeOf returns what is recorded of a node; nil: nothing.
+// NodeOf returns the recordings of a node, or nil.
 func (s *Story) NodeOf(id record.NodeID) *Node {
 	if i := slices.IndexFunc(s.Nodes, func(n *Node) bool { return n.ID == id }); i >= 0 {
 		return s.Nodes[i]
@@ -183,7 +183,7 @@ func (s *Story) NodeOf(id record.NodeID) *Node {
 	return nil
 }
 
-// Span is the time from the first event to the last.
+// Span returns the times of the first and the last recorded event.
 func (s *Story) Span() (from, to time.Time) {
 	for _, n := range s.Nodes {
 		for _, r := range n.Runs {
@@ -198,15 +198,15 @@ func (s *Story) Span() (from, to time.Time) {
 	return from, to
 }
 
-// tellEnds tells of processes that have ended without a word: another one follows, or other nodes go
-// without their answers from then on. The recording of one that was running when it was saved just ends.
-func (s *Story) tellEnds() {
+// reportCrashes reports the processes that ended abruptly: another process follows, or other nodes get no responses
+// from then on. A recording that was saved while its node was running simply ends.
+func (s *Story) reportCrashes() {
 	for _, n := range s.Nodes {
 		for i, r := range n.Runs {
 			missed := !n.Pieces[len(n.Pieces)-1].Live && slices.ContainsFunc(s.Happenings, func(h *Happening) bool {
 				about := (h.Kind == Unanswered || h.Kind == Fenced) && h.Other == n.ID
 				return about && h.At.After(r.To.Add(-time.Second)) && h.At.Before(r.To.Add(time.Minute)) &&
-					h.At.Add(h.worst).After(r.To.Add(-sameTime))
+					h.At.Add(h.worst).After(r.To.Add(-clockTolerance))
 			})
 			if !r.stopped && (i+1 < len(n.Runs) || missed) {
 				s.Happenings = append(s.Happenings, &Happening{At: r.To, Until: r.To, Node: n.ID, Kind: Ended,
@@ -218,24 +218,24 @@ func (s *Story) tellEnds() {
 	}
 }
 
-// sameTime is how far apart two nodes may see the same thing.
-const sameTime = 100 * time.Millisecond
+// clockTolerance is how far apart two nodes may observe the same event.
+const clockTolerance = 100 * time.Millisecond
 
-// dropEchoes leaves one of the lines that each node writes when the metadata change.
-func (s *Story) dropEchoes() {
-	told := map[string]*Happening{}
+// dropDuplicates hides all but one copy of each log event that every node writes for a metadata change.
+func (s *Story) dropDuplicates() {
+	seen := map[string]*Happening{}
 	for _, h := range s.Happenings {
-		if h.Kind != Told || h.Other != everybody {
+		if h.Kind != Told || h.Other != allNodes {
 			continue
 		}
-		if first := told[h.Text]; first != nil && first.Node != h.Node {
+		if first := seen[h.Text]; first != nil && first.Node != h.Node {
 			h.Quiet = true
 		} else {
-			told[h.Text] = h
+			seen[h.Text] = h
 		}
 		h.Other = record.NoNode
 	}
 }
 
-// everybody marks a happening that all nodes tell.
-const everybody = record.NoNode - 1
+// allNodes is the value of Other for an event that all nodes log.
+const allNodes = record.NoNode - 1

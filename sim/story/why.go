@@ -11,64 +11,64 @@ import (
 	"odradek/core/record"
 )
 
-// Chain is a happening, its cause, the cause of that, and so on.
+// Chain is an event, followed by its cause, the cause of that, and so on.
 type Chain []*Happening
 
-// chainMost ends a chain whatever its links are.
-const chainMost = 16
+// maxChainLength limits the length of a chain.
+const maxChainLength = 16
 
-// Why goes back from a happening as far as the recordings say anything.
+// Why traces the causes of an event as far back as the recordings allow.
 func (s *Story) Why(h *Happening) (chain Chain) {
-	for ; h != nil && len(chain) < chainMost && !slices.Contains(chain, h); h = s.causeOf(h) {
-		if h.Kind != Decided || h.cause == nil { // that a broker is fenced says it all
+	for ; h != nil && len(chain) < maxChainLength && !slices.Contains(chain, h); h = s.causeOf(h) {
+		if h.Kind != Decided || h.cause == nil { // Skip a decision whose cause, a fenced broker, already explains it.
 			chain = append(chain, h)
 		}
 	}
 	return chain
 }
 
-// latest is the last happening that fits, of those that began from since to until.
-func (s *Story) latest(since, until time.Time, fits func(*Happening) bool) *Happening {
+// latest returns the last matching event that started between since and until.
+func (s *Story) latest(since, until time.Time, matches func(*Happening) bool) *Happening {
 	end := sort.Search(len(s.Happenings), func(i int) bool { return s.Happenings[i].At.After(until) })
 	for _, h := range slices.Backward(s.Happenings[:end]) {
 		if h.At.Before(since) {
 			break
 		}
-		if fits(h) {
+		if matches(h) {
 			return h
 		}
 	}
 	return nil
 }
 
-// sharesPartition reports whether two happenings name the same partition.
+// sharesPartition reports whether two events concern the same partition.
 func (h *Happening) sharesPartition(other *Happening) bool {
 	return h.Topic == other.Topic && slices.ContainsFunc(h.Partitions, func(p int32) bool {
 		return slices.Contains(other.Partitions, p)
 	})
 }
 
-// before is the last happening of some kinds that h's partition has seen.
+// before returns the last earlier event of the given kinds for h's partition.
 func (s *Story) before(h *Happening, kinds ...Kind) *Happening {
-	return s.latest(time.Time{}, h.At.Add(sameTime/10), func(other *Happening) bool {
+	return s.latest(time.Time{}, h.At.Add(clockTolerance/10), func(other *Happening) bool {
 		return other != h && slices.Contains(kinds, other.Kind) && other.sharesPartition(h)
 	})
 }
 
-// atNode is the last happening of some kinds at a node.
+// atNode returns the last event of the given kinds at a node.
 func (s *Story) atNode(id record.NodeID, since, until time.Time, kinds ...Kind) *Happening {
 	return s.latest(since, until, func(h *Happening) bool { return h.Node == id && slices.Contains(kinds, h.Kind) })
 }
 
-// recently is how far back a trouble may have begun whose length is not known.
-const recently = time.Minute
+// lookback is how far back to search for a problem of unknown duration.
+const lookback = time.Minute
 
 func (s *Story) causeOf(h *Happening) *Happening {
 	switch h.Kind {
 	case Leads, OutOfSync, InSync:
 		return s.causeOfChange(h)
 	case Refused:
-		return s.causeOfRefusal(h)
+		return s.causeOfRejection(h)
 	case Slow:
 		return s.causeOfWait(h)
 	case Missing:
@@ -79,9 +79,9 @@ func (s *Story) causeOf(h *Happening) *Happening {
 	case Cut:
 		return s.before(h, Leads)
 	case Fenced, Lags:
-		return s.trouble(h.Other, h, recently)
+		return s.causeOfLag(h.Other, h, lookback)
 	case Unanswered:
-		return s.absence(h.Other, h)
+		return s.causeOfNoResponse(h.Other, h)
 	case CannotCopy:
 		return s.atNode(h.Node, time.Time{}, h.At, DiskFull)
 	case Started:
@@ -98,10 +98,10 @@ func (s *Story) causeOf(h *Happening) *Happening {
 		return s.pause(h.Node, h.At, h.Until)
 	case Decided:
 		if h.Code == byFullBroker {
-			return s.atNode(h.Other, time.Time{}, h.At.Add(sameTime), DiskFull)
+			return s.atNode(h.Other, time.Time{}, h.At.Add(clockTolerance), DiskFull)
 		}
 		if h.cause == nil && h.Other >= 0 {
-			return s.atNode(h.Other, h.At.Add(-recently), h.At, Started, Stopping, DiskFailed)
+			return s.atNode(h.Other, h.At.Add(-lookback), h.At, Started, Stopping, DiskFailed)
 		}
 	}
 	return h.cause
@@ -111,7 +111,7 @@ func (s *Story) causeOfChange(h *Happening) *Happening {
 	if d := h.cause; d != nil && d.Code != byLeader {
 		return d
 	}
-	lags := s.latest(h.At.Add(-recently), h.At, func(o *Happening) bool {
+	lags := s.latest(h.At.Add(-lookback), h.At, func(o *Happening) bool {
 		return o.Kind == Lags && o.Other == h.Other && o.sharesPartition(h)
 	})
 	switch {
@@ -120,10 +120,10 @@ func (s *Story) causeOfChange(h *Happening) *Happening {
 	case h.Kind == InSync || h.cause != nil:
 		return h.cause
 	}
-	return s.trouble(h.Other, h, recently) // the controller's recording is not there
+	return s.causeOfLag(h.Other, h, lookback) // The controller's recording is missing.
 }
 
-func (s *Story) causeOfRefusal(h *Happening) *Happening {
+func (s *Story) causeOfRejection(h *Happening) *Happening {
 	switch h.Code {
 	case errcode.NotEnoughReplicas, errcode.NotEnoughReplicasAppend:
 		return s.before(h, OutOfSync)
@@ -131,7 +131,7 @@ func (s *Story) causeOfRefusal(h *Happening) *Happening {
 		if changed := s.before(h, Leads); changed != nil {
 			return changed
 		}
-		return s.atNode(h.Node, h.At.Add(-recently), h.At, Unanswered, Started)
+		return s.atNode(h.Node, h.At.Add(-lookback), h.At, Unanswered, Started)
 	case errcode.KafkaStorageError:
 		return s.atNode(h.Node, time.Time{}, h.At, DiskFull, DiskFailed)
 	case errcode.RequestTimedOut:
@@ -142,12 +142,12 @@ func (s *Story) causeOfRefusal(h *Happening) *Happening {
 	return nil
 }
 
-// causeOfLoss is why records are gone that a client had seen.
+// causeOfLoss explains why records that a client had seen are gone.
 func (s *Story) causeOfLoss(h *Happening) *Happening {
 	if lost := s.before(h, Lost, Cut); lost != nil {
 		return lost
 	}
-	return s.atNode(h.Node, h.At.Add(-10*recently), h.At, Started)
+	return s.atNode(h.Node, h.At.Add(-10*lookback), h.At, Started)
 }
 
 func (s *Story) causeOfWait(h *Happening) *Happening {
@@ -156,12 +156,12 @@ func (s *Story) causeOfWait(h *Happening) *Happening {
 		return paused
 	}
 	if h.Other >= 0 {
-		return s.trouble(h.Other, h, h.worst+time.Second)
+		return s.causeOfLag(h.Other, h, h.worst+time.Second)
 	}
 	return s.during(h.Node, since, h.Until, DiskSlow)
 }
 
-// during is a happening of a kind at a node that overlaps a time.
+// during returns an event of the given kind at a node that overlaps a period.
 func (s *Story) during(id record.NodeID, since, until time.Time, kind Kind) *Happening {
 	if h := s.atNode(id, time.Time{}, until, kind); h != nil && h.Until.After(since) {
 		return h
@@ -173,9 +173,9 @@ func (s *Story) pause(id record.NodeID, since, until time.Time) *Happening {
 	return s.during(id, since, until, StoodStill)
 }
 
-// away is why a node did nothing in the time before h; nil: it ran.
-func (s *Story) away(id record.NodeID, h *Happening, lasted time.Duration) *Happening {
-	since, until := h.At.Add(-lasted), h.At.Add(sameTime)
+// causeOfDowntime explains why a node was inactive before h. It returns nil if the node was running.
+func (s *Story) causeOfDowntime(id record.NodeID, h *Happening, lasted time.Duration) *Happening {
+	since, until := h.At.Add(-lasted), h.At.Add(clockTolerance)
 	life := s.atNode(id, time.Time{}, until, Ended, Stopping, Started)
 	if life != nil && (life.Kind != Started || life.At.After(since) && s.causeOf(life) != nil) {
 		return life
@@ -190,13 +190,13 @@ func (s *Story) away(id record.NodeID, h *Happening, lasted time.Duration) *Happ
 	return nil
 }
 
-// trouble is why a node did not do its part, as h's node saw it.
-func (s *Story) trouble(id record.NodeID, h *Happening, lasted time.Duration) *Happening {
+// causeOfLag explains why a node fell behind or missed heartbeats, from the view of h's node.
+func (s *Story) causeOfLag(id record.NodeID, h *Happening, lasted time.Duration) *Happening {
 	if id < 0 {
 		return nil
 	}
-	if away := s.away(id, h, lasted); away != nil {
-		return away
+	if down := s.causeOfDowntime(id, h, lasted); down != nil {
+		return down
 	}
 	since := h.At.Add(-lasted)
 	if copies := s.during(id, since, h.At, CannotCopy); copies != nil && h.Kind != Fenced {
@@ -211,31 +211,32 @@ func (s *Story) trouble(id record.NodeID, h *Happening, lasted time.Duration) *H
 	if slow := s.during(id, since, h.Until, DiskSlow); slow != nil {
 		return slow
 	}
-	// Between these two no call may have been under way, or none for long enough.
+	// No request may have been in flight between these two nodes, or none for long enough.
 	return s.silence(id, h, func(record.NodeID) bool { return true })
 }
 
-// silence is a time without answers between a node and some other, in which h lies.
+// silence returns a period around h in which the node and some other node did not respond to each other.
 func (s *Story) silence(id record.NodeID, h *Happening, with func(record.NodeID) bool) *Happening {
 	return s.latest(time.Time{}, h.Until, func(o *Happening) bool {
 		between := o.Node == id && with(o.Other) || o.Other == id && with(o.Node)
-		return o.Kind == Unanswered && between && (o.lasts || o.Until.After(h.At.Add(-time.Second)))
+		return o.Kind == Unanswered && between && (o.ongoing || o.Until.After(h.At.Add(-time.Second)))
 	})
 }
 
-// absence is why a node did not answer.
-func (s *Story) absence(id record.NodeID, h *Happening) *Happening {
-	given := *h // when the call was given up
-	given.At = h.At.Add(h.worst)
-	if away := s.away(id, &given, h.worst+time.Second); away != nil {
-		return away
+// causeOfNoResponse explains why a node did not respond.
+func (s *Story) causeOfNoResponse(id record.NodeID, h *Happening) *Happening {
+	timedOut := *h // the time at which the request timed out
+	timedOut.At = h.At.Add(h.worst)
+	if down := s.causeOfDowntime(id, &timedOut, h.worst+time.Second); down != nil {
+		return down
 	}
-	if paused := s.pause(h.Node, h.At, given.At); paused != nil {
+	if paused := s.pause(h.Node, h.At, timedOut.At); paused != nil {
 		return paused
 	}
-	// A node takes connections of brokers only when it is ready.
-	if life := s.atNode(id, time.Time{}, given.At.Add(-sameTime), Started, Ready); life == nil || life.Kind == Started {
-		if life = s.atNode(id, time.Time{}, given.At, Started); life != nil {
+	// A node accepts connections from brokers only once it is ready.
+	if life := s.atNode(id, time.Time{}, timedOut.At.Add(-clockTolerance), Started, Ready); life == nil ||
+		life.Kind == Started {
+		if life = s.atNode(id, time.Time{}, timedOut.At, Started); life != nil {
 			return life
 		}
 	}
@@ -243,21 +244,21 @@ func (s *Story) absence(id record.NodeID, h *Happening) *Happening {
 		"the recordings show that both nodes were running at that time")
 }
 
-// covers reports whether a node's recording has a time.
+// covers reports whether a node's recording includes a time.
 func (s *Story) covers(id record.NodeID, at time.Time) bool {
 	n := s.NodeOf(id)
 	return n != nil && slices.ContainsFunc(n.Runs, func(r *Run) bool { return !at.Before(r.From) && !at.After(r.To) })
 }
 
-// conclusion is the end of a chain that no node has seen.
+// conclusion creates the inferred end of a chain, which no node has recorded.
 func conclusion(of *Happening, text, because string) *Happening {
 	return &Happening{At: of.At, Until: of.At, Node: record.NoNode, Other: record.NoNode, Text: text, Because: because}
 }
 
-// BlamesNetwork reports whether a chain ends between two nodes that both ran.
+// BlamesNetwork reports whether the chain ends with a network failure between two running nodes.
 func (c Chain) BlamesNetwork() bool { return strings.HasPrefix(c[len(c)-1].Text, "the network ") }
 
-// Chapter names the part of the manual that is about the end of a chain; "": none is.
+// Chapter returns the section of the manual about the chain's root cause, or "".
 func (c Chain) Chapter() string {
 	for _, h := range slices.Backward(c) {
 		switch h.Kind {

@@ -84,10 +84,10 @@ func (c *Client) start() {
 		t.line = c.add("d", t)
 	}
 	if c.opt.Rights > 0 && (e == nil || !e.NoRights) {
-		c.addRights()
+		c.addACLClients()
 	}
 	if c.opt.Keeps > 0 {
-		k := newKeeper(c)
+		k := newCompactionClient(c)
 		k.line = c.add("k", k)
 	}
 	if c.opt.Elects > 0 {
@@ -96,20 +96,20 @@ func (c *Client) start() {
 		o.line.to = o.anyBroker
 	}
 	if c == c.W.clients[0] {
-		c.addCrews()
+		c.addGroups()
 		c.addHardships()
 		if c.W.Opt.Upgrade.Finalizes {
 			c.addFinalizer()
 		}
 	}
 	if c == c.W.clients[0] && c.W.Opt.Moves.Every > 0 {
-		c.addMover()
+		c.addReassigner()
 	}
 	if c == c.W.clients[0] && c.W.Opt.Quotas.Every > 0 {
 		c.addTenants()
 	}
 	if c == c.W.clients[0] && c.W.Opt.Disks.Every > 0 {
-		c.addShifter()
+		c.addLogDirMover()
 	}
 	c.poke()
 }
@@ -128,7 +128,7 @@ func (c *Client) stop() {
 	}
 	c.links = nil
 	for _, l := range c.lines {
-		if r, ok := l.Talk.(*courier); ok {
+		if r, ok := l.Talk.(*offsetCommitter); ok {
 			r.Lost() // a commit that is under way may have been carried out
 		}
 		if l.Ch != nil {
@@ -319,16 +319,16 @@ func (w *Driver) gives(c *Client) {
 func (c *Client) addHardships() {
 	h := &c.W.Opt.Hardships
 	if h.SegmentBytes > 0 {
-		c.addSteward()
+		c.addTopicTuner()
 	}
 	for i := range h.Meddlers {
-		c.addMeddler(i)
+		c.addCoordinatorFuzzer(i)
 	}
 	if h.Scribes {
-		c.addScribes()
+		c.addConfigWriters()
 	}
 	for i := range h.Hands {
-		c.W.launchHand(i, 1)
+		c.W.launchOffsetSender(i, 1)
 	}
 }
 

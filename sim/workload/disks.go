@@ -12,19 +12,19 @@ import (
 	"odradek/sim/scenario"
 )
 
-// logDirMover is an operator who moves replicas between the directories of one broker after another,
-// and changes his mind on the way. In his time batches rot.
+// logDirMover is an operator that moves replicas between the log directories of one broker after another, and sometimes
+// redirects a move in progress. It also corrupts batches if the scenario asks for that.
 type logDirMover struct {
-	w     *Driver
-	c     *Client
-	line  *Line
-	rng   prng.Source
-	again Time
-	busy  bool
-	done  bool // with this broker
+	w      *Driver
+	c      *Client
+	line   *Line
+	rng    prng.Source
+	nextAt Time
+	busy   bool
+	done   bool // finished with the current broker
 }
 
-func (c *Client) addShifter() {
+func (c *Client) addLogDirMover() {
 	s := &logDirMover{w: c.W, c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForShifter)}
 	s.line = c.add("s", s)
 	s.line.to = func() string { return scenario.Pick(&s.rng, s.w.Bootstrap()...) }
@@ -32,7 +32,7 @@ func (c *Client) addShifter() {
 
 func (s *logDirMover) Poll(now Time) kmsg.Request {
 	w := s.w
-	if s.busy || now < s.again || w.Phase != cluster.PhaseSafety {
+	if s.busy || now < s.nextAt || w.Phase != cluster.PhaseSafety {
 		return nil
 	}
 	if s.done {
@@ -40,7 +40,7 @@ func (s *logDirMover) Poll(now Time) kmsg.Request {
 		s.line.drop("for another broker")
 		return nil
 	}
-	s.again = now + 1 + Time(s.rng.N(uint64(w.Opt.Disks.Every)))
+	s.nextAt = now + 1 + Time(s.rng.N(uint64(w.Opt.Disks.Every)))
 	if !s.c.known || w.Newest == nil || w.Newest.TopicCount() == 0 {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (s *logDirMover) Poll(now Time) kmsg.Request {
 	}
 	req := &kmsg.AlterReplicaLogDirsRequest{Version: int16(scenario.Between(&s.rng, 1, 2))}
 	t := scenario.Pick(&s.rng, slices.Collect(w.Newest.Topics())...)
-	for i := range t.Partitions { // also those that the broker has not: it may come to
+	for i := range t.Partitions { // includes partitions that the broker does not host yet
 		req.Dirs = append(req.Dirs, kmsg.AlterReplicaLogDirsRequestDir{Dir: cluster.DirPath(s.rng.IntN(w.Opt.Dirs)),
 			Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: t.Name, Partitions: []int32{int32(i)}}}})
 	}
@@ -76,6 +76,6 @@ func (s *logDirMover) Answered(_ kmsg.Request, resp kmsg.Response) {
 
 func (s *logDirMover) Lost() { s.busy = false }
 
-func (s *logDirMover) Deadline(now Time) (Time, bool) { return s.again, s.again > now }
+func (s *logDirMover) Deadline(now Time) (Time, bool) { return s.nextAt, s.nextAt > now }
 
 func (s *logDirMover) Unfinished() string { return "" }

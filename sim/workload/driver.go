@@ -11,23 +11,24 @@ import (
 type Driver struct {
 	*inject.Injector
 
-	admins      []*admin
-	clients     []*Client
-	programs    []*program
-	chain       *txnChain           // nil: the world is not about transactions
-	stalls      map[stream.ID]stall // at the last look
-	Frozen      bool                // a minority of the voters stays cut off while the others must get on
-	PartLater   bool                // one is to be cut off from the leader alone, when there is one
-	partWhole   bool                // the leader is to be cut off from all
-	nextEpoch   record.Epoch        // that somebody must come to lead in meanwhile
-	SteadyFrom  Time                // from when nobody else is to be elected meanwhile; 0: somebody may
-	steadyEpoch record.Epoch
-	handed      int // offsets that hands have sent
-	Past        history
-	allowed     map[linearizability.Anomaly]int
-	judged      int
-	topicIDs    map[string][16]byte
-	Voting      *voting // nil: the voters never change
+	admins   []*admin
+	clients  []*Client
+	programs []*program
+	chain    *txnChain           // nil if the run has no transactional applications
+	stalls   map[stream.ID]stall // as of the last periodic check
+	// A minority of the voters stays disconnected, and the majority must make progress.
+	Frozen        bool
+	PartLater     bool         // a voter is to be disconnected from the leader only, once there is a leader
+	isolateLeader bool         // the leader is to be disconnected from all nodes instead
+	nextEpoch     record.Epoch // the epoch that a new leader must reach meanwhile
+	SteadyFrom    Time         // from this time on, no new leader may be elected; 0 disables the check
+	steadyEpoch   record.Epoch
+	offsetsSent   int // number of offsets that offset senders have sent
+	Past          history
+	allowed       map[linearizability.Anomaly]int
+	checked       int
+	topicIDs      map[string][16]byte
+	Voting        *voterScenario // nil if the voter set never changes
 }
 
 // NewDriver returns the driver for the cluster of an injector, and installs its hooks.
@@ -37,7 +38,7 @@ func NewDriver(injector *inject.Injector) *Driver {
 	return w
 }
 
-// BeginHistory creates the ledger, the record oracle and the clients' history.
+// BeginHistory initializes the per-partition oracle state, the record oracle and the clients' history.
 func (w *Driver) BeginHistory() {
 	w.Ledger.Init(w.World)
 	w.JudgeRecords()
@@ -55,7 +56,7 @@ func (w *Driver) OnMetadata() {
 func (w *Driver) OnCompacted() {
 	for _, c := range w.clients {
 		for _, l := range c.lines {
-			if k, ok := l.Talk.(*keeper); ok {
+			if k, ok := l.Talk.(*compactionClient); ok {
 				k.compacted()
 			}
 		}
@@ -76,7 +77,7 @@ func (w *Driver) OnLogRecovered(topic int, partition int32, start, end record.Of
 // PauseProducer implements cluster.ClientHooks.
 func (w *Driver) PauseProducer(transactionalID string, d Time) {
 	if a := w.chain.workerOf(transactionalID); a != nil {
-		a.p.holdUp(d)
+		a.p.pause(d)
 	}
 }
 
@@ -93,14 +94,14 @@ func (w *Driver) DeletedBelow(topic string, partition int32) record.Offset {
 
 // Report returns the anomalies that the clients' settings allow, the number of operations checked and
 // the known anomalies of transaction protocol 1. It also stores the history in Config.Record.
-func (w *Driver) Report() (allowed map[linearizability.Anomaly]int, judged int, known []Known) {
+func (w *Driver) Report() (allowed map[linearizability.Anomaly]int, checked int, known []Known) {
 	if w.Cfg.Record != nil {
 		w.Cfg.Record.History = w.Past.SoFar()
 	}
 	if w.chain != nil {
 		known = w.chain.known
 	}
-	return w.allowed, w.judged, known
+	return w.allowed, w.checked, known
 }
 
 // JudgeHistory checks everything that the clients have produced and consumed.

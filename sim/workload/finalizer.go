@@ -14,32 +14,32 @@ import (
 	"odradek/sim/scenario"
 )
 
-// finalizer is an operator who asks for higher levels, and does not wait until all nodes are
-// upgraded. Controllers must refuse while a release runs that lacks a level: else that one halts.
+// finalizer is an operator who requests higher feature levels without waiting until all nodes are upgraded. The
+// controller must reject the request while a node runs a release that lacks a level, because that node would halt.
 type finalizer struct {
-	w     *Driver
-	rng   prng.Source
-	wants []scenario.Level
-	again Time
-	busy  bool
-	done  bool
+	w      *Driver
+	rng    prng.Source
+	wants  []scenario.Level
+	nextAt Time
+	busy   bool
+	done   bool
 }
 
 func (c *Client) addFinalizer() {
-	f := &finalizer{w: c.W, rng: scenario.Source(c.W.Opt.Seed, scenario.ForFinalizer), again: c.W.Opt.Upgrade.Asks,
+	f := &finalizer{w: c.W, rng: scenario.Source(c.W.Opt.Seed, scenario.ForFinalizer), nextAt: c.W.Opt.Upgrade.Asks,
 		wants: []scenario.Level{{Name: image.MetadataVersion, To: image.MetadataVersionLatest}}}
-	if own := c.W.Opt.Profile.Own; own != nil {
-		f.wants = slices.DeleteFunc(slices.Clone(own.Levels), func(l scenario.Level) bool { return l.To == l.From })
+	if spec := c.W.Opt.Profile.Own; spec != nil {
+		f.wants = slices.DeleteFunc(slices.Clone(spec.Levels), func(l scenario.Level) bool { return l.To == l.From })
 	}
 	f.done = len(f.wants) == 0
 	c.add("f", f).to = func() string { return scenario.Pick(&f.rng, f.w.Bootstrap()...) }
 }
 
 func (f *finalizer) Poll(now Time) kmsg.Request {
-	if f.busy || f.done || now < f.again || f.w.Phase > cluster.PhaseDrain {
+	if f.busy || f.done || now < f.nextAt || f.w.Phase > cluster.PhaseDrain {
 		return nil
 	}
-	if f.again = now + 1 + Time(f.rng.N(uint64(Second))); !f.allRegistered() {
+	if f.nextAt = now + 1 + Time(f.rng.N(uint64(Second))); !f.allRegistered() {
 		return nil
 	}
 	f.busy = true
@@ -52,8 +52,8 @@ func (f *finalizer) Poll(now Time) kmsg.Request {
 	return req
 }
 
-// allRegistered reports whether the controller knows of every node that may lack a level: it cannot
-// ask one that it does not. At low levels no controller registers, so the operator waits for those.
+// allRegistered reports whether the controller knows every node that may lack a level, because it cannot check an
+// unregistered one. At low levels controllers do not register, so the operator waits until they are upgraded.
 func (f *finalizer) allRegistered() bool {
 	if f.w.Alone() {
 		return true
@@ -85,10 +85,10 @@ func (f *finalizer) Answered(_ kmsg.Request, resp kmsg.Response) {
 
 func (f *finalizer) Lost() { f.busy = false }
 
-func (f *finalizer) Deadline(now Time) (Time, bool) { return f.again, f.again > now }
+func (f *finalizer) Deadline(now Time) (Time, bool) { return f.nextAt, f.nextAt > now }
 
-// Unfinished: where all are upgraded the levels are granted once faults have stopped, and every
-// node has them.
+// Unfinished requires that, if all nodes are upgraded, the levels are finalized once faults have stopped, and that
+// every node has them.
 func (f *finalizer) Unfinished() string {
 	if f.w.Phase > cluster.PhaseDrain {
 		return ""

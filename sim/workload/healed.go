@@ -8,18 +8,18 @@ import (
 	"odradek/sim/scenario"
 )
 
-// When faults stop, a majority of the voters is whole. In every second world the others stay cut off until
-// that has got on: whoever waits for them waits for ever.
+// When the faults stop, a majority of the voters is healthy. In half of the runs, the other voters stay disconnected
+// until the majority has made progress, so code that waits for them hangs and is detected.
 
 const (
-	LeaderBound = 10 * Second // until somebody leads, and requests are carried out
-	AgreedBound = 60 * Second // until every node has all that is committed, and nothing else
-	steadyAfter = 5 * Second  // until a majority that hears its leader elects no other
-	steadyFor   = 4 * Second  // how long that is watched
+	LeaderBound = 10 * Second // limit for electing a leader and serving requests
+	AgreedBound = 60 * Second // limit for every node to have exactly the committed log
+	steadyAfter = 5 * Second  // after this time, a majority in contact with its leader must elect no other
+	steadyFor   = 4 * Second  // how long that is checked
 	HealedLook  = 100 * Millisecond
 )
 
-// HealWays ends the cuts between nodes, but for some.
+// HealWays ends the network partitions between nodes. In some runs it leaves a minority of the voters disconnected.
 func (w *Driver) HealWays() {
 	w.MendWays()
 	voters := w.Voters()
@@ -27,8 +27,8 @@ func (w *Driver) HealWays() {
 	if spare := (len(voters) - 1) / 2; spare > 0 && rng.IntN(2) == 0 && w.Opt.Profile.MetadataOnly() {
 		w.Frozen = true
 		first, oneWay := rng.IntN(len(voters)), rng.IntN(4)
-		if oneWay == 3 { // nobody leads just now
-			w.PartLater, w.partWhole, spare = true, rng.IntN(2) == 0, 0
+		if oneWay == 3 { // there may be no leader yet, so PartFromLeader acts later
+			w.PartLater, w.isolateLeader, spare = true, rng.IntN(2) == 0, 0
 		}
 		for k := range spare - w.Abstaining() {
 			n := voters[(first+k)%len(voters)]
@@ -53,20 +53,20 @@ func (w *Driver) HealWays() {
 	w.After(HealedLook, cluster.Event{Kind: cluster.EvHealed})
 }
 
-// PartFromLeader cuts a voter off from the leader alone, when there is one: all others hear that, and elect
-// no other. Or it cuts the leader off from all: they elect another, and it
-// comes to know that it leads nobody.
+// PartFromLeader creates one of two network partitions once the quorum has a leader. Either it disconnects one voter
+// from the leader only, and the others must not elect a new leader. Or it isolates the leader, which must then resign
+// while the others elect a successor.
 func (w *Driver) PartFromLeader() {
 	leader, voters := w.QuorumLeader(), w.Voters()
 	if leader == nil || slices.ContainsFunc(voters, func(v *cluster.Node) bool { return v.P == nil || !v.P.Booted }) {
 		return
 	}
-	if w.Abstaining() >= (len(voters)-1)/2 { // the other voters would be no majority
+	if w.Abstaining() >= (len(voters)-1)/2 { // the other voters would not be a majority
 		return
 	}
 	n := voters[(slices.Index(voters, leader)+1)%len(voters)]
 	w.PartLater, w.Healed = false, w.Now
-	if w.partWhole {
+	if w.isolateLeader {
 		w.Note(leader.Name, "the simulator disconnects this node, the quorum leader, from the other nodes")
 		w.nextEpoch = w.Quorum.Epoch() + 1
 		w.Isolate(leader, 1<<60)
@@ -79,7 +79,8 @@ func (w *Driver) PartFromLeader() {
 	w.HoldUp()
 }
 
-// checkSteady: while all but one hear the leader, nobody is elected (KIP-996).
+// checkSteady checks that no election succeeds while all voters but one can reach the leader (KIP-996). It describes
+// what it is still waiting for, or returns "".
 func (w *Driver) checkSteady() (why string) {
 	switch {
 	case w.PartLater:
@@ -103,7 +104,7 @@ func (w *Driver) checkSteady() (why string) {
 	return ""
 }
 
-// Unsettled says why the quorum is not known to work; "": it is.
+// Unsettled describes why the quorum cannot be considered healthy yet, or returns "".
 func (w *Driver) Unsettled() string {
 	for _, a := range w.admins {
 		if !a.finished() {
@@ -126,7 +127,7 @@ func (w *Driver) Unsettled() string {
 	return w.checkSteady()
 }
 
-// JudgeQuorum compares what all nodes agree on with what clients were told.
+// JudgeQuorum compares the metadata on which all nodes agree with the responses that the admin clients received.
 func (w *Driver) JudgeQuorum() {
 	for _, a := range w.admins {
 		a.judge(w.Nodes[0].P.View.Image)

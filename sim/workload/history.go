@@ -177,7 +177,7 @@ func (h *history) SoFar() linearizability.History {
 	}
 	for _, c := range h.w.clients {
 		for _, l := range c.lines {
-			if r, ok := l.Talk.(*courier); ok {
+			if r, ok := l.Talk.(*offsetCommitter); ok {
 				sent = append(sent, r.pending()...)
 			}
 		}
@@ -240,7 +240,7 @@ func (h *history) judge() {
 	}
 	// A leader that is cut off from the others, and has not heard that another one leads, answers with the latest offset that it knows: as Kafka's, it promises no more.
 	all := slices.DeleteFunc(h.SoFar(), func(op linearizability.Operation) bool {
-		return op.ID != "" && !h.w.chain.judges(op.ID) || op.Topic != "" && op.Group == "" &&
+		return op.ID != "" && !h.w.chain.isChecked(op.ID) || op.Topic != "" && op.Group == "" &&
 			h.w.Exempt(h.w.MayHaveLost(op.Topic, op.Partition) || h.w.Ledger.LedHurt(op.Topic, op.Partition),
 				mark.ExemptHistory) ||
 			op.Op == linearizability.Latest && !h.w.Alone()
@@ -250,7 +250,7 @@ func (h *history) judge() {
 		h.w.Fail(cluster.Correctness, "page", err.Error())
 		return
 	}
-	h.w.judged = v.Operations
+	h.w.checked = v.Operations
 	for a, n := range v.Allowed { // any order: sums
 		h.w.allowed[a] += n
 	}

@@ -13,56 +13,58 @@ import (
 	"odradek/sim/scenario"
 )
 
-// operator has leaders change without a fault: it asks that first replicas lead. So one leads that has not all its leader's records, and the other stays in sync with a tail
-// that is not committed. Where the topic is relaxed, it makes it durable while it is led, and relaxed again.
+// operator causes leader changes without a fault, by requesting preferred leader elections. The new leader may lack
+// some of the old leader's records, and the old one stays in the ISR with an uncommitted tail. For a topic without
+// fsync, the operator also turns fsync on and off while the topic has a leader.
 type operator struct {
-	c     *Client
-	line  *Line
-	rng   prng.Source
-	again Time
-	every Time
-	busy  bool
-	turn  int  // requests until the topic becomes durable, or is relaxed again; 0: never
-	hard  bool // it was made durable last
+	c           *Client
+	line        *Line
+	rng         prng.Source
+	nextAt      Time
+	every       Time
+	busy        bool
+	untilToggle int  // requests until fsync is toggled; 0 means never
+	fsyncOn     bool // fsync is currently turned on
 }
 
 func newOperator(c *Client) *operator {
 	o := &operator{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForOperator), every: c.opt.Elects}
 	if !c.topic.Durable() {
-		o.turn = o.rng.IntN(6)
+		o.untilToggle = o.rng.IntN(6)
 	}
 	return o
 }
 
 func (o *operator) Poll(now Time) kmsg.Request {
-	if o.busy || now < o.again || !o.c.known || o.c.W.Phase != cluster.PhaseSafety {
+	if o.busy || now < o.nextAt || !o.c.known || o.c.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
-	o.busy, o.again = true, now+Time(o.rng.N(uint64(o.every)))
-	if o.turn > 0 {
-		if o.turn--; o.turn == 0 {
-			o.turn, o.hard = scenario.Between(&o.rng, 1, 4), !o.hard
-			o.tellLate()
+	o.busy, o.nextAt = true, now+Time(o.rng.N(uint64(o.every)))
+	if o.untilToggle > 0 {
+		if o.untilToggle--; o.untilToggle == 0 {
+			o.untilToggle, o.fsyncOn = scenario.Between(&o.rng, 1, 4), !o.fsyncOn
+			o.delayFollower()
 			return o.alter()
 		}
 	}
-	if o.rng.IntN(12) == 0 { // it lives, and must register again
+	if o.rng.IntN(12) == 0 { // The broker is still running, and must register again.
 		req := kmsg.NewPtrUnregisterBrokerRequest()
 		req.BrokerID = int32(1 + o.rng.IntN(len(o.c.W.Nodes)))
 		return req
 	}
 	req := kmsg.NewPtrElectLeadersRequest()
 	req.SetVersion(2)
-	req.TimeoutMillis = 1000 // of all topics, the first replicas
+	req.TimeoutMillis = 1000 // Without a topic list, the request elects the preferred leaders of all topics.
 	return req
 }
 
-// tellLate has a follower hear of what is about to be decided later than its leader. Until then it goes on as before.
-func (o *operator) tellLate() {
+// delayFollower makes a follower learn of the next metadata change later than its leader. Until then, it continues as
+// before.
+func (o *operator) delayFollower() {
 	w, wait := o.c.W, 100*Millisecond+Time(o.rng.N(uint64(400*Millisecond)))
-	decides := w.QuorumLeader()
-	if decides == nil || w.Newest == nil || w.Opt.Nodes[decides.ID].Broker {
-		return // who leads a partition may decide, too: then it would be cut off from its followers
+	controller := w.QuorumLeader()
+	if controller == nil || w.Newest == nil || w.Opt.Nodes[controller.ID].Broker {
+		return // The controller could also lead the partition, and would then be cut off from its followers.
 	}
 	t, ok := w.Newest.Topic(o.c.topic.Name)
 	if !ok {
@@ -71,8 +73,8 @@ func (o *operator) tellLate() {
 	p := t.Partitions[o.rng.IntN(len(t.Partitions))]
 	for _, id := range p.Isr {
 		if late := w.Nodes[id-1]; id != p.Leader {
-			w.CutBetween(int(decides.ID), int(late.ID), w.Now+wait)
-			w.Note(late.Name, "the simulator disconnects this node from node "+decides.Name+" for "+wait.String())
+			w.CutBetween(int(controller.ID), int(late.ID), w.Now+wait)
+			w.Note(late.Name, "the simulator disconnects this node from node "+controller.Name+" for "+wait.String())
 			w.HoldUp()
 			return
 		}
@@ -86,7 +88,7 @@ func (o *operator) alter() kmsg.Request {
 	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeTopic, o.c.topic.Name
 	each := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
 	value := fmt.Sprint(o.c.topic.FlushMessages)
-	if o.hard {
+	if o.fsyncOn {
 		value = "1"
 	}
 	each.Name, each.Value = oracle.FlushMessages, &value
@@ -123,7 +125,8 @@ func (o *operator) Answered(_ kmsg.Request, resp kmsg.Response) {
 	}
 }
 
-// unregisters reports whether an operator has brokers register again that live: until they have, they lead nothing.
+// unregisters reports whether an operator may unregister running brokers. They lead no partitions until they register
+// again.
 func (w *Driver) unregisters() bool {
 	return w.Opt.Moves.Every > 0 ||
 		slices.ContainsFunc(w.Opt.Clients, func(c scenario.ClientOptions) bool { return c.Elects > 0 })
@@ -131,11 +134,11 @@ func (w *Driver) unregisters() bool {
 
 func (o *operator) Lost() { o.busy = false }
 
-func (o *operator) Deadline(now Time) (Time, bool) { return o.again, o.again > now }
+func (o *operator) Deadline(now Time) (Time, bool) { return o.nextAt, o.nextAt > now }
 
 func (o *operator) Unfinished() string { return "" }
 
-// anyBroker is where an operator connects to.
+// anyBroker returns the address of a random broker.
 func (o *operator) anyBroker() string {
 	all := o.c.W.Bootstrap()
 	return all[o.rng.IntN(len(all))]

@@ -35,7 +35,7 @@ func (p Process) Random() *prng.Source { return &p.p.rng }
 func (p Process) Client() *proto.Client { return p.p.m }
 
 // Pause freezes the process. Its connections stay open.
-func (p Process) Pause(d Time) { p.p.holdUp(d) }
+func (p Process) Pause(d Time) { p.p.pause(d) }
 
 // Do starts an operation.
 func (p Process) Do(o proto.Operation) { p.p.m.Do(p.p.now(), o) }

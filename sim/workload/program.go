@@ -11,8 +11,8 @@ import (
 	"odradek/sim/simnet"
 )
 
-// program is a process that has a client's machine and does something with it: its application. It may be held up as a whole, for longer than others wait for it; what
-// comes meanwhile it finds when it goes on.
+// program is a client process: a client state machine and an application that uses it. The whole process can be paused,
+// for longer than others wait for it. It handles the input that arrived during a pause when it resumes.
 type program struct {
 	w     *Driver
 	id    int32
@@ -22,33 +22,33 @@ type program struct {
 	rng   prng.Source
 	links []*programLink
 	actor cluster.ActorID
-	armed Time // of the evWake that is coming; 0: none
-	until Time // it is held up
+	armed Time // time of the scheduled wake-up, or 0
+	until Time // it is paused until this time
 	ended bool
 
-	missed    []func()
-	losesEnds int // of so many answers to EndTxn one is lost; 0: none by itself
+	backlog    []func()
+	dropEndTxn int // one in this many EndTxn responses is dropped; 0 for none
 }
 
-// application is what a program does.
+// application is the logic of a program.
 type application interface {
-	work()                    // does what is due
-	done(d *proto.Completion) // an operation has ended
+	work()                    // performs any work that is due
+	done(d *proto.Completion) // is called when an operation completes
 	delivered(d *proto.Delivery)
-	due() (Time, bool) // when work may have something to do by itself
+	due() (Time, bool) // returns when work should next be called
 }
 
-// programLink is one of its connections.
+// programLink is one connection of a program.
 type programLink struct {
 	id proto.LinkID
 	of *program
 	ch *cluster.Channel
 
-	asks []requested // of transactions, not yet arrived
-	late bool        // it is held up, and what it carries arrives all the same
+	inFlight []txnRequest // transactional requests that have not arrived yet
+	late     bool         // the connection is delayed, and delivers its data even after it is closed
 }
 
-// launch starts a program. Its application is set by who launches it, before the first event.
+// launch starts a program. The caller must set its application before the first event.
 func (w *Driver) launch(name string, rng prng.Source, cfg proto.Config) *program {
 	ms := int64(Millisecond)
 	p := &program{w: w, id: int32(len(w.programs)), name: name, rng: rng}
@@ -73,34 +73,34 @@ func (p *program) arm(at Time) {
 	p.w.WakeAt(p.armed, p.actor)
 }
 
-// holdUp has the program do nothing for a while.
-func (p *program) holdUp(d Time) {
+// pause suspends the program for d.
+func (p *program) pause(d Time) {
 	p.until = p.w.Now + d
 	p.w.Note(p.name, "the simulator pauses this client for "+d.String())
 	p.armed = 0
 	p.arm(p.until)
 }
 
-// Wake does what is due.
+// Wake performs any work that is due.
 func (p *program) Wake() {
 	if p.ended || p.w.Now < p.armed || p.armed == 0 || p.w.Now < p.until {
 		return
 	}
 	p.armed = 0
-	for len(p.missed) > 0 && !p.ended {
-		next := p.missed[0]
-		p.missed = p.missed[1:]
+	for len(p.backlog) > 0 && !p.ended {
+		next := p.backlog[0]
+		p.backlog = p.backlog[1:]
 		next()
 	}
 	if p.ended {
 		return
 	}
 	p.m.Tick(p.now())
-	p.carryOut()
+	p.applyEffects()
 	if p.app.work(); p.ended || p.w.Now < p.until {
 		return
 	}
-	p.carryOut()
+	p.applyEffects()
 	if at, ok := p.m.Deadline(); ok {
 		p.arm(max(Time(at), p.w.Now+1))
 	}
@@ -110,28 +110,28 @@ func (p *program) Wake() {
 	p.w.Phases.Check()
 }
 
-// end is that the process ends, without a word to anybody.
+// end terminates the process abruptly.
 func (p *program) end() {
 	p.ended = true
 	for _, l := range p.links {
 		l.ch.Reset(true)
 	}
-	p.links, p.missed = nil, nil
+	p.links, p.backlog = nil, nil
 }
 
-// hears does something that comes from outside, now or when the program goes on.
-func (p *program) hears(what func()) {
-	if p.w.Now < p.until || len(p.missed) > 0 {
-		p.missed = append(p.missed, what)
+// deliver handles an external input now or, if the program is paused, when it resumes.
+func (p *program) deliver(handle func()) {
+	if p.w.Now < p.until || len(p.backlog) > 0 {
+		p.backlog = append(p.backlog, handle)
 		return
 	}
-	what()
-	p.carryOut()
+	handle()
+	p.applyEffects()
 	p.poke()
 }
 
-// carryOut does what the machine wants.
-func (p *program) carryOut() {
+// applyEffects executes the effects of the client state machine.
+func (p *program) applyEffects() {
 	for p.w.Failure == nil && !p.ended {
 		fx := p.m.Take()
 		for _, id := range fx.Close {
@@ -173,9 +173,9 @@ func (p *program) link(id proto.LinkID) *programLink {
 	return nil
 }
 
-func (p *program) forget(gone *programLink) bool {
+func (p *program) forget(closed *programLink) bool {
 	for i, l := range p.links {
-		if l == gone {
+		if l == closed {
 			p.links = append(p.links[:i], p.links[i+1:]...)
 			return true
 		}
@@ -183,7 +183,7 @@ func (p *program) forget(gone *programLink) bool {
 	return false
 }
 
-// sends takes what the machine writes: whole frames.
+// sends transmits the frames that the client has written.
 func (l *programLink) sends(frames []byte) {
 	for rest := frames; len(rest) > 0; {
 		size := 4 + int(binary.BigEndian.Uint32(rest))
@@ -194,7 +194,7 @@ func (l *programLink) sends(frames []byte) {
 		if a, ok := l.of.app.(*txnWorker); ok {
 			a.sends(l, key, correlation)
 		}
-		if n := l.of.losesEnds; key == endTxnKey && n > 0 && l.of.w.Phase == cluster.PhaseSafety &&
+		if n := l.of.dropEndTxn; key == endTxnKey && n > 0 && l.of.w.Phase == cluster.PhaseSafety &&
 			l.of.rng.IntN(n) == 0 {
 			l.ch.LosesReply = true
 		}
@@ -204,7 +204,7 @@ func (l *programLink) sends(frames []byte) {
 
 func (l *programLink) Connected(_ *cluster.Channel, ok bool) {
 	p := l.of
-	p.hears(func() {
+	p.deliver(func() {
 		switch {
 		case p.link(l.id) != l:
 		case ok:
@@ -218,10 +218,10 @@ func (l *programLink) Connected(_ *cluster.Channel, ok bool) {
 
 func (l *programLink) Arrived(_ *cluster.Channel, bytes []byte) {
 	p := l.of
-	if p.w.Now < p.until || len(p.missed) > 0 {
+	if p.w.Now < p.until || len(p.backlog) > 0 {
 		bytes = append([]byte(nil), bytes...)
 	}
-	p.hears(func() {
+	p.deliver(func() {
 		if p.link(l.id) == l {
 			p.m.Received(p.now(), l.id, bytes)
 			cluster.Spoil(bytes)
@@ -231,14 +231,14 @@ func (l *programLink) Arrived(_ *cluster.Channel, bytes []byte) {
 
 func (l *programLink) Lost(*cluster.Channel) {
 	p := l.of
-	p.hears(func() {
+	p.deliver(func() {
 		if p.forget(l) {
 			p.m.Lost(p.now(), l.id, errGone)
 		}
 	})
 }
 
-// broken ends the run with a promise that this program saw broken.
+// broken ends the run with a violation that this program observed.
 func (p *program) broken(oracle, format string, args ...any) {
 	p.w.Fail(cluster.Correctness, oracle, p.name+": "+fmt.Sprintf(format, args...))
 }

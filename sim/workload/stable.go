@@ -13,34 +13,33 @@ import (
 	"odradek/sim/oracle"
 )
 
-// The last stable offset of a partition moves on within a bound, whatever happens to nodes that have
-// no part in that (L11). It waits for the partition's ISR and, behind a transaction, for the ISR of
-// the coordinator's partition: the bound counts from when none of these was disturbed last. A
-// transaction that is not decided has its timeout besides.
+// The last stable offset of a partition must advance within a bound, whatever happens to uninvolved nodes (oracle L11).
+// It depends on the partition's ISR and, if a transaction blocks it, on the ISR of the coordinator's partition. The
+// bound starts after the last fault on any of those nodes. An open transaction additionally gets its timeout.
 
 const (
-	// stableBound is the bound where network and disks take no time. A marker may wait behind two
-	// requests that each wait a second for another partition.
+	// stableBound is the bound with an instantaneous network and disks. A marker may queue behind two requests that
+	// each wait one second for another partition.
 	stableBound = 3 * Second
-	// stableTrips is how many of their longest delays are allowed besides.
+	// stableTrips is the number of worst-case network and disk delays that are added to the bound.
 	stableTrips = 4
 )
 
-// stall is a last stable offset that lies below the end of its log.
+// stall is a last stable offset that is below the end of its log.
 type stall struct {
 	at     record.Offset
-	epochs [2]int32      // of its partition, and of the coordinator's: other leaders and ISRs begin anew
-	holder oracle.Holder // as it was first seen, or when it was decided
+	epochs [2]int32      // partition epochs of it and of the coordinator's; a change restarts the bound
+	holder oracle.Holder // as first seen, or as of its decision
 	since  Time
 }
 
-// CheckStableOffsets looks at every partition that transactions write to.
+// CheckStableOffsets checks every partition that transactions write to.
 func (w *Driver) CheckStableOffsets() {
 	img := w.Newest
 	if n := w.Nodes[0]; w.Alone() && n.Serving() {
 		img = n.P.View.Image
 	}
-	if w.chain == nil || img == nil || w.Mixed() { // a release does not tell its stable offsets
+	if w.chain == nil || img == nil || w.Mixed() { // An earlier release does not expose its last stable offsets.
 		return
 	}
 	names := []string{config.GroupsTopic}
@@ -50,8 +49,8 @@ func (w *Driver) CheckStableOffsets() {
 	was := w.stalls
 	w.stalls = map[stream.ID]stall{}
 	for _, name := range names {
-		t, there := img.Topic(name)
-		for i := 0; there && i < len(t.Partitions); i++ {
+		t, exists := img.Topic(name)
+		for i := 0; exists && i < len(t.Partitions); i++ {
 			w.checkStableOffset(img, cluster.PlaceOf(t, int32(i)), was)
 		}
 	}
@@ -82,7 +81,7 @@ func (w *Driver) checkStableOffset(img *image.Image, at cluster.Place, stalls ma
 	switch {
 	case !stalled || was.at != s.at || was.epochs != s.epochs:
 	case was.holder.Open && was.holder != s.holder:
-		s.holder.Open, s.holder.TimeoutMs = false, 0 // what is open now is its producer's next one
+		s.holder.Open, s.holder.TimeoutMs = false, 0 // The transaction that is open now is the producer's next one.
 	default:
 		s = was
 	}

@@ -15,95 +15,96 @@ import (
 	"odradek/sim/scenario"
 )
 
-// crew is a group as the world set it up. Its members are of one kind, and read all topics of their client.
-type crew struct {
+// consumerGroup is a group as the scenario defines it. Its members subscribe to all topics of their client.
+type consumerGroup struct {
 	group   string
 	opt     *scenario.TeamOptions
 	members []*subscriber
-	next    int64 // each commit has an offset of its own, and a name
+	next    int64 // gives each commit a unique offset and name
 }
 
-// subscriber is a member of a group by the classic protocol, one request after another. It does what members do, in any
-// version: it joins, assigns as leader, beats, and now and then leaves, ends without a word, hangs, or is silent for longer
-// than its session. What it commits, its courier brings.
+// subscriber is a group member that sends one request at a time. With the classic protocol it joins, assigns partitions
+// as the leader and sends heartbeats, in random request versions. It sometimes leaves, crashes, hangs or exceeds its
+// session timeout. An offsetCommitter commits its offsets.
 type subscriber struct {
-	c     *Client
-	line  *Line
-	rng   prng.Source
-	crew  *crew
-	opt   *scenario.SubscriberOptions
-	name  string
-	found bool
-	busy  bool
-	dead  bool // another one has its instance id
-	full  bool // there was no room for it
-	stays int  // how often it goes on at a node that coordinates no more
-	again Time
-	asked oracle.Asked
+	c             *Client
+	line          *Line
+	rng           prng.Source
+	team          *consumerGroup
+	opt           *scenario.SubscriberOptions
+	name          string
+	found         bool
+	busy          bool
+	fenced        bool // another member has taken over its instance ID
+	full          bool // the group was full
+	staleRequests int  // remaining requests that it sends to a former coordinator
+	nextAt        Time
+	asked         oracle.Asked
 
 	id         string
-	generation int32 // -1: it has none
+	generation int32 // -1 if it has none
 	synced     bool
-	hangs      bool // it beats, and never asks for its assignment
-	hung       bool // and will not again
+	hangs      bool // it sends heartbeats but never requests its assignment
+	hung       bool // it has hung once after the faults, and will not again
 	joinedAt   oracle.Reign
-	late       bool                                   // the generation was assigned before it joined: nobody waits for it to ask
-	plan       []kmsg.SyncGroupRequestGroupAssignment // as leader
-	owned      []proto.TopicPartition
+	// The generation was assigned before it joined, so no one waits for its SyncGroup.
+	late  bool
+	plan  []kmsg.SyncGroupRequestGroupAssignment // the assignment that it computed as leader
+	owned []proto.TopicPartition
 
-	// Of the consumer protocol.
-	nextGen bool                    // it speaks that
-	lives   int                     // processes so far
-	pattern string                  // by which it finds its topics; "": it names them
-	told    bool                    // the coordinator has heard all that it says
-	wants   *[]proto.TopicPartition // its assignment, where that is not what it has yet
+	// These fields are for the consumer protocol.
+	nextGen      bool                    // it currently uses that protocol
+	incarnations int                     // number of processes so far
+	pattern      string                  // subscription pattern, or "" to subscribe by name
+	upToDate     bool                    // the coordinator has its current state
+	target       *[]proto.TopicPartition // a received assignment that it has not applied yet
 }
 
-// addCrews gives a client the members of all groups: each says what it has to on connections of its
-// own.
-func (c *Client) addCrews() {
+// addGroups adds the members of all groups to a client. Each uses its own connections.
+func (c *Client) addGroups() {
 	for i := range c.W.Opt.Groups.Teams {
-		t := &crew{group: fmt.Sprintf("crew%d", i), opt: &c.W.Opt.Groups.Teams[i]}
+		t := &consumerGroup{group: fmt.Sprintf("crew%d", i), opt: &c.W.Opt.Groups.Teams[i]}
 		for k := range t.opt.Members {
-			m := &subscriber{c: c, crew: t, opt: &t.opt.Members[k], name: fmt.Sprintf("s%d.%d", i, k),
+			m := &subscriber{c: c, team: t, opt: &t.opt.Members[k], name: fmt.Sprintf("s%d.%d", i, k),
 				rng: scenario.Source(c.W.Opt.Seed, scenario.ForTeams+16+scenario.Purpose(16*i+k)), generation: -1,
 				nextGen: t.opt.NextGen}
 			if !t.opt.Manual {
 				m.line = c.add(m.name, m)
-				m.line.Patient = 10 * Second // a Join waits for the others
+				m.line.Patient = 10 * Second // JoinGroup waits for the other members.
 				t.members = append(t.members, m)
 			}
-			mail := &courier{m: m, rng: scenario.Source(c.W.Opt.Seed, scenario.ForTeams+0x80+scenario.Purpose(16*i+k))}
-			mail.line = c.add(m.name+"c", mail)
+			committer := &offsetCommitter{m: m,
+				rng: scenario.Source(c.W.Opt.Seed, scenario.ForTeams+0x80+scenario.Purpose(16*i+k))}
+			committer.line = c.add(m.name+"c", committer)
 		}
 	}
 }
 
-// beat is how often it asks: often enough to hear of a rebalance while the others wait.
-func (m *subscriber) beat() Time { return min(m.opt.Session, m.opt.Rebalance) / 4 }
+// heartbeatInterval is short enough for the member to learn of a rebalance while the others still wait.
+func (m *subscriber) heartbeatInterval() Time { return min(m.opt.Session, m.opt.Rebalance) / 4 }
 
 func (m *subscriber) Poll(now Time) kmsg.Request {
 	w := m.c.W
-	if m.busy || now < m.again || !m.c.known || w.Phase > cluster.PhaseDrain || m.dead {
+	if m.busy || now < m.nextAt || !m.c.known || w.Phase > cluster.PhaseDrain || m.fenced {
 		return nil
 	}
-	m.again = now + m.beat()
-	if m.found && m.stays == 0 && w.elsewhere(m.line, m.crew.group) {
-		m.stays = m.rng.IntN(8)
+	m.nextAt = now + m.heartbeatInterval()
+	if m.found && m.staleRequests == 0 && w.elsewhere(m.line, m.team.group) {
+		m.staleRequests = m.rng.IntN(8)
 		return nil
 	}
-	m.stays = max(m.stays-1, 0)
+	m.staleRequests = max(m.staleRequests-1, 0)
 	req := m.next(w.Phase == cluster.PhaseSafety)
 	if req != nil {
-		m.busy, m.asked = true, w.askGroup(m.line.Ch.Node, m.crew.group)
+		m.busy, m.asked = true, w.askGroup(m.line.Ch.Node, m.team.group)
 	}
 	return req
 }
 
-// reign is who coordinates its group, as far as it knows.
-func (m *subscriber) reign() oracle.Reign {
+// coordinatorTerm identifies the coordinator that the member is connected to.
+func (m *subscriber) coordinatorTerm() oracle.Reign {
 	n := m.line.Ch.Node
-	return m.c.W.Groups.ReignOf(n.Self(), n.Life, m.crew.group)
+	return m.c.W.Groups.ReignOf(n.Self(), n.Life, m.team.group)
 }
 
 func orEmpty(s *string) string {
@@ -113,42 +114,43 @@ func orEmpty(s *string) string {
 	return *s
 }
 
-// next is what it says next.
-func (m *subscriber) next(restless bool) kmsg.Request {
+// next returns the member's next request. If erratic is true, the member may also pause, leave or crash.
+func (m *subscriber) next(erratic bool) kmsg.Request {
 	if m.found && m.nextGen {
-		return m.heartbeats(restless)
+		return m.nextHeartbeat(erratic)
 	}
 	switch {
 	case !m.found:
 		req := kmsg.NewPtrFindCoordinatorRequest()
 		req.SetVersion(3)
-		req.CoordinatorKey = m.crew.group
+		req.CoordinatorKey = m.team.group
 		return req
 	case m.generation < 0:
 		return m.join()
-	case m.hangs && m.joinedAt != m.reign():
-		m.outside() // who has the group now cannot know that it never asked
+	case m.hangs && m.joinedAt != m.coordinatorTerm():
+		m.resetGeneration() // A new coordinator cannot know that the member never sent SyncGroup.
 		return m.join()
 	case m.hangs:
 		return m.heartbeat()
-	case !m.synced && restless && m.rng.IntN(m.opt.Restless) == 0:
-		m.end() // before it has its assignment
+	case !m.synced && erratic && m.rng.IntN(m.opt.Restless) == 0:
+		m.end() // Crash before receiving the assignment.
 		return nil
 	case !m.synced && !m.hung && !m.late && m.rng.IntN(m.opt.Restless/5) == 0:
-		m.hangs, m.hung = true, !restless // in the end once at most
+		m.hangs, m.hung = true, !erratic // After the faults stop, it hangs at most once.
 		return nil
 	case !m.synced:
 		return m.sync()
-	case restless && m.rng.IntN(m.opt.Restless) == 0:
-		m.again = m.c.W.Now + Time(m.rng.N(uint64(3*m.opt.Session))) // it comes back late, perhaps too late
+	case erratic && m.rng.IntN(m.opt.Restless) == 0:
+		// It resumes late, possibly after its session has expired.
+		m.nextAt = m.c.W.Now + Time(m.rng.N(uint64(3*m.opt.Session)))
 		return nil
-	case restless && m.rng.IntN(m.opt.Restless) == 0:
+	case erratic && m.rng.IntN(m.opt.Restless) == 0:
 		return m.leave()
-	case restless && m.rng.IntN(m.opt.Restless) == 0:
+	case erratic && m.rng.IntN(m.opt.Restless) == 0:
 		m.end()
 		return nil
-	case restless && m.rng.IntN(m.opt.Restless) == 0:
-		m.outside() // it wants to be asked again
+	case erratic && m.rng.IntN(m.opt.Restless) == 0:
+		m.resetGeneration() // Rejoin voluntarily.
 		return m.join()
 	}
 	return m.heartbeat()
@@ -157,7 +159,7 @@ func (m *subscriber) next(restless bool) kmsg.Request {
 func (m *subscriber) heartbeat() kmsg.Request {
 	req := kmsg.NewPtrHeartbeatRequest()
 	req.SetVersion(int16(scenario.Between(&m.rng, 3, 4)))
-	req.Group, req.Generation, req.MemberID, req.InstanceID = m.crew.group, m.generation, m.id, m.instance()
+	req.Group, req.Generation, req.MemberID, req.InstanceID = m.team.group, m.generation, m.id, m.instance()
 	return req
 }
 
@@ -168,25 +170,25 @@ func (m *subscriber) instance() *string {
 	return &m.opt.Instance
 }
 
-// begins draws the protocol of its next process.
-func (m *subscriber) begins() {
-	if m.crew.opt.Mixed && m.c.W.Phase == cluster.PhaseSafety {
+// pickProtocol chooses the protocol of the member's next process.
+func (m *subscriber) pickProtocol() {
+	if m.team.opt.Mixed && m.c.W.Phase == cluster.PhaseSafety {
 		m.nextGen = m.rng.IntN(2) == 0
 	}
 }
 
-// end is that its process ends: the next one knows nothing of it.
+// end simulates a crash. The next process has no state.
 func (m *subscriber) end() {
-	m.begins()
+	m.pickProtocol()
 	m.id, m.owned = "", nil
-	m.outside()
-	m.again = m.c.W.Now + Time(m.rng.N(uint64(2*m.opt.Session)))
+	m.resetGeneration()
+	m.nextAt = m.c.W.Now + Time(m.rng.N(uint64(2*m.opt.Session)))
 }
 
 func (m *subscriber) join() kmsg.Request {
 	req := kmsg.NewPtrJoinGroupRequest()
 	req.SetVersion(int16(scenario.Between(&m.rng, 5, 9)))
-	req.Group, req.MemberID, req.InstanceID, req.ProtocolType = m.crew.group, m.id, m.instance(), "consumer"
+	req.Group, req.MemberID, req.InstanceID, req.ProtocolType = m.team.group, m.id, m.instance(), "consumer"
 	req.SessionTimeoutMillis, req.RebalanceTimeoutMillis = int32(m.opt.Session/Millisecond), int32(m.opt.Rebalance/Millisecond)
 	meta := kmsg.NewConsumerMemberMetadata()
 	meta.Version, meta.Generation = 3, -1
@@ -194,7 +196,7 @@ func (m *subscriber) join() kmsg.Request {
 		meta.Topics = append(meta.Topics, m.c.W.Opt.Topics[i].Name)
 	}
 	name := "range"
-	if m.crew.opt.Cooperative {
+	if m.team.opt.Cooperative {
 		name = "cooperative-sticky"
 		for _, t := range byTopic(m.owned) {
 			meta.OwnedPartitions = append(meta.OwnedPartitions, kmsg.ConsumerMemberMetadataOwnedPartition(t))
@@ -209,7 +211,7 @@ func (m *subscriber) join() kmsg.Request {
 func (m *subscriber) sync() kmsg.Request {
 	req := kmsg.NewPtrSyncGroupRequest()
 	req.SetVersion(int16(scenario.Between(&m.rng, 3, 4)))
-	req.Group, req.Generation, req.MemberID, req.InstanceID = m.crew.group, m.generation, m.id, m.instance()
+	req.Group, req.Generation, req.MemberID, req.InstanceID = m.team.group, m.generation, m.id, m.instance()
 	req.GroupAssignment = m.plan
 	return req
 }
@@ -217,52 +219,54 @@ func (m *subscriber) sync() kmsg.Request {
 func (m *subscriber) leave() kmsg.Request {
 	req := kmsg.NewPtrLeaveGroupRequest()
 	req.SetVersion(int16(scenario.Between(&m.rng, 3, 5)))
-	req.Group = m.crew.group
+	req.Group = m.team.group
 	req.Members = []kmsg.LeaveGroupRequestMember{{MemberID: m.id, InstanceID: m.instance()}}
 	m.id, m.owned = "", nil
-	m.outside()
+	m.resetGeneration()
 	return req
 }
 
-// outside forgets the generation: it joins again.
-func (m *subscriber) outside() { m.generation, m.synced, m.hangs, m.plan = -1, false, false, nil }
+// resetGeneration forgets the generation, so that the member rejoins.
+func (m *subscriber) resetGeneration() {
+	m.generation, m.synced, m.hangs, m.plan = -1, false, false, nil
+}
 
-func (m *subscriber) Answered(asked kmsg.Request, resp kmsg.Response) {
+func (m *subscriber) Answered(req kmsg.Request, resp kmsg.Response) {
 	m.busy = false
 	w := m.c.W
 	switch a := resp.(type) {
 	case *kmsg.FindCoordinatorResponse:
 		m.found = errcode.Code(a.ErrorCode) == errcode.None
 	case *kmsg.ConsumerGroupHeartbeatResponse:
-		m.told848(asked.(*kmsg.ConsumerGroupHeartbeatRequest), a)
+		m.onConsumerHeartbeat(req.(*kmsg.ConsumerGroupHeartbeatRequest), a)
 	case *kmsg.JoinGroupResponse:
 		m.joined(a)
 	case *kmsg.SyncGroupResponse:
-		if m.refused(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 {
-			q := asked.(*kmsg.SyncGroupRequest)
+		if m.handleError(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 {
+			q := req.(*kmsg.SyncGroupRequest)
 			w.Groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a SyncGroup request")
 			w.Groups.CheckAssigned(q.Group, q.MemberID, q.Generation, a.MemberAssignment)
-			m.take(oracle.AssignedIn(a.MemberAssignment))
+			m.applyAssignment(oracle.AssignedIn(a.MemberAssignment))
 		}
 	case *kmsg.HeartbeatResponse:
-		if m.refused(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 && m.synced {
-			q := asked.(*kmsg.HeartbeatRequest)
+		if m.handleError(errcode.Code(a.ErrorCode)); a.ErrorCode == 0 && m.synced {
+			q := req.(*kmsg.HeartbeatRequest)
 			w.Groups.CheckMember(&m.asked, q.MemberID, q.Generation, "a Heartbeat request")
 		}
 	}
 }
 
-// refused goes on from an error as clients do: those of the coordinator pass, by others the member is none any more, or a
-// rebalance is on.
-func (m *subscriber) refused(code errcode.Code) {
+// handleError reacts to an error as real clients do. Coordinator errors are transient. Any other error means that the
+// member was removed or that a rebalance is in progress.
+func (m *subscriber) handleError(code errcode.Code) {
 	switch code {
 	case errcode.None, errcode.CoordinatorLoadInProgress, errcode.CoordinatorNotAvailable:
 		return
 	case errcode.NotCoordinator:
-		m.stays = 0
+		m.staleRequests = 0
 		return
-	case fencedInstance: // one of the two has to go; in the end it does not come back
-		m.dead = m.c.W.Phase != cluster.PhaseSafety
+	case fencedInstance: // One of the two members must go. After the faults stop, it does not return.
+		m.fenced = m.c.W.Phase != cluster.PhaseSafety
 		m.end()
 		return
 	case groupFull:
@@ -272,11 +276,11 @@ func (m *subscriber) refused(code errcode.Code) {
 	case unknownMember:
 		m.id, m.owned = "", nil
 	}
-	m.outside()
-	m.again = m.c.W.Now
+	m.resetGeneration()
+	m.nextAt = m.c.W.Now
 }
 
-// Codes that only members hear.
+// These error codes are specific to group members.
 const (
 	unknownMember    = errcode.UnknownMemberID
 	memberIDRequired = errcode.MemberIDRequired
@@ -288,21 +292,22 @@ func (m *subscriber) joined(a *kmsg.JoinGroupResponse) {
 	switch code := errcode.Code(a.ErrorCode); code {
 	case errcode.None:
 		m.id, m.generation, m.synced, m.plan, m.full = a.MemberID, a.Generation, false, nil, false
-		m.late = m.c.W.Groups.Assigned(m.crew.group, a.Generation)
-		m.joinedAt = m.reign()
+		m.late = m.c.W.Groups.Assigned(m.team.group, a.Generation)
+		m.joinedAt = m.coordinatorTerm()
 		if a.LeaderID == a.MemberID && !a.SkipAssignment {
-			m.plan = m.deal(a.Members)
+			m.plan = m.assign(a.Members)
 		}
-		m.again = m.c.W.Now
+		m.nextAt = m.c.W.Now
 	case memberIDRequired:
-		m.id, m.again = a.MemberID, m.c.W.Now
+		m.id, m.nextAt = a.MemberID, m.c.W.Now
 	default:
-		m.refused(code)
+		m.handleError(code)
 	}
 }
 
-// deal assigns the partitions in turn. Cooperative members get what another one still has when that one has given it up.
-func (m *subscriber) deal(members []kmsg.JoinGroupResponseMember) []kmsg.SyncGroupRequestGroupAssignment {
+// assign distributes the partitions round-robin. A cooperative member receives a partition only after its previous
+// owner has revoked it.
+func (m *subscriber) assign(members []kmsg.JoinGroupResponseMember) []kmsg.SyncGroupRequestGroupAssignment {
 	owner := map[proto.TopicPartition]string{}
 	for i := range members {
 		meta := kmsg.NewConsumerMemberMetadata()
@@ -335,33 +340,33 @@ func (m *subscriber) deal(members []kmsg.JoinGroupResponseMember) []kmsg.SyncGro
 	return plan
 }
 
-// take goes on with what it was assigned. A cooperative member that gives something up joins again at once.
-func (m *subscriber) take(list []proto.TopicPartition) {
-	gone := slices.ContainsFunc(m.owned, func(tp proto.TopicPartition) bool { return !slices.Contains(list, tp) })
+// applyAssignment adopts an assignment. A cooperative member that revokes a partition rejoins immediately.
+func (m *subscriber) applyAssignment(list []proto.TopicPartition) {
+	revokes := slices.ContainsFunc(m.owned, func(tp proto.TopicPartition) bool { return !slices.Contains(list, tp) })
 	m.owned, m.synced = list, true
-	if m.crew.opt.Cooperative && gone {
-		m.outside()
-		m.again = m.c.W.Now
+	if m.team.opt.Cooperative && revokes {
+		m.resetGeneration()
+		m.nextAt = m.c.W.Now
 	}
 }
 
-func (m *subscriber) Lost() { m.busy, m.told = false, false }
+func (m *subscriber) Lost() { m.busy, m.upToDate = false, false }
 
-func (m *subscriber) Deadline(now Time) (Time, bool) { return m.again, m.again > now && !m.dead }
+func (m *subscriber) Deadline(now Time) (Time, bool) { return m.nextAt, m.nextAt > now && !m.fenced }
 
-// Unfinished: all members that live, and that there is room for, are of one generation, and their assignments have each
-// partition once (G5).
+// Unfinished requires that all live members that fit into the group are in one generation, and that each partition is
+// assigned exactly once (oracle G5).
 func (m *subscriber) Unfinished() string {
-	t, w := m.crew, m.c.W
+	t, w := m.team, m.c.W
 	if t.members[0] != m {
-		return "" // one tells of all
+		return "" // The first member reports for the whole group.
 	}
-	why := t.restless()
+	why := t.unstable()
 	longest := scenario.ConsumerSession
 	for _, o := range t.members {
 		longest = max(longest, o.opt.Session+o.opt.Rebalance)
 	}
-	if why != "" && w.Phase == cluster.PhaseDrain && w.Now > w.Healed+longest+restBound {
+	if why != "" && w.Phase == cluster.PhaseDrain && w.Now > w.Healed+longest+stabilizeBound {
 		w.Fail(cluster.Liveness, "G5", fmt.Sprintf(
 			"a consumer group has not recovered %s after the faults stopped: %s; __consumer_offsets has\n%s",
 			w.Now-w.Healed,
@@ -371,16 +376,16 @@ func (m *subscriber) Unfinished() string {
 	return why
 }
 
-// restBound is how long a group may take, besides its members' own times, until it has come to rest.
-const restBound = 30 * Second
+// stabilizeBound is how long a group may take to stabilize, in addition to its members' timeouts.
+const stabilizeBound = 30 * Second
 
-func (t *crew) restless() string {
+func (t *consumerGroup) unstable() string {
 	generation, taken := int32(-1), map[proto.TopicPartition]int{}
 	for _, m := range t.members {
 		switch {
-		case m.dead, m.full:
+		case m.fenced, m.full:
 			continue
-		case !m.synced || m.wants != nil || m.nextGen && !m.told || generation >= 0 && m.generation != generation:
+		case !m.synced || m.target != nil || m.nextGen && !m.upToDate || generation >= 0 && m.generation != generation:
 			return fmt.Sprintf(
 				"group %s has not finished rebalancing: member %s is in generation %d (assignment received=%t)",
 				t.group, m.name, m.generation, m.synced)
@@ -413,17 +418,17 @@ func (w *Driver) partitions() (list []proto.TopicPartition) {
 	return list
 }
 
-// ofTopic are partitions of one topic, as requests have them.
-type ofTopic struct {
+// topicPartitions lists partitions of one topic, in the form that requests use.
+type topicPartitions struct {
 	Topic      string
 	Partitions []int32
 }
 
-func byTopic(list []proto.TopicPartition) (out []ofTopic) {
+func byTopic(list []proto.TopicPartition) (out []topicPartitions) {
 	for _, tp := range list {
-		i := slices.IndexFunc(out, func(t ofTopic) bool { return t.Topic == tp.Topic })
+		i := slices.IndexFunc(out, func(t topicPartitions) bool { return t.Topic == tp.Topic })
 		if i < 0 {
-			i, out = len(out), append(out, ofTopic{Topic: tp.Topic})
+			i, out = len(out), append(out, topicPartitions{Topic: tp.Topic})
 		}
 		out[i].Partitions = append(out[i].Partitions, tp.Partition)
 	}

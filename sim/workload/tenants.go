@@ -14,39 +14,39 @@ import (
 	"odradek/sim/scenario"
 )
 
-// tenantLine is in the names of the tenants' lines, and the name of the user that they share.
+// tenantLine is part of the name of every tenant connection, and is the name of the tenants' shared user.
 const tenantLine = "tenant"
 
-// tenantOf reports whether a line is a tenant's.
-func tenantOf(l *Line) bool { return strings.Contains(l.Name, tenantLine) }
+// isTenant reports whether a connection belongs to a tenant.
+func isTenant(l *Line) bool { return strings.Contains(l.Name, tenantLine) }
 
 func (c *Client) addTenants() {
-	landlord := &quotaAdmin{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForQuotas+1)}
-	c.add("q", landlord).to = func() string { return scenario.Pick(&landlord.rng, c.W.Bootstrap()...) }
+	admin := &quotaAdmin{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForQuotas+1)}
+	c.add("q", admin).to = func() string { return scenario.Pick(&admin.rng, c.W.Bootstrap()...) }
 	for i := range c.W.Opt.Quotas.Tenants {
 		t := &tenant{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForQuotas+2+scenario.Purpose(i))}
-		t.reads, t.heeds = t.rng.IntN(3) == 0, t.rng.IntN(2) == 0
+		t.reads, t.backsOff = t.rng.IntN(3) == 0, t.rng.IntN(2) == 0
 		l := c.add(fmt.Sprint(tenantLine, i), t)
 		l.to = func() string { return scenario.Pick(&t.rng, c.W.Bootstrap()...) }
-		l.Patient += tenantWaits
-		landlord.clients = append(landlord.clients, l.Name)
+		l.Patient += tenantExtraTimeout
+		admin.clients = append(admin.clients, l.Name)
 	}
 }
 
-// quotaAdmin sets quotas, changes them and takes them away.
+// quotaAdmin sets, changes and removes quotas.
 type quotaAdmin struct {
 	c       *Client
 	rng     prng.Source
-	clients []string // of the tenants
-	again   Time
+	clients []string // the tenants' client IDs
+	nextAt  Time
 	busy    bool
 }
 
 func (l *quotaAdmin) Poll(now Time) kmsg.Request {
-	if l.busy || now < l.again || l.c.W.Phase != cluster.PhaseSafety {
+	if l.busy || now < l.nextAt || l.c.W.Phase != cluster.PhaseSafety {
 		return nil
 	}
-	l.busy, l.again = true, now+1+Time(l.rng.N(uint64(l.c.W.Opt.Quotas.Every)))
+	l.busy, l.nextAt = true, now+1+Time(l.rng.N(uint64(l.c.W.Opt.Quotas.Every)))
 	req := kmsg.NewPtrAlterClientQuotasRequest()
 	req.Version = int16(l.rng.IntN(2))
 	user := kmsg.AlterClientQuotasRequestEntryEntity{Type: quota.User,
@@ -56,7 +56,7 @@ func (l *quotaAdmin) Poll(now Time) kmsg.Request {
 	e := kmsg.AlterClientQuotasRequestEntry{
 		Entity: scenario.Pick(&l.rng, [][]kmsg.AlterClientQuotasRequestEntryEntity{{user}, {client},
 			{user, client}}...)}
-	// of two, in bytes a second: the world's own clients must come to an end
+	// The quota is 2^power bytes per second. It must be high enough for the scenario's own clients to finish.
 	power := scenario.Pick[uint64](&l.rng, 14, 17)
 	if e.Entity[0].Name != nil && strings.Contains(*e.Entity[0].Name, tenantLine) {
 		power = scenario.Pick[uint64](&l.rng, 12, 13, 14)
@@ -81,31 +81,31 @@ func (l *quotaAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
 
 func (l *quotaAdmin) Lost() { l.busy = false }
 
-func (l *quotaAdmin) Deadline(now Time) (Time, bool) { return l.again, l.again > now }
+func (l *quotaAdmin) Deadline(now Time) (Time, bool) { return l.nextAt, l.nextAt > now }
 
 func (l *quotaAdmin) Unfinished() string { return "" }
 
-// tenant takes all it can get. It reads a topic from the start again and again, or sends bytes to a
-// topic that there is not: they count, and no judge of records is troubled.
+// tenant uses as much bandwidth as it can. It repeatedly reads a topic from the start, or produces to a topic that does
+// not exist. Those bytes count against the quota without affecting the record oracles.
 type tenant struct {
-	c      *Client
-	rng    prng.Source
-	reads  bool
-	heeds  bool // it waits when it is told to
-	again  Time
-	busy   bool
-	healed int // answers since the faults have ended
+	c         *Client
+	rng       prng.Source
+	reads     bool
+	backsOff  bool // it honors the throttle time
+	nextAt    Time
+	busy      bool
+	responses int // responses since the faults stopped
 }
 
 const (
-	// tenantWaits is how much longer than others a tenant waits for an answer.
-	tenantWaits = 20 * Second
-	// tenantGetsOn is how many answers each must get when the faults are over (U3).
-	tenantGetsOn = 2
+	// tenantExtraTimeout is how much longer than other clients a tenant waits for a response.
+	tenantExtraTimeout = 20 * Second
+	// tenantMinResponses is the number of responses that each tenant must get after the faults stop (oracle U3).
+	tenantMinResponses = 2
 )
 
 func (t *tenant) Poll(now Time) kmsg.Request {
-	if t.busy || now < t.again || t.healed >= tenantGetsOn {
+	if t.busy || now < t.nextAt || t.responses >= tenantMinResponses {
 		return nil
 	}
 	t.busy = true
@@ -123,21 +123,21 @@ func (t *tenant) Poll(now Time) kmsg.Request {
 }
 
 func (t *tenant) Answered(_ kmsg.Request, resp kmsg.Response) {
-	t.busy, t.again = false, t.c.W.Now+Time(t.rng.N(uint64(30*Millisecond)))
-	if ms, _ := resp.(kmsg.ThrottleResponse).Throttle(); t.heeds {
-		t.again += Time(ms) * Millisecond
+	t.busy, t.nextAt = false, t.c.W.Now+Time(t.rng.N(uint64(30*Millisecond)))
+	if ms, _ := resp.(kmsg.ThrottleResponse).Throttle(); t.backsOff {
+		t.nextAt += Time(ms) * Millisecond
 	}
 	if t.c.W.Phase > cluster.PhaseSafety {
-		t.healed++
+		t.responses++
 	}
 }
 
 func (t *tenant) Lost() { t.busy = false }
 
-func (t *tenant) Deadline(now Time) (Time, bool) { return t.again, t.again > now }
+func (t *tenant) Deadline(now Time) (Time, bool) { return t.nextAt, t.nextAt > now }
 
 func (t *tenant) Unfinished() string {
-	if t.healed < tenantGetsOn {
+	if t.responses < tenantMinResponses {
 		return "U3: a client makes no progress although the client is within its quota"
 	}
 	return ""

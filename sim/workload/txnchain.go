@@ -14,27 +14,28 @@ import (
 	"odradek/sim/scenario"
 )
 
-// txnChain is the programs of a world about transactions. Each stage reads the topic of the one before, the first one that of the world's client. The chain itself is a reader of what is committed
-// in every topic that is written: it judges what it sees by what the programs did and were told.
+// txnChain is the pipeline of a transaction scenario. Each stage consumes the output topic of the previous one, and the
+// first consumes the client's topic. The txnChain itself is a read_committed consumer of every output topic. It checks
+// what it reads against what the applications did and the results that they received.
 type txnChain struct {
-	w        *Driver
-	stages   []*txnStage
-	attempts map[string]*txnAttempt
-	order    []*txnAttempt // the same, by their beginning
-	launched int
-	longest  Time // that a transaction may take
-	p        *program
-	k        *proto.Consumer
-	made     int // topics that are there
-	asks     uint64
-	again    Time
-	stands   map[proto.TopicPartition]record.Offset // the next record to be read
-	stood    map[proto.TopicPartition]standing
-	judged   bool
-	lates    prng.Source // what comes late
-	held     []heldUp
-	known    []Known
-	taken    []txnTaken
+	w            *Driver
+	stages       []*txnStage
+	attempts     map[string]*txnAttempt
+	order        []*txnAttempt // the same attempts, in the order in which they started
+	launched     int
+	longest      Time // the longest transaction timeout
+	p            *program
+	k            *proto.Consumer
+	created      int // number of topics created
+	createOp     uint64
+	nextAt       Time
+	nextOffset   map[proto.TopicPartition]record.Offset // next offset to read
+	positions    map[proto.TopicPartition]position
+	checked      bool
+	delayRNG     prng.Source // random source for delayed requests
+	delayed      []delayedConn
+	known        []Known
+	acquisitions []idAcquisition
 }
 
 type txnStage struct {
@@ -43,9 +44,9 @@ type txnStage struct {
 	group     string
 	from, to  string
 	slots     []*txnSlot
-	seen      map[string]seenRecord                  // committed records, by the record of the first topic that led to them
-	committed map[proto.TopicPartition]record.Offset // of from: what is before it was read and committed, as programs were told
-	late      bool                                   // something that came late may have had a part in what is there
+	seen      map[string]seenRecord                  // committed output records, by the name of their input record
+	committed map[proto.TopicPartition]record.Offset // offsets of the input topic whose commit was confirmed
+	late      bool                                   // a delayed request may have affected its output
 }
 
 type seenRecord struct {
@@ -54,39 +55,39 @@ type seenRecord struct {
 	offset  record.Offset
 }
 
-// txnAttempt is one transaction, as who began it knows it.
+// txnAttempt is one transaction, from the view of the application that started it.
 type txnAttempt struct {
-	name    string
-	by      *txnWorker
-	stage   *txnStage
-	times   txnTimes
-	sources []string
-	seen    int
-	ending  bool
-	asked   bool // its owner has asked for the commit
-	over    bool // its owner has gone on
-	late    bool // something that came late may have had a part in it
-	told    txnTold
+	name       string
+	by         *txnWorker
+	stage      *txnStage
+	times      txnTimes
+	sources    []string
+	seen       int
+	ending     bool
+	commitSent bool // the application requested the commit
+	over       bool // the application has moved on
+	late       bool // a delayed request may have affected it
+	outcome    txnOutcome
 }
 
-type txnTold uint8
+type txnOutcome uint8
 
 const (
-	toldNothing txnTold = iota
-	toldCommitted
-	toldAborted
+	outcomeUnknown txnOutcome = iota
+	outcomeCommitted
+	outcomeAborted
 )
 
-// standing is where a reader stands, and since when.
-type standing struct {
+// position is a consumer's offset, and the time at which it got there.
+type position struct {
 	at    record.Offset
 	since Time
 }
 
 func newTxnChain(w *Driver) *txnChain {
-	t := &txnChain{w: w, longest: w.Opt.Txns.TimeoutMax, lates: scenario.Source(w.Opt.Seed, scenario.ForTxns+0x12),
-		attempts: map[string]*txnAttempt{}, stood: map[proto.TopicPartition]standing{},
-		stands: map[proto.TopicPartition]record.Offset{}}
+	t := &txnChain{w: w, longest: w.Opt.Txns.TimeoutMax, delayRNG: scenario.Source(w.Opt.Seed, scenario.ForTxns+0x12),
+		attempts: map[string]*txnAttempt{}, positions: map[proto.TopicPartition]position{},
+		nextOffset: map[proto.TopicPartition]record.Offset{}}
 	from := w.Opt.Topics[0].Name
 	for i := range w.Opt.Txns.Stages {
 		s := &txnStage{opt: &w.Opt.Txns.Stages[i], first: i == 0, group: fmt.Sprintf("stage%d", i), from: from,
@@ -105,28 +106,29 @@ func newTxnChain(w *Driver) *txnChain {
 	return t
 }
 
-// watchLogs has an oracle watch the logs that the programs' transactions are in.
+// watchLogs creates the oracle for the logs that the pipeline's transactions write to.
 func (t *txnChain) watchLogs() *oracle.Txns {
 	rules := oracle.TxnRules{Topics: []string{t.w.Opt.Topics[0].Name}, FirstEpoch: t.w.Opt.Txns.FirstEpoch,
-		First: t.first(), Forgets: t.w.Opt.Hardships.Forgets, Codec: t.w.Codec}
+		First: t.isV1(), Forgets: t.w.Opt.Hardships.Forgets, Codec: t.w.Codec}
 	for _, s := range t.stages {
 		rules.Topics = append(rules.Topics, s.to)
 	}
 	return oracle.NewTxns(t.w.Findings(), rules, t)
 }
 
-func (t *txnChain) due() (Time, bool) { return t.again, t.again > t.p.w.Now }
+func (t *txnChain) due() (Time, bool) { return t.nextAt, t.nextAt > t.p.w.Now }
 
-// work makes the topics, has the programs begin, and reads.
+// work creates the topics, starts the applications, and consumes their output.
 func (t *txnChain) work() {
 	w := t.w
 	switch {
 	case !w.clients[0].known:
-		t.again = w.Now + 50*Millisecond
+		t.nextAt = w.Now + 50*Millisecond
 		return
-	case t.made < len(t.stages):
-		if t.asks == 0 && w.Now >= t.again {
-			t.asks = t.p.m.Do(t.p.now(), proto.Operation{Request: t.create(t.stages[t.made]), Target: proto.Controller(), MaxVersion: -1, Timeout: int64(operationTime)})
+	case t.created < len(t.stages):
+		if t.createOp == 0 && w.Now >= t.nextAt {
+			t.createOp = t.p.m.Do(t.p.now(), proto.Operation{Request: t.create(t.stages[t.created]),
+				Target: proto.Controller(), MaxVersion: -1, Timeout: int64(operationTime)})
 		}
 		return
 	}
@@ -137,19 +139,19 @@ func (t *txnChain) work() {
 		if err == nil {
 			records, err = chunk.Records(w.Codec, nil)
 		}
-		if err != nil { // the disk brings something else once, or a replica is damaged that others will mend
+		if err != nil { // A read fault is transient, and a corrupt replica is repaired from the others.
 			w.Note(t.p.name, "cannot read on: "+err.Error())
-			t.k.Seek(t.p.m, t.p.now(), tp.Topic, tp.Partition, proto.At(t.stands[tp]))
+			t.k.Seek(t.p.m, t.p.now(), tp.Topic, tp.Partition, proto.At(t.nextOffset[tp]))
 			return
 		}
 		for i := range records {
-			t.sees(tp, &records[i])
+			t.checkRecord(tp, &records[i])
 		}
-		t.stands[tp], _, _ = t.k.Position(tp.Topic, tp.Partition)
+		t.nextOffset[tp], _, _ = t.k.Position(tp.Topic, tp.Partition)
 	}
 	if w.Phase == cluster.PhaseDrain {
 		t.checkStable()
-		t.again = w.Now + 100*Millisecond
+		t.nextAt = w.Now + 100*Millisecond
 	}
 }
 
@@ -167,25 +169,25 @@ func (t *txnChain) create(s *txnStage) kmsg.Request {
 }
 
 func (t *txnChain) done(d *proto.Completion) {
-	if d.ID != t.asks {
+	if d.ID != t.createOp {
 		return
 	}
-	t.asks, t.again = 0, t.w.Now+100*Millisecond
+	t.createOp, t.nextAt = 0, t.w.Now+100*Millisecond
 	if d.Err != nil {
 		t.w.Fail(cluster.Liveness, "operation", d.Err.Error())
 		return
 	}
 	if code := createCode(d.Response); code != errcode.None && code != errcode.TopicAlreadyExists {
-		return // not enough brokers serve yet, or the controller has just changed
+		return // Too few brokers are ready, or the controller has just changed.
 	}
-	s := t.stages[t.made]
+	s := t.stages[t.created]
 	for i := range s.opt.Partitions {
 		t.k.Assign(t.p.m, t.p.now(), s.to, i, proto.Earliest())
 	}
 	for _, slot := range s.slots {
 		slot.launch()
 	}
-	t.made++
+	t.created++
 }
 
 func (t *txnChain) delivered(*proto.Delivery) {}
@@ -194,29 +196,30 @@ func (t *txnChain) begin(a *txnWorker, name string) *txnAttempt {
 	x := &txnAttempt{name: name, by: a, stage: a.slot.stage, times: txnTimes{began: t.w.Past.event()}}
 	t.attempts[name], t.order = x, append(t.order, x)
 	if a.late {
-		t.hit(x)
+		t.markAffected(x)
 	}
 	a.late = false
 	return x
 }
 
-// ended enters what a program was told of the end of its transaction.
+// ended records the outcome of a transaction that an application received.
 func (t *txnChain) ended(x *txnAttempt, from proto.TopicPartition, offsets []proto.GroupOffset, committed bool) {
-	x.times.told = t.w.Past.event()
+	x.times.ended = t.w.Past.event()
 	if !committed {
-		if x.told = toldAborted; x.seen > 0 && !t.excused(x) {
-			t.anomalous(x, abortedRead, "was reported as aborted, but one of the transaction's records is committed")
+		if x.outcome = outcomeAborted; x.seen > 0 && !t.excused(x) {
+			t.reportAnomaly(x, abortedRead,
+				"was reported as aborted, but one of the transaction's records is committed")
 		}
 		return
 	}
-	x.told = toldCommitted
+	x.outcome = outcomeCommitted
 	for _, o := range offsets {
 		x.stage.committed[from] = max(x.stage.committed[from], o.Offset)
 	}
 }
 
-// sees judges a committed record.
-func (t *txnChain) sees(at proto.TopicPartition, r *proto.Received) {
+// checkRecord checks a committed output record.
+func (t *txnChain) checkRecord(at proto.TopicPartition, r *proto.Received) {
 	x, name := t.attempts[string(r.Value)], string(r.Key)
 	if x == nil {
 		t.p.broken("T1", "%s-%d: offset %d holds a record that no client produced: key %s, value %s",
@@ -226,8 +229,8 @@ func (t *txnChain) sees(at proto.TopicPartition, r *proto.Received) {
 	if x.seen == 0 {
 		x.times.read = t.w.Past.event()
 	}
-	if x.seen++; (x.told == toldAborted || !x.asked) && !t.excused(x) {
-		t.anomalous(x, abortedRead, "%s, but %s-%d contains its committed record %s at offset %d", x.fate(),
+	if x.seen++; (x.outcome == outcomeAborted || !x.commitSent) && !t.excused(x) {
+		t.reportAnomaly(x, abortedRead, "%s, but %s-%d contains its committed record %s at offset %d", x.fate(),
 			at.Topic, at.Partition, name, r.Offset)
 		return
 	}
@@ -240,39 +243,41 @@ func (t *txnChain) sees(at proto.TopicPartition, r *proto.Received) {
 	x.stage.seen[name] = seenRecord{x.name, at, r.Offset}
 }
 
-// fate is what became of a transaction as its owner knows it.
+// fate describes the outcome of a transaction as its application knows it.
 func (x *txnAttempt) fate() string {
 	switch {
-	case x.told == toldCommitted:
+	case x.outcome == outcomeCommitted:
 		return "was reported as committed"
-	case x.told == toldAborted:
+	case x.outcome == outcomeAborted:
 		return "was reported as aborted"
-	case x.asked:
+	case x.commitSent:
 		return "received no response to its commit request"
 	}
 	return "never sent a commit request"
 }
 
-// broken ends the run with a broken promise. Where something late has mixed transactions up, as by the first protocol it can, records are read twice, or never.
+// broken ends the run with a violation. It makes an exception for transaction.version 1, where a delayed request can
+// mix up transactions, so that records are processed twice or never.
 func (t *txnChain) broken(s *txnStage, oracle, format string, args ...any) {
-	if t.first() && s.late {
+	if t.isV1() && s.late {
 		return
 	}
 	t.w.Fail(cluster.Correctness, oracle, fmt.Sprintf(format, args...))
 }
 
-// openBound is how much longer than its timeout a transaction may be open once faults have stopped.
+// openBound is how long a transaction may stay open beyond its timeout once faults have stopped.
 const openBound = 10 * Second
 
-// checkStable is T4: nothing stays open. It counts from when every partition has its leader and its replicas again.
+// checkStable verifies that no transaction stays open (oracle T4). The time counts from when every partition has its
+// leader and replicas again.
 func (t *txnChain) checkStable() {
-	apart := !t.w.Alone() && t.w.AnyApart()
+	degraded := !t.w.Alone() && t.w.AnyApart()
 	for _, s := range t.stages {
 		for i := range s.opt.Partitions {
 			tp := proto.TopicPartition{Topic: s.to, Partition: i}
 			at, behind := t.behind(tp)
-			if was, known := t.stood[tp]; !known || was.at != at || !behind || apart {
-				t.stood[tp] = standing{at, t.w.Now}
+			if was, known := t.positions[tp]; !known || was.at != at || !behind || degraded {
+				t.positions[tp] = position{at, t.w.Now}
 			} else if bound := t.longest + openBound; t.w.Now-max(was.since, t.w.Healed) > bound {
 				t.w.Fail(cluster.Correctness, "T4",
 					fmt.Sprintf("a read_committed consumer of %s-%d has been stuck at offset %d for %s", tp.Topic,
@@ -282,18 +287,18 @@ func (t *txnChain) checkStable() {
 	}
 }
 
-// behind reports where the reader of a partition is, and whether there is more than it has been given.
+// behind returns the consumer's position in a partition, and whether committed data remains after it.
 func (t *txnChain) behind(tp proto.TopicPartition) (at record.Offset, behind bool) {
 	at, _, _ = t.k.Position(tp.Topic, tp.Partition)
 	return at, at < t.w.Txns.End(tp)
 }
 
-// unfinished says what is still to come: each record of the first topic leads to one in every other.
+// unfinished describes the outstanding work. Each input record must lead to one record in every output topic.
 func (t *txnChain) unfinished() string {
-	if t.made < len(t.stages) {
+	if t.created < len(t.stages) {
 		return "the client is still waiting for its topics to be created"
 	}
-	if t.judged {
+	if t.checked {
 		return ""
 	}
 	read := true
@@ -320,19 +325,20 @@ func (t *txnChain) unfinished() string {
 	if !read {
 		return "a transaction is still open"
 	}
-	t.judge()
+	t.checkAtomicity()
 	return ""
 }
 
-// lostBound is how long after the faults something may still come of a record, where it may be lost.
+// lostBound is how long after the faults to wait for the output of a record that may legitimately be lost.
 const lostBound = 30 * Second
 
-// lacks says in which stage nothing has come of a record yet. If the stage is done with it, nothing will (G6).
+// lacks describes the first stage that has no output for a record yet. If that stage has committed past the record, the
+// output is lost (oracle G6).
 func (t *txnChain) lacks(name string, at proto.TopicPartition, offset record.Offset, read bool) string {
 	for _, s := range t.stages {
-		seen, there := s.seen[name]
-		if !there {
-			if t.first() && s.late && read && (s.committed[at] > offset || t.w.Now > t.w.Healed+lostBound) {
+		seen, exists := s.seen[name]
+		if !exists {
+			if t.isV1() && s.late && read && (s.committed[at] > offset || t.w.Now > t.w.Healed+lostBound) {
 				return ""
 			}
 			if read && s.committed[at] > offset {
@@ -349,32 +355,34 @@ func (t *txnChain) lacks(name string, at proto.TopicPartition, offset record.Off
 	return ""
 }
 
-// judge is T1: of each transaction everything is there, or nothing, as who began it was told.
-func (t *txnChain) judge() {
-	t.judged = true
-	for _, p := range t.w.programs { // nobody writes from now on
+// checkAtomicity verifies that each transaction is visible completely or not at all, consistent with the outcome that
+// its application received (oracle T1).
+func (t *txnChain) checkAtomicity() {
+	t.checked = true
+	for _, p := range t.w.programs { // Stop all writers.
 		p.end()
 	}
 	for _, x := range t.order {
 		switch wrote := len(x.sources); {
 		case wrote == 0:
-		case x.seen > 0 && (x.told == toldAborted || !x.asked):
-			t.anomalous(x, abortedRead, "%s, and %d of its %d records are committed", x.fate(), x.seen, wrote)
-		case x.seen == 0 && x.told == toldCommitted:
-			t.anomalous(x, lostWrite, "%s, but none of the transaction's %d records is committed", x.fate(), wrote)
+		case x.seen > 0 && (x.outcome == outcomeAborted || !x.commitSent):
+			t.reportAnomaly(x, abortedRead, "%s, and %d of its %d records are committed", x.fate(), x.seen, wrote)
+		case x.seen == 0 && x.outcome == outcomeCommitted:
+			t.reportAnomaly(x, lostWrite, "%s, but none of the transaction's %d records is committed", x.fate(), wrote)
 		case x.seen != 0 && x.seen != wrote:
-			t.anomalous(x, tornTransaction, "%s, and atomicity is violated: only %d of the transaction's %d records "+
-				"are committed", x.fate(), x.seen, wrote)
+			t.reportAnomaly(x, tornTransaction,
+				"%s, and atomicity is violated: only %d of the transaction's %d records "+
+					"are committed", x.fate(), x.seen, wrote)
 		}
 	}
 }
 
-// workerOf returns the process that has a transactional id; nil if it is none of a stage.
+// workerOf returns the current process of a transactional ID, or nil if no stage uses that ID.
 func (t *txnChain) workerOf(id string) *txnWorker {
 	for _, s := range t.stages {
 		for _, slot := range s.slots {
 			if slot.name == id {
-				return slot.now
+				return slot.current
 			}
 		}
 	}

@@ -10,30 +10,31 @@ import (
 	"odradek/sim/scenario"
 )
 
-// Requests of transactions that come late: a connection is held up, who waits for the answer gives it up, asks again on another one, and goes on. Then what the first one carries arrives after
-// all. By the first protocol nothing in it tells the producer's transactions apart, and it counts for the next one (KAFKA-17754). By the second each has an epoch of its own.
+// This file delays transactional requests. A connection stalls, so the client times out, retries on another connection
+// and continues. The stalled request then arrives after all. With transaction.version 1, nothing in it identifies the
+// transaction, so it applies to the next one (KAFKA-17754). With version 2, each transaction has its own epoch.
 
-// Known is an anomaly that the first protocol of transactions allows.
+// Known is an anomaly that transaction.version 1 allows.
 type Known struct {
-	Anomaly string // one of those of transactions, by its name
+	Anomaly string // the name of one of the anomalies below
 	Text    string
 }
 
-// The anomalies of transactions, as Jepsen names them.
+// These are the transaction anomalies, under Jepsen's names.
 const (
-	abortedRead     = "aborted read"     // who reads what is committed has records of a transaction that was aborted
-	lostWrite       = "lost write"       // a transaction was committed, and nothing of it is there
-	tornTransaction = "torn transaction" // some of its records are there, and others are not
+	abortedRead     = "aborted read"     // a read_committed consumer sees records of an aborted transaction
+	lostWrite       = "lost write"       // a transaction was committed, but none of its records is visible
+	tornTransaction = "torn transaction" // only some records of a transaction are visible
 )
 
-// requested is a request that a program has sent within a transaction.
-type requested struct {
+// txnRequest is a request that a program sent within a transaction.
+type txnRequest struct {
 	correlation int32
 	of          *txnAttempt
 }
 
-// ofTransactions are the requests that say what belongs to a transaction, or end it.
-var ofTransactions = []api.Key{api.Produce, addPartitionsKey, addOffsetsKey, endTxnKey}
+// txnKeys lists the requests that add to a transaction or end it.
+var txnKeys = []api.Key{api.Produce, addPartitionsKey, addOffsetsKey, endTxnKey}
 
 const (
 	addPartitionsKey api.Key = 24
@@ -41,61 +42,64 @@ const (
 	endTxnKey        api.Key = 26
 )
 
-// sends remembers for which transaction something is asked, and holds up some of it.
+// sends records the transaction to which a request belongs, and sometimes delays the request.
 func (a *txnWorker) sends(l *programLink, key api.Key, correlation int32) {
-	if key == api.InitProducerID && a.asksID == 0 {
-		a.asksID = a.p.w.Past.event()
+	if key == api.InitProducerID && a.initSentAt == 0 {
+		a.initSentAt = a.p.w.Past.event()
 	}
-	if a.attempt == nil || !slices.Contains(ofTransactions, key) {
+	if a.attempt == nil || !slices.Contains(txnKeys, key) {
 		return
 	}
-	l.asks = append(l.asks, requested{correlation, a.attempt})
+	l.inFlight = append(l.inFlight, txnRequest{correlation, a.attempt})
 	w, t := a.p.w, a.slot.chain
 	if n := w.Opt.Txns.Lates; n == 0 || w.Opt.Txns.OnlyEnds && key != endTxnKey || w.Phase != cluster.PhaseSafety ||
-		l.late || t.lates.IntN(n) > 0 {
+		l.late || t.delayRNG.IntN(n) > 0 {
 		return
 	}
 	l.late = true
-	t.held = append(t.held, heldUp{l.ch, a.attempt})
+	t.delayed = append(t.delayed, delayedConn{l.ch, a.attempt})
 	w.Note(a.p.name, "the simulator delays the requests on connection "+l.ch.Name)
-	l.ch.Stall(false, lateMost)
+	l.ch.Stall(false, maxRequestDelay)
 }
 
-// lateMost is how long a connection is held up at most.
-const lateMost = 3 * Second
+// maxRequestDelay is the longest time for which a connection is stalled.
+const maxRequestDelay = 3 * Second
 
-// heldUp is a connection that carries something of a transaction, and delivers it when the next one has begun.
-type heldUp struct {
+// delayedConn is a stalled connection with a request of one transaction. It delivers the request once the next
+// transaction has started.
+type delayedConn struct {
 	ch *cluster.Channel
 	of *txnAttempt
 }
 
-// releases has what was held up arrive while a program is at its next transaction.
-func (t *txnChain) releases(a *txnWorker) {
-	t.held = slices.DeleteFunc(t.held, func(h heldUp) bool {
+// releaseDelayed lets stalled requests arrive while their application is in its next transaction.
+func (t *txnChain) releaseDelayed(a *txnWorker) {
+	t.delayed = slices.DeleteFunc(t.delayed, func(h delayedConn) bool {
 		if h.of == a.attempt || !h.of.over || h.ch.End.(*programLink).of != a.p {
 			return false
 		}
-		h.ch.Release(1 + Time(t.lates.N(uint64(scenario.Pick(&t.lates, Millisecond, 20*Millisecond, 50*Millisecond)))))
+		h.ch.Release(1 +
+			Time(t.delayRNG.N(uint64(scenario.Pick(&t.delayRNG, Millisecond, 20*Millisecond, 50*Millisecond)))))
 		return true
 	})
 }
 
-// Arrives looks at a request that a node is given.
+// Arrives is called when a node receives a request.
 func (l *programLink) Arrives(correlation int32) {
-	i := slices.IndexFunc(l.asks, func(q requested) bool { return q.correlation == correlation })
+	i := slices.IndexFunc(l.inFlight, func(q txnRequest) bool { return q.correlation == correlation })
 	if i < 0 {
 		return
 	}
-	of := l.asks[i].of
-	l.asks = slices.Delete(l.asks, i, i+1)
+	of := l.inFlight[i].of
+	l.inFlight = slices.Delete(l.inFlight, i, i+1)
 	if a := l.of.app.(*txnWorker); of.over {
-		a.overtaken(of)
+		a.arrivedLate(of)
 	}
 }
 
-// overtaken takes up that something asked for one transaction has come when that had ended: it may count for the one that is open, or for the next.
-func (a *txnWorker) overtaken(of *txnAttempt) {
+// arrivedLate handles a request that arrived after its transaction had ended. It may apply to the open transaction or
+// to the next one.
+func (a *txnWorker) arrivedLate(of *txnAttempt) {
 	w := a.p.w
 	if a.attempt == of {
 		a.late = true
@@ -104,44 +108,45 @@ func (a *txnWorker) overtaken(of *txnAttempt) {
 	w.Reach(mark.TxnLate)
 	w.Note(a.p.name, fmt.Sprintf("a delayed request of transaction %s arrives during transaction %s", of.name,
 		a.attempt.name))
-	a.slot.chain.hit(a.attempt)
+	a.slot.chain.markAffected(a.attempt)
 }
 
-// confused reports whether the coordinator may have another transaction in mind than the program, since something came late.
-func (a *txnWorker) confused() bool {
-	return a.slot.chain.first() && (a.late || a.attempt != nil && a.attempt.late)
+// mayBeOutOfSync reports whether a delayed request may have left the coordinator in a different transaction than the
+// application.
+func (a *txnWorker) mayBeOutOfSync() bool {
+	return a.slot.chain.isV1() && (a.late || a.attempt != nil && a.attempt.late)
 }
 
-// hit takes up that something that came late may have had a part in a transaction: then also in what follows from it.
-func (t *txnChain) hit(x *txnAttempt) {
+// markAffected records that a delayed request may have affected a transaction, and therefore also all later stages.
+func (t *txnChain) markAffected(x *txnAttempt) {
 	x.late = true
 	for i := slices.Index(t.stages, x.stage); i < len(t.stages); i++ {
 		t.stages[i].late = true
 	}
 }
 
-// excused reports whether nothing can be said of a transaction.
-func (t *txnChain) excused(x *txnAttempt) bool { return t.first() && x.late }
+// excused reports whether a transaction is exempt from the checks.
+func (t *txnChain) excused(x *txnAttempt) bool { return t.isV1() && x.late }
 
-// EndedLate notes that a marker has come late, and has ended the next transaction. The first
-// protocol cannot rule it out.
+// EndedLate records that a delayed marker has ended the next transaction, which transaction.version 1 cannot prevent.
 func (t *txnChain) EndedLate(txn string) {
 	if x := t.attempts[txn]; x != nil {
-		t.hit(x)
+		t.markAffected(x)
 	}
 }
 
-// Mixed reports whether records of two transactions may lie in one.
+// Mixed reports whether the records of two transactions may have been merged into one.
 func (t *txnChain) Mixed(one, other string) bool {
 	a, b := t.attempts[one], t.attempts[other]
-	return t.first() && (a != nil && a.late || b != nil && b.late)
+	return t.isV1() && (a != nil && a.late || b != nil && b.late)
 }
 
-// first reports whether the programs' transactions are those of the first protocol.
-func (t *txnChain) first() bool { return t.w.Opt.Txns.Version < 2 }
+// isV1 reports whether the applications use transaction.version 1.
+func (t *txnChain) isV1() bool { return t.w.Opt.Txns.Version < 2 }
 
-// anomalous judges that what a reader sees of a transaction is not what became of it. It breaks a promise, unless something late may have had a part in it where the protocol allows that.
-func (t *txnChain) anomalous(x *txnAttempt, anomaly, format string, args ...any) {
+// reportAnomaly handles a transaction whose visible records contradict its outcome. That is a violation, unless the
+// protocol version allows a delayed request to cause it.
+func (t *txnChain) reportAnomaly(x *txnAttempt, anomaly, format string, args ...any) {
 	text := x.name + " " + fmt.Sprintf(format, args...)
 	if !t.excused(x) {
 		t.w.Fail(cluster.Correctness, "T1", anomaly+": "+text)

@@ -13,20 +13,21 @@ import (
 	"odradek/sim/scenario"
 )
 
-// txnSlot is a program of a stage, in all its lives: they have one transactional id. Now and then a new process begins while the old one is only held up: a zombie.
+// txnSlot is one application of a stage across all its restarts, which share one transactional ID. Sometimes a new
+// process starts while the old one is only paused, which makes the old one a zombie.
 type txnSlot struct {
-	chain *txnChain
-	stage *txnStage
-	opt   *scenario.WorkerOptions
-	name  string // also the transactional id
-	lives int
-	now   *txnWorker // the process that counts
+	chain        *txnChain
+	stage        *txnStage
+	opt          *scenario.WorkerOptions
+	name         string // also the transactional ID
+	incarnations int
+	current      *txnWorker // the current process
 
 	timeout Time // transaction.timeout.ms
-	aborted int  // transactions in a row, once faults have stopped
+	aborted int  // consecutive aborted transactions since faults stopped
 }
 
-// txnWorker is one process: it reads records, writes one for each, and commits both together.
+// txnWorker is one process. It consumes records, produces one record for each, and commits both atomically.
 type txnWorker struct {
 	slot *txnSlot
 	p    *program
@@ -35,21 +36,21 @@ type txnWorker struct {
 	out  *proto.Producer
 	rng  prng.Source
 
-	does    workerStep
-	again   Time
-	polling bool
-	waits   uint64 // the operation whose end it waits for; 0: none
-	read    []proto.Received
-	from    proto.TopicPartition // where that was read
-	count   int                  // transactions so far
-	txn     uint64
-	attempt *txnAttempt
-	commits bool
-	offsets []proto.GroupOffset
-	late    bool  // what has come late may count for the next transaction
-	written int   // of read, so many have led to a record
-	begins  int64 // the event in which it asked for a transaction last
-	asksID  int64 // the event in which it sent InitProducerId first since its last transaction began; 0: it has not
+	step       workerStep
+	nextAt     Time
+	polling    bool
+	waits      uint64 // the operation that it waits for, or 0
+	read       []proto.Received
+	from       proto.TopicPartition // the partition of read
+	count      int                  // number of transactions so far
+	txn        uint64
+	attempt    *txnAttempt
+	commits    bool
+	offsets    []proto.GroupOffset
+	late       bool  // a delayed request may apply to the next transaction
+	written    int   // number of records in read that have been processed
+	beganAt    int64 // the event at which it last started a transaction
+	initSentAt int64 // the event of its first InitProducerId since its last transaction started, or 0
 }
 
 type workerStep uint8
@@ -60,15 +61,16 @@ const (
 	workerEnds
 )
 
-// launch begins the slot's next process.
+// launch starts the slot's next process.
 func (s *txnSlot) launch() {
 	w, ms := s.chain.w, int64(Millisecond)
-	s.lives++
+	s.incarnations++
 	rng := scenario.Source(w.Opt.Seed, scenario.ForTxns+0x20+scenario.Purpose(s.chain.launched))
 	s.chain.launched++
-	a := &txnWorker{slot: s, rng: rng, again: w.Now}
-	a.p = w.launch(fmt.Sprintf("%s.%d", s.name, s.lives), rng.Split(), proto.Config{RequestTimeout: int64(s.opt.Patience), ConnectTimeout: int64(Second)})
-	a.p.app, a.p.losesEnds = a, w.Opt.Txns.LosesEnds
+	a := &txnWorker{slot: s, rng: rng, nextAt: w.Now}
+	a.p = w.launch(fmt.Sprintf("%s.%d", s.name, s.incarnations), rng.Split(),
+		proto.Config{RequestTimeout: int64(s.opt.Patience), ConnectTimeout: int64(Second)})
+	a.p.app, a.p.dropEndTxn = a, w.Opt.Txns.LosesEnds
 	m := a.p.m
 	a.k = m.NewConsumer(proto.ConsumerConfig{PartitionMaxBytes: s.opt.MaxBytes, MaxBytes: 1 << 20, MaxWait: 200 * ms, Reset: proto.ResetEarliest, ReadCommitted: true})
 	cfg := proto.GroupConfig{ID: s.stage.group, Topics: []string{s.stage.from}, AutoCommit: -1, NextGen: s.stage.opt.NextGen, MaxPollInterval: int64(60 * Second)}
@@ -78,39 +80,39 @@ func (s *txnSlot) launch() {
 	a.g = m.NewGroup(cfg, a.k)
 	a.out = m.NewProducer(proto.ProducerConfig{TransactionalID: s.name, TransactionTimeout: int64(s.timeout),
 		Linger: int64(s.opt.Linger), BatchSize: scenario.Pick(&a.rng, 100, 16384),
-		DeliveryTimeout: int64(s.delivers()), KeepsEpoch: s.opt.Keeps})
-	s.now = a
+		DeliveryTimeout: int64(s.deliveryTimeout()), KeepsEpoch: s.opt.Keeps})
+	s.current = a
 }
 
-// delivers is how long a process waits for a record. Once faults have stopped the next one is patient.
-func (s *txnSlot) delivers() Time {
+// deliveryTimeout returns the delivery timeout for a new process. It is long once faults have stopped.
+func (s *txnSlot) deliveryTimeout() Time {
 	if s.opt.Delivers == 0 || s.chain.w.Phase != cluster.PhaseSafety {
 		return 20 * Second
 	}
 	return s.opt.Delivers
 }
 
-// fenced ends a process that has lost its transactional id. If it is not a zombie the next one begins.
+// fenced ends a process that has lost its transactional ID. Unless it is a zombie, the next process starts.
 func (a *txnWorker) fenced() {
 	a.p.end()
-	if a.slot.now == a {
+	if a.slot.current == a {
 		a.slot.launch()
 	}
 }
 
-func (a *txnWorker) due() (Time, bool) { return a.again, a.again > a.p.w.Now }
+func (a *txnWorker) due() (Time, bool) { return a.nextAt, a.nextAt > a.p.w.Now }
 
 func (a *txnWorker) work() {
 	w := a.p.w
-	if w.Now < a.again || a.waits != 0 || a.p.ended {
+	if w.Now < a.nextAt || a.waits != 0 || a.p.ended {
 		return
 	}
-	switch a.does {
+	switch a.step {
 	case workerPolls:
 		a.poll()
 	case workerWrites:
 		if a.written < len(a.read) {
-			a.writeOn()
+			a.writeMore()
 			return
 		}
 		a.sendOffsets()
@@ -119,7 +121,7 @@ func (a *txnWorker) work() {
 	}
 }
 
-// poll takes part in rebalances, and takes records if there are some: then a transaction begins.
+// poll takes part in rebalances and consumes records. If there are any, it starts a transaction.
 func (a *txnWorker) poll() {
 	m, w := a.p.m, a.p.w
 	if !a.polling {
@@ -132,7 +134,7 @@ func (a *txnWorker) poll() {
 	}
 	if err := a.g.Failure(); err != nil {
 		w.Note(a.p.name, "cannot join: "+err.Error())
-		a.again = w.Now + 200*Millisecond
+		a.nextAt = w.Now + 200*Millisecond
 		return
 	}
 	for chunk := a.k.Take(m, a.p.now()); chunk != nil; chunk = a.k.Take(m, a.p.now()) {
@@ -141,9 +143,9 @@ func (a *txnWorker) poll() {
 		if err == nil {
 			records, err = chunk.Records(w.Codec, nil)
 		}
-		if err != nil { // the disk brings something else once, or a replica is damaged that others will mend
+		if err != nil { // A read fault is transient, and a corrupt replica is repaired from the others.
 			w.Note(a.p.name, "cannot read on: "+err.Error())
-			a.again = w.Now + 100*Millisecond
+			a.nextAt = w.Now + 100*Millisecond
 			a.g.Rewind(m, a.p.now())
 			return
 		}
@@ -151,30 +153,30 @@ func (a *txnWorker) poll() {
 			a.g.EndPoll(a.p.now())
 			a.polling = false
 			a.waits = a.out.Begin(m, a.p.now())
-			a.begins = w.Past.event()
+			a.beganAt = w.Past.event()
 			return
 		}
 	}
 }
 
-// write begins to send a record for each that was read.
+// write starts to produce one record for each consumed record.
 func (a *txnWorker) write() {
 	a.count++
 	a.attempt = a.slot.chain.begin(a, fmt.Sprintf("%s.%d", a.p.name, a.count))
 	a.offsets = a.g.Read([]proto.TopicPartition{a.from}, false)
-	a.does, a.written = workerWrites, 0
+	a.step, a.written = workerWrites, 0
 	n := a.slot.opt.Aborts
 	a.commits = n == 0 || a.p.w.Phase != cluster.PhaseSafety || a.rng.IntN(n) > 0
-	a.writeOn()
+	a.writeMore()
 	a.disturb()
 }
 
-// writeOn sends all that is left to be written, or a part of it, and thinks.
-func (a *txnWorker) writeOn() {
+// writeMore produces all or some of the remaining records, and may then pause.
+func (a *txnWorker) writeMore() {
 	until := len(a.read)
 	if d := a.slot.opt.Thinks; d > 0 {
 		until = scenario.Between(&a.rng, a.written+1, until)
-		a.again = a.p.w.Now + Time(a.rng.N(uint64(d)))
+		a.nextAt = a.p.w.Now + Time(a.rng.N(uint64(d)))
 	}
 	partitions := int(a.slot.stage.opt.Partitions)
 	all, to := a.rng.IntN(2) == 0, int32(a.rng.IntN(partitions))
@@ -187,7 +189,7 @@ func (a *txnWorker) writeOn() {
 		if _, err := a.out.Send(a.p.m, a.p.now(), uint64(a.written), a.slot.stage.to, to,
 			&proto.Message{Key: []byte(name), Value: []byte(a.attempt.name),
 				Timestamp: scenario.WallBase}); err != nil {
-			if !errors.Is(err, proto.ErrAborted) && !errors.Is(err, proto.ErrFenced) && !a.confused() {
+			if !errors.Is(err, proto.ErrAborted) && !errors.Is(err, proto.ErrFenced) && !a.mayBeOutOfSync() {
 				a.p.broken("T1", "the transactional producer rejected a record: %v", err)
 			}
 			a.written = len(a.read)
@@ -195,10 +197,10 @@ func (a *txnWorker) writeOn() {
 		}
 		a.attempt.sources = append(a.attempt.sources, name)
 	}
-	a.slot.chain.releases(a)
+	a.slot.chain.releaseDelayed(a)
 }
 
-// disturb has something go wrong between two steps of a transaction, while faults happen.
+// disturb sometimes injects an application failure between two steps of a transaction, while faults are active.
 func (a *txnWorker) disturb() {
 	w, o := a.p.w, a.slot.opt
 	if w.Phase != cluster.PhaseSafety || a.rng.IntN(o.Restless) > 0 {
@@ -209,12 +211,12 @@ func (a *txnWorker) disturb() {
 	case 0:
 		a.commits = false
 	case 1:
-		a.again = w.Now + d
+		a.nextAt = w.Now + d
 	case 2:
 		a.p.end()
 		a.slot.launch()
-	case 3: // it is taken for dead
-		a.p.holdUp(d)
+	case 3: // The process is paused, and may be presumed dead.
+		a.p.pause(d)
 		if a.rng.IntN(2) == 0 {
 			w.Reach(mark.Zombie)
 			a.slot.launch()
@@ -224,10 +226,10 @@ func (a *txnWorker) disturb() {
 
 func (a *txnWorker) sendOffsets() {
 	of, lost := a.g.Identity(a.offsets)
-	if len(a.offsets) == 0 { // the partition is gone, and with it the position
+	if len(a.offsets) == 0 { // The partition was revoked, and its position with it.
 		lost = &proto.Error{Op: "TxnOffsetCommit", Partition: -1, Cause: proto.ErrLostPartitions}
 	}
-	if a.does = workerEnds; lost != nil {
+	if a.step = workerEnds; lost != nil {
 		a.waits = a.out.FailTransaction(a.p.m, a.p.now(), a.txn, lost)
 		return
 	}
@@ -238,9 +240,9 @@ func (a *txnWorker) sendOffsets() {
 }
 
 func (a *txnWorker) end() {
-	a.attempt.times.asked = a.p.w.Past.event()
+	a.attempt.times.endSent = a.p.w.Past.event()
 	if a.commits {
-		a.attempt.asked = true
+		a.attempt.commitSent = true
 		a.p.w.Note(a.p.name, "commits "+a.attempt.name)
 		a.waits = a.out.Commit(a.p.m, a.p.now(), a.txn)
 		return
@@ -249,7 +251,7 @@ func (a *txnWorker) end() {
 	a.waits = a.out.Abort(a.p.m, a.p.now(), a.txn)
 }
 
-// done takes the end of what it waits for.
+// done handles the completion of the operation that the worker waits for.
 func (a *txnWorker) done(d *proto.Completion) {
 	if d.ID != a.waits {
 		return
@@ -259,8 +261,8 @@ func (a *txnWorker) done(d *proto.Completion) {
 		a.fenced()
 		return
 	}
-	if d.Err != nil && (a.does == workerPolls || !errors.Is(d.Err, proto.ErrAborted)) {
-		if a.confused() { // Kafka's own client ends here, too
+	if d.Err != nil && (a.step == workerPolls || !errors.Is(d.Err, proto.ErrAborted)) {
+		if a.mayBeOutOfSync() { // Kafka's own client also fails here.
 			a.p.w.Note(a.p.name, "goes no further: "+d.Err.Error())
 			a.fenced()
 			return
@@ -269,11 +271,11 @@ func (a *txnWorker) done(d *proto.Completion) {
 		return
 	}
 	switch {
-	case a.does == workerPolls:
+	case a.step == workerPolls:
 		a.txn = d.ID
-		a.noteTaken()
+		a.recordAcquisition()
 		a.write()
-	case a.does == workerEnds && a.attempt.ending:
+	case a.step == workerEnds && a.attempt.ending:
 		a.ended(d.Err)
 	default:
 		a.attempt.ending = true
@@ -282,36 +284,37 @@ func (a *txnWorker) done(d *proto.Completion) {
 	a.p.poke()
 }
 
-// ended enters what became of a transaction, and goes on where the group has committed.
+// ended records the outcome of a transaction. After an abort, the worker resumes from the group's committed offsets.
 func (a *txnWorker) ended(err error) {
 	a.p.w.Note(a.p.name, fmt.Sprintf("%s has ended: %v", a.attempt.name, err))
 	a.attempt.over = true
 	a.slot.chain.ended(a.attempt, a.from, a.offsets, a.commits && err == nil)
-	if a.does = workerPolls; !a.commits || err != nil {
+	if a.step = workerPolls; !a.commits || err != nil {
 		a.g.Rewind(a.p.m, a.p.now())
 	}
-	if a.p.w.Phase == cluster.PhaseDrain && err != nil && a.slot.now != a {
-		a.p.end() // a zombie that gets nowhere: nobody gives it more time, and its successor may never fence it
+	if a.p.w.Phase == cluster.PhaseDrain && err != nil && a.slot.current != a {
+		// Stop a zombie that makes no progress: its timeout is never raised, and its successor may never fence it.
+		a.p.end()
 		return
 	}
 	if a.p.w.Phase != cluster.PhaseDrain || err == nil {
 		a.slot.aborted = 0
 		return
 	}
-	if a.slot.aborted++; a.slot.aborted%abortsBorne == 0 {
-		a.slot.takesLonger()
+	if a.slot.aborted++; a.slot.aborted%maxConsecutiveAborts == 0 {
+		a.slot.doubleTimeout()
 	}
 }
 
-// abortsBorne is how often in a row a transaction may be aborted without a fault before its program is given more time.
-const abortsBorne = 5
+// maxConsecutiveAborts is the number of aborts without a fault after which an application gets a longer timeout.
+const maxConsecutiveAborts = 5
 
-// takesLonger begins a process whose transactions may take twice as long, as an owner would whose program does not come to an end within the time: one of many records, over followers that copy
-// a batch at a time.
-func (s *txnSlot) takesLonger() {
+// doubleTimeout restarts the application with twice the transaction timeout, as its owner would if transactions kept
+// timing out. That happens with many records and followers that copy one batch at a time.
+func (s *txnSlot) doubleTimeout() {
 	s.timeout *= 2
 	s.chain.longest = max(s.chain.longest, s.timeout)
-	s.now.p.end()
+	s.current.p.end()
 	s.launch()
 }
 
@@ -321,7 +324,7 @@ func (a *txnWorker) delivered(d *proto.Delivery) {
 	}
 }
 
-// name says which record of the first topic led to this one, over all stages.
+// name returns the name of the input record that led to r, through all stages.
 func (s *txnStage) name(partition int32, r *proto.Received) string {
 	if s.first {
 		return sourceName(partition, r.Offset)

@@ -20,31 +20,32 @@ import (
 	"odradek/sim/scenario"
 )
 
-// voting is what a world has whose voters change: the disks that each controller has ever had,
-// and the operators.
-type voting struct {
+// voterScenario is the state of a scenario whose voters change: every disk that each controller has had, and the
+// operators.
+type voterScenario struct {
 	w         *Driver
 	opt       *scenario.VoterOptions
 	rng       prng.Source
-	disks     [][]*controllerDisk // by node; the first is in it
+	disks     [][]*controllerDisk // per node; the first disk is the installed one
 	operators []*voterOperator
 
-	apart []*cluster.Node // stay cut off when faults have stopped, while the others must get on
-	since Time            // from when they must
+	isolated []*cluster.Node // nodes that stay isolated after faults stop, while the others must make progress
+	since    Time            // start of the time in which they must do so
 }
 
-// controllerDisk is a disk with the configuration that goes with it.
+// controllerDisk is a disk together with its node's configuration.
 type controllerDisk struct {
 	oracle.Voter
-	out    *oracle.Disk // nil: it is in its node
+	out    *oracle.Disk // nil while the disk is installed
 	static bool         // its configuration names controller.quorum.voters
 	founds bool
-	lost   bool // it left a static quorum, which could not tell it from the next: it is not put back
+	// It was removed from a static quorum, which could not distinguish it from its successor, so it never returns.
+	lost bool
 }
 
-// beginVoting formats the disks, and sets the operators to work.
-func (w *Driver) beginVoting() {
-	c := &voting{w: w, opt: &w.Opt.Voters, rng: scenario.Source(w.Opt.Seed, scenario.ForVoters+1)}
+// startVoterChanges formats the disks and starts the operators.
+func (w *Driver) startVoterChanges() {
+	c := &voterScenario{w: w, opt: &w.Opt.Voters, rng: scenario.Source(w.Opt.Seed, scenario.ForVoters+1)}
 	w.Voting, w.Membership = c, c
 	var first oracle.Voters
 	var initial []image.Voter
@@ -75,12 +76,12 @@ func (w *Driver) beginVoting() {
 		c.operators = append(c.operators, newVoterOperator(c, int32(i)))
 	}
 	if c.opt.Away > 0 {
-		w.After(c.opt.Away, cluster.Event{Kind: cluster.EvVoters, N: goesAway})
+		w.After(c.opt.Away, cluster.Event{Kind: cluster.EvVoters, N: voterIsolated})
 	}
 }
 
-// formatted returns a new disk as a first start leaves it, with one file beside its metadata log.
-func (c *voting) formatted(d *controllerDisk, file *contract.Store) *oracle.Disk {
+// formatted returns a newly formatted disk, optionally with one file in its metadata log directory.
+func (c *voterScenario) formatted(d *controllerDisk, file *contract.Store) *oracle.Disk {
 	disk := oracle.NewDisk(memory.New(), 1, int(c.w.Opt.Journal.Part))
 	dir := segment.OpenDir(disk.Mount(), 0)
 	var err error
@@ -97,8 +98,8 @@ func (c *voting) formatted(d *controllerDisk, file *contract.Store) *oracle.Disk
 	return disk
 }
 
-// insert puts a disk into a node that is down, and returns the one that was there.
-func (c *voting) insert(n *cluster.Node, disk *oracle.Disk) (out *oracle.Disk) {
+// insert installs a disk in a stopped node, and returns the previous disk.
+func (c *voterScenario) insert(n *cluster.Node, disk *oracle.Disk) (out *oracle.Disk) {
 	out = new(*n.Disk)
 	*n.Disk = *disk
 	n.HookDisk()
@@ -106,8 +107,8 @@ func (c *voting) insert(n *cluster.Node, disk *oracle.Disk) (out *oracle.Disk) {
 	return out
 }
 
-// Identity is what a node's configuration says of the quorum. voters are all controllers.
-func (c *voting) Identity(n *cluster.Node, voters []string) []contract.KeyValue {
+// Identity returns a node's quorum configuration. voters lists all controllers.
+func (c *voterScenario) Identity(n *cluster.Node, voters []string) []contract.KeyValue {
 	var servers []string
 	for _, v := range c.w.Voters() {
 		servers = append(servers, v.Address(true))
@@ -117,29 +118,30 @@ func (c *voting) Identity(n *cluster.Node, voters []string) []contract.KeyValue 
 	switch d := c.disks[n.ID][0]; {
 	case d.static:
 		list[1].Value = strings.Join(voters[:c.opt.First], ",")
-	case d.founds && !c.opt.Asks && c.w.Opt.Seed%2 == 0: // the first node of a cluster that was never to grow
+	// Model the first node of a cluster that was not planned to grow.
+	case d.founds && !c.opt.Asks && c.w.Opt.Seed%2 == 0:
 		return list[1:]
 	}
 	return list
 }
 
-// Start is what a node is started with, beside its configuration.
-func (c *voting) Start(n *cluster.Node) contract.QuorumStart {
+// Start returns a node's startup options, other than its configuration.
+func (c *voterScenario) Start(n *cluster.Node) contract.QuorumStart {
 	d := c.disks[n.ID][0]
 	return contract.QuorumStart{Joins: !d.static && (!d.founds || c.opt.Asks), Founds: d.founds,
 		Replaces: n.Abstains(), Leaves: c.opt.Leaves}
 }
 
-// Swaps gives a controller that is down another disk: an empty one, or one that it had before. It
-// reports whether the node can start. A dynamic quorum takes that at any time.
-func (c *voting) Swaps(n *cluster.Node) bool {
+// Swaps gives a stopped controller another disk, either empty or one that it had before. It reports whether the node
+// can start. A dynamic quorum tolerates this at any time.
+func (c *voterScenario) Swaps(n *cluster.Node) bool {
 	had, static := c.disks[n.ID], c.w.Quorum.Committed().Static()
 	switch {
-	case c.w.Opt.Nodes[n.ID].Broker: // what becomes of partitions is for other worlds
+	case c.w.Opt.Nodes[n.ID].Broker: // Other profiles test the effect on partitions.
 		return true
 	case static && (!had[0].static || c.opt.First < 3):
 		return true
-	case c.opt.Static && !c.staticSpares(n, static):
+	case c.opt.Static && !c.staticAllowsSwap(n, static):
 		return false
 	}
 	if i := c.rng.IntN(len(had) + 1); i > 0 && i < len(had) && !had[i].lost {
@@ -160,10 +162,10 @@ func (c *voting) Swaps(n *cluster.Node) bool {
 	return true
 }
 
-// staticSpares says when a disk may go in a world that began static. Static voters do not know
-// disks: so nobody may still lead or stand in an epoch that the lost one has seen end, and nothing
-// that it has said may be on its way. That takes seconds, and to change a disk takes longer.
-func (c *voting) staticSpares(n *cluster.Node, static bool) bool {
+// staticAllowsSwap reports whether a disk may be replaced in a quorum that started as static. Static voters do not
+// identify disks. No node may therefore still lead or campaign in an epoch that the old disk has seen end, and none of
+// that node's messages may be in flight. This takes seconds, which is less than a real disk replacement takes.
+func (c *voterScenario) staticAllowsSwap(n *cluster.Node, static bool) bool {
 	w := c.w
 	for _, v := range w.Voters() {
 		if v == n {
@@ -184,7 +186,7 @@ func (c *voting) staticSpares(n *cluster.Node, static bool) bool {
 
 // catchingUp reports whether a voter with a replaced disk may lack its new registration. It is not ready then, and
 // counts as restored.
-func (c *voting) catchingUp(v *cluster.Node) bool {
+func (c *voterScenario) catchingUp(v *cluster.Node) bool {
 	return len(c.disks[v.ID]) > 1 && c.w.Newest != nil && c.w.Quorum.EndOf(v.Self()) <= c.w.Newest.Offset()
 }
 
@@ -194,17 +196,17 @@ func listsRegistration(v *cluster.Node) bool {
 	if v.W.Newest == nil || v.W.Newest.Controller(v.Self()) == nil {
 		return true
 	}
-	text, _ := v.Disk.Peek(evidence.HistoryFile) // a missing file lists nothing
+	text, _ := v.Disk.Peek(evidence.HistoryFile) // A missing file lists nothing.
 	return slices.Contains(evidence.ParseHistory(text).Incarnations, v.W.Newest.Controller(v.Self()).IncarnationID)
 }
 
-func (c *voting) putBack(n *cluster.Node, i int) {
+func (c *voterScenario) putBack(n *cluster.Node, i int) {
 	c.swap(n, i)
 	c.w.Reach(mark.DiskPutBack)
 }
 
-// swap has a node that is down go on with another of its disks.
-func (c *voting) swap(n *cluster.Node, i int) {
+// swap installs another of a stopped node's disks.
+func (c *voterScenario) swap(n *cluster.Node, i int) {
 	had := c.disks[n.ID]
 	had[0].out, had[i].out = c.insert(n, had[i].out), nil
 	had[0], had[i] = had[i], had[0]
@@ -214,32 +216,32 @@ func (c *voting) swap(n *cluster.Node, i int) {
 	c.w.Note(n.Name, fmt.Sprintf("has the disk %v", oracle.Voters{had[0].Voter}))
 }
 
-// lives reports whether a voter can take part.
-func (c *voting) lives(v oracle.Voter) bool {
+// isAlive reports whether a voter can take part in elections.
+func (c *voterScenario) isAlive(v oracle.Voter) bool {
 	n := c.w.Nodes[v.ID-1]
-	return v.Is(c.disks[n.ID][0].Voter) && !slices.Contains(c.apart, n) &&
+	return v.Is(c.disks[n.ID][0].Voter) && !slices.Contains(c.isolated, n) &&
 		!(v.Directory.IsZero() && (n.Abstains() || c.abstainsAgain(n)))
 }
 
 // abstainsAgain reports whether a voter with a replaced disk has restarted before it was ready, and has noticed that.
-func (c *voting) abstainsAgain(v *cluster.Node) bool {
-	text, _ := v.Disk.Peek(evidence.ConflictFile) // a missing file records no conflict
+func (c *voterScenario) abstainsAgain(v *cluster.Node) bool {
+	text, _ := v.Disk.Peek(evidence.ConflictFile) // A missing file records no conflict.
 	conflict, _ := evidence.ParseConflict(text)
 	return len(c.disks[v.ID]) > 1 && conflict == evidence.Behind
 }
 
-// canElect reports whether a majority lives of all voters that may count.
-func (c *voting) canElect() bool {
-	return !slices.ContainsFunc(c.w.Quorum.InQuestion(), func(s oracle.Voters) bool { return !s.Majority(c.lives) })
+// canElect reports whether every voter set that may be in effect has a live majority.
+func (c *voterScenario) canElect() bool {
+	return !slices.ContainsFunc(c.w.Quorum.InQuestion(), func(s oracle.Voters) bool { return !s.Majority(c.isAlive) })
 }
 
-// electsBound is how long a majority that lives may take to elect, and the others to find its
-// leader: each node that they ask in vain takes two seconds.
-const electsBound = 40 * Second
+// electionBound is how long a live majority may take to elect a leader, and the other nodes to find it. Each
+// unreachable node that they try costs two seconds.
+const electionBound = 40 * Second
 
-// heal begins the end. In every second world as many controllers stay cut off as the quorum can do
-// without, and disks that are out stay out. Who was away for long comes back to that.
-func (c *voting) heal() {
+// heal starts the final phase. In half of the runs, as many controllers as the quorum can spare stay isolated, and
+// removed disks stay removed. A controller that was isolated for a long time rejoins in that state.
+func (c *voterScenario) heal() {
 	c.since = c.w.Now
 	if c.rng.IntN(2) == 0 && c.opt.Away == 0 {
 		return
@@ -247,8 +249,8 @@ func (c *voting) heal() {
 	voters, first := c.w.Voters(), c.rng.IntN(len(c.w.Nodes))
 	for k := range voters {
 		n := voters[(first+k)%len(voters)]
-		if c.apart = append(c.apart, n); !c.canElect() || c.opt.Away > 0 && n.ID == 0 {
-			c.apart = c.apart[:len(c.apart)-1]
+		if c.isolated = append(c.isolated, n); !c.canElect() || c.opt.Away > 0 && n.ID == 0 {
+			c.isolated = c.isolated[:len(c.isolated)-1]
 			continue
 		}
 		c.w.Note(n.Name, "stays cut off")
@@ -256,19 +258,19 @@ func (c *voting) heal() {
 	}
 }
 
-// CheckHealed: a majority that lives elects, and all who reach its leader follow it (V5). Then the
-// rest comes back, requests are carried out, and all nodes agree.
-func (c *voting) CheckHealed() {
+// CheckHealed verifies that a live majority elects a leader, and that all nodes that can reach it follow it (oracle
+// V5). The remaining nodes then return, requests must complete, and all nodes must agree.
+func (c *voterScenario) CheckHealed() {
 	w := c.w
 	var why string
 	switch {
-	case len(c.apart) > 0:
-		if why = c.unled(); why == "" || !c.canElect() { // a change that was under way may need them
-			c.apart, c.since, why = nil, w.Now, ""
+	case len(c.isolated) > 0:
+		if why = c.leaderless(); why == "" || !c.canElect() { // A change in progress may need the isolated nodes.
+			c.isolated, c.since, why = nil, w.Now, ""
 			w.MendWays()
 			w.Note("world", "all is healed")
 		}
-	case !c.canElect() && c.putBackVoters():
+	case !c.canElect() && c.restoreVoterDisks():
 		c.since = w.Now
 	default:
 		if why = w.Unsettled(); why == "" {
@@ -279,7 +281,7 @@ func (c *voting) CheckHealed() {
 			w.Phases.Enter(cluster.PhaseStop)
 		}
 	}
-	if why != "" && w.Now > c.since+electsBound {
+	if why != "" && w.Now > c.since+electionBound {
 		w.Fail(cluster.Liveness, "V5", fmt.Sprintf("the controller quorum has made no progress, although a majority "+
 			"of the voters %v has been available for %s: %s", w.Quorum.InQuestion(),
 			w.Now-c.since,
@@ -287,14 +289,14 @@ func (c *voting) CheckHealed() {
 	}
 }
 
-// unled says who of the nodes that reach one another has no leader; "": all follow one.
-func (c *voting) unled() string {
+// leaderless describes a connected node that has no leader, or returns "" if all follow one.
+func (c *voterScenario) leaderless() string {
 	leader := c.w.QuorumLeader()
-	if leader == nil || slices.Contains(c.apart, leader) || !leader.Quorum().Active {
+	if leader == nil || slices.Contains(c.isolated, leader) || !leader.Quorum().Active {
 		return "the quorum has no leader: " + c.w.States()
 	}
 	for _, n := range c.w.Nodes {
-		if slices.Contains(c.apart, n) {
+		if slices.Contains(c.isolated, n) {
 			continue
 		}
 		if n.P == nil || !n.P.Booted || n.Quorum().Epoch != leader.Quorum().Epoch || !n.Quorum().Led {
@@ -304,9 +306,8 @@ func (c *voting) unled() string {
 	return ""
 }
 
-// putBackVoters gives each node the disk that the quorum knows it by. It reports whether one lacked
-// that.
-func (c *voting) putBackVoters() (any bool) {
+// restoreVoterDisks gives each node the disk under which the quorum knows it. It reports whether any node needed that.
+func (c *voterScenario) restoreVoterDisks() (any bool) {
 	named := slices.Concat(c.w.Quorum.InQuestion()...)
 	for _, n := range c.w.Voters() {
 		at := slices.IndexFunc(named, func(v oracle.Voter) bool { return v.ID == n.Self() })

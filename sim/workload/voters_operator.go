@@ -14,30 +14,30 @@ import (
 	"odradek/sim/scenario"
 )
 
-// voterOperator is an operator who adds and removes voters without care: also those that are down,
-// the leader, and while another does the same.
+// voterOperator adds and removes voters carelessly: it also targets nodes that are down and the leader, and runs
+// concurrently with another operator.
 type voterOperator struct {
-	*voting
-	id    int32
-	rng   prng.Source
-	line  *Line
-	at    *cluster.Node // whom it asks
-	armed Time          // of the evVoters that is coming; 0: none
-	again Time
-	busy  bool
-	voter oracle.Voter // that the request under way is about
-	seen  int          // how many sets were committed when it was sent
+	*voterScenario
+	id     int32
+	rng    prng.Source
+	line   *Line
+	at     *cluster.Node // the node that it sends requests to
+	armed  Time          // time of the scheduled wake-up, or 0
+	nextAt Time
+	busy   bool
+	voter  oracle.Voter // the voter that the request in flight is about
+	seen   int          // number of committed voter sets when it was sent
 }
 
-func newVoterOperator(c *voting, id int32) *voterOperator {
-	a := &voterOperator{voting: c, id: id,
+func newVoterOperator(c *voterScenario, id int32) *voterOperator {
+	a := &voterOperator{voterScenario: c, id: id,
 		rng: scenario.Source(c.w.Opt.Seed, scenario.ForVoters+2+scenario.Purpose(id))}
 	a.line = &Line{W: c.w, C: a, Name: fmt.Sprintf("v%d", id), Talk: a, Patient: 2 * Second, to: a.address}
 	a.poke()
 	return a
 }
 
-// address is mostly the leader's; a broker sends the request on.
+// address usually returns the leader's address. A broker forwards the request.
 func (a *voterOperator) address() string {
 	if a.at = a.w.QuorumLeader(); a.at == nil || a.rng.IntN(5) == 0 {
 		a.at = a.w.Nodes[a.rng.IntN(len(a.w.Nodes))]
@@ -56,7 +56,7 @@ func (a *voterOperator) arm(at Time) {
 	}
 }
 
-// Wake does what is due.
+// Wake performs any work that is due.
 func (a *voterOperator) Wake() {
 	if a.w.Now < a.armed || a.armed == 0 || a.w.Phase != cluster.PhaseSafety {
 		return
@@ -69,10 +69,10 @@ func (a *voterOperator) Wake() {
 }
 
 func (a *voterOperator) Poll(now Time) kmsg.Request {
-	if a.busy || now < a.again || a.opt.Static && !a.opt.Raised {
+	if a.busy || now < a.nextAt || a.opt.Static && !a.opt.Raised {
 		return nil
 	}
-	a.busy, a.again = true, now+Time(a.rng.N(2*uint64(a.w.Opt.Safety)/uint64(a.opt.Changes)))
+	a.busy, a.nextAt = true, now+Time(a.rng.N(2*uint64(a.w.Opt.Safety)/uint64(a.opt.Changes)))
 	voters, nodes := a.w.Quorum.Committed(), a.w.Voters()
 	if voters.Static() && a.rng.IntN(4) > 0 {
 		req := kmsg.NewPtrUpdateFeaturesRequest()
@@ -84,7 +84,7 @@ func (a *voterOperator) Poll(now Time) kmsg.Request {
 	a.seen = a.w.Quorum.Changed()
 	if a.rng.IntN(100) < a.opt.Aimed {
 		a.w.After(Time(a.rng.N(uint64(6*a.w.Opt.Network.Usual)+uint64(4*a.w.Opt.Disk.Usual))),
-			cluster.Event{Kind: cluster.EvVoters, Who: a.id, N: leaderFalls})
+			cluster.Event{Kind: cluster.EvVoters, Who: a.id, N: leaderFails})
 	}
 	n := nodes[a.rng.IntN(len(nodes))]
 	a.voter = a.disks[n.ID][0].Voter
@@ -110,8 +110,8 @@ func (a *voterOperator) add(n *cluster.Node) kmsg.Request {
 	return req
 }
 
-// fells has the leader fall that was asked a moment ago: its new voters may be in no other log.
-func (a *voterOperator) fells() {
+// failLeader fails the leader shortly after a request, when its new voter set may be in no other log.
+func (a *voterOperator) failLeader() {
 	n := a.w.QuorumLeader()
 	if n == nil || a.w.Phase != cluster.PhaseSafety || len(a.w.Quorum.InQuestion()) == 1 {
 		return
@@ -125,7 +125,7 @@ func (a *voterOperator) fells() {
 	a.w.Struck(scenario.IsolateNode, n.Name)
 }
 
-// Answered: a change that is answered as done is committed (V3).
+// Answered verifies that a change that was reported as successful is committed (oracle V3).
 func (a *voterOperator) Answered(req kmsg.Request, resp kmsg.Response) {
 	a.busy = false
 	var code int16
@@ -147,11 +147,11 @@ func (a *voterOperator) Answered(req kmsg.Request, resp kmsg.Response) {
 	switch errcode.Code(code) {
 	case errcode.None:
 	case errcode.NotLeaderOrFollower, errcode.NotController:
-		a.again = min(a.again, a.w.Now+50*Millisecond)
+		a.nextAt = min(a.nextAt, a.w.Now+50*Millisecond)
 		a.line.drop("another controller is asked")
 	case errcode.RequestTimedOut, errcode.DuplicateVoter, errcode.VoterNotFound, errcode.InvalidRequest,
 		errcode.UnsupportedVersion, errcode.InvalidUpdateVersion:
-		a.again = min(a.again, a.w.Now+200*Millisecond)
+		a.nextAt = min(a.nextAt, a.w.Now+200*Millisecond)
 	default:
 		a.w.Fail(cluster.Correctness, "metadata",
 			fmt.Sprintf("a request to add or remove a quorum voter returned the unexpected error %v",
@@ -159,35 +159,35 @@ func (a *voterOperator) Answered(req kmsg.Request, resp kmsg.Response) {
 	}
 }
 
-func (a *voterOperator) wantCommitted(votes bool) {
+func (a *voterOperator) wantCommitted(isVoter bool) {
 	since := a.w.Quorum.CommittedSince(a.seen)
-	if !slices.ContainsFunc(since, func(s oracle.Voters) bool { return s.Has(a.voter) == votes }) {
+	if !slices.ContainsFunc(since, func(s oracle.Voters) bool { return s.Has(a.voter) == isVoter }) {
 		a.w.Fail(cluster.Correctness, "V3",
 			fmt.Sprintf("a request to add or remove voter %v (add=%t) was reported as successful, but no voter set "+
-				"committed since then contains the change: %v", oracle.Voters{a.voter}, votes, since))
+				"committed since then contains the change: %v", oracle.Voters{a.voter}, isVoter, since))
 	}
 }
 
 func (a *voterOperator) Lost() { a.busy = false }
 
-func (a *voterOperator) Deadline(now Time) (Time, bool) { return a.again, a.again > now }
+func (a *voterOperator) Deadline(now Time) (Time, bool) { return a.nextAt, a.nextAt > now }
 
 func (a *voterOperator) Unfinished() string { return "" }
 
-// What an evVoters is for.
+// These are the purposes of an EvVoters event.
 const (
 	operatorWakes uint64 = iota
-	leaderFalls
-	goesAway
+	leaderFails
+	voterIsolated
 )
 
-// Handle lets one happen.
-func (c *voting) Handle(e *cluster.Event) {
+// Handle processes an EvVoters event.
+func (c *voterScenario) Handle(e *cluster.Event) {
 	switch w := c.w; {
 	case e.N == operatorWakes:
 		c.operators[e.Who].Wake()
-	case e.N == leaderFalls:
-		c.operators[e.Who].fells()
+	case e.N == leaderFails:
+		c.operators[e.Who].failLeader()
 	case w.Phase == cluster.PhaseSafety:
 		w.Isolate(w.Nodes[0], w.Opt.Safety-w.Now)
 		w.Struck(scenario.IsolateNode, w.Nodes[0].Name)

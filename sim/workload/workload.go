@@ -11,7 +11,7 @@ import (
 type Workload interface {
 	// Prepare is called before the nodes start. It may format disks and create oracles.
 	Prepare()
-	// Start schedules the first events. It draws only from the workload's own PRNG streams.
+	// Start schedules the first events. It uses only the workload's own PRNG streams.
 	Start()
 	// Stop ends the workload's clients, before the final readers start.
 	Stop()
@@ -50,7 +50,7 @@ type voterChanges struct {
 
 func (v voterChanges) Prepare() {
 	if v.w.Opt.Voters.First > 0 {
-		v.w.beginVoting()
+		v.w.startVoterChanges()
 	}
 }
 
@@ -61,7 +61,7 @@ type clientWorkload struct{ w *Driver }
 
 func (l clientWorkload) Prepare() {
 	if l.w.Opt.Groups.Partitions > 0 {
-		l.w.judgeGroups()
+		l.w.startGroupOracle()
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"odradek/sim"
 )
 
-// led is since when a broker leads a partition; 0: nobody does.
-type led struct {
+// leaderChange records that a partition's leader changed at a time. The broker ID "-1" means no leader.
+type leaderChange struct {
 	at       sim.Time
 	from, to string
 }
@@ -21,27 +21,27 @@ var leaderChanged = sync.OnceValue(func() *regexp.Regexp {
 		`(?m)^Note leader-changed topic="([^"]*)" partitions="([^"]*)" from="([^"]*)" to="([^"]*)"`)
 })
 
-// hearLeaders takes the effects of a Step, in which a node may say that partitions have other
-// leaders. Each node says so: the first counts.
-func (t *Story) hearLeaders(at sim.Time, effects string) {
+// recordLeaderChanges extracts the leader-changed log events from the effects of one step. Every node logs each change,
+// and only the first report is kept.
+func (t *Story) recordLeaderChanges(at sim.Time, effects string) {
 	for _, m := range leaderChanged().FindAllStringSubmatch(effects, -1) {
 		for number := range strings.SplitSeq(m[2], ",") {
 			name := m[1] + "-" + number
 			if list := t.leaders[name]; len(list) == 0 || list[len(list)-1].to != m[4] {
 				if t.leaders == nil {
-					t.leaders = map[string][]led{}
+					t.leaders = map[string][]leaderChange{}
 				}
-				t.leaders[name] = append(list, led{at, m[3], m[4]})
+				t.leaders[name] = append(list, leaderChange{at, m[3], m[4]})
 			}
 		}
 	}
 }
 
-// leaderLane shows who led the partition that the finding names, where there are several brokers.
+// leaderLane draws the diagram row that shows the leaders of the partition that the finding names.
 func (t *Story) leaderLane(p *lanes) {
 	p.title(t.Part + " leader")
 	changes := slices.Clone(t.leaders[t.Part])
-	changes = slices.Insert(changes, 0, led{0, "", changes[0].from})
+	changes = slices.Insert(changes, 0, leaderChange{0, "", changes[0].from})
 	for i, c := range changes {
 		end := t.Result.Virtual
 		if i+1 < len(changes) {

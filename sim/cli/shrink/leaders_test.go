@@ -7,7 +7,7 @@ import (
 	"odradek/sim"
 )
 
-// TestLeaders: of several brokers the picture says who led the partition that the finding names.
+// TestLeaders checks that the diagram of a multi-broker run shows the leaders of the partition that the finding names.
 func TestLeaders(t *testing.T) {
 	s := &Story{Part: "t0-1", Result: sim.Result{Virtual: 10 * sim.Second}}
 	for _, entry := range []string{
@@ -22,10 +22,10 @@ func TestLeaders(t *testing.T) {
 	for _, want := range []string{"t0-1 leader", "broker 2, from 0.000 s", "no leader, from 1.000 s",
 		"broker 3, from 5.000 s"} {
 		if !strings.Contains(picture, want) {
-			t.Errorf("the picture does not say %q", want)
+			t.Errorf("the diagram does not contain %q", want)
 		}
 	}
 	if s.Part = "t9-0"; strings.Contains(s.timeline(), "led by") {
-		t.Error("nobody said who led it")
+		t.Error("the diagram shows a leader for a partition without leader changes")
 	}
 }

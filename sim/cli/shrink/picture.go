@@ -6,15 +6,16 @@ import (
 	"fmt"
 )
 
-// rows names the clients of Porcupine's page, which knows them by their numbers. A name is wider than a number: there is room for it on the left.
-const rows = `<style>#canvas svg { overflow: visible; margin-left: 3rem; }</style>
+// rowLabels is HTML that replaces the client numbers on Porcupine's page with names. Names are wider than numbers, so
+// it also adds a left margin.
+const rowLabels = `<style>#canvas svg { overflow: visible; margin-left: 3rem; }</style>
 <script>
   const names = %s
   document.querySelectorAll('#canvas > svg > g:first-child > text').forEach((row, i) => { row.textContent = names[i] ?? row.textContent })
 </script>
 </body>`
 
-// Picture puts the names of records, and of so many clients, into a page of Porcupine's.
+// Picture replaces the record values and client numbers on a Porcupine page with their names.
 func Picture(page []byte, clients int) []byte {
 	var names []string
 	for i := range clients {
@@ -25,5 +26,5 @@ func Picture(page []byte, clients int) []byte {
 		return page
 	}
 	page = recordNumber().ReplaceAllFunc(page, func(digits []byte) []byte { return []byte(named(string(digits))) })
-	return bytes.Replace(page, []byte("</body>"), fmt.Appendf(nil, rows, list), 1)
+	return bytes.Replace(page, []byte("</body>"), fmt.Appendf(nil, rowLabels, list), 1)
 }

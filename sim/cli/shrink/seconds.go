@@ -9,16 +9,17 @@ import (
 	"odradek/sim/scenario"
 )
 
-// Clock writes a virtual time in seconds, with three digits.
+// Clock formats a virtual time in seconds, with three decimals.
 func Clock(t sim.Time) string { return fmt.Sprintf("%.3f s", float64(t)/float64(sim.Second)) }
 
-// span is a time as findings, notes and options have it: a whole number of one unit. Settings, such as timeout=400ms, are not meant.
-var span = regexp.MustCompile(`(^|[ (/])([0-9]+(?:ns|µs|ms|s))\b`)
+// durationPattern matches a duration as it appears in findings, log events and options: an integer and one unit. It
+// does not match settings such as timeout=400ms.
+var durationPattern = regexp.MustCompile(`(^|[ (/])([0-9]+(?:ns|µs|ms|s))\b`)
 
-// Seconds writes the times of a text as Clock does. What is shorter than a millisecond stays.
+// Seconds reformats the durations in a text as Clock does. It leaves durations below a millisecond unchanged.
 func Seconds(text string) string {
-	return span.ReplaceAllStringFunc(text, func(found string) string {
-		parts := span.FindStringSubmatch(found)
+	return durationPattern.ReplaceAllStringFunc(text, func(found string) string {
+		parts := durationPattern.FindStringSubmatch(found)
 		d, err := time.ParseDuration(parts[2])
 		if err != nil || d < time.Millisecond {
 			return found
@@ -27,7 +28,7 @@ func Seconds(text string) string {
 	})
 }
 
-// OptionLines are a seed's options, a line each.
+// OptionLines returns the options of a seed, one per line.
 func OptionLines(o *scenario.Options) []string {
 	lines := o.Lines()
 	for i := range lines {

@@ -2,7 +2,8 @@ package shrink
 
 import "testing"
 
-// TestSeconds: times are in seconds, with three digits. What a client is set to stays, and so does what would be 0.000.
+// TestSeconds checks that durations are converted to seconds, except for client settings and values that would round to
+// 0.000.
 func TestSeconds(t *testing.T) {
 	for text, want := range map[string]string{
 		"fetch #3 is not answered 2237990663ns after its time": "fetch #3 is not answered 2.238 s after its time",

@@ -44,7 +44,7 @@ type Story struct {
 	Explain []byte // Porcupine's page; nil if there is nothing of the partition
 	Fits    bool   // Porcupine found an order that explains the partition
 
-	leaders map[string][]led // by partition, in the order of time
+	leaders map[string][]leaderChange // by partition, in the order of time
 }
 
 // Line is one thing that happened.
@@ -148,7 +148,7 @@ func (t *Story) hear(line []byte) {
 	if err != nil {
 		return
 	}
-	t.hearLeaders(sim.Time(at), text)
+	t.recordLeaderChanges(sim.Time(at), text)
 	l := Line{At: sim.Time(at), Who: who, Text: text}
 	switch {
 	case strings.HasPrefix(text, "fault "):
@@ -182,7 +182,7 @@ func (t *Story) enter(r *cluster.Record) {
 		}
 		t.Ops = append(t.Ops, o)
 	}
-	t.clash()
+	t.markConflicts()
 	for i := range t.Ops {
 		t.Lines = append(t.Lines, t.lines(&t.Ops[i])...)
 	}

@@ -1,6 +1,6 @@
 // Package cleancheck compares the result of each log compaction with a model of Kafka's log cleaner. Clients notice
 // only a compaction that removes too much. The model also detects one that removes too little, changes a record, or
-// sets a wrong delete horizon.
+// sets a wrong delete horizon. Start reading at Begin and Pass.Report.
 package cleancheck
 
 import (
@@ -44,10 +44,10 @@ type snapshot struct {
 }
 
 // Begin copies the log in a directory.
-func Begin(run oracle.Run, disk *oracle.Disk, folder string, plan *contract.Compaction, codec record.Codec) *Pass {
-	p := &Pass{run: run, disk: disk, folder: folder, plan: plan, codec: codec}
-	names, _ := disk.Names(folder) // a missing directory has no batches
-	for _, path := range oracle.WrittenFiles(folder, names) {
+func Begin(run oracle.Run, disk *oracle.Disk, dir string, plan *contract.Compaction, codec record.Codec) *Pass {
+	p := &Pass{run: run, disk: disk, folder: dir, plan: plan, codec: codec}
+	names, _ := disk.Names(dir) // a missing directory has no batches
+	for _, path := range oracle.WrittenFiles(dir, names) {
 		batches := p.read(path)
 		p.log, p.segments = append(p.log, batches...), append(p.segments, file{oracle.BaseOffset(path), batches})
 	}

@@ -60,7 +60,7 @@ func (c *Checker) checkEvidence(s *oracle.Step) {
 		}
 	}
 	if changed {
-		return // the effects do not tell whether a request was built before or after the change
+		return // the effects do not show whether a request was built before or after the change
 	}
 	for i := range s.Effects.Calls {
 		if call := &s.Effects.Calls[i]; call.Lane == contract.LaneQuorum {
@@ -101,7 +101,7 @@ func (e *restoreEvidence) follow(op *contract.DiskOp) {
 	}
 }
 
-// checkPosition: a quorum request tells its receiver all that could prove the receiver's disk outdated.
+// checkPosition: a quorum request carries everything that could prove the receiver's disk outdated.
 func (c *Checker) checkPosition(call *contract.Call) {
 	var p evidence.Position
 	var ok bool

@@ -80,7 +80,7 @@ func (c *Checker) checkSuccessors(s *oracle.Step) bool {
 	return len(receivers) > 0
 }
 
-// checkCancels: a node gives up its fetch of the metadata log exactly when it learns of another leader.
+// checkCancels: a node cancels its fetch of the metadata log exactly when it learns of another leader.
 func (c *Checker) checkCancels(s *oracle.Step, leader record.NodeID) {
 	l := &c.leadership
 	if l.fetch != nil && s.Event.Kind == contract.EvAnswered && s.Event.Call == l.fetch.ID {

@@ -47,8 +47,8 @@ func (c *Checker) checkQuorumState(s *oracle.Step) {
 	for i := range s.Effects.Replies {
 		if f := s.Effects.Replies[i].Fetch; f != nil && len(f.Partitions) == 1 &&
 			f.Partitions[0].TopicID == stream.MetadataTopic && f.Partitions[0].CurrentLeader == record.NoNode {
-			if told, own := f.Partitions[0].CurrentEpoch, s.Core.Quorum().Epoch; told > own {
-				c.broken("Q1", "the node reports quorum epoch %d, but is in epoch %d", told, own)
+			if reported, own := f.Partitions[0].CurrentEpoch, s.Core.Quorum().Epoch; reported > own {
+				c.broken("Q1", "the node reports quorum epoch %d, but is in epoch %d", reported, own)
 			}
 		}
 	}

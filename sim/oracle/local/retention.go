@@ -25,9 +25,9 @@ func (c *Checker) overdueSegment(img *image.Image, core oracle.Core) string {
 			if !here || !state.Leading || state.Failed || !pointer.Tiered || pointer.Empty() {
 				continue
 			}
-			folder := c.node.Disk.FolderOf(fmt.Sprint(t.Name, "-", i))
-			names, _ := c.node.Disk.Names(folder) // S5 reports a missing directory
-			files := oracle.LogFiles(folder, names)
+			dir := c.node.Disk.FolderOf(fmt.Sprint(t.Name, "-", i))
+			names, _ := c.node.Disk.Names(dir) // S5 reports a missing directory
+			files := oracle.LogFiles(dir, names)
 			if len(files) < 2 {
 				continue
 			}

@@ -16,8 +16,8 @@ func (c *Checker) checkStartState(s *oracle.Step) {
 		base, restarted := c.restarts[ev.Stream]
 		delete(c.restarts, ev.Stream)
 		if state, here := s.Core.Look(ev.Stream); restarted && here && !state.Failed {
-			folder := c.node.Disk.FolderOf(fmt.Sprint(state.Topic, "-", ev.Stream.Partition))
-			path := folder + "/" + formats.SnapshotName(base)
+			dir := c.node.Disk.FolderOf(fmt.Sprint(state.Topic, "-", ev.Stream.Partition))
+			path := dir + "/" + formats.SnapshotName(base)
 			data, err := c.node.Disk.Peek(path)
 			if durable, ok := c.node.Disk.DurableData(path); err == nil && ok && !bytes.Equal(data, durable) {
 				c.broken("durable", "the log has restarted at offset %d, but a power loss would change %s", base, path)

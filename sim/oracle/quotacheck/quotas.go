@@ -1,4 +1,5 @@
-// Package quotacheck has the oracles U1 to U3, which check the byte-rate quotas of clients.
+// Package quotacheck implements the oracles U1 to U3, which check the byte-rate quotas of clients. Start reading at
+// Quotas.Answered.
 package quotacheck
 
 import (
@@ -10,51 +11,51 @@ import (
 	"odradek/sim/oracle"
 )
 
-// Quotas judges how one process holds its clients to their quotas of bytes. It keeps every answer,
-// and knows nothing of buckets.
+// Quotas checks how one process enforces the byte-rate quotas of its clients. It keeps the size of every response, and
+// shares no logic with the broker's token buckets.
 type Quotas struct {
 	run      oracle.Run
 	windowMs int64
-	ledgers  map[payer]*ledger
+	usages   map[quotaEntity]*usage
 }
 
-// payer is who shares a quota. What the quota does not name is left out.
-type payer struct {
+// quotaEntity identifies the clients that share a quota. A field is empty if the quota does not specify it.
+type quotaEntity struct {
 	key, user, client string
 }
 
-// ledger has the answers that count for a payer, since its rate is what it is.
-type ledger struct {
+// usage holds the requests charged to an entity since its rate last changed.
+type usage struct {
 	rate    int64
-	answers []Use
-	partial bool // the process has counted more than is in answers
+	uses    []Use
+	partial bool // the process has charged more than uses contains
 }
 
-// Use is a request that a quota may count.
+// Use is a request that may be charged to a quota.
 type Use struct {
-	Key          string // of the quota
+	Key          string // the quota's key
 	User, Client string
-	Image        *image.Image // that the process had when the request came
-	Least, Most  int64        // bytes, as they may be counted
+	Image        *image.Image // the process's metadata when the request arrived
+	Least, Most  int64        // lower and upper bound of the bytes to charge
 	atMs         int64
 }
 
-// Owed is what a connection's last answer has left to be paid.
+// Owed holds the time until which a connection must stay throttled after its last response.
 type Owed struct {
 	untilMs int64
 }
 
-// NewQuotas returns the judge of a process.
+// NewQuotas returns the quota checker for one process.
 func NewQuotas(run oracle.Run, windowMs int64) *Quotas {
-	return &Quotas{run: run, windowMs: windowMs, ledgers: map[payer]*ledger{}}
+	return &Quotas{run: run, windowMs: windowMs, usages: map[quotaEntity]*usage{}}
 }
 
 func (q *Quotas) broken(oracle, format string, args ...any) {
 	q.run.Broken(oracle, fmt.Sprintf(format, args...))
 }
 
-// payer returns who pays for a use, and the rate; 0: nobody does.
-func (u *Use) payer() (payer, int64) {
+// entity returns the entity that is charged for the request, and its rate. The rate is 0 if no quota applies.
+func (u *Use) entity() (quotaEntity, int64) {
 	users, clients := []*string{&u.User, nil}, []*string{&u.Client, nil}
 	var entities [][]image.QuotaEntity
 	for _, user := range users {
@@ -73,7 +74,7 @@ func (u *Use) payer() (payer, int64) {
 			if q.Values[i].Key != u.Key {
 				continue
 			}
-			p := payer{key: u.Key}
+			p := quotaEntity{key: u.Key}
 			if entity[0].Type == "client-id" {
 				p.client = u.Client
 			}
@@ -84,32 +85,32 @@ func (u *Use) payer() (payer, int64) {
 			return p, rate
 		}
 	}
-	return payer{}, 0
+	return quotaEntity{}, 0
 }
 
-// ledger returns where a use is entered; nil: nowhere.
-func (q *Quotas) ledger(u *Use) *ledger {
-	p, rate := u.payer()
-	switch l := q.ledgers[p]; {
+// usageOf returns the usage to which a request is charged, or nil.
+func (q *Quotas) usageOf(u *Use) *usage {
+	p, rate := u.entity()
+	switch l := q.usages[p]; {
 	case rate == 0:
 		return nil
 	case l == nil || l.rate != rate:
-		q.ledgers[p] = &ledger{rate: rate, partial: l != nil}
+		q.usages[p] = &usage{rate: rate, partial: l != nil}
 	}
-	return q.ledgers[p]
+	return q.usages[p]
 }
 
-// Unanswered is told of a request that gets no answer. Nobody sees when it is counted.
+// Unanswered records a request that gets no response, so the time at which it is charged cannot be observed.
 func (q *Quotas) Unanswered(u Use) {
-	if p, rate := u.payer(); rate > 0 {
-		q.ledgers[p] = &ledger{partial: true}
+	if p, rate := u.entity(); rate > 0 {
+		q.usages[p] = &usage{partial: true}
 	}
 }
 
-// Answered is told of an answer that leaves, and how long its client is told to wait. Nobody without
-// a quota waits (U2), and nobody for longer than its bytes need (U3).
+// Answered checks a response and its throttle time. A client without a quota must not be throttled (oracle U2), and no
+// client may be throttled for longer than its bytes require (U3).
 func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
-	l := q.ledger(&u)
+	l := q.usageOf(&u)
 	if l == nil {
 		if throttleMs > 0 {
 			q.broken("U2", "client %s of user %s has no %s quota but was throttled for %d ms",
@@ -118,10 +119,10 @@ func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
 		return
 	}
 	u.atMs = nowMs
-	l.answers = append(l.answers, u)
+	l.uses = append(l.uses, u)
 	var least, most, earliest, latest int64
-	for i := len(l.answers) - 1; i >= 0; i-- {
-		a := &l.answers[i]
+	for i := len(l.uses) - 1; i >= 0; i-- {
+		a := &l.uses[i]
 		least, most = least+a.Least, most+a.Most
 		earliest = max(earliest, a.atMs+least*1000/l.rate-q.windowMs)
 		latest = max(latest, a.atMs+most*1000/l.rate-q.windowMs+1)
@@ -136,8 +137,8 @@ func (q *Quotas) Answered(conn *Owed, u Use, nowMs int64, throttleMs int32) {
 	}
 }
 
-// Begins is told that a request is taken from a connection. Over no span of time has its client had
-// more than the span and one window allow, up to the connection's last answer (U1).
+// Begins is called when a request is read from a connection. It verifies that, up to the connection's last response,
+// the client has never used more than its rate allows for any period plus one window (oracle U1).
 func (q *Quotas) Begins(conn *Owed, name string, nowMs int64) {
 	if nowMs < conn.untilMs {
 		q.broken("U1", "the broker processed a request from throttled client %s %d ms before the throttle time ended",

@@ -1,4 +1,4 @@
-// Package shape has the rules that hold for the responses to all request types.
+// Package shape has the rules that hold for the responses to all request types. Start reading at Mismatch.
 package shape
 
 import (

@@ -1,6 +1,6 @@
-// Package sharecheck checks the invariants H1 to H8 of share groups. It sees only the nodes' requests,
-// responses and committed logs, and keeps a naive model with one entry for each offset. It uses none of
-// the broker's share group code.
+// Package sharecheck checks the invariants H1 to H8 of share groups. It sees only the nodes' requests, responses and
+// committed logs, and keeps a naive model with one entry for each offset. It uses none of the broker's share group
+// code. Start reading at Checker.Observe.
 package sharecheck
 
 import (

@@ -6,8 +6,8 @@ import (
 	"odradek/sim/mark"
 )
 
-// expectFenced notes the partitions of a write whose state a later leader has already loaded. That
-// leader would deliver the records that the write finishes.
+// expectFenced records the partitions of a write whose state a later leader has already loaded. That leader would
+// deliver the records that the write finishes.
 func (c *Checker) expectFenced(proc *process, id requestID, req *kmsg.WriteShareGroupStateRequest) {
 	for _, t := range req.Topics {
 		for _, w := range t.Partitions {

@@ -1,6 +1,6 @@
 package sharecheck
 
-// AddingPartition notes that the operator is about to add the last partition of the source topic.
+// AddingPartition records that the operator is about to add the last partition of the source topic.
 func (c *Checker) AddingPartition() {
 	for _, p := range c.partitions {
 		if len(p.generations) > 0 {

@@ -1,5 +1,5 @@
 // Package streamscheck checks the invariants W1 to W3 of one streams group. It sees the committed records of
-// __consumer_offsets, and the tasks that the members run.
+// __consumer_offsets, and the tasks that the members run. Start reading at Checker.Committed.
 package streamscheck
 
 import (

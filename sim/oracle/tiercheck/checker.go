@@ -17,7 +17,7 @@ import (
 	"odradek/sim/oracle"
 )
 
-// Replica is what a core tells of a log.
+// Replica is the state of a log as a core reports it.
 type Replica struct {
 	LogStart, LocalStart, HighWatermark, LogEnd record.Offset
 	Leading                                     bool
@@ -255,7 +255,7 @@ func (c *Checker) setting(l *Log, key string) int64 {
 	return n
 }
 
-// checkLogStart demands a reason for each batch that a leader gives up.
+// checkLogStart demands a reason for each batch that a leader deletes.
 func (c *Checker) checkLogStart(l *Log, start record.Offset, now record.UnixMillis) {
 	from := max(l.Start, l.Asked)
 	l.Start = max(l.Start, start)

@@ -121,10 +121,10 @@ func (o *Objects) appendChunks(list []batchID, id stream.ID, bucket *object.Buck
 // withoutLocal removes the batches of a log that a segment file on one of the disks has, or will have after recovery.
 func (c *Checker) withoutLocal(list []batchID, l *Log, disks []*oracle.Disk) []batchID {
 	for i := 0; i < len(disks) && len(list) > 0; i++ {
-		folder := disks[i].FolderOf(fmt.Sprintf("%s-%d", l.Topic, l.ID.Partition))
-		names, _ := disks[i].Names(folder)
+		dir := disks[i].FolderOf(fmt.Sprintf("%s-%d", l.Topic, l.ID.Partition))
+		names, _ := disks[i].Names(dir)
 		var local []batchID
-		for _, file := range oracle.LogFiles(folder, names) {
+		for _, file := range oracle.LogFiles(dir, names) {
 			data, _ := disks[i].Peek(file)
 			local = c.appendIDs(c.appendIDs(local, l.ID, data), l.ID, disks[i].DurableLog(file))
 		}

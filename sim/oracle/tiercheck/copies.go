@@ -135,7 +135,7 @@ func (c *Copies) checkHeld(node record.NodeID, key string, held []batchID) {
 }
 
 // unreachable reports whether a pack is no longer a copy of a batch whose segment object was destroyed, because its
-// points have expired. checkLastPoint has judged their deletion.
+// points have expired. checkLastPoint has checked their deletion.
 func (c *Copies) unreachable(b batchID, key string) bool {
 	return strings.HasPrefix(key, c.Root().PointsKey()) && (c.released != nil || !c.pointHas(b, true)) &&
 		slices.ContainsFunc(c.damages, func(d damage) bool { return d.key != key && slices.Contains(d.batches, b) })

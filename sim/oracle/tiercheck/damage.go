@@ -104,9 +104,9 @@ func (c *Copies) Irreparable(excluded string) bool {
 
 // intactBatches returns the batches of those segment objects of a partition that no fault has touched.
 func (o *Objects) intactBatches(id stream.ID) (list []batchID) {
-	folder := o.Root().Partition(id).Folder()
+	dir := o.Root().Partition(id).Folder()
 	for _, key := range o.store.Keys() {
-		if strings.HasPrefix(key, folder) && !o.removed[key] {
+		if strings.HasPrefix(key, dir) && !o.removed[key] {
 			list = append(list, o.batchesIn(o.store, key)...)
 		}
 	}

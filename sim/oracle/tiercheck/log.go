@@ -1,5 +1,6 @@
 // Package tiercheck has the oracles of tiered storage (O1 to O8) and of backup (B1 to B3). They compare what brokers
-// serve, store and restore with a copy of each committed log, which they build from the leaders' appends.
+// serve, store and restore with a copy of each committed log, which they build from the leaders' appends. Start reading
+// at Checker.
 package tiercheck
 
 import (

@@ -22,7 +22,7 @@ import (
 	oldwire "released/net/wire"
 )
 
-// process is a released core, and what its connections decide by.
+// process is the core of an earlier release, together with the state that its connections use.
 type process struct {
 	types    *translate.Translator
 	core     *oldcore.Core
@@ -34,7 +34,7 @@ type process struct {
 	env      *oldwire.Env
 }
 
-// Step replaces fx: the simulator carries out each Step by itself.
+// Step overwrites fx, because the simulator executes the effects of each step separately.
 func (p *process) Step(now contract.Now, ev *contract.Event, fx *contract.Effects) {
 	old := translate.To[oldcontract.Event](p.types, ev)
 	if old.Kind == oldcontract.EvBoot {
@@ -47,7 +47,7 @@ func (p *process) Step(now contract.Now, ev *contract.Event, fx *contract.Effect
 	*fx = translate.To[contract.Effects](p.types, &p.fx)
 }
 
-// step says of a panic that it is the release's, and where: no debugger finds its sources.
+// step adds the release and the source location to a panic, because a debugger cannot find the release's sources.
 func (p *process) step(now oldcontract.Now, ev *oldcontract.Event) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -58,7 +58,7 @@ func (p *process) step(now oldcontract.Now, ev *oldcontract.Event) {
 	p.core.Step(now, ev, &p.fx)
 }
 
-// releasedCalls are the innermost places of the release on the stack.
+// releasedCalls returns the innermost stack frames that are in the release's code.
 func releasedCalls() (places []string) {
 	for depth := 0; len(places) < 3; depth++ {
 		_, file, line, ok := runtime.Caller(depth)
@@ -111,7 +111,7 @@ func (p *process) Quorum() core.QuorumState {
 	return translate.To[core.QuorumState](p.types, &state)
 }
 
-// Coordinates leaves the machines out: they are no plain data.
+// Coordinates omits the coordinators' state machines, because they are not plain data.
 func (p *process) Coordinates() (list []core.Coordinated) {
 	for _, at := range p.core.Coordinates() {
 		list = append(list, core.Coordinated{Stream: translate.To[stream.ID](p.types, &at.Stream),

@@ -1,5 +1,6 @@
-// The files of this folder give odradek a released main. scripts/releases builds them, with the
-// files of the top folder, in the module "released"; the go command passes this folder over.
+// The files in this directory add an earlier release to the odradek binary. scripts/releases builds them, together with
+// the files of the repository root, in the module "released". The go command ignores this directory because its name
+// starts with an underscore. Start reading at releasedMain.
 package main
 
 import (
@@ -20,8 +21,8 @@ import (
 	oldcodec "released/net/codec"
 )
 
-// Kinds are translated as numbers. If the last one of the release has another number today, one was put in
-// before it: then this does not compile, and the kind needs a Special.
+// Enumerated kinds are translated by their numbers. If the release's last kind has a different number today, a kind was
+// inserted before it. These lines then fail to compile, and the type needs a translate.Special.
 var (
 	_ = [1]int{}[int(contract.EvLeave)-int(oldcontract.EvLeave)]
 	_ = [1]int{}[int(contract.DiskCheckpoint)-int(oldcontract.DiskCheckpoint)]
@@ -31,12 +32,12 @@ var (
 	_ = [1]int{}[int(quorum.Resigned)-int(oldquorum.Resigned)]
 )
 
-// commit is the release's; the script sets it.
+// commit identifies the release. The build script sets it.
 var commit string
 
 func init() { release = newRelease() }
 
-// releasedMain is a scenario.Release.
+// releasedMain implements scenario.Release.
 type releasedMain struct {
 	types translate.Translator
 	codec oldcodec.Codec
@@ -44,7 +45,7 @@ type releasedMain struct {
 
 func newRelease() *releasedMain {
 	r := &releasedMain{}
-	translate.Special(&r.types, refold)
+	translate.Special(&r.types, convertImage)
 	return r
 }
 
@@ -62,9 +63,9 @@ func (r *releasedMain) Start(wall func() record.UnixMillis) (scenario.Core, scen
 	return p, p
 }
 
-// refold makes today's image of a released one, for oracles: the release writes its records as into a
-// snapshot, and today's code reads them.
-func refold(old *oldimage.Image) *image.Image {
+// convertImage converts a metadata image of the release for the oracles. The release encodes its records as for a
+// snapshot, and the current code decodes them.
+func convertImage(old *oldimage.Image) *image.Image {
 	draft, level := image.Empty().Draft(), old.Feature(oldimage.MetadataVersion)
 	for r := range old.Records() {
 		value, err := oldimage.AppendRecord(nil, r, oldimage.VersionFor(r, level))

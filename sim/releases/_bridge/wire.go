@@ -14,7 +14,7 @@ import (
 	oldwire "released/net/wire"
 )
 
-// conn is the release's end of a connection: it offers the versions of the release, and takes no others.
+// conn is the release's end of a connection. It offers and accepts only the release's API versions.
 type conn struct {
 	*oldwire.Conn
 	p *process
@@ -41,7 +41,7 @@ func (c conn) Next() (wire.Outgoing, bool) {
 	return translate.To[wire.Outgoing](c.p.types, &out), ok
 }
 
-// peer is the release's lane to another node.
+// peer is the release's connection to another node.
 type peer struct {
 	*oldwire.Peer
 	types *translate.Translator
@@ -55,10 +55,10 @@ func (p *process) NewPeer(clientID string, limits wire.PeerLimits, frames wire.P
 	return peer{oldwire.NewPeer(clientID, translate.To[oldwire.PeerLimits](p.types, &limits), old), p.types}
 }
 
-// do replaces fx: the simulator carries out each doing of a lane by itself.
-func (l peer) do(fx *wire.PeerEffects, doing func(*oldwire.PeerEffects)) {
+// do overwrites fx, because the simulator executes the effects of each call separately.
+func (l peer) do(fx *wire.PeerEffects, call func(*oldwire.PeerEffects)) {
 	var old oldwire.PeerEffects
-	doing(&old)
+	call(&old)
 	*fx = translate.To[wire.PeerEffects](l.types, &old)
 }
 
@@ -88,7 +88,7 @@ func (l peer) Due() (contract.Instant, bool) {
 	return contract.Instant(at), ok
 }
 
-// pool gives the release the simulator's frames.
+// pool adapts the simulator's frame pool for the release.
 type pool struct{ frames wire.Pool }
 
 func (p pool) Get(size int) ([]byte, oldrecord.FrameID) {

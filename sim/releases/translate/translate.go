@@ -1,7 +1,6 @@
-// Package translate copies plain data between the types of two releases, field by field of the same name.
-//
-// What has the same type on both sides is shared, not copied: bytes, and requests of kmsg. A field that the
-// source lacks stays zero. One that the target lacks must be zero, so nothing is lost without a word.
+// Package translate copies plain data between the types of two releases, matching fields by name. Values of the same
+// type on both sides, such as byte slices and kmsg requests, are shared and not copied. A field that the source lacks
+// stays zero. A field that the target lacks must be zero, so that nothing is lost silently. Start reading at To.
 package translate
 
 import (
@@ -11,20 +10,20 @@ import (
 	"sync"
 )
 
-// Translator knows how each pair of types is copied. The zero value is ready; after the last Special,
-// several goroutines may use it.
+// Translator caches how each pair of types is copied. The zero value is ready to use. After the last call of Special,
+// it is safe for concurrent use.
 type Translator struct {
-	plans   sync.Map // by pair: plan
+	plans   sync.Map // maps a pair to its plan
 	omitted map[reflect.Type][]string
 }
 
 type pair struct{ to, from reflect.Type }
 
-// plan sets to, which is zero, from a value that is not.
+// plan copies a non-zero value to a zero one.
 type plan func(to, from reflect.Value)
 
-// Special has a pair of types translated by a function wherever they meet: a number that has changed its
-// meaning, or what is no plain data. Zero stays zero.
+// Special registers a function that translates a pair of types wherever they occur. Use it for a number whose meaning
+// has changed, or for a type that is not plain data. A zero value stays zero.
 func Special[To, From any](t *Translator, f func(From) To) {
 	t.plans.Store(pair{reflect.TypeFor[To](), reflect.TypeFor[From]()}, plan(func(to, from reflect.Value) {
 		to.Set(reflect.ValueOf(f(from.Interface().(From))))
@@ -46,7 +45,7 @@ func Omit[From any](t *Translator, fields ...string) {
 	t.omitted[from] = append(t.omitted[from], fields...)
 }
 
-// To returns from as a value of another type. It panics if something has no place there.
+// To converts from to type T. It panics if a non-zero field has no counterpart in T.
 func To[T, From any](t *Translator, from *From) (to T) {
 	t.set(reflect.ValueOf(&to).Elem(), reflect.ValueOf(from).Elem())
 	return to
@@ -83,7 +82,7 @@ func (t *Translator) planOf(to, from reflect.Type) plan {
 			to.Set(reflect.MakeSlice(to.Type(), from.Len(), from.Len()))
 			t.setElements(to, from)
 		}
-	case kind >= reflect.Int && kind <= reflect.Int64: // Convert would allocate
+	case kind >= reflect.Int && kind <= reflect.Int64: // Convert would allocate.
 		return func(to, from reflect.Value) { to.SetInt(from.Int()) }
 	case kind >= reflect.Uint && kind <= reflect.Uint64:
 		return func(to, from reflect.Value) { to.SetUint(from.Uint()) }
@@ -102,19 +101,21 @@ func (t *Translator) setElements(to, from reflect.Value) {
 }
 
 func (t *Translator) planOfStruct(to, from reflect.Type) plan {
-	places, plans := make([][]int, from.NumField()), make([]func() plan, from.NumField()) // nil: it has no place
-	for i := range places {
+	// An entry is nil if the target has no such field.
+	targets, plans := make([][]int, from.NumField()), make([]func() plan, from.NumField())
+	for i := range targets {
 		if f, ok := to.FieldByName(from.Field(i).Name); ok && f.IsExported() {
-			places[i] = f.Index
-			plans[i] = sync.OnceValue(func() plan { return t.plan(f.Type, from.Field(i).Type) }) // types may recur
+			targets[i] = f.Index
+			// Plan lazily, because types may be recursive.
+			plans[i] = sync.OnceValue(func() plan { return t.plan(f.Type, from.Field(i).Type) })
 		}
 	}
 	return func(to, from reflect.Value) {
-		for i, place := range places {
+		for i, target := range targets {
 			switch field := from.Field(i); {
 			case field.IsZero():
-			case place != nil:
-				plans[i]()(to.FieldByIndex(place), field)
+			case target != nil:
+				plans[i]()(to.FieldByIndex(target), field)
 			case !slices.Contains(t.omitted[from.Type()], from.Type().Field(i).Name):
 				panic(fmt.Sprintf("translate: %v.%s is set, but the other release has no such field", from.Type(),
 					from.Type().Field(i).Name))

@@ -41,7 +41,7 @@ type (
 	}
 )
 
-func TestFieldsGoByName(t *testing.T) {
+func TestFieldsMatchByName(t *testing.T) {
 	var tr Translator
 	Special(&tr, func(l oldLane) lane { return lane(l + 1) })
 	data := []byte("abc")
@@ -53,7 +53,7 @@ func TestFieldsGoByName(t *testing.T) {
 		t.Fatalf("%+v; want %+v", got, want)
 	}
 	if &got.Batches[0].Data[0] != &data[0] {
-		t.Error("bytes are copied: they no longer lie in their frame")
+		t.Error("the byte slice was copied, so it no longer points into its frame")
 	}
 }
 

@@ -92,7 +92,7 @@ func (n *node) abandon() {
 
 // begin starts the next request. After the faults, each node must complete a write and list all versions.
 func (n *node) begin() {
-	request := n.all.drawRequest(n.p.Random(), n.current.Request)
+	request := n.all.randomRequest(n.p.Random(), n.current.Request)
 	if !n.mayCrash() {
 		final := []model.Request{{Kind: model.Register, Subject: n.name, Schema: 100 + n.index}, {Kind: model.List}}
 		if n.finished = n.finalStep == len(final); n.finished {

@@ -1,5 +1,5 @@
-// Package registry simulates schema registry nodes. They run the production state machine and write
-// protocol, and their combined history must be linearizable.
+// Package registry simulates schema registry nodes. They run the production state machine and write protocol, and their
+// combined history must be linearizable. Start reading at New.
 package registry
 
 import (
@@ -83,8 +83,8 @@ func (r *registries) record(op model.Operation) {
 	r.w.Note(op.Node, fmt.Sprintf("registry request %+v: %+v in-doubt=%t", op.Request, op.Response, op.InDoubt))
 }
 
-// drawRequest returns a random request. After a soft delete, it usually deletes permanently.
-func (r *registries) drawRequest(rng *prng.Source, previous model.Request) model.Request {
+// randomRequest returns a random request. After a soft delete, it usually deletes permanently.
+func (r *registries) randomRequest(rng *prng.Source, previous model.Request) model.Request {
 	deleted := previous.Kind == model.DeleteSubject || previous.Kind == model.DeleteVersion
 	if deleted && !previous.Permanent && rng.IntN(4) > 0 {
 		previous.Permanent = true

@@ -64,12 +64,12 @@ func (p *producer) sendBatch(then func()) {
 }
 
 func (p *producer) transact() {
-	p.onDone = func(begun *proto.Completion) {
-		if begun.Err != nil {
+	p.onDone = func(start *proto.Completion) {
+		if start.Err != nil {
 			p.finish()
 			return
 		}
-		p.sendBatch(func() { p.sendBatch(func() { p.endTransaction(begun.ID) }) })
+		p.sendBatch(func() { p.sendBatch(func() { p.endTransaction(start.ID) }) })
 	}
 	p.out.Begin(p.Client(), p.now())
 }

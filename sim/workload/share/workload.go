@@ -1,5 +1,5 @@
-// Package share simulates the producers, workers and operator of share groups. Package sharecheck has
-// the oracles.
+// Package share simulates the producers, workers and operator of share groups. Package sharecheck has the oracles.
+// Start reading at New.
 package share
 
 import (

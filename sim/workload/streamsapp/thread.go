@@ -16,7 +16,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// thread is one life of a stream thread, which is one member of the group.
+// thread is one incarnation of a stream thread, which is one member of the group.
 type thread struct {
 	actor
 	streamscheck.Runner

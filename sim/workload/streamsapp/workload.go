@@ -1,5 +1,5 @@
 // Package streamsapp simulates a Kafka Streams application at the level of the protocol. Its threads are the members of
-// a streams group: they run and revoke tasks and commit offsets, but process no records.
+// a streams group: they run and revoke tasks and commit offsets, but process no records. Start reading at New.
 package streamsapp
 
 import (

@@ -22,7 +22,7 @@ func (r *run) stuck(oracle, format string, args ...any) {
 	r.w.Fail(cluster.Liveness, oracle, fmt.Sprintf(format, args...))
 }
 
-// operate is the life of the operator: it sets everything up, disturbs it, and checks the end.
+// operate is the operator's script: it sets everything up, injects disturbances, and runs the final checks.
 func (r *run) operate(s *script) {
 	for _, topic := range r.topics() {
 		r.createTopic(s, topic)

@@ -86,23 +86,23 @@ func (r *run) transact(s *script) {
 		TransactionTimeout: int64(3 * second)})
 	for n := 1; n <= r.opt.Batches && (r.faulty() || n == 1); n++ {
 		out.Begin(s.Client(), s.now())
-		begun := s.await()
-		if begun.Err != nil {
+		start := s.await()
+		if start.Err != nil {
 			return
 		}
 		txn := r.points.Begin(s.name, n)
 		r.write(s, out, txn)
 		commits := !s.oneIn(3)
 		if r.opt.Backup {
-			out.SendOffsets(s.Client(), s.now(), begun.ID, proto.GroupMember{Group: s.name, Generation: -1},
+			out.SendOffsets(s.Client(), s.now(), start.ID, proto.GroupMember{Group: s.name, Generation: -1},
 				[]proto.GroupOffset{{TopicPartition: proto.TopicPartition{Topic: events}, LeaderEpoch: record.NoEpoch,
 					Metadata: fmt.Sprint(n)}})
 			commits = s.await().Err == nil && commits
 		}
 		if txn.Commits = commits; commits {
-			out.Commit(s.Client(), s.now(), begun.ID)
+			out.Commit(s.Client(), s.now(), start.ID)
 		} else {
-			out.Abort(s.Client(), s.now(), begun.ID)
+			out.Abort(s.Client(), s.now(), start.ID)
 		}
 		ended := s.await()
 		if ended.Err != nil && !errors.Is(ended.Err, proto.ErrAborted) {

@@ -53,7 +53,7 @@ func (r *run) fetch(s *script, l *tiercheck.Log, offset record.Offset, committed
 	return next, errcode.Code(result.ErrorCode)
 }
 
-// findTime looks up the timestamp of a random offset, and reports whether the broker has answered without an error.
+// findTime looks up the timestamp of a random offset, and reports whether the broker has responded without an error.
 func (r *run) findTime(s *script, l *tiercheck.Log) bool {
 	target, epoch, ok := r.leaderOf(l)
 	if !ok {

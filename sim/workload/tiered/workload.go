@@ -1,5 +1,5 @@
 // Package tiered simulates the clients and the operator of tiered storage, backup and restore. Package tiercheck has
-// the oracles.
+// the oracles. Start reading at New.
 package tiered
 
 import (

@@ -1,0 +1,28 @@
+package scenario
+
+import "odradek/core/prng"
+
+// generateCompaction makes the first client write to a compacted topic in one third of the seeds.
+func generateCompaction(o *Options) {
+	rng := Source(o.Seed, ForKeeper)
+	if k := generateCompactionOptions(&rng); rng.IntN(3) == 0 && len(o.Clients) > 0 {
+		o.addCompaction(k)
+	}
+}
+
+// compactionOptions has the number of operations on the compacted topic, and the log cleaner's settings.
+type compactionOptions struct {
+	operations      int
+	memory, backoff string
+}
+
+func generateCompactionOptions(rng *prng.Source) compactionOptions {
+	return compactionOptions{Between(rng, 30, 200), Pick(rng, "1024", "134217728"), Pick(rng, "100", "500", "2000")}
+}
+
+func (o *Options) addCompaction(k compactionOptions) {
+	o.Clients[0].Keeps = k.operations
+	o.set("log.cleaner.dedupe.buffer.size", k.memory)
+	o.set("log.cleaner.backoff.ms", k.backoff)
+	o.set("transaction.partition.verification.enable", "false")
+}

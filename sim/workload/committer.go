@@ -1,0 +1,240 @@
+package workload
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/prng"
+	"odradek/linearizability"
+	"odradek/sim/cluster"
+	"odradek/sim/oracle"
+	"odradek/sim/scenario"
+)
+
+// offsetCommitter commits and fetches offsets for a group member on a separate connection. A commit can therefore
+// arrive after the group has moved on without the member.
+type offsetCommitter struct {
+	m            *subscriber
+	line         *Line
+	rng          prng.Source
+	found        bool
+	busy         bool
+	nextAt       Time
+	held         *kmsg.OffsetCommitRequest // a commit that is sent later
+	asked        oracle.Asked
+	fetchedFinal bool                      // it has fetched the committed offsets since the faults stopped
+	inFlight     *kmsg.OffsetCommitRequest // the commit in flight
+}
+
+func (r *offsetCommitter) Poll(now Time) kmsg.Request {
+	w := r.m.c.W
+	if r.busy || now < r.nextAt || !r.m.c.known || w.Phase > cluster.PhaseDrain {
+		return nil
+	}
+	r.nextAt = now + Time(r.rng.N(uint64(r.m.opt.Session/2))) + Millisecond
+	if r.found && w.elsewhere(r.line, r.m.team.group) {
+		return nil
+	}
+	req := r.next()
+	if req != nil {
+		r.busy, r.asked = true, w.askGroup(r.line.Ch.Node, r.m.team.group)
+		r.inFlight, _ = req.(*kmsg.OffsetCommitRequest)
+	}
+	return req
+}
+
+func (r *offsetCommitter) next() kmsg.Request {
+	switch held := r.held; {
+	case !r.found:
+		req := kmsg.NewPtrFindCoordinatorRequest()
+		req.SetVersion(3)
+		req.CoordinatorKey = r.m.team.group
+		return req
+	case held != nil:
+		r.held = nil
+		return held
+	case r.rng.IntN(3) == 0, r.m.c.W.Phase == cluster.PhaseDrain && !r.fetchedFinal:
+		return r.fetchOffsets()
+	case r.m.c.W.Opt.Groups.Deletes && r.m.c.W.Phase == cluster.PhaseSafety && r.rng.IntN(30) == 0:
+		return r.remove()
+	}
+	req := r.commit()
+	if req == nil || r.rng.IntN(4) > 0 {
+		return req
+	}
+	r.held = req.(*kmsg.OffsetCommitRequest)
+	return nil
+}
+
+// commit builds a commit for the member's partitions. Sometimes it commits as a non-member, like an operator's tool.
+func (r *offsetCommitter) commit() kmsg.Request {
+	m := r.m
+	req := kmsg.NewPtrOffsetCommitRequest()
+	req.SetVersion(int16(scenario.Between(&r.rng, 2, 9)))
+	req.Group, req.MemberID, req.Generation, req.InstanceID = m.team.group, m.id, m.generation, m.instance()
+	of := m.owned
+	if m.team.opt.Manual || r.rng.IntN(12) == 0 {
+		req.MemberID, req.Generation, req.InstanceID, of = "", -1, nil, m.c.W.partitions()
+	} else if !m.synced || len(of) == 0 {
+		return nil
+	} else if m.opt.Instance != "" {
+		req.SetVersion(max(req.Version, 7)) // Older versions have no instance ID.
+	}
+	if m.nextGen && req.Generation >= 0 {
+		req.SetVersion(9)
+	}
+	if req.Version < 5 && !m.c.W.Groups.KeepsOffsets() && r.rng.IntN(4) > 0 {
+		req.RetentionTimeMillis = int64(r.rng.IntN(200_000))
+		if m.c.W.chain != nil {
+			req.RetentionTimeMillis /= 400 // Short enough to expire during a transaction.
+		}
+	}
+	for _, t := range byTopic(of[:1+r.rng.IntN(len(of))]) {
+		out := kmsg.NewOffsetCommitRequestTopic()
+		out.Topic = t.Topic
+		for _, p := range t.Partitions {
+			m.team.next++
+			name := fmt.Sprintf("%s/%d", m.team.group, m.team.next)
+			part := kmsg.NewOffsetCommitRequestTopicPartition()
+			part.Partition, part.Offset, part.Metadata = p, m.team.next, &name
+			out.Partitions = append(out.Partitions, part)
+		}
+		req.Topics = append(req.Topics, out)
+	}
+	return req
+}
+
+func (r *offsetCommitter) fetchOffsets() kmsg.Request {
+	req := kmsg.NewPtrOffsetFetchRequest()
+	req.SetVersion(int16(scenario.Between(&r.rng, 1, 9)))
+	req.RequireStable = r.rng.IntN(2) == 0
+	group := kmsg.NewOffsetFetchRequestGroup()
+	group.Group = r.m.team.group
+	for _, t := range byTopic(r.m.c.W.partitions()) {
+		req.Topics = append(req.Topics, kmsg.OffsetFetchRequestTopic{Topic: t.Topic, Partitions: t.Partitions})
+		group.Topics = append(group.Topics, kmsg.OffsetFetchRequestGroupTopic{Topic: t.Topic, Partitions: t.Partitions})
+	}
+	req.Group, req.Groups = group.Group, []kmsg.OffsetFetchRequestGroup{group}
+	return req
+}
+
+// remove builds an administrator's request to delete offsets or the whole group.
+func (r *offsetCommitter) remove() kmsg.Request {
+	r.m.c.W.Groups.Deleting(r.m.team.group)
+	if r.rng.IntN(2) == 0 {
+		req := kmsg.NewPtrDeleteGroupsRequest()
+		req.SetVersion(2)
+		req.Groups = []string{r.m.team.group}
+		return req
+	}
+	req := kmsg.NewPtrOffsetDeleteRequest()
+	req.Group = r.m.team.group
+	for _, t := range byTopic(r.m.c.W.partitions()) {
+		out := kmsg.OffsetDeleteRequestTopic{Topic: t.Topic}
+		for _, p := range t.Partitions {
+			out.Partitions = append(out.Partitions, kmsg.OffsetDeleteRequestTopicPartition{Partition: p})
+		}
+		req.Topics = append(req.Topics, out)
+	}
+	return req
+}
+
+func (r *offsetCommitter) Answered(req kmsg.Request, resp kmsg.Response) {
+	r.busy, r.inFlight = false, nil
+	switch a := resp.(type) {
+	case *kmsg.FindCoordinatorResponse:
+		r.found = errcode.Code(a.ErrorCode) == errcode.None
+	case *kmsg.OffsetCommitResponse:
+		q := req.(*kmsg.OffsetCommitRequest)
+		for i := range a.Topics {
+			for j, p := range a.Topics[i].Partitions {
+				part := &q.Topics[i].Partitions[j]
+				outcome := r.m.c.W.Groups.CheckCommitted(q.Group, *part.Metadata, q.MemberID, q.Generation,
+					errcode.Code(p.ErrorCode))
+				r.record(linearizability.Commit, outcome, q.Topics[i].Topic, p.Partition, part.Offset)
+			}
+		}
+	case *kmsg.OffsetFetchResponse:
+		r.fetched(a, req.(*kmsg.OffsetFetchRequest))
+	}
+}
+
+func (r *offsetCommitter) fetched(a *kmsg.OffsetFetchResponse, q *kmsg.OffsetFetchRequest) {
+	check := func(topic string, partition int32, offset int64, code int16) {
+		if code == 0 {
+			r.fetchedFinal = r.m.c.W.Phase == cluster.PhaseDrain
+			r.m.c.W.Groups.CheckFetched(&r.asked, topic, partition, offset)
+			if q.RequireStable && q.Version >= 7 {
+				r.m.c.W.Groups.CheckStable(&r.asked, topic, partition)
+			}
+			if r.m.c.W.Groups.Certain(&r.asked) {
+				r.record(linearizability.Committed, "", topic, partition, offset)
+			}
+		}
+	}
+	if a.ErrorCode != 0 {
+		return
+	}
+	for _, t := range a.Topics {
+		for _, p := range t.Partitions {
+			check(t.Topic, p.Partition, p.Offset, p.ErrorCode)
+		}
+	}
+	for _, g := range a.Groups {
+		for _, t := range g.Topics {
+			for _, p := range t.Partitions {
+				check(t.Topic, p.Partition, p.Offset, max(p.ErrorCode, g.ErrorCode))
+			}
+		}
+	}
+}
+
+// record adds a commit or a fetched offset to the history. No history is kept if offsets can expire or be deleted.
+func (r *offsetCommitter) record(
+	op linearizability.Kind, outcome linearizability.Outcome, topic string, partition int32, offset int64,
+) {
+	w := r.m.c.W
+	if !w.Groups.KeepsOffsets() {
+		return
+	}
+	w.Past.ops = append(w.Past.ops, r.operation(op, outcome, topic, partition, offset))
+}
+
+func (r *offsetCommitter) operation(op linearizability.Kind, outcome linearizability.Outcome, topic string,
+	partition int32,
+	offset int64) linearizability.Operation {
+	return linearizability.Operation{Op: op, Process: int(r.m.c.id), Group: r.m.team.group, Topic: topic,
+		Partition: partition, Call: r.asked.Call, Return: r.m.c.W.Past.event(), Outcome: outcome, Offset: offset}
+}
+
+// pending returns the commits that have no response yet, and therefore an unknown outcome.
+func (r *offsetCommitter) pending() (ops []linearizability.Operation) {
+	if r.inFlight == nil || !r.m.c.W.Groups.KeepsOffsets() {
+		return nil
+	}
+	for i := range r.inFlight.Topics {
+		t := &r.inFlight.Topics[i]
+		for _, p := range t.Partitions {
+			ops = append(ops, r.operation(linearizability.Commit, linearizability.Unknown, t.Topic, p.Partition,
+				p.Offset))
+		}
+	}
+	return ops
+}
+
+func (r *offsetCommitter) Lost() {
+	past := &r.m.c.W.Past
+	past.ops = append(past.ops, r.pending()...)
+	r.busy, r.inFlight = false, nil
+}
+
+func (r *offsetCommitter) Deadline(now Time) (Time, bool) { return r.nextAt, r.nextAt > now }
+
+func (r *offsetCommitter) Unfinished() string {
+	if !r.fetchedFinal {
+		return "no coordinator has returned the committed offsets of group " + r.m.team.group
+	}
+	return ""
+}

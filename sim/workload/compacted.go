@@ -1,0 +1,339 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/prng"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/cluster"
+	"odradek/sim/scenario"
+)
+
+// compactionClient writes keyed records to its own compacted topic. Many are transactional, and the client writes their
+// markers itself, in place of a transaction coordinator. It has one request in flight at a time, and retries each until
+// it has a definite result. It therefore knows the whole log, and checks everything that it reads (T2, T3, T7).
+type compactionClient struct {
+	c           *Client
+	line        *Line
+	rng         prng.Source
+	left        int  // operations left in the fault phase
+	topicExists bool // the topic exists
+	nextAt      Time
+	busy        bool
+	readDue     bool // compaction has just replaced a segment, so a read is due
+
+	request   func() kmsg.Request // builds the current request; kept until it has a definite result
+	producers [3]modelProducer    // the first producer is not transactional
+	log       map[record.Offset]modelRecord
+	order     []record.Offset // the keys of log, ascending
+	builder   record.Builder
+
+	all      readCursor // the final read of the whole log
+	reads    *readCursor
+	finished bool
+}
+
+type modelProducer struct {
+	id         record.ProducerID
+	epoch      int16
+	next       int32 // next sequence number
+	open       []record.Offset
+	noMoreTxns bool // a marker's result is unknown; a late copy could end a later transaction, so none follows
+}
+
+type modelRecord struct {
+	key, value string
+	tombstone  bool
+	state      recordState
+}
+
+type recordState uint8
+
+const (
+	recordCommitted recordState = iota
+	recordOpen
+	recordAborted
+)
+
+const (
+	KeptTopic     = "kept"
+	compactedKeys = 60 // more than the cleaner's smallest offset map can hold
+)
+
+func newCompactionClient(c *Client) *compactionClient {
+	k := &compactionClient{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForKeeper+1), left: c.opt.Keeps,
+		log: map[record.Offset]modelRecord{}}
+	for i := range k.producers {
+		k.producers[i].id = 1<<40 + record.ProducerID(i)
+	}
+	return k
+}
+
+func (k *compactionClient) Poll(now Time) kmsg.Request {
+	w := k.c.W
+	if k.busy || now < k.nextAt || w.Phase > cluster.PhaseDrain || k.finished {
+		return nil
+	}
+	if k.topicExists && w.redirectToLeader(k.line, KeptTopic, 0) {
+		k.nextAt = now + 100*Millisecond
+		return nil
+	}
+	if k.request == nil {
+		if k.request = k.next(); k.request == nil {
+			return nil
+		}
+	}
+	k.busy = true
+	return k.request()
+}
+
+// next chooses the next request. After the faults have stopped, it ends the open transactions and reads the whole log.
+func (k *compactionClient) next() func() kmsg.Request {
+	w := k.c.W
+	i := k.rng.IntN(len(k.producers))
+	p := &k.producers[i]
+	switch {
+	case !k.topicExists:
+		return k.create
+	case w.Phase == cluster.PhaseDrain:
+		if i = slices.IndexFunc(k.producers[:], func(p modelProducer) bool { return len(p.open) > 0 }); i >= 0 {
+			return k.endTxn(&k.producers[i])
+		}
+		k.reads = &k.all
+		k.all.isolation = 1
+		return k.read
+	case k.readDue && len(k.order) > 0:
+		k.readDue = false
+		k.reads = &readCursor{next: k.order[len(k.order)-1-k.rng.IntN(min(len(k.order), stream.RingSize))], once: true}
+		return k.read
+	case k.left == 0:
+		return nil
+	}
+	k.left--
+	k.nextAt = w.Now + Time(k.rng.N(uint64(w.Opt.Safety)/uint64(k.c.opt.Keeps)))
+	switch choice := k.rng.IntN(10); {
+	case choice < 2 && len(p.open) > 0:
+		return k.endTxn(p)
+	case choice < 4 && len(k.order) > 0:
+		k.reads = &readCursor{next: k.order[k.rng.IntN(len(k.order))], isolation: int8(k.rng.IntN(2)), once: true}
+		return k.read
+	}
+	return k.produce(p, i > 0 && !p.noMoreTxns)
+}
+
+// compacted makes the client read near the end of its log at once. The core may not know yet that a compacted file has
+// replaced segments there, so it may still refer to the old segments.
+func (k *compactionClient) compacted() {
+	if k.c.W.Phase != cluster.PhaseSafety || k.request != nil {
+		return
+	}
+	k.readDue, k.nextAt = true, k.c.W.Now
+	k.c.poke()
+}
+
+func (k *compactionClient) create() kmsg.Request {
+	w := k.c.W
+	req := kmsg.NewPtrCreateTopicsRequest()
+	req.SetVersion(7)
+	req.TimeoutMillis = k.c.opt.TimeoutMs
+	t := kmsg.NewCreateTopicsRequestTopic()
+	brokers := 0
+	for i := range w.Opt.Nodes {
+		if w.Opt.Nodes[i].Broker {
+			brokers++
+		}
+	}
+	t.Topic, t.NumPartitions, t.ReplicationFactor = KeptTopic, 1, int16(min(3, brokers))
+	configs := [][2]string{{"cleanup.policy", "compact"}, {"internal.segment.bytes", "700"}, {"flush.messages", "1"}, {"min.cleanable.dirty.ratio", "0.1"}, {"delete.retention.ms", "86400000"}}
+	if k.losesTombstones() {
+		configs[4][1] = "0"
+	}
+	for _, c := range configs {
+		t.Configs = append(t.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: c[0], Value: &c[1]})
+	}
+	req.Topics = append(req.Topics, t)
+	return req
+}
+
+// losesTombstones reports whether compaction removes tombstones immediately. This is enabled only on a single node,
+// because a replica that was offline would bring deleted keys back.
+func (k *compactionClient) losesTombstones() bool { return k.c.W.Alone() && k.c.W.Opt.Seed%2 == 0 }
+
+// produce returns a request that writes one batch, optionally in a transaction.
+func (k *compactionClient) produce(p *modelProducer, transactional bool) func() kmsg.Request {
+	spec := record.PlainSpec(record.Attributes(scenario.Pick(&k.rng, record.CodecNone, record.CodecNone,
+		record.CodecLZ4)))
+	spec.ProducerID, spec.ProducerEpoch, spec.BaseSequence = p.id, p.epoch, p.next
+	if transactional {
+		spec.Attributes |= record.AttrTransactional
+	}
+	k.builder.Reset(spec)
+	for range scenario.Between(&k.rng, 1, 5) {
+		var value []byte
+		if k.rng.IntN(4) > 0 {
+			value = fmt.Appendf(nil, "%d of %d.%d", k.rng.IntN(1_000_000), p.id, p.next+k.builder.Count())
+		}
+		k.builder.Append(scenario.WallBase, fmt.Appendf(nil, "key-%d", k.rng.IntN(compactedKeys)), value, nil)
+	}
+	b, err := k.builder.Build(k.c.W.Codec)
+	if err != nil {
+		panic("invariant: cannot build a batch: " + err.Error())
+	}
+	data := slices.Clone(b.Data)
+	return func() kmsg.Request {
+		req := kmsg.NewPtrProduceRequest()
+		req.SetVersion(8)
+		req.Acks, req.TimeoutMillis = -1, k.c.opt.TimeoutMs
+		if transactional {
+			id := "keeper"
+			req.TransactionID = &id
+		}
+		t := kmsg.NewProduceRequestTopic()
+		t.Topic = KeptTopic
+		t.Partitions = append(t.Partitions, kmsg.ProduceRequestTopicPartition{Records: slices.Clone(data)})
+		req.Topics = append(req.Topics, t)
+		return req
+	}
+}
+
+// endTxn returns a request that commits or aborts a transaction. It uses either transaction protocol; in protocol 2,
+// each marker bumps the producer epoch.
+func (k *compactionClient) endTxn(p *modelProducer) func() kmsg.Request {
+	m := kmsg.NewWriteTxnMarkersRequestMarker()
+	m.ProducerID, m.ProducerEpoch, m.Committed, m.CoordinatorEpoch = int64(p.id), p.epoch, k.rng.IntN(3) > 0, 1
+	m.TransactionVersion = 1
+	if k.rng.IntN(2) == 0 {
+		m.ProducerEpoch, m.TransactionVersion = p.epoch+1, 2
+	}
+	m.Topics = []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: KeptTopic, Partitions: []int32{0}}}
+	return func() kmsg.Request {
+		req := kmsg.NewPtrWriteTxnMarkersRequest()
+		req.SetVersion(2)
+		req.Markers = []kmsg.WriteTxnMarkersRequestMarker{m}
+		return req
+	}
+}
+
+func (k *compactionClient) Answered(req kmsg.Request, resp kmsg.Response) {
+	k.busy = false
+	switch a := resp.(type) {
+	case *kmsg.CreateTopicsResponse:
+		if code := errcode.Code(a.Topics[0].ErrorCode); code == errcode.None || code == errcode.TopicAlreadyExists {
+			k.topicExists, k.request = true, nil
+		}
+		k.nextAt = k.c.W.Now + 50*Millisecond
+	case *kmsg.ProduceResponse:
+		p := &a.Topics[0].Partitions[0]
+		if k.succeeded("a batch", errcode.Code(p.ErrorCode)) {
+			k.recordBatch(req.(*kmsg.ProduceRequest).Topics[0].Partitions[0].Records, record.Offset(p.BaseOffset))
+		}
+	case *kmsg.WriteTxnMarkersResponse:
+		if k.succeeded("a marker", errcode.Code(a.Markers[0].Topics[0].Partitions[0].ErrorCode)) {
+			k.recordMarker(&req.(*kmsg.WriteTxnMarkersRequest).Markers[0])
+		}
+	case *kmsg.FetchResponse:
+		k.onFetch(a)
+	}
+}
+
+// succeeded reports whether a request succeeded. It schedules a retry after a retriable error, and fails the run after
+// any other error.
+func (k *compactionClient) succeeded(what string, code errcode.Code) bool {
+	switch code {
+	case errcode.None:
+		k.request = nil
+		return true
+	case errcode.UnknownTopicOrPartition, errcode.NotLeaderOrFollower, errcode.RequestTimedOut, errcode.KafkaStorageError, errcode.NotEnoughReplicas, errcode.NotEnoughReplicasAppend:
+		k.nextAt = k.c.W.Now + 100*Millisecond
+		return false
+	}
+	k.c.W.Fail(cluster.Correctness, "T5", fmt.Sprintf("%s for topic %s was rejected with a non-retriable error: %v",
+		what, KeptTopic, code))
+	return false
+}
+
+// recordBatch adds an acknowledged batch to the model.
+func (k *compactionClient) recordBatch(data []byte, base record.Offset) {
+	b, err := record.ParseHeader(data)
+	if err != nil {
+		panic("invariant: cannot parse a batch that the simulator built: " + err.Error())
+	}
+	p := k.producer(b.ProducerID)
+	p.next += b.Count
+	transactional := b.Attributes&record.AttrTransactional != 0
+	for records := b.Records(k.c.W.Codec, nil); records.Next(); {
+		r, at := &records.Record, base+record.Offset(records.Record.OffsetDelta)
+		if old, taken := k.log[at]; taken {
+			k.c.W.Fail(cluster.Correctness, "T7",
+				fmt.Sprintf("the broker assigned offset %d of topic %s to a record with key %s, but that offset "+
+					"already holds the record %s=%s",
+					at, KeptTopic, r.Key, old.key, old.value))
+			return
+		}
+		entry := modelRecord{key: string(r.Key), value: string(r.Value), tombstone: r.Value == nil}
+		if transactional {
+			entry.state = recordOpen
+			p.open = append(p.open, at)
+		}
+		k.log[at] = entry
+		k.order = append(k.order, at)
+	}
+}
+
+func (k *compactionClient) producer(id record.ProducerID) *modelProducer {
+	return &k.producers[id-k.producers[0].id]
+}
+
+// recordMarker applies the end of a transaction to the model.
+func (k *compactionClient) recordMarker(m *kmsg.WriteTxnMarkersRequestMarker) {
+	p := k.producer(record.ProducerID(m.ProducerID))
+	for _, at := range p.open {
+		r := k.log[at]
+		if r.state = recordAborted; m.Committed {
+			r.state = recordCommitted
+		}
+		k.log[at] = r
+	}
+	if p.open = nil; m.ProducerEpoch > p.epoch {
+		p.epoch, p.next = m.ProducerEpoch, 0
+	}
+}
+
+func (k *compactionClient) Lost() {
+	if k.busy && k.request != nil {
+		if m, ok := k.request().(*kmsg.WriteTxnMarkersRequest); ok && m.Markers[0].TransactionVersion < 2 {
+			k.producer(record.ProducerID(m.Markers[0].ProducerID)).noMoreTxns = true
+		}
+	}
+	k.busy = false
+}
+
+func (k *compactionClient) Deadline(now Time) (Time, bool) { return k.nextAt, k.nextAt > now }
+
+func (k *compactionClient) Unfinished() string {
+	if k.finished {
+		return ""
+	}
+	return fmt.Sprintf("the consumer of the compacted topic has not finished; it has read only up to offset %d",
+		k.all.next)
+}
+
+// redirectToLeader reports whether a request must wait because the connection does not go to the partition's leader. If
+// there is a leader, it reconnects to it.
+func (w *Driver) redirectToLeader(l *Line, topic string, partition int32) bool {
+	if w.Alone() {
+		return false
+	}
+	leader, _, ok := w.Leads(topic, partition)
+	if !ok || l.Ch != nil && leader == l.Ch.Node {
+		return !ok
+	}
+	l.to = func() string { return leader.Address(false) }
+	l.drop("another node leads")
+	return true
+}

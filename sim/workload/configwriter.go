@@ -1,0 +1,68 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/sim/cluster"
+)
+
+// configWriter repeatedly changes an irrelevant topic property while a broker starts or leaves. Several run
+// concurrently, so that the controller always has uncommitted records.
+type configWriter struct {
+	c      *Client
+	first  int // base of the values that it sets
+	count  int
+	nextAt Time
+	busy   bool
+}
+
+const (
+	configWriters = 3
+	// maxConfigWrites is the number of changes that each writer makes while faults occur. Afterwards there is no limit.
+	maxConfigWrites = 40
+)
+
+func (c *Client) addConfigWriters() {
+	for i := range configWriters {
+		l := c.add(fmt.Sprint("m", i), &configWriter{c: c, first: (i + 1) * 1_000_000})
+		l.to = func() string {
+			at := slices.IndexFunc(c.W.Nodes,
+				func(n *cluster.Node) bool { return n.Serving() && c.W.Opt.Nodes[n.ID].Broker })
+			return c.W.Nodes[max(at, 0)].Address(false)
+		}
+	}
+}
+
+func (s *configWriter) Poll(now Time) kmsg.Request {
+	w := s.c.W
+	if s.busy || now < s.nextAt || !s.c.known || w.Phase > cluster.PhaseDrain {
+		return nil
+	}
+	if w.Phase == cluster.PhaseSafety && s.count >= maxConfigWrites ||
+		!slices.ContainsFunc(w.Nodes, (*cluster.Node).ChangesState) {
+		return nil // It is woken when metadata is committed.
+	}
+	s.busy, s.count = true, s.count+1
+	w.Scribing++
+	return alterTopic(s.c.topic.Name, "max.compaction.lag.ms", fmt.Sprint(s.first+s.count))
+}
+
+func (s *configWriter) Answered(_ kmsg.Request, resp kmsg.Response) {
+	if s.Lost(); !s.c.W.altered(resp) {
+		s.nextAt = s.c.W.Now + 50*Millisecond
+	}
+}
+
+func (s *configWriter) Lost() {
+	if s.busy {
+		s.c.W.Scribing--
+	}
+	s.busy = false
+}
+
+func (s *configWriter) Deadline(now Time) (Time, bool) { return s.nextAt, s.nextAt > now }
+
+func (s *configWriter) Unfinished() string { return "" }

@@ -1,0 +1,82 @@
+package workload
+
+import (
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/config"
+	"odradek/core/errcode"
+	"odradek/sim/cluster"
+)
+
+// internalTopicTuner gives the coordinator topics small segments as soon as they exist. They are then compacted while
+// groups and transactional IDs come and go, and coordinators load logs with gaps.
+type internalTopicTuner struct {
+	c      *Client
+	topics []string // topics that have not been altered yet
+	nextAt Time
+	busy   bool
+}
+
+func (c *Client) addTopicTuner() {
+	s := &internalTopicTuner{c: c, topics: []string{config.GroupsTopic}}
+	if c.W.Opt.Txns.Version > 0 {
+		s.topics = append(s.topics, config.TransactionsTopic)
+	}
+	c.add("w", s)
+}
+
+func (s *internalTopicTuner) Poll(now Time) kmsg.Request {
+	w := s.c.W
+	if s.busy || now < s.nextAt || len(s.topics) == 0 || !s.c.known || w.Phase != cluster.PhaseSafety {
+		return nil
+	}
+	s.busy, s.nextAt = true, now+200*Millisecond
+	set := []string{"internal.segment.bytes", fmt.Sprint(w.Opt.Hardships.SegmentBytes), "min.cleanable.dirty.ratio",
+		"0.1"}
+	if w.Alone() && w.Opt.Seed%2 == 0 { // With several replicas, one that was offline could bring deleted keys back.
+		set = append(set, "delete.retention.ms", "0")
+	}
+	return alterTopic(s.topics[0], set...)
+}
+
+// alterTopic builds a request that sets topic properties. set alternates keys and values.
+func alterTopic(topic string, set ...string) kmsg.Request {
+	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	req.SetVersion(1)
+	of := kmsg.NewIncrementalAlterConfigsRequestResource()
+	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeTopic, topic
+	for i := 0; i < len(set); i += 2 {
+		of.Configs = append(of.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: set[i], Value: &set[i+1]})
+	}
+	req.Resources = append(req.Resources, of)
+	return req
+}
+
+// altered reports whether such a request succeeded. A non-retriable error ends the run.
+func (w *Driver) altered(resp kmsg.Response) bool {
+	r := &resp.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]
+	switch code := errcode.Code(r.ErrorCode); code {
+	case errcode.None:
+		return true
+	case errcode.UnknownTopicOrPartition, errcode.NotController, errcode.RequestTimedOut:
+	default:
+		w.Fail(cluster.Correctness, "metadata", fmt.Sprintf("altering the configuration of %s returned the "+
+			"unexpected error %v: %s", r.ResourceName, code,
+			orEmpty(r.ErrorMessage)))
+	}
+	return false
+}
+
+func (s *internalTopicTuner) Answered(_ kmsg.Request, resp kmsg.Response) {
+	if s.busy = false; s.c.W.altered(resp) {
+		s.topics = s.topics[1:]
+	}
+}
+
+func (s *internalTopicTuner) Lost() { s.busy = false }
+
+func (s *internalTopicTuner) Deadline(now Time) (Time, bool) { return s.nextAt, s.nextAt > now }
+
+func (s *internalTopicTuner) Unfinished() string { return "" }
