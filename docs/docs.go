@@ -1,4 +1,5 @@
-// Package docs embeds the manual, so that the console can serve the pages that match the running binary.
+// Package docs embeds the manual, so that the console can serve the pages that match the running binary. Its only
+// declaration is Files.
 package docs
 
 import "embed"

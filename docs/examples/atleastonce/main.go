@@ -1,5 +1,5 @@
-// Atleastonce works on records and then commits: after a crash some are worked on again, and none is
-// left out. Work that can be repeated, such as setting a value, comes out right so.
+// Atleastonce processes records and then commits their offsets. After a crash, some records are processed again, but
+// none is skipped. This is correct for idempotent work, such as setting a value.
 //
 //	go run ./docs/examples/atleastonce -bootstrap 127.0.0.1:9092
 package main
@@ -36,17 +36,19 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	lives := map[string]string{}
+	city := map[string]string{}
 	for seen := 0; seen < changes; {
-		records, err := g.Poll(ctx) // says that the records before are dealt with: every 5 s that is committed
+		// Poll marks the previous records as processed. Their offsets are committed every 5 seconds.
+		records, err := g.Poll(ctx)
 		if err != nil {
 			return err
 		}
 		for _, r := range records {
-			lives[string(r.Key)] = string(r.Value)
+			city[string(r.Key)] = string(r.Value)
 			seen++
 		}
 	}
-	fmt.Fprintf(out, "Ada lives in %s, Grace in %s.\n", lives["Ada"], lives["Grace"])
-	return g.Close(ctx) // commits the rest, and leaves: others need not wait until the session ends
+	fmt.Fprintf(out, "Ada lives in %s, Grace in %s.\n", city["Ada"], city["Grace"])
+	// Close commits the rest and leaves the group, so that other members need not wait for the session timeout.
+	return g.Close(ctx)
 }

@@ -1,5 +1,5 @@
-// Atmostonce commits before it works on records: after a crash some may be left out, and none is
-// worked on twice. So it sends reminders, where a second one annoys more than a missing one.
+// Atmostonce commits offsets before it processes the records. After a crash, some records may be skipped, but none is
+// processed twice. The example sends reminders, where a duplicate is worse than a missing one.
 //
 //	go run ./docs/examples/atmostonce -bootstrap 127.0.0.1:9092
 package main
@@ -41,7 +41,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 		if err != nil {
 			return err
 		}
-		if err := g.Commit(ctx); err != nil { // if it fails, nobody is reminded
+		if err := g.Commit(ctx); err != nil { // If the commit fails, send no reminders.
 			return err
 		}
 		for _, r := range records {

@@ -1,4 +1,5 @@
-// Commits shows the ways to commit by hand: all, single partitions with a note, and without waiting.
+// Commits shows three ways to commit offsets manually: for all partitions, for one partition with metadata, and
+// asynchronously.
 //
 //	go run ./docs/examples/commits -bootstrap 127.0.0.1:9092
 package main
@@ -39,7 +40,7 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	second := clientlib.After(&records[1]) // up to and with this record, with a note for who looks later
+	second := clientlib.After(&records[1]) // Commit up to and including this record, with metadata.
 	second.Metadata = "30 in all"
 	failed := g.Commit(ctx, second)
 	committed, err := g.Committed(ctx)
@@ -47,9 +48,10 @@ func run(ctx context.Context, bootstrap string, out io.Writer) error {
 		return err
 	}
 	fmt.Fprintf(out, "goes on at %d: %s\n", committed[0].Offset, committed[0].Metadata)
-	told := make(chan error, 1)
-	g.CommitAsync(func(_ []clientlib.CommitOffset, err error) { told <- err }) // all that Poll has returned
-	if err := errors.Join(<-told, g.Commit(ctx), g.Close(ctx)); err != nil {   // the same, and waits
+	done := make(chan error, 1)
+	// Commit everything that Poll has returned.
+	g.CommitAsync(func(_ []clientlib.CommitOffset, err error) { done <- err })
+	if err := errors.Join(<-done, g.Commit(ctx), g.Close(ctx)); err != nil { // Commit does the same, but waits.
 		return err
 	}
 	if committed, err = c.Admin().GroupOffsets(ctx, "ledger"); err == nil {

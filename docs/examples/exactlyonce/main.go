@@ -1,5 +1,5 @@
-// Exactlyonce reads orders and writes an invoice for each. A transaction holds the invoices and the place
-// from where to read on, so that each order gets one invoice, whoever crashes when.
+// Exactlyonce reads orders and writes an invoice for each. One transaction contains both the invoices and the
+// consumer's offsets, so each order gets exactly one invoice even if a process crashes.
 //
 //	go run ./docs/examples/exactlyonce -bootstrap 127.0.0.1:9092
 package main
@@ -54,7 +54,7 @@ func bill(ctx context.Context, t *clientlib.Txn, orders []clientlib.Consumed) er
 		invoice := fmt.Appendf(nil, "invoice for %s", o.Value)
 		err := t.Produce(ctx, &clientlib.Message{Topic: "invoices", Key: o.Key, Value: invoice}, nil)
 		if err != nil {
-			return err // Process aborts the transaction, and begins it again if that can help
+			return err // Process aborts the transaction, and retries it if the error is retriable.
 		}
 	}
 	return nil
