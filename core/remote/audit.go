@@ -227,8 +227,12 @@ func (h *Host) onSwept(p *part, r *running, done *contract.TierDone) {
 	}
 }
 
-// verifying reports whether the result of a Verify, Claim or Compare is still to come.
+// verifying reports whether the result of a Verify, Claim or Compare is still to come. These skip a partition that is
+// being restored, whose audits wait for the end of the restore.
 func (h *Host) verifying(p *part) bool {
+	if p.rep.Restoring {
+		return false
+	}
 	lead := &p.lead
 	return lead.audit || lead.repaired || lead.compare != nil || lead.consent || lead.scrub.urgent ||
 		h.needsReview(p) || h.replacesDamaged(p)
