@@ -51,6 +51,7 @@ func (acceptsLoss) Start(*cluster.Node) contract.QuorumStart {
 func (acceptsLoss) Swaps(*cluster.Node) bool { return false }
 
 func (c *secondCluster) install(n *cluster.Node, disk memory.Backup) {
+	c.Cluster = c.source.w.Cluster // a node that was copied before its first start still has its CLUSTER_ID
 	if err := n.Disk.Restore("", disk); err != nil {
 		panic("invariant: " + err.Error())
 	}
