@@ -91,6 +91,7 @@ func (r *Replicas) checkISR(img *image.Image, t *image.Topic, i int) {
 //   - The topic switches to fsync, because followers' fetch offsets imply durability from the next epoch on.
 //   - A topic without fsync starts to sync its transaction markers.
 //   - A replica is removed, or a follower that consumers may read from leaves the ISR.
+//   - The log adopts records from the object store, which its replicas must not write again in the same epoch.
 func (r *Replicas) checkEpochs(was, img *image.Image) {
 	for t := range img.Topics() {
 		old, ok := was.TopicByID(t.ID)
@@ -114,6 +115,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 					t.Name, i, p.Leader, p.LeaderEpoch)
 			// A review of the tier pointer has fenced the epoch.
 			case img.TierPointer(t.ID, int32(i)).Fence > old.Partitions[i].LeaderEpoch:
+			case r.adoptsRecords(was, img, t.ID, int32(i), p.Leader):
 			case epochs == 1 && from == to && !marks && !toggled && before.Incarnation == after.Incarnation &&
 				len(without(old.Partitions[i].Replicas, p.Replicas)) == 0 &&
 				!wasMarkedLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p) &&
@@ -125,6 +127,13 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 			}
 		}
 	}
+}
+
+// adoptsRecords reports whether a new tier pointer ends beyond the log of the partition's leader.
+func (r *Replicas) adoptsRecords(was, img *image.Image, topic record.UUID, partition int32, leader record.NodeID) bool {
+	end := img.TierPointer(topic, partition).End
+	batches := r.node(leader).log(stream.ID{Topic: topic, Partition: partition}).batches
+	return end > was.TierPointer(topic, partition).End && (len(batches) == 0 || end > batches[len(batches)-1].Next)
 }
 
 // mayHaveDropped reports whether a replica may have been added and removed between two states of a partition.

@@ -150,6 +150,9 @@ func (c *Checker) published(img *image.Image) {
 				l.Stored = 0
 				continue
 			}
+			if p.Review != before.TierPointer(t.ID, id.Partition).Review {
+				l.recommit(p.End)
+			}
 			if p.End > l.End && p.End > l.Stored && !p.Empty() {
 				c.broken("O1", l, "the tier end is %d, but only offsets below %d are committed", p.End, l.End)
 			}

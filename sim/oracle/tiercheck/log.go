@@ -101,6 +101,16 @@ func (l *Log) commit(b *batch) {
 	l.batches = append(l.batches, b)
 }
 
+// recommit continues the log up to an offset with batches that were committed before a leader lacked them. A claim
+// adopts such batches if the store has them and nothing has taken their place.
+func (l *Log) recommit(end record.Offset) {
+	for _, b := range l.all {
+		if b.wasCommitted && b.BaseOffset == l.End && b.next <= end {
+			l.commit(b)
+		}
+	}
+}
+
 // decided returns the outcome of a batch's transaction, even if its marker is not committed yet: the coordinator has
 // decided before it sends one. As in Kafka, a leader that has recovered its log does not wait for such a marker.
 func (l *Log) decided(b *batch) outcome {
