@@ -30,6 +30,7 @@ var purePackages = []pureGroup{
 	// Views share digests that are computed on first use.
 	{"clientlib/registry/state", "crypto/md5 encoding/hex encoding/json maps sync/atomic"},
 	{"clientlib/restore/plan clientlib/internal/apply/plan", "context maps"},
+	{"clientlib/internal/operator/planner", ""},
 	{"sim/drill sim/oracle/shape", "io path reflect encoding/json"}, // they check responses of any type
 	{"sim", "io path context"},
 }

@@ -1,0 +1,142 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Kind is the kind of an action, and the reason of its Event.
+type Kind string
+
+// The kinds of actions.
+const (
+	Record      Kind = "Record"      // only store Progress
+	Resize      Kind = "Resize"      // only store Replicas and Progress
+	Replace     Kind = "ReplacePod"  // delete a pod that is not ready
+	Restart     Kind = "RestartPod"  // delete a pod that is ready
+	Undrain     Kind = "Undrain"     // uncordon a broker, and cancel the reassignments that empty it
+	Fill        Kind = "Fill"        // start the reassignments that give new brokers their share
+	Drain       Kind = "Drain"       // cordon brokers, and start the reassignments that empty them
+	RemoveVoter Kind = "RemoveVoter" // remove a node from the quorum
+	Unregister  Kind = "Unregister"  // unregister a removed node
+	FinishMoves Kind = "FinishMoves" // elect the planned leaders, and remove the throttles
+)
+
+// Action is one step. Each is safe to repeat.
+type Action struct {
+	Kind  Kind // empty if there is nothing to do now
+	Nodes []int32
+	// Replicas and Progress are to be stored together on the StatefulSet, after the step has succeeded.
+	Replicas int32
+	Progress Progress
+}
+
+// Wait is the reason and the message of a condition Ready that is false.
+type Wait struct{ Reason, Message string }
+
+// Decision is the result of Next. The cluster is ready if Wait is empty.
+type Decision struct {
+	Evictable bool // what the disruption budget must allow; it is set before the action
+	Action    Action
+	Wait      // describes the action, or else the obstacle
+	Warnings  []string
+}
+
+// Next returns the next step.
+func Next(s *State) Decision {
+	d := s.step()
+	// An eviction must not coincide with a disruption. Close the budget first, and then decide again with a new state.
+	disrupts := d.Action.Kind == Restart || d.Action.Kind == RemoveVoter
+	d.Evictable = !disrupts && s.allSafe()
+	if disrupts && s.Evictable {
+		d.Action = Action{}
+	}
+	d.Warnings = s.warnings()
+	return d
+}
+
+func (s *State) step() Decision {
+	if s.Hold.Reason != "" {
+		return Decision{Wait: s.Hold}
+	}
+	if s.Progress.Registered < s.Replicas { // kubectl scale has added pods
+		return s.resize(s.Replicas, "recording the added pods")
+	}
+	if i := slices.IndexFunc(s.Pods, s.broken); i >= 0 {
+		id := s.Pods[i].ID
+		return s.act(Replace, []int32{id}, "replacing pod %s-%d, which is outdated and not ready", s.Name, id)
+	}
+	if s.Replicas < s.Desired {
+		return s.resize(s.Desired, fmt.Sprintf("scaling up from %d to %d pods", s.Replicas, s.Desired))
+	}
+	if s.Survey == nil {
+		return s.withoutSurvey()
+	}
+	// A scaling that waits must not hold up an upgrade, which could be what it waits for.
+	steps := []Decision{s.scale(), s.restart(), s.verify()}
+	if i := slices.IndexFunc(steps, func(d Decision) bool { return d.Action.Kind != "" }); i >= 0 {
+		return steps[i]
+	}
+	if i := slices.IndexFunc(steps, func(d Decision) bool { return d.Reason != "" }); i >= 0 {
+		return steps[i]
+	}
+	return Decision{}
+}
+
+func wait(reason, format string, args ...any) Decision {
+	return Decision{Wait: Wait{reason, fmt.Sprintf(format, args...)}}
+}
+
+func (s *State) act(kind Kind, nodes []int32, format string, args ...any) Decision {
+	d := wait(string(kind), format, args...)
+	d.Action = Action{Kind: kind, Nodes: nodes, Replicas: s.Replicas, Progress: s.Progress}
+	return d
+}
+
+func (s *State) resize(replicas int32, message string) Decision {
+	d := s.act(Resize, nil, "%s", message)
+	d.Action.Replicas, d.Action.Progress.Registered = replicas, max(replicas, s.Progress.Registered)
+	return d
+}
+
+func (s *State) withoutSurvey() Decision {
+	// A pod that restarts just before its removal regains its vote, and the quorum may need it.
+	if s.Progress.Registered > s.Replicas && !slices.ContainsFunc(ids(0, s.Replicas), s.up) {
+		return s.resize(s.Progress.Registered, "starting the removed pods again, because the cluster is down")
+	}
+	d := wait("ClusterUnreachable", "cannot read the state of the cluster: %s", s.SurveyError)
+	if slices.ContainsFunc(s.Pods, func(p Pod) bool { return p.Outdated }) {
+		d.Message += "; if the update is the repair, delete the outdated pods yourself"
+	}
+	return d
+}
+
+// verify finds the problems that no action repairs.
+func (s *State) verify() Decision {
+	if why := s.whyNotAllReady(); why != "" {
+		return wait("PodNotReady", "%s", why)
+	}
+	const advice = "node %d is down and has no pod, but %s; if it belongs to this release, raise replicas"
+	for _, b := range s.Survey.Brokers {
+		if b.ID >= s.Replicas && !b.Online && s.Survey.replicasOn(b.ID) > 0 {
+			return wait("NodeMissing", advice, b.ID, "holds replicas")
+		}
+	}
+	for _, v := range s.Survey.Voters {
+		if v.ID >= s.Replicas && !v.CaughtUp {
+			return wait("NodeMissing", advice, v.ID, "is a voter")
+		}
+	}
+	return Decision{}
+}
+
+func (s *State) whyNotAllReady() string {
+	for id := range s.Replicas {
+		if !s.up(id) {
+			return fmt.Sprintf("pod %s-%d is not ready", s.Name, id)
+		} else if !s.Survey.broker(id).Online {
+			return fmt.Sprintf("broker %d is offline", id)
+		}
+	}
+	return ""
+}

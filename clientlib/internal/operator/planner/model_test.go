@@ -1,0 +1,232 @@
+package planner
+
+import (
+	"slices"
+)
+
+const maxNodes = 6
+
+// The phases of a node's process.
+const (
+	stopped  = iota
+	started  // the process is running
+	voting   // its controller is caught up, and its broker is still fenced
+	unfenced // its replicas are catching up
+	synced   // its replicas have been in sync
+)
+
+// template is a revision of the pod template.
+type template struct {
+	number              int
+	crashes, neverReady bool
+}
+
+type node struct {
+	hasPod, terminating bool
+	template            template
+	phase               int
+	lagging             bool // its controller has fallen behind, which its readiness does not show
+	leftQuorum          bool // it does not ask for a vote until it restarts
+
+	// The cluster's metadata. It is stale from the time that the process stops until notice is called.
+	registered, online, cordoned, voter, caughtUp bool
+
+	drainedByUser bool
+	needsShare    bool // it is new, or the operator has drained it
+}
+
+type partition struct {
+	replicas, isr []int32
+	target        []int32 // of a reassignment in progress
+	minISR        int
+}
+
+// model is a Kubernetes cluster with an Odradek cluster in it. It shares no logic with the planner.
+type model struct {
+	desired, replicas int32
+	template          template
+	paused, evictable bool
+	progress          Progress
+	nodes             [maxNodes]node
+	partitions        []*partition
+	throttled         bool
+}
+
+func newModel(size int32) *model {
+	m := &model{desired: size, replicas: size, progress: Progress{Settled: size, Registered: size}}
+	for id := range size {
+		m.nodes[id] = node{hasPod: true, phase: synced, registered: true, online: true, voter: true, caughtUp: true}
+	}
+	return m
+}
+
+func (m *model) where(test func(id int32, n *node) bool) (list []int32) {
+	for id := range int32(maxNodes) {
+		if test(id, &m.nodes[id]) {
+			list = append(list, id)
+		}
+	}
+	return list
+}
+
+func except(list []int32, id int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(list), func(other int32) bool { return other == id })
+}
+
+func (m *model) voters() []int32 { return m.where(func(_ int32, n *node) bool { return n.voter }) }
+
+// activeVoters are the voters that really acknowledge metadata.
+func (m *model) activeVoters() []int32 {
+	return m.where(func(_ int32, n *node) bool { return n.voter && n.phase >= voting && !n.lagging })
+}
+
+func (m *model) hasQuorum() bool { return 2*len(m.activeVoters()) > len(m.voters()) }
+
+func (m *model) leader() int32 { return m.activeVoters()[len(m.activeVoters())/2] }
+
+func (m *model) ready(id int32) bool {
+	return m.nodes[id].phase == synced && !m.nodes[id].template.neverReady && m.hasQuorum()
+}
+
+func (p *partition) holds(id int32) bool {
+	return slices.Contains(p.replicas, id) || slices.Contains(p.target, id)
+}
+
+func (p *partition) goal() []int32 {
+	if p.target != nil {
+		return p.target
+	}
+	return p.replicas
+}
+
+func (m *model) holdsReplicas(id int32) bool {
+	return slices.ContainsFunc(m.partitions, func(p *partition) bool { return p.holds(id) })
+}
+
+// notice updates the metadata about a node that has stopped.
+func (m *model) notice(id int32) {
+	if n := &m.nodes[id]; n.phase < voting {
+		n.online, n.caughtUp = false, false
+		for _, p := range m.partitions {
+			p.isr = except(p.isr, id)
+		}
+	}
+}
+
+// advance lets Kubernetes and a node take their next step.
+func (m *model) advance(id int32) {
+	switch n := &m.nodes[id]; {
+	case n.terminating:
+		n.hasPod, n.terminating, n.phase = false, false, stopped
+	case id >= m.replicas:
+		n.terminating = n.hasPod
+	case !n.hasPod:
+		n.hasPod, n.template = true, m.template
+	case n.template.crashes:
+	case n.phase == stopped:
+		n.phase, n.leftQuorum, n.lagging = started, false, false
+	case n.phase == started:
+		m.notice(id)
+		n.phase, n.caughtUp = voting, true
+	case n.lagging:
+		n.lagging, n.caughtUp = false, true
+	case !m.hasQuorum():
+	case n.phase == voting:
+		n.needsShare = n.needsShare || !n.registered
+		n.phase, n.registered, n.online, n.voter = unfenced, true, true, n.voter || !n.leftQuorum
+	default:
+		n.phase = synced
+		for _, p := range m.partitions {
+			if slices.Contains(p.replicas, id) {
+				p.isr = append(except(p.isr, id), id)
+			}
+		}
+	}
+}
+
+// finishMove completes a reassignment if all its brokers are up.
+func (m *model) finishMove(p *partition) {
+	down := func(id int32) bool { return m.nodes[id].phase != synced }
+	if p.target != nil && m.hasQuorum() && !slices.ContainsFunc(p.target, down) {
+		p.replicas, p.isr, p.target = p.target, slices.Clone(p.target), nil
+	}
+}
+
+func (m *model) accepting() []int32 {
+	return m.where(func(_ int32, n *node) bool { return n.online && !n.cordoned })
+}
+
+// createPartition can also choose a fenced broker, as Kafka does.
+func (m *model) createPartition(first, factor, minISR int) {
+	brokers := m.where(func(_ int32, n *node) bool { return n.registered && !n.cordoned })
+	if len(brokers) < factor || !m.hasQuorum() {
+		return
+	}
+	p := &partition{minISR: minISR}
+	for i := range factor {
+		id := brokers[(first+i)%len(brokers)]
+		if p.replicas = append(p.replicas, id); m.nodes[id].online {
+			p.isr = append(p.isr, id)
+		}
+	}
+	m.partitions = append(m.partitions, p)
+}
+
+// planDrain returns the new replicas of the partitions on leaving nodes, and whether all of them can move.
+func (m *model) planDrain() (targets map[*partition][]int32, possible bool) {
+	targets = map[*partition][]int32{}
+	for _, p := range m.partitions {
+		target := slices.Clone(p.goal())
+		for i, from := range target {
+			if from < m.desired || from >= m.replicas {
+				continue
+			}
+			free := slices.DeleteFunc(m.accepting(), func(id int32) bool {
+				return id >= m.desired || slices.Contains(target, id)
+			})
+			if len(free) == 0 {
+				return nil, false
+			}
+			target[i], targets[p] = free[0], target
+		}
+	}
+	return targets, true
+}
+
+// state is what the operator reads. It includes nothing that an earlier operator process had in memory.
+func (m *model) state(surveyFails bool) *State {
+	s := &State{Name: "shop", Desired: m.desired, Replicas: m.replicas, Progress: m.progress, Evictable: m.evictable}
+	if m.paused {
+		s.Hold = Wait{"Paused", "paused"}
+	}
+	for _, id := range m.where(func(_ int32, n *node) bool { return n.hasPod }) {
+		n := &m.nodes[id]
+		s.Pods = append(s.Pods, Pod{id, n.phase > stopped, m.ready(id), n.terminating, n.template != m.template})
+	}
+	if surveyFails || !m.hasQuorum() {
+		return s
+	}
+	v := &Survey{Leader: m.leader()}
+	for _, id := range m.voters() {
+		v.Voters = append(v.Voters, Voter{id, m.nodes[id].caughtUp})
+	}
+	for _, id := range m.where(func(_ int32, n *node) bool { return n.registered }) {
+		v.Brokers = append(v.Brokers, Broker{id, m.nodes[id].online, m.nodes[id].cordoned && s.Scaling()})
+	}
+	for i, p := range m.partitions {
+		copying := slices.DeleteFunc(slices.Clone(p.target), func(id int32) bool {
+			return slices.Contains(p.replicas, id)
+		})
+		v.Partitions = append(v.Partitions,
+			Partition{"orders", int32(i), slices.Concat(p.replicas, copying), copying, p.isr, p.minISR})
+		if p.target != nil && s.Scaling() {
+			v.Moves = "reassignments are in progress"
+		}
+	}
+	targets, possible := m.planDrain()
+	if v.NeedsDrain = len(targets) > 0; !possible {
+		v.DrainObstacle = "too few brokers"
+	}
+	s.Survey = v
+	return s
+}

@@ -1,0 +1,103 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+)
+
+// scale continues a scaling. It requires that Replicas is at least Desired.
+func (s *State) scale() Decision {
+	if s.Progress.Registered > s.Replicas {
+		return s.forget(s.Progress.Registered - 1)
+	}
+	joining := ids(s.Progress.Settled, s.Desired)
+	for _, id := range joining {
+		if b := s.Survey.broker(id); b.Online && b.Cordoned {
+			return s.act(Undrain, []int32{id}, "undraining broker %d", id)
+		}
+	}
+	if s.Replicas > s.Desired {
+		return s.scaleDown()
+	}
+	if len(joining) == 0 && !s.Progress.Moving {
+		return Decision{}
+	}
+	if why := s.whyNotAllReady(); why != "" {
+		return wait("Scaling", "waiting to finish the scaling: %s", why)
+	}
+	if s.Survey.Moves != "" {
+		return wait("Scaling", "%s", s.Survey.Moves)
+	}
+	if len(joining) == 0 {
+		d := s.act(FinishMoves, nil, "electing the planned leaders and removing the throttles")
+		d.Action.Progress.Moving = false
+		return d
+	}
+	if !s.Progress.Moving {
+		return s.announceMoves()
+	}
+	d := s.act(Fill, joining, "moving replicas to the new brokers %v", joining)
+	d.Action.Progress.Settled = s.Desired
+	return d
+}
+
+// announceMoves stores what a later step must undo, before the first cordon or throttle exists.
+func (s *State) announceMoves() Decision {
+	d := s.act(Record, nil, "preparing to move replicas")
+	d.Action.Progress.Moving, d.Action.Progress.Settled = true, min(s.Progress.Settled, s.Desired)
+	return d
+}
+
+func (s *State) whyCannotScaleDown() string {
+	if s.Survey.StaticQuorum && slices.ContainsFunc(s.Leaving(), s.Survey.votes) {
+		return "the voters of a static quorum cannot change; convert it to a dynamic quorum"
+	}
+	return s.Survey.DrainObstacle
+}
+
+// scaleDown drains all leaving nodes together, so that no replica moves twice. It then removes the highest.
+func (s *State) scaleDown() Decision {
+	if why := s.whyCannotScaleDown(); why != "" {
+		return wait("ScaleDownBlocked", "cannot scale down to %d nodes: %s", s.Desired, why)
+	}
+	if !s.Progress.Moving || s.Progress.Settled > s.Desired {
+		return s.announceMoves()
+	}
+	leaving, id := s.Leaving(), s.Replicas-1
+	accepts := func(id int32) bool { return s.Survey.broker(id).Online && !s.Survey.broker(id).Cordoned }
+	if s.Survey.NeedsDrain || slices.ContainsFunc(leaving, accepts) {
+		return s.act(Drain, leaving, "draining brokers %v", leaving)
+	}
+	if count := s.Survey.replicasOn(id); count > 0 {
+		return wait("Scaling", "broker %d still holds %d replicas: %s", id, count, s.Survey.Moves)
+	}
+	if s.Survey.votes(id) {
+		return s.removeVoter(id)
+	}
+	return s.resize(id, fmt.Sprintf("removing pod %s-%d", s.Name, id))
+}
+
+func (s *State) removeVoter(id int32) Decision {
+	if others, caughtUp := s.otherVoters(id); caughtUp < majority(others) {
+		return wait("ScaleDownBlocked", "waiting to remove voter %d: only %d of the other %d voters are caught up", id,
+			caughtUp, others)
+	}
+	return s.act(RemoveVoter, []int32{id}, "removing node %d from the quorum", id)
+}
+
+// forget unregisters a node whose pod has been removed. The node may have gained a replica or a vote since the last
+// check, or kubectl scale may have removed it without any check.
+func (s *State) forget(id int32) Decision {
+	if s.Survey.replicasOn(id) > 0 || s.Survey.StaticQuorum && s.Survey.votes(id) {
+		return s.resize(id+1, fmt.Sprintf("starting pod %s-%d again, because the cluster needs it", s.Name, id))
+	}
+	if s.Survey.votes(id) {
+		return s.removeVoter(id)
+	}
+	if _, exists := s.pod(id); exists || s.Survey.broker(id).Online {
+		return wait("Scaling", "waiting for node %d to stop", id)
+	}
+	d := s.act(Unregister, []int32{id}, "unregistering node %d", id)
+	d.Action.Progress.Registered, d.Action.Progress.Settled = id, min(id, s.Progress.Settled)
+	return d
+}
