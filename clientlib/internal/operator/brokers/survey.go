@@ -1,0 +1,129 @@
+// Package brokers is the Kubernetes operator's access to the nodes: it surveys them for the planner, and executes the
+// planner's actions that use the Kafka protocol.
+package brokers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"odradek/clientlib"
+	"odradek/clientlib/internal/operator/planner"
+	"odradek/clientlib/moves"
+	"odradek/core/errcode"
+)
+
+// maxVoterLag is the number of milliseconds after which a voter no longer counts as caught up.
+const maxVoterLag = 5000
+
+// Survey is the state of a cluster at one time.
+type Survey struct {
+	planner.Survey
+
+	admin  *clientlib.Admin
+	quorum clientlib.Quorum
+	look   *moves.Survey // only during a scaling
+	drain  *moves.Change // only while nodes are leaving
+}
+
+// Read surveys a cluster. It reads the log directories only during a scaling, because that slows producers down.
+func Read(ctx context.Context, admin *clientlib.Admin, state *planner.State) (*Survey, error) {
+	s := &Survey{admin: admin}
+	if restricted, err := admin.Restricted(ctx); err != nil {
+		return nil, err
+	} else if restricted {
+		return nil, errors.New("the principal of the nodes cannot describe all topics; add it to super.users")
+	}
+	// The cordons come first: a broker that is cordoned by then cannot receive a replica that the survey misses.
+	if state.Scaling() {
+		if err := s.readMoves(ctx, state.Leaving()); err != nil {
+			return nil, err
+		}
+	}
+	for _, read := range []func(context.Context) error{s.readPartitions, s.readBrokers, s.readQuorum} {
+		if err := read(ctx); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+func (s *Survey) readMoves(ctx context.Context, leaving []int32) (err error) {
+	mover := &moves.Mover{Admin: s.admin}
+	if s.look, err = mover.Look(ctx); err != nil {
+		return err
+	}
+	if list := new(moves.Watcher).Progress(ctx, mover, s.look); len(list) > 0 {
+		if s.Moves = moves.Sum(list); list[0].Blocked {
+			s.Moves += fmt.Sprintf("; %s-%d: %s", list[0].Topic, list[0].Partition, list[0].WaitsFor)
+		}
+	}
+	if len(leaving) == 0 {
+		return nil
+	}
+	if s.drain, err = (&moves.Drain{Brokers: leaving}).Plan(ctx, mover, s.look); err != nil {
+		return err
+	}
+	if s.NeedsDrain = len(s.drain.Moves) > 0; len(s.drain.Stuck) > 0 {
+		first := s.drain.Stuck[0]
+		s.DrainObstacle = fmt.Sprintf("partition %s-%d cannot leave broker %d: %s", first.Topic, first.Partition,
+			first.Broker, first.Why)
+	}
+	return nil
+}
+
+func (s *Survey) readPartitions(ctx context.Context) error {
+	const key = "min.insync.replicas"
+	topics, err := s.admin.TopicsMoving(ctx)
+	if err != nil {
+		return err
+	}
+	names := make([]string, len(topics))
+	for i := range topics {
+		names[i] = topics[i].Name
+	}
+	values, err := s.admin.TopicValues(ctx, names, key)
+	if err != nil && clientlib.Code(err) != errcode.UnknownTopicOrPartition {
+		return err
+	}
+	for _, t := range topics {
+		minISR, unknown := strconv.Atoi(values[t.Name][key])
+		for _, p := range t.Partitions {
+			if unknown != nil { // the topic has just been created or deleted
+				minISR = len(p.Replicas)
+			}
+			copying := slices.DeleteFunc(p.Adding, func(id int32) bool { return slices.Contains(p.ISR, id) })
+			s.Partitions = append(s.Partitions, planner.Partition{Topic: t.Name, Index: p.Partition,
+				Replicas: p.Replicas, Copying: copying, ISR: p.ISR, MinISR: minISR})
+		}
+	}
+	return nil
+}
+
+func (s *Survey) readBrokers(ctx context.Context) error {
+	registered, err := s.admin.Registered(ctx)
+	for _, b := range registered {
+		cordoned := s.look != nil && s.look.Broker(b.ID) != nil && s.look.Broker(b.ID).Cordoned()
+		s.Brokers = append(s.Brokers, planner.Broker{ID: b.ID, Online: !b.Fenced, Cordoned: cordoned})
+	}
+	return err
+}
+
+// readQuorum compares times only with the clock of the active controller.
+func (s *Survey) readQuorum(ctx context.Context) (err error) {
+	if s.quorum, err = s.admin.Quorum(ctx); err != nil {
+		return err
+	}
+	s.Leader, s.StaticQuorum = s.quorum.Leader, !s.quorum.Dynamic()
+	var now int64
+	for _, v := range s.quorum.Voters {
+		now = max(now, v.LastFetch)
+	}
+	for _, v := range s.quorum.Voters {
+		current := v.ID == s.Leader || v.LastCaughtUp > 0 && now-v.LastCaughtUp <= maxVoterLag
+		s.Voters = append(s.Voters, planner.Voter{ID: v.ID, CaughtUp: current && s.quorum.CannotVote[v.ID] == ""})
+	}
+	return nil
+}

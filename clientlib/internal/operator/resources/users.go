@@ -1,0 +1,173 @@
+package resources
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"odradek/clientlib"
+	"odradek/clientlib/internal/apply"
+	"odradek/clientlib/internal/apply/plan"
+	"odradek/core/errcode"
+	"odradek/core/security"
+)
+
+func (a *Applier) parseUser(r *Resource) error {
+	name := r.Target()
+	if err := r.checkFields("cluster", "name", "secret", "rules", "limits"); err != nil {
+		return err
+	} else if slices.Contains(a.Reserved, name) {
+		return fmt.Errorf("spec.name: %q is a super user or the user of the nodes; choose another name", name)
+	} else if name == "*" || name == plan.Default || strings.HasPrefix(name, "User:") {
+		return fmt.Errorf("spec.name: %.100q is not the name of one user; write a name such as alice", name)
+	}
+	var err error
+	if r.desired, err = r.parse("name", map[string]any{"kind": "User", "name": name}); err != nil {
+		return err
+	}
+	if rules, isList := r.Spec["rules"].([]any); len(rules) > 0 || !isList && r.Spec["rules"] != nil {
+		state, err := r.parse("rules", map[string]any{"kind": "ACL", "principal": "User:" + name})
+		if r.desired.ACLs = state.ACLs; err != nil {
+			return err
+		}
+	}
+	if limits, isMap := r.Spec["limits"].(map[string]any); len(limits) > 0 || !isMap && r.Spec["limits"] != nil {
+		state, err := r.parse("limits", map[string]any{"kind": "Quota", "user": name})
+		r.desired.Quotas = state.Quotas
+		return err
+	}
+	return nil
+}
+
+// readUsers returns the credentials, the ACLs and the quota of each user. Group memberships belong to their groups.
+func readUsers(ctx context.Context, cluster *apply.Cluster) (func(user string) plan.State, error) {
+	all, err := cluster.Read(ctx, plan.State{}, plan.Scope{plan.KindUser: {"*"}, plan.KindQuota: {"*"}})
+	if err != nil {
+		return nil, err
+	}
+	rules, err := cluster.Read(ctx, plan.State{}, plan.Scope{plan.KindACL: {"*"}})
+	if err != nil && clientlib.Code(err) != errcode.SecurityDisabled {
+		return nil, err
+	}
+	acls := map[string][]plan.ACL{}
+	for acl := range rules.ACLs {
+		if _, _, membership := acl.Membership(); !membership {
+			acls[acl.Principal] = append(acls[acl.Principal], acl)
+		}
+	}
+	return func(user string) plan.State {
+		own, entity := plan.NewState(), plan.Entity{User: user}
+		if mechanisms := all.Users[user]; mechanisms != nil {
+			own.Users[user] = mechanisms
+		}
+		if quota := all.Quotas[entity]; quota != nil {
+			own.Quotas[entity] = quota
+		}
+		for _, acl := range acls["User:"+user] {
+			own.ACLs[acl] = true
+		}
+		return own
+	}, nil
+}
+
+// planUser compares two states that have only one user. Self is a name that no user has, because with an empty one the
+// plan would keep every ACL that could be the caller's own.
+func planUser(actual, desired plan.State, rotate bool) []plan.Change {
+	options := plan.Options{Prune: plan.Everything(), Self: plan.Default}
+	if rotate {
+		options.Rotate = []plan.Pattern{"*"}
+	}
+	return plan.Compute(actual, desired, options).Changes
+}
+
+// Users applies OdradekUser resources.
+func (a *Applier) Users(ctx context.Context, list []*Resource) error {
+	valid := owners(list, a.parseUser)
+	if len(valid) == 0 {
+		return nil
+	}
+	cluster := a.cluster()
+	stateOf, err := readUsers(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	for _, r := range valid {
+		if err := a.applyUser(ctx, cluster, r, stateOf(r.Target())); err != nil {
+			r.Reason, r.Message = Failed, err.Error()
+		}
+		r.succeed()
+	}
+	return nil
+}
+
+func (a *Applier) applyUser(ctx context.Context, cluster *apply.Cluster, r *Resource, actual plan.State) error {
+	name := r.Target()
+	password, version, err := a.password(ctx, r, actual.Users[name])
+	if err != nil || r.Reason != "" {
+		return err
+	}
+	if err := a.Kubernetes.Manage(ctx, name); err != nil {
+		return err
+	}
+	changes := a.permitted(ctx, r, planUser(actual, r.desired, version != r.Memory.SecretVersion))
+	errs := cluster.Validate(ctx, changes)
+	if len(errs) == 0 {
+		var done int
+		done, errs = cluster.Execute(ctx, changes, apply.Passwords{name: security.Secret(password)})
+		for _, c := range changes[:done] {
+			if r.Changes = append(r.Changes, describe(c)); c.Kind == plan.KindUser {
+				r.Memory.SecretVersion = version
+			}
+		}
+	}
+	if err = errors.Join(errs...); clientlib.Code(err) == errcode.SecurityDisabled {
+		r.fail(Invalid, "spec.rules: authorization is disabled; remove the rules, or set users.secret in the chart")
+		return nil
+	}
+	return err
+}
+
+// password reads or creates a user's Secret, unless the user already has its password. The version includes the user's
+// name, so that a renamed user gets the password too.
+func (a *Applier) password(ctx context.Context, r *Resource, mechanisms []string) (
+	password, version string, err error) {
+	secret, prefix := cmp.Or(r.text("secret"), r.Name), r.Target()+"/"
+	version, err = a.Kubernetes.SecretVersion(ctx, secret)
+	if prefix+version == r.Memory.SecretVersion && len(mechanisms) == len(r.desired.Users[r.Target()]) {
+		return "", prefix + version, err
+	}
+	password, version, err = a.Kubernetes.Password(ctx, secret)
+	switch {
+	case err != nil:
+	case version == "":
+		// After a lost Secret or a recreated namespace, the clients may still be using the old password.
+		if len(mechanisms) == 0 || a.allow(ctx, r, "spec.secret: the Secret "+secret+" is missing; restore it, "+
+			"because a new password would lock out the clients of this user") {
+			password = rand.Text()
+			version, err = a.Kubernetes.CreateSecret(ctx, secret, password)
+		}
+	case password == "":
+		r.fail(Invalid, "spec.secret: the Secret %s has no value for the key password; add one", secret)
+	case strings.ContainsAny(password, "\r\n"):
+		r.fail(Invalid, "spec.secret: the password in the Secret %s contains a line break; remove it", secret)
+	}
+	return password, prefix + version, err
+}
+
+// Revoke deletes the credentials, the ACLs and the quota of a user, unless it is reserved.
+func (a *Applier) Revoke(ctx context.Context, user string) error {
+	if slices.Contains(a.Reserved, user) {
+		return nil
+	}
+	cluster := a.cluster()
+	stateOf, err := readUsers(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	_, errs := cluster.Execute(ctx, planUser(stateOf(user), plan.State{}, false), nil)
+	return errors.Join(errs...)
+}
