@@ -3,50 +3,10 @@ package kubernetes
 import (
 	"context"
 	"errors"
-	"fmt"
-	"net"
 	"slices"
-	"strconv"
-	"time"
 
 	"odradek/clientlib"
-	"odradek/core/config"
-	"odradek/core/security"
-	"odradek/net/sasl"
-	"odradek/net/secure"
-	"odradek/net/tcp"
 )
-
-// connectAsNode connects to the inter-broker listener with the certificate and credentials of a node.
-func connectAsNode(cfg *config.Node, entries []config.Entry, domain string, timeout time.Duration) (
-	*clientlib.Client, error) {
-	listeners, err := security.Read(cfg, entries)
-	if err != nil {
-		return nil, err
-	}
-	registered := cfg.Registered()
-	at := slices.IndexFunc(registered, func(l config.Listener) bool { return l.Name == cfg.InterBroker })
-	own := slices.IndexFunc(listeners, func(l *security.Listener) bool { return l.Name == cfg.InterBroker })
-	if at < 0 || own < 0 {
-		return nil, fmt.Errorf("the inter-broker listener %s is not advertised", cfg.InterBroker)
-	}
-	l, port := listeners[own], strconv.Itoa(int(registered[at].Port))
-	client := clientlib.Config{ClientID: "odradek-preflight", Timeout: timeout, Login: l.Own,
-		Bootstrap: net.JoinHostPort(registered[at].Host, port) + "," + net.JoinHostPort(domain, port)}
-	if err := sasl.Equip(l.Own); err != nil {
-		return nil, err
-	}
-	if l.Protocol.TLS() {
-		certificates, err := secure.Read(&l.TLS)
-		if err != nil {
-			return nil, err
-		}
-		client.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			return certificates.Dial(ctx, address, tcp.Dial)
-		}
-	}
-	return clientlib.New(client)
-}
 
 // readDuties asks the cluster about all nodes. It reads the cordons first: a broker that is cordoned by then cannot
 // receive a replica that the later requests miss.

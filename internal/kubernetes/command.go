@@ -1,5 +1,5 @@
 // Package kubernetes implements the commands that the Helm chart runs in its pods. They are hidden, because the chart
-// is their only caller. See docs/decisions/0047-helm-chart.md.
+// is their only caller. The operator shares their connection to the nodes. See docs/decisions/0047-helm-chart.md.
 package kubernetes
 
 import (

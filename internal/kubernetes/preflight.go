@@ -15,7 +15,6 @@ import (
 
 	"odradek/clientlib"
 	"odradek/internal/input/quantity"
-	"odradek/node/settings"
 )
 
 // preflight checks a Helm upgrade or rollback before Helm changes any resource. It changes nothing itself.
@@ -25,9 +24,10 @@ type preflight struct {
 	minISR       string // min.insync.replicas, if the values set it
 	timeout      time.Duration
 	allowUnready bool
+	operator     bool // the operator restarts and removes the pods after the upgrade
 
-	// The values of the installed revision. Both are empty if its chart did not record them.
-	installedReplicas, installedMinISR string
+	// The values of the installed revision. They are empty if its chart did not record them.
+	installedReplicas, installedMinISR, installedOperator string
 
 	resolves func(ctx context.Context, host string) bool
 	readyz   func(ctx context.Context, address string) (status int)
@@ -42,6 +42,7 @@ func preflightCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			p.installedReplicas = os.Getenv("INSTALLED_REPLICAS")
 			p.installedMinISR = os.Getenv("INSTALLED_MIN_INSYNC_REPLICAS")
+			p.installedOperator = os.Getenv("INSTALLED_OPERATOR")
 			if err := p.run(cmd.Context(), os.Environ()); err != nil {
 				return err
 			}
@@ -55,6 +56,7 @@ func preflightCommand() *cobra.Command {
 	f.Int32Var(&p.replicas, "replicas", 0, "number of pods after the upgrade")
 	f.StringVar(&p.minISR, "min-insync-replicas", "", "min.insync.replicas after the upgrade")
 	f.BoolVar(&p.allowUnready, "allow-unready-pods", false, "skip the check that the pods are ready")
+	f.BoolVar(&p.operator, "operator", false, "leave the checks of restarts and scale-downs to the operator")
 	f.Var(quantity.DurationFlag(&p.timeout, 30*time.Second), "timeout",
 		"time limit for each request to the cluster")
 	return cmd
@@ -70,21 +72,22 @@ func resolves(ctx context.Context, host string) bool {
 // run takes the environment of pod 0. It contacts the cluster only if a check needs it, so that an upgrade with
 // allowUnready can repair a cluster that is down.
 func (p *preflight) run(ctx context.Context, environ []string) error {
-	given, err := settings.Gather(settings.Sources{Environ: environ})
+	node, err := ReadNode(environ)
 	if err != nil {
 		return err
 	}
-	cfg, err := given.Parse()
+	connect := func() (*clientlib.Client, error) {
+		return node.Connect(clientlib.Config{ClientID: "odradek-preflight", Timeout: p.timeout}, p.domain)
+	}
+	end := p.replicas
+	if p.operator {
+		err = p.checkAdoption(ctx)
+	} else if end = p.podsEnd(ctx); !p.allowUnready {
+		err = p.checkReadiness(ctx, node.config.AdminListener, connect)
+	}
 	if err != nil {
-		return fmt.Errorf("the nodes would not start with the new configuration: %w", err)
+		return err
 	}
-	connect := func() (*clientlib.Client, error) { return connectAsNode(cfg, given.Entries(), p.domain, p.timeout) }
-	if !p.allowUnready {
-		if err := p.checkReadiness(ctx, cfg.AdminListener, connect); err != nil {
-			return err
-		}
-	}
-	end := p.podsEnd(ctx)
 	changesMinISR := p.minISR != "" && p.installedReplicas != "" && p.minISR != p.installedMinISR
 	if end <= p.replicas && !changesMinISR {
 		return nil
@@ -103,6 +106,16 @@ func (p *preflight) run(ctx context.Context, environ []string) error {
 		return nil
 	}
 	return p.checkScaleDown(ctx, client.Admin(), end)
+}
+
+// checkAdoption rejects the operator for a StatefulSet that Helm would delete. Argo CD runs the Job before an install
+// too, when there is no StatefulSet yet.
+func (p *preflight) checkAdoption(ctx context.Context) error {
+	if p.installedOperator == "" && (p.installedReplicas != "" || p.resolves(ctx, p.domain)) {
+		return errors.New("operator.enabled=true would delete the running pods; first upgrade with " +
+			"operator.adopt=true and operator.enabled=false")
+	}
+	return nil
 }
 
 func (p *preflight) host(pod int32) string { return fmt.Sprintf("%s-%d.%s", p.name, pod, p.domain) }

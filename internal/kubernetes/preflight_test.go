@@ -64,3 +64,24 @@ func TestPreflightWithoutCluster(t *testing.T) {
 		}
 	}
 }
+
+// With the operator, the Job allows unready pods and a scale-down, but no handover that would delete the pods.
+func TestPreflightWithOperator(t *testing.T) {
+	for _, c := range []struct {
+		replicas, operator string
+		resolves, allowed  bool
+	}{
+		{"5", "enabled", true, true},
+		{"3", "adopt", true, true},
+		{"", "", false, true}, // the first sync of a GitOps tool
+		{"3", "", false, false},
+		{"", "", true, false}, // the installed chart is older
+	} {
+		p := preflight{name: "shop", replicas: 3, operator: true, installedReplicas: c.replicas,
+			installedOperator: c.operator, resolves: func(context.Context, string) bool { return c.resolves }}
+		err := p.run(t.Context(), []string{"KAFKA_LISTENERS=PLAINTEXT://127.0.0.1:0"})
+		if (err == nil) != c.allowed || err != nil && !strings.Contains(err.Error(), "operator.adopt=true") {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
