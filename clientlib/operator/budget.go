@@ -1,0 +1,47 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"k8s.io/client-go/util/retry"
+)
+
+// evictable is also true if there is no budget.
+func (p *clusterPass) evictable() bool {
+	limit := p.budget.Spec.MaxUnavailable
+	return limit == nil || *limit != intstr.FromInt32(0)
+}
+
+// setBudget allows the eviction of one pod, or of none.
+func (p *clusterPass) setBudget(ctx context.Context, evictable bool) error {
+	limit, changes := intstr.FromInt32(0), evictable != p.evictable()
+	if evictable {
+		limit = intstr.FromInt32(1)
+	}
+	err := retry.RetryOnConflict(retry.DefaultRetry, func() error {
+		next := p.budget.DeepCopy()
+		next.Name, next.Spec.Selector, next.Spec.MaxUnavailable = p.cluster, p.set.Spec.Selector, &limit
+		_, err := p.save(ctx, &p.budget, next)
+		if err != nil { // Kubernetes updates its status whenever a pod changes
+			_, _ = p.get(ctx, p.cluster, &p.budget)
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("cannot update the PodDisruptionBudget: %w", err)
+	}
+	if changes {
+		p.announce(ctx, "DisruptionBudget", "set maxUnavailable to "+limit.String())
+	}
+	return nil
+}
+
+// releaseBudget restores the chart's budget, in case the operator has closed it after Helm had taken it back.
+func (p *clusterPass) releaseBudget(ctx context.Context) error {
+	if p.evictable() {
+		return nil
+	}
+	return p.setBudget(ctx, true)
+}

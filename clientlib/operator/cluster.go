@@ -1,0 +1,194 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	apps "k8s.io/api/apps/v1"
+	core "k8s.io/api/core/v1"
+	policy "k8s.io/api/policy/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"odradek/clientlib/internal/operator/brokers"
+	"odradek/clientlib/internal/operator/planner"
+)
+
+const (
+	passTimeout   = 2 * time.Minute
+	surveyTimeout = 30 * time.Second
+)
+
+// clusterPass reads the cluster, and takes at most one step of the planner. It does not use the cache, because an
+// outdated pod status could make a restart look safe.
+type clusterPass struct {
+	*operator
+	nodes    *connection
+	resource *resource
+	spec     clusterSpec
+
+	owner  core.Service // the headless Service
+	set    apps.StatefulSet
+	budget policy.PodDisruptionBudget
+	pods   map[int32]*core.Pod // by ordinal
+	state  planner.State
+	survey *brokers.Survey
+
+	obstacles []error // they keep the cluster from being ready, but block no step
+	warnings  []string
+}
+
+func (o *operator) syncCluster(ctx context.Context, nodes *connection) (time.Duration, error) {
+	work, cancel := context.WithTimeout(ctx, passTimeout)
+	defer cancel()
+	p := &clusterPass{operator: o, nodes: nodes, resource: newResource(kindCluster)}
+	if found, err := o.get(work, o.cluster, p.resource); !found {
+		return checkPause, err
+	}
+	d, err := p.run(work)
+	if ctx.Err() != nil {
+		return 0, ctx.Err()
+	} else if err != nil {
+		d.Wait = planner.Wait{Reason: "Failed", Message: err.Error()}
+	} else if len(p.obstacles) > 0 {
+		d.Reason = "Blocked"
+		d.Message = strings.TrimSuffix(errors.Join(p.obstacles...).Error()+"; "+d.Message, "; ")
+	}
+	pause, ready := busyPause, d.Reason == ""
+	if ready {
+		pause, d.Reason, d.Message = checkPause, "Ready", "all nodes are ready and up to date"
+		for _, warning := range append(p.warnings, d.Warnings...) {
+			d.Message += "; warning: " + warning
+		}
+	} else if d.Action.Kind != "" {
+		pause = minPause
+	}
+	next := statusOf(p.resource)
+	if p.managed() {
+		next.Replicas = *p.set.Spec.Replicas
+	}
+	return min(pause, o.interval), errors.Join(err, o.report(ctx, p.resource, ready, d.Reason, d.Message, next))
+}
+
+// get reports whether an object exists and is not being deleted.
+func (o *operator) get(ctx context.Context, name string, into client.Object) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	err := o.api.Get(ctx, client.ObjectKey{Name: name}, into)
+	return err == nil && into.GetDeletionTimestamp() == nil, client.IgnoreNotFound(err)
+}
+
+func waiting(reason, format string, args ...any) planner.Decision {
+	return planner.Decision{Wait: planner.Wait{Reason: reason, Message: fmt.Sprintf(format, args...)}}
+}
+
+func (p *clusterPass) run(ctx context.Context) (d planner.Decision, err error) {
+	hasOwner, ownerErr := p.get(ctx, p.cluster, &p.owner)
+	hasSet, setErr := p.get(ctx, p.cluster, &p.set)
+	_, budgetErr := p.get(ctx, p.cluster, &p.budget)
+	switch err := errors.Join(ownerErr, setErr, budgetErr); {
+	case err != nil:
+		return d, err
+	case !hasOwner:
+		return waiting("ServiceMissing", "the headless Service %s is missing; run helm upgrade", p.cluster), nil
+	case p.set.DeletionTimestamp != nil:
+		return waiting("Deleting", "the StatefulSet %s is being deleted", p.cluster), nil
+	case hasSet && !p.onDelete() && statusOf(p.resource).Replicas > 0: // Helm is taking it back
+		return waiting("NotManaged", "the operator has stopped, because the updateStrategy of the StatefulSet %s has "+
+			"changed; to resume, set it to OnDelete", p.cluster), p.releaseBudget(ctx)
+	}
+	hold := p.syncSpec(ctx)
+	if !p.managed() {
+		return hold, nil
+	}
+	if err := p.observe(ctx, hold.Wait); err != nil {
+		return d, err
+	}
+	// A slow request must not separate the deletion of a pod from the state that has allowed it.
+	fresh, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	d = planner.Next(&p.state)
+	if err := p.setBudget(fresh, d.Evictable); err != nil {
+		return d, err
+	}
+	if hold.Reason == "" {
+		p.syncVolumes(ctx)
+		p.syncServices(ctx)
+	}
+	if d.Action.Kind == planner.Restart || d.Action.Kind == planner.Replace {
+		ctx = fresh
+	}
+	return d, p.act(ctx, d)
+}
+
+// syncSpec creates or updates the StatefulSet. It returns why the operator must not act on the spec, if it must not.
+func (p *clusterPass) syncSpec(ctx context.Context) planner.Decision {
+	var err error
+	if p.spec, err = parseSpec(p.resource); err == nil && p.set.UID != "" {
+		err = checkImmutable(&p.set.Spec, &p.spec.StatefulSet)
+	}
+	if err != nil {
+		return waiting("InvalidSpec", "%v", err)
+	} else if p.spec.Paused {
+		return waiting("Paused", "spec.paused is true; to resume, set operator.paused=false")
+	} else if err := p.syncStatefulSet(ctx); err != nil {
+		return waiting("Failed", "cannot apply spec.statefulSet: %v", err)
+	}
+	return planner.Decision{}
+}
+
+// observe fills the planner's state. It reads the pods last, because they show a failure before the survey does.
+func (p *clusterPass) observe(ctx context.Context, hold planner.Wait) error {
+	p.state = planner.State{Name: p.cluster, Desired: p.spec.Replicas, Replicas: *p.set.Spec.Replicas,
+		Progress: progressOf(&p.set), Evictable: p.evictable(), Hold: hold}
+	if hold.Reason != "" {
+		p.state.Desired = p.state.Replicas // the spec may be invalid
+	} else if p.set.Status.ObservedGeneration != p.set.Generation {
+		p.state.Hold = planner.Wait{Reason: "Updating", Message: "waiting for the StatefulSet controller"}
+	}
+	if p.state.Hold.Reason != "" && p.set.Status.ReadyReplicas == 0 { // a survey would delay the pods' Services
+		return p.observePods(ctx)
+	}
+	surveying, cancel := context.WithTimeout(ctx, surveyTimeout)
+	defer cancel()
+	nodes, err := p.nodes.get()
+	if err == nil {
+		p.survey, err = brokers.Read(surveying, nodes.Admin(), &p.state)
+	}
+	if err != nil {
+		p.nodes.reset()
+		p.state.SurveyError = err.Error()
+	} else {
+		p.state.Survey = &p.survey.Survey
+	}
+	return p.observePods(ctx)
+}
+
+func (p *clusterPass) act(ctx context.Context, d planner.Decision) (err error) {
+	switch a := d.Action; a.Kind {
+	case "":
+		return nil
+	case planner.Record, planner.Resize:
+	case planner.Restart, planner.Replace:
+		err = p.deletePod(ctx, a.Nodes[0])
+	default:
+		err = p.survey.Execute(ctx, a, p.spec.Throttle)
+	}
+	if err == nil {
+		err = p.store(ctx, d.Action.Replicas, d.Action.Progress)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", d.Message, err)
+	}
+	p.announce(ctx, d.Reason, d.Message)
+	if d.Action.Kind == planner.Restart && len(d.Warnings) > 0 {
+		_ = p.event(ctx, p.resource, core.EventTypeWarning, "Unavailable", strings.Join(d.Warnings, "; "))
+	}
+	return nil
+}
+
+func (p *clusterPass) announce(ctx context.Context, reason, message string) {
+	_ = p.event(ctx, p.resource, core.EventTypeNormal, reason, message)
+}

@@ -1,0 +1,207 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	core "k8s.io/api/core/v1"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"odradek/clientlib/internal/operator/resources"
+)
+
+// resourcePass applies the topics and users of the cluster. It implements resources.Kubernetes.
+type resourcePass struct {
+	*operator
+	resource *resource // the OdradekCluster
+	clusters []string  // the names of all in the namespace
+	users    []string  // those that the cluster's status lists
+	sources  map[*resources.Resource]*resource
+}
+
+func (o *operator) syncResources(ctx context.Context, nodes *connection) (time.Duration, error) {
+	if !o.cache.WaitForCacheSync(ctx) {
+		return 0, ctx.Err()
+	}
+	p := &resourcePass{operator: o, resource: newResource(kindCluster), sources: map[*resources.Resource]*resource{}}
+	// Without the OdradekCluster, the release or the namespace is being removed. That must revoke no user.
+	if found, err := o.get(ctx, o.cluster, p.resource); !found {
+		return o.interval, err
+	}
+	p.users = statusOf(p.resource).Users
+	clusters, err := listResources(ctx, o.cache, kindCluster)
+	for i := range clusters {
+		p.clusters = append(p.clusters, clusters[i].GetName())
+	}
+	kafka, connectErr := nodes.get()
+	if err = errors.Join(err, connectErr); err != nil {
+		return 0, err
+	}
+	applier := &resources.Applier{Client: kafka, Kubernetes: p, Reserved: o.nodes.reserved}
+	// Users come first, so that thousands of new topics do not delay a revocation.
+	err = errors.Join(p.revoke(ctx, applier), p.apply(ctx, kindUser, applier.Users),
+		p.apply(ctx, kindTopic, applier.Topics))
+	if err != nil {
+		nodes.reset()
+	}
+	return o.interval, err
+}
+
+func (p *resourcePass) paused() bool {
+	paused, _, _ := unstructured.NestedBool(p.resource.Object, "spec", "paused")
+	return paused
+}
+
+// convert returns the resources of this cluster. It also returns those that name no existing cluster, as invalid.
+func (p *resourcePass) convert(list []resource) (own, stray []*resources.Resource) {
+	for i := range list {
+		source := &list[i]
+		spec, _ := source.Object["spec"].(map[string]any)
+		r := &resources.Resource{Name: source.GetName(), Created: source.GetCreationTimestamp().Time,
+			Generation: source.GetGeneration(), Spec: spec, Memory: statusOf(source).Memory,
+			Confirmation: source.GetAnnotations()[resources.ConfirmAnnotation]}
+		p.sources[r] = source
+		if cluster, _ := spec["cluster"].(string); cluster == p.cluster {
+			own = append(own, r)
+		} else if !slices.Contains(p.clusters, cluster) {
+			r.Reason, stray = resources.Invalid, append(stray, r)
+			r.Message = fmt.Sprintf("spec.cluster: this namespace has no OdradekCluster %.100q; use the name of the "+
+				"Helm release", cluster)
+		}
+	}
+	return own, stray
+}
+
+func (p *resourcePass) apply(ctx context.Context, kind string,
+	pass func(context.Context, []*resources.Resource) error) error {
+	list, err := listResources(ctx, p.cache, kind)
+	if err != nil {
+		return err
+	}
+	own, stray := p.convert(list)
+	reason, message := "Paused", "the OdradekCluster is paused"
+	if !p.paused() {
+		err = pass(ctx, own)
+		reason, message = "ClusterUnreachable", fmt.Sprint("cannot read the cluster: ", err)
+	}
+	// A used confirmation is stored first, so that it cannot count twice.
+	rank := func(r *resources.Resource) int { return min(len(r.Changes), 1) * len(r.Confirmation) }
+	slices.SortStableFunc(own, func(a, b *resources.Resource) int { return rank(b) - rank(a) })
+	for _, r := range slices.Concat(own, stray) {
+		source := p.sources[r]
+		if r.Reason == "" && statusOf(source).ObservedGeneration == r.Generation {
+			continue // an outage or a pause does not rewrite thousands of resources
+		} else if r.Reason == "" {
+			r.Reason, r.Message = reason, message
+		}
+		writeErr := p.report(ctx, source, r.Reason == resources.Applied, r.Reason, r.Message, status{Memory: r.Memory})
+		for _, change := range r.Changes {
+			_ = p.event(ctx, source, core.EventTypeNormal, resources.Applied, change)
+		}
+		if writeErr = client.IgnoreNotFound(writeErr); errors.Is(writeErr, context.DeadlineExceeded) ||
+			ctx.Err() != nil {
+			return writeErr // each further request would wait as long
+		} else if err == nil {
+			err = writeErr
+		}
+	}
+	return err
+}
+
+// orphans returns the managed users that no resource names.
+func (p *resourcePass) orphans(ctx context.Context, from client.Reader) ([]string, error) {
+	list, err := listResources(ctx, from, kindUser)
+	own, stray := p.convert(list)
+	named := map[string]bool{}
+	for _, r := range slices.Concat(own, stray) { // a mistake in spec.cluster revokes nothing
+		named[r.Target()] = true
+	}
+	return slices.DeleteFunc(slices.Clone(p.users), func(user string) bool { return named[user] }), err
+}
+
+func (p *resourcePass) revoke(ctx context.Context, applier *resources.Applier) error {
+	orphans, err := p.orphans(ctx, p.cache)
+	if err == nil && len(orphans) > 0 {
+		reading, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		orphans, err = p.orphans(reading, p.api) // the cache may be behind
+	}
+	if err != nil || p.paused() {
+		return err
+	}
+	for _, user := range orphans {
+		// A namespace that is being deleted accepts no Event, so its deletion revokes no user.
+		if err := p.event(ctx, p.resource, core.EventTypeNormal, "RevokeUser", "revoking user "+user); err != nil {
+			return err
+		} else if err := applier.Revoke(ctx, user); err != nil {
+			return fmt.Errorf("cannot revoke user %s: %w", user, err)
+		}
+		rest := slices.DeleteFunc(slices.Clone(p.users), func(other string) bool { return other == user })
+		if err := p.storeUsers(ctx, rest); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *resourcePass) storeUsers(ctx context.Context, users []string) error {
+	err := p.patchStatus(ctx, p.resource, map[string]any{"users": users})
+	if err == nil {
+		p.users = users
+	}
+	return err
+}
+
+func (p *resourcePass) Manage(ctx context.Context, user string) error {
+	if slices.Contains(p.users, user) {
+		return nil
+	}
+	return p.storeUsers(ctx, slices.Sorted(slices.Values(append(p.users, user))))
+}
+
+func (p *resourcePass) Unchanged(ctx context.Context, r *resources.Resource) error {
+	source := p.sources[r]
+	current := newResource(source.GetKind())
+	found, err := p.get(ctx, r.Name, current)
+	if err == nil && (!found || current.GetResourceVersion() != source.GetResourceVersion()) {
+		return errors.New("the resource has just changed; the next pass applies it")
+	}
+	return err
+}
+
+func versionOf(secret meta.Object) string {
+	if secret.GetUID() == "" {
+		return ""
+	}
+	return string(secret.GetUID()) + "/" + secret.GetResourceVersion()
+}
+
+func (p *resourcePass) SecretVersion(ctx context.Context, name string) (string, error) {
+	secret := metadataOf("Secret")
+	err := p.cache.Get(ctx, client.ObjectKey{Namespace: p.namespace, Name: name}, secret)
+	return versionOf(secret), client.IgnoreNotFound(err)
+}
+
+func (p *resourcePass) Password(ctx context.Context, name string) (password, version string, err error) {
+	var secret core.Secret
+	if _, err = p.get(ctx, name, &secret); err != nil {
+		err = fmt.Errorf("spec.secret: cannot read the Secret %.100q: %w", name, err)
+	}
+	return string(secret.Data["password"]), versionOf(&secret), err
+}
+
+// CreateSecret sets no owner: like the volumes, a password must outlast an uninstall.
+func (p *resourcePass) CreateSecret(ctx context.Context, name, password string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	secret := &core.Secret{ObjectMeta: meta.ObjectMeta{Name: name}, StringData: map[string]string{"password": password}}
+	if err := p.api.Create(ctx, secret); err != nil {
+		return "", fmt.Errorf("spec.secret: cannot create the Secret: %w", err)
+	}
+	return versionOf(secret), nil
+}

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+
+	apps "k8s.io/api/apps/v1"
+	"k8s.io/client-go/util/retry"
+
+	"odradek/clientlib/internal/operator/planner"
+)
+
+const (
+	progressAnnotation = "odradek/progress"
+	replicasAnnotation = "odradek/replicas" // the chart's admission policy allows a scale-down only if this matches
+	restartAnnotation  = "kubectl.kubernetes.io/restartedAt"
+)
+
+func (p *clusterPass) onDelete() bool {
+	return p.set.Spec.UpdateStrategy.Type == apps.OnDeleteStatefulSetStrategyType
+}
+
+// managed reports whether the operator has created or adopted the StatefulSet.
+func (p *clusterPass) managed() bool {
+	return p.onDelete() && p.set.Annotations[checksumAnnotation] != ""
+}
+
+// progressOf assumes that no scaling is unfinished if the annotation is missing or invalid.
+func progressOf(set *apps.StatefulSet) (progress planner.Progress) {
+	err := json.Unmarshal([]byte(set.Annotations[progressAnnotation]), &progress)
+	if err != nil || progress.Settled < 1 || progress.Settled > progress.Registered {
+		return planner.Progress{Settled: *set.Spec.Replicas, Registered: *set.Spec.Replicas}
+	}
+	return progress
+}
+
+func setProgress(set *apps.StatefulSet, replicas int32, progress planner.Progress) {
+	text, _ := json.Marshal(progress) // numbers always encode
+	set.Spec.Replicas = &replicas
+	set.Annotations = merged(set.Annotations,
+		map[string]string{progressAnnotation: string(text), replicasAnnotation: fmt.Sprint(replicas)})
+}
+
+// syncStatefulSet creates or adopts the StatefulSet, and updates its pod template. That restarts no pod.
+func (p *clusterPass) syncStatefulSet(ctx context.Context) error {
+	spec, next := p.spec.StatefulSet.DeepCopy(), p.set.DeepCopy()
+	message := "updated the pod template"
+	if p.set.UID == "" {
+		replicas, err := p.initialReplicas(ctx)
+		if err != nil {
+			return err
+		}
+		next.Name, next.Labels, next.Spec = p.cluster, spec.Selector.MatchLabels, *spec
+		next.Spec.Replicas, message = &replicas, "created the StatefulSet"
+	} else if !p.managed() {
+		message = "adopted the StatefulSet"
+		delete(next.Annotations, progressAnnotation) // of an earlier adoption
+	}
+	if sum := checksum(spec); !p.managed() || next.Annotations[checksumAnnotation] != sum {
+		spec.Template.Annotations = merged(pick(next.Spec.Template.Annotations, restartAnnotation),
+			spec.Template.Annotations)
+		next.Spec.Template, next.Spec.MinReadySeconds = spec.Template, spec.MinReadySeconds
+		next.Annotations = merged(next.Annotations, map[string]string{checksumAnnotation: sum})
+	}
+	next.Spec.UpdateStrategy = apps.StatefulSetUpdateStrategy{Type: apps.OnDeleteStatefulSetStrategyType}
+	setProgress(next, *next.Spec.Replicas, progressOf(next))
+	written, err := p.save(ctx, &p.set, next)
+	if written && next.Generation != p.set.Generation {
+		p.announce(ctx, "StatefulSet", message)
+	}
+	if written || err == nil {
+		p.set = *next
+	}
+	return err
+}
+
+// initialReplicas is the size of a new StatefulSet. If an earlier one was deleted, the new one starts with its size,
+// so that no node is removed without a drain.
+func (p *clusterPass) initialReplicas(ctx context.Context) (int32, error) {
+	err := p.listPods(ctx, &p.spec.StatefulSet)
+	earlier := statusOf(p.resource).Replicas
+	for id := range p.pods {
+		earlier = max(earlier, id+1)
+	}
+	return cmp.Or(earlier, p.spec.Replicas), err
+}
+
+// store writes the number of pods and the progress together. It fails if anything but the status of the StatefulSet
+// has changed since the decision.
+func (p *clusterPass) store(ctx context.Context, replicas int32, progress planner.Progress) error {
+	if replicas == p.state.Replicas && progress == p.state.Progress {
+		return nil
+	}
+	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
+		var current apps.StatefulSet
+		if _, err := p.get(ctx, p.cluster, &current); err != nil {
+			return err
+		}
+		if current.UID != p.set.UID || current.Generation != p.set.Generation ||
+			progressOf(&current) != p.state.Progress {
+			return fmt.Errorf("the StatefulSet %s has changed in the meantime", p.cluster)
+		}
+		next := current.DeepCopy()
+		setProgress(next, replicas, progress)
+		_, err := p.save(ctx, &current, next)
+		if err == nil {
+			p.set = *next
+		}
+		return err
+	})
+}
