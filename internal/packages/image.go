@@ -40,6 +40,7 @@ func (r *release) image() ([]byte, error) {
 		{"usr/", 0o755, nil, 0},
 		{"usr/bin/", 0o755, nil, 0},
 		{"usr/bin/odradek", 0o755, r.binary, 0},
+		{"usr/bin/odradek-operator", 0o755, r.operator, 0},
 		{"var/", 0o755, nil, 0},
 		{"var/lib/", 0o755, nil, 0},
 		{"var/lib/odradek/", 0o750, nil, user},

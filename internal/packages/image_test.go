@@ -94,3 +94,20 @@ func TestChartHasHelpers(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestImageHasOperator(t *testing.T) {
+	archive, err := (&release{version: "1.2.3", arch: "amd64", operator: []byte("the operator")}).image()
+	if err != nil {
+		t.Fatal(err)
+	}
+	tree := unpack(t, archive, "tar", "-xf", "package")
+	var images []struct{ Layers []string }
+	if text, err := fs.ReadFile(tree, "manifest.json"); err != nil || json.Unmarshal(text, &images) != nil {
+		t.Fatalf("manifest.json: %v: %s", err, text)
+	}
+	layer, _ := fs.ReadFile(tree, images[0].Layers[0])
+	program, err := fs.ReadFile(unpack(t, layer, "tar", "-xzf", "package"), "usr/bin/odradek-operator")
+	if err != nil || string(program) != "the operator" {
+		t.Errorf("got %q, %v", program, err)
+	}
+}

@@ -25,6 +25,7 @@ type release struct {
 	arch     string // as Go calls it
 	at       time.Time
 	binary   []byte
+	operator []byte // only in the image
 	bash     []byte // completion
 	license  []byte
 	notice   []byte
@@ -93,6 +94,9 @@ func (r *release) writePackages(out folder, chosen []platform) error {
 		return fmt.Errorf("invalid -arch %s; expected amd64 or arm64", r.arch)
 	}
 	if r.binary, err = r.compile(linux[0]); err != nil {
+		return err
+	}
+	if r.operator, err = r.compileModule("clientlib/operator", linux[0]); err != nil {
 		return err
 	}
 	if r.bash, err = command(nil, "go", "run", "-trimpath", ".", "completion", "bash"); err != nil {

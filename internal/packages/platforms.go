@@ -62,7 +62,10 @@ func choose(list string) (chosen []platform, err error) {
 }
 
 // compile returns the program for a platform.
-func (r *release) compile(p platform) ([]byte, error) {
+func (r *release) compile(p platform) ([]byte, error) { return r.compileModule(".", p) }
+
+// compileModule returns the program in the root directory of a module.
+func (r *release) compileModule(module string, p platform) ([]byte, error) {
 	dir, err := os.MkdirTemp("", "odradek-package")
 	if err != nil {
 		return nil, err
@@ -70,7 +73,7 @@ func (r *release) compile(p platform) ([]byte, error) {
 	defer os.RemoveAll(dir)
 	path := filepath.Join(dir, "odradek")
 	if _, err := command([]string{"CGO_ENABLED=0", "GOOS=" + p.os, "GOARCH=" + p.arch, "GOFLAGS=", "GOAMD64=v1"},
-		"go", "build", "-trimpath", "-buildvcs=false",
+		"go", "-C", module, "build", "-trimpath", "-buildvcs=false",
 		"-ldflags", "-s -w -buildid= -X odradek/node/buildinfo.release="+r.version, "-o", path, "."); err != nil {
 		return nil, err
 	}

@@ -22,10 +22,13 @@ const (
 var (
 	brokerVariable = regexp.MustCompile(`\{name: (KAFKA_[^,]+), value: (".*")\}`)
 	deletesData    = regexp.MustCompile(`RETENTION|CLEANUP_POLICY`)
+	kindAndName    = regexp.MustCompile(`(?m)^kind: (\w+)\nmetadata:\s+\{?name: "?([^",}\n]+)`)
+	ofOperator     = regexp.MustCompile(`operator\.odradek|-operator|_OPERATOR|resource-policy|OnDelete`)
 )
 
 // checkChart renders the stored values of a release with its chart and with the current one. The current chart must
-// accept them and pass the same properties to the nodes, and an upgrade must add no property that deletes data.
+// accept them and pass the same properties to the nodes, and an upgrade must add no property that deletes data. It must
+// also render the same resources, without a trace of the operator.
 func checkChart(ctx context.Context, r *run) error {
 	if !r.released.has(chartDir) {
 		return nil
@@ -39,20 +42,24 @@ func checkChart(ctx context.Context, r *run) error {
 	if err = errors.Join(oldErr, err); err != nil {
 		return err
 	}
-	defaults, err := old.render(ctx, "{}")
+	defaults, _, err := old.render(ctx, "{}")
 	if err != nil {
 		return err
 	}
 	return eachLine(filepath.Join(r.repo, valuesDir, r.released.commit+".txt"), func(values string) error {
-		before, err := old.render(ctx, values)
+		before, oldManifests, err := old.render(ctx, values)
 		if err != nil {
 			return fmt.Errorf("the released chart rejects %s: %w", values, err)
 		}
-		installed, err := now.render(ctx, values)
-		upgraded, upgradeErr := now.render(ctx, values, "--is-upgrade")
+		installed, manifests, err := now.render(ctx, values)
+		upgraded, _, upgradeErr := now.render(ctx, values, "--is-upgrade")
 		if err = errors.Join(err, upgradeErr); err != nil {
 			r.broken("chart", "the values %s are rejected: %s", values, strings.Join(strings.Fields(err.Error()), " "))
 			return nil
+		}
+		for _, problem := range compareResources(oldManifests, manifests,
+			r.released.has(chartDir+"/values.schema.json")) {
+			r.broken("chart", "with the values %s, %s", values, problem)
 		}
 		for _, name := range slices.Sorted(maps.Keys(before)) {
 			// The first chart printed a nested property as a Go map, which no node read.
@@ -67,6 +74,40 @@ func checkChart(ctx context.Context, r *run) error {
 		}
 		return nil
 	})
+}
+
+// resourcesOf returns the lines of each resource in manifests, by kind and name.
+func resourcesOf(manifests string) map[string][]string {
+	resources := map[string][]string{}
+	for document := range strings.SplitSeq(manifests, "\n---") {
+		if match := kindAndName.FindStringSubmatch(document); match != nil {
+			resources[match[1]+" "+match[2]] = strings.Split(strings.TrimSpace(document), "\n")
+		}
+	}
+	return resources
+}
+
+// compareResources lists what the current manifests have lost. It compares the lines too if byLine is set, because only
+// the first chart has had another layout. New lines are allowed, unless they belong to the operator.
+func compareResources(released, current string, byLine bool) (problems []string) {
+	before, after := resourcesOf(released), resourcesOf(current)
+	if before["StatefulSet shop"] == nil {
+		problems = append(problems, "the released manifests have no StatefulSet in the expected form")
+	}
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		lost := slices.IndexFunc(before[name], func(line string) bool {
+			return !slices.Contains(after[name], line) && !strings.HasPrefix(strings.TrimSpace(line), "#")
+		})
+		if after[name] == nil {
+			problems = append(problems, "the "+name+" is missing")
+		} else if byLine && lost >= 0 {
+			problems = append(problems, "the "+name+" lacks "+strings.TrimSpace(before[name][lost]))
+		}
+	}
+	if trace := ofOperator.FindString(current); trace != "" {
+		problems = append(problems, "the manifests contain "+trace+" although the operator is disabled")
+	}
+	return problems
 }
 
 // chart is the directory of a Helm chart.
@@ -85,11 +126,11 @@ func copyChart(t *tree, dir string) (chart, error) {
 	return chart(dir), os.WriteFile(path, []byte(strings.ReplaceAll(string(text), "SEMANTIC", "0.1.0")), 0o644)
 }
 
-// render returns the variables that configure the nodes.
-func (c chart) render(ctx context.Context, values string, flags ...string) (map[string]string, error) {
+// render returns the variables that configure the nodes, and the manifests.
+func (c chart) render(ctx context.Context, values string, flags ...string) (map[string]string, string, error) {
 	file := string(c) + "-values.yaml"
 	if err := os.WriteFile(file, []byte(values), 0o644); err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	manifests, err := output(ctx, filepath.Dir(file), "helm", append([]string{"template", "shop",
 		filepath.Base(string(c)), "--set=clusterId=RxHNQsgnSI2RAZrc8Zo57w", "--values=" + filepath.Base(file)},
@@ -101,5 +142,5 @@ func (c chart) render(ctx context.Context, values string, flags ...string) (map[
 	if err == nil && len(variables) == 0 {
 		err = errors.New("the manifests have no KAFKA_ variable in the expected form")
 	}
-	return variables, err
+	return variables, manifests, err
 }

@@ -48,6 +48,8 @@ var plants = []plant{
 			"c.metadata.Append(controller.Bootstrap(nil, 7, nil))"}}},
 	{"a chart value is rejected", "chart", "are rejected", []edit{{chartDir + "/values.schema.json",
 		`["LoadBalancer", "NodePort"]`, `["LoadBalancer"]`}}},
+	{"the chart omits its disruption budget", "chart", "PodDisruptionBudget shop is missing",
+		[]edit{{chartDir + "/templates/budget.yaml", "if not .odradek.operator", "if .odradek.operator"}}},
 	{"the chart drops nested properties", "chart", "KAFKA_LOG_RETENTION_HOURS is , was",
 		[]edit{{chartDir + "/templates/_config.tpl", "range $key, $p := .nested", "range $key, $p := dict"}}},
 }

@@ -4,8 +4,8 @@
 #   head -c 16 /dev/urandom | basenc --base64url | head -c 22
 clusterId: ""
 
-# Number of nodes. You can scale up at any time. Before you scale down, run `odradek broker drain` and
-# `odradek quorum remove` for each node that will be removed. Otherwise the upgrade fails.
+# Number of nodes. You can scale up at any time. Before you scale down without the operator, run
+# `odradek broker drain` and `odradek quorum remove` for each node that will be removed. Otherwise the upgrade fails.
 replicas: 3
 
 image:
@@ -14,7 +14,7 @@ image:
   pullPolicy: "" # if empty, the Kubernetes default
 imagePullSecrets: [] # for example [{name: registry}]
 
-# Kubernetes does not let you change these values after the install.
+# Kubernetes does not let you change these values after the install. With the operator, you can raise the sizes.
 storage:
   size: 20Gi # size of each node's persistent volume
   className: "" # if empty, the default storage class
@@ -118,7 +118,7 @@ serviceAccount:
   name: "" # an existing service account; if empty, the chart creates one when it needs one
   annotations: {} # of the service account that the chart creates
 rbac:
-  create: true # create the roles that external access and rack awareness need
+  create: true # create the roles that external access, rack awareness and the operator need
 
 # Before each upgrade and rollback, a Job checks the new configuration and rejects an unsafe restart or scale-down.
 preflight:
@@ -131,6 +131,20 @@ preflight:
 # Kubernetes 1.30 and the permissions of a cluster administrator.
 scaleDownPolicy:
   enabled: false
+
+# The operator restarts pods only when that is safe, drains and fills brokers when replicas changes, grows volumes, and
+# applies OdradekTopic and OdradekUser resources. See docs/operations/kubernetes-operator.md.
+operator:
+  enabled: false # apply the output of `odradek-operator crds` first
+  adopt: false # on a running cluster, upgrade with this value before you enable the operator
+  paused: false # the operator changes nothing except the PodDisruptionBudget
+  throttle: "" # bytes per second for each broker in reassignments, such as 50MB; if empty, it depends on the traffic
+  interval: 30s # time between checks of topics and users
+  resources:
+    requests: {cpu: 50m, memory: 128Mi}
+    limits: {memory: 512Mi}
+  podAnnotations: {}
+  podLabels: {}
 
 # Do not change this value. The chart uses it to detect `helm upgrade --reuse-values` from a chart with fewer values.
 schemaVersion: 2

@@ -84,4 +84,15 @@ preflight:
   podLabels: {}
 scaleDownPolicy:
   enabled: false
+operator:
+  enabled: false
+  adopt: false
+  paused: false
+  throttle: ""
+  interval: 30s
+  resources:
+    requests: {cpu: 50m, memory: 128Mi}
+    limits: {memory: 512Mi}
+  podAnnotations: {}
+  podLabels: {}
 schemaVersion: 2

@@ -9,6 +9,8 @@ odradek.load validates the values and stores everything that the templates deriv
   listeners   a list of {name, port, portName, protocol, exposed}
   admin       {host, port, scheme, exposed}
   published   the listeners, the admin listener and the HTTP APIs, each with {port, portName, exposed}
+  operator    the values under operator, with their defaults
+  keep        the annotations that keep a resource when the operator takes it over; empty unless operator.adopt is set
   properties  the properties of a node, as values of Kubernetes environment variables
 */}}
 {{- define "odradek.load" }}
@@ -43,6 +45,7 @@ odradek.load validates the values and stores everything that the templates deriv
   {{- include "odradek.storage" $m }}
   {{- include "odradek.placement" $m }}
   {{- include "odradek.properties" $m }}
+  {{- include "odradek.operator" (list $m (.Files.Get "files/defaults.yaml" | fromYaml).operator) }}
   {{- $_ = set . "odradek" $m }}
 {{- end }}
 {{- end }}

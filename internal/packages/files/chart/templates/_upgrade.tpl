@@ -56,7 +56,7 @@ odradek.findUnknown warns of the values that values.yaml does not have. The firs
 {{- range $name, $value := index . 2 }}
   {{- $path := print (index $ 1) $name }}
   {{- $default := get $defaults $name }}
-  {{- if has $path (concat $forKubernetes (list "global" "enabled")) }}
+  {{- if has $path (concat $forKubernetes (list "global" "enabled" "operator.resources")) }}
   {{- else if not (hasKey $defaults $name) }}
     {{- include "odradek.warn" (list $m (printf "%s is not a value of this chart, and has no effect" $path)) }}
   {{- else if and (kindIs "map" $default) $default (kindIs "map" $value) }}

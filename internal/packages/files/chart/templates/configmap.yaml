@@ -15,6 +15,10 @@ data:
   min-insync-replicas: {{ get $m.user "min.insync.replicas" | trim | quote }}
   # The nested properties that the next upgrade must not apply either.
   withheld: {{ join "," $m.withheld | quote }}
+  {{- if or $m.operator.enabled $m.keep }}
+  # The next upgrade may enable the operator.
+  operator: {{ ternary "enabled" "adopt" $m.operator.enabled }}
+  {{- end }}
   # For odradek commands in a pod.
   client.properties: |
     bootstrap.servers={{ $m.domain }}:{{ $clients.port }}

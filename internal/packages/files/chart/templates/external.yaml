@@ -2,8 +2,8 @@
 {{- $m := .odradek }}
 {{- $e := $m.values.external }}
 {{- if $e.enabled }}
-{{- /* -1 is the bootstrap Service. */}}
-{{- range $ordinal := untilStep -1 $m.replicas 1 }}
+{{- /* -1 is the bootstrap Service. The operator creates the others itself. */}}
+{{- range $ordinal := untilStep -1 (ternary 0 $m.replicas $m.operator.enabled) 1 }}
 {{- $pod := $m.name }}
 {{- $selector := $m.selector }}
 {{- $nodePort := int $e.bootstrapNodePort }}
@@ -18,7 +18,7 @@ kind: Service
 metadata:
   name: {{ print $pod "-external" | quote }}
   labels: {{ merge (dict "app.kubernetes.io/component" "external") $m.selector | toJson }}
-  {{- with $e.annotations }}
+  {{- with mergeOverwrite dict ($e.annotations | default dict) (ternary $m.keep dict (ge $ordinal 0)) }}
   annotations:
     {{- range $key, $value := . }}
     {{ quote $key }}: {{ replace "$(POD)" $pod $value | quote }}

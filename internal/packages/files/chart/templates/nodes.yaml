@@ -1,5 +1,39 @@
 {{- include "odradek.load" . }}
 {{- $m := .odradek }}
+{{- if $m.operator.enabled }}
+apiVersion: operator.odradek/v1
+kind: OdradekCluster
+metadata:
+  name: {{ quote $m.name }}
+  labels: {{ toJson $m.selector }}
+spec:
+  replicas: {{ $m.replicas }}
+  paused: {{ $m.operator.paused }}
+  {{- with $m.operator.throttle }}
+  throttle: {{ ternary . (int64 .) (kindIs "string" .) | quote }}
+  {{- end }}
+  {{- if $m.values.external.enabled }}
+  podService: {{ include "odradek.podService" $m }}
+  {{- end }}
+  statefulSet:
+  {{- include "odradek.statefulSetSpec" . | trimPrefix "\n" | nindent 2 }}
+{{- else }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ quote $m.name }}
+  labels: {{ toJson $m.selector }}
+  {{- with $m.keep }}
+  annotations: {{ merge (dict "odradek/replicas" (toString $m.replicas)) . | toJson }}
+  {{- else }}
+  annotations: {odradek/replicas: {{ quote $m.replicas }}} # see scale-down-policy.yaml
+  {{- end }}
+spec:
+  {{- include "odradek.statefulSetSpec" . }}
+{{- end }}
+
+{{- define "odradek.statefulSetSpec" }}
+{{- $m := .odradek }}
 {{- $v := $m.values }}
 {{- $annotations := dict }}
 {{- if and $v.metrics.annotations $m.admin.exposed }}
@@ -21,17 +55,14 @@
 {{- if $m.init }}{{ $args = append $args "--config=/run/odradek/placement.properties" }}{{ end }}
 {{- /* A variable would override the file that the init container writes. */}}
 {{- $properties := ternary (omit $m.properties "advertised.listeners") $m.properties $v.external.enabled }}
-apiVersion: apps/v1
-kind: StatefulSet
-metadata:
-  name: {{ quote $m.name }}
-  labels: {{ toJson $m.selector }}
-  annotations: {odradek/replicas: {{ quote $m.replicas }}} # see scale-down-policy.yaml
-spec:
   serviceName: {{ quote $m.name }}
+  {{- if $m.operator.enabled }}
+  podManagementPolicy: Parallel
+  {{- else }}
   replicas: {{ $m.replicas }}
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate} # restart one node at a time, after the previous one is ready
+  {{- end }}
   selector:
     matchLabels: {{ toJson $m.selector }}
   template:
@@ -141,3 +172,4 @@ spec:
         resources:
           requests: {storage: {{ quote .size }}}
     {{- end }}
+{{- end }}

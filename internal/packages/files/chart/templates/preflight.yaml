@@ -4,7 +4,7 @@
 {{- if not $v.preflight.enabled }}
 {{- else if include "odradek.olderImage" . }}
   {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $m.name | dig "spec" "replicas" 0 }}
-  {{- if gt (int $installed) $m.replicas }}
+  {{- if and (gt (int $installed) $m.replicas) (not $m.operator.enabled) }}
     {{- fail (print "cannot check the scale-down, because image.tag is older than the chart; upgrade the image, or "
       "drain the nodes and set preflight.enabled=false") }}
   {{- end }}
@@ -16,8 +16,9 @@
   {{- if or .secret .configMap .projected .csi }}{{ $_ := set $volumes .name . }}{{ end }}
 {{- end }}
 {{- $env := include "odradek.env" (list $m (set (deepCopy $m.properties) "node.id" "0")) | fromYamlArray }}
-{{- range $variable, $key := dict "INSTALLED_REPLICAS" "replicas"
-  "INSTALLED_MIN_INSYNC_REPLICAS" "min-insync-replicas" }}
+{{- $recorded := dict "INSTALLED_REPLICAS" "replicas" "INSTALLED_MIN_INSYNC_REPLICAS" "min-insync-replicas" }}
+{{- if $m.operator.enabled }}{{ $_ := set $recorded "INSTALLED_OPERATOR" "operator" }}{{ end }}
+{{- range $variable, $key := $recorded }}
   {{- $source := dict "configMapKeyRef" (dict "name" (print $m.name "-chart") "key" $key) }}
   {{- $env = append $env (dict "name" $variable "valueFrom" $source) }}
 {{- end }}
@@ -62,6 +63,9 @@ spec:
             - {{ get $m.user "min.insync.replicas" | trim | print "--min-insync-replicas=" | quote }}
             {{- if $v.preflight.allowUnreadyPods }}
             - --allow-unready-pods
+            {{- end }}
+            {{- if $m.operator.enabled }}
+            - --operator
             {{- end }}
           env:
             - {name: POD, value: {{ print $m.name "-0" | quote }}}

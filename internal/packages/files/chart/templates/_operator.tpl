@@ -1,0 +1,34 @@
+{{/* odradek.operator adds operator and keep to the model. It takes (list MODEL DEFAULTS). */}}
+{{- define "odradek.operator" }}
+{{- $m := index . 0 }}
+{{- $operator := deepCopy ($m.values.operator | default dict) }}
+{{- range $key, $default := index . 1 }}{{/* --reuse-values omits the defaults of a newer chart */}}
+  {{- if not (hasKey $operator $key) }}{{ $_ := set $operator $key $default }}{{ end }}
+{{- end }}
+{{- $_ := set $m "operator" $operator }}
+{{- $_ = set $m "keep" dict }}
+{{- if $operator.enabled }}
+  {{- if not (contains "broker" (get $m.user "process.roles" | default "broker")) }}
+    {{- fail "operator.enabled needs nodes with the broker role; disable it for a release of controllers" }}
+  {{- end }}
+  {{- if and $m.installed (not (dig "data" "operator" "" $m.installed)) }}
+    {{- fail (print "operator.enabled=true would delete the running pods; first upgrade with operator.adopt=true and "
+      "operator.enabled=false") }}
+  {{- end }}
+{{- else if $operator.adopt }}
+  {{- $_ = set $m "keep" (dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false") }}
+{{- end }}
+{{- end }}
+
+{{/* odradek.podService prints the template of the pods' external Services. It takes the model. */}}
+{{- define "odradek.podService" }}
+{{- $e := .values.external }}
+{{- $port := dict "name" "external" "port" (int $e.port) "targetPort" "external" }}
+{{- with int $e.firstNodePort }}{{ $_ := set $port "nodePort" . }}{{ end }}
+{{- $spec := dict "publishNotReadyAddresses" true "ports" (list $port) }}
+{{- range $key := list "type" "externalTrafficPolicy" "loadBalancerClass" "loadBalancerSourceRanges" }}
+  {{- with get $e $key }}{{ $_ := set $spec $key . }}{{ end }}
+{{- end }}
+{{- $labels := dict "app.kubernetes.io/component" "external" }}
+{{- dict "metadata" (dict "labels" $labels "annotations" ($e.annotations | default dict)) "spec" $spec | toJson }}
+{{- end }}
