@@ -4,7 +4,7 @@ package table
 // longer, move repetition to a long row, never the only test of a feature.
 var defaultRows = []Check{
 	{Name: "go-test", Quick: true, Features: features("unit", "architecture"), Load: Computes, Takes: 5 * minute,
-		Command: goTest + "./...", Tests: []string{"TestHouseRules"}},
+		Command: goTest + "./...", Tests: []string{"TestHouseRules", "TestPlannerIsSafeAndConverges"}},
 	{Name: "lint", Quick: true, Features: features("lint"), Load: Computes, Takes: 20 * second,
 		Command: "go vet ./... && scripts/lint ."},
 	{Name: "race-storage-network", Features: features("race"), Needs: needs(gcc), Load: Computes, Takes: minute,

@@ -188,6 +188,16 @@ var longReleaseRows = []Check{
 		Command: "scripts/e2e chart-check internal/packages/files/chart $ODRADEK"},
 	{Name: "kubernetes", Features: features("helm", "kubernetes"), Takes: 6 * minute,
 		Needs: needs(helm, apiServer, namespaces, releases), Command: "scripts/e2e kubernetes-check $ODRADEK"},
+	{Name: "operator-cluster", Features: features("kubernetes", "operator"), Takes: 5 * minute,
+		Needs: needs(helm, apiServer, namespaces), Command: "scripts/e2e kubernetes-check $ODRADEK operator"},
+	{Name: "operator-resources", Features: features("kubernetes", "operator"), Takes: 5 * minute,
+		Needs: needs(helm, apiServer, namespaces), Command: "scripts/e2e kubernetes-check $ODRADEK resources"},
+	{Name: "operator-planner", Features: features("operator", "mutation"), Load: Computes, Takes: 2 * minute,
+		Command: goTest + "./clientlib/internal/operator/planner",
+		Tests:   []string{"TestPlannerIsSafeAndConverges", "TestPlantedMistakes"}},
+	{Name: "operator-module", Features: features("operator", "lint"), Load: Computes, Takes: 5 * minute,
+		Command: `cd clientlib/operator && test -z "$(gofmt -l . | tee /dev/stderr)" && go vet . && ` +
+			goTest + ". && ../../scripts/lint clientlib/operator"},
 	{Name: "debian-package", Features: features("packages"), Needs: needs(root, debootstrap, nspawn),
 		Takes: 5 * minute, Command: "scripts/package-check"},
 }

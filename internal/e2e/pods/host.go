@@ -20,6 +20,8 @@ const HostIP = "10.244.0.1"
 type Host struct {
 	Dir string // for the files of the check
 	DNS *DNS
+	// Programs are the files of the image in addition to odradek. Set them before the first pod starts.
+	Programs []Mount
 
 	binary string
 	image  image

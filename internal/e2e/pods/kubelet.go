@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -121,7 +122,18 @@ func (r *Running) startContainer(c *ContainerSpec) error {
 	if r.Container, err = r.NewContainer(env, mounts, c.SecurityContext.ReadOnlyRootFilesystem); err != nil {
 		return err
 	}
-	r.Process, err = r.Start(args...)
+	if c.Command != nil {
+		r.Process, err = r.start("", slices.Concat(c.Command, args))
+	} else {
+		r.Process, err = r.Start(args...)
+	}
+	return err
+}
+
+// Crash kills the main container and starts it again, as a kubelet would.
+func (r *Running) Crash() (err error) {
+	r.Kill()
+	r.Process, err = r.start("", r.cmd.Args)
 	return err
 }
 

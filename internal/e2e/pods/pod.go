@@ -79,8 +79,9 @@ func (p *Pod) NewContainer(env []string, mounts []Mount, readOnlyRoot bool) (*Co
 		WriteFile(c.root+"/etc/resolv.conf", []byte(resolver)),
 		WriteFile(c.root+"/etc/hosts", fmt.Appendf(nil, "127.0.0.1 localhost\n%s %s\n", p.IP, p.Name)),
 		WriteFile(c.root+h.image.WorkingDir+"/.keep", nil))
-	mounts = append([]Mount{{c.root, "/", false}, {h.binary, h.image.Entrypoint[0], true}, {"/proc", "/proc", false}},
-		mounts...)
+	mounts = slices.Concat(
+		[]Mount{{c.root, "/", false}, {h.binary, h.image.Entrypoint[0], true}, {"/proc", "/proc", false}},
+		h.Programs, mounts)
 	slices.SortStableFunc(mounts, func(a, b Mount) int { return cmp.Compare(len(a.Target), len(b.Target)) })
 	for _, m := range mounts {
 		if err == nil {
@@ -117,7 +118,7 @@ func (c *Container) Exec(stdin string, command ...string) (string, error) {
 func (c *Container) start(stdin string, command []string) (*Process, error) {
 	h := c.pod.host
 	path := command[0]
-	if !filepath.IsAbs(path) { // the image has one program
+	if !filepath.IsAbs(path) { // the PATH of the image has one directory
 		path = filepath.Join(filepath.Dir(h.image.Entrypoint[0]), path)
 	}
 	return h.start(c.pod.thread, c.pod.Name, &exec.Cmd{Path: path, Args: command, Env: c.env, Dir: h.image.WorkingDir,

@@ -28,6 +28,7 @@ type Manifest struct {
 // ContainerSpec is a container of a Manifest.
 type ContainerSpec struct {
 	Name, Image string
+	Command     []string
 	Args        []string
 	EnvFrom     []struct{ ConfigMapRef Reference }
 	Env         []Variable

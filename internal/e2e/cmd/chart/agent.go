@@ -20,6 +20,9 @@ type agent struct {
 	api  *controlPlane
 	fail context.CancelCauseFunc // ends the check
 
+	crashOperator chan struct{} // a running operator receives from it, and is killed and restarted
+	held          sync.Map      // the names of pods that stay pending
+
 	mu      sync.Mutex
 	deleted map[string]context.CancelFunc // by UID: tells a pod that it has been deleted
 	running map[string]*pods.Running      // by NAMESPACE/NAME: the latest pod whose main container has started
@@ -83,7 +86,7 @@ func (a *agent) runPod(ctx context.Context, m *pods.Manifest) error {
 	if err := report("Pending", false); err != nil {
 		return err
 	}
-	if err := pod.Run(ctx); err != nil && ctx.Err() == nil {
+	if err := a.start(ctx, pod); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("cannot start: %v", err)
 	} else if err == nil {
 		a.mu.Lock()
@@ -92,7 +95,7 @@ func (a *agent) runPod(ctx context.Context, m *pods.Manifest) error {
 		if m.Spec.RestartPolicy == "Never" {
 			err = report(map[bool]string{true: "Succeeded", false: "Failed"}[pod.Wait() == nil], false)
 			<-ctx.Done()
-		} else if err = probeUntilDeleted(ctx, pod, report); err == nil {
+		} else if err = a.probeUntilDeleted(ctx, pod, report); err == nil {
 			err = pod.Stop(time.Duration(m.Spec.TerminationGracePeriodSeconds) * time.Second)
 		}
 		if err != nil {
@@ -103,9 +106,24 @@ func (a *agent) runPod(ctx context.Context, m *pods.Manifest) error {
 	return a.api.do("DELETE", path+"?gracePeriodSeconds=0", nil, nil)
 }
 
-func probeUntilDeleted(ctx context.Context, pod *pods.Running, report func(phase string, ready bool) error) error {
+// start runs a pod as soon as it is not held.
+func (a *agent) start(ctx context.Context, pod *pods.Running) error {
+	for ; ctx.Err() == nil; time.Sleep(pollInterval) {
+		if _, held := a.held.Load(pod.Name); !held {
+			return pod.Run(ctx)
+		}
+	}
+	return ctx.Err()
+}
+
+func (a *agent) probeUntilDeleted(ctx context.Context, pod *pods.Running,
+	report func(phase string, ready bool) error) error {
 	if err := report("Running", false); err != nil {
 		return err
+	}
+	var crash chan struct{}
+	if pod.Spec.Name == "operator" {
+		crash = a.crashOperator
 	}
 	for reported := false; ; {
 		select {
@@ -113,6 +131,14 @@ func probeUntilDeleted(ctx context.Context, pod *pods.Running, report func(phase
 			return nil
 		case <-pod.Done:
 			return fmt.Errorf("the container has exited: %w", pod.Wait())
+		case <-crash:
+			if err := pod.Crash(); err != nil {
+				return err
+			}
+			// SIGTERM would kill a process that has not installed its handler yet.
+			_ = pods.Await(context.WithoutCancel(ctx), "the operator", func() error {
+				return pod.Probe(pod.Spec.ReadinessProbe)
+			})
 		case <-time.After(2 * pollInterval):
 		}
 		ready := pod.Probe(pod.Spec.ReadinessProbe) == nil

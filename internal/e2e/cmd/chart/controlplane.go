@@ -39,7 +39,8 @@ contexts: [{name: test, context: {cluster: test, user: test}}]
 
 // controllers omits those that would evict pods from nodes without a real kubelet.
 const controllers = "statefulset,job,endpointslice,serviceaccount,root-ca-cert-publisher,garbagecollector,namespace," +
-	"persistentvolume-binder,pvc-protection,disruption,validatingadmissionpolicy-status-controller"
+	"persistentvolume-binder,pvc-protection,disruption,validatingadmissionpolicy-status-controller," +
+	"deployment,replicaset"
 
 func startControlPlane(ctx context.Context, host *pods.Host) (*controlPlane, error) {
 	dir := host.NewPath("control-plane")

@@ -159,7 +159,10 @@ func (f *infrastructure) pick(address string) string {
 // provision creates a volume for each new claim. The agent mounts a directory that is named after the claim.
 func (f *infrastructure) provision() error {
 	var claims struct {
-		Items []struct{ Metadata pods.Metadata }
+		Items []struct {
+			Metadata pods.Metadata
+			Spec     struct{ StorageClassName string }
+		}
 	}
 	err := f.api.do("GET", "/api/v1/persistentvolumeclaims", nil, &claims)
 	for _, claim := range claims.Items {
@@ -167,7 +170,8 @@ func (f *infrastructure) provision() error {
 			f.volumes[m.UID] = true
 			err = f.api.do("POST", "/api/v1/persistentvolumes", fmt.Sprintf(`{"metadata": {"name": %q}, "spec": {
 				"capacity": {"storage": "1Ti"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/unused"},
-				"claimRef": {"namespace": %q, "name": %q, "uid": %[1]q}}}`, m.UID, m.Namespace, m.Name), nil)
+				"claimRef": {"namespace": %q, "name": %q, "uid": %[1]q}, "storageClassName": %[4]q}}`,
+				m.UID, m.Namespace, m.Name, claim.Spec.StorageClassName), nil)
 		}
 	}
 	return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path/filepath"
 	"slices"
 
 	"odradek/internal/e2e/harness"
@@ -19,14 +20,18 @@ var KubernetesCommand = harness.Command{
 	Summary: "Install, upgrade and scale the Helm chart on a real Kubernetes control plane",
 	Help: `Starts etcd, kube-apiserver, kube-controller-manager and kube-scheduler on the loopback interface of
 a private network namespace. The check itself runs the scheduled pods as processes, and provides
-DNS, node ports, load balancers and volumes. It takes about five minutes.
+DNS, node ports, load balancers and volumes.
 
-Scenarios:
+Scenarios (the first four are the default, and take about five minutes together):
   loadbalancer  with TLS, SCRAM and every other feature: install, upgrade, scale up and scale down,
                 while a client that reaches only the load balancers produces and consumes
   nodeport      the same without TLS, through node ports; then scale up onto the old volumes
   released      install the chart of the latest release, and upgrade it with --reuse-values
   manifest      apply kubernetes.yaml, and produce and consume from another namespace
+  operator      with every feature and under load: adopt, upgrade, evict, scale, roll back and
+                uninstall, while the operator is killed at random moments
+  resources     install with the operator, apply topics and users, measure an idle pass with 5,000
+                topics, and leave the operator
 
 Exit code 3: a program, the Git history or user namespaces are not available.`,
 	Run:           runKubernetes,
@@ -37,6 +42,7 @@ Exit code 3: a program, the Git history or user namespaces are not available.`,
 var scenarios = map[string]func(*cluster, context.Context) error{
 	"loadbalancer": (*cluster).loadBalancer, "nodeport": (*cluster).nodePort,
 	"released": (*cluster).released, "manifest": (*cluster).manifest,
+	"operator": (*cluster).operator, "resources": (*cluster).resources,
 }
 
 func runKubernetes(ctx context.Context, env *harness.Env) error {
@@ -55,7 +61,17 @@ func runKubernetes(ctx context.Context, env *harness.Env) error {
 			return err
 		}
 	}
+	operated := slices.Contains(names, "operator") || slices.Contains(names, "resources")
+	if operated && !pods.InSandbox() {
+		if err := env.Build(ctx, env.Tree("clientlib/operator"), filepath.Join(env.Dir, operatorProgram)); err != nil {
+			return err
+		}
+	}
 	return pods.Sandbox(ctx, env, binary, func(host *pods.Host) error {
+		if operated {
+			host.Programs = []pods.Mount{{Source: filepath.Join(host.Dir, operatorProgram),
+				Target: "/usr/bin/" + operatorProgram, ReadOnly: true}}
+		}
 		ctx, fail := context.WithCancelCause(ctx)
 		defer fail(nil)
 		c, err := startCluster(ctx, fail, env, host)
@@ -89,7 +105,7 @@ func startCluster(ctx context.Context, fail context.CancelCauseFunc, env *harnes
 	}
 	h.kubeconfig = api.kubeconfig
 	a := &agent{host: host, api: api, fail: fail, deleted: map[string]context.CancelFunc{},
-		running: map[string]*pods.Running{}}
+		running: map[string]*pods.Running{}, crashOperator: make(chan struct{})}
 	f := &infrastructure{host: host, api: api, volumes: map[string]bool{}, balancers: map[string]string{},
 		listeners: map[string]io.Closer{}}
 	go poll(ctx, fail, func() error { return a.sync(ctx) })

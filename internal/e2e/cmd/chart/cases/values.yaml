@@ -161,3 +161,20 @@
 - {flags: [--set, registry.enabled=true], notes: true, has: ['schema.registry.url=http://']}
 - {flags: [--set, 'registry.enabled=true,config.admin.listener=:8081'], error: both use port 8081}
 - {flags: [--set, 'registry.enabled=true,config.schema.registry.ssl=true'], error: needs a certificate}
+
+# The operator.
+- {short: true, values: "operator: null", lacks: [operator, resource-policy]} # as with --reuse-values
+- short: true
+  values: "{operator: {enabled: true, throttle: 50000000}, external: {enabled: true, type: NodePort, firstNodePort: 30000}}"
+  has: ["kind: OdradekCluster", "kind: Deployment", 'throttle: "50000000"', '"nodePort":30000', "- --operator"]
+  lacks: ["kind: StatefulSet", "kind: PodDisruptionBudget", shop-0-external, RollingUpdate, resource-policy]
+- values: "{operator: {adopt: true}, external: {enabled: true}}"
+  has: ["kind: StatefulSet", '"helm.sh/resource-policy": "keep"', Prune=false, "operator: adopt"]
+  lacks: ["kind: Deployment"]
+- {values: "{operator: {enabled: true}, rbac: {create: false}}", has: ["kind: Deployment"], lacks: ["kind: Role"]}
+- {values: "operator: {enabled: true, resources: {limits: {cpu: 1}}}", lacks: [WARNING]}
+- {values: "operator: {enable: true}", has: [operator.enable is not a value]}
+- {values: "operator: {interval: 0s}", error: interval}
+- values: "{operator: {enabled: true}, config: {process.roles: controller, listeners: 'CONTROLLER://:9093'}}"
+  error: needs nodes with the broker role
+- {values: "operator: {enabled: true}", notes: true, has: [odradekcluster/shop], lacks: [rollout status, drain each]}

@@ -1,0 +1,184 @@
+package chart
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os/exec"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/internal/e2e/pods"
+)
+
+// This file has the operations on a release with the operator.
+
+const operatorProgram = "odradek-operator"
+
+// customResource has the fields that the checks read from the operator's resources.
+type customResource struct {
+	Metadata struct {
+		Name       string
+		Generation int64
+	}
+	Status struct {
+		Conditions []struct {
+			Status, Reason, Message string
+			ObservedGeneration      int64
+		}
+	}
+}
+
+// condition returns "REASON: MESSAGE" of the condition Ready, or "" if that is about an earlier generation.
+func (r *customResource) condition() string {
+	for _, c := range r.Status.Conditions {
+		if c.ObservedGeneration == r.Metadata.Generation {
+			return c.Reason + ": " + c.Message
+		}
+	}
+	return ""
+}
+
+func (c *cluster) resourcePath(kind, name string) string {
+	return path.Join("/apis/operator.odradek/v1/namespaces", c.namespace, "odradek"+kind+"s", name)
+}
+
+// awaitCondition waits until the condition of a cluster, topic or user contains some texts.
+func (c *cluster) awaitCondition(ctx context.Context, kind, name string, texts ...string) error {
+	return pods.Await(ctx, fmt.Sprintf("%q on the %s %s", texts, kind, name), func() error {
+		var r customResource
+		err := c.api.do("GET", c.resourcePath(kind, name), nil, &r)
+		if err == nil && !containsAll(r.condition(), texts) {
+			err = fmt.Errorf("its condition is %q", r.condition())
+		}
+		return err
+	})
+}
+
+func containsAll(text string, parts []string) bool {
+	return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) })
+}
+
+func (c *cluster) awaitReady(ctx context.Context) error {
+	return c.awaitCondition(ctx, "cluster", release, "Ready: all nodes are ready")
+}
+
+func (c *cluster) applyDefinitions(ctx context.Context) error {
+	definitions, err := exec.CommandContext(ctx, c.agent.host.Programs[0].Source, "crds").Output()
+	if err != nil {
+		return err
+	}
+	if _, err := c.helm.runProgram(ctx, string(definitions), "kubectl", "apply", "--filename", "-"); err != nil {
+		return err
+	}
+	_, err = c.kubectl(ctx, "wait", "--for=condition=Established", "crd", "--all")
+	return err
+}
+
+// submit runs a Helm command, and does not wait for the operator.
+func (c *cluster) submit(ctx context.Context, values string, args ...string) error {
+	_, err := c.helm.run(ctx, values, append(args, "--namespace", c.namespace)...)
+	return err
+}
+
+func (c *cluster) set(ctx context.Context, values string) error {
+	return c.submit(ctx, "", "upgrade", release, c.helm.chart, "--reuse-values", "--set", values)
+}
+
+func (c *cluster) setAndWait(ctx context.Context, values string) error {
+	if err := c.set(ctx, values); err != nil {
+		return err
+	}
+	return c.awaitReady(ctx)
+}
+
+func (c *cluster) installWithOperator(ctx context.Context, values string) error {
+	if err := c.submit(ctx, values, "install", release, c.helm.chart, "--values", "-", "--wait",
+		"--set", setClusterID+",operator.enabled=true"); err != nil {
+		return err
+	}
+	return c.awaitReady(ctx)
+}
+
+// expectOutput waits until the output of a command contains some texts.
+func expectOutput(ctx context.Context, command func() (string, error), texts ...string) error {
+	return pods.Await(ctx, fmt.Sprintf("the output %q", texts), func() error {
+		out, err := command()
+		if !containsAll(fmt.Sprint(out, err), texts) {
+			return errors.Join(fmt.Errorf("got %q", out), err)
+		}
+		return nil
+	})
+}
+
+// expectObjects waits until kubectl get prints exactly a text. query is a JSONPath expression.
+func (c *cluster) expectObjects(ctx context.Context, objects, query, want string) error {
+	return expectOutput(ctx, func() (string, error) {
+		out, err := c.kubectl(ctx, "get", objects, "--output", "jsonpath="+query)
+		return "<" + out + ">", err
+	}, "<"+want+">")
+}
+
+func (c *cluster) expectCommand(ctx context.Context, command string, texts ...string) error {
+	return expectOutput(ctx, func() (string, error) { return c.odradek(command) }, texts...)
+}
+
+// samples are metrics by name and labels.
+type samples map[string]float64
+
+func scrapeSamples(url string) (samples, error) {
+	text, err := pods.Get(url, nil, "")
+	all := samples{}
+	for line := range strings.Lines(text) {
+		if fields := strings.Fields(line); len(fields) == 2 {
+			all[fields[0]], _ = strconv.ParseFloat(fields[1], 64) // comments have more fields
+		}
+	}
+	return all, err
+}
+
+// since returns the increases of the samples of one metric, by the value of its only label.
+func (s samples) since(before samples, metric string) samples {
+	increases := samples{}
+	for _, key := range slices.Sorted(maps.Keys(s)) {
+		if strings.HasPrefix(key, metric+"{") && s[key] > before[key] {
+			increases[strings.Split(key, `"`)[1]] = s[key] - before[key]
+		}
+	}
+	return increases
+}
+
+func (c *cluster) operatorSamples() (samples, error) {
+	var list struct{ Items []pods.Manifest }
+	err := c.api.do("GET", corePath(c.namespace, "pods", "")+"?labelSelector=app.kubernetes.io/name="+operatorProgram,
+		nil, &list)
+	if err != nil || len(list.Items) != 1 {
+		return nil, errors.Join(err, fmt.Errorf("there are %d operator pods", len(list.Items)))
+	}
+	pod := c.agent.pod(c.namespace, list.Items[0].Metadata.Name)
+	if pod == nil {
+		return nil, errors.New("the operator has not started")
+	}
+	return scrapeSamples("http://" + pod.IP + ":9645/metrics")
+}
+
+// awaitPasses waits until one operator process has finished some more passes of a loop, and returns its metrics then.
+func (c *cluster) awaitPasses(ctx context.Context, loop string, count float64) (now samples, err error) {
+	key, first := `odradek_operator_passes_total{loop="`+loop+`"}`, -1.0
+	err = pods.Await(ctx, "passes of the operator", func() (err error) {
+		if now, err = c.operatorSamples(); err != nil {
+			return err
+		}
+		if first < 0 || now[key] < first {
+			first = now[key]
+		}
+		if now[key] < first+count {
+			return fmt.Errorf("it has finished %v of %v", now[key]-first, count)
+		}
+		return nil
+	})
+	return now, err
+}
