@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -91,7 +92,9 @@ func (p *resourcePass) apply(ctx context.Context, kind string,
 	}
 	// A used confirmation is stored first, so that it cannot count twice.
 	rank := func(r *resources.Resource) int { return min(len(r.Changes), 1) * len(r.Confirmation) }
-	slices.SortStableFunc(own, func(a, b *resources.Resource) int { return rank(b) - rank(a) })
+	slices.SortFunc(own, func(a, b *resources.Resource) int {
+		return cmp.Or(rank(b)-rank(a), cmp.Compare(a.Name, b.Name))
+	})
 	for _, r := range slices.Concat(own, stray) {
 		source := p.sources[r]
 		if r.Reason == "" && statusOf(source).ObservedGeneration == r.Generation {
