@@ -88,7 +88,8 @@ func (s *State) removeVoter(id int32) Decision {
 // forget unregisters a node whose pod has been removed. The node may have gained a replica or a vote since the last
 // check, or kubectl scale may have removed it without any check.
 func (s *State) forget(id int32) Decision {
-	if s.Survey.replicasOn(id) > 0 || s.Survey.StaticQuorum && s.Survey.votes(id) {
+	keepsVote := s.Survey.votes(id) && (s.Survey.StaticQuorum || s.removeVoter(id).Action.Kind == "")
+	if s.Survey.replicasOn(id) > 0 || keepsVote {
 		return s.resize(id+1, fmt.Sprintf("starting pod %s-%d again, because the cluster needs it", s.Name, id))
 	}
 	if s.Survey.votes(id) {
