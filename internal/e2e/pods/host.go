@@ -24,6 +24,7 @@ type Host struct {
 	Programs []Mount
 
 	binary string
+	claims string // has the persistent volumes; the balancer moves no replica to a disk that is nearly full
 	image  image
 	thread thread
 

@@ -90,7 +90,8 @@ func (r *Running) prepare(v Volume) (err error) {
 	case v.Projected != nil:
 		files, err = r.cluster.ServiceAccountFiles(r.manifest)
 	case v.PersistentVolumeClaim != nil:
-		dir = filepath.Join(r.Pod.host.Dir, "claims", r.manifest.Metadata.Namespace, v.PersistentVolumeClaim.ClaimName)
+		dir = filepath.Join(r.Pod.host.claims, "claims", r.manifest.Metadata.Namespace,
+			v.PersistentVolumeClaim.ClaimName)
 		err = os.MkdirAll(dir+"/lost+found", 0o700) // as on ext4
 	case v.EmptyDir == nil:
 		err = errors.New("the type of this volume is not implemented")

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/internal/e2e/harness"
+	"odradek/internal/testcluster"
 )
 
 const sandboxVariable = "ODRADEK_E2E_SANDBOX"
@@ -32,6 +33,9 @@ func Sandbox(ctx context.Context, env *harness.Env, binary string, run func(*Hos
 		if err != nil {
 			return err
 		}
+		var remove func()
+		host.claims, remove = testcluster.RoomyDir(dir)
+		defer remove()
 		defer host.close()
 		return run(host)
 	}
