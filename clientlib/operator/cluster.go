@@ -184,7 +184,7 @@ func (p *clusterPass) act(ctx context.Context, d planner.Decision) (err error) {
 	}
 	p.announce(ctx, d.Reason, d.Message)
 	if d.Action.Kind == planner.Restart && len(d.Warnings) > 0 {
-		_ = p.event(ctx, p.resource, core.EventTypeWarning, "Unavailable", strings.Join(d.Warnings, "; "))
+		_ = p.event(ctx, p.resource, core.EventTypeWarning, "RestartPod", strings.Join(d.Warnings, "; "))
 	}
 	return nil
 }

@@ -64,3 +64,13 @@ func TestUnavoidableOutageIsAWarning(t *testing.T) {
 		t.Errorf("got %+v, want a restart with two warnings", d)
 	}
 }
+
+func TestEmptyBrokerIsAWarning(t *testing.T) {
+	m := newModel(4)
+	for range 4 {
+		m.createPartition(0, 3, 2)
+	}
+	if d := Next(m.state(false)); d.Reason != "" || len(d.Warnings) != 1 || !strings.Contains(d.Warnings[0], "add 3") {
+		t.Errorf("got %+v, want a ready cluster with a warning about broker 3", d)
+	}
+}

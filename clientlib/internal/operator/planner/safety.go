@@ -78,12 +78,17 @@ func (s *State) allSafe() bool {
 	return !slices.ContainsFunc(ids(0, s.Replicas), func(id int32) bool { return s.whyUnsafe(id) != "" })
 }
 
-// warnings lists what is unavailable even during a safe restart.
+// warnings lists an empty broker, and what is unavailable even during a safe restart.
 func (s *State) warnings() (list []string) {
 	if s.Survey == nil {
 		return nil
 	}
-	if n := len(s.Survey.Voters); n < 3 {
+	empty := slices.IndexFunc(ids(0, s.Replicas), func(id int32) bool { return s.Survey.replicasOn(id) == 0 })
+	if empty >= 0 && len(s.Survey.Partitions) >= int(s.Replicas) { // full disks or racks can prevent every move
+		list = append(list, fmt.Sprintf("broker %d holds no replicas; unless you have drained it, check its free "+
+			"disk space and run odradek broker add %[1]d", empty))
+	}
+	if len(s.Survey.Voters) < 3 {
 		list = append(list, "the quorum has fewer than 3 voters, so it is unavailable while one of them restarts")
 	}
 	for i := range s.Survey.Partitions {
