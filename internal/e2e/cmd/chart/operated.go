@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -46,16 +47,26 @@ func (c *cluster) resourcePath(kind, name string) string {
 	return path.Join("/apis/operator.odradek/v1/namespaces", c.namespace, "odradek"+kind+"s", name)
 }
 
-// awaitCondition waits until the condition of a cluster, topic or user contains some texts.
-func (c *cluster) awaitCondition(ctx context.Context, kind, name string, texts ...string) error {
-	return pods.Await(ctx, fmt.Sprintf("%q on the %s %s", texts, kind, name), func() error {
+// awaitCondition waits until the condition of a cluster, topic or user contains some texts. The time limit starts again
+// whenever the condition has a new reason or message, because a scale-down has many steps.
+func (c *cluster) awaitCondition(ctx context.Context, kind, name string, texts ...string) (err error) {
+	const maxChanges = 200 // ends a check in which the operator never converges
+	var seen []string
+	for len(seen) < maxChanges && err == nil {
 		var r customResource
-		err := c.api.do("GET", c.resourcePath(kind, name), nil, &r)
-		if err == nil && !containsAll(r.condition(), texts) {
-			err = fmt.Errorf("its condition is %q", r.condition())
+		err = pods.Await(ctx, fmt.Sprintf("%q on the %s %s", texts, kind, name), func() error {
+			r = customResource{}
+			err := c.api.do("GET", c.resourcePath(kind, name), nil, &r)
+			if err == nil && slices.Contains(seen, r.condition()) {
+				err = fmt.Errorf("its condition is %q", r.condition())
+			}
+			return err
+		})
+		if seen = append(seen, r.condition()); err == nil && containsAll(r.condition(), texts) {
+			return nil
 		}
-		return err
-	})
+	}
+	return cmp.Or(err, fmt.Errorf("the %s %s has not reached %q in %d changes", kind, name, texts, maxChanges))
 }
 
 func containsAll(text string, parts []string) bool {
