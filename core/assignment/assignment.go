@@ -171,8 +171,13 @@ func (a *Assigner) applyChange(id stream.ID) {
 }
 
 // assign gives a replica its role. One that must first restart from the object store neither leads nor fetches.
+// The same applies to one that must first carry out the truncation of a rejoin.
 func (a *Assigner) assign(rep *replica.Replica, p *image.Partition) {
 	id, leader := rep.ID, p.Leader
+	_, cuts := a.replica.MissedCut(rep)
+	if cuts && (leader == a.Self || follower.CanCut(rep)) {
+		leader = record.NoNode
+	}
 	restarts := a.remote.MustRestart(rep, leader)
 	if restarts && leader == a.Self {
 		leader = record.NoNode
@@ -189,6 +194,7 @@ func (a *Assigner) assign(rep *replica.Replica, p *image.Partition) {
 		a.leader.TryCompleteDeletes()
 	}
 	if role == partition.Leads {
+		a.leader.Seal(rep)
 		a.leader.CompleteFollowerFetches(rep)
 	}
 	a.replica.MarkSessions(id)
@@ -203,7 +209,9 @@ func (a *Assigner) assign(rep *replica.Replica, p *image.Partition) {
 	default:
 		a.replica.Fetchers.Count(rep.Position()) // when its move ends, what is written may count
 	}
-	a.follower.Repair(rep, p)
+	if a.follower.Repair(rep, p); cuts && leader == record.NoNode {
+		a.follower.CutDiverged(rep)
+	}
 }
 
 // unflushedInISR reports whether the leader has anything to confirm. A replica in the ELR stays marked until it rejoins

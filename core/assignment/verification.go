@@ -197,6 +197,9 @@ func (a *Assigner) report(id stream.ID, p *image.Partition) evidence.Report {
 		epochs := rep.Epochs.Entries()
 		r.Epochs = epochs[max(len(epochs)-evidence.ReportedEpochs, 0):]
 		r.Start, r.HighWatermark, r.End = rep.Start, rep.HighWatermark(), rep.Ends.Log
+		if to, missed := a.replica.MissedCut(rep); missed { // these records prove nothing about other replicas
+			r.Start, r.HighWatermark, r.End = min(r.Start, to), min(r.HighWatermark, to), to
+		}
 		r.Damaged, r.Relaxed = len(rep.Lost) > 0 || rep.Failed() != errcode.None, !rep.Durable()
 		if r.Shortened = rep.Shortened(); r.Shortened {
 			r.LostFrom = rep.Lost[len(rep.Lost)-1].From

@@ -193,7 +193,8 @@ func (h *Host) writePoint(b *tier.Backup) {
 func (h *Host) expected(img *image.Image) (ids []stream.ID) {
 	for t := range img.Topics() {
 		cfg, _ := config.StoredTopic(h.NodeConfig(), config.Entries(img, image.ResourceTopic, t.Name))
-		if !h.Config.Tier.BacksUp(t.Name) || cfg.Tiering.CopyDisabled || img.Restoring(t.ID) != nil {
+		if !h.Config.Tier.BacksUp(t.Name) || cfg.Tiering.CopyDisabled || img.Restoring(t.ID) != nil ||
+			img.Mirrored(t.ID).ReadOnly() {
 			continue
 		}
 		for i := range t.Partitions {

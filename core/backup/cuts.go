@@ -102,7 +102,7 @@ func (h *Host) beginPoint(b *tier.Backup) bool {
 		why = fmt.Sprintf("broker %d is still checking that no other cluster uses the store", h.Self)
 	}
 	for _, id := range h.replica.SortedReplicas() {
-		if rep := h.replica.Replicas[id]; why == "" && backsUp(rep) {
+		if rep := h.replica.Replicas[id]; why == "" && h.backsUp(rep) {
 			if why = h.remote.BehindWithUploads(rep); why != "" {
 				why = fmt.Sprintf("partition %s-%d is not ready: %s", rep.Topic, id.Partition, why)
 			}
@@ -125,7 +125,9 @@ func (h *Host) beginPoint(b *tier.Backup) bool {
 	return true
 }
 
-func backsUp(rep *replica.Replica) bool { return rep.Leading() && rep.BackedUp && !rep.Restoring }
+func (h *Host) backsUp(rep *replica.Replica) bool {
+	return rep.Leading() && rep.BackedUp && !rep.Restoring && !h.replica.ReadOnly(rep)
+}
 
 // cut records the cuts of a phase, and reports the phase when it has all of them.
 func (h *Host) cut(phase tier.Phase) {
@@ -134,7 +136,7 @@ func (h *Host) cut(phase tier.Phase) {
 	if first {
 		p.phase, p.uncut = phase, slices.DeleteFunc(h.replica.SortedReplicas(), func(id stream.ID) bool {
 			rep := h.replica.Replicas[id]
-			return !backsUp(rep) || phaseOf(rep.Topic) != phase
+			return !h.backsUp(rep) || phaseOf(rep.Topic) != phase
 		})
 	}
 	if len(p.uncut) == 0 && !first {

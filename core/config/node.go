@@ -158,6 +158,8 @@ type Node struct {
 
 	Tier Tier
 
+	Mirror Mirror
+
 	topicDefaults   values              // read once: every topic begins with them
 	ownDefaults     values              // what they are without the metadata log
 	ownLive         Live                // likewise
@@ -223,7 +225,8 @@ func ParseNode(entries []Entry) (*Node, error) {
 	n.group(&v)
 	n.transactions(&v)
 	n.readShares(&v)
-	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry, n.readTelemetry, n.readTier} {
+	for _, read := range []func(*values) error{n.identify, n.listen, n.readRegistry, n.readTelemetry, n.readTier,
+		n.readMirror} {
 		if err := read(&v); err != nil {
 			return nil, err
 		}

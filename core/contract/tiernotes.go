@@ -11,3 +11,6 @@ const (
 	NoteBackupForked     NoteKind = "backup-forked"
 	NoteBackupDelayed    NoteKind = "backup-delayed"
 )
+
+// NoteMirrorSkipped is the log event for offsets that a source has deleted before its mirror copied them.
+const NoteMirrorSkipped NoteKind = "mirror-skipped"

@@ -10,6 +10,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/mirror"
 	"odradek/core/record"
 	"odradek/core/tier"
 )
@@ -68,8 +69,11 @@ func (s *State) UpdateFeatures(img *image.Image, req *kmsg.UpdateFeaturesRequest
 // updateFeature returns the records that finalize one level, or why it cannot be.
 func (s *State) updateFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFeatureUpdate, proposed map[string]int16) (records []image.Record, why string) {
 	name, level, current := u.Feature, u.MaxVersionLevel, img.Feature(u.Feature)
-	if name == tier.Feature {
-		return updateTierFeature(img, u)
+	switch name {
+	case tier.Feature:
+		return updateOwnFeature(img, u, "tiered storage or backup", whyTierIsInUse)
+	case mirror.Feature:
+		return updateOwnFeature(img, u, "a mirror", whyMirrorsAreInUse)
 	}
 	if name == kraftVersion {
 		current = s.KRaftVersion

@@ -51,6 +51,9 @@ func (s *State) createPartitions(img *image.Image, asked *kmsg.CreatePartitionsR
 	case img.Restoring(t.ID) != nil:
 		return nil, problem(errcode.PolicyViolation, "cannot add partitions while topic %s is being restored: wait "+
 			"until the restore has finished", t.Name)
+	case img.Mirrored(t.ID).ReadOnly():
+		return nil, problem(errcode.PolicyViolation, "the topic %s is a read-only copy in the mirror %s: add the "+
+			"partitions on the source", t.Name, img.Mirrored(t.ID).Mirror)
 	case asked.Count == now:
 		return nil, problem(errcode.InvalidPartitions, "Topic already has %d partition(s).", now)
 	case asked.Count < now:

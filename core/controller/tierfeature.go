@@ -44,17 +44,22 @@ func (s *State) enableTier(img *image.Image) (records []image.Record, why string
 }
 
 func (s *State) whoLacksTier(img *image.Image) string {
-	const needs = "Tiered storage and backup require the feature " + tier.Feature + " on all nodes, but "
+	return s.whoLacksOwn(img, tier.Feature, "Tiered storage and backup require", " with "+config.TierURLKey, "")
+}
+
+// whoLacksOwn says which node does not offer a feature that its first use finalizes, and how to run such a node.
+func (s *State) whoLacksOwn(img *image.Image, feature, subject, brokerNeeds, controllerNeeds string) string {
+	needs := subject + " the feature " + feature + " on all nodes, but "
 	for b := range img.Brokers() {
-		if !image.Offers(b.Features, tier.Feature) {
-			return fmt.Sprintf(needs+"broker %d lacks it. Run this release of Odradek with %s on that broker, or "+
-				"unregister the broker if you have removed it.", b.ID, config.TierURLKey)
+		if !image.Offers(b.Features, feature) {
+			return fmt.Sprintf("%sbroker %d lacks it. Run this release of Odradek%s on that broker, or "+
+				"unregister the broker if you have removed it.", needs, b.ID, brokerNeeds)
 		}
 	}
 	for c := range img.Controllers() {
-		if c.ControllerID != s.Self && !image.Offers(c.Features, tier.Feature) {
-			return fmt.Sprintf(needs+"controller %d lacks it. Run this release of Odradek on that controller, or "+
-				"unregister the controller if you have removed it.", c.ControllerID)
+		if c.ControllerID != s.Self && !image.Offers(c.Features, feature) {
+			return fmt.Sprintf("%scontroller %d lacks it. Run this release of Odradek%s on that controller, or "+
+				"unregister the controller if you have removed it.", needs, c.ControllerID, controllerNeeds)
 		}
 	}
 	for _, id := range s.voters() {
@@ -65,7 +70,7 @@ func (s *State) whoLacksTier(img *image.Image) string {
 		if img.Feature(image.MetadataVersion) < image.MetadataVersionControllers {
 			fix = "Raise metadata.version with: odradek cluster features upgrade"
 		}
-		return fmt.Sprintf(needs+"controller %d has not registered, and may lack it. %s", id, fix)
+		return fmt.Sprintf("%scontroller %d has not registered, and may lack it. %s", needs, id, fix)
 	}
 	return ""
 }
@@ -113,25 +118,25 @@ func (s *State) withTier(img *image.Image, records []image.Record) []image.Recor
 	return append(first, records...)
 }
 
-// updateTierFeature is updateFeature for tier.Feature, which can only be lowered this way.
-func updateTierFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFeatureUpdate) ([]image.Record, string) {
+// updateOwnFeature is updateFeature for a feature that its first use finalizes. It can only be lowered this way.
+func updateOwnFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFeatureUpdate, use string,
+	whyInUse func(*image.Image) string) ([]image.Record, string) {
 	level, why := u.MaxVersionLevel, ""
-	switch current := img.Feature(tier.Feature); {
+	switch current := img.Feature(u.Feature); {
 	case level == current:
 		return nil, ""
 	case level != 0:
-		why = "The controller sets this feature to 1 when you first use tiered storage or backup. You can only " +
-			"lower it to 0."
+		why = "The controller sets this feature to 1 when you first use " + use + ". You can only lower it to 0."
 	case u.UpgradeType != safeDowngrade && u.UpgradeType != unsafeDowngrade:
 		why = "Can't downgrade the version of this feature without setting the upgrade type to either safe or " +
 			"unsafe downgrade."
 	default:
-		why = whyTierIsInUse(img)
+		why = whyInUse(img)
 	}
 	if why != "" {
-		return nil, fmt.Sprintf("Invalid update version %d for feature %s. %s", level, tier.Feature, why)
+		return nil, fmt.Sprintf("Invalid update version %d for feature %s. %s", level, u.Feature, why)
 	}
-	return []image.Record{&image.FeatureLevelRecord{Name: tier.Feature}}, ""
+	return []image.Record{&image.FeatureLevelRecord{Name: u.Feature}}, ""
 }
 
 // whyTierIsInUse returns the next step that the operator must take before tier.Feature can be lowered, or "".

@@ -50,6 +50,8 @@ const (
 
 	TimerTier   // work on the object store
 	TimerBackup // a restore point
+
+	TimerMirrorAppend // a MirrorAppend has waited for its commit
 )
 
 // OfOne reports whether a deadline is that of one request, log or client. The others come again and
@@ -57,7 +59,7 @@ const (
 func (k TimerKind) OfOne() bool {
 	switch k {
 	case TimerProduce, TimerFetch, TimerReply, TimerFlush, TimerFollow, TimerForward, TimerAutoCreated, TimerDelete,
-		TimerShard, TimerMarkers, TimerVerify, TimerPurge:
+		TimerShard, TimerMarkers, TimerVerify, TimerPurge, TimerMirrorAppend:
 		return true
 	}
 	return false

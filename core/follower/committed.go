@@ -62,7 +62,11 @@ func (f *Follower) lossExpected(rep *replica.Replica) bool {
 // keepsCommitted decides about a truncation to an offset. It returns true if the follower refuses.
 // Otherwise it logs and counts the committed records that the truncation removes.
 func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
-	c, lost := &f.committed, rep.HighWatermark()-max(to, rep.Start)
+	committed := rep.HighWatermark()
+	if cut, missed := f.replica.MissedCut(rep); missed { // it was being repaired when a rejoin removed these records
+		committed = min(committed, cut)
+	}
+	c, lost := &f.committed, committed-max(to, rep.Start)
 	if lost <= 0 {
 		return false
 	}

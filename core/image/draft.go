@@ -26,7 +26,7 @@ type Draft struct {
 	fresh map[record.UUID]*Topic // topics of this draft that no image holds: they may be changed in place
 	own   struct {
 		topics, topicIDs, brokers, controllers, configs, features, quotas, acls, credentials, tokens owner
-		pointers, tombstones, restores                                                               owner
+		pointers, tombstones, restores, mirrors, mirrored                                            owner
 	}
 }
 
@@ -154,7 +154,7 @@ func (d *Draft) replayAccess(r Record) error {
 		d.img.tokens.remove(&d.own.tokens, nameKey(r.TokenID))
 	case *NoOpRecord, *ZkMigrationStateRecord, *BeginTransactionRecord, *EndTransactionRecord, *AbortTransactionRecord:
 	default:
-		return d.replayTier(r)
+		return d.replayMirror(r)
 	}
 	return nil
 }
@@ -205,6 +205,7 @@ func (d *Draft) removeTopic(r *RemoveTopicRecord) error {
 	d.img.configs.remove(&d.own.configs, resourceKey{ResourceTopic, t.Name})
 	delete(d.fresh, t.ID)
 	d.removeFromTier(t)
+	d.img.mirror.topics.remove(&d.own.mirrored, uuidKey(t.ID))
 	d.abandonPoint()
 	return nil
 }
@@ -242,6 +243,8 @@ func (d *Draft) feature(r *FeatureLevelRecord) error {
 		d.img.features.remove(&d.own.features, nameKey(r.Name))
 		if EndsTier(r) {
 			d.img.tier = tierState{}
+		} else if EndsOwnRecords(r) {
+			d.img.mirror, d.own.mirrors, d.own.mirrored = mirrorState{}, owner{}, owner{}
 		}
 	default:
 		d.img.features.put(&d.own.features, nameKey(r.Name), r.Level)

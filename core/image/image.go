@@ -38,6 +38,7 @@ type Image struct {
 	nextProducerID record.ProducerID
 	kraft          int16 // level of kraft.version
 	tier           tierState
+	mirror         mirrorState
 }
 
 // Empty returns the image before the first record.

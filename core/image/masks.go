@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/mask"
+	"odradek/core/mirror"
 )
 
 // Mask replaces what a recording must not hold of a record. secret says which configs are passwords.
@@ -15,6 +16,9 @@ func Mask(m *mask.Masks, r Record, secret func(name string) bool) {
 				rule.Apply(&q.Entity[i])
 			}
 		}
+		if named, ok := r.(*MirrorRecord); ok {
+			rule.Apply(&named.Mirror.Spec)
+		}
 		rule.Apply(r)
 	}
 }
@@ -23,7 +27,7 @@ func Mask(m *mask.Masks, r Record, secret func(name string) bool) {
 func HoldsSecrets(t Type) bool {
 	switch t {
 	case TypeUserScramCredential, TypeRemoveUserScramCredential, TypeDelegationToken, TypeAccessControlEntry,
-		TypeClientQuota, TypeConfig:
+		TypeClientQuota, TypeConfig, TypeMirror:
 		return true
 	}
 	return false
@@ -47,6 +51,7 @@ func recordRules(m *mask.Masks, secret func(name string) bool) []mask.Rule {
 				r.ResourceName = m.User(r.ResourceName)
 			}
 		}),
+		mask.Of(func(s *mirror.Spec) { s.ACLs = m.Users(s.ACLs) }),
 		mask.Of(func(e *QuotaEntity) { e.Name = m.Entity(e.Type, e.Name) }),
 		mask.Of(func(r *ConfigRecord) {
 			if secret(r.Name) {
@@ -85,7 +90,7 @@ func (img *Image) Restored() {
 // Examples has a value of each kind of Record and Control.
 func Examples() []any {
 	all := []any{&LeaderChange{}, &SnapshotHeader{}, &SnapshotFooter{}, &KRaftVersion{}, &Voters{}}
-	for _, kind := range slices.Concat(kinds[:], tierKinds[:]) {
+	for _, kind := range slices.Concat(kinds[:], tierKinds[:], mirrorKinds[:]) {
 		if kind.make != nil {
 			all = append(all, kind.make())
 		}

@@ -75,6 +75,9 @@ func kindOf(t uint32) kind {
 	if i := t - uint32(TypeTierStore); i < uint32(len(tierKinds)) {
 		return tierKinds[i]
 	}
+	if i := t - uint32(TypeMirror); i < uint32(len(mirrorKinds)) {
+		return mirrorKinds[i]
+	}
 	return kind{}
 }
 

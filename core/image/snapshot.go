@@ -109,7 +109,7 @@ func (img *Image) otherRecords(yield func(Record) bool) bool {
 			return false
 		}
 	}
-	return img.tierRecords(yield)
+	return img.mirrorRecords(yield) && img.tierRecords(yield)
 }
 
 // Cursor walks over Records in pieces: what a snapshot's data batches are made from, some at a time. The image stays as it is meanwhile.

@@ -10,6 +10,7 @@ import (
 	"odradek/core/config"
 	"odradek/core/controller"
 	"odradek/core/image"
+	"odradek/core/mirror"
 	"odradek/core/record"
 	"odradek/core/tier"
 )
@@ -19,6 +20,10 @@ func (j *Joining) levelsRemedy(kraft int16) string {
 	if j.Committed.Feature(tier.Feature) > 0 && j.Config.Tier.URL == "" {
 		return "the cluster uses tiered storage or backup: set " + config.TierURLKey + " to the same value as on the " +
 			"other brokers"
+	}
+	if j.Committed.Feature(mirror.Feature) > 0 && j.Config.Mirror.Dir == "" {
+		return "the cluster uses mirrors: set " + config.MirrorDirKey + ", or delete all mirrors and run odradek " +
+			"cluster features downgrade " + mirror.Feature + "=0"
 	}
 	offered := controller.BrokerRegistration(j.Config, j.ClusterID, record.UUID{}, nil, -1).Features
 	var lacks, has []string

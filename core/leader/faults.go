@@ -39,6 +39,8 @@ func (l *Leader) failAcked() {
 			l.produceAcked(partition.Ack{Produce: a.Produce, Index: a.Index, Err: errcode.KafkaStorageError})
 		} else if m, ok := l.delayedMarkers[a.Produce]; ok && m.waiting[a.Index] {
 			l.markerAcked(a.Produce, a.Index, errcode.KafkaStorageError)
+		} else {
+			l.mirrorAcked(a.Produce, a.Index, errcode.KafkaStorageError)
 		}
 	}
 }

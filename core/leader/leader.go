@@ -27,6 +27,7 @@ type Leader struct {
 	// What waits, by its number.
 	delayedProduces map[uint64]*delayedProduce
 	delayedMarkers  map[uint64]*pendingMarkers
+	delayedMirrors  map[uint64]*delayedMirrorAppend
 	slowMarkers     slowMarkers
 	delayedDeletes  []*delayedDelete
 	reads           map[contract.JobID]*pendingRead // for the disk

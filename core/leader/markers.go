@@ -106,6 +106,12 @@ func (l *Leader) writeMarker(m *kmsg.WriteTxnMarkersRequestMarker, topic string,
 
 func (l *Leader) appendMarker(rep *replica.Replica, m *kmsg.WriteTxnMarkersRequestMarker, id uint64,
 	index int32) (code errcode.Code, waits bool) {
+	l.Seal(rep)
+	if l.ignoresMarker(rep, record.ProducerID(m.ProducerID)) {
+		// In a held topic, the marker may be a repetition of one that is not committed yet.
+		t := l.Committed.Mirrored(rep.ID.Topic)
+		return errcode.None, t != nil && t.Held && rep.Park(-1, rep.Ends.Log, id, index)
+	}
 	marker := record.Marker{Commit: m.Committed, CoordinatorEpoch: m.CoordinatorEpoch}
 	// The copy that came before may not be committed: were it forgotten, nobody would send it
 	// again.

@@ -90,6 +90,9 @@ func (l *Leader) producePartition(pending *delayedProduce, p *api.ProducePartiti
 	if code == errcode.None && rep.Restoring {
 		code, result.Message = errcode.NotLeaderOrFollower, "the topic is being restored"
 	}
+	if code == errcode.None && rep.Leading() {
+		code, result.Message = l.rejectReadOnly(rep)
+	}
 	if code == errcode.None && p.Err != errcode.None {
 		code, result.Message, result.Errors = p.Err, p.Message, p.Errors
 	}
@@ -138,10 +141,14 @@ func (l *Leader) tryAppend(rep *replica.Replica, pending *delayedProduce, b *rec
 	if code == errcode.None && rep.Extending {
 		code, result.Message = errcode.NotLeaderOrFollower, "the partition is adopting records from the object store"
 	}
+	if code == errcode.None { // the batch may have waited for its coordinator
+		code, result.Message = l.rejectReadOnly(rep)
+	}
 	if code != errcode.None {
 		l.refuseProduce(rep, code, false, result)
 		return false
 	}
+	l.Seal(rep)
 	upTo, appendTime := record.NoOffset, b.MaxTimestamp
 	switch v := rep.Producers.Check(b); v.Kind {
 	case producer.Append:
@@ -261,7 +268,9 @@ func (l *Leader) freshFacts() *partition.Facts {
 func (l *Leader) produceAcked(a partition.Ack) {
 	pending, ok := l.delayedProduces[a.Produce]
 	if !ok {
-		l.markerAcked(a.Produce, a.Index, a.Err)
+		if !l.mirrorAcked(a.Produce, a.Index, a.Err) {
+			l.markerAcked(a.Produce, a.Index, a.Err)
+		}
 		return // or timed out before
 	}
 	pending.waiting[a.Index] = false

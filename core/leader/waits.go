@@ -12,6 +12,7 @@ func (l *Leader) Waits() []env.Waiting {
 		{Count: len(l.delayedProduces), What: "produces"},
 		{Count: len(l.delayedMarkers), What: "WriteTxnMarkers requests"},
 		{Count: l.replica.Consumers.Waiters.Len() + l.replica.Committers.Waiters.Len(), What: "fetches"},
+		{Count: len(l.delayedMirrors), What: "MirrorAppend requests"},
 		{Count: len(l.delayedDeletes), What: "DeleteRecords requests"},
 		{Count: len(l.verifying.open), What: "batches awaiting transaction verification"},
 	}
@@ -24,6 +25,8 @@ func (l *Leader) Owns(key env.TimerKey) (ok bool) {
 		_, ok = l.delayedProduces[key.ID]
 	case env.TimerMarkers:
 		_, ok = l.delayedMarkers[key.ID]
+	case env.TimerMirrorAppend:
+		_, ok = l.delayedMirrors[key.ID]
 	case env.TimerFetch:
 		_, ok = l.parkedFetch(key.ID)
 		ok = ok || l.earlyAt(key.ID) >= 0

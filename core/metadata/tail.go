@@ -80,6 +80,8 @@ type TailBatch struct {
 	Pointers []stream.ID
 	// Tier says that it changes other state of the object store: tier.Store, tier.Backup, tombstones or restores.
 	Tier bool
+	// Mirrored are the topics whose mirror state it changes.
+	Mirrored []record.UUID
 
 	controls []image.Control // of a control batch
 }
@@ -122,7 +124,7 @@ func (l *Log) decodeBatch(b *record.Batch, from record.Offset) (TailBatch, error
 // holds takes the image after the batch, and notes what the batch changes for those who act on it
 // when it is committed.
 func (t *TailBatch) holds(img *image.Image) {
-	t.img, t.Configs, t.Pointers = img, nil, nil
+	t.img, t.Configs, t.Pointers, t.Mirrored = img, nil, nil, nil
 	var topics topicSet
 	for i := range t.Records {
 		switch r := t.Records[i].Record.(type) {
@@ -133,6 +135,8 @@ func (t *TailBatch) holds(img *image.Image) {
 			t.Levels = true
 		case *image.TierPointerRecord:
 			t.Pointers = append(t.Pointers, stream.ID{Topic: r.TopicID, Partition: r.PartitionID})
+		case *image.MirrorTopicRecord:
+			t.Mirrored = append(t.Mirrored, r.TopicID)
 		case *image.ClearElrRecord:
 			topics.addNamed(img, r.TopicName)
 		}
@@ -313,7 +317,7 @@ func (l *Log) appendMetadataBatch(records []image.Record) record.Offset {
 		panic("invariant: cannot build a metadata batch: " + err.Error())
 	}
 	b.Data = slices.Clone(b.Data)
-	l.Quorum.RollNext = slices.ContainsFunc(records, image.EndsTier)
+	l.Quorum.RollNext = slices.ContainsFunc(records, image.EndsOwnRecords)
 	l.storeMetadata(&b, l.Quorum.Append(&b))
 	t := TailBatch{end: b.NextOffset(), bytes: int64(b.Size),
 		at: image.At{Offset: b.LastOffset(), Epoch: b.LeaderEpoch, Timestamp: b.BaseTimestamp}}

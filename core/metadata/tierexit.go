@@ -10,10 +10,10 @@ import (
 
 // Apache Kafka and earlier releases halt on the records of tiered storage. After tier.Feature is lowered, each node
 // therefore removes them from its disk: the batch that lowers the feature begins a segment, a snapshot follows its
-// commit, and then all earlier snapshots and segments are deleted.
+// commit, and then all earlier snapshots and segments are deleted. The same applies to mirror.Feature.
 
 func (t *TailBatch) endsTier() bool {
-	return slices.ContainsFunc(t.Records, func(r replayed) bool { return image.EndsTier(r.Record) })
+	return slices.ContainsFunc(t.Records, func(r replayed) bool { return image.EndsOwnRecords(r.Record) })
 }
 
 // owesSnapshot reports whether no snapshot covers the end of tiered storage yet.

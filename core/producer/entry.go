@@ -37,6 +37,7 @@ const (
 	TxnBegan
 	TxnCommitted
 	TxnAborted
+	TxnReset // a reset marker has ended all transactions
 )
 
 // TxnChange is what a batch did to the transaction of its producer. Marker is the offset of the marker that ended it.
@@ -50,6 +51,10 @@ type TxnChange struct {
 // Enter takes in a batch of the producer that has its offset; of a control batch it reads the record, too. Nothing is checked: see State.Appended.
 // A new epoch forgets the batches, but not the open transaction: the marker that ends it may be what brings the epoch.
 func (e *Entry) Enter(b *record.Batch) TxnChange {
+	if b.Resets() { // the caller forgets the other producers
+		*e = Entry{ID: e.ID, Epoch: b.ProducerEpoch, Marked: true}
+		return TxnChange{Kind: TxnReset, Producer: e.ID, Marker: b.LastOffset()}
+	}
 	if b.Control() {
 		e.begin(b.ProducerEpoch)
 		return e.mark(b)

@@ -165,6 +165,9 @@ func (s *State) Appended(b *record.Batch, wall record.UnixMillis) TxnChange {
 	if !b.Idempotent() {
 		return TxnChange{}
 	}
+	if b.Resets() {
+		*s = State{}
+	}
 	at := s.take(b.ProducerID)
 	change := s.slots[at].entry.Enter(b)
 	switch change.Kind {

@@ -46,6 +46,10 @@ func (t *Transactions) Change(c TxnChange) {
 		t.Begin(c.First)
 	case TxnCommitted, TxnAborted:
 		t.End(c.First, c.Marker)
+	case TxnReset:
+		for len(t.open) > 0 {
+			t.End(t.open[0], c.Marker)
+		}
 	}
 }
 

@@ -181,7 +181,10 @@ func maskEach(b *record.Batch, each func(key, value []byte)) bool {
 func MaskMetadata(m *mask.Masks, data []byte) []byte {
 	return maskRecords(data, func(_, value []byte) {
 		const head = 3 // frame, type and version
-		if len(value) <= head || !image.HoldsSecrets(image.Type(value[1])) {
+		if len(value) <= head {
+			return
+		}
+		if kind, _ := binary.Uvarint(value[1:]); !image.HoldsSecrets(image.Type(kind)) {
 			return
 		}
 		if r, version, err := image.ParseRecord(value); err == nil {

@@ -86,7 +86,8 @@ func Examples() []any {
 			all = append(all, r, r.ResponseKind())
 		}
 	}
-	for _, key := range []api.Key{api.AlterTier, api.ManageTier, api.RestoreBackup} {
+	for _, key := range []api.Key{api.AlterTier, api.ManageTier, api.RestoreBackup, api.MirrorAppend, api.AlterMirror,
+		api.DescribeMirrors} {
 		r := tiermsg.RequestForKey(key)
 		all = append(all, r, r.ResponseKind())
 	}

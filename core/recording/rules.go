@@ -13,6 +13,7 @@ import (
 	"odradek/core/evidence"
 	"odradek/core/image"
 	"odradek/core/mask"
+	"odradek/core/mirror"
 	"odradek/core/record"
 )
 
@@ -23,6 +24,11 @@ func Rules(m *mask.Masks) []mask.Rule {
 		rightRules(m), tokenRules(m), configRules(), schemaRules(), []mask.Rule{
 			mask.Of(func(p *access.Principal) { p.Name = m.User(p.Name) }),
 			mask.Of(func(s *access.Subject) { s.Groups = access.Groups(m.User(string(s.Groups))) }),
+			mask.Of(func(b *mirror.Batch) {
+				if b.Attributes&record.AttrControl == 0 || b.Size > markerMost { // the core reads markers
+					b.Data = m.Zeros(b.Data)
+				}
+			}),
 			mask.Keep[kmsg.Tags](),
 			// Their bytes are evidence of restores: ids and offsets, no payload.
 			mask.Keep[contract.Dir](), mask.Keep[contract.QuorumStart](), mask.Keep[api.FetchRequest](),

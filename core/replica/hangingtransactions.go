@@ -14,7 +14,7 @@ const lateMs = 5 * 60 * 1000
 // Hanging returns the producer whose transaction is open in a partition for longer than its
 // coordinator would have left it: nobody will end it, and it holds up who reads what is committed.
 func (l *Logs) Hanging(rep *Replica) (producer.Entry, bool) {
-	if !rep.Leading() {
+	if !rep.Leading() || l.ReadOnly(rep) { // the source ends the transactions of a mirrored topic
 		return producer.Entry{}, false
 	}
 	e, since, ok := rep.Producers.Longest()

@@ -28,10 +28,12 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	if superseded {
 		committed = o.LogStart // the checkpoint describes the log that this copy has replaced
 	}
-	part := partition.New(l.Self, t.Name, log, committed, settingsOf(l.NodeConfig(), t.Name, &cfg))
+	readOnly := l.Committed.Mirrored(t.ID).ReadOnly()
+	part := partition.New(l.Self, t.Name, log, committed, settingsOf(l.NodeConfig(), t.Name, &cfg, readOnly))
 	rep := &Replica{Partition: part,
-		settings: settings{cfg.Policy.MaxMessageBytes, l.Committed.Config(image.ResourceTopic, t.Name), l.NodeConfig()},
-		hangs:    record.NoOffset, Superseded: superseded, stored: inStore}
+		settings: settings{cfg.Policy.MaxMessageBytes, l.Committed.Config(image.ResourceTopic, t.Name), l.NodeConfig(),
+			readOnly},
+		hangs: record.NoOffset, Superseded: superseded, stored: inStore}
 	rep.Cleaned = min(o.Cleaned, o.LogEnd)
 	if found {
 		rep.listed = checkpoint.All // as the last incarnation may have left them

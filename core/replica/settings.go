@@ -11,9 +11,10 @@ import (
 )
 
 // settingsOf is what a topic's configuration says of its partitions. Nothing of an internal topic
-// goes by retention, whoever made it: a group may come back for its offsets at any time.
-func settingsOf(node *config.Node, topic string, cfg *config.Topic) partition.Settings {
-	if config.InternalTopic(topic) {
+// goes by retention, whoever made it: a group may come back for its offsets at any time. The log start of a
+// read-only topic follows that of its source.
+func settingsOf(node *config.Node, topic string, cfg *config.Topic, readOnly bool) partition.Settings {
+	if config.InternalTopic(topic) || readOnly {
 		kept := *cfg
 		kept.RetentionMs, kept.RetentionSize = -1, -1
 		cfg = &kept
@@ -40,14 +41,15 @@ func (l *Logs) DefaultsChanged() {
 // whether they have changed. The policy of its batches is the connections' to read.
 func (l *Logs) Configure(rep *Replica, facts *partition.Facts) (changed bool) {
 	set, defaults := l.Committed.Config(image.ResourceTopic, rep.Topic), l.NodeConfig()
-	if rep.defaults == defaults && slices.Equal(rep.configs, set) {
+	readOnly := l.ReadOnly(rep)
+	if rep.defaults == defaults && slices.Equal(rep.configs, set) && rep.readOnly == readOnly {
 		return false
 	}
-	rep.configs, rep.defaults = set, defaults
+	rep.configs, rep.defaults, rep.readOnly = set, defaults, readOnly
 	cfg, _ := config.StoredTopic(defaults, config.Entries(l.Committed, image.ResourceTopic, rep.Topic))
 	rep.MaxBatch = cfg.Policy.MaxMessageBytes
 	rep.configureStored(defaults, rep.Topic, &cfg)
-	settings := settingsOf(defaults, rep.Topic, &cfg)
+	settings := settingsOf(defaults, rep.Topic, &cfg, readOnly)
 	if settings == rep.Settings {
 		return false
 	}

@@ -50,7 +50,7 @@ const memberLightBytes = 4 << 10
 // specs is indexed by the slot of a key.
 var specs = makeIndex(partitionSpecs, topicSpecs, configSpecs, groupSpecs, offsetSpecs, transactionSpecs,
 	clusterSpecs, securitySpecs, quorumSpecs, shareFetchSpecs, shareGroupSpecs, shareStateSpecs, telemetrySpecs,
-	streamsGroupSpecs, tierSpecs)
+	streamsGroupSpecs, tierSpecs, mirrorSpecs)
 
 func makeIndex(families ...[]*Spec) []*Spec {
 	all := slices.Concat(families...)

@@ -37,7 +37,7 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 	case aborted && b.BaseOffset < c.end:
 	case !b.Control() && b.BaseOffset < c.end:
 		out.buf, left, err = c.filtered(out.buf, b)
-	case !idle || needed || b.BaseOffset >= c.end:
+	case !idle || needed || b.BaseOffset >= c.end || b.Resets():
 		out.buf, left = append(out.buf, b.Data...), b.Count
 	case b.Count == 0, has && horizon <= c.plan.Now:
 	case has:

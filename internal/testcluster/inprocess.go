@@ -144,3 +144,14 @@ func (c LocalCluster) stop() error {
 	}
 	return errors.Join(errs...)
 }
+
+// Start starts a stopped node again, with its directories and addresses, and waits until it is ready.
+func (n *LocalNode) Start(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
+	defer cancel()
+	n.stopped = false
+	return n.start(ctx, nil)
+}
+
+// Dir returns the node's data directory.
+func (n *LocalNode) Dir() string { return n.spec.Data }

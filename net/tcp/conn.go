@@ -225,7 +225,7 @@ func (c *conn) serve(f wire.Frame) error {
 	var ev contract.Event
 	var submit bool
 	var err error
-	if f.Key != api.Produce && len(f.Data) > lightMax {
+	if !wire.CarriesBatches(f.Key) && len(f.Data) > lightMax {
 		c.s.cfg.Heavy.Do(c.machine.Principal().Name, func() { ev, submit, err = c.decide(f, arrived) })
 	} else {
 		ev, submit, err = c.decide(f, arrived)

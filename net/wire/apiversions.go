@@ -68,7 +68,7 @@ func (c *Conn) apiVersions(version int16, body []byte, env *Env) (*kmsg.ApiVersi
 		}
 		resp.ApiKeys = append(resp.ApiKeys, rangeOf(r))
 	}
-	for _, r := range api.TierTable(control, env.Tier) {
+	for _, r := range slices.Concat(api.TierTable(control, env.Tier), api.MirrorTable(control, env.Mirrors)) {
 		resp.ApiKeys = append(resp.ApiKeys, rangeOf(r))
 	}
 	if _, ok := api.Tagged(&asked.UnknownTags, api.TagConditionalAppend); ok && !control {

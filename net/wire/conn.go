@@ -14,6 +14,7 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/mirror"
 	"odradek/core/prng"
 	"odradek/core/quota"
 	"odradek/core/record"
@@ -62,6 +63,7 @@ type Env struct {
 	Local      Local              // may be nil
 	Telemetry  bool               // Local serves the telemetry requests
 	Tier       bool               // the broker has a tier.url
+	Mirrors    bool               // the node has mirror.sources.dir, or the cluster uses mirrors
 }
 
 // Verdict is what became of a frame. Batches of its Produce alias the frame; it is 0 for frames in ordinary memory.
@@ -317,7 +319,16 @@ func (c *Conn) decodeCold(env *Env, f Frame, v *Verdict) error {
 	req := new(contract.Request)
 	c.fill(req, f, clientID)
 	req.Body = body
-	return c.take(env, req, v)
+	err = c.take(env, req, v)
+	if mirrored, ok := body.(*mirror.AppendRequest); ok && v.Submit { // its batches stay in the frame
+		for i := range mirrored.Partitions {
+			for j := range mirrored.Partitions[i].Batches {
+				mirrored.Partitions[i].Batches[j].Frame = f.ID
+				v.Batches++
+			}
+		}
+	}
+	return err
 }
 
 // take judges a request other than Produce and Fetch, and answers it if the image can.

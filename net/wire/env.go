@@ -10,8 +10,10 @@ import (
 	"odradek/core/contract"
 	"odradek/core/errcode"
 	"odradek/core/image"
+	"odradek/core/mirror"
 	"odradek/core/query"
 	"odradek/core/record"
+	"odradek/core/tier"
 )
 
 // PrepareBatch runs record.Prepare against a policy: with the runtime's clock, codec and buffers.
@@ -35,6 +37,7 @@ func NewEnv(committed *query.View, prepare PrepareBatch, light PrepareLight) *En
 		Self:       strconv.Itoa(int(view.Self)),
 		ClusterID:  view.ClusterID,
 		Tier:       view.Config.Tier.URL != "",
+		Mirrors:    view.Config.Mirror.Dir != "" || view.Image.Feature(mirror.Feature) > 0,
 		Query: func(r *contract.Request) (kmsg.Response, bool) {
 			query.ImplyExtensions(r.Body, r.ClientID)
 			return query.Answer(view, r.Body, r.Reached())
@@ -140,6 +143,7 @@ func featuresOf(img *image.Image) Features {
 			f.Finalized = append(f.Finalized, finalized)
 		}
 	}
-	f.addTierFeature(img)
+	f.addOwnFeature(img, tier.Feature)
+	f.addOwnFeature(img, mirror.Feature)
 	return f
 }

@@ -37,6 +37,10 @@ const (
 // ErrFrame is wrapped by every error about a frame's size.
 var ErrFrame = errors.New("bad frame")
 
+// CarriesBatches reports whether frames of a key are treated like those of Produce: they come from the pool, and may
+// be as large as socket.request.max.bytes.
+func CarriesBatches(key api.Key) bool { return key == api.Produce || key == api.MirrorAppend }
+
 // Pool hands out the buffers of Produce frames.
 type Pool interface {
 	// Get returns a buffer of length size or more and its id, never record.NoFrame, with one reference.
@@ -127,7 +131,7 @@ func (r *FrameReader) makeRoom() {
 		if own {
 			most = max(most, 4*len(r.buf))
 		}
-		pooled := r.size == 0 || r.key == api.Produce
+		pooled := r.size == 0 || CarriesBatches(r.key)
 		if pooled {
 			need = max(need, r.expected())
 		}
@@ -205,10 +209,10 @@ func (r *FrameReader) begin(in []byte) error {
 		return nil
 	}
 	key := api.Key(binary.BigEndian.Uint16(in[4:]))
-	if r.limited && key == api.Produce {
+	if r.limited && CarriesBatches(key) {
 		return ErrLogin
 	}
-	if key != api.Produce && size > ColdFrameMax {
+	if !CarriesBatches(key) && size > ColdFrameMax {
 		return fmt.Errorf("%w: %v request of %d bytes exceeds the limit of %d for requests other than Produce",
 			ErrFrame, key, size, ColdFrameMax)
 	}
@@ -236,21 +240,21 @@ func (r *FrameReader) take() Frame {
 	pooled, alone := r.id != record.NoFrame, end == r.w
 	r.r, r.size = end, 0
 	switch {
-	case f.Key == api.Produce && pooled:
+	case CarriesBatches(f.Key) && pooled:
 		f.ID = r.id
 		if alone {
 			r.id = record.NoFrame // ours is the frame's now
 		} else {
 			r.pool.Retain(f.ID)
 		}
-	case f.Key == api.Produce:
+	case CarriesBatches(f.Key):
 		b, id := r.pool.Get(len(f.Data))
 		n := copy(b, f.Data)
 		f.Data, f.ID = b[:n:n], id
 	case pooled || r.inScratch():
 		f.Data = append(make([]byte, 0, len(f.Data)), f.Data...)
 	}
-	if f.Key == api.Produce {
+	if CarriesBatches(f.Key) {
 		r.last = min(4+len(f.Data), provenMax)
 		r.proven = max(r.proven, r.last)
 	}

@@ -138,7 +138,7 @@ var decidedByController = []api.Key{api.CreateTopics, api.DeleteTopics, api.Crea
 	api.ExpireDelegationToken, api.UnregisterController, api.UnregisterBroker, api.AlterReassignments,
 	api.ListPartitionReassignments, api.RestoreBackup, api.AddRaftVoter, api.RemoveRaftVoter, api.BrokerRegistration,
 	api.BrokerHeartbeat, api.ControllerRegistration, api.AlterPartition, api.AllocateProducerIDs,
-	api.AssignReplicasToDirs, api.AlterTier}
+	api.AssignReplicasToDirs, api.AlterTier, api.AlterMirror}
 
 // fetchRejection is rejection for a fetch, which counts only if it rejects every partition.
 func fetchRejection(r *kmsg.FetchResponse) (code errcode.Code, telling bool) {

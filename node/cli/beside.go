@@ -31,6 +31,8 @@ type Beside struct {
 	// Proxy starts the HTTP API for records. registry may be nil. If Proxy is nil, the node serves no such API.
 	Proxy func(broker *runtime.Node, registry http.Handler) (handler http.Handler, metrics prometheus.Collector,
 		stop func())
+	// Mirrors starts the copiers and rounds of a broker with mirror.sources.dir. It may be nil.
+	Mirrors func(*runtime.Node, runtime.Door, *slog.Logger) (metrics prometheus.Collector, stop func())
 }
 
 // Pages are what a console is to show, and to whom.

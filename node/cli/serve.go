@@ -200,6 +200,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	if err := checked.serveHTTP(&f.beside, beside, node, log); err != nil {
 		return errors.Join(err, shutDown(node, log))
 	}
+	beside.startMirrors(&f.beside, node, log)
 	beside.attach(&f.beside, node, adm, given, cfg, log)
 	adm.Ready(true)
 	tellReady(out, given, log, node, cfg, adm, beside)

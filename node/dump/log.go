@@ -296,6 +296,9 @@ func decode(b *record.Batch, r *record.Record, metadata bool) (name string, body
 	if !known {
 		name = fmt.Sprintf("control %d", t)
 	}
+	if b.Resets() {
+		name = "Reset"
+	}
 	if !metadata || t <= record.ControlCommit { // a transaction's marker
 		return name, rawJSON(jsonText(octets(r.Value))), nil
 	}

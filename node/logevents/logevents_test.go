@@ -53,6 +53,7 @@ func TestPage(t *testing.T) {
 		{"Disks and the flight recorder", storageEvents},
 		{"Client connections and security", securityEvents},
 		{"Schema registry and HTTP listeners", registryEvents},
+		{"Cluster mirroring", mirrorEvents},
 		{"Log levels and debug output", debugEvents},
 	} {
 		page += "\n## " + section.title + "\n\n| `msg` | Level | Logger | Fields | Meaning | Action |\n" +

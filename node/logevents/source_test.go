@@ -35,7 +35,8 @@ type scanner struct {
 // TestTableMatchesSource fails if the source can log a msg, level or field that the table lacks, or if the table
 // has a msg that the source cannot log.
 func TestTableMatchesSource(t *testing.T) {
-	s := scan(t, "core", "disk", "net", "node", "clientlib/registry", "clientlib/console")
+	s := scan(t, "core", "disk", "net", "node", "clientlib/registry", "clientlib/console",
+		"internal/mirroring/host")
 	logged := map[string]bool{}
 	for _, at := range s.sites {
 		i := slices.IndexFunc(events, func(e Event) bool { return e.Msg == at.msg })

@@ -132,6 +132,9 @@ func declared(source string) map[string]family {
 				f.labels = f.labels[:1]
 			}
 		}
+		if strings.HasSuffix(m[1], "_total") {
+			f.kind = "counter"
+		}
 		out[m[1]] = f
 	}
 	return out
@@ -169,7 +172,7 @@ func TestPage(t *testing.T) {
 	}
 	small, detail := Handlers(newComplete(t))
 	inSmall, all := scraped(small), scraped(detail)
-	others := sources(t, "../cli", "../../clientlib/lag")
+	others := sources(t, "../cli", "../../clientlib/lag", "../..")
 	maps.Copy(all, declared(others))
 	names := slices.Sorted(maps.Keys(all))
 	for _, name := range submatches(metricName, sources(t, ".")+others) {

@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/contract"
+	"odradek/core/mirror"
 	"odradek/core/query"
 	"odradek/core/request"
 	"odradek/net/wire"
@@ -29,6 +30,8 @@ func (n *Node) serveLocally(r *contract.Request, from wire.Client) (kmsg.Respons
 		return n.alterIncrementally(req)
 	case *kmsg.AlterConfigsRequest:
 		return n.alter(req)
+	case *mirror.DescribeRequest:
+		return nil, n.describeMirrors(req)
 	case *kmsg.DescribeLogDirsRequest:
 		return nil, n.reportGroupDeny(req, n.describeLogDirs())
 	}

@@ -1,6 +1,7 @@
 package values
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"reflect"
@@ -114,7 +115,7 @@ func (e *Encoder) id(id *[16]byte) {
 
 // bytes writes their length, and them unless they are zeros or stand for zeros.
 func (e *Encoder) bytes(b []byte, keeps bool) {
-	if keeps && slices.ContainsFunc(b, func(c byte) bool { return c != 0 }) {
+	if keeps && bytes.Count(b, []byte{0}) < len(b) {
 		e.number(uint64(len(b))<<1 | 1)
 		e.Bytes = append(e.Bytes, b...)
 		return

@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/api"
+	"odradek/core/mirror"
 )
 
 // RequestForKey is kmsg.RequestForKey for Kafka's requests and Odradek's own.
@@ -15,6 +16,9 @@ func RequestForKey(key api.Key) kmsg.Request {
 		return &ManageTierRequest{}
 	case api.RestoreBackup:
 		return &RestoreBackupRequest{}
+	}
+	if req := mirror.RequestForKey(key); req != nil {
+		return req
 	}
 	return kmsg.RequestForKey(int16(key))
 }

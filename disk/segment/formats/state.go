@@ -135,6 +135,9 @@ func (w ProducerWindows) getOrCreate(id record.ProducerID, epoch int16) *produce
 // Enter applies a batch to its producer's state. It ignores a batch with an older epoch: that producer was fenced, so
 // no leader can have accepted the batch.
 func (w ProducerWindows) Enter(b *record.Batch) producer.TxnChange {
+	if b.Resets() {
+		clear(w)
+	}
 	e := w.getOrCreate(b.ProducerID, b.ProducerEpoch)
 	if b.ProducerEpoch < e.Epoch {
 		return producer.TxnChange{}

@@ -1,0 +1,117 @@
+package controller
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/mirror"
+)
+
+// syncMirrored makes topics follow the source. It skips a topic with an error, and returns the first such error.
+func (s *State) syncMirrored(img *image.Image, m *mirror.Mirror,
+	changes []mirror.TopicChange) (records []image.Record, first *Problem) {
+	fail := func(topic string, p *Problem) {
+		first = cmp.Or(first, problem(p.Code, "cannot mirror topic %.249s: %s", topic, p.Message))
+	}
+	var configs kmsg.IncrementalAlterConfigsRequest
+	names := map[string]bool{}
+	for i := range changes {
+		change := &changes[i]
+		var made []image.Record
+		var p *Problem
+		flat := strings.ReplaceAll(change.Name, ".", "_")
+		switch t, ok := findMirrored(img, m, change); {
+		case ok && t.state.State == mirror.Copying:
+			made, p = s.growMirrored(img, t)
+			configs.Resources = append(configs.Resources, changedConfigs(img, change)...)
+		case change.Generation != 0 || m.Closed || !m.Spec.Selects(change.Name):
+		case t.Topic != nil:
+			made = s.markConflict(t)
+		case names[flat]:
+			p = problem(errcode.InvalidTopicException, "its name differs from another one only in '.' and '_'")
+		default:
+			names[flat] = true
+			if made, p = s.createMirrored(img, m, s.mirroredCreation(img, m, change), change); p == nil &&
+				s.Config.IgnoreCase {
+				p = checkCase(img, records, change.Name)
+			}
+		}
+		if p != nil {
+			fail(change.Name, p)
+		} else {
+			records = append(records, made...)
+		}
+	}
+	if records = s.withTier(img, records); len(configs.Resources) == 0 {
+		return records, first
+	}
+	altered, response := s.IncrementalAlterConfigs(s.newElection(img, records...).img, &configs)
+	for _, r := range response.Resources {
+		if r.ErrorCode != 0 {
+			fail(r.ResourceName, &Problem{errcode.Code(r.ErrorCode), *r.ErrorMessage})
+		}
+	}
+	return append(records, altered...), first
+}
+
+// markConflict leaves a topic alone that belongs to a mirror already.
+func (s *State) markConflict(t mirroredTopic) []image.Record {
+	next := mirror.Topic{Mirror: t.mirror.Name, State: mirror.Conflict, Generation: s.Next}
+	if t.state != nil {
+		if t.state.State != mirror.Released {
+			return nil
+		}
+		next.Partitions = t.state.Partitions
+	}
+	return []image.Record{&image.MirrorTopicRecord{TopicID: t.ID, Topic: next}}
+}
+
+// mirroredCreation describes a new topic. By default it has as many replicas as on the source, if there are enough
+// brokers, and at least default.replication.factor.
+func (s *State) mirroredCreation(img *image.Image, m *mirror.Mirror,
+	change *mirror.TopicChange) *kmsg.CreateTopicsRequestTopic {
+	replicas, placer := change.Replicas, newPlacer(img, s.Random)
+	for replicas > 1 && placer.check(replicas) != nil {
+		replicas--
+	}
+	create := &kmsg.CreateTopicsRequestTopic{Topic: change.Name, NumPartitions: change.Partitions,
+		ReplicationFactor: cmp.Or(m.Spec.Replicas, max(replicas, s.Config.ReplicationFactor))}
+	for _, c := range change.Configs {
+		create.Configs = append(create.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: c.Name, Value: &c.Value})
+	}
+	return create
+}
+
+// growMirrored adds partitions, and stores the topic ID of a source that had none before.
+func (s *State) growMirrored(img *image.Image, t mirroredTopic) (records []image.Record, p *Problem) {
+	if int(t.change.Partitions) > len(t.Partitions) {
+		records, p = s.morePartitions(img, t.Topic, &kmsg.CreatePartitionsRequestTopic{Count: t.change.Partitions})
+		s.avoidFullInNew(img, records)
+	}
+	if t.state.SourceID.IsZero() && !t.change.SourceID.IsZero() {
+		next := *t.state
+		next.SourceID = t.change.SourceID
+		records = append(records, &image.MirrorTopicRecord{TopicID: t.ID, Topic: next})
+	}
+	return records, p
+}
+
+func changedConfigs(img *image.Image, change *mirror.TopicChange) []kmsg.IncrementalAlterConfigsRequestResource {
+	r := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic,
+		ResourceName: change.Name}
+	for _, c := range change.Configs {
+		if !slices.Contains(img.Config(image.ResourceTopic, change.Name), image.ConfigEntry(c)) {
+			r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: c.Name,
+				Op: kmsg.IncrementalAlterConfigOpSet, Value: &c.Value})
+		}
+	}
+	if len(r.Configs) == 0 {
+		return nil
+	}
+	return []kmsg.IncrementalAlterConfigsRequestResource{r}
+}

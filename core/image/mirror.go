@@ -1,0 +1,182 @@
+package image
+
+import (
+	"iter"
+
+	"odradek/core/coder"
+	"odradek/core/mirror"
+	"odradek/core/record"
+)
+
+// The records of cluster mirroring. Apache Kafka and earlier releases halt on them, so a controller writes them only
+// while mirror.Feature is finalized.
+const (
+	TypeMirror Type = 10_100 + iota
+	TypeMirrorPoint
+	TypeMirrorTopic
+)
+
+// mirrorKinds continues kinds, from TypeMirror on.
+var mirrorKinds = [...]kind{
+	{"Mirror", 0, func() Record { return &MirrorRecord{} }},
+	{"MirrorPoint", 0, func() Record { return &MirrorPointRecord{} }},
+	{"MirrorTopic", 0, func() Record { return &MirrorTopicRecord{} }},
+}
+
+// MirrorRecord creates, replaces or removes a mirror. The removal releases the mirror's topics.
+type MirrorRecord struct {
+	Mirror mirror.Mirror
+	Remove bool
+}
+
+// Type returns TypeMirror.
+func (*MirrorRecord) Type() Type { return TypeMirror }
+
+func (r *MirrorRecord) code(c *coder.Coder, _ int16) {
+	mirror.CodeMirror(c, &r.Mirror)
+	c.Bool(&r.Remove)
+	c.End()
+}
+
+// MirrorPointRecord replaces the recovery point of a mirror. Every round writes one, so it is small.
+type MirrorPointRecord struct {
+	Name  string
+	Point mirror.Point
+}
+
+// Type returns TypeMirrorPoint.
+func (*MirrorPointRecord) Type() Type { return TypeMirrorPoint }
+
+func (r *MirrorPointRecord) code(c *coder.Coder, _ int16) {
+	c.String(&r.Name)
+	mirror.CodePoint(c, &r.Point)
+	c.End()
+}
+
+// MirrorTopicRecord replaces the mirror state of a topic.
+type MirrorTopicRecord struct {
+	TopicID record.UUID
+	Topic   mirror.Topic
+}
+
+// Type returns TypeMirrorTopic.
+func (*MirrorTopicRecord) Type() Type { return TypeMirrorTopic }
+
+func (r *MirrorTopicRecord) code(c *coder.Coder, _ int16) {
+	c.UUID(&r.TopicID)
+	mirror.CodeTopic(c, &r.Topic)
+	c.End()
+}
+
+// mirrorState is zero in a cluster that has never had a mirror.
+type mirrorState struct {
+	mirrors table[nameKey, *mirror.Mirror]
+	topics  table[uuidKey, *mirror.Topic]
+}
+
+// Mirror returns a mirror, or nil. The caller must not modify it.
+func (img *Image) Mirror(name string) *mirror.Mirror {
+	m, _ := img.mirror.mirrors.get(nameKey(name))
+	return m
+}
+
+// Mirrors yields the mirrors, in a fixed order.
+func (img *Image) Mirrors() iter.Seq[*mirror.Mirror] { return values(&img.mirror.mirrors) }
+
+// MirrorCount returns the number of mirrors.
+func (img *Image) MirrorCount() int { return img.mirror.mirrors.n }
+
+// Mirrored returns the mirror state of a topic, or nil. The caller must not modify it.
+func (img *Image) Mirrored(topic record.UUID) *mirror.Topic {
+	if img.mirror.topics.n == 0 {
+		return nil
+	}
+	t, _ := img.mirror.topics.get(uuidKey(topic))
+	return t
+}
+
+// MirroredTopics yields the topics of a mirror in a fixed order, or the released topics for an empty name.
+func (img *Image) MirroredTopics(name string) iter.Seq2[*Topic, *mirror.Topic] {
+	return func(yield func(*Topic, *mirror.Topic) bool) {
+		for id, state := range img.mirror.topics.all() {
+			if t, _ := img.topicIDs.get(id); state.Mirror == name && !yield(t, state) {
+				return
+			}
+		}
+	}
+}
+
+func (img *Image) mirrorRecords(yield func(Record) bool) bool {
+	for m := range img.Mirrors() {
+		if !yield(&MirrorRecord{Mirror: *m}) {
+			return false
+		}
+	}
+	for id, t := range img.mirror.topics.all() {
+		if !yield(&MirrorTopicRecord{record.UUID(id), *t}) {
+			return false
+		}
+	}
+	return true
+}
+
+// replayMirror takes the records of cluster mirroring.
+func (d *Draft) replayMirror(r Record) error {
+	s := &d.img.mirror
+	switch r := r.(type) {
+	case *MirrorRecord:
+		if r.Remove {
+			d.removeMirror(r.Mirror.Name)
+		} else {
+			s.mirrors.put(&d.own.mirrors, nameKey(r.Mirror.Name), &r.Mirror)
+		}
+	case *MirrorPointRecord:
+		old := d.img.Mirror(r.Name)
+		if old == nil {
+			return inconsistent("no mirror named %q exists", r.Name)
+		}
+		next := *old
+		next.Point = r.Point
+		s.mirrors.put(&d.own.mirrors, nameKey(r.Name), &next)
+	case *MirrorTopicRecord:
+		if _, found := d.img.topicIDs.get(uuidKey(r.TopicID)); !found {
+			return inconsistent("no topic with ID %s exists", r.TopicID)
+		}
+		if r.Topic.Mirror != "" && d.img.Mirror(r.Topic.Mirror) == nil {
+			return inconsistent("no mirror named %q exists", r.Topic.Mirror)
+		}
+		if d.img.Mirrored(r.TopicID).ReadOnly() != r.Topic.ReadOnly() {
+			d.abandonPoint() // restore points skip read-only topics
+		}
+		d.setMirrored(uuidKey(r.TopicID), &r.Topic)
+	default:
+		return d.replayTier(r)
+	}
+	return nil
+}
+
+func (d *Draft) setMirrored(id uuidKey, t *mirror.Topic) {
+	if t.State == mirror.Released && len(t.Partitions) == 0 {
+		d.img.mirror.topics.remove(&d.own.mirrored, id)
+	} else {
+		d.img.mirror.topics.put(&d.own.mirrored, id, t)
+	}
+}
+
+func (d *Draft) removeMirror(name string) {
+	var released []pair[uuidKey, *mirror.Topic]
+	for t, state := range d.img.MirroredTopics(name) {
+		released = append(released, pair[uuidKey, *mirror.Topic]{uuidKey(t.ID), &mirror.Topic{
+			Generation: state.Generation, Partitions: state.Partitions}})
+	}
+	for _, p := range released {
+		d.setMirrored(p.key, p.value)
+	}
+	d.img.mirror.mirrors.remove(&d.own.mirrors, nameKey(name))
+}
+
+// EndsOwnRecords reports whether a record lowers a feature to 0 whose records only Odradek can read.
+func EndsOwnRecords(r Record) bool {
+	f, ok := r.(*FeatureLevelRecord)
+	return EndsTier(r) || ok && f.Name == mirror.Feature && f.Level == 0
+}

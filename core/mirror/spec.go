@@ -1,0 +1,129 @@
+package mirror
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// Spec is what the user configures. A pattern is a name, or a prefix followed by an asterisk.
+type Spec struct {
+	Topics   []string
+	Exclude  []string
+	Groups   []string
+	ACLs     []string // principals
+	Throttle int64    // bytes per second and broker; 0: unlimited
+	Replicas int16    // of new topics; 0: as on the source
+	Configs  []Config // override the source's; ascending by name
+}
+
+// Config is one topic property.
+type Config struct{ Name, Value string }
+
+const (
+	maxName       = 63
+	maxPattern    = 500
+	maxConfigs    = 100
+	maxConfigText = 4096
+)
+
+// CheckName accepts only names that are safe as a file name on every system.
+func CheckName(name string) error {
+	wrong := func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') && r != '-' && r != '_' }
+	if name == "" || len(name) > maxName || strings.ContainsFunc(name, wrong) || name[0] == '-' {
+		return fmt.Errorf("invalid mirror name %.100q: use 1 to %d lowercase letters, digits, hyphens and "+
+			"underscores, and do not start with a hyphen", name, maxName)
+	}
+	return nil
+}
+
+// Check validates the form of a Spec. The controller validates the values of Configs.
+func (s *Spec) Check() error {
+	switch n := len(s.Topics) + len(s.Exclude) + len(s.Groups) + len(s.ACLs); {
+	case len(s.Topics) == 0:
+		return errors.New("a mirror needs at least one topic pattern, such as '*'")
+	case n > MaxPatterns:
+		return fmt.Errorf("a mirror can have at most %d patterns, but this one has %d: use prefixes", MaxPatterns, n)
+	case s.Throttle < 0 || s.Replicas < 0:
+		return errors.New("the throttle and the replication factor must not be negative")
+	case len(s.Configs) > maxConfigs:
+		return fmt.Errorf("a mirror can set at most %d topic configs", maxConfigs)
+	}
+	for i, c := range s.Configs {
+		if len(c.Name)+len(c.Value) > maxConfigText || i > 0 && s.Configs[i-1].Name >= c.Name {
+			return fmt.Errorf("the topic config %.100q is too long, repeated or out of order", c.Name)
+		}
+	}
+	if err := CheckTopicPatterns(slices.Concat(s.Topics, s.Exclude)); err != nil {
+		return err
+	}
+	for _, p := range slices.Concat(s.Groups, s.ACLs) {
+		if err := checkPattern(p); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func checkPattern(p string) error {
+	switch {
+	case p == "" || len(p) > maxPattern || strings.ContainsFunc(p, unicode.IsControl):
+		return fmt.Errorf("invalid pattern %.100q: use 1 to %d printable characters", p, maxPattern)
+	case strings.Contains(strings.TrimSuffix(p, "*"), "*"):
+		return fmt.Errorf("invalid pattern %q: * is allowed only at the end", p)
+	}
+	return nil
+}
+
+// CheckTopicPatterns rejects patterns that no topic name can match.
+func CheckTopicPatterns(patterns []string) error {
+	wrong := func(r rune) bool {
+		return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
+	}
+	for _, p := range patterns {
+		if err := checkPattern(p); err != nil {
+			return err
+		}
+		if p == ".*" || strings.ContainsFunc(strings.TrimSuffix(p, "*"), wrong) {
+			return fmt.Errorf("invalid topic pattern %q: use one name or PREFIX*, not a list or a regular expression",
+				p)
+		}
+	}
+	return nil
+}
+
+// Matches reports whether any pattern selects a name.
+func Matches(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(p string) bool {
+		prefix, open := strings.CutSuffix(p, "*")
+		return name == prefix || open && strings.HasPrefix(name, prefix)
+	})
+}
+
+// internalTopics belong to one cluster, and are never mirrored.
+var internalTopics = []string{"__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata",
+	"__remote_log_metadata"}
+
+// MatchesTopic is Matches, except that * omits topics that start with an underscore, and that internal topics never
+// match.
+func MatchesTopic(patterns []string, name string) bool {
+	if !strings.HasPrefix(name, "_") {
+		return Matches(patterns, name)
+	}
+	specific := slices.DeleteFunc(slices.Clone(patterns), func(p string) bool { return p == "*" })
+	return Matches(specific, name) && !slices.Contains(internalTopics, name)
+}
+
+// Selects reports whether the mirror copies a topic of the source.
+func (s *Spec) Selects(topic string) bool {
+	return MatchesTopic(s.Topics, topic) && !Matches(s.Exclude, topic)
+}
+
+// Equal reports whether two Specs have the same fields.
+func (s *Spec) Equal(o *Spec) bool {
+	return slices.Equal(s.Topics, o.Topics) && slices.Equal(s.Exclude, o.Exclude) && slices.Equal(s.Groups, o.Groups) &&
+		slices.Equal(s.ACLs, o.ACLs) && s.Throttle == o.Throttle && s.Replicas == o.Replicas &&
+		slices.Equal(s.Configs, o.Configs)
+}

@@ -1,0 +1,30 @@
+package cli
+
+import (
+	"log/slog"
+
+	"odradek/core/errcode"
+	"odradek/core/mirror"
+	"odradek/node/runtime"
+)
+
+// startMirrors starts the copiers of a broker that has mirror.sources.dir.
+func (a *attached) startMirrors(b *Beside, node *runtime.Node, log *slog.Logger) {
+	if cfg := node.Config(); b.Mirrors == nil || !cfg.Broker || cfg.Mirror.Dir == "" {
+		return
+	}
+	door, ok := node.OwnDoor()
+	if !ok {
+		reason := runtime.ErrNoOwnCredentials.Error()
+		log.Warn("mirror-failing", "reason", reason)
+		node.SetMirrorAnnotator(func(_ *mirror.DescribeRequest, resp *mirror.DescribeResponse) {
+			resp.Probed, resp.ProbeCode, resp.ProbeError = true, errcode.UnknownServerError, reason
+			for i := range resp.Mirrors {
+				resp.Mirrors[i].Error = reason
+			}
+		})
+		return
+	}
+	metrics, stop := b.Mirrors(node, door, log)
+	a.metrics, a.stops = append(a.metrics, metrics), append(a.stops, stop)
+}
