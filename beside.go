@@ -7,18 +7,21 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"odradek/clientlib"
+	client "odradek/clientlib/cli"
 	"odradek/clientlib/console"
 	"odradek/clientlib/httpproxy"
 	"odradek/clientlib/lag"
 	"odradek/clientlib/registry"
 	"odradek/clientlib/registry/validation"
+	"odradek/internal/mirroring/host"
 	node "odradek/node/cli"
 	"odradek/node/httpapi"
 	"odradek/node/runtime"
 )
 
 // beside is what a node runs with that is a client of it.
-var beside = node.Beside{Console: consoleOf, Groups: groupsOf, Registry: registryOf, Proxy: proxyOf}
+var beside = node.Beside{Console: consoleOf, Groups: groupsOf, Registry: registryOf, Proxy: proxyOf,
+	Mirrors: mirrorsOf}
 
 func through(d *runtime.Door) clientlib.Config {
 	return clientlib.Config{Bootstrap: d.Address, Login: d.Login, Dial: d.Dial}
@@ -71,4 +74,11 @@ func registryOf() (runtime.Schemas, node.StartRegistry) {
 func proxyOf(broker *runtime.Node, schemas http.Handler) (http.Handler, prometheus.Collector, func()) {
 	proxy := httpproxy.New(broker, schemas)
 	return proxy, proxy.Metrics(), proxy.Close
+}
+
+func mirrorsOf(broker *runtime.Node, door runtime.Door, log *slog.Logger) (prometheus.Collector, func()) {
+	service := host.Start(host.Broker{Config: broker.Config(), Image: broker.Image, Client: through(&door),
+		ReadSource: client.ReadClientFile, Log: log})
+	broker.SetMirrorAnnotator(service.Annotate)
+	return mirrorMetrics{broker.Image, service}, service.Stop
 }

@@ -19,6 +19,8 @@ var (
 		"config alter",
 		"group delete", "group delete-offsets", "group reset-offsets",
 		"kubernetes init", "kubernetes preflight",
+		"mirror alter", "mirror create", "mirror delete", "mirror failover", "mirror pause", "mirror promote",
+		"mirror rejoin", "mirror resume",
 		"profile delete",
 		"quorum add", "quorum remove", "quorum replace", "quorum unregister",
 		"quota delete", "quota set",
@@ -39,7 +41,7 @@ var (
 		"schema audit", "schema check", "schema export", "schema get", "schema list",
 		"cluster api-versions", "config subscriptions", "group topology", "topic offsets", "topic partitions",
 		"txn producers",
-		"backup create", "backup list", "tier status", "tier verify",
+		"backup create", "backup list", "tier status", "tier verify", "mirror status", "mirror verify",
 		"topic create", "topic describe", "topic list", "txn describe", "txn find-hanging", "txn list", "version",
 	}
 )

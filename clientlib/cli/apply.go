@@ -22,12 +22,12 @@ type applyFlags struct {
 	dryRun, check, prune, yes bool
 }
 
-const scopeSyntax = "KIND=NAME or KIND=PREFIX*, where KIND is topics, users, acls or quotas (repeatable)"
+const scopeSyntax = "KIND=NAME or KIND=PREFIX*, where KIND is topics, users, acls, quotas or mirrors (repeatable)"
 
 func applyCommand() *cobra.Command {
 	f := &applyFlags{}
 	cmd := onCluster(&cobra.Command{
-		Use: "apply", Short: "Create and update topics, users, ACLs and quotas from YAML files",
+		Use: "apply", Short: "Create and update topics, users, ACLs, quotas and mirrors from YAML files",
 		Long: "Compare the cluster with YAML files, print a plan, and apply it. The files can be in the format of " +
 			"odradek export, or Strimzi KafkaTopic and KafkaUser resources. If a change is impossible, such as " +
 			"fewer partitions, the command fails before it changes anything.\n\n" +

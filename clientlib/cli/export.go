@@ -12,10 +12,10 @@ import (
 func exportCommand() *cobra.Command {
 	var selectors []string
 	cmd := onCluster(&cobra.Command{
-		Use: "export", Short: "Print the topics, users, ACLs and quotas of a cluster as YAML",
-		Long: "Print the topics, SCRAM users, ACLs and quotas of a cluster in the format that odradek apply reads. " +
-			"The output omits internal topics, inherited topic configs and passwords. If you lack a permission to " +
-			"read part of the cluster, the command fails and prints nothing.",
+		Use: "export", Short: "Print the topics, users, ACLs, quotas and mirrors of a cluster as YAML",
+		Long: "Print the topics, SCRAM users, ACLs, quotas and mirrors of a cluster in the format that odradek apply " +
+			"reads. The output omits internal and read-only topics, inherited topic configs and passwords. If you " +
+			"lack a permission to read part of the cluster, the command fails and prints nothing.",
 		Example: `  odradek export > cluster.yaml
   odradek export --scope 'topics=orders.*' --scope 'acls=orders-*'`,
 		Args: args(cobra.NoArgs, "no arguments"),

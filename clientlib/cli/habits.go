@@ -104,7 +104,7 @@ func settingsFiles(cmd *cobra.Command, files [][2]string) (*fileSettings, error)
 	read := &fileSettings{sources: origin.Sources{}}
 	for _, file := range files {
 		flag, path := file[0], file[1]
-		if !strings.HasPrefix(flag, profileSource) {
+		if !strings.HasPrefix(flag, profileSource) && flag != clientFileSource {
 			flag = "--" + flag
 		}
 		text, err := textfile.Read(path, settingsMax)

@@ -104,7 +104,8 @@ func (c *Console) routes(mux router) {
 		"/reset": c.previewReset, "/cluster": c.cluster, "/transactions": c.transactions, "/find": c.find, "/produce": c.produceForm,
 		"/moves": c.moves, "/drain": c.previewDrain, manualRoot: c.manual, "/schemas": c.subjects, "/schema": c.schema,
 		"/redrive": c.redrive, "/clients": c.clients, "/backup": c.backup, "/schema/edit": c.editSchema,
-		"/users": c.users, "/user": c.user, "/acls": c.acls, "/access": c.access,
+		"/mirrors": c.mirrors,
+		"/users":   c.users, "/user": c.user, "/acls": c.acls, "/access": c.access,
 		"/quotas": c.quotas, "/quota": c.quota,
 	} {
 		mux.HandleFunc("GET "+path, c.serve(p))

@@ -11,6 +11,7 @@ import (
 
 	"odradek/clientlib"
 	"odradek/core/evidence"
+	"odradek/internal/mirroring"
 	"odradek/node/runtime/trouble"
 )
 
@@ -127,6 +128,7 @@ type State struct {
 	truncated map[int32]evidence.Truncations // by broker
 	unapplied []*Trouble                     // by position in Cluster.Brokers; nil if all is applied
 	shares    []clientlib.ShareDetail        // sorted by group
+	mirrors   []*mirroring.Status
 	groupDeny trouble.GroupDenyGaps
 }
 
@@ -147,6 +149,7 @@ func (s *State) Assess() *Report {
 	a.deadLetters()
 	a.transactions()
 	a.objectStore()
+	a.mirrorProblems()
 	slices.SortStableFunc(a.report.Troubles, func(a, b Trouble) int { return cmp.Compare(a.Urgency, b.Urgency) })
 	return a.report
 }

@@ -55,6 +55,7 @@ func (l *Looker) Look(ctx context.Context) (*Report, error) {
 	asking.Go(func() { l.groups(ctx, s) })
 	asking.Go(func() { l.transactions(ctx, s) })
 	asking.Go(func() { l.objectStore(ctx, s) })
+	asking.Go(func() { l.mirrors(ctx, s) })
 	stored := l.directories(ctx, s)
 	asking.Wait()
 	l.unseen(ctx, s, stored)

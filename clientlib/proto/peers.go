@@ -268,6 +268,10 @@ func (c *Client) unsupported(p *peer, op string, key api.Key, most int16) *Error
 		hint = "this broker has no object store: set tier.url on all brokers and restart them (Apache Kafka does " +
 			"not support tier.url)"
 	}
+	if _, ok := api.Find(api.MirrorServed, key); ok {
+		hint = "this broker does not support mirrors: set mirror.sources.dir on all nodes and restart them (Apache " +
+			"Kafka can only be the source of a mirror)"
+	}
 	if served, ok := p.link.versions[int16(key)]; ok {
 		hint = fmt.Sprintf("the broker supports versions %d to %d, and this client supports up to version %d",
 			served[0], served[1], most)

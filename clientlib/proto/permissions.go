@@ -86,7 +86,7 @@ func needsOf(name string) []request.Need {
 	if name == ChangeTierOp {
 		return request.Lookup(api.ManageTier).Needs[1:]
 	}
-	for _, r := range slices.Concat(api.Served, api.TierServed) {
+	for _, r := range slices.Concat(api.Served, api.TierServed, api.MirrorServed) {
 		if spec := request.Lookup(r.Key); spec != nil && strings.EqualFold(r.Name, name) {
 			return spec.Needs
 		}

@@ -15,12 +15,13 @@ var direction = map[string][]string{
 	"disk":            {"core"},
 	"net":             {"core", "disk/vfs"},
 	"node":            {"core", "disk", "net"},
-	"clientlib":       {"core", "disk", "net", "node", "docs", "internal/testcluster"},
+	"clientlib":       {"core", "disk", "net", "node", "docs", "internal/testcluster", "internal/mirroring"},
 	"docs":            {"core", "clientlib", "internal/testcluster"},
-	"sim":             {"core", "disk", "net", "clientlib", "linearizability"},
+	"sim":             {"core", "disk", "net", "clientlib", "linearizability", "internal/mirroring"},
 	"bench":           {"core", "disk", "net", "node", "clientlib", "sim", "internal/testcluster"},
 	"internal":        {"core", "disk", "net", "node", "clientlib"},
-	"":                {"node", "clientlib", "sim", "bench", "linearizability", "internal/kubernetes"},
+	"": {"node", "clientlib", "sim", "bench", "linearizability", "internal/kubernetes",
+		"internal/mirroring"},
 }
 
 // utilities may be imported by every package that is not pure.
@@ -32,7 +33,7 @@ var testUtilities = []string{"internal", "disk/vfs/memory", "disk/vfs/osfs", "ne
 // low are the subpackages of core that the others may import; each only those before it.
 var low = []string{
 	"core/errcode", "core/fault", "core/record", "core/stream", "core/api", "core/coder", "core/streams",
-	"core/group/records", "core/limit", "core/tier",
+	"core/group/records", "core/limit", "core/tier", "core/mirror",
 	"core/group/progress", "core/prng", "core/mask", "core/timer", "core/image", "core/config", "core/access",
 	"core/security", "core/quota", "core/producer", "core/evidence", "core/contract", "core/coordinator",
 	"core/tier/tiermsg", "core/request",

@@ -31,6 +31,7 @@ var purePackages = []pureGroup{
 	{"clientlib/registry/state", "crypto/md5 encoding/hex encoding/json maps sync/atomic"},
 	{"clientlib/restore/plan clientlib/internal/apply/plan", "context maps"},
 	{"clientlib/internal/operator/planner", ""},
+	{"internal/mirroring", "maps"},
 	{"sim/drill sim/oracle/shape", "io path reflect encoding/json"}, // they check responses of any type
 	{"sim", "io path context"},
 }
@@ -38,7 +39,8 @@ var purePackages = []pureGroup{
 // notPure are the exceptions below the pure directories.
 var notPure = []string{"core/recording/values", "disk/vfs/osfs", "disk/vfs/filecache", "disk/object/progress",
 	"disk/object/s3", "disk/object/filestore", "disk/object/connect", "disk/object/storetest",
-	"clientlib/internal/retention/live", "sim/cli", "sim/rehearse", "sim/story", "sim/releases", "sim/planted"}
+	"clientlib/internal/retention/live", "sim/cli", "sim/rehearse", "sim/story", "sim/releases", "sim/planted",
+	"internal/mirroring/host"}
 
 // deterministic packages do not follow the purity rules, but pure code may import them.
 var deterministic = []string{"core/recording/values", "disk/object/progress", "clientlib/units", "linearizability"}

@@ -37,6 +37,8 @@ type step struct {
 
 func (c *Cluster) steps(change plan.Change, passwords Passwords) []step {
 	switch deletes := change.Action == plan.Delete; {
+	case change.Kind == plan.KindMirror:
+		return []step{{send: c.alterMirrors}}
 	case change.Kind == plan.KindQuota:
 		return []step{{send: c.alterQuotas}}
 	case change.Kind == plan.KindACL && deletes:

@@ -39,6 +39,10 @@ func (c *Cluster) Read(ctx context.Context, desired plan.State, prune plan.Scope
 			errs = append(errs, kind.read(ctx, state))
 		}
 	}
+	mirrors := len(desired.Mirrors) + len(prune[plan.KindMirror])
+	if mirrors+len(desired.Topics)+len(prune[plan.KindTopic]) > 0 && onlyRejections(errs) {
+		errs = append(errs, c.readMirrors(ctx, state, mirrors > 0))
+	}
 	return state, errors.Join(errs...)
 }
 
@@ -65,6 +69,9 @@ func (c *Cluster) Export(ctx context.Context, scope plan.Scope) (plan.State, err
 		return scope.Select(state), nil
 	}
 	err = c.readTopics(ctx, state, nil, func(name string) bool { return scope.Has(plan.KindTopic, name) })
+	if err == nil && len(scope[plan.KindMirror]) == 0 {
+		err = c.readMirrors(ctx, state, false)
+	}
 	return scope.Select(state), err
 }
 

@@ -16,7 +16,7 @@ import (
 // apiVersion is the version of Odradek's own format. Documents may omit it.
 const apiVersion = "odradek/v1"
 
-var nativeKinds = []string{"Topic", "User", "ACL", "Quota", "UserGroup"}
+var nativeKinds = []string{"Topic", "User", "ACL", "Quota", "UserGroup", "Mirror"}
 
 // document adds the resources of a document or of an item in a list.
 func (r *reader) document(n *yaml.Node) {
@@ -48,6 +48,9 @@ func (r *reader) document(n *yaml.Node) {
 		r.acl(o.only("apiVersion", "kind", "principal", "rules").require("principal", "rules"))
 	case "UserGroup":
 		r.group(o.only("apiVersion", "kind", "name", "members").require("name", "members"))
+	case "Mirror":
+		r.mirror(o.only("apiVersion", "kind", "name", "topics", "exclude", "groups", "acls", "throttle",
+			"replicationFactor", "config").require("name", "topics"))
 	case "Quota":
 		r.quota(o.only("apiVersion", "kind", "user", "clientId", "ip", "limits").require("limits"))
 	default:

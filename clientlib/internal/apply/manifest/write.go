@@ -20,6 +20,11 @@ type document struct {
 	APIVersion        string         `yaml:"apiVersion" json:"apiVersion"`
 	Kind              string         `yaml:"kind" json:"kind"`
 	Name              string         `yaml:"name,omitempty" json:"name,omitempty"`
+	Topics            []string       `yaml:"topics,omitempty,flow" json:"topics,omitempty"`
+	Exclude           []string       `yaml:"exclude,omitempty,flow" json:"exclude,omitempty"`
+	Groups            []string       `yaml:"groups,omitempty,flow" json:"groups,omitempty"`
+	ACLs              []string       `yaml:"acls,omitempty,flow" json:"acls,omitempty"`
+	Throttle          string         `yaml:"throttle,omitempty" json:"throttle,omitempty"`
 	Partitions        int32          `yaml:"partitions,omitempty" json:"partitions,omitempty"`
 	ReplicationFactor int16          `yaml:"replicationFactor,omitempty" json:"replicationFactor,omitempty"`
 	Config            map[string]any `yaml:"config,omitempty" json:"config,omitempty"`
@@ -89,6 +94,7 @@ func documents(state plan.State) []*document {
 		list = append(list, &document{Kind: "Quota", User: e.User, ClientID: e.ClientID, IP: e.IP,
 			Limits: typed(state.Quotas[e])})
 	}
+	list = append(list, mirrorDocuments(state.Mirrors)...)
 	for _, d := range list {
 		d.APIVersion = apiVersion
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"odradek/clientlib/internal/retention"
+	"odradek/core/mirror"
 )
 
 // Action is what a change does to its resource.
@@ -26,10 +27,11 @@ type Change struct {
 	Partitions        int32 // 0: the default for a new topic, otherwise unchanged
 	ReplicationFactor int16 // of a new topic; 0: the default
 
-	Values     []Field  // topic configs or quotas
+	Values     []Field  // topic configs, quotas or the settings of a mirror
 	Mechanisms []string // the SCRAM credentials to set or to delete
 	ACL        ACL
 	Entity     Entity
+	Mirror     mirror.Spec
 
 	Losses []retention.Loss // why the update of a topic can delete records; Compute leaves it to the caller
 }

@@ -47,6 +47,8 @@ func Compute(actual, desired State, o Options) Plan {
 	p.quotas()
 	p.users()
 	p.createACLs()
+	p.mirrors()
+	p.pruneMirrors()
 	p.pruneACLs()
 	p.pruneUsers()
 	p.pruneQuotas()
@@ -79,7 +81,9 @@ func (p *planner) topics() {
 	var updates []Change
 	for _, name := range sortedNames(p.desired.Topics) {
 		id, want := ID{KindTopic, name}, p.desired.Topics[name]
-		if has, exists := p.actual.Topics[name]; exists {
+		if owner := p.actual.ReadOnly[name]; owner != "" {
+			p.warn(id, "skipped, because it is a read-only copy in the mirror %s", owner)
+		} else if has, exists := p.actual.Topics[name]; exists {
 			if c := p.updateTopic(id, has, want); c.Partitions != 0 || len(c.Values) > 0 {
 				updates = append(updates, c)
 			}
@@ -249,6 +253,7 @@ func (p *planner) pruneTopics() {
 		explicit := func(pattern Pattern) bool { return pattern != "*" && pattern.Matches(name) }
 		switch _, declared := p.desired.Topics[name]; {
 		case declared || p.Unmanaged[id] || config.InternalTopic(name) || !p.Prune.Has(KindTopic, name):
+		case p.actual.ReadOnly[name] != "":
 		case strings.HasPrefix(name, "_") && !slices.ContainsFunc(p.Prune[KindTopic], explicit):
 			p.warn(id, "not pruned, because tools keep their state in topics that start with _; to delete it, "+
 				"add --scope topics=%s", name)

@@ -91,7 +91,8 @@ func withValues(values map[string]string, fields []Field) map[string]string {
 
 // execute is a model of a broker. It fails for a change that a broker would reject.
 func execute(t *rapid.T, s State, changes []Change) State {
-	s = State{maps.Clone(s.Topics), maps.Clone(s.Users), maps.Clone(s.ACLs), maps.Clone(s.Quotas)}
+	s = State{maps.Clone(s.Topics), maps.Clone(s.Users), maps.Clone(s.ACLs), maps.Clone(s.Quotas),
+		maps.Clone(s.Mirrors), maps.Clone(s.ReadOnly)}
 	for _, c := range changes {
 		topic, exists := s.Topics[c.Name]
 		switch c.Kind {

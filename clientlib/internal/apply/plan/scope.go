@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"odradek/core/mirror"
 )
 
 // Pattern is a name, or a prefix followed by an asterisk.
@@ -25,7 +27,7 @@ type Scope map[Kind][]Pattern
 
 // Everything returns the scope that selects all resources.
 func Everything() Scope {
-	return Scope{KindTopic: {"*"}, KindUser: {"*"}, KindACL: {"*"}, KindQuota: {"*"}}
+	return Scope{KindTopic: {"*"}, KindUser: {"*"}, KindACL: {"*"}, KindQuota: {"*"}, KindMirror: {"*"}}
 }
 
 // ParseScope parses selectors of the form KIND=PATTERN.
@@ -38,8 +40,8 @@ func ParseScope(selectors []string) (Scope, error) {
 		prefix, _ := Pattern(pattern).Prefix()
 		switch {
 		case !slices.Contains(Kinds, kind) || pattern == "":
-			return nil, fmt.Errorf("%q: expected topics, users, acls or quotas, then = and a name or a prefix "+
-				"with *, such as 'topics=orders.*'", selector)
+			return nil, fmt.Errorf("%q: expected topics, users, acls, quotas or mirrors, then = and a name or a "+
+				"prefix with *, such as 'topics=orders.*'", selector)
 		case strings.Contains(prefix, "*"):
 			return nil, fmt.Errorf("%q: * is allowed only at the end of the pattern", selector)
 		case kind == KindTopic && strings.ContainsFunc(prefix, notInTopicNames):
@@ -69,11 +71,13 @@ func (s Scope) HasACL(a ACL) bool {
 // HasQuota reports whether the scope selects the user of an entity, or else its only name.
 func (s Scope) HasQuota(e Entity) bool { return s.Has(KindQuota, cmp.Or(e.User, e.ClientID, e.IP)) }
 
-// Select returns the resources of a state that are in the scope, without transient topic configs.
+// Select returns the resources of a state that are in the scope, without transient topic configs and read-only
+// topics.
 func (s Scope) Select(state State) State {
-	out := State{map[string]Topic{}, maps.Clone(state.Users), maps.Clone(state.ACLs), maps.Clone(state.Quotas)}
+	out := State{map[string]Topic{}, maps.Clone(state.Users), maps.Clone(state.ACLs), maps.Clone(state.Quotas),
+		maps.Clone(state.Mirrors), map[string]string{}}
 	for name, topic := range state.Topics { // any order: fills a map
-		if s.Has(KindTopic, name) {
+		if s.Has(KindTopic, name) && state.ReadOnly[name] == "" {
 			topic.Config = maps.Clone(topic.Config)
 			maps.DeleteFunc(topic.Config, func(key, _ string) bool { return Transient(key) })
 			out.Topics[name] = topic
@@ -82,5 +86,6 @@ func (s Scope) Select(state State) State {
 	maps.DeleteFunc(out.Users, func(name string, _ []string) bool { return !s.Has(KindUser, name) })
 	maps.DeleteFunc(out.ACLs, func(a ACL, _ bool) bool { return !s.HasACL(a) })
 	maps.DeleteFunc(out.Quotas, func(e Entity, _ map[string]string) bool { return !s.HasQuota(e) })
+	maps.DeleteFunc(out.Mirrors, func(name string, _ mirror.Spec) bool { return !s.Has(KindMirror, name) })
 	return out
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/config"
+	"odradek/core/mirror"
 )
 
 // Kind is a kind of resource.
@@ -20,14 +21,15 @@ type Kind string
 
 // The kinds of resources.
 const (
-	KindTopic Kind = "topic"
-	KindUser  Kind = "user"
-	KindACL   Kind = "acl"
-	KindQuota Kind = "quota"
+	KindTopic  Kind = "topic"
+	KindUser   Kind = "user"
+	KindACL    Kind = "acl"
+	KindQuota  Kind = "quota"
+	KindMirror Kind = "mirror"
 )
 
 // Kinds lists all kinds.
-var Kinds = []Kind{KindTopic, KindUser, KindACL, KindQuota}
+var Kinds = []Kind{KindTopic, KindUser, KindACL, KindQuota, KindMirror}
 
 // ID identifies a resource. The name of an ACL or a quota is the result of its String method.
 type ID struct {
@@ -43,11 +45,15 @@ type State struct {
 	Users  map[string][]string // sorted SCRAM mechanisms by user name
 	ACLs   map[ACL]bool
 	Quotas map[Entity]map[string]string // values are decimal numbers in their shortest form
+
+	Mirrors  map[string]mirror.Spec
+	ReadOnly map[string]string // in an actual state: the mirror that owns a topic, by topic
 }
 
 // NewState returns an empty state.
 func NewState() State {
-	return State{map[string]Topic{}, map[string][]string{}, map[ACL]bool{}, map[Entity]map[string]string{}}
+	return State{map[string]Topic{}, map[string][]string{}, map[ACL]bool{}, map[Entity]map[string]string{},
+		map[string]mirror.Spec{}, map[string]string{}}
 }
 
 // Topic holds the settings of a topic. In a desired state, a count of zero selects the broker's

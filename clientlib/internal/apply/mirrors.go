@@ -1,0 +1,53 @@
+package apply
+
+import (
+	"context"
+	"errors"
+
+	"odradek/clientlib"
+	"odradek/clientlib/internal/apply/plan"
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+	"odradek/core/mirror"
+	"odradek/internal/mirroring"
+	"odradek/internal/mirroring/host"
+)
+
+// readMirrors reads the mirrors and their read-only topics. Unless they are required, it does without them if the
+// cluster or the user's permissions have none.
+func (c *Cluster) readMirrors(ctx context.Context, state plan.State, required bool) error {
+	all, err := host.Describe(ctx, c.Client, "", c.Timeout)
+	for _, m := range all {
+		state.Mirrors[m.Name] = m.Spec
+		for _, t := range m.Topics {
+			if t.ReadOnly {
+				state.ReadOnly[t.Name] = m.Name
+			}
+		}
+	}
+	if errors.Is(err, proto.ErrUnsupported) || !required && clientlib.Code(err) == errcode.ClusterAuthorizationFailed {
+		return nil
+	}
+	return err
+}
+
+// alterMirrors is the request for all changes of mirrors.
+func (c *Cluster) alterMirrors(ctx context.Context, changes []plan.Change, validate bool) (rejections, error) {
+	rejected := rejections{}
+	for _, change := range changes {
+		rejected[change.Name] = host.Run(ctx, c.Client, nil, mirroring.Options{}, func(s *mirroring.Session) error {
+			switch change.Action {
+			case plan.Create:
+				return mirroring.Create(s, change.Name, change.Mirror, host.NewProbe(), validate)
+			case plan.Delete:
+				return mirroring.Change(s, change.Name, mirror.Delete, validate)
+			}
+			old, err := mirroring.Describe(s, change.Name)
+			if err != nil {
+				return err
+			}
+			return mirroring.Alter(s, old[0], change.Mirror, host.NewProbe(), validate)
+		})
+	}
+	return rejected, ctx.Err()
+}

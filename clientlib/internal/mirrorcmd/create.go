@@ -1,0 +1,147 @@
+package mirrorcmd
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"odradek/clientlib/internal/subcommand"
+	"odradek/clientlib/units"
+	"odradek/core/mirror"
+	"odradek/internal/input/quantity"
+	"odradek/internal/mirroring"
+	"odradek/internal/mirroring/host"
+)
+
+// specFlags are the flags of create and alter.
+type specFlags struct {
+	topics, exclude, groups, acls, configs []string
+	throttle                               string
+	replicas                               int16
+}
+
+func (f *specFlags) add(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringArrayVar(&f.topics, "topic", nil, "topics to copy, "+patternSyntax+"; * omits topics that start with _")
+	flags.StringArrayVar(&f.exclude, "exclude", nil, "topics not to copy, "+patternSyntax)
+	flags.StringArrayVar(&f.groups, "group", nil, "groups whose committed offsets are copied, "+patternSyntax+
+		" (default: *)")
+	flags.StringArrayVar(&f.acls, "acls", nil, "principals whose ACLs are made equal to the source's, "+patternSyntax)
+	flags.StringVar(&f.throttle, "throttle", "", "bytes per second that each broker may fetch, such as 50MB, or off")
+	flags.Int16VarP(&f.replicas, "replicas", "r", 0, "replication factor of new topics (default: as on the source)")
+	flags.StringArrayVarP(&f.configs, "config", "c", nil,
+		"topic config as key=value that overrides the source's (repeatable), or the path of a client properties file")
+	cmd.Annotations = map[string]string{TakesTopicConfigs: "yes"}
+}
+
+// applyTo replaces the settings whose flags are given.
+func (f *specFlags) applyTo(cmd *cobra.Command, spec *mirror.Spec) (err error) {
+	for _, list := range []struct{ flag, field *[]string }{{&f.topics, &spec.Topics}, {&f.exclude, &spec.Exclude},
+		{&f.groups, &spec.Groups}, {&f.acls, &spec.ACLs}} {
+		if slices.Equal(*list.flag, []string{""}) {
+			*list.field = nil
+		} else if len(*list.flag) > 0 {
+			*list.field = *list.flag
+		}
+	}
+	if cmd.Flags().Changed("replicas") {
+		spec.Replicas = f.replicas
+	}
+	if f.throttle == "off" {
+		spec.Throttle = 0
+	} else if cmd.Flags().Changed("throttle") {
+		if spec.Throttle, err = quantity.ParseRate(f.throttle); err != nil || spec.Throttle <= 0 {
+			return subcommand.Usagef("invalid --throttle %q: expected bytes per second, such as 50MB, or off",
+				f.throttle)
+		}
+	}
+	if spec.Configs, err = merged(spec.Configs, f.configs); err != nil {
+		return err
+	}
+	if err := spec.Check(); err != nil {
+		return subcommand.Usagef("%w", err)
+	}
+	return nil
+}
+
+// merged sets configs from key=value. An empty value removes the key.
+func merged(configs []mirror.Config, given []string) (result []mirror.Config, err error) {
+	values := map[string]string{}
+	for _, c := range configs {
+		values[c.Name] = c.Value
+	}
+	for _, text := range given {
+		key, value, ok := strings.Cut(text, "=")
+		if !ok || key == "" {
+			return nil, subcommand.Usagef("invalid -c %q: expected key=value, or an existing file", text)
+		}
+		if err := units.Check(key, value); err != nil {
+			return nil, subcommand.Usagef("invalid -c %q: %w", text, err)
+		}
+		values[key] = units.Read(key, value)
+	}
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		if values[key] != "" {
+			result = append(result, mirror.Config{Name: key, Value: values[key]})
+		}
+	}
+	return result, nil
+}
+
+func create() subcommand.Command {
+	cmd := &cobra.Command{Use: "create NAME", Short: "Create a mirror of another cluster",
+		Long: "Copy topics and committed offsets from any Kafka cluster, with identical offsets. The brokers connect " +
+			"with the client properties in NAME.properties in their mirror.sources.dir. Each broker first tests the " +
+			"connection and the permissions. The copies are read-only until you promote them.",
+		Example: "  odradek mirror create east --topic '*'\n" +
+			"  odradek mirror create east --topic 'orders*' --group 'orders-*' --throttle 50MB -r 3"}
+	var f specFlags
+	f.add(cmd)
+	return named(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
+		if len(f.topics) == 0 {
+			return subcommand.Usagef("--topic is missing: name the topics to copy, such as --topic '*'")
+		}
+		spec := mirror.Spec{Groups: []string{"*"}}
+		if err := f.applyTo(cmd, &spec); err != nil {
+			return err
+		}
+		if err := run(ctx, s, nil, func(m *mirroring.Session) error {
+			return mirroring.Create(m, name, spec, host.NewProbe(), false)
+		}); err != nil {
+			return err
+		}
+		return showDone(s, name, "created")
+	})
+}
+
+func alter() subcommand.Command {
+	cmd := &cobra.Command{Use: "alter NAME", Short: "Change the settings of a mirror",
+		Long: "Change the settings whose flags you give. A pattern flag replaces the whole list, and --exclude '' or " +
+			"--acls '' empties it. -c KEY= removes an override. A topic that is no longer selected is still copied " +
+			"until you promote or delete it.",
+		Example: "  odradek mirror alter east --throttle off\n  odradek mirror alter east --exclude 'test-*'"}
+	var f specFlags
+	f.add(cmd)
+	return named(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
+		old, err := describe(ctx, s, name)
+		if err != nil {
+			return err
+		}
+		spec := old.Spec
+		if err := f.applyTo(cmd, &spec); err != nil {
+			return err
+		}
+		if spec.Equal(&old.Spec) {
+			return showDone(s, name, "unchanged")
+		}
+		if err := run(ctx, s, nil, func(m *mirroring.Session) error {
+			return mirroring.Alter(m, old, spec, host.NewProbe(), false)
+		}); err != nil {
+			return err
+		}
+		return showDone(s, name, "altered")
+	})
+}

@@ -1,0 +1,146 @@
+package mirrorcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"odradek/clientlib/internal/subcommand"
+	"odradek/core/record"
+	"odradek/internal/mirroring"
+	"odradek/internal/mirroring/host"
+)
+
+func status() subcommand.Command {
+	cmd := &cobra.Command{Use: "status [NAME]", Short: "Describe mirrors and their topics",
+		Long: "Print the state and the lag of a mirror's topics, or a summary of all mirrors. Everything that the " +
+			"source committed before the recovery point is on the copying topics.\n\n" +
+			"The exit code is 10 if a mirror has an error, a stopped or conflicting topic, or a source that has " +
+			"grown since the promotion.",
+		Example:     "  odradek mirror status\n  odradek mirror status east --wait --timeout 1h",
+		Args:        cobra.MaximumNArgs(1),
+		Annotations: map[string]string{Waits: "time limit for --wait"}}
+	wait := cmd.Flags().Bool("wait", false, "wait for a recovery point that is later than the start of the command")
+	action := func(ctx context.Context, s *subcommand.Session, args []string) error {
+		name := strings.Join(args, "")
+		all, err := host.Describe(ctx, s.Client, name, 0)
+		if err != nil {
+			return err
+		}
+		for i := 0; i < len(all) && *wait && err == nil; i++ {
+			err = run(ctx, s, nil, func(m *mirroring.Session) error {
+				latest, err := mirroring.AwaitRecoveryPoint(m, all[i].Name, waitLimit(s))
+				all[i] = cmp.Or(latest, all[i])
+				return err
+			})
+		}
+		var shown error
+		if name == "" {
+			shown = showAll(s, all)
+		} else {
+			shown = showOne(s, all[0])
+		}
+		return cmp.Or(shown, err, problems(all...))
+	}
+	return subcommand.Command{Command: cmd, Arguments: "at most one mirror name", Action: action}
+}
+
+// shownProblems is how many problems an error message lists.
+const shownProblems = 10
+
+func problems(all ...*mirroring.Status) error {
+	var lines []string
+	for _, m := range all {
+		for _, p := range m.Problems() {
+			lines = append(lines, "mirror "+m.Name+": "+p)
+		}
+	}
+	if more := len(lines) - shownProblems; more > 0 {
+		lines = append(lines[:shownProblems], fmt.Sprintf("and %d more", more))
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	return unmet("%s", strings.Join(lines, "\n"))
+}
+
+func timestamp(t *record.UnixMillis) string {
+	if t == nil {
+		return "-"
+	}
+	return subcommand.Timestamp(int64(*t))
+}
+
+func showAll(s *subcommand.Session, all []*mirroring.Status) error {
+	var lines [][]string
+	for _, m := range all {
+		lines = append(lines, []string{m.Name, m.State(), fmt.Sprint(len(m.Topics)), fmt.Sprint(m.Lag()),
+			timestamp(m.RecoveryPoint)})
+	}
+	if len(all) == 0 {
+		s.Log("the cluster has no mirrors")
+	}
+	return s.Show(all, []string{"MIRROR", "STATE", "TOPICS", "LAG", "RECOVERY-POINT"}, lines, nil)
+}
+
+func showOne(s *subcommand.Session, m *mirroring.Status) error {
+	var lines [][]string
+	for i := range m.Topics {
+		t := &m.Topics[i]
+		lines = append(lines, []string{t.Name, t.State, fmt.Sprint(len(t.Partitions)), fmt.Sprint(t.Lag()),
+			timestamp(t.RecoveryPoint)})
+	}
+	if m.Paused {
+		s.Log("the mirror is paused: continue with odradek mirror resume %s", m.Name)
+	} else if m.Waiting != "" {
+		s.Log("the next recovery point waits: %s", m.Waiting)
+	}
+	return s.Show(m, []string{"TOPIC", "STATE", "PARTITIONS", "LAG", "RECOVERY-POINT"}, lines, nil)
+}
+
+func verify(read ReadSource) subcommand.Command {
+	cmd := &cobra.Command{Use: "verify", Short: "Compare the records of two clusters",
+		Long: "Read the topics that both clusters have, up to the lower log end, and compare every record and " +
+			"transaction marker. The command needs no mirror. On a compacted topic, it accepts a missing record only " +
+			"if a later one supersedes it, or if it is aborted or an expired tombstone.\n\n" +
+			"The exit code is 10 if a partition differs.",
+		Example: "  odradek mirror verify --source east.properties --topic 'orders*'", Args: cobra.NoArgs}
+	from, topics := &sourceFlag{read: read}, topicFlag{}
+	from.add(cmd)
+	topics.add(cmd, "compare")
+	action := func(ctx context.Context, s *subcommand.Session, _ []string) error {
+		if err := topics.check(); err != nil {
+			return err
+		}
+		source, err := from.connect()
+		if err != nil {
+			return err
+		}
+		defer source.Close()
+		patterns := []string(topics)
+		if len(patterns) == 0 {
+			patterns = []string{"*"}
+		}
+		var all []mirroring.Comparison
+		err = run(ctx, s, source, func(m *mirroring.Session) (err error) {
+			all, err = mirroring.Verify(m, patterns)
+			return err
+		})
+		var lines [][]string
+		for _, c := range all {
+			result := "equal"
+			if c.FirstDifference != nil {
+				result = fmt.Sprintf("differs at %d", *c.FirstDifference)
+				err = cmp.Or(err, unmet("the clusters differ at offset %d of %s-%d", *c.FirstDifference, c.Topic,
+					c.Partition))
+			}
+			lines = append(lines, []string{c.Topic, fmt.Sprint(c.Partition), fmt.Sprint(c.From), fmt.Sprint(c.To),
+				result})
+		}
+		return s.Show(all, []string{"TOPIC", "PARTITION", "FROM", "TO", "RESULT"}, lines, err)
+	}
+	return subcommand.Command{Command: cmd, Arguments: "no arguments", Action: action}
+}

@@ -1,0 +1,134 @@
+package mirroring
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/mirror"
+)
+
+type acl struct {
+	kind            kmsg.ACLResourceType
+	name            string
+	pattern         kmsg.ACLResourcePatternType
+	principal, host string
+	operation       kmsg.ACLOperation
+	permission      kmsg.ACLPermissionType
+}
+
+func compareACLs(a, b acl) int {
+	return cmp.Or(cmp.Compare(a.permission, b.permission), cmp.Compare(a.kind, b.kind), cmp.Compare(a.name, b.name),
+		cmp.Compare(a.pattern, b.pattern), cmp.Compare(a.principal, b.principal), cmp.Compare(a.host, b.host),
+		cmp.Compare(a.operation, b.operation))
+}
+
+// fences reports whether an ACL denies all users to write to topics. Operators add such an ACL to the source before a
+// promotion, and its copy would lock the producers out of the new cluster too.
+func (a *acl) fences() bool {
+	return a.kind == kmsg.ACLResourceTypeTopic && a.principal == "User:*" && a.host == "*" &&
+		a.operation == kmsg.ACLOperationWrite && a.permission == kmsg.ACLPermissionTypeDeny
+}
+
+// listACLs returns the ACLs whose principals match patterns, with or without the type User. Denials come first.
+func (s *Session) listACLs(side Side, patterns []string) (list []acl, err error) {
+	req := kmsg.NewPtrDescribeACLsRequest()
+	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
+	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
+	resp, err := ask[*kmsg.DescribeACLsResponse](s, call{side: side, to: proto.Any(), req: req})
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range resp.Resources {
+		for _, e := range r.ACLs {
+			a := acl{r.ResourceType, r.ResourceName, r.ResourcePatternType, e.Principal, e.Host, e.Operation,
+				e.PermissionType}
+			if !a.fences() && (mirror.Matches(patterns, a.principal) ||
+				mirror.Matches(patterns, strings.TrimPrefix(a.principal, "User:"))) {
+				list = append(list, a)
+			}
+		}
+	}
+	slices.SortFunc(list, compareACLs)
+	return list, rejected(side, "DescribeACLs", noPartition, resp.ErrorCode, text(resp.ErrorMessage))
+}
+
+// without returns the ACLs of one sorted list that another one lacks.
+func without(list, other []acl) []acl {
+	return slices.DeleteFunc(slices.Clone(list), func(a acl) bool {
+		_, found := slices.BinarySearchFunc(other, a, compareACLs)
+		return found
+	})
+}
+
+// aclsPerRequest stays below the limit of one metadata batch.
+const aclsPerRequest = 1000
+
+// syncACLs makes the matching local ACLs equal to the source's. It adds denials first and removes them last, so that no
+// principal has more permissions in between than before or after.
+func (s *Session) syncACLs(patterns []string) error {
+	if len(patterns) == 0 {
+		return nil
+	}
+	theirs, err := s.listACLs(Source, patterns)
+	if err != nil {
+		return err
+	}
+	ours, err := s.listACLs(Local, patterns)
+	if err != nil {
+		return err
+	}
+	missing, extra := without(theirs, ours), without(ours, theirs)
+	denials := func(list []acl) int {
+		n, _ := slices.BinarySearchFunc(list, kmsg.ACLPermissionTypeAllow,
+			func(a acl, p kmsg.ACLPermissionType) int { return cmp.Compare(a.permission, p) })
+		return n
+	}
+	added, removed := denials(missing), denials(extra)
+	denied, revoked := s.createACLs(missing[:added]), s.deleteACLs(extra[removed:])
+	if err := cmp.Or(denied, revoked); err != nil {
+		return err
+	}
+	return cmp.Or(s.createACLs(missing[added:]), s.deleteACLs(extra[:removed]))
+}
+
+func (s *Session) createACLs(all []acl) (first error) {
+	for list := range slices.Chunk(all, aclsPerRequest) {
+		req := kmsg.NewPtrCreateACLsRequest()
+		for _, a := range list {
+			req.Creations = append(req.Creations, kmsg.CreateACLsRequestCreation{ResourceType: a.kind,
+				ResourceName: a.name, ResourcePatternType: a.pattern, Principal: a.principal, Host: a.host,
+				Operation: a.operation, PermissionType: a.permission})
+		}
+		resp, err := ask[*kmsg.CreateACLsResponse](s, call{to: proto.Any(), req: req})
+		if err != nil {
+			return err
+		}
+		for _, r := range resp.Results {
+			first = cmp.Or(first, rejected(Local, "CreateACLs", noPartition, r.ErrorCode, text(r.ErrorMessage)))
+		}
+	}
+	return first
+}
+
+func (s *Session) deleteACLs(all []acl) (first error) {
+	for list := range slices.Chunk(all, aclsPerRequest) {
+		req := kmsg.NewPtrDeleteACLsRequest()
+		for _, a := range list {
+			req.Filters = append(req.Filters, kmsg.DeleteACLsRequestFilter{ResourceType: a.kind,
+				ResourceName: &a.name, ResourcePatternType: a.pattern, Principal: &a.principal, Host: &a.host,
+				Operation: a.operation, PermissionType: a.permission})
+		}
+		resp, err := ask[*kmsg.DeleteACLsResponse](s, call{to: proto.Any(), req: req})
+		if err != nil {
+			return err
+		}
+		for _, r := range resp.Results {
+			first = cmp.Or(first, rejected(Local, "DeleteACLs", noPartition, r.ErrorCode, text(r.ErrorMessage)))
+		}
+	}
+	return first
+}

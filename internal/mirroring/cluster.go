@@ -1,0 +1,310 @@
+package mirroring
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+	"odradek/core/mirror"
+	"odradek/core/record"
+)
+
+// The highest versions to send. Later ones change the form of these requests.
+const (
+	metadataVersion    = 12
+	listOffsetsVersion = 6
+	fetchByName        = 12
+	fetchByID          = 13
+)
+
+// partition has the same name in both clusters.
+type partition struct {
+	topic string
+	index int32
+}
+
+// noPartition stands for a request as a whole.
+var noPartition = partition{index: -1}
+
+func (p partition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.index) }
+
+func comparePartitions(a, b partition) int {
+	return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.index, b.index))
+}
+
+func partitionsOf(topic string, n int) []partition {
+	list := make([]partition, n)
+	for i := range list {
+		list[i] = partition{topic, int32(i)}
+	}
+	return list
+}
+
+func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
+
+// cluster is one response to Metadata.
+type cluster struct {
+	side      Side
+	id        string
+	brokers   []int32
+	addresses []string // of the brokers
+	topics    map[string]*clusterTopic
+	errs      map[string]error // of topics that were asked for by name
+}
+
+type clusterTopic struct {
+	id       record.UUID
+	replicas int16
+	leaders  []leader
+}
+
+type leader struct {
+	broker int32
+	epoch  record.Epoch
+}
+
+// replaces reports whether this is another topic than the one with a known ID.
+func (t *clusterTopic) replaces(id record.UUID) bool {
+	return !id.IsZero() && !t.id.IsZero() && id != t.id
+}
+
+func (c *cluster) topic(name string) (*clusterTopic, error) {
+	if t := c.topics[name]; t != nil {
+		return t, nil
+	}
+	return nil, cmp.Or(c.errs[name], rejected(c.side, "Metadata", partition{name, -1}, errcode.UnknownTopicOrPartition,
+		""))
+}
+
+func (c *cluster) leader(p partition) (leader, error) {
+	t, err := c.topic(p.topic)
+	switch {
+	case err != nil:
+		return leader{}, err
+	case int(p.index) >= len(t.leaders):
+		return leader{}, rejected(c.side, "Metadata", p, errcode.UnknownTopicOrPartition, "")
+	case t.leaders[p.index].broker < 0:
+		return leader{}, rejected(c.side, "Metadata", p, errcode.LeaderNotAvailable, "")
+	}
+	return t.leaders[p.index], nil
+}
+
+// doubt makes the next Metadata request go to another broker, because the last one may have been out of date.
+func (s *Session) doubt(side Side) { s.doubts[side]++ }
+
+// metadata describes topics, or all that the client may see if topics is nil. It creates none.
+func (s *Session) metadata(side Side, topics []string) (*cluster, error) {
+	req := kmsg.NewPtrMetadataRequest()
+	if req.AllowAutoTopicCreation = false; topics != nil {
+		req.Topics = make([]kmsg.MetadataRequestTopic, len(topics))
+	}
+	for i := range topics {
+		req.Topics[i].Topic = &topics[i]
+	}
+	var resp *kmsg.MetadataResponse
+	var err error
+	if known := s.brokers[side]; s.rotated[side] != s.doubts[side] && len(known) > 1 {
+		s.rotated[side] = s.doubts[side]
+		again := *req
+		resp, _ = ask[*kmsg.MetadataResponse](s, call{side: side, to: proto.Broker(known[s.doubts[side]%len(known)]),
+			req: &again, version: metadataVersion})
+	}
+	if resp == nil {
+		if resp, err = ask[*kmsg.MetadataResponse](s, call{side: side, to: proto.Any(), req: req,
+			version: metadataVersion}); err != nil {
+			return nil, err
+		}
+	}
+	c := clusterOf(side, resp)
+	if s.brokers[side] = c.brokers; len(c.brokers) == 0 {
+		return nil, rejected(side, "Metadata", noPartition, errcode.LeaderNotAvailable, "no broker is available")
+	}
+	return c, nil
+}
+
+func clusterOf(side Side, resp *kmsg.MetadataResponse) *cluster {
+	c := &cluster{side: side, id: text(resp.ClusterID), topics: map[string]*clusterTopic{}, errs: map[string]error{}}
+	for _, b := range resp.Brokers {
+		c.brokers, c.addresses = append(c.brokers, b.NodeID), append(c.addresses, fmt.Sprintf("%s:%d", b.Host, b.Port))
+	}
+	slices.Sort(c.addresses)
+	slices.Sort(c.brokers)
+	for i := range resp.Topics {
+		told := &resp.Topics[i]
+		name := text(told.Topic)
+		if told.ErrorCode != 0 || len(told.Partitions) == 0 {
+			c.errs[name] = rejected(side, "Metadata", partition{name, -1}, told.ErrorCode, "")
+			continue
+		}
+		t := &clusterTopic{id: told.TopicID, replicas: int16(len(told.Partitions[0].Replicas)),
+			leaders: slices.Repeat([]leader{{broker: -1}}, len(told.Partitions))}
+		for _, p := range told.Partitions {
+			if p.Partition >= 0 && int(p.Partition) < len(t.leaders) {
+				t.leaders[p.Partition] = leader{p.Leader, record.Epoch(p.LeaderEpoch)}
+			}
+		}
+		c.topics[name] = t
+	}
+	return c
+}
+
+// source is metadata for the source of a mirror. It fails if the client has reached another cluster.
+func (s *Session) source(m *mirror.Mirror, topics []string) (*cluster, error) {
+	c, err := s.metadata(Source, topics)
+	if err == nil && c.id != m.Source {
+		return nil, errorf(Failed, "the source has the cluster ID %s, but the mirror %s copies from %s: correct "+
+			"bootstrap.servers in the source's client file", c.id, m.Name, m.Source)
+	}
+	return c, err
+}
+
+// position selects an offset of a log.
+type position int
+
+const (
+	logStart position = iota
+	highWatermark
+	lastStable
+)
+
+// offsets is the result of ListOffsets.
+type offsets struct {
+	of   map[partition]record.Offset
+	errs map[partition]error
+	err  error // the first of errs
+}
+
+func (o *offsets) fail(p partition, err error) { o.errs[p], o.err = err, cmp.Or(o.err, err) }
+
+// listOffsets asks the leaders, in the epochs that the metadata has.
+func (s *Session) listOffsets(c *cluster, list []partition, at position) offsets {
+	o := offsets{of: map[partition]record.Offset{}, errs: map[partition]error{}}
+	requests := map[int32]*kmsg.ListOffsetsRequest{}
+	for _, p := range list {
+		l, err := c.leader(p)
+		if err != nil {
+			o.fail(p, err)
+			continue
+		}
+		if requests[l.broker] == nil {
+			requests[l.broker] = kmsg.NewPtrListOffsetsRequest()
+		}
+		addListOffsets(requests[l.broker], p, l.epoch, at)
+	}
+	var calls []call
+	for _, broker := range sortedKeys(requests) {
+		calls = append(calls, call{side: c.side, to: proto.Broker(broker), req: requests[broker],
+			version: listOffsetsVersion})
+	}
+	for i, r := range s.all(calls) {
+		o.take(c.side, calls[i].req.(*kmsg.ListOffsetsRequest), r)
+	}
+	if o.err != nil {
+		s.doubt(c.side)
+	}
+	return o
+}
+
+func addListOffsets(req *kmsg.ListOffsetsRequest, p partition, epoch record.Epoch, at position) {
+	q := kmsg.NewListOffsetsRequestTopicPartition()
+	q.Partition, q.CurrentLeaderEpoch, q.Timestamp = p.index, int32(epoch), -1
+	switch req.ReplicaID = -1; at {
+	case logStart:
+		q.Timestamp = -2
+	case lastStable:
+		req.IsolationLevel = 1
+	}
+	if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != p.topic {
+		req.Topics = append(req.Topics, kmsg.ListOffsetsRequestTopic{Topic: p.topic})
+	}
+	t := &req.Topics[len(req.Topics)-1]
+	t.Partitions = append(t.Partitions, q)
+}
+
+func (o *offsets) take(side Side, req *kmsg.ListOffsetsRequest, r Result) {
+	if resp, ok := r.Response.(*kmsg.ListOffsetsResponse); ok {
+		for _, t := range resp.Topics {
+			for _, q := range t.Partitions {
+				p := partition{t.Topic, q.Partition}
+				if err := rejected(side, "ListOffsets", p, q.ErrorCode, ""); err != nil {
+					o.fail(p, err)
+				} else if q.Offset >= 0 {
+					o.of[p] = record.Offset(q.Offset)
+				}
+			}
+		}
+	}
+	for _, t := range req.Topics {
+		for _, q := range t.Partitions {
+			p := partition{t.Topic, q.Partition}
+			if _, ok := o.of[p]; !ok && o.errs[p] == nil {
+				o.fail(p, cmp.Or(r.Err, rejected(side, "ListOffsets", p, errcode.OffsetNotAvailable, "")))
+			}
+		}
+	}
+}
+
+// span is the readable offsets of a log.
+type span struct{ start, end record.Offset }
+
+// spans returns the readable offsets of all partitions of a topic.
+func (s *Session) spans(side Side, topic string) (t *clusterTopic, all []span, err error) {
+	err = s.retry(func() error {
+		c, err := s.metadata(side, []string{topic})
+		if err != nil {
+			return err
+		}
+		if t, err = c.topic(topic); err != nil {
+			return err
+		}
+		list := partitionsOf(topic, len(t.leaders))
+		starts, ends := s.listOffsets(c, list, logStart), s.listOffsets(c, list, highWatermark)
+		all = nil
+		for _, p := range list {
+			all = append(all, span{starts.of[p], ends.of[p]})
+		}
+		return cmp.Or(starts.err, ends.err)
+	})
+	return t, all, err
+}
+
+// configsPerRequest bounds the topics of one DescribeConfigs.
+const configsPerRequest = 200
+
+// topicConfigs returns the effective configs of topics, and the first error of those that it omits.
+func (s *Session) topicConfigs(side Side, topics []string) (all map[string]map[string]string, first error) {
+	var calls []call
+	for names := range slices.Chunk(topics, configsPerRequest) {
+		req := kmsg.NewPtrDescribeConfigsRequest()
+		for _, name := range names {
+			req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{
+				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name})
+		}
+		calls = append(calls, call{side: side, to: proto.Any(), req: req})
+	}
+	all = map[string]map[string]string{}
+	for _, r := range s.all(calls) {
+		if first = cmp.Or(first, r.Err); r.Err != nil {
+			continue
+		}
+		for _, t := range r.Response.(*kmsg.DescribeConfigsResponse).Resources {
+			if err := rejected(side, "DescribeConfigs", partition{t.ResourceName, -1}, t.ErrorCode, ""); err != nil {
+				first = cmp.Or(first, err)
+				continue
+			}
+			values := map[string]string{}
+			for _, c := range t.Configs {
+				if c.Value != nil {
+					values[c.Name] = *c.Value
+				}
+			}
+			all[t.ResourceName] = values
+		}
+	}
+	return all, first
+}

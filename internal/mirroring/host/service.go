@@ -1,0 +1,213 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/core/config"
+	"odradek/core/image"
+	"odradek/core/mirror"
+	"odradek/core/record"
+	"odradek/internal/mirroring"
+	"odradek/net/codec"
+)
+
+// pollInterval is how often the service looks for new mirrors, and how often machines publish their reports.
+const pollInterval = 100 * time.Millisecond
+
+func wall(t time.Time) record.UnixMillis { return record.UnixMillis(t.UnixMilli()) }
+
+// Broker is what a Service needs of its broker.
+type Broker struct {
+	Config *config.Node
+	Image  func() *image.Image
+	// Client reaches the local cluster as the broker's own principal.
+	Client clientlib.Config
+	// ReadSource reads a client properties file.
+	ReadSource func(path string) (clientlib.Config, error)
+	Log        *slog.Logger
+	// Patience and Missing override those of mirroring.Config.
+	Patience, Missing time.Duration
+}
+
+// Service runs the copier and the rounds of every mirror on one broker.
+type Service struct {
+	broker  Broker
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+
+	mu      sync.Mutex
+	mirrors map[string]*running
+	probes  map[int64]*probe
+}
+
+// running is one mirror.
+type running struct {
+	generation record.Offset
+	stop       context.CancelFunc
+	reports    [2]atomic.Pointer[mirroring.Report] // of the copier and the rounds
+	failing    bool                                // owned by Service.follow
+}
+
+// Start starts a service. It opens no connection until the cluster has a mirror.
+func Start(b Broker) *Service {
+	s := &Service{broker: b, mirrors: map[string]*running{}, probes: map[int64]*probe{}}
+	s.broker.Client.ClientID, s.broker.Client.Timeout = clientID, time.Minute
+	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.running.Go(func() {
+		for ticks := time.Tick(pollInterval); ; {
+			s.follow()
+			select {
+			case <-ticks:
+			case <-s.ctx.Done():
+				return
+			}
+		}
+	})
+	return s
+}
+
+// Stop ends all work, and waits for it.
+func (s *Service) Stop() {
+	s.mu.Lock()
+	s.cancel()
+	s.mu.Unlock()
+	s.running.Wait()
+}
+
+func (s *Service) sourceFile(name string) string {
+	return filepath.Join(s.broker.Config.Mirror.Dir, name+".properties")
+}
+
+// follow starts and stops machines to match the metadata, and logs errors.
+func (s *Service) follow() {
+	img := s.broker.Image()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name, r := range s.mirrors {
+		if m := img.Mirror(name); m == nil || m.Generation != r.generation {
+			r.stop()
+			delete(s.mirrors, name)
+			continue
+		}
+		var d mirror.Description
+		r.annotate(&d)
+		if was := r.failing; d.Error != "" && !was {
+			s.broker.Log.Warn("mirror-failing", "mirror", name, "reason", d.Error)
+		} else if d.Error == "" && was {
+			s.broker.Log.Info("mirror-recovered", "mirror", name)
+		}
+		r.failing = d.Error != ""
+	}
+	for m := range img.Mirrors() {
+		if s.mirrors[m.Name] == nil {
+			s.mirrors[m.Name] = s.start(m)
+		}
+	}
+}
+
+// reporter is a copier or the rounds.
+type reporter interface {
+	mirroring.Machine
+	Report() *mirroring.Report
+}
+
+func (s *Service) start(m *mirror.Mirror) *running {
+	ctx, stop := context.WithCancel(s.ctx)
+	r := &running{generation: m.Generation, stop: stop}
+	for i, create := range []func(mirroring.Config) reporter{
+		func(cfg mirroring.Config) reporter { return mirroring.NewCopier(cfg) },
+		func(cfg mirroring.Config) reporter { return mirroring.NewRounds(cfg) },
+	} {
+		s.running.Go(func() {
+			for ctx.Err() == nil {
+				if err := s.run(ctx, m.Name, create, &r.reports[i]); err != nil {
+					r.reports[i].Store(&mirroring.Report{Error: err.Error()})
+					select {
+					case <-ctx.Done():
+					case <-time.After(5 * time.Second):
+					}
+				}
+			}
+		})
+	}
+	return r
+}
+
+// run runs one machine until the context ends. A panic affects only that machine, which has no durable state.
+func (s *Service) run(ctx context.Context, name string, create func(mirroring.Config) reporter,
+	report *atomic.Pointer[mirroring.Report]) (err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("internal error: %v\n%s", cause, debug.Stack())
+		}
+	}()
+	local, err := clientlib.New(s.broker.Client)
+	if err != nil {
+		return err
+	}
+	defer local.Close()
+	from := &source{path: s.sourceFile(name), read: s.broker.ReadSource}
+	defer from.close()
+	m := create(mirroring.Config{Options: mirroring.Options{Codec: new(codec.Codec)}, Name: name,
+		Node: s.broker.Config, Image: s.broker.Image, Patience: int64(s.broker.Patience),
+		Missing: int64(s.broker.Missing)})
+	var reported time.Time
+	drive(ctx, m, func(side mirroring.Side) (*clientlib.Client, error) {
+		if side == mirroring.Local {
+			return local, nil
+		}
+		last := report.Load()
+		return from.client(last != nil && last.Error != "")
+	}, func() (time.Duration, bool) {
+		if wait := pollInterval - time.Since(reported); wait > 0 {
+			return wait, true
+		}
+		reported = time.Now()
+		report.Store(m.Report())
+		return 0, true
+	})
+	return nil
+}
+
+func (r *running) annotate(d *mirror.Description) {
+	for i := range r.reports {
+		if report := r.reports[i].Load(); report != nil {
+			report.Annotate(d)
+		}
+	}
+}
+
+// Annotate adds the state of the copiers, the rounds and a probe to the response of the broker's core. It does not
+// block.
+func (s *Service) Annotate(req *mirror.DescribeRequest, resp *mirror.DescribeResponse) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if req.Probe != 0 {
+		s.probe(req, resp)
+	}
+	for i := range resp.Mirrors {
+		if d, r := &resp.Mirrors[i], s.mirrors[resp.Mirrors[i].Name]; r != nil && r.generation == d.Generation {
+			r.annotate(d)
+		}
+	}
+}
+
+// Reports returns the latest reports of a mirror's copier and rounds.
+func (s *Service) Reports(name string) (copier, rounds *mirroring.Report) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r := s.mirrors[name]; r != nil {
+		copier, rounds = r.reports[0].Load(), r.reports[1].Load()
+	}
+	return cmp.Or(copier, &mirroring.Report{}), cmp.Or(rounds, &mirroring.Report{})
+}

@@ -1,0 +1,132 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"sync"
+	"time"
+
+	"odradek/clientlib"
+	"odradek/core/mirror"
+	"odradek/internal/mirroring"
+)
+
+// clientID identifies a mirror in the logs and quotas of both clusters.
+const clientID = "odradek-mirror"
+
+const (
+	// checkInterval is how often a source's file is checked for changes.
+	checkInterval = time.Second
+	// reloadInterval is how often it is read again while the mirror fails, because a keystore may have changed.
+	reloadInterval = 30 * time.Second
+)
+
+// source is the client of a source. It is replaced when its file changes.
+type source struct {
+	path string
+	read func(path string) (clientlib.Config, error)
+
+	mu              sync.Mutex
+	current         *clientlib.Client // nil if err is set
+	err             error
+	file            os.FileInfo
+	checked, loaded time.Time
+}
+
+func (s *source) client(failing bool) (*clientlib.Client, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if time.Since(s.checked) < checkInterval {
+		return s.current, s.err
+	}
+	s.checked = time.Now()
+	file, err := os.Stat(s.path)
+	if err == nil && s.current != nil && os.SameFile(file, s.file) && file.ModTime().Equal(s.file.ModTime()) &&
+		file.Size() == s.file.Size() && (!failing || time.Since(s.loaded) < reloadInterval) {
+		return s.current, nil
+	}
+	if s.current != nil {
+		s.current.Close()
+	}
+	s.current, s.file, s.loaded = nil, file, time.Now()
+	cfg, err := s.read(s.path)
+	if s.err = err; err == nil {
+		cfg.ClientID, cfg.Timeout = cmp.Or(cfg.ClientID, clientID), time.Minute
+		s.current, s.err = clientlib.New(cfg)
+	}
+	return s.current, s.err
+}
+
+func (s *source) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.current != nil {
+		s.current.Close()
+	}
+}
+
+const (
+	// maxProbes bounds the probes that are running or remembered.
+	maxProbes = 64
+	// probeMemory is how long a probe is kept after its latest request.
+	probeMemory = 10 * time.Second
+)
+
+// probe is a test of a source. Service.mu guards its fields.
+type probe struct {
+	asked  time.Time
+	done   bool
+	source string
+	err    error
+}
+
+// probe starts a probe, or adds its result to the response. The caller holds mu.
+func (s *Service) probe(req *mirror.DescribeRequest, resp *mirror.DescribeResponse) {
+	for id, p := range s.probes {
+		if p.done && time.Since(p.asked) > probeMemory && id != req.Probe {
+			delete(s.probes, id)
+		}
+	}
+	if err := errors.Join(mirror.CheckName(req.Name), req.Spec.Check()); err != nil {
+		mirroring.SetProbe(resp, "", err)
+		return
+	}
+	p := s.probes[req.Probe]
+	if p == nil && (len(s.probes) >= maxProbes || s.ctx.Err() != nil) {
+		return // the client asks again
+	}
+	if p == nil {
+		p = &probe{}
+		s.probes[req.Probe] = p
+		s.running.Go(func() {
+			id, err := s.testSource(s.ctx, req.Name, req.Spec)
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			p.done, p.source, p.err = true, id, err
+		})
+	}
+	if p.asked = time.Now(); p.done {
+		mirroring.SetProbe(resp, p.source, p.err)
+	}
+}
+
+func (s *Service) testSource(ctx context.Context, name string, spec mirror.Spec) (id string, err error) {
+	from := &source{path: s.sourceFile(name), read: s.broker.ReadSource}
+	defer from.close()
+	client, err := from.client(false)
+	if err != nil {
+		return "", err
+	}
+	img := s.broker.Image()
+	has := func(topic string) bool {
+		t, ok := img.Topic(topic)
+		return ok && img.Mirrored(t.ID) != nil && img.Mirrored(t.ID).Mirror == name
+	}
+	err = Run(ctx, nil, client, mirroring.Options{}, func(session *mirroring.Session) error {
+		id, err = mirroring.Probe(session, &spec, has)
+		return err
+	})
+	return id, err
+}

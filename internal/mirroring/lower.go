@@ -1,0 +1,117 @@
+package mirroring
+
+import (
+	"cmp"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+	"odradek/core/mirror"
+	"odradek/core/record"
+)
+
+// lowerOffsets moves local groups back to where their logs will end. It also moves them back to the source's offsets,
+// because rounds do not, and the output of the records in between may be among the diverged ones.
+func (s *Session) lowerOffsets(m *mirror.Mirror, ends map[partition]record.Offset) error {
+	source, err := s.source(m, []string{})
+	if err != nil {
+		return err
+	}
+	theirs, err := s.allOffsets(source, m.Spec.Groups, false)
+	if err != nil {
+		return err
+	}
+	local, err := s.metadata(Local, []string{})
+	if err != nil {
+		return err
+	}
+	ours, err := s.allOffsets(local, []string{"*"}, true)
+	if err != nil {
+		return err
+	}
+	changes := groupOffsets{}
+	ours.within(ends).each(func(group string, p partition, c committed) {
+		if other, ok := theirs[group][p]; ok && other.offset < c.offset {
+			c.offset, c.metadata = other.offset, other.metadata
+		}
+		if c.offset < ours[group][p].offset {
+			changes.set(group, p, c)
+		}
+	})
+	active, err := s.commit(changes, false)
+	if len(active) > 0 {
+		return hasMembers(active[0])
+	}
+	if err != nil {
+		return err
+	}
+	return s.lowerShareGroups(local, ends)
+}
+
+func hasMembers(group string) error {
+	return errorf(Failed, "cannot lower the offsets of group %s, because it has members: stop its consumers in this "+
+		"cluster, and repeat the command", group)
+}
+
+// lowerShareGroups resets the delivery state of share groups, which may have acknowledged offsets that will hold other
+// records. Acknowledged records above a group's start offset are therefore delivered again.
+func (s *Session) lowerShareGroups(local *cluster, ends map[partition]record.Offset) error {
+	groups, err := s.listGroups(local, []string{"*"}, true)
+	if err != nil {
+		return err
+	}
+	for _, group := range sortedKeys(groups) {
+		described, err := ask[*kmsg.DescribeShareGroupOffsetsResponse](s, call{to: groups[group],
+			req: &kmsg.DescribeShareGroupOffsetsRequest{
+				Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: group}}}})
+		if err != nil {
+			return err
+		}
+		req := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group}
+		for _, g := range described.Groups {
+			err = cmp.Or(err, rejected(Local, "DescribeShareGroupOffsets "+group, noPartition, g.ErrorCode, ""))
+			for _, t := range g.Topics {
+				topic := kmsg.AlterShareGroupOffsetsRequestTopic{Topic: t.Topic}
+				for _, p := range t.Partitions {
+					at := partition{t.Topic, p.Partition}
+					if end, ok := ends[at]; ok {
+						err = cmp.Or(err, rejected(Local, "DescribeShareGroupOffsets "+group, at, p.ErrorCode, ""))
+						if p.StartOffset >= 0 {
+							topic.Partitions = append(topic.Partitions,
+								kmsg.AlterShareGroupOffsetsRequestTopicPartition{
+									Partition: p.Partition, StartOffset: min(p.StartOffset, int64(end))})
+						}
+					}
+				}
+				if len(topic.Partitions) > 0 {
+					req.Topics = append(req.Topics, topic)
+				}
+			}
+		}
+		if err == nil && len(req.Topics) > 0 {
+			err = s.alterShareGroup(groups[group], req)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Session) alterShareGroup(to proto.Target, req *kmsg.AlterShareGroupOffsetsRequest) error {
+	resp, err := ask[*kmsg.AlterShareGroupOffsetsResponse](s, call{to: to, req: req})
+	if err != nil {
+		return err
+	}
+	code := resp.ErrorCode
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			code = cmp.Or(code, p.ErrorCode)
+		}
+	}
+	if errcode.Code(code) == errcode.NonEmptyGroup {
+		return hasMembers(req.GroupID)
+	}
+	return rejected(Local, "AlterShareGroupOffsets "+req.GroupID, noPartition, code, "")
+}

@@ -1,0 +1,236 @@
+package mirroring
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"odradek/core/mirror"
+	"odradek/core/record"
+)
+
+// Promotion describes a planned cutover.
+type Promotion struct {
+	Name    string
+	Topics  []string // patterns; none: all topics, which also ends the copying of new topics and ACLs
+	Idle    int64    // how long the source must be unchanged
+	Timeout int64    // of the wait before anything is changed; 0: none
+}
+
+// sourceState is what must be constant on the source before a promotion.
+type sourceState struct {
+	ends    map[partition]record.Offset
+	offsets groupOffsets
+}
+
+// change says how the source has changed since an earlier state, or returns "".
+func (now *sourceState) change(before *sourceState) (change string) {
+	for _, p := range slices.SortedFunc(maps.Keys(now.ends), comparePartitions) {
+		if end, ok := before.ends[p]; !ok || end != now.ends[p] {
+			return fmt.Sprintf("a producer still writes to %v on the source", p)
+		}
+	}
+	now.offsets.each(func(group string, p partition, c committed) {
+		if before.offsets[group][p] != c && change == "" {
+			change = fmt.Sprintf("the group %s still commits offsets of %v on the source", group, p)
+		}
+	})
+	return change
+}
+
+// Promote waits until the source is idle and the mirror has all its records and committed offsets, and then makes the
+// topics writable. It returns the final status, which reports any write to the source during the cutover.
+func Promote(s *Session, p Promotion) (*Status, error) {
+	var v *view
+	var last *sourceState
+	var idleSince int64
+	var lastChange string
+	err := s.poll(p.Timeout, func() (waitsFor string, err error) {
+		began := s.now.Mono
+		var state *sourceState
+		var source *cluster
+		if v, source, state, waitsFor, err = s.inspectPromotion(&p); state == nil {
+			return waitsFor, err
+		}
+		if last == nil {
+			idleSince, lastChange = s.now.Mono, "the source has not been idle for long enough"
+		} else if change := state.change(last); change != "" {
+			idleSince, lastChange = s.now.Mono, change
+		}
+		if last = state; waitsFor != "" || began < idleSince+p.Idle {
+			return cmp.Or(waitsFor, lastChange), nil
+		}
+		return s.copyRemainder(v, source, state, len(p.Topics) == 0)
+	})
+	if err != nil {
+		return nil, err
+	}
+	checked := v
+	v, err = s.promote(p.Name, p.Topics, func(t *mirror.TopicDescription) error {
+		if was := checked.topic(t.Name); was == nil || was.Generation != t.Generation ||
+			len(was.Epochs) != len(t.Epochs) {
+			return errorf(Unmet, "the topic %s has changed during the promotion: repeat the command", t.Name)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return v.status(), s.readFinalEnds(v, p.Topics)
+}
+
+// inspectPromotion reads both clusters once, and says what the promotion has to wait for. The state is nil after an
+// error, and if no chosen topic is still being copied.
+func (s *Session) inspectPromotion(p *Promotion) (v *view, source *cluster, _ *sourceState, waitsFor string,
+	err error) {
+	if v, err = s.describe(p.Name); err != nil {
+		return nil, nil, nil, "", err
+	}
+	if source, err = s.source(&v.Mirror, nil); err != nil {
+		return nil, nil, nil, "", err
+	}
+	for _, name := range v.newTopics(source) {
+		if len(p.Topics) == 0 || mirror.MatchesTopic(p.Topics, name) {
+			return v, source, nil, cmp.Or(v.Error, "the topic "+name+" has not been created yet"), nil
+		}
+	}
+	list, err := v.promotable(p.Topics, source)
+	if err != nil || len(list) == 0 {
+		return v, source, nil, "", err
+	}
+	offsets, err := s.allOffsets(source, v.Spec.Groups, true)
+	if err != nil {
+		return nil, nil, nil, "", err
+	}
+	stable, ends := s.listOffsets(source, list, lastStable), s.listOffsets(source, list, highWatermark)
+	if err = cmp.Or(stable.err, ends.err); err != nil {
+		return nil, nil, nil, "", err
+	}
+	for _, at := range list {
+		l, _ := source.leader(at)
+		if waitsFor = v.lacks(at, target{end: ends.of[at], epoch: l.epoch}); stable.of[at] < ends.of[at] {
+			waitsFor = fmt.Sprintf("%v has an open transaction or an active producer on the source", at)
+		} else if log := v.logs[at]; waitsFor == "" && log.End != ends.of[at] {
+			waitsFor = fmt.Sprintf("%v ends at offset %d here, but at %d on the source", at, log.End, ends.of[at])
+		}
+		if waitsFor != "" {
+			break
+		}
+	}
+	if waitsFor != "" && v.Paused {
+		waitsFor += ", and the mirror is paused"
+	}
+	return v, source, &sourceState{ends.of, offsets.within(ends.of)}, waitsFor, nil
+}
+
+// promotable returns the source's partitions of the chosen topics that are still being copied.
+func (v *view) promotable(patterns []string, source *cluster) (list []partition, err error) {
+	for _, t := range v.chosen(patterns) {
+		theirs, err := source.topic(t.Name)
+		switch {
+		case t.State == mirror.Stopped || t.State == mirror.Conflict:
+			return nil, errorf(Unmet, "cannot promote topic %s (%v): %s", t.Name, t.State, v.topicStatus(t).Reason)
+		case t.State != mirror.Copying:
+		case err != nil:
+			return nil, err
+		case theirs.replaces(t.SourceID):
+			return nil, errorf(Unmet, "cannot promote topic %s: %s", t.Name, recreated)
+		default:
+			list = append(list, partitionsOf(t.Name, max(len(theirs.leaders), len(t.Epochs)))...)
+		}
+	}
+	return list, v.requireMatches(patterns)
+}
+
+// copyRemainder does what the next full round would do, because none follows the promotion.
+func (s *Session) copyRemainder(v *view, source *cluster, state *sourceState, all bool) (waitsFor string, err error) {
+	if _, err := s.syncTopics(v, source, true, nil); err != nil {
+		return "", err
+	}
+	if all && !v.Closed {
+		if err := s.syncACLs(v.Spec.ACLs); err != nil {
+			return "", err
+		}
+	}
+	// A higher local offset without a leader epoch may be an earlier copy, from before the source's group was reset.
+	behind, err := s.copyOffsets(state.offsets, func(_ string, _ partition, local committed) bool {
+		return local.epoch == record.NoEpoch
+	})
+	if len(behind) > 0 {
+		waitsFor = fmt.Sprintf("the group %s has members in this cluster, so it rejects the source's offsets: stop "+
+			"its consumers", behind[0])
+	}
+	return waitsFor, err
+}
+
+// readFinalEnds fails if the source has more than the promoted topics have copied.
+func (s *Session) readFinalEnds(v *view, patterns []string) error {
+	return s.retry(func() error {
+		source, err := s.source(&v.Mirror, nil)
+		if err != nil {
+			return err
+		}
+		var list []partition
+		for _, t := range v.chosen(patterns) {
+			if theirs := source.topics[t.Name]; theirs != nil {
+				list = append(list, partitionsOf(t.Name, len(theirs.leaders))...)
+			}
+		}
+		ends := s.listOffsets(source, list, highWatermark)
+		for _, p := range list {
+			if copied := v.topic(p.topic).Partition(p.index).Seal.Copied; ends.of[p] > copied {
+				return errorf(Unmet, "the topics are promoted, but the source has grown: it has the offsets %d to %d "+
+					"of %v, which were not copied", copied, ends.of[p]-1, p)
+			}
+		}
+		return ends.err
+	})
+}
+
+// Failover makes the chosen topics writable as they are. It needs no source, and waits until every partition has a
+// leader that has committed its reset marker.
+func Failover(s *Session, name string, topics []string) (*Status, error) {
+	v, err := s.promote(name, topics, func(*mirror.TopicDescription) error { return nil })
+	if err != nil {
+		return nil, err
+	}
+	return v.status(), nil
+}
+
+// promote promotes the chosen read-only topics that allow accepts, and waits until all brokers accept writes.
+func (s *Session) promote(name string, patterns []string, allow func(*mirror.TopicDescription) error) (*view, error) {
+	var v *view
+	err := s.poll(0, func() (waitsFor string, err error) {
+		if v, err = s.describe(name); err != nil {
+			return "", err
+		}
+		if err := v.requireMatches(patterns); err != nil {
+			return "", err
+		}
+		var changes []mirror.TopicChange
+		for _, t := range v.chosen(patterns) {
+			switch t.State {
+			case mirror.Copying, mirror.Stopped:
+				if err := allow(t); err != nil {
+					return "", err
+				}
+				changes = append(changes, changeOf(t))
+			case mirror.Promoting:
+				i := slices.IndexFunc(t.Partitions, func(p mirror.Partition) bool { return p.Seal == mirror.Seal{} })
+				waitsFor = cmp.Or(waitsFor, fmt.Sprintf("%s-%d needs a leader and enough in-sync replicas to commit "+
+					"its reset marker", t.Name, i))
+			case mirror.Promoted:
+				if t.Generation > v.oldest {
+					waitsFor = cmp.Or(waitsFor, "a broker has not seen the promotion yet")
+				}
+			}
+		}
+		if closes := len(patterns) == 0 && !v.Closed; closes || len(changes) > 0 {
+			req := mirror.AlterRequest{Action: mirror.Promote, Close: closes}
+			return "the topics are being promoted", s.alterTopics(&v.Mirror, req, changes)
+		}
+		return waitsFor, nil
+	})
+	return v, err
+}

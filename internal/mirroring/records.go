@@ -1,0 +1,259 @@
+package mirroring
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"github.com/cespare/xxhash/v2"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+	"odradek/core/mirror"
+	"odradek/core/record"
+)
+
+// window is how many offsets one comparison covers.
+const window = 100
+
+// Sizes of fetches.
+const (
+	windowBytes = 256 << 10
+	scanBytes   = 4 << 20
+)
+
+// wholeBatches returns the valid batches at the start of fetched data, with formats 0 and 1 converted. It returns an
+// error only if the first batch is invalid.
+func wholeBatches(side Side, p partition, data []byte, codec record.Codec) (batches []record.Batch, err error) {
+	it, next := record.StoredBatches(data), record.Offset(0)
+	for err == nil && it.Next() {
+		b := it.Batch
+		if b.Legacy {
+			b, err = converted(&b, codec)
+		}
+		if err == nil {
+			err = mirror.CheckBatch(&b, next)
+		}
+		if err == nil {
+			batches, next = append(batches, b), b.NextOffset()
+		}
+	}
+	if err = errors.Join(err, it.Err()); err == nil || len(batches) > 0 {
+		return batches, nil
+	}
+	return nil, undecodable(side, p, it.Batch.BaseOffset, err)
+}
+
+func undecodable(side Side, p partition, offset record.Offset, err error) error {
+	return errorf(Failed, "%scannot read the batch at offset %d of %v: %v", [...]string{"", "source: "}[side],
+		offset, p, err)
+}
+
+func converted(legacy *record.Batch, codec record.Codec) (record.Batch, error) {
+	if err := legacy.CheckCRC(); err != nil {
+		return *legacy, err
+	}
+	data, err := record.Plain(legacy, codec.Decompress)
+	if err != nil {
+		return *legacy, err
+	}
+	return record.ParseHeader(data)
+}
+
+// digest stands for one record, including a marker. It is the same before and after compaction has rewritten its batch.
+type digest struct {
+	offset record.Offset
+	sum    uint64
+	base   record.Offset // of its batch
+
+	key                    uint64
+	time                   record.UnixMillis
+	producer               record.ProducerID // NoProducer unless it belongs to a transaction
+	keyless, tombstone     bool
+	marker, commit, resets bool
+}
+
+// appendDigests appends the digests of a batch's records within a span.
+func appendDigests(dst []digest, b *record.Batch, within span, codec record.Codec) ([]digest, error) {
+	if b.Count == 0 || b.NextOffset() <= within.start || b.BaseOffset >= within.end {
+		return dst, nil
+	}
+	marker, _ := b.Marker()
+	var h xxhash.Digest
+	var scratch [8]byte
+	number := func(n int64) { _, _ = h.Write(binary.BigEndian.AppendUint64(scratch[:0], uint64(n))) }
+	field := func(data []byte) {
+		if number(int64(len(data))); data == nil {
+			number(-1)
+		}
+		_, _ = h.Write(data)
+	}
+	records := b.Records(codec, nil)
+	for records.Next() {
+		r := &records.Record
+		d := digest{offset: b.BaseOffset + record.Offset(r.OffsetDelta), base: b.BaseOffset, key: xxhash.Sum64(r.Key),
+			time: b.Timestamp(r), producer: record.NoProducer, keyless: r.Key == nil, tombstone: r.Value == nil,
+			marker: b.Control(), commit: marker.Commit, resets: b.Resets()}
+		if d.offset < within.start || d.offset >= within.end {
+			continue
+		}
+		if b.Attributes&record.AttrTransactional != 0 {
+			d.producer = b.ProducerID
+		}
+		h.Reset()
+		for _, n := range [...]int64{int64(d.time), int64(b.ProducerID), int64(b.ProducerEpoch), int64(b.BaseSequence),
+			int64(b.Attributes & (record.AttrTransactional | record.AttrControl | record.AttrLogAppendTime))} {
+			number(n)
+		}
+		field(r.Key)
+		field(r.Value)
+		for _, header := range r.Headers {
+			field(header.Key)
+			field(header.Value)
+		}
+		d.sum = h.Sum64()
+		dst = append(dst, d)
+	}
+	return dst, records.Err()
+}
+
+// newFetch returns a request for uncommitted records, without a fetch session.
+func newFetch(maxBytes, waitMs int32) *kmsg.FetchRequest {
+	req := kmsg.NewPtrFetchRequest()
+	req.ReplicaID, req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.SessionEpoch = -1, waitMs, 1, maxBytes, -1
+	return req
+}
+
+// addFetch adds a partition to a request, and returns its entry.
+func addFetch(req *kmsg.FetchRequest, p partition, id record.UUID, offset record.Offset,
+	maxBytes int32) *kmsg.FetchRequestTopicPartition {
+	if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != p.topic {
+		req.Topics = append(req.Topics, kmsg.FetchRequestTopic{Topic: p.topic, TopicID: id})
+	}
+	t, q := &req.Topics[len(req.Topics)-1], kmsg.NewFetchRequestTopicPartition()
+	q.Partition, q.FetchOffset, q.PartitionMaxBytes = p.index, int64(offset), maxBytes
+	t.Partitions = append(t.Partitions, q)
+	return &t.Partitions[len(t.Partitions)-1]
+}
+
+func onlyPartition(resp kmsg.Response) (*kmsg.FetchResponseTopicPartition, errcode.Code) {
+	r := resp.(*kmsg.FetchResponse)
+	switch {
+	case r.ErrorCode != 0:
+		return nil, errcode.Code(r.ErrorCode)
+	case len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1:
+		return nil, errcode.LeaderNotAvailable
+	}
+	q := &r.Topics[0].Partitions[0]
+	if q.ErrorCode == 0 && len(q.RecordBatches) == 0 { // a new leader is behind, or tiered records are on their way
+		return nil, errcode.OffsetNotAvailable
+	}
+	return q, errcode.Code(q.ErrorCode)
+}
+
+// reader reads the batches of a span of one log.
+type reader struct {
+	s    *Session
+	side Side
+	p    partition
+	span       // that is not fetched yet
+	size int32 // of a fetch
+
+	fetches *int // counts requests; may be nil
+	digests []digest
+}
+
+// fetch returns the next batches, or none at the end.
+func (r *reader) fetch() ([]record.Batch, error) {
+	if r.start >= r.end {
+		return nil, nil
+	}
+	if r.fetches != nil {
+		*r.fetches++
+	}
+	req := newFetch(r.size, fetchWaitMs)
+	addFetch(req, r.p, record.UUID{}, r.start, r.size)
+	resp, err := ask[*kmsg.FetchResponse](r.s, call{side: r.side, to: proto.Leader(r.p.topic, r.p.index), req: req,
+		version: fetchByName, refused: func(resp kmsg.Response) errcode.Code { _, c := onlyPartition(resp); return c }})
+	if err != nil {
+		return nil, err
+	}
+	q, code := onlyPartition(resp)
+	if code != errcode.None {
+		return nil, rejected(r.side, "Fetch", r.p, code, "")
+	}
+	batches, err := wholeBatches(r.side, r.p, q.RecordBatches, r.s.Codec)
+	if err == nil && (len(batches) == 0 || batches[len(batches)-1].NextOffset() <= r.start) {
+		err = undecodable(r.side, r.p, r.start, record.ErrShort)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.start = batches[len(batches)-1].NextOffset()
+	return batches, nil
+}
+
+// each visits the batches that overlap the span, until visit returns false.
+func (r *reader) each(visit func(*record.Batch) bool) error {
+	for r.start < r.end {
+		from := r.start
+		batches, err := r.fetch()
+		if err != nil {
+			return err
+		}
+		for i := range batches {
+			if b := &batches[i]; b.NextOffset() > from && b.BaseOffset < r.end && !visit(b) {
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+// peek returns the digest of the next record, or nil at the end.
+func (r *reader) peek() (*digest, error) {
+	for len(r.digests) == 0 && r.start < r.end {
+		within := r.span
+		batches, err := r.fetch()
+		if err != nil {
+			return nil, err
+		}
+		for i := range batches {
+			if r.digests, err = appendDigests(r.digests, &batches[i], within, r.s.Codec); err != nil {
+				return nil, undecodable(r.side, r.p, batches[i].BaseOffset, err)
+			}
+		}
+	}
+	if len(r.digests) == 0 {
+		return nil, nil
+	}
+	return &r.digests[0], nil
+}
+
+// merge visits each offset that either log has a record at, until visit returns false. The other side's digest is nil.
+func merge(local, source *reader, visit func(local, source *digest) bool) error {
+	for {
+		ours, err := local.peek()
+		if err != nil {
+			return err
+		}
+		theirs, err := source.peek()
+		switch {
+		case err != nil || ours == nil && theirs == nil:
+			return err
+		case ours != nil && theirs != nil && ours.offset < theirs.offset:
+			theirs = nil
+		case ours != nil && theirs != nil && ours.offset > theirs.offset:
+			ours = nil
+		}
+		if !visit(ours, theirs) {
+			return nil
+		}
+		if ours != nil {
+			local.digests = local.digests[1:]
+		}
+		if theirs != nil {
+			source.digests = source.digests[1:]
+		}
+	}
+}

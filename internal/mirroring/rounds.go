@@ -1,0 +1,346 @@
+package mirroring
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"odradek/core/errcode"
+	"odradek/core/image"
+	"odradek/core/mirror"
+	"odradek/core/record"
+)
+
+// fullRounds is how many rounds pass between two updates of configs and ACLs.
+const fullRounds = 6
+
+// Rounds copies the topics, configs, ACLs and committed offsets of one mirror, and stores its recovery points. Every
+// broker has one, and that of the unfenced broker with the lowest ID is active.
+type Rounds struct {
+	loop
+	cfg Config
+
+	syncs    int
+	spec     mirror.Spec      // of the latest full update
+	previous groupOffsets     // the source's, as of the latest round
+	suspects map[string]int64 // since when topics have been missing or replaced on the source
+
+	err, warning error
+	aclErr       error
+	failures     int
+	waiting      string
+	ends         Report
+}
+
+// NewRounds returns the rounds of a mirror.
+func NewRounds(cfg Config) *Rounds {
+	r := &Rounds{cfg: cfg.withDefaults()}
+	r.start(r.cfg.Options, r.runForever)
+	return r
+}
+
+// Step implements Machine.
+func (r *Rounds) Step(now Now, results []Result) []Call {
+	r.deliver(now, results)
+	r.runSessions()
+	return r.takeCalls()
+}
+
+// Report returns the state of the rounds.
+func (r *Rounds) Report() *Report {
+	report := &Report{Waiting: r.waiting, SourceEnds: r.ends.SourceEnds}
+	if r.err != nil && temporary(r.err) && r.failures < 2 { // such as a leader election
+		report.Waiting = r.err.Error()
+	} else if err := cmp.Or(r.err, r.aclErr, r.warning); err != nil {
+		report.Error = err.Error()
+	}
+	return report
+}
+
+// active returns the mirror if this broker runs its rounds, or nil.
+func (r *Rounds) active() *mirror.Mirror {
+	img := r.cfg.Image()
+	m, lowest := img.Mirror(r.cfg.Name), record.NoNode
+	for b := range img.Brokers() {
+		if !b.Fenced && (lowest == record.NoNode || b.ID < lowest) {
+			lowest = b.ID
+		}
+	}
+	if m == nil || m.Paused || lowest != r.cfg.Node.NodeID {
+		return nil
+	}
+	return m
+}
+
+func (r *Rounds) runForever(s *Session) {
+	for {
+		m, next := r.active(), r.now.Mono+r.cfg.interval()
+		if m == nil {
+			r.syncs, r.suspects, r.failures, r.ends = 0, nil, 0, Report{}
+			r.err, r.warning, r.aclErr = nil, nil, nil
+			s.sleep(r.cfg.Poll)
+			continue
+		}
+		if r.err = r.round(s, m); r.err == nil {
+			r.failures = 0
+		} else {
+			r.failures++
+		}
+		r.waiting = ""
+		s.sleep(next - r.now.Mono)
+	}
+}
+
+// target is what a partition must reach in a round.
+type target struct {
+	generation record.Offset
+	end        record.Offset
+	epoch      record.Epoch // of the source's leader that has reported the end
+}
+
+// round reads the committed offsets before the high watermarks, and commits them after the local logs have reached
+// those. An input offset therefore never arrives before the output that preceded it.
+func (r *Rounds) round(s *Session, m *mirror.Mirror) error {
+	point := mirror.Point{Time: r.now.Wall, Sequence: m.Point.Sequence + 1}
+	source, err := s.source(m, []string{})
+	if err != nil {
+		return err
+	}
+	copies := !m.Closed || hasCopyingTopics(r.cfg.Image(), m)
+	var offsets groupOffsets
+	var offsetsErr error
+	if copies {
+		offsets, offsetsErr = s.allOffsets(source, m.Spec.Groups, false)
+	}
+	v, source, err := r.syncTopics(s, m)
+	if err = cmp.Or(err, offsetsErr); err != nil || !copies {
+		return err
+	}
+	point.Covers = v.newest
+	targets, err := r.readTargets(s, v, source)
+	if err != nil {
+		return err
+	}
+	ends, err := r.awaitTargets(s, v, targets)
+	if ends == nil {
+		return err
+	}
+	if err := r.copyOffsets(s, offsets.within(ends)); err != nil {
+		return err
+	}
+	return s.alter(&mirror.AlterRequest{Action: mirror.SetPoint, Name: m.Name, Generation: m.Generation, Point: point})
+}
+
+func hasCopyingTopics(img *image.Image, m *mirror.Mirror) bool {
+	for _, state := range img.MirroredTopics(m.Name) {
+		if state.State == mirror.Copying {
+			return true
+		}
+	}
+	return false
+}
+
+// syncTopics makes the mirror's topics follow the source's. Without an error, the view has all selected topics and
+// partitions of the returned metadata.
+func (r *Rounds) syncTopics(s *Session, m *mirror.Mirror) (*view, *cluster, error) {
+	source, err := s.source(m, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	v, err := s.describe(m.Name)
+	if err != nil {
+		return nil, nil, err
+	}
+	r.watch(s, v, source)
+	full := r.syncs%fullRounds == 0 || !r.spec.Equal(&v.Spec)
+	r.syncs, r.spec = r.syncs+1, v.Spec
+	if v.Closed {
+		r.aclErr = nil
+	} else if full || r.aclErr != nil {
+		r.aclErr = s.syncACLs(v.Spec.ACLs)
+	}
+	changed, err := s.syncTopics(v, source, full, r.cfg.Image())
+	if err != nil && full {
+		r.syncs = 0 // the error must not disappear until the next full update
+	}
+	if err = cmp.Or(err, r.checkIdentities(s, v, source)); err != nil {
+		return nil, nil, err
+	}
+	err = s.retry(func() (err error) {
+		if changed {
+			if v, err = s.describe(m.Name); err != nil {
+				return err
+			}
+		}
+		changed = true
+		return r.requireTopics(v, source)
+	})
+	return v, source, err
+}
+
+// requireTopics fails while the view lacks a topic or a partition of the source.
+func (r *Rounds) requireTopics(v *view, source *cluster) error {
+	for _, name := range v.newTopics(source) {
+		other := otherMirror(r.cfg.Image(), v, name)
+		if other == "" {
+			return errorf(Unreachable, "the topic %s has not been created yet", name)
+		}
+		r.warning = errorf(Failed, "the topic %s belongs to the mirror %s: delete that mirror, or exclude the topic "+
+			"with odradek mirror alter", name, other)
+	}
+	for _, t := range v.chosen(nil) {
+		if theirs := source.topics[t.Name]; t.State == mirror.Copying && theirs != nil &&
+			len(theirs.leaders) > len(t.Epochs) {
+			return errorf(Unreachable, "the new partitions of topic %s have not been created yet", t.Name)
+		}
+	}
+	return nil
+}
+
+// watch reads the source's log ends of the topics that no copier fetches. They reveal a forgotten producer.
+func (r *Rounds) watch(s *Session, v *view, source *cluster) {
+	var list []partition
+	for _, t := range v.chosen(nil) {
+		if theirs := source.topics[t.Name]; t.State != mirror.Copying && theirs != nil {
+			list = append(list, partitionsOf(t.Name, len(theirs.leaders))...)
+		}
+	}
+	ends, report := s.listOffsets(source, list, highWatermark), Report{}
+	for _, p := range list {
+		id := v.topic(p.topic).ID
+		if end, ok := ends.of[p]; ok {
+			report.setSourceEnd(id, p.index, end)
+		} else if known := r.ends.SourceEnds[id]; int(p.index) < len(known) {
+			report.setSourceEnd(id, p.index, known[p.index])
+		}
+	}
+	if r.ends, r.warning = report, nil; ends.err != nil && !temporary(ends.err) {
+		r.warning = ends.err
+	}
+}
+
+// checkIdentities fails while a copying topic is missing or replaced on the source, and stops it if that lasts.
+func (r *Rounds) checkIdentities(s *Session, v *view, source *cluster) (first error) {
+	suspects := map[string]int64{}
+	for _, t := range v.chosen(nil) {
+		theirs, reason, patience := source.topics[t.Name], recreated, r.cfg.Patience
+		if t.State != mirror.Copying || theirs != nil && !theirs.replaces(t.SourceID) {
+			continue
+		}
+		if s.doubt(Source); theirs == nil {
+			// A list of all topics also omits those that the user may not describe.
+			named, err := s.source(&v.Mirror, []string{t.Name})
+			if err == nil {
+				_, err = named.topic(t.Name)
+			}
+			if codeOf(err) != errcode.UnknownTopicOrPartition {
+				first = cmp.Or(first, err, errorf(Unreachable, "the source's metadata omits the topic %s", t.Name))
+				continue
+			}
+			reason, patience = "the topic no longer exists on the source; delete it here, or keep it with odradek "+
+				"mirror failover --topic "+t.Name, r.cfg.Missing
+		}
+		suspects[t.Name] = cmp.Or(r.suspects[t.Name], r.now.Mono+1)
+		if r.now.Mono-suspects[t.Name] >= patience {
+			first = cmp.Or(first, s.stopTopic(&v.Mirror, changeOf(t), reason))
+		}
+		first = cmp.Or(first, errorf(Unreachable, "topic %s: %s", t.Name, reason))
+	}
+	r.suspects = suspects
+	return first
+}
+
+func (r *Rounds) readTargets(s *Session, v *view, source *cluster) (map[partition]target, error) {
+	var list []partition
+	for _, t := range v.chosen(nil) {
+		if t.State == mirror.Copying {
+			list = append(list, partitionsOf(t.Name, len(t.Epochs))...)
+		}
+	}
+	ends, targets := s.listOffsets(source, list, highWatermark), map[partition]target{}
+	for _, p := range list {
+		l, _ := source.leader(p)
+		targets[p] = target{v.topic(p.topic).Generation, ends.of[p], l.epoch}
+	}
+	return targets, ends.err
+}
+
+// lacks says why a partition has not reached a target, or returns "".
+func (v *view) lacks(p partition, t target) string {
+	switch log, ok := v.logs[p]; {
+	case !ok:
+		return fmt.Sprintf("%v has no leader", p)
+	case log.HighWatermark < t.end:
+		return fmt.Sprintf("%v is copied up to offset %d of %d", p, log.HighWatermark, t.end)
+	case log.Stable < t.end:
+		return fmt.Sprintf("%v has an open transaction from offset %d", p, log.Stable)
+	case !log.Checked || log.SourceEpoch < t.epoch:
+		return fmt.Sprintf("%v has not been compared with the source's current leader", p)
+	}
+	return ""
+}
+
+// awaitTargets returns the ends of the partitions that are still being copied, once all have reached them. It returns
+// nil if the round must be abandoned. A long wait does not delay new topics.
+func (r *Rounds) awaitTargets(s *Session, v *view, targets map[partition]target) (map[partition]record.Offset, error) {
+	m, pending := &v.Mirror, slices.SortedFunc(maps.Keys(targets), comparePartitions)
+	left := func(p partition) bool {
+		t := v.topic(p.topic)
+		return t == nil || t.Generation != targets[p].generation
+	}
+	for n, syncAt := 0, r.now.Mono+r.cfg.interval(); ; n++ {
+		pending = slices.DeleteFunc(pending, func(p partition) bool { return left(p) || v.lacks(p, targets[p]) == "" })
+		if len(pending) == 0 {
+			break
+		}
+		r.waiting, r.err = v.lacks(pending[0], targets[pending[0]]), nil
+		if s.sleep(backoff(n, min(second, r.cfg.interval()))); r.active() == nil {
+			return nil, nil
+		}
+		var err error
+		if r.now.Mono < syncAt {
+			v, err = s.describe(m.Name)
+		} else {
+			var source *cluster
+			syncAt = r.now.Mono + r.cfg.interval()
+			if v, source, err = r.syncTopics(s, m); err == nil && slices.ContainsFunc(pending, func(p partition) bool {
+				l, err := source.leader(p)
+				return err == nil && l.epoch != targets[p].epoch // the new leader may never reach the end
+			}) {
+				return nil, nil
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	ends := map[partition]record.Offset{}
+	for p, t := range targets { // any order: fills a map
+		if !left(p) {
+			ends[p] = t.end
+		}
+	}
+	return ends, nil
+}
+
+// copyOffsets moves an offset backwards only if the source's has done so since the previous round.
+func (r *Rounds) copyOffsets(s *Session, offsets groupOffsets) error {
+	changed := maps.Clone(offsets)
+	if r.syncs%fullRounds != 1 { // a full round also restores offsets that have expired locally
+		maps.DeleteFunc(changed, func(group string, of map[partition]committed) bool {
+			return maps.Equal(of, r.previous[group])
+		})
+	}
+	active, err := s.copyOffsets(changed, func(group string, p partition, _ committed) bool {
+		before, known := r.previous[group][p]
+		return known && offsets[group][p].offset < before.offset
+	})
+	if err == nil {
+		for _, group := range active {
+			delete(offsets, group) // the next round tries again
+		}
+		r.previous = offsets
+	}
+	return err
+}

@@ -1,0 +1,223 @@
+package mirroring
+
+import (
+	"cmp"
+	"fmt"
+
+	"odradek/core/mirror"
+	"odradek/core/record"
+)
+
+// Status is the state of a mirror, in the form of odradek mirror status -o json.
+type Status struct {
+	Name   string `json:"name"`
+	Source string `json:"source"`
+	Paused bool   `json:"paused"`
+	// RecoveryPoint is in Unix milliseconds, or null before the first round has ended.
+	RecoveryPoint *record.UnixMillis `json:"recoveryPoint"`
+	Error         string             `json:"error"`
+	Waiting       string             `json:"waiting"`
+	Topics        []TopicStatus      `json:"topics"`
+
+	Spec   mirror.Spec `json:"-"`
+	Closed bool        `json:"-"`
+	// AgeMs is the age of the recovery point, or of the mirror if it has none, by the broker's clock.
+	AgeMs int64 `json:"-"`
+}
+
+// TopicStatus is one topic of a Status.
+type TopicStatus struct {
+	Name          string             `json:"name"`
+	State         string             `json:"state"`
+	Reason        string             `json:"reason"`
+	RecoveryPoint *record.UnixMillis `json:"recoveryPoint"`
+	Partitions    []PartitionStatus  `json:"partitions"`
+
+	ReadOnly bool `json:"-"`
+}
+
+// PartitionStatus is one partition of a TopicStatus. An offset that is not known is -1.
+type PartitionStatus struct {
+	Partition int32 `json:"partition"`
+	// End is the high watermark or, after the promotion, the end of the copied records.
+	End              record.Offset `json:"end"`
+	SourceEnd        record.Offset `json:"sourceEnd"`
+	OpenTransactions int32         `json:"openTransactions"`
+}
+
+// Lag returns how many of the source's offsets the topic lacks, as far as both ends are known.
+func (t *TopicStatus) Lag() (lag int64) {
+	for _, p := range t.Partitions {
+		if p.End >= 0 {
+			lag += int64(max(p.SourceEnd-p.End, 0))
+		}
+	}
+	return lag
+}
+
+// Lag returns the lag of all read-only topics.
+func (s *Status) Lag() (lag int64) {
+	for i := range s.Topics {
+		if s.Topics[i].ReadOnly {
+			lag += s.Topics[i].Lag()
+		}
+	}
+	return lag
+}
+
+// State summarizes the mirror in one word.
+func (s *Status) State() string {
+	switch {
+	case len(s.Problems()) > 0:
+		return "failing"
+	case s.Paused:
+		return "paused"
+	case s.Active():
+		return "copying"
+	}
+	return "promoted"
+}
+
+// Uncopied returns how many offsets the source has beyond those that a promoted topic has copied.
+func Uncopied(t *mirror.Topic, sourceEnds []record.Offset) (n int64) {
+	for i := 0; i < len(sourceEnds) && t.State == mirror.Promoted; i++ {
+		n += int64(max(sourceEnds[i]-t.Partition(int32(i)).Seal.Copied, 0))
+	}
+	return n
+}
+
+// Active reports whether the mirror still stores recovery points.
+func (s *Status) Active() bool {
+	for i := range s.Topics {
+		if s.Topics[i].State == mirror.Copying.String() {
+			return true
+		}
+	}
+	return !s.Closed
+}
+
+// Problems returns what needs an operator.
+func (s *Status) Problems() (problems []string) {
+	if s.Error != "" {
+		problems = append(problems, s.Error)
+	}
+	for i := range s.Topics {
+		if t := &s.Topics[i]; t.Reason != "" {
+			problems = append(problems, fmt.Sprintf("topic %s (%s): %s", t.Name, t.State, t.Reason))
+		}
+	}
+	return problems
+}
+
+func timeOrNull(t record.UnixMillis) *record.UnixMillis {
+	if t == 0 {
+		return nil
+	}
+	return &t
+}
+
+func (v *view) status() *Status {
+	s := &Status{Name: v.Name, Source: v.Source, Paused: v.Paused, RecoveryPoint: timeOrNull(v.Point.Time),
+		Error: v.Error, Waiting: v.Waiting, Topics: []TopicStatus{}, Spec: v.Spec, Closed: v.Closed,
+		AgeMs: int64(v.now - cmp.Or(v.Point.Time, v.Created))}
+	for i := range v.Topics {
+		s.Topics = append(s.Topics, v.topicStatus(&v.Topics[i]))
+	}
+	return s
+}
+
+func (v *view) topicStatus(t *mirror.TopicDescription) TopicStatus {
+	s := TopicStatus{Name: t.Name, State: t.State.String(), Reason: t.Reason, ReadOnly: t.ReadOnly(),
+		RecoveryPoint: timeOrNull(t.RecoveryPoint(&v.Mirror))}
+	for i := range int32(max(len(t.Epochs), len(t.SourceEnds))) {
+		p := PartitionStatus{Partition: i, End: record.NoOffset, SourceEnd: record.NoOffset}
+		if log, ok := v.logs[partition{t.Name, i}]; ok {
+			p.End, p.OpenTransactions = log.HighWatermark, log.Transactions
+		}
+		if int(i) < len(t.SourceEnds) {
+			p.SourceEnd = t.SourceEnds[i]
+		}
+		if t.State == mirror.Promoted {
+			p.End, p.OpenTransactions = t.Partition(i).Seal.Copied, 0
+		} else if t.State == mirror.Copying && p.SourceEnd >= 0 {
+			p.SourceEnd = max(p.SourceEnd, p.End) // brokers publish it with a short delay
+		}
+		s.Partitions = append(s.Partitions, p)
+	}
+	if n := Uncopied(&t.Topic, t.SourceEnds); n > 0 {
+		s.Reason = fmt.Sprintf("the source has grown by %d offsets that were not copied: stop the producers that "+
+			"still write to it, and recover these records from the source", n)
+	} else if t.State == mirror.Conflict {
+		s.Reason = "a local topic has this name: exclude it with odradek mirror alter, delete it, or run odradek " +
+			"mirror rejoin"
+	}
+	return s
+}
+
+// Describe returns the status of one mirror, or of all for an empty name.
+func Describe(s *Session, name string) (all []*Status, err error) {
+	var views []*view
+	err = s.retry(func() error {
+		if name == "" {
+			views, err = s.describeAll("")
+			return err
+		}
+		v, err := s.describe(name)
+		views = []*view{v}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	all = []*Status{}
+	for _, v := range views {
+		all = append(all, v.status())
+	}
+	return all, nil
+}
+
+// AwaitRecoveryPoint waits until a mirror has a recovery point that is later than this call, by the broker's clock. It
+// returns the latest status even after an error, if there is one.
+func AwaitRecoveryPoint(s *Session, name string, timeout int64) (status *Status, err error) {
+	var start record.UnixMillis
+	err = s.poll(timeout, func() (string, error) {
+		v, err := s.describe(name)
+		if err != nil {
+			return "", err
+		}
+		switch start, status = cmp.Or(start, v.now), v.status(); {
+		case v.Point.Time > start || !status.Active():
+			return "", nil
+		case v.Paused:
+			return "the mirror is paused", nil
+		}
+		return cmp.Or(v.Error, v.Waiting, "the next round has not ended"), nil
+	})
+	return status, err
+}
+
+// Report is what a Copier or Rounds knows in addition to the broker's core.
+type Report struct {
+	Error, Waiting      string
+	SourceEnds          map[record.UUID][]record.Offset // by local topic ID
+	Lag, Bytes, Skipped int64
+}
+
+// Annotate adds a report to the response that its broker's core has built.
+func (r *Report) Annotate(d *mirror.Description) {
+	d.Error, d.Waiting = cmp.Or(d.Error, r.Error), cmp.Or(d.Waiting, r.Waiting)
+	for i := range d.Topics {
+		d.Topics[i].SourceEnds = highest(d.Topics[i].SourceEnds, r.SourceEnds[d.Topics[i].ID])
+	}
+}
+
+func (r *Report) setSourceEnd(topic record.UUID, index int32, end record.Offset) {
+	if r.SourceEnds == nil {
+		r.SourceEnds = map[record.UUID][]record.Offset{}
+	}
+	ends := r.SourceEnds[topic]
+	for len(ends) <= int(index) {
+		ends = append(ends, record.NoOffset)
+	}
+	ends[index], r.SourceEnds[topic] = end, ends
+}

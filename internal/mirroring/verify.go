@@ -1,0 +1,195 @@
+package mirroring
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/errcode"
+	"odradek/core/mirror"
+	"odradek/core/record"
+)
+
+// Comparison is the result of Verify for one partition.
+type Comparison struct {
+	Topic     string        `json:"topic"`
+	Partition int32         `json:"partition"`
+	From      record.Offset `json:"from"`
+	To        record.Offset `json:"to"` // exclusive
+	// FirstDifference is null if the offsets from From to To are equal.
+	FirstDifference *record.Offset `json:"firstDifference"`
+}
+
+// Verify compares every record of the matching topics that both clusters have. It needs no mirror.
+func Verify(s *Session, patterns []string) (all []Comparison, err error) {
+	var clusters [2]*cluster
+	for side := range clusters {
+		if err := s.retry(func() error { clusters[side], err = s.metadata(Side(side), nil); return err }); err != nil {
+			return nil, err
+		}
+	}
+	if a, b := clusters[Local], clusters[Source]; a.id == b.id && slices.Equal(a.addresses, b.addresses) {
+		return nil, errorf(Failed, "the source is this cluster, so the comparison would prove nothing: check "+
+			"bootstrap.servers in the source's client file")
+	}
+	names := slices.DeleteFunc(sortedKeys(clusters[Local].topics), func(name string) bool {
+		return clusters[Source].topics[name] == nil || !mirror.MatchesTopic(patterns, name)
+	})
+	for _, p := range patterns {
+		if !slices.ContainsFunc(names, func(name string) bool { return mirror.MatchesTopic([]string{p}, name) }) {
+			return nil, errorf(NotFound, "the two clusters have no common topic that matches %s", p)
+		}
+	}
+	for _, name := range names {
+		s.Progress("comparing " + name)
+		compared, err := s.verifyTopic(name)
+		for attempt := 0; codeOf(err) == errcode.OffsetOutOfRange && attempt < 3; attempt++ {
+			compared, err = s.verifyTopic(name) // retention has moved a log start
+		}
+		if all = append(all, compared...); err != nil {
+			return all, err
+		}
+	}
+	return all, nil
+}
+
+// tombstoneRetention returns delete.retention.ms of a topic, or -1 if it is not compacted.
+func (s *Session) tombstoneRetention(side Side, topic string) (ms int64, err error) {
+	err = s.retry(func() error {
+		configs, err := s.topicConfigs(side, []string{topic})
+		if ms = -1; strings.Contains(configs[topic]["cleanup.policy"], "compact") {
+			ms, _ = strconv.ParseInt(configs[topic]["delete.retention.ms"], 10, 64)
+		}
+		return err
+	})
+	return ms, err
+}
+
+func (s *Session) verifyTopic(name string) (all []Comparison, err error) {
+	var spans [2][]span
+	var retention [2]int64
+	for side := range Side(2) {
+		if _, spans[side], err = s.spans(side, name); err != nil {
+			return nil, err
+		}
+		if retention[side], err = s.tombstoneRetention(side, name); err != nil {
+			return nil, err
+		}
+	}
+	for i := range max(len(spans[Local]), len(spans[Source])) {
+		c := Comparison{Topic: name, Partition: int32(i)}
+		if i < min(len(spans[Local]), len(spans[Source])) {
+			logs := [2]span{spans[Local][i], spans[Source][i]}
+			c.From = max(logs[Local].start, logs[Source].start)
+			c.To = max(min(logs[Local].end, logs[Source].end), c.From)
+			if err := s.verifyPartition(&c, logs, retention); err != nil {
+				return all, err
+			}
+		} else if i < len(spans[Source]) && spans[Source][i].end > spans[Source][i].start {
+			c.FirstDifference = &spans[Source][i].start // the partition is missing here
+		}
+		all = append(all, c)
+	}
+	return all, nil
+}
+
+func (s *Session) verifyPartition(c *Comparison, logs [2]span, retention [2]int64) error {
+	compacted := max(retention[Local], retention[Source]) >= 0
+	var readers [2]*reader
+	for side := range Side(2) {
+		readers[side] = &reader{s: s, side: side, p: partition{c.Topic, c.Partition}, span: span{c.From, c.To},
+			size: scanBytes}
+		if compacted && c.From < c.To { // a later record may supersede a missing one
+			readers[side].end = logs[side].end
+		}
+	}
+	differs := func(offset record.Offset) {
+		if c.FirstDifference == nil || offset < *c.FirstDifference {
+			c.FirstDifference = &offset
+		}
+	}
+	k := compaction{now: s.now.Wall, latest: map[uint64]record.Offset{}, missing: map[uint64][]record.Offset{},
+		open: map[record.ProducerID][]keyed{}, differs: differs}
+	err := merge(readers[Local], readers[Source], func(ours, theirs *digest) bool {
+		d, lacking := cmp.Or(ours, theirs), Source
+		if ours == nil {
+			lacking = Local
+		}
+		missing := (ours == nil || theirs == nil) && d.offset < c.To
+		if missing && retention[lacking] < 0 || ours != nil && theirs != nil && ours.sum != theirs.sum {
+			differs(d.offset)
+		}
+		if compacted {
+			k.take(d, missing, retention[lacking])
+		}
+		return compacted || c.FirstDifference == nil
+	})
+	k.finish()
+	return err
+}
+
+// compaction decides whether compaction explains the records that only one side has.
+type compaction struct {
+	now     record.UnixMillis
+	latest  map[uint64]record.Offset   // the last committed record of each key
+	missing map[uint64][]record.Offset // the missing records of each key that nothing has superseded yet
+	open    map[record.ProducerID][]keyed
+	differs func(record.Offset)
+}
+
+// keyed is a record with a key. suspect is set if one side lacks it, and it is not an expired tombstone.
+type keyed struct {
+	key     uint64
+	offset  record.Offset
+	suspect bool
+}
+
+func (k *compaction) take(d *digest, missing bool, retentionMs int64) {
+	expired := int64(k.now-d.time) >= retentionMs
+	r := keyed{d.key, d.offset, missing && !(d.tombstone && expired)}
+	switch {
+	case d.marker:
+		if missing && (!expired || d.resets) {
+			k.differs(d.offset)
+		}
+		for _, r := range k.open[d.producer] {
+			if d.commit {
+				k.commit(r)
+			}
+		}
+		delete(k.open, d.producer)
+	case d.keyless: // Kafka's cleaner drops these
+	case d.producer != record.NoProducer:
+		k.open[d.producer] = append(k.open[d.producer], r)
+	default:
+		k.commit(r)
+	}
+}
+
+func (k *compaction) commit(r keyed) {
+	latest := max(k.latest[r.key], r.offset)
+	missing := k.missing[r.key]
+	if r.suspect {
+		missing = append(missing, r.offset)
+	}
+	k.latest[r.key] = latest
+	if missing = slices.DeleteFunc(missing, func(o record.Offset) bool { return o < latest }); len(missing) > 0 {
+		k.missing[r.key] = missing
+	} else {
+		delete(k.missing, r.key)
+	}
+}
+
+func (k *compaction) finish() {
+	for _, offsets := range k.missing { // any order: the lowest offset counts
+		k.differs(slices.Min(offsets))
+	}
+	for _, records := range k.open { // any order: the lowest offset counts
+		for _, r := range records {
+			if r.suspect { // compaction never reaches an open transaction
+				k.differs(r.offset)
+			}
+		}
+	}
+}

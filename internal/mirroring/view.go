@@ -1,0 +1,174 @@
+package mirroring
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"odradek/clientlib/proto"
+	"odradek/core/errcode"
+	"odradek/core/mirror"
+	"odradek/core/record"
+)
+
+// view is a mirror as the brokers of the local cluster describe it together.
+type view struct {
+	mirror.Description // from the broker with the latest metadata; the errors and source ends are those of all brokers
+	newest, oldest     record.Offset
+	now                record.UnixMillis // of the broker with the lowest ID, which runs the rounds
+	logs               map[partition]mirror.Log
+}
+
+func (v *view) topic(name string) *mirror.TopicDescription {
+	i, ok := slices.BinarySearchFunc(v.Topics, name, func(t mirror.TopicDescription, name string) int {
+		return strings.Compare(t.Name, name)
+	})
+	if !ok {
+		return nil
+	}
+	return &v.Topics[i]
+}
+
+// chosen returns the topics that patterns select, or all topics if there are no patterns.
+func (v *view) chosen(patterns []string) (topics []*mirror.TopicDescription) {
+	for i := range v.Topics {
+		if len(patterns) == 0 || mirror.MatchesTopic(patterns, v.Topics[i].Name) {
+			topics = append(topics, &v.Topics[i])
+		}
+	}
+	return topics
+}
+
+// requireMatches rejects a pattern that selects no topic, which is probably a typing mistake.
+func (v *view) requireMatches(patterns []string) error {
+	for _, p := range patterns {
+		if len(v.chosen([]string{p})) == 0 {
+			return errorf(NotFound, "the mirror %s has no topic that matches %s", v.Name, p)
+		}
+	}
+	return nil
+}
+
+// askBrokers sends a DescribeMirrors request to every local broker.
+func (s *Session) askBrokers(req mirror.DescribeRequest) (responses []*mirror.DescribeResponse, first error) {
+	local, err := s.metadata(Local, []string{})
+	if err != nil {
+		return nil, err
+	}
+	var calls []call
+	for _, broker := range local.brokers {
+		own := req
+		calls = append(calls, call{to: proto.Broker(broker), req: &own})
+	}
+	for _, r := range s.all(calls) {
+		resp, _ := r.Response.(*mirror.DescribeResponse)
+		if r.Err == nil {
+			r.Err = rejected(Local, "DescribeMirrors", noPartition, resp.ErrorCode, resp.Message)
+		}
+		if first = cmp.Or(first, r.Err); r.Err == nil {
+			responses = append(responses, resp)
+		}
+	}
+	if first != nil {
+		s.doubt(Local)
+	}
+	return responses, first
+}
+
+// describeAll describes one mirror, or all for an empty name. It tolerates brokers that do not respond.
+func (s *Session) describeAll(name string) ([]*view, error) {
+	responses, err := s.askBrokers(mirror.DescribeRequest{Name: name})
+	if len(responses) == 0 {
+		return nil, err
+	}
+	byOffset := func(a, b *mirror.DescribeResponse) int { return cmp.Compare(a.Offset, b.Offset) }
+	newest := slices.MaxFunc(responses, byOffset)
+	var views []*view
+	for _, d := range newest.Mirrors {
+		v := &view{Description: d, newest: newest.Offset, oldest: slices.MinFunc(responses, byOffset).Offset,
+			now: responses[0].Now, logs: map[partition]mirror.Log{}}
+		v.Error, v.Waiting = "", ""
+		for _, resp := range responses {
+			for i := range resp.Mirrors {
+				if other := &resp.Mirrors[i]; other.Name == d.Name && other.Generation == d.Generation {
+					v.merge(other)
+				}
+			}
+		}
+		views = append(views, v)
+	}
+	slices.SortFunc(views, func(a, b *view) int { return strings.Compare(a.Name, b.Name) })
+	return views, nil
+}
+
+// merge takes a log only from the current leader, and only if that knows the topic's current state.
+func (v *view) merge(d *mirror.Description) {
+	v.Error, v.Waiting = cmp.Or(v.Error, d.Error), cmp.Or(v.Waiting, d.Waiting)
+	for i := range d.Topics {
+		theirs := &d.Topics[i]
+		t := v.topic(theirs.Name)
+		if t == nil || t.ID != theirs.ID || t.Generation != theirs.Generation {
+			continue
+		}
+		for _, log := range theirs.Logs {
+			if p := int(log.Partition); p >= 0 && p < len(t.Epochs) && log.LeaderEpoch == t.Epochs[p] {
+				v.logs[partition{t.Name, log.Partition}] = log
+			}
+		}
+		t.SourceEnds = highest(t.SourceEnds, theirs.SourceEnds)
+	}
+}
+
+// highest returns the larger offset of each partition.
+func highest(a, b []record.Offset) []record.Offset {
+	if len(a) < len(b) {
+		a, b = b, a
+	}
+	a = slices.Clone(a)
+	for i, offset := range b {
+		a[i] = max(a[i], offset)
+	}
+	return a
+}
+
+func (s *Session) describe(name string) (*view, error) {
+	views, err := s.describeAll(name)
+	if err == nil && len(views) == 0 {
+		err = errorf(NotFound, "the mirror %s does not exist: odradek mirror status lists the mirrors", name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return views[0], nil
+}
+
+func (s *Session) alter(req *mirror.AlterRequest) error {
+	resp, err := ask[*mirror.AlterResponse](s, call{to: proto.Any(), req: req})
+	if err != nil {
+		return err
+	}
+	if resp.ErrorCode == errcode.RequestTimedOut {
+		s.doubt(Local)
+	}
+	return rejected(Local, "AlterMirror", noPartition, resp.ErrorCode, resp.Message)
+}
+
+// alterTopics sends changes in as many requests as their weight needs, and at least one. It returns the first error.
+func (s *Session) alterTopics(m *mirror.Mirror, req mirror.AlterRequest, changes []mirror.TopicChange) (first error) {
+	req.Name, req.Generation = m.Name, m.Generation
+	for again := true; again; again = len(changes) > 0 {
+		n, weight := 0, 0
+		for ; n < len(changes) && (n == 0 || weight+changes[n].Weight() <= mirror.MaxWeight); n++ {
+			weight += changes[n].Weight()
+		}
+		part := req
+		part.Topics, changes = changes[:n], changes[n:]
+		first = cmp.Or(first, s.alter(&part))
+	}
+	return first
+}
+
+// changeOf returns the change of a topic that applies only to its current state.
+func changeOf(t *mirror.TopicDescription) mirror.TopicChange {
+	return mirror.TopicChange{Name: t.Name, Generation: t.Generation, Partitions: int32(len(t.Epochs))}
+}
