@@ -80,5 +80,5 @@ func mirrorsOf(broker *runtime.Node, door runtime.Door, log *slog.Logger) (prome
 	service := host.Start(host.Broker{Config: broker.Config(), Image: broker.Image, Client: through(&door),
 		ReadSource: client.ReadClientFile, Log: log})
 	broker.SetMirrorAnnotator(service.Annotate)
-	return mirrorMetrics{broker.Image, service}, service.Stop
+	return mirrorMetrics{service}, service.Stop
 }

@@ -1,14 +1,8 @@
 package main
 
 import (
-	"cmp"
-	"time"
-
 	"github.com/prometheus/client_golang/prometheus"
 
-	"odradek/core/image"
-	"odradek/core/mirror"
-	"odradek/internal/mirroring"
 	"odradek/internal/mirroring/host"
 	"odradek/node/metrics/label"
 )
@@ -30,10 +24,7 @@ var (
 )
 
 // mirrorMetrics collects the metrics of a broker's mirrors.
-type mirrorMetrics struct {
-	image   func() *image.Image
-	service *host.Service
-}
+type mirrorMetrics struct{ service *host.Service }
 
 // Describe implements prometheus.Collector.
 func (c mirrorMetrics) Describe(out chan<- *prometheus.Desc) {
@@ -44,26 +35,13 @@ func (c mirrorMetrics) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c mirrorMetrics) Collect(out chan<- prometheus.Metric) {
-	img := c.image()
-	for m := range img.Mirrors() {
-		sample := func(d *prometheus.Desc, kind prometheus.ValueType, value float64) {
-			out <- label.Sample(d, kind, value, m.Name)
+	for _, m := range c.service.Stats() {
+		if m.Active {
+			out <- label.Sample(mirrorAge, prometheus.GaugeValue, m.Age.Seconds(), m.Name)
 		}
-		copier, rounds := c.service.Reports(m.Name)
-		active, problems := !m.Closed, 0
-		for t, state := range img.MirroredTopics(m.Name) {
-			active = active || state.State == mirror.Copying
-			if state.State == mirror.Stopped || state.State == mirror.Conflict ||
-				mirroring.Uncopied(state, rounds.SourceEnds[t.ID]) > 0 {
-				problems++
-			}
-		}
-		if since := time.UnixMilli(int64(cmp.Or(m.Point.Time, m.Created))); active {
-			sample(mirrorAge, prometheus.GaugeValue, time.Since(since).Seconds())
-		}
-		sample(mirrorLag, prometheus.GaugeValue, float64(copier.Lag))
-		sample(mirrorBytes, prometheus.CounterValue, float64(copier.Bytes))
-		sample(mirrorSkipped, prometheus.CounterValue, float64(copier.Skipped))
-		sample(mirrorProblems, prometheus.GaugeValue, float64(problems))
+		out <- label.Sample(mirrorLag, prometheus.GaugeValue, float64(m.Lag), m.Name)
+		out <- label.Sample(mirrorBytes, prometheus.CounterValue, float64(m.Bytes), m.Name)
+		out <- label.Sample(mirrorSkipped, prometheus.CounterValue, float64(m.Skipped), m.Name)
+		out <- label.Sample(mirrorProblems, prometheus.GaugeValue, float64(m.Problems), m.Name)
 	}
 }

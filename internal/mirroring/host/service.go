@@ -202,12 +202,40 @@ func (s *Service) Annotate(req *mirror.DescribeRequest, resp *mirror.DescribeRes
 	}
 }
 
-// Reports returns the latest reports of a mirror's copier and rounds.
-func (s *Service) Reports(name string) (copier, rounds *mirroring.Report) {
+// reportsOf returns the latest reports of a mirror's copier and rounds.
+func (s *Service) reportsOf(name string) (copier, rounds *mirroring.Report) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if r := s.mirrors[name]; r != nil {
 		copier, rounds = r.reports[0].Load(), r.reports[1].Load()
 	}
 	return cmp.Or(copier, &mirroring.Report{}), cmp.Or(rounds, &mirroring.Report{})
+}
+
+// Stats are the metrics of one mirror on this broker.
+type Stats struct {
+	Name                string
+	Active              bool          // it is not completely promoted
+	Age                 time.Duration // of the recovery point, or of a mirror that has none
+	Lag, Bytes, Skipped int64
+	Problems            int // topics that are stopped or in conflict, or whose source has grown
+}
+
+// Stats returns the metrics of all mirrors.
+func (s *Service) Stats() (all []Stats) {
+	img := s.broker.Image()
+	for m := range img.Mirrors() {
+		copier, rounds := s.reportsOf(m.Name)
+		stats := Stats{Name: m.Name, Active: !m.Closed, Lag: copier.Lag, Bytes: copier.Bytes, Skipped: copier.Skipped,
+			Age: time.Since(time.UnixMilli(int64(cmp.Or(m.Point.Time, m.Created))))}
+		for t, state := range img.MirroredTopics(m.Name) {
+			stats.Active = stats.Active || state.State == mirror.Copying
+			if state.State == mirror.Stopped || state.State == mirror.Conflict ||
+				mirroring.Uncopied(state, rounds.SourceEnds[t.ID]) > 0 {
+				stats.Problems++
+			}
+		}
+		all = append(all, stats)
+	}
+	return all
 }
