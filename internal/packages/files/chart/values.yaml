@@ -64,6 +64,11 @@ external:
 registry:
   enabled: false
 
+# Enable cluster mirroring. The Secret has a key NAME.properties for the source of each mirror, and any files that these
+# name. The pods mount it at /etc/odradek/mirrors.
+mirror:
+  secret: ""
+
 # Set broker.rack from a label of the pod's Kubernetes node. The chart then creates a ClusterRole that can read nodes.
 rackAwareness:
   enabled: false

@@ -153,6 +153,11 @@
   has: [security.protocol=SASL_SSL, sasl.mechanism=SCRAM-SHA-512]
   lacks: [WARNING]
 
+# Cluster mirroring.
+- flags: [--set, mirror.secret=sources]
+  has: ['MIRROR_SOURCES_DIR, value: "/etc/odradek/mirrors"', '"secretName":"sources"']
+- {flags: [--set, mirror=null], lacks: [MIRROR_SOURCES_DIR]}
+
 # The schema registry.
 - short: true
   flags: [--set, 'registry.enabled=true,tls.secret=certificate']

@@ -36,6 +36,8 @@ external:
   loadBalancerSourceRanges: []
 registry:
   enabled: false
+mirror:
+  secret: ""
 rackAwareness:
   enabled: false
   nodeLabel: topology.kubernetes.io/zone

@@ -14,7 +14,9 @@ is read-only, and anything on it would be lost when the pod restarts.
 {{- end }}
 {{- if $v.storage.additionalVolumes }}{{ $_ := set .defaults "log.dirs" (join "," $directories) }}{{ end }}
 {{- $volumes := list }}
-{{- range $name, $secret := dict "tls" $v.tls.secret "users" $v.users.secret
+{{- $mirrors := ($v.mirror | default dict).secret }}
+{{- if $mirrors }}{{ $_ := set .defaults "mirror.sources.dir" "/etc/odradek/mirrors" }}{{ end }}
+{{- range $name, $secret := dict "tls" $v.tls.secret "users" $v.users.secret "mirrors" $mirrors
   "external" (ternary $v.external.tlsSecret "" $v.external.enabled) }}
   {{- if $secret }}
     {{- $volumes = append $volumes (dict "name" $name "secret"
