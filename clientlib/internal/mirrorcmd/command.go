@@ -11,7 +11,6 @@ import (
 	"odradek/clientlib"
 	"odradek/clientlib/internal/subcommand"
 	"odradek/core/mirror"
-	"odradek/internal/input/quantity"
 	"odradek/internal/mirroring"
 	"odradek/internal/mirroring/host"
 )
@@ -44,7 +43,8 @@ const DefaultWait = 5 * time.Minute
 
 func waitLimit(s *subcommand.Session) int64 {
 	if f := s.Command.Flags().Lookup("timeout"); f.Changed {
-		return int64(*f.Value.(*quantity.DurationValue))
+		limit, _ := time.ParseDuration(f.Value.String()) // the flag has validated it
+		return int64(limit)
 	}
 	return int64(DefaultWait)
 }
