@@ -10,42 +10,42 @@ import (
 	"odradek/core/errcode"
 )
 
-// ACL says that somebody may do something with a resource, or may not.
+// ACL allows or denies a principal one operation on a resource.
 type ACL struct {
-	Principal  string // such as User:alice; User:* is everybody
-	Host       string // from which it holds; *: any
+	Principal  string // such as User:alice; User:* matches all users
+	Host       string // the client address, or * for any
 	Operation  kmsg.ACLOperation
 	Permission kmsg.ACLPermissionType
 	Type       kmsg.ACLResourceType
-	Pattern    kmsg.ACLResourcePatternType // how Name is meant: LITERAL or PREFIXED
+	Pattern    kmsg.ACLResourcePatternType // how Name is matched: LITERAL or PREFIXED
 	Name       string
 }
 
-// ACLFilter chooses ACLs. Its zero value chooses all; a text that is empty stands for any.
+// ACLFilter selects ACLs. An empty or zero field matches any value, so the zero filter selects all ACLs.
 type ACLFilter ACL
 
-// any is Kafka's number of what stands for any value of a kind.
+// anyValue is the ANY constant of Kafka's ACL enums.
 const anyValue = 1
 
-func (f *ACLFilter) fill() (name, principal, host *string) {
+func (f *ACLFilter) applyWildcards() (name, principal, host *string) {
 	for _, n := range []*int8{(*int8)(&f.Operation), (*int8)(&f.Permission), (*int8)(&f.Type), (*int8)(&f.Pattern)} {
 		if *n == 0 {
 			*n = anyValue
 		}
 	}
-	given := func(text string) *string {
+	orNil := func(text string) *string {
 		if text == "" {
 			return nil
 		}
 		return &text
 	}
-	return given(f.Name), given(f.Principal), given(f.Host)
+	return orNil(f.Name), orNil(f.Principal), orNil(f.Host)
 }
 
-// ACLs lists the ACLs that a filter chooses.
+// ACLs lists the ACLs that match a filter.
 func (a *Admin) ACLs(ctx context.Context, f ACLFilter) ([]ACL, error) {
 	req := kmsg.NewPtrDescribeACLsRequest()
-	req.ResourceName, req.Principal, req.Host = f.fill()
+	req.ResourceName, req.Principal, req.Host = f.applyWildcards()
 	req.ResourceType, req.ResourcePatternType, req.Operation, req.PermissionType = f.Type, f.Pattern, f.Operation, f.Permission
 	resp, broker, err := ask[*kmsg.DescribeACLsResponse](ctx, a, req, proto.Any(), nil)
 	if err == nil {
@@ -63,7 +63,7 @@ func (a *Admin) ACLs(ctx context.Context, f ACLFilter) ([]ACL, error) {
 	return out, nil
 }
 
-// CreateACLs makes ACLs; those that are there already stay.
+// CreateACLs creates ACLs. It is not an error if one already exists.
 func (a *Admin) CreateACLs(ctx context.Context, acls ...ACL) error {
 	if err := a.CheckGroupDeny(ctx, acls...); err != nil {
 		return err
@@ -87,7 +87,7 @@ func (a *Admin) CreateACLs(ctx context.Context, acls ...ACL) error {
 	return errors.Join(failed...)
 }
 
-// DeleteACLs removes the ACLs that a filter chooses, and returns them.
+// DeleteACLs deletes the ACLs that match a filter, and returns them.
 func (a *Admin) DeleteACLs(ctx context.Context, f ACLFilter) ([]ACL, error) {
 	return a.deleteACLs(ctx, f)
 }
@@ -97,7 +97,7 @@ func (a *Admin) deleteACLs(ctx context.Context, filters ...ACLFilter) ([]ACL, er
 	req := kmsg.NewPtrDeleteACLsRequest()
 	for _, f := range filters {
 		q := kmsg.NewDeleteACLsRequestFilter()
-		q.ResourceName, q.Principal, q.Host = f.fill()
+		q.ResourceName, q.Principal, q.Host = f.applyWildcards()
 		q.ResourceType, q.ResourcePatternType = f.Type, f.Pattern
 		q.Operation, q.PermissionType = f.Operation, f.Permission
 		req.Filters = append(req.Filters, q)

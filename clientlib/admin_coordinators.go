@@ -34,7 +34,7 @@ type batchCall[T any] func(keys []string, to proto.Target) (map[string]outcomeOf
 func perCoordinator[T any](ctx context.Context, a *Admin, kind proto.CoordinatorKind, keys []string,
 	call batchCall[T]) map[string]outcomeOf[T] {
 	out := make(map[string]outcomeOf[T], len(keys))
-	began, left := time.Now(), slices.Compact(slices.Sorted(slices.Values(keys)))
+	start, left := time.Now(), slices.Compact(slices.Sorted(slices.Values(keys)))
 	for pause := leaderPause; ; pause = min(2*pause, leaderPauseMax) {
 		byBroker := map[int32][]string{}
 		found := inBatches(map[int32][]string{0: left}, func(keys []string, _ proto.Target) (
@@ -51,9 +51,9 @@ func perCoordinator[T any](ctx context.Context, a *Admin, kind proto.Coordinator
 		maps.Copy(out, inBatches(byBroker, call))
 		left = slices.DeleteFunc(left, func(key string) bool {
 			err := out[key].err
-			return passingForGroups(int16(Code(err))) == errcode.None && !errors.Is(err, proto.ErrUnreachable)
+			return retriableCoordinatorError(int16(Code(err))) == errcode.None && !errors.Is(err, proto.ErrUnreachable)
 		})
-		if len(left) == 0 || time.Since(began)+pause >= a.c.timeout {
+		if len(left) == 0 || time.Since(start)+pause >= a.c.timeout {
 			return out
 		}
 		select {

@@ -11,20 +11,20 @@ import (
 	"odradek/core/errcode"
 )
 
-// Features are what the nodes of a cluster agree upon, such as which records the metadata log holds (KIP-584).
+// Features are the cluster's feature levels (KIP-584), such as the version of the metadata log.
 type Features struct {
-	Epoch int64     // of the levels: it rises with each change of metadata
-	List  []Feature // by name
+	Epoch int64     // increases with each metadata change
+	List  []Feature // sorted by name
 }
 
-// Feature is one of Features. Levels 0 to 0 mean that some broker does not have it.
+// Feature is the state of one feature. If Min and Max are both 0, at least one broker does not support it.
 type Feature struct {
 	Name     string
-	Level    int16 // that is finalized: in force on every node; 0: none is
-	Min, Max int16 // that every broker can run
+	Level    int16 // the finalized level, in effect on every node; 0 if there is none
+	Min, Max int16 // the range of levels that every broker supports
 }
 
-// Features asks every broker which levels it can run, and tells those that all can, with what is finalized.
+// Features queries every broker, and returns the finalized levels and the ranges that all brokers support.
 func (a *Admin) Features(ctx context.Context) (Features, error) {
 	cluster, err := a.Cluster(ctx)
 	if err != nil {
@@ -43,35 +43,35 @@ func (a *Admin) Features(ctx context.Context) (Features, error) {
 		if err != nil {
 			return Features{}, err
 		}
-		has := map[string]Feature{}
+		byName := map[string]Feature{}
 		for _, f := range resp.SupportedFeatures {
-			has[f.Name] = Feature{Name: f.Name, Min: f.MinVersion, Max: f.MaxVersion}
+			byName[f.Name] = Feature{Name: f.Name, Min: f.MinVersion, Max: f.MaxVersion}
 		}
-		supported = append(supported, has)
+		supported = append(supported, byName)
 		if resp.FinalizedFeaturesEpoch <= out.Epoch {
 			continue
 		}
-		out.Epoch = resp.FinalizedFeaturesEpoch // who knows the latest counts
+		out.Epoch = resp.FinalizedFeaturesEpoch // use the broker with the newest metadata
 		clear(levels)
 		for _, f := range resp.FinalizedFeatures {
 			levels[f.Name] = f.MaxVersionLevel
 		}
 	}
-	out.List = common(supported)
+	out.List = commonFeatures(supported)
 	for i := range out.List {
 		out.List[i].Level = levels[out.List[i].Name]
 	}
 	return out, nil
 }
 
-// common returns the levels that all brokers have of each feature that one of them has.
-func common(supported []map[string]Feature) (out []Feature) {
-	for _, has := range supported {
-		for name := range has { // any order: sorted below
+// commonFeatures returns, for each feature that any broker supports, the range of levels that all brokers support.
+func commonFeatures(supported []map[string]Feature) (out []Feature) {
+	for _, byName := range supported {
+		for name := range byName { // any order: sorted below
 			if slices.ContainsFunc(out, func(f Feature) bool { return f.Name == name }) {
 				continue
 			}
-			f := has[name]
+			f := byName[name]
 			for _, other := range supported {
 				f.Min, f.Max = max(f.Min, other[name].Min), min(f.Max, other[name].Max)
 			}
@@ -85,7 +85,8 @@ func common(supported []map[string]Feature) (out []Feature) {
 	return out
 }
 
-// RaiseFeatures finalizes higher levels: those of all that are named, or of none. With validateOnly it is only said whether that can be done.
+// RaiseFeatures finalizes higher feature levels atomically: either all levels change or none does. With validateOnly,
+// the controller only checks the request.
 func (a *Admin) RaiseFeatures(ctx context.Context, validateOnly bool, levels map[string]int16) error {
 	return a.updateFeatures(ctx, validateOnly, levels, 1)
 }
@@ -99,7 +100,7 @@ func (a *Admin) LowerFeatures(ctx context.Context, validateOnly bool, levels map
 func (a *Admin) updateFeatures(ctx context.Context, validateOnly bool, levels map[string]int16, kind int8) error {
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	req.TimeoutMillis, req.ValidateOnly = a.brokerTimeout(ctx), validateOnly
-	for name, level := range levels { // any order: Kafka's is one, too
+	for name, level := range levels { // any order: sorted below
 		u := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
 		u.Feature, u.MaxVersionLevel, u.UpgradeType = name, level, kind
 		req.FeatureUpdates = append(req.FeatureUpdates, u)

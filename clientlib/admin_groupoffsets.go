@@ -11,8 +11,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// GroupOffsets are the committed offsets of a group, by topic and partition: of the given
-// partitions, with Offset -1 where there is none; or of all that have one.
+// GroupOffsets returns the committed offsets of a group, sorted by topic and partition. A requested partition without a
+// committed offset has Offset -1. If no partitions are given, it returns all committed offsets.
 func (a *Admin) GroupOffsets(ctx context.Context, id string, of ...TopicPartition) ([]CommitOffset, error) {
 	list, err := a.c.committed(ctx, id, of, false)
 	slices.SortFunc(list, func(a, b CommitOffset) int { return a.compare(b.TopicPartition) })
@@ -63,8 +63,8 @@ func groupOffsets(id, broker string, resp *kmsg.OffsetFetchResponse) (out outcom
 	return out
 }
 
-// AlterGroupOffsets sets where a group goes on. It must have no members; one that does not exist is
-// made. Offsets of partitions that are not among the errors are set.
+// AlterGroupOffsets sets the committed offsets of a group. The group must have no members, and is created if it does
+// not exist. If some partitions fail, the offsets of the others are still set.
 func (a *Admin) AlterGroupOffsets(ctx context.Context, id string, to ...CommitOffset) error {
 	var offsets []proto.GroupOffset
 	for _, o := range to {
@@ -75,7 +75,7 @@ func (a *Admin) AlterGroupOffsets(ctx context.Context, id string, to ...CommitOf
 		Refused: func(r kmsg.Response) errcode.Code {
 			for _, t := range r.(*kmsg.OffsetCommitResponse).Topics {
 				for _, p := range t.Partitions {
-					if code := passingForGroups(p.ErrorCode); code != errcode.None {
+					if code := retriableCoordinatorError(p.ErrorCode); code != errcode.None {
 						return code
 					}
 				}
@@ -94,8 +94,8 @@ func (a *Admin) AlterGroupOffsets(ctx context.Context, id string, to ...CommitOf
 	return errors.Join(failed...)
 }
 
-// DeleteGroupOffsets deletes the committed offsets of a group in partitions. Members must not be
-// subscribed to their topics.
+// DeleteGroupOffsets deletes a group's committed offsets for the given partitions. No member may be subscribed to their
+// topics.
 func (a *Admin) DeleteGroupOffsets(ctx context.Context, id string, of ...TopicPartition) error {
 	req := kmsg.NewPtrOffsetDeleteRequest()
 	req.Group = id

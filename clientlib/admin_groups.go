@@ -15,7 +15,7 @@ import (
 	"odradek/core/group/progress"
 )
 
-// Codes of what is refused about groups.
+// Error codes of group requests.
 const (
 	unknownMember   = errcode.UnknownMemberID
 	nonEmptyGroup   = errcode.NonEmptyGroup
@@ -23,17 +23,17 @@ const (
 	groupSubscribed = errcode.GroupSubscribedToTopic
 )
 
-// ListedGroup is a group as its coordinator lists it.
+// ListedGroup is an entry of a ListGroups response.
 type ListedGroup struct {
 	ID           string
-	State        string // such as Stable or Empty; nothing before Kafka 2.6
-	Type         string // such as classic, consumer or share; nothing before Kafka 3.8
-	ProtocolType string // consumer; nothing where offsets are committed and nobody has joined
+	State        string // such as Stable or Empty; empty before Kafka 2.6
+	Type         string // such as classic, consumer or share; empty before Kafka 3.8
+	ProtocolType string // such as consumer; empty if the group only has committed offsets
 	Coordinator  int32
 }
 
-// Groups lists the groups of all brokers by id. Where a broker does not answer, what the others
-// said is returned with the error.
+// Groups lists the groups of all brokers, sorted by ID. If a broker fails, Groups returns the groups of the other
+// brokers together with the error.
 func (a *Admin) Groups(ctx context.Context) ([]ListedGroup, error) {
 	cluster, err := a.Cluster(ctx)
 	if err != nil {
@@ -43,7 +43,7 @@ func (a *Admin) Groups(ctx context.Context) ([]ListedGroup, error) {
 	var out []ListedGroup
 	err = inParallel(cluster.Brokers, func(b Broker) error {
 		resp, broker, err := ask(ctx, a, kmsg.NewPtrListGroupsRequest(), proto.Broker(b.ID),
-			func(r *kmsg.ListGroupsResponse) errcode.Code { return passingForGroups(r.ErrorCode) })
+			func(r *kmsg.ListGroupsResponse) errcode.Code { return retriableCoordinatorError(r.ErrorCode) })
 		if err == nil {
 			err = refusal("ListGroups", "", -1, broker, resp.ErrorCode, nil)
 		}
@@ -61,27 +61,28 @@ func (a *Admin) Groups(ctx context.Context) ([]ListedGroup, error) {
 	return out, err
 }
 
-// askedAtOnce bounds the requests of inParallel that are under way.
-const askedAtOnce = 64
+// maxParallelRequests limits the number of concurrent calls in inParallel.
+const maxParallelRequests = 64
 
-// inParallel asks about many things at the same time, and joins the errors in the order of the list.
-func inParallel[T any](list []T, askAbout func(T) error) error {
+// inParallel calls fn concurrently for each element of list, and joins the errors in list order.
+func inParallel[T any](list []T, fn func(T) error) error {
 	errs := make([]error, len(list))
-	var asking sync.WaitGroup
-	free := make(chan struct{}, askedAtOnce)
-	for i, one := range list {
-		free <- struct{}{}
-		asking.Go(func() {
-			errs[i] = askAbout(one)
-			<-free
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, maxParallelRequests)
+	for i, item := range list {
+		slots <- struct{}{}
+		wg.Go(func() {
+			errs[i] = fn(item)
+			<-slots
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 	return errors.Join(errs...)
 }
 
-// passingForGroups is what a coordinator is asked again for, or another one.
-func passingForGroups(code int16) errcode.Code {
+// retriableCoordinatorError returns code if the request should be retried on the same or a new coordinator, and
+// errcode.None otherwise.
+func retriableCoordinatorError(code int16) errcode.Code {
 	switch c := errcode.Code(code); c {
 	case errcode.CoordinatorLoadInProgress, errcode.CoordinatorNotAvailable, errcode.NotCoordinator:
 		return c
@@ -89,14 +90,14 @@ func passingForGroups(code int16) errcode.Code {
 	return errcode.None
 }
 
-// askCoordinator asks the coordinator of a group.
+// askCoordinator sends a request to the coordinator of a group, and retries on coordinator errors.
 func askCoordinator[R kmsg.Response](ctx context.Context, a *Admin, group string, req kmsg.Request,
 	code func(R) int16) (resp R, broker string, err error) {
 	return ask(ctx, a, req, proto.Coordinator(proto.GroupCoordinator, group),
-		func(r R) errcode.Code { return passingForGroups(code(r)) })
+		func(r R) errcode.Code { return retriableCoordinatorError(code(r)) })
 }
 
-// DescribedGroup is a group as its coordinator knows it.
+// DescribedGroup is the coordinator's view of a group.
 type DescribedGroup struct {
 	ID           string
 	State        string
@@ -105,7 +106,7 @@ type DescribedGroup struct {
 	Assignor     string
 	Coordinator  string // host:port
 	Members      []DescribedMember
-	Progress     *progress.Progress // why it is or was in a rebalance; nil: the coordinator does not tell, as Kafka's
+	Progress     *progress.Progress // the cause of the current or last rebalance; nil for Kafka's coordinators
 
 	Statuses []StreamsStatus // of a streams group; only Odradek's coordinators report them
 }
@@ -121,7 +122,7 @@ type DescribedMember struct {
 	Streams *StreamsMember // nil unless the group is a streams group
 }
 
-// DescribeGroups describes groups, in the order given. One that does not exist is an error.
+// DescribeGroups describes groups, in the order given. A group that does not exist is an error.
 func (a *Admin) DescribeGroups(ctx context.Context, ids ...string) ([]DescribedGroup, error) {
 	described := perCoordinator(ctx, a, proto.GroupCoordinator, ids,
 		func(ids []string, to proto.Target) (map[string]outcomeOf[DescribedGroup], error) {
@@ -152,26 +153,26 @@ func (a *Admin) DescribeGroups(ctx context.Context, ids ...string) ([]DescribedG
 	return inOrder(ids, described)
 }
 
-func classicGroup(told *kmsg.DescribeGroupsResponseGroup, broker string) (DescribedGroup, error) {
-	id := told.Group
-	if told.ErrorCode == 0 && told.State == "Dead" { // so do versions below 6 say that there is none
-		told.ErrorCode = int16(groupIDNotFound)
+func classicGroup(reported *kmsg.DescribeGroupsResponseGroup, broker string) (DescribedGroup, error) {
+	id := reported.Group
+	if reported.ErrorCode == 0 && reported.State == "Dead" { // how versions below 6 report an unknown group
+		reported.ErrorCode = int16(groupIDNotFound)
 	}
-	if told.ErrorCode == int16(groupIDNotFound) {
-		told.ErrorMessage = nil // it says no more than the code
+	if reported.ErrorCode == int16(groupIDNotFound) {
+		reported.ErrorMessage = nil // it only repeats the error code
 	}
-	if err := refusal("DescribeGroups "+id, "", -1, broker, told.ErrorCode, told.ErrorMessage); err != nil {
+	if err := refusal("DescribeGroups "+id, "", -1, broker, reported.ErrorCode, reported.ErrorMessage); err != nil {
 		return DescribedGroup{}, err
 	}
-	g := DescribedGroup{ID: id, State: told.State, Type: "classic", ProtocolType: told.ProtocolType,
-		Assignor: told.Protocol, Coordinator: broker, Progress: progressOf(told)}
-	for _, m := range told.Members {
+	g := DescribedGroup{ID: id, State: reported.State, Type: "classic", ProtocolType: reported.ProtocolType,
+		Assignor: reported.Protocol, Coordinator: broker, Progress: progressOf(reported)}
+	for _, m := range reported.Members {
 		d := DescribedMember{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
 		if m.InstanceID != nil {
 			d.InstanceID = *m.InstanceID
 		}
 		assigned := kmsg.NewConsumerMemberAssignment()
-		if told.ProtocolType == "consumer" && assigned.ReadFrom(m.MemberAssignment) == nil {
+		if reported.ProtocolType == "consumer" && assigned.ReadFrom(m.MemberAssignment) == nil {
 			for _, t := range assigned.Topics {
 				d.assign(t.Topic, t.Partitions)
 			}
@@ -181,15 +182,15 @@ func classicGroup(told *kmsg.DescribeGroupsResponseGroup, broker string) (Descri
 	return g, nil
 }
 
-// progressOf reads what coordinators of Odradek tell beside Kafka's answer. What cannot be read is
-// left out: the description is good without it.
-func progressOf(g *kmsg.DescribeGroupsResponseGroup) (told *progress.Progress) {
+// progressOf reads the rebalance progress that Odradek's coordinators add as a tagged field. It ignores a malformed
+// field, because the rest of the description is still valid.
+func progressOf(g *kmsg.DescribeGroupsResponseGroup) (reported *progress.Progress) {
 	g.UnknownTags.Each(func(tag uint32, value []byte) {
 		if p, err := progress.Parse(value); tag == progress.Tag && err == nil {
-			told = &p
+			reported = &p
 		}
 	})
-	return told
+	return reported
 }
 
 func (m *DescribedMember) assign(topic string, partitions []int32) {
@@ -222,14 +223,15 @@ func (a *Admin) describeNextGen(ctx context.Context, ids []string, to proto.Targ
 	return nil
 }
 
-func nextGenGroup(told *kmsg.ConsumerGroupDescribeResponseGroup, broker string) (DescribedGroup, error) {
-	id := told.Group
-	if err := refusal("ConsumerGroupDescribe "+id, "", -1, broker, told.ErrorCode, told.ErrorMessage); err != nil {
+func nextGenGroup(reported *kmsg.ConsumerGroupDescribeResponseGroup, broker string) (DescribedGroup, error) {
+	id := reported.Group
+	if err := refusal("ConsumerGroupDescribe "+id, "", -1, broker, reported.ErrorCode,
+		reported.ErrorMessage); err != nil {
 		return DescribedGroup{}, err
 	}
-	g := DescribedGroup{ID: id, State: told.State, Type: "consumer", ProtocolType: "consumer",
-		Assignor: told.AssignorName, Coordinator: broker}
-	for _, m := range told.Members {
+	g := DescribedGroup{ID: id, State: reported.State, Type: "consumer", ProtocolType: "consumer",
+		Assignor: reported.AssignorName, Coordinator: broker}
+	for _, m := range reported.Members {
 		d := DescribedMember{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost}
 		if m.InstanceID != nil {
 			d.InstanceID = *m.InstanceID
@@ -242,7 +244,8 @@ func nextGenGroup(told *kmsg.ConsumerGroupDescribeResponseGroup, broker string) 
 	return g, nil
 }
 
-// DeleteGroups deletes groups with their offsets, and returns which. A group with members stays.
+// DeleteGroups deletes groups and their offsets, and returns the IDs of the deleted groups. A group that has members is
+// not deleted.
 func (a *Admin) DeleteGroups(ctx context.Context, ids ...string) ([]string, error) {
 	deleted := perCoordinator(ctx, a, proto.GroupCoordinator, ids,
 		func(ids []string, to proto.Target) (map[string]outcomeOf[string], error) {

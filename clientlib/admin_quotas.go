@@ -13,11 +13,11 @@ import (
 	"odradek/core/errcode"
 )
 
-// QuotaEntity is whom quotas are for: a user, a client id, both, or an address. Its keys are user,
-// client-id and ip; the empty name is the default, which holds for each name that has none of its own.
+// QuotaEntity identifies the subject of a quota: a user, a client ID, both, or an IP address. Its keys are user,
+// client-id and ip. An empty name selects the default quota, which applies to every name without its own quota.
 type QuotaEntity map[string]string
 
-// String returns an entity as user=alice,client-id=<default>.
+// String formats the entity like user=alice,client-id=<default>.
 func (e QuotaEntity) String() string {
 	var parts []string
 	for _, kind := range slices.Backward(slices.Sorted(maps.Keys(e))) {
@@ -26,14 +26,14 @@ func (e QuotaEntity) String() string {
 	return strings.Join(parts, ",")
 }
 
-// Quota are the quotas of an entity, by Kafka's keys: producer_byte_rate, consumer_byte_rate,
-// request_percentage, controller_mutation_rate and connection_creation_rate.
+// Quota holds the quotas of one entity under Kafka's keys: producer_byte_rate, consumer_byte_rate, request_percentage,
+// controller_mutation_rate and connection_creation_rate.
 type Quota struct {
 	Entity QuotaEntity
 	Values map[string]float64
 }
 
-// Quotas lists the quotas of the entities that have all parts of one; of all, if it has none.
+// Quotas lists the quotas of the entities that match every component of with. An empty filter matches all entities.
 func (a *Admin) Quotas(ctx context.Context, with QuotaEntity) ([]Quota, error) {
 	req := kmsg.NewPtrDescribeClientQuotasRequest()
 	for _, kind := range slices.Sorted(maps.Keys(with)) {
@@ -67,7 +67,7 @@ func (a *Admin) Quotas(ctx context.Context, with QuotaEntity) ([]Quota, error) {
 	return out, nil
 }
 
-// name returns a part's name as requests have it.
+// name returns the name of a component in its wire form, where nil means the default.
 func (e QuotaEntity) name(kind string) *string {
 	if e[kind] == "" {
 		return nil
@@ -75,7 +75,7 @@ func (e QuotaEntity) name(kind string) *string {
 	return kmsg.StringPtr(e[kind])
 }
 
-// AlterQuotas sets some quotas of an entity and removes others. Those that are not named stay.
+// AlterQuotas sets and removes quotas of an entity. Its other quotas are unchanged.
 func (a *Admin) AlterQuotas(ctx context.Context, of QuotaEntity, set map[string]float64, remove ...string) error {
 	var entry kmsg.AlterClientQuotasRequestEntry
 	for _, kind := range slices.Sorted(maps.Keys(of)) {

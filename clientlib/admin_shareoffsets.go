@@ -130,7 +130,7 @@ func (a *Admin) DeleteShareOffsets(ctx context.Context, id string, topics ...str
 func changeShareOffsets[R kmsg.Response](ctx context.Context, a *Admin, id string, req kmsg.Request,
 	errorsOf func(resp R, broker string) error) error {
 	resp, broker, err := ask(ctx, a, req, proto.Coordinator(proto.GroupCoordinator, id),
-		func(r R) errcode.Code { return passingForGroups(int16(Code(errorsOf(r, "")))) })
+		func(r R) errcode.Code { return retriableCoordinatorError(int16(Code(errorsOf(r, "")))) })
 	if err != nil {
 		return err
 	}

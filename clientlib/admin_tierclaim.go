@@ -93,7 +93,7 @@ func (a *Admin) requireReviews(ctx context.Context) ([]TierStatus, error) {
 // surveyStore sends a Claim or a Compare to one broker, and waits until that broker has done its part.
 func (a *Admin) surveyStore(ctx context.Context, broker int32, req tiermsg.ManageTierRequest,
 	progress func(string)) (survey tiermsg.Survey, err error) {
-	claims, wait := req.Action == tiermsg.Claim, a.newPatience()
+	claims, wait := req.Action == tiermsg.Claim, a.newStallTimer()
 	err = poll.Until(ctx, progress, func() (string, error) {
 		resp, err := a.manageTier(ctx, proto.Broker(broker), req)
 		if req.Action = tiermsg.Status; err != nil {

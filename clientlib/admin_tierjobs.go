@@ -19,17 +19,17 @@ import (
 // return an error once it has failed for Config.Timeout. The brokers then keep trying. The progress function, which may
 // be nil, receives the current reason for waiting after each poll.
 
-// patience ends a wait for work that is stuck.
-type patience struct {
+// stallTimer ends a wait for work that is stuck.
+type stallTimer struct {
 	limit time.Duration
 	since time.Time // zero while the work is not stuck
 	least int64     // the least remaining work so far; negative before the first check
 }
 
-func (a *Admin) newPatience() *patience { return &patience{limit: a.c.timeout, least: -1} }
+func (a *Admin) newStallTimer() *stallTimer { return &stallTimer{limit: a.c.timeout, least: -1} }
 
 // check returns status, or an error if the work has been stuck for the limit without a decrease of what remains.
-func (p *patience) check(status string, stuck bool, remaining int64) (string, error) {
+func (p *stallTimer) check(status string, stuck bool, remaining int64) (string, error) {
 	if p.least < 0 || remaining < p.least {
 		p.least, p.since = remaining, time.Time{}
 	}
@@ -108,11 +108,11 @@ func (a *Admin) auditTier(ctx context.Context, req tiermsg.ManageTierRequest, ex
 		absent.Partitions = append(absent.Partitions,
 			TierPartition{TopicPartition: p.TopicPartition, Leader: -1, LogEnd: -1, Verifying: true})
 	}
-	results, status, wait := TierPartitions(append(started, absent)), req, a.newPatience()
+	results, status, wait := TierPartitions(append(started, absent)), req, a.newStallTimer()
 	status.Action = tiermsg.Status
 	err = poll.Until(ctx, progress, func() (string, error) {
 		brokers, err := a.manageAll(ctx, status)
-		if err != nil && !poll.Passing(err) {
+		if err != nil && !poll.Transient(err) {
 			return "", err
 		}
 		left, cause := a.followAudits(ctx, req, results, TierPartitions(brokers))
@@ -207,11 +207,11 @@ func (a *Admin) createPoint(ctx context.Context, progress func(string)) (point R
 	}
 	to, action, after := proto.Broker(int32(resp.Coordinator)), tiermsg.CreatePoint, int64(-1)
 	var asked time.Time
-	wait := pointWait{failing: a.newPatience(), delayed: a.newPatience()}
+	wait := pointWait{failing: a.newStallTimer(), delayed: a.newStallTimer()}
 	wait.delayed.limit *= delayedFactor
 	err = poll.Until(ctx, progress, func() (string, error) {
 		resp, err := a.manageTier(ctx, to, tiermsg.ManageTierRequest{Action: action})
-		if poll.Passing(err) || Code(err) == errcode.NotCoordinator {
+		if poll.Transient(err) || Code(err) == errcode.NotCoordinator {
 			other, err := a.manageTier(ctx, proto.Any(), tiermsg.ManageTierRequest{})
 			if err != nil {
 				return "", err
@@ -244,7 +244,7 @@ func (a *Admin) createPoint(ctx context.Context, progress func(string)) (point R
 
 // pointWait decides how long to wait for a restore point. Any broker can hold it up, so it asks all of them.
 type pointWait struct {
-	failing, delayed *patience
+	failing, delayed *stallTimer
 	askedAt          time.Time
 	cause, blocked   string
 	number           int64 // of the latest attempt
@@ -268,7 +268,7 @@ func (w *pointWait) check(ctx context.Context, a *Admin, blocked string, number 
 				}
 			}
 		}
-		if w.delayed.least == 0 { // the checks before this one knew nothing
+		if w.delayed.least == 0 { // Earlier checks had no measure of progress.
 			w.failing.least, w.delayed.least = w.remaining, w.remaining
 		}
 	}

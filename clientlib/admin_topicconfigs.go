@@ -12,10 +12,10 @@ import (
 	"odradek/core/errcode"
 )
 
-// topicsAtOnce is for how many topics one request about configurations asks.
-const topicsAtOnce = 500
+// maxTopicsPerRequest is the maximum number of topics in one config request.
+const maxTopicsPerRequest = 500
 
-// TopicValues tells the values of some keys for many topics: by topic, then by key.
+// TopicValues returns the values of the given config keys for many topics, indexed by topic and then by key.
 func (a *Admin) TopicValues(
 	ctx context.Context, topics []string, keys ...string,
 ) (map[string]map[string]string, error) {
@@ -36,9 +36,9 @@ func (a *Admin) TopicValues(
 func (a *Admin) TopicConfigs(ctx context.Context, topics []string, keys ...string) (map[string][]ConfigEntry, error) {
 	out := map[string][]ConfigEntry{}
 	var failed []error
-	for some := range slices.Chunk(topics, topicsAtOnce) {
+	for chunk := range slices.Chunk(topics, maxTopicsPerRequest) {
 		req := kmsg.NewPtrDescribeConfigsRequest()
-		for _, name := range some {
+		for _, name := range chunk {
 			req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{
 				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, ConfigNames: keys})
 		}
@@ -58,12 +58,12 @@ func (a *Admin) TopicConfigs(ctx context.Context, topics []string, keys ...strin
 	return out, errors.Join(failed...)
 }
 
-// AlterTopics is AlterConfigs for many topics, by their names.
+// AlterTopics is AlterConfigs for many topics. The changes are indexed by topic name.
 func (a *Admin) AlterTopics(ctx context.Context, changes map[string][]ConfigChange) error {
 	var failed []error
-	for some := range slices.Chunk(slices.Sorted(maps.Keys(changes)), topicsAtOnce) {
+	for chunk := range slices.Chunk(slices.Sorted(maps.Keys(changes)), maxTopicsPerRequest) {
 		req := kmsg.NewPtrIncrementalAlterConfigsRequest()
-		for _, name := range some {
+		for _, name := range chunk {
 			req.Resources = append(req.Resources, altered(TopicResource(name), changes[name]))
 		}
 		resp, broker, err := ask(ctx, a, req, proto.Any(), func(r *kmsg.IncrementalAlterConfigsResponse) errcode.Code {

@@ -16,7 +16,7 @@ import (
 
 const transactionalIDNotFound errcode.Code = 105
 
-// ListedTransaction is a transactional id as its coordinator lists it.
+// ListedTransaction is an entry of a ListTransactions response.
 type ListedTransaction struct {
 	ID          string
 	State       string // Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, CompleteAbort, …
@@ -24,12 +24,13 @@ type ListedTransaction struct {
 	Coordinator int32
 }
 
-// Open reports whether a transaction keeps consumers with ReadCommitted from reading on.
+// Open reports whether the transaction is unfinished, and therefore blocks ReadCommitted consumers.
 func (t *ListedTransaction) Open() bool {
 	return t.State == "Ongoing" || strings.HasPrefix(t.State, "Prepare")
 }
 
-// Transactions lists the transactional ids of all brokers. Where a broker does not answer, what the others said is returned with the error.
+// Transactions lists the transactional IDs of all brokers. If a broker fails, Transactions returns the results of the
+// other brokers together with the error.
 func (a *Admin) Transactions(ctx context.Context) ([]ListedTransaction, error) {
 	cluster, err := a.Cluster(ctx)
 	if err != nil {
@@ -39,7 +40,7 @@ func (a *Admin) Transactions(ctx context.Context) ([]ListedTransaction, error) {
 	var out []ListedTransaction
 	err = inParallel(cluster.Brokers, func(b Broker) error {
 		resp, broker, err := ask(ctx, a, kmsg.NewPtrListTransactionsRequest(), proto.Broker(b.ID),
-			func(r *kmsg.ListTransactionsResponse) errcode.Code { return passingForGroups(r.ErrorCode) })
+			func(r *kmsg.ListTransactionsResponse) errcode.Code { return retriableCoordinatorError(r.ErrorCode) })
 		if err == nil {
 			err = refusal("ListTransactions", "", -1, broker, resp.ErrorCode, nil)
 		}
@@ -57,19 +58,19 @@ func (a *Admin) Transactions(ctx context.Context) ([]ListedTransaction, error) {
 	return out, err
 }
 
-// DescribedTransaction is a transactional id as its coordinator knows it.
+// DescribedTransaction is the coordinator's view of a transactional ID.
 type DescribedTransaction struct {
 	ID            string
 	State         string
 	ProducerID    int64
 	ProducerEpoch int16
-	Timeout       time.Duration    // after which the coordinator aborts it
-	Begun         time.Time        // zero: none is open
-	Partitions    []TopicPartition // that are in it
+	Timeout       time.Duration    // the coordinator aborts a transaction that is open for longer
+	Begun         time.Time        // zero if no transaction is open
+	Partitions    []TopicPartition // the partitions of the open transaction
 	Coordinator   string           // host:port
 }
 
-// DescribeTransactions describes transactional ids, in the order given. One that does not exist is an error.
+// DescribeTransactions describes transactional IDs, in the order given. An ID that does not exist is an error.
 func (a *Admin) DescribeTransactions(ctx context.Context, ids ...string) ([]DescribedTransaction, error) {
 	described := perCoordinator(ctx, a, proto.TxnCoordinator, ids,
 		func(ids []string, to proto.Target) (map[string]outcomeOf[DescribedTransaction], error) {
@@ -90,14 +91,17 @@ func (a *Admin) DescribeTransactions(ctx context.Context, ids ...string) ([]Desc
 	return inOrder(ids, described)
 }
 
-func describedTransaction(told *kmsg.DescribeTransactionsResponseTransactionState, broker string) DescribedTransaction {
-	id := told.TransactionalID
-	t := DescribedTransaction{ID: id, State: told.State, ProducerID: told.ProducerID, ProducerEpoch: told.ProducerEpoch,
-		Timeout: time.Duration(told.TimeoutMillis) * time.Millisecond, Coordinator: broker}
-	if told.StartTimestamp >= 0 {
-		t.Begun = time.UnixMilli(told.StartTimestamp)
+func describedTransaction(
+	reported *kmsg.DescribeTransactionsResponseTransactionState, broker string,
+) DescribedTransaction {
+	id := reported.TransactionalID
+	t := DescribedTransaction{ID: id, State: reported.State, ProducerID: reported.ProducerID,
+		ProducerEpoch: reported.ProducerEpoch,
+		Timeout:       time.Duration(reported.TimeoutMillis) * time.Millisecond, Coordinator: broker}
+	if reported.StartTimestamp >= 0 {
+		t.Begun = time.UnixMilli(reported.StartTimestamp)
 	}
-	for _, topic := range told.Topics {
+	for _, topic := range reported.Topics {
 		for _, p := range topic.Partitions {
 			t.Partitions = append(t.Partitions, TopicPartition{topic.Topic, p})
 		}
@@ -106,12 +110,13 @@ func describedTransaction(told *kmsg.DescribeTransactionsResponseTransactionStat
 	return t
 }
 
-// FenceProducer aborts the open transaction of a transactional id, if there is one, and ends the producer that has the id: it gets ErrFenced.
+// FenceProducer aborts the open transaction of a transactional ID, if there is one, and fences the producer that uses
+// the ID. That producer then gets ErrFenced.
 func (a *Admin) FenceProducer(ctx context.Context, id string) error {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.TransactionTimeoutMillis, req.ProducerID, req.ProducerEpoch = &id, a.brokerTimeout(ctx), -1, -1
 	resp, broker, err := ask(ctx, a, req, proto.Coordinator(proto.TxnCoordinator, id), func(r *kmsg.InitProducerIDResponse) errcode.Code {
-		return errcode.Code(r.ErrorCode) // CONCURRENT_TRANSACTIONS: it is being aborted, which passes
+		return errcode.Code(r.ErrorCode) // CONCURRENT_TRANSACTIONS lasts until the abort completes
 	})
 	if err != nil {
 		return err
@@ -119,8 +124,8 @@ func (a *Admin) FenceProducer(ctx context.Context, id string) error {
 	return refusal("InitProducerId "+id, "", -1, broker, resp.ErrorCode, nil)
 }
 
-// HangingTransactions are open transactions that no coordinator knows of, so that nobody will end them: of the producers of the given partitions,
-// those that have written nothing for longer than since.
+// HangingTransactions finds open transactions in the given partitions that no coordinator knows of, and that will
+// therefore never complete. It considers only producers that have been idle for longer than since.
 func (a *Admin) HangingTransactions(ctx context.Context, since time.Duration, partitions ...TopicPartition) ([]ActiveProducer, error) {
 	producers, failed := a.Producers(ctx, partitions...)
 	before := time.Now().Add(-since).UnixMilli()
@@ -129,7 +134,7 @@ func (a *Admin) HangingTransactions(ctx context.Context, since time.Duration, pa
 		return nil, failed
 	}
 	listed, err := a.Transactions(ctx)
-	if err != nil { // who does not answer may know of one
+	if err != nil { // the missing coordinator may own one of them
 		return nil, err
 	}
 	var ids []string
@@ -149,8 +154,9 @@ func (a *Admin) HangingTransactions(ctx context.Context, since time.Duration, pa
 	}), failed
 }
 
-// AbortTransaction has a partition's leader end an open transaction that no coordinator knows of, as HangingTransactions and Producers tell it. One that a coordinator knows is aborted by
-// FenceProducer: else it would be half of a transaction.
+// AbortTransaction makes a partition's leader abort a hanging transaction, as returned by HangingTransactions or
+// Producers. If a coordinator knows the transaction, use FenceProducer instead: an abort in only one partition would
+// break its atomicity.
 func (a *Admin) AbortTransaction(ctx context.Context, of ActiveProducer) error {
 	req := kmsg.NewPtrWriteTxnMarkersRequest()
 	topic := kmsg.WriteTxnMarkersRequestMarkerTopic{Topic: of.Topic, Partitions: []int32{of.Partition}}

@@ -15,19 +15,19 @@ import (
 	"odradek/core/security"
 )
 
-// User is who has a password for SCRAM in the cluster's metadata.
+// User is a user with SCRAM credentials in the cluster metadata.
 type User struct {
 	Name       string
 	Mechanisms []UserMechanism
 }
 
-// UserMechanism is one kind of password that a user has.
+// UserMechanism describes a user's credential for one SCRAM mechanism.
 type UserMechanism struct {
 	Name       string // SCRAM-SHA-256 or SCRAM-SHA-512
 	Iterations int32
 }
 
-// Users lists those that have a password for SCRAM, or of those named the ones that have, by name.
+// Users lists the users that have SCRAM credentials, sorted by name. If names are given, it describes only those.
 func (a *Admin) Users(ctx context.Context, names ...string) ([]User, error) {
 	req := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest()
 	for _, name := range names {
@@ -62,15 +62,16 @@ func (a *Admin) Users(ctx context.Context, names ...string) ([]User, error) {
 	return out, errors.Join(failed...)
 }
 
-// userIterations are those of Kafka's tools.
+// userIterations is the SCRAM iteration count that Kafka's tools use.
 const userIterations = 8192
 
-// SetPassword gives a user a password for these mechanisms, both of SCRAM if none is named. The broker gets it salted and never learns it.
+// SetPassword sets a user's password for the given mechanisms, or for both SCRAM mechanisms if none is given. Only the
+// salted password is sent to the broker.
 func (a *Admin) SetPassword(ctx context.Context, user string, password security.Secret, mechanisms ...string) error {
 	if len(mechanisms) == 0 {
 		mechanisms = []string{security.ScramSHA256, security.ScramSHA512}
 	}
-	for _, mechanism := range a.ownLast(mechanisms) { // one request each: Kafka takes a user once in a request
+	for _, mechanism := range a.ownMechanismLast(mechanisms) { // Kafka allows a user only once per request
 		u := kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
 		u.Name, u.Mechanism, u.Iterations, u.Salt = user, security.ScramNumber(mechanism), userIterations, make([]byte, security.SaltBytes)
 		if u.Mechanism == 0 {
@@ -94,17 +95,18 @@ func (a *Admin) SetPassword(ctx context.Context, user string, password security.
 	return nil
 }
 
-// DeleteUser takes all passwords from a user: it can no longer log in, and its connections end.
+// DeleteUser deletes all SCRAM credentials of a user. The user can no longer authenticate, and its connections are
+// closed.
 func (a *Admin) DeleteUser(ctx context.Context, user string) error {
-	has, err := a.Users(ctx, user)
+	users, err := a.Users(ctx, user)
 	if err != nil {
 		return err
 	}
 	var mechanisms []string
-	for _, m := range has[0].Mechanisms {
+	for _, m := range users[0].Mechanisms {
 		mechanisms = append(mechanisms, m.Name)
 	}
-	for _, mechanism := range a.ownLast(mechanisms) {
+	for _, mechanism := range a.ownMechanismLast(mechanisms) {
 		d := kmsg.NewAlterUserSCRAMCredentialsRequestDeletion()
 		d.Name, d.Mechanism = user, security.ScramNumber(mechanism)
 		req := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
@@ -116,9 +118,9 @@ func (a *Admin) DeleteUser(ctx context.Context, user string) error {
 	return nil
 }
 
-// ownLast puts the mechanism last by which the client itself has logged in: whose own password
-// changes is out after that, and the others would keep the old one.
-func (a *Admin) ownLast(mechanisms []string) []string {
+// ownMechanismLast sorts the mechanism that this client authenticated with to the end. A client that changes its own
+// credential is disconnected, so the mechanisms after it would keep the old password.
+func (a *Admin) ownMechanismLast(mechanisms []string) []string {
 	return slices.SortedStableFunc(slices.Values(mechanisms), func(x, y string) int {
 		return cmp.Compare(strings.Count(a.c.login, x), strings.Count(a.c.login, y))
 	})

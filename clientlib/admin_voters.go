@@ -13,15 +13,15 @@ import (
 	"odradek/core/record"
 )
 
-// ControllerEndpoint is where a controller is reached.
+// ControllerEndpoint is a listener of a controller.
 type ControllerEndpoint struct {
 	Listener string // such as CONTROLLER
 	Address  string // host:port
 }
 
-// AddVoter makes a controller that follows the metadata log a voter (KIP-853), and returns when
-// that is committed. directory is its QuorumReplica.Directory. REQUEST_TIMED_OUT says that it has
-// not caught up or another change is under way, or that the change may still come to pass.
+// AddVoter promotes an observer controller to a voter (KIP-853), and returns when the change is committed. directory is
+// the controller's QuorumReplica.Directory. REQUEST_TIMED_OUT means that the controller has not caught up, that another
+// voter change is in progress, or that the change may still be committed later.
 func (a *Admin) AddVoter(ctx context.Context, id int32, directory string, endpoints ...ControllerEndpoint) error {
 	req := kmsg.NewPtrAddRaftVoterRequest()
 	req.TimeoutMillis, req.VoterID, req.AckWhenCommitted = a.brokerTimeout(ctx), id, true
@@ -39,15 +39,15 @@ func (a *Admin) AddVoter(ctx context.Context, id int32, directory string, endpoi
 			kmsg.AddRaftVoterRequestListener{Name: e.Listener, Host: host, Port: uint16(port)})
 	}
 	resp, broker, err := ask(ctx, a, req, proto.Any(),
-		func(r *kmsg.AddRaftVoterResponse) errcode.Code { return notLeading(r.ErrorCode) })
+		func(r *kmsg.AddRaftVoterResponse) errcode.Code { return retriableQuorumError(r.ErrorCode) })
 	if err != nil {
 		return err
 	}
 	return refusal("AddRaftVoter", "", -1, broker, resp.ErrorCode, resp.ErrorMessage)
 }
 
-// RemoveVoter makes a voter an observer, and returns when that is committed. It does not ask
-// whether the others have a majority that runs: if not, the quorum stands still until they have.
+// RemoveVoter demotes a voter to an observer, and returns when the change is committed. It does not check that a
+// majority of the remaining voters is running. If not, the quorum is unavailable until they are.
 func (a *Admin) RemoveVoter(ctx context.Context, id int32, directory string) error {
 	req := kmsg.NewPtrRemoveRaftVoterRequest()
 	req.VoterID = id
@@ -56,22 +56,22 @@ func (a *Admin) RemoveVoter(ctx context.Context, id int32, directory string) err
 		return fmt.Errorf("invalid directory ID for voter %d: %w", id, err)
 	}
 	resp, broker, err := ask(ctx, a, req, proto.Any(),
-		func(r *kmsg.RemoveRaftVoterResponse) errcode.Code { return notLeading(r.ErrorCode) })
+		func(r *kmsg.RemoveRaftVoterResponse) errcode.Code { return retriableQuorumError(r.ErrorCode) })
 	if err != nil {
 		return err
 	}
 	return refusal("RemoveRaftVoter", "", -1, broker, resp.ErrorCode, resp.ErrorMessage)
 }
 
-// notLeading is what a request for the leader of the quorum is tried again for.
-func notLeading(code int16) errcode.Code {
+// retriableQuorumError returns code if a request to the quorum leader should be retried, and errcode.None otherwise.
+func retriableQuorumError(code int16) errcode.Code {
 	if errcode.Code(code) == errcode.NotLeaderOrFollower {
 		return errcode.NotLeaderOrFollower
 	}
 	return moved(code)
 }
 
-// UnregisterController has the cluster forget a controller that is gone for good.
+// UnregisterController removes a decommissioned controller from the cluster metadata.
 func (a *Admin) UnregisterController(ctx context.Context, id int32) error {
 	req := kmsg.NewPtrUnregisterControllerRequest()
 	req.ControllerID = id

@@ -15,24 +15,24 @@ import (
 	"odradek/core/record"
 )
 
-// GroupProtocol is how a group divides its partitions.
+// GroupProtocol selects the rebalance protocol of a group.
 type GroupProtocol uint8
 
 // The protocols (group.protocol).
 const (
-	Classic GroupProtocol = iota // the members' leader does it
-	NextGen                      // the coordinator does it (KIP-848)
+	Classic GroupProtocol = iota // the group's leader computes the assignment
+	NextGen                      // the coordinator computes the assignment (KIP-848)
 )
 
-// GroupConfig is what a Group is made from. Zero values stand for the defaults in brackets.
+// GroupConfig configures a Group. A zero value selects the default shown in brackets.
 type GroupConfig struct {
 	ID             string           // group.id
-	InstanceID     string           // group.instance.id: of a static member, which may restart without a rebalance
-	Topics         []string         // or Pattern
-	Pattern        string           // RE2: topics whose whole name matches, present and future ones
+	InstanceID     string           // group.instance.id: makes the member static, so it can restart without a rebalance
+	Topics         []string         // set either Topics or Pattern
+	Pattern        string           // RE2 expression that must match the whole name; includes future topics
 	Protocol       GroupProtocol    // [Classic]
 	Assignors      []proto.Assignor // [AssignRange, AssignCooperativeSticky]. Eager unless all are cooperative
-	ServerAssignor string           // of NextGen
+	ServerAssignor string           // only for NextGen
 
 	SessionTimeout    time.Duration  // the coordinator removes a member that sends no heartbeat for this long [45 s]
 	HeartbeatInterval time.Duration  // the interval between heartbeats [3 s]
@@ -43,52 +43,52 @@ type GroupConfig struct {
 	// Deprecated: Its MaxWait is an integer that counts nanoseconds. Use Fetch.
 	Consumer proto.ConsumerConfig
 
-	// They are called within Poll, one at a time, and never for no partitions. In Assigned the
-	// application may seek, in Revoked it may still commit; after Lost others may read the
-	// partitions already. nil: nothing is to be done.
+	// These optional callbacks run inside Poll, one at a time, and never with an empty list. The application may seek
+	// in Assigned, and may still commit in Revoked. When Lost runs, other members may already be consuming the
+	// partitions.
 	Assigned, Revoked, Lost func(context.Context, []TopicPartition)
 }
 
-// Group is a member of a consumer group. One goroutine at a time calls Poll, PollPartition and
-// Close; the rest may be called by any number, also within the callbacks of GroupConfig.
+// Group is a member of a consumer group. Only one goroutine at a time may call Poll, PollPartition and Close. The other
+// methods are safe for concurrent use, also from the callbacks of GroupConfig.
 type Group struct {
-	c       *Client
-	k       *Consumer
-	machine *proto.Group
-	cfg     GroupConfig
-	polling sync.Mutex
-	closed  bool               // Close was called; guarded by polling
-	stop    context.CancelFunc // ends a Poll when the group is closed
-	stopped context.Context
-	tell    commitCallbacks
+	c         *Client
+	consumer  *Consumer
+	machine   *proto.Group
+	cfg       GroupConfig
+	polling   sync.Mutex
+	closed    bool               // Close was called; guarded by polling
+	stop      context.CancelFunc // interrupts a Poll when the group is closed
+	stopped   context.Context
+	callbacks commitCallbacks
 }
 
-// Group makes the client a member of a consumer group; it joins with the first Poll. A client has a
-// Consumer or a Group, one of them.
+// Group makes the client a member of a consumer group. The member joins during the first Poll. A client can have either
+// one Consumer or one Group.
 func (c *Client) Group(cfg GroupConfig) (*Group, error) {
 	fetch, err := cfg.consumer()
 	if err != nil {
 		return nil, err
 	}
-	of, err := cfg.proto()
+	protoCfg, err := cfg.proto()
 	if err != nil {
 		return nil, err
 	}
-	of.Rack = fetch.Rack
+	protoCfg.Rack = fetch.Rack
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k, err := c.newConsumer(fetch)
 	if err != nil {
 		return nil, err
 	}
-	k.group = c.machine.NewGroup(of, k.machine)
-	g := &Group{c: c, k: k, machine: k.group, cfg: cfg}
+	k.group = c.machine.NewGroup(protoCfg, k.machine)
+	g := &Group{c: c, consumer: k, machine: k.group, cfg: cfg}
 	g.stopped, g.stop = context.WithCancel(context.Background())
 	return g, nil
 }
 
 func (cfg *GroupConfig) proto() (out proto.GroupConfig, err error) {
-	wrong := func(format string, args ...any) (proto.GroupConfig, error) {
+	invalid := func(format string, args ...any) (proto.GroupConfig, error) {
 		return out, &proto.Error{Op: "consumer group " + cfg.ID, Partition: -1, Cause: fmt.Errorf(format, args...)}
 	}
 	out = proto.GroupConfig{ID: cfg.ID, InstanceID: cfg.InstanceID, Topics: cfg.Topics, Assignors: cfg.Assignors,
@@ -97,40 +97,39 @@ func (cfg *GroupConfig) proto() (out proto.GroupConfig, err error) {
 		AutoCommit: int64(cfg.AutoCommit), NextGen: cfg.Protocol == NextGen, ServerAssignor: cfg.ServerAssignor}
 	switch {
 	case cfg.Protocol > NextGen:
-		return wrong("unknown Protocol %d: expected Classic or NextGen", cfg.Protocol)
+		return invalid("unknown Protocol %d: expected Classic or NextGen", cfg.Protocol)
 	case cfg.Protocol == Classic && cfg.ServerAssignor != "":
-		return wrong("ServerAssignor requires Protocol NextGen: with the classic protocol, use Assignors")
+		return invalid("ServerAssignor requires Protocol NextGen: with the classic protocol, use Assignors")
 	case cfg.Protocol == NextGen && (len(cfg.Assignors) > 0 || cfg.SessionTimeout != 0 || cfg.HeartbeatInterval != 0):
-		return wrong("Assignors, SessionTimeout and HeartbeatInterval must not be set with Protocol NextGen: the " +
+		return invalid("Assignors, SessionTimeout and HeartbeatInterval must not be set with Protocol NextGen: the " +
 			"coordinator controls them")
 	case cfg.ID == "":
-		return wrong("ID (group.id) is empty")
+		return invalid("ID (group.id) is empty")
 	case len(cfg.Topics) == 0 && cfg.Pattern == "", len(cfg.Topics) > 0 && cfg.Pattern != "":
-		return wrong("set exactly one of Topics and Pattern")
+		return invalid("set exactly one of Topics and Pattern")
 	case cfg.SessionTimeout < 0 || cfg.HeartbeatInterval < 0 || cfg.MaxPollInterval < 0:
-		return wrong("SessionTimeout, HeartbeatInterval and MaxPollInterval must not be negative")
+		return invalid("SessionTimeout, HeartbeatInterval and MaxPollInterval must not be negative")
 	case cfg.SessionTimeout > 0 && cfg.HeartbeatInterval >= cfg.SessionTimeout:
-		return wrong("HeartbeatInterval (%v) must be shorter than SessionTimeout (%v)", cfg.HeartbeatInterval,
+		return invalid("HeartbeatInterval (%v) must be shorter than SessionTimeout (%v)", cfg.HeartbeatInterval,
 			cfg.SessionTimeout)
 	}
 	for _, a := range cfg.Assignors {
 		if a > proto.AssignCooperativeSticky {
-			return wrong("unknown assignor %d", a)
+			return invalid("unknown assignor %d", a)
 		}
 	}
 	if cfg.Pattern != "" {
 		if out.Pattern, err = regexp.Compile(cfg.Pattern); err != nil {
-			return wrong("invalid Pattern: %w", err)
+			return invalid("invalid Pattern: %w", err)
 		}
 		out.Pattern.Longest() // the whole name has to match
 	}
 	return out, nil
 }
 
-// Poll returns records of one partition, in order, as Consumer.Poll does. Calling it says that the
-// application has dealt with what it was given before: that is what is committed automatically, and
-// a rebalance goes on within it. If ctx ends before something comes, the error wraps ctx's and says
-// what was waited for.
+// Poll returns records of one partition, in order, as Consumer.Poll does. Each call confirms that the application has
+// processed the records returned earlier, which makes them eligible for automatic commit. Rebalances proceed inside
+// Poll. If ctx ends before records arrive, the error wraps ctx.Err() and describes what the member was waiting for.
 func (g *Group) Poll(ctx context.Context) ([]Consumed, error) {
 	for {
 		f, err := g.PollPartition(ctx)
@@ -140,7 +139,7 @@ func (g *Group) Poll(ctx context.Context) ([]Consumed, error) {
 	}
 }
 
-// PollPartition is Poll, and tells where the partition's log was: see Consumer.PollPartition.
+// PollPartition is like Poll, but also returns the state of the partition's log. See Consumer.PollPartition.
 func (g *Group) PollPartition(ctx context.Context) (Fetched, error) {
 	g.polling.Lock()
 	defer g.polling.Unlock()
@@ -156,14 +155,14 @@ func (g *Group) PollPartition(ctx context.Context) (Fetched, error) {
 		if err := g.handleEvents(ctx); err != nil {
 			return Fetched{}, err
 		}
-		if f, ok, err := g.k.next(); ok {
+		if f, ok, err := g.consumer.next(); ok {
 			return f, err
 		}
-		if err := g.k.await(ctx); err != nil {
+		if err := g.consumer.await(ctx); err != nil {
 			if g.stopped.Err() != nil {
 				return Fetched{}, g.closedError()
 			}
-			return Fetched{}, g.waited(err)
+			return Fetched{}, g.pollError(err)
 		}
 	}
 }
@@ -178,7 +177,7 @@ func (g *Group) closedError() error {
 	return &proto.Error{Op: "consumer group " + g.cfg.ID, Partition: -1, Cause: proto.ErrClosed}
 }
 
-// handleEvents calls the application's callbacks for what happened to its partitions.
+// handleEvents runs the application's callbacks for pending assignment changes.
 func (g *Group) handleEvents(ctx context.Context) error {
 	for {
 		g.c.mu.Lock()
@@ -210,22 +209,22 @@ func partitionsOf(list []proto.TopicPartition) []TopicPartition {
 	return out
 }
 
-// waited is the error of a Poll whose ctx has ended.
-func (g *Group) waited(ended error) error {
+// pollError builds the error of a Poll whose context has ended, and adds what the member was waiting for.
+func (g *Group) pollError(ended error) error {
 	if !errors.Is(ended, context.DeadlineExceeded) && !errors.Is(ended, context.Canceled) {
 		return ended
 	}
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
 	e := &proto.Error{Op: "consumer group " + g.cfg.ID, Partition: -1, Cause: ended}
-	if why := g.machine.Obstacle(g.c.machine); why != nil {
-		e.Broker, e.Hint = why.Broker, why.Hint
-		if !errors.Is(why.Cause, proto.ErrTimeout) || e.Hint == "" {
-			e.Broker, e.Hint = "", why.Error()
+	if obstacle := g.machine.Obstacle(g.c.machine); obstacle != nil {
+		e.Broker, e.Hint = obstacle.Broker, obstacle.Hint
+		if !errors.Is(obstacle.Cause, proto.ErrTimeout) || e.Hint == "" {
+			e.Broker, e.Hint = "", obstacle.Error()
 		}
 		return e
 	}
-	waiting := g.k.machine.Waiting(g.c.machine)
+	waiting := g.consumer.machine.Waiting(g.c.machine)
 	switch {
 	case len(g.machine.Owned()) == 0:
 		e.Hint = "no partition is assigned to this member"
@@ -245,45 +244,43 @@ func (g *Group) waited(ended error) error {
 	return e
 }
 
-// Assignment are the partitions that the application has: of which it was told by Assigned, and not
-// yet by Revoked or Lost.
+// Assignment returns the partitions that were passed to Assigned, and not yet to Revoked or Lost.
 func (g *Group) Assignment() []TopicPartition {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
 	return partitionsOf(g.machine.Owned())
 }
 
-// Pause holds an assigned partition up, or has it go on. It lasts until the partition is taken
-// away.
+// Pause pauses or resumes an assigned partition. The setting lasts until the partition is revoked or lost.
 func (g *Group) Pause(topic string, partition int32, paused bool) {
-	g.k.Pause(topic, partition, paused)
+	g.consumer.Pause(topic, partition, paused)
 }
 
-// Seek has an assigned partition read from elsewhere; it does nothing for others.
+// Seek sets the position of an assigned partition. It ignores other partitions.
 func (g *Group) Seek(topic string, partition int32, start proto.Start) {
-	g.k.Seek(topic, partition, start)
+	g.consumer.Seek(topic, partition, start)
 }
 
-// Position is that of Consumer.
+// Position is like Consumer.Position.
 func (g *Group) Position(topic string, partition int32) (position, highWatermark, logStart int64) {
-	return g.k.Position(topic, partition)
+	return g.consumer.Position(topic, partition)
 }
 
-// Waiting tells of the assigned partitions that Poll has nothing of, as that of Consumer; and
-// first, without a topic, why the group itself is not ready.
+// Waiting is like Consumer.Waiting. If the group itself is not ready, the first entry has no topic and gives the
+// reason.
 func (g *Group) Waiting() []Waiting {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
-	list := waitings(g.k.machine.Waiting(g.c.machine), g.c.now())
-	if why := g.machine.Obstacle(g.c.machine); why != nil {
-		list = append([]Waiting{{Partition: NoPartition, Offset: int64(record.NoOffset), Err: why}}, list...)
+	list := toWaiting(g.consumer.machine.Waiting(g.c.machine), g.c.now())
+	if obstacle := g.machine.Obstacle(g.c.machine); obstacle != nil {
+		list = append([]Waiting{{Partition: NoPartition, Offset: int64(record.NoOffset), Err: obstacle}}, list...)
 	}
 	return list
 }
 
-// Close commits what Poll has returned, unless the application commits itself, calls Revoked, and
-// leaves the group, so that others go on at once. A static member does not leave for good: it may come
-// back within its session. A Poll under way ends with proto.ErrClosed. The client stays open.
+// Close commits the records that Poll has returned (unless automatic commits are disabled), calls Revoked, and leaves
+// the group, so that the other members take over at once. A static member keeps its membership until its session
+// expires. A concurrent Poll returns proto.ErrClosed. The client stays open.
 func (g *Group) Close(ctx context.Context) error {
 	g.stop()
 	g.polling.Lock()
@@ -297,7 +294,7 @@ func (g *Group) Close(ctx context.Context) error {
 		g.machine.BeginPoll(m, now)
 	})
 	failed := g.release(ctx)
-	g.tell.wait(ctx)
+	g.callbacks.wait(ctx)
 	var leave kmsg.Request
 	g.c.step(func(m *proto.Client, _ int64) {
 		leave = g.machine.Leaving("the consumer is closed")
@@ -307,22 +304,23 @@ func (g *Group) Close(ctx context.Context) error {
 		return failed
 	}
 	resp, broker, err := g.c.askCoordinator(ctx, g.cfg.ID,
-		Operation{Request: leave, Refused: func(r kmsg.Response) errcode.Code { return passingForGroups(leftWith(r)) }})
+		Operation{Request: leave,
+			Refused: func(r kmsg.Response) errcode.Code { return retriableCoordinatorError(leaveErrorCode(r)) }})
 	if err == nil {
-		err = refusal("leaving "+g.cfg.ID, "", -1, broker, leftWith(resp), nil)
+		err = refusal("leaving "+g.cfg.ID, "", -1, broker, leaveErrorCode(resp), nil)
 	}
 	return errors.Join(failed, err)
 }
 
-// leftWith is the error with which a member's leaving was answered.
-func leftWith(resp kmsg.Response) int16 {
+// leaveErrorCode returns the error code of the response to a request to leave the group.
+func leaveErrorCode(resp kmsg.Response) int16 {
 	if r, ok := resp.(*kmsg.ConsumerGroupHeartbeatResponse); ok {
 		return r.ErrorCode
 	}
 	return resp.(*kmsg.LeaveGroupResponse).ErrorCode
 }
 
-// release gives all partitions back.
+// release revokes all partitions.
 func (g *Group) release(ctx context.Context) error {
 	for {
 		if err := g.handleEvents(ctx); err != nil {
@@ -334,8 +332,8 @@ func (g *Group) release(ctx context.Context) error {
 		if released {
 			return nil
 		}
-		if err := g.k.await(ctx); err != nil {
-			return g.waited(err)
+		if err := g.consumer.await(ctx); err != nil {
+			return g.pollError(err)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// TestGroupConfig: what cannot work is refused at once, with what to do.
+// TestGroupConfig checks that an invalid configuration is rejected at once, with a message that states the fix.
 func TestGroupConfig(t *testing.T) {
 	for want, cfg := range map[string]GroupConfig{
 		"unknown Protocol 2":        {ID: "g", Topics: []string{"t"}, Protocol: 2},
@@ -24,7 +24,7 @@ func TestGroupConfig(t *testing.T) {
 		"must be shorter": {ID: "g", Topics: []string{"t"}, SessionTimeout: time.Second,
 			HeartbeatInterval: time.Second},
 		"unknown assignor": {ID: "g", Topics: []string{"t"}, Assignors: []proto.Assignor{9}},
-	} { // any order: each by itself
+	} { // any order: independent
 		c, err := New(Config{Bootstrap: "127.0.0.1:1"})
 		if err != nil {
 			t.Fatal(err)
@@ -33,16 +33,17 @@ func TestGroupConfig(t *testing.T) {
 			t.Errorf("%+v: %v, want %q", cfg, err, want)
 		}
 		if _, err := c.Consumer(proto.ConsumerConfig{}); err != nil {
-			t.Errorf("after a group that was refused: %v", err)
+			t.Errorf("creating a consumer after a rejected group: %v", err)
 		}
 		if _, err := c.Group(GroupConfig{ID: "g", Topics: []string{"t"}}); err == nil {
-			t.Error("a client has a consumer and a group")
+			t.Error("a client with a consumer also accepted a group")
 		}
 		c.Close()
 	}
 }
 
-// TestGroupSilentBroker: every call ends with its context, and names whom it waited for.
+// TestGroupSilentBroker checks that every call returns when its context ends, and that the error names the unresponsive
+// broker.
 func TestGroupSilentBroker(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -64,12 +65,12 @@ func TestGroupSilentBroker(t *testing.T) {
 		"Poll":         func(ctx context.Context) error { _, err := g.Poll(ctx); return err },
 		"Committed":    func(ctx context.Context) error { _, err := g.Committed(ctx, tp); return err },
 		"GroupOffsets": func(ctx context.Context) error { _, err := c.Admin().GroupOffsets(ctx, "g"); return err },
-	} { // any order: each by itself
+	} { // any order: independent
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		err := call(ctx)
 		cancel()
 		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), at) {
-			t.Errorf("%s: %v, want %s to be named", name, err, at)
+			t.Errorf("%s: %v, want an error that names %s", name, err, at)
 		}
 	}
 	ended := make(chan error)
@@ -78,6 +79,6 @@ func TestGroupSilentBroker(t *testing.T) {
 		t.Error(err)
 	}
 	if err := <-ended; !errors.Is(err, proto.ErrClosed) {
-		t.Errorf("a poll of a group that is closed: %v", err)
+		t.Errorf("Poll on a closed group: %v", err)
 	}
 }

@@ -14,15 +14,15 @@ import (
 	"odradek/core/record"
 )
 
-// CommitOffset is where a group stands in a partition.
+// CommitOffset is a group's committed position in a partition.
 type CommitOffset struct {
 	TopicPartition
-	Offset      int64  // the next one to read; -1: none is committed
-	LeaderEpoch int32  // of the record before it; -1: unknown
-	Metadata    string // the application's
+	Offset      int64  // the next offset to read; -1 if none is committed
+	LeaderEpoch int32  // the epoch of the preceding record; -1 if unknown
+	Metadata    string // free text for the application
 }
 
-// After is the offset to commit when a record has been dealt with, and all before it.
+// After returns the offset to commit once r and all earlier records have been processed.
 func After(r *Consumed) CommitOffset {
 	return CommitOffset{TopicPartition: TopicPartition{r.Topic, r.Partition}, Offset: r.Offset + 1,
 		LeaderEpoch: r.LeaderEpoch}
@@ -37,16 +37,17 @@ func commitOffset(o proto.GroupOffset) CommitOffset {
 	return CommitOffset{TopicPartition(o.TopicPartition), int64(o.Offset), int32(o.LeaderEpoch), o.Metadata}
 }
 
-// commit is a commit under way.
+// commit is an offset commit in progress.
 type commit struct {
 	id   uint64
 	at   []CommitOffset
 	done chan proto.Completion
 }
 
-// beginCommit sends offsets; none named: all that Poll has returned, the last answer too.
+// beginCommit starts to commit the given offsets. Without offsets, it commits everything that Poll has returned,
+// including the latest result.
 func (g *Group) beginCommit(ctx context.Context, at []CommitOffset) (*commit, error) {
-	timeout := g.c.timeoutOf(ctx) + time.Second // ctx ends it, if the client's timeout does not
+	timeout := g.c.timeoutOf(ctx) + time.Second // let ctx expire first
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
 	if g.c.closed {
@@ -77,9 +78,9 @@ func (g *Group) beginCommit(ctx context.Context, at []CommitOffset) (*commit, er
 	return k, nil
 }
 
-// Commit stores where the group stands, and returns when the coordinator has: none named, all that
-// Poll has returned, the last answer too. What may pass is tried again until ctx ends. An error
-// that wraps proto.ErrLostPartitions says that another member may read the partition by now.
+// Commit commits offsets, and returns when the coordinator has stored them. Without arguments, it commits everything
+// that Poll has returned, including the latest result. It retries retriable errors until ctx ends. If the error wraps
+// proto.ErrLostPartitions, another member may already be consuming the partition.
 func (g *Group) Commit(ctx context.Context, at ...CommitOffset) error {
 	k, err := g.beginCommit(ctx, at)
 	if err != nil {
@@ -93,22 +94,22 @@ func (g *Group) Commit(ctx context.Context, at ...CommitOffset) error {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
 	select {
-	case d := <-k.done: // the machine knows better why
+	case d := <-k.done: // prefer the state machine's more specific error
 		return d.Err
 	default:
 	}
 	delete(g.c.waiting, k.id)
 	e := &proto.Error{Op: "OffsetCommit " + g.cfg.ID, Partition: -1, Cause: ctx.Err()}
-	if why := g.machine.CancelCommit(g.c.machine, k.id); why != nil {
-		e.Topic, e.Partition, e.Broker, e.Code, e.Message, e.Hint = why.Topic, why.Partition, why.Broker, why.Code,
-			why.Message, why.Hint
+	if obstacle := g.machine.CancelCommit(g.c.machine, k.id); obstacle != nil {
+		e.Topic, e.Partition, e.Broker, e.Code, e.Message, e.Hint = obstacle.Topic, obstacle.Partition, obstacle.Broker,
+			obstacle.Code,
+			obstacle.Message, obstacle.Hint
 	}
 	return e
 }
 
-// CommitAsync is Commit that does not wait. done, which may be nil, is told what was to be
-// committed and how that went; it is called by one goroutine after the other, in the order of the
-// commits.
+// CommitAsync is like Commit, but does not wait. It calls done, which may be nil, with the offsets and the outcome.
+// Callbacks run one at a time, in the order of the commits.
 func (g *Group) CommitAsync(done func([]CommitOffset, error), at ...CommitOffset) {
 	k, err := g.beginCommit(context.Background(), at)
 	if done == nil {
@@ -118,33 +119,33 @@ func (g *Group) CommitAsync(done func([]CommitOffset, error), at ...CommitOffset
 		k = &commit{at: at, done: make(chan proto.Completion, 1)}
 		k.done <- proto.Completion{Err: err}
 	}
-	g.tell.add(func() {
+	g.callbacks.add(func() {
 		d := <-k.done
 		done(k.at, d.Err)
 	})
 }
 
-// commitCallbacks calls functions one after the other.
+// commitCallbacks runs callbacks sequentially, in the order in which they were added.
 type commitCallbacks struct {
 	mu   sync.Mutex
-	last chan struct{} // closed when the last one has returned; nil: there was none
+	last chan struct{} // closed when the last callback returns; nil if there was none
 }
 
 func (k *commitCallbacks) add(call func()) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	before, over := k.last, make(chan struct{})
-	k.last = over
+	previous, finished := k.last, make(chan struct{})
+	k.last = finished
 	go func() {
-		defer close(over)
-		if before != nil {
-			<-before
+		defer close(finished)
+		if previous != nil {
+			<-previous
 		}
 		call()
 	}()
 }
 
-// wait returns when all have returned that were added, or ctx has ended.
+// wait returns when all callbacks added so far have returned, or when ctx ends.
 func (k *commitCallbacks) wait(ctx context.Context) {
 	k.mu.Lock()
 	last := k.last
@@ -158,8 +159,8 @@ func (k *commitCallbacks) wait(ctx context.Context) {
 	}
 }
 
-// Committed is where the group stands in partitions, in all that are assigned if none is named:
-// Offset is -1 where nothing is committed.
+// Committed returns the group's committed offsets for the given partitions, or for all assigned partitions if none are
+// given. Offset is -1 if nothing is committed.
 func (g *Group) Committed(ctx context.Context, of ...TopicPartition) ([]CommitOffset, error) {
 	if len(of) == 0 {
 		if of = g.Assignment(); len(of) == 0 {
@@ -169,13 +170,13 @@ func (g *Group) Committed(ctx context.Context, of ...TopicPartition) ([]CommitOf
 	return g.c.committed(ctx, g.cfg.ID, of, true)
 }
 
-// namedTopics is the highest version of OffsetCommit and OffsetFetch in which topics have names.
+// namedTopics is the highest version of OffsetCommit and OffsetFetch that identifies topics by name.
 const namedTopics = 9
 
-// unstableOffsets is the code of partitions whose offset a transaction is about to change.
+// unstableOffsets is the error for an offset that an open transaction is about to change.
 const unstableOffsets = errcode.UnstableOffsetCommit
 
-// committed asks where a group stands; of nil: in all partitions.
+// committed fetches a group's committed offsets for the given partitions, or for all partitions if of is nil.
 func (c *Client) committed(ctx context.Context, group string, of []TopicPartition, stable bool) ([]CommitOffset,
 	error) {
 	var want []proto.TopicPartition
@@ -188,7 +189,7 @@ func (c *Client) committed(ctx context.Context, group string, of []TopicPartitio
 			list, code := proto.Committed(r.(*kmsg.OffsetFetchResponse))
 			for i := range list {
 				if list[i].Code == unstableOffsets {
-					return errcode.CoordinatorLoadInProgress // as passing as that, and the coordinator is the right one
+					return errcode.CoordinatorLoadInProgress // retry on the same coordinator
 				}
 			}
 			return code

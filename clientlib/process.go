@@ -8,23 +8,28 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// What one transaction of Process takes, if so much is there: a transaction costs about the same whatever is in it.
+// processBytes is the target size of one transaction of Process. A transaction costs about the same regardless of its
+// size.
 const processBytes = 1 << 20
 
-// Pauses of Process after an aborted transaction, and how long it waits for the last abort when ctx has ended.
+// The backoff of Process after an aborted transaction, and the timeout of its final abort once ctx has ended.
 const (
-	processPause    = 100 * time.Millisecond
-	processPauseMax = 5 * time.Second
-	lastAbort       = 5 * time.Second
+	processPause      = 100 * time.Millisecond
+	processPauseMax   = 5 * time.Second
+	finalAbortTimeout = 5 * time.Second
 )
 
-// Process reads records, gives them to do, which writes what follows from them, and commits what was written together with where the group
-// stands: what each record leads to is there exactly once, for consumers with ReadCommitted. It goes on until ctx ends, do returns an error, or the
-// producer is fenced, and returns why.
+// Process runs a consume-transform-produce loop with exactly-once semantics. It passes records to do, which produces
+// the results, and then commits those results and the group's offsets in one transaction. Consumers with ReadCommitted
+// see the results of each record exactly once. Process returns when ctx ends, do returns an error, or the producer is
+// fenced.
 //
-// p has a TransactionalID, which no other producer has at the same time, and no open transaction. do gets records of one or several partitions, in order for each, and sends with the given Txn
-// alone. If the transaction is aborted, by its coordinator or since partitions were taken away, do gets the records again: what it does besides sending may happen twice.
-// From the first Process on the group commits offsets in transactions alone.
+// p must have a TransactionalID that no other running producer uses, and no open transaction. do receives records from
+// one or more partitions, in order within each, and must produce only through the given Txn. If the coordinator aborts
+// the transaction or the member loses partitions, do receives the records again, so its other side effects may happen
+// twice.
+//
+// After the first call to Process, the group commits offsets only in transactions.
 func (g *Group) Process(ctx context.Context, p *Producer, do func(context.Context, *Txn, []Consumed) error) error {
 	g.c.mu.Lock()
 	g.machine.CommitByTransactions()
@@ -40,7 +45,7 @@ func (g *Group) Process(ctx context.Context, p *Producer, do func(context.Contex
 			continue
 		}
 		if err == nil {
-			return failed // of a partition that cannot be read on; what came before is dealt with
+			return failed // a partition failed, after its earlier records were processed
 		}
 		g.c.step(func(m *proto.Client, now int64) { g.machine.Rewind(m, now) })
 		if !proto.MayAbortPass(err) || ctx.Err() != nil {
@@ -55,7 +60,8 @@ func (g *Group) Process(ctx context.Context, p *Producer, do func(context.Contex
 	}
 }
 
-// pollAll is Poll, and takes what else is there. failed is why one of the partitions cannot be read on.
+// pollAll is like Poll, but also drains other buffered records up to processBytes. failed is the error of a partition
+// that cannot be read further.
 func (g *Group) pollAll(ctx context.Context) (records []Consumed, failed, err error) {
 	if records, err = g.Poll(ctx); err != nil {
 		return nil, nil, err
@@ -63,7 +69,7 @@ func (g *Group) pollAll(ctx context.Context) (records []Consumed, failed, err er
 	g.polling.Lock()
 	defer g.polling.Unlock()
 	for size := bytesOf(records); size < processBytes; {
-		f, ok, err := g.k.next()
+		f, ok, err := g.consumer.next()
 		if !ok {
 			break
 		}
@@ -83,16 +89,16 @@ func bytesOf(records []Consumed) (n int) {
 	return n
 }
 
-// transact does the work on some records in a transaction.
+// transact processes records in one transaction.
 func (g *Group) transact(ctx context.Context, p *Producer, records []Consumed, do func(context.Context, *Txn, []Consumed) error) error {
 	t, err := p.Begin(ctx)
 	if err != nil {
 		return err
 	}
 	defer func() {
-		bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastAbort)
+		bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalAbortTimeout)
 		defer cancel()
-		_ = t.Abort(bounded) // after a Commit it does nothing; an error comes again at the next Begin
+		_ = t.Abort(bounded) // a no-op after Commit; the next Begin repeats any error
 	}()
 	if err := do(ctx, t, records); err != nil {
 		return err
@@ -101,13 +107,14 @@ func (g *Group) transact(ctx context.Context, p *Producer, records []Consumed, d
 		return err
 	}
 	err = t.Commit(ctx)
-	if err != nil && !errors.Is(err, ErrAborted) && ctx.Err() != nil { // it goes on, and whoever reads next waits for it
+	// The commit continues, and the next consumer waits for it.
+	if err != nil && !errors.Is(err, ErrAborted) && ctx.Err() != nil {
 		return ctx.Err()
 	}
 	return err
 }
 
-// readUpTo is where the group stands in the partitions of records.
+// readUpTo returns the group's positions in the partitions of records.
 func (g *Group) readUpTo(records []Consumed) (out []CommitOffset) {
 	var of []proto.TopicPartition
 	for i := range records {
@@ -119,7 +126,8 @@ func (g *Group) readUpTo(records []Consumed) (out []CommitOffset) {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
 	for _, tp := range of {
-		o := CommitOffset{TopicPartition: TopicPartition(tp), Offset: -1, LeaderEpoch: -1} // -1: the partition is gone
+		// -1 means that the partition was lost.
+		o := CommitOffset{TopicPartition: TopicPartition(tp), Offset: -1, LeaderEpoch: -1}
 		if read := g.machine.Read([]proto.TopicPartition{tp}, false); len(read) > 0 {
 			o = commitOffset(read[0])
 		}

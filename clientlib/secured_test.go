@@ -16,7 +16,8 @@ import (
 	"odradek/node/runtime"
 )
 
-// securedCluster runs three nodes whose listeners CLIENTS and CONTROLLER are protected as set says, and returns them with the addresses of the first.
+// securedCluster starts three nodes whose listeners CLIENTS and CONTROLLER use the given security protocols and
+// settings. It returns the nodes and the client address of the first.
 func securedCluster(
 	t *testing.T, clients, controllers string, users []*image.UserScramCredentialRecord, set ...string,
 ) (nodes testcluster.LocalCluster, bootstrap string) {
@@ -36,7 +37,7 @@ func securedCluster(
 	return testcluster.InProcess(t, testcluster.Config{Places: places, Settings: set}, secured), places[0].Clients
 }
 
-// testLog writes a node's lines into the test's log.
+// testLog writes a node's log lines to the test log.
 type testLog struct {
 	t    *testing.T
 	node int
@@ -47,7 +48,7 @@ func (l testLog) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// All certificates of a cluster change, authority and all, while a client writes and reads: nobody notices.
+// All certificates of a cluster, including the CA, are replaced while a client produces and consumes without errors.
 func TestCertificatesChangeUnderLoad(t *testing.T) {
 	old, next := testcerts.New(t), testcerts.New(t)
 	trusted, keys := old.Path("trusted.pem"), old.Identity("node")
@@ -73,19 +74,19 @@ func TestCertificatesChangeUnderLoad(t *testing.T) {
 	}
 	load()
 	renew := func() {
-		for _, n := range nodes { // one after the other, as operators do
+		for _, n := range nodes { // a rolling change
 			n.RenewCertificates()
 			load()
 		}
 	}
-	old.Write("trusted.pem", append(old.CA(), next.CA()...)) // both are trusted first
+	old.Write("trusted.pem", append(old.CA(), next.CA()...)) // first trust both CAs
 	renew()
 	key, cert := next.PEM(next.Issue(old.Leaf.Subject))
 	old.Write("node.pem", append(key, cert...))
 	renew()
 	for i, n := range nodes {
 		if n.CertificateEnds()["CLIENTS"].IsZero() {
-			t.Errorf("node %d does not say when its certificate ends", i+1)
+			t.Errorf("node %d does not report its certificate's expiry", i+1)
 		}
 	}
 	k, err := c.Consumer(proto.ConsumerConfig{})
@@ -98,8 +99,9 @@ func TestCertificatesChangeUnderLoad(t *testing.T) {
 	read(t, k, sent, map[int32]int64{0: 0, 1: 0, 2: 0})
 }
 
-// Three nodes log in to one another, brokers with SCRAM and controllers with PLAIN, and clients to them; logins are renewed while they go on.
-func TestClusterWithLogins(t *testing.T) {
+// TestClusterWithSASL runs three nodes that authenticate to each other, brokers with SCRAM and controllers with PLAIN.
+// Clients authenticate too, and connections re-authenticate under load.
+func TestClusterWithSASL(t *testing.T) {
 	a := testcerts.New(t)
 	var users []*image.UserScramCredentialRecord
 	for _, name := range []string{"node", "alice"} {
@@ -138,7 +140,8 @@ func TestClusterWithLogins(t *testing.T) {
 		k.Assign("t", p, proto.Earliest())
 	}
 	next, sent := map[int32]int64{0: 0, 1: 0, 2: 0}, 0
-	for began := time.Now(); time.Since(began) < 4*time.Second; sent += 100 { // several logins of each connection
+	// Long enough for several re-authentications.
+	for start := time.Now(); time.Since(start) < 4*time.Second; sent += 100 {
 		produceTo(t, c, "t", 100, proto.ProducerConfig{})
 		read(t, k, 100, next)
 		time.Sleep(50 * time.Millisecond)
@@ -149,7 +152,7 @@ func TestClusterWithLogins(t *testing.T) {
 		t.Fatal(err)
 	}
 	bob := as("bob", "bob's")
-	for { // until every broker has heard of him
+	for { // until every broker has the new user
 		_, err := bob.Admin().Topics(t.Context())
 		if err == nil {
 			break
@@ -161,9 +164,11 @@ func TestClusterWithLogins(t *testing.T) {
 	if err := c.Admin().DeleteUser(t.Context(), "bob"); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(time.Minute); err == nil || !errors.Is(err, proto.ErrLogin); _, err = bob.Admin().Topics(t.Context()) { // when each node knows
+	// Until every broker has the deletion.
+	for end := time.Now().Add(time.Minute); err == nil ||
+		!errors.Is(err, proto.ErrLogin); _, err = bob.Admin().Topics(t.Context()) {
 		if time.Now().After(end) {
-			t.Fatalf("a deleted user goes on: %v", err)
+			t.Fatalf("a deleted user is still accepted: %v", err)
 		}
 	}
 }

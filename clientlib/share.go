@@ -258,7 +258,7 @@ func (q *Share) Assignment() []TopicPartition {
 func (q *Share) Waiting() []Waiting {
 	q.c.mu.Lock()
 	defer q.c.mu.Unlock()
-	return waitings(q.machine.Waiting(q.c.machine), q.c.now())
+	return toWaiting(q.machine.Waiting(q.c.machine), q.c.now())
 }
 
 // watch runs a step of the client. It returns a channel that is closed at the consumer's next change,

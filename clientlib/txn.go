@@ -8,28 +8,29 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// Causes of errors of transactions, for errors.Is.
+// Causes of transaction errors, for use with errors.Is.
 var (
-	// ErrAborted says that a transaction was aborted: nothing of it is visible, and the next one may succeed.
+	// ErrAborted means that a transaction was aborted. None of its records are visible, and the next transaction may
+	// succeed.
 	ErrAborted = proto.ErrAborted
-	// ErrFenced says that another producer has the transactional id: this one is of no use any more.
+	// ErrFenced means that another producer has taken the transactional ID. This producer cannot be used any more.
 	ErrFenced = proto.ErrFenced
-	// ErrLostPartitions says that another member of the group may have gone on with the partition.
+	// ErrLostPartitions means that another member of the group may already be consuming the partition.
 	ErrLostPartitions = proto.ErrLostPartitions
 )
 
-// Txn is a transaction: records and offsets that consumers with ReadCommitted see all, or none of. It may
-// be used by any number of goroutines until one of them calls Commit or Abort.
+// Txn is a transaction. Consumers with ReadCommitted see either all of its records and offsets or none. It is safe for
+// concurrent use until Commit or Abort is called.
 type Txn struct {
 	p         *Producer
 	number    uint64
 	committed atomic.Bool // Commit was called
-	aborted   atomic.Bool // Abort was, before Commit
+	aborted   atomic.Bool // Abort was called before Commit
 }
 
-// Begin begins a transaction; the one before must have been given to Commit or Abort. The producer needs a
-// TransactionalID. The first call gives the producer that id alone: what another one with the id has begun is
-// aborted, and it gets ErrFenced.
+// Begin starts a transaction. The producer must have a TransactionalID, and the previous transaction must have been
+// committed or aborted. The first call fences any other producer with the same ID: its open transaction is aborted, and
+// it gets ErrFenced.
 func (p *Producer) Begin(ctx context.Context) (*Txn, error) {
 	id, err := p.await(ctx, "Begin", p.machine.CancelBegin, p.machine.Begin)
 	if err != nil {
@@ -38,7 +39,7 @@ func (p *Producer) Begin(ctx context.Context) (*Txn, error) {
 	return &Txn{p: p, number: id}, nil
 }
 
-// Send is Producer.Send within the transaction. A record that is not delivered has the transaction aborted, so done may be nil.
+// Send is like Producer.Send, within the transaction. A delivery failure aborts the transaction, so done may be nil.
 //
 // Deprecated: Use Produce, which partitions by key by default.
 func (t *Txn) Send(ctx context.Context, r *Record, done func(Sent, error)) error {
@@ -57,9 +58,9 @@ func (t *Txn) open(op string) error {
 	return nil
 }
 
-// SendOffsets commits with the transaction where a group stands: none named, all that its Poll has returned, the
-// last answer too. After an error the transaction can only be aborted; one that wraps ErrLostPartitions says that
-// another member may have gone on with the partitions.
+// SendOffsets commits a group's offsets as part of the transaction. Without offsets, it commits everything that the
+// group's Poll has returned, including the latest result. After an error, the transaction can only be aborted. If the
+// error wraps ErrLostPartitions, another member may already be consuming the partitions.
 func (t *Txn) SendOffsets(ctx context.Context, g *Group, at ...CommitOffset) error {
 	if err := t.open("SendOffsets"); err != nil {
 		return err
@@ -74,7 +75,7 @@ func (t *Txn) SendOffsets(ctx context.Context, g *Group, at ...CommitOffset) err
 	return err
 }
 
-// position is who the member is, and the offsets that it would commit.
+// position returns the member's identity and the offsets to commit.
 func (g *Group) position(at []CommitOffset) (of proto.GroupMember, offsets []proto.GroupOffset, lost *proto.Error) {
 	g.c.mu.Lock()
 	defer g.c.mu.Unlock()
@@ -88,9 +89,9 @@ func (g *Group) position(at []CommitOffset) (of proto.GroupMember, offsets []pro
 	return of, offsets, lost
 }
 
-// Commit has every record delivered, and commits the transaction. An error that wraps ErrAborted says that it was aborted
-// instead: begin another one. If ctx ends first, the commit goes on, and Commit may be called again to hear how it went, until the next Begin.
-// It must not be called in a callback.
+// Commit waits until all records are delivered, and commits the transaction. If the error wraps ErrAborted, the
+// transaction was aborted instead, and you can begin a new one. If ctx ends first, the commit continues, and you can
+// call Commit again for the outcome until the next Begin. Do not call Commit from a callback.
 func (t *Txn) Commit(ctx context.Context) error {
 	if !t.aborted.Load() {
 		t.committed.Store(true)
@@ -98,13 +99,14 @@ func (t *Txn) Commit(ctx context.Context) error {
 	_, err := t.p.await(ctx, "Commit", t.p.machine.CancelEnd, func(m *proto.Client, now int64) uint64 {
 		return t.p.machine.Commit(m, now, t.number)
 	})
-	if err == nil { // callbacks have been called, too; the outcome is known whether they return in time or not
+	if err == nil { // wait for the callbacks; a timeout does not change the outcome
 		_ = t.p.Flush(ctx)
 	}
 	return err
 }
 
-// Abort aborts the transaction. It does nothing after Commit or Abort, so it can be deferred. If ctx has ended the transaction is aborted all the same, and not waited for.
+// Abort aborts the transaction. It does nothing after Commit or Abort, so you can defer it. If ctx has ended, Abort
+// starts the abort but does not wait for it.
 func (t *Txn) Abort(ctx context.Context) error {
 	if t.committed.Load() || t.aborted.Swap(true) {
 		return nil
@@ -115,7 +117,8 @@ func (t *Txn) Abort(ctx context.Context) error {
 	return err
 }
 
-// await begins something whose end a Completion tells, and waits for that. If ctx or the client's time ends first, the error says what stood in the way.
+// await starts an operation and waits for its Completion. If ctx or the client's timeout ends first, the error
+// describes the obstacle.
 func (p *Producer) await(ctx context.Context, op string, cancel func(id uint64), begin func(m *proto.Client, now int64) uint64) (uint64, error) {
 	c := p.c
 	bounded, stop := context.WithTimeoutCause(ctx, c.timeoutOf(ctx), errOurTime)
@@ -150,10 +153,11 @@ func (p *Producer) await(ctx context.Context, op string, cancel func(id uint64),
 	if e.Cause == nil {
 		e.Cause = proto.ErrTimeout
 	}
-	if why := p.machine.TransactionObstacle(c.machine); why != nil {
-		e.Topic, e.Partition, e.Broker, e.Code, e.Message, e.Hint = why.Topic, why.Partition, why.Broker, why.Code, why.Message, why.Hint
-		if why.Cause != nil && e.Hint == "" {
-			e.Hint = why.Cause.Error()
+	if obstacle := p.machine.TransactionObstacle(c.machine); obstacle != nil {
+		e.Topic, e.Partition, e.Broker, e.Code, e.Message, e.Hint = obstacle.Topic, obstacle.Partition, obstacle.Broker,
+			obstacle.Code, obstacle.Message, obstacle.Hint
+		if obstacle.Cause != nil && e.Hint == "" {
+			e.Hint = obstacle.Cause.Error()
 		}
 	} else {
 		e.Broker = c.machine.CoordinatorAddress(proto.TxnCoordinator, p.machine.TransactionalID())

@@ -15,7 +15,7 @@ import (
 	"odradek/core/contract"
 )
 
-// startForTxns runs a node with a topic of three partitions.
+// startForTxns starts a node with a topic of three partitions.
 func startForTxns(t *testing.T, set ...contract.KeyValue) (at string) {
 	t.Helper()
 	n := startNode(t, t.TempDir(), "127.0.0.1:0", append(set, contract.KeyValue{Key: "auto.create.topics.enable", Value: "false"}, contract.KeyValue{Key: "group.initial.rebalance.delay.ms", Value: "0"})...)
@@ -33,8 +33,8 @@ func txnProducer(t *testing.T, at string, cfg proto.ProducerConfig) *Producer {
 	return p
 }
 
-// committed reads until it has so many committed records, and returns their values, sorted.
-func committed(t *testing.T, at string, count int) (values []string) {
+// readCommitted reads count committed records, and returns their sorted values.
+func readCommitted(t *testing.T, at string, count int) (values []string) {
 	t.Helper()
 	k, err := newClient(t, at).Consumer(proto.ConsumerConfig{ReadCommitted: true})
 	if err != nil {
@@ -58,7 +58,7 @@ func committed(t *testing.T, at string, count int) (values []string) {
 	return values
 }
 
-// A transaction is there as a whole or not at all, over a restart of the node, and its callbacks have been called when Commit returns.
+// Transactions are atomic, also across a restart of the node, and all callbacks have run when Commit returns.
 func TestTransactions(t *testing.T) {
 	dir := t.TempDir()
 	n := startNode(t, dir, "127.0.0.1:0")
@@ -76,10 +76,11 @@ func TestTransactions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		told := 0
+		callbacks := 0
 		for i := range 5 {
 			value := fmt.Sprintf("%d.%d", round, i)
-			if err := txn.Send(t.Context(), &Record{Topic: "t", Partition: int32(i % 3), Value: []byte(value)}, func(Sent, error) { told++ }); err != nil {
+			if err := txn.Send(t.Context(), &Record{Topic: "t", Partition: int32(i % 3), Value: []byte(value)},
+				func(Sent, error) { callbacks++ }); err != nil {
 				t.Fatal(err)
 			}
 			if round%2 == 0 {
@@ -92,23 +93,23 @@ func TestTransactions(t *testing.T) {
 			}
 			continue
 		}
-		if err := txn.Commit(t.Context()); err != nil || told != 5 {
-			t.Fatalf("round %d: %v, %d of 5 callbacks were called", round, err, told)
+		if err := txn.Commit(t.Context()); err != nil || callbacks != 5 {
+			t.Fatalf("round %d: %v, %d of 5 callbacks were called", round, err, callbacks)
 		}
 		if err := txn.Commit(t.Context()); err != nil {
-			t.Errorf("asked again: %v", err)
+			t.Errorf("second call to Commit: %v", err)
 		}
 	}
-	if got := committed(t, at, len(want)); !slices.Equal(got, want) {
-		t.Errorf("committed are %v, want %v", got, want)
+	if got := readCommitted(t, at, len(want)); !slices.Equal(got, want) {
+		t.Errorf("committed records are %v, want %v", got, want)
 	}
 }
 
-// What cannot work says why, and what to do.
+// Each misuse returns an error that states the cause and the fix.
 func TestTransactionErrors(t *testing.T) {
 	at := startForTxns(t)
 	ctx := t.Context()
-	says := func(err error, cause error, words ...string) {
+	wantErr := func(err error, cause error, words ...string) {
 		t.Helper()
 		if err == nil || cause != nil && !errors.Is(err, cause) {
 			t.Errorf("%v, want %v", err, cause)
@@ -116,39 +117,39 @@ func TestTransactionErrors(t *testing.T) {
 		}
 		for _, w := range words {
 			if !strings.Contains(err.Error(), w) {
-				t.Errorf("%v, want %q in it", err, w)
+				t.Errorf("%v, want it to contain %q", err, w)
 			}
 		}
 	}
 	_, err := txnProducer(t, at, proto.ProducerConfig{}).Begin(ctx)
-	says(err, nil, "no transactional ID", "set TransactionalID")
+	wantErr(err, nil, "no transactional ID", "set TransactionalID")
 	_, err = txnProducer(t, at, proto.ProducerConfig{TransactionalID: "slow", TransactionTimeout: int64(time.Hour)}).Begin(ctx)
-	says(err, nil, "INVALID_TRANSACTION_TIMEOUT", "lower TransactionTimeout")
+	wantErr(err, nil, "INVALID_TRANSACTION_TIMEOUT", "lower TransactionTimeout")
 	p := txnProducer(t, at, proto.ProducerConfig{TransactionalID: "id"})
-	says(p.Send(ctx, &Record{Topic: "t"}, nil), nil, "only inside a transaction")
+	wantErr(p.Send(ctx, &Record{Topic: "t"}, nil), nil, "only inside a transaction")
 	txn, err := p.Begin(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = p.Begin(ctx)
-	says(err, nil, "is already open", "commit or abort it first")
+	wantErr(err, nil, "is already open", "commit or abort it first")
 	if err := txn.Send(ctx, &Record{Topic: "t", Partition: 0, Value: bytes.Repeat([]byte("x"), 900_000)}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := txn.Send(ctx, &Record{Topic: "t", Partition: 9}, nil); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.Flush(ctx); err != nil { // now it knows of the refusal
+	if err := p.Flush(ctx); err != nil { // after this, the producer knows of the failure
 		t.Fatal(err)
 	}
-	says(txn.Send(ctx, &Record{Topic: "t"}, nil), ErrAborted, "t-9", "abort it and begin a new transaction")
-	says(txn.Commit(ctx), ErrAborted, "has no partition with this number")
-	says(txn.Send(ctx, &Record{Topic: "t"}, nil), nil, "Commit or Abort was already called")
+	wantErr(txn.Send(ctx, &Record{Topic: "t"}, nil), ErrAborted, "t-9", "abort it and begin a new transaction")
+	wantErr(txn.Commit(ctx), ErrAborted, "has no partition with this number")
+	wantErr(txn.Send(ctx, &Record{Topic: "t"}, nil), nil, "Commit or Abort was already called")
 	other := txnProducer(t, at, proto.ProducerConfig{TransactionalID: "id"})
 	if _, err := other.Begin(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if txn, err = p.Begin(ctx); err == nil { // it has heard of nothing yet
+	if txn, err = p.Begin(ctx); err == nil { // it has not learned of the fencing yet
 		if err = txn.Send(ctx, &Record{Topic: "t"}, nil); err == nil {
 			err = txn.Commit(ctx)
 		}
@@ -156,10 +157,10 @@ func TestTransactionErrors(t *testing.T) {
 			_, err = p.Begin(ctx)
 		}
 	}
-	says(err, ErrFenced, "another producer")
+	wantErr(err, ErrFenced, "another producer")
 }
 
-// Without an answer every call ends with its context, and names whom it waited for.
+// If the broker does not respond, a call returns when its context ends, and the error names the broker.
 func TestTransactionSilentBroker(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -170,11 +171,12 @@ func TestTransactionSilentBroker(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
 	if _, err := txnProducer(t, at, proto.ProducerConfig{TransactionalID: "id"}).Begin(ctx); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), at) {
-		t.Errorf("%v, want %s to be named", err, at)
+		t.Errorf("%v, want an error that names %s", err, at)
 	}
 }
 
-// Process ends with the error of its work, or of a record that can never be written; what it has not committed comes again.
+// Process returns the error of its callback, or of a record that can never be written. Uncommitted records are
+// delivered again.
 func TestProcess(t *testing.T) {
 	at := startForTxns(t, contract.KeyValue{Key: "message.max.bytes", Value: "5000"})
 	feeder := txnProducer(t, at, proto.ProducerConfig{})
@@ -182,7 +184,7 @@ func TestProcess(t *testing.T) {
 	if _, err := feeder.SendWait(t.Context(), &Record{Topic: "in", Value: []byte("one")}); err != nil {
 		t.Fatal(err)
 	}
-	life := func(do func(context.Context, *Txn, []Consumed) error) error {
+	runProcess := func(do func(context.Context, *Txn, []Consumed) error) error {
 		c := newClient(t, at)
 		defer c.Close()
 		g, err := c.Group(GroupConfig{ID: "g", Topics: []string{"in"}, Consumer: proto.ConsumerConfig{Reset: proto.ResetEarliest}})
@@ -198,7 +200,7 @@ func TestProcess(t *testing.T) {
 		err = g.Process(ctx, p, do)
 		return errors.Join(err, g.Close(ctx))
 	}
-	work := errors.New("the work failed")
+	errWork := errors.New("the work failed")
 	seen := 0
 	copies := func(size int, err error) func(context.Context, *Txn, []Consumed) error {
 		return func(ctx context.Context, txn *Txn, records []Consumed) error {
@@ -206,27 +208,29 @@ func TestProcess(t *testing.T) {
 			return errors.Join(err, txn.Send(ctx, &Record{Topic: "t", Value: bytes.Repeat([]byte("x"), size)}, nil))
 		}
 	}
-	if err := life(copies(10, work)); !errors.Is(err, work) || seen != 1 {
+	if err := runProcess(copies(10, errWork)); !errors.Is(err, errWork) || seen != 1 {
 		t.Errorf("%v after %d records", err, seen)
 	}
-	if err := life(copies(9000, nil)); !errors.Is(err, ErrAborted) || !strings.Contains(err.Error(), "max.message.bytes") || seen != 2 {
+	if err := runProcess(copies(9000, nil)); !errors.Is(err, ErrAborted) ||
+		!strings.Contains(err.Error(), "max.message.bytes") || seen != 2 {
 		t.Errorf("%v after %d records", err, seen)
 	}
 	once := false
-	err := life(func(ctx context.Context, txn *Txn, records []Consumed) error {
+	err := runProcess(func(ctx context.Context, txn *Txn, records []Consumed) error {
 		if once {
-			return work
+			return errWork
 		}
 		once = true
-		if _, err := feeder.SendWait(ctx, &Record{Topic: "in", Value: []byte("two")}); err != nil { // so that there is another round
+		// To trigger another transaction.
+		if _, err := feeder.SendWait(ctx, &Record{Topic: "in", Value: []byte("two")}); err != nil {
 			return err
 		}
 		return copies(5, nil)(ctx, txn, records)
 	})
-	if !errors.Is(err, work) || seen != 3 {
+	if !errors.Is(err, errWork) || seen != 3 {
 		t.Errorf("%v after %d records", err, seen)
 	}
-	if got := committed(t, at, 1); !slices.Equal(got, []string{"xxxxx"}) {
-		t.Errorf("committed are %q", got)
+	if got := readCommitted(t, at, 1); !slices.Equal(got, []string{"xxxxx"}) {
+		t.Errorf("committed records: %q", got)
 	}
 }

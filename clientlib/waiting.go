@@ -6,16 +6,16 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// Waiting is a partition that something is awaited of, and why nothing comes.
+// Waiting describes a partition for which a consumer or producer is waiting, and the reason.
 type Waiting struct {
 	Topic     string
-	Partition int32         // -1: the topic's partitions are not known yet
-	Offset    int64         // of a consumer: the next one to come; -1: not known yet, or of a producer
-	For       time.Duration // since something came of it last, or since its oldest record was given to Send
-	Err       error         // a *proto.Error: what stands in the way; nil: nothing is known to, as at the end of a log
+	Partition int32         // -1 if the topic's partitions are not known yet
+	Offset    int64         // the consumer's next offset; -1 if unknown, and for a producer
+	For       time.Duration // the time since the last progress, or since the oldest record was sent
+	Err       error         // the obstacle, as a *proto.Error; nil if none is known, as at the end of a log
 }
 
-func waitings(list []proto.Wait, now int64) []Waiting {
+func toWaiting(list []proto.Wait, now int64) []Waiting {
 	var out []Waiting
 	for _, w := range list {
 		o := Waiting{Topic: w.Topic, Partition: w.Partition, Offset: int64(w.Offset), For: time.Duration(now - w.Since)}
@@ -27,16 +27,17 @@ func waitings(list []proto.Wait, now int64) []Waiting {
 	return out
 }
 
-// Waiting tells of the assigned partitions that Poll has nothing of. It serves to say why nothing comes: Poll itself waits for as long as its ctx allows.
+// Waiting lists the assigned partitions for which Poll has no records. Use it to explain a stall, because Poll itself
+// waits for as long as its context allows.
 func (k *Consumer) Waiting() []Waiting {
 	k.c.mu.Lock()
 	defer k.c.mu.Unlock()
-	return waitings(k.machine.Waiting(k.c.machine), k.c.now())
+	return toWaiting(k.machine.Waiting(k.c.machine), k.c.now())
 }
 
-// Waiting tells of the partitions with records of which nothing is known yet. It serves to say why Flush and SendWait wait.
+// Waiting lists the partitions with unacknowledged records. Use it to explain why Flush or SendWait is blocked.
 func (p *Producer) Waiting() []Waiting {
 	p.c.mu.Lock()
 	defer p.c.mu.Unlock()
-	return waitings(p.machine.Waiting(p.c.machine), p.c.now())
+	return toWaiting(p.machine.Waiting(p.c.machine), p.c.now())
 }

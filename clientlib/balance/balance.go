@@ -1,46 +1,48 @@
-// Package balance plans where replicas should lie: a picture of a cluster goes in, moves come out.
-// It is pure, and the same picture gives the same plan. Package moves takes the picture, and
-// carries plans out.
+// Package balance plans replica placement. It takes a snapshot of a cluster and returns a list of reassignments. The
+// package is pure, so the same snapshot always gives the same plan. Package moves takes the snapshot and executes the
+// plan.
 //
-// No plan puts two replicas of a partition on one broker, leaves a partition in fewer racks than it
-// was, fills a disk beyond 85 %, or gives a replica to a broker that is fenced or cordoned.
+// No plan puts two replicas of a partition on one broker, reduces the number of racks that a partition spans, fills a
+// disk beyond 85%, or assigns a replica to a fenced or cordoned broker.
+//
+// Start reading at Even, Add and Drain. The balancing algorithm is in level.go.
 package balance
 
-// Cluster is what a plan is made from.
+// Cluster is the input of the planner.
 type Cluster struct {
 	Brokers    []Broker
 	Partitions []Partition
-	// FewerRacks lets a drain leave a partition in fewer racks, where there is no other way.
+	// FewerRacks allows a drain to reduce the number of racks that a partition spans if there is no alternative.
 	FewerRacks bool
 }
 
-// Broker is one that may have replicas. One that only partitions name counts as fenced.
+// Broker is a broker that can hold replicas. A broker that appears only in a replica list is treated as fenced.
 type Broker struct {
 	ID       int32
-	Rack     string // empty: none
-	Fenced   bool   // it does not serve
-	Cordoned bool   // it takes no new replicas
-	Dirs     []Dir  // none: nobody knows, and it has room
+	Rack     string // empty if it has no rack
+	Fenced   bool   // it is offline
+	Cordoned bool   // it accepts no new replicas
+	Dirs     []Dir  // if empty, the planner assumes unlimited disk space
 }
 
 // Dir is a log directory.
 type Dir struct {
 	Path        string
-	Total, Free int64 // bytes of its disk; Total not above 0: nobody knows, and it has room
+	Total, Free int64 // disk size and free space in bytes; unlimited if Total is not positive
 	Cordoned    bool
 	Offline     bool
 }
 
-// Partition is one partition, as it will be when the move that it is in has ended.
+// Partition describes a partition as it will be after its current reassignment, if any, completes.
 type Partition struct {
 	Topic     string
 	Partition int32
 	Replicas  []int32 // the preferred leader first
-	Leader    int32   // -1: none
-	Bytes     int64   // of one replica
-	Rate      int64   // bytes that it gets in a second
+	Leader    int32   // -1 if there is no leader
+	Bytes     int64   // the size of one replica
+	Rate      int64   // the write rate in bytes per second
 	Coming    []int32 // replicas that are being copied
-	// Unsettled is a partition that moves, or lacks a replica. Only a drain touches it.
+	// Unsettled is set if the partition is being reassigned or is under-replicated. Only a drain moves it.
 	Unsettled bool
 	// Skipped is the part of Bytes that a new replica does not copy, because the object store has it. The replica
 	// still grows to Bytes later.
@@ -48,24 +50,24 @@ type Partition struct {
 	Remote  int64 // the size of a tiered partition's objects
 }
 
-// Plan is what should move.
+// Plan is the result of the planner.
 type Plan struct {
 	Moves         []Move  // in the order of the cluster's partitions
-	Stuck         []Stuck // replicas that should move, and cannot
-	Before, After []Load  // by the ids of the brokers
+	Stuck         []Stuck // replicas that should move but cannot
+	Before, After []Load  // sorted by broker ID
 }
 
-// Move gives a partition other replicas, or another order of them.
+// Move changes or reorders the replicas of a partition.
 type Move struct {
 	Topic     string
 	Partition int32
 	From, To  []int32
-	Bytes     int64 // that are copied, for all new replicas together
+	Bytes     int64 // the total to copy for all new replicas
 	// Local and Remote are the partition's Bytes and Remote if it has tiered data, and otherwise 0.
 	Local, Remote int64
 }
 
-// Stuck is a replica that cannot leave.
+// Stuck is a replica that cannot be moved off its broker.
 type Stuck struct {
 	Topic     string
 	Partition int32
@@ -73,10 +75,11 @@ type Stuck struct {
 	Why       Cause
 }
 
-// Cause is why a replica cannot go somewhere.
+// Cause is the reason why a replica cannot be placed.
 type Cause int8
 
-// The causes. Of those of several brokers the last one counts: that broker came closest.
+// The causes, in the order in which they are checked. If brokers fail for different causes, the planner reports the
+// highest, because that broker came closest to being eligible.
 const (
 	NoBroker Cause = iota + 1
 	NoRack
@@ -93,15 +96,15 @@ func (c Cause) String() string {
 		"the broker has no other log directory that accepts replicas"}[c]
 }
 
-// Load is what a broker has.
+// Load is the load of one broker.
 type Load struct {
 	Broker            int32
 	Bytes, Rate       int64
-	Replicas, Leaders int   // a partition's leader is its first replica
-	In, Out           int64 // bytes that the plan has it copy, and send; 0 in Before
+	Replicas, Leaders int   // Leaders counts preferred leaders
+	In, Out           int64 // bytes that the broker receives and sends for the plan; 0 in Before
 }
 
-// Bytes is how much a plan copies.
+// Bytes returns the total number of bytes that the plan copies.
 func (p *Plan) Bytes() (n int64) {
 	for i := range p.Moves {
 		n += p.Moves[i].Bytes
@@ -109,7 +112,7 @@ func (p *Plan) Bytes() (n int64) {
 	return n
 }
 
-// Seconds is how long the copies take if each broker sends and takes so many bytes a second.
+// Seconds estimates the duration of the plan if each broker sends and receives throttle bytes per second.
 func (p *Plan) Seconds(throttle int64) int64 {
 	var most int64
 	for i := range p.After {
@@ -118,37 +121,37 @@ func (p *Plan) Seconds(throttle int64) int64 {
 	return (most + throttle - 1) / throttle
 }
 
-// Even plans an even cluster. Disks over 85 % are relieved first. Then brokers get the same bytes,
-// the same bytes a second, the same number of replicas and of leaders, none at the cost of what
-// came before it.
+// Even plans a rebalance of the whole cluster. It first moves replicas off disks that are over 85% full. It then
+// balances size, write rate, replica count and leader count, in that order. No step undoes the balance of an earlier
+// one.
 func Even(c *Cluster) Plan {
 	s := newState(c)
-	s.relieve()
-	s.even()
+	s.relieveFullDisks()
+	s.balanceAll()
 	return s.plan()
 }
 
-// Add plans the share of brokers that are new. Nothing is copied to any other.
+// Add plans the moves that give new brokers their share of the load. It copies no data to other brokers.
 func Add(c *Cluster, brokers ...int32) Plan {
 	s := newState(c)
 	for i := range s.nodes {
-		s.nodes[i].takes = false
+		s.nodes[i].receives = false
 	}
 	for _, id := range brokers {
 		if at, ok := s.index[id]; ok {
-			s.nodes[at].takes = s.nodes[at].open
+			s.nodes[at].receives = s.nodes[at].available
 		}
 	}
-	s.even()
+	s.balanceAll()
 	return s.plan()
 }
 
-func (s *state) even() {
+func (s *state) balanceAll() {
 	s.level(inBytes, s.shiftBytes)
 	s.level(inRate, s.shiftRate)
 	s.level(inReplicas, s.shiftReplica)
 	for i := range s.nodes {
-		s.nodes[i].takes = s.nodes[i].open // to lead takes no room
+		s.nodes[i].receives = s.nodes[i].available // a leader change needs no disk space
 	}
 	s.level(inLeaders, s.shiftLeader)
 }

@@ -11,8 +11,8 @@ import (
 
 const mib, gib = int64(1) << 20, int64(1) << 30
 
-// laid is a cluster whose partitions lie on its first brokers in turn.
-func laid(brokers, used, racks, partitions, replicas int, size func(int) (bytes, rate int64)) *Cluster {
+// roundRobinCluster returns a cluster whose partitions are assigned round-robin to its first used brokers.
+func roundRobinCluster(brokers, used, racks, partitions, replicas int, size func(int) (bytes, rate int64)) *Cluster {
 	c := &Cluster{}
 	for i := range brokers {
 		b := Broker{ID: int32(i + 1)}
@@ -32,20 +32,22 @@ func laid(brokers, used, racks, partitions, replicas int, size func(int) (bytes,
 	return c
 }
 
-func alike(bytes int64) func(int) (int64, int64) { return func(int) (int64, int64) { return bytes, 0 } }
+func fixedSize(bytes int64) func(int) (int64, int64) {
+	return func(int) (int64, int64) { return bytes, 0 }
+}
 
-// drawn is a cluster with everything that can be in the way.
-func drawn(seed uint64) (*Cluster, *rand.Rand) {
+// randomCluster returns a random cluster that includes every kind of obstacle to a move.
+func randomCluster(seed uint64) (*Cluster, *rand.Rand) {
 	r := rand.New(rand.NewPCG(seed, 47))
 	brokers := 2 + r.IntN(8)
-	c := laid(brokers, brokers, r.IntN(4), r.IntN(80), 0, func(int) (int64, int64) {
+	c := roundRobinCluster(brokers, brokers, r.IntN(4), r.IntN(80), 0, func(int) (int64, int64) {
 		return r.Int64N(1 << r.IntN(34)), r.Int64N(1 << r.IntN(24))
 	})
-	used, has := 1+r.IntN(brokers), make([]int64, brokers+1)
+	used, brokerBytes := 1+r.IntN(brokers), make([]int64, brokers+1)
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		for _, at := range r.Perm(used)[:1+r.IntN(min(used, 3))] {
-			p.Replicas, has[at] = append(p.Replicas, int32(at+1)), has[at]+p.Bytes
+			p.Replicas, brokerBytes[at] = append(p.Replicas, int32(at+1)), brokerBytes[at]+p.Bytes
 		}
 		switch p.Leader = p.Replicas[0]; r.IntN(30) {
 		case 0:
@@ -53,7 +55,7 @@ func drawn(seed uint64) (*Cluster, *rand.Rand) {
 		case 1:
 			p.Unsettled, p.Coming = true, p.Replicas[len(p.Replicas)-1:]
 		case 2:
-			p.Unsettled, p.Replicas = true, append(p.Replicas, 99) // nobody knows that broker
+			p.Unsettled, p.Replicas = true, append(p.Replicas, 99) // an unknown broker
 		}
 	}
 	for i := range c.Brokers {
@@ -61,7 +63,7 @@ func drawn(seed uint64) (*Cluster, *rand.Rand) {
 		b.Fenced, b.Cordoned = r.IntN(12) == 0, r.IntN(12) == 0
 		if r.IntN(3) > 0 {
 			free := r.Int64N(40 * gib)
-			b.Dirs = []Dir{{Path: "/a", Total: has[i] + free + 1, Free: free, Cordoned: r.IntN(20) == 0}}
+			b.Dirs = []Dir{{Path: "/a", Total: brokerBytes[i] + free + 1, Free: free, Cordoned: r.IntN(20) == 0}}
 		}
 	}
 	return c, r
@@ -77,11 +79,11 @@ func racksOf(c *Cluster, replicas []int32) int {
 	return len(racks)
 }
 
-// applied judges a plan by the rules of the package, and returns the cluster after it.
-func applied(t testing.TB, c *Cluster, plan Plan) *Cluster {
+// checkAndApply checks a plan against the guarantees of the package, and returns the cluster after the plan.
+func checkAndApply(t testing.TB, c *Cluster, plan Plan) *Cluster {
 	t.Helper()
 	after := &Cluster{Brokers: c.Brokers, Partitions: slices.Clone(c.Partitions)}
-	comes, moves := map[int32]int64{}, plan.Moves
+	incoming, moves := map[int32]int64{}, plan.Moves
 	for i := range after.Partitions {
 		p := &after.Partitions[i]
 		if len(moves) == 0 || moves[0].Topic != p.Topic || moves[0].Partition != p.Partition {
@@ -96,33 +98,33 @@ func applied(t testing.TB, c *Cluster, plan Plan) *Cluster {
 		}
 		for _, id := range m.To {
 			if !slices.Contains(m.From, id) {
-				comes[id] += p.Bytes
+				incoming[id] += p.Bytes
 				m.Bytes -= p.Bytes
 			}
 		}
 		if m.Bytes != 0 {
-			t.Fatalf("%+v counts other bytes than are copied", m)
+			t.Fatalf("%+v: Bytes differs from the size of the new replicas", m)
 		}
 	}
 	if len(moves) > 0 {
-		t.Fatalf("%+v is of no partition", moves[0])
+		t.Fatalf("%+v matches no partition", moves[0])
 	}
-	judgeTakers(t, c, comes)
+	checkReceivers(t, c, incoming)
 	for i, want := range newState(after).before {
 		got := plan.After[slices.IndexFunc(plan.After, func(l Load) bool { return l.Broker == want.Broker })]
-		if want.In, want.Out = comes[want.Broker], got.Out; got != want {
+		if want.In, want.Out = incoming[want.Broker], got.Out; got != want {
 			t.Fatalf("load %d is %+v, want %+v", i, got, want)
 		}
 	}
 	return after
 }
 
-func judgeTakers(t testing.TB, c *Cluster, comes map[int32]int64) {
+func checkReceivers(t testing.TB, c *Cluster, incoming map[int32]int64) {
 	t.Helper()
-	for id, bytes := range comes {
+	for id, bytes := range incoming {
 		i := slices.IndexFunc(c.Brokers, func(b Broker) bool { return b.ID == id })
 		if i < 0 || c.Brokers[i].Fenced || c.Brokers[i].Cordoned {
-			t.Fatalf("broker %d gets replicas", id)
+			t.Fatalf("unavailable broker %d receives replicas", id)
 		}
 		for j := range c.Partitions {
 			if slices.Contains(c.Partitions[j].Coming, id) {
@@ -131,7 +133,7 @@ func judgeTakers(t testing.TB, c *Cluster, comes map[int32]int64) {
 		}
 		for _, d := range c.Brokers[i].Dirs {
 			if d.Cordoned || (d.Total-d.Free+bytes-100)*100 > d.Total*85 {
-				t.Fatalf("broker %d gets %d bytes into %+v", id, bytes, d)
+				t.Fatalf("broker %d receives %d bytes, which %+v cannot accept", id, bytes, d)
 			}
 		}
 	}
@@ -148,51 +150,51 @@ func spread(loads []Load, of func(Load) int64) (low, high int64) {
 func bytesOf(l Load) int64 { return l.Bytes }
 func rateOf(l Load) int64  { return l.Rate }
 
-func TestEvenKeepsTheRules(t *testing.T) {
+func TestEvenRespectsConstraints(t *testing.T) {
 	moved := 0
 	for seed := range uint64(1500) {
-		c, _ := drawn(seed)
+		c, _ := randomCluster(seed)
 		plan := Even(c)
-		if fresh, _ := drawn(seed); !reflect.DeepEqual(c, fresh) || !reflect.DeepEqual(plan, Even(fresh)) {
-			t.Fatalf("seed %d: the cluster is changed, or a second plan differs", seed)
+		if fresh, _ := randomCluster(seed); !reflect.DeepEqual(c, fresh) || !reflect.DeepEqual(plan, Even(fresh)) {
+			t.Fatalf("seed %d: the planner modified its input or is not deterministic", seed)
 		}
-		after := applied(t, c, plan)
+		after := checkAndApply(t, c, plan)
 		for i := range c.Partitions {
 			if p := &c.Partitions[i]; p.Unsettled && !slices.Equal(p.Replicas, after.Partitions[i].Replicas) {
-				t.Fatalf("seed %d: %+v moves", seed, p)
+				t.Fatalf("seed %d: unsettled partition %+v was moved", seed, p)
 			}
 		}
 		moved += len(plan.Moves)
 		relieves := slices.ContainsFunc(c.Brokers, func(b Broker) bool { return nodeOf(&b).over > 0 })
-		_, was := spread(plan.Before, bytesOf)
-		if _, is := spread(plan.After, bytesOf); !relieves && is > was+max(was/100, mib) {
-			t.Fatalf("seed %d: the fullest broker had %d bytes, and has %d", seed, was, is)
+		_, maxBefore := spread(plan.Before, bytesOf)
+		if _, maxAfter := spread(plan.After, bytesOf); !relieves && maxAfter > maxBefore+max(maxBefore/100, mib) {
+			t.Fatalf("seed %d: the largest broker grew from %d to %d bytes", seed, maxBefore, maxAfter)
 		}
 	}
 	if moved < 10_000 {
-		t.Errorf("%d moves in all: the rules were hardly tried", moved)
+		t.Errorf("only %d moves in total, too few to exercise the constraints", moved)
 	}
 }
 
-func TestAddAndDrainKeepTheRules(t *testing.T) {
+func TestAddAndDrainRespectConstraints(t *testing.T) {
 	causes := map[Cause]int{}
 	for seed := range uint64(1500) {
-		c, r := drawn(seed)
+		c, r := randomCluster(seed)
 		id := 1 + r.Int32N(int32(len(c.Brokers)))
 		plan := Add(c, id)
-		applied(t, c, plan)
+		checkAndApply(t, c, plan)
 		if slices.ContainsFunc(plan.After, func(l Load) bool { return l.In > 0 && l.Broker != id }) {
-			t.Fatalf("seed %d: not only broker %d gets replicas: %+v", seed, id, plan.After)
+			t.Fatalf("seed %d: brokers other than %d receive replicas: %+v", seed, id, plan.After)
 		}
 		c.FewerRacks = r.IntN(4) == 0
 		gone := []int32{id, 99}
 		plan = Drain(c, gone...)
-		for i, p := range applied(t, c, plan).Partitions {
+		for i, p := range checkAndApply(t, c, plan).Partitions {
 			for _, id := range c.Partitions[i].Replicas {
-				told := slices.IndexFunc(plan.Stuck, func(s Stuck) bool {
+				stuckIndex := slices.IndexFunc(plan.Stuck, func(s Stuck) bool {
 					return s.Topic == p.Topic && s.Partition == p.Partition && s.Broker == id
 				})
-				if stays := !slices.Contains(gone, id) || told >= 0; stays != slices.Contains(p.Replicas, id) {
+				if stays := !slices.Contains(gone, id) || stuckIndex >= 0; stays != slices.Contains(p.Replicas, id) {
 					t.Fatalf("seed %d: %+v becomes %v; stuck: %v", seed, c.Partitions[i], p.Replicas, plan.Stuck)
 				}
 			}
@@ -202,13 +204,13 @@ func TestAddAndDrainKeepTheRules(t *testing.T) {
 		}
 	}
 	if len(causes) != 4 {
-		t.Errorf("not all causes came: %v", causes)
+		t.Errorf("not all causes occurred: %v", causes)
 	}
 }
 
 func TestShareOfANewBroker(t *testing.T) {
 	for _, bytes := range []int64{0, gib} {
-		c := laid(4, 3, 0, 24, 3, alike(bytes))
+		c := roundRobinCluster(4, 3, 0, 24, 3, fixedSize(bytes))
 		for _, plan := range []Plan{Add(c, 4), Even(c)} {
 			for _, l := range plan.After {
 				if l.Replicas != 18 || l.Leaders != 6 {
@@ -216,20 +218,20 @@ func TestShareOfANewBroker(t *testing.T) {
 				}
 			}
 			if plan.Bytes() != 18*bytes || plan.Seconds(gib) != 18*bytes/gib {
-				t.Errorf("%d bytes move, in %d s", plan.Bytes(), plan.Seconds(gib))
+				t.Errorf("the plan copies %d bytes in %d s", plan.Bytes(), plan.Seconds(gib))
 			}
-			if again := Even(applied(t, c, plan)); len(again.Moves) > 0 {
-				t.Errorf("an even cluster has moves: %+v", again.Moves)
+			if again := Even(checkAndApply(t, c, plan)); len(again.Moves) > 0 {
+				t.Errorf("a balanced cluster needs further moves: %+v", again.Moves)
 			}
 		}
 	}
 }
 
-// Brokers with the same bytes change hot replicas for cold ones.
+// Brokers of equal size swap hot replicas for cold ones.
 func TestRates(t *testing.T) {
-	c := laid(2, 2, 0, 8, 1, func(i int) (int64, int64) { return gib, int64(1-i%2) * mib })
+	c := roundRobinCluster(2, 2, 0, 8, 1, func(i int) (int64, int64) { return gib, int64(1-i%2) * mib })
 	plan := Even(c)
-	applied(t, c, plan)
+	checkAndApply(t, c, plan)
 	for _, l := range plan.After {
 		if l.Bytes != 4*gib || l.Rate != 2*mib || len(plan.Moves) != 4 {
 			t.Errorf("%+v after %d moves", l, len(plan.Moves))
@@ -237,9 +239,9 @@ func TestRates(t *testing.T) {
 	}
 }
 
-// Nothing can be done about one huge partition: the small ones stay where they are.
-func TestLittleGain(t *testing.T) {
-	c := laid(2, 2, 0, 40, 1, alike(5*mib))
+// One huge partition cannot be balanced, so moving the small ones is not worthwhile.
+func TestSkipsMovesWithLittleGain(t *testing.T) {
+	c := roundRobinCluster(2, 2, 0, 40, 1, fixedSize(5*mib))
 	c.Partitions[0].Bytes = 500 * gib
 	if plan := Even(c); len(plan.Moves) > 0 {
 		t.Errorf("%d moves", len(plan.Moves))
@@ -247,15 +249,15 @@ func TestLittleGain(t *testing.T) {
 }
 
 func TestFullDisk(t *testing.T) {
-	c := laid(2, 2, 0, 20, 1, alike(gib))
+	c := roundRobinCluster(2, 2, 0, 20, 1, fixedSize(gib))
 	c.Brokers[0].Dirs = []Dir{{Total: 10 * gib, Free: 0}}
 	plan := Even(c)
-	if applied(t, c, plan); plan.After[0].Bytes != 8*gib {
+	if checkAndApply(t, c, plan); plan.After[0].Bytes != 8*gib {
 		t.Errorf("%+v", plan.After)
 	}
 }
 
-func TestWhatCannotMove(t *testing.T) {
+func TestStuckReplicas(t *testing.T) {
 	for want, change := range map[Cause]func(c *Cluster){
 		0:        func(*Cluster) {},
 		NoBroker: func(c *Cluster) { c.Brokers[3].Cordoned = true },
@@ -263,7 +265,7 @@ func TestWhatCannotMove(t *testing.T) {
 		NoRoom:   func(c *Cluster) { c.Brokers[3].Dirs = []Dir{{Total: 10 * gib, Free: 2 * gib}} },
 		NoLeader: func(c *Cluster) { c.Partitions[0].Leader = -1 },
 	} {
-		c := laid(4, 3, 3, 1, 3, alike(gib))
+		c := roundRobinCluster(4, 3, 3, 1, 3, fixedSize(gib))
 		change(c)
 		plan := Drain(c, 1)
 		if want == 0 && (len(plan.Stuck) > 0 || !slices.Equal(plan.Moves[0].To, []int32{4, 2, 3})) ||
@@ -277,18 +279,18 @@ func TestWhatCannotMove(t *testing.T) {
 }
 
 func TestGrow(t *testing.T) {
-	c := laid(5, 2, 2, 4, 2, alike(gib))
+	c := roundRobinCluster(5, 2, 2, 4, 2, fixedSize(gib))
 	c.Brokers[4].Cordoned = true
 	if got, want := Grow(c, "t0", 4), [][]int32{{3, 4}, {4, 3}, {3, 4}, {4, 3}}; !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
-	c.Brokers[3].Fenced = true // broker 2 is the fuller one, and the only one of its rack
+	c.Brokers[3].Fenced = true // broker 2 is more loaded, but is the only one left in its rack
 	if got := Grow(c, "t0", 1); !reflect.DeepEqual(got, [][]int32{{3, 2}}) {
 		t.Errorf("%v", got)
 	}
 	c.Brokers[0].Fenced, c.Brokers[1].Fenced = true, true
 	if Grow(c, "t0", 1) != nil || Grow(c, "other", 1) != nil {
-		t.Error("partitions are placed that cannot be")
+		t.Error("Grow placed partitions that cannot be placed")
 	}
 }
 
@@ -308,7 +310,7 @@ func TestEmptyDir(t *testing.T) {
 }
 
 func TestGiven(t *testing.T) {
-	c := laid(6, 3, 3, 2, 2, alike(gib))
+	c := roundRobinCluster(6, 3, 3, 2, 2, fixedSize(gib))
 	c.Brokers[4].Fenced, c.Brokers[5].Cordoned = true, true
 	c.Brokers[3].Dirs = []Dir{{Total: 2 * gib, Free: gib}}
 	to := func(partition int32, ids ...int32) Move { return Move{Topic: "t0", Partition: partition, To: ids} }
@@ -328,12 +330,12 @@ func TestGiven(t *testing.T) {
 	}
 }
 
-// large is a cluster that has grown by a quarter, with a few large partitions among many small
-// ones. Those that broker 1 leads are busier.
-func large(brokers, partitions int) *Cluster {
+// largeCluster returns a cluster that has grown by a quarter, with a few large partitions among many small ones. The
+// partitions that broker 1 leads have a higher write rate.
+func largeCluster(brokers, partitions int) *Cluster {
 	r := rand.New(rand.NewPCG(1, 2))
 	used := brokers * 4 / 5
-	return laid(brokers, used, 5, partitions, 3, func(i int) (int64, int64) {
+	return roundRobinCluster(brokers, used, 5, partitions, 3, func(i int) (int64, int64) {
 		rate := r.Int64N(1 << r.IntN(20))
 		if i%used == 0 {
 			rate *= 8
@@ -342,9 +344,9 @@ func large(brokers, partitions int) *Cluster {
 	})
 }
 
-func judgeEven(t testing.TB, c *Cluster, plan Plan) {
+func checkBalanced(t testing.TB, c *Cluster, plan Plan) {
 	t.Helper()
-	applied(t, c, plan)
+	checkAndApply(t, c, plan)
 	for _, m := range []struct {
 		name    string
 		of      func(Load) int64
@@ -362,28 +364,28 @@ func judgeEven(t testing.TB, c *Cluster, plan Plan) {
 		needed += max(0, l.Bytes-plan.Before[i].Bytes)
 	}
 	if plan.Bytes() > needed*11/10 {
-		t.Errorf("%d bytes move, where %d would do", plan.Bytes(), needed)
+		t.Errorf("the plan copies %d bytes, but only %d are needed", plan.Bytes(), needed)
 	}
 }
 
 func TestLarge(t *testing.T) {
-	c := large(15, 5000)
-	judgeEven(t, c, Even(c))
+	c := largeCluster(15, 5000)
+	checkBalanced(t, c, Even(c))
 }
 
 func BenchmarkEven(b *testing.B) {
-	c := large(50, 100_000)
+	c := largeCluster(50, 100_000)
 	var plan Plan
 	b.ReportAllocs()
 	for b.Loop() {
 		plan = Even(c)
 	}
 	b.ReportMetric(float64(len(plan.Moves)), "moves")
-	judgeEven(b, c, plan)
+	checkBalanced(b, c, plan)
 }
 
 func BenchmarkDrain(b *testing.B) {
-	c := large(50, 100_000)
+	c := largeCluster(50, 100_000)
 	b.ReportAllocs()
 	for b.Loop() {
 		Drain(c, 1, 2, 3, 4, 5)

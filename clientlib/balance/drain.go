@@ -5,24 +5,24 @@ import (
 	"slices"
 )
 
-// Drain plans that brokers have no replicas, whether they are up or not. Nothing else moves.
+// Drain plans to move all replicas off the given brokers, whether they are online or not. It moves no other replica.
 func Drain(c *Cluster, brokers ...int32) Plan {
 	s := newState(c)
 	leaves := make([]bool, len(s.nodes))
 	for _, id := range brokers {
 		if at, ok := s.index[id]; ok {
-			leaves[at], s.nodes[at].open, s.nodes[at].takes, s.nodes[at].held = true, false, false, nil
+			leaves[at], s.nodes[at].available, s.nodes[at].receives, s.nodes[at].movable = true, false, false, nil
 		}
 	}
-	var list []held
-	for part := range s.is {
-		if slices.ContainsFunc(s.is[part], func(at int32) bool { return leaves[at] }) {
-			list = append(list, s.heldOf(int32(part)))
+	var list []candidate
+	for part := range s.current {
+		if slices.ContainsFunc(s.current[part], func(at int32) bool { return leaves[at] }) {
+			list = append(list, s.candidateOf(int32(part)))
 		}
 	}
-	slices.SortFunc(list, held.compare)
-	for _, h := range slices.Backward(list) { // the small ones fill the gaps that the large ones leave
-		for _, from := range s.was[h.part] {
+	slices.SortFunc(list, candidate.compare)
+	for _, h := range slices.Backward(list) { // largest first, so that small replicas fill the gaps
+		for _, from := range s.initial[h.part] {
 			if leaves[from] {
 				s.evict(h.part, from)
 			}
@@ -31,18 +31,18 @@ func Drain(c *Cluster, brokers ...int32) Plan {
 	slices.SortStableFunc(s.stuck, func(a, b Stuck) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
-	s.leadMoved()
+	s.balanceMovedLeaders()
 	return s.plan()
 }
 
-// evict moves a replica to the emptiest broker that can take it, or notes why none can.
+// evict moves a replica to the least loaded eligible broker, or records why there is none.
 func (s *state) evict(part, from int32) {
 	p := &s.Partitions[part]
 	why := NoLeader
 	if p.Leader >= 0 {
 		var to int32
-		if to, why = s.emptiest(part, from, false); why != 0 && s.FewerRacks {
-			to, why = s.emptiest(part, from, true)
+		if to, why = s.leastLoaded(part, from, false); why != 0 && s.FewerRacks {
+			to, why = s.leastLoaded(part, from, true)
 		}
 		if why == 0 {
 			s.move(part, from, to)
@@ -52,18 +52,18 @@ func (s *state) evict(part, from int32) {
 	s.stuck = append(s.stuck, Stuck{p.Topic, p.Partition, s.nodes[from].id, why})
 }
 
-// emptiest is the best place for a replica, or why there is none.
-func (s *state) emptiest(part, from int32, anyRack bool) (best int32, why Cause) {
+// leastLoaded returns the best broker for a replica, or the reason why no broker is eligible.
+func (s *state) leastLoaded(part, from int32, anyRack bool) (best int32, why Cause) {
 	best, why = -1, NoBroker
 	for i := range s.nodes {
 		to := int32(i)
-		cause := s.hinders(part, from, to)
+		cause := s.obstacle(part, from, to)
 		if cause == NoRack && anyRack {
 			if cause = NoRoom; s.fits(part, to) {
 				cause = 0
 			}
 		}
-		if why = max(why, cause); cause == 0 && (best < 0 || s.emptier(&s.Partitions[part], to, best)) {
+		if why = max(why, cause); cause == 0 && (best < 0 || s.lessLoaded(&s.Partitions[part], to, best)) {
 			best = to
 		}
 	}
@@ -73,48 +73,48 @@ func (s *state) emptiest(part, from int32, anyRack bool) (best int32, why Cause)
 	return best, why
 }
 
-// emptier compares two brokers by the weightiest measure in which a partition counts: empty ones
-// would else all go to the broker with the fewest bytes.
-func (s *state) emptier(p *Partition, a, b int32) bool {
+// lessLoaded compares two brokers by the most important measure to which the partition contributes. Otherwise, all
+// empty partitions would go to the broker with the fewest bytes.
+func (s *state) lessLoaded(p *Partition, a, b int32) bool {
 	first := inReplicas
-	if p.Bytes >= leastBytes {
+	if p.Bytes >= minBytes {
 		first = inBytes
-	} else if p.Rate >= leastRate {
+	} else if p.Rate >= minRate {
 		first = inRate
 	}
 	x, y := &s.nodes[a].load, &s.nodes[b].load
 	return cmp.Or(cmp.Compare(x[first], y[first]), slices.Compare(x[:], y[:])) < 0
 }
 
-// leadMoved evens leaders out as far as the partitions allow that move anyway.
-func (s *state) leadMoved() {
+// balanceMovedLeaders balances leaders, using only partitions that the plan moves anyway.
+func (s *state) balanceMovedLeaders() {
 	for i := range s.nodes {
-		s.nodes[i].held = nil
+		s.nodes[i].movable = nil
 	}
-	for part := range s.is {
-		if s.Partitions[part].Unsettled || slices.Equal(s.is[part], s.was[part]) {
+	for part := range s.current {
+		if s.Partitions[part].Unsettled || slices.Equal(s.current[part], s.initial[part]) {
 			continue
 		}
-		for _, at := range s.is[part] {
-			s.nodes[at].held = append(s.nodes[at].held, s.heldOf(int32(part)))
+		for _, at := range s.current[part] {
+			s.nodes[at].movable = append(s.nodes[at].movable, s.candidateOf(int32(part)))
 		}
 	}
 	s.level(inLeaders, s.shiftLeader)
 }
 
-// relieve takes replicas from brokers whose disks are too full, until they are not: the smallest
-// that is enough, else the largest.
-func (s *state) relieve() {
+// relieveFullDisks moves replicas off brokers whose disks are over the limit. It picks the smallest replica that frees
+// enough space, or else the largest.
+func (s *state) relieveFullDisks() {
 	for i := range s.nodes {
 		n := &s.nodes[i]
 		if !n.up || n.over <= 0 {
 			continue
 		}
-		n.takes = false
-		list := slices.Clone(n.held[above(n.held, leastBytes-1):])
+		n.receives = false
+		list := slices.Clone(n.movable[firstLarger(n.movable, minBytes-1):])
 		for over := n.over; over > 0 && len(list) > 0; {
-			at := min(above(list, over-1), len(list)-1)
-			if to, why := s.emptiest(list[at].part, int32(i), false); why == 0 {
+			at := min(firstLarger(list, over-1), len(list)-1)
+			if to, why := s.leastLoaded(list[at].part, int32(i), false); why == 0 {
 				s.move(list[at].part, int32(i), to)
 				over -= list[at].bytes
 			}

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// Given is the plan of moves that somebody else has chosen: of each only Topic, Partition and To
-// are read. What is so already is left out. The error is of the first that could never end, or is
-// no move at all; warnings are of what no plan of this package would do.
+// Given builds a plan from moves that the user has chosen. It reads only Topic, Partition and To of each move, and
+// omits moves that change nothing. It returns an error for the first move that is invalid or could never complete, and
+// warnings for moves that break the guarantees of this package.
 func Given(c *Cluster, wanted []Move) (plan Plan, warnings []string, err error) {
 	s := newState(c)
 	type name struct {
@@ -32,7 +32,7 @@ func Given(c *Cluster, wanted []Move) (plan Plan, warnings []string, err error) 
 		if err := s.assign(part, m.To); err != nil {
 			return Plan{}, nil, fmt.Errorf("%s-%d: %w", m.Topic, m.Partition, err)
 		}
-		if s.racks(s.is[part], -1, -1) < s.racks(s.was[part], -1, -1) {
+		if s.racks(s.current[part], -1, -1) < s.racks(s.initial[part], -1, -1) {
 			fewer++
 		}
 	}
@@ -42,14 +42,14 @@ func Given(c *Cluster, wanted []Move) (plan Plan, warnings []string, err error) 
 			"%d of the partitions will span fewer racks after the reassignment than they do now", fewer))
 	}
 	for i := range plan.After {
-		if in := plan.After[i].In; in > 0 && in > s.nodes[i].room {
+		if in := plan.After[i].In; in > 0 && in > s.nodes[i].headroom {
 			warnings = append(warnings, fmt.Sprintf("broker %d will be over 85%% full", s.nodes[i].id))
 		}
 	}
 	return plan, warnings, nil
 }
 
-// assign gives a partition its replicas.
+// assign validates and sets the replicas of a partition.
 func (s *state) assign(part int32, replicas []int32) error {
 	if len(replicas) == 0 {
 		return fmt.Errorf("the replica list is empty: specify at least one broker ID")
@@ -57,7 +57,7 @@ func (s *state) assign(part int32, replicas []int32) error {
 	var to []int32
 	for _, id := range replicas {
 		at, known := s.index[id]
-		stays := known && slices.Contains(s.was[part], at)
+		stays := known && slices.Contains(s.initial[part], at)
 		switch {
 		case !known:
 			return fmt.Errorf("broker %d does not exist", id)
@@ -65,18 +65,18 @@ func (s *state) assign(part int32, replicas []int32) error {
 			return fmt.Errorf("broker %d is listed twice", id)
 		case !stays && !s.nodes[at].up:
 			return fmt.Errorf("broker %d is offline and cannot receive a replica: start it first", id)
-		case !stays && !s.nodes[at].open:
+		case !stays && !s.nodes[at].available:
 			return fmt.Errorf("broker %d is cordoned: run odradek broker undrain %d first", id, id)
 		}
 		to = append(to, at)
 	}
 	p := &s.Partitions[part]
-	for place, at := range s.is[part] {
-		s.nodes[at].count(p, place == 0, -1)
+	for position, at := range s.current[part] {
+		s.nodes[at].count(p, position == 0, -1)
 	}
-	for place, at := range to {
-		s.nodes[at].count(p, place == 0, 1)
+	for position, at := range to {
+		s.nodes[at].count(p, position == 0, 1)
 	}
-	s.is[part] = to
+	s.current[part] = to
 	return nil
 }

@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// measure is something that brokers should have equally much of.
+// measure is a quantity to balance across brokers.
 type measure int
 
-// The measures, the weightiest first.
+// The measures, most important first.
 const (
 	inBytes measure = iota
 	inRate
@@ -17,89 +17,90 @@ const (
 	measures
 )
 
-// fullPercent is how full a plan may make a disk.
+// fullPercent is the highest disk usage that a plan may cause.
 const fullPercent = 85
 
-// unbounded is the room of a disk of which nothing is known. Sums of it do not overflow.
+// unbounded is the headroom of a disk of unknown size. It is small enough that sums do not overflow.
 const unbounded = 1 << 55
 
-// node is a broker while a plan is made.
+// node is the state of a broker during planning.
 type node struct {
-	id    int32
-	rack  string
-	up    bool
-	open  bool // it is up, and not cordoned
-	takes bool // this plan may give it replicas
-	load  [measures]int64
-	// room is what may still come. What leaves does not count: all moves run at the same time.
-	room    int64
-	largest int64  // the room of its emptiest directory: no replica may be larger
-	over    int64  // bytes by which its disks together are too full
-	held    []held // replicas that may move, the smallest first
+	id        int32
+	rack      string
+	up        bool
+	available bool // online and not cordoned
+	receives  bool // this plan may assign replicas to it
+	load      [measures]int64
+	// headroom is the number of bytes that the broker can still receive. Replicas that leave do not add to it, because
+	// all moves run concurrently.
+	headroom int64
+	largest  int64       // the largest headroom of one directory, which limits the size of a replica
+	over     int64       // bytes by which its disks together exceed fullPercent
+	movable  []candidate // replicas that may move, smallest first
 }
 
-// held is a replica, with what searches look at.
-type held struct {
+// candidate is a movable replica, with the fields that the searches use.
+type candidate struct {
 	bytes, rate int64
 	part        int32
-	shuffle     uint32 // orders those of one size, so that no topic moves as a whole
+	shuffle     uint32 // breaks ties in size, so that no topic moves as a whole
 }
 
-func (h held) compare(other held) int {
+func (h candidate) compare(other candidate) int {
 	return cmp.Or(cmp.Compare(h.bytes, other.bytes), cmp.Compare(h.shuffle, other.shuffle))
 }
 
-// state is a cluster while a plan is made. Brokers are named by their places in nodes.
+// state is the cluster during planning. It identifies brokers by their index in nodes.
 type state struct {
 	*Cluster
-	nodes   []node
-	index   map[int32]int32
-	was, is [][]int32 // replicas of each partition
-	before  []Load
-	stuck   []Stuck
-	bands   [measures]band
-	steps   []step // of the measure at hand
-	cursors map[[2]int32]int
+	nodes            []node
+	index            map[int32]int32
+	initial, current [][]int32 // the replicas of each partition before and after the plan
+	before           []Load
+	stuck            []Stuck
+	bands            [measures]band
+	steps            []step // the steps taken for the current measure
+	cursors          map[[2]int32]int
 }
 
 func newState(c *Cluster) *state {
 	s := &state{Cluster: c, index: map[int32]int32{}}
-	s.enterBrokers()
-	s.was, s.is = make([][]int32, len(c.Partitions)), make([][]int32, len(c.Partitions))
+	s.addBrokers()
+	s.initial, s.current = make([][]int32, len(c.Partitions)), make([][]int32, len(c.Partitions))
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
-		for place, id := range p.Replicas {
-			s.was[i] = append(s.was[i], s.index[id])
+		for position, id := range p.Replicas {
+			s.initial[i] = append(s.initial[i], s.index[id])
 			n := &s.nodes[s.index[id]]
-			n.count(p, place == 0, 1)
+			n.count(p, position == 0, 1)
 			if slices.Contains(p.Coming, id) {
-				n.room -= p.Bytes
+				n.headroom -= p.Bytes
 			}
 			if !p.Unsettled && p.Leader >= 0 {
-				n.held = append(n.held, s.heldOf(int32(i)))
+				n.movable = append(n.movable, s.candidateOf(int32(i)))
 			}
 		}
-		s.is[i] = slices.Clone(s.was[i])
+		s.current[i] = slices.Clone(s.initial[i])
 	}
 	for i := range s.nodes {
-		slices.SortFunc(s.nodes[i].held, held.compare)
+		slices.SortFunc(s.nodes[i].movable, candidate.compare)
 	}
 	s.before = s.loads()
 	return s
 }
 
-func (s *state) enterBrokers() {
-	enter := func(n node) {
+func (s *state) addBrokers() {
+	add := func(n node) {
 		if _, known := s.index[n.id]; !known {
 			s.index[n.id], s.nodes = 0, append(s.nodes, n)
 		}
 	}
 	for i := range s.Brokers {
-		enter(nodeOf(&s.Brokers[i]))
+		add(nodeOf(&s.Brokers[i]))
 	}
 	for i := range s.Partitions {
 		for _, id := range s.Partitions[i].Replicas {
-			enter(node{id: id})
+			add(node{id: id})
 		}
 	}
 	slices.SortFunc(s.nodes, func(a, b node) int { return cmp.Compare(a.id, b.id) })
@@ -112,31 +113,31 @@ func nodeOf(b *Broker) node {
 	n := node{id: b.ID, rack: b.Rack, up: !b.Fenced}
 	usable := len(b.Dirs) == 0
 	if usable {
-		n.room, n.largest = unbounded, unbounded
+		n.headroom, n.largest = unbounded, unbounded
 	}
 	for i := range b.Dirs {
 		d := &b.Dirs[i]
 		if !d.Offline {
-			n.over -= d.room()
+			n.over -= d.headroom()
 		}
 		if !d.Offline && !d.Cordoned {
-			usable, n.room, n.largest = true, n.room+max(d.room(), 0), max(n.largest, d.room())
+			usable, n.headroom, n.largest = true, n.headroom+max(d.headroom(), 0), max(n.largest, d.headroom())
 		}
 	}
-	n.open = n.up && usable && !b.Cordoned
-	n.takes = n.open
+	n.available = n.up && usable && !b.Cordoned
+	n.receives = n.available
 	return n
 }
 
-// room is what a directory may still take; negative: it has so much too much.
-func (d *Dir) room() int64 {
+// headroom returns the bytes that the directory can still receive. It is negative if the disk is over the limit.
+func (d *Dir) headroom() int64 {
 	if d.Total <= 0 || d.Free < 0 {
 		return unbounded
 	}
 	return min(d.Free-d.Total/100*(100-fullPercent), unbounded)
 }
 
-// count adds a replica to a broker's load, or with sign -1 takes it away.
+// count adds a replica to the broker's load, or subtracts it if sign is -1.
 func (n *node) count(p *Partition, first bool, sign int64) {
 	n.load[inBytes] += sign * p.Bytes
 	n.load[inRate] += sign * p.Rate
@@ -146,12 +147,12 @@ func (n *node) count(p *Partition, first bool, sign int64) {
 	}
 }
 
-func (s *state) heldOf(part int32) held {
-	const golden = 2654435761 // odd, so that no two partitions get one number
-	return held{s.Partitions[part].Bytes, s.Partitions[part].Rate, part, uint32(part) * golden}
+func (s *state) candidateOf(part int32) candidate {
+	const golden = 2654435761 // odd, so that the multiplication has no collisions
+	return candidate{s.Partitions[part].Bytes, s.Partitions[part].Rate, part, uint32(part) * golden}
 }
 
-// racks counts those of a partition's replicas, with to in the place of from.
+// racks counts the racks that replicas span if to replaces from.
 func (s *state) racks(replicas []int32, from, to int32) (n int) {
 	rack := func(at int32) string {
 		if at == from {
@@ -168,12 +169,13 @@ func (s *state) racks(replicas []int32, from, to int32) (n int) {
 	return n
 }
 
-// hinders says why a replica cannot go from one broker to another; 0: it can.
-func (s *state) hinders(part, from, to int32) Cause {
+// obstacle returns the reason why a replica cannot move between two brokers, or 0 if it can.
+func (s *state) obstacle(part, from, to int32) Cause {
 	switch {
-	case !s.nodes[to].takes || slices.Contains(s.is[part], to):
+	case !s.nodes[to].receives || slices.Contains(s.current[part], to):
 		return NoBroker
-	case s.nodes[from].rack != s.nodes[to].rack && s.racks(s.is[part], from, to) < s.racks(s.is[part], from, from):
+	case s.nodes[from].rack != s.nodes[to].rack &&
+		s.racks(s.current[part], from, to) < s.racks(s.current[part], from, from):
 		return NoRack
 	case !s.fits(part, to):
 		return NoRoom
@@ -183,38 +185,38 @@ func (s *state) hinders(part, from, to int32) Cause {
 
 func (s *state) fits(part, to int32) bool {
 	n := &s.nodes[to]
-	return slices.Contains(s.was[part], to) || n.room > 0 && s.Partitions[part].Bytes <= min(n.room, n.largest)
+	return slices.Contains(s.initial[part], to) ||
+		n.headroom > 0 && s.Partitions[part].Bytes <= min(n.headroom, n.largest)
 }
 
-// step is a change of one partition: to takes the place of from, or, if it has a replica, they
-// change places.
+// step is a change to one partition: to replaces from. If to already has a replica, they swap positions.
 type step struct{ part, from, to int32 }
 
-// move takes a step. The step from to back to from undoes it.
+// move applies a step. The step with from and to exchanged reverts it.
 func (s *state) move(part, from, to int32) {
 	s.steps = append(s.steps, step{part, from, to})
-	p, replicas, giver, taker := &s.Partitions[part], s.is[part], &s.nodes[from], &s.nodes[to]
-	place := slices.Index(replicas, from)
+	p, replicas, source, target := &s.Partitions[part], s.current[part], &s.nodes[from], &s.nodes[to]
+	position := slices.Index(replicas, from)
 	if other := slices.Index(replicas, to); other >= 0 {
 		s.nodes[replicas[0]].load[inLeaders]--
-		replicas[place], replicas[other] = to, from
+		replicas[position], replicas[other] = to, from
 		s.nodes[replicas[0]].load[inLeaders]++
 		return
 	}
-	replicas[place] = to
-	giver.count(p, place == 0, -1)
-	taker.count(p, place == 0, 1)
-	if !slices.Contains(s.was[part], from) {
-		giver.room += p.Bytes
+	replicas[position] = to
+	source.count(p, position == 0, -1)
+	target.count(p, position == 0, 1)
+	if !slices.Contains(s.initial[part], from) {
+		source.headroom += p.Bytes
 	}
-	if !slices.Contains(s.was[part], to) {
-		taker.room -= p.Bytes
+	if !slices.Contains(s.initial[part], to) {
+		target.headroom -= p.Bytes
 	}
-	h := s.heldOf(part)
-	if i, found := slices.BinarySearchFunc(giver.held, h, held.compare); found {
-		giver.held = slices.Delete(giver.held, i, i+1)
-		i, _ = slices.BinarySearchFunc(taker.held, h, held.compare)
-		taker.held = slices.Insert(taker.held, i, h)
+	h := s.candidateOf(part)
+	if i, found := slices.BinarySearchFunc(source.movable, h, candidate.compare); found {
+		source.movable = slices.Delete(source.movable, i, i+1)
+		i, _ = slices.BinarySearchFunc(target.movable, h, candidate.compare)
+		target.movable = slices.Insert(target.movable, i, h)
 	}
 }
 
@@ -228,12 +230,12 @@ func (s *state) loads() []Load {
 	return out
 }
 
-// plan is the difference between what was and what is. A replica that has been passed on several
-// times is copied once.
+// plan returns the difference between the initial and current assignments. A replica that moved several times during
+// planning is copied only once.
 func (s *state) plan() Plan {
 	out := Plan{Stuck: s.stuck, Before: s.before, After: s.loads()}
 	for i := range s.Partitions {
-		if slices.Equal(s.was[i], s.is[i]) {
+		if slices.Equal(s.initial[i], s.current[i]) {
 			continue
 		}
 		p := &s.Partitions[i]
@@ -241,9 +243,9 @@ func (s *state) plan() Plan {
 		if p.Remote > 0 {
 			m.Local, m.Remote = p.Bytes, p.Remote
 		}
-		for _, at := range s.is[i] {
+		for _, at := range s.current[i] {
 			m.To = append(m.To, s.nodes[at].id)
-			if !slices.Contains(s.was[i], at) {
+			if !slices.Contains(s.initial[i], at) {
 				m.Bytes += p.Bytes - p.Skipped
 				out.After[at].In += p.Bytes - p.Skipped
 			}

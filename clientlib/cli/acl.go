@@ -18,7 +18,7 @@ func aclCommand() *cobra.Command {
 	return also(group("acl", "Manage ACLs (authorization)", aclAdd(), aclList(), aclDelete(), aclExplain()), "acls")
 }
 
-// resources are the flags that say what ACLs are about, under the names of kafka-acls.
+// resources holds the flags that select the resources of ACLs. The flag names are those of kafka-acls.
 type resources struct {
 	topics, groups, txns []string
 	cluster              bool
@@ -44,8 +44,8 @@ func (r *resources) add(cmd *cobra.Command, pattern string) {
 		"describe_tokens, all")
 }
 
-// about returns what the flags name, with the pattern that they ask for.
-func (r *resources) about(cmd *cobra.Command) (out []clientlib.ACL, err error) {
+// selected returns one partial ACL for each resource that the flags select, with the requested pattern type.
+func (r *resources) selected(cmd *cobra.Command) (out []clientlib.ACL, err error) {
 	if err := filled(cmd, "operation", "resource-pattern-type", "user", "allow", "deny", "host"); err != nil {
 		return nil, err
 	}
@@ -53,12 +53,12 @@ func (r *resources) about(cmd *cobra.Command) (out []clientlib.ACL, err error) {
 	if err != nil {
 		return nil, usagef("invalid --resource-pattern-type %s: expected literal or prefixed", r.pattern)
 	}
-	for _, of := range []struct {
+	for _, flags := range []struct {
 		kind  kmsg.ACLResourceType
 		names []string
 	}{{kmsg.ACLResourceTypeTopic, r.topics}, {kmsg.ACLResourceTypeGroup, r.groups}, {kmsg.ACLResourceTypeTransactionalId, r.txns}} {
-		for _, name := range of.names {
-			out = append(out, clientlib.ACL{Type: of.kind, Name: strings.TrimSpace(name), Pattern: pattern})
+		for _, name := range flags.names {
+			out = append(out, clientlib.ACL{Type: flags.kind, Name: strings.TrimSpace(name), Pattern: pattern})
 		}
 	}
 	if r.cluster {
@@ -67,7 +67,7 @@ func (r *resources) about(cmd *cobra.Command) (out []clientlib.ACL, err error) {
 	return r.appendTokenResources(cmd, out, pattern)
 }
 
-func (r *resources) does() (out []kmsg.ACLOperation, err error) {
+func (r *resources) parseOperations() (out []kmsg.ACLOperation, err error) {
 	for _, name := range r.operations {
 		operation, err := kmsg.ParseACLOperation(name)
 		if err != nil || operation <= kmsg.ACLOperationAny {
@@ -79,7 +79,7 @@ func (r *resources) does() (out []kmsg.ACLOperation, err error) {
 }
 
 func aclAdd() *cobra.Command {
-	var of resources
+	var flags resources
 	var allow, deny, hosts []string
 	var producer, consumer bool
 	cmd := onCluster(&cobra.Command{
@@ -96,7 +96,7 @@ func aclAdd() *cobra.Command {
 	}, func(ctx context.Context, s *session, _ []string) error {
 		var acls []clientlib.ACL
 		for _, host := range distinctOr(hosts, "*") {
-			forHost, err := of.newACLs(s.cmd, allow, deny, host, producer, consumer)
+			forHost, err := flags.newACLs(s.cmd, allow, deny, host, producer, consumer)
 			if err != nil {
 				return err
 			}
@@ -105,10 +105,10 @@ func aclAdd() *cobra.Command {
 		if err := s.admin().CreateACLs(ctx, acls...); err != nil {
 			return err
 		}
-		s.tellFutile(ctx, acls)
+		s.warnIneffectiveACLs(ctx, acls)
 		return s.showACLs(acls)
 	})
-	of.add(cmd, "literal")
+	flags.add(cmd, "literal")
 	cmd.Flags().StringArrayVar(&allow, "allow", nil, "user or Group:NAME to allow, or * for all users (repeatable)")
 	cmd.Flags().StringArrayVar(&deny, "deny", nil, "user or Group:NAME to deny, or * for all users (repeatable)")
 	cmd.Flags().StringArrayVar(&hosts, "host", nil,
@@ -118,18 +118,18 @@ func aclAdd() *cobra.Command {
 	return cmd
 }
 
-// newACLs are the ACLs that the flags of add ask for.
+// newACLs returns the ACLs that the flags of acl add specify.
 func (r *resources) newACLs(cmd *cobra.Command, allow, deny []string, host string, producer, consumer bool) (
 	acls []clientlib.ACL, err error) {
-	about, err := r.about(cmd)
+	selected, err := r.selected(cmd)
 	if err != nil {
 		return nil, err
 	}
-	operations, err := r.does()
+	operations, err := r.parseOperations()
 	if err != nil {
 		return nil, err
 	}
-	if len(allow)+len(deny) == 0 || len(about) == 0 || len(operations) == 0 && !producer && !consumer {
+	if len(allow)+len(deny) == 0 || len(selected) == 0 || len(operations) == 0 && !producer && !consumer {
 		return nil, usagef("incomplete ACL: specify --allow or --deny NAME, a resource such as --topic NAME, and " +
 			"--operation, --producer or --consumer")
 	}
@@ -139,28 +139,28 @@ func (r *resources) newACLs(cmd *cobra.Command, allow, deny []string, host strin
 	if deny, err = principals("deny", deny); err != nil {
 		return nil, err
 	}
-	if err := address("host", host); err != nil && !access.Network(host).IsValid() {
+	if err := checkHost("host", host); err != nil && !access.Network(host).IsValid() {
 		return nil, err
 	}
 	for _, operation := range operations {
-		if !slices.ContainsFunc(about, func(a clientlib.ACL) bool { return supports(a.Type, operation) }) {
-			return nil, usagef("--operation %s does not apply to a %s resource; %s", operation, about[0].Type,
-				operationsOf(about[0].Type))
+		if !slices.ContainsFunc(selected, func(a clientlib.ACL) bool { return supports(a.Type, operation) }) {
+			return nil, usagef("--operation %s does not apply to a %s resource; %s", operation, selected[0].Type,
+				operationsOf(selected[0].Type))
 		}
 	}
-	for _, a := range about {
-		if err := checkNew(&a, cmd.Flags().Changed("resource-pattern-type")); err != nil {
+	for _, a := range selected {
+		if err := checkNewACL(&a, cmd.Flags().Changed("resource-pattern-type")); err != nil {
 			return nil, err
 		}
-		does := slices.Concat(operations, roleOperations(a.Type, producer, consumer))
-		if !slices.ContainsFunc(does, func(operation kmsg.ACLOperation) bool {
+		wanted := slices.Concat(operations, roleOperations(a.Type, producer, consumer))
+		if !slices.ContainsFunc(wanted, func(operation kmsg.ACLOperation) bool {
 			return supports(a.Type, operation)
 		}) {
 			return nil, usagef("none of the selected operations applies to %s %s: %s", a.Type, a.Name,
 				operationsOf(a.Type))
 		}
 		a.Host = host
-		for _, a.Operation = range does {
+		for _, a.Operation = range wanted {
 			for _, a.Principal = range allow {
 				a.Permission = kmsg.ACLPermissionTypeAllow
 				acls = append(acls, a)
@@ -174,18 +174,18 @@ func (r *resources) newACLs(cmd *cobra.Command, allow, deny []string, host strin
 	return acls, nil
 }
 
-// operationsOf says what can be done to a kind of resource.
+// operationsOf returns a hint that lists the operations of a resource type.
 func operationsOf(on kmsg.ACLResourceType) string {
 	var names []string
 	for _, operation := range supportedOperations(on) {
-		if name := operation.String(); name != "UNKNOWN" { // newer than the library that has the names
+		if name := operation.String(); name != "UNKNOWN" { // kmsg has no name for the newest operations
 			names = append(names, strings.ToLower(name))
 		}
 	}
 	return fmt.Sprintf("a %s resource supports --operation %s or all", on, strings.Join(names, ", "))
 }
 
-// roleOperations are what kafka-acls --producer and --consumer allow.
+// roleOperations returns the operations that kafka-acls allows for --producer and --consumer.
 func roleOperations(on kmsg.ACLResourceType, producer, consumer bool) (out []kmsg.ACLOperation) {
 	if producer && on == kmsg.ACLResourceTypeTopic {
 		out = append(out, kmsg.ACLOperationWrite, kmsg.ACLOperationDescribe, kmsg.ACLOperationCreate)
@@ -233,32 +233,32 @@ func (s *session) showACLs(acls []clientlib.ACL) error {
 	return s.show(list, []string{"PRINCIPAL", "PERMISSION", "OPERATION", "TYPE", "NAME", "PATTERN", "HOST"}, lines, nil)
 }
 
-// filters are what the flags of list and delete choose: one for each resource and operation that is named.
-func (r *resources) filters(cmd *cobra.Command, who string) (out []clientlib.ACLFilter, err error) {
-	about, err := r.about(cmd)
+// filters returns the filters for acl list and acl delete, one for each selected resource and operation.
+func (r *resources) filters(cmd *cobra.Command, user string) (out []clientlib.ACLFilter, err error) {
+	selected, err := r.selected(cmd)
 	if err != nil {
 		return nil, err
 	}
-	if who != "" {
-		if who, err = principal(who); err != nil {
+	if user != "" {
+		if user, err = principal(user); err != nil {
 			return nil, err
 		}
 	}
-	if len(about) == 0 {
-		pattern, _ := kmsg.ParseACLResourcePatternType(r.pattern) // validated by about
-		about = []clientlib.ACL{{Pattern: pattern}}
+	if len(selected) == 0 {
+		pattern, _ := kmsg.ParseACLResourcePatternType(r.pattern) // validated by selected
+		selected = []clientlib.ACL{{Pattern: pattern}}
 	}
-	operations, err := r.does()
+	operations, err := r.parseOperations()
 	if err != nil {
 		return nil, err
 	}
 	if len(operations) == 0 {
 		operations = []kmsg.ACLOperation{kmsg.ACLOperationAny}
 	}
-	for _, a := range about {
+	for _, a := range selected {
 		for _, operation := range operations {
 			f := clientlib.ACLFilter(a)
-			f.Operation, f.Principal = operation, who
+			f.Operation, f.Principal = operation, user
 			out = append(out, f)
 		}
 	}
@@ -286,7 +286,7 @@ func distinctOr(values []string, fallback string) []string {
 }
 
 func aclList() *cobra.Command {
-	var of resources
+	var flags resources
 	var users []string
 	cmd := onCluster(&cobra.Command{
 		Use: "list", Short: "List ACLs",
@@ -295,7 +295,7 @@ func aclList() *cobra.Command {
   odradek acl list --topic orders --resource-pattern-type match    # include prefixed and * ACLs`,
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
-		filters, err := of.filtersForUsers(s.cmd, users)
+		filters, err := flags.filtersForUsers(s.cmd, users)
 		if err != nil {
 			return err
 		}
@@ -309,14 +309,14 @@ func aclList() *cobra.Command {
 		}
 		return s.showACLs(withoutMemberships(all))
 	})
-	of.add(cmd, "any")
-	of.addFilterFlags(cmd)
+	flags.add(cmd, "any")
+	flags.addFilterFlags(cmd)
 	cmd.Flags().StringArrayVar(&users, "user", nil, "list only the ACLs of this user or Group:NAME (repeatable)")
 	return cmd
 }
 
 func aclDelete() *cobra.Command {
-	var of resources
+	var flags resources
 	var users []string
 	cmd := onCluster(&cobra.Command{
 		Use: "delete", Short: "Delete ACLs and print the deleted entries",
@@ -325,27 +325,27 @@ func aclDelete() *cobra.Command {
   odradek acl delete --user bob --permission deny --host 10.0.0.7`,
 		Args: args(cobra.NoArgs, "no arguments"),
 	}, func(ctx context.Context, s *session, _ []string) error {
-		filters, err := of.filtersForUsers(s.cmd, users)
+		filters, err := flags.filtersForUsers(s.cmd, users)
 		if err != nil {
 			return err
 		}
 		if len(users) == 0 && filters[0].Name == "" {
 			return usagef("this command would delete all ACLs: specify --user, or a resource such as --topic NAME")
 		}
-		var gone []clientlib.ACL
+		var deleted []clientlib.ACL
 		for _, f := range filters {
 			found, err := s.admin().DeleteACLs(ctx, f)
-			if gone = append(gone, found...); err != nil {
+			if deleted = append(deleted, found...); err != nil {
 				return err
 			}
 		}
-		if len(gone) == 0 {
+		if len(deleted) == 0 {
 			s.say("odradek: no ACL matches the filter; nothing was deleted")
 		}
-		return s.showACLs(gone)
+		return s.showACLs(deleted)
 	})
-	of.add(cmd, "any")
-	of.addFilterFlags(cmd)
+	flags.add(cmd, "any")
+	flags.addFilterFlags(cmd)
 	cmd.Flags().StringArrayVar(&users, "user", nil, "delete only the ACLs of this user or Group:NAME (repeatable)")
 	return cmd
 }

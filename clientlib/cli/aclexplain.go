@@ -26,9 +26,9 @@ func aclExplain() *cobra.Command {
   odradek acl explain carol read topic:salaries --member-of finance --member-of contractors`,
 		Args: args(cobra.ExactArgs(3), "a user, an operation and a resource"),
 	}, func(ctx context.Context, s *session, given []string) error {
-		request, err := asked(given)
+		request, err := parseExplainArgs(given)
 		if err == nil && host != "" {
-			err = address("host", host)
+			err = checkHost("host", host)
 		}
 		if err == nil {
 			err = filled(s.cmd, "host", "member-of")
@@ -100,8 +100,8 @@ func (s *session) explainRequest(ctx context.Context, r aclcheck.Request) error 
 	return s.show(out, []string{"VERDICT", "REASON"}, [][]string{{out.Verdict, reason}}, nil)
 }
 
-// asked parses the arguments of explain.
-func asked(given []string) (r aclcheck.Request, err error) {
+// parseExplainArgs parses the arguments of acl explain.
+func parseExplainArgs(given []string) (r aclcheck.Request, err error) {
 	user, err := principal(given[0])
 	if err != nil {
 		return r, err
@@ -111,7 +111,7 @@ func asked(given []string) (r aclcheck.Request, err error) {
 	kind, name, ok := strings.Cut(given[2], ":")
 	on, bad := kmsg.ParseACLResourceType(kind)
 	if on == kmsg.ACLResourceTypeCluster && bad == nil {
-		name, ok = access.ClusterName, true // there is one
+		name, ok = access.ClusterName, true // the cluster resource has a fixed name
 	}
 	switch {
 	case unknown != nil || bad != nil || !ok || name == "" || operation == kmsg.ACLOperationAny ||

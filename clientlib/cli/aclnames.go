@@ -11,9 +11,9 @@ import (
 	"odradek/core/config"
 )
 
-// principal makes User:alice of alice, and User:svc:billing of svc:billing. A word with a capital
-// letter before a colon may be the type of somebody who is no user, as clusters with a principal
-// builder of their own know them.
+// principal converts a user name to a principal: alice becomes User:alice, and svc:billing becomes User:svc:billing. A
+// capitalized word before a colon is kept as the principal type, because a custom principal builder can define types
+// other than User.
 func principal(name string) (string, error) {
 	name = strings.TrimSpace(name)
 	kind, rest, typed := strings.Cut(name, ":")
@@ -22,7 +22,7 @@ func principal(name string) (string, error) {
 		return "", usagef("the user name is empty: check for an unset shell variable")
 	case typed && strings.EqualFold(kind, "User"):
 		name = strings.TrimSpace(rest)
-	case typed && rest != "" && isType(kind):
+	case typed && rest != "" && isPrincipalType(kind):
 		return name, nil
 	}
 	if clean := access.CertificateName(name); clean != name {
@@ -31,21 +31,21 @@ func principal(name string) (string, error) {
 	return "User:" + name, nil
 }
 
-// isType reports whether a word is written as Kafka writes types of principals.
-func isType(word string) bool {
+// isPrincipalType reports whether word looks like a Kafka principal type: only letters, and the first in upper case.
+func isPrincipalType(word string) bool {
 	isLetter := func(r rune) bool { return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' }
 	return word != "" && word[0] >= 'A' && word[0] <= 'Z' && strings.TrimFunc(word, isLetter) == ""
 }
 
-// principals are those that --allow or --deny names. An ACL for who is no user protects nothing
-// where there are users alone, and that is asked about.
+// principals parses the values of --allow or --deny. It rejects unknown principal types and comma-separated lists,
+// because such an ACL would match no client and protect nothing.
 func principals(flag string, names []string) (out []string, err error) {
 	for _, name := range names {
-		who, err := principal(name)
+		parsed, err := principal(name)
 		if err != nil {
 			return nil, err
 		}
-		kind, rest, _ := strings.Cut(who, ":")
+		kind, rest, _ := strings.Cut(parsed, ":")
 		switch {
 		case kind != "User" && kind != "Group":
 			return nil, usagef("--%s %s has an unknown principal type: for a user with this name, write User:%s", flag,
@@ -56,13 +56,14 @@ func principals(flag string, names []string) (out []string, err error) {
 				"name, write User:%s", flag, name, flag,
 				strings.Join(strings.Split(name, ","), " --"+flag+" "), name)
 		}
-		out = append(out, who)
+		out = append(out, parsed)
 	}
 	return out, nil
 }
 
-// address refuses a host that no client has: ACLs go by the address, letter for letter.
-func address(flag, host string) error {
+// checkHost rejects a host that is not an IP address or *. The authorizer compares addresses literally, so a host name
+// would never match.
+func checkHost(flag, host string) error {
 	if _, err := netip.ParseAddr(host); host != "*" && err != nil {
 		return usagef("invalid --%s %s: expected a single IP address such as 10.0.0.7, or * for all addresses", flag,
 			host)
@@ -70,8 +71,8 @@ func address(flag, host string) error {
 	return nil
 }
 
-// checkNew refuses an ACL that would be about nothing.
-func checkNew(a *clientlib.ACL, typed bool) error {
+// checkNewACL rejects an ACL whose resource pattern could not match what the user intended.
+func checkNewACL(a *clientlib.ACL, typed bool) error {
 	flag := map[kmsg.ACLResourceType]string{kmsg.ACLResourceTypeTopic: "topic", kmsg.ACLResourceTypeGroup: "group",
 		kmsg.ACLResourceTypeTransactionalId: "transactional-id", kmsg.ACLResourceTypeUser: "user-principal",
 		kmsg.ACLResourceTypeDelegationToken: "delegation-token"}[a.Type]
@@ -95,7 +96,7 @@ func checkNew(a *clientlib.ACL, typed bool) error {
 	}
 	name := a.Name
 	if prefixed {
-		name += "0" // . and .. begin names, and are none
+		name += "0" // . and .. are valid prefixes, but not valid topic names
 	}
 	if err := config.CheckTopicName(name); err != nil {
 		return usagef("invalid --topic '%s': a topic name has at most 249 letters, digits, dots, hyphens and "+

@@ -14,8 +14,8 @@ import (
 	"odradek/internal/input/textfile"
 )
 
-// sampleMost bounds --sample.
-const sampleMost = time.Hour
+// maxSample is the upper limit of --sample.
+const maxSample = time.Hour
 
 func sampleFlag(cmd *cobra.Command, into *time.Duration) *cobra.Command {
 	cmd.Flags().Var(quantity.DurationFlag(into, 10*time.Second), "sample",
@@ -23,41 +23,41 @@ func sampleFlag(cmd *cobra.Command, into *time.Duration) *cobra.Command {
 	return cmd
 }
 
-// sampled looks at a cluster for a while.
-func (s *session) sampled(ctx context.Context, sample time.Duration) (*moves.Survey, error) {
-	if sample < 0 || sample > sampleMost {
-		return nil, usagef("invalid --sample %v: expected a duration from 0 to %v", sample, sampleMost)
+// surveyWithRates surveys the cluster and measures partition throughput for the duration sample.
+func (s *session) surveyWithRates(ctx context.Context, sample time.Duration) (*moves.Survey, error) {
+	if sample < 0 || sample > maxSample {
+		return nil, usagef("invalid --sample %v: expected a duration from 0 to %v", sample, maxSample)
 	}
 	if sample >= time.Second {
 		s.say("measuring partition throughput for %v", sample)
 	}
-	look, err := s.mover().LookBusy(ctx, sample)
+	survey, err := s.mover().LookBusy(ctx, sample)
 	if err == nil {
-		err = s.mover().SeesAll(ctx, look)
+		err = s.mover().SeesAll(ctx, survey)
 	}
 	if err != nil {
 		return nil, err
 	}
-	for i := range look.Brokers {
-		if b := &look.Brokers[i]; b.Silent != nil {
+	for i := range survey.Brokers {
+		if b := &survey.Brokers[i]; b.Silent != nil {
 			return nil, fmt.Errorf("cannot plan without the replica sizes of broker %d; if it is down, try again "+
 				"after it is fenced: %w", b.ID, b.Silent)
 		} else if b.Fenced {
 			s.say("odradek: broker %d is offline; its partitions will not be reassigned", b.ID)
 		}
 	}
-	if n := len(look.Moving); n > 0 {
+	if n := len(survey.Moving); n > 0 {
 		s.say("odradek: %s already in progress; the plan assumes completion (see odradek cluster moves)",
 			count(int64(n), "reassignment"))
 	}
-	return look, nil
+	return survey, nil
 }
 
 func clusterBalance() *cobra.Command {
-	var f moving
+	var f moveFlags
 	var apply bool
 	var sample time.Duration
-	cmd := onMoves(&cobra.Command{
+	cmd := withMoveFlags(&cobra.Command{
 		Use: "balance [PLAN.json]", Short: "Plan and apply partition reassignments that balance the brokers",
 		Long: "Print a reassignment plan that evens out disk usage, throughput, replicas and leaders across the " +
 			"brokers. The plan lists the reassignments, the estimated duration at the throttle rate, and the load of " +
@@ -71,16 +71,16 @@ func clusterBalance() *cobra.Command {
 		Args: args(cobra.MaximumNArgs(1), "at most one plan file"),
 	}, &f, func(ctx context.Context, s *session, files []string) error {
 		f.dry = f.dry || !apply
-		var look *moves.Survey
+		var survey *moves.Survey
 		var c *moves.Change
 		var err error
 		if len(files) == 1 {
-			look, c, err = s.planFrom(ctx, files[0])
-		} else if look, err = s.sampled(ctx, sample); err == nil {
-			c = &moves.Change{Plan: balance.Even(look.Cluster())}
+			survey, c, err = s.planFromFile(ctx, files[0])
+		} else if survey, err = s.surveyWithRates(ctx, sample); err == nil {
+			c = &moves.Change{Plan: balance.Even(survey.Cluster())}
 		}
 		if err == nil {
-			err = s.carryOut(ctx, &f, look, c)
+			err = s.executePlan(ctx, &f, survey, c)
 		}
 		switch {
 		case err != nil:
@@ -99,8 +99,8 @@ func clusterBalance() *cobra.Command {
 	return sampleFlag(cmd, &sample)
 }
 
-// planFrom reads the file of a plan, and holds it against the cluster.
-func (s *session) planFrom(ctx context.Context, path string) (*moves.Survey, *moves.Change, error) {
+// planFromFile reads a plan file and validates it against the cluster.
+func (s *session) planFromFile(ctx context.Context, path string) (*moves.Survey, *moves.Change, error) {
 	text, err := textfile.Read(path, moves.FileMost)
 	if err != nil {
 		return nil, nil, usage{err}
@@ -109,14 +109,14 @@ func (s *session) planFrom(ctx context.Context, path string) (*moves.Survey, *mo
 	if err != nil {
 		return nil, nil, usagef("%s: %w", path, err)
 	}
-	look, err := s.mover().Look(ctx)
+	survey, err := s.mover().Look(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := look.Given(file)
+	c, err := survey.Given(file)
 	if err != nil {
-		err = errors.Join(s.mover().SeesAll(ctx, look), err) // a hidden topic looks like a missing one
+		err = errors.Join(s.mover().SeesAll(ctx, survey), err) // a hidden topic looks like a missing one
 		return nil, nil, worded{err, path + ": " + err.Error() + "; no reassignment was started"}
 	}
-	return look, c, nil
+	return survey, c, nil
 }

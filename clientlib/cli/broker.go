@@ -22,8 +22,8 @@ func brokerCommand() *cobra.Command {
 		brokerDrain(), brokerUndrain(), brokerAdd(), brokerRemove(), brokerDirs(), brokerMove()), "brokers")
 }
 
-// brokersNamed reads ids, apart or with commas between them.
-func brokersNamed(given []string) (out []int32, err error) {
+// parseBrokerIDs parses broker IDs that are separated by spaces or commas.
+func parseBrokerIDs(given []string) (out []int32, err error) {
 	for word := range strings.FieldsSeq(strings.ReplaceAll(strings.Join(given, " "), ",", " ")) {
 		id, err := strconv.ParseInt(word, 10, 32)
 		if err != nil || id < 0 {
@@ -39,25 +39,27 @@ func brokersNamed(given []string) (out []int32, err error) {
 	return out, nil
 }
 
-// lookAt reads the ids of brokers, and looks at their cluster. One directory is that of one broker.
-func (s *session) lookAt(ctx context.Context, given []string, dir string) (*moves.Survey, []int32, error) {
-	brokers, err := brokersNamed(given)
+// surveyBrokers parses broker IDs, surveys the cluster and checks that the brokers exist. If dir is set, exactly one
+// broker must be given.
+func (s *session) surveyBrokers(ctx context.Context, given []string, dir string) (*moves.Survey, []int32, error) {
+	brokers, err := parseBrokerIDs(given)
 	if err != nil {
 		return nil, nil, err
 	}
 	if dir != "" && len(brokers) != 1 {
 		return nil, nil, usagef("specify exactly one broker with the log directory %s", dir)
 	}
-	look, err := s.mover().Look(ctx)
+	survey, err := s.mover().Look(ctx)
 	for i := 0; err == nil && i < len(brokers); i++ {
-		err = notFound(look.Known(brokers[i]))
+		err = notFound(survey.Known(brokers[i]))
 	}
-	return look, brokers, err
+	return survey, brokers, err
 }
 
-// dirOf is the path of a broker's directory as the broker writes it; nothing, if none was typed.
-func dirOf(look *moves.Survey, broker int32, typed string) (*moves.Broker, string, error) {
-	b, err := look.Serving(broker)
+// resolveDir returns a running broker, and the path of its log directory typed as the broker spells it. The path is
+// empty if typed is empty.
+func resolveDir(survey *moves.Survey, broker int32, typed string) (*moves.Broker, string, error) {
+	b, err := survey.Serving(broker)
 	if err != nil || typed == "" {
 		return b, "", err
 	}
@@ -68,8 +70,8 @@ func dirOf(look *moves.Survey, broker int32, typed string) (*moves.Broker, strin
 	return b, d.Path, nil
 }
 
-// verdict is the last word of a command about brokers, for scripts, too.
-func (s *session) verdict(word string, brokers []int32, dir string) {
+// printResult prints the final status line of a broker command, in a form that scripts can parse.
+func (s *session) printResult(word string, brokers []int32, dir string) {
 	if !s.json() {
 		fmt.Fprintf(s.cmd.OutOrStdout(), "%s\t%s\n", word, strings.TrimSpace(trouble.Brokers(brokers)+" "+dir))
 	}
@@ -77,7 +79,7 @@ func (s *session) verdict(word string, brokers []int32, dir string) {
 
 func brokerDrain() *cobra.Command {
 	var d drain
-	cmd := onMoves(&cobra.Command{
+	cmd := withMoveFlags(&cobra.Command{
 		Use: "drain ID...", Short: "Move all replicas off brokers, or out of one log directory",
 		Long: "Cordon the brokers (cordoned.log.dirs) so that they get no new partitions, then reassign their " +
 			"replicas to the least loaded other brokers. You can also drain a broker that is down. When the command " +
@@ -88,17 +90,17 @@ func brokerDrain() *cobra.Command {
   odradek broker drain 3 --throttle 50MB
   odradek broker drain 3 --dir /disk2/odradek`,
 		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
-	}, &d.moving, func(ctx context.Context, s *session, given []string) (err error) {
-		var look *moves.Survey
-		if look, d.Brokers, err = s.lookAt(ctx, given, d.Dir); err != nil {
+	}, &d.moveFlags, func(ctx context.Context, s *session, given []string) (err error) {
+		var survey *moves.Survey
+		if survey, d.Brokers, err = s.surveyBrokers(ctx, given, d.Dir); err != nil {
 			return err
 		}
 		if d.Dir != "" {
-			if _, d.Dir, err = dirOf(look, d.Brokers[0], d.Dir); err != nil {
+			if _, d.Dir, err = resolveDir(survey, d.Brokers[0], d.Dir); err != nil {
 				return err
 			}
 		}
-		return d.run(ctx, s, look)
+		return d.run(ctx, s, survey)
 	})
 	cmd.Flags().StringVar(&d.Dir, "dir", "",
 		"drain only this log directory, by moving its replicas to the broker's other log directories")
@@ -108,29 +110,29 @@ func brokerDrain() *cobra.Command {
 }
 
 type drain struct {
-	moving
+	moveFlags
 	moves.Drain
 }
 
-func (d *drain) run(ctx context.Context, s *session, look *moves.Survey) error {
+func (d *drain) run(ctx context.Context, s *session, survey *moves.Survey) error {
 	m := s.mover()
-	c, err := d.Plan(ctx, m, look)
+	c, err := d.Plan(ctx, m, survey)
 	if err != nil {
 		return err
 	}
-	if err := s.printPlan(ctx, &d.moving, look, c); err != nil || d.dry || c.Empty() && len(c.Stuck) > 0 {
-		return errors.Join(err, unmovable(c.Stuck, "nothing was changed"))
+	if err := s.printPlan(ctx, &d.moveFlags, survey, c); err != nil || d.dry || c.Empty() && len(c.Stuck) > 0 {
+		return errors.Join(err, stuckError(c.Stuck, "nothing was changed"))
 	}
 	undo := &undoFile{path: d.undo}
-	d.Planned = func(look *moves.Survey, c *moves.Change) error { return s.saveUndo(look, c, undo) }
-	if err := d.Planned(look, c); err != nil {
+	d.Planned = func(survey *moves.Survey, c *moves.Change) error { return s.saveUndo(survey, c, undo) }
+	if err := d.Planned(survey, c); err != nil {
 		return err
 	}
-	if err := d.Cordon(ctx, m, look); err != nil {
+	if err := d.Cordon(ctx, m, survey); err != nil {
 		return err
 	}
 	stuck := c.Stuck
-	err = s.move(ctx, &d.moving, look, c, func() (err error) {
+	err = s.move(ctx, &d.moveFlags, survey, c, func() (err error) {
 		stuck, err = d.Follow(ctx, m, c, d.rate, s.reporter())
 		return err
 	})
@@ -139,20 +141,20 @@ func (d *drain) run(ctx context.Context, s *session, look *moves.Survey) error {
 		return err
 	case len(stuck) > 0:
 		if !slices.Equal(stuck, c.Stuck) {
-			s.sayStuck(stuck)
+			s.printStuck(stuck)
 		}
-		return unmovable(stuck,
+		return stuckError(stuck,
 			fmt.Sprintf("the other replicas are reassigned, and the broker stays cordoned until you run odradek "+
 				"broker undrain %d",
 				stuck[0].Broker))
 	case !d.noWait || c.Empty():
-		s.verdict("drained", d.Brokers, d.Dir)
+		s.printResult("drained", d.Brokers, d.Dir)
 	}
 	return nil
 }
 
-// unmovable is the error of a drain that leaves replicas behind.
-func unmovable(stuck []balance.Stuck, rest string) error {
+// stuckError returns the error for a drain that leaves replicas behind, or nil if it leaves none.
+func stuckError(stuck []balance.Stuck, rest string) error {
 	if len(stuck) == 0 {
 		return nil
 	}
@@ -173,25 +175,25 @@ func brokerUndrain() *cobra.Command {
   odradek broker undrain 3 --dir /disk2/odradek`,
 		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
 	}, func(ctx context.Context, s *session, given []string) error {
-		look, brokers, err := s.lookAt(ctx, given, dir)
+		survey, brokers, err := s.surveyBrokers(ctx, given, dir)
 		if err != nil {
 			return err
 		}
 		for _, id := range brokers {
-			b, path, err := dirOf(look, id, dir)
+			b, path, err := resolveDir(survey, id, dir)
 			if err != nil {
 				return err
 			}
-			cancelled, err := s.mover().Undrain(ctx, look, b, path)
+			cancelled, err := s.mover().Undrain(ctx, survey, b, path)
 			if len(cancelled) > 0 {
 				s.say("cancelled %s from broker %d", count(int64(len(cancelled)), "reassignment"), id)
 			}
 			if err != nil {
 				return err
 			}
-			s.verdict("undrained", []int32{id}, path)
+			s.printResult("undrained", []int32{id}, path)
 		}
-		return s.tidy(ctx)
+		return s.removeThrottles(ctx)
 	})
 	cmd.Flags().StringVar(&dir, "dir", "",
 		"let only this log directory accept new replicas again, instead of the whole broker")
@@ -199,9 +201,9 @@ func brokerUndrain() *cobra.Command {
 }
 
 func brokerAdd() *cobra.Command {
-	var f moving
+	var f moveFlags
 	var sample time.Duration
-	return sampleFlag(onMoves(&cobra.Command{
+	return sampleFlag(withMoveFlags(&cobra.Command{
 		Use: "add ID...", Short: "Reassign a share of the replicas to new brokers",
 		Long: "Reassign replicas from the most loaded brokers to the named brokers until the load is even. The named " +
 			"brokers must be running. No replicas move between the other brokers.",
@@ -209,31 +211,31 @@ func brokerAdd() *cobra.Command {
   odradek broker add 7 8 --throttle 50MB`,
 		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
 	}, &f, func(ctx context.Context, s *session, given []string) error {
-		look, brokers, err := s.lookAt(ctx, given, "")
+		survey, brokers, err := s.surveyBrokers(ctx, given, "")
 		if errors.Is(err, moves.ErrNotFound) {
 			return fmt.Errorf("%w; a new broker appears after you start it", err)
 		}
 		for i := 0; err == nil && i < len(brokers); i++ {
 			var b *moves.Broker
-			if b, err = look.Serving(brokers[i]); err == nil && b.Cordoned() {
+			if b, err = survey.Serving(brokers[i]); err == nil && b.Cordoned() {
 				err = fmt.Errorf("broker %d is cordoned: run odradek broker undrain %d first", b.ID, b.ID)
 			}
 		}
 		if err == nil {
-			look, err = s.sampled(ctx, sample)
+			survey, err = s.surveyWithRates(ctx, sample)
 		}
 		if err != nil {
 			return err
 		}
-		c := &moves.Change{Plan: balance.Add(look.Cluster(), brokers...)}
-		if err := s.carryOut(ctx, &f, look, c); err != nil {
+		c := &moves.Change{Plan: balance.Add(survey.Cluster(), brokers...)}
+		if err := s.executePlan(ctx, &f, survey, c); err != nil {
 			return err
 		}
 		if c.Empty() {
 			s.say("nothing to reassign: the brokers already have an even share of the replicas, or rack and disk " +
 				"space limits prevent further moves")
 		} else if !f.dry && !f.noWait {
-			s.verdict("added", brokers, "")
+			s.printResult("added", brokers, "")
 		}
 		return nil
 	}), &sample)
@@ -251,16 +253,16 @@ func brokerRemove() *cobra.Command {
   odradek broker remove 3`,
 		Args: args(cobra.MinimumNArgs(1), "one or more broker IDs"),
 	}, func(ctx context.Context, s *session, given []string) error {
-		look, brokers, err := s.lookAt(ctx, given, "")
+		survey, brokers, err := s.surveyBrokers(ctx, given, "")
 		if err != nil {
 			return err
 		}
-		q, _, _ := s.quorum(ctx) // only for advice
+		q, _, _ := s.quorum(ctx) // used only for the warning below
 		for _, id := range brokers {
-			if err := s.mover().Remove(ctx, look, id); err != nil {
+			if err := s.mover().Remove(ctx, survey, id); err != nil {
 				return err
 			}
-			s.verdict("removed", []int32{id}, "")
+			s.printResult("removed", []int32{id}, "")
 			if slices.ContainsFunc(q.Voters, func(v clientlib.QuorumReplica) bool { return v.ID == id }) {
 				s.say("odradek: node %d is still a voter in the controller quorum: run it as a controller-only node, "+
 					"or remove it with odradek quorum remove %d", id, id)

@@ -15,35 +15,35 @@ type dirJSON struct {
 	Broker   int32        `json:"broker"`
 	Path     string       `json:"path"`
 	State    string       `json:"state"` // online, cordoned, offline
-	Bytes    int64        `json:"bytes"` // of its replicas
+	Bytes    int64        `json:"bytes"` // the total size of its replicas
 	Free     int64        `json:"freeBytes"`
 	Total    int64        `json:"totalBytes"`
 	Replicas []storedJSON `json:"replicas"`
-	Reserve  int64        `json:"reserveBytes"` // of its replicas
+	Reserve  int64        `json:"reserveBytes"` // the total preallocated for its replicas
 }
 
 type storedJSON struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Bytes     int64  `json:"bytes"`
-	Future    bool   `json:"future"`       // it is being copied here
-	Reserve   int64  `json:"reserveBytes"` // that it takes beyond its size, at most
+	Future    bool   `json:"future"`       // the replica is being copied to this directory
+	Reserve   int64  `json:"reserveBytes"` // the most that may be preallocated beyond its size
 }
 
 func dirsOf(d *clientlib.LogDir) dirJSON {
-	told := dirJSON{d.Broker, d.Path, "online", 0, d.FreeBytes, d.TotalBytes, []storedJSON{}, 0}
+	view := dirJSON{d.Broker, d.Path, "online", 0, d.FreeBytes, d.TotalBytes, []storedJSON{}, 0}
 	if d.Err != nil {
-		told.State = "offline"
+		view.State = "offline"
 	} else if d.Cordoned {
-		told.State = "cordoned"
+		view.State = "cordoned"
 	}
 	for _, r := range d.Replicas {
-		told.Bytes += r.Bytes
-		told.Reserve += r.Reserve
-		told.Replicas = append(told.Replicas, storedJSON{r.Topic, r.Partition, r.Bytes, r.Future, r.Reserve})
+		view.Bytes += r.Bytes
+		view.Reserve += r.Reserve
+		view.Replicas = append(view.Replicas, storedJSON{r.Topic, r.Partition, r.Bytes, r.Future, r.Reserve})
 	}
-	slices.SortStableFunc(told.Replicas, func(a, b storedJSON) int { return int(min(max(b.Bytes-a.Bytes, -1), 1)) })
-	return told
+	slices.SortStableFunc(view.Replicas, func(a, b storedJSON) int { return int(min(max(b.Bytes-a.Bytes, -1), 1)) })
+	return view
 }
 
 func brokerDirs() *cobra.Command {
@@ -57,13 +57,13 @@ func brokerDirs() *cobra.Command {
 		Example: `  odradek broker dirs
   odradek broker dirs 3 --replicas`,
 	}, func(ctx context.Context, s *session, given []string) error {
-		look, brokers, err := s.lookAt(ctx, given, "")
+		survey, brokers, err := s.surveyBrokers(ctx, given, "")
 		if err != nil {
 			return err
 		}
-		told := []dirJSON{}
-		for i := range look.Brokers {
-			b := &look.Brokers[i]
+		view := []dirJSON{}
+		for i := range survey.Brokers {
+			b := &survey.Brokers[i]
 			if len(brokers) > 0 && !slices.Contains(brokers, b.ID) {
 				continue
 			}
@@ -73,11 +73,11 @@ func brokerDirs() *cobra.Command {
 						exitUnreachable})
 			}
 			for j := range b.Dirs {
-				told = append(told, dirsOf(&b.Dirs[j]))
+				view = append(view, dirsOf(&b.Dirs[j]))
 			}
 		}
-		headings, lines := s.dirLines(told, replicas)
-		return s.show(told, headings, lines, err)
+		headings, lines := s.dirLines(view, replicas)
+		return s.show(view, headings, lines, err)
 	})
 	cmd.Flags().BoolVar(&replicas, "replicas", false, "print one row per replica instead of one row per log directory")
 	return cmd
@@ -92,7 +92,7 @@ func (s *session) dirLines(dirs []dirJSON, replicas bool) (headings []string, li
 		}
 		for _, r := range d.Replicas {
 			state := map[bool]string{true: "arriving", false: "here"}[r.Future]
-			lines = append(lines, []string{fmt.Sprint(d.Broker), d.Path, named(r.Topic, r.Partition),
+			lines = append(lines, []string{fmt.Sprint(d.Broker), d.Path, partitionName(r.Topic, r.Partition),
 				s.bytes(r.Bytes), state})
 		}
 	}
@@ -103,9 +103,9 @@ func (s *session) dirLines(dirs []dirJSON, replicas bool) (headings []string, li
 }
 
 func brokerMove() *cobra.Command {
-	var f moving
+	var f moveFlags
 	var to string
-	cmd := onMoves(&cobra.Command{
+	cmd := withMoveFlags(&cobra.Command{
 		Use: "move ID TOPIC-PARTITION... --to DIR", Short: "Move replicas to another log directory of the same broker",
 		Long: "Move replicas of one broker to another of its log directories. The partitions stay available " +
 			"during the move.",
@@ -113,29 +113,29 @@ func brokerMove() *cobra.Command {
   odradek broker move 3 orders-7 logs-0 --to /disk2/odradek --throttle 100MB`,
 		Args: args(cobra.MinimumNArgs(2), "a broker ID and one or more partitions such as orders-7"),
 	}, &f, func(ctx context.Context, s *session, given []string) error {
-		partitions, err := partitionsNamed(given[1:])
+		partitions, err := parsePartitionNames(given[1:])
 		if err != nil {
 			return err
 		}
 		if to == "" {
 			return usagef("missing --to DIR: run odradek broker dirs %s to list the log directories", given[0])
 		}
-		look, brokers, err := s.lookAt(ctx, given[:1], to)
+		survey, brokers, err := s.surveyBrokers(ctx, given[:1], to)
 		if err != nil {
 			return err
 		}
-		b, path, err := dirOf(look, brokers[0], to)
+		b, path, err := resolveDir(survey, brokers[0], to)
 		if err != nil {
 			return err
 		}
-		c, err := look.Relocate(b, path, partitions...)
+		c, err := survey.Relocate(b, path, partitions...)
 		if err == nil {
-			err = s.carryOut(ctx, &f, look, c)
+			err = s.executePlan(ctx, &f, survey, c)
 		}
 		if err == nil && c.Empty() {
 			s.say("nothing to move: the replicas are already in %s", path)
 		} else if err == nil && !f.dry && !f.noWait {
-			s.verdict("moved", brokers, path)
+			s.printResult("moved", brokers, path)
 		}
 		return err
 	})

@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-func TestDirsTellWhatReplicasSetAside(t *testing.T) {
+func TestDirsReportPreallocatedSpace(t *testing.T) {
 	at := startNode(t)
 	run := func(in, line string) []byte {
 		t.Helper()
-		var out, said bytes.Buffer
+		var out, stderr bytes.Buffer
 		args := append(strings.Fields(line), "--bootstrap", at)
-		if code := command(t.Context(), args, strings.NewReader(in), &out, &said); code != 0 {
-			t.Fatalf("%s: exit code %d: %s", line, code, &said)
+		if code := command(t.Context(), args, strings.NewReader(in), &out, &stderr); code != 0 {
+			t.Fatalf("%s: exit code %d: %s", line, code, &stderr)
 		}
 		return out.Bytes()
 	}

@@ -66,7 +66,7 @@ func onCluster(cmd *cobra.Command, run func(ctx context.Context, s *session, arg
 		if slices.Contains(f.settings, "help") {
 			return printKeys(cmd.OutOrStdout())
 		}
-		if err := allFilled(cmd, args); err != nil {
+		if err := rejectEmptyArgs(cmd, args); err != nil {
 			return err
 		}
 		return guarded(cmd, func(ctx context.Context) error {
@@ -103,7 +103,7 @@ func guarded(cmd *cobra.Command, run func(ctx context.Context) error) error {
 	if err == nil {
 		return nil
 	}
-	return coded{inWords(err), codeOf(err)}
+	return coded{explainError(err), codeOf(err)}
 }
 
 // group is a command that only has others.

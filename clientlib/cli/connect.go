@@ -21,7 +21,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 		return nil, err
 	}
 	files := clientFiles(cmd)
-	name, chosen, err := f.named(cmd, len(files) > 0)
+	name, chosen, err := f.selectedProfile(cmd, len(files) > 0)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (f *common) connect(cmd *cobra.Command) (*session, error) {
 	}
 	s := &session{cmd: cmd, config: cfg, output: f.output, profileRegistry: chosen.Registry}
 	if name != "" {
-		s.sayProfile(name)
+		s.printProfile(name)
 	}
 	if len(read.ignored) > 0 {
 		s.say("odradek: ignoring client properties that this command does not use: %s",
@@ -125,7 +125,7 @@ func (f *firstContact) dial(ctx context.Context, address string) (net.Conn, erro
 	if !f.met && len(f.left) == 0 && f.s.giveUp != nil && !f.s.waits {
 		hint := "is the broker running at that address? Start one with odradek serve, or specify another with " +
 			"--bootstrap HOST:PORT"
-		if why := starts(ctx, address, defaultAdmin); why != "" {
+		if why := startupReason(ctx, address, defaultAdmin); why != "" {
 			hint = why
 		}
 		if f.source != "" && f.source != "--bootstrap" {

@@ -38,7 +38,7 @@ func Console() *cobra.Command {
 		if color = strings.ToLower(color); color != "" && !slices.Contains(console.Colors(), color) {
 			return usagef("invalid --color %s: expected one of %s", color, strings.Join(console.Colors(), ", "))
 		}
-		if _, err := s.admin().Cluster(ctx); err != nil { // before a browser is opened
+		if _, err := s.admin().Cluster(ctx); err != nil { // fail before the user opens a browser
 			return err
 		}
 		bootstrap, _ := s.cmd.Flags().GetString("bootstrap")

@@ -164,12 +164,13 @@ func (s *session) consume(ctx context.Context, f *consumeFlags, topics []string)
 	if err != nil {
 		return err
 	}
-	r := &reading{s: s, k: k, print: print, decode: f.decode, watch: s.watcher(), left: f.count, counted: f.count > 0,
-		out: bufio.NewWriterSize(s.cmd.OutOrStdout(), 64<<10)}
-	why := &awaited{s: s, of: (*health.Report).Unread}
+	r := &consumption{s: s, consumer: k, print: print, decode: f.decode, watch: s.watcher(), left: f.count,
+		counted: f.count > 0,
+		out:     bufio.NewWriterSize(s.cmd.OutOrStdout(), 64<<10)}
+	why := &stallReporter{s: s, explain: (*health.Report).Unread}
 	if !f.follow && (!atEnd || f.exit) {
-		over := why.afterPatience(ctx, parts)
-		r.ends, r.silent = s.ends(ctx, parts)
+		over := why.reportLater(ctx, parts)
+		r.ends, r.endsErr = s.ends(ctx, parts)
 		if over(); ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -177,19 +178,19 @@ func (s *session) consume(ctx context.Context, f *consumeFlags, topics []string)
 	if start, err = s.reached(ctx, f.from, start, parts, r.ends); err != nil {
 		return err
 	}
-	tell, over := why.beside(ctx)
+	tell, over := why.inBackground(ctx)
 	defer over()
-	r.watch.why = tell
+	r.watch.explain = tell
 	r.assign(parts, start)
 	if r.ends == nil && len(f.partitions) == 0 {
 		grown, stop := context.WithCancel(ctx)
 		defer stop()
-		r.grown = s.watchPartitions(grown, topics, parts)
+		r.newPartitions = s.watchPartitions(grown, topics, parts)
 	}
 	if err = r.run(ctx); err != nil && ctx.Err() == nil {
 		_ = r.out.Flush() // what was read comes first
 		over()
-		why.tell(ctx, partitionsOf(err))
+		why.report(ctx, partitionsOf(err))
 	}
 	if flushing := r.out.Flush(); err == nil {
 		err = flushing

@@ -16,19 +16,19 @@ import (
 	"odradek/node/system"
 )
 
-// groupReading is a consume as a member of a group.
-type groupReading struct {
-	reading
-	g      *clientlib.Group
-	follow bool
-	moved  time.Time // when something last came
+// groupConsumption is the state of a consume command that runs as a group member.
+type groupConsumption struct {
+	consumption
+	g            *clientlib.Group
+	follow       bool
+	lastProgress time.Time // when the last poll returned a result
 }
 
-// closeTimeout is how long a member that was interrupted takes to commit and to leave.
+// closeTimeout limits how long an interrupted member may take to commit and leave the group.
 const closeTimeout = 5 * time.Second
 
-// consumeInGroup prints what a group has not read yet. Offsets are committed of what was written to
-// stdout, never of more.
+// consumeInGroup prints the records that a group has not consumed yet. It commits offsets only for records that were
+// written to stdout.
 func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []string) error {
 	if len(f.partitions) > 0 {
 		return usagef("--group and --partition cannot be combined: the consumer group assigns the partitions")
@@ -37,7 +37,7 @@ func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []
 	cfg.ID, cfg.Topics, cfg.Fetch = f.group, topics, s.config.consumer
 	if cfg.Protocol == clientlib.Classic {
 		cfg.Assignors = []proto.Assignor{proto.AssignRange, proto.AssignCooperativeSticky, proto.AssignRoundRobin,
-			proto.AssignSticky} // whatever the others have
+			proto.AssignSticky} // to match whichever the other members use
 	}
 	switch {
 	case isStart(f.from):
@@ -59,8 +59,10 @@ func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []
 	if err != nil {
 		return err
 	}
-	r := &groupReading{follow: f.follow, moved: time.Now(), reading: reading{s: s, print: print, watch: s.watcher(),
-		decode: f.decode, left: f.count, counted: f.count > 0, out: bufio.NewWriterSize(s.cmd.OutOrStdout(), 64<<10)}}
+	r := &groupConsumption{follow: f.follow, lastProgress: time.Now(),
+		consumption: consumption{s: s, print: print, watch: s.watcher(),
+			decode: f.decode, left: f.count, counted: f.count > 0,
+			out: bufio.NewWriterSize(s.cmd.OutOrStdout(), 64<<10)}}
 	if !f.follow {
 		if r.ends, err = s.ends(ctx, parts); err != nil {
 			return err
@@ -69,64 +71,64 @@ func (s *session) consumeInGroup(ctx context.Context, f *consumeFlags, topics []
 	if r.g, err = s.client.Group(cfg); err != nil {
 		return usage{err}
 	}
-	return outlivingStdout(func() error {
+	return deferSIGPIPE(func() error {
 		err := r.run(ctx)
-		closing, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
+		closeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 		defer cancel()
-		return errors.Join(err, r.g.Close(closing))
+		return errors.Join(err, r.g.Close(closeCtx))
 	})
 }
 
-// outlivingStdout delays the exit after a broken pipe, so that a member can leave its group first.
-func outlivingStdout(consume func() error) error {
+// deferSIGPIPE delays the exit after a broken pipe, so that a member can leave its group first.
+func deferSIGPIPE(consume func() error) error {
 	broken := make(chan os.Signal, 1)
 	signal.Notify(broken, syscall.SIGPIPE)
 	err := consume()
 	signal.Stop(broken)
 	if system.BrokenPipe(err) {
-		_, _ = os.Stdout.Write([]byte("\n")) // ends the process by the signal, as it ends other commands
+		_, _ = os.Stdout.Write([]byte("\n")) // raises SIGPIPE, which ends the process like other commands
 	}
 	return err
 }
 
-func (r *groupReading) run(ctx context.Context) error {
-	for !r.over() {
+func (r *groupConsumption) run(ctx context.Context) error {
+	for !r.finished() {
 		f, err := r.poll(ctx)
 		if err != nil && len(f.Records) == 0 {
 			return err
 		}
-		over, writing := r.showAll(&f)
-		if flushing := r.out.Flush(); writing == nil {
-			writing = flushing
+		done, writeErr := r.showAll(&f)
+		if flushErr := r.out.Flush(); writeErr == nil {
+			writeErr = flushErr
 		}
-		if writing != nil {
-			if len(f.Records) > 0 { // nobody has seen it
+		if writeErr != nil {
+			if len(f.Records) > 0 { // the records were not delivered, so do not commit them
 				r.g.Seek(f.Topic, f.Partition, proto.At(record.Offset(f.Records[0].Offset)))
 			}
-			return writing
+			return writeErr
 		}
-		if over || err != nil {
+		if done || err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// showAll prints what came, and stands behind the last record that was wanted.
-func (r *groupReading) showAll(f *clientlib.Fetched) (over bool, err error) {
+// showAll prints the fetched records. If it reaches the record limit, it seeks to just after the last printed record.
+func (r *groupConsumption) showAll(f *clientlib.Fetched) (done bool, err error) {
 	ends := r.ends
-	r.ends = nil // what is taken from the group is printed, also where it came after the beginning
+	r.ends = nil // print everything fetched, even beyond the initial end offset
 	before := r.left
-	over, err = r.show(f)
+	done, err = r.show(f)
 	r.ends = ends
-	if n := int(before - r.left); over && err == nil && n > 0 {
+	if n := int(before - r.left); done && err == nil && n > 0 {
 		r.g.Seek(f.Topic, f.Partition, proto.At(record.Offset(f.Records[n-1].Offset+1)))
 	}
-	return over, err
+	return done, err
 }
 
-// over reports whether all that is assigned to this member is read to what was its end.
-func (r *groupReading) over() bool {
+// finished reports whether this member has read all its partitions up to their initial end offsets.
+func (r *groupConsumption) finished() bool {
 	assigned := r.g.Assignment()
 	if r.follow || len(assigned) == 0 {
 		return false
@@ -139,17 +141,17 @@ func (r *groupReading) over() bool {
 	return true
 }
 
-// poll waits for records, and says what it waits for when nothing comes.
-func (r *groupReading) poll(ctx context.Context) (clientlib.Fetched, error) {
+// poll waits for records. While none arrive, it reports what the consumer is waiting for.
+func (r *groupConsumption) poll(ctx context.Context) (clientlib.Fetched, error) {
 	for {
-		wait, cancel := context.WithTimeout(ctx, 5*settlePause)
+		wait, cancel := context.WithTimeout(ctx, 5*pollInterval)
 		f, err := r.g.PollPartition(wait)
 		cancel()
 		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
-			r.moved = time.Now()
+			r.lastProgress = time.Now()
 			return f, err
 		}
-		if r.over() {
+		if r.finished() {
 			return f, nil
 		}
 		waiting := r.g.Waiting()
@@ -157,11 +159,11 @@ func (r *groupReading) poll(ctx context.Context) (clientlib.Fetched, error) {
 			waiting = append(waiting, clientlib.Waiting{Partition: clientlib.NoPartition,
 				Err: fmt.Errorf("all partitions are assigned to other members of the group")})
 		}
-		r.watch.look(waiting)
+		r.watch.update(waiting)
 		if r.follow {
-			r.sayAtEnd(r.g.Assignment(), r.g.Position)
+			r.printAtEnd(r.g.Assignment(), r.g.Position)
 		}
-		if !r.follow && time.Since(r.moved) > r.s.config.client.Timeout+r.s.config.answerTime() {
+		if !r.follow && time.Since(r.lastProgress) > r.s.config.client.Timeout+r.s.config.answerTime() {
 			return f, err
 		}
 	}

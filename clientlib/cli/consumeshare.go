@@ -29,7 +29,7 @@ func (s *session) consumeShared(ctx context.Context, f *consumeFlags, topics []s
 		return err
 	}
 	c := &queues.Consumption{Group: f.share, Topics: topics, Ack: f.ack, Count: f.count, Follow: f.follow,
-		Timeout: s.config.client.Timeout + s.config.answerTime(), Waiting: s.watcher().look}
+		Timeout: s.config.client.Timeout + s.config.answerTime(), Waiting: s.watcher().update}
 	c.Print = func(deliveries []*clientlib.Delivery) error {
 		var text []byte
 		for _, d := range deliveries {
@@ -46,5 +46,5 @@ func (s *session) consumeShared(ctx context.Context, f *consumeFlags, topics []s
 		s.say("odradek: the group skips the existing records of %s, because share.auto.offset.reset is latest; to "+
 			"receive them, stop its members and run: %s", topic, reset+topic)
 	}
-	return outlivingStdout(func() error { return c.Run(ctx, s.client) })
+	return deferSIGPIPE(func() error { return c.Run(ctx, s.client) })
 }

@@ -92,7 +92,7 @@ func (s *session) described(ctx context.Context, topics []clientlib.Topic) ([]de
 	starts, startsErr := s.offsetsByPartition(ctx, clientlib.OffsetEarliest, led)
 	ends, endsErr := s.offsetsByPartition(ctx, clientlib.OffsetLatest, slices.Collect(maps.Keys(starts)))
 	configs, configsErr := s.admin().TopicConfigs(ctx, names)
-	kafkas := s.kafkas(ctx)
+	kafkas := s.kafkaBrokers(ctx)
 	list := make([]describedJSON, len(topics))
 	for i := range topics {
 		t, d := &topics[i], &list[i]
@@ -109,7 +109,7 @@ func (s *session) described(ctx context.Context, topics []clientlib.Topic) ([]de
 				d.Configs = append(d.Configs, configOf(&e))
 			}
 		}
-		d.mark(kafkas)
+		d.markKafkaReplicas(kafkas)
 	}
 	return list, errors.Join(eligibleErr, startsErr, endsErr, configsErr)
 }

@@ -54,7 +54,7 @@ func clusterElect() *cobra.Command {
 // partitionsWhere returns those of the named partitions, or of all partitions, that meet a condition.
 func (s *session) partitionsWhere(ctx context.Context, names []string,
 	condition func(clientlib.TopicPartition, *clientlib.Partition) bool) (found []clientlib.TopicPartition, _ error) {
-	named, err := partitionsNamed(names)
+	named, err := parsePartitionNames(names)
 	if err != nil {
 		return nil, err
 	}

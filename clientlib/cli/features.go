@@ -22,8 +22,8 @@ type featuresJSON struct {
 
 type featureJSON struct {
 	Name  string `json:"name"`
-	Level int16  `json:"level"` // finalized; 0: none is
-	Min   int16  `json:"min"`   // that every broker can run
+	Level int16  `json:"level"` // the finalized level; 0 if there is none
+	Min   int16  `json:"min"`   // the range that every broker supports
 	Max   int16  `json:"max"`
 }
 
@@ -37,17 +37,18 @@ func clusterFeatures() *cobra.Command {
   odradek cluster features upgrade --dry-run`,
 		Args: args(cobra.NoArgs, "no arguments, or upgrade or downgrade"),
 	}, func(ctx context.Context, s *session, _ []string) error {
-		has, err := s.admin().Features(ctx)
+		features, err := s.admin().Features(ctx)
 		if err != nil {
 			return err
 		}
-		told := featuresJSON{has.Epoch, []featureJSON{}}
+		view := featuresJSON{features.Epoch, []featureJSON{}}
 		var lines [][]string
-		for _, f := range has.List {
-			told.Features = append(told.Features, featureJSON(f))
-			lines = append(lines, []string{f.Name, level(f.Level), fmt.Sprintf("%d-%d", f.Min, f.Max), strconv.FormatInt(has.Epoch, 10)})
+		for _, f := range features.List {
+			view.Features = append(view.Features, featureJSON(f))
+			lines = append(lines, []string{f.Name, level(f.Level), fmt.Sprintf("%d-%d", f.Min, f.Max),
+				strconv.FormatInt(features.Epoch, 10)})
 		}
-		return s.show(told, []string{"FEATURE", "LEVEL", "SUPPORTED", "EPOCH"}, lines, nil)
+		return s.show(view, []string{"FEATURE", "LEVEL", "SUPPORTED", "EPOCH"}, lines, nil)
 	})
 	cmd.AddCommand(featuresUpgrade(nil), storeCommand(tiercmd.Downgrade()))
 	return cmd
@@ -55,7 +56,7 @@ func clusterFeatures() *cobra.Command {
 
 func level(n int16) string { return strconv.Itoa(int(n)) }
 
-// Raised is a feature whose level is raised.
+// Raised describes the upgrade of one feature level.
 type Raised struct {
 	Name string `json:"name"`
 	From int16  `json:"from"`
@@ -74,7 +75,7 @@ func raisedLines(list []Raised) (lines [][]string) {
 func featuresUpgrade(by Rehearser) *cobra.Command {
 	var wanted []string
 	var dry bool
-	rehearsal := rehearsing{by: by}
+	rehearsal := rehearsalFlags{by: by}
 	cmd := onCluster(&cobra.Command{
 		Use: "upgrade [NAME=LEVEL...]", Short: "Upgrade feature levels",
 		Long: "Upgrade the named features atomically and print their old and new levels. Without arguments, upgrade " +
@@ -101,12 +102,12 @@ func featuresUpgrade(by Rehearser) *cobra.Command {
 		if rehearsal.on {
 			return rehearsal.run(ctx, s, levels)
 		}
-		has, err := s.admin().Features(ctx)
+		features, err := s.admin().Features(ctx)
 		if err != nil {
 			return err
 		}
 		list := []Raised{}
-		for _, r := range raises(has.List, levels) {
+		for _, r := range featureUpgrades(features.List, levels) {
 			if r.To < r.From {
 				return fmt.Errorf("feature %s is already at level %d, and this command cannot downgrade: use odradek "+
 					"cluster features downgrade, which works only if the metadata format is the same at both levels",
@@ -128,7 +129,7 @@ func featuresUpgrade(by Rehearser) *cobra.Command {
 	return cmd
 }
 
-// featureLevels reads what --feature says.
+// featureLevels parses the NAME=LEVEL arguments.
 func featureLevels(wanted []string) (map[string]int16, error) {
 	levels := map[string]int16{}
 	for _, w := range wanted {
@@ -149,20 +150,21 @@ func featureLevels(wanted []string) (map[string]int16, error) {
 	return levels, nil
 }
 
-// raises says what changes: of all that can be raised if nothing is wanted.
-func raises(has []clientlib.Feature, wanted map[string]int16) (out []Raised) {
-	at := func(name string) (f clientlib.Feature) {
-		if i := slices.IndexFunc(has, func(f clientlib.Feature) bool { return f.Name == name }); i >= 0 {
-			f = has[i]
+// featureUpgrades returns the level changes for the wanted levels. If none are given, it upgrades every feature except
+// kraft.version to the highest supported level.
+func featureUpgrades(features []clientlib.Feature, wanted map[string]int16) (out []Raised) {
+	find := func(name string) (f clientlib.Feature) {
+		if i := slices.IndexFunc(features, func(f clientlib.Feature) bool { return f.Name == name }); i >= 0 {
+			f = features[i]
 		}
 		return f
 	}
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
-		if f := at(name); f.Level != wanted[name] {
+		if f := find(name); f.Level != wanted[name] {
 			out = append(out, Raised{name, f.Level, wanted[name]})
 		}
 	}
-	for _, f := range has {
+	for _, f := range features {
 		if len(wanted) == 0 && f.Max > f.Level && f.Name != image.KRaftFeature {
 			out = append(out, Raised{f.Name, f.Level, f.Max})
 		}

@@ -38,9 +38,9 @@ func parseFrom(text string, now time.Time) (start proto.Start, atEnd bool, err e
 		"a time such as 2026-01-31T12:00 or @MILLISECONDS, or -10m for ten minutes ago", given)
 }
 
-func isStart(text string) bool { return among([]string{"earliest", "start", "beginning"}, text) }
+func isStart(text string) bool { return matchesAny([]string{"earliest", "start", "beginning"}, text) }
 
-func isEnd(text string) bool { return among([]string{"latest", "end"}, text) }
+func isEnd(text string) bool { return matchesAny([]string{"latest", "end"}, text) }
 
 // looksLikeMillis is from where on an offset that no partition reaches is taken for a time in milliseconds, as Kafka's tools want them: September 2001.
 const looksLikeMillis = quantity.MinBareMillis

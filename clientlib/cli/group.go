@@ -21,7 +21,7 @@ func groupCommand() *cobra.Command {
 		adopt(admincmd.Topology()), adopt(admincmd.DeleteInternalTopics())), "groups")
 }
 
-// groupsFlag has a command take the groups that are its arguments with --group, too.
+// groupsFlag adds a hidden --group flag as an alternative to positional group arguments.
 func groupsFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringArray("group", nil, "consumer group ID, for compatibility with Kafka's tools")
 	_ = cmd.Flags().MarkHidden("group")
@@ -29,8 +29,8 @@ func groupsFlag(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// groupsGiven are the groups that a command line names.
-func groupsGiven(cmd *cobra.Command, given []string) ([]string, error) {
+// groupArgs returns the groups from the positional arguments and from --group.
+func groupArgs(cmd *cobra.Command, given []string) ([]string, error) {
 	flagged, err := cmd.Flags().GetStringArray("group")
 	if err != nil {
 		return nil, err
@@ -74,12 +74,12 @@ type listedGroupJSON struct {
 	State        string `json:"state"`
 	ProtocolType string `json:"protocolType"`
 	Coordinator  int32  `json:"coordinator"`
-	Lag          *int64 `json:"lag,omitempty"` // records of all partitions; only where it is asked for
+	Lag          *int64 `json:"lag,omitempty"` // total over all partitions; present only with --lag
 }
 
 func groupList() *cobra.Command {
 	var states, types []string
-	var behind bool
+	var withLag bool
 	cmd := onCluster(&cobra.Command{
 		Use: "list", Short: "List consumer, share and streams groups",
 		Long: "List the name, type, state and coordinator of each group. On a terminal, or with --lag, also " +
@@ -92,26 +92,27 @@ func groupList() *cobra.Command {
 	}, func(ctx context.Context, s *session, _ []string) error {
 		all, err := s.admin().Groups(ctx)
 		groups := slices.DeleteFunc(slices.Clone(all), func(g clientlib.ListedGroup) bool {
-			return !among(states, g.State) || !among(types, g.Type)
+			return !matchesAny(states, g.State) || !matchesAny(types, g.Type)
 		})
 		headings := []string{"GROUP", "TYPE", "STATE", "COORDINATOR"}
 		var lags map[string]int64
-		if behind || terminal(s.cmd.OutOrStdout()) && !s.json() {
+		if withLag || terminal(s.cmd.OutOrStdout()) && !s.json() {
 			var failed error
 			lags, failed = s.lags(ctx, groups)
 			headings, err = append(headings, "LAG"), cmp.Or(err, failed)
 		}
 		list, lines := []listedGroupJSON{}, [][]string(nil)
 		for _, g := range groups {
-			told, line := listedGroupJSON{g.ID, g.Type, g.State, g.ProtocolType, g.Coordinator, nil}, []string{g.ID, g.Type, g.State, fmt.Sprint(g.Coordinator)}
+			view, line := listedGroupJSON{g.ID, g.Type, g.State, g.ProtocolType, g.Coordinator, nil},
+				[]string{g.ID, g.Type, g.State, fmt.Sprint(g.Coordinator)}
 			if lags != nil {
 				n, ok := lags[g.ID]
 				if !ok {
 					n = -1
 				}
-				told.Lag, line = &n, append(line, known(n))
+				view.Lag, line = &n, append(line, known(n))
 			}
-			list, lines = append(list, told), append(lines, line)
+			list, lines = append(list, view), append(lines, line)
 		}
 		if len(lines) == 0 && err == nil {
 			s.say("%s", noGroups(len(all)))
@@ -121,15 +122,15 @@ func groupList() *cobra.Command {
 		}
 		return s.show(list, headings, lines, err)
 	})
-	cmd.Flags().BoolVar(&behind, "lag", false, "add the total consumer lag as the last column (- if unknown)")
+	cmd.Flags().BoolVar(&withLag, "lag", false, "add the total consumer lag as the last column (- if unknown)")
 	cmd.Flags().StringSliceVar(&states, "state", nil, "list only groups in these states, such as Stable or Empty")
 	cmd.Flags().StringSliceVar(&types, "type", nil,
 		"list only groups of these types: classic, consumer, share, streams")
 	return cmd
 }
 
-// among reports whether one of the wanted words is meant; all are if none is given.
-func among(wanted []string, word string) bool {
+// matchesAny reports whether word is in wanted, ignoring case. An empty list matches every word.
+func matchesAny(wanted []string, word string) bool {
 	return len(wanted) == 0 || slices.ContainsFunc(wanted, func(w string) bool { return strings.EqualFold(w, word) })
 }
 
@@ -142,7 +143,7 @@ func groupDelete() *cobra.Command {
   odradek group delete --group billing --group audit`,
 		Args: args(cobra.ArbitraryArgs, "one or more group names"),
 	}, func(ctx context.Context, s *session, given []string) error {
-		ids, err := groupsGiven(s.cmd, given)
+		ids, err := groupArgs(s.cmd, given)
 		if err != nil {
 			return err
 		}
@@ -169,7 +170,7 @@ func groupDeleteOffsets() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		parts, err := s.ofTopics(ctx, topics)
+		parts, err := s.topicPartitions(ctx, topics)
 		if err != nil {
 			return err
 		}
@@ -204,9 +205,9 @@ type groupPartitionJSON struct {
 	Partition int32  `json:"partition"`
 }
 
-// oneGroup is the only group that a command line names.
+// oneGroup returns the group from a command line that must name exactly one.
 func oneGroup(cmd *cobra.Command, given []string) (string, error) {
-	ids, err := groupsGiven(cmd, given)
+	ids, err := groupArgs(cmd, given)
 	if err != nil {
 		return "", err
 	}
@@ -216,19 +217,19 @@ func oneGroup(cmd *cobra.Command, given []string) (string, error) {
 	return ids[0], nil
 }
 
-// ofTopics are the partitions that --topic TOPIC and TOPIC:0,1 name.
-func (s *session) ofTopics(ctx context.Context, given []string) (out []clientlib.TopicPartition, err error) {
+// topicPartitions resolves values of the form TOPIC or TOPIC:0,1 to partitions.
+func (s *session) topicPartitions(ctx context.Context, given []string) (out []clientlib.TopicPartition, err error) {
 	var names []string
 	var selections [][]int32
 	for _, g := range given {
-		name, numbers, some := strings.Cut(g, ":")
+		name, numbers, hasPartitions := strings.Cut(g, ":")
 		var wanted []int32
 		for text := range strings.SplitSeq(numbers, ",") {
 			var n int32
-			if _, err := fmt.Sscanf(text, "%d", &n); some && (err != nil || fmt.Sprint(n) != text) {
+			if _, err := fmt.Sscanf(text, "%d", &n); hasPartitions && (err != nil || fmt.Sprint(n) != text) {
 				return nil, usagef("invalid --topic %s: expected TOPIC or TOPIC:PARTITION,...", g)
 			}
-			if some {
+			if hasPartitions {
 				wanted = append(wanted, n)
 			}
 		}

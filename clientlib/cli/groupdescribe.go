@@ -25,7 +25,7 @@ type describedGroupJSON struct {
 	Members     []groupMemberJSON `json:"members"`
 	Offsets     []groupOffsetJSON `json:"offsets"`
 
-	Rebalance *groupRebalanceJSON  `json:"rebalance"` // null: the coordinator does not tell, or there was none
+	Rebalance *groupRebalanceJSON  `json:"rebalance"` // null if there was none, or the coordinator does not report it
 	Statuses  []streamsview.Status `json:"statuses,omitempty"`
 }
 
@@ -46,12 +46,12 @@ type groupAssignedJSON struct {
 type groupOffsetJSON struct {
 	Topic      string   `json:"topic"`
 	Partition  int32    `json:"partition"`
-	Offset     int64    `json:"offset"`     // -1: none is committed
-	End        int64    `json:"end"`        // -1: nobody could say
+	Offset     int64    `json:"offset"`     // -1 if no offset is committed
+	End        int64    `json:"end"`        // -1 if unknown
 	Lag        int64    `json:"lag"`        // in records; -1: unknown
-	LagSeconds *float64 `json:"lagSeconds"` // age of the first record that is not read; null: unknown
+	LagSeconds *float64 `json:"lagSeconds"` // age of the oldest unconsumed record; null if unknown
 	Metadata   string   `json:"metadata"`
-	Member     string   `json:"member"` // empty: nobody reads it
+	Member     string   `json:"member"` // empty if the partition is unassigned
 	Host       string   `json:"host"`
 	ClientID   string   `json:"clientId"`
 
@@ -88,7 +88,7 @@ func groupDescribe() *cobra.Command {
 		if members && state || offsets && (members || state) {
 			return usagef("specify only one of --members, --state and --offsets")
 		}
-		ids, err := s.describable(ctx, given, all)
+		ids, err := s.groupsToDescribe(ctx, given, all)
 		if err != nil {
 			return err
 		}
@@ -98,7 +98,7 @@ func groupDescribe() *cobra.Command {
 			list = append(list, describedGroup(&groups[i]))
 		}
 		if s.json() || !members && !state {
-			err = errors.Join(err, s.addOffsets(ctx, groups, list), s.printGroupSums(ctx, list))
+			err = errors.Join(err, s.addOffsets(ctx, groups, list), s.printGroupSummaries(ctx, list))
 			if err == nil && len(list) == 1 && len(list[0].Offsets) == 0 {
 				s.noteHidden(ctx, kmsg.ACLResourceTypeTopic)
 			}
@@ -108,7 +108,7 @@ func groupDescribe() *cobra.Command {
 				s.say("odradek: group %s has no active members", groups[i].ID)
 			}
 			if !s.json() {
-				s.sayRebalance(&groups[i], state)
+				s.printRebalance(&groups[i], state)
 				for _, status := range groups[i].Statuses {
 					s.say("odradek: group %s has the status %s: %s", groups[i].ID, status.Name, status.Detail)
 				}
@@ -136,10 +136,10 @@ func groupDescribe() *cobra.Command {
 	return cmd
 }
 
-// describable are the groups to describe: those given, or all.
-func (s *session) describable(ctx context.Context, given []string, all bool) (ids []string, err error) {
+// groupsToDescribe returns the given groups, or all groups if all is set.
+func (s *session) groupsToDescribe(ctx context.Context, given []string, all bool) (ids []string, err error) {
 	if !all {
-		return groupsGiven(s.cmd, given)
+		return groupArgs(s.cmd, given)
 	}
 	groups, err := s.admin().Groups(ctx)
 	if err == nil && len(groups) == 0 {
@@ -207,7 +207,7 @@ func (s *session) showMembers(list []describedGroupJSON, verbose bool, err error
 	return s.show(list, headings, lines, err)
 }
 
-// assignment writes partitions as Kafka's tool does: orders(0,1), payments(2).
+// assignment formats partitions as Kafka's tool does: orders(0,1), payments(2).
 func assignment(list []groupAssignedJSON) string {
 	var out []string
 	for i := 0; i < len(list); {

@@ -8,7 +8,7 @@ import (
 	"odradek/clientlib/lag"
 )
 
-// noGroups says that none is to be shown; others may be there.
+// noGroups returns the message for an empty listing. others is the number of groups that the filter excluded.
 func noGroups(others int) string {
 	if others == 0 {
 		return "no groups"
@@ -16,7 +16,7 @@ func noGroups(others int) string {
 	return fmt.Sprintf("no groups match the filter (%d in total)", others)
 }
 
-// lags are how far groups are behind, in records, by their ids. Those that could not be asked are left out.
+// lags returns the total lag of each group in records, by group ID. It omits groups whose lag is incomplete.
 func (s *session) lags(ctx context.Context, of []clientlib.ListedGroup) (map[string]int64, error) {
 	wanted := make(map[string]bool, len(of))
 	for i := range of {

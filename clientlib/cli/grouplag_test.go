@@ -10,7 +10,8 @@ import (
 	"odradek/clientlib"
 )
 
-// TestGroupLag compares the lag of partitions whose first record that is not committed is an hour old, and ten minutes; that have none; and where nothing is committed.
+// TestGroupLag checks the lag of four partitions: one whose oldest unconsumed record is an hour old, one where it is
+// ten minutes old, one that is fully consumed, and one without a committed offset.
 func TestGroupLag(t *testing.T) {
 	at := startNode(t)
 	c, err := clientlib.New(clientlib.Config{Bootstrap: at})
@@ -46,13 +47,14 @@ func TestGroupLag(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := g.Poll(ctx); err != nil { // it has been assigned the fourth partition, too
+	if _, err := g.Poll(ctx); err != nil { // this also assigns the fourth partition
 		t.Fatal(err)
 	}
 	defer g.Close(ctx)
-	var out, say bytes.Buffer
-	if code := command(ctx, []string{"group", "describe", "g", "-o", "json", "--bootstrap", at}, nil, &out, &say); code != 0 {
-		t.Fatal(code, say.String())
+	var out, stderr bytes.Buffer
+	if code := command(ctx, []string{"group", "describe", "g", "-o", "json", "--bootstrap", at}, nil, &out,
+		&stderr); code != 0 {
+		t.Fatal(code, stderr.String())
 	}
 	var groups []describedGroupJSON
 	if err := json.Unmarshal(out.Bytes(), &groups); err != nil {
@@ -60,24 +62,26 @@ func TestGroupLag(t *testing.T) {
 	}
 	got := groups[0].Offsets
 	if len(got) != 4 || got[3].Lag != -1 || got[3].LagSeconds != nil {
-		t.Fatalf("described are %+v", got)
+		t.Fatalf("described offsets: %+v", got)
 	}
 	spent := time.Since(now).Seconds()
 	for i, want := range []struct{ lag, seconds int64 }{{3, 3600}, {2, 600}, {0, 0}} {
 		o := &got[i]
 		late := 0.0
 		if want.lag > 0 {
-			late = spent + 0.001 // times of records are in whole milliseconds
+			late = spent + 0.001 // record timestamps have millisecond precision
 		}
 		if o.Lag != want.lag || o.LagSeconds == nil || *o.LagSeconds < float64(want.seconds)-0.002 || *o.LagSeconds > float64(want.seconds)+late {
 			t.Errorf("partition %d: %s, want a lag of %d records and %d s", i, out.String(), want.lag, want.seconds)
 		}
 	}
 	out.Reset()
-	if code := command(ctx, []string{"group", "list", "--lag", "--bootstrap", at}, nil, &out, &say); code != 0 || !strings.HasSuffix(out.String(), "\t8\n") {
-		t.Errorf("exit code %d, %s%s: want 5 records behind offsets and 3 where none is", code, out.String(), say.String())
+	if code := command(ctx, []string{"group", "list", "--lag", "--bootstrap", at}, nil, &out, &stderr); code != 0 ||
+		!strings.HasSuffix(out.String(), "\t8\n") {
+		t.Errorf("exit code %d, %s%s: want a lag of 5 after committed offsets plus 3 without one", code, out.String(),
+			stderr.String())
 	}
-	shown, _ := onTerminal(t, []string{"group", "describe", "g", "--bootstrap", at}, nil, &say)
+	shown, _ := onTerminal(t, []string{"group", "describe", "g", "--bootstrap", at}, nil, &stderr)
 	if want := "group g: Stable, 1 member, lag 8 (5 after committed offsets, 3 in 1 partition without a committed " +
 		"offset), age of the oldest unconsumed record 1h0m"; !strings.HasPrefix(shown, want) {
 		t.Errorf("%s\nwant %s", shown, want)

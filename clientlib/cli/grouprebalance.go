@@ -10,13 +10,13 @@ import (
 )
 
 type groupRebalanceJSON struct {
-	Count     int64              `json:"count"` // since this coordinator has had the group
+	Count     int64              `json:"count"` // rebalances since this coordinator loaded the group
 	Cause     string             `json:"cause"`
-	At        int64              `json:"at"`     // in Unix milliseconds by the coordinator's clock, as all times here
-	Reason    string             `json:"reason"` // the client's own
-	By        *groupClientJSON   `json:"by"`     // null: no member caused it
-	Since     int64              `json:"since"`  // when the group got into its state; -1: unknown
-	Until     *int64             `json:"until"`  // when the present phase ends at the latest; null: no rebalance is under way
+	At        int64              `json:"at"`     // all times are Unix milliseconds on the coordinator's clock
+	Reason    string             `json:"reason"` // as given by the client
+	By        *groupClientJSON   `json:"by"`     // null if no member caused it
+	Since     int64              `json:"since"`  // when the group entered its state; -1 if unknown
+	Until     *int64             `json:"until"`  // deadline of the current phase; null if not rebalancing
 	Gathering bool               `json:"gathering"`
 	Awaited   []groupAwaitedJSON `json:"awaited"`
 }
@@ -34,8 +34,8 @@ type groupAwaitedJSON struct {
 	Until int64  `json:"until"`
 }
 
-// groupRebalance is nil where the coordinator does not tell: Kafka's does not, and ours has nothing
-// to tell of a group that never had members.
+// groupRebalance returns nil if the coordinator reports no progress. Kafka never does, and Odradek does not for a group
+// that never had members.
 func groupRebalance(p *progress.Progress) *groupRebalanceJSON {
 	if p == nil {
 		return nil
@@ -54,56 +54,56 @@ func groupRebalance(p *progress.Progress) *groupRebalanceJSON {
 	return out
 }
 
-// sayRebalance tells a person why a group is not at rest, or, if asked, why it was not the last time.
-func (s *session) sayRebalance(g *clientlib.DescribedGroup, always bool) {
+// printRebalance explains a rebalance in progress. With always, it also explains the last completed one.
+func (s *session) printRebalance(g *clientlib.DescribedGroup, always bool) {
 	p := g.Progress
 	if p == nil || !always && p.Until == 0 {
 		return
 	}
-	person := person
+	format := formatMember
 	if terminal(s.cmd.ErrOrStderr()) {
-		person = personBriefly
+		format = formatMemberBriefly
 	}
 	if p.Until != 0 {
 		state := "rebalancing"
 		if p.Since >= 0 {
-			state += " (started " + span(p.Now-p.Since) + " ago)"
+			state += " (started " + formatMillis(p.Now-p.Since) + " ago)"
 		}
 		switch {
 		case p.Gathering:
-			state += "; the group accepts new members for another " + span(p.Until-p.Now)
+			state += "; the group accepts new members for another " + formatMillis(p.Until-p.Now)
 		case len(p.Awaited) > 0:
 			state += fmt.Sprintf("; the coordinator is waiting for %d of the group's members", len(p.Awaited))
 		}
 		s.say("odradek: group %s is %s", g.ID, state)
 		for _, w := range p.Awaited {
-			s.say("odradek: group %s waits up to %s longer for %s to %s", g.ID, span(w.Until-p.Now),
-				person(&w.Who),
+			s.say("odradek: group %s waits up to %s longer for %s to %s", g.ID, formatMillis(w.Until-p.Now),
+				format(&w.Who),
 				w.For)
 		}
 	}
 	cause := p.Cause.Kind.String()
 	if p.Cause.By != (progress.Client{}) {
-		cause += ": " + person(&p.Cause.By)
+		cause += ": " + format(&p.Cause.By)
 	}
 	if p.Cause.Reason != "" {
 		cause += fmt.Sprintf("; the client gave this reason for the rebalance: %q", p.Cause.Reason)
 	}
 	if p.Rebalances == 0 {
-		s.say("odradek: group %s has not rebalanced for %s: %s", g.ID, span(p.Now-p.Cause.At), cause)
+		s.say("odradek: group %s has not rebalanced for %s: %s", g.ID, formatMillis(p.Now-p.Cause.At), cause)
 		return
 	}
 	s.say("odradek: group %s started its last rebalance %s ago (the %s rebalance since this coordinator took over "+
 		"the group): %s", g.ID,
-		span(p.Now-p.Cause.At), ordinal(p.Rebalances), cause)
+		formatMillis(p.Now-p.Cause.At), ordinal(p.Rebalances), cause)
 }
 
-// span writes milliseconds for a person.
-func span(ms int64) string {
+// formatMillis formats a duration in milliseconds for display.
+func formatMillis(ms int64) string {
 	return (time.Duration(max(ms, 0)) * time.Millisecond).Round(100 * time.Millisecond).String()
 }
 
-func person(c *progress.Client) string {
+func formatMember(c *progress.Client) string {
 	var about []string
 	if c.InstanceID != "" {
 		about = append(about, "instance "+c.InstanceID)
@@ -117,8 +117,8 @@ func person(c *progress.Client) string {
 	return c.Member + " (" + strings.Join(about, ", ") + ")"
 }
 
-// personBriefly leaves out the id that a coordinator has drawn: the table below has it.
-func personBriefly(c *progress.Client) string {
+// formatMemberBriefly omits the generated member ID, which the table that follows shows.
+func formatMemberBriefly(c *progress.Client) string {
 	if c.Host == "" {
 		return c.Name()
 	}

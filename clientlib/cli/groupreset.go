@@ -13,7 +13,7 @@ import (
 	"odradek/internal/input/quantity"
 )
 
-// resetFlags are those of odradek group reset-offsets.
+// resetFlags holds the flags of odradek group reset-offsets.
 type resetFlags struct {
 	topics                        []string
 	allTopics, share              bool
@@ -21,7 +21,7 @@ type resetFlags struct {
 	offset, shift                 int64
 	datetime, duration            string
 	execute, dryRun               bool
-	toOffset, shiftBy, byDuration bool // were given
+	toOffset, shiftBy, byDuration bool // whether these flags were given
 
 	file     string
 	export   bool
@@ -32,7 +32,7 @@ type resetJSON struct {
 	Group     string `json:"group"`
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	Old       int64  `json:"oldOffset"` // -1: none was committed
+	Old       int64  `json:"oldOffset"` // -1 if no offset was committed
 	New       int64  `json:"newOffset"`
 }
 
@@ -142,11 +142,11 @@ func (s *session) resetOffsets(ctx context.Context, id string, f *resetFlags) er
 		}
 	}
 	if !f.allTopics {
-		if parts, err = s.ofTopics(ctx, f.topics); err != nil {
+		if parts, err = s.topicPartitions(ctx, f.topics); err != nil {
 			return err
 		}
 	}
-	to, err := s.resetTo(ctx, f, parts, old)
+	to, err := s.resetTargets(ctx, f, parts, old)
 	if err != nil {
 		return err
 	}
@@ -173,8 +173,8 @@ func (s *session) resetOffsets(ctx context.Context, id string, f *resetFlags) er
 	return s.show(list, []string{"GROUP", "TOPIC", "PARTITION", "OLD-OFFSET", "NEW-OFFSET"}, lines, nil)
 }
 
-// resetTo are the offsets that a group is to go on at.
-func (s *session) resetTo(ctx context.Context, f *resetFlags, parts []clientlib.TopicPartition,
+// resetTargets computes the new offsets, limited to the range of each log.
+func (s *session) resetTargets(ctx context.Context, f *resetFlags, parts []clientlib.TopicPartition,
 	old map[clientlib.TopicPartition]int64) (out []clientlib.CommitOffset, err error) {
 	starts, err := s.admin().Offsets(ctx, clientlib.OffsetEarliest, false, parts...)
 	if err != nil {
@@ -211,7 +211,7 @@ func (s *session) resetTo(ctx context.Context, f *resetFlags, parts []clientlib.
 				to = end
 			}
 		default:
-			if to = wanted[tp]; to < 0 { // nothing is that new
+			if to = wanted[tp]; to < 0 { // no record is that recent
 				to = end
 			}
 		}
@@ -221,7 +221,7 @@ func (s *session) resetTo(ctx context.Context, f *resetFlags, parts []clientlib.
 	return out, nil
 }
 
-// resetTimes are the offsets at the time that --to-datetime or --by-duration says, or else those of
+// resetTimes returns the offsets for the time given by --to-datetime or --by-duration, or else the offsets from
 // --from-file.
 func (s *session) resetTimes(ctx context.Context, f *resetFlags,
 	parts []clientlib.TopicPartition) (map[clientlib.TopicPartition]int64, error) {
@@ -231,7 +231,7 @@ func (s *session) resetTimes(ctx context.Context, f *resetFlags,
 	case f.datetime != "":
 		var zoned bool
 		if at, zoned, err = parseDatetime(f.datetime); err == nil && !zoned {
-			s.sayZone(f.datetime, at)
+			s.warnAssumedUTC(f.datetime, at)
 		}
 	case f.byDuration:
 		var back time.Duration
@@ -251,7 +251,7 @@ func (s *session) resetTimes(ctx context.Context, f *resetFlags,
 	return out, err
 }
 
-// parseDatetime reads a time. Without a zone it is UTC, as with the flag of Kafka's tool.
+// parseDatetime parses --to-datetime. As in Kafka's tool, a time without a zone is UTC.
 func parseDatetime(text string) (at time.Time, zoned bool, err error) {
 	at, form, err := quantity.ParseTime(text, time.Now(), time.UTC)
 	if err != nil {
@@ -260,14 +260,14 @@ func parseDatetime(text string) (at time.Time, zoned bool, err error) {
 	return at, !form.NeedsZone(), nil
 }
 
-// sayZone tells of a time without a zone where clocks do not show UTC.
-func (s *session) sayZone(text string, at time.Time) {
+// warnAssumedUTC warns that a time without a zone was read as UTC, if the local zone differs from UTC.
+func (s *session) warnAssumedUTC(text string, at time.Time) {
 	if _, offset := at.Local().Zone(); offset != 0 {
 		s.say("odradek: interpreting %s as UTC, which is %s in local time", text, at.Local().Format(time.RFC3339))
 	}
 }
 
-// parseDuration reads --by-duration.
+// parseDuration parses --by-duration.
 func parseDuration(text string) (time.Duration, error) {
 	d, err := quantity.ParseDuration(text)
 	if err != nil {

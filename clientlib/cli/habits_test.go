@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// What people know from Apache Kafka's tools works, or is told with what it is called here.
+// Flags and commands from Kafka's tools either work, or fail with a hint that names the Odradek equivalent.
 func TestKafkaHabits(t *testing.T) {
 	at := startNode(t)
 	file := filepath.Join(t.TempDir(), "client.properties")
@@ -18,9 +18,9 @@ func TestKafkaHabits(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		typed, in string
-		code      int
-		out, say  string // parts of what is printed
+		line, in    string
+		code        int
+		out, stderr string // expected substrings of stdout and stderr
 	}{
 		{"topics create --topic orders --partitions 2 --replication-factor 1 --config retention.ms=5000 --bootstrap-server AT", "", 0, "orders\t2\t1", ""},
 		{"topic describe --topic orders --bootstrap-server AT", "", 0, "orders\t1\t", ""},
@@ -39,11 +39,11 @@ func TestKafkaHabits(t *testing.T) {
 		{"kafka-console-consumer.sh --topic orders", "", exitUsage, "", "odradek consume"},
 		{"topic delete --topic orders --if-exists --bootstrap-server AT", "", 0, "orders\n", ""},
 	} {
-		var out, say bytes.Buffer
-		typed := strings.NewReplacer("AT", at, "FILE", file).Replace(c.typed)
-		code := command(t.Context(), strings.Fields(typed), strings.NewReader(c.in), &out, &say)
-		if code != c.code || !strings.Contains(out.String(), c.out) || !strings.Contains(say.String(), c.say) {
-			t.Errorf("%s: exit code %d, %q\n%s", c.typed, code, out.String(), say.String())
+		var out, stderr bytes.Buffer
+		typed := strings.NewReplacer("AT", at, "FILE", file).Replace(c.line)
+		code := command(t.Context(), strings.Fields(typed), strings.NewReader(c.in), &out, &stderr)
+		if code != c.code || !strings.Contains(out.String(), c.out) || !strings.Contains(stderr.String(), c.stderr) {
+			t.Errorf("%s: exit code %d, %q\n%s", c.line, code, out.String(), stderr.String())
 		}
 	}
 }
@@ -53,7 +53,7 @@ func TestNoCommand(t *testing.T) {
 	root.AddCommand(Commands()...)
 	for typed, want := range map[string]string{"list": "odradek topic list",
 		"kafka-storage.sh": "formats its log directories automatically", "topci": "did you mean odradek topic?",
-		"kafka-consumer-groups.sh": "odradek group", "xyzzy": "see odradek --help"} { // any order: each by itself
+		"kafka-consumer-groups.sh": "odradek group", "xyzzy": "see odradek --help"} { // any order: independent
 		if err := NoCommand(root, typed); !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", typed, err)
 		}

@@ -14,12 +14,12 @@ import (
 type healthJSON struct {
 	Healthy  bool          `json:"healthy"`
 	Brokers  int           `json:"brokers"`
-	Problems []string      `json:"problems"` // each partition by itself
-	Troubles []troubleJSON `json:"troubles"` // by their causes, the worst first
+	Problems []string      `json:"problems"` // includes one entry per affected partition
+	Troubles []troubleJSON `json:"troubles"` // grouped by cause, most severe first
 }
 
 type troubleJSON struct {
-	Urgency string `json:"urgency"` // now, soon; watch: it counts as healthy
+	Urgency string `json:"urgency"` // now, soon or watch; watch counts as healthy
 	Text    string `json:"text"`
 	Effect  string `json:"effect,omitempty"`
 	Since   string `json:"since,omitempty"` // RFC 3339
@@ -46,13 +46,13 @@ func clusterHealth() *cobra.Command {
 		s.waits = wait
 		until := time.Now().Add(s.config.client.Timeout)
 		for {
-			found, err := s.look(ctx)
-			over := !wait || time.Now().After(until)
+			report, err := s.checkHealth(ctx)
+			last := !wait || time.Now().After(until)
 			switch {
-			case err != nil && (over || codeOf(err) != exitUnreachable):
+			case err != nil && (last || codeOf(err) != exitUnreachable):
 				return err
-			case err == nil && (found.Faults() == 0 || over):
-				return s.printHealth(found, partitions)
+			case err == nil && (report.Faults() == 0 || last):
+				return s.printHealth(report, partitions)
 			}
 			select {
 			case <-time.After(healthPause):
@@ -68,72 +68,72 @@ func clusterHealth() *cobra.Command {
 
 const healthPause = 200 * time.Millisecond
 
-// look looks at the whole cluster. What is wrong in one place hides nothing of the others.
-func (s *session) look(ctx context.Context) (*health.Report, error) {
+// checkHealth checks the whole cluster. One failed check does not prevent the others.
+func (s *session) checkHealth(ctx context.Context) (*health.Report, error) {
 	l := health.Looker{Client: s.client, Patience: min(s.config.client.Timeout, quorumPatience), Hidden: true}
 	return l.Look(ctx)
 }
 
-func (s *session) printHealth(found *health.Report, partitions bool) error {
+func (s *session) printHealth(report *health.Report, partitions bool) error {
 	out := s.cmd.OutOrStdout()
 	switch {
 	case s.json():
-		if err := writeJSON(out, healthOf(found)); err != nil {
+		if err := writeJSON(out, healthOf(report)); err != nil {
 			return err
 		}
-	case found.Healthy():
-		fmt.Fprintf(out, "healthy\t%s\n", count(int64(len(found.Cluster.Brokers)), "broker"))
-		for i := range found.Troubles {
-			s.say("odradek: %s", sentence(&found.Troubles[i]))
+	case report.Healthy():
+		fmt.Fprintf(out, "healthy\t%s\n", count(int64(len(report.Cluster.Brokers)), "broker"))
+		for i := range report.Troubles {
+			s.say("odradek: %s", formatTrouble(&report.Troubles[i]))
 		}
 	case terminal(out):
-		drawTroubles(out, found)
+		printTroubles(out, report)
 	default:
-		for i := range found.Troubles {
-			if found.Troubles[i].Urgency != health.Watch {
-				fmt.Fprintln(out, sentence(&found.Troubles[i]))
+		for i := range report.Troubles {
+			if report.Troubles[i].Urgency != health.Watch {
+				fmt.Fprintln(out, formatTrouble(&report.Troubles[i]))
 			}
 		}
 	}
 	if partitions && !s.json() {
-		for _, line := range found.Singly() {
+		for _, line := range report.Singly() {
 			fmt.Fprintln(out, line)
 		}
 	}
-	if found.Faults() > 0 {
+	if report.Faults() > 0 {
 		return errUnhealthy
 	}
-	return incompleteCheck(found)
+	return incompleteCheck(report)
 }
 
 // incompleteCheck returns an error if missing permissions prevented some checks.
-func incompleteCheck(found *health.Report) error {
-	if err := found.Denied(); err != nil {
+func incompleteCheck(report *health.Report) error {
+	if err := report.Denied(); err != nil {
 		return fmt.Errorf("the check is incomplete: %w", err)
 	}
 	return nil
 }
 
-func healthOf(found *health.Report) healthJSON {
-	told := healthJSON{Healthy: found.Healthy(), Brokers: len(found.Cluster.Brokers), Problems: []string{},
+func healthOf(report *health.Report) healthJSON {
+	view := healthJSON{Healthy: report.Healthy(), Brokers: len(report.Cluster.Brokers), Problems: []string{},
 		Troubles: []troubleJSON{}}
-	for i := range found.Troubles {
-		t := &found.Troubles[i]
-		one := troubleJSON{Urgency: t.Urgency.String(), Text: t.Text, Effect: t.Effect, Next: t.Next}
+	for i := range report.Troubles {
+		t := &report.Troubles[i]
+		entry := troubleJSON{Urgency: t.Urgency.String(), Text: t.Text, Effect: t.Effect, Next: t.Next}
 		if !t.Since.IsZero() {
-			one.Since = t.Since.UTC().Format(time.RFC3339)
+			entry.Since = t.Since.UTC().Format(time.RFC3339)
 		}
-		told.Troubles = append(told.Troubles, one)
+		view.Troubles = append(view.Troubles, entry)
 		if t.Urgency != health.Watch {
-			told.Problems = append(told.Problems, t.Text)
+			view.Problems = append(view.Problems, t.Text)
 		}
 	}
-	told.Problems = append(told.Problems, found.Singly()...)
-	return told
+	view.Problems = append(view.Problems, report.Singly()...)
+	return view
 }
 
-// sentence is a trouble on one line.
-func sentence(t *health.Trouble) string {
+// formatTrouble formats a problem and its effect on one line.
+func formatTrouble(t *health.Trouble) string {
 	text := t.Text
 	if t.Effect != "" {
 		text += "; " + t.Effect
@@ -141,11 +141,11 @@ func sentence(t *health.Trouble) string {
 	return text
 }
 
-// drawTroubles writes what is wrong for a person: each trouble with what follows from it below.
-func drawTroubles(out io.Writer, found *health.Report) {
-	fmt.Fprintf(out, "%s   as of %s\n\n", found.Summary(), found.At.Format(time.TimeOnly))
-	for i := range found.Troubles {
-		t := &found.Troubles[i]
+// printTroubles prints the problems for a terminal, each followed by its effect and the next step.
+func printTroubles(out io.Writer, report *health.Report) {
+	fmt.Fprintf(out, "%s   as of %s\n\n", report.Summary(), report.At.Format(time.TimeOnly))
+	for i := range report.Troubles {
+		t := &report.Troubles[i]
 		fmt.Fprintf(out, "%-9s %s\n", health.Severity(t.Urgency), t.Text)
 		if t.Effect != "" {
 			fmt.Fprintf(out, "%-9s %s\n", "", t.Effect)

@@ -10,16 +10,16 @@ import (
 
 const standardAuthorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
-// typed is a command line, in which two apostrophes are an empty argument and · a blank, its exit
-// code, and part of what it says; not is what must not be said.
-type typed struct {
-	line string
-	code int
-	say  string
-	not  string
+// cliStep is a command line with its expected exit code and output. In line, two apostrophes are an empty argument and
+// · is a space. The output must contain want, and must not contain wantNot.
+type cliStep struct {
+	line    string
+	code    int
+	want    string
+	wantNot string
 }
 
-func walk(t *testing.T, steps []typed, more ...string) {
+func runSteps(t *testing.T, steps []cliStep, more ...string) {
 	t.Helper()
 	for _, s := range steps {
 		args := strings.Fields(s.line)
@@ -28,18 +28,18 @@ func walk(t *testing.T, steps []typed, more ...string) {
 		}
 		var out bytes.Buffer
 		code := command(t.Context(), append(args, more...), strings.NewReader(""), &out, &out)
-		if code != s.code || !strings.Contains(out.String(), s.say) || s.not != "" &&
-			strings.Contains(out.String(), s.not) {
-			t.Errorf("%s: exit code %d, want %d and %q\n%s", s.line, code, s.code, s.say, out.String())
+		if code != s.code || !strings.Contains(out.String(), s.want) || s.wantNot != "" &&
+			strings.Contains(out.String(), s.wantNot) {
+			t.Errorf("%s: exit code %d, want %d and %q\n%s", s.line, code, s.code, s.want, out.String())
 		}
 	}
 }
 
-// An ACL is about whom and what its author means, or none is made and none deleted.
+// A mistyped ACL command must not create or delete ACLs other than the intended ones.
 func TestMistakesWithACLs(t *testing.T) {
 	at := startNodeWith(t, "listeners=PLAINTEXT://127.0.0.1:0", standardAuthorizer, "super.users=User:ANONYMOUS",
 		"allow.everyone.if.no.acl.found=true")
-	walk(t, []typed{
+	runSteps(t, []cliStep{
 		{"acl add --deny bob --operation read --topic orders --topic salaries", 0,
 			"User:bob\tDENY\tREAD\tTOPIC\tsalaries", ""},
 		{"acl delete --topic ''", exitUsage, "--topic is empty", "DENY"},
@@ -99,7 +99,7 @@ func TestMistakesWithACLs(t *testing.T) {
 	}, "--bootstrap="+at)
 }
 
-// A user gets the password that is seen in the file, and the name by which he logs in.
+// A user gets the password as it appears in an editor, and the name that the client authenticates with.
 func TestMistakesWithUsers(t *testing.T) {
 	at := startNodeWith(t, "listeners=PLAIN://127.0.0.1:0,LOGIN://127.0.0.1:0",
 		"listener.security.protocol.map=PLAIN:PLAINTEXT,LOGIN:SASL_PLAINTEXT", "inter.broker.listener.name=PLAIN",
@@ -114,7 +114,7 @@ func TestMistakesWithUsers(t *testing.T) {
 	}
 	plain, marked, wide := file("plain", "pässword\n"), file("marked", "\ufeffpässword\r\n"),
 		file("wide", "\xff\xfep\x00w\x00\r\x00\n\x00")
-	walk(t, []typed{
+	runSteps(t, []cliStep{
 		{"user add ann --new-password-file " + marked, 0, "", ""},
 		{"user add bob --new-password-file " + wide, 0, "", ""},
 		{"user add ann --new-password-file " + file("lines", "a\nb\n"), exitUsage, "more than one line", ""},
@@ -133,18 +133,18 @@ func TestMistakesWithUsers(t *testing.T) {
 		{"user delete nobody bob", exitNotFound, "nobody", ""},
 		{"user list", 0, "ann", "bob"},
 	}, "--bootstrap="+at)
-	walk(t, []typed{{"user add ann --new-password-file " + plain, 0, "ann cannot authenticate yet", ""},
+	runSteps(t, []cliStep{{"user add ann --new-password-file " + plain, 0, "ann cannot authenticate yet", ""},
 		{"acl add --deny ann --topic orders --operation read", exitFailed,
 			"configure every node with authorizer.class.name",
 			""}}, "--bootstrap="+startNode(t))
 }
 
-// A client.properties is read as editors and shells save it. What protects and is mistyped stops
-// the command: it would go to another cluster, or there without protection.
+// client.properties is accepted in the encodings that editors and shells produce. A mistyped security property is an
+// error, because the command would otherwise connect to the wrong cluster or without protection.
 func TestMistakesInClientProperties(t *testing.T) {
 	at := startNodeWith(t, "listeners=SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms=PLAIN",
 		`sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_ann="pw";`)
-	walk(t, []typed{{"topic list --bootstrap ''", exitUsage, "--bootstrap is empty", ""}})
+	runSteps(t, []cliStep{{"topic list --bootstrap ''", exitUsage, "--bootstrap is empty", ""}})
 	dir := t.TempDir()
 	text := "bootstrap.servers=" + at + "\nsecurity.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n" +
 		"sasl.username=ann\nsasl.password=pw\n"
@@ -191,7 +191,8 @@ func TestMistakesInClientProperties(t *testing.T) {
 	}
 }
 
-// Who changes the own password is out with the first mechanism that changes: it must be the last.
+// A user who changes their own password is disconnected as soon as the mechanism in use changes, so that mechanism must
+// change last.
 func TestOwnPassword(t *testing.T) {
 	at := startNodeWith(t, "listeners=SASL_PLAINTEXT://127.0.0.1:0",
 		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
@@ -207,7 +208,7 @@ func TestOwnPassword(t *testing.T) {
 			" -X sasl.password=" + password
 	}
 	for _, mechanism := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} {
-		walk(t, []typed{
+		runSteps(t, []cliStep{
 			{"user add ann --new-password-file " + dir + "/old" + as("PLAIN", "admin", "pw"), 0, "", ""},
 			{"user add ann --new-password-file " + dir + "/new" + as(mechanism, "ann", "old"), 0, "", ""},
 			{"topic list" + as("SCRAM-SHA-256", "ann", "old"), exitAuth, "", ""},

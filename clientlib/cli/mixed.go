@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// Where nodes of Odradek and of Apache Kafka share a cluster, a record that acks=all acknowledges lies on the disks of
-// the ones, and in the page cache of the others.
+// In a mixed cluster, a record acknowledged with acks=all is on disk on the Odradek brokers, but may be only in the
+// page cache on the Apache Kafka brokers. The CLI therefore marks the replicas on Kafka brokers.
 
-// kafkas are the brokers that are Apache Kafka, beside nodes of Odradek; none where nobody knows.
-func (s *session) kafkas(ctx context.Context) (ids []int32) {
+// kafkaBrokers returns the IDs of the Apache Kafka brokers in a mixed cluster, or nil if they cannot be determined.
+func (s *session) kafkaBrokers(ctx context.Context) (ids []int32) {
 	all, err := s.admin().Impatient(lookPatience).Registered(ctx)
 	if err != nil {
-		return nil // whoever cannot be asked for brokers is not asked for what they are
+		return nil // the marks are optional
 	}
 	for i := range all {
 		if all[i].Kafka {
@@ -24,24 +24,24 @@ func (s *session) kafkas(ctx context.Context) (ids []int32) {
 	return ids
 }
 
-// mark names the replicas of each partition that are Apache Kafka's.
-func (d *describedJSON) mark(kafkas []int32) {
+// markKafkaReplicas records which replicas of each partition are on Apache Kafka brokers.
+func (d *describedJSON) markKafkaReplicas(kafkaIDs []int32) {
 	for i := range d.Partitions {
 		p := &d.Partitions[i]
 		for _, id := range p.Replicas {
-			if slices.Contains(kafkas, id) {
+			if slices.Contains(kafkaIDs, id) {
 				p.Kafka = append(p.Kafka, id)
 			}
 		}
 	}
 }
 
-// starred lists ids, with a star behind some.
-func starred(all, some []int32) string {
+// starred formats the IDs in all, with an asterisk after those in marked.
+func starred(all, marked []int32) string {
 	var out []string
 	for _, id := range all {
 		text := strconv.Itoa(int(id))
-		if slices.Contains(some, id) {
+		if slices.Contains(marked, id) {
 			text += "*"
 		}
 		out = append(out, text)

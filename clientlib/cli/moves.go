@@ -24,13 +24,13 @@ type moveJSON struct {
 	FromDir   string  `json:"fromDir,omitempty"`
 	ToDir     string  `json:"toDir,omitempty"`
 	Left      int64   `json:"bytesLeft"`
-	Rate      int64   `json:"bytesPerSecond"` // -1: not known
-	Seconds   int64   `json:"secondsLeft"`    // -1: not known
+	Rate      int64   `json:"bytesPerSecond"` // -1 if unknown
+	Seconds   int64   `json:"secondsLeft"`    // -1 if unknown
 	WaitsFor  string  `json:"waitsFor,omitempty"`
-	Blocked   bool    `json:"blocked"` // it does not end unless something else changes
+	Blocked   bool    `json:"blocked"` // it cannot complete without intervention
 }
 
-// rateSample is between the two looks from which the rates of moves are taken.
+// rateSample is the interval between the two surveys from which the copy rates are computed.
 const rateSample = time.Second
 
 func clusterMoves() *cobra.Command {
@@ -48,7 +48,7 @@ func clusterMoves() *cobra.Command {
   odradek cluster moves --wait
   odradek cluster moves --cancel orders-7`,
 	}, func(ctx context.Context, s *session, names []string) error {
-		only, err := partitionsNamed(names)
+		only, err := parsePartitionNames(names)
 		if err != nil {
 			return err
 		}
@@ -61,23 +61,23 @@ func clusterMoves() *cobra.Command {
 		case len(only) > 0 && (wait || throttling):
 			return usagef("--wait and --throttle apply to all reassignments: omit the partition names")
 		}
-		look, err := s.mover().Look(ctx)
+		survey, err := s.mover().Look(ctx)
 		if err == nil && s.cmd.Flags().Changed("throttle") {
-			err = s.mover().Throttle(ctx, look, rate)
+			err = s.mover().Throttle(ctx, survey, rate)
 		}
 		switch {
 		case err != nil:
 			return err
 		case cancel:
-			return s.cancelMoves(ctx, look, only)
+			return s.cancelMoves(ctx, survey, only)
 		case wait:
-			if err := s.mover().Wait(ctx, look.UnderWay(), s.reporter()); err != nil {
+			if err := s.mover().Wait(ctx, survey.UnderWay(), s.reporter()); err != nil {
 				return err
 			}
 			s.say("all reassignments are complete")
 			return nil
 		}
-		return s.showMoves(ctx, look, only)
+		return s.showMoves(ctx, survey, only)
 	})
 	cmd.Flags().BoolVar(&cancel, "cancel", false,
 		"cancel the reassignments of the named partitions (default: all partitions)")
@@ -86,8 +86,8 @@ func clusterMoves() *cobra.Command {
 	return cmd
 }
 
-// partitionsNamed reads names such as orders-7.
-func partitionsNamed(names []string) (out []clientlib.TopicPartition, err error) {
+// parsePartitionNames parses names such as orders-7.
+func parsePartitionNames(names []string) (out []clientlib.TopicPartition, err error) {
 	for _, name := range names {
 		name = strings.TrimSpace(name)
 		at := strings.LastIndexAny(name, "-:")
@@ -102,16 +102,16 @@ func partitionsNamed(names []string) (out []clientlib.TopicPartition, err error)
 	return out, nil
 }
 
-func (s *session) showMoves(ctx context.Context, look *moves.Survey, only []clientlib.TopicPartition) (err error) {
+func (s *session) showMoves(ctx context.Context, survey *moves.Survey, only []clientlib.TopicPartition) (err error) {
 	var w moves.Watcher
 	m := s.mover()
-	list := w.Progress(ctx, m, look)
+	list := w.Progress(ctx, m, survey)
 	if len(list) > 0 {
 		time.Sleep(rateSample)
-		if look, err = m.Look(ctx); err != nil {
+		if survey, err = m.Look(ctx); err != nil {
 			return err
 		}
-		list = w.Progress(ctx, m, look)
+		list = w.Progress(ctx, m, survey)
 	}
 	list = slices.DeleteFunc(list, func(p moves.Progress) bool {
 		return len(only) > 0 && !slices.Contains(only, p.TopicPartition)
@@ -119,8 +119,8 @@ func (s *session) showMoves(ctx context.Context, look *moves.Survey, only []clie
 	if err := s.printMoves(list); err != nil {
 		return err
 	}
-	for i := range look.Brokers {
-		if b := &look.Brokers[i]; b.Silent != nil {
+	for i := range survey.Brokers {
+		if b := &survey.Brokers[i]; b.Silent != nil {
 			return fmt.Errorf("the list is incomplete, because broker %d did not report the moves between its log "+
 				"directories: %w", b.ID, b.Silent)
 		}
@@ -130,20 +130,20 @@ func (s *session) showMoves(ctx context.Context, look *moves.Survey, only []clie
 	} else {
 		s.say("no reassignments in progress")
 	}
-	if !s.mover().HasLeftovers(ctx, look) {
+	if !s.mover().HasLeftovers(ctx, survey) {
 		return nil
 	}
-	if err := s.tidy(ctx); err != nil { // who only looks may lack the right
+	if err := s.removeThrottles(ctx); err != nil { // a read-only user may lack the permission
 		s.say("odradek: %v", err)
 	}
 	return nil
 }
 
 func (s *session) printMoves(list []moves.Progress) error {
-	told := []moveJSON{}
+	view := []moveJSON{}
 	var lines [][]string
 	for _, p := range list {
-		told = append(told, moveJSON{p.Topic, p.Partition, some(p.From), some(p.To), p.FromDir, p.ToDir, p.Left, p.Rate,
+		view = append(view, moveJSON{p.Topic, p.Partition, some(p.From), some(p.To), p.FromDir, p.ToDir, p.Left, p.Rate,
 			p.Seconds, p.WaitsFor, p.Blocked})
 		from, to, rate, left := ids(p.From), ids(p.To), s.bytes(p.Rate), known(p.Seconds)
 		if p.ToDir != "" {
@@ -155,16 +155,17 @@ func (s *session) printMoves(list []moves.Progress) error {
 		if terminal(s.cmd.OutOrStdout()) && p.Seconds >= 0 {
 			left = units.Seconds(float64(p.Seconds))
 		}
-		lines = append(lines, []string{named(p.Topic, p.Partition), from, to, s.bytes(p.Left), rate, left, p.WaitsFor})
+		lines = append(lines,
+			[]string{partitionName(p.Topic, p.Partition), from, to, s.bytes(p.Left), rate, left, p.WaitsFor})
 	}
 	if s.json() {
-		return writeJSON(s.cmd.OutOrStdout(), told)
+		return writeJSON(s.cmd.OutOrStdout(), view)
 	}
-	return s.someOf([]string{"PARTITION", "FROM", "TO", "REMAINING", "RATE", "TIME LEFT", "WAITING FOR"}, lines)
+	return s.showTruncated([]string{"PARTITION", "FROM", "TO", "REMAINING", "RATE", "TIME LEFT", "WAITING FOR"}, lines)
 }
 
-// tidy takes the throttles of moves away that are over.
-func (s *session) tidy(ctx context.Context) error {
+// removeThrottles removes the throttles of completed reassignments.
+func (s *session) removeThrottles(ctx context.Context) error {
 	removed, err := s.mover().Tidy(ctx)
 	if err != nil {
 		return fmt.Errorf("could not remove the throttles of completed reassignments: %w", err)
@@ -175,27 +176,27 @@ func (s *session) tidy(ctx context.Context) error {
 	return nil
 }
 
-func (s *session) cancelMoves(ctx context.Context, look *moves.Survey, only []clientlib.TopicPartition) error {
-	done, err := s.mover().Cancel(ctx, look, only...)
+func (s *session) cancelMoves(ctx context.Context, survey *moves.Survey, only []clientlib.TopicPartition) error {
+	done, err := s.mover().Cancel(ctx, survey, only...)
 	names := []string{}
 	var lines [][]string
 	for _, tp := range done {
-		names, lines = append(names, named(tp.Topic, tp.Partition)),
-			append(lines, []string{named(tp.Topic, tp.Partition)})
+		names, lines = append(names, partitionName(tp.Topic, tp.Partition)),
+			append(lines, []string{partitionName(tp.Topic, tp.Partition)})
 	}
 	for _, tp := range only {
 		if err == nil && !slices.Contains(done, tp) {
-			s.say("odradek: %s is not being reassigned", named(tp.Topic, tp.Partition))
+			s.say("odradek: %s is not being reassigned", partitionName(tp.Topic, tp.Partition))
 		}
 	}
 	if err == nil && len(done)+len(only) == 0 {
 		s.say("no reassignments in progress")
 	}
-	for i := range look.Brokers {
-		if b := &look.Brokers[i]; len(done) > 0 && b.Cordoned() {
+	for i := range survey.Brokers {
+		if b := &survey.Brokers[i]; len(done) > 0 && b.Cordoned() {
 			s.say("broker %d is still cordoned: run odradek broker undrain %d to let it accept new replicas", b.ID,
 				b.ID)
 		}
 	}
-	return s.show(names, []string{"CANCELLED"}, lines, errors.Join(err, s.tidy(ctx)))
+	return s.show(names, []string{"CANCELLED"}, lines, errors.Join(err, s.removeThrottles(ctx)))
 }

@@ -12,15 +12,15 @@ import (
 	"odradek/node/system"
 )
 
-// passwordMax bounds a file with a password.
+// passwordMax is the size limit of a password file.
 const passwordMax = 64 << 10
 
-// passwordOf reads a user's password from --password-file, or asks for it on the terminal.
+// passwordOf reads a user's password from --password-file, or prompts for it on the terminal.
 func (f *common) passwordOf(user string) (security.Secret, error) {
 	if f.password != "" {
 		return readPassword("password-file", f.password)
 	}
-	typed, err := typePassword("Password for " + user + ": ")
+	typed, err := promptPasswords("Password for " + user + ": ")
 	if errors.Is(err, errNoTerminal) {
 		err = usagef("no password for user %s: set sasl.password in a client properties file (--config), or use "+
 			"--password-file", user)
@@ -28,13 +28,13 @@ func (f *common) passwordOf(user string) (security.Secret, error) {
 	return typed[0], err
 }
 
-// newPassword reads the password that a user is to get from a file, or asks for it twice on the
-// terminal, where a mistake would not be seen.
+// newPassword reads a user's new password from a file. Without a file it prompts twice, because the terminal does not
+// echo a typing error.
 func newPassword(user, file string) (security.Secret, error) {
 	if file != "" {
 		return readPassword("new-password-file", file)
 	}
-	typed, err := typePassword("New password for "+user+": ", "Repeat the password: ")
+	typed, err := promptPasswords("New password for "+user+": ", "Repeat the password: ")
 	switch {
 	case errors.Is(err, errNoTerminal):
 		err = usagef("cannot prompt for the password of %s without a terminal: use --new-password-file", user)
@@ -48,29 +48,28 @@ func newPassword(user, file string) (security.Secret, error) {
 
 var errNoTerminal = errors.New("no terminal is available")
 
-// typePassword asks on the terminal, and returns an answer for each question.
-func typePassword(questions ...string) ([]security.Secret, error) {
-	answers := make([]security.Secret, len(questions))
+// promptPasswords shows each prompt on the terminal, and returns the passwords entered.
+func promptPasswords(prompts ...string) ([]security.Secret, error) {
+	responses := make([]security.Secret, len(prompts))
 	keys, terminal, err := system.Terminal()
 	if err != nil {
-		return answers, errNoTerminal
+		return responses, errNoTerminal
 	}
 	defer keys.Close()
 	defer terminal.Close()
-	for i, question := range questions {
-		fmt.Fprint(terminal, question)
+	for i, prompt := range prompts {
+		fmt.Fprint(terminal, prompt)
 		typed, err := term.ReadPassword(int(keys.Fd()))
 		fmt.Fprintln(terminal)
 		if err != nil {
-			return answers, err
+			return responses, err
 		}
-		answers[i] = security.Secret(typed)
+		responses[i] = security.Secret(typed)
 	}
-	return answers, nil
+	return responses, nil
 }
 
-// readPassword reads a file that holds a password and nothing else, as editors save it; the end of
-// its line does not count.
+// readPassword reads a file that contains only a password. It ignores a byte order mark and trailing line breaks.
 func readPassword(flag, path string) (security.Secret, error) {
 	text, err := textfile.Read(path, passwordMax)
 	if err != nil {

@@ -17,17 +17,17 @@ import (
 	"odradek/clientlib/units"
 )
 
-// moving are the flags of every command that moves replicas.
-type moving struct {
+// moveFlags holds the flags shared by all commands that move replicas.
+type moveFlags struct {
 	throttle string
 	undo     string
 	noWait   bool
 	dry      bool
 
-	rate int64 // of throttle
+	rate int64 // the parsed throttle, in bytes per second
 }
 
-const movingHelp = "\n\n" +
+const moveHelp = "\n\n" +
 	"The command waits for the reassignments to complete, elects the planned leaders and removes its throttles. If " +
 	"you interrupt it, the brokers continue the reassignments. Run odradek cluster moves to follow them and to " +
 	"remove the throttles afterwards.\n\n" +
@@ -36,9 +36,11 @@ const movingHelp = "\n\n" +
 
 const throttleHelp = "limit on reassignment traffic to and from each broker, in bytes per second, such as 50MB"
 
-// onMoves gives a command the flags of moving.
-func onMoves(cmd *cobra.Command, f *moving, run func(context.Context, *session, []string) error) *cobra.Command {
-	cmd.Long += movingHelp
+// withMoveFlags adds the moveFlags to a command, and sets run as its action.
+func withMoveFlags(
+	cmd *cobra.Command, f *moveFlags, run func(context.Context, *session, []string) error,
+) *cobra.Command {
+	cmd.Long += moveHelp
 	cmd.Flags().StringVar(&f.throttle, "throttle", "", throttleHelp+", or off (default: "+
 		units.Size(moves.LeastUsualThrottle)+", more if producers write to the moving partitions)")
 	cmd.Flags().StringVar(&f.undo, "undo-file", "",
@@ -53,15 +55,15 @@ func onMoves(cmd *cobra.Command, f *moving, run func(context.Context, *session, 
 	})
 }
 
-// chooseThrottle gives a change the usual throttle, unless the command line has said what it wants.
-func (f *moving) chooseThrottle(ctx context.Context, s *session, look *moves.Survey, c *moves.Change) (err error) {
+// chooseThrottle selects the default throttle for a change, unless --throttle was given.
+func (f *moveFlags) chooseThrottle(ctx context.Context, s *session, survey *moves.Survey, c *moves.Change) (err error) {
 	if strings.TrimSpace(f.throttle) == "" {
-		f.rate, err = s.mover().UsualThrottle(ctx, look, c)
+		f.rate, err = s.mover().UsualThrottle(ctx, survey, c)
 	}
 	return err
 }
 
-// notFound gives the error of what there is not its exit code.
+// notFound attaches exitNotFound to a moves.ErrNotFound error.
 func notFound(err error) error {
 	if errors.Is(err, moves.ErrNotFound) {
 		return coded{err, exitNotFound}
@@ -73,11 +75,11 @@ func (s *session) mover() *moves.Mover {
 	return &moves.Mover{Admin: s.admin(), Note: func(text string) { s.say("odradek: %s", text) }}
 }
 
-// linesShown is how many moves a person is shown; a pipe gets all.
+// linesShown is the maximum number of moves printed on a terminal. Piped output is complete.
 const linesShown = 20
 
-// someOf writes a table of which a person needs only the beginning.
-func (s *session) someOf(headings []string, lines [][]string) error {
+// showTruncated prints a table, limited to linesShown rows on a terminal.
+func (s *session) showTruncated(headings []string, lines [][]string) error {
 	more := len(lines) - linesShown
 	if out := s.cmd.OutOrStdout(); terminal(out) && more > 0 {
 		lines = lines[:linesShown]
@@ -86,7 +88,7 @@ func (s *session) someOf(headings []string, lines [][]string) error {
 	return s.show(nil, headings, lines, nil)
 }
 
-// bytes writes a size for a person, or as a number for a pipe.
+// bytes formats a size with a unit on a terminal, and as a plain number in piped output.
 func (s *session) bytes(n int64) string {
 	if n < 0 || !terminal(s.cmd.OutOrStdout()) {
 		return known(n)
@@ -94,7 +96,9 @@ func (s *session) bytes(n int64) string {
 	return units.Size(n)
 }
 
-func named(topic string, partition int32) string { return topic + "-" + strconv.Itoa(int(partition)) }
+func partitionName(topic string, partition int32) string {
+	return topic + "-" + strconv.Itoa(int(partition))
+}
 
 func inDir(broker int32, dir string) string {
 	if dir == "" {
@@ -103,47 +107,48 @@ func inDir(broker int32, dir string) string {
 	return fmt.Sprintf("%d:%s", broker, dir)
 }
 
-// printPlan writes the moves as data, and says what they amount to at which throttle, and what cannot
-// move.
-func (s *session) printPlan(ctx context.Context, f *moving, look *moves.Survey, c *moves.Change) (err error) {
-	if err := f.chooseThrottle(ctx, s, look, c); err != nil {
+// printPlan prints the moves to stdout. It prints the warnings, the replicas that cannot move, and the estimated size
+// and duration to stderr.
+func (s *session) printPlan(ctx context.Context, f *moveFlags, survey *moves.Survey, c *moves.Change) (err error) {
+	if err := f.chooseThrottle(ctx, s, survey, c); err != nil {
 		return err
 	}
 	throttle := f.rate
 	if s.json() {
-		err = writeJSON(s.cmd.OutOrStdout(), planview.JSON(look, c, throttle))
+		err = writeJSON(s.cmd.OutOrStdout(), planview.JSON(survey, c, throttle))
 	} else {
-		err = s.drawPlan(c)
+		err = s.printPlanTables(c)
 	}
 	for _, warning := range c.Warnings {
 		s.say("odradek: %s", warning)
 	}
-	s.sayStuck(c.Stuck)
+	s.printStuck(c.Stuck)
 	if n := len(c.Moves) + len(c.Dirs); n > 0 {
-		takes := "the reassignments are not throttled: use --throttle to limit their rate"
+		estimate := "the reassignments are not throttled: use --throttle to limit their rate"
 		if throttle > 0 {
-			takes = fmt.Sprintf("about %s at %s/s per broker", units.Seconds(float64(c.Takes(throttle))),
+			estimate = fmt.Sprintf("about %s at %s/s per broker", units.Seconds(float64(c.Takes(throttle))),
 				units.Size(throttle))
 		}
 		if strings.TrimSpace(f.throttle) == "" {
-			takes += " (change the rate with --throttle RATE or --throttle off)"
+			estimate += " (change the rate with --throttle RATE or --throttle off)"
 		}
-		s.say("%s, %s to copy, %s", count(int64(n), "reassignment"), units.Size(c.Copied()), takes)
+		s.say("%s, %s to copy, %s", count(int64(n), "reassignment"), units.Size(c.Copied()), estimate)
 	}
 	return err
 }
 
-func (s *session) sayStuck(list []balance.Stuck) {
+func (s *session) printStuck(list []balance.Stuck) {
 	for _, stuck := range list {
-		s.say("odradek: %s cannot be moved from broker %d: %v", named(stuck.Topic, stuck.Partition), stuck.Broker,
+		s.say("odradek: %s cannot be moved from broker %d: %v", partitionName(stuck.Topic, stuck.Partition),
+			stuck.Broker,
 			stuck.Why)
 	}
 }
 
-func (s *session) drawPlan(c *moves.Change) error {
+func (s *session) printPlanTables(c *moves.Change) error {
 	headings, lines := planview.Moves(c, ids, inDir, s.bytes)
 	out := s.cmd.OutOrStdout()
-	if err := s.someOf(headings, lines); err != nil || !terminal(out) {
+	if err := s.showTruncated(headings, lines); err != nil || !terminal(out) {
 		return err
 	}
 	if len(lines) > 0 {
@@ -154,11 +159,12 @@ func (s *session) drawPlan(c *moves.Change) error {
 	if lines = nil; busy {
 		headings = append(headings, "BYTES IN")
 	}
-	for i, was := range c.Before {
-		is := c.After[i]
-		lines = append(lines, []string{fmt.Sprint(was.Broker), becomes(units.Size(was.Bytes), units.Size(is.Bytes)),
-			becomes(was.Replicas, is.Replicas), becomes(was.Leaders, is.Leaders),
-			becomes(units.Size(was.Rate)+"/s", units.Size(is.Rate)+"/s")}[:len(headings)])
+	for i, before := range c.Before {
+		after := c.After[i]
+		lines = append(lines,
+			[]string{fmt.Sprint(before.Broker), formatChange(units.Size(before.Bytes), units.Size(after.Bytes)),
+				formatChange(before.Replicas, after.Replicas), formatChange(before.Leaders, after.Leaders),
+				formatChange(units.Size(before.Rate)+"/s", units.Size(after.Rate)+"/s")}[:len(headings)])
 	}
 	if len(lines) > 0 {
 		defer fmt.Fprintln(out)
@@ -166,34 +172,36 @@ func (s *session) drawPlan(c *moves.Change) error {
 	return s.show(nil, headings, lines, nil)
 }
 
-func becomes[T comparable](was, is T) string {
-	if was == is {
-		return fmt.Sprint(was)
+func formatChange[T comparable](before, after T) string {
+	if before == after {
+		return fmt.Sprint(before)
 	}
-	return fmt.Sprint(was, " → ", is)
+	return fmt.Sprint(before, " → ", after)
 }
 
-// carryOut prints a plan and, unless that is all that is wanted, carries it out.
-func (s *session) carryOut(ctx context.Context, f *moving, look *moves.Survey, c *moves.Change) error {
-	if err := s.printPlan(ctx, f, look, c); err != nil || f.dry {
+// executePlan prints a plan and applies it, unless this is a dry run.
+func (s *session) executePlan(ctx context.Context, f *moveFlags, survey *moves.Survey, c *moves.Change) error {
+	if err := s.printPlan(ctx, f, survey, c); err != nil || f.dry {
 		return err
 	}
-	if err := s.saveUndo(look, c, &undoFile{path: f.undo}); err != nil {
+	if err := s.saveUndo(survey, c, &undoFile{path: f.undo}); err != nil {
 		return err
 	}
-	return s.move(ctx, f, look, c, func() error { return s.mover().Wait(ctx, c, s.reporter()) })
+	return s.move(ctx, f, survey, c, func() error { return s.mover().Wait(ctx, c, s.reporter()) })
 }
 
-// move begins the moves of a change, and waits for their end.
-func (s *session) move(ctx context.Context, f *moving, look *moves.Survey, c *moves.Change, wait func() error) error {
+// move starts the moves of a change and, without --no-wait, waits for them to complete.
+func (s *session) move(
+	ctx context.Context, f *moveFlags, survey *moves.Survey, c *moves.Change, wait func() error,
+) error {
 	if c.Empty() {
-		return s.tidy(ctx) // of an earlier run, which was interrupted
+		return s.removeThrottles(ctx) // left over from an interrupted run
 	}
-	goesOn := "the reassignments continue in the background: run odradek cluster moves to follow them"
+	notice := "the reassignments continue in the background: run odradek cluster moves to follow them"
 	if f.rate > 0 {
-		goesOn += " and to remove their throttles afterwards"
+		notice += " and to remove their throttles afterwards"
 	}
-	err := s.mover().Apply(ctx, look, c, f.rate)
+	err := s.mover().Apply(ctx, survey, c, f.rate)
 	if errors.Is(err, moves.ErrNoThrottle) {
 		err = fmt.Errorf("%w; use --throttle off to reassign without a throttle", err)
 	}
@@ -201,28 +209,28 @@ func (s *session) move(ctx context.Context, f *moving, look *moves.Survey, c *mo
 		err = wait()
 	}
 	if err == nil && f.noWait || ctx.Err() != nil {
-		s.say("%s", goesOn)
+		s.say("%s", notice)
 	}
 	return err
 }
 
-// reportPause is between two lines about how moves get on.
-const reportPause = 10 * time.Second
+// progressInterval is the time between two progress lines.
+const progressInterval = 10 * time.Second
 
-// reporter tells who waits how it goes, and at once what stands in the way.
+// reporter returns a callback that prints progress periodically, and each new cause of a blocked reassignment at once.
 func (s *session) reporter() func([]moves.Progress) {
-	last, told := time.Now(), map[string]bool{}
+	last, reported := time.Now(), map[string]bool{}
 	return func(list []moves.Progress) {
 		blocked := map[string]bool{}
 		for _, p := range list {
-			cause, _, _ := strings.Cut(p.WaitsFor, ", for ") // how long is no news
+			cause, _, _ := strings.Cut(p.WaitsFor, ", for ") // ignore the duration when comparing causes
 			cause, _, _ = strings.Cut(cause, ": in ")
-			if p.Blocked && !blocked[cause] && !told[cause] {
-				s.say("odradek: the reassignment of %s is blocked: %s", named(p.Topic, p.Partition), p.WaitsFor)
+			if p.Blocked && !blocked[cause] && !reported[cause] {
+				s.say("odradek: the reassignment of %s is blocked: %s", partitionName(p.Topic, p.Partition), p.WaitsFor)
 			}
 			blocked[cause] = blocked[cause] || p.Blocked
 		}
-		if told = blocked; time.Since(last) >= reportPause && len(list) > 0 {
+		if reported = blocked; time.Since(last) >= progressInterval && len(list) > 0 {
 			last = time.Now()
 			s.say("%s", moves.Sum(list))
 		}

@@ -25,15 +25,15 @@ type profileJSON struct {
 	Registry  string `json:"registry,omitempty"`
 }
 
-// local makes a command of one that asks no cluster.
-func local(cmd *cobra.Command, run func(s *session, args []string) error) *cobra.Command {
+// localCommand sets run as the action of a command that does not connect to a cluster.
+func localCommand(cmd *cobra.Command, run func(s *session, args []string) error) *cobra.Command {
 	var o output
 	o.flag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := o.check(); err != nil {
 			return err
 		}
-		if err := allFilled(cmd, args); err != nil {
+		if err := rejectEmptyArgs(cmd, args); err != nil {
 			return err
 		}
 		return run(&session{cmd: cmd, output: o}, args)
@@ -43,7 +43,7 @@ func local(cmd *cobra.Command, run func(s *session, args []string) error) *cobra
 
 func profileAdd() *cobra.Command {
 	var bootstrap, file, registry string
-	cmd := local(&cobra.Command{
+	cmd := localCommand(&cobra.Command{
 		Use: "add NAME", Short: "Create or update a connection profile",
 		Long: "Save the connection settings of a cluster under a name. The first profile becomes the current " +
 			"profile. Commands use the current profile unless you pass --bootstrap, --config or --profile, or set " +
@@ -73,7 +73,7 @@ func profileAdd() *cobra.Command {
 			client.Close()
 		}
 		if file != "" {
-			if p.Config, err = usable(file, bootstrap == ""); err != nil {
+			if p.Config, err = checkProfileConfig(file, bootstrap == ""); err != nil {
 				return err
 			}
 		}
@@ -98,8 +98,9 @@ func profileAdd() *cobra.Command {
 	return cmd
 }
 
-// usable is the whole path of a client.properties that can be read. Where nothing else names a broker it has to.
-func usable(file string, names bool) (string, error) {
+// checkProfileConfig checks that a client.properties file can be parsed, and returns its absolute path. With
+// needsBootstrap, the file must set bootstrap.servers.
+func checkProfileConfig(file string, needsBootstrap bool) (string, error) {
 	path, err := filepath.Abs(file)
 	if err != nil {
 		return "", err
@@ -113,16 +114,16 @@ func usable(file string, names bool) (string, error) {
 		return "", usagef("--config %s: %w", file, err)
 	}
 	for _, e := range entries {
-		names = names && e.Key != "bootstrap.servers"
+		needsBootstrap = needsBootstrap && e.Key != "bootstrap.servers"
 	}
-	if names {
+	if needsBootstrap {
 		return "", usagef("%s does not set bootstrap.servers: specify --bootstrap HOST:PORT", file)
 	}
 	return path, nil
 }
 
 func profileUse() *cobra.Command {
-	return local(&cobra.Command{
+	return localCommand(&cobra.Command{
 		Use: "use NAME", Short: "Set the current connection profile",
 		Long: "Set the profile that commands use unless you pass --bootstrap, --config or --profile, or set " +
 			"ODRADEK_BOOTSTRAP.",
@@ -149,7 +150,7 @@ func profileUse() *cobra.Command {
 }
 
 func profileList() *cobra.Command {
-	return local(&cobra.Command{
+	return localCommand(&cobra.Command{
 		Use: "list", Short: "List connection profiles",
 		Long: "List the name, bootstrap brokers and client properties file of each profile, and mark the " +
 			"current profile.",
@@ -169,7 +170,7 @@ func profileList() *cobra.Command {
 }
 
 func profileDelete() *cobra.Command {
-	return local(&cobra.Command{
+	return localCommand(&cobra.Command{
 		Use: "delete NAME...", Short: "Delete connection profiles",
 		Long: "Delete connection profiles and print their names. The clusters and the client properties files are " +
 			"not affected.", Example: "  odradek profile delete test",
@@ -196,9 +197,9 @@ func profileDelete() *cobra.Command {
 	})
 }
 
-func (s *session) showProfiles(list *profiles, names ...string) error {
+func (s *session) showProfiles(list *profiles, needsBootstrap ...string) error {
 	all, lines := []profileJSON{}, [][]string{}
-	for _, name := range names {
+	for _, name := range needsBootstrap {
 		p := list.Profiles[name]
 		mark := ""
 		if name == list.Current {
@@ -218,8 +219,8 @@ func completeProfiles(*cobra.Command, []string, string) ([]string, cobra.ShellCo
 	return list.names(), cobra.ShellCompDirectiveNoFileComp
 }
 
-// sayProfile tells a person whose cluster a command is about that does not name it.
-func (s *session) sayProfile(name string) {
+// printProfile prints the name of the implicitly selected profile, if stderr is a terminal.
+func (s *session) printProfile(name string) {
 	if terminal(s.cmd.ErrOrStderr()) {
 		s.say("%s", fmt.Sprintf("odradek: using profile %s", name))
 	}

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestProfiles: a cluster that has a name is found by it; what a command line or the environment says counts before it.
+// TestProfiles checks that commands find a cluster through its profile, and that flags and environment variables take
+// precedence over the current profile.
 func TestProfiles(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("XDG_CONFIG_HOME", dir)
@@ -19,9 +20,9 @@ func TestProfiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := func(line string) (string, int) {
-		var out, say bytes.Buffer
-		code := command(t.Context(), strings.Fields(line), nil, &out, &say)
-		return out.String() + say.String(), code
+		var out, stderr bytes.Buffer
+		code := command(t.Context(), strings.Fields(line), nil, &out, &stderr)
+		return out.String() + stderr.String(), code
 	}
 	for _, c := range []struct {
 		line string
@@ -55,7 +56,7 @@ func TestProfiles(t *testing.T) {
 	run("profile use one")
 	t.Setenv(bootstrapVariable, other)
 	if got, code := run("topic list"); code != 0 || !strings.Contains(got, "there\t") {
-		t.Errorf("%s does not count before the profile: exit code %d, %s", bootstrapVariable, code, got)
+		t.Errorf("%s does not override the profile: exit code %d, %s", bootstrapVariable, code, got)
 	}
 	path, err := profilesPath()
 	if err != nil {
@@ -68,6 +69,6 @@ func TestProfiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, code := run("topic list --profile one"); code == 0 || !strings.Contains(got, path) {
-		t.Errorf("a file that cannot be read: exit code %d, %s", code, got)
+		t.Errorf("corrupt profiles file: exit code %d, %s", code, got)
 	}
 }

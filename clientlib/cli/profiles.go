@@ -20,16 +20,16 @@ import (
 	"odradek/internal/input/textfile"
 )
 
-// profile is a cluster that has a name. Logins are in its client.properties, never here.
+// profile is a named cluster connection. Credentials stay in its client.properties file, and are never stored here.
 type profile struct {
 	Bootstrap string `json:"bootstrap,omitempty"`
 	Config    string `json:"config,omitempty"`   // the path of a client.properties
 	Registry  string `json:"registry,omitempty"` // the URL of a schema registry
 }
 
-// profiles is the file of named clusters.
+// profiles is the content of the profiles file.
 type profiles struct {
-	Current  string             `json:"current"` // used where a command line names no cluster; empty: none is
+	Current  string             `json:"current"` // used if the command line names no cluster; may be empty
 	Profiles map[string]profile `json:"profiles"`
 }
 
@@ -37,20 +37,20 @@ var profileName = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 })
 
-// profilesMax bounds the file.
+// profilesMax is the size limit of the profiles file.
 const profilesMax = 1 << 20
 
-// profilesPath is where the named clusters of a user stand.
+// profilesPath returns the path of the user's profiles file.
 func profilesPath() (string, error) {
 	dir, err := os.UserConfigDir()
 	return filepath.Join(dir, "odradek", "profiles.json"), err
 }
 
-// readProfiles reads the file; without one there are no names.
+// readProfiles reads the profiles file. A missing file counts as empty.
 func readProfiles() (*profiles, error) {
 	out := &profiles{Profiles: map[string]profile{}}
 	path, err := profilesPath()
-	if err != nil { // as in a container without a home
+	if err != nil { // for example in a container without a home directory
 		return out, nil
 	}
 	if err := out.read(path); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -77,7 +77,7 @@ func (p *profiles) read(path string) error {
 	return nil
 }
 
-// write replaces the file in one step.
+// write replaces the file atomically.
 func (p *profiles) write() error {
 	path, err := profilesPath()
 	if err != nil {
@@ -90,11 +90,11 @@ func (p *profiles) write() error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	aside := path + ".tmp"
-	if err := os.WriteFile(aside, append(text, '\n'), 0o600); err != nil {
+	temp := path + ".tmp"
+	if err := os.WriteFile(temp, append(text, '\n'), 0o600); err != nil {
 		return err
 	}
-	return os.Rename(aside, path)
+	return os.Rename(temp, path)
 }
 
 func (p *profiles) names() []string { return slices.Sorted(maps.Keys(p.Profiles)) }
@@ -114,9 +114,9 @@ func (p *profiles) find(name string) (profile, error) {
 	return profile{}, usagef("profile %s does not exist: expected one of %s", name, strings.Join(p.names(), ", "))
 }
 
-// named is the profile that a command line means: the one of --profile, or, where nothing else names a
-// cluster, the one that is used. file says that a client.properties is given; name is empty if it means none.
-func (f *common) named(cmd *cobra.Command, file bool) (name string, p profile, err error) {
+// selectedProfile returns the profile given by --profile, or the current profile if nothing else identifies a cluster.
+// file reports whether a client.properties file was given. name is empty if no profile applies.
+func (f *common) selectedProfile(cmd *cobra.Command, file bool) (name string, p profile, err error) {
 	given := cmd.Flags().Changed("bootstrap") || file
 	if f.profile != "" && given {
 		return "", p, usagef("--profile cannot be combined with --bootstrap or --config")

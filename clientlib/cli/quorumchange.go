@@ -19,24 +19,24 @@ import (
 )
 
 const (
-	// fetchWaitMs is how long a leader keeps a fetch waiting. At its end it counts as a sign of life,
-	// also of a node that has died meanwhile.
+	// fetchWaitMs is how long the leader holds a fetch. The leader updates the replica's last fetch time when the wait
+	// ends, even if the node has died in the meantime.
 	fetchWaitMs = 500
-	// silentMs is how long a replica that runs is not heard of at most.
-	silentMs  = 2000
-	voterLook = 200 * time.Millisecond
+	// maxSilenceMs is the longest expected gap between two fetches of a running replica.
+	maxSilenceMs       = 2000
+	quorumPollInterval = 200 * time.Millisecond
 )
 
-// voterChange is what is asked for one node.
+// voterChange is the state of a command that adds, removes or replaces one voter.
 type voterChange struct {
 	id        int32
 	directory string
 	address   string
 	force     bool
-	endpoints []clientlib.ControllerEndpoint // that the voter had, before its directory was removed
+	endpoints []clientlib.ControllerEndpoint // saved before the voter's old directory ID is removed
 	done      []voterJSON
-	epoch     int32 // of the leader that is watched
-	since     int64 // by its clock: who fetches from then on has run since the command began
+	epoch     int32 // the epoch of the observed leader
+	since     int64 // in leader time; a later fetch proves that the replica is running
 }
 
 type voterJSON struct {
@@ -45,12 +45,12 @@ type voterJSON struct {
 	Change    string `json:"change"` // added, removed
 }
 
-// notYet is why a change has to wait.
-type notYet string
+// pendingError is the reason why a change must wait. The command retries until it times out.
+type pendingError string
 
-func (n notYet) Error() string { return string(n) }
+func (n pendingError) Error() string { return string(n) }
 
-// voterStep looks at the quorum and does what is next; nil: all is done.
+// voterStep inspects the quorum and performs the next action. It returns nil when the change is complete.
 type voterStep func(*voterChange, context.Context, *session, *clientlib.Quorum) error
 
 func quorumAdd() *cobra.Command {
@@ -106,7 +106,7 @@ func (c *voterChange) newVoterFlags(cmd *cobra.Command) {
 		"directory.id of the node; needed only if several processes use the same node ID")
 }
 
-// command has a step taken, again and again while it has to wait.
+// command sets up cmd to run step, and to retry it while it returns a retriable error.
 func (c *voterChange) command(cmd *cobra.Command, step voterStep) *cobra.Command {
 	cmd.Args = args(cobra.ExactArgs(1), "the node.id of a controller")
 	return onCluster(cmd, func(ctx context.Context, s *session, given []string) error {
@@ -119,7 +119,7 @@ func (c *voterChange) command(cmd *cobra.Command, step voterStep) *cobra.Command
 		if _, _, err := net.SplitHostPort(c.address); err != nil && c.address != "" {
 			return usagef("invalid --address %s: expected HOST:PORT, such as node-4:9093", c.address)
 		}
-		if err = c.carryOut(ctx, s, step); err != nil && len(c.done) == 0 {
+		if err = c.execute(ctx, s, step); err != nil && len(c.done) == 0 {
 			return err
 		}
 		var lines [][]string
@@ -130,10 +130,10 @@ func (c *voterChange) command(cmd *cobra.Command, step voterStep) *cobra.Command
 	})
 }
 
-func (c *voterChange) carryOut(ctx context.Context, s *session, step voterStep) error {
+func (c *voterChange) execute(ctx context.Context, s *session, step voterStep) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.config.client.Timeout, defaultTimeout))
 	defer cancel()
-	var waited error
+	var lastErr error
 	for {
 		q, err := s.admin().Quorum(ctx)
 		if err == nil && !q.Dynamic() {
@@ -142,33 +142,33 @@ func (c *voterChange) carryOut(ctx context.Context, s *session, step voterStep) 
 				"static voter, start the node with serve --replace")
 		}
 		if err == nil {
-			err = c.watch(&q)
+			err = c.awaitLiveness(&q)
 		}
 		if err == nil {
 			err = step(c, ctx, s, &q)
 		}
 		switch {
-		case err != nil && ctx.Err() != nil && waited != nil:
-			return waited
-		case !passes(err):
+		case err != nil && ctx.Err() != nil && lastErr != nil:
+			return lastErr
+		case !retriableVoterError(err):
 			return err
 		}
-		waited = err
+		lastErr = err
 		select {
 		case <-ctx.Done():
-			return waited
-		case <-time.After(voterLook):
+			return lastErr
+		case <-time.After(quorumPollInterval):
 		}
 	}
 }
 
-// passes reports whether another look at the quorum may end an error. That a voter is there
-// already, or gone, may be the doing of an earlier try whose answer was lost.
-func passes(err error) bool {
-	var refused *proto.Error
-	return errors.As(err, new(notYet)) || errors.As(err, &refused) && slices.Contains([]errcode.Code{
+// retriableVoterError reports whether a new attempt may succeed. DUPLICATE_VOTER and VOTER_NOT_FOUND are retriable,
+// because an earlier attempt may have succeeded although its response was lost.
+func retriableVoterError(err error) bool {
+	var rejected *proto.Error
+	return errors.As(err, new(pendingError)) || errors.As(err, &rejected) && slices.Contains([]errcode.Code{
 		errcode.RequestTimedOut, errcode.DuplicateVoter, errcode.VoterNotFound, errcode.NotLeaderOrFollower},
-		refused.Code)
+		rejected.Code)
 }
 
 func (c *voterChange) voter(q *clientlib.Quorum) (clientlib.QuorumReplica, bool) {
@@ -178,7 +178,7 @@ func (c *voterChange) voter(q *clientlib.Quorum) (clientlib.QuorumReplica, bool)
 	return clientlib.QuorumReplica{}, false
 }
 
-// leaderTime is the leader's clock: it has always just fetched.
+// leaderTime returns the leader's clock. The leader reports the current time as its own last fetch.
 func leaderTime(q *clientlib.Quorum) (now int64) {
 	for _, r := range slices.Concat(q.Voters, q.Observers) {
 		now = max(now, r.LastFetch)
@@ -186,35 +186,35 @@ func leaderTime(q *clientlib.Quorum) (now int64) {
 	return now
 }
 
-// fetches reports whether a replica runs.
-func (c *voterChange) fetches(q *clientlib.Quorum, r clientlib.QuorumReplica) bool {
-	return r.LastFetch >= max(c.since, leaderTime(q)-silentMs)
+// isRunning reports whether a replica has fetched recently.
+func (c *voterChange) isRunning(q *clientlib.Quorum, r clientlib.QuorumReplica) bool {
+	return r.LastFetch >= max(c.since, leaderTime(q)-maxSilenceMs)
 }
 
-// watch waits until it is known of each voter whether it runs: one that was killed a moment ago
-// looks like the others.
-func (c *voterChange) watch(q *clientlib.Quorum) error {
+// awaitLiveness returns a pendingError until it is known for each voter whether it is running. A voter that was just
+// killed still looks like the others.
+func (c *voterChange) awaitLiveness(q *clientlib.Quorum) error {
 	if c.epoch != q.Epoch {
 		c.epoch, c.since = q.Epoch, leaderTime(q)+fetchWaitMs+1
 	}
-	silent := func(r clientlib.QuorumReplica) bool { return !c.fetches(q, r) }
-	if leaderTime(q) < c.since+silentMs && slices.ContainsFunc(q.Voters, silent) {
-		return notYet("timed out while checking which voters are running: retry with a longer --timeout")
+	silent := func(r clientlib.QuorumReplica) bool { return !c.isRunning(q, r) }
+	if leaderTime(q) < c.since+maxSilenceMs && slices.ContainsFunc(q.Voters, silent) {
+		return pendingError("timed out while checking which voters are running: retry with a longer --timeout")
 	}
 	return nil
 }
 
-// observers returns the directories with which the node follows, and does not vote.
+// observers returns the directory IDs under which the node is a running observer.
 func (c *voterChange) observers(q *clientlib.Quorum) (directories []string) {
 	for _, r := range q.Observers {
-		if r.ID == c.id && r.Directory != "" && c.fetches(q, r) && (c.directory == "" || c.directory == r.Directory) {
+		if r.ID == c.id && r.Directory != "" && c.isRunning(q, r) && (c.directory == "" || c.directory == r.Directory) {
 			directories = append(directories, r.Directory)
 		}
 	}
 	return directories
 }
 
-// candidate returns the directory that is to vote, and where its node is reached.
+// candidate returns the directory ID and the endpoints of the new voter.
 func (c *voterChange) candidate(q *clientlib.Quorum) (string, []clientlib.ControllerEndpoint, error) {
 	directories, endpoints := c.observers(q), q.Endpoints[c.id]
 	if len(endpoints) == 0 {
@@ -225,23 +225,25 @@ func (c *voterChange) candidate(q *clientlib.Quorum) (string, []clientlib.Contro
 	}
 	switch {
 	case len(directories) == 0:
-		return "", nil, notYet(fmt.Sprintf("node %d is not an observer of this quorum: start it as a controller with "+
-			"controller.quorum.bootstrap.servers and this cluster's ID; odradek quorum status lists the observers",
-			c.id))
+		return "", nil,
+			pendingError(fmt.Sprintf("node %d is not an observer of this quorum: start it as a controller with "+
+				"controller.quorum.bootstrap.servers and this cluster's ID; odradek quorum status lists the observers",
+				c.id))
 	case len(directories) > 1:
-		return "", nil, notYet(fmt.Sprintf("processes with the directory IDs %s all use node ID %d: stop the "+
+		return "", nil, pendingError(fmt.Sprintf("processes with the directory IDs %s all use node ID %d: stop the "+
 			"duplicates, or select one with --directory", strings.Join(directories, " and "), c.id))
 	case len(endpoints) == 0:
-		return "", nil, notYet(fmt.Sprintf("the leader does not report a controller address for node %d: check that "+
-			"its process.roles includes controller; if the leader runs Apache Kafka, specify --address HOST:PORT",
-			c.id))
+		return "", nil,
+			pendingError(fmt.Sprintf("the leader does not report a controller address for node %d: check that "+
+				"its process.roles includes controller; if the leader runs Apache Kafka, specify --address HOST:PORT",
+				c.id))
 	}
 	return directories[0], endpoints, nil
 }
 
 func (c *voterChange) add(ctx context.Context, s *session, q *clientlib.Quorum) error {
-	if v, votes := c.voter(q); votes {
-		if others := c.observers(q); len(others) > 0 && !c.fetches(q, v) {
+	if v, isVoter := c.voter(q); isVoter {
+		if others := c.observers(q); len(others) > 0 && !c.isRunning(q, v) {
 			return fmt.Errorf("node %d is a voter with directory ID %s but is running with %s: if the old directory "+
 				"is lost, run odradek quorum replace %d", c.id, v.Directory, others[0], c.id)
 		}
@@ -259,14 +261,14 @@ func (c *voterChange) add(ctx context.Context, s *session, q *clientlib.Quorum) 
 }
 
 func (c *voterChange) remove(ctx context.Context, s *session, q *clientlib.Quorum) error {
-	v, votes := c.voter(q)
-	if !votes {
+	v, isVoter := c.voter(q)
+	if !isVoter {
 		s.say("node %d is not a voter", c.id)
 		return nil
 	}
 	var silent []string
 	for _, r := range q.Voters {
-		if r.ID != c.id && !c.fetches(q, r) {
+		if r.ID != c.id && !c.isRunning(q, r) {
 			silent = append(silent, strconv.Itoa(int(r.ID)))
 		}
 	}
@@ -285,15 +287,16 @@ func (c *voterChange) remove(ctx context.Context, s *session, q *clientlib.Quoru
 }
 
 func (c *voterChange) replace(ctx context.Context, s *session, q *clientlib.Quorum) error {
-	v, votes := c.voter(q)
+	v, isVoter := c.voter(q)
 	switch {
-	case !votes:
+	case !isVoter:
 		return c.add(ctx, s, q)
-	case c.fetches(q, v) && len(c.observers(q)) == 0:
+	case c.isRunning(q, v) && len(c.observers(q)) == 0:
 		s.say("node %d is a voter with its current directory ID", c.id)
 		return nil
-	case c.fetches(q, v):
-		return notYet(fmt.Sprintf("voter %d is still running with directory ID %s: stop that process, or give the "+
+	case c.isRunning(q, v):
+		return pendingError(fmt.Sprintf("voter %d is still running with directory ID %s: stop that process, "+
+			"or give the "+
 			"new process a different node.id", c.id, v.Directory))
 	}
 	_, endpoints, err := c.candidate(q)
@@ -301,7 +304,8 @@ func (c *voterChange) replace(ctx context.Context, s *session, q *clientlib.Quor
 		c.endpoints, err = endpoints, c.remove(ctx, s, q)
 	}
 	if err == nil {
-		err = notYet(fmt.Sprintf("the old directory ID of node %d was removed, but the new one was not added yet: "+
+		err = pendingError(fmt.Sprintf("the old directory ID of node %d was removed, "+
+			"but the new one was not added yet: "+
 			"run this command again", c.id))
 	}
 	return err

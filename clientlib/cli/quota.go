@@ -21,7 +21,7 @@ func quotaCommand() *cobra.Command {
 		quotaDelete()), "quotas")
 }
 
-// quotaFlags are the flags of the quotas, by kind.
+// quotaFlags lists the flag of each kind of quota.
 var quotaFlags = [quota.Kinds]struct{ name, help, want string }{
 	{"produce", "produce quota, in bytes per second per broker", "bytes per second, such as 10MB"},
 	{"consume", "fetch quota, in bytes per second per broker", "bytes per second, such as 10MB"},
@@ -33,7 +33,7 @@ var quotaFlags = [quota.Kinds]struct{ name, help, want string }{
 
 var entityKinds = []string{quota.User, quota.ClientID, quota.IP}
 
-// entityFlags adds the flags that say whom quotas are for.
+// entityFlags adds the flags that select a quota entity.
 func entityFlags(cmd *cobra.Command) {
 	for i, what := range []string{"user", "client ID", "IP address"} {
 		cmd.Flags().String(entityKinds[i], "", "select the quotas of this "+what)
@@ -42,7 +42,7 @@ func entityFlags(cmd *cobra.Command) {
 	}
 }
 
-// entityOf reads those flags.
+// entityOf returns the entity that the entityFlags select.
 func entityOf(cmd *cobra.Command, needed bool) (clientlib.QuotaEntity, error) {
 	if err := filled(cmd, entityKinds...); err != nil {
 		return nil, err
@@ -54,10 +54,10 @@ func entityOf(cmd *cobra.Command, needed bool) (clientlib.QuotaEntity, error) {
 		switch name = strings.TrimSpace(name); {
 		case name != "" && byDefault:
 			return nil, usagef("--%s and --default-%[1]s cannot be combined", kind)
-		case byDefault || name == "<default>": // as it is listed
+		case byDefault || name == "<default>": // as printed by quota list
 			e[kind] = ""
 		case kind == quota.User && name != "":
-			e[kind] = strings.TrimPrefix(name, "User:") // as ACLs have it
+			e[kind] = strings.TrimPrefix(name, "User:") // accept the form that ACLs use
 		case name != "":
 			e[kind] = name
 		}
@@ -88,7 +88,7 @@ func quotaSet() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		set, err := typedQuotas(s.cmd, of)
+		set, err := parseQuotaFlags(s.cmd, of)
 		if err != nil {
 			return err
 		}
@@ -101,8 +101,8 @@ func quotaSet() *cobra.Command {
 	return cmd
 }
 
-// typedQuotas reads the values of quota set.
-func typedQuotas(cmd *cobra.Command, of clientlib.QuotaEntity) (map[string]float64, error) {
+// parseQuotaFlags parses the values given to quota set.
+func parseQuotaFlags(cmd *cobra.Command, of clientlib.QuotaEntity) (map[string]float64, error) {
 	set := map[string]float64{}
 	_, address := of[quota.IP]
 	for kind := range quota.Kinds {
@@ -137,7 +137,7 @@ func typedQuotas(cmd *cobra.Command, of clientlib.QuotaEntity) (map[string]float
 	return set, nil
 }
 
-// quotasOf returns what is set for exactly this entity.
+// quotasOf returns the quotas of exactly this entity.
 func (s *session) quotasOf(ctx context.Context, of clientlib.QuotaEntity) (map[string]float64, error) {
 	list, err := s.admin().Quotas(ctx, of)
 	for _, q := range list {
@@ -187,7 +187,7 @@ func quotaDelete() *cobra.Command {
 }
 
 type quotaJSON struct {
-	Entity map[string]*string `json:"entity"` // null: the default
+	Entity map[string]*string `json:"entity"` // null means the default
 	Values map[string]float64 `json:"values"`
 }
 
@@ -205,7 +205,7 @@ func quotaList() *cobra.Command {
 		var lines [][]string
 		for _, q := range quotas {
 			out := quotaJSON{map[string]*string{}, q.Values}
-			for kind, name := range q.Entity { // any order: JSON sorts
+			for kind, name := range q.Entity { // any order: JSON sorts the keys
 				if out.Entity[kind] = nil; name != "" {
 					out.Entity[kind] = &name
 				}

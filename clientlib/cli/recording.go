@@ -59,7 +59,7 @@ func recordingCommand() *cobra.Command {
 	return group("recording", "Save flight recordings of nodes", save)
 }
 
-// source is where the recording of a node comes from.
+// source is a place from which to read a node's recording.
 type source struct {
 	name string
 	read func(ctx context.Context, to io.Writer) error
@@ -86,15 +86,16 @@ func (f *saveFlags) run(ctx context.Context, s *session, _ []string) error {
 	saved, lines := []savedJSON{}, [][]string(nil)
 	var denial error
 	for _, from := range sources {
-		one, err := f.save(ctx, from)
+		entry, err := f.save(ctx, from)
 		if err != nil {
 			if s.say("%s: %v", from.name, err); codeOf(err) == exitAuth {
 				denial = err
 			}
 			continue
 		}
-		saved = append(saved, one)
-		lines = append(lines, []string{fmt.Sprint(one.Node), one.File, s.bytes(one.Bytes), one.From.Format(time.RFC3339)})
+		saved = append(saved, entry)
+		lines = append(lines,
+			[]string{fmt.Sprint(entry.Node), entry.File, s.bytes(entry.Bytes), entry.From.Format(time.RFC3339)})
 	}
 	if s.json() {
 		err = writeJSON(s.cmd.OutOrStdout(), saved)
@@ -116,7 +117,7 @@ func (f *saveFlags) sources(ctx context.Context, s *session) (sources []source, 
 			return archive.Save(to, dir, f.last)
 		}})
 	}
-	get, err := f.getter()
+	get, err := f.downloader()
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +140,7 @@ func (f *saveFlags) sources(ctx context.Context, s *session) (sources []source, 
 					"DIRECTORY.recording, where DIRECTORY is the node's metadata directory, to save the flight " +
 					"recording from disk")
 			}
-			address, err := adminOf(ctx, s, b.ID, b.Address)
+			address, err := adminAddress(ctx, s, b.ID, b.Address)
 			if err != nil {
 				return err
 			}
@@ -149,8 +150,8 @@ func (f *saveFlags) sources(ctx context.Context, s *session) (sources []source, 
 	return sources, err
 }
 
-// adminOf asks a broker where its admin listener is.
-func adminOf(ctx context.Context, s *session, id int32, address string) (string, error) {
+// adminAddress reads the address of a broker's admin listener from its configuration.
+func adminAddress(ctx context.Context, s *session, id int32, address string) (string, error) {
 	configs, err := s.admin().Configs(ctx, clientlib.BrokerResource(id), "admin.listener")
 	if err != nil {
 		return "", err
@@ -174,11 +175,11 @@ func adminOf(ctx context.Context, s *session, id int32, address string) (string,
 	return net.JoinHostPort(host, port), nil
 }
 
-// savePatience bounds how long one node may take.
-const savePatience = 15 * time.Minute
+// saveTimeout limits the download from one node.
+const saveTimeout = 15 * time.Minute
 
-// getter returns what gets a recording from an admin listener.
-func (f *saveFlags) getter() (func(ctx context.Context, address string, to io.Writer) error, error) {
+// downloader returns a function that downloads a recording from an admin listener.
+func (f *saveFlags) downloader() (func(ctx context.Context, address string, to io.Writer) error, error) {
 	transport := &http.Transport{DialContext: (&net.Dialer{Timeout: defaultTimeout}).DialContext,
 		TLSHandshakeTimeout: defaultTimeout, ResponseHeaderTimeout: time.Minute, DisableKeepAlives: true}
 	scheme, token := "http://", ""
@@ -201,7 +202,7 @@ func (f *saveFlags) getter() (func(ctx context.Context, address string, to io.Wr
 			return nil, usagef("--token-file %s is empty", f.token)
 		}
 	}
-	client := &http.Client{Transport: transport, Timeout: savePatience,
+	client := &http.Client{Transport: transport, Timeout: saveTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	return func(ctx context.Context, address string, to io.Writer) error {
 		url := scheme + address + "/debug/recording?last=" + f.last.String()
@@ -218,8 +219,8 @@ func (f *saveFlags) getter() (func(ctx context.Context, address string, to io.Wr
 		}
 		defer resp.Body.Close()
 		if resp.StatusCode != http.StatusOK {
-			said, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
-			err := fmt.Errorf("%s returned %s: %q", address, resp.Status, strings.TrimSpace(string(said)))
+			body, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
+			err := fmt.Errorf("%s returned %s: %q", address, resp.Status, strings.TrimSpace(string(body)))
 			if resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden {
 				return coded{fmt.Errorf("%w; pass the node's admin token with --token-file", err), exitAuth}
 			}
@@ -230,19 +231,19 @@ func (f *saveFlags) getter() (func(ctx context.Context, address string, to io.Wr
 	}, nil
 }
 
-// save writes one file. It replaces none: that may be all there is of an earlier incident.
+// save writes one recording. It never overwrites a file, which may be the only record of an earlier incident.
 func (f *saveFlags) save(ctx context.Context, from source) (saved savedJSON, err error) {
-	aside, err := os.CreateTemp(f.out, ".saving-")
+	temp, err := os.CreateTemp(f.out, ".saving-")
 	if err != nil {
 		return saved, err
 	}
-	defer os.Remove(aside.Name())
-	err = from.read(ctx, aside)
-	saved.Bytes, _ = aside.Seek(0, io.SeekCurrent)
-	if err = errors.Join(err, aside.Close()); err != nil {
+	defer os.Remove(temp.Name())
+	err = from.read(ctx, temp)
+	saved.Bytes, _ = temp.Seek(0, io.SeekCurrent)
+	if err = errors.Join(err, temp.Close()); err != nil {
 		return saved, err
 	}
-	pieces, err := archive.Open(aside.Name())
+	pieces, err := archive.Open(temp.Name())
 	if err != nil {
 		return saved, err
 	}
@@ -251,5 +252,5 @@ func (f *saveFlags) save(ctx context.Context, from source) (saved savedJSON, err
 	if _, err := os.Lstat(saved.File); err == nil {
 		return saved, fmt.Errorf("%s already exists: choose another directory with --out", saved.File)
 	}
-	return saved, os.Rename(aside.Name(), saved.File)
+	return saved, os.Rename(temp.Name(), saved.File)
 }

@@ -135,12 +135,12 @@ func TestACLSelectorsAndTokenResources(t *testing.T) {
 		"delegation.token.secret.key=secret", "offsets.topic.num.partitions=1",
 		`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule `+
 			`required username="admin" password="a" user_admin="a" user_ann="a";`)
-	as := func(user string, steps ...typed) {
+	as := func(user string, steps ...cliStep) {
 		t.Helper()
-		walk(t, steps, "--bootstrap="+at, "--timeout=2m", "-Xsecurity.protocol=SASL_PLAINTEXT",
+		runSteps(t, steps, "--bootstrap="+at, "--timeout=2m", "-Xsecurity.protocol=SASL_PLAINTEXT",
 			"-Xsasl.mechanism=PLAIN", "-Xsasl.password=a", "-Xsasl.username="+user)
 	}
-	as("admin", []typed{
+	as("admin", []cliStep{
 		{"acl add --allow bob --deny bob --operation read --topic t --host 10.0.0.1 --host 10.0.0.2", 0, "DENY", ""},
 		{"acl list --permission deny --host 10.0.0.2", 0, "DENY\tREAD\tTOPIC\tt\tLITERAL\t10.0.0.2", "ALLOW"},
 		{"acl delete --user bob --resource-pattern-type prefixed", 0, "nothing was deleted", ""},
@@ -163,7 +163,7 @@ func TestACLSelectorsAndTokenResources(t *testing.T) {
 		{"topic create shop-v2-a-changelog", 0, "", ""},
 		{"acl add --allow ann --operation all --topic * --group shop", 0, "", ""},
 	}...)
-	as("ann", []typed{
+	as("ann", []cliStep{
 		{"token create --owner bob", 0, "User:bob", ""},
 		{"token create --owner carol", exitAuth, "", ""},
 		{"group delete-internal-topics shop --yes", exitUsage, "name each topic with --topic", ""},

@@ -9,31 +9,31 @@ import (
 	"odradek/clientlib"
 )
 
-// Rehearser tries a raise of levels somewhere else than in the cluster. What it returns is shown,
-// also beside an error.
+// Rehearser tests a feature upgrade outside the cluster. The command prints a non-nil result even if there is also an
+// error.
 type Rehearser func(context.Context, Rehearsal) (*Rehearsed, error)
 
-// Rehearsal is what cluster features upgrade --rehearse asks for.
+// Rehearsal is the request of cluster features upgrade --rehearse.
 type Rehearsal struct {
 	Admin  *clientlib.Admin
-	Levels map[string]int16 // empty: the highest
-	Seeds  string           // A-B
-	Save   string           // a file for what the cluster is like; empty: none is asked for
-	Log    io.Writer        // for people
+	Levels map[string]int16 // empty means the highest supported levels
+	Seeds  string           // a range, such as 0-99
+	Save   string           // optional file for the cluster description
+	Log    io.Writer        // receives progress messages
 }
 
-// Rehearsed is what came of it.
+// Rehearsed is the result of a rehearsal.
 type Rehearsed struct {
 	Levels   []Raised `json:"levels"`
-	Release  string   `json:"release"` // that nodes began with; empty: this one
+	Release  string   `json:"release"` // the release that nodes started with; empty for this one
 	Seeds    int      `json:"seeds"`
-	Raised   int      `json:"raised"`    // seeds in which the levels were
-	WentBack int      `json:"went_back"` // seeds in which a node did
+	Raised   int      `json:"raised"`    // seeds in which the levels were upgraded
+	WentBack int      `json:"went_back"` // seeds in which a node was rolled back
 	Failed   []uint64 `json:"failed"`
-	LeftOut  []string `json:"left_out"` // keys and features that the cluster has and no world
+	LeftOut  []string `json:"left_out"` // config keys and features that are not simulated
 }
 
-// Rehearsing gives features upgrade, below the command cluster, the flag --rehearse.
+// Rehearsing adds the flag --rehearse to the features upgrade subcommand of cluster.
 func Rehearsing(cluster *cobra.Command, by Rehearser) {
 	upgrade, _, err := cluster.Find([]string{"features", "upgrade"})
 	if err != nil {
@@ -44,14 +44,14 @@ func Rehearsing(cluster *cobra.Command, by Rehearser) {
 	features.AddCommand(featuresUpgrade(by))
 }
 
-// rehearsing are the flags of a rehearsal.
-type rehearsing struct {
+// rehearsalFlags holds the flags of a rehearsal.
+type rehearsalFlags struct {
 	by          Rehearser
 	on          bool
 	seeds, save string
 }
 
-func (r *rehearsing) flags(cmd *cobra.Command) {
+func (r *rehearsalFlags) flags(cmd *cobra.Command) {
 	if r.by == nil {
 		return
 	}
@@ -68,8 +68,8 @@ func (r *rehearsing) flags(cmd *cobra.Command) {
 		"with --rehearse, save the cluster description to this file for odradek sim --rehearsal")
 }
 
-// check refuses flags that do not go together. Who forgets --rehearse must not raise anything.
-func (r *rehearsing) check(cmd *cobra.Command, dry bool) error {
+// check rejects invalid flag combinations. A user who forgets --rehearse must not trigger a real upgrade.
+func (r *rehearsalFlags) check(cmd *cobra.Command, dry bool) error {
 	switch {
 	case r.on && dry:
 		return usagef("--dry-run and --rehearse cannot be combined: --dry-run validates against the cluster, and " +
@@ -80,16 +80,17 @@ func (r *rehearsing) check(cmd *cobra.Command, dry bool) error {
 	return nil
 }
 
-func (r *rehearsing) run(ctx context.Context, s *session, levels map[string]int16) error {
-	told, err := r.by(ctx, Rehearsal{s.admin(), levels, r.seeds, r.save, s.cmd.ErrOrStderr()})
-	if told == nil {
+func (r *rehearsalFlags) run(ctx context.Context, s *session, levels map[string]int16) error {
+	result, err := r.by(ctx, Rehearsal{s.admin(), levels, r.seeds, r.save, s.cmd.ErrOrStderr()})
+	if result == nil {
 		return err
 	}
-	if writing := s.show(told, raisedHeadings, raisedLines(told.Levels), nil); writing != nil {
-		return writing
+	if writeErr := s.show(result, raisedHeadings, raisedLines(result.Levels), nil); writeErr != nil {
+		return writeErr
 	}
-	s.say("%d simulations, %d failed; features were upgraded in %d runs, and a node was rolled back in %d", told.Seeds,
-		len(told.Failed),
-		told.Raised, told.WentBack)
+	s.say("%d simulations, %d failed; features were upgraded in %d runs, and a node was rolled back in %d",
+		result.Seeds,
+		len(result.Failed),
+		result.Raised, result.WentBack)
 	return err
 }

@@ -16,7 +16,7 @@ import (
 	"odradek/net/secure"
 )
 
-// securityKey is a key of a client's security, under its name in Java; librdkafka has other names for some.
+// securityKey is a client security property with its Java name and, if it differs, its librdkafka name.
 type securityKey struct{ name, rdkafka, doc string }
 
 var securityKeys = []securityKey{
@@ -93,8 +93,9 @@ func sorted(lists ...[]setting) []setting {
 	return all
 }
 
-// shownAs is the key of a setting, as far as it matters whether its value is a password.
-func shownAs(key string) *config.Key {
+// keyForDisplay returns a config key for a setting. Only its type matters, which determines whether the value is
+// hidden.
+func keyForDisplay(key string) *config.Key {
 	if k, _ := config.Known(key); k != nil {
 		return k
 	}
@@ -105,15 +106,15 @@ func shownAs(key string) *config.Key {
 	return &config.Key{Name: key, Type: config.String}
 }
 
-// shown is a setting as messages may repeat it.
-func shown(key, value string) string {
-	if shownAs(key).Type == config.Password {
+// redactedSetting formats a setting for messages, and hides a secret value.
+func redactedSetting(key, value string) string {
+	if keyForDisplay(key).Type == config.Password {
 		value = config.Hidden
 	}
 	return key + "=" + value
 }
 
-// secure makes of the keys of security what the client needs.
+// secure builds the client's TLS and SASL configuration from the security properties.
 func (c *clientConfig) secure(sources origin.Sources) error {
 	get := func(key string) (string, bool) { value, ok := c.security[key]; return value, ok }
 	protocol := config.Plaintext
@@ -125,12 +126,12 @@ func (c *clientConfig) secure(sources origin.Sources) error {
 		}
 	}
 	if protocol.SASL() {
-		if err := c.readLogin(get); err != nil {
+		if err := c.readCredentials(get); err != nil {
 			return err
 		}
 	}
 	if !protocol.TLS() {
-		for _, k := range securityKeys { // who says PLAINTEXT himself may keep the others
+		for _, k := range securityKeys { // allowed if security.protocol was set explicitly
 			if _, given := get(k.name); given && c.security["security.protocol"] == "" {
 				return fmt.Errorf("client property %s requires security.protocol=%s", k.name,
 					map[bool]string{true: "SASL_SSL", false: "SSL"}[strings.HasPrefix(k.name, "sasl.")])
@@ -141,11 +142,11 @@ func (c *clientConfig) secure(sources origin.Sources) error {
 	if err := c.separateFiles(sources); err != nil {
 		return err
 	}
-	asked, err := security.ReadTLS(get)
+	tlsSettings, err := security.ReadTLS(get)
 	if err != nil {
 		return err
 	}
-	certificates, err := secure.Read(&asked)
+	certificates, err := secure.Read(&tlsSettings)
 	if err != nil {
 		return err
 	}
@@ -154,7 +155,7 @@ func (c *clientConfig) secure(sources origin.Sources) error {
 	return nil
 }
 
-// separateFiles reads the certificate and its key where each has a file of its own, as librdkafka wants it.
+// separateFiles reads the certificate and the private key from separate files, as librdkafka configures them.
 func (c *clientConfig) separateFiles(sources origin.Sources) error {
 	for file, key := range map[string]string{"ssl.certificate.location": "ssl.keystore.certificate.chain", "ssl.key.location": "ssl.keystore.key"} { // any order: two files
 		if path := c.security[file]; path != "" {
@@ -169,8 +170,8 @@ func (c *clientConfig) separateFiles(sources origin.Sources) error {
 	return nil
 }
 
-// readLogin reads as whom the client logs in.
-func (c *clientConfig) readLogin(get security.Lookup) error {
+// readCredentials reads the SASL credentials.
+func (c *clientConfig) readCredentials(get security.Lookup) error {
 	if _, ok := get("sasl.mechanism"); !ok && c.security["sasl.kerberos.service.name"] == "" &&
 		!strings.Contains(c.security["sasl.jaas.config"], "Krb5LoginModule") {
 		return fmt.Errorf("client property sasl.mechanism is missing: set it to one of %s",
@@ -180,19 +181,19 @@ func (c *clientConfig) readLogin(get security.Lookup) error {
 	if err != nil {
 		return err
 	}
-	login, err := security.ReadCredentials(get)
+	credentials, err := security.ReadCredentials(get)
 	if err != nil {
 		return fmt.Errorf("client property %w", err)
 	}
-	if login.Missing() || c.passwordFile { // which is typed, and what a file of settings says may be old
-		password, err := c.askPassword(login.User)
+	if credentials.Missing() || c.passwordFile { // --password-file overrides the properties file
+		password, err := c.askPassword(credentials.User)
 		if err != nil {
 			return err
 		}
-		login.Tell(password)
+		credentials.Tell(password)
 	}
-	c.client.Login = login
-	err = sasl.Equip(login) // once for all clients of a command
+	c.client.Login = credentials
+	err = sasl.Equip(credentials) // once, shared by all clients of the command
 	if path := c.security["https.ca.location"]; err != nil && path != "" && strings.Contains(err.Error(), path) {
 		return fmt.Errorf("client property https.ca.location: %w", err) // The message calls it a trust store.
 	}

@@ -9,16 +9,17 @@ import (
 	"odradek/internal/testcerts"
 )
 
-// Commands speak TLS with a client.properties of Kafka's, with librdkafka's keys, and with certificates of their own.
+// Commands connect over TLS with Kafka's client.properties, with librdkafka's property names, and with client
+// certificates.
 func TestCommandsOverTLS(t *testing.T) {
 	a := testcerts.New(t)
 	at := startNodeWith(t, "listeners=SSL://127.0.0.1:0", "ssl.keystore.location="+a.Identity("node"), "ssl.truststore.location="+a.Path("ca.pem"), "ssl.client.auth=required")
 	own := a.Identity("alice")
 	file := a.Write("client.properties", []byte("bootstrap.servers="+at+"\nsecurity.protocol=SSL\nssl.truststore.location="+a.Path("ca.pem")+"\nssl.keystore.location="+own+"\nssl.keystore.type=PEM\n"))
 	for _, c := range []struct {
-		typed string
-		code  int
-		say   string
+		line string
+		code int
+		want string
 	}{
 		{"topic create greetings --config FILE", 0, ""},
 		{"topic list --config FILE", 0, "greetings"},
@@ -28,15 +29,17 @@ func TestCommandsOverTLS(t *testing.T) {
 		{"topic list --bootstrap AT -X security.protocol=SSL -X ssl.truststore.location=/nowhere", exitUsage, "no such file"},
 	} {
 		var out bytes.Buffer
-		typed := strings.NewReplacer("AT", at, "FILE", file, "CA", a.Path("ca.pem"), "OWN", own).Replace(c.typed)
-		if code := command(t.Context(), strings.Fields(typed+" --timeout 3s"), os.Stdin, &out, &out); code != c.code || !strings.Contains(out.String(), c.say) {
-			t.Errorf("%s: exit code %d\n%s", c.typed, code, out.String())
+		typed := strings.NewReplacer("AT", at, "FILE", file, "CA", a.Path("ca.pem"), "OWN", own).Replace(c.line)
+		if code := command(t.Context(), strings.Fields(typed+" --timeout 3s"), os.Stdin, &out, &out); code != c.code ||
+			!strings.Contains(out.String(), c.want) {
+			t.Errorf("%s: exit code %d\n%s", c.line, code, out.String())
 		}
 	}
 }
 
-// Commands log in with a file, with flags, and with a password from a file of its own; the passwords of others are set by them.
-func TestCommandsLogIn(t *testing.T) {
+// TestCommandsAuthenticate checks SASL with a properties file, with flags and with a password file, and the commands
+// that manage other users' passwords.
+func TestCommandsAuthenticate(t *testing.T) {
 	a := testcerts.New(t)
 	at := startNodeWith(t, "listeners=SASL_SSL://127.0.0.1:0", "ssl.keystore.location="+a.Identity("node"), "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
 		"sasl.mechanism.inter.broker.protocol=PLAIN", `sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="se cret" user_admin="se cret";`)
@@ -44,9 +47,9 @@ func TestCommandsLogIn(t *testing.T) {
 	admin := a.Write("admin.properties", []byte(common+"sasl.mechanism=PLAIN\nsasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=\"admin\" \\\n  password=\"se cret\";\n"))
 	a.Write("password", []byte("alice's\n"))
 	for _, c := range []struct {
-		typed string
-		code  int
-		say   string
+		line string
+		code int
+		want string
 	}{
 		{"user add alice --new-password-file DIR/password --config " + admin, 0, ""},
 		{"user list --config " + admin, 0, "alice\tSCRAM-SHA-256\t8192\nalice\tSCRAM-SHA-512\t8192\n"},
@@ -63,23 +66,23 @@ func TestCommandsLogIn(t *testing.T) {
 		{"user delete alice --config " + admin, exitNotFound, "does not exist"},
 	} {
 		var out bytes.Buffer
-		typed := strings.ReplaceAll(c.typed, "DIR", a.Dir)
+		typed := strings.ReplaceAll(c.line, "DIR", a.Dir)
 		code := command(t.Context(), append(strings.Fields(typed), "--bootstrap", at, "--timeout", "20s"), os.Stdin, &out, &out)
-		if code != c.code || !strings.Contains(out.String(), c.say) || strings.Contains(out.String(), "bob's") {
+		if code != c.code || !strings.Contains(out.String(), c.want) || strings.Contains(out.String(), "bob's") {
 			t.Errorf("%s: exit code %d\n%s", typed, code, out.String())
 		}
 	}
 }
 
-// ACLs keep users apart: what each may do, sees in lists, and is told otherwise.
-func TestRightsOfUsers(t *testing.T) {
+// TestACLsIsolateUsers checks what each user may do, what listings show them, and which errors they get.
+func TestACLsIsolateUsers(t *testing.T) {
 	at := startNodeWith(t, "listeners=SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN",
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:admin",
 		`sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a" user_admin="a" user_alice="a" user_bob="a";`)
 	for _, c := range []struct {
-		who, typed, in string
+		user, line, in string
 		code           int
-		say, not       string
+		want, wantNot  string
 	}{
 		{"admin", "topic create orders secret", "", 0, "", ""},
 		{"alice", "topic list", "", 0, "", "orders"},
@@ -107,10 +110,13 @@ func TestRightsOfUsers(t *testing.T) {
 		{"admin", "acl delete", "", exitUsage, "would delete all", ""},
 	} {
 		var out bytes.Buffer
-		typed := append(strings.Fields(c.typed), "--bootstrap", at, "--timeout", "20s", "-X", "security.protocol=SASL_PLAINTEXT", "-X", "sasl.mechanism=PLAIN", "-X", "sasl.username="+c.who, "-X", "sasl.password=a")
+		typed := append(strings.Fields(c.line), "--bootstrap", at, "--timeout", "20s",
+			"-X", "security.protocol=SASL_PLAINTEXT", "-X", "sasl.mechanism=PLAIN",
+			"-X", "sasl.username="+c.user, "-X", "sasl.password=a")
 		code := command(t.Context(), typed, strings.NewReader(c.in), &out, &out)
-		if code != c.code || !strings.Contains(out.String(), c.say) || c.not != "" && strings.Contains(out.String(), c.not) {
-			t.Errorf("%s: %s: exit code %d, want %d\n%s", c.who, c.typed, code, c.code, out.String())
+		if code != c.code || !strings.Contains(out.String(), c.want) ||
+			c.wantNot != "" && strings.Contains(out.String(), c.wantNot) {
+			t.Errorf("%s: %s: exit code %d, want %d\n%s", c.user, c.line, code, c.code, out.String())
 		}
 	}
 }

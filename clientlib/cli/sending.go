@@ -19,77 +19,79 @@ import (
 	"odradek/internal/input/textfile"
 )
 
-// tally counts what became of the records.
+// tally counts the outcomes of produced records.
 type tally struct {
 	mu                  sync.Mutex
 	given, sent, failed int64
-	told                int // of the failed ones
+	printed             int // failures printed so far
 	last                error
-	over                bool                       // what comes now is of the client's end
-	unanswered          []clientlib.TopicPartition // that took no record in its time
-	once                map[string]bool            // reasons that were told, where a person reads them; nil: each line has its own
+	closed              bool                       // set at the end, to ignore errors from closing the client
+	timedOut            []clientlib.TopicPartition // partitions for which a record timed out
+	once                map[string]bool            // errors already printed on a terminal; nil prints repeats
 }
 
-func (t *tally) add(err error, tell func()) {
+func (t *tally) add(err error, report func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
-	case t.over:
+	case t.closed:
 		return
 	case err == nil:
 		t.sent++
 		return
 	}
-	if t.failed++; t.told < toldMax && !t.once[err.Error()] {
-		t.told++
-		tell()
+	if t.failed++; t.printed < maxPrintedErrors && !t.once[err.Error()] {
+		t.printed++
+		report()
 	}
 	if t.once != nil {
 		t.once[err.Error()] = true
 	}
 	t.last = err
 	if of := (*proto.Error)(nil); errors.As(err, &of) && errors.Is(err, proto.ErrTimeout) && of.Partition >= 0 {
-		if tp := (clientlib.TopicPartition{Topic: of.Topic, Partition: of.Partition}); !slices.Contains(t.unanswered, tp) {
-			t.unanswered = append(t.unanswered, tp)
+		if tp := (clientlib.TopicPartition{Topic: of.Topic, Partition: of.Partition}); !slices.Contains(t.timedOut,
+			tp) {
+			t.timedOut = append(t.timedOut, tp)
 		}
 	}
 }
 
-// toldMax is how many refused records are told one by one.
-const toldMax = 10
+// maxPrintedErrors is the number of failed records that are reported individually.
+const maxPrintedErrors = 10
 
 func (s *session) produce(ctx context.Context, f *produceFlags, topic string) error {
 	p, err := s.client.NewProducer(s.config.producer)
 	if err != nil {
 		return err
 	}
-	t, blame, watch := &tally{}, &awaited{s: s, of: (*health.Report).Awaited}, s.watcher()
+	t, stalls, watch := &tally{}, &stallReporter{s: s, explain: (*health.Report).Awaited}, s.watcher()
 	if terminal(s.cmd.ErrOrStderr()) {
 		t.once = map[string]bool{}
 	}
-	tell, over := blame.beside(ctx)
-	defer over()
-	watch.why = tell
-	defer watch.during(func() []clientlib.Waiting { return unacknowledged(p.Waiting()) })()
-	reading := s.sendLines(ctx, f, topic, p, t)
+	report, stop := stalls.inBackground(ctx)
+	defer stop()
+	watch.explain = report
+	defer watch.runPeriodically(func() []clientlib.Waiting { return unacknowledged(p.Waiting()) })()
+	readErr := s.sendLines(ctx, f, topic, p, t)
 	err = s.finish(ctx, p, t, topic)
 	if ctx.Err() == nil {
-		blame.tell(ctx, t.unanswered)
+		stalls.report(ctx, t.timedOut)
 	}
-	if reading != nil {
-		return reading
+	if readErr != nil {
+		return readErr
 	}
 	return err
 }
 
-// sendLines sends lines until there are no more, or a signal comes. An error is one of reading them.
+// sendLines produces one record per input line until the input ends or a signal arrives. It returns only errors from
+// reading the input.
 func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, p *clientlib.Producer, t *tally) error {
 	out := json.NewEncoder(s.cmd.OutOrStdout())
 	if file, ok := s.cmd.InOrStdin().(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		s.say("enter one record per line; press Ctrl-D to finish")
 	}
 	lines := s.inputLines(f.binary)
-	began := time.Now()
+	start := time.Now()
 	for n := int64(1); ; n++ {
 		line, err := lines.next(ctx)
 		if errors.Is(err, io.EOF) {
@@ -101,7 +103,7 @@ func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, 
 		if err != nil {
 			return fmt.Errorf("line %d: %w", n, err)
 		}
-		if f.rate > 0 && pause(ctx, began.Add(time.Duration(float64(n-1)/f.rate*float64(time.Second)))) != nil {
+		if f.rate > 0 && sleepUntil(ctx, start.Add(time.Duration(float64(n-1)/f.rate*float64(time.Second)))) != nil {
 			return nil
 		}
 		message := f.record(topic, line.text)
@@ -128,22 +130,23 @@ func (s *session) sendLines(ctx context.Context, f *produceFlags, topic string, 
 	}
 }
 
-// grace is how long a command that was interrupted waits for what is under way: a broker that is there answers in less.
-const grace = time.Second
+// interruptGrace is how long an interrupted command waits for outstanding records. A healthy broker responds sooner.
+const interruptGrace = time.Second
 
-// finish waits for what was sent, and tells what became of it. Interrupted it waits no longer than grace, and says what it does not know.
+// finish waits for outstanding records and prints the totals. After an interrupt, it waits at most interruptGrace, and
+// reports the records whose outcome is unknown.
 func (s *session) finish(ctx context.Context, p *clientlib.Producer, t *tally, topic string) error {
-	flushing := p.Flush(ctx)
+	flushErr := p.Flush(ctx)
 	if ctx.Err() != nil {
-		short, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
+		short, cancel := context.WithTimeout(context.WithoutCancel(ctx), interruptGrace)
 		defer cancel()
-		flushing = p.Flush(short)
+		flushErr = p.Flush(short)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.over = true
+	t.closed = true
 	s.say("%s sent to %s", count(t.sent, "record"), topic)
-	if unknown := t.given - t.sent - t.failed; flushing != nil && unknown > 0 {
+	if unknown := t.given - t.sent - t.failed; flushErr != nil && unknown > 0 {
 		s.say("%s not acknowledged: the broker may or may not have stored them", count(unknown, "record"))
 	}
 	switch {
@@ -152,11 +155,11 @@ func (s *session) finish(ctx context.Context, p *clientlib.Producer, t *tally, t
 	case ctx.Err() != nil:
 		return ctx.Err()
 	}
-	return flushing
+	return flushErr
 }
 
-// pause waits for a time to come.
-func pause(ctx context.Context, until time.Time) error {
+// sleepUntil waits until the given time or until ctx ends.
+func sleepUntil(ctx context.Context, until time.Time) error {
 	left := time.Until(until)
 	if left <= 0 {
 		return ctx.Err()

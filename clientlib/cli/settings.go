@@ -205,7 +205,7 @@ func parseSettings(given []givenSetting) (*clientConfig, error) {
 			return nil, usagef("-X %s: no such key; the closest match is %s, and -X help lists all keys", key,
 				nearestKey(key))
 		}
-		if k := shownAs(key); k.Type != config.Password {
+		if k := keyForDisplay(key); k.Type != config.Password {
 			value = config.Unquoted(k, value)
 		}
 		plain, err := quantity.Property(key, value)
@@ -213,7 +213,7 @@ func parseSettings(given []givenSetting) (*clientConfig, error) {
 			err = settings[i].set(c, plain)
 		}
 		if err != nil {
-			return nil, g.invalid(shown(key, value), err)
+			return nil, g.invalid(redactedSetting(key, value), err)
 		}
 	}
 	return c, nil

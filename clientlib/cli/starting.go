@@ -12,23 +12,23 @@ import (
 )
 
 const (
-	// defaultPort and defaultAdmin are where a node serves clients, and tells how it is, if nobody says otherwise.
+	// defaultPort and defaultAdmin are the default client port and admin listener of a node.
 	defaultPort  = "9092"
 	defaultAdmin = "http://127.0.0.1:9644"
-	// startingPatience bounds how long a refused command asks for the reason.
-	startingPatience = 500 * time.Millisecond
-	// startingMost bounds the answer.
-	startingMost = 4 << 10
+	// readinessTimeout limits the readiness request that follows a refused connection.
+	readinessTimeout = 500 * time.Millisecond
+	// maxReadinessBytes limits the size of its response.
+	maxReadinessBytes = 4 << 10
 )
 
-// starts says why the node of this machine does not serve yet: its port for clients is closed until
-// then. Nothing: there is none, or another one was meant.
-func starts(ctx context.Context, address, admin string) string {
+// startupReason returns why the node on this machine is not ready yet. A node keeps its client port closed until then.
+// The result is empty if no local node is starting, or if address is not the local default.
+func startupReason(ctx context.Context, address, admin string) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || port != defaultPort || !weborigin.Loopback(host) {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, startingPatience)
+	ctx, cancel := context.WithTimeout(ctx, readinessTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, admin+"/readyz?verbose", nil)
 	if err != nil {
@@ -39,7 +39,7 @@ func starts(ctx context.Context, address, admin string) string {
 		return ""
 	}
 	defer resp.Body.Close()
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, startingMost))
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxReadinessBytes))
 	var why []string
 	for line := range strings.Lines(string(text)) {
 		if _, reason, ok := strings.Cut(line, ": "); ok && strings.HasPrefix(line, "[-]") {

@@ -6,27 +6,28 @@ import (
 	"testing"
 )
 
-// TestStarts: who is refused by the node of this machine hears what it waits for, and no other node is asked.
-func TestStarts(t *testing.T) {
+// TestStartupReason checks that the readiness of the local node is reported, and that it is not queried for other
+// addresses.
+func TestStartupReason(t *testing.T) {
 	asked, status, text := 0, http.StatusServiceUnavailable, "[+]quorum\n[-]recovery: the node starts: it waits for 2 and 3\nnot ready\n"
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if asked++; r.URL.String() != "/readyz?verbose" {
-			t.Errorf("asked for %s", r.URL)
+			t.Errorf("unexpected request for %s", r.URL)
 		}
 		w.WriteHeader(status)
 		_, _ = w.Write([]byte(text))
 	}))
 	defer s.Close()
-	if got := starts(t.Context(), "127.0.0.1:9092", s.URL); got != "the node starts: it waits for 2 and 3" {
-		t.Errorf("it says %q", got)
+	if got := startupReason(t.Context(), "127.0.0.1:9092", s.URL); got != "the node starts: it waits for 2 and 3" {
+		t.Errorf("startupReason returned %q", got)
 	}
 	for _, address := range []string{"127.0.0.1:19092", "broker-1:9092", "nonsense"} {
-		if got := starts(t.Context(), address, s.URL); got != "" || asked != 1 {
-			t.Errorf("%s: %q, asked %d times", address, got, asked)
+		if got := startupReason(t.Context(), address, s.URL); got != "" || asked != 1 {
+			t.Errorf("%s: %q after %d requests", address, got, asked)
 		}
 	}
 	status, text = http.StatusOK, "ok\n"
-	if got := starts(t.Context(), "localhost:9092", s.URL); got != "" {
-		t.Errorf("a node that is ready: %q", got)
+	if got := startupReason(t.Context(), "localhost:9092", s.URL); got != "" {
+		t.Errorf("startupReason of a ready node: %q", got)
 	}
 }

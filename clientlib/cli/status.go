@@ -76,7 +76,7 @@ func clusterStatus() *cobra.Command {
 
 func (s *session) status(ctx context.Context) (statusJSON, error) {
 	told := statusJSON{Controller: -1, Epoch: -1, Nodes: []statusNode{}}
-	found, err := s.look(ctx)
+	found, err := s.checkHealth(ctx)
 	if err == nil {
 		err = found.TopicsErr
 	}

@@ -18,7 +18,7 @@ func adopt(c subcommand.Command) *cobra.Command {
 		return c.Action(ctx, &subcommand.Session{
 			Command: s.cmd, Client: s.client, Producer: s.config.producer, Consumer: s.config.consumer,
 			StallTimeout: s.config.client.Timeout + s.config.answerTime(),
-			IsSet:        s.set, Partitions: s.ofTopics, RequireVisibleTopics: s.requireVisibleTopics,
+			IsSet:        s.set, Partitions: s.topicPartitions, RequireVisibleTopics: s.requireVisibleTopics,
 			RejectEmpty: func(flags ...string) error { return filled(s.cmd, flags...) },
 			Show:        s.show, ShowInFull: s.showInFull, Log: s.say,
 			Confirm: func(ctx context.Context, summary string) error {

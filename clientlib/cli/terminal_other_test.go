@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func pty(t *testing.T) (person, process *os.File) {
-	t.Skip("terminals are made on Linux alone")
+func pty(t *testing.T) (master, slave *os.File) {
+	t.Skip("pseudo-terminals are implemented only for Linux")
 	return nil, nil
 }

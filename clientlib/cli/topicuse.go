@@ -11,24 +11,24 @@ import (
 )
 
 const (
-	// usePatience bounds how long a deletion waits to know who uses a topic.
-	usePatience = 2 * time.Second
-	// lately is how old the newest record of a topic may be that somebody still writes to.
-	lately = time.Minute
-	// askedGroups is how many groups are asked what they read.
-	askedGroups = 50
+	// usageCheckTimeout limits how long topic delete spends finding out whether a topic is in use.
+	usageCheckTimeout = 2 * time.Second
+	// recentWriteAge is the maximum age of the newest record for a topic to count as in use.
+	recentWriteAge = time.Minute
+	// maxGroupsChecked is the maximum number of groups whose assignments are checked.
+	maxGroupsChecked = 50
 )
 
-// returning says of topics why they will be back soon after they are deleted: a client asks for a
-// topic by its name, and a broker with auto.create.topics.enable makes it anew. Nothing: they will not,
-// or nobody says. It is asked before they are gone.
-func (s *session) returning(ctx context.Context, names []string) map[string]string {
+// recreationReasons returns, by topic, the evidence that a client is using the topic and will recreate it through
+// auto.create.topics.enable. A topic is missing if it is unused or the check failed. Call it before deleting the
+// topics.
+func (s *session) recreationReasons(ctx context.Context, names []string) map[string]string {
 	if !terminal(s.cmd.ErrOrStderr()) {
-		return nil // nobody reads it
+		return nil // the warning is only for terminals
 	}
-	ctx, cancel := context.WithTimeout(ctx, usePatience)
+	ctx, cancel := context.WithTimeout(ctx, usageCheckTimeout)
 	defer cancel()
-	if !s.createsTopics(ctx) {
+	if !s.autoCreatesTopics(ctx) {
 		return nil
 	}
 	why := map[string]string{}
@@ -41,11 +41,11 @@ func (s *session) returning(ctx context.Context, names []string) map[string]stri
 	}
 	newest, _ := s.admin().Impatient(lookPatience).Offsets(ctx, clientlib.OffsetMaxTime, false, parts...)
 	for _, o := range newest {
-		if age := time.Since(time.UnixMilli(o.Timestamp)); o.Offset >= 0 && age < lately && why[o.Topic] == "" {
+		if age := time.Since(time.UnixMilli(o.Timestamp)); o.Offset >= 0 && age < recentWriteAge && why[o.Topic] == "" {
 			why[o.Topic] = fmt.Sprintf("last record written %v ago", max(age, 0).Round(time.Second))
 		}
 	}
-	for topic, group := range s.readers(ctx) { // any order: each has its own line
+	for topic, group := range s.consumingGroups(ctx) { // any order: topics are independent
 		if slices.Contains(names, topic) {
 			why[topic] = strings.TrimPrefix(why[topic]+", group "+group+" consumes the topic", ", ")
 		}
@@ -53,8 +53,8 @@ func (s *session) returning(ctx context.Context, names []string) map[string]stri
 	return why
 }
 
-// createsTopics reports whether brokers make topics that clients ask for.
-func (s *session) createsTopics(ctx context.Context) bool {
+// autoCreatesTopics reports whether auto.create.topics.enable is set.
+func (s *session) autoCreatesTopics(ctx context.Context) bool {
 	const key = "auto.create.topics.enable"
 	cluster, err := s.admin().Cluster(ctx)
 	if err != nil || len(cluster.Brokers) == 0 {
@@ -66,12 +66,12 @@ func (s *session) createsTopics(ctx context.Context) bool {
 	})
 }
 
-// readers is a group of those that read a topic now, by the topic.
-func (s *session) readers(ctx context.Context) map[string]string {
+// consumingGroups returns, for each topic that is being consumed, one of the groups that consume it.
+func (s *session) consumingGroups(ctx context.Context) map[string]string {
 	listed, _ := s.admin().Groups(ctx)
 	var ids []string
 	for _, g := range listed {
-		if g.State != "Empty" && g.State != "Dead" && len(ids) < askedGroups {
+		if g.State != "Empty" && g.State != "Dead" && len(ids) < maxGroupsChecked {
 			ids = append(ids, g.ID)
 		}
 	}

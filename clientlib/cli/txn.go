@@ -25,12 +25,12 @@ type txnJSON struct {
 	ID            string              `json:"transactionalId"`
 	State         string              `json:"state"`
 	ProducerID    int64               `json:"producerId"`
-	ProducerEpoch int16               `json:"producerEpoch"`  // -1: none is open
-	AgeSeconds    *float64            `json:"ageSeconds"`     // null: none is open
-	Timeout       float64             `json:"timeoutSeconds"` // after which the coordinator aborts it; 0: not asked for
+	ProducerEpoch int16               `json:"producerEpoch"`  // -1 if no transaction is open
+	AgeSeconds    *float64            `json:"ageSeconds"`     // null if no transaction is open
+	Timeout       float64             `json:"timeoutSeconds"` // the transaction timeout; 0 if it was not queried
 	Partitions    []groupAssignedJSON `json:"partitions"`
-	Coordinator   string              `json:"coordinator"` // host:port; of list, the broker's id
-	Advice        string              `json:"advice"`      // empty: all is as it should be
+	Coordinator   string              `json:"coordinator"` // host:port, or the broker ID in txn list
+	Advice        string              `json:"advice"`      // empty if there is no problem
 }
 
 func txnList() *cobra.Command {
@@ -47,7 +47,8 @@ func txnList() *cobra.Command {
 		if failed == nil && len(listed) == 0 {
 			s.noteHidden(ctx, kmsg.ACLResourceTypeTransactionalId)
 		}
-		listed = slices.DeleteFunc(listed, func(t clientlib.ListedTransaction) bool { return !among(states, t.State) })
+		listed = slices.DeleteFunc(listed,
+			func(t clientlib.ListedTransaction) bool { return !matchesAny(states, t.State) })
 		var open []string
 		for i := range listed {
 			if listed[i].Open() {
@@ -59,12 +60,13 @@ func txnList() *cobra.Command {
 		for _, t := range listed {
 			i, described := slices.BinarySearchFunc(details, t.ID,
 				func(d clientlib.DescribedTransaction, id string) int { return strings.Compare(d.ID, id) })
-			one := txnJSON{ID: t.ID, State: t.State, ProducerID: t.ProducerID, ProducerEpoch: -1, Partitions: []groupAssignedJSON{}}
+			entry := txnJSON{ID: t.ID, State: t.State, ProducerID: t.ProducerID, ProducerEpoch: -1,
+				Partitions: []groupAssignedJSON{}}
 			if described {
-				one = txnTold(&details[i])
+				entry = txnToJSON(&details[i])
 			}
-			one.Coordinator = fmt.Sprint(t.Coordinator)
-			list = append(list, one)
+			entry.Coordinator = fmt.Sprint(t.Coordinator)
+			list = append(list, entry)
 		}
 		return s.showTransactions(list, errors.Join(failed, err))
 	})
@@ -81,7 +83,7 @@ func txnDescribe() *cobra.Command {
   odradek txn describe --transactional-id billing-1 -o json`,
 		Args: args(cobra.ArbitraryArgs, "one or more transactional IDs"),
 	}, func(ctx context.Context, s *session, given []string) error {
-		ids, err := txnGiven(s.cmd, given)
+		ids, err := txnArgs(s.cmd, given)
 		if err != nil {
 			return err
 		}
@@ -91,25 +93,25 @@ func txnDescribe() *cobra.Command {
 		details, err := s.admin().DescribeTransactions(ctx, ids...)
 		list := []txnJSON{}
 		for i := range details {
-			list = append(list, txnTold(&details[i]))
+			list = append(list, txnToJSON(&details[i]))
 		}
 		return s.showTransactions(list, err)
 	}))
 }
 
-// txnFlag has a command take its transactional ids as Kafka's tool does, too.
+// txnFlag adds the hidden flag --transactional-id, for compatibility with Kafka's tool.
 func txnFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringArray("transactional-id", nil, "transactional ID, for compatibility with Kafka's tools")
 	_ = cmd.Flags().MarkHidden("transactional-id")
 	return cmd
 }
 
-func txnGiven(cmd *cobra.Command, given []string) ([]string, error) {
+func txnArgs(cmd *cobra.Command, given []string) ([]string, error) {
 	flagged, err := cmd.Flags().GetStringArray("transactional-id")
 	return append(slices.Clone(given), flagged...), err
 }
 
-func txnTold(t *clientlib.DescribedTransaction) txnJSON {
+func txnToJSON(t *clientlib.DescribedTransaction) txnJSON {
 	out := txnJSON{ID: t.ID, State: t.State, ProducerID: t.ProducerID, ProducerEpoch: t.ProducerEpoch, Timeout: t.Timeout.Seconds(),
 		Partitions: []groupAssignedJSON{}, Coordinator: t.Coordinator}
 	for _, tp := range t.Partitions {

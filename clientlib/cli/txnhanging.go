@@ -13,7 +13,8 @@ import (
 	"odradek/internal/input/quantity"
 )
 
-// hangingAfter is how long nothing must have come of a transaction before it counts as hanging: the longest timeout that brokers allow by default, and five minutes.
+// hangingAfter is how long a transaction must be idle to count as hanging: the default of transaction.max.timeout.ms
+// plus five minutes.
 const hangingAfter = 20 * time.Minute
 
 type hangingJSON struct {
@@ -23,7 +24,7 @@ type hangingJSON struct {
 	Epoch       int32   `json:"producerEpoch"`
 	StartOffset int64   `json:"startOffset"`
 	IdleSeconds float64 `json:"idleSeconds"`
-	Abort       string  `json:"abort"` // the command that ends it
+	Abort       string  `json:"abort"` // the command that aborts it
 }
 
 func txnFindHanging() *cobra.Command {
@@ -45,7 +46,7 @@ func txnFindHanging() *cobra.Command {
 		if after < 0 {
 			return usagef("invalid --older-than %v: the duration must not be negative", after)
 		}
-		parts, err := s.ofTopics(ctx, topics)
+		parts, err := s.topicPartitions(ctx, topics)
 		if err == nil && len(topics) == 0 {
 			parts, err = s.partitions(ctx, nil, nil)
 		}
@@ -89,7 +90,7 @@ func txnAbort() *cobra.Command {
   odradek txn abort --topic orders --partition 0 --start-offset 4711`,
 		Args: args(cobra.ArbitraryArgs, "one or more transactional IDs"),
 	}, func(ctx context.Context, s *session, given []string) error {
-		ids, err := txnGiven(s.cmd, given)
+		ids, err := txnArgs(s.cmd, given)
 		if err != nil {
 			return err
 		}
@@ -113,7 +114,8 @@ func txnAbort() *cobra.Command {
 	return cmd
 }
 
-// abortKnown aborts transactions through their coordinators. Who has none open is left alone: its producer would be fenced for nothing.
+// abortKnown aborts transactions through their coordinators. It skips IDs without an open transaction, so that their
+// producers are not fenced needlessly.
 func (s *session) abortKnown(ctx context.Context, ids []string) error {
 	details, err := s.admin().DescribeTransactions(ctx, ids...)
 	if err != nil {

@@ -12,26 +12,26 @@ import (
 	"odradek/clientlib/moves"
 )
 
-// undoFile keeps the plan that takes back all that a command has moved.
+// undoFile holds the plan that reverts all moves of a command.
 type undoFile struct {
-	path string      // "": one is chosen
-	plan *moves.File // nil: nothing is written yet
+	path string      // if empty, a name is generated
+	plan *moves.File // nil until the file is created
 }
 
-// saveUndo writes the plan that takes a change back, or adds it to that of the command's earlier
-// changes. It never writes over another file.
-func (s *session) saveUndo(look *moves.Survey, c *moves.Change, u *undoFile) error {
+// saveUndo writes the plan that reverts a change, or merges it into the plan for the command's earlier changes. It
+// never overwrites an unrelated file.
+func (s *session) saveUndo(survey *moves.Survey, c *moves.Change, u *undoFile) error {
 	if len(c.Moves)+len(c.Dirs) == 0 {
 		return nil
 	}
 	if u.plan != nil {
-		if err := u.add(c.Undo(look)); err != nil {
+		if err := u.add(c.Undo(survey)); err != nil {
 			return fmt.Errorf("stopped before further reassignments because the undo file could not be updated: %w; "+
 				"to continue, run the same command with a different --undo-file", err)
 		}
 		return nil
 	}
-	if err := u.create(c.Undo(look)); err != nil {
+	if err := u.create(c.Undo(survey)); err != nil {
 		return fmt.Errorf("no reassignment was started because the undo file could not be written: %w; specify a new "+
 			"file with --undo-file", err)
 	}
@@ -58,24 +58,24 @@ func (u *undoFile) create(plan *moves.File) error {
 	return err
 }
 
-// add takes in the partitions that have not moved before. The file is replaced whole.
+// add appends the partitions that are not in the plan yet, and replaces the file atomically.
 func (u *undoFile) add(later *moves.File) error {
 	type partition struct {
 		topic  string
 		number int32
 	}
-	has := map[partition]bool{}
+	present := map[partition]bool{}
 	for _, e := range u.plan.Partitions {
-		has[partition{e.Topic, *e.Partition}] = true
+		present[partition{e.Topic, *e.Partition}] = true
 	}
 	u.plan.Partitions = append(u.plan.Partitions, slices.DeleteFunc(later.Partitions, func(e moves.Entry) bool {
-		return has[partition{e.Topic, *e.Partition}]
+		return present[partition{e.Topic, *e.Partition}]
 	})...)
-	aside := fmt.Sprintf("%s.%d.tmp", u.path, os.Getpid())
-	if err := writeNewPlan(aside, u.plan); err != nil {
+	temp := fmt.Sprintf("%s.%d.tmp", u.path, os.Getpid())
+	if err := writeNewPlan(temp, u.plan); err != nil {
 		return err
 	}
-	return os.Rename(aside, u.path)
+	return os.Rename(temp, u.path)
 }
 
 func writeNewPlan(path string, plan *moves.File) error {

@@ -9,7 +9,7 @@ import (
 	"odradek/clientlib/moves"
 )
 
-// A drain plans again when its moves have ended. The undo has every partition, where it lay at first.
+// A drain plans again when its moves complete. The undo plan must have the original replicas of every partition.
 func TestUndoCoversLaterPlans(t *testing.T) {
 	on := func(topic string, broker int32) moves.Entry {
 		return moves.Entry{Topic: topic, Partition: new(int32), Replicas: []int32{broker}}
@@ -26,6 +26,6 @@ func TestUndoCoversLaterPlans(t *testing.T) {
 	const want = `{"version":1,"partitions":[{"topic":"a","partition":0,"replicas":[4]},` +
 		`{"topic":"b","partition":0,"replicas":[4]}]}`
 	if files, _ := os.ReadDir(dir); strings.Join(strings.Fields(string(text)), "") != want || len(files) != 1 {
-		t.Errorf("%d files, and the undo is %s", len(files), text)
+		t.Errorf("got %d files and the undo plan %s", len(files), text)
 	}
 }

@@ -30,7 +30,7 @@ func userAdd() *cobra.Command {
   odradek user add alice --new-password-file alice.password`,
 		Args: args(cobra.ExactArgs(1), "a user name"),
 	}, func(ctx context.Context, s *session, names []string) error {
-		name, err := newUser(names[0])
+		name, err := parseUserName(names[0])
 		if err == nil {
 			err = filled(s.cmd, "new-password-file", "mechanism")
 		}
@@ -51,12 +51,12 @@ func userAdd() *cobra.Command {
 		if text := string(password); strings.TrimSpace(text) != text {
 			s.say("odradek: the password starts or ends with whitespace, which is kept as part of the password")
 		}
-		if err := s.keepsOld(ctx, name, mechanisms); err != nil {
+		if err := s.warnOldPasswordRemains(ctx, name, mechanisms); err != nil {
 			return err
 		}
-		s.tellIdle(ctx, name)
+		s.warnSCRAMDisabled(ctx, name)
 		s.noteStoredGroups(ctx, name)
-		// at the end: it may be the password of this login
+		// Change the password last, because it may be this client's own.
 		return s.admin().SetPassword(ctx, name, password, mechanisms...)
 	})
 	cmd.Flags().StringVar(&file, "new-password-file", "", "file that contains only the user's new password")
@@ -65,9 +65,9 @@ func userAdd() *cobra.Command {
 	return cmd
 }
 
-// newUser is the name that a new user gets, which is what is typed to log in: ACLs write User:
-// before it.
-func newUser(typed string) (string, error) {
+// parseUserName returns the name of a new user, as the client authenticates with it. The prefix User: belongs only in
+// ACLs.
+func parseUserName(typed string) (string, error) {
 	name := strings.TrimSpace(typed)
 	if bare, ok := strings.CutPrefix(name, "User:"); ok {
 		return "", usagef("invalid user name %s: omit the User: prefix and run odradek user add %s", name, bare)
@@ -75,30 +75,30 @@ func newUser(typed string) (string, error) {
 	return name, nil
 }
 
-// tellIdle says so where no listener lets somebody log in with SCRAM, as far as the broker tells
-// its configuration to who asks.
-func (s *session) tellIdle(ctx context.Context, name string) {
+// warnSCRAMDisabled warns if no listener has SCRAM enabled. It prints nothing if it cannot read the broker's
+// configuration.
+func (s *session) warnSCRAMDisabled(ctx context.Context, name string) {
 	cluster, err := s.admin().Cluster(ctx)
 	if err != nil || len(cluster.Brokers) == 0 {
 		return
 	}
 	configs, err := s.admin().Configs(ctx, clientlib.BrokerResource(cluster.Brokers[0].ID))
 	const enabled = "sasl.enabled.mechanisms"
-	taken := err != nil
+	accepted := err != nil
 	for _, c := range configs {
-		taken = taken || strings.HasSuffix(c.Name, enabled) && c.Value != nil &&
+		accepted = accepted || strings.HasSuffix(c.Name, enabled) && c.Value != nil &&
 			strings.Contains(strings.ToUpper(*c.Value), "SCRAM-")
 	}
-	if !taken {
+	if !accepted {
 		s.say("odradek: no listener of broker %d has SCRAM enabled (%s), so %s cannot authenticate yet",
 			cluster.Brokers[0].ID,
 			enabled, name)
 	}
 }
 
-// keepsOld tells where a user will still log in with another password than the new one: who changes
-// one that has leaked means all.
-func (s *session) keepsOld(ctx context.Context, name string, mechanisms []string) error {
+// warnOldPasswordRemains warns about each mechanism that keeps the old password. A user who replaces a leaked password
+// needs to replace it for all mechanisms.
+func (s *session) warnOldPasswordRemains(ctx context.Context, name string, mechanisms []string) error {
 	if len(mechanisms) == 0 {
 		return nil
 	}

@@ -79,7 +79,7 @@ func TestACLsForGroups(t *testing.T) {
 // withoutGroupSupport responds as Apache Kafka or an earlier release does. It stores that sam is in the group eng,
 // which may read the topic t.
 func withoutGroupSupport(at string) answers {
-	known := well(at)
+	known := healthyBroker(at)
 	known[29] = func(req kmsg.Request) kmsg.Response {
 		resp := req.ResponseKind().(*kmsg.DescribeACLsResponse)
 		rule := clientlib.ACL{Principal: "Group:eng", Host: "*", Operation: kmsg.ACLOperationRead, Name: "t",
@@ -108,7 +108,7 @@ func withoutGroupSupport(at string) answers {
 
 func TestCommandsReportBrokersThatIgnoreGroups(t *testing.T) {
 	const ignored = "the brokers ignore ACLs for groups"
-	walk(t, []typed{
+	runSteps(t, []cliStep{
 		{"acl explain sam read topic:t", 0, "denied", "allowed"},
 		{"acl explain sam read topic:t", 0, ignored, ""},
 		{"acl add --deny Group:temps --operation read --topic t", 0, ignored, "user groups add"},
@@ -119,12 +119,12 @@ func TestCommandsReportBrokersThatIgnoreGroups(t *testing.T) {
 
 func TestHealthNamesBrokersThatIgnoreGroupDeny(t *testing.T) {
 	const ignoring, sourceless = 10_085, 10_086 // the tagged fields, which other releases also read
-	for tag, want := range map[uint32]typed{
+	for tag, want := range map[uint32]cliStep{
 		ignoring:   {"cluster health", exitUnhealthy, "broker 7 ignores the cluster's DENY ACLs for groups", ""},
 		sourceless: {"cluster health", 0, "broker 7 reads no groups from tokens or certificates", ""},
 	} {
-		walk(t, []typed{want}, "--bootstrap", broken(t, func(at string) answers {
-			known := well(at)
+		runSteps(t, []cliStep{want}, "--bootstrap", broken(t, func(at string) answers {
+			known := healthyBroker(at)
 			known[35] = func(req kmsg.Request) kmsg.Response {
 				resp := req.ResponseKind().(*kmsg.DescribeLogDirsResponse)
 				resp.UnknownTags.Set(tag, []byte{0, 0, 0, 7})

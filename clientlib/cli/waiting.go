@@ -7,26 +7,28 @@ import (
 	"odradek/clientlib"
 )
 
-// patience is how long a command waits without a word.
-const patience = 2 * time.Second
+// quietPeriod is how long a command waits before it prints a notice.
+const quietPeriod = 2 * time.Second
 
-// watcher says what a command waits for, once until that is over.
+// watcher prints what a command is waiting for, once for each stall of a partition.
 type watcher struct {
-	s     *session
-	since map[clientlib.TopicPartition]time.Time // when it was first found to be in trouble
-	told  map[clientlib.TopicPartition]bool
-	why   func([]clientlib.TopicPartition) // looks for the cause of what was just told; nil: the error says it
+	s        *session
+	since    map[clientlib.TopicPartition]time.Time // when the stall was first seen
+	reported map[clientlib.TopicPartition]bool
+	explain  func([]clientlib.TopicPartition) // optional; prints the cause of newly reported stalls
 }
 
 func (s *session) watcher() *watcher {
-	return &watcher{s: s, since: map[clientlib.TopicPartition]time.Time{}, told: map[clientlib.TopicPartition]bool{}}
+	return &watcher{s: s, since: map[clientlib.TopicPartition]time.Time{},
+		reported: map[clientlib.TopicPartition]bool{}}
 }
 
-// look takes what is awaited now. Nothing is said of a partition in no trouble: it may be at its end.
-func (w *watcher) look(list []clientlib.Waiting) {
+// update takes the current list of waiting partitions. It ignores those without an error, because they may simply be at
+// the end of the log.
+func (w *watcher) update(list []clientlib.Waiting) {
 	now := time.Now()
 	still := map[clientlib.TopicPartition]bool{}
-	var fresh []clientlib.TopicPartition
+	var stalled []clientlib.TopicPartition
 	for _, p := range list {
 		if p.Err == nil {
 			continue
@@ -36,32 +38,32 @@ func (w *watcher) look(list []clientlib.Waiting) {
 		if w.since[tp].IsZero() {
 			w.since[tp] = now
 		}
-		if now.Sub(w.since[tp]) >= patience && !w.told[tp] {
-			w.told[tp] = true
+		if now.Sub(w.since[tp]) >= quietPeriod && !w.reported[tp] {
+			w.reported[tp] = true
 			w.s.say("odradek: waiting: %v", p.Err)
-			fresh = append(fresh, tp)
+			stalled = append(stalled, tp)
 		}
 	}
-	for tp := range w.since { // any order: each by itself
+	for tp := range w.since { // any order: independent
 		if !still[tp] {
 			delete(w.since, tp)
-			delete(w.told, tp)
+			delete(w.reported, tp)
 		}
 	}
-	if w.why != nil && len(fresh) > 0 {
-		w.why(fresh)
+	if w.explain != nil && len(stalled) > 0 {
+		w.explain(stalled)
 	}
 }
 
-// during has look called now and then until the returned function is.
-func (w *watcher) during(waiting func() []clientlib.Waiting) (over func()) {
+// runPeriodically calls update in the background until the returned function is called.
+func (w *watcher) runPeriodically(waiting func() []clientlib.Waiting) (cancel func()) {
 	stop, stopped := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(stopped)
 		for {
 			select {
-			case <-time.After(patience / 8):
-				w.look(waiting())
+			case <-time.After(quietPeriod / 8):
+				w.update(waiting())
 			case <-stop:
 				return
 			}
@@ -73,10 +75,11 @@ func (w *watcher) during(waiting func() []clientlib.Waiting) (over func()) {
 	}
 }
 
-// unacknowledged makes errors of partitions that have nothing in their way, and whose records nobody answers all the same.
+// unacknowledged sets an error on partitions that have no known obstacle, but whose records are still unacknowledged
+// after quietPeriod.
 func unacknowledged(list []clientlib.Waiting) []clientlib.Waiting {
 	for i := range list {
-		if p := &list[i]; p.Err == nil && p.For >= patience {
+		if p := &list[i]; p.Err == nil && p.For >= quietPeriod {
 			p.Err = fmt.Errorf("%s-%d: the leader has not acknowledged any records for %v", p.Topic, p.Partition,
 				p.For.Round(time.Second))
 		}

@@ -111,7 +111,7 @@ func (c *Console) createACLs(w http.ResponseWriter, r *http.Request, s *session)
 	first := aclRow{added[0]}
 	ask := &confirmPage{Title: "Create ACLs for " + first.Principal, Button: "Create", Cancel: "/acls",
 		Effect: "The ACLs take effect at once, also for connected clients."}
-	if err := s.foresee(r.Context(), ask, before, added, nil); err != nil {
+	if err := s.addSideEffects(r.Context(), ask, before, added, nil); err != nil {
 		return err
 	}
 	for _, a := range added {
@@ -154,7 +154,7 @@ func (c *Console) deleteACL(w http.ResponseWriter, r *http.Request, s *session) 
 	if (aclRow{a}).Denies() {
 		ask.Effect = "Clients that this ACL blocks get the access that other ACLs allow."
 	}
-	if err := s.foresee(r.Context(), ask, before, nil, []clientlib.ACL{a}); err != nil {
+	if err := s.addSideEffects(r.Context(), ask, before, nil, []clientlib.ACL{a}); err != nil {
 		return err
 	}
 	if !c.confirmed(w, r, s, ask, aclFields...) {

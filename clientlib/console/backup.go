@@ -90,7 +90,7 @@ func (c *Console) backup(w http.ResponseWriter, r *http.Request, s *session) err
 	page := backupOf(found.Report)
 	if page.Enabled {
 		const key = "backup.exclude.topics"
-		page.Excluded = s.ofBrokers(r.Context(), key)[key]
+		page.Excluded = s.brokerConfigs(r.Context(), key)[key]
 	}
 	page.Search = field(r.URL.Query(), "q")
 	page.Rows, page.paging = cut(r, slices.DeleteFunc(page.Rows,

@@ -46,16 +46,17 @@ func TestBackupStates(t *testing.T) {
 			{Broker: 1, Coordinator: 2, Backup: clientlib.BackupStatus{Enabled: test.status.Enabled}, URL: "s3://b"},
 			{Broker: 2, Coordinator: 2, Backup: test.status, URL: "s3://u:" + sampleSecret + "@b",
 				Partitions: partitions}}}
-		w, p := httptest.NewRecorder(), &person{t: t}
+		w, p := httptest.NewRecorder(), &browser{t: t}
 		_ = new(Console).show(w, httptest.NewRequest("GET", "/backup", nil), nil, "backup", "Backup",
 			backupOf(&health.Report{State: state}))
 		page := w.Body.String()
-		p.harmless(page)
-		p.wants(page, test.want, "Brokers that did not report: 3.", "State c 1 0 B 0 B Lost offsets: 20 partition 3: "+
-			"offsets 40 to 59 b 1 0 B 0 B "+hostile[1]+" a 1 0 B 0 B no known damage __consumer_offsets")
+		p.wantEscaped(page)
+		p.wantText(page, test.want, "Brokers that did not report: 3.",
+			"State c 1 0 B 0 B Lost offsets: 20 partition 3: "+
+				"offsets 40 to 59 b 1 0 B 0 B "+hostile[1]+" a 1 0 B 0 B no known damage __consumer_offsets")
 		if strings.Contains(page, "newest restorable point is") != test.restorable ||
 			strings.Contains(page, sampleSecret) {
-			t.Errorf("%+v: %s", test.status, words(page))
+			t.Errorf("%+v: %s", test.status, visibleText(page))
 		}
 	}
 }

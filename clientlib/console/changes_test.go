@@ -112,25 +112,27 @@ func TestEveryChangeHasASample(t *testing.T) {
 func TestEveryChangeIsGuarded(t *testing.T) {
 	c := startForChanges(t)
 	admin, reader := c.signIn("admin", false), c.signIn("admin", true)
-	viewer, mallory, stranger := c.signIn("viewer", false), c.signIn("mallory", false), &person{t: t, at: admin.at}
+	viewer, mallory, stranger := c.signIn("viewer", false), c.signIn("mallory", false),
+		&browser{t: t, baseURL: admin.baseURL}
 	for _, sample := range sampleChanges {
 		t.Log(sample.path)
 		command, mark := "odradek "+sample.command, len(c.audit.String())
-		stranger.wants(stranger.post(http.StatusOK, sample.path, sample.form...), "Sign in")
+		stranger.wantText(stranger.post(http.StatusOK, sample.path, sample.form...), "Sign in")
 		for header, value := range map[string]string{"Origin": "http://other.example", "Sec-Fetch-Site": "cross-site"} {
-			req, err := http.NewRequest("POST", admin.at+sample.path, strings.NewReader(form(sample.form).Encode()))
+			req, err := http.NewRequest("POST", admin.baseURL+sample.path,
+				strings.NewReader(form(sample.form).Encode()))
 			must(t, err)
 			req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 			req.Header.Set(header, value)
 			resp, err := admin.Do(req)
 			admin.read(resp, err, http.StatusForbidden)
 		}
-		reader.wants(reader.post(http.StatusForbidden, sample.path, sample.form...), "this console is read-only")
+		reader.wantText(reader.post(http.StatusForbidden, sample.path, sample.form...), "this console is read-only")
 		mallory.post(http.StatusForbidden, sample.path, sample.form...)
 		viewer.post(http.StatusForbidden, sample.path, sample.form...)
 		page := admin.post(http.StatusOK, sample.path, sample.form...)
 		if !strings.Contains(html.UnescapeString(page), `<code class="command">`+command+"</code>") {
-			t.Errorf("%s: the page lacks the command %s: %s", sample.path, command, words(page))
+			t.Errorf("%s: the page lacks the command %s: %s", sample.path, command, visibleText(page))
 		}
 		var events []string
 		for line := range strings.Lines(c.audit.String()[mark:]) {

@@ -12,9 +12,9 @@ import (
 
 func TestClientsPage(t *testing.T) {
 	address := startNode(t)
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: address}})
-	p.wants(p.get("/clients"), "No clients.", "Subscribe to client metrics")
-	p.wants(p.post(http.StatusOK, "/clients/subscribe"), "Unsubscribe")
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: address}})
+	p.wantText(p.get("/clients"), "No clients.", "Subscribe to client metrics")
+	p.wantText(p.post(http.StatusOK, "/clients/subscribe"), "Unsubscribe")
 	for _, id := range hostile {
 		client, err := clientlib.New(clientlib.Config{Bootstrap: address, ClientID: id})
 		if err != nil {
@@ -26,9 +26,9 @@ func TestClientsPage(t *testing.T) {
 			t.Fatal(resp, err)
 		}
 		page := p.get("/clients")
-		p.wants(page, id, "User:ANONYMOUS 127.0.0.1")
-		p.harmless(page)
+		p.wantText(page, id, "User:ANONYMOUS 127.0.0.1")
+		p.wantEscaped(page)
 	}
-	p.wants(p.get("/clients", "q", "nobody"), "No clients.")
-	p.wants(p.post(http.StatusOK, "/clients/subscribe", "stop", "1"), "Subscribe to client metrics")
+	p.wantText(p.get("/clients", "q", "nobody"), "No clients.")
+	p.wantText(p.post(http.StatusOK, "/clients/subscribe", "stop", "1"), "Subscribe to client metrics")
 }

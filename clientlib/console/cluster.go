@@ -11,22 +11,22 @@ import (
 	"odradek/clientlib/health"
 )
 
-// brokerPatience is how long one broker may take to answer: a page does not wait for one that hangs.
+// brokerPatience limits the wait for one broker, so that a hung broker does not block a page.
 const brokerPatience = 3 * time.Second
 
 type brokerRow struct {
 	clientlib.Registered
 	Leads, Replicas, Behind int
 	Dirs                    []clientlib.LogDir
-	Quorum                  string // leader, voter, observer, or nothing
+	Quorum                  string // leader, voter, observer, or empty
 	Silent, Troubled        bool
 	Cordoned                bool
 }
 
-// Ill reports whether something is wrong with a broker.
+// Ill reports whether the broker is offline or has a problem.
 func (b *brokerRow) Ill() bool { return b.Fenced || b.Silent || b.Troubled }
 
-// State is a broker's state in a word.
+// State returns the broker's state for display.
 func (b *brokerRow) State() string {
 	switch {
 	case b.Fenced:
@@ -43,7 +43,7 @@ func (b *brokerRow) State() string {
 	return "online"
 }
 
-// Used is how much of a directory's disk is used, in hundredths; -1: nobody says.
+// Used returns the disk usage of a log directory in percent, or -1 if it is unknown.
 func (brokerRow) Used(d clientlib.LogDir) int64 {
 	if d.TotalBytes <= 0 || d.FreeBytes < 0 {
 		return -1
@@ -51,7 +51,7 @@ func (brokerRow) Used(d clientlib.LogDir) int64 {
 	return (d.TotalBytes - d.FreeBytes) * 100 / d.TotalBytes
 }
 
-// Fullest is the directory whose disk has least room; nil: nobody says.
+// Fullest returns the log directory with the highest disk usage, or nil if none is known.
 func (b *brokerRow) Fullest() (out *clientlib.LogDir) {
 	for i := range b.Dirs {
 		if d := &b.Dirs[i]; b.Used(*d) >= 0 && (out == nil || b.Used(*d) > b.Used(*out)) {
@@ -61,36 +61,36 @@ func (b *brokerRow) Fullest() (out *clientlib.LogDir) {
 	return out
 }
 
-// state is what overview and cluster page have in common.
+// state is the data shared by the overview and cluster pages.
 type state struct {
 	*health.Report
 	Rows     []brokerRow
 	Internal int
 }
 
-// cluster looks at everything. The command odradek cluster health asks the same.
+// cluster collects the state of the cluster with the same checks as odradek cluster health.
 func (s *session) cluster(ctx context.Context) (*state, error) {
 	l := health.Looker{Client: s.client, Patience: brokerPatience, Topics: s.allTopics, Hidden: s.user != ""}
-	found, err := l.Look(ctx)
+	report, err := l.Look(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s.troubles.Note(found)
-	out := &state{Report: found}
-	for _, b := range found.Brokers {
-		row := brokerRow{Registered: b, Silent: found.Unresponsive(b.ID), Cordoned: found.Cordoned(b.ID)}
-		for _, d := range found.Dirs {
+	s.troubles.Note(report)
+	out := &state{Report: report}
+	for _, b := range report.Brokers {
+		row := brokerRow{Registered: b, Silent: report.Unresponsive(b.ID), Cordoned: report.Cordoned(b.ID)}
+		for _, d := range report.Dirs {
 			if d.Broker == b.ID {
 				row.Dirs = append(row.Dirs, d)
 			}
 		}
-		row.Troubled = slices.ContainsFunc(found.Troubles, func(t health.Trouble) bool {
+		row.Troubled = slices.ContainsFunc(report.Troubles, func(t health.Trouble) bool {
 			return t.Broker == b.ID && t.Urgency != health.Watch
 		})
 		out.Rows = append(out.Rows, row)
 	}
-	for i := range found.Topics {
-		t := &found.Topics[i]
+	for i := range report.Topics {
+		t := &report.Topics[i]
 		if t.Internal {
 			out.Internal++
 		}
@@ -113,7 +113,7 @@ func (s *state) count(p *clientlib.Partition) {
 	}
 }
 
-// Address is where programs reach the cluster.
+// Address returns a bootstrap address for example commands.
 func (s *state) Address() string {
 	if len(s.Cluster.Brokers) == 0 {
 		return "HOST:PORT"
@@ -125,15 +125,15 @@ func (s *state) broker(id int32) *brokerRow {
 	if i := slices.IndexFunc(s.Rows, func(b brokerRow) bool { return b.ID == id }); i >= 0 {
 		return &s.Rows[i]
 	}
-	return new(brokerRow) // nobody knows it
+	return new(brokerRow) // a placeholder for an unregistered broker
 }
 
 type clusterPage struct {
 	*state
 	Features clientlib.Features
-	Broker   string // whose configuration is shown
+	Broker   string // the broker whose configuration is shown
 	Configs  []clientlib.ConfigEntry
-	Failed   string // why there are none
+	Failed   string // the error from reading that configuration
 }
 
 func (p *clusterPage) command() command {
@@ -146,29 +146,29 @@ func (p *clusterPage) command() command {
 func (c *Console) cluster(w http.ResponseWriter, r *http.Request, s *session) error {
 	ctx, cancel := context.WithTimeout(r.Context(), brokerPatience)
 	defer cancel()
-	told := make(chan clientlib.Features, 1)
+	featuresCh := make(chan clientlib.Features, 1)
 	go func() {
-		features, _ := s.admin().Features(ctx) // before Kafka 2.7 there are none
-		told <- features
+		features, _ := s.admin().Features(ctx) // unsupported before Kafka 2.7
+		featuresCh <- features
 	}()
-	found, err := s.cluster(r.Context())
+	report, err := s.cluster(r.Context())
 	if err != nil {
 		return err
 	}
-	page := &clusterPage{state: found, Broker: r.URL.Query().Get("broker")}
-	if q := found.Quorum; q != nil {
+	page := &clusterPage{state: report, Broker: r.URL.Query().Get("broker")}
+	if q := report.Quorum; q != nil {
 		for _, v := range q.Voters {
-			found.broker(v.ID).Quorum = "voter"
+			report.broker(v.ID).Quorum = "voter"
 		}
 		for _, v := range q.Observers {
-			found.broker(v.ID).Quorum = "observer"
+			report.broker(v.ID).Quorum = "observer"
 		}
-		found.broker(q.Leader).Quorum = "leader"
+		report.broker(q.Leader).Quorum = "leader"
 	}
-	page.Features = <-told
+	page.Features = <-featuresCh
 	if page.Broker != "" {
 		id, err := strconv.ParseInt(page.Broker, 10, 32)
-		if err != nil || !slices.ContainsFunc(found.Rows, func(b brokerRow) bool { return int64(b.ID) == id }) {
+		if err != nil || !slices.ContainsFunc(report.Rows, func(b brokerRow) bool { return int64(b.ID) == id }) {
 			return wrong("broker %q does not exist", page.Broker)
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), brokerPatience)
@@ -176,7 +176,8 @@ func (c *Console) cluster(w http.ResponseWriter, r *http.Request, s *session) er
 		if page.Configs, err = s.admin().Configs(ctx, clientlib.BrokerResource(int32(id))); err != nil {
 			page.Failed = err.Error()
 		}
-		slices.SortStableFunc(page.Configs, func(a, b clientlib.ConfigEntry) int { return set(b) - set(a) })
+		slices.SortStableFunc(page.Configs,
+			func(a, b clientlib.ConfigEntry) int { return configRank(b) - configRank(a) })
 	}
 	return c.show(w, r, s, "cluster", "Cluster", page)
 }

@@ -24,7 +24,7 @@ func (s *session) deadLettersOf(ctx context.Context, group string) *deadLetters 
 		return nil
 	}
 	letters := &deadLetters{Topic: name, Stored: -1, Waiting: -1}
-	topic, err := s.named(ctx, name)
+	topic, err := s.findTopic(ctx, name)
 	if err != nil {
 		return letters
 	}

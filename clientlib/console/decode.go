@@ -94,7 +94,7 @@ func (d *decoder) part(r *clientlib.Consumed, part schemas.Part) (decoded []byte
 	if d.off || errors.Is(err, schema.ErrNoID) || stored.Coordinators(r.Topic) {
 		return nil
 	}
-	began := time.Now()
+	start := time.Now()
 	if d.serde == nil {
 		_, d.serde, err = d.session.registry(d.ctx)
 		d.off = err != nil
@@ -104,12 +104,12 @@ func (d *decoder) part(r *clientlib.Consumed, part schemas.Part) (decoded []byte
 		defer cancel()
 		decoded, err = part.Decode(ctx, d.serde, r.Topic)
 	}
-	d.spent, d.Decoded = d.spent+time.Since(began), d.Decoded || decoded != nil
+	d.spent, d.Decoded = d.spent+time.Since(start), d.Decoded || decoded != nil
 	if err == nil || errors.Is(err, schema.ErrNoID) || errors.Is(err, schemas.ErrNoRegistry) {
 		return decoded
 	}
 	// Eight bytes without a known schema are most likely a 64-bit integer.
-	d.wasted += time.Since(began)
+	d.wasted += time.Since(start)
 	if d.Failure == "" && (len(*part.Data) != 8 || schemas.Status(err) != http.StatusNotFound) {
 		d.Failure = fmt.Sprintf("Cannot decode the %s at offset %d of partition %d: %v", part.Name, r.Offset,
 			r.Partition, err)

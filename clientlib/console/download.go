@@ -48,26 +48,26 @@ func (p *messagesPage) Download(format string) string {
 func (p *messagesPage) DownloadMax() int { return downloadMax }
 
 // download runs a search, and responds with its results as a file, oldest first. The caller holds a search slot.
-func (s *session) download(w http.ResponseWriter, r *http.Request, page *messagesPage, look *search,
+func (s *session) download(w http.ResponseWriter, r *http.Request, page *messagesPage, survey *search,
 	topic *clientlib.Topic, parts []clientlib.TopicPartition) error {
 	extension := r.URL.Query().Get("download")
 	format, known := downloadFormats[extension]
 	if !known {
 		return wrong("invalid URL parameter download=%s: expected jsonl or csv", extension)
 	}
-	look.want, look.stored = downloadMax, format.stored
+	survey.want, survey.stored = downloadMax, format.stored
 	if format.stored && page.Filter == "" {
 		page.Decoder.off = true
 	}
-	if err := s.look(r.Context(), page, look, parts, r.URL.Query()); err != nil {
+	if err := s.searchPage(r.Context(), page, survey, parts, r.URL.Query()); err != nil {
 		return err
 	}
 	if page.From == "newest" {
-		slices.Reverse(look.found)
+		slices.Reverse(survey.found)
 	}
 	name := "records-" + topic.Name
 	unfiltered := page.Filter != "" && page.Decoder.Failure != "" // an undecoded record may have matched
-	if page.Next != "" || page.Missing != nil || unfiltered || silent(topic, parts, look.to).Partitions != nil {
+	if page.Next != "" || page.Missing != nil || unfiltered || unresponsive(topic, parts, survey.to).Partitions != nil {
 		name += "-partial"
 	}
 	w.Header().Set("Content-Type", format.contentType)
@@ -75,7 +75,7 @@ func (s *session) download(w http.ResponseWriter, r *http.Request, page *message
 		mime.FormatMediaType("attachment", map[string]string{"filename": name + "." + extension}))
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(downloadTime))
 	out := bufio.NewWriter(w)
-	if format.write(out, look.found) != nil || out.Flush() != nil {
+	if format.write(out, survey.found) != nil || out.Flush() != nil {
 		panic(http.ErrAbortHandler) // the browser must not take a truncated file for a complete one
 	}
 	return nil

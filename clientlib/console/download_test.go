@@ -12,9 +12,9 @@ import (
 	"odradek/clientlib"
 )
 
-func (p *person) download(name string, query ...string) string {
+func (p *browser) download(name string, query ...string) string {
 	p.t.Helper()
-	resp, err := p.Get(p.at + "/messages?" + form(query).Encode())
+	resp, err := p.Get(p.baseURL + "/messages?" + form(query).Encode())
 	body := p.read(resp, err, http.StatusOK)
 	format := downloadFormats[name[strings.LastIndexByte(name, '.')+1:]]
 	if h := resp.Header; h.Get("Content-Disposition") != "attachment; filename="+name ||
@@ -26,12 +26,12 @@ func (p *person) download(name string, query ...string) string {
 
 func TestDownloadHasAllMatchesUpToItsLimit(t *testing.T) {
 	at := startNode(t)
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
 	p.post(http.StatusOK, "/topics/create", "name", "orders", "partitions", "2")
-	began := time.Now().Add(-24 * time.Hour)
-	fill(t, at, "orders", downloadMax+2, began)
+	start := time.Now().Add(-24 * time.Hour)
+	fill(t, at, "orders", downloadMax+2, start)
 	file := p.download("records-orders.jsonl", "topic", "orders", "filter", "$.n < 120", "download", "jsonl")
-	first := fmt.Sprintf(`{"topic":"orders","partition":0,"offset":0,"timestamp":%d,`, began.UnixMilli()) +
+	first := fmt.Sprintf(`{"topic":"orders","partition":0,"offset":0,"timestamp":%d,`, start.UnixMilli()) +
 		`"key":"key-000","value":` +
 		`"{\"n\":0,\"big\":9007199254740993,\"in\":{\"list\":[0]}}","headers":[{"key":"trace","value":"0"}]}` + "\n"
 	if !strings.HasPrefix(file, first) || strings.Count(file, "\n") != 120 {
@@ -42,7 +42,8 @@ func TestDownloadHasAllMatchesUpToItsLimit(t *testing.T) {
 	if must(t, err); len(rows) != downloadMax+1 || rows[1][4] != "key-002" || rows[downloadMax][4] != "key-10001" {
 		t.Errorf("%d rows, starting with %.300s", len(rows), file)
 	}
-	p.wants(p.gets(http.StatusBadRequest, "/messages", "topic", "orders", "download", "html"), "expected jsonl or csv")
+	p.wantText(p.getStatus(http.StatusBadRequest, "/messages", "topic", "orders", "download", "html"),
+		"expected jsonl or csv")
 }
 
 func TestJSONLinesKeepEveryByte(t *testing.T) {

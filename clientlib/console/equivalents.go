@@ -95,7 +95,7 @@ func subscribeCommand(form url.Values) command {
 }
 
 func drainCommand(form url.Values) command {
-	throttle := offeredThrottle
+	throttle := defaultFormThrottle
 	if form.Has("throttle") {
 		throttle = cmp.Or(field(form, "throttle"), "off")
 	}

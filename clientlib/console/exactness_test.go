@@ -39,8 +39,8 @@ func TestOpenCluster(t *testing.T) {
 	must(t, err, c.admin.CreateACLs(t.Context(),
 		rule(kmsg.ACLPermissionTypeAllow, "User:viewer", kmsg.ACLOperationAlter, kmsg.ACLResourceTypeCluster)))
 	admin := c.signIn("admin", false)
-	admin.wants(admin.get("/backup"), "Topics that match tmp-.* are not backed up")
-	for name, test := range map[string]func(*secured, *person){
+	admin.wantText(admin.get("/backup"), "Topics that match tmp-.* are not backed up")
+	for name, test := range map[string]func(*secured, *browser){
 		"cluster permission": (*secured).agreesOnClusterPermissions, "unusual ACLs": (*secured).deletesUnusualACLs,
 		"unusual quotas": (*secured).namesUnusualQuotas, "stale confirmation": (*secured).asksAgainAfterAChange,
 		"hidden configs": (*secured).warnsWithoutConfigs, "lists of names": (*secured).rejectsListsOfNames,
@@ -54,12 +54,12 @@ func TestOpenCluster(t *testing.T) {
 	}
 }
 
-func (c *secured) agreesOnClusterPermissions(p *person) {
+func (c *secured) agreesOnClusterPermissions(p *browser) {
 	denied := rule(kmsg.ACLPermissionTypeDeny, "User:mallory", kmsg.ACLOperationAll, kmsg.ACLResourceTypeTopic)
 	denied.Name = "salaries"
 	must(c.t, c.admin.CreateACLs(c.t.Context(), denied,
 		rule(kmsg.ACLPermissionTypeAllow, "User:mallory", kmsg.ACLOperationAll, kmsg.ACLResourceTypeCluster)))
-	p.awaits("/acls", "User:mallory ALLOW ALL CLUSTER")
+	p.awaitText("/acls", "User:mallory ALLOW ALL CLUSTER")
 	client, err := clientlib.New(clientlib.Config{Bootstrap: c.options.Cluster.Bootstrap,
 		Login: &security.Credentials{Mechanism: "PLAIN", User: "mallory", Password: "mallory"}})
 	must(c.t, err)
@@ -71,14 +71,14 @@ func (c *secured) agreesOnClusterPermissions(p *person) {
 	must(c.t, err)
 	ask := []string{"user", "mallory", "type", "TOPIC", "name", "salaries"}
 	for _, operation := range []string{"CREATE", "DELETE"} {
-		p.wants(p.get("/access", with(ask, "operation", operation)...), "Allowed.", "covers every topic",
+		p.wantText(p.get("/access", with(ask, "operation", operation)...), "Allowed.", "covers every topic",
 			"User:mallory ALLOW ALL CLUSTER")
 	}
-	p.wants(p.get("/access", with(ask, "operation", "READ")...), "Denied.")
+	p.wantText(p.get("/access", with(ask, "operation", "READ")...), "Denied.")
 }
 
 // deletesUnusualACLs uses ACLs that other tools can create, and for which odradek acl delete would delete another one.
-func (c *secured) deletesUnusualACLs(p *person) {
+func (c *secured) deletesUnusualACLs(p *browser) {
 	for shown, edit := range map[string]func(*clientlib.ACL){
 		`"User:odd "`:      func(a *clientlib.ACL) { a.Principal = "User:odd " },
 		`"User: odd"`:      func(a *clientlib.ACL) { a.Principal = "User: odd" },
@@ -90,73 +90,74 @@ func (c *secured) deletesUnusualACLs(p *person) {
 		a := rule(kmsg.ACLPermissionTypeAllow, "User:odd", kmsg.ACLOperationWrite, kmsg.ACLResourceTypeTransactionalId)
 		edit(&a)
 		must(c.t, c.admin.CreateACLs(c.t.Context(), a))
-		p.awaits("/acls", "odd")
+		p.awaitText("/acls", "odd")
 		list := p.get("/acls", "q", "odd")
-		p.wants(list, shown)
+		p.wantText(list, shown)
 		asked := p.post(http.StatusOK, "/acls/delete", hiddenFields(list)...)
-		p.wants(asked, shown, "Equivalent command: #")
-		p.wants(p.post(http.StatusOK, "/acls/delete", hiddenFields(asked)...), "The ACL was deleted.", "0 ACLs")
+		p.wantText(asked, shown, "Equivalent command: #")
+		p.wantText(p.post(http.StatusOK, "/acls/delete", hiddenFields(asked)...), "The ACL was deleted.", "0 ACLs")
 	}
 }
 
-func (c *secured) namesUnusualQuotas(p *person) {
+func (c *secured) namesUnusualQuotas(p *browser) {
 	for name, shown := range map[string]string{"<default>": `user="<default>"`, "User:bob": "user=User:bob",
 		"bob ": `user="bob "`} {
 		must(c.t, c.admin.AlterQuotas(c.t.Context(), clientlib.QuotaEntity{"user": name},
 			map[string]float64{"producer_byte_rate": 1}))
-		p.awaits("/quotas", shown)
-		p.wants(p.post(http.StatusOK, "/quota/delete", "user", name), shown, "Equivalent command: #")
+		p.awaitText("/quotas", shown)
+		p.wantText(p.post(http.StatusOK, "/quota/delete", "user", name), shown, "Equivalent command: #")
 	}
 }
 
-func (c *secured) asksAgainAfterAChange(p *person) {
+func (c *secured) asksAgainAfterAChange(p *browser) {
 	first, second := with(readOrders, "name", "stale"), with(readOrders, "name", "stale", "principal", "User:bob")
 	p.post(http.StatusOK, "/acls/create", with(first, "confirmed", "1")...)
 	p.post(http.StatusOK, "/acls/create", second...)
 	asked := p.post(http.StatusOK, "/acls/delete", first...)
 	p.post(http.StatusOK, "/acls/delete", with(second, "confirmed", "1")...)
 	asked = p.post(http.StatusConflict, "/acls/delete", hiddenFields(asked)...)
-	p.wants(asked, "opens the resource to all users")
-	p.wants(p.post(http.StatusOK, "/acls/delete", hiddenFields(asked)...), "The ACL was deleted.")
+	p.wantText(asked, "opens the resource to all users")
+	p.wantText(p.post(http.StatusOK, "/acls/delete", hiddenFields(asked)...), "The ACL was deleted.")
 
 	p.post(http.StatusOK, "/quota/set", "user", "stale", "produce", "1MB")
 	asked = p.post(http.StatusOK, "/quota/delete", "user", "stale")
 	p.post(http.StatusOK, "/quota/set", "user", "stale", "consume", "2MB")
-	p.wants(p.post(http.StatusConflict, "/quota/delete", hiddenFields(asked)...), "Fetch rate: 2.0 MiB/s")
+	p.wantText(p.post(http.StatusConflict, "/quota/delete", hiddenFields(asked)...), "Fetch rate: 2.0 MiB/s")
 }
 
-func (c *secured) warnsWithoutConfigs(admin *person) {
+func (c *secured) warnsWithoutConfigs(admin *browser) {
 	last := with(readOrders, "name", "last")
 	admin.post(http.StatusOK, "/acls/create", with(last, "confirmed", "1")...)
 	p := c.signIn("viewer", false)
-	p.wants(p.post(http.StatusOK, "/acls/delete", last...), "cannot read allow.everyone.if.no.acl.found",
+	p.wantText(p.post(http.StatusOK, "/acls/delete", last...), "cannot read allow.everyone.if.no.acl.found",
 		"opens the resource to all users")
-	p.wants(p.post(http.StatusOK, "/user/password", "name", "admin"), "cannot read super.users")
+	p.wantText(p.post(http.StatusOK, "/user/password", "name", "admin"), "cannot read super.users")
 }
 
-func (c *secured) rejectsListsOfNames(p *person) {
+func (c *secured) rejectsListsOfNames(p *browser) {
 	deny := with(readOrders, "permission", "DENY", "confirmed", "1")
-	p.wants(p.post(http.StatusBadRequest, "/acls/create", with(deny, "principal", "ann,bea")...), "contains a comma")
+	p.wantText(p.post(http.StatusBadRequest, "/acls/create", with(deny, "principal", "ann,bea")...), "contains a comma")
 	p.post(http.StatusOK, "/acls/create", with(deny, "principal", "User:ann,bea")...)
-	p.wants(p.post(http.StatusBadRequest, "/user/groups/add", "name", "ann", "groups", "a,b"), "contains a comma")
-	p.wants(p.post(http.StatusOK, "/user/groups/add", "name", "Svc:ann", "groups", "Group:a,b"),
+	p.wantText(p.post(http.StatusBadRequest, "/user/groups/add", "name", "ann", "groups", "a,b"), "contains a comma")
+	p.wantText(p.post(http.StatusOK, "/user/groups/add", "name", "Svc:ann", "groups", "Group:a,b"),
 		"odradek user groups add User:Svc:ann Group:a,b")
-	p.wants(p.post(http.StatusBadRequest, "/user/password", "name", "User:ann", "password", "a", "repeated", "a",
+	p.wantText(p.post(http.StatusBadRequest, "/user/password", "name", "User:ann", "password", "a", "repeated", "a",
 		"confirmed", "1"), "without User:")
-	p.wants(p.gets(http.StatusBadRequest, "/access", "user", "ann", "operation", "READ", "type", "TOPIC", "name", "t",
+	p.wantText(p.getStatus(http.StatusBadRequest, "/access", "user", "ann", "operation", "READ", "type", "TOPIC",
+		"name", "t",
 		"delegated", "1", "groups", "g"), "carries no groups")
 }
 
-func (c *secured) returnsAfterSignIn(admin *person) {
+func (c *secured) returnsAfterSignIn(admin *browser) {
 	for from, next := range map[string]string{"/acls?q=a": "/acls?q=a", "/acls/delete": "/"} {
-		p := &person{t: c.t, at: admin.at}
+		p := &browser{t: c.t, baseURL: admin.baseURL}
 		p.Jar, _ = cookiejar.New(nil)
-		req, err := http.NewRequest("POST", p.at+"/acls/delete", nil)
+		req, err := http.NewRequest("POST", p.baseURL+"/acls/delete", nil)
 		must(c.t, err)
-		req.Header.Set("Referer", p.at+from)
+		req.Header.Set("Referer", p.baseURL+from)
 		resp, err := p.Do(req)
 		page := p.read(resp, err, http.StatusOK)
-		if p.wants(page, "Nothing was changed"); !slices.Equal(hiddenFields(page), []string{"next", next}) {
+		if p.wantText(page, "Nothing was changed"); !slices.Equal(hiddenFields(page), []string{"next", next}) {
 			c.t.Errorf("after a form on %s, the sign-in page has the fields %q", from, hiddenFields(page))
 		}
 	}
@@ -165,22 +166,22 @@ func (c *secured) returnsAfterSignIn(admin *person) {
 func TestSchemaChangesAndOutages(t *testing.T) {
 	broker := odradektest.Start(t, odradektest.Registry(), odradektest.Topic("orders", 1))
 	options := Options{Cluster: clientlib.Config{Bootstrap: broker.Addr()}}
-	p := open(t, options)
+	p := openConsole(t, options)
 	// check returns what the Register button submits.
-	check := func(p *person, name string, want ...string) []string {
+	check := func(p *browser, name string, want ...string) []string {
 		form := []string{"subject", "orders-value", "type", "AVRO", "schema",
 			`{"type":"record","name":"O","fields":[{"name":"` + name + `","type":"int","default":0}]}`}
 		page := p.post(http.StatusOK, "/schema/register", form...)
-		p.wants(page, want...)
+		p.wantText(page, want...)
 		return slices.Concat(form, hiddenFields(page), []string{"checked", registerButton.FindStringSubmatch(page)[1]})
 	}
 	p.post(http.StatusOK, "/schema/register", check(p, "id")...)
 	p.post(http.StatusOK, "/produce", "topic", "orders", "value-kind", "schema", "value", `{"id":7}`)
 	t.Run("another version", func(t *testing.T) {
-		p := open(t, options)
+		p := openConsole(t, options)
 		mine := check(p, "mine")
 		p.post(http.StatusOK, "/schema/register", check(p, "theirs")...)
-		p.wants(p.post(http.StatusConflict, "/schema/register", mine...), "has changed since your check",
+		p.wantText(p.post(http.StatusConflict, "/schema/register", mine...), "has changed since your check",
 			`- "name": "theirs",`)
 	})
 	failing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -197,13 +198,14 @@ func TestSchemaChangesAndOutages(t *testing.T) {
 	}))
 	defer failing.Close()
 	options.Registry = schema.ClientConfig{URL: failing.URL}
-	p = open(t, options)
+	p = openConsole(t, options)
 	p.download("records-orders-partial.jsonl", "topic", "orders", "filter", "$.id = 7", "download", "jsonl")
 	p.download("records-orders.jsonl", "topic", "orders", "download", "jsonl")
-	p.wants(p.get("/messages", "topic", "orders"), "includes the records of aborted and open transactions")
-	p.wants(p.post(http.StatusBadGateway, "/schema/register", check(p, "new", "cannot read the level")...),
+	p.wantText(p.get("/messages", "topic", "orders"), "includes the records of aborted and open transactions")
+	p.wantText(p.post(http.StatusBadGateway, "/schema/register", check(p, "new", "cannot read the level")...),
 		"may have been registered")
-	p.wants(p.post(http.StatusBadGateway, "/schema/config", "subject", "s", "level", "FULL"), "may have been applied")
+	p.wantText(p.post(http.StatusBadGateway, "/schema/config", "subject", "s", "level", "FULL"),
+		"may have been applied")
 }
 
 // TestAccessOnKafka renders the verdicts for Apache Kafka, which ignores groups and hides its authorizer properties.
@@ -223,6 +225,6 @@ func TestAccessOnKafka(t *testing.T) {
 		must(t, err, page.evaluate(acls, &aclcheck.Authorizer{SuperUsersUnknown: true, EveryoneUnknown: true}, true))
 		w := httptest.NewRecorder()
 		_ = new(Console).show(w, httptest.NewRequest("GET", "/access", nil), nil, "access", "Check access", page)
-		(&person{t: t}).wants(w.Body.String(), want, kafkaIgnoresGroups)
+		(&browser{t: t}).wantText(w.Body.String(), want, kafkaIgnoresGroups)
 	}
 }

@@ -12,35 +12,37 @@ import (
 	"odradek/clientlib/console/stored"
 )
 
-// filter chooses records. The zero value chooses all.
+// filter selects records. The zero value selects all.
 type filter struct {
-	text []byte // in lower case: stands in key, value or a header
+	text []byte // lower-case text to find in the key, the value or a header
 	path []step
-	op   string // one of operators; nothing: text is looked for
-	want string // what stands at path
+	op   string // one of operators; empty for a text search
+	want string // the value to compare with the one at path
 }
 
-// step is one part of a JSON path: a name, or an index.
+// step is one element of a JSON path: a field name or an array index.
 type step struct {
 	name  string
-	index int // -1: a name
+	index int // -1 for a field name
 }
 
-// parseFilter reads what people type: text, or a path and what is to stand there, as in $.a.b = x or $.items[0].id != 7.
+// parseFilter parses either a search text or a comparison on a JSON path, such as $.a.b = x or $.items[0].id != 7.
 func parseFilter(text string) (f filter, err error) {
 	text = strings.TrimSpace(text)
-	if rest := strings.TrimLeft(text, "$ "); !strings.HasPrefix(text, "$") || rest == "" || !strings.ContainsRune(".[=!<>", rune(rest[0])) { // $100 is a text
+	// For example, $100 is a search text.
+	if rest := strings.TrimLeft(text, "$ "); !strings.HasPrefix(text, "$") || rest == "" ||
+		!strings.ContainsRune(".[=!<>", rune(rest[0])) {
 		f.text = bytes.ToLower([]byte(text))
 		return f, nil
 	}
-	at, op := operator(text)
+	at, op := findOperator(text)
 	if op == "" {
 		return f, wrong("invalid filter %q: expected a JSON path, an operator and a value, such as $.customer.id = "+
 			"42 or $.total > 100", text)
 	}
 	path, want := text[:at], text[at+len(op):]
 	f.op = op
-	if op == "==" { // who writes programs types that
+	if op == "==" { // accepted as an alias
 		f.op = "="
 	}
 	f.want = strings.TrimSpace(want)
@@ -53,10 +55,11 @@ func parseFilter(text string) (f filter, err error) {
 	return f, err
 }
 
-// meant is the path that somebody may have meant with a text, as in customer.id = 42; nothing: it looks like none.
-func meant(text string) string {
+// suggestFilter returns the JSON path filter that a text such as customer.id = 42 was probably meant to be, or "" if
+// the text does not resemble one.
+func suggestFilter(text string) string {
 	text = strings.TrimLeft(strings.TrimSpace(text), ".")
-	at, op := operator(text)
+	at, op := findOperator(text)
 	name := strings.TrimSpace(text[:at])
 	if op == "" || name == "" || strings.HasPrefix(name, "$") || strings.ContainsAny(name, " \t\"'{}/") {
 		return ""
@@ -66,8 +69,9 @@ func meant(text string) string {
 
 var operators = []string{"==", "!=", ">=", "<=", "=", ">", "<"}
 
-// operator finds where a path ends: names in quotes may have any character.
-func operator(text string) (at int, op string) {
+// findOperator returns the first operator and its position. It skips quoted field names, which may contain any
+// character.
+func findOperator(text string) (at int, op string) {
 	quote := byte(0)
 	for i := range len(text) {
 		switch c := text[i]; {
@@ -88,14 +92,14 @@ func operator(text string) (at int, op string) {
 	return 0, ""
 }
 
-// holds reports whether what stands at the path is as the filter wants it. Numbers are greater and
-// less as numbers, and texts, such as times, by their letters.
-func (f *filter) holds(found any) bool {
+// compare applies the operator to the value found at the path. Numbers are ordered numerically, and strings, such as
+// timestamps, lexicographically.
+func (f *filter) compare(found any) bool {
 	switch f.op {
 	case "=":
-		return plain(found) == f.want
+		return jsonText(found) == f.want
 	case "!=":
-		return plain(found) != f.want
+		return jsonText(found) != f.want
 	}
 	order := 0
 	switch v := found.(type) {
@@ -146,27 +150,27 @@ func parsePath(text string) (out []step, err error) {
 	return out, nil
 }
 
-// matches reports whether a record is chosen.
+// matches reports whether the filter selects a record.
 func (f *filter) matches(r *clientlib.Consumed) bool {
 	if f.op == "" {
-		return f.holdsText(r)
+		return f.matchesText(r)
 	}
-	_, text, _ := registered(r.Value)
+	_, text, _ := splitSchemaID(r.Value)
 	d := json.NewDecoder(bytes.NewReader(text))
-	d.UseNumber() // with every digit
+	d.UseNumber() // keep all digits
 	var value any
 	if d.Decode(&value) != nil {
 		return false
 	}
 	found, ok := walk(value, f.path)
-	return ok && f.holds(found)
+	return ok && f.compare(found)
 }
 
-func (f *filter) holdsText(r *clientlib.Consumed) bool {
-	if len(f.text) == 0 || f.stands(r.Key) || f.stands(r.Value) {
+func (f *filter) matchesText(r *clientlib.Consumed) bool {
+	if len(f.text) == 0 || f.foundIn(r.Key) || f.foundIn(r.Value) {
 		return true
 	}
-	if stored.Coordinators(r.Topic) { // as they are shown
+	if stored.Coordinators(r.Topic) { // search the decoded text, as displayed
 		about, lines := stored.Record(r.Topic, r.Key, r.Value)
 		if strings.Contains(strings.ToLower(about+" "+strings.Join(lines, ", ")), string(f.text)) {
 			return true
@@ -180,13 +184,13 @@ func (f *filter) holdsText(r *clientlib.Consumed) bool {
 	return false
 }
 
-// stands reports whether the text is in a key or a value. JSON counts as it reads: some libraries
-// write ü as \u00fc.
-func (f *filter) stands(in []byte) bool {
+// foundIn reports whether a key or value contains the search text. It also searches the decoded strings of JSON,
+// because some libraries write ü as \u00fc.
+func (f *filter) foundIn(in []byte) bool {
 	if bytes.Contains(bytes.ToLower(in), f.text) {
 		return true
 	}
-	_, in, _ = registered(in)
+	_, in, _ = splitSchemaID(in)
 	if !bytes.Contains(in, []byte(`\`)) || !json.Valid(in) {
 		return false
 	}
@@ -230,8 +234,8 @@ func walk(value any, path []step) (any, bool) {
 	return value, true
 }
 
-// plain is a JSON value as people type it.
-func plain(value any) string {
+// jsonText formats a JSON value as a user would type it in a filter.
+func jsonText(value any) string {
 	switch v := value.(type) {
 	case string:
 		return v

@@ -7,7 +7,7 @@ import (
 	"odradek/clientlib"
 )
 
-// TestFilterReadsJSON: a search for a text finds it however the producer's library wrote it.
+// TestFilterReadsJSON checks that a text search matches regardless of how the producer's JSON library escaped the text.
 func TestFilterReadsJSON(t *testing.T) {
 	for _, c := range []struct {
 		filter, value string
@@ -33,16 +33,16 @@ func TestFilterReadsJSON(t *testing.T) {
 	}
 }
 
-// TestMeant: a path without its beginning is a text that is nowhere, and what was meant is offered.
-func TestMeant(t *testing.T) {
+// TestSuggestFilter checks the suggestion for a JSON path that lacks its leading $.
+func TestSuggestFilter(t *testing.T) {
 	for text, want := range map[string]string{"customer.id = 42": "$.customer.id = 42", ".n>9": "$.n>9", "Jürgen": "", "a b = c": "", "$.a = 1": "", `{"a=b"}`: "", "= 7": ""} {
-		if got := meant(text); got != want {
+		if got := suggestFilter(text); got != want {
 			t.Errorf("%s: %q, want %q", text, got, want)
 		}
 	}
 }
 
-func TestTimesKeepTheirMeaning(t *testing.T) {
+func TestAbsoluteTimeFormats(t *testing.T) {
 	const noon = 1769860800000 // 2026-01-31T12:00:00Z
 	for text, want := range map[string]int64{"2026-01-31 12:00:00.000": noon, "2026-01-31T12:00:00.000": noon,
 		"2026-01-31T12:00:00": noon, "2026-01-31T12:00": noon, " 2026-01-31 12:00 ": noon, "2026-01-31 12:00:00": noon,
@@ -57,7 +57,7 @@ func TestTimesKeepTheirMeaning(t *testing.T) {
 	}
 }
 
-// TestTimes: a time may be typed as people say it.
+// TestTimes checks relative times and times of day.
 func TestTimes(t *testing.T) {
 	now := time.Now()
 	for text, ago := range map[string]time.Duration{"-1h": time.Hour, "1h": time.Hour, "90m ago": 90 * time.Minute, "-7d": 7 * 24 * time.Hour, "7d": 7 * 24 * time.Hour,

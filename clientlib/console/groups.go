@@ -12,14 +12,16 @@ import (
 	"odradek/clientlib/lag"
 )
 
-// lagPatience is how long a page waits for how far groups are behind. Then it comes without, and the next one has it.
-const lagPatience = 60 * time.Millisecond
+// lagTimeout is how long a page waits for consumer lag. After that it is rendered without lag, and a later request gets
+// the result.
+const lagTimeout = 60 * time.Millisecond
 
-// knownLags is what is known of groups, after a short wait for what is not; at is zero if nothing is yet.
+// knownLags returns the latest lag measurement and its time, after a short wait for a refresh. The time is zero if
+// there is no measurement yet.
 func (s *session) knownLags() ([]lag.Group, time.Time) {
 	select {
 	case <-s.lags.Look():
-	case <-time.After(lagPatience):
+	case <-time.After(lagTimeout):
 	}
 	groups, at, _ := s.lags.Last()
 	return groups, at
@@ -27,7 +29,7 @@ func (s *session) knownLags() ([]lag.Group, time.Time) {
 
 type groupRow struct {
 	clientlib.ListedGroup
-	Known   bool // the rest is
+	Known   bool // the following fields are set
 	Members int
 	Lag     int64
 	Seconds float64
@@ -39,11 +41,11 @@ type groupRow struct {
 
 type groupsPage struct {
 	Search, Sort string
-	State        string   // only groups in it; nothing: all
-	States       []string // that groups are in now
+	State        string   // filter by state; empty for all
+	States       []string // the states of all listed groups
 	Rows         []groupRow
-	Silent       bool // a broker does not answer: what it coordinates is missing
-	Counting     bool // lags are not there yet
+	Silent       bool // a broker did not respond, so its groups are missing
+	Counting     bool // lag has not been measured yet
 	DeadLetters  bool // a group on this page has a dead-letter topic
 	At           time.Time
 	paging
@@ -51,21 +53,22 @@ type groupsPage struct {
 
 func (p *groupsPage) command() command { return odradek("group list") }
 
-// allGroups lists the groups of all brokers that answer. silent: not all of them do.
+// allGroups lists the groups of all brokers that respond. silent is set if some did not.
 func (s *session) allGroups(ctx context.Context) (list []clientlib.ListedGroup, silent bool, err error) {
-	asking, cancel := context.WithTimeout(ctx, brokerPatience)
+	listCtx, cancel := context.WithTimeout(ctx, brokerPatience)
 	defer cancel()
-	list, err = s.admin().Groups(asking)
-	silent, err = s.partly(ctx, len(list), err)
+	list, err = s.admin().Groups(listCtx)
+	silent, err = s.classifyListError(ctx, len(list), err)
 	return list, silent, err
 }
 
-// partly says of an error whether some brokers did not answer, or nothing can be shown.
-func (s *session) partly(ctx context.Context, found int, err error) (silent bool, _ error) {
+// classifyListError distinguishes a partial listing, where some brokers did not respond, from a failure that leaves
+// nothing to show.
+func (s *session) classifyListError(ctx context.Context, found int, err error) (silent bool, _ error) {
 	if err == nil || found > 0 {
 		return err != nil, nil
 	}
-	if clientlib.Code(err) != 0 { // it was refused
+	if clientlib.Code(err) != 0 { // a broker rejected the request
 		return false, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
@@ -115,21 +118,21 @@ func (c *Console) groups(w http.ResponseWriter, r *http.Request, s *session) err
 type groupPage struct {
 	clientlib.DescribedGroup
 	Partitions []lag.Partition
-	More       int   // partitions there are; 0: all are shown
-	Lag        int64 // with the records of partitions that have no committed offset
-	Fresh      int   // partitions that have none
-	FreshLag   int64 // and what is in them
+	More       int   // the total number of partitions; 0 if all are shown
+	Lag        int64 // includes partitions without a committed offset
+	Fresh      int   // the number of partitions without a committed offset
+	FreshLag   int64 // the records in those partitions
 	Grows      int
 	Topics     []string
-	Rebalance  []string // sentences about the one that is under way
-	Behind     []string // transactional ids that it waits behind
+	Rebalance  []string // describes the rebalance in progress
+	Behind     []string // transactional IDs that block the group
 
 	Share *shareView // nil for a consumer group
 }
 
 func (p *groupPage) command() command { return odradek("group describe", p.ID) }
 
-// Reader is the client that has a partition; nothing: nobody has.
+// Reader returns the client to which a partition is assigned, or "" if it is unassigned.
 func (p *groupPage) Reader(tp clientlib.TopicPartition) string {
 	for _, m := range p.Members {
 		if slices.Contains(m.Assignment, tp) {
@@ -168,7 +171,7 @@ func (c *Console) group(w http.ResponseWriter, r *http.Request, s *session) erro
 	for _, o := range committed {
 		rows[o.TopicPartition] = lag.Partition{TopicPartition: o.TopicPartition, Offset: o.Offset, End: -1, Lag: -1, Seconds: -1}
 	}
-	for _, m := range g.Members { // they may read partitions in which nothing is committed yet
+	for _, m := range g.Members { // assigned partitions may have no committed offset yet
 		for _, tp := range m.Assignment {
 			if _, ok := rows[tp]; !ok {
 				rows[tp] = lag.Partition{TopicPartition: tp, Offset: -1, End: -1, Lag: -1, Seconds: -1}
@@ -179,7 +182,7 @@ func (c *Console) group(w http.ResponseWriter, r *http.Request, s *session) erro
 	for tp := range rows { // any order: sorted below
 		parts = append(parts, tp)
 	}
-	ends, _ := s.admin().Impatient(measurePatience).Offsets(ctx, clientlib.OffsetLatest, false, parts...)
+	ends, _ := s.admin().Impatient(measureTimeout).Offsets(ctx, clientlib.OffsetLatest, false, parts...)
 	for _, e := range ends {
 		p := rows[e.TopicPartition]
 		if p.End = e.Offset; p.Offset >= 0 {
@@ -188,11 +191,11 @@ func (c *Console) group(w http.ResponseWriter, r *http.Request, s *session) erro
 		}
 		rows[e.TopicPartition] = p
 	}
-	s.addFresh(ctx, page, rows)
-	page.Behind = s.behind(ctx, rows)
+	s.addUncommitted(ctx, page, rows)
+	page.Behind = s.blockingTransactions(ctx, rows)
 	s.addSeconds(page, rows)
 	s.readAges(ctx, rows)
-	for _, p := range rows { // any order, likewise
+	for _, p := range rows { // any order: sorted below
 		page.Partitions = append(page.Partitions, p)
 		if !slices.Contains(page.Topics, p.Topic) {
 			page.Topics = append(page.Topics, p.Topic)
@@ -202,23 +205,26 @@ func (c *Console) group(w http.ResponseWriter, r *http.Request, s *session) erro
 	slices.SortFunc(page.Partitions, func(a, b lag.Partition) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
-	page.Partitions, page.More = few(r, page.Partitions, func(a, b lag.Partition) int { return cmp.Compare(b.Lag, a.Lag) })
+	page.Partitions, page.More = worstFirst(r, page.Partitions,
+		func(a, b lag.Partition) int { return cmp.Compare(b.Lag, a.Lag) })
 	return c.show(w, r, s, "group", "Group "+g.ID, page)
 }
 
-// addFresh counts what is in partitions that have members and no committed offset: a group that has
-// read nothing yet is behind by all of it, unless it begins at the end.
-func (s *session) addFresh(ctx context.Context, page *groupPage, rows map[clientlib.TopicPartition]lag.Partition) {
-	var fresh []clientlib.TopicPartition
-	for tp, p := range rows { // any order: they are asked for together
+// addUncommitted adds the lag of assigned partitions without a committed offset. It counts all their records, which
+// overstates the lag if the group starts at the end of the log.
+func (s *session) addUncommitted(
+	ctx context.Context, page *groupPage, rows map[clientlib.TopicPartition]lag.Partition,
+) {
+	var uncommitted []clientlib.TopicPartition
+	for tp, p := range rows { // any order: they go into one request
 		if p.Offset < 0 && p.End >= 0 {
-			fresh = append(fresh, tp)
+			uncommitted = append(uncommitted, tp)
 		}
 	}
-	if len(fresh) == 0 {
+	if len(uncommitted) == 0 {
 		return
 	}
-	starts, _ := s.admin().Impatient(measurePatience).Offsets(ctx, clientlib.OffsetEarliest, false, fresh...)
+	starts, _ := s.admin().Impatient(measureTimeout).Offsets(ctx, clientlib.OffsetEarliest, false, uncommitted...)
 	for _, o := range starts {
 		p := rows[o.TopicPartition]
 		p.Lag = max(p.End-o.Offset, 0)
@@ -229,7 +235,7 @@ func (s *session) addFresh(ctx context.Context, page *groupPage, rows map[client
 	page.Lag += page.FreshLag
 }
 
-// addSeconds takes from the last look at all groups for how long a group has been behind.
+// addSeconds copies the lag in seconds from the latest measurement of all groups.
 func (s *session) addSeconds(page *groupPage, rows map[clientlib.TopicPartition]lag.Partition) {
 	lags, _ := s.knownLags()
 	i := slices.IndexFunc(lags, func(g lag.Group) bool { return g.ID == page.ID })
@@ -248,26 +254,27 @@ func (s *session) addSeconds(page *groupPage, rows map[clientlib.TopicPartition]
 	}
 }
 
-// agesMax is how many partitions are read for their page.
-const agesMax = 20
+// maxAgeReads is the maximum number of partitions that readAges reads for one page.
+const maxAgeReads = 20
 
-// readAges reads the first record that a group has not read, where it has waited for longer than anybody looks: then its own time tells for how long.
+// readAges determines the lag in seconds from the timestamp of the oldest unconsumed record. It is needed for records
+// older than the lag reader's history.
 func (s *session) readAges(ctx context.Context, rows map[clientlib.TopicPartition]lag.Partition) {
-	ctx, cancel := context.WithTimeout(ctx, measurePatience/2)
+	ctx, cancel := context.WithTimeout(ctx, measureTimeout/2)
 	defer cancel()
 	from, to := map[string]map[int32]int64{}, map[string]map[int32]int64{}
-	asked := 0
-	for tp, p := range rows { // any order: each by itself
-		if p.Lag <= 0 || p.Offset < 0 || p.Seconds >= 0 && !p.Longer || asked == agesMax {
+	selected := 0
+	for tp, p := range rows { // any order: independent
+		if p.Lag <= 0 || p.Offset < 0 || p.Seconds >= 0 && !p.Longer || selected == maxAgeReads {
 			continue
 		}
 		if from[tp.Topic] == nil {
 			from[tp.Topic], to[tp.Topic] = map[int32]int64{}, map[int32]int64{}
 		}
 		from[tp.Topic][tp.Partition], to[tp.Topic][tp.Partition] = p.Offset, p.End
-		asked++
+		selected++
 	}
-	if asked == 0 {
+	if selected == 0 {
 		return
 	}
 	k, err := s.reader(oneBatch, false)
@@ -275,7 +282,7 @@ func (s *session) readAges(ctx context.Context, rows map[clientlib.TopicPartitio
 		return
 	}
 	defer k.client.Close()
-	for topic := range from { // any order, likewise
+	for topic := range from { // any order: independent
 		_, _ = k.read(ctx, topic, from[topic], to[topic], func(r *clientlib.Consumed) verdict {
 			tp := clientlib.TopicPartition{Topic: r.Topic, Partition: r.Partition}
 			p := rows[tp]

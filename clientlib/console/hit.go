@@ -10,21 +10,22 @@ import (
 	"odradek/clientlib"
 )
 
-// The ways from a record to the next one that the search finds. They stay in its partition, where the order is certain.
+// The directions from a record to the next search match. They stay within the record's partition, where the order is
+// well defined.
 const (
 	hitAfter  = "after"
 	hitBefore = "before"
 )
 
-// miss is how far a search has looked in vain.
+// miss describes a search that found no further match.
 type miss struct {
 	Looked  int
 	Reached time.Time
-	More    string // address that goes on; nothing: the partition is over
+	More    string // URL that continues the search; empty at the end of the partition
 }
 
-// kept is what a record's address has of the search that found it.
-func kept(q url.Values) url.Values {
+// searchParams returns the search parameters that a record's URL preserves.
+func searchParams(q url.Values) url.Values {
 	out := url.Values{}
 	for _, key := range append([]string{"all"}, searchKeys...) {
 		if value := q.Get(key); value != "" {
@@ -34,99 +35,104 @@ func kept(q url.Values) url.Values {
 	return out
 }
 
-// hit finds the next record on or back that the filter chooses, and returns its address; or how far it looked.
-func (c *Console) hit(r *http.Request, s *session, way string) (to string, nothing *miss, err error) {
+// nextMatch finds the next or previous record that matches the filter, and returns its URL. If there is none, it
+// returns how far it searched.
+func (c *Console) nextMatch(r *http.Request, s *session, direction string) (to string, missed *miss, err error) {
 	q := r.URL.Query()
-	p, offset, err := s.place(r)
+	p, offset, err := s.recordLocation(r)
 	if err != nil {
 		return "", nil, err
 	}
-	if way != hitAfter && way != hitBefore {
-		return "", nil, wrong("invalid URL parameter hit=%s: expected %s or %s", way, hitAfter, hitBefore)
+	if direction != hitAfter && direction != hitBefore {
+		return "", nil, wrong("invalid URL parameter hit=%s: expected %s or %s", direction, hitAfter, hitBefore)
 	}
-	look := &search{topic: p.Topic, want: 1, decoder: new(s.decoder(r))}
-	if look.filter, err = parseFilter(q.Get("filter")); err != nil {
+	scan := &search{topic: p.Topic, want: 1, decoder: new(s.decoder(r))}
+	if scan.filter, err = parseFilter(q.Get("filter")); err != nil {
 		return "", nil, err
 	}
-	done, err := c.searching(r.Context(), s)
+	done, err := c.acquireSearch(r.Context(), s)
 	if err != nil {
 		return "", nil, err
 	}
 	defer done()
 	committed := q.Has("committed")
-	if err := s.measureLogs(r.Context(), look, []clientlib.TopicPartition{p}, committed); err != nil {
+	if err := s.setSearchRange(r.Context(), scan, []clientlib.TopicPartition{p}, committed); err != nil {
 		return "", nil, err
 	}
-	if _, known := look.to[p.Partition]; !known {
+	if _, known := scan.to[p.Partition]; !known {
 		return "", nil, &problem{http.StatusServiceUnavailable, "partition " + strconv.Itoa(int(p.Partition)) +
 			" cannot be searched: it has no leader, or its leader does not respond"}
 	}
-	first, last := look.from[p.Partition], look.to[p.Partition]
-	border := offset + 1 // where the search begins; a search that goes on begins further off
-	if way == hitBefore {
-		border = offset
+	first, last := scan.from[p.Partition], scan.to[p.Partition]
+	start := offset + 1 // where the search starts, unless past overrides it
+	if direction == hitBefore {
+		start = offset
 	}
 	if n, err := strconv.ParseInt(q.Get("past"), 10, 64); err == nil {
-		border = n
+		start = n
 	}
-	border = min(max(border, first), last)
-	reached, err := s.seek(r.Context(), look, p.Partition, border, way, committed)
+	start = min(max(start, first), last)
+	reached, err := s.seek(r.Context(), scan, p.Partition, start, direction, committed)
 	if err != nil {
 		return "", nil, err
 	}
-	state := kept(q)
+	state := searchParams(q)
 	state.Set("topic", p.Topic)
 	state.Set("partition", strconv.Itoa(int(p.Partition)))
-	if len(look.found) > 0 {
-		state.Set("offset", strconv.FormatInt(look.found[0].Offset, 10))
+	if len(scan.found) > 0 {
+		state.Set("offset", strconv.FormatInt(scan.found[0].Offset, 10))
 		return "/record?" + state.Encode(), nil, nil
 	}
-	nothing = &miss{Looked: look.looked, Reached: look.latest}
+	missed = &miss{Looked: scan.scanned, Reached: scan.latest}
 	end := last
-	if way == hitBefore {
-		nothing.Reached, end = look.oldest, first
+	if direction == hitBefore {
+		missed.Reached, end = scan.oldest, first
 	}
 	if reached != end {
 		state.Set("offset", strconv.FormatInt(offset, 10))
-		state.Set("hit", way)
+		state.Set("hit", direction)
 		state.Set("past", strconv.FormatInt(reached, 10))
-		nothing.More = "/record?" + state.Encode()
+		missed.More = "/record?" + state.Encode()
 	}
-	return "", nothing, nil
+	return "", missed, nil
 }
 
-// seek looks in a partition from a border on, or back from it, and returns how far it came.
-func (s *session) seek(ctx context.Context, look *search, partition int32, border int64, way string, committed bool) (int64, error) {
+// seek searches one partition forward or backward from an offset, and returns the offset that it reached.
+func (s *session) seek(
+	ctx context.Context, scan *search, partition int32, start int64, direction string, committed bool,
+) (int64, error) {
 	k, err := s.reader(fetchBytes, committed)
 	if err != nil {
 		return 0, err
 	}
 	defer k.client.Close()
-	if way == hitBefore {
-		look.to = map[int32]int64{partition: border}
-		next, err := look.newest(ctx, k)
+	if direction == hitBefore {
+		scan.to = map[int32]int64{partition: start}
+		next, err := scan.newest(ctx, k)
 		return next[partition], err
 	}
-	look.from = map[int32]int64{partition: border}
-	next, err := look.forward(ctx, k)
+	scan.from = map[int32]int64{partition: start}
+	next, err := scan.forward(ctx, k)
 	return next[partition], err
 }
 
-// Filter is that of the search which found the record; nothing: there was none.
-func (p *recordPage) Filter() string { return p.kept.Get("filter") }
+// Filter returns the filter of the search that found the record, or "" if there was none.
+func (p *recordPage) Filter() string { return p.params.Get("filter") }
 
-// Hit is the address of the next record that the search finds.
-func (p *recordPage) Hit(way string) string { return p.address("/record", p.Offset, "hit", way) }
+// Hit returns the URL of the next match in the given direction.
+func (p *recordPage) Hit(direction string) string {
+	return p.address("/record", p.Offset, "hit", direction)
+}
 
-// Messages is the way back: the search as it was, or the record's partition.
+// Messages returns the URL of the original search, or of the record's partition.
 func (p *recordPage) Messages() string {
 	q := url.Values{"topic": {p.Topic}}
 	for _, key := range searchKeys {
-		if value := p.kept.Get(key); value != "" {
+		if value := p.params.Get(key); value != "" {
 			q.Set(key, value)
 		}
 	}
-	if !p.kept.Has("all") {
+	if !p.params.Has("all") {
 		q.Set("partition", strconv.Itoa(int(p.Partition)))
 	}
 	return "/messages?" + q.Encode()

@@ -50,9 +50,9 @@ type aclChange struct {
 	unknownGroups bool             // the user may have groups from a token or a certificate
 }
 
-// foresee adds the side effects of a change to its confirmation page. If the user may lock themselves out, the page
-// asks for their name.
-func (s *session) foresee(ctx context.Context, ask *confirmPage, before, added, removed []clientlib.ACL) error {
+// addSideEffects adds the side effects of a change to its confirmation page. If the user may lock themselves out, the
+// page asks for their name.
+func (s *session) addSideEffects(ctx context.Context, ask *confirmPage, before, added, removed []clientlib.ACL) error {
 	kafka, err := s.admin().HasKafkaBrokers(ctx)
 	if err != nil {
 		return err
@@ -99,7 +99,7 @@ func (c *aclChange) warnings() (lockout, others string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	return c.lockout(before, after), c.strangers(before, after), nil
+	return c.lockout(before, after), c.effectOnOthers(before, after), nil
 }
 
 func allows(c *aclcheck.Checker, r aclcheck.Request) bool {
@@ -149,9 +149,9 @@ func (c *aclChange) ownGroup(a clientlib.ACL) bool {
 	return ok && user == c.user.Name
 }
 
-// strangers describes how allow.everyone.if.no.acl.found closes a resource with its first ACL, and opens it again when
-// its last ACL is deleted.
-func (c *aclChange) strangers(before, after *aclcheck.Checker) string {
+// effectOnOthers describes how allow.everyone.if.no.acl.found closes a resource with its first ACL, and opens it again
+// when its last ACL is deleted.
+func (c *aclChange) effectOnOthers(before, after *aclcheck.Checker) string {
 	for _, a := range slices.Concat(c.added, c.removed) {
 		if _, _, member := a.Membership(); member || !c.settings.Everyone {
 			continue

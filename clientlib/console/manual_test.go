@@ -19,7 +19,7 @@ import (
 )
 
 // checkLink fails the test unless the console serves the link, and the page has a heading with the link's anchor.
-func (p *person) checkLink(from, link string) {
+func (p *browser) checkLink(from, link string) {
 	p.t.Helper()
 	base, _ := url.Parse(from)
 	to, err := base.Parse(link)
@@ -51,7 +51,7 @@ func sectionsInSource(t *testing.T, patterns ...string) (sections []string) {
 }
 
 func TestFindingsLinkToHeadings(t *testing.T) {
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
 	sections := sectionsInSource(t, "../../node/runtime/trouble/*.go", "../health/*.go", "pages/*.html")
 	for _, want := range []string{trouble.LostNode, trouble.Voters, trouble.Page + "#hanging-transaction"} {
 		if !slices.Contains(sections, want) {
@@ -83,7 +83,7 @@ func TestNextStep(t *testing.T) {
 
 // TestManualIsServed requests every page in the source tree, and follows every link on it.
 func TestManualIsServed(t *testing.T) {
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
 	link := regexp.MustCompile(`<(?:a href|img src)="([^"/][^"]*)"`)
 	followed := 0
 	err := fs.WalkDir(os.DirFS("../../docs"), ".", func(name string, _ fs.DirEntry, err error) error {
@@ -102,16 +102,16 @@ func TestManualIsServed(t *testing.T) {
 	if err != nil || followed < 100 {
 		t.Errorf("followed %d links, error %v", followed, err)
 	}
-	p.wants(p.get(manualRoot), "Troubleshooting")
+	p.wantText(p.get(manualRoot), "Troubleshooting")
 	for _, name := range []string{"missing.md", "operations", "docs.go", "%2e%2e/go.mod"} {
-		p.gets(http.StatusNotFound, manualRoot+name)
+		p.getStatus(http.StatusNotFound, manualRoot+name)
 	}
 }
 
 func TestManualRequiresAuthentication(t *testing.T) {
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}, Mechanisms: []string{"PLAIN"}})
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}, Mechanisms: []string{"PLAIN"}})
 	for _, path := range []string{"/" + trouble.Page, manualRoot + "pictures/seed.png"} {
-		p.wants(p.get(path), "Use your Kafka credentials")
+		p.wantText(p.get(path), "Use your Kafka credentials")
 	}
 }
 
@@ -128,7 +128,7 @@ func TestOverviewOfBrokerDown(t *testing.T) {
 	if err := templates()["overview"].ExecuteTemplate(&out, "frame.html", page); err != nil {
 		t.Fatal(err)
 	}
-	(&person{t: t}).wants(out.String(), "1 problem: broker 2", "Warning Broker 2",
+	(&browser{t: t}).wantText(out.String(), "1 problem: broker 2", "Warning Broker 2",
 		"1 of 2 partitions is under-replicated. No partition is offline.",
 		"Under-replicated partitions 1 Offline partitions 0")
 	if link := `<a href="/` + trouble.LostNode + `">`; !strings.Contains(out.String(), link) {

@@ -14,32 +14,32 @@ import (
 	"odradek/clientlib"
 )
 
-// messagesPage is what was found, and where it goes on.
+// messagesPage holds a search form, its results and the link to the next page.
 type messagesPage struct {
 	Topic      string
 	Partitions int
-	Partition  string // that was chosen; nothing: all
+	Partition  string // the selected partition; empty for all
 	From       string // newest, start, offset, time
 	Value      string // offset or time
 	Filter     string
-	Committed  bool // only what consumers with read_committed get
+	Committed  bool // show only what read_committed consumers get
 	Raw        bool // do not decode with schemas
 	Decoder    decoder
 	Rows       []messageRow
 	Looked     int
-	Over       bool      // the budget is spent
-	Reached    time.Time // how far it was looked
-	Next       string    // address that goes on; nothing: there is no more
+	Over       bool      // the search budget is exhausted
+	Reached    time.Time // the timestamp that the search reached
+	Next       string    // URL of the next page; empty if there is none
 	Bars       []bar
-	First      time.Time // of the time line
+	First      time.Time // First and Last are the range of the timeline
 	Last       time.Time
 	Missing    []missing
-	Wrong      string // what was typed, and why it is not understood
+	Wrong      string // the error message for invalid input
 	flags      []string
-	stable     url.Values // the address of what is shown, with times and offsets as they are now
+	stable     url.Values // URL parameters with relative times and offsets resolved
 }
 
-// To is the address of the page with other choices, given by their names.
+// To returns the URL of this page with some parameters changed. changes holds name and value pairs.
 func (p *messagesPage) To(changes ...string) string {
 	q := url.Values{"topic": {p.Topic}}
 	set := func(key, value string) {
@@ -61,14 +61,14 @@ func (p *messagesPage) To(changes ...string) string {
 	return "/messages?" + q.Encode()
 }
 
-// Meant is the filter that may have been meant by one that has found nothing.
-func (p *messagesPage) Meant() string { return meant(p.Filter) }
+// Meant returns a suggested correction for a filter that matched nothing.
+func (p *messagesPage) Meant() string { return suggestFilter(p.Filter) }
 
-// Stable is an address that shows the same records tomorrow.
+// Stable returns a permanent link, which still shows the same records later.
 func (p *messagesPage) Stable() string { return "/messages?" + p.stable.Encode() }
 
-// keep begins Stable with what was chosen.
-func (p *messagesPage) keep(q url.Values) {
+// initStable initializes the permanent link from the request's parameters.
+func (p *messagesPage) initStable(q url.Values) {
 	p.stable = url.Values{}
 	for _, key := range []string{"topic", "partition", "filter", "committed", "raw", "at"} {
 		if value := q.Get(key); value != "" {
@@ -84,7 +84,7 @@ func (p *messagesPage) keep(q url.Values) {
 	}
 }
 
-// Record is the address of one of the records. It keeps the search, for the next hit and the way back.
+// Record returns the URL of one record. It preserves the search, for the links to the next match and back.
 func (p *messagesPage) Record(m messageRow) string {
 	q := url.Values{"topic": {p.Topic}, "partition": {strconv.Itoa(int(m.Partition))}, "offset": {strconv.FormatInt(m.Offset, 10)}}
 	for _, key := range searchKeys {
@@ -98,83 +98,84 @@ func (p *messagesPage) Record(m messageRow) string {
 	return "/record?" + q.Encode()
 }
 
-// searchKeys are what the address of a record keeps of the search that found it.
+// searchKeys are the search parameters that a record's URL preserves.
 var searchKeys = []string{"filter", "committed", "raw", "from", "value"}
 
 func (p *messagesPage) command() command {
 	return odradek("consume", p.Topic).with(p.flags...).with(p.Decoder.flags()...)
 }
 
-// messages shows what an address says of a topic's records.
+// messages serves the page that searches the records of a topic.
 func (c *Console) messages(w http.ResponseWriter, r *http.Request, s *session) error {
 	q := r.URL.Query()
-	t, err := s.named(r.Context(), q.Get("topic"))
+	t, err := s.findTopic(r.Context(), q.Get("topic"))
 	if err != nil {
 		return err
 	}
 	page := &messagesPage{Topic: t.Name, Partitions: len(t.Partitions), Partition: q.Get("partition"), From: q.Get("from"), Value: strings.TrimSpace(q.Get("value")), Filter: q.Get("filter"), Committed: q.Has("committed")}
-	page.begin()
-	look := &search{topic: t.Name, want: shownMax, decoder: &page.Decoder}
+	page.inferStart()
+	scan := &search{topic: t.Name, want: shownMax, decoder: &page.Decoder}
 	page.Raw, page.Decoder = q.Has("raw"), s.decoder(r)
-	if look.filter, err = parseFilter(page.Filter); err != nil {
-		return c.mistyped(w, r, s, page, err)
+	if scan.filter, err = parseFilter(page.Filter); err != nil {
+		return c.showInvalidInput(w, r, s, page, err)
 	}
 	parts := partitionsOf(t)
 	if page.Partition != "" {
 		n, err := strconv.Atoi(page.Partition)
 		if err != nil || n < 0 || n >= len(parts) {
-			return c.mistyped(w, r, s, page,
+			return c.showInvalidInput(w, r, s, page,
 				wrong("topic %s has no partition %q: its partition count is %d, numbered from 0", t.Name,
 					page.Partition, len(parts)))
 		}
 		parts, page.flags = parts[n:n+1], []string{"-p", strconv.Itoa(n)}
 	}
-	parts, leaderless := led(t, parts)
+	parts, leaderless := withLeader(t, parts)
 	if leaderless.Partitions != nil {
 		page.Missing = append(page.Missing, leaderless)
 	}
 	if len(parts) == 0 {
 		return c.show(w, r, s, "messages", t.Name, page)
 	}
-	done, err := c.searching(r.Context(), s)
+	done, err := c.acquireSearch(r.Context(), s)
 	if err != nil {
 		return err
 	}
 	defer done()
 	if q.Has("download") {
-		return s.download(w, r, page, look, t, parts)
+		return s.download(w, r, page, scan, t, parts)
 	}
-	line := make(chan struct{})
-	go func() { // beside the search
-		defer close(line)
+	timelineDone := make(chan struct{})
+	go func() { // concurrently with the search
+		defer close(timelineDone)
 		s.timeline(r.Context(), page, parts)
 	}()
-	err = s.look(r.Context(), page, look, parts, q)
-	<-line
+	err = s.searchPage(r.Context(), page, scan, parts, q)
+	<-timelineDone
 	if err != nil {
-		return c.mistyped(w, r, s, page, err)
+		return c.showInvalidInput(w, r, s, page, err)
 	}
-	if rest := silent(t, parts, look.to); rest.Partitions != nil {
+	if rest := unresponsive(t, parts, scan.to); rest.Partitions != nil {
 		page.Missing = append(page.Missing, rest)
 	}
 	return c.show(w, r, s, "messages", t.Name, page)
 }
 
-// searching waits until a search may begin: one of a user at a time, and a few of all.
-func (c *Console) searching(ctx context.Context, s *session) (done func(), err error) {
+// acquireSearch waits for a search slot. Each user has one, and the console has a few in total. The caller must call
+// done.
+func (c *Console) acquireSearch(ctx context.Context, s *session) (done func(), err error) {
 	var held []chan struct{}
 	done = func() {
-		for _, places := range held {
-			<-places
+		for _, slots := range held {
+			<-slots
 		}
 	}
-	for _, places := range []chan struct{}{s.search, c.searches} {
-		if places == nil {
+	for _, slots := range []chan struct{}{s.search, c.searches} {
+		if slots == nil {
 			continue
 		}
 		select {
-		case places <- struct{}{}:
-			held = append(held, places)
+		case slots <- struct{}{}:
+			held = append(held, slots)
 		case <-ctx.Done():
 			done()
 			return nil, &problem{http.StatusServiceUnavailable, "too many searches are running: try again later"}
@@ -183,10 +184,10 @@ func (c *Console) searching(ctx context.Context, s *session) (done func(), err e
 	return done, nil
 }
 
-// begin finds out where to begin: a number or a time in the field is enough.
-func (p *messagesPage) begin() {
+// inferStart infers the kind of start position from the value, so that a number or a time is enough.
+func (p *messagesPage) inferStart() {
 	p.Value = strings.Map(func(r rune) rune {
-		if r == '\u202f' || r == '\u00a0' { // of a number that was copied from a page
+		if r == '\u202f' || r == '\u00a0' { // digit separators in a number copied from a page
 			return -1
 		}
 		return r
@@ -204,9 +205,11 @@ func (p *messagesPage) begin() {
 	}
 }
 
-// mistyped shows the form again, with all that was typed and what is wrong with it. Other errors have
-// a page of their own.
-func (c *Console) mistyped(w http.ResponseWriter, r *http.Request, s *session, page *messagesPage, err error) error {
+// showInvalidInput shows the form again with the user's input and the error. It returns other errors, which get an
+// error page.
+func (c *Console) showInvalidInput(
+	w http.ResponseWriter, r *http.Request, s *session, page *messagesPage, err error,
+) error {
 	var own *problem
 	if !errors.As(err, &own) || own.status != http.StatusBadRequest {
 		return err
@@ -216,39 +219,45 @@ func (c *Console) mistyped(w http.ResponseWriter, r *http.Request, s *session, p
 	return nil
 }
 
-// measureLogs finds out where the logs begin and end. Partitions whose leaders do not say so are left out.
-func (s *session) measureLogs(ctx context.Context, look *search, parts []clientlib.TopicPartition, committed bool) (err error) {
-	if look.from, look.to, err = s.bounds(ctx, parts); err != nil || !committed {
+// setSearchRange sets the search range to the start and end offsets of the logs. It omits partitions whose leaders do
+// not respond.
+func (s *session) setSearchRange(
+	ctx context.Context, scan *search, parts []clientlib.TopicPartition, committed bool,
+) (err error) {
+	if scan.from, scan.to, err = s.bounds(ctx, parts); err != nil || !committed {
 		return err
 	}
-	stable, _ := s.admin().Impatient(measurePatience).Offsets(ctx, clientlib.OffsetLatest, true, parts...)
+	stable, _ := s.admin().Impatient(measureTimeout).Offsets(ctx, clientlib.OffsetLatest, true, parts...)
 	for _, o := range stable {
-		if end, known := look.to[o.Partition]; known {
-			look.to[o.Partition] = min(end, o.Offset)
+		if end, known := scan.to[o.Partition]; known {
+			scan.to[o.Partition] = min(end, o.Offset)
 		}
 	}
 	return nil
 }
 
-// bounds are where logs begin and end, as far as their leaders say so in time. They are asked for both at once: one that hangs is waited for once.
+// bounds returns the start and end offsets of the partitions whose leaders respond in time. It sends both requests
+// concurrently, so that a hung broker costs only one timeout.
 func (s *session) bounds(ctx context.Context, parts []clientlib.TopicPartition) (from, to map[int32]int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
 	defer cancel()
-	var wrong error
-	var asking sync.WaitGroup
-	asking.Go(func() { from, wrong = s.offsets(ctx, clientlib.OffsetEarliest, parts) })
+	var startErr error
+	var wg sync.WaitGroup
+	wg.Go(func() { from, startErr = s.offsets(ctx, clientlib.OffsetEarliest, parts) })
 	to, err = s.offsets(ctx, clientlib.OffsetLatest, parts)
-	asking.Wait()
-	return from, to, errors.Join(err, wrong)
+	wg.Wait()
+	return from, to, errors.Join(err, startErr)
 }
 
-// look searches from where the address says, and fills the page.
-func (s *session) look(ctx context.Context, page *messagesPage, look *search, parts []clientlib.TopicPartition, q url.Values) (err error) {
-	if err := s.measureLogs(ctx, look, parts, page.Committed); err != nil {
+// searchPage runs the search from the position that the URL specifies, and fills in the page.
+func (s *session) searchPage(
+	ctx context.Context, page *messagesPage, scan *search, parts []clientlib.TopicPartition, q url.Values,
+) (err error) {
+	if err := s.setSearchRange(ctx, scan, parts, page.Committed); err != nil {
 		return err
 	}
 	backwards := page.From == "newest"
-	page.keep(q)
+	page.initStable(q)
 	switch page.From {
 	case "newest":
 		page.flags = append(page.flags, "--from", strconv.Itoa(-shownMax))
@@ -259,8 +268,8 @@ func (s *session) look(ctx context.Context, page *messagesPage, look *search, pa
 		if err != nil || n < 0 {
 			return wrong("invalid offset %q: expected a number such as 100", page.Value)
 		}
-		for partition, start := range look.from {
-			look.from[partition] = min(max(start, n), look.to[partition])
+		for partition, start := range scan.from {
+			scan.from[partition] = min(max(start, n), scan.to[partition])
 		}
 		page.flags = append(page.flags, "--from", page.Value)
 	case "time":
@@ -274,62 +283,62 @@ func (s *session) look(ctx context.Context, page *messagesPage, look *search, pa
 			return err
 		}
 		for partition, offset := range first {
-			if offset < 0 { // nothing is that new
-				offset = look.to[partition]
+			if offset < 0 { // no record is that recent
+				offset = scan.to[partition]
 			}
-			look.from[partition] = offset
+			scan.from[partition] = offset
 		}
 		page.flags = append(page.flags, "--from", at.UTC().Format(commandTime))
 	default:
 		return wrong("invalid URL parameter from=%s: expected newest, start, offset or time", page.From)
 	}
-	if at := q.Get("at"); at != "" { // an earlier page goes on here
+	if at := q.Get("at"); at != "" { // continue from an earlier page
 		given, err := parsePositions(at)
 		if err != nil {
 			return err
 		}
-		limit := look.from
+		limit := scan.from
 		if backwards {
-			limit = look.to
+			limit = scan.to
 		}
 		for partition, offset := range given {
 			if _, ok := limit[partition]; ok {
-				limit[partition] = min(max(offset, look.from[partition]), look.to[partition])
+				limit[partition] = min(max(offset, scan.from[partition]), scan.to[partition])
 			}
 		}
 	}
 	if backwards && page.stable.Get("at") == "" {
-		page.stable.Set("at", positions(look.to).String())
+		page.stable.Set("at", positions(scan.to).String())
 	}
-	return s.run(ctx, page, look, backwards)
+	return s.run(ctx, page, scan, backwards)
 }
 
-func (s *session) run(ctx context.Context, page *messagesPage, look *search, backwards bool) error {
+func (s *session) run(ctx context.Context, page *messagesPage, scan *search, backwards bool) error {
 	k, err := s.reader(fetchBytes, page.Committed)
 	if err != nil {
 		return err
 	}
 	defer k.client.Close()
 	var next map[int32]int64
-	end := look.to
+	end := scan.to
 	if backwards {
-		next, err = look.newest(ctx, k)
-		end = look.from
+		next, err = scan.newest(ctx, k)
+		end = scan.from
 	} else {
-		next, err = look.forward(ctx, k)
+		next, err = scan.forward(ctx, k)
 	}
 	if err != nil {
 		return err
 	}
-	page.Looked, page.Over, page.Reached = look.looked, look.over, look.latest
+	page.Looked, page.Over, page.Reached = scan.scanned, scan.exhausted, scan.latest
 	if backwards {
-		page.Reached = look.oldest
+		page.Reached = scan.oldest
 	}
-	for i := range look.found {
-		page.Rows = append(page.Rows, messageRow{Consumed: &look.found[i]})
+	for i := range scan.found {
+		page.Rows = append(page.Rows, messageRow{Consumed: &scan.found[i]})
 	}
-	if !page.Committed && look.want <= shownMax { // a download has no column for them
-		s.fates(ctx, page)
+	if !page.Committed && scan.want <= shownMax { // a download has no column for the transaction state
+		s.markTxnStates(ctx, page)
 	}
 	if !maps.Equal(next, end) {
 		more := maps.Clone(page.stable)
@@ -339,9 +348,9 @@ func (s *session) run(ctx context.Context, page *messagesPage, look *search, bac
 	return nil
 }
 
-// offsets asks for one offset of each partition. A partition that nobody leads has the others shown without it.
+// offsets lists one offset for each partition. It omits partitions that fail, and returns an error only if all fail.
 func (s *session) offsets(ctx context.Context, spec clientlib.OffsetSpec, parts []clientlib.TopicPartition) (map[int32]int64, error) {
-	list, err := s.admin().Impatient(measurePatience).Offsets(ctx, spec, false, parts...)
+	list, err := s.admin().Impatient(measureTimeout).Offsets(ctx, spec, false, parts...)
 	if err != nil && len(list) == 0 {
 		return nil, err
 	}
@@ -352,24 +361,25 @@ func (s *session) offsets(ctx context.Context, spec clientlib.OffsetSpec, parts 
 	return out, nil
 }
 
-// place is what an address says of a record.
-func (s *session) place(r *http.Request) (p clientlib.TopicPartition, offset int64, err error) {
+// recordLocation parses the topic, partition and offset of a record from the URL.
+func (s *session) recordLocation(r *http.Request) (p clientlib.TopicPartition, offset int64, err error) {
 	q := r.URL.Query()
 	partition, err1 := strconv.ParseInt(q.Get("partition"), 10, 32)
 	offset, err2 := strconv.ParseInt(q.Get("offset"), 10, 64)
 	if err := errors.Join(err1, err2); err != nil || partition < 0 || offset < 0 {
 		return p, 0, wrong("no record specified: the URL needs a topic, a partition and an offset")
 	}
-	t, err := s.named(r.Context(), q.Get("topic"))
+	t, err := s.findTopic(r.Context(), q.Get("topic"))
 	if err != nil {
 		return p, 0, err
 	}
 	return clientlib.TopicPartition{Topic: t.Name, Partition: int32(partition)}, offset, nil
 }
 
-// one reads the record at an offset, or the next one that there is. end is where its partition ends.
-func (s *session) one(r *http.Request) (found *clientlib.Consumed, end int64, err error) {
-	p, offset, err := s.place(r)
+// readRecord reads the record at the URL's offset, or the next one if that offset does not exist. It also returns the
+// end offset of the partition.
+func (s *session) readRecord(r *http.Request) (found *clientlib.Consumed, end int64, err error) {
+	p, offset, err := s.recordLocation(r)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -386,7 +396,7 @@ func (s *session) one(r *http.Request) (found *clientlib.Consumed, end int64, er
 	defer cancel()
 	_, err = k.read(ctx, p.Topic, map[int32]int64{p.Partition: offset}, ends, func(r *clientlib.Consumed) verdict {
 		if r.Offset < offset {
-			return goOn
+			return proceed
 		}
 		found = r
 		return stop

@@ -6,11 +6,11 @@ import (
 	"odradek/clientlib"
 )
 
-// missing are partitions of which nothing is shown, and the brokers that it is because of.
+// missing lists partitions that a page cannot show, and the brokers responsible.
 type missing struct {
 	Partitions []int32
 	Brokers    []int32
-	Led        bool // they have leaders, which do not answer
+	Led        bool // the partitions have leaders, but those do not respond
 }
 
 func (m *missing) add(partition int32, brokers ...int32) {
@@ -23,11 +23,13 @@ func (m *missing) add(partition int32, brokers ...int32) {
 	slices.Sort(m.Brokers)
 }
 
-// led leaves out partitions without a leader: nobody has to be asked to know that they cannot be read.
-func led(t *clientlib.Topic, parts []clientlib.TopicPartition) (readable []clientlib.TopicPartition, rest missing) {
-	of := partitionsByNumber(t)
+// withLeader separates out the partitions without a leader, which can be skipped without sending a request.
+func withLeader(
+	t *clientlib.Topic, parts []clientlib.TopicPartition,
+) (readable []clientlib.TopicPartition, rest missing) {
+	byNumber := partitionsByNumber(t)
 	for _, tp := range parts {
-		if p := of[tp.Partition]; p != nil && p.Leader < 0 {
+		if p := byNumber[tp.Partition]; p != nil && p.Leader < 0 {
 			rest.add(tp.Partition, p.Replicas...)
 		} else {
 			readable = append(readable, tp)
@@ -36,13 +38,13 @@ func led(t *clientlib.Topic, parts []clientlib.TopicPartition) (readable []clien
 	return readable, rest
 }
 
-// silent are the partitions whose logs nobody has measured.
-func silent(t *clientlib.Topic, parts []clientlib.TopicPartition, ends map[int32]int64) (rest missing) {
+// unresponsive returns the partitions whose leaders did not return an end offset.
+func unresponsive(t *clientlib.Topic, parts []clientlib.TopicPartition, ends map[int32]int64) (rest missing) {
 	rest.Led = true
-	of := partitionsByNumber(t)
+	byNumber := partitionsByNumber(t)
 	for _, tp := range parts {
-		if _, known := ends[tp.Partition]; !known && of[tp.Partition] != nil {
-			rest.add(tp.Partition, of[tp.Partition].Leader)
+		if _, known := ends[tp.Partition]; !known && byNumber[tp.Partition] != nil {
+			rest.add(tp.Partition, byNumber[tp.Partition].Leader)
 		}
 	}
 	return rest

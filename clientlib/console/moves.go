@@ -14,7 +14,7 @@ import (
 	"odradek/clientlib/units"
 )
 
-// movesShown is how many moves a page lists.
+// movesShown is the maximum number of reassignments on a page.
 const movesShown = 100
 
 func (s *session) mover() *moves.Mover { return &moves.Mover{Admin: s.admin()} }
@@ -24,7 +24,7 @@ type movesPage struct {
 	More     int
 	Sum      string
 	Blocked  int
-	Throttle int64 // that a command or a console has set; 0: none
+	Throttle int64 // the throttle set by the CLI or a console; 0 if none
 	Cordoned []cordonedRow
 }
 
@@ -36,42 +36,42 @@ type cordonedRow struct {
 func (p *movesPage) command() command { return odradek("cluster moves") }
 func (p *movesPage) alarms() int      { return p.Blocked }
 
-// Time is what is left of a move.
+// Time formats the remaining time of a reassignment.
 func (*movesPage) Time(p moves.Progress) string {
 	if p.Seconds < 0 {
 		return "–"
 	}
-	return wait(float64(p.Seconds))
+	return formatSeconds(float64(p.Seconds))
 }
 
 func (c *Console) moves(w http.ResponseWriter, r *http.Request, s *session) error {
-	look, err := s.mover().Look(r.Context())
+	survey, err := s.mover().Look(r.Context())
 	if err != nil {
 		return err
 	}
-	all := s.watcher.Progress(r.Context(), s.mover(), look)
+	all := s.watcher.Progress(r.Context(), s.mover(), survey)
 	page := &movesPage{Rows: all[:min(len(all), movesShown)], More: max(0, len(all)-movesShown), Sum: moves.Sum(all),
-		Throttle: look.Throttled()}
+		Throttle: survey.Throttled()}
 	for i := range all {
 		if all[i].Blocked {
 			page.Blocked++
 		}
 	}
-	for i := range look.Brokers {
-		if b := &look.Brokers[i]; b.Cordoned() {
-			page.Cordoned = append(page.Cordoned, cordonedRow{b.ID, len(look.On(b.ID))})
+	for i := range survey.Brokers {
+		if b := &survey.Brokers[i]; b.Cordoned() {
+			page.Cordoned = append(page.Cordoned, cordonedRow{b.ID, len(survey.On(b.ID))})
 		}
 	}
 	return c.show(w, r, s, "moves", "Reassignments", page)
 }
 
 func (c *Console) cancelMoves(w http.ResponseWriter, r *http.Request, s *session) error {
-	look, err := s.mover().Look(r.Context())
+	survey, err := s.mover().Look(r.Context())
 	if err != nil {
 		return err
 	}
-	_, err = s.mover().Cancel(r.Context(), look)
-	return s.moved(w, r, "cancelled", err)
+	_, err = s.mover().Cancel(r.Context(), survey)
+	return s.finishMoveChange(w, r, "cancelled", err)
 }
 
 func (c *Console) throttleMoves(w http.ResponseWriter, r *http.Request, s *session) error {
@@ -79,56 +79,57 @@ func (c *Console) throttleMoves(w http.ResponseWriter, r *http.Request, s *sessi
 	if err != nil {
 		return wrong("%v", err)
 	}
-	look, err := s.mover().Look(r.Context())
+	survey, err := s.mover().Look(r.Context())
 	if err == nil {
-		err = s.mover().Throttle(r.Context(), look, rate)
+		err = s.mover().Throttle(r.Context(), survey, rate)
 	}
-	return s.moved(w, r, "throttled", err)
+	return s.finishMoveChange(w, r, "throttled", err)
 }
 
-// moved ends a request that has changed moves.
-func (s *session) moved(w http.ResponseWriter, r *http.Request, what string, err error) error {
-	s.changed()
-	if _, left := s.mover().Tidy(r.Context()); err != nil || left != nil {
-		return errors.Join(err, left)
+// finishMoveChange completes a request that changed reassignments. It removes unused throttles and redirects to the
+// list.
+func (s *session) finishMoveChange(w http.ResponseWriter, r *http.Request, what string, err error) error {
+	s.invalidateTopics()
+	if _, tidyErr := s.mover().Tidy(r.Context()); err != nil || tidyErr != nil {
+		return errors.Join(err, tidyErr)
 	}
 	return back(w, r, "/moves", what)
 }
 
-// brokerOf looks at the cluster, and finds the broker that a request is about.
+// brokerOf surveys the cluster, and validates the broker ID in the request.
 func (s *session) brokerOf(r *http.Request) (*moves.Survey, int32, error) {
 	id, err := strconv.ParseInt(strings.TrimSpace(r.FormValue("broker")), 10, 32)
 	if err != nil {
 		return nil, 0, wrong("no broker specified: select one on the Cluster page")
 	}
-	look, err := s.mover().Look(r.Context())
+	survey, err := s.mover().Look(r.Context())
 	if err != nil {
 		return nil, 0, err
 	}
-	if err := look.Known(int32(id)); err != nil {
+	if err := survey.Known(int32(id)); err != nil {
 		return nil, 0, &problem{http.StatusNotFound, err.Error()}
 	}
-	return look, int32(id), nil
+	return survey, int32(id), nil
 }
 
 func (c *Console) undrain(w http.ResponseWriter, r *http.Request, s *session) error {
-	look, id, err := s.brokerOf(r)
+	survey, id, err := s.brokerOf(r)
 	if err != nil {
 		return err
 	}
-	b, err := look.Serving(id)
+	b, err := survey.Serving(id)
 	if err != nil {
 		return &problem{http.StatusConflict, err.Error()}
 	}
-	_, err = s.mover().Undrain(r.Context(), look, b, "")
-	return s.moved(w, r, "undrained", err)
+	_, err = s.mover().Undrain(r.Context(), survey, b, "")
+	return s.finishMoveChange(w, r, "undrained", err)
 }
 
 type drainPage struct {
 	*moves.Change
 	Broker          int32
-	Throttle, Typed string // as they were typed
-	Wrong           string // what is wrong with them
+	Throttle, Typed string // the values of the form fields
+	Wrong           string // the error message for invalid input
 	rate            int64
 }
 
@@ -140,57 +141,57 @@ func (p *drainPage) command() command {
 	return odradek("broker drain", fmt.Sprint(p.Broker)).with("--throttle", throttle)
 }
 
-// Duration says how long the copies take; nothing: nobody knows.
+// Duration returns the estimated duration of the drain, or "" without a throttle.
 func (p *drainPage) Duration() string {
 	if p.rate == 0 {
 		return ""
 	}
-	return fmt.Sprintf("about %s at %s/s", wait(float64(p.Takes(p.rate))), units.Size(p.rate))
+	return fmt.Sprintf("about %s at %s/s", formatSeconds(float64(p.Takes(p.rate))), units.Size(p.rate))
 }
 
-// Listed are the moves that the page has room for.
+// Listed returns the moves that fit on the page.
 func (p *drainPage) Listed() []balance.Move { return p.Moves[:min(len(p.Moves), movesShown)] }
 
-// Staying are the replicas that cannot move, as far as the page has room.
+// Staying returns the unmovable replicas that fit on the page.
 func (p *drainPage) Staying() []balance.Stuck { return p.Stuck[:min(len(p.Stuck), movesShown)] }
 
-// offeredThrottle stands in the form at first: a button must not let copies take all that disks
-// give.
-const offeredThrottle = "50MB"
+// defaultFormThrottle is the initial value in the form. A click on the button must not let the copies saturate the
+// disks.
+const defaultFormThrottle = "50MB"
 
-// planDrain makes the plan that a request is about.
+// planDrain plans the drain that a request describes.
 func (s *session) planDrain(r *http.Request) (*moves.Survey, *moves.Drain, *drainPage, error) {
-	look, id, err := s.brokerOf(r)
+	survey, id, err := s.brokerOf(r)
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	page := &drainPage{Broker: id, Throttle: r.FormValue("throttle"), Typed: r.FormValue("typed")}
 	if !r.Form.Has("throttle") {
-		page.Throttle = offeredThrottle
+		page.Throttle = defaultFormThrottle
 	}
 	if page.rate, err = moves.ReadThrottle(page.Throttle); err != nil {
 		page.Wrong = err.Error()
 	}
 	d := &moves.Drain{Brokers: []int32{id}}
-	page.Change, err = d.Plan(r.Context(), s.mover(), look)
-	return look, d, page, err
+	page.Change, err = d.Plan(r.Context(), s.mover(), survey)
+	return survey, d, page, err
 }
 
 func (c *Console) previewDrain(w http.ResponseWriter, r *http.Request, s *session) error {
-	look, _, page, err := s.planDrain(r)
+	survey, _, page, err := s.planDrain(r)
 	if err != nil {
 		return err
 	}
 	if r.Form.Has("undo") {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Content-Disposition", fmt.Sprintf(`attachment; filename="before-drain-%d.json"`, page.Broker))
-		return json.NewEncoder(w).Encode(page.Undo(look))
+		return json.NewEncoder(w).Encode(page.Undo(survey))
 	}
 	return c.show(w, r, s, "drain", fmt.Sprint("Drain broker ", page.Broker), page)
 }
 
 func (c *Console) drain(w http.ResponseWriter, r *http.Request, s *session) error {
-	look, d, page, err := s.planDrain(r)
+	survey, d, page, err := s.planDrain(r)
 	switch {
 	case err != nil:
 		return err
@@ -205,21 +206,21 @@ func (c *Console) drain(w http.ResponseWriter, r *http.Request, s *session) erro
 		c.render(w, r, s, http.StatusBadRequest, "drain", fmt.Sprint("Drain broker ", page.Broker), page)
 		return nil
 	}
-	m, said := s.mover(), "draining"
-	m.Note = func(string) { said = "draining-open" }
-	if err := d.Cordon(r.Context(), m, look); err != nil {
+	m, notice := s.mover(), "draining"
+	m.Note = func(string) { notice = "draining-open" }
+	if err := d.Cordon(r.Context(), m, survey); err != nil {
 		return err
 	}
-	s.changed()
-	if err := s.mover().Apply(r.Context(), look, page.Change, page.rate); err != nil {
+	s.invalidateTopics()
+	if err := s.mover().Apply(r.Context(), survey, page.Change, page.rate); err != nil {
 		return err
 	}
 	s.follow(d, page.Change, page.rate)
-	return back(w, r, "/moves", said)
+	return back(w, r, "/moves", notice)
 }
 
-// follow sees a drain to its end, as long as the session lasts; one for each broker. If it does not
-// get that far the moves end all the same, and the page offers to take their throttles away.
+// follow supervises a drain in the background until it completes or the session ends. A new drain of a broker replaces
+// the previous one. If supervision ends early, the moves still complete, and the page offers to remove their throttles.
 func (s *session) follow(d *moves.Drain, c *moves.Change, throttle int64) {
 	ctx, cancel := context.WithCancel(context.Background())
 	if earlier, ok := s.drains.Swap(d.Brokers[0], cancel); ok {
@@ -227,6 +228,6 @@ func (s *session) follow(d *moves.Drain, c *moves.Change, throttle int64) {
 	}
 	go func() {
 		defer cancel()
-		_, _ = d.Follow(ctx, s.mover(), c, throttle, func([]moves.Progress) {}) // the page shows what came of it
+		_, _ = d.Follow(ctx, s.mover(), c, throttle, func([]moves.Progress) {}) // the page shows the outcome
 	}()
 }

@@ -15,26 +15,27 @@ import (
 )
 
 const (
-	namePatience = time.Second // that a page waits for the cluster's name
-	nameFresh    = time.Minute // nodes have another one when they are started anew
-	nameRetry    = 10 * time.Second
-	nameMax      = 40 // bytes of it on a page
-	idMax        = 6  // characters of a drawn id that stand for a name
+	nameTimeout = time.Second // how long a page waits for the cluster name
+	nameTTL     = time.Minute // the name can change when nodes restart
+	nameRetry   = 10 * time.Second
+	nameMax     = 40 // maximum bytes displayed
+	idMax       = 6  // characters of a random cluster ID that serve as a name
 )
 
-// identity is what tells the pages of one cluster from those of another.
+// identity is the name and color that distinguish one cluster's pages from another's.
 type identity struct {
-	Name  string
-	Color string // one of Colors; nothing: the cluster is not known yet
-	ByID  bool   // nobody has named it
-	told  bool   // by the nodes' configuration, which not everybody may see
+	Name       string
+	Color      string // one of Colors; empty until the cluster is known
+	ByID       bool   // the cluster has no name, so Name is its ID
+	fromConfig bool   // read from the broker configuration, which needs a permission
 }
 
-// shades are the icons' colours. A tab may be light or dark.
-var shades = map[string]string{"red": "#d9453b", "orange": "#d97a1f", "yellow": "#b8930f", "green": "#2f9e5b", "teal": "#1f9aa3", "blue": "#4d7bb5",
+// iconColors are the colors of the tab icon. They are visible on both light and dark tabs.
+var iconColors = map[string]string{"red": "#d9453b", "orange": "#d97a1f", "yellow": "#b8930f", "green": "#2f9e5b",
+	"teal": "#1f9aa3", "blue": "#4d7bb5",
 	"purple": "#9467d6", "pink": "#d655a0"}
 
-// Colors are those that a cluster may have.
+// Colors returns the valid values of cluster.color.
 func Colors() []string {
 	k, _ := config.Find(config.NodeKeys, colorKey)
 	return slices.Clone(k.Valid[1:])
@@ -45,23 +46,24 @@ const (
 	colorKey = "cluster.color"
 )
 
-// names keeps the identity that the cluster told last. Whoever opens the console sees it.
+// names holds the last identity read from the cluster. All users of the console share it.
 type names struct {
-	asking sync.Mutex // held while somebody asks: nobody else waits for that
+	refreshing sync.Mutex // held during a refresh; other requests do not wait for it
 
 	mu   sync.Mutex
 	last identity
-	next time.Time // when it is asked for again
+	next time.Time // the time of the next refresh
 }
 
-// identity says what the cluster is called: as the console's options say, else as its nodes do, else by its id.
+// identity returns the cluster's name and color. The console's options take precedence, then the brokers'
+// configuration, then the cluster ID.
 func (c *Console) identity(ctx context.Context, s *session) identity {
 	n := &c.names
-	if s != nil && n.asking.TryLock() {
-		defer n.asking.Unlock()
+	if s != nil && n.refreshing.TryLock() {
+		defer n.refreshing.Unlock()
 		if n.due() {
 			found, err := s.identify(ctx)
-			n.note(found, err)
+			n.update(found, err)
 		}
 	}
 	n.mu.Lock()
@@ -88,31 +90,32 @@ func (n *names) due() bool {
 	return time.Now().After(n.next)
 }
 
-func (n *names) note(found identity, err error) {
+func (n *names) update(found identity, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if err != nil {
 		n.next = time.Now().Add(nameRetry)
 		return
 	}
-	if found.told || !n.last.told { // who may see less takes no name away
+	if found.fromConfig || !n.last.fromConfig { // a user with fewer permissions must not erase the name
 		n.last = found
 	}
-	if n.next = time.Now().Add(nameFresh); !n.last.told {
-		n.next = time.Now().Add(nameRetry) // the next user may see more
+	if n.next = time.Now().Add(nameTTL); !n.last.fromConfig {
+		n.next = time.Now().Add(nameRetry) // the next user may have the permission
 	}
 }
 
-// identify asks the cluster. Who may not see its configuration gets its id.
+// identify reads the identity from the cluster. It falls back to the cluster ID if the user may not describe
+// configurations.
 func (s *session) identify(ctx context.Context) (out identity, err error) {
-	ctx, cancel := context.WithTimeout(ctx, namePatience)
+	ctx, cancel := context.WithTimeout(ctx, nameTimeout)
 	defer cancel()
 	found, err := s.admin().Cluster(ctx)
 	if err != nil || len(found.Brokers) == 0 {
 		return out, err
 	}
 	configs, err := s.admin().Configs(ctx, clientlib.BrokerResource(found.Brokers[0].ID), nameKey, colorKey)
-	out.told = err == nil
+	out.fromConfig = err == nil
 	for _, e := range configs {
 		switch {
 		case e.Value == nil:
@@ -128,15 +131,15 @@ func (s *session) identify(ctx context.Context) (out identity, err error) {
 	return out, ctx.Err()
 }
 
-// shortID is a cluster's id, or the beginning of one that was drawn.
+// shortID abbreviates a randomly generated cluster ID, and returns any other ID unchanged.
 func shortID(id string) string {
-	if drawn, err := base64.RawURLEncoding.DecodeString(id); err == nil && len(drawn) == 16 {
+	if decoded, err := base64.RawURLEncoding.DecodeString(id); err == nil && len(decoded) == 16 {
 		return id[:idMax]
 	}
 	return id
 }
 
-// colorOf gives a name a colour that is always the same. Red is for who asks for it: it looks like trouble.
+// colorOf derives a stable color from a name. It never picks red, which suggests a problem.
 func colorOf(name string) string {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(name))
@@ -144,14 +147,14 @@ func colorOf(name string) string {
 	return list[h.Sum32()%uint32(len(list))]
 }
 
-// icon is the picture in the tab, in the cluster's colour.
+// icon serves the tab icon in the cluster's color.
 func icon(w http.ResponseWriter, r *http.Request) {
 	content, err := static.ReadFile("static/icon.svg")
 	if err != nil {
-		panic(err) // it is part of this package
+		panic(err) // the file is embedded
 	}
-	if shade := shades[r.URL.Query().Get("color")]; shade != "" {
-		content = []byte(strings.Replace(string(content), shades["blue"], shade, 1))
+	if shade := iconColors[r.URL.Query().Get("color")]; shade != "" {
+		content = []byte(strings.Replace(string(content), iconColors["blue"], shade, 1))
 	}
 	w.Header().Set("Content-Type", "image/svg+xml")
 	w.Header().Set("Cache-Control", "no-cache")

@@ -17,7 +17,7 @@ var (
 	heads  = regexp.MustCompile(`<header class="(\w+)">`)
 )
 
-func lookOf(t *testing.T, page string) (title, color string) {
+func titleAndColor(t *testing.T, page string) (title, color string) {
 	t.Helper()
 	a, b := titles.FindStringSubmatch(page), heads.FindStringSubmatch(page)
 	if a == nil || b == nil {
@@ -26,58 +26,58 @@ func lookOf(t *testing.T, page string) (title, color string) {
 	return a[1], b[1]
 }
 
-// TestClustersDiffer: who has the consoles of two clusters open sees which is which.
+// TestClustersDiffer checks that the consoles of different clusters have different titles and stable colors.
 func TestClustersDiffer(t *testing.T) {
 	named := startNode(t, "cluster.name=shop <prod>")
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: named}})
-	title, color := lookOf(t, p.get("/"))
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: named}})
+	title, color := titleAndColor(t, p.get("/"))
 	if title != "Overview – shop &lt;prod&gt; – Odradek" || color == "red" {
 		t.Errorf("%q in %s", title, color)
 	}
 	for range 3 {
-		if _, again := lookOf(t, p.get("/topics")); again != color {
-			t.Errorf("it was %s, and is %s", color, again)
+		if _, again := titleAndColor(t, p.get("/topics")); again != color {
+			t.Errorf("the color changed from %s to %s", color, again)
 		}
 	}
-	p.wants(p.get("/topics"), "Odradek shop <prod> Topics")
+	p.wantText(p.get("/topics"), "Odradek shop <prod> Topics")
 
 	red := startNode(t, "cluster.name=shop-test", "cluster.color=Red")
-	p = open(t, Options{Cluster: clientlib.Config{Bootstrap: red}})
-	if title, color = lookOf(t, p.get("/")); color != "red" || !strings.Contains(title, "shop-test") {
+	p = openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: red}})
+	if title, color = titleAndColor(t, p.get("/")); color != "red" || !strings.Contains(title, "shop-test") {
 		t.Errorf("%q in %s", title, color)
 	}
-	p = open(t, Options{Cluster: clientlib.Config{Bootstrap: red}, Name: "mine", Color: "teal"})
-	if title, color = lookOf(t, p.get("/")); color != "teal" || !strings.Contains(title, "– mine –") {
+	p = openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: red}, Name: "mine", Color: "teal"})
+	if title, color = titleAndColor(t, p.get("/")); color != "teal" || !strings.Contains(title, "– mine –") {
 		t.Errorf("%q in %s", title, color)
 	}
 
 	unnamed := startNode(t)
-	p = open(t, Options{Cluster: clientlib.Config{Bootstrap: unnamed}})
+	p = openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: unnamed}})
 	found, err := p.console.everyone.admin().Cluster(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if title, _ = lookOf(t, p.get("/")); !strings.Contains(title, "– "+found.ID[:idMax]+" –") {
-		t.Errorf("%q of cluster %s", title, found.ID)
+	if title, _ = titleAndColor(t, p.get("/")); !strings.Contains(title, "– "+found.ID[:idMax]+" –") {
+		t.Errorf("title %q for cluster %s", title, found.ID)
 	}
 }
 
 func TestShortID(t *testing.T) {
 	for id, want := range map[string]string{"MkU3OEVBNTcwNTJENDM2Qg": "MkU3OE", "shop-prod": "shop-prod", "": ""} {
 		if got := shortID(id); got != want {
-			t.Errorf("%q is called %q, want %q", id, got, want)
+			t.Errorf("shortID(%q) = %q, want %q", id, got, want)
 		}
 	}
 }
 
-// TestColorsCanBeRead: the name stands on its colour, with WCAG's contrast for text.
-func TestColorsCanBeRead(t *testing.T) {
+// TestColorContrast checks that the cluster name has WCAG's minimum text contrast on every color.
+func TestColorContrast(t *testing.T) {
 	css, err := static.ReadFile("static/console.css")
 	if err != nil {
 		t.Fatal(err)
 	}
 	on := regexp.MustCompile(`--on-button: (#\w+)`).FindAllStringSubmatch(string(css), -1)
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: "127.0.0.1:1"}})
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: "127.0.0.1:1"}})
 	icons := map[string]bool{}
 	for _, color := range Colors() {
 		of := regexp.MustCompile(`\.`+color+` { --cluster: (#\w+); }`).FindAllStringSubmatch(string(css), -1)
@@ -89,7 +89,7 @@ func TestColorsCanBeRead(t *testing.T) {
 				t.Errorf("%s, %s: the contrast is %.1f", color, scheme, c)
 			}
 		}
-		resp, err := http.Get(p.at + "/icon.svg?color=" + color)
+		resp, err := http.Get(p.baseURL + "/icon.svg?color=" + color)
 		icons[p.read(resp, err, http.StatusOK)] = true
 	}
 	if len(icons) != len(Colors()) {
@@ -97,7 +97,7 @@ func TestColorsCanBeRead(t *testing.T) {
 	}
 }
 
-// luminance is WCAG's, of #rgb or #rrggbb.
+// luminance returns the WCAG relative luminance of a color in the form #rgb or #rrggbb.
 func luminance(hex string) float64 {
 	if hex = hex[1:]; len(hex) == 3 {
 		hex = string([]byte{hex[0], hex[0], hex[1], hex[1], hex[2], hex[2]})
@@ -120,31 +120,31 @@ func contrast(a, b string) float64 {
 	return (max(x, y) + 0.05) / (min(x, y) + 0.05)
 }
 
-// TestNameOfSilentCluster: who has given a name sees it while the cluster does not answer, too.
-func TestNameOfSilentCluster(t *testing.T) {
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: "127.0.0.1:1"}, Name: "away"})
-	resp, err := p.Get(p.at + "/none")
+// TestNameOfUnreachableCluster checks that a configured name is shown even if the cluster is down.
+func TestNameOfUnreachableCluster(t *testing.T) {
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: "127.0.0.1:1"}, Name: "away"})
+	resp, err := p.Get(p.baseURL + "/none")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
 	body, _ := io.ReadAll(resp.Body)
-	if title, _ := lookOf(t, string(body)); !strings.Contains(title, "away") {
+	if title, _ := titleAndColor(t, string(body)); !strings.Contains(title, "away") {
 		t.Errorf("%q", title)
 	}
 }
 
-// TestNameStays: a user who may not see the brokers' configuration does not take the name away that others have found there.
+// TestNameStays checks that a user who may not describe configurations does not erase the cached name.
 func TestNameStays(t *testing.T) {
 	var n names
-	n.note(identity{Name: "MkU3OE", ByID: true}, nil)
-	n.note(identity{Name: "shop-prod", told: true}, nil)
-	n.note(identity{Name: "MkU3OE", ByID: true}, nil)
+	n.update(identity{Name: "MkU3OE", ByID: true}, nil)
+	n.update(identity{Name: "shop-prod", fromConfig: true}, nil)
+	n.update(identity{Name: "MkU3OE", ByID: true}, nil)
 	if n.last.Name != "shop-prod" {
-		t.Errorf("it is called %s", n.last.Name)
+		t.Errorf("the name is %s", n.last.Name)
 	}
-	n.note(identity{Name: "shop", told: true}, nil)
-	if n.note(identity{}, io.EOF); n.last.Name != "shop" {
-		t.Errorf("it is called %s after it had another name", n.last.Name)
+	n.update(identity{Name: "shop", fromConfig: true}, nil)
+	if n.update(identity{}, io.EOF); n.last.Name != "shop" {
+		t.Errorf("the name is %s after a rename", n.last.Name)
 	}
 }

@@ -10,33 +10,35 @@ import (
 
 type overviewPage struct {
 	*state
-	Behind   []lag.Group // that are furthest behind
+	Behind   []lag.Group // the groups with the highest lag
 	Counting bool
-	In       rate   // of all topics but internal ones
-	Start    string // a topic to begin with, while there is no record yet; nothing: there is one
-	Create   bool   // that topic is not there yet
+	In       rate   // the write rate of all non-internal topics
+	Start    string // topic for the Get started hint; empty once there are records
+	Create   bool   // that topic does not exist yet
 }
 
 func (p *overviewPage) command() command { return odradek("cluster health") }
 
-// alarms is how many things are wrong, for the title of the page: it is seen in a tab.
+// alarms returns the number of problems. It appears in the page title, so that a background tab shows it.
 func (p *overviewPage) alarms() int { return p.Count() }
 
-// behindMax is how many groups the overview names.
+// behindMax is the maximum number of groups on the overview.
 const behindMax = 10
 
-// startMax is how many partitions a cluster may have to be looked at for its first record.
+// startMax is the largest number of partitions for which the overview checks whether the cluster is empty.
 const startMax = 50
 
-// start names a topic for the first record, and whether it has to be made. A cluster that has records needs none.
-func (s *session) start(ctx context.Context, topics []clientlib.Topic) (name string, create bool) {
+// starterTopic returns a topic for the Get started hint, and whether it must be created. It returns "" if the cluster
+// has records.
+func (s *session) starterTopic(ctx context.Context, topics []clientlib.Topic) (name string, create bool) {
 	var parts []clientlib.TopicPartition
 	for i := range topics {
 		if topics[i].Internal {
 			continue
 		}
 		all := partitionsOf(&topics[i])
-		if readable, _ := led(&topics[i], all); len(readable) < len(all) { // there may be records
+		// An offline partition may have records.
+		if readable, _ := withLeader(&topics[i], all); len(readable) < len(all) {
 			return "", false
 		}
 		if parts = append(parts, all...); len(parts) > startMax {
@@ -46,9 +48,9 @@ func (s *session) start(ctx context.Context, topics []clientlib.Topic) (name str
 	if len(parts) == 0 {
 		return "greetings", true
 	}
-	ctx, cancel := context.WithTimeout(ctx, measurePatience)
+	ctx, cancel := context.WithTimeout(ctx, measureTimeout)
 	defer cancel()
-	list, err := s.admin().Impatient(measurePatience).Offsets(ctx, clientlib.OffsetLatest, false, parts...)
+	list, err := s.admin().Impatient(measureTimeout).Offsets(ctx, clientlib.OffsetLatest, false, parts...)
 	if err != nil {
 		return "", false
 	}
@@ -74,7 +76,7 @@ func (c *Console) overview(w http.ResponseWriter, r *http.Request, s *session) e
 	}
 	groups, at := s.knownLags()
 	page := &overviewPage{state: found, Counting: at.IsZero(), In: s.rates.of(names...)}
-	page.Start, page.Create = s.start(r.Context(), found.Topics)
+	page.Start, page.Create = s.starterTopic(r.Context(), found.Topics)
 	for _, g := range lag.Busiest(groups) {
 		if g.Lag > 0 && len(page.Behind) < behindMax {
 			page.Behind = append(page.Behind, g)

@@ -60,7 +60,7 @@ func previewStored(description string, b []byte) (c cell) {
 }
 
 func preview(b []byte) (c cell) {
-	id, rest, framed := registered(b)
+	id, rest, framed := splitSchemaID(b)
 	switch {
 	case b == nil:
 		c.None = "null"

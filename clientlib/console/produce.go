@@ -12,15 +12,15 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// produceForm is a record as the form has it.
+// produceForm holds the fields of the form that produces a record.
 type produceForm struct {
 	Topic, Partition string
 	Key, KeyKind     string // kinds: text, null, base64, schema
 	Value, ValueKind string
-	Headers          string // name: value, one a line
-	BinaryHeaders    bool   // the record to send again has headers that this form cannot hold
+	Headers          string // one "name: value" per line
+	BinaryHeaders    bool   // the record to resend has headers that the form cannot represent
 	Partitions       int
-	Schemas          []schemaChoice // of the key and the value
+	Schemas          []schemaChoice // for the key and the value
 	Error            string
 }
 
@@ -30,14 +30,14 @@ func (p *produceForm) command() command {
 
 var kinds = []string{"text", "null", "base64", schemaKind}
 
-// Kinds are the ways to write a key or a value.
+// Kinds returns the encodings that the form offers for a key or value.
 func (p *produceForm) Kinds() []string { return kinds }
 
 func formOf(b []byte) (text, kind string) {
 	switch {
 	case b == nil:
 		return "", "null"
-	case readable(b) && !strings.Contains(string(b), "\r"): // browsers send each line end as two characters
+	case readable(b) && !strings.Contains(string(b), "\r"): // browsers normalize line breaks to CRLF
 		return string(b), "text"
 	}
 	return base64.StdEncoding.EncodeToString(b), "base64"
@@ -46,8 +46,8 @@ func formOf(b []byte) (text, kind string) {
 func (c *Console) produceForm(w http.ResponseWriter, r *http.Request, s *session) error {
 	q := r.URL.Query()
 	form := &produceForm{Topic: q.Get("topic"), KeyKind: "null", ValueKind: "text", Schemas: schemaChoices(r)}
-	if q.Get("offset") != "" { // "send this again"
-		found, _, err := s.one(r)
+	if q.Get("offset") != "" { // resend an existing record
+		found, _, err := s.readRecord(r)
 		if err != nil {
 			return err
 		}
@@ -65,7 +65,7 @@ func (c *Console) produceForm(w http.ResponseWriter, r *http.Request, s *session
 	return c.show(w, r, s, "produce", "Produce", form)
 }
 
-// bytesOf reads a key or a value of the form.
+// bytesOf decodes the key or value field of the form.
 func bytesOf(r *http.Request, field string) ([]byte, error) {
 	text := r.FormValue(field)
 	switch kind := r.FormValue(field + "-kind"); kind {
@@ -86,7 +86,7 @@ func bytesOf(r *http.Request, field string) ([]byte, error) {
 }
 
 func (c *Console) produce(w http.ResponseWriter, r *http.Request, s *session) error {
-	t, err := s.named(r.Context(), strings.TrimSpace(r.FormValue("topic")))
+	t, err := s.findTopic(r.Context(), strings.TrimSpace(r.FormValue("topic")))
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (c *Console) produce(w http.ResponseWriter, r *http.Request, s *session) er
 	return back(w, r, "/record", "sent", "topic", sent.Topic, "partition", strconv.Itoa(int(sent.Partition)), "offset", strconv.FormatInt(max(sent.Offset, 0), 10))
 }
 
-// send writes one record with a client of its own: it tries no longer than its user waits.
+// send produces one record. It uses a separate client, so that retries end with the HTTP request.
 func (s *session) send(ctx context.Context, r *clientlib.Message) (clientlib.Sent, error) {
 	client, err := clientlib.New(s.config)
 	if err != nil {

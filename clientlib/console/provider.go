@@ -12,14 +12,14 @@ import (
 	"odradek/net/oauth"
 )
 
-// People log in at the cluster's identity provider, and the console shows their token to the brokers.
+// Users sign in at the cluster's identity provider, and the console presents their token to the brokers.
 
 const (
 	callbackPath = "/login/callback"
 	attemptMax   = 10 * time.Minute
 )
 
-// callback is where the provider sends a browser back to. It must know that address.
+// callback returns the OAuth redirect URL, which must be registered with the provider.
 func (c *Console) callback(r *http.Request) string {
 	switch {
 	case c.options.URL != "":
@@ -30,8 +30,8 @@ func (c *Console) callback(r *http.Request) string {
 	return "http://" + r.Host + callbackPath
 }
 
-// attemptCookie keeps a login that has begun in the browser that began it: a code that somebody else
-// slips in does not fit.
+// attemptCookie binds a sign-in attempt to the browser that started it, so that an injected authorization code is
+// rejected.
 func attemptCookie(r *http.Request, value string, seconds int) *http.Cookie {
 	return &http.Cookie{Name: cookie(r) + "_attempt", Value: value, Path: callbackPath, MaxAge: seconds, HttpOnly: true,
 		Secure: r.TLS != nil, SameSite: http.SameSiteLaxMode}
@@ -40,39 +40,40 @@ func attemptCookie(r *http.Request, value string, seconds int) *http.Cookie {
 func (c *Console) toProvider(w http.ResponseWriter, r *http.Request) {
 	to, a, err := c.options.Provider.Begin(r.Context(), c.callback(r))
 	if err != nil {
-		c.refuseLogin(w, r, c.loginPage(next(r)), http.StatusBadGateway, "Cannot reach the identity provider: "+
+		c.rejectSignIn(w, r, c.loginPage(next(r)), http.StatusBadGateway, "Cannot reach the identity provider: "+
 			err.Error())
 		return
 	}
-	kept := url.Values{"state": {a.State}, "verifier": {a.Verifier}, "next": {next(r)}}
-	http.SetCookie(w, attemptCookie(r, kept.Encode(), int(attemptMax.Seconds())))
+	saved := url.Values{"state": {a.State}, "verifier": {a.Verifier}, "next": {next(r)}}
+	http.SetCookie(w, attemptCookie(r, saved.Encode(), int(attemptMax.Seconds())))
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
 
 func (c *Console) fromProvider(w http.ResponseWriter, r *http.Request) {
-	var kept url.Values
+	var saved url.Values
 	if mine, err := r.Cookie(attemptCookie(r, "", 0).Name); err == nil {
-		kept, _ = url.ParseQuery(mine.Value)
+		saved, _ = url.ParseQuery(mine.Value)
 	}
 	http.SetCookie(w, attemptCookie(r, "", -1))
-	a, form := oauth.Attempt{State: kept.Get("state"), Verifier: kept.Get("verifier")}, c.loginPage(ours(kept.Get("next")))
+	a, form := oauth.Attempt{State: saved.Get("state"), Verifier: saved.Get("verifier")},
+		c.loginPage(localPath(saved.Get("next")))
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
 	switch {
 	case a.State == "" || subtle.ConstantTimeCompare([]byte(a.State), []byte(r.FormValue("state"))) != 1:
-		c.refuseLogin(w, r, form, http.StatusForbidden,
+		c.rejectSignIn(w, r, form, http.StatusForbidden,
 			"This sign-in attempt has expired or was started in another browser. Sign in again.")
 	case r.FormValue("error") != "":
-		c.refuseLogin(w, r, form, http.StatusForbidden,
+		c.rejectSignIn(w, r, form, http.StatusForbidden,
 			fmt.Sprintf("The identity provider rejected the sign-in: %.100s", r.FormValue("error")))
 	case !c.logins.mayTry(address):
-		c.refuseLogin(w, r, form, http.StatusTooManyRequests, tooManyRefused)
+		c.rejectSignIn(w, r, form, http.StatusTooManyRequests, tooManyFailures)
 	default:
 		login, err := c.options.Provider.Finish(r.Context(), c.callback(r), r.FormValue("code"), a)
 		if err != nil {
-			c.logins.refused(address)
-			c.refuseLogin(w, r, form, http.StatusForbidden, err.Error())
+			c.logins.recordFailure(address)
+			c.rejectSignIn(w, r, form, http.StatusForbidden, err.Error())
 			return
 		}
-		c.enter(w, r, form, login)
+		c.startSession(w, r, form, login)
 	}
 }

@@ -11,42 +11,42 @@ import (
 
 const (
 	sampleEvery = 5 * time.Second
-	// ratesSpan is how far back rates are drawn.
-	ratesSpan = 10 * time.Minute
-	// ratesIdle is how long samples are taken when nobody looks any more.
-	ratesIdle = 2 * time.Minute
-	// ratesMost is how many partitions are asked for where their logs end; a cluster with more has no rates here.
-	ratesMost = 50_000
-	bucketsOf = 12 // of ratesSpan, that are drawn
+	// ratesWindow is how far back the sparklines reach.
+	ratesWindow = 10 * time.Minute
+	// ratesIdleTimeout is how long sampling continues after the last page view.
+	ratesIdleTimeout = 2 * time.Minute
+	// ratesMaxPartitions limits the partitions whose end offsets are sampled. A larger cluster shows no rates.
+	ratesMaxPartitions = 50_000
+	sparklineBars      = 12 // bars in a sparkline
 )
 
-// sample is where the logs of all topics ended, added up for each topic.
+// sample holds the sum of the end offsets of each topic at one time.
 type sample struct {
 	at   time.Time
 	ends map[string]int64
-	read map[string]int64 // where groups stand, likewise
+	read map[string]int64 // the sum of the committed offsets of each topic
 }
 
-// rates are how many records come in, by topic, as any client can see it: logs end further on.
+// rates measures records per second for each topic from the growth of its end offsets, which any client can read.
 type rates struct {
-	mu      sync.Mutex
-	samples []sample
-	asked   time.Time
-	running bool
+	mu         sync.Mutex
+	samples    []sample
+	lastViewed time.Time
+	running    bool
 }
 
-// rate is what came into a topic lately.
+// rate is the recent write rate of a topic.
 type rate struct {
-	PerSecond float64 // in the last half minute; -1: not known yet
-	Drawn     string  // of ratesSpan; nothing: too little is known
+	PerSecond float64 // over the last 30 seconds; -1 if not known yet
+	Drawn     string  // the sparkline; empty if there are too few samples
 }
 
-// watch has samples taken as long as somebody looks.
+// watch records a page view, and starts sampling if it is not running.
 func (s *session) watch() {
 	r := &s.rates
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.asked = time.Now()
+	r.lastViewed = time.Now()
 	if r.running {
 		return
 	}
@@ -58,7 +58,7 @@ func (s *session) watch() {
 	}()
 }
 
-// sample asks where all logs end. It returns false when nobody has looked for a while.
+// sample records the end offsets of all logs. It returns false once no page has been viewed for ratesIdleTimeout.
 func (s *session) sample() bool {
 	r := &s.rates
 	ctx, cancel := context.WithTimeout(context.Background(), sampleEvery)
@@ -69,7 +69,7 @@ func (s *session) sample() bool {
 		parts = append(parts, partitionsOf(&topics[i])...)
 	}
 	ends := map[string]int64{}
-	if err == nil && len(parts) > 0 && len(parts) <= ratesMost {
+	if err == nil && len(parts) > 0 && len(parts) <= ratesMaxPartitions {
 		list, _ := s.admin().Impatient(sampleEvery).Offsets(ctx, clientlib.OffsetLatest, false, parts...)
 		for _, o := range list {
 			ends[o.Topic] += o.Offset
@@ -79,16 +79,16 @@ func (s *session) sample() bool {
 	defer r.mu.Unlock()
 	now := time.Now()
 	r.samples = append(r.samples, sample{now, ends, s.committed()})
-	for now.Sub(r.samples[0].at) > ratesSpan+sampleEvery {
+	for now.Sub(r.samples[0].at) > ratesWindow+sampleEvery {
 		r.samples = r.samples[1:]
 	}
-	if now.Sub(r.asked) > ratesIdle {
+	if now.Sub(r.lastViewed) > ratesIdleTimeout {
 		r.running, r.samples = false, nil
 	}
 	return r.running
 }
 
-// committed adds up where groups stand in each topic, as they were seen last.
+// committed sums the committed offsets of all groups for each topic, from the latest lag measurement.
 func (s *session) committed() map[string]int64 {
 	s.lags.Look()
 	groups, _, _ := s.lags.Last()
@@ -101,8 +101,8 @@ func (s *session) committed() map[string]int64 {
 	return out
 }
 
-// out is how many records a second the groups of a topic have read lately; -1: not known yet. Groups
-// are looked at less often than logs, so it is that of a minute.
+// out returns the records per second that groups consume from a topic, or -1 if that is not known yet. It averages over
+// a minute, because committed offsets are sampled less often than end offsets.
 func (r *rates) out(topic string) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -118,7 +118,7 @@ func (r *rates) out(topic string) float64 {
 	return float64(max(last.read[topic]-before, 0)) / last.at.Sub(first.at).Seconds()
 }
 
-// of returns the rate of one topic, or of all that are named.
+// of returns the combined write rate of the given topics.
 func (r *rates) of(topics ...string) rate {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -127,12 +127,12 @@ func (r *rates) of(topics ...string) rate {
 	if n < 2 {
 		return out
 	}
-	added := func(from, to int) float64 { // a second
+	added := func(from, to int) float64 { // records per second
 		sum := int64(0)
 		for _, topic := range topics {
 			before, known := r.samples[from].ends[topic]
 			after, still := r.samples[to].ends[topic]
-			if known && still && after > before { // less: a partition did not answer, or the topic is a new one
+			if known && still && after > before { // a decrease means a missing partition or a recreated topic
 				sum += after - before
 			}
 		}
@@ -140,20 +140,20 @@ func (r *rates) of(topics ...string) rate {
 	}
 	out.PerSecond = added(max(n-7, 0), n-1)
 	const bars = "▁▂▃▄▅▆▇█"
-	width := max(n/bucketsOf, 1)
+	width := max(n/sparklineBars, 1)
 	var buckets []float64
-	most := 0.0
-	for to := n - 1; to-width >= 0 && len(buckets) < bucketsOf; to -= width {
+	peak := 0.0
+	for to := n - 1; to-width >= 0 && len(buckets) < sparklineBars; to -= width {
 		buckets = append(buckets, added(to-width, to))
-		most = max(most, buckets[len(buckets)-1])
+		peak = max(peak, buckets[len(buckets)-1])
 	}
-	if most == 0 || len(buckets) < 3 {
+	if peak == 0 || len(buckets) < 3 {
 		return out
 	}
-	var drawn strings.Builder
+	var line strings.Builder
 	for i := len(buckets) - 1; i >= 0; i-- {
-		drawn.WriteRune([]rune(bars)[int(buckets[i]/most*7)])
+		line.WriteRune([]rune(bars)[int(buckets[i]/peak*7)])
 	}
-	out.Drawn = drawn.String()
+	out.Drawn = line.String()
 	return out
 }

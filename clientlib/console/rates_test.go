@@ -6,14 +6,13 @@ import (
 	"time"
 )
 
-// TestRates: a topic that is new, was deleted and made again, or was not told of for once, has no
-// rate that never was.
+// TestRates checks that a new topic, a recreated topic and a missing sample do not produce a false rate.
 func TestRates(t *testing.T) {
 	var r rates
 	if got := r.of("a"); got.PerSecond != -1 || got.Drawn != "" {
-		t.Errorf("nothing is known: %+v", got)
+		t.Errorf("rate without samples: %+v", got)
 	}
-	began := time.Unix(0, 0)
+	start := time.Unix(0, 0)
 	for i := range int64(5) {
 		ends := map[string]int64{"a": 1000 + 50*i, "idle": 7}
 		if i > 2 {
@@ -21,7 +20,7 @@ func TestRates(t *testing.T) {
 		} else {
 			ends["again"] = 900
 		}
-		r.samples = append(r.samples, sample{began.Add(time.Duration(i) * sampleEvery), ends,
+		r.samples = append(r.samples, sample{start.Add(time.Duration(i) * sampleEvery), ends,
 			map[string]int64{"a": 100 * i}})
 	}
 	for topic, want := range map[string]float64{"a": 10, "idle": 0, "new": 0, "again": 0, "none": 0} { // any order
@@ -30,22 +29,24 @@ func TestRates(t *testing.T) {
 		}
 	}
 	if r.out("a") != 20 || r.out("idle") != -1 {
-		t.Errorf("read: %v and %v a second", r.out("a"), r.out("idle"))
+		t.Errorf("consume rates: %v and %v per second", r.out("a"), r.out("idle"))
 	}
 	if got := r.of("a", "idle"); got.PerSecond != 10 || got.Drawn != "████" {
 		t.Errorf("together: %+v", got)
 	}
 }
 
-// TestFew: a page with many partitions begins with those that want attention.
-func TestFew(t *testing.T) {
+// TestWorstFirst checks that a page with many partitions shows the worst ones first.
+func TestWorstFirst(t *testing.T) {
 	list := make([]int, 200)
 	list[150] = 7
 	worse := func(a, b int) int { return b - a }
-	if shown, more := few(httptest.NewRequest("GET", "/topic", nil), list, worse); len(shown) != fewMax || shown[0] != 7 || more != 200 {
+	if shown, more := worstFirst(httptest.NewRequest("GET", "/topic", nil), list,
+		worse); len(shown) != maxInitialRows || shown[0] != 7 || more != 200 {
 		t.Errorf("%v of %d", shown, more)
 	}
-	if shown, more := few(httptest.NewRequest("GET", "/topic?all=1", nil), list, worse); len(shown) != 200 || shown[150] != 7 || more != 0 {
+	if shown, more := worstFirst(httptest.NewRequest("GET", "/topic?all=1", nil), list, worse); len(shown) != 200 ||
+		shown[150] != 7 || more != 0 {
 		t.Errorf("all: %v of %d", shown, more)
 	}
 }

@@ -7,11 +7,11 @@ import (
 	"odradek/core/group/progress"
 )
 
-// awaitedMax is how many members that are waited for a page names.
+// awaitedMax is the maximum number of awaited members that a page names.
 const awaitedMax = 5
 
-// rebalance says why a group is not at rest: for whom it waits, for how long at most, and what began
-// it; nothing: it is at rest, or its coordinator does not tell.
+// rebalance describes a rebalance in progress: which members it waits for, their deadlines, and its cause. It returns
+// nil if the group is stable or its coordinator reports no progress.
 func rebalance(p *progress.Progress) (out []string) {
 	if p == nil || p.Until == 0 {
 		return nil
@@ -32,16 +32,16 @@ func rebalance(p *progress.Progress) (out []string) {
 		out = append(out, fmt.Sprintf("The group is waiting for %s to %s (timeout in %s).", memberName(&w.Who), w.For,
 			span(w.Until-p.Now)))
 	}
-	began := "The rebalance started " + span(p.Now-p.Cause.At) + " ago: " + p.Cause.Kind.String()
+	cause := "The rebalance started " + span(p.Now-p.Cause.At) + " ago: " + p.Cause.Kind.String()
 	if p.Cause.By != (progress.Client{}) {
-		began += ", " + memberName(&p.Cause.By)
+		cause += ", " + memberName(&p.Cause.By)
 	}
-	return append(out, began+".")
+	return append(out, cause+".")
 }
 
-func span(ms int64) string { return wait(float64(max(ms, 0)) / 1000) }
+func span(ms int64) string { return formatSeconds(float64(max(ms, 0)) / 1000) }
 
-// memberName names a member, and where it runs.
+// memberName returns the name and host of a member.
 func memberName(c *progress.Client) string {
 	name := c.Name()
 	if c.Host != "" {

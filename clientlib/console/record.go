@@ -18,20 +18,21 @@ import (
 	"odradek/clientlib/console/stored"
 )
 
-const shownBytes = 4 << 10 // of a value, unless the whole is asked for
+const shownBytes = 4 << 10 // bytes of a value shown by default
 
 // messageRow is a record in a list.
 type messageRow struct {
 	*clientlib.Consumed
-	Fate string // of its transaction: aborted, or open; nothing: consumers with read_committed get it
+	Fate string // aborted or open; empty if read_committed consumers get the record
 }
 
-// registered takes off what serializers of a schema registry write before a value: 0, and the schema's id in four bytes. Eight bytes are a number: so Java writes a long.
-func registered(b []byte) (schema uint32, rest []byte, ok bool) {
+// splitSchemaID strips the schema registry framing from a value: a zero byte and a four-byte schema ID. A value of
+// exactly eight bytes is assumed to be a Java long.
+func splitSchemaID(b []byte) (schema uint32, rest []byte, ok bool) {
 	if len(b) < 6 || len(b) == 8 || b[0] != 0 {
 		return 0, b, false
 	}
-	if schema = binary.BigEndian.Uint32(b[1:]); schema == 0 { // ids begin with 1
+	if schema = binary.BigEndian.Uint32(b[1:]); schema == 0 { // schema IDs start at 1
 		return 0, b, false
 	}
 	return schema, b[5:], true
@@ -41,7 +42,7 @@ func readable(b []byte) bool {
 	return utf8.Valid(b) && !bytes.ContainsFunc(b, func(r rune) bool { return r < ' ' && r != '\n' && r != '\t' && r != '\r' })
 }
 
-// cutText cuts a text after at most n bytes, between characters.
+// cutText truncates text to at most n bytes, at a character boundary.
 func cutText(b []byte, n int) string {
 	for n > 0 && !utf8.RuneStart(b[n]) {
 		n--
@@ -49,11 +50,11 @@ func cutText(b []byte, n int) string {
 	return string(b[:n])
 }
 
-// shownPart is a key, a value or a header as its page shows it.
+// shownPart is a key, value or header as the record page displays it.
 type shownPart struct {
 	Name  string
-	Kind  string // null, empty, JSON, text, binary; and the schema, if it has one
-	Words string // what a coordinator says there
+	Kind  string // null, empty, JSON, text or binary, after the schema ID if any
+	Words string // the decoded form of a coordinator's record
 	Text  string
 	Bytes int
 	Cut   bool
@@ -61,14 +62,14 @@ type shownPart struct {
 	Schema string // the ID or GUID with which it was decoded
 }
 
-// showValue is showPart of what may be for a schema registry.
+// showValue is like showPart, but recognizes the schema registry framing.
 func showValue(name string, b []byte, whole bool) shownPart {
-	schema, rest, ok := registered(b)
+	schema, rest, ok := splitSchemaID(b)
 	p := showPart(name, rest, whole)
 	if !ok {
 		return p
 	}
-	if p.Kind == "text" { // the length before a text may look like a character
+	if p.Kind == "text" { // an Avro length prefix can look like a character
 		p.Kind, p.Text = "binary", hex.Dump(rest[:len(p.Text)])
 	}
 	p.Kind = fmt.Sprintf("schema %d, %s", schema, p.Kind)
@@ -92,7 +93,8 @@ func showPart(name string, b []byte, whole bool) shownPart {
 		}
 		p.Text = hex.Dump(b)
 		return p
-	case (b[0] == '{' || b[0] == '[') && json.Indent(&pretty, b, "", "  ") == nil: // moves white space alone: every digit stays
+	// Changes only white space, so numbers keep all digits.
+	case (b[0] == '{' || b[0] == '[') && json.Indent(&pretty, b, "", "  ") == nil:
 		p.Kind, b = "JSON", pretty.Bytes()
 	default:
 		p.Kind = "text"
@@ -111,11 +113,11 @@ type recordPage struct {
 	Headers []shownPart
 	Codec   string
 	Txn     bool
-	Asked   string // the offset that was asked for, if there is none
-	Last    bool   // there is none after it
-	Missed  *miss  // a search that has found nothing more
+	Asked   string // the requested offset, if no record has it
+	Last    bool   // this is the last record of the partition
+	Missed  *miss  // set if a search found no further match
 	Decoder decoder
-	kept    url.Values
+	params  url.Values
 }
 
 func (p *recordPage) command() command {
@@ -128,22 +130,23 @@ var codecs = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 func (c *Console) record(w http.ResponseWriter, r *http.Request, s *session) error {
 	q := r.URL.Query()
 	var missed *miss
-	if way := q.Get("hit"); way != "" {
-		to, nothing, err := c.hit(r, s, way)
+	if direction := q.Get("hit"); direction != "" {
+		to, noMatch, err := c.nextMatch(r, s, direction)
 		if err != nil {
 			return err
 		}
-		if missed = nothing; missed == nil {
+		if missed = noMatch; missed == nil {
 			http.Redirect(w, r, to, http.StatusSeeOther)
 			return nil
 		}
 	}
-	found, end, err := s.one(r)
+	found, end, err := s.readRecord(r)
 	if err != nil {
 		return err
 	}
 	whole := q.Has("whole")
-	page := &recordPage{Consumed: found, Codec: "unknown", Txn: found.Attributes&16 != 0, Last: found.Offset+1 >= end, Missed: missed, kept: kept(q)}
+	page := &recordPage{Consumed: found, Codec: "unknown", Txn: found.Attributes&16 != 0, Last: found.Offset+1 >= end,
+		Missed: missed, params: searchParams(q)}
 	page.Decoder = s.decoder(r)
 	if stored.Coordinators(found.Topic) {
 		key, value := showPart("key", found.Key, whole), showPart("value", found.Value, whole)
@@ -165,9 +168,10 @@ func (c *Console) record(w http.ResponseWriter, r *http.Request, s *session) err
 	return c.show(w, r, s, "record", found.Topic+"-"+strconv.Itoa(int(found.Partition))+" at "+strconv.FormatInt(found.Offset, 10), page)
 }
 
-// save gives a key or a value as a file. Browsers must not show it: it may be a page that somebody wrote into a topic.
+// save serves a key or value as a download. The browser must not render it, because a producer may have written HTML to
+// the topic.
 func (c *Console) save(w http.ResponseWriter, r *http.Request, s *session) error {
-	found, _, err := s.one(r)
+	found, _, err := s.readRecord(r)
 	if err != nil {
 		return err
 	}
@@ -189,13 +193,13 @@ func (c *Console) save(w http.ResponseWriter, r *http.Request, s *session) error
 // JSON reports whether the text is JSON, or the start of it.
 func (p shownPart) JSON() bool { return strings.HasSuffix(p.Kind, "JSON") }
 
-// Bytes64 is how large the part is.
+// Bytes64 returns the size of the part.
 func (p shownPart) Bytes64() int64 { return int64(p.Bytes) }
 
 func (p *recordPage) address(path string, offset int64, more ...string) string {
 	q := url.Values{}
 	if path == "/record" {
-		q = maps.Clone(p.kept)
+		q = maps.Clone(p.params)
 	}
 	q.Set("topic", p.Topic)
 	q.Set("partition", strconv.Itoa(int(p.Partition)))
@@ -206,7 +210,7 @@ func (p *recordPage) address(path string, offset int64, more ...string) string {
 	return path + "?" + q.Encode()
 }
 
-// Addresses of what can be done with the record.
+// The following methods return the URLs and offsets for the links of the record page.
 func (p *recordPage) At(offset int64) string  { return p.address("/record", offset) }
 func (p *recordPage) Before() int64           { return p.Offset - 1 }
 func (p *recordPage) After() int64            { return p.Offset + 1 }

@@ -11,7 +11,7 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// TestPreview: what is no text says what it is.
+// TestPreview checks how binary values and values with a schema ID are previewed.
 func TestPreview(t *testing.T) {
 	avro := "\x00\x00\x00\x00\x11\x06\x41\x64\x61\x02\x1a\x2b\x3c\x4d\x5e\x6f\x70\x81\x82\x83\x84"
 	for value, want := range map[string]string{
@@ -30,7 +30,7 @@ func TestPreview(t *testing.T) {
 	}
 	part := showValue("value", []byte(avro), false)
 	if part.Kind != "schema 17, binary" || part.Bytes != 16 || !strings.Contains(part.Text, "|.Ada") {
-		t.Errorf("its page shows %+v", part)
+		t.Errorf("the record page shows %+v", part)
 	}
 	for filter, value := range map[string]string{"$.name = Jürgen": "\x00\x00\x00\x00\x12{\"name\":\"J\\u00fcrgen\"}", "jürgen": "\x00\x00\x00\x00\x12{\"name\":\"J\\u00fcrgen\"}", "ada": avro} {
 		f, err := parseFilter(filter)
@@ -38,16 +38,17 @@ func TestPreview(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !f.matches(&clientlib.Consumed{Value: []byte(value)}) {
-			t.Errorf("%s is not found in %q", filter, value)
+			t.Errorf("filter %s does not match %q", filter, value)
 		}
 	}
 }
 
-// TestCoordinatorsInWords: what groups and transactions have stored is read by people.
-func TestCoordinatorsInWords(t *testing.T) {
+// TestCoordinatorRecordsAreDecoded checks that the records of __consumer_offsets and __transaction_state are displayed
+// as text.
+func TestCoordinatorRecordsAreDecoded(t *testing.T) {
 	at := startNode(t)
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // which only ends what hangs
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // only to end a hang
 	defer cancel()
 	connect := func() *clientlib.Client {
 		client, err := clientlib.New(clientlib.Config{Bootstrap: at, ClientID: "app-1"})
@@ -98,11 +99,13 @@ func TestCoordinatorsInWords(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	p.wants(p.get("/messages", "topic", "__consumer_offsets", "filter", "billing-0, orders-1"), "group billing-0, orders-1 offset 5, committed 20")
-	p.wants(p.get("/messages", "topic", "__consumer_offsets", "filter", "group billing-0"), "group billing-0 generation 1, 1 member, assignor ", ": orders 0, 1")
-	p.wants(p.get("/messages", "topic", "__consumer_offsets", "filter", "group billing-1"), "group epoch 2",
+	p.wantText(p.get("/messages", "topic", "__consumer_offsets", "filter", "billing-0, orders-1"),
+		"group billing-0, orders-1 offset 5, committed 20")
+	p.wantText(p.get("/messages", "topic", "__consumer_offsets", "filter", "group billing-0"),
+		"group billing-0 generation 1, 1 member, assignor ", ": orders 0, 1")
+	p.wantText(p.get("/messages", "topic", "__consumer_offsets", "filter", "group billing-1"), "group epoch 2",
 		"target assignment epoch 2", "partitions assigned: 2", "app-1 at 127.0.0.1, subscribes to orders")
 	page := p.get("/messages", "topic", "__transaction_state")
-	p.wants(page, "transactional id ledger-writer-7 Ongoing, changed 20", "epoch 0", "orders 1")
-	p.wants(p.follow(page, "/record?"), "transactional id ledger-writer-7", "binary", "timeout ", "00000000")
+	p.wantText(page, "transactional id ledger-writer-7 Ongoing, changed 20", "epoch 0", "orders 1")
+	p.wantText(p.follow(page, "/record?"), "transactional id ledger-writer-7", "binary", "timeout ", "00000000")
 }

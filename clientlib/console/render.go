@@ -25,13 +25,13 @@ import (
 //go:embed pages
 var pages embed.FS
 
-// templates has a set for each page: the frame around it and what fills it. They are parsed
-// when the first one is shown: else each command would take 5 ms longer.
+// templates returns a template set for each page, consisting of the frame and the page's content. Parsing is lazy,
+// because it would add 5 ms to the start of every command.
 var templates = sync.OnceValue(func() map[string]*template.Template {
 	out := map[string]*template.Template{}
 	list, err := pages.ReadDir("pages")
 	if err != nil {
-		panic(err) // they are part of this package
+		panic(err) // the files are embedded
 	}
 	shared := template.Must(template.New("").Funcs(functions).ParseFS(pages, "pages/frame.html", "pages/security.html"))
 	for _, f := range list {
@@ -42,24 +42,25 @@ var templates = sync.OnceValue(func() map[string]*template.Template {
 	return out
 })
 
-// view is what every page has.
+// view is the data common to all pages.
 type view struct {
 	Title    string
 	Cluster  identity
-	Path     string // of the request, for the menu
+	Path     string // the request path, for the menu
 	User     string
 	LogsIn   bool
 	ReadOnly bool
-	Command  string // that says or does the same
-	Live     int    // milliseconds after which the page is fetched again; 0: it is not
-	Alarms   int    // things that are wrong
-	Said     string // what was done before this page
+	Command  string // the equivalent CLI command
+	Live     int    // the refresh interval in milliseconds; 0 disables it
+	Alarms   int    // the number of problems
+	Said     string // confirms the preceding change
 	Receipt  string // the equivalent commands of that change
 	Page     any
 }
 
-// done are the words for what was done. An address names one of them, so that a link cannot have this console say anything else.
-var done = map[string]string{"created": "The topic was created.", "deleted": "Deleted successfully.",
+// confirmations are the messages shown after a change. A URL contains only the key, so that a crafted link cannot make
+// the console display arbitrary text.
+var confirmations = map[string]string{"created": "The topic was created.", "deleted": "Deleted successfully.",
 	"grown": "The partitions were added.", "configured": "The configuration was updated.",
 	"reset": "The group's offsets were reset.", "sent": "The record was produced.",
 	"draining": "The drain has started.", "undrained": "The broker is uncordoned and accepts new replicas.",
@@ -74,13 +75,13 @@ var done = map[string]string{"created": "The topic was created.", "deleted": "De
 	"acls-created": "The ACLs were created.", "acl-deleted": "The ACL was deleted.",
 	"quotas-changed": "The quotas were updated."}
 
-// alarming is a page that people leave open to see when something goes wrong.
+// alarming is a page that refreshes itself and shows a problem count, so that users can leave it open.
 type alarming interface{ alarms() int }
 
-// commander is a page that has a command.
+// commander is a page that has an equivalent CLI command.
 type commander interface{ command() command }
 
-// serve finds the session, and shows errors.
+// serve wraps a page handler. It looks up the session, applies the request timeout and renders errors.
 func (c *Console) serve(p page) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		s := c.everyone
@@ -137,7 +138,8 @@ func (c *Console) show(w http.ResponseWriter, r *http.Request, s *session, name,
 }
 
 func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, status int, name, title string, p any) {
-	v := view{Title: title, Cluster: c.identity(r.Context(), s), Path: r.URL.Path, LogsIn: c.everyone == nil, ReadOnly: c.options.ReadOnly, Page: p, Said: done[r.URL.Query().Get("done")]}
+	v := view{Title: title, Cluster: c.identity(r.Context(), s), Path: r.URL.Path, LogsIn: c.everyone == nil,
+		ReadOnly: c.options.ReadOnly, Page: p, Said: confirmations[r.URL.Query().Get("done")]}
 	if s != nil {
 		v.User, v.Receipt = s.user, s.receipts.find(r.URL.Query().Get("change"))
 	}
@@ -153,7 +155,7 @@ func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, sta
 	if a := attemptOf(r); a != nil {
 		a.status, v.Command = status, a.script
 	}
-	var out bytes.Buffer // a template that fails must not leave half a page
+	var out bytes.Buffer // a failed template must not send half a page
 	if err := templates()[name].ExecuteTemplate(&out, "frame.html", &v); err != nil {
 		http.Error(w, "cannot render this page: "+err.Error(), http.StatusInternalServerError)
 		return
@@ -163,15 +165,17 @@ func (c *Console) render(w http.ResponseWriter, r *http.Request, s *session, sta
 	_, _ = out.WriteTo(w)
 }
 
-// functions are what templates may call.
+// functions are the functions available to templates.
 var functions = template.FuncMap{
 	"number": spaced, "digits": number, "size": size, "when": when, "ago": ago, "waited": waited, "join": join, "add": func(a, b int) int { return a + b },
-	"minus": func(n int) int { return -n }, "clock": clock, "trend": trend, "rate": perSecond, "seconds": func(d time.Duration) string { return wait(d.Seconds()) }, "meaning": meaning, "shell": shell,
+	"minus": func(n int) int { return -n }, "clock": clock, "trend": trend, "rate": perSecond,
+	"seconds": func(d time.Duration) string { return formatSeconds(d.Seconds()) },
+	"meaning": meaning, "shell": shell,
 	"severity": health.Severity, "sentence": sentence, "nextStep": nextStepOf, "inManual": inManual,
 	"securityTab": securityTab, "visible": visible, "hidden": hiddenField,
 }
 
-// number writes a number with all its digits, in groups of three.
+// number formats a number with its digits in groups of three.
 func number(n any) string {
 	sign, text := "", fmt.Sprint(n)
 	if text[0] == '-' {
@@ -187,7 +191,7 @@ func number(n any) string {
 	return sign + string(out)
 }
 
-// perSecond writes a rate with as many digits as matter.
+// perSecond formats a rate, with one decimal place if it is below 10.
 func perSecond(n float64) string {
 	if n > 0 && n < 10 {
 		return strconv.FormatFloat(n, 'f', 1, 64)
@@ -195,7 +199,7 @@ func perSecond(n float64) string {
 	return number(int64(n + 0.5))
 }
 
-// meaning says what the value of a configuration is for a person.
+// meaning formats a config value in readable units.
 func meaning(e clientlib.ConfigEntry) string {
 	if e.Value == nil {
 		return ""
@@ -203,7 +207,7 @@ func meaning(e clientlib.ConfigEntry) string {
 	return units.Tell(e.Name, *e.Value)
 }
 
-// trend draws whether a lag grows.
+// trend returns an arrow that shows whether lag is growing or shrinking.
 func trend(grows int) template.HTML {
 	switch {
 	case grows > 0:
@@ -214,7 +218,7 @@ func trend(grows int) template.HTML {
 	return ""
 }
 
-// spaced is number for pages: the gaps are drawn, so that who copies it gets the digits alone.
+// spaced is like number, but separates the groups with CSS, so that copied text contains only digits.
 func spaced(n any) template.HTML {
 	first, groups, grouped := strings.Cut(number(n), "\u202f")
 	if !grouped {
@@ -225,7 +229,7 @@ func spaced(n any) template.HTML {
 
 func size(n int64) string { return units.Size(n) }
 
-// layout is a time as pages show it and as forms take it.
+// layout is the time format of pages and forms.
 const layout = "2006-01-02 15:04:05.000"
 
 func when(t time.Time) string {
@@ -235,7 +239,7 @@ func when(t time.Time) string {
 	return t.UTC().Format(layout)
 }
 
-// clock writes a time of day, and the day if it is another one.
+// clock formats the time of day, with the date if it is not today.
 func clock(t time.Time) string {
 	if t = t.UTC(); t.Format(time.DateOnly) != time.Now().UTC().Format(time.DateOnly) {
 		return t.Format(time.DateTime) + " UTC"
@@ -247,20 +251,20 @@ func ago(t time.Time) string {
 	if t.IsZero() {
 		return "–"
 	}
-	return wait(time.Since(t).Seconds())
+	return formatSeconds(time.Since(t).Seconds())
 }
 
-func wait(seconds float64) string { return units.Seconds(seconds) }
+func formatSeconds(seconds float64) string { return units.Seconds(seconds) }
 
-// waited is wait of a group or a partition; longer: nobody knows how much longer.
+// waited formats a lag in seconds. If longer is set, the value is only a lower bound.
 func waited(seconds float64, longer bool) string {
 	switch {
 	case longer && seconds < 1:
 		return "?"
 	case longer:
-		return "over " + wait(seconds)
+		return "over " + formatSeconds(seconds)
 	}
-	return wait(seconds)
+	return formatSeconds(seconds)
 }
 
 func join(list []int32) string {

@@ -14,12 +14,12 @@ import (
 
 type resetRow struct {
 	clientlib.TopicPartition
-	Before int64 // -1: nothing was committed
+	Before int64 // -1 if no offset was committed
 	After  int64
-	Skips  int64 // records that the group will not read; below 0: that it reads again
+	Skips  int64 // records skipped; negative if records are reread
 }
 
-// Value is a row as the form carries it.
+// Value encodes the row for the form.
 func (r resetRow) Value() string {
 	return fmt.Sprintf("%d:%d:%d:%s", r.Partition, r.Before, r.After, r.Topic)
 }
@@ -33,7 +33,7 @@ type resetPage struct {
 
 func (p *resetPage) command() command { return p.equivalent }
 
-// previewReset shows where a group would go on. Nothing is changed.
+// previewReset shows the new offsets of a reset without applying them.
 func (c *Console) previewReset(w http.ResponseWriter, r *http.Request, s *session) error {
 	ctx, q := r.Context(), r.URL.Query()
 	page := &resetPage{Group: q.Get("id"), Topic: q.Get("topic"), To: q.Get("to"), Value: strings.TrimSpace(q.Get("value"))}
@@ -53,8 +53,8 @@ func (c *Console) previewReset(w http.ResponseWriter, r *http.Request, s *sessio
 			parts = append(parts, o.TopicPartition)
 		}
 	}
-	if page.Topic != "" { // also partitions in which nothing is committed
-		t, err := s.named(ctx, page.Topic)
+	if page.Topic != "" { // include partitions without a committed offset
+		t, err := s.findTopic(ctx, page.Topic)
 		if err != nil {
 			return err
 		}
@@ -79,7 +79,8 @@ func (c *Console) previewReset(w http.ResponseWriter, r *http.Request, s *sessio
 	return c.show(w, r, s, "reset", "Reset offsets of "+g.ID, page)
 }
 
-// resetTo finds the offsets to go on at, within what the logs have, and the flag of our command that says the same.
+// resetTo computes the new offsets, limited to the range of each log. It also returns the equivalent flag of odradek
+// group reset-offsets.
 func (s *session) resetTo(ctx context.Context, to, value string, parts []clientlib.TopicPartition, before map[clientlib.TopicPartition]int64) (out []clientlib.ListedOffset, flag string, err error) {
 	starts, err := s.admin().Offsets(ctx, clientlib.OffsetEarliest, false, parts...)
 	if err != nil {
@@ -113,7 +114,7 @@ func (s *session) resetTo(ctx context.Context, to, value string, parts []clientl
 			first[o.TopicPartition] = o.Offset
 		}
 		flag, target = "--to-datetime "+at.UTC().Format("2006-01-02T15:04:05.000Z"), func(tp clientlib.TopicPartition) int64 {
-			if first[tp] < 0 { // nothing is that new
+			if first[tp] < 0 { // no record is that recent
 				return ends[tp]
 			}
 			return first[tp]
@@ -134,7 +135,7 @@ func (s *session) resetTo(ctx context.Context, to, value string, parts []clientl
 	for _, start := range starts {
 		tp := start.TopicPartition
 		if was, ok := before[tp]; to == "shift" && (!ok || was < 0) {
-			continue // there is nothing to shift
+			continue // no committed offset to shift
 		}
 		start.Offset = min(max(target(tp), start.Offset), ends[tp])
 		out = append(out, start)
@@ -142,7 +143,7 @@ func (s *session) resetTo(ctx context.Context, to, value string, parts []clientl
 	return out, flag, nil
 }
 
-// reset sets the offsets that the page before showed: those, not what they would be by now.
+// reset applies exactly the offsets from the preview, and does not recompute them.
 func (c *Console) reset(w http.ResponseWriter, r *http.Request, s *session) error {
 	g, err := s.describe(r.Context(), r.FormValue("id"))
 	if err != nil {
@@ -211,7 +212,7 @@ func parseTime(text string) (time.Time, error) {
 	return at, nil
 }
 
-// Means says what a reset does to the group.
+// Means describes the effect of the reset on the group.
 func (r resetRow) Means() string {
 	switch {
 	case r.Before < 0:

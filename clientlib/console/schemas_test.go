@@ -16,8 +16,8 @@ import (
 
 func TestSchemaPages(t *testing.T) {
 	broker := odradektest.Start(t, odradektest.Registry())
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: broker.Addr()}})
-	p.wants(p.get("/schemas"), "No subjects.")
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: broker.Addr()}})
+	p.wantText(p.get("/schemas"), "No subjects.")
 	registry, err := schema.NewClient(schema.ClientConfig{URL: broker.RegistryURL()})
 	if err != nil {
 		t.Fatal(err)
@@ -31,31 +31,32 @@ func TestSchemaPages(t *testing.T) {
 			}
 		}
 		page := p.get("/schema", "subject", subject)
-		p.wants(page, subject, "BACKWARD", "Changes from version 1 to version 2", `- "type": "int", + "type": "long",`)
-		p.harmless(page + p.get("/schemas"))
+		p.wantText(page, subject, "BACKWARD", "Changes from version 1 to version 2",
+			`- "type": "int", + "type": "long",`)
+		p.wantEscaped(page + p.get("/schemas"))
 	}
-	p.wants(p.get("/schemas", "q", "ORD"), "Schema ID orders-value AVRO 2 2 Equivalent")
-	p.wants(p.get("/schema", "id", "1"), "orders-value , version 1")
-	p.gets(http.StatusNotFound, "/schema", "subject", "missing")
+	p.wantText(p.get("/schemas", "q", "ORD"), "Schema ID orders-value AVRO 2 2 Equivalent")
+	p.wantText(p.get("/schema", "id", "1"), "orders-value , version 1")
+	p.getStatus(http.StatusNotFound, "/schema", "subject", "missing")
 
 	p.post(http.StatusOK, "/topics/create", "name", "orders", "partitions", "1")
 	produce := func(status int, kind, value string) string {
 		return p.post(status, "/produce", "topic", "orders", "value-kind", kind, "value", value)
 	}
-	p.wants(produce(http.StatusOK, "schema", `{"id":41}`), `decoded with schema 2 { "id": 41 }`)
+	p.wantText(produce(http.StatusOK, "schema", `{"id":41}`), `decoded with schema 2 { "id": 41 }`)
 	produce(http.StatusOK, "schema", `{"id":42}`)
-	p.wants(produce(http.StatusBadRequest, "schema", `{"id":"x"}`), `field "id": expected long`, `{"id":"x"}`)
-	p.wants(produce(http.StatusOK, "base64", "AAAAAGMB"), "Cannot decode the value at offset 2", "schema 99, binary")
+	p.wantText(produce(http.StatusBadRequest, "schema", `{"id":"x"}`), `field "id": expected long`, `{"id":"x"}`)
+	p.wantText(produce(http.StatusOK, "base64", "AAAAAGMB"), "Cannot decode the value at offset 2", "schema 99, binary")
 	found := p.get("/messages", "topic", "orders", "filter", "$.id > 41")
-	if p.wants(found, `{"id":42}`, "--decode", "Cannot decode"); strings.Contains(words(found), `{"id":41}`) {
+	if p.wantText(found, `{"id":42}`, "--decode", "Cannot decode"); strings.Contains(visibleText(found), `{"id":41}`) {
 		t.Error("the filter does not apply to decoded values")
 	}
-	p.wants(p.get("/messages", "topic", "orders", "raw", "1"), "schema 2, 1 bytes: 54")
+	p.wantText(p.get("/messages", "topic", "orders", "raw", "1"), "schema 2, 1 bytes: 54")
 }
 
 func TestSchemasWithoutRegistry(t *testing.T) {
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
-	p.wants(p.get("/schemas"), "This cluster has no schema registry.")
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: startNode(t)}})
+	p.wantText(p.get("/schemas"), "This cluster has no schema registry.")
 }
 
 func TestEditScriptContainsBothTexts(t *testing.T) {

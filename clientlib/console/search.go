@@ -16,38 +16,38 @@ import (
 	"odradek/core/record"
 )
 
-// Budget of one page of messages.
+// The budget for one page of search results.
 const (
 	shownMax    = 50
 	searchTime  = 5 * time.Second
 	searchBytes = 64 << 20
-	fetchBytes  = 1 << 20 // at a time: the console may live in the broker's process
-	oneBatch    = 1       // byte of a partition: its first batch comes whole in any case
-	chunkFirst  = 50      // records of a partition that are looked at first, from the end backwards
-	chunkMost   = 50_000
-	foundBytes  = 256 // that a match costs in addition to its data
+	fetchBytes  = 1 << 20 // per fetch; small because the console may run inside the broker
+	oneBatch    = 1       // fetch size that returns only the first batch
+	firstChunk  = 50      // records per partition in the first step of a backward search
+	maxChunk    = 50_000
+	foundBytes  = 256 // the overhead of a match in addition to its data
 )
 
-// search looks for records of a topic.
+// search is the state of a search through the records of a topic.
 type search struct {
 	topic  string
 	filter filter
-	want   int             // records that are to be found
-	from   map[int32]int64 // first offset of each partition that is looked at
-	to     map[int32]int64 // first that is not
+	want   int             // the number of matches wanted
+	from   map[int32]int64 // the first offset to scan in each partition
+	to     map[int32]int64 // the end offset, exclusive
 
 	decoder *decoder
 	stored  bool // found has the stored bytes, although the filter applies to the decoded ones
 
-	looked int
-	bytes  int64
-	oldest time.Time // of what was looked at
-	latest time.Time
-	found  []clientlib.Consumed
-	over   bool // the budget is spent
+	scanned   int
+	bytes     int64
+	oldest    time.Time // the timestamp range of the scanned records
+	latest    time.Time
+	found     []clientlib.Consumed
+	exhausted bool
 }
 
-// reader reads ranges of partitions, with a client of its own: a client has one consumer.
+// reader reads offset ranges of partitions. It has its own client, because a client has only one consumer.
 type reader struct {
 	client   *clientlib.Client
 	consumer *clientlib.Consumer
@@ -68,16 +68,17 @@ func (s *session) reader(bytes int32, committed bool) (*reader, error) {
 	return &reader{client, k}, nil
 }
 
-// verdict is what is to be done after a record.
+// verdict is the decision of a callback on whether to continue reading.
 type verdict uint8
 
 const (
-	goOn          verdict = iota
-	stopPartition         // no more of this partition; the record counts as read
-	stop                  // nothing more; the record does not
+	proceed       verdict = iota
+	stopPartition         // skip the rest of this partition; the record counts as read
+	stop                  // stop altogether; the record does not count as read
 )
 
-// read gives each record of the ranges to take, and returns where each partition was left: at the end of its range, unless take or ctx ended it before.
+// read passes each record in the ranges to take, and returns the position reached in each partition. That is the end of
+// its range, unless take or ctx stopped the read.
 func (k *reader) read(ctx context.Context, topic string, from, to map[int32]int64, take func(*clientlib.Consumed) verdict) (map[int32]int64, error) {
 	at := map[int32]int64{}
 	open := map[int32]bool{}
@@ -92,14 +93,14 @@ func (k *reader) read(ctx context.Context, topic string, from, to map[int32]int6
 		k.consumer.Unassign(topic, partition)
 	}
 	defer func() {
-		for partition := range open { // any order, likewise
+		for partition := range open { // any order: independent
 			k.consumer.Unassign(topic, partition)
 		}
 	}()
 	for len(open) > 0 {
 		f, err := k.consumer.PollPartition(ctx)
 		if ctx.Err() != nil {
-			for partition := range open { // what was passed over, as of aborted transactions, is read, too
+			for partition := range open { // include skipped records, such as aborted ones
 				position, _, _ := k.consumer.Position(topic, partition)
 				at[partition] = min(max(at[partition], position), to[partition])
 			}
@@ -111,23 +112,24 @@ func (k *reader) read(ctx context.Context, topic string, from, to map[int32]int6
 		if !open[f.Partition] {
 			continue
 		}
-		upTo, said := to[f.Partition], goOn
+		upTo, action := to[f.Partition], proceed
 		for i := range f.Records {
 			r := &f.Records[i]
 			if r.Offset >= upTo {
 				break
 			}
-			if said = take(r); said == stop {
+			if action = take(r); action == stop {
 				return at, nil
 			}
 			at[f.Partition] = r.Offset + 1
-			if said == stopPartition {
+			if action == stopPartition {
 				break
 			}
 		}
-		if said == stopPartition {
+		if action == stopPartition {
 			end(f.Partition)
-		} else if position, _, _ := k.consumer.Position(topic, f.Partition); position >= upTo { // what lies before it was compacted away, or is of transactions
+			// The rest was compacted away or belongs to transactions.
+		} else if position, _, _ := k.consumer.Position(topic, f.Partition); position >= upTo {
 			at[f.Partition] = upTo
 			end(f.Partition)
 		}
@@ -135,12 +137,13 @@ func (k *reader) read(ctx context.Context, topic string, from, to map[int32]int6
 	return at, nil
 }
 
-// newest looks backwards from to, in pieces that grow, until there is enough to show. What it returns is the next to: what lies before it has not been looked at, or not been shown.
+// newest searches backward from q.to in growing chunks until it has enough matches. It returns the end offsets for the
+// next page: the records before them were not scanned or not shown.
 func (q *search) newest(ctx context.Context, k *reader) (next map[int32]int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, searchTime)
 	defer cancel()
 	next = maps.Clone(q.to)
-	for chunk := int64(chunkFirst); !q.over && len(q.found) < q.want; chunk = min(chunk*8, chunkMost) {
+	for chunk := int64(firstChunk); !q.exhausted && len(q.found) < q.want; chunk = min(chunk*8, maxChunk) {
 		piece, upTo := map[int32]int64{}, map[int32]int64{}
 		for partition, end := range next {
 			if start := max(end-chunk, q.from[partition]); start < end {
@@ -151,12 +154,13 @@ func (q *search) newest(ctx context.Context, k *reader) (next map[int32]int64, e
 			break
 		}
 		before := len(q.found)
-		at, err := k.read(ctx, q.topic, piece, upTo, q.take)
+		at, err := k.read(ctx, q.topic, piece, upTo, q.visit)
 		if err != nil {
 			return nil, err
 		}
-		q.over = q.over || ctx.Err() != nil
-		// A piece that was not read to its end is looked at again: the records that were not read are newer than those that were.
+		q.exhausted = q.exhausted || ctx.Err() != nil
+		// Discard the matches of a partly read chunk. Its unread records are newer, so the next page must scan it
+		// again.
 		whole := slices.DeleteFunc(q.found[before:], func(r clientlib.Consumed) bool { return at[r.Partition] < upTo[r.Partition] })
 		q.found = q.found[:before+len(whole)]
 		for partition, start := range piece {
@@ -165,45 +169,46 @@ func (q *search) newest(ctx context.Context, k *reader) (next map[int32]int64, e
 			}
 		}
 	}
-	if q.over && q.looked == 0 {
+	if q.exhausted && q.scanned == 0 {
 		return nil, &problem{http.StatusGatewayTimeout,
 			fmt.Sprintf("no records arrived within %.0f s: a broker is slow or not responding. See the Overview page",
 				searchTime.Seconds())}
 	}
-	if q.over && len(q.found) == 0 && maps.Equal(next, q.to) {
+	if q.exhausted && len(q.found) == 0 && maps.Equal(next, q.to) {
 		return nil, wrong("the newest records are too large to search in one request: select a partition, or start " +
 			"from an offset")
 	}
 	for _, r := range q.merge(func(a, b *clientlib.Consumed) bool { return a.Offset > b.Offset }, func(a, b *clientlib.Consumed) bool { return a.Timestamp.After(b.Timestamp) }) {
-		next[r.Partition] = max(next[r.Partition], r.Offset+1) // they come on the next page
+		next[r.Partition] = max(next[r.Partition], r.Offset+1) // they belong on the next page
 	}
 	return next, nil
 }
 
-// forward looks from offsets on. It returns where to go on.
+// forward searches from q.from onward, and returns the start offsets for the next page.
 func (q *search) forward(ctx context.Context, k *reader) (next map[int32]int64, err error) {
 	ctx, cancel := context.WithTimeout(ctx, searchTime)
 	defer cancel()
 	matches := map[int32]int{}
 	next, err = k.read(ctx, q.topic, q.from, q.to, func(r *clientlib.Consumed) verdict {
 		before := len(q.found)
-		said := q.take(r)
-		if matches[r.Partition] += len(q.found) - before; said == goOn && matches[r.Partition] >= q.want {
-			return stopPartition // more of it cannot be shown, and others may have older ones
+		action := q.visit(r)
+		if matches[r.Partition] += len(q.found) - before; action == proceed && matches[r.Partition] >= q.want {
+			return stopPartition // the page is full, but other partitions may have older matches
 		}
-		return said
+		return action
 	})
 	if err != nil {
 		return nil, err
 	}
-	q.over = q.over || ctx.Err() != nil
+	q.exhausted = q.exhausted || ctx.Err() != nil
 	for _, r := range q.merge(func(a, b *clientlib.Consumed) bool { return a.Offset < b.Offset }, func(a, b *clientlib.Consumed) bool { return a.Timestamp.Before(b.Timestamp) }) {
 		next[r.Partition] = min(next[r.Partition], r.Offset)
 	}
 	return next, nil
 }
 
-// merge leaves in found what is shown: partitions one into the other by time, each by offset. It returns the rest.
+// merge reduces q.found to one page, and returns the matches that did not fit. It interleaves partitions by timestamp,
+// and keeps each partition in offset order.
 func (q *search) merge(inOrder, sooner func(a, b *clientlib.Consumed) bool) (rest []clientlib.Consumed) {
 	by := map[int32][]clientlib.Consumed{}
 	for _, r := range q.found {
@@ -238,13 +243,13 @@ func (q *search) merge(inOrder, sooner func(a, b *clientlib.Consumed) bool) (res
 	return rest
 }
 
-// take looks at a record, unless the budget is spent.
-func (q *search) take(r *clientlib.Consumed) verdict {
+// visit applies the filter to a record, unless the budget is exhausted.
+func (q *search) visit(r *clientlib.Consumed) verdict {
 	if q.bytes >= searchBytes || q.decoder.spent > searchTime {
-		q.over = true
+		q.exhausted = true
 		return stop
 	}
-	q.looked++
+	q.scanned++
 	stored := r
 	r = new(q.decoder.record(*r))
 	q.bytes += int64(len(r.Key) + len(r.Value))
@@ -263,10 +268,10 @@ func (q *search) take(r *clientlib.Consumed) verdict {
 			q.bytes += int64(len(h.Key) + len(h.Value))
 		}
 	}
-	return goOn
+	return proceed
 }
 
-// positions are offsets of partitions as an address has them: 0:17,1:9.
+// positions are partition offsets in the form that URLs use: 0:17,1:9.
 type positions map[int32]int64
 
 func (p positions) String() string {

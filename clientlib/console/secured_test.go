@@ -77,15 +77,15 @@ func useSecured(t *testing.T, bootstrap string) *secured {
 }
 
 // signIn opens a console as one of the PLAIN users.
-func (c *secured) signIn(user string, readOnly bool) *person {
+func (c *secured) signIn(user string, readOnly bool) *browser {
 	return c.signInWith("PLAIN", user, user, readOnly)
 }
 
-func (c *secured) signInWith(mechanism, user, password string, readOnly bool) *person {
+func (c *secured) signInWith(mechanism, user, password string, readOnly bool) *browser {
 	c.t.Helper()
 	options := c.options
 	options.ReadOnly = readOnly
-	p := open(c.t, options)
+	p := openConsole(c.t, options)
 	p.Jar, _ = cookiejar.New(nil)
 	p.post(http.StatusOK, "/login", "user", user, "password", password, "mechanism", mechanism,
 		"next", "/docs/README.md")

@@ -20,18 +20,18 @@ import (
 	"odradek/core/security"
 )
 
-// Limits of logins.
+// Limits on sessions and sign-in attempts.
 const (
 	sessionsMax  = 20
 	idleMax      = 30 * time.Minute
 	sessionMax   = 12 * time.Hour
-	failuresMax  = 5 // in a minute, from one address
+	failuresMax  = 5 // per minute and client address
 	failureTimes = time.Minute
-	addressesMax = 10_000 // whose failures are remembered
+	addressesMax = 10_000 // addresses whose failures are tracked
 )
 
-// cookie is the name under which a browser keeps a session. It has the port: browsers do not tell
-// the ports of a host apart, and consoles of several nodes are seen as localhost through ssh -L.
+// cookie returns the name of the session cookie. It includes the port, because browsers share cookies between the ports
+// of a host, and the consoles of several nodes all appear as localhost through ssh -L.
 func cookie(r *http.Request) string {
 	const name = "odradek_console"
 	if _, port, err := net.SplitHostPort(r.Host); err == nil && port != "" {
@@ -40,9 +40,9 @@ func cookie(r *http.Request) string {
 	return name
 }
 
-// session is one user's connection to the cluster, with that user's rights.
+// session is one user's connection to the cluster, with that user's permissions.
 type session struct {
-	user   string // nothing: nobody logged in
+	user   string // empty if the console requires no sign-in
 	config clientlib.Config
 	client *clientlib.Client
 	lags   *lag.Reader
@@ -53,11 +53,11 @@ type session struct {
 	rates    rates
 	schemas  registryCache
 	watcher  moves.Watcher
-	drains   sync.Map      // by the id of a broker, what ends following its drain
-	search   chan struct{} // holds one while this user searches; nil: all use this session
+	drains   sync.Map      // broker ID to the function that cancels supervision of its drain
+	search   chan struct{} // limits the user to one search; nil in the shared session
 
 	began time.Time
-	used  time.Time // under the mutex of logins
+	used  time.Time // guarded by logins.mu
 }
 
 func newSession(cfg *clientlib.Config, registry schema.ClientConfig, user string) (*session, error) {
@@ -69,8 +69,8 @@ func newSession(cfg *clientlib.Config, registry schema.ClientConfig, user string
 		used: time.Now(), schemas: registryCache{config: registry}}, nil
 }
 
-// lapsed reports whether the identity provider has not renewed the session's token.
-func (s *session) lapsed() bool {
+// tokenExpired reports whether the session's OAuth token has expired and could not be renewed.
+func (s *session) tokenExpired() bool {
 	if s.config.Login == nil || s.config.Login.Tokens == nil {
 		return false
 	}
@@ -89,14 +89,14 @@ func (s *session) login() string {
 func (s *session) admin() *clientlib.Admin { return s.client.Admin() }
 func (s *session) close()                  { s.client.Close() }
 
-// logins are the sessions of users, in memory alone.
+// logins holds the sessions of signed-in users, in memory only.
 type logins struct {
 	mu       sync.Mutex
-	sessions map[string]*session    // by their cookies
-	failed   map[string][]time.Time // logins that were refused lately, by address
+	sessions map[string]*session    // by cookie value
+	failed   map[string][]time.Time // recent failed sign-ins, by client address
 }
 
-// find returns the session of a request; nil: nobody is logged in.
+// find returns the session of a request, or nil if the user is not signed in.
 func (l *logins) find(r *http.Request) *session {
 	c, err := r.Cookie(cookie(r))
 	if err != nil {
@@ -112,18 +112,18 @@ func (l *logins) find(r *http.Request) *session {
 	return s
 }
 
-// expire ends sessions whose time is over. The caller holds mu.
+// expire closes expired sessions. The caller must hold mu.
 func (l *logins) expire() {
-	for key, s := range l.sessions { // any order: each by itself
-		if time.Since(s.used) > idleMax || time.Since(s.began) > sessionMax || s.lapsed() {
+	for key, s := range l.sessions { // any order: independent
+		if time.Since(s.used) > idleMax || time.Since(s.began) > sessionMax || s.tokenExpired() {
 			delete(l.sessions, key)
 			go s.close()
 		}
 	}
 }
 
-// begin takes a session in, and returns its cookie; nothing: there are too many.
-func (l *logins) begin(s *session) string {
+// add registers a session and returns its cookie value, or "" if there are too many sessions.
+func (l *logins) add(s *session) string {
 	var key [32]byte
 	if _, err := rand.Read(key[:]); err != nil {
 		return ""
@@ -160,11 +160,11 @@ func (l *logins) closeAll() {
 	}
 }
 
-// mayTry reports whether an address may try another password, and counts the try. guessed is called with whether it was refused.
+// mayTry reports whether a client address is below the limit of failed sign-ins.
 func (l *logins) mayTry(address string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for from, times := range l.failed { // any order: each by itself
+	for from, times := range l.failed { // any order: independent
 		if time.Since(times[len(times)-1]) > failureTimes {
 			delete(l.failed, from)
 		}
@@ -178,7 +178,7 @@ func (l *logins) mayTry(address string) bool {
 	return recent < failuresMax && len(l.failed) < addressesMax
 }
 
-func (l *logins) refused(address string) {
+func (l *logins) recordFailure(address string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	times := append(l.failed[address], time.Now())
@@ -186,17 +186,17 @@ func (l *logins) refused(address string) {
 }
 
 type loginPage struct {
-	Mechanisms []string // that take a password
+	Mechanisms []string // only those that use a password
 	Provider   bool
 	User, Next string
 	Error      string
 }
 
-// next is where a login leads: a page of ours, never another host's.
-func next(r *http.Request) string { return ours(r.FormValue("next")) }
+// next returns the redirect target after sign-in. It is always a page of the console, never another host.
+func next(r *http.Request) string { return localPath(r.FormValue("next")) }
 
-func ours(to string) string {
-	u, err := url.Parse(to) // refuses control characters, which browsers pass over
+func localPath(to string) string {
+	u, err := url.Parse(to) // rejects control characters, which browsers ignore
 	if err != nil || u.IsAbs() || u.Host != "" || !strings.HasPrefix(to, "/") || strings.HasPrefix(to, "//") || strings.Contains(to, "\\") {
 		return "/"
 	}
@@ -209,12 +209,12 @@ func (c *Console) loginPage(next string) *loginPage {
 		func(m string) bool { return m == security.OAuthBearer || m == security.GSSAPI })}
 }
 
-func (c *Console) refuseLogin(w http.ResponseWriter, r *http.Request, form *loginPage, status int, text string) {
+func (c *Console) rejectSignIn(w http.ResponseWriter, r *http.Request, form *loginPage, status int, text string) {
 	form.Error = text
 	c.render(w, r, nil, status, "login", "Sign in", form)
 }
 
-const tooManyRefused = "too many failed sign-in attempts: try again in a minute"
+const tooManyFailures = "too many failed sign-in attempts: try again in a minute"
 
 func (c *Console) loginForm(w http.ResponseWriter, r *http.Request) {
 	if c.everyone != nil {
@@ -250,24 +250,26 @@ func (c *Console) login(w http.ResponseWriter, r *http.Request) {
 	form := c.loginPage(next(r))
 	form.User = r.FormValue("user")
 	if address, _, _ := net.SplitHostPort(r.RemoteAddr); !c.logins.mayTry(address) {
-		c.refuseLogin(w, r, form, http.StatusTooManyRequests, tooManyRefused)
+		c.rejectSignIn(w, r, form, http.StatusTooManyRequests, tooManyFailures)
 		return
 	}
-	c.enter(w, r, form, &security.Credentials{Mechanism: r.FormValue("mechanism"), User: form.User,
+	c.startSession(w, r, form, &security.Credentials{Mechanism: r.FormValue("mechanism"), User: form.User,
 		Password: security.Secret(r.FormValue("password"))})
 }
 
-// enter begins a session, if the cluster takes the login.
-func (c *Console) enter(w http.ResponseWriter, r *http.Request, form *loginPage, login *security.Credentials) {
+// startSession starts a session if the cluster accepts the credentials.
+func (c *Console) startSession(
+	w http.ResponseWriter, r *http.Request, form *loginPage, credentials *security.Credentials,
+) {
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
 	cfg := c.options.Cluster
-	cfg.Login = login
+	cfg.Login = credentials
 	ctx, cancel := context.WithTimeoutCause(r.Context(), requestTimeout, context.DeadlineExceeded)
 	defer cancel()
-	ctx, giveUp := context.WithCancelCause(ctx)
-	defer giveUp(nil)
-	cfg.Refused = func(err error) { giveUp(err) }
-	s, err := newSession(&cfg, c.options.Registry, login.User)
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	cfg.Refused = func(err error) { abort(err) }
+	s, err := newSession(&cfg, c.options.Registry, credentials.User)
 	if err == nil {
 		if _, err = s.admin().Cluster(ctx); err != nil {
 			s.close()
@@ -277,23 +279,24 @@ func (c *Console) enter(w http.ResponseWriter, r *http.Request, form *loginPage,
 		}
 	}
 	if err != nil {
-		c.logins.refused(address)
+		c.logins.recordFailure(address)
 		text := err.Error()
-		if login.Tokens == nil && strings.Contains(text, "Authentication failed") { // so Kafka's brokers say it, and ours
+		// The message of both Kafka and Odradek.
+		if credentials.Tokens == nil && strings.Contains(text, "Authentication failed") {
 			text = "Incorrect user name or password."
 		}
-		c.refuseLogin(w, r, form, http.StatusForbidden, text)
+		c.rejectSignIn(w, r, form, http.StatusForbidden, text)
 		return
 	}
 	s.search = make(chan struct{}, 1)
-	name := c.logins.begin(s)
+	name := c.logins.add(s)
 	if name == "" {
 		s.close()
-		c.refuseLogin(w, r, form, http.StatusServiceUnavailable,
+		c.rejectSignIn(w, r, form, http.StatusServiceUnavailable,
 			"the console has reached its session limit: try again later")
 		return
 	}
-	// Lax, not Strict: a link from a chat would else show this page to who is logged in.
+	// With SameSite=Strict, a signed-in user who follows an external link would get the sign-in page.
 	http.SetCookie(w, &http.Cookie{Name: cookie(r), Value: name, Path: "/", HttpOnly: true, Secure: r.TLS != nil,
 		SameSite: http.SameSiteLaxMode})
 	http.Redirect(w, r, form.Next, http.StatusSeeOther)

@@ -47,7 +47,7 @@ func (s *session) readShareAges(ctx context.Context, v *shareView) {
 	if len(unknown) > 0 {
 		ctx, cancel := context.WithTimeout(ctx, brokerPatience)
 		defer cancel()
-		v.written, _ = s.admin().Impatient(measurePatience).RecordTimes(ctx, unknown...) // needs READ on the topic
+		v.written, _ = s.admin().Impatient(measureTimeout).RecordTimes(ctx, unknown...) // needs READ on the topic
 	}
 }
 
@@ -66,7 +66,7 @@ func (c *Console) shareGroup(w http.ResponseWriter, r *http.Request, s *session,
 		}
 	}
 	page.Topics = slices.Compact(page.Topics)
-	page.Share.Partitions, page.More = few(r, status[g.ID],
+	page.Share.Partitions, page.More = worstFirst(r, status[g.ID],
 		func(a, b queues.Partition) int { return cmp.Compare(b.Lag, a.Lag) })
 	s.readShareAges(r.Context(), page.Share)
 	return c.show(w, r, s, "group", "Group "+g.ID, page)

@@ -22,7 +22,7 @@ func TestShareGroupPages(t *testing.T) {
 		}
 	}
 	broker := odradektest.Start(t, odradektest.Topic("jobs", 1), odradektest.Topic("dlq.jobs", 1))
-	p, id := open(t, Options{Cluster: clientlib.Config{Bootstrap: broker.Addr()}}), hostile[0]
+	p, id := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: broker.Addr()}}), hostile[0]
 	client, err := clientlib.New(clientlib.Config{Bootstrap: broker.Addr(), ClientID: "worker-7"})
 	check(err)
 	defer client.Close()
@@ -39,40 +39,41 @@ func TestShareGroupPages(t *testing.T) {
 	held, err := queue.Poll(ctx)
 	check(err)
 	group := p.get("/group", "id", id)
-	p.wants(group, "Share group", "Held by jobs 0 0 1 1 0", "worker-7", "go to dlq.jobs")
-	p.wants(p.get("/groups"), "share group")
+	p.wantText(group, "Share group", "Held by jobs 0 0 1 1 0", "worker-7", "go to dlq.jobs")
+	p.wantText(p.get("/groups"), "share group")
 
 	queue.Reject(held...)
 	check(queue.Close(ctx))
-	for !strings.Contains(words(p.get("/group", "id", id)), "Held by jobs 0 1 0") {
+	for !strings.Contains(visibleText(p.get("/group", "id", id)), "Held by jobs 0 1 0") {
 		check(ctx.Err())
 	}
 	letter := p.get("/record", "topic", "dlq.jobs", "partition", "0", "offset", "0")
 	preview := p.get("/redrive", "id", id)
-	p.wants(letter, "record 0 of jobs")
-	p.wants(preview, "To republish 1", "All groups")
-	p.harmless(group + letter + preview)
-	p.wants(p.get("/group", "id", id), "Awaiting redrive 1 In the topic 1 Not written yet 0 Dropped 0")
-	if list := words(p.get("/groups")); !strings.Contains(list, "Dead letters") || !strings.Contains(list, " 1 Equiv") {
+	p.wantText(letter, "record 0 of jobs")
+	p.wantText(preview, "To republish 1", "All groups")
+	p.wantEscaped(group + letter + preview)
+	p.wantText(p.get("/group", "id", id), "Awaiting redrive 1 In the topic 1 Not written yet 0 Dropped 0")
+	if list := visibleText(p.get("/groups")); !strings.Contains(list, "Dead letters") ||
+		!strings.Contains(list, " 1 Equiv") {
 		t.Errorf("the list does not count the dead letter: %s", list)
 	}
-	p.wants(p.post(http.StatusOK, "/redrive", "id", id), "Republished 1")
-	p.wants(p.get("/group", "id", id), "Awaiting redrive 0 In the topic 1")
-	p.wants(p.get("/record", "topic", "jobs", "partition", "0", "offset", "1"), "first job")
-	p.wants(p.get("/reset", "id", id, "to", "earliest"), "rereads 1 record")
-	p.wants(p.post(http.StatusOK, "/reset", "id", id, "set", "0:1:0:jobs"), "Held by jobs 0 0 2")
+	p.wantText(p.post(http.StatusOK, "/redrive", "id", id), "Republished 1")
+	p.wantText(p.get("/group", "id", id), "Awaiting redrive 0 In the topic 1")
+	p.wantText(p.get("/record", "topic", "jobs", "partition", "0", "offset", "1"), "first job")
+	p.wantText(p.get("/reset", "id", id, "to", "earliest"), "rereads 1 record")
+	p.wantText(p.post(http.StatusOK, "/reset", "id", id, "set", "0:1:0:jobs"), "Held by jobs 0 0 2")
 }
 
 // A leader reports no age until it has served a fetch of the group, for example after a restart.
 func TestShareGroupWithoutWorkersHasAnAge(t *testing.T) {
 	at := odradektest.Start(t, odradektest.Topic("jobs", 2)).Addr()
 	fill(t, at, "jobs", 2, time.Now().Add(-5*time.Hour))
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
 	s := p.console.everyone
 	must(t, queues.Offsets{Admin: s.admin(), Group: "workers", Share: true}.Alter(t.Context(),
 		clientlib.CommitOffset{TopicPartition: clientlib.TopicPartition{Topic: "jobs"}, LeaderEpoch: -1}))
 	<-s.lags.Look()
 	for _, path := range []string{"/group", "/groups", "/"} {
-		p.wants(p.get(path, "id", "workers"), " "+wait(5*3600)+" ")
+		p.wantText(p.get(path, "id", "workers"), " "+formatSeconds(5*3600)+" ")
 	}
 }

@@ -21,11 +21,11 @@ func TestTieredTopicShowsRemoteSize(t *testing.T) {
 		Name: "tiered", Configs: []clientlib.ConfigValue{{Name: "remote.storage.enable", Value: "true"}}}); err != nil {
 		t.Fatal(err)
 	}
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
 	p.post(http.StatusOK, "/produce", "topic", "tiered", "value", "hello")
 	for path, want := range map[string]string{"/topics": " B remote", "/topic": "watermark Local size Remote size"} {
 		for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-			page := words(p.get(path, "name", "tiered"))
+			page := visibleText(p.get(path, "name", "tiered"))
 			if strings.Contains(page, want) {
 				break
 			} else if time.Now().After(end) {
@@ -33,7 +33,7 @@ func TestTieredTopicShowsRemoteSize(t *testing.T) {
 			}
 		}
 	}
-	if page := words(p.get("/topic", "name", "plain")); strings.Contains(page, "Remote size") {
+	if page := visibleText(p.get("/topic", "name", "plain")); strings.Contains(page, "Remote size") {
 		t.Errorf("a topic that is not tiered: %s", page)
 	}
 }

@@ -11,30 +11,31 @@ import (
 
 const (
 	barsMax = 60
-	// linePatience bounds how long the time line may take: the messages matter more.
-	linePatience = 400 * time.Millisecond
-	barHeight    = 40
+	// timelineTimeout is short, because the records matter more than the timeline.
+	timelineTimeout = 400 * time.Millisecond
+	barHeight       = 40
 )
 
-// bar is how many records there were in a part of a topic's time.
+// bar is the number of records in one interval of the timeline.
 type bar struct {
-	At      time.Time // where it begins
+	At      time.Time // the start of the interval
 	Records int64
-	X, Y    int // where it is drawn
+	X, Y    int // SVG coordinates
 	Height  int
 }
 
-// timeline draws when a topic got its records. No record is read: each bar lies between two offsets that its leaders find by time.
+// timeline computes a histogram of a topic's records over time. It reads no records: each bar is the difference between
+// two offsets that the leaders look up by timestamp.
 func (s *session) timeline(ctx context.Context, page *messagesPage, parts []clientlib.TopicPartition) {
-	ctx, cancel := context.WithTimeout(ctx, linePatience)
+	ctx, cancel := context.WithTimeout(ctx, timelineTimeout)
 	defer cancel()
-	admin := s.admin().Impatient(linePatience)
+	admin := s.admin().Impatient(timelineTimeout)
 	first, err := admin.Offsets(ctx, 0, false, parts...)
 	if err != nil {
 		return
 	}
 	last, err := admin.Offsets(ctx, clientlib.OffsetMaxTime, false, parts...)
-	if err != nil { // before Kafka 3.0
+	if err != nil { // unsupported before Kafka 3.0
 		return
 	}
 	from, to := int64(0), int64(0)
@@ -58,35 +59,35 @@ func (s *session) timeline(ctx context.Context, page *messagesPage, parts []clie
 		end[o.Partition] = o.Offset
 	}
 	step := (to-from)/barsMax + 1
-	before := make([]int64, barsMax+1) // offsets of all partitions together, at each border
-	var asking sync.WaitGroup
+	before := make([]int64, barsMax+1) // the sum of all partitions' offsets at each boundary
+	var wg sync.WaitGroup
 	for i := range before {
-		asking.Go(func() {
-			list, wrong := admin.Offsets(ctx, clientlib.OffsetSpec(from+int64(i)*step), false, parts...)
+		wg.Go(func() {
+			list, listErr := admin.Offsets(ctx, clientlib.OffsetSpec(from+int64(i)*step), false, parts...)
 			for _, o := range list {
 				if o.Offset < 0 {
 					o.Offset = end[o.Partition]
 				}
 				before[i] += o.Offset
 			}
-			if wrong != nil {
+			if listErr != nil {
 				before[i] = -1
 			}
 		})
 	}
-	asking.Wait()
-	bars, most := make([]bar, barsMax), int64(1)
+	wg.Wait()
+	bars, peak := make([]bar, barsMax), int64(1)
 	for i := range bars {
 		if before[i] < 0 || before[i+1] < 0 {
 			return
 		}
 		bars[i] = bar{At: time.UnixMilli(from + int64(i)*step), Records: max(before[i+1]-before[i], 0), X: i * 10}
-		most = max(most, bars[i].Records)
+		peak = max(peak, bars[i].Records)
 	}
 	for i := range bars {
 		b := &bars[i]
-		// One burst leaves the others to be seen.
-		if b.Height = int(barHeight * math.Sqrt(float64(b.Records)/float64(most))); b.Records > 0 {
+		// Use a square-root scale, so that one burst does not flatten the other bars.
+		if b.Height = int(barHeight * math.Sqrt(float64(b.Records)/float64(peak))); b.Records > 0 {
 			b.Height = max(b.Height, 1)
 		}
 		b.Y = barHeight - b.Height

@@ -14,7 +14,7 @@ import (
 
 type partitionRow struct {
 	clientlib.Partition
-	Start, End int64 // -1: nobody could say
+	Start, End int64 // -1 if unknown
 
 	Tier *clientlib.TierPartition // nil unless it is tiered
 }
@@ -28,32 +28,32 @@ type topicPage struct {
 	Name       string
 	Internal   bool
 	Partitions []partitionRow
-	More       int // partitions there are; 0: all are shown
+	More       int // the total number of partitions; 0 if all are shown
 	Number     int
 	Records    int64
-	Size       string                  // of one copy
-	Configs    []clientlib.ConfigEntry // what somebody set first
-	Denied     string                  // why there are no configs
+	Size       string                  // the size of one replica of each partition
+	Configs    []clientlib.ConfigEntry // explicitly set entries first
+	Denied     string                  // the error from reading the configs
 	Readers    []readerRow
-	Key, Value string // of the configuration that is to be changed
+	Key, Value string // the config being edited
 	In         rate
-	Active     []string // groups with members that read it
-	Returns    bool     // who goes on writing or reading makes the topic anew after it is deleted
+	Active     []string // consuming groups that have members
+	Returns    bool     // active clients would recreate the topic after its deletion
 	Tiered     bool
 	Remote     int64 // bytes in the object store
 }
 
 func (p *topicPage) command() command { return odradek("topic describe", p.Name) }
 
-// named finds the one topic that a request is about.
-func (s *session) named(ctx context.Context, name string) (*clientlib.Topic, error) {
+// findTopic returns the topic with the given name.
+func (s *session) findTopic(ctx context.Context, name string) (*clientlib.Topic, error) {
 	if name == "" {
 		return nil, wrong("no topic specified: select one on the Topics page")
 	}
-	asking, cancel := context.WithTimeout(ctx, brokerPatience)
+	listCtx, cancel := context.WithTimeout(ctx, brokerPatience)
 	defer cancel()
-	topics, err := s.admin().TopicsMoving(asking, name)
-	if asking.Err() != nil && ctx.Err() == nil { // that broker hangs: another one knows it, too
+	topics, err := s.admin().TopicsMoving(listCtx, name)
+	if listCtx.Err() != nil && ctx.Err() == nil { // that broker hangs, so try another
 		topics, err = s.admin().Topics(ctx, name)
 	}
 	if err != nil {
@@ -75,7 +75,7 @@ func partitionsOf(t *clientlib.Topic) []clientlib.TopicPartition {
 
 func (c *Console) topic(w http.ResponseWriter, r *http.Request, s *session) error {
 	ctx := r.Context()
-	t, err := s.named(ctx, r.URL.Query().Get("name"))
+	t, err := s.findTopic(ctx, r.URL.Query().Get("name"))
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (c *Console) topic(w http.ResponseWriter, r *http.Request, s *session) erro
 		page.Partitions = append(page.Partitions, row)
 	}
 	page.Number = len(page.Partitions)
-	page.Partitions, page.More = few(r, page.Partitions, func(a, b partitionRow) int {
+	page.Partitions, page.More = worstFirst(r, page.Partitions, func(a, b partitionRow) int {
 		return cmp.Or(cmp.Compare(min(a.Leader, 0), min(b.Leader, 0)), cmp.Compare(len(a.ISR)-len(a.Replicas), len(b.ISR)-len(b.Replicas)))
 	})
 	rows := []topicRow{rowOf(t)}
@@ -106,19 +106,19 @@ func (c *Console) topic(w http.ResponseWriter, r *http.Request, s *session) erro
 	if err != nil {
 		page.Denied = err.Error()
 	}
-	slices.SortStableFunc(page.Configs, func(a, b clientlib.ConfigEntry) int { return set(b) - set(a) })
+	slices.SortStableFunc(page.Configs, func(a, b clientlib.ConfigEntry) int { return configRank(b) - configRank(a) })
 	page.Key = r.URL.Query().Get("key")
 	for _, e := range page.Configs {
 		if e.Name == page.Key && e.Value != nil {
 			page.Value = *e.Value
 		}
 	}
-	s.addUse(ctx, page, !c.options.ReadOnly && !t.Internal)
+	s.addUsage(ctx, page, !c.options.ReadOnly && !t.Internal)
 	return c.show(w, r, s, "topic", t.Name, page)
 }
 
-// addUse tells who writes and reads, as far as it is known: nobody waits for groups here.
-func (s *session) addUse(ctx context.Context, page *topicPage, deletable bool) {
+// addUsage adds the topic's write rate and consumer groups from cached data, without waiting for a refresh.
+func (s *session) addUsage(ctx context.Context, page *topicPage, deletable bool) {
 	groups, _, _ := s.lags.Last()
 	for i := range groups {
 		row := readerRow{Group: groups[i].ID, Lag: -1}
@@ -134,16 +134,16 @@ func (s *session) addUse(ctx context.Context, page *topicPage, deletable bool) {
 			}
 		}
 	}
-	s.watch() // for the next page
+	s.watch() // start sampling for the next page view
 	page.In = s.rates.of(page.Name)
 	if deletable && (page.In.PerSecond > 0 || page.Active != nil) {
 		const key = "auto.create.topics.enable"
-		page.Returns = s.ofBrokers(ctx, key)[key] == "true"
+		page.Returns = s.brokerConfigs(ctx, key)[key] == "true"
 	}
 }
 
-// set ranks an entry by whether somebody set it for this topic.
-func set(e clientlib.ConfigEntry) int {
+// configRank orders config entries: topic overrides, then other non-default values, then defaults.
+func configRank(e clientlib.ConfigEntry) int {
 	switch {
 	case e.Source == "DYNAMIC_TOPIC_CONFIG":
 		return 2
@@ -153,34 +153,35 @@ func set(e clientlib.ConfigEntry) int {
 	return 0
 }
 
-// ends are where the logs of a topic begin and end. Partitions whose leader does not say so in time are left out.
+// ends returns the start and end offsets of a topic's partitions. It omits partitions whose leader does not respond in
+// time.
 func (s *session) ends(ctx context.Context, t *clientlib.Topic) (starts, ends map[int32]int64) {
-	parts, _ := led(t, partitionsOf(t))
+	parts, _ := withLeader(t, partitionsOf(t))
 	if len(parts) > 0 {
 		starts, ends, _ = s.bounds(ctx, parts)
 	}
 	return starts, ends
 }
 
-// count reads a field that is a number; nothing is what stands for none.
-func count(r *http.Request, field string, most int64) (int64, error) {
+// formInt parses a numeric form field. An empty field is 0.
+func formInt(r *http.Request, field string, limit int64) (int64, error) {
 	text := strings.TrimSpace(r.FormValue(field))
 	if text == "" {
 		return 0, nil
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
-	if err != nil || n < 0 || n > most {
-		return 0, wrong("invalid %s: expected a number from 0 to %d, got %q", field, most, text)
+	if err != nil || n < 0 || n > limit {
+		return 0, wrong("invalid %s: expected a number from 0 to %d, got %q", field, limit, text)
 	}
 	return n, nil
 }
 
 func (c *Console) createTopic(w http.ResponseWriter, r *http.Request, s *session) error {
-	partitions, err := count(r, "partitions", 1<<20)
+	partitions, err := formInt(r, "partitions", 1<<20)
 	if err != nil {
 		return err
 	}
-	replicas, err := count(r, "replicas", 1<<10)
+	replicas, err := formInt(r, "replicas", 1<<10)
 	if err != nil {
 		return err
 	}
@@ -202,20 +203,20 @@ func (c *Console) createTopic(w http.ResponseWriter, r *http.Request, s *session
 	if _, err := s.admin().CreateTopics(r.Context(), false, topic); err != nil {
 		return err
 	}
-	s.changed()
+	s.invalidateTopics()
 	return back(w, r, "/topic", "created", "name", topic.Name)
 }
 
 func (c *Console) growTopic(w http.ResponseWriter, r *http.Request, s *session) error {
 	name := r.FormValue("name")
-	partitions, err := count(r, "partitions", 1<<20)
+	partitions, err := formInt(r, "partitions", 1<<20)
 	if err != nil {
 		return err
 	}
 	if err := s.mover().Grow(r.Context(), name, int32(partitions)); err != nil {
 		return err
 	}
-	s.changed()
+	s.invalidateTopics()
 	return back(w, r, "/topic", "grown", "name", name)
 }
 
@@ -227,6 +228,6 @@ func (c *Console) deleteTopic(w http.ResponseWriter, r *http.Request, s *session
 	if _, err := s.admin().DeleteTopics(r.Context(), name); err != nil {
 		return err
 	}
-	s.changed()
+	s.invalidateTopics()
 	return back(w, r, "/topics", "deleted")
 }

@@ -10,15 +10,15 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// TestDeleteInUse: who deletes a topic that somebody reads learns that it will come back.
+// TestDeleteInUse checks the warning that a topic with an active consumer will be recreated after deletion.
 func TestDeleteInUse(t *testing.T) {
 	for _, auto := range []string{"true", "false"} {
 		at := startNode(t, "auto.create.topics.enable="+auto)
-		p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
+		p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
 		p.post(http.StatusOK, "/topics/create", "name", "emails", "partitions", "1")
 		const warning = "still in use: a consumer group reads it. Because auto.create.topics.enable is true"
-		if page := p.get("/topic", "name", "emails"); strings.Contains(words(page), "still in use") {
-			t.Errorf("nobody uses it: %s", words(page))
+		if page := p.get("/topic", "name", "emails"); strings.Contains(visibleText(page), "still in use") {
+			t.Errorf("an unused topic has the warning: %s", visibleText(page))
 		}
 		client, err := clientlib.New(clientlib.Config{Bootstrap: at})
 		if err != nil {
@@ -37,15 +37,18 @@ func TestDeleteInUse(t *testing.T) {
 		if err := group.Commit(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		fresh := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}}) // groups are looked at every quarter of a minute
+		// A console refreshes groups only every 15 seconds.
+		fresh := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
 		<-fresh.console.everyone.lags.Look()
-		if page := words(fresh.get("/topic", "name", "emails")); strings.Contains(page, warning) != (auto == "true") {
+		if page := visibleText(fresh.get("/topic", "name", "emails")); strings.Contains(page,
+			warning) != (auto == "true") {
 			t.Errorf("auto.create.topics.enable=%s: %s", auto, page)
 		}
 	}
 }
 
-// TestSize: a topic is as large as one copy of it, and what is not known is not shown as nothing.
+// TestSize checks that a topic's size counts one replica of each partition, and that an unknown size is not shown as
+// zero.
 func TestSize(t *testing.T) {
 	for _, c := range []struct {
 		row  topicRow
@@ -56,8 +59,8 @@ func TestSize(t *testing.T) {
 		}
 	}
 	at := startNode(t)
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
 	p.post(http.StatusOK, "/topics/create", "name", "orders", "partitions", "2")
 	fill(t, at, "orders", 100, time.Now())
-	p.wants(p.get("/topic", "name", "orders"), " KiB Records in")
+	p.wantText(p.get("/topic", "name", "orders"), " KiB Records in")
 }

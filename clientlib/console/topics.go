@@ -19,11 +19,12 @@ import (
 
 const (
 	perPage = 100
-	// topicsFresh is how old the list of topics may be: who pages through it, or types a search, does not have 10 000 topics asked for each time.
-	topicsFresh = 3 * time.Second
+	// topicsTTL is how long the topic list is cached, so that paging and searching do not fetch 10,000 topics for each
+	// request.
+	topicsTTL = 3 * time.Second
 )
 
-// topicCache is the last list of topics.
+// topicCache holds the most recent topic list.
 type topicCache struct {
 	mu   sync.Mutex
 	list []clientlib.Topic
@@ -34,7 +35,7 @@ func (s *session) allTopics(ctx context.Context) ([]clientlib.Topic, error) {
 	c := &s.topics
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.at) < topicsFresh {
+	if time.Since(c.at) < topicsTTL {
 		return c.list, nil
 	}
 	list, err := s.admin().TopicsMoving(ctx)
@@ -45,21 +46,21 @@ func (s *session) allTopics(ctx context.Context) ([]clientlib.Topic, error) {
 	return list, nil
 }
 
-// changed has the next page ask anew.
-func (s *session) changed() {
+// invalidateTopics makes the next request fetch the topic list again.
+func (s *session) invalidateTopics() {
 	s.topics.mu.Lock()
 	defer s.topics.mu.Unlock()
 	s.topics.at = time.Time{}
 }
 
-// paging is which part of a list a page shows.
+// paging describes which part of a list a page shows.
 type paging struct {
 	query    url.Values
-	Page, Of int // from 1 on
+	Page, Of int // numbered from 1
 	Total    int
 }
 
-// cut returns the part of a list that a page shows.
+// cut returns the part of a list that the request selects.
 func cut[T any](r *http.Request, list []T) ([]T, paging) {
 	p := paging{query: r.URL.Query(), Total: len(list), Of: max((len(list)+perPage-1)/perPage, 1)}
 	n, _ := strconv.Atoi(p.query.Get("page"))
@@ -67,21 +68,21 @@ func cut[T any](r *http.Request, list []T) ([]T, paging) {
 	return list[(p.Page-1)*perPage : min(p.Page*perPage, len(list))], p
 }
 
-// fewMax is how many partitions a page shows at first.
-const fewMax = 20
+// maxInitialRows is the number of partitions that a page shows by default.
+const maxInitialRows = 20
 
-// few returns the partitions that a page shows at first: of many those that want attention most.
-// more is how many there are; 0: all are shown.
-func few[T any](r *http.Request, list []T, worse func(a, b T) int) (shown []T, more int) {
-	if len(list) <= fewMax || r.URL.Query().Has("all") {
+// worstFirst returns the partitions that a page shows by default. If there are too many, it returns the worst ones, and
+// the total in more. Otherwise more is 0.
+func worstFirst[T any](r *http.Request, list []T, worse func(a, b T) int) (shown []T, more int) {
+	if len(list) <= maxInitialRows || r.URL.Query().Has("all") {
 		return list, 0
 	}
 	sorted := slices.Clone(list)
 	slices.SortStableFunc(sorted, worse)
-	return sorted[:fewMax], len(list)
+	return sorted[:maxInitialRows], len(list)
 }
 
-// To is the address of another page of the list.
+// To returns the URL of another page of the list.
 func (p paging) To(page int) string {
 	q := url.Values{}
 	for key, values := range p.query { // any order: Encode sorts
@@ -91,7 +92,7 @@ func (p paging) To(page int) string {
 	return "?" + q.Encode()
 }
 
-// By is the address of the list in another order.
+// By returns the URL of the list in another sort order.
 func (p paging) By(order string) string {
 	q := url.Values{}
 	for key, values := range p.query { // any order: Encode sorts
@@ -108,13 +109,13 @@ type topicRow struct {
 	Partitions int
 	Replicas   int
 	Leaderless int
-	Behind     int // partitions that lack replicas in sync
+	Behind     int // under-replicated partitions
 	Bytes      int64
-	Sized      int   // partitions whose leader has said how large they are
-	Records    int64 // offsets between the ends; -1: nobody could say
+	Sized      int   // partitions whose size is known
+	Records    int64 // end offsets minus start offsets; -1 if unknown
 	In         rate
-	Out        float64 // records a second that groups read; -1: not known
-	Lag        int64   // of all groups that read it; -1: none is known
+	Out        float64 // records per second that groups consume; -1 if unknown
+	Lag        int64   // total over all groups; -1 if unknown
 	Remote     int64   // bytes of tiered partitions in the object store
 
 	tiered []clientlib.TierPartition
@@ -127,7 +128,7 @@ type topicsPage struct {
 	Rows         []topicRow
 	paging
 
-	NewPartitions, NewReplicas string // that a new topic gets if nobody says; nothing: that is not known
+	NewPartitions, NewReplicas string // the defaults for a new topic; empty if unknown
 }
 
 func (p *topicsPage) command() command { return odradek("topic list") }
@@ -191,17 +192,17 @@ func (c *Console) topics(w http.ResponseWriter, r *http.Request, s *session) err
 	return c.show(w, r, s, "topics", "Topics", page)
 }
 
-// defaults are how many partitions and replicas a new topic gets if nobody says. Who may not see the
-// brokers' configurations is not told.
+// defaults returns the default partition count and replication factor. They are empty if the user may not describe
+// broker configurations.
 func (s *session) defaults(ctx context.Context) (partitions, replicas string) {
 	const ofPartitions, ofReplicas = "num.partitions", "default.replication.factor"
-	found := s.ofBrokers(ctx, ofPartitions, ofReplicas)
+	found := s.brokerConfigs(ctx, ofPartitions, ofReplicas)
 	return found[ofPartitions], found[ofReplicas]
 }
 
-// ofBrokers are values of the brokers' configuration, as the first one has it.
-func (s *session) ofBrokers(ctx context.Context, keys ...string) map[string]string {
-	ctx, cancel := context.WithTimeout(ctx, measurePatience)
+// brokerConfigs returns config values of the first broker.
+func (s *session) brokerConfigs(ctx context.Context, keys ...string) map[string]string {
+	ctx, cancel := context.WithTimeout(ctx, measureTimeout)
 	defer cancel()
 	cluster, err := s.admin().Cluster(ctx)
 	if err != nil || len(cluster.Brokers) == 0 {
@@ -217,7 +218,7 @@ func (s *session) ofBrokers(ctx context.Context, keys ...string) map[string]stri
 	return out
 }
 
-// addTraffic adds how many records come in, and how far groups are behind, as far as it is known.
+// addTraffic adds the rates and the consumer lag that are known so far.
 func (s *session) addTraffic(rows []topicRow) {
 	s.watch()
 	lags, _ := s.knownLags()
@@ -235,7 +236,7 @@ func (s *session) addTraffic(rows []topicRow) {
 	}
 }
 
-// Size is how large one copy of the topic is, as far as leaders have said it.
+// Size formats the size of one replica of each partition, as far as the leaders have reported it.
 func (t *topicRow) Size() string {
 	switch t.Sized {
 	case t.Partitions:
@@ -246,47 +247,47 @@ func (t *topicRow) Size() string {
 	return "over " + size(t.Bytes)
 }
 
-// measurePatience bounds how long a list waits for sizes: they come from every broker.
-const measurePatience = time.Second
+// measureTimeout limits how long a page waits for sizes and offsets, which come from every broker.
+const measureTimeout = time.Second
 
-// measure adds how large the topics of a page are: one copy of each partition, its leader's. What
-// cannot be found out in time stays away.
+// measure adds the size of each topic, counting the leader replica of each partition. It omits sizes that do not arrive
+// in time.
 func (s *session) measure(ctx context.Context, rows []topicRow, all []clientlib.Topic) {
-	ctx, cancel := context.WithTimeout(ctx, measurePatience)
+	ctx, cancel := context.WithTimeout(ctx, measureTimeout)
 	defer cancel()
 	if len(rows) == 0 {
 		return
 	}
-	at := map[string]*topicRow{}
+	rowByName := map[string]*topicRow{}
 	for i := range rows {
-		at[rows[i].Name] = &rows[i]
+		rowByName[rows[i].Name] = &rows[i]
 	}
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	brokers := map[int32]bool{}
 	leaders := map[clientlib.TopicPartition]int32{}
 	for i := range all {
 		t := &all[i]
-		if at[t.Name] == nil {
+		if rowByName[t.Name] == nil {
 			continue
 		}
-		asked := kmsg.NewDescribeLogDirsRequestTopic()
-		asked.Topic = t.Name
+		reqTopic := kmsg.NewDescribeLogDirsRequestTopic()
+		reqTopic.Topic = t.Name
 		for j := range t.Partitions {
-			asked.Partitions = append(asked.Partitions, t.Partitions[j].Partition)
+			reqTopic.Partitions = append(reqTopic.Partitions, t.Partitions[j].Partition)
 			brokers[t.Partitions[j].Leader] = true
 			leaders[clientlib.TopicPartition{Topic: t.Name, Partition: t.Partitions[j].Partition}] = t.Partitions[j].Leader
 		}
-		req.Topics = append(req.Topics, asked)
+		req.Topics = append(req.Topics, reqTopic)
 	}
 	var mu sync.Mutex
-	var asking sync.WaitGroup
-	asking.Go(func() { s.measureRemote(ctx, at) })
-	for id := range brokers { // any order: all are asked
+	var wg sync.WaitGroup
+	wg.Go(func() { s.measureRemote(ctx, rowByName) })
+	for id := range brokers { // any order: all are queried
 		if id < 0 {
 			continue
 		}
-		asking.Go(func() {
-			own := *req // its version is set when it is sent
+		wg.Go(func() {
+			own := *req // copied because sending sets the version
 			resp, err := s.client.Do(ctx, clientlib.Operation{Request: &own, Target: proto.Broker(id)})
 			if err != nil {
 				return
@@ -297,7 +298,7 @@ func (s *session) measure(ctx context.Context, rows []topicRow, all []clientlib.
 				for _, t := range d.Topics {
 					for _, p := range t.Partitions {
 						tp := clientlib.TopicPartition{Topic: t.Topic, Partition: p.Partition}
-						if row := at[t.Topic]; row != nil && leaders[tp] == id {
+						if row := rowByName[t.Topic]; row != nil && leaders[tp] == id {
 							row.Bytes, row.Sized = row.Bytes+p.Size, row.Sized+1
 						}
 					}
@@ -305,39 +306,39 @@ func (s *session) measure(ctx context.Context, rows []topicRow, all []clientlib.
 			}
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 }
 
-// find answers the search that every page has: with the one thing that is meant, or with a list.
+// find serves the global search box. It redirects to an exact or unique match, and otherwise lists the matches.
 func (c *Console) find(w http.ResponseWriter, r *http.Request, s *session) error {
 	found := &foundPage{Search: strings.TrimSpace(r.URL.Query().Get("q"))}
-	meant := strings.ToLower(found.Search)
+	query := strings.ToLower(found.Search)
 	all, err := s.allTopics(r.Context())
 	if err != nil {
 		return err
 	}
 	add := func(kind, name, link string) {
-		if strings.ToLower(name) == meant && found.Exact == "" {
+		if strings.ToLower(name) == query && found.Exact == "" {
 			found.Exact = link
 		}
 		if found.Total++; len(found.List) < perPage {
-			found.List = append(found.List, foundThing{kind, name, link})
+			found.List = append(found.List, searchResult{kind, name, link})
 		}
 	}
 	for i := range all {
-		if name := all[i].Name; strings.Contains(strings.ToLower(name), meant) {
+		if name := all[i].Name; strings.Contains(strings.ToLower(name), query) {
 			add("topic", name, "/topic?name="+url.QueryEscape(name))
 		}
 	}
-	groups, _, _ := s.allGroups(r.Context()) // who may not see them finds the rest
+	groups, _, _ := s.allGroups(r.Context()) // on an error, search the rest
 	for _, g := range groups {
-		if strings.Contains(strings.ToLower(g.ID), meant) {
+		if strings.Contains(strings.ToLower(g.ID), query) {
 			add("group", g.ID, "/group?id="+url.QueryEscape(g.ID))
 		}
 	}
 	transactions, _, _ := s.allTransactions(r.Context()) // likewise
 	for _, t := range transactions {
-		if strings.Contains(strings.ToLower(t.ID), meant) {
+		if strings.Contains(strings.ToLower(t.ID), query) {
 			add("transaction", t.ID, "/transactions?q="+url.QueryEscape(t.ID))
 		}
 	}
@@ -346,14 +347,15 @@ func (c *Console) find(w http.ResponseWriter, r *http.Request, s *session) error
 		return err
 	}
 	for _, b := range cluster.Brokers {
-		if id := strconv.Itoa(int(b.ID)); id == meant || strings.Contains(strings.ToLower(b.Address), meant) {
+		if id := strconv.Itoa(int(b.ID)); id == query || strings.Contains(strings.ToLower(b.Address), query) {
 			add("broker", id+" "+b.Address, "/cluster?broker="+id)
 		}
 	}
 	if len(cluster.Brokers) > 0 && found.Search != "" {
-		configs, _ := s.admin().Configs(r.Context(), clientlib.BrokerResource(cluster.Brokers[0].ID)) // who may not see them finds the rest
+		// On an error, search the rest.
+		configs, _ := s.admin().Configs(r.Context(), clientlib.BrokerResource(cluster.Brokers[0].ID))
 		for _, e := range configs {
-			if strings.Contains(e.Name, meant) {
+			if strings.Contains(e.Name, query) {
 				add("configuration", e.Name, "/cluster?broker="+strconv.Itoa(int(cluster.Brokers[0].ID))+"#"+url.PathEscape(e.Name))
 			}
 		}
@@ -368,10 +370,10 @@ func (c *Console) find(w http.ResponseWriter, r *http.Request, s *session) error
 	return c.show(w, r, s, "find", "Search", found)
 }
 
-type foundThing struct{ Kind, Name, Link string }
+type searchResult struct{ Kind, Name, Link string }
 
 type foundPage struct {
 	Search, Exact string
 	Total         int
-	List          []foundThing
+	List          []searchResult
 }

@@ -15,25 +15,25 @@ import (
 
 type transactionRow struct {
 	clientlib.ListedTransaction
-	Details *clientlib.DescribedTransaction // nil: nothing is open
+	Details *clientlib.DescribedTransaction // nil if no transaction is open
 	Advice  string
 }
 
 type transactionsPage struct {
 	Search string
-	Rows   []transactionRow // the oldest open one first
-	Silent bool             // a broker does not answer: what it coordinates is missing
+	Rows   []transactionRow // the oldest open transaction first
+	Silent bool             // a broker did not respond, so its transactions are missing
 	paging
 }
 
 func (p *transactionsPage) command() command { return odradek("txn list") }
 
-// allTransactions lists the transactional ids of all brokers that answer. silent: not all of them do.
+// allTransactions lists the transactional IDs of all brokers that respond. silent is set if some did not.
 func (s *session) allTransactions(ctx context.Context) (list []clientlib.ListedTransaction, silent bool, err error) {
-	asking, cancel := context.WithTimeout(ctx, brokerPatience)
+	listCtx, cancel := context.WithTimeout(ctx, brokerPatience)
 	defer cancel()
-	list, err = s.admin().Transactions(asking)
-	silent, err = s.partly(ctx, len(list), err)
+	list, err = s.admin().Transactions(listCtx)
+	silent, err = s.classifyListError(ctx, len(list), err)
 	return list, silent, err
 }
 
@@ -54,7 +54,7 @@ func (c *Console) transactions(w http.ResponseWriter, r *http.Request, s *sessio
 			}
 		}
 	}
-	details, _ := s.admin().DescribeTransactions(ctx, open...) // one that has ended meanwhile is none
+	details, _ := s.admin().DescribeTransactions(ctx, open...) // a transaction may have completed in the meantime
 	for i := range details {
 		d := &details[i]
 		at := slices.IndexFunc(page.Rows, func(t transactionRow) bool { return t.ID == d.ID })
@@ -62,35 +62,35 @@ func (c *Console) transactions(w http.ResponseWriter, r *http.Request, s *sessio
 			page.Rows[at].Details, page.Rows[at].Advice = d, health.Advice(d, time.Since(d.Begun))
 		}
 	}
-	begun := func(t transactionRow) int64 {
+	startTime := func(t transactionRow) int64 {
 		if t.Details == nil {
 			return 1<<63 - 1
 		}
 		return t.Details.Begun.UnixMilli()
 	}
-	slices.SortStableFunc(page.Rows, func(a, b transactionRow) int { return cmp.Compare(begun(a), begun(b)) })
+	slices.SortStableFunc(page.Rows, func(a, b transactionRow) int { return cmp.Compare(startTime(a), startTime(b)) })
 	page.Rows, page.paging = cut(r, page.Rows)
 	return c.show(w, r, s, "transactions", "Transactions", page)
 }
 
-// waitsMax is how many partitions a group's page looks into for a transaction that it waits behind.
-const waitsMax = 20
+// maxBlockedChecks is the maximum number of partitions that a group page checks for blocking transactions.
+const maxBlockedChecks = 20
 
-// behind finds open transactions behind which a group's readers with read_committed wait: they stand
-// where the first open one begins, and there are records after that.
-func (s *session) behind(ctx context.Context, rows map[clientlib.TopicPartition]lag.Partition) []string {
-	ctx, cancel := context.WithTimeout(ctx, measurePatience)
+// blockingTransactions returns the open transactions that block a group's read_committed consumers. A consumer is
+// blocked if it is at the last stable offset and the log has records after it.
+func (s *session) blockingTransactions(ctx context.Context, rows map[clientlib.TopicPartition]lag.Partition) []string {
+	ctx, cancel := context.WithTimeout(ctx, measureTimeout)
 	defer cancel()
 	var parts []clientlib.TopicPartition
-	for tp, p := range rows { // any order: each by itself
-		if p.Offset >= 0 && p.Lag > 0 && len(parts) < waitsMax {
+	for tp, p := range rows { // any order: independent
+		if p.Offset >= 0 && p.Lag > 0 && len(parts) < maxBlockedChecks {
 			parts = append(parts, tp)
 		}
 	}
 	if len(parts) == 0 {
 		return nil
 	}
-	stable, _ := s.admin().Impatient(measurePatience).Offsets(ctx, clientlib.OffsetLatest, true, parts...)
+	stable, _ := s.admin().Impatient(measureTimeout).Offsets(ctx, clientlib.OffsetLatest, true, parts...)
 	parts = parts[:0]
 	for _, o := range stable {
 		if p := rows[o.TopicPartition]; o.Offset < p.End && p.Offset >= o.Offset {
@@ -112,16 +112,16 @@ func (s *session) behind(ctx context.Context, rows map[clientlib.TopicPartition]
 	return out
 }
 
-// transactional is the bit of a batch's attributes that says it is in a transaction.
+// transactional is the batch attribute bit that marks a transactional batch.
 const transactional = 1 << 4
 
-// fatePatience bounds how long a page waits for what became of transactions.
-const fatePatience = 300 * time.Millisecond
+// txnStateTimeout limits how long a page waits for the outcome of transactions.
+const txnStateTimeout = 300 * time.Millisecond
 
-// fates marks records that consumers with read_committed do not get: those of transactions that are
-// open, or were aborted. What cannot be found out in time has no mark.
-func (s *session) fates(ctx context.Context, page *messagesPage) {
-	ctx, cancel := context.WithTimeout(ctx, fatePatience)
+// markTxnStates marks the records that read_committed consumers do not get, because their transaction is open or
+// aborted. A record stays unmarked if its state cannot be determined in time.
+func (s *session) markTxnStates(ctx context.Context, page *messagesPage) {
+	ctx, cancel := context.WithTimeout(ctx, txnStateTimeout)
 	defer cancel()
 	from, to := map[int32]int64{}, map[int32]int64{}
 	var parts []clientlib.TopicPartition
@@ -138,7 +138,7 @@ func (s *session) fates(ctx context.Context, page *messagesPage) {
 	if len(parts) == 0 {
 		return
 	}
-	stable, err := s.admin().Impatient(measurePatience).Offsets(ctx, clientlib.OffsetLatest, true, parts...)
+	stable, err := s.admin().Impatient(measureTimeout).Offsets(ctx, clientlib.OffsetLatest, true, parts...)
 	if err != nil {
 		return
 	}
@@ -158,29 +158,29 @@ func (s *session) fates(ctx context.Context, page *messagesPage) {
 			got[tp] = map[int64]bool{}
 		}
 		got[tp][r.Offset] = true
-		return goOn
+		return proceed
 	})
 	if err != nil {
 		return
 	}
-	doubtful := false
+	anyOpen := false
 	for i := range page.Rows {
 		m := &page.Rows[i]
 		tp := clientlib.TopicPartition{Topic: m.Topic, Partition: m.Partition}
 		switch {
 		case m.Attributes&transactional == 0 || got[tp][m.Offset]:
 		case m.Offset >= open[m.Partition]:
-			m.Fate, doubtful = "open", true
+			m.Fate, anyOpen = "open", true
 		case m.Offset < read[m.Partition]:
 			m.Fate = "aborted"
 		}
 	}
-	if doubtful {
+	if anyOpen {
 		s.nameOpen(ctx, page.Rows)
 	}
 }
 
-// nameOpen adds whose transactions are open. Who may not see them is told that they are.
+// nameOpen adds the transactional ID to the records of open transactions, if the user may describe it.
 func (s *session) nameOpen(ctx context.Context, rows []messageRow) {
 	listed, _ := s.admin().Transactions(ctx)
 	for i := range rows {

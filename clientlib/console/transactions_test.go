@@ -9,17 +9,16 @@ import (
 	"odradek/clientlib"
 )
 
-// TestTransactions: who wonders why a consumer gets no more finds the transaction that it waits
-// behind.
+// TestTransactions checks that the console shows which open transaction blocks a consumer.
 func TestTransactions(t *testing.T) {
 	at := startNode(t)
-	p := open(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
+	p := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: at}})
 	client, err := clientlib.New(clientlib.Config{Bootstrap: at})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // which only ends what hangs
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // only to end a hang
 	defer cancel()
 	if _, err := client.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: "ledger", Partitions: 1}); err != nil {
 		t.Fatal(err)
@@ -43,23 +42,23 @@ func TestTransactions(t *testing.T) {
 		Offset: 0, LeaderEpoch: -1}); err != nil {
 		t.Fatal(err)
 	}
-	p.wants(p.get("/transactions"), "ledger-writer-7 Ongoing", "ledger-0", "odradek txn list")
-	p.wants(p.get("/find", "q", "writer-7"), "ledger-writer-7")
-	p.wants(p.get("/group", "id", "audit"), "are blocked by open transaction ledger-writer-7")
-	p.wants(p.get("/messages", "topic", "ledger"), "open: ledger-writer-7 in doubt")
+	p.wantText(p.get("/transactions"), "ledger-writer-7 Ongoing", "ledger-0", "odradek txn list")
+	p.wantText(p.get("/find", "q", "writer-7"), "ledger-writer-7")
+	p.wantText(p.get("/group", "id", "audit"), "are blocked by open transaction ledger-writer-7")
+	p.wantText(p.get("/messages", "topic", "ledger"), "open: ledger-writer-7 in doubt")
 	if page := p.get("/messages", "topic", "ledger", "committed", "1"); strings.Contains(page, "in doubt") {
-		t.Error("what is not committed is shown")
+		t.Error("the read_committed view shows an uncommitted record")
 	}
 	if err := txn.Commit(ctx); err != nil {
 		t.Fatal(err)
 	}
 	for !strings.Contains(p.get("/messages", "topic", "ledger", "committed", "1"), "in doubt") {
-		if ctx.Err() != nil { // the commit is decided, and its marker follows
-			t.Fatal("what is committed is not shown")
+		if ctx.Err() != nil { // the marker is written after the commit returns
+			t.Fatal("the read_committed view lacks a committed record")
 		}
 	}
 	if page := p.get("/group", "id", "audit"); strings.Contains(page, "blocked by open transaction") {
-		t.Error("the group still waits")
+		t.Error("the group is still shown as blocked")
 	}
 	if txn, err = producer.Begin(ctx); err != nil {
 		t.Fatal(err)
@@ -74,12 +73,13 @@ func TestTransactions(t *testing.T) {
 	if err := txn.Abort(ctx); err != nil {
 		t.Fatal(err)
 	}
-	for !strings.Contains(words(p.get("/messages", "topic", "ledger")), "aborted taken back") {
+	for !strings.Contains(visibleText(p.get("/messages", "topic", "ledger")), "aborted taken back") {
 		if ctx.Err() != nil {
-			t.Fatalf("it is not told that the transaction was aborted: %s", words(p.get("/messages", "topic", "ledger")))
+			t.Fatalf("the record is not marked as aborted: %s", visibleText(p.get("/messages", "topic", "ledger")))
 		}
 	}
-	if page := words(p.get("/messages", "topic", "ledger")); strings.Contains(page, "open: ledger-writer-7 in doubt") {
-		t.Errorf("what is committed counts as open: %s", page)
+	if page := visibleText(p.get("/messages", "topic", "ledger")); strings.Contains(page,
+		"open: ledger-writer-7 in doubt") {
+		t.Errorf("a committed record is marked as open: %s", page)
 	}
 }

@@ -198,7 +198,7 @@ func (c *Console) addUserGroups(w http.ResponseWriter, r *http.Request, s *sessi
 	}
 	ask := &confirmPage{Title: "Add " + name + " to groups", Items: groups, Button: "Add", Cancel: userURL(name),
 		Effect: "The ACLs of these groups, including each DENY, apply to the user at once."}
-	if err := s.foresee(r.Context(), ask, before, added, nil); err != nil {
+	if err := s.addSideEffects(r.Context(), ask, before, added, nil); err != nil {
 		return err
 	}
 	if ask.Warnings != nil && !c.confirmed(w, r, s, ask, "name", "groups") {
@@ -228,7 +228,7 @@ func (c *Console) removeUserGroup(w http.ResponseWriter, r *http.Request, s *ses
 	ask := &confirmPage{Title: "Remove " + name + " from group " + group, Button: "Remove", Cancel: userURL(name),
 		Effect: "The group's ACLs, including each DENY, stop applying to the user at once, unless the user's " +
 			"token or certificate also names the group."}
-	if err := s.foresee(r.Context(), ask, before, nil, []clientlib.ACL{membership}); err != nil {
+	if err := s.addSideEffects(r.Context(), ask, before, nil, []clientlib.ACL{membership}); err != nil {
 		return err
 	}
 	if !c.confirmed(w, r, s, ask, "name", "group") {

@@ -74,7 +74,7 @@ func (s *session) directory(ctx context.Context) (d directory, err error) {
 			d.user(p.Name).Super = true
 		}
 	}
-	for _, u := range d.users { // any order: each by itself
+	for _, u := range d.users { // any order: independent
 		slices.Sort(u.Groups)
 	}
 	return d, nil

@@ -9,8 +9,8 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// Awaited says for whom records wait that were sent to partitions with acks=all: for each broker whose
-// replica has to have them and cannot, why. Nothing: nobody's trouble is known.
+// Awaited explains why writes with acks=all to the given partitions are not acknowledged. It returns one line for each
+// broker that has a known problem and whose replica the writes need.
 func (r *Report) Awaited(parts ...clientlib.TopicPartition) (out []string) {
 	waits := map[int32][]string{}
 	var order []int32
@@ -23,10 +23,10 @@ func (r *Report) Awaited(parts ...clientlib.TopicPartition) (out []string) {
 			}
 			needed := p.ISR
 			if len(p.ISR) < min(r.MinInSync[t.Name], len(p.Replicas)) {
-				needed = p.Replicas // records are refused until more are in sync
+				needed = p.Replicas // writes are rejected until more replicas are in sync
 			}
 			for _, id := range needed {
-				if r.ails(id) == "" {
+				if r.brokerProblem(id) == "" {
 					continue
 				}
 				if waits[id] == nil {
@@ -39,13 +39,13 @@ func (r *Report) Awaited(parts ...clientlib.TopicPartition) (out []string) {
 	slices.Sort(order)
 	for _, id := range order {
 		out = append(out, fmt.Sprintf("writes to %s are waiting for the replica on broker %d: %s",
-			trouble.Which(waits[id]), id, r.ails(id)))
+			trouble.Which(waits[id]), id, r.brokerProblem(id)))
 	}
 	return out
 }
 
-// Unread says why partitions cannot be read: they have no leader, or it does not answer. Nothing:
-// nobody's trouble is known.
+// Unread explains why the given partitions cannot be read: they have no leader, or the leader does not respond. It
+// returns nil if no problem is known.
 func (r *Report) Unread(parts ...clientlib.TopicPartition) (out []string) {
 	var lost trouble.Partitions
 	waits := map[int32][]string{}
@@ -67,15 +67,15 @@ func (r *Report) Unread(parts ...clientlib.TopicPartition) (out []string) {
 		out = append(out, t.Text)
 	}
 	for _, id := range slices.Sorted(maps.Keys(waits)) {
-		if why := r.ails(id); why != "" {
+		if why := r.brokerProblem(id); why != "" {
 			out = append(out, fmt.Sprintf("%s cannot be read: %s", trouble.Which(waits[id]), why))
 		}
 	}
 	return out
 }
 
-// ails says what is wrong with a broker; nothing: nobody knows of anything.
-func (r *Report) ails(id int32) string {
+// brokerProblem describes the problem of a broker, or returns "" if none is known.
+func (r *Report) brokerProblem(id int32) string {
 	for i := range r.Troubles {
 		if t := &r.Troubles[i]; t.Broker == id && t.Urgency != Watch {
 			return t.Text

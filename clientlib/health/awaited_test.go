@@ -8,7 +8,7 @@ import (
 	"odradek/clientlib"
 )
 
-// TestAwaited: of what is wrong, only that is named which the partitions wait for.
+// TestAwaited checks that only the problems that block the given partitions are reported.
 func TestAwaited(t *testing.T) {
 	orders := clientlib.TopicPartition{Topic: "orders"}
 	for _, c := range []struct {
@@ -20,14 +20,14 @@ func TestAwaited(t *testing.T) {
 		{"a full disk of a follower", func(s *State) { s.Dirs[2].FreeBytes = 7 << 20 },
 			"writes to orders-0, events-0 are waiting for the replica on broker 3: broker 3 rejects writes: /data is " +
 				"full, 7.0 MiB of 1.0 TiB are free (99 % used)"},
-		{"one that left the ISR", func(s *State) { lose(s, 2) }, ""},
-		{"too few in sync", func(s *State) { lose(s, 2); s.MinInSync["orders"] = 3 },
+		{"a broker that left the ISR", func(s *State) { fenceBroker(s, 2) }, ""},
+		{"too few in sync", func(s *State) { fenceBroker(s, 2); s.MinInSync["orders"] = 3 },
 			"writes to orders-0 are waiting for the replica on broker 2: broker 2 at h2 is offline (fenced)"},
-		{"one that nobody knows", func(s *State) { s.Brokers = s.Brokers[:2] },
+		{"an unregistered broker", func(s *State) { s.Brokers = s.Brokers[:2] },
 			"writes to orders-0, events-0 are waiting for the replica on broker 3: broker 3 is offline"},
-		{"a disk that only fills", func(s *State) { s.Dirs[1].FreeBytes = 100 << 30 }, ""},
+		{"a disk that is filling up", func(s *State) { s.Dirs[1].FreeBytes = 100 << 30 }, ""},
 	} {
-		s := cluster()
+		s := healthyCluster()
 		c.change(s)
 		if got := strings.Join(s.Assess().Awaited(orders, clientlib.TopicPartition{Topic: "events"}), "\n"); got != c.want {
 			t.Errorf("%s: %s\nwant %s", c.name, got, c.want)
@@ -35,7 +35,7 @@ func TestAwaited(t *testing.T) {
 	}
 }
 
-// TestUnread: who reads waits for leaders alone.
+// TestUnread checks that only problems of leaders are reported for reads.
 func TestUnread(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -43,12 +43,12 @@ func TestUnread(t *testing.T) {
 		want   string
 	}{
 		{"a full disk", func(s *State) { s.Dirs[2].FreeBytes = 7 << 20 }, ""},
-		{"the only copy is away", func(s *State) { lose(s, 3) },
+		{"the only replica is offline", func(s *State) { fenceBroker(s, 3) },
 			"no leader for events-0, so reads and writes fail: the records are on offline broker 3"},
 		{"a leader that hangs", func(s *State) { s.Silent[1] = errors.New("no answer in time") },
 			"orders-0 cannot be read: broker 1 at h1 is not responding"},
 	} {
-		s := cluster()
+		s := healthyCluster()
 		c.change(s)
 		got := strings.Join(s.Assess().Unread(clientlib.TopicPartition{Topic: "orders"}, clientlib.TopicPartition{Topic: "events"}), "\n")
 		if got != c.want {

@@ -11,9 +11,9 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// silentVoter is how long a controller may not have fetched from the leader, which one that runs
-// does twice a second.
-const silentVoter = 5 * time.Second
+// maxVoterSilence is how long a voter may go without fetching from the leader. A healthy voter fetches twice per
+// second.
+const maxVoterSilence = 5 * time.Second
 
 func (a *assessment) controllers() {
 	if a.Leaderless {
@@ -24,9 +24,9 @@ func (a *assessment) controllers() {
 		return
 	}
 	for _, v := range a.Quorum.Voters {
-		silent, follows := a.silence(v.ID)
+		silent, follows := a.sinceLastFetch(v.ID)
 		if v.ID == a.Quorum.Leader || a.fenced(v.ID) {
-			continue // a broker that is away is told as one
+			continue // a fenced node is reported as an offline broker
 		}
 		if why := a.Quorum.CannotVote[v.ID]; a.replaced(v) {
 			t := trouble.CannotVote(v.ID,
@@ -34,7 +34,7 @@ func (a *assessment) controllers() {
 			t.Next = fmt.Sprint("odradek quorum replace ", v.ID)
 			a.tell(t)
 			continue
-		} else if follows && silent <= silentVoter {
+		} else if follows && silent <= maxVoterSilence {
 			if why != "" && a.Silent[v.ID] == nil {
 				a.tell(trouble.CannotVote(v.ID, why))
 			}
@@ -49,14 +49,14 @@ func (a *assessment) controllers() {
 	}
 }
 
-// replaced reports whether a voter's node follows the leader as an observer, with another directory.
+// replaced reports whether the voter's node now fetches as an observer with a different directory ID.
 func (a *assessment) replaced(v clientlib.QuorumReplica) bool {
 	return slices.ContainsFunc(a.Quorum.Observers, func(o clientlib.QuorumReplica) bool {
 		return o.ID == v.ID && o.Directory != v.Directory && o.LastFetch > v.LastFetch
 	})
 }
 
-// truncations reports brokers that have removed committed records, or that refuse to.
+// truncations reports brokers that have truncated committed records, or that decline to truncate them.
 func (a *assessment) truncations() {
 	for _, id := range slices.Sorted(maps.Keys(a.truncated)) {
 		t := a.truncated[id]
@@ -81,9 +81,9 @@ func (a *assessment) fenced(id int32) bool {
 	return slices.ContainsFunc(a.Brokers, func(b clientlib.Registered) bool { return b.ID == id && b.Fenced })
 }
 
-// silence is for how long the leader of the quorum has not heard of a node; follows is false if it
-// never did, or nobody tells.
-func (s *State) silence(id int32) (silent time.Duration, follows bool) {
+// sinceLastFetch returns the time since a node last fetched from the quorum leader. follows is false if it never did,
+// or if the quorum is unknown.
+func (s *State) sinceLastFetch(id int32) (silent time.Duration, follows bool) {
 	q := s.Quorum
 	if q == nil {
 		return 0, false
@@ -99,7 +99,7 @@ func (s *State) silence(id int32) (silent time.Duration, follows bool) {
 		return -1
 	}
 	leader, last := of(q.Leader), of(id)
-	if leader < 0 { // before Kafka 3.3 no times are told
+	if leader < 0 { // Kafka before 3.3 reports no timestamps
 		return 0, true
 	}
 	return time.Duration(leader-last) * time.Millisecond, last >= 0
@@ -110,10 +110,10 @@ func (a *assessment) brokers() {
 		b := &a.Brokers[i]
 		if !b.Fenced {
 			err := a.Silent[b.ID]
-			if code := clientlib.Code(err); denied(err) { // permissions reports it
+			if code := clientlib.Code(err); denied(err) { // reported by the permissions check
 				a.report.Online++
 				continue
-			} else if code != errcode.None { // it refuses, and so it is there
+			} else if code != errcode.None { // an error response shows that the broker is running
 				a.tell(Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("refuses ", b.ID),
 					Text: fmt.Sprintf("broker %d rejected the request to describe its log directories: %v", b.ID,
 						code)})
@@ -126,7 +126,7 @@ func (a *assessment) brokers() {
 			continue
 		}
 		t := trouble.Fenced(b.ID, b.Address)
-		if silent, known := a.silence(b.ID); known && silent > 0 {
+		if silent, known := a.sinceLastFetch(b.ID); known && silent > 0 {
 			t.Since = a.At.Add(-silent)
 		}
 		a.tell(t)

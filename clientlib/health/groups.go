@@ -5,17 +5,16 @@ import (
 	"time"
 )
 
-// stuck is how long a group may be in a rebalance before somebody should look: one that is well
-// takes seconds.
-const stuck = time.Minute
+// stuckRebalance is the duration after which a rebalance is reported. A healthy one takes seconds.
+const stuckRebalance = time.Minute
 
-// groups tells of those that do not come to rest. Everything works without them but the programs
-// that are in them.
+// groups reports groups that are stuck in a rebalance. That is only a notice, because it affects just the group's own
+// consumers.
 func (a *assessment) groups() {
 	for i := range a.Groups {
 		g := &a.Groups[i]
 		p := g.Progress
-		if p == nil || p.Until == 0 || p.Since < 0 || p.Now-p.Since < stuck.Milliseconds() {
+		if p == nil || p.Until == 0 || p.Since < 0 || p.Now-p.Since < stuckRebalance.Milliseconds() {
 			continue
 		}
 		text := fmt.Sprintf("group %s is stuck in a rebalance and is not consuming", g.ID)

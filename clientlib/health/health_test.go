@@ -13,8 +13,8 @@ import (
 	"odradek/core/group/progress"
 )
 
-// cluster is one of three brokers and 100 partitions, in which nothing is wrong.
-func cluster() *State {
+// healthyCluster returns the state of a healthy cluster with three brokers and 100 partitions.
+func healthyCluster() *State {
 	s := &State{At: time.Unix(1000, 0), Silent: map[int32]error{}, Quorum: &clientlib.Quorum{Leader: 1},
 		MinInSync: map[string]int{"orders": 2}}
 	for id := int32(1); id <= 3; id++ {
@@ -32,8 +32,8 @@ func cluster() *State {
 	return s
 }
 
-// lose takes a broker away, as its controller tells of it.
-func lose(s *State, id int32) {
+// fenceBroker fences a broker, and updates leaders and ISRs as the controller would.
+func fenceBroker(s *State, id int32) {
 	s.Brokers[id-1].Fenced = true
 	for i := range s.Topics {
 		for j := range s.Topics[i].Partitions {
@@ -55,7 +55,7 @@ func lose(s *State, id int32) {
 	}
 }
 
-// TestAssess: one trouble is one line, with what follows from it, and the worst comes first.
+// TestAssess checks that each cause is reported once, with its effects, and the most severe first.
 func TestAssess(t *testing.T) {
 	const lacking = "99 of 100 partitions are under-replicated. "
 	rebalance := clientlib.DescribedGroup{ID: "fraud", Progress: &progress.Progress{Now: 700_000, Since: 280_000,
@@ -64,29 +64,29 @@ func TestAssess(t *testing.T) {
 		name    string
 		change  func(*State)
 		summary string
-		want    string // a line for each trouble
+		want    string // one line per problem
 	}{
 		{"nothing", func(*State) {}, "The cluster is healthy.", ""},
-		{"a broker away", func(s *State) { lose(s, 2); s.Quorum.Voters[1].LastFetch = 804_000 },
+		{"one broker offline", func(s *State) { fenceBroker(s, 2); s.Quorum.Voters[1].LastFetch = 804_000 },
 			"1 problem: FIRST. " + lacking + "No partition is offline.",
 			"soon: broker 2 at h2 is offline (fenced); 99 of 100 partitions are under-replicated, since 904\n"},
-		{"with the only copy", func(s *State) { lose(s, 3) },
+		{"the only replica offline", func(s *State) { fenceBroker(s, 3) },
 			"2 problems. " + lacking + "1 of 100 partitions is offline.",
 			"now: no leader for events-0, so reads and writes fail: the records are on offline broker 3\n" +
 				"soon: broker 3 at h3 is offline (fenced); 99 of 100 partitions are under-replicated\n"},
-		{"two brokers away", func(s *State) { lose(s, 1); lose(s, 2) },
+		{"two brokers offline", func(s *State) { fenceBroker(s, 1); fenceBroker(s, 2) },
 			"3 problems. " + lacking + "No partition is offline.",
 			"now: writes with acks=all to 99 partitions (orders-0, orders-1, orders-2, …) fail: there are too few " +
 				"in-sync replicas without brokers 1 and 2\n" +
 				"soon: broker 1 at h1 is offline (fenced); 99 of 100 partitions are under-replicated\n" +
 				"soon: broker 2 at h2 is offline (fenced); 99 of 100 partitions are under-replicated\n"},
 		{"a full disk is why a broker is behind", func(s *State) {
-			lose(s, 2)
+			fenceBroker(s, 2)
 			s.Brokers[1].Fenced, s.Dirs[1].FreeBytes, s.Dirs[1].TotalBytes = false, 7<<20, 256<<20
 		}, "1 problem: FIRST. " + lacking + "No partition is offline.",
 			"now: broker 2 rejects writes: /data is full, 7.0 MiB of 256 MiB are free (97 % used); 99 of 100 " +
 				"partitions are under-replicated\n"},
-		{"only behind", func(s *State) { lose(s, 2); s.Brokers[1].Fenced = false },
+		{"only behind", func(s *State) { fenceBroker(s, 2); s.Brokers[1].Fenced = false },
 			"1 problem: FIRST. " + lacking + "No partition is offline.",
 			"soon: broker 2 is catching up with its leaders: 99 of 100 partitions are under-replicated\n"},
 		{"disks", func(s *State) {
@@ -99,7 +99,7 @@ func TestAssess(t *testing.T) {
 			"1 problem: FIRST. No partition is offline.",
 			"now: there is no controller: a majority of the controller quorum does not respond; topic creation, " +
 				"leader elections and configuration changes are unavailable\n"},
-		{"controllers that are no brokers", func(s *State) {
+		{"dedicated controllers", func(s *State) {
 			s.Quorum.Voters = append(s.Quorum.Voters, clientlib.QuorumReplica{ID: 8, LastFetch: 880_000},
 				clientlib.QuorumReplica{ID: 9, LastFetch: -1})
 		}, "2 problems. No partition is offline.", "soon: controller 8 is offline, since 980\n" +
@@ -108,7 +108,7 @@ func TestAssess(t *testing.T) {
 			"1 problem: FIRST. 34 of 100 partitions are offline.",
 			"now: broker 3 at h3 is not responding; clients cannot " +
 				"produce to or consume from the 34 partitions that the broker leads\n"},
-		{"a broker that does not tell", func(s *State) {
+		{"a broker that rejects the request", func(s *State) {
 			s.Silent[3] = &proto.Error{Partition: -1, Code: errcode.InvalidRequest}
 		}, "1 problem: FIRST. No partition is offline.",
 			"soon: broker 3 rejected the request to describe its log directories: INVALID_REQUEST\n"},
@@ -118,7 +118,7 @@ func TestAssess(t *testing.T) {
 		}, "The health check is incomplete because you lack permissions.",
 			"soon: the controller quorum and the log directories could not be checked: this user needs the " +
 				"DESCRIBE permission on the cluster\n"},
-		{"a group that does not come to rest", func(s *State) { s.Groups = []clientlib.DescribedGroup{rebalance} },
+		{"a stuck rebalance", func(s *State) { s.Groups = []clientlib.DescribedGroup{rebalance} },
 			"The cluster is healthy.",
 			"watch: group fraud is stuck in a rebalance and is not consuming: it is waiting for fraud-1 to join, " +
 				"since 580\n"},
@@ -128,11 +128,11 @@ func TestAssess(t *testing.T) {
 				{ID: "u", State: "Ongoing", Timeout: time.Minute, Begun: time.Unix(950, 0)}}
 		}, "The cluster is healthy.",
 			"watch: transaction t is stuck and blocks read_committed consumers in 2 partitions, since 900\n"},
-		{"topics that nobody may see", func(s *State) { s.Unseen = 2 },
+		{"hidden topics", func(s *State) { s.Unseen = 2 },
 			"The health check is incomplete because you lack permissions.",
 			"soon: 2 topics could not be checked: this user needs the DESCRIBE permission on all topics\n"},
 	} {
-		s := cluster()
+		s := healthyCluster()
 		c.change(s)
 		r := s.Assess()
 		var got strings.Builder
@@ -155,35 +155,35 @@ func TestAssess(t *testing.T) {
 	}
 }
 
-// TestMemory: who looks again knows since when a trouble is there, unless it was there before.
+// TestMemory checks that repeated checks record when a problem appeared, unless it predates the first check.
 func TestMemory(t *testing.T) {
 	var m Memory
-	look := func(at int64, away ...int32) *Report {
-		s := cluster()
+	check := func(at int64, offline ...int32) *Report {
+		s := healthyCluster()
 		s.At, s.Quorum = time.Unix(at, 0), nil
-		for _, id := range away {
-			lose(s, id)
+		for _, id := range offline {
+			fenceBroker(s, id)
 		}
 		r := s.Assess()
 		m.Note(r)
 		return r
 	}
-	look(10, 1)
-	look(20, 1, 2)
+	check(10, 1)
+	check(20, 1, 2)
 	for i, want := range []int64{time.Time{}.Unix(), 20} {
-		if got := look(30, 1, 2).Troubles[i+1].Since.Unix(); got != want {
+		if got := check(30, 1, 2).Troubles[i+1].Since.Unix(); got != want {
 			t.Errorf("broker %d: since %d, want %d", i+1, got, want)
 		}
 	}
-	look(40, 1)
-	if got := look(50, 1, 2).Troubles[2].Since.Unix(); got != 50 {
-		t.Errorf("away again: since %d", got)
+	check(40, 1)
+	if got := check(50, 1, 2).Troubles[2].Since.Unix(); got != 50 {
+		t.Errorf("offline for the second time: since %d", got)
 	}
 }
 
-// A replica that a move still copies is not missed; one that was there before is.
+// A replica that a reassignment is still adding does not make its partition under-replicated. An existing replica does.
 func TestMoves(t *testing.T) {
-	s := cluster()
+	s := healthyCluster()
 	p := &s.Topics[1].Partitions[0]
 	p.Replicas, p.Adding, s.Dirs[2].Cordoned, s.Throttled = []int32{1, 3}, []int32{1}, true, true
 	texts := func() (out []string) {

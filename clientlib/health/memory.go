@@ -5,23 +5,22 @@ import (
 	"time"
 )
 
-// Memory knows since when troubles have been there, for who looks again and again. It may be used
-// by any number of goroutines.
+// Memory tracks when each problem first appeared, across repeated health checks. It is safe for concurrent use.
 type Memory struct {
 	mu    sync.Mutex
-	at    time.Time // of the last look
+	at    time.Time // the time of the last check
 	since map[string]time.Time
 }
 
-// lookedAway is for how long nobody may have looked, so that what is new counts as new.
-const lookedAway = time.Minute
+// maxCheckGap is the longest gap between checks for which a new problem's start time is still meaningful.
+const maxCheckGap = time.Minute
 
-// Note fills in since when the troubles of a report are there. Those of the first look are older
-// than that, and nobody knows by how much.
+// Note sets Since on the problems of a report. It leaves Since unset for problems found by the first check, whose start
+// time is unknown.
 func (m *Memory) Note(r *Report) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	first, now := r.At.Sub(m.at) > lookedAway, make(map[string]time.Time, len(r.Troubles))
+	first, now := r.At.Sub(m.at) > maxCheckGap, make(map[string]time.Time, len(r.Troubles))
 	for i := range r.Troubles {
 		t := &r.Troubles[i]
 		since, known := m.since[t.Key]

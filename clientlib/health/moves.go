@@ -8,15 +8,15 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// moves tells of partitions that move, and of brokers that are drained. Neither is trouble:
-// somebody wanted it. A move to a broker that is away is part of that broker's trouble.
+// moves reports reassignments and drained brokers as notices, because an operator started them. A reassignment that is
+// blocked by an offline broker is reported as an effect of that broker's problem.
 func (a *assessment) moves() {
-	moving, waiting, has := 0, map[int32]int{}, map[int32]int{}
+	moving, waiting, replicas := 0, map[int32]int{}, map[int32]int{}
 	for i := range a.Topics {
 		for j := range a.Topics[i].Partitions {
 			p := &a.Topics[i].Partitions[j]
 			for _, id := range p.Replicas {
-				if has[id]++; !slices.Contains(p.Settled(), id) {
+				if replicas[id]++; !slices.Contains(p.Settled(), id) {
 					waiting[id]++
 				}
 			}
@@ -33,7 +33,7 @@ func (a *assessment) moves() {
 		id := a.Brokers[i].ID
 		if t := a.of(id); t != nil && waiting[id] > 0 && t.Effect == "" {
 			t.Effect, t.Next = "this blocks "+trouble.Plural(waiting[id], "reassignment"), "odradek cluster moves"
-		} else if t != nil && has[id] == 0 && a.fenced(id) && t.Effect == "" && a.TopicsErr == nil &&
+		} else if t != nil && replicas[id] == 0 && a.fenced(id) && t.Effect == "" && a.TopicsErr == nil &&
 			a.Denied() == nil {
 			t.Next = fmt.Sprintf("the broker has no replicas; to decommission it, run odradek broker remove %d", id)
 		}
@@ -41,8 +41,8 @@ func (a *assessment) moves() {
 			t := Trouble{Urgency: Watch, Broker: id, Key: fmt.Sprint("cordoned ", id),
 				Next: fmt.Sprintf("continue with odradek broker drain %d, or cancel with odradek broker undrain %d", id,
 					id),
-				Text: fmt.Sprintf("broker %d is cordoned (replicas remaining: %d)", id, has[id])}
-			if has[id] == 0 {
+				Text: fmt.Sprintf("broker %d is cordoned (replicas remaining: %d)", id, replicas[id])}
+			if replicas[id] == 0 {
 				t.Text = fmt.Sprintf("broker %d is drained", id)
 				t.Next = fmt.Sprintf("stop the broker and run odradek broker remove %d, or reuse it with odradek "+
 					"broker undrain %d", id, id)
@@ -57,7 +57,7 @@ func (a *assessment) moves() {
 	}
 }
 
-// Cordoned reports whether no directory of a broker takes new replicas.
+// Cordoned reports whether all log directories of a broker are cordoned.
 func (s *State) Cordoned(id int32) bool {
 	own := slices.DeleteFunc(slices.Clone(s.Dirs), func(d clientlib.LogDir) bool { return d.Broker != id })
 	return len(own) > 0 && !slices.ContainsFunc(own, func(d clientlib.LogDir) bool { return !d.Cordoned })

@@ -7,7 +7,7 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// partitions looks for those that nobody can read or write, and counts what others lack.
+// partitions reports partitions that cannot be read or written, and counts the missing replicas of each broker.
 func (a *assessment) partitions() {
 	if a.TopicsErr != nil {
 		a.tell(Trouble{Urgency: Now, Broker: -1, Key: "topics", Text: fmt.Sprintf("cannot describe the topics: %v",
@@ -46,15 +46,15 @@ func (a *assessment) partitions() {
 	}
 }
 
-// silent reports whether a broker does not answer that the cluster still counts on.
+// silent reports whether a broker does not respond although it is not fenced.
 func (a *assessment) silent(id int32) bool {
 	return a.Unresponsive(id) && !a.away(id)
 }
 
-// followers tells of brokers whose replicas are missed. Where a broker has a trouble already, that
-// is the cause, and this follows from it.
+// followers reports brokers with out-of-sync replicas. If a broker already has a problem, that is the cause, and the
+// missing replicas are added as its effect.
 func (a *assessment) followers() {
-	for id, n := range a.waits { // any order: each has its own trouble
+	for id, n := range a.waits { // any order: brokers are independent
 		if t := a.of(id); t != nil {
 			t.Effect = fmt.Sprintf("clients cannot produce to or consume from the %s that the broker leads",
 				trouble.Plural(n, "partition"))
@@ -81,7 +81,7 @@ func (a *assessment) followers() {
 	}
 }
 
-// Singly names each partition that has no leader or lacks a replica.
+// Singly returns one line for each offline or under-replicated partition.
 func (s *State) Singly() (out []string) {
 	for i := range s.Topics {
 		t := &s.Topics[i]

@@ -30,7 +30,7 @@ func TestVotersAndTruncations(t *testing.T) {
 		{truncated(evidence.Truncations{Refused: 1, Example: "orders-0"}),
 			"a leader lacks, for example in orders-0", false},
 	} {
-		s := cluster()
+		s := healthyCluster()
 		c.change(s)
 		r := s.Assess()
 		if len(r.Troubles) != 1 || !strings.Contains(r.Troubles[0].Line(), c.want) || r.Healthy() != c.healthy {

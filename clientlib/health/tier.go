@@ -15,9 +15,9 @@ const (
 	tierPage   = "docs/operations/tiered-storage.md"
 	backupPage = "docs/operations/continuous-backup.md"
 
-	// storePatience is how long requests to the store may fail before the cluster counts as unhealthy. Stores reject
-	// single requests in normal operation.
-	storePatience = 10 * time.Second
+	// storeFailureGrace is how long requests to the store may fail before the cluster counts as unhealthy. Stores
+	// reject single requests in normal operation.
+	storeFailureGrace = 10 * time.Second
 	// backupGrace is added to three intervals before a backup counts as behind, so that short intervals allow for a
 	// leader election.
 	backupGrace = time.Minute
@@ -69,7 +69,7 @@ var failureEffects = map[string]string{
 	"retention": "expired records stay in the store",
 }
 
-// storeErrors reports each kind of operation by itself.
+// storeErrors reports each kind of operation separately.
 func (a *assessment) storeErrors() {
 	var all []*storeTrouble
 	for i := range a.Tier {
@@ -101,7 +101,7 @@ func (a *assessment) storeErrors() {
 		if effect := failureEffects[s.Operation]; effect != "" {
 			t.Effect = effect
 		}
-		if s.For > 0 && s.For < storePatience {
+		if s.For > 0 && s.For < storeFailureGrace {
 			t.Urgency = Watch
 		}
 		a.tell(t)

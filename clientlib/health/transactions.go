@@ -8,15 +8,14 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// late is how much longer than its timeout a transaction may be open, or be ending, before that is
-// worth a word.
-const late = 30 * time.Second
+// txnGrace is how long a transaction may stay unfinished beyond its timeout before it is reported.
+const txnGrace = 30 * time.Second
 
-// Advice says what to do about a transaction that is open for too long; nothing: it is not. Until it
-// ends, consumers with read_committed wait in all its partitions.
+// Advice returns what to do about a transaction that has been open for too long, or "" if it has not. An open
+// transaction blocks read_committed consumers in all its partitions.
 func Advice(t *clientlib.DescribedTransaction, age time.Duration) string {
 	switch {
-	case age <= t.Timeout+late:
+	case age <= t.Timeout+txnGrace:
 		return ""
 	case t.State == "Ongoing":
 		return "the transaction has exceeded its timeout; abort it with odradek txn abort " + t.ID

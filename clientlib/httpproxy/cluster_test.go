@@ -79,7 +79,7 @@ func TestMetrics(t *testing.T) {
 		"http_proxy_records_total produced": 1, "http_proxy_records_total failed": 2,
 		"http_proxy_records_total read": 1, "schema_validation_batches_total accepted": 1,
 		"schema_validation_batches_total rejected": 2, "schema_validation_rejected_batches_total t": 2,
-	} { // any order: each by itself
+	} { // any order: independent
 		if got[name] != want {
 			t.Errorf("%s is %v, want %v", name, got[name], want)
 		}

@@ -43,7 +43,7 @@ func TestNoUserTakesAllSlots(t *testing.T) {
 		f.as(user, "p").expect("/topics/t", "json", large, 200)
 		f.as(user, "p").expect(from("t", "0"), "json", "", 200, "xxx")
 	}
-	for kind, slots := range f.proxy.metrics.slots { // any order: each by itself
+	for kind, slots := range f.proxy.metrics.slots { // any order: independent
 		held := 0
 		for ; slots.TryAcquire("busy"); held++ {
 		}

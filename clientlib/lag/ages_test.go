@@ -8,8 +8,7 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// TestAgeAfterRestart: a reader that has just begun tells for how long records have waited that
-// were there before, and goes on from there.
+// TestAgeAfterRestart checks that a new reader reports the age of records that were written before it started.
 func TestAgeAfterRestart(t *testing.T) {
 	n := testcluster.InProcess(t, testcluster.Config{}).Node(1)
 	dial := func() *clientlib.Client {
@@ -41,8 +40,8 @@ func TestAgeAfterRestart(t *testing.T) {
 		return clientlib.CommitOffset{TopicPartition: clientlib.TopicPartition{Topic: "orders", Partition: partition},
 			Offset: offset}
 	}
-	stands := map[string][]clientlib.CommitOffset{"late": {of(0, 1), of(1, 2)}, "done": {of(0, 3)}}
-	for id, offsets := range stands { // any order: each by itself
+	committed := map[string][]clientlib.CommitOffset{"late": {of(0, 1), of(1, 2)}, "done": {of(0, 3)}}
+	for id, offsets := range committed { // any order: independent
 		if err := c.Admin().AlterGroupOffsets(t.Context(), id, offsets...); err != nil {
 			t.Fatal(err)
 		}
@@ -54,13 +53,12 @@ func TestAgeAfterRestart(t *testing.T) {
 	for _, g := range groups {
 		want := map[string]float64{"late": 3600, "done": 0}[g.ID]
 		if g.Seconds < want || g.Seconds > want+60 || g.Longer {
-			t.Errorf("%s is behind for %v s, longer: %t; want %v", g.ID, g.Seconds, g.Longer, want)
+			t.Errorf("group %s has a lag of %v s (lower bound: %t), want %v", g.ID, g.Seconds, g.Longer, want)
 		}
 	}
 }
 
-// TestAgesAreRemembered: what was known of a record holds on when the looks that told it are
-// forgotten.
+// TestAgesAreRemembered checks that a record's age stays known after the samples that it came from have expired.
 func TestAgesAreRemembered(t *testing.T) {
 	now := time.Unix(10_000, 0)
 	p := func(seconds float64, longer bool) *Partition {
@@ -68,14 +66,14 @@ func TestAgesAreRemembered(t *testing.T) {
 			Longer: longer}
 	}
 	var r Reader
-	r.settle(t.Context(), now, []*Partition{p(800, false)})
+	r.resolveAges(t.Context(), now, []*Partition{p(800, false)})
 	later := p(900, true)
-	r.settle(t.Context(), now.Add(10*time.Minute), []*Partition{later})
+	r.resolveAges(t.Context(), now.Add(10*time.Minute), []*Partition{later})
 	if later.Seconds != 1400 || later.Longer {
 		t.Errorf("%+v", later)
 	}
-	r.settle(t.Context(), now, nil)
+	r.resolveAges(t.Context(), now, nil)
 	if len(r.written) != 0 {
-		t.Errorf("%v is remembered of what nobody waits for", r.written)
+		t.Errorf("ages of consumed records are still cached: %v", r.written)
 	}
 }

@@ -6,36 +6,36 @@ import (
 	"odradek/clientlib"
 )
 
-// kept is how many ends are remembered of a partition: a quarter of an hour.
-const kept = 60
+// maxSamples is the number of end offsets kept for each partition, which covers 15 minutes.
+const maxSamples = 60
 
-// seen is where a log ended at a time.
-type seen struct {
+// endSample is the end offset of a log at one time.
+type endSample struct {
 	at  time.Time
 	end int64
 }
 
-// history is where logs ended, the oldest first.
-type history map[clientlib.TopicPartition][]seen
+// history holds the recent end offsets of each partition, oldest first.
+type history map[clientlib.TopicPartition][]endSample
 
-// add takes ends that were seen now. A partition that nobody asks for any more is forgotten.
+// add records end offsets, and drops partitions that are no longer sampled.
 func (h history) add(now time.Time, ends []clientlib.ListedOffset) {
 	for _, e := range ends {
-		list := append(h[e.TopicPartition], seen{now, e.Offset})
-		if n := len(list); n > 1 && list[n-2].end > e.Offset { // the log lost its end, or is another one
+		list := append(h[e.TopicPartition], endSample{now, e.Offset})
+		if n := len(list); n > 1 && list[n-2].end > e.Offset { // the log was truncated or recreated
 			list = list[n-1:]
 		}
-		h[e.TopicPartition] = list[max(len(list)-kept, 0):]
+		h[e.TopicPartition] = list[max(len(list)-maxSamples, 0):]
 	}
-	for tp, list := range h { // any order: each by itself
-		if now.Sub(list[len(list)-1].at) > kept*Every {
+	for tp, list := range h { // any order: independent
+		if now.Sub(list[len(list)-1].at) > maxSamples*Every {
 			delete(h, tp)
 		}
 	}
 }
 
-// lag is where a committed offset stands. The record there was written between two looks: between them the log is taken to have grown evenly. One from before the first look has waited for
-// longer than that, and so much is told.
+// lag computes the lag of a committed offset. It estimates when the record at that offset was written by interpolating
+// linearly between two samples. If the record predates the first sample, Seconds is a lower bound and Longer is set.
 func (h history) lag(now time.Time, o *clientlib.CommitOffset) Partition {
 	p := Partition{TopicPartition: o.TopicPartition, Offset: o.Offset, End: -1, Lag: -1, Seconds: -1}
 	list := h[o.TopicPartition]

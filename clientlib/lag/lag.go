@@ -1,6 +1,8 @@
-// Package lag knows how far groups are behind, in records and in seconds. It asks for committed
-// offsets and ends of logs, as any client may. How old the first unread record is follows from
-// where the log ended when; one that was there before is read, once.
+// Package lag measures the lag of groups in records and in seconds, using only requests that any client can send. It
+// estimates the age of the oldest unconsumed record from a history of end offsets. If the record is older than that
+// history, it reads the record's timestamp once.
+//
+// Start reading at Reader. Collector exports the results to Prometheus.
 package lag
 
 import (
@@ -14,58 +16,59 @@ import (
 	"odradek/clientlib"
 )
 
-// Every is how old what a Reader knows may be before it looks again.
+// Every is the maximum age of a Reader's data before it is refreshed.
 const Every = 15 * time.Second
 
-// Partition is where a group stands in a partition.
+// Partition is the lag of a group in one partition.
 type Partition struct {
 	clientlib.TopicPartition
-	Offset  int64   // that is committed
-	End     int64   // of the log; -1: nobody could say
-	Lag     int64   // records; -1: unknown
-	Seconds float64 // for how long the first of them has waited; -1: unknown
-	Longer  bool    // it has waited for longer than Seconds: nobody looked before
+	Offset  int64   // the committed offset
+	End     int64   // the log end offset; -1 if unknown
+	Lag     int64   // in records; -1 if unknown
+	Seconds float64 // the age of the oldest unconsumed record; -1 if unknown
+	Longer  bool    // Seconds is only a lower bound
 }
 
-// Group is a group and where it stands.
+// Group is a group and its lag.
 type Group struct {
 	clientlib.ListedGroup
-	Members    int         // -1: unknown
-	Partitions []Partition // in which it has committed an offset
-	Fresh      int         // partitions that its members have, and in which it has committed none
-	Lag        int64       // of all partitions whose lag is known, with all that is in fresh ones
-	Partly     bool        // some partitions are not in Lag: nobody could say
-	Seconds    float64     // the greatest
-	Longer     bool        // as of that partition
-	Grows      int         // 1: the lag is greater than at the look before; -1: it is less; 0: it is the same, or nobody knows
+	Members    int         // -1 if unknown
+	Partitions []Partition // the partitions with a committed offset
+	Fresh      int         // the number of assigned partitions without a committed offset
+	Lag        int64       // the sum of all known lags, including all records of Fresh partitions
+	Partly     bool        // Lag omits partitions that could not be queried
+	Seconds    float64     // the maximum over all partitions
+	Longer     bool        // that maximum is only a lower bound
+	Grows      int         // since the last refresh: 1 if Lag grew, -1 if it shrank, otherwise 0
 }
 
-// Reader keeps what it last saw. It may be used by any number of goroutines.
+// Reader measures lag and caches the result. It is safe for concurrent use.
 type Reader struct {
 	admin  *clientlib.Admin
-	client *clientlib.Client // whose consumer reads; nil: none does
+	client *clientlib.Client // reads record timestamps; nil disables that
 	only   func(*clientlib.ListedGroup) bool
 
-	mu      sync.Mutex
-	looking chan struct{} // closed when the look that is under way ends; nil: none is
-	groups  []Group
-	at      time.Time // when groups were seen; zero: never
-	err     error
-	ends    history             // of the look that is under way, and so what follows
-	written map[place]time.Time // since when records wait
-	reads   *clientlib.Consumer // nil: not needed yet
+	mu         sync.Mutex
+	refreshing chan struct{} // closed when the running refresh ends; nil if none is running
+	groups     []Group
+	at         time.Time // the time of the last refresh; zero if there was none
+	err        error
+	ends       history                 // this and the next fields belong to the running refresh
+	written    map[recordPos]time.Time // when unconsumed records were written
+	reads      *clientlib.Consumer     // created on first use
 }
 
-// New returns a reader of the groups that only chooses; nil: of all. It does nothing until it is
-// asked. The client's consumer is the reader's, unless the client has one already.
+// New returns a reader for the groups that only selects, or for all groups if only is nil. The reader sends no requests
+// until it is used. It creates the client's consumer, unless the client already has one.
 func New(client *clientlib.Client, only func(*clientlib.ListedGroup) bool) *Reader {
 	return &Reader{admin: client.Admin().Impatient(time.Second), client: client, only: only, ends: history{}}
 }
 
-// lookTime bounds one look at all groups.
-const lookTime = 15 * time.Second
+// refreshTimeout limits one refresh of all groups.
+const refreshTimeout = 15 * time.Second
 
-// Groups returns all groups by id, as they were within Every; it looks if that is longer ago. Where some could not be asked, the others come with the error.
+// Groups returns all groups, sorted by ID. It refreshes data that is older than Every. If some groups cannot be
+// queried, it returns the others together with the error.
 func (r *Reader) Groups(ctx context.Context) ([]Group, error) {
 	select {
 	case <-r.Look():
@@ -76,46 +79,46 @@ func (r *Reader) Groups(ctx context.Context) ([]Group, error) {
 	}
 }
 
-// Look begins a look, if the last one is longer ago than Every and none is under way, and returns what is closed when there is nothing to wait for. It goes on when nobody waits any more: the next one who
-// asks has it.
+// Look starts a refresh if the data is older than Every and no refresh is running. It returns a channel that is closed
+// when the data is current. The refresh continues even if no caller waits for it.
 func (r *Reader) Look() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.looking != nil {
-		return r.looking
+	if r.refreshing != nil {
+		return r.refreshing
 	}
 	done := make(chan struct{})
 	if time.Since(r.at) < Every {
 		close(done)
 		return done
 	}
-	r.looking = done
+	r.refreshing = done
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), lookTime)
+		ctx, cancel := context.WithTimeout(context.Background(), refreshTimeout)
 		defer cancel()
-		groups, err := r.look(ctx)
+		groups, err := r.refresh(ctx)
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		trend(groups, r.groups)
-		r.groups, r.at, r.err, r.looking = groups, time.Now(), err, nil
+		r.groups, r.at, r.err, r.refreshing = groups, time.Now(), err, nil
 		close(done)
 	}()
 	return done
 }
 
-// Last returns what was seen last, and when, without asking anybody.
+// Last returns the cached groups and the time of their measurement. It sends no requests.
 func (r *Reader) Last() ([]Group, time.Time, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.groups, r.at, r.err
 }
 
-// Once asks for the groups that only chooses, without the times of what they have not read.
+// Once measures the lag of the groups that only selects. It reads no records, so it does not determine their age.
 func Once(ctx context.Context, admin *clientlib.Admin, only func(*clientlib.ListedGroup) bool) ([]Group, error) {
-	return (&Reader{admin: admin.Impatient(time.Second), only: only, ends: history{}}).look(ctx)
+	return (&Reader{admin: admin.Impatient(time.Second), only: only, ends: history{}}).refresh(ctx)
 }
 
-func (r *Reader) look(ctx context.Context) ([]Group, error) {
+func (r *Reader) refresh(ctx context.Context) ([]Group, error) {
 	listed, err := r.admin.Groups(ctx)
 	shares, sharesErr := r.shareGroups(ctx, listed)
 	listed = slices.DeleteFunc(listed, func(g clientlib.ListedGroup) bool {
@@ -129,10 +132,10 @@ func (r *Reader) look(ctx context.Context) ([]Group, error) {
 			parts = append(parts, o.TopicPartition)
 		}
 	}
-	ends, unknown := r.admin.Offsets(ctx, clientlib.OffsetLatest, false, parts...)
+	ends, endsErr := r.admin.Offsets(ctx, clientlib.OffsetLatest, false, parts...)
 	now := time.Now()
 	r.ends.add(now, ends)
-	var stands []*Partition
+	var positions []*Partition
 	for i := range groups {
 		for _, o := range committed[i] {
 			if o.Offset >= 0 {
@@ -140,15 +143,15 @@ func (r *Reader) look(ctx context.Context) ([]Group, error) {
 			}
 		}
 		for j := range groups[i].Partitions {
-			stands = append(stands, &groups[i].Partitions[j])
+			positions = append(positions, &groups[i].Partitions[j])
 		}
 	}
-	r.settle(ctx, now, append(stands, withoutAge(shares)...))
+	r.resolveAges(ctx, now, append(positions, withoutAge(shares)...))
 	sumShares(shares)
 	for i := range groups {
 		groups[i].sum()
 	}
-	err = errors.Join(err, failed, unknown, r.addFresh(ctx, groups, committed, read), sharesErr)
+	err = errors.Join(err, failed, endsErr, r.addUncommitted(ctx, groups, committed, read), sharesErr)
 	groups = append(groups, shares...)
 	slices.SortFunc(groups, func(a, b Group) int { return cmp.Compare(a.ID, b.ID) })
 	return groups, err
@@ -188,7 +191,7 @@ func (r *Reader) describe(ctx context.Context, listed []clientlib.ListedGroup) (
 
 func idle(g *clientlib.ListedGroup) bool { return g.State == "Empty" || g.State == "Dead" }
 
-// trend says of each group whether its lag grows; both lists are sorted by id.
+// trend sets Grows for each group. Both lists must be sorted by ID.
 func trend(groups, before []Group) {
 	for i := range groups {
 		g := &groups[i]
@@ -210,7 +213,7 @@ func (g *Group) sum() {
 	}
 }
 
-// Busiest sorts groups by how far they are behind, the furthest first.
+// Busiest returns a copy of groups, sorted by descending lag.
 func Busiest(groups []Group) []Group {
 	out := slices.Clone(groups)
 	slices.SortStableFunc(out, func(a, b Group) int { return cmp.Compare(b.Lag, a.Lag) })

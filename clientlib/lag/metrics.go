@@ -10,16 +10,16 @@ import (
 	"odradek/node/metrics/label"
 )
 
-// patience bounds how long a scrape waits for groups. Then it tells what was known before.
-const patience = 3 * time.Second
+// scrapeTimeout limits how long a scrape waits for a refresh. After that, it exports the previous data.
+const scrapeTimeout = 3 * time.Second
 
-// Collector tells Prometheus of groups, under the names of kafka_exporter.
+// Collector exports consumer lag to Prometheus, with the metric names of kafka_exporter.
 type Collector struct{ reader *Reader }
 
-// NewCollector returns a collector of what a reader knows. Nothing is asked until somebody scrapes.
+// NewCollector returns a collector for r. It sends no requests until the first scrape.
 func NewCollector(r *Reader) *Collector { return &Collector{r} }
 
-// Describe does nothing: which series there are depends on the groups.
+// Describe sends nothing, because the set of series depends on the groups.
 func (c *Collector) Describe(chan<- *prometheus.Desc) {}
 
 var (
@@ -41,11 +41,11 @@ var (
 		ofPartition[:1], nil)
 )
 
-// Collect tells what is known. Groups that could not be asked are left out: what others scrape goes on.
+// Collect exports the cached lag. It omits groups that could not be queried, so that they do not fail the scrape.
 func (c *Collector) Collect(out chan<- prometheus.Metric) {
 	select {
 	case <-c.reader.Look():
-	case <-time.After(patience):
+	case <-time.After(scrapeTimeout):
 	}
 	groups, _, _ := c.reader.Last()
 	for i := range groups {

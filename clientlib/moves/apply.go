@@ -13,19 +13,20 @@ import (
 	"odradek/core/errcode"
 )
 
-// Change is a plan, with what moves between the directories of brokers.
+// Change is a plan, including moves between the log directories of a broker.
 type Change struct {
 	balance.Plan
-	Dirs     []balance.DirMove // Dir is empty where the replica is yet to come to its broker
+	Dirs     []balance.DirMove // Dir is empty if the replica is not on the broker yet
 	Warnings []string
-	// Joined are moves under way that serve the same end: they are throttled and waited for, too.
+	// Joined are reassignments that are already running and serve the same goal. They are throttled and awaited with
+	// the new ones.
 	Joined []clientlib.Reassignment
 }
 
-// Empty reports whether there is nothing to do, and nothing to wait for.
+// Empty reports whether there is nothing to start and nothing to wait for.
 func (c *Change) Empty() bool { return len(c.Moves)+len(c.Dirs)+len(c.Joined) == 0 }
 
-// UnderWay is the change that goes on in a cluster, for who wants to wait for it.
+// UnderWay returns the moves in progress as a Change, which can be passed to Wait.
 func (s *Survey) UnderWay() *Change {
 	c := &Change{Joined: s.Moving}
 	for _, r := range s.futures() {
@@ -35,7 +36,7 @@ func (s *Survey) UnderWay() *Change {
 	return c
 }
 
-// Copied is how many bytes it copies.
+// Copied returns the number of bytes that the change copies.
 func (c *Change) Copied() int64 {
 	n := c.Bytes()
 	for _, d := range c.Dirs {
@@ -46,13 +47,13 @@ func (c *Change) Copied() int64 {
 	return n
 }
 
-// Takes is how many seconds it takes at a throttle.
+// Takes estimates the duration of the change in seconds, at a throttle in bytes per second.
 func (c *Change) Takes(throttle int64) int64 {
-	seconds, inside := c.Seconds(throttle), map[int32]int64{}
+	seconds, dirBytes := c.Seconds(throttle), map[int32]int64{}
 	for _, d := range c.Dirs {
 		if d.Dir != "" {
-			inside[d.Broker] += d.Bytes
-			seconds = max(seconds, (inside[d.Broker]+throttle-1)/throttle)
+			dirBytes[d.Broker] += d.Bytes
+			seconds = max(seconds, (dirBytes[d.Broker]+throttle-1)/throttle)
 		}
 	}
 	return seconds
@@ -64,7 +65,7 @@ func replicaOf(d *balance.DirMove) replica {
 	return replica{partition{Topic: d.Topic, Partition: d.Partition}, d.Broker}
 }
 
-// copies is what a change will have under way.
+// copies returns the copies that run once the change has started.
 func (c *Change) copies(s *Survey) throttles {
 	all := throttles{copies: slices.Clone(c.Joined)}
 	for i := range c.Moves {
@@ -80,22 +81,22 @@ func (c *Change) copies(s *Survey) throttles {
 		}
 	}
 	for _, d := range c.Dirs {
-		all.inside = append(all.inside, d.Broker)
+		all.dirBrokers = append(all.dirBrokers, d.Broker)
 	}
 	return all
 }
 
-// ErrNoThrottle is the error of a change whose throttle cannot be set.
+// ErrNoThrottle is returned by Apply if it cannot set the throttle.
 var ErrNoThrottle = errors.New("no reassignment was started because the throttle could not be set")
 
-// Apply begins all moves of a change, at a throttle for each broker; 0: it sets none. If it fails,
-// some may have begun, and the throttles of the others are gone.
+// Apply starts all moves of a change, with a throttle in bytes per second per broker, or without one if throttle is 0.
+// On an error, some moves may have started, and Apply removes the throttles of the others.
 func (m *Mover) Apply(ctx context.Context, s *Survey, c *Change, throttle int64) (err error) {
 	defer func() {
 		if err != nil && throttle > 0 {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*brokerPatience)
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*brokerTimeout)
 			defer cancel()
-			_, _ = m.Tidy(ctx) // err says what is wrong, and the next command tidies up
+			_, _ = m.Tidy(ctx) // best effort; the next command also removes them
 		}
 	}()
 	copies := c.copies(s)
@@ -104,39 +105,39 @@ func (m *Mover) Apply(ctx context.Context, s *Survey, c *Change, throttle int64)
 			return fmt.Errorf("%w: %w", ErrNoThrottle, err)
 		}
 	}
-	// First, so that replicas which are yet to come begin in the right place.
-	if err := but(m.moveInside(ctx, c.Dirs), errcode.ReplicaNotAvailable); err != nil {
+	// Request the directories first, so that new replicas are created in the right one.
+	if err := ignoring(m.moveBetweenDirs(ctx, c.Dirs), errcode.ReplicaNotAvailable); err != nil {
 		return err
 	}
 	if err := m.reassign(ctx, s, c); err != nil {
 		return err
 	}
-	if err := m.settleInside(ctx, c.Dirs); err != nil || throttle == 0 {
+	if err := m.placeNewReplicas(ctx, c.Dirs); err != nil || throttle == 0 {
 		return err
 	}
-	// Once more: another command may have taken them for throttles of moves that are over.
+	// Set the throttles again. A concurrent command may have removed them as stale before the moves started.
 	quiet := Mover{Admin: m.Admin}
 	return quiet.throttle(ctx, s, &copies, throttle)
 }
 
 func (m *Mover) reassign(ctx context.Context, s *Survey, c *Change) error {
 	var back, all []clientlib.Assignment
-	sameNumber := true
+	keepReplicationFactor := true
 	for i := range c.Moves {
 		move := &c.Moves[i]
-		// Apache Kafka never ends a move that is asked to go back to where it began.
+		// Cancel a reassignment that should return to its original replicas. Apache Kafka never completes it otherwise.
 		if r := s.moving[partitionOf(move)]; r != nil && sameSet(r.Former(), move.To) {
 			back = append(back, clientlib.Assignment{TopicPartition: r.TopicPartition})
 		}
 		all = append(all, clientlib.Assignment{TopicPartition: partitionOf(move), Replicas: move.To})
-		sameNumber = sameNumber && len(move.From) == len(move.To)
+		keepReplicationFactor = keepReplicationFactor && len(move.From) == len(move.To)
 	}
-	if _, err := m.Admin.Reassign(ctx, false, back...); but(err, errcode.NoReassignmentInProgress) != nil {
-		return but(err, errcode.NoReassignmentInProgress)
+	if _, err := m.Admin.Reassign(ctx, false, back...); ignoring(err, errcode.NoReassignmentInProgress) != nil {
+		return ignoring(err, errcode.NoReassignmentInProgress)
 	}
-	begun, err := m.Admin.Reassign(ctx, sameNumber, all...)
-	if err = but(err, errcode.UnknownTopicOrPartition); err != nil { // a topic that is gone needs no move
-		return fmt.Errorf("only %d of %d reassignments were started: %w", len(begun), len(all), err)
+	started, err := m.Admin.Reassign(ctx, keepReplicationFactor, all...)
+	if err = ignoring(err, errcode.UnknownTopicOrPartition); err != nil { // a deleted topic needs no move
+		return fmt.Errorf("only %d of %d reassignments were started: %w", len(started), len(all), err)
 	}
 	return nil
 }
@@ -159,7 +160,7 @@ func byDestination(list []balance.DirMove) (order []destination, into map[destin
 	return order, into
 }
 
-func (m *Mover) moveInside(ctx context.Context, list []balance.DirMove) error {
+func (m *Mover) moveBetweenDirs(ctx context.Context, list []balance.DirMove) error {
 	order, into := byDestination(list)
 	var failed []error
 	for _, at := range order {
@@ -168,9 +169,9 @@ func (m *Mover) moveInside(ctx context.Context, list []balance.DirMove) error {
 	return errors.Join(failed...)
 }
 
-// keepInside cancels the moves of replicas out of a directory, and returns those that it cancelled.
-func (m *Mover) keepInside(ctx context.Context, at destination, list []partition) ([]partition, error) {
-	failed := each(m.Admin.MoveReplicas(ctx, at.broker, at.dir, list...))
+// cancelDirMoves cancels the moves of replicas out of a directory, and returns those that it cancelled.
+func (m *Mover) cancelDirMoves(ctx context.Context, at destination, list []partition) ([]partition, error) {
+	failed := flatten(m.Admin.MoveReplicas(ctx, at.broker, at.dir, list...))
 	rejected := map[partition]bool{}
 	for i, err := range failed {
 		var e *proto.Error
@@ -186,13 +187,13 @@ func (m *Mover) keepInside(ctx context.Context, at destination, list []partition
 	return slices.DeleteFunc(list, func(tp partition) bool { return rejected[tp] }), errors.Join(failed...)
 }
 
-// settleInside asks again for the directories of new replicas, until their brokers have made them.
-func (m *Mover) settleInside(ctx context.Context, list []balance.DirMove) error {
+// placeNewReplicas repeats the directory requests for new replicas until their brokers have created them.
+func (m *Mover) placeNewReplicas(ctx context.Context, list []balance.DirMove) error {
 	list = slices.DeleteFunc(slices.Clone(list), func(d balance.DirMove) bool { return d.Dir != "" })
-	for began := time.Now(); ; {
-		err := m.moveInside(ctx, list)
-		if err == nil || but(err, errcode.ReplicaNotAvailable) != nil || time.Since(began) > 6*brokerPatience {
-			return but(err)
+	for start := time.Now(); ; {
+		err := m.moveBetweenDirs(ctx, list)
+		if err == nil || ignoring(err, errcode.ReplicaNotAvailable) != nil || time.Since(start) > 6*brokerTimeout {
+			return ignoring(err)
 		}
 		if err := pause(ctx, shortestPause); err != nil {
 			return err
@@ -200,8 +201,8 @@ func (m *Mover) settleInside(ctx context.Context, list []balance.DirMove) error 
 	}
 }
 
-// Cancel ends the moves of some partitions, or of all if none is named, where they began. It
-// returns whose it has ended.
+// Cancel cancels the moves of the given partitions, or all moves if none are given, so that the replicas stay where
+// they started. It returns the partitions whose moves it cancelled.
 func (m *Mover) Cancel(
 	ctx context.Context, s *Survey, only ...clientlib.TopicPartition,
 ) ([]clientlib.TopicPartition, error) {
@@ -209,37 +210,37 @@ func (m *Mover) Cancel(
 	for _, tp := range only {
 		named[tp] = true
 	}
-	meant := func(tp partition) bool { return len(only) == 0 || named[tp] }
+	selected := func(tp partition) bool { return len(only) == 0 || named[tp] }
 	var list []clientlib.Assignment
 	for _, r := range s.Moving {
-		if meant(r.TopicPartition) {
+		if selected(r.TopicPartition) {
 			list = append(list, clientlib.Assignment{TopicPartition: r.TopicPartition})
 		}
 	}
 	done, err := m.Admin.Reassign(ctx, false, list...)
-	failed := []error{but(err, errcode.NoReassignmentInProgress, errcode.UnknownTopicOrPartition)}
+	failed := []error{ignoring(err, errcode.NoReassignmentInProgress, errcode.UnknownTopicOrPartition)}
 	m.awaitUnlisted(ctx, done)
 	var back []balance.DirMove
 	for _, r := range s.futures() {
-		if at, ok := s.current[r]; ok && meant(r.partition) {
+		if at, ok := s.current[r]; ok && selected(r.partition) {
 			back = append(back, balance.DirMove{Broker: r.broker, To: at.dir,
 				Stored: balance.Stored{Topic: r.Topic, Partition: r.Partition}})
 		}
 	}
 	order, into := byDestination(back)
 	for _, at := range order {
-		kept, err := m.keepInside(ctx, at, into[at])
+		kept, err := m.cancelDirMoves(ctx, at, into[at])
 		done, failed = append(done, kept...), append(failed, err)
 	}
 	slices.SortFunc(done, byName)
-	return slices.Compact(done), but(errors.Join(failed...))
+	return slices.Compact(done), ignoring(errors.Join(failed...))
 }
 
-// awaitUnlisted gives brokers time to hear that moves are cancelled: their throttles would else
-// still seem needed.
+// awaitUnlisted waits until cancelled reassignments are no longer listed. Until then, their throttles would still
+// appear to be needed.
 func (m *Mover) awaitUnlisted(ctx context.Context, cancelled []partition) {
 	slices.SortFunc(cancelled, byName)
-	for began := time.Now(); len(cancelled) > 0 && time.Since(began) < settleTime; {
+	for start := time.Now(); len(cancelled) > 0 && time.Since(start) < settleTime; {
 		if pause(ctx, shortestPause) != nil {
 			return
 		}

@@ -13,10 +13,10 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// ErrNotFound is in the errors of a broker, a directory or a replica that there is not.
+// ErrNotFound is wrapped by the errors for an unknown broker, log directory or replica.
 var ErrNotFound = errors.New("cannot find")
 
-// Known fails unless a broker is registered, or partitions name it.
+// Known returns an error unless the broker is registered or has replicas.
 func (s *Survey) Known(id int32) error {
 	if s.Broker(id) != nil || len(s.On(id)) > 0 {
 		return nil
@@ -24,7 +24,7 @@ func (s *Survey) Known(id int32) error {
 	return fmt.Errorf("%w broker %d: run odradek cluster status to list the brokers", ErrNotFound, id)
 }
 
-// Serving returns a broker that answers.
+// Serving returns a broker, or an error if it is offline or unknown.
 func (s *Survey) Serving(id int32) (*Broker, error) {
 	if b := s.Broker(id); b != nil && !b.Away() {
 		return b, nil
@@ -35,21 +35,21 @@ func (s *Survey) Serving(id int32) (*Broker, error) {
 	return nil, fmt.Errorf("broker %d is offline: start it first", id)
 }
 
-// Dir finds a log directory by its path, as people type it.
-func (b *Broker) Dir(typed string) (*clientlib.LogDir, error) {
+// Dir finds a log directory by a path that a user entered.
+func (b *Broker) Dir(dirPath string) (*clientlib.LogDir, error) {
 	var paths []string
 	for i := range b.Dirs {
-		if path.Clean(b.Dirs[i].Path) == path.Clean(strings.TrimSpace(typed)) {
+		if path.Clean(b.Dirs[i].Path) == path.Clean(strings.TrimSpace(dirPath)) {
 			return &b.Dirs[i], nil
 		}
 		paths = append(paths, b.Dirs[i].Path)
 	}
-	return nil, fmt.Errorf("%w log directory %s on broker %d, which has %s", ErrNotFound, typed, b.ID,
+	return nil, fmt.Errorf("%w log directory %s on broker %d, which has %s", ErrNotFound, dirPath, b.ID,
 		strings.Join(paths, ", "))
 }
 
-// Relocate plans that replicas of a broker go to one of its directories.
-func (s *Survey) Relocate(b *Broker, typed string, partitions ...clientlib.TopicPartition) (*Change, error) {
+// Relocate plans to move replicas of a broker into one of its log directories.
+func (s *Survey) Relocate(b *Broker, dirPath string, partitions ...clientlib.TopicPartition) (*Change, error) {
 	c := &Change{}
 	for _, tp := range partitions {
 		if _, ok := s.current[replica{tp, b.ID}]; !ok {
@@ -57,24 +57,24 @@ func (s *Survey) Relocate(b *Broker, typed string, partitions ...clientlib.Topic
 				"its replicas",
 				ErrNotFound, nameOf(tp), b.ID, b.ID)
 		}
-		if err := s.into(c, replica{tp, b.ID}, typed); err != nil {
+		if err := s.addDirMove(c, replica{tp, b.ID}, dirPath); err != nil {
 			return nil, err
 		}
 	}
-	if d, err := b.Dir(typed); err == nil && d.TotalBytes > 0 && c.Copied() > d.FreeBytes {
+	if d, err := b.Dir(dirPath); err == nil && d.TotalBytes > 0 && c.Copied() > d.FreeBytes {
 		return nil, fmt.Errorf("not enough disk space for the replicas in %s: %s", d.Path,
 			(&trouble.Directory{Free: d.FreeBytes, Total: d.TotalBytes}).Room())
 	}
 	return c, nil
 }
 
-// into adds to a change that a replica lies in a directory, unless it does.
-func (s *Survey) into(c *Change, r replica, typed string) error {
+// addDirMove adds the move of a replica into a directory to c, unless the replica is already there.
+func (s *Survey) addDirMove(c *Change, r replica, dirPath string) error {
 	b, err := s.Serving(r.broker)
 	if err != nil {
 		return err
 	}
-	d, err := b.Dir(typed)
+	d, err := b.Dir(dirPath)
 	if err != nil {
 		return err
 	}
@@ -94,14 +94,14 @@ func (s *Survey) into(c *Change, r replica, typed string) error {
 	return nil
 }
 
-// Remove ends the registration of a broker that has no replicas, and has stopped.
+// Remove unregisters a broker. The broker must be stopped and have no replicas.
 func (m *Mover) Remove(ctx context.Context, s *Survey, id int32) error {
 	if err := errors.Join(s.Known(id), m.SeesAll(ctx, s)); err != nil {
 		return err
 	}
-	if has := s.On(id); len(has) > 0 {
+	if partitions := s.On(id); len(partitions) > 0 {
 		var names []string
-		for _, tp := range has {
+		for _, tp := range partitions {
 			names = append(names, nameOf(tp))
 		}
 		return fmt.Errorf("broker %d still has replicas of %s: run odradek broker drain %d first", id,
@@ -113,16 +113,16 @@ func (m *Mover) Remove(ctx context.Context, s *Survey, id int32) error {
 	return m.Admin.Unregister(ctx, id)
 }
 
-// growMost is how many new partitions are placed here: no cluster makes more at once.
-const growMost = 10_000
+// maxGrow is the largest number of new partitions that Grow places. No cluster creates more in one request.
+const maxGrow = 10_000
 
-// Grow gives a topic so many partitions in all, the new ones on the emptiest brokers. Where this
-// user cannot see enough for that, or too few brokers have room, the controller places them.
+// Grow increases a topic's partition count to count, and places the new partitions on the least loaded brokers. The
+// controller places them instead if the user lacks permissions for the survey, or if too few brokers have free space.
 func (m *Mover) Grow(ctx context.Context, topic string, count int32) error {
 	var brokers [][]int32
 	if s, err := m.Look(ctx); err == nil {
 		i := slices.IndexFunc(s.Topics, func(t clientlib.Topic) bool { return t.Name == topic })
-		if i >= 0 && int(count) > len(s.Topics[i].Partitions) && int(count)-len(s.Topics[i].Partitions) <= growMost {
+		if i >= 0 && int(count) > len(s.Topics[i].Partitions) && int(count)-len(s.Topics[i].Partitions) <= maxGrow {
 			brokers = balance.Grow(s.Cluster(), topic, int(count)-len(s.Topics[i].Partitions))
 		}
 	}

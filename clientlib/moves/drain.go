@@ -11,19 +11,20 @@ import (
 	"odradek/core/errcode"
 )
 
-// cordonKey names the directories of a broker that take no new replicas.
+// cordonKey is the config that lists the log directories that accept no new replicas.
 const cordonKey = "cordoned.log.dirs"
 
-// Drain says what is to be emptied.
+// Drain specifies the brokers or the log directory to empty.
 type Drain struct {
 	Brokers    []int32
-	Dir        string // only this directory of the one broker, into its others; nothing: all
-	FewerRacks bool   // partitions may come to lie in fewer racks, where there is no other way
-	// Planned, if set, is shown each later plan before it is applied: an undo has to cover it.
+	Dir        string // if set, drain only this directory into the broker's other ones
+	FewerRacks bool   // allow partitions to span fewer racks if there is no alternative
+	// Planned, if set, is called with each follow-up plan before it is applied, so that the caller can extend its undo
+	// plan.
 	Planned func(*Survey, *Change) error
 }
 
-// Plan is what is left to do of a drain. Nothing, with nothing stuck: it is drained.
+// Plan returns the remaining work of the drain. The drain is complete if the change is empty and has no stuck replicas.
 func (d *Drain) Plan(ctx context.Context, m *Mover, s *Survey) (*Change, error) {
 	if err := m.SeesAll(ctx, s); err != nil {
 		return nil, err
@@ -47,7 +48,7 @@ func (s *Survey) drainDir(id int32, dir string) (*Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	var has []balance.Stored
+	var replicas []balance.Stored
 	for _, d := range b.Dirs {
 		if d.Path == dir && d.Err != nil {
 			return nil, fmt.Errorf("broker %d cannot read log directory %s: replace the disk with an empty one and "+
@@ -62,13 +63,14 @@ func (s *Survey) drainDir(id int32, dir string) (*Change, error) {
 					nameOf(tp), dir, nameOf(tp))
 			}
 			if !r.Future && s.parts[tp] != nil {
-				has = append(has, balance.Stored{Topic: r.Topic, Partition: r.Partition, Dir: d.Path, Bytes: r.Bytes})
+				replicas = append(replicas,
+					balance.Stored{Topic: r.Topic, Partition: r.Partition, Dir: d.Path, Bytes: r.Bytes})
 			}
 		}
 	}
-	c, picture := &Change{}, b.picture()
-	c.Dirs, c.Stuck = balance.EmptyDir(&picture, has, dir)
-	for i := range c.Dirs { // a copy that has begun is not begun again elsewhere
+	c, input := &Change{}, b.forPlanner()
+	c.Dirs, c.Stuck = balance.EmptyDir(&input, replicas, dir)
+	for i := range c.Dirs { // keep the destination of a copy that has already started
 		if to, ok := s.future[replicaOf(&c.Dirs[i])]; ok {
 			c.Dirs[i].To = to.dir
 		}
@@ -76,8 +78,8 @@ func (s *Survey) drainDir(id int32, dir string) (*Change, error) {
 	return c, nil
 }
 
-// Cordon keeps new replicas from what is drained. It is no error that a broker is away, or too old
-// for that: a person is told.
+// Cordon stops new replicas from being placed on what is being drained. If a broker is offline or does not support
+// cordoning, Cordon calls Mover.Note and continues.
 func (d *Drain) Cordon(ctx context.Context, m *Mover, s *Survey) error {
 	for _, id := range d.Brokers {
 		b := s.Broker(id)
@@ -86,7 +88,7 @@ func (d *Drain) Cordon(ctx context.Context, m *Mover, s *Survey) error {
 				id)
 			continue
 		}
-		list := items(b.value(cordonKey))
+		list := splitList(b.value(cordonKey))
 		if slices.Contains(list, everything) || slices.Contains(list, d.Dir) {
 			continue
 		}
@@ -104,9 +106,9 @@ func (d *Drain) Cordon(ctx context.Context, m *Mover, s *Survey) error {
 	return nil
 }
 
-// Follow waits for the moves of a drain that has begun, and then plans again: partitions may have
-// been made there before the cordon counted, and obstacles have gone. It returns what is stuck in
-// the end; nothing: it is drained.
+// Follow waits for the moves of a started drain, and then plans again, because partitions may have been created before
+// the cordon took effect and obstacles may have cleared. It returns the replicas that remain stuck, or none if the
+// drain is complete.
 func (d *Drain) Follow(
 	ctx context.Context, m *Mover, c *Change, throttle int64, watch func([]Progress),
 ) ([]balance.Stuck, error) {
@@ -131,8 +133,8 @@ func (d *Drain) Follow(
 	return c.Stuck, nil
 }
 
-// Undrain lets a directory of a broker take new replicas again, or, with none named, all of them.
-// It cancels the moves that empty them, and returns whose these were.
+// Undrain uncordons one log directory of a broker, or all of them if dir is empty. It cancels the moves that were
+// emptying them, and returns the affected partitions.
 func (m *Mover) Undrain(ctx context.Context, s *Survey, b *Broker, dir string) ([]clientlib.TopicPartition, error) {
 	var opened, rest []string
 	for _, d := range b.Dirs {
@@ -143,17 +145,17 @@ func (m *Mover) Undrain(ctx context.Context, s *Survey, b *Broker, dir string) (
 		}
 	}
 	if len(opened) == 0 {
-		m.note("broker %d was not cordoned", b.ID) // older clusters drain without that
+		m.note("broker %d was not cordoned", b.ID) // older clusters drain without a cordon
 	} else if err := m.uncordon(ctx, b, rest); err != nil {
 		return nil, err
 	}
-	emptying := &Survey{current: s.current, future: map[replica]stored{}}
+	emptying := &Survey{current: s.current, future: map[replica]location{}}
 	for _, r := range s.Moving {
 		if dir == "" && slices.Contains(r.Removing, b.ID) {
 			emptying.Moving = append(emptying.Moving, r)
 		}
 	}
-	for r, to := range s.future { // any order: each by itself
+	for r, to := range s.future { // any order: independent
 		if r.broker == b.ID && (slices.Contains(opened, s.current[r].dir) || s.current[r].dir == dir) {
 			emptying.future[r] = to
 		}
@@ -161,7 +163,7 @@ func (m *Mover) Undrain(ctx context.Context, s *Survey, b *Broker, dir string) (
 	return m.Cancel(ctx, emptying)
 }
 
-// uncordon leaves only some directories of a broker cordoned, and waits until it has heard that.
+// uncordon leaves only the directories in rest cordoned, and waits until the broker has applied the change.
 func (m *Mover) uncordon(ctx context.Context, b *Broker, rest []string) error {
 	change := clientlib.ConfigChange{Name: cordonKey, Value: strings.Join(rest, ",")}
 	if len(rest) == 0 && b.configs[cordonKey].Source != "STATIC_BROKER_CONFIG" {

@@ -9,35 +9,35 @@ import (
 	"odradek/internal/input/jsonfile"
 )
 
-// File is a plan as kafka-reassign-partitions takes it with --reassignment-json-file.
+// File is a plan in the format of kafka-reassign-partitions --reassignment-json-file.
 type File struct {
 	Version    int     `json:"version" input:"optional"`
 	Partitions []Entry `json:"partitions"`
 }
 
-// Entry says where a partition is to lie.
+// Entry is the target assignment of one partition.
 type Entry struct {
 	Topic     string   `json:"topic"`
 	Partition *int32   `json:"partition"`
 	Replicas  []int32  `json:"replicas"`
-	LogDirs   []string `json:"log_dirs,omitempty"` // one for each replica, or anyDir
-	// From and Bytes are ours; Kafka's tool passes over them.
-	From  []int32 `json:"from,omitempty"` // where it lay when the plan was made
+	LogDirs   []string `json:"log_dirs,omitempty"` // one per replica; "any" lets the broker choose
+	// From and Bytes are extensions, which Kafka's tool ignores.
+	From  []int32 `json:"from,omitempty"` // the replicas when the plan was made
 	Bytes int64   `json:"bytes,omitempty"`
 	// LocalBytes and RemoteBytes are the sizes of a tiered partition on its leader's disk and in the object store.
 	LocalBytes  int64 `json:"localBytes,omitempty"`
 	RemoteBytes int64 `json:"remoteBytes,omitempty"`
 }
 
-// anyDir leaves the directory to the broker.
+// anyDir lets the broker choose the log directory.
 const anyDir = "any"
 
-// FileMost is how large the file of a plan may be: that holds some hundred thousand partitions.
+// FileMost is the size limit of a plan file. It allows a few hundred thousand partitions.
 const FileMost = 64 << 20
 
 const fileForm = `{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2,3]}]}`
 
-// ReadFile reads a plan.
+// ReadFile parses and validates a plan.
 func ReadFile(text string) (*File, error) {
 	f := &File{Version: 1}
 	root, err := jsonfile.Decode(text, f, jsonfile.IgnoreUnknown)
@@ -63,7 +63,7 @@ func ReadFile(text string) (*File, error) {
 	return f, nil
 }
 
-// Given is the change that a file asks of the cluster as it is.
+// Given returns the change that applies a plan file to the surveyed cluster.
 func (s *Survey) Given(f *File) (*Change, error) {
 	var wanted []balance.Move
 	for _, e := range f.Partitions {
@@ -89,7 +89,7 @@ func (s *Survey) Given(f *File) (*Change, error) {
 			if strings.EqualFold(dir, anyDir) {
 				continue
 			}
-			if err := s.into(c, replica{tp, e.Replicas[i]}, dir); err != nil {
+			if err := s.addDirMove(c, replica{tp, e.Replicas[i]}, dir); err != nil {
 				return nil, fmt.Errorf("%s: %w", nameOf(tp), err)
 			}
 		}
@@ -97,7 +97,7 @@ func (s *Survey) Given(f *File) (*Change, error) {
 	return c, nil
 }
 
-// target are the replicas that a partition has, or moves to.
+// target returns the replicas that a partition has after its current reassignment, if any.
 func (s *Survey) target(tp partition) []int32 {
 	if r := s.moving[tp]; r != nil {
 		return r.Target()
@@ -108,35 +108,35 @@ func (s *Survey) target(tp partition) []int32 {
 	return nil
 }
 
-// File is the plan of a change.
+// File returns the change as a plan file.
 func (c *Change) File(s *Survey) *File { return c.file(s, false) }
 
-// Undo is the plan that takes a change back.
+// Undo returns the plan file that reverts the change.
 func (c *Change) Undo(s *Survey) *File { return c.file(s, true) }
 
-func (c *Change) file(s *Survey, back bool) *File {
+func (c *Change) file(s *Survey, undo bool) *File {
 	f := &File{Version: 1, Partitions: []Entry{}}
-	places := map[partition]int{}
+	index := map[partition]int{}
 	for i := range c.Moves {
 		m := &c.Moves[i]
 		e := Entry{Topic: m.Topic, Partition: &m.Partition, Replicas: m.To, From: m.From, Bytes: m.Bytes,
 			LocalBytes: m.Local, RemoteBytes: m.Remote}
-		if back {
+		if undo {
 			e = Entry{Topic: m.Topic, Partition: &m.Partition, Replicas: m.From}
 		}
-		places[partitionOf(m)], f.Partitions = len(f.Partitions), append(f.Partitions, e)
+		index[partitionOf(m)], f.Partitions = len(f.Partitions), append(f.Partitions, e)
 	}
 	for i := range c.Dirs {
 		d := &c.Dirs[i]
 		tp, dir := replicaOf(d).partition, d.To
-		if back {
+		if undo {
 			dir = d.Dir
 		}
-		if _, ok := places[tp]; !ok {
-			places[tp] = len(f.Partitions)
+		if _, ok := index[tp]; !ok {
+			index[tp] = len(f.Partitions)
 			f.Partitions = append(f.Partitions, Entry{Topic: d.Topic, Partition: &d.Partition, Replicas: s.target(tp)})
 		}
-		e := &f.Partitions[places[tp]]
+		e := &f.Partitions[index[tp]]
 		if at := slices.Index(e.Replicas, d.Broker); at >= 0 && dir != "" {
 			if e.LogDirs == nil {
 				e.LogDirs = slices.Repeat([]string{anyDir}, len(e.Replicas))

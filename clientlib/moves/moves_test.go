@@ -20,15 +20,15 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// three is a cluster in which topics a and b have one partition each, on broker 1.
-func three(t *testing.T) *Mover {
+// threeBrokers starts a cluster of three brokers. Topics a and b have one partition each, on broker 1.
+func threeBrokers(t *testing.T) *Mover {
 	client := nodes.Client(t, nodes.Start(t, 3))
 	nodes.Fill(t, client, "a", 1)
 	nodes.Fill(t, client, "b", 1)
 	return &Mover{Admin: client.Admin()}
 }
 
-func begin(t *testing.T, m *Mover, topic string, throttle int64, to ...int32) *Change {
+func startMove(t *testing.T, m *Mover, topic string, throttle int64, to ...int32) *Change {
 	t.Helper()
 	s := must(m.Look(t.Context()))
 	c := must(s.Given(&File{Partitions: []Entry{{Topic: topic, Partition: new(int32), Replicas: to}}}))
@@ -38,7 +38,7 @@ func begin(t *testing.T, m *Mover, topic string, throttle int64, to ...int32) *C
 	return c
 }
 
-// wantThrottles waits until just these are set.
+// wantThrottles waits until exactly the given throttles are set.
 func wantThrottles(t *testing.T, m *Mover, want string) {
 	t.Helper()
 	nodes.Await(t, func() string {
@@ -59,20 +59,20 @@ func wantThrottles(t *testing.T, m *Mover, want string) {
 	})
 }
 
-// Who waits looks at the brokers again as soon as the controller knows none of its moves any more.
-func TestGlanceSeesOwnMovesAlone(t *testing.T) {
-	m := three(t)
-	slow := begin(t, m, "a", 1000, 2)
+// Wait surveys the brokers again as soon as the controller lists none of its own moves.
+func TestStillMovesIgnoresOtherChanges(t *testing.T) {
+	m := threeBrokers(t)
+	slow := startMove(t, m, "a", 1000, 2)
 	other := must(must(m.Look(t.Context())).Given(&File{Partitions: []Entry{
 		{Topic: "b", Partition: new(int32), Replicas: []int32{3}}}}))
 	if !m.stillMoves(t.Context(), slow) || m.stillMoves(t.Context(), other) {
-		t.Error("a moves and b does not, but a glance says otherwise")
+		t.Error("stillMoves must be true for topic a and false for topic b")
 	}
 }
 
-// Throttles stay while they are needed, go afterwards, and leave those of others alone.
+// Throttles stay while they are needed and are then removed. Throttles set by other tools are never changed.
 func TestThrottles(t *testing.T) {
-	m, ctx := three(t), t.Context()
+	m, ctx := threeBrokers(t), t.Context()
 	var notes []string
 	m.Note = func(text string) { notes = append(notes, text) }
 	if err := errors.Join(
@@ -84,11 +84,11 @@ func TestThrottles(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantThrottles(t, m, "3=5000000/0 a=/ b=*/7:1")
-	begin(t, m, "a", 20_000, 2)
-	second := begin(t, m, "b", 20_000, 3)
+	startMove(t, m, "a", 20_000, 2)
+	second := startMove(t, m, "b", 20_000, 3)
 	wantThrottles(t, m, "1=20747/20747 2=20747/20747 3=5000000/20747 a=0:1,0:M/0:2,0:M b=*/7:1,0:3,0:M")
 	if len(notes) != 1 || !strings.Contains(notes[0], "broker 3 keeps its existing "+leaderRate) {
-		t.Errorf("it says %q", notes)
+		t.Errorf("notes: %q", notes)
 	}
 	if done := must(m.Cancel(ctx, must(m.Look(ctx)), partition{Topic: "a"})); len(done) != 1 || !must(m.Tidy(ctx)) {
 		t.Fatalf("cancelled: %v", done)
@@ -104,12 +104,12 @@ func TestThrottles(t *testing.T) {
 	}
 }
 
-// The undo of a move that is under way ends it, and new partitions go where there is least.
+// Applying the undo of a running move cancels it, and new partitions go to the least loaded brokers.
 func TestUndoAndGrow(t *testing.T) {
-	m, ctx := three(t), t.Context()
-	begin(t, m, "a", 20_000, 2)
+	m, ctx := threeBrokers(t), t.Context()
+	startMove(t, m, "a", 20_000, 2)
 	nodes.Await(t, func() string { return map[int]string{0: "nothing moves"}[len(must(m.Look(ctx)).Moving)] })
-	if err := m.Wait(ctx, begin(t, m, "a", 0, 1), func([]Progress) {}); err != nil {
+	if err := m.Wait(ctx, startMove(t, m, "a", 0, 1), func([]Progress) {}); err != nil {
 		t.Fatal(err)
 	}
 	wantThrottles(t, m, "a=/ b=/")
@@ -122,8 +122,9 @@ func TestUndoAndGrow(t *testing.T) {
 	})
 }
 
-// moving is a survey in which t-0 goes from brokers 1 and 2 to 2 and 3, which has so many bytes.
-func moving(at time.Duration, copied int64, change func(*Survey)) *Survey {
+// movingSurvey returns a survey in which t-0 moves from brokers 1 and 2 to brokers 2 and 3. Broker 3 has copied the
+// given number of bytes.
+func movingSurvey(at time.Duration, copied int64, change func(*Survey)) *Survey {
 	s := &Survey{At: time.Unix(0, 0).Add(at), Topics: []clientlib.Topic{{Name: "t", Partitions: []clientlib.Partition{
 		{Leader: 1, Replicas: []int32{2, 3, 1}, ISR: []int32{1, 2}}}}},
 		Moving: []clientlib.Reassignment{{TopicPartition: partition{Topic: "t"}, Replicas: []int32{2, 3, 1},
@@ -140,7 +141,7 @@ func moving(at time.Duration, copied int64, change func(*Survey)) *Survey {
 	return s
 }
 
-func TestWhoWaitsForWhom(t *testing.T) {
+func TestProgressWaitsFor(t *testing.T) {
 	rate := "2048"
 	for want, change := range map[string]func(*Survey){
 		"false ":                             func(*Survey) {},
@@ -159,11 +160,11 @@ func TestWhoWaitsForWhom(t *testing.T) {
 		},
 	} {
 		var w Watcher
-		w.note(moving(0, 100, change))
-		j := judge{Survey: moving(2*time.Second, 300, change), taking: map[int32]int64{},
+		w.addSample(movingSurvey(0, 100, change))
+		j := analyzer{Survey: movingSurvey(2*time.Second, 300, change), received: map[int32]int64{},
 			quorum: clientlib.Quorum{Leader: 1,
 				Voters: []clientlib.QuorumReplica{{ID: 1, LastFetch: 250_000}, {ID: 3, LastFetch: 1}}}}
-		j.then, j.now = w.note(j.Survey)
+		j.then, j.now = w.addSample(j.Survey)
 		p := j.all()[0]
 		if got := fmt.Sprint(p.Blocked, " ", p.WaitsFor); got != want {
 			t.Errorf("%s, want %s", got, want)
@@ -174,15 +175,15 @@ func TestWhoWaitsForWhom(t *testing.T) {
 	}
 }
 
-// A partition that moves is planned with as it will be, and its undo leads to that.
-func TestPicture(t *testing.T) {
-	s := moving(0, 100, func(*Survey) {})
+// The planner sees a moving partition with its target replicas, and the undo plan restores those.
+func TestPlanningWithMoveInProgress(t *testing.T) {
+	s := movingSurvey(0, 100, func(*Survey) {})
 	if p := s.Cluster().Partitions[0]; !slices.Equal(p.Replicas, []int32{2, 3}) || !p.Unsettled || p.Bytes != 1000 {
 		t.Errorf("%+v", p)
 	}
 	c := must((&Drain{Brokers: []int32{1}}).Plan(t.Context(), nil, s))
 	if len(c.Moves) > 0 || len(c.Joined) != 1 {
-		t.Errorf("the drain of a broker that is being left: %+v", c)
+		t.Errorf("draining a broker whose replica is already moving away: %+v", c)
 	}
 	c = &Change{Dirs: []balance.DirMove{{Stored: balance.Stored{Topic: "t", Dir: "/d"}, Broker: 3, To: "/e"}}}
 	if got := fmt.Sprint(c.File(s).Partitions[0].LogDirs, c.Undo(s).Partitions[0].LogDirs); got != "[any /e] [any /d]" {
@@ -190,8 +191,8 @@ func TestPicture(t *testing.T) {
 	}
 }
 
-func TestFilesThatAreWrong(t *testing.T) {
-	s := moving(0, 100, func(*Survey) {})
+func TestInvalidPlanFiles(t *testing.T) {
+	s := movingSurvey(0, 100, func(*Survey) {})
 	entry := func(rest string) string { return `{"partitions":[{"topic":"t","partition":0,` + rest + `}]}` }
 	for text, want := range map[string]string{
 		"": "the file is empty", "{\n\"version\": 1,\n]": "line 3: invalid JSON", "[]": "cannot be an array",
@@ -226,27 +227,27 @@ func TestReadThrottle(t *testing.T) {
 	}
 }
 
-func TestBrokerThatLeavesStopsNoThrottle(t *testing.T) {
-	m := three(t)
+func TestThrottleIgnoresDepartedBroker(t *testing.T) {
+	m := threeBrokers(t)
 	s := must(m.Look(t.Context()))
 	s.Brokers = append(s.Brokers, Broker{Registered: clientlib.Registered{Broker: clientlib.Broker{ID: 9}}})
-	if err := m.throttle(t.Context(), s, &throttles{inside: []int32{1, 9}}, 1<<20); err != nil {
+	if err := m.throttle(t.Context(), s, &throttles{dirBrokers: []int32{1, 9}}, 1<<20); err != nil {
 		t.Fatal(err)
 	}
 	if m.hasLeft(t.Context(), 1) {
-		t.Error("broker 1 is there, and its refusal would be passed over")
+		t.Error("hasLeft is true for running broker 1, so its errors would be ignored")
 	}
 }
 
-func TestDrainShowsItsLaterPlans(t *testing.T) {
-	m, later := three(t), ""
+func TestDrainReportsFollowUpPlans(t *testing.T) {
+	m, later := threeBrokers(t), ""
 	d := &Drain{Brokers: []int32{1}, Planned: func(s *Survey, c *Change) error {
 		for _, e := range c.Undo(s).Partitions {
 			later += fmt.Sprint(e.Topic, e.Replicas)
 		}
 		return nil
 	}}
-	stuck, err := d.Follow(t.Context(), m, begin(t, m, "a", 0, 2), 0, func([]Progress) {})
+	stuck, err := d.Follow(t.Context(), m, startMove(t, m, "a", 0, 2), 0, func([]Progress) {})
 	if err != nil || len(stuck) > 0 || later != "b[1]" {
 		t.Errorf("%v; stuck: %v; the undo of later plans: %q", err, stuck, later)
 	}

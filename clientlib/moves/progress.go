@@ -15,58 +15,57 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// Progress is how far a move has come.
+// Progress is the state of one move.
 type Progress struct {
 	clientlib.TopicPartition
-	From, To       []int32 // the brokers that it leaves, and comes to
-	FromDir, ToDir string  // of a move between the directories of one broker
-	Left           int64   // bytes
-	Rate           int64   // bytes that are copied in a second; -1: not known yet
-	Seconds        int64   // until it ends; -1: nobody knows
-	WaitsFor       string  // nothing: it goes as fast as it can
-	Blocked        bool    // it does not end unless something else changes
+	From, To       []int32 // the source and destination brokers
+	FromDir, ToDir string  // set for a move between the directories of one broker
+	Left           int64   // remaining bytes
+	Rate           int64   // bytes per second; -1 if not known yet
+	Seconds        int64   // the estimated remaining time; -1 if unknown
+	WaitsFor       string  // what limits the move; empty if it runs at full speed
+	Blocked        bool    // it cannot complete without intervention
 }
 
-// Watcher tells how moves get on, for who looks again and again. It may be used by any number of
-// goroutines.
+// Watcher computes the progress of moves from successive surveys. It is safe for concurrent use.
 type Watcher struct {
 	mu      sync.Mutex
-	samples []sample // the oldest first
+	samples []sample // oldest first
 }
 
-// sample is what copies had at a time.
+// sample holds the sizes of all copies at one time.
 type sample struct {
 	at     time.Time
-	copies map[copyOf]amount
+	copies map[copyKey]amount
 }
 
-type copyOf struct {
+type copyKey struct {
 	replica
-	inside bool
+	betweenDirs bool
 }
 
-// amount is what a copy has, and lacks.
-type amount struct{ has, lacks int64 }
+// amount is the number of bytes that a copy has, and still needs.
+type amount struct{ copied, remaining int64 }
 
-// rateWindow is over how long a rate is taken, if there are looks that old: throttled copies come
-// in bursts. Older looks are of another visit.
+// rateWindow is the interval over which rates are averaged, because throttled copies advance in bursts. Older samples
+// are discarded.
 const rateWindow = 15 * time.Second
 
-// note enters a survey, and returns the oldest sample that it is compared with.
-func (w *Watcher) note(s *Survey) (then, now sample) {
-	now = sample{s.At, map[copyOf]amount{}}
+// addSample records a survey. It returns the oldest sample in the window and the new one.
+func (w *Watcher) addSample(s *Survey) (then, now sample) {
+	now = sample{s.At, map[copyKey]amount{}}
 	for _, r := range s.Moving {
 		for _, id := range r.Adding {
 			has := s.current[replica{r.TopicPartition, id}].bytes
 			lacks := max(0, s.toCopy(r.TopicPartition)-has)
 			if p := s.parts[r.TopicPartition]; p != nil && slices.Contains(p.ISR, id) {
-				lacks = 0 // compaction makes replicas differ
+				lacks = 0 // compaction can make the sizes of in-sync replicas differ
 			}
-			now.copies[copyOf{replica{r.TopicPartition, id}, false}] = amount{has, lacks}
+			now.copies[copyKey{replica{r.TopicPartition, id}, false}] = amount{has, lacks}
 		}
 	}
-	for r, at := range s.future { // any order: each by itself
-		now.copies[copyOf{r, true}] = amount{at.bytes, max(0, s.current[r].bytes-at.bytes)}
+	for r, at := range s.future { // any order: independent
+		now.copies[copyKey{r, true}] = amount{at.bytes, max(0, s.current[r].bytes-at.bytes)}
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -77,30 +76,30 @@ func (w *Watcher) note(s *Survey) (then, now sample) {
 	return w.samples[0], now
 }
 
-// Progress has a line for each move of a survey: those that are blocked first.
+// Progress returns one entry for each move in a survey, with blocked moves first.
 func (w *Watcher) Progress(ctx context.Context, m *Mover, s *Survey) []Progress {
-	then, now := w.note(s)
-	j := judge{Survey: s, then: then, now: now, taking: map[int32]int64{}}
+	then, now := w.addSample(s)
+	j := analyzer{Survey: s, then: then, now: now, received: map[int32]int64{}}
 	if slices.ContainsFunc(s.Brokers, func(b Broker) bool { return b.Fenced }) && len(s.Moving) > 0 {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		j.quorum, _ = m.Admin.Quorum(ctx) // it knows since when; without it that is not said
+		j.quorum, _ = m.Admin.Quorum(ctx) // optional; shows how long a broker has been offline
 	}
 	return j.all()
 }
 
-// judge finds out who waits for whom.
-type judge struct {
+// analyzer determines what each move is waiting for.
+type analyzer struct {
 	*Survey
 	then, now sample
 	quorum    clientlib.Quorum
-	taking    map[int32]int64 // bytes that brokers have copied between the samples
+	received  map[int32]int64 // bytes that each broker copied between the two samples
 }
 
-func (j *judge) all() (out []Progress) {
+func (j *analyzer) all() (out []Progress) {
 	for c, is := range j.now.copies { // any order: a sum
-		if was, ok := j.then.copies[c]; ok && !c.inside {
-			j.taking[c.broker] += max(0, is.has-was.has)
+		if was, ok := j.then.copies[c]; ok && !c.betweenDirs {
+			j.received[c.broker] += max(0, is.copied-was.copied)
 		}
 	}
 	for i := range j.Moving {
@@ -109,7 +108,7 @@ func (j *judge) all() (out []Progress) {
 		if p.WaitsFor = j.obstacle(r); p.WaitsFor != "" {
 			p.Blocked, p.Seconds = true, -1
 		} else {
-			p.WaitsFor = j.brake(r, &p)
+			p.WaitsFor = j.bottleneck(r, &p)
 		}
 		out = append(out, p)
 	}
@@ -127,37 +126,38 @@ func (j *judge) all() (out []Progress) {
 	return out
 }
 
-// futures are the replicas that move between directories, in order.
+// futures returns the replicas that are moving between directories, sorted by partition and broker.
 func (s *Survey) futures() []replica {
 	return slices.SortedFunc(maps.Keys(s.future), func(a, b replica) int {
 		return cmp.Or(byName(a.partition, b.partition), cmp.Compare(a.broker, b.broker))
 	})
 }
 
-func (j *judge) measure(p Progress, inside bool) Progress {
+func (j *analyzer) measure(p Progress, inside bool) Progress {
 	p.Rate, p.Seconds = -1, -1
 	var copied, gained int64
 	took := j.now.at.Sub(j.then.at).Seconds()
 	for _, id := range p.To {
-		c := copyOf{replica{p.TopicPartition, id}, inside}
+		c := copyKey{replica{p.TopicPartition, id}, inside}
 		is := j.now.copies[c]
 		was, seen := j.then.copies[c]
 		if !seen {
 			took = 0
 		}
-		p.Left, copied, gained = p.Left+is.lacks, copied+max(0, is.has-was.has), gained+was.lacks-is.lacks
+		p.Left, copied, gained = p.Left+is.remaining, copied+max(0, is.copied-was.copied),
+			gained+was.remaining-is.remaining
 	}
 	if took > 0 {
 		p.Rate = int64(float64(copied) / took)
 	}
-	if took > 0 && gained > 0 { // producers go on, so that less is gained than is copied
+	if took > 0 && gained > 0 { // net progress, because producers keep writing
 		p.Seconds = int64(float64(p.Left)*took/float64(gained)) + 1
 	}
 	return p
 }
 
-// obstacle says why a move cannot end; nothing: it can.
-func (j *judge) obstacle(r *clientlib.Reassignment) string {
+// obstacle returns why a move cannot complete, or "" if it can.
+func (j *analyzer) obstacle(r *clientlib.Reassignment) string {
 	p := j.parts[r.TopicPartition]
 	switch {
 	case p == nil:
@@ -166,19 +166,19 @@ func (j *judge) obstacle(r *clientlib.Reassignment) string {
 		return "no leader: the data is on " + trouble.Brokers(r.Former())
 	}
 	waited := without(r.Adding, p.ISR)
-	if len(waited) == 0 { // too few of those that stay are in sync
+	if len(waited) == 0 { // too few of the remaining replicas are in sync
 		waited = without(r.Target(), p.ISR)
 	}
 	for _, id := range append(waited, p.Leader) {
-		if why := j.ails(replica{r.TopicPartition, id}, p); why != "" {
+		if why := j.replicaProblem(replica{r.TopicPartition, id}, p); why != "" {
 			return fmt.Sprintf("broker %d %s", id, why)
 		}
 	}
 	return ""
 }
 
-// ails says what keeps a broker from having a replica; nothing: nobody knows of anything.
-func (j *judge) ails(r replica, p *clientlib.Partition) string {
+// replicaProblem returns why a broker cannot host a replica, or "" if no problem is known.
+func (j *analyzer) replicaProblem(r replica, p *clientlib.Partition) string {
 	b := j.Broker(r.broker)
 	switch {
 	case b == nil:
@@ -190,13 +190,14 @@ func (j *judge) ails(r replica, p *clientlib.Partition) string {
 	case slices.Contains(p.Offline, r.broker):
 		return "cannot use the replica's log directory"
 	}
-	at, there := j.current[r]
-	if !there && b.Cordoned() {
+	at, exists := j.current[r]
+	if !exists && b.Cordoned() {
 		return "is cordoned and has not created the replica"
 	}
 	for _, d := range b.Dirs {
 		dir := trouble.Directory{Path: d.Path, Free: d.FreeBytes, Total: d.TotalBytes}
-		if t, ill := dir.Trouble(); ill && t.Urgency == trouble.Now && d.Path == at.dir && r.broker != p.Leader {
+		if t, unhealthy := dir.Trouble(); unhealthy && t.Urgency == trouble.Now && d.Path == at.dir &&
+			r.broker != p.Leader {
 			return fmt.Sprintf("is out of disk space: in %s %s", d.Path, dir.Room())
 		}
 	}
@@ -206,8 +207,8 @@ func (j *judge) ails(r replica, p *clientlib.Partition) string {
 	return j.storeObstacle(r)
 }
 
-// since says for how long the controller has not heard of a broker.
-func (j *judge) since(id int32) string {
+// since formats the time since the broker last fetched from the active controller.
+func (j *analyzer) since(id int32) string {
 	var leader, last int64
 	for _, r := range slices.Concat(j.quorum.Voters, j.quorum.Observers) {
 		if r.ID == j.quorum.Leader {
@@ -223,8 +224,8 @@ func (j *judge) since(id int32) string {
 	return ", for " + units.Seconds(float64(leader-last)/1000)
 }
 
-// brake says what slows a move down that gets on.
-func (j *judge) brake(r *clientlib.Reassignment, progress *Progress) string {
+// bottleneck returns what limits the speed of a move that is not blocked.
+func (j *analyzer) bottleneck(r *clientlib.Reassignment, progress *Progress) string {
 	p := j.parts[r.TopicPartition]
 	if p == nil {
 		return ""
@@ -234,7 +235,7 @@ func (j *judge) brake(r *clientlib.Reassignment, progress *Progress) string {
 		return trouble.Brokers(behind) + " to join the ISR"
 	}
 	for _, id := range copying {
-		if progress.Rate == 0 && progress.Left > 0 && j.taking[id] > 0 {
+		if progress.Rate == 0 && progress.Left > 0 && j.received[id] > 0 {
 			return fmt.Sprintf("other partitions that broker %d is copying first", id)
 		}
 		if rate := j.Broker(id).rate(followerRate); rate > 0 {
@@ -251,7 +252,7 @@ func throttleOf(broker int32, rate int64) string {
 	return fmt.Sprintf("the throttle of broker %d, %s/s", broker, units.Size(rate))
 }
 
-// Sum says in a sentence what moves.
+// Sum summarizes the moves in one sentence.
 func Sum(list []Progress) string {
 	var left, rate int64
 	blocked := 0

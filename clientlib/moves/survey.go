@@ -1,6 +1,8 @@
-// Package moves carries out what package balance plans, on any cluster that speaks Kafka's
-// protocol. All moves of a plan go in at once, and the brokers do the rest: whoever began them may
-// go away. Nothing is kept here; what a later command must know stands in the cluster.
+// Package moves executes the plans of package balance on any Kafka-compatible cluster. It submits all moves of a plan
+// at once and the brokers do the rest, so the process that started them may exit. The package keeps no state: a later
+// command finds everything that it needs in the cluster.
+//
+// Start reading at Mover.Look, which takes a Survey, and continue with Mover.Apply and Mover.Wait.
 package moves
 
 import (
@@ -18,10 +20,10 @@ import (
 	"odradek/core/errcode"
 )
 
-// Mover looks at a cluster and moves its replicas.
+// Mover surveys a cluster and moves its replicas.
 type Mover struct {
 	Admin *clientlib.Admin
-	// Note is told what a person should know, though it is no error; nil: nobody is.
+	// Note, if set, receives warnings for the user.
 	Note func(text string)
 }
 
@@ -35,31 +37,31 @@ type partition = clientlib.TopicPartition
 
 func nameOf(tp partition) string { return fmt.Sprintf("%s-%d", tp.Topic, tp.Partition) }
 
-// replica is a partition on a broker.
+// replica identifies one partition on one broker.
 type replica struct {
 	partition
 	broker int32
 }
 
-// stored is where a replica lies.
-type stored struct {
+// location is the log directory and size of a replica.
+type location struct {
 	dir   string
 	bytes int64
 }
 
-// Broker is a registered one, with what it tells of itself.
+// Broker is a registered broker and the state that it reports.
 type Broker struct {
 	clientlib.Registered
 	Dirs    []clientlib.LogDir
-	Silent  error // why it tells nothing, though it is not fenced
+	Silent  error // set if the broker is not fenced but could not be queried
 	configs map[string]clientlib.ConfigEntry
 	tier    clientlib.TierStatus
 }
 
-// Away reports whether the broker is fenced, or does not answer.
+// Away reports whether the broker is fenced or does not respond.
 func (b *Broker) Away() bool { return b.Fenced || b.Silent != nil }
 
-// Survey is one look at a cluster.
+// Survey is a snapshot of a cluster.
 type Survey struct {
 	At      time.Time
 	Brokers []Broker
@@ -68,23 +70,23 @@ type Survey struct {
 
 	parts           map[partition]*clientlib.Partition
 	moving          map[partition]*clientlib.Reassignment
-	current, future map[replica]stored
+	current, future map[replica]location
 	rates           map[partition]int64
 	tiered          map[partition]*clientlib.TierPartition
 }
 
-// brokerPatience is how long one broker may take to tell what it has.
-const brokerPatience = 5 * time.Second
+// brokerTimeout limits the wait for one broker during a survey.
+const brokerTimeout = 5 * time.Second
 
-// Look asks a cluster what lies where, and what moves.
+// Look surveys the brokers, the replica placement and the moves in progress.
 func (m *Mover) Look(ctx context.Context) (*Survey, error) {
 	s := &Survey{}
 	brokers, err := m.registered(ctx)
 	if err != nil {
 		return nil, err
 	}
-	// Before and after the topics: a move that begins or ends meanwhile would else look like a
-	// partition with more replicas.
+	// List the reassignments both before and after the topics. Otherwise a move that starts or ends in between would
+	// look like a higher replication factor.
 	if s.Moving, err = m.Admin.Reassignments(ctx); err != nil {
 		return nil, err
 	}
@@ -96,11 +98,11 @@ func (m *Mover) Look(ctx context.Context) (*Survey, error) {
 		return nil, err
 	}
 	s.Brokers, s.At = make([]Broker, len(brokers)), time.Now()
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range brokers {
-		asking.Go(func() { s.Brokers[i] = m.describe(ctx, brokers[i]) })
+		wg.Go(func() { s.Brokers[i] = m.describe(ctx, brokers[i]) })
 	}
-	asking.Wait()
+	wg.Wait()
 	for i := range s.Brokers {
 		if err := s.Brokers[i].Silent; clientlib.Code(err) == errcode.ClusterAuthorizationFailed {
 			return nil, err
@@ -128,27 +130,27 @@ func (m *Mover) describe(ctx context.Context, registered clientlib.Registered) B
 	if b.Fenced {
 		return b
 	}
-	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
+	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	if b.Dirs, b.Silent = m.Admin.LogDirs(ctx, b.ID); b.Silent != nil {
 		return b
 	}
 	b.tier, _ = m.Admin.BrokerTierStatus(ctx, b.ID) // without it, a plan counts all local bytes
-	// Who may not read configurations can still plan; Apply says what it needs.
+	// A user who may not read configurations can still plan. Apply reports the missing permission.
 	entries, _ := m.Admin.Configs(ctx, clientlib.BrokerResource(b.ID), cordonKey, leaderRate, followerRate, dirRate)
 	b.configs = map[string]clientlib.ConfigEntry{}
 	for _, e := range entries {
 		b.configs[e.Name] = e
 	}
-	cordoned := items(b.value(cordonKey))
-	for i := range b.Dirs { // only newer clusters say it of the directories
+	cordoned := splitList(b.value(cordonKey))
+	for i := range b.Dirs { // older brokers do not report Cordoned themselves
 		d := &b.Dirs[i]
 		d.Cordoned = d.Cordoned || slices.Contains(cordoned, everything) || slices.Contains(cordoned, d.Path)
 	}
 	return b
 }
 
-// value is that of a key of the broker's configuration; nothing: it has none, or does not tell.
+// value returns a config value of the broker, or "" if it is unset or unknown.
 func (b *Broker) value(key string) string {
 	if e := b.configs[key]; e.Value != nil {
 		return *e.Value
@@ -172,7 +174,7 @@ func (s *Survey) index(later []clientlib.Reassignment) {
 	for _, tp := range slices.SortedFunc(maps.Keys(s.moving), byName) {
 		s.Moving = append(s.Moving, *s.moving[tp])
 	}
-	s.current, s.future = map[replica]stored{}, map[replica]stored{}
+	s.current, s.future = map[replica]location{}, map[replica]location{}
 	for i := range s.Brokers {
 		for _, d := range s.Brokers[i].Dirs {
 			for _, r := range d.Replicas {
@@ -180,13 +182,13 @@ func (s *Survey) index(later []clientlib.Reassignment) {
 				if r.Future {
 					into = s.future
 				}
-				into[replica{partition{Topic: r.Topic, Partition: r.Partition}, d.Broker}] = stored{d.Path, r.Bytes}
+				into[replica{partition{Topic: r.Topic, Partition: r.Partition}, d.Broker}] = location{d.Path, r.Bytes}
 			}
 		}
 	}
 }
 
-// Broker is the one with an id; nil: none is registered.
+// Broker returns the registered broker with the given ID, or nil.
 func (s *Survey) Broker(id int32) *Broker {
 	if i := slices.IndexFunc(s.Brokers, func(b Broker) bool { return b.ID == id }); i >= 0 {
 		return &s.Brokers[i]
@@ -194,7 +196,7 @@ func (s *Survey) Broker(id int32) *Broker {
 	return nil
 }
 
-// On lists the partitions that have a replica on a broker, by topic and partition.
+// On lists the partitions that have a replica on a broker, sorted by topic and partition.
 func (s *Survey) On(broker int32) (out []clientlib.TopicPartition) {
 	for i := range s.Topics {
 		for _, p := range s.Topics[i].Partitions {
@@ -206,7 +208,7 @@ func (s *Survey) On(broker int32) (out []clientlib.TopicPartition) {
 	return out
 }
 
-// size is that of a partition: of its leader's replica, else of the largest.
+// size returns the size of the leader's replica or, if that is unknown, of the largest replica.
 func (s *Survey) size(tp partition) (bytes int64) {
 	p := s.parts[tp]
 	if p == nil {
@@ -221,11 +223,11 @@ func (s *Survey) size(tp partition) (bytes int64) {
 	return bytes
 }
 
-// Cluster is the picture that plans are made from.
+// Cluster converts the survey to the input of package balance.
 func (s *Survey) Cluster() *balance.Cluster {
 	c := &balance.Cluster{}
 	for i := range s.Brokers {
-		c.Brokers = append(c.Brokers, s.Brokers[i].picture())
+		c.Brokers = append(c.Brokers, s.Brokers[i].forPlanner())
 	}
 	for i := range s.Topics {
 		for _, p := range s.Topics[i].Partitions {
@@ -242,7 +244,7 @@ func (s *Survey) Cluster() *balance.Cluster {
 	return c
 }
 
-func (b *Broker) picture() balance.Broker {
+func (b *Broker) forPlanner() balance.Broker {
 	out := balance.Broker{ID: b.ID, Rack: b.Rack, Fenced: b.Away()}
 	for _, d := range b.Dirs {
 		out.Dirs = append(out.Dirs, balance.Dir{Path: d.Path, Total: d.TotalBytes, Free: d.FreeBytes,
@@ -251,15 +253,16 @@ func (b *Broker) picture() balance.Broker {
 	return out
 }
 
-// Cordoned reports whether no directory of the broker takes new replicas.
+// Cordoned reports whether all log directories of the broker are cordoned.
 func (b *Broker) Cordoned() bool {
 	return len(b.Dirs) > 0 && !slices.ContainsFunc(b.Dirs, func(d clientlib.LogDir) bool { return !d.Cordoned })
 }
 
-// LookBusy is Look, with how fast partitions grow: their ends are read twice, so long apart.
-func (m *Mover) LookBusy(ctx context.Context, apart time.Duration) (*Survey, error) {
+// LookBusy is like Look, but also measures write rates. It reads the end offsets twice, with the given interval in
+// between.
+func (m *Mover) LookBusy(ctx context.Context, interval time.Duration) (*Survey, error) {
 	s, err := m.Look(ctx)
-	if err != nil || apart <= 0 {
+	if err != nil || interval <= 0 {
 		return s, err
 	}
 	var led []partition
@@ -269,37 +272,38 @@ func (m *Mover) LookBusy(ctx context.Context, apart time.Duration) (*Survey, err
 		}
 	}
 	offsets := func(spec clientlib.OffsetSpec) map[partition]int64 {
-		list, _ := m.Admin.Impatient(time.Second).Offsets(ctx, spec, false, led...) // the others count as idle
+		// Partitions that fail count as idle.
+		list, _ := m.Admin.Impatient(time.Second).Offsets(ctx, spec, false, led...)
 		out := make(map[partition]int64, len(list))
 		for _, o := range list {
 			out[o.TopicPartition] = o.Offset
 		}
 		return out
 	}
-	began, first := time.Now(), offsets(clientlib.OffsetLatest)
-	if err := pause(ctx, apart); err != nil {
+	start, first := time.Now(), offsets(clientlib.OffsetLatest)
+	if err := pause(ctx, interval); err != nil {
 		return nil, err
 	}
-	took, last := time.Since(began), offsets(clientlib.OffsetLatest)
+	took, last := time.Since(start), offsets(clientlib.OffsetLatest)
 	starts := offsets(clientlib.OffsetEarliest)
 	if s, err = m.Look(ctx); err != nil {
 		return nil, err
 	}
 	s.rates = map[partition]int64{}
-	for tp, end := range last { // any order: each by itself
+	for tp, end := range last { // any order: independent
 		if p := s.tiered[tp]; p != nil {
 			starts[tp] = p.LocalStart // the size covers only the local log
 		}
 		if was, ok := first[tp]; ok && end > was && end > starts[tp] {
-			each := float64(s.size(tp)) / float64(end-starts[tp])
-			s.rates[tp] = int64(each * float64(end-was) / took.Seconds())
+			recordSize := float64(s.size(tp)) / float64(end-starts[tp])
+			s.rates[tp] = int64(recordSize * float64(end-was) / took.Seconds())
 		}
 	}
 	return s, nil
 }
 
-// SeesAll fails if brokers store topics that this user may not describe: nobody could say then that
-// a broker is empty.
+// SeesAll returns an error if the brokers store topics that the user may not describe. In that case, a broker that
+// appears empty might not be.
 func (m *Mover) SeesAll(ctx context.Context, s *Survey) error {
 	unknown := map[string]bool{}
 	for r := range s.current { // any order: they are sorted
@@ -310,8 +314,8 @@ func (m *Mover) SeesAll(ctx context.Context, s *Survey) error {
 	if len(unknown) == 0 {
 		return nil
 	}
-	_, err := m.Admin.Topics(ctx, slices.Sorted(maps.Keys(unknown))...) // others were deleted meanwhile
-	for _, err := range each(err) {
+	_, err := m.Admin.Topics(ctx, slices.Sorted(maps.Keys(unknown))...) // other errors mean that a topic was deleted
+	for _, err := range flatten(err) {
 		if clientlib.Code(err) == errcode.TopicAuthorizationFailed {
 			return fmt.Errorf("this command requires the DESCRIBE permission on all topics: %w",
 				&proto.Error{Op: "Metadata", Topic: everything, Partition: -1, Code: errcode.TopicAuthorizationFailed})

@@ -15,8 +15,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// A throttle is Kafka's: a rate of a broker, and a list of replicas of a topic. Those that are set
-// here carry a mark, so that any later command can take them away, and leaves other people's alone.
+// A Kafka throttle consists of a rate on each broker and a list of replicas on each topic. This package marks the
+// values that it sets, so that any later command can remove them without touching throttles that other tools have set.
 const (
 	leaderRate   = "leader.replication.throttled.rate"
 	followerRate = "follower.replication.throttled.rate"
@@ -25,18 +25,19 @@ const (
 	followerList = "follower.replication.throttled.replicas"
 	everything   = "*"
 
-	// rateMark are the last three digits of a rate of ours.
+	// rateMark is the last three digits of every rate that this package sets.
 	rateMark = 747
-	// listMark is a broker that there is not. A partition that names it has its entries from us.
+	// listMark is a broker ID that cannot exist. An entry with this ID marks a partition's list entries as set by this
+	// package.
 	listMark = math.MaxInt32
-	// valueMost is how long the value of a configuration may be.
-	valueMost = math.MaxInt16
+	// maxValueLength is the maximum length of a config value.
+	maxValueLength = math.MaxInt16
 )
 
-// leastThrottle is the lowest rate that is set: a lower one is a unit that was forgotten.
-const leastThrottle = 10 << 10
+// minThrottle is the lowest accepted rate. A lower value almost certainly lacks its unit.
+const minThrottle = 10 << 10
 
-// ReadThrottle reads bytes a second as people type them. Nothing, 0 and off are none.
+// ReadThrottle parses a rate in bytes per second, such as 50MB. It returns 0 for "", "0" and "off".
 func ReadThrottle(typed string) (int64, error) {
 	if text := strings.ToLower(strings.TrimSpace(typed)); text == "" || text == "off" {
 		return 0, nil
@@ -45,14 +46,14 @@ func ReadThrottle(typed string) (int64, error) {
 		return 0, fmt.Errorf("throttle %q is invalid: %w", typed, err)
 	}
 	rate, ok := units.Rate(typed)
-	if !ok || rate > 0 && rate < leastThrottle {
+	if !ok || rate > 0 && rate < minThrottle {
 		return 0, fmt.Errorf("throttle %q is invalid: expected off, or at least 10KB in bytes per second, such as 50MB",
 			typed)
 	}
 	return rate, nil
 }
 
-// rate is what a broker is throttled to; 0: it is not.
+// rate returns the broker's throttle for a key, or 0 if there is none.
 func (b *Broker) rate(key string) int64 {
 	if n, _ := strconv.ParseInt(b.value(key), 10, 64); n > 0 && n < math.MaxInt64 {
 		return n
@@ -60,43 +61,43 @@ func (b *Broker) rate(key string) int64 {
 	return 0
 }
 
-// set reports whether a rate is set for this very broker, and whether by us.
-func (b *Broker) set(key string) (set, ours bool) {
+// hasRate reports whether a rate is set for this specific broker, and whether this package set it.
+func (b *Broker) hasRate(key string) (set, ours bool) {
 	set = b.configs[key].Source == "DYNAMIC_BROKER_CONFIG" && b.rate(key) > 0
 	return set, set && (b.rate(key)%1000 == rateMark || b.rate(key)%1000 == wildcardMark)
 }
 
-// throttles are what is to be slowed down.
+// throttles describes the copies to throttle.
 type throttles struct {
-	copies []clientlib.Reassignment
-	inside []int32 // brokers that copy between their directories
-	mark   int64   // the last three digits of the rates; 0 until throttle has chosen them
+	copies     []clientlib.Reassignment
+	dirBrokers []int32 // brokers that copy between their own directories
+	mark       int64   // the last three digits of the rates; 0 until throttle has chosen them
 }
 
-// throttle slows copies down to a rate for each broker. Rates of ours that are there already are
-// changed, too: a broker has one for all its copies.
-func (m *Mover) throttle(ctx context.Context, s *Survey, what *throttles, rate int64) error {
-	lists, wildcards, err := m.listChanges(ctx, what.copies)
+// throttle limits the given copies to a rate per broker. It also overwrites rates that this package set earlier,
+// because a broker has one rate for all its copies.
+func (m *Mover) throttle(ctx context.Context, s *Survey, copies *throttles, rate int64) error {
+	lists, wildcards, err := m.listChanges(ctx, copies.copies)
 	if err != nil {
 		return err
 	}
-	if what.mark == 0 {
-		what.mark = m.markFor(ctx, s, wildcards)
+	if copies.mark == 0 {
+		copies.mark = m.markFor(ctx, s, wildcards)
 	}
 	// Rates first: their mark identifies a "*" in the lists as ours.
-	if err := m.setRates(ctx, s, what, rate-rate%1000+what.mark); err != nil {
+	if err := m.setRates(ctx, s, copies, rate-rate%1000+copies.mark); err != nil {
 		return err
 	}
-	return but(m.Admin.AlterTopics(ctx, lists), errcode.UnknownTopicOrPartition)
+	return ignoring(m.Admin.AlterTopics(ctx, lists), errcode.UnknownTopicOrPartition)
 }
 
 // setRates sets a rate on each broker that takes part in a copy.
-func (m *Mover) setRates(ctx context.Context, s *Survey, what *throttles, rate int64) error {
+func (m *Mover) setRates(ctx context.Context, s *Survey, copies *throttles, rate int64) error {
 	keys := map[int32][]string{}
-	for _, id := range what.inside {
+	for _, id := range copies.dirBrokers {
 		keys[id] = []string{dirRate}
 	}
-	for _, r := range what.copies {
+	for _, r := range copies.copies {
 		for _, id := range r.Replicas {
 			if !slices.Contains(keys[id], leaderRate) {
 				keys[id] = append(keys[id], leaderRate, followerRate)
@@ -108,7 +109,7 @@ func (m *Mover) setRates(ctx context.Context, s *Survey, what *throttles, rate i
 		b := &s.Brokers[i]
 		var changes []clientlib.ConfigChange
 		for _, key := range keys[b.ID] {
-			if set, ours := b.set(key); set && !ours {
+			if set, ours := b.hasRate(key); set && !ours {
 				m.note("broker %d keeps its existing %s of %s/s: to remove it, run odradek config alter --broker %d "+
 					"--delete %s",
 					b.ID, key, units.Size(b.rate(key)), b.ID, key)
@@ -126,8 +127,8 @@ func (m *Mover) setRates(ctx context.Context, s *Survey, what *throttles, rate i
 	return errors.Join(failed...)
 }
 
-// hasLeft reports whether a broker has gone away since the survey. It is passed over like one that
-// was away then: the other end of each copy keeps the rate.
+// hasLeft reports whether a broker has gone offline since the survey. Such a broker is skipped like one that was
+// already offline, because the other end of each copy still enforces the rate.
 func (m *Mover) hasLeft(ctx context.Context, id int32) bool {
 	brokers, err := m.registered(ctx)
 	if err != nil {
@@ -141,33 +142,33 @@ func (m *Mover) hasLeft(ctx context.Context, id int32) bool {
 	return b.Away() && ctx.Err() == nil
 }
 
-// underWay is all that a survey has seen copied.
-func (s *Survey) underWay() (all throttles) {
+// activeCopies returns all copies in progress in the survey.
+func (s *Survey) activeCopies() (all throttles) {
 	for _, r := range s.Moving {
 		if len(r.Adding) > 0 {
 			all.copies = append(all.copies, r)
 		}
 	}
-	for r := range s.future { // any order: brokers are looked up in it
-		all.inside = append(all.inside, r.broker)
+	for r := range s.future { // any order: used as a set
+		all.dirBrokers = append(all.dirBrokers, r.broker)
 	}
 	return all
 }
 
-// Throttle gives all that moves now another rate for each broker; 0: no throttle of ours.
+// Throttle changes the per-broker rate of all moves in progress. A rate of 0 removes this package's throttles.
 func (m *Mover) Throttle(ctx context.Context, s *Survey, rate int64) error {
 	if rate > 0 {
-		return m.throttle(ctx, s, new(s.underWay()), rate)
+		return m.throttle(ctx, s, new(s.activeCopies()), rate)
 	}
-	_, err := m.untie(ctx, s, throttles{})
+	_, err := m.removeThrottles(ctx, s, throttles{})
 	return err
 }
 
-// Throttled is the lowest rate of ours that a broker has; 0: none has one.
+// Throttled returns the lowest rate that this package has set on any broker, or 0 if there is none.
 func (s *Survey) Throttled() (lowest int64) {
 	for i := range s.Brokers {
 		for _, key := range []string{leaderRate, followerRate, dirRate} {
-			if _, ours := s.Brokers[i].set(key); ours && (lowest == 0 || s.Brokers[i].rate(key) < lowest) {
+			if _, ours := s.Brokers[i].hasRate(key); ours && (lowest == 0 || s.Brokers[i].rate(key) < lowest) {
 				lowest = s.Brokers[i].rate(key)
 			}
 		}
@@ -175,32 +176,33 @@ func (s *Survey) Throttled() (lowest int64) {
 	return lowest
 }
 
-// HasThrottle reports whether a broker has a rate of ours for copies between brokers.
+// HasThrottle reports whether this package has set a rate for copies between brokers on the given broker.
 func (m *Mover) HasThrottle(ctx context.Context, id int32) bool {
-	entries, _ := m.Admin.Configs(ctx, clientlib.BrokerResource(id), followerRate) // who may not know has set none
+	// A user who may not read it cannot have set it.
+	entries, _ := m.Admin.Configs(ctx, clientlib.BrokerResource(id), followerRate)
 	return slices.ContainsFunc(entries, func(e clientlib.ConfigEntry) bool {
-		_, ours := (&Broker{configs: map[string]clientlib.ConfigEntry{e.Name: e}}).set(followerRate)
+		_, ours := (&Broker{configs: map[string]clientlib.ConfigEntry{e.Name: e}}).hasRate(followerRate)
 		return ours
 	})
 }
 
-// Tidy takes those throttles of ours away whose moves are over, and reports whether there were any.
-// Rates stay as long as anything moves, whoever has begun that.
+// Tidy removes this package's throttles for moves that have ended, and reports whether there were any. Rates stay while
+// any move is in progress, regardless of who started it.
 func (m *Mover) Tidy(ctx context.Context) (bool, error) {
 	s, err := m.Look(ctx)
 	if err != nil {
 		return false, err
 	}
-	return m.untie(ctx, s, s.underWay())
+	return m.removeThrottles(ctx, s, s.activeCopies())
 }
 
-// beginPatience is how long a command may take from its throttles to its moves.
-const beginPatience = 2 * time.Second
+// startGrace is the time allowed for a command to start its moves after it has set their throttles.
+const startGrace = 2 * time.Second
 
-// HasLeftovers reports whether throttles of ours have no move. If so it has waited a moment: they may
-// be those of another command, whose moves are about to begin.
+// HasLeftovers reports whether this package's throttles are set without a matching move. If so, it waits for a moment
+// before it returns, because a concurrent command may be about to start those moves.
 func (m *Mover) HasLeftovers(ctx context.Context, s *Survey) bool {
-	needed := s.underWay()
+	needed := s.activeCopies()
 	left := len(m.staleLists(ctx, s, needed)) > 0
 	for i := range s.Brokers {
 		left = left || len(staleRates(&s.Brokers[i], needed)) > 0
@@ -208,42 +210,42 @@ func (m *Mover) HasLeftovers(ctx context.Context, s *Survey) bool {
 	if left {
 		select {
 		case <-ctx.Done():
-		case <-time.After(beginPatience):
+		case <-time.After(startGrace):
 		}
 	}
 	return left
 }
 
-// staleRates are the changes that take our rates from a broker.
-func staleRates(b *Broker, needed throttles) (gone []clientlib.ConfigChange) {
+// staleRates returns the config changes that remove this package's unused rates from a broker.
+func staleRates(b *Broker, needed throttles) (deletes []clientlib.ConfigChange) {
 	for _, key := range []string{leaderRate, followerRate, dirRate} {
-		used := key == dirRate && slices.Contains(needed.inside, b.ID) || key != dirRate && len(needed.copies) > 0
-		if _, ours := b.set(key); ours && !used {
-			gone = append(gone, clientlib.ConfigChange{Name: key, Op: clientlib.ConfigDelete})
+		used := key == dirRate && slices.Contains(needed.dirBrokers, b.ID) || key != dirRate && len(needed.copies) > 0
+		if _, ours := b.hasRate(key); ours && !used {
+			deletes = append(deletes, clientlib.ConfigChange{Name: key, Op: clientlib.ConfigDelete})
 		}
 	}
-	return gone
+	return deletes
 }
 
-// untie takes our throttles away but for those that something needs.
-func (m *Mover) untie(ctx context.Context, s *Survey, needed throttles) (bool, error) {
+// removeThrottles removes this package's throttles, except for those in needed.
+func (m *Mover) removeThrottles(ctx context.Context, s *Survey, needed throttles) (bool, error) {
 	changes := m.staleLists(ctx, s, needed)
 	removed := len(changes) > 0
-	failed := []error{but(m.Admin.AlterTopics(ctx, changes), errcode.UnknownTopicOrPartition)}
+	failed := []error{ignoring(m.Admin.AlterTopics(ctx, changes), errcode.UnknownTopicOrPartition)}
 	if failed[0] != nil && s.ownsWildcards() {
 		return removed, failed[0] // the next attempt needs the mark of the rates
 	}
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
-		if gone := staleRates(b, needed); len(gone) > 0 {
+		if deletes := staleRates(b, needed); len(deletes) > 0 {
 			removed = true
-			failed = append(failed, m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(b.ID), false, gone...))
+			failed = append(failed, m.Admin.AlterConfigs(ctx, clientlib.BrokerResource(b.ID), false, deletes...))
 		}
 	}
 	return removed, errors.Join(failed...)
 }
 
-// staleLists are the changes that take our entries out of the lists of topics.
+// staleLists returns the config changes that remove this package's unused entries from the topics' replica lists.
 func (m *Mover) staleLists(ctx context.Context, s *Survey, needed throttles) map[string][]clientlib.ConfigChange {
 	var topics []string
 	for i := range s.Topics {
@@ -253,18 +255,19 @@ func (m *Mover) staleLists(ctx context.Context, s *Survey, needed throttles) map
 	for _, r := range needed.copies {
 		moving[r.TopicPartition] = true
 	}
-	has, _ := m.Admin.TopicValues(ctx, topics, leaderList, followerList) // who may not read one has set nothing in it
+	// A user who may not read a list cannot have set it.
+	lists, _ := m.Admin.TopicValues(ctx, topics, leaderList, followerList)
 	changes, wildcards := map[string][]clientlib.ConfigChange{}, s.staleWildcards(needed)
-	for topic, values := range has { // any order: each by itself
+	for topic, values := range lists { // any order: independent
 		for _, key := range []string{leaderList, followerList} {
-			all := items(values[key])
+			all := splitList(values[key])
 			stale := staleEntries(all, func(n int32) bool { return moving[partition{Topic: topic, Partition: n}] })
 			if wildcards[topic] && values[key] == everything {
 				stale = all
 			}
 			change := clientlib.ConfigChange{Name: key, Op: clientlib.ConfigSubtract, Value: strings.Join(stale, ",")}
 			if len(stale) == len(all) {
-				change.Op = clientlib.ConfigDelete // an empty list would stay in the topic's description
+				change.Op = clientlib.ConfigDelete // an empty list would remain in the topic's description
 			}
 			if len(stale) > 0 {
 				changes[topic] = append(changes[topic], change)
@@ -274,7 +277,7 @@ func (m *Mover) staleLists(ctx context.Context, s *Survey, needed throttles) map
 	return changes
 }
 
-// staleEntries are those of marked partitions that do not move.
+// staleEntries returns the entries of marked partitions that are not moving.
 func staleEntries(all []string, moves func(partition int32) bool) (stale []string) {
 	marked := map[string]bool{}
 	for _, entry := range all {

@@ -7,7 +7,7 @@ import (
 	"odradek/clientlib/units"
 )
 
-// indexTier enters the tiered partitions that the brokers lead.
+// indexTier indexes the tiered partitions that the brokers lead.
 func (s *Survey) indexTier() {
 	s.tiered = map[partition]*clientlib.TierPartition{}
 	for i := range s.Brokers {
@@ -19,7 +19,8 @@ func (s *Survey) indexTier() {
 	}
 }
 
-// toCopy is what a new replica copies from the leader. That of a tiered partition starts at the tier end.
+// toCopy returns how many bytes a new replica copies from the leader. For a tiered partition, the copy starts at the
+// tier end.
 func (s *Survey) toCopy(tp partition) int64 {
 	if p := s.tiered[tp]; p != nil {
 		return min(p.CopyBytes, s.size(tp))

@@ -13,27 +13,27 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// Pauses between two looks of who waits: short at first, for moves that are.
+// Bounds of the pause between polls. It starts short, so that short moves are noticed quickly.
 const (
 	shortestPause = 100 * time.Millisecond
 	longestPause  = 2 * time.Second
 )
 
-// lookPause is the least time between two looks at all brokers, while the controller says that
-// partitions of a change still move. Producers feel each look.
-const lookPause = 2 * time.Second
+// surveyInterval is the minimum time between two full surveys while the controller still lists a move of the change.
+// Each survey adds latency for producers.
+const surveyInterval = 2 * time.Second
 
-// settleTime is how long brokers may take to show that a move has ended as it should.
+// settleTime is how long brokers may take to show the result of a completed move.
 const settleTime = 5 * time.Second
 
-// Wait waits until the moves of a change have ended, and gives watch what is left after each look.
-// A cluster that does not answer for a while is waited for. Then the planned leaders are elected,
-// and throttles taken away. It fails if somebody has cancelled or changed a move.
+// Wait waits until the moves of a change have ended, and calls watch with their progress after each survey. It keeps
+// waiting while the cluster is unreachable. It then elects the planned leaders and removes the throttles. It returns an
+// error if a move was cancelled or changed by someone else.
 func (m *Mover) Wait(ctx context.Context, c *Change, watch func([]Progress)) error {
 	var w Watcher
-	began, active, said := time.Now(), time.Now(), ""
+	start, active, lastErr := time.Now(), time.Now(), ""
 	for {
-		looked := time.Now()
+		surveyed := time.Now()
 		s, err := m.Look(ctx)
 		switch code := clientlib.Code(err); {
 		case ctx.Err() != nil:
@@ -42,39 +42,40 @@ func (m *Mover) Wait(ctx context.Context, c *Change, watch func([]Progress)) err
 			errors.Is(err, proto.ErrLogin):
 			return err
 		case err != nil:
-			if active = time.Now(); said != err.Error() {
-				said = err.Error()
+			if active = time.Now(); lastErr != err.Error() {
+				lastErr = err.Error()
 				m.note("cannot fetch the state of the reassignments, retrying: %v", err)
 			}
 		default:
-			left, astray := c.left(s)
+			left, misplaced := c.remaining(s)
 			if left {
 				active = time.Now()
-				watch(append(c.own(w.Progress(ctx, m, s)), c.unseen(s)...))
-			} else if len(astray) == 0 || time.Since(active) > settleTime {
-				return m.finish(ctx, s, c, astray)
+				watch(append(c.own(w.Progress(ctx, m, s)), c.offlineDirMoves(s)...))
+			} else if len(misplaced) == 0 || time.Since(active) > settleTime {
+				return m.finish(ctx, s, c, misplaced)
 			}
 		}
-		// A large cluster is not kept busy with questions.
-		rest := min(max(time.Since(began)/20, shortestPause), longestPause) + min(2*time.Since(looked), longestPause)
-		for again := true; again; again = time.Since(looked) < lookPause && m.stillMoves(ctx, c) {
-			if err := pause(ctx, rest); err != nil {
+		// Poll less often if surveys are slow, to limit the load on a large cluster.
+		delay := min(max(time.Since(start)/20, shortestPause), longestPause) + min(2*time.Since(surveyed), longestPause)
+		for again := true; again; again = time.Since(surveyed) < surveyInterval && m.stillMoves(ctx, c) {
+			if err := pause(ctx, delay); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// stillMoves asks the controller alone whether a partition of a change moves.
+// stillMoves reports whether the controller lists any partition of the change as moving. It does not contact the
+// brokers.
 func (m *Mover) stillMoves(ctx context.Context, c *Change) bool {
-	moving, _ := m.Admin.Reassignments(ctx) // the next look tells of an error
+	moving, _ := m.Admin.Reassignments(ctx) // the next survey reports any error
 	targets := c.targets()
 	return slices.ContainsFunc(moving, func(r clientlib.Reassignment) bool {
 		return targets[r.TopicPartition] != nil
 	})
 }
 
-// targets are the replicas that the partitions of a change are to have.
+// targets returns the target replicas of each partition of the change.
 func (c *Change) targets() map[partition][]int32 {
 	out := map[partition][]int32{}
 	for _, r := range c.Joined {
@@ -86,14 +87,14 @@ func (c *Change) targets() map[partition][]int32 {
 	return out
 }
 
-// left reports whether anything of a change still moves, and names what does not, and lies
-// elsewhere than planned.
-func (c *Change) left(s *Survey) (moving bool, astray []string) {
+// remaining reports whether any move of the change is still running, and lists the partitions that ended up with other
+// replicas than planned.
+func (c *Change) remaining(s *Survey) (moving bool, misplaced []string) {
 	for tp, want := range c.targets() { // any order: they are sorted
 		if s.moving[tp] != nil {
 			moving = true
 		} else if p := s.parts[tp]; p != nil && !slices.Equal(p.Replicas, want) {
-			astray = append(astray, nameOf(tp))
+			misplaced = append(misplaced, nameOf(tp))
 		}
 	}
 	for i := range c.Dirs {
@@ -102,14 +103,14 @@ func (c *Change) left(s *Survey) (moving bool, astray []string) {
 		if b := s.Broker(r.broker); copying || b != nil && b.Away() {
 			moving = true
 		} else if s.parts[r.partition] != nil && s.current[r].dir != c.Dirs[i].To {
-			astray = append(astray, nameOf(r.partition))
+			misplaced = append(misplaced, nameOf(r.partition))
 		}
 	}
-	slices.Sort(astray)
-	return moving, slices.Compact(astray)
+	slices.Sort(misplaced)
+	return moving, slices.Compact(misplaced)
 }
 
-// own leaves out what others move.
+// own removes the moves that are not part of the change.
 func (c *Change) own(all []Progress) []Progress {
 	targets := c.targets()
 	for i := range c.Dirs {
@@ -121,8 +122,9 @@ func (c *Change) own(all []Progress) []Progress {
 	})
 }
 
-// unseen are the moves between directories of brokers that are away: nobody else knows of them.
-func (c *Change) unseen(s *Survey) (out []Progress) {
+// offlineDirMoves returns the directory moves on offline brokers. Only the broker itself reports such a move, so the
+// survey lacks them.
+func (c *Change) offlineDirMoves(s *Survey) (out []Progress) {
 	for i := range c.Dirs {
 		d := &c.Dirs[i]
 		if b := s.Broker(d.Broker); b != nil && b.Away() {
@@ -134,22 +136,22 @@ func (c *Change) unseen(s *Survey) (out []Progress) {
 	return out
 }
 
-func (m *Mover) finish(ctx context.Context, s *Survey, c *Change, astray []string) error {
+func (m *Mover) finish(ctx context.Context, s *Survey, c *Change, misplaced []string) error {
 	var elect []partition
 	for tp, want := range c.targets() { // any order: they are sorted for the request
 		if p := s.parts[tp]; p != nil && slices.Equal(p.Replicas, want) && p.Leader != want[0] {
 			elect = append(elect, tp)
 		}
 	}
-	err := but(m.Admin.ElectPreferred(ctx, elect...), errcode.PreferredLeaderNotAvailable,
+	err := ignoring(m.Admin.ElectPreferred(ctx, elect...), errcode.PreferredLeaderNotAvailable,
 		errcode.UnknownTopicOrPartition)
 	if err != nil {
 		m.note("could not elect the planned leaders: %v", err)
 	}
 	var failed []error
-	if len(astray) > 0 {
+	if len(misplaced) > 0 {
 		failed = append(failed, fmt.Errorf("the reassignments of %s did not complete as planned: another client may "+
-			"have cancelled or changed them; otherwise check the broker logs", trouble.Which(astray)))
+			"have cancelled or changed them; otherwise check the broker logs", trouble.Which(misplaced)))
 	}
 	removed, err := m.Tidy(ctx)
 	if err != nil {

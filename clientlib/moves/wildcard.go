@@ -23,7 +23,7 @@ const (
 func (s *Survey) ownsWildcards() bool {
 	for i := range s.Brokers {
 		for _, key := range []string{leaderRate, followerRate} {
-			if set, _ := s.Brokers[i].set(key); set && s.Brokers[i].rate(key)%1000 == wildcardMark {
+			if set, _ := s.Brokers[i].hasRate(key); set && s.Brokers[i].rate(key)%1000 == wildcardMark {
 				return true
 			}
 		}
@@ -48,7 +48,7 @@ func (m *Mover) listChanges(ctx context.Context, copies []clientlib.Reassignment
 	wanted := listEntries(copies)
 	topics := slices.Sorted(maps.Keys(wanted))
 	has, err := m.Admin.TopicValues(ctx, topics, leaderList, followerList)
-	if err := but(err, errcode.UnknownTopicOrPartition); err != nil {
+	if err := ignoring(err, errcode.UnknownTopicOrPartition); err != nil {
 		return nil, nil, err
 	}
 	changes = map[string][]clientlib.ConfigChange{}
@@ -87,7 +87,7 @@ func listEntries(copies []clientlib.Reassignment) map[string]map[string][]string
 
 // listChange returns the change that adds entries to a list. Its value is empty if none is needed.
 func listChange(topic, key, current string, entries []string) (clientlib.ConfigChange, error) {
-	there := items(current)
+	there := splitList(current)
 	listed := make(map[string]bool, len(there))
 	for _, entry := range there {
 		listed[entry] = true
@@ -96,7 +96,7 @@ func listChange(topic, key, current string, entries []string) (clientlib.ConfigC
 	switch {
 	case more == "" || listed[everything]:
 		return clientlib.ConfigChange{}, nil
-	case len(current)+len(more) < valueMost:
+	case len(current)+len(more) < maxValueLength:
 		return clientlib.ConfigChange{Name: key, Op: clientlib.ConfigAppend, Value: more}, nil
 	case len(staleEntries(there, func(int32) bool { return false })) < len(there):
 		return clientlib.ConfigChange{}, fmt.Errorf("%s of topic %s has entries from another tool, and adding these "+

@@ -50,7 +50,7 @@ func TestWildcardThrottle(t *testing.T) {
 
 	must(m.throttle(ctx, look(), &throttles{copies: copies}, 1<<20))
 	must(m.throttle(ctx, look(), &throttles{copies: copies}, 2<<20))
-	_, err = m.untie(ctx, look(), throttles{copies: copies[:1]})
+	_, err = m.removeThrottles(ctx, look(), throttles{copies: copies[:1]})
 	must(err)
 	expect("during the reassignments", "*|*||*")
 	_, err = m.Tidy(ctx)

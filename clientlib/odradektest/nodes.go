@@ -7,99 +7,97 @@ import (
 	"odradek/clientlib/odradektest/internal/rig"
 )
 
-// What is here really happens to the nodes. Each method returns when the other nodes know of it, so
-// that leaders have moved. Clients find out as in life: their next request is refused.
+// The methods in this file apply real faults to the nodes. Each returns once the other nodes have noticed the change,
+// so leadership has already moved. Clients find out as in production, when their next request fails.
 
-// Controller is the node that controls a cluster of several brokers. It can be cut off, and no
-// more.
+// Controller is the node ID of the controller in a cluster of several brokers. Only Cut accepts it.
 const Controller = rig.Controller
 
-// Kill ends a broker as kill -9 does. What it has written stays.
+// Kill stops a broker as kill -9 does. Data that it has written survives.
 func (k *Broker) Kill(node int) {
 	k.t.Helper()
-	k.harm("Kill", func(ctx context.Context) error { return k.c.Kill(ctx, int32(node)) })
+	k.doFault("Kill", func(ctx context.Context) error { return k.c.Kill(ctx, int32(node)) })
 }
 
-// PowerOff ends a broker, and takes from its disk all that was not synced. Without LikeProduction
-// or flush.messages=1 that is records which were acknowledged.
+// PowerOff stops a broker and discards its unsynced data. Without LikeProduction or flush.messages=1, that includes
+// acknowledged records.
 func (k *Broker) PowerOff(node int) {
 	k.t.Helper()
-	k.harm("PowerOff", func(ctx context.Context) error { return k.c.PowerOff(ctx, int32(node)) })
+	k.doFault("PowerOff", func(ctx context.Context) error { return k.c.PowerOff(ctx, int32(node)) })
 }
 
-// Stop ends a broker in order: it hands its partitions over first.
+// Stop shuts a broker down gracefully. It hands over its partitions first.
 func (k *Broker) Stop(node int) {
 	k.t.Helper()
-	k.harm("Stop", func(ctx context.Context) error { return k.c.Stop(ctx, int32(node)) })
+	k.doFault("Stop", func(ctx context.Context) error { return k.c.Stop(ctx, int32(node)) })
 }
 
-// Start starts a broker that has ended, with its disk and at its port.
+// Start restarts a stopped broker with the same disk and port.
 func (k *Broker) Start(node int) {
 	k.t.Helper()
-	k.harm("Start", func(ctx context.Context) error { return k.c.Restart(ctx, int32(node)) })
+	k.doFault("Start", func(ctx context.Context) error { return k.c.Restart(ctx, int32(node)) })
 }
 
-// Pause has a broker stand still for a time, with its connections open. It returns at once.
+// Pause suspends a broker for the duration d, with its connections open. It returns immediately.
 func (k *Broker) Pause(node int, d time.Duration) {
 	k.t.Helper()
-	k.harm("Pause", func(ctx context.Context) error { return k.c.Pause(ctx, int32(node), d) })
+	k.doFault("Pause", func(ctx context.Context) error { return k.c.Pause(ctx, int32(node), d) })
 }
 
-// FillDisk leaves a broker no room: it refuses records with KAFKA_STORAGE_ERROR.
+// FillDisk makes a broker's disk appear full, so that it rejects writes with KAFKA_STORAGE_ERROR.
 func (k *Broker) FillDisk(node int) {
 	k.t.Helper()
-	k.harm("FillDisk", func(ctx context.Context) error { return k.c.FillDisk(ctx, int32(node), true) })
+	k.doFault("FillDisk", func(ctx context.Context) error { return k.c.FillDisk(ctx, int32(node), true) })
 }
 
-// FreeDisk takes FillDisk back.
+// FreeDisk reverts FillDisk.
 func (k *Broker) FreeDisk(node int) {
 	k.t.Helper()
-	k.harm("FreeDisk", func(ctx context.Context) error { return k.c.FillDisk(ctx, int32(node), false) })
+	k.doFault("FreeDisk", func(ctx context.Context) error { return k.c.FillDisk(ctx, int32(node), false) })
 }
 
-// Cut keeps two nodes from reaching one another, until Heal. Clients reach both.
+// Cut partitions two nodes from each other until Heal is called. Clients can still reach both.
 func (k *Broker) Cut(a, b int) {
 	k.t.Helper()
-	k.harm("Cut", func(ctx context.Context) error { return k.c.Cut(ctx, int32(a), int32(b)) })
+	k.doFault("Cut", func(ctx context.Context) error { return k.c.Cut(ctx, int32(a), int32(b)) })
 }
 
-// Heal ends all cuts.
+// Heal removes all network partitions.
 func (k *Broker) Heal() {
 	k.t.Helper()
-	k.harm("Heal", func(ctx context.Context) error { return k.c.Heal(ctx) })
+	k.doFault("Heal", func(ctx context.Context) error { return k.c.Heal(ctx) })
 }
 
-// Expire takes a member out of a group, as the end of its session would. member is its id, or its
-// client id; empty: all members.
+// Expire removes a member from a group, as a session timeout would. member is a member ID or a client ID. An empty
+// string selects all members.
 func (k *Broker) Expire(group, member string) {
 	k.t.Helper()
-	k.harm("Expire", func(ctx context.Context) error { return k.c.Expire(ctx, group, member) })
+	k.doFault("Expire", func(ctx context.Context) error { return k.c.Expire(ctx, group, member) })
 }
 
-// Advance moves the brokers' clock. Clients do not know: members of groups have not been heard of
-// for that long, and records that they stamp from now on are that old. Retention and the timeouts
-// of transactions pass.
+// Advance moves the brokers' clock forward, so that retention and transaction timeouts expire. The clients' clocks do
+// not change: group members appear to have missed their heartbeats for d, and new records appear to be d old.
 func (k *Broker) Advance(d time.Duration) {
 	k.t.Helper()
-	k.harm("Advance", func(ctx context.Context) error { return k.c.Advance(ctx, d) })
+	k.doFault("Advance", func(ctx context.Context) error { return k.c.Advance(ctx, d) })
 }
 
-// MoveLeader has another broker lead a partition, and returns which.
+// MoveLeader moves the leadership of a partition to another broker, and returns that broker.
 func (k *Broker) MoveLeader(topic string, partition int) int {
 	k.t.Helper()
 	var node int32
-	k.harm("MoveLeader", func(ctx context.Context) (err error) {
+	k.doFault("MoveLeader", func(ctx context.Context) (err error) {
 		node, err = k.c.MoveLeader(ctx, topic, int32(partition))
 		return err
 	})
 	return int(node)
 }
 
-// MoveCoordinator has another broker coordinate a group, and returns which.
+// MoveCoordinator moves a group to another coordinator, and returns that broker.
 func (k *Broker) MoveCoordinator(group string) int {
 	k.t.Helper()
 	var node int32
-	k.harm("MoveCoordinator", func(ctx context.Context) (err error) {
+	k.doFault("MoveCoordinator", func(ctx context.Context) (err error) {
 		node, err = k.c.MoveCoordinator(ctx, group)
 		return err
 	})

@@ -9,8 +9,8 @@ import (
 	"odradek/core/errcode"
 )
 
-func TestWhatAnEndLeaves(t *testing.T) {
-	for name, c := range map[string]struct { // any order: each by itself
+func TestRecordsAfterShutdown(t *testing.T) {
+	for name, c := range map[string]struct { // any order: independent
 		options []Option
 		end     func(*Broker, int)
 		left    []string
@@ -22,21 +22,21 @@ func TestWhatAnEndLeaves(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			k := Start(t, append(c.options, Topic("orders", 1))...)
-			sell := seller(t, overTCP(t, k))
-			sell("book")
+			produce := orderProducer(t, overTCP(t, k))
+			produce("book")
 			c.end(k, 1)
 			if _, err := k.Dial(t.Context(), "tcp", k.Addr()); err == nil {
-				t.Error("a node that has ended is reached")
+				t.Error("a stopped node accepted a connection")
 			}
 			k.Start(1)
-			sell("lamp") // the same client, at the same port
+			produce("lamp") // the same client reconnects to the same port
 			want(t, k.Records("orders"), c.left...)
 		})
 	}
 }
 
 func TestLeadersMove(t *testing.T) {
-	for name, end := range map[string]func(*Broker, int){ // any order: each by itself
+	for name, end := range map[string]func(*Broker, int){ // any order: independent
 		"Kill": (*Broker).Kill, "PowerOff": (*Broker).PowerOff, "Stop": (*Broker).Stop,
 		"Cut":        func(k *Broker, node int) { k.Cut(node, Controller) },
 		"MoveLeader": func(k *Broker, _ int) { k.MoveLeader("orders", 0) },
@@ -45,21 +45,21 @@ func TestLeadersMove(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				k := Start(t, Nodes(3), Topic("orders", 1))
-				sell, first := seller(t, k.Client()), k.Leader("orders", 0)
-				sell("book")
+				produce, first := orderProducer(t, k.Client()), k.Leader("orders", 0)
+				produce("book")
 				end(k, first)
 				if now := k.Leader("orders", 0); now == first || now < 1 {
-					t.Fatalf("node %d leads, and %d did", now, first)
+					t.Fatalf("the leader is node %d, and was node %d before", now, first)
 				}
 				k.Heal()
-				sell("lamp")
+				produce("lamp")
 				want(t, k.Records("orders"), "book", "lamp")
 			})
 		})
 	}
 }
 
-// A follower that is cut off from its leader leaves the ISR, and comes back.
+// A follower that is partitioned from its leader leaves the ISR, and rejoins after the network heals.
 func TestCutFollower(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := Start(t, Nodes(2), Topic("orders", 1, "min.insync.replicas=2"))
@@ -71,19 +71,19 @@ func TestCutFollower(t *testing.T) {
 			t.Fatal(first, next)
 		}
 		k.Heal()
-		eventually(t, "records are taken", func() bool { return b.code() == errcode.None })
+		eventually(t, "writes succeed", func() bool { return b.code() == errcode.None })
 	})
 }
 
 func TestPause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := Start(t, Topic("orders", 1))
-		b, began := connect(t, k, 1), time.Now()
+		b, start := connect(t, k, 1), time.Now()
 		k.Pause(1, 20*time.Second)
-		if code, took := b.code(), time.Since(began); code != errcode.None || took != 20*time.Second {
+		if code, took := b.code(), time.Since(start); code != errcode.None || took != 20*time.Second {
 			t.Error(code, took)
 		}
-		k.Pause(1, time.Hour) // the end of the test does not wait for it
+		k.Pause(1, time.Hour) // cleanup must not wait for the pause to end
 	})
 }
 
@@ -91,15 +91,15 @@ func TestFillDisk(t *testing.T) {
 	k := Start(t, Topic("orders", 1))
 	b := connect(t, k, 1)
 	if k.FillDisk(1); b.code().String() != "KAFKA_STORAGE_ERROR" {
-		t.Error("a full disk takes records")
+		t.Error("a full disk accepted a write")
 	}
 	if k.FreeDisk(1); b.code() != errcode.None {
-		t.Error("a disk with room takes none")
+		t.Error("a write failed after FreeDisk")
 	}
 	want(t, k.Records("orders"), "x")
 }
 
-func TestGroupsInTrouble(t *testing.T) {
+func TestCoordinatorMoveAndExpiry(t *testing.T) {
 	for _, protocol := range []clientlib.GroupProtocol{clientlib.Classic, clientlib.NextGen} {
 		synctest.Test(t, func(t *testing.T) {
 			k := Start(t, Nodes(3), Topic("orders", 1))
@@ -115,20 +115,20 @@ func TestGroupsInTrouble(t *testing.T) {
 			before := describe()
 			if to := k.MoveCoordinator("billing"); describe().Coordinator != k.Addrs()[to-1] ||
 				before.Coordinator == k.Addrs()[to-1] {
-				t.Errorf("node %d coordinates, and %s did", to, before.Coordinator)
+				t.Errorf("the coordinator should move to node %d from %s", to, before.Coordinator)
 			}
 			k.Expire("billing", "odradek")
 			if err := g.Commit(t.Context(), clientlib.After(&got[0])); err == nil {
-				t.Error("a member that has expired commits")
+				t.Error("an expired member committed an offset")
 			}
 			if again := poll(t, g); again[0].Offset != 0 {
-				t.Errorf("it goes on at %d", again[0].Offset)
+				t.Errorf("the member resumed at offset %d, want 0", again[0].Offset)
 			}
 		})
 	}
 }
 
-// However far the clock moves, a member that was silent for its session is gone, and no broker is.
+// However far the clock advances, members expire exactly when their session has passed, and no broker is fenced.
 func TestAdvanceEndsSessions(t *testing.T) {
 	for _, protocol := range []clientlib.GroupProtocol{clientlib.Classic, clientlib.NextGen} {
 		left := map[time.Duration]int{20 * time.Second: 1, time.Minute: 0, 24 * time.Hour: 0}
@@ -136,15 +136,16 @@ func TestAdvanceEndsSessions(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				k := Start(t, Nodes(2), Topic("orders", 1))
 				k.Send("orders", Message{Value: []byte("book")})
-				c, began := k.Client(), time.Now()
+				c, start := k.Client(), time.Now()
 				poll(t, join(t, c, protocol))
-				if took := time.Since(began); took >= 3*time.Second { // of the bubble
-					t.Errorf("the first rebalance waits for %v", took)
+				if took := time.Since(start); took >= 3*time.Second { // in the bubble's fake time
+					t.Errorf("the first rebalance took %v", took)
 				}
 				c.Close()
 				k.Advance(d)
 				found, err := k.Client().Admin().DescribeGroups(t.Context(), "billing")
-				forgotten := want == 0 && clientlib.Code(err) == errcode.GroupIDNotFound // it has no offsets
+				// An empty group without offsets is deleted.
+				forgotten := want == 0 && clientlib.Code(err) == errcode.GroupIDNotFound
 				if !forgotten && (err != nil || len(found[0].Members) != want) {
 					t.Errorf("after %v: %+v, %v", d, found, err)
 				}

@@ -2,4 +2,4 @@
 
 package odradektest
 
-const raced = false
+const raceEnabled = false

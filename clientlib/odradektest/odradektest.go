@@ -1,5 +1,5 @@
-// Package odradektest gives a test a Kafka-compatible broker of its own, within its process: the
-// real one, on a disk in memory, ready in milliseconds, and broken on demand.
+// Package odradektest gives each test its own Kafka-compatible broker. It is the real broker, running in the test's
+// process on an in-memory disk. It starts in milliseconds, and the test can inject faults:
 //
 //	k := odradektest.Start(t, odradektest.Topic("orders", 3))
 //	shop := NewShop(k.Addr()) // any Kafka client
@@ -9,12 +9,12 @@
 //		t.Fatalf("the order is there %d times", len(got))
 //	}
 //
-// What goes wrong in a method ends the test, as t.Fatal does. So methods are for the test's own
-// goroutine, but for Addr, Dial and Rule.Hits. Whatever is waited for is waited for a minute at
-// most.
+// A method that fails ends the test, as t.Fatal does. Therefore only the test's own goroutine may call methods, except
+// for Addr, Dial and Rule.Hits. Every wait is limited to one minute.
 //
-// With ODRADEKTEST_BOOTSTRAP=HOST:PORT nothing is started: tests run on that broker, and are
-// skipped where they come to a fault.
+// If ODRADEKTEST_BOOTSTRAP=HOST:PORT is set, tests use that broker instead, and are skipped when they inject a fault.
+//
+// Start reading at Start. Selector describes request faults, and nodes.go has the node faults.
 package odradektest
 
 import (
@@ -30,21 +30,21 @@ import (
 	"odradek/clientlib/odradektest/internal/rig"
 )
 
-// Broker is one broker, or a cluster of them.
+// Broker is a test broker, or a cluster of them.
 type Broker struct {
 	t      testing.TB
 	c      *rig.Cluster
 	shared bool
 }
 
-// Option changes what Start starts.
+// Option configures the broker that Start starts.
 type Option struct{ apply func(*rig.Options) error }
 
 func option(apply func(*rig.Options)) Option {
 	return Option{func(o *rig.Options) error { apply(o); return nil }}
 }
 
-// Topic is a topic that is there from the start. configs are such as "cleanup.policy=compact".
+// Topic creates a topic at startup. Each config has the form "cleanup.policy=compact".
 func Topic(name string, partitions int, configs ...string) Option {
 	return Option{func(o *rig.Options) error {
 		pairs, err := rig.Pairs(configs)
@@ -53,18 +53,18 @@ func Topic(name string, partitions int, configs ...string) Option {
 	}}
 }
 
-// Nodes makes a cluster of the brokers 1 to n. Topics have three replicas, if there are so many.
+// Nodes starts a cluster with the brokers 1 to n. Topics get three replicas if there are enough brokers.
 func Nodes(n int) Option { return option(func(o *rig.Options) { o.Nodes = n }) }
 
-// Set sets a key of the brokers' configuration, by Kafka's name.
+// Set sets a broker config, using Kafka's key.
 func Set(key, value string) Option { return option(func(o *rig.Options) { o.Settings[key] = value }) }
 
-// LikeProduction takes back the settings by which tests need not wait: records are synced before
-// they are acknowledged, and sessions and internal topics are those of odradek serve.
+// LikeProduction disables the settings that make tests fast. Records are synced before they are acknowledged, and
+// sessions and internal topics use the defaults of odradek serve.
 func LikeProduction() Option { return option(func(o *rig.Options) { o.LikeProduction = true }) }
 
-func gather(options []Option) (rig.Options, error) {
-	o := rig.Options{Settings: map[string]string{}, Elsewhere: rig.Elsewhere()}
+func applyOptions(options []Option) (rig.Options, error) {
+	o := rig.Options{Settings: map[string]string{}, External: rig.External()}
 	for _, each := range options {
 		if err := each.apply(&o); err != nil {
 			return o, err
@@ -73,22 +73,22 @@ func gather(options []Option) (rig.Options, error) {
 	return o, nil
 }
 
-// inBubble reports whether the clock is that of testing/synctest, which has no monotonic reading.
+// inBubble reports whether the caller runs under testing/synctest, whose clock has no monotonic reading.
 func inBubble() bool {
 	now := time.Now()
 	return now == now.Round(0)
 }
 
-// Start starts a broker that ends with the test. If the test fails, its log gets the last requests.
+// Start starts a broker that stops when the test ends. If the test fails, the most recent requests are logged.
 //
-// Within synctest.Test the broker has the bubble's clock and no socket: clients connect by Dial.
+// Inside synctest.Test, the broker uses the bubble's clock and opens no socket. Clients must connect through Dial.
 func Start(t testing.TB, options ...Option) *Broker {
 	t.Helper()
 	k := &Broker{t: t}
 	k.do("Start", func(ctx context.Context) error {
-		o, err := gather(options)
-		if o.InMemory = inBubble(); o.InMemory && o.Elsewhere != "" {
-			return rig.ErrElsewhere
+		o, err := applyOptions(options)
+		if o.InMemory = inBubble(); o.InMemory && o.External != "" {
+			return rig.ErrExternal
 		}
 		if err == nil {
 			o.Record, err = recordingOf(t)
@@ -105,9 +105,9 @@ func Start(t testing.TB, options ...Option) *Broker {
 func (k *Broker) finish() {
 	k.t.Helper()
 	report := k.c.Report()
-	for _, complaint := range k.c.Rules.Finish() {
+	for _, message := range k.c.Rules.Finish() {
 		if !k.t.Skipped() {
-			k.t.Error("odradektest: " + complaint)
+			k.t.Error("odradektest: " + message)
 		}
 	}
 	if err := k.c.Close(); err != nil {
@@ -119,14 +119,14 @@ func (k *Broker) finish() {
 }
 
 var shared = sync.OnceValues(func() (*rig.Cluster, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), rig.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), rig.Timeout)
 	defer cancel()
-	o, _ := gather(nil)
+	o, _ := applyOptions(nil)
 	return rig.Start(ctx, o)
 })
 
-// Shared returns the one broker that all tests of this process get who ask for it, and that never
-// ends. They meet in its topics and groups, and cannot break it: Start is the better way.
+// Shared returns a broker that all tests of the process share, and that is never stopped. Tests see each other's topics
+// and groups, and cannot inject faults, so prefer Start.
 func Shared(t testing.TB) *Broker {
 	t.Helper()
 	k := &Broker{t: t, shared: true}
@@ -140,41 +140,40 @@ func Shared(t testing.TB) *Broker {
 	return k
 }
 
-// do ends the test if something fails.
-func (k *Broker) do(name string, what func(context.Context) error) {
+// do runs an operation with a timeout, and ends the test if it fails.
+func (k *Broker) do(name string, op func(context.Context) error) {
 	k.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), rig.Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), rig.Timeout)
 	defer cancel()
-	if err := what(ctx); errors.Is(err, rig.ErrElsewhere) {
+	if err := op(ctx); errors.Is(err, rig.ErrExternal) {
 		k.t.Skipf("odradektest: %s: %v", name, err)
 	} else if err != nil {
 		k.t.Fatalf("odradektest: %s: %v", name, err)
 	}
 }
 
-// harm is do for what other tests would suffer from.
-func (k *Broker) harm(name string, what func(context.Context) error) {
+// doFault is like do, for operations that would disturb other tests on the shared broker.
+func (k *Broker) doFault(name string, op func(context.Context) error) {
 	k.t.Helper()
 	if k.shared {
 		k.t.Fatalf("odradektest: %s: not allowed on the shared broker, because it would affect other tests: use Start",
 			name)
 	}
-	k.do(name, what)
+	k.do(name, op)
 }
 
-// Addr is bootstrap.servers: host:port, and of a cluster several with commas between them.
+// Addr returns the value for bootstrap.servers: a comma-separated list of host:port.
 func (k *Broker) Addr() string { return k.c.Addr() }
 
-// Addrs is Addr as a list.
+// Addrs returns the addresses of Addr as a slice.
 func (k *Broker) Addrs() []string { return strings.Split(k.Addr(), ",") }
 
-// Dial connects to a broker without a socket. It is what franz-go's Dialer and kafka-go's DialFunc
-// take.
+// Dial connects to a broker without a socket. It has the signature of franz-go's Dialer and kafka-go's DialFunc.
 func (k *Broker) Dial(ctx context.Context, _, address string) (net.Conn, error) {
 	return k.c.Dial(ctx, address)
 }
 
-// Client returns a client of package clientlib that is closed when the test ends. Rules strike it.
+// Client returns a clientlib client that is closed when the test ends. Fault rules apply to its requests.
 func (k *Broker) Client() (client *clientlib.Client) {
 	k.t.Helper()
 	k.do("Client", func(context.Context) (err error) {

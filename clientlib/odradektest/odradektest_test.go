@@ -19,7 +19,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	os.Unsetenv("ODRADEKTEST_BOOTSTRAP") // these tests are about ours
+	os.Unsetenv("ODRADEKTEST_BOOTSTRAP") // these tests need the built-in broker
 	os.Exit(m.Run())
 }
 
@@ -30,7 +30,7 @@ func check(t testing.TB, err error) {
 	}
 }
 
-// overTCP is a client as an application has one.
+// overTCP returns a client that connects over TCP, as an application does.
 func overTCP(t testing.TB, k *Broker) *clientlib.Client {
 	t.Helper()
 	c, err := clientlib.New(clientlib.Config{Bootstrap: k.Addr(), ClientID: "shop",
@@ -40,8 +40,8 @@ func overTCP(t testing.TB, k *Broker) *clientlib.Client {
 	return c
 }
 
-// seller sends values to partition 0 of orders, and waits for each.
-func seller(t testing.TB, c *clientlib.Client) func(values ...string) {
+// orderProducer returns a function that produces values to partition 0 of orders, and waits for each acknowledgement.
+func orderProducer(t testing.TB, c *clientlib.Client) func(values ...string) {
 	p, err := c.NewProducer(clientlib.ProducerConfig{})
 	check(t, err)
 	return func(values ...string) {
@@ -65,42 +65,42 @@ func want(t testing.TB, got []Message, values ...string) {
 	}
 }
 
-func eventually(t testing.TB, what string, is func() bool) {
+func eventually(t testing.TB, what string, cond func() bool) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); !is(); time.Sleep(2 * time.Millisecond) {
+	for end := time.Now().Add(time.Minute); !cond(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatal("still not so: ", what)
+			t.Fatal("timed out waiting until: ", what)
 		}
 	}
 }
 
-// watched is a test whose failures are looked at.
-type watched struct {
+// recordingTB is a testing.TB that records failures instead of reporting them.
+type recordingTB struct {
 	testing.TB
-	said            string
+	output          string
 	failed, skipped bool
 	cleanups        []func()
 }
 
-func (w *watched) Cleanup(f func())  { w.cleanups = append(w.cleanups, f) }
-func (w *watched) Failed() bool      { return w.failed }
-func (w *watched) Skipped() bool     { return w.skipped }
-func (w *watched) Log(args ...any)   { w.said += fmt.Sprintln(args...) }
-func (w *watched) Error(args ...any) { w.Log(args...); w.failed = true }
+func (w *recordingTB) Cleanup(f func())  { w.cleanups = append(w.cleanups, f) }
+func (w *recordingTB) Failed() bool      { return w.failed }
+func (w *recordingTB) Skipped() bool     { return w.skipped }
+func (w *recordingTB) Log(args ...any)   { w.output += fmt.Sprintln(args...) }
+func (w *recordingTB) Error(args ...any) { w.Log(args...); w.failed = true }
 
-func (w *watched) Fatalf(format string, args ...any) {
+func (w *recordingTB) Fatalf(format string, args ...any) {
 	w.Error(fmt.Sprintf(format, args...))
 	runtime.Goexit()
 }
 
-func (w *watched) Skipf(format string, args ...any) {
+func (w *recordingTB) Skipf(format string, args ...any) {
 	w.Log(fmt.Sprintf(format, args...))
 	w.skipped = true
 	runtime.Goexit()
 }
 
-func watch(t *testing.T, test func(testing.TB)) *watched {
-	w, done := &watched{TB: t}, make(chan struct{})
+func runRecorded(t *testing.T, test func(testing.TB)) *recordingTB {
+	w, done := &recordingTB{TB: t}, make(chan struct{})
 	go func() {
 		defer close(done)
 		test(w)
@@ -112,13 +112,13 @@ func watch(t *testing.T, test func(testing.TB)) *watched {
 	return w
 }
 
-func TestRecordsComeAndGo(t *testing.T) {
+func TestSendAndReadRecords(t *testing.T) {
 	before := runtime.NumGoroutine()
 	t.Run("a test", func(t *testing.T) {
 		k := Start(t, Topic("orders", 3))
 		k.Send("orders", Message{Partition: 2, Key: []byte("k"), Value: []byte("pen"),
 			Headers: []clientlib.Header{{Key: "h", Value: []byte("v")}}})
-		seller(t, overTCP(t, k))("book", "lamp")
+		orderProducer(t, overTCP(t, k))("book", "lamp")
 		got := k.WaitRecords("orders", 3)
 		want(t, got, "book", "lamp", "pen")
 		if r := got[2]; r.Partition != 2 || r.Offset != 0 || string(r.Key) != "k" || r.Headers[0].Key != "h" {
@@ -131,10 +131,10 @@ func TestRecordsComeAndGo(t *testing.T) {
 	eventually(t, "its goroutines have ended", func() bool { return runtime.NumGoroutine() <= before })
 }
 
-// Two hundred brokers are there at the same time, each with a client.
+// Two hundred brokers run at the same time, each with a client.
 func TestManyAtOnce(t *testing.T) {
 	n := 200
-	if raced {
+	if raceEnabled {
 		n = 20
 	}
 	var served, ended sync.WaitGroup
@@ -146,7 +146,7 @@ func TestManyAtOnce(t *testing.T) {
 				defer served.Done()
 				k := Start(t, Topic("orders", 1))
 				k.On(Produce).Once().LoseAnswer()
-				seller(t, overTCP(t, k))(t.Name())
+				orderProducer(t, overTCP(t, k))(t.Name())
 				want(t, k.Records("orders"), t.Name())
 			})
 		})
@@ -154,8 +154,8 @@ func TestManyAtOnce(t *testing.T) {
 	ended.Wait()
 }
 
-func TestMistakesAreTold(t *testing.T) {
-	for words, test := range map[string]func(testing.TB){ // any order: each by itself
+func TestMisuseFailsTheTest(t *testing.T) {
+	for wantText, test := range map[string]func(testing.TB){ // any order: independent
 		"node count 10: expected 1 to 9":          func(t testing.TB) { Start(t, Nodes(10)) },
 		"listeners cannot be set":                 func(t testing.TB) { Start(t, Set("listeners", "PLAINTEXT://:1")) },
 		"num.partitions":                          func(t testing.TB) { Start(t, Set("num.partitions", "many")) },
@@ -172,46 +172,46 @@ func TestMistakesAreTold(t *testing.T) {
 		"not allowed on the shared broker":        func(t testing.TB) { Shared(t).Kill(1) },
 		"Fetch topic=ordres: close never matched": func(t testing.TB) { Start(t).On(Fetch).Topic("ordres").Close() },
 	} {
-		if w := watch(t, test); !w.failed || !strings.Contains(w.said, words) {
-			t.Errorf("failed: %v, and does not say %q: %s", w.failed, words, w.said)
+		if w := runRecorded(t, test); !w.failed || !strings.Contains(w.output, wantText) {
+			t.Errorf("failed: %v, want %q in the output: %s", w.failed, wantText, w.output)
 		}
 	}
 }
 
-func TestFailureTellsRequests(t *testing.T) {
-	w := watch(t, func(t testing.TB) {
+func TestFailureLogsRequests(t *testing.T) {
+	w := runRecorded(t, func(t testing.TB) {
 		k := Start(t, Topic("orders", 1))
 		k.On(Produce).Once().Error("not_leader_or_follower")
 		c := overTCP(t, k)
-		seller(t, c)("book")
+		orderProducer(t, c)("book")
 		_, _ = c.Admin().DeleteTopics(t.Context(), "none")
-		t.Error("the test's own complaint")
+		t.Error("deliberate failure")
 	})
-	for _, words := range []string{`Produce  client="shop" orders-0  <- FAULT: error NOT_LEADER_OR_FOLLOWER`,
+	for _, wantText := range []string{`Produce  client="shop" orders-0  <- FAULT: error NOT_LEADER_OR_FOLLOWER`,
 		"none  -> UNKNOWN_TOPIC_OR_PARTITION", "kafka-differences.md"} {
-		if !strings.Contains(w.said, words) {
-			t.Errorf("the log does not say %q: %s", words, w.said)
+		if !strings.Contains(w.output, wantText) {
+			t.Errorf("the log does not contain %q: %s", wantText, w.output)
 		}
 	}
-	if w := watch(t, func(t testing.TB) { Start(t).On(Fetch).Optional().Close() }); w.said != "" {
-		t.Errorf("a test that passes is told: %s", w.said)
+	if w := runRecorded(t, func(t testing.TB) { Start(t).On(Fetch).Optional().Close() }); w.output != "" {
+		t.Errorf("a passing test logged: %s", w.output)
 	}
 }
 
-func TestOnAnotherBroker(t *testing.T) {
+func TestExternalBroker(t *testing.T) {
 	other := Start(t, Topic("theirs", 1))
 	t.Setenv("ODRADEKTEST_BOOTSTRAP", other.Addr())
-	for range 2 { // the topic of the first is gone
-		w := watch(t, func(t testing.TB) {
+	for range 2 { // the second run shows that the first deleted its topic
+		w := runRecorded(t, func(t testing.TB) {
 			k := Start(t, Topic("orders", 1))
-			seller(t, overTCP(t, k))("book")
+			orderProducer(t, overTCP(t, k))("book")
 			want(t, other.Records("orders"), "book")
 			want(t, k.Records("orders"), "book")
 			k.Kill(1)
 		})
 		if w.failed || !w.skipped ||
-			!strings.Contains(w.said, "Kill: fault injection requires the built-in test broker") {
-			t.Fatalf("failed: %v, skipped: %v: %s", w.failed, w.skipped, w.said)
+			!strings.Contains(w.output, "Kill: fault injection requires the built-in test broker") {
+			t.Fatalf("failed: %v, skipped: %v: %s", w.failed, w.skipped, w.output)
 		}
 	}
 	other.Leader("theirs", 0)
@@ -241,7 +241,7 @@ func TestAdvance(t *testing.T) {
 	}
 }
 
-// In a bubble a member's session of 45 seconds passes, and nobody waits for it.
+// Inside a synctest bubble, a member's 45-second session expires without real waiting.
 func TestFakeClock(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		synctest.Test(t, func(t *testing.T) {
@@ -250,17 +250,17 @@ func TestFakeClock(t *testing.T) {
 			c := k.Client()
 			g := join(t, c, clientlib.Classic)
 			poll(t, g)
-			c.Close() // without a word
+			c.Close() // without leaving the group
 			members := func() int {
 				found, err := k.Client().Admin().DescribeGroups(t.Context(), "billing")
 				check(t, err)
 				return len(found[0].Members)
 			}
 			if time.Sleep(40 * time.Second); members() != 1 {
-				t.Error("the member is gone before its session is over")
+				t.Error("the member was removed before its session expired")
 			}
 			if time.Sleep(6 * time.Second); members() != 0 {
-				t.Error("the member is there when its session is over")
+				t.Error("the member remains after its session expired")
 			}
 			k.Kill(1)
 			k.Start(1)
@@ -290,26 +290,26 @@ func TestRecord(t *testing.T) {
 	t.Setenv("TMPDIR", dir)
 	t.Setenv("TMP", dir)
 	for _, fails := range []bool{false, true} {
-		w := watch(t, func(t testing.TB) {
+		w := runRecorded(t, func(t testing.TB) {
 			Record(t)
 			k := Start(t, Topic("orders", 1))
 			k.Kill(1)
 			if k.Start(1); fails {
-				t.Error("the test's own complaint")
+				t.Error("deliberate failure")
 			}
 		})
 		rings, _ := filepath.Glob(filepath.Join(dir, "*", "node-1"))
 		if !fails {
 			if len(rings) > 0 {
-				t.Errorf("a test that passes leaves %v", rings)
+				t.Errorf("a passing test left the recordings %v", rings)
 			}
 			continue
 		}
-		if len(rings) != 1 || !strings.Contains(w.said, `odradek replay "`+rings[0]) {
-			t.Fatalf("%v: %s", rings, w.said)
+		if len(rings) != 1 || !strings.Contains(w.output, `odradek replay "`+rings[0]) {
+			t.Fatalf("%v: %s", rings, w.output)
 		}
 		if pieces, err := archive.Open(rings[0]); len(pieces) != 2 {
-			t.Errorf("%d pieces of two starts, %v", len(pieces), err)
+			t.Errorf("got %d recording segments after two starts, %v", len(pieces), err)
 		}
 	}
 }

@@ -2,4 +2,4 @@
 
 package odradektest
 
-const raced = true
+const raceEnabled = true

@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-// recorded are the tests that have called Record (true), or Start without it (false).
+// recorded maps a test to true if it has called Record, and to false if it called Start first.
 var recorded sync.Map
 
-// Record has the brokers that the test starts from now on record themselves. If it fails their
-// recordings are kept, and its log has the command that replays them.
+// Record enables the flight recorder on the brokers that the test starts afterwards. If the test fails, the recordings
+// are kept, and the log shows the command that replays them.
 func Record(t testing.TB) {
 	t.Helper()
 	if wanted, known := recorded.Swap(t, true); known && !wanted.(bool) {
@@ -19,7 +19,7 @@ func Record(t testing.TB) {
 	t.Cleanup(func() { recorded.Delete(t) })
 }
 
-// recordingOf returns a folder for a broker's recording; empty: the test wants none.
+// recordingOf returns a directory for a broker's recording, or "" if the test has not called Record.
 func recordingOf(t testing.TB) (string, error) {
 	wanted, _ := recorded.LoadOrStore(t, false)
 	t.Cleanup(func() { recorded.Delete(t) })

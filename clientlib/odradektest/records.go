@@ -7,19 +7,19 @@ import (
 	"odradek/clientlib/odradektest/internal/rig"
 )
 
-// What is here goes past the rules: none strikes it, and none counts it.
+// The methods in this file bypass the fault rules: no rule affects or counts their requests.
 
 // Message is a record of a topic.
 type Message = rig.Record
 
-// AnyPartition, as the Partition of a Message that is sent, leaves the choice to its key.
+// AnyPartition, as the Partition of a Message passed to Send, selects the partition by key.
 const AnyPartition = -1
 
-// CreateTopic makes a topic. configs are such as "cleanup.policy=compact".
+// CreateTopic creates a topic. Each config has the form "cleanup.policy=compact".
 func (k *Broker) CreateTopic(name string, partitions int, configs ...string) {
 	k.t.Helper()
 	k.do("CreateTopic", func(ctx context.Context) error {
-		o, err := gather([]Option{Topic(name, partitions, configs...)})
+		o, err := applyOptions([]Option{Topic(name, partitions, configs...)})
 		if err != nil {
 			return err
 		}
@@ -27,14 +27,14 @@ func (k *Broker) CreateTopic(name string, partitions int, configs ...string) {
 	})
 }
 
-// Records returns what a topic holds now, by partition and offset, as a reader with read_committed
-// sees it. A topic that is not there holds nothing.
+// Records returns the records that a read_committed consumer would get now, sorted by partition and offset. A topic
+// that does not exist has no records.
 func (k *Broker) Records(topic string) []Message {
 	k.t.Helper()
 	return k.WaitRecords(topic, 0)
 }
 
-// WaitRecords is Records, once there are at least n.
+// WaitRecords is like Records, but first waits until there are at least n records.
 func (k *Broker) WaitRecords(topic string, n int) (all []Message) {
 	k.t.Helper()
 	k.do("Records", func(ctx context.Context) (err error) {
@@ -44,8 +44,8 @@ func (k *Broker) WaitRecords(topic string, n int) (all []Message) {
 	return all
 }
 
-// Send puts records into a topic, each into its Partition. A topic that is missing is made.
-// A record without a Partition goes to partition 0; to partition by key, use Produce.
+// Send writes each record to its Partition, and creates the topic if necessary. A record without a Partition goes to
+// partition 0. To partition by key, use Produce.
 func (k *Broker) Send(topic string, records ...Message) {
 	k.t.Helper()
 	k.do("Send", func(ctx context.Context) error { return k.c.Send(ctx, topic, records...) })
@@ -72,8 +72,8 @@ func (k *Broker) Produce(messages ...clientlib.Message) {
 	}
 }
 
-// Committed returns the offset that a group has committed for a partition; -1: none.
-// For a share group, it returns the start offset: all records below it are finished.
+// Committed returns the offset that a group has committed for a partition, or -1 if there is none. For a share group,
+// it returns the start offset: all records below it are finished.
 func (k *Broker) Committed(group, topic string, partition int) (offset int64) {
 	k.t.Helper()
 	k.do("Committed", func(ctx context.Context) (err error) {
@@ -83,7 +83,7 @@ func (k *Broker) Committed(group, topic string, partition int) (offset int64) {
 	return offset
 }
 
-// Leader returns the broker that leads a partition; -1: none does.
+// Leader returns the leader of a partition, or -1 if there is none.
 func (k *Broker) Leader(topic string, partition int) int {
 	k.t.Helper()
 	var node int32

@@ -10,10 +10,10 @@ import (
 	"odradek/core/api"
 )
 
-// Key is a kind of request, by Kafka's number.
+// Key is a Kafka API key, which identifies a request type.
 type Key = api.Key
 
-// The requests that applications depend on. Any other is Key(number).
+// The request types that applications commonly use. For any other, write Key(number).
 const (
 	Produce                = api.Produce
 	Fetch                  = api.Fetch
@@ -38,35 +38,35 @@ const (
 	ShareAcknowledge       = api.ShareAcknowledge
 )
 
-// Request is what When looks at. Its Body is one of package kmsg, and must not be changed.
+// Request is the argument of When. Its Body is a request of package kmsg, and must not be modified.
 type Request = faults.Request
 
-// Selector says which requests a rule strikes. The rule stands once one of its actions is called:
+// Selector selects the requests that a fault rule applies to. The rule becomes active when you call one of the actions
 // Error, Delay, Throttle, LoseRequest, LoseAnswer, Close or Count.
 //
-// Of several rules that select a request the oldest strikes. One that never strikes fails the test.
+// If several rules match a request, the oldest one fires. A rule that never fires fails the test.
 type Selector struct {
 	k    *Broker
 	spec faults.Spec
 	err  error
 }
 
-// On begins a rule for all requests of a kind.
+// On starts a rule for all requests of one type.
 func (k *Broker) On(key Key) Selector { return Selector{k: k, spec: faults.Spec{Key: key}} }
 
-// Topic selects requests that name a topic. Error refuses that one alone.
+// Topic selects requests for a topic. Error then fails only that topic.
 func (s Selector) Topic(name string) Selector {
 	s.spec.Topic = name
 	return s
 }
 
-// Partition selects requests that name a partition. Error refuses that one alone.
+// Partition selects requests for a partition. Error then fails only that partition.
 func (s Selector) Partition(number int) Selector {
 	s.spec.Partition = new(int32(number))
 	return s
 }
 
-// Group selects requests that name a group.
+// Group selects requests for a group.
 func (s Selector) Group(id string) Selector {
 	s.spec.Group = id
 	return s
@@ -84,19 +84,19 @@ func (s Selector) Node(id int) Selector {
 	return s
 }
 
-// When selects the requests for which a function says so. Several goroutines may call it.
-func (s Selector) When(is func(*Request) bool) Selector {
-	s.spec.When = is
+// When selects the requests for which match returns true. match may be called concurrently.
+func (s Selector) When(match func(*Request) bool) Selector {
+	s.spec.When = match
 	return s
 }
 
-// From lets the rule begin with the nth request that it selects; the first is 1.
+// From makes the rule fire from the nth matching request on. The first is 1.
 func (s Selector) From(n int) Selector {
 	s.spec.From = n
 	return s
 }
 
-// Times lets the rule strike n requests.
+// Times limits the rule to n requests.
 func (s Selector) Times(n int) Selector {
 	if s.spec.Times = n; n < 1 {
 		s.err = fmt.Errorf("invalid times %d: expected 1 or more", n)
@@ -104,26 +104,26 @@ func (s Selector) Times(n int) Selector {
 	return s
 }
 
-// Once lets the rule strike one request.
+// Once limits the rule to one request.
 func (s Selector) Once() Selector {
 	s.spec.Times = 1
 	return s
 }
 
-// Always lets the rule strike until it is removed. That is so unless something else is said.
+// Always makes the rule fire until it is removed. This is the default.
 func (s Selector) Always() Selector {
 	s.spec.Times = 0
 	return s
 }
 
-// Optional lets the test pass though the rule never strikes.
+// Optional lets the test pass even if the rule never fires.
 func (s Selector) Optional() Selector {
 	s.spec.Optional = true
 	return s
 }
 
-// Error answers with an error, by Kafka's name or number, as "NOT_LEADER_OR_FOLLOWER". Nothing is
-// done.
+// Error responds with an error, without executing the request. code is Kafka's name or number for it, such as
+// "NOT_LEADER_OR_FOLLOWER".
 func (s Selector) Error(code string) *Rule {
 	s.k.t.Helper()
 	var err error
@@ -132,38 +132,38 @@ func (s Selector) Error(code string) *Rule {
 	return s.add(faults.Error, 0)
 }
 
-// Delay has the request done, and holds its answer back.
+// Delay executes the request, and delays its response.
 func (s Selector) Delay(d time.Duration) *Rule {
 	s.k.t.Helper()
 	return s.add(faults.Delay, d)
 }
 
-// Throttle has the request done, and tells the client to pause, as a quota does.
+// Throttle executes the request, and sets a throttle time in the response, as a quota does.
 func (s Selector) Throttle(d time.Duration) *Rule {
 	s.k.t.Helper()
 	return s.add(faults.Throttle, d)
 }
 
-// LoseRequest lets the request vanish, and what follows it on its connection. The client waits
-// until its own timeout. If it sends more after a second the connection closes.
+// LoseRequest drops the request and everything that follows it on the connection, so the client runs into its own
+// timeout. If the client sends more data after one second, the connection is closed.
 func (s Selector) LoseRequest() *Rule {
 	s.k.t.Helper()
 	return s.add(faults.LoseRequest, 0)
 }
 
-// LoseAnswer has the request done, and closes the connection in place of the answer.
+// LoseAnswer executes the request, and closes the connection instead of responding.
 func (s Selector) LoseAnswer() *Rule {
 	s.k.t.Helper()
 	return s.add(faults.LoseAnswer, 0)
 }
 
-// Close closes the connection in place of doing the request.
+// Close closes the connection without executing the request.
 func (s Selector) Close() *Rule {
 	s.k.t.Helper()
 	return s.add(faults.Close, 0)
 }
 
-// Count does nothing to requests: it is for Hits and Wait, and need not strike.
+// Count leaves requests unchanged, and only counts them for Hits and Wait. It does not have to fire.
 func (s Selector) Count() *Rule {
 	s.k.t.Helper()
 	return s.add(faults.Count, 0)
@@ -173,7 +173,7 @@ func (s Selector) add(action faults.Action, d time.Duration) *Rule {
 	s.k.t.Helper()
 	s.spec.Action, s.spec.Duration = action, d
 	r := &Rule{k: s.k}
-	s.k.harm("On", func(context.Context) (err error) {
+	s.k.doFault("On", func(context.Context) (err error) {
 		if s.err != nil {
 			return s.err
 		}
@@ -183,20 +183,20 @@ func (s Selector) add(action faults.Action, d time.Duration) *Rule {
 	return r
 }
 
-// Rule is one that stands.
+// Rule is an active fault rule.
 type Rule struct {
 	k    *Broker
 	rule *faults.Rule
 }
 
-// Hits is how often the rule has struck. A request counts when the broker is done with it.
+// Hits returns the number of times that the rule has fired. A request counts once the broker has finished it.
 func (r *Rule) Hits() int { return r.rule.Hits() }
 
-// Wait returns when the rule has struck n times.
+// Wait blocks until the rule has fired n times.
 func (r *Rule) Wait(n int) {
 	r.k.t.Helper()
 	r.k.do("Wait", func(ctx context.Context) error { return r.rule.Wait(ctx, n) })
 }
 
-// Remove ends the rule.
+// Remove deactivates the rule.
 func (r *Rule) Remove() { r.rule.Remove() }

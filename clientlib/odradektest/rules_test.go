@@ -20,41 +20,41 @@ import (
 	"odradek/net/wire"
 )
 
-// bare is a connection that tries nothing again.
-type bare struct {
-	t    *testing.T
-	nc   net.Conn
-	have []byte
+// rawConn is a connection that sends requests without any retries.
+type rawConn struct {
+	t        *testing.T
+	nc       net.Conn
+	buffered []byte
 }
 
-func connect(t *testing.T, k *Broker, node int) *bare {
+func connect(t *testing.T, k *Broker, node int) *rawConn {
 	nc, err := k.Dial(t.Context(), "tcp", k.Addrs()[node-1])
 	check(t, err)
 	t.Cleanup(func() { nc.Close() })
-	return &bare{t: t, nc: nc}
+	return &rawConn{t: t, nc: nc}
 }
 
-func (b *bare) ask(req kmsg.Request) (kmsg.Response, error) {
+func (b *rawConn) roundTrip(req kmsg.Request) (kmsg.Response, error) {
 	_ = b.nc.SetDeadline(time.Now().Add(time.Minute))
 	if _, err := b.nc.Write(wire.AppendRequest(nil, 7, "bare", req)); err != nil {
 		return nil, err
 	}
 	for buf := make([]byte, 4096); ; {
-		if frame, rest, ok, _ := wire.Split(b.have, 1<<20); ok {
-			b.have = rest
+		if frame, rest, ok, _ := wire.Split(b.buffered, 1<<20); ok {
+			b.buffered = rest
 			_, resp, err := wire.DecodeResponse(req, frame)
 			return resp, err
 		}
 		n, err := b.nc.Read(buf)
-		if b.have = append(b.have, buf[:n]...); err != nil {
+		if b.buffered = append(b.buffered, buf[:n]...); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// produce sends x to partitions of orders, and returns what is said of each.
-func (b *bare) produce(partitions ...int32) (map[int32]errcode.Code, error) {
-	resp, err := b.ask(produceOf(partitions...))
+// produce sends x to partitions of orders, and returns the error code of each.
+func (b *rawConn) produce(partitions ...int32) (map[int32]errcode.Code, error) {
+	resp, err := b.roundTrip(produceOf(partitions...))
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (b *bare) produce(partitions ...int32) (map[int32]errcode.Code, error) {
 	return codes, nil
 }
 
-func (b *bare) code() errcode.Code {
+func (b *rawConn) code() errcode.Code {
 	b.t.Helper()
 	codes, err := b.produce(0)
 	check(b.t, err)
@@ -89,9 +89,9 @@ func produceOf(partitions ...int32) *kmsg.ProduceRequest {
 	return req
 }
 
-// What the client sees of each action, when, and whether the record is written.
+// TestActions checks, for each action, what the client sees and when, and whether the record is written.
 func TestActions(t *testing.T) {
-	for name, c := range map[string]struct { // any order: each by itself
+	for name, c := range map[string]struct { // any order: independent
 		rule    func(Selector) *Rule
 		err     error
 		code    errcode.Code
@@ -110,9 +110,9 @@ func TestActions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				k := Start(t, Topic("orders", 1))
-				rule, began := c.rule(k.On(Produce).Topic("orders").Once()), time.Now()
+				rule, start := c.rule(k.On(Produce).Topic("orders").Once()), time.Now()
 				codes, err := connect(t, k, 1).produce(0)
-				if took := time.Since(began); !errors.Is(err, c.err) || codes[0] != c.code || took != c.after {
+				if took := time.Since(start); !errors.Is(err, c.err) || codes[0] != c.code || took != c.after {
 					t.Errorf("after %v: %v, %v", took, codes, err)
 				}
 				if n := len(k.Records("orders")); n != c.written || rule.Hits() != 1 {
@@ -129,7 +129,7 @@ func TestActions(t *testing.T) {
 func TestThrottle(t *testing.T) {
 	k := Start(t, Topic("orders", 1))
 	k.On(Produce).Throttle(250 * time.Millisecond)
-	resp, err := connect(t, k, 1).ask(produceOf(0))
+	resp, err := connect(t, k, 1).roundTrip(produceOf(0))
 	check(t, err)
 	if got := resp.(*kmsg.ProduceResponse).ThrottleMillis; got != 250 {
 		t.Errorf("throttled for %d ms", got)
@@ -158,7 +158,7 @@ func TestSelectors(t *testing.T) {
 	}
 }
 
-// Of a request for several partitions only the selected one fails.
+// In a request for several partitions, only the selected one fails.
 func TestErrorOfOnePartition(t *testing.T) {
 	k := Start(t, Topic("orders", 3))
 	k.On(Produce).Topic("orders").Partition(1).Error("KAFKA_STORAGE_ERROR")
@@ -171,8 +171,8 @@ func TestErrorOfOnePartition(t *testing.T) {
 	}
 }
 
-// A member of a group gets over an error in each kind of request that it sends.
-func TestErrorsOfAMember(t *testing.T) {
+// A group member recovers from an error in each type of request that it sends.
+func TestGroupMemberRecoversFromErrors(t *testing.T) {
 	k := Start(t, Topic("orders", 2))
 	k.Send("orders", Message{Partition: 1, Value: []byte("book")})
 	k.On(Metadata).Topic("orders").Once().Error("LEADER_NOT_AVAILABLE")
@@ -189,7 +189,7 @@ func TestErrorsOfAMember(t *testing.T) {
 	g := join(t, overTCP(t, k), clientlib.Classic)
 	got := poll(t, g)
 	if k.Committed("billing", "orders", 1) != -1 {
-		t.Error("an offset before a commit")
+		t.Error("the group has an offset before the first commit")
 	}
 	check(t, g.Commit(t.Context(), clientlib.After(&got[0])))
 	if at := k.Committed("billing", "orders", 1); at != 1 {
@@ -197,7 +197,7 @@ func TestErrorsOfAMember(t *testing.T) {
 	}
 }
 
-// Every version of the requests that the node reads by hand is understood here too.
+// The relay decodes every version of Produce and Fetch, which the node parses with its own code.
 func TestAllVersions(t *testing.T) {
 	k := Start(t, Topic("orders", 1))
 	b := connect(t, k, 1)
@@ -212,20 +212,20 @@ func TestAllVersions(t *testing.T) {
 		for v := max(served.Min, served.Refused); v <= served.Max; v++ {
 			rule := k.On(served.Key).Topic("orders").Once().Error("CORRUPT_MESSAGE")
 			req.SetVersion(v)
-			if _, err := b.ask(req); err != nil || rule.Hits() != 1 {
+			if _, err := b.roundTrip(req); err != nil || rule.Hits() != 1 {
 				t.Errorf("%s version %d: %d hits, %v", served.Name, v, rule.Hits(), err)
 			}
 		}
 	}
 }
 
-// What is no request reaches the node, which closes the connection and says why.
-func TestNonsense(t *testing.T) {
+// Malformed data is forwarded to the node, which closes the connection and logs the reason.
+func TestMalformedRequests(t *testing.T) {
 	k := Start(t)
-	lying := append(wire.AppendRequest(nil, 1, "bare", produceOf())[:19], 0, 0, 1, 0, 0, 0, 0, 1, 255, 255, 255,
+	badLength := append(wire.AppendRequest(nil, 1, "bare", produceOf())[:19], 0, 0, 1, 0, 0, 0, 0, 1, 255, 255, 255,
 		255, 15)
-	lying[3] = byte(len(lying) - 4)
-	for _, sent := range []string{"GET / HTTP/1.1\r\n\r\n", "\x00\x00\x00\x00", string(lying)} {
+	badLength[3] = byte(len(badLength) - 4)
+	for _, sent := range []string{"GET / HTTP/1.1\r\n\r\n", "\x00\x00\x00\x00", string(badLength)} {
 		nc, err := net.Dial("tcp", k.Addr())
 		check(t, err)
 		defer nc.Close()

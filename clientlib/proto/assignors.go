@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TopicPartition names a partition.
+// TopicPartition identifies a partition.
 type TopicPartition struct {
 	Topic     string
 	Partition int32
@@ -18,16 +18,16 @@ func comparePartitions(a, b TopicPartition) int {
 	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
-// Assignor is a way to divide the partitions of a group among its members. Names, metadata and
-// results are those of Kafka's Java client, so that a group may have members of both.
+// Assignor is a strategy for dividing partitions among the members of a group. The names, metadata and results match
+// Kafka's Java client, so that a group can mix both clients.
 type Assignor uint8
 
 // The assignors (partition.assignment.strategy).
 const (
-	AssignRange             Assignor = iota // of each topic a range to each member
-	AssignRoundRobin                        // one partition after the other to the next member
-	AssignSticky                            // balanced, and as much as possible stays where it was
-	AssignCooperativeSticky                 // the same, and a member keeps reading what it keeps
+	AssignRange             Assignor = iota // each member gets a contiguous range of each topic
+	AssignRoundRobin                        // partitions are dealt to the members in turn
+	AssignSticky                            // balanced, with as few moves as possible
+	AssignCooperativeSticky                 // sticky, and members keep consuming during a rebalance
 )
 
 func (a Assignor) String() string {
@@ -46,15 +46,15 @@ func assignorNamed(name string) (Assignor, bool) {
 	return 0, false
 }
 
-// groupMember is a member as the leader of its group sees it.
+// groupMember is the group leader's view of a member.
 type groupMember struct {
 	id, instance string
 	topics       []string
 	owned        []TopicPartition
-	generation   int32 // in which it owned them; -1: unknown
+	generation   int32 // the generation of owned; -1 if unknown
 }
 
-// compareMembers orders as Java's assignors do: static members first, by instance id.
+// compareMembers sorts as Java's assignors do: static members first, by instance ID.
 func compareMembers(a, b groupMember) int {
 	switch {
 	case a.instance != "" && b.instance != "":
@@ -67,12 +67,12 @@ func compareMembers(a, b groupMember) int {
 	return cmp.Compare(a.id, b.id)
 }
 
-// subscriptionVersion is that of the metadata: it has owned partitions, their generation, and a
-// rack.
+// subscriptionVersion is the version of the member metadata. It includes the owned partitions, their generation, and
+// the rack.
 const subscriptionVersion = 3
 
-// subscription is the metadata of a member for an assignor. The coordinator compares it as bytes:
-// all lists are sorted.
+// subscription encodes a member's metadata for an assignor. All lists are sorted, because the coordinator compares the
+// metadata bytewise.
 func (a Assignor) subscription(m *groupMember, last []TopicPartition, rack string) []byte {
 	meta := kmsg.NewConsumerMemberMetadata()
 	meta.Version, meta.Topics, meta.Generation = subscriptionVersion, m.topics, m.generation
@@ -103,7 +103,7 @@ type topicPartitions struct {
 	Partitions []int32
 }
 
-// byTopic groups partitions that are sorted.
+// byTopic groups a sorted list of partitions by topic.
 func byTopic(list []TopicPartition) (out []topicPartitions) {
 	for _, tp := range list {
 		if n := len(out); n == 0 || out[n-1].Topic != tp.Topic {
@@ -115,14 +115,14 @@ func byTopic(list []TopicPartition) (out []topicPartitions) {
 	return out
 }
 
-// member reads the metadata of a member.
-func (a Assignor) member(told *kmsg.JoinGroupResponseMember) (groupMember, error) {
-	m := groupMember{id: told.MemberID, generation: -1}
-	if told.InstanceID != nil {
-		m.instance = *told.InstanceID
+// member decodes the metadata of a member.
+func (a Assignor) member(entry *kmsg.JoinGroupResponseMember) (groupMember, error) {
+	m := groupMember{id: entry.MemberID, generation: -1}
+	if entry.InstanceID != nil {
+		m.instance = *entry.InstanceID
 	}
 	meta := kmsg.NewConsumerMemberMetadata()
-	if err := meta.ReadFrom(told.ProtocolMetadata); err != nil {
+	if err := meta.ReadFrom(entry.ProtocolMetadata); err != nil {
 		return m, err
 	}
 	m.topics, m.generation = meta.Topics, meta.Generation
@@ -132,14 +132,14 @@ func (a Assignor) member(told *kmsg.JoinGroupResponseMember) (groupMember, error
 	if a != AssignSticky && !(a == AssignCooperativeSticky && meta.Version < 2) {
 		return m, nil
 	}
-	// An eager member owns nothing while it joins: what it had stands in the data of its assignor.
+	// An eager member owns nothing while it joins. Its previous assignment is in the assignor's user data.
 	previous := kmsg.NewStickyMemberMetadata()
 	switch {
 	case a == AssignCooperativeSticky:
 		if len(meta.UserData) >= 4 {
 			m.generation = int32(binary.BigEndian.Uint32(meta.UserData))
 		}
-	case previous.ReadFrom(meta.UserData) == nil: // what cannot be read makes the assignment less sticky, not wrong
+	case previous.ReadFrom(meta.UserData) == nil: // invalid data only makes the assignment less sticky
 		m.owned, m.generation = nil, previous.Generation
 		for _, t := range previous.CurrentAssignment {
 			m.own(t.Topic, t.Partitions)
@@ -154,8 +154,8 @@ func (m *groupMember) own(topic string, partitions []int32) {
 	}
 }
 
-// assign divides the partitions of the topics, of which counts says how many each has. The answer
-// has an entry for each member.
+// assign divides the partitions among the members. counts has the partition count of each topic. The result has an
+// entry for every member.
 func (a Assignor) assign(members []groupMember, counts map[string]int32) map[string][]TopicPartition {
 	members = slices.Clone(members)
 	slices.SortFunc(members, compareMembers)
@@ -181,7 +181,7 @@ func (a Assignor) assign(members []groupMember, counts map[string]int32) map[str
 	return out
 }
 
-// subscribedTopics are those of all members, sorted.
+// subscribedTopics returns the sorted union of the members' topics.
 func subscribedTopics(members []groupMember) (topics []string) {
 	for _, m := range members {
 		topics = append(topics, m.topics...)
@@ -198,11 +198,11 @@ func assignRange(members []groupMember, topics []string, counts map[string]int32
 				readers = append(readers, m.id)
 			}
 		}
-		each, more := int(counts[topic])/len(readers), int(counts[topic])%len(readers)
+		perMember, extra := int(counts[topic])/len(readers), int(counts[topic])%len(readers)
 		next := int32(0)
 		for i, id := range readers {
-			n := each
-			if i < more {
+			n := perMember
+			if i < extra {
 				n++
 			}
 			for range n {
@@ -228,8 +228,8 @@ func assignRoundRobin(members []groupMember, topics []string, counts map[string]
 	}
 }
 
-// withholdMoved takes partitions that another member still reads out of an assignment. That member
-// gives them up, and the next rebalance hands them out.
+// withholdMoved removes partitions that another member still owns from an assignment. The owner revokes them, and the
+// next rebalance assigns them.
 func withholdMoved(members []groupMember, out map[string][]TopicPartition) {
 	owner := map[TopicPartition]string{}
 	for _, m := range members {
@@ -237,7 +237,7 @@ func withholdMoved(members []groupMember, out map[string][]TopicPartition) {
 			owner[tp] = m.id
 		}
 	}
-	for id, list := range out { // any order: each by itself
+	for id, list := range out { // any order: independent
 		out[id] = slices.DeleteFunc(list, func(tp TopicPartition) bool {
 			from, owned := owner[tp]
 			return owned && from != id

@@ -9,9 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestAssignors: whatever members want and say to have, each partition is with one of those who
-// want it, no single move would make the loads more even, and sticky assignors move nothing without
-// need.
+// TestAssignors checks random subscriptions and ownership claims. Each partition must go to exactly one subscriber. The
+// sticky assignor must be balanced, and must not move partitions needlessly.
 func TestAssignors(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		counts := map[string]int32{"a": rapid.Int32Range(0, 7).Draw(t, "a"), "b": rapid.Int32Range(0, 7).Draw(t, "b"),
@@ -32,7 +31,7 @@ func TestAssignors(t *testing.T) {
 			members = append(members, m)
 		}
 		for a := AssignRange; a <= AssignSticky; a++ {
-			judgeAssignment(t, a, members, counts, a.assign(members, counts))
+			checkAssignment(t, a, members, counts, a.assign(members, counts))
 		}
 		shares := AssignSticky.assign(members, counts)
 		for i := range members {
@@ -41,20 +40,20 @@ func TestAssignors(t *testing.T) {
 		again := AssignSticky.assign(members, counts)
 		for _, m := range members {
 			if !slices.Equal(again[m.id], m.owned) {
-				t.Fatalf("%s had %v and gets %v, though nothing has changed", m.id, m.owned, again[m.id])
+				t.Fatalf("%s had %v and now gets %v, although nothing changed", m.id, m.owned, again[m.id])
 			}
 		}
 	})
 }
 
-func judgeAssignment(t *rapid.T, a Assignor, members []groupMember, counts map[string]int32,
+func checkAssignment(t *rapid.T, a Assignor, members []groupMember, counts map[string]int32,
 	shares map[string][]TopicPartition) {
 	owner := map[TopicPartition]int{}
 	for i, m := range members {
 		for _, tp := range shares[m.id] {
 			if _, twice := owner[tp]; twice || !slices.Contains(m.topics, tp.Topic) ||
 				tp.Partition >= counts[tp.Topic] {
-				t.Fatalf("%v: %v is not for %s: %v", a, tp, m.id, shares)
+				t.Fatalf("%v: %v must not be assigned to %s: %v", a, tp, m.id, shares)
 			}
 			owner[tp] = i
 		}
@@ -63,19 +62,19 @@ func judgeAssignment(t *rapid.T, a Assignor, members []groupMember, counts map[s
 		for p := range counts[topic] {
 			i, ok := owner[TopicPartition{topic, p}]
 			if !ok {
-				t.Fatalf("%v: nobody has %s-%d: %v", a, topic, p, shares)
+				t.Fatalf("%v: %s-%d is unassigned: %v", a, topic, p, shares)
 			}
 			for _, other := range members {
 				if a == AssignSticky && slices.Contains(other.topics, topic) &&
 					len(shares[other.id])+1 < len(shares[members[i].id]) {
-					t.Fatalf("%s-%d should be with %s: %v", topic, p, other.id, shares)
+					t.Fatalf("%s-%d should be assigned to %s: %v", topic, p, other.id, shares)
 				}
 			}
 		}
 	}
 }
 
-// TestStickyKeeps: a member that comes gets its share, and nothing moves between the others.
+// TestStickyKeeps checks that a new member gets its share, and that no partition moves between the other members.
 func TestStickyKeeps(t *testing.T) {
 	members := []groupMember{{id: "a", topics: []string{"t"}, generation: 1},
 		{id: "b", topics: []string{"t"}, generation: 1}}
@@ -90,18 +89,18 @@ func TestStickyKeeps(t *testing.T) {
 	}
 	first := AssignCooperativeSticky.assign(members, map[string]int32{"t": 10})
 	if len(first["c"]) != 0 {
-		t.Errorf("c gets %v while others read them", first["c"])
+		t.Errorf("c is assigned %v while other members still own them", first["c"])
 	}
 }
 
-// TestSubscription: what a member says of itself is understood, for each assignor.
+// TestSubscription checks that member metadata survives a round trip for each assignor.
 func TestSubscription(t *testing.T) {
 	self := groupMember{topics: []string{"a", "b"}, generation: 7}
 	self.own("a", []int32{0, 3})
 	for a := AssignRange; a <= AssignCooperativeSticky; a++ {
 		sent := self
 		if a == AssignSticky {
-			sent.owned = nil // an eager member has given all back
+			sent.owned = nil // an eager member has revoked everything
 		}
 		id := "i"
 		got, err := a.member(&kmsg.JoinGroupResponseMember{MemberID: "m", InstanceID: &id,

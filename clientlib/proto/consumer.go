@@ -278,7 +278,7 @@ func (k *Consumer) advance(c *Client) {
 			p.outside = false
 			p.start, p.next, p.epoch, p.checked = Start{}, record.NoOffset, record.NoEpoch, record.NoEpoch
 		}
-		if c.now >= p.since && !p.asked && p.failed == nil && !p.outside && !p.uncommitted() {
+		if c.now >= p.since && !p.asked && p.failed == nil && !p.outside && !p.needsCommittedOffset() {
 			k.settle(c, p)
 		}
 	}

@@ -8,37 +8,37 @@ import (
 	"odradek/core/errcode"
 )
 
-// CoordinatorKind says what a coordinator keeps.
+// CoordinatorKind distinguishes group coordinators from transaction coordinators.
 type CoordinatorKind int8
 
-// The kinds, as FindCoordinator numbers them.
+// The values are those of FindCoordinator's key type.
 const (
 	GroupCoordinator CoordinatorKind = iota
 	TxnCoordinator
 )
 
-// Coordinator is the broker that keeps a group or a transactional id.
+// Coordinator returns the target for the coordinator of a group or transactional ID.
 func Coordinator(kind CoordinatorKind, key string) Target {
 	return Target{kind: toCoordinator, partition: -1, coordinates: kind, key: key}
 }
 
-// coordinator is what is known of one.
+// coordinator is the lookup state of one coordinator.
 type coordinator struct {
 	kind     CoordinatorKind
 	key      string
-	broker   int32  // -1: unknown
-	wanted   bool   // somebody waits to know
-	asked    uint64 // the request under way; 0: none
-	since    int64  // not before: the next request
+	broker   int32  // -1 if unknown
+	wanted   bool   // a request is waiting for the lookup
+	inFlight uint64 // the ID of the request in flight, or 0
+	retryAt  int64  // the earliest time of the next request
 	failures int
-	why      *Error // what was last said instead of an address
-	final    bool   // why is no passing trouble: whoever asks before since is told it
+	lastErr  *Error // the error of the last lookup
+	final    bool   // lastErr is not retriable; it is returned until retryAt
 }
 
-// coordinators are those that somebody has needed.
+// coordinators tracks all coordinators that the client has needed.
 type coordinators struct {
-	list []*coordinator
-	last uint64
+	list   []*coordinator
+	lastID uint64
 }
 
 func (c *Client) coordinator(kind CoordinatorKind, key string) *coordinator {
@@ -53,24 +53,24 @@ func (c *Client) coordinator(kind CoordinatorKind, key string) *coordinator {
 	return k
 }
 
-// coordinatorPeer returns the peer of a coordinator; nil while nobody knows it. An error is final.
+// coordinatorPeer returns the peer of a coordinator, or nil while it is being looked up. An error is not retriable.
 func (c *Client) coordinatorPeer(kind CoordinatorKind, key string, use purpose) (*peer, *Error) {
 	k := c.coordinator(kind, key)
 	if k.broker >= 0 {
 		if p := c.peer(k.broker, use); p != nil {
 			return p, nil
 		}
-		k.broker = -1 // the cluster no longer has that broker
+		k.broker = -1 // the broker has left the cluster
 	}
-	if k.final && c.now < k.since {
-		return nil, k.why
+	if k.final && c.now < k.retryAt {
+		return nil, k.lastErr
 	}
 	k.wanted, k.final = true, false
 	return nil, nil
 }
 
-// CoordinatorAddress is the host:port of a coordinator; while it is not known, of the broker that
-// is to name it. It is empty if nobody is being asked.
+// CoordinatorAddress returns the host:port of a coordinator or, during the lookup, of the broker that is being queried.
+// It returns "" if no lookup is in progress.
 func (c *Client) CoordinatorAddress(kind CoordinatorKind, key string) string {
 	k := c.coordinator(kind, key)
 	if b, ok := c.meta.brokers[k.broker]; ok && k.broker >= 0 {
@@ -84,19 +84,19 @@ func (c *Client) CoordinatorAddress(kind CoordinatorKind, key string) string {
 	return ""
 }
 
-// forgetCoordinator has a coordinator looked up again when it is next needed.
+// forgetCoordinator makes the next request look the coordinator up again.
 func (c *Client) forgetCoordinator(kind CoordinatorKind, key string) {
 	c.coordinator(kind, key).broker = -1
 }
 
-// movedCoordinator reports whether a refusal means that another broker may coordinate now.
+// movedCoordinator reports whether an error code means that the coordinator may have changed.
 func movedCoordinator(code errcode.Code) bool {
 	return code == errcode.CoordinatorNotAvailable || code == errcode.NotCoordinator
 }
 
 func (a *coordinators) advance(c *Client) {
 	for _, k := range a.list {
-		if !k.wanted || k.asked != 0 || c.now < k.since {
+		if !k.wanted || k.inFlight != 0 || c.now < k.retryAt {
 			continue
 		}
 		p := c.anyPeer()
@@ -105,28 +105,28 @@ func (a *coordinators) advance(c *Client) {
 		}
 		req := kmsg.NewPtrFindCoordinatorRequest()
 		req.CoordinatorKey, req.CoordinatorKeys, req.CoordinatorType = k.key, []string{k.key}, int8(k.kind)
-		a.last++
-		if !c.ask(p, req, -1, tag{ownCoordinator, a.last}, c.cfg.RequestTimeout) {
+		a.lastID++
+		if !c.ask(p, req, -1, tag{ownCoordinator, a.lastID}, c.cfg.RequestTimeout) {
 			err := c.unsupported(p, k.op(), 10, req.MaxVersion())
 			err.Hint = "the broker does not support consumer groups"
-			k.refuse(c, err, true)
+			k.backOff(c, err, true)
 			continue
 		}
-		k.asked = a.last
+		k.inFlight = a.lastID
 	}
 }
 
 func (k *coordinator) op() string { return "FindCoordinator " + k.key }
 
-// refuse puts the next request off.
-func (k *coordinator) refuse(c *Client, why *Error, final bool) {
+// backOff records a failed lookup and delays the next one.
+func (k *coordinator) backOff(c *Client, cause *Error, final bool) {
 	k.failures++
-	k.since = c.now + c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, k.failures)
-	k.why, k.final, k.wanted = why, final, !final
+	k.retryAt = c.now + c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, k.failures)
+	k.lastErr, k.final, k.wanted = cause, final, !final
 }
 
 func (a *coordinators) find(id uint64) *coordinator {
-	i := slices.IndexFunc(a.list, func(k *coordinator) bool { return k.asked == id })
+	i := slices.IndexFunc(a.list, func(k *coordinator) bool { return k.inFlight == id })
 	if i < 0 {
 		return nil
 	}
@@ -138,36 +138,36 @@ func (a *coordinators) answered(c *Client, p *peer, r *reply) {
 	if k == nil {
 		return
 	}
-	k.asked = 0
+	k.inFlight = 0
 	resp := r.resp.(*kmsg.FindCoordinatorResponse)
-	told := kmsg.FindCoordinatorResponseCoordinator{Key: k.key, NodeID: resp.NodeID, Host: resp.Host, Port: resp.Port,
+	entry := kmsg.FindCoordinatorResponseCoordinator{Key: k.key, NodeID: resp.NodeID, Host: resp.Host, Port: resp.Port,
 		ErrorCode: resp.ErrorCode, ErrorMessage: resp.ErrorMessage}
 	if len(resp.Coordinators) > 0 {
-		told = resp.Coordinators[0]
+		entry = resp.Coordinators[0]
 	}
-	if code := errcode.Code(told.ErrorCode); code != errcode.None {
+	if code := errcode.Code(entry.ErrorCode); code != errcode.None {
 		err := &Error{Op: k.op(), Partition: -1, Broker: p.address, Code: code}
-		if told.ErrorMessage != nil {
-			err.Message = *told.ErrorMessage
+		if entry.ErrorMessage != nil {
+			err.Message = *entry.ErrorMessage
 		}
-		k.refuse(c, err, !Retriable(code))
+		k.backOff(c, err, !Retriable(code))
 		return
 	}
-	c.meta.name(told.NodeID, told.Host, told.Port, nil)
-	k.broker, k.wanted, k.failures, k.why = told.NodeID, false, 0, nil
+	c.meta.name(entry.NodeID, entry.Host, entry.Port, nil)
+	k.broker, k.wanted, k.failures, k.lastErr = entry.NodeID, false, 0, nil
 }
 
 func (a *coordinators) lost(c *Client, at *peer, t tag, _ kmsg.Request, cause error) {
 	if k := a.find(t.id); k != nil {
-		k.asked = 0
-		k.refuse(c, &Error{Op: k.op(), Partition: -1, Broker: at.address, Cause: cause}, false)
+		k.inFlight = 0
+		k.backOff(c, &Error{Op: k.op(), Partition: -1, Broker: at.address, Cause: cause}, false)
 	}
 }
 
 func (a *coordinators) deadline(c *Client) (at int64, ok bool) {
 	for _, k := range a.list {
-		if k.wanted && k.asked == 0 && k.since > c.now && (!ok || k.since < at) {
-			at, ok = k.since, true
+		if k.wanted && k.inFlight == 0 && k.retryAt > c.now && (!ok || k.retryAt < at) {
+			at, ok = k.retryAt, true
 		}
 	}
 	return at, ok

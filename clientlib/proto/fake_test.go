@@ -132,14 +132,14 @@ func (f *fakeCluster) answer(broker int32, req kmsg.Request) kmsg.Response {
 			resp.ApiKeys = append(resp.ApiKeys, groupKeys...)
 		}
 		if f.txns != nil {
-			f.txns.serves(resp)
+			f.txns.advertise(resp)
 		}
 		return resp
 	case *kmsg.MetadataRequest:
 		return f.metadata(broker, req)
 	case *kmsg.InitProducerIDRequest:
 		if f.txns != nil && req.TransactionalID != nil {
-			return f.txns.answer(broker, req)
+			return f.txns.respond(broker, req)
 		}
 		f.lastPID++
 		resp := req.ResponseKind().(*kmsg.InitProducerIDResponse)
@@ -155,10 +155,10 @@ func (f *fakeCluster) answer(broker int32, req kmsg.Request) kmsg.Response {
 		return f.epochEnds(broker, req)
 	}
 	if f.txns != nil {
-		return f.txns.answer(broker, req)
+		return f.txns.respond(broker, req)
 	}
 	if f.group != nil {
-		return f.group.answer(broker, req)
+		return f.group.respond(broker, req)
 	}
 	panic(fmt.Sprintf("a request that nobody serves: %T", req))
 }
@@ -199,7 +199,7 @@ func (f *fakeCluster) produce(broker int32, req *kmsg.ProduceRequest) kmsg.Respo
 			r.Partition = p.Partition
 			code, base := errcode.None, int64(-1)
 			if f.txns != nil {
-				code = f.txns.allows(p.Partition, p.Records, req.GetVersion())
+				code = f.txns.verify(p.Partition, p.Records, req.GetVersion())
 			}
 			if code == errcode.None {
 				code, base = f.append(broker, p.Partition, p.Records)

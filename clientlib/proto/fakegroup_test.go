@@ -10,37 +10,37 @@ import (
 	"odradek/core/record"
 )
 
-// groupKeys are what a cluster with groups serves besides.
+// groupKeys are the additional APIs of a cluster that supports groups.
 var groupKeys = []kmsg.ApiVersionsResponseApiKey{{ApiKey: 8, MinVersion: 2, MaxVersion: 9},
 	{ApiKey: 9, MinVersion: 1, MaxVersion: 9},
 	{ApiKey: 10, MaxVersion: 6}, {ApiKey: 11, MaxVersion: 9}, {ApiKey: 12, MaxVersion: 4},
 	{ApiKey: 13, MaxVersion: 5}, {ApiKey: 14, MaxVersion: 5}}
 
-// held stands for an answer that has to wait, and all behind it on the connection.
+// held is a sentinel for a response that must wait. It also blocks the requests behind it on the connection.
 var held kmsg.Response = &kmsg.JoinGroupResponse{}
 
-// fakeGroup is a coordinator of one group, written from what Kafka's does.
+// fakeGroup models Kafka's coordinator for one group.
 type fakeGroup struct {
-	broker     int32 // who coordinates
+	broker     int32 // the coordinator's broker ID
 	now        int64
 	generation int32
 	state      string // empty, joining, syncing, stable
-	until      int64  // of a joining group: then it goes on without those who have not joined
+	until      int64  // the rebalance deadline, after which absent members are removed
 	members    []*fakeGroupMember
 	leader     string
 	ids        int
 	offsets    map[TopicPartition]int64
-	refuse     []errcode.Code // of the next answers
+	injected   []errcode.Code // error codes for the next responses
 	rebalances int
 }
 
 type fakeGroupMember struct {
 	id       string
-	pending  bool // it has an id and has not joined
+	pending  bool // it has an ID but has not joined yet
 	join     kmsg.JoinGroupRequest
-	joined   bool // in this round
-	granted  bool // the round is over, and it has not been told
-	heard    int64
+	joined   bool // in the current rebalance
+	granted  bool // the join phase has ended, and its response is due
+	lastSeen int64
 	assigned []byte
 }
 
@@ -57,7 +57,7 @@ func (g *fakeGroup) member(id string) *fakeGroupMember {
 	return nil
 }
 
-func (g *fakeGroup) answer(broker int32, req kmsg.Request) kmsg.Response {
+func (g *fakeGroup) respond(broker int32, req kmsg.Request) kmsg.Response {
 	g.expire()
 	if find, ok := req.(*kmsg.FindCoordinatorRequest); ok {
 		resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
@@ -70,8 +70,8 @@ func (g *fakeGroup) answer(broker int32, req kmsg.Request) kmsg.Response {
 	code := errcode.None
 	if broker != g.broker {
 		code = errcode.NotCoordinator
-	} else if _, fetch := req.(*kmsg.OffsetFetchRequest); len(g.refuse) > 0 && (!fetch || Retriable(g.refuse[0])) {
-		code, g.refuse = g.refuse[0], g.refuse[1:]
+	} else if _, fetch := req.(*kmsg.OffsetFetchRequest); len(g.injected) > 0 && (!fetch || Retriable(g.injected[0])) {
+		code, g.injected = g.injected[0], g.injected[1:]
 	}
 	switch req := req.(type) {
 	case *kmsg.JoinGroupRequest:
@@ -80,7 +80,7 @@ func (g *fakeGroup) answer(broker int32, req kmsg.Request) kmsg.Response {
 		return g.sync(req, code)
 	case *kmsg.HeartbeatRequest:
 		resp := req.ResponseKind().(*kmsg.HeartbeatResponse)
-		resp.ErrorCode = int16(g.known(req.MemberID, req.Generation, code))
+		resp.ErrorCode = int16(g.validate(req.MemberID, req.Generation, code))
 		if g.state == "joining" && resp.ErrorCode == 0 {
 			resp.ErrorCode = int16(rebalanceInProgress)
 		}
@@ -99,11 +99,11 @@ func (g *fakeGroup) answer(broker int32, req kmsg.Request) kmsg.Response {
 	case *kmsg.OffsetFetchRequest:
 		return g.committed(req, code)
 	}
-	panic(fmt.Sprintf("a request that nobody serves: %T", req))
+	panic(fmt.Sprintf("unexpected request %T", req))
 }
 
-// known is the code for a member that says it is of a generation.
-func (g *fakeGroup) known(id string, generation int32, code errcode.Code) errcode.Code {
+// validate returns the error code for a request with the given member ID and generation.
+func (g *fakeGroup) validate(id string, generation int32, code errcode.Code) errcode.Code {
 	m := g.member(id)
 	switch {
 	case code != errcode.None:
@@ -113,7 +113,7 @@ func (g *fakeGroup) known(id string, generation int32, code errcode.Code) errcod
 	case generation != g.generation:
 		return illegalGeneration
 	}
-	m.heard = g.now
+	m.lastSeen = g.now
 	return errcode.None
 }
 
@@ -127,13 +127,13 @@ func (g *fakeGroup) join(req *kmsg.JoinGroupRequest, code errcode.Code) kmsg.Res
 	case req.MemberID == "":
 		g.ids++
 		resp.MemberID, resp.ErrorCode = fmt.Sprintf("m%d", g.ids), int16(memberIDRequired)
-		g.members = append(g.members, &fakeGroupMember{id: resp.MemberID, pending: true, heard: g.now})
+		g.members = append(g.members, &fakeGroupMember{id: resp.MemberID, pending: true, lastSeen: g.now})
 		return resp
 	case m == nil:
 		resp.ErrorCode = int16(unknownMemberID)
 		return resp
 	}
-	m.heard = g.now
+	m.lastSeen = g.now
 	if !m.granted {
 		if g.state != "joining" {
 			g.rebalance()
@@ -167,7 +167,7 @@ func (g *fakeGroup) rebalance() {
 	}
 }
 
-// complete ends the joining when all have joined.
+// complete ends the join phase once all members have joined.
 func (g *fakeGroup) complete() {
 	if g.state != "joining" || slices.ContainsFunc(g.members, func(m *fakeGroupMember) bool { return !m.joined }) {
 		return
@@ -181,13 +181,13 @@ func (g *fakeGroup) complete() {
 		g.leader = g.members[0].id
 	}
 	for _, m := range g.members {
-		m.granted, m.assigned, m.heard = true, nil, g.now
+		m.granted, m.assigned, m.lastSeen = true, nil, g.now
 	}
 }
 
 func (g *fakeGroup) sync(req *kmsg.SyncGroupRequest, code errcode.Code) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.SyncGroupResponse)
-	code = g.known(req.MemberID, req.Generation, code)
+	code = g.validate(req.MemberID, req.Generation, code)
 	if code == errcode.None && g.state == "joining" {
 		code = rebalanceInProgress
 	}
@@ -218,11 +218,11 @@ func (g *fakeGroup) remove(id string) {
 	}
 }
 
-// expire removes members that were not heard for a session, or have not joined in time.
+// expire removes members whose session has expired, or that missed the rebalance deadline.
 func (g *fakeGroup) expire() {
 	for _, m := range slices.Clone(g.members) {
 		session := max(int64(m.join.SessionTimeoutMillis)*millisecond, second)
-		if g.now >= m.heard+session && !(g.state == "joining" && m.joined) || g.state == "joining" && !m.joined &&
+		if g.now >= m.lastSeen+session && !(g.state == "joining" && m.joined) || g.state == "joining" && !m.joined &&
 			g.now >= g.until {
 			g.remove(m.id)
 		}
@@ -231,7 +231,7 @@ func (g *fakeGroup) expire() {
 
 func (g *fakeGroup) commit(req *kmsg.OffsetCommitRequest, code errcode.Code) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.OffsetCommitResponse)
-	code = g.known(req.MemberID, req.Generation, code)
+	code = g.validate(req.MemberID, req.Generation, code)
 	if code == errcode.None && g.state == "syncing" {
 		code = rebalanceInProgress
 	}

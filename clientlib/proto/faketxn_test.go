@@ -10,32 +10,33 @@ import (
 	"odradek/core/record"
 )
 
-// fakeTxns is the coordinator of one transactional id, written from what Kafka's does. Markers are there at once.
+// fakeTxns models Kafka's coordinator for one transactional ID. Markers take effect immediately.
 type fakeTxns struct {
-	t         rapid.TB
-	f         *fakeCluster
-	version   int16 // transaction.version
-	broker    int32 // who coordinates
-	pid       int64
-	epoch     int16
-	last      int16 // the epoch before, of whoever may repeat a request; -1: none
-	state     string
-	parts     map[int32]bool
-	committed map[string]bool // by value: how the transaction of a record ended
-	offsets   map[TopicPartition]int64
-	pending   map[TopicPartition]int64
-	refuse    []errcode.Code // of the next answers
-	usedUp    int64          // the producer id before, if its owner may go on as the present one; -1: it may not
+	t            rapid.TB
+	f            *fakeCluster
+	version      int16 // transaction.version
+	broker       int32 // the coordinator's broker ID
+	pid          int64
+	epoch        int16
+	last         int16 // the previous epoch, valid for a retried request; -1 if none
+	state        string
+	parts        map[int32]bool
+	committed    map[string]bool // the outcome of each record's transaction, by value
+	offsets      map[TopicPartition]int64
+	pending      map[TopicPartition]int64
+	injected     []errcode.Code // error codes for the next responses
+	exhaustedPID int64          // the previous producer ID, if its owner may continue; otherwise -1
 }
 
 func newFakeTxns(t rapid.TB, f *fakeCluster, version int16) *fakeTxns {
-	return &fakeTxns{t: t, f: f, version: version, state: "empty", last: -1, usedUp: -1, parts: map[int32]bool{}, committed: map[string]bool{},
-		offsets: map[TopicPartition]int64{}, pending: map[TopicPartition]int64{}}
+	return &fakeTxns{t: t, f: f, version: version, state: "empty", last: -1, exhaustedPID: -1, parts: map[int32]bool{},
+		committed: map[string]bool{},
+		offsets:   map[TopicPartition]int64{}, pending: map[TopicPartition]int64{}}
 }
 
-func (x *fakeTxns) serves(resp *kmsg.ApiVersionsResponse) {
+func (x *fakeTxns) advertise(resp *kmsg.ApiVersionsResponse) {
 	second := int16(0)
-	if x.version >= secondProtocol {
+	if x.version >= protocolV2 {
 		second = 1
 	}
 	resp.ApiKeys[0].MaxVersion = 11 + second
@@ -51,7 +52,7 @@ func (x *fakeTxns) serves(resp *kmsg.ApiVersionsResponse) {
 	resp.FinalizedFeatures = append(resp.FinalizedFeatures, kmsg.ApiVersionsResponseFinalizedFeature{Name: "transaction.version", MaxVersionLevel: x.version, MinVersionLevel: x.version})
 }
 
-func (x *fakeTxns) answer(broker int32, req kmsg.Request) kmsg.Response {
+func (x *fakeTxns) respond(broker int32, req kmsg.Request) kmsg.Response {
 	if find, ok := req.(*kmsg.FindCoordinatorRequest); ok {
 		resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
 		resp.Coordinators = append(resp.Coordinators, kmsg.FindCoordinatorResponseCoordinator{Key: find.CoordinatorKeys[0], NodeID: x.broker, Host: "b", Port: 9000 + x.broker})
@@ -60,8 +61,8 @@ func (x *fakeTxns) answer(broker int32, req kmsg.Request) kmsg.Response {
 	code := errcode.None
 	if broker != x.broker {
 		code = errcode.NotCoordinator
-	} else if len(x.refuse) > 0 {
-		code, x.refuse = x.refuse[0], x.refuse[1:]
+	} else if len(x.injected) > 0 {
+		code, x.injected = x.injected[0], x.injected[1:]
 	}
 	switch req := req.(type) {
 	case *kmsg.InitProducerIDRequest:
@@ -74,7 +75,7 @@ func (x *fakeTxns) answer(broker int32, req kmsg.Request) kmsg.Response {
 	case *kmsg.AddPartitionsToTxnRequest:
 		resp := req.ResponseKind().(*kmsg.AddPartitionsToTxnResponse)
 		if code == errcode.None {
-			code = x.begins(req.ProducerID, req.ProducerEpoch)
+			code = x.addToTxn(req.ProducerID, req.ProducerEpoch)
 		}
 		for _, t := range req.Topics {
 			out := kmsg.NewAddPartitionsToTxnResponseTopic()
@@ -89,7 +90,7 @@ func (x *fakeTxns) answer(broker int32, req kmsg.Request) kmsg.Response {
 	case *kmsg.AddOffsetsToTxnRequest:
 		resp := req.ResponseKind().(*kmsg.AddOffsetsToTxnResponse)
 		if code == errcode.None {
-			code = x.begins(req.ProducerID, req.ProducerEpoch)
+			code = x.addToTxn(req.ProducerID, req.ProducerEpoch)
 		}
 		resp.ErrorCode = int16(code)
 		return resp
@@ -103,7 +104,7 @@ func (x *fakeTxns) answer(broker int32, req kmsg.Request) kmsg.Response {
 		resp.ErrorCode, resp.ProducerID, resp.ProducerEpoch = int16(code), x.pid, x.epoch
 		return resp
 	}
-	panic(fmt.Sprintf("a request that nobody serves: %T", req))
+	panic(fmt.Sprintf("unexpected request %T", req))
 }
 
 func (x *fakeTxns) init(req *kmsg.InitProducerIDRequest) errcode.Code {
@@ -121,8 +122,8 @@ func (x *fakeTxns) init(req *kmsg.InitProducerIDRequest) errcode.Code {
 	return errcode.None
 }
 
-// begins adds something to the transaction.
-func (x *fakeTxns) begins(pid int64, epoch int16) errcode.Code {
+// addToTxn validates the producer, and marks the transaction as ongoing.
+func (x *fakeTxns) addToTxn(pid int64, epoch int16) errcode.Code {
 	switch {
 	case pid != x.pid:
 		return invalidProducerIDMapping
@@ -135,8 +136,8 @@ func (x *fakeTxns) begins(pid int64, epoch int16) errcode.Code {
 
 func (x *fakeTxns) commitOffsets(req *kmsg.TxnOffsetCommitRequest, code errcode.Code) kmsg.Response {
 	resp := req.ResponseKind().(*kmsg.TxnOffsetCommitResponse)
-	if code == errcode.None && req.GetVersion() >= txnCommitSecond {
-		code = x.begins(req.ProducerID, req.ProducerEpoch)
+	if code == errcode.None && req.GetVersion() >= txnCommitV2 {
+		code = x.addToTxn(req.ProducerID, req.ProducerEpoch)
 	}
 	if code == errcode.None && (x.state != "ongoing" || req.ProducerEpoch != x.epoch) {
 		code = errcode.InvalidProducerEpoch
@@ -157,9 +158,9 @@ func (x *fakeTxns) commitOffsets(req *kmsg.TxnOffsetCommitRequest, code errcode.
 
 func (x *fakeTxns) end(req *kmsg.EndTxnRequest) errcode.Code {
 	done := map[bool]string{true: "committed", false: "aborted"}[req.Commit]
-	second := req.GetVersion() >= endTxnSecond
+	second := req.GetVersion() >= endTxnV2
 	switch {
-	case second && !req.Commit && req.ProducerID == x.usedUp && x.state == "aborted":
+	case second && !req.Commit && req.ProducerID == x.exhaustedPID && x.state == "aborted":
 		return errcode.None
 	case req.ProducerID != x.pid:
 		return invalidProducerIDMapping
@@ -195,7 +196,7 @@ func (x *fakeTxns) complete(commit bool) {
 			}
 		}
 	}
-	for tp, offset := range x.pending { // any order: each by itself
+	for tp, offset := range x.pending { // any order: independent
 		if commit {
 			x.offsets[tp] = offset
 		}
@@ -203,7 +204,7 @@ func (x *fakeTxns) complete(commit bool) {
 	clear(x.pending)
 }
 
-// expire aborts a transaction that took too long.
+// expire aborts a transaction as if it had timed out.
 func (x *fakeTxns) expire() {
 	if x.state == "ongoing" {
 		x.complete(false)
@@ -211,20 +212,21 @@ func (x *fakeTxns) expire() {
 	}
 }
 
-// useUp aborts a transaction whose producer has the last epoch. The next one has another id, which the same client may take, or another has taken.
-func (x *fakeTxns) useUp(taken bool) {
+// exhaustEpochs aborts a transaction whose producer has the maximum epoch, and allocates a new producer ID. If taken is
+// set, another client owns the new ID.
+func (x *fakeTxns) exhaustEpochs(taken bool) {
 	x.complete(false)
-	if x.usedUp = x.pid; taken {
-		x.usedUp = -1
+	if x.exhaustedPID = x.pid; taken {
+		x.exhaustedPID = -1
 	}
 	x.pid, x.epoch, x.last = x.pid+1, 0, -1
 }
 
-// allows is what a leader finds out about a batch before it takes it.
-func (x *fakeTxns) allows(partition int32, data []byte, version int16) errcode.Code {
+// verify performs the checks that a partition leader makes before it appends a transactional batch.
+func (x *fakeTxns) verify(partition int32, data []byte, version int16) errcode.Code {
 	b, err := record.ParseHeader(data)
 	if err != nil || b.Attributes&record.AttrTransactional == 0 {
-		x.t.Fatalf("a batch outside of any transaction: %v", err)
+		x.t.Fatalf("a batch is not transactional: %v", err)
 	}
 	switch {
 	case int64(b.ProducerID) != x.pid:
@@ -233,9 +235,9 @@ func (x *fakeTxns) allows(partition int32, data []byte, version int16) errcode.C
 		return errcode.InvalidProducerEpoch
 	case len(x.f.parts[partition].producers[producerKey(&b)]) == 0 && b.BaseSequence != 0:
 		return errcode.OutOfOrderSequenceNumber
-	case version >= produceSecond:
+	case version >= produceV2:
 		x.parts[partition] = true
-		return x.begins(int64(b.ProducerID), b.ProducerEpoch)
+		return x.addToTxn(int64(b.ProducerID), b.ProducerEpoch)
 	case !x.parts[partition]:
 		x.t.Fatalf("partition %d was not added", partition)
 	}

@@ -240,7 +240,7 @@ func (k *Consumer) partition(c *Client, w *told, from *peer, q *kmsg.FetchRespon
 	if code := errcode.Code(q.ErrorCode); code != errcode.None {
 		w.next = record.NoOffset // the session has to be told again
 		if from.broker == p.nearby {
-			k.leave(c, p)
+			k.fallBackToLeader(c, p)
 			return
 		}
 		if code == errcode.OffsetOutOfRange {
@@ -254,7 +254,7 @@ func (k *Consumer) partition(c *Client, w *told, from *peer, q *kmsg.FetchRespon
 		return
 	}
 	p.failures, p.checked, p.why = 0, max(p.checked, w.epoch), nil
-	if k.sent(c, p, q) && len(q.RecordBatches) == 0 {
+	if k.redirected(c, p, q) && len(q.RecordBatches) == 0 {
 		return
 	}
 	p.watermark = record.Offset(q.HighWatermark)

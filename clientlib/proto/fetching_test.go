@@ -8,8 +8,8 @@ import (
 	"odradek/core/record"
 )
 
-// TestAssignedAgainWithinSession: a partition that was given back and assigned again between two fetches is named once, and not forgotten in the same request: the
-// broker would drop it, and nothing more would be read of it.
+// TestAssignedAgainWithinSession covers a partition that is unassigned and assigned again between two fetches. The
+// request must list it once and must not also forget it, or the broker would drop it from the session for good.
 func TestAssignedAgainWithinSession(t *testing.T) {
 	for _, byID := range []bool{true, false} {
 		c := NewClient(Config{Bootstrap: []string{"b:1"}})
@@ -19,7 +19,7 @@ func TestAssignedAgainWithinSession(t *testing.T) {
 		k.name(c, s, kmsg.NewPtrFetchRequest(), k.find("t", 0))
 		k.Unassign(c, 0, "t", 0)
 		k.Assign(c, 0, "t", 0, At(5))
-		if !byID { // a session that goes by names does not notice that the topic was made anew
+		if !byID { // a session that uses names does not notice a recreated topic
 			c.meta.topics["t"].id = record.UUID{7}
 		}
 		s.told[0].keep = false
@@ -27,14 +27,16 @@ func TestAssignedAgainWithinSession(t *testing.T) {
 		k.name(c, s, req, k.find("t", 0))
 		s.forget(req)
 		if len(req.Topics) != 1 || len(req.ForgottenTopics) != 0 || len(s.told) != 1 {
-			t.Errorf("by id %t: %d topics are named, %d forgotten", byID, len(req.Topics), len(req.ForgottenTopics))
+			t.Errorf("by ID %t: the request lists %d topics and forgets %d", byID, len(req.Topics),
+				len(req.ForgottenTopics))
 		}
 	}
 }
 
-// TestLeaderOfBefore: whoever led before the records that a group has committed may be cut off, say that he leads, and call the group's offset outside the log. He is not asked: else all would be read again
-// (seed 704306 of txn).
-func TestLeaderOfBefore(t *testing.T) {
+// TestStaleLeaderIsNotFetchedFrom covers a partitioned former leader whose epoch is older than that of the group's
+// committed offset. It would report the offset as out of range, and the consumer would read everything again (seed
+// 704306 of the profile txn).
+func TestStaleLeaderIsNotFetchedFrom(t *testing.T) {
 	s := newStage(t, 5, 3, ResetEarliest)
 	s.k.Assign(s.c, s.now, s.f.topic, 0, Earliest())
 	s.run()
@@ -50,12 +52,14 @@ func TestLeaderOfBefore(t *testing.T) {
 		s.wait(100 * millisecond)
 	}
 	if s.f.given[1] != 1 || p.next != 3 || len(s.c.fx.Moved) > 0 {
-		t.Errorf("the new leader gave %d records, and the next one is %d; %v", s.f.given[1], p.next, s.c.fx.Moved)
+		t.Errorf("the new leader returned %d records, and the next offset is %d; %v", s.f.given[1], p.next,
+			s.c.fx.Moved)
 	}
 }
 
-// TestEpochOfElsewhere: a group's offset may say an epoch that its topic has never had, as one that was copied from another cluster. In the end it is read all the same.
-func TestEpochOfElsewhere(t *testing.T) {
+// TestCommittedEpochFromAnotherCluster checks that a committed offset with a leader epoch that the topic never had,
+// such as one copied from another cluster, is eventually read anyway.
+func TestCommittedEpochFromAnotherCluster(t *testing.T) {
 	s := newStage(t, 5, 3, ResetEarliest)
 	s.k.Assign(s.c, s.now, s.f.topic, 0, Earliest())
 	s.run()
@@ -70,6 +74,6 @@ func TestEpochOfElsewhere(t *testing.T) {
 		s.wait(s.c.cfg.MetadataMaxAge / 50)
 	}
 	if s.f.given[0] != given+1 || p.next != 3 {
-		t.Errorf("%d records were given, and the next one is %d", s.f.given[0]-given, p.next)
+		t.Errorf("%d records were returned, and the next offset is %d", s.f.given[0]-given, p.next)
 	}
 }

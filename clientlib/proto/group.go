@@ -10,16 +10,15 @@ import (
 	"odradek/core/record"
 )
 
-// GroupConfig is what a Group is made from. Zero values stand for the defaults in brackets, which
-// are Kafka's of the same name.
+// GroupConfig configures a Group. A zero value selects the default shown in brackets, which is also Kafka's default.
 //
-// Durations count nanoseconds, although Kafka's properties count milliseconds. Applications use
-// clientlib.GroupConfig, whose durations have the type time.Duration.
+// Durations count nanoseconds, although Kafka's properties count milliseconds. Applications use clientlib.GroupConfig,
+// whose durations have the type time.Duration.
 type GroupConfig struct {
 	ID                string         // group.id
-	InstanceID        string         // group.instance.id; empty: a dynamic member
-	Topics            []string       // or Pattern
-	Pattern           *regexp.Regexp // topics whose whole name matches, present and future ones
+	InstanceID        string         // group.instance.id; empty for a dynamic member
+	Topics            []string       // set either Topics or Pattern
+	Pattern           *regexp.Regexp // must match the whole name; includes future topics
 	Assignors         []Assignor     // partition.assignment.strategy [range, cooperative-sticky]
 	SessionTimeout    int64          // session.timeout.ms [45 s]
 	HeartbeatInterval int64          // heartbeat.interval.ms [3 s]
@@ -27,8 +26,8 @@ type GroupConfig struct {
 	AutoCommit        int64          // auto.commit.interval.ms [5 s]; negative: the application commits
 	Rack              string
 
-	NextGen        bool   // group.protocol=consumer (KIP-848): the coordinator assigns, and says how often it wants to hear of the member
-	ServerAssignor string // group.remote.assignor, of NextGen; empty: what the coordinator takes
+	NextGen        bool   // group.protocol=consumer (KIP-848): the coordinator assigns and sets the intervals
+	ServerAssignor string // group.remote.assignor for NextGen; empty lets the coordinator choose
 }
 
 func (cfg GroupConfig) withDefaults() GroupConfig {
@@ -50,90 +49,89 @@ func (cfg GroupConfig) withDefaults() GroupConfig {
 	return cfg
 }
 
-// groupPhase says how far a member is with joining.
+// groupPhase is a member's progress through the join protocol.
 type groupPhase uint8
 
 const (
-	groupOutside   groupPhase = iota // a JoinGroup is due, or under way
-	groupAssigning                   // it leads, and waits to know the topics of all members
-	groupSyncing                     // a SyncGroup is due, or under way
+	groupOutside   groupPhase = iota // a JoinGroup is due or in flight
+	groupAssigning                   // the member is the leader, and waits for topic metadata
+	groupSyncing                     // a SyncGroup is due or in flight
 	groupStable
 	groupClosed
 )
 
-// Group is a member of a consumer group by the classic protocol. It decides which partitions its
-// Consumer reads.
+// Group is the state machine of a consumer group member. It decides which partitions its Consumer reads. This file and
+// groupjoin.go implement the classic protocol, and groupnextgen.go implements KIP-848.
 //
-// The application takes part in a rebalance within its polls: TakeEvent names partitions that it
-// gets or loses, Handled says that it has done what it does then. A member that does not poll holds
-// the others up, until MaxPollInterval is over.
+// The application takes part in a rebalance during its polls: TakeEvent returns the partitions that it gains or loses,
+// and Handled confirms that it has reacted. A member that does not poll blocks the rebalance until MaxPollInterval
+// expires.
 type Group struct {
-	cfg   GroupConfig
-	k     *Consumer
-	eager bool // partitions are given back before each rebalance
+	cfg      GroupConfig
+	consumer *Consumer
+	eager    bool // all partitions are revoked before each rebalance
 
-	phase      groupPhase
-	member     string
-	generation int32 // -1: no member of any
-	protocol   string
-	rejoin     bool // a rebalance is due or under way
-	closing    bool
-	awaitsID   bool   // the Join under way only asks for a member id
-	asked      uint64 // Join, Sync or Heartbeat under way; 0: none
-	last       uint64 // of requests
-	since      int64  // not before: the next Join
-	failures   int
-	heard      int64  // when the coordinator last took us for a member
-	beatAt     int64  // the next heartbeat
-	failed     *Error // of joining; the next poll tells it
-	fenced     *Error // another member has the instance id: this one is of no use any more
-	why        *Error // what last went wrong and is tried again
+	phase       groupPhase
+	member      string
+	generation  int32 // -1 while not a member
+	protocol    string
+	rejoin      bool // a rebalance is due or in progress
+	closing     bool
+	awaitsID    bool   // the JoinGroup in flight only requests a member ID
+	inFlight    uint64 // the ID of the JoinGroup, SyncGroup or Heartbeat in flight, or 0
+	lastID      uint64 // the last request ID used
+	retryAt     int64  // the earliest time of the next JoinGroup
+	failures    int
+	confirmedAt int64  // when the coordinator last confirmed the membership
+	heartbeatAt int64  // when the next heartbeat is due
+	failed      *Error // a join failure, for the next poll to return
+	fenced      *Error // permanent: another member has taken the instance ID
+	lastErr     *Error // the last error that is being retried
 
-	members []groupMember // as leader: of this generation
+	members []groupMember // leader only: the members of this generation
 	plan    []kmsg.SyncGroupRequestGroupAssignment
-	counts  map[string]int32 // as leader: partitions of the topics that plan was made for
-	joined  []string         // topics that the last Join named
+	counts  map[string]int32 // leader only: the partition counts that plan is based on
+	joined  []string         // the topics in the last JoinGroup
 	topics  topicPattern
 
 	polling bool
-	joins   bool  // it has polled since it was last outside for good reason
-	polled  int64 // when it last began or ended a poll
+	active  bool  // the application is polling, so the member should be in the group
+	polled  int64 // when a poll last began or ended
 
-	owned    []TopicPartition // that the application was told to have, sorted
-	previous []TopicPartition // of the last assignment, for the sticky assignor
+	owned    []TopicPartition // the partitions reported to the application, sorted
+	previous []TopicPartition // the last assignment, for the sticky assignor
 	events   []groupEvent
 
 	commits   []*groupCommit
-	commitAt  int64 // the next auto commit
+	commitAt  int64 // when the next automatic commit is due
 	positions positionLookup
 	next      nextGen
 }
 
-// NewGroup makes the client's consumer a member of a group. It joins with the first poll.
+// NewGroup makes the client's consumer a member of a group. The member joins during the first poll.
 func (c *Client) NewGroup(cfg GroupConfig, k *Consumer) *Group {
-	g := &Group{cfg: cfg.withDefaults(), k: k, generation: -1}
+	g := &Group{cfg: cfg.withDefaults(), consumer: k, generation: -1}
 	g.eager = !g.cfg.NextGen && slices.ContainsFunc(g.cfg.Assignors, func(a Assignor) bool { return !a.cooperative() })
 	c.parts[ownGroup] = g
 	return g
 }
 
-// BeginPoll tells that the application has dealt with what earlier polls returned, and waits for
-// more.
+// BeginPoll records that the application has processed the results of earlier polls and is waiting for more.
 func (g *Group) BeginPoll(c *Client, now int64) {
 	g.polling, g.polled = true, now
 	if !g.closing {
-		g.joins = true
+		g.active = true
 	}
-	for _, p := range g.k.list {
-		p.inGroup.dealt, p.inGroup.dealtEpoch = p.position, p.readEpoch
+	for _, p := range g.consumer.list {
+		p.inGroup.processed, p.inGroup.processedEpoch = p.position, p.readEpoch
 	}
 	c.run(now)
 }
 
-// EndPoll tells that the application is at work.
+// EndPoll records that the application is processing records.
 func (g *Group) EndPoll(now int64) { g.polling, g.polled = false, now }
 
-// Failure returns why the group cannot be joined, once. Only the failure of a fenced member stays.
+// Failure returns the reason why the member cannot join, and clears it. Only the error of a fenced member is permanent.
 func (g *Group) Failure() *Error {
 	if g.fenced != nil {
 		return g.fenced
@@ -143,10 +141,10 @@ func (g *Group) Failure() *Error {
 	return err
 }
 
-// Owned are the partitions that the application has, sorted.
+// Owned returns the application's partitions, sorted.
 func (g *Group) Owned() []TopicPartition { return slices.Clone(g.owned) }
 
-// Member is how the coordinator knows this member. The generation is -1 while it is none.
+// Member returns the member ID and generation. The generation is -1 while the client is not a member.
 func (g *Group) Member() (id string, generation int32) { return g.member, g.generation }
 
 func (g *Group) advance(c *Client) {
@@ -157,7 +155,7 @@ func (g *Group) advance(c *Client) {
 	g.watchSession(c)
 	g.watchTopics(c)
 	if g.phase == groupStable && !g.cfg.NextGen {
-		g.giveBack(c)
+		g.prepareRejoin(c)
 		g.heartbeat(c)
 	}
 	if g.cfg.NextGen && g.closing && len(g.events) == 0 && len(g.owned) > 0 {
@@ -166,9 +164,9 @@ func (g *Group) advance(c *Client) {
 	g.autoCommit(c)
 	g.prepareEvent(c)
 	g.sendCommits(c)
-	g.prepareEvent(c) // the commit that it waited for may have ended
+	g.prepareEvent(c) // the commit that the event waited for may have ended
 	if g.cfg.NextGen {
-		g.beat848(c)
+		g.heartbeat848(c)
 	} else if g.phase == groupOutside {
 		g.join(c)
 	}
@@ -181,8 +179,8 @@ func (g *Group) advance(c *Client) {
 	g.lookUpPositions(c)
 }
 
-// giveBack prepares the next Join: an eager member first gives back all that it has.
-func (g *Group) giveBack(c *Client) {
+// prepareRejoin prepares the next JoinGroup. An eager member first revokes all its partitions.
+func (g *Group) prepareRejoin(c *Client) {
 	if !g.rejoin && !g.closing || len(g.events) > 0 {
 		return
 	}
@@ -193,68 +191,67 @@ func (g *Group) giveBack(c *Client) {
 	if g.closing {
 		return
 	}
-	g.commitDealt(c, g.owned)
+	g.commitProcessed(c, g.owned)
 	g.phase, g.rejoin = groupOutside, false
 }
 
-// watchPolls leaves the group when the application has not polled for too long: others take over
+// watchPolls leaves the group if the application has not polled within MaxPollInterval, so that other members take over
 // its partitions.
 func (g *Group) watchPolls(c *Client) {
 	if g.polling {
 		g.polled = c.now
 	}
-	if !g.joins || g.closing || c.now < g.polled+g.cfg.MaxPollInterval {
+	if !g.active || g.closing || c.now < g.polled+g.cfg.MaxPollInterval {
 		return
 	}
-	g.joins = false
+	g.active = false
 	if g.cfg.InstanceID == "" && g.member != "" {
 		if p, _ := c.coordinatorPeer(GroupCoordinator, g.cfg.ID, forAll); p != nil && p.ready() {
-			g.last++ // nobody waits for the answer: without it the session ends
+			g.lastID++ // best effort: if the request is lost, the session expires
 			c.ask(p, g.Leaving("the application has not polled for max.poll.interval.ms"), -1,
-				tag{ownGroup, g.last}, c.cfg.RequestTimeout)
+				tag{ownGroup, g.lastID}, c.cfg.RequestTimeout)
 		}
 		g.member = ""
 	}
-	g.lose()
+	g.loseMembership()
 }
 
-// watchSession gives everything up when the coordinator has not been heard for a session: it may
-// have given the partitions to others.
+// watchSession drops all partitions if the coordinator has not responded for a whole session, because it may have
+// assigned them to other members.
 func (g *Group) watchSession(c *Client) {
-	if g.phase != groupStable && g.asked != 0 {
-		g.heard = c.now // no session ends while a Join or Sync waits
+	if g.phase != groupStable && g.inFlight != 0 {
+		g.confirmedAt = c.now // a session does not expire during JoinGroup or SyncGroup
 	}
-	if g.generation >= 0 && c.now >= g.heard+g.cfg.SessionTimeout {
-		g.lose()
+	if g.generation >= 0 && c.now >= g.confirmedAt+g.cfg.SessionTimeout {
+		g.loseMembership()
 	}
 }
 
-// lose takes up that this is no member of any generation: what it had may be read by others
-// already.
-func (g *Group) lose() {
+// loseMembership handles the loss of membership. Other members may already be consuming the partitions.
+func (g *Group) loseMembership() {
 	var kept []groupEvent
 	lost := g.owned
 	for _, e := range g.events {
-		if e.telling || e.Kind == Lost {
+		if e.delivered || e.Kind == Lost {
 			kept = append(kept, e)
 		}
-		if e.telling && e.Kind == Revoked {
+		if e.delivered && e.Kind == Revoked {
 			lost = without(lost, e.Partitions)
 		}
 	}
 	for _, tp := range g.owned {
-		g.k.remove(tp)
+		g.consumer.remove(tp)
 	}
 	g.owned, g.events = nil, kept
 	if len(lost) > 0 {
 		g.events = append(g.events, groupEvent{GroupEvent: GroupEvent{Lost, lost}})
 	}
-	g.generation, g.asked, g.awaitsID, g.rejoin, g.phase = -1, 0, false, false, groupOutside
+	g.generation, g.inFlight, g.awaitsID, g.rejoin, g.phase = -1, 0, false, false, groupOutside
 	g.members, g.plan, g.counts = nil, nil, nil
 	g.next = nextGen{}
 }
 
-// without are the partitions of list that are not in other.
+// without returns the partitions of list that are not in other.
 func without(list, other []TopicPartition) (out []TopicPartition) {
 	for _, tp := range list {
 		if !slices.Contains(other, tp) {
@@ -273,28 +270,27 @@ func (g *Group) deadline(c *Client) (at int64, ok bool) {
 	if g.phase == groupClosed {
 		return 0, false
 	}
-	if g.joins {
+	if g.active {
 		soonest(g.polled + g.cfg.MaxPollInterval)
 	}
 	if g.generation >= 0 {
-		soonest(g.heard + g.cfg.SessionTimeout)
-		soonest(g.beatAt)
+		soonest(g.confirmedAt + g.cfg.SessionTimeout)
+		soonest(g.heartbeatAt)
 		if g.cfg.AutoCommit > 0 {
 			soonest(g.commitAt)
 		}
 	}
-	soonest(g.since)
-	soonest(g.topics.since)
-	soonest(g.positions.since)
+	soonest(g.retryAt)
+	soonest(g.topics.refreshAt)
+	soonest(g.positions.retryAt)
 	for _, m := range g.commits {
-		soonest(m.since)
+		soonest(m.retryAt)
 		soonest(m.until)
 	}
 	return at, ok
 }
 
-// peer returns the coordinator's connection for a purpose; nil while there is none. An error is
-// final.
+// peer returns a connection to the coordinator, or nil while there is none. An error is not retriable.
 func (g *Group) peer(c *Client, use purpose) (*peer, *Error) {
 	p, err := c.coordinatorPeer(GroupCoordinator, g.cfg.ID, use)
 	if err != nil || p == nil || !c.reach(p) {
@@ -313,16 +309,16 @@ func (g *Group) answered(c *Client, p *peer, a *reply) {
 		g.committed(c, p, a.tag.id, resp)
 		return
 	case *kmsg.OffsetFetchResponse:
-		g.positioned(c, p, a.tag.id, resp)
+		g.onOffsetFetch(c, p, a.tag.id, resp)
 		return
 	case *kmsg.MetadataResponse:
 		g.topics.answered(c, resp)
 		return
 	}
-	if g.asked != a.tag.id || g.phase == groupClosed {
-		return // of a generation that is over, or of a Leave
+	if g.inFlight != a.tag.id || g.phase == groupClosed {
+		return // a response for an old generation, or to LeaveGroup
 	}
-	g.asked, g.awaitsID = 0, false
+	g.inFlight, g.awaitsID = 0, false
 	switch resp := a.resp.(type) {
 	case *kmsg.JoinGroupResponse:
 		g.onJoined(c, p, resp)
@@ -340,49 +336,48 @@ func (g *Group) lost(c *Client, at *peer, t tag, req kmsg.Request, cause error) 
 	c.forgetCoordinator(GroupCoordinator, g.cfg.ID)
 	switch req.(type) {
 	case *kmsg.OffsetCommitRequest:
-		g.uncommitted(c, t.id, why)
+		g.retryCommit(c, t.id, why)
 		return
 	case *kmsg.OffsetFetchRequest:
-		g.positions.again(c, t.id)
+		g.positions.backOff(c, t.id)
 		return
 	case *kmsg.MetadataRequest:
-		g.topics.again(c)
+		g.topics.backOff(c)
 		return
 	}
-	if g.asked != t.id || g.phase == groupClosed {
+	if g.inFlight != t.id || g.phase == groupClosed {
 		return
 	}
-	g.asked, g.awaitsID = 0, false
+	g.inFlight, g.awaitsID = 0, false
 	switch req.(type) {
-	case *kmsg.ConsumerGroupHeartbeatRequest: // whether it was heard nobody knows: everything is said again
-		g.next.told = false
-		g.since = c.now + c.cfg.RetryBackoff
+	case *kmsg.ConsumerGroupHeartbeatRequest: // the outcome is unknown, so resend the full state
+		g.next.synced = false
+		g.retryAt = c.now + c.cfg.RetryBackoff
 	case *kmsg.HeartbeatRequest:
-		g.beatAt = c.now + c.cfg.RetryBackoff
-	case *kmsg.SyncGroupRequest, *kmsg.JoinGroupRequest: // whether it was carried out shows when we join again
+		g.heartbeatAt = c.now + c.cfg.RetryBackoff
+	case *kmsg.SyncGroupRequest, *kmsg.JoinGroupRequest: // the next JoinGroup reveals the outcome
 		g.joinAgain(c, why)
 	}
-	g.why = why
+	g.lastErr = why
 }
 
-// groupPosition is what a group knows of a partition that it reads.
+// groupPosition is the group's state for one assigned partition.
 type groupPosition struct {
-	revoking   bool          // nothing more is given out of it
-	dealt      record.Offset // the application has dealt with what is before
-	dealtEpoch record.Epoch
-	saved      record.Offset // as last committed; NoOffset: never, as far as is known
+	revoking       bool          // no more records are returned from it
+	processed      record.Offset // the application has processed all records before this offset
+	processedEpoch record.Epoch
+	saved          record.Offset // the last committed offset, or NoOffset if none is known
 }
 
-// uncommitted reports whether it is still to be found out where the group stands in a partition.
-func (p *inPartition) uncommitted() bool { return p.start.kind == startCommitted }
+// needsCommittedOffset reports whether the partition is waiting for the lookup of its committed offset.
+func (p *inPartition) needsCommittedOffset() bool { return p.start.kind == startCommitted }
 
-// add has the consumer read a partition from where the group stands, unless the application seeks
-// first.
+// add assigns a partition to the consumer. It starts at the committed offset, unless the application seeks first.
 func (k *Consumer) add(c *Client, tp TopicPartition) {
 	k.remove(tp)
 	p := &inPartition{topic: tp.Topic, partition: tp.Partition, watermark: record.NoOffset, logStart: record.NoOffset,
 		nearby: -1}
-	p.inGroup = groupPosition{dealt: record.NoOffset, saved: record.NoOffset}
+	p.inGroup = groupPosition{processed: record.NoOffset, saved: record.NoOffset}
 	i, _ := slices.BinarySearchFunc(k.list, p, compareParts)
 	k.list = slices.Insert(k.list, i, p)
 	c.meta.want(tp.Topic)

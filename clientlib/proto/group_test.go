@@ -12,39 +12,39 @@ import (
 	"odradek/core/record"
 )
 
-// crowd is members of one group, their cluster, and what the applications did.
-type crowd struct {
+// groupModel holds the members of one group, their fake cluster, and what their applications have processed.
+type groupModel struct {
 	t       rapid.TB
 	f       *fakeCluster
 	cfg     GroupConfig
 	now     int64
-	members []*crowdMember
-	read    map[TopicPartition][]*int // how often each record was dealt with, or is being
+	members []*modelMember
+	read    map[TopicPartition][]*int // how often each record has been delivered
 	seed    uint64
 }
 
-// crowdMember is a client with its application.
-type crowdMember struct {
-	in    *crowd
-	c     *Client
-	g     *Group
-	links map[LinkID]*fakeLink
-	order []LinkID
-	told  []TopicPartition // that the application has, by what it was told
-	hand  []*int           // how often the records were given that it is at work on
-	leave bool             // it closes, and leaves when all is given back
-	gone  bool
+// modelMember is a client together with its application.
+type modelMember struct {
+	model      *groupModel
+	c          *Client
+	g          *Group
+	links      map[LinkID]*fakeLink
+	order      []LinkID
+	assigned   []TopicPartition // the partitions that the application has, according to its events
+	processing []*int           // the delivery counters of the records being processed
+	leave      bool             // it is closing, and leaves once everything is revoked
+	gone       bool
 }
 
-func newCrowd(t rapid.TB, partitions int32, cfg GroupConfig) *crowd {
+func newGroupModel(t rapid.TB, partitions int32, cfg GroupConfig) *groupModel {
 	f := newFakeCluster(2, partitions)
 	f.group = newFakeGroup()
 	cfg.ID, cfg.Topics = "readers", []string{f.topic}
-	return &crowd{t: t, f: f, cfg: cfg, read: map[TopicPartition][]*int{}}
+	return &groupModel{t: t, f: f, cfg: cfg, read: map[TopicPartition][]*int{}}
 }
 
 // write appends a batch of one record.
-func (w *crowd) write(partition int32) {
+func (w *groupModel) write(partition int32) {
 	var b record.Builder
 	b.Reset(record.PlainSpec(0))
 	b.Append(1, nil, fmt.Append(nil, w.f.parts[partition].end), nil)
@@ -57,9 +57,9 @@ func (w *crowd) write(partition int32) {
 	}
 }
 
-func (w *crowd) join() *crowdMember {
+func (w *groupModel) join() *modelMember {
 	w.seed++
-	m := &crowdMember{in: w, c: NewClient(Config{Bootstrap: []string{w.f.address(0)}, Seed: w.seed,
+	m := &modelMember{model: w, c: NewClient(Config{Bootstrap: []string{w.f.address(0)}, Seed: w.seed,
 		RequestTimeout: 3 * second}), links: map[LinkID]*fakeLink{}}
 	m.g = m.c.NewGroup(w.cfg, m.c.NewConsumer(ConsumerConfig{Reset: ResetEarliest}))
 	w.members = append(w.members, m)
@@ -67,7 +67,7 @@ func (w *crowd) join() *crowdMember {
 	return m
 }
 
-func (m *crowdMember) take() {
+func (m *modelMember) take() {
 	fx := m.c.Take()
 	for _, id := range fx.Close {
 		m.drop(id)
@@ -84,109 +84,109 @@ func (m *crowdMember) take() {
 	}
 }
 
-func (m *crowdMember) drop(id LinkID) {
+func (m *modelMember) drop(id LinkID) {
 	delete(m.links, id)
 	m.order = slices.DeleteFunc(m.order, func(other LinkID) bool { return other == id })
 }
 
-func (m *crowdMember) cut(id LinkID) {
+func (m *modelMember) cut(id LinkID) {
 	m.drop(id)
-	m.c.Lost(m.in.now, id, errors.New("cut"))
+	m.c.Lost(m.model.now, id, errors.New("cut"))
 	m.take()
 }
 
-// step does what can be done on all links.
-func (m *crowdMember) step() {
+// step makes one step of progress on each link.
+func (m *modelMember) step() {
 	for _, id := range slices.Clone(m.order) {
 		switch l := m.links[id]; {
 		case l == nil:
 		case !l.open:
 			l.open = true
-			m.c.Opened(m.in.now, id)
+			m.c.Opened(m.model.now, id)
 		case len(l.answers) > 0:
 			bytes := l.answers
 			l.answers = nil
-			m.c.Received(m.in.now, id, bytes)
+			m.c.Received(m.model.now, id, bytes)
 		case len(l.requests) > 0:
-			m.in.f.serve(l)
+			m.model.f.serve(l)
 		}
 		m.take()
 	}
 }
 
-// poll is what an application does: events, one chunk of records, and back to work.
-func (m *crowdMember) poll() {
-	m.hand = nil
-	m.g.BeginPoll(m.c, m.in.now)
+// poll acts like an application: it handles events, takes one chunk of records, and starts to process it.
+func (m *modelMember) poll() {
+	m.processing = nil
+	m.g.BeginPoll(m.c, m.model.now)
 	m.takeEvents()
-	if chunk := m.g.k.Take(m.c, m.in.now); chunk != nil {
+	if chunk := m.g.consumer.Take(m.c, m.model.now); chunk != nil {
 		if chunk.Err != nil {
-			m.in.t.Fatal(chunk.Err)
+			m.model.t.Fatal(chunk.Err)
 		}
 		tp := TopicPartition{chunk.Topic, chunk.Partition}
-		if !slices.Contains(m.told, tp) {
-			m.in.t.Fatalf("%v is read by an application that was not told to have it", tp)
+		if !slices.Contains(m.assigned, tp) {
+			m.model.t.Fatalf("%v returned records although it is not assigned", tp)
 		}
 		records, err := chunk.Records(nil, nil)
 		if err != nil {
-			m.in.t.Fatal(err)
+			m.model.t.Fatal(err)
 		}
 		for _, r := range records {
-			for int(r.Offset) >= len(m.in.read[tp]) {
-				m.in.read[tp] = append(m.in.read[tp], new(int))
+			for int(r.Offset) >= len(m.model.read[tp]) {
+				m.model.read[tp] = append(m.model.read[tp], new(int))
 			}
-			*m.in.read[tp][r.Offset]++
-			m.hand = append(m.hand, m.in.read[tp][r.Offset])
+			*m.model.read[tp][r.Offset]++
+			m.processing = append(m.processing, m.model.read[tp][r.Offset])
 		}
-		m.g.EndPoll(m.in.now)
+		m.g.EndPoll(m.model.now)
 	}
 	m.take()
 }
 
-func (m *crowdMember) takeEvents() {
+func (m *modelMember) takeEvents() {
 	if err := m.g.Failure(); err != nil {
-		m.in.t.Fatal(err)
+		m.model.t.Fatal(err)
 	}
 	for e, ok := m.g.TakeEvent(m.c); ok; e, ok = m.g.TakeEvent(m.c) {
 		switch e.Kind {
 		case Assigned:
-			m.told = append(m.told, e.Partitions...)
+			m.assigned = append(m.assigned, e.Partitions...)
 		default:
-			if left := without(m.told, e.Partitions); len(left) != len(m.told)-len(e.Partitions) {
-				m.in.t.Fatalf("%v is taken from an application that has %v", e.Partitions, m.told)
+			if left := without(m.assigned, e.Partitions); len(left) != len(m.assigned)-len(e.Partitions) {
+				m.model.t.Fatalf("%v was revoked from an application that has %v", e.Partitions, m.assigned)
 			} else {
-				m.told = left
+				m.assigned = left
 			}
 		}
-		m.g.Handled(m.c, m.in.now)
+		m.g.Handled(m.c, m.model.now)
 		m.take()
 	}
 	if m.leave && !m.gone && len(m.g.Owned()) == 0 {
 		id, _ := m.g.Member()
 		m.gone = true
-		m.in.f.group.remove(id)
+		m.model.f.group.remove(id)
 		m.g.Closed(m.c)
 	}
 }
 
-// exclusive demands that no partition is with two applications whose members the coordinator knows.
-func (w *crowd) exclusive() {
+// checkExclusive checks that no two members known to the coordinator own the same partition.
+func (w *groupModel) checkExclusive() {
 	owner := map[TopicPartition]string{}
 	for _, m := range w.members {
 		id, _ := m.g.Member()
 		if w.f.group.member(id) == nil {
-			continue // the coordinator has given up on it, and it has not heard so yet
+			continue // the member has expired, but does not know that yet
 		}
-		for _, tp := range m.told {
+		for _, tp := range m.assigned {
 			if other, owned := owner[tp]; owned {
-				w.t.Fatalf("%v is with %s and %s", tp, other, id)
+				w.t.Fatalf("%v is owned by both %s and %s", tp, other, id)
 			}
 			owner[tp] = id
 		}
 	}
 }
 
-func (w *crowd) wait(d int64) {
+func (w *groupModel) wait(d int64) {
 	w.now += d
 	w.f.group.now = w.now
 	for _, m := range w.members {
@@ -195,8 +195,8 @@ func (w *crowd) wait(d int64) {
 	}
 }
 
-// run has all polls and links go on until a state is reached.
-func (w *crowd) run(what string, reached func() bool) {
+// run polls all members and steps all links until reached returns true.
+func (w *groupModel) run(what string, reached func() bool) {
 	for range 1000 {
 		if reached() {
 			return
@@ -205,35 +205,37 @@ func (w *crowd) run(what string, reached func() bool) {
 			m.step()
 			m.poll()
 		}
-		w.exclusive()
+		w.checkExclusive()
 		w.wait(200 * millisecond)
 	}
 	for _, m := range w.members {
 		id, generation := m.g.Member()
-		w.t.Logf("%s of %d: phase %d, %v, events %v, why %v", id, generation, m.g.phase, m.told, m.g.events, m.g.why)
+		w.t.Logf("member %s, generation %d: phase %d, assigned %v, events %v, last error %v", id, generation, m.g.phase,
+			m.assigned, m.g.events, m.g.lastErr)
 	}
-	w.t.Fatalf("never: %s; the group is %s, generation %d", what, w.f.group.state, w.f.group.generation)
+	w.t.Fatalf("timed out waiting until %s; the group is %s, generation %d", what, w.f.group.state,
+		w.f.group.generation)
 }
 
-// even reports whether the partitions are with the members, none with more than one more than
-// another.
-func (w *crowd) even() bool {
+// balanced reports whether the group is stable, all partitions are assigned, and the members' counts differ by at most
+// one.
+func (w *groupModel) balanced() bool {
 	all, least, most := 0, 1<<30, 0
 	for _, m := range w.members {
 		if !m.gone {
-			all, least, most = all+len(m.told), min(least, len(m.told)), max(most, len(m.told))
+			all, least, most = all+len(m.assigned), min(least, len(m.assigned)), max(most, len(m.assigned))
 		}
 	}
 	return all == len(w.f.parts) && most-least <= 1 && w.f.group.state == "stable"
 }
 
-// missed reports whether nobody has dealt with one of the records.
+// missed reports whether any of the records was never processed.
 func missed(times []*int) bool {
 	return slices.ContainsFunc(times, func(n *int) bool { return *n <= 0 })
 }
 
 // done reports whether every record was read, and its offset committed.
-func (w *crowd) done() bool {
+func (w *groupModel) done() bool {
 	for i, p := range w.f.parts {
 		tp := TopicPartition{w.f.topic, int32(i)}
 		if int64(len(w.read[tp])) < p.end || missed(w.read[tp]) || w.f.group.offsets[tp] != p.end {
@@ -243,38 +245,37 @@ func (w *crowd) done() bool {
 	return true
 }
 
-// TestGroupAgainstModel: members come, go, crash and lose connections, the coordinator moves and
-// refuses. No partition is ever with two of them, no committed offset passes over a record that no
-// application has dealt with, and when all is well again everything is read and the partitions are
-// divided evenly.
+// TestGroupAgainstModel lets members join, leave, crash and lose connections, while the coordinator moves and returns
+// errors. No partition may have two owners, and no committed offset may skip an unprocessed record. After the faults
+// stop, all records must be read and the partitions evenly divided.
 func TestGroupAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		kinds := [][]Assignor{{AssignRange}, {AssignSticky}, {AssignCooperativeSticky}, {AssignCooperativeSticky}}
-		w := newCrowd(t, rapid.Int32Range(1, 5).Draw(t, "partitions"),
+		w := newGroupModel(t, rapid.Int32Range(1, 5).Draw(t, "partitions"),
 			GroupConfig{Assignors: rapid.SampledFrom(kinds).Draw(t, "assignors"),
 				SessionTimeout: 6 * second, HeartbeatInterval: second, MaxPollInterval: 30 * second,
 				AutoCommit: second})
 		w.join()
 		for range rapid.IntRange(20, 200).Draw(t, "acts") {
 			w.act(t)
-			w.exclusive()
-			w.judgeCommits()
+			w.checkExclusive()
+			w.checkCommits()
 		}
-		w.f.group.refuse = nil
-		w.run("all is read", func() bool { return w.done() && w.even() })
+		w.f.group.injected = nil
+		w.run("all is read", func() bool { return w.done() && w.balanced() })
 	})
 }
 
-// judgeCommits demands that nothing is committed that no application has dealt with.
-func (w *crowd) judgeCommits() {
+// checkCommits checks that all records below each committed offset have been processed.
+func (w *groupModel) checkCommits() {
 	for tp, offset := range w.f.group.offsets {
 		if int(offset) > len(w.read[tp]) || missed(w.read[tp][:offset]) {
-			w.t.Fatalf("%v is committed up to %d, given were %v", tp, offset, w.read[tp])
+			w.t.Fatalf("%v is committed up to %d, but the delivery counts are %v", tp, offset, w.read[tp])
 		}
 	}
 }
 
-func (w *crowd) act(t *rapid.T) {
+func (w *groupModel) act(t *rapid.T) {
 	m := w.members[rapid.IntRange(0, len(w.members)-1).Draw(t, "member")]
 	switch rapid.IntRange(0, 15).Draw(t, "act") {
 	case 0, 1:
@@ -297,10 +298,10 @@ func (w *crowd) act(t *rapid.T) {
 		}
 	case 13:
 		if living := slices.DeleteFunc(slices.Clone(w.members),
-			func(o *crowdMember) bool { return o.leave }); len(living) > 1 && !m.leave {
+			func(o *modelMember) bool { return o.leave }); len(living) > 1 && !m.leave {
 			if rapid.Bool().Draw(t, "crash") {
-				w.members = slices.DeleteFunc(w.members, func(o *crowdMember) bool { return o == m })
-				for _, given := range m.hand { // its work is lost
+				w.members = slices.DeleteFunc(w.members, func(o *modelMember) bool { return o == m })
+				for _, given := range m.processing { // its unfinished work is lost
 					*given--
 				}
 				return
@@ -313,8 +314,9 @@ func (w *crowd) act(t *rapid.T) {
 	case 14:
 		w.f.group.broker = 1 - w.f.group.broker
 	case 15:
-		w.f.group.refuse = append(w.f.group.refuse, rapid.SampledFrom([]errcode.Code{errcode.CoordinatorLoadInProgress, errcode.NotCoordinator,
-			errcode.CoordinatorNotAvailable, rebalanceInProgress, illegalGeneration, unknownMemberID}).Draw(t,
-			"refusal"))
+		w.f.group.injected = append(w.f.group.injected,
+			rapid.SampledFrom([]errcode.Code{errcode.CoordinatorLoadInProgress, errcode.NotCoordinator,
+				errcode.CoordinatorNotAvailable, rebalanceInProgress, illegalGeneration, unknownMemberID}).Draw(t,
+				"refusal"))
 	}
 }

@@ -11,41 +11,41 @@ import (
 	"odradek/core/record"
 )
 
-// commitVersion is the highest version of OffsetCommit and OffsetFetch in which topics have names.
+// commitVersion is the highest version of OffsetCommit and OffsetFetch that identifies topics by name.
 const commitVersion = 9
 
-// GroupOffset is where a group stands in a partition.
+// GroupOffset is a group's position in a partition.
 type GroupOffset struct {
 	TopicPartition
-	Offset      record.Offset // the next one to read
-	LeaderEpoch record.Epoch  // of the record before it; NoEpoch: unknown
+	Offset      record.Offset // the next offset to read
+	LeaderEpoch record.Epoch  // the epoch of the preceding record, or NoEpoch
 	Metadata    string
 }
 
-// groupCommit is offsets that are being committed.
+// groupCommit is an offset commit in progress.
 type groupCommit struct {
 	id         uint64
-	auto       bool          // nobody waits for its end but the group itself
-	left       []GroupOffset // neither committed nor refused
-	refused    []error
+	auto       bool          // an automatic commit, which produces no Completion
+	pending    []GroupOffset // offsets that have neither succeeded nor failed
+	errs       []error
 	until      int64
-	since      int64 // not before: the next try
+	retryAt    int64 // the earliest time of the next attempt
 	failures   int
-	sent       uint64 // the request under way; 0: none
-	generation int32  // of that request
-	why        *Error // what was last said against it
+	sent       uint64 // the ID of the request in flight, or 0
+	generation int32  // the generation in that request
+	lastErr    *Error // the last retriable error
 }
 
 func (m *groupCommit) has(tp TopicPartition) bool {
-	return slices.ContainsFunc(m.left, func(o GroupOffset) bool { return o.TopicPartition == tp })
+	return slices.ContainsFunc(m.pending, func(o GroupOffset) bool { return o.TopicPartition == tp })
 }
 
-// Commit stores where the group stands. The Completion with the returned number tells how it went.
+// Commit starts to commit offsets. The Completion with the returned ID reports the outcome.
 func (g *Group) Commit(c *Client, now int64, offsets []GroupOffset, timeout int64) uint64 {
 	c.now = max(c.now, now)
 	ops := c.parts[ownOperation].(*operations)
 	ops.last++
-	m := &groupCommit{id: ops.last, left: slices.Clone(offsets), until: c.now + timeout}
+	m := &groupCommit{id: ops.last, pending: slices.Clone(offsets), until: c.now + timeout}
 	if g.phase == groupClosed {
 		c.fx.Done = append(c.fx.Done, Completion{ID: m.id, Err: g.closedError()})
 		return m.id
@@ -60,16 +60,16 @@ func (g *Group) Commit(c *Client, now int64, offsets []GroupOffset, timeout int6
 	return m.id
 }
 
-// CancelCommit ends a commit without a Completion, and returns what stood in its way. What is under
-// way may still be carried out.
+// CancelCommit ends a commit without a Completion, and returns the reason why it had not finished. A request in flight
+// may still take effect.
 func (g *Group) CancelCommit(c *Client, id uint64) *Error {
 	m := g.findCommit(id)
 	if m == nil {
 		return nil
 	}
-	why := g.late(c, m)
+	cause := g.commitTimeoutError(c, m)
 	g.commits = slices.DeleteFunc(g.commits, func(o *groupCommit) bool { return o == m })
-	return why
+	return cause
 }
 
 func (g *Group) commitOp() string { return "OffsetCommit " + g.cfg.ID }
@@ -83,17 +83,17 @@ func (g *Group) findCommit(id uint64) *groupCommit {
 	return nil
 }
 
-// Read is where the group stands by what the application was given; with dealt, by what it was
-// given before the present poll.
-func (g *Group) Read(of []TopicPartition, dealt bool) (out []GroupOffset) {
+// Read returns the positions after the records that the application has received. With processed, it counts only the
+// records received before the current poll.
+func (g *Group) Read(of []TopicPartition, processed bool) (out []GroupOffset) {
 	for _, tp := range of {
-		p := g.k.find(tp.Topic, tp.Partition)
+		p := g.consumer.find(tp.Topic, tp.Partition)
 		if p == nil {
 			continue
 		}
 		o := GroupOffset{TopicPartition: tp, Offset: p.position, LeaderEpoch: p.readEpoch}
-		if dealt {
-			o.Offset, o.LeaderEpoch = p.inGroup.dealt, p.inGroup.dealtEpoch
+		if processed {
+			o.Offset, o.LeaderEpoch = p.inGroup.processed, p.inGroup.processedEpoch
 		}
 		if o.Offset >= 0 {
 			out = append(out, o)
@@ -102,21 +102,21 @@ func (g *Group) Read(of []TopicPartition, dealt bool) (out []GroupOffset) {
 	return out
 }
 
-// commitDealt begins an auto commit of what has changed since the last one, and returns its number;
-// 0: there is nothing to commit.
-func (g *Group) commitDealt(c *Client, of []TopicPartition) uint64 {
+// commitProcessed starts an automatic commit of the positions that have changed since the last one. It returns the
+// commit's ID, or 0 if there is nothing to commit.
+func (g *Group) commitProcessed(c *Client, of []TopicPartition) uint64 {
 	if g.cfg.AutoCommit < 0 || g.generation < 0 {
 		return 0
 	}
-	news := slices.DeleteFunc(g.Read(of, true), func(o GroupOffset) bool {
-		return g.k.find(o.Topic, o.Partition).inGroup.saved == o.Offset
+	changed := slices.DeleteFunc(g.Read(of, true), func(o GroupOffset) bool {
+		return g.consumer.find(o.Topic, o.Partition).inGroup.saved == o.Offset
 	})
-	if len(news) == 0 {
+	if len(changed) == 0 {
 		return 0
 	}
 	ops := c.parts[ownOperation].(*operations)
 	ops.last++
-	g.commits = append(g.commits, &groupCommit{id: ops.last, auto: true, left: news,
+	g.commits = append(g.commits, &groupCommit{id: ops.last, auto: true, pending: changed,
 		until: c.now + c.cfg.RequestTimeout})
 	return ops.last
 }
@@ -127,49 +127,49 @@ func (g *Group) autoCommit(c *Client) {
 	}
 	g.commitAt = c.now + g.cfg.AutoCommit
 	if !slices.ContainsFunc(g.commits, func(m *groupCommit) bool { return m.auto }) {
-		g.commitDealt(c, g.owned)
+		g.commitProcessed(c, g.owned)
 	}
 }
 
-// sendCommits sends what can be sent. Commits of one partition go one after the other: tried again,
-// an older one must not undo a newer one.
+// sendCommits sends the commits that are ready. Commits for the same partition are serialized, so that the retry of an
+// older one cannot overwrite a newer one.
 func (g *Group) sendCommits(c *Client) {
 	for _, m := range slices.Clone(g.commits) {
 		if m.sent != 0 && c.now < m.until {
 			continue
 		}
-		m.refuseLost(g)
+		m.failLostPartitions(g)
 		switch {
-		case len(m.left) == 0:
+		case len(m.pending) == 0:
 			g.endCommit(c, m, nil)
 		case c.now >= m.until:
-			g.endCommit(c, m, g.late(c, m))
-		case c.now >= m.since && !g.behind(m):
+			g.endCommit(c, m, g.commitTimeoutError(c, m))
+		case c.now >= m.retryAt && !g.blockedByOlder(m):
 			g.sendCommit(c, m)
 		}
 	}
 }
 
-// behind reports whether an older commit of one of the same partitions has not ended.
-func (g *Group) behind(m *groupCommit) bool {
+// blockedByOlder reports whether an older commit for one of the same partitions is unfinished.
+func (g *Group) blockedByOlder(m *groupCommit) bool {
 	for _, older := range g.commits {
 		if older == m {
 			return false
 		}
-		if slices.ContainsFunc(m.left, func(o GroupOffset) bool { return older.has(o.TopicPartition) }) {
+		if slices.ContainsFunc(m.pending, func(o GroupOffset) bool { return older.has(o.TopicPartition) }) {
 			return true
 		}
 	}
 	return false
 }
 
-// refuseLost gives up what is not the member's to commit.
-func (m *groupCommit) refuseLost(g *Group) {
-	m.left = slices.DeleteFunc(m.left, func(o GroupOffset) bool {
+// failLostPartitions fails the offsets of partitions that the member no longer owns.
+func (m *groupCommit) failLostPartitions(g *Group) {
+	m.pending = slices.DeleteFunc(m.pending, func(o GroupOffset) bool {
 		if slices.Contains(g.owned, o.TopicPartition) {
 			return false
 		}
-		m.refused = append(m.refused, &Error{Op: g.commitOp(), Topic: o.Topic, Partition: o.Partition,
+		m.errs = append(m.errs, &Error{Op: g.commitOp(), Topic: o.Topic, Partition: o.Partition,
 			Cause: ErrLostPartitions})
 		return true
 	})
@@ -183,17 +183,17 @@ func (g *Group) sendCommit(c *Client, m *groupCommit) {
 	if at == nil {
 		return
 	}
-	req := CommitRequest(g.cfg.ID, m.left)
+	req := CommitRequest(g.cfg.ID, m.pending)
 	req.Generation, req.MemberID, req.InstanceID = g.generation, g.member, g.instance()
-	g.last++
-	if !c.ask(at, req, commitVersion, tag{ownGroup, g.last}, min(c.cfg.RequestTimeout, m.until-c.now)+second) {
+	g.lastID++
+	if !c.ask(at, req, commitVersion, tag{ownGroup, g.lastID}, min(c.cfg.RequestTimeout, m.until-c.now)+second) {
 		g.endCommit(c, m, c.unsupported(at, g.commitOp(), 8, commitVersion))
 		return
 	}
-	m.sent, m.generation = g.last, g.generation
+	m.sent, m.generation = g.lastID, g.generation
 }
 
-// CommitRequest is an OffsetCommit of somebody who is no member.
+// CommitRequest builds an OffsetCommit request for a client that is not a group member.
 func CommitRequest(group string, offsets []GroupOffset) *kmsg.OffsetCommitRequest {
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Group = group
@@ -214,18 +214,18 @@ func CommitRequest(group string, offsets []GroupOffset) *kmsg.OffsetCommitReques
 	return req
 }
 
-// late is the error of a commit whose time is over.
-func (g *Group) late(c *Client, m *groupCommit) *Error {
-	if m.why != nil {
-		return m.why.late("")
+// commitTimeoutError returns the error of a commit that has timed out.
+func (g *Group) commitTimeoutError(c *Client, m *groupCommit) *Error {
+	if m.lastErr != nil {
+		return m.lastErr.asTimeout("")
 	}
 	e := &Error{Op: g.commitOp(), Partition: -1, Cause: ErrTimeout}
-	if len(m.left) > 0 {
-		e.Topic, e.Partition = m.left[0].Topic, m.left[0].Partition
+	if len(m.pending) > 0 {
+		e.Topic, e.Partition = m.pending[0].Topic, m.pending[0].Partition
 	}
 	k := c.coordinator(GroupCoordinator, g.cfg.ID)
-	if k.broker < 0 && k.why != nil {
-		return k.why.late("")
+	if k.broker < 0 && k.lastErr != nil {
+		return k.lastErr.asTimeout("")
 	}
 	e.Broker = c.CoordinatorAddress(GroupCoordinator, g.cfg.ID)
 	return e
@@ -234,14 +234,14 @@ func (g *Group) late(c *Client, m *groupCommit) *Error {
 func (g *Group) endCommit(c *Client, m *groupCommit, err *Error) {
 	g.commits = slices.DeleteFunc(g.commits, func(o *groupCommit) bool { return o == m })
 	if err != nil {
-		m.refused = append(m.refused, err)
+		m.errs = append(m.errs, err)
 	}
 	if !m.auto {
-		c.fx.Done = append(c.fx.Done, Completion{ID: m.id, Err: errors.Join(m.refused...)})
+		c.fx.Done = append(c.fx.Done, Completion{ID: m.id, Err: errors.Join(m.errs...)})
 	}
 }
 
-func (g *Group) takeCommit(id uint64) *groupCommit {
+func (g *Group) commitForRequest(id uint64) *groupCommit {
 	for _, m := range g.commits {
 		if m.sent == id {
 			m.sent = 0
@@ -251,90 +251,92 @@ func (g *Group) takeCommit(id uint64) *groupCommit {
 	return nil
 }
 
-// uncommitted takes up that nobody knows whether offsets were committed: they are sent again.
-func (g *Group) uncommitted(c *Client, id uint64, why *Error) {
-	if m := g.takeCommit(id); m != nil {
-		m.again(c, why)
+// retryCommit handles a commit request with an unknown outcome by sending it again.
+func (g *Group) retryCommit(c *Client, id uint64, cause *Error) {
+	if m := g.commitForRequest(id); m != nil {
+		m.backOff(c, cause)
 	}
 }
 
-func (m *groupCommit) again(c *Client, why *Error) {
+func (m *groupCommit) backOff(c *Client, cause *Error) {
 	m.failures++
-	m.why = why
-	m.since = c.now + c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, m.failures)
+	m.lastErr = cause
+	m.retryAt = c.now + c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, m.failures)
 }
 
 func (g *Group) committed(c *Client, from *peer, id uint64, resp *kmsg.OffsetCommitResponse) {
-	m := g.takeCommit(id)
+	m := g.commitForRequest(id)
 	if m == nil {
 		return
 	}
 	var again *Error
 	for i := range resp.Topics {
-		for _, told := range resp.Topics[i].Partitions {
-			tp := TopicPartition{resp.Topics[i].Topic, told.Partition}
-			at := slices.IndexFunc(m.left, func(o GroupOffset) bool { return o.TopicPartition == tp })
+		for _, entry := range resp.Topics[i].Partitions {
+			tp := TopicPartition{resp.Topics[i].Topic, entry.Partition}
+			at := slices.IndexFunc(m.pending, func(o GroupOffset) bool { return o.TopicPartition == tp })
 			if at < 0 {
 				continue
 			}
-			why := g.error("OffsetCommit", from, errcode.Code(told.ErrorCode))
-			why.Topic, why.Partition = tp.Topic, tp.Partition
+			cause := g.error("OffsetCommit", from, errcode.Code(entry.ErrorCode))
+			cause.Topic, cause.Partition = tp.Topic, tp.Partition
 			switch {
-			case why.Code == errcode.None:
-				if p := g.k.find(tp.Topic, tp.Partition); p != nil {
-					p.inGroup.saved = m.left[at].Offset
+			case cause.Code == errcode.None:
+				if p := g.consumer.find(tp.Topic, tp.Partition); p != nil {
+					p.inGroup.saved = m.pending[at].Offset
 				}
-			case m.auto && why.Code == errcode.UnknownTopicOrPartition: // it must not hold a rebalance up
-				m.refused = append(m.refused, why)
-			case g.mayPass(m, why.Code):
-				again = why
+			// Do not retry, because that would block a rebalance.
+			case m.auto && cause.Code == errcode.UnknownTopicOrPartition:
+				m.errs = append(m.errs, cause)
+			case g.shouldRetry(m, cause.Code):
+				again = cause
 				continue
 			default:
-				if forgotten(why.Code) {
-					why.Cause = ErrLostPartitions
+				if membershipLost(cause.Code) {
+					cause.Cause = ErrLostPartitions
 				}
-				m.refused = append(m.refused, why)
+				m.errs = append(m.errs, cause)
 			}
-			m.left = slices.Delete(m.left, at, at+1)
+			m.pending = slices.Delete(m.pending, at, at+1)
 		}
 	}
 	g.onCommitted(c, m, again)
 }
 
-// mayPass reports whether a refused commit is to be sent again. A refusal of an older generation
-// says nothing of the present one.
-func (g *Group) mayPass(m *groupCommit, code errcode.Code) bool {
-	// A member whose coordinator assigns may not have heard its last epoch yet.
-	return Retriable(code) || code == rebalanceInProgress || g.superseded(m) && forgotten(code) || g.cfg.NextGen && code == staleMemberEpoch
+// shouldRetry reports whether a rejected commit should be sent again. A rejection for an older generation does not
+// apply to the current one.
+func (g *Group) shouldRetry(m *groupCommit, code errcode.Code) bool {
+	// With KIP-848, the member may not have received its latest epoch yet.
+	return Retriable(code) || code == rebalanceInProgress || g.superseded(m) && membershipLost(code) ||
+		g.cfg.NextGen && code == staleMemberEpoch
 }
 
-// superseded reports whether a commit was of an older generation, or of one that a rebalance under way
-// may have ended already: the answer to the Join or Sync says whether this is still a member.
+// superseded reports whether a commit belongs to an older generation, or to one that a running rebalance may have
+// ended. The JoinGroup or SyncGroup response then determines whether the client is still a member.
 func (g *Group) superseded(m *groupCommit) bool {
 	return m.generation != g.generation || g.phase != groupStable
 }
 
-// onCommitted takes up what the answers to the partitions of a commit mean for the member.
+// onCommitted updates the member's state from the per-partition results of a commit.
 func (g *Group) onCommitted(c *Client, m *groupCommit, again *Error) {
 	if again != nil {
 		if movedCoordinator(again.Code) {
 			c.forgetCoordinator(GroupCoordinator, g.cfg.ID)
 		}
-		m.again(c, again)
+		m.backOff(c, again)
 	}
-	for _, err := range m.refused {
-		if e := err.(*Error); forgotten(e.Code) && !g.superseded(m) && g.generation >= 0 {
+	for _, err := range m.errs {
+		if e := err.(*Error); membershipLost(e.Code) && !g.superseded(m) && g.generation >= 0 {
 			member := *e
 			member.Topic, member.Partition, member.Cause = "", -1, nil
-			g.refused(c, &member)
+			g.onError(c, &member)
 		}
 	}
-	if len(m.left) == 0 {
+	if len(m.pending) == 0 {
 		g.endCommit(c, m, nil)
 	}
 }
 
-// forgotten reports whether a refusal means that the coordinator does not take us for a member.
-func forgotten(code errcode.Code) bool {
+// membershipLost reports whether an error code means that the coordinator does not recognize the member.
+func membershipLost(code errcode.Code) bool {
 	return code == illegalGeneration || code == unknownMemberID || code == fencedInstanceID || code == staleMemberEpoch
 }

@@ -6,7 +6,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// Error codes that only groups meet.
+// Error codes that are specific to groups.
 const (
 	illegalGeneration    = errcode.IllegalGeneration
 	inconsistentProtocol = errcode.InconsistentGroupProtocol
@@ -20,10 +20,9 @@ const (
 	staleMemberEpoch     = errcode.StaleMemberEpoch
 )
 
-// ErrLostPartitions is why offsets of partitions cannot be committed that the member no longer has:
-// another one may have gone on with them.
+// ErrLostPartitions is returned for a commit of partitions that the member no longer owns. Another member may already
+// be consuming them.
 var ErrLostPartitions = errors.New("the partition has been reassigned to another member of the consumer group")
 
-// ErrNoCommittedOffset is why a group cannot begin to read a partition where auto.offset.reset is
-// none.
+// ErrNoCommittedOffset is returned for a partition without a committed offset if auto.offset.reset is none.
 var ErrNoCommittedOffset = errors.New("the group has no committed offset")

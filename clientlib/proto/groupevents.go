@@ -2,32 +2,32 @@ package proto
 
 import "slices"
 
-// GroupEventKind says what happened to partitions.
+// GroupEventKind is the kind of an assignment change.
 type GroupEventKind uint8
 
 // The kinds of events.
 const (
-	Assigned GroupEventKind = iota // the member reads them from now on
-	Revoked                        // it gives them up when the event is handled: offsets can still be committed
-	Lost                           // others may read them already: nothing can be committed
+	Assigned GroupEventKind = iota // the member now consumes the partitions
+	Revoked                        // they are released once the event is handled; commits still work
+	Lost                           // other members may already consume them; commits fail
 )
 
-// GroupEvent is partitions that the application gets or loses.
+// GroupEvent lists partitions that the application gains or loses.
 type GroupEvent struct {
 	Kind       GroupEventKind
 	Partitions []TopicPartition
 }
 
-// groupEvent is an event that the application has not handled.
+// groupEvent is an event that the application has not handled yet.
 type groupEvent struct {
 	GroupEvent
-	prepared bool   // nothing more is to be done before it is told
-	commit   uint64 // the auto commit that goes before; 0: none
-	telling  bool
+	prepared  bool   // the event is ready for delivery
+	commit    uint64 // the automatic commit that must finish first, or 0
+	delivered bool
 }
 
-// prepareEvent commits what the application has dealt with before partitions are taken away. Only
-// within a poll is that known.
+// prepareEvent commits the processed records before partitions are revoked. It acts only during a poll, because only
+// then is it known what the application has processed.
 func (g *Group) prepareEvent(c *Client) {
 	if len(g.events) == 0 || g.events[0].prepared || !g.polling {
 		return
@@ -35,33 +35,31 @@ func (g *Group) prepareEvent(c *Client) {
 	e := &g.events[0]
 	if e.Kind == Revoked && e.commit == 0 {
 		for _, tp := range e.Partitions {
-			if p := g.k.find(tp.Topic, tp.Partition); p != nil {
+			if p := g.consumer.find(tp.Topic, tp.Partition); p != nil {
 				p.inGroup.revoking = true
 			}
 		}
-		e.commit = g.commitDealt(c, e.Partitions)
+		e.commit = g.commitProcessed(c, e.Partitions)
 	}
 	e.prepared = e.commit == 0 || g.findCommit(e.commit) == nil
 }
 
-// EventReady reports whether there is something to tell: an event, a failure, or that it is
-// Released.
+// EventReady reports whether an event or a failure is ready, or the member is Released.
 func (g *Group) EventReady() bool {
 	return g.failed != nil || g.fenced != nil || g.Released() || len(g.events) > 0 && g.events[0].prepared &&
-		!g.events[0].telling
+		!g.events[0].delivered
 }
 
-// TakeEvent returns the next event; the application handles it and then calls Handled. There is one
-// at a time.
+// TakeEvent returns the next event. The application must handle it and call Handled before it gets another.
 func (g *Group) TakeEvent(c *Client) (e GroupEvent, ok bool) {
-	if len(g.events) == 0 || !g.events[0].prepared || g.events[0].telling {
+	if len(g.events) == 0 || !g.events[0].prepared || g.events[0].delivered {
 		return e, false
 	}
 	first := &g.events[0]
-	first.telling = true
+	first.delivered = true
 	if first.Kind == Assigned {
 		for _, tp := range first.Partitions {
-			g.k.add(c, tp)
+			g.consumer.add(c, tp)
 		}
 		g.owned = append(g.owned, first.Partitions...)
 		slices.SortFunc(g.owned, comparePartitions)
@@ -69,9 +67,9 @@ func (g *Group) TakeEvent(c *Client) (e GroupEvent, ok bool) {
 	return GroupEvent{first.Kind, slices.Clone(first.Partitions)}, true
 }
 
-// Handled tells that the application has done what it does about the event.
+// Handled confirms that the application has handled the current event.
 func (g *Group) Handled(c *Client, now int64) {
-	if len(g.events) == 0 || !g.events[0].telling {
+	if len(g.events) == 0 || !g.events[0].delivered {
 		return
 	}
 	e := g.events[0]
@@ -79,7 +77,7 @@ func (g *Group) Handled(c *Client, now int64) {
 	if e.Kind == Revoked {
 		g.owned = without(g.owned, e.Partitions)
 		for _, tp := range e.Partitions {
-			g.k.remove(tp)
+			g.consumer.remove(tp)
 		}
 	}
 	c.run(now)

@@ -8,15 +8,13 @@ import (
 	"odradek/core/errcode"
 )
 
-// consumerProtocol is the type of all groups of consumers.
+// consumerProtocol is the protocol type of consumer groups.
 const consumerProtocol = "consumer"
 
-// joinTwice is the version of JoinGroup from which on a new member gets its id first, and then
-// joins with it.
-const joinTwice = 4
+// twoStepJoinVersion is the first version of JoinGroup in which a new member must request an ID and then join with it.
+const twoStepJoinVersion = 4
 
-// joinSlack is how much longer than the members may take a coordinator may take to answer a
-// JoinGroup.
+// joinSlack is added to the rebalance timeout to get the request timeout of JoinGroup and SyncGroup.
 const joinSlack = 5 * second
 
 func (g *Group) instance() *string {
@@ -26,9 +24,9 @@ func (g *Group) instance() *string {
 	return &g.cfg.InstanceID
 }
 
-// join sends a JoinGroup when everything is known that it says.
+// join sends a JoinGroup request once the subscription and the coordinator are known.
 func (g *Group) join(c *Client) {
-	if !g.joins || g.closing || g.failed != nil || g.fenced != nil || g.asked != 0 || c.now < g.since ||
+	if !g.active || g.closing || g.failed != nil || g.fenced != nil || g.inFlight != 0 || c.now < g.retryAt ||
 		len(g.events) > 0 {
 		return
 	}
@@ -55,45 +53,45 @@ func (g *Group) join(c *Client) {
 		req.Protocols = append(req.Protocols, p)
 	}
 	g.request(c, at, req, max(c.cfg.RequestTimeout, g.cfg.MaxPollInterval+joinSlack))
-	g.awaitsID = g.asked != 0 && g.member == "" && g.cfg.InstanceID == "" && req.Version >= joinTwice
+	g.awaitsID = g.inFlight != 0 && g.member == "" && g.cfg.InstanceID == "" && req.Version >= twoStepJoinVersion
 }
 
-// request sends one of the requests of which one at a time is under way.
+// request sends a membership request. At most one is in flight at a time.
 func (g *Group) request(c *Client, at *peer, req kmsg.Request, timeout int64) {
-	g.last++
-	if !c.ask(at, req, -1, tag{ownGroup, g.last}, timeout) {
+	g.lastID++
+	if !c.ask(at, req, -1, tag{ownGroup, g.lastID}, timeout) {
 		err := &Error{Op: "consumer group " + g.cfg.ID, Partition: -1, Broker: at.address, Cause: ErrUnsupported,
 			Hint: "the broker does not support this consumer group protocol"}
 		g.fail(c, err)
 		return
 	}
-	g.asked = g.last
+	g.inFlight = g.lastID
 }
 
-// fail tells the next poll why the group cannot be joined. The poll after that tries again.
+// fail makes the next poll return err. The poll after that tries to join again.
 func (g *Group) fail(c *Client, err *Error) {
 	g.failed = err
-	g.since = c.now + c.cfg.RetryBackoff
+	g.retryAt = c.now + c.cfg.RetryBackoff
 }
 
-// joinAgain puts the next Join off after a failure that may pass.
-func (g *Group) joinAgain(c *Client, why *Error) {
+// joinAgain schedules another JoinGroup after a retriable error.
+func (g *Group) joinAgain(c *Client, cause *Error) {
 	g.failures++
-	g.why = why
-	g.phase, g.since = groupOutside, c.now+c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, g.failures)
+	g.lastErr = cause
+	g.phase, g.retryAt = groupOutside, c.now+c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, g.failures)
 }
 
 func (g *Group) onJoined(c *Client, from *peer, resp *kmsg.JoinGroupResponse) {
 	code := errcode.Code(resp.ErrorCode)
 	if code == memberIDRequired {
 		g.member = resp.MemberID
-		return // the next advance joins with it
+		return // the next call to advance joins with this ID
 	}
 	if code != errcode.None {
-		g.refused(c, g.error("JoinGroup", from, code))
+		g.onError(c, g.error("JoinGroup", from, code))
 		return
 	}
-	g.member, g.generation, g.heard, g.why = resp.MemberID, resp.Generation, c.now, nil
+	g.member, g.generation, g.confirmedAt, g.lastErr = resp.MemberID, resp.Generation, c.now, nil
 	g.members, g.plan, g.counts = nil, nil, nil
 	g.protocol = ""
 	if resp.Protocol != nil {
@@ -112,7 +110,7 @@ func (g *Group) onJoined(c *Client, from *peer, resp *kmsg.JoinGroupResponse) {
 	}
 	for i := range resp.Members {
 		m, err := assignor.member(&resp.Members[i])
-		if err != nil { // it gets nothing, as one without topics
+		if err != nil { // treat it as a member without subscriptions
 			m.topics, m.owned = nil, nil
 		}
 		g.members = append(g.members, m)
@@ -120,7 +118,7 @@ func (g *Group) onJoined(c *Client, from *peer, resp *kmsg.JoinGroupResponse) {
 	g.phase = groupAssigning
 }
 
-// assign divides the partitions when all topics of all members are known.
+// assign computes the assignment once the metadata of all subscribed topics is known.
 func (g *Group) assign(c *Client) {
 	counts, known := c.partitionCounts(subscribedTopics(g.members))
 	if !known {
@@ -142,7 +140,7 @@ func (g *Group) assign(c *Client) {
 }
 
 func (g *Group) sync(c *Client) {
-	if g.asked != 0 || g.failed != nil {
+	if g.inFlight != 0 || g.failed != nil {
 		return
 	}
 	at, err := g.peer(c, forGroup)
@@ -161,32 +159,32 @@ func (g *Group) sync(c *Client) {
 
 func (g *Group) onSynced(c *Client, from *peer, resp *kmsg.SyncGroupResponse) {
 	if code := errcode.Code(resp.ErrorCode); code != errcode.None {
-		g.refused(c, g.error("SyncGroup", from, code))
+		g.onError(c, g.error("SyncGroup", from, code))
 		return
 	}
-	told := kmsg.NewConsumerMemberAssignment()
+	assignment := kmsg.NewConsumerMemberAssignment()
 	if len(resp.MemberAssignment) > 0 {
-		if err := told.ReadFrom(resp.MemberAssignment); err != nil {
+		if err := assignment.ReadFrom(resp.MemberAssignment); err != nil {
 			g.joinAgain(c, &Error{Op: "SyncGroup " + g.cfg.ID, Partition: -1, Broker: from.address, Cause: err,
 				Hint: "cannot decode the assignment from the group leader"})
 			return
 		}
 	}
 	var assigned []TopicPartition
-	for _, t := range told.Topics {
+	for _, t := range assignment.Topics {
 		for _, p := range t.Partitions {
 			assigned = append(assigned, TopicPartition{t.Topic, p})
 		}
 	}
 	slices.SortFunc(assigned, comparePartitions)
-	g.phase, g.failures, g.heard, g.why, g.previous = groupStable, 0, c.now, nil, assigned
-	g.beatAt, g.commitAt = c.now+g.cfg.HeartbeatInterval, c.now+g.cfg.AutoCommit
+	g.phase, g.failures, g.confirmedAt, g.lastErr, g.previous = groupStable, 0, c.now, nil, assigned
+	g.heartbeatAt, g.commitAt = c.now+g.cfg.HeartbeatInterval, c.now+g.cfg.AutoCommit
 	if g.closing {
 		return
 	}
-	if gone := without(g.owned, assigned); len(gone) > 0 {
-		g.events = append(g.events, groupEvent{GroupEvent: GroupEvent{Revoked, gone}})
-		g.rejoin = true // the others wait for them
+	if revoked := without(g.owned, assigned); len(revoked) > 0 {
+		g.events = append(g.events, groupEvent{GroupEvent: GroupEvent{Revoked, revoked}})
+		g.rejoin = true // their new owners need another rebalance
 	}
 	if added := without(assigned, g.owned); len(added) > 0 {
 		g.events = append(g.events, groupEvent{GroupEvent: GroupEvent{Assigned, added}})
@@ -194,13 +192,13 @@ func (g *Group) onSynced(c *Client, from *peer, resp *kmsg.SyncGroupResponse) {
 }
 
 func (g *Group) heartbeat(c *Client) {
-	if g.asked != 0 || c.now < g.beatAt || g.phase != groupStable {
+	if g.inFlight != 0 || c.now < g.heartbeatAt || g.phase != groupStable {
 		return
 	}
 	at, err := g.peer(c, forGroup)
 	if err != nil {
 		g.fail(c, err)
-		g.beatAt = c.now + g.cfg.HeartbeatInterval
+		g.heartbeatAt = c.now + g.cfg.HeartbeatInterval
 	}
 	if at == nil {
 		return
@@ -211,52 +209,51 @@ func (g *Group) heartbeat(c *Client) {
 }
 
 func (g *Group) onHeartbeat(c *Client, from *peer, code errcode.Code) {
-	g.beatAt = c.now + g.cfg.HeartbeatInterval
+	g.heartbeatAt = c.now + g.cfg.HeartbeatInterval
 	switch code {
 	case errcode.None, rebalanceInProgress:
-		g.heard, g.why = c.now, nil
+		g.confirmedAt, g.lastErr = c.now, nil
 		g.rejoin = g.rejoin || code == rebalanceInProgress
 	default:
-		g.refused(c, g.error("Heartbeat", from, code))
+		g.onError(c, g.error("Heartbeat", from, code))
 	}
 }
 
-// refused takes up that the coordinator refuses a Join, a Sync, or a Heartbeat of the present
-// generation.
-func (g *Group) refused(c *Client, why *Error) {
+// onError handles an error in a JoinGroup, SyncGroup or Heartbeat response of the current generation.
+func (g *Group) onError(c *Client, cause *Error) {
 	if g.cfg.NextGen {
-		g.refused848(c, why)
+		g.onError848(c, cause)
 		return
 	}
 	switch {
-	case why.Code == fencedInstanceID:
-		why.Hint = "another member is using the instance ID " + g.cfg.InstanceID
-		g.fenced = why
-		g.lose()
-	case why.Code == unknownMemberID:
+	case cause.Code == fencedInstanceID:
+		cause.Hint = "another member is using the instance ID " + g.cfg.InstanceID
+		g.fenced = cause
+		g.loseMembership()
+	case cause.Code == unknownMemberID:
 		g.member = ""
-		g.lose()
-	case why.Code == illegalGeneration:
-		g.lose()
-	case Retriable(why.Code) || why.Code == rebalanceInProgress:
-		if movedCoordinator(why.Code) {
+		g.loseMembership()
+	case cause.Code == illegalGeneration:
+		g.loseMembership()
+	case Retriable(cause.Code) || cause.Code == rebalanceInProgress:
+		if movedCoordinator(cause.Code) {
 			c.forgetCoordinator(GroupCoordinator, g.cfg.ID)
 		}
 		if g.phase == groupStable {
-			g.why, g.beatAt = why, c.now+c.cfg.RetryBackoff
+			g.lastErr, g.heartbeatAt = cause, c.now+c.cfg.RetryBackoff
 			return
 		}
-		g.joinAgain(c, why)
-		if why.Code == rebalanceInProgress {
-			g.since = c.now
+		g.joinAgain(c, cause)
+		if cause.Code == rebalanceInProgress {
+			g.retryAt = c.now
 		}
 	default:
 		g.phase = groupOutside
-		g.fail(c, why)
+		g.fail(c, cause)
 	}
 }
 
-// LeaveRequest is what takes the member out of its group.
+// LeaveRequest builds the LeaveGroup request for this member.
 func (g *Group) LeaveRequest(reason string) *kmsg.LeaveGroupRequest {
 	req := kmsg.NewPtrLeaveGroupRequest()
 	req.Group, req.MemberID = g.cfg.ID, g.member
@@ -266,26 +263,26 @@ func (g *Group) LeaveRequest(reason string) *kmsg.LeaveGroupRequest {
 	return req
 }
 
-// Close begins to give back all partitions. Events tell of it; when Owned is empty, a dynamic
-// member sends its LeaveRequest.
+// Close starts to revoke all partitions through events. Once Owned is empty, a dynamic member should send its
+// LeaveRequest.
 func (g *Group) Close(c *Client, now int64) {
 	g.closing = true
-	g.events = slices.DeleteFunc(g.events, func(e groupEvent) bool { return !e.telling && e.Kind != Lost })
+	g.events = slices.DeleteFunc(g.events, func(e groupEvent) bool { return !e.delivered && e.Kind != Lost })
 	if len(g.owned) > 0 {
 		g.events = append(g.events, groupEvent{GroupEvent: GroupEvent{Revoked, slices.Clone(g.owned)}})
 	}
 	c.run(now)
 }
 
-// Released reports whether a member that closes has nothing more to give back or to wait for. An id
-// that it has asked for has to come first: unless it is given back, the others wait for who has it.
+// Released reports whether a closing member has nothing left to revoke or to wait for. It waits for a requested member
+// ID, because the coordinator would delay the rebalance for an ID that is never released.
 func (g *Group) Released() bool {
 	return g.closing && len(g.owned) == 0 && len(g.events) == 0 && !g.awaitsID
 }
 
-// Closed ends the member: it does nothing any more, and commits that have not ended fail.
+// Closed stops the member permanently, and fails its unfinished commits.
 func (g *Group) Closed(c *Client) {
-	g.phase, g.generation, g.joins = groupClosed, -1, false
+	g.phase, g.generation, g.active = groupClosed, -1, false
 	for _, m := range slices.Clone(g.commits) {
 		g.endCommit(c, m, g.closedError())
 	}
@@ -302,8 +299,8 @@ type rebalancing struct{}
 func (rebalancing) Error() string        { return "no assignment yet" }
 func (rebalancing) Is(target error) bool { return target == ErrTimeout }
 
-// Obstacle says why nothing comes of the group as a whole; nil: it is joined, and what there is to
-// say concerns partitions.
+// Obstacle returns the reason why the group as a whole delivers no records. It returns nil if the member has joined, in
+// which case any obstacle concerns individual partitions.
 func (g *Group) Obstacle(c *Client) *Error {
 	e := &Error{Op: "consumer group " + g.cfg.ID, Partition: -1, Cause: rebalancing{}}
 	find := c.coordinator(GroupCoordinator, g.cfg.ID)
@@ -311,10 +308,10 @@ func (g *Group) Obstacle(c *Client) *Error {
 	switch {
 	case g.phase == groupStable && len(g.events) == 0:
 		return nil
-	case g.why != nil:
-		return g.why
-	case find.broker < 0 && find.why != nil:
-		return find.why
+	case g.lastErr != nil:
+		return g.lastErr
+	case find.broker < 0 && find.lastErr != nil:
+		return find.lastErr
 	case len(g.events) > 0 && g.events[0].commit != 0:
 		e.Hint = "the member is committing offsets before it releases its partitions"
 	case find.broker < 0:

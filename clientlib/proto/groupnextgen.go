@@ -9,16 +9,16 @@ import (
 	"odradek/core/record"
 )
 
-// A member of the consumer protocol (KIP-848) sends heartbeats and nothing else. The coordinator
-// assigns: what it takes away is given back first, and everything else goes on being read. The
-// member's epoch takes the place of the generation.
+// With the consumer protocol (KIP-848), a member sends only heartbeats, and the coordinator computes the assignment.
+// The member revokes the partitions that it loses, and keeps consuming the rest. The member epoch replaces the
+// generation.
 
-// nextGen is what such a member has told, and was told.
+// nextGen is the state of a KIP-848 member.
 type nextGen struct {
-	told     bool             // the coordinator has heard all that it says
-	owned    []TopicPartition // that it has told to have
-	assigned []assignedTopic  // not taken up yet, since the topics are not known
-	waits    bool
+	synced        bool             // the coordinator has the member's full state
+	owned         []TopicPartition // the partitions last reported as owned
+	assigned      []assignedTopic  // an assignment that waits for its topic names
+	hasAssignment bool
 }
 
 type assignedTopic struct {
@@ -26,10 +26,10 @@ type assignedTopic struct {
 	partitions []int32
 }
 
-// beat848 sends a heartbeat when one is due, or there is something to say.
-func (g *Group) beat848(c *Client) {
+// heartbeat848 sends a heartbeat if one is due or the member's state has changed.
+func (g *Group) heartbeat848(c *Client) {
 	g.takeAssignment(c)
-	if !g.joins || g.closing || g.failed != nil || g.fenced != nil || g.asked != 0 || c.now < g.since {
+	if !g.active || g.closing || g.failed != nil || g.fenced != nil || g.inFlight != 0 || c.now < g.retryAt {
 		return
 	}
 	topics, known := g.subscribed()
@@ -37,10 +37,11 @@ func (g *Group) beat848(c *Client) {
 		return
 	}
 	for _, name := range topics {
-		c.meta.want(name) // assignments name topics by their ids
+		c.meta.want(name) // assignments identify topics by ID
 	}
-	news := !g.next.told || !slices.Equal(topics, g.joined) || len(g.events) == 0 && !slices.Equal(g.owned, g.next.owned)
-	if g.phase == groupStable && c.now < g.beatAt && !news {
+	changed := !g.next.synced || !slices.Equal(topics, g.joined) ||
+		len(g.events) == 0 && !slices.Equal(g.owned, g.next.owned)
+	if g.phase == groupStable && c.now < g.heartbeatAt && !changed {
 		return
 	}
 	at, err := g.peer(c, forGroup)
@@ -57,7 +58,7 @@ func (g *Group) beat848(c *Client) {
 	}
 	req := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	req.Group, req.MemberID, req.MemberEpoch, req.InstanceID = g.cfg.ID, g.member, max(g.generation, 0), g.instance()
-	if news {
+	if changed {
 		if g.cfg.Rack != "" {
 			req.RackID = &g.cfg.Rack
 		}
@@ -70,17 +71,17 @@ func (g *Group) beat848(c *Client) {
 			req.Topics = append(req.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: c.meta.want(t.Topic).id, Partitions: t.Partitions})
 		}
 	}
-	g.joined, g.next.owned, g.next.told, g.rejoin = topics, slices.Clone(g.owned), true, false
+	g.joined, g.next.owned, g.next.synced, g.rejoin = topics, slices.Clone(g.owned), true, false
 	g.request(c, at, req, c.cfg.RequestTimeout)
 }
 
 func (g *Group) onHeartbeat848(c *Client, from *peer, resp *kmsg.ConsumerGroupHeartbeatResponse) {
 	if code := errcode.Code(resp.ErrorCode); code != errcode.None {
-		why := g.error("ConsumerGroupHeartbeat", from, code)
+		cause := g.error("ConsumerGroupHeartbeat", from, code)
 		if resp.ErrorMessage != nil {
-			why.Message = *resp.ErrorMessage
+			cause.Message = *resp.ErrorMessage
 		}
-		g.refused848(c, why)
+		g.onError848(c, cause)
 		return
 	}
 	if resp.MemberID != nil {
@@ -89,27 +90,27 @@ func (g *Group) onHeartbeat848(c *Client, from *peer, resp *kmsg.ConsumerGroupHe
 	if g.phase != groupStable {
 		g.commitAt = c.now + g.cfg.AutoCommit
 	}
-	g.phase, g.generation, g.failures, g.heard, g.why = groupStable, resp.MemberEpoch, 0, c.now, nil
-	g.beatAt = c.now + int64(resp.HeartbeatIntervalMillis)*millisecond
+	g.phase, g.generation, g.failures, g.confirmedAt, g.lastErr = groupStable, resp.MemberEpoch, 0, c.now, nil
+	g.heartbeatAt = c.now + int64(resp.HeartbeatIntervalMillis)*millisecond
 	if resp.Assignment == nil {
 		return
 	}
-	g.next.assigned, g.next.waits = nil, true
+	g.next.assigned, g.next.hasAssignment = nil, true
 	for _, t := range resp.Assignment.Topics {
 		g.next.assigned = append(g.next.assigned, assignedTopic{t.TopicID, t.Partitions})
 	}
 	g.takeAssignment(c)
 }
 
-// takeAssignment tells the application what it loses and gets, once the names of all topics are
-// known and it has handled what came before.
+// takeAssignment turns the pending assignment into events, once all topic names are known and earlier events have been
+// handled.
 func (g *Group) takeAssignment(c *Client) {
-	if !g.next.waits || len(g.events) > 0 || g.closing {
+	if !g.next.hasAssignment || len(g.events) > 0 || g.closing {
 		return
 	}
 	var list []TopicPartition
 	for _, t := range g.next.assigned {
-		name, ok := c.meta.named(t.id)
+		name, ok := c.meta.topicName(t.id)
 		if !ok {
 			c.meta.stale = true
 			return
@@ -119,18 +120,18 @@ func (g *Group) takeAssignment(c *Client) {
 		}
 	}
 	slices.SortFunc(list, comparePartitions)
-	g.next.waits = false
-	if gone := without(g.owned, list); len(gone) > 0 {
-		g.events = append(g.events, groupEvent{GroupEvent: GroupEvent{Revoked, gone}})
+	g.next.hasAssignment = false
+	if revoked := without(g.owned, list); len(revoked) > 0 {
+		g.events = append(g.events, groupEvent{GroupEvent: GroupEvent{Revoked, revoked}})
 	}
 	if added := without(list, g.owned); len(added) > 0 {
 		g.events = append(g.events, groupEvent{GroupEvent: GroupEvent{Assigned, added}})
 	}
 }
 
-// named returns the topic that has an id.
-func (m *metadata) named(id record.UUID) (string, bool) {
-	for name, t := range m.topics { // any order: ids are unique
+// topicName returns the name of the topic with the given ID.
+func (m *metadata) topicName(id record.UUID) (string, bool) {
+	for name, t := range m.topics { // any order: IDs are unique
 		if t.id == id {
 			return name, true
 		}
@@ -138,29 +139,29 @@ func (m *metadata) named(id record.UUID) (string, bool) {
 	return "", false
 }
 
-// refused848 takes up that the coordinator refuses a heartbeat.
-func (g *Group) refused848(c *Client, why *Error) {
-	g.next.told = false
+// onError848 handles an error in a ConsumerGroupHeartbeat response.
+func (g *Group) onError848(c *Client, cause *Error) {
+	g.next.synced = false
 	switch {
-	case why.Code == fencedInstanceID:
-		why.Hint = "another member is using the instance ID " + g.cfg.InstanceID
-		g.fenced = why
-		g.lose()
-	case why.Code == unknownMemberID, why.Code == fencedMemberEpoch:
-		g.lose()
-	case Retriable(why.Code) || why.Code == unreleasedInstanceID: // the member before it has to be missed first
-		if movedCoordinator(why.Code) {
+	case cause.Code == fencedInstanceID:
+		cause.Hint = "another member is using the instance ID " + g.cfg.InstanceID
+		g.fenced = cause
+		g.loseMembership()
+	case cause.Code == unknownMemberID, cause.Code == fencedMemberEpoch:
+		g.loseMembership()
+	case Retriable(cause.Code) || cause.Code == unreleasedInstanceID: // the previous member's session must expire first
+		if movedCoordinator(cause.Code) {
 			c.forgetCoordinator(GroupCoordinator, g.cfg.ID)
 		}
 		g.failures++
-		g.why, g.since = why, c.now+c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, g.failures)
+		g.lastErr, g.retryAt = cause, c.now+c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, g.failures)
 	default:
-		g.fail(c, why)
+		g.fail(c, cause)
 	}
 }
 
-// Leaving is what takes the member out of its group, or a static one for a while; nil if nothing has
-// to be said.
+// Leaving returns the request that removes the member from its group, temporarily for a static member. It returns nil
+// if no request is needed.
 func (g *Group) Leaving(reason string) kmsg.Request {
 	static := g.cfg.InstanceID != ""
 	switch {

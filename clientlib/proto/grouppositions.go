@@ -9,30 +9,30 @@ import (
 	"odradek/core/record"
 )
 
-// positionLookup asks where a group stands in partitions that the member has just got.
+// positionLookup is the state of the OffsetFetch for newly assigned partitions.
 type positionLookup struct {
-	asked    uint64 // 0: none
-	since    int64
+	inFlight uint64 // the ID of the request in flight, or 0
+	retryAt  int64
 	failures int
 }
 
-func (l *positionLookup) again(c *Client, id uint64) {
-	if l.asked == id {
-		l.asked = 0
+func (l *positionLookup) backOff(c *Client, id uint64) {
+	if l.inFlight == id {
+		l.inFlight = 0
 		l.failures++
-		l.since = c.now + c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, l.failures)
+		l.retryAt = c.now + c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, l.failures)
 	}
 }
 
-// lookUpPositions asks for committed offsets. While the application hears of new partitions it may
-// still seek, which makes asking needless.
+// lookUpPositions fetches committed offsets. It waits while the application handles an event, because a seek there
+// makes the lookup unnecessary.
 func (g *Group) lookUpPositions(c *Client) {
-	if g.positions.asked != 0 || c.now < g.positions.since || len(g.events) > 0 && g.events[0].telling {
+	if g.positions.inFlight != 0 || c.now < g.positions.retryAt || len(g.events) > 0 && g.events[0].delivered {
 		return
 	}
 	var of []TopicPartition
-	for _, p := range g.k.list {
-		if p.uncommitted() && p.failed == nil {
+	for _, p := range g.consumer.list {
+		if p.needsCommittedOffset() && p.failed == nil {
 			of = append(of, TopicPartition{p.topic, p.partition})
 		}
 	}
@@ -46,21 +46,21 @@ func (g *Group) lookUpPositions(c *Client) {
 	if at == nil {
 		return
 	}
-	g.last++
-	if !c.ask(at, CommittedRequest(g.cfg.ID, of, true), commitVersion, tag{ownGroup, g.last}, c.cfg.RequestTimeout) {
+	g.lastID++
+	if !c.ask(at, CommittedRequest(g.cfg.ID, of, true), commitVersion, tag{ownGroup, g.lastID}, c.cfg.RequestTimeout) {
 		g.fail(c, c.unsupported(at, "OffsetFetch "+g.cfg.ID, 9, commitVersion))
 		return
 	}
-	g.positions.asked = g.last
+	g.positions.inFlight = g.lastID
 }
 
-// CommittedRequest asks where a group stands; of nil: in all partitions. With stable an offset that
-// a transaction is about to change is refused for the time being.
+// CommittedRequest builds an OffsetFetch request for the given partitions, or for all if of is nil. With stable, the
+// coordinator returns a retriable error for an offset that an open transaction is about to change.
 func CommittedRequest(group string, of []TopicPartition, stable bool) *kmsg.OffsetFetchRequest {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.Group, req.RequireStable = group, stable
-	one := kmsg.NewOffsetFetchRequestGroup()
-	one.Group = group
+	reqGroup := kmsg.NewOffsetFetchRequestGroup()
+	reqGroup.Group = group
 	of = slices.Clone(of)
 	slices.SortFunc(of, comparePartitions)
 	for _, t := range byTopic(of) {
@@ -69,19 +69,19 @@ func CommittedRequest(group string, of []TopicPartition, stable bool) *kmsg.Offs
 		req.Topics = append(req.Topics, old)
 		named := kmsg.NewOffsetFetchRequestGroupTopic()
 		named.Topic, named.Partitions = t.Topic, t.Partitions
-		one.Topics = append(one.Topics, named)
+		reqGroup.Topics = append(reqGroup.Topics, named)
 	}
-	req.Groups = append(req.Groups, one)
+	req.Groups = append(req.Groups, reqGroup)
 	return req
 }
 
-// CommittedOffset is what an OffsetFetch said of a partition.
+// CommittedOffset is the result of OffsetFetch for one partition.
 type CommittedOffset struct {
-	GroupOffset // Offset is NoOffset where nothing is committed
+	GroupOffset // Offset is NoOffset if nothing is committed
 	Code        errcode.Code
 }
 
-// Committed reads the answer to a CommittedRequest in any version.
+// Committed decodes the response to a CommittedRequest, in any version.
 func Committed(resp *kmsg.OffsetFetchResponse) (list []CommittedOffset, code errcode.Code) {
 	add := func(topic string, partition int32, offset int64, epoch int32, metadata *string, code int16) {
 		o := GroupOffset{TopicPartition: TopicPartition{topic, partition}, Offset: record.Offset(offset),
@@ -112,57 +112,56 @@ func Committed(resp *kmsg.OffsetFetchResponse) (list []CommittedOffset, code err
 	return list, code
 }
 
-func (g *Group) positioned(c *Client, from *peer, id uint64, resp *kmsg.OffsetFetchResponse) {
-	if g.positions.asked != id {
+func (g *Group) onOffsetFetch(c *Client, from *peer, id uint64, resp *kmsg.OffsetFetchResponse) {
+	if g.positions.inFlight != id {
 		return
 	}
 	list, code := Committed(resp)
 	switch {
 	case movedCoordinator(code):
 		c.forgetCoordinator(GroupCoordinator, g.cfg.ID)
-		g.positions.again(c, id)
+		g.positions.backOff(c, id)
 		return
 	case Retriable(code):
-		g.positions.again(c, id)
+		g.positions.backOff(c, id)
 		return
 	case code != errcode.None:
-		g.positions.again(c, id)
+		g.positions.backOff(c, id)
 		g.failed = g.error("OffsetFetch", from, code)
 		return
 	}
-	passing := false
+	retry := false
 	for i := range list {
-		if p := g.k.find(list[i].Topic, list[i].Partition); p != nil && p.uncommitted() {
-			passing = g.position(c, p, from, &list[i]) || passing
+		if p := g.consumer.find(list[i].Topic, list[i].Partition); p != nil && p.needsCommittedOffset() {
+			retry = g.position(c, p, from, &list[i]) || retry
 		}
 	}
-	if passing {
-		g.positions.again(c, id)
+	if retry {
+		g.positions.backOff(c, id)
 		return
 	}
 	g.positions = positionLookup{}
 }
 
-// position puts the consumer where the group stands in a partition. It returns true if that is to
-// be asked for again.
-func (g *Group) position(c *Client, p *inPartition, from *peer, told *CommittedOffset) (again bool) {
-	why := g.error("OffsetFetch", from, told.Code)
+// position seeks to the committed offset of a partition. It returns true if the lookup must be retried.
+func (g *Group) position(c *Client, p *inPartition, from *peer, entry *CommittedOffset) (again bool) {
+	cause := g.error("OffsetFetch", from, entry.Code)
 	switch {
-	case Retriable(told.Code), told.Code == unstableOffsetCommit: // a transaction is about to change it
-		p.because(why)
+	case Retriable(entry.Code), entry.Code == unstableOffsetCommit: // a transaction is about to change it
+		p.because(cause)
 		return true
-	case told.Code != errcode.None:
-		why.Topic, why.Partition = p.topic, p.partition
-		g.k.fail(p, why)
-	case told.Offset >= 0:
-		g.k.seek(p, c.now, At(told.Offset))
-		p.epoch, p.readEpoch = told.LeaderEpoch, told.LeaderEpoch
-		p.inGroup.saved = told.Offset
-	case g.k.cfg.Reset == ResetNone:
-		g.k.fail(p, &Error{Op: "OffsetFetch " + g.cfg.ID, Topic: p.topic, Partition: p.partition,
+	case entry.Code != errcode.None:
+		cause.Topic, cause.Partition = p.topic, p.partition
+		g.consumer.fail(p, cause)
+	case entry.Offset >= 0:
+		g.consumer.seek(p, c.now, At(entry.Offset))
+		p.epoch, p.readEpoch = entry.LeaderEpoch, entry.LeaderEpoch
+		p.inGroup.saved = entry.Offset
+	case g.consumer.cfg.Reset == ResetNone:
+		g.consumer.fail(p, &Error{Op: "OffsetFetch " + g.cfg.ID, Topic: p.topic, Partition: p.partition,
 			Cause: ErrNoCommittedOffset, Hint: "seek to a valid offset, or set auto.offset.reset"})
 	default:
-		g.k.seek(p, c.now, Default())
+		g.consumer.seek(p, c.now, Default())
 	}
 	return false
 }

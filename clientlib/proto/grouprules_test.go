@@ -9,12 +9,12 @@ import (
 	"odradek/core/record"
 )
 
-// smallGroup is one member that has read one record of each of two partitions, and is at work on
-// the last.
-func smallGroup(t *testing.T, cfg GroupConfig) (*crowd, *crowdMember) {
+// smallGroup returns a group with one member that has received one record from each of two partitions, and is still
+// processing the second.
+func smallGroup(t *testing.T, cfg GroupConfig) (*groupModel, *modelMember) {
 	t.Helper()
 	cfg.Assignors = append(cfg.Assignors, AssignCooperativeSticky)
-	w := newCrowd(t, 2, cfg)
+	w := newGroupModel(t, 2, cfg)
 	w.write(0)
 	w.write(1)
 	m := w.join()
@@ -25,8 +25,8 @@ func smallGroup(t *testing.T, cfg GroupConfig) (*crowd, *crowdMember) {
 	return w, m
 }
 
-// rest has time pass while the applications are at work.
-func (w *crowd) rest(d int64) {
+// passTime advances the clock while the applications do not poll.
+func (w *groupModel) passTime(d int64) {
 	for until := w.now + d; w.now < until; {
 		w.wait(200 * millisecond)
 		for _, m := range w.members {
@@ -37,9 +37,9 @@ func (w *crowd) rest(d int64) {
 	}
 }
 
-// TestGroupCommitsWhatIsDealtWith: what an application is at work on is not committed, however long
-// that takes; its next poll says that it is done.
-func TestGroupCommitsWhatIsDealtWith(t *testing.T) {
+// TestGroupCommitsOnlyProcessedRecords checks that a record is not committed while the application is processing it,
+// however long that takes. The next poll marks it as processed.
+func TestGroupCommitsOnlyProcessedRecords(t *testing.T) {
 	w, m := smallGroup(t, GroupConfig{AutoCommit: second})
 	sum := func() (n int64) {
 		for _, offset := range w.f.group.offsets { // any order: a sum
@@ -47,21 +47,21 @@ func TestGroupCommitsWhatIsDealtWith(t *testing.T) {
 		}
 		return n
 	}
-	if w.rest(10 * second); sum() != 1 {
-		t.Errorf("committed are %v while the application has dealt with one record of two", w.f.group.offsets)
+	if w.passTime(10 * second); sum() != 1 {
+		t.Errorf("committed offsets are %v after one of two records was processed", w.f.group.offsets)
 	}
 	m.poll()
-	if w.rest(2 * second); sum() != 2 {
-		t.Errorf("committed are %v when it has dealt with both", w.f.group.offsets)
+	if w.passTime(2 * second); sum() != 2 {
+		t.Errorf("committed offsets are %v after both records were processed", w.f.group.offsets)
 	}
 }
 
-// TestGroupRebalanceRepeatsNothing: while nothing fails, each record is given once, whoever comes
-// and goes.
+// TestGroupRebalanceRepeatsNothing checks that, without faults, each record is delivered exactly once across
+// rebalances.
 func TestGroupRebalanceRepeatsNothing(t *testing.T) {
 	for _, a := range []Assignor{AssignRange, AssignSticky, AssignCooperativeSticky} {
 		t.Run(a.String(), func(t *testing.T) {
-			w := newCrowd(t, 6, GroupConfig{Assignors: []Assignor{a}, AutoCommit: 3600 * second})
+			w := newGroupModel(t, 6, GroupConfig{Assignors: []Assignor{a}, AutoCommit: 3600 * second})
 			for round := range 3 {
 				w.join()
 				for i := range 300 {
@@ -70,10 +70,10 @@ func TestGroupRebalanceRepeatsNothing(t *testing.T) {
 						m.step()
 						m.poll()
 					}
-					w.exclusive()
+					w.checkExclusive()
 					w.wait(50 * millisecond)
 				}
-				w.run("all have their share", w.even)
+				w.run("all have their share", w.balanced)
 				if len(w.members) != round+1 {
 					t.Fatal("a member is missing")
 				}
@@ -81,7 +81,7 @@ func TestGroupRebalanceRepeatsNothing(t *testing.T) {
 			for tp, times := range w.read {
 				for offset, n := range times {
 					if *n != 1 {
-						t.Errorf("%v offset %d was given %d times", tp, offset, *n)
+						t.Errorf("%v offset %d was delivered %d times", tp, offset, *n)
 					}
 				}
 			}
@@ -89,9 +89,9 @@ func TestGroupRebalanceRepeatsNothing(t *testing.T) {
 	}
 }
 
-// TestGroupGivesUpWithoutCoordinator: who has not heard of the coordinator for a session stops
-// reading, since others may have its partitions.
-func TestGroupGivesUpWithoutCoordinator(t *testing.T) {
+// TestGroupLosesPartitionsWithoutCoordinator checks that a member stops consuming if it cannot reach the coordinator
+// for a whole session, because other members may own its partitions by then.
+func TestGroupLosesPartitionsWithoutCoordinator(t *testing.T) {
 	w, m := smallGroup(t, GroupConfig{SessionTimeout: 10 * second})
 	for range 60 {
 		for _, id := range slices.Clone(m.order) {
@@ -99,70 +99,70 @@ func TestGroupGivesUpWithoutCoordinator(t *testing.T) {
 		}
 		w.wait(200 * millisecond)
 	}
-	if len(m.g.Owned()) != 0 || len(m.g.k.list) != 0 {
-		t.Fatalf("after 12 s without a coordinator it still has %v", m.g.Owned())
+	if len(m.g.Owned()) != 0 || len(m.g.consumer.list) != 0 {
+		t.Fatalf("the member still owns %v after 12 s without a coordinator", m.g.Owned())
 	}
 	m.poll()
-	if len(m.told) != 0 {
-		t.Errorf("the application still has %v", m.told)
+	if len(m.assigned) != 0 {
+		t.Errorf("the application still has %v", m.assigned)
 	}
-	w.run("it is back", func() bool { return len(m.told) == 2 })
+	w.run("the member has rejoined", func() bool { return len(m.assigned) == 2 })
 }
 
-// TestGroupLeavesWithoutPolls: an application that does not poll in time loses its partitions at
-// once, and gets them back when it polls.
+// TestGroupLeavesWithoutPolls checks that a member leaves when max.poll.interval.ms expires, and rejoins on its next
+// poll.
 func TestGroupLeavesWithoutPolls(t *testing.T) {
 	w, m := smallGroup(t, GroupConfig{MaxPollInterval: 20 * second})
-	if w.rest(19 * second); len(w.f.group.members) != 1 {
-		t.Fatal("it has left too early")
+	if w.passTime(19 * second); len(w.f.group.members) != 1 {
+		t.Fatal("the member left too early")
 	}
-	if w.rest(3 * second); len(w.f.group.members) != 0 {
-		t.Fatal("it is still a member after max.poll.interval.ms")
+	if w.passTime(3 * second); len(w.f.group.members) != 0 {
+		t.Fatal("the member is still in the group after max.poll.interval.ms")
 	}
-	if w.rest(20 * second); len(w.f.group.members) != 0 {
-		t.Fatal("it has joined again without a poll")
+	if w.passTime(20 * second); len(w.f.group.members) != 0 {
+		t.Fatal("the member rejoined without a poll")
 	}
-	w.run("it is back", func() bool { return len(m.told) == 2 && w.f.group.state == "stable" })
+	w.run("the member has rejoined", func() bool { return len(m.assigned) == 2 && w.f.group.state == "stable" })
 }
 
-// commit commits both partitions, and returns how it went.
-func (m *crowdMember) commit(refusals ...errcode.Code) (after int64, err error) {
-	m.in.f.group.refuse = refusals
-	began := m.in.now
+// commit commits both partitions, and returns the duration and the outcome.
+func (m *modelMember) commit(codes ...errcode.Code) (after int64, err error) {
+	m.model.f.group.injected = codes
+	start := m.model.now
 	offsets := []GroupOffset{{TopicPartition: TopicPartition{"t", 0}, Offset: 1, LeaderEpoch: record.NoEpoch},
 		{TopicPartition: TopicPartition{"t", 1}, Offset: 1, LeaderEpoch: record.NoEpoch}}
-	id := m.g.Commit(m.c, m.in.now, offsets, 5*second)
+	id := m.g.Commit(m.c, m.model.now, offsets, 5*second)
 	for {
 		fx := m.c.fx.Done
 		for _, d := range fx {
 			if d.ID == id {
-				return m.in.now - began, d.Err
+				return m.model.now - start, d.Err
 			}
 		}
 		m.take()
-		m.step1()
+		m.stepUntilDone()
 		if len(m.c.fx.Done) == 0 {
-			m.in.now += 10 * millisecond
-			m.in.f.group.now = m.in.now
-			m.c.Tick(m.in.now)
+			m.model.now += 10 * millisecond
+			m.model.f.group.now = m.model.now
+			m.c.Tick(m.model.now)
 		}
 	}
 }
 
-// step1 does one thing on one link, and leaves what ended to be looked at.
-func (m *crowdMember) step1() {
+// stepUntilDone steps the links until a Completion is available, and leaves it for the caller.
+func (m *modelMember) stepUntilDone() {
 	for _, id := range slices.Clone(m.order) {
 		l := m.links[id]
 		switch {
 		case !l.open:
 			l.open = true
-			m.c.Opened(m.in.now, id)
+			m.c.Opened(m.model.now, id)
 		case len(l.answers) > 0:
 			bytes := l.answers
 			l.answers = nil
-			m.c.Received(m.in.now, id, bytes)
+			m.c.Received(m.model.now, id, bytes)
 		case len(l.requests) > 0:
-			m.in.f.serve(l)
+			m.model.f.serve(l)
 		}
 		if len(m.c.fx.Done) > 0 {
 			return
@@ -170,13 +170,13 @@ func (m *crowdMember) step1() {
 	}
 }
 
-// TestGroupCommitAnswers: what may pass is tried again, also at another coordinator; a member that
-// is none any more hears that its partitions are lost.
-func TestGroupCommitAnswers(t *testing.T) {
+// TestGroupCommitErrors checks that retriable errors are retried, also on a new coordinator, and that a loss of
+// membership returns ErrLostPartitions.
+func TestGroupCommitErrors(t *testing.T) {
 	for _, c := range []struct {
-		name    string
-		refused []errcode.Code
-		lost    bool
+		name  string
+		codes []errcode.Code
+		lost  bool
 	}{
 		{"well", nil, false},
 		{"loading", []errcode.Code{errcode.CoordinatorLoadInProgress}, false},
@@ -188,14 +188,15 @@ func TestGroupCommitAnswers(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			w, m := smallGroup(t, GroupConfig{AutoCommit: -1, HeartbeatInterval: 60 * second,
 				SessionTimeout: 120 * second})
-			_, err := m.commit(c.refused...)
+			_, err := m.commit(c.codes...)
 			if errors.Is(err, ErrLostPartitions) != c.lost || err != nil && !c.lost {
-				t.Fatalf("the answer is %v", err)
+				t.Fatalf("the commit returned %v", err)
 			}
 			if c.lost {
-				w.run("it is back", func() bool { return len(m.told) == 2 && w.f.group.state == "stable" })
+				w.run("the member has rejoined",
+					func() bool { return len(m.assigned) == 2 && w.f.group.state == "stable" })
 			} else if w.f.group.offsets[TopicPartition{"t", 0}] != 1 || w.f.group.offsets[TopicPartition{"t", 1}] != 1 {
-				t.Errorf("committed are %v", w.f.group.offsets)
+				t.Errorf("committed offsets: %v", w.f.group.offsets)
 			}
 		})
 	}
@@ -209,49 +210,49 @@ func TestGroupCommitAnswers(t *testing.T) {
 	})
 }
 
-// TestGroupFenced: a member whose instance id another one has taken tells so with each poll, and
-// does not fight for it.
+// TestGroupFenced checks that a member whose instance ID was taken returns the error from every poll, and does not
+// rejoin.
 func TestGroupFenced(t *testing.T) {
 	w, m := smallGroup(t, GroupConfig{InstanceID: "a", HeartbeatInterval: second})
-	w.f.group.refuse = []errcode.Code{fencedInstanceID}
-	w.rest(3 * second)
+	w.f.group.injected = []errcode.Code{fencedInstanceID}
+	w.passTime(3 * second)
 	for range 2 {
 		if err := m.g.Failure(); err == nil || err.Code != fencedInstanceID {
-			t.Fatalf("it tells %v", err)
+			t.Fatalf("Failure returned %v", err)
 		}
 	}
 	joins := w.f.group.rebalances
-	if w.rest(20 * second); w.f.group.rebalances != joins || len(m.g.Owned()) != 0 {
-		t.Error("it goes on")
+	if w.passTime(20 * second); w.f.group.rebalances != joins || len(m.g.Owned()) != 0 {
+		t.Error("the fenced member rejoined or kept its partitions")
 	}
 }
 
-// TestGroupClosesWithItsID: a member that has asked for an id and is closed waits for it, to give it back.
+// TestGroupClosesWithItsID checks that a closing member waits for a requested member ID, so that it can release it.
 func TestGroupClosesWithItsID(t *testing.T) {
-	w := newCrowd(t, 1, GroupConfig{})
+	w := newGroupModel(t, 1, GroupConfig{})
 	m := w.join()
 	for len(w.f.group.members) == 0 {
 		m.step()
 	}
 	m.g.Close(m.c, w.now)
 	if id, _ := m.g.Member(); id != "" || m.g.Released() {
-		t.Fatalf("it has the id %q before the answer has come, released: %v", id, m.g.Released())
+		t.Fatalf("before the response: member ID %q, released %v", id, m.g.Released())
 	}
 	m.step()
 	if id, _ := m.g.Member(); id != w.f.group.members[0].id || !m.g.Released() {
-		t.Errorf("it has the id %q and is released: %v", id, m.g.Released())
+		t.Errorf("after the response: member ID %q, released %v", id, m.g.Released())
 	}
 }
 
-// TestGroupCommitBesideAJoin: while a Join or Sync is under way nobody knows which generation is the
-// present one. A commit that is refused for its generation then is sent again, and the member keeps what
-// it has; in a generation that stands, it has lost it.
-func TestGroupCommitBesideAJoin(t *testing.T) {
+// TestGroupCommitDuringJoin covers a commit that is rejected for its generation. During JoinGroup or SyncGroup the
+// current generation is unknown, so the commit is retried and the member keeps its partitions. In a stable group, it
+// has lost them.
+func TestGroupCommitDuringJoin(t *testing.T) {
 	for _, phase := range []groupPhase{groupOutside, groupAssigning, groupSyncing, groupStable} {
 		g := &Group{generation: 1, phase: phase}
 		for _, code := range []errcode.Code{illegalGeneration, unknownMemberID} {
-			if again := g.mayPass(&groupCommit{generation: 1}, code); again != (phase != groupStable) {
-				t.Errorf("in phase %d a commit refused with %v is sent again: %t", phase, code, again)
+			if again := g.shouldRetry(&groupCommit{generation: 1}, code); again != (phase != groupStable) {
+				t.Errorf("phase %d, error %v: retried = %t", phase, code, again)
 			}
 		}
 	}

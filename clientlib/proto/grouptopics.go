@@ -7,17 +7,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// topicPattern is which topics match GroupConfig.Pattern.
+// topicPattern tracks the topics that match GroupConfig.Pattern.
 type topicPattern struct {
-	matching []string // sorted
-	known    bool
-	asked    bool
-	since    int64 // not before: the next request
-	failures int
-	pattern  *regexp.Regexp
+	matching  []string // sorted
+	known     bool
+	inFlight  bool
+	refreshAt int64 // the earliest time of the next request
+	failures  int
+	pattern   *regexp.Regexp
 }
 
-// subscribed are the topics that the member wants to read; ok is false while that is not known.
+// subscribed returns the member's subscribed topics. ok is false while they are not known yet.
 func (g *Group) subscribed() (topics []string, ok bool) {
 	if g.cfg.Pattern == nil {
 		return g.cfg.Topics, true
@@ -25,12 +25,12 @@ func (g *Group) subscribed() (topics []string, ok bool) {
 	return g.topics.matching, g.topics.known
 }
 
-// watchTopics begins a rebalance when the cluster has changed: other topics match, or, where this
-// member leads, topics have got partitions.
+// watchTopics starts a rebalance if the set of matching topics has changed or, on the group leader, if a topic's
+// partition count has changed.
 func (g *Group) watchTopics(c *Client) {
-	if g.cfg.Pattern != nil && g.joins {
+	if g.cfg.Pattern != nil && g.active {
 		g.topics.pattern = g.cfg.Pattern
-		g.topics.ask(c)
+		g.topics.refresh(c)
 	}
 	if g.phase != groupStable || g.rejoin {
 		return
@@ -48,8 +48,8 @@ func (g *Group) watchTopics(c *Client) {
 	}
 }
 
-// partitionCounts is how many partitions topics have, none where there is no such topic; ok is
-// false while that is not known.
+// partitionCounts returns the partition count of each topic, which is 0 if the topic does not exist. ok is false while
+// any metadata is missing.
 func (c *Client) partitionCounts(topics []string) (counts map[string]int32, ok bool) {
 	counts, ok = map[string]int32{}, true
 	for _, name := range topics {
@@ -60,39 +60,39 @@ func (c *Client) partitionCounts(topics []string) (counts map[string]int32, ok b
 	return counts, ok
 }
 
-func (t *topicPattern) ask(c *Client) {
-	if t.asked || c.now < t.since {
+func (t *topicPattern) refresh(c *Client) {
+	if t.inFlight || c.now < t.refreshAt {
 		return
 	}
 	p := c.anyPeer()
 	if p == nil {
 		return
 	}
-	req := kmsg.NewPtrMetadataRequest() // no list of topics: all
-	t.asked = c.ask(p, req, metadataVersion, tag{owner: ownGroup}, c.cfg.RequestTimeout)
+	req := kmsg.NewPtrMetadataRequest() // a nil topic list requests all topics
+	t.inFlight = c.ask(p, req, metadataVersion, tag{owner: ownGroup}, c.cfg.RequestTimeout)
 }
 
-func (t *topicPattern) again(c *Client) {
-	t.asked = false
+func (t *topicPattern) backOff(c *Client) {
+	t.inFlight = false
 	t.failures++
-	t.since = c.now + c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, t.failures)
+	t.refreshAt = c.now + c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, t.failures)
 }
 
 func (t *topicPattern) answered(c *Client, resp *kmsg.MetadataResponse) {
 	if resp.ErrorCode != 0 {
-		t.again(c)
+		t.backOff(c)
 		return
 	}
 	t.matching = nil
 	for i := range resp.Topics {
-		told := &resp.Topics[i]
-		if told.Topic == nil || told.IsInternal || told.ErrorCode != 0 {
+		entry := &resp.Topics[i]
+		if entry.Topic == nil || entry.IsInternal || entry.ErrorCode != 0 {
 			continue
 		}
-		if at := t.pattern.FindStringIndex(*told.Topic); at != nil && at[0] == 0 && at[1] == len(*told.Topic) {
-			t.matching = append(t.matching, *told.Topic)
+		if at := t.pattern.FindStringIndex(*entry.Topic); at != nil && at[0] == 0 && at[1] == len(*entry.Topic) {
+			t.matching = append(t.matching, *entry.Topic)
 		}
 	}
 	slices.Sort(t.matching)
-	t.asked, t.known, t.failures, t.since = false, true, 0, c.now+c.cfg.MetadataMaxAge
+	t.inFlight, t.known, t.failures, t.refreshAt = false, true, 0, c.now+c.cfg.MetadataMaxAge
 }

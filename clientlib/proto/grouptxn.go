@@ -7,21 +7,21 @@ import (
 	"odradek/core/errcode"
 )
 
-// CommitByTransactions ends the automatic commits: offsets are committed with transactions.
+// CommitByTransactions disables automatic commits, because transactions commit the offsets from now on.
 func (g *Group) CommitByTransactions() { g.cfg.AutoCommit = -1 }
 
-// Rewind has all partitions read again from where the group has committed, as after a transaction that was aborted.
+// Rewind moves all partitions back to their committed offsets, as needed after an aborted transaction.
 func (g *Group) Rewind(c *Client, now int64) {
 	for _, tp := range g.owned {
-		if p := g.k.find(tp.Topic, tp.Partition); p != nil {
-			g.k.seek(p, now, Start{kind: startCommitted})
+		if p := g.consumer.find(tp.Topic, tp.Partition); p != nil {
+			g.consumer.seek(p, now, Start{kind: startCommitted})
 		}
 	}
 	c.run(now)
 }
 
-// Identity is what a transaction names when it commits offsets for this member. It is an error if one of the
-// partitions was taken away since the application got it: what the coordinator would take may be another member's.
+// Identity returns the member identity for a transactional commit of offsets. It fails if one of the partitions has
+// been revoked or lost, because the commit could then overwrite another member's offset.
 func (g *Group) Identity(offsets []GroupOffset) (GroupMember, *Error) {
 	for _, o := range offsets {
 		if g.generation < 0 || o.Offset < 0 || !slices.Contains(g.owned, o.TopicPartition) {
@@ -31,7 +31,8 @@ func (g *Group) Identity(offsets []GroupOffset) (GroupMember, *Error) {
 	return GroupMember{Group: g.cfg.ID, Member: g.member, InstanceID: g.cfg.InstanceID, Generation: g.generation}, nil
 }
 
-// MayAbortPass reports whether a transaction that ended with an error may succeed when the same is tried again: it was aborted for a reason that passes.
+// MayAbortPass reports whether err is an abort with a transient cause, so that the same transaction may succeed if it
+// is retried.
 func MayAbortPass(err error) bool {
 	if !errors.Is(err, ErrAborted) || errors.Is(err, ErrFenced) {
 		return false
@@ -39,23 +40,23 @@ func MayAbortPass(err error) bool {
 	if errors.Is(err, ErrLostPartitions) || errors.Is(err, ErrTimeout) || errors.Is(err, errTxnLate) {
 		return true
 	}
-	var why *Error
-	for errors.As(err, &why) {
-		if why.Code != errcode.None {
-			return abortPasses(why.Code)
+	var cause *Error
+	for errors.As(err, &cause) {
+		if cause.Code != errcode.None {
+			return transientAbort(cause.Code)
 		}
-		if err = why.Cause; err == nil {
+		if err = cause.Cause; err == nil {
 			break
 		}
 	}
 	return true
 }
 
-// abortPasses reports whether what a refusal means for a transaction passes with it.
-func abortPasses(code errcode.Code) bool {
+// transientAbort reports whether an error code affects only the current transaction.
+func transientAbort(code errcode.Code) bool {
 	switch code {
 	case transactionAbortable, errcode.InvalidProducerEpoch, errcode.OutOfOrderSequenceNumber, errcode.UnknownProducerID, invalidTxnState:
 		return true
 	}
-	return Retriable(code) || forgotten(code) || code == fencedMemberEpoch || code == rebalanceInProgress
+	return Retriable(code) || membershipLost(code) || code == fencedMemberEpoch || code == rebalanceInProgress
 }

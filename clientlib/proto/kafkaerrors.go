@@ -8,7 +8,8 @@ type kafkaError struct {
 	retriable bool // its exception is a RetriableException
 }
 
-// kafkaErrors are all of them, as of Kafka 4.4.0. TestOutsideJavaErrorTable of internal/e2e compares them with Kafka's own.
+// kafkaErrors lists all errors of Kafka 4.4.0. TestOutsideJavaErrorTable in internal/e2e compares it with Kafka's own
+// table.
 var kafkaErrors = map[errcode.Code]kafkaError{
 	-1:  {"UNKNOWN_SERVER_ERROR", false},
 	0:   {"NONE", false},
@@ -150,10 +151,10 @@ var kafkaErrors = map[errcode.Code]kafkaError{
 	136: {"CONTROLLER_ID_NOT_REGISTERED", false},
 }
 
-// Retriable reports whether what a broker refuses with a code may succeed when it is asked again, perhaps of another broker: whether Kafka's clients try it again.
+// Retriable reports whether Kafka's clients retry a request that failed with code, possibly on another broker.
 func Retriable(code errcode.Code) bool { return kafkaErrors[code].retriable }
 
-// codeName is Kafka's name of a code.
+// codeName returns Kafka's name for an error code.
 func codeName(code errcode.Code) string {
 	if e, ok := kafkaErrors[code]; ok {
 		return e.name

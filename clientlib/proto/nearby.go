@@ -2,9 +2,11 @@ package proto
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// A consumer that says its rack (client.rack) may be sent to a replica nearby: the leader then answers with the replica's number and without records (KIP-392).
+// Follower fetching (KIP-392): if a consumer sets client.rack, the leader may respond with the ID of a nearby replica
+// instead of records.
 
-// source is the broker that a partition is fetched from: the replica that its leader has named, else the leader. ok is false while nobody leads it.
+// source returns the broker to fetch a partition from: the preferred read replica if there is one, otherwise the
+// leader. ok is false while the partition has no leader.
 func (k *Consumer) source(c *Client, p *inPartition) (broker int32, l leader, ok bool) {
 	l, ok = k.leader(c, p)
 	if !ok || p.nearby < 0 {
@@ -14,15 +16,15 @@ func (k *Consumer) source(c *Client, p *inPartition) (broker int32, l leader, ok
 	case c.now >= p.nearbyUntil:
 		p.nearby = -1
 	case at == nil || at.failures > 0 && !at.ready():
-		k.leave(c, p)
+		k.fallBackToLeader(c, p)
 	default:
 		return p.nearby, l, true
 	}
 	return l.broker, l, true
 }
 
-// sent takes up that the leader sends us to a replica.
-func (k *Consumer) sent(c *Client, p *inPartition, q *kmsg.FetchResponseTopicPartition) bool {
+// redirected records a preferred read replica from a fetch response, and reports whether it is a new one.
+func (k *Consumer) redirected(c *Client, p *inPartition, q *kmsg.FetchResponseTopicPartition) bool {
 	if q.PreferredReadReplica < 0 || q.PreferredReadReplica == p.nearby || k.cfg.Rack == "" {
 		return false
 	}
@@ -30,12 +32,13 @@ func (k *Consumer) sent(c *Client, p *inPartition, q *kmsg.FetchResponseTopicPar
 	return true
 }
 
-// leave has a partition read from its leader again, since the replica nearby cannot give it. For a while the leader is not told the rack: it would name the same replica.
-func (k *Consumer) leave(c *Client, p *inPartition) {
+// fallBackToLeader reads a partition from its leader again, because the nearby replica cannot serve it. The consumer
+// omits its rack for a while, or the leader would name the same replica again.
+func (k *Consumer) fallBackToLeader(c *Client, p *inPartition) {
 	p.nearby, p.nearbyUntil, p.atLeader = -1, 0, c.now+c.cfg.MetadataMaxAge
 }
 
-// rack is what a request for these partitions says.
+// rack returns the rack to send in a fetch for these partitions.
 func (k *Consumer) rack(c *Client, list []*inPartition) string {
 	for _, p := range list {
 		if c.now < p.atLeader {

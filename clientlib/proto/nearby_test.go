@@ -5,10 +5,11 @@ import (
 	"testing"
 )
 
-// A consumer that says its rack is sent to a replica nearby, and reads there; when that has gone, or lacks what is asked for, it reads from the leader, which is not told the rack again.
+// A consumer with a rack is redirected to a nearby replica and reads there. If that replica is unreachable or lags, the
+// consumer returns to the leader and stops sending its rack.
 func TestNearby(t *testing.T) {
-	for _, trouble := range []string{"none", "cut", "lags"} {
-		t.Run(trouble, func(t *testing.T) {
+	for _, fault := range []string{"none", "cut", "lags"} {
+		t.Run(fault, func(t *testing.T) {
 			s := newStage(t, 5, 0, ResetEarliest)
 			s.f.brokers, s.f.near = 2, map[string]int32{"r": 1}
 			s.k.cfg.Rack = "r"
@@ -18,16 +19,16 @@ func TestNearby(t *testing.T) {
 			s.run()
 			s.read()
 			if s.next[0] != 1 || s.f.given[1] == 0 || s.f.given[0] != 0 {
-				t.Fatalf("%d records are read; the brokers gave %v", s.next[0], s.f.given)
+				t.Fatalf("read %d records; records served by broker: %v", s.next[0], s.f.given)
 			}
-			switch trouble {
+			switch fault {
 			case "cut":
 				for _, id := range slices.Clone(s.links) {
 					if s.f.links[id].broker == 1 {
 						s.cut(id, false)
 					}
 				}
-				s.f.near["r"] = 1 // it is still said to be there
+				s.f.near["r"] = 1 // the leader still prefers that replica
 			case "lags":
 				s.f.lags = true
 			}
@@ -37,8 +38,8 @@ func TestNearby(t *testing.T) {
 				s.wait(100 * millisecond)
 			}
 			s.read()
-			if s.next[0] != 2 || (s.f.given[0] > 0) != (trouble != "none") {
-				t.Errorf("%d records are read; the brokers gave %v", s.next[0], s.f.given)
+			if s.next[0] != 2 || (s.f.given[0] > 0) != (fault != "none") {
+				t.Errorf("read %d records; records served by broker: %v", s.next[0], s.f.given)
 			}
 		})
 	}

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// A connection that failed long ago is not why records are late while another one reaches the broker.
-func TestBrokerThatAnswersIsNoObstacle(t *testing.T) {
+// An old connection failure is not reported as the obstacle while another connection to the broker works.
+func TestReachableBrokerIsNoObstacle(t *testing.T) {
 	c := &Client{peers: []*peer{{broker: 1, cause: io.EOF}}}
 	c.meta.brokers = map[int32]broker{1: {}}
 	c.meta.topics = map[string]*topic{"a": {partitions: []leader{{broker: 1}}}}
@@ -16,6 +16,6 @@ func TestBrokerThatAnswersIsNoObstacle(t *testing.T) {
 	}
 	c.peers = append(c.peers, &peer{broker: 1, link: &Link{versions: map[int16][2]int16{}}})
 	if e := c.obstacle("Produce", "a", 0); e != nil {
-		t.Errorf("with one: %v", e)
+		t.Errorf("with a connection: %v", e)
 	}
 }

@@ -250,7 +250,7 @@ func (op *operation) coordinated(c *Client) (*peer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if why := c.coordinator(op.Target.coordinates, op.Target.key).why; p == nil && why != nil {
+	if why := c.coordinator(op.Target.coordinates, op.Target.key).lastErr; p == nil && why != nil {
 		op.code, op.cause = why.Code, why.Cause
 	}
 	return p, nil

@@ -210,7 +210,7 @@ func (l *outLane) deliver(p *Producer, c *Client, b *outBatch, d Delivery) {
 	c.fx.Delivered = append(c.fx.Delivered, d)
 	if d.Err != nil && p.txn != nil {
 		p.txn.fail(d.Err)
-		p.txn.unclear = p.txn.unclear || d.Undecided
+		p.txn.uncertainBatch = p.txn.uncertainBatch || d.Undecided
 	}
 }
 
@@ -258,7 +258,7 @@ func (l *outLane) expire(p *Producer, c *Client) {
 		if err == nil {
 			err = &Error{Op: "Produce", Topic: l.topic, Partition: l.partition}
 		}
-		err = err.late("delivery.timeout.ms expired")
+		err = err.asTimeout("delivery.timeout.ms expired")
 		l.deliver(p, c, b, Delivery{Offset: record.NoOffset, Timestamp: record.NoTimestamp, Err: err})
 	}
 }

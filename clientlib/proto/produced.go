@@ -90,8 +90,9 @@ func (p *Producer) decide(c *Client, from *peer, l *outLane, b *outBatch, answer
 	default:
 		err := refused(from, l, b, answer)
 		l.deliver(p, c, b, Delivery{Offset: record.NoOffset, Timestamp: record.NoTimestamp, Err: err})
-		if p.txn != nil && (code == producerFenced || code == invalidProducerIDMapping && !p.txn.second || code == txnIDNotAuthorized) {
-			p.txn.breakDown(c, err)
+		if p.txn != nil &&
+			(code == producerFenced || code == invalidProducerIDMapping && !p.txn.v2 || code == txnIDNotAuthorized) {
+			p.txn.failProducer(c, err)
 		}
 	}
 }

@@ -183,7 +183,7 @@ func (p *Producer) Send(c *Client, now int64, id uint64, topicName string, parti
 			Hint: "raise max.request.size and the topic's max.message.bytes, or send a smaller record"}
 	}
 	if p.txn != nil {
-		if err := p.txn.mayTake(); err != nil {
+		if err := p.txn.checkOpen(); err != nil {
 			return false, err
 		}
 	}
@@ -308,7 +308,7 @@ func (p *Producer) placeWaiting(c *Client) {
 				if err == nil {
 					err = &Error{Op: "Produce", Topic: t.name, Partition: -1}
 				}
-				p.refuse(c, u.id, t.name, -1, size, err.late(""))
+				p.refuse(c, u.id, t.name, -1, size, err.asTimeout(""))
 			default:
 				t.unplaced = t.unplaced[n:]
 				return false
@@ -343,10 +343,10 @@ func (p *Producer) versions() (least, most int16) {
 	switch {
 	case p.txn == nil:
 		return 0, produceVersion
-	case p.txn.second:
-		return produceSecond, produceVersion
+	case p.txn.v2:
+		return produceV2, produceVersion
 	}
-	return 0, produceSecond - 1
+	return 0, produceV2 - 1
 }
 
 // send gives every leader a request, as far as it takes one.

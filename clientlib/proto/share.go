@@ -73,9 +73,9 @@ type retryState struct {
 	why      *Error // the last failure
 }
 
-func (r *retryState) backOff(c *Client, why *Error) {
+func (r *retryState) backOff(c *Client, cause *Error) {
 	r.failures++
-	r.why, r.retryAt = why, c.now+c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, r.failures)
+	r.why, r.retryAt = cause, c.now+c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, r.failures)
 }
 
 // NewShare creates the client's share consumer, which joins its group at the first Want. An earlier
@@ -127,8 +127,8 @@ func (q *Share) Failure() *Error {
 	return failure
 }
 
-func (q *Share) fail(why *Error) {
-	q.failure = why
+func (q *Share) fail(cause *Error) {
+	q.failure = cause
 	q.changes++
 }
 
@@ -145,18 +145,18 @@ func (q *Share) Assignment() (list []TopicPartition) {
 
 // Waiting explains why no records arrive. A problem with the group comes first, without a topic.
 func (q *Share) Waiting(c *Client) (list []Wait) {
-	if why := cmp.Or(q.member.why, c.coordinator(GroupCoordinator, q.cfg.ID).why); why != nil {
-		list = append(list, Wait{"", -1, record.NoOffset, c.now, why})
+	if cause := cmp.Or(q.member.why, c.coordinator(GroupCoordinator, q.cfg.ID).lastErr); cause != nil {
+		list = append(list, Wait{"", -1, record.NoOffset, c.now, cause})
 	}
 	for _, topic := range q.cfg.Topics {
-		if why := c.obstacle("ShareFetch", topic, -1); why != nil {
-			list = append(list, Wait{topic, -1, record.NoOffset, c.now, why})
+		if cause := c.obstacle("ShareFetch", topic, -1); cause != nil {
+			list = append(list, Wait{topic, -1, record.NoOffset, c.now, cause})
 		}
 	}
 	for _, p := range q.assigned {
 		if p.topic != "" {
-			why := cmp.Or(c.obstacle("ShareFetch", p.topic, p.partition), p.why)
-			list = append(list, Wait{p.topic, p.partition, record.NoOffset, p.receivedAt, why})
+			cause := cmp.Or(c.obstacle("ShareFetch", p.topic, p.partition), p.why)
+			list = append(list, Wait{p.topic, p.partition, record.NoOffset, p.receivedAt, cause})
 		}
 	}
 	return list

@@ -180,29 +180,29 @@ func (q *Share) settleAcks(c *Client, s *shareSession, results map[shareKey]ackR
 	}
 }
 
-func (q *Share) ackRejected(c *Client, s *shareSession, d *ShareDelivery, why *Error) {
+func (q *Share) ackRejected(c *Client, s *shareSession, d *ShareDelivery, cause *Error) {
 	kind := d.sent.kind
-	switch why.Code {
+	switch cause.Code {
 	case errcode.NotLeaderOrFollower, errcode.FencedLeaderEpoch, errcode.FencedStateEpoch,
 		errcode.UnknownTopicOrPartition, errcode.UnknownTopicID:
-		why.Cause, c.meta.stale = ErrLockLost, true
+		cause.Cause, c.meta.stale = ErrLockLost, true
 	case errcode.InvalidRecordState:
-		why.Cause = ErrLockLost
+		cause.Cause = ErrLockLost
 	}
-	if why.Cause == nil && Retriable(why.Code) { // the leader could not store the change and kept the lock
+	if cause.Cause == nil && Retriable(cause.Code) { // the leader could not store the change and kept the lock
 		if !d.queued.exists() {
 			d.queued = d.sent
 		}
 		if c.now >= s.retryAt {
-			s.backOff(c, why)
+			s.backOff(c, cause)
 		}
 		return
 	}
-	why.Hint, d.sent = "the group may receive the record again", ack{}
-	q.ackFailed(d, *why)
-	if kind == AckRenew && !Retriable(why.Code) {
+	cause.Hint, d.sent = "the group may receive the record again", ack{}
+	q.ackFailed(d, *cause)
+	if kind == AckRenew && !Retriable(cause.Code) {
 		d.renewable = false // the lock may still be valid until its deadline
 		return
 	}
-	q.lose(d, "the leader returned "+codeName(why.Code))
+	q.lose(d, "the leader returned "+codeName(cause.Code))
 }

@@ -155,17 +155,18 @@ func (q *Share) onFetch(c *Client, s *shareSession, resp *kmsg.ShareFetchRespons
 
 func (q *Share) partitionFailed(c *Client, s *shareSession, p *sharePartition,
 	r *kmsg.ShareFetchResponseTopicPartition) {
-	why := q.error("ShareFetch", s.at, r.ErrorCode, r.ErrorMessage)
-	why.Op, why.Topic, why.Partition = api.ShareFetch.String(), p.topic, p.partition
-	moved := why.Code == errcode.NotLeaderOrFollower || why.Code == errcode.FencedLeaderEpoch
+	cause := q.error("ShareFetch", s.at, r.ErrorCode, r.ErrorMessage)
+	cause.Op, cause.Topic, cause.Partition = api.ShareFetch.String(), p.topic, p.partition
+	moved := cause.Code == errcode.NotLeaderOrFollower || cause.Code == errcode.FencedLeaderEpoch
 	if l := r.CurrentLeader; moved && c.meta.hint(p.topic, p.partition,
 		leader{l.LeaderID, record.Epoch(l.LeaderEpoch)}) {
 		return
 	}
-	p.backOff(c, why)
+	p.backOff(c, cause)
 	c.meta.stale = true
-	transient := Retriable(why.Code) || why.Code == errcode.UnknownServerError || why.Code == errcode.FencedStateEpoch
-	if !transient || why.Code == errcode.CorruptMessage {
-		q.fail(why)
+	transient := Retriable(cause.Code) || cause.Code == errcode.UnknownServerError ||
+		cause.Code == errcode.FencedStateEpoch
+	if !transient || cause.Code == errcode.CorruptMessage {
+		q.fail(cause)
 	}
 }

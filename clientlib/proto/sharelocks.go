@@ -107,20 +107,20 @@ type ackFailure struct {
 	records int
 }
 
-func (q *Share) ackFailed(d *ShareDelivery, why Error) {
+func (q *Share) ackFailed(d *ShareDelivery, cause Error) {
 	if d.internal {
 		return
 	}
 	for i := range q.ackFailures {
 		f := &q.ackFailures[i]
-		if f.why.Partition == d.Partition && f.why.Topic == d.Topic && f.why.Code == why.Code &&
-			f.why.Cause == why.Cause {
+		if f.why.Partition == d.Partition && f.why.Topic == d.Topic && f.why.Code == cause.Code &&
+			f.why.Cause == cause.Cause {
 			f.first, f.records = min(f.first, d.Offset), f.records+1
 			return
 		}
 	}
-	why.Op, why.Topic, why.Partition = "ShareAcknowledge", d.Topic, d.Partition
-	q.ackFailures = append(q.ackFailures, ackFailure{why, d.Offset, 1})
+	cause.Op, cause.Topic, cause.Partition = "ShareAcknowledge", d.Topic, d.Partition
+	q.ackFailures = append(q.ackFailures, ackFailure{cause, d.Offset, 1})
 }
 
 // AckFailures returns the errors of the acknowledgements that failed since the last call.

@@ -70,9 +70,9 @@ func (q *Share) heartbeat(c *Client) {
 	case askedPeer:
 		m.inFlight, m.registered = true, true
 	case peerTooOld:
-		why := q.error("ShareGroupHeartbeat", at, 0, nil)
-		why.Cause, why.Hint = ErrUnsupported, shareUnsupportedHint
-		q.heartbeatFailed(c, why)
+		cause := q.error("ShareGroupHeartbeat", at, 0, nil)
+		cause.Cause, cause.Hint = ErrUnsupported, shareUnsupportedHint
+		q.heartbeatFailed(c, cause)
 	}
 }
 
@@ -94,22 +94,22 @@ func (q *Share) coordinatorLost(c *Client, at *peer, cause error) {
 }
 
 // heartbeatFailed reports an error that is not transient. A closing member gives up leaving.
-func (q *Share) heartbeatFailed(c *Client, why *Error) {
+func (q *Share) heartbeatFailed(c *Client, cause *Error) {
 	q.member.registered = q.member.registered && !q.closing
-	q.member.backOff(c, why)
-	q.fail(why)
+	q.member.backOff(c, cause)
+	q.fail(cause)
 }
 
 func (q *Share) onHeartbeat(c *Client, from *peer, req *kmsg.ShareGroupHeartbeatRequest,
 	resp *kmsg.ShareGroupHeartbeatResponse) {
-	m, why := &q.member, q.error("ShareGroupHeartbeat", from, resp.ErrorCode, resp.ErrorMessage)
-	m.inFlight, m.subscribed = false, why.Code == errcode.None
-	switch code := why.Code; {
+	m, cause := &q.member, q.error("ShareGroupHeartbeat", from, resp.ErrorCode, resp.ErrorMessage)
+	m.inFlight, m.subscribed = false, cause.Code == errcode.None
+	switch code := cause.Code; {
 	case Retriable(code):
 		if movedCoordinator(code) {
 			c.forgetCoordinator(GroupCoordinator, q.cfg.ID)
 		}
-		m.backOff(c, why)
+		m.backOff(c, cause)
 	case req.MemberEpoch == leaveEpoch:
 		m.registered = false
 	case code == errcode.None:
@@ -126,11 +126,11 @@ func (q *Share) onHeartbeat(c *Client, from *peer, req *kmsg.ShareGroupHeartbeat
 	default:
 		switch code {
 		case errcode.UnsupportedVersion:
-			why.Hint = shareUnsupportedHint
+			cause.Hint = shareUnsupportedHint
 		case errcode.GroupIDNotFound:
-			why.Hint = "a group of another type has this ID; choose a different ID"
+			cause.Hint = "a group of another type has this ID; choose a different ID"
 		}
-		q.heartbeatFailed(c, why)
+		q.heartbeatFailed(c, cause)
 	}
 }
 

@@ -76,7 +76,7 @@ func (q *Share) route(c *Client) {
 // leader returns the partition's leader, or nil if the metadata lacks it.
 func (p *sharePartition) leader(c *Client) *peer {
 	if p.topic == "" {
-		p.topic, _ = c.meta.named(p.id)
+		p.topic, _ = c.meta.topicName(p.id)
 	}
 	if p.topic == "" || c.meta.want(p.topic).id != p.id {
 		return nil
@@ -108,16 +108,16 @@ func (q *Share) send(c *Client, s *shareSession, req kmsg.Request, wait int64) {
 
 // sessionFailed handles an error code for a whole request, after which the session's epoch on the
 // broker is unknown.
-func (q *Share) sessionFailed(c *Client, s *shareSession, why *Error) {
+func (q *Share) sessionFailed(c *Client, s *shareSession, cause *Error) {
 	for _, p := range s.added {
-		p.why = why
+		p.why = cause
 	}
 	if len(s.held) > 0 {
-		c.close(s.at, why) // makes the broker release the records before their locks expire
+		c.close(s.at, cause) // makes the broker release the records before their locks expire
 	}
-	q.endSession(s, "the share session ended with "+codeName(why.Code))
-	if s.backOff(c, why); !Retriable(why.Code) && why.Code != errcode.UnknownServerError {
-		q.fail(why)
+	q.endSession(s, "the share session ended with "+codeName(cause.Code))
+	if s.backOff(c, cause); !Retriable(cause.Code) && cause.Code != errcode.UnknownServerError {
+		q.fail(cause)
 	}
 }
 

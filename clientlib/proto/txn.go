@@ -11,59 +11,59 @@ import (
 	"odradek/core/record"
 )
 
-// txnPhase says how far the present transaction is.
+// txnPhase is the state of the current transaction.
 //
 //	txnNone ──InitProducerId──▶ txnReady ──Begin──▶ txnOpen ──Commit──▶ txnCommitting ──EndTxn──▶ txnReady
 //	   ▲                                               └──Abort, or an error──▶ txnAborting ──EndTxn──▶ │
-//	   └─────────────────────── an abort of the first protocol: the epoch must rise ◀───────────────────┘
+//	   └─────────────────────── an abort in protocol v1, which requires a new epoch ◀───────────────────┘
 type txnPhase uint8
 
 const (
-	txnNone txnPhase = iota // there is no producer id, or no epoch that is new enough
+	txnNone txnPhase = iota // the producer needs an ID or a new epoch
 	txnReady
 	txnOpen
-	txnCommitting // what was sent is being delivered; then the coordinator is told
+	txnCommitting // pending records are delivered, then EndTxn is sent
 	txnAborting
 )
 
-// transactions are those of a producer with a transactional id: one after the other. Requests to the
-// coordinator go one at a time.
+// transactions is the transaction state machine of a producer with a transactional ID. Transactions run one after
+// another, and at most one request to the coordinator is in flight.
 //
-// There are two protocols. In the second one (KIP-890, transaction.version 2) each end of a transaction
-// raises the producer's epoch, and the first Produce to a partition adds it to the transaction. In the
-// first one the client adds partitions by requests of their own, and has the epoch raised after an abort,
-// so that no batch that is still under way gets into the next transaction.
+// There are two protocols. In v2 (KIP-890, transaction.version 2), the end of every transaction bumps the producer's
+// epoch, and the first Produce to a partition adds it to the transaction. In v1, the client adds partitions with
+// separate requests, and bumps the epoch after an abort, so that a batch still in flight cannot enter the next
+// transaction.
 type transactions struct {
 	p       *Producer
 	id      string // transactional.id
 	timeout int64
 
-	phase    txnPhase
-	number   uint64 // of the transaction that is open, or was last
-	second   bool   // it is of the second protocol
-	producer record.ProducerID
-	epoch    int16
-	started  bool   // the coordinator may know that the transaction is open
-	added    bool   // it surely does
-	failed   *Error // why the transaction can only be aborted
-	broken   *Error // why the producer is of no use any more
-	unclear  bool   // a batch was given up that may be in the log: the next one of its sequence must be of another epoch
-	outcome  error  // of the last transaction that ended: what Commit is told
+	phase          txnPhase
+	number         uint64 // identifies the current or last transaction
+	v2             bool   // that transaction uses protocol v2
+	producer       record.ProducerID
+	epoch          int16
+	started        bool   // the coordinator may know that the transaction is open
+	added          bool   // the coordinator has confirmed that it is open
+	failed         *Error // set if the transaction can only be aborted
+	fatal          *Error // set if the producer has failed permanently
+	uncertainBatch bool   // a failed batch may be in the log, so its sequence needs a new epoch
+	outcome        error  // the result of the last transaction, which Commit returns
 
-	usedEpoch bool // a transaction of the first protocol has ended in the current epoch
+	usedEpoch bool // a v1 transaction has ended in the current epoch
 
-	begins  uint64       // who waits for the next transaction; 0: nobody
-	ends    []txnEnd     // who waits for the end of this one
-	offsets []*txnOffset // that are being committed in it
+	pendingBegin uint64       // the ID of a pending Begin, or 0
+	ends         []txnEnd     // the pending Commit and Abort calls
+	offsets      []*txnOffset // the offsets being committed in this transaction
 
-	asked    uint64 // the request under way to the coordinator; 0: none
-	last     uint64 // of requests
-	since    int64  // not before: the next request to it
+	inFlight uint64 // the ID of the coordinator request in flight, or 0
+	lastID   uint64 // the last request ID used
+	retryAt  int64  // the earliest time of the next coordinator request
 	failures int
-	why      *Error // what last went wrong and is tried again
+	lastErr  *Error // the last error that is being retried
 }
 
-// txnEnd is somebody who waits for the end of a transaction.
+// txnEnd is a Commit or Abort call that waits for the transaction to end.
 type txnEnd struct {
 	id     uint64
 	commit bool
@@ -84,8 +84,8 @@ func (c *Client) done(id uint64, err error) {
 	c.fx.Done = append(c.fx.Done, Completion{ID: id, Err: err})
 }
 
-// Begin begins a transaction. The returned number is that of the Completion which tells that it is open,
-// and names the transaction from then on. The end of the one before is waited for.
+// Begin starts a transaction once the previous one has ended. The Completion with the returned ID reports that it is
+// open. The ID also identifies the transaction in later calls.
 func (p *Producer) Begin(c *Client, now int64) uint64 {
 	c.now = max(c.now, now)
 	id, t := c.nextOperation(), p.txn
@@ -93,30 +93,30 @@ func (p *Producer) Begin(c *Client, now int64) uint64 {
 	case t == nil:
 		c.done(id, &Error{Op: "Begin", Partition: -1, Cause: errors.New("the producer has no transactional ID"),
 			Hint: "set TransactionalID (transactional.id)"})
-	case t.broken != nil:
-		c.done(id, t.broken)
-	case t.phase == txnOpen || t.begins != 0:
+	case t.fatal != nil:
+		c.done(id, t.fatal)
+	case t.phase == txnOpen || t.pendingBegin != 0:
 		c.done(id, t.error("Begin", errTxnOpen, "commit or abort it first"))
 	default:
-		t.begins = id
+		t.pendingBegin = id
 		c.run(now)
 	}
 	return id
 }
 
-// CancelBegin ends a Begin without a Completion.
+// CancelBegin cancels a Begin without a Completion.
 func (p *Producer) CancelBegin(id uint64) {
-	if p.txn != nil && p.txn.begins == id {
-		p.txn.begins = 0
+	if p.txn != nil && p.txn.pendingBegin == id {
+		p.txn.pendingBegin = 0
 	}
 }
 
-// Commit has all records of a transaction delivered, and then commits it. The Completion tells how that went: an
-// error that wraps ErrAborted says that it was aborted instead. It may be called again to be told again,
-// until the next transaction begins.
+// Commit waits until all records of a transaction are delivered, and then commits it. The Completion reports the
+// outcome: an error that wraps ErrAborted means that the transaction was aborted instead. Until the next transaction
+// begins, calling Commit again returns the same outcome.
 func (p *Producer) Commit(c *Client, now int64, txn uint64) uint64 { return p.end(c, now, txn, true) }
 
-// Abort aborts a transaction, unless it is being committed: then it only waits for the end.
+// Abort aborts a transaction. If a commit is already in progress, Abort only waits for it to end.
 func (p *Producer) Abort(c *Client, now int64, txn uint64) uint64 { return p.end(c, now, txn, false) }
 
 func (p *Producer) end(c *Client, now int64, txn uint64, commit bool) uint64 {
@@ -145,14 +145,14 @@ func (p *Producer) end(c *Client, now int64, txn uint64, commit bool) uint64 {
 	return id
 }
 
-// CancelEnd ends the wait for the end of a transaction, which comes all the same.
+// CancelEnd cancels the wait of a Commit or Abort. The transaction still ends.
 func (p *Producer) CancelEnd(id uint64) {
 	if p.txn != nil {
 		p.txn.ends = slices.DeleteFunc(p.txn.ends, func(e txnEnd) bool { return e.id == id })
 	}
 }
 
-// TransactionObstacle says why a transaction does not begin or end; nil: nothing is known to stand in the way.
+// TransactionObstacle returns the reason why a transaction cannot begin or end, or nil if none is known.
 func (p *Producer) TransactionObstacle(c *Client) *Error {
 	t := p.txn
 	if t == nil {
@@ -166,25 +166,25 @@ func (p *Producer) TransactionObstacle(c *Client) *Error {
 		}
 	}
 	for _, o := range t.offsets {
-		if o.why != nil {
-			return o.why
+		if o.lastErr != nil {
+			return o.lastErr
 		}
 	}
-	if k := c.coordinator(TxnCoordinator, t.id); k.broker < 0 && k.why != nil {
-		return k.why
+	if k := c.coordinator(TxnCoordinator, t.id); k.broker < 0 && k.lastErr != nil {
+		return k.lastErr
 	}
-	return t.why
+	return t.lastErr
 }
 
 func (t *transactions) error(op string, cause error, hint string) *Error {
 	return &Error{Op: op + " " + t.id, Partition: -1, Cause: cause, Hint: hint}
 }
 
-// mayTake returns why no record can be sent now; nil: it can.
-func (t *transactions) mayTake() error {
+// checkOpen returns an error unless records can be added to the transaction now.
+func (t *transactions) checkOpen() error {
 	switch {
-	case t.broken != nil:
-		return t.broken
+	case t.fatal != nil:
+		return t.fatal
 	case t.phase != txnOpen:
 		return t.error("Produce", errNoTxn, "a transactional producer can send records only inside a transaction")
 	case t.failed != nil:
@@ -193,68 +193,67 @@ func (t *transactions) mayTake() error {
 	return nil
 }
 
-// enter has a lane's records sent as those of the present transaction. The lane is empty: what was sent
-// before has been delivered.
+// enter attaches a partition's queue to the current transaction. The queue is empty, because all earlier records have
+// been delivered.
 func (t *transactions) enter(l *outLane) {
 	if l.txn == t.number {
 		return
 	}
-	l.txn, l.added = t.number, t.second
+	l.txn, l.added = t.number, t.v2
 	if l.producer != t.producer || l.epoch != t.epoch {
-		// With the second protocol a broker takes no batch but the first one of an epoch that is new to it, so several may be
-		// under way at once.
-		l.producer, l.epoch, l.sequence, l.known = t.producer, t.epoch, 0, t.second
+		// In v2, a broker accepts only sequence 0 in a new epoch, so several batches may be in flight from the start.
+		l.producer, l.epoch, l.sequence, l.known = t.producer, t.epoch, 0, t.v2
 	}
 }
 
-// maySend reports whether the coordinator allows a lane's records.
-func (t *transactions) maySend(l *outLane) bool { return l.added && t.failed == nil && t.broken == nil }
+// maySend reports whether the transaction allows a partition's records to be sent.
+func (t *transactions) maySend(l *outLane) bool { return l.added && t.failed == nil && t.fatal == nil }
 
-// fail takes up that the transaction cannot be committed any more.
-func (t *transactions) fail(why error) {
+// fail marks the transaction as one that can only be aborted.
+func (t *transactions) fail(cause error) {
 	if t.failed != nil || t.phase != txnOpen && t.phase != txnCommitting {
 		return
 	}
-	e := &Error{Op: "transaction " + t.id, Partition: -1, Cause: fmt.Errorf("%w: %w", ErrAborted, why),
+	e := &Error{Op: "transaction " + t.id, Partition: -1, Cause: fmt.Errorf("%w: %w", ErrAborted, cause),
 		Hint: "abort it and begin a new transaction"}
-	var told *Error
-	if errors.As(why, &told) {
-		e.Topic, e.Partition, e.Broker = told.Topic, told.Partition, ""
+	var protoErr *Error
+	if errors.As(cause, &protoErr) {
+		e.Topic, e.Partition, e.Broker = protoErr.Topic, protoErr.Partition, ""
 	}
 	t.failed = e
 }
 
-// breakDown takes up that no transaction of this producer can succeed any more.
-func (t *transactions) breakDown(c *Client, why *Error) {
-	if fences(why.Code) {
-		e := *why
+// failProducer handles a fatal error, after which no transaction of this producer can succeed.
+func (t *transactions) failProducer(c *Client, cause *Error) {
+	if fences(cause.Code) {
+		e := *cause
 		e.Cause = ErrFenced
 		e.Hint = "another producer has started with this transactional ID, or a transaction exceeded " +
 			"TransactionTimeout (transaction.timeout.ms): create a new client"
-		why = &e
+		cause = &e
 	}
-	t.broken = why
-	t.p.drop(c, why)
-	t.finish(c, why)
+	t.fatal = cause
+	t.p.drop(c, cause)
+	t.finish(c, cause)
 }
 
-// abort gives up what is not sent yet.
+// abort starts the abort, and fails the records that are not sent yet.
 func (t *transactions) abort(c *Client) {
 	t.phase = txnAborting
-	why := t.failed
-	if why == nil {
-		why = t.error("transaction", ErrAborted, "")
+	cause := t.failed
+	if cause == nil {
+		cause = t.error("transaction", ErrAborted, "")
 	}
-	t.p.drop(c, why)
+	t.p.drop(c, cause)
 }
 
-// finish takes up that the transaction has ended.
+// finish ends the transaction, and completes all calls that wait for it.
 func (t *transactions) finish(c *Client, outcome error) {
 	t.phase, t.outcome, t.failed, t.started, t.added = txnReady, outcome, nil, false, false
 	for _, e := range t.ends {
 		switch {
-		case t.broken != nil:
-			c.done(e.id, t.broken)
+		case t.fatal != nil:
+			c.done(e.id, t.fatal)
 		case e.commit:
 			c.done(e.id, outcome)
 		default:
@@ -263,22 +262,22 @@ func (t *transactions) finish(c *Client, outcome error) {
 	}
 	t.ends = nil
 	for _, o := range t.offsets {
-		o.tell(c, outcome)
+		o.complete(c, outcome)
 	}
 	t.offsets = nil
-	if t.broken != nil && t.begins != 0 {
-		c.done(t.begins, t.broken)
-		t.begins = 0
+	if t.fatal != nil && t.pendingBegin != 0 {
+		c.done(t.pendingBegin, t.fatal)
+		t.pendingBegin = 0
 	}
 }
 
 func (t *transactions) deadline(c *Client) (at int64, ok bool) {
-	if t.since > c.now && t.asked == 0 {
-		at, ok = t.since, true
+	if t.retryAt > c.now && t.inFlight == 0 {
+		at, ok = t.retryAt, true
 	}
 	for _, o := range t.offsets {
-		if o.since > c.now && (!ok || o.since < at) {
-			at, ok = o.since, true
+		if o.retryAt > c.now && (!ok || o.retryAt < at) {
+			at, ok = o.retryAt, true
 		}
 	}
 	return at, ok
@@ -289,51 +288,51 @@ func (t *transactions) lost(c *Client, at *peer, tg tag, req kmsg.Request, cause
 	if commit, ok := req.(*kmsg.TxnOffsetCommitRequest); ok {
 		c.forgetCoordinator(GroupCoordinator, commit.Group)
 		if o := t.takeOffset(tg.id); o != nil {
-			o.again(c, why)
+			o.backOff(c, why)
 		}
 		return
 	}
-	if t.asked != tg.id {
+	if t.inFlight != tg.id {
 		return
 	}
-	t.asked = 0
+	t.inFlight = 0
 	c.forgetCoordinator(TxnCoordinator, t.id)
-	t.again(c, why)
+	t.backOff(c, why)
 }
 
-// again puts the next request to the coordinator off.
-func (t *transactions) again(c *Client, why *Error) {
+// backOff delays the next request to the coordinator.
+func (t *transactions) backOff(c *Client, cause *Error) {
 	t.failures++
-	t.why = why
+	t.lastErr = cause
 	base := c.cfg.RetryBackoff
-	if why.Code == concurrentTransactions { // the transaction before is nearly complete
+	if cause.Code == concurrentTransactions { // the previous transaction is almost complete
 		base = min(base, concurrentBackoff)
 	}
-	t.since = c.now + c.backoff(base, c.cfg.RetryBackoffMax, t.failures)
-	if movedCoordinator(why.Code) {
+	t.retryAt = c.now + c.backoff(base, c.cfg.RetryBackoffMax, t.failures)
+	if movedCoordinator(cause.Code) {
 		c.forgetCoordinator(TxnCoordinator, t.id)
 	}
 }
 
-// concurrentBackoff is how soon the coordinator is asked again while it completes the transaction before, as in Kafka's clients.
+// concurrentBackoff is the retry delay while the coordinator completes the previous transaction, as in Kafka's clients.
 const concurrentBackoff = 20 * millisecond
 
-func (t *transactions) refusedBy(c *Client, from *peer, op string, code errcode.Code) {
-	why := &Error{Op: op + " " + t.id, Partition: -1, Broker: from.address, Code: code}
-	t.refused(c, why)
+func (t *transactions) onErrorCode(c *Client, from *peer, op string, code errcode.Code) {
+	cause := &Error{Op: op + " " + t.id, Partition: -1, Broker: from.address, Code: code}
+	t.onError(c, cause)
 }
 
-// refused takes up a refusal: it is tried again, or ends the transaction, or the producer.
-func (t *transactions) refused(c *Client, why *Error) {
+// onError handles an error from the coordinator. It retries the request, fails the transaction, or fails the producer.
+func (t *transactions) onError(c *Client, cause *Error) {
 	switch {
-	case Retriable(why.Code):
-		t.again(c, why)
-	case endsProducer(why.Code) || t.phase != txnOpen && t.phase != txnCommitting:
-		t.breakDown(c, why)
+	case Retriable(cause.Code):
+		t.backOff(c, cause)
+	case fatalForProducer(cause.Code) || t.phase != txnOpen && t.phase != txnCommitting:
+		t.failProducer(c, cause)
 	default:
-		t.fail(why)
+		t.fail(cause)
 	}
 }
 
-// TransactionalID is that of ProducerConfig.
+// TransactionalID returns the ID from ProducerConfig.
 func (p *Producer) TransactionalID() string { return p.cfg.TransactionalID }

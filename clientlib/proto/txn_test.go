@@ -12,24 +12,24 @@ import (
 	"odradek/core/record"
 )
 
-// txnPlay is an application that writes transactions, one after the other.
-type txnPlay struct {
+// txnApp models an application that runs one transaction after another.
+type txnApp struct {
 	play
 	x       *fakeTxns
-	waits   uint64 // the Completion that is awaited
-	open    uint64 // the transaction; 0: none
+	waits   uint64 // the ID of the awaited Completion
+	open    uint64 // the open transaction, or 0
 	ending  bool
-	aborts  bool // the application has aborted it
+	aborts  bool // the application has called Abort
 	values  []string
-	offset  int64 // sent with it; 0: none
-	offsets int64 // last committed, as the application knows
+	offset  int64 // the offset sent in the open transaction, or 0
+	offsets int64 // the last offset that the application knows to be committed
 	ended   int
 }
 
-// act goes one step on with what the application does.
-func (y *txnPlay) act(t *rapid.T) {
+// act performs the application's next random step.
+func (y *txnApp) act(t *rapid.T) {
 	if y.waits != 0 {
-		y.hear()
+		y.takeCompletion()
 		return
 	}
 	switch what := rapid.IntRange(0, 9).Draw(t, "does"); {
@@ -44,10 +44,10 @@ func (y *txnPlay) act(t *rapid.T) {
 		y.end(what == 7)
 	}
 	y.take()
-	y.hear()
+	y.takeCompletion()
 }
 
-func (y *txnPlay) end(abort bool) {
+func (y *txnApp) end(abort bool) {
 	y.ending, y.aborts = true, abort
 	if abort {
 		y.waits = y.p.Abort(y.c, y.now, y.open)
@@ -56,7 +56,7 @@ func (y *txnPlay) end(abort bool) {
 	}
 }
 
-func (y *txnPlay) write(partition int32) {
+func (y *txnApp) write(partition int32) {
 	id := uint64(len(y.sent) + 1)
 	value := fmt.Sprint(id)
 	if _, err := y.p.Send(y.c, y.now, id, y.f.topic, partition, &Message{Value: []byte(value), Timestamp: 1}); err != nil {
@@ -69,8 +69,8 @@ func (y *txnPlay) write(partition int32) {
 	y.values = append(y.values, value)
 }
 
-// hear takes the Completion that is awaited.
-func (y *txnPlay) hear() {
+// takeCompletion handles the awaited Completion, if it has arrived.
+func (y *txnApp) takeCompletion() {
 	i := slices.IndexFunc(y.done, func(d Completion) bool { return d.ID == y.waits })
 	if y.waits == 0 || i < 0 {
 		return
@@ -89,14 +89,14 @@ func (y *txnPlay) hear() {
 		}
 	default:
 		if err != nil && (y.aborts || !errors.Is(err, ErrAborted)) {
-			y.t.Fatalf("the end: %v", err)
+			y.t.Fatalf("ending the transaction: %v", err)
 		}
-		y.judgeEnd(err == nil && !y.aborts)
+		y.checkOutcome(err == nil && !y.aborts)
 	}
 }
 
-// judgeEnd holds what the end of a transaction was told to be against the logs.
-func (y *txnPlay) judgeEnd(committed bool) {
+// checkOutcome compares the reported outcome of a transaction with the logs.
+func (y *txnApp) checkOutcome(committed bool) {
 	for _, v := range y.values {
 		times := 0
 		for _, p := range y.f.parts {
@@ -109,29 +109,30 @@ func (y *txnPlay) judgeEnd(committed bool) {
 			}
 		}
 		if times != 1 && committed || times != 0 && !committed {
-			y.t.Fatalf("record %s is committed %d times; its transaction: %v", v, times, committed)
+			y.t.Fatalf("record %s is committed %d times; transaction committed: %v", v, times, committed)
 		}
 	}
 	if committed && y.offset != 0 {
 		y.offsets = y.offset
 	}
 	if got := y.x.offsets[TopicPartition{y.f.topic, 0}]; got != y.offsets {
-		y.t.Fatalf("the group stands at %d, want %d", got, y.offsets)
+		y.t.Fatalf("the committed offset is %d, want %d", got, y.offsets)
 	}
 	y.open, y.ending, y.values, y.offset = 0, false, nil, 0
 	y.ended++
 }
 
-// TestTransactionsAgainstModel: whatever a network loses and a coordinator refuses, a transaction is there as a whole, once, or not at all, and the
-// application is told which; the next one begins.
+// TestTransactionsAgainstModel injects lost connections and coordinator errors. Each transaction must be visible
+// exactly once or not at all, the application must learn which, and the next transaction must begin.
 func TestTransactionsAgainstModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFakeCluster(2, 3)
 		f.txns = newFakeTxns(t, f, rapid.Int16Range(1, 2).Draw(t, "transaction.version"))
 		c := NewClient(Config{Bootstrap: []string{f.address(0)}, Seed: rapid.Uint64().Draw(t, "seed"), RequestTimeout: 3 * second})
-		y := &txnPlay{play: play{t: t, c: c, f: f, sent: map[uint64]string{}, ended: map[uint64]Delivery{}}, x: f.txns}
+		y := &txnApp{play: play{t: t, c: c, f: f, sent: map[uint64]string{}, ended: map[uint64]Delivery{}}, x: f.txns}
 		y.p, y.k = c.NewProducer(ProducerConfig{TransactionalID: "t", BatchSize: 120, Linger: rapid.SampledFrom([]int64{-1, 5 * millisecond}).Draw(t, "linger"), DeliveryTimeout: 20 * second}), c.NewConsumer(ConsumerConfig{})
-		passing := []errcode.Code{errcode.CoordinatorNotAvailable, errcode.CoordinatorLoadInProgress, concurrentTransactions, errcode.NotCoordinator}
+		retriable := []errcode.Code{errcode.CoordinatorNotAvailable, errcode.CoordinatorLoadInProgress,
+			concurrentTransactions, errcode.NotCoordinator}
 		for range rapid.IntRange(20, 200).Draw(t, "acts") {
 			switch what := rapid.IntRange(0, 20).Draw(t, "act"); {
 			case what < 8:
@@ -147,10 +148,10 @@ func TestTransactionsAgainstModel(t *testing.T) {
 			case what == 17:
 				y.wait(rapid.SampledFrom([]int64{millisecond, 200 * millisecond, 2 * second}).Draw(t, "time"))
 			case what == 18:
-				f.txns.refuse = append(f.txns.refuse, rapid.SampledFrom(passing).Draw(t, "refusal"))
+				f.txns.injected = append(f.txns.injected, rapid.SampledFrom(retriable).Draw(t, "refusal"))
 			case what == 19:
 				f.refuse = append(f.refuse, rapid.SampledFrom(refusals).Draw(t, "refusal"))
-			case f.txns.version >= secondProtocol: // by the first protocol it would fence the producer
+			case f.txns.version >= protocolV2: // in v1, a timeout would fence the producer
 				f.txns.expire()
 			}
 		}
@@ -158,11 +159,11 @@ func TestTransactionsAgainstModel(t *testing.T) {
 	})
 }
 
-// finish has everything go well until a whole transaction more is committed.
-func (y *txnPlay) finish() {
-	y.f.refuse, y.x.refuse = nil, nil
+// finish stops the faults, and runs until another whole transaction has been committed.
+func (y *txnApp) finish() {
+	y.f.refuse, y.x.injected = nil, nil
 	for until, wrote := y.ended+3, false; y.ended < until; {
-		y.hear()
+		y.takeCompletion()
 		switch {
 		case y.waits != 0:
 		case y.open == 0:
@@ -179,7 +180,7 @@ func (y *txnPlay) finish() {
 		}
 		y.wait(millisecond)
 		if y.now > 1000*second {
-			y.t.Fatalf("nothing goes on: open %d, waits %d, %v", y.open, y.waits, y.p.TransactionObstacle(y.c))
+			y.t.Fatalf("no progress: open %d, awaiting %d, %v", y.open, y.waits, y.p.TransactionObstacle(y.c))
 		}
 	}
 }

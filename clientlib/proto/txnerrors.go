@@ -6,7 +6,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// Error codes that only transactions meet.
+// Error codes that are specific to transactions.
 const (
 	invalidTxnState          = errcode.InvalidTxnState
 	invalidProducerIDMapping = errcode.Code(49)
@@ -18,13 +18,13 @@ const (
 	transactionAbortable     = errcode.Code(120)
 )
 
-// Causes of errors of transactions.
+// Causes of transaction errors.
 var (
-	// ErrAborted is why a transaction cannot be committed, or was not: nothing of it is visible. The
-	// next one may succeed.
+	// ErrAborted means that a transaction was aborted or must be. None of its records become visible, and the next
+	// transaction may succeed.
 	ErrAborted = errors.New("the transaction was aborted")
-	// ErrFenced is why a producer can begin no transaction any more: another one has its
-	// transactional id.
+	// ErrFenced means that another producer has taken the transactional ID, so this one cannot begin any more
+	// transactions.
 	ErrFenced = errors.New("the producer was fenced")
 
 	errNoTxn    = errors.New("no transaction is open")
@@ -33,13 +33,13 @@ var (
 	errTxnLate  = errors.New("the transaction exceeded transaction.timeout.ms")
 )
 
-// fences reports whether a refusal of the coordinator means that another producer has the
-// transactional id. If the one before had used up its epochs, the next one has another producer id.
+// fences reports whether an error code means that another producer has the transactional ID. If the epochs were
+// exhausted, that producer has a different producer ID.
 func fences(code errcode.Code) bool {
 	return code == producerFenced || code == errcode.InvalidProducerEpoch || code == invalidProducerIDMapping
 }
 
-// endsProducer reports whether after a refusal no transaction of the producer can succeed.
-func endsProducer(code errcode.Code) bool {
+// fatalForProducer reports whether an error code means that no further transaction of the producer can succeed.
+func fatalForProducer(code errcode.Code) bool {
 	return fences(code) || code == invalidTxnState || code == txnIDNotAuthorized
 }

@@ -8,7 +8,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// GroupMember is on whose behalf offsets are committed. Generation is -1 if it is no member of any.
+// GroupMember identifies the member for which offsets are committed. Generation is -1 for a client that is not a
+// member.
 type GroupMember struct {
 	Group      string
 	Member     string
@@ -16,59 +17,61 @@ type GroupMember struct {
 	Generation int32
 }
 
-// txnOffset is offsets of a group that are being committed in the present transaction.
+// txnOffset is a commit of a group's offsets within the current transaction.
 type txnOffset struct {
 	id       uint64
-	of       GroupMember
+	member   GroupMember
 	offsets  []GroupOffset
-	added    bool   // the coordinator knows that the group is in the transaction
-	sent     uint64 // the request under way; 0: none
-	since    int64
+	added    bool   // the group has been added to the transaction
+	sent     uint64 // the ID of the request in flight, or 0
+	retryAt  int64
 	failures int
-	why      *Error
+	lastErr  *Error
 }
 
-func (o *txnOffset) tell(c *Client, err error) { c.done(o.id, err) }
+func (o *txnOffset) complete(c *Client, err error) { c.done(o.id, err) }
 
-// SendOffsets commits offsets of a group with a transaction: they take effect if it is committed. The
-// Completion with the returned number tells that the coordinator has taken them. If it has not, the transaction can only be aborted.
+// SendOffsets adds a group's offsets to a transaction, so that they take effect if it commits. The Completion with the
+// returned ID reports whether the coordinator accepted them. If not, the transaction can only be aborted.
 func (p *Producer) SendOffsets(c *Client, now int64, txn uint64, of GroupMember, offsets []GroupOffset) uint64 {
 	c.now = max(c.now, now)
 	id, t := c.nextOperation(), p.txn
 	switch {
 	case t == nil || t.number != txn:
 		c.done(id, &Error{Op: "TxnOffsetCommit " + of.Group, Partition: -1, Cause: errNoTxn})
-	case t.mayTake() != nil:
-		c.done(id, t.mayTake())
+	case t.checkOpen() != nil:
+		c.done(id, t.checkOpen())
 	case len(offsets) == 0:
 		c.done(id, nil)
 	default:
-		t.offsets = append(t.offsets, &txnOffset{id: id, of: of, offsets: slices.Clone(offsets), added: t.second})
+		t.offsets = append(t.offsets, &txnOffset{id: id, member: of, offsets: slices.Clone(offsets), added: t.v2})
 		c.run(now)
 	}
 	return id
 }
 
-// FailTransaction takes up why a transaction cannot be committed that the producer itself cannot know. The Completion tells it.
-func (p *Producer) FailTransaction(c *Client, now int64, txn uint64, why *Error) uint64 {
+// FailTransaction fails a transaction for a reason that the producer cannot detect itself. The Completion returns the
+// resulting error.
+func (p *Producer) FailTransaction(c *Client, now int64, txn uint64, cause *Error) uint64 {
 	c.now = max(c.now, now)
 	id, t := c.nextOperation(), p.txn
 	if t == nil || t.number != txn {
-		c.done(id, &Error{Op: why.Op, Partition: -1, Cause: errNoTxn})
+		c.done(id, &Error{Op: cause.Op, Partition: -1, Cause: errNoTxn})
 		return id
 	}
-	t.fail(why)
-	c.done(id, t.whyFailed())
+	t.fail(cause)
+	c.done(id, t.abortError())
 	c.run(now)
 	return id
 }
 
-// offsetsToAdd names a group to the coordinator that is not in the transaction yet.
+// offsetsToAdd returns the AddOffsetsToTxn request for a group that is not in the transaction yet, or nil.
 func (t *transactions) offsetsToAdd() kmsg.Request {
 	for _, o := range t.offsets {
 		if !o.added {
 			req := kmsg.NewPtrAddOffsetsToTxnRequest()
-			req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Group = t.id, int64(t.producer), t.epoch, o.of.Group
+			req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Group = t.id, int64(t.producer), t.epoch,
+				o.member.Group
 			return req
 		}
 	}
@@ -77,37 +80,38 @@ func (t *transactions) offsetsToAdd() kmsg.Request {
 
 func (t *transactions) groupAdded(c *Client, from *peer, group string, code errcode.Code) {
 	if code != errcode.None {
-		t.refusedBy(c, from, "AddOffsetsToTxn", code)
+		t.onErrorCode(c, from, "AddOffsetsToTxn", code)
 		return
 	}
 	t.added = true
 	for _, o := range t.offsets {
-		o.added = o.added || o.of.Group == group
+		o.added = o.added || o.member.Group == group
 	}
 }
 
-// commitOffsets sends what can be sent, one request for each group at a time: tried again, an older one must not undo a newer one.
+// commitOffsets sends the offset commits that are ready. Each group has one request in flight at a time, so that the
+// retry of an older commit cannot overwrite a newer one.
 func (t *transactions) commitOffsets(c *Client) {
 	if t.failed != nil || t.phase == txnAborting {
 		t.offsets = slices.DeleteFunc(t.offsets, func(o *txnOffset) bool {
 			if o.sent != 0 {
 				return false
 			}
-			o.tell(c, t.whyFailed())
+			o.complete(c, t.abortError())
 			return true
 		})
 		return
 	}
 	var groups []string
 	for _, o := range slices.Clone(t.offsets) {
-		if !o.added || o.sent != 0 || c.now < o.since || slices.Contains(groups, o.of.Group) {
-			groups = append(groups, o.of.Group)
+		if !o.added || o.sent != 0 || c.now < o.retryAt || slices.Contains(groups, o.member.Group) {
+			groups = append(groups, o.member.Group)
 			continue
 		}
-		groups = append(groups, o.of.Group)
-		at, err := c.coordinatorPeer(GroupCoordinator, o.of.Group, forAll)
+		groups = append(groups, o.member.Group)
+		at, err := c.coordinatorPeer(GroupCoordinator, o.member.Group, forAll)
 		if err != nil {
-			t.offsetsRefused(c, o, err)
+			t.failOffsets(c, o, err)
 			return
 		}
 		if at != nil && c.reach(at) {
@@ -116,7 +120,7 @@ func (t *transactions) commitOffsets(c *Client) {
 	}
 }
 
-func (t *transactions) whyFailed() error {
+func (t *transactions) abortError() error {
 	if t.failed != nil {
 		return t.failed
 	}
@@ -126,11 +130,11 @@ func (t *transactions) whyFailed() error {
 func (t *transactions) sendOffsets(c *Client, at *peer, o *txnOffset) {
 	req := kmsg.NewPtrTxnOffsetCommitRequest()
 	req.TransactionalID, req.ProducerID, req.ProducerEpoch = t.id, int64(t.producer), t.epoch
-	req.Group, req.Generation, req.MemberID = o.of.Group, o.of.Generation, o.of.Member
-	if o.of.InstanceID != "" {
-		req.InstanceID = &o.of.InstanceID
+	req.Group, req.Generation, req.MemberID = o.member.Group, o.member.Generation, o.member.Member
+	if o.member.InstanceID != "" {
+		req.InstanceID = &o.member.InstanceID
 	}
-	for _, topic := range CommitRequest(o.of.Group, o.offsets).Topics {
+	for _, topic := range CommitRequest(o.member.Group, o.offsets).Topics {
 		to := kmsg.NewTxnOffsetCommitRequestTopic()
 		to.Topic = topic.Topic
 		for _, p := range topic.Partitions {
@@ -140,16 +144,16 @@ func (t *transactions) sendOffsets(c *Client, at *peer, o *txnOffset) {
 		}
 		req.Topics = append(req.Topics, to)
 	}
-	least, most := int16(0), int16(txnCommitSecond-1)
-	if t.second {
-		least, most = txnCommitSecond, txnCommitSecond
+	minVersion, maxVersion := int16(0), int16(txnCommitV2-1)
+	if t.v2 {
+		minVersion, maxVersion = txnCommitV2, txnCommitV2
 	}
-	t.last++
-	switch c.askFrom(at, req, least, most, tag{ownTxn, t.last}, c.cfg.RequestTimeout) {
+	t.lastID++
+	switch c.askFrom(at, req, minVersion, maxVersion, tag{ownTxn, t.lastID}, c.cfg.RequestTimeout) {
 	case askedPeer:
-		o.sent, t.started = t.last, true
+		o.sent, t.started = t.lastID, true
 	case peerTooOld:
-		t.offsetsRefused(c, o, c.unsupported(at, "TxnOffsetCommit "+o.of.Group, 28, most))
+		t.failOffsets(c, o, c.unsupported(at, "TxnOffsetCommit "+o.member.Group, 28, maxVersion))
 	}
 }
 
@@ -163,10 +167,10 @@ func (t *transactions) takeOffset(request uint64) *txnOffset {
 	return nil
 }
 
-func (o *txnOffset) again(c *Client, why *Error) {
+func (o *txnOffset) backOff(c *Client, cause *Error) {
 	o.failures++
-	o.why = why
-	o.since = c.now + c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, o.failures)
+	o.lastErr = cause
+	o.retryAt = c.now + c.backoff(c.cfg.RetryBackoff, c.cfg.RetryBackoffMax, o.failures)
 }
 
 func (t *transactions) offsetsCommitted(c *Client, from *peer, request uint64, resp *kmsg.TxnOffsetCommitResponse) {
@@ -174,40 +178,42 @@ func (t *transactions) offsetsCommitted(c *Client, from *peer, request uint64, r
 	if o == nil {
 		return
 	}
-	var why *Error
+	var cause *Error
 	for _, topic := range resp.Topics {
 		for _, p := range topic.Partitions {
 			code := errcode.Code(p.ErrorCode)
-			if code != errcode.None && (why == nil || Retriable(why.Code)) {
-				why = &Error{Op: "TxnOffsetCommit " + o.of.Group, Topic: topic.Topic, Partition: p.Partition, Broker: from.address, Code: code}
+			if code != errcode.None && (cause == nil || Retriable(cause.Code)) {
+				cause = &Error{Op: "TxnOffsetCommit " + o.member.Group, Topic: topic.Topic, Partition: p.Partition,
+					Broker: from.address, Code: code}
 			}
 		}
 	}
 	switch {
-	case why == nil:
+	case cause == nil:
 		t.offsets = slices.DeleteFunc(t.offsets, func(other *txnOffset) bool { return other == o })
-		o.tell(c, nil)
-	case Retriable(why.Code):
-		if movedCoordinator(why.Code) {
-			c.forgetCoordinator(GroupCoordinator, o.of.Group)
+		o.complete(c, nil)
+	case Retriable(cause.Code):
+		if movedCoordinator(cause.Code) {
+			c.forgetCoordinator(GroupCoordinator, o.member.Group)
 		}
-		o.again(c, why)
+		o.backOff(c, cause)
 	default:
-		if forgotten(why.Code) || why.Code == fencedMemberEpoch || why.Code == rebalanceInProgress {
-			why.Cause = ErrLostPartitions
+		if membershipLost(cause.Code) || cause.Code == fencedMemberEpoch || cause.Code == rebalanceInProgress {
+			cause.Cause = ErrLostPartitions
 		}
-		t.offsetsRefused(c, o, why)
+		t.failOffsets(c, o, cause)
 	}
 }
 
-// offsetsRefused takes up that offsets cannot be committed: without them the transaction would be half of what was meant.
-func (t *transactions) offsetsRefused(c *Client, o *txnOffset, why *Error) {
-	// By the second protocol an abort finds out whether another producer has the transactional id, or the coordinator has only ended a transaction that took too long.
-	if endsProducer(why.Code) && !(t.second && fences(why.Code)) {
-		t.breakDown(c, why)
+// failOffsets handles offsets that cannot be committed. The transaction fails, because it would be incomplete without
+// them.
+func (t *transactions) failOffsets(c *Client, o *txnOffset, cause *Error) {
+	// In v2, the abort reveals whether the producer was fenced or the transaction only timed out.
+	if fatalForProducer(cause.Code) && !(t.v2 && fences(cause.Code)) {
+		t.failProducer(c, cause)
 		return
 	}
-	t.fail(why)
+	t.fail(cause)
 	t.offsets = slices.DeleteFunc(t.offsets, func(other *txnOffset) bool { return other == o })
-	o.tell(c, t.whyFailed())
+	o.complete(c, t.abortError())
 }

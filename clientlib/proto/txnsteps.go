@@ -10,40 +10,40 @@ import (
 	"odradek/core/record"
 )
 
-// Versions of the requests of transactions. Where the protocols differ the first one stays below the second.
+// Request versions. Where the protocols differ, v1 uses only versions below the constant for v2.
 const (
 	initTxnVersion       = 5
-	initTxnLeast         = 3 // from here on a producer can say that it goes on with its id (KIP-360)
-	addPartitionsVersion = 3 // 4 is for brokers
+	initTxnMinVersion    = 3 // the first that can bump the epoch of an existing ID (KIP-360)
+	addPartitionsVersion = 3 // version 4 is for brokers only
 	addOffsetsVersion    = 4
-	endTxnSecond         = 5
-	produceSecond        = 12
-	txnCommitSecond      = 5 // 6 names topics by id
-	secondProtocol       = 2 // the transaction.version that has it
+	endTxnV2             = 5
+	produceV2            = 12
+	txnCommitV2          = 5 // version 6 identifies topics by ID
+	protocolV2           = 2 // the transaction.version that enables v2
 )
 
-// advance does what is due in the present transaction.
+// advance performs the next due step of the current transaction.
 func (t *transactions) advance(c *Client) {
-	if t.broken != nil {
+	if t.fatal != nil {
 		return
 	}
 	switch {
 	case t.failed == nil:
 	case t.phase == txnCommitting:
 		t.abort(c)
-	case t.phase == txnOpen: // nothing of it is sent any more, so whoever waits for that is told
+	case t.phase == txnOpen: // fail the queued records, which will never be sent
 		t.p.drop(c, t.failed)
 	}
-	if t.phase == txnReady && t.begins != 0 {
+	if t.phase == txnReady && t.pendingBegin != 0 {
 		t.begin(c)
 	}
 	t.commitOffsets(c)
-	if t.asked != 0 || c.now < t.since {
+	if t.inFlight != 0 || c.now < t.retryAt {
 		return
 	}
-	req, least, most := t.next(c)
+	req, minVersion, maxVersion := t.next(c)
 	if req == nil {
-		if t.phase == txnReady && t.begins != 0 { // the one before was over without a request
+		if t.phase == txnReady && t.pendingBegin != 0 { // the previous transaction ended without a request
 			if t.begin(c); t.phase == txnNone {
 				t.advance(c)
 			}
@@ -52,46 +52,46 @@ func (t *transactions) advance(c *Client) {
 	}
 	at, err := c.coordinatorPeer(TxnCoordinator, t.id, forAll)
 	if err != nil {
-		t.breakDown(c, err)
+		t.failProducer(c, err)
 		return
 	}
 	if at == nil || !c.reach(at) {
 		return
 	}
-	t.last++
-	switch c.askFrom(at, req, least, most, tag{ownTxn, t.last}, c.cfg.RequestTimeout) {
+	t.lastID++
+	switch c.askFrom(at, req, minVersion, maxVersion, tag{ownTxn, t.lastID}, c.cfg.RequestTimeout) {
 	case askedPeer:
-		t.asked = t.last
+		t.inFlight = t.lastID
 	case peerTooOld:
 		key := api.Key(req.Key())
-		t.breakDown(c, c.unsupported(at, kmsg.NameForKey(req.Key())+" "+t.id, key, most))
+		t.failProducer(c, c.unsupported(at, kmsg.NameForKey(req.Key())+" "+t.id, key, maxVersion))
 	}
 }
 
 func (t *transactions) begin(c *Client) {
-	if t.usedEpoch && c.transactionVersion >= secondProtocol {
+	if t.usedEpoch && c.transactionVersion >= protocolV2 {
 		// Without AddPartitionsToTxn, nothing waits for the markers of the previous transaction, which would then
 		// end this one's records, too. A new epoch separates the two, as in Kafka's client.
 		t.phase = txnNone
 		return
 	}
-	t.phase, t.number, t.begins = txnOpen, t.begins, 0
-	t.second = c.transactionVersion >= secondProtocol
-	t.outcome, t.why, t.failures = nil, nil, 0
+	t.phase, t.number, t.pendingBegin = txnOpen, t.pendingBegin, 0
+	t.v2 = c.transactionVersion >= protocolV2
+	t.outcome, t.lastErr, t.failures = nil, nil, 0
 	c.done(t.number, nil)
 }
 
-// next returns the request that is due at the coordinator, and its lowest and highest version; nil: there is none.
-func (t *transactions) next(c *Client) (req kmsg.Request, least, most int16) {
+// next returns the next request for the coordinator and its range of versions, or nil if none is due.
+func (t *transactions) next(c *Client) (req kmsg.Request, minVersion, maxVersion int16) {
 	switch t.phase {
 	case txnNone:
-		if t.begins == 0 {
+		if t.pendingBegin == 0 {
 			return nil, 0, 0
 		}
 		init := kmsg.NewPtrInitProducerIDRequest()
 		init.TransactionalID, init.TransactionTimeoutMillis = &t.id, int32(t.timeout/millisecond)
 		init.ProducerID, init.ProducerEpoch = int64(t.producer), t.epoch
-		return init, initTxnLeast, initTxnVersion
+		return init, initTxnMinVersion, initTxnVersion
 	case txnOpen, txnCommitting:
 		if t.failed != nil {
 			return nil, 0, 0
@@ -105,32 +105,32 @@ func (t *transactions) next(c *Client) (req kmsg.Request, least, most int16) {
 			return add, 0, addOffsetsVersion
 		}
 		if t.phase == txnCommitting && t.p.settled() && len(t.offsets) == 0 {
-			return t.toEnd(c, true)
+			return t.endRequest(c, true)
 		}
 	case txnAborting:
-		// In the first protocol a batch that comes behind the end would be one of the next transaction.
-		if t.second || t.p.settled() && !slices.ContainsFunc(t.offsets, func(o *txnOffset) bool { return o.sent != 0 }) {
-			return t.toEnd(c, false)
+		// In v1, a batch that arrived after EndTxn would become part of the next transaction.
+		if t.v2 || t.p.settled() && !slices.ContainsFunc(t.offsets, func(o *txnOffset) bool { return o.sent != 0 }) {
+			return t.endRequest(c, false)
 		}
 	}
 	return nil, 0, 0
 }
 
-// toEnd is the request that ends the transaction. One that the coordinator has not heard of is over without it.
-func (t *transactions) toEnd(c *Client, commit bool) (req kmsg.Request, least, most int16) {
+// endRequest returns the EndTxn request. A transaction that the coordinator never saw ends at once, without a request.
+func (t *transactions) endRequest(c *Client, commit bool) (req kmsg.Request, minVersion, maxVersion int16) {
 	if !t.started {
-		t.over(c, commit)
+		t.complete(c, commit)
 		return nil, 0, 0
 	}
 	end := kmsg.NewPtrEndTxnRequest()
 	end.TransactionalID, end.ProducerID, end.ProducerEpoch, end.Commit = t.id, int64(t.producer), t.epoch, commit
-	if t.second {
-		return end, endTxnSecond, endTxnSecond
+	if t.v2 {
+		return end, endTxnV2, endTxnV2
 	}
-	return end, 0, endTxnSecond - 1
+	return end, 0, endTxnV2 - 1
 }
 
-func (t *transactions) over(c *Client, committed bool) {
+func (t *transactions) complete(c *Client, committed bool) {
 	var outcome error
 	if !committed {
 		if outcome = t.error("EndTxn", ErrAborted, "begin a new transaction"); t.failed != nil {
@@ -140,9 +140,10 @@ func (t *transactions) over(c *Client, committed bool) {
 	t.finish(c, outcome)
 }
 
-// partitionsToAdd names the partitions that records wait for and that the coordinator does not know of.
+// partitionsToAdd returns the AddPartitionsToTxn request for partitions with queued records that are not in the
+// transaction yet, or nil.
 func (t *transactions) partitionsToAdd() kmsg.Request {
-	if t.second {
+	if t.v2 {
 		return nil
 	}
 	req := kmsg.NewPtrAddPartitionsToTxnRequest()
@@ -171,93 +172,97 @@ func (t *transactions) answered(c *Client, from *peer, a *reply) {
 		t.offsetsCommitted(c, from, a.tag.id, resp)
 		return
 	}
-	if t.asked != a.tag.id {
+	if t.inFlight != a.tag.id {
 		return
 	}
-	t.asked = 0
+	t.inFlight = 0
 	failures := t.failures
 	switch resp := a.resp.(type) {
 	case *kmsg.InitProducerIDResponse:
-		t.initialised(c, from, resp)
+		t.onInitProducerID(c, from, resp)
 	case *kmsg.AddPartitionsToTxnResponse:
 		t.partitionsAdded(c, from, resp)
 	case *kmsg.AddOffsetsToTxnResponse:
 		t.groupAdded(c, from, a.req.(*kmsg.AddOffsetsToTxnRequest).Group, errcode.Code(resp.ErrorCode))
 	case *kmsg.EndTxnResponse:
-		t.ended(c, from, a.req.(*kmsg.EndTxnRequest), resp)
+		t.onEndTxn(c, from, a.req.(*kmsg.EndTxnRequest), resp)
 	}
-	if t.failures == failures { // nothing is to be tried again
-		t.failures, t.why = 0, nil
+	if t.failures == failures { // no retry was scheduled
+		t.failures, t.lastErr = 0, nil
 	}
 }
 
-func (t *transactions) initialised(c *Client, from *peer, resp *kmsg.InitProducerIDResponse) {
+func (t *transactions) onInitProducerID(c *Client, from *peer, resp *kmsg.InitProducerIDResponse) {
 	if code := errcode.Code(resp.ErrorCode); code != errcode.None {
-		why := &Error{Op: "InitProducerId " + t.id, Partition: -1, Broker: from.address, Code: code}
+		cause := &Error{Op: "InitProducerId " + t.id, Partition: -1, Broker: from.address, Code: code}
 		if code == invalidTxnTimeout {
-			why.Hint = "lower TransactionTimeout (transaction.timeout.ms), or raise the brokers' " +
+			cause.Hint = "lower TransactionTimeout (transaction.timeout.ms), or raise the brokers' " +
 				"transaction.max.timeout.ms"
 		}
-		t.refused(c, why)
+		t.onError(c, cause)
 		return
 	}
-	t.producer, t.epoch, t.phase, t.unclear = record.ProducerID(resp.ProducerID), resp.ProducerEpoch, txnReady, false
+	t.producer, t.epoch, t.phase, t.uncertainBatch = record.ProducerID(resp.ProducerID), resp.ProducerEpoch, txnReady,
+		false
 	t.usedEpoch = false
 }
 
 func (t *transactions) partitionsAdded(c *Client, from *peer, resp *kmsg.AddPartitionsToTxnResponse) {
-	var again, refused *Error
+	var retry, rejected *Error
 	for _, topic := range resp.Topics {
 		for _, p := range topic.Partitions {
-			why := &Error{Op: "AddPartitionsToTxn " + t.id, Topic: topic.Topic, Partition: p.Partition, Broker: from.address, Code: errcode.Code(p.ErrorCode)}
+			cause := &Error{Op: "AddPartitionsToTxn " + t.id, Topic: topic.Topic, Partition: p.Partition,
+				Broker: from.address, Code: errcode.Code(p.ErrorCode)}
 			switch {
-			case why.Code == errcode.None:
+			case cause.Code == errcode.None:
 				t.added = true
 				if of := t.p.topics[topic.Topic]; of != nil && p.Partition >= 0 && int(p.Partition) < len(of.lanes) {
 					if l := of.lanes[p.Partition]; l.txn == t.number {
 						l.added = true
 					}
 				}
-			case why.Code == operationNotAttempted: // because of another partition
-				if again == nil {
-					again = why
+			case cause.Code == operationNotAttempted: // another partition failed
+				if retry == nil {
+					retry = cause
 				}
-			case Retriable(why.Code):
-				again = why
+			case Retriable(cause.Code):
+				retry = cause
 			default:
-				refused = why
+				rejected = cause
 			}
 		}
 	}
 	switch {
-	case refused != nil:
-		t.refused(c, refused)
-	case again != nil:
-		t.again(c, again)
+	case rejected != nil:
+		t.onError(c, rejected)
+	case retry != nil:
+		t.backOff(c, retry)
 	}
 }
 
-func (t *transactions) ended(c *Client, from *peer, req *kmsg.EndTxnRequest, resp *kmsg.EndTxnResponse) {
+func (t *transactions) onEndTxn(c *Client, from *peer, req *kmsg.EndTxnRequest, resp *kmsg.EndTxnResponse) {
 	code := errcode.Code(resp.ErrorCode)
 	switch {
 	case code == errcode.None:
-		if t.second && resp.ProducerID >= 0 {
+		if t.v2 && resp.ProducerID >= 0 {
 			t.producer, t.epoch = record.ProducerID(resp.ProducerID), resp.ProducerEpoch
 		}
-	case code == invalidTxnState && t.second && req.Commit:
-		// The coordinator has aborted it since it took too long. An abort tells the epoch that the next one needs.
+	case code == invalidTxnState && t.v2 && req.Commit:
+		// The coordinator aborted the transaction after a timeout. An explicit abort returns the epoch for the next
+		// one.
 		t.fail(t.error("EndTxn", errTxnLate, ""))
 		t.abort(c)
 		return
-	case code == invalidTxnState && !t.second && !req.Commit && !t.added: // no partition was added: the answer to that was lost, or the request
+	// Nothing was added, because that request or its response was lost.
+	case code == invalidTxnState && !t.v2 && !req.Commit && !t.added:
 	default:
-		t.refusedBy(c, from, "EndTxn", code)
+		t.onErrorCode(c, from, "EndTxn", code)
 		return
 	}
-	t.usedEpoch = !t.second
-	keeps := t.p.cfg.KeepsEpoch && t.failed == nil && !t.unclear
-	t.over(c, req.Commit)
-	if !t.second && !req.Commit && !keeps {
+	t.usedEpoch = !t.v2
+	keeps := t.p.cfg.KeepsEpoch && t.failed == nil && !t.uncertainBatch
+	t.complete(c, req.Commit)
+	if !t.v2 && !req.Commit && !keeps {
 		t.phase = txnNone
 	}
 }

@@ -9,16 +9,16 @@ import (
 	"odradek/core/record"
 )
 
-// Wait is a partition that something is awaited of.
+// Wait describes a partition for which a consumer or producer is waiting.
 type Wait struct {
 	Topic     string
-	Partition int32         // -1: the topic's partitions are not known yet
-	Offset    record.Offset // of a consumer: the next one; NoOffset while that is asked for. Of a producer: NoOffset
-	Since     int64         // when something last came of it, or it was begun to wait
-	Err       *Error        // what stands in the way; nil: nothing is known to
+	Partition int32         // -1 if the topic's partitions are not known yet
+	Offset    record.Offset // the consumer's next offset; NoOffset during its lookup, and for a producer
+	Since     int64         // the time of the last progress, or the start of the wait
+	Err       *Error        // the obstacle, or nil if none is known
 }
 
-// obstacle says why nobody can be asked about a partition now; nil: nothing is known to stand in the way.
+// obstacle returns the reason why no request for a partition can be sent now, or nil if none is known.
 func (c *Client) obstacle(op, name string, partition int32) *Error {
 	e := &Error{Op: op, Topic: name, Partition: partition}
 	t := c.meta.topics[name]
@@ -45,7 +45,7 @@ func (c *Client) obstacle(op, name string, partition int32) *Error {
 			return e
 		}
 		if slices.ContainsFunc(c.peers, func(p *peer) bool { return p.broker == l.broker && p.ready() }) {
-			return nil // a connection that nobody has needed since it failed says nothing
+			return nil // a failure of another, unused connection is irrelevant
 		}
 		for _, p := range c.peers {
 			if p.broker == l.broker && p.cause != nil && !p.ready() {
@@ -58,8 +58,8 @@ func (c *Client) obstacle(op, name string, partition int32) *Error {
 	return e
 }
 
-// late is the error of what was not done in its time: what stands in the way, with ErrTimeout among its causes.
-func (e *Error) late(hint string) *Error {
+// asTimeout returns a copy of e for an operation that timed out, with ErrTimeout among its causes.
+func (e *Error) asTimeout(hint string) *Error {
 	out := *e
 	out.Hint = hint
 	switch {
@@ -71,7 +71,7 @@ func (e *Error) late(hint string) *Error {
 	return &out
 }
 
-// Waiting tells of the assigned partitions that nothing is there of to take.
+// Waiting lists the assigned partitions that have no buffered records.
 func (k *Consumer) Waiting(c *Client) (list []Wait) {
 	for _, p := range k.list {
 		if p.paused || p.failed != nil || len(p.ahead) > 0 {
@@ -81,7 +81,7 @@ func (k *Consumer) Waiting(c *Client) (list []Wait) {
 		if w.Err == nil {
 			w.Err = p.why
 		}
-		for _, s := range k.sessions { // a long answer that is coming is something
+		for _, s := range k.sessions { // a partly received response counts as progress
 			if s.asked != 0 && s.at.link != nil && len(s.at.link.in) > 0 && s.has(p) {
 				w.Since = max(w.Since, s.at.heard)
 			}
@@ -100,7 +100,7 @@ func (s *fetchSession) has(p *inPartition) bool {
 	return false
 }
 
-// Waiting tells of the partitions with records that are not delivered, and since when the oldest is given.
+// Waiting lists the partitions with undelivered records, and the time at which the oldest was sent.
 func (p *Producer) Waiting(c *Client) (list []Wait) {
 	for _, t := range p.waiting {
 		if len(t.unplaced) > 0 {
@@ -115,7 +115,8 @@ func (p *Producer) Waiting(c *Client) (list []Wait) {
 	return list
 }
 
-// obstacle says why the lane's first batch is not delivered; nil: it is under way, or waits for its linger.ms.
+// obstacle returns the reason why the first queued batch is not delivered. It returns nil if the batch is in flight or
+// waiting for linger.ms.
 func (l *outLane) obstacle(p *Producer, c *Client) *Error {
 	if e := c.obstacle("Produce", l.topic, l.partition); e != nil {
 		return e

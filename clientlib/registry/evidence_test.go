@@ -28,7 +28,7 @@ func TestLostIDsAreNotReusedAfterARestart(t *testing.T) {
 				clientlib.ConfigChange{Name: config.RegistryRestoredKey, Value: "point-1"}))
 			elect(t, k)
 		}, ""},
-	} { // any order: each by itself
+	} { // any order: independent
 		inMemory(t, func(t *testing.T, k *odradektest.Broker, a api) {
 			placeTopic(t, k, 2, 3)
 			a.run(registerInt)

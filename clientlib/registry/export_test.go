@@ -10,7 +10,7 @@ import (
 	"odradek/node/runtime"
 )
 
-// NewTestStore returns a store that connects through the given door, with timeouts that only end a hanging test.
+// NewTestStore returns a store that connects through the given listener, with timeouts that only end a hanging test.
 func NewTestStore(t testing.TB, node *runtime.Node, door runtime.Door, log *slog.Logger) *Store {
 	store, err := newStore(node, door, node.Config().Registry, log)
 	if err != nil {
@@ -27,7 +27,7 @@ func (s *Server) Slots() map[*fair.Slots]string {
 	return map[*fair.Slots]string{s.largeBodies: "", s.store.formats.workers: "user "}
 }
 
-// Writing returns the turn of the node's writes.
+// Writing returns the lock that serializes the node's writes.
 func (s *Server) Writing() *fair.Slots { return s.store.writing }
 
 // Cached reports whether the cache of parsed schemas has an Avro schema.

@@ -15,7 +15,8 @@ import (
 	"odradek/core/image"
 )
 
-// prepareWrite creates the topic if necessary, and checks that a write is safe. A *state.Error is a final refusal.
+// prepareWrite creates the topic if necessary, and checks that a write is safe. A *state.Error is a permanent
+// rejection.
 func (s *Store) prepareWrite(ctx context.Context) error {
 	if err := s.checkYieldGroup(ctx); err != nil {
 		return err
@@ -46,7 +47,7 @@ func (s *Store) prepareWrite(ctx context.Context) error {
 	return err
 }
 
-// checkYieldGroup refuses writes while another registry is running, because that one appends without a condition.
+// checkYieldGroup rejects writes while another registry is running, because that one appends without a condition.
 func (s *Store) checkYieldGroup(ctx context.Context) error {
 	group := s.cfg.YieldGroup
 	if _, exists := s.node.Image().Topic(config.GroupsTopic); !exists || group == "" {

@@ -60,7 +60,7 @@ func register(subject string, padding int) string {
 
 func TestNoUserTakesAllSlots(t *testing.T) {
 	server, busy, other := serveUsers(t)
-	for slots, prefix := range server.Slots() { // any order: each by itself
+	for slots, prefix := range server.Slots() { // any order: independent
 		held := 0
 		for ; slots.TryAcquire(prefix + "reader"); held++ {
 		}

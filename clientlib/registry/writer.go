@@ -127,8 +127,8 @@ func (s *Store) append(ctx context.Context, step state.Step) (state.Outcome, *st
 
 // classify returns the outcome of a failed attempt. The fallback applies if the error does not prove another outcome.
 func (s *Store) classify(ctx context.Context, err error, fallback state.Outcome) (state.Outcome, *state.Error) {
-	if refusal, ok := errors.AsType[*state.Error](err); ok {
-		return state.Rejected, refusal
+	if rejection, ok := errors.AsType[*state.Error](err); ok {
+		return state.Rejected, rejection
 	}
 	cause := state.Errorf(state.StoreError, "Cannot write to the topic %s: %v.", s.cfg.Topic, err)
 	switch code := clientlib.Code(err); {

@@ -19,7 +19,7 @@ import (
 
 // send returns the response also if it reports an error. Every request can be repeated.
 func (r *run) send(ctx context.Context, req *tiermsg.RestoreBackupRequest) (*tiermsg.RestoreBackupResponse, error) {
-	answer, broker, err := r.client.DoFrom(ctx, clientlib.Operation{Request: req, Target: proto.Controller(),
+	response, broker, err := r.client.DoFrom(ctx, clientlib.Operation{Request: req, Target: proto.Controller(),
 		Refused: func(resp kmsg.Response) errcode.Code {
 			code := resp.(*tiermsg.RestoreBackupResponse).ErrorCode
 			if code == errcode.NotController || code == errcode.RequestTimedOut {
@@ -30,7 +30,7 @@ func (r *run) send(ctx context.Context, req *tiermsg.RestoreBackupRequest) (*tie
 	if err != nil {
 		return nil, err
 	}
-	resp := answer.(*tiermsg.RestoreBackupResponse)
+	resp := response.(*tiermsg.RestoreBackupResponse)
 	if resp.ErrorCode != errcode.None {
 		return resp, &proto.Error{Op: "RestoreBackup", Partition: -1, Broker: broker, Code: resp.ErrorCode,
 			Message: resp.Message}
@@ -96,7 +96,7 @@ func (r *run) names() []string {
 func (r *run) restoring(ctx context.Context, names []string) ([]clientlib.TierPartition, []clientlib.TierStatus,
 	error) {
 	brokers, err := r.client.Admin().TierStatus(ctx, names...)
-	if err != nil && !poll.Passing(err) {
+	if err != nil && !poll.Transient(err) {
 		return nil, nil, err
 	}
 	return slices.DeleteFunc(clientlib.TierPartitions(brokers),
@@ -144,7 +144,7 @@ func (r *run) replication(ctx context.Context) (x state, err error) {
 // stillRunning fails if another client has deleted a topic, or finished its restore.
 func (r *run) stillRunning(ctx context.Context) error {
 	resp, err := r.send(ctx, &tiermsg.RestoreBackupRequest{Action: tiermsg.RestoreDescribe})
-	if poll.Passing(err) {
+	if poll.Transient(err) {
 		return nil
 	} else if err != nil {
 		return err
@@ -165,7 +165,7 @@ func (r *run) stillRunning(ctx context.Context) error {
 // inSync waits until all replicas are in sync. brokers are those that are running.
 func (r *run) inSync(ctx context.Context, brokers []clientlib.TierStatus) (x state, err error) {
 	topics, err := r.client.Admin().Topics(ctx, r.names()...)
-	if poll.Passing(err) || clientlib.Code(err) == errcode.UnknownTopicOrPartition {
+	if poll.Transient(err) || clientlib.Code(err) == errcode.UnknownTopicOrPartition {
 		return state{status: "waiting for the metadata of the new topics", cause: err.Error()}, nil
 	}
 	for _, t := range topics {
@@ -213,7 +213,7 @@ func (r *run) availability(ctx context.Context) (state, error) {
 	const waiting = "waiting for the leaders to serve the topics"
 	brokers, err := r.client.Admin().TierStatus(ctx, r.names()...)
 	switch {
-	case poll.Passing(err):
+	case poll.Transient(err):
 		return state{status: waiting, cause: err.Error()}, nil
 	case err != nil:
 		return state{}, err

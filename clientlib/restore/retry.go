@@ -39,9 +39,9 @@ func (r retrying) Get(ctx context.Context, key string, offset, length int64, dst
 }
 
 func (r retrying) List(ctx context.Context, prefix, after string,
-	folders bool) (page []object.Info, more bool, err error) {
+	dirs bool) (page []object.Info, more bool, err error) {
 	err = retry(ctx, func() (err error) {
-		page, more, err = r.Store.List(ctx, prefix, after, folders)
+		page, more, err = r.Store.List(ctx, prefix, after, dirs)
 		return err
 	})
 	return page, more, err

@@ -12,9 +12,9 @@ import (
 // DefaultStallTimeout is the default of Options.StallTimeout.
 const DefaultStallTimeout = time.Minute
 
-// patience multiplies the timeout while the cluster reports no problem. Progress can then be invisible, as when a
+// quietFactor multiplies the timeout while the cluster reports no problem. Progress can then be invisible, as when a
 // broker downloads a chunk at a low rate limit, or a follower catches up.
-const patience = 10
+const quietFactor = 10
 
 // state is the result of one poll. The zero value means that the wait is over.
 type state struct {
@@ -42,7 +42,7 @@ func (s *stall) check(now time.Time, x state) error {
 	} else if s.failing.IsZero() {
 		s.failing = now
 	}
-	if now.Sub(s.since)/patience < s.timeout && (x.cause == "" || now.Sub(s.failing) < s.timeout) {
+	if now.Sub(s.since)/quietFactor < s.timeout && (x.cause == "" || now.Sub(s.failing) < s.timeout) {
 		return nil
 	}
 	return fmt.Errorf("the restore has made no progress for %v (--stall-timeout): %s; %s",

@@ -1,5 +1,5 @@
-// Package units reads and writes the values of configurations as people do: 7d for retention.ms,
-// 1GiB for segment.bytes. Kafka itself knows plain numbers.
+// Package units parses and formats config values with units, such as 7d for retention.ms or 1GiB for segment.bytes.
+// Kafka itself accepts only plain numbers. Start reading at Read and Tell.
 package units
 
 import (
@@ -11,11 +11,11 @@ import (
 	"odradek/internal/input/quantity"
 )
 
-// unit is a unit in which Tell writes values.
+// unit is a unit in which Tell formats values.
 type unit struct {
 	name   string
-	of     int64
-	plural bool // the name takes an s
+	factor int64
+	plural bool // the name has a plural form
 }
 
 var times = []unit{{"day", 86_400_000, true}, {"hour", 3_600_000, true}, {"minute", 60_000, true},
@@ -23,8 +23,8 @@ var times = []unit{{"day", 86_400_000, true}, {"hour", 3_600_000, true}, {"minut
 
 var sizes = []unit{{"TiB", 1 << 40, false}, {"GiB", 1 << 30, false}, {"MiB", 1 << 20, false}, {"KiB", 1 << 10, false}}
 
-// of returns the units of a configuration key; nil: it has none.
-func of(key string) []unit {
+// unitsOf returns the units of a config key, or nil if it has none.
+func unitsOf(key string) []unit {
 	switch {
 	case strings.HasSuffix(key, ".ms"):
 		return times
@@ -34,32 +34,32 @@ func of(key string) []unit {
 	return nil
 }
 
-// Read returns a value as Kafka takes it. What is no number with a unit stays as it is: the broker
-// says what is wrong with it. So does a value with an ambiguous unit, which Check explains.
+// Read converts a value with a unit to the plain number that Kafka expects. It returns any other value unchanged, so
+// that the broker reports the error. That includes a value with an ambiguous unit, which Check explains.
 func Read(key, value string) string {
 	plain, _ := quantity.Property(key, value)
 	return plain
 }
 
-// Tell says what a value means; nothing: the number says it.
+// Tell formats a config value with a unit, such as "7 days". It returns "" if a unit would add nothing.
 func Tell(key, value string) string {
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil || n <= 0 || n == math.MaxInt64 || n == math.MaxInt32 {
 		return ""
 	}
-	i := slices.IndexFunc(of(key), func(u unit) bool { return n >= u.of })
+	i := slices.IndexFunc(unitsOf(key), func(u unit) bool { return n >= u.factor })
 	if i < 0 {
 		return ""
 	}
-	u := of(key)[i]
-	text := strconv.FormatFloat(math.Round(10*float64(n)/float64(u.of))/10, 'f', -1, 64)
+	u := unitsOf(key)[i]
+	text := strconv.FormatFloat(math.Round(10*float64(n)/float64(u.factor))/10, 'f', -1, 64)
 	if u.plural && text != "1" {
 		return text + " " + u.name + "s"
 	}
 	return text + " " + u.name
 }
 
-// Size writes bytes.
+// Size formats a number of bytes with a binary unit.
 func Size(n int64) string {
 	names := []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB"}
 	value, unit := float64(n), 0
@@ -73,7 +73,7 @@ func Size(n int64) string {
 	return strconv.FormatFloat(value, 'f', digits, 64) + " " + names[unit]
 }
 
-// Seconds writes a time as people say it; a negative one is not known.
+// Seconds formats a duration with one unit. A negative value means unknown.
 func Seconds(seconds float64) string {
 	switch {
 	case seconds < 0:
@@ -88,7 +88,7 @@ func Seconds(seconds float64) string {
 	return strconv.Itoa(int(seconds/86400)) + " days"
 }
 
-// Rate reads bytes a second, such as 50MB, 1.5 GiB/s or 1000000. It rejects an ambiguous unit, which CheckRate
+// Rate parses bytes per second, such as 50MB, 1.5 GiB/s or 1000000. It rejects an ambiguous unit, which CheckRate
 // explains.
 func Rate(typed string) (perSecond int64, ok bool) {
 	perSecond, err := quantity.ParseRate(typed)

@@ -70,7 +70,7 @@ highlight(document);
 
 let seen = new Date();
 
-// old says since when nobody answers: what stands on the page may not be so any more.
+// old shows since when the server has been unreachable, because the page may be outdated.
 function old(main) {
   let note = document.getElementById("old");
   if (!note) {
@@ -84,7 +84,7 @@ function old(main) {
   }
 }
 
-// renew fetches the page again and puts its content in the place of the old one, unless somebody is at work in it.
+// renew fetches the page again and replaces its content, unless the user is interacting with it.
 async function renew(every) {
   const main = document.querySelector("main");
   if (!document.hidden && !main.contains(document.activeElement) && String(getSelection()) === "") {

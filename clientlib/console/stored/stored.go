@@ -1,4 +1,5 @@
-// Package stored says in words what coordinators write to __consumer_offsets and __transaction_state. The formats are Kafka's.
+// Package stored decodes the records that coordinators write to __consumer_offsets and __transaction_state into text
+// for the console. The formats are Kafka's. Start reading at Record.
 package stored
 
 import (
@@ -19,12 +20,13 @@ const (
 // Coordinators reports whether coordinators write to a topic.
 func Coordinators(topic string) bool { return topic == groups || topic == transactions }
 
-// Record says what a record is about, and what its value says, a line for each thing. about is empty for a record that nobody here can read; then there are no lines, either.
+// Record returns the subject of a record, taken from its key, and one line for each part of its value. If it cannot
+// decode the key, about is empty and lines is nil.
 func Record(topic string, key, value []byte) (about string, lines []string) {
 	if len(key) < 2 {
 		return "", nil
 	}
-	kind := binary.BigEndian.Uint16(key) // the version of a key is the type of its record
+	kind := binary.BigEndian.Uint16(key) // the key's version identifies the record type
 	switch {
 	case topic == transactions && kind == 0:
 		return transaction(key, value)
@@ -38,8 +40,8 @@ func Record(topic string, key, value []byte) (about string, lines []string) {
 	return "", nil
 }
 
-// at writes a time as the console does.
-func at(ms int64) string {
+// formatTime formats a timestamp as the console does.
+func formatTime(ms int64) string {
 	return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04:05.000")
 }
 
@@ -53,9 +55,9 @@ func offset(key, value []byte) (about string, lines []string) {
 	if len(value) < 2 || v.ReadFrom(value) != nil {
 		return about, nil
 	}
-	lines = []string{"offset " + strconv.FormatInt(v.Offset, 10), "committed " + at(v.CommitTimestamp)}
+	lines = []string{"offset " + strconv.FormatInt(v.Offset, 10), "committed " + formatTime(v.CommitTimestamp)}
 	if v.Version == 1 && v.ExpireTimestamp >= 0 {
-		lines = append(lines, "expires "+at(v.ExpireTimestamp))
+		lines = append(lines, "expires "+formatTime(v.ExpireTimestamp))
 	}
 	if v.Metadata != "" {
 		lines = append(lines, "metadata "+strconv.Quote(v.Metadata))
@@ -83,22 +85,22 @@ func generation(key, value []byte) (about string, lines []string) {
 	for i := range v.Members {
 		m := &v.Members[i]
 		line := m.ClientID + " at " + host(m.ClientHost)
-		var has kmsg.ConsumerMemberAssignment
-		if v.ProtocolType == "consumer" && has.ReadFrom(m.Assignment) == nil {
-			line += ": " + assigned(has.Topics)
+		var assignment kmsg.ConsumerMemberAssignment
+		if v.ProtocolType == "consumer" && assignment.ReadFrom(m.Assignment) == nil {
+			line += ": " + assigned(assignment.Topics)
 		}
 		lines = append(lines, line)
 	}
 	return about, lines
 }
 
-// host is an address without the slash that Java writes before it.
+// host removes the leading slash that Java adds to an address.
 func host(address string) string { return strings.TrimPrefix(address, "/") }
 
 func assigned(topics []kmsg.ConsumerMemberAssignmentTopic) string {
 	var out []string
 	for _, t := range topics {
-		out = append(out, places(t.Topic, t.Partitions))
+		out = append(out, formatPartitions(t.Topic, t.Partitions))
 	}
 	if out == nil {
 		return "no partitions"
@@ -106,8 +108,8 @@ func assigned(topics []kmsg.ConsumerMemberAssignmentTopic) string {
 	return strings.Join(out, "; ")
 }
 
-// places lists partitions of a topic, as in orders 0, 1, 2.
-func places(topic string, partitions []int32) string {
+// formatPartitions formats partitions of a topic like "orders 0, 1, 2".
+func formatPartitions(topic string, partitions []int32) string {
 	out := topic
 	for i, p := range partitions {
 		if i > 0 {
@@ -128,13 +130,14 @@ func transaction(key, value []byte) (about string, lines []string) {
 	if len(value) < 2 || v.ReadFrom(value) != nil {
 		return about, nil
 	}
-	lines = []string{v.State.String(), "changed " + at(v.LastUpdateTimestamp), fmt.Sprintf("producer %d, epoch %d", v.ProducerID, v.ProducerEpoch),
+	lines = []string{v.State.String(), "changed " + formatTime(v.LastUpdateTimestamp),
+		fmt.Sprintf("producer %d, epoch %d", v.ProducerID, v.ProducerEpoch),
 		"timeout " + (time.Duration(v.TimeoutMillis) * time.Millisecond).String()}
 	if v.StartTimestamp > 0 {
-		lines = append(lines, "started "+at(v.StartTimestamp))
+		lines = append(lines, "started "+formatTime(v.StartTimestamp))
 	}
 	for _, t := range v.Topics {
-		lines = append(lines, places(t.Topic, t.Partitions))
+		lines = append(lines, formatPartitions(t.Topic, t.Partitions))
 	}
 	return about, lines
 }

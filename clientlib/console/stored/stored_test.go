@@ -7,7 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestBrokenRecords: clients may have written anything there while the topic was like any other. What cannot be read has no words, or fewer.
+// TestBrokenRecords checks that truncated and malformed records yield less text or none. Clients may have written
+// anything to a topic of this name before it became internal.
 func TestBrokenRecords(t *testing.T) {
 	name := "range"
 	assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "orders", Partitions: []int32{0, 3}}}}
@@ -34,17 +35,18 @@ func TestBrokenRecords(t *testing.T) {
 		}
 		for n := range c.value {
 			if about, lines := Record(c.topic, c.key, c.value[:n]); about != c.about || len(lines) > len(c.lines) {
-				t.Errorf("of %d bytes: %q %q", n, about, lines)
+				t.Errorf("value truncated to %d bytes: %q %q", n, about, lines)
 			}
 		}
 		for n := range c.key {
 			if about, _ := Record(c.topic, c.key[:n], c.value); about != "" {
-				t.Errorf("a key of %d bytes is %q", n, about)
+				t.Errorf("key truncated to %d bytes decodes as %q", n, about)
 			}
 		}
-		Record(c.topic, c.key, append([]byte{0, 0}, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f)) // as long as a length can be
+		// The largest possible length.
+		Record(c.topic, c.key, append([]byte{0, 0}, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f))
 	}
 	if about, lines := Record("orders", []byte("\x00\x02\x00\x01g"), nil); about != "" || lines != nil {
-		t.Errorf("a record of a user's topic is %q", about)
+		t.Errorf("a record of a user topic decodes as %q", about)
 	}
 }

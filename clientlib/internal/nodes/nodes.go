@@ -1,4 +1,4 @@
-// Package nodes runs a cluster within the process of a test.
+// Package nodes starts an in-process cluster for the tests of clientlib's packages. Start reading at Start.
 package nodes
 
 import (
@@ -12,22 +12,22 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// Start runs so many brokers until the test ends, the first of them the controller, and returns
-// the address of that one.
+// Start runs the given number of brokers until the test ends, and returns the address of the first, which is also the
+// controller.
 func Start(t *testing.T, brokers int) string {
 	t.Helper()
 	first := testcluster.InProcess(t, testcluster.Config{Nodes: brokers, Voters: []int{1}}).Node(1).Address()
 	client := Client(t, first)
 	Await(t, func() string {
-		if told, err := client.Admin().Cluster(t.Context()); len(told.Brokers) < brokers {
-			return fmt.Sprint(told.Brokers, err)
+		if cluster, err := client.Admin().Cluster(t.Context()); len(cluster.Brokers) < brokers {
+			return fmt.Sprint(cluster.Brokers, err)
 		}
 		return ""
 	})
 	return first
 }
 
-// Client is one that is closed when the test ends.
+// Client returns a client that is closed when the test ends.
 func Client(t *testing.T, at string) *clientlib.Client {
 	t.Helper()
 	client, err := clientlib.New(clientlib.Config{Bootstrap: at})
@@ -38,7 +38,7 @@ func Client(t *testing.T, at string) *clientlib.Client {
 	return client
 }
 
-// Fill makes a topic with one partition of 2 MiB: at the lowest throttles it moves for minutes.
+// Fill creates a topic with one partition of 2 MiB, which takes minutes to move at the lowest throttle.
 func Fill(t *testing.T, client *clientlib.Client, topic string, replicas ...int32) {
 	t.Helper()
 	_, err := client.Admin().CreateTopics(t.Context(), false,
@@ -47,7 +47,7 @@ func Fill(t *testing.T, client *clientlib.Client, topic string, replicas ...int3
 		t.Fatal(err)
 	}
 	cluster, _ := client.Admin().Cluster(t.Context())
-	own := Client(t, cluster.Brokers[0].Address) // a client has one producer
+	own := Client(t, cluster.Brokers[0].Address) // a client can have only one producer
 	p, err := own.NewProducer(clientlib.ProducerConfig{})
 	value := []byte(strings.Repeat(rand.Text(), 1260))
 	for i := 0; err == nil && i < 64; i++ {
@@ -58,15 +58,15 @@ func Fill(t *testing.T, client *clientlib.Client, topic string, replicas ...int3
 	}
 }
 
-// Await waits until nothing is missing.
+// Await polls until missing returns "". After a minute, it fails the test with the last result.
 func Await(t *testing.T, missing func() string) {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
+	for start := time.Now(); ; time.Sleep(20 * time.Millisecond) {
 		why := missing()
 		if why == "" {
 			return
 		}
-		if time.Since(began) > time.Minute {
+		if time.Since(start) > time.Minute {
 			t.Fatal(why)
 		}
 	}

@@ -40,19 +40,19 @@ type stuckJSON struct {
 
 // JSON returns the value that -o json prints for a plan.
 func JSON(look *moves.Survey, c *moves.Change, throttle int64) any {
-	told := planJSON{c.File(look), c.Copied(), -1, []loadsJSON{}, []stuckJSON{}}
+	reported := planJSON{c.File(look), c.Copied(), -1, []loadsJSON{}, []stuckJSON{}}
 	if throttle > 0 {
-		told.Seconds = c.Takes(throttle)
+		reported.Seconds = c.Takes(throttle)
 	}
 	load := func(l balance.Load) loadJSON { return loadJSON{l.Bytes, l.Rate, l.Replicas, l.Leaders} }
 	for i := range c.Before {
-		told.Brokers = append(told.Brokers, loadsJSON{c.Before[i].Broker, load(c.Before[i]), load(c.After[i])})
+		reported.Brokers = append(reported.Brokers, loadsJSON{c.Before[i].Broker, load(c.Before[i]), load(c.After[i])})
 	}
 	for _, stuck := range c.Stuck {
-		told.Unmovable = append(told.Unmovable, stuckJSON{stuck.Topic, stuck.Partition, stuck.Broker,
+		reported.Unmovable = append(reported.Unmovable, stuckJSON{stuck.Topic, stuck.Partition, stuck.Broker,
 			stuck.Why.String()})
 	}
-	return told
+	return reported
 }
 
 // Moves returns the table of a plan's moves. If a tiered partition moves, the table also has its sizes.

@@ -33,8 +33,8 @@ func Until(ctx context.Context, progress func(string), check func() (status stri
 	}
 }
 
-// Passing reports whether an error only says that a broker is down or slow.
-func Passing(err error) bool {
+// Transient reports whether an error only means that a broker is down or slow.
+func Transient(err error) bool {
 	return errors.Is(err, proto.ErrUnreachable) || errors.Is(err, proto.ErrTimeout)
 }
 

@@ -104,8 +104,8 @@ func (c *Consumption) consume(ctx context.Context) error {
 
 // poll returns no records when the consumption is complete.
 func (c *Consumption) poll(ctx context.Context, limit int) ([]*clientlib.Delivery, error) {
-	began := time.Now()
-	for unblocked := began; ; {
+	start := time.Now()
+	for unblocked := start; ; {
 		wait, cancel := context.WithTimeout(ctx, pollInterval)
 		deliveries, err := c.share.PollMax(wait, limit)
 		if cancel(); !timedOut(ctx, err) {
@@ -117,7 +117,7 @@ func (c *Consumption) poll(ctx context.Context, limit int) ([]*clientlib.Deliver
 			slices.ContainsFunc(waiting, func(w clientlib.Waiting) bool { return w.Err != nil })
 		switch {
 		case c.Follow:
-		case blocked && time.Since(began) > c.Timeout:
+		case blocked && time.Since(start) > c.Timeout:
 			return nil, err
 		case blocked:
 			unblocked = time.Now()

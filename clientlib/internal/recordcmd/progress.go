@@ -28,7 +28,7 @@ type progress struct {
 func startProgress(s *subcommand.Session, verb string, total int64) *progress {
 	p := &progress{stop: make(chan struct{})}
 	p.running.Go(func() {
-		ticker, began, before := time.NewTicker(progressInterval), time.Now(), int64(0)
+		ticker, start, before := time.NewTicker(progressInterval), time.Now(), int64(0)
 		defer ticker.Stop()
 		for {
 			select {
@@ -40,7 +40,7 @@ func startProgress(s *subcommand.Session, verb string, total int64) *progress {
 			status := fmt.Sprintf("%s %s so far, %.0f per second", verb, countRecords(records),
 				float64(records-before)/progressInterval.Seconds())
 			if done > 0 {
-				left := time.Since(began).Seconds() * float64(total-done) / float64(done)
+				left := time.Since(start).Seconds() * float64(total-done) / float64(done)
 				status += fmt.Sprintf(", %.0f%% done, about %s left", 100*float64(done)/float64(total),
 					units.Seconds(left))
 			}

@@ -113,11 +113,11 @@ func TestStalledExport(t *testing.T) {
 		progress: &progress{}}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	began := time.Now()
+	start := time.Now()
 	err = e.exportRange(ctx, extent{clientlib.TopicPartition{Topic: "orders"}, 0, 1})
 	if !errors.Is(err, proto.ErrTimeout) || !strings.Contains(err.Error(), "no records from offset 0 for 100ms") ||
-		time.Since(began) < e.s.StallTimeout {
-		t.Errorf("after %v: %v", time.Since(began), err)
+		time.Since(start) < e.s.StallTimeout {
+		t.Errorf("after %v: %v", time.Since(start), err)
 	}
 }
 

@@ -11,12 +11,12 @@ import (
 
 // Widths, in characters.
 const (
-	ColumnGap   = 2  // between two columns
-	columnLeast = 12 // to which a column is cut at most
+	ColumnGap      = 2  // the gap between two columns
+	minColumnWidth = 12 // the width below which a column is never truncated
 )
 
-// Fit cuts the longest texts of a table until a line of the terminal holds a line of it: one long
-// name would make every line wrap. It reports whether something is cut.
+// Fit truncates the longest cells until each row fits on one line of the terminal, because one long name would make
+// every row wrap. It reports whether it truncated anything.
 func Fit(width int, headings []string, lines [][]string) (out [][]string, cut bool) {
 	widths := make([]int, len(headings))
 	for _, line := range append([][]string{headings}, lines...) {
@@ -36,8 +36,8 @@ func Fit(width int, headings []string, lines [][]string) (out [][]string, cut bo
 				widest = i
 			}
 		}
-		if most[widest] <= max(columnLeast, lipgloss.Width(headings[widest])) {
-			break // what is left wraps
+		if most[widest] <= max(minColumnWidth, lipgloss.Width(headings[widest])) {
+			break // The remaining excess wraps.
 		}
 		most[widest]--
 	}
@@ -53,7 +53,7 @@ func Fit(width int, headings []string, lines [][]string) (out [][]string, cut bo
 	return out, cut
 }
 
-// shortened takes the middle out of a text: names that begin alike differ at their end.
+// shortened removes the middle of a text, because names with a common prefix differ at the end.
 func shortened(text string, most int) string {
 	runes := []rune(text)
 	from, to := (len(runes)+1)/2, (len(runes)+1)/2
@@ -66,7 +66,7 @@ func shortened(text string, most int) string {
 	return string(runes[:from]) + "…" + string(runes[to:])
 }
 
-// Render draws a table for a terminal; the renderer leaves colours out where NO_COLOR is set.
+// Render formats a table for a terminal. The renderer omits colors if NO_COLOR is set.
 func Render(with *lipgloss.Renderer, headings []string, lines [][]string) string {
 	cell, head := with.NewStyle().PaddingRight(ColumnGap), with.NewStyle().PaddingRight(ColumnGap).Bold(true)
 	t := table.New().Headers(headings...).Rows(lines...).Border(lipgloss.HiddenBorder()).

@@ -39,7 +39,7 @@ func (s *Session) showKeys(brokers []clientlib.TierStatus, err error) error {
 	return s.Show(b.Keys, []string{"KEY", "LINE", "OBJECTS"}, lines, err)
 }
 
-// noteKeys says which keys are still needed.
+// noteKeys prints which keys are still needed.
 func (s *Session) noteKeys(brokers []clientlib.TierStatus) {
 	b := countedKeys(brokers)
 	for i := 0; b != nil && i < len(b.Keys); i++ {

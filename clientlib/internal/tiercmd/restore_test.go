@@ -171,9 +171,9 @@ func TestRestoreChecksBeforeItChanges(t *testing.T) {
 	<-left
 
 	topics, _ := c.admin.Topics(t.Context(), "a")
-	folder := base64.RawURLEncoding.EncodeToString(topics[0].ID[:])
+	dir := base64.RawURLEncoding.EncodeToString(topics[0].ID[:])
 	lost := slices.DeleteFunc(files(t, c.store, ".segment"),
-		func(p string) bool { return !strings.Contains(p, folder) })[1]
+		func(p string) bool { return !strings.Contains(p, dir) })[1]
 	if err := os.Remove(lost); err != nil {
 		t.Fatal(err)
 	}

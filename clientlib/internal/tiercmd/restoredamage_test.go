@@ -43,8 +43,8 @@ func (c *cluster) objects(topic, suffix string) []string {
 	})
 }
 
-// spoil changes one byte of a file, or removes the file if at is negative.
-func spoil(t *testing.T, path string, at int) {
+// corrupt changes one byte of a file, or removes the file if at is negative.
+func corrupt(t *testing.T, path string, at int) {
 	data, err := os.ReadFile(path)
 	if err == nil && at < 0 {
 		err = os.Remove(path)
@@ -72,7 +72,7 @@ func TestRestoreWhatIsLeft(t *testing.T) {
 	records, segments := old.records("a"), old.objects("a", ".segment")
 	old.stop()
 	c := start(t, 1, old.store)
-	spoil(t, segments[2], 200)
+	corrupt(t, segments[2], 200)
 	c.run("restore FROM --dry-run")
 	c.want(1, "a-0: offsets 40 to 59: ", "restore FROM --dry-run --read-data")
 
@@ -84,9 +84,9 @@ func TestRestoreWhatIsLeft(t *testing.T) {
 		return (r[2] == '4' || r[2] == '5') && r[3] != '/'
 	}))
 
-	spoil(t, segments[0], -1)
+	corrupt(t, segments[0], -1)
 	for _, path := range files(t, old.store, ".manifest") {
-		spoil(t, path, -1)
+		corrupt(t, path, -1)
 	}
 	c.want(1, "nothing was restored", "restore FROM")
 	dry := decode[salvaged](c, "restore FROM --allow-loss --dry-run")
@@ -125,7 +125,7 @@ func TestObjectIsLostDuringARestore(t *testing.T) {
 	c := start(t, 1, old.store, "log.retention.hours=1")
 	var out strings.Builder
 	var done salvaged
-	log := &saboteur{damage: func() { spoil(t, packs[len(packs)-2], -1) }}
+	log := &saboteur{damage: func() { corrupt(t, packs[len(packs)-2], -1) }}
 	code := c.exec(t.Context(), "restore FROM --allow-loss -o json", "", &out, log)
 	if err := json.Unmarshal([]byte(out.String()), &done); err != nil || fmt.Sprint(done.Lost) != "[{a 0 10 19}]" ||
 		len(done.Warnings) != 1 {
@@ -175,7 +175,7 @@ func TestRestoreWithoutCatalog(t *testing.T) {
 	old.point()
 	a, b, catalogs := old.records("a"), old.records("b"), files(t, old.store, ".catalog")
 	old.stop()
-	spoil(t, catalogs[len(catalogs)-1], 70)
+	corrupt(t, catalogs[len(catalogs)-1], 70)
 
 	c := start(t, 1, old.store, secured...)
 	c.want(1, "--allow-loss", "restore FROM")

@@ -1,5 +1,5 @@
-// Package control is the command odradek test-broker: what package odradektest gives a test in Go,
-// for tests in other languages, over HTTP.
+// Package control implements the command odradek test-broker. It offers the features of package odradektest over HTTP,
+// for tests in other languages. Start reading at Command. The endpoints are in verbs.go and rules.go.
 package control
 
 import (
@@ -34,7 +34,7 @@ const help = "Run an in-memory broker or cluster for tests, on free ports of 127
 	"that address, and fault injection is rejected. If ODRADEKTEST_RECORD=DIR is set, the nodes write flight " +
 	"recordings under DIR for odradek replay."
 
-// usage is a mistake in how the command was called.
+// usage is an error in the command line.
 type usage struct{ error }
 
 func (usage) ExitCode() int { return 2 }
@@ -101,7 +101,7 @@ func (f *flags) read(args []string) (err error) {
 		}
 		f.Topics = append(f.Topics, rig.Topic{Name: strings.TrimSpace(name), Partitions: int32(n)})
 	}
-	f.Elsewhere = rig.Elsewhere()
+	f.External = rig.External()
 	if f.Settings, err = rig.Pairs(f.set); err != nil {
 		return err
 	}
@@ -116,17 +116,17 @@ func (f *flags) read(args []string) (err error) {
 	return nil
 }
 
-// headerTime bounds how long the head of a request may take to come.
-const headerTime = 10 * time.Second
+// readHeaderTimeout limits the time to receive the headers of a request.
+const readHeaderTimeout = 10 * time.Second
 
-// run serves until ctx ends.
+// run starts the cluster and serves the control API until ctx ends.
 func run(ctx context.Context, o rig.Options, out io.Writer) error {
-	starting, cancel := context.WithTimeout(context.Background(), rig.Patience)
+	startCtx, cancel := context.WithTimeout(context.Background(), rig.Timeout)
 	defer cancel()
-	if o.Elsewhere != "" { // that may take the whole minute, and whoever asked may be gone
+	if o.External != "" { // this can take a minute, so stop if the caller exits
 		defer context.AfterFunc(ctx, cancel)()
 	}
-	c, err := rig.Start(starting, o)
+	c, err := rig.Start(startCtx, o)
 	if system.AddressInUse(err) {
 		return fmt.Errorf("%w: choose another --port, or omit it to use free ports", err)
 	} else if err != nil {
@@ -136,8 +136,8 @@ func run(ctx context.Context, o rig.Options, out io.Writer) error {
 	if err != nil {
 		return errors.Join(err, c.Close())
 	}
-	secret := "/" + rand.Text() // a page in a browser reaches this port, too
-	server := &http.Server{Handler: newVerbs(c).at(secret), ReadHeaderTimeout: headerTime}
+	secret := "/" + rand.Text() // a web page could otherwise post to this port
+	server := &http.Server{Handler: newVerbs(c).handler(secret), ReadHeaderTimeout: readHeaderTimeout}
 	go server.Serve(l)
 	addresses := map[string]string{"bootstrap": c.Addr(), "control": "http://" + l.Addr().String() + secret}
 	if url, _, err := c.Registry(); err == nil {

@@ -12,8 +12,8 @@ import (
 	"odradek/clientlib/odradektest"
 )
 
-// started runs the command until the test ends, by the end of its standard input.
-func started(t *testing.T, args ...string) (control string) {
+// startCommand runs the command until the test ends and closes its standard input. It returns the control URL.
+func startCommand(t *testing.T, args ...string) (control string) {
 	stdin, held := io.Pipe()
 	line, stdout := io.Pipe()
 	cmd, ended := Command(), make(chan error)
@@ -21,8 +21,8 @@ func started(t *testing.T, args ...string) (control string) {
 	cmd.SetIn(stdin)
 	cmd.SetOut(stdout)
 	go func() { ended <- errors.Join(cmd.Execute(), stdout.Close()) }()
-	var said struct{ Bootstrap, Control string }
-	if err := json.NewDecoder(line).Decode(&said); err != nil {
+	var addresses struct{ Bootstrap, Control string }
+	if err := json.NewDecoder(line).Decode(&addresses); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -31,14 +31,15 @@ func started(t *testing.T, args ...string) (control string) {
 			t.Error(err)
 		}
 	})
-	return said.Control
+	return addresses.Control
 }
 
-// script posts each line's verb and body. The answer must have the status and hold the text.
+// script posts the verb and body of each line, and checks that the response has the status and contains the text after
+// =>.
 func script(t *testing.T, control, lines string) {
 	for line := range strings.Lines(strings.TrimSpace(lines)) {
-		asked, want, _ := strings.Cut(strings.TrimSpace(line), " => ")
-		verb, body, _ := strings.Cut(asked, " ")
+		request, want, _ := strings.Cut(strings.TrimSpace(line), " => ")
+		verb, body, _ := strings.Cut(request, " ")
 		resp, err := http.Post(control+"/"+verb, "", strings.NewReader(body))
 		if err != nil {
 			t.Fatal(err)
@@ -47,14 +48,14 @@ func script(t *testing.T, control, lines string) {
 		resp.Body.Close()
 		if status, text, _ := strings.Cut(want, " "); fmt.Sprint(resp.StatusCode) != status ||
 			!strings.Contains(string(got), text) {
-			t.Errorf("%s: %d %s, want %s", asked, resp.StatusCode, got, want)
+			t.Errorf("%s: %d %s, want %s", request, resp.StatusCode, got, want)
 		}
 	}
 }
 
 func TestVerbs(t *testing.T) {
 	t.Setenv("ODRADEKTEST_BOOTSTRAP", "")
-	control := started(t, "--nodes", "2", "--topic", "orders:2")
+	control := startCommand(t, "--nodes", "2", "--topic", "orders:2")
 	script(t, control, `
 		topic {"name":"paid","configs":{"retention.ms":"60000"}} => 200 {}
 		send {"topic":"paid","records":[{"value":"eA==","timestamp":5,"headers":[{"key":"h"}]}]} => 200
@@ -82,10 +83,10 @@ func TestVerbs(t *testing.T) {
 	script(t, control[:strings.LastIndex(control, "/")], `kill {"node":1} => 404 use the control URL`)
 }
 
-func TestElsewhere(t *testing.T) {
+func TestExternalBroker(t *testing.T) {
 	t.Setenv("ODRADEKTEST_BOOTSTRAP", "")
 	t.Setenv("ODRADEKTEST_BOOTSTRAP", odradektest.Start(t).Addr())
-	script(t, started(t, "--topic", "orders"), `
+	script(t, startCommand(t, "--topic", "orders"), `
 		records {"topic":"orders"} => 200 "records":[]
 		on {"request":"Produce","action":"close"} => 409 ODRADEKTEST_BOOTSTRAP
 		kill {"node":1} => 409`)

@@ -15,15 +15,15 @@ import (
 	"odradek/clientlib/odradektest/internal/rig"
 )
 
-// bodyMax bounds what a verb is sent. It holds the largest record in base64.
+// bodyMax limits the size of a request body. It allows the largest record in base64.
 const bodyMax = rig.MaxSendBytes / 2 * 3
 
-// verb takes a JSON object and returns one; nil stands for an empty one.
+// verb is an endpoint that takes a JSON object and returns one. A nil result means an empty object.
 type verb func(ctx context.Context, body []byte) (any, error)
 
-// taking makes a verb of a function. A field that it does not know is a mistake: a rule with a
-// misspelt selector would strike everything.
-func taking[T any](do func(context.Context, *T) (any, error)) verb {
+// jsonVerb adapts a function to a verb. It rejects unknown fields, because a rule with a misspelled selector would
+// match every request.
+func jsonVerb[T any](do func(context.Context, *T) (any, error)) verb {
 	return func(ctx context.Context, body []byte) (any, error) {
 		args := new(T)
 		d := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(body, []byte("\ufeff"))))
@@ -38,22 +38,22 @@ func taking[T any](do func(context.Context, *T) (any, error)) verb {
 
 type verbs map[string]verb
 
-// at serves the verbs below a path.
-func (vs verbs) at(path string) http.Handler {
+// handler serves the verbs below a path.
+func (vs verbs) handler(path string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		status, answer := vs.serve(path, w, r)
-		if err, failed := answer.(error); failed {
-			answer = map[string]string{"error": err.Error()}
-		} else if answer == nil {
-			answer = struct{}{}
+		status, response := vs.serve(path, w, r)
+		if err, failed := response.(error); failed {
+			response = map[string]string{"error": err.Error()}
+		} else if response == nil {
+			response = struct{}{}
 		}
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
-		_ = json.NewEncoder(w).Encode(answer)
+		_ = json.NewEncoder(w).Encode(response)
 	})
 }
 
-func (vs verbs) serve(path string, w http.ResponseWriter, r *http.Request) (status int, answer any) {
+func (vs verbs) serve(path string, w http.ResponseWriter, r *http.Request) (status int, response any) {
 	name, below := strings.CutPrefix(r.URL.Path, path+"/")
 	switch {
 	case !below:
@@ -71,13 +71,13 @@ func (vs verbs) serve(path string, w http.ResponseWriter, r *http.Request) (stat
 		return http.StatusRequestEntityTooLarge, fmt.Errorf("%s: %w: the request body limit is %d MiB", name, err,
 			bodyMax>>20)
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), rig.Patience)
+	ctx, cancel := context.WithTimeout(r.Context(), rig.Timeout)
 	defer cancel()
-	answer, err = vs[name](ctx, body)
-	if errors.Is(err, rig.ErrElsewhere) {
+	response, err = vs[name](ctx, body)
+	if errors.Is(err, rig.ErrExternal) {
 		return http.StatusConflict, fmt.Errorf("%s: %w", name, err)
 	} else if err != nil {
 		return http.StatusBadRequest, fmt.Errorf("%s: %w", name, err)
 	}
-	return http.StatusOK, answer
+	return http.StatusOK, response
 }

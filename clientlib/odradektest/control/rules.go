@@ -9,7 +9,7 @@ import (
 	"odradek/clientlib/odradektest/internal/rig"
 )
 
-// rules are those of the present test, by their numbers. No number is used again.
+// rules holds the fault rules of the current test by ID. IDs are never reused.
 type rules struct {
 	c *rig.Cluster
 
@@ -18,8 +18,8 @@ type rules struct {
 	last int
 }
 
-// ruleText is a rule in JSON.
-type ruleText struct {
+// ruleJSON is the JSON form of a rule.
+type ruleJSON struct {
 	Request, Topic, Group, ClientID string
 	Partition                       *int32
 	Node                            int32
@@ -31,7 +31,7 @@ type ruleText struct {
 	Ms                              millis
 }
 
-func (t *ruleText) spec() (s faults.Spec, err error) {
+func (t *ruleJSON) spec() (s faults.Spec, err error) {
 	s = faults.Spec{Topic: t.Topic, Partition: t.Partition, Group: t.Group, ClientID: t.ClientID, Node: t.Node,
 		From: t.From, Optional: t.Optional, Action: t.Action, Duration: t.Ms.duration()}
 	if t.Times != nil {
@@ -46,10 +46,11 @@ func (t *ruleText) spec() (s faults.Spec, err error) {
 }
 
 func (rs *rules) verbs() verbs {
-	return verbs{"on": taking(rs.on), "hits": taking(rs.hits), "remove": taking(rs.remove), "finish": taking(rs.finish)}
+	return verbs{"on": jsonVerb(rs.on), "hits": jsonVerb(rs.hits), "remove": jsonVerb(rs.remove),
+		"finish": jsonVerb(rs.finish)}
 }
 
-func (rs *rules) on(_ context.Context, t *ruleText) (any, error) {
+func (rs *rules) on(_ context.Context, t *ruleJSON) (any, error) {
 	spec, err := t.spec()
 	if err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func (rs *rules) remove(_ context.Context, a *struct{ Rule int }) (any, error) {
 	return nil, err
 }
 
-// finish ends a test: its rules go, and it is told what to complain of, and what to print if it has
+// finish ends a test. It removes the rules, and returns the failures to report and the diagnostics to print if the test
 // failed.
 func (rs *rules) finish(context.Context, *struct{}) (any, error) {
 	rs.mu.Lock()

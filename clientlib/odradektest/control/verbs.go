@@ -10,12 +10,12 @@ import (
 	"odradek/clientlib/odradektest/internal/rig"
 )
 
-// millis is a time in JSON.
+// millis is a duration in milliseconds, as JSON carries it.
 type millis float64
 
 func (m millis) duration() time.Duration {
-	const most = math.MaxInt64 / 2 // beyond what anybody takes, and no overflow
-	return time.Duration(max(min(float64(m)*float64(time.Millisecond), most), -most))
+	const limit = math.MaxInt64 / 2 // avoids overflow
+	return time.Duration(max(min(float64(m)*float64(time.Millisecond), limit), -limit))
 }
 
 type (
@@ -34,39 +34,39 @@ func newVerbs(c *rig.Cluster) verbs {
 }
 
 func nodeVerbs(c *rig.Cluster) verbs {
-	befall := func(do func(context.Context, int32) error) verb {
-		return taking(func(ctx context.Context, a *onNode) (any, error) { return nil, do(ctx, a.Node) })
+	nodeVerb := func(do func(context.Context, int32) error) verb {
+		return jsonVerb(func(ctx context.Context, a *onNode) (any, error) { return nil, do(ctx, a.Node) })
 	}
 	return verbs{
-		"kill":     befall(c.Kill),
-		"powerOff": befall(c.PowerOff),
-		"stop":     befall(c.Stop),
-		"start":    befall(c.Restart),
-		"fillDisk": befall(func(ctx context.Context, id int32) error { return c.FillDisk(ctx, id, true) }),
-		"freeDisk": befall(func(ctx context.Context, id int32) error { return c.FillDisk(ctx, id, false) }),
-		"pause": taking(func(ctx context.Context, a *struct {
+		"kill":     nodeVerb(c.Kill),
+		"powerOff": nodeVerb(c.PowerOff),
+		"stop":     nodeVerb(c.Stop),
+		"start":    nodeVerb(c.Restart),
+		"fillDisk": nodeVerb(func(ctx context.Context, id int32) error { return c.FillDisk(ctx, id, true) }),
+		"freeDisk": nodeVerb(func(ctx context.Context, id int32) error { return c.FillDisk(ctx, id, false) }),
+		"pause": jsonVerb(func(ctx context.Context, a *struct {
 			Node int32
 			Ms   millis
 		}) (any, error) {
 			return nil, c.Pause(ctx, a.Node, a.Ms.duration())
 		}),
-		"cut": taking(func(ctx context.Context, a *struct{ A, B int32 }) (any, error) {
+		"cut": jsonVerb(func(ctx context.Context, a *struct{ A, B int32 }) (any, error) {
 			return nil, c.Cut(ctx, a.A, a.B)
 		}),
-		"heal": taking(func(ctx context.Context, _ *struct{}) (any, error) { return nil, c.Heal(ctx) }),
-		"advance": taking(func(ctx context.Context, a *struct{ Ms millis }) (any, error) {
+		"heal": jsonVerb(func(ctx context.Context, _ *struct{}) (any, error) { return nil, c.Heal(ctx) }),
+		"advance": jsonVerb(func(ctx context.Context, a *struct{ Ms millis }) (any, error) {
 			return nil, c.Advance(ctx, a.Ms.duration())
 		}),
-		"expire": taking(func(ctx context.Context, a *struct{ Group, Member string }) (any, error) {
+		"expire": jsonVerb(func(ctx context.Context, a *struct{ Group, Member string }) (any, error) {
 			return nil, c.Expire(ctx, a.Group, a.Member)
 		}),
-		"leader": taking(func(ctx context.Context, a *onPartition) (any, error) {
+		"leader": jsonVerb(func(ctx context.Context, a *onPartition) (any, error) {
 			return node(c.Leader(ctx, a.Topic, a.Partition))
 		}),
-		"moveLeader": taking(func(ctx context.Context, a *onPartition) (any, error) {
+		"moveLeader": jsonVerb(func(ctx context.Context, a *onPartition) (any, error) {
 			return node(c.MoveLeader(ctx, a.Topic, a.Partition))
 		}),
-		"moveCoordinator": taking(func(ctx context.Context, a *struct{ Group string }) (any, error) {
+		"moveCoordinator": jsonVerb(func(ctx context.Context, a *struct{ Group string }) (any, error) {
 			return node(c.MoveCoordinator(ctx, a.Group))
 		}),
 	}
@@ -74,7 +74,7 @@ func nodeVerbs(c *rig.Cluster) verbs {
 
 func node(id int32, err error) (any, error) { return map[string]int32{"node": id}, err }
 
-// message is a record in JSON: bytes are base64, and the time is milliseconds since 1970.
+// message is the JSON form of a record. Bytes are in base64, and the timestamp is in Unix milliseconds.
 type message struct {
 	Partition *int32   `json:"partition"`
 	Offset    int64    `json:"offset"`
@@ -113,8 +113,8 @@ func (m *message) record() rig.Record {
 
 func topicVerbs(c *rig.Cluster) verbs {
 	return verbs{
-		"topic": taking(func(ctx context.Context, t *rig.Topic) (any, error) { return nil, c.CreateTopics(ctx, *t) }),
-		"records": taking(func(ctx context.Context, a *struct {
+		"topic": jsonVerb(func(ctx context.Context, t *rig.Topic) (any, error) { return nil, c.CreateTopics(ctx, *t) }),
+		"records": jsonVerb(func(ctx context.Context, a *struct {
 			Topic string
 			Least int
 		}) (any, error) {
@@ -125,7 +125,7 @@ func topicVerbs(c *rig.Cluster) verbs {
 			}
 			return map[string]any{"records": out}, err
 		}),
-		"send": taking(func(ctx context.Context, a *struct {
+		"send": jsonVerb(func(ctx context.Context, a *struct {
 			Topic   string
 			Records []message
 		}) (any, error) {
@@ -135,7 +135,7 @@ func topicVerbs(c *rig.Cluster) verbs {
 			}
 			return nil, c.Send(ctx, a.Topic, all...)
 		}),
-		"committed": taking(func(ctx context.Context, a *struct {
+		"committed": jsonVerb(func(ctx context.Context, a *struct {
 			onPartition
 			Group string
 		}) (any, error) {

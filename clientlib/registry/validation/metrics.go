@@ -32,13 +32,13 @@ type counters struct {
 }
 
 // Count records the final result of a batch. A batch that is invalid for another reason is not counted.
-func (v *Validator) Count(topic string, refusal *record.Refusal) {
+func (v *Validator) Count(topic string, rejection *record.Refusal) {
 	switch c := &v.counters; {
-	case refusal == nil:
+	case rejection == nil:
 		c.accepted.Add(1)
-	case refusal.Code == errcode.RequestTimedOut:
+	case rejection.Code == errcode.RequestTimedOut:
 		c.unavailable.Add(1)
-	case slices.ContainsFunc(refusal.Records, func(r record.RecordError) bool {
+	case slices.ContainsFunc(rejection.Records, func(r record.RecordError) bool {
 		return strings.Contains(r.Message, record.SchemaFailure)
 	}):
 		c.mu.Lock()

@@ -33,7 +33,7 @@ func BenchmarkParse(b *testing.B) {
 			for b.Loop() {
 				for i, source := range []schema.Source{avro, {Type: schema.Protobuf, Text: c.text}} {
 					source.Lenient = c.stored
-					began := time.Now()
+					start := time.Now()
 					parsed, err := Parse(source)
 					if err != nil {
 						b.Fatal(err)
@@ -41,7 +41,7 @@ func BenchmarkParse(b *testing.B) {
 					if !c.stored {
 						parsed.Canonical()
 					}
-					spent[i] = append(spent[i], time.Since(began))
+					spent[i] = append(spent[i], time.Since(start))
 				}
 			}
 			b.ReportMetric(float64(slices.Min(spent[1]))/float64(slices.Min(spent[0])), "protobuf/avro")

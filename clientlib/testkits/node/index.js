@@ -1,6 +1,6 @@
 'use strict'
-// A Kafka-compatible broker for a test: in memory, ready in milliseconds, broken on demand.
-// index.d.ts says what each method does; docs/develop/test-broker.md in Odradek's repository is the manual.
+// An in-memory Kafka-compatible broker for tests. It starts in milliseconds and supports fault injection. index.d.ts
+// documents the methods. The manual is docs/develop/test-broker.md in Odradek's repository.
 
 const { spawn } = require('node:child_process')
 const http = require('node:http')
@@ -34,11 +34,11 @@ async function start({
     ...Object.entries(topics).map(([name, count]) => `--topic=${name}:${count}`),
     ...Object.entries(settings).map(([key, value]) => `--set=${key}=${value}`),
     ...(likeProduction ? ['--like-production'] : []), ...(registry ? ['--registry'] : [])]
-  const child = spawn(binary(), args, { windowsHide: true }) // it ends with its standard input, and so with us
+  const child = spawn(binary(), args, { windowsHide: true }) // exits when its stdin closes, so with this process
   let line = ''
   let said = ''
   child.stderr.on('data', (data) => { said += data })
-  child.stdin.on('error', () => {}) // its end is told below
+  child.stdin.on('error', () => {}) // The exit is reported below.
   const ended = new Promise((resolve) => {
     child.on('error', (e) => resolve(e.message)).on('close', () => resolve(said.trim()))
   })
@@ -62,7 +62,7 @@ class Broker {
     this.#child = child
     this.#ended = ended
     this.#test = test
-    this.#hold('unref') // a broker that nobody closes must not keep the process
+    this.#hold('unref') // An unclosed broker must not keep this process alive.
   }
 
   #hold(how) {

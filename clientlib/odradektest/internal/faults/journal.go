@@ -13,36 +13,36 @@ import (
 )
 
 const (
-	// journalLines is how many requests are kept, and how many faults before them.
+	// journalLines is the number of recent requests kept, and also of older requests that had a fault.
 	journalLines = 30
-	// answerKept is the largest answer whose errors are told: a larger one is records.
-	answerKept = 8 << 10
+	// maxKeptResponse is the size of the largest response kept for its error code. Larger responses contain records.
+	maxKeptResponse = 8 << 10
 )
 
-// journal is the last requests, for a test that has failed.
+// journal holds the most recent requests, for the report of a failed test.
 type journal struct {
-	last   []*entry
-	struck []*entry // older ones that a rule struck
+	last    []*entry
+	faulted []*entry // older entries that had a fault
 }
 
-// entry is a request, or several in a row that are alike.
+// entry is one request, or a run of identical requests.
 type entry struct {
-	at      time.Time
-	text    string
-	fault   string
-	times   int
-	kind    kmsg.Request // empty, of the request's key and version
-	answer  []byte       // the last one's frame; decoded only if somebody reads the journal
-	pending bool
+	at       time.Time
+	text     string
+	fault    string
+	times    int
+	kind     kmsg.Request // an empty request with the same key and version
+	response []byte       // the frame of the last response, decoded only for a report
+	pending  bool
 }
 
-// note enters a request. Who gets no answer is silent.
-func (rs *Rules) note(req *Request, by *Rule, silent bool) *entry {
+// record adds a request to the journal. silent is set if the request gets no response.
+func (rs *Rules) record(req *Request, by *Rule, silent bool) *entry {
 	e := &entry{at: time.Now(), text: req.String(), times: 1, kind: kmsg.RequestForKey(int16(req.Key)),
 		pending: !silent}
 	e.kind.SetVersion(req.Body.GetVersion())
 	if by != nil {
-		e.fault = by.does()
+		e.fault = by.actionText()
 	}
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -52,26 +52,26 @@ func (rs *Rules) note(req *Request, by *Rule, silent bool) *entry {
 	}
 	if j.last = append(j.last, e); len(j.last) > journalLines {
 		if j.last[0].fault != "" {
-			j.struck = append(j.struck[max(0, len(j.struck)+1-journalLines):], j.last[0])
+			j.faulted = append(j.faulted[max(0, len(j.faulted)+1-journalLines):], j.last[0])
 		}
 		j.last = j.last[1:]
 	}
 	return e
 }
 
-func (rs *Rules) answered(e *entry, frame []byte) {
+func (rs *Rules) setResponse(e *entry, frame []byte) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	if e.pending = false; len(frame) <= answerKept {
-		e.answer = frame
+	if e.pending = false; len(frame) <= maxKeptResponse {
+		e.response = frame
 	}
 }
 
-// Lines tells the last requests, and the faults before them.
+// Lines formats the journal: older requests that had a fault, then the most recent requests.
 func (rs *Rules) Lines() (lines []string) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	for _, e := range slices.Concat(rs.journal.struck, rs.journal.last) {
+	for _, e := range slices.Concat(rs.journal.faulted, rs.journal.last) {
 		line := e.at.Format("15:04:05.000") + "  " + e.text
 		if e.times > 1 {
 			line += fmt.Sprintf(" (%d times)", e.times)
@@ -89,17 +89,17 @@ func (rs *Rules) Lines() (lines []string) {
 }
 
 func (e *entry) code() errcode.Code {
-	if e.answer == nil {
+	if e.response == nil {
 		return errcode.None
 	}
-	_, resp, err := wire.DecodeResponse(e.kind, e.answer[sizeBytes:])
+	_, resp, err := wire.DecodeResponse(e.kind, e.response[sizeBytes:])
 	if err != nil {
 		return errcode.None
 	}
 	return firstCode(reflect.ValueOf(resp).Elem())
 }
 
-// firstCode looks for an error in all parts of an answer.
+// firstCode returns the first error code found anywhere in a response.
 func firstCode(v reflect.Value) errcode.Code {
 	if v.Kind() != reflect.Struct {
 		return errcode.None
@@ -108,7 +108,7 @@ func firstCode(v reflect.Value) errcode.Code {
 		return errcode.Code(f.Int())
 	}
 	for i := range v.NumField() {
-		for _, part := range each(v.Field(i)) {
+		for _, part := range elements(v.Field(i)) {
 			if code := firstCode(part); code != errcode.None {
 				return code
 			}

@@ -16,42 +16,44 @@ import (
 	"odradek/net/wire"
 )
 
-// sizeBytes is the size field of a frame.
+// sizeBytes is the length of a frame's size field.
 const sizeBytes = 4
 
-// Relay carries one connection between a client and a node, request by request.
+// Relay proxies one connection between a client and a node, and applies the rules to each request. It runs three
+// goroutines:
 //
-//	client ─▶ ask ──────▶ node
-//	           │ asked     │
-//	client ◀─ answer ◀─ listen
+//	client ─▶ forwardRequests ────────────────▶ node
+//	                │ pending                    │
+//	client ◀─ writeResponses ◀─ readResponses ◀──┘
 type Relay struct {
 	Rules *Rules
 	Node  int32
 	Names Names
-	// Awake returns when the node is not paused, or ctx ends.
+	// Awake blocks while the node is paused, or until ctx ends.
 	Awake func(ctx context.Context)
 
 	client, node net.Conn
-	asked        chan *exchange
-	answers      chan []byte
+	pending      chan *exchange
+	responses    chan []byte
 	shares       shareSessions
 }
 
-// exchange is a request whose answer is to come.
+// exchange is a request that awaits its response.
 type exchange struct {
 	correlation int32
-	body        kmsg.Request  // nil: it could not be read, and the node says why
-	rule        *Rule         // nil: none strikes
-	counts      []*Rule       // that only count it
-	refused     kmsg.Response // what an Error says
-	forwarded   bool          // the node has it, or a part of it
+	body        kmsg.Request  // nil if the request is malformed; the node then handles it
+	rule        *Rule         // the rule that applies, or nil
+	counts      []*Rule       // matching rules that only count
+	injected    kmsg.Response // the response of an Error rule
+	forwarded   bool          // all or part of the request was sent to the node
 	silent      bool          // a Produce with acks=0
 	entry       *entry
 }
 
-func (x *exchange) does(a Action) bool { return x.rule != nil && x.rule.Action == a }
+func (x *exchange) hasAction(a Action) bool { return x.rule != nil && x.rule.Action == a }
 
-// done counts the hits. It comes before the client hears anything, and after the node has answered.
+// done counts the hits of the matching rules. It runs after the node has responded and before the client receives
+// anything.
 func (x *exchange) done() {
 	for _, r := range x.counts {
 		r.hit()
@@ -61,88 +63,88 @@ func (x *exchange) done() {
 	}
 }
 
-// Run relays until one side or ctx ends, and closes both.
+// Run relays until either side closes or ctx ends, and then closes both connections.
 func (r *Relay) Run(ctx context.Context, client, node net.Conn) {
 	r.client, r.node, r.shares = client, node, shareSessions{}
-	r.asked, r.answers = make(chan *exchange, wire.ProducesMax), make(chan []byte)
+	r.pending, r.responses = make(chan *exchange, wire.ProducesMax), make(chan []byte)
 	ctx, end := context.WithCancel(ctx)
-	var all sync.WaitGroup
-	all.Go(func() {
-		r.ask(ctx)
-		close(r.asked)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		r.forwardRequests(ctx)
+		close(r.pending)
 	})
-	all.Go(func() { r.listen(ctx) })
-	all.Go(func() {
-		r.answer(ctx)
+	wg.Go(func() { r.readResponses(ctx) })
+	wg.Go(func() {
+		r.writeResponses(ctx)
 		end()
 	})
 	<-ctx.Done()
 	_, _ = client.Close(), node.Close()
-	all.Wait()
+	wg.Wait()
 }
 
-// readFrame returns a frame with its size field. Of a size beyond most it returns that field alone.
-func readFrame(from io.Reader, most uint32) (frame []byte, whole bool, err error) {
+// readFrame reads a frame, including its size field. If the size exceeds limit, it returns only the size field.
+func readFrame(from io.Reader, limit uint32) (frame []byte, whole bool, err error) {
 	head := make([]byte, sizeBytes)
 	if _, err := io.ReadFull(from, head); err != nil {
 		return nil, false, err
 	}
 	size := binary.BigEndian.Uint32(head)
-	if size > most {
+	if size > limit {
 		return head, false, nil
 	}
-	all := bytes.NewBuffer(head) // it grows with what comes, whatever the size says
-	_, err = io.CopyN(all, from, int64(size))
-	return all.Bytes(), true, err
+	wg := bytes.NewBuffer(head) // grow with the data, and do not trust the size field
+	_, err = io.CopyN(wg, from, int64(size))
+	return wg.Bytes(), true, err
 }
 
-// ask passes requests on, until the client has gone or a rule closes the connection.
-func (r *Relay) ask(ctx context.Context) {
+// forwardRequests forwards requests until the client disconnects or a rule closes the connection.
+func (r *Relay) forwardRequests(ctx context.Context) {
 	for {
 		frame, whole, err := readFrame(r.client, wire.DefaultFrameMax)
 		if err != nil {
 			return
 		}
 		r.Awake(ctx)
-		x, forward := r.judge(frame, whole)
+		x, forward := r.applyRules(frame, whole)
 		if x.forwarded = forward != nil; x.forwarded {
 			if _, err := r.node.Write(forward); err != nil {
 				return
 			}
 		}
-		if x.does(LoseRequest) {
+		if x.hasAction(LoseRequest) {
 			x.done()
-			r.swallow()
+			r.dropFollowing()
 			return
 		}
 		select {
-		case r.asked <- x:
+		case r.pending <- x:
 		case <-ctx.Done():
 			return
 		}
-		if x.does(Close) || x.does(LoseAnswer) {
+		if x.hasAction(Close) || x.hasAction(LoseAnswer) {
 			return
 		}
 	}
 }
 
-// silence is how long what follows a lost request is lost with it.
-const silence = time.Second
+// dropWindow is how long the data that follows a lost request is also dropped.
+const dropWindow = time.Second
 
-// swallow loses what a client sends behind a lost request: it must not overtake that. It returns
-// when the client has gone, or sends more after the silence: some give up a request, and keep the
-// connection.
-func (r *Relay) swallow() {
+// dropFollowing discards what the client sends after a lost request, so that later requests cannot overtake it. It
+// returns when the client disconnects or sends data after dropWindow, because some clients abandon a request but keep
+// the connection.
+func (r *Relay) dropFollowing() {
 	buf := make([]byte, 4<<10)
-	for began := time.Now(); ; {
-		if _, err := r.client.Read(buf); err != nil || time.Since(began) >= silence {
+	for start := time.Now(); ; {
+		if _, err := r.client.Read(buf); err != nil || time.Since(start) >= dropWindow {
 			return
 		}
 	}
 }
 
-// judge finds the rule for a frame, and returns what the node gets of it; nil: nothing.
-func (r *Relay) judge(frame []byte, whole bool) (x *exchange, forward []byte) {
+// applyRules finds the rule for a frame, and returns the frame to forward to the node, or nil if there is none.
+func (r *Relay) applyRules(frame []byte, whole bool) (x *exchange, forward []byte) {
 	x = &exchange{}
 	if !whole {
 		return x, frame
@@ -160,13 +162,13 @@ func (r *Relay) judge(frame []byte, whole bool) (x *exchange, forward []byte) {
 	produce, _ := req.Body.(*kmsg.ProduceRequest)
 	x.silent = produce != nil && produce.Acks == 0
 	x.rule, x.counts = r.Rules.pick(req)
-	x.entry = r.Rules.note(req, x.rule, x.silent)
+	x.entry = r.Rules.record(req, x.rule, x.silent)
 	switch {
-	case x.does(LoseRequest), x.does(Close):
+	case x.hasAction(LoseRequest), x.hasAction(Close):
 		return x, nil
-	case x.does(Error) && req.Key != api.Metadata:
+	case x.hasAction(Error) && req.Key != api.Metadata:
 		var rest kmsg.Request
-		if x.refused, rest = divide(&x.rule.Spec, req.Body, r.Names); rest == nil {
+		if x.injected, rest = divide(&x.rule.Spec, req.Body, r.Names); rest == nil {
 			return x, nil
 		}
 		return x, wire.AppendRequest(nil, x.correlation, req.ClientID, rest)
@@ -174,36 +176,36 @@ func (r *Relay) judge(frame []byte, whole bool) (x *exchange, forward []byte) {
 	return x, frame
 }
 
-// listen reads the node's answers, until it closes.
-func (r *Relay) listen(ctx context.Context) {
-	defer close(r.answers)
+// readResponses reads the node's responses until the node closes the connection.
+func (r *Relay) readResponses(ctx context.Context) {
+	defer close(r.responses)
 	for {
 		frame, whole, err := readFrame(r.node, math.MaxInt32)
 		if err != nil || !whole {
 			return
 		}
 		select {
-		case r.answers <- frame:
+		case r.responses <- frame:
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// answer gives the client its answers in order, until the connection is to close.
-func (r *Relay) answer(ctx context.Context) {
-	var early []byte // the node was quicker than ask
+// writeResponses writes responses to the client in order, until the connection must close.
+func (r *Relay) writeResponses(ctx context.Context) {
+	var early []byte // a response that arrived before its exchange was queued
 	for {
-		answers := r.answers
+		responses := r.responses
 		if early != nil {
-			answers = nil
+			responses = nil
 		}
 		select {
-		case x, ok := <-r.asked:
+		case x, ok := <-r.pending:
 			if !ok || !r.finish(ctx, x, &early) {
 				return
 			}
-		case early = <-answers:
+		case early = <-responses:
 			if early == nil {
 				return
 			}
@@ -211,55 +213,56 @@ func (r *Relay) answer(ctx context.Context) {
 	}
 }
 
-// finish ends one exchange, and reports whether the connection goes on.
+// finish completes one exchange, and reports whether the connection stays open.
 func (r *Relay) finish(ctx context.Context, x *exchange, early *[]byte) bool {
 	var frame []byte
 	if x.forwarded && !x.silent {
 		if frame, *early = *early, nil; frame == nil {
-			if frame = <-r.answers; frame == nil {
+			if frame = <-r.responses; frame == nil {
 				return false
 			}
 		}
 	}
 	x.done()
 	switch {
-	case x.does(Close), x.does(LoseAnswer), x.does(Error) && x.silent: // acks=0 has no other way to be told
+	// With acks=0, closing is the only way to signal an error.
+	case x.hasAction(Close), x.hasAction(LoseAnswer), x.hasAction(Error) && x.silent:
 		return false
 	case x.silent:
 		return true
-	case x.does(Delay):
+	case x.hasAction(Delay):
 		select {
 		case <-time.After(x.rule.Duration):
 		case <-ctx.Done():
 		}
-	case x.does(Error), x.does(Throttle):
+	case x.hasAction(Error), x.hasAction(Throttle):
 		frame = r.rewrite(x, frame)
 	}
 	r.Awake(ctx)
 	if x.entry != nil {
-		r.Rules.answered(x.entry, frame)
+		r.Rules.setResponse(x.entry, frame)
 	}
 	_, err := r.client.Write(frame)
 	return err == nil
 }
 
-// rewrite makes the answer that a rule wants of the node's; nil: the node was not asked.
+// rewrite applies the rule to the node's response. frame is nil if the request was not forwarded.
 func (r *Relay) rewrite(x *exchange, frame []byte) []byte {
 	if frame == nil {
-		return wire.AppendResponse(nil, x.correlation, x.refused)
+		return wire.AppendResponse(nil, x.correlation, x.injected)
 	}
 	_, resp, err := wire.DecodeResponse(x.body, frame[sizeBytes:])
-	if err != nil { // as ApiVersions, of a version that the node does not know
+	if err != nil { // for example, ApiVersions with an unsupported version
 		return frame
 	}
-	if x.does(Throttle) {
+	if x.hasAction(Throttle) {
 		if t, ok := resp.(kmsg.SetThrottleResponse); ok {
 			t.SetThrottle(int32(x.rule.Duration.Milliseconds()))
 		}
 	} else if metadata, ok := resp.(*kmsg.MetadataResponse); ok {
-		spoil(&x.rule.Spec, metadata)
+		injectMetadataError(&x.rule.Spec, metadata)
 	} else {
-		merge(resp, x.refused, r.Names)
+		merge(resp, x.injected, r.Names)
 	}
 	return wire.AppendResponse(nil, x.correlation, resp)
 }

@@ -11,30 +11,30 @@ import (
 	"odradek/core/api"
 )
 
-// Request is what a client has asked.
+// Request is a decoded client request.
 type Request struct {
 	Key      api.Key
-	Node     int32 // that was asked
+	Node     int32 // the node that received it
 	ClientID string
-	Parts    []Part   // the topics and partitions that it names
-	Groups   []string // that it names
+	Parts    []Part   // the topics and partitions in the request
+	Groups   []string // the groups in the request
 	Body     kmsg.Request
 
-	allTopics bool // it asks for the metadata of all
+	allTopics bool // a Metadata request for all topics
 }
 
-// Part is a partition, or with a Partition of -1 a whole topic.
+// Part is a partition, or a whole topic if Partition is -1.
 type Part struct {
 	Topic     string
 	Partition int32
 }
 
-// Names returns the name of the topic that has an id; empty: there is none.
+// Names returns the name of the topic with the given ID, or "" if it is unknown.
 type Names func(id [16]byte) string
 
-// kmsg gives the same thing the same name in all requests and answers, so one walk serves them all.
+// kmsg uses the same field names in all requests and responses, so one reflective walk handles them all.
 
-// field is a field of a struct, or of one that v points to; it is not valid if there is none.
+// field returns a field of a struct or a pointer to one. The result is invalid if there is no such field.
 func field(v reflect.Value, name string) reflect.Value {
 	if v = reflect.Indirect(v); v.Kind() != reflect.Struct {
 		return reflect.Value{}
@@ -42,16 +42,16 @@ func field(v reflect.Value, name string) reflect.Value {
 	return v.FieldByName(name)
 }
 
-// each returns the elements of a list; of anything else none.
-func each(list reflect.Value) (out []reflect.Value) {
+// elements returns the elements of a slice, and nil for any other value.
+func elements(list reflect.Value) (out []reflect.Value) {
 	for i := 0; list.Kind() == reflect.Slice && i < list.Len(); i++ {
 		out = append(out, list.Index(i))
 	}
 	return out
 }
 
-// named reads an element that is a name, or has one in a field.
-func named(v reflect.Value, name string) string {
+// stringOf returns the named string field of v, or v itself if it is a string.
+func stringOf(v reflect.Value, name string) string {
 	if f := field(v, name); f.IsValid() {
 		v = f
 	}
@@ -62,15 +62,15 @@ func named(v reflect.Value, name string) string {
 }
 
 func (names Names) topic(t reflect.Value) string {
-	name, id := named(t, "Topic"), field(t, "TopicID")
+	name, id := stringOf(t, "Topic"), field(t, "TopicID")
 	if name == "" && id.IsValid() {
 		return names(id.Interface().([16]byte))
 	}
 	return name
 }
 
-// number reads an element that is a partition's number, or has one.
-func number(p reflect.Value) int32 {
+// partitionOf returns the Partition field of p, or p itself if it is an integer.
+func partitionOf(p reflect.Value) int32 {
 	if f := field(p, "Partition"); f.IsValid() {
 		p = f
 	}
@@ -80,22 +80,22 @@ func number(p reflect.Value) int32 {
 	return int32(p.Int())
 }
 
-// describe fills in what the body names.
+// describe fills in the topics, partitions and groups from the request body.
 func (r *Request) describe(names Names) {
 	body := reflect.ValueOf(r.Body)
-	topics := append(each(field(body, "Topics")), each(field(body, "TopicNames"))...)
-	for _, g := range append(each(field(body, "Groups")), body) {
-		if name := cmp.Or(named(g, "Group"), named(g, "GroupID")); name != "" {
+	topics := append(elements(field(body, "Topics")), elements(field(body, "TopicNames"))...)
+	for _, g := range append(elements(field(body, "Groups")), body) {
+		if name := cmp.Or(stringOf(g, "Group"), stringOf(g, "GroupID")); name != "" {
 			r.Groups = append(r.Groups, name)
 		}
 		if g != body {
-			topics = append(topics, each(field(g, "Topics"))...)
+			topics = append(topics, elements(field(g, "Topics"))...)
 		}
 	}
 	for _, t := range topics {
-		name, partitions := names.topic(t), each(field(t, "Partitions"))
+		name, partitions := names.topic(t), elements(field(t, "Partitions"))
 		for _, p := range partitions {
-			r.Parts = append(r.Parts, Part{name, number(p)})
+			r.Parts = append(r.Parts, Part{name, partitionOf(p)})
 		}
 		if len(partitions) == 0 {
 			r.Parts = append(r.Parts, Part{name, -1})
@@ -115,17 +115,17 @@ func (r *Request) describe(names Names) {
 	}
 }
 
-// partsTold is how many partitions a line names.
-const partsTold = 6
+// maxPartsShown is the maximum number of partitions that String lists.
+const maxPartsShown = 6
 
-// String is the request in a line.
+// String formats the request on one line.
 func (r *Request) String() string {
 	text := fmt.Sprintf("node %d  %v  client=%q", r.Node, r.Key, r.ClientID)
 	if len(r.Groups) > 0 {
-		text += fmt.Sprintf(" group=%q", strings.Join(r.Groups[:min(len(r.Groups), partsTold)], ","))
+		text += fmt.Sprintf(" group=%q", strings.Join(r.Groups[:min(len(r.Groups), maxPartsShown)], ","))
 	}
 	for i, p := range r.Parts {
-		if i == partsTold {
+		if i == maxPartsShown {
 			return text + fmt.Sprintf(" and %d more", len(r.Parts)-i)
 		}
 		if text += " " + p.Topic; p.Partition >= 0 {

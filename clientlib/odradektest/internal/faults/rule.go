@@ -1,4 +1,5 @@
-// Package faults breaks requests on their way between a client and a node, by rules.
+// Package faults injects faults into requests between a client and a node, according to rules. Start reading at Spec,
+// which describes a rule, and Relay, which applies the rules to a connection.
 package faults
 
 import (
@@ -20,25 +21,25 @@ type Action string
 
 // The actions.
 const (
-	Error       Action = "error"       // it is not done, and answered with a code
-	Delay       Action = "delay"       // it is done, and its answer comes late
-	Throttle    Action = "throttle"    // it is done, and its answer tells the client to pause
-	LoseRequest Action = "loseRequest" // it is not done, and the connection falls silent
-	LoseAnswer  Action = "loseAnswer"  // it is done, and the connection closes in place of the answer
-	Close       Action = "close"       // it is not done, and the connection closes
-	Count       Action = "count"       // nothing
+	Error       Action = "error"       // respond with an error code, without executing the request
+	Delay       Action = "delay"       // execute the request, and delay the response
+	Throttle    Action = "throttle"    // execute the request, and set a throttle time in the response
+	LoseRequest Action = "loseRequest" // drop the request, and send nothing more on the connection
+	LoseAnswer  Action = "loseAnswer"  // execute the request, and close the connection without responding
+	Close       Action = "close"       // close the connection without executing the request
+	Count       Action = "count"       // only count the request
 )
 
 var actions = []Action{Error, Delay, Throttle, LoseRequest, LoseAnswer, Close, Count}
 
 const (
-	// rulesMax bounds the rules that stand at a time.
+	// rulesMax is the maximum number of active rules.
 	rulesMax = 1000
-	// durationMax bounds a delay and a throttle.
+	// durationMax is the longest allowed delay or throttle time.
 	durationMax = 24 * time.Hour
 )
 
-// Spec says which requests a rule strikes, and how. What is zero selects all.
+// Spec specifies which requests a rule matches and what it does to them. A zero selector matches all requests.
 type Spec struct {
 	Key       api.Key
 	Topic     string
@@ -47,24 +48,24 @@ type Spec struct {
 	ClientID  string
 	Node      int32
 	When      func(*Request) bool
-	From      int // the first of the selected requests that is struck, from 1
+	From      int // the first matching request to affect, counted from 1
 	Times     int
 
 	Action   Action
-	Code     errcode.Code  // of Error
-	Duration time.Duration // of Delay and Throttle
-	Optional bool          // it need not strike
+	Code     errcode.Code  // for Error
+	Duration time.Duration // for Delay and Throttle
+	Optional bool          // the test does not fail if the rule never fires
 }
 
-// plain lets NotLeaderOrFollower and NOT_LEADER_OR_FOLLOWER be the same.
-func plain(name string) string {
+// normalizeName makes NotLeaderOrFollower and NOT_LEADER_OR_FOLLOWER compare equal.
+func normalizeName(name string) string {
 	return strings.ToLower(strings.NewReplacer("_", "", "-", "", " ", "").Replace(name))
 }
 
-// ParseKey reads Kafka's name of a request.
+// ParseKey parses the name of a Kafka request.
 func ParseKey(name string) (api.Key, error) {
 	for _, r := range api.Served {
-		if plain(r.Name) == plain(name) {
+		if normalizeName(r.Name) == normalizeName(name) {
 			return r.Key, nil
 		}
 	}
@@ -72,16 +73,16 @@ func ParseKey(name string) (api.Key, error) {
 		name)
 }
 
-// codesMax is above all codes that have names.
+// codesMax is greater than every known error code.
 const codesMax = 256
 
-// ParseCode reads Kafka's name of an error, or its number.
+// ParseCode parses the name or number of a Kafka error.
 func ParseCode(name string) (errcode.Code, error) {
 	if n, err := strconv.ParseInt(strings.TrimSpace(name), 10, 16); err == nil && n != 0 {
 		return errcode.Code(n), nil
 	}
 	for code := errcode.Code(-1); code < codesMax; code++ {
-		if code != errcode.None && plain(code.String()) == plain(name) {
+		if code != errcode.None && normalizeName(code.String()) == normalizeName(name) {
 			return code, nil
 		}
 	}
@@ -101,14 +102,14 @@ func (s *Spec) check() error {
 		return errors.New("the fault rule's times, from and partition values must not be negative")
 	case timed && (s.Duration < time.Millisecond || s.Duration > durationMax):
 		return fmt.Errorf("invalid %s duration %v: expected 1ms to %v", s.Action, s.Duration, durationMax)
-	case s.Action == Error && !refusable(s.Key):
+	case s.Action == Error && !canInjectError(s.Key):
 		return fmt.Errorf("cannot inject an error because the %v response has no error code field: use a rule that "+
 			"closes the connection instead", s.Key)
 	}
 	return nil
 }
 
-// String says what the rule is, as in Produce topic=orders times=1: loseAnswer.
+// String formats the rule like "Produce topic=orders times=1: loseAnswer".
 func (s *Spec) String() string {
 	text := s.Key.String()
 	add := func(given bool, name string, value any) {
@@ -126,10 +127,10 @@ func (s *Spec) String() string {
 	add(s.When != nil, "when", "func")
 	add(s.From > 1, "from", s.From)
 	add(s.Times > 0, "times", s.Times)
-	return text + ": " + s.does()
+	return text + ": " + s.actionText()
 }
 
-func (s *Spec) does() string {
+func (s *Spec) actionText() string {
 	switch s.Action {
 	case Error:
 		return "error " + s.Code.String()
@@ -139,7 +140,7 @@ func (s *Spec) does() string {
 	return string(s.Action)
 }
 
-// selects reports whether the rule is about a partition.
+// selects reports whether the rule applies to a partition.
 func (s *Spec) selects(topic string, partition int32) bool {
 	return (s.Topic == "" || s.Topic == topic) && (s.Partition == nil || *s.Partition == partition)
 }
@@ -149,7 +150,7 @@ func (s *Spec) matches(r *Request) bool {
 	case s.Key != r.Key, s.Node != 0 && s.Node != r.Node, s.ClientID != "" && s.ClientID != r.ClientID,
 		s.Group != "" && !slices.Contains(r.Groups, s.Group):
 		return false
-	case r.Key == api.Metadata && (s.Topic != "" || s.Action == Error): // it names no partitions
+	case r.Key == api.Metadata && (s.Topic != "" || s.Action == Error): // Metadata requests have no partitions
 		named := func(p Part) bool { return s.Topic == "" || s.Topic == p.Topic }
 		if !r.allTopics && !slices.ContainsFunc(r.Parts, named) {
 			return false
@@ -162,26 +163,26 @@ func (s *Spec) matches(r *Request) bool {
 	return s.When == nil || s.When(r)
 }
 
-// Rule is a Spec that stands, and what it has done.
+// Rule is an active Spec and its counters.
 type Rule struct {
 	Spec
-	of *Rules
+	rules *Rules
 
-	seen    int // requests that it selects
-	taken   int // of them, those that it strikes
-	hits    int // of them, those that the node is done with
+	matched int // requests that matched the selectors
+	fired   int // matched requests to which the action was applied
+	hits    int // fired requests that the node has finished
 	removed bool
 }
 
-// Rules are those of one cluster, and its last requests. The zero value has none.
+// Rules holds the rules and recent requests of one cluster. The zero value is ready to use.
 type Rules struct {
 	mu      sync.Mutex
 	list    []*Rule
-	changed chan struct{} // closed with the next hit; nil: nobody waits
+	changed chan struct{} // closed on the next hit; nil if no goroutine is waiting
 	journal journal
 }
 
-// Add has a rule stand behind those that there are.
+// Add appends a rule. Earlier rules take precedence.
 func (rs *Rules) Add(s Spec) (*Rule, error) {
 	if err := s.check(); err != nil {
 		return nil, err
@@ -192,62 +193,63 @@ func (rs *Rules) Add(s Spec) (*Rule, error) {
 		return nil, fmt.Errorf(
 			"a test can have at most %d fault rules: combine rules so that each matches several requests", rulesMax)
 	}
-	r := &Rule{Spec: s, of: rs}
+	r := &Rule{Spec: s, rules: rs}
 	rs.list = append(rs.list, r)
 	return r, nil
 }
 
-// pick returns the first rule that strikes a request, and those that only count it.
-func (rs *Rules) pick(req *Request) (strikes *Rule, counts []*Rule) {
+// pick returns the first rule that fires for a request, and the matching Count rules.
+func (rs *Rules) pick(req *Request) (fired *Rule, counts []*Rule) {
 	rs.mu.Lock()
 	list := slices.Clone(rs.list)
 	rs.mu.Unlock()
-	list = slices.DeleteFunc(list, func(r *Rule) bool { return !r.matches(req) }) // When may call anything
+	// Outside the lock, because When is user code.
+	list = slices.DeleteFunc(list, func(r *Rule) bool { return !r.matches(req) })
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	for _, r := range list {
-		if r.removed || r.Times > 0 && r.taken >= r.Times {
+		if r.removed || r.Times > 0 && r.fired >= r.Times {
 			continue
 		}
-		if r.seen++; r.seen < r.From || strikes != nil && r.Action != Count {
+		if r.matched++; r.matched < r.From || fired != nil && r.Action != Count {
 			continue
 		}
-		if r.taken++; r.Action == Count {
+		if r.fired++; r.Action == Count {
 			counts = append(counts, r)
 		} else {
-			strikes = r
+			fired = r
 		}
 	}
-	return strikes, counts
+	return fired, counts
 }
 
-// hit counts that the rule has struck.
+// hit records that the rule has fired.
 func (r *Rule) hit() {
-	r.of.mu.Lock()
-	defer r.of.mu.Unlock()
+	r.rules.mu.Lock()
+	defer r.rules.mu.Unlock()
 	r.hits++
-	if r.of.changed != nil {
-		close(r.of.changed)
-		r.of.changed = nil
+	if r.rules.changed != nil {
+		close(r.rules.changed)
+		r.rules.changed = nil
 	}
 }
 
-// Hits is how often the rule has struck.
+// Hits returns the number of times that the rule has fired.
 func (r *Rule) Hits() int {
-	r.of.mu.Lock()
-	defer r.of.mu.Unlock()
+	r.rules.mu.Lock()
+	defer r.rules.mu.Unlock()
 	return r.hits
 }
 
-// Wait returns when the rule has struck so often.
+// Wait blocks until the rule has fired at least hits times.
 func (r *Rule) Wait(ctx context.Context, hits int) error {
 	for {
-		r.of.mu.Lock()
-		if r.of.changed == nil {
-			r.of.changed = make(chan struct{})
+		r.rules.mu.Lock()
+		if r.rules.changed == nil {
+			r.rules.changed = make(chan struct{})
 		}
-		have, changed := r.hits, r.of.changed
-		r.of.mu.Unlock()
+		have, changed := r.hits, r.rules.changed
+		r.rules.mu.Unlock()
 		if have >= hits {
 			return nil
 		}
@@ -259,20 +261,20 @@ func (r *Rule) Wait(ctx context.Context, hits int) error {
 	}
 }
 
-// Remove ends the rule.
+// Remove deactivates the rule.
 func (r *Rule) Remove() {
-	r.of.mu.Lock()
-	defer r.of.mu.Unlock()
+	r.rules.mu.Lock()
+	defer r.rules.mu.Unlock()
 	r.removed = true
 }
 
-// Finish ends all rules and forgets the requests. It returns a complaint for each rule that should
-// have struck and has not: its test has not seen what it says.
+// Finish removes all rules and clears the journal. It returns a message for each required rule that never fired,
+// because the test then did not exercise the fault that it claims to.
 func (rs *Rules) Finish() (complaints []string) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	for _, r := range rs.list {
-		if r.removed = true; r.taken == 0 && !r.Optional && r.Action != Count {
+		if r.removed = true; r.fired == 0 && !r.Optional && r.Action != Count {
 			complaints = append(complaints,
 				fmt.Sprintf("the rule %v never matched a request. Fix the rule, or make it optional", &r.Spec))
 		}

@@ -62,12 +62,13 @@ var sessionCodes = []errcode.Code{errcode.ShareSessionNotFound, errcode.InvalidS
 
 // divideShare is divide for ShareFetch and ShareAcknowledge. The node receives the request even if all
 // of its partitions fail, because the session epoch must advance.
-func divideShare(s *Spec, req kmsg.Request, names Names) (refused kmsg.Response, rest kmsg.Request) {
-	struck := only(req, names, s.selects)
+func divideShare(s *Spec, req kmsg.Request, names Names) (rejected kmsg.Response, rest kmsg.Request) {
+	struck := filterRequest(req, names, s.selects)
 	if struck == nil || slices.Contains(sessionCodes, s.Code) {
-		return refusal(req, s.Code), nil
+		return errorResponse(req, s.Code), nil
 	}
-	others := only(req, names, func(topic string, partition int32) bool { return !s.selects(topic, partition) })
+	others := filterRequest(req, names,
+		func(topic string, partition int32) bool { return !s.selects(topic, partition) })
 	if fetch, ok := struck.(*kmsg.ShareFetchRequest); ok {
 		return failShareFetch(fetch, others, s.Code)
 	}

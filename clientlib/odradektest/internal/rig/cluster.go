@@ -1,7 +1,7 @@
-// Package rig runs nodes within this process, on disks and a network in memory, and breaks them on
-// demand. Go's tests and the command test-broker are two faces of it.
+// Package rig runs nodes in this process, on in-memory disks and an in-memory network, and injects faults on demand.
+// Package odradektest and the command test-broker are both built on it. Start reading at Start.
 //
-//	client ═TCP═▶ door ─▶ faults.Relay ─▶ node ◀─▶ other nodes
+//	client ═TCP═▶ listener ─▶ faults.Relay ─▶ node ◀─▶ other nodes
 package rig
 
 import (
@@ -21,56 +21,56 @@ import (
 )
 
 const (
-	// Controller is the id of the controller of several brokers. It is a node of its own, so that
-	// any number of them can be killed.
+	// Controller is the node ID of the controller in a cluster of several brokers. It is a dedicated node, so that a
+	// test can kill any number of brokers.
 	Controller = 100
-	// NodesMax bounds the brokers of a cluster.
+	// NodesMax is the maximum number of brokers.
 	NodesMax = 9
-	// Patience bounds whatever is waited for. It only ends what hangs.
-	Patience = time.Minute
-	// elsewhereVariable names a broker that tests run on in place of ours.
-	elsewhereVariable = "ODRADEKTEST_BOOTSTRAP"
+	// Timeout limits every wait. It exists only to end a test that hangs.
+	Timeout = time.Minute
+	// externalVariable is the environment variable that selects an external broker instead of the built-in one.
+	externalVariable = "ODRADEKTEST_BOOTSTRAP"
 )
 
-// Elsewhere returns the broker that tests are to run on; empty: ours.
-func Elsewhere() string { return strings.Trim(os.Getenv(elsewhereVariable), " \t\r\n\"'") }
+// External returns the address of the external broker, or "" to use the built-in one.
+func External() string { return strings.Trim(os.Getenv(externalVariable), " \t\r\n\"'") }
 
-// ErrElsewhere is the error of what only our own nodes can do.
-var ErrElsewhere = errors.New("fault injection requires the built-in test broker, but " + elsewhereVariable +
+// ErrExternal is returned by operations that require the built-in broker.
+var ErrExternal = errors.New("fault injection requires the built-in test broker, but " + externalVariable +
 	" selects an external broker")
 
-// Options say what is started. The zero value is one broker on a free port.
+// Options configure a cluster. The zero value starts one broker on a free port.
 type Options struct {
 	Nodes          int
 	Topics         []Topic
 	Settings       map[string]string
 	LikeProduction bool
 	Registry       bool   // serve the schema registry
-	Port           int    // of the first broker, the others' follow; 0: free ones
-	InMemory       bool   // there are no sockets: clients come by Dial
-	Record         string // folder in which each node records itself; empty: none does
-	Elsewhere      string // nothing is started: this is the bootstrap address
+	Port           int    // the first broker's port, the others follow; 0 picks free ports
+	InMemory       bool   // open no sockets; clients connect through Dial
+	Record         string // directory for flight recordings; empty disables them
+	External       string // if set, start nothing and use this bootstrap address
 }
 
-// Cluster is one broker, or several with their controller.
+// Cluster is a single node, or several brokers and their controller.
 type Cluster struct {
 	Rules faults.Rules
 
-	options  Options
-	network  *network
-	registry *registryFront // nil unless options.Registry is set
-	nodes    []*node        // the brokers by id, then the controller
-	ahead    atomic.Int64
-	log      logLines
-	ctx      context.Context // ends with Close
-	end      context.CancelFunc
-	running  sync.WaitGroup
+	options     Options
+	network     *network
+	registry    *registryFront // nil unless options.Registry is set
+	nodes       []*node        // the brokers in ID order, then the controller
+	clockOffset atomic.Int64
+	log         logLines
+	ctx         context.Context // cancelled by Close
+	end         context.CancelFunc
+	running     sync.WaitGroup
 
-	mu   sync.Mutex
-	made []string // topics, elsewhere
+	mu            sync.Mutex
+	createdTopics []string // topics created on an external broker
 }
 
-// Start returns a cluster that serves, with its topics.
+// Start starts a cluster, creates its topics, and returns when it is ready.
 func Start(ctx context.Context, o Options) (*Cluster, error) {
 	if o.Nodes = cmp.Or(o.Nodes, 1); o.Nodes < 1 || o.Nodes > NodesMax {
 		return nil, fmt.Errorf("invalid node count %d: expected 1 to %d", o.Nodes, NodesMax)
@@ -78,13 +78,13 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 	if err := checkSettings(o.Settings); err != nil {
 		return nil, err
 	}
-	if o.Registry && o.Elsewhere != "" {
-		return nil, fmt.Errorf("cannot start a schema registry: %w", ErrElsewhere)
+	if o.Registry && o.External != "" {
+		return nil, fmt.Errorf("cannot start a schema registry: %w", ErrExternal)
 	}
 	c := &Cluster{options: o, network: newNetwork()}
 	c.ctx, c.end = context.WithCancel(context.Background())
 	var err error
-	if o.Elsewhere == "" {
+	if o.External == "" {
 		err = c.startNodes(ctx)
 	}
 	if err == nil {
@@ -99,7 +99,7 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 func (c *Cluster) startNodes(ctx context.Context) error {
 	for id := range int32(c.options.Nodes) {
 		n := c.newNode(id + 1)
-		if err := n.openDoor(); err != nil {
+		if err := n.listen(); err != nil {
 			return err
 		}
 	}
@@ -135,18 +135,18 @@ func (c *Cluster) newNode(id int32) *node {
 
 func (c *Cluster) brokers() []*node { return c.nodes[:min(len(c.nodes), c.options.Nodes)] }
 
-// Addr is the bootstrap address: of all brokers, with commas between them.
+// Addr returns the comma-separated addresses of all brokers.
 func (c *Cluster) Addr() string {
 	var all []string
 	for _, n := range c.brokers() {
 		all = append(all, n.public)
 	}
-	return cmp.Or(c.options.Elsewhere, strings.Join(all, ","))
+	return cmp.Or(c.options.External, strings.Join(all, ","))
 }
 
-// Dial connects a client to a broker, without a socket. Rules strike there as well.
+// Dial connects a client to a broker without a socket. Fault rules apply to the connection.
 func (c *Cluster) Dial(ctx context.Context, to string) (net.Conn, error) {
-	if c.options.Elsewhere != "" {
+	if c.options.External != "" {
 		return new(net.Dialer).DialContext(ctx, "tcp", to)
 	}
 	for _, n := range c.brokers() {
@@ -164,10 +164,10 @@ func (c *Cluster) Dial(ctx context.Context, to string) (net.Conn, error) {
 	return nil, fmt.Errorf("dial %s: %w: the brokers of this test are %s", to, errRefused, c.Addr())
 }
 
-// AddRule has a rule stand.
+// AddRule activates a fault rule.
 func (c *Cluster) AddRule(s faults.Spec) (*faults.Rule, error) {
-	if c.options.Elsewhere != "" {
-		return nil, ErrElsewhere
+	if c.options.External != "" {
+		return nil, ErrExternal
 	}
 	if s.Node != 0 {
 		if _, err := c.broker(s.Node); err != nil {
@@ -177,10 +177,10 @@ func (c *Cluster) AddRule(s faults.Spec) (*faults.Rule, error) {
 	return c.Rules.Add(s)
 }
 
-// Report is what helps to understand a test that has failed.
+// Report returns diagnostics for a failed test.
 func (c *Cluster) Report() string {
-	if c.options.Elsewhere != "" {
-		return "the test used the external broker " + c.options.Elsewhere + ", selected by " + elsewhereVariable
+	if c.options.External != "" {
+		return "the test used the external broker " + c.options.External + ", selected by " + externalVariable
 	}
 	text := "no client has sent a request to " + c.Addr()
 	if lines := c.Rules.Lines(); len(lines) > 0 {
@@ -198,28 +198,28 @@ func (c *Cluster) Report() string {
 	return text + "\nintentional differences from Kafka are listed in Odradek's docs/reference/kafka-differences.md"
 }
 
-// Close ends everything. Elsewhere it deletes the topics that it has made.
+// Close stops the cluster. On an external broker, it deletes the topics that it created.
 func (c *Cluster) Close() error {
 	c.end()
 	c.closeRegistry()
 	for _, n := range c.nodes {
-		if n.door != nil {
-			_ = n.door.Close()
+		if n.listener != nil {
+			_ = n.listener.Close()
 		}
 		n.busy <- struct{}{}
 		n.kill(true)
 		<-n.busy
 	}
 	c.running.Wait()
-	return c.deleteMade()
+	return c.deleteCreatedTopics()
 }
 
-// lookEvery is between two looks at a state that is waited for, at most.
-const lookEvery = 10 * time.Millisecond
+// pollInterval is the longest pause between two checks of an awaited condition.
+const pollInterval = 10 * time.Millisecond
 
-// await returns when nothing is missing.
+// await polls until missing returns "". If ctx ends first, the error includes the last result.
 func await(ctx context.Context, missing func() string) error {
-	for pause := lookEvery / 32; ; pause = min(2*pause, lookEvery) {
+	for pause := pollInterval / 32; ; pause = min(2*pause, pollInterval) {
 		what := missing()
 		if what == "" {
 			return nil

@@ -8,10 +8,10 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// diskBytes is how much a node's disk holds. When it is full records are refused.
+// diskBytes is the capacity of a node's disk. The node rejects writes when it is full.
 const diskBytes = 1 << 30
 
-// disk is a node's disk in memory, for several goroutines.
+// disk is a node's in-memory disk. It is safe for concurrent use.
 type disk struct {
 	mu     sync.Mutex
 	memory *memory.Disk
@@ -31,14 +31,14 @@ func (d *disk) do(call func() error) error {
 	return call()
 }
 
-// mount returns the disk as the next process sees it.
+// mount returns the file system for the next start of the node.
 func (d *disk) mount() vfs.FS {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return &mount{d, d.memory.Mount()}
 }
 
-// crash ends the process that has it mounted. Without power all is lost that was not synced.
+// crash simulates the end of the process that has the disk mounted. If power is false, unsynced data is lost.
 func (d *disk) crash(power bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -78,7 +78,7 @@ func (m *mount) Rename(from, to string) error {
 func (m *mount) Remove(path string) error  { return m.d.do(func() error { return m.fs.Remove(path) }) }
 func (m *mount) SyncDir(path string) error { return m.d.do(func() error { return m.fs.SyncDir(path) }) }
 func (m *mount) SyncAll() error            { return m.d.do(m.fs.SyncAll) }
-func (m *mount) SyncsAll() bool            { return false } // it would save what PowerOff is to lose
+func (m *mount) SyncsAll() bool            { return false } // syncfs would persist data that PowerOff should lose
 func (m *mount) Total() (int64, error)     { return diskBytes, nil }
 
 func (m *mount) List(path string) ([]string, error) {
@@ -107,7 +107,7 @@ func (f *file) ReadAt(p []byte, off int64) (int, error) {
 	return with(f.d, func() (int, error) { return f.f.ReadAt(p, off) })
 }
 
-// Map maps nothing: a mapped index would take all the memory that it may ever need.
+// Map always fails, because a mapped index would allocate its maximum size in memory.
 func (f *file) Map(int64) (vfs.Mapping, error) { return nil, fmt.Errorf("map: %w", vfs.ErrTooMany) }
 
 func (f *file) Size() (int64, error)      { return with(f.d, f.f.Size) }

@@ -11,10 +11,10 @@ import (
 	"odradek/core/errcode"
 )
 
-// Committed returns the offset that a group has committed; -1: none.
+// Committed returns a group's committed offset, or -1 if there is none.
 func (c *Cluster) Committed(ctx context.Context, group, topic string, partition int32) (offset int64, err error) {
 	offset = -1
-	err = c.ask(func(client *clientlib.Client) error {
+	err = c.withClient(func(client *clientlib.Client) error {
 		of := clientlib.TopicPartition{Topic: topic, Partition: partition}
 		if start, ok, err := shareStart(ctx, client.Admin(), group, of); ok {
 			offset = start
@@ -29,13 +29,13 @@ func (c *Cluster) Committed(ctx context.Context, group, topic string, partition 
 	return offset, err
 }
 
-// Expire takes members out of a group, as the end of their sessions would. member is the id of one,
-// or of its client; empty: all.
+// Expire removes members from a group, as a session timeout would. member is a member ID or a client ID. An empty
+// string selects all members.
 func (c *Cluster) Expire(ctx context.Context, group, member string) error {
-	if c.options.Elsewhere != "" {
-		return ErrElsewhere
+	if c.options.External != "" {
+		return ErrExternal
 	}
-	return c.ask(func(client *clientlib.Client) error {
+	return c.withClient(func(client *clientlib.Client) error {
 		found, err := client.Admin().DescribeGroups(ctx, group)
 		if err != nil {
 			return err

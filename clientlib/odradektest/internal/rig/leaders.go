@@ -11,12 +11,12 @@ import (
 	"odradek/core/record"
 )
 
-// offsetsTopic is where groups are kept: who leads a partition of it coordinates them.
+// offsetsTopic stores the groups. The leader of one of its partitions coordinates the groups in that partition.
 const offsetsTopic = "__consumer_offsets"
 
-// Leader returns the broker that leads a partition; -1: none does.
+// Leader returns the leader of a partition, or -1 if there is none.
 func (c *Cluster) Leader(ctx context.Context, topic string, partition int32) (leader int32, err error) {
-	err = c.ask(func(client *clientlib.Client) error {
+	err = c.withClient(func(client *clientlib.Client) error {
 		p, err := describe(ctx, client.Admin(), topic, partition)
 		leader = p.Leader
 		return err
@@ -36,12 +36,12 @@ func describe(ctx context.Context, admin *clientlib.Admin, topic string, partiti
 	return found[0].Partitions[partition], nil
 }
 
-// MoveLeader has another broker lead a partition, and returns which.
+// MoveLeader moves the leadership of a partition to another broker, and returns that broker.
 func (c *Cluster) MoveLeader(ctx context.Context, topic string, partition int32) (to int32, err error) {
-	if c.options.Elsewhere != "" {
-		return 0, ErrElsewhere
+	if c.options.External != "" {
+		return 0, ErrExternal
 	}
-	err = c.ask(func(client *clientlib.Client) error {
+	err = c.withClient(func(client *clientlib.Client) error {
 		p, err := describe(ctx, client.Admin(), topic, partition)
 		if err != nil {
 			return err
@@ -58,7 +58,7 @@ func (c *Cluster) MoveLeader(ctx context.Context, topic string, partition int32)
 	return to, err
 }
 
-// successors are the replicas of a partition with its next leader first; nil: there is none.
+// successors returns a replica list that starts with the next leader, or nil if no other broker is available.
 func (c *Cluster) successors(p *clientlib.Partition) []int32 {
 	fit := func(id int32) bool { return id != p.Leader && c.nodes[id-1].serving() != nil }
 	if i := slices.IndexFunc(p.Replicas, fit); i >= 0 {
@@ -76,7 +76,7 @@ func (c *Cluster) lead(ctx context.Context, admin *clientlib.Admin, tp clientlib
 	replicas []int32) error {
 	to := record.NodeID(replicas[0])
 	until := func(what string, is func(*image.Partition) bool) error {
-		return c.agree(ctx, func(img *image.Image) string {
+		return c.awaitMetadata(ctx, func(img *image.Image) string {
 			if t, ok := img.Topic(tp.Topic); !ok || !is(t.Partitions[tp.Partition]) {
 				return fmt.Sprintf("node %d %s %s-%d", to, what, tp.Topic, tp.Partition)
 			}
@@ -97,14 +97,14 @@ func (c *Cluster) lead(ctx context.Context, admin *clientlib.Admin, tp clientlib
 	return until("is not yet the leader of", func(p *image.Partition) bool { return p.Leader == to })
 }
 
-// MoveCoordinator has another broker coordinate a group, and returns which.
+// MoveCoordinator moves a group to another coordinator, and returns that broker.
 func (c *Cluster) MoveCoordinator(ctx context.Context, group string) (int32, error) {
-	if c.options.Elsewhere != "" {
-		return 0, ErrElsewhere
+	if c.options.External != "" {
+		return 0, ErrExternal
 	}
 	var found []clientlib.Topic
-	if err := c.ask(func(client *clientlib.Client) (err error) {
-		if _, err := client.Admin().GroupOffsets(ctx, group); err != nil { // the first question makes the topic
+	if err := c.withClient(func(client *clientlib.Client) (err error) {
+		if _, err := client.Admin().GroupOffsets(ctx, group); err != nil { // the first request creates the topic
 			return err
 		}
 		found, err = client.Admin().Topics(ctx, offsetsTopic)

@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// logKept is how many lines are kept.
+// logKept is the number of log lines kept.
 const logKept = 20
 
-// logLines are the last warnings of the nodes, and what was done to them.
+// logLines holds the nodes' most recent warnings, and the faults applied to the nodes.
 type logLines struct {
 	mu   sync.Mutex
 	last []string
@@ -32,15 +32,15 @@ func (l *logLines) lines() []string {
 	return slices.Clone(l.last)
 }
 
-// nodeLog takes the warnings of a node while it serves. What it says of its start, or of a disk
-// that was taken from it, concerns no test.
+// nodeLog collects a node's warnings while it is running. It drops those from startup and from a simulated crash, which
+// are irrelevant to the test.
 type nodeLog struct{ n *node }
 
 func (h nodeLog) WithAttrs([]slog.Attr) slog.Handler { return h }
 func (h nodeLog) WithGroup(string) slog.Handler      { return h }
 
 func (h nodeLog) Enabled(_ context.Context, level slog.Level) bool {
-	return level >= slog.LevelWarn && h.n.runs.Load() != nil
+	return level >= slog.LevelWarn && h.n.running.Load() != nil
 }
 
 func (h nodeLog) Handle(_ context.Context, r slog.Record) error {

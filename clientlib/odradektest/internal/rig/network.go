@@ -9,7 +9,7 @@ import (
 	"sync"
 )
 
-// outside stands for whoever is no node: clients, and the rig itself.
+// outside is the node ID used for clients and for the rig itself.
 const outside = 0
 
 var (
@@ -17,14 +17,14 @@ var (
 	errUnreachable = errors.New("no route to host")
 )
 
-// network is connections in memory: all that reaches a node comes through it.
+// network is an in-memory network. All connections to a node pass through it.
 type network struct {
 	mu        sync.Mutex
 	listeners map[string]*listener
 	links     map[*link]bool
 	cuts      map[[2]int32]bool
 	down      map[int32]bool
-	port      int // of the last connection
+	port      int // counter for client port numbers
 }
 
 func newNetwork() *network {
@@ -38,7 +38,7 @@ type link struct {
 	ends     [2]net.Conn
 }
 
-// end is one side of a link. Its addresses are those of TCP, which is what a node expects.
+// end is one side of a link. It has TCP addresses, because a node expects them.
 type end struct {
 	net.Conn
 	local, remote net.Addr
@@ -79,7 +79,7 @@ func (l *listener) Close() error {
 
 func loopback(port int) *net.TCPAddr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port} }
 
-// listen has a node listen at an address, in place of whoever did before.
+// listen opens a listener for a node, and replaces any earlier one at that address.
 func (nw *network) listen(node int32, address string) (net.Listener, error) {
 	_, service, err := net.SplitHostPort(address)
 	if err != nil {
@@ -109,11 +109,11 @@ func (nw *network) dial(ctx context.Context, from int32, address string) (net.Co
 		}
 		_ = ours.Close()
 	}
-	// Clients know by this type that they may try again.
+	// Clients retry on errors of this type.
 	return nil, &net.OpError{Op: "dial", Net: "tcp", Err: fmt.Errorf("%s: %w", address, err)}
 }
 
-// ports is how many connections have ports that differ.
+// ports is the number of distinct client ports.
 const ports = 1 << 15
 
 func (nw *network) connect(from int32, address string) (l *listener, ours, theirs net.Conn, err error) {
@@ -144,12 +144,12 @@ func (nw *network) broken(k *link) bool {
 	return nw.down[k.from] || nw.down[k.to] || nw.cuts[pair(k.from, k.to)]
 }
 
-// change changes who reaches whom, and closes the connections that cannot be any more.
+// change applies a change of connectivity, and closes the connections that it breaks.
 func (nw *network) change(do func()) {
 	nw.mu.Lock()
 	defer nw.mu.Unlock()
 	do()
-	for k := range nw.links { // any order: each by itself
+	for k := range nw.links { // any order: independent
 		if nw.broken(k) {
 			_, _ = k.ends[0].Close(), k.ends[1].Close()
 			delete(nw.links, k)
@@ -157,9 +157,9 @@ func (nw *network) change(do func()) {
 	}
 }
 
-func (nw *network) plug(node int32, in bool) { nw.change(func() { nw.down[node] = !in }) }
-func (nw *network) cut(a, b int32)           { nw.change(func() { nw.cuts[pair(a, b)] = true }) }
-func (nw *network) heal()                    { nw.change(func() { clear(nw.cuts) }) }
+func (nw *network) setConnected(node int32, in bool) { nw.change(func() { nw.down[node] = !in }) }
+func (nw *network) cut(a, b int32)                   { nw.change(func() { nw.cuts[pair(a, b)] = true }) }
+func (nw *network) heal()                            { nw.change(func() { clear(nw.cuts) }) }
 
 func (nw *network) isCut(a, b int32) bool {
 	nw.mu.Lock()

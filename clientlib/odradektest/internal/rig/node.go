@@ -18,33 +18,32 @@ import (
 	"odradek/node/runtime"
 )
 
-// clusterID is that of every cluster in a test.
+// clusterID is the ID of every test cluster.
 const clusterID = "b2RyYWRlay10ZXN0LWtpdA"
 
-// node is what outlives the starts of a node: its disk and its port.
+// node holds the state that survives restarts of a node: its disk and its port.
 type node struct {
-	c      *Cluster
-	id     int32
-	disk   *disk
-	public string       // where clients reach it
-	door   net.Listener // nil: it has no socket
+	c        *Cluster
+	id       int32
+	disk     *disk
+	public   string       // the address for clients
+	listener net.Listener // nil if the node has no socket
 
-	busy   chan struct{}                // taken by who starts, ends or pauses it
-	runs   atomic.Pointer[runtime.Node] // nil: it does not
-	paused atomic.Pointer[pause]        // nil: it is not
+	busy    chan struct{}                // held while the node is started, stopped or paused
+	running atomic.Pointer[runtime.Node] // nil while the node is down
+	paused  atomic.Pointer[pause]        // nil unless the node is paused
 
 	registry atomic.Pointer[nodeRegistry] // nil while the node serves no schema registry
 }
 
-// pause is a time in which a node does nothing.
+// pause is a period during which a node is suspended.
 type pause struct {
-	over chan struct{}
-	end  func() // may be called again
+	done chan struct{}
+	end  func() // idempotent
 }
 
-// openDoor takes the node's port. It is kept while the node is down: another test could else get
-// it.
-func (n *node) openDoor() (err error) {
+// listen binds the node's port. The port stays bound while the node is down, so that another test cannot take it.
+func (n *node) listen() (err error) {
 	o := &n.c.options
 	if o.InMemory {
 		return nil
@@ -53,29 +52,29 @@ func (n *node) openDoor() (err error) {
 	if port != 0 {
 		port += int(n.id) - 1
 	}
-	if n.door, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err != nil {
+	if n.listener, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port)); err != nil {
 		return err
 	}
-	n.public = n.door.Addr().String()
+	n.public = n.listener.Addr().String()
 	n.c.running.Go(n.accept)
 	return nil
 }
 
 func (n *node) accept() {
 	for {
-		client, err := n.door.Accept()
+		client, err := n.listener.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
 		if err != nil {
 			n.c.log.add("node %d  cannot accept connections: %v", n.id, err)
-			time.Sleep(lookEvery)
+			time.Sleep(pollInterval)
 			continue
 		}
 		n.c.running.Go(func() {
 			inner, err := n.c.network.dial(n.c.ctx, outside, address(n.id, clientsPort))
 			if err != nil {
-				_ = client.(*net.TCPConn).SetLinger(0) // a reset is the nearest thing to a refusal
+				_ = client.(*net.TCPConn).SetLinger(0) // a reset is the closest to a refused connection
 				_ = client.Close()
 				return
 			}
@@ -85,12 +84,12 @@ func (n *node) accept() {
 }
 
 func (n *node) relay(client, inner net.Conn) {
-	r := faults.Relay{Rules: &n.c.Rules, Node: n.id, Names: n.topicName, Awake: n.awake}
+	r := faults.Relay{Rules: &n.c.Rules, Node: n.id, Names: n.topicName, Awake: n.waitUnpaused}
 	r.Run(n.c.ctx, client, inner)
 }
 
 func (n *node) topicName(id [16]byte) string {
-	if r := n.runs.Load(); r != nil {
+	if r := n.running.Load(); r != nil {
 		if t, ok := r.Image().TopicByID(id); ok {
 			return t.Name
 		}
@@ -98,10 +97,10 @@ func (n *node) topicName(id [16]byte) string {
 	return ""
 }
 
-func (n *node) awake(ctx context.Context) {
+func (n *node) waitUnpaused(ctx context.Context) {
 	if p := n.paused.Load(); p != nil {
 		select {
-		case <-p.over:
+		case <-p.done:
 		case <-ctx.Done():
 		}
 	}
@@ -109,27 +108,28 @@ func (n *node) awake(ctx context.Context) {
 
 func (n *node) start(ctx context.Context) error {
 	c := n.c
-	c.network.plug(n.id, true)
+	c.network.setConnected(n.id, true)
 	validator := new(validation.Validator)
 	r, err := runtime.Start(ctx, runtime.Options{ClusterID: clusterID, Config: c.settings(n), Schemas: validator,
 		FS: []vfs.FS{n.disk.mount()}, Paths: []string{fmt.Sprintf("/odradektest/node-%d", n.id)},
 		Log: slog.New(nodeLog{n}), Recorder: n.recorder(), Surroundings: runtime.Surroundings{
 			Bind:  func(at string) (net.Listener, error) { return c.network.listen(n.id, at) },
 			Dial:  func(ctx context.Context, to string) (net.Conn, error) { return c.network.dial(ctx, n.id, to) },
-			Ahead: time.Duration(c.ahead.Load()),
+			Ahead: time.Duration(c.clockOffset.Load()),
 		}})
 	if err != nil {
 		n.disk.crash(true)
 		return fmt.Errorf("node %d failed to start: %w", n.id, err)
 	}
-	n.runs.Store(r)
+	n.running.Store(r)
 	return n.startRegistry(r, validator)
 }
 
-// kill ends the node, if it runs. Network and disk go first: nothing of its end reaches anybody.
+// kill stops the node if it is running. It cuts off the network and the disk first, so that the shutdown has no visible
+// effect.
 func (n *node) kill(power bool) {
-	r := n.runs.Swap(nil)
-	n.c.network.plug(n.id, false)
+	r := n.running.Swap(nil)
+	n.c.network.setConnected(n.id, false)
 	n.disk.crash(power)
 	n.resume()
 	n.stopRegistry()
@@ -141,27 +141,27 @@ func (n *node) kill(power bool) {
 func (n *node) stop(ctx context.Context) error {
 	n.resume()
 	n.stopRegistry()
-	err := n.runs.Swap(nil).Stop(ctx)
+	err := n.running.Swap(nil).Stop(ctx)
 	n.kill(true)
 	return err
 }
 
 func (n *node) pause(d time.Duration) {
 	n.resume()
-	r := n.runs.Load()
-	p, goOn := &pause{over: make(chan struct{})}, r.Pause()
+	r := n.running.Load()
+	p, resume := &pause{done: make(chan struct{})}, r.Pause()
 	p.end = sync.OnceFunc(func() {
-		goOn()
-		r.SetAhead(time.Duration(n.c.ahead.Load()))
+		resume()
+		r.SetAhead(time.Duration(n.c.clockOffset.Load()))
 		n.paused.Store(nil)
-		close(p.over)
+		close(p.done)
 	})
 	n.paused.Store(p)
 	n.c.running.Go(func() {
 		select {
 		case <-time.After(d):
 			p.end()
-		case <-p.over:
+		case <-p.done:
 		}
 	})
 }
@@ -172,15 +172,16 @@ func (n *node) resume() {
 	}
 }
 
-// serving returns the node if it runs, is awake, and hears of the metadata; else nil.
+// serving returns the node's runtime if it is running, not paused, and connected to the controller. Otherwise it
+// returns nil.
 func (n *node) serving() *runtime.Node {
 	if n.paused.Load() != nil || n.c.network.isCut(n.id, Controller) {
 		return nil
 	}
-	return n.runs.Load()
+	return n.running.Load()
 }
 
-// ringBytes is how much of a node's recording is kept.
+// ringBytes is the size limit of a node's flight recording.
 const ringBytes = 32 << 20
 
 func (n *node) recorder() (o recorder.Options) {

@@ -35,7 +35,7 @@ type nodeRegistry struct {
 func (c *Cluster) openRegistry() error {
 	brokers := c.brokers()
 	front := &registryFront{address: registryInMemory}
-	front.server = &http.Server{ReadHeaderTimeout: Patience,
+	front.server = &http.Server{ReadHeaderTimeout: Timeout,
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			for _, n := range brokers {
 				if running := n.registry.Load(); running != nil && n.serving() != nil {

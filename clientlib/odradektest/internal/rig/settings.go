@@ -10,21 +10,21 @@ import (
 	"odradek/core/contract"
 )
 
-// The ports at which nodes listen in memory.
+// The ports on the in-memory network.
 const (
 	clientsPort     = 9092
 	controllersPort = 9093
 	brokersPort     = 9094
 )
 
-// replicasMax is how many replicas a partition has, where there are as many brokers.
+// replicasMax is the default replication factor if there are enough brokers.
 const replicasMax = 3
 
-// address is where a node listens in memory. No resolver knows that name.
+// address returns a node's address on the in-memory network. The host name never resolves.
 func address(node int32, port int) string { return fmt.Sprintf("node-%d.invalid:%d", node, port) }
 
-// forTests are the settings by which nobody waits.
-var forTests = map[string]string{
+// testDefaults are the settings that remove delays from tests.
+var testDefaults = map[string]string{
 	"log.flush.interval.messages":              "9223372036854775807",
 	"offsets.topic.num.partitions":             "1",
 	"transaction.state.log.num.partitions":     "1",
@@ -47,16 +47,16 @@ var forTests = map[string]string{
 	"group.share.min.record.lock.duration.ms":      "1000",
 }
 
-// fixed are the keys that say where a node is and what it is.
-var fixed = []string{"node.id", "broker.id", "process.roles", "listeners", "advertised.listeners",
+// fixedKeys are the keys for a node's identity, addresses and directories, which the rig manages.
+var fixedKeys = []string{"node.id", "broker.id", "process.roles", "listeners", "advertised.listeners",
 	"listener.security.protocol.map", "inter.broker.listener.name", "security.inter.broker.protocol",
 	"controller.listener.names", "controller.quorum.voters", "controller.quorum.bootstrap.servers", "log.dir",
 	"log.dirs", "metadata.log.dir"}
 
-// checkSettings refuses keys that would have no effect.
+// checkSettings rejects keys that would have no effect.
 func checkSettings(set map[string]string) error {
 	for _, key := range slices.Sorted(maps.Keys(set)) {
-		if slices.Contains(fixed, key) {
+		if slices.Contains(fixedKeys, key) {
 			return fmt.Errorf("%s cannot be set: the test broker manages its own addresses and storage", key)
 		}
 		if key == config.RegistryListenerKey || key == "schema.registry.ssl" {
@@ -70,12 +70,12 @@ func checkSettings(set map[string]string) error {
 	return nil
 }
 
-// settings are a node's configuration.
+// settings returns a node's configuration.
 func (c *Cluster) settings(n *node) (list []contract.KeyValue) {
 	all := map[string]string{
 		"node.id": fmt.Sprint(n.id), "process.roles": "broker", "inter.broker.listener.name": "BROKERS",
 		"listener.security.protocol.map": "PLAINTEXT:PLAINTEXT,BROKERS:PLAINTEXT,CONTROLLER:PLAINTEXT",
-		// A fetch of a session does not name its partitions, and rules select by them.
+		// Disable fetch sessions. An incremental fetch omits its partitions, and rules select by partition.
 		"max.incremental.fetch.session.cache.slots": "0",
 	}
 	brokers := "BROKERS://" + address(n.id, brokersPort)
@@ -102,7 +102,7 @@ func (c *Cluster) settings(n *node) (list []contract.KeyValue) {
 		all[config.RegistryListenerKey] = c.registry.address
 	}
 	if !c.options.LikeProduction {
-		maps.Copy(all, forTests)
+		maps.Copy(all, testDefaults)
 	}
 	maps.Copy(all, c.options.Settings)
 	for _, key := range slices.Sorted(maps.Keys(all)) {
@@ -111,7 +111,7 @@ func (c *Cluster) settings(n *node) (list []contract.KeyValue) {
 	return list
 }
 
-// Pairs reads settings that are written key=value.
+// Pairs parses settings of the form key=value.
 func Pairs(list []string) (map[string]string, error) {
 	pairs := map[string]string{}
 	for _, text := range list {

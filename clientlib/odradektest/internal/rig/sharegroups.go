@@ -17,12 +17,12 @@ func (c *Cluster) ConfigureGroup(ctx context.Context, group string, configs map[
 	for name, value := range configs {
 		changes = append(changes, clientlib.ConfigChange{Name: name, Value: value})
 	}
-	if err := c.ask(func(client *clientlib.Client) error {
+	if err := c.withClient(func(client *clientlib.Client) error {
 		return client.Admin().AlterConfigs(ctx, clientlib.GroupResource(group), false, changes...)
 	}); err != nil {
 		return err
 	}
-	return c.agree(ctx, func(img *image.Image) string {
+	return c.awaitMetadata(ctx, func(img *image.Image) string {
 		for _, change := range changes {
 			if value, _ := img.ConfigValue(image.ResourceGroup, group, change.Name); value != change.Value {
 				return "the config " + change.Name + " of group " + group

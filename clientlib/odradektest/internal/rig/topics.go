@@ -19,14 +19,14 @@ import (
 	"odradek/core/record"
 )
 
-// Topic is one to be made.
+// Topic describes a topic to create.
 type Topic struct {
 	Name       string
-	Partitions int32 // 0: the broker's num.partitions
+	Partitions int32 // 0 selects the broker's num.partitions
 	Configs    map[string]string
 }
 
-// Record is one of a topic. To send one, Partition may be -1: the key chooses it then.
+// Record is a record of a topic. In Send, a Partition of -1 selects the partition by key.
 type Record struct {
 	Partition  int32
 	Offset     int64
@@ -35,16 +35,16 @@ type Record struct {
 	Headers    []clientlib.Header
 }
 
-// ask runs something with a client of the rig's own. It comes by the brokers' listener, where no
-// rule strikes; and it is new, so it knows nothing of the past.
-func (c *Cluster) ask(do func(*clientlib.Client) error) error {
-	cfg := clientlib.Config{Bootstrap: c.options.Elsewhere, ClientID: "odradektest", Timeout: Patience,
+// withClient calls do with a new internal client. The client uses the inter-broker listener, to which no fault rules
+// apply, and has no stale metadata.
+func (c *Cluster) withClient(do func(*clientlib.Client) error) error {
+	cfg := clientlib.Config{Bootstrap: c.options.External, ClientID: "odradektest", Timeout: Timeout,
 		Connection: clientlib.ConnectionConfig{RetryBackoff: time.Millisecond,
 			RetryBackoffMax: 20 * time.Millisecond}}
 	if cfg.Bootstrap == "" {
 		var all []string
 		for _, n := range c.brokers() {
-			if n.runs.Load() != nil && !c.network.isCut(n.id, Controller) {
+			if n.running.Load() != nil && !c.network.isCut(n.id, Controller) {
 				all = append(all, address(n.id, brokersPort))
 			}
 		}
@@ -62,14 +62,14 @@ func (c *Cluster) ask(do func(*clientlib.Client) error) error {
 	return do(client)
 }
 
-// CreateTopics returns when the topics take records.
+// CreateTopics creates topics, and returns when they accept writes.
 func (c *Cluster) CreateTopics(ctx context.Context, topics ...Topic) error {
 	if len(topics) == 0 {
 		return nil
 	}
-	// By name: tests that wait for one another's topics elsewhere must not do so in a circle.
+	// Create them in name order, so that tests that share an external broker cannot deadlock on each other's topics.
 	topics = slices.SortedFunc(slices.Values(topics), func(a, b Topic) int { return cmp.Compare(a.Name, b.Name) })
-	return c.ask(func(client *clientlib.Client) error {
+	return c.withClient(func(client *clientlib.Client) error {
 		for _, t := range topics {
 			if err := c.create(ctx, client.Admin(), t); err != nil {
 				return err
@@ -87,8 +87,8 @@ func (c *Cluster) create(ctx context.Context, admin *clientlib.Admin, t Topic) e
 	for _, key := range slices.Sorted(maps.Keys(t.Configs)) {
 		want.Configs = append(want.Configs, clientlib.ConfigValue{Name: key, Value: t.Configs[key]})
 	}
-	if c.options.Elsewhere != "" {
-		return c.createElsewhere(ctx, admin, want)
+	if c.options.External != "" {
+		return c.createExternal(ctx, admin, want)
 	}
 	serving := 0
 	for _, n := range c.brokers() {
@@ -102,7 +102,7 @@ func (c *Cluster) create(ctx context.Context, admin *clientlib.Admin, t Topic) e
 	if _, err := admin.CreateTopics(ctx, false, want); err != nil {
 		return err
 	}
-	if err := c.agree(ctx, func(img *image.Image) string {
+	if err := c.awaitMetadata(ctx, func(img *image.Image) string {
 		if _, ok := img.Topic(t.Name); !ok {
 			return "some nodes do not yet have metadata for topic " + t.Name
 		}
@@ -110,13 +110,13 @@ func (c *Cluster) create(ctx context.Context, admin *clientlib.Admin, t Topic) e
 	}); err != nil {
 		return err
 	}
-	_, err := bounds(ctx, admin, t.Name, clientlib.OffsetLatest) // its leaders answer
+	_, err := bounds(ctx, admin, t.Name, clientlib.OffsetLatest) // wait until the leaders respond
 	return err
 }
 
-// createElsewhere makes a topic on a broker that others use too. One of that name may be another
-// test's, which ends soon, or somebody's data: it is waited for, and never deleted.
-func (c *Cluster) createElsewhere(ctx context.Context, admin *clientlib.Admin, want clientlib.NewTopic) error {
+// createExternal creates a topic on a shared external broker. An existing topic of that name may belong to another test
+// or hold real data, so it waits for the topic to disappear and never deletes it.
+func (c *Cluster) createExternal(ctx context.Context, admin *clientlib.Admin, want clientlib.NewTopic) error {
 	for {
 		_, err := admin.CreateTopics(ctx, false, want)
 		if err == nil {
@@ -129,11 +129,11 @@ func (c *Cluster) createElsewhere(ctx context.Context, admin *clientlib.Admin, w
 		case <-time.After(time.Second / 4):
 		case <-ctx.Done():
 			return fmt.Errorf("topic %s already exists on %s: delete it if it is no longer needed",
-				want.Name, c.options.Elsewhere)
+				want.Name, c.options.External)
 		}
 	}
 	c.mu.Lock()
-	c.made = append(c.made, want.Name)
+	c.createdTopics = append(c.createdTopics, want.Name)
 	c.mu.Unlock()
 	return await(ctx, func() string {
 		if ends, err := bounds(ctx, admin, want.Name, clientlib.OffsetLatest); len(ends) == 0 {
@@ -143,25 +143,25 @@ func (c *Cluster) createElsewhere(ctx context.Context, admin *clientlib.Admin, w
 	})
 }
 
-func (c *Cluster) deleteMade() error {
+func (c *Cluster) deleteCreatedTopics() error {
 	c.mu.Lock()
-	made := c.made
-	c.made = nil
+	made := c.createdTopics
+	c.createdTopics = nil
 	c.mu.Unlock()
 	if len(made) == 0 {
 		return nil
 	}
-	return c.ask(func(client *clientlib.Client) error {
+	return c.withClient(func(client *clientlib.Client) error {
 		_, err := client.Admin().DeleteTopics(context.Background(), made...)
-		if clientlib.Code(err) == errcode.UnknownTopicOrPartition { // the test has done it
+		if clientlib.Code(err) == errcode.UnknownTopicOrPartition { // the test deleted it
 			return nil
 		}
 		return err
 	})
 }
 
-// bounds returns an offset of each partition of a topic, as readers of committed records see it. A
-// topic that is not there has none.
+// bounds returns one offset for each partition of a topic, with read_committed isolation. It returns nil if the topic
+// does not exist.
 func bounds(ctx context.Context, admin *clientlib.Admin, topic string, spec clientlib.OffsetSpec) ([]int64, error) {
 	found, err := admin.Topics(ctx, topic)
 	if clientlib.Code(err) == errcode.UnknownTopicOrPartition {
@@ -184,23 +184,24 @@ func bounds(ctx context.Context, admin *clientlib.Admin, topic string, spec clie
 	return offsets, nil
 }
 
-// Records returns the committed records of a topic by partition and offset, once they are so many.
-func (c *Cluster) Records(ctx context.Context, topic string, least int) (all []Record, err error) {
-	late := await(ctx, func() string {
+// Records waits until a topic has at least the given number of committed records, and returns them sorted by partition
+// and offset.
+func (c *Cluster) Records(ctx context.Context, topic string, atLeast int) (all []Record, err error) {
+	waitErr := await(ctx, func() string {
 		have := len(all)
-		err = c.ask(func(client *clientlib.Client) (err error) {
+		err = c.withClient(func(client *clientlib.Client) (err error) {
 			all, err = read(ctx, client, topic)
 			return err
 		})
 		if err == nil {
 			have = len(all)
 		}
-		if have < least && (err == nil || ctx.Err() != nil) {
-			return fmt.Sprintf("topic %s has %d records, expected %d", topic, have, least)
+		if have < atLeast && (err == nil || ctx.Err() != nil) {
+			return fmt.Sprintf("topic %s has %d records, expected %d", topic, have, atLeast)
 		}
 		return ""
 	})
-	return all, cmp.Or(late, err)
+	return all, cmp.Or(waitErr, err)
 }
 
 func read(ctx context.Context, client *clientlib.Client, topic string) (all []Record, err error) {
@@ -239,10 +240,9 @@ func read(ctx context.Context, client *clientlib.Client, topic string) (all []Re
 // that in practice the topic's max.message.bytes decides.
 const MaxSendBytes = 100 << 20
 
-// Send returns when the records are in a topic, which is made if it is missing. Those without a
-// timestamp get the nodes' time.
+// Send produces records, and creates the topic if necessary. A record without a timestamp gets the nodes' current time.
 func (c *Cluster) Send(ctx context.Context, topic string, records ...Record) error {
-	return c.ask(func(client *clientlib.Client) error {
+	return c.withClient(func(client *clientlib.Client) error {
 		if err := c.prepare(ctx, client.Admin(), topic, records); err != nil {
 			return err
 		}
@@ -254,7 +254,7 @@ func (c *Cluster) Send(ctx context.Context, topic string, records ...Record) err
 		errs := make(chan error, len(records))
 		for _, r := range records {
 			if r.Timestamp.IsZero() {
-				r.Timestamp = time.Now().Add(time.Duration(c.ahead.Load()))
+				r.Timestamp = time.Now().Add(time.Duration(c.clockOffset.Load()))
 			}
 			out := &clientlib.Message{Topic: topic, Key: r.Key, Value: r.Value,
 				Headers: r.Headers, Timestamp: r.Timestamp}
@@ -277,15 +277,15 @@ func (c *Cluster) Send(ctx context.Context, topic string, records ...Record) err
 // rejects valid records because they share a batch.
 func batchSize(ctx context.Context, admin *clientlib.Admin, topic string) int {
 	const key, usual = "max.message.bytes", 16 << 10
-	values, _ := admin.TopicValues(ctx, []string{topic}, key) // without it, the usual size applies
+	values, _ := admin.TopicValues(ctx, []string{topic}, key) // on an error, use the default size
 	if limit, err := strconv.Atoi(values[topic][key]); err == nil {
 		return min(max(limit/2, 1), usual)
 	}
 	return usual
 }
 
-// prepare sees to it that records have their topic. A producer would wait for it, or for a
-// partition.
+// prepare creates the topic if necessary, and checks that the records' partitions exist. The producer would otherwise
+// wait for them.
 func (c *Cluster) prepare(ctx context.Context, admin *clientlib.Admin, topic string, records []Record) error {
 	if _, err := admin.Topics(ctx, topic); clientlib.Code(err) == errcode.UnknownTopicOrPartition {
 		if err := c.create(ctx, admin, Topic{Name: topic}); err != nil &&

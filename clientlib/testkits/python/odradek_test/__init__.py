@@ -1,4 +1,4 @@
-"""A Kafka-compatible broker for a test: in memory, ready in milliseconds, broken on demand.
+"""An in-memory Kafka-compatible broker for tests. It starts in milliseconds and supports fault injection.
 
 With pytest, ask for the fixture `kafka`. Without it: `with odradek_test.Broker() as kafka: ...`.
 Times are seconds or timedeltas. docs/develop/test-broker.md in Odradek's repository is the manual.
@@ -15,18 +15,18 @@ import tempfile
 import urllib.parse
 
 CONTROLLER = 100
-"""The node that controls a cluster of several brokers."""
+"""The node ID of the controller in a cluster of several brokers."""
 
 Record = collections.namedtuple("Record", "partition offset timestamp key value headers")
 """Key and value are bytes or None, timestamp is in milliseconds, headers is a list of pairs."""
 
 
 class OdradekError(Exception):
-    """The broker could not do what it was asked."""
+    """An operation on the test broker failed."""
 
 
 class NeedsFaults(OdradekError):
-    """ODRADEKTEST_BOOTSTRAP names another broker, which cannot be broken."""
+    """ODRADEKTEST_BOOTSTRAP selects an external broker, which does not support fault injection."""
 
 
 def _binary():
@@ -62,7 +62,7 @@ class Broker:
         command += ["--like-production"] if like_production else []
         command += ["--registry"] if registry else []
         self._said = tempfile.TemporaryFile()
-        try:  # it ends with its standard input, and so with this process
+        try:  # The broker exits when its standard input closes, and therefore with this process.
             self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=self._said)
         except OSError as e:
             self._said.close()
@@ -73,7 +73,7 @@ class Broker:
             raise OdradekError(f"the broker failed to start: {self._end()}")
         started = json.loads(line)
         self.bootstrap = started["bootstrap"]
-        """bootstrap.servers: host:port, and of a cluster several with commas between them."""
+        """The value of bootstrap.servers: a comma-separated list of host:port."""
         self.registry_url = started.get("registry")
         """schema.registry.url, or None without registry=True."""
         self._control = urllib.parse.urlsplit(started["control"])
@@ -90,7 +90,7 @@ class Broker:
             raise AssertionError("\n".join(complaints))
 
     def close(self):
-        """Ends the broker."""
+        """Stops the broker."""
         if not self._said.closed:
             self._end()
 
@@ -98,7 +98,7 @@ class Broker:
         self._process.stdin.close()
         self._process.stdout.close()
         if os.name != "nt":
-            self._process.terminate()  # a child that the test has forked holds the pipe open
+            self._process.terminate()  # A child that the test has forked holds the pipe open.
         self._process.wait()
         with self._said:
             self._said.seek(0)
@@ -121,98 +121,98 @@ class Broker:
         return answer
 
     def finish(self):
-        """Ends all rules. Returns complaints of those that never struck, and the last requests as text."""
+        """Removes all rules. Returns a message for each rule that never fired, and the latest requests as text."""
         answer = self._ask("finish")
         return answer["complaints"], answer["report"]
 
     def topic(self, name, partitions=1, configs=None):
-        """Makes a topic."""
+        """Creates a topic."""
         configs = {key: _text(value) for key, value in (configs or {}).items()}
         self._ask("topic", name=name, partitions=partitions, configs=configs)
 
     def records(self, topic, at_least=0):
-        """Returns a topic's committed records by partition and offset, once there are so many."""
+        """Waits for the given number of committed records, and returns them by partition and offset."""
         return [Record(r["partition"], r["offset"], r["timestamp"], _decode(r["key"]), _decode(r["value"]),
                        [(h["key"], _decode(h["value"])) for h in r["headers"]])
                 for r in self._ask("records", topic=topic, least=at_least)["records"]]
 
     def send(self, topic, value, key=None, partition=None, headers=()):
-        """Puts a record into a topic. No rule strikes it."""
+        """Produces a record. Fault rules do not apply to it."""
         pairs = headers.items() if hasattr(headers, "items") else headers
         headers = [{"key": k, "value": _encode(v)} for k, v in pairs]
         record = {"key": _encode(key), "value": _encode(value), "partition": partition, "headers": headers}
         self._ask("send", topic=topic, records=[record])
 
     def committed(self, group, topic, partition=0):
-        """Returns the offset that a group has committed; -1: none."""
+        """Returns a group's committed offset, or -1 if there is none."""
         return self._ask("committed", group=group, topic=topic, partition=partition)["offset"]
 
     def leader(self, topic, partition=0):
-        """Returns the broker that leads a partition; -1: none does."""
+        """Returns the leader of a partition, or -1 if there is none."""
         return self._ask("leader", topic=topic, partition=partition)["node"]
 
     def on(self, request, *, topic=None, partition=None, group=None, client_id=None, node=None, times=None,
            from_=None, optional=False):
-        """Selects requests, such as "Produce". The rule stands once one of its actions is called."""
+        """Selects requests, such as "Produce". Call an action on the result to activate the rule."""
         return Selector(self, {"request": request, "topic": topic, "partition": partition, "group": group,
                                "clientId": client_id, "node": node, "times": times, "from": from_,
                                "optional": optional})
 
     def kill(self, node=1):
-        """Ends a broker as kill -9 does."""
+        """Kills a broker, like kill -9."""
         self._ask("kill", node=node)
 
     def power_off(self, node=1):
-        """Ends a broker, and takes all from its disk that was not synced."""
+        """Kills a broker and discards its unsynced data."""
         self._ask("powerOff", node=node)
 
     def stop(self, node=1):
-        """Ends a broker in order."""
+        """Shuts a broker down gracefully."""
         self._ask("stop", node=node)
 
     def start(self, node=1):
-        """Starts a broker that has ended, with its disk and at its port."""
+        """Restarts a stopped broker with the same disk and port."""
         self._ask("start", node=node)
 
     def pause(self, node, time):
-        """Has a broker stand still for a time. Returns at once."""
+        """Pauses a broker for a time. Returns immediately."""
         self._ask("pause", node=node, ms=_ms(time))
 
     def fill_disk(self, node=1):
-        """Has a broker refuse records with KAFKA_STORAGE_ERROR."""
+        """Makes a broker reject records with KAFKA_STORAGE_ERROR."""
         self._ask("fillDisk", node=node)
 
     def free_disk(self, node=1):
-        """Takes fill_disk back."""
+        """Reverts fill_disk."""
         self._ask("freeDisk", node=node)
 
     def cut(self, a, b):
-        """Keeps two nodes from reaching one another."""
+        """Partitions the network between two nodes."""
         self._ask("cut", a=a, b=b)
 
     def heal(self):
-        """Ends all cuts."""
+        """Ends all network partitions."""
         self._ask("heal")
 
     def move_leader(self, topic, partition=0):
-        """Has another broker lead a partition, and returns which."""
+        """Moves a partition's leadership to another broker, and returns its ID."""
         return self._ask("moveLeader", topic=topic, partition=partition)["node"]
 
     def move_coordinator(self, group):
-        """Has another broker coordinate a group, and returns which."""
+        """Moves a group to another coordinator, and returns its ID."""
         return self._ask("moveCoordinator", group=group)["node"]
 
     def expire(self, group, member=None):
-        """Takes a member out of a group, by its id or its client id; None: all."""
+        """Removes a member from a group, by member ID or client ID. None removes all members."""
         self._ask("expire", group=group, member=member)
 
     def advance(self, time):
-        """Moves the brokers' clock. Clients do not know: members of groups were silent for so long."""
+        """Advances only the brokers' clock, so group members appear to have been silent for that long."""
         self._ask("advance", ms=_ms(time))
 
 
 class Selector:
-    """Requests that a rule is to strike. Each method has it stand, and returns the Rule."""
+    """Selects the requests for a fault rule. Each method activates the rule and returns it."""
 
     def __init__(self, broker, fields):
         self._broker, self._fields = broker, fields
@@ -221,48 +221,48 @@ class Selector:
         return Rule(self._broker, self._broker._ask("on", action=action, **self._fields, **more)["rule"])
 
     def error(self, code):
-        """Nothing is done, and the answer is an error, by Kafka's name or number."""
+        """Responds with an error, given by Kafka's name or code, without executing the request."""
         return self._add("error", code=str(code))
 
     def delay(self, time):
-        """The request is done, and its answer comes late."""
+        """Executes the request and delays its response."""
         return self._add("delay", ms=_ms(time))
 
     def throttle(self, time):
-        """The request is done, and the client is told to pause."""
+        """Executes the request and returns a throttle time to the client."""
         return self._add("throttle", ms=_ms(time))
 
     def lose_request(self):
-        """Nothing is done, and the connection falls silent."""
+        """Drops the request and stops responding on its connection."""
         return self._add("loseRequest")
 
     def lose_answer(self):
-        """The request is done, and the connection closes in place of the answer."""
+        """Executes the request and closes the connection instead of responding."""
         return self._add("loseAnswer")
 
     def close(self):
-        """Nothing is done, and the connection closes."""
+        """Closes the connection without executing the request."""
         return self._add("close")
 
     def count(self):
-        """Requests are only counted."""
+        """Only counts the matching requests."""
         return self._add("count")
 
 
 class Rule:
-    """A rule that stands."""
+    """An active fault rule."""
 
     def __init__(self, broker, number):
         self._broker, self._number = broker, number
 
     def hits(self):
-        """Returns how often it has struck."""
+        """Returns how often the rule has fired."""
         return self.wait(0)
 
     def wait(self, hits=1):
-        """Returns its hits, once they are so many."""
+        """Waits until the rule has fired the given number of times, and returns the count."""
         return self._broker._ask("hits", rule=self._number, least=hits)["hits"]
 
     def remove(self):
-        """Ends it."""
+        """Removes the rule."""
         self._broker._ask("remove", rule=self._number)

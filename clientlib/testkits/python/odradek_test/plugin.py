@@ -12,7 +12,7 @@ def pytest_configure(config):
 
 @pytest.fixture
 def kafka(request):
-    """A Kafka-compatible broker of this test's own. @pytest.mark.kafka(nodes=3) makes it a cluster."""
+    """A Kafka-compatible broker for this test only. @pytest.mark.kafka(nodes=3) starts a cluster instead."""
     mark = request.node.get_closest_marker("kafka")
     broker = Broker(*mark.args, **mark.kwargs) if mark else Broker()
     request.node._odradek = broker
@@ -22,7 +22,9 @@ def kafka(request):
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item, call):
-    """Skips a test that needs faults elsewhere, fails one whose rule never struck, and tells the last requests."""
+    """Skips a test that needs faults on an external broker, and fails one whose rule never fired. Adds the latest
+    requests to the report of a failed test.
+    """
     report = (yield).get_result()
     if call.excinfo and call.excinfo.errisinstance(NeedsFaults):
         report.outcome, report.longrepr = "skipped", (item.location[0], item.location[1] + 1, str(call.excinfo.value))

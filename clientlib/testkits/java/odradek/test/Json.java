@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** As much JSON as test-broker speaks, so that the kit brings no library into anybody's tests. */
+/** The subset of JSON that test-broker uses, so that the kit adds no dependency to your tests. */
 final class Json {
     private final String text;
     private int at;
@@ -15,7 +15,7 @@ final class Json {
         this.text = text;
     }
 
-    /** An object of names and values, by turns. */
+    /** Formats an object from alternating names and values. */
     static Map<String, Object> object(Object... pairs) {
         Map<String, Object> out = new LinkedHashMap<>();
         for (int i = 0; i < pairs.length; i += 2) out.put((String) pairs[i], pairs[i + 1]);
@@ -38,7 +38,7 @@ final class Json {
         return out.append('"').toString();
     }
 
-    /** Reads an object as Go writes it: without spaces. Its numbers are whole. */
+    /** Parses an object as Go writes it, without white space. All numbers must be integers. */
     static Map<?, ?> read(String text) {
         return (Map<?, ?>) new Json(text).value();
     }

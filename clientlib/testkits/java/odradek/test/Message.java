@@ -8,7 +8,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 
-/** A record of a topic. Key, value and the values of headers may be null. */
+/** A record of a topic. The key, the value and header values may be null. */
 public final class Message {
     private final Map<?, ?> fields;
 
@@ -22,7 +22,7 @@ public final class Message {
     public byte[] key() { return bytes(fields.get("key")); }
     public byte[] value() { return bytes(fields.get("value")); }
 
-    /** The value as UTF-8. */
+    /** Returns the value decoded as UTF-8. */
     public String text() { return value() == null ? null : new String(value(), UTF_8); }
 
     public List<Map.Entry<String, byte[]>> headers() {

@@ -10,14 +10,14 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A {@link TestBroker} for JUnit 5. In a field of the instance each test has its own; in a static one the tests of
- * the class share it. Rules end with each test.
+ * A {@link TestBroker} for JUnit 5. In an instance field, each test gets its own broker. In a static field, the tests
+ * of the class share one. Fault rules are removed after each test.
  *
  * <pre>{@code @RegisterExtension OdradekBroker kafka = OdradekBroker.with().topic("orders", 3);}</pre>
  */
 public final class OdradekBroker extends TestBroker implements BeforeAllCallback, BeforeEachCallback,
         AfterEachCallback, AfterAllCallback, TestExecutionExceptionHandler, LifecycleMethodExecutionExceptionHandler {
-    /** The class or test with which it ends. */
+    /** The test class or method at whose end the broker stops. */
     private String owner;
 
     public static OdradekBroker with() { return new OdradekBroker(); }
@@ -39,7 +39,7 @@ public final class OdradekBroker extends TestBroker implements BeforeAllCallback
 
     @Override
     public synchronized void afterEach(ExtensionContext context) {
-        if (owner == null) return; // it did not start
+        if (owner == null) return; // The broker did not start.
         boolean skipped = context.getExecutionException().filter(e -> e instanceof TestAbortedException).isPresent();
         try {
             finish(!skipped && context.getExecutionException().isPresent());

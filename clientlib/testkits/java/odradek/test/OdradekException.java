@@ -1,6 +1,6 @@
 package odradek.test;
 
-/** The broker could not do what it was asked. */
+/** An operation on the test broker failed. */
 public class OdradekException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -8,7 +8,7 @@ public class OdradekException extends RuntimeException {
         super(why);
     }
 
-    /** ODRADEKTEST_BOOTSTRAP names another broker, which cannot be broken. */
+    /** ODRADEKTEST_BOOTSTRAP selects an external broker, which does not support fault injection. */
     public static final class NeedsFaults extends OdradekException {
         private static final long serialVersionUID = 1;
 

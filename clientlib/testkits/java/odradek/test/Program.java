@@ -19,7 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** One process of odradek test-broker. It ends with its standard input, and so with this JVM. */
+/** An odradek test-broker process. It exits when its standard input closes, and therefore with this JVM. */
 final class Program {
     private static final int PATIENCE_MS = 90_000;
     private static String binary;
@@ -49,7 +49,7 @@ final class Program {
         }
     }
 
-    /** Ends the process, and returns what it has said. */
+    /** Stops the process and returns its output. */
     String end() {
         try (said) {
             process.getOutputStream().close();
@@ -68,7 +68,7 @@ final class Program {
                 .openConnection(Proxy.NO_PROXY);
             byte[] body = Json.write(fields).getBytes(UTF_8);
             c.setDoOutput(true);
-            c.setFixedLengthStreamingMode(body.length); // else it may be sent twice
+            c.setFixedLengthStreamingMode(body.length); // Otherwise the request may be sent twice.
             c.setReadTimeout(PATIENCE_MS);
             try (OutputStream out = c.getOutputStream()) {
                 out.write(body);
@@ -92,7 +92,7 @@ final class Program {
         return binary;
     }
 
-    /** Takes the program out of its jar: once, into the user's cache, under the sum of its bytes. */
+    /** Extracts the binary from its jar once, into the user's cache directory, under its checksum. */
     private static Path unpack() throws IOException {
         String os = System.getProperty("os.name").toLowerCase(Locale.ROOT);
         String platform = (os.startsWith("mac") ? "darwin" : os.startsWith("windows") ? "windows" : os)
@@ -111,7 +111,7 @@ final class Program {
             Path aside;
             try {
                 aside = Files.createTempFile(Files.createDirectories(dir), "odradek", ".new");
-            } catch (IOException e) { // a user without a home
+            } catch (IOException e) { // The user has no home directory.
                 dir = Files.createTempDirectory("odradek-test");
                 path = dir.resolve(name);
                 aside = dir.resolve("new");
@@ -122,7 +122,7 @@ final class Program {
             aside.toFile().setExecutable(true);
             try {
                 return Files.move(aside, path, StandardCopyOption.ATOMIC_MOVE);
-            } catch (IOException e) { // on Windows, when another JVM was quicker and runs it
+            } catch (IOException e) { // On Windows, another JVM may have extracted it first and be running it.
                 Files.delete(aside);
                 return path;
             }

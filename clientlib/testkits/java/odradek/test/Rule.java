@@ -1,6 +1,6 @@
 package odradek.test;
 
-/** A rule that stands. */
+/** An active fault rule. */
 public final class Rule {
     private final Program program;
     private final Object number;
@@ -10,10 +10,10 @@ public final class Rule {
         this.number = number;
     }
 
-    /** How often it has struck. */
+    /** Returns how often the rule has fired. */
     public int hits() { return await(0); }
 
-    /** Its hits, once they are so many. */
+    /** Waits until the rule has fired the given number of times, and returns the count. */
     public int await(int hits) {
         return ((Long) program.ask("hits", Json.object("rule", number, "least", hits)).get("hits")).intValue();
     }

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Requests that a rule is to strike. It stands once an action is called: a method that returns a Rule. */
+/** Selects the requests for a fault rule. Calling an action, a method that returns a Rule, activates it. */
 public final class Selector {
     private final Program program;
     private final Map<String, Object> fields;
@@ -19,28 +19,28 @@ public final class Selector {
     public Selector group(String id) { return with("group", id); }
     public Selector clientId(String id) { return with("clientId", id); }
     public Selector node(int id) { return with("node", id); }
-    /** The rule begins with the nth request that it selects; the first is 1. */
+    /** Starts the rule at the nth matching request, counted from 1. */
     public Selector from(int n) { return with("from", n); }
     public Selector times(int n) { return with("times", n); }
     public Selector once() { return times(1); }
-    /** The rule strikes until it is removed. That is so unless something else is said. */
+    /** Keeps the rule active until it is removed. This is the default. */
     public Selector always() { return with("times", null); }
-    /** The test may pass though the rule never strikes. */
+    /** Lets the test pass even if the rule never fires. */
     public Selector optional() { return with("optional", true); }
 
-    /** Nothing is done, and the answer is an error, by Kafka's name or number. */
+    /** Responds with an error, given by Kafka's name or code, without executing the request. */
     public Rule error(String code) { return with("code", code).add("error"); }
-    /** The request is done, and its answer comes late. */
+    /** Executes the request and delays its response. */
     public Rule delay(Duration time) { return with("ms", time.toMillis()).add("delay"); }
-    /** The request is done, and the client is told to pause. */
+    /** Executes the request and returns a throttle time to the client. */
     public Rule throttle(Duration time) { return with("ms", time.toMillis()).add("throttle"); }
-    /** Nothing is done, and the connection falls silent. */
+    /** Drops the request and stops responding on its connection. */
     public Rule loseRequest() { return add("loseRequest"); }
-    /** The request is done, and the connection closes in place of the answer. */
+    /** Executes the request and closes the connection instead of responding. */
     public Rule loseAnswer() { return add("loseAnswer"); }
-    /** Nothing is done, and the connection closes. */
+    /** Closes the connection without executing the request. */
     public Rule close() { return add("close"); }
-    /** Requests are only counted. */
+    /** Only counts the matching requests. */
     public Rule count() { return add("count"); }
 
     private Selector with(String name, Object value) {

@@ -10,28 +10,29 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * A Kafka-compatible broker for a test: in memory, ready in milliseconds, broken on demand. This class needs no
- * test framework; {@link OdradekBroker} is the same for JUnit 5. docs/develop/test-broker.md in Odradek's repository is the manual.
+ * An in-memory Kafka-compatible broker for tests. It starts in milliseconds and supports fault injection. This class
+ * needs no test framework; use {@link OdradekBroker} with JUnit 5. The manual is docs/develop/test-broker.md in
+ * Odradek's repository.
  */
 public class TestBroker implements AutoCloseable {
-    /** The node that controls a cluster of several brokers. */
+    /** The node ID of the controller in a cluster of several brokers. */
     public static final int CONTROLLER = 100;
 
     private final List<String> flags = new ArrayList<>();
     private Program program;
 
-    /** Makes a topic: at the start, or now if the broker runs. */
+    /** Creates a topic at startup, or immediately if the broker is running. */
     public synchronized TestBroker topic(String name, int partitions) {
         if (program == null) return flag("--topic=" + name + ":" + partitions);
         createTopic(name, partitions, Map.of());
         return this;
     }
 
-    /** Makes it a cluster of the brokers 1 to n. */
+    /** Starts a cluster of brokers 1 to n instead of a single broker. */
     public TestBroker nodes(int n) { return flag("--nodes=" + n); }
-    /** Sets a key of the brokers' configuration, by Kafka's name. */
+    /** Sets a broker property, by Kafka's name. */
     public TestBroker set(String key, Object value) { return flag("--set=" + key + "=" + value); }
-    /** Takes back the settings by which tests need not wait. */
+    /** Reverts the settings that shorten waits in tests. */
     public TestBroker likeProduction() { return flag("--like-production"); }
 
     /** Also starts the schema registry. */
@@ -45,13 +46,13 @@ public class TestBroker implements AutoCloseable {
         return this;
     }
 
-    /** Starts the broker, unless it runs. It ends with close, or with this JVM. */
+    /** Starts the broker unless it is running. It stops on close, or when this JVM exits. */
     public synchronized TestBroker start() {
         if (program == null) program = new Program(flags);
         return this;
     }
 
-    /** Ends the broker. It fails if a rule never struck. */
+    /** Stops the broker. Fails if a rule never fired. */
     @Override
     public synchronized void close() {
         if (program == null) return;
@@ -63,7 +64,7 @@ public class TestBroker implements AutoCloseable {
         }
     }
 
-    /** Ends a test: its rules go. It fails if one never struck. A test that has failed is told the last requests. */
+    /** Ends a test and removes its rules. Fails if a rule never fired. A failed test gets the latest requests. */
     public void finish(boolean failed) {
         Map<?, ?> answer = ask("finish");
         List<?> complaints = (List<?>) answer.get("complaints");
@@ -73,10 +74,10 @@ public class TestBroker implements AutoCloseable {
         }
     }
 
-    /** bootstrap.servers: host:port, and of a cluster several with commas between them. It starts the broker. */
+    /** Returns bootstrap.servers, a comma-separated list of host:port. Starts the broker if necessary. */
     public String bootstrap() { return program().bootstrap; }
-    /** The same, as Testcontainers calls it. */
-    /** schema.registry.url, or null without registry(). It starts the broker. */
+    /** Returns bootstrap.servers, under the method name that Testcontainers uses. */
+    /** Returns schema.registry.url, or null without registry(). Starts the broker if necessary. */
     public String registryUrl() { return program().registry; }
 
     public String getBootstrapServers() { return bootstrap(); }
@@ -85,22 +86,22 @@ public class TestBroker implements AutoCloseable {
         ask("topic", "name", name, "partitions", partitions, "configs", configs);
     }
 
-    /** What a topic holds now, by partition and offset, as a reader with read_committed sees it. */
+    /** Returns a topic's current records by partition and offset, as a read_committed consumer sees them. */
     public List<Message> records(String topic) { return records(topic, 0); }
 
-    /** The same, once there are so many. */
+    /** Waits until a topic has the given number of committed records, and returns them. */
     public List<Message> records(String topic, int atLeast) {
         List<?> all = (List<?>) ask("records", "topic", topic, "least", atLeast).get("records");
         return all.stream().map(Message::new).collect(Collectors.toList());
     }
 
-    /** Puts a record into a topic, as UTF-8. No rule strikes it. */
+    /** Produces a record from UTF-8 text. Fault rules do not apply to it. */
     public void send(String topic, String key, String value) {
         send(topic, null, key == null ? null : key.getBytes(UTF_8), value == null ? null : value.getBytes(UTF_8),
             Map.of());
     }
 
-    /** Puts a record into a topic. Without a partition its key chooses one. */
+    /** Produces a record. If no partition is given, the key selects it. */
     public void send(String topic, Integer partition, byte[] key, byte[] value, Map<String, byte[]> headers) {
         List<Object> list = new ArrayList<>();
         headers.forEach((k, v) -> list.add(Json.object("key", k, "value", encode(v))));
@@ -108,7 +109,7 @@ public class TestBroker implements AutoCloseable {
             List.of(Json.object("partition", partition, "key", encode(key), "value", encode(value), "headers", list)));
     }
 
-    /** The offset that a group has committed; -1: none. */
+    /** Returns a group's committed offset, or -1 if there is none. */
     public long committed(String group, String topic, int partition) {
         return (Long) ask("committed", "group", group, "topic", topic, "partition", partition).get("offset");
     }
@@ -116,35 +117,35 @@ public class TestBroker implements AutoCloseable {
     /** Selects requests, such as "Produce". */
     public Selector on(String request) { return new Selector(program(), Json.object("request", request)); }
 
-    /** The broker that leads a partition; -1: none does. */
+    /** Returns the leader of a partition, or -1 if there is none. */
     public int leader(String topic, int partition) {
         return node(ask("leader", "topic", topic, "partition", partition));
     }
-    /** Has another broker lead a partition, and returns which. */
+    /** Moves a partition's leadership to another broker, and returns its ID. */
     public int moveLeader(String topic, int partition) {
         return node(ask("moveLeader", "topic", topic, "partition", partition));
     }
-    /** Has another broker coordinate a group, and returns which. */
+    /** Moves a group to another coordinator, and returns its ID. */
     public int moveCoordinator(String group) { return node(ask("moveCoordinator", "group", group)); }
-    /** Ends a broker as kill -9 does. */
+    /** Kills a broker, like kill -9. */
     public void kill(int node) { ask("kill", "node", node); }
-    /** Ends a broker, and takes all from its disk that was not synced. */
+    /** Kills a broker and discards its unsynced data. */
     public void powerOff(int node) { ask("powerOff", "node", node); }
-    /** Ends a broker in order. */
+    /** Shuts a broker down gracefully. */
     public void stop(int node) { ask("stop", "node", node); }
-    /** Starts a broker that has ended, with its disk and at its port. */
+    /** Restarts a stopped broker with the same disk and port. */
     public void start(int node) { ask("start", "node", node); }
-    /** Has a broker stand still for a time. It returns at once. */
+    /** Pauses a broker for a time. Returns immediately. */
     public void pause(int node, Duration time) { ask("pause", "node", node, "ms", time.toMillis()); }
-    /** Has a broker refuse records with KAFKA_STORAGE_ERROR. */
+    /** Makes a broker reject records with KAFKA_STORAGE_ERROR. */
     public void fillDisk(int node) { ask("fillDisk", "node", node); }
     public void freeDisk(int node) { ask("freeDisk", "node", node); }
-    /** Keeps two nodes from reaching one another, until heal. */
+    /** Partitions the network between two nodes, until heal is called. */
     public void cut(int a, int b) { ask("cut", "a", a, "b", b); }
     public void heal() { ask("heal"); }
-    /** Takes a member out of a group, by its id or its client id; null: all. */
+    /** Removes a member from a group, by member ID or client ID. Null removes all members. */
     public void expire(String group, String member) { ask("expire", "group", group, "member", member); }
-    /** Moves the brokers' clock. Clients do not know: members of groups were silent for so long. */
+    /** Advances only the brokers' clock, so group members appear to have been silent for that long. */
     public void advance(Duration time) { ask("advance", "ms", time.toMillis()); }
 
     private synchronized Program program() { return start().program; }

@@ -12,24 +12,24 @@ import (
 	"odradek/core/errcode"
 )
 
-// Reassignment is a partition whose replicas move.
+// Reassignment is a partition reassignment in progress.
 type Reassignment struct {
 	TopicPartition
-	Replicas         []int32 // those that come, stay and go
+	Replicas         []int32 // all replicas, including those being added and removed
 	Adding, Removing []int32
 }
 
-// Target are the replicas that it has when the move has ended.
+// Target returns the replicas that the partition has after the reassignment completes.
 func (r *Reassignment) Target() []int32 { return except(r.Replicas, r.Removing) }
 
-// Former are the replicas that it has if the move is cancelled.
+// Former returns the replicas that the partition has if the reassignment is cancelled.
 func (r *Reassignment) Former() []int32 { return except(r.Replicas, r.Adding) }
 
-func except(all, some []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(all), func(id int32) bool { return slices.Contains(some, id) })
+func except(all, chunk []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(all), func(id int32) bool { return slices.Contains(chunk, id) })
 }
 
-// Reassignments lists the partitions that move, by topic and partition.
+// Reassignments lists the reassignments in progress, sorted by topic and partition.
 func (a *Admin) Reassignments(ctx context.Context) ([]Reassignment, error) {
 	req := kmsg.NewPtrListPartitionReassignmentsRequest()
 	req.TimeoutMillis = a.brokerTimeout(ctx)
@@ -52,35 +52,37 @@ func (a *Admin) Reassignments(ctx context.Context) ([]Reassignment, error) {
 	return out, nil
 }
 
-// Assignment says which brokers a partition is to lie on.
+// Assignment specifies the target replicas of a partition.
 type Assignment struct {
 	TopicPartition
-	Replicas []int32 // the preferred leader first; nil: its move is cancelled
+	Replicas []int32 // the preferred leader first; nil cancels the reassignment
 }
 
-// partitionsAtOnce is for how many partitions one request asks: the controller writes at most
-// 10 000 records for it.
-const partitionsAtOnce = 2000
+// maxPartitionsPerRequest keeps a request below the controller's limit of 10,000 metadata records.
+const maxPartitionsPerRequest = 2000
 
-// Reassign begins moves, or cancels them, and returns for which partitions it did. The brokers
-// carry them out. With sameNumber a cluster (Kafka: from 4.1) refuses to change how many replicas a
-// partition has.
-func (a *Admin) Reassign(ctx context.Context, sameNumber bool, list ...Assignment) ([]TopicPartition, error) {
+// Reassign starts or cancels reassignments, and returns the partitions for which the controller accepted the request.
+// The brokers copy the data in the background. With keepReplicationFactor, the cluster rejects a change of the
+// replication factor (Kafka supports this from 4.1).
+func (a *Admin) Reassign(
+	ctx context.Context, keepReplicationFactor bool, list ...Assignment,
+) ([]TopicPartition, error) {
 	const op = "AlterPartitionReassignments"
 	var done []TopicPartition
 	var failed []error
 	list = slices.Clone(list)
 	slices.SortFunc(list, func(a, b Assignment) int { return a.compare(b.TopicPartition) })
-	for some := range slices.Chunk(list, partitionsAtOnce) {
+	for chunk := range slices.Chunk(list, maxPartitionsPerRequest) {
 		req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-		req.TimeoutMillis, req.AllowReplicationFactorChange = a.brokerTimeout(ctx), !sameNumber
-		for _, one := range some {
-			if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != one.Topic {
-				req.Topics = append(req.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{Topic: one.Topic})
+		req.TimeoutMillis, req.AllowReplicationFactorChange = a.brokerTimeout(ctx), !keepReplicationFactor
+		for _, assignment := range chunk {
+			if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != assignment.Topic {
+				req.Topics = append(req.Topics, kmsg.AlterPartitionAssignmentsRequestTopic{Topic: assignment.Topic})
 			}
 			t := &req.Topics[len(req.Topics)-1]
 			t.Partitions = append(t.Partitions,
-				kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: one.Partition, Replicas: one.Replicas})
+				kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: assignment.Partition,
+					Replicas: assignment.Replicas})
 		}
 		resp, broker, err := ask(ctx, a, req, proto.Controller(),
 			func(r *kmsg.AlterPartitionAssignmentsResponse) errcode.Code { return moved(r.ErrorCode) })
@@ -103,7 +105,7 @@ func (a *Admin) Reassign(ctx context.Context, sameNumber bool, list ...Assignmen
 	return done, errors.Join(failed...)
 }
 
-// byTopic lists the numbers of partitions for each topic, as several requests want them.
+// byTopic groups partition numbers by topic, in the form that several requests use.
 func byTopic(partitions []TopicPartition) (topics []string, numbers [][]int32) {
 	for _, tp := range slices.SortedFunc(slices.Values(partitions), TopicPartition.compare) {
 		if n := len(topics); n == 0 || topics[n-1] != tp.Topic {
@@ -114,9 +116,9 @@ func byTopic(partitions []TopicPartition) (topics []string, numbers [][]int32) {
 	return topics, numbers
 }
 
-// MoveReplicas has a broker move its replicas of partitions to one of its log directories. The
-// directory that a replica is in ends a move of it. A broker that has no such replica refuses with
-// REPLICA_NOT_AVAILABLE, and puts it there when it comes.
+// MoveReplicas makes a broker move its replicas of the partitions to the log directory dir. Passing a replica's current
+// directory cancels its move. If the broker has no such replica, it returns REPLICA_NOT_AVAILABLE, and uses dir if the
+// replica is assigned to it later.
 func (a *Admin) MoveReplicas(ctx context.Context, broker int32, dir string, partitions ...TopicPartition) error {
 	into := kmsg.AlterReplicaLogDirsRequestDir{Dir: dir}
 	topics, numbers := byTopic(partitions)
@@ -139,7 +141,8 @@ func (a *Admin) MoveReplicas(ctx context.Context, broker int32, dir string, part
 	return errors.Join(failed...)
 }
 
-// ElectPreferred has the first replicas of partitions lead. One that leads already is no error.
+// ElectPreferred moves the leadership of each partition to its preferred (first) replica. It is not an error if that
+// replica already leads.
 func (a *Admin) ElectPreferred(ctx context.Context, partitions ...TopicPartition) error {
 	return a.elect(ctx, 0, partitions)
 }
@@ -153,10 +156,10 @@ func (a *Admin) ElectUnclean(ctx context.Context, partitions ...TopicPartition) 
 // elect requests elections of a type: 0 is preferred, 1 is unclean.
 func (a *Admin) elect(ctx context.Context, electionType int8, partitions []TopicPartition) error {
 	var failed []error
-	for some := range slices.Chunk(partitions, partitionsAtOnce) {
+	for chunk := range slices.Chunk(partitions, maxPartitionsPerRequest) {
 		req := kmsg.NewPtrElectLeadersRequest()
 		req.TimeoutMillis, req.ElectionType = a.brokerTimeout(ctx), electionType
-		topics, numbers := byTopic(some)
+		topics, numbers := byTopic(chunk)
 		for i := range topics {
 			req.Topics = append(req.Topics, kmsg.ElectLeadersRequestTopic{Topic: topics[i], Partitions: numbers[i]})
 		}
@@ -180,7 +183,8 @@ func (a *Admin) elect(ctx context.Context, electionType int8, partitions []Topic
 	return errors.Join(failed...)
 }
 
-// Unregister has the cluster forget a broker. The cluster does not look whether it has replicas.
+// Unregister removes a broker from the cluster metadata. The controller does not check whether the broker still has
+// replicas.
 func (a *Admin) Unregister(ctx context.Context, broker int32) error {
 	req := kmsg.NewPtrUnregisterBrokerRequest()
 	req.BrokerID = broker
@@ -193,28 +197,28 @@ func (a *Admin) Unregister(ctx context.Context, broker int32) error {
 }
 
 const (
-	// movesPatience is how long the controller may take to say what moves: there may be none.
-	movesPatience = 2 * time.Second
-	// metadataLag is for a broker to hear what the controller has decided.
+	// listReassignmentsTimeout limits the wait for the controller, because the cluster may have no active controller.
+	listReassignmentsTimeout = 2 * time.Second
+	// metadataLag is the time allowed for a broker to receive a metadata change from the controller.
 	metadataLag = 50 * time.Millisecond
 )
 
-// TopicsMoving is Topics, and tells which replicas are being added: that they are not in sync is no
-// fault. Where the cluster does not say, or not to this user, none is.
+// TopicsMoving is like Topics, but also marks the replicas that a reassignment is adding, which are expected to be out
+// of sync. If the reassignments cannot be listed, for example because the user is not authorized, no replica is marked.
 func (a *Admin) TopicsMoving(ctx context.Context, names ...string) ([]Topic, error) {
 	topics, err := a.Topics(ctx, names...)
 	moves := map[TopicPartition]Reassignment{}
-	for again := true; markMoves(topics, moves); again = false {
-		asking, cancel := context.WithTimeout(ctx, movesPatience)
-		list, unknown := a.Reassignments(asking)
+	for again := true; markReassignments(topics, moves); again = false {
+		listCtx, cancel := context.WithTimeout(ctx, listReassignmentsTimeout)
+		list, listErr := a.Reassignments(listCtx)
 		cancel()
 		for _, r := range list {
 			moves[r.TopicPartition] = r
 		}
-		if !markMoves(topics, moves) || unknown != nil || !again {
+		if !markReassignments(topics, moves) || listErr != nil || !again {
 			break
 		}
-		time.Sleep(metadataLag) // a move may have ended between the two answers
+		time.Sleep(metadataLag) // a reassignment may have completed between the two responses
 		if fresh, failed := a.Topics(ctx, names...); len(fresh) > 0 {
 			topics, err = fresh, failed
 		}
@@ -222,16 +226,17 @@ func (a *Admin) TopicsMoving(ctx context.Context, names ...string) ([]Topic, err
 	return topics, err
 }
 
-// markMoves enters moves, and reports whether a partition is left that lacks a replica.
-func markMoves(topics []Topic, moves map[TopicPartition]Reassignment) (lacking bool) {
+// markReassignments sets Adding on the partitions that are being reassigned, and reports whether any partition is still
+// under-replicated.
+func markReassignments(topics []Topic, moves map[TopicPartition]Reassignment) (underReplicated bool) {
 	for i := range topics {
 		for j := range topics[i].Partitions {
 			p := &topics[i].Partitions[j]
 			if r, ok := moves[TopicPartition{topics[i].Name, p.Partition}]; ok && slices.Equal(r.Replicas, p.Replicas) {
 				p.Adding = r.Adding
 			}
-			lacking = lacking || p.Leader >= 0 && !p.Healthy()
+			underReplicated = underReplicated || p.Leader >= 0 && !p.Healthy()
 		}
 	}
-	return lacking
+	return underReplicated
 }

@@ -7,11 +7,11 @@ import (
 	"odradek/clientlib"
 )
 
-// addFresh counts what is in partitions that members have, and in which nothing is committed: a group
-// that has read nothing yet is behind by all of it, unless it begins at the end.
-func (r *Reader) addFresh(ctx context.Context, groups []Group, committed [][]clientlib.CommitOffset,
+// addUncommitted adds the lag of assigned partitions without a committed offset. It counts all their records, which
+// overstates the lag if the group starts at the end of the log.
+func (r *Reader) addUncommitted(ctx context.Context, groups []Group, committed [][]clientlib.CommitOffset,
 	read [][]clientlib.TopicPartition) error {
-	of := map[clientlib.TopicPartition][]int{} // groups, by what is fresh to them
+	groupsOf := map[clientlib.TopicPartition][]int{} // the groups without a committed offset in each partition
 	var parts []clientlib.TopicPartition
 	for i := range groups {
 		known := map[clientlib.TopicPartition]bool{}
@@ -22,10 +22,10 @@ func (r *Reader) addFresh(ctx context.Context, groups []Group, committed [][]cli
 			if known[tp] {
 				continue
 			}
-			if of[tp] == nil {
+			if groupsOf[tp] == nil {
 				parts = append(parts, tp)
 			}
-			of[tp] = append(of[tp], i)
+			groupsOf[tp] = append(groupsOf[tp], i)
 			groups[i].Fresh++
 		}
 	}
@@ -40,13 +40,13 @@ func (r *Reader) addFresh(ctx context.Context, groups []Group, committed [][]cli
 	}
 	for _, o := range ends {
 		if start, ok := held[o.TopicPartition]; ok {
-			for _, i := range of[o.TopicPartition] {
+			for _, i := range groupsOf[o.TopicPartition] {
 				groups[i].Lag += max(o.Offset+start, 0)
 			}
-			delete(of, o.TopicPartition)
+			delete(groupsOf, o.TopicPartition)
 		}
 	}
-	for _, left := range of { // any order: each by itself
+	for _, left := range groupsOf { // any order: independent
 		for _, i := range left {
 			groups[i].Partly = true
 		}

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// filled refuses flags that were typed without a value, as a script does whose variable is not set:
-// to take nothing for everything would do too much.
+// filled rejects flags that were given an empty value, which happens when a script uses an unset variable. Treating
+// such a flag as absent could make the command apply to everything.
 func filled(cmd *cobra.Command, names ...string) error {
 	for _, name := range names {
 		f := cmd.Flags().Lookup(name)
@@ -31,16 +31,16 @@ func filled(cmd *cobra.Command, names ...string) error {
 	return nil
 }
 
-// choosing are flags that say what a command is about, or where its cluster is.
-var choosing = []string{"bootstrap", "broker", "command-config", "config", "consumer.config", "delete", "group",
+// selectorFlags are the flags that select a command's cluster or the resources that it acts on.
+var selectorFlags = []string{"bootstrap", "broker", "command-config", "config", "consumer.config", "delete", "group",
 	"password-file", "producer.config", "profile", "registry", "share", "state", "topic", "transactional-id"}
 
-// allFilled refuses a command line whose arguments, or flags that choose, are empty.
-func allFilled(cmd *cobra.Command, given []string) error {
+// rejectEmptyArgs rejects a command line with an empty argument or an empty selector flag.
+func rejectEmptyArgs(cmd *cobra.Command, given []string) error {
 	for i, argument := range given {
 		if strings.TrimSpace(argument) == "" {
 			return usagef("argument %d of %s is empty: check for an unset shell variable", i+1, cmd.CommandPath())
 		}
 	}
-	return filled(cmd, choosing...)
+	return filled(cmd, selectorFlags...)
 }

@@ -12,22 +12,23 @@ import (
 	"odradek/core/errcode"
 )
 
-// lastWords is how long before the deadline of a context the machine is to say what it waits for.
-const lastWords = 5 * time.Millisecond
+// deadlineMargin is how much earlier than the context's deadline a request times out, so that the state machine can
+// report what it was waiting for.
+const deadlineMargin = 5 * time.Millisecond
 
-// askCoordinator is DoFrom for the coordinator of a group. An error that ctx has caused wraps
-// ctx's, and names the broker that was waited for.
+// askCoordinator is DoFrom for the coordinator of a group. If ctx ends, the error wraps ctx.Err() and names the broker
+// that did not respond.
 func (c *Client) askCoordinator(ctx context.Context, group string, o Operation) (kmsg.Response, string, error) {
 	o.Target = proto.Coordinator(proto.GroupCoordinator, group)
 	short, cancel := ctx, func() {}
 	end, bounded := ctx.Deadline()
 	if bounded {
-		short, cancel = context.WithDeadlineCause(ctx, end.Add(-lastWords), errOurTime)
+		short, cancel = context.WithDeadlineCause(ctx, end.Add(-deadlineMargin), errOurTime)
 	}
 	defer cancel()
 	resp, broker, err := c.DoFrom(short, o)
 	ended := ctx.Err()
-	if ended == nil && bounded && time.Until(end) <= lastWords {
+	if ended == nil && bounded && time.Until(end) <= deadlineMargin {
 		ended = context.DeadlineExceeded
 	}
 	if err == nil || ended == nil {

@@ -8,8 +8,7 @@ import (
 	"odradek/clientlib/internal/nodes"
 )
 
-// The usual throttle lets copies outrun their producers on the busiest broker, be it one that sends
-// or one that takes.
+// The default throttle lets copies outrun the producers on the busiest broker, whether it sends or receives.
 func TestUsualThrottleOutrunsProducers(t *testing.T) {
 	a, b := partition{Topic: "a"}, partition{Topic: "b"}
 	for _, x := range []struct {
@@ -26,16 +25,16 @@ func TestUsualThrottleOutrunsProducers(t *testing.T) {
 	}
 }
 
-// A command that is typed again without --throttle keeps the rate of the moves that go on.
-func TestUsualThrottleKeepsWhatWasChosen(t *testing.T) {
-	m, ctx := three(t), t.Context()
+// A command that is repeated without --throttle keeps the rate of the moves in progress.
+func TestUsualThrottleKeepsCurrentRate(t *testing.T) {
+	m, ctx := threeBrokers(t), t.Context()
 	usual := func() int64 { return must(m.UsualThrottle(ctx, must(m.Look(ctx)), &Change{})) }
-	becomes := func(want int64) {
+	awaitRate := func(want int64) {
 		nodes.Await(t, func() string { return map[bool]string{false: "another throttle"}[usual() == want] })
 	}
-	becomes(LeastUsualThrottle)
-	begin(t, m, "a", 20_000, 2)
-	becomes(20_747)
-	must(m.Cancel(ctx, must(m.Look(ctx)))) // its throttle stays behind, and counts no more
-	becomes(LeastUsualThrottle)
+	awaitRate(LeastUsualThrottle)
+	startMove(t, m, "a", 20_000, 2)
+	awaitRate(20_747)
+	must(m.Cancel(ctx, must(m.Look(ctx)))) // the leftover throttle is ignored
+	awaitRate(LeastUsualThrottle)
 }

@@ -13,35 +13,35 @@ import (
 	"odradek/core/config"
 )
 
-// tellFutile tells of new ACLs that change nothing, since another one or super.users comes before
-// them. Who may not see the ACLs is told nothing.
-func (s *session) tellFutile(ctx context.Context, acls []clientlib.ACL) {
+// warnIneffectiveACLs warns about new ACLs that have no effect because a DENY ACL or super.users takes precedence. It
+// skips that check if the user may not describe ACLs.
+func (s *session) warnIneffectiveACLs(ctx context.Context, acls []clientlib.ACL) {
 	checker, err := aclcheck.Load(ctx, s.admin())
-	told := map[string]bool{}
+	warned := map[string]bool{}
 	for _, a := range acls {
 		kind, name, _ := strings.Cut(a.Principal, ":")
-		if text := groupWarning(kind, name, checker); text != "" && !told[text] {
-			told[text] = true
+		if text := groupWarning(kind, name, checker); text != "" && !warned[text] {
+			warned[text] = true
 			s.say("odradek: %s", text)
 		}
-		if err != nil || name == "*" || a.Name == "*" { // others are meant by it, too
+		if err != nil || name == "*" || a.Name == "*" { // a wildcard also covers other principals or resources
 			continue
 		}
 		d, _ := checker.Check(aclcheck.Request{Principal: access.Principal{Type: kind, Name: name}, // cannot fail
 			Host: strings.Trim(a.Host, "*"), Operation: a.Operation, Type: a.Type, Name: a.Name})
-		why := d.Reason
+		reason := d.Reason
 		if d.Stored {
-			why += " for " + groupPrefix + d.Group
+			reason += " for " + groupPrefix + d.Group
 		}
 		text := ""
 		switch {
-		case why == "super.users" && a.Permission == kmsg.ACLPermissionTypeDeny:
+		case reason == "super.users" && a.Permission == kmsg.ACLPermissionTypeDeny:
 			text = a.Principal + " is in super.users, so DENY ACLs have no effect on this user"
-		case strings.HasPrefix(why, "DENY ") && a.Permission == kmsg.ACLPermissionTypeAllow:
-			text = a.Principal + " is still denied access to " + a.Name + ": " + why + " takes precedence"
+		case strings.HasPrefix(reason, "DENY ") && a.Permission == kmsg.ACLPermissionTypeAllow:
+			text = a.Principal + " is still denied access to " + a.Name + ": " + reason + " takes precedence"
 		}
-		if text != "" && !told[text] {
-			told[text] = true
+		if text != "" && !warned[text] {
+			warned[text] = true
 			s.say("odradek: %s", text)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// worded is an error in the words of who has to act on it. What it was stays in it.
+// worded replaces the text of an error with a message for the user. It wraps the original error.
 type worded struct {
 	error
 	text string
@@ -18,17 +18,17 @@ type worded struct {
 func (w worded) Error() string { return w.text }
 func (w worded) Unwrap() error { return w.error }
 
-// loginOf finds the mechanism, where it is told, and the address in the error of a login.
-var loginOf = regexp.MustCompile(`(?:mechanism (\S+) )?from (\S+)$`)
+// authErrorPattern extracts the address and, if present, the mechanism from an authentication error.
+var authErrorPattern = regexp.MustCompile(`(?:mechanism (\S+) )?from (\S+)$`)
 
-// inWords says of errors that everybody meets what to do, in front of what the protocol calls them.
-func inWords(err error) error {
+// explainError replaces the protocol-level text of common errors with advice on how to fix them.
+func explainError(err error) error {
 	text := err.Error()
 	switch {
 	case errors.Is(err, proto.ErrLogin) && strings.Contains(text, "Authentication failed") &&
 		!strings.Contains(text, "GSSAPI") && !strings.Contains(text, "invalid_token"): // these name their cause
 		where := ""
-		if m := loginOf.FindStringSubmatch(text); m != nil {
+		if m := authErrorPattern.FindStringSubmatch(text); m != nil {
 			where = " (" + strings.TrimPrefix(m[1]+" at "+m[2], " at ") + ")"
 		}
 		return worded{err, "authentication failed: incorrect user name or password" + where +

@@ -8,8 +8,8 @@ import (
 	"odradek/clientlib"
 )
 
-// printGroupSums prints a summary line for each group, if the output is a terminal.
-func (s *session) printGroupSums(ctx context.Context, list []describedGroupJSON) error {
+// printGroupSummaries prints a summary line for each group, if the output is a terminal.
+func (s *session) printGroupSummaries(ctx context.Context, list []describedGroupJSON) error {
 	if s.json() || !terminal(s.cmd.OutOrStdout()) {
 		return nil
 	}
@@ -24,14 +24,14 @@ func (s *session) printGroupSums(ctx context.Context, list []describedGroupJSON)
 	starts, err := s.offsetsByPartition(ctx, clientlib.OffsetEarliest, uncommitted)
 	for i := range list {
 		if len(list[i].Offsets) > 0 {
-			s.printGroupSum(&list[i], starts)
+			s.printGroupSummary(&list[i], starts)
 		}
 	}
 	return err
 }
 
-// printGroupSum says in one line how a group is, above the table that a terminal gets.
-func (s *session) printGroupSum(d *describedGroupJSON, starts map[clientlib.TopicPartition]int64) {
+// printGroupSummary prints a one-line summary of a group, which precedes the table on a terminal.
+func (s *session) printGroupSummary(d *describedGroupJSON, starts map[clientlib.TopicPartition]int64) {
 	var behind, fresh, uncommitted int64
 	unknown, oldest := 0, -1.0
 	for i := range d.Offsets {
