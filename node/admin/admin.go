@@ -34,9 +34,9 @@ type Server struct {
 	start    atomic.Pointer[start]    // nil: nobody has said what starts here
 	hosts    atomic.Pointer[[]string] // by which browsers may ask; nil: by any
 
-	strangers atomic.Pointer[strangers] // nil: everybody may ask for everything
+	strangers atomic.Pointer[authenticator] // nil: everybody may ask for everything
 	visit     atomic.Pointer[func(user, password, host string) error]
-	places    places
+	places    connLimiter
 	ring      ring
 
 	certificates  *secure.Certificates // nil: it speaks plain text
@@ -55,7 +55,7 @@ func ListenGuarded(address string, certificates *secure.Certificates, guard Guar
 	if certificates != nil {
 		l = overTLS(l, certificates)
 	}
-	s := &Server{listener: l, certificates: certificates, places: places{open: map[net.Conn]time.Time{}}}
+	s := &Server{listener: l, certificates: certificates, places: connLimiter{open: map[net.Conn]time.Time{}}}
 	s.Protect(guard)
 	if certificates != nil {
 		s.http.ErrorLog = log.New(io.Discard, "", 0) // else each stranger's failed handshake is a line
@@ -76,7 +76,7 @@ func ListenGuarded(address string, certificates *secure.Certificates, guard Guar
 	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	mux.HandleFunc("/", s.serveConsole)
-	s.http.Handler = s.guarded(s.namedHosts(mux))
+	s.http.Handler = s.guarded(s.checkHost(mux))
 	s.http.ReadHeaderTimeout, s.http.IdleTimeout, s.http.ConnState = 10*time.Second, idleMax, s.places.changed
 	go func() {
 		if err := s.http.Serve(l); !errors.Is(err, http.ErrServerClosed) {

@@ -6,14 +6,16 @@ import (
 	"strings"
 )
 
-// cmdline answers /debug/pprof/cmdline with the program, its command and the names of its flags. Values stay away: --set may give passwords, and others scrape this listener.
+// cmdline serves /debug/pprof/cmdline with the program, its subcommand and the flag names. It omits the values, because
+// --set may contain passwords and other systems scrape this listener.
 func cmdline(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	_, _ = w.Write([]byte(strings.Join(withoutValues(os.Args), "\x00")))
 }
 
-// withoutValues cuts the values out of a command line: what follows an equals sign, and what follows a flag. Of key=value the key stays.
+// withoutValues redacts the values in a command line, which follow an equals sign or a flag. The key of a key=value
+// argument is kept.
 func withoutValues(args []string) []string {
 	out := make([]string, 0, len(args))
 	flags := false

@@ -7,14 +7,15 @@ import (
 	"odradek/node/weborigin"
 )
 
-// Console sets who answers every path that is not one of this package's.
+// Console sets the handler for all paths that this package does not serve.
 func (s *Server) Console(pages http.Handler) {
 	if s != nil {
 		s.console.Store(&pages)
 	}
 }
 
-// Hosts has browsers ask by a loopback name, or by one of these. It is for a listener of loopback.
+// Hosts restricts the Host header to loopback names and the allowed names. Use it when the listener is bound to
+// loopback.
 func (s *Server) Hosts(allowed []string) {
 	if s != nil {
 		s.hosts.Store(&allowed)
@@ -25,7 +26,8 @@ func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) {
 	switch pages := s.console.Load(); {
 	case pages != nil:
 		(*pages).ServeHTTP(w, r)
-	case !s.ready.Load() && strings.Contains(r.Header.Get("Accept"), "text/html"): // programs get two words
+	// Other clients get the plain text "not ready".
+	case !s.ready.Load() && strings.Contains(r.Header.Get("Accept"), "text/html"):
 		s.serveStart(w, r)
 	case r.URL.Path == "/":
 		http.Error(w, "not ready", http.StatusServiceUnavailable)
@@ -34,9 +36,10 @@ func (s *Server) serveConsole(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// namedHosts refuses what a web page elsewhere may have sent, after its author had its name point at this machine: the browser would let it read the answer. What says
-// nothing of records and users stays open, since supervisors ask by any name.
-func (s *Server) namedHosts(next http.Handler) http.Handler {
+// checkHost defends against DNS rebinding, where a web page has its host name resolve to this machine so that the
+// browser lets it read responses. Paths that reveal no records or users stay open, because supervisors probe them under
+// any host name.
+func (s *Server) checkHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		hosts := s.hosts.Load()
 		if hosts != nil && !public(r.URL.Path) && !weborigin.Named(r, *hosts) {

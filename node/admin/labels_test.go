@@ -9,8 +9,8 @@ import (
 	"odradek/node/metrics"
 )
 
-// Each label of /metrics is known to tell of the node alone, or not: strangers lose no alarm by one
-// that is new.
+// Every label of /metrics must be classified as describing only the node, or not. Otherwise a new label would hide its
+// series from unauthenticated scrapers, and break their alerts.
 func TestLabelsOfMetrics(t *testing.T) {
 	small, _ := metrics.Handlers(testcluster.InProcess(t, testcluster.Config{}).Node(1).Node)
 	w := httptest.NewRecorder()
@@ -19,10 +19,10 @@ func TestLabelsOfMetrics(t *testing.T) {
 	if len(found) == 0 {
 		t.Fatal(w.Body)
 	}
-	ofTheCluster := []string{"topic", "partition", "id", "address"}
+	clusterLabels := []string{"topic", "partition", "id", "address"}
 	for _, m := range found {
-		if !slices.Contains(ofTheNode, m[1]) && !slices.Contains(ofTheCluster, m[1]) {
-			t.Errorf("the label %s is new: add it to ofTheNode, unless it names what is in the cluster", m[1])
+		if !slices.Contains(nodeLabels, m[1]) && !slices.Contains(clusterLabels, m[1]) {
+			t.Errorf("the label %s is new: add it to nodeLabels, unless its values name objects in the cluster", m[1])
 		}
 	}
 }

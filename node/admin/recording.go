@@ -12,24 +12,24 @@ import (
 	"odradek/node/weborigin"
 )
 
-// ring is the flight recorder's, for who saves it.
+// ring gives downloads access to the flight recorder's ring of files.
 type ring struct {
-	dir    atomic.Pointer[string] // nil: there is none
+	dir    atomic.Pointer[string] // nil if the recorder is disabled
 	saving sync.Mutex
 }
 
-// saveMost is how long a client may take to get a recording.
-const saveMost = 15 * time.Minute
+// downloadTimeout is how long a client may take to download a recording.
+const downloadTimeout = 15 * time.Minute
 
-// Recording says where /debug/recording reads.
+// Recording sets the directory that /debug/recording reads.
 func (s *Server) Recording(o recorder.Options) {
 	if s != nil && o.MaxBytes > 0 {
 		s.ring.dir.Store(&o.Dir)
 	}
 }
 
-// serveRecording answers with the ring, or the last of it, as one file. It names every topic, group and
-// client, so other machines get it only where they have had to log in.
+// serveRecording responds with the flight recording, or its most recent part, as one file. A recording names every
+// topic, group and client, so remote clients get it only if the listener requires authentication.
 func (s *Server) serveRecording(w http.ResponseWriter, r *http.Request) {
 	dir, last := s.ring.dir.Load(), time.Duration(0)
 	var err error
@@ -50,24 +50,24 @@ func (s *Server) serveRecording(w http.ResponseWriter, r *http.Request) {
 			http.StatusTooManyRequests)
 	default:
 		defer s.ring.saving.Unlock()
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(saveMost))
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(downloadTimeout))
 		w.Header().Set("Content-Type", "application/octet-stream")
-		out := &counted{ResponseWriter: w}
-		if err := archive.SaveOwn(out, *dir, last); err != nil && out.begun {
-			panic(http.ErrAbortHandler) // the client must not take half for all
+		out := &trackingWriter{ResponseWriter: w}
+		if err := archive.SaveOwn(out, *dir, last); err != nil && out.started {
+			panic(http.ErrAbortHandler) // Abort, so that the client does not take a partial file as complete.
 		} else if err != nil {
 			http.Error(w, "no flight recording is available; see the node's log for the reason", http.StatusNotFound)
 		}
 	}
 }
 
-// counted knows whether an answer has begun.
-type counted struct {
+// trackingWriter records whether the response body has started.
+type trackingWriter struct {
 	http.ResponseWriter
-	begun bool
+	started bool
 }
 
-func (c *counted) Write(p []byte) (int, error) {
-	c.begun = true
+func (c *trackingWriter) Write(p []byte) (int, error) {
+	c.started = true
 	return c.ResponseWriter.Write(p)
 }

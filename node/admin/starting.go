@@ -14,37 +14,38 @@ import (
 	"odradek/node/weborigin"
 )
 
-// start is what is known of a node that does not serve yet.
+// start describes a node that is not ready yet.
 type start struct {
 	id    record.NodeID
 	since time.Time
 }
 
-// Starting says which node starts: people who open the console meanwhile are told what it waits for.
+// Starting records which node is starting, so that the console's address can show what the node is waiting for.
 func (s *Server) Starting(id record.NodeID) {
 	if s != nil {
 		s.start.Store(&start{id: id, since: time.Now()})
 	}
 }
 
-// waiting is what a node that starts waits for.
+// waiting returns what the starting node is waiting for.
 func (s *Server) waiting() string {
-	if ask := s.waits.Load(); ask != nil {
-		return (*ask)()
+	if waitsFor := s.waits.Load(); waitsFor != nil {
+		return (*waitsFor)()
 	}
 	return "the node is starting: recovering its logs, or waiting for a majority of the controllers"
 }
 
-// startPage is what people see of a node that starts.
+// startPage is the data of the page that browsers get while the node starts.
 type startPage struct {
-	Node  string // its number; nothing: not told
+	Node  string // the node ID, or empty if it must not be shown
 	Since time.Time
 	Waits string
 }
 
 const startStyle = `:root{color-scheme:light dark}body{font:15px/1.5 system-ui,sans-serif;margin:2rem auto;max-width:44rem;padding:0 1.2rem;overflow-wrap:anywhere}h1{font-size:1.4rem}`
 
-// startScript renews the page where it has changed, so that nobody who has it read aloud begins anew every other second.
+// startScript updates the page only where it has changed, so that a screen reader does not start over every two
+// seconds.
 const startScript = `setInterval(async () => {
   const main = document.querySelector("main");
   try {
@@ -80,24 +81,27 @@ This page refreshes automatically and opens the console when the node is ready.<
 </html>
 `))
 
-// startPolicy lets the page load nothing but itself, and have its own style and script alone.
+// startPolicy is a Content-Security-Policy that allows only the page's own style and script, and requests to the same
+// origin.
 var startPolicy = "default-src 'none'; style-src " + hashOf(startStyle) + "; script-src " + hashOf(startScript) +
 	"; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
-// upper begins a sentence.
-func upper(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+// capitalize converts the first letter to upper case.
+func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 
 func hashOf(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 }
 
-// serveStart answers people. Who is at another machine, where clients log in, is not told which nodes there are; nor is a page elsewhere whose name points here.
+// serveStart serves the start page to browsers. It hides the node IDs from remote clients if the listener requires
+// authentication, and from pages that use DNS rebinding.
 func (s *Server) serveStart(w http.ResponseWriter, r *http.Request) {
 	page := &startPage{Waits: "The node is recovering its logs, or waiting for a majority of the controllers"}
-	near := weborigin.Loopback(r.RemoteAddr)
-	if known := s.start.Load(); known != nil && (near && weborigin.Direct(r) && weborigin.Named(r, nil) || !near && s.strangers.Load() == nil) {
-		page.Node, page.Since, page.Waits = strconv.Itoa(int(known.id)), known.since, upper(s.waiting())
+	local := weborigin.Loopback(r.RemoteAddr)
+	if known := s.start.Load(); known != nil &&
+		(local && weborigin.Direct(r) && weborigin.Named(r, nil) || !local && s.strangers.Load() == nil) {
+		page.Node, page.Since, page.Waits = strconv.Itoa(int(known.id)), known.since, capitalize(s.waiting())
 	}
 	var out bytes.Buffer
 	if err := startTemplate.Execute(&out, page); err != nil {

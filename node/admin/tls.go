@@ -10,29 +10,30 @@ import (
 	"odradek/net/secure"
 )
 
-// overTLS has a listener speak TLS with the certificates as they are at each handshake. Clients show none.
+// overTLS wraps a listener in TLS, and uses the current certificates for each handshake. It does not request client
+// certificates.
 func overTLS(l net.Listener, c *secure.Certificates) net.Listener {
 	return tls.NewListener(l, &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		return c.Server(), nil
 	}})
 }
 
-// renewEvery is how often the files of certificates are looked at.
-const renewEvery = 30 * time.Second
+// renewInterval is how often the certificate files are checked for changes.
+const renewInterval = 30 * time.Second
 
-// Renew reads certificates anew when their files change, until the context ends.
+// Renew reloads the certificates when their files change, until the context is done.
 func (s *Server) Renew(ctx context.Context, log *slog.Logger) {
 	for s.certificates != nil {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(renewEvery):
+		case <-time.After(renewInterval):
 			s.certificates.Renew(log, "admin.listener")
 		}
 	}
 }
 
-// URL is where the listener is, for people.
+// URL returns the listener's address for display.
 func (s *Server) URL() string {
 	if s.certificates != nil {
 		return "https://" + s.Addr().String()

@@ -8,40 +8,41 @@ import (
 	"odradek/node/runtime"
 )
 
-// Checks sets who looks at the node for /readyz?verbose.
-func (s *Server) Checks(look func() []runtime.Check) {
+// Checks sets the function that runs the checks for /readyz?verbose.
+func (s *Server) Checks(check func() []runtime.Check) {
 	if s != nil {
-		s.checks.Store(&look)
+		s.checks.Store(&check)
 	}
 }
 
-// Waits sets who says what a node waits for that starts.
-func (s *Server) Waits(ask func() string) {
+// Waits sets the function that returns what a starting node is waiting for.
+func (s *Server) Waits(get func() string) {
 	if s != nil {
-		s.waits.Store(&ask)
+		s.waits.Store(&get)
 	}
 }
 
-// verbose answers /readyz?verbose: a line for each check, as Kubernetes' own servers write them. The status is that of /readyz, so that a probe may ask either: a partition
-// without enough replicas is told here, and is no reason to send nobody to this node.
+// verbose serves /readyz?verbose with one line per check, in the format of Kubernetes' own servers. The status code is
+// the same as for /readyz, so a probe may use either. An under-replicated partition is listed, but is no reason to take
+// the node out of service.
 func (s *Server) verbose(w http.ResponseWriter) {
 	var text strings.Builder
 	status := http.StatusServiceUnavailable
-	look := s.checks.Load()
+	check := s.checks.Load()
 	switch {
-	case look == nil:
+	case check == nil:
 		text.WriteString("[-]recovery: " + s.waiting() + "\n")
 	case !s.ready.Load():
 		text.WriteString("[-]stopping\n")
 	default:
-		for _, c := range (*look)() {
+		for _, c := range (*check)() {
 			sign := "[-]"
 			if c.Well {
 				sign = "[+]"
 			}
 			fmt.Fprintln(&text, strings.TrimSuffix(sign+c.Name+": "+c.Text, ": "))
 		}
-		if ask := s.troubles.Load(); ask == nil || len((*ask)()) == 0 {
+		if get := s.troubles.Load(); get == nil || len((*get)()) == 0 {
 			status = http.StatusOK
 		}
 	}

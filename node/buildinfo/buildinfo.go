@@ -1,4 +1,4 @@
-// Package buildinfo says which release this binary is.
+// Package buildinfo reports the version of this binary.
 package buildinfo
 
 import (
@@ -6,18 +6,19 @@ import (
 	"runtime/debug"
 )
 
-// release is set by scripts/package: -ldflags "-X odradek/node/buildinfo.release=1.2.3". Empty: what Go knows counts.
+// release is set by scripts/package with -ldflags "-X odradek/node/buildinfo.release=1.2.3". If it is empty, Go's
+// module version is used.
 var release string
 
-// Build is what the linker knows of this binary.
+// Build describes this binary.
 type Build struct {
 	Version  string
-	Revision string // of the repository; empty: not known
+	Revision string // the VCS revision, or empty if unknown
 	Go       string
 	Platform string // such as linux/amd64
 }
 
-// Get returns what is known.
+// Get returns the build information of the running binary.
 func Get() Build {
 	b := Build{Version: release, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
 	info, ok := debug.ReadBuildInfo()

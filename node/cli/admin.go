@@ -21,7 +21,7 @@ import (
 	"odradek/node/weborigin"
 )
 
-// adminSetup is how the admin listener is protected.
+// adminSetup holds the TLS and authentication settings of the admin listener.
 type adminSetup struct {
 	certificates *secure.Certificates // nil without TLS
 	guard        admin.Guard
@@ -39,23 +39,23 @@ func readAdmin(cfg *config.Node, given *settings.Settings) (a adminSetup, err er
 	if a.certificates, err = adminCertificates(given); err != nil {
 		return a, UsageError{fmt.Errorf("admin.ssl: %w", err)}
 	}
-	a.guard.Logins = asksForLogins(cfg, given.Entries())
+	a.guard.Logins = requiresAuth(cfg, given.Entries())
 	if token := given.Process("admin.token.file"); token != "" {
-		if _, err := readSecret(token, tokenLeast); err != nil {
+		if _, err := readSecret(token, minTokenLength); err != nil {
 			return a, UsageError{fmt.Errorf("admin.token.file: %w", err)}
 		}
-		a.guard.Token = func(shown string) bool { return isToken(token, shown) }
+		a.guard.Token = func(presented string) bool { return isToken(token, presented) }
 	}
 	return a, nil
 }
 
-// adminUnbound adds the fix to an error from binding admin.listener.
-func adminUnbound(err error) error {
+// adminBindError adds the fix to an error from binding admin.listener.
+func adminBindError(err error) error {
 	return fmt.Errorf("admin.listener: %w (another node may be using this address; choose a free one with "+
 		"--set admin.listener=HOST:PORT)", err)
 }
 
-// listenAdmin opens the admin listener; nil: there is none.
+// listenAdmin opens the admin listener. It returns nil if the listener is disabled.
 func listenAdmin(ctx context.Context, cfg *config.Node, a adminSetup, log *slog.Logger) (*admin.Server, error) {
 	if cfg.AdminListener == "" {
 		return nil, nil
@@ -63,16 +63,17 @@ func listenAdmin(ctx context.Context, cfg *config.Node, a adminSetup, log *slog.
 	a.guard.Log = log
 	adm, err := admin.ListenGuarded(cfg.AdminListener, a.certificates, a.guard)
 	if err != nil {
-		return nil, adminUnbound(err)
+		return nil, adminBindError(err)
 	}
 	go adm.Renew(ctx, log)
-	tellAdminOpen(log, adm, a.guard.Logins || a.guard.Token != nil, a.certificates != nil)
+	warnAdminExposed(log, adm, a.guard.Logins || a.guard.Token != nil, a.certificates != nil)
 	adm.Starting(cfg.NodeID)
 	return adm, nil
 }
 
-// tellAdminOpen says what others get who reach the admin listener, and the line that changes it.
-func tellAdminOpen(log *slog.Logger, adm *admin.Server, guarded, encrypted bool) {
+// warnAdminExposed warns if other machines can reach the admin listener without authentication or TLS, and names the
+// setting that fixes it.
+func warnAdminExposed(log *slog.Logger, adm *admin.Server, guarded, encrypted bool) {
 	switch {
 	case weborigin.Loopback(adm.Addr().String()):
 	case !guarded:
@@ -84,7 +85,8 @@ func tellAdminOpen(log *slog.Logger, adm *admin.Server, guarded, encrypted bool)
 	}
 }
 
-// adminCertificates reads those of the admin listener: its own, else the node's; nil: it has no TLS.
+// adminCertificates reads the admin listener's own certificates, or else the node's. It returns nil if the listener
+// does not use TLS.
 func adminCertificates(given *settings.Settings) (*secure.Certificates, error) {
 	own := given.Process("admin.ssl.keystore.location")
 	if given.Process("admin.ssl") != "true" {
@@ -114,32 +116,33 @@ func adminCertificates(given *settings.Settings) (*secure.Certificates, error) {
 	return secure.Read(&t)
 }
 
-// tokenLeast keeps out a token that can be guessed: tries are counted by address alone.
-const tokenLeast = 16
+// minTokenLength rules out tokens that can be guessed. It is needed because failed attempts are limited only per client
+// address.
+const minTokenLength = 16
 
-// readSecret reads a file that holds a secret of at least so many bytes, and nothing else.
-func readSecret(path string, least int) (string, error) {
+// readSecret reads a file that contains only a secret of at least minLength bytes.
+func readSecret(path string, minLength int) (string, error) {
 	text, err := textfile.Read(path, 4*security.TokenMax) // UTF-16 needs more bytes for each character.
 	if err != nil {
 		return "", err
 	}
-	if text = strings.TrimSpace(text); len(text) < least || len(text) > security.TokenMax ||
+	if text = strings.TrimSpace(text); len(text) < minLength || len(text) > security.TokenMax ||
 		strings.Contains(text, "\n") {
 		return "", fmt.Errorf("%s must contain one line of %d to %d characters, such as the output of openssl rand "+
 			"-hex 20",
-			path, least, security.TokenMax)
+			path, minLength, security.TokenMax)
 	}
 	return text, nil
 }
 
-// isToken reads the file each time: a new token counts at once.
-func isToken(path, shown string) bool {
-	token, err := readSecret(path, tokenLeast)
-	want, got := sha256.Sum256([]byte(token)), sha256.Sum256([]byte(shown))
+// isToken rereads the file on each call, so that a new token takes effect immediately.
+func isToken(path, presented string) bool {
+	token, err := readSecret(path, minTokenLength)
+	want, got := sha256.Sum256([]byte(token)), sha256.Sum256([]byte(presented))
 	return err == nil && subtle.ConstantTimeCompare(want[:], got[:]) == 1
 }
 
-// codeFlow is how the console's users log in at an identity provider; nil: they do not.
+// codeFlow returns the OIDC authorization code flow for console users, or nil if it is not configured.
 func codeFlow(given *settings.Settings, door *runtime.Door) (*oauth.CodeFlow, error) {
 	id, secret := given.Process("console.oidc.client.id"), ""
 	if id == "" {

@@ -7,16 +7,17 @@ import (
 	"strings"
 )
 
-// cgroup reads the limits that a container, or a unit of systemd, has: those of the process's control group and of all above it, in both versions of the kernel's interface.
+// cgroup reads the resource limits of a container or systemd unit from the process's control group and its ancestors.
+// It supports cgroup v1 and v2.
 type cgroup struct{ files fs.FS }
 
-// limits are the tightest ones; 0: none.
+// limits holds the tightest limits found. Zero means no limit.
 type limits struct {
-	processors float64 // time of so many
-	memory     int64   // bytes
+	cpus   float64 // the CPU quota, in cores
+	memory int64   // bytes
 }
 
-// limits asks the kernel. What cannot be read limits nothing.
+// limits reads the limits from the kernel. A file that cannot be read imposes no limit.
 func (c *cgroup) limits() (out limits) {
 	text, _ := fs.ReadFile(c.files, "proc/self/cgroup")
 	for line := range strings.Lines(string(text)) {
@@ -34,7 +35,8 @@ func (c *cgroup) limits() (out limits) {
 	return out
 }
 
-// read takes the limits of one group into account. Within a container its path may be the host's, which is not there: the root then is the container's own.
+// read applies the limits of one group. Inside a container, the path may be the host's and not exist. The root group is
+// then the container's own.
 func (c *cgroup) read(out *limits, controllers, dir string) {
 	at := func(controller, name string) []string {
 		text, _ := fs.ReadFile(c.files, path.Join("sys/fs/cgroup", controller, dir, name))
@@ -43,36 +45,36 @@ func (c *cgroup) read(out *limits, controllers, dir string) {
 	switch names := "," + controllers + ","; {
 	case controllers == "":
 		if quota := at("", "cpu.max"); len(quota) == 2 {
-			out.time(quota[0], quota[1])
+			out.applyCPU(quota[0], quota[1])
 		}
-		if most := at("", "memory.max"); len(most) == 1 {
-			out.bytes(most[0])
+		if limit := at("", "memory.max"); len(limit) == 1 {
+			out.applyMemory(limit[0])
 		}
 	case strings.Contains(names, ",cpu,"):
 		quota, period := at("cpu", "cpu.cfs_quota_us"), at("cpu", "cpu.cfs_period_us")
 		if len(quota) == 1 && len(period) == 1 {
-			out.time(quota[0], period[0])
+			out.applyCPU(quota[0], period[0])
 		}
 	case strings.Contains(names, ",memory,"):
-		if most := at("memory", "memory.limit_in_bytes"); len(most) == 1 {
-			out.bytes(most[0])
+		if limit := at("memory", "memory.limit_in_bytes"); len(limit) == 1 {
+			out.applyMemory(limit[0])
 		}
 	}
 }
 
-func (l *limits) time(quota, period string) {
-	used, err := strconv.ParseFloat(quota, 64) // max and -1 are no limit
-	of, wrong := strconv.ParseFloat(period, 64)
-	if err != nil || wrong != nil || used <= 0 || of <= 0 {
+func (l *limits) applyCPU(quota, period string) {
+	quotaTime, err := strconv.ParseFloat(quota, 64) // "max" and -1 mean no limit.
+	periodTime, periodErr := strconv.ParseFloat(period, 64)
+	if err != nil || periodErr != nil || quotaTime <= 0 || periodTime <= 0 {
 		return
 	}
-	if share := used / of; l.processors == 0 || share < l.processors {
-		l.processors = share
+	if share := quotaTime / periodTime; l.cpus == 0 || share < l.cpus {
+		l.cpus = share
 	}
 }
 
-func (l *limits) bytes(most string) {
-	n, err := strconv.ParseInt(most, 10, 64)
+func (l *limits) applyMemory(limit string) {
+	n, err := strconv.ParseInt(limit, 10, 64)
 	if err != nil || n <= 0 || n >= unlimited {
 		return
 	}
@@ -81,5 +83,5 @@ func (l *limits) bytes(most string) {
 	}
 }
 
-// unlimited is what version 1 of the interface says where there is no limit, or more.
+// unlimited is the lower bound of the values that cgroup v1 reports when there is no limit.
 const unlimited = 1 << 60

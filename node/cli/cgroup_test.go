@@ -9,7 +9,8 @@ import (
 	"testing/fstest"
 )
 
-// The tightest limit of all groups above the process holds, in both versions of the interface, and another one as soon as it is set.
+// The tightest limit among the process's group and its ancestors applies, in cgroup v1 and v2. A changed limit is seen
+// immediately.
 func TestLimitsOfContainers(t *testing.T) {
 	file := func(text string) *fstest.MapFile { return &fstest.MapFile{Data: []byte(text)} }
 	files := fstest.MapFS{"proc/self/cgroup": file("0::/kube/pod/c\n"), "sys/fs/cgroup/kube/pod/c/cpu.max": file("max 100000\n"), "sys/fs/cgroup/kube/pod/cpu.max": file("250000 100000\n"),
@@ -32,13 +33,13 @@ func TestLimitsOfContainers(t *testing.T) {
 		share float64
 		want  int
 	}{{8, 0, 8}, {8, 2.5, 3}, {8, 0.5, 2}, {1, 0, 2}, {4, 6, 4}} {
-		if got := processors(c.may, c.share); got != c.want {
-			t.Errorf("%d processors, time of %g: %d, want %d", c.may, c.share, got, c.want)
+		if got := maxProcs(c.may, c.share); got != c.want {
+			t.Errorf("%d CPUs with a quota of %g: got %d, want %d", c.may, c.share, got, c.want)
 		}
 	}
 }
 
-// What Go may use follows the limits while the process runs.
+// The Go runtime's limits follow the container's limits while the process runs.
 func TestTunedToLimits(t *testing.T) {
 	for _, name := range []string{"GOMAXPROCS", "GOMEMLIMIT"} {
 		if os.Getenv(name) != "" {
@@ -56,11 +57,12 @@ func TestTunedToLimits(t *testing.T) {
 	}{{"1000000000", 800_000_000}, {"2000000000", 1_600_000_000}, {"max", math.MaxInt64}} {
 		group["sys/fs/cgroup/memory.max"] = &fstest.MapFile{Data: []byte(c.said)}
 		if tuned.tune(); debug.SetMemoryLimit(-1) != c.want {
-			t.Errorf("memory.max is %s: Go may use %d bytes, want %d", c.said, debug.SetMemoryLimit(-1), c.want)
+			t.Errorf("memory.max is %s: the memory limit is %d bytes, want %d", c.said, debug.SetMemoryLimit(-1),
+				c.want)
 		}
 	}
 	group["sys/fs/cgroup/cpu.max"] = &fstest.MapFile{Data: []byte("100000 100000")}
-	if tuned.tune(); runtime.GOMAXPROCS(0) != processorsLeast {
-		t.Errorf("%d processors for Go code, want %d", runtime.GOMAXPROCS(0), processorsLeast)
+	if tuned.tune(); runtime.GOMAXPROCS(0) != minProcs {
+		t.Errorf("GOMAXPROCS is %d, want %d", runtime.GOMAXPROCS(0), minProcs)
 	}
 }

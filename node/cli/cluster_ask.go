@@ -16,36 +16,36 @@ import (
 	"odradek/node/system"
 )
 
-// clusterSocket is where the command that runs a local cluster hears others, in its directory. Who
-// may write there may ask.
+// clusterSocket is the control socket in a local cluster's directory. The process that runs the cluster listens on it.
+// Anyone with write access to it may send requests.
 const clusterSocket = "cluster.sock"
 
 const (
-	// askTime bounds one question with its answer; what it begins may take longer.
-	askTime = 5 * time.Second
-	// askBytes bounds a question, and an answer.
-	askBytes = 64 << 10
+	// controlTimeout bounds one request and its response. The operation that the request starts may take longer.
+	controlTimeout = 5 * time.Second
+	// controlMaxBytes bounds the size of a request or response.
+	controlMaxBytes = 64 << 10
 )
 
-// errNoCluster is the outcome of asking in a directory whose cluster does not run.
+// errNoCluster means that the cluster in a directory is not running.
 var errNoCluster = errors.New("no local cluster is running in this directory")
 
-// clusterAsk is what odradek cluster start and stop ask of the command that runs the cluster.
-type clusterAsk struct {
-	Do    string `json:"do"` // start, stop
+// controlRequest is what odradek cluster start and stop send to the process that runs the cluster.
+type controlRequest struct {
+	Do    string `json:"do"` // "start" or "stop"
 	Nodes []int  `json:"nodes"`
 
-	answer chan clusterAnswer
+	response chan controlResponse
 }
 
-// clusterAnswer says which processes are started, or told to end.
-type clusterAnswer struct {
-	Processes map[int]int `json:"processes"` // by the node's id
-	Already   []int       `json:"already"`   // nodes that ran, or did not run, before
+// controlResponse lists the processes that were started or signaled to stop.
+type controlResponse struct {
+	Processes map[int]int `json:"processes"` // process IDs by node ID
+	Already   []int       `json:"already"`   // nodes that were already in the requested state
 	Error     string      `json:"error,omitempty"`
 }
 
-// lockCluster sees to it that one command runs a directory's cluster, until the file is closed.
+// lockCluster ensures that only one process runs the cluster in a directory. Closing the file releases the lock.
 func lockCluster(data string) (*os.File, error) {
 	dir, err := os.Open(data)
 	if err != nil {
@@ -59,22 +59,23 @@ func lockCluster(data string) (*os.File, error) {
 	return dir, nil
 }
 
-// reachable is a short path to the socket: the kernel takes none of more than 107 bytes.
-func reachable(data string) (path string, done func(), err error) {
+// socketPath returns a short path to the socket, because the kernel limits it to 107 bytes.
+func socketPath(data string) (path string, done func(), err error) {
 	dir, done, err := system.ShortPath(data)
 	return filepath.Join(dir, clusterSocket), done, err
 }
 
-// listen hears other commands until the returned function is called. A cluster runs without it, too.
+// listen accepts control requests until the returned function is called. If it cannot listen, the cluster still runs.
 func (c *clusterRun) listen(ctx context.Context) (stop func()) {
-	path, done, err := reachable(c.data)
+	path, done, err := socketPath(c.data)
 	if err == nil {
 		defer done()
-		_ = os.Remove(filepath.Join(c.data, clusterSocket)) // of one that was killed: the lock is ours
+		// A killed process may have left it. This process holds the lock.
+		_ = os.Remove(filepath.Join(c.data, clusterSocket))
 		var l net.Listener
 		if l, err = net.Listen("unix", path); err == nil {
-			l.(*net.UnixListener).SetUnlinkOnClose(false) // that path is gone by then
-			go c.hear(ctx, l)
+			l.(*net.UnixListener).SetUnlinkOnClose(false) // The short path is no longer valid at close.
+			go c.acceptControl(ctx, l)
 			return func() { l.Close(); _ = os.Remove(filepath.Join(c.data, clusterSocket)) }
 		}
 	}
@@ -83,7 +84,7 @@ func (c *clusterRun) listen(ctx context.Context) (stop func()) {
 	return func() {}
 }
 
-func (c *clusterRun) hear(ctx context.Context, l net.Listener) {
+func (c *clusterRun) acceptControl(ctx context.Context, l net.Listener) {
 	for {
 		nc, err := l.Accept()
 		if err != nil {
@@ -91,34 +92,34 @@ func (c *clusterRun) hear(ctx context.Context, l net.Listener) {
 		}
 		go func() {
 			defer nc.Close()
-			_ = nc.SetDeadline(time.Now().Add(askTime))
-			ask := &clusterAsk{answer: make(chan clusterAnswer, 1)}
-			if err := json.NewDecoder(io.LimitReader(nc, askBytes)).Decode(ask); err != nil {
+			_ = nc.SetDeadline(time.Now().Add(controlTimeout))
+			req := &controlRequest{response: make(chan controlResponse, 1)}
+			if err := json.NewDecoder(io.LimitReader(nc, controlMaxBytes)).Decode(req); err != nil {
 				return
 			}
 			select {
-			case c.asks <- ask:
-				_ = json.NewEncoder(nc).Encode(<-ask.answer)
+			case c.asks <- req:
+				_ = json.NewEncoder(nc).Encode(<-req.response)
 			case <-ctx.Done():
 			}
 		}()
 	}
 }
 
-// do starts nodes that have ended, or tells some to end.
-func (c *clusterRun) do(ask *clusterAsk) clusterAnswer {
-	out := clusterAnswer{Processes: map[int]int{}}
+// handleControl restarts nodes that have exited, or signals nodes to stop.
+func (c *clusterRun) handleControl(req *controlRequest) controlResponse {
+	out := controlResponse{Processes: map[int]int{}}
 	if c.ending {
 		out.Error = "the cluster is shutting down"
 		return out
 	}
 	for _, n := range c.plan.Nodes {
-		if !slices.Contains(ask.Nodes, n.ID) {
+		if !slices.Contains(req.Nodes, n.ID) {
 			continue
 		}
 		node := c.nodes[n.ID]
 		runs := node != nil && !node.ended
-		if runs == (ask.Do == "start") {
+		if runs == (req.Do == "start") {
 			out.Already = append(out.Already, n.ID)
 			continue
 		}
@@ -138,14 +139,14 @@ func (c *clusterRun) do(ask *clusterAsk) clusterAnswer {
 	return out
 }
 
-// askCluster asks the command that runs a directory's cluster.
-func askCluster(ctx context.Context, data string, ask clusterAsk) (out clusterAnswer, err error) {
-	path, done, err := reachable(data)
+// sendControl sends a request to the process that runs the cluster in a directory.
+func sendControl(ctx context.Context, data string, req controlRequest) (out controlResponse, err error) {
+	path, done, err := socketPath(data)
 	if err != nil {
 		return out, err
 	}
 	defer done()
-	nc, err := (&net.Dialer{Timeout: askTime}).DialContext(ctx, "unix", path)
+	nc, err := (&net.Dialer{Timeout: controlTimeout}).DialContext(ctx, "unix", path)
 	if system.Refused(err) || errors.Is(err, os.ErrNotExist) {
 		return out, errNoCluster
 	}
@@ -153,11 +154,11 @@ func askCluster(ctx context.Context, data string, ask clusterAsk) (out clusterAn
 		return out, err
 	}
 	defer nc.Close()
-	_ = nc.SetDeadline(time.Now().Add(askTime))
-	if err := json.NewEncoder(nc).Encode(ask); err != nil {
+	_ = nc.SetDeadline(time.Now().Add(controlTimeout))
+	if err := json.NewEncoder(nc).Encode(req); err != nil {
 		return out, err
 	}
-	if err := json.NewDecoder(io.LimitReader(nc, askBytes)).Decode(&out); err != nil {
+	if err := json.NewDecoder(io.LimitReader(nc, controlMaxBytes)).Decode(&out); err != nil {
 		return out, fmt.Errorf("the process that runs the local cluster did not respond: %w", err)
 	}
 	if out.Error != "" {

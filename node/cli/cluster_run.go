@@ -40,7 +40,7 @@ type clusterRun struct {
 	log     io.Writer
 	nodes   map[int]*clusterNode // by id, those that have ended, too
 	exits   chan *clusterNode
-	asks    chan *clusterAsk
+	asks    chan *controlRequest
 	running int
 	serves  bool // all have served at the same time
 	ending  bool
@@ -75,7 +75,7 @@ func runCluster(ctx context.Context, c *clusterRun) error {
 	// Linux ends a node when the thread that started it ends: it must be one that lasts as long as this process runs the cluster.
 	runtimego.LockOSThread()
 	defer runtimego.UnlockOSThread()
-	c.nodes, c.exits, c.asks = map[int]*clusterNode{}, make(chan *clusterNode, nodesMax), make(chan *clusterAsk)
+	c.nodes, c.exits, c.asks = map[int]*clusterNode{}, make(chan *clusterNode, nodesMax), make(chan *controlRequest)
 	asking, give := context.WithCancel(ctx)
 	defer give()
 	defer c.listen(asking)()
@@ -108,7 +108,7 @@ func runCluster(ctx context.Context, c *clusterRun) error {
 		case n := <-c.exits:
 			c.hasEnded(n)
 		case ask := <-c.asks:
-			ask.answer <- c.do(ask)
+			ask.response <- c.handleControl(ask)
 		}
 	}
 	return c.outcome()

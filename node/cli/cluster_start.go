@@ -21,10 +21,11 @@ import (
 	"odradek/node/system"
 )
 
-// clusterData is where a local cluster lies if nothing is said.
+// clusterData is the default directory of a local cluster.
 const clusterData = "odradek-cluster"
 
-// dataFlag is what a command needs that is about the cluster in a directory.
+// dataFlag returns the shell-quoted --data flag that selects a cluster's directory, or nothing for the default
+// directory.
 func dataFlag(data string) string {
 	if data == clusterData {
 		return ""
@@ -35,12 +36,12 @@ func dataFlag(data string) string {
 	return " --data " + data
 }
 
-// clusterCall is what cluster start and stop are called with.
-type clusterCall struct {
+// clusterArgs holds the parsed arguments of cluster start and cluster stop.
+type clusterArgs struct {
 	cmd   *cobra.Command
 	data  string
 	plan  *plan
-	nodes []int // all where none is named
+	nodes []int // all nodes if none is named
 	named bool
 }
 
@@ -64,16 +65,16 @@ stops them when you press Ctrl-C.`,
 	cmd.Flags().Var(quantity.DurationFlag(&within, time.Minute), "timeout",
 		"time to wait for the nodes to become ready")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		c, err := clusterCalled(cmd, data, args)
+		c, err := parseClusterArgs(cmd, data, args)
 		if err != nil {
 			return err
 		}
 		if err := checkSet(set); err != nil {
 			return UsageError{err}
 		}
-		answer, err := askCluster(cmd.Context(), data, clusterAsk{Do: "start", Nodes: c.nodes})
+		response, err := sendControl(cmd.Context(), data, controlRequest{Do: "start", Nodes: c.nodes})
 		if errors.Is(err, errNoCluster) {
-			return c.runAlone(set)
+			return c.runInForeground(set)
 		}
 		if err != nil {
 			return err
@@ -82,7 +83,7 @@ stops them when you press Ctrl-C.`,
 			fmt.Fprintln(cmd.ErrOrStderr(),
 				"--set is ignored, because the cluster is already running with its own settings")
 		}
-		return c.awaitStarted(cmd.Context(), answer, within)
+		return c.awaitStarted(cmd.Context(), response, within)
 	}
 	return cmd
 }
@@ -98,24 +99,24 @@ func clusterStop() *cobra.Command {
 	}
 	cmd.Flags().StringVar(&data, "data", clusterData, "data directory of the local cluster")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		c, err := clusterCalled(cmd, data, args)
+		c, err := parseClusterArgs(cmd, data, args)
 		if err != nil {
 			return err
 		}
-		answer, err := askCluster(cmd.Context(), data, clusterAsk{Do: "stop", Nodes: c.nodes})
+		response, err := sendControl(cmd.Context(), data, controlRequest{Do: "stop", Nodes: c.nodes})
 		if errors.Is(err, errNoCluster) {
 			return fmt.Errorf("the cluster in %s is not running", data)
 		}
 		if err != nil {
 			return err
 		}
-		return c.awaitStopped(cmd.Context(), answer)
+		return c.awaitStopped(cmd.Context(), response)
 	}
 	return cmd
 }
 
-// clusterCalled reads which nodes of which cluster are meant.
-func clusterCalled(cmd *cobra.Command, data string, args []string) (*clusterCall, error) {
+// parseClusterArgs determines the cluster and the nodes that the arguments select.
+func parseClusterArgs(cmd *cobra.Command, data string, args []string) (*clusterArgs, error) {
 	if strings.TrimSpace(data) == "" {
 		return nil, UsageError{errors.New("--data is empty; give it a value or omit it (check for an unset shell " +
 			"variable)")}
@@ -128,7 +129,7 @@ func clusterCalled(cmd *cobra.Command, data string, args []string) (*clusterCall
 	if err != nil {
 		return nil, err
 	}
-	c := &clusterCall{cmd: cmd, data: data, plan: p, named: len(args) > 0}
+	c := &clusterArgs{cmd: cmd, data: data, plan: p, named: len(args) > 0}
 	for _, arg := range args {
 		for text := range strings.SplitSeq(arg, ",") {
 			id, err := strconv.Atoi(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(text)), "n"))
@@ -148,27 +149,27 @@ func clusterCalled(cmd *cobra.Command, data string, args []string) (*clusterCall
 	return c, nil
 }
 
-func (c *clusterCall) say(format string, args ...any) {
+func (c *clusterArgs) printf(format string, args ...any) {
 	fmt.Fprintf(c.cmd.ErrOrStderr(), format+"\n", args...)
 }
 
-// runAlone runs nodes of a cluster that nobody runs.
-func (c *clusterCall) runAlone(set []string) error {
+// runInForeground runs the nodes in this process's foreground, when the cluster is not running.
+func (c *clusterArgs) runInForeground(set []string) error {
 	exe, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	c.say("the cluster in %s was not running; running it in the foreground until you press Ctrl-C", c.data)
+	c.printf("the cluster in %s was not running; running it in the foreground until you press Ctrl-C", c.data)
 	if voters := min(len(c.plan.Nodes), votersMax); c.voters() <= voters/2 {
-		c.say("waiting for a majority of the controllers (%d of %d); to start the other nodes, run odradek cluster "+
+		c.printf("waiting for a majority of the controllers (%d of %d); to start the other nodes, run odradek cluster "+
 			"start%s in another terminal", voters/2+1, voters, dataFlag(c.data))
 	}
 	return runCluster(c.cmd.Context(), &clusterRun{plan: c.plan, only: c.nodes, data: c.data, set: set,
 		command: []string{exe, "serve"}, out: c.cmd.OutOrStdout(), log: c.cmd.ErrOrStderr()})
 }
 
-// voters counts the controllers among the nodes that are meant.
-func (c *clusterCall) voters() (n int) {
+// voters counts the controllers among the selected nodes.
+func (c *clusterArgs) voters() (n int) {
 	for _, node := range c.plan.Nodes {
 		if node.Controller != 0 && slices.Contains(c.nodes, node.ID) {
 			n++
@@ -177,20 +178,20 @@ func (c *clusterCall) voters() (n int) {
 	return n
 }
 
-// awaitStarted returns when the nodes serve that were started.
-func (c *clusterCall) awaitStarted(ctx context.Context, answer clusterAnswer, within time.Duration) error {
+// awaitStarted waits until the started nodes are ready.
+func (c *clusterArgs) awaitStarted(ctx context.Context, response controlResponse, within time.Duration) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if len(answer.Processes) == 0 && !c.named {
-		c.say("all nodes are already running")
+	if len(response.Processes) == 0 && !c.named {
+		c.printf("all nodes are already running")
 	}
 	client := http.Client{Timeout: time.Second}
 	until := time.Now().Add(within)
 	for _, n := range c.plan.Nodes {
-		process, started := answer.Processes[n.ID]
+		process, started := response.Processes[n.ID]
 		if !started {
-			if c.named && slices.Contains(answer.Already, n.ID) {
-				c.say("node %d is already running", n.ID)
+			if c.named && slices.Contains(response.Already, n.ID) {
+				c.printf("node %d is already running", n.ID)
 			}
 			continue
 		}
@@ -203,19 +204,19 @@ func (c *clusterCall) awaitStarted(ctx context.Context, answer clusterAnswer, wi
 				return fmt.Errorf("node %d exited during startup; its log is %s, which ends with:\n%s", n.ID, log,
 					tail(log))
 			case time.Now().After(until):
-				return fmt.Errorf("node %d is running, but is not ready after %v: %s", n.ID, within, whyNot(ctx,
+				return fmt.Errorf("node %d is running, but is not ready after %v: %s", n.ID, within, notReadyReason(ctx,
 					&client, n.Admin))
 			}
 			time.Sleep(readyEvery)
 		}
-		c.say("node %d is ready: process %d, clients 127.0.0.1:%d, admin http://127.0.0.1:%d, log %s", n.ID, process,
+		c.printf("node %d is ready: process %d, clients 127.0.0.1:%d, admin http://127.0.0.1:%d, log %s", n.ID, process,
 			n.Broker, n.Admin, log)
 	}
 	return nil
 }
 
-// whyNot is what a node tells of why it is not ready.
-func whyNot(ctx context.Context, client *http.Client, port int) string {
+// notReadyReason returns the failed checks from a node's /readyz?verbose.
+func notReadyReason(ctx context.Context, client *http.Client, port int) string {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/readyz?verbose", port), nil)
 	if err != nil {
 		return err.Error()
@@ -225,26 +226,26 @@ func whyNot(ctx context.Context, client *http.Client, port int) string {
 		return err.Error()
 	}
 	defer resp.Body.Close()
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, askBytes))
-	var wrong []string
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, controlMaxBytes))
+	var failed []string
 	for line := range strings.Lines(string(text)) {
 		if line, ok := strings.CutPrefix(strings.TrimSpace(line), "[-]"); ok {
-			wrong = append(wrong, line)
+			failed = append(failed, line)
 		}
 	}
-	return strings.Join(wrong, "; ")
+	return strings.Join(failed, "; ")
 }
 
-// awaitStopped returns when the nodes are gone that were told to end.
-func (c *clusterCall) awaitStopped(ctx context.Context, answer clusterAnswer) error {
+// awaitStopped waits until the signaled nodes have exited.
+func (c *clusterArgs) awaitStopped(ctx context.Context, response controlResponse) error {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	until := time.Now().Add(killAfter)
 	for _, id := range c.nodes {
-		process, told := answer.Processes[id]
-		if !told {
+		process, signaled := response.Processes[id]
+		if !signaled {
 			if c.named {
-				c.say("node %d is not running", id)
+				c.printf("node %d is not running", id)
 			}
 			continue
 		}
@@ -254,7 +255,7 @@ func (c *clusterCall) awaitStopped(ctx context.Context, answer clusterAnswer) er
 			}
 			time.Sleep(readyEvery)
 		}
-		c.say("node %d is stopped", id)
+		c.printf("node %d is stopped", id)
 	}
 	return nil
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// called runs a command that is about a local cluster.
-func called(t *testing.T, cmd *cobra.Command, args ...string) (said string, err error) {
+// runCommand runs a command for a local cluster and returns its output.
+func runCommand(t *testing.T, cmd *cobra.Command, args ...string) (said string, err error) {
 	t.Helper()
 	log := new(output)
 	cmd.SetArgs(args)
@@ -26,7 +26,8 @@ func called(t *testing.T, cmd *cobra.Command, args ...string) (said string, err 
 	return log.String(), err
 }
 
-// TestClusterStart: a node that was killed is back with one command, under its id and ports; one that is stopped is no failure.
+// TestClusterStart checks that one command restarts a killed node with its ID and ports, and that stopping a node does
+// not count as a failure.
 func TestClusterStart(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "c")
 	end, _, log := localCluster(t, data)
@@ -40,7 +41,7 @@ func TestClusterStart(t *testing.T) {
 	next := "next: odradek cluster start 3 --data " + data
 	for deadline := time.Now().Add(time.Minute); !strings.Contains(log.String(), next); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("nobody says how to start it again:\n%s", log)
+			t.Fatalf("the output does not show how to restart the node:\n%s", log)
 		}
 	}
 	for _, c := range []struct {
@@ -54,36 +55,37 @@ func TestClusterStart(t *testing.T) {
 		{clusterStop(), "2", "node 2 is not running"},
 		{clusterStart(), "1,2", "node 2 is ready"},
 	} {
-		said, err := called(t, c.cmd, c.node, "--data", data)
-		if err != nil || !strings.Contains(said, c.want) {
-			t.Fatalf("%s %s: %v, want %q\n%s", c.cmd.Name(), c.node, err, c.want, said)
+		output, err := runCommand(t, c.cmd, c.node, "--data", data)
+		if err != nil || !strings.Contains(output, c.want) {
+			t.Fatalf("%s %s: %v, want %q\n%s", c.cmd.Name(), c.node, err, c.want, output)
 		}
 	}
 	if text, err := os.ReadFile(filepath.Join(data, "n3.log")); err != nil || strings.Count(string(text), "Odradek is ready") != 2 {
-		t.Errorf("node 3 did not begin twice (%v):\n%s", err, text)
+		t.Errorf("node 3 did not start twice (%v):\n%s", err, text)
 	}
 	if _, err := planFor(data, 3); err != nil {
 		t.Error(err)
 	}
 	if err := runCluster(context.Background(), &clusterRun{plan: p, data: data,
 		log: new(output)}); err == nil || !strings.Contains(err.Error(), "is already running") {
-		t.Errorf("the same cluster a second time: %v", err)
+		t.Errorf("running the same cluster twice: %v", err)
 	}
 	if err := end(); err != nil {
-		t.Errorf("all its nodes were there: %v", err)
+		t.Errorf("stopping the cluster with all nodes up: %v", err)
 	}
 }
 
-// TestClusterRemembered: a cluster that nobody runs goes on with the nodes that are named, and a command ends all of it.
-func TestClusterRemembered(t *testing.T) {
+// TestClusterResumes checks that a stopped cluster resumes with the named nodes, and that one command stops all of
+// them.
+func TestClusterResumes(t *testing.T) {
 	t.Setenv(actAs, "node")
 	data := t.TempDir()
 	if _, err := planFor(data, 3); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := called(t, clusterStop(), "--data", data); err == nil || !strings.Contains(err.Error(),
+	if _, err := runCommand(t, clusterStop(), "--data", data); err == nil || !strings.Contains(err.Error(),
 		"is not running") {
-		t.Errorf("nothing is stopped: %v", err)
+		t.Errorf("stopping a cluster that is not running: %v", err)
 	}
 	done, log := make(chan error, 1), new(output)
 	go func() {
@@ -95,38 +97,40 @@ func TestClusterRemembered(t *testing.T) {
 	}()
 	for deadline := time.Now().Add(2 * time.Minute); !strings.Contains(log.String(), "bootstrap "); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("two of three do not serve:\n%s", log)
+			t.Fatalf("two of three nodes did not become ready:\n%s", log)
 		}
 	}
 	if strings.Contains(log.String(), "node 3: process") {
-		t.Errorf("node 3 was not asked for:\n%s", log)
+		t.Errorf("node 3 started although it was not named:\n%s", log)
 	}
-	if said, err := called(t, clusterStop(), "--data", data); err != nil || !strings.Contains(said, "node 1 is stopped\nnode 2 is stopped") {
-		t.Errorf("%v\n%s", err, said)
+	if output, err := runCommand(t, clusterStop(), "--data", data); err != nil ||
+		!strings.Contains(output, "node 1 is stopped\nnode 2 is stopped") {
+		t.Errorf("%v\n%s", err, output)
 	}
 	if err := <-done; err != nil {
 		t.Errorf("%v\n%s", err, log)
 	}
 }
 
-// TestClusterCalled: what cannot be meant is named.
-func TestClusterCalled(t *testing.T) {
+// TestClusterArgs checks that errors name the invalid argument.
+func TestClusterArgs(t *testing.T) {
 	data := t.TempDir()
-	if _, err := called(t, clusterStart(), "3", "--data", data); err == nil || !strings.Contains(err.Error(), "there is no local cluster in") {
+	if _, err := runCommand(t, clusterStart(), "3", "--data", data); err == nil ||
+		!strings.Contains(err.Error(), "there is no local cluster in") {
 		t.Errorf("no cluster: %v", err)
 	}
 	if _, err := planFor(data, 2); err != nil {
 		t.Fatal(err)
 	}
 	for _, node := range []string{"3", "0", "x", ""} {
-		if _, err := called(t, clusterStop(), node, "--data", data); err == nil || !strings.Contains(err.Error(),
+		if _, err := runCommand(t, clusterStop(), node, "--data", data); err == nil || !strings.Contains(err.Error(),
 			"expected a number from 1 to 2") {
 			t.Errorf("node %q: %v", node, err)
 		}
 	}
 	for data, want := range map[string]string{"it's here": ` --data 'it'\''s here'`, "{a,b}": " --data '{a,b}'"} {
 		if got := dataFlag(data); got != want {
-			t.Errorf("%s is no shell's word", got)
+			t.Errorf("%s is not quoted correctly for a shell", got)
 		}
 	}
 }

@@ -19,19 +19,19 @@ import (
 	"odradek/node/settings"
 )
 
-// findings are the outcome of odradek doctor where something is wrong.
+// findings is the error of odradek doctor when checks fail. Its value is their number.
 type findings int
 
 func (f findings) Error() string { return fmt.Sprintf("failed checks: %d", int(f)) }
 
-// ExitCode is that of odradek cluster health for a cluster that is not healthy.
+// ExitCode returns the code that odradek cluster health uses for an unhealthy cluster.
 func (f findings) ExitCode() int { return 10 }
 
-// doctorFlags are those of odradek doctor.
+// doctorFlags holds the flags of odradek doctor.
 type doctorFlags struct {
 	serveFlags
 	output string
-	join   string // HOST:PORT; empty: this machine is looked at
+	join   string // HOST:PORT, or empty to check this machine
 	client join.Settings
 }
 
@@ -71,7 +71,7 @@ The exit code is 0 if all checks pass, 10 if a check fails, and 3 if the broker 
 			if err := f.files(cmd, args); err != nil {
 				return UsageError{err}
 			}
-			list, err := f.look(cmd)
+			list, err := f.check(cmd)
 			if err != nil {
 				return err
 			}
@@ -95,11 +95,11 @@ The exit code is 0 if all checks pass, 10 if a check fails, and 3 if the broker 
 	return cmd
 }
 
-// joinTimeout is enough for a broker that serves: a person waits.
+// joinTimeout is short because the command is interactive. It is enough for a healthy broker.
 const joinTimeout = 5 * time.Second
 
-// files says which file is the node's, and which a client's: with --join and an argument, --config is
-// a client's, as for other commands that ask a cluster.
+// files decides which file configures the node and which the client. With --join and an argument, --config is the
+// client's file, as in other commands that connect to a cluster.
 func (f *doctorFlags) files(cmd *cobra.Command, args []string) error {
 	if f.join == "" {
 		if cmd.Flags().Changed("join") {
@@ -122,14 +122,14 @@ func (f *doctorFlags) files(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// look looks at the machine, or at the way into a cluster.
-func (f *doctorFlags) look(cmd *cobra.Command) ([]doctor.Finding, error) {
+// check checks this machine or, with --join, whether the node can join a cluster.
+func (f *doctorFlags) check(cmd *cobra.Command) ([]doctor.Finding, error) {
 	if f.join == "" {
 		given, cfg, err := f.gather()
 		if err != nil {
 			return nil, UsageError{err}
 		}
-		list := doctor.Look(&doctor.Patient{Config: cfg, Entries: given.Entries()})
+		list := doctor.Run(&doctor.Target{Config: cfg, Entries: given.Entries()})
 		list = append(list, doctor.ObjectStore(cmd.Context(), cfg)...)
 		return withRejections(list, f.dryRun(given, cfg)), nil
 	}
@@ -177,12 +177,12 @@ func (f *doctorFlags) dryRunJoin(node *join.Node, id string) (errs []error) {
 	return append(errs, f.dryRun(node.Given, node.Config)...)
 }
 
-// unreachable is the outcome where the cluster cannot be asked.
+// unreachable is the error when the cluster cannot be queried.
 type unreachable struct{ error }
 
 func (u unreachable) Unwrap() error { return u.error }
 
-// ExitCode is that of other commands that ask a cluster.
+// ExitCode returns the same codes as other commands that connect to a cluster.
 func (u unreachable) ExitCode() int {
 	if errors.Is(u.error, join.ErrLogin) {
 		return 4
@@ -191,10 +191,10 @@ func (u unreachable) ExitCode() int {
 }
 
 func report(out io.Writer, list []doctor.Finding, asJSON bool) error {
-	wrong := 0
+	failed := 0
 	for _, f := range list {
 		if !f.Well {
-			wrong++
+			failed++
 		}
 	}
 	if asJSON {
@@ -215,8 +215,8 @@ func report(out io.Writer, list []doctor.Finding, asJSON bool) error {
 			}
 		}
 	}
-	if wrong > 0 {
-		return findings(wrong)
+	if failed > 0 {
+		return findings(failed)
 	}
 	return nil
 }

@@ -13,8 +13,8 @@ import (
 	"odradek/node/freeport"
 )
 
-// askDoctor runs the command, and returns what it prints and its exit code.
-func askDoctor(t *testing.T, args ...string) (string, int) {
+// runDoctor runs the command, and returns its output and exit code.
+func runDoctor(t *testing.T, args ...string) (string, int) {
 	t.Helper()
 	cmd, out := Doctor(), new(output)
 	cmd.SilenceErrors, cmd.SilenceUsage = true, true
@@ -34,7 +34,7 @@ func askDoctor(t *testing.T, args ...string) (string, int) {
 	return err.Error(), 1
 }
 
-// The exit code says whether anything stands in the way, and JSON has the findings as without --join.
+// The exit code shows whether anything prevents the join, and the JSON output has the same format as without --join.
 func TestDoctorJoin(t *testing.T) {
 	free, err := freeport.Addresses(1)
 	if err != nil {
@@ -47,21 +47,22 @@ func TestDoctorJoin(t *testing.T) {
 		t.Fatal(err)
 	}
 	end, _ := serving(t, &serveFlags{config: file})
-	said, code := askDoctor(t, "--join", free[0], file, "-o", "json")
+	output, code := runDoctor(t, "--join", free[0], file, "-o", "json")
 	var list []doctor.Finding
-	if err := json.Unmarshal([]byte(said), &list); code != 0 || err != nil || len(list) < 5 {
-		t.Errorf("exit code %d, %v: %s", code, err, said)
+	if err := json.Unmarshal([]byte(output), &list); code != 0 || err != nil || len(list) < 5 {
+		t.Errorf("exit code %d, %v: %s", code, err, output)
 	}
-	said, code = askDoctor(t, "--join", free[0], "--config", file, "--set", "node.id=4") // another's directories
-	if code != 10 || !strings.Contains(said, "WRONG  directories") || !strings.Contains(said, "$ grep") {
-		t.Errorf("exit code %d: %s", code, said)
+	// The directories belong to another node.
+	output, code = runDoctor(t, "--join", free[0], "--config", file, "--set", "node.id=4")
+	if code != 10 || !strings.Contains(output, "WRONG  directories") || !strings.Contains(output, "$ grep") {
+		t.Errorf("exit code %d: %s", code, output)
 	}
 	if err := end(); err != nil {
 		t.Fatal(err)
 	}
-	if said, code = askDoctor(t, "--join", free[0], file); code != 3 || !strings.Contains(said, free[0]+
+	if output, code = runDoctor(t, "--join", free[0], file); code != 3 || !strings.Contains(output, free[0]+
 		": connection refused") {
-		t.Errorf("exit code %d: %s", code, said)
+		t.Errorf("exit code %d: %s", code, output)
 	}
 }
 
@@ -78,8 +79,8 @@ func TestDoctorUsage(t *testing.T) {
 		{"-o xml", "use -o json"},
 		{"--join 127.0.0.1:1 --config " + client, "is a client property"},
 	} {
-		if said, code := askDoctor(t, strings.Fields(c.args)...); code != 2 || !strings.Contains(said, c.want) {
-			t.Errorf("%s: exit code %d, %q", c.args, code, said)
+		if output, code := runDoctor(t, strings.Fields(c.args)...); code != 2 || !strings.Contains(output, c.want) {
+			t.Errorf("%s: exit code %d, %q", c.args, code, output)
 		}
 	}
 }

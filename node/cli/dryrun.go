@@ -77,7 +77,7 @@ func probeAddress(a listenAddress, mayBeRunning bool) error {
 	case mayBeRunning && system.AddressInUse(err):
 		return nil
 	case a.name == adminListener:
-		return adminUnbound(err)
+		return adminBindError(err)
 	}
 	return runtime.ExplainBind(fmt.Errorf("%s: %w", a.name, err))
 }

@@ -12,18 +12,18 @@ import (
 	"time"
 )
 
-// await waits until a command has printed something.
+// await waits until the output contains text.
 func (o *output) await(t *testing.T, text string) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); !strings.Contains(o.String(), text); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("it does not say %q:\n%s", text, o)
+			t.Fatalf("the output lacks %q:\n%s", text, o)
 		}
 	}
 }
 
-// A reload asks for new certificates; a node that waits for a majority of the controllers has none
-// to read anew yet, and goes on.
+// SIGHUP reloads certificates. A node that is still waiting for a majority of the controllers has none to reload, and
+// keeps running.
 func TestReloadWhileStarting(t *testing.T) {
 	f := flagsFor(filepath.Join(t.TempDir(), "data"), "node.id=1",
 		"controller.quorum.voters=1@127.0.0.1:1,2@127.0.0.1:2,3@127.0.0.1:3", "controller.listener.names=C",
@@ -35,7 +35,8 @@ func TestReloadWhileStarting(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- serve(ctx, f, out) }()
 	out.await(t, "odradek starts")
-	if err := syscall.Kill(syscall.Getpid(), syscall.SIGHUP); err != nil { // without a taker it ends this very process
+	// Without a handler, the signal would kill the test process.
+	if err := syscall.Kill(syscall.Getpid(), syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
 	cancel()
@@ -44,8 +45,8 @@ func TestReloadWhileStarting(t *testing.T) {
 	}
 }
 
-// Who changes a password in the file and reloads is told that the old one goes on.
-func TestReloadTellsWhatHasChanged(t *testing.T) {
+// If you change a password in the file and send SIGHUP, the node warns that the old password still applies.
+func TestReloadWarnsAboutChangedKeys(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.properties")
 	write := func(password string) {
 		text := "listeners=SASL_PLAINTEXT://127.0.0.1:0\nadmin.listener=\nsasl.enabled.mechanisms=PLAIN\n" +

@@ -14,29 +14,29 @@ import (
 	"odradek/node/settings"
 )
 
-// tellReady tells what runs where: who collects logs in a line of them, and people by the banner.
+// tellReady reports the node's addresses, as a log line if the log format is JSON, and otherwise as a banner.
 func tellReady(out io.Writer, given *settings.Settings, log *slog.Logger, node *runtime.Node, cfg *config.Node,
-	adm *admin.Server, beside *attached) {
+	adm *admin.Server, services *attached) {
 	if given.Process("log.format") != "json" {
-		banner(out, node, cfg, adm, beside)
+		banner(out, node, cfg, adm, services)
 		return
 	}
 	clients, controllers := listening(node, cfg)
-	said := []any{"clients", strings.Join(clients, ","), "controllers", strings.Join(controllers, ","), "data",
+	attrs := []any{"clients", strings.Join(clients, ","), "controllers", strings.Join(controllers, ","), "data",
 		strings.Join(cfg.LogDirs, ","), "durable", cfg.Topic.Durable()}
 	if adm != nil {
-		said = append(said, "admin", adm.URL(), "console", beside.console)
+		attrs = append(attrs, "admin", adm.URL(), "console", services.console)
 	}
-	if beside.registry != "" {
-		said = append(said, "registry", beside.registry)
+	if services.registry != "" {
+		attrs = append(attrs, "registry", services.registry)
 	}
-	if beside.proxy != "" {
-		said = append(said, "proxy", beside.proxy)
+	if services.proxy != "" {
+		attrs = append(attrs, "proxy", services.proxy)
 	}
-	log.Info("Odradek is ready", said...)
+	log.Info("Odradek is ready", attrs...)
 }
 
-// lostLines is a line of JSON in the place of those that nobody read.
+// lostLines returns the JSON line that replaces n lines which were dropped because nothing read the log.
 func lostLines(n int) string {
 	return jsonLine("lines of this log were left out: nobody read it", "lines", n)
 }
@@ -49,7 +49,7 @@ func jsonLine(msg, key string, value any) string {
 	return string(line)
 }
 
-// LastWords is why a node ends or does not start, as its log is written.
+// LastWords is the reason why a node exits or fails to start. Line is that reason in the format of the node's log.
 type LastWords struct {
 	Err  error
 	Line string
@@ -58,13 +58,13 @@ type LastWords struct {
 func (e LastWords) Error() string { return e.Err.Error() }
 func (e LastWords) Unwrap() error { return e.Err }
 
-// asLogged has an error end the log as JSON, where that is JSON.
+// asLogged wraps an error so that it is printed as a JSON line, if the log format is JSON.
 func (f *serveFlags) asLogged(err error) error {
 	if err == nil {
 		return nil
 	}
-	given, wrong := settings.Gather(settings.Sources{File: f.config, Environ: os.Environ(), Set: f.set})
-	if wrong != nil || given.Process("log.format") != "json" {
+	given, gatherErr := settings.Gather(settings.Sources{File: f.config, Environ: os.Environ(), Set: f.set})
+	if gatherErr != nil || given.Process("log.format") != "json" {
 		return err
 	}
 	return LastWords{err, jsonLine("the node ends", "reason", err.Error())}

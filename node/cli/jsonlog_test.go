@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestEveryLineIsJSON: whoever collects logs reads each line by itself, to the last one.
+// TestEveryLineIsJSON checks that a log collector can parse every line on its own, including the last.
 func TestEveryLineIsJSON(t *testing.T) {
 	f := flagsFor(filepath.Join(t.TempDir(), "data"), "log.format=json")
 	end, out := serving(t, f)
@@ -23,15 +23,15 @@ func TestEveryLineIsJSON(t *testing.T) {
 	lines := append(strings.Split(strings.TrimSpace(out.String()), "\n"), last.Line, lostLines(3))
 	for _, line := range lines {
 		if !json.Valid([]byte(line)) {
-			t.Errorf("no JSON: %s", line)
+			t.Errorf("not JSON: %s", line)
 		}
 	}
 	if err := flagsFor("x").asLogged(errors.New("why")); errors.As(err, &last) {
-		t.Error("a log for people ends with JSON")
+		t.Error("a text log ends with a JSON line")
 	}
 }
 
-// TestPortIsTaken: the error says how to take another one.
+// TestPortIsTaken checks that the error explains how to choose another port.
 func TestPortIsTaken(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -11,20 +11,20 @@ import (
 	"odradek/node/runtime"
 )
 
-// caseProbe is a file that exists in a new log directory for a moment.
+// caseProbe is the name of a temporary file in a new log directory.
 const caseProbe = "odradek-case-probe"
 
-// mindCase tells the controller of a disk that takes Orders-0 and orders-0 for the same folder, as
-// those of macOS do: the second topic would put the first one's records aside.
+// mindCase informs the controller if a file system is case-insensitive, as on macOS. There, Orders-0 and orders-0 are
+// the same directory, and creating the second topic would set the first topic's records aside.
 func mindCase(o *runtime.Options) {
 	if slices.ContainsFunc(o.Paths, ignoresCase) {
 		o.Config = append(o.Config, contract.KeyValue{Key: config.IgnoreCase, Value: "true"})
 	}
 }
 
-// ignoresCase looks up a file of a directory in upper case. Only a file inside the directory gives
-// the answer: the directory may be a mount point, and ext4 sets case folding per directory. Inode
-// numbers are not compared, because some FUSE file systems give each spelling its own.
+// ignoresCase looks up a file of a directory by its upper-case name. The test needs a file inside the directory,
+// because the directory may be a mount point, and ext4 sets case folding per directory. Inode numbers are not compared,
+// because some FUSE file systems give each spelling its own.
 func ignoresCase(dir string) bool {
 	exists := func(name string) bool {
 		_, err := os.Lstat(filepath.Join(dir, name))

@@ -11,7 +11,7 @@ import (
 	"odradek/node/runtime"
 )
 
-// Two names of one file are what a disk that ignores case shows.
+// A hard link with an upper-case name simulates a case-insensitive file system.
 func TestDiskThatIgnoresCase(t *testing.T) {
 	dir := t.TempDir()
 	o := runtime.Options{Paths: []string{dir}}
@@ -20,12 +20,12 @@ func TestDiskThatIgnoresCase(t *testing.T) {
 		t.Fatal(err)
 	}
 	if mindCase(&o); len(o.Config) != 0 {
-		t.Fatalf("a disk that tells cases apart gets %v", o.Config)
+		t.Fatalf("a case-sensitive file system got %v", o.Config)
 	}
 	if err := os.Link(file, filepath.Join(dir, "META.PROPERTIES")); err != nil {
 		t.Fatal(err)
 	}
 	if mindCase(&o); len(o.Config) != 1 || o.Config[0].Key != config.IgnoreCase {
-		t.Fatalf("a disk that does not gets %v", o.Config)
+		t.Fatalf("a case-insensitive file system got %v", o.Config)
 	}
 }

@@ -6,11 +6,12 @@ import (
 	"time"
 )
 
-// startPatience is how long systemctl start waits for a node. One that recovers for longer, or waits for a majority of the controllers, has started as far as systemd is concerned: whoever starts three
-// machines one after the other must get the prompt back after the first.
+// startPatience is how long systemctl start waits for a node. A node that takes longer to recover, or waits for a
+// majority of the controllers, is reported to systemd as started. An operator who starts three machines in sequence
+// must get the prompt back after the first.
 const startPatience = 10 * time.Second
 
-// notify tells systemd how this process is, where the unit has Type=notify. It is no error that nobody listens.
+// notify sends a state to systemd if the unit has Type=notify. It ignores errors, because nothing may be listening.
 func notify(state string) {
 	path := os.Getenv("NOTIFY_SOCKET")
 	if path == "" {
@@ -24,9 +25,10 @@ func notify(state string) {
 	_, _ = conn.Write([]byte(state))
 }
 
-// notifyStart tells systemd after a while that the node starts, and what it waits for. What it returns tells that it serves.
-func notifyStart(patience time.Duration, waits func() string) (serves func()) {
-	late := time.AfterFunc(patience, func() { notify("READY=1\nSTATUS=" + waits()) })
+// notifyStart notifies systemd after a delay that the node is starting, and what it is waiting for. Call the returned
+// function when the node is ready.
+func notifyStart(delay time.Duration, waits func() string) (ready func()) {
+	late := time.AfterFunc(delay, func() { notify("READY=1\nSTATUS=" + waits()) })
 	return func() {
 		late.Stop()
 		notify("READY=1\nSTATUS=serves")

@@ -8,7 +8,7 @@ import (
 	"odradek/node/runtime"
 )
 
-// TestNotify: a unit of Type=notify is told when the node serves, and when it stops.
+// TestNotify checks that a unit with Type=notify is notified when the node is ready and when it stops.
 func TestNotify(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "notify")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
@@ -32,7 +32,7 @@ func TestNotify(t *testing.T) {
 	}
 }
 
-// TestNotifyStart: systemctl status says for whom the first of three nodes waits.
+// TestNotifyStart checks that systemctl status shows which nodes the first of three nodes is waiting for.
 func TestNotifyStart(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "notify")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path, Net: "unixgram"})
@@ -44,7 +44,7 @@ func TestNotifyStart(t *testing.T) {
 	var o runtime.Options
 	s := watchStart(&o, nil)
 	if got := s.text(); got != "the node is starting" {
-		t.Errorf("before anything is known: %q", got)
+		t.Errorf("the initial status is %q", got)
 	}
 	o.Starting(func() string { return "it waits for 2 and 3" })
 	notifyStart(0, s.text)

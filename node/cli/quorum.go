@@ -16,7 +16,7 @@ import (
 	"odradek/node/runtime"
 )
 
-// quorumFlags say how a node takes part in the metadata quorum.
+// quorumFlags configure how a node takes part in the metadata quorum.
 type quorumFlags struct {
 	standalone, replace, leave bool
 	joins                      bool
@@ -46,7 +46,7 @@ func (f *quorumFlags) add(cmd *cobra.Command) {
 		"after a metadata-conflict log event: set this node's metadata log aside and copy the cluster's metadata")
 }
 
-// options checks the flags against the node that they are for.
+// options validates the flags against the node's configuration.
 func (f *quorumFlags) options(cfg *config.Node) (q runtime.Quorum, err error) {
 	q = runtime.Quorum{Standalone: f.standalone, Replaces: f.replace, Leaves: f.leave, Joins: f.joins,
 		AcceptsLoss: f.acceptLoss, Discards: f.discard}
@@ -72,16 +72,16 @@ func (f *quorumFlags) options(cfg *config.Node) (q runtime.Quorum, err error) {
 			return q, fmt.Errorf("invalid --first-voter %q; expected the node.id of a controller", f.first)
 		}
 		q.First = cfg.Controller && record.NodeID(id) == cfg.NodeID
-		// DNS may list only this node just now. It still must not begin a quorum in the first voter's place.
+		// DNS may list only this node at the moment. It still must not start a quorum in place of the first voter.
 		q.Joins = q.Joins || !q.First && len(cfg.Quorum.Bootstrap) > 0
 	}
 	return q, err
 }
 
-// initialMax is how many voters a quorum may have.
-const initialMax = 32
+// maxInitialVoters is the maximum number of voters in a quorum.
+const maxInitialVoters = 32
 
-// parseInitial reads ID@HOST:PORT:DIRECTORY-ID, … as kafka-storage format does.
+// parseInitial parses a list of ID@HOST:PORT:DIRECTORY-ID as kafka-storage format does.
 func parseInitial(text string, cfg *config.Node) (voters []image.Voter, err error) {
 	for part := range strings.SplitSeq(strings.Trim(strings.TrimSpace(text), `"'`), ",") {
 		if part = strings.TrimSpace(part); part == "" {
@@ -101,9 +101,9 @@ func parseInitial(text string, cfg *config.Node) (voters []image.Voter, err erro
 		}
 		voters = append(voters, v)
 	}
-	if len(voters) > initialMax {
+	if len(voters) > maxInitialVoters {
 		return nil, fmt.Errorf("--initial-controllers lists %d voters, but a quorum can have at most %d", len(voters),
-			initialMax)
+			maxInitialVoters)
 	}
 	if !slices.ContainsFunc(voters, func(v image.Voter) bool { return v.ID == cfg.NodeID }) {
 		return nil, fmt.Errorf("--initial-controllers does not list node %d; to add this node to the quorum later, "+

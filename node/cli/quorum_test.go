@@ -12,7 +12,7 @@ import (
 
 const firstDisk, secondDisk = "JEXY6aqzQY-32P5TStzaFg", "MvDxzVmcRsaTz33bUuRU6A"
 
-func TestInitialControllersAsTheyAreTyped(t *testing.T) {
+func TestParseInitialControllers(t *testing.T) {
 	cfg, _ := config.ParseNode(nil)
 	for _, text := range []string{"1@[::1]:9093:" + firstDisk + ",2@b:9093:" + secondDisk,
 		` "1@[::1]:9093:` + firstDisk + ", 2@b:9093:" + secondDisk + ",\"\r\n"} {
@@ -23,7 +23,7 @@ func TestInitialControllersAsTheyAreTyped(t *testing.T) {
 	}
 }
 
-func TestQuorumFlagsAreRefused(t *testing.T) {
+func TestInvalidQuorumFlags(t *testing.T) {
 	controller := []string{"controller.listener.names=C", "listeners=PLAINTEXT://127.0.0.1:0,C://127.0.0.1:0"}
 	for _, c := range []struct {
 		flags quorumFlags
@@ -49,8 +49,8 @@ func TestQuorumFlagsAreRefused(t *testing.T) {
 	}
 }
 
-// A node that names nobody begins a dynamic quorum. A second one joins it and leaves it by itself,
-// and the first goes on alone, over a restart.
+// A node without configured voters starts a dynamic quorum. A second node joins and leaves on its own, and the first
+// continues as the only voter, also after a restart.
 func TestQuorumGrowsAndShrinks(t *testing.T) {
 	at, err := freeport.Addresses(2)
 	if err != nil {
@@ -62,11 +62,11 @@ func TestQuorumGrowsAndShrinks(t *testing.T) {
 		f.cluster = "c"
 		return f
 	}
-	says := func(out *output, words string) {
+	awaitOutput := func(out *output, words string) {
 		t.Helper()
 		for until := time.Now().Add(time.Minute); !strings.Contains(out.String(), words); time.Sleep(time.Millisecond) {
 			if time.Now().After(until) {
-				t.Fatalf("it does not say %q:\n%s", words, out)
+				t.Fatalf("the output lacks %q:\n%s", words, out)
 			}
 		}
 	}
@@ -74,16 +74,16 @@ func TestQuorumGrowsAndShrinks(t *testing.T) {
 	second.quorum.leave = true
 	endFirst, _ := serving(t, first)
 	endSecond, out := serving(t, second)
-	says(out, ",2@"+at[1])
+	awaitOutput(out, ",2@"+at[1])
 	if err := endSecond(); err != nil {
 		t.Fatal(err)
 	}
-	says(out, "left-quorum")
+	awaitOutput(out, "left-quorum")
 	if err := endFirst(); err != nil {
 		t.Fatal(err)
 	}
 	endFirst, out = serving(t, first)
-	says(out, "voters=1@"+at[0])
+	awaitOutput(out, "voters=1@"+at[0])
 	if err := endFirst(); err != nil || strings.Contains(out.String(), ",2@") {
 		t.Errorf("%v:\n%s", err, out)
 	}

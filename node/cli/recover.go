@@ -36,7 +36,7 @@ the process was killed.`,
 	}
 }
 
-// recoverDirs locks all of them first: a folder may have been moved from one to another.
+// recoverDirs locks all directories first, because a partition may have been moved from one to another.
 func recoverDirs(out io.Writer, paths []string) error {
 	var dirs []*segment.Dir
 	for _, path := range paths {

@@ -137,7 +137,7 @@ func TestDoctorReportsEveryRejection(t *testing.T) {
 				if mode != nil && r.joinSupplies {
 					continue
 				}
-				out, code := askDoctor(t, slices.Concat(args, mode)...)
+				out, code := runDoctor(t, slices.Concat(args, mode)...)
 				if code == 0 || !strings.Contains(out, r.want) {
 					t.Errorf("doctor %s %v: exit code %d, want %q in:\n%s", r.args, mode, code, r.want, out)
 				}

@@ -14,16 +14,16 @@ import (
 	"odradek/node/settings"
 )
 
-// takeHangups has SIGHUP taken from now on: a reload must not end a node that recovers, or waits
-// for others.
+// takeHangups starts catching SIGHUP, so that a reload does not kill a node that is recovering or waiting for other
+// nodes.
 func takeHangups() (hangup chan os.Signal, end func()) {
 	hangup = make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
 	return hangup, func() { signal.Stop(hangup) }
 }
 
-// renewOnHangup has certificates read anew at each SIGHUP. Of the configuration nothing is: who has
-// changed it is told, since an old password would go on.
+// renewOnHangup reloads the certificates on each SIGHUP. It does not reload the configuration, and warns if that has
+// changed, because an old password would remain valid.
 func renewOnHangup(ctx context.Context, hangup <-chan os.Signal, node *runtime.Node, f *serveFlags,
 	given *settings.Settings, log *slog.Logger) {
 	for {
@@ -35,7 +35,7 @@ func renewOnHangup(ctx context.Context, hangup <-chan os.Signal, node *runtime.N
 			now, _, err := f.gather()
 			if err != nil {
 				log.Warn("the node would not start again: its configuration has changed", "reason", err.Error())
-			} else if keys := changed(given.Entries(), now.Entries()); len(keys) > 0 {
+			} else if keys := changedKeys(given.Entries(), now.Entries()); len(keys) > 0 {
 				log.Warn("a reload reads certificates alone: what else has changed counts when the node is started "+
 					"again", "keys", strings.Join(keys, ","))
 			}
@@ -43,8 +43,8 @@ func renewOnHangup(ctx context.Context, hangup <-chan os.Signal, node *runtime.N
 	}
 }
 
-// changed are the keys that have another value in one of two lists.
-func changed(before, now []config.Entry) (keys []string) {
+// changedKeys returns the keys whose values differ between two configurations.
+func changedKeys(before, now []config.Entry) (keys []string) {
 	last := func(entries []config.Entry) map[string]string {
 		values := map[string]string{}
 		for _, e := range entries {

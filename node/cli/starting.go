@@ -7,10 +7,10 @@ import (
 	"odradek/node/runtime"
 )
 
-// starting knows what a node waits for that does not serve yet.
+// starting tracks what a node that is not ready is waiting for.
 type starting struct{ waits atomic.Pointer[func() string] }
 
-// watchStart has a node tell it.
+// watchStart subscribes to the node's startup status, and passes it to the admin listener.
 func watchStart(o *runtime.Options, adm *admin.Server) *starting {
 	s := new(starting)
 	adm.Waits(s.text)

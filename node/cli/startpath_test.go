@@ -13,7 +13,7 @@ import (
 
 // sharedWithDoctor are the functions that both serve and doctor call.
 var sharedWithDoctor = []string{"cli.gather", "cli.validate", "runtime.newNode", "runtime.validate",
-	"runtime.checkDirSet", "runtime.eachDir", "runtime.wrong", "runtime.unbound", "cli.adminUnbound", "cli.tolerate"}
+	"runtime.checkDirSet", "runtime.eachDir", "runtime.wrong", "runtime.unbound", "cli.adminBindError", "cli.tolerate"}
 
 // serveOnly lists the other functions on the startup path that can fail, with the number of places where each
 // assigns or returns an error, and the reason why validation cannot replace it.

@@ -6,8 +6,8 @@ import (
 	"odradek/node/system"
 )
 
-// releaseStartupMemory gives back what only package initializers and recovery needed. An idle node allocates so
-// little that it would otherwise keep their garbage for minutes.
+// releaseStartupMemory returns to the operating system the memory that only package initializers and recovery needed.
+// An idle node allocates so little that it would otherwise keep their garbage for minutes.
 func releaseStartupMemory() {
 	debug.FreeOSMemory()
 	system.ReleaseStartupPages()

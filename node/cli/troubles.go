@@ -7,23 +7,23 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// troubles tells Prometheus how many things are wrong with a node, as far as it knows by itself.
-type troubles struct{ look func() []trouble.Trouble }
+// troubles exports to Prometheus the number of health problems that a node detects in itself.
+type troubles struct{ check func() []trouble.Trouble }
 
 var troublesDesc = prometheus.NewDesc("odradek_troubles", "Number of health problems on this node, by urgency: now "+
 	"(critical), soon (warning) or watch (notice). /readyz?verbose describes each problem.", []string{"urgency"}, nil)
 
-// Describe tells of the one series.
+// Describe implements prometheus.Collector.
 func (t troubles) Describe(out chan<- *prometheus.Desc) { out <- troublesDesc }
 
-// Collect counts what is wrong now.
+// Collect counts the current problems by urgency.
 func (t troubles) Collect(out chan<- prometheus.Metric) {
 	count := map[trouble.Urgency]int{trouble.Now: 0, trouble.Soon: 0, trouble.Watch: 0}
-	list := t.look()
+	list := t.check()
 	for i := range list {
 		count[list[i].Urgency]++
 	}
-	for urgency, n := range count { // any order: each is a series
+	for urgency, n := range count { // any order: each is a separate series
 		out <- label.Sample(troublesDesc, prometheus.GaugeValue, float64(n), urgency.String())
 	}
 }

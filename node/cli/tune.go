@@ -11,25 +11,28 @@ import (
 	"odradek/node/system"
 )
 
-// limitsEvery is how often the process asks what it may use: somebody may give its container more or less while it runs.
-const limitsEvery = 5 * time.Second
+// limitsInterval is how often the process rereads its resource limits, because a running container can be resized.
+const limitsInterval = 5 * time.Second
 
-// processorsLeast are two: a goroutine inside fdatasync holds a processor of Go's until the runtime notices.
-const processorsLeast = 2
+// minProcs is 2 because a goroutine in fdatasync occupies a P until the runtime notices.
+const minProcs = 2
 
-// memoryShare is how much of a memory limit Go may fill. The rest is for what the kernel keeps for the process: mappings, sockets, pages of files that are being written.
+// memoryShare is the fraction of a memory limit that the Go runtime may use. The rest is for kernel memory that is
+// charged to the process: mappings, sockets and dirty file pages.
 const memoryShare = 0.8
 
-// tuneProcess lets the heap grow a little before it is collected, since most memory is pooled buffers and garbage is little; less where much is kept, as of many consumer groups, and
-// collecting costs next to nothing. Until ctx ends the process follows the limits of its container. What GOGC, GOMAXPROCS and GOMEMLIMIT say counts before all of it.
+// tuneProcess configures the Go runtime. It lets the heap grow somewhat between collections, because most memory is
+// pooled buffers and there is little garbage. It lowers GOGC when the live heap is large, as with many consumer groups,
+// and collection is cheap. Until ctx is done, it follows the limits of the container. GOGC, GOMAXPROCS and GOMEMLIMIT
+// in the environment take precedence.
 func tuneProcess(ctx context.Context) {
-	t := tuner{group: cgroup{files: os.DirFS("/")}, percent: garbageMost, fixed: os.Getenv("GOGC") != ""}
+	t := tuner{group: cgroup{files: os.DirFS("/")}, percent: maxGCPercent, fixed: os.Getenv("GOGC") != ""}
 	if !t.fixed {
 		debug.SetGCPercent(t.percent)
 	}
 	t.tune()
 	go func() {
-		for tick := time.NewTicker(limitsEvery); ; {
+		for tick := time.NewTicker(limitsInterval); ; {
 			select {
 			case <-ctx.Done():
 				tick.Stop()
@@ -41,26 +44,26 @@ func tuneProcess(ctx context.Context) {
 	}()
 }
 
-// tuner keeps what Go may use in line with what the process may.
+// tuner keeps the Go runtime's limits in line with the process's limits.
 type tuner struct {
-	group   cgroup
-	said    bool // how many processors: else the runtime goes down to one by itself
-	percent int  // GOGC
-	fixed   bool // somebody else has set it
-	spent   cpuSpent
+	group    cgroup
+	procsSet bool // GOMAXPROCS has been set. Otherwise the runtime may lower it to 1 on its own.
+	percent  int  // GOGC
+	fixed    bool // GOGC is set in the environment.
+	spent    cpuSpent
 }
 
-// tune sets what is something else by now: it stops all goroutines for a moment.
+// tune applies only the settings that have changed, because each change stops the world briefly.
 func (t *tuner) tune() {
-	t.tuneGarbage()
+	t.tuneGC()
 	limit := t.group.limits()
-	want := max(processorsLeast, runtime.GOMAXPROCS(0))
-	if may := system.Processors(); may > 0 && os.Getenv("GOMAXPROCS") == "" {
-		want = processors(may, limit.processors)
+	want := max(minProcs, runtime.GOMAXPROCS(0))
+	if available := system.Processors(); available > 0 && os.Getenv("GOMAXPROCS") == "" {
+		want = maxProcs(available, limit.cpus)
 	}
-	if !t.said || want != runtime.GOMAXPROCS(0) {
+	if !t.procsSet || want != runtime.GOMAXPROCS(0) {
 		runtime.GOMAXPROCS(want)
-		t.said = true
+		t.procsSet = true
 	}
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
@@ -74,10 +77,10 @@ func (t *tuner) tune() {
 	}
 }
 
-// processors is how many Go uses of those that the process may run on, where its group has so much of their time; 0: all of it.
-func processors(may int, share float64) int {
+// maxProcs returns GOMAXPROCS for the number of available CPUs and the cgroup's CPU quota. A quota of 0 means no limit.
+func maxProcs(available int, share float64) int {
 	if share > 0 {
-		may = min(may, int(math.Ceil(share)))
+		available = min(available, int(math.Ceil(share)))
 	}
-	return max(may, processorsLeast)
+	return max(available, minProcs)
 }

@@ -14,14 +14,15 @@ import (
 	"odradek/internal/input/textfile"
 )
 
-// usersFile names a file with users as --add-scram takes them, one a line: a command line is seen by others, and a secret of Kubernetes is a file.
+// usersFile is the environment variable that names a file of users in the format of --add-scram, one per line. A file
+// is needed because other users can see a command line, and because Kubernetes mounts secrets as files.
 const usersFile = "ODRADEK_ADD_SCRAM_FILE"
 
-// usersMax bounds that file: ten thousand users have a line of a hundred bytes.
-const usersMax = 1 << 20
+// maxUsersBytes bounds that file. It fits ten thousand lines of 100 bytes.
+const maxUsersBytes = 1 << 20
 
-// firstUsers are whom a new cluster begins with. One that is there has its own: what is given is
-// passed over, and the file may be gone.
+// firstUsers returns the users that a new cluster starts with. An existing cluster already has its users, so the
+// arguments are ignored and the file need not exist.
 func firstUsers(given []string, cfg *config.Node, log *slog.Logger) (
 	out []*image.UserScramCredentialRecord, err error) {
 	path, named := os.LookupEnv(usersFile)
@@ -63,7 +64,8 @@ func firstUsers(given []string, cfg *config.Node, log *slog.Logger) (
 	return out, nil
 }
 
-// mistypedUsers refuses a variable that was to be usersFile: nobody could log in.
+// mistypedUsers rejects a variable that looks like a misspelling of usersFile. Ignoring it would create a cluster that
+// nobody can authenticate to.
 func mistypedUsers(environ []string) error {
 	for _, variable := range environ {
 		name, _, _ := strings.Cut(variable, "=")
@@ -75,13 +77,13 @@ func mistypedUsers(environ []string) error {
 	return nil
 }
 
-// userLines reads the file as editors save it.
+// userLines reads the users file in any encoding that common editors write.
 func userLines(path string) (lines []string, err error) {
-	if path = strings.TrimSpace(path); path == "" { // a file of variables may have been saved by Windows
+	if path = strings.TrimSpace(path); path == "" { // An environment file may have Windows line endings.
 		return nil, fmt.Errorf("the variable is empty; set it to the path of a file with lines such as " +
 			"SCRAM-SHA-512=[name=admin,password=…], or unset it")
 	}
-	text, err := textfile.Read(path, usersMax)
+	text, err := textfile.Read(path, maxUsersBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -96,8 +98,8 @@ func userLines(path string) (lines []string, err error) {
 	return lines, nil
 }
 
-// hasMetadata reports whether a log directory has records of a cluster's metadata. One that was
-// formatted alone has none.
+// hasMetadata reports whether a log directory contains cluster metadata records. A directory that has only been
+// formatted has none.
 func hasMetadata(dir string) bool {
 	for _, pattern := range []string{"*.log", "*.checkpoint"} {
 		files, _ := filepath.Glob(filepath.Join(dir, "__cluster_metadata-0", pattern))

@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// A script whose variable is not set starts no node without its configuration.
+// An unset variable in a script must not start a node without its configuration.
 func TestEmptyFlags(t *testing.T) {
 	for _, args := range [][]string{{"--config", ""}, {"--data="}, {"--cluster-id", " "}, {""}} {
 		cmd := Serve(Beside{})
-		// which stops the start in any case
+		// The unknown key prevents the start in any case.
 		cmd.SetArgs(append(args, "--set", "listeners=PLAINTEXT://127.0.0.1:0", "--set", "no.such.key=1"))
 		cmd.SilenceUsage, cmd.SilenceErrors = true, true
 		if err := cmd.ExecuteContext(t.Context()); err == nil || !strings.Contains(err.Error(), "is empty") {
@@ -20,16 +20,16 @@ func TestEmptyFlags(t *testing.T) {
 	}
 }
 
-// A new cluster begins with the users of a file, as editors save it; later starts pass over the
-// file, which may be gone.
-func TestFirstUsers(t *testing.T) {
+// A new cluster starts with the users from a file, which may have a BOM and CRLF line endings. Later starts ignore the
+// file, which need not exist.
+func TestInitialUsers(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "first-user")
 	f := flagsFor(filepath.Join(dir, "data"))
 	t.Setenv(usersFile, file+"\r")
 	wantRefused(t, f, usersFile, "no such file")
 	for text, want := range map[string]string{"\n# nobody\n": "contains no users",
-		"SCRAM-SHA-512=[name=User:admin,password=x]": "remove the User: prefix"} { // any order: each by itself
+		"SCRAM-SHA-512=[name=User:admin,password=x]": "remove the User: prefix"} { // any order: independent
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -31,7 +31,7 @@ func get(t *testing.T, url string) (int, string) {
 
 var adminLine = regexp.MustCompile(`admin(?: +|":")(http://[^\s"]+)`)
 
-// TestReadyVerbose: a node says what it has, in words, as JSON log lines, and with its version.
+// TestReadyVerbose checks a node's /readyz?verbose page, its JSON log and the version in its metrics.
 func TestReadyVerbose(t *testing.T) {
 	f := flagsFor(filepath.Join(t.TempDir(), "data"), "log.format=json")
 	f.set = append(f.set, "admin.listener=127.0.0.1:0")
@@ -51,10 +51,10 @@ func TestReadyVerbose(t *testing.T) {
 		}
 	}
 	if _, text := get(t, at+"/metrics"); !strings.Contains(text, "odradek_build_info{goversion=") {
-		t.Error("the metrics do not tell the version")
+		t.Error("the metrics lack the version")
 	}
 	if _, text := get(t, at+"/metrics/detail"); !strings.Contains(text, `odradek_troubles{urgency="now"} 0`) {
-		t.Error("the metrics do not tell what is wrong with the node")
+		t.Error("the metrics lack the node's health problems")
 	}
 	if err := end(); err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func TestReadyVerbose(t *testing.T) {
 	}
 }
 
-// TestWaitsForOthers: who opens the console of the first of three nodes sees whom it waits for.
+// TestWaitsForOthers checks that the console of the first of three nodes shows which nodes it is waiting for.
 func TestWaitsForOthers(t *testing.T) {
 	ports, err := freeport.Ports(4)
 	if err != nil {
@@ -88,10 +88,10 @@ func TestWaitsForOthers(t *testing.T) {
 	for deadline := time.Now().Add(time.Minute); !strings.Contains(text,
 		"2 and 3 do not respond"); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("it shows %s", text)
+			t.Fatalf("the page is %s", text)
 		}
 		resp, err := http.DefaultClient.Do(req)
-		if err != nil { // it does not listen yet
+		if err != nil { // The node is not listening yet.
 			continue
 		}
 		page, _ := io.ReadAll(resp.Body)

@@ -1,29 +1,40 @@
-// Package doctor looks at the machine and the configuration of a node for what makes trouble later. It changes nothing, and connects to nothing but the node's own addresses.
-// The exception is ObjectStore, which writes and deletes a test object.
+// Package doctor checks a node's machine and configuration for problems that would appear later. It changes nothing,
+// and connects only to the node's own addresses. The exception is ObjectStore, which writes and deletes a test object.
+// Start reading at Run.
 package doctor
 
 import (
 	"odradek/core/config"
 )
 
-// Finding is one thing that was looked at.
+// Finding is the result of one check.
 type Finding struct {
 	Check string `json:"check"`
 	Well  bool   `json:"well"`
-	Found string `json:"found"`        // in words
-	Do    string `json:"do,omitempty"` // a line to type; nothing where all is well
+	Found string `json:"found"`        // a description of the result
+	Do    string `json:"do,omitempty"` // a command that fixes the problem, or empty
 }
 
-// Patient is the node that is looked at.
-type Patient struct {
+// Target is the node to check.
+type Target struct {
 	Config  *config.Node
 	Entries []config.Entry
 }
 
-func well(check, found string) Finding { return Finding{Check: check, Well: true, Found: found} }
+// Patient is the former name of Target.
+//
+// Deprecated: Use Target.
+type Patient = Target
 
-// Look looks at everything.
-func Look(p *Patient) []Finding {
+// Look is the former name of Run.
+//
+// Deprecated: Use Run.
+func Look(p *Target) []Finding { return Run(p) }
+
+func passed(check, found string) Finding { return Finding{Check: check, Well: true, Found: found} }
+
+// Run runs all local checks.
+func Run(p *Target) []Finding {
 	out := []Finding{openFiles(), clock()}
 	for _, dir := range p.Config.Directories() {
 		out = append(out, directory(dir)...)

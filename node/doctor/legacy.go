@@ -30,7 +30,7 @@ func legacyFormats(dir string) []Finding {
 	if len(found) > named {
 		names += fmt.Sprintf(" and %d more partitions", len(found)-named)
 	}
-	return []Finding{well("message format", fmt.Sprintf("%s: messages of format v0 or v1 are stored in %s; the "+
+	return []Finding{passed("message format", fmt.Sprintf("%s: messages of format v0 or v1 are stored in %s; the "+
 		"broker serves them unchanged, and Odradek releases up to cc21c4b2 cannot read them", dir, names))}
 }
 

@@ -9,14 +9,14 @@ import (
 	"odradek/node/system"
 )
 
-func clock() Finding { return well("clock", "cannot be checked on this platform") }
+func clock() Finding { return passed("clock", "cannot be checked on this platform") }
 
 func unfitFileSystem(dir string) (string, error) {
 	_, err := os.Stat(dir)
 	return "", cmp.Or(system.KeepsLogs(), err)
 }
 
-func nameless(dir string) (*os.File, error) {
+func createUnnamed(dir string) (*os.File, error) {
 	f, err := os.CreateTemp(dir, ".doctor")
 	if err == nil {
 		_ = os.Remove(f.Name())
@@ -24,5 +24,5 @@ func nameless(dir string) (*os.File, error) {
 	return f, err
 }
 
-// syncData is F_FULLFSYNC on macOS, as a node's.
+// syncData uses F_FULLFSYNC on macOS, as a node does.
 func syncData(f *os.File) error { return f.Sync() }

@@ -17,28 +17,28 @@ import (
 )
 
 const (
-	dialTime = 3 * time.Second
-	soon     = 30 * 24 * time.Hour
+	dialTimeout   = 3 * time.Second
+	expiryWarning = 30 * 24 * time.Hour
 )
 
-// addresses connects to what clients are told to connect to, as they do.
+// addresses connects to the advertised addresses as a client would.
 func addresses(cfg *config.Node) (out []Finding) {
-	told := cfg.Advertised
-	if len(told) == 0 {
-		told = cfg.Listeners
+	advertised := cfg.Advertised
+	if len(advertised) == 0 {
+		advertised = cfg.Listeners
 	}
-	for _, l := range told {
+	for _, l := range advertised {
 		host := l.Host
 		if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
 			host = "127.0.0.1"
 		}
 		address := net.JoinHostPort(host, strconv.Itoa(int(l.Port)))
-		conn, err := net.DialTimeout("tcp", address, dialTime)
+		conn, err := net.DialTimeout("tcp", address, dialTimeout)
 		var unknown *net.DNSError
 		switch {
 		case err == nil:
 			conn.Close()
-			out = append(out, well("address", l.Name+" accepts connections at "+address))
+			out = append(out, passed("address", l.Name+" accepts connections at "+address))
 		case errors.As(err, &unknown):
 			out = append(out, Finding{"address", false, fmt.Sprintf("the host name in the advertised address %s does "+
 				"not resolve on this machine", address), "getent hosts " + host + "    # fix the DNS entry or " +
@@ -54,8 +54,8 @@ func addresses(cfg *config.Node) (out []Finding) {
 	return out
 }
 
-// certificates reads the files of each listener with TLS.
-func certificates(p *Patient) (out []Finding) {
+// certificates checks the certificate files of each TLS listener.
+func certificates(p *Target) (out []Finding) {
 	listeners, err := security.Read(p.Config, p.Entries)
 	if err != nil {
 		return []Finding{{"certificate", false, err.Error(), "odradek config show --origin"}}
@@ -74,8 +74,8 @@ func certificates(p *Patient) (out []Finding) {
 			continue
 		}
 		end, whose := read.Ends()
-		f := well("certificate", l.Name+": valid until "+end.Format(time.DateOnly))
-		if left := time.Until(end); left < soon {
+		f := passed("certificate", l.Name+": valid until "+end.Format(time.DateOnly))
+		if left := time.Until(end); left < expiryWarning {
 			f.Well, f.Found, f.Do = false, fmt.Sprintf("%s: the certificate of %s expires on %s; connections will "+
 				"fail after that", l.Name,
 				whose, end.Format(time.DateOnly)),
@@ -92,11 +92,11 @@ func certificates(p *Patient) (out []Finding) {
 	return out
 }
 
-// settings looks at what a configuration allows that its owner may not have meant.
-func settings(p *Patient) (out []Finding) {
+// settings reports risky settings that the operator may not have intended.
+func settings(p *Target) (out []Finding) {
 	cfg := p.Config
 	listeners, err := security.Read(cfg, p.Entries)
-	asks := func(name string) bool {
+	authenticates := func(name string) bool {
 		return err != nil && cfg.Protocol(name) != config.Plaintext ||
 			slices.ContainsFunc(listeners, func(l *security.Listener) bool {
 				return l.Name == name && (l.Protocol.SASL() || l.TLS.ClientAuth == security.Required)
@@ -104,7 +104,7 @@ func settings(p *Patient) (out []Finding) {
 	}
 	var open []string
 	for _, l := range slices.Concat(cfg.Listeners, cfg.Controllers) {
-		if !weborigin.Loopback(l.Host) && !asks(l.Name) {
+		if !weborigin.Loopback(l.Host) && !authenticates(l.Name) {
 			open = append(open, l.Name)
 		}
 	}
@@ -113,14 +113,15 @@ func settings(p *Patient) (out []Finding) {
 			" without authentication, and can read and write all data unless a firewall blocks them",
 			"listener.security.protocol.map=" + open[0] + ":SASL_SSL    # see docs/operations/security.md"})
 	} else {
-		out = append(out, well("logins", "no listener accepts remote connections without authentication"))
+		out = append(out, passed("logins", "no listener accepts remote connections without authentication"))
 	}
 	if nodes := len(cfg.Quorum.Voters); nodes > 1 && cfg.ReplicationFactor < 2 {
 		out = append(out, Finding{"replicas", false, fmt.Sprintf("new topics get only one replica although there are "+
 			"%d nodes, so the loss of one disk loses data", nodes), fmt.Sprintf("default.replication.factor=%d",
 			min(nodes, 3))})
 	} else {
-		out = append(out, well("replicas", fmt.Sprintf("the default replication factor is %d", cfg.ReplicationFactor)))
+		out = append(out,
+			passed("replicas", fmt.Sprintf("the default replication factor is %d", cfg.ReplicationFactor)))
 	}
 	for _, risk := range cfg.Risks() {
 		out = append(out, Finding{"durability", false, fmt.Sprintf("%s=%s: %s", risk.Key, risk.Value, risk.Why), "odradek config show --origin | grep " + risk.Key})

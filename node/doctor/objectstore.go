@@ -28,13 +28,13 @@ func ObjectStore(ctx context.Context, cfg *config.Node) []Finding {
 	if err != nil {
 		return nil
 	}
-	began := time.Now()
+	start := time.Now()
 	if err := probeObjectStore(ctx, store, prefix+"doctor-"+rand.Text()); err != nil {
 		return []Finding{{Check: check, Found: err.Error(),
 			Do: "odradek config show --given --origin    # shows where tier.url is set"}}
 	}
-	return []Finding{well(check, fmt.Sprintf("wrote, read, listed and deleted a test object in %d ms",
-		time.Since(began).Milliseconds()))}
+	return []Finding{passed(check, fmt.Sprintf("wrote, read, listed and deleted a test object in %d ms",
+		time.Since(start).Milliseconds()))}
 }
 
 func probeObjectStore(ctx context.Context, store object.Store, key string) (err error) {

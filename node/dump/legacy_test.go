@@ -13,12 +13,12 @@ func TestLegacyMessages(t *testing.T) {
 		check(t, err)
 		path := filepath.Join(t.TempDir(), "00000000000000000000.log")
 		check(t, os.WriteFile(path, data, 0o644))
-		out, said, err := dump(flags{records: true}, path)
+		out, output, err := dump(flags{records: true}, path)
 		if err != nil || strings.Count(out, "\trecord\t") != 12 || !strings.Contains(out, "magic-"+name[1:2]) {
-			t.Errorf("%s: %v\n%s%s", name, err, out, said)
+			t.Errorf("%s: %v\n%s%s", name, err, out, output)
 		}
-		if out, said, err := dump(flags{verify: true}, path); err != nil {
-			t.Errorf("%s: verification fails: %v\n%s%s", name, err, out, said)
+		if out, output, err := dump(flags{verify: true}, path); err != nil {
+			t.Errorf("%s: verification fails: %v\n%s%s", name, err, out, output)
 		}
 	}
 }

@@ -18,11 +18,11 @@ func TestTruncatedFileIsReadOnlyByName(t *testing.T) {
 	for _, path := range []string{segment, truncated} {
 		check(t, os.WriteFile(path, marker.Data, 0o600))
 	}
-	if out, said, err := dump(flags{}, truncated); err != nil || !strings.Contains(out, truncated+"\tbatch") {
-		t.Errorf("the file is printed as %q, %q, %v", out, said, err)
+	if out, output, err := dump(flags{}, truncated); err != nil || !strings.Contains(out, truncated+"\tbatch") {
+		t.Errorf("the file is printed as %q, %q, %v", out, output, err)
 	}
-	if out, said, err := dump(flags{}, dir); err != nil || !strings.Contains(out, segment) ||
+	if out, output, err := dump(flags{}, dir); err != nil || !strings.Contains(out, segment) ||
 		strings.Contains(out, truncated) {
-		t.Errorf("the directory is printed as %q, %q, %v", out, said, err)
+		t.Errorf("the directory is printed as %q, %q, %v", out, output, err)
 	}
 }

@@ -1,4 +1,4 @@
-// Package freeport chooses ports for nodes that are about to be started as processes.
+// Package freeport chooses ports for nodes that are about to start as separate processes. Start with Ports.
 package freeport
 
 import (
@@ -11,27 +11,28 @@ import (
 	"sync"
 )
 
-// The ports lie below those that systems give to outgoing connections and to listeners that name none (from 32768 on with Linux, from 49152 elsewhere). One of
-// these could be taken between the choice and the start.
+// The range is below the ephemeral ports, which start at 32768 on Linux and at 49152 elsewhere. The kernel could assign
+// an ephemeral port to another socket before the node starts.
 const (
 	first = 16_384
 	last  = 32_767
 )
 
-// tries is how many ports are asked for each that is wanted: on a machine whose range is full, that ends.
+// tries bounds the attempts per port, so that the search ends if the range is full.
 const tries = 1000
 
-// remembered is how many of its ports a process is not given again: half of all, so that one that
-// starts nodes for hours does not run out.
+// remembered is how many recent ports are not handed out again in this process. It is half of the range, so that a
+// process that starts nodes for hours does not run out.
 const remembered = (last - first + 1) / 2
 
-// given are the newest ports of this process. Its own reservations do not keep them from it.
+// given holds the ports that this process handed out most recently. It is needed because a process's own reservations
+// do not block it.
 var given struct {
 	sync.Mutex
 	ports []int
 }
 
-// take notes a port as given; false: this process or another has it.
+// take marks a port as handed out. It returns false if this or another process already has it.
 func take(port int) bool {
 	given.Lock()
 	defer given.Unlock()
@@ -42,7 +43,7 @@ func take(port int) bool {
 	return true
 }
 
-// Ports returns ports of 127.0.0.1 that nobody listens on, and that nobody else was given.
+// Ports returns n free ports on 127.0.0.1 that no other caller has been given.
 func Ports(n int) (ports []int, err error) {
 	for range n {
 		port, err := free()
@@ -54,7 +55,7 @@ func Ports(n int) (ports []int, err error) {
 	return ports, nil
 }
 
-// Addresses are Ports as host:port.
+// Addresses is like Ports, but returns host:port addresses.
 func Addresses(n int) (out []string, err error) {
 	ports, err := Ports(n)
 	for _, port := range ports {
@@ -64,24 +65,25 @@ func Addresses(n int) (out []string, err error) {
 }
 
 func free() (int, error) {
-	var refused error
+	var lastErr error
 	for range tries {
 		port := first + rand.IntN(last-first+1)
-		if !take(port) { // first: to listen on another's port, however briefly, may end the node that starts there
+		// Reserve before probing. Even a brief listen on another process's port could make its node fail to start.
+		if !take(port) {
 			continue
 		}
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 		if err == nil {
 			return port, l.Close()
 		}
-		refused = err
+		lastErr = err
 	}
 	return 0, errors.Join(fmt.Errorf("found no free port between %d and %d after %d attempts", first, last, tries),
-		refused)
+		lastErr)
 }
 
-// Run returns n ports in a row from first on, where all of them are free and no other process was
-// given one; nil: they are not. Who types them remembers them.
+// Run returns n consecutive ports starting at first, or nil if one of them is in use or reserved by another process.
+// Consecutive ports are easier to remember.
 func Run(first, n int) (ports []int) {
 	for port := first; port < first+n; port++ {
 		if !reserve(port) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Ports differ, can be listened on, and are none that the system gives to others.
+// The ports are distinct, free, and outside the ephemeral range.
 func TestPorts(t *testing.T) {
 	addresses, err := Addresses(50)
 	if err != nil {
@@ -25,26 +25,26 @@ func TestPorts(t *testing.T) {
 	}
 	slices.Sort(addresses)
 	if n := len(slices.Compact(addresses)); n != 50 {
-		t.Errorf("%d different ports of 50", n)
+		t.Errorf("got %d distinct ports, want 50", n)
 	}
 }
 
-// A port is not given twice to one process, though nobody listens there yet.
+// A process never gets the same port twice, even though nothing listens on it yet.
 func TestPortsDifferBetweenCalls(t *testing.T) {
 	seen := map[int]bool{}
-	for range 1000 { // by chance alone some thirty would come twice
+	for range 1000 { // Random choice alone would give about 30 duplicates.
 		ports, err := Ports(1)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if seen[ports[0]] {
-			t.Fatalf("port %d is given again", ports[0])
+			t.Fatalf("port %d was returned twice", ports[0])
 		}
 		seen[ports[0]] = true
 	}
 }
 
-// TestRun: a row of ports is given whole, or not at all.
+// TestRun checks that a range of ports is returned completely or not at all.
 func TestRun(t *testing.T) {
 	ports, err := Ports(1)
 	if err != nil {
@@ -56,7 +56,7 @@ func TestRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := Run(begin, 1); got != nil {
-		t.Errorf("a port that is taken is given: %v", got)
+		t.Errorf("got a port that is in use: %v", got)
 	}
 	_ = l.Close()
 	if got := Run(begin, 1); !slices.Equal(got, []int{begin}) {

@@ -8,17 +8,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reserved is a file of which each byte stands for a port. Who holds a lock on one was given that port, and keeps it until it ends: a node that is killed and started again
-// finds it free.
+// reserved is a lock file with one byte per port. A process locks the byte of each port that it hands out, until it
+// exits. A node that is killed and restarted therefore finds its port still free.
 var reserved = sync.OnceValue(func() *os.File {
 	file, err := os.OpenFile(filepath.Join(os.TempDir(), "odradek-ports"), os.O_CREATE|os.O_RDWR, 0o666)
 	if err != nil {
-		return nil // of another user, perhaps: then ports are as free as they seem
+		return nil // Another user may own the file. Continue without reservations.
 	}
 	return file
 })
 
-// reserve keeps a port from other processes that choose here; false: one of them has it.
+// reserve reserves a port against other processes that use this package. It returns false if one of them has the port.
 func reserve(port int) bool {
 	file := reserved()
 	if file == nil {

@@ -1,4 +1,5 @@
-// Package logpipe carries what a process says to whoever reads it. Who writes never waits: the reader may be slow, stopped or gone, and the node serves on.
+// Package logpipe writes a process's log output asynchronously. Writers never block, so the node keeps serving even if
+// the reader is slow, stopped or gone. Start with New.
 package logpipe
 
 import (
@@ -11,24 +12,25 @@ import (
 	"time"
 )
 
-// roomMax is how many bytes wait for a reader. What does not fit is counted, and the count is told when there is room again.
-const roomMax = 1 << 20
+// maxBuffered is how many bytes are buffered for the reader. Lines that do not fit are dropped, and their count is
+// logged when there is space again.
+const maxBuffered = 1 << 20
 
-// Pipe is a log on its way out. Make one with New.
+// Pipe buffers log lines for a writer. Create one with New.
 type Pipe struct {
 	out io.Writer
 
-	mu       sync.Mutex
-	waits    []byte
-	lost     int // lines that found no room
-	writing  bool
-	tellLost func(int) string
-	empty    sync.Cond // signalled when nothing waits and nothing is being written
+	mu         sync.Mutex
+	buffered   []byte
+	lost       int // the number of dropped lines
+	writing    bool
+	formatLost func(int) string
+	empty      sync.Cond // signaled when the buffer is empty and no write is in progress
 }
 
-// New returns a Pipe to out.
+// New returns a Pipe that writes to out.
 func New(out io.Writer) *Pipe {
-	p := &Pipe{out: out, tellLost: lostLines}
+	p := &Pipe{out: out, formatLost: lostLines}
 	p.empty.L = &p.mu
 	return p
 }
@@ -37,56 +39,58 @@ func lostLines(n int) string {
 	return fmt.Sprintf("%d lines of this log were left out because the reader of the log was too slow", n)
 }
 
-// TellLost sets the line that stands for lines which found no room.
+// TellLost sets the function that formats the line which replaces dropped lines.
 func (p *Pipe) TellLost(line func(lines int) string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.tellLost = line
+	p.formatLost = line
 }
 
-// Outlive has the process live on when the reader of its standard output or standard error is gone: the kernel would end it with the next line that it writes.
+// Outlive keeps the process running when the reader of its standard output or standard error has gone. Otherwise the
+// next write would kill it with SIGPIPE.
 func Outlive() {
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // not Ignore: processes that it starts would inherit that
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // Child processes would inherit signal.Ignore.
 }
 
-// Write takes one or more whole lines. It never waits and never fails.
+// Write buffers one or more complete lines. It never blocks and never fails.
 func (p *Pipe) Write(lines []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.waits)+len(lines) > roomMax {
+	if len(p.buffered)+len(lines) > maxBuffered {
 		p.lost++
 		return len(lines), nil
 	}
 	if p.lost > 0 {
-		p.waits = append(append(p.waits, p.tellLost(p.lost)...), '\n')
+		p.buffered = append(append(p.buffered, p.formatLost(p.lost)...), '\n')
 		p.lost = 0
 	}
-	p.waits = append(p.waits, lines...)
+	p.buffered = append(p.buffered, lines...)
 	if !p.writing {
 		p.writing = true
-		go p.carry()
+		go p.drain()
 	}
 	return len(lines), nil
 }
 
-// carry writes until nothing waits. What cannot be written is gone: another reader may come later.
-func (p *Pipe) carry() {
+// drain writes until the buffer is empty. It discards lines that cannot be written, but keeps trying, because another
+// reader may attach later.
+func (p *Pipe) drain() {
 	var spare []byte
 	p.mu.Lock()
-	for len(p.waits) > 0 {
-		lines := p.waits
-		p.waits = spare[:0]
+	for len(p.buffered) > 0 {
+		lines := p.buffered
+		p.buffered = spare[:0]
 		p.mu.Unlock()
 		_, _ = p.out.Write(lines)
 		spare = lines
 		p.mu.Lock()
 	}
-	p.waits, p.writing = nil, false
+	p.buffered, p.writing = nil, false
 	p.empty.Broadcast()
 	p.mu.Unlock()
 }
 
-// Close waits until everything is written, but no longer than wait.
+// Close waits until all lines are written, or until wait has elapsed.
 func (p *Pipe) Close(wait time.Duration) {
 	done := make(chan struct{})
 	go func() {

@@ -8,15 +8,16 @@ import (
 	"odradek/core/group"
 )
 
-// groups tells of the groups that this node coordinates, as numbers: a group has no series of its own. With whole, each partition of __consumer_offsets has.
-func (s *scrape) groups(g *core.GroupsState, whole bool) {
+// groups exports totals for the groups that this node coordinates. No group has its own series. If detail is set, each
+// partition of __consumer_offsets does.
+func (s *scrape) groups(g *core.GroupsState, detail bool) {
 	all := int64(0)
 	for state, n := range g.Tally.States {
 		all += n
 		s.gauge("kafka_coordinator_group_groupmetadatamanager_numgroups"+strings.ToLower(group.State(state).String()),
 			"Number of consumer groups in the "+group.State(state).String()+" state that this broker coordinates.", n)
 	}
-	// What has offsets and no metadata is a group here: there are no dead ones.
+	// Offsets without group metadata count as a group here, so no group is dead.
 	s.gauge("kafka_coordinator_group_groupmetadatamanager_numgroupsdead", "Number of consumer groups in the Dead "+
 		"state. Always 0, because the coordinator removes such groups immediately.", 0)
 	s.gauge("kafka_coordinator_group_groupmetadatamanager_numgroups",
@@ -25,7 +26,7 @@ func (s *scrape) groups(g *core.GroupsState, whole bool) {
 		"Number of committed offsets (one per group and partition) of the groups that this broker coordinates.",
 		g.Tally.Offsets)
 	protocols := map[string]int64{"classic": all - g.Tally.Consumers, "consumer": g.Tally.Consumers}
-	for protocol, n := range protocols { // any order: Prometheus sorts
+	for protocol, n := range protocols { // any order: Prometheus sorts the series
 		s.gauge("kafka_server_group_coordinator_metrics_group_count",
 			"Number of consumer groups that this broker coordinates, by rebalance protocol.",
 			n, "protocol", protocol)
@@ -45,7 +46,7 @@ func (s *scrape) groups(g *core.GroupsState, whole bool) {
 		shard := &g.Shards[i]
 		states[shard.State]++
 		longest = max(longest, shard.Load)
-		if whole {
+		if detail {
 			partition := strconv.Itoa(int(shard.Partition))
 			s.gauge("odradek_group_partition_state", "Always 1. The state label is the state (loading, active or "+
 				"failed) of a __consumer_offsets partition that this broker leads.", 1, "partition", partition, "state",
@@ -55,7 +56,7 @@ func (s *scrape) groups(g *core.GroupsState, whole bool) {
 				shard.Load/1e6, "partition", partition)
 		}
 	}
-	for state, n := range states { // any order: Prometheus sorts
+	for state, n := range states { // any order: Prometheus sorts the series
 		s.gauge("kafka_server_group_coordinator_metrics_num_partitions",
 			"Number of __consumer_offsets partitions that this broker leads, by state (loading, active or failed).", n,
 			"state", state)

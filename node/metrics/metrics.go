@@ -107,7 +107,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	}
 	s.node()
 	s.disks()
-	s.upkeep()
+	s.maintenance()
 	s.metadataLog()
 	s.peers()
 	c.recent.send(&s)

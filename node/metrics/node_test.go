@@ -19,7 +19,7 @@ import (
 	"odradek/node/runtime"
 )
 
-// still is a node that does nothing.
+// still is a Source with fixed values.
 type still struct {
 	img  *image.Image
 	look runtime.Look
@@ -52,8 +52,8 @@ func (s *still) Latencies() map[api.Key]tcp.LatencyCounts { return nil }
 func (s *still) Busy() time.Duration                      { return 0 }
 func (s *still) UncleanElections() int64                  { return 0 }
 
-// says returns the value of a metric without labels; nothing: it is not there.
-func says(t *testing.T, s Source, name string) string {
+// metricValue returns the value of a series, or "" if it is missing.
+func metricValue(t *testing.T, s Source, name string) string {
 	t.Helper()
 	_, detail := Handlers(s)
 	w := httptest.NewRecorder()
@@ -65,9 +65,9 @@ func says(t *testing.T, s Source, name string) string {
 	return found[1]
 }
 
-// alarms are the metrics of published alerts: Strimzi's examples, Grafana's library for Kafka, the
-// chart of kafka_exporter.
-var alarms = []string{
+// alertMetrics are the metrics that published alerts use: Strimzi's examples, Grafana's Kafka library and the
+// kafka_exporter chart.
+var alertMetrics = []string{
 	"kafka_server_replicamanager_underreplicatedpartitions", "kafka_server_replicamanager_underminisrpartitioncount",
 	"kafka_log_logmanager_offlinelogdirectorycount",
 	"kafka_controller_kafkacontroller_activecontrollercount", "kafka_controller_kafkacontroller_offlinepartitionscount",
@@ -77,26 +77,26 @@ var alarms = []string{
 	"kafka_server_kafkaserver_brokerstate", "kafka_brokers",
 }
 
-// TestAlarmsFindTheirMetrics: an alarm on a metric that is not there never comes.
-func TestAlarmsFindTheirMetrics(t *testing.T) {
-	for _, name := range alarms {
+// TestAlertMetricsExist checks that those metrics exist, because an alert on a missing metric never fires.
+func TestAlertMetricsExist(t *testing.T) {
+	for _, name := range alertMetrics {
 		want := "0"
 		if name == "kafka_server_kafkaserver_brokerstate" {
 			want = "3"
 		}
-		if got := says(t, &still{img: image.Empty()}, name); got != want {
+		if got := metricValue(t, &still{img: image.Empty()}, name); got != want {
 			t.Errorf("%s of an empty node is %q", name, got)
 		}
 	}
-	if got := says(t, &still{img: image.Empty(), lost: []string{"/disk2"}},
+	if got := metricValue(t, &still{img: image.Empty(), lost: []string{"/disk2"}},
 		"kafka_log_logmanager_offlinelogdirectorycount"); got != "1" {
 		t.Errorf("offline directories: %q", got)
 	}
 }
 
-// TestLeadersTellOfPartitions: of three replicas one lacks, and its broker is gone: over all nodes
-// that is one partition, and two brokers serve.
-func TestLeadersTellOfPartitions(t *testing.T) {
+// TestOnlyLeadersReportPartitions uses a partition with three replicas, one of which is on a fenced broker. Summed over
+// all nodes, the metrics must show one under-replicated partition and two live brokers.
+func TestOnlyLeadersReportPartitions(t *testing.T) {
 	id := record.UUID{1}
 	img, err := image.Empty().Replay([]image.Record{
 		&image.RegisterBrokerRecord{BrokerID: 1}, &image.RegisterBrokerRecord{BrokerID: 2},
@@ -116,12 +116,12 @@ func TestLeadersTellOfPartitions(t *testing.T) {
 			"kafka_server_replicamanager_underminisrpartitioncount",
 			`kafka_cluster_partition_underreplicated{partition="0",topic="orders"}`,
 			`kafka_cluster_partition_underminisr{partition="0",topic="orders"}`} {
-			if got := says(t, n, name); got != want {
-				t.Errorf("leads: %t, %s is %q", leads, name, got)
+			if got := metricValue(t, n, name); got != want {
+				t.Errorf("leader=%t: %s is %q", leads, name, got)
 			}
 		}
-		if got := says(t, n, "kafka_brokers"); got != "2" {
-			t.Errorf("%s brokers serve", got)
+		if got := metricValue(t, n, "kafka_brokers"); got != "2" {
+			t.Errorf("kafka_brokers is %s, want 2", got)
 		}
 	}
 }

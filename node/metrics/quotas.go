@@ -6,12 +6,13 @@ import (
 	"odradek/core/quota"
 )
 
-// throttledMax is how many entities have a series of their own.
-const throttledMax = 100
+// maxThrottledEntities is how many entities get their own series.
+const maxThrottledEntities = 100
 
-// quotas tells for how long clients were told to wait. With whole, those that waited longest are named.
-func (s *scrape) quotas(whole bool) {
-	sums, worst := s.source.Throttled(throttledMax * int(flag(whole)))
+// quotas exports the time for which clients were throttled. If detail is set, it also exports the most throttled
+// entities.
+func (s *scrape) quotas(detail bool) {
+	sums, worst := s.source.Throttled(maxThrottledEntities * int(flag(detail)))
 	for kind := range quota.Kinds {
 		s.sample(prometheus.CounterValue, "odradek_throttled_seconds_total",
 			"Seconds for which clients were throttled because they exceeded a quota, by kind of quota.",
@@ -22,10 +23,10 @@ func (s *scrape) quotas(whole bool) {
 	for _, w := range worst {
 		waits[[3]string{w.Kind.String(), w.User, w.ClientID}] += w.Ms
 	}
-	for of, ms := range waits { // any order: Prometheus sorts
+	for key, ms := range waits { // any order: Prometheus sorts the series
 		s.sample(prometheus.CounterValue, "odradek_throttled_entity_seconds_total",
 			"Seconds of quota throttling for each of the 100 most throttled clients. For connection quotas, the user "+
 				"label is the IP address.", float64(ms)/1000,
-			"kind", of[0], "user", of[1], "client_id", of[2])
+			"kind", key[0], "user", key[1], "client_id", key[2])
 	}
 }

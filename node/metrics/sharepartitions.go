@@ -65,9 +65,9 @@ func (s *scrape) shareOutcomes(t *core.ShareStats) {
 	}
 }
 
-// sharePartitions reports the share partitions that this broker has loaded: each one with whole,
-// and otherwise their total.
-func (s *scrape) sharePartitions(all []core.SharePartitionState, whole bool) {
+// sharePartitions reports the share partitions that this broker has loaded: each one if detail is set, and otherwise
+// their total.
+func (s *scrape) sharePartitions(all []core.SharePartitionState, detail bool) {
 	var total shareBacklog
 	seen := map[[3]string]bool{}
 	for i := range all {
@@ -77,7 +77,7 @@ func (s *scrape) sharePartitions(all []core.SharePartitionState, whole bool) {
 			continue
 		}
 		seen[key] = true
-		if total.add(p); !whole {
+		if total.add(p); !detail {
 			continue
 		}
 		labels := []string{"group", key[0], "topic", key[1], "partition", key[2]}
@@ -92,7 +92,7 @@ func (s *scrape) sharePartitions(all []core.SharePartitionState, whole bool) {
 		s.counter("kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total",
 			"Records of a share partition whose acquisition lock expired under this leader.", p.LockTimeouts, labels...)
 	}
-	if !whole {
+	if !detail {
 		total.report(s)
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"odradek/core"
 )
 
-// transactions tells of the transactional ids that this node coordinates, and of what hangs in the partitions that it leads.
+// transactions exports the transactional IDs that this node coordinates, and the hanging transactions in the partitions
+// that it leads.
 func (s *scrape) transactions(t *core.TransactionsState) {
 	late := int64(0)
 	for id := range s.states { // any order: a sum
@@ -35,7 +36,7 @@ func (s *scrape) transactions(t *core.TransactionsState) {
 		states[t.Shards[i].State]++
 		longest = max(longest, t.Shards[i].Load)
 	}
-	for state, n := range states { // any order: Prometheus sorts
+	for state, n := range states { // any order: Prometheus sorts the series
 		s.gauge("odradek_transaction_partitions",
 			"Number of __transaction_state partitions that this broker leads, by state (loading, active or failed).", n,
 			"state", state)

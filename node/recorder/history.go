@@ -10,14 +10,14 @@ import (
 )
 
 const (
-	// historyEvents is how many events are told when a node halts.
+	// historyEvents is how many events are reported when a node halts.
 	historyEvents = 10_000
-	// historyLine is the most that one is told with: a request may name hundreds of partitions.
+	// historyLine is the maximum length of one event's line, because a request may name hundreds of partitions.
 	historyLine = 1 << 10
 )
 
-// History returns a function that gives the last events as lines, oldest first. That may take a second,
-// and any goroutine may call it while the node goes on.
+// History returns a function that formats the most recent events as lines, oldest first. That function may take a
+// second, and any goroutine may call it while the node keeps running.
 func (r *Recorder) History() func() []byte {
 	if r == nil || r.piece == nil {
 		return func() []byte { return nil }
@@ -30,20 +30,21 @@ func (r *Recorder) History() func() []byte {
 	used, head := r.piece.used, r.head
 	return func() []byte {
 		if inFile {
-			last = ofRing(dir, file.Number, head)
+			last = readPiece(dir, file.Number, head)
 			last = last[:min(len(last), used)]
 		}
 		steps := lastSteps(last, historyEvents)
 		if len(steps) < historyEvents && before == nil && dir != "" {
 			head.Piece--
-			before = ofRing(dir, max(file.Number-1, 0), head)
+			before = readPiece(dir, max(file.Number-1, 0), head)
 		}
 		return lines(append(lastSteps(before, historyEvents-len(steps)), steps...))
 	}
 }
 
-// ofRing reads a piece, if it is the one that a head names. The number 0 is the newest.
-func ofRing(dir string, number int64, head recording.Head) []byte {
+// readPiece reads the piece in the file with the given number, where 0 means the newest. It returns nil unless the
+// piece matches head.
+func readPiece(dir string, number int64, head recording.Head) []byte {
 	if files, _ := archive.List(dir); number == 0 && len(files) > 0 {
 		number = files[len(files)-1].Number
 	}

@@ -10,60 +10,61 @@ import (
 	"odradek/disk/archive"
 )
 
-// To pack a piece takes a processor for a tenth of a second, and requests would wait for it. So it is
-// done a block at a time, with rests.
+// Compressing a piece takes about 100 ms of CPU time, which would delay requests. It is therefore done one block at a
+// time, with pauses.
 
 const (
-	restFactor = 4 // a rest is so many times as long as the work before it
-	restMost   = 10 * time.Millisecond
+	pauseFactor = 4 // the ratio of a pause to the work before it
+	maxPause    = 10 * time.Millisecond
 )
 
-// pack replaces an open file by a packed one. Where that fails it stays as it is, and can be read.
-func (k *keeper) pack(f archive.File) {
+// pack replaces an uncompressed file with a compressed one. On failure, the uncompressed file remains and is still
+// readable.
+func (k *ringManager) pack(f archive.File) {
 	open, err := os.Open(filepath.Join(k.dir, f.Name()))
 	if err != nil {
 		return
 	}
 	if piece := archive.PieceIn(open); piece.Size() > 0 {
-		err = k.store(archive.File{Number: f.Number}.Name(), &resting{piece: piece, rest: k.rest})
+		err = k.store(archive.File{Number: f.Number}.Name(), &throttledReader{piece: piece, pause: k.pause})
 	}
 	if open.Close(); err == nil {
 		_ = k.fs.Remove(f.Name())
 	}
 }
 
-// store packs a piece into a file, whole or not at all. It is synced: what led to a power loss is
-// wanted after it.
-func (k *keeper) store(name string, piece io.Reader) error {
-	aside := filepath.Join(k.dir, "packing")
-	f, err := os.OpenFile(aside, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+// store atomically writes a compressed piece to a file. It syncs the file, because the events before a power loss are
+// needed after it.
+func (k *ringManager) store(name string, piece io.Reader) error {
+	temp := filepath.Join(k.dir, "packing")
+	f, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
 	if err = errors.Join(archive.PackTo(f, piece), f.Sync(), f.Close()); err != nil {
-		_ = os.Remove(aside)
+		_ = os.Remove(temp)
 		return err
 	}
-	return os.Rename(aside, filepath.Join(k.dir, name))
+	return os.Rename(temp, filepath.Join(k.dir, name))
 }
 
-// rest leaves the processor to others, unless somebody waits for the keeper.
-func (k *keeper) rest(worked time.Duration) {
-	if len(k.asks) == 0 && len(k.done) == 0 && !k.stopping.Load() {
-		k.sleep(min(restFactor*worked, restMost))
+// pause yields the CPU, unless other work is waiting for this goroutine.
+func (k *ringManager) pause(worked time.Duration) {
+	if len(k.requests) == 0 && len(k.done) == 0 && !k.stopping.Load() {
+		k.sleep(min(pauseFactor*worked, maxPause))
 	}
 }
 
-// resting reads a piece, and rests before each read but the first.
-type resting struct {
+// throttledReader reads a piece, and pauses before each read except the first.
+type throttledReader struct {
 	piece io.Reader
-	rest  func(worked time.Duration)
+	pause func(worked time.Duration)
 	since time.Time
 }
 
-func (r *resting) Read(p []byte) (int, error) {
+func (r *throttledReader) Read(p []byte) (int, error) {
 	if !r.since.IsZero() {
-		r.rest(time.Since(r.since))
+		r.pause(time.Since(r.since))
 	}
 	r.since = time.Now()
 	return r.piece.Read(p)

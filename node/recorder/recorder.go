@@ -1,9 +1,10 @@
-// Package recorder is the flight recorder: it writes each event of a node's core into a ring of files,
-// from which `odradek replay` runs the node's decisions again.
+// Package recorder is the flight recorder. It writes each event of a node's core to a ring of files, from which
+// `odradek replay` reruns the node's decisions. Start reading at Recorder.Event.
 //
-// Events go straight into mapped pages, so they outlive a kill without any system call. A goroutine
-// makes the next file ready and packs the last one. The node never waits for it: while there is no
-// file, the last events are kept in memory, for a halt.
+// A recording is a sequence of pieces, one per file. Events are copied straight into mapped pages, so they survive a
+// kill without any system call. A background goroutine prepares the next file and compresses the previous one. The node
+// never waits for it: while no file is ready, the recorder keeps the latest events in memory, to report them if the
+// node halts.
 package recorder
 
 import (
@@ -27,85 +28,85 @@ import (
 	"odradek/node/buildinfo"
 )
 
-// Options say what is recorded where.
+// Options configure what is recorded, and where.
 type Options struct {
-	Dir        string // of the ring; "": in memory alone
-	MaxBytes   int64  // of the ring; 0: nothing is recorded
-	StateBytes int    // the largest state that a piece begins with: the node stands still while it is written
-	Users      bool   // their names are recorded
+	Dir        string // the ring's directory; if empty, events are kept only in memory
+	MaxBytes   int64  // the ring's size; 0 disables recording
+	StateBytes int    // the maximum size of a state snapshot; the node pauses while one is written
+	Users      bool   // whether to record user names
 }
 
-// LeastMaxBytes is the size of the smallest ring.
+// LeastMaxBytes is the minimum size of a ring.
 const LeastMaxBytes = 1 << 20
 
-// In returns the options of a node's defaults, with a ring in a folder.
+// In returns a node's default options, with the ring in dir.
 func In(dir string) Options { return Options{Dir: dir, MaxBytes: 256 << 20, StateBytes: 2 << 20} }
 
 const (
 	memoryPiece = 1 << 20
-	// A state is written at most so often that it takes a thousandth of the time, but for each
-	// statesEvery-th piece: else a full ring might have none.
+	// State snapshots are spaced so that they take at most 1/stateShare of the time. Every statesEvery-th piece gets
+	// one regardless, because a full ring might otherwise have none.
 	stateShare  = 1000
 	statesEvery = 8
-	// gapPause is how long after the last gap a piece begins from which a replay can go on.
+	// gapPause is the delay between the last gap and the start of a piece from which a replay can resume.
 	gapPause = contract.Instant(time.Second)
 )
 
-// Recorder records one incarnation. A nil Recorder records nothing. All methods are for whoever runs
-// the core's Steps.
+// Recorder records one incarnation of a node. A nil Recorder records nothing. Only the goroutine that runs the core's
+// Step may call its methods.
 type Recorder struct {
-	// What each Step touches lies together.
+	// The fields that every Step uses are adjacent, for cache locality.
 	writer *recording.Writer
 	piece  *piece
-	gap    bool // no replay gets to the present event
-	broken bool // by an error of its own code
+	gap    bool // an event is missing, so a replay cannot reach the current one
+	broken bool // disabled after a panic in the recorder
 
 	options Options
 	log     *slog.Logger
 	masks   *mask.Masks
-	keeper  *keeper // nil: there is no ring
+	ring    *ringManager // nil if there is no ring
 	head    recording.Head
 
-	before   []byte // the piece before it, if that was in memory
-	gapAt    contract.Instant
-	stateAt  time.Time
-	lacking  int // pieces in a row without a state
-	tooLarge bool
+	before       []byte // the previous piece, if it was in memory
+	gapAt        contract.Instant
+	stateAt      time.Time
+	withoutState int // consecutive pieces without a state snapshot
+	tooLarge     bool
 }
 
-// piece is one that is being written.
+// piece is the part of the recording that is being written.
 type piece struct {
-	room    []byte // length, and the piece
+	buf     []byte // a length prefix, followed by the data
 	used    int
-	calm    int  // until so much is used, nothing is due
-	spoiled bool // a store to it has failed
+	checkAt int  // due need not be called until used reaches this
+	failed  bool // a write to the piece has failed
 	file    archive.File
-	mapping vfs.Mapping // nil: it is in memory
+	mapping vfs.Mapping // nil for a piece in memory
 }
 
-// Open begins to record. Where the ring cannot be had it says so in the log, and records in memory.
+// Open starts recording. If the ring is unavailable, it logs a warning and records in memory.
 func Open(o Options, log *slog.Logger) *Recorder {
 	if o.MaxBytes == 0 {
 		return nil
 	}
 	var key [32]byte
-	_, _ = rand.Read(key[:]) // it never fails
+	_, _ = rand.Read(key[:]) // rand.Read never fails.
 	build := buildinfo.Get()
 	r := &Recorder{options: o, log: log, masks: mask.New(key, o.Users),
 		head: recording.Head{Release: build.Version, Revision: build.Revision, Go: build.Go, Piece: -1}}
 	r.writer = recording.NewWriter(r.masks)
 	if o.Dir != "" {
-		r.keeper = startKeeper(o, log)
+		r.ring = startRingManager(o, log)
 	}
 	return r
 }
 
-// Event records an event that a core is about to take.
+// Event records an event that the core is about to process.
 func (r *Recorder) Event(c *core.Core, now contract.Now, ev *contract.Event) {
 	if r == nil || r.broken || r.repeat(now, ev) {
 		return
 	}
-	defer r.survive()
+	defer r.recoverPanic()
 	if ev.Kind == contract.EvBoot {
 		r.head.Cluster, r.head.Node, r.head.Incarnation = ev.Boot.ClusterID, ev.Boot.NodeID, ev.Boot.Incarnation
 	}
@@ -113,15 +114,15 @@ func (r *Recorder) Event(c *core.Core, now contract.Now, ev *contract.Event) {
 		r.begin(c, now, true)
 	}
 	b, whole := r.writer.Event(now, ev)
-	if !r.piece.add(b) { // the writer counts on what it has written, so nothing else fits behind it
-		if r.begin(c, now, false); len(b) > len(r.piece.room)*3/4 {
+	if !r.piece.add(b) { // The encoder's state now depends on the lost event, so the piece must end.
+		if r.begin(c, now, false); len(b) > len(r.piece.buf)*3/4 {
 			b, whole = r.writer.Gap(now, ev), false
 		} else {
 			b, whole = r.writer.Event(now, ev)
 		}
 		if !r.piece.add(b) {
-			r.piece.spoiled, whole = true, false
-			r.head.Piece++ // the next one does not follow on this
+			r.piece.failed, whole = true, false
+			r.head.Piece++ // Skip a number, because the next piece does not continue this one.
 		}
 	}
 	if !whole {
@@ -129,35 +130,35 @@ func (r *Recorder) Event(c *core.Core, now contract.Now, ev *contract.Event) {
 	}
 }
 
-// repeat is the short way of most events: they go straight into a piece of which nothing is due.
+// repeat is the fast path for most events. It encodes the event directly into a piece that needs no other work.
 func (r *Recorder) repeat(now contract.Now, ev *contract.Event) (added bool) {
 	p := r.piece
-	if p == nil || p.spoiled || r.gap || p.used >= p.calm || r.keeper.handBack.Load() {
+	if p == nil || p.failed || r.gap || p.used >= p.checkAt || r.ring.handBack.Load() {
 		return false
 	}
 	defer p.guard(&added, debug.SetPanicOnFault(true))
-	free := p.room[archive.OpenHead+p.used:]
+	free := p.buf[archive.OpenHead+p.used:]
 	b := r.writer.AppendRepeat(free[:0:len(free)], now, ev)
-	if p.spoiled = len(b) > len(free); b == nil || p.spoiled { // the writer counts on what it has written
+	if p.failed = len(b) > len(free); b == nil || p.failed { // The encoder's state now depends on the lost event.
 		return false
 	}
 	p.publish(len(b))
 	return true
 }
 
-// Outcome records what has come of the event: the effects behind a mark.
+// Outcome records the effects that the event produced, which are those after the mark.
 func (r *Recorder) Outcome(ev *contract.Event, fx *contract.Effects, from recording.Mark) {
 	if r == nil || r.broken {
 		return
 	}
-	defer r.survive()
+	defer r.recoverPanic()
 	if !r.piece.add(r.writer.Outcome(ev, fx, from)) {
-		r.piece.spoiled = true
+		r.piece.failed = true
 	}
 }
 
-// survive keeps an error of the recorder's own code from ending the node.
-func (r *Recorder) survive() {
+// recoverPanic keeps a bug in the recorder from crashing the node.
+func (r *Recorder) recoverPanic() {
 	if cause := recover(); cause != nil {
 		r.broken = true
 		r.log.Error("nothing more is recorded, and the node goes on", "reason", fmt.Sprint(cause),
@@ -165,40 +166,40 @@ func (r *Recorder) survive() {
 	}
 }
 
-// due reports whether a new piece is to begin.
+// due reports whether a new piece should start.
 func (r *Recorder) due(now contract.Instant) bool {
 	p := r.piece
-	if p == nil || p.spoiled {
+	if p == nil || p.failed {
 		return true
 	}
-	full := len(p.room) - len(p.room)/16
+	full := len(p.buf) - len(p.buf)/16
 	if p.used > full {
 		return true
 	}
-	if r.keeper == nil {
+	if r.ring == nil {
 		return false
 	}
-	if p.mapping != nil && r.keeper.handBack.Load() {
+	if p.mapping != nil && r.ring.handBack.Load() {
 		return true
 	}
-	mends := r.gap && now-r.gapAt > gapPause
+	closesGap := r.gap && now-r.gapAt > gapPause
 	if p.mapping != nil {
-		p.calm = len(p.room) / 2
+		p.checkAt = len(p.buf) / 2
 	}
-	if mends || p.mapping == nil || p.used > p.calm {
-		r.keeper.want()
+	if closesGap || p.mapping == nil || p.used > p.checkAt {
+		r.ring.want()
 	}
-	if p.mapping != nil && p.used > p.calm {
-		p.calm = full
+	if p.mapping != nil && p.used > p.checkAt {
+		p.checkAt = full
 	}
-	return (mends || p.mapping == nil) && len(r.keeper.ready) > 0
+	return (closesGap || p.mapping == nil) && len(r.ring.ready) > 0
 }
 
-// begin begins a piece, in a file if one is ready.
+// begin starts a piece, in a file if one is ready.
 func (r *Recorder) begin(c *core.Core, now contract.Now, withState bool) {
 	r.end()
-	if r.piece = r.keeper.take(); r.piece == nil {
-		r.piece = &piece{room: make([]byte, memoryPiece)}
+	if r.piece = r.ring.take(); r.piece == nil {
+		r.piece = &piece{buf: make([]byte, memoryPiece)}
 	}
 	r.head.Piece, r.head.Began = r.head.Piece+1, now
 	var state []byte
@@ -206,30 +207,30 @@ func (r *Recorder) begin(c *core.Core, now contract.Now, withState bool) {
 		state = r.state(c)
 	}
 	r.gap = r.gap && !withState
-	r.piece.spoiled = !r.piece.add(r.writer.Begin(r.head, state))
+	r.piece.failed = !r.piece.add(r.writer.Begin(r.head, state))
 }
 
-// end ends the present piece.
+// end finishes the current piece.
 func (r *Recorder) end() {
 	switch p := r.piece; {
 	case p == nil:
 	case p.mapping != nil:
 		r.before = nil
-		r.keeper.done <- p // it has room for all that it has made
+		r.ring.done <- p // This never blocks, because the channel can hold all pieces in use.
 	default:
 		r.before, r.gap = p.bytes(), true
 	}
 	r.piece = nil
 }
 
-// state writes what the core knows; nil: not this time.
+// state returns a snapshot of the core's state, or nil if this piece gets none.
 func (r *Recorder) state(c *core.Core) []byte {
-	began := time.Now()
-	if r.lacking++; (began.Before(r.stateAt) && !r.gap || r.tooLarge) && r.lacking < statesEvery {
+	start := time.Now()
+	if r.withoutState++; (start.Before(r.stateAt) && !r.gap || r.tooLarge) && r.withoutState < statesEvery {
 		return nil
 	}
-	state, err := c.AppendState(nil, r.masks, min(r.options.StateBytes, len(r.piece.room)/2))
-	r.lacking, r.stateAt = 0, began.Add(stateShare*time.Since(began))
+	state, err := c.AppendState(nil, r.masks, min(r.options.StateBytes, len(r.piece.buf)/2))
+	r.withoutState, r.stateAt = 0, start.Add(stateShare*time.Since(start))
 	if err != nil && !r.tooLarge {
 		what := "raise recorder.state.max.bytes"
 		if !errors.Is(err, values.ErrTooLarge) {
@@ -242,44 +243,44 @@ func (r *Recorder) state(c *core.Core) []byte {
 	return state
 }
 
-// add appends an item; false: it does not fit, or the disk has failed.
+// add appends an item. It returns false if the item does not fit or the disk has failed.
 func (p *piece) add(item []byte) (added bool) {
-	if p.spoiled || archive.OpenHead+p.used+len(item) > len(p.room) {
+	if p.failed || archive.OpenHead+p.used+len(item) > len(p.buf) {
 		return false
 	}
 	defer p.guard(&added, debug.SetPanicOnFault(true))
-	copy(p.room[archive.OpenHead+p.used:], item)
+	copy(p.buf[archive.OpenHead+p.used:], item)
 	p.publish(len(item))
 	return true
 }
 
-// guard ends stores to a piece. One fails where a file system copies on write and is full, or somebody
-// has cut the file.
+// guard is deferred around stores to a piece, and recovers from a memory fault. A store faults if a copy-on-write file
+// system is full, or if the file has been truncated.
 func (p *piece) guard(added *bool, panicked bool) {
 	if debug.SetPanicOnFault(panicked); !*added && recover() != nil {
-		p.spoiled = true
+		p.failed = true
 	}
 }
 
-// publish adds what was stored to the piece's length. All systems that Odradek runs on are
-// little-endian.
+// publish adds the stored bytes to the piece's length prefix. All platforms that Odradek runs on are little-endian.
 func (p *piece) publish(size int) {
-	length := (*uint64)(unsafe.Pointer(&p.room[0]))
+	length := (*uint64)(unsafe.Pointer(&p.buf[0]))
 	if runtime.GOARCH == "amd64" {
-		*length = uint64(p.used + size) // its stores keep their order, and an atomic one would wait for all
+		// Amd64 keeps stores in order, and an atomic store would wait for all earlier ones.
+		*length = uint64(p.used + size)
 	} else {
 		atomic.StoreUint64(length, uint64(p.used+size))
 	}
 	p.used += size
 }
 
-func (p *piece) bytes() []byte { return p.room[archive.OpenHead : archive.OpenHead+p.used] }
+func (p *piece) bytes() []byte { return p.buf[archive.OpenHead : archive.OpenHead+p.used] }
 
-// Close packs what is recorded. No Step follows.
+// Close compresses the last piece. No Step may follow.
 func (r *Recorder) Close() {
-	if r != nil && r.keeper != nil {
+	if r != nil && r.ring != nil {
 		r.end()
-		r.keeper.stop()
-		r.keeper = nil
+		r.ring.stop()
+		r.ring = nil
 	}
 }

@@ -21,21 +21,21 @@ import (
 	"odradek/disk/archive"
 )
 
-// feeder gives a recorder events of a second each, which no core takes.
+// feeder sends synthetic events to a recorder, one second apart. No core processes them.
 type feeder struct {
 	*Recorder
 	core *core.Core
 	n    int32
-	said bytes.Buffer
+	logs bytes.Buffer
 }
 
 func feed(o Options) *feeder {
 	f := &feeder{core: core.New()}
-	f.Recorder = Open(o, slog.New(slog.NewTextHandler(&f.said, nil)))
+	f.Recorder = Open(o, slog.New(slog.NewTextHandler(&f.logs, nil)))
 	return f
 }
 
-func (f *feeder) ask(size int) {
+func (f *feeder) request(size int) {
 	f.n++
 	ev := &contract.Event{Kind: contract.EvRequest, Request: &contract.Request{Correlation: f.n, Key: api.ListGroups,
 		Body: &kmsg.ListGroupsRequest{StatesFilter: []string{noise(f.n, size)}}}}
@@ -43,7 +43,7 @@ func (f *feeder) ask(size int) {
 	f.Outcome(ev, &contract.Effects{}, recording.Mark{})
 }
 
-// noise is a text that hardly packs.
+// noise returns an incompressible string.
 func noise(seed int32, size int) string {
 	b, x := make([]byte, size), uint64(seed)
 	for i := range b {
@@ -53,10 +53,10 @@ func noise(seed int32, size int) string {
 	return string(b)
 }
 
-// askSlowly leaves the keeper time for the next file.
-func (f *feeder) askSlowly(events, size int) {
+// requestSlowly sends requests, and waits for the next file whenever one has been requested.
+func (f *feeder) requestSlowly(events, size int) {
 	for range events {
-		for f.ask(size); f.keeper.wanted.Load() && len(f.keeper.ready) == 0; {
+		for f.request(size); f.ring.wanted.Load() && len(f.ring.ready) == 0; {
 			runtime.Gosched()
 		}
 	}
@@ -87,17 +87,17 @@ func piecesOf(t *testing.T, dir string, last time.Duration) []archive.Piece {
 	return pieces
 }
 
-func TestRingGoesRound(t *testing.T) {
+func TestRingWraps(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "ring")
 	f := feed(Options{Dir: dir, MaxBytes: 2 << 20, StateBytes: 1 << 20})
-	f.askSlowly(5000, 1000)
+	f.requestSlowly(5000, 1000)
 	f.Close()
 	files, _ := archive.List(dir)
 	size := int64(0)
 	for _, file := range files {
 		info, _ := os.Stat(filepath.Join(dir, file.Name()))
 		if size += file.Size; file.Open || runtime.GOOS != "windows" && info.Mode().Perm() != 0o600 {
-			t.Errorf("%s is left, with the mode %v", file.Name(), info.Mode())
+			t.Errorf("%s is uncompressed or has the wrong mode %v", file.Name(), info.Mode())
 		}
 	}
 	if size > 2<<20 || size < 1<<20 {
@@ -106,24 +106,24 @@ func TestRingGoesRound(t *testing.T) {
 	steps := stepsOf(t, piecesOf(t, dir, 0))
 	for i, s := range steps {
 		if want := 5000 - int32(len(steps)-1-i); s.Event.Request.Correlation != want || !s.Ended {
-			t.Fatalf("event %d stands where %d should", s.Event.Request.Correlation, want)
+			t.Fatalf("got event %d, want %d", s.Event.Request.Correlation, want)
 		}
 	}
 	last := piecesOf(t, dir, 200*time.Second)
 	if got := len(stepsOf(t, last)); got < 200 || got >= len(steps) || !last[0].Head.Stands {
-		t.Errorf("the last 200 s are %d events of %d, and begin with %+v", got, len(steps), last[0].Head)
+		t.Errorf("the last 200 s have %d of %d events, and start with %+v", got, len(steps), last[0].Head)
 	}
-	if f.said.Len() > 0 {
-		t.Errorf("it says %s", &f.said)
+	if f.logs.Len() > 0 {
+		t.Errorf("unexpected log output: %s", &f.logs)
 	}
 }
 
 func TestEventLargerThanAPiece(t *testing.T) {
 	dir := t.TempDir()
 	f := feed(Options{Dir: dir, MaxBytes: LeastMaxBytes, StateBytes: 1 << 20})
-	f.askSlowly(70, 1000) // the next file is ready
-	f.askSlowly(1, 4<<20)
-	f.askSlowly(5, 10)
+	f.requestSlowly(70, 1000) // The next file is ready afterwards.
+	f.requestSlowly(1, 4<<20)
+	f.requestSlowly(5, 10)
 	f.Close()
 	pieces := piecesOf(t, dir, 0)
 	steps := stepsOf(t, pieces)
@@ -132,41 +132,42 @@ func TestEventLargerThanAPiece(t *testing.T) {
 	}
 }
 
-func TestSecondNodeDoesNotRecordThere(t *testing.T) {
+func TestSecondNodeCannotUseTheRing(t *testing.T) {
 	o := In(t.TempDir())
 	first, second := feed(o), feed(o)
-	first.ask(1)
-	second.ask(2)
+	first.request(1)
+	second.request(2)
 	second.Close()
-	first.ask(1)
+	first.request(1)
 	first.Close()
-	if steps := stepsOf(t, piecesOf(t, o.Dir, 0)); len(steps) != 2 || !strings.Contains(second.said.String(), "another node") {
-		t.Errorf("%d steps; the second says %s", len(steps), &second.said)
+	if steps := stepsOf(t, piecesOf(t, o.Dir, 0)); len(steps) != 2 ||
+		!strings.Contains(second.logs.String(), "another node") {
+		t.Errorf("%d steps; the second recorder logged %s", len(steps), &second.logs)
 	}
 }
 
-func TestFileThatIsCutKillsNobody(t *testing.T) {
+func TestTruncatedFileDoesNotCrash(t *testing.T) {
 	o := In(t.TempDir())
 	f := feed(o)
-	f.ask(1)
+	f.request(1)
 	if err := os.Truncate(filepath.Join(o.Dir, f.piece.file.Name()), 0); err != nil {
 		if runtime.GOOS == "windows" {
-			t.Skip("Windows does not cut a mapped file")
+			t.Skip("Windows cannot truncate a mapped file")
 		}
 		t.Fatal(err)
 	}
-	f.askSlowly(3, 1)
+	f.requestSlowly(3, 1)
 	f.Close()
 	if steps := stepsOf(t, piecesOf(t, o.Dir, 0)); len(steps) == 0 || steps[len(steps)-1].Event.Request.Correlation != 4 {
-		t.Errorf("%d steps are recorded afterwards", len(steps))
+		t.Errorf("%d steps were recorded afterwards", len(steps))
 	}
 }
 
-func TestErrorOfItsOwnKillsNobody(t *testing.T) {
+func TestRecorderPanicDoesNotCrash(t *testing.T) {
 	f := feed(Options{MaxBytes: LeastMaxBytes})
-	f.Event(f.core, contract.Now{}, &contract.Event{Kind: contract.EvRequest}) // without a request
-	if f.ask(1); strings.Count(f.said.String(), "nothing more is recorded") != 1 {
-		t.Errorf("it says %s", &f.said)
+	f.Event(f.core, contract.Now{}, &contract.Event{Kind: contract.EvRequest}) // The missing request causes a panic.
+	if f.request(1); strings.Count(f.logs.String(), "nothing more is recorded") != 1 {
+		t.Errorf("the recorder logged %s", &f.logs)
 	}
 }
 
@@ -175,11 +176,11 @@ func TestHistory(t *testing.T) {
 		"in a ring": {Dir: t.TempDir(), MaxBytes: 16 << 20}} {
 		f := feed(o)
 		events := 0
-		for ; f.head.Piece < 2 || f.piece.used < 1000; events++ { // some are in the piece before
-			if f.keeper == nil {
-				f.ask(50)
+		for ; f.head.Piece < 2 || f.piece.used < 1000; events++ { // Some of the history is in the previous piece.
+			if f.ring == nil {
+				f.request(50)
 			} else {
-				f.askSlowly(1, 50)
+				f.requestSlowly(1, 50)
 			}
 		}
 		lines := strings.Split(strings.TrimSpace(string(f.History()())), "\n")

@@ -13,7 +13,8 @@ import (
 	"odradek/core/recording"
 )
 
-// produce gives a request of so many batches, which repeats the last one, and leaves the keeper time.
+// produce records a Produce request with the given number of batches, which repeats the previous request. It waits for
+// the next file if one has been requested.
 func (f *feeder) produce(batches int) {
 	f.n++
 	batch := api.ProducePartition{Topic: "orders", Batch: record.Batch{Size: 1, Data: []byte{0}}}
@@ -21,27 +22,27 @@ func (f *feeder) produce(batches int) {
 		Produce: &api.ProduceRequest{Partitions: slices.Repeat([]api.ProducePartition{batch}, batches)}}}
 	f.Event(f.core, contract.Now{Mono: contract.Instant(f.n)}, ev)
 	f.Outcome(ev, &contract.Effects{}, recording.Mark{})
-	for f.keeper.wanted.Load() && len(f.keeper.ready) == 0 {
+	for f.ring.wanted.Load() && len(f.ring.ready) == 0 {
 		runtime.Gosched()
 	}
 }
 
-// wantRequests wants the ring to have these, in their order.
+// wantRequests checks that the ring holds exactly the requests from first to last, in order.
 func wantRequests(t *testing.T, dir string, first, last int32) {
 	t.Helper()
 	for _, s := range stepsOf(t, piecesOf(t, dir, 0)) {
 		if s.Gap || s.Event.Request.Correlation != first || !s.Ended {
-			t.Fatalf("%s stands where request %d should", s.Event.Brief(nil), first)
+			t.Fatalf("got %s, want request %d", s.Event.Brief(nil), first)
 		}
 		first++
 	}
 	if first != last+1 {
-		t.Errorf("the ring ends before request %d, not with %d", first, last)
+		t.Errorf("the ring ends before request %d, want it to end with %d", first, last)
 	}
 }
 
-// Small ones fill a piece until the next is due; large ones meet its end.
-func TestRepeatsGoOnInTheNextPiece(t *testing.T) {
+// Small requests fill a piece until the next one is due, and large requests overflow it.
+func TestRepeatsContinueInTheNextPiece(t *testing.T) {
 	for batches, requests := range map[int]int32{1: 30_000, 3000: 20} {
 		dir := t.TempDir()
 		f := feed(Options{Dir: dir, MaxBytes: LeastMaxBytes, StateBytes: 1 << 20})
@@ -55,16 +56,16 @@ func TestRepeatsGoOnInTheNextPiece(t *testing.T) {
 	}
 }
 
-func TestRepeatThatMeetsACutFileIsKept(t *testing.T) {
+func TestRepeatSurvivesATruncatedFile(t *testing.T) {
 	if runtime.GOOS == "windows" {
-		t.Skip("Windows does not cut a mapped file")
+		t.Skip("Windows cannot truncate a mapped file")
 	}
 	o := In(t.TempDir())
 	f := feed(o)
 	for range 3 {
 		f.produce(1)
 	}
-	f.keeper.want()
+	f.ring.want()
 	f.produce(1)
 	if err := os.Truncate(filepath.Join(o.Dir, f.piece.file.Name()), 0); err != nil {
 		t.Fatal(err)

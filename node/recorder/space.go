@@ -8,26 +8,26 @@ import (
 	"odradek/disk/archive"
 )
 
-// spaceInterval is how often the keeper measures the free space of the recording's disk.
+// spaceInterval is how often the ringManager measures the free space of the recording's disk.
 const spaceInterval = time.Second
 
-func (k *keeper) scarce() bool {
+func (k *ringManager) scarce() bool {
 	free, err := k.fs.Free()
 	return err == nil && free < logdir.ScarceSpace
 }
 
 // watchSpace frees space if it was scarce at two measurements in a row. So a short dip, such as a
 // compaction that runs out of space, does not delete the recording.
-func (k *keeper) watchSpace() {
-	was := k.wasScarce
-	if k.wasScarce = k.scarce(); was && k.wasScarce {
+func (k *ringManager) watchSpace() {
+	was := k.wasLow
+	if k.wasLow = k.scarce(); was && k.wasLow {
 		k.freeSpace()
 	}
 }
 
 // freeSpace deletes the recording's files, oldest first, until space is no longer scarce. The file
 // that is being written goes last: the recorder hands it back, and continues in memory.
-func (k *keeper) freeSpace() {
+func (k *ringManager) freeSpace() {
 	if k.lock == nil || !k.scarce() {
 		return
 	}
@@ -35,7 +35,7 @@ func (k *keeper) freeSpace() {
 	case p := <-k.ready:
 		k.release(p)
 		_ = k.fs.Remove(p.file.Name())
-		k.fail(errScarce)
+		k.fail(errLowSpace)
 	default:
 	}
 	files, _ := archive.List(k.dir)
@@ -51,7 +51,7 @@ func (k *keeper) freeSpace() {
 	}
 	handBack := len(k.inUse) > 0 && k.scarce()
 	if handBack { // an idle node may not ask for the next file until there is space again
-		k.warn(errScarce)
+		k.warn(errLowSpace)
 	}
 	k.handBack.Store(handBack)
 }

@@ -13,86 +13,88 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// Check is one thing that a node needs in order to do all that it should.
+// Check is the result of one readiness check.
 type Check struct {
 	Name string
 	Well bool
-	Text string // what was found; nothing where Well says it all
+	Text string // details, or empty if Well is all there is to report
 }
 
-// checksPatience bounds how long the core may take to be looked at.
-const checksPatience = 3 * time.Second
+// inspectTimeout bounds the wait for the core's state.
+const inspectTimeout = 3 * time.Second
 
-// Checks looks at the node, one thing after the other.
+// Checks runs the node's readiness checks in sequence.
 func (n *Node) Checks() []Check {
-	out := []Check{{Name: "recovery", Well: true}, checked("quorum", cmp.Or(n.uncontrolled(), n.diverged(),
+	out := []Check{{Name: "recovery", Well: true}, checkResult("quorum", cmp.Or(n.uncontrolled(), n.diverged(),
 		n.cannotVote()))}
 	if n.cfg.Broker {
-		out = append(out, checked("registration", n.fenced()), n.checkInSync(), n.checkLeaders())
+		out = append(out, checkResult("registration", n.fenced()), n.checkInSync(), n.checkLeaders())
 	}
 	return append(append(out, n.checkSpace()), n.checkCertificates()...)
 }
 
-// checked is a check that found a trouble; nil: it found none.
-func checked(name string, t *trouble.Trouble) Check {
+// checkResult returns a check that failed with t, or passed if t is nil.
+func checkResult(name string, t *trouble.Trouble) Check {
 	if t == nil {
 		return Check{Name: name, Well: true}
 	}
 	return Check{Name: name, Text: t.Line()}
 }
 
-// checkInSync tells of the replicas that follow. One that falls behind later is told, and is no
-// reason to send nobody here.
+// checkInSync checks the follower replicas. A replica that falls behind after the node has caught up is reported, but
+// does not fail the check.
 func (n *Node) checkInSync() Check {
 	if t := n.keepsCommitted(); t != nil {
-		return checked("replicas", t)
+		return checkResult("replicas", t)
 	}
-	_, told := n.behind()
-	c := Check{Name: "replicas", Well: n.returning() == "", Text: "all follower replicas are in sync"}
-	if told != nil {
-		c.Text = told.Line()
+	_, problem := n.behind()
+	c := Check{Name: "replicas", Well: n.catchUpStatus() == "", Text: "all follower replicas are in sync"}
+	if problem != nil {
+		c.Text = problem.Line()
 	}
 	return c
 }
 
-// checkLeaders looks for partitions of this node that take no records: without a leader, or led here with too few in-sync replicas for acks=all.
+// checkLeaders finds this node's partitions that cannot accept records. Those have no leader, or are led by this node
+// with too few in-sync replicas for acks=all.
 func (n *Node) checkLeaders() Check {
-	ctx, cancel := context.WithTimeout(context.Background(), checksPatience)
+	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
-	look, err := n.Inspect(ctx)
+	state, err := n.Inspect(ctx)
 	if err != nil {
 		return Check{Name: "leaders", Text: "the node does not respond: " + err.Error()}
 	}
-	var lost trouble.Partitions
+	var unavailable trouble.Partitions
 	leads := 0
 	img := n.Image()
-	away := func(id int32) bool {
+	offline := func(id int32) bool {
 		b, ok := img.Broker(record.NodeID(id))
 		return !ok || b.Fenced
 	}
-	for i := range look.Partitions {
-		s := &look.Partitions[i]
+	for i := range state.Partitions {
+		s := &state.Partitions[i]
 		t, ok := img.TopicByID(s.Stream.Topic)
 		if !ok || int(s.Stream.Partition) >= len(t.Partitions) {
 			continue
 		}
 		p := t.Partitions[s.Stream.Partition]
-		seen := trouble.Partition{Topic: t.Name, Partition: s.Stream.Partition, Leader: int32(p.Leader), Replicas: numbers(p.Replicas), ISR: numbers(p.Isr)}
+		seen := trouble.Partition{Topic: t.Name, Partition: s.Stream.Partition, Leader: int32(p.Leader),
+			Replicas: int32IDs(p.Replicas), ISR: int32IDs(p.Isr)}
 		if s.Leading {
 			leads++
 			seen.Least = int(s.MinInsync)
 		}
-		lost.Add(&seen, away)
+		unavailable.Add(&seen, offline)
 	}
 	c := Check{Name: "leaders", Well: true, Text: fmt.Sprintf("this node leads %d of its %d replicas", leads,
-		len(look.Partitions))}
-	if list := lost.Troubles(); len(list) > 0 {
-		c.Well, c.Text = false, lines(list)
+		len(state.Partitions))}
+	if list := unavailable.Troubles(); len(list) > 0 {
+		c.Well, c.Text = false, joinTroubles(list)
 	}
 	return c
 }
 
-func numbers(ids []record.NodeID) []int32 {
+func int32IDs(ids []record.NodeID) []int32 {
 	out := make([]int32, len(ids))
 	for i, id := range ids {
 		out[i] = int32(id)
@@ -100,8 +102,8 @@ func numbers(ids []record.NodeID) []int32 {
 	return out
 }
 
-// lines writes several troubles into one check.
-func lines(list []trouble.Trouble) string {
+// joinTroubles formats several problems as the text of one check.
+func joinTroubles(list []trouble.Trouble) string {
 	var out []string
 	for i := range list {
 		out = append(out, list[i].Line())

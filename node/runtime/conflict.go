@@ -45,7 +45,7 @@ func (n *Node) resolveConflict(given *Quorum, boot *contract.Boot) (err error) {
 	return dir.WriteSlot(contract.Store{Slot: contract.ConflictSlot, Bytes: boot.Quorum.Conflict})
 }
 
-// troubleSince returns a trouble that began at a time, or nil if since is nil.
+// troubleSince returns a problem that began at the given time, or nil if since is nil.
 func troubleSince(since *time.Time, t trouble.Trouble) *trouble.Trouble {
 	if since == nil {
 		return nil
@@ -64,5 +64,5 @@ func (n *Node) cannotVote() *trouble.Trouble {
 }
 
 func (n *Node) keepsCommitted() *trouble.Trouble {
-	return troubleSince(n.health.keeps.Load(), trouble.KeepsCommitted(int32(n.cfg.NodeID), ""))
+	return troubleSince(n.health.refusesTruncation.Load(), trouble.KeepsCommitted(int32(n.cfg.NodeID), ""))
 }

@@ -87,7 +87,7 @@ func (n *Node) nameCluster(boot *contract.Boot, given string) error {
 			return err
 		}
 		boot.ClusterID = given
-	case boot.ClusterID == "" && !n.alone(boot):
+	case boot.ClusterID == "" && !n.startsCluster(boot):
 		return fmt.Errorf("the log directories are empty and no cluster ID is set; give all nodes of the cluster the "+
 			"same CLUSTER_ID or --cluster-id, such as %s, or format the directories with kafka-storage format",
 			newUUID())
@@ -124,7 +124,7 @@ func (n *Node) tellNew(boot *contract.Boot) {
 		paths = append(paths, d.path)
 	}
 	what := "a new cluster begins: the log directories were empty"
-	if !n.alone(boot) {
+	if !n.startsCluster(boot) {
 		what = "this node begins anew, as one of a new cluster or for a lost one: its log directories were empty"
 	}
 	n.log.Warn(what, "cluster", boot.ClusterID, "directories", strings.Join(paths, ","), "hint",

@@ -44,11 +44,11 @@ func TestNoRequestFloodsTheLog(t *testing.T) {
 		n, _ := running(t, setup{log: log, set: set})
 		for _, e := range n.Endpoints() {
 			for _, row := range api.Table(e.Listener == "CONTROLLER") {
-				before, began := len(log.with("")), time.Now()
+				before, start := len(log.with("")), time.Now()
 				flood(t, e, row)
 				loglimit.Flush(n.log)
 				lines := log.with("")[before:]
-				if most := floodLines * int(1+time.Since(began)/loglimit.ClientWindow); len(lines) > most {
+				if most := floodLines * int(1+time.Since(start)/loglimit.ClientWindow); len(lines) > most {
 					t.Errorf("%s %s on %s: %d lines for %d requests, such as %s", name, row.Name, e.Listener,
 						len(lines), *floodRequests, lines[len(lines)/2])
 				}

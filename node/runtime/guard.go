@@ -13,30 +13,32 @@ import (
 	"odradek/core/security"
 )
 
-// guard is what protects connections, by the names of listeners: of those that come, and of those that this node makes to the listener of that name of others.
+// guard holds the security settings of each listener. They apply to incoming connections, and to this node's
+// connections to the listener of the same name on other nodes.
 type guard struct {
-	log      *slog.Logger
-	current  atomic.Pointer[map[string]*protection] // by listener; replaced as a whole
-	alone    *security.Credentials                  // aloneLogin
-	rights   *access.Settings                       // nil: everybody may do everything
-	warned   sync.Map                               // listener → days ahead of which its owner was told last
-	visitors visitors
+	log             *slog.Logger
+	current         atomic.Pointer[map[string]*protection] // keyed by listener name; replaced atomically
+	singleNodeLogin *security.Credentials                  // see singleNodeCredentials
+	rights          *access.Settings                       // nil without an authorizer
+	// By listener, the threshold in days of the last expiry warning.
+	warned    sync.Map
+	passwords passwordVerifier
 
 	groups        *security.GroupReader // may be nil
 	groupDenyOpen bool                  // watchGroupDeny has logged its warning
 }
 
-// read reads what the configuration says of each listener, and the files that it names. A listener with unusable
-// files is left broken: see checkStaticListeners.
+// read loads the security settings of each listener, and the files that they name. A listener with unusable files is
+// marked as broken; see checkStaticListeners.
 func (g *guard) read(cfg *config.Node, entries []config.Entry, log *slog.Logger) error {
 	g.log = log
 	listeners, err := security.Read(cfg, entries)
 	if err != nil {
 		return err
 	}
-	g.rights, _ = access.SettingsOf(cfg) // security.Read has looked at it
+	g.rights, _ = access.SettingsOf(cfg) // security.Read has validated the settings.
 	g.groups, _ = security.NewGroupReader(cfg)
-	g.alone = aloneLogin(cfg, entries)
+	g.singleNodeLogin = singleNodeCredentials(cfg, entries)
 	for _, note := range security.Notes(cfg, entries, listeners) {
 		log.Warn("a key of security does not do what it says", "key", note.Key, "reason", note.Why)
 	}
@@ -47,17 +49,17 @@ func (g *guard) read(cfg *config.Node, entries []config.Entry, log *slog.Logger)
 		}
 		g.set(l.Name, p)
 	}
-	return g.knowsItself(cfg)
+	return g.checkOwnPrincipal(cfg)
 }
 
-// getKeys keeps the keys of identity providers current until the context ends.
+// getKeys keeps the signing keys of identity providers current until the context is done.
 func (g *guard) getKeys(ctx context.Context) {
 	for _, p := range g.sorted() {
 		p.refreshKeys(ctx)
 	}
 }
 
-// listenerOf is the listener of other nodes that a lane goes to.
+// listenerOf returns the name of the listener on other nodes that a connection of the given kind uses.
 func listenerOf(cfg *config.Node, lane contract.Lane) string {
 	if lane < contract.LaneVerify {
 		return cfg.ControllersListener()
@@ -65,15 +67,16 @@ func listenerOf(cfg *config.Node, lane contract.Lane) string {
 	return cfg.InterBroker
 }
 
-// renewEvery is how often files of certificates are looked at. Who swaps a symbolic link, as Kubernetes does, is seen by that too.
-const renewEvery = 30 * time.Second
+// renewInterval is how often the certificate files are checked for changes. Polling also detects a swapped symbolic
+// link, which is how Kubernetes updates secrets.
+const renewInterval = 30 * time.Second
 
 // watch calls renew periodically, and warns of certificates that expire soon.
 func (g *guard) watch(ctx context.Context, renew func()) {
-	tick := time.NewTicker(renewEvery)
+	tick := time.NewTicker(renewInterval)
 	defer tick.Stop()
 	for {
-		g.warnOfEnds()
+		g.warnOfExpiry()
 		select {
 		case <-ctx.Done():
 			return
@@ -85,27 +88,27 @@ func (g *guard) watch(ctx context.Context, renew func()) {
 
 func (g *guard) renew() {
 	g.reloadKeytabs()
-	for name, by := range g.listeners() { // any order: each by itself
+	for name, by := range g.listeners() { // any order: independent
 		if by.TLS != nil {
 			by.TLS.Renew(g.log, name)
 		}
 	}
 }
 
-// RenewCertificates reads the files of certificates anew now, if they have changed.
-// It also retries dynamic properties that could not be applied.
+// RenewCertificates reloads the certificate files now, if they have changed. It also retries dynamic properties that
+// could not be applied.
 func (n *Node) RenewCertificates() {
 	n.guard.renew()
 	n.dynamic.retry()
 }
 
-// warnOfEnds tells when a certificate ends soon: a month, a week and a day ahead.
-func (g *guard) warnOfEnds() {
-	for name, by := range g.listeners() { // any order: each by itself
+// warnOfExpiry logs a warning a month, a week and a day before a certificate expires.
+func (g *guard) warnOfExpiry() {
+	for name, by := range g.listeners() { // any order: independent
 		if by.TLS == nil || by.TLS.Leaf() == nil {
 			continue
 		}
-		end, whom := by.TLS.Ends()
+		end, subject := by.TLS.Ends()
 		ahead := 0
 		for _, days := range []int{30, 7, 1} {
 			if time.Until(end) < time.Duration(days)*24*time.Hour {
@@ -114,13 +117,13 @@ func (g *guard) warnOfEnds() {
 		}
 		if last, _ := g.warned.Swap(name, ahead); ahead > 0 && last != ahead {
 			g.log.Warn("the certificate ends soon: clients will be refused then", "listener", name, "ends",
-				end.Format(time.RFC3339), "certificate", whom)
+				end.Format(time.RFC3339), "certificate", subject)
 		}
 	}
 }
 
-// CertificateEnds returns when the certificate of each listener ends that has one, or an authority
-// that vouches for it.
+// CertificateEnds returns the expiry time of each listener's certificate, or that of a CA in its chain if that is
+// earlier.
 func (n *Node) CertificateEnds() map[string]time.Time {
 	ends := map[string]time.Time{}
 	for name, by := range n.guard.listeners() {

@@ -10,74 +10,76 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// electionRoom is how long a quorum may be without a leader before that is trouble: an election takes less.
-const electionRoom = 3 * time.Second
+// electionGrace is how long a quorum may be without a leader before that is a problem. An election takes less.
+const electionGrace = 3 * time.Second
 
-// stillRoom is how long the metadata may stand still before that is trouble: a slow disk takes less.
-const stillRoom = 10 * time.Second
+// metadataStallGrace is how long metadata may stall before that is a problem. A slow disk causes shorter stalls.
+const metadataStallGrace = 10 * time.Second
 
-// health is the node's trouble as the last turn left it.
+// health holds the node's problems as of the core's last turn. Each time is when the condition began, or nil if it does
+// not hold.
 type health struct {
-	last  core.Trouble              // of whoever attends the mailbox
-	full  atomic.Pointer[time.Time] // since when records are refused, for want of space; nil: they are not
-	gone  atomic.Pointer[time.Time] // since when the broker is fenced; nil: it is not
-	lost  atomic.Pointer[[]string]  // paths of directories given up since the start
-	alone atomic.Pointer[time.Time] // since when no controller leads; nil: one does
-	still atomic.Pointer[time.Time] // since when the leader's metadata are not taken; nil: they are
+	last         core.Trouble              // accessed only by the goroutine that runs the core
+	full         atomic.Pointer[time.Time] // writes are rejected for lack of disk space
+	fenced       atomic.Pointer[time.Time] // the broker is fenced
+	failedDirs   atomic.Pointer[[]string]  // the paths of log directories that failed since startup
+	noController atomic.Pointer[time.Time] // there is no active controller
+	stalled      atomic.Pointer[time.Time] // the leader's metadata is not being applied
 
-	diverged, noVote, keeps atomic.Pointer[time.Time] // since when core.Trouble says so; nil: it does not
+	diverged, noVote, refusesTruncation atomic.Pointer[time.Time] // see core.Trouble
 }
 
-// follow takes what a turn has left.
-func (h *health) follow(t core.Trouble) {
+// update records the state after a turn of the core.
+func (h *health) update(t core.Trouble) {
 	if t == h.last {
 		return
 	}
 	now := time.Now()
-	for _, of := range []struct {
+	for _, c := range []struct {
 		since   *atomic.Pointer[time.Time]
 		was, is bool
-	}{{&h.alone, h.last.Uncontrolled, t.Uncontrolled}, {&h.gone, h.last.Fenced, t.Fenced}, {&h.full, h.last.Full, t.Full},
-		{&h.still, h.last.Waits, t.Waits}, {&h.diverged, h.last.Diverged, t.Diverged},
-		{&h.noVote, h.last.NoVote, t.NoVote}, {&h.keeps, h.last.Keeps, t.Keeps}} {
+	}{{&h.noController, h.last.Uncontrolled, t.Uncontrolled}, {&h.fenced, h.last.Fenced, t.Fenced},
+		{&h.full, h.last.Full, t.Full},
+		{&h.stalled, h.last.Waits, t.Waits}, {&h.diverged, h.last.Diverged, t.Diverged},
+		{&h.noVote, h.last.NoVote, t.NoVote}, {&h.refusesTruncation, h.last.Keeps, t.Keeps}} {
 		switch {
-		case of.is && !of.was:
-			of.since.Store(&now)
-		case !of.is:
-			of.since.Store(nil)
+		case c.is && !c.was:
+			c.since.Store(&now)
+		case !c.is:
+			c.since.Store(nil)
 		}
 	}
 	h.last = t
 }
 
-// uncontrolled reports whether no controller has led for longer than an election takes. A time
-// keeps the reading of the clock that nobody sets.
+// uncontrolled reports whether there has been no active controller for longer than an election takes. It uses the
+// monotonic clock.
 func (h *health) uncontrolled() bool {
-	since := h.alone.Load()
-	return since != nil && time.Since(*since) > electionRoom
+	since := h.noController.Load()
+	return since != nil && time.Since(*since) > electionGrace
 }
 
-// lose notes a directory that is given up. It is called by whoever attends the mailbox.
-func (h *health) lose(path string) {
+// addFailedDir records a log directory that was taken offline. Only the goroutine that runs the core calls it.
+func (h *health) addFailedDir(path string) {
 	var paths []string
-	if before := h.lost.Load(); before != nil {
+	if before := h.failedDirs.Load(); before != nil {
 		paths = slices.Clone(*before)
 	}
 	paths = append(paths, path)
-	h.lost.Store(&paths)
+	h.failedDirs.Store(&paths)
 }
 
-// Troubles says what keeps the node from doing all that it should; none: nothing does. It never waits for the core.
+// Troubles returns the reasons why the node is not ready, if any. It never waits for the core.
 func (n *Node) Troubles() (list []string) {
 	if t := n.uncontrolled(); t != nil {
 		list = append(list, t.Line())
 	}
-	for _, t := range []*trouble.Trouble{n.standsStill(), n.cannotVote(), n.fenced(), n.keepsCommitted()} {
+	for _, t := range []*trouble.Trouble{n.metadataStalled(), n.cannotVote(), n.fenced(), n.keepsCommitted()} {
 		if t != nil {
 			list = append(list, t.Line())
 		}
 	}
-	if text := n.returning(); text != "" {
+	if text := n.catchUpStatus(); text != "" {
 		list = append(list, text)
 	}
 	if n.health.full.Load() == nil {
@@ -89,17 +91,17 @@ func (n *Node) Troubles() (list []string) {
 			list = append(list, t.Line())
 		}
 	}
-	if len(list) == others { // room has come, and the node has yet to see it
+	if len(list) == others { // Space has been freed, but the core has not noticed yet.
 		list = append(list, "the broker still rejects writes, because a log directory was recently full")
 	}
 	return list
 }
 
-// Assess says what is wrong with this node, as far as it knows that by itself, in the words that
-// odradek cluster health has for it. It never waits for the core.
+// Assess returns the problems that this node can detect in itself, in the wording of odradek cluster health. It never
+// waits for the core.
 func (n *Node) Assess() (list []trouble.Trouble) {
 	_, behind := n.behind()
-	for _, t := range []*trouble.Trouble{n.uncontrolled(), n.standsStill(), n.cannotVote(), n.fenced(), behind,
+	for _, t := range []*trouble.Trouble{n.uncontrolled(), n.metadataStalled(), n.cannotVote(), n.fenced(), behind,
 		n.keepsCommitted(), n.dynamic.failure.Load()} {
 		if t != nil {
 			list = append(list, *t)
@@ -109,7 +111,7 @@ func (n *Node) Assess() (list []trouble.Trouble) {
 }
 
 func (n *Node) uncontrolled() *trouble.Trouble {
-	since := n.health.alone.Load()
+	since := n.health.noController.Load()
 	if !n.health.uncontrolled() || since == nil {
 		return nil
 	}
@@ -118,12 +120,12 @@ func (n *Node) uncontrolled() *trouble.Trouble {
 	return &t
 }
 
-func (n *Node) standsStill() *trouble.Trouble {
+func (n *Node) metadataStalled() *trouble.Trouble {
 	if t := n.diverged(); t != nil {
 		return t
 	}
-	since := n.health.still.Load()
-	if since == nil || time.Since(*since) <= stillRoom {
+	since := n.health.stalled.Load()
+	if since == nil || time.Since(*since) <= metadataStallGrace {
 		return nil
 	}
 	t := trouble.StandsStill(int32(n.cfg.NodeID))
@@ -132,7 +134,7 @@ func (n *Node) standsStill() *trouble.Trouble {
 }
 
 func (n *Node) fenced() *trouble.Trouble {
-	since := n.health.gone.Load()
+	since := n.health.fenced.Load()
 	if since == nil {
 		return nil
 	}
@@ -141,7 +143,7 @@ func (n *Node) fenced() *trouble.Trouble {
 	return &t
 }
 
-// directories are those of this node, as it sees them.
+// directories returns the state of this node's log directories.
 func (n *Node) directories() (out []trouble.Directory) {
 	id, since := int32(n.cfg.NodeID), n.health.full.Load()
 	for _, s := range n.Spaces() {

@@ -10,18 +10,18 @@ import (
 	"odradek/core/image"
 )
 
-// Metadata that stand still make a node unready when that has lasted, and no longer than it does.
-func TestStandingStillIsTrouble(t *testing.T) {
+// Stalled metadata makes a node unready only after a grace period, and only until the stall ends.
+func TestMetadataStall(t *testing.T) {
 	n := &Node{cfg: &config.Node{NodeID: 7}}
 	n.image.Store(image.Empty())
-	if n.health.follow(core.Trouble{Waits: true}); n.standsStill() != nil {
-		t.Errorf("at once: %v", n.standsStill())
+	if n.health.update(core.Trouble{Waits: true}); n.metadataStalled() != nil {
+		t.Errorf("at the start of the stall: %v", n.metadataStalled())
 	}
-	n.health.still.Store(new(time.Now().Add(-stillRoom - time.Second)))
+	n.health.stalled.Store(new(time.Now().Add(-metadataStallGrace - time.Second)))
 	if list := n.Troubles(); len(list) != 1 || !strings.Contains(list[0], "node 7 has stopped applying metadata") {
-		t.Errorf("after a while: %q", list)
+		t.Errorf("after the grace period: %q", list)
 	}
-	if n.health.follow(core.Trouble{}); len(n.Troubles()) > 0 {
-		t.Errorf("when they move: %q", n.Troubles())
+	if n.health.update(core.Trouble{}); len(n.Troubles()) > 0 {
+		t.Errorf("after the stall: %q", n.Troubles())
 	}
 }

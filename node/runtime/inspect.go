@@ -135,7 +135,7 @@ type Space struct {
 
 // OfflineDirs returns the paths of the log directories that are given up: at the start, or since.
 func (n *Node) OfflineDirs() []string {
-	if later := n.health.lost.Load(); later != nil {
+	if later := n.health.failedDirs.Load(); later != nil {
 		return append(slices.Clone(n.absent), *later...)
 	}
 	return n.absent

@@ -13,21 +13,21 @@ import (
 )
 
 const (
-	// inSyncEvery is how often a node that has started looks whether its replicas are in sync.
-	inSyncEvery = 250 * time.Millisecond
-	// copyEvery is how often it looks whether those that are not get on.
-	copyEvery = 5 * time.Second
-	// copyPatience is how long none of them may make progress before the node logs a warning.
-	copyPatience = time.Minute
+	// inSyncInterval is how often a node checks after startup whether its replicas are in sync.
+	inSyncInterval = 250 * time.Millisecond
+	// progressInterval is how often it checks whether the lagging replicas make progress.
+	progressInterval = 5 * time.Second
+	// progressTimeout is how long all of them may be stalled before the node logs a warning.
+	progressTimeout = time.Minute
 )
 
-// comeback is the time from a start until the replicas of the node are in sync again. Who updates
-// one node after another waits for that, since the next one may be what the others need for
-// min.insync.replicas. Once it is over a replica that falls behind does not bring it back.
+// comeback tracks the period from startup until the node's replicas are back in the ISR. A rolling restart must wait
+// for that, because the next node may be needed for min.insync.replicas. Once the period is over, a replica that falls
+// behind does not restart it.
 type comeback struct{ over atomic.Bool }
 
-// behind returns the replicas of this broker that its readiness waits for.
-func (n *Node) behind() (ids []stream.ID, told *trouble.Trouble) {
+// behind returns this broker's out-of-sync replicas that its readiness waits for.
+func (n *Node) behind() (ids []stream.ID, problem *trouble.Trouble) {
 	img := n.Image()
 	if ids = core.OutOfSync(img, n.cfg.NodeID, len(n.OfflineDirs()) > 0); len(ids) == 0 || !n.cfg.Broker {
 		return nil, nil
@@ -42,33 +42,34 @@ func (n *Node) behind() (ids []stream.ID, told *trouble.Trouble) {
 	return ids, &t
 }
 
-// returning says what the node still copies after its start; nothing: its replicas are in sync, or
-// have been.
-func (n *Node) returning() string {
+// catchUpStatus describes what the node still has to replicate after startup. It returns "" once the replicas have been
+// in sync.
+func (n *Node) catchUpStatus() string {
 	if n.comeback.over.Load() {
 		return ""
 	}
-	_, told := n.behind()
-	if told == nil {
+	_, problem := n.behind()
+	if problem == nil {
 		n.comeback.over.Store(true)
 		return ""
 	}
-	return told.Line()
+	return problem.Line()
 }
 
-// comeBack ends the comeback when it is over, also where nobody asks.
+// comeBack ends the catch-up period when the replicas are in sync, even if nothing polls readiness. It warns if they
+// make no progress.
 func (n *Node) comeBack(ctx context.Context) {
-	tick := time.NewTicker(inSyncEvery)
+	tick := time.NewTicker(inSyncInterval)
 	defer tick.Stop()
-	copying, next := copying{}, time.Now()
-	for n.returning() != "" {
+	progress, next := catchUpProgress{}, time.Now()
+	for n.catchUpStatus() != "" {
 		if now := time.Now(); !now.Before(next) {
-			next = now.Add(copyEvery)
-			if look, err := n.Inspect(ctx); err == nil && copying.stuck(now, n.ends(&look)) {
+			next = now.Add(progressInterval)
+			if state, err := n.Inspect(ctx); err == nil && progress.stuck(now, n.laggingEnds(&state)) {
 				n.log.Warn("this node is not ready: its replicas are not in sync and make no progress",
-					"reason", n.returning(),
+					"reason", n.catchUpStatus(),
 					"hint", "run odradek cluster health to list the partitions, then read the logs of their leaders")
-				copying.since = now
+				progress.since = now
 			}
 		}
 		select {
@@ -79,15 +80,15 @@ func (n *Node) comeBack(ctx context.Context) {
 	}
 }
 
-// ends returns where the logs end that are behind.
-func (n *Node) ends(look *Look) map[stream.ID]record.Offset {
+// laggingEnds returns the log end offsets of the out-of-sync replicas.
+func (n *Node) laggingEnds(state *Look) map[stream.ID]record.Offset {
 	ids, _ := n.behind()
 	ends := make(map[stream.ID]record.Offset, len(ids))
 	for _, id := range ids {
-		ends[id] = record.NoOffset // not here yet
+		ends[id] = record.NoOffset // The log is not open yet.
 	}
-	for i := range look.Partitions {
-		p := &look.Partitions[i]
+	for i := range state.Partitions {
+		p := &state.Partitions[i]
 		if _, ok := ends[p.Stream]; ok {
 			ends[p.Stream] = p.LogEnd
 		}
@@ -95,15 +96,14 @@ func (n *Node) ends(look *Look) map[stream.ID]record.Offset {
 	return ends
 }
 
-// copying is how far the replicas were that are behind, and since when nothing has changed about
-// that.
-type copying struct {
+// catchUpProgress holds the log end offsets of the lagging replicas, and the time of their last change.
+type catchUpProgress struct {
 	ends  map[stream.ID]record.Offset
 	since time.Time
 }
 
-// stuck takes a look, and reports whether there was nothing new for too long.
-func (c *copying) stuck(now time.Time, ends map[stream.ID]record.Offset) bool {
+// stuck records the current end offsets, and reports whether they have not changed for progressTimeout.
+func (c *catchUpProgress) stuck(now time.Time, ends map[stream.ID]record.Offset) bool {
 	same := c.ends != nil && len(ends) == len(c.ends)
 	for id, end := range ends { // any order: all are compared
 		was, ok := c.ends[id]
@@ -112,5 +112,5 @@ func (c *copying) stuck(now time.Time, ends map[stream.ID]record.Offset) bool {
 	if !same {
 		c.ends, c.since = ends, now
 	}
-	return now.Sub(c.since) >= copyPatience
+	return now.Sub(c.since) >= progressTimeout
 }

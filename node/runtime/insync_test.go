@@ -14,14 +14,14 @@ import (
 	"odradek/core/stream"
 )
 
-// inSync reports whether a node sees itself in sync in the only partition of a topic.
+// inSync reports whether a node sees itself in the ISR of a topic's only partition.
 func inSync(n *Node, topic string) bool {
 	t, ok := n.Image().Topic(topic)
 	return ok && slices.Contains(t.Partitions[0].Isr, n.cfg.NodeID)
 }
 
-// TestReadyWhenInSync: a node that comes back is no good for a rolling update until its replicas
-// are in sync, and stays ready then, whatever others do.
+// TestReadyWhenInSync checks that a restarted node is not ready until its replicas are in sync, as a rolling restart
+// requires.
 func TestReadyWhenInSync(t *testing.T) {
 	c := newNodes(t, 3)
 	c.startAll(0, 1, 2)
@@ -45,22 +45,21 @@ func TestReadyWhenInSync(t *testing.T) {
 	back := c.all[2]
 	for list := back.Troubles(); len(list) > 0; list = back.Troubles() {
 		if !strings.Contains(strings.Join(list, "\n"), "orders-0") {
-			t.Fatalf("it says %q", list)
+			t.Fatalf("the node reports %q", list)
 		}
 		time.Sleep(time.Millisecond)
 	}
 	if !inSync(back, "orders") {
-		t.Fatal("it is ready, and not in sync")
+		t.Fatal("the node is ready, but not in sync")
 	}
-	eventually(t, "the leader hears of both changes", func() bool { // the others may be first
+	eventually(t, "the leader sees both changes", func() bool { // The leader may see them after the other nodes.
 		look, err := c.all[0].Inspect(t.Context())
 		return err == nil && look.ISR.Shrinks > 0 && look.ISR.Expands > 0
 	})
 }
 
-// TestComeback: what a node waits for after its start is its own to bring back, and is waited for
-// once.
-func TestComeback(t *testing.T) {
+// TestCatchUp checks that a node waits only for replicas that it can bring back in sync itself, and only once.
+func TestCatchUp(t *testing.T) {
 	cfg, err := config.ParseNode([]config.Entry{{Key: "node.id", Value: "3"}})
 	if err != nil {
 		t.Fatal(err)
@@ -89,38 +88,38 @@ func TestComeback(t *testing.T) {
 		"the others are down":   {partition(record.NoNode, disk, 1), false},
 		"its disk is not there": {partition(1, lost, 1), false},
 		"its disk was replaced": {partition(1, lost, 1), true},
-	} { // any order: each by itself
+	} { // any order: independent
 		n := &Node{cfg: cfg}
 		if name == "its disk is not there" {
 			n.absent = []string{"/data"}
 		}
 		n.image.Store(c.img)
-		if got := n.returning(); (got != "") != c.waits || c.waits && !strings.Contains(got, "orders-0") {
+		if got := n.catchUpStatus(); (got != "") != c.waits || c.waits && !strings.Contains(got, "orders-0") {
 			t.Errorf("%s: %q", name, got)
 		}
-		n.image.Store(partition(1, disk, 1)) // it falls behind later
-		if got := n.returning(); (got != "") != c.waits {
-			t.Errorf("%s, and later it is behind: %q", name, got)
+		n.image.Store(partition(1, disk, 1)) // The replica falls behind later.
+		if got := n.catchUpStatus(); (got != "") != c.waits {
+			t.Errorf("%s, then falls behind: %q", name, got)
 		}
 	}
 }
 
-// TestStuckCopies: the node notices when none of its replicas makes progress.
-func TestStuckCopies(t *testing.T) {
+// TestStalledCatchUp checks that the node notices when none of its replicas makes progress.
+func TestStalledCatchUp(t *testing.T) {
 	a, b := stream.ID{Partition: 1}, stream.ID{Partition: 2}
 	begin := time.Unix(1000, 0)
-	var c copying
+	var c catchUpProgress
 	for _, step := range []struct {
 		after time.Duration
 		ends  map[stream.ID]record.Offset
 		stuck bool
 	}{
 		{0, map[stream.ID]record.Offset{a: 5, b: 7}, false},
-		{copyPatience - 1, map[stream.ID]record.Offset{a: 5, b: 7}, false},
-		{copyPatience, map[stream.ID]record.Offset{a: 6, b: 7}, false}, // one gets on
-		{2*copyPatience - 1, map[stream.ID]record.Offset{b: 7}, false}, // one is in sync
-		{3*copyPatience - 2, map[stream.ID]record.Offset{b: 7}, false}, // the other one stands
-		{3*copyPatience - 1, map[stream.ID]record.Offset{b: 7}, true},
+		{progressTimeout - 1, map[stream.ID]record.Offset{a: 5, b: 7}, false},
+		{progressTimeout, map[stream.ID]record.Offset{a: 6, b: 7}, false}, // one advances
+		{2*progressTimeout - 1, map[stream.ID]record.Offset{b: 7}, false}, // one is in sync
+		{3*progressTimeout - 2, map[stream.ID]record.Offset{b: 7}, false}, // the other is stalled
+		{3*progressTimeout - 1, map[stream.ID]record.Offset{b: 7}, true},
 	} {
 		if got := c.stuck(begin.Add(step.after), step.ends); got != step.stuck {
 			t.Errorf("after %v: stuck is %t", step.after, got)

@@ -9,35 +9,35 @@ import (
 	"strings"
 )
 
-// errUnmounted is the error of a directory whose disk is not mounted. It is the disk's, as one that
-// fails: the others serve without it, unless it is the first.
+// errUnmounted is the error for a log directory whose disk is not mounted. It is treated like a disk failure: the node
+// runs on its other directories, unless this is the first.
 var errUnmounted = errors.New("its disk is not mounted")
 
-// unitFolders hold the mount units that administrators write. Those of the distribution name what
-// every machine has, and may not be meant for this one.
-var unitFolders = []string{"/etc/systemd/system", "/run/systemd/system"}
+// unitDirs hold the mount units that administrators write. The distribution's units are ignored, because they are the
+// same on every machine and may not apply to this one.
+var unitDirs = []string{"/etc/systemd/system", "/run/systemd/system"}
 
-// checkMounted refuses an empty directory where the machine's configuration wants a disk and none
-// is mounted: the node would begin anew beside its data, on the wrong disk.
+// checkMounted rejects an empty directory if the machine's configuration expects a disk there and none is mounted.
+// Otherwise the node would start empty, on the wrong disk.
 func checkMounted(dir string) error { return checkMountedIn("/", dir) }
 
-// checkMountedIn is checkMounted with the files of the machine below a root.
+// checkMountedIn is checkMounted with the system files under root.
 func checkMountedIn(root, dir string) error {
 	path, err := filepath.Abs(dir)
 	if err == nil {
 		path, err = resolveLinks(path)
 	}
 	if err != nil {
-		return nil // whoever opens it says why
+		return nil // Opening the directory reports the error.
 	}
 	mounted, err := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))
 	if err != nil {
-		return nil // who cannot look refuses nothing
+		return nil // The check is skipped without mount information.
 	}
 	table, _ := os.ReadFile(filepath.Join(root, "etc/fstab"))
 	wanted := wantedMounts(string(table), "/etc/fstab")
-	for _, folder := range unitFolders {
-		units, _ := filepath.Glob(filepath.Join(root, folder, "*.mount"))
+	for _, dir := range unitDirs {
+		units, _ := filepath.Glob(filepath.Join(root, dir, "*.mount"))
 		for _, unit := range units {
 			text, _ := os.ReadFile(unit)
 			wanted = append(wanted, unitMounts(string(text), unit)...)
@@ -63,10 +63,10 @@ func resolveLinks(path string) (string, error) {
 	return resolved, err
 }
 
-// wantedMount is a mount point that a file of the machine's configuration names.
+// wantedMount is a mount point and the configuration file that lists it.
 type wantedMount struct{ point, by string }
 
-// wantedMounts reads fstab(5).
+// wantedMounts parses fstab(5).
 func wantedMounts(table, by string) (list []wantedMount) {
 	for line := range strings.Lines(table) {
 		f := strings.Fields(line)
@@ -80,7 +80,7 @@ func wantedMounts(table, by string) (list []wantedMount) {
 	return list
 }
 
-// unitMounts reads systemd.mount(5).
+// unitMounts parses systemd.mount(5).
 func unitMounts(unit, by string) (list []wantedMount) {
 	for line := range strings.Lines(unit) {
 		key, value, _ := strings.Cut(line, "=")
@@ -92,16 +92,16 @@ func unitMounts(unit, by string) (list []wantedMount) {
 	return list
 }
 
-// within reports whether a path is a mount point or lies below it. The root is always mounted.
+// within reports whether a path is at or below a mount point. It ignores the root, which is always mounted.
 func within(path, point string) bool {
 	return point != "/" && (path == point || strings.HasPrefix(path, point+"/"))
 }
 
-// mount is a line of mountinfo: see proc(5).
+// mount is a line of mountinfo; see proc(5).
 type mount struct{ parent, device, root, point string }
 
-// isMounted reports whether something else than the directory itself is mounted at a point. systemd
-// mounts directories onto themselves, to let a unit write there alone.
+// isMounted reports whether something other than the directory itself is mounted at point. systemd bind-mounts
+// directories onto themselves to restrict where a unit may write.
 func isMounted(info, point string) bool {
 	byID := map[string]mount{}
 	var here []mount
@@ -127,7 +127,7 @@ func isMounted(info, point string) bool {
 	return false
 }
 
-// unescapeMount reads \040 and its like, as the kernel and fstab write blanks.
+// unescapeMount decodes octal escapes such as \040, which the kernel and fstab use for spaces.
 func unescapeMount(s string) string {
 	var out strings.Builder
 	for i := 0; i < len(s); i++ {

@@ -12,7 +12,8 @@ import (
 	"odradek/disk/vfs"
 )
 
-// TestWantedMounts: what fstab(5) and systemd.mount(5) say of disks, and no swap or comment.
+// TestWantedMounts checks that mount points are read from fstab(5) and systemd.mount(5), without swap entries and
+// comments.
 func TestWantedMounts(t *testing.T) {
 	const table = "# /dev/sdz /comment ext4\nUUID=1 / ext4 defaults 0 1\nUUID=2\t/data/  xfs noatime,nofail 0 " +
 		"2\nUUID=3 none swap sw\n/dev/sdb1 /my\\040disk ext4\n"
@@ -26,16 +27,16 @@ func TestWantedMounts(t *testing.T) {
 	}
 	for path, want := range map[string]bool{"/data": true, "/data/kafka": true, "/database": false, "/": false} {
 		if got := within(path, "/data"); got != want {
-			t.Errorf("%s lies within /data: %t", path, got)
+			t.Errorf("within(%s, /data) = %t", path, got)
 		}
 	}
 	if within("/data", "/") {
-		t.Error("the root can be missing")
+		t.Error("the root is treated as a mount that can be missing")
 	}
 }
 
-// TestIsMounted: a disk counts, and so does another directory in the place of this one; not the
-// directory itself, as a unit of systemd sees what it may write to.
+// TestIsMounted checks that a disk or a bind mount of another directory counts as mounted. A directory that systemd has
+// bind-mounted onto itself does not.
 func TestIsMounted(t *testing.T) {
 	const info = `22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw
 30 22 8:17 / /data rw shared:2 - xfs /dev/sdb1 rw
@@ -50,13 +51,12 @@ func TestIsMounted(t *testing.T) {
 	for point, want := range map[string]bool{"/data": true, "/own": false, "/bound": true, "/auto": false,
 		"/data/kafka": false, "/my disk": true, "/both": true, "/none": false} {
 		if got := isMounted(info, point); got != want {
-			t.Errorf("%s is mounted: %t", point, got)
+			t.Errorf("isMounted(%s) = %t", point, got)
 		}
 	}
 }
 
-// TestDiskNotMounted: an empty directory where the machine wants a disk is no place for records,
-// whoever names the disk.
+// TestDiskNotMounted checks that an empty directory is rejected if fstab or a mount unit expects a disk there.
 func TestDiskNotMounted(t *testing.T) {
 	root, disk := t.TempDir(), t.TempDir()
 	write := func(name, text string) {
@@ -73,7 +73,7 @@ func TestDiskNotMounted(t *testing.T) {
 	}
 	write("proc/self/mountinfo", "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n")
 	if err := checkMountedIn(root, dir); err != nil {
-		t.Errorf("nobody wants a disk there: %v", err)
+		t.Errorf("no disk is configured: %v", err)
 	}
 	for _, file := range []string{"etc/systemd/system/a.mount", "etc/fstab"} {
 		write(file, map[bool]string{true: "/dev/sdb1 " + disk + " ext4\n",
@@ -86,12 +86,13 @@ func TestDiskNotMounted(t *testing.T) {
 	}
 	write("proc/self/mountinfo", "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n23 22 8:17 / "+disk+" rw - ext4 /dev/sdb1 rw\n")
 	if err := checkMountedIn(root, dir); err != nil {
-		t.Errorf("it is mounted: %v", err)
+		t.Errorf("the disk is mounted: %v", err)
 	}
 }
 
-// TestNewClusterIsTold: a first start says where, and as which cluster; the next one does not.
-func TestNewClusterIsTold(t *testing.T) {
+// TestNewClusterIsLogged checks that the first start logs the directory and the cluster ID, and that the second does
+// not.
+func TestNewClusterIsLogged(t *testing.T) {
 	disk, logs := newPowerDisk(), new(logLines)
 	start := func(id string) error {
 		n, err := Start(t.Context(), Options{ClusterID: id, FS: []vfs.FS{disk.mount()}, Paths: []string{"/disk/orders"},
@@ -104,20 +105,20 @@ func TestNewClusterIsTold(t *testing.T) {
 	}
 	for _, bad := range []string{strings.Repeat("x", clusterIDMax+1), "a\nb", "café"} {
 		if err := start(bad); err == nil || !strings.Contains(err.Error(), "CLUSTER_ID") {
-			t.Errorf("the cluster %q: %v", bad, err)
+			t.Errorf("cluster ID %q: %v", bad, err)
 		}
 	}
-	for range 2 { // Kafka takes any text
+	for range 2 { // Kafka accepts any text as a cluster ID.
 		if err := start("orders test/1="); err != nil {
 			t.Fatal(err)
 		}
 	}
-	said := logs.with("a new cluster begins")
-	if len(said) != 1 || !strings.Contains(said[0], "level=WARN") || !strings.Contains(said[0], "/disk/orders") ||
-		!strings.Contains(said[0], "orders test/1=") {
-		t.Errorf("it says %q", said)
+	output := logs.with("a new cluster begins")
+	if len(output) != 1 || !strings.Contains(output[0], "level=WARN") || !strings.Contains(output[0], "/disk/orders") ||
+		!strings.Contains(output[0], "orders test/1=") {
+		t.Errorf("the node logged %q", output)
 	}
-	if said := logs.with("CLUSTER_ID is not"); len(said) != 0 {
-		t.Errorf("its own name is another one to it: %q", said)
+	if output := logs.with("CLUSTER_ID is not"); len(output) != 0 {
+		t.Errorf("the node does not recognize its own cluster ID: %q", output)
 	}
 }

@@ -15,24 +15,24 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Quorum says how a node takes part in the metadata quorum, beside its configuration. Leaves,
-// AcceptsLoss and Discards apply at every start, the others only to directories that are new.
+// Quorum holds the command-line options for how a node takes part in the metadata quorum. Leaves, AcceptsLoss and
+// Discards apply at every start. The others apply only to new log directories.
 type Quorum struct {
-	Standalone bool          // it is the first voter of a dynamic quorum
-	First      bool          // likewise, unless a bootstrap server knows of a quorum
-	Initial    []image.Voter // the first voters, with this one among them
-	Replaces   bool          // it stands in for a lost disk of a static voter
-	Joins      bool          // it never begins a quorum, even if it finds no other controller
-	Leaves     bool          // Stop takes it out of the voters
+	Standalone bool          // start a dynamic quorum as its first voter
+	First      bool          // the same, unless a bootstrap server knows a quorum
+	Initial    []image.Voter // the initial voters, including this node
+	Replaces   bool          // replace the lost disk of a static voter
+	Joins      bool          // never start a quorum, even if no other controller is found
+	Leaves     bool          // Stop removes the node from the voters
 
-	AcceptsLoss bool // it votes, leads and truncates although that can lose committed data
-	Discards    bool // it sets a metadata log aside that conflicts with the cluster's
+	AcceptsLoss bool // vote, lead and truncate even if that can lose committed data
+	Discards    bool // set aside a metadata log that conflicts with the cluster's
 }
 
-// planQuorum settles whether this controller is a quorum by itself. Where the configuration tells
-// of other controllers it is not: each of them would begin a cluster, too.
+// planQuorum decides whether this controller forms a quorum on its own. It does not if the configuration lists other
+// controllers, because each of them would then start its own cluster.
 func (n *Node) planQuorum(given *Quorum, entries []config.Entry, boot *contract.Boot) error {
-	others := n.cfg.OtherControllers(entries, isHere)
+	others := n.cfg.OtherControllers(entries, isThisHost)
 	boot.Quorum = contract.QuorumStart{Joins: len(others) > 0 || len(given.Initial) > 1,
 		Founds: given.First || given.Standalone, Standalone: given.Standalone, Leaves: given.Leaves}
 	boot.Quorum.Joins = boot.Quorum.Joins || given.Joins && n.cfg.Controller && !n.cfg.Quorum.Static
@@ -57,13 +57,13 @@ func (n *Node) planQuorum(given *Quorum, entries []config.Entry, boot *contract.
 	return nil
 }
 
-// alone reports whether a node that is new begins a cluster by itself.
-func (n *Node) alone(boot *contract.Boot) bool {
+// startsCluster reports whether a new node starts a cluster on its own.
+func (n *Node) startsCluster(boot *contract.Boot) bool {
 	return n.cfg.Alone() && (!boot.Quorum.Joins || boot.Quorum.Standalone)
 }
 
-// formatQuorum writes what the metadata directory begins with, before it is claimed: whatever
-// interrupts that, it is never there without. It returns the id of the directory.
+// formatQuorum writes the initial contents of the metadata directory, and returns the directory ID. It runs before
+// meta.properties is written, so that an interrupted format never leaves a formatted directory without them.
 func (n *Node) formatQuorum(dir *segment.Dir, given *Quorum) (record.UUID, error) {
 	if i := slices.IndexFunc(given.Initial, func(v image.Voter) bool { return v.ID == n.cfg.NodeID }); i >= 0 {
 		if err := dir.WriteFirstFile(metadata.FirstVoters(given.Initial, n.wall())); err != nil {
@@ -78,7 +78,7 @@ func (n *Node) formatQuorum(dir *segment.Dir, given *Quorum) (record.UUID, error
 	return newUUID(), dir.WriteFirstFile(contract.Store{Slot: contract.ReplacesSlot, Bytes: []byte(text)})
 }
 
-// readQuorum reads the files beside the metadata log.
+// readQuorum reads the quorum state files next to the metadata log.
 func (n *Node) readQuorum(dir *segment.Dir, boot *contract.Boot) (err error) {
 	boot.QuorumState, err = dir.ReadSlot(contract.QuorumStateSlot.Name)
 	if err != nil && !errors.Is(err, vfs.ErrNotExist) {
@@ -98,9 +98,9 @@ func (n *Node) readQuorum(dir *segment.Dir, boot *contract.Boot) (err error) {
 	return err
 }
 
-// followVoters keeps who votes for those who cannot wait for the core. It is called by whoever
-// attends the mailbox.
-func (n *Node) followVoters() {
+// publishVoters publishes the voter IDs for readers that cannot wait for the core. Only the goroutine that runs the
+// core calls it.
+func (n *Node) publishVoters() {
 	ids := n.core.VoterIDs()
 	if known := n.voters.Load(); known == nil || !slices.Equal(*known, ids) {
 		kept := ids

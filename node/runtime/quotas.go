@@ -9,8 +9,8 @@ import (
 	"odradek/net/wire"
 )
 
-// meter counts what clients use, for all connections and the core. Nobody takes its lock while the
-// cluster has no quotas.
+// meter tracks the quota usage of clients, for all connections and the core. Its lock is never taken while the cluster
+// has no quotas.
 type meter struct {
 	started time.Time
 	mu      sync.Mutex
@@ -19,35 +19,36 @@ type meter struct {
 
 func (m *meter) now() int64 { return time.Since(m.started).Milliseconds() }
 
-// Charge is that of a quota.Meter.
+// Charge calls quota.Meter.Charge under the lock.
 func (m *meter) Charge(t *quota.Table, kind quota.Kind, who quota.Who, amount int64) int32 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.counts.Charge(t, kind, who, amount, m.now())
 }
 
-// Told is that of a quota.Meter.
+// Told calls quota.Meter.Told under the lock.
 func (m *meter) Told(t *quota.Table, kind quota.Kind, who quota.Who, throttleMs int32) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.counts.Told(t, kind, who, throttleMs, m.now())
 }
 
-// Worked counts the time that a request has taken since it began, on its connection or in the core.
-func (n *Node) Worked(t *quota.Table, r *contract.Request, began time.Time) {
+// Worked charges the time since began to the request quota of the request's client. The time was spent on the
+// connection or in the core.
+func (n *Node) Worked(t *quota.Table, r *contract.Request, start time.Time) {
 	if who, ok := wire.Metered(r); ok {
-		took := time.Since(began)
+		took := time.Since(start)
 		n.meter.mu.Lock()
 		defer n.meter.mu.Unlock()
 		n.meter.counts.Use(t, quota.Request, who, int64(took), n.meter.now())
 	}
 }
 
-// holdMost is how long a connection is held whose address is above its rate, before it is closed.
-const holdMost = time.Second
+// maxConnectionHold bounds how long a connection that exceeds its address's rate is held before it is closed.
+const maxConnectionHold = time.Second
 
-// Connects counts a new connection of an address. If that is above its rate, it returns how long the
-// connection is to be held before it is closed: a client that is refused at once tries again at once.
+// Connects counts a new connection from a host. If the host exceeds its connection rate quota, Connects returns how
+// long to hold the connection before closing it, because a client that is rejected immediately retries immediately.
 func (n *Node) Connects(host string) (hold time.Duration) {
 	env := n.env.Load()
 	if env == nil || !env.Quotas.Has(quota.Connection) {
@@ -60,12 +61,12 @@ func (n *Node) Connects(host string) (hold time.Duration) {
 	if ok {
 		return 0
 	}
-	hold = min(time.Duration(throttleMs)*time.Millisecond, holdMost)
+	hold = min(time.Duration(throttleMs)*time.Millisecond, maxConnectionHold)
 	m.counts.Told(env.Quotas, quota.Connection, who, int32(hold.Milliseconds()), m.now())
 	return hold
 }
 
-// Throttled returns how long clients were told to wait, by kind, and the entities that waited longest.
+// Throttled returns the total throttle time by quota kind, and the most throttled entities.
 func (n *Node) Throttled(entities int) ([quota.Kinds]int64, []quota.Wait) {
 	n.meter.mu.Lock()
 	defer n.meter.mu.Unlock()

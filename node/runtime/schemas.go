@@ -13,7 +13,7 @@ type Schemas interface {
 	// CatchUp waits, for a bounded time, until snapshots contain every acknowledged schema.
 	CatchUp() error
 	// Count receives the final result of each batch of a validated topic.
-	Count(topic string, refusal *record.Refusal)
+	Count(topic string, rejection *record.Refusal)
 }
 
 // checkerFor returns the checker that a policy needs, if any.
@@ -24,19 +24,21 @@ func (n *Node) checkerFor(p *record.Policy, quick bool) record.SchemaChecker {
 	return n.schemas.Snapshot(quick)
 }
 
-func (n *Node) countValidation(p *record.Policy, refusal *record.Refusal) {
+func (n *Node) countValidation(p *record.Policy, rejection *record.Refusal) {
 	if p.Schemas.Enabled() && n.schemas != nil {
-		n.schemas.Count(p.Schemas.Topic, refusal)
+		n.schemas.Count(p.Schemas.Topic, rejection)
 	}
 }
 
 // prepare validates a batch on its connection's goroutine. A producer may use a schema right after
 // registering it on another node, so an unknown schema is rejected only after catching up.
-func (n *Node) prepare(p *record.Policy, data []byte, frame record.FrameID) (b record.Batch, refusal *record.Refusal) {
-	defer func() { n.countValidation(p, refusal) }()
-	b, refusal = n.prepareOnce(p, data, frame)
-	if refusal == nil || !refusal.UnknownSchema {
-		return b, refusal
+func (n *Node) prepare(
+	p *record.Policy, data []byte, frame record.FrameID,
+) (b record.Batch, rejection *record.Refusal) {
+	defer func() { n.countValidation(p, rejection) }()
+	b, rejection = n.prepareOnce(p, data, frame)
+	if rejection == nil || !rejection.UnknownSchema {
+		return b, rejection
 	}
 	if err := n.schemas.CatchUp(); err != nil {
 		return record.Batch{}, &record.Refusal{Code: errcode.RequestTimedOut,

@@ -15,18 +15,19 @@ import (
 
 var strangeRequests = flag.Int("strange", 300, "strange requests on each of six connections")
 
-// TestStrangeRequests: several clients at once send requests of every key, valid one by one and strange together, to a running node. Each is answered, or its connection is closed, and the node serves on,
-// also after a start with what they have left behind.
+// TestStrangeRequests has several clients concurrently send random, well-formed requests of every API to a running
+// node. Each request must get a response or have its connection closed. The node must keep serving, also after a
+// restart with the resulting state.
 func TestStrangeRequests(t *testing.T) {
 	log := new(logLines)
 	n, disk := running(t, setup{log: log, set: []string{"group.initial.rebalance.delay.ms=0"}})
 	var all sync.WaitGroup
 	for seed := range uint64(6) {
-		all.Go(func() { talkStrangely(t, n, seed) })
+		all.Go(func() { sendRandomRequests(t, n, seed) })
 	}
 	all.Wait()
 	if faults := log.with("msg=fault"); len(faults) > 0 {
-		t.Fatalf("%d errors of the code, the first: %s", len(faults), faults[0])
+		t.Fatalf("%d internal errors, the first: %s", len(faults), faults[0])
 	}
 	stop(t, n)
 	again, err := setup{fs: disk.mount(), log: log}.start()
@@ -43,11 +44,11 @@ func TestStrangeRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, code := producedAt(resp); code != errcode.None {
-		t.Errorf("after a start with what is left a record is answered %v", code)
+		t.Errorf("Produce after the restart returned %v", code)
 	}
 }
 
-func talkStrangely(t *testing.T, n *Node, seed uint64) {
+func sendRandomRequests(t *testing.T, n *Node, seed uint64) {
 	d := strange.New(seed, api.Served)
 	var c *client
 	for range *strangeRequests {
@@ -63,7 +64,8 @@ func talkStrangely(t *testing.T, n *Node, seed uint64) {
 		switch {
 		case err == nil:
 			d.Learn(resp)
-		case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE): // refused
+		// The node rejected the request.
+		case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 			c.nc.Close()
 			c = nil
 		default:

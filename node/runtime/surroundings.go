@@ -10,34 +10,32 @@ import (
 	"odradek/core/stream"
 )
 
-// Surroundings stand for the machine's network and clock, for a node within a test. What is nil is
-// the machine's.
+// Surroundings replace the network and the clock of a node that runs inside a test. A nil field means the real one.
 type Surroundings struct {
 	Bind func(address string) (net.Listener, error)
-	Dial func(ctx context.Context, address string) (net.Conn, error) // to other nodes, without TLS or tokens
-	// Ahead is how far the node's clock is ahead of the machine's, until SetAhead.
+	Dial func(ctx context.Context, address string) (net.Conn, error) // connects to other nodes, without TLS or tokens
+	// Ahead is the initial offset of the node's clock from the system clock. SetAhead changes it.
 	Ahead time.Duration
 	// BeforeSocketWrite is called before each write of responses. Benchmarks use it to simulate slow writes.
 	BeforeSocketWrite func()
 }
 
-// clock is the node's time.
+// clock returns the node's current time.
 func (n *Node) clock() time.Time { return time.Now().Add(time.Duration(n.ahead.Load())) }
 
-// wall is the time that stamps records.
+// wall returns the node's time as a record timestamp.
 func (n *Node) wall() record.UnixMillis { return record.UnixMillis(n.clock().UnixMilli()) }
 
-// SetAhead moves the clock forward to so far ahead of the machine's. What becomes due by that comes
-// before any request: a heartbeat must not save a session that is over. It waits while the node is
-// paused.
+// SetAhead advances the node's clock to d ahead of the system clock. The timers that become due fire before any request
+// is handled, so that a heartbeat cannot rescue an expired session. SetAhead blocks while the node is paused.
 func (n *Node) SetAhead(d time.Duration) {
 	defer n.Pause()()
 	n.mailbox.mu.Lock()
 	closed := n.mailbox.closed
 	n.mailbox.mu.Unlock()
-	// A timer that is late by half a session tells the core that it was paused, and it forgives
-	// those who were silent. A controller is to do that for its brokers. A broker takes steps that
-	// grow by a third, so that no timer of a group is so late.
+	// If a timer is late by half a session timeout, the core assumes that it was paused, and does not expire silent
+	// peers. A controller should do that for its brokers, so it jumps in one step. A broker advances in steps that grow
+	// by a third, so that no group timer is that late.
 	from := time.Duration(n.ahead.Load())
 	for step := time.Millisecond; !closed && time.Duration(n.ahead.Load()) < d; step += step / 3 {
 		if !n.cfg.Broker {
@@ -48,8 +46,8 @@ func (n *Node) SetAhead(d time.Duration) {
 	}
 }
 
-// LookAtSpace tells the core now what it would hear within a second: how much room its directories
-// have.
+// LookAtSpace reports the free space of the log directories to the core now, instead of at the next periodic check
+// within a second.
 func (n *Node) LookAtSpace() {
 	for i := range n.dirs {
 		if free, err := n.store.Free(stream.DirID(i)); err == nil {
@@ -58,7 +56,7 @@ func (n *Node) LookAtSpace() {
 	}
 }
 
-// Pause lets the core take no Step until resume is called, which must be before the node ends.
+// Pause keeps the core from running any Step until resume is called. You must call resume before the node stops.
 func (n *Node) Pause() (resume func()) {
 	m := &n.mailbox
 	m.mu.Lock()
@@ -66,11 +64,12 @@ func (n *Node) Pause() (resume func()) {
 	for m.attended {
 		m.idle.Wait()
 	}
-	m.attended = true // by nobody
+	m.attended = true // No goroutine actually runs the core.
 	return func() { go m.attend() }
 }
 
-// Discard is Kill for a node whose disk has been taken from it: it returns when nothing of it runs.
+// Discard is like Kill, for a node whose disk has been removed. It returns when all of the node's goroutines have
+// exited.
 func (n *Node) Discard() {
 	now, cancel := context.WithCancel(context.Background())
 	cancel()

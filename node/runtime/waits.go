@@ -7,7 +7,7 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// waits says what a node waits for that is not ready yet.
+// waits describes what a node that is not ready yet is waiting for.
 func (n *Node) waits() string {
 	if !n.recovered.Load() {
 		return "the node is starting: recovering its logs"

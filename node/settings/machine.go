@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// machineName is what others call this machine: the full name that its hosts file has, else its host name. No name server is asked, which a start might wait for.
+// machineName returns this machine's fully qualified name from the hosts file, or else its host name. It does not query
+// DNS, which could delay the start.
 func machineName() string {
 	host, err := os.Hostname()
 	if err != nil || host == "" {

@@ -10,7 +10,8 @@ import (
 	"odradek/node/loglevel"
 )
 
-// ProcessKeys concern the process around a node, not what it decides: the core never sees them, nor does DescribeConfigs tell them.
+// ProcessKeys configure the process that hosts a node. The core never sees them, and DescribeConfigs does not return
+// them.
 var ProcessKeys = []config.Key{
 	{Name: "admin.ssl", Type: config.String, Default: "false", Valid: []string{"false", "true"},
 		Doc: "Whether admin.listener uses TLS (HTTPS). The certificate comes from admin.ssl.keystore.location, or " +
@@ -55,11 +56,11 @@ var ProcessKeys = []config.Key{
 		Doc: "Whether flight recordings contain user names. With false, the names are masked."},
 }
 
-func ofProcess(name string) bool {
+func isProcessKey(name string) bool {
 	return slices.ContainsFunc(ProcessKeys, func(k config.Key) bool { return k.Name == name })
 }
 
-// Process is the value of one of ProcessKeys.
+// Process returns the value of one of the ProcessKeys.
 func (s *Settings) Process(name string) string {
 	for _, g := range slices.Backward(s.Given) {
 		if g.Key == name {
@@ -89,11 +90,12 @@ func (s *Settings) checkProcess() error {
 	return err
 }
 
-// byHostname is the value of node.id that takes the number from the host's name, as pods of a StatefulSet have it.
+// byHostname is the node.id value that derives the ID from the host name, as for the pods of a StatefulSet.
 const byHostname = "hostname"
 
-// numberNode puts the number at the end of the host's name where node.id=hostname was given. odradek-0 is node 0.
-func (s *Settings) numberNode(hostname func() (string, error)) error {
+// resolveNodeID replaces node.id=hostname with the number at the end of the host name. For example, odradek-0 becomes
+// node 0.
+func (s *Settings) resolveNodeID(hostname func() (string, error)) error {
 	for i := range s.Given {
 		g := &s.Given[i]
 		if g.Key != "node.id" || g.Value != byHostname {

@@ -19,8 +19,8 @@ func TestProcessKeysStayOutOfTheCore(t *testing.T) {
 		t.Errorf("%+v", s.Given)
 	}
 	for _, e := range s.Entries() {
-		if ofProcess(e.Key) {
-			t.Errorf("the core is told %s", e.Key)
+		if isProcessKey(e.Key) {
+			t.Errorf("%s is passed to the core", e.Key)
 		}
 	}
 	s, _ = Gather(Sources{Set: []string{"log.format=xml"}})
@@ -30,10 +30,10 @@ func TestProcessKeysStayOutOfTheCore(t *testing.T) {
 	}
 }
 
-func TestNodeNumberedByItsHost(t *testing.T) {
+func TestNodeIDFromHostname(t *testing.T) {
 	for host, want := range map[string]string{"odradek-12": "12", "odradek-0.odradek.default.svc": "0", "kafka": "", "k-99999999999": ""} {
 		s := &Settings{Given: []Given{{config.Entry{Key: "node.id", Value: "hostname"}, "--set"}}}
-		err := s.numberNode(func() (string, error) { return host, nil })
+		err := s.resolveNodeID(func() (string, error) { return host, nil })
 		if want == "" {
 			if err == nil || !strings.Contains(err.Error(), "set node.id to a number") {
 				t.Errorf("%s: %v", host, err)

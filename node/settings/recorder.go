@@ -10,12 +10,12 @@ import (
 	"odradek/node/recorder"
 )
 
-// Recorder returns what the keys recorder.* say, for a node whose first log directory is given.
+// Recorder returns the options from the recorder.* keys, for a node with the given first log directory.
 func (s *Settings) Recorder(logDir string) (o recorder.Options, err error) {
 	checked := func(name string) string {
 		k, _ := config.Find(ProcessKeys, name)
-		if refused := k.Check(s.Process(name)); refused != nil && err == nil {
-			err = fmt.Errorf("%s: %w", s.Origin(name), refused)
+		if rejected := k.Check(s.Process(name)); rejected != nil && err == nil {
+			err = fmt.Errorf("%s: %w", s.Origin(name), rejected)
 		}
 		return k.Read(s.Process(name))
 	}
@@ -26,8 +26,8 @@ func (s *Settings) Recorder(logDir string) (o recorder.Options, err error) {
 		err = fmt.Errorf("%s: recorder.max.bytes=%d is too small; set at least %d, or 0 to disable the flight recorder",
 			s.Origin("recorder.max.bytes"), o.MaxBytes, recorder.LeastMaxBytes)
 	}
-	if whole, unknown := filepath.Abs(logDir); unknown == nil { // "." has no name to put an ending to
-		logDir = whole
+	if absolute, absErr := filepath.Abs(logDir); absErr == nil { // A suffix cannot be appended to ".".
+		logDir = absolute
 	}
 	o.Dir = cmp.Or(checked("recorder.path"), logDir+".recording")
 	return o, err

@@ -153,8 +153,8 @@ func (s *Settings) environment(environ []string) error {
 			continue
 		}
 		key := strings.NewReplacer("___", "-", "__", "_", "_", ".").Replace(strings.ToLower(rest))
-		if k, _ := config.Known(key); k == nil && !ofProcess(key) {
-			if err := config.CheckVariable(key); err != nil && !ofOthers(rest, value) && !ofSecrets(name) {
+		if k, _ := config.Known(key); k == nil && !isProcessKey(key) {
+			if err := config.CheckVariable(key); err != nil && !isUnrelated(rest, value) && !isSecretVariable(name) {
 				return fmt.Errorf("%s: %w", name, err)
 			}
 			if meant := config.Mistyped(key); meant != "" {
@@ -172,7 +172,7 @@ func (s *Settings) environment(environ []string) error {
 func (s *Settings) Entries() []config.Entry {
 	out := make([]config.Entry, 0, len(s.Given))
 	for i := range s.Given {
-		if !ofProcess(s.Given[i].Key) {
+		if !isProcessKey(s.Given[i].Key) {
 			out = append(out, s.Given[i].Entry)
 		}
 	}
@@ -194,11 +194,11 @@ func (s *Settings) Parse() (*config.Node, error) {
 	if err := s.checkProcess(); err != nil {
 		return nil, err
 	}
-	if err := s.numberNode(os.Hostname); err != nil {
+	if err := s.resolveNodeID(os.Hostname); err != nil {
 		return nil, err
 	}
 	for _, g := range s.Given {
-		if g.Origin == bySet && !ofProcess(g.Key) { // typed by hand: no plug-in's key has come along by itself
+		if g.Origin == bySet && !isProcessKey(g.Key) { // typed by hand: no plug-in's key has come along by itself
 			if err := config.CheckKnown(g.Key); err != nil {
 				return nil, fmt.Errorf("%s: %w", bySet, err)
 			}

@@ -12,7 +12,7 @@ func (s *Settings) convertUnits() error {
 	for i := range s.Given {
 		g := &s.Given[i]
 		k, acts := config.Known(g.Key)
-		if k == nil && !ofProcess(g.Key) {
+		if k == nil && !isProcessKey(g.Key) {
 			continue // a plugin's property can have its own syntax
 		}
 		plain, err := quantity.Property(g.Key, g.Value)

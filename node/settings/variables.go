@@ -11,27 +11,27 @@ import (
 	"odradek/internal/input/textfile"
 )
 
-// others match the variables, without KAFKA_, of Kafka's start scripts and images, and those by
-// which Kubernetes tells of a service whose name begins with kafka.
+// These patterns match variable names, without KAFKA_, that are not node properties: those of Kafka's start scripts and
+// images, and those that Kubernetes sets for a service whose name starts with kafka.
 var (
-	others  = lazyregexp.New(`(^|_)(OPTS|HOME|VERSION|DEBUG)$|^(LOG4J|JMX|GC|DEBUG|HEAP|JVM|RUN)_`)
-	service = lazyregexp.New(`(^|_)SERVICE_(HOST|PORT)(_|$)|(^|_)PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$`)
-	link    = lazyregexp.New(`^(tcp|udp|sctp)://`)
+	scriptVariable  = lazyregexp.New(`(^|_)(OPTS|HOME|VERSION|DEBUG)$|^(LOG4J|JMX|GC|DEBUG|HEAP|JVM|RUN)_`)
+	serviceVariable = lazyregexp.New(`(^|_)SERVICE_(HOST|PORT)(_|$)|(^|_)PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$`)
+	serviceLink     = lazyregexp.New(`^(tcp|udp|sctp)://`)
 )
 
-// ofOthers reports whether a variable is plainly not the configuration of a node.
-func ofOthers(rest, value string) bool {
-	return others().MatchString(rest) || service().MatchString(rest) ||
-		strings.HasSuffix(rest, "PORT") && link().MatchString(value)
+// isUnrelated reports whether a variable is clearly not a node property.
+func isUnrelated(rest, value string) bool {
+	return scriptVariable().MatchString(rest) || serviceVariable().MatchString(rest) ||
+		strings.HasSuffix(rest, "PORT") && serviceLink().MatchString(value)
 }
 
-// secretsDir is where Kafka's image looks for the files that its variables name.
+// secretsDir is where Kafka's container image looks for the files that its variables name.
 const secretsDir = "/etc/kafka/secrets"
 
-// secretFile is a variable of Kafka's image that names a file, and the key that it gives.
+// secretFile maps a variable of Kafka's container image, which names a file, to a property.
 type secretFile struct{ variable, key string }
 
-// secretFiles are all of them. A password is what the file holds.
+// secretFiles lists those variables. For a password property, the value is the content of the file.
 var secretFiles = []secretFile{
 	{"KAFKA_SSL_KEYSTORE_FILENAME", "ssl.keystore.location"},
 	{"KAFKA_SSL_KEYSTORE_CREDENTIALS", "ssl.keystore.password"},
@@ -40,13 +40,13 @@ var secretFiles = []secretFile{
 	{"KAFKA_SSL_TRUSTSTORE_CREDENTIALS", "ssl.truststore.password"},
 }
 
-func ofSecrets(variable string) bool {
+func isSecretVariable(variable string) bool {
 	return slices.ContainsFunc(secretFiles, func(f secretFile) bool { return f.variable == variable })
 }
 
-// secrets takes the stores that variables of Kafka's image name. As there they count where a
-// listener speaks TLS; the keys themselves, given at another place than the file, come before them.
-func (s *Settings) secrets(environ []string, ofFile int, dir string) error {
+// secrets applies the keystore and truststore variables of Kafka's container image. As in that image, they apply only
+// if a listener uses TLS. They override the configuration file, but not properties from other sources.
+func (s *Settings) secrets(environ []string, fileEntries int, dir string) error {
 	if !slices.ContainsFunc(s.Given, func(g Given) bool {
 		return (g.Key == "listeners" || g.Key == "advertised.listeners" || g.Key == "listener.security.protocol.map") &&
 			strings.Contains(strings.ToUpper(g.Value), "SSL")
@@ -78,21 +78,21 @@ func (s *Settings) secrets(environ []string, ofFile int, dir string) error {
 			return strings.HasPrefix(ignored, f.variable)
 		})
 	}
-	s.Given = slices.Insert(s.Given, ofFile, found...)
+	s.Given = slices.Insert(s.Given, fileEntries, found...)
 	return nil
 }
 
-// secretMax bounds a file with a password.
-const secretMax = 64 << 10
+// maxSecretBytes bounds a password file.
+const maxSecretBytes = 64 << 10
 
-// readSecret reads a file that holds a password and nothing else.
+// readSecret reads a file that contains only a password.
 func readSecret(path string) (string, error) {
-	text, err := textfile.Read(path, secretMax)
+	text, err := textfile.Read(path, maxSecretBytes)
 	return strings.TrimSpace(text), err
 }
 
-// checkEmpty refuses an authorizer that a variable gives as empty, or that --set takes back: mostly
-// a variable of somebody's script is not set, and everybody could do everything.
+// checkEmpty rejects an authorizer that an environment variable sets to empty, or that --set clears. The usual cause is
+// an unset variable in a script, and the result would give everyone full access.
 func (s *Settings) checkEmpty() error {
 	const key = "authorizer.class.name"
 	before := ""

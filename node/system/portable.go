@@ -11,20 +11,19 @@ import (
 	"runtime"
 )
 
-// tiedVariable tells a process that its standard input ends with the process that started it.
+// tiedVariable informs a child process that its standard input closes when its parent exits.
 const tiedVariable = "ODRADEK_TIED_TO_PARENT"
 
-// Tie prepares a command of this program: it gets a process group of its own, so that an interrupt
-// in the terminal does not reach it, and a pipe that nobody writes to, which ends with this
-// process.
+// Tie prepares a child process of this program to stop with its parent. The child gets its own process group, so that a
+// terminal interrupt does not reach it. Its standard input is a pipe that closes when this process exits.
 func Tie(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = ownGroup()
 	cmd.Env = append(cmd.Environ(), tiedVariable+"=1")
-	_, err := cmd.StdinPipe() // cmd keeps it until Wait
+	_, err := cmd.StdinPipe() // cmd keeps the pipe open until Wait.
 	return err
 }
 
-// Tied is the other side of Tie: what it returns ends when the process ends that started this one.
+// Tied is the child's side of Tie. The returned context is canceled when the parent exits.
 func Tied(ctx context.Context) context.Context {
 	if os.Getenv(tiedVariable) == "" {
 		return ctx
@@ -37,10 +36,11 @@ func Tied(ctx context.Context) context.Context {
 	return ctx
 }
 
-// Processors is how many this process could run on when it began.
+// Processors returns the number of CPUs that this process could use at startup.
 func Processors() int { return runtime.NumCPU() }
 
-// ShortPath names a directory in few bytes, until done: the path of a socket has a hundred at most.
+// ShortPath returns a short path to a directory, which is valid until done is called. A socket path is limited to about
+// 100 bytes.
 func ShortPath(dir string) (path string, done func(), err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return "", nil, err
@@ -60,8 +60,8 @@ func ShortPath(dir string) (path string, done func(), err error) {
 	return path, done, nil
 }
 
-// Reserve returns nil: the heap serves.
+// Reserve returns nil, so callers use the Go heap.
 func Reserve(int) []byte { return nil }
 
-// GiveBack has nothing to do.
+// GiveBack does nothing.
 func GiveBack([]byte) {}

@@ -2,5 +2,5 @@
 
 package system
 
-// ReleaseStartupPages has nothing to do: only Linux tells which pages of the executable are unmodified.
+// ReleaseStartupPages does nothing, because only Linux reports which pages of the executable are unmodified.
 func ReleaseStartupPages() {}

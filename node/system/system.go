@@ -1,5 +1,5 @@
-// Package system holds what commands and nodes ask of the operating system, and each system answers
-// in its own way. Files are disk/vfs/osfs, sockets net/tcp.
+// Package system wraps the operating system calls of commands and nodes that differ between platforms. File access is
+// in disk/vfs/osfs, and sockets are in net/tcp.
 package system
 
 import (
@@ -7,19 +7,19 @@ import (
 	"slices"
 )
 
-// Refused reports whether nobody listened where a connection was to go.
+// Refused reports whether err means "connection refused".
 func Refused(err error) bool { return errors.Is(err, errRefused) }
 
-// Reset reports whether the peer broke a connection off.
+// Reset reports whether the peer reset the connection.
 func Reset(err error) bool { return errors.Is(err, errReset) }
 
-// AddressInUse reports whether somebody else listens where a listener was to be.
+// AddressInUse reports whether another socket is already bound to a listener's address.
 func AddressInUse(err error) bool { return errors.Is(err, errInUse) }
 
-// NoSuchAddress reports whether a listener was to be at an address of another machine.
+// NoSuchAddress reports whether a listener's address does not belong to this machine.
 func NoSuchAddress(err error) bool { return errors.Is(err, errNoAddress) }
 
-// BrokenPipe reports whether nobody reads what was written.
+// BrokenPipe reports whether a write failed because the reader has gone.
 func BrokenPipe(err error) bool {
 	return slices.ContainsFunc(errsPipe, func(e error) bool { return errors.Is(err, e) })
 }

@@ -12,18 +12,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Tie prepares a command of this program: it gets a process group of its own, so that an interrupt
-// in the terminal does not reach it, and is told to stop when the thread that starts it ends.
+// Tie prepares a child process of this program to stop with its parent. The child gets its own process group, so that a
+// terminal interrupt does not reach it. It receives SIGTERM when the thread that started it exits.
 func Tie(cmd *exec.Cmd) error {
 	cmd.SysProcAttr = ownGroup()
 	cmd.SysProcAttr.Pdeathsig = syscall.SIGTERM
 	return nil
 }
 
-// Tied is the other side of Tie. The kernel sends a signal, so ctx stays as it is.
+// Tied is the child's side of Tie. It returns ctx unchanged, because the kernel sends a signal.
 func Tied(ctx context.Context) context.Context { return ctx }
 
-// Processors is how many this process may run on now; 0: nobody knows.
+// Processors returns the number of CPUs that this process may currently use, or 0 if it is unknown.
 func Processors() int {
 	var set unix.CPUSet
 	if unix.SchedGetaffinity(unix.Getpid(), &set) != nil {
@@ -32,7 +32,8 @@ func Processors() int {
 	return set.Count()
 }
 
-// ShortPath names a directory in few bytes, until done: the path of a socket has a hundred at most.
+// ShortPath returns a short path to a directory, which is valid until done is called. A socket path is limited to about
+// 100 bytes.
 func ShortPath(dir string) (path string, done func(), err error) {
 	f, err := os.Open(dir)
 	if err != nil {
@@ -41,11 +42,11 @@ func ShortPath(dir string) (path string, done func(), err error) {
 	return fmt.Sprintf("/proc/self/fd/%d", f.Fd()), func() { f.Close() }, nil
 }
 
-// Reserve returns memory that the garbage collector knows nothing of; nil: there is none.
+// Reserve allocates memory outside the Go heap. It returns nil on failure.
 func Reserve(size int) []byte {
 	memory, _ := unix.Mmap(-1, 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON)
 	return memory
 }
 
-// GiveBack ends the use of what Reserve returned.
+// GiveBack frees memory that Reserve returned.
 func GiveBack(memory []byte) { _ = unix.Munmap(memory) }

@@ -20,26 +20,26 @@ const (
 
 var errsPipe = []error{unix.EPIPE}
 
-// KeepsLogs returns why this system cannot hold log directories; nil: it can.
+// KeepsLogs returns an error if this platform cannot host log directories.
 func KeepsLogs() error { return nil }
 
-// Runs reports whether a process of this user is there.
+// Runs reports whether a process of this user exists with the given ID.
 func Runs(process int) bool { return unix.Kill(process, 0) == nil }
 
-// ProcessorTime is what this process has used.
+// ProcessorTime returns the CPU time that this process has used.
 func ProcessorTime() time.Duration {
 	var usage unix.Rusage
 	_ = unix.Getrusage(unix.RUSAGE_SELF, &usage)
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// OpenFiles raises the limit of open files as far as it may, and returns it; 0: nobody knows.
+// OpenFiles raises the open file limit as far as permitted. It returns the limit, or 0 if it is unknown.
 func OpenFiles() uint64 {
 	var r unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &r) != nil {
 		return 0
 	}
-	// macOS calls the hard limit infinite, and has another one. Go has raised the soft one to that.
+	// macOS reports an infinite hard limit but enforces a lower one, to which Go has already raised the soft limit.
 	if runtime.GOOS == "linux" && r.Cur < r.Max &&
 		unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: r.Max, Max: r.Max}) == nil {
 		return r.Max
@@ -47,13 +47,13 @@ func OpenFiles() uint64 {
 	return r.Cur
 }
 
-// HeldByAnother takes the lock of a file or directory until it is closed, and reports whether
-// another process has it.
+// HeldByAnother tries to lock a file or directory until it is closed, and reports whether another process holds the
+// lock.
 func HeldByAnother(f *os.File) bool {
 	return unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) == unix.EWOULDBLOCK
 }
 
-// Terminal opens the terminal of the person who runs this, whatever the standard streams are.
+// Terminal opens the user's controlling terminal, even if the standard streams are redirected.
 func Terminal() (in, out *os.File, err error) {
 	in, err = os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	return in, in, err

@@ -20,14 +20,14 @@ const (
 
 var errsPipe = []error{windows.ERROR_BROKEN_PIPE, windows.ERROR_NO_DATA}
 
-// KeepsLogs returns why this system cannot hold log directories.
+// KeepsLogs returns an error, because this platform cannot host log directories.
 func KeepsLogs() error {
 	return errors.New("odradek serve is not supported on Windows, which cannot rename directories with open files or " +
 		"sync directories; for an in-memory broker, run odradek test-broker --port 9092; to store records on disk, " +
 		"run Odradek for Linux in WSL")
 }
 
-// Runs reports whether a process of this user is there.
+// Runs reports whether a process of this user exists with the given ID.
 func Runs(process int) bool {
 	handle, err := windows.OpenProcess(windows.SYNCHRONIZE, false, uint32(process))
 	if err != nil {
@@ -38,7 +38,7 @@ func Runs(process int) bool {
 	return state == uint32(windows.WAIT_TIMEOUT)
 }
 
-// ProcessorTime is what this process has used.
+// ProcessorTime returns the CPU time that this process has used.
 func ProcessorTime() time.Duration {
 	var began, ended, kernel, user windows.Filetime
 	_ = windows.GetProcessTimes(windows.CurrentProcess(), &began, &ended, &kernel, &user)
@@ -46,18 +46,17 @@ func ProcessorTime() time.Duration {
 	return time.Duration(ticks(kernel)+ticks(user)) * 100 * time.Nanosecond
 }
 
-// OpenFiles returns 0: there is no limit to ask for.
+// OpenFiles returns 0, because Windows has no such limit to query.
 func OpenFiles() uint64 { return 0 }
 
-// HeldByAnother takes the lock of a file until it is closed, and reports whether another process
-// has it.
+// HeldByAnother tries to lock a file until it is closed, and reports whether another process holds the lock.
 func HeldByAnother(f *os.File) bool {
 	const how = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
 	err := windows.LockFileEx(windows.Handle(f.Fd()), how, 0, 1, 0, new(windows.Overlapped))
 	return err == windows.ERROR_LOCK_VIOLATION
 }
 
-// Terminal opens the console of the person who runs this, whatever the standard streams are.
+// Terminal opens the user's console, even if the standard streams are redirected.
 func Terminal() (in, out *os.File, err error) {
 	if in, err = os.OpenFile("CONIN$", os.O_RDWR, 0); err != nil {
 		return nil, nil, err

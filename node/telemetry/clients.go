@@ -114,7 +114,7 @@ func (r *Receiver) store(instance record.UUID, pushed []series) (dropped int) {
 	if c == nil {
 		return len(pushed)
 	}
-	next, room := map[string]series{}, min(maxSeriesPerClient, maxSeries-r.series+len(c.series))
+	next, freeSpace := map[string]series{}, min(maxSeriesPerClient, maxSeries-r.series+len(c.series))
 	for key, s := range c.series { // any order: a copy
 		if s.delta { // a sum remains if a push does not add to it
 			next[key] = s
@@ -125,7 +125,7 @@ func (r *Receiver) store(instance record.UUID, pushed []series) (dropped int) {
 		if s.delta {
 			s.value += previous.value
 		}
-		if exists || len(next) < room {
+		if exists || len(next) < freeSpace {
 			next[s.key] = s
 		} else {
 			dropped++

@@ -1,4 +1,5 @@
-// Package weborigin tells requests of people at this machine from those that a web page elsewhere, or a proxy, had sent to a listener of loopback.
+// Package weborigin distinguishes requests of local users from requests that a remote web page or a proxy sent to a
+// loopback listener.
 package weborigin
 
 import (
@@ -8,7 +9,7 @@ import (
 	"strings"
 )
 
-// Loopback reports whether a host, with or without a port, is this machine by a name that no name server gives.
+// Loopback reports whether a host, with or without a port, refers to this machine without a DNS lookup.
 func Loopback(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
@@ -18,8 +19,8 @@ func Loopback(host string) bool {
 	return strings.EqualFold(host, "localhost") || ip != nil && ip.IsLoopback()
 }
 
-// Named reports whether a request asks for a loopback name, or one that was allowed. A web page may point a name of its own at 127.0.0.1, and would read what it is answered: its requests
-// carry that name.
+// Named reports whether a request's Host header is a loopback name or an allowed name. This defends against DNS
+// rebinding: a web page can resolve its own name to 127.0.0.1 and read the responses, but its requests carry that name.
 func Named(r *http.Request, allowed []string) bool {
 	name := r.Host
 	if host, _, err := net.SplitHostPort(name); err == nil {
@@ -28,9 +29,9 @@ func Named(r *http.Request, allowed []string) bool {
 	return Loopback(r.Host) || slices.ContainsFunc(allowed, func(a string) bool { return strings.EqualFold(a, name) })
 }
 
-// Direct reports whether no proxy says that it passes a request on for somebody else.
+// Direct reports whether a request has no header that marks it as forwarded by a proxy.
 func Direct(r *http.Request) bool {
-	for name := range r.Header { // any order: one is enough
+	for name := range r.Header { // any order: one match is enough
 		if name == "Forwarded" || strings.HasPrefix(name, "X-Forwarded-") {
 			return false
 		}

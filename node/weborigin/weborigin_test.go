@@ -16,9 +16,9 @@ func TestNamed(t *testing.T) {
 	}
 	r := httptest.NewRequest("GET", "/", nil)
 	if !Direct(r) {
-		t.Error("nobody passed it on")
+		t.Error("a direct request is treated as forwarded")
 	}
 	if r.Header.Set("X-Forwarded-For", "10.0.0.1"); Direct(r) {
-		t.Error("a proxy passed it on")
+		t.Error("a forwarded request is treated as direct")
 	}
 }

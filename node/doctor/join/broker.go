@@ -7,14 +7,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Keys of a broker that concern the others.
+// Broker config keys that matter to other nodes.
 const (
 	interBrokerName     = "inter.broker.listener.name"
 	interBrokerProtocol = "security.inter.broker.protocol"
-	ownKey              = "admin.listener" // which only nodes of this make have
+	ownKey              = "admin.listener" // Only Odradek nodes have this key.
 )
 
-// broker asks a broker of which make it is and how it is configured.
+// broker queries a broker's configuration, which also shows whether it runs Odradek or Kafka.
 func (c *Client) broker(ctx context.Context, b *Broker) error {
 	l, err := c.connect(ctx, b.Address)
 	if err != nil {
@@ -24,19 +24,19 @@ func (c *Client) broker(ctx context.Context, b *Broker) error {
 	return b.settings(l)
 }
 
-func (b *Broker) settings(l *link) error {
+func (b *Broker) settings(l *brokerConn) error {
 	req := kmsg.NewPtrDescribeConfigsRequest()
-	of := kmsg.NewDescribeConfigsRequestResource()
-	of.ResourceType, of.ResourceName = kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(b.ID))
-	of.ConfigNames = append(partitionKeys(), interBrokerName, interBrokerProtocol, ownKey)
-	req.Resources = append(req.Resources, of)
-	answer, err := l.ask(req)
+	resourceReq := kmsg.NewDescribeConfigsRequestResource()
+	resourceReq.ResourceType, resourceReq.ResourceName = kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(b.ID))
+	resourceReq.ConfigNames = append(partitionKeys(), interBrokerName, interBrokerProtocol, ownKey)
+	req.Resources = append(req.Resources, resourceReq)
+	response, err := l.request(req)
 	if err != nil {
 		return err
 	}
 	b.Settings = map[string]string{}
-	for _, resource := range answer.(*kmsg.DescribeConfigsResponse).Resources {
-		if err := refused(l, "DescribeConfigs", resource.ErrorCode, resource.ErrorMessage); err != nil {
+	for _, resource := range response.(*kmsg.DescribeConfigsResponse).Resources {
+		if err := responseError(l, "DescribeConfigs", resource.ErrorCode, resource.ErrorMessage); err != nil {
 			return err
 		}
 		for _, c := range resource.Configs {

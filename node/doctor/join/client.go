@@ -18,18 +18,18 @@ import (
 	"odradek/net/secure"
 )
 
-// Settings are those of a client, under the names that Kafka's clients have for them.
+// Settings are the client settings, with the property names of Kafka's clients.
 type Settings struct {
-	File         string   // a client.properties; empty: none
-	Set          []string // key=value, of greater weight
-	PasswordFile string   // holds the password alone; empty: it is among the others
+	File         string   // an optional client.properties
+	Set          []string // key=value pairs that override the file
+	PasswordFile string   // an optional file that contains only the password
 	Timeout      time.Duration
 }
 
-// fileMax bounds a file of settings; one with certificates in it has some kilobytes.
-const fileMax = 4 << 20
+// maxFileBytes bounds a settings file. Even one with embedded certificates has only a few kilobytes.
+const maxFileBytes = 4 << 20
 
-// clientKeys are those that count here. librdkafka has other names for some.
+// clientKeys are the supported properties. librdkafkaAliases maps librdkafka's names for some of them.
 var clientKeys = append([]string{"sasl.jaas.config", "sasl.mechanism", "sasl.password", "sasl.username",
 	"security.protocol", "sasl.kerberos.keytab", "sasl.kerberos.principal", "sasl.kerberos.service.name",
 	"ssl.cipher.suites", "ssl.enabled.protocols", "ssl.endpoint.identification.algorithm", "ssl.key.password",
@@ -37,11 +37,12 @@ var clientKeys = append([]string{"sasl.jaas.config", "sasl.mechanism", "sasl.pas
 	"ssl.keystore.type", "ssl.truststore.certificates", "ssl.truststore.location", "ssl.truststore.password",
 	"ssl.truststore.type"}, security.ProviderKeys...)
 
-var rdkafkas = map[string]string{"sasl.mechanisms": "sasl.mechanism", "ssl.ca.location": "ssl.truststore.location",
-	"ssl.ca.pem": "ssl.truststore.certificates", "ssl.certificate.pem": "ssl.keystore.certificate.chain",
+var librdkafkaAliases = map[string]string{"sasl.mechanisms": "sasl.mechanism",
+	"ssl.ca.location": "ssl.truststore.location",
+	"ssl.ca.pem":      "ssl.truststore.certificates", "ssl.certificate.pem": "ssl.keystore.certificate.chain",
 	"ssl.key.pem": "ssl.keystore.key"}
 
-// NewClient reads the settings.
+// NewClient returns a Client with the given settings.
 func NewClient(s Settings) (*Client, error) {
 	given, sources := map[string]string{}, origin.Sources{}
 	if err := s.read(given, sources); err != nil {
@@ -52,7 +53,7 @@ func NewClient(s Settings) (*Client, error) {
 		if !ok {
 			return nil, fmt.Errorf("invalid -X %s; expected key=value", config.Legible(text))
 		}
-		if key = named(key); !slices.Contains(clientKeys, key) {
+		if key = javaName(key); !slices.Contains(clientKeys, key) {
 			return nil, fmt.Errorf("-X %s is not supported by doctor; the supported keys are %s", config.Legible(key),
 				strings.Join(clientKeys, ", "))
 		}
@@ -65,7 +66,7 @@ func NewClient(s Settings) (*Client, error) {
 		return nil, fmt.Errorf("%s: invalid security.protocol=%s; expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL",
 			sources["security.protocol"], config.Legible(given["security.protocol"]))
 	}
-	if _, said := get("security.protocol"); !said && len(given) > 0 {
+	if _, set := get("security.protocol"); !set && len(given) > 0 {
 		return nil, sources.Annotate(fmt.Errorf("%s requires security.protocol=SASL_SSL, SASL_PLAINTEXT or SSL",
 			slices.Sorted(maps.Keys(given))[0]))
 	}
@@ -78,11 +79,11 @@ func NewClient(s Settings) (*Client, error) {
 			"and sasl.username")
 	}
 	if protocol.TLS() {
-		asked, err := security.ReadTLS(get)
+		tlsSettings, err := security.ReadTLS(get)
 		if err != nil {
 			return nil, sources.Annotate(err, "security.protocol")
 		}
-		certificates, err := secure.Read(&asked)
+		certificates, err := secure.Read(&tlsSettings)
 		if err != nil {
 			return nil, sources.Annotate(err, "security.protocol")
 		}
@@ -91,21 +92,21 @@ func NewClient(s Settings) (*Client, error) {
 	return c, nil
 }
 
-// named is a key under its name in Java.
-func named(key string) string {
-	if java, ok := rdkafkas[key]; ok {
+// javaName returns the Java client's name for a property.
+func javaName(key string) string {
+	if java, ok := librdkafkaAliases[key]; ok {
 		return java
 	}
 	return key
 }
 
-// read takes what counts of the file. A key of security that is mistyped would protect nothing.
-// sources receives the file and line of each property.
+// read copies the supported properties from the file into given, and their file and line into sources. It rejects a
+// misspelled security property, because ignoring it would protect nothing.
 func (s *Settings) read(given, sources map[string]string) error {
 	if s.File == "" {
 		return nil
 	}
-	text, err := textfile.Read(s.File, fileMax)
+	text, err := textfile.Read(s.File, maxFileBytes)
 	if err != nil {
 		return fmt.Errorf("--config: %w", err)
 	}
@@ -114,7 +115,7 @@ func (s *Settings) read(given, sources map[string]string) error {
 		return fmt.Errorf("--config %s: %w", s.File, err)
 	}
 	for _, p := range list {
-		key := named(p.Key)
+		key := javaName(p.Key)
 		if slices.Contains(clientKeys, key) {
 			given[key], sources[key] = p.Value, fmt.Sprintf("--config %s, line %d", s.File, p.Line)
 		} else if k, _ := config.Known(key); k == nil {
@@ -128,30 +129,30 @@ func (s *Settings) read(given, sources map[string]string) error {
 	return nil
 }
 
-// login reads as whom the client logs in.
+// login reads the client's SASL credentials.
 func (c *Client) login(get security.Lookup, passwordFile string) error {
 	get, err := jaasfile.WithClient(get, os.Getenv("KAFKA_OPTS"))
 	if err != nil {
 		return err
 	}
-	by, err := security.ReadCredentials(get)
+	credentials, err := security.ReadCredentials(get)
 	if err != nil {
 		return err
 	}
 	if passwordFile != "" {
-		text, err := textfile.Read(passwordFile, fileMax)
+		text, err := textfile.Read(passwordFile, maxFileBytes)
 		if err != nil {
 			return fmt.Errorf("--password-file: %w", err)
 		}
 		if text = strings.TrimRight(text, "\n"); text == "" {
 			return fmt.Errorf("--password-file %s is empty", passwordFile)
 		}
-		by.Tell(security.Secret(text))
+		credentials.Tell(security.Secret(text))
 	}
-	if by.Missing() {
+	if credentials.Missing() {
 		return fmt.Errorf("no password is set for user %s; set sasl.password in the --config file, or use "+
-			"--password-file", by.User)
+			"--password-file", credentials.User)
 	}
-	c.Login = by
-	return sasl.Equip(by)
+	c.Login = credentials
+	return sasl.Equip(credentials)
 }

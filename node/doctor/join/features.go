@@ -14,10 +14,10 @@ import (
 	"odradek/node/doctor"
 )
 
-// kraftVersion is the feature whose level says whether the voters stand in the metadata log.
+// kraftVersion is the feature whose level determines whether the voters are stored in the metadata log.
 const kraftVersion = "kraft.version"
 
-// levels compares what the cluster has finalized with what a broker of this release offers it.
+// levels compares the cluster's finalized feature levels with those that this release supports.
 func (r *Running) levels() (out []doctor.Finding) {
 	any, err := config.ParseNode(nil)
 	if err != nil {
@@ -30,19 +30,19 @@ func (r *Running) levels() (out []doctor.Finding) {
 		i := slices.IndexFunc(offered, func(f kmsg.BrokerRegistrationRequestFeature) bool { return f.Name == name })
 		switch {
 		case level == 0:
-		case name == kraftVersion: // of the quorum
+		case name == kraftVersion: // checkQuorum covers this feature.
 		case i < 0:
-			out = append(out, wrong("features", r.lower(name, 0),
+			out = append(out, failed("features", r.downgradeCommand(name, 0),
 				"the cluster has finalized %s %d, but this release does not support that feature",
 				name, level))
 		case level > offered[i].MaxSupportedVersion:
-			out = append(out, wrong("features", r.lower(name, offered[i].MaxSupportedVersion),
+			out = append(out, failed("features", r.downgradeCommand(name, offered[i].MaxSupportedVersion),
 				"the cluster has finalized feature %s at version %d, but this release supports versions %d to %d",
 				name, level,
 				offered[i].MinSupportedVersion,
 				offered[i].MaxSupportedVersion))
 		case level < offered[i].MinSupportedVersion:
-			out = append(out, wrong("features", r.tool("kafka-features", fmt.Sprintf("upgrade --feature %s=%d", name,
+			out = append(out, failed("features", r.tool("kafka-features", fmt.Sprintf("upgrade --feature %s=%d", name,
 				offered[i].MinSupportedVersion)),
 				"the cluster has finalized feature %s at version %d, but this release needs at least version %d",
 				name, level,
@@ -52,25 +52,26 @@ func (r *Running) levels() (out []doctor.Finding) {
 		}
 	}
 	if len(out) == 0 {
-		out = append(out, well("features", "this release supports the cluster's feature versions: %s", strings.Join(has,
-			", ")))
+		out = append(out,
+			passed("features", "this release supports the cluster's feature versions: %s", strings.Join(has,
+				", ")))
 	}
 	return out
 }
 
-// lower is the line that lowers a level.
-func (r *Running) lower(name string, level int16) string {
+// downgradeCommand returns the command that lowers a feature level.
+func (r *Running) downgradeCommand(name string, level int16) string {
 	return r.tool("kafka-features", fmt.Sprintf("downgrade --feature %s=%d    # if Kafka rejects this, wait for an "+
 		"Odradek release that supports the version", name, level))
 }
 
-// tiered looks for segments that lie elsewhere.
+// tiered checks whether the cluster uses Kafka's tiered storage.
 func (r *Running) tiered() []doctor.Finding {
 	const topic = "__remote_log_metadata"
 	if len(r.topic(topic)) == 0 {
 		return nil
 	}
-	return []doctor.Finding{wrong("tiered", r.tool("kafka-configs", "--alter --entity-type topics --entity-name "+
+	return []doctor.Finding{failed("tiered", r.tool("kafka-configs", "--alter --entity-type topics --entity-name "+
 		"TOPIC --add-config remote.storage.enable=false,remote.log.delete.on.disable=true    # for each topic with "+
 		"tiered storage"),
 		"the topic %s exists, so the cluster uses tiered storage; Odradek cannot read remote segments", topic)}

@@ -1,5 +1,6 @@
-// Package join compares a node's configuration and directories with a cluster that runs, and says what
-// stands in the way of the node's taking part there. It asks, and changes nothing.
+// Package join compares a node's configuration and log directories with a running cluster, and reports what prevents
+// the node from joining it. It only reads and changes nothing. Start reading at Client.Look, which queries the cluster,
+// and Client.Compare.
 package join
 
 import (
@@ -10,22 +11,22 @@ import (
 	"odradek/node/doctor"
 )
 
-func well(check, format string, args ...any) doctor.Finding {
+func passed(check, format string, args ...any) doctor.Finding {
 	return doctor.Finding{Check: check, Well: true, Found: fmt.Sprintf(format, args...)}
 }
 
-func wrong(check, do, format string, args ...any) doctor.Finding {
+func failed(check, do, format string, args ...any) doctor.Finding {
 	return doctor.Finding{Check: check, Found: fmt.Sprintf(format, args...), Do: do}
 }
 
-// Compare says of everything that could stand in the way whether it does.
+// Compare runs all checks and returns a finding for each.
 func (c *Client) Compare(ctx context.Context, r *Running, n *Node) []doctor.Finding {
-	out := append(r.levels(), r.quorumOf(ctx, n)...)
+	out := append(r.levels(), r.checkQuorum(ctx, n)...)
 	out = append(out, r.tiered()...)
 	out = append(out, n.settings()...)
 	if n.Config != nil {
 		out = append(out, r.directories(n)...)
-		out = append(out, r.number(n)...)
+		out = append(out, r.checkNodeID(n)...)
 		out = append(out, c.controllers(ctx, r, n)...)
 		out = append(out, r.internalTopics(n)...)
 		out = append(out, r.listeners(n)...)
@@ -35,28 +36,28 @@ func (c *Client) Compare(ctx context.Context, r *Running, n *Node) []doctor.Find
 	out = append(out, r.moving()...)
 	out = append(out, r.inSync(n)...)
 	for _, text := range r.Unknown {
-		out = append(out, wrong("not known", "odradek quorum status --bootstrap "+r.Address+"    # check for an "+
+		out = append(out, failed("not known", "odradek quorum status --bootstrap "+r.Address+"    # check for an "+
 			"active controller; with ACLs, pass --config client.properties for a user with DESCRIBE on the cluster",
 			"%s", text))
 	}
 	return out
 }
 
-// tool is a line with one of Kafka's tools.
+// tool returns a command line for one of Kafka's tools.
 func (r *Running) tool(name, rest string) string {
 	return fmt.Sprintf("%s.sh --bootstrap-server %s %s", name, r.Address, rest)
 }
 
-// some names a few of many.
-func some(list []string) string {
-	const most = 3
-	if len(list) <= most {
+// abbreviate lists the first few items and counts the rest.
+func abbreviate(list []string) string {
+	const limit = 3
+	if len(list) <= limit {
 		return strings.Join(list, ", ")
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(list[:most], ", "), len(list)-most)
+	return fmt.Sprintf("%s and %d more", strings.Join(list[:limit], ", "), len(list)-limit)
 }
 
-// count is a number with its noun.
+// count formats a number with a singular or plural noun.
 func count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
@@ -64,8 +65,8 @@ func count(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// are is a number with its noun and verb.
-func are(n int, noun string) string {
+// countWithVerb is like count, but appends "is" or "are".
+func countWithVerb(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun + " is"
 	}

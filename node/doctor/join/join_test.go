@@ -18,23 +18,23 @@ const (
 	txnPartitions     = "transaction.state.log.num.partitions"
 )
 
-// world is a cluster of three, each broker and controller, and node 1 of it that is to change.
-type world struct {
+// fixture is a cluster of three combined brokers and controllers, whose node 1 is about to be migrated.
+type fixture struct {
 	r      *Running
-	lines  map[string]string // of server.properties
+	lines  map[string]string // the entries of server.properties
 	meta   string            // meta.properties
 	client Client
 }
 
 const clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
 
-func newWorld(t *testing.T) *world {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	w := &world{client: Client{Timeout: 5 * time.Second}, meta: "cluster.id=" + clusterID + "\nnode.id=1\n"}
+	w := &fixture{client: Client{Timeout: 5 * time.Second}, meta: "cluster.id=" + clusterID + "\nnode.id=1\n"}
 	w.r = &Running{Address: "127.0.0.1:1", ID: clusterID, Leader: 2, Levels: map[string]int16{"metadata.version": 30, "group.version": 1}}
 	var voters []string
 	for id := range int32(3) {
-		l, err := net.Listen("tcp", "127.0.0.1:0") // where the others' controllers listen
+		l, err := net.Listen("tcp", "127.0.0.1:0") // The controllers must be reachable.
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -53,12 +53,12 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// compare writes the files, and returns what is said.
-func (w *world) compare(t *testing.T) []doctor.Finding {
+// compare writes the node's files and returns the findings.
+func (w *fixture) compare(t *testing.T) []doctor.Finding {
 	t.Helper()
 	dir := t.TempDir()
 	var text string
-	for key, value := range w.lines { // any order: each key is there once
+	for key, value := range w.lines { // any order: the keys are distinct
 		text += key + "=" + value + "\n"
 	}
 	data, file := filepath.Join(dir, "data"), filepath.Join(dir, "server.properties")
@@ -84,7 +84,7 @@ func (w *world) compare(t *testing.T) []doctor.Finding {
 	return w.client.Compare(t.Context(), w.r, n)
 }
 
-func inTheWay(list []doctor.Finding) (out []doctor.Finding) {
+func failures(list []doctor.Finding) (out []doctor.Finding) {
 	for _, f := range list {
 		if !f.Well {
 			out = append(out, f)
@@ -93,117 +93,122 @@ func inTheWay(list []doctor.Finding) (out []doctor.Finding) {
 	return out
 }
 
-// Each trouble is found alone, names both sides, and has a line to type.
-func TestTroubles(t *testing.T) {
+// Each problem yields exactly one finding, which names both sides of the mismatch and has a fix.
+func TestProblems(t *testing.T) {
 	for name, c := range map[string]struct {
-		spoil             func(w *world)
+		spoil             func(w *fixture)
 		check, found, say string
 	}{
-		"metadata": {func(w *world) { w.r.Levels["metadata.version"] = 99 }, "features",
+		"metadata": {func(w *fixture) { w.r.Levels["metadata.version"] = 99 }, "features",
 			"metadata.version at version 99, but this release supports",
 			"downgrade --feature metadata.version="},
-		"feature": {func(w *world) { w.r.Levels["queue.version"] = 1 }, "features",
+		"feature": {func(w *fixture) { w.r.Levels["queue.version"] = 1 }, "features",
 			"queue.version 1, but this release does not support", "queue.version=0"},
-		"old": {func(w *world) { w.r.Levels["metadata.version"] = 1 }, "features", "needs at least",
+		"old": {func(w *fixture) { w.r.Levels["metadata.version"] = 1 }, "features", "needs at least",
 			"upgrade --feature metadata.version="},
-		"dynamic": {func(w *world) { // a new broker that is told of nobody
+		"dynamic": {func(w *fixture) { // a new broker with no controllers configured
 			w.r.Levels[kraftVersion], w.lines["node.id"] = 1, "4"
 			w.lines["process.roles"], w.lines["listeners"], w.meta = "broker", "PLAINTEXT://127.0.0.1:9094", ""
 			delete(w.lines, votersKey)
 		}, "quorum", "lists none of the quorum's voters", serversKey + "=127.0.0.1:"},
-		"state": {func(w *world) {
+		"state": {func(w *fixture) {
 			w.r.Levels["share.version"] = 1
 			w.r.Partitions = append(w.r.Partitions, Partition{"__share_group_state", 0, 1, []int32{1, 2}, []int32{1, 2}})
 		}, "coordinators", "__share_group_state", "share.coordinator.state.topic.num.partitions=1"},
-		"tiered": {func(w *world) { w.r.Partitions[0].Topic = "__remote_log_metadata"; w.lines[offsetsPartitions] = "49" }, "tiered", "tiered storage", "remote.storage.enable=false"},
-		"cluster": {func(w *world) { w.meta = "cluster.id=other\nnode.id=1\n" }, "directories",
+		"tiered": {func(w *fixture) {
+			w.r.Partitions[0].Topic = "__remote_log_metadata"
+			w.lines[offsetsPartitions] = "49"
+		}, "tiered", "tiered storage", "remote.storage.enable=false"},
+		"cluster": {func(w *fixture) { w.meta = "cluster.id=other\nnode.id=1\n" }, "directories",
 			"belongs to cluster other, but the broker at 127.0.0.1:1 belongs to cluster " + clusterID,
 			"meta.properties"},
-		"node": {func(w *world) { w.meta = "cluster.id=" + clusterID + "\nnode.id=3\n" }, "directories",
+		"node": {func(w *fixture) { w.meta = "cluster.id=" + clusterID + "\nnode.id=3\n" }, "directories",
 			"belongs to node 3, but node.id is 1", "meta.properties"},
-		"empty": {func(w *world) { w.meta = "" }, "directories", "log directories here are empty", "log.dir"},
-		"port": {func(w *world) { w.r.Brokers[0].Address = "127.0.0.1:5" }, "node.id", "has no such listener",
+		"empty": {func(w *fixture) { w.meta = "" }, "directories", "log directories here are empty", "log.dir"},
+		"port": {func(w *fixture) { w.r.Brokers[0].Address = "127.0.0.1:5" }, "node.id", "has no such listener",
 			"listeners"},
-		"voters": {func(w *world) { w.r.Voters[2].ID = 4 }, "voters", "lists the nodes [1 2 3], but the quorum has",
+		"voters": {func(w *fixture) { w.r.Voters[2].ID = 4 }, "voters", "lists the nodes [1 2 3], but the quorum has",
 			"--set " + votersKey + "=1@"},
-		"address": {func(w *world) { w.r.Voters[1].Address = "127.0.0.1:7" }, "voters",
+		"address": {func(w *fixture) { w.r.Voters[1].Address = "127.0.0.1:7" }, "voters",
 			"but the quorum has it at 127.0.0.1:7", ",3@"},
-		"offsets": {func(w *world) { w.lines[offsetsPartitions] = "7" }, "coordinators",
+		"offsets": {func(w *fixture) { w.lines[offsetsPartitions] = "7" }, "coordinators",
 			"__consumer_offsets has 50 partitions, but offsets.topic.num.partitions is 7 on this node",
 			offsetsPartitions + "=50"},
-		"transactions": {func(w *world) { w.r.Brokers[1].Settings[txnPartitions] = "5" }, "coordinators",
+		"transactions": {func(w *fixture) { w.r.Brokers[1].Settings[txnPartitions] = "5" }, "coordinators",
 			"broker 2 would create the topic __transaction_state with 5 partitions",
 			txnPartitions + "=5"},
-		"moves": {func(w *world) { w.r.Moving = []string{"a-0"} }, "moves", "1 partition is being reassigned (a-0)",
+		"moves": {func(w *fixture) { w.r.Moving = []string{"a-0"} }, "moves", "1 partition is being reassigned (a-0)",
 			"kafka-reassign-partitions.sh --bootstrap-server 127.0.0.1:1 --list"},
-		"replica": {func(w *world) { w.r.Partitions[3].InSync = []int32{1, 2} }, "replicas", "__consumer_offsets-3",
+		"replica": {func(w *fixture) { w.r.Partitions[3].InSync = []int32{1, 2} }, "replicas", "__consumer_offsets-3",
 			"cluster health --wait"},
-		"leader": {func(w *world) { w.r.Partitions[3].Leader = -1 }, "replicas", "__consumer_offsets-3",
+		"leader": {func(w *fixture) { w.r.Partitions[3].Leader = -1 }, "replicas", "__consumer_offsets-3",
 			"cluster health --wait"},
-		"follower": {func(w *world) { w.r.Voters[0].BehindMs = 60_000 }, "replicas", "controller 1 has not replicated",
+		"follower": {func(w *fixture) { w.r.Voters[0].BehindMs = 60_000 }, "replicas",
+			"controller 1 has not replicated",
 			"cluster health --wait"},
-		"fenced": {func(w *world) { w.r.Brokers[2].Fenced = true }, "brokers",
+		"fenced": {func(w *fixture) { w.r.Brokers[2].Fenced = true }, "brokers",
 			"broker 3 at 127.0.0.1:9093 is registered but offline (fenced)", "unregister"},
-		"silent": {func(w *world) { w.r.Brokers[2].Silent = "timed out waiting for a response" }, "brokers",
+		"silent": {func(w *fixture) { w.r.Brokers[2].Silent = "timed out waiting for a response" }, "brokers",
 			"cannot query broker 3: timed out waiting for a response", "cluster status"},
-		"names": {func(w *world) { w.r.Brokers[1].Settings[interBrokerName] = "INTERNAL" }, "listeners",
+		"names": {func(w *fixture) { w.r.Brokers[1].Settings[interBrokerName] = "INTERNAL" }, "listeners",
 			"broker 2 connects to other brokers through listener INTERNAL", "listeners"},
-		"loopback": {func(w *world) { w.r.Brokers[1].Address = "kafka-2:9092" }, "listeners",
+		"loopback": {func(w *fixture) { w.r.Brokers[1].Address = "kafka-2:9092" }, "listeners",
 			"which other machines cannot reach", "advertised.listeners=PLAINTEXT://HOST:PORT"},
-		"plug-in": {func(w *world) { w.lines["create.topic.policy.class.name"] = "com.example.Policy" }, "settings",
+		"plug-in": {func(w *fixture) { w.lines["create.topic.policy.class.name"] = "com.example.Policy" }, "settings",
 			"create.topic.policy.class.name can only be", "sed -n "},
-		"unknown": {func(w *world) { w.r.Unknown = []string{"the quorum: CLUSTER_AUTHORIZATION_FAILED"} }, "not known",
+		"unknown": {func(w *fixture) { w.r.Unknown = []string{"the quorum: CLUSTER_AUTHORIZATION_FAILED"} },
+			"not known",
 			"CLUSTER_AUTHORIZATION_FAILED", "client.properties"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
-			if list := inTheWay(w.compare(t)); len(list) > 0 {
-				t.Fatalf("before anything is wrong it says %+v", list)
+			w := newFixture(t)
+			if list := failures(w.compare(t)); len(list) > 0 {
+				t.Fatalf("findings for a healthy cluster: %+v", list)
 			}
 			c.spoil(w)
-			list := inTheWay(w.compare(t))
+			list := failures(w.compare(t))
 			if len(list) != 1 || list[0].Check != c.check || !strings.Contains(list[0].Found, c.found) || !strings.Contains(list[0].Do, c.say) {
-				t.Errorf("it says %+v", list)
+				t.Errorf("got %+v", list)
 			}
 		})
 	}
 }
 
-// A node that is stopped already is in nobody's way: what lacks it alone waits for its start.
+// It is no problem if the node is already stopped. Partitions that lack only its replica recover when it starts.
 func TestStoppedAlready(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.r.Brokers[0].Fenced, w.r.Voters[0].BehindMs = true, 60_000
 	for i := range w.r.Partitions {
 		w.r.Partitions[i].InSync, w.r.Partitions[i].Leader = []int32{2, 3}, 2
 	}
-	if list := inTheWay(w.compare(t)); len(list) > 0 {
-		t.Errorf("it says %+v", list)
+	if list := failures(w.compare(t)); len(list) > 0 {
+		t.Errorf("got %+v", list)
 	}
 	w.r.Partitions[7].InSync = []int32{2}
-	if list := inTheWay(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found,
+	if list := failures(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found,
 		"1 partition is offline or under-replicated (__consumer_offsets-7)") {
-		t.Errorf("it says %+v", list)
+		t.Errorf("got %+v", list)
 	}
 }
 
-// All that is refused is told at once, not key by key.
-func TestEveryRefusedKey(t *testing.T) {
-	w := newWorld(t)
+// All rejected properties are reported in one run.
+func TestAllRejectedKeysAreReported(t *testing.T) {
+	w := newFixture(t)
 	w.lines["authorizer.class.name"], w.lines["client.quota.callback.class"] = "com.example.A", "com.example.B"
 	w.lines["num.partitions"], w.lines["metric.reporters"] = "many", "com.example.C"
 	list := w.compare(t)
-	if wrong := inTheWay(list); len(wrong) != 3 {
-		t.Errorf("it says %+v", wrong)
+	if rejected := failures(list); len(rejected) != 3 {
+		t.Errorf("got %+v", rejected)
 	}
 	if !slices.ContainsFunc(list, func(f doctor.Finding) bool { return f.Well && strings.Contains(f.Found, "metric.reporters") }) {
-		t.Errorf("nothing of metric.reporters: %+v", list)
+		t.Errorf("no finding mentions metric.reporters: %+v", list)
 	}
 }
 
-// A controller that cannot be reached from here is named. What is only finalized is no trouble, and has
-// its advice. A broker alone is told the controllers where its configuration names none.
-func TestBesideTroubles(t *testing.T) {
-	w := newWorld(t)
+// An unreachable controller is named. A finalized feature that the release supports is no problem. A broker-only node
+// without configured controllers gets the list of voters.
+func TestControllerFindings(t *testing.T) {
+	w := newFixture(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -212,39 +217,40 @@ func TestBesideTroubles(t *testing.T) {
 	l.Close()
 	w.lines[votersKey] = strings.Replace(w.lines[votersKey], w.r.Voters[2].Address, gone, 1)
 	w.r.Voters[2].Address = gone
-	if list := inTheWay(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found, "controller 3 at "+gone+
+	if list := failures(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found, "controller 3 at "+gone+
 		" cannot be reached from here: connection refused") {
-		t.Errorf("it says %+v", list)
+		t.Errorf("got %+v", list)
 	}
-	w = newWorld(t)
+	w = newFixture(t)
 	w.r.Levels["share.version"], w.r.Levels["streams.version"] = 2, 1
-	if list := inTheWay(w.compare(t)); len(list) > 0 {
-		t.Errorf("it says %+v", list)
+	if list := failures(w.compare(t)); len(list) > 0 {
+		t.Errorf("got %+v", list)
 	}
-	w = newWorld(t)
+	w = newFixture(t)
 	delete(w.lines, votersKey)
 	w.lines["node.id"], w.lines["process.roles"], w.lines["listeners"], w.meta = "4", "broker", "PLAINTEXT://127.0.0.1:9094", ""
-	if list := inTheWay(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Do, votersKey+"=1@"+w.r.Voters[0].Address) {
-		t.Errorf("it says %+v", list)
+	if list := failures(w.compare(t)); len(list) != 1 ||
+		!strings.Contains(list[0].Do, votersKey+"=1@"+w.r.Voters[0].Address) {
+		t.Errorf("got %+v", list)
 	}
-	w.lines["node.id"] = "3" // which is a controller of the quorum
-	if list := inTheWay(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found,
+	w.lines["node.id"] = "3" // Node 3 is a voter.
+	if list := failures(w.compare(t)); len(list) != 1 || !strings.Contains(list[0].Found,
 		"process.roles does not include controller") {
-		t.Errorf("it says %+v", list)
+		t.Errorf("got %+v", list)
 	}
 }
 
-// A dynamic quorum is no obstacle: to a voter on its own directory, nor to a broker that names one.
+// A dynamic quorum is no obstacle for a voter with its own directory, or for a broker that lists one of the voters.
 func TestDynamicQuorum(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	w.r.Levels[kraftVersion] = 1
 	delete(w.lines, votersKey)
-	if list := inTheWay(w.compare(t)); len(list) > 0 {
-		t.Errorf("to a voter it says %+v", list)
+	if list := failures(w.compare(t)); len(list) > 0 {
+		t.Errorf("findings for a voter: %+v", list)
 	}
 	w.lines["node.id"], w.lines["process.roles"], w.lines["listeners"], w.meta = "4", "broker", "PLAINTEXT://127.0.0.1:9094", ""
 	w.lines[serversKey] = w.r.Voters[1].Address
-	if list := inTheWay(w.compare(t)); len(list) > 0 {
-		t.Errorf("to a broker it says %+v", list)
+	if list := failures(w.compare(t)); len(list) > 0 {
+		t.Errorf("findings for a broker: %+v", list)
 	}
 }

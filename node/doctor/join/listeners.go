@@ -12,12 +12,12 @@ import (
 	"odradek/node/weborigin"
 )
 
-// listeners looks whether the other nodes can reach this one.
+// listeners checks that the other brokers can reach this node.
 func (r *Running) listeners(n *Node) (out []doctor.Finding) {
-	if r.only(n) || !n.Config.Broker {
+	if r.isOnlyNode(n) || !n.Config.Broker {
 		return nil
 	}
-	all := told(n.Config)
+	all := advertisedListeners(n.Config)
 	for i := range r.Brokers {
 		b := &r.Brokers[i]
 		if b.ID == int32(n.Config.NodeID) || len(b.Settings) == 0 {
@@ -25,27 +25,28 @@ func (r *Running) listeners(n *Node) (out []doctor.Finding) {
 		}
 		name := strings.ToUpper(cmp.Or(b.Settings[interBrokerName], b.Settings[interBrokerProtocol], n.Config.InterBroker))
 		if !slices.ContainsFunc(all, func(l config.Listener) bool { return l.Name == name }) {
-			out = append(out, wrong("listeners", "odradek config show --origin | grep listeners", "broker %d "+
+			out = append(out, failed("listeners", "odradek config show --origin | grep listeners", "broker %d "+
 				"connects to other brokers through listener %s, but this configuration does not advertise a listener "+
 				"with that name", b.ID, name))
 			break
 		}
 		host, _, _ := net.SplitHostPort(b.Address)
-		if near := slices.IndexFunc(all, func(l config.Listener) bool { return l.Name == name }); !weborigin.Loopback(host) &&
-			weborigin.Loopback(all[near].Host) {
-			out = append(out, wrong("listeners", "odradek serve … --set advertised.listeners="+name+"://HOST:PORT",
+		if index := slices.IndexFunc(all,
+			func(l config.Listener) bool { return l.Name == name }); !weborigin.Loopback(host) &&
+			weborigin.Loopback(all[index].Host) {
+			out = append(out, failed("listeners", "odradek serve … --set advertised.listeners="+name+"://HOST:PORT",
 				"this node advertises the loopback address %s, which other machines cannot reach",
-				config.Address(all[near].Host, all[near].Port)))
+				config.Address(all[index].Host, all[index].Port)))
 			break
 		}
 	}
 	if len(out) == 0 {
-		out = append(out, well("listeners", "this node advertises the listener that the other brokers use"))
+		out = append(out, passed("listeners", "this node advertises the listener that the other brokers use"))
 	}
 	return out
 }
 
-// brokers tells of those that do not serve or answer.
+// brokers reports the brokers that are fenced or do not respond.
 func (r *Running) brokers(n *Node) (out []doctor.Finding) {
 	self, stopped := r.stopped(n)
 	for i := range r.Brokers {
@@ -54,12 +55,12 @@ func (r *Running) brokers(n *Node) (out []doctor.Finding) {
 			continue
 		}
 		if b.Fenced {
-			out = append(out, wrong("brokers", "kafka-cluster.sh unregister --bootstrap-server "+r.Address+" --id "+
+			out = append(out, failed("brokers", "kafka-cluster.sh unregister --bootstrap-server "+r.Address+" --id "+
 				strconv.Itoa(int(b.ID))+"    # only if it will not return; otherwise start it",
 				"broker %d at %s is registered but offline (fenced)", b.ID,
 				b.Address))
 		} else if b.Silent != "" {
-			out = append(out, wrong("brokers", "odradek cluster status --bootstrap "+r.Address,
+			out = append(out, failed("brokers", "odradek cluster status --bootstrap "+r.Address,
 				"cannot query broker %d: %s",
 				b.ID, b.Silent))
 		}
@@ -67,9 +68,9 @@ func (r *Running) brokers(n *Node) (out []doctor.Finding) {
 	switch {
 	case len(out) > 0:
 	case stopped:
-		out = append(out, well("brokers", "this node is stopped, and all other brokers respond"))
+		out = append(out, passed("brokers", "this node is stopped, and all other brokers respond"))
 	default:
-		out = append(out, well("brokers", "the cluster has %s, and every broker responds", count(len(r.Brokers),
+		out = append(out, passed("brokers", "the cluster has %s, and every broker responds", count(len(r.Brokers),
 			"broker")))
 	}
 	return out

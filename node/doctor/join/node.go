@@ -13,29 +13,30 @@ import (
 	"odradek/node/settings"
 )
 
-// Node is the node that is to take part, as its configuration has it.
+// Node is the joining node, as its configuration describes it.
 type Node struct {
-	Config  *config.Node // without what is refused; nil: nothing can be said of it
+	Config  *config.Node // without the rejected properties; nil if it cannot be parsed
 	Given   *settings.Settings
 	Refused []doctor.Finding
 	Dirs    []Dir
 }
 
-// Dir is what a log directory says of its owner.
+// Dir is the owner that a log directory's meta.properties records.
 type Dir struct {
 	Path            string
-	Cluster, NodeID string // empty: it is new
+	Cluster, NodeID string // empty for a new directory
 	Err             error
 }
 
-// The keys that name the controllers: of a static quorum, and of a dynamic one.
+// The keys that list the controllers of a static and of a dynamic quorum.
 const (
 	votersKey  = "controller.quorum.voters"
 	serversKey = "controller.quorum.bootstrap.servers"
 )
 
-// ReadNode reads the configuration. What serve would refuse is taken out, key by key, so that all of it
-// is told at once. An error is a mistake of another kind. data is the directory where log.dirs names none.
+// ReadNode reads the node's configuration. It removes each property that serve would reject and tries again, so that
+// one run reports all of them. It returns an error only for other failures. data is the log directory if log.dirs is
+// not set.
 func ReadNode(given *settings.Settings, data string, r *Running) (*Node, error) {
 	n := &Node{Given: given}
 	for range len(given.Given) + 2 {
@@ -48,27 +49,27 @@ func ReadNode(given *settings.Settings, data string, r *Running) (*Node, error) 
 			}
 			return n, nil
 		}
-		about := new(config.KeyError)
-		if !errors.As(err, &about) {
+		keyErr := new(config.KeyError)
+		if !errors.As(err, &keyErr) {
 			return nil, err
 		}
-		origin := given.Origin(about.Key)
-		if about.Key == votersKey && origin == "" && len(r.Voters) > 0 {
+		origin := given.Origin(keyErr.Key)
+		if keyErr.Key == votersKey && origin == "" && len(r.Voters) > 0 {
 			given.Given = append(given.Given, settings.Given{Entry: config.Entry{Key: votersKey, Value: r.voters()},
-				Origin: ofCluster})
-			continue // the comparison of voters tells of it
+				Origin: originCluster})
+			continue // checkQuorum reports the missing key.
 		}
-		n.Refused = append(n.Refused, wrong("settings", correct(about.Key, origin), "%v", err))
-		if origin == "" || origin == ofCluster { // there is nothing to take out
+		n.Refused = append(n.Refused, failed("settings", fixCommand(keyErr.Key, origin), "%v", err))
+		if origin == "" || origin == originCluster { // There is no property to remove.
 			return n, nil
 		}
-		n.without(about.Key)
+		n.without(keyErr.Key)
 	}
 	return n, nil
 }
 
-// ofCluster is the origin of what the cluster says and the configuration does not.
-const ofCluster = "the cluster"
+// originCluster is the origin of a value that comes from the cluster, not from the configuration.
+const originCluster = "the cluster"
 
 func (n *Node) without(key string) {
 	kept := n.Given.Given[:0:0]
@@ -80,8 +81,8 @@ func (n *Node) without(key string) {
 	n.Given.Given = kept
 }
 
-// correct is what to type about a key that is refused.
-func correct(key, origin string) string {
+// fixCommand returns the command to suggest for a rejected key.
+func fixCommand(key, origin string) string {
 	if file, line, ok := cutLine(origin); ok {
 		return fmt.Sprintf("sed -n %sp %s    # correct this line in a copy for Odradek, and keep the original for a "+
 			"rollback to Kafka",
@@ -90,7 +91,7 @@ func correct(key, origin string) string {
 	return "odradek config show --given --origin | grep " + config.Legible(key)
 }
 
-// cutLine takes the origin of an entry apart, where that is a line of a file.
+// cutLine splits an origin of the form file:line.
 func cutLine(origin string) (file, line string, ok bool) {
 	i := strings.LastIndexByte(origin, ':')
 	if i < 0 {
@@ -99,10 +100,10 @@ func cutLine(origin string) (file, line string, ok bool) {
 	return origin[:i], origin[i+1:], true
 }
 
-// propertiesMax is far above what a meta.properties has.
-const propertiesMax = 64 << 10
+// maxPropertiesBytes is far above the size of any meta.properties.
+const maxPropertiesBytes = 64 << 10
 
-// readDir reads whose a log directory is.
+// readDir reads the owner of a log directory.
 func readDir(path string) Dir {
 	d := Dir{Path: path}
 	name := filepath.Join(path, "meta.properties")
@@ -110,8 +111,8 @@ func readDir(path string) Dir {
 	if errors.Is(err, os.ErrNotExist) {
 		return d
 	}
-	if err == nil && info.Size() > propertiesMax {
-		err = fmt.Errorf("%s is larger than %d bytes", name, propertiesMax)
+	if err == nil && info.Size() > maxPropertiesBytes {
+		err = fmt.Errorf("%s is larger than %d bytes", name, maxPropertiesBytes)
 	}
 	var text []byte
 	if err == nil {

@@ -10,30 +10,31 @@ import (
 	"odradek/node/doctor"
 )
 
-// internalTopics compares the keys that say how many partitions internal topics are made with. A broker
-// of Apache Kafka takes the number of a topic that is there when it starts, and else its own key's: where
-// others make the topic with another number, it looks for groups in the wrong places until it restarts.
+// internalTopics compares the partition counts that are configured for the internal topics. An Apache Kafka broker uses
+// a topic's actual count if the topic exists at startup, and otherwise its own setting. If another broker then creates
+// the topic with a different count, it looks for groups in the wrong partitions until it restarts.
 func (r *Running) internalTopics(n *Node) (out []doctor.Finding) {
 	if !n.Config.Broker {
 		return nil
 	}
 	for _, c := range config.Coordinators {
 		name, key, here := c.Topic, c.PartitionsKey, c.Size(n.Config).Partitions
-		has, said := len(r.topic(name)), name+" has"
+		has, subject := len(r.topic(name)), name+" has"
 		if has == 0 {
 			var by int32
-			has, by = r.made(key, int32(n.Config.NodeID), int(here))
-			said = fmt.Sprintf("broker %d would create the topic %s with", by, name)
+			has, by = r.conflictingCount(key, int32(n.Config.NodeID), int(here))
+			subject = fmt.Sprintf("broker %d would create the topic %s with", by, name)
 		}
 		if has != int(here) {
-			out = append(out, wrong("coordinators", fmt.Sprintf("odradek serve … --set %s=%d", key, has),
-				"%s %s, but %s is %d on this node; if brokers disagree, clients keep receiving NOT_COORDINATOR", said,
+			out = append(out, failed("coordinators", fmt.Sprintf("odradek serve … --set %s=%d", key, has),
+				"%s %s, but %s is %d on this node; if brokers disagree, clients keep receiving NOT_COORDINATOR",
+				subject,
 				count(has, "partition"), key, here))
 		}
 	}
 	if len(out) == 0 {
 		keys := strings.Join(partitionKeys(), ", ")
-		out = append(out, well("coordinators", "%s match the cluster", keys))
+		out = append(out, passed("coordinators", "%s match the cluster", keys))
 	}
 	return out
 }
@@ -46,9 +47,9 @@ func partitionKeys() (keys []string) {
 	return keys
 }
 
-// made is how many partitions a topic that is not there would get from another broker, where one would
-// give it another number than this node.
-func (r *Running) made(key string, self int32, here int) (partitions int, by int32) {
+// conflictingCount returns the partition count with which another broker would create a missing internal topic, and
+// that broker's ID. If all brokers agree with this node, it returns this node's count.
+func (r *Running) conflictingCount(key string, self int32, here int) (partitions int, by int32) {
 	for i := range r.Brokers {
 		b := &r.Brokers[i]
 		if n, err := strconv.Atoi(b.Settings[key]); err == nil && b.ID != self && n != here {
@@ -58,18 +59,19 @@ func (r *Running) made(key string, self int32, here int) (partitions int, by int
 	return here, self
 }
 
-// moving tells of reassignments that are under way.
+// moving reports reassignments in progress.
 func (r *Running) moving() []doctor.Finding {
 	if len(r.Moving) == 0 {
-		return []doctor.Finding{well("moves", "no partition reassignment is in progress")}
+		return []doctor.Finding{passed("moves", "no partition reassignment is in progress")}
 	}
-	return []doctor.Finding{wrong("moves", r.tool("kafka-reassign-partitions",
+	return []doctor.Finding{failed("moves", r.tool("kafka-reassign-partitions",
 		"--list    # wait until the list is empty"),
 		"%s being reassigned (%s); wait for the reassignments to finish before an Odradek controller takes over",
-		are(len(r.Moving), "partition"), some(r.Moving))}
+		countWithVerb(len(r.Moving), "partition"), abbreviate(r.Moving))}
 }
 
-// stopped is this node where it has ended already: what lacks it alone waits for nothing but its start.
+// stopped reports whether this node is already stopped. A partition that lacks only this node's replica recovers when
+// the node starts.
 func (r *Running) stopped(n *Node) (id int32, ok bool) {
 	if n.Config == nil {
 		return 0, false
@@ -79,8 +81,8 @@ func (r *Running) stopped(n *Node) (id int32, ok bool) {
 	return id, b != nil && b.Fenced
 }
 
-// inSync tells of partitions that cannot do without another replica now, and of those that only this
-// node has.
+// inSync reports partitions that cannot afford to lose another replica, and partitions that are stored only on this
+// node.
 func (r *Running) inSync(n *Node) (out []doctor.Finding) {
 	var lacking, only []string
 	self, stopped := r.stopped(n)
@@ -97,13 +99,13 @@ func (r *Running) inSync(n *Node) (out []doctor.Finding) {
 	}
 	wait := "odradek cluster health --wait --timeout 10m --bootstrap " + r.Address
 	if len(lacking) > 0 {
-		out = append(out, wrong("replicas", wait,
+		out = append(out, failed("replicas", wait,
 			"%s offline or under-replicated (%s); wait until the cluster is healthy",
-			are(len(lacking), "partition"), some(lacking)))
+			countWithVerb(len(lacking), "partition"), abbreviate(lacking)))
 	}
 	for _, v := range r.Voters {
-		if v.BehindMs > behindMost && !(stopped && v.ID == self) {
-			out = append(out, wrong("replicas", wait,
+		if v.BehindMs > maxVoterLagMs && !(stopped && v.ID == self) {
+			out = append(out, failed("replicas", wait,
 				"controller %d has not replicated the metadata log for %d s; wait until it has caught up", v.ID,
 				v.BehindMs/1000))
 		}
@@ -113,13 +115,13 @@ func (r *Running) inSync(n *Node) (out []doctor.Finding) {
 		if stopped {
 			whose = "every replica of the other nodes"
 		}
-		out = append(out, well("replicas", "the cluster has %s, and %s is in sync", count(len(r.Partitions),
+		out = append(out, passed("replicas", "the cluster has %s, and %s is in sync", count(len(r.Partitions),
 			"partition"), whose))
 	}
 	if len(only) > 0 {
-		out = append(out, well("replicas",
+		out = append(out, passed("replicas",
 			"%s stored only on this node (%s) and will be offline while the node is stopped",
-			are(len(only), "partition"), some(only)))
+			countWithVerb(len(only), "partition"), abbreviate(only)))
 	}
 	return out
 }

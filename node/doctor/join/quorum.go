@@ -13,24 +13,24 @@ import (
 	"odradek/node/doctor"
 )
 
-// behindMost is how long a controller may not have had all that the leader had.
-const behindMost = 10_000
+// maxVoterLagMs is how long a controller may have been behind the leader.
+const maxVoterLagMs = 10_000
 
-// quorumOf compares controller.quorum.voters with the voters that the quorum has.
-func (r *Running) quorumOf(ctx context.Context, n *Node) []doctor.Finding {
+// checkQuorum compares controller.quorum.voters with the quorum's actual voters.
+func (r *Running) checkQuorum(ctx context.Context, n *Node) []doctor.Finding {
 	if len(r.Voters) == 0 || n.Config == nil {
-		return nil // it is told why
+		return nil // Another finding has the reason.
 	}
 	if r.Levels[kraftVersion] > 0 || !n.Config.Quorum.Static && !n.Config.Controller {
-		return []doctor.Finding{r.found(ctx, n)}
+		return []doctor.Finding{r.checkDiscovery(ctx, n)}
 	}
 	set := "odradek serve … --set " + votersKey + "=" + r.voters()
 	origin := n.Given.Origin(votersKey)
-	if origin == "" || origin == ofCluster {
-		if r.only(n) {
-			return []doctor.Finding{well("voters", "this node is the only voter")}
+	if origin == "" || origin == originCluster {
+		if r.isOnlyNode(n) {
+			return []doctor.Finding{passed("voters", "this node is the only voter")}
 		}
-		return []doctor.Finding{wrong("voters", set,
+		return []doctor.Finding{failed("voters", set,
 			"%s is not set, but the cluster has a static quorum, so you must list its voters there",
 			votersKey)}
 	}
@@ -39,28 +39,28 @@ func (r *Running) quorumOf(ctx context.Context, n *Node) []doctor.Finding {
 	for i := 0; same && i < len(here); i++ {
 		own := config.Address(here[i].Host, here[i].Port)
 		if there := r.Voters[i].Address; there != "" && !sameAddress(ctx, own, there) {
-			return []doctor.Finding{wrong("voters", set,
+			return []doctor.Finding{failed("voters", set,
 				"the setting %s lists controller %d at address %s, but the quorum has it at %s",
 				votersKey,
 				here[i].ID, own, there)}
 		}
 	}
 	if !same {
-		return []doctor.Finding{wrong("voters", set,
+		return []doctor.Finding{failed("voters", set,
 			"the setting %s lists the nodes %v, but the quorum has the voters %s", votersKey,
 			n.Config.Voters(), r.voters())}
 	}
-	return []doctor.Finding{well("voters", "the configured voters match the quorum: %s", r.voters())}
+	return []doctor.Finding{passed("voters", "the configured voters match the quorum: %s", r.voters())}
 }
 
-// found looks whether a node that takes the voters from the metadata log finds one of them.
-func (r *Running) found(ctx context.Context, n *Node) doctor.Finding {
+// checkDiscovery checks that a node that learns the voters from the metadata log can reach one of them.
+func (r *Running) checkDiscovery(ctx context.Context, n *Node) doctor.Finding {
 	kind := "dynamic (kraft.version 1)"
 	if r.Levels[kraftVersion] == 0 {
 		kind = "static"
 	}
 	named := n.Config.Quorum.Bootstrap
-	if n.Given.Origin(votersKey) != ofCluster {
+	if n.Given.Origin(votersKey) != originCluster {
 		named = slices.Concat(named, n.Config.Quorum.Voters)
 	}
 	var servers []string
@@ -70,23 +70,23 @@ func (r *Running) found(ctx context.Context, n *Node) doctor.Finding {
 		if own || slices.ContainsFunc(named, func(at config.Voter) bool {
 			return at.Host != "" && (v.Address == "" || sameAddress(ctx, config.Address(at.Host, at.Port), v.Address))
 		}) {
-			return well("quorum",
+			return passed("quorum",
 				"the controller quorum is %s with the voters %s, and this node is configured to find it",
 				kind, r.voters())
 		}
 	}
-	return wrong("quorum", "odradek serve … --set "+serversKey+"="+strings.Join(servers, ","),
+	return failed("quorum", "odradek serve … --set "+serversKey+"="+strings.Join(servers, ","),
 		"the controller quorum is %s, but the setting %s lists none of the quorum's voters (%s)", kind, serversKey,
 		r.voters())
 }
 
-// only reports whether the cluster is one node, and this is it.
-func (r *Running) only(n *Node) bool {
+// isOnlyNode reports whether this node is the cluster's only node.
+func (r *Running) isOnlyNode(n *Node) bool {
 	return n.Config != nil && len(r.Brokers) == 1 && len(r.Voters) == 1 && r.Brokers[0].ID == r.Voters[0].ID &&
 		r.Voters[0].ID == int32(n.Config.NodeID)
 }
 
-// sameAddress reports whether two addresses lead to one place: a host may have several names.
+// sameAddress reports whether two addresses are the same endpoint. A host may have several names.
 func sameAddress(ctx context.Context, a, b string) bool {
 	hostA, portA, errA := net.SplitHostPort(a)
 	hostB, portB, errB := net.SplitHostPort(b)
@@ -101,10 +101,10 @@ func sameAddress(ctx context.Context, a, b string) bool {
 	return slices.ContainsFunc(first, func(ip string) bool { return slices.Contains(second, ip) })
 }
 
-// controllers connects to each other controller that this node is to reach.
+// controllers connects to each other controller that this node must reach.
 func (c *Client) controllers(ctx context.Context, r *Running, n *Node) (out []doctor.Finding) {
 	others := slices.Clone(n.Config.Quorum.Voters)
-	if r.Levels[kraftVersion] > 0 || !n.Config.Quorum.Static { // the configuration only says whom to ask first
+	if r.Levels[kraftVersion] > 0 || !n.Config.Quorum.Static { // The configuration lists only bootstrap servers.
 		others = nil
 		for _, v := range r.Voters {
 			host, text, _ := net.SplitHostPort(v.Address)
@@ -122,38 +122,38 @@ func (c *Client) controllers(ctx context.Context, r *Running, n *Node) (out []do
 		conn, err := new(net.Dialer).DialContext(one, "tcp", address)
 		cancel()
 		if err != nil {
-			out = append(out, wrong("controllers", fmt.Sprintf("nc -vz %s %d    # check that the controller is "+
+			out = append(out, failed("controllers", fmt.Sprintf("nc -vz %s %d    # check that the controller is "+
 				"running and that no firewall blocks it",
-				v.Host, v.Port), "controller %d at %s cannot be reached from here: %v", v.ID, address, plainly(err)))
+				v.Host, v.Port), "controller %d at %s cannot be reached from here: %v", v.ID, address, explain(err)))
 			continue
 		}
 		_ = conn.Close()
 	}
 	if len(out) == 0 && len(others) > 1 {
-		out = append(out, well("controllers", "the other controllers are reachable from this machine"))
+		out = append(out, passed("controllers", "the other controllers are reachable from this machine"))
 	}
 	return out
 }
 
-// order says which nodes come first where brokers and controllers are apart.
+// order advises in which order to migrate brokers and controllers.
 func (r *Running) order(n *Node) []doctor.Finding {
-	var kafkas []string
+	var fromKafka []string
 	for i := range r.Brokers {
 		if b := &r.Brokers[i]; !b.Ours && !b.Fenced && b.ID != int32(n.Config.NodeID) {
-			kafkas = append(kafkas, fmt.Sprint(b.ID))
+			fromKafka = append(fromKafka, fmt.Sprint(b.ID))
 		}
 	}
 	switch {
-	case r.only(n):
+	case r.isOnlyNode(n):
 		return nil
 	case n.Config.Broker && n.Config.Controller:
-		return []doctor.Finding{well("order", "migrate one node at a time")}
+		return []doctor.Finding{passed("order", "migrate one node at a time")}
 	case n.Config.Broker:
-		return []doctor.Finding{well("order", "migrate the brokers first, one at a time, and the controllers last")}
-	case len(kafkas) > 0:
-		return []doctor.Finding{well("order",
+		return []doctor.Finding{passed("order", "migrate the brokers first, one at a time, and the controllers last")}
+	case len(fromKafka) > 0:
+		return []doctor.Finding{passed("order",
 			"this node is only a controller, so migrate the brokers first; these brokers still run Apache Kafka: %s",
-			some(kafkas))}
+			abbreviate(fromKafka))}
 	}
-	return []doctor.Finding{well("order", "all brokers are migrated; now migrate the controllers, one at a time")}
+	return []doctor.Finding{passed("order", "all brokers are migrated; now migrate the controllers, one at a time")}
 }

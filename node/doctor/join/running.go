@@ -17,34 +17,34 @@ import (
 	"odradek/core/record"
 )
 
-// Running is what a running cluster says of itself.
+// Running is the state of a running cluster, as its brokers report it.
 type Running struct {
-	Address    string // that was asked
+	Address    string // the address that was queried
 	ID         string
-	Levels     map[string]int16 // finalized
-	Brokers    []Broker         // by id
-	Leader     int32            // of the quorum; -1: not known
-	Voters     []Voter          // by id; none: not known
+	Levels     map[string]int16 // finalized feature levels
+	Brokers    []Broker         // sorted by ID
+	Leader     int32            // the quorum leader, or -1 if unknown
+	Voters     []Voter          // sorted by ID; empty if unknown
 	Partitions []Partition
-	Moving     []string // partitions that a reassignment moves
-	Unknown    []string // what could not be learnt, and why
+	Moving     []string // partitions that are being reassigned
+	Unknown    []string // what could not be queried, and why
 }
 
-// Broker is a broker that is registered.
+// Broker is a registered broker.
 type Broker struct {
 	ID       int32
-	Address  string // as clients of the listener are told
+	Address  string // the advertised address of the queried listener
 	Fenced   bool
-	Silent   string            // why it cannot be asked; empty: it can
-	Ours     bool              // of this release's make
-	Settings map[string]string // static ones, as far as they matter
+	Silent   string            // why it cannot be queried, or empty
+	Ours     bool              // whether it runs Odradek
+	Settings map[string]string // the relevant static properties
 }
 
 // Voter is a controller of the quorum.
 type Voter struct {
 	ID       int32
-	Address  string // empty: not told
-	BehindMs int64  // since it last had all that the leader had, by the leader's clock
+	Address  string // empty if not reported
+	BehindMs int64  // the time since it was last caught up, by the leader's clock
 }
 
 // Partition is one partition of a topic.
@@ -56,8 +56,8 @@ type Partition struct {
 	InSync   []int32
 }
 
-// Look asks the broker at an address, and then each broker that it names. An error means that nothing
-// can be said.
+// Look queries the broker at an address, and then every broker in its metadata. It returns an error only if it learns
+// nothing about the cluster.
 func (c *Client) Look(ctx context.Context, address string) (*Running, error) {
 	l, err := c.connect(ctx, address)
 	if err != nil {
@@ -75,28 +75,28 @@ func (c *Client) Look(ctx context.Context, address string) (*Running, error) {
 		return nil, err
 	}
 	c.eachBroker(ctx, r)
-	r.learn("the quorum", l.patiently(r.quorum))
-	r.learn("reassignments", c.anywhere(ctx, r, l, r.moves))
+	r.noteUnknown("the quorum", l.retry(r.quorum))
+	r.noteUnknown("reassignments", c.onAnyBroker(ctx, r, l, r.moves))
 	return r, nil
 }
 
-// learn notes what could not be learnt.
-func (r *Running) learn(what string, err error) {
+// noteUnknown records a query that failed.
+func (r *Running) noteUnknown(what string, err error) {
 	if err != nil {
 		r.Unknown = append(r.Unknown, what+": "+err.Error())
 	}
 }
 
-// refusal is the error of what a broker answers with a code.
-type refusal struct {
+// codeError is an error code in a broker's response.
+type codeError struct {
 	code errcode.Code
 	text string
 }
 
-func (r *refusal) Error() string { return r.text }
+func (r *codeError) Error() string { return r.text }
 
-// refused returns a refusal; nil: the code is none.
-func refused(l *link, what string, code int16, message *string) error {
+// responseError returns a codeError, or nil if code is NONE.
+func responseError(l *brokerConn, what string, code int16, message *string) error {
 	if errcode.Code(code) == errcode.None {
 		return nil
 	}
@@ -104,36 +104,37 @@ func refused(l *link, what string, code int16, message *string) error {
 	if message != nil && *message != "" {
 		text += ": " + *message
 	}
-	return &refusal{errcode.Code(code), fmt.Sprintf("the node at %s responded to the %s request with the error %s",
+	return &codeError{errcode.Code(code), fmt.Sprintf("the node at %s responded to the %s request with the error %s",
 		l.address, what, text)}
 }
 
-// passing are refusals that end by themselves, when a controller or a coordinator has taken over.
-var passing = []errcode.Code{errcode.NotLeaderOrFollower, errcode.LeaderNotAvailable, errcode.NotController,
+// retriableCodes are the errors that end once a controller or coordinator failover completes.
+var retriableCodes = []errcode.Code{errcode.NotLeaderOrFollower, errcode.LeaderNotAvailable, errcode.NotController,
 	errcode.CoordinatorLoadInProgress, errcode.CoordinatorNotAvailable, errcode.NotCoordinator, errcode.RequestTimedOut}
 
-// retryPause is between two tries of what was refused and may pass.
-const retryPause = 100 * time.Millisecond
+// retryBackoff is the delay between two attempts.
+const retryBackoff = 100 * time.Millisecond
 
-// patiently asks again what is refused and may pass, for as long as an answer may take.
-func (l *link) patiently(ask func(*link) error) error {
-	for until := time.Now().Add(l.timeout); ; time.Sleep(retryPause) {
-		err := ask(l)
-		if r := new(refusal); !errors.As(err, &r) || !slices.Contains(passing, r.code) || time.Now().After(until) {
+// retry repeats a query after a retriable error, for up to the request timeout.
+func (l *brokerConn) retry(query func(*brokerConn) error) error {
+	for until := time.Now().Add(l.timeout); ; time.Sleep(retryBackoff) {
+		err := query(l)
+		if r := new(codeError); !errors.As(err, &r) || !slices.Contains(retriableCodes, r.code) ||
+			time.Now().After(until) {
 			return err
 		}
 	}
 }
 
-func (r *Running) cluster(l *link) error {
+func (r *Running) cluster(l *brokerConn) error {
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.EndpointType, req.IncludeFencedBrokers = 1, true
-	answer, err := l.ask(req)
+	response, err := l.request(req)
 	if err != nil {
 		return err
 	}
-	resp := answer.(*kmsg.DescribeClusterResponse)
-	if err := refused(l, "DescribeCluster", resp.ErrorCode, resp.ErrorMessage); err != nil {
+	resp := response.(*kmsg.DescribeClusterResponse)
+	if err := responseError(l, "DescribeCluster", resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return err
 	}
 	r.ID = resp.ClusterID
@@ -146,12 +147,12 @@ func (r *Running) cluster(l *link) error {
 	return nil
 }
 
-func (r *Running) metadata(l *link) error {
-	answer, err := l.ask(kmsg.NewPtrMetadataRequest()) // of all topics
+func (r *Running) metadata(l *brokerConn) error {
+	response, err := l.request(kmsg.NewPtrMetadataRequest()) // all topics
 	if err != nil {
 		return err
 	}
-	resp := answer.(*kmsg.MetadataResponse)
+	resp := response.(*kmsg.MetadataResponse)
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
 		if t.Topic == nil {
@@ -165,25 +166,25 @@ func (r *Running) metadata(l *link) error {
 	return nil
 }
 
-func (r *Running) quorum(l *link) error {
+func (r *Running) quorum(l *brokerConn) error {
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	topic := kmsg.NewDescribeQuorumRequestTopic()
 	topic.Topic = "__cluster_metadata"
 	topic.Partitions = append(topic.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
 	req.Topics = append(req.Topics, topic)
-	answer, err := l.ask(req)
+	response, err := l.request(req)
 	if err != nil {
 		return err
 	}
-	resp := answer.(*kmsg.DescribeQuorumResponse)
-	if err := refused(l, "DescribeQuorum", resp.ErrorCode, resp.ErrorMessage); err != nil {
+	resp := response.(*kmsg.DescribeQuorumResponse)
+	if err := responseError(l, "DescribeQuorum", resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return errors.New("the DescribeQuorum response does not describe exactly the metadata partition")
 	}
 	p := &resp.Topics[0].Partitions[0]
-	if err := refused(l, "DescribeQuorum", p.ErrorCode, p.ErrorMessage); err != nil {
+	if err := responseError(l, "DescribeQuorum", p.ErrorCode, p.ErrorMessage); err != nil {
 		return err
 	}
 	r.Leader = p.LeaderID
@@ -209,15 +210,15 @@ func (r *Running) quorum(l *link) error {
 	return nil
 }
 
-func (r *Running) moves(l *link) error {
+func (r *Running) moves(l *brokerConn) error {
 	req := kmsg.NewPtrListPartitionReassignmentsRequest()
 	req.TimeoutMillis = int32(l.timeout.Milliseconds())
-	answer, err := l.ask(req)
+	response, err := l.request(req)
 	if err != nil {
 		return err
 	}
-	resp := answer.(*kmsg.ListPartitionReassignmentsResponse)
-	if err := refused(l, "ListPartitionReassignments", resp.ErrorCode, resp.ErrorMessage); err != nil {
+	resp := response.(*kmsg.ListPartitionReassignmentsResponse)
+	if err := responseError(l, "ListPartitionReassignments", resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return err
 	}
 	for i := range resp.Topics {
@@ -228,9 +229,9 @@ func (r *Running) moves(l *link) error {
 	return nil
 }
 
-// anywhere asks the first broker that serves a request.
-func (c *Client) anywhere(ctx context.Context, r *Running, first *link, ask func(*link) error) error {
-	err := first.patiently(ask)
+// onAnyBroker runs a query on the first broker that supports its request.
+func (c *Client) onAnyBroker(ctx context.Context, r *Running, first *brokerConn, query func(*brokerConn) error) error {
+	err := first.retry(query)
 	for i := range r.Brokers {
 		if !errors.Is(err, errNotServed) {
 			return err
@@ -240,28 +241,28 @@ func (c *Client) anywhere(ctx context.Context, r *Running, first *link, ask func
 			if other != nil {
 				continue
 			}
-			err = l.patiently(ask)
+			err = l.retry(query)
 			l.close()
 		}
 	}
 	return err
 }
 
-// atOnce is how many brokers are asked at a time.
-const atOnce = 16
+// maxConcurrentQueries is how many brokers are queried at a time.
+const maxConcurrentQueries = 16
 
-// eachBroker asks every broker for what it alone can say.
+// eachBroker queries every unfenced broker for its own configuration.
 func (c *Client) eachBroker(ctx context.Context, r *Running) {
 	var all sync.WaitGroup
-	turns := make(chan struct{}, atOnce)
+	slots := make(chan struct{}, maxConcurrentQueries)
 	for i := range r.Brokers {
 		b := &r.Brokers[i]
 		if b.Fenced {
 			continue
 		}
 		all.Go(func() {
-			turns <- struct{}{}
-			defer func() { <-turns }()
+			slots <- struct{}{}
+			defer func() { <-slots }()
 			if err := c.broker(ctx, b); err != nil {
 				b.Silent = err.Error()
 			}
@@ -270,7 +271,7 @@ func (c *Client) eachBroker(ctx context.Context, r *Running) {
 	all.Wait()
 }
 
-// voters is the quorum as controller.quorum.voters has it.
+// voters formats the quorum as a value of controller.quorum.voters.
 func (r *Running) voters() string {
 	var out []string
 	for _, v := range r.Voters {

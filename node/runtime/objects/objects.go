@@ -82,8 +82,8 @@ func (c *Counter) Get(ctx context.Context, key string, offset, length int64, dst
 }
 
 // List implements object.Store.
-func (c *Counter) List(ctx context.Context, prefix, after string, folders bool) ([]object.Info, bool, error) {
-	page, more, err := c.store.List(ctx, prefix, after, folders)
+func (c *Counter) List(ctx context.Context, prefix, after string, dirs bool) ([]object.Info, bool, error) {
+	page, more, err := c.store.List(ctx, prefix, after, dirs)
 	return page, more, c.count(verbList, 0, 0, err)
 }
 

@@ -91,12 +91,12 @@ func (t *Throttle) rest(ctx context.Context, key string, offset, length int64, d
 }
 
 // List implements object.Store. A page counts as a download of its keys and their typical markup.
-func (t *Throttle) List(ctx context.Context, prefix, after string, folders bool) ([]object.Info, bool, error) {
+func (t *Throttle) List(ctx context.Context, prefix, after string, dirs bool) ([]object.Info, bool, error) {
 	const markup = 200
 	if err := t.download.wait(ctx, 0); err != nil {
 		return nil, false, err
 	}
-	page, more, err := t.Store.List(ctx, prefix, after, folders)
+	page, more, err := t.Store.List(ctx, prefix, after, dirs)
 	for _, info := range page {
 		t.download.refund(-int64(len(info.Key) + markup))
 	}

@@ -6,26 +6,26 @@ import (
 )
 
 const (
-	// leastRoom is what a log directory must have free: below it records are refused.
-	leastRoom = 16 << 20
-	// scantRoom is what it must have to take the largest batches, too, and to take any again after
-	// it was full.
-	scantRoom = 2 * leastRoom
-	// nearlyFull is how much of a disk may be used, in hundredths, before somebody should look.
-	nearlyFull = 90
+	// minFreeBytes is the free space below which a log directory rejects writes.
+	minFreeBytes = 16 << 20
+	// lowFreeBytes is the free space that a directory needs to accept the largest batches, and to accept writes again
+	// after it was full.
+	lowFreeBytes = 2 * minFreeBytes
+	// nearlyFullPercent is the disk usage at which an operator should take a look.
+	nearlyFullPercent = 90
 )
 
-// Directory is a log directory and what its broker tells of it.
+// Directory is the state of a log directory, as its broker reports it.
 type Directory struct {
 	Broker      int32
 	Path        string
-	Free, Total int64     // bytes; negative: it does not tell
-	Failed      string    // why it cannot be used; nothing: it can
-	Full        bool      // it refuses records, as its broker knows by itself
-	Since       time.Time // when that began; zero: nobody knows
+	Free, Total int64     // in bytes; negative if unknown
+	Failed      string    // why the directory is unusable, or empty
+	Full        bool      // the broker reports that it rejects writes
+	Since       time.Time // when it became full; zero if unknown
 }
 
-// Trouble is what is wrong with a directory; ok is false where nothing is.
+// Trouble returns the directory's problem. ok is false if it has none.
 func (d *Directory) Trouble() (t Trouble, ok bool) {
 	t = Trouble{Urgency: Now, Broker: d.Broker, Key: fmt.Sprint("dir ", d.Broker, d.Path), Next: FullDisk}
 	switch {
@@ -34,12 +34,12 @@ func (d *Directory) Trouble() (t Trouble, ok bool) {
 		t.Text = fmt.Sprintf("broker %d cannot use %s: %s", d.Broker, d.Path, d.Failed)
 	case d.Free < 0 && !d.Full:
 		return t, false
-	case d.Free < leastRoom || d.Full && d.Free < scantRoom:
+	case d.Free < minFreeBytes || d.Full && d.Free < lowFreeBytes:
 		t.Since = d.Since
 		t.Text = fmt.Sprintf("broker %d rejects writes: %s is full, %s", d.Broker, d.Path, d.Room())
-	case d.Free < scantRoom:
+	case d.Free < lowFreeBytes:
 		t.Text = fmt.Sprintf("broker %d rejects large batches: %s is nearly full, %s", d.Broker, d.Path, d.Room())
-	case d.used() >= nearlyFull:
+	case d.used() >= nearlyFullPercent:
 		t.Urgency = Watch
 		t.Text = fmt.Sprintf("the disk of broker %d is filling up: in %s, %s", d.Broker, d.Path, d.Room())
 	default:
@@ -48,7 +48,7 @@ func (d *Directory) Trouble() (t Trouble, ok bool) {
 	return t, true
 }
 
-// used is how much of a directory's disk is used, in hundredths; -1: nobody says.
+// used returns the disk usage in percent, or -1 if it is unknown.
 func (d *Directory) used() int64 {
 	if d.Total <= 0 {
 		return -1
@@ -56,7 +56,7 @@ func (d *Directory) used() int64 {
 	return (d.Total - d.Free) * 100 / d.Total
 }
 
-// Room says what is free, for a person.
+// Room describes the free space for display.
 func (d *Directory) Room() string {
 	if d.Free < 0 {
 		return "free space is unknown"
@@ -67,7 +67,7 @@ func (d *Directory) Room() string {
 	return fmt.Sprintf("%s of %s are free (%d %% used)", size(d.Free), size(d.Total), d.used())
 }
 
-// size writes bytes for a person.
+// size formats a number of bytes for display.
 func size(n int64) string {
 	value, unit := float64(n), 0
 	units := [...]string{"bytes", "KiB", "MiB", "GiB", "TiB", "PiB"}

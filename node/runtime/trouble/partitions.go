@@ -6,22 +6,22 @@ import (
 	"strings"
 )
 
-// named is how many partitions of one trouble are named; the others are counted.
-const named = 3
+// maxNamed is how many partitions a problem lists by name. The rest are counted.
+const maxNamed = 3
 
-// unhealthy names the topics of such partitions.
+// unhealthy is the command that lists the topics of such partitions.
 const unhealthy = "odradek topic list --unhealthy"
 
-// Partition is one as its cluster's metadata has it.
+// Partition is a partition's state in the cluster metadata.
 type Partition struct {
 	Topic         string
 	Partition     int32
-	Leader        int32 // -1: it has none
+	Leader        int32 // -1 if there is no leader
 	Replicas, ISR []int32
 	Least         int // min.insync.replicas
 }
 
-// Missing are the replicas that are not in sync.
+// Missing returns the replicas that are not in the ISR.
 func (p *Partition) Missing() (out []int32) {
 	for _, r := range p.Replicas {
 		if !slices.Contains(p.ISR, r) {
@@ -32,56 +32,58 @@ func (p *Partition) Missing() (out []int32) {
 	return out
 }
 
-// Partitions groups those that nobody can write to, or read from, by what they suffer from. The zero value has none.
-type Partitions struct{ unled, refused causes }
+// Partitions groups unavailable partitions by cause. The zero value is empty.
+type Partitions struct{ leaderless, underMinISR causes }
 
-// cause is what several partitions suffer from.
+// cause is a problem that several partitions share.
 type cause struct {
-	away       []int32 // brokers whose replicas they lack
-	inSync     int     // replicas that are left, where too few are
+	offline    []int32 // the brokers whose replicas are missing
+	inSync     int     // the ISR size, if it is below the minimum
 	partitions []string
 }
 
-// causes are in the order in which they came.
+// causes are ordered by first occurrence.
 type causes []*cause
 
 func (c *causes) add(of cause, p *Partition) {
-	i := slices.IndexFunc(*c, func(o *cause) bool { return o.inSync == of.inSync && slices.Equal(o.away, of.away) })
+	i := slices.IndexFunc(*c,
+		func(o *cause) bool { return o.inSync == of.inSync && slices.Equal(o.offline, of.offline) })
 	if i < 0 {
 		*c, i = append(*c, &of), len(*c)
 	}
 	(*c)[i].partitions = append((*c)[i].partitions, fmt.Sprintf("%s-%d", p.Topic, p.Partition))
 }
 
-// Add looks at a partition. away reports whether a broker does not serve its replica.
-func (l *Partitions) Add(p *Partition, away func(broker int32) bool) {
+// Add records a partition if it is unavailable. offline reports whether a broker's replica is offline.
+func (l *Partitions) Add(p *Partition, offline func(broker int32) bool) {
 	switch {
 	case p.Leader < 0:
-		l.unled.add(cause{away: slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return !away(id) })}, p)
+		l.leaderless.add(cause{offline: slices.DeleteFunc(slices.Clone(p.Replicas),
+			func(id int32) bool { return !offline(id) })}, p)
 	case len(p.ISR) < min(p.Least, len(p.Replicas)):
-		l.refused.add(cause{away: p.Missing(), inSync: len(p.ISR)}, p)
+		l.underMinISR.add(cause{offline: p.Missing(), inSync: len(p.ISR)}, p)
 	}
 }
 
-// Troubles has one for each cause.
+// Troubles returns one problem per cause.
 func (l *Partitions) Troubles() (out []Trouble) {
-	for _, c := range l.unled {
-		why, next := "no in-sync replica remains", Restore
-		if len(c.away) > 0 {
-			why, next = "the records are on offline "+Brokers(c.away), unhealthy
+	for _, c := range l.leaderless {
+		reason, next := "no in-sync replica remains", Restore
+		if len(c.offline) > 0 {
+			reason, next = "the records are on offline "+Brokers(c.offline), unhealthy
 		}
-		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("unled ", c.away), Next: next,
-			Text: fmt.Sprintf("no leader for %s, so reads and writes fail: %s", Which(c.partitions), why)})
+		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("unled ", c.offline), Next: next,
+			Text: fmt.Sprintf("no leader for %s, so reads and writes fail: %s", Which(c.partitions), reason)})
 	}
-	for _, c := range l.refused {
-		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("refused ", c.away), Next: unhealthy,
+	for _, c := range l.underMinISR {
+		out = append(out, Trouble{Urgency: Now, Broker: -1, Key: fmt.Sprint("refused ", c.offline), Next: unhealthy,
 			Text: fmt.Sprintf("writes with acks=all to %s fail: there are too few in-sync replicas without %s",
-				Which(c.partitions), Brokers(c.away))})
+				Which(c.partitions), Brokers(c.offline))})
 	}
 	return out
 }
 
-// Lack says of how many partitions the replica of a broker is missed.
+// Lack describes how many partitions are under-replicated.
 func Lack(n, of int) string {
 	verb := "are"
 	if n == 1 {
@@ -90,16 +92,16 @@ func Lack(n, of int) string {
 	return fmt.Sprintf("%d of %s %s under-replicated", n, Plural(of, "partition"), verb)
 }
 
-// Behind is a broker whose replicas are not in sync, for no other reason that is known.
+// Behind returns the problem of a broker whose replicas are out of sync for no known reason.
 func Behind(broker int32, n, of int) Trouble {
 	return Trouble{Urgency: Soon, Broker: broker, Key: fmt.Sprint("behind ", broker), Next: unhealthy,
 		Text: fmt.Sprintf("broker %d is catching up with its leaders: %s", broker, Lack(n, of))}
 }
 
-// Which names partitions, or some of them.
+// Which lists the partitions, or the first few and their number.
 func Which(partitions []string) string {
-	if len(partitions) <= named {
+	if len(partitions) <= maxNamed {
 		return strings.Join(partitions, ", ")
 	}
-	return fmt.Sprintf("%d partitions (%s, …)", len(partitions), strings.Join(partitions[:named], ", "))
+	return fmt.Sprintf("%d partitions (%s, …)", len(partitions), strings.Join(partitions[:maxNamed], ", "))
 }

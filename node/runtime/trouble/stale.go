@@ -5,31 +5,31 @@ import (
 	"time"
 )
 
-// Chapters about restored nodes and about voters.
+// The manual's pages about restored nodes and about voters.
 const (
 	Restore = Page + "#node-has-outdated-data"
 	Voters  = Page + "#controller-cannot-vote"
 )
 
-// truncationAlarm is for how long a truncation of committed records makes the cluster unhealthy.
-// After that it is a notice, so that it does not block a rolling upgrade for good.
+// truncationAlarm is how long a truncation of committed records makes the cluster unhealthy. After that it is only a
+// notice, so that it does not block a rolling upgrade forever.
 const truncationAlarm = time.Hour
 
-// CannotVote is a controller that the quorum counts on, or should, and that does not vote.
+// CannotVote returns the problem of a controller that is or should be a voter, but does not vote.
 func CannotVote(id int32, why string) Trouble {
 	return Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("controller ", id), Next: Voters,
 		Text:   fmt.Sprintf("controller %d cannot vote: %s", id, why),
 		Effect: "the quorum can tolerate one controller failure less than usual"}
 }
 
-// Diverged is a node whose committed metadata the active controller lacks.
+// Diverged returns the problem of a node that has committed metadata which the active controller lacks.
 func Diverged(id int32) Trouble {
 	return Trouble{Urgency: Now, Broker: id, Key: fmt.Sprint("metadata ", id), Next: Restore,
 		Text:   fmt.Sprintf("node %d has committed metadata that the active controller lacks", id),
 		Effect: "the node does not follow that controller; see metadata-conflict in the node's log"}
 }
 
-// Truncated is a broker that has removed committed records because a leader lacked them.
+// Truncated returns the problem of a broker that has truncated committed records because a leader lacked them.
 func Truncated(broker int32, offsets int64, latest string, at, now time.Time) Trouble {
 	t := Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("truncated ", broker), Next: Restore, Since: at,
 		Text: fmt.Sprintf("broker %d has truncated %s that the leader lacked, most recently in %s", broker,
@@ -40,7 +40,7 @@ func Truncated(broker int32, offsets int64, latest string, at, now time.Time) Tr
 	return t
 }
 
-// KeepsCommitted is a broker that refuses to remove committed records that a leader lacks.
+// KeepsCommitted returns the problem of a broker that declines to truncate committed records which a leader lacks.
 // example is one of the partitions, or empty.
 func KeepsCommitted(broker int32, example string) Trouble {
 	if example != "" {

@@ -1,6 +1,6 @@
-// Package trouble says what can be wrong with a cluster: from where on it is trouble, in which words,
-// how soon somebody has to act, and where to go on. Nodes say it of themselves, and clients of the
-// whole cluster, so that a page, a command, an alarm and /readyz never disagree.
+// Package trouble defines the health problems of a cluster: their thresholds, their wording, their urgency and the next
+// step for the operator. Nodes use it for their own health and clients for the whole cluster, so that the console, the
+// commands, the alerts and /readyz never disagree. Start reading at Trouble.
 package trouble
 
 import (
@@ -9,30 +9,30 @@ import (
 	"time"
 )
 
-// Urgency is how soon somebody has to act.
+// Urgency is how soon an operator must act.
 type Urgency int
 
-// The urgencies.
+// The urgency levels.
 const (
-	Now   Urgency = iota // somebody is refused, or waits
-	Soon                 // nobody is hurt yet: one failure more, and somebody is
-	Watch                // everything works, and something goes the wrong way
+	Now   Urgency = iota // clients get errors or are blocked
+	Soon                 // clients are not affected yet, but one more failure would affect them
+	Watch                // everything works, but a trend needs attention
 )
 
 func (u Urgency) String() string { return [...]string{"now", "soon", "watch"}[u] }
 
-// Trouble is one thing that is wrong, whatever follows from it.
+// Trouble is one root problem, including its consequences.
 type Trouble struct {
 	Urgency Urgency
 	Text    string    // what is wrong, and why
-	Effect  string    // what follows from it; nothing: that is said already
-	Next    string    // where to go on: a section of Page, or a command
-	Since   time.Time // zero: nobody knows
-	Broker  int32     // whose trouble it is; -1: nobody's
-	Key     string    // the same trouble has it at the next look
+	Effect  string    // the consequence, or empty if Text includes it
+	Next    string    // the next step: a section of Page, or a command
+	Since   time.Time // zero if unknown
+	Broker  int32     // the affected broker, or -1
+	Key     string    // identifies the same problem across checks
 }
 
-// Sentence is a trouble on one line.
+// Sentence formats the problem and its consequence on one line.
 func (t *Trouble) Sentence() string {
 	if t.Effect != "" {
 		return t.Text + "; " + t.Effect
@@ -40,7 +40,7 @@ func (t *Trouble) Sentence() string {
 	return t.Text
 }
 
-// Line is a sentence with since when it holds, and where to go on.
+// Line is like Sentence, but adds the start time and the next step.
 func (t *Trouble) Line() string {
 	text := t.Sentence()
 	if !t.Since.IsZero() {
@@ -63,14 +63,14 @@ const (
 	FullDisk     = Page + "#disk-full"
 )
 
-// Uncontrolled is a cluster whose controllers have no majority.
+// Uncontrolled returns the problem of a cluster without a majority of its controllers.
 func Uncontrolled() Trouble {
 	return Trouble{Urgency: Now, Broker: -1, Key: "quorum", Next: LostMajority,
 		Text:   "there is no controller: a majority of the controller quorum does not respond",
 		Effect: "topic creation, leader elections and configuration changes are unavailable"}
 }
 
-// StandsStill is a node that has a leader, and does not get on with its metadata.
+// StandsStill returns the problem of a node that knows a quorum leader, but has stopped applying metadata.
 func StandsStill(id int32) Trouble {
 	return Trouble{Urgency: Now, Broker: id, Key: fmt.Sprint("metadata ", id),
 		Text: fmt.Sprintf("node %d has stopped applying metadata: it rejects the controller's data (see "+
@@ -78,25 +78,26 @@ func StandsStill(id int32) Trouble {
 		Effect: "the node does not learn of new topics, leaders or ACLs"}
 }
 
-// Waits says what a node waits for that has recovered its logs: silent are the controllers that do not answer it.
+// Waits describes what a node is waiting for after it has recovered its logs. silent lists the controllers that do not
+// respond to it.
 func Waits(silent []int32, controllers int) string {
 	switch {
 	case len(silent) == 0:
 		return "the node is starting: joining its cluster"
 	case 2*(controllers-len(silent)) > controllers:
-		return fmt.Sprintf("the node is starting: joining its cluster; %s", unanswered(silent))
+		return fmt.Sprintf("the node is starting: joining its cluster; %s", notResponding(silent))
 	}
-	return fmt.Sprintf("the node is starting: waiting for a majority of the controllers; %s", unanswered(silent))
+	return fmt.Sprintf("the node is starting: waiting for a majority of the controllers; %s", notResponding(silent))
 }
 
-func unanswered(ids []int32) string {
+func notResponding(ids []int32) string {
 	if len(ids) == 1 {
 		return fmt.Sprintf("controller %d does not respond", ids[0])
 	}
 	return fmt.Sprintf("controllers %s do not respond", strings.TrimPrefix(Brokers(ids), "brokers "))
 }
 
-// Fenced is a broker of which the controller does not hear.
+// Fenced returns the problem of a broker whose heartbeats do not reach the controller.
 func Fenced(id int32, address string) Trouble {
 	if address != "" {
 		address = " at " + address
@@ -105,10 +106,10 @@ func Fenced(id int32, address string) Trouble {
 		Text: fmt.Sprintf("broker %d%s is offline (fenced)", id, address)}
 }
 
-// endsSoon is how long before its end a certificate is to be renewed.
-const endsSoon = 14 * 24 * time.Hour
+// expiryWarning is how long before its expiry a certificate should be renewed.
+const expiryWarning = 14 * 24 * time.Hour
 
-// Certificate is that of a listener whose end is near, or over; ok is false where it is not.
+// Certificate returns the problem of a listener whose certificate has expired or expires soon. ok is false otherwise.
 func Certificate(broker int32, listener string, ends, now time.Time) (t Trouble, ok bool) {
 	t = Trouble{Urgency: Watch, Broker: broker, Key: "certificate " + listener,
 		Text: fmt.Sprintf("the certificate of listener %s expires at %s", listener, ends.UTC().Format(time.RFC3339)),
@@ -118,10 +119,10 @@ func Certificate(broker int32, listener string, ends, now time.Time) (t Trouble,
 			ends.UTC().Format(time.RFC3339))
 		t.Effect = "clients reject the connection"
 	}
-	return t, ends.Sub(now) < endsSoon
+	return t, ends.Sub(now) < expiryWarning
 }
 
-// Plural counts things.
+// Plural formats a number with a singular or plural noun.
 func Plural(n int, of string) string {
 	if n != 1 {
 		of += "s"
@@ -129,7 +130,7 @@ func Plural(n int, of string) string {
 	return fmt.Sprintf("%d %s", n, of)
 }
 
-// Brokers lists brokers as people do.
+// Brokers formats a list of broker IDs in English.
 func Brokers(ids []int32) string {
 	words := make([]string, len(ids))
 	for i, id := range ids {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestDirectory: from where on a disk is trouble, and how soon.
+// TestDirectory checks the free space thresholds and their urgency.
 func TestDirectory(t *testing.T) {
 	for _, c := range []struct {
 		dir  Directory
@@ -23,7 +23,7 @@ func TestDirectory(t *testing.T) {
 				FullDisk},
 		{Directory{Free: 20 << 20, Full: true}, "now: broker 2 rejects writes: /d is full, 20 MiB are free → " +
 			FullDisk},
-		{Directory{Free: 500 << 20, Total: 1 << 30, Full: true}, ""}, // another one is full
+		{Directory{Free: 500 << 20, Total: 1 << 30, Full: true}, ""}, // Another directory is full.
 		{Directory{Free: 7 << 20}, "now: broker 2 rejects writes: /d is full, 7.0 MiB are free → " + FullDisk},
 		{Directory{Failed: "an I/O error"}, "now: broker 2 cannot use /d: an I/O error → " + LostDisk},
 	} {
@@ -38,12 +38,13 @@ func TestDirectory(t *testing.T) {
 	}
 }
 
-// TestCertificate: one that ends is to be watched, one that has ended hurts.
+// TestCertificate checks that an expiring certificate is a notice, and an expired one is critical.
 func TestCertificate(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	for days, want := range map[int]string{30: "",
 		13: "watch: the certificate of listener SSL expires at 2026-01-14T00:00:00Z",
-		-1: "now: the certificate of listener SSL expired at 2025-12-31T00:00:00Z; clients reject the connection"} { // any order: each by itself
+		-1: "now: the certificate of listener SSL expired at 2025-12-31T00:00:00Z; " +
+			"clients reject the connection"} { // any order
 		got := ""
 		if trouble, ok := Certificate(1, "SSL", now.AddDate(0, 0, days), now); ok {
 			got = trouble.Urgency.String() + ": " + trouble.Sentence()
@@ -54,18 +55,18 @@ func TestCertificate(t *testing.T) {
 	}
 }
 
-// TestAlarms: the alarms that the manual gives go off where the commands speak of trouble.
-func TestAlarms(t *testing.T) {
+// TestAlertThresholds checks that the alerts in the manual use the same thresholds as the commands.
+func TestAlertThresholds(t *testing.T) {
 	for page, wanted := range map[string][]string{
 		"docs/operations/monitoring.md": {
 			fmt.Sprintf("odradek_storage_disk_free_bytes / odradek_storage_disk_total_bytes < %.1f`",
-				1-nearlyFull/100.0),
+				1-nearlyFullPercent/100.0),
 			fmt.Sprintf("odradek_tls_certificate_expires_timestamp_seconds - time() < %d * 86400`",
-				endsSoon/(24*time.Hour)),
+				expiryWarning/(24*time.Hour)),
 		},
 		Page: {
-			fmt.Sprintf("is full when it has less than %d MiB free", leastRoom>>20),
-			fmt.Sprintf("appears at %d MiB of free space", scantRoom>>20),
+			fmt.Sprintf("is full when it has less than %d MiB free", minFreeBytes>>20),
+			fmt.Sprintf("appears at %d MiB of free space", lowFreeBytes>>20),
 		},
 	} {
 		text := readPage(t, page)

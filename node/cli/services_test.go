@@ -22,7 +22,7 @@ func TestConsoleMode(t *testing.T) {
 	}{
 		{"", true, false, "write", ""},
 		{"", false, false, "", "other machines can reach this address"},
-		// an update must not open records to the network
+		// An upgrade must not expose records to the network.
 		{"read", false, false, "read", ""},
 		{"write", false, false, "write", ""},
 		{"read", true, false, "read", ""},
@@ -36,22 +36,23 @@ func TestConsoleMode(t *testing.T) {
 	}
 }
 
-// TestBeside: what is given runs with the node at its admin listener, for browsers of this machine.
-func TestBeside(t *testing.T) {
+// TestServices checks that the services passed to Serve run at the node's admin listener, and accept browsers on this
+// machine.
+func TestServices(t *testing.T) {
 	f := flagsFor(filepath.Join(t.TempDir(), "data"))
 	f.set = append(f.set, "admin.listener=127.0.0.1:0", "console.hosts=https://kafka.example:9644/topics")
 	stopped := 0
 	f.beside = Beside{Console: func(p Pages) (http.Handler, func(), error) {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprintln(w, "pages", p.Refuse(r)) }), func() { stopped++ }, nil
 	}, Groups: func(runtime.Door) (prometheus.Collector, func(), error) {
-		return prometheus.NewGauge(prometheus.GaugeOpts{Name: "groups_are_told"}), func() { stopped++ }, nil
+		return prometheus.NewGauge(prometheus.GaugeOpts{Name: "test_group_lag"}), func() { stopped++ }, nil
 	}}
 	end, out := serving(t, f)
 	at := adminLine.FindStringSubmatch(out.String())[1]
 	if !strings.Contains(out.String(), "console     "+at) {
 		t.Errorf("the banner does not name the console:\n%s", out)
 	}
-	ask := func(path, host string, header ...string) (int, string) {
+	request := func(path, host string, header ...string) (int, string) {
 		req, _ := http.NewRequest("GET", at+path, nil)
 		if req.Host = host; len(header) > 0 {
 			req.Header.Set(header[0], header[1])
@@ -72,30 +73,29 @@ func TestBeside(t *testing.T) {
 		{"/", "", 200}, {"/topics", "localhost", 200}, {"/", "kafka.example", 200}, {"/", "elsewhere.example", 421}, {"/metrics/detail", "elsewhere.example", 421},
 		{"/debug/stats", "elsewhere.example", 421}, {"/metrics", "elsewhere.example", 200}, {"/readyz", "elsewhere.example", 200}, {"/livez", "elsewhere.example", 200},
 	} {
-		if status, text := ask(c.path, c.host); status != c.status {
+		if status, text := request(c.path, c.host); status != c.status {
 			t.Errorf("%s of %q: %d %s", c.path, c.host, status, text)
 		}
 	}
-	if _, text := ask("/", "", "X-Forwarded-For", "10.0.0.1"); !strings.Contains(text,
+	if _, text := request("/", "", "X-Forwarded-For", "10.0.0.1"); !strings.Contains(text,
 		"this request came through a proxy") {
 		t.Errorf("%q", text)
 	}
-	if _, text := get(t, at+"/metrics/detail"); !strings.Contains(text, "groups_are_told") {
-		t.Error("the metrics lack what was given")
+	if _, text := get(t, at+"/metrics/detail"); !strings.Contains(text, "test_group_lag") {
+		t.Error("/metrics/detail lacks the service's metric")
 	}
-	if _, text := get(t, at+"/metrics"); strings.Contains(text, "groups_are_told") {
-		t.Error("the small page has it, too")
+	if _, text := get(t, at+"/metrics"); strings.Contains(text, "test_group_lag") {
+		t.Error("/metrics has the service's metric too")
 	}
 	if err := end(); err != nil || stopped != 2 {
 		t.Errorf("%v, %d stopped", err, stopped)
 	}
 }
 
-// A node that cannot log in to itself says that it will not tell the lag of groups, and which key
-// is to be set.
-func TestNoLagIsTold(t *testing.T) {
+// A node that cannot authenticate to itself warns that it will not export consumer lag, and names the key to set.
+func TestWarnsAboutMissingLagMetrics(t *testing.T) {
 	groups := func(runtime.Door) (prometheus.Collector, func(), error) {
-		return prometheus.NewGauge(prometheus.GaugeOpts{Name: "groups_are_told"}), func() {}, nil
+		return prometheus.NewGauge(prometheus.GaugeOpts{Name: "test_group_lag"}), func() {}, nil
 	}
 	own := func(password string) []string {
 		return []string{"sasl.mechanism.inter.broker.protocol=SCRAM-SHA-512",
@@ -111,7 +111,7 @@ func TestNoLagIsTold(t *testing.T) {
 		f.users, f.beside = []string{"SCRAM-SHA-512=[name=admin,password=pw]"}, Beside{Groups: groups}
 		end, out := serving(t, f)
 		_, text := get(t, adminLine.FindStringSubmatch(out.String())[1]+"/metrics/detail")
-		if strings.Contains(text, "groups_are_told") != (c.told == "") || !strings.Contains(out.String(), c.told) ||
+		if strings.Contains(text, "test_group_lag") != (c.told == "") || !strings.Contains(out.String(), c.told) ||
 			strings.Contains(out.String(), "the lag of groups") != (c.told != "") {
 			t.Errorf("%v:\n%s", c.set, out)
 		}

@@ -9,10 +9,10 @@ import (
 	"odradek/node/runtime"
 )
 
-// asksForLogins reports whether clients or other nodes log in to a node, or ACLs say what they may
-// do: then strangers learn nothing at admin.listener, either.
-func asksForLogins(cfg *config.Node, entries []config.Entry) bool {
-	listeners, _ := security.Read(cfg, entries) // it has been read before
+// requiresAuth reports whether a node authenticates clients or other nodes, or has an authorizer. If so, admin.listener
+// also requires authentication.
+func requiresAuth(cfg *config.Node, entries []config.Entry) bool {
+	listeners, _ := security.Read(cfg, entries) // The configuration has already been validated.
 	for _, l := range listeners {
 		if l.Protocol.SASL() || l.TLS.ClientAuth == security.Required {
 			return true
@@ -21,12 +21,12 @@ func asksForLogins(cfg *config.Node, entries []config.Entry) bool {
 	return cfg.Authorizer
 }
 
-// admit has the node judge who logs in at its admin listener.
+// admit makes the node verify the credentials that its admin listener receives.
 func admit(adm *admin.Server, node *runtime.Node) {
 	adm.Admit(func(user, password, host string) error { return node.Visit(user, security.Secret(password), host) })
 }
 
-// tellNoLag says why nobody tells how far groups are behind: an alarm on it would never come.
+// tellNoLag logs why consumer lag is missing from the metrics, because an alert on it would never fire.
 func tellNoLag(cfg *config.Node, log *slog.Logger) {
 	if !cfg.Broker {
 		return

@@ -23,41 +23,41 @@ import (
 	"odradek/node/system"
 )
 
-// Client is how the brokers of a running cluster are asked.
+// Client holds the settings for querying the brokers of a running cluster.
 type Client struct {
-	TLS     *tls.Config           // nil: plain
-	Login   *security.Credentials // nil: none
-	Timeout time.Duration         // of a connection, and of each answer
+	TLS     *tls.Config           // nil for plaintext
+	Login   *security.Credentials // nil without SASL
+	Timeout time.Duration         // for connecting, and for each response
 }
 
-// answerMax bounds an answer: the metadata of a million partitions.
-const answerMax = 100 << 20
+// maxResponseBytes bounds a response. It fits the metadata of a million partitions.
+const maxResponseBytes = 100 << 20
 
-// clientID is how brokers see who asks.
+// clientID identifies these requests to the brokers.
 const clientID = "odradek-doctor"
 
-// errNotServed is the error of a request that a broker does not know.
+// errNotServed means that a broker does not support a request.
 var errNotServed = errors.New("the broker does not support this request")
 
-// ErrLogin is wrapped by the error of a login that the broker refuses.
+// ErrLogin is wrapped by the error that is returned when the broker rejects the credentials.
 var ErrLogin = wire.ErrRefused
 
-// link is a connection to one broker, which is asked one thing after the other.
-type link struct {
-	conn     net.Conn
-	address  string
-	timeout  time.Duration
-	number   int32
-	versions *kmsg.ApiVersionsResponse
+// brokerConn is a connection to one broker, with one request in flight at a time.
+type brokerConn struct {
+	conn          net.Conn
+	address       string
+	timeout       time.Duration
+	correlationID int32
+	versions      *kmsg.ApiVersionsResponse
 }
 
-// connect connects to a broker, asks what it serves, and logs in.
-func (c *Client) connect(ctx context.Context, address string) (*link, error) {
+// connect connects to a broker, negotiates API versions and authenticates.
+func (c *Client) connect(ctx context.Context, address string) (*brokerConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	conn, err := sasl.Before(c.Login, tcp.Dial)(ctx, address)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", address, plainly(err))
+		return nil, fmt.Errorf("%s: %w", address, explain(err))
 	}
 	if c.TLS != nil {
 		secured := c.TLS.Clone()
@@ -65,26 +65,27 @@ func (c *Client) connect(ctx context.Context, address string) (*link, error) {
 		over := tls.Client(conn, secured)
 		if err := over.HandshakeContext(ctx); err != nil {
 			conn.Close()
-			return nil, fmt.Errorf("%s: TLS handshake failed: %w", address, plainly(err))
+			return nil, fmt.Errorf("%s: TLS handshake failed: %w", address, explain(err))
 		}
 		conn = over
 	}
-	l := &link{conn: conn, address: address, timeout: c.Timeout}
-	if err := l.greet(c.Login); err != nil {
+	l := &brokerConn{conn: conn, address: address, timeout: c.Timeout}
+	if err := l.handshake(c.Login); err != nil {
 		conn.Close()
 		return nil, err
 	}
 	return l, nil
 }
 
-func (l *link) close() { _ = l.conn.Close() }
+func (l *brokerConn) close() { _ = l.conn.Close() }
 
-// versionsAsked are those of ApiVersions that are tried, the later one for features that begin at 0.
-var versionsAsked = []int16{4, 3}
+// apiVersionsVersions are the versions of ApiVersions to try. Version 4 is needed to see features whose minimum level
+// is 0.
+var apiVersionsVersions = []int16{4, 3}
 
-// greet asks what the broker serves, and logs in where the client has credentials.
-func (l *link) greet(login *security.Credentials) error {
-	for _, version := range versionsAsked {
+// handshake fetches the broker's API versions, and authenticates if the client has credentials.
+func (l *brokerConn) handshake(login *security.Credentials) error {
+	for _, version := range apiVersionsVersions {
 		req := kmsg.NewPtrApiVersionsRequest()
 		req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = version, clientID, "1"
 		resp, err := l.exchange(req)
@@ -118,8 +119,8 @@ func (l *link) greet(login *security.Credentials) error {
 	return nil
 }
 
-// ask sends a request in the latest version that both sides have.
-func (l *link) ask(req kmsg.Request) (kmsg.Response, error) {
+// request sends a request in the highest version that both sides support.
+func (l *brokerConn) request(req kmsg.Request) (kmsg.Response, error) {
 	for i := range l.versions.ApiKeys {
 		if k := &l.versions.ApiKeys[i]; k.ApiKey == req.Key() {
 			version := min(req.MaxVersion(), k.MaxVersion)
@@ -133,46 +134,46 @@ func (l *link) ask(req kmsg.Request) (kmsg.Response, error) {
 	return nil, fmt.Errorf("%s, %v: %w", l.address, api.Key(req.Key()), errNotServed)
 }
 
-// exchange sends a request and reads its answer.
-func (l *link) exchange(req kmsg.Request) (kmsg.Response, error) {
-	wrong := func(err error) (kmsg.Response, error) {
-		return nil, fmt.Errorf("%s, %v: %w", l.address, api.Key(req.Key()), plainly(err))
+// exchange sends a request and reads its response.
+func (l *brokerConn) exchange(req kmsg.Request) (kmsg.Response, error) {
+	fail := func(err error) (kmsg.Response, error) {
+		return nil, fmt.Errorf("%s, %v: %w", l.address, api.Key(req.Key()), explain(err))
 	}
-	l.number++
+	l.correlationID++
 	if err := l.conn.SetDeadline(time.Now().Add(l.timeout)); err != nil {
-		return wrong(err)
+		return fail(err)
 	}
-	if _, err := l.conn.Write(wire.AppendRequest(nil, l.number, clientID, req)); err != nil {
-		return wrong(err)
+	if _, err := l.conn.Write(wire.AppendRequest(nil, l.correlationID, clientID, req)); err != nil {
+		return fail(err)
 	}
 	var head [4]byte
 	if _, err := io.ReadFull(l.conn, head[:]); err != nil {
-		return wrong(err)
+		return fail(err)
 	}
 	size := binary.BigEndian.Uint32(head[:])
-	if size > answerMax {
-		return wrong(fmt.Errorf("the response has %d bytes, but the limit is %d; check that the address is a broker "+
-			"and whether it needs TLS (security.protocol)", size, answerMax))
+	if size > maxResponseBytes {
+		return fail(fmt.Errorf("the response has %d bytes, but the limit is %d; check that the address is a broker "+
+			"and whether it needs TLS (security.protocol)", size, maxResponseBytes))
 	}
-	frame, err := io.ReadAll(io.LimitReader(l.conn, int64(size))) // memory grows with what comes
+	frame, err := io.ReadAll(io.LimitReader(l.conn, int64(size))) // The buffer grows only as data arrives.
 	if err == nil && len(frame) < int(size) {
 		err = io.ErrUnexpectedEOF
 	}
 	if err != nil {
-		return wrong(err)
+		return fail(err)
 	}
 	number, resp, err := wire.DecodeResponse(req, frame)
-	if err == nil && number != l.number {
+	if err == nil && number != l.correlationID {
 		err = errors.New("the response has the correlation ID of another request")
 	}
 	if err != nil {
-		return wrong(err)
+		return fail(err)
 	}
 	return resp, nil
 }
 
-// plainly says in plain words why a broker cannot be asked.
-func plainly(err error) error {
+// explain replaces a network error with a plain description of why the broker cannot be queried.
+func explain(err error) error {
 	var timeout net.Error
 	var unknown *net.DNSError
 	switch {

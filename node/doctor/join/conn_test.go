@@ -19,17 +19,17 @@ import (
 	"odradek/node/runtime"
 )
 
-// ours runs a node, and returns its address.
-func ours(t *testing.T, users []*image.UserScramCredentialRecord, set ...string) string {
+// startNode starts an Odradek node and returns its address.
+func startNode(t *testing.T, users []*image.UserScramCredentialRecord, set ...string) string {
 	t.Helper()
 	withUsers := func(_ int, o *runtime.Options) { o.Users = users }
 	c := testcluster.InProcess(t, testcluster.Config{ClusterID: clusterID, Settings: set}, withUsers)
 	return c.Node(1).Address()
 }
 
-// A node of ours is asked as one of Kafka's.
+// Look queries an Odradek node in the same way as a Kafka broker.
 func TestLook(t *testing.T) {
-	at := ours(t, nil, "listeners=PLAINTEXT://127.0.0.1:0", "node.id=5", offsetsPartitions+"=7")
+	at := startNode(t, nil, "listeners=PLAINTEXT://127.0.0.1:0", "node.id=5", offsetsPartitions+"=7")
 	c := &Client{Timeout: time.Minute}
 	r, err := c.Look(t.Context(), at)
 	if err != nil {
@@ -46,14 +46,14 @@ func TestLook(t *testing.T) {
 	}
 }
 
-// TLS and a login are as clients have them; who lacks one hears what is wanted.
+// TLS and SASL are configured as for any client. If either is missing, the error names what is needed.
 func TestLookWithLogin(t *testing.T) {
 	user, err := security.ParseUser("SCRAM-SHA-256=[name=alice,password=secret,iterations=4096]", make([]byte, security.SaltBytes))
 	if err != nil {
 		t.Fatal(err)
 	}
 	a := testcerts.New(t)
-	at := ours(t, []*image.UserScramCredentialRecord{user}, "listeners=SASL_SSL://127.0.0.1:0",
+	at := startNode(t, []*image.UserScramCredentialRecord{user}, "listeners=SASL_SSL://127.0.0.1:0",
 		"sasl.enabled.mechanisms=SCRAM-SHA-256", "ssl.keystore.location="+a.Identity("node"))
 	file := filepath.Join(t.TempDir(), "client.properties")
 	text := "security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-256\nssl.truststore.location=" + a.Path("ca.pem") +
@@ -78,14 +78,14 @@ func TestLookWithLogin(t *testing.T) {
 		t.Error(err)
 	}
 	if err := look(Settings{File: file, Set: []string{"sasl.username=alice", "sasl.password=wrong"}}); !errors.Is(err, ErrLogin) {
-		t.Errorf("with another password: %v", err)
+		t.Errorf("with a wrong password: %v", err)
 	}
 	if err := look(Settings{}); err == nil || !strings.Contains(err.Error(), "TLS") {
 		t.Errorf("without TLS: %v", err)
 	}
 }
 
-// Settings that would protect nothing, or mean nothing here, are refused with their names.
+// Settings that would protect nothing, or that do not apply here, are rejected by name.
 func TestClientSettings(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "client.properties")
 	for text, want := range map[string]string{
@@ -109,8 +109,8 @@ func TestClientSettings(t *testing.T) {
 	}
 }
 
-// strange is somebody who is no broker: it takes connections, says something at once and no more.
-func strange(t *testing.T, says []byte) string {
+// fakeServer starts a server that is not a broker. It writes the greeting to each connection, and then stays silent.
+func fakeServer(t *testing.T, greeting []byte) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -123,27 +123,29 @@ func strange(t *testing.T, says []byte) string {
 			if err != nil {
 				return
 			}
-			_, _ = conn.Write(says)
+			_, _ = conn.Write(greeting)
 			t.Cleanup(func() { conn.Close() })
 		}
 	}()
 	return l.Addr().String()
 }
 
-// Who does not answer is given up and named, and no answer is taken at its word for its size.
-func TestStrangeAnswers(t *testing.T) {
+// A server that does not respond causes a timeout that names its address, and the size prefix of a response is not
+// trusted.
+func TestInvalidResponses(t *testing.T) {
 	c := &Client{Timeout: 200 * time.Millisecond}
 	for what, want := range map[string]string{"": "timed out waiting for a response",
 		"HTTP/1.1 400 Bad Request\r\n":                             "check that the address is a broker",
 		string(binary.BigEndian.AppendUint32(nil, 50<<20)) + "abc": "timed out waiting for a response",
 		"\x00\x00\x00\x02ab":                                       ""} {
-		at := strange(t, []byte(what))
+		at := fakeServer(t, []byte(what))
 		_, err := c.Look(t.Context(), at)
 		if err == nil || !strings.HasPrefix(err.Error(), at) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", what, err, want)
 		}
 	}
-	r := &Running{Brokers: []Broker{{ID: 1, Address: strange(t, nil)}, {ID: 2, Fenced: true, Address: strange(t, nil)}}}
+	r := &Running{Brokers: []Broker{{ID: 1, Address: fakeServer(t, nil)},
+		{ID: 2, Fenced: true, Address: fakeServer(t, nil)}}}
 	c.eachBroker(t.Context(), r)
 	if silent := slices.IndexFunc(r.Brokers, func(b Broker) bool {
 		return strings.Contains(b.Silent,
@@ -153,19 +155,19 @@ func TestStrangeAnswers(t *testing.T) {
 	}
 }
 
-// What is refused while a controller or a coordinator takes over is asked again; anything else is not.
-func TestRefusalsThatPass(t *testing.T) {
+// Errors that occur during a controller or coordinator failover are retried. Other errors are not.
+func TestRetriableErrors(t *testing.T) {
 	for code, want := range map[errcode.Code]int{errcode.NotLeaderOrFollower: 3, errcode.ClusterAuthorizationFailed: 1} {
-		asked := 0
-		l := &link{timeout: time.Minute}
-		err := l.patiently(func(l *link) error {
-			if asked++; asked == 3 {
+		attempts := 0
+		l := &brokerConn{timeout: time.Minute}
+		err := l.retry(func(l *brokerConn) error {
+			if attempts++; attempts == 3 {
 				return nil
 			}
-			return refused(l, "DescribeQuorum", int16(code), nil)
+			return responseError(l, "DescribeQuorum", int16(code), nil)
 		})
-		if asked != want || (err == nil) != (want == 3) {
-			t.Errorf("%v: asked %d times, %v", code, asked, err)
+		if attempts != want || (err == nil) != (want == 3) {
+			t.Errorf("%v: %d attempts, %v", code, attempts, err)
 		}
 	}
 }

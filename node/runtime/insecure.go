@@ -7,48 +7,49 @@ import (
 	"odradek/core/security"
 )
 
-// tellOpen warns of what protects less than its owner may think: listeners that strangers reach without a login, passwords that go over the wire as they are, and logins
-// that nobody has.
+// tellOpen warns about listeners that protect less than the operator may assume: those that accept remote connections
+// without authentication, those that receive passwords or tokens unencrypted, and SASL listeners without any user.
 func (g *guard) tellOpen(listeners []*protection, img *image.Image) {
-	var open, bare, nobody []string
+	var open, cleartext, noUsers []string
 	for _, by := range listeners {
-		l, p, outside := by.spec, by.spec.Protocol, by.remote()
+		l, p, remote := by.spec, by.spec.Protocol, by.remote()
 		switch {
 		case !p.SASL():
-			if outside && !by.wantsCertificates() {
+			if remote && !by.wantsCertificates() {
 				open = append(open, l.Name)
 			}
 			continue
 		case by.Logins.Issuer != nil:
-			if outside && !p.TLS() {
+			if remote && !p.TLS() {
 				g.log.Warn("tokens cross the network as they are: who sees one can log in with it", "listener", l.Name,
 					"hint", "map this listener to SASL_SSL in listener.security.protocol.map")
 			}
 			continue
 		case by.Logins.HasUsers():
-			if outside && !p.TLS() {
-				bare = append(bare, l.Name)
+			if remote && !p.TLS() {
+				cleartext = append(cleartext, l.Name)
 			}
 			continue
 		case by.Logins.Kerberos != nil:
 			continue
 		}
-		nobody = append(nobody, l.Name)
+		noUsers = append(noUsers, l.Name)
 	}
 	if len(open) > 0 && g.rights == nil {
 		g.log.Warn("whoever reaches this node may read and write everything", "listeners", strings.Join(open, ","),
 			"hint", "map these listeners to SASL_SSL or SSL in listener.security.protocol.map and set "+
 				"authorizer.class.name, or restrict access with a firewall")
 	}
-	if len(bare) > 0 {
-		g.log.Warn("passwords of PLAIN cross the network as they are", "listeners", strings.Join(bare, ","), "hint",
+	if len(cleartext) > 0 {
+		g.log.Warn("passwords of PLAIN cross the network as they are", "listeners", strings.Join(cleartext, ","),
+			"hint",
 			"map these listeners to SASL_SSL in listener.security.protocol.map")
 	}
 	for range img.ScramCredentials() {
 		return
 	}
-	if len(nobody) > 0 {
-		g.log.Warn("nobody can log in: there is no user yet", "listeners", strings.Join(nobody, ","),
+	if len(noUsers) > 0 {
+		g.log.Warn("nobody can log in: there is no user yet", "listeners", strings.Join(noUsers, ","),
 			"hint", "for a new cluster, start with odradek serve --add-scram '"+security.ScramSHA512+
 				"=[name=admin,password=…]'; for an existing cluster, run odradek user add through a listener without "+
 				"authentication")

@@ -10,12 +10,12 @@ import (
 	"odradek/core/image"
 )
 
-// A node says in one line what strangers may do, and says nothing where they may not.
-func TestOpenListenersAreTold(t *testing.T) {
+// A node logs one warning for an insecure listener, and none for a safe one.
+func TestInsecureListenerWarnings(t *testing.T) {
 	const plainUsers = `org.apache.kafka.common.security.plain.PlainLoginModule required username="a" password="b" user_a="b";`
 	for name, c := range map[string]struct {
 		set   []config.Entry
-		words []string // none: no line
+		words []string // empty if no warning is expected
 	}{
 		"loopback":      {[]config.Entry{{Key: "listeners", Value: "PLAINTEXT://127.0.0.1:9092"}}, nil},
 		"open":          {[]config.Entry{{Key: "listeners", Value: "PLAINTEXT://:9092"}}, []string{"read and write everything", "listeners=PLAINTEXT", "listener.security.protocol.map", "authorizer.class.name"}},
@@ -38,7 +38,7 @@ func TestOpenListenersAreTold(t *testing.T) {
 			}
 			for _, w := range c.words {
 				if !strings.Contains(out.String(), w) {
-					t.Errorf("no %q in %s", w, out.String())
+					t.Errorf("%q is missing from %s", w, out.String())
 				}
 			}
 		})

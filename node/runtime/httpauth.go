@@ -15,30 +15,32 @@ import (
 	"odradek/net/tcp/fair"
 )
 
-// visitors are those who log in beside Kafka's protocol, such as Prometheus, which does so with
-// each scrape.
-type visitors struct {
-	once    sync.Once
-	hashing *fair.Slots                          // a password takes some milliseconds of a core; by user name
-	known   *fair.Cache[[sha256.Size]byte, bool] // digests of names, passwords and their stored credentials
+// passwordVerifier verifies the passwords of clients outside the Kafka protocol. It caches the results, because
+// Prometheus authenticates on every scrape.
+type passwordVerifier struct {
+	once sync.Once
+	// Limits hashing by user name, because a hash takes milliseconds of CPU time.
+	hashing *fair.Slots
+	known   *fair.Cache[[sha256.Size]byte, bool] // digests of valid names, passwords and stored credentials
 }
 
 // hashers is how many passwords are verified at the same time.
 const hashers = 2
 
-// visitorsMax is how many are remembered.
-const visitorsMax = 10_000
+// maxCachedPasswords is the size of the cache.
+const maxCachedPasswords = 10_000
 
-// Errors of Visit.
+// Errors that Visit returns.
 var (
 	ErrVisitor = errors.New("invalid user name or password")
 	ErrMayNot  = errors.New("the user lacks DESCRIBE permission on the cluster; grant it with odradek acl add " +
 		"--allow NAME --operation describe --cluster")
 )
 
-// Visit returns an error unless the credentials belong to a user who may describe the cluster. Without a name, the
-// password is an OAuth token. It accepts what any listener of the node accepts. If clients use no SASL listener here,
-// as on a controller, the operator has chosen no mechanisms for them, and it also accepts SCRAM users.
+// Visit returns an error unless the credentials belong to a user who may describe the cluster. If user is empty, the
+// password is an OAuth token. Visit accepts the credentials that any listener of the node accepts. If the node has no
+// SASL listener for clients, as on a controller, the operator has chosen no mechanisms, and Visit also accepts SCRAM
+// users.
 func (n *Node) Visit(user string, password security.Secret, host string) error {
 	sasl, _ := n.Authenticates()
 	principal, groups, err := n.authenticate(n.guard.bound(), !sasl, user, password)
@@ -67,7 +69,7 @@ func (n *Node) Identify(user string, secret security.Secret) (access.Principal, 
 
 // Authenticates reports whether a broker listener currently uses SASL, and whether one requires client certificates.
 func (n *Node) Authenticates() (sasl, certificates bool) {
-	for _, p := range n.guard.listeners() { // any order: one is enough
+	for _, p := range n.guard.listeners() { // any order: one match is enough
 		if n.servesClients(p) {
 			sasl, certificates = sasl || p.spec.Protocol.SASL(), certificates || p.wantsCertificates()
 		}
@@ -87,7 +89,7 @@ func (n *Node) authenticate(listeners []*protection, anySCRAM bool, user string,
 	principal access.Principal, groups access.Groups, err error) {
 	if user == "" {
 		user, groups, err = bearer(listeners, secret)
-	} else if !n.knows(listeners, anySCRAM, user, secret) {
+	} else if !n.validPassword(listeners, anySCRAM, user, secret) {
 		err = ErrVisitor
 	}
 	if err != nil {
@@ -108,7 +110,7 @@ func (n *Node) ACLs() *access.Rules {
 	return nil
 }
 
-// bearer returns whose a token is.
+// bearer verifies a token, and returns its user and groups.
 func bearer(listeners []*protection, token security.Secret) (user string, groups access.Groups, err error) {
 	err = errors.New("invalid token")
 	for _, p := range listeners {
@@ -122,7 +124,7 @@ func bearer(listeners []*protection, token security.Secret) (user string, groups
 	return user, groups, err
 }
 
-func (n *Node) knows(listeners []*protection, anySCRAM bool, user string, password security.Secret) bool {
+func (n *Node) validPassword(listeners []*protection, anySCRAM bool, user string, password security.Secret) bool {
 	for _, p := range listeners {
 		if p.enables(security.Plain) && p.Logins.Fits(user, password) {
 			return true
@@ -130,27 +132,27 @@ func (n *Node) knows(listeners []*protection, anySCRAM bool, user string, passwo
 	}
 	for _, mechanism := range []string{security.ScramSHA256, security.ScramSHA512} {
 		enabled := anySCRAM || slices.ContainsFunc(listeners, func(p *protection) bool { return p.enables(mechanism) })
-		if of, ok := n.Image().ScramCredential(user, security.ScramNumber(mechanism)); ok && enabled &&
-			n.guard.visitors.fits(of, password) {
+		if credential, ok := n.Image().ScramCredential(user, security.ScramNumber(mechanism)); ok && enabled &&
+			n.guard.passwords.verify(credential, password) {
 			return true
 		}
 	}
 	return false
 }
 
-func (v *visitors) fits(of *image.UserScramCredentialRecord, password security.Secret) bool {
+func (v *passwordVerifier) verify(credential *image.UserScramCredentialRecord, password security.Secret) bool {
 	digest := sha256.New()
-	for _, part := range [][]byte{of.StoredKey, []byte(of.Name), {0}, []byte(password)} {
+	for _, part := range [][]byte{credential.StoredKey, []byte(credential.Name), {0}, []byte(password)} {
 		digest.Write(part)
 	}
 	key := [sha256.Size]byte(digest.Sum(nil))
 	v.once.Do(func() {
-		v.hashing, v.known = fair.NewSlots(hashers), fair.NewCache[[sha256.Size]byte, bool](visitorsMax)
+		v.hashing, v.known = fair.NewSlots(hashers), fair.NewCache[[sha256.Size]byte, bool](maxCachedPasswords)
 	})
 	if v.known.Get(key) {
 		return true
 	}
-	_ = v.hashing.Acquire(context.Background(), of.Name) // fails only if the context ends
-	defer v.hashing.Release(of.Name)
-	return v.known.Get(key) || security.Fits(of, password) && v.known.Put(of.Name, key, true, 1)
+	_ = v.hashing.Acquire(context.Background(), credential.Name) // Acquire fails only if the context is done.
+	defer v.hashing.Release(credential.Name)
+	return v.known.Get(key) || security.Fits(credential, password) && v.known.Put(credential.Name, key, true, 1)
 }

@@ -16,65 +16,67 @@ import (
 )
 
 const (
-	piecesOfRing = 16
-	pieceLeast   = 128 << 10
-	filesMost    = 1024 // a node that is started again and again leaves small ones
-	// leftFree is what a new piece leaves of the disk, at least: more than logs need to be taken.
-	leftFree   = 64 << 20
-	tryAgainIn = 10 * time.Second
+	piecesPerRing = 16
+	minPieceBytes = 128 << 10
+	maxFiles      = 1024 // A node in a crash loop leaves many small files.
+	// minFreeBytes is the free space that must remain after a new piece is allocated. It is more than a log directory
+	// needs to accept writes.
+	minFreeBytes  = 64 << 20
+	retryInterval = 10 * time.Second
 )
 
-var errScarce = errors.New("the disk is almost full, and the remaining space is reserved for topic data")
+var errLowSpace = errors.New("the disk is almost full, and the remaining space is reserved for topic data")
 
-// keeper is the goroutine that has the ring's files.
-type keeper struct {
+// ringManager is the goroutine that owns the ring's files. It prepares the next file, and compresses and deletes old
+// ones.
+type ringManager struct {
 	dir      string
 	fs       vfs.FS
 	lock     vfs.File
 	log      *slog.Logger
 	maxBytes int64
-	size     int64 // of an open file
-	last     int64 // number of a file
+	size     int64 // the size of an uncompressed file
+	last     int64 // the highest file number
 	inUse    []int64
 	failing  bool
 	sleep    func(time.Duration)
 
-	warned    bool        // the log says that recording has stopped
-	wasScarce bool        // at the last measurement of free space
-	handBack  atomic.Bool // the recorder is to end the piece that it writes, to free its space
+	warned   bool        // "recording has stopped" has been logged
+	wasLow   bool        // at the last measurement of free space
+	handBack atomic.Bool // asks the recorder to end its current piece, to free the space
 
 	stopping atomic.Bool
-	wanted   atomic.Bool // a file is asked for, or ready
-	asks     chan struct{}
+	wanted   atomic.Bool // a file has been requested, or is ready
+	requests chan struct{}
 	ready    chan *piece
 	done     chan *piece
 	ended    chan struct{}
 }
 
-// startKeeper has the first file ready when it returns, if there can be one.
-func startKeeper(o Options, log *slog.Logger) *keeper {
-	k := &keeper{dir: o.Dir, fs: osfs.New(o.Dir), log: log, maxBytes: o.MaxBytes, sleep: time.Sleep,
-		size: min(max(o.MaxBytes/piecesOfRing, pieceLeast), archive.PieceMost), asks: make(chan struct{}, 1),
+// startRingManager returns once the first file is ready, or could not be created.
+func startRingManager(o Options, log *slog.Logger) *ringManager {
+	k := &ringManager{dir: o.Dir, fs: osfs.New(o.Dir), log: log, maxBytes: o.MaxBytes, sleep: time.Sleep,
+		size: min(max(o.MaxBytes/piecesPerRing, minPieceBytes), archive.PieceMost), requests: make(chan struct{}, 1),
 		ready: make(chan *piece, 1), done: make(chan *piece, 4), ended: make(chan struct{})}
 	k.wanted.Store(true)
-	if k.own() == nil { // prepare reports an error
-		k.freeSpace() // the node may need it to start
+	if k.acquire() == nil { // prepare reports the error.
+		k.freeSpace() // The node may need the space to start.
 	}
 	k.prepare()
 	go k.run()
 	return k
 }
 
-// want asks for the next file.
-func (k *keeper) want() {
+// want requests the next file.
+func (k *ringManager) want() {
 	if !k.wanted.Load() {
 		k.wanted.Store(true)
-		k.asks <- struct{}{}
+		k.requests <- struct{}{}
 	}
 }
 
-// take returns the next file; nil: none is ready.
-func (k *keeper) take() *piece {
+// take returns the next file, or nil if none is ready.
+func (k *ringManager) take() *piece {
 	if k == nil || len(k.ready) == 0 {
 		return nil
 	}
@@ -82,24 +84,24 @@ func (k *keeper) take() *piece {
 	case p := <-k.ready:
 		k.wanted.Store(false)
 		return p
-	default: // freeSpace has taken it back
+	default: // freeSpace has reclaimed it.
 		return nil
 	}
 }
 
-func (k *keeper) stop() {
+func (k *ringManager) stop() {
 	k.stopping.Store(true)
 	close(k.done)
 	<-k.ended
 }
 
-func (k *keeper) run() {
+func (k *ringManager) run() {
 	defer close(k.ended)
-	again := time.NewTicker(tryAgainIn)
-	defer again.Stop()
+	retry := time.NewTicker(retryInterval)
+	defer retry.Stop()
 	space := time.NewTicker(spaceInterval)
 	defer space.Stop()
-	for k.tidy(); ; {
+	for k.compact(); ; {
 		select {
 		case p, open := <-k.done:
 			if !open {
@@ -107,14 +109,14 @@ func (k *keeper) run() {
 				return
 			}
 			k.finish(p)
-		case <-k.asks:
-			for len(k.done) > 0 { // so that no more than two are ever under way
+		case <-k.requests:
+			for len(k.done) > 0 { // Finish these first, so that at most two pieces are in use.
 				k.finish(<-k.done)
 			}
 			k.prepare()
 		case <-space.C:
 			k.watchSpace()
-		case <-again.C:
+		case <-retry.C:
 			if k.failing {
 				k.prepare()
 			}
@@ -122,7 +124,7 @@ func (k *keeper) run() {
 	}
 }
 
-func (k *keeper) end() {
+func (k *ringManager) end() {
 	if len(k.ready) > 0 {
 		k.finish(<-k.ready)
 	}
@@ -131,21 +133,21 @@ func (k *keeper) end() {
 	}
 }
 
-func (k *keeper) finish(p *piece) {
+func (k *ringManager) finish(p *piece) {
 	k.release(p)
 	if k.handBack.Load() {
 		k.freeSpace()
 	}
-	k.tidy()
+	k.compact()
 }
 
-func (k *keeper) release(p *piece) {
+func (k *ringManager) release(p *piece) {
 	_ = p.mapping.Unmap()
 	k.inUse = slices.DeleteFunc(k.inUse, func(n int64) bool { return n == p.file.Number })
 }
 
-// prepare makes the next file ready, and tells operators when that ceases or begins to go well.
-func (k *keeper) prepare() {
+// prepare creates the next file, and logs when that starts to fail or works again.
+func (k *ringManager) prepare() {
 	p, err := k.makePiece()
 	if err != nil {
 		k.fail(err)
@@ -160,13 +162,13 @@ func (k *keeper) prepare() {
 }
 
 // fail records that a file is wanted and none is ready, so that run retries.
-func (k *keeper) fail(err error) {
+func (k *ringManager) fail(err error) {
 	k.warn(err)
 	k.failing = true
 }
 
 // warn logs once per interruption that recording has stopped.
-func (k *keeper) warn(err error) {
+func (k *ringManager) warn(err error) {
 	if !k.warned {
 		k.log.Warn("nothing more is recorded, and the node goes on", "path", k.dir, "reason", err.Error(),
 			"what-to-do", "free space on the disk of the recording directory, or set recorder.path to another disk")
@@ -174,8 +176,8 @@ func (k *keeper) warn(err error) {
 	k.warned = true
 }
 
-// own makes the ring this node's.
-func (k *keeper) own() error {
+// acquire locks the ring's directory for this node.
+func (k *ringManager) acquire() error {
 	if err := os.MkdirAll(k.dir, 0o700); err != nil || k.lock != nil {
 		return err
 	}
@@ -194,11 +196,11 @@ func (k *keeper) own() error {
 	return err
 }
 
-func (k *keeper) makePiece() (*piece, error) {
-	if err := k.own(); err != nil {
+func (k *ringManager) makePiece() (*piece, error) {
+	if err := k.acquire(); err != nil {
 		return nil, err
 	}
-	if free, err := k.fs.Free(); err == nil && free < k.size+leftFree {
+	if free, err := k.fs.Free(); err == nil && free < k.size+minFreeBytes {
 		return nil, fmt.Errorf("the disk has only %d MiB free, which is reserved for topic data", free>>20)
 	}
 	k.last++
@@ -207,7 +209,7 @@ func (k *keeper) makePiece() (*piece, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = errors.Join(os.Chmod(filepath.Join(k.dir, p.file.Name()), 0o600), place(f, k.size))
+	err = errors.Join(os.Chmod(filepath.Join(k.dir, p.file.Name()), 0o600), allocate(f, k.size))
 	if err == nil {
 		p.mapping, err = osfs.MapUnsynced(f, k.size)
 	}
@@ -215,12 +217,13 @@ func (k *keeper) makePiece() (*piece, error) {
 		_ = k.fs.Remove(p.file.Name())
 		return nil, err
 	}
-	p.room, k.inUse = p.mapping.Bytes(), append(k.inUse, k.last)
+	p.buf, k.inUse = p.mapping.Bytes(), append(k.inUse, k.last)
 	return p, nil
 }
 
-// place gives a file its length and its place on the disk: a store to a page without one fails.
-func place(f vfs.File, size int64) error {
+// allocate sets a file's size and allocates its disk blocks, because a store to a mapped page without a block can
+// fault.
+func allocate(f vfs.File, size int64) error {
 	if a, ok := f.(vfs.Allocator); ok && a.Allocate(0, size) == nil {
 		return f.Truncate(size)
 	}
@@ -228,8 +231,8 @@ func place(f vfs.File, size int64) error {
 	return err
 }
 
-// tidy packs the pieces that are ended, those of earlier processes too, and removes the oldest.
-func (k *keeper) tidy() {
+// compact compresses the finished pieces, including those of earlier processes, and deletes the oldest.
+func (k *ringManager) compact() {
 	if k.lock == nil {
 		return
 	}
@@ -240,12 +243,12 @@ func (k *keeper) tidy() {
 		}
 	}
 	files, _ = archive.List(k.dir)
-	size := 3 * k.size // the open one, the next, and one that is being packed
+	size := 3 * k.size // the current piece, the next one, and one that is being compressed
 	for i, f := range slices.Backward(files) {
 		if slices.Contains(k.inUse, f.Number) {
 			continue
 		}
-		if size += f.Size; size > k.maxBytes || len(files)-i > filesMost {
+		if size += f.Size; size > k.maxBytes || len(files)-i > maxFiles {
 			_ = k.fs.Remove(f.Name())
 		}
 	}

@@ -12,8 +12,9 @@ import (
 	"odradek/net/secure"
 )
 
-// knowsItself works out who this node is for others, and refuses to start where the ACLs would have them refuse it: without that a quorum never forms, and nobody says why.
-func (g *guard) knowsItself(cfg *config.Node) error {
+// checkOwnPrincipal determines this node's principal on other nodes, and fails the start if their authorizer would deny
+// it. Otherwise the quorum would never form, with no message that explains why.
+func (g *guard) checkOwnPrincipal(cfg *config.Node) error {
 	if g.rights == nil {
 		return nil
 	}
@@ -29,23 +30,23 @@ func (g *guard) knowsItself(cfg *config.Node) error {
 		if p := g.listeners()[name]; p != nil && p.broken != nil {
 			continue
 		}
-		who, err := g.self(name)
+		principal, err := g.self(name)
 		if err != nil || name == "" {
 			return err
 		}
-		if slices.Contains(g.rights.SuperUsers, who) {
+		if slices.Contains(g.rights.SuperUsers, principal) {
 			continue
 		}
-		if who == access.Anonymous() {
+		if principal == access.Anonymous() {
 			err = fmt.Errorf("nodes connect to each other through listener %s, which has no authentication, so the "+
 				"authorizer cannot identify this node; enable SASL on it, or SSL with ssl.client.auth=required", name)
 		} else {
 			err = fmt.Errorf("this node authenticates as %s on listener %s of other nodes, which would deny its "+
-				"requests; add %s to super.users on every node", who, name, who)
+				"requests; add %s to super.users on every node", principal, name, principal)
 		}
-		// A single controller lets everybody in as long as no ACL is about the cluster. Several
-		// cannot: they do not know the ACLs before they have agreed on them. A node that is only a
-		// broker is judged by the controllers' super.users, which may be others than its own.
+		// With allow.everyone.if.no.acl.found, a single controller allows everyone as long as no ACL covers the
+		// cluster. Several controllers cannot, because they do not know the ACLs until they have formed a quorum. A
+		// broker-only node is authorized by the controllers' super.users, which may differ from its own.
 		if name == cfg.ControllersListener() && cfg.Controller && !(g.rights.Everyone && len(cfg.Quorum.Voters) == 1) {
 			return &config.KeyError{Key: "super.users", Err: err}
 		}
@@ -66,7 +67,7 @@ func (g *guard) checkAnonymous(p *protection) error {
 		"administrator; enable authentication or remove User:ANONYMOUS", p.spec.Name)}
 }
 
-// self is who this node is at a listener of others.
+// self returns the principal that this node has on a listener of other nodes.
 func (g *guard) self(listener string) (access.Principal, error) {
 	by := g.listeners()[listener]
 	switch own := g.own(listener); {
@@ -80,7 +81,7 @@ func (g *guard) self(listener string) (access.Principal, error) {
 	return secure.User(&tls.ConnectionState{PeerCertificates: []*x509.Certificate{by.TLS.Leaf()}}, by.Names)
 }
 
-// loopback reports whether a listener can be reached from this machine alone.
+// loopback reports whether a listener's host is reachable only from this machine.
 func loopback(host string) bool {
 	ip := net.ParseIP(host)
 	return host == "localhost" || ip != nil && ip.IsLoopback()

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// isHere reports whether a host is this machine, and no other one besides.
-func isHere(host string) bool {
+// isThisHost reports whether a host name refers only to this machine.
+func isThisHost(host string) bool {
 	if name, err := os.Hostname(); err == nil && strings.EqualFold(host, name) {
 		return true
 	}
@@ -21,22 +21,22 @@ func isHere(host string) bool {
 	if err != nil {
 		return false
 	}
-	here, err := net.InterfaceAddrs()
+	local, err := net.InterfaceAddrs()
 	if err != nil {
 		return false
 	}
-	return onlyHere(found, here)
+	return allLocal(found, local)
 }
 
-// onlyHere reports whether a name's addresses can all be those of one node on this machine. A name
-// for all controllers, such as a headless service, has this node's address among others.
-func onlyHere(found []netip.Addr, here []net.Addr) bool {
-	loopbacks := map[netip.Addr]bool{} // nodes that share a machine have one each
+// allLocal reports whether all addresses of a name can belong to one node on this machine. A name for all controllers,
+// such as a headless service, resolves to this node's address and to others.
+func allLocal(found []netip.Addr, local []net.Addr) bool {
+	loopbacks := map[netip.Addr]bool{} // Nodes that share a machine each have their own.
 	for _, ip := range found {
 		if ip = ip.Unmap(); ip.IsLoopback() && ip.Is4() {
 			loopbacks[ip] = true
 		}
-		if !ip.IsLoopback() && !slices.ContainsFunc(here, func(a net.Addr) bool {
+		if !ip.IsLoopback() && !slices.ContainsFunc(local, func(a net.Addr) bool {
 			n, ok := a.(*net.IPNet)
 			return ok && n.IP.Equal(ip.AsSlice())
 		}) {

@@ -1,7 +1,7 @@
 package metrics
 
-// upkeep tells of scrubs, of damage and what became of it, and of moves between directories.
-func (s *scrape) upkeep() {
+// maintenance exports the metrics of scrubbing, corruption and its repair, and replica moves between log directories.
+func (s *scrape) maintenance() {
 	u, damaged := &s.upkept, int64(0)
 	for id := range s.states { // any order: a sum
 		damaged += flag(s.states[id].Damaged)

@@ -17,24 +17,26 @@ import (
 	"odradek/net/tcp"
 )
 
-// Door is how a client within this process reaches the cluster: by a listener of this node, as any other client.
+// Door holds what a client inside this process needs to connect to the cluster. The client uses one of this node's
+// listeners, like any other client.
 type Door struct {
 	NodeID     int32
-	Address    string                // that the listener is bound to
-	Login      *security.Credentials // the node's own, of OwnDoor alone; nil: none
-	Mechanisms []string              // by which users log in; none: they need not
-	Issuer     *security.Issuer      // of the tokens that users may show; nil: none
-	ByLeaf     bool                  // who has no certificate is not let in
+	Address    string                // the address that the listener is bound to
+	Login      *security.Credentials // the node's own credentials, set only by OwnDoor; may be nil
+	Mechanisms []string              // the SASL mechanisms for users; empty without SASL
+	Issuer     *security.Issuer      // the issuer of users' OAuth tokens; may be nil
+	ByLeaf     bool                  // the listener requires a client certificate
 	Dial       func(ctx context.Context, address string) (net.Conn, error)
 }
 
-// OwnDoor is the listener of other brokers, with this node's login and certificate. ok is false for a node that is no broker, and for one that is alone and has no login where one is needed.
+// OwnDoor returns the inter-broker listener, with this node's credentials and certificate. ok is false if the node is
+// not a broker, or if it is a single node that lacks the credentials that the listener requires.
 func (n *Node) OwnDoor() (d Door, ok bool) {
-	if d, ok = n.door(n.cfg.InterBroker); !ok {
+	if d, ok = n.localListener(n.cfg.InterBroker); !ok {
 		return d, false
 	}
 	if d.Login = atOwnAddress(n.guard.own(n.cfg.InterBroker), d.Address); d.Login == nil {
-		d.Login = n.guard.alone
+		d.Login = n.guard.singleNodeLogin
 	}
 	if n.cfg.Protocol(n.cfg.InterBroker).SASL() && d.Login == nil {
 		return d, false
@@ -48,7 +50,8 @@ func (n *Node) OwnDoor() (d Door, ok bool) {
 	return d, true
 }
 
-// UsersDoor is a listener for people: one with logins if there is any, since who reaches another one without may not be meant to. The connection shows no certificate of this node.
+// UsersDoor returns a listener for connections on behalf of users. It prefers a SASL listener, because one without
+// authentication may not be meant for them. The connection does not present this node's certificate.
 func (n *Node) UsersDoor() (d Door, ok bool) {
 	rank := func(l config.Listener) int {
 		switch p := n.cfg.Protocol(l.Name); {
@@ -60,22 +63,22 @@ func (n *Node) UsersDoor() (d Door, ok bool) {
 		return 1
 	}
 	listeners := slices.DeleteFunc(slices.Clone(n.cfg.Listeners), func(l config.Listener) bool {
-		return n.guard.listeners()[l.Name] == nil // removed dynamically
+		return n.guard.listeners()[l.Name] == nil // The listener was removed dynamically.
 	})
 	slices.SortStableFunc(listeners, func(a, b config.Listener) int { return rank(a) - rank(b) })
 	if len(listeners) == 0 {
 		return d, false
 	}
-	d, ok = n.usersDoor(listeners[0].Name)
+	d, ok = n.userListener(listeners[0].Name)
 	d.ByLeaf = ok && rank(listeners[0]) == 2
 	return d, ok
 }
 
-// SASLDoors is UsersDoor for each listener with SASL. The inter-broker listener is last.
+// SASLDoors is like UsersDoor, but returns every SASL listener. The inter-broker listener is last.
 func (n *Node) SASLDoors() []Door {
 	var clients, brokers []Door
 	for _, l := range n.cfg.Listeners {
-		switch d, _ := n.usersDoor(l.Name); {
+		switch d, _ := n.userListener(l.Name); {
 		case len(d.Mechanisms) == 0:
 		case l.Name == n.cfg.InterBroker:
 			brokers = append(brokers, d)
@@ -86,8 +89,8 @@ func (n *Node) SASLDoors() []Door {
 	return append(clients, brokers...)
 }
 
-func (n *Node) usersDoor(name string) (d Door, ok bool) {
-	if d, ok = n.door(name); !ok {
+func (n *Node) userListener(name string) (d Door, ok bool) {
+	if d, ok = n.localListener(name); !ok {
 		return d, false
 	}
 	by := n.guard.listeners()[name]
@@ -97,16 +100,17 @@ func (n *Node) usersDoor(name string) (d Door, ok bool) {
 	if by != nil && by.TLS != nil {
 		plain := d.Dial
 		d.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-			nobody := by.TLS.Client("")
-			nobody.Certificates = nil
-			return n.overTLS(ctx, address, plain, nobody)
+			anonymous := by.TLS.Client("")
+			anonymous.Certificates = nil
+			return n.overTLS(ctx, address, plain, anonymous)
 		}
 	}
 	return d, true
 }
 
-// door finds where a listener is bound. This node's advertised address may not lead back to it, as behind a container's port: it is dialled where it is bound.
-func (n *Node) door(listener string) (Door, bool) {
+// localListener finds the address that a listener is bound to. The returned Dial substitutes it for the advertised
+// address, which may not lead back to this node, for example behind a container's port mapping.
+func (n *Node) localListener(listener string) (Door, bool) {
 	endpoints := n.Endpoints()
 	i := slices.IndexFunc(endpoints, func(e tcp.Endpoint) bool { return e.Listener == listener })
 	if i < 0 {
@@ -117,7 +121,7 @@ func (n *Node) door(listener string) (Door, bool) {
 		bound = net.JoinHostPort("127.0.0.1", port)
 	}
 	dial := tcp.Dial
-	if n.around.Bind != nil && n.around.Dial != nil { // an in-memory network knows only the configured address
+	if n.around.Bind != nil && n.around.Dial != nil { // An in-memory network knows only the configured address.
 		dial = n.around.Dial
 		for _, l := range n.cfg.Listeners {
 			if l.Name == listener {
@@ -125,37 +129,38 @@ func (n *Node) door(listener string) (Door, bool) {
 			}
 		}
 	}
-	var told string
+	var advertised string
 	for _, a := range n.cfg.Advertised {
 		if a.Name == listener {
-			told = net.JoinHostPort(a.Host, strconv.Itoa(int(a.Port)))
+			advertised = net.JoinHostPort(a.Host, strconv.Itoa(int(a.Port)))
 		}
 	}
 	return Door{NodeID: int32(n.cfg.NodeID), Address: bound, Dial: func(ctx context.Context, address string) (net.Conn, error) {
-		if address == told {
+		if address == advertised {
 			address = bound
 		}
 		return dial(ctx, address)
 	}}, true
 }
 
-// overTLS connects with a certificate that the truststore vouches for, or that is this node's own: that one needs no other's word.
+// overTLS connects with TLS. It accepts a server certificate that the truststore validates, or one of this node's own
+// certificates, which needs no CA.
 func (n *Node) overTLS(ctx context.Context, address string, dial func(context.Context, string) (net.Conn, error), by *tls.Config) (net.Conn, error) {
 	plain, err := dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
 	by.ServerName, _, _ = net.SplitHostPort(address)
-	vouched, anyName := by.VerifyConnection, by.InsecureSkipVerify
-	by.InsecureSkipVerify = true // verified below
+	verifyChain, anyName := by.VerifyConnection, by.InsecureSkipVerify
+	by.InsecureSkipVerify = true // VerifyConnection does the verification.
 	by.VerifyConnection = func(state tls.ConnectionState) error {
 		for _, l := range n.guard.listeners() {
 			if l.TLS != nil && l.TLS.Leaf() != nil && bytes.Equal(l.TLS.Leaf().Raw, state.PeerCertificates[0].Raw) {
 				return nil
 			}
 		}
-		if anyName && vouched != nil {
-			return vouched(state)
+		if anyName && verifyChain != nil {
+			return verifyChain(state)
 		}
 		return verify(state, by)
 	}
@@ -167,7 +172,7 @@ func (n *Node) overTLS(ctx context.Context, address string, dial func(context.Co
 	return conn, nil
 }
 
-// verify is what Go does by itself unless it is told not to.
+// verify performs the standard certificate verification that InsecureSkipVerify turns off.
 func verify(state tls.ConnectionState, by *tls.Config) error {
 	options := x509.VerifyOptions{Roots: by.RootCAs, DNSName: by.ServerName, Intermediates: x509.NewCertPool()}
 	for _, other := range state.PeerCertificates[1:] {
@@ -177,8 +182,9 @@ func verify(state tls.ConnectionState, by *tls.Config) error {
 	return err
 }
 
-// aloneLogin reads as whom a node without others would log in at a listener like its own. The node has no need to, but what runs beside it has. nil: nothing is said of that.
-func aloneLogin(cfg *config.Node, entries []config.Entry) *security.Credentials {
+// singleNodeCredentials returns the inter-broker credentials that are configured on a single-node cluster, or nil. The
+// node itself has no use for them, but the services in its process do.
+func singleNodeCredentials(cfg *config.Node, entries []config.Entry) *security.Credentials {
 	prefix := config.ListenerPrefix(cfg.InterBroker)
 	get := func(key string) (value string) {
 		for _, name := range []string{key, prefix + key} {
@@ -225,15 +231,16 @@ func aloneLogin(cfg *config.Node, entries []config.Entry) *security.Credentials 
 // Config returns the configuration that the node started with. You must not modify it.
 func (n *Node) Config() *config.Node { return n.cfg }
 
-// ErrNoOwnCredentials is the reason why a broker has no OwnDoor.
+// ErrNoOwnCredentials is the reason why OwnDoor fails on a broker.
 var ErrNoOwnCredentials = errors.New("the node has no SASL credentials of its own; set " +
 	"sasl.mechanism.inter.broker.protocol, and add the username and password of a super user to sasl.jaas.config")
 
-// CheckOwnDoor predicts whether a broker with this configuration has an OwnDoor.
+// CheckOwnDoor predicts whether OwnDoor succeeds on a broker with this configuration.
 func CheckOwnDoor(cfg *config.Node, entries []config.Entry) error {
 	listeners, err := security.Read(cfg, entries)
 	for _, l := range listeners {
-		if l.Name == cfg.InterBroker && l.Protocol.SASL() && l.Own == nil && aloneLogin(cfg, entries) == nil {
+		if l.Name == cfg.InterBroker && l.Protocol.SASL() && l.Own == nil &&
+			singleNodeCredentials(cfg, entries) == nil {
 			return ErrNoOwnCredentials
 		}
 	}

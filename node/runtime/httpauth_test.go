@@ -13,9 +13,8 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// Who looks at a node beside Kafka's protocol is a user with his password, and may describe the
-// cluster.
-func TestVisitors(t *testing.T) {
+// A client outside the Kafka protocol needs a valid password and DESCRIBE permission on the cluster.
+func TestVisit(t *testing.T) {
 	var users []*image.UserScramCredentialRecord
 	for _, name := range []string{"admin", "alice"} {
 		u, err := security.NewCredential(name, security.ScramSHA512, "pencil", []byte("salt"), security.IterationsMin)
@@ -56,15 +55,15 @@ func TestVisitors(t *testing.T) {
 }
 
 func TestOneUserDoesNotHoldUpThePasswordChecksOfAnother(t *testing.T) {
-	var v visitors
+	var v passwordVerifier
 	check := func(name string) bool {
 		u, err := security.NewCredential(name, security.ScramSHA256, "pencil", []byte("salt"), security.IterationsMin)
-		return err == nil && v.fits(u, "pencil")
+		return err == nil && v.verify(u, "pencil")
 	}
 	first := check("busy")
 	for v.hashing.TryAcquire("busy") {
 	}
-	if !first || !check("other") || !check("busy") { // the last one is in the cache
+	if !first || !check("other") || !check("busy") { // The last check hits the cache.
 		t.Error("a valid password is rejected")
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"odradek/node/settings"
 )
 
-// tellGiven says once what was given and does nothing, and what is legal and may lose data.
+// tellGiven logs the settings that have no effect, and the valid settings that risk data loss. It is called once at
+// startup.
 func tellGiven(log *slog.Logger, given *settings.Settings, cfg *config.Node) {
 	entries := given.Entries()
 	inert := config.Inert(entries)
@@ -19,8 +20,9 @@ func tellGiven(log *slog.Logger, given *settings.Settings, cfg *config.Node) {
 		log.Warn("configuration keys of security have no effect here: look whether the node is protected without them",
 			"keys", strings.Join(guards, ","))
 	}
-	if foreign := config.Foreign(entries); len(foreign) > 0 {
-		log.Warn("configuration keys that neither Kafka nor Odradek knows are passed over: plug-ins do not run here", "keys", strings.Join(foreign, ","))
+	if unknown := config.Foreign(entries); len(unknown) > 0 {
+		log.Warn("configuration keys that neither Kafka nor Odradek knows are passed over: plug-ins do not run here",
+			"keys", strings.Join(unknown, ","))
 	}
 	if len(given.Twice) > 0 {
 		log.Warn("configuration keys stand in the file twice, with two values: the last counts", "keys",

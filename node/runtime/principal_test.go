@@ -8,8 +8,8 @@ import (
 	"odradek/core/config"
 )
 
-// TestOpenController: with allow.everyone.if.no.acl.found a single controller knows nobody and lets
-// everybody in; several would refuse one another.
+// TestOpenController checks that with allow.everyone.if.no.acl.found, a single unauthenticated controller starts.
+// Several would deny each other's requests.
 func TestOpenController(t *testing.T) {
 	for _, c := range []struct {
 		voters, everyone string
@@ -27,18 +27,17 @@ func TestOpenController(t *testing.T) {
 		logs := new(logLines)
 		err = new(guard).read(cfg, entries, slog.New(slog.NewTextHandler(logs, nil)))
 		if (err == nil) != c.starts {
-			t.Errorf("controllers %s, everybody is let in: %s: %v", c.voters, c.everyone, err)
+			t.Errorf("voters %s, allow.everyone.if.no.acl.found=%s: %v", c.voters, c.everyone, err)
 		}
 		if c.starts && !strings.Contains(strings.Join(logs.with("WARN"), ""), "CLUSTER_ACTION") {
-			t.Error("nothing is said of ACLs to come")
+			t.Error("no warning about future ACLs")
 		}
 	}
 }
 
-// TestUnadvertisedListener: whoever advertises some of a broker's listeners hears what that means
-// for the others.
+// TestUnadvertisedListener checks the warning for a broker that advertises only some of its listeners.
 func TestUnadvertisedListener(t *testing.T) {
-	for voters, want := range map[string]int{"1@h:1": 0, "1@h:1,2@i:1,3@j:1": 1} { // any order: each by itself
+	for voters, want := range map[string]int{"1@h:1": 0, "1@h:1,2@i:1,3@j:1": 1} { // any order: independent
 		cfg, err := config.ParseNode([]config.Entry{{Key: "controller.quorum.voters", Value: voters},
 			{Key: "listeners", Value: "IN://:1,OUT://:2,CONTROLLER://:3"},
 			{Key: "controller.listener.names", Value: "CONTROLLER"},
@@ -49,7 +48,7 @@ func TestUnadvertisedListener(t *testing.T) {
 		}
 		logs := new(logLines)
 		(&Node{cfg: cfg, log: slog.New(slog.NewTextHandler(logs, nil))}).tellUnadvertised()
-		if said := logs.with("listener=OUT"); len(said) != want || len(logs.with("")) != want {
+		if output := logs.with("listener=OUT"); len(output) != want || len(logs.with("")) != want {
 			t.Errorf("controllers %s: %q", voters, logs.with(""))
 		}
 	}
