@@ -25,11 +25,11 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// cleans are the settings of a node that compacts whenever there is something to win.
-var cleans = []string{"log.cleaner.backoff.ms=100", "log.cleaner.min.cleanable.ratio=0.01"}
+// eagerCompaction are the settings of a node that compacts as soon as there is anything to remove.
+var eagerCompaction = []string{"log.cleaner.backoff.ms=100", "log.cleaner.min.cleanable.ratio=0.01"}
 
-// compacted waits until a node has compacted a partition of a topic up to an offset.
-func compacted(t *testing.T, n *node, topic string, upTo int64) {
+// awaitCompacted waits until a node has compacted a partition of a topic up to an offset.
+func awaitCompacted(t *testing.T, n *node, topic string, upTo int64) {
 	t.Helper()
 	line := regexp.MustCompile(`msg=compacted topic=` + regexp.QuoteMeta(topic) + ` partition=\d+ upTo=(\d+)`)
 	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
@@ -42,12 +42,13 @@ func compacted(t *testing.T, n *node, topic string, upTo int64) {
 	t.Fatalf("%s is not compacted up to %d", topic, upTo)
 }
 
-// TestOutsideStreamsTable: a table of Kafka Streams keeps its counts in a compacted changelog, and has them again after that was compacted, the node was killed and the local state is gone.
+// TestOutsideStreamsTable checks that a Kafka Streams table restores its counts from a compacted changelog, after the
+// node was killed and the local state deleted.
 func TestOutsideStreamsTable(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
 	table := javaProgram(t, "JavaTable")
-	n := start(t, cleans...)
+	n := start(t, eagerCompaction...)
 	c := client(t, n)
 	createTopic(t, c, "words", 1)
 	count := func(records int) string {
@@ -65,21 +66,22 @@ func TestOutsideStreamsTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		cmd := table.command(t, n.address, t.TempDir(), "words", strconv.Itoa(records))
-		var said bytes.Buffer
-		cmd.Stderr = &said
+		var output bytes.Buffer
+		cmd.Stderr = &output
 		out, err := cmd.Output()
 		if err != nil || string(out) != count(records) {
-			t.Fatalf("round %d: %v: the table has\n%s\nwant\n%s\n%s", round, err, out, count(records), tail(said.String(), 4000))
+			t.Fatalf("round %d: %v: the table has\n%s\nwant\n%s\n%s", round, err, out, count(records),
+				tail(output.String(), 4000))
 		}
 		if round == 0 {
-			compacted(t, n, "table-counts-changelog", 1000)
+			awaitCompacted(t, n, "table-counts-changelog", 1000)
 			n.kill()
 			n.run()
 		}
 	}
 }
 
-// connectWorker is a worker of Kafka Connect in distributed mode.
+// connectWorker is a Kafka Connect worker in distributed mode.
 type connectWorker struct {
 	t    *testing.T
 	cmd  *exec.Cmd
@@ -126,8 +128,8 @@ func (w *connectWorker) stop() {
 	}
 }
 
-// runs waits until a connector and its task run.
-func (w *connectWorker) runs(name string) {
+// awaitRunning waits until a connector and its task are running.
+func (w *connectWorker) awaitRunning(name string) {
 	w.t.Helper()
 	last := ""
 	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(200 * time.Millisecond) {
@@ -141,10 +143,10 @@ func (w *connectWorker) runs(name string) {
 			return
 		}
 	}
-	w.t.Fatalf("connector %s does not run: %s", name, last)
+	w.t.Fatalf("connector %s is not running: %s", name, last)
 }
 
-// configure puts a connector's configuration there.
+// configure creates or updates a connector.
 func (w *connectWorker) configure(name string, config map[string]string) {
 	w.t.Helper()
 	body, err := json.Marshal(config)
@@ -162,21 +164,22 @@ func (w *connectWorker) configure(name string, config map[string]string) {
 		if err != nil {
 			continue
 		}
-		said, _ := io.ReadAll(resp.Body)
+		output, _ := io.ReadAll(resp.Body)
 		resp.Body.Close()
-		if last = string(said); resp.StatusCode < 300 {
+		if last = string(output); resp.StatusCode < 300 {
 			return
 		}
 	}
-	w.t.Fatalf("connector %s is not taken: %s", name, last)
+	w.t.Fatalf("connector %s was rejected: %s", name, last)
 }
 
-// TestOutsideConnect: Kafka Connect in distributed mode keeps connectors, offsets and states in three compacted topics. After they were compacted, the node was killed and the worker began anew, it goes on
-// where it was: each line of a file arrives once in another.
+// TestOutsideConnect runs Kafka Connect in distributed mode, which stores its connectors, offsets and statuses in three
+// compacted topics. After a compaction, a kill of the node and a restart of the worker, Connect must resume, so that
+// each line of one file is copied to another exactly once.
 func TestOutsideConnect(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
-	n := start(t, cleans...)
+	n := start(t, eagerCompaction...)
 	dir := t.TempDir()
 	from, to := filepath.Join(dir, "from"), filepath.Join(dir, "to")
 	lines := 0
@@ -210,29 +213,29 @@ func TestOutsideConnect(t *testing.T) {
 	w := startConnect(t, n)
 	w.configure("source", map[string]string{"connector.class": "FileStreamSource", "tasks.max": "1", "file": from, "topic": "lines"})
 	w.configure("sink", map[string]string{"connector.class": "FileStreamSink", "tasks.max": "1", "file": to, "topics": "lines"})
-	w.runs("source")
-	w.runs("sink")
-	for range 8 { // an offset each time
+	w.awaitRunning("source")
+	w.awaitRunning("sink")
+	for range 8 { // each pass commits an offset
 		write(10)
 		arrived()
 	}
-	compacted(t, n, "connect-offset", 5)
+	awaitCompacted(t, n, "connect-offset", 5)
 	w.stop()
 	n.kill()
 	n.run()
 	write(50)
 	w = startConnect(t, n)
-	w.runs("source")
-	w.runs("sink")
+	w.awaitRunning("source")
+	w.awaitRunning("sink")
 	arrived()
 }
 
-// TestOutsideMirror copies a topic and the place of its group from one node to another by MirrorMaker: its connectors run in Kafka Connect, which keeps everything on the second one. After that was
-// killed, it goes on where it was.
+// TestOutsideMirror copies a topic and its group's offsets between two nodes with MirrorMaker 2. Its connectors run in
+// Kafka Connect, which stores its state on the target node. Mirroring must resume after that node is killed.
 func TestOutsideMirror(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
-	from, to := start(t), start(t, cleans...)
+	from, to := start(t), start(t, eagerCompaction...)
 	source := client(t, from, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	createTopic(t, source, "lines", 2, "retention.ms=-1")
 	ctx, lines := deadline(t, 5*time.Minute), 0
@@ -253,13 +256,13 @@ func TestOutsideMirror(t *testing.T) {
 		for next[0]+next[1] < 2*lines+1 {
 			fetches := target.PollFetches(ctx)
 			if ctx.Err() != nil {
-				t.Fatalf("%d lines were written; the next that are to arrive are %v", lines, next)
+				t.Fatalf("%d lines were written; the next expected are %v", lines, next)
 			}
 			fetches.EachRecord(func(r *kgo.Record) {
-				if got, _ := strconv.Atoi(string(r.Value)); got == next[r.Partition] { // one that is there again is as promised
+				if got, _ := strconv.Atoi(string(r.Value)); got == next[r.Partition] { // duplicates are allowed
 					next[r.Partition] += 2
 				} else if got > next[r.Partition] {
-					t.Fatalf("partition %d goes on with line %d, not %d", r.Partition, got, next[r.Partition])
+					t.Fatalf("partition %d continues with line %d, want %d", r.Partition, got, next[r.Partition])
 				}
 			})
 		}
@@ -273,12 +276,12 @@ func TestOutsideMirror(t *testing.T) {
 		c := maps.Clone(clusters)
 		c["connector.class"] = "org.apache.kafka.connect.mirror." + class
 		w.configure(name, c)
-		w.runs(name)
+		w.awaitRunning(name)
 	}
 	write(100)
-	var place kadm.Offsets
-	place.AddOffset("lines", 0, 20, -1)
-	if err := kadm.NewClient(source).CommitAllOffsets(ctx, "readers", place); err != nil {
+	var position kadm.Offsets
+	position.AddOffset("lines", 0, 20, -1)
+	if err := kadm.NewClient(source).CommitAllOffsets(ctx, "readers", position); err != nil {
 		t.Fatal(err)
 	}
 	w := startConnect(t, to)
@@ -297,13 +300,13 @@ func TestOutsideMirror(t *testing.T) {
 	}
 	config, err := kadm.NewClient(target).DescribeTopicConfigs(ctx, "west.lines")
 	if err != nil || !slices.ContainsFunc(config[0].Configs, func(c kadm.Config) bool { return c.Key == "retention.ms" && c.MaybeValue() == "-1" }) {
-		t.Errorf("the copy is not configured as the topic is: %v %v", config, err)
+		t.Errorf("the mirrored topic lacks the source's config: %v %v", config, err)
 	}
 	w.stop()
 	to.kill()
 	to.run()
 	write(100)
 	w = startConnect(t, to)
-	w.runs("mirror")
+	w.awaitRunning("mirror")
 	arrived()
 }

@@ -17,7 +17,8 @@ import (
 	"odradek/internal/e2e/browser"
 )
 
-// TestConsole looks into a node of ours and into Apache Kafka with a browser, by keyboard alone: finds a record, sends it again, moves a group back, follows a topic.
+// TestConsole uses the console in a browser, with only the keyboard, against Odradek and against Apache Kafka. It finds
+// a record, resends it, resets a group and follows a topic live.
 func TestConsole(t *testing.T) {
 	t.Parallel()
 	needBrowser(t)
@@ -36,14 +37,14 @@ func TestConsole(t *testing.T) {
 	})
 }
 
-// consoleFor runs odradek console, and returns where it serves.
+// consoleFor starts odradek console, and returns its URL.
 func consoleFor(t *testing.T, bootstrap string) string {
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(path, "console", "--bootstrap", bootstrap, "--listen", "127.0.0.1:0")
-	said, err := cmd.StderrPipe()
+	result, err := cmd.StderrPipe()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +52,7 @@ func consoleFor(t *testing.T, bootstrap string) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	line, err := bufio.NewReader(said).ReadString('\n')
+	line, err := bufio.NewReader(result).ReadString('\n')
 	at := regexp.MustCompile(`http://\S+`).FindString(line)
 	if at == "" {
 		t.Fatalf("%q, %v", line, err)
@@ -59,46 +60,46 @@ func consoleFor(t *testing.T, bootstrap string) string {
 	return at
 }
 
-// hands are on a keyboard.
-type hands struct {
+// keyboard operates a browser page with key presses only.
+type keyboard struct {
 	t   *testing.T
 	ctx context.Context
 	*browser.Page
 }
 
-func (h *hands) must(err error) {
+func (h *keyboard) must(err error) {
 	h.t.Helper()
 	if err != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second) // the browser may have been killed
 		defer cancel()
-		said, _ := h.Ask(ctx, "location.href + ' ' + document.body.innerText")
-		h.t.Fatalf("%v\n%s", err, said)
+		result, _ := h.Eval(ctx, "location.href + ' ' + document.body.innerText")
+		h.t.Fatalf("%v\n%s", err, result)
 	}
 }
 
-// to presses Tab until the field or link of that name has the focus.
-func (h *hands) to(name string) {
+// tabTo presses Tab until the field or link with the given name has the focus.
+func (h *keyboard) tabTo(name string) {
 	h.t.Helper()
 	const focused = `(() => { const e = document.activeElement; return ((e.labels && e.labels[0] ? e.labels[0].innerText : "") + " " + e.innerText + " " + (e.ariaLabel || "")).trim(); })()`
 	for range 300 {
 		h.must(h.Press(h.ctx, "Tab"))
-		said, err := h.Ask(h.ctx, focused)
+		result, err := h.Eval(h.ctx, focused)
 		h.must(err)
-		if strings.HasPrefix(said, `"`+name) {
+		if strings.HasPrefix(result, `"`+name) {
 			return
 		}
 	}
-	h.must(fmt.Errorf("nothing called %q can be reached by keyboard", name))
+	h.must(fmt.Errorf("no element named %q is reachable by keyboard", name))
 }
 
-// enter presses Enter, and waits for the page that it leads to and for what that says.
-func (h *hands) enter(want string) {
+// enter presses Enter, and waits for the next page to load and show want.
+func (h *keyboard) enter(want string) {
 	h.t.Helper()
-	h.must(h.Loading(h.ctx, func() error { return h.Press(h.ctx, "Enter") }))
-	h.sees(want)
+	h.must(h.Navigate(h.ctx, func() error { return h.Press(h.ctx, "Enter") }))
+	h.awaitText(want)
 }
 
-func (h *hands) sees(want string) {
+func (h *keyboard) awaitText(want string) {
 	h.t.Helper()
 	h.must(h.Until(h.ctx, "document.body.innerText.includes("+strconv.Quote(want)+")"))
 }
@@ -124,9 +125,9 @@ func byKeyboard(t *testing.T, bootstrap, console string) {
 			t.Fatal(err)
 		}
 	}
-	began := time.Now().Add(-time.Hour)
+	start := time.Now().Add(-time.Hour)
 	for i := range 30 {
-		send(fmt.Sprintf(`{"customer":{"id":%d}}`, i), began.Add(time.Duration(i)*time.Minute))
+		send(fmt.Sprintf(`{"customer":{"id":%d}}`, i), start.Add(time.Duration(i)*time.Minute))
 	}
 	if err := client.Admin().AlterGroupOffsets(ctx, "billing", clientlib.CommitOffset{TopicPartition: clientlib.TopicPartition{Topic: "payments", Partition: 1}, Offset: 20, LeaderEpoch: -1}); err != nil {
 		t.Fatal(err)
@@ -137,114 +138,114 @@ func byKeyboard(t *testing.T, bootstrap, console string) {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	h := &hands{t, ctx, p}
+	h := &keyboard{t, ctx, p}
 	h.must(p.Visit(ctx, console))
-	h.sees("Brokers")
-	h.sees("Records in")
+	h.awaitText("Brokers")
+	h.awaitText("Records in")
 	h.must(p.Press(ctx, "/"))
 	h.must(p.Type(ctx, "payments"))
 	h.enter("Topic payments")
-	h.to("Messages")
+	h.tabTo("Messages")
 	h.enter("Scanned 30 records")
-	h.to("Filter")
+	h.tabTo("Filter")
 	h.must(p.Type(ctx, "$.customer.id = 7"))
 	h.enter(`{"customer":{"id":7}}`)
-	h.to("Search")
+	h.tabTo("Search")
 	h.must(p.Press(ctx, "ArrowDown"))
-	if at, _ := p.Ask(ctx, "document.activeElement.innerText"); at != `"7"` {
-		t.Errorf("the arrow key leads to %s", at)
+	if at, _ := p.Eval(ctx, "document.activeElement.innerText"); at != `"7"` {
+		t.Errorf("the arrow key moved the focus to %s", at)
 	}
-	if said, _ := p.Ask(ctx, "document.querySelectorAll('.messages tbody tr').length"); said != "1" {
-		t.Errorf("%s records are found", said)
+	if result, _ := p.Eval(ctx, "document.querySelectorAll('.messages tbody tr').length"); result != "1" {
+		t.Errorf("the search found %s records, want 1", result)
 	}
-	_, err = p.Ask(ctx, "document.querySelector('.messages tbody a').focus()")
+	_, err = p.Eval(ctx, "document.querySelector('.messages tbody a').focus()")
 	h.must(err)
 	h.enter("Record 7 of payments")
-	h.to("Resend")
+	h.tabTo("Resend")
 	h.enter("Produce")
-	h.to("Send")
+	h.tabTo("Send")
 	h.enter("The record was produced.")
 
 	messages := func() {
 		h.must(p.Press(ctx, "/"))
 		h.must(p.Type(ctx, "payments"))
 		h.enter("Topic payments")
-		h.to("Messages")
+		h.tabTo("Messages")
 		h.enter("Scanned 31 records")
 	}
 	messages()
-	h.to("Filter")
-	h.must(p.Type(ctx, `of {"customer":{"id":9}}`)) // only a key has it
+	h.tabTo("Filter")
+	h.must(p.Type(ctx, `of {"customer":{"id":9}}`)) // this text occurs only in a key
 	h.enter(`of {"customer":{"id":9}}`)
 	messages()
-	h.to("Show")
+	h.tabTo("Show")
 	for range 3 {
 		h.must(p.Press(ctx, "ArrowDown"))
 	}
-	h.to("Offset or time")
+	h.tabTo("Offset or time")
 	h.must(p.Type(ctx, "-32m"))
-	h.enter("Scanned 2 records") // the last of the first thirty, and the one that was sent again
+	h.enter("Scanned 2 records") // the last of the first thirty, and the resent one
 
 	h.must(p.Press(ctx, "/"))
 	h.must(p.Type(ctx, "billing"))
 	h.enter("Group billing")
-	h.to("Reset offsets")
+	h.tabTo("Reset offsets")
 	h.must(p.Press(ctx, "Enter"))
-	h.to("Preview")
+	h.tabTo("Preview")
 	h.enter("rereads 20 records")
-	h.to("Reset offsets")
+	h.tabTo("Reset offsets")
 	h.enter("The group's offsets were reset.")
 
 	h.must(p.Visit(ctx, console+"/topics"))
-	h.to("Create a topic")
+	h.tabTo("Create a topic")
 	h.must(p.Press(ctx, "Enter"))
-	h.to("Name")
+	h.tabTo("Name")
 	h.must(p.Type(ctx, "refunds"))
-	h.to("Replication factor")
+	h.tabTo("Replication factor")
 	h.must(p.Type(ctx, "1"))
 	h.enter("The topic was created.")
-	h.to("retention.ms") // a row of the table leads to its value
+	h.tabTo("retention.ms") // a row of the table links to its editor
 	h.enter("Edit configuration")
 	h.must(p.Until(ctx, `document.activeElement.name == "value"`))
-	_, err = p.Ask(ctx, "document.activeElement.select()")
+	_, err = p.Eval(ctx, "document.activeElement.select()")
 	h.must(err)
 	h.must(p.Type(ctx, "7d"))
 	h.enter("7 days")
-	h.to("Delete topic") // before all that is long
+	h.tabTo("Delete topic") // it comes before the long tables
 	h.must(p.Press(ctx, "Enter"))
-	h.to("Type the topic name")
+	h.tabTo("Type the topic name")
 	h.must(p.Type(ctx, "refunds"))
 	h.enter("Deleted successfully.")
 
-	h.doubtful(bootstrap, console)
-	h.line(console)
-	h.narrow(console)
+	h.checkOpenTransaction(bootstrap, console)
+	h.checkTimeline(console)
+	h.checkNarrowScreen(console)
 
 	h.must(p.Visit(ctx, console+"/messages?topic=payments&live=1"))
 	send("news", time.Now())
-	h.sees("news")
+	h.awaitText("news")
 	h.must(p.Close())
 	for _, e := range p.Errors {
-		t.Errorf("an error in the browser: %s", e)
+		t.Errorf("browser error: %s", e)
 	}
 	for _, to := range p.Requests {
 		if !strings.HasPrefix(to, console) && to != "about:blank" {
-			t.Errorf("a request elsewhere: %s", to)
+			t.Errorf("request to another origin: %s", to)
 		}
 	}
 }
 
-// line goes through the time line: it is one stop on the way to the records, and the arrow keys lead along it.
-func (h *hands) line(console string) {
+// checkTimeline checks that the timeline is a single tab stop, and that the arrow keys move along it.
+func (h *keyboard) checkTimeline(console string) {
 	h.t.Helper()
-	// The console omits the time line if the brokers need more than 400 ms for it.
+	// The console omits the timeline if the brokers need more than 400 ms for it.
 	need.Eventually(h.t, "the page has a time line", func() bool {
 		h.must(h.Visit(h.ctx, console+"/messages?topic=payments"))
-		found, err := h.Ask(h.ctx, `document.querySelector(".line a") !== null`)
+		found, err := h.Eval(h.ctx, `document.querySelector(".line a") !== null`)
 		h.must(err)
 		return found == "true"
 	})
-	h.to("Search")
+	h.tabTo("Search")
 	const bar = `[...document.querySelectorAll(".line a")].indexOf(document.activeElement)`
 	h.must(h.Press(h.ctx, "Tab"))
 	h.must(h.Until(h.ctx, bar+" == 0"))
@@ -255,24 +256,24 @@ func (h *hands) line(console string) {
 	h.must(h.Until(h.ctx, bar+" == -1"))
 }
 
-// narrow looks at the pages as on a phone: nothing lies beyond the edge.
-func (h *hands) narrow(console string) {
+// checkNarrowScreen checks that no page overflows on a phone screen.
+func (h *keyboard) checkNarrowScreen(console string) {
 	h.t.Helper()
-	h.must(h.Look(h.ctx, 390, 844, false))
+	h.must(h.Emulate(h.ctx, 390, 844, false))
 	for _, path := range []string{"/", "/topics", "/topic?name=payments", "/messages?topic=payments", "/record?topic=payments&partition=1&offset=7&filter=of", "/groups",
 		"/group?id=billing", "/reset?id=billing&to=earliest", "/cluster", "/cluster?broker=1", "/transactions"} {
 		h.must(h.Visit(h.ctx, console+path))
-		said, err := h.Ask(h.ctx, browser.Wide)
+		result, err := h.Eval(h.ctx, browser.FindOverflow)
 		h.must(err)
-		if said != `""` {
-			h.t.Errorf("%s: %s", path, said)
+		if result != `""` {
+			h.t.Errorf("%s: %s", path, result)
 		}
 	}
-	h.must(h.Look(h.ctx, 1280, 800, false))
+	h.must(h.Emulate(h.ctx, 1280, 800, false))
 }
 
-// doubtful finds out why a consumer of what is committed gets no more.
-func (h *hands) doubtful(bootstrap, console string) {
+// checkOpenTransaction uses the console to find the transaction that blocks a read_committed consumer.
+func (h *keyboard) checkOpenTransaction(bootstrap, console string) {
 	h.t.Helper()
 	client, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap})
 	h.must(err)
@@ -285,20 +286,20 @@ func (h *hands) doubtful(bootstrap, console string) {
 		Value: []byte("in doubt")}, nil))
 	h.must(producer.Flush(h.ctx))
 	h.must(h.Visit(h.ctx, console))
-	h.to("Transactions")
+	h.tabTo("Transactions")
 	h.enter("ledger-writer")
-	h.sees("Ongoing")
+	h.awaitText("Ongoing")
 	h.must(txn.Abort(h.ctx))
 	h.must(h.Visit(h.ctx, console+"/messages?topic=payments"))
-	h.sees("in doubt")
-	h.to("Committed only")
+	h.awaitText("in doubt")
+	h.tabTo("Committed only")
 	h.must(h.Press(h.ctx, " "))
 	h.must(h.Press(h.ctx, "Tab"))
 	h.enter("Scanned")
 	h.must(h.Until(h.ctx, `!document.body.innerText.includes("in doubt")`))
 }
 
-// TestConsoleOfDeadNode: a page that is left open never looks better than the cluster.
+// TestConsoleOfDeadNode checks that an open page stops showing a healthy cluster when its node dies.
 func TestConsoleOfDeadNode(t *testing.T) {
 	t.Parallel()
 	needBrowser(t)
@@ -310,9 +311,9 @@ func TestConsoleOfDeadNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	h := &hands{t, ctx, p}
+	h := &keyboard{t, ctx, p}
 	h.must(p.Visit(ctx, "http://"+n.admin))
-	h.sees("The cluster is healthy")
+	h.awaitText("The cluster is healthy")
 	n.kill()
-	h.sees("Refresh failed")
+	h.awaitText("Refresh failed")
 }

@@ -10,12 +10,12 @@ const markup = `"'></textarea><img src=x onerror=alert(1)>`
 
 // submit fills in the form that has a button with the given text or label, and presses that button. fields are names
 // and values. A value selects the checkbox that has it.
-func (h *hands) submit(button string, fields ...string) {
+func (h *keyboard) submit(button string, fields ...string) {
 	h.t.Helper()
 	arguments, err := json.Marshal(append([]string{button}, fields...))
 	h.must(err)
-	h.must(h.Loading(h.ctx, func() error {
-		_, err := h.Ask(h.ctx, `((text, ...fields) => {
+	h.must(h.Navigate(h.ctx, func() error {
+		_, err := h.Eval(h.ctx, `((text, ...fields) => {
 			const button = [...document.querySelectorAll("main button")]
 				.find((b) => b.textContent === text || b.ariaLabel === text);
 			button.closest("details")?.setAttribute("open", "");
@@ -32,7 +32,7 @@ func (h *hands) submit(button string, fields ...string) {
 }
 
 // shows checks that the page has the texts, that no user text has become an element, and that the page fits the screen.
-func (h *hands) shows(name string, texts ...string) {
+func (h *keyboard) shows(name string, texts ...string) {
 	h.t.Helper()
 	for _, text := range texts {
 		quoted, err := json.Marshal(text)
@@ -44,9 +44,9 @@ func (h *hands) shows(name string, texts ...string) {
 }
 
 // holds fails at once unless an expression is true on the page that has loaded.
-func (h *hands) holds(expression string) {
+func (h *keyboard) holds(expression string) {
 	h.t.Helper()
-	result, err := h.Ask(h.ctx, expression)
+	result, err := h.Eval(h.ctx, expression)
 	if h.must(err); result != "true" {
 		h.must(fmt.Errorf("%s is %s", expression, result))
 	}

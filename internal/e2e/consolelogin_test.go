@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// TestConsoleLogin: at a node with TLS, logins and ACLs, its console takes the users of the cluster, and shows each what that one may see. The node itself asks for the lag of groups as who it is.
+// TestConsoleLogin checks that the console of a node with TLS, SASL and ACLs accepts the cluster's users, and shows
+// each only what they may see. The node collects consumer lag with its own identity.
 func TestConsoleLogin(t *testing.T) {
 	t.Parallel()
 	s := startSecured(t)
@@ -32,17 +33,17 @@ func TestConsoleLogin(t *testing.T) {
 	}
 	const topic = `href="/topic?name=t"`
 	if page := as("alice", alicesPassword, "SCRAM-SHA-512"); !strings.Contains(page, topic) {
-		t.Errorf("alice does not see her topic:\n%s", page)
+		t.Errorf("alice's topic is missing:\n%s", page)
 	}
 	if page := as("mallory", "m", "PLAIN"); strings.Contains(page, topic) || !strings.Contains(page, "No topics") {
-		t.Errorf("mallory sees what she may not:\n%s", page)
+		t.Errorf("mallory sees a topic without permission:\n%s", page)
 	}
 	if page := as("alice", "guess", "SCRAM-SHA-512"); !strings.Contains(page, "Incorrect user name or password") {
 		t.Errorf("a wrong password:\n%s", page)
 	}
 	s.odradek(t, "consume", "t", "--group", "g")
 	s.odradek(t, "group", "reset-offsets", "g", "--topic", "t", "--to-earliest", "--execute")
-	until(t, "the lag of the group is told", func() bool {
+	until(t, "the group's lag is exported", func() bool {
 		return s.scrape("/metrics/detail").matching("kafka_consumergroup_lag{consumergroup=g,topic=t}") == 1
 	})
 }

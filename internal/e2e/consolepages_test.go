@@ -22,7 +22,7 @@ import (
 
 // tour is one browser that visits the console of one secured node with backup and a schema registry.
 type tour struct {
-	*hands
+	*keyboard
 	node   *node
 	store  string
 	count  int // of the generated topics, and of the generated ACLs
@@ -42,7 +42,7 @@ func TestConsolePages(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer page.Close()
-	c := startTour(&hands{t, ctx, page})
+	c := startTour(&keyboard{t, ctx, page})
 	c.signIn("admin", "admin", "PLAIN")
 	c.users()
 	c.acls()
@@ -64,8 +64,8 @@ func TestConsolePages(t *testing.T) {
 	}
 }
 
-func startTour(h *hands) *tour {
-	c := &tour{hands: h, store: h.t.TempDir(), count: need.Count(101, 1000)}
+func startTour(h *keyboard) *tour {
+	c := &tour{keyboard: h, store: h.t.TempDir(), count: need.Count(101, 1000)}
 	c.node = start(h.t, "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "cluster.name=shop-prod",
 		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", "sasl.mechanism.inter.broker.protocol=PLAIN",
 		`sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" `+
@@ -121,7 +121,7 @@ const (
 
 func (c *tour) users() {
 	c.shows("topics", "page 1 of")
-	c.to("Security")
+	c.tabTo("Security")
 	c.enter("Create a user")
 	c.submit("Create", "name", markedUser, "password", "pw"+markup, "repeated", "other")
 	c.shows("users-rejected", "the two passwords differ")
@@ -143,7 +143,7 @@ func (c *tour) users() {
 func (c *tour) acls() {
 	c.open("/acls")
 	c.shows("acls", "page 1 of")
-	c.to("Next")
+	c.tabTo("Next")
 	c.enter("page 2 of")
 	c.submit("Create", "principal", "Group:"+markedGroup, "host", markup, "type", "GROUP", "name", markup,
 		"operation", "READ")
@@ -172,7 +172,7 @@ func (c *tour) quotas() {
 	c.submit("Save", "user", markedUser, "client-id", markup, "produce", markup, "consume", "1Gi")
 	c.shows("quota-rejected", "No quota was set: invalid produce rate")
 	c.submit("Save", "produce", "10MB/s", "request", "50%")
-	c.to("user=")
+	c.tabTo("user=")
 	c.enter("Quotas of user=" + markedUser + ",client-id=" + markup)
 	c.shows("quota", "10 MiB/s", "1.0 GiB/s")
 	c.submit("Remove Fetch rate")
@@ -193,14 +193,14 @@ func (c *tour) schemas() {
 			fields + `]}`
 	}
 	c.open("/schemas")
-	c.to("Register a schema")
+	c.tabTo("Register a schema")
 	c.enter("Definition")
 	c.submit("Check compatibility", "subject", markup, "schema", markup, "references", markup)
 	c.shows("schema-rejected", "invalid reference")
 	c.submit("Check compatibility", "schema", order(""), "references", "")
 	c.shows("schema-new", "The subject is new")
 	c.submit("Register")
-	c.to("New version")
+	c.tabTo("New version")
 	c.enter("Definition")
 	c.submit("Check compatibility", "schema", order(`,{"name":"note","type":"string"}`))
 	c.shows("schema-incompatible", "Not compatible at the level BACKWARD", "READER_FIELD_MISSING_DEFAULT_VALUE")
@@ -272,7 +272,7 @@ func (c *tour) reloadUntil(text, path string, query ...string) {
 	c.t.Helper()
 	need.Eventually(c.t, path+" shows "+text, func() bool {
 		c.open(path, query...)
-		found, err := c.Ask(c.ctx, fmt.Sprintf(`document.body.innerText.replace(/\s+/g, " ").includes(%q)`, text))
+		found, err := c.Eval(c.ctx, fmt.Sprintf(`document.body.innerText.replace(/\s+/g, " ").includes(%q)`, text))
 		return err == nil && found == "true"
 	})
 }

@@ -17,7 +17,7 @@ import (
 	"odradek/internal/testcerts"
 )
 
-// fetchPage returns the status and the text of a page; headers are names and values in turn.
+// fetchPage returns the status and body of a page. headers holds name and value pairs.
 func fetchPage(t *testing.T, c *http.Client, address string, headers ...string) (int, string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address, nil)
@@ -36,11 +36,12 @@ func fetchPage(t *testing.T, c *http.Client, address string, headers ...string) 
 	return resp.StatusCode, string(text)
 }
 
-// People log in to the console at the provider, see what they may, and stay while tokens expire.
+// Users sign in to the console through the identity provider, see only what they may, and stay signed in while their
+// tokens are renewed.
 func TestConsoleByProvider(t *testing.T) {
 	t.Parallel()
 	p := startProvider(t, tokenLife)
-	n := startTrusting(t, p, "1", "console.oidc.client.id="+idp.ConsoleID, "super.users=User:admin",
+	n := startOAuthNode(t, p, "1", "console.oidc.client.id="+idp.ConsoleID, "super.users=User:admin",
 		"console.oidc.scope=openid offline_access", "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer")
 	admin, home := client(t, n, franzLogin(p, "admin")), "http://"+n.admin
 	createTopic(t, admin, "hers", 1)
@@ -49,14 +50,14 @@ func TestConsoleByProvider(t *testing.T) {
 		t.Fatal(err)
 	}
 	const topic, link = `href="/topic?name=hers"`, "/login/provider?next=%2ftopics"
-	browser := func(person string) *http.Client {
-		p.SignIn(person, home+"/login/callback")
+	browser := func(user string) *http.Client {
+		p.SignIn(user, home+"/login/callback")
 		jar, _ := cookiejar.New(nil)
 		return &http.Client{Jar: jar}
 	}
 	alice := browser("alice")
 	if _, page := fetchPage(t, alice, home+"/topics"); !strings.Contains(page, link) || strings.Contains(page, `"password"`) {
-		t.Fatalf("the page of logins:\n%s", page)
+		t.Fatalf("the sign-in page:\n%s", page)
 	}
 	if _, page := fetchPage(t, alice, home+link); !strings.Contains(page, topic) || !strings.Contains(page, ">alice<") ||
 		strings.Contains(page, "eyJ") {
@@ -67,17 +68,17 @@ func TestConsoleByProvider(t *testing.T) {
 		t.Errorf("mallory's topics:\n%s", page)
 	}
 
-	// A browser that is sent to the end of somebody else's login is not logged in.
-	mallory, slipped := browser("mallory"), ""
+	// A browser that is sent to the callback of another user's sign-in does not get a session.
+	mallory, callbackURL := browser("mallory"), ""
 	mallory.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
 		if r.URL.Path == "/login/callback" {
-			slipped = r.URL.String()
+			callbackURL = r.URL.String()
 			return http.ErrUseLastResponse
 		}
 		return nil
 	}
 	fetchPage(t, mallory, home+link)
-	if status, page := fetchPage(t, browser("bob"), slipped); status != http.StatusForbidden ||
+	if status, page := fetchPage(t, browser("bob"), callbackURL); status != http.StatusForbidden ||
 		!strings.Contains(page, "another browser") {
 		t.Errorf("status %d:\n%s", status, page)
 	}
@@ -92,15 +93,15 @@ func TestConsoleByProvider(t *testing.T) {
 		_, page := fetchPage(t, alice, home+"/topics")
 		return strings.Contains(page, "/login/provider")
 	})
-	keepsSecrets(t, n, "eyJhbGci", "refresh-")
+	checkNoSecrets(t, n, "eyJhbGci", "refresh-")
 }
 
-// Behind TLS, others get names and profiles for the node's token, or for a provider's.
+// Over TLS, remote clients get detailed metrics only with the node's admin token or a token from the provider.
 func TestAdminListenerOverTLS(t *testing.T) {
 	t.Parallel()
 	const token = "a planted token of the node's"
 	a, p := testcerts.New(t), startProvider(t, time.Hour)
-	n := prepare(t, trustingNode(p, "admin.ssl=true", "admin.ssl.keystore.location="+a.Identity("node"),
+	n := prepare(t, oauthNodeSettings(p, "admin.ssl=true", "admin.ssl.keystore.location="+a.Identity("node"),
 		"admin.token.file="+a.Write("token", []byte("\ufeff"+token+"\r\n")))...)
 	if err := n.Start(); err != nil {
 		t.Fatal(err)
@@ -108,28 +109,28 @@ func TestAdminListenerOverTLS(t *testing.T) {
 	pool := x509.NewCertPool()
 	pool.AddCert(a.Leaf)
 	c := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}}
-	ask := func(path, bearer string) (int, string) { // through a proxy, as it were: who comes so is a stranger
+	get := func(path, bearer string) (int, string) { // X-Forwarded-For makes the client count as remote
 		return fetchPage(t, c, "https://"+n.admin+path, "X-Forwarded-For", "192.0.2.1", "Authorization", bearer)
 	}
-	until(t, "it is ready", func() bool { _, text := ask("/readyz?verbose", ""); return text == "ok\n" })
+	until(t, "it is ready", func() bool { _, text := get("/readyz?verbose", ""); return text == "ok\n" })
 	grant := clientcredentials.Config{ClientID: "prometheus", ClientSecret: idp.Secret("prometheus"), TokenURL: p.TokenURL()}
 	issued, err := grant.Token(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for bearer, want := range map[string]int{"": 401, "Bearer guess": 401, "Bearer " + token: 200,
-		"bearer " + issued.AccessToken: 200} { // any order: each by itself
-		if status, text := ask("/metrics/detail", bearer); status != want {
+		"bearer " + issued.AccessToken: 200} { // any order: independent
+		if status, text := get("/metrics/detail", bearer); status != want {
 			t.Errorf("%.20q: status %d, %.200s", bearer, status, text)
 		}
 	}
-	if status, text := ask("/healthz", ""); status != http.StatusOK || text != "ok\n" {
+	if status, text := get("/healthz", ""); status != http.StatusOK || text != "ok\n" {
 		t.Errorf("/healthz: %d %q", status, text)
 	}
 	if status, _ := fetchPage(t, c, "http://"+n.admin+"/metrics"); status == http.StatusOK {
-		t.Error("it answers in plain text, too")
+		t.Error("the listener also serves plain HTTP")
 	}
-	if said := n.Said(); strings.Contains(said, token) || !strings.Contains(said, "https://"+n.admin) {
-		t.Errorf("it says:\n%s", said)
+	if output := n.Said(); strings.Contains(output, token) || !strings.Contains(output, "https://"+n.admin) {
+		t.Errorf("the log has the token or lacks the HTTPS address:\n%s", output)
 	}
 }

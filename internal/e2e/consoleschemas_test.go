@@ -26,40 +26,40 @@ func TestConsoleSchemas(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer page.Close()
-	h, console := &hands{t, ctx, page}, "http://"+n.admin
+	h, console := &keyboard{t, ctx, page}, "http://"+n.admin
 	registerOrders(h, n.address)
 
 	h.must(h.Visit(ctx, console+"/schemas"))
 	h.checkLayout("subjects")
-	h.to("orders-value")
+	h.tabTo("orders-value")
 	h.enter("Changes from version 1 to version 2")
-	h.sees(markupInSchema)
+	h.awaitText(markupInSchema)
 	h.must(h.Until(ctx, `document.querySelector("del").innerText.includes('"int"') && !document.querySelector("img")`))
 	h.checkLayout("diff")
 
 	h.must(h.Visit(ctx, console+"/produce?topic=orders"))
-	h.to("Value")
+	h.tabTo("Value")
 	h.must(h.Type(ctx, `{"id": 42, "note": "gift"`))
-	h.to("Value format")
+	h.tabTo("Value format")
 	h.must(h.Press(ctx, "J"))
-	h.sees("Value schema")
-	h.to("Send")
+	h.awaitText("Value schema")
+	h.tabTo("Send")
 	h.enter("The record was not sent")
 	h.checkLayout("produce")
 	h.must(h.Until(ctx, `!!(document.querySelector("[name=value]").value += "}")`))
-	h.to("Send")
+	h.tabTo("Send")
 	h.enter("decoded with schema 2")
 	h.checkLayout("record")
 
 	// odradek console finds the registry through the cluster.
 	h.must(h.Visit(ctx, consoleFor(t, n.address)+"/messages?topic=orders"))
-	h.to("Filter")
+	h.tabTo("Filter")
 	h.must(h.Type(ctx, "$.id = 42"))
 	h.enter(`{"id":42,"note":"gift"}`)
 	h.checkLayout("messages")
 }
 
-func registerOrders(h *hands, bootstrap string) {
+func registerOrders(h *keyboard, bootstrap string) {
 	client, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap})
 	h.must(err)
 	defer client.Close()
@@ -79,15 +79,15 @@ func registerOrders(h *hands, bootstrap string) {
 }
 
 // checkLayout checks that the page fits a phone in dark mode and a desktop in light mode.
-func (h *hands) checkLayout(name string) {
+func (h *keyboard) checkLayout(name string) {
 	h.t.Helper()
 	for i, device := range []string{"phone", "desktop"} {
-		h.must(h.Look(h.ctx, []int{390, 1200}[i], 900, device == "phone"))
-		if overflow, err := h.Ask(h.ctx, browser.Wide); err != nil || overflow != `""` {
+		h.must(h.Emulate(h.ctx, []int{390, 1200}[i], 900, device == "phone"))
+		if overflow, err := h.Eval(h.ctx, browser.FindOverflow); err != nil || overflow != `""` {
 			h.t.Errorf("%s on a %s: %s, %v", name, device, overflow, err)
 		}
 		if dir := os.Getenv("SCREENSHOTS"); dir != "" {
-			h.must(h.Picture(h.ctx, filepath.Join(dir, name+"-"+device+".png")))
+			h.must(h.Screenshot(h.ctx, filepath.Join(dir, name+"-"+device+".png")))
 		}
 	}
 }

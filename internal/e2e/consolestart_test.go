@@ -10,7 +10,8 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// TestConsoleWhileNodesStart: who opens the console of the first of three nodes sees that it waits, and then the console, without doing anything.
+// TestConsoleWhileNodesStart checks that the console of the first of three nodes shows that it is waiting for a quorum,
+// and then loads by itself.
 func TestConsoleWhileNodesStart(t *testing.T) {
 	t.Parallel()
 	needBrowser(t)
@@ -43,11 +44,11 @@ func TestConsoleWhileNodesStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	h := &hands{t, ctx, p}
+	h := &keyboard{t, ctx, p}
 	h.must(p.Visit(ctx, "http://"+nodes[0].Admin))
 	h.must(p.Until(ctx, `document.title.startsWith("(!)")`))
-	h.sees("waiting for a majority of the controllers")
+	h.awaitText("waiting for a majority of the controllers")
 	run(1)
-	h.sees("Brokers")
+	h.awaitText("Brokers")
 	h.must(p.Until(ctx, "document.querySelectorAll('main table a').length == 2")) // both brokers
 }

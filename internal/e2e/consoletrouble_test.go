@@ -11,9 +11,9 @@ import (
 	"odradek/internal/e2e/browser"
 )
 
-// TestConsoleTellsTrouble: the first page says what a lost broker means, in one line, and the page of
-// a group that stands still for whom it waits.
-func TestConsoleTellsTrouble(t *testing.T) {
+// TestConsoleReportsProblems checks that the overview reports a lost broker as one problem, and that the page of a
+// stuck group shows the member that it is waiting for.
+func TestConsoleReportsProblems(t *testing.T) {
 	t.Parallel()
 	needBrowser(t)
 	path, err := binary()
@@ -33,42 +33,42 @@ func TestConsoleTellsTrouble(t *testing.T) {
 		ReplicationFactor: 3}); err != nil {
 		t.Fatal(err)
 	}
-	standStill(ctx, t, c.Bootstrap()[0])
+	stallRebalance(ctx, t, c.Bootstrap()[0])
 
 	p, err := browser.Open(ctx, browser.Find())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer p.Close()
-	h := &hands{t, ctx, p}
+	h := &keyboard{t, ctx, p}
 	console := consoleFor(t, c.Bootstrap()[0])
 	h.must(p.Visit(ctx, console))
-	h.sees("The cluster is healthy")
-	h.sees("3 of 3 online")
-	h.to("Groups")
+	h.awaitText("The cluster is healthy")
+	h.awaitText("3 of 3 online")
+	h.tabTo("Groups")
 	h.enter("fraud")
-	h.to("fraud")
+	h.tabTo("fraud")
 	h.enter("The group is waiting for")
-	h.to("Odradek")
+	h.tabTo("Odradek")
 	h.enter("3 of 3 online")
 
 	c.Nodes[2].End()
-	h.sees("is offline (fenced)")
-	h.sees("2 of 3 online")
+	h.awaitText("is offline (fenced)")
+	h.awaitText("2 of 3 online")
 	h.must(h.Until(ctx, `document.title.startsWith("(1)") && document.querySelectorAll(".troubles .soon, .troubles .now").length == 1`))
 
-	c.Nodes[1].End() // nobody is left who could fence it
+	c.Nodes[1].End() // no quorum is left to fence it
 	for _, path := range []string{"/groups", "/transactions"} {
 		h.must(p.Visit(ctx, console+path))
-		h.sees("Some brokers are not responding")
+		h.awaitText("Some brokers are not responding")
 	}
 	h.must(p.Visit(ctx, console+"/cluster?broker=1"))
-	h.sees("num.partitions")
+	h.awaitText("num.partitions")
 }
 
-// standStill leaves a group in a rebalance: one of its members has what it had, beats, and asks for
-// no more records.
-func standStill(ctx context.Context, t *testing.T, at string) {
+// stallRebalance leaves a group stuck in a rebalance. One member keeps its partitions and sends heartbeats, but never
+// polls again.
+func stallRebalance(ctx context.Context, t *testing.T, at string) {
 	t.Helper()
 	join := func() *clientlib.Group {
 		g, err := ownClient(t, at).Group(clientlib.GroupConfig{ID: "fraud", Topics: []string{"orders"},
@@ -81,7 +81,7 @@ func standStill(ctx context.Context, t *testing.T, at string) {
 	polled := func(g *clientlib.Group, within time.Duration) {
 		ctx, cancel := context.WithTimeout(ctx, within)
 		defer cancel()
-		_, _ = g.Poll(ctx) // there is nothing to read
+		_, _ = g.Poll(ctx) // the topic is empty
 	}
 	first, second := join(), join()
 	admin := ownClient(t, at).Admin()

@@ -16,11 +16,11 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// TestGroupsOfOurClient runs our client in groups of our node.
+// TestGroupsOfOurClient runs clientlib's group consumer against Odradek.
 func TestGroupsOfOurClient(t *testing.T) {
 	t.Parallel()
 	n := start(t, "auto.create.topics.enable=false", "group.initial.rebalance.delay.ms=0")
-	inGroups(t, n.address)
+	runGroupTests(t, n.address)
 	t.Run("restart", func(t *testing.T) {
 		groupRestart(t, n.address, func() {
 			n.kill()
@@ -29,16 +29,16 @@ func TestGroupsOfOurClient(t *testing.T) {
 	})
 }
 
-// TestOutsideKafkaGroups runs our client in groups of Apache Kafka's.
+// TestOutsideKafkaGroups runs clientlib's group consumer against Apache Kafka.
 func TestOutsideKafkaGroups(t *testing.T) {
 	need.Long(t)
-	at, kafka := coordinating(t)
-	inGroups(t, at)
+	at, kafka := kafkaForGroups(t)
+	runGroupTests(t, at)
 	t.Run("with Java", func(t *testing.T) { shareGroup(t, at, javaMember) })
 	t.Run("beside KIP-848", func(t *testing.T) { groupNextGen(t, at) })
 	t.Run("restart", func(t *testing.T) {
 		if kafka == nil {
-			t.Skip("the broker is not the test's own")
+			t.Skip("an external broker cannot be restarted")
 		}
 		groupRestart(t, at, func() {
 			if err := kafka.Restart(0); err != nil {
@@ -48,8 +48,8 @@ func TestOutsideKafkaGroups(t *testing.T) {
 	})
 }
 
-// inGroups is what any broker has to do for our client.
-func inGroups(t *testing.T, at string) {
+// runGroupTests runs the group tests that must pass on any broker.
+func runGroupTests(t *testing.T, at string) {
 	t.Run("rebalances", func(t *testing.T) { groupRebalances(t, at) })
 	t.Run("commits", func(t *testing.T) { groupCommits(t, at) })
 	t.Run("static", func(t *testing.T) { groupStatic(t, at) })
@@ -57,13 +57,13 @@ func inGroups(t *testing.T, at string) {
 	t.Run("admin", func(t *testing.T) { groupAdmin(t, at) })
 	t.Run("closed early", func(t *testing.T) { groupClosedEarly(t, at) })
 	t.Run("crash", func(t *testing.T) { groupCrash(t, at) })
-	t.Run("with franz-go", func(t *testing.T) { shareGroup(t, at, franzBeside) })
+	t.Run("with franz-go", func(t *testing.T) { shareGroup(t, at, franzGroupMember) })
 	t.Run("with librdkafka", func(t *testing.T) { shareGroup(t, at, kcatMember) })
 }
 
-// coordinating returns the address of an Apache Kafka: $KAFKA, or one that runs for the test alone, which
-// is returned, too.
-func coordinating(t *testing.T) (address string, own *brokers.Broker) {
+// kafkaForGroups returns the address of the Apache Kafka broker in $KAFKA. If that is unset, it starts one for the test
+// and also returns it.
+func kafkaForGroups(t *testing.T) (address string, own *brokers.Broker) {
 	t.Helper()
 	if at := os.Getenv("KAFKA"); at != "" {
 		return at, nil
@@ -76,7 +76,7 @@ func coordinating(t *testing.T) (address string, own *brokers.Broker) {
 	return kafka.Address, kafka
 }
 
-// ownClient is a client of ours.
+// ownClient returns a clientlib client that is closed when the test ends.
 func ownClient(t *testing.T, at string) *clientlib.Client {
 	t.Helper()
 	c, err := clientlib.New(clientlib.Config{Bootstrap: at})
@@ -87,8 +87,8 @@ func ownClient(t *testing.T, at string) *clientlib.Client {
 	return c
 }
 
-// filled makes a topic with so many records, and returns its name. All records differ.
-func filled(t *testing.T, at, name string, partitions int32, records int) string {
+// filledTopic creates a topic with the given number of distinct records, and returns its unique name.
+func filledTopic(t *testing.T, at, name string, partitions int32, records int) string {
 	t.Helper()
 	ctx := deadline(t, time.Minute)
 	c := ownClient(t, at)
@@ -111,7 +111,7 @@ func filled(t *testing.T, at, name string, partitions int32, records int) string
 	return name
 }
 
-// ourMember reads in a group until it is stopped.
+// ourMember is a clientlib group member that consumes until it is stopped.
 type ourMember struct {
 	t       *testing.T
 	g       *clientlib.Group
@@ -131,14 +131,14 @@ func joinGroup(t *testing.T, at string, cfg clientlib.GroupConfig) *ourMember {
 func joinGroupOf(t *testing.T, c *clientlib.Client, cfg clientlib.GroupConfig) *ourMember {
 	t.Helper()
 	m := &ourMember{t: t, stopped: make(chan struct{})}
-	note := func(kind string) func(context.Context, []clientlib.TopicPartition) {
+	recordEvent := func(kind string) func(context.Context, []clientlib.TopicPartition) {
 		return func(_ context.Context, list []clientlib.TopicPartition) {
 			m.mu.Lock()
 			defer m.mu.Unlock()
 			m.events = append(m.events, fmt.Sprint(kind, " ", len(list)))
 		}
 	}
-	cfg.Assigned, cfg.Revoked, cfg.Lost = note("assigned"), note("revoked"), note("lost")
+	cfg.Assigned, cfg.Revoked, cfg.Lost = recordEvent("assigned"), recordEvent("revoked"), recordEvent("lost")
 	cfg.Fetch.Reset = proto.ResetEarliest
 	if cfg.HeartbeatInterval == 0 {
 		cfg.HeartbeatInterval = 100 * time.Millisecond
@@ -172,7 +172,7 @@ func (m *ourMember) run(ctx context.Context) {
 	}
 }
 
-// leave closes the member and returns what it was told of its partitions.
+// leave closes the member, and returns its assignment events.
 func (m *ourMember) leave() []string {
 	m.t.Helper()
 	m.cancel()
@@ -183,7 +183,7 @@ func (m *ourMember) leave() []string {
 	return m.events
 }
 
-// seen is what the member was told of its partitions.
+// seen returns the member's assignment events so far.
 func (m *ourMember) seen() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -196,25 +196,25 @@ func (m *ourMember) values() []string {
 	return slices.Clone(m.read)
 }
 
-// until waits for a state.
-func until(t *testing.T, what string, is func() bool) {
+// until polls until cond is true, and fails the test after a minute.
+func until(t *testing.T, what string, cond func() bool) {
 	t.Helper()
-	for ctx := deadline(t, time.Minute); !is(); {
+	for ctx := deadline(t, time.Minute); !cond(); {
 		select {
 		case <-ctx.Done():
-			t.Fatalf("not within a minute: %s", what)
+			t.Fatalf("timed out after a minute waiting until %s", what)
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }
 
-// groupRebalances: members come and go, and each record is read once, by each assignor.
+// groupRebalances checks, for each assignor, that every record is read once while members join and leave.
 func groupRebalances(t *testing.T, at string) {
 	for _, a := range []proto.Assignor{proto.AssignRange, proto.AssignRoundRobin, proto.AssignSticky,
 		proto.AssignCooperativeSticky} {
 		t.Run(a.String(), func(t *testing.T) {
 			const partitions, records = 6, 600
-			topic := filled(t, at, "rebalances", partitions, records)
+			topic := filledTopic(t, at, "rebalances", partitions, records)
 			cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, Assignors: []proto.Assignor{a}}
 			first := joinGroup(t, at, cfg)
 			until(t, "the first member reads all", func() bool { return len(first.values()) >= records })
@@ -223,23 +223,23 @@ func groupRebalances(t *testing.T, at string) {
 				return len(first.g.Assignment()) == 3 &&
 					len(second.g.Assignment()) == 3
 			})
-			told := first.leave()
-			for n := len(told); n > 4 && slices.Equal(told[n-2:], told[n-4:n-2]); n = len(told) {
-				told = told[:n-2] // a late member has its group deal once more, and each gets the same
+			events := first.leave()
+			for n := len(events); n > 4 && slices.Equal(events[n-2:], events[n-4:n-2]); n = len(events) {
+				events = events[:n-2] // a late member causes an extra rebalance with the same result
 			}
 			want := []string{"assigned 6", "revoked 6", "assigned 3", "revoked 3"}
 			if a == proto.AssignCooperativeSticky {
 				want = []string{"assigned 6", "revoked 3", "revoked 3"}
 			}
-			if !slices.Equal(told, want) {
-				t.Errorf("the first member was told %q, want %q", told, want)
+			if !slices.Equal(events, want) {
+				t.Errorf("the first member's events are %q, want %q", events, want)
 			}
 			until(t, "the second member has all", func() bool { return len(second.g.Assignment()) == partitions })
 			second.leave()
 			all := append(first.values(), second.values()...)
 			slices.Sort(all)
 			if n := len(slices.Compact(slices.Clone(all))); len(all) != records || n != records {
-				t.Errorf("%d records were read, %d different ones, want each of %d once", len(all), n, records)
+				t.Errorf("read %d records, %d of them distinct, want each of %d once", len(all), n, records)
 			}
 		})
 	}

@@ -26,7 +26,7 @@ import (
 
 const delegationKey = "a planted key of all nodes"
 
-// startDelegating starts three nodes that give delegation tokens. Every user's password is its name.
+// startDelegating starts three nodes that issue delegation tokens. Each user's password is its name.
 func startDelegating(t *testing.T) *brokers.Cluster {
 	t.Helper()
 	path, err := binary()
@@ -57,8 +57,8 @@ func TestDelegationTokens(t *testing.T) {
 		return kadm.NewClient(client(t, at, kgo.SASL(plain.Auth{User: name, Pass: name}.AsMechanism())))
 	}
 	bearer := func(token kadm.DelegationToken, hmac []byte) *kgo.Client {
-		login := scram.Auth{User: token.TokenID, Pass: base64.StdEncoding.EncodeToString(hmac), IsToken: true}
-		return client(t, at, kgo.SASL(login.AsSha512Mechanism()), kgo.RequestRetries(3))
+		auth := scram.Auth{User: token.TokenID, Pass: base64.StdEncoding.EncodeToString(hmac), IsToken: true}
+		return client(t, at, kgo.SASL(auth.AsSha512Mechanism()), kgo.RequestRetries(3))
 	}
 	wants := func(what string, err, want error) {
 		t.Helper()
@@ -74,13 +74,13 @@ func TestDelegationTokens(t *testing.T) {
 	wants("her own token", err, nil)
 	keyed := hmac.New(sha512.New, []byte(delegationKey))
 	if keyed.Write([]byte(token.TokenID)); !hmac.Equal(token.HMAC, keyed.Sum(nil)) {
-		t.Fatal("the token's password is not made with delegation.token.secret.key")
+		t.Fatal("the token's HMAC is not derived from delegation.token.secret.key")
 	}
 	_, err = eve.CreateDelegationToken(ctx, kadm.CreateDelegationToken{Owner: &kadm.Principal{Name: "alice"}})
 	wants("another's token", err, kerr.DelegationTokenAuthorizationFailed)
 
 	job := bearer(token, token.HMAC)
-	until(t, "the token has its owner's rights", func() bool {
+	until(t, "the token has its owner's permissions", func() bool {
 		_, err := kadm.NewClient(job).CreateTopic(ctx, 1, 1, nil, "hers")
 		return err == nil
 	})
@@ -89,8 +89,8 @@ func TestDelegationTokens(t *testing.T) {
 	_, err = kadm.NewClient(job).CreateDelegationToken(ctx, kadm.CreateDelegationToken{})
 	wants("a token of a token", err, kerr.DelegationTokenRequestNotAllowed)
 	wants("a wrong HMAC", bearer(token, []byte("wrong")).Ping(ctx), kerr.SaslAuthenticationFailed)
-	for who, want := range map[*kadm.Client]int{admin: 1, alice: 1, bob: 1, eve: 0} { // any order: each by itself
-		until(t, "those see it who may", func() bool {
+	for who, want := range map[*kadm.Client]int{admin: 1, alice: 1, bob: 1, eve: 0} { // any order: independent
+		until(t, "only authorized users see the token", func() bool {
 			seen, err := who.DescribeDelegationTokens(ctx)
 			return err == nil && len(seen) == want
 		})
@@ -102,26 +102,27 @@ func TestDelegationTokens(t *testing.T) {
 	}
 	_, err = bob.ExpireDelegationToken(ctx, token.HMAC, -time.Millisecond)
 	wants("its end", err, nil)
-	until(t, "who has logged in with it is out", func() bool { return errors.Is(job.Ping(ctx), kerr.SaslAuthenticationFailed) })
+	until(t, "the token's connections are closed",
+		func() bool { return errors.Is(job.Ping(ctx), kerr.SaslAuthenticationFailed) })
 
 	brief, err := admin.CreateDelegationToken(ctx, kadm.CreateDelegationToken{Owner: &kadm.Principal{Name: "alice"},
 		MaxLifetime: 500 * time.Millisecond})
-	wants("a token for somebody else", err, nil)
+	wants("a token for another user", err, nil)
 	until(t, "it is removed when it has expired", func() bool {
 		_, err := alice.RenewDelegationToken(ctx, brief.HMAC, time.Hour)
 		return errors.Is(err, kerr.DelegationTokenNotFound)
 	})
 	for _, m := range cluster.Nodes {
 		n := &node{Node: m.Node, admin: m.Place.Admin}
-		keepsSecrets(t, n, base64.StdEncoding.EncodeToString(token.HMAC))
-		if said := m.Said(); strings.Contains(said, delegationKey) ||
-			strings.Contains(said, base64.StdEncoding.EncodeToString(token.HMAC)) {
-			t.Errorf("node %d tells a secret:\n%s", m.ID, said)
+		checkNoSecrets(t, n, base64.StdEncoding.EncodeToString(token.HMAC))
+		if output := m.Said(); strings.Contains(output, delegationKey) ||
+			strings.Contains(output, base64.StdEncoding.EncodeToString(token.HMAC)) {
+			t.Errorf("node %d logged a secret:\n%s", m.ID, output)
 		}
 	}
 }
 
-// kafka-delegation-tokens makes a token, and Java's producer and our command log in with it.
+// kafka-delegation-tokens creates a token, and Java's producer and odradek consume authenticate with it.
 func TestOutsideDelegationTool(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
@@ -137,11 +138,12 @@ func TestOutsideDelegationTool(t *testing.T) {
 	}
 	out, err := tokens.command(t, "--bootstrap-server", address, "--create", "--max-life-time-period", "-1",
 		"--command-config", file("PLAIN", "plain.Plain", `username="admin" password="admin"`)).CombinedOutput()
-	made := regexp.MustCompile(`(?m)^(\S{22}) +(\S{86}==) +User:admin `).FindStringSubmatch(string(out))
-	if err != nil || made == nil {
+	match := regexp.MustCompile(`(?m)^(\S{22}) +(\S{86}==) +User:admin `).FindStringSubmatch(string(out))
+	if err != nil || match == nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	bearer := file("SCRAM-SHA-256", "scram.Scram", fmt.Sprintf("username=%q password=%q tokenauth=true", made[1], made[2]))
+	bearer := file("SCRAM-SHA-256", "scram.Scram",
+		fmt.Sprintf("username=%q password=%q tokenauth=true", match[1], match[2]))
 	new(secured).run(t, "by a token\n", "", javaTool(t, "ConsoleProducer"), "--bootstrap-server", address, "--topic", "t",
 		"--command-config", bearer)
 	path, _ := binary()

@@ -22,17 +22,17 @@ import (
 
 const moveRate = "replica.alter.log.dirs.io.max.bytes.per.second"
 
-// startWithTwoDirs runs a node whose moves between its directories crawl.
+// startWithTwoDirs starts a node with two log directories, and a very low throttle for moves between them.
 func startWithTwoDirs(t *testing.T) (n *node, dirs [2]string) {
 	root := t.TempDir()
 	dirs = [2]string{filepath.Join(root, "a"), filepath.Join(root, "b")}
 	return start(t, "log.dirs="+dirs[0]+","+dirs[1], moveRate+"=20000"), dirs
 }
 
-// described returns what a node says of the replicas of a topic, and of their copies.
-func described(t *testing.T, c *kgo.Client, topic string) (current, future []kadm.DescribedLogDirPartition) {
+// describeReplicas returns the current and future replicas of a topic, as a node reports them.
+func describeReplicas(t *testing.T, c *kgo.Client, topic string) (current, future []kadm.DescribedLogDirPartition) {
 	t.Helper()
-	all, _ := kadm.NewClient(c).DescribeAllLogDirs(deadline(t, time.Minute), nil) // nothing, of a node that starts
+	all, _ := kadm.NewClient(c).DescribeAllLogDirs(deadline(t, time.Minute), nil) // empty while the node starts
 	all.Each(func(d kadm.DescribedLogDir) {
 		for _, p := range d.Topics[topic] {
 			if p.IsFuture {
@@ -45,17 +45,17 @@ func described(t *testing.T, c *kgo.Client, topic string) (current, future []kad
 	return current, future
 }
 
-// unthrottle lets moves between directories run.
+// unthrottle lifts the throttle on moves between directories.
 func unthrottle(t *testing.T, c *kgo.Client) {
 	t.Helper()
 	set := []kadm.AlterConfig{{Name: moveRate, Value: kmsg.StringPtr("1000000000")}}
-	told, err := kadm.NewClient(c).AlterBrokerConfigs(deadline(t, time.Minute), set, 1)
-	if err != nil || told[0].Err != nil {
-		t.Fatal(told, err)
+	resp, err := kadm.NewClient(c).AlterBrokerConfigs(deadline(t, time.Minute), set, 1)
+	if err != nil || resp[0].Err != nil {
+		t.Fatal(resp, err)
 	}
 }
 
-func verified(t *testing.T, paths ...string) (ok bool, said string) {
+func verifyDump(t *testing.T, paths ...string) (ok bool, output string) {
 	t.Helper()
 	path, err := binary()
 	if err != nil {
@@ -65,35 +65,35 @@ func verified(t *testing.T, paths ...string) (ok bool, said string) {
 	return err == nil, tail(string(out), 1000)
 }
 
-// TestMoveBetweenDirectories has partitions that are written to move to the second directory, kills
-// the node in the middle of the copies, and has them move there and back once more.
+// TestMoveBetweenDirectories moves partitions to the second directory under load, kills the node during the copy, and
+// then moves them back and forth again.
 func TestMoveBetweenDirectories(t *testing.T) {
 	t.Parallel()
 	n, dirs := startWithTwoDirs(t)
 	c := client(t, n, kgo.MetadataMinAge(10*time.Millisecond))
 	createTopic(t, c, "t", partitions, "segment.bytes=1048576")
 	l := startLoad(t, n, "t", 1)
-	until(t, "there are sealed segments", func() bool { return l.acked.Load() > 4000*partitions })
+	until(t, "there are closed segments", func() bool { return l.acked.Load() > 4000*partitions })
 	move := func(dir string) {
 		var req kadm.AlterReplicaLogDirsReq
 		for p := range int32(partitions) {
 			req.Add(dir, kadm.TopicsSet{"t": {p: {}}})
 		}
-		told, err := kadm.NewClient(c).AlterAllReplicaLogDirs(deadline(t, time.Minute), req)
-		if err != nil || len(told.Sorted()) != partitions ||
-			slices.ContainsFunc(told.Sorted(), func(r kadm.AlterReplicaLogDirsResponse) bool { return r.Err != nil }) {
-			t.Fatal(told, err)
+		resp, err := kadm.NewClient(c).AlterAllReplicaLogDirs(deadline(t, time.Minute), req)
+		if err != nil || len(resp.Sorted()) != partitions ||
+			slices.ContainsFunc(resp.Sorted(), func(r kadm.AlterReplicaLogDirsResponse) bool { return r.Err != nil }) {
+			t.Fatal(resp, err)
 		}
 	}
 	allIn := func(dir string) {
-		until(t, "all lie in "+dir, func() bool {
-			current, future := described(t, c, "t")
+		until(t, "all replicas are in "+dir, func() bool {
+			current, future := describeReplicas(t, c, "t")
 			return len(current) == partitions && len(future) == 0 &&
 				!slices.ContainsFunc(current, func(p kadm.DescribedLogDirPartition) bool { return p.Dir != dir })
 		})
 	}
 	copying := func() bool {
-		_, future := described(t, c, "t")
+		_, future := describeReplicas(t, c, "t")
 		return len(future) == partitions/2 && !slices.ContainsFunc(future, func(p kadm.DescribedLogDirPartition) bool {
 			return p.Dir != dirs[1] || p.Size == 0 || p.OffsetLag == 0
 		})
@@ -102,7 +102,7 @@ func TestMoveBetweenDirectories(t *testing.T) {
 	until(t, "the copies have begun", copying)
 	n.kill()
 	n.run()
-	until(t, "they go on unasked", copying)
+	until(t, "the copies resume by themselves", copying)
 	unthrottle(t, c)
 	allIn(dirs[1])
 	for _, dir := range dirs {
@@ -113,17 +113,17 @@ func TestMoveBetweenDirectories(t *testing.T) {
 	l.stop(true)
 	l.check(n, true)
 	if got := n.scrape("/metrics")["odradek_directory_moves_completed_total"]; got != partitions/2+2*partitions {
-		t.Errorf("%v moves are counted", got)
+		t.Errorf("the metric counts %v completed moves", got)
 	}
 	n.stop()
 	left, _ := filepath.Glob(filepath.Join(filepath.Dir(dirs[0]), "*", "t-*"))
-	if ok, said := verified(t, dirs[:]...); !ok || len(left) != partitions || !strings.HasPrefix(left[0], dirs[1]) {
-		t.Errorf("the folders are %v, and of them dump says: %s", left, said)
+	if ok, output := verifyDump(t, dirs[:]...); !ok || len(left) != partitions || !strings.HasPrefix(left[0], dirs[1]) {
+		t.Errorf("the partition directories are %v, and dump --verify printed: %s", left, output)
 	}
 }
 
-// TestOutsideJavaLogDirs has Kafka's tools move a partition to another directory, and look at its
-// copy before and after the node is killed.
+// TestOutsideJavaLogDirs moves a partition to another directory with Kafka's tools, and describes its future replica
+// before and after a kill of the node.
 func TestOutsideJavaLogDirs(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
@@ -144,33 +144,34 @@ func TestOutsideJavaLogDirs(t *testing.T) {
 		t.Fatal(err)
 	}
 	tools := &clusterTools{t: t, classpath: classpath, masks: []string{dirs[0], "A", dirs[1], "B"}}
-	says := func(want, class string, args ...string) {
+	wantOutput := func(want, class string, args ...string) {
 		t.Helper()
 		status, out := tools.run(class, append([]string{"--bootstrap-server", n.address}, args...)...)
 		if t.Log(out); status != 0 || !regexp.MustCompile(want).MatchString(out) {
-			t.Fatalf("%s %v ends with %d, and does not say %s", class, args, status, want)
+			t.Fatalf("%s %v exited with %d, want output that matches %s", class, args, status, want)
 		}
 	}
 	const reassign = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
 	const copying = `"size":\d+,"offsetLag":[1-9]\d*,"isFuture":true\}\],"error":null,"logDir":"B"`
-	says(`Successfully started moving log directory to B for replica t-0`, reassign, "--execute",
+	wantOutput(`Successfully started moving log directory to B for replica t-0`, reassign, "--execute",
 		"--reassignment-json-file", plan, "--replica-alter-log-dirs-throttle", "20001")
-	says(copying, logDirsTool, "--describe", "--topic-list", "t")
+	wantOutput(copying, logDirsTool, "--describe", "--topic-list", "t")
 	n.kill()
 	n.run()
-	says(copying, logDirsTool, "--describe", "--topic-list", "t")
+	wantOutput(copying, logDirsTool, "--describe", "--topic-list", "t")
 	unthrottle(t, c)
 	until(t, "it has moved", func() bool {
-		current, future := described(t, c, "t")
+		current, future := describeReplicas(t, c, "t")
 		return len(current) == 1 && len(future) == 0
 	})
-	says(`Reassignment of replica t-0-1 completed successfully`, reassign, "--verify", "--reassignment-json-file", plan)
+	wantOutput(`Reassignment of replica t-0-1 completed successfully`, reassign, "--verify", "--reassignment-json-file",
+		plan)
 	if end, _ := listEnds(t, c, "t").Lookup("t", 0); end.Offset != 80 {
 		t.Errorf("the log ends at %d", end.Offset)
 	}
 }
 
-// noise gives so many pieces of some hundred bytes that no codec makes smaller.
+// noise yields incompressible pieces of a few hundred bytes each.
 func noise(pieces int) func(func([]byte) bool) {
 	return func(yield func([]byte) bool) {
 		for i := 0; i < pieces && yield(loadValue(1, 0, int64(i))); i++ {
@@ -178,8 +179,8 @@ func noise(pieces int) func(func([]byte) bool) {
 	}
 }
 
-// TestScrubAndMend turns bytes in a sealed segment of a follower, and then of the leader. Nobody
-// reads, and no node restarts.
+// TestScrubAndMend corrupts a closed segment on a follower, and then on the leader. The scrub must repair both without
+// any read or restart.
 func TestScrubAndMend(t *testing.T) {
 	t.Parallel()
 	path, err := binary()
@@ -206,34 +207,35 @@ func TestScrubAndMend(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		hit := all["t"].Partitions[0].Leader
+		victim := all["t"].Partitions[0].Leader
 		if !leads {
-			hit = hit%3 + 1
+			victim = victim%3 + 1
 		}
-		mendedOn(t, c.Node(hit))
+		corruptAndAwaitRepair(t, c.Node(victim))
 	}
 	if _, err := c.AwaitInSync(deadline(t, time.Minute), k, "t"); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// mendedOn damages two batches in the second segment of t-0 on a node, and waits until that is whole.
-func mendedOn(t *testing.T, m *brokers.Member) {
+// corruptAndAwaitRepair corrupts two batches in the second segment of t-0 on a node, and waits until the segment is
+// repaired.
+func corruptAndAwaitRepair(t *testing.T, m *brokers.Member) {
 	t.Helper()
-	folder := filepath.Join(m.Place.Data, "t-0")
-	logs, _ := filepath.Glob(filepath.Join(folder, "*.log"))
+	dir := filepath.Join(m.Place.Data, "t-0")
+	logs, _ := filepath.Glob(filepath.Join(dir, "*.log"))
 	if len(logs) < 3 {
-		t.Fatalf("the segments are %v", logs)
+		t.Fatalf("too few segments: %v", logs)
 	}
-	was, err := os.ReadFile(logs[1])
+	original, err := os.ReadFile(logs[1])
 	if err != nil {
 		t.Fatal(err)
 	}
-	bad := bytes.Clone(was)
-	bad[9], bad[len(bad)/2] = ^bad[9], ^bad[len(bad)/2] // a length, and a record
+	bad := bytes.Clone(original)
+	bad[9], bad[len(bad)/2] = ^bad[9], ^bad[len(bad)/2] // a batch length and a record
 	n := &node{t: t, admin: m.Place.Admin}
 	before := n.scrape("/metrics")
-	if err := m.Hold(); err != nil { // or it may be mended before dump has seen it
+	if err := m.Hold(); err != nil { // or the repair could finish before dump sees the corruption
 		t.Fatal(err)
 	}
 	file, err := os.OpenFile(logs[1], os.O_WRONLY, 0)
@@ -241,23 +243,23 @@ func mendedOn(t *testing.T, m *brokers.Member) {
 		_, err = file.Write(bad)
 		file.Close()
 	}
-	ok, said := verified(t, logs[1])
+	ok, output := verifyDump(t, logs[1])
 	if released := m.Release(); err != nil || released != nil || ok {
-		t.Fatalf("%v, %v; of the damage dump says: %s", err, released, said)
+		t.Fatalf("%v, %v; dump --verify of the corrupt segment printed: %s", err, released, output)
 	}
 	var now scraped
 	more := func(name string) float64 { return now[name] - before[name] }
-	until(t, "the segment is mended", func() bool {
+	until(t, "the segment is repaired", func() bool {
 		now = n.scrape("/metrics")
 		return more("odradek_mended_segments_total") > 0 && now["odradek_damaged_replicas"] == 0
 	})
-	is, _ := os.ReadFile(logs[1])
-	if ok, said := verified(t, folder); !ok || !bytes.Equal(is, was) {
-		t.Errorf("the segment is as it was: %t; dump says: %s", bytes.Equal(is, was), said)
+	repaired, _ := os.ReadFile(logs[1])
+	if ok, output := verifyDump(t, dir); !ok || !bytes.Equal(repaired, original) {
+		t.Errorf("the segment is restored: %t; dump --verify printed: %s", bytes.Equal(repaired, original), output)
 	}
-	if fetched := more("odradek_mended_bytes_total"); fetched == 0 || fetched > float64(len(was))/8 ||
+	if fetched := more("odradek_mended_bytes_total"); fetched == 0 || fetched > float64(len(original))/8 ||
 		more("odradek_scrub_damaged_ranges_total") == 0 || now["odradek_damaged_replicas_copied_total"] > 0 {
-		t.Errorf("%v bytes were fetched for a segment of %d:\n%s", fetched, len(was), m.Tail())
+		t.Errorf("%v bytes were fetched for a segment of %d:\n%s", fetched, len(original), m.Tail())
 	}
 	for _, line := range []string{"damaged", "mended"} {
 		found := regexp.MustCompile(`msg=` + line + ` topic=t partition=0 .*`).FindString(m.Said())

@@ -9,7 +9,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// The names of our error codes are those of Kafka's.
+// Odradek's error codes have the same names as Kafka's.
 func TestErrorCodesAreKafkas(t *testing.T) {
 	named := 0
 	for code := range int16(200) {
@@ -17,8 +17,9 @@ func TestErrorCodesAreKafkas(t *testing.T) {
 		if strings.HasPrefix(name, "ERROR_") || code == 0 {
 			continue
 		}
-		if named++; kerr.TypedErrorForCode(code).Message != name && code != int16(errcode.NotLeaderOrFollower) { // which has its older name there
-			t.Errorf("%d is %s, and %s here", code, kerr.TypedErrorForCode(code).Message, name)
+		// Franz-go uses its older name.
+		if named++; kerr.TypedErrorForCode(code).Message != name && code != int16(errcode.NotLeaderOrFollower) {
+			t.Errorf("code %d is %s in franz-go, but %s here", code, kerr.TypedErrorForCode(code).Message, name)
 		}
 	}
 	if named < 90 {

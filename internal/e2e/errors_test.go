@@ -9,7 +9,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// TestOutsideJavaErrorTable compares the error codes that our client knows with Apache Kafka's own: their names, and which may pass when the request is sent again.
+// TestOutsideJavaErrorTable compares the client's error codes with those of Apache Kafka: their names, and whether they
+// are retriable.
 func TestOutsideJavaErrorTable(t *testing.T) {
 	t.Parallel()
 	out, err := javaProgram(t, "JavaErrors").command(t).Output()
@@ -18,7 +19,7 @@ func TestOutsideJavaErrorTable(t *testing.T) {
 	}
 	lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 	if len(lines) < 100 {
-		t.Fatalf("%d codes: the comparison would be empty", len(lines))
+		t.Fatalf("Kafka listed only %d codes", len(lines))
 	}
 	for _, line := range lines {
 		var code errcode.Code
@@ -28,13 +29,13 @@ func TestOutsideJavaErrorTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		if code != errcode.None {
-			told := (&proto.Error{Op: "x", Partition: -1, Code: code}).Error()
-			if named, _, _ := strings.Cut(told, ": you need an ACL"); named != "x: "+name {
-				t.Errorf("code %d is %q, not %s", code, told, name)
+			text := (&proto.Error{Op: "x", Partition: -1, Code: code}).Error()
+			if named, _, _ := strings.Cut(text, ": you need an ACL"); named != "x: "+name {
+				t.Errorf("code %d is %q, not %s", code, text, name)
 			}
 		}
 		if proto.Retriable(code) != retriable {
-			t.Errorf("%s is tried again: %t; by Apache Kafka's clients: %t", name, !retriable, retriable)
+			t.Errorf("%s is retriable: %t here, %t in Apache Kafka", name, !retriable, retriable)
 		}
 	}
 }

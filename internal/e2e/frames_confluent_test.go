@@ -8,25 +8,25 @@ import (
 	"github.com/confluentinc/confluent-kafka-go/v2/kafka"
 )
 
-// TestFramesConfluent has librdkafka read every frame that a node takes.
+// TestFramesConfluent checks that librdkafka can read every compression variant that a node accepts.
 func TestFramesConfluent(t *testing.T) {
 	t.Parallel()
-	n, taken := storedFrames(t, false)
+	n, accepted := storedFrames(t, false)
 	c := confluentConsumer(t, n, kafka.ConfigMap{"receive.message.max.bytes": 100_000_000})
 	topic := "frames"
 	if err := c.Assign([]kafka.TopicPartition{{Topic: &topic, Partition: 0, Offset: kafka.OffsetBeginning}}); err != nil {
 		t.Fatal(err)
 	}
 	var got []string
-	for len(got) < len(taken) {
+	for len(got) < len(accepted) {
 		switch e := c.Poll(60_000).(type) {
 		case *kafka.Message:
 			got = append(got, sumOf(e.Value))
 		case kafka.Error:
-			t.Fatalf("%v: %v", &taken[len(got)], e)
+			t.Fatalf("%v: %v", &accepted[len(got)], e)
 		case nil:
-			t.Fatalf("%v: nothing for a minute", &taken[len(got)])
+			t.Fatalf("%v: no message within a minute", &accepted[len(got)])
 		}
 	}
-	compare(t, "librdkafka", taken, got)
+	compare(t, "librdkafka", accepted, got)
 }

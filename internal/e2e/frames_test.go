@@ -22,17 +22,18 @@ import (
 	"odradek/internal/frames"
 )
 
-// packed is a batch of one record in a form that some client sends.
+// packed is a batch of one record, compressed in a frame format that some client produces.
 type packed struct {
 	form    *frames.Form
 	content string
 	batch   []byte
-	value   string // its size and CRC-32, as JavaFrames writes them
+	value   string // the value's size and CRC-32, as JavaFrames prints them
 }
 
 func (p *packed) String() string { return p.form.Name + ", " + p.content }
 
-// allFrames packs a third of the contents in each form, and every content in a third of the forms; rare forms only where they are wanted.
+// allFrames returns a third of all combinations of content and frame format, so that each of both is covered. It
+// includes rare formats only if rare is set.
 func allFrames(rare bool) (all []packed) {
 	contents, forms := frames.Contents(), frames.Forms()
 	for i := range forms {
@@ -48,8 +49,8 @@ func allFrames(rare bool) (all []packed) {
 
 func sumOf(value []byte) string { return fmt.Sprint(len(value), crc32.ChecksumIEEE(value)) }
 
-// produceBatches sends each batch to partition 0, and returns those that were taken.
-func produceBatches(t *testing.T, n *node, topic string, all []packed) (taken []packed) {
+// produceBatches sends each batch to partition 0, and returns those that the broker accepted.
+func produceBatches(t *testing.T, n *node, topic string, all []packed) (accepted []packed) {
 	t.Helper()
 	r := dialRaw(t, n)
 	for i := range all {
@@ -66,59 +67,59 @@ func produceBatches(t *testing.T, n *node, topic string, all []packed) (taken []
 		if err := resp.ReadFrom(body); err != nil {
 			t.Fatal(err)
 		}
-		answer := &resp.Topics[0].Partitions[0]
-		err := kerr.ErrorForCode(answer.ErrorCode)
+		response := &resp.Topics[0].Partitions[0]
+		err := kerr.ErrorForCode(response.ErrorCode)
 		if (err != nil) != all[i].form.Refused {
 			t.Errorf("%v: %v", &all[i], err)
 		}
 		if err == nil {
-			taken = append(taken, all[i])
+			accepted = append(accepted, all[i])
 		}
 	}
-	return taken
+	return accepted
 }
 
-// compare holds what a client read against what was sent.
-func compare(t *testing.T, client string, taken []packed, got []string) {
+// compare checks the values that a client read against the accepted batches.
+func compare(t *testing.T, client string, accepted []packed, got []string) {
 	t.Helper()
-	if len(got) != len(taken) {
-		t.Errorf("%s reads %d records of %d", client, len(got), len(taken))
+	if len(got) != len(accepted) {
+		t.Errorf("%s read %d of %d records", client, len(got), len(accepted))
 	}
-	for i := range min(len(got), len(taken)) {
-		if got[i] != taken[i].value {
-			t.Errorf("%s reads %s of %v: want %s", client, got[i], &taken[i], taken[i].value)
+	for i := range min(len(got), len(accepted)) {
+		if got[i] != accepted[i].value {
+			t.Errorf("%s read %s for %v, want %s", client, got[i], &accepted[i], accepted[i].value)
 		}
 	}
 }
 
-// storedFrames is a node with a topic that holds every frame that it takes.
+// storedFrames starts a node with a topic that holds every frame that the node accepts.
 func storedFrames(t *testing.T, rare bool) (*node, []packed) {
 	t.Helper()
 	n := start(t, "message.max.bytes=10000000")
 	createTopic(t, client(t, n), "frames", 1)
-	taken := produceBatches(t, n, "frames", allFrames(rare))
-	if len(taken) < 100 {
-		t.Fatalf("only %d frames were taken", len(taken))
+	accepted := produceBatches(t, n, "frames", allFrames(rare))
+	if len(accepted) < 100 {
+		t.Fatalf("only %d frames were accepted", len(accepted))
 	}
-	return n, taken
+	return n, accepted
 }
 
-// TestFrames sends every form of every codec; what is taken is read by franz-go and by our client.
+// TestFrames produces every frame format of every codec, and reads the accepted ones with franz-go and clientlib.
 func TestFrames(t *testing.T) {
 	t.Parallel()
-	n, taken := storedFrames(t, false)
+	n, accepted := storedFrames(t, false)
 	var got []string
 	c := client(t, n, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"frames": {0: kgo.NewOffset().AtStart()}}))
 	ctx := deadline(t, time.Minute)
-	for len(got) < len(taken) {
+	for len(got) < len(accepted) {
 		fetches := c.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
 			t.Fatalf("franz-go, after %d records: %v", len(got), err)
 		}
 		fetches.EachRecord(func(k *kgo.Record) { got = append(got, sumOf(k.Value)) })
 	}
-	compare(t, "franz-go", taken, got)
-	compare(t, "odradek", taken, readOurs(t, ctx, n, len(taken)))
+	compare(t, "franz-go", accepted, got)
+	compare(t, "odradek", accepted, readOurs(t, ctx, n, len(accepted)))
 }
 
 func readOurs(t *testing.T, ctx context.Context, n *node, count int) (got []string) {
@@ -145,7 +146,8 @@ func readOurs(t *testing.T, ctx context.Context, n *node, count int) (got []stri
 	return got
 }
 
-// TestOutsideJavaFrames has Apache Kafka judge every frame as its broker does, and its consumer read what a node has taken.
+// TestOutsideJavaFrames validates every frame with the code of Apache Kafka's broker, and reads the frames that Odradek
+// accepted with Kafka's consumer.
 func TestOutsideJavaFrames(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
@@ -153,11 +155,11 @@ func TestOutsideJavaFrames(t *testing.T) {
 	lines := func(in io.Reader, args ...string) []string {
 		cmd := program.command(t, args...)
 		cmd.Stdin = in
-		var said bytes.Buffer
-		cmd.Stderr = &said
+		var output bytes.Buffer
+		cmd.Stderr = &output
 		out, err := cmd.Output()
 		if err != nil {
-			t.Fatalf("%v: %v\n%s", args, err, tail(said.String(), 4000))
+			t.Fatalf("%v: %v\n%s", args, err, tail(output.String(), 4000))
 		}
 		return strings.Split(strings.TrimSuffix(string(out), "\n"), "\n")
 	}
@@ -177,9 +179,9 @@ func TestOutsideJavaFrames(t *testing.T) {
 			want = "refused"
 		}
 		if verdicts[i] != want {
-			t.Errorf("Apache Kafka says %q of %v: the table says %q", verdicts[i], &all[i], want)
+			t.Errorf("Apache Kafka returned %q for %v, but the table expects %q", verdicts[i], &all[i], want)
 		}
 	}
-	n, taken := storedFrames(t, true)
-	compare(t, "Apache Kafka's consumer", taken, lines(nil, "read", n.address, "frames", fmt.Sprint(len(taken))))
+	n, accepted := storedFrames(t, true)
+	compare(t, "Apache Kafka's consumer", accepted, lines(nil, "read", n.address, "frames", fmt.Sprint(len(accepted))))
 }

@@ -14,8 +14,8 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// franzTests are those of franz-go's own tests that read in groups: chains of them, whose members come and go, on three assignors, dynamic and static. Transactions, share groups and
-// KIP-848 are not served: its tests skip the last by themselves.
+// franzTests selects franz-go's own tests of consumer groups: chains of groups whose members join and leave, with three
+// assignors and with dynamic and static membership. franzLeftOut excludes its transaction and share group tests.
 const franzTests, franzLeftOut = "Group|Consum|Poll|Commit|Coordinator", "Txn|Share"
 
 var (
@@ -39,7 +39,7 @@ func failureMessages(output string) (messages []string) {
 	return messages
 }
 
-// TestFranzGoOwnTests runs franz-go's tests, from its source as the module proxy has it, against one node and against three.
+// TestFranzGoOwnTests builds franz-go's tests from the module cache, and runs them against one node and against three.
 func TestFranzGoOwnTests(t *testing.T) {
 	need.Long(t)
 	const pkg = "github.com/twmb/franz-go/pkg/kgo"
@@ -53,7 +53,7 @@ func TestFranzGoOwnTests(t *testing.T) {
 	}
 	run := func(t *testing.T, replicas int, at ...string) {
 		cmd := exec.CommandContext(deadline(t, 5*time.Minute), tests, "-test.v", "-test.run", franzTests, "-test.skip", franzLeftOut)
-		cmd.Dir = strings.TrimSpace(string(source)) // some look at the files beside them
+		cmd.Dir = strings.TrimSpace(string(source)) // some tests read files in their directory
 		cmd.Env = append(os.Environ(), "KGO_SEEDS="+strings.Join(at, ","), fmt.Sprint("KGO_TEST_RF=", replicas), fmt.Sprint("KGO_TEST_RECORDS=", recordCount), "KGO_LOG_LEVEL=none")
 		out, err := cmd.CombinedOutput()
 		for _, name := range []string{"GroupSimple/classic", "GroupETL/range", "GroupETL/cooperative-sticky", "GroupETL/cooperative-sticky/static"} {

@@ -58,10 +58,10 @@ func TestGroupACLsWithKcat(t *testing.T) {
 	for _, c := range groupCases {
 		flags := with(ca.Identity(c.user, c.groups...))
 		for _, mode := range []string{"-P", "-Ce"} {
-			said, ok := kcat(t, n, "hello\n", append(flags, mode, "-t", "t")...)
-			if ok != c.allowed || strings.Contains(said, "authorization failed") == c.allowed ||
-				mode == "-Ce" && strings.Contains(said, "hello") != c.allowed {
-				t.Errorf("kcat %s as %s: %s", mode, c.user, said)
+			output, ok := kcat(t, n, "hello\n", append(flags, mode, "-t", "t")...)
+			if ok != c.allowed || strings.Contains(output, "authorization failed") == c.allowed ||
+				mode == "-Ce" && strings.Contains(output, "hello") != c.allowed {
+				t.Errorf("kcat %s as %s: %s", mode, c.user, output)
 			}
 		}
 	}
@@ -73,7 +73,7 @@ func startWithGroupClaim(t *testing.T) (*node, *idp.Provider) {
 	for _, c := range groupCases {
 		p.SetClaims(c.user, map[string]any{"realm_access": map[string]any{"roles": append([]string{}, c.groups...)}})
 	}
-	n := startTrusting(t, p, "30", "authorizer.class.name="+config.StandardAuthorizer, "super.users=User:admin",
+	n := startOAuthNode(t, p, "30", "authorizer.class.name="+config.StandardAuthorizer, "super.users=User:admin",
 		config.GroupsClaimKey+"=$.realm_access.roles", "offsets.topic.num.partitions=1",
 		"group.initial.rebalance.delay.ms=0")
 	allowEngDenyTemps(t, n, "--config", accountFile(t, p, "admin"))

@@ -13,11 +13,11 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// groupCommits: offsets are committed by hand, with and without waiting, and another member goes on
-// there. Every call names what it waited for.
+// groupCommits checks synchronous and asynchronous manual commits, and that the next member resumes from them. It also
+// checks that errors describe what a call was waiting for.
 func groupCommits(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filled(t, at, "commits", 1, 10)
+	topic := filledTopic(t, at, "commits", 1, 10)
 	tp := clientlib.TopicPartition{Topic: topic}
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, AutoCommit: -1,
 		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}}
@@ -33,27 +33,28 @@ func groupCommits(t *testing.T, at string) {
 	if err != nil || len(records) != 10 {
 		t.Fatal(len(records), err)
 	}
-	told := make(chan string, 3)
+	results := make(chan string, 3)
 	for i := range 3 {
 		at := clientlib.After(&records[i])
 		at.Metadata = fmt.Sprint("note ", i)
-		g.CommitAsync(func(list []clientlib.CommitOffset, err error) { told <- fmt.Sprint(list[0].Metadata, err) }, at)
+		g.CommitAsync(func(list []clientlib.CommitOffset, err error) { results <- fmt.Sprint(list[0].Metadata, err) },
+			at)
 	}
 	for i := range 3 {
-		if got := <-told; got != fmt.Sprint("note ", i, "<nil>") {
-			t.Errorf("commit %d is told as %s", i, got)
+		if got := <-results; got != fmt.Sprint("note ", i, "<nil>") {
+			t.Errorf("the callback of commit %d got %s", i, got)
 		}
 	}
 	if list, err := g.Committed(ctx); err != nil || len(list) != 1 || list[0].Offset != 3 ||
 		list[0].Metadata != "note 2" {
-		t.Errorf("committed is %+v, %v", list, err)
+		t.Errorf("committed offsets: %+v, %v", list, err)
 	}
 	short, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
 	var of *proto.Error
 	if _, err := g.Poll(short); !errors.Is(err, context.DeadlineExceeded) || !errors.As(err, &of) ||
 		of.Topic != topic || !strings.Contains(err.Error(), "offset 10") {
-		t.Errorf("a poll at the end says %v", err)
+		t.Errorf("a poll at the end of the log returned %v", err)
 	}
 	if err := g.Close(ctx); err != nil {
 		t.Error(err)
@@ -69,20 +70,20 @@ func groupCommits(t *testing.T, at string) {
 		t.Fatal(err)
 	}
 	if records, err = next.Poll(ctx); err != nil || records[0].Offset != 3 {
-		t.Errorf("the next member begins with %v, %v", records, err)
+		t.Errorf("the next member started with %v, %v", records, err)
 	}
 	if err := errors.Join(next.Commit(ctx), next.Close(ctx)); err != nil {
 		t.Error(err)
 	}
 	if list, err := ownClient(t, at).Admin().GroupOffsets(ctx, cfg.ID); err != nil || list[0].Offset != 10 {
-		t.Errorf("committed is %v, %v", list, err)
+		t.Errorf("committed offsets: %v, %v", list, err)
 	}
 }
 
-// groupStatic: a static member that comes back in time finds its partitions as they were, and
-// nobody else notices. One that another takes the place of says so.
+// groupStatic checks that a static member that restarts within its session gets the same partitions without a
+// rebalance, and that a member whose instance ID is taken gets an error.
 func groupStatic(t *testing.T, at string) {
-	topic := filled(t, at, "static", 2, 20)
+	topic := filledTopic(t, at, "static", 2, 20)
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic},
 		Assignors: []proto.Assignor{proto.AssignRange}}
 	ids := []string{"one", "two"}
@@ -101,26 +102,26 @@ func groupStatic(t *testing.T, at string) {
 	back := joinGroup(t, at, cfg)
 	until(t, "it is back", func() bool { return slices.Equal(back.g.Assignment(), had) })
 	if seen := members[0].seen(); len(seen) != before {
-		t.Errorf("the other member was told %v", seen)
+		t.Errorf("the other member saw a rebalance: %v", seen)
 	}
 	back.cancel()
 	<-back.stopped
-	thief := joinGroup(t, at, cfg)
-	until(t, "its place is taken", func() bool { return slices.Equal(thief.g.Assignment(), had) })
+	duplicate := joinGroup(t, at, cfg)
+	until(t, "its place is taken", func() bool { return slices.Equal(duplicate.g.Assignment(), had) })
 	err, ctx := error(nil), deadline(t, time.Minute)
-	for err == nil { // what it has read ahead may still come
+	for err == nil { // prefetched records may still be returned
 		_, err = back.g.Poll(ctx)
 	}
 	if !strings.Contains(err.Error(), "another member is using the instance ID two") {
-		t.Errorf("a member whose place is taken is told %v", err)
+		t.Errorf("the fenced member got %v", err)
 	}
-	thief.leave()
+	duplicate.leave()
 	members[0].leave()
 }
 
-// groupPattern: a new topic whose name matches is read, too.
+// groupPattern checks that a pattern subscription picks up a new matching topic.
 func groupPattern(t *testing.T, at string) {
-	first := filled(t, at, "pattern", 1, 3)
+	first := filledTopic(t, at, "pattern", 1, 3)
 	c, err := clientlib.New(clientlib.Config{Bootstrap: at,
 		Connection: clientlib.ConnectionConfig{MetadataMaxAge: 200 * time.Millisecond}})
 	if err != nil {
@@ -129,17 +130,16 @@ func groupPattern(t *testing.T, at string) {
 	t.Cleanup(c.Close)
 	m := joinGroupOf(t, c, clientlib.GroupConfig{ID: "of-" + first, Pattern: first + ".*"})
 	until(t, "it has the first topic", func() bool { return len(m.values()) == 3 })
-	filled(t, at, "x"+first, 1, 1) // does not match
-	filled(t, at, first+"-more", 2, 4)
+	filledTopic(t, at, "x"+first, 1, 1) // does not match
+	filledTopic(t, at, first+"-more", 2, 4)
 	until(t, "it has the second topic", func() bool { return len(m.values()) == 7 && len(m.g.Assignment()) == 3 })
 	m.leave()
 }
 
-// groupAdmin: groups are listed, described, moved and deleted; what the coordinator refuses says
-// what to do.
+// groupAdmin lists, describes, resets and deletes groups, and checks that rejected requests return a hint.
 func groupAdmin(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filled(t, at, "admin", 2, 10)
+	topic := filledTopic(t, at, "admin", 2, 10)
 	id := "of-" + topic
 	m := joinGroup(t, at, clientlib.GroupConfig{ID: id, Topics: []string{topic}})
 	until(t, "all is read", func() bool { return len(m.values()) == 10 })
@@ -148,12 +148,12 @@ func groupAdmin(t *testing.T, at string) {
 		return g == clientlib.ListedGroup{ID: id, State: "Stable", Type: "classic", ProtocolType: "consumer",
 			Coordinator: 1}
 	}) {
-		t.Errorf("listed are %+v, %v", list, err)
+		t.Errorf("listed groups: %+v, %v", list, err)
 	}
 	list, err := a.DescribeGroups(ctx, id, "none")
 	if clientlib.Code(err) != 69 || len(list) != 1 || len(list[0].Members) != 1 ||
 		len(list[0].Members[0].Assignment) != 2 || list[0].Assignor != "range" {
-		t.Errorf("described are %+v, %v", list, err)
+		t.Errorf("described groups: %+v, %v", list, err)
 	}
 	to := clientlib.CommitOffset{TopicPartition: clientlib.TopicPartition{Topic: topic, Partition: 1}, Offset: 2,
 		LeaderEpoch: -1, Metadata: "m"}
@@ -169,15 +169,16 @@ func groupAdmin(t *testing.T, at string) {
 	}
 	if offsets, err := a.GroupOffsets(ctx, id, to.TopicPartition); err != nil ||
 		!slices.Equal(offsets, []clientlib.CommitOffset{to}) {
-		t.Errorf("set was %+v, there is %+v, %v", to, offsets, err)
+		t.Errorf("set %+v, but read back %+v, %v", to, offsets, err)
 	}
 	if err := a.DeleteGroupOffsets(ctx, id, to.TopicPartition); err != nil {
 		t.Error(err)
 	}
 	if offsets, err := a.GroupOffsets(ctx, id); err != nil || len(offsets) != 1 || offsets[0].Partition != 0 {
-		t.Errorf("left are %+v, %v", offsets, err)
+		t.Errorf("remaining offsets: %+v, %v", offsets, err)
 	}
-	if gone, err := a.DeleteGroups(ctx, id, "none"); !slices.Equal(gone, []string{id}) || clientlib.Code(err) != 69 {
-		t.Errorf("deleted are %v, %v", gone, err)
+	if deleted, err := a.DeleteGroups(ctx, id, "none"); !slices.Equal(deleted, []string{id}) ||
+		clientlib.Code(err) != 69 {
+		t.Errorf("deleted groups: %v, %v", deleted, err)
 	}
 }

@@ -15,13 +15,13 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// committer reads in a group, commits after each poll, and remembers when it did last, with success.
+// committer consumes in a group, commits after each poll, and records the time of its last successful commit.
 type committer struct {
 	mu   sync.Mutex
 	last time.Time
 }
 
-func (c *committer) goesOn(after time.Time) (time.Duration, bool) {
+func (c *committer) committedAfter(after time.Time) (time.Duration, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.last.Sub(after), c.last.After(after)
@@ -38,19 +38,19 @@ func (c *committer) run(t *testing.T, g *clientlib.Group) {
 			t.Error(err)
 			return
 		}
-		begun := time.Now()
+		started := time.Now()
 		if g.Commit(ctx) == nil {
 			c.mu.Lock()
-			c.last = begun
+			c.last = started
 			c.mu.Unlock()
 		}
 	}
 }
 
-// TestCoordinatorKilled kills the node that coordinates a group, under three members that commit all the while, and tells how long it took until the group was served again, and until each member had
-// committed again.
+// TestCoordinatorKilled kills the coordinator of a group whose three members commit continuously. It logs how long it
+// takes until the group is served again, and until every member has committed again.
 func TestCoordinatorKilled(t *testing.T) {
-	const sessionTimeout = 1500 * time.Millisecond // broker.session.timeout.ms, which both depend on
+	const sessionTimeout = 1500 * time.Millisecond // broker.session.timeout.ms, which determines both times
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)
@@ -61,13 +61,13 @@ func TestCoordinatorKilled(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	looks, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.MetadataMinAge(10*time.Millisecond))
+	observer, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.MetadataMinAge(10*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(looks.Close)
-	createWhole(t, c, looks, "t")
-	enough := writeOn(t, c.Bootstrap(), "t", partitions)
+	t.Cleanup(observer.Close)
+	createWhole(t, c, observer, "t")
+	stopWriting := startWriting(t, c.Bootstrap(), "t", partitions)
 	var members []*committer
 	for range 3 {
 		own, err := clientlib.New(clientlib.Config{Bootstrap: c.Bootstrap()[0] + "," + c.Bootstrap()[1] + "," + c.Bootstrap()[2]})
@@ -86,7 +86,7 @@ func TestCoordinatorKilled(t *testing.T) {
 	}
 	all := func(after time.Time) (slowest time.Duration, ok bool) {
 		for _, m := range members {
-			took, on := m.goesOn(after)
+			took, on := m.committedAfter(after)
 			if slowest = max(slowest, took); !on {
 				return 0, false
 			}
@@ -94,16 +94,16 @@ func TestCoordinatorKilled(t *testing.T) {
 		return slowest, true
 	}
 	for range 4 {
-		if _, err := c.AwaitInSync(deadline(t, time.Minute), looks, "t", "__consumer_offsets"); err != nil {
+		if _, err := c.AwaitInSync(deadline(t, time.Minute), observer, "t", "__consumer_offsets"); err != nil {
 			t.Fatal(err)
 		}
 		quiet := time.Now()
 		until(t, "all members commit", func() bool { _, ok := all(quiet); return ok })
-		coordinator := c.Node(coordinatorOf(t, looks, "g"))
+		coordinator := c.Node(coordinatorOf(t, observer, "g"))
 		coordinator.End()
 		killed := time.Now()
 		served := make(chan string, 1)
-		go func() { served <- servedAgain(t.Context(), c, coordinator, killed) }()
+		go func() { served <- timeUntilServed(t.Context(), c, coordinator, killed) }()
 		took := time.Duration(0)
 		until(t, "all members commit again", func() (ok bool) { took, ok = all(killed); return ok })
 		t.Logf("%s, the coordinator, was killed: the group was served after %s", coordinator.Name, <-served)
@@ -112,24 +112,25 @@ func TestCoordinatorKilled(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	enough()
+	stopWriting()
 }
 
-// servedAgain asks the nodes that are left for a group's offsets, again and again with a new client.
-func servedAgain(ctx context.Context, c *brokers.Cluster, dead *brokers.Member, killed time.Time) string {
+// timeUntilServed polls the surviving nodes for a group's offsets, each time with a new client, and returns the time
+// since the kill.
+func timeUntilServed(ctx context.Context, c *brokers.Cluster, dead *brokers.Member, killed time.Time) string {
 	for ; ctx.Err() == nil; time.Sleep(5 * time.Millisecond) {
 		for _, m := range c.Nodes {
 			if m == dead {
 				continue
 			}
-			asks, err := kgo.NewClient(kgo.SeedBrokers(m.Address), kgo.RequestRetries(0))
+			probe, err := kgo.NewClient(kgo.SeedBrokers(m.Address), kgo.RequestRetries(0))
 			if err != nil {
 				return err.Error()
 			}
 			short, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
-			_, err = kadm.NewClient(asks).FetchOffsets(short, "g")
+			_, err = kadm.NewClient(probe).FetchOffsets(short, "g")
 			cancel()
-			asks.Close()
+			probe.Close()
 			if err == nil {
 				return fmt.Sprint(time.Since(killed).Milliseconds(), " ms")
 			}

@@ -12,10 +12,10 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// groupClosedEarly: a member that is closed at any moment of its join leaves nothing behind that
-// others wait for. The session is longer than the test.
+// groupClosedEarly checks that a member that is closed at any point of its join leaves nothing that blocks later
+// members. The session timeout is longer than the test.
 func groupClosedEarly(t *testing.T, at string) {
-	topic := filled(t, at, "early", 2, 10)
+	topic := filledTopic(t, at, "early", 2, 10)
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, SessionTimeout: 20 * time.Minute}
 	for i := range 12 {
 		g, err := ownClient(t, at).Group(cfg)
@@ -34,10 +34,10 @@ func groupClosedEarly(t *testing.T, at string) {
 	m.leave()
 }
 
-// groupCrash: of a member that goes without a word the others take over when its session has ended,
-// and go on where it has committed.
+// groupCrash checks that when a member disappears without leaving, the others take over after its session expires, and
+// resume from its commits.
 func groupCrash(t *testing.T, at string) {
-	topic := filled(t, at, "crash", 4, 40)
+	topic := filledTopic(t, at, "crash", 4, 40)
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, SessionTimeout: 6 * time.Second,
 		AutoCommit: time.Hour}
 	crashes := ownClient(t, at)
@@ -52,13 +52,13 @@ func groupCrash(t *testing.T, at string) {
 	until(t, "the other has all", func() bool { return len(second.g.Assignment()) == 4 })
 	second.leave()
 	if again := second.values(); len(filled) != 40 || len(again) != 0 {
-		t.Errorf("%d records were read of 40, and %v again, though all were committed", len(filled), again)
+		t.Errorf("read %d of 40 records, and reread %v although all were committed", len(filled), again)
 	}
 }
 
-// groupRestart: the coordinator is killed and comes back; members go on, and nothing is left out.
+// groupRestart checks that members continue without losing records after the coordinator is killed and restarted.
 func groupRestart(t *testing.T, at string, restart func()) {
-	topic := filled(t, at, "restart", 4, 400)
+	topic := filledTopic(t, at, "restart", 4, 400)
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic},
 		Assignors: []proto.Assignor{proto.AssignCooperativeSticky}}
 	members := []*ourMember{joinGroup(t, at, cfg), joinGroup(t, at, cfg)}
@@ -85,6 +85,6 @@ func groupRestart(t *testing.T, at string, restart func()) {
 	offsets, err := ownClient(t, at).Admin().GroupOffsets(ctx, cfg.ID)
 	if err != nil || len(offsets) != 4 || slices.ContainsFunc(offsets,
 		func(o clientlib.CommitOffset) bool { return o.Offset != 125 }) {
-		t.Errorf("committed is %+v, %v", offsets, err)
+		t.Errorf("committed offsets: %+v, %v", offsets, err)
 	}
 }

@@ -11,7 +11,8 @@ import (
 	"odradek/clientlib"
 )
 
-// TestGroupMetrics counts the groups of a node that has more than it looks at within one turn. The page says no more of many than of one.
+// TestGroupMetrics checks the group metrics of a node with more groups than it counts in one step. The number of
+// samples in /metrics must not grow with the number of groups.
 func TestGroupMetrics(t *testing.T) {
 	t.Parallel()
 	n := start(t, "group.initial.rebalance.delay.ms=0")
@@ -51,7 +52,7 @@ func TestGroupMetrics(t *testing.T) {
 		coordinator + "offset_expiration_count": 0, coordinator + `num_partitions{state="active"}`: 50, coordinator + `num_partitions{state="loading"}`: 0,
 		coordinator + `num_partitions{state="failed"}`: 0, "odradek_group_members": 1})
 	if many, one := small.ofGroups(), few.ofGroups(); many != one || one < 10 {
-		t.Errorf("/metrics has %d samples of %d groups, %d of one", many, groups, one)
+		t.Errorf("/metrics has %d samples for %d groups, but %d for one", many, groups, one)
 	}
 	if a, b := detail.matching(`odradek_group_partition_state{partition!,state=active}`), detail.matching("odradek_group_partition_load_time{partition!}"); a != 50 || b != 50 {
 		t.Errorf("/metrics/detail has the states of %d partitions, and the load times of %d", a, b)
@@ -66,7 +67,7 @@ func TestGroupMetrics(t *testing.T) {
 	wantSamples(t, n.scrape("/metrics"), scraped{manager + "groups": groups, coordinator + "offset_commit_count": 0})
 }
 
-// ofGroups counts the samples that tell of groups.
+// ofGroups counts the samples of group metrics.
 func (s scraped) ofGroups() (n int) {
 	for sample := range s { // any order: a count
 		if strings.HasPrefix(sample, "kafka_coordinator_group_") || strings.HasPrefix(sample, "kafka_server_group_") || strings.HasPrefix(sample, "odradek_group_") {

@@ -11,8 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 )
 
-// restless makes a group that waits for its first member: a second one has come, and the first does not join again. It returns the first one's id. With Kafka 2.1's requests one is enough to join.
-func restless(t *testing.T, at string) (first string) {
+// startStuckGroup creates a group that waits for its first member to rejoin after a second member has joined. It
+// returns the first member's ID. It uses the request versions of Kafka 2.1, in which one JoinGroup is enough.
+func startStuckGroup(t *testing.T, at string) (first string) {
 	t.Helper()
 	joining := func(client string) *kgo.Client {
 		c, err := kgo.NewClient(kgo.SeedBrokers(at), kgo.ClientID(client), kgo.MaxVersions(kversion.V2_1_0()))
@@ -31,11 +32,11 @@ func restless(t *testing.T, at string) (first string) {
 		t.Fatal(err, r)
 	}
 	second := joining("eager")
-	go func() { _, _ = q.RequestWith(t.Context(), second) }() // no answer while the first is waited for
+	go func() { _, _ = q.RequestWith(t.Context(), second) }() // blocks while the group waits for the first member
 	return r.MemberID
 }
 
-// awaitJoining waits until the second member has come.
+// awaitJoining waits until the second member has started the rebalance.
 func awaitJoining(t *testing.T, c *kgo.Client) kadm.DescribedGroup {
 	t.Helper()
 	var g kadm.DescribedGroup
@@ -50,42 +51,45 @@ func awaitJoining(t *testing.T, c *kgo.Client) kadm.DescribedGroup {
 	return g
 }
 
-// TestGroupProgress describes a group in a rebalance: our command line says who is waited for, and franz-go passes over what it does not know.
+// TestGroupProgress describes a rebalancing group. The CLI must name the awaited member, and franz-go must ignore the
+// unknown tagged field.
 func TestGroupProgress(t *testing.T) {
 	t.Parallel()
 	n := start(t, "group.initial.rebalance.delay.ms=0")
 	c := client(t, n)
-	first := restless(t, n.address)
+	first := startStuckGroup(t, n.address)
 	if g := awaitJoining(t, c); g.Err != nil || len(g.Members) != 2 || g.Members[0].ClientID == g.Members[1].ClientID {
-		t.Errorf("franz-go is told %+v", g)
+		t.Errorf("franz-go got %+v", g)
 	}
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)
 	}
-	said, err := exec.Command(path, "group", "describe", "restless", "--members", "--bootstrap", n.address).CombinedOutput()
+	output, err := exec.Command(path, "group", "describe", "restless", "--members", "--bootstrap",
+		n.address).CombinedOutput()
 	if err != nil {
-		t.Fatalf("%v\n%s", err, said)
+		t.Fatalf("%v\n%s", err, output)
 	}
 	for _, want := range []string{"group restless is rebalancing (started ",
 		"longer for " + first + " (client slow, at 127.0.0.1) to join\n", "member joined: eager-"} {
-		if !strings.Contains(string(said), want) {
-			t.Errorf("%q is missing in\n%s", want, said)
+		if !strings.Contains(string(output), want) {
+			t.Errorf("%q is missing in\n%s", want, output)
 		}
 	}
 }
 
-// TestOutsideGroupProgress has Apache Kafka's own tool describe it, whose client passes over what it does not know, too.
+// TestOutsideGroupProgress checks that Apache Kafka's tool also ignores the tagged field.
 func TestOutsideGroupProgress(t *testing.T) {
 	t.Parallel()
 	tool := javaTool(t, "consumer.group.ConsumerGroupCommand")
 	n := start(t, "group.initial.rebalance.delay.ms=0")
-	first := restless(t, n.address)
+	first := startStuckGroup(t, n.address)
 	awaitJoining(t, client(t, n))
-	for flag, want := range map[string]string{"--state": "PreparingRebalance", "--members": first} { // any order: two questions
-		said, err := tool.command(t, "--bootstrap-server", n.address, "--describe", "--group", "restless", flag).CombinedOutput()
-		if err != nil || !strings.Contains(string(said), want) {
-			t.Errorf("%s: %v, %q is missing in\n%s", flag, err, want, said)
+	for flag, want := range map[string]string{"--state": "PreparingRebalance", "--members": first} { // any order
+		output, err := tool.command(t, "--bootstrap-server", n.address, "--describe", "--group", "restless",
+			flag).CombinedOutput()
+		if err != nil || !strings.Contains(string(output), want) {
+			t.Errorf("%s: %v, %q is missing in\n%s", flag, err, want, output)
 		}
 	}
 }

@@ -12,7 +12,8 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// TestGroupsOutliveCoordinators kills the node that coordinates a group, three times, while members of several makes consume: all go on, and no acknowledged commit is lost.
+// TestGroupsOutliveCoordinators kills a group's coordinator three times while members of several client libraries
+// consume. All must continue, and no acknowledged commit may be lost.
 func TestGroupsOutliveCoordinators(t *testing.T) {
 	outliveCoordinators(t, "franz-go", "sarama", "franz-go")
 }
@@ -41,38 +42,39 @@ func outliveCoordinators(t *testing.T, clients ...string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	looks, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.MetadataMinAge(10*time.Millisecond))
+	observer, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.MetadataMinAge(10*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(looks.Close)
+	t.Cleanup(observer.Close)
 	const topic, group = "shared", "readers"
-	createWhole(t, c, looks, topic)
-	enough := writeOn(t, c.Bootstrap(), topic, partitions)
+	createWhole(t, c, observer, topic)
+	stopWriting := startWriting(t, c.Bootstrap(), topic, partitions)
 	g := newMembership(t, c.Bootstrap(), topic, group)
 	for _, client := range clients {
 		g.join(client)
 	}
-	g.reads(g.members...)
+	g.awaitReads(g.members...)
 	for range 3 {
-		if _, err := c.AwaitInSync(deadline(t, time.Minute), looks, topic, "__consumer_offsets"); err != nil {
+		if _, err := c.AwaitInSync(deadline(t, time.Minute), observer, topic, "__consumer_offsets"); err != nil {
 			t.Fatal(err)
 		}
-		coordinator := c.Node(coordinatorOf(t, looks, group))
+		coordinator := c.Node(coordinatorOf(t, observer, group))
 		coordinator.End()
 		killed := time.Now()
-		g.commits(partitions)
-		t.Logf("%s, the coordinator, was killed; everything was committed to again after %d ms", coordinator.Name, time.Since(killed).Milliseconds())
-		g.reads(g.members...)
+		g.awaitCommits(partitions)
+		t.Logf("%s, the coordinator, was killed; all partitions had new commits after %d ms", coordinator.Name,
+			time.Since(killed).Milliseconds())
+		g.awaitReads(g.members...)
 		if err := coordinator.Again(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	enough()
-	g.ends(looks, true)
+	stopWriting()
+	g.finish(observer, true)
 }
 
-// coordinatorOf asks until the group has a coordinator.
+// coordinatorOf polls until the group has a coordinator, and returns its ID.
 func coordinatorOf(t *testing.T, c *kgo.Client, group string) int32 {
 	t.Helper()
 	for ctx := deadline(t, time.Minute); ; time.Sleep(10 * time.Millisecond) {

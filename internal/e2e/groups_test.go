@@ -13,17 +13,17 @@ import (
 
 const groupPartitions = 6
 
-// groupNode runs a node for groups whose sessions are short, with a topic that is written to.
-func groupNode(t *testing.T, topic string, settings ...string) (n *node, enough func()) {
+// groupNode starts a node with short group sessions, and a producer for a topic.
+func groupNode(t *testing.T, topic string, settings ...string) (n *node, stopWriting func()) {
 	t.Helper()
 	n = start(t, append([]string{"group.min.session.timeout.ms=1000", "group.initial.rebalance.delay.ms=100",
 		"group.consumer.session.timeout.ms=3000", "group.consumer.heartbeat.interval.ms=300"}, settings...)...)
 	createTopic(t, client(t, n), topic, groupPartitions)
-	return n, writeOn(t, []string{n.address}, topic, groupPartitions)
+	return n, startWriting(t, []string{n.address}, topic, groupPartitions)
 }
 
-// groupKafka runs Apache Kafka with the same settings, topic and writer.
-func groupKafka(t *testing.T, topic string) (address string, c *kgo.Client, enough func()) {
+// groupKafka is like groupNode, for Apache Kafka.
+func groupKafka(t *testing.T, topic string) (address string, c *kgo.Client, stopWriting func()) {
 	t.Helper()
 	kafka, err := brokers.StartKafka(java(t), t.TempDir(), map[string]string{"group.min.session.timeout.ms": "1000", "group.initial.rebalance.delay.ms": "100",
 		"group.consumer.session.timeout.ms": "3000", "group.consumer.min.session.timeout.ms": "3000", "group.consumer.heartbeat.interval.ms": "300", "group.consumer.min.heartbeat.interval.ms": "300"})
@@ -37,36 +37,37 @@ func groupKafka(t *testing.T, topic string) (address string, c *kgo.Client, enou
 	}
 	t.Cleanup(c.Close)
 	createTopic(t, c, topic, groupPartitions)
-	return kafka.Address, c, writeOn(t, []string{kafka.Address}, topic, groupPartitions)
+	return kafka.Address, c, startWriting(t, []string{kafka.Address}, topic, groupPartitions)
 }
 
-// losesMembers has three members share a topic. The first is killed, the second stops for longer than its session; the third goes on with everything, and the second joins again when it wakes. No
-// record is skipped, and nobody begins where nobody has committed.
+// losesMembers lets three members share a topic. The first is killed, and the second is suspended for longer than its
+// session. The third must take over everything, and the second must rejoin when it resumes. No record may be skipped,
+// and every member must start at a committed offset.
 func losesMembers(t *testing.T, first, second, third string, options ...string) {
 	t.Helper()
-	n, enough := groupNode(t, "shared")
+	n, stopWriting := groupNode(t, "shared")
 	g := newMembership(t, []string{n.address}, "shared", "readers")
 	a, b, c := g.join(first, options...), g.join(second, options...), g.join(third, options...)
-	g.reads(a, b, c)
+	g.awaitReads(a, b, c)
 	if slices.Contains(options, "protocol=consumer") {
-		g.isNextGen(client(t, n))
+		g.checkNextGen(client(t, n))
 	}
 	a.kill()
-	g.sleeps(b)
-	g.readsAll(groupPartitions, c)
+	g.suspend(b)
+	g.awaitAllPartitions(groupPartitions, c)
 	b.signal(syscall.SIGCONT)
 	g.until(b.name+" has a part again", func() bool { return b.count > 0 })
-	g.reads(b, c)
-	enough()
-	g.ends(client(t, n), first != "kcat" && second != "kcat" && third != "kcat")
+	g.awaitReads(b, c)
+	stopWriting()
+	g.finish(client(t, n), first != "kcat" && second != "kcat" && third != "kcat")
 }
 
-// TestGroups: each client by itself.
+// TestGroups tests each client library separately.
 func TestGroups(t *testing.T) {
 	for _, client := range []string{"franz-go", "sarama", "kafka-go", "confluent-kafka-go", "kcat"} {
 		t.Run(client, func(t *testing.T) {
 			sleeper := client
-			if client == "kafka-go" { // it commits in the new generation what it had in hand before it slept, and so sets the group back
+			if client == "kafka-go" { // on waking, it commits stale offsets in the new generation
 				sleeper = "franz-go"
 			}
 			losesMembers(t, client, sleeper, client)
@@ -74,7 +75,7 @@ func TestGroups(t *testing.T) {
 	}
 }
 
-// TestOutsideGroups is the same with clients that are no Go modules.
+// TestOutsideGroups does the same with the clients that are not Go modules.
 func TestOutsideGroups(t *testing.T) {
 	for _, client := range []string{"java", "kafka-python", "aiokafka", "kafkajs"} {
 		t.Run(client, func(t *testing.T) {
@@ -86,7 +87,7 @@ func TestOutsideGroups(t *testing.T) {
 	}
 }
 
-// TestOutsideMixedGroups has clients of several makes in one group: the assignor that all know is range.
+// TestOutsideMixedGroups mixes client libraries in one group. They all support the range assignor.
 func TestOutsideMixedGroups(t *testing.T) {
 	need.Long(t)
 	for _, of := range [][3]string{{"java", "franz-go", "confluent-kafka-go"}, {"sarama", "java", "kafka-python"}, {"kcat", "aiokafka", "java"}} {
@@ -94,71 +95,75 @@ func TestOutsideMixedGroups(t *testing.T) {
 	}
 }
 
-// TestGroupsCooperative: who joins is given a share, and the other keeps the rest all the while.
-func TestGroupsCooperative(t *testing.T) { cooperates(t, "franz-go", "assignor=cooperative") }
+// TestGroupsCooperative checks that a joining member gets its share while the other keeps the rest throughout.
+func TestGroupsCooperative(t *testing.T) { checkCooperative(t, "franz-go", "assignor=cooperative") }
 
 func TestOutsideGroupsCooperative(t *testing.T) {
 	need.Long(t)
-	cooperates(t, "java", "assignor=cooperative")
+	checkCooperative(t, "java", "assignor=cooperative")
 }
 
-func cooperates(t *testing.T, make string, options ...string) {
+func checkCooperative(t *testing.T, library string, options ...string) {
 	t.Helper()
-	// The disk's own waits are no rest that a rebalance makes.
-	n, enough := groupNode(t, "shared", "log.flush.interval.messages=10000000")
-	cooperatesAt(t, n.address, client(t, n), enough, make, options...)
+	// Disable fsync, so that disk latency is not measured as a rebalance pause.
+	n, stopWriting := groupNode(t, "shared", "log.flush.interval.messages=10000000")
+	checkCooperativeAt(t, n.address, client(t, n), stopWriting, library, options...)
 }
 
-func cooperatesAt(t *testing.T, address string, c *kgo.Client, enough func(), make string, options ...string) {
+func checkCooperativeAt(
+	t *testing.T, address string, c *kgo.Client, stopWriting func(), library string, options ...string,
+) {
 	t.Helper()
 	g := newMembership(t, []string{address}, "shared", "cooperative")
-	a := g.join(make, options...)
-	g.readsAll(groupPartitions, a)
-	g.restsFrom(a)
-	b := g.join(make, options...)
-	g.reads(a, b)
+	a := g.join(library, options...)
+	g.awaitAllPartitions(groupPartitions, a)
+	g.resetMemberPauses(a)
+	b := g.join(library, options...)
+	g.awaitReads(a, b)
 	g.until("half of the partitions have moved", func() bool { return slices.Contains(a.events, "revoked 3") })
 	if slices.Contains(a.events, "revoked 6") || !slices.Contains(b.events, "assigned 3") {
-		t.Errorf("the first had %v, the second %v", a.events, b.events)
+		t.Errorf("the first member's events are %v, the second's %v", a.events, b.events)
 	}
 	g.until("the second reads all that it was given", func() bool { return len(b.last) == groupPartitions/2 })
 	kept := g.keptBy(a, b)
 	b.kill()
-	g.readsAll(groupPartitions, a)
+	g.awaitAllPartitions(groupPartitions, a)
 	g.mu.Lock()
 	for _, p := range kept {
-		t.Logf("%s %v: partition %d, which stayed, rested for at most %d ms while another member joined and died", make, options, p, a.rest[p].Milliseconds())
+		t.Logf("%s %v: partition %d, which did not move, paused for at most %d ms while another member joined and died",
+			library, options, p, a.maxPause[p].Milliseconds())
 	}
 	g.mu.Unlock()
-	enough()
-	g.ends(c, true)
+	stopWriting()
+	g.finish(c, true)
 }
 
-// TestGroupsStatic: a member with an instance id is killed, and comes back within its session: it has its partitions again, and the others hear nothing of it.
-func TestGroupsStatic(t *testing.T) { returns(t, "franz-go") }
+// TestGroupsStatic kills a static member and restarts it within its session. It must get the same partitions, and the
+// other member must see no rebalance.
+func TestGroupsStatic(t *testing.T) { checkStaticRejoin(t, "franz-go") }
 
 func TestOutsideGroupsStatic(t *testing.T) {
 	need.Long(t)
-	returns(t, "java")
+	checkStaticRejoin(t, "java")
 }
 
-func returns(t *testing.T, make string) {
+func checkStaticRejoin(t *testing.T, library string) {
 	t.Helper()
-	n, enough := groupNode(t, "shared")
+	n, stopWriting := groupNode(t, "shared")
 	g := newMembership(t, []string{n.address}, "shared", "static")
-	a, b := g.join(make, "instance=a"), g.join(make, "instance=b")
-	g.reads(a, b)
+	a, b := g.join(library, "instance=a"), g.join(library, "instance=b")
+	g.awaitReads(a, b)
 	g.until("each has its half", func() bool { return last(a.events) == "assigned 3" && last(b.events) == "assigned 3" })
 	before := len(a.events)
 	b.kill()
-	again := g.join(make, "instance=b")
-	g.reads(again)
-	g.readsAll(groupPartitions, a, again)
+	again := g.join(library, "instance=b")
+	g.awaitReads(again)
+	g.awaitAllPartitions(groupPartitions, a, again)
 	if len(a.events) != before || last(again.events) != "assigned 3" {
-		t.Errorf("the one that stayed heard %v, the one that came back %v", a.events[before:], again.events)
+		t.Errorf("the other member's events are %v, the restarted member's %v", a.events[before:], again.events)
 	}
-	enough()
-	g.ends(client(t, n), true)
+	stopWriting()
+	g.finish(client(t, n), true)
 }
 
 func last(events []string) string {
@@ -168,7 +173,8 @@ func last(events []string) string {
 	return events[len(events)-1]
 }
 
-// TestOutsideJavaGroups has Apache Kafka's consumer go on where its group was, with all its defaults.
+// TestOutsideJavaGroups checks that Apache Kafka's consumer, with its default settings, resumes from its group's
+// offsets.
 func TestOutsideJavaGroups(t *testing.T) {
 	program := javaProgram(t, "JavaGroups")
 	n := start(t)

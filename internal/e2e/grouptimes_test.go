@@ -11,25 +11,26 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// timed has tests fail that take longer than is demanded. On a busy machine they only tell how long they took.
-var timed = flag.Bool("timed", false, "times above what is demanded are failures: for a machine that does nothing else")
+// timed makes tests fail if they exceed their time limits. By default they only log the times, because the machine may
+// be busy.
+var timed = flag.Bool("timed", false, "fail tests that exceed their time limits; use only on an idle machine")
 
 func wantWithin(t *testing.T, what string, took, limit time.Duration) {
 	t.Helper()
-	t.Logf("%s: %.1f ms, demanded are %v", what, float64(took.Microseconds())/1000, limit)
+	t.Logf("%s: %.1f ms, limit %v", what, float64(took.Microseconds())/1000, limit)
 	if *timed && took > limit {
-		t.Errorf("%s took %v, demanded are %v", what, took, limit)
+		t.Errorf("%s took %v, limit %v", what, took, limit)
 	}
 }
 
-// joinAlone takes a member of a new group from its first JoinGroup to its assignment, and returns how long that took.
+// joinAlone joins a new group as its only member, and returns the time from the first JoinGroup to the assignment.
 func joinAlone(t *testing.T, c *kgo.Client, group string) time.Duration {
 	t.Helper()
 	protocol, name := "consumer", "range"
 	q := kmsg.NewPtrJoinGroupRequest()
 	q.Group, q.ProtocolType, q.SessionTimeoutMillis, q.RebalanceTimeoutMillis = group, protocol, 10_000, 10_000
 	q.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: name, Metadata: (&kmsg.ConsumerMemberMetadata{Topics: []string{"t"}}).AppendTo(nil)}}
-	begun := time.Now()
+	started := time.Now()
 	r, err := q.RequestWith(t.Context(), c)
 	if err != nil || kerr.ErrorForCode(r.ErrorCode) != kerr.MemberIDRequired {
 		t.Fatal(err, r)
@@ -45,10 +46,11 @@ func joinAlone(t *testing.T, c *kgo.Client, group string) time.Duration {
 	if err != nil || assigned.ErrorCode != 0 || string(assigned.MemberAssignment) != "all" {
 		t.Fatal(err, assigned)
 	}
-	return time.Since(begun)
+	return time.Since(started)
 }
 
-// TestLoneMember joins alone: at once where a node runs without a configuration file, and after Kafka's three seconds where it is told so.
+// TestLoneMember checks that a single member joins immediately on a node without a configuration file, and after three
+// seconds with Kafka's initial rebalance delay.
 func TestLoneMember(t *testing.T) {
 	for _, c := range []struct {
 		delay string
@@ -63,13 +65,13 @@ func TestLoneMember(t *testing.T) {
 			t.Parallel()
 			k := client(t, start(t, c.set...))
 			createTopic(t, k, "t", 1)
-			coordinatorOf(t, k, "first") // makes __consumer_offsets
-			t.Logf("the first member of all, while the folders of __consumer_offsets are made: %v", joinAlone(t, k, "first"))
+			coordinatorOf(t, k, "first") // creates __consumer_offsets
+			t.Logf("the very first member, while __consumer_offsets is being created: %v", joinAlone(t, k, "first"))
 			slowest := time.Duration(0)
 			for i := range 5 {
 				took := joinAlone(t, k, fmt.Sprint("group-", i))
 				if slowest = max(slowest, took); took < c.least {
-					t.Errorf("a group began after %v", took)
+					t.Errorf("a group formed after only %v", took)
 				}
 			}
 			wantWithin(t, "the slowest of five lone members, from its first JoinGroup to its assignment", slowest, c.limit)

@@ -28,10 +28,10 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// Things go wrong at real nodes, and `odradek replay` has to say what, from the recordings alone. With
-// INCIDENTS=FOLDER the files, what why says, and the pages stay there.
+// These tests cause failures on real nodes, and check that `odradek replay` explains each from the flight recordings
+// alone. Set INCIDENTS=DIR to keep the recordings, the explanations and the HTML pages.
 
-// incident is nodes that record, and a producer of theirs.
+// incident is a cluster with flight recorders, and the clients for one test.
 type incident struct {
 	*testing.T
 	*brokers.Cluster
@@ -65,10 +65,10 @@ func (in *incident) must(err error) {
 	}
 }
 
-// orders makes the topic, and returns who leads its first partition.
-func (in *incident) orders(partitions int32, configs map[string]*string) int32 {
+// createOrders creates the topic orders, and returns the leader of its first partition.
+func (in *incident) createOrders(partitions int32, configs map[string]*string) int32 {
 	in.Helper()
-	until(in.T, "the topic is made", func() bool {
+	until(in.T, "the topic is created", func() bool {
 		_, err := in.admin.CreateTopic(in.ctx, partitions, int16(len(in.Nodes)), configs, "orders")
 		return err == nil || errors.Is(err, kerr.TopicAlreadyExists)
 	})
@@ -77,46 +77,48 @@ func (in *incident) orders(partitions int32, configs map[string]*string) int32 {
 	return all["orders"].Partitions[0].Leader
 }
 
-// shop writes to orders-0 until the test ends, and counts what is acknowledged.
-func (in *incident) shop(size int) *atomic.Int64 {
+// startProducer writes to orders-0 until the test ends, and returns a counter of acknowledged records.
+func (in *incident) startProducer(size int) *atomic.Int64 {
 	cl := clientOf(in.T, in.Bootstrap(), kgo.ClientID("shop"), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.MetadataMinAge(100*time.Millisecond), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	ctx, cancel := context.WithCancel(in.ctx)
-	var sold atomic.Int64
+	var acked atomic.Int64
 	in.Cleanup(cancel)
 	go func() {
 		for ctx.Err() == nil {
 			if cl.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: make([]byte, size)}).FirstErr() == nil {
-				sold.Add(1)
+				acked.Add(1)
 			}
 			time.Sleep(5 * time.Millisecond)
 		}
 	}()
-	in.sells(&sold)
-	return &sold
+	in.awaitAcks(&acked)
+	return &acked
 }
 
-// sells waits until more is acknowledged.
-func (in *incident) sells(sold *atomic.Int64) {
+// awaitAcks waits until more records are acknowledged.
+func (in *incident) awaitAcks(acked *atomic.Int64) {
 	in.Helper()
-	was := sold.Load()
-	until(in.T, "records are acknowledged", func() bool { return sold.Load() > was+20 })
+	was := acked.Load()
+	until(in.T, "records are acknowledged", func() bool { return acked.Load() > was+20 })
 }
 
-func (in *incident) logs(id int32, line string) {
+func (in *incident) awaitLog(id int32, line string) {
 	in.Helper()
-	until(in.T, fmt.Sprintf("node %d says %s", id, line), func() bool { return strings.Contains(in.Node(id).Said(), line) })
+	until(in.T, fmt.Sprintf("node %d logs %s", id, line),
+		func() bool { return strings.Contains(in.Node(id).Said(), line) })
 }
 
-// odradek runs a command, and returns what it prints and its exit code.
+// odradek runs a command, and returns its output and exit code.
 func (in *incident) odradek(args ...string) (string, int) {
 	path, _ := binary()
 	cmd := exec.CommandContext(in.ctx, path, args...)
-	said, _ := cmd.CombinedOutput()
-	return string(said), cmd.ProcessState.ExitCode()
+	output, _ := cmd.CombinedOutput()
+	return string(output), cmd.ProcessState.ExitCode()
 }
 
-// save gets the recordings as an operator does: from the cluster, and from the rings of nodes that are down.
+// save collects the recordings as an operator would: through the cluster, and from the ring directories of nodes that
+// are down.
 func (in *incident) save() (files []string) {
 	in.Helper()
 	var up []string
@@ -125,40 +127,42 @@ func (in *incident) save() (files []string) {
 			up = append(up, m.Address)
 		}
 	}
-	said, _ := in.odradek("recording", "save", "--last", "15m", "--out", in.out, "--bootstrap", strings.Join(up, ","))
+	output, _ := in.odradek("recording", "save", "--last", "15m", "--out", in.out, "--bootstrap", strings.Join(up, ","))
 	for _, m := range in.Nodes {
 		if !m.Running() {
 			more, _ := in.odradek("recording", "save", "--out", in.out, "--ring", m.Place.Data+".recording")
-			said += more
+			output += more
 		}
 	}
 	if files, _ = filepath.Glob(filepath.Join(in.out, "node-*.odr")); len(files) != len(in.Nodes) {
-		in.Fatalf("saved %v:\n%s", files, said)
+		in.Fatalf("saved %v:\n%s", files, output)
 	}
 	return files
 }
 
-// explains asks why, and wants patterns in the answer, in their order.
+// explains runs replay's why command, and checks that the patterns occur in its output in order.
 func (in *incident) explains(files []string, question string, patterns ...string) {
 	in.Helper()
 	args := append(append([]string{"replay"}, files...), strings.Fields("why "+question)...)
-	said, code := in.odradek(args...)
+	output, code := in.odradek(args...)
 	want := "(?s)" + strings.Join(patterns, ".*") + ".*all replayed, no divergence"
-	if code != 0 || !regexp.MustCompile(want).MatchString(said) {
-		story, _ := in.odradek(append([]string{"replay", "--all"}, files...)...)
-		in.Errorf("why %s ends with %d, and does not say %s:\n%s\nthe story:\n%s", question, code, want, said, story)
+	if code != 0 || !regexp.MustCompile(want).MatchString(output) {
+		timeline, _ := in.odradek(append([]string{"replay", "--all"}, files...)...)
+		in.Errorf("why %s exited with %d, want output that matches %s:\n%s\nthe full timeline:\n%s", question, code,
+			want, output, timeline)
 	}
-	in.must(os.WriteFile(filepath.Join(in.out, "why "+question+".txt"), []byte(said), 0o644))
-	if said, code := in.odradek(append([]string{"replay", "--html", filepath.Join(in.out, "story.html")}, files...)...); code != 0 {
-		in.Errorf("--html ends with %d: %s", code, said)
+	in.must(os.WriteFile(filepath.Join(in.out, "why "+question+".txt"), []byte(output), 0o644))
+	if output, code := in.odradek(append([]string{"replay", "--html", filepath.Join(in.out, "story.html")},
+		files...)...); code != 0 {
+		in.Errorf("--html exited with %d: %s", code, output)
 	}
 }
 
-func (in *incident) keptItsPromises(files []string) {
+func (in *incident) checkGuarantees(files []string) {
 	in.Helper()
-	if said, code := in.odradek(append([]string{"sim", "--recording"}, files...)...); code != 0 ||
-		!regexp.MustCompile(`\n[1-9]\d* acknowledgements checked, no guarantee violated`).MatchString(said) {
-		in.Errorf("the oracles end with %d:\n%s", code, said)
+	if output, code := in.odradek(append([]string{"sim", "--recording"}, files...)...); code != 0 ||
+		!regexp.MustCompile(`\n[1-9]\d* acknowledgements checked, no guarantee violated`).MatchString(output) {
+		in.Errorf("the oracles exited with %d:\n%s", code, output)
 	}
 }
 
@@ -166,15 +170,15 @@ func TestIncidentLeaderKilled(t *testing.T) {
 	t.Parallel()
 	in := beginIncident(t, brokers.Loopback(3, t.TempDir()), nil)
 	three := "3"
-	leader := in.orders(3, map[string]*string{"min.insync.replicas": &three})
-	in.shop(100)
+	leader := in.createOrders(3, map[string]*string{"min.insync.replicas": &three})
+	in.startProducer(100)
 	in.Node(leader).End()
-	refusing := clientOf(t, in.Bootstrap(), kgo.ClientID("till"), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+	rejectedClient := clientOf(t, in.Bootstrap(), kgo.ClientID("till"), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.DisableIdempotentWrite(), kgo.RecordRetries(1), kgo.MetadataMinAge(100*time.Millisecond))
-	until(t, "a batch is refused", func() bool {
+	until(t, "a batch is rejected", func() bool {
 		ctx, cancel := context.WithTimeout(in.ctx, 2*time.Second)
 		defer cancel()
-		err := refusing.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr()
+		err := rejectedClient.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr()
 		return err != nil && strings.Contains(err.Error(), "NOT_ENOUGH_REPLICAS")
 	})
 	files, dead := in.save(), fmt.Sprint("node ", leader)
@@ -182,17 +186,17 @@ func TestIncidentLeaderKilled(t *testing.T) {
 		"fences "+dead, dead+" +the node's recording ends without", "troubleshooting.md#broker-down")
 	in.explains(files, "orders-0 leader", "leader changes from "+dead, "fences "+
 		dead, dead+" +the node's recording ends without")
-	in.keptItsPromises(files)
+	in.checkGuarantees(files)
 }
 
-// mounted runs commands that end with a mount at a new folder, or skips the test.
+// mounted runs shell commands that mount a file system in a new directory. It skips the test if they fail.
 func mounted(t *testing.T, commands string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	cmd := exec.Command("sh", "-ec", "mkdir disk; "+commands)
 	cmd.Dir = dir
-	if said, err := cmd.CombinedOutput(); err != nil {
-		t.Skipf("no file system of its own can be mounted here: %.80q", said)
+	if output, err := cmd.CombinedOutput(); err != nil {
+		t.Skipf("cannot mount a file system here: %.80q", output)
 	}
 	t.Cleanup(func() { _ = unix.Unmount(filepath.Join(dir, "disk"), unix.MNT_DETACH) })
 	return dir
@@ -202,21 +206,21 @@ func TestIncidentDiskFull(t *testing.T) {
 	t.Parallel()
 	disk := filepath.Join(mounted(t, "mount -t tmpfs -o size=200m incident disk"), "disk")
 	places := brokers.Loopback(3, t.TempDir())
-	places[1].Data = disk // the recording is beside it: on the full disk it would be deleted
+	places[1].Data = disk // the recording is outside it, or a full disk would delete it
 	in := beginIncident(t, places, map[string]string{"replica.lag.time.max.ms": "2000", "recorder.max.bytes": "4194304"})
 	in.must(in.create("orders", []int32{1, 2, 3}))
 	in.must(in.create("carts", []int32{2})) // no other replica can take over
 	_, err := in.AwaitInSync(in.ctx, clientOf(t, in.Bootstrap()), "orders", "carts")
 	in.must(err)
-	sold := in.shop(1000)
+	acked := in.startProducer(1000)
 	var free unix.Statfs_t
 	in.must(unix.Statfs(disk, &free))
 	in.must(os.WriteFile(filepath.Join(disk, "somebody's dump"), make([]byte, int64(free.Bavail)*free.Bsize-8<<20), 0o644))
-	in.logs(2, "disk-full")
-	in.sells(sold) // without node 2
+	in.awaitLog(2, "disk-full")
+	in.awaitAcks(acked) // without node 2
 	carts := clientOf(t, in.Bootstrap(), kgo.ClientID("carts"), kgo.RecordRetries(1), kgo.DisableIdempotentWrite())
 	if err := carts.ProduceSync(in.ctx, &kgo.Record{Topic: "carts", Value: make([]byte, 1000)}).FirstErr(); err == nil {
-		t.Fatal("a full disk takes records")
+		t.Fatal("a full disk accepted a write")
 	}
 	files := in.save()
 	in.explains(files, "carts-0", "KAFKA_STORAGE_ERROR", "KiB free", "node 2 +runs out of disk space",
@@ -230,7 +234,7 @@ func (in *incident) create(topic string, replicas []int32) (err error) {
 	req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1,
 		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}}}
 	cl := clientOf(in.T, in.Bootstrap())
-	until(in.T, "the topic is made", func() bool {
+	until(in.T, "the topic is created", func() bool {
 		var resp *kmsg.CreateTopicsResponse
 		resp, err = req.RequestWith(in.ctx, cl)
 		return err != nil || resp.Topics[0].ErrorCode == 0 || resp.Topics[0].ErrorCode == kerr.TopicAlreadyExists.Code
@@ -242,10 +246,10 @@ func TestIncidentSlowMember(t *testing.T) {
 	t.Parallel()
 	in := beginIncident(t, brokers.Loopback(1, t.TempDir()),
 		map[string]string{"group.min.session.timeout.ms": "1000", "group.initial.rebalance.delay.ms": "0"})
-	in.orders(2, nil)
-	in.shop(100)
+	in.createOrders(2, nil)
+	in.startProducer(100)
 	var parts [2]atomic.Int32
-	var frozen sync.RWMutex // as a long pause of its garbage collector does
+	var frozen sync.RWMutex // simulates a long garbage collection pause
 	for i, name := range []string{"billing-1", "billing-2"} {
 		count := func(sign int32) func(context.Context, *kgo.Client, map[string][]int32) {
 			return func(_ context.Context, _ *kgo.Client, m map[string][]int32) {
@@ -279,7 +283,7 @@ func TestIncidentSlowMember(t *testing.T) {
 		"connection stayed open", `group "billing" rebalances`, "session expired")
 }
 
-// freezing is a connection of a program that may stand still.
+// freezing is a connection whose writes can be suspended.
 type freezing struct {
 	net.Conn
 	frozen *sync.RWMutex
@@ -291,11 +295,11 @@ func (c freezing) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// parted stands before the listeners of nodes. While it has a node's id, no byte passes between that one
-// and the others; clients reach them all.
-type parted struct{ off atomic.Int32 }
+// partitionProxy proxies the listeners of nodes. While off holds a node's ID, it blocks all traffic between that node
+// and the others. Clients still reach every node.
+type partitionProxy struct{ off atomic.Int32 }
 
-func (p *parted) before(t *testing.T, node int32, at *brokers.Endpoint) {
+func (p *partitionProxy) proxy(t *testing.T, node int32, at *brokers.Endpoint) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -309,9 +313,9 @@ func (p *parted) before(t *testing.T, node int32, at *brokers.Endpoint) {
 	}()
 }
 
-func (p *parted) connect(c net.Conn, node int32, to string) {
+func (p *partitionProxy) connect(c net.Conn, node int32, to string) {
 	defer c.Close()
-	head := make([]byte, 14) // up to the length of the client's id
+	head := make([]byte, 14) // up to the length of the client ID
 	if _, err := io.ReadFull(c, head); err != nil {
 		return
 	}
@@ -322,13 +326,13 @@ func (p *parted) connect(c net.Conn, node int32, to string) {
 		return
 	}
 	defer inner.Close()
-	var asker int32
-	_, _ = fmt.Sscanf(string(id), "node-%d-", &asker)
+	var caller int32
+	_, _ = fmt.Sscanf(string(id), "node-%d-", &caller)
 	pump := func(to net.Conn, from io.Reader) {
 		defer to.Close()
 		buf := make([]byte, 64<<10)
 		for n, err := from.Read(buf); err == nil; n, err = from.Read(buf) {
-			for off := p.off.Load(); asker != 0 && (off == asker || off == node); off = p.off.Load() {
+			for off := p.off.Load(); caller != 0 && (off == caller || off == node); off = p.off.Load() {
 				time.Sleep(5 * time.Millisecond)
 			}
 			_, _ = to.Write(buf[:n])
@@ -340,28 +344,28 @@ func (p *parted) connect(c net.Conn, node int32, to string) {
 
 func TestIncidentNetworkPartition(t *testing.T) {
 	t.Parallel()
-	var network parted
+	var network partitionProxy
 	places := brokers.Loopback(3, t.TempDir())
 	for i := range places {
-		network.before(t, int32(i+1), &places[i].Clients)
-		network.before(t, int32(i+1), &places[i].Controllers)
+		network.proxy(t, int32(i+1), &places[i].Clients)
+		network.proxy(t, int32(i+1), &places[i].Controllers)
 	}
 	in := beginIncident(t, places, nil)
-	in.orders(3, nil)
+	in.createOrders(3, nil)
 	cl := clientOf(t, in.Bootstrap())
 	active, err := brokers.Active(in.ctx, cl)
 	in.must(err)
 	all, err := in.AwaitInSync(in.ctx, cl, "orders")
 	in.must(err)
-	off := int32(1) // a follower, and not the controller
+	off := int32(1) // a follower that is not the controller
 	for off == active || off == all["orders"].Partitions[0].Leader {
 		off++
 	}
-	sold := in.shop(100)
+	acked := in.startProducer(100)
 	network.off.Store(off)
-	in.logs(active, "fenced")
-	in.sells(sold)
-	in.logs(off, "request timed out: no data received")
+	in.awaitLog(active, "fenced")
+	in.awaitAcks(acked)
+	in.awaitLog(off, "request timed out: no data received")
 	network.off.Store(0)
 	_, err = in.AwaitInSync(in.ctx, cl, "orders")
 	in.must(err)
@@ -370,10 +374,10 @@ func TestIncidentNetworkPartition(t *testing.T) {
 		"no response from",
 		"the network between", "both nodes were running")
 	in.explains(files, "orders-0 isr", cut+" leaves the ISR", "fences "+cut, "no response from", "the network between")
-	in.keptItsPromises(files)
+	in.checkGuarantees(files)
 }
 
-// What ext4 takes as the order to write nothing more, not even its journal.
+// The ioctl that makes ext4 stop all writes, including those of its journal.
 const (
 	ext4Shutdown   = 0x8004587d
 	ext4NoLogFlush = 2
@@ -385,7 +389,7 @@ func TestIncidentPowerLoss(t *testing.T) {
 	places, ring := brokers.Loopback(1, filepath.Join(dir, "disk")), t.TempDir()
 	in := beginIncident(t, places, map[string]string{"recorder.path": ring})
 	never := "1000000000"
-	in.orders(1, map[string]*string{"flush.messages": &never})
+	in.createOrders(1, map[string]*string{"flush.messages": &never})
 	shop := clientOf(t, in.Bootstrap(), kgo.ClientID("shop"))
 	for range 50 {
 		in.must(shop.ProduceSync(in.ctx, &kgo.Record{Topic: "orders", Value: []byte("a book")}).FirstErr())
@@ -404,7 +408,7 @@ func TestIncidentPowerLoss(t *testing.T) {
 
 	reader.AddConsumePartitions(map[string]map[int32]kgo.Offset{"orders": {0: kgo.NoResetOffset().At(50)}})
 	if err := reader.PollFetches(in.ctx).Err(); !errors.Is(err, kerr.OffsetOutOfRange) {
-		t.Fatalf("who had read all hears %v", err)
+		t.Fatalf("a consumer at the former log end got %v", err)
 	}
 	in.explains(in.save(), "orders-0", `OFFSET_OUT_OF_RANGE to consumer "billing"`, "requested offset 50",
 		"acknowledged up to 50",

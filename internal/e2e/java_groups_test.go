@@ -11,7 +11,7 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// TestOutsideJavaVerifiableGroups runs the consumers that Kafka's own system tests and benchmarks use: both read in a group only.
+// TestOutsideJavaVerifiableGroups runs the consumers of Kafka's system tests and benchmarks. Both require a group.
 func TestOutsideJavaVerifiableGroups(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
@@ -32,7 +32,7 @@ func TestOutsideJavaVerifiableGroups(t *testing.T) {
 	}
 	read, committed := 0, map[int]int64{}
 	for line := range strings.Lines(string(out)) {
-		var said struct {
+		var output struct {
 			Name    string
 			Count   int
 			Success bool
@@ -41,17 +41,17 @@ func TestOutsideJavaVerifiableGroups(t *testing.T) {
 				Offset    int64
 			}
 		}
-		if err := json.Unmarshal([]byte(line), &said); err != nil {
+		if err := json.Unmarshal([]byte(line), &output); err != nil {
 			t.Fatalf("VerifiableConsumer printed %q", line)
 		}
-		switch said.Name {
+		switch output.Name {
 		case "records_consumed":
-			read += said.Count
+			read += output.Count
 		case "offsets_committed":
-			if !said.Success {
+			if !output.Success {
 				t.Error(line)
 			}
-			for _, o := range said.Offsets {
+			for _, o := range output.Offsets {
 				committed[o.Partition] = o.Offset
 			}
 		}
@@ -63,8 +63,9 @@ func TestOutsideJavaVerifiableGroups(t *testing.T) {
 	if read != count || sum != count {
 		t.Errorf("VerifiableConsumer: %d read, %d committed, of %d", read, sum, count)
 	}
-	said, err := perf.command(t, "--bootstrap-server", n.address, "--topic", "t", "--group", "perf", "--num-records", strconv.Itoa(count)).CombinedOutput()
-	if err != nil || !strings.Contains(string(said), ", "+strconv.Itoa(count)+", ") {
-		t.Errorf("ConsumerPerformance: %v\n%s", err, tail(string(said), 2000))
+	output, err := perf.command(t, "--bootstrap-server", n.address, "--topic", "t", "--group", "perf", "--num-records",
+		strconv.Itoa(count)).CombinedOutput()
+	if err != nil || !strings.Contains(string(output), ", "+strconv.Itoa(count)+", ") {
+		t.Errorf("ConsumerPerformance: %v\n%s", err, tail(string(output), 2000))
 	}
 }

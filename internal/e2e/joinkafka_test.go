@@ -17,15 +17,16 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// finding is one of odradek doctor's, as it prints it.
+// finding is one entry of the JSON output of odradek doctor.
 type finding struct {
 	Check     string
 	Well      bool
 	Found, Do string
 }
 
-// TestOutsideJoinKafka has odradek doctor --join look at Apache Kafka with Kafka's own configuration: of a fresh cluster nothing stands in the way, and what is only finalized has its advice.
-// Where __consumer_offsets has another number of partitions than the configuration, that is found.
+// TestOutsideJoinKafka runs odradek doctor --join against Apache Kafka with Kafka's own configuration. A new cluster
+// must have no obstacles, and features that are only finalized must be reported. A partition count of
+// __consumer_offsets that differs from the configuration must be detected.
 func TestOutsideJoinKafka(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
@@ -40,7 +41,7 @@ func TestOutsideJoinKafka(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer kafka.End()
-	look := func(set ...string) (wrong []finding, all map[string]finding, code int) {
+	runDoctor := func(set ...string) (problems []finding, all map[string]finding, code int) {
 		t.Helper()
 		args := []string{"doctor", "--join", kafka.Address, "-o", "json", filepath.Join(dir, "server.properties")}
 		for _, s := range set {
@@ -59,14 +60,14 @@ func TestOutsideJoinKafka(t *testing.T) {
 		all = map[string]finding{}
 		for _, f := range list {
 			if all[f.Check] = f; !f.Well {
-				wrong = append(wrong, f)
+				problems = append(problems, f)
 			}
 		}
-		return wrong, all, code
+		return problems, all, code
 	}
-	wrong, all, code := look()
-	if code != 0 || len(wrong) > 0 {
-		t.Fatalf("of a fresh cluster it says %+v, exit code %d", wrong, code)
+	problems, all, code := runDoctor()
+	if code != 0 || len(problems) > 0 {
+		t.Fatalf("findings for a new cluster: %+v, exit code %d", problems, code)
 	}
 	for check, want := range map[string]string{"features": "metadata.version 33", "directories": brokers.ClusterID,
 		"node.id": kafka.Address} {
@@ -85,7 +86,7 @@ func TestOutsideJoinKafka(t *testing.T) {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	for { // which makes the topic, with the one partition that Kafka's configuration says
+	for { // this creates the topic, with the one partition that is configured
 		found := kadm.NewClient(client).FindGroupCoordinators(ctx, "g")["g"]
 		if found.Err == nil {
 			break
@@ -94,13 +95,13 @@ func TestOutsideJoinKafka(t *testing.T) {
 			t.Fatal(found.Err)
 		}
 	}
-	if wrong, _, code = look(); code != 0 {
-		t.Errorf("with the configuration by which the topic was made it says %+v", wrong)
+	if problems, _, code = runDoctor(); code != 0 {
+		t.Errorf("findings with a matching configuration: %+v", problems)
 	}
-	wrong, _, code = look("offsets.topic.num.partitions=50")
-	if code != 10 || len(wrong) != 1 || !strings.Contains(wrong[0].Found,
+	problems, _, code = runDoctor("offsets.topic.num.partitions=50")
+	if code != 10 || len(problems) != 1 || !strings.Contains(problems[0].Found,
 		"__consumer_offsets has 1 partition, but offsets.topic.num.partitions is 50 on this node") ||
-		!strings.HasSuffix(wrong[0].Do, "--set offsets.topic.num.partitions=1") {
-		t.Errorf("with another number it says %+v, exit code %d", wrong, code)
+		!strings.HasSuffix(problems[0].Do, "--set offsets.topic.num.partitions=1") {
+		t.Errorf("findings with a different partition count: %+v, exit code %d", problems, code)
 	}
 }

@@ -25,9 +25,9 @@ func confluentMember(brokers []string, topic, group string, options []string) er
 		return err
 	}
 	if pattern := option(options, "pattern"); pattern != "" {
-		topic = pattern // a name that begins with ^ is one
+		topic = pattern // librdkafka treats a name that starts with ^ as a pattern.
 	}
-	tell := func(_ *kafka.Consumer, e kafka.Event) error {
+	report := func(_ *kafka.Consumer, e kafka.Event) error {
 		switch e := e.(type) {
 		case kafka.AssignedPartitions:
 			fmt.Println("assigned", len(e.Partitions))
@@ -36,14 +36,14 @@ func confluentMember(brokers []string, topic, group string, options []string) er
 		}
 		return nil
 	}
-	if err := c.SubscribeTopics([]string{topic}, tell); err != nil {
+	if err := c.SubscribeTopics([]string{topic}, report); err != nil {
 		return err
 	}
 	for n := 1; ; n++ {
 		switch m := c.Poll(100).(type) {
 		case *kafka.Message:
-			say("read", m.TopicPartition.Partition, int64(m.TopicPartition.Offset))
-			say("try", m.TopicPartition.Partition, int64(m.TopicPartition.Offset)+1)
+			printAction("read", m.TopicPartition.Partition, int64(m.TopicPartition.Offset))
+			printAction("try", m.TopicPartition.Partition, int64(m.TopicPartition.Offset)+1)
 			if n%20 != 0 {
 				continue
 			}
@@ -53,7 +53,7 @@ func confluentMember(brokers []string, topic, group string, options []string) er
 		if all, err := c.Commit(); err == nil {
 			for _, p := range all {
 				if p.Error == nil && p.Offset >= 0 {
-					say("committed", p.Partition, int64(p.Offset))
+					printAction("committed", p.Partition, int64(p.Offset))
 				}
 			}
 		}

@@ -26,12 +26,13 @@ func option(options []string, name string) string {
 }
 
 func franzMember(brokers []string, topic, group string, options []string) error {
-	tell := func(what string) func(context.Context, *kgo.Client, map[string][]int32) {
+	printEvent := func(what string) func(context.Context, *kgo.Client, map[string][]int32) {
 		return func(_ context.Context, _ *kgo.Client, all map[string][]int32) { fmt.Println(what, len(all[topic])) }
 	}
 	opts := []kgo.Opt{kgo.SeedBrokers(brokers...), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
 		kgo.SessionTimeout(groupSession), kgo.HeartbeatInterval(groupSession / 10), kgo.FetchMaxWait(100 * time.Millisecond),
-		kgo.OnPartitionsAssigned(tell("assigned")), kgo.OnPartitionsRevoked(tell("revoked")), kgo.OnPartitionsLost(tell("lost"))}
+		kgo.OnPartitionsAssigned(printEvent("assigned")), kgo.OnPartitionsRevoked(printEvent("revoked")),
+		kgo.OnPartitionsLost(printEvent("lost"))}
 	if option(options, "assignor") != "cooperative" {
 		opts = append(opts, kgo.Balancers(kgo.RangeBalancer()))
 	}
@@ -42,7 +43,7 @@ func franzMember(brokers []string, topic, group string, options []string) error 
 		opts = append(opts, kgo.InstanceID(id), kgo.SessionTimeout(time.Minute))
 	}
 	if option(options, "protocol") == "consumer" {
-		//lint:ignore SA1029 the client looks for this very string
+		//lint:ignore SA1029 franz-go looks up this exact string
 		opts = append(opts, kgo.Balancers(kgo.CooperativeStickyBalancer()), kgo.WithContext(context.WithValue(context.Background(), "opt_in_kafka_next_gen_balancer_beta", true)))
 	}
 	c, err := kgo.NewClient(opts...)
@@ -53,17 +54,17 @@ func franzMember(brokers []string, topic, group string, options []string) error 
 		all := c.PollRecords(context.Background(), 100)
 		last := map[int32]*kgo.Record{}
 		all.EachRecord(func(r *kgo.Record) {
-			say("read", r.Partition, r.Offset)
+			printAction("read", r.Partition, r.Offset)
 			last[r.Partition] = r
 		})
 		var commit []*kgo.Record
 		for p, r := range last { // any order: one request
-			say("try", p, r.Offset+1)
+			printAction("try", p, r.Offset+1)
 			commit = append(commit, r)
 		}
 		if err := c.CommitRecords(context.Background(), commit...); err == nil {
 			for _, r := range commit {
-				say("committed", r.Partition, r.Offset+1)
+				printAction("committed", r.Partition, r.Offset+1)
 			}
 		}
 		c.AllowRebalance()
@@ -75,7 +76,7 @@ type saramaHandler struct{}
 func (saramaHandler) Setup(sarama.ConsumerGroupSession) error   { return nil }
 func (saramaHandler) Cleanup(sarama.ConsumerGroupSession) error { return nil }
 
-// ConsumeClaim commits what it has marked; sarama does not say whether that was taken.
+// ConsumeClaim commits the marked offsets. Sarama does not report whether a commit succeeded.
 func (saramaHandler) ConsumeClaim(s sarama.ConsumerGroupSession, c sarama.ConsumerGroupClaim) error {
 	for n := 1; ; n++ {
 		select {
@@ -83,8 +84,8 @@ func (saramaHandler) ConsumeClaim(s sarama.ConsumerGroupSession, c sarama.Consum
 			if !ok {
 				return nil
 			}
-			say("read", m.Partition, m.Offset)
-			say("try", m.Partition, m.Offset+1)
+			printAction("read", m.Partition, m.Offset)
+			printAction("try", m.Partition, m.Offset+1)
 			s.MarkMessage(m, "")
 			if n%50 == 0 || len(c.Messages()) == 0 {
 				s.Commit()
@@ -113,43 +114,45 @@ func saramaMember(brokers []string, topic, group string, options []string) error
 	}
 }
 
-// kafkaGoMember begins anew when its reader gives up: as the group's leader it cannot read the metadata of most other clients, which have fields that it does not know.
+// kafkaGoMember starts a new reader whenever one fails. As group leader, kafka-go cannot decode the metadata of most
+// other clients, which has fields that it does not know.
 func kafkaGoMember(brokers []string, topic, group string, _ []string) error {
 	for {
 		r := kafka.NewReader(kafka.ReaderConfig{Brokers: brokers, GroupID: group, Topic: topic, StartOffset: kafka.FirstOffset, SessionTimeout: groupSession, HeartbeatInterval: groupSession / 10,
 			RebalanceTimeout: groupSession, JoinGroupBackoff: 100 * time.Millisecond, MaxWait: 100 * time.Millisecond, GroupBalancers: []kafka.GroupBalancer{kafka.RangeGroupBalancer{}}})
 		fmt.Println("error:", kafkaGoReads(r))
-		_ = r.Close() // it leaves the group
+		_ = r.Close() // this leaves the group
 	}
 }
 
-// kafkaGoReads ends with the reader's error.
+// kafkaGoReads consumes until the reader fails, and returns the error.
 func kafkaGoReads(r *kafka.Reader) error {
 	for {
 		m, err := r.FetchMessage(context.Background())
 		if err != nil {
 			return err
 		}
-		say("read", int32(m.Partition), m.Offset)
-		say("try", int32(m.Partition), m.Offset+1)
+		printAction("read", int32(m.Partition), m.Offset)
+		printAction("try", int32(m.Partition), m.Offset+1)
 		if err := r.CommitMessages(context.Background(), m); err == nil {
-			say("committed", int32(m.Partition), m.Offset+1)
+			printAction("committed", int32(m.Partition), m.Offset+1)
 		} else if !slices.Contains([]string{"", "EOF"}, err.Error()) {
 			fmt.Println("error:", err)
 		}
 	}
 }
 
-// ownMember is our own client's.
+// ownMember is the member that uses clientlib.
 func ownMember(brokers []string, topic, group string, options []string) error {
 	c, err := clientlib.New(clientlib.Config{Bootstrap: strings.Join(brokers, ",")})
 	if err != nil {
 		return err
 	}
-	tell := func(what string) func(context.Context, []clientlib.TopicPartition) {
+	printEvent := func(what string) func(context.Context, []clientlib.TopicPartition) {
 		return func(_ context.Context, all []clientlib.TopicPartition) { fmt.Println(what, len(all)) }
 	}
-	cfg := clientlib.GroupConfig{ID: group, Topics: []string{topic}, AutoCommit: -1, Assigned: tell("assigned"), Revoked: tell("revoked"), Lost: tell("lost"),
+	cfg := clientlib.GroupConfig{ID: group, Topics: []string{topic}, AutoCommit: -1, Assigned: printEvent("assigned"),
+		Revoked: printEvent("revoked"), Lost: printEvent("lost"),
 		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}}
 	if pattern := option(options, "pattern"); pattern != "" {
 		cfg.Topics, cfg.Pattern = nil, pattern
@@ -169,12 +172,12 @@ func ownMember(brokers []string, topic, group string, options []string) error {
 			return err
 		}
 		for _, r := range records {
-			say("read", r.Partition, r.Offset)
+			printAction("read", r.Partition, r.Offset)
 		}
 		last := records[len(records)-1]
-		say("try", last.Partition, last.Offset+1)
+		printAction("try", last.Partition, last.Offset+1)
 		if err := g.Commit(context.Background()); err == nil {
-			say("committed", last.Partition, last.Offset+1)
+			printAction("committed", last.Partition, last.Offset+1)
 		} else {
 			fmt.Println("error:", err)
 		}

@@ -21,19 +21,19 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// Members of consumer groups are processes of their own, so that they can be killed and held up. Each takes BROKERS TOPIC GROUP and options, commits what it has processed, and prints a line for
-// each thing that it does:
+// Each group member is a separate process, so that a test can kill or suspend it. It takes BROKERS TOPIC GROUP and
+// options, commits what it has processed, and prints one line for each action:
 //
-//	read PARTITION OFFSET         a record was processed
-//	try PARTITION OFFSET          a commit of this offset is about to be sent
-//	committed PARTITION OFFSET    it was acknowledged
-//	refused PARTITION OFFSET      it was not: the group goes on without this member
-//	assigned COUNT, revoked COUNT partitions, where the test asks for it
+//	read PARTITION OFFSET            a record was processed
+//	try PARTITION OFFSET             a commit of this offset is about to be sent
+//	committed PARTITION OFFSET       the commit was acknowledged
+//	refused PARTITION OFFSET         it was rejected, because the member was removed
+//	assigned COUNT, revoked COUNT    partitions changed, if the test asks for these events
 
-// groupSession is the session of each member. It passes while a test waits for a killed one to be missed.
+// groupSession is the session timeout of each member. A test waits this long for a killed member to expire.
 const groupSession = 3 * time.Second
 
-// goMembers are the clients that are Go modules: the test's own binary runs as one of them.
+// goMembers are the clients that are Go modules. The test binary runs itself as one of them.
 var goMembers = map[string]func(brokers []string, topic, group string, options []string) error{"franz-go": franzMember, "sarama": saramaMember, "kafka-go": kafkaGoMember, "ours": ownMember}
 
 func TestMain(m *testing.M) {
@@ -47,16 +47,16 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
-var sayings sync.Mutex
+var printMu sync.Mutex
 
-func say(what string, partition int32, offset int64) {
-	sayings.Lock()
-	defer sayings.Unlock()
+func printAction(what string, partition int32, offset int64) {
+	printMu.Lock()
+	defer printMu.Unlock()
 	fmt.Println(what, partition, offset)
 }
 
-// makeMember returns the program of a client, or skips the test.
-func makeMember(t *testing.T, client string) *program {
+// memberProgram returns the member program for a client library, or skips the test.
+func memberProgram(t *testing.T, client string) *program {
 	t.Helper()
 	switch client {
 	case "java":
@@ -75,7 +75,7 @@ func makeMember(t *testing.T, client string) *program {
 	return &program{args: []string{os.Args[0]}, env: []string{"INTEROP_MEMBER=" + client}}
 }
 
-// membership judges what all members of a group say.
+// membership checks the output of all members of a group.
 type membership struct {
 	t       *testing.T
 	brokers []string
@@ -86,51 +86,53 @@ type membership struct {
 	mu        sync.Mutex
 	members   []*member
 	read      map[int32]map[int64]bool
-	ahead     map[int32]arrival // by partition, the last record that nobody had read before
-	rest      time.Duration     // the longest time from one such record to the next
-	committed map[int32]int64   // the highest that was acknowledged
-	by        map[int32]*member // and to whom
+	newest    map[int32]arrival // the highest record read in each partition
+	maxPause  time.Duration     // the longest gap between two such records
+	committed map[int32]int64   // the highest acknowledged commit
+	by        map[int32]*member // the member that made it
 	tried     map[int32]map[int64]bool
-	begun     []beginning
-	wrong     []string
-	below     map[beginning]string // what is wrong unless the member finds that the group went on without it
+	starts    []readStart
+	problems  []string
+	below     map[readStart]string // reads below a commit; errors unless the member turns out to be expired
 }
 
-// arrival is a record that was read, and when.
+// arrival is the offset of a record and the time when it was read.
 type arrival struct {
 	offset int64
 	at     time.Time
 }
 
-// beginning is a place from which a member began to read a partition, and not where it had read before.
-type beginning struct {
+// readStart is an offset at which a member started to read a partition, as opposed to continuing.
+type readStart struct {
 	by        string
 	partition int32
 	offset    int64
 }
 
-// member is one process.
+// member is one member process.
 type member struct {
-	client string
-	name   string
-	cmd    *exec.Cmd
-	said   testcluster.Output
-	last   map[int32]int64         // by partition, what it read last
-	heard  map[int32]time.Time     // when that was
-	rest   map[int32]time.Duration // the longest time from one record to the next
-	count  int
-	slept  bool     // it may process first what it had fetched before; its commits of that are refused
-	events []string // assigned, revoked
-	ended  chan struct{}
+	client    string
+	name      string
+	cmd       *exec.Cmd
+	stderr    testcluster.Output
+	last      map[int32]int64         // the last offset read in each partition
+	lastAt    map[int32]time.Time     // when it was read
+	maxPause  map[int32]time.Duration // the longest gap between two records
+	count     int
+	suspended bool     // it may process prefetched records, whose commits are rejected
+	events    []string // assignment events
+	ended     chan struct{}
 }
 
 func newMembership(t *testing.T, brokers []string, topic, group string) *membership {
-	g := &membership{t: t, brokers: brokers, topic: topic, group: group, program: map[string]*program{}, read: map[int32]map[int64]bool{}, ahead: map[int32]arrival{}, committed: map[int32]int64{}, by: map[int32]*member{}, tried: map[int32]map[int64]bool{}, below: map[beginning]string{}}
+	g := &membership{t: t, brokers: brokers, topic: topic, group: group, program: map[string]*program{},
+		read: map[int32]map[int64]bool{}, newest: map[int32]arrival{}, committed: map[int32]int64{},
+		by: map[int32]*member{}, tried: map[int32]map[int64]bool{}, below: map[readStart]string{}}
 	t.Cleanup(func() {
 		for _, m := range g.members {
 			m.kill()
 			if t.Failed() {
-				t.Logf("%s: read %d, %v\n%s", m.name, m.count, m.events, tail(m.said.String(), 1500))
+				t.Logf("%s: read %d, %v\n%s", m.name, m.count, m.events, tail(m.stderr.String(), 1500))
 			}
 		}
 	})
@@ -140,9 +142,10 @@ func newMembership(t *testing.T, brokers []string, topic, group string) *members
 // join starts a member.
 func (g *membership) join(client string, options ...string) *member {
 	g.t.Helper()
-	m := &member{client: client, name: fmt.Sprintf("%s %d", client, len(g.members)+1), last: map[int32]int64{}, heard: map[int32]time.Time{}, rest: map[int32]time.Duration{}, ended: make(chan struct{})}
+	m := &member{client: client, name: fmt.Sprintf("%s %d", client, len(g.members)+1), last: map[int32]int64{},
+		lastAt: map[int32]time.Time{}, maxPause: map[int32]time.Duration{}, ended: make(chan struct{})}
 	if g.program[client] == nil {
-		g.program[client] = makeMember(g.t, client)
+		g.program[client] = memberProgram(g.t, client)
 	}
 	args := append([]string{strings.Join(g.brokers, ","), g.topic, g.group}, options...)
 	if client == "kcat" {
@@ -150,7 +153,7 @@ func (g *membership) join(client string, options ...string) *member {
 			"-X", fmt.Sprintf("session.timeout.ms=%d", groupSession.Milliseconds()), "-X", "heartbeat.interval.ms=300", g.topic}
 	}
 	m.cmd = g.program[client].command(g.t, args...)
-	m.cmd.Stderr = &m.said
+	m.cmd.Stderr = &m.stderr
 	out, err := m.cmd.StdoutPipe()
 	if err == nil {
 		err = m.cmd.Start()
@@ -161,7 +164,7 @@ func (g *membership) join(client string, options ...string) *member {
 	g.members = append(g.members, m)
 	go func() {
 		for lines := bufio.NewScanner(out); lines.Scan(); {
-			g.take(m, lines.Text())
+			g.handleLine(m, lines.Text())
 		}
 		_ = m.cmd.Wait()
 		close(m.ended)
@@ -169,8 +172,9 @@ func (g *membership) join(client string, options ...string) *member {
 	return m
 }
 
-// take judges a line at once where that can be done: no member may begin below what was acknowledged before.
-func (g *membership) take(m *member, line string) {
+// handleLine records one line of a member's output, and checks that the member does not start below an acknowledged
+// commit.
+func (g *membership) handleLine(m *member, line string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	var what string
@@ -183,36 +187,38 @@ func (g *membership) take(m *member, line string) {
 	switch what {
 	case "read":
 		if last, ok := m.last[p]; !ok || at != last+1 {
-			g.begun = append(g.begun, beginning{m.name, p, at})
-			if at < g.committed[p] && !g.committedLate(m, p, at) && !m.slept {
-				g.below[beginning{m.name, p, at}] = fmt.Sprintf("%s reads partition %d from %d on, and %d was committed", m.name, p, at, g.committed[p])
+			g.starts = append(g.starts, readStart{m.name, p, at})
+			if at < g.committed[p] && !g.committedLate(m, p, at) && !m.suspended {
+				g.below[readStart{m.name, p, at}] = fmt.Sprintf(
+					"%s reads partition %d from %d on, and %d was committed",
+					m.name, p, at, g.committed[p])
 			}
 		}
 		now := time.Now()
-		if was, ok := m.heard[p]; ok {
-			m.rest[p] = max(m.rest[p], now.Sub(was))
+		if was, ok := m.lastAt[p]; ok {
+			m.maxPause[p] = max(m.maxPause[p], now.Sub(was))
 		}
-		m.last[p], m.heard[p] = at, now
-		if was, ok := g.ahead[p]; !ok || at > was.offset {
+		m.last[p], m.lastAt[p] = at, now
+		if was, ok := g.newest[p]; !ok || at > was.offset {
 			if ok {
-				g.rest = max(g.rest, now.Sub(was.at))
+				g.maxPause = max(g.maxPause, now.Sub(was.at))
 			}
-			g.ahead[p] = arrival{at, now}
+			g.newest[p] = arrival{at, now}
 		}
 		m.count++
 		put(g.read, p, at)
 	case "try":
 		put(g.tried, p, at)
 	case "refused":
-		for b := range g.below { // any order: each by itself
+		for b := range g.below { // any order: independent
 			if b.by == m.name {
 				delete(g.below, b)
 			}
 		}
 	case "committed":
-		for b, w := range g.below { // any order: each by itself
+		for b, w := range g.below { // any order: independent
 			if b.by == m.name && b.partition == p {
-				g.wrong = append(g.wrong, w)
+				g.problems = append(g.problems, w)
 				delete(g.below, b)
 			}
 		}
@@ -222,9 +228,8 @@ func (g *membership) take(m *member, line string) {
 	}
 }
 
-// committedLate tells whether the last commit may have come after m fetched its offset. kafka-go
-// commits the record that it has in hand in the next generation, whoever has the partition then.
-// Apache Kafka takes that commit too.
+// committedLate reports whether the last commit may have arrived after m fetched its offset. kafka-go commits its
+// current record in the next generation, even if the partition has moved. Apache Kafka accepts that commit too.
 func (g *membership) committedLate(m *member, p int32, at int64) bool {
 	by := g.by[p]
 	return by.client == "kafka-go" && (by == m || at == g.committed[p]-1)
@@ -242,17 +247,17 @@ func (m *member) kill() {
 	<-m.ended
 }
 
-// sleeps stops a member until it is sent SIGCONT.
-func (g *membership) sleeps(m *member) {
+// suspend stops a member until it receives SIGCONT.
+func (g *membership) suspend(m *member) {
 	g.mu.Lock()
-	m.slept = true
+	m.suspended = true
 	g.mu.Unlock()
 	m.signal(syscall.SIGSTOP)
 }
 
 func (m *member) signal(s syscall.Signal) { _ = m.cmd.Process.Signal(s) }
 
-// until waits for a state of the group.
+// until waits until reached returns true. It holds the mutex during each call.
 func (g *membership) until(what string, reached func() bool) {
 	g.t.Helper()
 	for late := time.Now().Add(time.Minute); ; time.Sleep(5 * time.Millisecond) {
@@ -263,13 +268,13 @@ func (g *membership) until(what string, reached func() bool) {
 			return
 		}
 		if time.Now().After(late) {
-			g.t.Fatalf("after a minute it is not so that %s", what)
+			g.t.Fatalf("timed out after a minute waiting until %s", what)
 		}
 	}
 }
 
-// reads waits until each of the members reads.
-func (g *membership) reads(members ...*member) {
+// awaitReads waits until each of the members has read another record.
+func (g *membership) awaitReads(members ...*member) {
 	g.t.Helper()
 	g.mu.Lock()
 	var before []int
@@ -282,31 +287,31 @@ func (g *membership) reads(members ...*member) {
 	}
 }
 
-// restsAnew begins to measure anew how long partitions rest.
-func (g *membership) restsAnew() {
+// resetPause restarts the measurement of the longest pause.
+func (g *membership) resetPause() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.rest = 0
+	g.maxPause = 0
 }
 
-func (g *membership) rested() time.Duration {
+func (g *membership) longestPause() time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.rest
+	return g.maxPause
 }
 
-// restsFrom begins to measure anew how long the partitions of a member rest.
-func (g *membership) restsFrom(m *member) {
+// resetMemberPauses restarts the measurement of one member's pauses.
+func (g *membership) resetMemberPauses(m *member) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	clear(m.rest)
+	clear(m.maxPause)
 }
 
-// keptBy are the partitions that one member has read and the other has not.
+// keptBy returns the partitions that m has read and other has not.
 func (g *membership) keptBy(m, other *member) (kept []int32) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for p := range m.last { // any order: a text
+	for p := range m.last { // any order: used only for logging
 		if _, ok := other.last[p]; !ok {
 			kept = append(kept, p)
 		}
@@ -314,8 +319,8 @@ func (g *membership) keptBy(m, other *member) (kept []int32) {
 	return kept
 }
 
-// readsAll waits until the members that are left have read on in every partition.
-func (g *membership) readsAll(partitions int32, members ...*member) {
+// awaitAllPartitions waits until the given members have read new records in every partition.
+func (g *membership) awaitAllPartitions(partitions int32, members ...*member) {
 	g.t.Helper()
 	g.mu.Lock()
 	before := map[int32]int64{}
@@ -326,25 +331,26 @@ func (g *membership) readsAll(partitions int32, members ...*member) {
 	}
 	g.mu.Unlock()
 	for p := range partitions {
-		g.until(fmt.Sprintf("somebody goes on with partition %d", p), func() bool {
+		g.until(fmt.Sprintf("a member continues with partition %d", p), func() bool {
 			return slices.ContainsFunc(members, func(m *member) bool { return m.last[p] > before[p] })
 		})
 	}
 }
 
-// commits waits until the group's offset of each partition has moved on.
-func (g *membership) commits(partitions int32) {
+// awaitCommits waits until the group's committed offset has advanced in each partition.
+func (g *membership) awaitCommits(partitions int32) {
 	g.t.Helper()
 	ctx, before := deadline(g.t, time.Minute), map[int32]int64{}
 	for moved := 0; moved < int(partitions); time.Sleep(20 * time.Millisecond) {
-		c, err := kgo.NewClient(kgo.SeedBrokers(g.brokers...)) // each time a new one: it goes on asking a coordinator that is dead
+		// A new client, because an old one keeps trying the dead coordinator.
+		c, err := kgo.NewClient(kgo.SeedBrokers(g.brokers...))
 		if err != nil {
 			g.t.Fatal(err)
 		}
 		fetched, err := kadm.NewClient(c).FetchOffsets(ctx, g.group)
 		c.Close()
 		if ctx.Err() != nil {
-			g.t.Fatalf("after a minute %d of %d partitions are committed to again (%v)", moved, partitions, err)
+			g.t.Fatalf("after a minute, only %d of %d partitions have new commits (%v)", moved, partitions, err)
 		}
 		moved = 0
 		for p := range partitions {
@@ -360,18 +366,18 @@ func (g *membership) commits(partitions int32) {
 	}
 }
 
-// ends waits until all that was written is committed, and judges the whole.
-func (g *membership) ends(c *kgo.Client, exact bool) {
+// finish waits until all written records are committed, and then checks the whole history.
+func (g *membership) finish(c *kgo.Client, exact bool) {
 	g.t.Helper()
 	ends := listEnds(g.t, c, g.topic)[g.topic]
 	adm, ctx := kadm.NewClient(c), deadline(g.t, time.Minute)
 	for behind := "all"; behind != ""; time.Sleep(20 * time.Millisecond) {
 		fetched, err := adm.FetchOffsets(ctx, g.group)
 		if ctx.Err() != nil {
-			g.t.Fatalf("the group does not come to the end: %s (%v)", behind, err)
+			g.t.Fatalf("the group did not reach the end: %s (%v)", behind, err)
 		}
 		behind = ""
-		for p, end := range ends { // any order: a text
+		for p, end := range ends { // any order: used only in a message
 			if o, _ := fetched.Lookup(g.topic, p); err != nil || o.At != end.Offset {
 				behind += fmt.Sprintf(" %d: %d of %d", p, o.At, end.Offset)
 			}
@@ -379,29 +385,31 @@ func (g *membership) ends(c *kgo.Client, exact bool) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for p, end := range ends { // any order: each by itself
+	for p, end := range ends { // any order: independent
 		for at := range end.Offset {
 			if !g.read[p][at] {
-				g.wrong = append(g.wrong, fmt.Sprintf("record %d of partition %d was skipped", at, p))
+				g.problems = append(g.problems, fmt.Sprintf("record %d of partition %d was skipped", at, p))
 				break
 			}
 		}
 	}
-	for _, w := range g.below { // any order: a text
-		g.wrong = append(g.wrong, w)
+	for _, w := range g.below { // any order: used only in messages
+		g.problems = append(g.problems, w)
 	}
-	for _, s := range g.begun {
+	for _, s := range g.starts {
 		if exact && s.offset != 0 && !g.tried[s.partition][s.offset] {
-			g.wrong = append(g.wrong, fmt.Sprintf("%s reads partition %d from %d on, which nobody committed", s.by, s.partition, s.offset))
+			g.problems = append(g.problems,
+				fmt.Sprintf("%s reads partition %d from %d, which no member committed", s.by, s.partition, s.offset))
 		}
 	}
-	for _, w := range g.wrong[:min(len(g.wrong), 10)] {
+	for _, w := range g.problems[:min(len(g.problems), 10)] {
 		g.t.Error(w)
 	}
 }
 
-// writeOn writes a record to each partition in turn until it is told to stop; then all are acknowledged.
-func writeOn(t *testing.T, brokers []string, topic string, partitions int32) (enough func()) {
+// startWriting produces to the partitions round-robin. The returned function stops it, and waits until all records are
+// acknowledged.
+func startWriting(t *testing.T, brokers []string, topic string, partitions int32) (stopWriting func()) {
 	c, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.UnknownTopicRetries(-1), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MetadataMinAge(10*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)

@@ -21,7 +21,7 @@ var labelName = regexp.MustCompile(`[{,](\w+)="`)
 func TestMetricsPage(t *testing.T) {
 	t.Parallel()
 	n := start(t)
-	m := joinGroup(t, n.address, clientlib.GroupConfig{ID: "g", Topics: []string{filled(t, n.address, "t", 1, 1)}})
+	m := joinGroup(t, n.address, clientlib.GroupConfig{ID: "g", Topics: []string{filledTopic(t, n.address, "t", 1, 1)}})
 	until(t, "all is read", func() bool { return len(m.values()) == 1 })
 	m.leave()
 	resp, err := http.Get("http://" + n.admin + "/metrics/detail")
@@ -29,7 +29,7 @@ func TestMetricsPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	said, err := io.ReadAll(resp.Body)
+	body, err := io.ReadAll(resp.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +42,7 @@ func TestMetricsPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	plain := strings.ReplaceAll(string(page)+string(validation), "`", "")
-	for _, family := range strings.Split(string(said), "# HELP ")[1:] {
+	for _, family := range strings.Split(string(body), "# HELP ")[1:] {
 		lines := strings.SplitN(family, "\n", 3)
 		name, help, _ := strings.Cut(lines[0], " ")
 		if strings.HasPrefix(name, "go_") || strings.HasPrefix(name, "process_") || strings.HasPrefix(name, "promhttp_") {
@@ -62,7 +62,7 @@ func TestMetricsPage(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"kafka_consumergroup_lag", "kafka_consumergroup_current_offset", "odradek_troubles"} {
-		if !strings.Contains(string(said), "# HELP "+name+" ") {
+		if !strings.Contains(string(body), "# HELP "+name+" ") {
 			t.Errorf("the node does not report %s", name)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// The same as TestGroups by the consumer protocol (KIP-848), in which the coordinator assigns.
+// TestGroupsNextGen is TestGroups with the consumer protocol (KIP-848), in which the coordinator assigns.
 
 func TestGroupsNextGen(t *testing.T) {
 	for _, client := range []string{"ours", "franz-go", "confluent-kafka-go"} {
@@ -23,32 +23,32 @@ func TestOutsideGroupsNextGen(t *testing.T) {
 	t.Run("mixed", func(t *testing.T) { losesMembers(t, "java", "franz-go", "confluent-kafka-go", "protocol=consumer") })
 }
 
-// TestGroupsNextGenKeep: who joins is given a share, and the other keeps the rest all the while.
+// TestGroupsNextGenKeep checks that a joining member gets its share while the other keeps the rest throughout.
 func TestGroupsNextGenKeep(t *testing.T) {
 	for _, client := range []string{"ours", "franz-go", "confluent-kafka-go"} {
-		t.Run(client, func(t *testing.T) { cooperates(t, client, "protocol=consumer") })
+		t.Run(client, func(t *testing.T) { checkCooperative(t, client, "protocol=consumer") })
 	}
 }
 
 func TestOutsideGroupsNextGenKeep(t *testing.T) {
 	need.Long(t)
 	for _, client := range []string{"java", "confluent-kafka"} {
-		t.Run(client, func(t *testing.T) { cooperates(t, client, "protocol=consumer") })
+		t.Run(client, func(t *testing.T) { checkCooperative(t, client, "protocol=consumer") })
 	}
 }
 
-// TestOutsideKafkaNextGenKeep tells how long the partitions that a member keeps rest beside Apache Kafka.
+// TestOutsideKafkaNextGenKeep logs the pauses of retained partitions on Apache Kafka, for comparison.
 func TestOutsideKafkaNextGenKeep(t *testing.T) {
 	need.Long(t)
 	for _, client := range []string{"franz-go", "confluent-kafka-go", "java"} {
 		t.Run(client, func(t *testing.T) {
-			address, c, enough := groupKafka(t, "shared")
-			cooperatesAt(t, address, c, enough, client, "protocol=consumer")
+			address, c, stopWriting := groupKafka(t, "shared")
+			checkCooperativeAt(t, address, c, stopWriting, client, "protocol=consumer")
 		})
 	}
 }
 
-// TestGroupsPattern has members subscribe by a pattern, which the coordinator matches.
+// TestGroupsPattern subscribes with a pattern, which the coordinator matches.
 func TestGroupsPattern(t *testing.T) {
 	losesMembers(t, "ours", "franz-go", "confluent-kafka-go", "protocol=consumer", "pattern=^sh.*d$")
 }
@@ -58,8 +58,8 @@ func TestOutsideGroupsPattern(t *testing.T) {
 	losesMembers(t, "java", "confluent-kafka", "java", "protocol=consumer", "pattern=^sh.*d$")
 }
 
-// isNextGen sees that the members use the protocol that they were told to.
-func (g *membership) isNextGen(c *kgo.Client) {
+// checkNextGen checks that all members use the consumer protocol.
+func (g *membership) checkNextGen(c *kgo.Client) {
 	g.t.Helper()
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
 	req.Groups = []string{g.group}
@@ -68,52 +68,54 @@ func (g *membership) isNextGen(c *kgo.Client) {
 		g.t.Fatal(err)
 	}
 	if d := resp.Groups[0]; d.ErrorCode != 0 || len(d.Members) != len(g.members) {
-		g.t.Fatalf("the group is %+v", d)
+		g.t.Fatalf("unexpected group description: %+v", d)
 	}
 }
 
-// TestOutsideProtocolChanges restarts five members one by one, first with the consumer protocol and then back, while the topic is written to. No record is skipped, and nobody begins where nobody
-// has committed. It tells how long partitions rested, beside Apache Kafka.
+// TestOutsideProtocolChanges restarts five members one by one under load, first with the consumer protocol and then
+// with the classic one. No record may be skipped, and every member must start at a committed offset. It logs the
+// longest pause on Odradek and on Apache Kafka.
 func TestOutsideProtocolChanges(t *testing.T) {
 	need.Long(t)
 	t.Run("odradek", func(t *testing.T) {
-		n, enough := groupNode(t, "shared")
-		changesProtocols(t, n.address, client(t, n), enough)
+		n, stopWriting := groupNode(t, "shared")
+		changesProtocols(t, n.address, client(t, n), stopWriting)
 	})
 	t.Run("Apache Kafka", func(t *testing.T) {
-		address, c, enough := groupKafka(t, "shared")
-		changesProtocols(t, address, c, enough)
+		address, c, stopWriting := groupKafka(t, "shared")
+		changesProtocols(t, address, c, stopWriting)
 	})
 }
 
-func changesProtocols(t *testing.T, address string, c *kgo.Client, enough func()) {
+func changesProtocols(t *testing.T, address string, c *kgo.Client, stopWriting func()) {
 	t.Helper()
 	g := newMembership(t, []string{address}, "shared", "rolling")
 	var all []*member
 	for range 5 {
 		all = append(all, g.join("java"))
 	}
-	g.reads(all...)
-	g.readsAll(groupPartitions, all...)
-	g.restsAnew()
+	g.awaitReads(all...)
+	g.awaitAllPartitions(groupPartitions, all...)
+	g.resetPause()
 	unowned := watchOwners(t, c, "shared", "rolling")
 	for _, options := range [][]string{{"protocol=consumer"}, nil} {
 		for i := range all {
 			all[i].kill()
 			all[i] = g.join("java", options...)
-			g.reads(all[i])
+			g.awaitReads(all[i])
 		}
-		g.readsAll(groupPartitions, all...)
+		g.awaitAllPartitions(groupPartitions, all...)
 		if kind := g.protocol(c); (kind == "consumer") != (options != nil) {
-			t.Errorf("restarted with %v the group is of the %s protocol", options, kind)
+			t.Errorf("after a restart with %v, the group uses the %s protocol", options, kind)
 		}
 	}
-	t.Logf("a partition rested for at most %d ms, and was without an owner for at most %d ms", g.rested().Milliseconds(), unowned().Milliseconds())
-	enough()
-	g.ends(c, true)
+	t.Logf("a partition paused for at most %d ms, and had no owner for at most %d ms", g.longestPause().Milliseconds(),
+		unowned().Milliseconds())
+	stopWriting()
+	g.finish(c, true)
 }
 
-// protocol is the group's type, as ListGroups has it.
+// protocol returns the group's type from ListGroups.
 func (g *membership) protocol(c *kgo.Client) string {
 	g.t.Helper()
 	req := kmsg.NewPtrListGroupsRequest()

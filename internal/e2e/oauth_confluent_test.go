@@ -14,7 +14,7 @@ import (
 
 func TestOAuthLibrdkafka(t *testing.T) {
 	t.Parallel()
-	outlives(t, func(n *node, p *idp.Provider) writer {
+	checkTokenRenewal(t, func(n *node, p *idp.Provider) writer {
 		producer, err := kafka.NewProducer(&kafka.ConfigMap{"bootstrap.servers": n.address, "log_level": 0,
 			"security.protocol": "SASL_PLAINTEXT", "sasl.mechanisms": "OAUTHBEARER", "sasl.oauthbearer.method": "oidc",
 			"sasl.oauthbearer.token.endpoint.url": p.TokenURL(), "sasl.oauthbearer.client.id": "alice",
@@ -24,17 +24,17 @@ func TestOAuthLibrdkafka(t *testing.T) {
 		}
 		t.Cleanup(producer.Close)
 		var written atomic.Int64
-		var refused atomic.Bool
+		var rejected atomic.Bool
 		go func() {
 			for e := range producer.Events() {
 				if m, ok := e.(*kafka.Message); ok && m.TopicPartition.Error == nil {
 					written.Add(1)
 				} else if text := e.String(); strings.Contains(text, "token") {
-					refused.Store(true)
+					rejected.Store(true)
 				}
 			}
 		}()
-		return writer{refused: refused.Load, written: func() int64 {
+		return writer{rejected: rejected.Load, written: func() int64 {
 			_ = producer.Produce(&kafka.Message{TopicPartition: kafka.TopicPartition{Topic: new("t")}}, nil)
 			return written.Load()
 		}}

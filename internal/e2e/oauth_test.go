@@ -37,22 +37,22 @@ func startProvider(t *testing.T, life time.Duration) *idp.Provider {
 	return p
 }
 
-// trusting is the configuration of a node, of either make, that takes a provider's tokens.
-func trusting(p *idp.Provider) map[string]string {
+// oauthSettings returns the settings with which Odradek or Kafka accepts a provider's tokens.
+func oauthSettings(p *idp.Provider) map[string]string {
 	return map[string]string{"sasl.enabled.mechanisms": "OAUTHBEARER", "sasl.oauthbearer.jwks.endpoint.url": p.KeysURL(),
 		"sasl.oauthbearer.expected.issuer": p.URL, "sasl.oauthbearer.expected.audience": idp.Audience}
 }
 
-// trustingNode are the settings of a node of ours whose only listener does.
-func trustingNode(p *idp.Provider, set ...string) []string {
-	for key, value := range trusting(p) { // any order: keys of their own
+// oauthNodeSettings returns the settings of an Odradek node whose only listener uses OAUTHBEARER.
+func oauthNodeSettings(p *idp.Provider, set ...string) []string {
+	for key, value := range oauthSettings(p) { // any order: the keys are distinct
 		set = append(set, key+"="+value)
 	}
 	return append(set, "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "inter.broker.listener.name=PLAINTEXT")
 }
 
-func startTrusting(t *testing.T, p *idp.Provider, skewSeconds string, set ...string) *node {
-	return start(t, trustingNode(p, append(set, "sasl.oauthbearer.clock.skew.seconds="+skewSeconds)...)...)
+func startOAuthNode(t *testing.T, p *idp.Provider, skewSeconds string, set ...string) *node {
+	return start(t, oauthNodeSettings(p, append(set, "sasl.oauthbearer.clock.skew.seconds="+skewSeconds)...)...)
 }
 
 func franzLogin(p *idp.Provider, account string) kgo.Opt {
@@ -66,7 +66,7 @@ func franzLogin(p *idp.Provider, account string) kgo.Opt {
 	}))
 }
 
-// accountFile writes the properties with which Java's clients and our commands log in.
+// accountFile writes the properties with which Java clients and odradek commands authenticate.
 func accountFile(t *testing.T, p *idp.Provider, account string) string {
 	t.Helper()
 	const module = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLogin"
@@ -81,41 +81,41 @@ func accountFile(t *testing.T, p *idp.Provider, account string) string {
 	return path
 }
 
-// writer is a client that writes to the topic t for as long as it can.
+// writer is a client that produces to the topic t for as long as it can.
 type writer struct {
-	written func() int64
-	refused func() bool
+	written  func() int64
+	rejected func() bool
 }
 
-// outlives demands that a client writes on while its tokens expire and the provider's key changes, and is
-// refused when its account is closed.
-func outlives(t *testing.T, begin func(n *node, p *idp.Provider) writer) {
+// checkTokenRenewal checks that a client keeps writing while its tokens expire and the provider rotates its key, and is
+// rejected once its account is closed.
+func checkTokenRenewal(t *testing.T, begin func(n *node, p *idp.Provider) writer) {
 	p := startProvider(t, tokenLife)
-	n := startTrusting(t, p, "1")
+	n := startOAuthNode(t, p, "1")
 	createTopic(t, client(t, n, franzLogin(p, "admin")), "t", 1)
 	w := begin(n, p)
 	until(t, "it writes", func() bool { return w.written() > 0 })
 	if err := p.Rotate(); err != nil {
 		t.Fatal(err)
 	}
-	expired := time.Now().Add(tokenLife) // all tokens of the first key
+	expired := time.Now().Add(tokenLife) // by then, all tokens signed with the first key have expired
 	until(t, "its tokens have expired", func() bool { return time.Now().After(expired) })
 	before := w.written()
 	until(t, "it writes with a token of the next key", func() bool { return w.written() > before })
-	if p.Issued("alice") < 2 || w.refused() || strings.Contains(n.Said(), "authentication failed: ") {
-		t.Fatalf("after %d tokens it is refused: %t", p.Issued("alice"), w.refused())
+	if p.Issued("alice") < 2 || w.rejected() || strings.Contains(n.Said(), "authentication failed: ") {
+		t.Fatalf("after %d tokens, the client was rejected: %t", p.Issued("alice"), w.rejected())
 	}
-	t.Logf("%d tokens; sessions that ended before it logged in again: %d", p.Issued("alice"),
+	t.Logf("%d tokens; sessions that expired before re-authentication: %d", p.Issued("alice"),
 		strings.Count(n.Said(), "before its token expired"))
 	p.CloseAccount("alice")
-	until(t, "it is refused", w.refused)
-	keepsSecrets(t, n, idp.Secret("alice"), "eyJhbGci") // every token begins so
+	until(t, "it is rejected", w.rejected)
+	checkNoSecrets(t, n, idp.Secret("alice"), "eyJhbGci") // the prefix of every JWT
 }
 
-// keepsSecrets looks for texts in all that a node tells.
-func keepsSecrets(t *testing.T, n *node, secrets ...string) {
+// checkNoSecrets checks that no secret appears in a node's log or on its admin pages.
+func checkNoSecrets(t *testing.T, n *node, secrets ...string) {
 	t.Helper()
-	said := map[string]string{"its log": n.Said()}
+	outputs := map[string]string{"its log": n.Said()}
 	for _, page := range []string{"/metrics/detail", "/debug/stats", "/debug/pprof/cmdline", "/readyz?verbose"} {
 		resp, err := http.Get("http://" + n.admin + page)
 		if err != nil {
@@ -123,12 +123,12 @@ func keepsSecrets(t *testing.T, n *node, secrets ...string) {
 		}
 		body, _ := io.ReadAll(resp.Body)
 		resp.Body.Close()
-		said[page] = string(body)
+		outputs[page] = string(body)
 	}
-	for where, text := range said { // any order: each by itself
+	for where, text := range outputs { // any order: independent
 		for _, secret := range secrets {
 			if strings.Contains(text, secret) {
-				t.Errorf("%s tells %s", where, secret)
+				t.Errorf("%s reveals %s", where, secret)
 			}
 		}
 	}
@@ -136,7 +136,7 @@ func keepsSecrets(t *testing.T, n *node, secrets ...string) {
 
 func TestOAuthFranz(t *testing.T) {
 	t.Parallel()
-	outlives(t, func(n *node, p *idp.Provider) writer {
+	checkTokenRenewal(t, func(n *node, p *idp.Provider) writer {
 		c := client(t, n, franzLogin(p, "alice"), kgo.RecordRetries(1))
 		var written atomic.Int64
 		return writer{
@@ -146,13 +146,16 @@ func TestOAuthFranz(t *testing.T) {
 				}
 				return written.Load()
 			},
-			refused: func() bool { return strings.Contains(fmt.Sprint(c.Ping(deadline(t, time.Minute))), "invalid_client") },
+			rejected: func() bool {
+				return strings.Contains(fmt.Sprint(c.Ping(deadline(t, time.Minute))),
+					"invalid_client")
+			},
 		}
 	})
 }
 
-// feeds runs a program that writes the lines it reads, and says what when it is refused.
-func feeds(t *testing.T, n *node, p *idp.Provider, cmd *exec.Cmd, refusal string) writer {
+// stdinWriter runs a program that produces the lines of its standard input, and prints rejection when it is rejected.
+func stdinWriter(t *testing.T, n *node, p *idp.Provider, cmd *exec.Cmd, rejection string) writer {
 	t.Helper()
 	run := &node{Node: new(testcluster.Node)}
 	in, err := cmd.StdinPipe()
@@ -172,15 +175,15 @@ func feeds(t *testing.T, n *node, p *idp.Provider, cmd *exec.Cmd, refusal string
 	t.Cleanup(func() {
 		run.kill()
 		if strings.Contains(run.Said(), idp.Secret("alice")) {
-			t.Error("the client tells its secret")
+			t.Error("the client printed its secret")
 		}
 		if <-fed; t.Failed() {
-			t.Logf("the client said:\n%s", tail(run.Said(), 3000))
+			t.Logf("the client's output:\n%s", tail(run.Said(), 3000))
 		}
 	})
 	admin := client(t, n, franzLogin(p, "admin"))
 	return writer{func() int64 { return topicEnd(t, admin, "t") },
-		func() bool { return strings.Contains(run.Said(), refusal) }}
+		func() bool { return strings.Contains(run.Said(), rejection) }}
 }
 
 func TestOAuthCommands(t *testing.T) {
@@ -189,8 +192,8 @@ func TestOAuthCommands(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	outlives(t, func(n *node, p *idp.Provider) writer {
-		return feeds(t, n, p, exec.Command(path, "produce", "t", "--bootstrap", n.address, "--config",
+	checkTokenRenewal(t, func(n *node, p *idp.Provider) writer {
+		return stdinWriter(t, n, p, exec.Command(path, "produce", "t", "--bootstrap", n.address, "--config",
 			accountFile(t, p, "alice")),
 			`issued no token to client "alice": HTTP status 401 "invalid_client"`)
 	})
@@ -199,19 +202,19 @@ func TestOAuthCommands(t *testing.T) {
 func TestOutsideOAuthJava(t *testing.T) {
 	t.Parallel()
 	classpath := java(t)
-	outlives(t, func(n *node, p *idp.Provider) writer {
+	checkTokenRenewal(t, func(n *node, p *idp.Provider) writer {
 		cmd := complains(brokers.Java(classpath, "org.apache.kafka.tools.ConsoleProducer", "--bootstrap-server", n.address,
 			"--topic", "t", "--command-config", accountFile(t, p, "alice"), "--timeout", "10",
 			"--command-property", "sasl.login.refresh.min.period.seconds=0",
 			"--command-property", "sasl.login.refresh.buffer.seconds=0",
 			"--command-property", "sasl.login.refresh.window.factor=0.5"))
 		cmd.Env = append(os.Environ(), "JAVA_TOOL_OPTIONS=-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls="+p.TokenURL())
-		return feeds(t, n, p, cmd, "the token expired")
+		return stdinWriter(t, n, p, cmd, "the token expired")
 	})
 }
 
-// Three nodes log in to one another with tokens, at the controllers too. They start while the provider
-// is away, and stay together while their tokens expire.
+// Three nodes authenticate to each other with tokens, also on the controller listener. They start while the provider is
+// unavailable, and stay connected while their tokens expire.
 func TestOAuthBetweenNodes(t *testing.T) {
 	t.Parallel()
 	path, err := binary()
@@ -219,21 +222,21 @@ func TestOAuthBetweenNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	p, dir := startProvider(t, tokenLife), t.TempDir()
-	set := trusting(p)
+	set := oauthSettings(p)
 	maps.Copy(set, map[string]string{"inter.broker.listener.name": "PLAINTEXT",
 		"listener.security.protocol.map":       "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
 		"sasl.mechanism.inter.broker.protocol": "OAUTHBEARER", "sasl.mechanism.controller.protocol": "OAUTHBEARER",
 		"sasl.oauthbearer.token.endpoint.url": p.TokenURL(), "sasl.oauthbearer.client.credentials.client.id": "node",
 		"sasl.oauthbearer.client.credentials.client.secret": idp.Secret("node")})
-	p.Away.Store(true)
-	time.AfterFunc(time.Second, func() { p.Away.Store(false) })
+	p.Unavailable.Store(true)
+	time.AfterFunc(time.Second, func() { p.Unavailable.Store(false) })
 	cluster, err := brokers.StartCluster(path, dir, brokers.Loopback(3, dir), set)
 	defer cluster.End()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, tail(cluster.Nodes[0].Said(), 3000))
 	}
 	c := client(t, &node{address: cluster.Nodes[0].Address}, franzLogin(p, "alice"))
-	until(t, "a topic is made", func() bool {
+	until(t, "a topic is created", func() bool {
 		_, err := kadm.NewClient(c).CreateTopic(t.Context(), 1, 3, map[string]*string{"min.insync.replicas": new("3")}, "t")
 		return err == nil
 	})
@@ -244,8 +247,9 @@ func TestOAuthBetweenNodes(t *testing.T) {
 		time.Sleep(50 * time.Millisecond)
 	}
 	for _, m := range cluster.Nodes {
-		if said := m.Said(); strings.Contains(said, idp.Secret("node")) || strings.Contains(said, "token expired") {
-			t.Errorf("node %d says:\n%s", m.ID, tail(said, 3000))
+		if outputs := m.Said(); strings.Contains(outputs, idp.Secret("node")) ||
+			strings.Contains(outputs, "token expired") {
+			t.Errorf("the log of node %d has a secret or an expired token:\n%s", m.ID, tail(outputs, 3000))
 		}
 	}
 }

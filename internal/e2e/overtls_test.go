@@ -23,20 +23,24 @@ import (
 	"odradek/net/wire"
 )
 
-// What the brokers do over TLS, each in a connection of its own with so many requests under way.
+// Parameters of the TLS benchmark: the number of connections, and the requests in flight on each.
 const (
 	tlsConnections = 4
-	tlsUnderWay    = 5
-	tlsWarm        = 60 * time.Second // of processors' time, since Java compiles what it runs often
+	tlsInFlight    = 5
+	tlsWarm        = 60 * time.Second // CPU time for warming up, which the JVM's compiler needs
 	tlsMeasured    = 5 * time.Second
 	tlsRounds      = 3
 )
 
-// BenchmarkOverTLS tells what our node and Apache Kafka produce and fetch over TLS for each second of their processors' time, by turns on one machine: go test -run '^$'
-// -bench OverTLS -benchtime 1x. Neither waits for the disk, and both have Kafka's own settings and the same client.
+// BenchmarkOverTLS measures how many bytes Odradek and Apache Kafka produce and fetch over TLS per CPU second, in
+// alternating runs on one machine. Neither waits for fsync, and both use Kafka's settings and the same client. Run it
+// with:
+//
+//	go test -run '^$' -bench OverTLS -benchtime 1x
 func BenchmarkOverTLS(b *testing.B) {
 	a := testcerts.New(b)
-	b.Setenv("_JAVA_OPTIONS", "-Xmx1g -XX:TieredStopAtLevel=4 -XX:-UseSerialGC -XX:+UseG1GC") // as kafka-server-start.sh starts it
+	// The flags of kafka-server-start.sh.
+	b.Setenv("_JAVA_OPTIONS", "-Xmx1g -XX:TieredStopAtLevel=4 -XX:-UseSerialGC -XX:+UseG1GC")
 	path, err := binary()
 	if err != nil {
 		b.Fatal(err)
@@ -74,12 +78,12 @@ func BenchmarkOverTLS(b *testing.B) {
 			b.ReportMetric(median(ours), "MB/cpu-s")
 			b.ReportMetric(median(theirs), "Kafka-MB/cpu-s")
 			b.ReportMetric(median(ours)/median(theirs), "ratio")
-			b.Logf("ours %.0f, Apache Kafka %.0f MB for a second of processor", figures[ours], figures[theirs])
+			b.Logf("Odradek %.0f, Apache Kafka %.0f MB per CPU second", figures[ours], figures[theirs])
 		})
 	}
 }
 
-// tlsBatch is a batch of log lines of about that size.
+// tlsBatch returns a batch of log lines of about the given size.
 func tlsBatch(b *testing.B, size int) []byte {
 	set, err := payload.New("log", 100, 1)
 	if err != nil {
@@ -115,7 +119,8 @@ func fetchFrame(topic string, partition int32) []byte {
 	return wire.AppendRequest(nil, 1, "over-tls", req)
 }
 
-// overTLS runs one kind of request against a broker, and returns the megabytes of records that it moves for each second of its processors' time.
+// overTLS runs one type of request against a broker, and returns the megabytes of records moved per CPU second of the
+// broker.
 func overTLS(b *testing.B, broker *brokers.Broker, client *tls.Config, topic string, batch []byte, exchange func(topic string, partition int32) ([]byte, int)) float64 {
 	b.Helper()
 	setUp, err := tls.Dial("tcp", broker.Address, client)
@@ -128,16 +133,16 @@ func overTLS(b *testing.B, broker *brokers.Broker, client *tls.Config, topic str
 	t := kmsg.NewCreateTopicsRequestTopic()
 	t.Topic, t.NumPartitions, t.ReplicationFactor = topic, tlsConnections, 1
 	create.Topics, create.TimeoutMillis = append(create.Topics, t), 30_000
-	if _, err := answered(setUp, wire.AppendRequest(nil, 1, "over-tls", create)); err != nil {
+	if _, err := roundTrip(setUp, wire.AppendRequest(nil, 1, "over-tls", create)); err != nil {
 		b.Fatal(err)
 	}
-	for p := range int32(tlsConnections) { // what is fetched, and the sign that the partition has its leader
+	for p := range int32(tlsConnections) { // provides data to fetch, and waits for the partition's leader
 		for {
-			answer, err := answered(setUp, produceFrame(topic, p, batch))
+			response, err := roundTrip(setUp, produceFrame(topic, p, batch))
 			if err != nil {
 				b.Fatal(err)
 			}
-			if _, code, err := kafka.Produced(answer, topic); err != nil {
+			if _, code, err := kafka.Produced(response, topic); err != nil {
 				b.Fatal(err)
 			} else if code == 0 {
 				break
@@ -163,16 +168,16 @@ func overTLS(b *testing.B, broker *brokers.Broker, client *tls.Config, topic str
 		}
 		all.Wait()
 	}
-	for run(time.Second); processorTime(b, broker) < tlsWarm; {
+	for run(time.Second); cpuTime(b, broker) < tlsWarm; {
 		run(tlsMeasured)
 	}
-	before := processorTime(b, broker)
+	before := cpuTime(b, broker)
 	run(tlsMeasured)
-	spent := processorTime(b, broker) - before
+	spent := cpuTime(b, broker) - before
 	remove := kmsg.NewPtrDeleteTopicsRequest()
 	remove.SetVersion(3)
 	remove.TopicNames, remove.TimeoutMillis = []string{topic}, 30_000
-	if _, err := answered(setUp, wire.AppendRequest(nil, 1, "over-tls", remove)); err != nil {
+	if _, err := roundTrip(setUp, wire.AppendRequest(nil, 1, "over-tls", remove)); err != nil {
 		b.Fatal(err)
 	}
 	sum := 0
@@ -182,18 +187,20 @@ func overTLS(b *testing.B, broker *brokers.Broker, client *tls.Config, topic str
 	return float64(sum) / 1e6 / spent.Seconds()
 }
 
-// pipeline sends a request again and again, a few before they are answered.
-func pipeline(address string, client *tls.Config, frame []byte, length time.Duration) (answers, bytes int, err error) {
+// pipeline sends a request repeatedly, with several in flight.
+func pipeline(
+	address string, client *tls.Config, frame []byte, length time.Duration,
+) (responses, bytes int, err error) {
 	conn, err := tls.Dial("tcp", address, client)
 	if err != nil {
 		return 0, 0, err
 	}
 	defer conn.Close()
-	places, sent := make(chan struct{}, tlsUnderWay), make(chan error, 1)
+	slots, sent := make(chan struct{}, tlsInFlight), make(chan error, 1)
 	go func() {
-		defer close(places)
+		defer close(slots)
 		for end := time.Now().Add(length); time.Now().Before(end); {
-			places <- struct{}{}
+			slots <- struct{}{}
 			if _, err := conn.Write(frame); err != nil {
 				sent <- err
 				return
@@ -202,17 +209,17 @@ func pipeline(address string, client *tls.Config, frame []byte, length time.Dura
 		sent <- nil
 	}()
 	buf := make([]byte, 2<<20)
-	for range places {
+	for range slots {
 		n, err := frameInto(conn, buf)
 		if err != nil {
-			return answers, bytes, err
+			return responses, bytes, err
 		}
-		answers, bytes = answers+1, bytes+n
+		responses, bytes = responses+1, bytes+n
 	}
-	return answers, bytes, <-sent
+	return responses, bytes, <-sent
 }
 
-func answered(conn io.ReadWriter, frame []byte) ([]byte, error) {
+func roundTrip(conn io.ReadWriter, frame []byte) ([]byte, error) {
 	if _, err := conn.Write(frame); err != nil {
 		return nil, err
 	}
@@ -227,14 +234,14 @@ func frameInto(conn io.Reader, buf []byte) (int, error) {
 	}
 	n := int(order.BigEndian.Uint32(buf))
 	if n > len(buf) {
-		return 0, fmt.Errorf("an answer of %d bytes", n)
+		return 0, fmt.Errorf("a response of %d bytes is too large", n)
 	}
 	_, err := io.ReadFull(conn, buf[:n])
 	return n, err
 }
 
-// processorTime is what the process used of the processors, user and system.
-func processorTime(b *testing.B, broker *brokers.Broker) time.Duration {
+// cpuTime returns the user and system CPU time of a broker's process.
+func cpuTime(b *testing.B, broker *brokers.Broker) time.Duration {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", broker.PID()))
 	if err != nil {
 		b.Fatal(err)

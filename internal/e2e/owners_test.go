@@ -9,30 +9,31 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// watchOwners asks again and again who has a group's partitions. It returns a function that ends this, and tells the longest time for which one of them was nobody's.
+// watchOwners polls the assignment of a group. The returned function stops it, and returns the longest time for which a
+// partition had no owner.
 func watchOwners(t *testing.T, c *kgo.Client, topic, group string) func() time.Duration {
 	ctx, stop := context.WithCancel(context.Background())
 	t.Cleanup(stop)
 	longest := make(chan time.Duration, 1)
 	go func() {
-		had, most := map[int32]time.Time{}, time.Duration(0)
-		for begun := time.Now(); ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
+		lastOwned, maxGap := map[int32]time.Time{}, time.Duration(0)
+		for started := time.Now(); ctx.Err() == nil; time.Sleep(20 * time.Millisecond) {
 			owned, ok := owners(ctx, c, topic, group)
 			if !ok {
 				continue
 			}
 			now := time.Now()
 			for p := range int32(groupPartitions) {
-				last, seen := had[p]
+				last, seen := lastOwned[p]
 				if !seen {
-					last = begun
+					last = started
 				}
-				if most = max(most, now.Sub(last)); owned[p] {
-					had[p] = now
+				if maxGap = max(maxGap, now.Sub(last)); owned[p] {
+					lastOwned[p] = now
 				}
 			}
 		}
-		longest <- most
+		longest <- maxGap
 	}()
 	return func() time.Duration {
 		stop()
@@ -40,7 +41,8 @@ func watchOwners(t *testing.T, c *kgo.Client, topic, group string) func() time.D
 	}
 }
 
-// owners are the partitions that somebody has, by what the coordinator says of a group of either protocol; false: it does not say.
+// owners returns the assigned partitions of a group of either protocol. The second result is false if the coordinator
+// does not report them.
 func owners(ctx context.Context, c *kgo.Client, topic, group string) (map[int32]bool, bool) {
 	owned := map[int32]bool{}
 	next := kmsg.NewPtrConsumerGroupDescribeRequest()
@@ -58,7 +60,8 @@ func owners(ctx context.Context, c *kgo.Client, topic, group string) (map[int32]
 	classic := kmsg.NewPtrDescribeGroupsRequest()
 	classic.Groups = []string{group}
 	resp, err := classic.RequestWith(ctx, c)
-	if err != nil || resp.Groups[0].ErrorCode != 0 || resp.Groups[0].State != "Stable" { // while they join, all go on with what they have, or have given it up
+	// During a rebalance, the assignments are not meaningful.
+	if err != nil || resp.Groups[0].ErrorCode != 0 || resp.Groups[0].State != "Stable" {
 		return nil, false
 	}
 	for _, m := range resp.Groups[0].Members {

@@ -17,20 +17,20 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// TestOwnTransactionTools looks at open and hanging transactions of Apache Kafka with our commands, and aborts them.
+// TestOwnTransactionTools lists and aborts open and hanging transactions on Apache Kafka with odradek txn.
 func TestOwnTransactionTools(t *testing.T) {
 	kafka, err := brokers.StartKafka(java(t), t.TempDir(), map[string]string{"auto.create.topics.enable": "false", "transaction.partition.verification.enable": "false"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(kafka.End)
-	setTransactionVersion(t, kafka.Address, 1) // by the second protocol nothing hangs
+	setTransactionVersion(t, kafka.Address, 1) // transactions cannot hang in protocol v2
 	t.Run("open", func(t *testing.T) { openTxnTools(t, kafka.Address) })
 	t.Run("hanging", func(t *testing.T) { hangingTxnTools(t, kafka.Address) })
 }
 
-// txnTool runs odradek txn, and returns what it prints and its exit code.
-func txnTool(t *testing.T, at string, args ...string) (out, said string, code int) {
+// txnTool runs odradek txn, and returns its stdout, stderr and exit code.
+func txnTool(t *testing.T, at string, args ...string) (out, stderr string, code int) {
 	t.Helper()
 	path, err := binary()
 	if err != nil {
@@ -39,19 +39,19 @@ func txnTool(t *testing.T, at string, args ...string) (out, said string, code in
 	var failed strings.Builder
 	cmd := exec.CommandContext(deadline(t, time.Minute), path, append([]string{"txn"}, append(args, "--bootstrap", at)...)...)
 	cmd.Stderr = &failed
-	told, err := cmd.Output()
+	result, err := cmd.Output()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)
 	}
-	return strings.TrimRight(string(told), "\n"), failed.String(), cmd.ProcessState.ExitCode()
+	return strings.TrimRight(string(result), "\n"), failed.String(), cmd.ProcessState.ExitCode()
 }
 
 func openTxnTools(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filled(t, at, "open", 2, 0)
+	topic := filledTopic(t, at, "open", 2, 0)
 	p := txnProducer(t, at, topic, time.Minute)
-	txn := begun(t, ctx, p)
+	txn := beginTxn(t, ctx, p)
 	sendIn(t, ctx, txn, topic, 1, "open")
 	if err := p.Flush(ctx); err != nil {
 		t.Fatal(err)
@@ -62,46 +62,49 @@ func openTxnTools(t *testing.T, at string) {
 	if out, _, _ := txnTool(t, at, "describe", topic); !strings.Contains(out, topic+"(1)\t"+at) {
 		t.Errorf("describe: %q", out)
 	}
-	if out, said, code := txnTool(t, at, "abort", topic); code != 0 || out != topic {
-		t.Errorf("abort: %q, %q, exit code %d", out, said, code)
+	if out, stderr, code := txnTool(t, at, "abort", topic); code != 0 || out != topic {
+		t.Errorf("abort: %q, %q, exit code %d", out, stderr, code)
 	}
 	if err := txn.Commit(ctx); !errors.Is(err, clientlib.ErrFenced) {
-		t.Errorf("what was aborted is committed: %v", err)
+		t.Errorf("Commit of an aborted transaction: %v", err)
 	}
-	if _, said, code := txnTool(t, at, "abort", topic); code != 1 || !strings.Contains(said, "no transaction that can be aborted") {
-		t.Errorf("abort of nothing: %q, exit code %d", said, code)
+	if _, stderr, code := txnTool(t, at, "abort", topic); code != 1 ||
+		!strings.Contains(stderr, "no transaction that can be aborted") {
+		t.Errorf("abort without an open transaction: %q, exit code %d", stderr, code)
 	}
-	if _, said, code := txnTool(t, at, "describe", "nobody"); code != 5 || !strings.Contains(said, "odradek txn list") {
-		t.Errorf("describe of nobody: %q, exit code %d", said, code)
+	if _, stderr, code := txnTool(t, at, "describe", "nobody"); code != 5 ||
+		!strings.Contains(stderr, "odradek txn list") {
+		t.Errorf("describe of an unknown ID: %q, exit code %d", stderr, code)
 	}
 }
 
 func hangingTxnTools(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filled(t, at, "hanging", 1, 3)
-	hang(t, ctx, at, topic)
+	topic := filledTopic(t, at, "hanging", 1, 3)
+	createHangingTxn(t, ctx, at, topic)
 	if out, _, _ := txnTool(t, at, "find-hanging", "--topic", topic); out != "" {
-		t.Errorf("one that has just begun hangs: %q", out)
+		t.Errorf("a new transaction is reported as hanging: %q", out)
 	}
 	out, _, _ := txnTool(t, at, "find-hanging", "--topic", topic, "--older-than", "0s")
 	_, command, found := strings.Cut(out, "odradek txn ")
 	if !found {
 		t.Fatalf("find-hanging: %q", out)
 	}
-	if _, said, code := txnTool(t, at, "abort", "--topic", topic, "--partition", "0", "--start-offset", "1"); code != 5 {
-		t.Errorf("abort of nothing: %q, exit code %d", said, code)
+	if _, stderr, code := txnTool(t, at, "abort", "--topic", topic, "--partition", "0", "--start-offset",
+		"1"); code != 5 {
+		t.Errorf("abort at a wrong offset: %q, exit code %d", stderr, code)
 	}
-	if out, said, code := txnTool(t, at, strings.Fields(command)...); code != 0 || out != topic+"\t0\t3" {
-		t.Errorf("abort: %q, %q, exit code %d", out, said, code)
+	if out, stderr, code := txnTool(t, at, strings.Fields(command)...); code != 0 || out != topic+"\t0\t3" {
+		t.Errorf("abort: %q, %q, exit code %d", out, stderr, code)
 	}
-	told, err := ownClient(t, at).Admin().Producers(ctx, clientlib.TopicPartition{Topic: topic})
-	if err != nil || slices.ContainsFunc(told, func(p clientlib.ActiveProducer) bool { return p.TxnStart >= 0 }) {
-		t.Errorf("it is still open: %+v, %v", told, err)
+	result, err := ownClient(t, at).Admin().Producers(ctx, clientlib.TopicPartition{Topic: topic})
+	if err != nil || slices.ContainsFunc(result, func(p clientlib.ActiveProducer) bool { return p.TxnStart >= 0 }) {
+		t.Errorf("the transaction is still open: %+v, %v", result, err)
 	}
 }
 
-// hang writes a record of a transaction that its coordinator does not know of, as a late request does.
-func hang(t *testing.T, ctx context.Context, at, topic string) {
+// createHangingTxn writes a record of a transaction that its coordinator does not know of, as a delayed request would.
+func createHangingTxn(t *testing.T, ctx context.Context, at, topic string) {
 	t.Helper()
 	c := ownClient(t, at)
 	id := topic
@@ -129,6 +132,6 @@ func hang(t *testing.T, ctx context.Context, at, topic string) {
 		t.Fatal(err)
 	}
 	if code := resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode; code != 0 {
-		t.Fatal("refused with ", code)
+		t.Fatal("the produce request was rejected with ", code)
 	}
 }

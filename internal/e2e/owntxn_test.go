@@ -18,7 +18,7 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// TestOwnTransactions has our client begin, commit and abort transactions, by both protocols, at Apache Kafka.
+// TestOwnTransactions runs clientlib's transactions against Apache Kafka, with both protocol versions.
 func TestOwnTransactions(t *testing.T) {
 	need.Long(t)
 	for _, version := range []int16{2, 1} {
@@ -30,20 +30,20 @@ func TestOwnTransactions(t *testing.T) {
 			}
 			t.Cleanup(kafka.End)
 			setTransactionVersion(t, kafka.Address, version)
-			transactions(t, kafka.Address)
+			runTxnTests(t, kafka.Address)
 		})
 	}
 }
 
-// TestOwnTransactionsHere is the same at a node of ours.
+// TestOwnTransactionsHere runs the same tests against Odradek.
 func TestOwnTransactionsHere(t *testing.T) {
 	at := start(t, "auto.create.topics.enable=false", "group.initial.rebalance.delay.ms=0", "transaction.partition.verification.enable=false").address
-	transactions(t, at)
+	runTxnTests(t, at)
 	t.Run("open", func(t *testing.T) { openTxnTools(t, at) })
 }
 
-// transactions are the promises of our client's transactions, at any broker.
-func transactions(t *testing.T, at string) {
+// runTxnTests checks the guarantees of clientlib's transactions on any broker.
+func runTxnTests(t *testing.T, at string) {
 	t.Run("all or nothing", func(t *testing.T) { txnAllOrNothing(t, at) })
 	t.Run("fenced", func(t *testing.T) { txnFenced(t, at) })
 	t.Run("too late", func(t *testing.T) { txnTooLate(t, at) })
@@ -60,7 +60,7 @@ func txnProducer(t *testing.T, at, id string, timeout time.Duration) *clientlib.
 	return p
 }
 
-func begun(t *testing.T, ctx context.Context, p *clientlib.Producer) *clientlib.Txn {
+func beginTxn(t *testing.T, ctx context.Context, p *clientlib.Producer) *clientlib.Txn {
 	t.Helper()
 	txn, err := p.Begin(ctx)
 	if err != nil {
@@ -77,8 +77,8 @@ func sendIn(t *testing.T, ctx context.Context, txn *clientlib.Txn, topic string,
 	}
 }
 
-// committedIn reads what is committed in a topic, until it has so many records of each partition, each of which it then holds in order.
-func committedIn(t *testing.T, ctx context.Context, at, topic string, want [][]string) {
+// wantCommitted reads the committed records of a topic until each partition has exactly the wanted values, in order.
+func wantCommitted(t *testing.T, ctx context.Context, at, topic string, want [][]string) {
 	t.Helper()
 	k, err := ownClient(t, at).NewConsumer(clientlib.ConsumerConfig{ReadCommitted: true})
 	if err != nil {
@@ -106,7 +106,7 @@ func committedIn(t *testing.T, ctx context.Context, at, topic string, want [][]s
 
 func txnAllOrNothing(t *testing.T, at string) {
 	ctx := deadline(t, 2*time.Minute)
-	topic := filled(t, at, "all", 3, 0)
+	topic := filledTopic(t, at, "all", 3, 0)
 	p := txnProducer(t, at, topic, time.Minute)
 	if err := p.Produce(ctx, &clientlib.Message{Topic: topic}, nil); err == nil ||
 		!strings.Contains(err.Error(), "only inside a transaction") {
@@ -114,9 +114,9 @@ func txnAllOrNothing(t *testing.T, at string) {
 	}
 	want := make([][]string, 3)
 	for round := range 12 {
-		txn := begun(t, ctx, p)
+		txn := beginTxn(t, ctx, p)
 		if _, err := p.Begin(ctx); err == nil {
-			t.Error("two transactions are open")
+			t.Error("Begin succeeded while a transaction was open")
 		}
 		commit := round%3 != 1
 		for i := range int32(round % 7) {
@@ -126,7 +126,7 @@ func txnAllOrNothing(t *testing.T, at string) {
 				want[i%3] = append(want[i%3], value)
 			}
 		}
-		if round%4 == 1 { // else it may be that nothing was sent yet
+		if round%4 == 1 { // otherwise nothing may have been sent yet
 			if err := p.Flush(ctx); err != nil {
 				t.Fatal(err)
 			}
@@ -139,55 +139,55 @@ func txnAllOrNothing(t *testing.T, at string) {
 			t.Fatalf("round %d: %v", round, err)
 		}
 		if err := txn.Abort(ctx); err != nil {
-			t.Errorf("an abort after the end: %v", err)
+			t.Errorf("Abort after the end: %v", err)
 		}
 		if err := txn.Produce(ctx, &clientlib.Message{Topic: topic}, nil); err == nil {
-			t.Error("a transaction that has ended takes a record")
+			t.Error("a finished transaction accepted a record")
 		}
 	}
-	committedIn(t, ctx, at, topic, want)
-	txn := begun(t, ctx, p)
+	wantCommitted(t, ctx, at, topic, want)
+	txn := beginTxn(t, ctx, p)
 	sendIn(t, ctx, txn, topic, 7, "to a partition that is not there")
 	if err := txn.Commit(ctx); !errors.Is(err, clientlib.ErrAborted) {
-		t.Errorf("a record was refused, and Commit says %v", err)
+		t.Errorf("Commit after a rejected record returned %v", err)
 	}
-	txn = begun(t, ctx, p)
+	txn = beginTxn(t, ctx, p)
 	sendIn(t, ctx, txn, topic, 0, "last")
 	if err := txn.Commit(ctx); err != nil {
 		t.Error(err)
 	}
 	want[0] = append(want[0], "last")
-	committedIn(t, ctx, at, topic, want)
+	wantCommitted(t, ctx, at, topic, want)
 }
 
 func txnFenced(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filled(t, at, "fenced", 1, 0)
+	topic := filledTopic(t, at, "fenced", 1, 0)
 	old, next := txnProducer(t, at, topic, time.Minute), txnProducer(t, at, topic, time.Minute)
-	stale := begun(t, ctx, old)
+	stale := beginTxn(t, ctx, old)
 	sendIn(t, ctx, stale, topic, 0, "of the old one")
 	if err := old.Flush(ctx); err != nil {
 		t.Fatal(err)
 	}
-	txn := begun(t, ctx, next)
+	txn := beginTxn(t, ctx, next)
 	sendIn(t, ctx, txn, topic, 0, "of the next one")
 	if err := txn.Commit(ctx); err != nil {
 		t.Fatal(err)
 	}
 	if err := stale.Commit(ctx); !errors.Is(err, clientlib.ErrFenced) {
-		t.Errorf("the old one commits: %v", err)
+		t.Errorf("Commit of the fenced producer: %v", err)
 	}
 	if _, err := old.Begin(ctx); !errors.Is(err, clientlib.ErrFenced) {
-		t.Errorf("the old one begins: %v", err)
+		t.Errorf("Begin of the fenced producer: %v", err)
 	}
-	committedIn(t, ctx, at, topic, [][]string{{"of the next one"}})
+	wantCommitted(t, ctx, at, topic, [][]string{{"of the next one"}})
 }
 
 func txnTooLate(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filled(t, at, "late", 1, 0)
+	topic := filledTopic(t, at, "late", 1, 0)
 	p := txnProducer(t, at, topic, 500*time.Millisecond)
-	txn := begun(t, ctx, p)
+	txn := beginTxn(t, ctx, p)
 	sendIn(t, ctx, txn, topic, 0, "late")
 	if err := p.Flush(ctx); err != nil {
 		t.Fatal(err)
@@ -195,26 +195,26 @@ func txnTooLate(t *testing.T, at string) {
 	time.Sleep(2 * time.Second)
 	err := txn.Commit(ctx)
 	if err == nil {
-		t.Fatal("it was committed")
+		t.Fatal("a transaction that timed out was committed")
 	}
 	t.Log(err)
-	if errors.Is(err, clientlib.ErrFenced) { // by the first protocol nobody can tell a producer that was slow from one that was replaced
+	if errors.Is(err, clientlib.ErrFenced) { // protocol v1 cannot distinguish a timeout from fencing
 		return
 	}
 	if !errors.Is(err, clientlib.ErrAborted) {
-		t.Error("it says nothing of an abort")
+		t.Error("the error does not wrap ErrAborted")
 	}
-	txn = begun(t, ctx, p)
+	txn = beginTxn(t, ctx, p)
 	sendIn(t, ctx, txn, topic, 0, "in time")
 	if err := txn.Commit(ctx); err != nil {
 		t.Error(err)
 	}
-	committedIn(t, ctx, at, topic, [][]string{{"in time"}})
+	wantCommitted(t, ctx, at, topic, [][]string{{"in time"}})
 }
 
 func txnOffsets(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filled(t, at, "offsets", 1, 10)
+	topic := filledTopic(t, at, "offsets", 1, 10)
 	g, err := ownClient(t, at).Group(clientlib.GroupConfig{ID: topic, Topics: []string{topic}, AutoCommit: -1,
 		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 	if err != nil {
@@ -225,46 +225,46 @@ func txnOffsets(t *testing.T, at string) {
 		t.Fatal(err)
 	}
 	p := txnProducer(t, at, topic, time.Minute)
-	stands := func(want int64) {
+	wantOffset := func(want int64) {
 		t.Helper()
-		if told, err := g.Committed(ctx); err != nil || len(told) != 1 || told[0].Offset != want {
-			t.Errorf("committed is %+v, %v; want %d", told, err, want)
+		if got, err := g.Committed(ctx); err != nil || len(got) != 1 || got[0].Offset != want {
+			t.Errorf("committed offsets: %+v, %v; want %d", got, err, want)
 		}
 	}
-	txn := begun(t, ctx, p)
+	txn := beginTxn(t, ctx, p)
 	if err := txn.SendOffsets(ctx, g, clientlib.After(&records[0])); err != nil {
 		t.Fatal(err)
 	}
 	if err := txn.Abort(ctx); err != nil {
 		t.Fatal(err)
 	}
-	stands(-1)
-	txn = begun(t, ctx, p)
+	wantOffset(-1)
+	txn = beginTxn(t, ctx, p)
 	if err := txn.SendOffsets(ctx, g, clientlib.After(&records[1])); err != nil {
 		t.Fatal(err)
 	}
 	if err := txn.Commit(ctx); err != nil {
 		t.Fatal(err)
 	}
-	stands(2)
-	txn = begun(t, ctx, p)
+	wantOffset(2)
+	txn = beginTxn(t, ctx, p)
 	if err := txn.SendOffsets(ctx, g, clientlib.CommitOffset{TopicPartition: clientlib.TopicPartition{Topic: topic, Partition: 5}, Offset: 1}); !errors.Is(err, clientlib.ErrLostPartitions) {
-		t.Errorf("of another member's partition: %v", err)
+		t.Errorf("SendOffsets for an unassigned partition: %v", err)
 	}
 	if err := txn.Commit(ctx); !errors.Is(err, clientlib.ErrAborted) {
-		t.Errorf("without its offsets it is committed: %v", err)
+		t.Errorf("Commit after a failed SendOffsets: %v", err)
 	}
 	if err := g.Close(ctx); err != nil {
 		t.Error(err)
 	}
 }
 
-// txnProcess has two members copy a topic, with work that fails now and then, while one of them leaves and comes back.
+// txnProcess copies a topic with two members. One of them fails repeatedly, leaves and rejoins.
 func txnProcess(t *testing.T, at string) {
 	ctx := deadline(t, 2*time.Minute)
 	const partitions, count = 3, 600
-	from, to := filled(t, at, "from", partitions, 0), filled(t, at, "to", partitions, 0)
-	// small batches, and so many transactions
+	from, to := filledTopic(t, at, "from", partitions, 0), filledTopic(t, at, "to", partitions, 0)
+	// Small batches cause many transactions.
 	p, err := ownClient(t, at).NewProducer(clientlib.ProducerConfig{BatchSize: 100})
 	if err != nil {
 		t.Fatal(err)
@@ -282,24 +282,25 @@ func txnProcess(t *testing.T, at string) {
 	var members sync.WaitGroup
 	for member := range 2 {
 		members.Go(func() {
-			for life := 0; copying.Err() == nil; life++ {
-				if err := copyRecords(copying, at, from, to, member, life); !errors.Is(err, errWork) && !errors.Is(err, context.Canceled) {
+			for incarnation := 0; copying.Err() == nil; incarnation++ {
+				if err := copyRecords(copying, at, from, to, member, incarnation); !errors.Is(err, errWork) &&
+					!errors.Is(err, context.Canceled) {
 					t.Errorf("member %d: %v", member, err)
 					return
 				}
 			}
 		})
 	}
-	committedIn(t, ctx, at, to, want)
+	wantCommitted(t, ctx, at, to, want)
 	stop()
 	members.Wait()
-	committedIn(t, ctx, at, to, want)
+	wantCommitted(t, ctx, at, to, want)
 }
 
 var errWork = errors.New("the work failed")
 
-// copyRecords is one life of a member that copies records. It ends with its work's first error.
-func copyRecords(ctx context.Context, at, from, to string, member, life int) error {
+// copyRecords runs one incarnation of a member that copies records. It returns the first error of its callback.
+func copyRecords(ctx context.Context, at, from, to string, member, incarnation int) error {
 	c, err := clientlib.New(clientlib.Config{Bootstrap: at})
 	if err != nil {
 		return err
@@ -322,7 +323,7 @@ func copyRecords(ctx context.Context, at, from, to string, member, life int) err
 				return err
 			}
 		}
-		if rounds++; rounds > 1+life && member == 1 {
+		if rounds++; rounds > 1+incarnation && member == 1 {
 			return errWork
 		}
 		return nil
@@ -332,7 +333,7 @@ func copyRecords(ctx context.Context, at, from, to string, member, life int) err
 	return errors.Join(err, g.Close(leave))
 }
 
-// setTransactionVersion has a Kafka go back to an older protocol of transactions.
+// setTransactionVersion downgrades the transaction protocol of a Kafka broker.
 func setTransactionVersion(t *testing.T, at string, version int16) {
 	t.Helper()
 	ctx := deadline(t, time.Minute)
@@ -352,8 +353,8 @@ func setTransactionVersion(t *testing.T, at string, version int16) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if told := resp.(*kmsg.UpdateFeaturesResponse); told.ErrorCode != 0 {
-			t.Fatalf("%d: %s", told.ErrorCode, *told.ErrorMessage)
+		if got := resp.(*kmsg.UpdateFeaturesResponse); got.ErrorCode != 0 {
+			t.Fatalf("%d: %s", got.ErrorCode, *got.ErrorMessage)
 		}
 	}
 }

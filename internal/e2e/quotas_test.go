@@ -29,7 +29,7 @@ func setQuota(t *testing.T, c *kgo.Client, kind, key string, value float64) {
 	}
 }
 
-// wantThrottled demands that the metrics name somebody who was told to wait.
+// wantThrottled checks that the metrics report a client as throttled.
 func wantThrottled(t *testing.T, admin, client, kind string) {
 	t.Helper()
 	resp, err := http.Get("http://" + admin + "/metrics/detail")
@@ -44,7 +44,7 @@ func wantThrottled(t *testing.T, admin, client, kind string) {
 	}
 }
 
-// Clients of three makes read on above their quota, though a batch is more than a second's worth.
+// Three client libraries keep reading while throttled, although one batch exceeds a second's quota.
 func TestThrottledReaders(t *testing.T) {
 	t.Parallel()
 	const batches, size = 3, 12_000
@@ -91,7 +91,7 @@ func TestThrottledReaders(t *testing.T) {
 	})
 }
 
-// The controller counts the partitions of a client, whichever broker it asks.
+// The controller enforces a client's mutation quota, whichever broker receives the request.
 func TestMutationQuota(t *testing.T) {
 	t.Parallel()
 	path, err := binary()
@@ -117,8 +117,9 @@ func TestMutationQuota(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if refused := errors.Is(kerr.ErrorForCode(resp.Topics[0].ErrorCode), kerr.ThrottlingQuotaExceeded); refused != (i > 0) ||
-			refused && resp.ThrottleMillis == 0 {
+		if rejected := errors.Is(kerr.ErrorForCode(resp.Topics[0].ErrorCode),
+			kerr.ThrottlingQuotaExceeded); rejected != (i > 0) ||
+			rejected && resp.ThrottleMillis == 0 {
 			t.Errorf("at broker %d: %+v", m.ID, resp)
 		}
 	}
@@ -130,12 +131,12 @@ func TestConnectionAndRequestQuotas(t *testing.T) {
 	n := start(t)
 	c := client(t, n)
 	setQuota(t, c, "client-id", "request_percentage", 0.001)
-	until(t, "a client that has had its time waits", func() bool {
+	until(t, "a client over its request quota is throttled", func() bool {
 		resp, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), c)
 		return err == nil && resp.ThrottleMillis > 0
 	})
 	setQuota(t, client(t, n, kgo.ClientID("other")), "ip", "connection_creation_rate", 1)
-	until(t, "an address that connects too often is refused", func() bool {
+	until(t, "an address that connects too often is rejected", func() bool {
 		if conn, err := net.Dial("tcp", n.address); err == nil {
 			conn.Close()
 		}

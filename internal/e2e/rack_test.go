@@ -15,7 +15,8 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// TestOutsideJavaRack reads from two brokers of Apache Kafka, each in a rack of its own, that send a consumer to the replica of its rack: from that replica, and from the leader when it has gone.
+// TestOutsideJavaRack tests follower fetching against two Apache Kafka brokers in different racks. The consumer reads
+// from the replica in its rack, and from the leader once that replica is down.
 func TestOutsideJavaRack(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
@@ -46,7 +47,8 @@ func TestOutsideJavaRack(t *testing.T) {
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	for err = fmt.Errorf("not asked"); err != nil; time.Sleep(100 * time.Millisecond) { // the second one takes its time to join
+	// The second broker takes a while to join.
+	for err = fmt.Errorf("not asked"); err != nil; time.Sleep(100 * time.Millisecond) {
 		if _, err = c.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: "t", Assignment: [][]int32{{1, 2}}}); ctx.Err() != nil {
 			t.Fatal(err)
 		}
@@ -60,7 +62,7 @@ func TestOutsideJavaRack(t *testing.T) {
 		t.Fatal(err)
 	}
 	k.Assign("t", 0, proto.Earliest())
-	moves := func(n int) {
+	roundTripRecord := func(n int) {
 		t.Helper()
 		if _, err := p.ProduceWait(ctx,
 			&clientlib.Message{Topic: "t", Partition: new(int32(0)), Value: fmt.Appendf(nil, "%d", n)}); err != nil {
@@ -72,10 +74,10 @@ func TestOutsideJavaRack(t *testing.T) {
 		}
 	}
 	for n := range 5 {
-		moves(n)
+		roundTripRecord(n)
 	}
 	near.End()
 	for n := range 5 {
-		moves(5 + n)
+		roundTripRecord(5 + n)
 	}
 }

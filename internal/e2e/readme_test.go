@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// TestOutsideReadme runs the first programs of the manual as they stand there, against a node as it
-// comes.
+// TestOutsideReadme runs the manual's first example programs unchanged, against a node with default settings.
 func TestOutsideReadme(t *testing.T) {
 	text := readPage(t, "docs/develop/clients.md")
 	n := start(t)
@@ -27,7 +26,7 @@ func TestOutsideReadme(t *testing.T) {
 		t.Run(c.language, func(t *testing.T) {
 			snippet := regexp.MustCompile("(?s)```" + c.language + "\n(.*?)```").FindStringSubmatch(text)
 			if snippet == nil {
-				t.Fatal("the manual has none")
+				t.Fatal("the manual has no example in this language")
 			}
 			file := filepath.Join(t.TempDir(), c.file)
 			if err := os.WriteFile(file, []byte(strings.NewReplacer("127.0.0.1:9092", n.address, `"letters"`, `"letters-`+c.language+`"`).Replace(snippet[1])), 0o644); err != nil {

@@ -24,8 +24,9 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// Everything that is nobody's business is marked, and goes every way into the cores of three nodes: in
-// requests, in what they forward and copy, in what they load after a start, and into their states.
+// Every confidential value carries a marker, and reaches the cores of three nodes by every path: in requests, in
+// forwarded and replicated data, in what a node loads after a restart, and in state snapshots. No recording may contain
+// the marker.
 func TestRecordingsKeepSecrets(t *testing.T) {
 	t.Parallel()
 	places := brokers.Loopback(3, t.TempDir())
@@ -50,7 +51,8 @@ func TestRecordingsKeepSecrets(t *testing.T) {
 	markGroups(in, cl)
 	markRecords(in, cl, clientOf(t, in.Bootstrap(), login, kgo.TransactionalID("till"),
 		kgo.ProducerBatchCompression(kgo.NoCompression())))
-	for _, m := range in.Nodes { // each loads metadata and groups, and then begins a piece with its state
+	// The restart loads metadata and groups, and a later piece starts with a snapshot of that state.
+	for _, m := range in.Nodes {
 		in.must(m.Stop(time.Minute))
 		in.must(m.Again())
 		_, err := in.AwaitInSync(in.ctx, cl, "orders", "__consumer_offsets")
@@ -65,14 +67,14 @@ func TestRecordingsKeepSecrets(t *testing.T) {
 	}
 	in.End()
 	for _, m := range in.Nodes {
-		for _, piece := range ringOf(in, m) {
+		for _, piece := range recordedPieces(in, m) {
 			for _, secret := range secrets {
 				if at := bytes.Index(piece, secret); at >= 0 {
-					t.Errorf("node %d has recorded %q", m.ID, piece[max(at-60, 0):min(at+60, len(piece))])
+					t.Errorf("node %d recorded a secret: %q", m.ID, piece[max(at-60, 0):min(at+60, len(piece))])
 				}
 			}
 		}
-		in.replaysWhole(m)
+		in.wantReplays(m)
 	}
 }
 
@@ -101,7 +103,7 @@ func markAdministration(in *incident, cl *kgo.Client) (secrets [][]byte) {
 	_, err = in.admin.AlterBrokerConfigs(in.ctx, []kadm.AlterConfig{{Name: "listener.name.other.ssl.keystore.password",
 		Value: &password}}, 1)
 	in.must(err)
-	for _, m := range in.Nodes { // two of them forward
+	for _, m := range in.Nodes { // Two of the nodes forward the request.
 		create := kmsg.NewPtrCreateDelegationTokenRequest()
 		create.Renewers = []kmsg.CreateDelegationTokenRequestRenewer{{PrincipalType: "User", PrincipalName: "MARKEDalice"}}
 		token, err := create.RequestWith(in.ctx, cl.Broker(m.ID))
@@ -118,9 +120,10 @@ func markGroups(in *incident, cl *kgo.Client) {
 	subscription := (&kmsg.ConsumerMemberMetadata{Topics: []string{"orders"}, UserData: []byte("MARKED data")}).AppendTo(nil)
 	assignment := (&kmsg.ConsumerMemberAssignment{UserData: []byte("MARKED data")}).AppendTo(nil)
 	opaque := []byte("\x00\x01\x00\x20\x00\x20MARKED of Connect")
-	for group, said := range map[string][2][]byte{"consumer": {subscription, assignment}, "connect": {opaque, opaque}} {
+	for group, output := range map[string][2][]byte{"consumer": {subscription, assignment},
+		"connect": {opaque, opaque}} {
 		join := &kmsg.JoinGroupRequest{Group: group, SessionTimeoutMillis: 300_000, RebalanceTimeoutMillis: 1000,
-			ProtocolType: group, Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: said[0]}}}
+			ProtocolType: group, Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: output[0]}}}
 		var joined *kmsg.JoinGroupResponse
 		until(in.T, "the member has joined", func() bool {
 			var err error
@@ -131,7 +134,8 @@ func markGroups(in *incident, cl *kgo.Client) {
 		})
 		synced, err := (&kmsg.SyncGroupRequest{Group: group, Generation: joined.Generation, MemberID: join.MemberID,
 			ProtocolType: &group, Protocol: joined.Protocol,
-			GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: join.MemberID, MemberAssignment: said[1]}},
+			GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: join.MemberID,
+				MemberAssignment: output[1]}},
 		}).RequestWith(in.ctx, cl)
 		in.must(err)
 		in.must(kerr.ErrorForCode(synced.ErrorCode))
@@ -152,24 +156,24 @@ func markRecords(in *incident, plain, transactional *kgo.Client) {
 	in.must(transactional.EndTransaction(in.ctx, kgo.TryCommit))
 }
 
-// fillPiece asks a node long questions until its newest piece begins with a state.
+// fillPiece sends large requests to a node until the newest piece of its recording starts with a state snapshot.
 func fillPiece(in *incident, cl *kgo.Client, m *brokers.Member) {
-	asked := 0
+	sent := 0
 	until(in.T, "a piece with a state", func() bool {
 		for range 20 {
-			asked++
-			req := &kmsg.ListGroupsRequest{StatesFilter: []string{fmt.Sprint(asked, strings.Repeat("?", 10_000))}}
+			sent++
+			req := &kmsg.ListGroupsRequest{StatesFilter: []string{fmt.Sprint(sent, strings.Repeat("?", 10_000))}}
 			_, err := req.RequestWith(in.ctx, cl.Broker(m.ID))
 			in.must(err)
 		}
-		pieces := ringOf(in, m)
+		pieces := recordedPieces(in, m)
 		r, err := recording.NewReader(pieces[len(pieces)-1])
 		return err == nil && r.State != nil
 	})
 }
 
-// ringOf returns the pieces of a node's ring, unpacked.
-func ringOf(in *incident, m *brokers.Member) (all [][]byte) {
+// recordedPieces returns the decompressed pieces of a node's flight recording.
+func recordedPieces(in *incident, m *brokers.Member) (all [][]byte) {
 	pieces, err := archive.Open(m.Place.Data + ".recording")
 	in.must(err)
 	for _, p := range pieces {
@@ -180,25 +184,26 @@ func ringOf(in *incident, m *brokers.Member) (all [][]byte) {
 	return all
 }
 
-// replaysWhole replays a node's ring, and its last piece alone.
-func (in *incident) replaysWhole(m *brokers.Member) {
+// wantReplays replays a node's whole recording, and then its last piece alone.
+func (in *incident) wantReplays(m *brokers.Member) {
 	in.Helper()
-	pieces, last := ringOf(in, m), filepath.Join(in.TempDir(), "last.odr")
+	pieces, last := recordedPieces(in, m), filepath.Join(in.TempDir(), "last.odr")
 	in.must(os.WriteFile(last, archive.Pack(nil, pieces[len(pieces)-1]), 0o600))
 	for _, path := range []string{m.Place.Data + ".recording", last} {
-		said, code := in.odradek("replay", path)
-		if code != 0 || strings.Count(said, "all replayed") != strings.Count(said, " from 20") || !strings.Contains(said, "all replayed") {
-			in.Errorf("the replay of %s ends with %d:\n%s", path, code, said)
+		output, code := in.odradek("replay", path)
+		if code != 0 || strings.Count(output, "all replayed") != strings.Count(output, " from 20") ||
+			!strings.Contains(output, "all replayed") {
+			in.Errorf("the replay of %s exited with %d:\n%s", path, code, output)
 		}
 	}
 }
 
-// What a killed node has acknowledged is in its recording, to the last batch.
+// The recording of a killed node contains every batch that the node acknowledged.
 func TestRecordingOutlivesKill(t *testing.T) {
 	t.Parallel()
 	in := beginIncident(t, brokers.Loopback(1, t.TempDir()), nil)
 	never := "1000000000"
-	in.orders(1, map[string]*string{"flush.messages": &never})
+	in.createOrders(1, map[string]*string{"flush.messages": &never})
 	cl := clientOf(t, in.Bootstrap(), kgo.ProducerLinger(0), kgo.RecordRetries(1), kgo.DisableIdempotentWrite())
 	acknowledged, killed := int64(0), make(chan time.Time, 1)
 	for cl.ProduceSync(in.ctx, &kgo.Record{Topic: "orders"}).FirstErr() == nil {
@@ -213,7 +218,7 @@ func TestRecordingOutlivesKill(t *testing.T) {
 	until(t, "the node has ended", func() bool { return !in.Node(1).Running() })
 	var step recording.Step
 	written := int64(0)
-	for _, piece := range ringOf(in, in.Node(1)) {
+	for _, piece := range recordedPieces(in, in.Node(1)) {
 		r, err := recording.NewReader(piece)
 		in.must(err)
 		for more := true; more; more, err = r.Next(&step) {
@@ -223,8 +228,8 @@ func TestRecordingOutlivesKill(t *testing.T) {
 		}
 	}
 	if written < acknowledged {
-		t.Errorf("%d records are acknowledged, and the recording knows of %d", acknowledged, written)
+		t.Errorf("%d records were acknowledged, but the recording has only %d", acknowledged, written)
 	}
-	t.Logf("the last event is %d ms after the time of the kill", int64(step.Now.Wall)-(<-killed).UnixMilli())
-	in.replaysWhole(in.Node(1))
+	t.Logf("the last event is %d ms after the kill", int64(step.Now.Wall)-(<-killed).UnixMilli())
+	in.wantReplays(in.Node(1))
 }

@@ -30,14 +30,14 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// secured is a node with a listener for each way to say who one is: logins at login, certificates at certified. ACLs let alice alone write.
+// secured is a node with a SASL listener at login and an mTLS listener at certified. Its ACLs let only alice produce.
 type secured struct {
 	*node
 	authority        *testcerts.Authority
 	login, certified string
-	certificate, key string // of alice, in files of their own
-	pair             string // both in one
-	administrator    string // a client.properties
+	certificate, key string // alice's, in separate files
+	pair             string // alice's certificate and key in one file
+	administrator    string // the path of a client.properties
 }
 
 const alicesPassword = "in wonder, land="
@@ -61,14 +61,14 @@ func startSecured(t *testing.T) *secured {
 	return s
 }
 
-// properties writes a client.properties of Java's.
+// properties writes a client.properties for the Java client.
 func (s *secured) properties(name, mechanism, user, password string) string {
 	module := map[bool]string{true: "plain.Plain", false: "scram.Scram"}[mechanism == "PLAIN"]
 	return s.authority.Write(name, []byte(fmt.Sprintf("security.protocol=SASL_SSL\nssl.truststore.type=PEM\nssl.truststore.location=%s\nsasl.mechanism=%s\n"+
 		"sasl.jaas.config=org.apache.kafka.common.security.%sLoginModule required username=\"%s\" password=\"%s\";\n", s.authority.Path("ca.pem"), mechanism, module, user, password)))
 }
 
-// odradek runs a command of ours as the administrator.
+// odradek runs an odradek command as the administrator.
 func (s *secured) odradek(t *testing.T, args ...string) string {
 	t.Helper()
 	path, err := binary()
@@ -84,7 +84,7 @@ func (s *secured) odradek(t *testing.T, args ...string) string {
 
 var mechanisms = []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}
 
-// run runs a program and demands that it prints a word at its end.
+// run runs a program to completion and checks that its output contains want.
 func (s *secured) run(t *testing.T, in, want string, p *program, args ...string) {
 	t.Helper()
 	cmd := p.command(t, args...)
@@ -95,12 +95,12 @@ func (s *secured) run(t *testing.T, in, want string, p *program, args ...string)
 	}
 }
 
-// prints runs a program until it has printed a line, and ends it then.
-func prints(t *testing.T, want string, p *program, args ...string) {
+// awaitLine runs a program until it has printed the line want, and then kills it.
+func awaitLine(t *testing.T, want string, p *program, args ...string) {
 	t.Helper()
 	cmd := p.command(t, args...)
-	var said testcluster.Output
-	cmd.Stderr = &said
+	var output testcluster.Output
+	cmd.Stderr = &output
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -117,11 +117,12 @@ func prints(t *testing.T, want string, p *program, args ...string) {
 	_ = cmd.Process.Kill()
 	_ = cmd.Wait()
 	if !found {
-		t.Errorf("%v does not print %q\n%s", args, want, tail(said.String(), 2000))
+		t.Errorf("%v did not print %q\n%s", args, want, tail(output.String(), 2000))
 	}
 }
 
-// franz-go and kcat write and read with each mechanism, and with a certificate; who has no right is told so.
+// franz-go and kcat produce and consume with each SASL mechanism and with a client certificate. A user without
+// permission gets an authorization error.
 func TestSecuredClients(t *testing.T) {
 	s := startSecured(t)
 	pool := x509.NewCertPool()
@@ -139,7 +140,7 @@ func TestSecuredClients(t *testing.T) {
 	}
 	secure := kgo.DialTLSConfig(&tls.Config{RootCAs: pool})
 	for name, how := range map[string]sasl.Mechanism{"PLAIN": plain.Auth{User: "alice", Pass: alicesPassword}.AsMechanism(), "SCRAM-SHA-256": scram.Auth{User: "alice", Pass: alicesPassword}.AsSha256Mechanism(),
-		"SCRAM-SHA-512": scram.Auth{User: "alice", Pass: alicesPassword}.AsSha512Mechanism()} { // any order: each by itself
+		"SCRAM-SHA-512": scram.Auth{User: "alice", Pass: alicesPassword}.AsSha512Mechanism()} { // any order
 		if err := franz(s.login, secure, kgo.SASL(how)); err != nil {
 			t.Errorf("franz-go with %s: %v", name, err)
 		}
@@ -148,7 +149,7 @@ func TestSecuredClients(t *testing.T) {
 		t.Errorf("franz-go with a certificate: %v", err)
 	}
 	if err := franz(s.login, secure, kgo.SASL(plain.Auth{User: "mallory", Pass: "m"}.AsMechanism())); err == nil || !strings.Contains(err.Error(), "TOPIC_AUTHORIZATION_FAILED") {
-		t.Errorf("who has no right is told %v", err)
+		t.Errorf("a user without permission got %v", err)
 	}
 	kcat := need.Tool(t, "kcat")
 	ca := "ssl.ca.location=" + s.authority.Path("ca.pem")
@@ -162,7 +163,7 @@ func TestSecuredClients(t *testing.T) {
 	s.run(t, "", "kcat certified", p, "-C", "-t", "t", "-o", "beginning", "-e", "-q")
 }
 
-// Apache Kafka's clients and tools, kafka-python and kafkajs do the same.
+// This is TestSecuredClients for Apache Kafka's clients and tools, kafka-python and kafkajs.
 func TestOutsideSecured(t *testing.T) {
 	s := startSecured(t)
 	ca := s.authority.Path("ca.pem")
@@ -174,7 +175,8 @@ func TestOutsideSecured(t *testing.T) {
 				address, file = s.login, s.properties(mechanism+".properties", mechanism, "alice", alicesPassword)
 			}
 			s.run(t, "java "+mechanism+"\n", "", javaTool(t, "ConsoleProducer"), "--bootstrap-server", address, "--topic", "t", "--command-config", file)
-			prints(t, "java "+mechanism, javaTool(t, "consumer.ConsoleConsumer"), "--bootstrap-server", address, "--topic", "t", "--from-beginning", "--command-config", file)
+			awaitLine(t, "java "+mechanism, javaTool(t, "consumer.ConsoleConsumer"), "--bootstrap-server", address,
+				"--topic", "t", "--from-beginning", "--command-config", file)
 		})
 		for name, p := range map[string]func() *program{
 			"kafka-python": func() *program {
@@ -183,7 +185,7 @@ func TestOutsideSecured(t *testing.T) {
 			"kafkajs": func() *program {
 				return &program{args: []string{"node", "clients/secured.js"}, env: []string{"NODE_PATH=" + tool(t, "client-tools", "js")}}
 			},
-		} { // any order: each by itself
+		} { // any order: independent
 			t.Run(name+" "+mechanism, func(t *testing.T) {
 				if mechanism == "" {
 					s.run(t, "", name, p(), s.certified, ca, s.certificate, s.key, "t")
@@ -195,7 +197,8 @@ func TestOutsideSecured(t *testing.T) {
 	}
 }
 
-// No password, key or salt is in anything that a node says or writes; the metadata log alone has the hashes of passwords, with their salts.
+// No password, key or salt appears in a node's output or files. Only the metadata log holds password hashes and their
+// salts.
 func TestPlantedSecrets(t *testing.T) {
 	salt := []byte("a salt that is planted")
 	users := filepath.Join(t.TempDir(), "users")
@@ -212,9 +215,10 @@ func TestPlantedSecrets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	said := map[string]string{"the configuration": s.odradek(t, "config", "describe", "--broker", "1"), "odradek user list": s.odradek(t, "user", "list")}
-	if !strings.Contains(said["odradek user list"], "first") {
-		t.Errorf("the first user is missing:\n%s", said["odradek user list"])
+	output := map[string]string{"the configuration": s.odradek(t, "config", "describe", "--broker", "1"),
+		"odradek user list": s.odradek(t, "user", "list")}
+	if !strings.Contains(output["odradek user list"], "first") {
+		t.Errorf("the first user is missing:\n%s", output["odradek user list"])
 	}
 	for _, page := range []string{"/metrics", "/metrics/detail", "/debug/stats", "/debug/pprof/cmdline", "/debug/pprof/goroutine?debug=2", "/debug/pprof/heap?debug=1", "/readyz?verbose"} {
 		resp, err := http.Get("http://" + s.node.admin + page)
@@ -226,7 +230,7 @@ func TestPlantedSecrets(t *testing.T) {
 		if err != nil || len(body) == 0 {
 			t.Errorf("%s: %v", page, err)
 		}
-		said[page] = string(body)
+		output[page] = string(body)
 	}
 	path, _ := binary()
 	logs, _ := filepath.Glob(filepath.Join(s.data, "__cluster_metadata-0", "*.log"))
@@ -234,19 +238,19 @@ func TestPlantedSecrets(t *testing.T) {
 	if err != nil || !strings.Contains(string(dumped), "first") {
 		t.Errorf("odradek dump: %v\n%s", err, tail(string(dumped), 1000))
 	}
-	said["odradek dump"] = string(dumped)
-	_ = s.Signal(syscall.SIGQUIT) // it dies with all its stacks
+	output["odradek dump"] = string(dumped)
+	_ = s.Signal(syscall.SIGQUIT) // The process dumps all goroutine stacks and exits.
 	for s.Running() {
 		time.Sleep(time.Millisecond)
 	}
-	said["its log"] = s.Said()
+	output["its log"] = s.Said()
 	secrets := map[string]string{"the administrator's password": "admin's", "alice's password": alicesPassword, "a part of alice's key": strings.Split(string(key), "\n")[1],
 		"a part of the node's key": strings.Split(string(nodes), "\n")[1], "the first user's password": "the first one's", "a salt": string(salt), "a salt in base64": base64.StdEncoding.EncodeToString(salt),
 		"a salt in hexadecimal": hex.EncodeToString(salt)}
-	for what, secret := range secrets { // any order: each by itself
-		for where, text := range said { // any order, likewise
+	for what, secret := range secrets { // any order: independent
+		for where, text := range output { // any order: independent
 			if at := strings.Index(text, secret); at >= 0 {
-				t.Errorf("%s tells %s: …%q…", where, what, text[max(0, at-60):at+len(secret)])
+				t.Errorf("%s reveals %s: …%q…", where, what, text[max(0, at-60):at+len(secret)])
 			}
 		}
 	}
@@ -255,7 +259,7 @@ func TestPlantedSecrets(t *testing.T) {
 			return err
 		}
 		content, err := os.ReadFile(path)
-		for what, secret := range secrets { // any order, likewise
+		for what, secret := range secrets { // any order: independent
 			if strings.Contains(string(content), secret) && !strings.Contains(path, "__cluster_metadata") {
 				t.Errorf("%s holds %s", path, what)
 			}
@@ -270,7 +274,8 @@ func TestPlantedSecrets(t *testing.T) {
 	}
 }
 
-// 5000 connections that say nothing, or stop within the handshake, hold nobody up, and take little memory; a stated limit refuses the rest.
+// 5000 connections that send nothing, or stall in the TLS handshake, delay no other client and use little memory.
+// Connections beyond max.connections are rejected.
 func TestSilentConnections(t *testing.T) {
 	const silent = 5000
 	a := testcerts.New(t)
@@ -279,13 +284,13 @@ func TestSilentConnections(t *testing.T) {
 	pool := x509.NewCertPool()
 	pool.AddCert(a.Leaf)
 	connect := func() time.Duration {
-		began := time.Now()
+		start := time.Now()
 		c := client(t, &node{address: secured}, kgo.DialTLSConfig(&tls.Config{RootCAs: pool}))
 		if err := c.Ping(deadline(t, time.Minute)); err != nil {
 			t.Fatal(err)
 		}
 		c.Close()
-		return time.Since(began)
+		return time.Since(start)
 	}
 	before, alone := n.memory(), connect()
 	var conns []net.Conn
@@ -300,15 +305,16 @@ func TestSilentConnections(t *testing.T) {
 			t.Fatal(err)
 		}
 		if i%2 == 0 {
-			_, _ = c.Write([]byte{0x16, 3, 1, 1, 0, 1, 0, 0}) // a ClientHello that is not complete
+			_, _ = c.Write([]byte{0x16, 3, 1, 1, 0, 1, 0, 0}) // an incomplete ClientHello
 		}
 		conns = append(conns, c)
 	}
 	during := connect()
 	took := n.memory() - before
-	t.Logf("%d silent connections take %d MB; to connect takes %v, and %v without them", silent, took>>20, during, alone)
+	t.Logf("%d silent connections use %d MB; connecting takes %v with them and %v without", silent, took>>20, during,
+		alone)
 	if took > 300<<20 {
-		t.Errorf("they take %d MB", took>>20)
+		t.Errorf("the silent connections use %d MB", took>>20)
 	}
 	for range 50 {
 		c, err := net.Dial("tcp", secured)
@@ -317,8 +323,8 @@ func TestSilentConnections(t *testing.T) {
 		}
 		conns = append(conns, c)
 	}
-	refused := func(context.Context) bool { return strings.Contains(n.Said(), "raise max.connections") }
-	if err := n.Await(t.Context(), time.Minute, refused); err != nil {
-		t.Fatal("nobody is refused: ", err)
+	rejected := func(context.Context) bool { return strings.Contains(n.Said(), "raise max.connections") }
+	if err := n.Await(t.Context(), time.Minute, rejected); err != nil {
+		t.Fatal("no connection was rejected: ", err)
 	}
 }

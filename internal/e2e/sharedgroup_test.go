@@ -19,9 +19,9 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// stranger joins a group with a client that we did not write, and returns how it leaves. Its client
-// id is z: members are ordered by it.
-type stranger func(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func())
+// thirdPartyMember joins a group with a third-party client, and returns a function that leaves the group. The client ID
+// is z, because members are sorted by client ID.
+type thirdPartyMember func(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func())
 
 func javaMember(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func()) {
 	class := map[proto.Assignor]string{proto.AssignRange: "Range", proto.AssignRoundRobin: "RoundRobin",
@@ -33,16 +33,18 @@ func javaMember(t *testing.T, at, group string, topics []string, a proto.Assigno
 		"heartbeat.interval.ms=100",
 		"--command-property", "metadata.max.age.ms=1000",
 		"--command-property", "partition.assignment.strategy=org.apache.kafka.clients.consumer."+class+"Assignor")
-	return running(t, cmd)
+	return startProcess(t, cmd)
 }
 
-// groupNextGen: ours is a classic member of a group that Apache Kafka's consumer has made by KIP-848: so a
-// group can change its protocol member by member.
+// groupNextGen joins clientlib's classic member to a KIP-848 group that Apache Kafka's consumer created. This lets a
+// group migrate between the protocols one member at a time.
 func groupNextGen(t *testing.T, at string) {
-	topic := filled(t, at, "nextgen", 4, 40)
+	topic := filledTopic(t, at, "nextgen", 4, 40)
 	group := "of-" + topic
-	leave := running(t, brokers.Java(java(t), "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", at,
-		"--group", group, "--topic", topic, "--command-property", "group.protocol=consumer", "--command-property", "client.id=z"))
+	leave := startProcess(t,
+		brokers.Java(java(t), "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", at,
+			"--group", group, "--topic", topic, "--command-property", "group.protocol=consumer", "--command-property",
+			"client.id=z"))
 	admin := ownClient(t, at).Admin()
 	shares := func() (members, partitions int) {
 		groups, err := admin.DescribeGroups(t.Context(), group)
@@ -62,7 +64,7 @@ func groupNextGen(t *testing.T, at string) {
 	m.leave()
 }
 
-// kcatMember is of librdkafka.
+// kcatMember joins with librdkafka.
 func kcatMember(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func()) {
 	need.Tool(t, "kcat")
 	if a == proto.AssignSticky {
@@ -70,13 +72,13 @@ func kcatMember(t *testing.T, at, group string, topics []string, a proto.Assigno
 	}
 	args := []string{"-b", at, "-X", "client.id=z", "-X", "heartbeat.interval.ms=100", "-X", "session.timeout.ms=6000",
 		"-X", "partition.assignment.strategy=" + a.String(), "-G", group}
-	return running(t, exec.Command("kcat", append(args, topics...)...))
+	return startProcess(t, exec.Command("kcat", append(args, topics...)...))
 }
 
-// running starts a process, and returns how it is asked to end.
-func running(t *testing.T, cmd *exec.Cmd) (end func()) {
-	var said testcluster.Output
-	cmd.Stdout, cmd.Stderr = &said, &said
+// startProcess starts a process, and returns a function that stops it gracefully.
+func startProcess(t *testing.T, cmd *exec.Cmd) (end func()) {
+	var output testcluster.Output
+	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +88,7 @@ func running(t *testing.T, cmd *exec.Cmd) (end func()) {
 		_ = cmd.Process.Kill()
 		<-exited
 		if t.Failed() {
-			t.Log(said.String())
+			t.Log(output.String())
 		}
 	})
 	return func() {
@@ -95,7 +97,7 @@ func running(t *testing.T, cmd *exec.Cmd) (end func()) {
 	}
 }
 
-func franzBeside(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func()) {
+func franzGroupMember(t *testing.T, at, group string, topics []string, a proto.Assignor) (leave func()) {
 	by := map[proto.Assignor]kgo.GroupBalancer{proto.AssignRange: kgo.RangeBalancer(),
 		proto.AssignRoundRobin: kgo.RoundRobinBalancer(),
 		proto.AssignSticky:     kgo.StickyBalancer(), proto.AssignCooperativeSticky: kgo.CooperativeStickyBalancer()}[a]
@@ -122,16 +124,15 @@ func franzBeside(t *testing.T, at, group string, topics []string, a proto.Assign
 	return leave
 }
 
-// shareGroup: a client that we did not write and ours understand one another, whoever of them
-// leads.
-func shareGroup(t *testing.T, at string, join stranger) {
+// shareGroup checks that clientlib and a third-party client work in one group, whichever of them is the leader.
+func shareGroup(t *testing.T, at string, join thirdPartyMember) {
 	admin := ownClient(t, at).Admin()
 	for a := proto.AssignRange; a <= proto.AssignCooperativeSticky; a++ {
 		t.Run(a.String(), func(t *testing.T) {
-			topics := []string{filled(t, at, "shared-a", 5, 5), filled(t, at, "shared-b", 3, 3)}
+			topics := []string{filledTopic(t, at, "shared-a", 5, 5), filledTopic(t, at, "shared-b", 3, 3)}
 			group := "of-" + topics[0]
 			cfg := clientlib.GroupConfig{ID: group, Topics: topics, Assignors: []proto.Assignor{a}}
-			// shares waits until both have their partitions, and returns whose are whose.
+			// shares waits until both members have their partitions, and returns the two assignments.
 			shares := func() (ours, theirs []clientlib.TopicPartition) {
 				until(t, "both have their share", func() bool {
 					ours, theirs = nil, nil
@@ -163,14 +164,17 @@ func shareGroup(t *testing.T, at string, join stranger) {
 			})
 			second := joinGroup(t, at, cfg)
 			followed, _ := shares()
-			until(t, "ours is told", func() bool { return slices.Equal(second.g.Assignment(), followed) })
+			until(t, "clientlib has its assignment",
+				func() bool { return slices.Equal(second.g.Assignment(), followed) })
 			second.leave()
-			if a == proto.AssignRange || a == proto.AssignRoundRobin { // which depend on the members alone
+			// These assignors depend only on the set of members.
+			if a == proto.AssignRange || a == proto.AssignRoundRobin {
 				if fmt.Sprint(led) != fmt.Sprint(followed) {
-					t.Errorf("as leader ours takes %v, as follower it gets %v", led, followed)
+					t.Errorf("clientlib got %v as the leader, but %v as a follower", led, followed)
 				}
 			} else if len(led) != 4 || len(followed) != 4 {
-				t.Errorf("as leader ours takes %d of 8, as follower it gets %d", len(led), len(followed))
+				t.Errorf("clientlib got %d of 8 partitions as the leader, and %d as a follower", len(led),
+					len(followed))
 			}
 		})
 	}

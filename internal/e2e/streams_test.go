@@ -14,8 +14,9 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// TestOutsideStreamsOnce has Kafka Streams count records by key, exactly once, while it and the node are killed: what it tells of each key is 1, 2, 3 and so on, without a gap or a repetition. It takes about a
-// minute: scripts/e2e streams-check runs it.
+// TestOutsideStreamsOnce runs a Kafka Streams application that counts records by key with exactly-once semantics, and
+// kills the application and the node. The counts for each key must be 1, 2, 3 and so on, without gaps or duplicates.
+// The test takes about a minute, and scripts/e2e streams-check runs it.
 func TestOutsideStreamsOnce(t *testing.T) {
 	need.Long(t)
 	withBothProtocols(t, countOnce)
@@ -42,10 +43,10 @@ func countOnce(t *testing.T, properties string) {
 			t.Fatal(err)
 		}
 	}
-	var said bytes.Buffer
+	var output bytes.Buffer
 	run := func() *exec.Cmd {
 		cmd := program.command(t, n.address, state, properties)
-		cmd.Stderr = &said
+		cmd.Stderr = &output
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
@@ -55,32 +56,32 @@ func countOnce(t *testing.T, properties string) {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	}
-	counts := readCounts(t, []string{n.address}, func() string { return said.String() })
+	counts := readCounts(t, []string{n.address}, func() string { return output.String() })
 	streams := run()
 	defer func() { end(streams) }()
 	write(0, records/2)
-	counts.reach(ctx, records/8)
+	counts.await(ctx, records/8)
 	end(streams)
-	t.Logf("the application was killed after %d counts", counts.told)
+	t.Logf("the application was killed after %d counts", counts.total)
 	streams = run()
-	counts.reach(ctx, records/4)
+	counts.await(ctx, records/4)
 	n.kill()
 	n.run()
-	t.Logf("the node was killed after %d counts", counts.told)
+	t.Logf("the node was killed after %d counts", counts.total)
 	write(records/2, records)
-	counts.reach(ctx, records)
+	counts.await(ctx, records)
 }
 
-// counted is what a read_committed reader hears of each key.
-type counted struct {
-	t      *testing.T
-	reader *kgo.Client
-	of     map[string]int
-	told   int
-	said   func() string // by the application
+// countReader tracks the counts that a read_committed consumer receives for each key.
+type countReader struct {
+	t         *testing.T
+	reader    *kgo.Client
+	byKey     map[string]int
+	total     int
+	appOutput func() string // returns the application's output
 }
 
-func readCounts(t *testing.T, brokers []string, said func() string) *counted {
+func readCounts(t *testing.T, brokers []string, output func() string) *countReader {
 	t.Helper()
 	reader, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.ConsumeTopics("out"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.MetadataMinAge(100*time.Millisecond))
@@ -88,24 +89,25 @@ func readCounts(t *testing.T, brokers []string, said func() string) *counted {
 		t.Fatal(err)
 	}
 	t.Cleanup(reader.Close)
-	return &counted{t: t, reader: reader, of: map[string]int{}, said: said}
+	return &countReader{t: t, reader: reader, byKey: map[string]int{}, appOutput: output}
 }
 
-// reach reads until so many counts have come. Each must be the next of its key.
-func (c *counted) reach(ctx context.Context, sum int) {
+// await consumes until sum counts have arrived. Each count must be one more than the previous count of its key.
+func (c *countReader) await(ctx context.Context, sum int) {
 	c.t.Helper()
-	for c.told < sum {
+	for c.total < sum {
 		fetches := c.reader.PollFetches(ctx)
 		if ctx.Err() != nil {
-			c.t.Fatalf("%d of %d counts have come: %v\n%s", c.told, sum, c.of, tail(c.said(), 4000))
+			c.t.Fatalf("got %d of %d counts: %v\n%s", c.total, sum, c.byKey, tail(c.appOutput(), 4000))
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			key := string(r.Key)
-			if got, _ := strconv.Atoi(string(r.Value)); got != c.of[key]+1 {
-				c.t.Fatalf("after %d of key %s comes %s, at offset %d of partition %d", c.of[key], key, r.Value, r.Offset, r.Partition)
+			if got, _ := strconv.Atoi(string(r.Value)); got != c.byKey[key]+1 {
+				c.t.Fatalf("count %d of key %s is followed by %s, at offset %d of partition %d", c.byKey[key], key,
+					r.Value, r.Offset, r.Partition)
 			}
-			c.of[key]++
-			c.told++
+			c.byKey[key]++
+			c.total++
 		})
 	}
 }

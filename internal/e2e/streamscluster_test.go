@@ -19,8 +19,8 @@ import (
 
 var streamsFor = flag.Duration("streams-for", time.Minute, "how long TestOutsideStreamsCluster kills processes")
 
-// TestOutsideStreamsCluster has two instances of Kafka Streams count over three nodes. It kills an instance and a node
-// in turn, each as soon as counting has resumed. Each input must count once.
+// TestOutsideStreamsCluster runs two Kafka Streams instances that count records on a three-node cluster. It alternately
+// kills an instance and a node, each as soon as counting has resumed. Every input record must be counted once.
 func TestOutsideStreamsCluster(t *testing.T) {
 	need.Long(t)
 	withBothProtocols(t, func(t *testing.T, properties string) { countInCluster(t, properties, *streamsFor) })
@@ -51,19 +51,20 @@ func countInCluster(t *testing.T, properties string, length time.Duration) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	looks, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.MetadataMinAge(10*time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	observer, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.MetadataMinAge(10*time.Millisecond),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(looks.Close)
-	createWhole(t, c, looks, "numbers")
-	createWhole(t, c, looks, "out")
+	t.Cleanup(observer.Close)
+	createWhole(t, c, observer, "numbers")
+	createWhole(t, c, observer, "out")
 
-	var said testcluster.Output
+	var output testcluster.Output
 	apps := make([]*exec.Cmd, 2)
 	run := func(i int) {
 		apps[i] = program.command(t, strings.Join(c.Bootstrap(), ","), fmt.Sprintf("%s/state%d", dir, i), properties)
-		apps[i].Stderr = &said
+		apps[i].Stderr = &output
 		if err := apps[i].Start(); err != nil {
 			t.Fatal(err)
 		}
@@ -81,7 +82,8 @@ func countInCluster(t *testing.T, properties string, length time.Duration) {
 		}
 	})
 
-	// What is written stays little ahead of what is counted: else the counting would soon be far behind the faults.
+	// The producer stays only slightly ahead of the counts. Otherwise the application would soon lag far behind the
+	// faults.
 	var counts atomic.Int64
 	stop, written := make(chan struct{}), make(chan int, 1)
 	go func() {
@@ -93,7 +95,8 @@ func countInCluster(t *testing.T, properties string, length time.Duration) {
 				return
 			default:
 			}
-			looks.Produce(context.Background(), &kgo.Record{Topic: "numbers", Partition: int32(i % partitions), Key: fmt.Append(nil, i%(4*partitions)), Value: []byte("x")}, func(_ *kgo.Record, err error) {
+			observer.Produce(context.Background(), &kgo.Record{Topic: "numbers", Partition: int32(i % partitions),
+				Key: fmt.Append(nil, i%(4*partitions)), Value: []byte("x")}, func(_ *kgo.Record, err error) {
 				if err != nil {
 					t.Errorf("a record: %v", err)
 				}
@@ -108,42 +111,43 @@ func countInCluster(t *testing.T, properties string, length time.Duration) {
 			}
 		}
 	}()
-	out := readCounts(t, c.Bootstrap(), said.String)
-	goesOn := func(ctx context.Context) {
+	out := readCounts(t, c.Bootstrap(), output.String)
+	awaitProgress := func(ctx context.Context) {
 		t.Helper()
 		for range 5 {
-			out.reach(ctx, out.told+100)
-			counts.Store(int64(out.told))
+			out.await(ctx, out.total+100)
+			counts.Store(int64(out.total))
 		}
 	}
-	goesOn(deadline(t, 2*time.Minute))
+	awaitProgress(deadline(t, 2*time.Minute))
 	longest := time.Duration(0)
 	kills := 0
 	for until := time.Now().Add(length); time.Now().Before(until); kills++ {
-		ctx, began := deadline(t, 2*time.Minute), time.Now()
+		ctx, start := deadline(t, 2*time.Minute), time.Now()
 		if kills%2 == 0 {
 			i := kills / 2 % len(apps)
 			end(i)
 			run(i)
-			goesOn(ctx)
+			awaitProgress(ctx)
 		} else {
 			victim := c.Nodes[kills/2%len(c.Nodes)]
 			victim.End()
-			goesOn(ctx)
+			awaitProgress(ctx)
 			if err := victim.Again(); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := c.AwaitInSync(ctx, looks, "numbers", "out", "__consumer_offsets", "__transaction_state"); err != nil {
+			if _, err := c.AwaitInSync(ctx, observer, "numbers", "out", "__consumer_offsets",
+				"__transaction_state"); err != nil {
 				t.Fatal(err)
 			}
 		}
-		longest = max(longest, time.Since(began))
+		longest = max(longest, time.Since(start))
 	}
 	close(stop)
 	all := <-written
-	if err := looks.Flush(deadline(t, time.Minute)); err != nil {
+	if err := observer.Flush(deadline(t, time.Minute)); err != nil {
 		t.Fatal(err)
 	}
-	out.reach(deadline(t, 2*time.Minute), all)
+	out.await(deadline(t, 2*time.Minute), all)
 	t.Logf("%d records were counted once each, over %d kills; the longest time until 500 more were counted and all replicas in sync again was %d ms", all, kills, longest.Milliseconds())
 }

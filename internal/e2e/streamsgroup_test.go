@@ -49,7 +49,7 @@ type streamsRig struct {
 	kafka  func() *exec.Cmd
 	client *kgo.Client
 	app    *program
-	said   testcluster.Output
+	logs   testcluster.Output
 }
 
 const (
@@ -65,7 +65,7 @@ func newStreamsRig(t *testing.T, first string) *streamsRig {
 	r.check(err)
 	t.Cleanup(func() {
 		if r.node.End(); t.Failed() {
-			t.Logf("the node:\n%s\nthe application:\n%s", tail(r.node.Said(), 3000), tail(r.said.String(), 3000))
+			t.Logf("the node:\n%s\nthe application:\n%s", tail(r.node.Said(), 3000), tail(r.logs.String(), 3000))
 		}
 	})
 	r.kafka = r.node.Substitute
@@ -99,7 +99,7 @@ func (r *streamsRig) switchTo(broker string) {
 func (r *streamsRig) launch(properties ...string) (io.Writer, *bufio.Reader) {
 	cmd := r.app.command(r.T, r.node.Address, r.TempDir(),
 		propertiesFile(r.T, append(properties, "group.protocol=streams")...))
-	cmd.Stderr, cmd.Cancel = &r.said, nil // the instance runs until the end of the test
+	cmd.Stderr, cmd.Cancel = &r.logs, nil // the instance runs until the end of the test
 	in, _ := cmd.StdinPipe()              // both fail only after Start
 	out, _ := cmd.StdoutPipe()
 	r.check(cmd.Start())
@@ -141,7 +141,7 @@ func TestOutsideStreamsDirectory(t *testing.T) {
 	for _, order := range [][2]string{{onKafka, onOdradek}, {onOdradek, onKafka}} {
 		t.Run(order[0]+"First", func(t *testing.T) {
 			r := newStreamsRig(t, order[0])
-			counts, written := readCounts(t, []string{r.node.Address}, r.said.String), 0
+			counts, written := readCounts(t, []string{r.node.Address}, r.logs.String), 0
 			count := func() {
 				ctx := deadline(t, 3*time.Minute)
 				var records []*kgo.Record
@@ -150,7 +150,7 @@ func TestOutsideStreamsDirectory(t *testing.T) {
 					records[len(records)-1].Topic = "numbers"
 				}
 				r.check(r.client.ProduceSync(ctx, records...).FirstErr())
-				counts.reach(ctx, written)
+				counts.await(ctx, written)
 			}
 			for i, next := range []string{order[1], order[0]} {
 				r.launch()

@@ -10,7 +10,7 @@ import (
 	"github.com/confluentinc/confluent-kafka-go/v2/kafka"
 )
 
-// TestConfluentTransactions has librdkafka do likewise.
+// TestConfluentTransactions runs the same transactions with librdkafka.
 func TestConfluentTransactions(t *testing.T) {
 	t.Parallel()
 	n := start(t)
@@ -19,7 +19,7 @@ func TestConfluentTransactions(t *testing.T) {
 	p := confluentProducer(t, n, kafka.ConfigMap{"transactional.id": "confluent"})
 	defer p.Close()
 	go func() {
-		for range p.Events() { // a failed record fails the transaction
+		for range p.Events() { // Delivery reports can be discarded, because a failed record fails the transaction.
 		}
 	}()
 	ctx := deadline(t, time.Minute)
@@ -56,5 +56,5 @@ func TestConfluentTransactions(t *testing.T) {
 			t.Fatalf("transaction %d: %v", i, err)
 		}
 	}
-	txnWritten(t, n, "confluent")
+	wantTxnResults(t, n, "confluent")
 }

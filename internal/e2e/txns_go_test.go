@@ -9,11 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// Each client ends six transactions: it commits the first one, aborts the second, and so on. Within each it writes three records, and commits an offset of the group of its name.
+// Each client runs six transactions, and alternately commits and aborts them. In each, it produces three records and
+// commits an offset for the group that has the client's name.
 const txnRounds, txnRecords = 6, 3
 
-// txnWritten demands what such a client leaves.
-func txnWritten(t *testing.T, n *node, name string) {
+// wantTxnResults checks the records and the offset that such a client leaves.
+func wantTxnResults(t *testing.T, n *node, name string) {
 	t.Helper()
 	want := map[string]int{}
 	for i := 0; i < txnRounds; i += 2 {
@@ -22,13 +23,13 @@ func txnWritten(t *testing.T, n *node, name string) {
 		}
 	}
 	ctx := deadline(t, time.Minute)
-	readsCommitted(ctx, t, []string{n.address}, name, want)
+	wantCommittedValues(ctx, t, []string{n.address}, name, want)
 	offsets, err := kadm.NewClient(client(t, n)).FetchOffsets(ctx, name)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if at, ok := offsets.Lookup("numbers", 0); !ok || at.At != txnRounds-1 {
-		t.Errorf("the group stands at %+v, want %d", at, txnRounds-1)
+		t.Errorf("the group's offset is %+v, want %d", at, txnRounds-1)
 	}
 }
 
@@ -64,10 +65,10 @@ func TestSaramaTransactions(t *testing.T) {
 			t.Fatalf("transaction %d: %v", i, err)
 		}
 	}
-	txnWritten(t, n, "sarama")
+	wantTxnResults(t, n, "sarama")
 }
 
-// TestOutsideAiokafkaTransactions has aiokafka do likewise.
+// TestOutsideAiokafkaTransactions runs the same transactions with aiokafka.
 func TestOutsideAiokafkaTransactions(t *testing.T) {
 	program := python(t, "aio_transactions.py")
 	n := start(t)
@@ -76,5 +77,5 @@ func TestOutsideAiokafkaTransactions(t *testing.T) {
 	if out, err := program.command(t, n.address, fmt.Sprint(txnRounds), fmt.Sprint(txnRecords)).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, tail(string(out), 4000))
 	}
-	txnWritten(t, n, "aiokafka")
+	wantTxnResults(t, n, "aiokafka")
 }

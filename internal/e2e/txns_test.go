@@ -21,30 +21,31 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// TestTransactions commits, aborts, and passes records on from one topic to another exactly once: with franz-go, on one node.
+// TestTransactions uses franz-go on one node to commit, to abort, and to copy records from one topic to another exactly
+// once.
 func TestTransactions(t *testing.T) {
 	t.Parallel()
 	n := start(t, "group.initial.rebalance.delay.ms=0")
 	createTopic(t, client(t, n), "in", partitions)
 	createTopic(t, client(t, n), "out", partitions)
 	createTopic(t, client(t, n), "numbers", partitions)
-	transacts(t, []string{n.address})
-	passesOn(t, []string{n.address}, 2, func(int) {})
+	checkTransactions(t, []string{n.address})
+	copyExactlyOnce(t, []string{n.address}, 2, func(int) {})
 }
 
-// TestTransactionsOnThreeNodes does likewise while the nodes that coordinate are killed.
+// TestTransactionsOnThreeNodes does the same on three nodes, and kills the transaction coordinator.
 func TestTransactionsOnThreeNodes(t *testing.T) {
-	c, looks := startThree(t)
-	createWhole(t, c, looks, "in")
-	createWhole(t, c, looks, "out")
-	createWhole(t, c, looks, "numbers")
-	transacts(t, c.Bootstrap())
+	c, observer := startThree(t)
+	createWhole(t, c, observer, "in")
+	createWhole(t, c, observer, "out")
+	createWhole(t, c, observer, "numbers")
+	checkTransactions(t, c.Bootstrap())
 	var down *brokers.Member
 	kills := 0
-	passesOn(t, c.Bootstrap(), 2, func(done int) {
+	copyExactlyOnce(t, c.Bootstrap(), 2, func(done int) {
 		switch {
-		case down == nil && done > 100+200*kills && kills < 2: // it leads partitions, and coordinates groups, too
-			down = c.Node(txnCoordinatorOf(t, looks, "member-0"))
+		case down == nil && done > 100+200*kills && kills < 2: // The node also leads partitions and coordinates groups.
+			down = c.Node(txnCoordinatorOf(t, observer, "member-0"))
 			down.End()
 			kills++
 			t.Logf("%s was killed after %d records", down.Name, done)
@@ -52,7 +53,8 @@ func TestTransactionsOnThreeNodes(t *testing.T) {
 			if err := down.Again(); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := c.AwaitInSync(deadline(t, time.Minute), looks, "in", "out", "numbers", "__transaction_state"); err != nil {
+			if _, err := c.AwaitInSync(deadline(t, time.Minute), observer, "in", "out", "numbers",
+				"__transaction_state"); err != nil {
 				t.Fatal(err)
 			}
 			down = nil
@@ -60,7 +62,7 @@ func TestTransactionsOnThreeNodes(t *testing.T) {
 	})
 }
 
-// txnCoordinatorOf asks until a transactional id has a coordinator.
+// txnCoordinatorOf retries until a transactional ID has a coordinator.
 func txnCoordinatorOf(t *testing.T, c *kgo.Client, id string) int32 {
 	t.Helper()
 	for ctx := deadline(t, time.Minute); ; time.Sleep(10 * time.Millisecond) {
@@ -74,15 +76,16 @@ func txnCoordinatorOf(t *testing.T, c *kgo.Client, id string) int32 {
 	}
 }
 
-// TestOwnClientsTransactions is TestOwnTransactions with a node of ours, and its tools.
+// TestOwnClientsTransactions runs the cases of TestOwnTransactions against Odradek, and also tests the odradek commands
+// for transactions.
 func TestOwnClientsTransactions(t *testing.T) {
 	for _, version := range []int16{2, 1} {
 		t.Run(fmt.Sprint("transaction.version ", version), func(t *testing.T) {
 			t.Parallel()
 			n := start(t, "group.initial.rebalance.delay.ms=0", "transaction.partition.verification.enable="+strconv.FormatBool(version == 2))
 			setTransactionVersion(t, n.address, version)
-			transactions(t, n.address)
-			if version == 1 { // by the second protocol nothing hangs
+			runTxnTests(t, n.address)
+			if version == 1 { // Transactions cannot hang with transaction.version 2.
 				openTxnTools(t, n.address)
 				hangingTxnTools(t, n.address)
 			}
@@ -90,7 +93,7 @@ func TestOwnClientsTransactions(t *testing.T) {
 	}
 }
 
-// TestTransactionsAcrossAnUpgrade has clients of a cluster with the older protocol of transactions go on when it gets the newer one, and back.
+// TestTransactionsAcrossAnUpgrade checks that clients keep working when transaction.version is upgraded and downgraded.
 func TestTransactionsAcrossAnUpgrade(t *testing.T) {
 	t.Parallel()
 	n := start(t)
@@ -101,10 +104,11 @@ func TestTransactionsAcrossAnUpgrade(t *testing.T) {
 	for i, level := range []int16{0, 2, 1, 2} {
 		update := kmsg.NewPtrUpdateFeaturesRequest()
 		u := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
-		u.Feature, u.MaxVersionLevel, u.UpgradeType = "transaction.version", level, int8(2-i%2) // 1: up, 2: down
+		// 1 is an upgrade, and 2 a downgrade.
+		u.Feature, u.MaxVersionLevel, u.UpgradeType = "transaction.version", level, int8(2-i%2)
 		update.FeatureUpdates = append(update.FeatureUpdates, u)
 		if resp, err := update.RequestWith(ctx, c); err != nil || resp.ErrorCode != 0 {
-			t.Fatalf("to level %d: %v, %v", level, err, resp)
+			t.Fatalf("setting level %d: %v, %v", level, err, resp)
 		}
 		newer := client(t, n, kgo.TransactionalID(fmt.Sprint("of level ", level)), kgo.ProducerLinger(0))
 		for round := range 4 {
@@ -117,7 +121,7 @@ func TestTransactionsAcrossAnUpgrade(t *testing.T) {
 					t.Fatalf("level %d, client %d: %v", level, who, err)
 				}
 				if err := w.EndTransaction(ctx, kgo.TransactionEndTry(round%2 == 0)); err != nil {
-					t.Fatalf("level %d, client %d ends: %v", level, who, err)
+					t.Fatalf("level %d, client %d, EndTransaction: %v", level, who, err)
 				}
 				if round%2 == 0 {
 					want[value]++
@@ -125,10 +129,10 @@ func TestTransactionsAcrossAnUpgrade(t *testing.T) {
 			}
 		}
 	}
-	readsCommitted(ctx, t, []string{n.address}, "in", want)
+	wantCommittedValues(ctx, t, []string{n.address}, "in", want)
 }
 
-// TestOutsideJavaTransactions has Apache Kafka's producer commit and abort, with its defaults.
+// TestOutsideJavaTransactions commits and aborts with Apache Kafka's producer and its default settings.
 func TestOutsideJavaTransactions(t *testing.T) {
 	program := javaProgram(t, "JavaTransactions")
 	n := start(t, "group.initial.rebalance.delay.ms=0")
@@ -161,12 +165,12 @@ func startThree(t *testing.T) (*brokers.Cluster, *kgo.Client) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	looks, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.MetadataMinAge(10*time.Millisecond))
+	observer, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.MetadataMinAge(10*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(looks.Close)
-	return c, looks
+	t.Cleanup(observer.Close)
+	return c, observer
 }
 
 func clientOf(t *testing.T, bootstrap []string, opts ...kgo.Opt) *kgo.Client {
@@ -179,9 +183,9 @@ func clientOf(t *testing.T, bootstrap []string, opts ...kgo.Opt) *kgo.Client {
 	return c
 }
 
-// transacts ends every third transaction with an abort, has another client of the same id fence the first one, and demands
-// that exactly what was committed is read.
-func transacts(t *testing.T, bootstrap []string) {
+// checkTransactions aborts every third transaction, fences the first client with a second one that has the same ID, and
+// checks that a consumer reads exactly the committed records.
+func checkTransactions(t *testing.T, bootstrap []string) {
 	t.Helper()
 	ctx := deadline(t, time.Minute)
 	want := map[string]int{}
@@ -202,7 +206,7 @@ func transacts(t *testing.T, bootstrap []string) {
 				}
 			}
 			if err := c.EndTransaction(ctx, kgo.TransactionEndTry(i%3 != 2)); err != nil {
-				t.Fatalf("client %d ends transaction %d: %v", who, i, err)
+				t.Fatalf("client %d, ending transaction %d: %v", who, i, err)
 			}
 		}
 		if who == 0 {
@@ -217,28 +221,28 @@ func transacts(t *testing.T, bootstrap []string) {
 		err = old.EndTransaction(ctx, kgo.TryCommit)
 	}
 	if !errors.Is(err, kerr.InvalidProducerEpoch) && !errors.Is(err, kerr.ProducerFenced) {
-		t.Errorf("a client that was replaced goes on: %v", err)
+		t.Errorf("the replaced client was not fenced: %v", err)
 	}
-	readsCommitted(ctx, t, bootstrap, "in", want)
+	wantCommittedValues(ctx, t, bootstrap, "in", want)
 }
 
-// readsCommitted demands that a topic has these values, each so many times, and no other.
-func readsCommitted(ctx context.Context, t *testing.T, bootstrap []string, topic string, want map[string]int) {
+// wantCommittedValues checks that a topic contains each value the given number of times, and no other value.
+func wantCommittedValues(ctx context.Context, t *testing.T, bootstrap []string, topic string, want map[string]int) {
 	t.Helper()
 	c := clientOf(t, bootstrap, kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(100*time.Millisecond))
 	left, last := maps.Clone(want), time.Now()
-	for len(left) > 0 || time.Since(last) < 300*time.Millisecond { // and nothing comes after
+	for len(left) > 0 || time.Since(last) < 300*time.Millisecond { // Keep reading for a moment to detect extra records.
 		poll, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 		fetches := c.PollFetches(poll)
 		cancel()
 		if ctx.Err() != nil {
-			t.Fatalf("%s: these have not come: %v", topic, slices.Sorted(maps.Keys(left)))
+			t.Fatalf("%s: missing records: %v", topic, slices.Sorted(maps.Keys(left)))
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			last = time.Now()
 			value := string(r.Value)
 			if left[value] == 0 {
-				t.Fatalf("%s-%d has %q at %d, which was not committed, or is there twice", topic, r.Partition, value, r.Offset)
+				t.Fatalf("%s-%d has %q at %d, which is uncommitted or a duplicate", topic, r.Partition, value, r.Offset)
 			}
 			if left[value]--; left[value] == 0 {
 				delete(left, value)
@@ -247,9 +251,9 @@ func readsCommitted(ctx context.Context, t *testing.T, bootstrap []string, topic
 	}
 }
 
-// passesOn has members of a group read numbered records, write each to another topic, and commit both together. during is called
-// with the number of records that have been passed on.
-func passesOn(t *testing.T, bootstrap []string, members int, during func(done int)) {
+// copyExactlyOnce runs group members that consume numbered records, produce each to another topic, and commit the
+// records and the offsets in one transaction. It calls during with the number of records copied so far.
+func copyExactlyOnce(t *testing.T, bootstrap []string, members int, during func(done int)) {
 	t.Helper()
 	const records = 600
 	ctx := deadline(t, time.Minute)
@@ -267,7 +271,7 @@ func passesOn(t *testing.T, bootstrap []string, members int, during func(done in
 	if err := source.Flush(ctx); err != nil {
 		t.Fatal(err)
 	}
-	passed := make(chan int, records)
+	copied := make(chan int, records)
 	for m := range members {
 		run, end := context.WithCancel(ctx)
 		ended := make(chan struct{})
@@ -281,7 +285,7 @@ func passesOn(t *testing.T, bootstrap []string, members int, during func(done in
 					t.Error(err)
 					return
 				}
-				again = pass(run, t, s, passed)
+				again = copyInSession(run, t, s, copied)
 				s.Close()
 			}
 		}()
@@ -292,26 +296,27 @@ func passesOn(t *testing.T, bootstrap []string, members int, during func(done in
 	}
 	for done := 0; done < records; {
 		select {
-		case n := <-passed:
+		case n := <-copied:
 			done += n
 			during(done)
 		case <-ctx.Done():
-			t.Fatalf("%d of %d records are passed on", done, records)
+			t.Fatalf("%d of %d records were copied", done, records)
 		}
 	}
-	readsCommitted(ctx, t, bootstrap, "out", want)
+	wantCommittedValues(ctx, t, bootstrap, "out", want)
 }
 
-// pass passes on what a session reads. It reports whether another session is to go on: this client gives a transaction up when it asks a broker for its coordinator that has just been killed,
-// and draws the same one for its second try. Whether the transaction was committed it does not know then.
-func pass(ctx context.Context, t *testing.T, s *kgo.GroupTransactSession, passed chan<- int) (again bool) {
+// copyInSession copies the records that a session consumes, and reports whether a new session must take over. That
+// happens because franz-go abandons a transaction when it sends FindCoordinator to a broker that was just killed, and
+// picks the same broker for its retry. It then does not know whether the transaction committed.
+func copyInSession(ctx context.Context, t *testing.T, s *kgo.GroupTransactSession, copied chan<- int) (again bool) {
 	for ctx.Err() == nil {
 		fetches := s.PollRecords(ctx, 20)
 		if fetches.NumRecords() == 0 {
 			continue
 		}
 		if err := s.Begin(); err != nil {
-			t.Errorf("a transaction does not begin: %v", err)
+			t.Errorf("beginning a transaction: %v", err)
 			return false
 		}
 		failed := kgo.AbortingFirstErrPromise(s.Client())
@@ -319,17 +324,18 @@ func pass(ctx context.Context, t *testing.T, s *kgo.GroupTransactSession, passed
 			s.Produce(ctx, &kgo.Record{Topic: "out", Value: r.Value}, failed.Promise())
 		})
 		committed, err := s.End(ctx, failed.Err() == nil)
-		if refused, ok := errors.AsType[*net.OpError](err); ok && refused.Op == "dial" {
-			t.Logf("a transaction is given up: %v", err)
-			passed <- fetches.NumRecords() // or another one will: the test waits for what is committed
+		if rejected, ok := errors.AsType[*net.OpError](err); ok && rejected.Op == "dial" {
+			t.Logf("the client abandoned a transaction: %v", err)
+			// If it did not commit, another transaction copies the records, and the test waits for them.
+			copied <- fetches.NumRecords()
 			return ctx.Err() == nil
 		}
 		if err != nil && ctx.Err() == nil {
-			t.Errorf("a transaction does not end: %v", err)
+			t.Errorf("ending a transaction: %v", err)
 			return false
 		}
 		if committed {
-			passed <- fetches.NumRecords()
+			copied <- fetches.NumRecords()
 		}
 	}
 	return false
@@ -337,14 +343,15 @@ func pass(ctx context.Context, t *testing.T, s *kgo.GroupTransactSession, passed
 
 const transactionsTool = "org.apache.kafka.tools.TransactionsCommand"
 
-// TestOutsideJavaTransactionTools runs every command of kafka-transactions.sh while a transaction is open, and while one hangs.
+// TestOutsideJavaTransactionTools runs every kafka-transactions.sh command against an open transaction and a hanging
+// one.
 func TestOutsideJavaTransactionTools(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
 	n := start(t, "transaction.partition.verification.enable=false")
 	createTopic(t, client(t, n), "in", 1)
 	ctx := deadline(t, 3*time.Minute)
-	setTransactionVersion(t, n.address, 1) // by the second protocol nothing hangs
+	setTransactionVersion(t, n.address, 1) // Transactions cannot hang with transaction.version 2.
 	c := clientOf(t, []string{n.address}, kgo.TransactionalID("writer"), kgo.ProducerLinger(0))
 	if err := c.BeginTransaction(); err != nil {
 		t.Fatal(err)
@@ -358,19 +365,19 @@ func TestOutsideJavaTransactionTools(t *testing.T) {
 	tools.says(0, []string{`ProducerId\s+ProducerEpoch.*`, `\d+\s+0\s+-1\s+0\s+\d+\s+0\s*`}, transactionsTool, "describe-producers", "--topic", "in", "--partition", "0")
 	tools.says(0, nil, transactionsTool, "forceTerminateTransaction", "--transactionalId", "writer")
 	if err := c.EndTransaction(ctx, kgo.TryCommit); err == nil {
-		t.Error("what was terminated is committed")
+		t.Error("the terminated transaction was committed")
 	}
-	writesLate(ctx, t, n)
+	produceHangingRecord(ctx, t, n)
 	tools.says(0, []string{`Topic\s+Partition\s+ProducerId.*`, `in\s+0\s+77\s+0\s+-1\s+2\s+\d+\s+\d+\s*`}, transactionsTool, "find-hanging", "--broker-id", "1")
 	tools.says(0, nil, transactionsTool, "abort", "--topic", "in", "--partition", "0", "--start-offset", "2")
-	readsCommitted(ctx, t, []string{n.address}, "in", nil)
+	wantCommittedValues(ctx, t, []string{n.address}, "in", nil)
 	if got := n.scrape("/metrics")["odradek_transactional_ids"]; got != 1 {
-		t.Errorf("the node coordinates %v ids, want 1", got)
+		t.Errorf("the node coordinates %v transactional IDs, want 1", got)
 	}
 }
 
-// writesLate writes an hour-old record of a transaction that no coordinator knows of.
-func writesLate(ctx context.Context, t *testing.T, n *node) {
+// produceHangingRecord produces an hour-old record of a transaction that no coordinator knows.
+func produceHangingRecord(ctx context.Context, t *testing.T, n *node) {
 	t.Helper()
 	spec := record.PlainSpec(record.AttrTransactional)
 	spec.ProducerID, spec.ProducerEpoch, spec.BaseSequence = 77, 0, 0
@@ -389,6 +396,6 @@ func writesLate(ctx context.Context, t *testing.T, n *node) {
 		t.Fatal(err)
 	}
 	if code := resp.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode; code != 0 {
-		t.Fatalf("the late record is refused: %d", code)
+		t.Fatalf("the late record was rejected: %d", code)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"odradek/core/record"
 )
 
-// must is for writers into memory, which do not fail.
+// must is for in-memory writers, which cannot fail.
 func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)
@@ -40,7 +40,7 @@ func gzips() []Form {
 }
 
 func snappys() []Form {
-	// java is the framing of snappy-java's SnappyOutputStream, with blocks of a size.
+	// java writes the framing of snappy-java's SnappyOutputStream with the given block size.
 	java := func(block int) func(plain []byte) []byte {
 		return func(plain []byte) []byte {
 			out := []byte{0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1}
@@ -62,7 +62,8 @@ func snappys() []Form {
 }
 
 func zstds() []Form {
-	// whole knows the size of what it packs, and says it; stream does not, as libzstd's streams and with them librdkafka and Java.
+	// whole writes the content size into the frame header. stream omits it, like libzstd's streaming API, which
+	// librdkafka and the Java client use.
 	whole := func(options ...zstd.EOption) func(plain []byte) []byte {
 		return func(plain []byte) []byte {
 			return must(zstd.NewWriter(nil, append(options, zstd.WithEncoderConcurrency(1), zstd.WithZeroFrames(true))...)).EncodeAll(plain, nil)
@@ -73,7 +74,7 @@ func zstds() []Form {
 			var out bytes.Buffer
 			w := must(zstd.NewWriter(&out, append(options, zstd.WithEncoderConcurrency(1), zstd.WithZeroFrames(true))...))
 			must(w.Write(plain[:len(plain)/2]))
-			must(0, w.Flush()) // what is short enough would be packed whole
+			must(0, w.Flush()) // Without the flush, a short input would be compressed as a whole, with its size.
 			must(w.Write(plain[len(plain)/2:]))
 			must(0, w.Close())
 			return out.Bytes()

@@ -1,5 +1,5 @@
-// Package frames packs bytes in every form of Kafka's four codecs that clients send, and in some that Apache Kafka's clients cannot read, which a broker must not take. It is for
-// tests of whoever reads them.
+// Package frames compresses data in every variant of Kafka's four codecs that clients send. It also has variants that
+// Apache Kafka's clients cannot read, which a broker must reject. Tests of decompression use it; start with Forms.
 package frames
 
 import (
@@ -10,16 +10,16 @@ import (
 	"odradek/core/record"
 )
 
-// Form is one way to pack bytes.
+// Form is one variant of a codec.
 type Form struct {
 	Name    string
 	Codec   record.CodecID
-	Refused bool // Apache Kafka's clients do not get everything back
-	Rare    bool // Apache Kafka's clients read it, librdkafka or franz-go do not; none of them writes it
+	Refused bool // Apache Kafka's clients cannot decompress it completely.
+	Rare    bool // Apache Kafka's clients read it, but librdkafka or franz-go do not. No client writes it.
 	Pack    func(plain []byte) []byte
 }
 
-// Forms are all of them.
+// Forms returns all variants.
 func Forms() []Form {
 	var all []Form
 	all = append(all, gzips()...)
@@ -28,7 +28,7 @@ func Forms() []Form {
 	return append(all, zstds()...)
 }
 
-// Batch packs records without keys, one for each value, as a producer sends them.
+// Batch returns a compressed record batch as a producer sends it, with one keyless record per value.
 func (f *Form) Batch(at record.UnixMillis, values ...[]byte) []byte {
 	var b record.Builder
 	b.Reset(record.PlainSpec(record.Attributes(f.Codec)))
@@ -37,12 +37,12 @@ func (f *Form) Batch(at record.UnixMillis, values ...[]byte) []byte {
 	}
 	built, err := b.Build(packer{f})
 	if err != nil {
-		panic(err) // packer has none
+		panic(err) // packer.Compress never fails.
 	}
 	return built.Data
 }
 
-// packer has record.Builder pack in a form.
+// packer makes record.Builder compress with a Form.
 type packer struct{ f *Form }
 
 func (p packer) Compress(dst, src []byte, _ record.CodecID, _ int) ([]byte, error) {
@@ -53,16 +53,16 @@ func (p packer) Decompress(dst, _ []byte, id record.CodecID, _ int) ([]byte, err
 	return dst, fmt.Errorf("%v is packed here, not unpacked", id)
 }
 
-// Content is bytes to pack.
+// Content is test data to compress.
 type Content struct {
 	Name  string
 	Plain []byte
 }
 
-// Contents are bytes that do not pack at all, those of a log, and one letter that packs to a thousandth, each in sizes around those at which codecs begin another block, up to
-// the largest that a message of max.message.bytes' default holds.
+// Contents returns incompressible data, log lines, and a repeated letter that compresses 1000:1. The sizes lie around
+// the block boundaries of the codecs, up to the largest value that fits the default max.message.bytes.
 func Contents() []Content {
-	const largest = 1048588 - record.HeaderSize - 1024 // and what a frame needs for itself
+	const largest = 1048588 - record.HeaderSize - 1024 // 1024 bytes are left for the framing.
 	noise := make([]byte, largest)
 	r := rand.New(rand.NewPCG(1, 2))
 	for i := range noise {
@@ -80,7 +80,7 @@ func Contents() []Content {
 	return append(out, Content{fmt.Sprintf("%d bytes of a log", len(log)), log}, Content{"one letter 4 million times", bytes.Repeat([]byte("a"), 4_000_000)})
 }
 
-// halves packs both halves of plain apart, one behind the other.
+// halves compresses the two halves of the input separately and concatenates the results.
 func halves(pack func(plain []byte) []byte) func(plain []byte) []byte {
 	return func(plain []byte) []byte {
 		middle := (len(plain) + 1) / 2

@@ -39,7 +39,8 @@ func lz4s() []Form {
 	}
 }
 
-// dependent has a frame say that its blocks may refer to those before. (That none does is as good: readers go by what is said.)
+// dependent marks a frame as having blocks that may refer to earlier blocks. It does not matter that none does, because
+// readers only check the flag.
 func dependent(frame []byte) []byte {
 	const flags, independent, hasSize = 4, 1 << 5, 1 << 3
 	frame[flags] &^= independent
@@ -51,7 +52,7 @@ func dependent(frame []byte) []byte {
 	return frame
 }
 
-// shortXXH32 is the XXH32 checksum, seed 0, of fewer than 16 bytes.
+// shortXXH32 returns the XXH32 checksum, with seed 0, of fewer than 16 bytes.
 func shortXXH32(p []byte) uint32 {
 	const p1, p2, p3, p4, p5 = 2654435761, 2246822519, 3266489917, 668265263, 374761393
 	h := uint32(p5 + len(p))

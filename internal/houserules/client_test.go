@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// readsForClients are the packages of core, apart from the low ones, that an application may compile with the client.
+// readsForClients are the packages of core, apart from the lowest layers, that an application may compile with the
+// client.
 var readsForClients = []string{
 	"core/properties", // parses configuration files
 	"core/query",      // net/wire reads the metadata with it

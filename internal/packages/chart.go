@@ -9,7 +9,8 @@ import (
 
 var semantic = regexp.MustCompile(`^(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}$`)
 
-// chartVersion is the release's as Helm wants it. One of another form becomes a pre-release of 0.0.0.
+// chartVersion returns the release version as a semantic version, which Helm requires. Any other version becomes a
+// pre-release of 0.0.0.
 func (r *release) chartVersion() string {
 	if semantic.MatchString(r.version) {
 		return r.version
@@ -17,7 +18,7 @@ func (r *release) chartVersion() string {
 	return "0.0.0-v" + strings.NewReplacer(".", "-", "+", "-", "~", "-").Replace(r.version)
 }
 
-// chart is the Helm chart, as helm package would make it.
+// chart builds the Helm chart as helm package would.
 func (r *release) chart() ([]byte, error) {
 	var entries []entry
 	err := fs.WalkDir(files, "files/chart", func(path string, d fs.DirEntry, err error) error {

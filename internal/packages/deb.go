@@ -22,13 +22,14 @@ Description: Kafka-compatible event streaming broker
  web console.
 `
 
-// deb is a Debian package: an ar archive of what it is and what it holds.
+// deb builds a Debian package, which is an ar archive of the control files and the data.
 func (r *release) deb() ([]byte, error) {
 	content := []entry{
 		{"./", 0o755, nil, 0},
 		{"./etc/", 0o755, nil, 0},
 		{"./etc/odradek/", 0o755, nil, 0},
-		{"./etc/odradek/server.properties", 0o600, r.file("server.properties"), 0}, // postinst gives it to its user
+		// Postinst changes the owner to the service user.
+		{"./etc/odradek/server.properties", 0o600, r.file("server.properties"), 0},
 		{"./usr/", 0o755, nil, 0},
 		{"./usr/bin/", 0o755, nil, 0},
 		{"./usr/bin/odradek", 0o755, r.binary, 0},
@@ -54,7 +55,7 @@ func (r *release) deb() ([]byte, error) {
 		}
 	}
 	control := fmt.Sprintf(debControl, r.version, r.arch, size/1024)
-	about, err := compressed(r.at, []entry{
+	controlFiles, err := compressed(r.at, []entry{
 		{"./", 0o755, nil, 0},
 		{"./conffiles", 0o644, []byte("/etc/odradek/server.properties\n"), 0},
 		{"./control", 0o644, []byte(control), 0},
@@ -75,7 +76,7 @@ func (r *release) deb() ([]byte, error) {
 	for _, m := range []struct {
 		name    string
 		content []byte
-	}{{"debian-binary", []byte("2.0\n")}, {"control.tar.gz", about}, {"data.tar.gz", data}} {
+	}{{"debian-binary", []byte("2.0\n")}, {"control.tar.gz", controlFiles}, {"data.tar.gz", data}} {
 		fmt.Fprintf(&out, "%-16s%-12d%-6d%-6d%-8o%-10d`\n", m.name, r.at.Unix(), 0, 0, 0o100644, len(m.content))
 		if out.Write(m.content); len(m.content)%2 == 1 {
 			out.WriteByte('\n')

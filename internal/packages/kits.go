@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	kitsFolder = "clientlib/testkits"
+	kitsDir    = "clientlib/testkits"
 	kitSummary = "In-memory Kafka-compatible broker for tests, with fast startup and fault injection"
 )
 
 var plainVersion = regexp.MustCompile(`^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)$`)
 
-// kitVersion is one that pip, npm and Maven all take, and that rises with the commit.
+// kitVersion returns a version that pip, npm and Maven all accept, and that increases with the commit time.
 func (r *release) kitVersion() string {
 	if plainVersion.MatchString(r.version) {
 		return r.version
@@ -30,8 +30,7 @@ func (r *release) kitVersion() string {
 	return "0.0." + r.at.Format("20060102150405")
 }
 
-// writeKits writes a folder for each platform with what pip and npm install, and a repository for
-// Maven.
+// writeKits writes a directory per platform with the packages for pip and npm, and a Maven repository.
 func (r *release) writeKits(out folder, chosen []platform, classes string) error {
 	v := r.kitVersion()
 	for _, p := range chosen {
@@ -62,15 +61,14 @@ func (r *release) writeKits(out folder, chosen []platform, classes string) error
 		r.deploy(out, "odradek-binary", ".pom", r.pom("odradek-binary", "<packaging>pom</packaging>")),
 		r.deploy(out, "odradek-test", ".pom", r.pom("odradek-test", r.profiles())),
 		r.deploy(out, "odradek-test", ".jar", r.jar(classes, ".class")),
-		r.deploy(out, "odradek-test", "-sources.jar", r.jar(kitsFolder+"/java", ".java")))
+		r.deploy(out, "odradek-test", "-sources.jar", r.jar(kitsDir+"/java", ".java")))
 }
 
-// tree reads the files below a folder that have one of the endings, and puts a prefix before their
-// names.
-func tree(dir, prefix string, endings ...string) (entries []entry, err error) {
+// tree reads the files under dir that have one of the extensions, and adds prefix to their names.
+func tree(dir, prefix string, extensions ...string) (entries []entry, err error) {
 	root := os.DirFS(dir)
 	err = fs.WalkDir(root, ".", func(path string, _ fs.DirEntry, err error) error {
-		if err != nil || !slices.ContainsFunc(endings, func(e string) bool { return strings.HasSuffix(path, e) }) {
+		if err != nil || !slices.ContainsFunc(extensions, func(e string) bool { return strings.HasSuffix(path, e) }) {
 			return err
 		}
 		content, err := fs.ReadFile(root, path)
@@ -78,7 +76,7 @@ func tree(dir, prefix string, endings ...string) (entries []entry, err error) {
 		return err
 	})
 	if err == nil && len(entries) == 0 {
-		err = fmt.Errorf("%s contains no files with the extensions %v", dir, endings)
+		err = fmt.Errorf("%s contains no files with the extensions %v", dir, extensions)
 	}
 	return entries, err
 }
@@ -92,7 +90,7 @@ func text(name, format string, args ...any) entry {
 }
 
 func (r *release) wheel(p platform, binary []byte) ([]byte, error) {
-	entries, err := tree(kitsFolder+"/python/odradek_test", "odradek_test/", ".py")
+	entries, err := tree(kitsDir+"/python/odradek_test", "odradek_test/", ".py")
 	if err != nil {
 		return nil, err
 	}
@@ -123,10 +121,10 @@ func (r *release) npm(manifest map[string]any, entries ...entry) ([]byte, error)
 		r.legal("package/")...))
 }
 
-// npmKit names the programs as optional peers, which npm never fetches by itself: in a registry
-// those names may be a stranger's.
+// npmKit declares the binary packages as optional peer dependencies, which npm never fetches on its own. In a public
+// registry, those names may belong to someone else.
 func (r *release) npmKit() ([]byte, error) {
-	entries, err := tree(kitsFolder+"/node", "package/", ".js", ".d.ts")
+	entries, err := tree(kitsDir+"/node", "package/", ".js", ".d.ts")
 	if err != nil {
 		return nil, err
 	}
@@ -146,9 +144,10 @@ func (r *release) npmBinary(p platform, binary []byte) ([]byte, error) {
 		"preferUnplugged": true}, entry{"package/" + p.program(), 0o755, binary, 0})
 }
 
-// deploy puts a file of an artifact where Maven looks for it, with the sum that it asks for.
-func (r *release) deploy(out folder, artifact, ending string, make func() ([]byte, error)) error {
-	name := fmt.Sprintf("maven/odradek/%s/%s/%[1]s-%[2]s%s", artifact, r.kitVersion(), ending)
+// deploy writes a file of an artifact to its path in the Maven repository, together with the checksum that Maven
+// requests.
+func (r *release) deploy(out folder, artifact, extension string, make func() ([]byte, error)) error {
+	name := fmt.Sprintf("maven/odradek/%s/%s/%[1]s-%[2]s%s", artifact, r.kitVersion(), extension)
 	content, err := make()
 	if err := out.put(name, func() ([]byte, error) { return content, err }); err != nil {
 		return err
@@ -169,7 +168,7 @@ func (r *release) pom(artifact, more string) func() ([]byte, error) {
 	}
 }
 
-// profiles have Maven take the program of the machine that it runs on.
+// profiles returns Maven profiles that select the binary for the current platform.
 func (r *release) profiles() string {
 	out := "<profiles>\n"
 	for _, p := range platforms {
@@ -180,9 +179,9 @@ func (r *release) profiles() string {
 	return out + "</profiles>"
 }
 
-func (r *release) jar(dir, ending string) func() ([]byte, error) {
+func (r *release) jar(dir, extension string) func() ([]byte, error) {
 	return func() ([]byte, error) {
-		entries, err := tree(dir, "", ending)
+		entries, err := tree(dir, "", extension)
 		if err != nil {
 			return nil, err
 		}

@@ -12,8 +12,9 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// TestSameBytes: what is made of one release is the same each time, and Debian's own tool reads its package.
-func TestSameBytes(t *testing.T) {
+// TestReproducible checks that building a release twice gives the same bytes, and that dpkg-deb can read the Debian
+// package.
+func TestReproducible(t *testing.T) {
 	r := &release{version: "1.2.3", arch: "amd64", at: time.Unix(1_700_000_000, 0).UTC(), binary: []byte("program"), bash: []byte("completion"), license: []byte("licence")}
 	for name, build := range map[string]func() ([]byte, error){"archive": r.archive, "deb": r.deb, "image": r.image, "chart": r.chart} {
 		a, err := build()
@@ -21,11 +22,11 @@ func TestSameBytes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if b, _ := build(); !bytes.Equal(a, b) {
-			t.Errorf("%s differs from itself", name)
+			t.Errorf("two builds of %s differ", name)
 		}
 	}
 	if text, _ := r.kubernetes(); !strings.Contains(string(text), "image: odradek:1.2.3") {
-		t.Error("the example for Kubernetes does not name the release")
+		t.Error("the Kubernetes example does not name the release")
 	}
 	need.Tool(t, "dpkg-deb")
 	deb, err := r.deb()
@@ -33,17 +34,18 @@ func TestSameBytes(t *testing.T) {
 	if err != nil || os.WriteFile(path, deb, 0o644) != nil {
 		t.Fatal(err)
 	}
-	said, err := exec.Command("dpkg-deb", "--info", path).CombinedOutput()
-	if err != nil || !strings.Contains(string(said), "Version: 1.2.3") {
-		t.Errorf("%v: %s", err, said)
+	output, err := exec.Command("dpkg-deb", "--info", path).CombinedOutput()
+	if err != nil || !strings.Contains(string(output), "Version: 1.2.3") {
+		t.Errorf("%v: %s", err, output)
 	}
-	said, err = exec.Command("dpkg-deb", "--contents", path).CombinedOutput()
-	if err != nil || !strings.Contains(string(said), "-rw------- root/root") || !strings.Contains(string(said), "./usr/bin/odradek") {
-		t.Errorf("%v: %s", err, said)
+	output, err = exec.Command("dpkg-deb", "--contents", path).CombinedOutput()
+	if err != nil || !strings.Contains(string(output), "-rw------- root/root") ||
+		!strings.Contains(string(output), "./usr/bin/odradek") {
+		t.Errorf("%v: %s", err, output)
 	}
 }
 
-// Helm takes semantic versions alone.
+// Helm accepts only semantic versions.
 func TestChartVersion(t *testing.T) {
 	for version, want := range map[string]string{"1.2.3": "1.2.3", "1.02.3": "0.0.0-v1-02-3", "1.2~rc1": "0.0.0-v1-2-rc1",
 		"0.20240101120000.0a1b": "0.0.0-v0-20240101120000-0a1b"} {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// entry is a file of an archive; one whose name ends with / is a directory.
+// entry is a file in an archive. A name that ends with / is a directory.
 type entry struct {
 	name    string
 	mode    int64
@@ -16,7 +16,7 @@ type entry struct {
 	owner   int // uid and gid
 }
 
-// tarball writes entries in their order, each with the same time.
+// tarball writes the entries in order, all with the same modification time.
 func tarball(at time.Time, entries []entry) ([]byte, error) {
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
@@ -60,7 +60,7 @@ func compressed(at time.Time, entries []entry) ([]byte, error) {
 	return compress(plain)
 }
 
-// archive is for every Linux: unpack it, and run ./odradek serve.
+// archive builds the tarball for any Linux distribution. You unpack it and run ./odradek serve.
 func (r *release) archive() ([]byte, error) {
 	top := "odradek-" + r.version + "/"
 	manifest, err := r.kubernetes()

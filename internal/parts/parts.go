@@ -1,5 +1,5 @@
-// Package parts makes the lower parts of a node, for tests of those that stand above them. The node
-// leads a partition of topic a, which has three records.
+// Package parts builds the lower-layer components of a node's core, for tests of the layers above. The node leads one
+// partition of topic a, which has three records.
 package parts
 
 import (
@@ -19,19 +19,19 @@ import (
 	"odradek/core/stream"
 )
 
-// Parts are the parts below the logs, and what the first log needs.
+// Parts holds the components below the log layer, and the inputs for opening the first log.
 type Parts struct {
 	*env.Env
 	Dirs      *logdir.Dirs
 	Metadata  *metadata.Log
 	Lifecycle *lifecycle.Lifecycle
 	Topic     *image.Topic
-	ID        stream.ID        // of the partition
-	Log       *contract.Opened // what recovery found of it
+	ID        stream.ID        // the partition's stream
+	Log       *contract.Opened // the result of log recovery
 	Assigned  partition.Assignment
 }
 
-// New returns them.
+// New returns the components after boot and registration.
 func New(t testing.TB) *Parts {
 	t.Helper()
 	cfg, err := config.ParseNode([]config.Entry{{Key: "listeners", Value: "PLAINTEXT://h:9092"}})

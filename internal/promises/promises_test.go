@@ -35,7 +35,7 @@ Flags:
 	}
 }
 
-// What a script reads may gain lines, columns and keys, and lose none.
+// Output that scripts parse may gain lines, columns and keys, but must not lose any.
 func TestDiffers(t *testing.T) {
 	for _, c := range []struct{ before, after, what string }{
 		{"a\t1\nb\t2\n", "b\t7\nc\t3\na\t9\tnew\n", ""},
@@ -53,7 +53,7 @@ func TestDiffers(t *testing.T) {
 	}
 }
 
-// Commands are found in blocks and in lines, without what is said of them.
+// Commands are extracted from code blocks and from inline code, without their comments.
 func TestReadmeCommands(t *testing.T) {
 	list, err := readmeCommands(filepath.Join("..", ".."))
 	if err != nil {
@@ -65,11 +65,11 @@ func TestReadmeCommands(t *testing.T) {
 	}
 	for _, want := range []string{"./odradek topic create greetings -p 3", "./odradek topic describe greetings", "./odradek cluster health --bootstrap $CLUSTER"} {
 		if _, ok := lines[want]; !ok {
-			t.Errorf("no %q in %v", want, list)
+			t.Errorf("%q is missing from %v", want, list)
 		}
 	}
 	if !lines["./odradek serve"].Serves || !lines["./odradek consume greetings --from -1h --follow -o json"].Endless {
-		t.Errorf("what serves, and what does not end, is not told apart: %+v", list)
+		t.Errorf("servers and commands that never exit are not marked as such: %+v", list)
 	}
 }
 
@@ -81,8 +81,8 @@ func TestCorrections(t *testing.T) {
 	}
 }
 
-// An id may begin or end with a dash.
-func TestIDsAreOfOneForm(t *testing.T) {
+// An ID may start or end with a dash.
+func TestIDsAreNormalized(t *testing.T) {
 	for _, id := range []string{"JryD0k1VTJGRn-65Ru4wbQ", "-ryD0k1VTJGRn-65Ru4wbQ", "JryD0k1VTJGRn-65Ru4wb-"} {
 		if got := form("greetings-0\tok\t" + id); got != "greetings0\tok\t0" {
 			t.Errorf("%s: %q", id, got)

@@ -26,7 +26,7 @@ func (r *rig) letters(n int) (all []clientlib.Consumed) {
 	c, err := r.client().NewConsumer(clientlib.ConsumerConfig{})
 	r.must(err)
 	c.Assign(letterTopic, 0, proto.Earliest())
-	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.Context(), hangTimeout)
 	defer cancel()
 	for len(all) < n {
 		records, err := c.Poll(ctx)

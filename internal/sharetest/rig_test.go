@@ -24,9 +24,9 @@ import (
 )
 
 const (
-	patience = time.Minute // only ends a test that hangs
-	topic    = "jobs"
-	group    = "workers"
+	hangTimeout = time.Minute // only ends a test that hangs
+	topic       = "jobs"
+	group       = "workers"
 )
 
 // rig is a cluster with one partition, led by node 1, and a share group that starts at offset 0.
@@ -68,7 +68,7 @@ func (r *rig) equal(got, want any) {
 
 func (r *rig) await(what string, done func() bool) {
 	r.Helper()
-	for end := time.Now().Add(patience); !done(); time.Sleep(2 * time.Millisecond) {
+	for end := time.Now().Add(hangTimeout); !done(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(end) {
 			r.Fatal("timed out waiting until ", what)
 		}
@@ -175,7 +175,7 @@ func (r *rig) member(id string) *member {
 
 func (m *member) send(req kmsg.Request) {
 	m.last = req
-	m.must(m.conn.SetDeadline(time.Now().Add(patience)))
+	m.must(m.conn.SetDeadline(time.Now().Add(hangTimeout)))
 	_, err := m.conn.Write(wire.AppendRequest(nil, 1, m.id, req))
 	m.must(err)
 }

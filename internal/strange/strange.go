@@ -1,7 +1,7 @@
-// Package strange draws requests that are valid one by one, and that nobody would send in this order: it
-// fills each field of any request from what it knows, and learns names, ids and epochs from the answers.
-// So members come back as somebody else, producers with epochs of others, and sessions of connections that
-// are gone. It is for tests.
+// Package strange generates random sequences of requests for tests. Each request is well-formed, but no real client
+// would send them in this order. The generator fills the fields of any request from tables of plausible values, and
+// reuses names, IDs and epochs from earlier responses. As a result, members rejoin with another member's ID, producers
+// use each other's epochs, and sessions of closed connections reappear. Start reading at Generator.Request.
 package strange
 
 import (
@@ -15,42 +15,43 @@ import (
 	"odradek/core/record"
 )
 
-// Drawer draws requests. The same seed and the same answers give the same requests.
-type Drawer struct {
+// Generator generates requests. The same seed and the same responses give the same requests.
+type Generator struct {
 	rng    *rand.Rand
 	keys   []api.Range
 	topics []string
-	known  map[string][]reflect.Value // by the name of a field: what answers have said
+	known  map[string][]reflect.Value // values from responses, by field name
 }
 
-// knownMost is how much is remembered of a field: the newest pushes out another one.
-const knownMost = 12
+// maxKnown is how many values are remembered per field. A new value evicts a random one.
+const maxKnown = 12
 
-// New returns a Drawer of requests of these keys.
-func New(seed uint64, keys []api.Range) *Drawer {
-	return &Drawer{rng: rand.New(rand.NewPCG(seed, 7)), keys: keys, topics: []string{"a", "b", "c", "new"}, known: map[string][]reflect.Value{}}
+// New returns a Generator of requests with the given API keys.
+func New(seed uint64, keys []api.Range) *Generator {
+	return &Generator{rng: rand.New(rand.NewPCG(seed, 7)), keys: keys, topics: []string{"a", "b", "c", "new"},
+		known: map[string][]reflect.Value{}}
 }
 
-// Request draws the next one.
-func (d *Drawer) Request() kmsg.Request {
+// Request returns the next request.
+func (d *Generator) Request() kmsg.Request {
 	row := d.keys[d.rng.IntN(len(d.keys))]
 	req := kmsg.RequestForKey(int16(row.Key))
 	lowest := max(row.Min, row.Refused)
 	req.SetVersion(lowest + int16(d.rng.IntN(int(row.Max-lowest)+1)))
 	d.fill(reflect.ValueOf(req).Elem(), "", kmsg.NameForKey(int16(row.Key)))
 	if p, ok := req.(*kmsg.ProduceRequest); ok && p.Acks == 0 {
-		p.Acks = 1 // else nobody could tell a lost answer
+		p.Acks = 1 // With acks=0, a test could not detect a lost response.
 	}
 	return req
 }
 
-// Learn takes from an answer what later requests may say.
-func (d *Drawer) Learn(resp kmsg.Response) { d.learn(reflect.ValueOf(resp).Elem(), "") }
+// Learn remembers values from a response for use in later requests.
+func (d *Generator) Learn(resp kmsg.Response) { d.learn(reflect.ValueOf(resp).Elem(), "") }
 
-// one returns one of several, each as often.
-func one[T any](d *Drawer, of ...T) T { return of[d.rng.IntN(len(of))] }
+// one picks one of its arguments with equal probability.
+func one[T any](d *Generator, of ...T) T { return of[d.rng.IntN(len(of))] }
 
-func (d *Drawer) fill(v reflect.Value, name, key string) {
+func (d *Generator) fill(v reflect.Value, name, key string) {
 	if known := d.known[name]; len(known) > 0 && d.rng.IntN(3) > 0 {
 		if k := known[d.rng.IntN(len(known))]; k.Type().ConvertibleTo(v.Type()) && k.Kind() == v.Kind() {
 			v.Set(k.Convert(v.Type()))
@@ -94,7 +95,7 @@ func (d *Drawer) fill(v reflect.Value, name, key string) {
 	}
 }
 
-// texts are what fields hold, by the name of the field.
+// texts are the candidate values of string fields, by field name.
 var texts = map[string][]string{
 	"Group": {"g", "h", "i"}, "Groups": {"g", "h", "i", "s"},
 	"CoordinatorKey": {"g", "x"}, "CoordinatorKeys": {"g", "x"},
@@ -107,7 +108,7 @@ var texts = map[string][]string{
 	"TransactionalIDPattern": {"x.*", "("}, "Feature": {"group.version", "transaction.version"},
 }
 
-func (d *Drawer) text(name string) string {
+func (d *Generator) text(name string) string {
 	switch {
 	case d.rng.IntN(30) == 0:
 		return one(d, "", "é", strings.Repeat("l", 300), "_", "-")
@@ -121,7 +122,7 @@ func (d *Drawer) text(name string) string {
 	return one(d, "a", "m1", "m2", "")
 }
 
-// numbers are what fields hold, by the name of the field: where a client would wait for long, or ask for much, it shall not.
+// numbers are the candidate values of integer fields, by field name. They keep timeouts short and sizes small.
 var numbers = map[string][]int64{
 	"TimeoutMillis": {0, 200, 1000}, "TimeoutMs": {0, 200, 1000}, "MaxWaitMillis": {0, 50}, "MaxBytes": {1, 1 << 20}, "PartitionMaxBytes": {1, 1 << 20},
 	"SessionTimeoutMillis": {6000, 10000}, "RebalanceTimeoutMillis": {50, 200}, "TransactionTimeoutMillis": {1000, 60000},
@@ -133,7 +134,7 @@ var numbers = map[string][]int64{
 	"Partition": {0, 0, 1, 2, 7}, "Partitions": {0, 0, 1, 2, 7}, "BrokerID": {1, 2}, "ElectionType": {0, 1}, "Op": {0, 1, 2, 3}, "KeyType": {0, 1},
 }
 
-func (d *Drawer) number(name, key string) int64 {
+func (d *Generator) number(name, key string) int64 {
 	switch {
 	case d.rng.IntN(40) == 0 && !strings.Contains(name, "Millis") && !strings.Contains(name, "NumPartitions") && name != "Count":
 		return one(d, int64(-5), 1<<15-1, 1<<31-1, 1<<62)
@@ -147,8 +148,9 @@ func (d *Drawer) number(name, key string) int64 {
 	return one(d, int64(-1), 0, 1, 2, 3)
 }
 
-// bytes are what a client of the classic protocol says of itself, or a batch of records, or anything.
-func (d *Drawer) bytes(name string) []byte {
+// bytes returns a record batch, a subscription or assignment of the classic group protocol, or arbitrary bytes,
+// depending on the field name.
+func (d *Generator) bytes(name string) []byte {
 	switch name {
 	case "Records":
 		return d.batch()
@@ -161,7 +163,7 @@ func (d *Drawer) bytes(name string) []byte {
 	return one(d, nil, []byte{}, []byte{0}, []byte("n,,n=a,r=b"), []byte{0, 1, 0xff, 0xff})
 }
 
-func (d *Drawer) batch() []byte {
+func (d *Generator) batch() []byte {
 	spec := record.PlainSpec(0)
 	if d.rng.IntN(2) == 0 {
 		var id int64
@@ -185,11 +187,11 @@ func (d *Drawer) batch() []byte {
 	return batch.Data
 }
 
-// learned are the fields of answers that requests have, too.
+// learned lists the response fields that also occur in requests.
 var learned = map[string]bool{"MemberID": true, "MemberEpoch": true, "Generation": true, "ProducerID": true, "ProducerEpoch": true, "TopicID": true, "SessionID": true, "LeaderEpoch": true,
 	"BrokerEpoch": true, "InstanceID": true, "LeaderID": true}
 
-func (d *Drawer) learn(v reflect.Value, name string) {
+func (d *Generator) learn(v reflect.Value, name string) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
@@ -211,7 +213,7 @@ func (d *Drawer) learn(v reflect.Value, name string) {
 		}
 		kept := reflect.New(v.Type()).Elem()
 		kept.Set(v)
-		if list := d.known[name]; len(list) < knownMost {
+		if list := d.known[name]; len(list) < maxKnown {
 			d.known[name] = append(list, kept)
 		} else {
 			list[d.rng.IntN(len(list))] = kept

@@ -1,4 +1,4 @@
-// Package testcerts makes certificates for tests: an authority of their own, and what it signs.
+// Package testcerts creates a certificate authority (CA) and certificates for tests. Start with New.
 package testcerts
 
 import (
@@ -16,15 +16,15 @@ import (
 	"time"
 )
 
-// Authority signs certificates.
+// Authority is a CA that signs test certificates.
 type Authority struct {
 	t    testing.TB
-	Dir  string // where it writes
+	Dir  string // the directory for its files
 	Leaf *x509.Certificate
 	key  *ecdsa.PrivateKey
 }
 
-// New makes an authority. Its own certificate is Path("ca.pem").
+// New creates a CA and writes its certificate to Path("ca.pem").
 func New(t testing.TB) *Authority {
 	a := &Authority{t: t, Dir: t.TempDir()}
 	a.key, a.Leaf = a.sign(&x509.Certificate{Subject: pkix.Name{CommonName: "a test's authority"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}, nil)
@@ -32,7 +32,7 @@ func New(t testing.TB) *Authority {
 	return a
 }
 
-// CA is its certificate in PEM.
+// CA returns the CA certificate in PEM format.
 func (a *Authority) CA() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.Leaf.Raw})
 }
@@ -71,13 +71,13 @@ func (a *Authority) Issue(subject pkix.Name) (*ecdsa.PrivateKey, *x509.Certifica
 	return a.IssueLike(&x509.Certificate{Subject: subject, DNSNames: []string{"localhost"}, IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}})
 }
 
-// IssueLike signs one that is described.
+// IssueLike signs a certificate with the given template.
 func (a *Authority) IssueLike(c *x509.Certificate) (*ecdsa.PrivateKey, *x509.Certificate) {
 	c.KeyUsage, c.ExtKeyUsage = x509.KeyUsageDigitalSignature, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	return a.sign(c, a)
 }
 
-// PEM writes a key and its certificate.
+// PEM encodes a key and its certificate.
 func (a *Authority) PEM(key *ecdsa.PrivateKey, leaf *x509.Certificate) (keyPEM, certPEM []byte) {
 	a.t.Helper()
 	raw, err := x509.MarshalPKCS8PrivateKey(key)
@@ -95,10 +95,10 @@ func (a *Authority) Identity(name string, units ...string) string {
 	return a.Write(name+".pem", append(k, c...))
 }
 
-// Path is a file of the authority's.
+// Path returns the path of a file in the CA's directory.
 func (a *Authority) Path(name string) string { return filepath.Join(a.Dir, name) }
 
-// Write writes a file as one that is renewed should be: whole or not at all.
+// Write replaces a file atomically, as certificate rotation should, and returns its path.
 func (a *Authority) Write(name string, content []byte) string {
 	a.t.Helper()
 	path := a.Path(name)

@@ -19,17 +19,17 @@ import (
 	"time"
 )
 
-// Broker is a process that this program starts, holds and ends. The zero value has not run yet.
+// Broker is a child process that can be started, suspended and stopped. The zero value has not been started.
 type Broker struct {
-	Name string // in errors
-	File string // gets what the process writes, too; empty: none
+	Name string // used in error messages
+	File string // if set, also receives the process's output
 
-	cmd   *exec.Cmd
-	ended chan struct{}
-	said  Output
+	cmd    *exec.Cmd
+	exited chan struct{}
+	output Output
 }
 
-// Output is what a process writes: it may be read while more is written.
+// Output collects a process's output. It is safe to read while the process writes.
 type Output struct {
 	mu  sync.Mutex
 	all bytes.Buffer
@@ -49,7 +49,7 @@ func (o *Output) String() string {
 
 // Run starts a command and does not wait for it.
 func (b *Broker) Run(cmd *exec.Cmd) error {
-	var out io.Writer = &b.said
+	var out io.Writer = &b.output
 	file := io.NopCloser(nil)
 	if b.File != "" {
 		f, err := os.OpenFile(b.File, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
@@ -59,56 +59,55 @@ func (b *Broker) Run(cmd *exec.Cmd) error {
 		out, file = io.MultiWriter(out, f), f
 	}
 	cmd.Stdout, cmd.Stderr = out, out
-	// An interrupt in the terminal is for this program, which ends the process itself; and no
-	// process outlives it.
-	cmd.SysProcAttr = apart()
+	// A separate process group keeps a terminal interrupt from reaching the child, because this program stops it
+	// itself. The child is also killed when this program exits.
+	cmd.SysProcAttr = processAttributes()
 	if err := cmd.Start(); err != nil {
 		return errors.Join(err, file.Close())
 	}
 	ended := make(chan struct{})
-	b.cmd, b.ended = cmd, ended
+	b.cmd, b.exited = cmd, ended
 	go func() {
-		_ = cmd.Wait() // its state says how it ended
+		_ = cmd.Wait() // ProcessState has the exit status.
 		_ = file.Close()
 		close(ended)
 	}()
 	return nil
 }
 
-// Await waits until the process is ready. It fails if that takes too long, and at once if the
-// process ends.
-func (b *Broker) Await(ctx context.Context, most time.Duration, ready func(context.Context) bool) error {
-	ctx, cancel := context.WithTimeout(ctx, most)
+// Await waits until ready returns true. It fails after the timeout, or immediately if the process exits.
+func (b *Broker) Await(ctx context.Context, timeout time.Duration, ready func(context.Context) bool) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for !ready(ctx) {
 		select {
-		case <-b.ended:
+		case <-b.exited:
 			return fmt.Errorf("%s ended at its start: %v\n%s", b.Name, b.cmd.ProcessState, b.Tail())
 		case <-ctx.Done():
 			return fmt.Errorf("%s is not ready: %w\n%s", b.Name, ctx.Err(), b.Tail())
-		case <-time.After(readyPause):
+		case <-time.After(readyInterval):
 		}
 	}
 	return nil
 }
 
-// readyPause is between two questions whether a broker is ready.
-const readyPause = 5 * time.Millisecond
+// readyInterval is the time between two readiness checks.
+const readyInterval = 5 * time.Millisecond
 
-// Running reports whether the process is there, also one that is held.
+// Running reports whether the process exists. A suspended process counts as running.
 func (b *Broker) Running() bool {
 	if b.cmd == nil {
 		return false
 	}
 	select {
-	case <-b.ended:
+	case <-b.exited:
 		return false
 	default:
 		return true
 	}
 }
 
-// PID is the process's number; 0 where it does not run.
+// PID returns the process ID, or 0 if the process is not running.
 func (b *Broker) PID() int {
 	if !b.Running() {
 		return 0
@@ -124,7 +123,7 @@ func (b *Broker) Signal(s syscall.Signal) error {
 	return b.cmd.Process.Signal(s)
 }
 
-// Pause holds it for so long, as a machine that stalls would.
+// Pause suspends the process for d, to simulate a stalled machine.
 func (b *Broker) Pause(d time.Duration) error {
 	if err := b.Hold(); err != nil {
 		return err
@@ -133,22 +132,22 @@ func (b *Broker) Pause(d time.Duration) error {
 	return b.Release()
 }
 
-// Kill ends it at once, as kill -9 does. It fails if the process was gone before.
+// Kill sends SIGKILL and waits for the exit. It fails if the process had already exited.
 func (b *Broker) Kill() error {
 	err := b.Signal(syscall.SIGKILL)
 	if b.cmd != nil {
-		<-b.ended
+		<-b.exited
 		b.cmd = nil
 	}
 	return err
 }
 
-// javaStopped is the exit code of a Java process that SIGTERM has ended in order.
+// javaStopped is the exit code of a Java process that shut down gracefully on SIGTERM.
 const javaStopped = 143
 
-// Stop asks the process to end (SIGTERM), also one that is held, and kills it if it has not after
-// so long. It fails unless the process ended in order, by itself, too. One that was stopped or
-// killed before is left.
+// Stop sends SIGTERM, resumes the process if it is suspended, and kills it if it has not exited within the timeout.
+// Stop fails unless the process exited cleanly, even if it exited before the call. It does nothing after an earlier
+// Stop or Kill.
 func (b *Broker) Stop(within time.Duration) error {
 	if b.cmd == nil {
 		return nil
@@ -156,7 +155,7 @@ func (b *Broker) Stop(within time.Duration) error {
 	_ = b.cmd.Process.Signal(syscall.SIGTERM)
 	_ = b.Release()
 	select {
-	case <-b.ended:
+	case <-b.exited:
 	case <-time.After(within):
 		_ = b.Kill()
 		return fmt.Errorf("%s has not stopped after %v\n%s", b.Name, within, b.Tail())
@@ -169,10 +168,10 @@ func (b *Broker) Stop(within time.Duration) error {
 	return nil
 }
 
-// Said is all that the process, and those before it, wrote.
-func (b *Broker) Said() string { return b.said.String() }
+// Said returns all output of the process, including its earlier runs.
+func (b *Broker) Said() string { return b.output.String() }
 
-// Tail is the last lines of it.
+// Tail returns the last lines of the output.
 func (b *Broker) Tail() string {
 	lines := strings.Split(strings.TrimRight(b.Said(), "\n"), "\n")
 	return strings.Join(lines[max(0, len(lines)-40):], "\n")

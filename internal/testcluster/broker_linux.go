@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-func apart() *syscall.SysProcAttr {
+func processAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// Hold stops the process where it is, so that it costs nothing, and answers nobody.
+// Hold suspends the process with SIGSTOP, so that it uses no CPU and responds to nothing.
 func (b *Broker) Hold() error {
 	if err := b.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
-	for range 1000 { // the signal is sent; its threads stop when they come to see it
+	for range 1000 { // The signal is asynchronous, so wait until the process has stopped.
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", b.cmd.Process.Pid))
 		if err != nil {
 			return err
@@ -27,8 +27,8 @@ func (b *Broker) Hold() error {
 		}
 		time.Sleep(time.Millisecond)
 	}
-	return fmt.Errorf("%s does not stand still", b.Name)
+	return fmt.Errorf("%s did not stop after SIGSTOP", b.Name)
 }
 
-// Release lets it go on.
+// Release resumes a suspended process.
 func (b *Broker) Release() error { return b.Signal(syscall.SIGCONT) }

@@ -7,12 +7,12 @@ import (
 	"syscall"
 )
 
-func apart() *syscall.SysProcAttr { return nil } // so an interrupt in the terminal ends it, too
+func processAttributes() *syscall.SysProcAttr { return nil } // A terminal interrupt also stops the child.
 
-var errHold = errors.New("processes are held on Linux alone")
+var errHold = errors.New("suspending a process is supported only on Linux")
 
-// Hold fails.
+// Hold is not supported on this platform.
 func (b *Broker) Hold() error { return errHold }
 
-// Release fails.
+// Release is not supported on this platform.
 func (b *Broker) Release() error { return errHold }

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// FormatKafka makes a directory for Apache Kafka, broker and controller in one, as `kafka-storage
-// format` does, and returns its configuration file. java runs a class of Kafka's. A broker alone
-// has no voters but itself. Where set has a key that is set here, too, its value counts.
+// FormatKafka formats a directory for a combined Apache Kafka broker and controller with `kafka-storage format`, and
+// returns the path of its configuration file. java returns the command that runs a Kafka class. If voters is empty, the
+// node is the only voter. Entries in set override the defaults.
 func FormatKafka(
 	java func(class string, args ...string) *exec.Cmd, dir string, at Place, voters []Place, set ...string,
 ) (config string, err error) {

@@ -10,16 +10,16 @@ import (
 	"odradek/node/freeport"
 )
 
-// Place is where a broker listens: for clients, for controllers, and for its operator.
+// Place holds a broker's ID and the addresses of its client, controller and admin listeners.
 type Place struct {
 	ID                          int
 	Clients, Controllers, Admin string
 }
 
-// ClusterID is that of every cluster which is given one.
+// ClusterID is the ID of every test cluster that needs one.
 const ClusterID = "k6qUWPH3RdG3PO1UTzc2Gw"
 
-// Places returns addresses on loopback that nobody listens on now, for so many brokers.
+// Places returns free loopback addresses for n brokers.
 func Places(n int) ([]Place, error) {
 	free, err := freeport.Addresses(3 * n)
 	if err != nil {
@@ -32,7 +32,7 @@ func Places(n int) ([]Place, error) {
 	return out, nil
 }
 
-// quorum is controller.quorum.voters.
+// quorum returns the value of controller.quorum.voters.
 func quorum(voters []Place) string {
 	var out []string
 	for _, v := range voters {
@@ -41,7 +41,7 @@ func quorum(voters []Place) string {
 	return strings.Join(out, ",")
 }
 
-// Get asks the node's admin listener.
+// Get sends a GET request to the node's admin listener.
 func (p Place) Get(ctx context.Context, path string) (status int, text string, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+p.Admin+path, nil)
 	if err != nil {
@@ -56,7 +56,7 @@ func (p Place) Get(ctx context.Context, path string) (status int, text string, e
 	return resp.StatusCode, string(all), err
 }
 
-// Ready reports whether the node serves.
+// Ready reports whether /readyz succeeds.
 func (p Place) Ready(ctx context.Context) bool {
 	status, _, err := p.Get(ctx, "/readyz")
 	return err == nil && status == http.StatusOK

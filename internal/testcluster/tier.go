@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// tierPatience only ends a wait that hangs.
-const tierPatience = 2 * time.Minute
+// tierTimeout only ends a wait that hangs.
+const tierTimeout = 2 * time.Minute
 
 // TryTiering takes stopped nodes through the manual's procedures: it enables tiered storage and backup with a store in
 // dir, tiers a new topic, and disables both again. It leaves the nodes stopped and with their original settings. The
@@ -55,13 +55,13 @@ func (c Cluster) RunWith(ctx context.Context, settings []string, do func() error
 		defer func(original []string) { n.Settings = original }(n.Settings)
 		n.Settings = slices.Concat(n.Settings, settings)
 	}
-	err := c.Start(ctx, tierPatience)
+	err := c.Start(ctx, tierTimeout)
 	if err == nil {
 		err = do()
 	}
 	stopped := make(chan error)
 	for _, n := range c {
-		go func() { stopped <- n.Stop(tierPatience) }()
+		go func() { stopped <- n.Stop(tierTimeout) }()
 	}
 	for range c {
 		err = errors.Join(err, <-stopped)
@@ -71,7 +71,7 @@ func (c Cluster) RunWith(ctx context.Context, settings []string, do func() error
 
 // retry repeats a command of the first node's binary until it succeeds.
 func (c Cluster) retry(ctx context.Context, stdin string, args ...string) error {
-	for end := time.Now().Add(tierPatience); ; time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(tierTimeout); ; time.Sleep(100 * time.Millisecond) {
 		_, err := c.Command(ctx, stdin, args...)
 		exit, exited := errors.AsType[*exec.ExitError](err)
 		if usage := exited && exit.ExitCode() == 2; err == nil || usage || ctx.Err() != nil || time.Now().After(end) {
@@ -82,7 +82,7 @@ func (c Cluster) retry(ctx context.Context, stdin string, args ...string) error 
 
 // Command runs a command of the first node's binary against that node, and returns its standard output.
 func (c Cluster) Command(ctx context.Context, stdin string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, tierPatience)
+	ctx, cancel := context.WithTimeout(ctx, tierTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, c[0].Binary, slices.Concat(args, []string{"--bootstrap", c[0].Clients})...)
 	var stderr strings.Builder

@@ -1,6 +1,6 @@
-// Typecheck checks the types of packages and their tests for the system that GOOS and GOARCH name.
-// It finds what the compiler would refuse in a small part of its time, since it makes no code, and
-// reads no more of libraries than their declarations. scripts/cross runs it.
+// Typecheck type-checks packages and their tests for the platform that GOOS and GOARCH select. It finds the compiler's
+// type errors in a fraction of the time, because it generates no code and skips the function bodies of dependencies.
+// scripts/cross runs it.
 package main
 
 import (
@@ -20,9 +20,9 @@ import (
 	"strings"
 )
 
-// listed is what go list tells of a package.
+// listed is the output of go list for one package.
 type listed struct {
-	ImportPath, Dir string // of a package that is built for a test: "path [path.test]"
+	ImportPath, Dir string // A test variant has the import path "path [path.test]".
 	GoFiles         []string
 	ImportMap       map[string]string
 	DepOnly         bool
@@ -32,7 +32,7 @@ type checker struct {
 	positions *token.FileSet
 	files     map[string]*ast.File
 	packages  map[string]*types.Package
-	imports   map[string]string // of the package that is being checked
+	imports   map[string]string // the import map of the current package
 	errs      []error
 }
 
@@ -53,7 +53,7 @@ func check(dir string, patterns []string) error {
 	}
 	c := &checker{positions: token.NewFileSet(), files: map[string]*ast.File{},
 		packages: map[string]*types.Package{"unsafe": types.Unsafe}}
-	for d := json.NewDecoder(bytes.NewReader(out)); d.More(); { // each comes behind those that it imports
+	for d := json.NewDecoder(bytes.NewReader(out)); d.More(); { // go list prints each package after its dependencies.
 		var p listed
 		if err := d.Decode(&p); err != nil {
 			return err
@@ -86,7 +86,7 @@ func (c *checker) add(p *listed) {
 	c.packages[p.ImportPath], _ = config.Check(path, c.positions, files, nil)
 }
 
-// Import is types.Importer.
+// Import implements types.Importer.
 func (c *checker) Import(path string) (*types.Package, error) {
 	if p := c.packages[cmp.Or(c.imports[path], path)]; p != nil {
 		return p, nil

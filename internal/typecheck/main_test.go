@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// What only Linux has is found, in a function and in a test.
+// A Linux-only identifier is reported for other platforms, both in a function body and in a test.
 func TestFindsWhatAnotherSystemLacks(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{"go.mod": "module x\ngo 1.26\n", // any order
@@ -23,8 +23,8 @@ func TestFindsWhatAnotherSystemLacks(t *testing.T) {
 		t.Error(err)
 	}
 	t.Setenv("GOOS", "darwin")
-	if said := fmt.Sprint(check(dir, []string{"."})); !strings.Contains(said, "Fdatasync") ||
-		!strings.Contains(said, "EPOLLIN") {
-		t.Error(said)
+	if output := fmt.Sprint(check(dir, []string{"."})); !strings.Contains(output, "Fdatasync") ||
+		!strings.Contains(output, "EPOLLIN") {
+		t.Error(output)
 	}
 }

@@ -1,4 +1,5 @@
-// Package browser drives a headless Chromium through its debugging pipe: what a person sees and types, without a library for it.
+// Package browser drives a headless Chromium through its DevTools pipe, so that tests can use the console as a user
+// does. It needs no third-party library. Start reading at Open.
 package browser
 
 import (
@@ -17,10 +18,10 @@ import (
 	"time"
 )
 
-// Names are the programs that are looked for.
+// Names lists the browser executables that Find looks for.
 var Names = []string{"chromium", "chromium-browser", "google-chrome"}
 
-// Find returns the path of a browser; nothing: there is none.
+// Find returns the path of a browser, or "" if none is installed.
 func Find() string {
 	for _, name := range Names {
 		if path, err := exec.LookPath(name); err == nil {
@@ -30,7 +31,7 @@ func Find() string {
 	return ""
 }
 
-// Page is one tab, with a browser of its own.
+// Page is one tab in its own browser process.
 type Page struct {
 	cmd     *exec.Cmd
 	in      *os.File
@@ -38,20 +39,20 @@ type Page struct {
 	close   func() error
 
 	mu       sync.Mutex
-	calls    map[int]chan answer
+	calls    map[int]chan response
 	last     int
 	loads    int
-	changed  chan struct{} // closed and made anew at each event
-	Errors   []string      // of its console; read them after Close
-	Requests []string      // addresses that it asked for, likewise
+	changed  chan struct{} // closed and replaced on each event
+	Errors   []string      // errors from the JavaScript console; read them after Close
+	Requests []string      // the requested URLs; read them after Close
 }
 
-type answer struct {
+type response struct {
 	Result json.RawMessage
 	Error  *struct{ Message string }
 }
 
-// Open starts a browser with a profile of its own, which Close removes.
+// Open starts a browser with a temporary profile, which Close removes.
 func Open(ctx context.Context, program string) (*Page, error) {
 	dir, err := os.MkdirTemp("", "browser-")
 	if err != nil {
@@ -73,7 +74,8 @@ func Open(ctx context.Context, program string) (*Page, error) {
 	return p, nil
 }
 
-// remove deletes a profile. The processes of a browser that was killed end one by one, and until then they write.
+// remove deletes a profile directory. It retries, because the child processes of a killed browser keep writing until
+// they exit.
 func remove(dir string) error {
 	for tries := 0; ; tries++ {
 		err := os.RemoveAll(dir)
@@ -102,12 +104,12 @@ func start(ctx context.Context, program, dir string) (*Page, error) {
 	}
 	theirIn.Close()
 	theirOut.Close()
-	p := &Page{cmd: cmd, in: ourOut, calls: map[int]chan answer{}, changed: make(chan struct{})}
+	p := &Page{cmd: cmd, in: ourOut, calls: map[int]chan response{}, changed: make(chan struct{})}
 	go p.listen(ourIn)
 	return p, nil
 }
 
-// attach opens a tab, and asks to be told of what happens in it.
+// attach opens a tab and subscribes to its events.
 func (p *Page) attach(ctx context.Context) error {
 	var target struct{ TargetID string }
 	if err := p.call(ctx, "Target.createTarget", map[string]any{"url": "about:blank"}, &target); err != nil {
@@ -126,7 +128,7 @@ func (p *Page) attach(ctx context.Context) error {
 	return nil
 }
 
-// Close ends the browser; again, it does nothing.
+// Close stops the browser. It is idempotent.
 func (p *Page) Close() error { return p.close() }
 
 func (p *Page) listen(in *os.File) {
@@ -147,7 +149,7 @@ func (p *Page) listen(in *os.File) {
 					Exception struct{ Description string }
 				} `json:"exceptionDetails"`
 			}
-			answer
+			response
 		}
 		if json.Unmarshal(bytes.TrimSuffix(message, []byte{0}), &m) != nil {
 			continue
@@ -155,7 +157,7 @@ func (p *Page) listen(in *os.File) {
 		p.mu.Lock()
 		switch {
 		case m.ID > 0:
-			p.calls[m.ID] <- m.answer
+			p.calls[m.ID] <- m.response
 			delete(p.calls, m.ID)
 		case m.Method == "Page.loadEventFired":
 			p.loads++
@@ -173,7 +175,7 @@ func (p *Page) listen(in *os.File) {
 }
 
 func (p *Page) call(ctx context.Context, method string, params map[string]any, result any) error {
-	done := make(chan answer, 1)
+	done := make(chan response, 1)
 	p.mu.Lock()
 	p.last++
 	p.calls[p.last] = done
@@ -206,8 +208,8 @@ func (p *Page) call(ctx context.Context, method string, params map[string]any, r
 	}
 }
 
-// Loading does something that leads to another page, and waits until that is there.
-func (p *Page) Loading(ctx context.Context, do func() error) error {
+// Navigate runs an action that loads another page, and waits until that page has loaded.
+func (p *Page) Navigate(ctx context.Context, do func() error) error {
 	p.mu.Lock()
 	before := p.loads
 	p.mu.Unlock()
@@ -224,18 +226,18 @@ func (p *Page) Loading(ctx context.Context, do func() error) error {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return fmt.Errorf("no page came: %w", ctx.Err())
+			return fmt.Errorf("no page was loaded: %w", ctx.Err())
 		}
 	}
 }
 
-// Visit goes to an address.
+// Visit opens a URL.
 func (p *Page) Visit(ctx context.Context, url string) error {
-	return p.Loading(ctx, func() error { return p.call(ctx, "Page.navigate", map[string]any{"url": url}, nil) })
+	return p.Navigate(ctx, func() error { return p.call(ctx, "Page.navigate", map[string]any{"url": url}, nil) })
 }
 
-// Ask runs an expression in the page, and returns its value as JSON.
-func (p *Page) Ask(ctx context.Context, expression string) (string, error) {
+// Eval evaluates an expression in the page, and returns its value as JSON.
+func (p *Page) Eval(ctx context.Context, expression string) (string, error) {
 	var out struct {
 		Result           struct{ Value json.RawMessage }
 		ExceptionDetails *struct {
@@ -249,8 +251,8 @@ func (p *Page) Ask(ctx context.Context, expression string) (string, error) {
 	return string(out.Result.Value), err
 }
 
-// Look sets the size of the window and whether the system is dark.
-func (p *Page) Look(ctx context.Context, width, height int, dark bool) error {
+// Emulate sets the window size and the preferred color scheme.
+func (p *Page) Emulate(ctx context.Context, width, height int, dark bool) error {
 	scheme := "light"
 	if dark {
 		scheme = "dark"
@@ -260,15 +262,15 @@ func (p *Page) Look(ctx context.Context, width, height int, dark bool) error {
 		p.call(ctx, "Emulation.setEmulatedMedia", map[string]any{"features": []map[string]string{{"name": "prefers-color-scheme", "value": scheme}}}, nil))
 }
 
-// Scripts lets pages run scripts, or not.
-func (p *Page) Scripts(ctx context.Context, run bool) error {
+// EnableScripts enables or disables JavaScript.
+func (p *Page) EnableScripts(ctx context.Context, run bool) error {
 	return p.call(ctx, "Emulation.setScriptExecutionDisabled", map[string]any{"value": !run}, nil)
 }
 
-// codes are the numbers of keys that browsers act upon.
+// codes maps key names to virtual key codes.
 var codes = map[string]int{"Enter": 13, "Tab": 9, "ArrowDown": 40, "ArrowUp": 38, "Escape": 27, " ": 32}
 
-// Press presses one key: a character, or its name.
+// Press presses one key, given as a character or a key name.
 func (p *Page) Press(ctx context.Context, key string) error {
 	down := map[string]any{"type": "keyDown", "key": key, "windowsVirtualKeyCode": codes[key]}
 	if len(key) == 1 {
@@ -281,13 +283,14 @@ func (p *Page) Press(ctx context.Context, key string) error {
 		p.call(ctx, "Input.dispatchKeyEvent", map[string]any{"type": "keyUp", "key": key, "windowsVirtualKeyCode": codes[key]}, nil))
 }
 
-// Type writes text where the cursor is.
+// Type inserts text at the cursor.
 func (p *Page) Type(ctx context.Context, text string) error {
 	return p.call(ctx, "Input.insertText", map[string]any{"text": text}, nil)
 }
 
-// Wide is a script that names what is wider than the window, or than the part of the page that it lies in: nobody sees that it goes on.
-const Wide = `(() => {
+// FindOverflow is a script that lists the elements that are wider than the window or their container, and therefore cut
+// off.
+const FindOverflow = `(() => {
   const out = [];
   if (document.documentElement.scrollWidth > innerWidth) out.push("the page is " + document.documentElement.scrollWidth + " wide");
   for (const part of document.querySelectorAll(".wide")) {
@@ -296,8 +299,8 @@ const Wide = `(() => {
   return out.join("; ");
 })()`
 
-// Picture saves what is seen.
-func (p *Page) Picture(ctx context.Context, path string) error {
+// Screenshot saves the visible part of the page as a PNG file.
+func (p *Page) Screenshot(ctx context.Context, path string) error {
 	var out struct{ Data string }
 	if err := p.call(ctx, "Page.captureScreenshot", map[string]any{"format": "png"}, &out); err != nil {
 		return err
@@ -309,17 +312,17 @@ func (p *Page) Picture(ctx context.Context, path string) error {
 	return os.WriteFile(path, png, 0o644)
 }
 
-// Until asks until an expression is true.
+// Until polls until an expression is true.
 func (p *Page) Until(ctx context.Context, expression string) error {
 	for {
-		said, err := p.Ask(ctx, expression)
-		if err == nil && said == "true" {
+		result, err := p.Eval(ctx, expression)
+		if err == nil && result == "true" {
 			return nil
 		}
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-ctx.Done():
-			return fmt.Errorf("%s is not so: %w", strings.TrimSpace(expression), ctx.Err())
+			return fmt.Errorf("%s did not become true: %w", strings.TrimSpace(expression), ctx.Err())
 		}
 	}
 }

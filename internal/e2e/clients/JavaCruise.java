@@ -13,13 +13,13 @@ import org.apache.kafka.common.errors.PreferredLeaderNotAvailableException;
 import org.apache.kafka.common.errors.RetriableException;
 
 /**
- * Sends the requests of Cruise Control's executor, and Strimzi's before and after a scale-down, for cmd/moves.
- * The proposals are made here in the plainest way: what counts is how they are carried out.
+ * Sends the requests that Cruise Control's executor sends, and those that Strimzi sends before and after a scale-down.
+ * cmd/moves runs it. The proposals are trivial, because only their execution is tested.
  *
  * BOOTSTRAP remove_broker ID THROTTLE | rebalance BROKERS THROTTLE | in_use ID | unregister ID
  */
 public class JavaCruise {
-    /** How many partitions move at a time. */
+    /** The number of concurrent partition reassignments. */
     private static final int CONCURRENT = 5;
     private static final String[] RATES = {"leader.replication.throttled.rate", "follower.replication.throttled.rate"};
     private static final String[] LISTS =
@@ -54,7 +54,7 @@ public class JavaCruise {
     private static Map<TopicPartition, List<Integer>> without(int broker) throws Exception {
         Map<TopicPartition, List<Integer>> out = new LinkedHashMap<>();
         List<Integer> brokers = ids(admin.describeCluster().nodes().get());
-        admin.describeLogDirs(brokers).allDescriptions().get(); // its model of the disks
+        admin.describeLogDirs(brokers).allDescriptions().get(); // Cruise Control builds its disk model from this.
         partitions().forEach((tp, p) -> {
             List<Integer> replicas = ids(p.replicas());
             if (replicas.contains(broker)) {
@@ -78,7 +78,7 @@ public class JavaCruise {
         return out;
     }
 
-    /** Replicas first, some at a time and under a throttle; then leaders. */
+    /** Moves the replicas in throttled batches, and then the leaders. */
     private static void execute(Map<TopicPartition, List<Integer>> proposals, String rate) throws Exception {
         if (!admin.listPartitionReassignments().reassignments().get().isEmpty()) {
             throw new IllegalStateException("somebody else moves partitions");
@@ -110,7 +110,7 @@ public class JavaCruise {
         System.out.println("moved " + all.size() + " partitions, asking " + sent + " times; leaders " + leaders);
     }
 
-    /** Asks again for whatever is neither listed nor shown as done. */
+    /** Resubmits each reassignment that is neither in progress nor complete. */
     private static int move(Map<TopicPartition, List<Integer>> some) throws Exception {
         int[] sent = {0};
         until(() -> {
@@ -129,7 +129,7 @@ public class JavaCruise {
         return sent[0];
     }
 
-    /** Both lists name the old replicas and the new ones, and all their brokers get both rates. */
+    /** Sets both replica lists to the old and the new replicas, and both rates on all their brokers. */
     private static Map<ConfigResource, Map<String, String>> throttles(
             Map<TopicPartition, List<Integer>> some, String rate) throws Exception {
         Map<ConfigResource, Map<String, String>> out = new HashMap<>();
@@ -149,7 +149,7 @@ public class JavaCruise {
         return out;
     }
 
-    /** Looks what is set, changes what differs, and waits until it is told so. */
+    /** Changes the configs that differ, and waits until the broker reports the new values. */
     private static void configure(Map<ConfigResource, Map<String, String>> throttles, boolean set) throws Exception {
         for (var each : throttles.entrySet()) {
             until(() -> {

@@ -1,7 +1,7 @@
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Prints Apache Kafka's error codes: number, name, and whether its clients may try again. */
+/** Prints Apache Kafka's error codes with their number, their name, and whether they are retriable. */
 public class JavaErrors {
     public static void main(String[] args) {
         for (Errors e : Errors.values()) {

@@ -15,7 +15,10 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 import org.apache.kafka.common.utils.internals.CloseableIterator;
 
-/** What Apache Kafka makes of record batches: each line has the sizes and CRC-32s of their values, or "refused". The tests of internal/e2e say what to demand. */
+/**
+ * Prints how Apache Kafka reads record batches. Each line has the sizes and CRC-32s of a batch's values, or "refused".
+ * The tests in internal/e2e check the output.
+ */
 public class JavaFrames {
     public static void main(String[] args) throws Exception {
         if (args[0].equals("judge")) {
@@ -25,7 +28,7 @@ public class JavaFrames {
         }
     }
 
-    /** Looks at batches from stdin, each behind its length, as a broker does before it appends them. */
+    /** Validates length-prefixed batches from stdin, as a broker does before it appends them. */
     static void judge() throws Exception {
         DataInputStream in = new DataInputStream(System.in);
         BufferSupplier buffers = BufferSupplier.create();

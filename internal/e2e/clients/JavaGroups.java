@@ -10,7 +10,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Apache Kafka's consumer with its defaults in a group, by assignment and by subscription: lines "name<TAB>result". */
+/**
+ * Runs Apache Kafka's consumer with its defaults in a group, with manual assignment and with a subscription. Prints
+ * lines of the form "name<TAB>result".
+ */
 public class JavaGroups {
     static final TopicPartition FIRST = new TopicPartition("t", 0);
 
@@ -35,7 +38,10 @@ public class JavaGroups {
         void on(KafkaConsumer<byte[], byte[]> consumer);
     }
 
-    /** Writes two records, one after the other was read and a commit was due, and returns the offsets that were read. Its end commits the second. */
+    /**
+     * Produces two records, the second after the first was consumed and an auto-commit was due. Returns the consumed
+     * offsets. Closing the consumer commits the second.
+     */
     static Object read(Properties p, Callable<Object> write, Begin begin) throws Exception {
         write.call();
         List<Long> read = new ArrayList<>();

@@ -8,7 +8,7 @@ import org.apache.kafka.clients.admin.CreateTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
 
-/** Makes a hundred topics at once, above a quota: --bootstrap-server ADDRESS --command-config FILE. */
+/** Creates 100 topics at once, which exceeds a quota. Arguments: --bootstrap-server ADDRESS --command-config FILE. */
 public class JavaManyTopics {
     public static void main(String[] args) throws Exception {
         Properties settings = new Properties();
@@ -27,7 +27,7 @@ public class JavaManyTopics {
                     refused.add(topic);
                 }
             }
-            admin.createTopics(refused).all().get(); // by default it tries again
+            admin.createTopics(refused).all().get(); // By default, the client retries.
             System.out.printf("of 100 topics %d hear THROTTLING_QUOTA_EXCEEDED; all are made after %.1f s%n",
                     refused.size(), (System.nanoTime() - began) / 1e9);
             if (refused.isEmpty()) System.exit(1);

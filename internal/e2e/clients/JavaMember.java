@@ -17,7 +17,10 @@ import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
-/** A member of a group for members_test.go, which says what it prints: BROKERS TOPIC GROUP [assignor=cooperative] [instance=ID] [protocol=consumer] [pattern=RE2]. */
+/**
+ * A group member for members_test.go, which describes its output. Arguments: BROKERS TOPIC GROUP [assignor=cooperative]
+ * [instance=ID] [protocol=consumer] [pattern=RE2].
+ */
 public class JavaMember {
     public static void main(String[] args) {
         Properties p = new Properties();
@@ -65,7 +68,7 @@ public class JavaMember {
                 try {
                     process(consumer);
                 } catch (UnknownMemberIdException e) {
-                    // poll throws it if the session ends while offsets are fetched, with Apache Kafka too.
+                    // poll throws this if the session expires during an offset fetch, also with Apache Kafka.
                     say("error: " + e.getClass().getSimpleName());
                 }
             }
@@ -85,7 +88,8 @@ public class JavaMember {
         try {
             consumer.commitSync(done);
             done.forEach((tp, at) -> say("committed " + tp.partition() + " " + at.offset()));
-        } catch (CommitFailedException | RebalanceInProgressException | UnknownMemberIdException e) { // the last one is how the consumer protocol says that its session was over
+        } catch (CommitFailedException | RebalanceInProgressException | UnknownMemberIdException e) {
+            // The consumer protocol reports an expired session as UnknownMemberIdException.
             say("error: " + e.getClass().getSimpleName());
         }
     }

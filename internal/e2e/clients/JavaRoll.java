@@ -21,13 +21,15 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Clients of Apache Kafka with their defaults, for cmd/beside, which exchanges all nodes under them: two members of a group by each protocol, a transactional producer
- * with a group that reads what it commits, and Kafka Streams. It ends if one of them fails. At the end of its input the producer ends; the others go on.
+ * Runs Apache Kafka's clients with their defaults while cmd/beside replaces all nodes: two group members for each group
+ * protocol, a transactional producer with a group that consumes its output, and Kafka Streams. The program exits if one
+ * of them fails. When standard input ends, the producer stops and the others continue.
  *
  * <p>Arguments: a client.properties, a directory for the state of Kafka Streams, the topic that groups read.
  *
- * <p>It prints "read GROUP PARTITION OFFSET VALUE", "committed GROUP PARTITION OFFSET", "refused GROUP ERROR" of a commit, "wrote N" of a transaction, "again N ERROR" of
- * one that was aborted for an error, and "ended N" with the number of all transactions.
+ * <p>It prints "read GROUP PARTITION OFFSET VALUE", "committed GROUP PARTITION OFFSET", "refused GROUP ERROR" for a
+ * rejected commit, "wrote N" for a transaction, "again N ERROR" for a transaction that an error aborted, and "ended N"
+ * with the total number of transactions.
  */
 public class JavaRoll {
     static final int PARTITIONS = 3; // of topic "transactions"
@@ -92,14 +94,15 @@ public class JavaRoll {
                 try {
                     consumer.commitSync(done);
                     done.forEach((tp, at) -> say("committed " + group + " " + tp.partition() + " " + at.offset() + "\n"));
-                } catch (CommitFailedException | RebalanceInProgressException | UnknownMemberIdException e) { // the group goes on without this member, which joins it anew
+                } catch (CommitFailedException | RebalanceInProgressException | UnknownMemberIdException e) {
+                    // The group has dropped this member, which rejoins.
                     say("refused " + group + " " + e.getClass().getSimpleName() + "\n");
                 }
             }
         }
     }
 
-    /** Writes a number to each partition in one transaction after the other; each fourth is aborted. */
+    /** Runs transactions that each write a number to every partition, and aborts every fourth. */
     static void produce(Properties common) {
         Properties p = new Properties();
         p.putAll(common);
@@ -115,7 +118,7 @@ public class JavaRoll {
                         producer.send(new ProducerRecord<>("transactions", i, null, abort ? "aborted" : "" + n));
                     }
                     if (abort) {
-                        producer.flush(); // else the records are not sent
+                        producer.flush(); // Otherwise the records are not sent.
                         producer.abortTransaction();
                         continue;
                     }
@@ -132,7 +135,7 @@ public class JavaRoll {
         }
     }
 
-    /** A commit whose time runs out is to be asked for again: it may have been made. */
+    /** Retries a commit that times out, because it may have succeeded. */
     static void commit(KafkaProducer<String, String> producer) {
         while (true) {
             try {

@@ -14,7 +14,8 @@ import org.apache.kafka.streams.state.KeyValueStore;
 import org.apache.kafka.streams.state.QueryableStoreTypes;
 
 /**
- * Counts the records of a topic by key in a table of Kafka Streams, which has its changelog on the broker. It ends when so many records are counted and prints the counts.
+ * Counts a topic's records by key in a Kafka Streams table, whose changelog is on the broker. Prints the counts and
+ * exits after the given number of records.
  *
  * <p>Arguments: bootstrap server, directory of the local state, topic, number of records.
  */
@@ -29,7 +30,8 @@ public class JavaTable {
         p.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.String().getClass());
         p.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.String().getClass());
         p.put(StreamsConfig.consumerPrefix("auto.offset.reset"), "earliest");
-        p.put(StreamsConfig.consumerPrefix("session.timeout.ms"), 6000); // it does not leave its group: who comes next waits for this
+        // Streams does not leave its group, so the next instance waits this long.
+        p.put(StreamsConfig.consumerPrefix("session.timeout.ms"), 6000);
         p.put(StreamsConfig.consumerPrefix("heartbeat.interval.ms"), 1000);
         p.put(StreamsConfig.topicPrefix("internal.segment.bytes"), "4000");
         p.put(StreamsConfig.topicPrefix("min.cleanable.dirty.ratio"), "0.01");
@@ -52,7 +54,7 @@ public class JavaTable {
                         sum += next.value;
                     }
                 } catch (InvalidStateStoreException e) {
-                    sum = 0; // it is being restored
+                    sum = 0; // The store is being restored.
                 }
             }
             counts.forEach((key, count) -> System.out.println(key + "=" + count));

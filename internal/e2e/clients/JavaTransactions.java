@@ -15,7 +15,10 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Apache Kafka's transactional producer with its defaults, alone and with a consumer's offsets: lines "name<TAB>result". Topics "in" and "out" have one partition. */
+/**
+ * Runs Apache Kafka's transactional producer with its defaults, alone and with a consumer's offsets. Prints lines of
+ * the form "name<TAB>result". The topics "in" and "out" have one partition.
+ */
 public class JavaTransactions {
     static final Properties COMMON = new Properties();
 
@@ -31,7 +34,7 @@ public class JavaTransactions {
                 if (i % 2 == 0) {
                     first.commitTransaction();
                 } else {
-                    first.flush(); // else the records are not sent
+                    first.flush(); // Otherwise the records are not sent.
                     first.abortTransaction();
                 }
             }
@@ -98,7 +101,10 @@ public class JavaTransactions {
         return values;
     }
 
-    /** Has a member of a group read that many records, write each to another topic, and end the transaction that they share with the offsets. */
+    /**
+     * Consumes the given number of records as a group member, copies them to another topic, and ends the transaction
+     * that holds the copies and the offsets.
+     */
     static void passOn(String group, int count, boolean commit) throws Exception {
         try (KafkaProducer<String, String> producer = producer(group); KafkaConsumer<String, String> c = consumer(group)) {
             c.subscribe(List.of("in"));

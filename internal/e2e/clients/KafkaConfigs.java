@@ -14,14 +14,15 @@ import org.apache.kafka.server.config.AbstractKafkaConfig;
 import org.apache.kafka.storage.internals.log.LogConfig;
 
 /**
- * Says what Apache Kafka's own classes know of configurations, for scripts/kafka-keys. With "keys": a broker's keys, each with type, bounds and default. With "values": of a
- * broker's and a topic's keys, which values are taken and which refused: the default as people may write it, the bounds and what lies beyond them.
+ * Prints what Apache Kafka's own classes define about configuration, for scripts/kafka-keys. With "keys", it prints
+ * each broker property with its type, bounds and default. With "values", it prints which values Kafka accepts and
+ * rejects for each broker and topic property. It tries spellings of the default, the bounds, and values beyond them.
  */
 public class KafkaConfigs {
     private static final Pattern RANGE = Pattern.compile("\\[(-?\\d+)?,?\\.\\.\\.,?(-?\\d+)?\\]");
     private static final Pattern NAMES = Pattern.compile("\\[([A-Za-z_.]+(, [A-Za-z_.]+)*)\\]");
 
-    /** Values of keys that have a form of their own. */
+    /** Test values for the properties that have their own syntax. */
     private static final Map<String, List<String>> FORMS = Map.of(
         "advertised.listeners", List.of("PLAINTEXT://h:9092", "plaintext://h:9092", "PLAINTEXT://:9092", "PLAINTEXT://0.0.0.0:9092", "PLAINTEXT://h:9092,CONTROLLER://h:9093",
             "PLAINTEXT://h", "PLAINTEXT://h:65536", "OTHER://h:9092", " PLAINTEXT://h:9092 "),
@@ -45,7 +46,7 @@ public class KafkaConfigs {
             Properties p = base();
             p.setProperty(k.name, value);
             KafkaConfig config = new KafkaConfig(p, false);
-            new LogConfig(config.extractLogConfigMap()); // what the log manager begins with
+            new LogConfig(config.extractLogConfigMap()); // The log manager does this at startup.
             return config.values().get(k.name);
         }));
         new TreeMap<>(LogConfig.configKeys()).values().forEach(k -> judge("topic", k, value -> {
@@ -54,7 +55,7 @@ public class KafkaConfigs {
         }));
     }
 
-    /** A node that is its cluster's only one. */
+    /** The configuration of a single-node cluster. */
     private static Properties base() {
         Properties p = new Properties();
         p.setProperty("process.roles", "broker,controller");
@@ -69,7 +70,7 @@ public class KafkaConfigs {
         Object read(String value);
     }
 
-    /** Prints the values that a key takes, with what was read where that is written otherwise, and those that it refuses. */
+    /** Prints the values that a property accepts, with the parsed form if it differs, and those that it rejects. */
     private static void judge(String of, ConfigDef.ConfigKey key, Reader reader) {
         StringBuilder taken = new StringBuilder();
         StringBuilder refused = new StringBuilder();
@@ -141,7 +142,7 @@ public class KafkaConfigs {
         return names.matches() ? List.of(names.group(1).split(", ")) : List.of();
     }
 
-    /** The bounds of a key behind its type: INT:1.. or STRING:a|b. */
+    /** Formats a property's type and bounds, such as INT:1.. or STRING:a|b. */
     private static String bounds(ConfigDef.ConfigKey key) {
         Matcher range = RANGE.matcher(String.valueOf(key.validator));
         if (range.matches()) {

@@ -1,4 +1,4 @@
-"""Ends transactions of aiokafka's producer, the second of each two with an abort: BROKER, how many, and how many records each has."""
+"""Runs transactions with aiokafka and aborts every second one. Arguments: BROKER TRANSACTIONS RECORDS_EACH."""
 import asyncio
 import sys
 

@@ -1,4 +1,4 @@
-// A member of a group for members_test.go, which says what it prints: BROKERS TOPIC GROUP.
+// A group member for members_test.go, which describes its output. Arguments: BROKERS TOPIC GROUP.
 'use strict'
 const { Kafka, logLevel } = require('kafkajs')
 
@@ -8,7 +8,7 @@ const say = (...words) => console.log(...words)
 async function main() {
   const kafka = new Kafka({ brokers: brokers.split(','), logLevel: logLevel.ERROR })
   const consumer = kafka.consumer({ groupId, sessionTimeout: 3000, rebalanceTimeout: 3000, heartbeatInterval: 300, maxWaitTimeInMs: 100 })
-  // kafkajs ends a consumer whose own commit is refused. An application begins a new one.
+  // kafkajs stops a consumer whose commit is rejected, so an application must start a new one.
   consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || main().catch(fail))
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })

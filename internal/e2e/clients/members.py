@@ -1,4 +1,7 @@
-"""Members of a group for members_test.go, which says what they print: kafka-python|aiokafka|confluent-kafka BROKERS TOPIC GROUP [protocol=consumer] [pattern=RE2]."""
+"""Group members for members_test.go, which describes their output.
+
+Arguments: kafka-python|aiokafka|confluent-kafka BROKERS TOPIC GROUP [protocol=consumer] [pattern=RE2].
+"""
 import asyncio
 import sys
 
@@ -12,7 +15,7 @@ def say(*words):
 
 
 def processed(polled):
-    """Prints what was read, and returns what is to be committed."""
+    """Prints the consumed records, and returns the offsets to commit."""
     done = {}
     for tp, records in polled.items():
         for r in records:

@@ -1,7 +1,7 @@
 // Writes a record with kafkajs over TLS and reads it back, for the tests of internal/e2e.
 //
-// node secured.js BROKER CA MECHANISM USER PASSWORD TOPIC     logs in
-// node secured.js BROKER CA CERTIFICATE KEY TOPIC             shows a certificate
+// node secured.js BROKER CA MECHANISM USER PASSWORD TOPIC     authenticates with SASL
+// node secured.js BROKER CA CERTIFICATE KEY TOPIC             authenticates with a certificate
 const fs = require('fs')
 const { Kafka, logLevel } = require('kafkajs')
 

@@ -1,7 +1,7 @@
 """Writes a record with kafka-python over TLS and reads it back, for the tests of internal/e2e.
 
-python secured.py BROKER CA MECHANISM USER PASSWORD TOPIC     logs in
-python secured.py BROKER CA CERTIFICATE KEY TOPIC             shows a certificate
+python secured.py BROKER CA MECHANISM USER PASSWORD TOPIC     authenticates with SASL
+python secured.py BROKER CA CERTIFICATE KEY TOPIC             authenticates with a certificate
 """
 import sys
 

@@ -15,26 +15,28 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Chain is a group whose members read the recorder's topic and write one record for each that they read, in transactions that hold the group's offsets, too. Whatever happens to brokers and members, each
-// input leads to one output.
+// Chain is a consume-transform-produce workload. The members of a group consume the recorder's topic and produce one
+// record per input record, in transactions that also commit the group's offsets. Whatever faults hit brokers and
+// members, each input must lead to exactly one output.
 type Chain struct {
 	From, To string
-	passed   int          // records of the output
-	lives    atomic.Int64 // of members: who is told that it cannot go on begins anew
+	copied   int          // the number of output records
+	starts   atomic.Int64 // the number of member starts; a member restarts after a fatal error
 }
 
-// NewChain follows a topic.
+// NewChain returns a Chain that consumes the given topic.
 func NewChain(from string) *Chain { return &Chain{From: from, To: from + "-passed"} }
 
 func (c *Chain) group() string { return c.To }
 
-// Counts are the records that were passed on, and how many members there were, one after the other.
-func (c *Chain) Counts() (passed int, lives int64) { return c.passed, c.lives.Load() }
+// Counts returns the number of copied records and the number of member starts.
+func (c *Chain) Counts() (copied int, starts int64) { return c.copied, c.starts.Load() }
 
-// lastKey ends each partition of the output.
+// lastKey is the key of the record that marks the end of each output partition.
 const lastKey = "end"
 
-// Finish has a last member pass on what the others have left, and compares the output with the input. The nodes are at rest then.
+// Finish runs a final member that copies the remaining records, and compares the output with the input. Call it after
+// the faults have stopped.
 func (c *Chain) Finish(ctx context.Context, bootstrap string, r *Recorder) error {
 	ctx, cancel := context.WithTimeout(ctx, r.Drain)
 	defer cancel()
@@ -51,28 +53,28 @@ func (c *Chain) Finish(ctx context.Context, bootstrap string, r *Recorder) error
 	}
 	ends := map[int32]int64{}
 	listed.Each(func(o kadm.ListedOffset) { ends[o.Partition] = o.Offset })
-	passing, stop := context.WithCancel(ctx)
-	told := make(chan error, 1)
+	copying, stop := context.WithCancel(ctx)
+	done := make(chan error, 1)
 	go func() {
-		told <- c.again(passing, func(ctx context.Context) error { return c.ours(ctx, bootstrap, "last") })
+		done <- c.supervise(copying, func(ctx context.Context) error { return c.runClientlib(ctx, bootstrap, "last") })
 	}()
 	err = awaitCommitted(ctx, admin, c.group(), c.From, ends)
 	stop()
-	if err = errors.Join(<-told, err); err != nil {
+	if err = errors.Join(<-done, err); err != nil {
 		return err
 	}
-	for p := range ends { // any order: each by itself
+	for p := range ends { // any order: independent
 		if err := k.ProduceSync(ctx, &kgo.Record{Topic: c.To, Partition: p, Key: []byte(lastKey)}).FirstErr(); err != nil {
-			return fmt.Errorf("the end of the chain's output: %w", err)
+			return fmt.Errorf("marking the end of the chain's output: %w", err)
 		}
 	}
 	return c.compare(ctx, k, ends)
 }
 
-// compare reads the output up to its end.
+// compare reads the output to its end, and checks that each input offset occurs once.
 func (c *Chain) compare(ctx context.Context, k *kgo.Client, ends map[int32]int64) error {
 	times := map[int32][]int{}
-	for p, end := range ends { // any order: each by itself
+	for p, end := range ends { // any order: independent
 		times[p] = make([]int, end)
 	}
 	for open := len(ends); open > 0; {
@@ -85,18 +87,18 @@ func (c *Chain) compare(ctx context.Context, k *kgo.Client, ends map[int32]int64
 				open--
 			} else if at, err := strconv.Atoi(string(o.Key)); err == nil && at < len(times[o.Partition]) {
 				times[o.Partition][at]++
-				c.passed++
+				c.copied++
 			}
 		})
 	}
-	var wrong []error
-	for p, list := range times { // any order: a text
+	var errs []error
+	for p, list := range times { // any order: the errors are sorted
 		for at, n := range list {
-			if n != 1 && len(wrong) < 10 {
-				wrong = append(wrong, fmt.Errorf("offset %d of %s-%d was passed on %d times", at, c.From, p, n))
+			if n != 1 && len(errs) < 10 {
+				errs = append(errs, fmt.Errorf("offset %d of %s-%d was copied %d times", at, c.From, p, n))
 			}
 		}
 	}
-	slices.SortFunc(wrong, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
-	return errors.Join(wrong...)
+	slices.SortFunc(errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
+	return errors.Join(errs...)
 }

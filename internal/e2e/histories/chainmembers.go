@@ -18,32 +18,35 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// transactionTimeout is that of a member's transactions: who is gone holds the others up for so long.
+// transactionTimeout is the members' transaction timeout. A dead member blocks the others for that long.
 const transactionTimeout = 10 * time.Second
 
-// Members are clients of three makes. One of them is ended and begins anew all the while, under the same transactional id.
+// Members returns members that use three client libraries. One of them is stopped and restarted continually with the
+// same transactional ID.
 func (c *Chain) Members() []Client {
-	member := func(live func(ctx context.Context, bootstrap string, r *Recorder) error) Client {
+	member := func(run func(ctx context.Context, bootstrap string, r *Recorder) error) Client {
 		return func(ctx context.Context, bootstrap string, r *Recorder) error {
-			return c.again(ctx, func(ctx context.Context) error { return live(ctx, bootstrap, r) })
+			return c.supervise(ctx, func(ctx context.Context) error { return run(ctx, bootstrap, r) })
 		}
 	}
 	return []Client{
-		member(func(ctx context.Context, bootstrap string, _ *Recorder) error { return c.ours(ctx, bootstrap, "ours") }),
 		member(func(ctx context.Context, bootstrap string, _ *Recorder) error {
-			stays, cancel := context.WithTimeout(ctx, time.Duration(2+rand.IntN(10))*time.Second)
+			return c.runClientlib(ctx, bootstrap, "ours")
+		}),
+		member(func(ctx context.Context, bootstrap string, _ *Recorder) error {
+			lifetime, cancel := context.WithTimeout(ctx, time.Duration(2+rand.IntN(10))*time.Second)
 			defer cancel()
-			return c.ours(stays, bootstrap, "restless")
+			return c.runClientlib(lifetime, bootstrap, "restless")
 		}),
 		member(c.franz), member(c.librdkafka),
 	}
 }
 
-// again lets a member live until ctx ends. One that cannot go on is made anew, as a program is that its supervisor starts again.
-func (c *Chain) again(ctx context.Context, live func(context.Context) error) error {
+// supervise runs a member until ctx is done, and restarts it after a failure, as a process supervisor would.
+func (c *Chain) supervise(ctx context.Context, run func(context.Context) error) error {
 	for ctx.Err() == nil {
-		c.lives.Add(1)
-		if live(ctx) != nil {
+		c.starts.Add(1)
+		if run(ctx) != nil {
 			select {
 			case <-time.After(200 * time.Millisecond):
 			case <-ctx.Done():
@@ -53,7 +56,7 @@ func (c *Chain) again(ctx context.Context, live func(context.Context) error) err
 	return nil
 }
 
-func (c *Chain) ours(ctx context.Context, bootstrap, name string) error {
+func (c *Chain) runClientlib(ctx context.Context, bootstrap, name string) error {
 	k, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap})
 	if err != nil {
 		return err
@@ -79,7 +82,7 @@ func (c *Chain) ours(ctx context.Context, bootstrap, name string) error {
 	})
 	leave, cancel := context.WithTimeout(context.Background(), closeTime)
 	defer cancel()
-	_ = g.Close(leave) // a coordinator that cannot be reached lets the session end
+	_ = g.Close(leave) // If the coordinator is unreachable, the session expires instead.
 	return err
 }
 
@@ -110,7 +113,8 @@ func (c *Chain) franz(ctx context.Context, bootstrap string, r *Recorder) error 
 	return nil
 }
 
-// librdkafka passes records on as its own examples do: who loses partitions forgets what it has read and not passed on, and who hears an error begins anew.
+// librdkafka copies records as librdkafka's examples do. A member that loses partitions discards the records that it
+// has not copied yet, and a member that gets an error restarts.
 func (c *Chain) librdkafka(ctx context.Context, bootstrap string, r *Recorder) error {
 	p, err := kafka.NewProducer(&kafka.ConfigMap{"bootstrap.servers": bootstrap, "transactional.id": c.To + "-librdkafka", "transaction.timeout.ms": int(transactionTimeout.Milliseconds()),
 		"linger.ms": 0, "reconnect.backoff.max.ms": 200, "log_level": 0})
@@ -119,7 +123,7 @@ func (c *Chain) librdkafka(ctx context.Context, bootstrap string, r *Recorder) e
 	}
 	defer r.closed(18, p.Close)
 	go func() {
-		for range p.Events() { // a failed record fails the transaction
+		for range p.Events() { // Delivery reports can be discarded, because a failed record fails the transaction.
 		}
 	}()
 	k, err := kafka.NewConsumer(&kafka.ConfigMap{"bootstrap.servers": bootstrap, "group.id": c.group(), "auto.offset.reset": "earliest", "enable.auto.commit": false, "isolation.level": "read_committed",
@@ -136,7 +140,7 @@ func (c *Chain) librdkafka(ctx context.Context, bootstrap string, r *Recorder) e
 		if _, lost := e.(kafka.RevokedPartitions); lost {
 			read = nil
 		}
-		return nil // it assigns and revokes by itself then
+		return nil // librdkafka then assigns and revokes the partitions itself.
 	})
 	for err == nil && ctx.Err() == nil {
 		m, ok := k.Poll(20).(*kafka.Message)
@@ -146,17 +150,20 @@ func (c *Chain) librdkafka(ctx context.Context, bootstrap string, r *Recorder) e
 			}
 		}
 		if len(read) > 0 {
-			err = c.passOnInTime(ctx, p, k, read)
+			err = c.copyWithTimeout(ctx, p, k, read)
 			read = nil
 		}
 	}
 	return err
 }
 
-// passOnInTime gives a client up that hangs: when the group's coordinator is killed just before it is sent the offsets, librdkafka waits for it for good.
-func (c *Chain) passOnInTime(ctx context.Context, p *kafka.Producer, k *kafka.Consumer, read []*kafka.Message) error {
+// copyWithTimeout abandons a client that hangs. If the group coordinator is killed just before the offsets are sent to
+// it, librdkafka waits forever.
+func (c *Chain) copyWithTimeout(
+	ctx context.Context, p *kafka.Producer, k *kafka.Consumer, read []*kafka.Message,
+) error {
 	ended := make(chan error, 1)
-	go func() { ended <- c.passOn(ctx, p, k, read) }()
+	go func() { ended <- c.copyBatch(ctx, p, k, read) }()
 	select {
 	case err := <-ended:
 		return err
@@ -165,7 +172,7 @@ func (c *Chain) passOnInTime(ctx context.Context, p *kafka.Producer, k *kafka.Co
 	}
 }
 
-func (c *Chain) passOn(ctx context.Context, p *kafka.Producer, k *kafka.Consumer, read []*kafka.Message) error {
+func (c *Chain) copyBatch(ctx context.Context, p *kafka.Producer, k *kafka.Consumer, read []*kafka.Message) error {
 	if err := p.BeginTransaction(); err != nil {
 		return err
 	}
@@ -178,7 +185,7 @@ func (c *Chain) passOn(ctx context.Context, p *kafka.Producer, k *kafka.Consumer
 		}
 	}
 	var offsets []kafka.TopicPartition
-	for partition, offset := range next { // any order: one request
+	for partition, offset := range next { // any order: all go into one request
 		offsets = append(offsets, kafka.TopicPartition{Topic: &c.From, Partition: partition, Offset: offset})
 	}
 	group, err := k.GetConsumerGroupMetadata()

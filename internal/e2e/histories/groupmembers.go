@@ -18,24 +18,25 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// memberSession is the session of each member: the shortest that a broker takes by default.
+// memberSession is the members' session timeout, which is the shortest that a broker accepts by default.
 const memberSession = 6 * time.Second
 
-// Members are clients of three makes that read the recorder's topic as members of the group. One of them leaves and comes back all the while.
-func (g *GroupJudge) Members() []Client {
+// Members returns group members that consume the recorder's topic with three client libraries. One of them leaves and
+// rejoins continually.
+func (g *GroupChecker) Members() []Client {
 	return []Client{
 		func(ctx context.Context, bootstrap string, r *Recorder) error {
-			return g.ours(ctx, bootstrap, r.Topic, "our member")
+			return g.runClientlib(ctx, bootstrap, r.Topic, "our member")
 		},
-		g.restless, g.franz, g.librdkafka,
+		g.churn, g.franz, g.librdkafka,
 	}
 }
 
-// restless comes and goes.
-func (g *GroupJudge) restless(ctx context.Context, bootstrap string, r *Recorder) error {
+// churn repeatedly joins the group and leaves it after a random time.
+func (g *GroupChecker) churn(ctx context.Context, bootstrap string, r *Recorder) error {
 	for ctx.Err() == nil {
-		stays, cancel := context.WithTimeout(ctx, time.Duration(1+rand.IntN(8))*time.Second)
-		err := g.ours(stays, bootstrap, r.Topic, "our restless member")
+		lifetime, cancel := context.WithTimeout(ctx, time.Duration(1+rand.IntN(8))*time.Second)
+		err := g.runClientlib(lifetime, bootstrap, r.Topic, "our restless member")
 		cancel()
 		if err != nil {
 			return err
@@ -44,19 +45,19 @@ func (g *GroupJudge) restless(ctx context.Context, bootstrap string, r *Recorder
 	return nil
 }
 
-func (g *GroupJudge) ours(ctx context.Context, bootstrap, topic, name string) error {
+func (g *GroupChecker) runClientlib(ctx context.Context, bootstrap, topic, name string) error {
 	c, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap})
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	a := g.attend(name)
+	a := g.newMember(name)
 	m, err := c.Group(clientlib.GroupConfig{ID: g.ID, Topics: []string{topic}, Assignors: []proto.Assignor{proto.AssignRange}, SessionTimeout: memberSession,
 		HeartbeatInterval: memberSession / 10, AutoCommit: -1,
 		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest, MaxWait: 100 * time.Millisecond},
 		Assigned: func(_ context.Context, list []clientlib.TopicPartition) {
 			for _, tp := range list {
-				a.given(tp.Partition)
+				a.onAssigned(tp.Partition)
 			}
 		}})
 	if err != nil {
@@ -72,26 +73,29 @@ func (g *GroupJudge) ours(ctx context.Context, bootstrap, topic, name string) er
 		}
 		next := map[int32]int64{}
 		for i := range records {
-			a.got(records[i].Partition, records[i].Offset)
+			a.onRecord(records[i].Partition, records[i].Offset)
 			next[records[i].Partition] = records[i].Offset + 1
 		}
-		a.tries(next)
-		if m.Commit(ctx) == nil { // an error says nothing of what the broker did
-			a.committed(next)
+		a.beforeCommit(next)
+		if m.Commit(ctx) == nil { // After an error, the commit may or may not have been applied.
+			a.onCommitted(next)
 		}
 	}
 	leave, cancel := context.WithTimeout(context.Background(), closeTime)
 	defer cancel()
-	_ = m.Close(leave) // a coordinator that cannot be reached lets the session end
+	_ = m.Close(leave) // If the coordinator is unreachable, the session expires instead.
 	return nil
 }
 
-func (g *GroupJudge) franz(ctx context.Context, bootstrap string, r *Recorder) error {
-	a := g.attend("franz-go")
+func (g *GroupChecker) franz(ctx context.Context, bootstrap string, r *Recorder) error {
+	a := g.newMember("franz-go")
 	c, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.ConsumerGroup(g.ID), kgo.ConsumeTopics(r.Topic), kgo.Balancers(kgo.RangeBalancer()), kgo.DisableAutoCommit(),
 		kgo.BlockRebalanceOnPoll(), kgo.SessionTimeout(memberSession), kgo.HeartbeatInterval(memberSession/10), kgo.FetchMaxWait(100*time.Millisecond),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
-		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, list map[string][]int32) { a.given(list[r.Topic]...) }))
+		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client,
+			list map[string][]int32) {
+			a.onAssigned(list[r.Topic]...)
+		}))
 	if err != nil {
 		return err
 	}
@@ -104,22 +108,22 @@ func (g *GroupJudge) franz(ctx context.Context, bootstrap string, r *Recorder) e
 				return
 			}
 			for _, k := range p.Records {
-				a.got(k.Partition, k.Offset)
+				a.onRecord(k.Partition, k.Offset)
 			}
 			last = append(last, p.Records[len(p.Records)-1])
 			next[p.Partition] = last[len(last)-1].Offset + 1
 		})
-		a.tries(next)
+		a.beforeCommit(next)
 		if len(last) > 0 && c.CommitRecords(ctx, last...) == nil {
-			a.committed(next)
+			a.onCommitted(next)
 		}
 		c.AllowRebalance()
 	}
 	return nil
 }
 
-func (g *GroupJudge) librdkafka(ctx context.Context, bootstrap string, r *Recorder) error {
-	a := g.attend("librdkafka")
+func (g *GroupChecker) librdkafka(ctx context.Context, bootstrap string, r *Recorder) error {
+	a := g.newMember("librdkafka")
 	c, err := kafka.NewConsumer(&kafka.ConfigMap{"bootstrap.servers": bootstrap, "group.id": g.ID, "auto.offset.reset": "earliest", "enable.auto.commit": false,
 		"session.timeout.ms": int(memberSession.Milliseconds()), "heartbeat.interval.ms": int(memberSession.Milliseconds() / 10), "partition.assignment.strategy": "range",
 		"reconnect.backoff.max.ms": 200, "log_level": 0})
@@ -128,12 +132,12 @@ func (g *GroupJudge) librdkafka(ctx context.Context, bootstrap string, r *Record
 	}
 	defer r.closed(16, func() { _ = c.Close() })
 	err = c.SubscribeTopics([]string{r.Topic}, func(_ *kafka.Consumer, e kafka.Event) error {
-		if given, ok := e.(kafka.AssignedPartitions); ok {
-			for _, tp := range given.Partitions {
-				a.given(tp.Partition)
+		if assigned, ok := e.(kafka.AssignedPartitions); ok {
+			for _, tp := range assigned.Partitions {
+				a.onAssigned(tp.Partition)
 			}
 		}
-		return nil // it assigns and revokes by itself then
+		return nil // librdkafka then assigns and revokes the partitions itself.
 	})
 	if err != nil {
 		return err
@@ -143,7 +147,7 @@ func (g *GroupJudge) librdkafka(ctx context.Context, bootstrap string, r *Record
 		m, ok := c.Poll(100).(*kafka.Message)
 		if ok && m.TopicPartition.Error == nil {
 			p, at := m.TopicPartition.Partition, int64(m.TopicPartition.Offset)
-			a.got(p, at)
+			a.onRecord(p, at)
 			if next[p] = at + 1; at%20 != 0 {
 				continue
 			}
@@ -151,11 +155,11 @@ func (g *GroupJudge) librdkafka(ctx context.Context, bootstrap string, r *Record
 		if len(next) == 0 {
 			continue
 		}
-		a.tries(next)
+		a.beforeCommit(next)
 		if all, err := c.Commit(); err == nil {
 			for _, tp := range all {
 				if tp.Error == nil && tp.Offset >= 0 {
-					a.committed(map[int32]int64{tp.Partition: int64(tp.Offset)})
+					a.onCommitted(map[int32]int64{tp.Partition: int64(tp.Offset)})
 				}
 			}
 		}
@@ -164,35 +168,36 @@ func (g *GroupJudge) librdkafka(ctx context.Context, bootstrap string, r *Record
 	return nil
 }
 
-// Finish has a last member read what the others have left, until all is committed, and judges the whole. The nodes are at rest then.
-func (g *GroupJudge) Finish(ctx context.Context, bootstrap string, r *Recorder) error {
+// Finish runs a final member until the group has committed all records, and then checks the history. Call it after the
+// faults have stopped.
+func (g *GroupChecker) Finish(ctx context.Context, bootstrap string, r *Recorder) error {
 	ctx, cancel := context.WithTimeout(ctx, r.Drain)
 	defer cancel()
-	looks, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(bootstrap, ",")...))
+	observer, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(bootstrap, ",")...))
 	if err != nil {
 		return err
 	}
-	defer r.closed(0, looks.Close)
-	listed, err := kadm.NewClient(looks).ListEndOffsets(ctx, r.Topic)
+	defer r.closed(0, observer.Close)
+	listed, err := kadm.NewClient(observer).ListEndOffsets(ctx, r.Topic)
 	if err != nil {
 		return err
 	}
 	ends := map[int32]int64{}
 	listed.Each(func(o kadm.ListedOffset) { ends[o.Partition] = o.Offset })
 	reading, stop := context.WithCancel(ctx)
-	told := make(chan error, 1)
-	go func() { told <- g.ours(reading, bootstrap, r.Topic, "the last member") }()
-	left := awaitCommitted(ctx, kadm.NewClient(looks), g.ID, r.Topic, ends)
+	done := make(chan error, 1)
+	go func() { done <- g.runClientlib(reading, bootstrap, r.Topic, "the last member") }()
+	left := awaitCommitted(ctx, kadm.NewClient(observer), g.ID, r.Topic, ends)
 	stop()
-	return errors.Join(<-told, left, g.judge(ends))
+	return errors.Join(<-done, left, g.check(ends))
 }
 
-// awaitCommitted waits until a group stands at the ends.
+// awaitCommitted waits until a group's committed offsets equal the end offsets.
 func awaitCommitted(ctx context.Context, admin *kadm.Client, group, topic string, ends map[int32]int64) error {
 	for {
 		fetched, err := admin.FetchOffsets(ctx, group)
 		behind := ""
-		for p, end := range ends { // any order: a text
+		for p, end := range ends { // any order: only for the error message
 			if o, _ := fetched.Lookup(topic, p); end > 0 && (o.Err != nil || o.At != end) {
 				behind += fmt.Sprintf(", partition %d at %d of %d", p, o.At, end)
 			}
@@ -202,7 +207,7 @@ func awaitCommitted(ctx context.Context, admin *kadm.Client, group, topic string
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("group %s does not come to the end%s (%v)", group, behind, err)
+			return fmt.Errorf("group %s did not reach the end offsets%s (%v)", group, behind, err)
 		case <-time.After(50 * time.Millisecond):
 		}
 	}

@@ -11,62 +11,62 @@ import (
 	"github.com/zitadel/oidc/v3/pkg/op"
 )
 
-// ConsoleID is the one client that browsers come from. It is public, so it must use PKCE.
+// ConsoleID is the only client for browser sign-ins. It is a public client, so it must use PKCE.
 const ConsoleID = "console"
 
-// SignIn says who every browser is from now on, and where the console may have them sent back to.
-func (p *Provider) SignIn(person, callback string) {
+// SignIn sets the user as whom every browser is signed in from now on, and the console's allowed redirect URL.
+func (p *Provider) SignIn(user, callback string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.person, p.callback = person, callback
+	p.user, p.callback = user, callback
 }
 
-// visit is a person's login, from the first request to the last refresh token.
-type visit struct {
-	id, person string
-	asked      *oidc.AuthRequest
+// authSession is one user's sign-in, from the first request to the last refresh token.
+type authSession struct {
+	id, user string
+	request  *oidc.AuthRequest
 }
 
-func (v *visit) GetID() string                      { return v.id }
-func (v *visit) GetACR() string                     { return "" }
-func (v *visit) GetAMR() []string                   { return nil }
-func (v *visit) GetAudience() []string              { return []string{Audience} }
-func (v *visit) GetAuthTime() time.Time             { return time.Now() }
-func (v *visit) GetClientID() string                { return v.asked.ClientID }
-func (v *visit) GetNonce() string                   { return v.asked.Nonce }
-func (v *visit) GetRedirectURI() string             { return v.asked.RedirectURI }
-func (v *visit) GetResponseType() oidc.ResponseType { return v.asked.ResponseType }
-func (v *visit) GetResponseMode() oidc.ResponseMode { return v.asked.ResponseMode }
-func (v *visit) GetScopes() []string                { return v.asked.Scopes }
-func (v *visit) GetState() string                   { return v.asked.State }
-func (v *visit) GetSubject() string                 { return v.person }
-func (v *visit) Done() bool                         { return true }
-func (v *visit) SetCurrentScopes([]string)          {}
-func (v *visit) GetCodeChallenge() *oidc.CodeChallenge {
-	return &oidc.CodeChallenge{Challenge: v.asked.CodeChallenge, Method: v.asked.CodeChallengeMethod}
+func (v *authSession) GetID() string                      { return v.id }
+func (v *authSession) GetACR() string                     { return "" }
+func (v *authSession) GetAMR() []string                   { return nil }
+func (v *authSession) GetAudience() []string              { return []string{Audience} }
+func (v *authSession) GetAuthTime() time.Time             { return time.Now() }
+func (v *authSession) GetClientID() string                { return v.request.ClientID }
+func (v *authSession) GetNonce() string                   { return v.request.Nonce }
+func (v *authSession) GetRedirectURI() string             { return v.request.RedirectURI }
+func (v *authSession) GetResponseType() oidc.ResponseType { return v.request.ResponseType }
+func (v *authSession) GetResponseMode() oidc.ResponseMode { return v.request.ResponseMode }
+func (v *authSession) GetScopes() []string                { return v.request.Scopes }
+func (v *authSession) GetState() string                   { return v.request.State }
+func (v *authSession) GetSubject() string                 { return v.user }
+func (v *authSession) Done() bool                         { return true }
+func (v *authSession) SetCurrentScopes([]string)          {}
+func (v *authSession) GetCodeChallenge() *oidc.CodeChallenge {
+	return &oidc.CodeChallenge{Challenge: v.request.CodeChallenge, Method: v.request.CodeChallengeMethod}
 }
 
-// keep remembers a visit by an id, a code or a refresh token.
-func (s *storage) keep(key string, v *visit) string {
-	s.visits.Store(key, v)
+// keep stores a session under an ID, an authorization code or a refresh token.
+func (s *storage) keep(key string, v *authSession) string {
+	s.sessions.Store(key, v)
 	return key
 }
 
-// take finds it, once.
-func (s *storage) take(key string) (*visit, error) {
-	kept, ok := s.visits.LoadAndDelete(key)
+// take returns a stored session and removes it.
+func (s *storage) take(key string) (*authSession, error) {
+	kept, ok := s.sessions.LoadAndDelete(key)
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
-	if !ok || s.p.closed[kept.(*visit).person] {
+	if !ok || s.p.closed[kept.(*authSession).user] {
 		return nil, errors.New("no such login")
 	}
-	return kept.(*visit), nil
+	return kept.(*authSession), nil
 }
 
 func (s *storage) CreateAuthRequest(_ context.Context, r *oidc.AuthRequest, _ string) (op.AuthRequest, error) {
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
-	v := &visit{rand.Text(), s.p.person, r}
+	v := &authSession{rand.Text(), s.p.user, r}
 	s.keep(v.id, v)
 	return v, nil
 }
@@ -90,9 +90,9 @@ func (s *storage) AuthRequestByCode(_ context.Context, code string) (op.AuthRequ
 }
 
 func (s *storage) DeleteAuthRequest(_ context.Context, id string) error {
-	s.visits.Range(func(key, v any) bool {
-		if v.(*visit).id == id && !strings.HasPrefix(key.(string), refreshPrefix) {
-			s.visits.Delete(key)
+	s.sessions.Range(func(key, v any) bool {
+		if v.(*authSession).id == id && !strings.HasPrefix(key.(string), refreshPrefix) {
+			s.sessions.Delete(key)
 		}
 		return true
 	})
@@ -104,7 +104,7 @@ const refreshPrefix = "refresh-"
 func (s *storage) CreateAccessAndRefreshTokens(ctx context.Context, r op.TokenRequest,
 	_ string) (id, refresh string, ends time.Time, err error) {
 	id, ends, err = s.CreateAccessToken(ctx, r)
-	return id, s.keep(refreshPrefix+rand.Text(), r.(*visit)), ends, err
+	return id, s.keep(refreshPrefix+rand.Text(), r.(*authSession)), ends, err
 }
 
 func (s *storage) TokenRequestByRefreshToken(_ context.Context, token string) (op.RefreshTokenRequest, error) {

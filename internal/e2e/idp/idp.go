@@ -1,5 +1,5 @@
-// Package idp is an identity provider for tests, on loopback. The protocol is zitadel/oidc's: here
-// are only its accounts and keys.
+// Package idp is an OpenID Connect provider for tests, on the loopback interface. The library zitadel/oidc implements
+// the protocol, and this package supplies only accounts and keys. Start reading at Start.
 package idp
 
 import (
@@ -20,26 +20,26 @@ import (
 	"github.com/zitadel/oidc/v3/pkg/op"
 )
 
-// Audience is that of all its tokens.
+// Audience is the audience of all tokens.
 const Audience = "kafka"
 
-// Provider is one that runs.
+// Provider is a running identity provider.
 type Provider struct {
 	*httptest.Server
-	Away atomic.Bool // it answers everything with 503
+	Unavailable atomic.Bool // if set, every request gets status 503
 
 	life   time.Duration
 	mu     sync.Mutex
-	keys   []*key // the last one signs
+	keys   []*key // the last key signs
 	closed map[string]bool
 	issued map[string]int
 	claims sync.Map // by account
 
-	person, callback string // see SignIn
+	user, callback string // see SignIn
 }
 
-// Start starts a provider whose tokens live so long. Every name has an account, with the secret
-// that Secret returns.
+// Start starts a provider whose tokens have the given lifetime. Every name is a valid account, with the secret that
+// Secret returns.
 func Start(life time.Duration) (*Provider, error) {
 	p := &Provider{life: life, closed: map[string]bool{}, issued: map[string]int{}}
 	if err := p.Rotate(); err != nil {
@@ -53,7 +53,7 @@ func Start(life time.Duration) (*Provider, error) {
 		return nil, err
 	}
 	p.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if p.Away.Load() {
+		if p.Unavailable.Load() {
 			http.Error(w, "away", http.StatusServiceUnavailable)
 			return
 		}
@@ -63,16 +63,16 @@ func Start(life time.Duration) (*Provider, error) {
 	return p, nil
 }
 
-// Secret is that of an account.
+// Secret returns the client secret of an account.
 func Secret(account string) string { return "planted-secret-of-" + account }
 
-// TokenURL is where tokens are got.
+// TokenURL returns the token endpoint.
 func (p *Provider) TokenURL() string { return p.URL + "/oauth/token" }
 
-// KeysURL is where the public keys are.
+// KeysURL returns the JWKS endpoint.
 func (p *Provider) KeysURL() string { return p.URL + "/keys" }
 
-// Rotate has another key sign from now on. The one before is listed still.
+// Rotate switches to a new signing key. The previous key stays in the key set.
 func (p *Provider) Rotate() error {
 	private, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
@@ -84,7 +84,7 @@ func (p *Provider) Rotate() error {
 	return nil
 }
 
-// Signer returns the key that signs, for tokens that a provider would not make.
+// Signer returns the signing key, so that tests can forge tokens that the provider would not issue.
 func (p *Provider) Signer() (id string, private *rsa.PrivateKey) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -92,14 +92,14 @@ func (p *Provider) Signer() (id string, private *rsa.PrivateKey) {
 	return last.id, last.private
 }
 
-// CloseAccount has an account get no more tokens.
+// CloseAccount stops issuing tokens to an account.
 func (p *Provider) CloseAccount(account string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closed[account] = true
 }
 
-// Issued counts the tokens of an account.
+// Issued returns the number of tokens issued to an account.
 func (p *Provider) Issued(account string) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -121,11 +121,11 @@ func (k publicKey) Key() any                           { return &k.private.Publi
 func (k publicKey) Algorithm() jose.SignatureAlgorithm { return jose.RS256 }
 func (k publicKey) Use() string                        { return "sig" }
 
-// storage has what client credentials and the code flow need. Nothing else of op.Storage is called.
+// storage implements the parts of op.Storage that the client credentials and authorization code flows use.
 type storage struct {
 	op.Storage
-	p      *Provider
-	visits sync.Map // of browsers
+	p        *Provider
+	sessions sync.Map // browser sign-ins
 }
 
 func (s *storage) SigningKey(context.Context) (op.SigningKey, error) {
@@ -177,7 +177,7 @@ func (p *Provider) SetClaims(account string, claims map[string]any) {
 	p.claims.Store(account, claims)
 }
 
-// account is a client of the provider's, likewise.
+// account implements the parts of op.Client that those flows use.
 type account struct {
 	op.Client
 	id string

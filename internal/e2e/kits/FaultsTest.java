@@ -16,9 +16,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.*;
 
-/** Each fault of the test broker, as Kafka's own client sees it. scripts/testkits-check runs this. */
+/** Tests each fault of the test broker with Kafka's own client. scripts/testkits-check runs this. */
 class FaultsTest {
-    /** A broker, and a producer without idempotence that has sold a. */
+    /** A broker, and a non-idempotent producer that has produced the record "a". */
     abstract static class Scene {
         @RegisterExtension final OdradekBroker kafka;
         KafkaProducer<String, String> shop;
@@ -111,7 +111,7 @@ class FaultsTest {
             join();
             if (byClock) kafka.advance(Duration.ofMinutes(1));
             else kafka.expire("billing", "till");
-            assertEquals("a", next()); // once more: it was never committed
+            assertEquals("a", next()); // redelivered, because it was never committed
         }
 
         @Test

@@ -1,11 +1,11 @@
-// Each fault of the test broker, as kafkajs sees it. scripts/testkits-check runs this.
+// Tests each fault of the test broker with kafkajs. scripts/testkits-check runs this.
 const { test } = require('node:test')
 const assert = require('node:assert')
 const { EventEmitter, once } = require('node:events')
 const { Kafka, logLevel, Partitioners } = require('kafkajs')
 const odradek = require('odradek-test')
 
-// scene runs a test with a broker, and a producer without idempotence that has sold a.
+// scene runs a test with a broker, and a non-idempotent producer that has produced the record "a".
 function scene(name, nodes, run) {
   test(name, { timeout: 60_000 }, async (t) => {
     const kafka = await odradek.start({ nodes, topics: { orders: 1 } })

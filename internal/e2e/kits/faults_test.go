@@ -1,5 +1,5 @@
-// Package kits has each fault of the test broker as clients of other makes see it: franz-go here,
-// the others in the files beside this one, which scripts/testkits-check runs with the kits.
+// Package kits tests each fault of the test broker as third-party clients see it. This file uses franz-go. The other
+// files in this directory use the Java, Python and Node.js test kits, and scripts/testkits-check runs them.
 package kits
 
 import (
@@ -16,55 +16,55 @@ import (
 	"odradek/clientlib/odradektest"
 )
 
-// scene is a broker, and a producer without idempotence that has sold a.
-type scene struct {
+// fixture is a broker, and a producer without idempotence that has written the record "a".
+type fixture struct {
 	*odradektest.Broker
 	t         *testing.T
-	shop      *kgo.Client
+	producer  *kgo.Client
 	throttled atomic.Int64
 }
 
-func (s *scene) OnBrokerThrottle(_ kgo.BrokerMetadata, d time.Duration, _ bool) {
+func (s *fixture) OnBrokerThrottle(_ kgo.BrokerMetadata, d time.Duration, _ bool) {
 	s.throttled.Add(int64(d))
 }
 
-// play runs a test on a fake clock, so that the client's own timeouts cost nothing.
-func play(t *testing.T, name string, nodes int, run func(*scene)) {
+// runCase runs a subtest on a fake clock, so that the client's timeouts take no real time.
+func runCase(t *testing.T, name string, nodes int, run func(*fixture)) {
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			s := &scene{t: t, Broker: odradektest.Start(t, odradektest.Nodes(nodes), odradektest.Topic("orders", 1))}
-			s.shop = s.client(kgo.DisableIdempotentWrite(), kgo.WithHooks(s))
-			s.check(s.sell("a"))
+			s := &fixture{t: t, Broker: odradektest.Start(t, odradektest.Nodes(nodes), odradektest.Topic("orders", 1))}
+			s.producer = s.client(kgo.DisableIdempotentWrite(), kgo.WithHooks(s))
+			s.check(s.produce("a"))
 			run(s)
 		})
 	})
 }
 
-func (s *scene) check(err error) {
+func (s *fixture) check(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-func (s *scene) client(options ...kgo.Opt) *kgo.Client {
+func (s *fixture) client(options ...kgo.Opt) *kgo.Client {
 	c, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.Addrs()...), kgo.Dialer(s.Dial), kgo.ClientID("till"))...)
 	s.check(err)
 	s.t.Cleanup(c.Close)
 	return c
 }
 
-func (s *scene) limit() context.Context {
+func (s *fixture) timeoutContext() context.Context {
 	ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Minute)
 	s.t.Cleanup(cancel)
 	return ctx
 }
 
-func (s *scene) sell(value string) error {
-	return s.shop.ProduceSync(s.limit(), &kgo.Record{Topic: "orders", Value: []byte(value)}).FirstErr()
+func (s *fixture) produce(value string) error {
+	return s.producer.ProduceSync(s.timeoutContext(), &kgo.Record{Topic: "orders", Value: []byte(value)}).FirstErr()
 }
 
-func (s *scene) holds(want string) {
+func (s *fixture) wantTopic(want string) {
 	s.t.Helper()
 	got := ""
 	for _, r := range s.Records("orders") {
@@ -75,105 +75,105 @@ func (s *scene) holds(want string) {
 	}
 }
 
-func (s *scene) join() *kgo.Client {
+func (s *fixture) join() *kgo.Client {
 	member := s.client(kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
 	s.readsA(member)
 	return member
 }
 
-func (s *scene) readsA(member *kgo.Client) {
-	for ctx := s.limit(); member.PollFetches(ctx).NumRecords() == 0; {
+func (s *fixture) readsA(member *kgo.Client) {
+	for ctx := s.timeoutContext(); member.PollFetches(ctx).NumRecords() == 0; {
 		s.check(ctx.Err())
 	}
 }
 
 func TestProducer(t *testing.T) {
-	once := func(s *scene) odradektest.Selector { return s.On(odradektest.Produce).Topic("orders").Once() }
-	for name, c := range map[string]struct { // any order: each by itself
-		fault func(*scene)
+	once := func(s *fixture) odradektest.Selector { return s.On(odradektest.Produce).Topic("orders").Once() }
+	for name, c := range map[string]struct { // any order: independent
+		fault func(*fixture)
 		want  string
 	}{
-		"Error":       {func(s *scene) { once(s).Error("NOT_LEADER_OR_FOLLOWER") }, "ab"},
-		"Close":       {func(s *scene) { once(s).Close() }, "ab"},
-		"LoseRequest": {func(s *scene) { once(s).LoseRequest() }, "ab"},
-		"LoseAnswer":  {func(s *scene) { once(s).LoseAnswer() }, "abb"},
-		"Delay":       {func(s *scene) { once(s).Delay(time.Minute) }, "abb"},
-		"Kill":        {func(s *scene) { s.Kill(1); s.Start(1) }, "ab"},
-		"Stop":        {func(s *scene) { s.Stop(1); s.Start(1) }, "ab"},
-		"PowerOff":    {func(s *scene) { s.PowerOff(1); s.Start(1) }, "b"},
+		"Error":       {func(s *fixture) { once(s).Error("NOT_LEADER_OR_FOLLOWER") }, "ab"},
+		"Close":       {func(s *fixture) { once(s).Close() }, "ab"},
+		"LoseRequest": {func(s *fixture) { once(s).LoseRequest() }, "ab"},
+		"LoseAnswer":  {func(s *fixture) { once(s).LoseAnswer() }, "abb"},
+		"Delay":       {func(s *fixture) { once(s).Delay(time.Minute) }, "abb"},
+		"Kill":        {func(s *fixture) { s.Kill(1); s.Start(1) }, "ab"},
+		"Stop":        {func(s *fixture) { s.Stop(1); s.Start(1) }, "ab"},
+		"PowerOff":    {func(s *fixture) { s.PowerOff(1); s.Start(1) }, "b"},
 	} {
-		play(t, name, 1, func(s *scene) {
+		runCase(t, name, 1, func(s *fixture) {
 			c.fault(s)
-			s.check(s.sell("b"))
-			s.holds(c.want)
+			s.check(s.produce("b"))
+			s.wantTopic(c.want)
 		})
 	}
-	play(t, "an error is told", 1, func(s *scene) {
+	runCase(t, "an error is returned", 1, func(s *fixture) {
 		once(s).Error("INVALID_RECORD")
-		if err := s.sell("b"); !errors.Is(err, kerr.InvalidRecord) {
+		if err := s.produce("b"); !errors.Is(err, kerr.InvalidRecord) {
 			s.t.Error(err)
 		}
-		s.holds("a")
+		s.wantTopic("a")
 	})
-	play(t, "Throttle", 1, func(s *scene) {
+	runCase(t, "Throttle", 1, func(s *fixture) {
 		once(s).Throttle(time.Second)
-		if s.check(s.sell("b")); s.throttled.Load() != int64(time.Second) {
+		if s.check(s.produce("b")); s.throttled.Load() != int64(time.Second) {
 			s.t.Errorf("throttled for %d ns", s.throttled.Load())
 		}
 	})
-	play(t, "FillDisk", 1, func(s *scene) {
-		tries, sold := s.On(odradektest.Produce).Count(), make(chan error, 1)
+	runCase(t, "FillDisk", 1, func(s *fixture) {
+		tries, produced := s.On(odradektest.Produce).Count(), make(chan error, 1)
 		s.FillDisk(1)
-		go func() { sold <- s.sell("b") }()
+		go func() { produced <- s.produce("b") }()
 		tries.Wait(2)
-		s.holds("a")
+		s.wantTopic("a")
 		s.FreeDisk(1)
-		s.check(<-sold)
-		s.holds("ab")
+		s.check(<-produced)
+		s.wantTopic("ab")
 	})
 }
 
 func TestAnotherLeader(t *testing.T) {
-	for name, fault := range map[string]func(s *scene, old int){ // any order: each by itself
-		"Kill":       func(s *scene, old int) { s.Kill(old) },
-		"MoveLeader": func(s *scene, _ int) { s.MoveLeader("orders", 0) },
-		"Cut":        func(s *scene, old int) { s.Cut(old, odradektest.Controller); s.Heal() },
-		"Pause":      func(s *scene, old int) { s.Pause(old, 4*time.Second) },
+	for name, fault := range map[string]func(s *fixture, old int){ // any order: independent
+		"Kill":       func(s *fixture, old int) { s.Kill(old) },
+		"MoveLeader": func(s *fixture, _ int) { s.MoveLeader("orders", 0) },
+		"Cut":        func(s *fixture, old int) { s.Cut(old, odradektest.Controller); s.Heal() },
+		"Pause":      func(s *fixture, old int) { s.Pause(old, 4*time.Second) },
 	} {
-		play(t, name, 3, func(s *scene) {
+		runCase(t, name, 3, func(s *fixture) {
 			old := s.Leader("orders", 0)
 			fault(s, old)
-			s.check(s.sell("b"))
-			if s.holds("ab"); s.Leader("orders", 0) == old {
-				s.t.Error("the leader is the same")
+			s.check(s.produce("b"))
+			if s.wantTopic("ab"); s.Leader("orders", 0) == old {
+				s.t.Error("the leader did not change")
 			}
 		})
 	}
 }
 
 func TestMember(t *testing.T) {
-	play(t, "Expire", 1, func(s *scene) {
+	runCase(t, "Expire", 1, func(s *fixture) {
 		member := s.join()
 		s.Expire("billing", "till")
-		s.readsA(member) // once more: it was never committed
+		s.readsA(member) // delivered again, because it was never committed
 	})
-	play(t, "Advance", 1, func(s *scene) {
+	runCase(t, "Advance", 1, func(s *fixture) {
 		member := s.join()
 		s.Advance(time.Minute)
 		s.readsA(member)
 	})
-	play(t, "a commit fails", 1, func(s *scene) {
+	runCase(t, "a commit fails", 1, func(s *fixture) {
 		member := s.join()
 		s.On(odradektest.OffsetCommit).Group("billing").Once().Error("OFFSET_METADATA_TOO_LARGE")
-		if err := member.CommitUncommittedOffsets(s.limit()); !errors.Is(err, kerr.OffsetMetadataTooLarge) {
+		if err := member.CommitUncommittedOffsets(s.timeoutContext()); !errors.Is(err, kerr.OffsetMetadataTooLarge) {
 			s.t.Error(err)
 		}
 	})
-	play(t, "MoveCoordinator", 3, func(s *scene) {
+	runCase(t, "MoveCoordinator", 3, func(s *fixture) {
 		member := s.join()
 		s.On(odradektest.Heartbeat).Node(s.MoveCoordinator("billing")).Count().Wait(1)
-		if s.check(member.CommitUncommittedOffsets(s.limit())); s.Committed("billing", "orders", 0) != 1 {
-			s.t.Error("nothing is committed")
+		if s.check(member.CommitUncommittedOffsets(s.timeoutContext())); s.Committed("billing", "orders", 0) != 1 {
+			s.t.Error("the offset was not committed")
 		}
 	})
 }

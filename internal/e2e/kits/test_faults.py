@@ -1,4 +1,4 @@
-"""Each fault of the test broker, as librdkafka sees it. scripts/testkits-check runs this."""
+"""Tests each fault of the test broker with librdkafka. scripts/testkits-check runs this."""
 
 import pytest
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer
@@ -9,7 +9,7 @@ cluster = pytest.mark.kafka(nodes=3, topics={"orders": 1})
 
 
 class Shop:
-    """A producer without idempotence, which has sold a."""
+    """A non-idempotent producer that has produced the record "a"."""
 
     def __init__(self, kafka):
         self.errors, self.throttled = [], []
@@ -98,7 +98,7 @@ def member(kafka):
 @pytest.mark.parametrize("how", ["expire", "advance"])
 def test_session_ends(kafka, member, how):
     kafka.expire("billing", "till") if how == "expire" else kafka.advance(60)
-    assert member.poll(60).value() == b"a"  # once more: it was never committed
+    assert member.poll(60).value() == b"a"  # redelivered, because it was never committed
 
 
 def test_commit_fails(kafka, member):

@@ -83,7 +83,7 @@ func (n *node) awaitServing() {
 	n.t.Helper()
 	n.awaitLog("msg=ready")
 	eventually(n.t, n.Name+" responds", func() bool {
-		_, err := n.ask(kmsg.NewPtrApiVersionsRequest())
+		_, err := n.request(kmsg.NewPtrApiVersionsRequest())
 		return err == nil
 	})
 }

@@ -30,8 +30,8 @@ func (c *cluster) client(options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// ask sends one request to this broker, without retries.
-func (n *node) ask(req kmsg.Request) (kmsg.Response, error) {
+// request sends one request to this broker, without retries.
+func (n *node) request(req kmsg.Request) (kmsg.Response, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(n.Clients))
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (n *node) ask(req kmsg.Request) (kmsg.Response, error) {
 func (n *node) partition(topic string) (kmsg.MetadataResponseTopicPartition, bool) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
-	if resp, err := n.ask(req); err == nil {
+	if resp, err := n.request(req); err == nil {
 		for _, p := range resp.(*kmsg.MetadataResponse).Topics[0].Partitions {
 			if p.Partition == 0 {
 				return p, true
@@ -89,7 +89,7 @@ func (c *cluster) produce(topic string, values ...string) {
 	c.t.Helper()
 	client := c.client(kgo.UnknownTopicRetries(-1), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), hangTimeout)
 	defer cancel()
 	for _, v := range values {
 		if err := client.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: []byte(v)}).FirstErr(); err != nil {
@@ -104,7 +104,7 @@ func (c *cluster) consume(topic string) []string {
 	from := map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().AtStart()}}
 	client := c.client(kgo.ConsumePartitions(from), kgo.FetchMaxWait(100*time.Millisecond))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), hangTimeout)
 	defer cancel()
 	var end int64
 	eventually(c.t, topic+" has a high watermark", func() bool {

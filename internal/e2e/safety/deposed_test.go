@@ -41,7 +41,7 @@ func (c *cluster) newTransactions() *transactions {
 
 func (x *transactions) must(what string, do func(context.Context) error) {
 	x.t.Helper()
-	ctx, cancel := context.WithTimeout(x.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(x.t.Context(), hangTimeout)
 	defer cancel()
 	if err := do(ctx); err != nil {
 		x.t.Fatalf("%s: %v", what, err)
@@ -69,7 +69,7 @@ func (n *node) awaitStable(topic string, offset int64) {
 	req.IsolationLevel, p.Timestamp = 1, -1
 	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}
 	eventually(n.t, n.Name+" has the transaction's marker", func() bool {
-		resp, err := n.ask(req)
+		resp, err := n.request(req)
 		return err == nil && resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].Offset >= offset
 	})
 }

@@ -46,7 +46,7 @@ func (c *cluster) produceOnce(topic string, partitions int32, value string) erro
 	client := c.client(kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.ManualFlushing(),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), hangTimeout)
 	defer cancel()
 	first := kgo.AbortingFirstErrPromise(client)
 	for p := range partitions {

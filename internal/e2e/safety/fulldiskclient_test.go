@@ -52,7 +52,7 @@ func (c *fullCluster) must(what string, err error) {
 }
 
 func (c *fullCluster) deadline() context.Context {
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(c.t.Context(), hangTimeout)
 	c.t.Cleanup(cancel)
 	return ctx
 }
@@ -95,7 +95,7 @@ func (c *fullCluster) quorumLeader() int {
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	req.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata",
 		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
-	if resp, err := c.nodes[c.brokers[0]].ask(req); err == nil {
+	if resp, err := c.nodes[c.brokers[0]].request(req); err == nil {
 		topics := resp.(*kmsg.DescribeQuorumResponse).Topics
 		if len(topics) > 0 && topics[0].Partitions[0].ErrorCode == 0 {
 			return int(topics[0].Partitions[0].LeaderID)
@@ -132,7 +132,7 @@ func (c *fullCluster) expectNext(group, topic, want string) {
 // beginTransaction writes a value in a transaction, and returns the function that commits it.
 func (c *fullCluster) beginTransaction(topic, value string) (commit func()) {
 	c.t.Helper()
-	client := c.client(kgo.TransactionalID(value), kgo.TransactionTimeout(5*patience), kgo.UnknownTopicRetries(-1))
+	client := c.client(kgo.TransactionalID(value), kgo.TransactionTimeout(5*hangTimeout), kgo.UnknownTopicRetries(-1))
 	c.t.Cleanup(client.Close)
 	c.must("begin", client.BeginTransaction())
 	record := &kgo.Record{Topic: topic, Value: []byte(value)}

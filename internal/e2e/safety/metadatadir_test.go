@@ -69,7 +69,7 @@ func TestMetadataLogDir(t *testing.T) {
 			n.kill()
 			n.startReady()
 			c.expect("orders", "x")
-			resp, err := n.ask(kmsg.NewPtrDescribeLogDirsRequest())
+			resp, err := n.request(kmsg.NewPtrDescribeLogDirsRequest())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -82,7 +82,7 @@ func TestMetadataLogDir(t *testing.T) {
 			move.Dirs = []kmsg.AlterReplicaLogDirsRequestDir{{Dir: n.Data + "/m",
 				Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: "orders", Partitions: []int32{0}}}}}
 			const logDirNotFound = 57
-			if resp, err = n.ask(move); err != nil ||
+			if resp, err = n.request(move); err != nil ||
 				resp.(*kmsg.AlterReplicaLogDirsResponse).Topics[0].Partitions[0].ErrorCode != logDirNotFound {
 				t.Errorf("a move to m: %+v, %v", resp, err)
 			}

@@ -15,8 +15,8 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// patience bounds every wait. It only ends a test that hangs; no test depends on its value.
-const patience = 90 * time.Second
+// hangTimeout bounds every wait. It only ends a test that hangs; no test depends on its value.
+const hangTimeout = 90 * time.Second
 
 // binary is the program under test.
 var binary = os.Getenv("ODRADEK")
@@ -44,7 +44,7 @@ func run(m *testing.M) int {
 // eventually waits until a condition holds.
 func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	for end := time.Now().Add(patience); !holds(); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(hangTimeout); !holds(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("timed out waiting until %s", what)
 		}
@@ -92,7 +92,7 @@ func (n *node) start() {
 // awaitReady waits until /readyz returns 200.
 func (n *node) awaitReady() {
 	n.t.Helper()
-	if err := n.Await(n.t.Context(), patience, n.Ready); err != nil {
+	if err := n.Await(n.t.Context(), hangTimeout, n.Ready); err != nil {
 		n.t.Fatal(err)
 	}
 }
@@ -100,7 +100,7 @@ func (n *node) awaitReady() {
 // stop shuts the node down gracefully.
 func (n *node) stop() {
 	n.t.Helper()
-	if err := n.Stop(patience); err != nil {
+	if err := n.Stop(hangTimeout); err != nil {
 		n.t.Fatal(err)
 	}
 }
@@ -120,7 +120,7 @@ func (n *node) awaitLog(text string) {
 // cli runs a command against this broker and returns its exit code and output.
 func (n *node) cli(args ...string) (code int, output string) {
 	n.t.Helper()
-	ctx, cancel := context.WithTimeout(n.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(n.t.Context(), hangTimeout)
 	defer cancel()
 	args = append(slices.Clone(args), "--bootstrap", n.Clients)
 	path, err := filepath.Abs(binary)

@@ -13,7 +13,7 @@ import (
 func (c *cluster) servedBy(leader int, topic, rack string) int {
 	metadata := kmsg.NewPtrMetadataRequest()
 	metadata.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
-	resp, err := c.nodes[leader].ask(metadata)
+	resp, err := c.nodes[leader].request(metadata)
 	if err != nil {
 		return 0
 	}
@@ -24,7 +24,7 @@ func (c *cluster) servedBy(leader int, topic, rack string) int {
 		Partitions: []kmsg.FetchRequestTopicPartition{p}}}
 	to := leader
 	for range 2 {
-		resp, err := c.nodes[to].ask(req)
+		resp, err := c.nodes[to].request(req)
 		if err != nil {
 			return 0
 		}

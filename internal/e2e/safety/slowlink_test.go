@@ -22,7 +22,7 @@ func (n *node) metadataLeader() (id int, epoch int32) {
 	req.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata",
 		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
 	eventually(n.t, n.Name+" describes the quorum", func() bool {
-		resp, err := n.ask(req)
+		resp, err := n.request(req)
 		r, _ := resp.(*kmsg.DescribeQuorumResponse)
 		if err != nil || r.ErrorCode != 0 || r.Topics[0].Partitions[0].ErrorCode != 0 {
 			return false
@@ -43,7 +43,7 @@ func (n *node) addMetadata(kilobytes int) {
 			Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "client-id", Name: &name}},
 			Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: "producer_byte_rate", Value: 1e6}}})
 	}
-	client, err := kgo.NewClient(kgo.SeedBrokers(n.Clients), kgo.RequestTimeoutOverhead(patience))
+	client, err := kgo.NewClient(kgo.SeedBrokers(n.Clients), kgo.RequestTimeoutOverhead(hangTimeout))
 	if err != nil {
 		n.t.Fatal(err)
 	}

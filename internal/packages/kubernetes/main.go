@@ -1,4 +1,5 @@
-// Kubernetes reads the example as Kubernetes does, and refuses every field that its types do not have. It is a module of its own: nothing else needs those types.
+// Kubernetes decodes the example manifest with Kubernetes' own types, and rejects unknown fields. It is a separate
+// module because nothing else needs those types.
 package main
 
 import (

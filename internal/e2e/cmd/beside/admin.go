@@ -11,21 +11,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// administrate has a topic made, changed and deleted through each broker: it sends that on to the
-// controller, whatever make either is of. Where ACLs count, a user with few rights does the same.
-func (c *cluster) administrate(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, healTime)
+// checkAdminRequests creates, alters and deletes a topic through each broker, which forwards the requests to the
+// controller, whether either is Kafka or Odradek. With ACLs, it repeats this as a user with limited permissions.
+func (c *cluster) checkAdminRequests(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	for _, m := range c.brokers() {
 		id := int(m.ID)
 		name := fmt.Sprintf("through-%d", id)
 		for _, req := range []kmsg.Request{createTopic(name), alterTopic(name), deleteTopic(name)} {
-			if err := through(ctx, c.client, id, req); err != nil {
+			if err := requestVia(ctx, c.client, id, req); err != nil {
 				return fmt.Errorf("%s through node %d: %w", kmsg.NameForKey(req.Key()), id, err)
 			}
 		}
 	}
-	if c.guard == nil {
+	if c.security == nil {
 		return nil
 	}
 	limited, err := c.connect(worker, kgo.MetadataMinAge(10*time.Millisecond))
@@ -34,25 +34,26 @@ func (c *cluster) administrate(ctx context.Context) error {
 	}
 	defer limited.Close()
 	for _, m := range c.brokers() {
-		if err := c.obey(ctx, limited, int(m.ID)); err != nil {
+		if err := c.checkACLs(ctx, limited, int(m.ID)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// obey has a user do through a broker what it may, and try what it may not.
-func (c *cluster) obey(ctx context.Context, limited *kgo.Client, id int) error {
+// checkACLs sends allowed and forbidden requests through one broker as the limited user.
+func (c *cluster) checkACLs(ctx context.Context, limited *kgo.Client, id int) error {
 	own, others := fmt.Sprintf("%s-%d", worker, id), fmt.Sprintf("others-%d", id)
-	for _, ask := range []struct {
+	for _, tc := range []struct {
 		req  kmsg.Request
 		want error
 	}{
 		{createTopic(own), nil}, {createTopic(others), kerr.TopicAuthorizationFailed}, {alterTopic(own), kerr.TopicAuthorizationFailed},
 		{alterTopic(topic), kerr.TopicAuthorizationFailed}, {deleteTopic(topic), kerr.TopicAuthorizationFailed}, {deleteTopic(own), nil},
 	} {
-		if err := through(ctx, limited, id, ask.req); !errors.Is(err, ask.want) {
-			return fmt.Errorf("%s by %s through node %d: %v, want %v", kmsg.NameForKey(ask.req.Key()), worker, id, err, ask.want)
+		if err := requestVia(ctx, limited, id, tc.req); !errors.Is(err, tc.want) {
+			return fmt.Errorf("%s by %s through node %d: %v, want %v", kmsg.NameForKey(tc.req.Key()), worker, id, err,
+				tc.want)
 		}
 	}
 	return nil
@@ -84,12 +85,12 @@ func deleteTopic(name string) kmsg.Request {
 	return req
 }
 
-// through asks one broker, again while its controller is being elected.
-func through(ctx context.Context, client *kgo.Client, id int, req kmsg.Request) error {
+// requestVia sends a request to one broker, and retries during controller elections.
+func requestVia(ctx context.Context, client *kgo.Client, id int, req kmsg.Request) error {
 	for {
 		resp, err := client.Broker(id).RetriableRequest(ctx, req)
 		if err == nil {
-			err = refusal(resp)
+			err = responseError(resp)
 		}
 		if err == nil || !kerr.IsRetriable(err) || ctx.Err() != nil {
 			return err
@@ -98,7 +99,7 @@ func through(ctx context.Context, client *kgo.Client, id int, req kmsg.Request) 
 	}
 }
 
-func refusal(resp kmsg.Response) error {
+func responseError(resp kmsg.Response) error {
 	switch r := resp.(type) {
 	case *kmsg.CreateTopicsResponse:
 		return kerr.ErrorForCode(r.Topics[0].ErrorCode)
@@ -107,5 +108,5 @@ func refusal(resp kmsg.Response) error {
 	case *kmsg.DeleteTopicsResponse:
 		return kerr.ErrorForCode(r.Topics[0].ErrorCode)
 	}
-	return fmt.Errorf("an answer of another kind: %T", resp)
+	return fmt.Errorf("unexpected response type %T", resp)
 }

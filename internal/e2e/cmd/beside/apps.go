@@ -16,7 +16,7 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// apps are clients of Java's that live through the roll, in one process: see JavaRoll.
+// apps are the Java clients that run throughout the rolling replacement, in one process. See JavaRoll.java.
 type apps struct {
 	ledger *ledger
 	groups *groups
@@ -27,8 +27,8 @@ type apps struct {
 	ended  chan struct{}
 }
 
-// followTime bounds how long clients may take to get to where the load was.
-const followTime = 2 * time.Minute
+// catchUpTimeout limits how long the clients may take to catch up with the load.
+const catchUpTimeout = 2 * time.Minute
 
 func startApps(ctx context.Context, c *cluster, l *ledger) (*apps, error) {
 	a := &apps{ledger: l, groups: newGroups(), ended: make(chan struct{})}
@@ -60,7 +60,7 @@ func startApps(ctx context.Context, c *cluster, l *ledger) (*apps, error) {
 	}
 	go func() {
 		for lines := bufio.NewScanner(stdout); lines.Scan(); {
-			a.groups.hear(lines.Text())
+			a.groups.handleLine(lines.Text())
 		}
 		_ = a.java.Wait()
 		close(a.ended)
@@ -68,7 +68,7 @@ func startApps(ctx context.Context, c *cluster, l *ledger) (*apps, error) {
 	if a.counts, err = startCounts(c); err != nil {
 		return a, err
 	}
-	return a, a.follow(ctx)
+	return a, a.catchUp(ctx)
 }
 
 func (a *apps) end() {
@@ -84,47 +84,47 @@ func (a *apps) end() {
 	}
 }
 
-// follow waits until each client has done what there is to do now, and a little more.
-func (a *apps) follow(ctx context.Context) error {
+// catchUp waits until each client has processed everything written so far, and a little more.
+func (a *apps) catchUp(ctx context.Context) error {
 	written, ends, counted := a.groups.written(), a.ledger.ends(), a.counts.written.Load()
 	return a.await(ctx, func() string {
 		if now := a.groups.written(); now < written+10 {
 			return fmt.Sprintf("%d transactions, %d before", now, written)
 		}
-		return cmp.Or(a.groups.lacks(ends), a.groups.lacksTransactions(written), a.counts.lacks(counted+10))
+		return cmp.Or(a.groups.missing(ends), a.groups.missingTransaction(written), a.counts.missing(counted+10))
 	})
 }
 
-// await waits until nothing is missing.
+// await polls until missing returns "".
 func (a *apps) await(ctx context.Context, missing func() string) error {
-	ctx, cancel := context.WithTimeout(ctx, followTime)
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	for {
-		lacks := missing()
-		if err := a.trouble(); err != nil || lacks == "" {
+		pending := missing()
+		if err := a.failure(); err != nil || pending == "" {
 			return err
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("clients do not go on: %s\n%s", lacks, tail(a.stderr.String()))
+			return fmt.Errorf("the clients make no progress: %s\n%s", pending, tail(a.stderr.String()))
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }
 
-// trouble is why there is no use in waiting.
-func (a *apps) trouble() error {
+// failure returns an error if a client has exited or has read wrong data.
+func (a *apps) failure() error {
 	select {
 	case <-a.ended:
 		return fmt.Errorf("a client has failed\n%s", tail(a.stderr.String()))
 	default:
-		return errors.Join(a.groups.trouble(), a.counts.trouble())
+		return errors.Join(a.groups.failure(), a.counts.failure())
 	}
 }
 
 func tail(s string) string { return s[max(0, len(s)-6000):] }
 
-// check ends the writing, and demands that each has read all of it.
+// check stops the writers, and verifies that each client has read everything.
 func (a *apps) check(ctx context.Context) error {
 	_ = a.stdin.Close()
 	a.counts.stop()
@@ -133,7 +133,8 @@ func (a *apps) check(ctx context.Context) error {
 		if !a.groups.finished() {
 			return "the last transaction"
 		}
-		return cmp.Or(a.groups.lacks(ends), a.groups.lacksTransactions(a.groups.written()), a.counts.lacks(counted))
+		return cmp.Or(a.groups.missing(ends), a.groups.missingTransaction(a.groups.written()),
+			a.counts.missing(counted))
 	}); err != nil {
 		return err
 	}

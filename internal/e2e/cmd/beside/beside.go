@@ -1,5 +1,5 @@
-// Package beside mixes Odradek and Apache Kafka nodes in one cluster under load: it replaces nodes,
-// and it changes the voters of the quorum.
+// Package beside tests mixed clusters of Odradek and Apache Kafka nodes under load. It replaces nodes one by one
+// (roll.go), and changes the voters of the quorum (voters.go).
 package beside
 
 import (
@@ -10,28 +10,28 @@ import (
 const (
 	topic      = "ledger"
 	partitions = 6
-	// healTime bounds how long a node that was replaced may take to be in sync again.
-	healTime = 2 * time.Minute
+	// recoveryTimeout limits how long a replaced node may take to get back in sync.
+	recoveryTimeout = 2 * time.Minute
 )
 
-// plan says who is replaced, how, and what is looked at meanwhile.
+// plan specifies which nodes are replaced, how, and which checks run meanwhile.
 type plan struct {
-	nodes               int // 0: all
-	kill                bool
-	kafkaOnly           bool
-	apart, secure       bool
-	clients, tools      bool
-	share               bool
-	dir                 string
-	binary              string
-	classpath, versions string // of clients and tools, and of Kafka's nodes
-	story, example      string // of a quorum whose voters change, and the example for Kubernetes
-	dynamic             bool
-	release             string // that the cluster is formatted for
+	nodes                        int // 0 means all
+	kill                         bool
+	kafkaOnly                    bool
+	dedicatedControllers, secure bool
+	clients, tools               bool
+	share                        bool
+	dir                          string
+	binary                       string
+	classpath, versions          string // the class paths of the clients and tools, and of the Kafka nodes
+	scenario, example            string // the voter scenario, and the path of the Kubernetes example
+	dynamic                      bool
+	release                      string // the release version that the cluster is formatted for
 }
 
-// live has the load on the cluster while it is rolled, and checks what is left of it.
-func (c *cluster) live(ctx context.Context) error {
+// rollUnderLoad performs the rolling replacement under load, and then verifies the data.
+func (c *cluster) rollUnderLoad(ctx context.Context) error {
 	l, err := startLedger(ctx, c)
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func (c *cluster) live(ctx context.Context) error {
 		err = c.compareReplicas(ctx)
 	}
 	if err == nil {
-		err = c.complaints()
+		err = c.checkLogs()
 	}
 	return err
 }

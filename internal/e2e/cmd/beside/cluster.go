@@ -18,14 +18,14 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// member is a node, of either make.
+// member is a node that runs either Odradek or Kafka.
 type member struct {
-	*testcluster.Node        // Properties is a server.properties in Kafka's own format
+	*testcluster.Node        // Properties is a server.properties in Kafka's format
 	roles             string // process.roles
-	ours              bool
+	isOdradek         bool
 }
 
-// newMember prepares a node whose configuration file is yet to be written.
+// newMember prepares a node. Its configuration file is written later.
 func (c *cluster) newMember(at testcluster.Place, roles string) (*member, error) {
 	n, err := testcluster.Process(c.binary, testcluster.Config{Places: []testcluster.Place{at}})
 	if err != nil {
@@ -38,30 +38,30 @@ func (c *cluster) newMember(at testcluster.Place, roles string) (*member, error)
 // launch starts a member as Odradek or as Apache Kafka. The flags are for Odradek only.
 func (c *cluster) launch(m *member, flags ...string) error {
 	m.Flags, m.Substitute = flags, nil
-	if !m.ours {
+	if !m.isOdradek {
 		m.Substitute = func() *exec.Cmd { return c.kafka("kafka.Kafka", m.Properties) }
 	}
 	return m.Start()
 }
 
-func (m *member) serves(role string) bool { return strings.Contains(m.roles, role) }
+func (m *member) hasRole(role string) bool { return strings.Contains(m.roles, role) }
 
 type cluster struct {
 	plan
-	members []*member
-	guard   *guard      // nil: nobody logs in
-	client  *kgo.Client // may do everything; it looks, and is no part of the load
-	initial []string    // what kafka-storage is told of the voters of the node that it formats
-	waited  string      // what was missing last until all was in sync
+	members  []*member
+	security *clusterSecurity // nil without authentication
+	client   *kgo.Client      // a superuser client for checks, not part of the load
+	initial  []string         // the kafka-storage flags for the initial voters
+	waited   string           // the last condition that awaitInSync waited for
 }
 
-// kafka runs a class of the version that the nodes of Kafka's have.
+// kafka returns a command that runs a class of the Kafka version under test.
 func (c *cluster) kafka(class string, args ...string) *exec.Cmd {
 	return brokers.Java(c.versions, class, args...)
 }
 
-// formats runs the tool that lays out a node's directory.
-func (c *cluster) formats(class string, args ...string) *exec.Cmd {
+// formatCommand returns the command that formats a node's directory.
+func (c *cluster) formatCommand(class string, args ...string) *exec.Cmd {
 	if c.release != "" {
 		args = append(args, "--release-version", c.release)
 	}
@@ -69,8 +69,8 @@ func (c *cluster) formats(class string, args ...string) *exec.Cmd {
 	return c.kafka(class, args...)
 }
 
-// startKafka makes a cluster of three nodes as Kafka's own tools do, or of three brokers and three
-// controllers.
+// startKafka starts a Kafka cluster that Kafka's own tools have formatted: three combined nodes, or three brokers and
+// three controllers.
 func startKafka(ctx context.Context, p plan) (*cluster, error) {
 	c := &cluster{plan: p}
 	if err := c.format(); err != nil {
@@ -94,10 +94,10 @@ func startKafka(ctx context.Context, p plan) (*cluster, error) {
 	return c, c.prepareTools(ctx)
 }
 
-// format lays the nodes out.
+// format configures and formats all nodes.
 func (c *cluster) format() error {
 	roles := []string{"broker,controller", "broker,controller", "broker,controller"}
-	if c.apart {
+	if c.dedicatedControllers {
 		roles = []string{"broker", "broker", "broker", "controller", "controller", "controller"}
 	}
 	places, err := testcluster.Places(2 * len(roles))
@@ -106,10 +106,10 @@ func (c *cluster) format() error {
 	}
 	places, between := places[:len(roles)], places[len(roles):]
 	if c.secure {
-		c.guard = newGuard(filepath.Join(c.dir, "certificates"))
+		c.security = newClusterSecurity(filepath.Join(c.dir, "certificates"))
 	}
 	voters := places
-	if c.apart {
+	if c.dedicatedControllers {
 		voters = places[3:]
 	}
 	for i, p := range places {
@@ -122,14 +122,15 @@ func (c *cluster) format() error {
 			"offsets.topic.replication.factor=3", "transaction.state.log.replication.factor=3",
 			"transaction.state.log.min.isr=2", "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3",
 			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-		}, c.guard.settings(m, between[i].Clients))
+		}, c.security.settings(m, between[i].Clients))
 		if c.share {
 			settings = append(settings, shareSettings(3)...)
 		}
 		if c.dynamic {
-			settings = append(settings, c.dynamically(m, voters)...)
+			settings = append(settings, c.dynamicQuorumSettings(m, voters)...)
 		}
-		if m.Properties, err = testcluster.FormatKafka(c.formats, filepath.Join(c.dir, fmt.Sprintf("n%d", p.ID)), p, voters, settings...); err != nil {
+		if m.Properties, err = testcluster.FormatKafka(c.formatCommand, filepath.Join(c.dir, fmt.Sprintf("n%d", p.ID)),
+			p, voters, settings...); err != nil {
 			return err
 		}
 		c.members = append(c.members, m)
@@ -137,19 +138,19 @@ func (c *cluster) format() error {
 	return nil
 }
 
-// dynamically has a node formatted for a dynamic quorum, and returns its settings for that.
-func (c *cluster) dynamically(m *member, voters []testcluster.Place) []string {
+// dynamicQuorumSettings prepares a node's formatting for a dynamic quorum, and returns its settings.
+func (c *cluster) dynamicQuorumSettings(m *member, voters []testcluster.Place) []string {
 	var servers []string
 	for _, v := range voters {
 		servers = append(servers, v.Controllers)
 	}
-	if c.initial = nil; m.serves("controller") {
+	if c.initial = nil; m.hasRole("controller") {
 		c.initial = initialControllers(voters)
 	}
 	return []string{"controller.quorum.voters=", "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")}
 }
 
-// initialControllers is the flag that names the first voters of a dynamic quorum.
+// initialControllers returns the flag that lists the first voters of a dynamic quorum.
 func initialControllers(voters []testcluster.Place) []string {
 	var list []string
 	for _, v := range voters {
@@ -158,9 +159,9 @@ func initialControllers(voters []testcluster.Place) []string {
 	return []string{"--initial-controllers", strings.Join(list, ",")}
 }
 
-// brokers are the members that clients talk to.
+// brokers returns the members with the broker role.
 func (c *cluster) brokers() []*member {
-	return slices.DeleteFunc(slices.Clone(c.members), func(m *member) bool { return !m.serves("broker") })
+	return slices.DeleteFunc(slices.Clone(c.members), func(m *member) bool { return !m.hasRole("broker") })
 }
 
 func (c *cluster) bootstrap() (out []string) {
@@ -170,22 +171,23 @@ func (c *cluster) bootstrap() (out []string) {
 	return out
 }
 
-// connect makes a client of a user.
+// connect creates a client that authenticates as a user.
 func (c *cluster) connect(as user, opts ...kgo.Opt) (*kgo.Client, error) {
-	return kgo.NewClient(slices.Concat(opts, []kgo.Opt{kgo.SeedBrokers(c.bootstrap()...)}, c.guard.login(as))...)
+	return kgo.NewClient(slices.Concat(opts, []kgo.Opt{kgo.SeedBrokers(c.bootstrap()...)},
+		c.security.clientOptions(as))...)
 }
 
-// create makes a topic, once three brokers are there to hold it.
+// create creates a topic, retrying until three brokers are available.
 func (c *cluster) create(ctx context.Context, name string, partitions int32) error {
-	ctx, cancel := context.WithTimeout(ctx, healTime)
+	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	for {
-		made, err := kadm.NewClient(c.client).CreateTopic(ctx, partitions, 3, nil, name)
-		if err == nil && made.Err == nil {
+		created, err := kadm.NewClient(c.client).CreateTopic(ctx, partitions, 3, nil, name)
+		if err == nil && created.Err == nil {
 			return c.awaitInSync(ctx)
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("topic %s cannot be made: %w", name, errors.Join(err, made.Err))
+			return fmt.Errorf("cannot create topic %s: %w", name, errors.Join(err, created.Err))
 		}
 		time.Sleep(100 * time.Millisecond)
 	}

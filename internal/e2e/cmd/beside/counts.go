@@ -12,23 +12,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// counts feeds Kafka Streams, which counts the records of "numbers" by key, exactly once, and writes each
+// counts drives a Kafka Streams application that counts the records of "numbers" by key, exactly once, and writes each
 // new count to "out".
 type counts struct {
 	client  *kgo.Client
 	cancel  context.CancelFunc
 	done    sync.WaitGroup
 	written atomic.Int64
-	total   atomic.Int64 // that are counted
+	total   atomic.Int64 // the number of records counted
 
-	of map[string]int // the reader's
+	byKey map[string]int // the last count of each key; only read uses it
 
-	mu    sync.Mutex
-	wrong error
+	mu  sync.Mutex
+	err error
 }
 
-// ahead is how many records are written before they are counted: who is far behind shows no fault.
-const ahead = 200
+// maxBacklog limits how many uncounted records are written. An application that is far behind would not expose faults.
+const maxBacklog = 200
 
 func startCounts(c *cluster) (*counts, error) {
 	client, err := c.connect(worker, kgo.ConsumeTopics("out"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
@@ -37,7 +37,7 @@ func startCounts(c *cluster) (*counts, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &counts{client: client, cancel: cancel, of: map[string]int{}}
+	s := &counts{client: client, cancel: cancel, byKey: map[string]int{}}
 	s.done.Go(func() {
 		for i := 0; ctx.Err() == nil; i++ {
 			r := &kgo.Record{Topic: "numbers", Key: fmt.Append(nil, i%12), Value: []byte("x")}
@@ -45,7 +45,7 @@ func startCounts(c *cluster) (*counts, error) {
 				s.fail(err)
 				return
 			}
-			for s.written.Add(1); ctx.Err() == nil && s.written.Load() > s.total.Load()+ahead; {
+			for s.written.Add(1); ctx.Err() == nil && s.written.Load() > s.total.Load()+maxBacklog; {
 				time.Sleep(5 * time.Millisecond)
 			}
 		}
@@ -54,7 +54,7 @@ func startCounts(c *cluster) (*counts, error) {
 	return s, nil
 }
 
-// read has the counts until the client is closed. Each must be the next of its key.
+// read consumes the counts until the client is closed. Each count must be one more than the previous one of its key.
 func (s *counts) read() {
 	for {
 		fetches := s.client.PollFetches(context.Background())
@@ -64,10 +64,11 @@ func (s *counts) read() {
 		fetches.EachError(func(t string, p int32, err error) { s.fail(fmt.Errorf("%s-%d: %w", t, p, err)) })
 		fetches.EachRecord(func(r *kgo.Record) {
 			key := string(r.Key)
-			if n, _ := strconv.Atoi(string(r.Value)); n != s.of[key]+1 {
-				s.fail(fmt.Errorf("after count %d of key %s comes %s, at offset %d of partition %d", s.of[key], key, r.Value, r.Offset, r.Partition))
+			if n, _ := strconv.Atoi(string(r.Value)); n != s.byKey[key]+1 {
+				s.fail(fmt.Errorf("count %d of key %s is followed by %s, at offset %d of partition %d", s.byKey[key],
+					key, r.Value, r.Offset, r.Partition))
 			}
-			s.of[key]++
+			s.byKey[key]++
 			s.total.Add(1)
 		})
 	}
@@ -76,16 +77,16 @@ func (s *counts) read() {
 func (s *counts) fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.wrong = errors.Join(s.wrong, err)
+	s.err = errors.Join(s.err, err)
 }
 
-func (s *counts) trouble() error {
+func (s *counts) failure() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.wrong
+	return s.err
 }
 
-// stop ends the writing.
+// stop stops the producer.
 func (s *counts) stop() {
 	s.cancel()
 	s.done.Wait()
@@ -96,8 +97,8 @@ func (s *counts) end() {
 	s.client.Close()
 }
 
-// lacks says what of so many records is not counted.
-func (s *counts) lacks(written int64) string {
+// missing describes the shortfall if fewer than written records have been counted.
+func (s *counts) missing(written int64) string {
 	if total := s.total.Load(); total < written {
 		return fmt.Sprintf("Kafka Streams has counted %d of %d records", total, written)
 	}

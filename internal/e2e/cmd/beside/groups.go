@@ -11,39 +11,39 @@ import (
 
 const (
 	transactionPartitions = 3
-	// transactionGroup reads what the transactional producer writes; the other groups read the ledger.
+	// transactionGroup reads the output of the transactional producer. The other groups read the ledger topic.
 	transactionGroup = "transactions"
 )
 
-// groups judges what clients say that they have read.
+// groups checks the records that the Java clients report having read.
 type groups struct {
-	mu    sync.Mutex
-	of    map[string]*reading
-	wrote int // transactions that were committed
-	ended bool
-	other []string // refused commits, and transactions that had to be made again
-	wrong error
+	mu     sync.Mutex
+	byName map[string]*groupReads
+	wrote  int // the number of committed transactions
+	ended  bool
+	other  []string // rejected commits and retried transactions
+	err    error
 }
 
-// reading is what one group has read.
-type reading struct {
-	times     [partitions][]uint8 // by offset
-	count     [partitions]int     // of different records
+// groupReads records what one group has read.
+type groupReads struct {
+	times     [partitions][]uint8 // deliveries by offset
+	count     [partitions]int     // distinct records
 	committed [partitions]int64
 	twice     int
-	numbers   [partitions]map[string]bool // of transactions
+	numbers   [partitions]map[string]bool // the transaction numbers seen
 }
 
 func newGroups() *groups {
-	g := &groups{of: map[string]*reading{}}
+	g := &groups{byName: map[string]*groupReads{}}
 	for _, name := range []string{"classic", "consumer", transactionGroup} {
-		g.of[name] = &reading{}
+		g.byName[name] = &groupReads{}
 	}
 	return g
 }
 
-// hear takes a line of JavaRoll's.
-func (g *groups) hear(line string) {
+// handleLine processes one line of JavaRoll's output.
+func (g *groups) handleLine(line string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	what, rest, _ := strings.Cut(line, " ")
@@ -51,13 +51,13 @@ func (g *groups) hear(line string) {
 	switch what {
 	case "read", "committed":
 		p, err := strconv.Atoi(words[1])
-		offset, wrong := strconv.ParseInt(words[2], 10, 64)
-		if err = errors.Join(err, wrong); err != nil {
-			g.wrong = errors.Join(g.wrong, err)
+		offset, parseErr := strconv.ParseInt(words[2], 10, 64)
+		if err = errors.Join(err, parseErr); err != nil {
+			g.err = errors.Join(g.err, err)
 		} else if what == "committed" {
-			g.of[words[0]].committed[p] = offset
-		} else if err := g.of[words[0]].read(p, offset, words[3], words[0] == transactionGroup); err != nil {
-			g.wrong = errors.Join(g.wrong, fmt.Errorf("group %s, partition %d, offset %d: %w", words[0], p, offset, err))
+			g.byName[words[0]].committed[p] = offset
+		} else if err := g.byName[words[0]].read(p, offset, words[3], words[0] == transactionGroup); err != nil {
+			g.err = errors.Join(g.err, fmt.Errorf("group %s, partition %d, offset %d: %w", words[0], p, offset, err))
 		}
 	case "wrote":
 		g.wrote++
@@ -68,8 +68,8 @@ func (g *groups) hear(line string) {
 	}
 }
 
-// read counts a record. Only one whose offset was not committed may come again.
-func (r *reading) read(p int, offset int64, value string, transactional bool) error {
+// read counts a record. A record may be delivered again only if its offset was not committed.
+func (r *groupReads) read(p int, offset int64, value string, transactional bool) error {
 	for int64(len(r.times[p])) <= offset {
 		r.times[p] = append(r.times[p], 0)
 	}
@@ -77,7 +77,7 @@ func (r *reading) read(p int, offset int64, value string, transactional bool) er
 	if r.times[p][offset] > 1 {
 		r.twice++
 		if offset < r.committed[p] {
-			return fmt.Errorf("read again, though %d was committed", r.committed[p])
+			return fmt.Errorf("redelivered although offset %d was committed", r.committed[p])
 		}
 		return nil
 	}
@@ -89,22 +89,23 @@ func (r *reading) read(p int, offset int64, value string, transactional bool) er
 		r.numbers[p] = map[string]bool{}
 	}
 	if value == "aborted" || r.numbers[p][value] {
-		return fmt.Errorf("%q was aborted, or is there twice", value)
+		return fmt.Errorf("%q is aborted or a duplicate", value)
 	}
 	r.numbers[p][value] = true
 	return nil
 }
 
-// lacks names a record below those ends that a group has not read.
-func (g *groups) lacks(ends [partitions][]int64) string {
+// missing describes an acknowledged record that a group has not read, or returns "".
+func (g *groups) missing(ends [partitions][]int64) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, name := range []string{"classic", "consumer"} {
 		for p, acked := range ends {
-			times := g.of[name].times[p]
-			for _, offset := range slices.Backward(acked) { // the last ones come last
+			times := g.byName[name].times[p]
+			for _, offset := range slices.Backward(acked) { // the newest are the most likely to be missing
 				if offset >= int64(len(times)) || times[offset] == 0 {
-					return fmt.Sprintf("group %s has read %d records of partition %d and lacks offset %d", name, g.of[name].count[p], p, offset)
+					return fmt.Sprintf("group %s has read %d records of partition %d and lacks offset %d", name,
+						g.byName[name].count[p], p, offset)
 				}
 			}
 		}
@@ -112,13 +113,13 @@ func (g *groups) lacks(ends [partitions][]int64) string {
 	return ""
 }
 
-// lacksTransactions names one of the first so many that was not read.
-func (g *groups) lacksTransactions(first int) string {
+// missingTransaction describes one of the first transactions that has not been read, or returns "".
+func (g *groups) missingTransaction(first int) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for p := range transactionPartitions {
 		for n := first - 1; n >= 0; n-- {
-			if !g.of[transactionGroup].numbers[p][strconv.Itoa(n)] {
+			if !g.byName[transactionGroup].numbers[p][strconv.Itoa(n)] {
 				return fmt.Sprintf("transaction %d of %d is not read from partition %d", n, g.wrote, p)
 			}
 		}
@@ -138,17 +139,17 @@ func (g *groups) finished() bool {
 	return g.ended
 }
 
-func (g *groups) trouble() error {
+func (g *groups) failure() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.wrong
+	return g.err
 }
 
 func (g *groups) report() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, name := range []string{"classic", "consumer", transactionGroup} {
-		r, total := g.of[name], 0
+		r, total := g.byName[name], 0
 		for _, n := range r.count {
 			total += n
 		}

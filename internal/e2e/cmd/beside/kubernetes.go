@@ -13,16 +13,16 @@ import (
 	"time"
 )
 
-// statefulSet is what the example for Kubernetes says of the pods of one.
+// statefulSet holds the pod settings of one StatefulSet in the Kubernetes example.
 type statefulSet struct {
 	name  string
-	first int // ordinal
+	first int // the first ordinal
 	args  []string
 	env   []string // NAME=value
 	grace time.Duration
 }
 
-// The example is read by its lines; scripts/package-check reads it as Kubernetes does.
+// The example is parsed line by line. scripts/package-check validates it as Kubernetes would.
 var (
 	sharedLine = regexp.MustCompile(`(?m)^  ([A-Z_]+): "?([^"\s]+)`)
 	envLine    = regexp.MustCompile(`(?m)^ +- \{name: ([A-Z_]+), value: (.*)\}$`)
@@ -63,7 +63,7 @@ func readExample(path string) (map[string]*statefulSet, error) {
 	return sets, err
 }
 
-// pod starts the process of a pod. Only its name, addresses, volumes and secrets are this machine's.
+// pod starts the process of a pod. Only its name, addresses, volumes and secrets are replaced with local ones.
 func (q *quorum) pod(s *statefulSet, ordinal int) error {
 	m := q.all[ordinal]
 	line := exec.Command(q.binary, s.args...)
@@ -81,8 +81,8 @@ func (q *quorum) pod(s *statefulSet, ordinal int) error {
 	return m.Run(line)
 }
 
-// scale does what a StatefulSet with the policy Parallel does: it starts all pods that are missing
-// and waits for their readiness probes, or sends SIGTERM to all that are too many.
+// scale acts like a StatefulSet with the policy Parallel. It starts all missing pods and waits for their readiness
+// probes, or sends SIGTERM to all surplus pods.
 func (q *quorum) scale(ctx context.Context, s *statefulSet, from, to int) error {
 	for i := from; i < to; i++ {
 		if err := q.pod(s, s.first+i); err != nil {
@@ -93,19 +93,19 @@ func (q *quorum) scale(ctx context.Context, s *statefulSet, from, to int) error 
 	var all sync.WaitGroup
 	for i := from; i < to; i++ {
 		m := q.all[s.first+i]
-		all.Go(func() { errs[i] = m.Await(ctx, healTime, m.Ready) })
+		all.Go(func() { errs[i] = m.Await(ctx, recoveryTimeout, m.Ready) })
 	}
 	for i := to; i < from; i++ {
-		m := q.gone(s.first + i)
+		m := q.removeMember(s.first + i)
 		all.Go(func() { errs[i] = m.Stop(s.grace) })
 	}
 	all.Wait()
 	return errors.Join(errs...)
 }
 
-// scales has the controllers of the example go from one to three and five and back; or it has three
-// begin at once, of which the first loses its volume.
-func (q *quorum) scales(ctx context.Context, loses bool) error {
+// scaleControllers scales the example's controllers from one to three, to five and back. With loseVolume, it starts
+// three at once, and the first then loses its volume.
+func (q *quorum) scaleControllers(ctx context.Context, loseVolume bool) error {
 	sets, err := readExample(q.example)
 	controllers, brokers := sets["odradek-controller"], sets["odradek-broker"]
 	if err != nil || controllers == nil || brokers == nil {
@@ -125,11 +125,11 @@ func (q *quorum) scales(ctx context.Context, loses bool) error {
 		}, ordinals[:to]}
 	}
 	applied := func(n int) step {
-		return step{fmt.Sprint("kubectl apply, with replicas: ", n), inTurn(scaled(n).do,
+		return step{fmt.Sprint("kubectl apply, with replicas: ", n), sequence(scaled(n).do,
 			func() error { return q.scale(ctx, brokers, 0, 3) }, func() error { return q.load(ctx) }), ordinals[:n]}
 	}
-	if loses {
-		return q.take(ctx, new(int), applied(3), step{"pod 0 loses its volume", inTurn(
+	if loseVolume {
+		return q.runSteps(ctx, new(int), applied(3), step{"pod 0 loses its volume", sequence(
 			func() error { return q.loseDisk(0) },
 			func() error { return q.scale(ctx, controllers, 0, 1) }), ordinals[:3]})
 	}
@@ -137,11 +137,12 @@ func (q *quorum) scales(ctx context.Context, loses bool) error {
 		for i := 2; i >= 0 && err == nil; i-- {
 			err = q.scale(ctx, controllers, i+1, i)
 			if strings.Contains(q.all[i].Tail(), "msg=left-quorum") {
-				err = fmt.Errorf("pod %d has left the voter set at a routine stop", i)
+				err = fmt.Errorf("pod %d left the voter set during a routine restart", i)
 			}
 			err = errors.Join(err, q.scale(ctx, controllers, i, i+1))
 		}
 		return err
 	}, ordinals[:3]}
-	return q.take(ctx, new(int), applied(1), scaled(3), scaled(5), scaled(3), restart, scaled(1), scaled(5), scaled(1))
+	return q.runSteps(ctx, new(int), applied(1), scaled(3), scaled(5), scaled(3), restart, scaled(1), scaled(5),
+		scaled(1))
 }

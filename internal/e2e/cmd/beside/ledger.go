@@ -11,19 +11,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// ledger is what producers were told: of each partition the offset of each record, in their order.
+// ledger records the acknowledged offset of every produced record, in order, for each partition.
 type ledger struct {
 	client *kgo.Client
 	end    context.CancelFunc
 	done   sync.WaitGroup
 
-	mu     sync.Mutex
-	acked  [partitions][]int64
-	slow   time.Duration // the longest wait for an acknowledgement
-	failed error
+	mu         sync.Mutex
+	acked      [partitions][]int64
+	maxLatency time.Duration // the longest wait for an acknowledgement
+	failed     error
 }
 
-// startLedger writes to each partition one record after another, acks=all. What a record holds is its
+// startLedger produces records to each partition one at a time, with acks=all. Each value is the record's sequence
 // number.
 func startLedger(ctx context.Context, on *cluster) (*ledger, error) {
 	c, err := on.connect(worker, kgo.RecordPartitioner(kgo.ManualPartitioner()),
@@ -42,10 +42,10 @@ func startLedger(ctx context.Context, on *cluster) (*ledger, error) {
 
 func (l *ledger) write(ctx context.Context, p int32) {
 	for n := 0; ctx.Err() == nil; n++ {
-		begun := time.Now()
+		started := time.Now()
 		r := l.client.ProduceSync(context.Background(), &kgo.Record{Topic: topic, Partition: p, Value: fmt.Append(nil, n)})[0]
 		l.mu.Lock()
-		if l.slow = max(l.slow, time.Since(begun)); r.Err == nil {
+		if l.maxLatency = max(l.maxLatency, time.Since(started)); r.Err == nil {
 			l.acked[p] = append(l.acked[p], r.Record.Offset)
 		} else {
 			l.failed = errors.Join(l.failed, fmt.Errorf("%s-%d: %w", topic, p, r.Err))
@@ -57,21 +57,21 @@ func (l *ledger) write(ctx context.Context, p int32) {
 	}
 }
 
-func (l *ledger) longest() time.Duration {
+func (l *ledger) longestLatency() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.slow
+	return l.maxLatency
 }
 
-// ends are the offsets that were acknowledged until now.
+// ends returns the offsets that have been acknowledged so far.
 func (l *ledger) ends() [partitions][]int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.acked // what is appended to it later is not seen
+	return l.acked // later appends do not affect this copy
 }
 
-// goesOn waits until each partition has taken some more records.
-func (l *ledger) goesOn(ctx context.Context) error {
+// awaitProgress waits until each partition has acknowledged some more records.
+func (l *ledger) awaitProgress(ctx context.Context) error {
 	const more = 100
 	var from [partitions]int
 	for first := true; ; first = false {
@@ -102,10 +102,10 @@ func (l *ledger) stop() error {
 	return l.failed
 }
 
-// check reads everything back: each record that was acknowledged is there once, at its offset, and
-// nothing else is.
+// check reads the topic back. Each acknowledged record must be present exactly once, at its offset, and there must be
+// no others.
 func (l *ledger) check(ctx context.Context, on *cluster) error {
-	ctx, cancel := context.WithTimeout(ctx, healTime)
+	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	c, err := on.connect(worker, kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	if err != nil {
@@ -129,7 +129,7 @@ func (l *ledger) check(ctx context.Context, on *cluster) error {
 			acked, n := l.acked[r.Partition], next[r.Partition]
 			next[r.Partition]++
 			if n >= len(acked) || string(r.Value) != fmt.Sprint(n) || r.Offset != acked[n] {
-				err = errors.Join(err, fmt.Errorf("%s-%d has record %s at offset %d, where number %d should be", topic,
+				err = errors.Join(err, fmt.Errorf("%s-%d has record %s at offset %d, want record %d", topic,
 					r.Partition, r.Value, r.Offset, n))
 			}
 		})
@@ -144,6 +144,6 @@ func (l *ledger) check(ctx context.Context, on *cluster) error {
 		total += next[p]
 	}
 	fmt.Printf("%d records acknowledged, each there once and in order; longest wait of a producer %.1f s\n", total,
-		l.slow.Seconds())
+		l.maxLatency.Seconds())
 	return nil
 }

@@ -57,7 +57,7 @@ func eventually(ctx context.Context, try func() error) (last error) {
 
 // with runs a function with a new client and a time limit.
 func (q *queues) with(ctx context.Context, use func(context.Context, *clientlib.Client) error) error {
-	ctx, cancel := context.WithTimeout(ctx, healTime)
+	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	client, err := clientlib.New(clientlib.Config{Bootstrap: strings.Join(q.bootstrap, ",")})
 	if err != nil {
@@ -100,7 +100,7 @@ func (q *queues) extend(ctx context.Context) error {
 }
 
 func (q *queues) round(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, healTime)
+	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	client, err := kgo.NewClient(kgo.SeedBrokers(q.bootstrap...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ConsumeTopics(deadLetters), kgo.MetadataMinAge(50*time.Millisecond))

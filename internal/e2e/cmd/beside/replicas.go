@@ -11,15 +11,15 @@ import (
 	"odradek/core/record"
 )
 
-// batch is what must be the same in every replica.
+// batch holds the fields that must be equal in every replica.
 type batch struct {
 	offset record.Offset
 	epoch  record.Epoch
 	crc    uint32
 }
 
-// compareReplicas ends the nodes, and compares the logs of the ledger batch by batch. They are killed:
-// the last ones would wait for a majority, to say that they leave.
+// compareReplicas kills the nodes, and compares the ledger's replicas batch by batch. A graceful shutdown would hang,
+// because the last nodes would wait for a quorum.
 func (c *cluster) compareReplicas(ctx context.Context) error {
 	if err := c.awaitInSync(ctx); err != nil {
 		return err
@@ -33,8 +33,8 @@ func (c *cluster) compareReplicas(ctx context.Context) error {
 	for p := range partitions {
 		var first []batch
 		for i, m := range c.brokers() {
-			folder := filepath.Join(filepath.Dir(m.Properties), "data", fmt.Sprintf("%s-%d", topic, p))
-			got, err := batches(folder)
+			dir := filepath.Join(filepath.Dir(m.Properties), "data", fmt.Sprintf("%s-%d", topic, p))
+			got, err := batches(dir)
 			if err != nil {
 				return err
 			}
@@ -53,8 +53,8 @@ func (c *cluster) compareReplicas(ctx context.Context) error {
 	return nil
 }
 
-func batches(folder string) (out []batch, err error) {
-	files, err := filepath.Glob(filepath.Join(folder, "*.log"))
+func batches(dir string) (out []batch, err error) {
+	files, err := filepath.Glob(filepath.Join(dir, "*.log"))
 	if err != nil {
 		return nil, err
 	}

@@ -8,37 +8,37 @@ import (
 	"time"
 )
 
-// load is what the cluster does while its nodes are replaced.
+// load is the workload that runs while nodes are replaced.
 type load struct {
 	ledger *ledger
-	apps   *apps   // nil: none
-	shares *shares // nil: none
+	apps   *apps   // may be nil
+	shares *shares // may be nil
 }
 
-// roll replaces nodes by ours, and then puts Kafka back.
+// roll replaces the Kafka nodes with Odradek one by one, and then with Kafka again.
 func (c *cluster) roll(ctx context.Context, l load) error {
 	replaced := c.members
 	if c.nodes > 0 {
 		replaced = replaced[:min(c.nodes, len(replaced))]
 	}
-	for _, ours := range []bool{true, false} {
+	for _, odradek := range []bool{true, false} {
 		for i, m := range replaced {
-			if l.shares != nil && ours {
+			if l.shares != nil && odradek {
 				if err := l.shares.doctor(ctx, m); err != nil {
 					return err
 				}
 			}
-			begun := time.Now()
-			if err := c.replace(ctx, m, ours && !c.kafkaOnly); err != nil {
+			started := time.Now()
+			if err := c.replace(ctx, m, odradek && !c.kafkaOnly); err != nil {
 				return err
 			}
 			fmt.Printf("node %d (%s) is %s, and in sync after %.1f s; longest wait of a producer so far %.1f s\n  last came: %s\n", m.ID, m.roles,
-				m.make(), time.Since(begun).Seconds(), l.ledger.longest().Seconds(), c.waited)
-			if err := errors.Join(l.ledger.goesOn(ctx), c.administrate(ctx)); err != nil {
+				m.implementation(), time.Since(started).Seconds(), l.ledger.longestLatency().Seconds(), c.waited)
+			if err := errors.Join(l.ledger.awaitProgress(ctx), c.checkAdminRequests(ctx)); err != nil {
 				return err
 			}
 			if l.apps != nil {
-				if err := l.apps.follow(ctx); err != nil {
+				if err := l.apps.catchUp(ctx); err != nil {
 					return err
 				}
 			}
@@ -47,7 +47,7 @@ func (c *cluster) roll(ctx context.Context, l load) error {
 					return err
 				}
 			}
-			if c.tools && ours && i == 0 {
+			if c.tools && odradek && i == 0 {
 				if err := c.compareTools(ctx); err != nil {
 					return err
 				}
@@ -57,15 +57,15 @@ func (c *cluster) roll(ctx context.Context, l load) error {
 	return nil
 }
 
-func (m *member) make() string {
-	if m.ours {
+func (m *member) implementation() string {
+	if m.isOdradek {
 		return "Odradek"
 	}
 	return "Apache Kafka"
 }
 
-// replace ends a node and starts the other make on what it leaves.
-func (c *cluster) replace(ctx context.Context, m *member, ours bool) error {
+// replace stops a node, and starts Odradek or Kafka on its data directory.
+func (c *cluster) replace(ctx context.Context, m *member, odradek bool) error {
 	end := func() error { return m.Stop(time.Minute) }
 	if c.kill {
 		end = m.Kill
@@ -73,10 +73,10 @@ func (c *cluster) replace(ctx context.Context, m *member, ours bool) error {
 	if err := end(); err != nil {
 		return err
 	}
-	if m.ours = ours; c.launch(m) != nil {
-		return fmt.Errorf("node %d does not start", m.ID)
+	if m.isOdradek = odradek; c.launch(m) != nil {
+		return fmt.Errorf("node %d failed to start", m.ID)
 	}
-	ctx, cancel := context.WithTimeout(ctx, healTime)
+	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	if err := c.awaitInSync(ctx); err != nil {
 		return fmt.Errorf("node %d: %w\n%s", m.ID, err, m.Tail())
@@ -84,8 +84,8 @@ func (c *cluster) replace(ctx context.Context, m *member, ours bool) error {
 	return nil
 }
 
-// complaints fails for a node of Kafka's that said something fatal.
-func (c *cluster) complaints() error {
+// checkLogs returns an error if a node has logged a fatal error.
+func (c *cluster) checkLogs() error {
 	for _, m := range c.members {
 		for _, line := range strings.Split(m.Said(), "\n") {
 			if strings.Contains(strings.ToLower(line), "fatal") {

@@ -108,10 +108,10 @@ func moveShareDirectory(ctx context.Context, p plan, short bool) error {
 	c.members = []*member{m}
 	q := &queues{bootstrap: c.bootstrap()}
 	start := func(ours bool) error {
-		if m.ours = ours; c.launch(m) != nil {
-			return fmt.Errorf("%s does not start", m.make())
+		if m.isOdradek = ours; c.launch(m) != nil {
+			return fmt.Errorf("%s does not start", m.implementation())
 		}
-		return m.Await(ctx, healTime, func(ctx context.Context) bool {
+		return m.Await(ctx, recoveryTimeout, func(ctx context.Context) bool {
 			return q.with(ctx, func(ctx context.Context, c *clientlib.Client) error {
 				_, err := c.Admin().Features(ctx)
 				return err
@@ -125,9 +125,9 @@ func moveShareDirectory(ctx context.Context, p plan, short bool) error {
 	list := []phase{
 		phaseOf("Kafka creates the share groups", kafka, func() error { return q.create(ctx, 1) }, round, round),
 		phaseOf("Odradek continues them and sets its own group configs", stop, odradek, round, extend, round),
-		phaseOf("Kafka continues them and changes their configs", stop, kafka, round, reconfigure, c.complaints),
+		phaseOf("Kafka continues them and changes their configs", stop, kafka, round, reconfigure, c.checkLogs),
 		phaseOf("Odradek continues them after Kafka was killed", m.Kill, odradek, extend, round),
-		phaseOf("Kafka continues them after Odradek was killed", m.Kill, kafka, round, c.complaints),
+		phaseOf("Kafka continues them after Odradek was killed", m.Kill, kafka, round, c.checkLogs),
 	}
 	if short {
 		list = list[:3]
@@ -147,7 +147,7 @@ func upgradeToShares(ctx context.Context, released, current, dir string) error {
 	restart := func(id int, binary string) func() error {
 		return func() error {
 			nodes[id-1].Binary = binary
-			return errors.Join(nodes[id-1].Stop(time.Minute), nodes[id-1:id].Start(ctx, healTime))
+			return errors.Join(nodes[id-1].Stop(time.Minute), nodes[id-1:id].Start(ctx, recoveryTimeout))
 		}
 	}
 	level := func(n int16) func() error { return func() error { return setShareVersion(ctx, q, n) } }
@@ -161,9 +161,10 @@ func upgradeToShares(ctx context.Context, released, current, dir string) error {
 	}
 	rejected := func() error {
 		last.Binary = released
-		return errors.Join(last.Stop(time.Minute), last.Start(), last.Await(ctx, healTime, func(context.Context) bool {
-			return strings.Contains(last.Said(), "UNSUPPORTED_VERSION")
-		}), last.Kill())
+		return errors.Join(last.Stop(time.Minute), last.Start(),
+			last.Await(ctx, recoveryTimeout, func(context.Context) bool {
+				return strings.Contains(last.Said(), "UNSUPPORTED_VERSION")
+			}), last.Kill())
 	}
 	firstUse := func() error { // at least one of the groups has an upgraded coordinator
 		return q.with(ctx, func(ctx context.Context, c *clientlib.Client) (all error) {
@@ -179,7 +180,7 @@ func upgradeToShares(ctx context.Context, released, current, dir string) error {
 	}
 	round := func() error { return q.round(ctx) }
 	return runPhases(
-		phaseOf("the release starts a cluster", func() error { return nodes.Start(ctx, healTime) }),
+		phaseOf("the release starts a cluster", func() error { return nodes.Start(ctx, recoveryTimeout) }),
 		phaseOf("share.version cannot be raised while broker 3 runs the release", restart(1, current),
 			restart(2, current), blocked(level(2))),
 		phaseOf("it can be raised after the upgrade", restart(3, current), level(2),
@@ -196,7 +197,7 @@ func upgradeToShares(ctx context.Context, released, current, dir string) error {
 
 // setShareVersion changes the level and waits until all brokers know it.
 func setShareVersion(ctx context.Context, q *queues, level int16) error {
-	ctx, cancel := context.WithTimeout(ctx, healTime)
+	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	client, err := kgo.NewClient(kgo.SeedBrokers(q.bootstrap...))
 	if err != nil {

@@ -108,13 +108,13 @@ func (s *shares) follow(ctx context.Context) error {
 			return err
 		})
 	})
-	if err == nil && !slices.ContainsFunc(s.on.members, func(m *member) bool { return !m.ours }) {
+	if err == nil && !slices.ContainsFunc(s.on.members, func(m *member) bool { return !m.isOdradek }) {
 		err = s.extend(ctx)
 	}
 	if err != nil {
 		return err
 	}
-	ours := func(topic string, p int32) bool { return s.on.members[topics[topic].Partitions[p].Leader-1].ours }
+	ours := func(topic string, p int32) bool { return s.on.members[topics[topic].Partitions[p].Leader-1].isOdradek }
 	coordinates := func(topic, key string) bool {
 		return ours(topic, coordinator.PartitionFor(key, int32(len(topics[topic].Partitions))))
 	}
@@ -130,7 +130,7 @@ func (s *shares) follow(ctx context.Context) error {
 
 // check waits until the group has received every record of the stopped ledger.
 func (s *shares) check(ctx context.Context, l *ledger) error {
-	ctx, cancel := context.WithTimeout(ctx, healTime)
+	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	return eventually(ctx, func() error {
 		s.mu.Lock()

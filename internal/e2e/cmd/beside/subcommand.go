@@ -37,7 +37,8 @@ var variants = []string{
 func (p *plan) defineFlags(f *flag.FlagSet) {
 	f.BoolVar(&p.kill, "kill", false, "stop nodes with SIGKILL")
 	f.BoolVar(&p.kafkaOnly, "kafka", false, "replace Kafka with Kafka, as a baseline")
-	f.BoolVar(&p.apart, "apart", false, "run three brokers and three controllers instead of three combined nodes")
+	f.BoolVar(&p.dedicatedControllers, "apart", false,
+		"run three brokers and three controllers instead of three combined nodes")
 	f.BoolVar(&p.secure, "secure", false, "use SASL over TLS for all connections, and check ACLs on Kafka and Odradek")
 	f.BoolVar(&p.clients, "clients", false, "also run both group protocols, transactions and Kafka Streams;\n"+
 		"each must read every record exactly once")
@@ -69,7 +70,7 @@ func rollCommand(ctx context.Context, env *harness.Env) (err error) {
 	if harness.Numbers(args, &p.nodes) != nil || p.nodes > 6 {
 		return harness.Usagef("NODES is %q; expected 1 to 6", args[0])
 	}
-	if p.share && (p.secure || p.apart || *version != "") {
+	if p.share && (p.secure || p.dedicatedControllers || *version != "") {
 		return harness.Usagef("-share cannot be combined with -secure, -apart or -version")
 	}
 	if p.classpath, err = env.Classpath(ctx); err != nil {
@@ -91,7 +92,7 @@ func rollCommand(ctx context.Context, env *harness.Env) (err error) {
 	if err != nil {
 		return err
 	}
-	return c.live(ctx)
+	return c.rollUnderLoad(ctx)
 }
 
 func runVariants(ctx context.Context, env *harness.Env, binary string) error {

@@ -9,24 +9,24 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// awaitInSync waits until every broker serves, and sees all of them and every replica in sync, and until
-// every controller has what the active one has.
+// awaitInSync waits until every broker sees all brokers and reports all replicas in sync, and every controller has
+// caught up with the active one.
 func (c *cluster) awaitInSync(ctx context.Context) error {
-	begun := time.Now()
+	started := time.Now()
 	for last := ""; ; {
 		for _, m := range c.members {
 			if !m.Running() {
-				return fmt.Errorf("node %d has ended\n%s", m.ID, m.Tail())
+				return fmt.Errorf("node %d has exited\n%s", m.ID, m.Tail())
 			}
-			if !m.serves("broker") {
+			if !m.hasRole("broker") {
 				continue
 			}
-			if last = c.lacks(ctx, m); last != "" {
+			if last = c.metadataProblem(ctx, m); last != "" {
 				break
 			}
 		}
 		if last == "" {
-			last = c.behind(ctx, begun)
+			last = c.laggingController(ctx, started)
 		}
 		if last == "" {
 			return nil
@@ -40,8 +40,8 @@ func (c *cluster) awaitInSync(ctx context.Context) error {
 	}
 }
 
-// lacks names what a node does not see: itself, another one, or a replica in sync.
-func (c *cluster) lacks(ctx context.Context, m *member) string {
+// metadataProblem describes a missing broker or an out-of-sync replica in a node's metadata, or returns "".
+func (c *cluster) metadataProblem(ctx context.Context, m *member) string {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	all, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, c.client.Broker(int(m.ID)))
@@ -62,8 +62,9 @@ func (c *cluster) lacks(ctx context.Context, m *member) string {
 	return ""
 }
 
-// behind names a controller that has not caught up with the active one since a time.
-func (c *cluster) behind(ctx context.Context, since time.Time) string {
+// laggingController describes a controller that has not caught up with the active one since the given time, or returns
+// "".
+func (c *cluster) laggingController(ctx context.Context, since time.Time) string {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	req := kmsg.NewPtrDescribeQuorumRequest()

@@ -20,19 +20,18 @@ import (
 )
 
 const (
-	// still is a topic, and a group, that nothing happens to: what tools say of them stays the same.
-	still = "still"
-	// toolRounds is how often each tool is asked through each broker. A tool asks some broker, whichever
-	// it is led to: so often, and brokers of each make have answered.
+	// idleName names a topic and a group that never change, so that the tools' output for them is stable.
+	idleName = "still"
+	// toolRounds is how often each tool runs against each broker. A tool may contact any broker, so several runs are
+	// needed to reach both implementations.
 	toolRounds = 3
 )
 
-// ownDefaults are keys of topics whose default depends on who is asked: a broker of ours syncs each batch,
-// and deletes files at once.
-var ownDefaults = []string{"  flush.messages=", "  file.delete.delay.ms="}
+// differentDefaults are the topic configs whose default differs: Odradek syncs each batch, and deletes files at once.
+var differentDefaults = []string{"  flush.messages=", "  file.delete.delay.ms="}
 
-// questions are what Kafka's tools are asked.
-var questions = []string{
+// toolCommands are the invocations of Kafka's tools that are compared.
+var toolCommands = []string{
 	"org.apache.kafka.tools.TopicCommand --list",
 	"org.apache.kafka.tools.TopicCommand --describe",
 	"org.apache.kafka.tools.TopicCommand --describe --topic still",
@@ -49,29 +48,31 @@ var questions = []string{
 	"org.apache.kafka.tools.consumer.group.ConsumerGroupCommand --describe --group still --state",
 }
 
-// prepareTools makes what there is to be told.
+// prepareTools creates the resources that the tools describe.
 func (c *cluster) prepareTools(ctx context.Context) error {
-	if err := c.create(ctx, still, 2); err != nil {
+	if err := c.create(ctx, idleName, 2); err != nil {
 		return err
 	}
 	admin := kadm.NewClient(c.client)
 	for i := range 10 {
-		r := &kgo.Record{Topic: still, Key: fmt.Append(nil, i), Value: []byte("x")}
+		r := &kgo.Record{Topic: idleName, Key: fmt.Append(nil, i), Value: []byte("x")}
 		if err := c.client.ProduceSync(ctx, r).FirstErr(); err != nil {
 			return err
 		}
 	}
 	keep, most := "7200000", "2000000"
-	_, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "retention.ms", Value: &keep}}, still)
+	_, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Name: "retention.ms", Value: &keep}}, idleName)
 	_, other := admin.AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Name: "message.max.bytes", Value: &most}})
 	offsets := kadm.Offsets{}
-	offsets.AddOffset(still, 0, 2, -1)
-	offsets.AddOffset(still, 1, 3, -1)
-	_, third := admin.CreateACLs(ctx, kadm.NewACLs().Topics(still).Allow("User:bob").Operations(kadm.OpRead, kadm.OpDescribe))
-	return errors.Join(err, other, third, admin.CommitAllOffsets(ctx, still, offsets))
+	offsets.AddOffset(idleName, 0, 2, -1)
+	offsets.AddOffset(idleName, 1, 3, -1)
+	_, third := admin.CreateACLs(ctx,
+		kadm.NewACLs().Topics(idleName).Allow("User:bob").Operations(kadm.OpRead, kadm.OpDescribe))
+	return errors.Join(err, other, third, admin.CommitAllOffsets(ctx, idleName, offsets))
 }
 
-// compareTools asks Kafka's tools the same through each broker, while some are ours and some Kafka's.
+// compareTools runs Kafka's tools against each broker of a mixed cluster, and checks that the output is always the
+// same.
 func (c *cluster) compareTools(ctx context.Context) error {
 	properties, err := c.properties(administrator)
 	if err != nil {
@@ -81,51 +82,53 @@ func (c *cluster) compareTools(ctx context.Context) error {
 		return fmt.Errorf("javac: %w\n%s", err, out)
 	}
 	var first []string
-	var wrong error
-	told := map[int]bool{} // questions that have failed
+	var errs error
+	failed := map[int]bool{} // commands that have already failed
 	for _, m := range c.brokers() {
-		all, err := c.ask(ctx, m.Clients, properties)
+		all, err := c.runTools(ctx, m.Clients, properties)
 		if err != nil {
 			return fmt.Errorf("tools through node %d: %w", m.ID, err)
 		}
 		if first == nil {
-			first = all[:len(questions)]
+			first = all[:len(toolCommands)]
 		}
-		for i, said := range all {
-			of := i % len(questions)
-			if told[of] || said == first[of] && strings.HasPrefix(said, "exit status 0\n") {
+		for i, output := range all {
+			of := i % len(toolCommands)
+			if failed[of] || output == first[of] && strings.HasPrefix(output, "exit status 0\n") {
 				continue
 			}
-			told[of] = true
-			wrong = errors.Join(wrong, fmt.Errorf("%s: through node %d it says\n%sand first it said\n%s", questions[of], m.ID,
-				without(said, first[of]), without(first[of], said)))
+			failed[of] = true
+			errs = errors.Join(errs,
+				fmt.Errorf("%s: through node %d it printed\n%sbut at first it printed\n%s", toolCommands[of], m.ID,
+					without(output, first[of]), without(first[of], output)))
 		}
 	}
 	if err := os.WriteFile(filepath.Join(c.dir, "tools.txt"), []byte(strings.Join(first, "\n")), 0o644); err != nil {
 		return err
 	}
-	if wrong == nil {
-		fmt.Printf("%d questions of Kafka's tools have the same answers through each broker, %d times\n", len(questions), toolRounds)
+	if errs == nil {
+		fmt.Printf("%d questions of Kafka's tools have the same answers through each broker, %d times\n",
+			len(toolCommands), toolRounds)
 	}
-	return wrong
+	return errs
 }
 
-// ask runs each tool several times in one process, see JavaTools, and returns what they say.
-func (c *cluster) ask(ctx context.Context, address, properties string) (all []string, err error) {
+// runTools runs each tool several times in one JVM (see JavaTools.java), and returns the outputs.
+func (c *cluster) runTools(ctx context.Context, address, properties string) (all []string, err error) {
 	var in []byte
 	text := func(s string) { in = append(binary.BigEndian.AppendUint16(in, uint16(len(s))), s...) }
 	for range toolRounds {
-		for _, q := range questions {
+		for _, q := range toolCommands {
 			words := append(strings.Fields(q), "--bootstrap-server", address, "--command-config", properties)
 			text(words[0])
 			in = binary.BigEndian.AppendUint32(in, uint32(len(words)-1))
 			for _, w := range words[1:] {
 				text(w)
 			}
-			text("") // its standard input
+			text("") // standard input
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, followTime)
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	java := brokers.Java(c.classpath+":"+c.dir, "JavaTools")
 	java = exec.CommandContext(ctx, java.Args[0], java.Args[1:]...)
@@ -134,41 +137,42 @@ func (c *cluster) ask(ctx context.Context, address, properties string) (all []st
 	if err != nil {
 		return nil, err
 	}
-	for answers := bytes.NewReader(out); len(all) < toolRounds*len(questions); {
+	for responses := bytes.NewReader(out); len(all) < toolRounds*len(toolCommands); {
 		var status, length uint32
-		if err := binary.Read(answers, binary.BigEndian, &status); err != nil {
+		if err := binary.Read(responses, binary.BigEndian, &status); err != nil {
 			return nil, err
 		}
-		said := ""
+		output := ""
 		for range 2 { // standard output, standard error
-			if err := binary.Read(answers, binary.BigEndian, &length); err != nil {
+			if err := binary.Read(responses, binary.BigEndian, &length); err != nil {
 				return nil, err
 			}
 			part := make([]byte, length)
-			if _, err := io.ReadFull(answers, part); err != nil {
+			if _, err := io.ReadFull(responses, part); err != nil {
 				return nil, err
 			}
-			said += string(part)
+			output += string(part)
 		}
-		all = append(all, fmt.Sprintf("exit status %d\n%s", status, sorted(said)))
+		all = append(all, fmt.Sprintf("exit status %d\n%s", status, normalize(output)))
 	}
 	return all, nil
 }
 
-// sorted has the lines in one order, since tools print some as they come, and drops what must differ.
-func sorted(said string) string {
-	lines := strings.Split(strings.TrimSpace(said), "\n")
+// normalize sorts the lines, because the tools print some in arbitrary order, and drops those that are expected to
+// differ.
+func normalize(output string) string {
+	lines := strings.Split(strings.TrimSpace(output), "\n")
 	lines = slices.DeleteFunc(lines, func(line string) bool {
-		return slices.ContainsFunc(ownDefaults, func(key string) bool { return strings.HasPrefix(line, key) })
+		return slices.ContainsFunc(differentDefaults, func(key string) bool { return strings.HasPrefix(line, key) })
 	})
 	slices.Sort(lines)
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// without are the lines that the other one has not.
-func without(said, other string) (out string) {
+// without returns the lines of output that other does not contain.
+func without(output, other string) (out string) {
 	has := strings.Split(other, "\n")
-	for line := range strings.Lines(said) {
+	for line := range strings.Lines(output) {
 		if !slices.Contains(has, strings.TrimSuffix(line, "\n")) {
 			out += line
 		}

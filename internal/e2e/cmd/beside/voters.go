@@ -21,35 +21,35 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// quorum is a cluster of three brokers whose controllers come and go: see scripts/e2e voters-check.
+// quorum is a cluster of three brokers whose controllers are added and removed. See scripts/e2e voters-check.
 type quorum struct {
 	*cluster
-	all    map[int]*member // by node.id: whoever may run. The members of the cluster are those that do
+	all    map[int]*member // every node by node.id; cluster.members has those that are running
 	ledger *ledger
 }
 
-// firstBroker is the number of the first broker; controllers have those from 0 to 5.
+// firstBroker is the ID of the first broker. Controllers have the IDs 0 to 5.
 const firstBroker = 100
 
-// stories are what may happen to a quorum.
-var stories = map[string]func(*quorum, context.Context) error{
-	"ours":          func(q *quorum, ctx context.Context) error { return q.grows(ctx) },
-	"kafka-first":   func(q *quorum, ctx context.Context) error { return q.grows(ctx, 1, 4, firstBroker) },
-	"ours-first":    func(q *quorum, ctx context.Context) error { return q.grows(ctx, 2, 5, firstBroker) },
-	"formats":       (*quorum).formats,
-	"static":        func(q *quorum, ctx context.Context) error { return q.raised(ctx) },
-	"static-mix":    func(q *quorum, ctx context.Context) error { return q.raised(ctx, 3) },
-	"lost-majority": (*quorum).losesMajority,
-	"elections":     (*quorum).elects,
-	"kubernetes":    func(q *quorum, ctx context.Context) error { return q.scales(ctx, false) },
-	"lost-volume":   func(q *quorum, ctx context.Context) error { return q.scales(ctx, true) },
+// scenarios are the voter changes that can be tested, by name.
+var scenarios = map[string]func(*quorum, context.Context) error{
+	"ours":          func(q *quorum, ctx context.Context) error { return q.growAndShrink(ctx) },
+	"kafka-first":   func(q *quorum, ctx context.Context) error { return q.growAndShrink(ctx, 1, 4, firstBroker) },
+	"ours-first":    func(q *quorum, ctx context.Context) error { return q.growAndShrink(ctx, 2, 5, firstBroker) },
+	"formats":       (*quorum).crossFormat,
+	"static":        func(q *quorum, ctx context.Context) error { return q.upgradeStaticQuorum(ctx) },
+	"static-mix":    func(q *quorum, ctx context.Context) error { return q.upgradeStaticQuorum(ctx, 3) },
+	"lost-majority": (*quorum).recoverLostMajority,
+	"elections":     (*quorum).measureElections,
+	"kubernetes":    func(q *quorum, ctx context.Context) error { return q.scaleControllers(ctx, false) },
+	"lost-volume":   func(q *quorum, ctx context.Context) error { return q.scaleControllers(ctx, true) },
 }
 
-// tell has a story happen, and checks what is left of the load.
-func tell(ctx context.Context, p plan) error {
-	story, ok := stories[p.story]
+// runOnQuorum runs a scenario under load, and then verifies the data.
+func runOnQuorum(ctx context.Context, p plan) error {
+	scenario, ok := scenarios[p.scenario]
 	if !ok {
-		return fmt.Errorf("there is no story %q: scripts/e2e voters-check names them", p.story)
+		return fmt.Errorf("unknown scenario %q: scripts/e2e voters-check lists them", p.scenario)
 	}
 	q := &quorum{cluster: &cluster{plan: p}, all: map[int]*member{}}
 	defer q.end()
@@ -66,16 +66,16 @@ func tell(ctx context.Context, p plan) error {
 		if err != nil {
 			return err
 		}
-		m.ours, q.all[place.ID] = true, m
+		m.isOdradek, q.all[place.ID] = true, m
 	}
-	if err := story(q, ctx); err != nil {
+	if err := scenario(q, ctx); err != nil {
 		return err
 	}
-	return q.judge(ctx)
+	return q.verify(ctx)
 }
 
-// judge ends the load. All that was acknowledged is there, and no node has complained.
-func (q *quorum) judge(ctx context.Context) error {
+// verify stops the load, and checks that all acknowledged records are present and that no node logged a fatal error.
+func (q *quorum) verify(ctx context.Context) error {
 	if err := q.ledger.stop(); err != nil {
 		return err
 	}
@@ -83,20 +83,22 @@ func (q *quorum) judge(ctx context.Context) error {
 		return err
 	}
 	ran := &cluster{}
-	for _, m := range q.all { // any order: one is enough
+	for _, m := range q.all { // any order: one error is enough
 		ran.members = append(ran.members, m)
 	}
-	return ran.complaints()
+	return ran.checkLogs()
 }
 
 func (q *quorum) data(id int) string { return filepath.Join(q.dir, fmt.Sprint("n", id), "data") }
 
-// configure writes the server.properties of all nodes. Those that are named are Apache Kafka.
-func (q *quorum) configure(finds string, kafkas ...int) error {
-	for id, m := range q.all { // any order: each by itself
-		m.ours, m.Properties = !slices.Contains(kafkas, id), filepath.Join(q.dir, fmt.Sprintf("n%d.properties", id))
+// configure writes the server.properties of all nodes. The nodes in kafkaIDs run Apache Kafka.
+func (q *quorum) configure(quorumProperty string, kafkaIDs ...int) error {
+	for id, m := range q.all { // any order: independent
+		m.isOdradek, m.Properties = !slices.Contains(kafkaIDs, id),
+			filepath.Join(q.dir, fmt.Sprintf("n%d.properties", id))
 		lines := slices.Concat(plainListeners(m), []string{"process.roles=" + m.roles, fmt.Sprint("node.id=", id),
-			"controller.listener.names=CONTROLLER", "log.dirs=" + q.data(id), "min.insync.replicas=2", finds, ""})
+			"controller.listener.names=CONTROLLER", "log.dirs=" + q.data(id), "min.insync.replicas=2", quorumProperty,
+			""})
 		if err := os.WriteFile(m.Properties, []byte(strings.Join(lines, "\n")), 0o644); err != nil {
 			return err
 		}
@@ -104,7 +106,7 @@ func (q *quorum) configure(finds string, kafkas ...int) error {
 	return nil
 }
 
-// servers is the line by which nodes find a dynamic quorum.
+// servers returns the controller.quorum.bootstrap.servers property for the given nodes.
 func (q *quorum) servers(ids ...int) string {
 	var list []string
 	for _, id := range ids {
@@ -113,7 +115,7 @@ func (q *quorum) servers(ids ...int) string {
 	return "controller.quorum.bootstrap.servers=" + strings.Join(list, ",")
 }
 
-// java runs a tool of Kafka's, and returns what it prints.
+// java runs one of Kafka's tools, and returns its output.
 func (q *quorum) java(class string, args ...string) (string, error) {
 	out, err := brokers.Java(q.classpath, class, args...).CombinedOutput()
 	if err != nil {
@@ -129,11 +131,10 @@ func (q *quorum) storage(id int, how ...string) error {
 	return err
 }
 
-// start starts a node of either make. how is for a directory that is new: flags of serve, or of
-// kafka-storage format.
+// start starts a node. how holds the flags for a new directory, for odradek serve or kafka-storage format.
 func (q *quorum) start(id int, how ...string) error {
 	m := q.all[id]
-	if m.ours {
+	if m.isOdradek {
 		return q.run(m, append([]string{"--cluster-id", testcluster.ClusterID}, how...)...)
 	}
 	if _, err := os.Stat(q.data(id)); err != nil {
@@ -153,18 +154,18 @@ func (q *quorum) run(m *member, flags ...string) error {
 	return q.launch(m, flags...)
 }
 
-// gone returns a node that is about to end.
-func (q *quorum) gone(id int) *member {
+// removeMember removes a node from the running members, and returns it so that the caller can stop it.
+func (q *quorum) removeMember(id int) *member {
 	q.members = slices.DeleteFunc(q.members, func(m *member) bool { return m.ID == id })
 	return q.all[id]
 }
 
-// loseDisk kills a node, and takes its directory away.
+// loseDisk kills a node and deletes its data directory.
 func (q *quorum) loseDisk(id int) error {
-	return errors.Join(q.gone(id).Kill(), os.RemoveAll(q.data(id)))
+	return errors.Join(q.removeMember(id).Kill(), os.RemoveAll(q.data(id)))
 }
 
-// startBrokers starts them, and the load.
+// startBrokers starts the brokers and the load.
 func (q *quorum) startBrokers(ctx context.Context) error {
 	for id := firstBroker; id < firstBroker+3; id++ {
 		if err := q.start(id); err != nil {
@@ -188,7 +189,7 @@ func (q *quorum) load(ctx context.Context) (err error) {
 	return err
 }
 
-// odradek runs a command of ours through a broker.
+// odradek runs an odradek command against a broker.
 func (q *quorum) odradek(args ...string) error {
 	line := append(args, "--bootstrap", q.all[firstBroker+1].Clients, "--timeout", "90s")
 	if out, err := exec.Command(q.binary, line...).CombinedOutput(); err != nil {
@@ -199,13 +200,13 @@ func (q *quorum) odradek(args ...string) error {
 
 const quorumTool = "org.apache.kafka.tools.MetadataQuorumCommand"
 
-// What the leader says of the quorum, and of each replica.
+// The parts of a DescribeQuorum response.
 type (
 	description  = kmsg.DescribeQuorumResponseTopicPartition
 	replicaState = kmsg.DescribeQuorumResponseTopicPartitionReplicaState
 )
 
-// describe asks who leads, who votes and who follows.
+// describe returns the quorum's leader, voters and observers.
 func (q *quorum) describe(ctx context.Context) (*description, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -222,26 +223,26 @@ func (q *quorum) describe(ctx context.Context) (*description, error) {
 	return &resp.Topics[0].Partitions[0], kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
-// await waits until the leader describes the quorum so.
+// await polls the quorum's description until cond is true.
 func (q *quorum) await(ctx context.Context, what string,
-	is func(*description) bool) (*description, error) {
-	for until := time.Now().Add(healTime); ; time.Sleep(100 * time.Millisecond) {
+	cond func(*description) bool) (*description, error) {
+	for until := time.Now().Add(recoveryTimeout); ; time.Sleep(100 * time.Millisecond) {
 		p, err := q.describe(ctx)
-		if err == nil && is(p) {
+		if err == nil && cond(p) {
 			return p, nil
 		}
 		for _, m := range q.members {
 			if !m.Running() {
-				return nil, fmt.Errorf("%s has ended\n%s", m.Name, m.Tail())
+				return nil, fmt.Errorf("%s has exited\n%s", m.Name, m.Tail())
 			}
 		}
 		if ctx.Err() != nil || time.Now().After(until) {
-			return nil, fmt.Errorf("it does not come to pass that %s: %+v, %v", what, p, err)
+			return nil, fmt.Errorf("timed out waiting until %s: %+v, %v", what, p, err)
 		}
 	}
 }
 
-// directory is the id of the one that a node has now.
+// directory returns a node's current directory ID.
 func (q *quorum) directory(id int) string {
 	text, _ := os.ReadFile(filepath.Join(q.data(id), "meta.properties"))
 	_, rest, _ := strings.Cut(string(text), "directory.id=")
@@ -249,53 +250,53 @@ func (q *quorum) directory(id int) string {
 	return line
 }
 
-// has reports whether a replica is a node with the directory that it has now, or a static voter.
-func (q *quorum) has(id int, r replicaState) bool {
+// isReplicaOf reports whether r is the given node with its current directory ID, or with none as in a static quorum.
+func (q *quorum) isReplicaOf(id int, r replicaState) bool {
 	directory := record.UUID(r.ReplicaDirectoryID)
 	return int(r.ReplicaID) == id && (directory.IsZero() || directory.String() == q.directory(id))
 }
 
-// voters waits until these are the voters, one of them leads, and all goes on: records are
-// acknowledged, and topics are made, changed and deleted through each broker.
-func (q *quorum) voters(ctx context.Context, after string, ids ...int) (leader int, err error) {
+// awaitVoters waits until exactly the given nodes are voters and one of them leads. It then checks that writes are
+// acknowledged and that admin requests work through each broker.
+func (q *quorum) awaitVoters(ctx context.Context, after string, ids ...int) (leader int, err error) {
 	p, err := q.await(ctx, fmt.Sprintf("after %q the voters are %v", after, ids),
 		func(p *description) bool {
-			lacks := func(id int) bool {
+			absent := func(id int) bool {
 				return !slices.ContainsFunc(p.CurrentVoters,
-					func(r replicaState) bool { return q.has(id, r) })
+					func(r replicaState) bool { return q.isReplicaOf(id, r) })
 			}
-			return len(p.CurrentVoters) == len(ids) && !slices.ContainsFunc(ids, lacks) &&
+			return len(p.CurrentVoters) == len(ids) && !slices.ContainsFunc(ids, absent) &&
 				slices.Contains(ids, int(p.LeaderID))
 		})
 	if err != nil {
 		return 0, err
 	}
-	bounded, cancel := context.WithTimeout(ctx, healTime)
+	bounded, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	if err := q.awaitInSync(bounded); err != nil {
 		return 0, fmt.Errorf("after %q: %w", after, err)
 	}
-	if err := errors.Join(q.ledger.goesOn(bounded), q.administrate(ctx)); err != nil {
+	if err := errors.Join(q.ledger.awaitProgress(bounded), q.checkAdminRequests(ctx)); err != nil {
 		return 0, fmt.Errorf("after %q: %w", after, err)
 	}
 	leader = int(p.LeaderID)
-	fmt.Printf("%-62s voters %v, led by %d (%s)\n", after, ids, leader, q.all[leader].make())
+	fmt.Printf("%-62s voters %v, led by %d (%s)\n", after, ids, leader, q.all[leader].implementation())
 	return leader, nil
 }
 
-// add makes a controller that runs a voter: by Kafka's tool, or by ours.
-func (q *quorum) add(ctx context.Context, id int, kafkas bool) error {
+// add promotes a running controller to a voter, with Kafka's tool or with odradek quorum add.
+func (q *quorum) add(ctx context.Context, id int, kafkaIDs bool) error {
 	p, err := q.await(ctx, fmt.Sprintf("node %d has caught up", id), func(p *description) bool {
-		return !kafkas || slices.ContainsFunc(p.Observers, func(r replicaState) bool {
-			return q.has(id, r) && r.LastCaughtUpTimestamp > 0
+		return !kafkaIDs || slices.ContainsFunc(p.Observers, func(r replicaState) bool {
+			return q.isReplicaOf(id, r) && r.LastCaughtUpTimestamp > 0
 		})
 	})
 	switch {
 	case err != nil:
-	case kafkas:
+	case kafkaIDs:
 		_, err = q.java(quorumTool, "--command-config", q.all[id].Properties, "--bootstrap-server",
 			q.all[firstBroker].Clients, "add-controller")
-	case q.all[int(p.LeaderID)].ours:
+	case q.all[int(p.LeaderID)].isOdradek:
 		err = q.odradek("quorum", "add", strconv.Itoa(id))
 	default:
 		err = q.odradek("quorum", "add", strconv.Itoa(id), "--address", q.all[id].Controllers)
@@ -303,7 +304,7 @@ func (q *quorum) add(ctx context.Context, id int, kafkas bool) error {
 	return err
 }
 
-// removeByKafka removes a voter with Kafka's tool, which asks a controller.
+// removeByKafka removes a voter with Kafka's tool, which connects to a controller.
 func (q *quorum) removeByKafka(id int, directory string, at int) error {
 	_, err := q.java(quorumTool, "--bootstrap-controller", q.all[at].Controllers, "remove-controller",
 		"--controller-id", strconv.Itoa(id), "--controller-directory-id", directory)

@@ -67,14 +67,15 @@ func votersCommand(ctx context.Context, env *harness.Env) error {
 
 func runScenario(ctx context.Context, env *harness.Env, binary, name string) (err error) {
 	fmt.Println("==", name)
-	p := plan{binary: binary, dir: env.Dir, story: name, example: env.Tree("internal/packages/files/kubernetes.yaml")}
+	p := plan{binary: binary, dir: env.Dir, scenario: name,
+		example: env.Tree("internal/packages/files/kubernetes.yaml")}
 	if name != "kubernetes" && name != "elections" && !strings.HasPrefix(name, "lost-") {
 		if p.classpath, err = env.Classpath(ctx); err != nil {
 			return err
 		}
 	}
 	p.versions = p.classpath
-	if err = tell(ctx, p); err != nil {
+	if err = runOnQuorum(ctx, p); err != nil {
 		fmt.Println("FAILED:", name)
 	}
 	return err

@@ -1,4 +1,5 @@
-// Package boards runs the queries of Grafana dashboards against a node's metrics.
+// Package boards runs the queries of Grafana dashboards against a node's metrics, and reports the panels that stay
+// empty. Start reading at run.
 package boards
 
 import (
@@ -18,8 +19,8 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// labels are those that Strimzi's rules for scraping add, and the values that a board's variables get here.
-const scraping = `
+// prometheusConfig adds the labels that Strimzi's scrape rules add. The dashboards' variables get the same values.
+const prometheusConfig = `
 global: {scrape_interval: 1s}
 scrape_configs:
   - job_name: kafka
@@ -31,12 +32,12 @@ scrape_configs:
 `
 
 const (
-	traffic  = 35 * time.Second // rates are taken over half a minute
-	patience = 3 * time.Minute
+	traffic = 35 * time.Second // rates are computed over 30 seconds
+	timeout = 3 * time.Minute
 )
 
 func run(ctx context.Context, binary, dir string, files []string) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	admin, at := brokers.FreeAddress(), brokers.FreeAddress()
 	node, err := brokers.StartOdradek(binary, dir, map[string]string{"admin.listener": admin})
@@ -45,7 +46,7 @@ func run(ctx context.Context, binary, dir string, files []string) error {
 	}
 	defer node.End()
 	config := filepath.Join(dir, "prometheus.yml")
-	if err := os.WriteFile(config, fmt.Appendf(nil, scraping, admin), 0o644); err != nil {
+	if err := os.WriteFile(config, fmt.Appendf(nil, prometheusConfig, admin), 0o644); err != nil {
 		return err
 	}
 	prometheus := exec.CommandContext(ctx, "prometheus", "--config.file="+config, "--storage.tsdb.path="+filepath.Join(dir, "tsdb"), "--web.listen-address="+at, "--log.level=error")
@@ -53,19 +54,19 @@ func run(ctx context.Context, binary, dir string, files []string) error {
 		return err
 	}
 	defer func() { _ = prometheus.Process.Kill(); _ = prometheus.Wait() }()
-	if err := use(ctx, node.Address); err != nil {
+	if err := generateTraffic(ctx, node.Address); err != nil {
 		return err
 	}
 	for _, file := range files {
-		if err := board(ctx, "http://"+at, admin, file); err != nil {
+		if err := checkBoard(ctx, "http://"+at, admin, file); err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
 	}
 	return nil
 }
 
-// use has a producer and a group work for a while.
-func use(ctx context.Context, bootstrap string) error {
+// generateTraffic runs a producer and a consumer group for the duration traffic.
+func generateTraffic(ctx context.Context, bootstrap string) error {
 	client, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap})
 	if err != nil {
 		return err
@@ -96,7 +97,7 @@ func use(ctx context.Context, bootstrap string) error {
 	return nil
 }
 
-// panel is one of a board, or a row of them.
+// panel is a dashboard panel, or a row of panels.
 type panel struct {
 	Title   string
 	Targets []struct{ Expr string }
@@ -121,8 +122,8 @@ func (p *panel) each(do func(title, query string) error) error {
 
 var variable = regexp.MustCompile(`\$\{?(\w+)(?::\w+)?\}?`)
 
-// filled is a query with values for the board's variables.
-func filled(query, instance string) string {
+// expandVariables replaces the dashboard variables in a query.
+func expandVariables(query, instance string) string {
 	values := map[string]string{"__rate_interval": "30s", "__interval": "30s", "__range": "30s", "kubernetes_namespace": "ns", "strimzi_cluster_name": "c", "instance": instance, "job": "kafka"}
 	query = variable.ReplaceAllStringFunc(query, func(text string) string {
 		if value, ok := values[variable.FindStringSubmatch(text)[1]]; ok {
@@ -133,7 +134,7 @@ func filled(query, instance string) string {
 	return strings.NewReplacer("[5m]", "[30s]", "[1m]", "[30s]").Replace(query)
 }
 
-func board(ctx context.Context, prometheus, instance, file string) error {
+func checkBoard(ctx context.Context, prometheus, instance, file string) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
@@ -148,7 +149,7 @@ func board(ctx context.Context, prometheus, instance, file string) error {
 	shown, empty := 0, 0
 	whole := panel{Panels: append(b.Panels, b.Rows...)}
 	err = whole.each(func(title, query string) error {
-		n, err := ask(ctx, prometheus, filled(query, instance))
+		n, err := countSeries(ctx, prometheus, expandVariables(query, instance))
 		if err != nil {
 			return fmt.Errorf("%s: %w", title, err)
 		}
@@ -166,8 +167,8 @@ func board(ctx context.Context, prometheus, instance, file string) error {
 
 var metric = regexp.MustCompile(`\w+_\w+`)
 
-// ask returns how many series a query finds.
-func ask(ctx context.Context, prometheus, query string) (int, error) {
+// countSeries returns the number of series that a query finds.
+func countSeries(ctx context.Context, prometheus, query string) (int, error) {
 	req, err := http.NewRequestWithContext(ctx, "GET", prometheus+"/api/v1/query?"+url.Values{"query": {query}}.Encode(), nil)
 	if err != nil {
 		return 0, err

@@ -75,7 +75,7 @@ func startLoad(ctx context.Context, fail context.CancelCauseFunc, bootstrap stri
 
 func (l *load) write(ctx context.Context, p int32) {
 	for !l.stopping.Load() {
-		begun := time.Now()
+		started := time.Now()
 		record := &kgo.Record{Topic: loadTopic, Partition: p, Value: fmt.Append(nil, l.acked[p].Load())}
 		if err := l.client.ProduceSync(ctx, record).FirstErr(); err != nil {
 			l.fail(fmt.Errorf("producing to partition %d: %w", p, err))
@@ -83,7 +83,7 @@ func (l *load) write(ctx context.Context, p int32) {
 		}
 		l.acked[p].Add(1)
 		l.mu.Lock()
-		l.longest = max(l.longest, time.Since(begun))
+		l.longest = max(l.longest, time.Since(started))
 		l.mu.Unlock()
 		time.Sleep(50 * time.Millisecond) // limits the rate
 	}

@@ -26,7 +26,7 @@ var kafkaOnly = map[string]string{"log.cleaner.enable": "false", "log.initial.ta
 // differ runs one sequence. It reports whether every difference is explained.
 func differ(binary, classpath, dir string, seed uint64, requests, most int,
 	texts, verbose, rights, share bool) (bool, error) {
-	settings, again := withRights(rights), fmt.Sprintf("scripts/differ %s --seed %d", binary, seed)
+	settings, again := brokerSettings(rights), fmt.Sprintf("scripts/differ %s --seed %d", binary, seed)
 	if share {
 		maps.Copy(settings, shareSettings)
 		rules, again = shareRules, again+" --share"
@@ -41,15 +41,15 @@ func differ(binary, classpath, dir string, seed uint64, requests, most int,
 	defer r.kafka.link.close()
 	defer r.ours.link.close()
 	if rights {
-		rules = append(rules, rightsRules...)
-		r.kafka.link.user, r.ours.link.user = asked, asked
+		rules = append(rules, aclRules...)
+		r.kafka.link.user, r.ours.link.user = testUser, testUser
 	}
 	if r.gen, err = r.begin(seed); err != nil {
 		return false, err
 	}
 	if rights {
 		for _, s := range []*side{r.kafka, r.ours} {
-			if err := s.giveRights(seed); err != nil {
+			if err := s.createACLs(seed); err != nil {
 				return false, err
 			}
 		}

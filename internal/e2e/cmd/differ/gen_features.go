@@ -2,13 +2,14 @@ package differ
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// updateFeatures asks for levels of features. What only Kafka runs is at most asked to be turned off, and not carried out. Ours begins with an older metadata.version than Kafka's: levels between which
-// the answer depends on that are left out.
+// updateFeatures generates an UpdateFeatures request. For features that only Kafka has, it sends only invalid updates
+// and validate-only downgrades. Odradek starts with an older metadata.version than Kafka, so it avoids the levels whose
+// response depends on that.
 func (g *generator) updateFeatures() *op {
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	g.version(req)
 	req.ValidateOnly = g.chance(3)
-	// Of several mistakes Kafka names any. So only the last update may be one.
+	// Kafka reports an arbitrary one of several errors, so only the last update may be invalid.
 	for i, n := 0, g.IntN(3); i <= n; i++ {
 		u := kmsg.NewUpdateFeaturesRequestFeatureUpdate()
 		u.Feature, u.MaxVersionLevel, u.UpgradeType = "metadata.version", 33, 1

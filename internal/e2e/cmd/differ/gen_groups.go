@@ -7,19 +7,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// group is what the generator knows of a consumer group. Requests go one by one, so that none may wait for another member: a group has one member at most, and joins that could wait are not made.
+// group is the generator's model of a consumer group. Requests are sent one at a time, so none may wait for another
+// member. A group therefore has at most one member, and the generator avoids joins that could block.
 type group struct {
 	name      string
-	member    string // its id; empty: nobody is in it
+	member    string // the member ID; empty if the group has no member
 	instance  *string
-	joined    int32 // generation; 0: nobody was ever in it, or it was deleted since
+	joined    int32 // the generation; 0 if the group is new or was deleted
 	pending   string
 	protocols []kmsg.JoinGroupRequestProtocol
 }
 
 const (
-	noMember = "nobody-knows-this-member"
-	patient  = 1_800_000 // no session ends during a run
+	noMember      = "nobody-knows-this-member"
+	longTimeoutMs = 1_800_000 // so that no session expires during a run
 )
 
 func (g *generator) group() *group {
@@ -31,7 +32,7 @@ func (g *generator) group() *group {
 	return g.groups[g.IntN(len(g.groups))]
 }
 
-// groupName draws the name of a group that may be there, and now and then one that is not.
+// groupName returns the name of a group that may exist, and occasionally one that does not.
 func (g *generator) groupName() string {
 	if g.chance(6) {
 		return pick(g, "never", "", "no such group")
@@ -55,16 +56,16 @@ func (g *generator) joinGroup() *op {
 	req := kmsg.NewPtrJoinGroupRequest()
 	g.version(req)
 	req.Group, req.MemberID, req.InstanceID, req.ProtocolType = group.name, group.member, group.instance, "consumer"
-	req.SessionTimeoutMillis, req.RebalanceTimeoutMillis = patient, patient
+	req.SessionTimeoutMillis, req.RebalanceTimeoutMillis = longTimeoutMs, longTimeoutMs
 	req.Protocols = group.protocols
 	if req.Version < 5 {
 		req.InstanceID = nil
 	}
 	switch {
 	case group.pending != "" && group.member != "":
-		return g.refusedJoin(req, group) // any other would wait for the pending one
+		return g.invalidJoin(req, group) // any other join would wait for the pending member
 	case g.chance(4):
-		return g.refusedJoin(req, group)
+		return g.invalidJoin(req, group)
 	case group.pending != "":
 		req.MemberID = group.pending
 	case group.member == "":
@@ -72,9 +73,9 @@ func (g *generator) joinGroup() *op {
 			req.InstanceID = kmsg.StringPtr(pick(g, "instance one", "instance two"))
 		}
 	case group.instance != nil && req.Version >= 5 && g.chance(2):
-		req.MemberID = "" // it has restarted
+		req.MemberID = "" // a restarted static member
 	case group.instance == nil && req.Version >= 4 && g.chance(6):
-		req.MemberID = "" // another one, which gets an id and never comes
+		req.MemberID = "" // a second member that gets an ID but never joins
 	}
 	if req.Protocols == nil || g.chance(3) {
 		req.Protocols = g.protocolList()
@@ -82,8 +83,8 @@ func (g *generator) joinGroup() *op {
 	return g.joining(req, group)
 }
 
-// refusedJoin makes a join that nobody waits for.
-func (g *generator) refusedJoin(req *kmsg.JoinGroupRequest, group *group) *op {
+// invalidJoin returns a JoinGroup request that is rejected at once.
+func (g *generator) invalidJoin(req *kmsg.JoinGroupRequest, group *group) *op {
 	req.Protocols = g.protocolList()
 	switch g.IntN(7) {
 	case 0:
@@ -117,7 +118,7 @@ func (g *generator) joining(req *kmsg.JoinGroupRequest, group *group) *op {
 			}
 			group.member, group.instance, group.joined, group.protocols = r.MemberID, req.InstanceID, r.Generation, req.Protocols
 			delete(g.known.simple, group.name)
-		default: // Kafka's coordinator may have made the group before it refused
+		default: // Kafka may have created the group before it rejected the join
 			if group.joined == 0 && req.MemberID == "" {
 				g.known.simple[group.name] = true
 			}
@@ -125,8 +126,8 @@ func (g *generator) joining(req *kmsg.JoinGroupRequest, group *group) *op {
 	}}
 }
 
-// claim is how a request names its group's member: rightly, or with one thing wrong.
-func (g *generator) claim(group *group) (member string, generation int32, instance *string) {
+// identity returns the member ID, generation and instance ID for a request. Sometimes one of them is wrong.
+func (g *generator) identity(group *group) (member string, generation int32, instance *string) {
 	member, generation, instance = group.member, group.joined, group.instance
 	if !g.chance(4) {
 		return member, generation, instance
@@ -153,7 +154,7 @@ func (g *generator) syncGroup() *op {
 	req := kmsg.NewPtrSyncGroupRequest()
 	g.version(req)
 	req.Group = group.name
-	req.MemberID, req.Generation, req.InstanceID = g.claim(group)
+	req.MemberID, req.Generation, req.InstanceID = g.identity(group)
 	if req.Version < 3 {
 		req.InstanceID = nil
 	}
@@ -178,7 +179,7 @@ func (g *generator) heartbeat() *op {
 	g.version(req)
 	group := g.group()
 	req.Group = group.name
-	if req.MemberID, req.Generation, req.InstanceID = g.claim(group); req.Version < 3 {
+	if req.MemberID, req.Generation, req.InstanceID = g.identity(group); req.Version < 3 {
 		req.InstanceID = nil
 	}
 	if g.chance(12) {
@@ -193,7 +194,7 @@ func (g *generator) leaveGroup() *op {
 	g.version(req)
 	req.Group = group.name
 	leaving := group.member
-	if group.pending != "" { // first: a group without members would wait for it
+	if group.pending != "" { // first, or the empty group would wait for it
 		leaving = group.pending
 	}
 	if g.chance(5) {
@@ -204,7 +205,7 @@ func (g *generator) leaveGroup() *op {
 	m.MemberID, m.Reason = leaving, pick(g, nil, kmsg.StringPtr("enough"))
 	if leaving == group.member && group.instance != nil {
 		if m.InstanceID = group.instance; g.chance(3) {
-			m.MemberID = "" // an administrator
+			m.MemberID = "" // as an admin client does
 		}
 	}
 	req.Members = []kmsg.LeaveGroupRequestMember{m}
@@ -236,7 +237,7 @@ func (g *generator) offsetCommit() *op {
 	req := kmsg.NewPtrOffsetCommitRequest()
 	g.version(req)
 	req.Group = group.name
-	if req.MemberID, req.Generation, req.InstanceID = g.claim(group); group.member == "" && !g.chance(4) {
+	if req.MemberID, req.Generation, req.InstanceID = g.identity(group); group.member == "" && !g.chance(4) {
 		req.MemberID, req.Generation, req.InstanceID = "", -1, nil
 	}
 	if req.Version < 7 {
@@ -264,7 +265,8 @@ func (g *generator) offsetCommit() *op {
 	return &op{req: req, stays: true, then: func(resp kmsg.Response) {
 		for _, t := range resp.(*kmsg.OffsetCommitResponse).Topics {
 			for _, p := range t.Partitions {
-				if (p.ErrorCode == 0 || p.ErrorCode == 12) && (req.Group == "" || group.joined == 0) { // also where its metadata is too long
+				// Even if the metadata was too long.
+				if (p.ErrorCode == 0 || p.ErrorCode == 12) && (req.Group == "" || group.joined == 0) {
 					g.known.simple[req.Group] = true
 				}
 			}
@@ -299,7 +301,7 @@ func (g *generator) offsetFetch() *op {
 	return &op{req: req}
 }
 
-// groupNames are up to n different ones.
+// groupNames returns up to n distinct group names.
 func (g *generator) groupNames(n int) (names []string) {
 	for range n {
 		if name := g.groupName(); !slices.Contains(names, name) {

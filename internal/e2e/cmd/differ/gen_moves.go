@@ -2,8 +2,7 @@ package differ
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// alterReassignments asks for moves of which a single broker can do none: each is refused, or
-// changes nothing.
+// alterReassignments generates reassignments for a single broker, so each is either rejected or changes nothing.
 func (g *generator) alterReassignments() *op {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	g.version(req)

@@ -68,7 +68,7 @@ func (l *link) exchange(frame []byte, fenced bool) (outcome, error) {
 			return outcome{}, err
 		}
 		l.conn = conn
-		if err := l.logIn(); err != nil {
+		if err := l.authenticate(); err != nil {
 			return outcome{}, err
 		}
 	}

@@ -30,7 +30,7 @@ func (s *side) call(req kmsg.Request) (kmsg.Response, error) {
 	frame := kmsg.NewRequestFormatter(kmsg.FormatterClientID(clientID)).AppendRequest(nil, req, 1)
 	l := link{address: s.link.address, timeout: ownTimeout}
 	if s.link.user != "" {
-		l.user = administers
+		l.user = adminUser
 	}
 	defer l.close()
 	out, err := l.exchange(frame, false)

@@ -24,16 +24,16 @@ func command(ctx context.Context, env *harness.Env) error {
 	requests := env.Flags.Int("requests", 2000, "number of requests")
 	texts := env.Flags.Bool("texts", false, "list the error messages that differ; they do not fail the run")
 	most := env.Flags.Int("most", 8, "stop after this many requests with undocumented differences")
-	rights := env.Flags.Bool("rights", false, "send the requests as a user whose ACLs allow only some of them")
+	acls := env.Flags.Bool("rights", false, "send the requests as a user whose ACLs allow only some of them")
 	share := env.Flags.Bool("share", false, "send the requests of share groups instead of the others")
 	verbose := env.Flags.Bool("v", false, "print each request")
 	binary, classpath, err := env.ParseComparison(ctx)
 	if err != nil {
 		return err
 	}
-	if *share && *rights {
+	if *share && *acls {
 		return harness.Usagef("-share cannot be combined with -rights")
 	}
-	return harness.Verdict(differ(binary, classpath, env.Dir, *seed, *requests, *most, *texts, *verbose, *rights,
+	return harness.Verdict(differ(binary, classpath, env.Dir, *seed, *requests, *most, *texts, *verbose, *acls,
 		*share))
 }

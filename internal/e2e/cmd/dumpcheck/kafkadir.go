@@ -222,7 +222,7 @@ func (c *dirCase) openOurs(k *kafka, n *node, before *contents) (*contents, erro
 	if err := n.start(); err != nil {
 		return nil, err
 	}
-	if err := k.refused(); err != nil {
+	if err := k.checkLockedOut(); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), roundTimeout)
@@ -327,7 +327,7 @@ func (c *dirCase) backToKafka(k *kafka, n *node, before, after *contents) error 
 	if err := k.start(); err != nil {
 		return fmt.Errorf("going back: %w", err)
 	}
-	if err := n.refused(); err != nil {
+	if err := n.checkLockedOut(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), roundTimeout)

@@ -11,8 +11,8 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// refused demands that Kafka does not start on the directory on which our node runs.
-func (k *kafka) refused() error {
+// checkLockedOut checks that Kafka fails to start on a directory that Odradek is using.
+func (k *kafka) checkLockedOut() error {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	cmd := brokers.Java(k.tool.classpath, "kafka.Kafka", k.config())
@@ -23,19 +23,20 @@ func (k *kafka) refused() error {
 		out, err = exec.CommandContext(ctx, cmd.Path, cmd.Args[1:]...).CombinedOutput()
 	}
 	if err == nil || ctx.Err() != nil || !strings.Contains(string(out), "lock") {
-		return fmt.Errorf("beside our node on one directory Kafka says %v, want that it cannot lock it\n%s", err, tail(string(out)))
+		return fmt.Errorf("Kafka on Odradek's directory exited with %v, want a lock error\n%s", err, tail(string(out)))
 	}
 	return nil
 }
 
-// refused demands that our node does not start on the directory on which Kafka runs.
-func (n *node) refused() error {
+// checkLockedOut checks that Odradek fails to start on a directory that Kafka is using.
+func (n *node) checkLockedOut() error {
 	err := n.start()
 	if err == nil {
-		return errors.Join(errors.New("our node runs beside Kafka on one directory"), end(&n.Broker, syscall.SIGKILL))
+		return errors.Join(errors.New("Odradek started on a directory that Kafka is using"),
+			end(&n.Broker, syscall.SIGKILL))
 	}
 	if !strings.Contains(err.Error(), "in use by another process") {
-		return fmt.Errorf("our node beside Kafka on one directory: %w, want that it is in use", err)
+		return fmt.Errorf("Odradek on Kafka's directory: %w, want an error that it is in use", err)
 	}
 	return nil
 }

@@ -17,20 +17,21 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// The case "orders" hands one directory from make to make. What one leaves behind may do harm only
-// when a second has run, as a journal would that outlives it. So each three follow one another.
+// The case "orders" hands one data directory from implementation to implementation. A leftover, such as a journal, may
+// cause damage only after a second implementation has run, so every sequence of three is tested.
 
-// The makes, and a walk that has each three of them in a row, with none behind itself.
+// The implementations. succession contains every sequence of three in which none follows itself.
 const (
-	today = iota
+	current = iota
 	released
 	apache
 )
 
-var succession = []int{today, released, today, released, apache, today, apache, released, apache, released, today,
-	apache, today, released}
+var succession = []int{current, released, current, released, apache, current, apache, released, apache, released,
+	current,
+	apache, current, released}
 
-// server is one make on the directory.
+// server is one implementation that runs on the directory.
 type server struct {
 	name    string
 	broker  *testcluster.Broker
@@ -38,25 +39,25 @@ type server struct {
 	start   func() error
 }
 
-// checkOrders walks with each released main, once with kills and once with clean stops.
+// checkOrders runs the succession for each release, once with kills and once with graceful shutdowns.
 func checkOrders(binary, releasedDir string, tool *tool, root string) error {
 	releases, _ := os.ReadDir(releasedDir)
 	if len(releases) == 0 {
-		return fmt.Errorf("no released main is in %q: scripts/e2e kafka-dir-check builds them", releasedDir)
+		return fmt.Errorf("no release found in %q: scripts/e2e kafka-dir-check builds them", releasedDir)
 	}
 	for _, entry := range releases {
 		release := filepath.Join(releasedDir, entry.Name())
-		for _, last := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
-			dir := filepath.Join(root, fmt.Sprintf("%s-%d", filepath.Base(release), last))
-			if err := walkMakes(binary, release, tool, dir, last); err != nil {
-				return fmt.Errorf("with %s, each %s: %w", filepath.Base(release), last, err)
+		for _, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
+			dir := filepath.Join(root, fmt.Sprintf("%s-%d", filepath.Base(release), signal))
+			if err := runSuccession(binary, release, tool, dir, signal); err != nil {
+				return fmt.Errorf("with %s, each %s: %w", filepath.Base(release), signal, err)
 			}
 		}
 	}
 	return nil
 }
 
-func walkMakes(binary, release string, tool *tool, dir string, last syscall.Signal) error {
+func runSuccession(binary, release string, tool *tool, dir string, signal syscall.Signal) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -73,7 +74,7 @@ func walkMakes(binary, release string, tool *tool, dir string, last syscall.Sign
 		return err
 	}
 	ours := func(name string, n *node) server { return server{name, &n.Broker, n.Clients, n.start} }
-	servers := []server{today: ours("today", now), released: ours(filepath.Base(release), old),
+	servers := []server{current: ours("today", now), released: ours(filepath.Base(release), old),
 		apache: {"Kafka", &k.Broker, k.address, k.start}}
 	var seen *contents
 	var names []string
@@ -82,28 +83,29 @@ func walkMakes(binary, release string, tool *tool, dir string, last syscall.Sign
 		s := servers[which]
 		names = append(names, s.name)
 		var err error
-		if seen, err = s.takeOver(seen, last); err != nil {
+		if seen, err = s.takeOver(seen, signal); err != nil {
 			return fmt.Errorf("in the order %v: %w\n%s", names, err, tail(s.broker.Said()))
 		}
 		left, _ := filepath.Glob(filepath.Join(k.data(), "odradek-journal-*", "journal.deleted"))
-		if which == today {
+		if which == current {
 			journals += len(left)
 		}
 	}
-	if last == syscall.SIGKILL && journals == 0 {
-		return errors.New("no killed node has left a journal, so this looks at nothing")
+	if signal == syscall.SIGKILL && journals == 0 {
+		return errors.New("no killed node left a journal, so the test checks nothing")
 	}
-	if last == syscall.SIGTERM && journals > 0 {
-		return fmt.Errorf("%d clean stops have left a journal", journals)
+	if signal == syscall.SIGTERM && journals > 0 {
+		return fmt.Errorf("%d graceful shutdowns left a journal", journals)
 	}
-	fmt.Printf("  %s, each %s: %d starts, %d journals left, %d records\n", filepath.Base(release), last, len(succession),
-		journals, handed(seen))
+	fmt.Printf("  %s, each %s: %d starts, %d journals left, %d records\n", filepath.Base(release), signal,
+		len(succession),
+		journals, countRecords(seen))
 	return verify(binary, k.data(), "the directory at the end")
 }
 
-// takeOver starts a server, demands that it shows what the one before did, writes to it and ends it.
-// It returns what clients saw last.
-func (s server) takeOver(before *contents, last syscall.Signal) (*contents, error) {
+// takeOver starts a server, checks that it serves the same data as its predecessor, writes to it and stops it. It
+// returns the data that clients saw last.
+func (s server) takeOver(before *contents, signal syscall.Signal) (*contents, error) {
 	defer func() { _ = end(s.broker, syscall.SIGKILL) }()
 	if err := s.start(); err != nil {
 		return nil, err
@@ -119,7 +121,7 @@ func (s server) takeOver(before *contents, last syscall.Signal) (*contents, erro
 		if err != nil {
 			return nil, err
 		}
-		had = handed(before)
+		had = countRecords(before)
 	}
 	if err := s.write(ctx, before == nil); err != nil {
 		return nil, err
@@ -128,28 +130,28 @@ func (s server) takeOver(before *contents, last syscall.Signal) (*contents, erro
 	if err != nil {
 		return nil, err
 	}
-	if want := had + len(handedTopics)*handedRecords; handed(after) != want {
-		return nil, fmt.Errorf("%d records can be read, and %d were acknowledged", handed(after), want)
+	if want := had + len(handoverTopics)*handoverRecords; countRecords(after) != want {
+		return nil, fmt.Errorf("%d records are readable, but %d were acknowledged", countRecords(after), want)
 	}
-	return after, end(s.broker, last)
+	return after, end(s.broker, signal)
 }
 
-// Each make writes to these at once, which is what the journal is for.
-var handedTopics = []string{"plain", "codec-lz4", "codec-none"}
+// Each implementation writes to these topics concurrently, which makes Odradek use its journal.
+var handoverTopics = []string{"plain", "codec-lz4", "codec-none"}
 
-const handedRecords = 2000 // for each topic, of each start
+const handoverRecords = 2000 // per topic and start
 
-// handed counts the records of those topics.
-func handed(c *contents) (n int) {
-	for folder, l := range c.logs { // any order: a sum
-		if !strings.HasPrefix(folder, "__") {
+// countRecords counts the records of all non-internal topics.
+func countRecords(c *contents) (n int) {
+	for dir, l := range c.logs { // any order: a sum
+		if !strings.HasPrefix(dir, "__") {
 			n += len(l.records)
 		}
 	}
 	return n
 }
 
-// withoutGroups is the released main that has none. It must keep their offsets for the next make.
+// withoutGroups is the release that does not support groups. It must preserve their offsets for its successor.
 const withoutGroups = "f86c9a9"
 
 func (s server) see(ctx context.Context, before *contents) (*contents, error) {
@@ -162,7 +164,7 @@ func (s server) see(ctx context.Context, before *contents) (*contents, error) {
 	})
 }
 
-// write writes records, and commits a group's offsets at their ends.
+// write produces records, and commits the end offsets for a group.
 func (s server) write(ctx context.Context, create bool) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(s.address))
 	if err != nil {
@@ -171,21 +173,21 @@ func (s server) write(ctx context.Context, create bool) error {
 	defer client.Close()
 	admin := kadm.NewClient(client)
 	if create {
-		made, err := admin.CreateTopics(ctx, 2, 1, nil, handedTopics...)
-		if err = errors.Join(err, made.Error()); err != nil {
+		created, err := admin.CreateTopics(ctx, 2, 1, nil, handoverTopics...)
+		if err = errors.Join(err, created.Error()); err != nil {
 			return err
 		}
 	}
-	errs := make([]error, len(handedTopics))
+	errs := make([]error, len(handoverTopics))
 	var wg sync.WaitGroup
-	for i, topic := range handedTopics {
-		wg.Go(func() { errs[i] = produceSome(ctx, s.address, topic, handedRecords) })
+	for i, topic := range handoverTopics {
+		wg.Go(func() { errs[i] = produceSome(ctx, s.address, topic, handoverRecords) })
 	}
 	wg.Wait()
 	if err := errors.Join(errs...); err != nil || s.name == withoutGroups {
 		return err
 	}
-	ends, err := admin.ListEndOffsets(ctx, handedTopics...)
+	ends, err := admin.ListEndOffsets(ctx, handoverTopics...)
 	if err = errors.Join(err, ends.Error()); err != nil {
 		return err
 	}

@@ -2,7 +2,7 @@ package dumpcheck
 
 import "testing"
 
-func TestWalkHasEachThreeInARow(t *testing.T) {
+func TestSuccessionCoversAllTriples(t *testing.T) {
 	seen := map[[3]int]bool{}
 	for i := range len(succession) - 2 {
 		if three := [3]int(succession[i:]); three[0] != three[1] && three[1] != three[2] {

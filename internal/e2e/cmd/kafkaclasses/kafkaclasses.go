@@ -19,7 +19,7 @@ func Write(classpath, dir string) error {
 	if _, err := os.Stat(archive); err == nil {
 		return nil
 	}
-	list, err := loaded(classpath, dir)
+	list, err := loadedClasses(classpath, dir)
 	if err != nil {
 		return err
 	}
@@ -27,7 +27,7 @@ func Write(classpath, dir string) error {
 	if err := os.WriteFile(names, []byte(strings.Join(list, "\n")+"\n"), 0o600); err != nil {
 		return err
 	}
-	jars, _, _ := strings.Cut(classpath, ":") // a directory of files that are no jars cannot be in it
+	jars, _, _ := strings.Cut(classpath, ":") // the archive can contain only jars, not directories
 	part := fmt.Sprintf("%s.%d", archive, os.Getpid())
 	defer os.Remove(part)
 	dump := exec.Command("java", append(slices.Clone(brokers.JavaFlags), "-Xshare:dump", "-Xlog:disable", "-XX:SharedClassListFile="+names, "-XX:SharedArchiveFile="+part, "-cp", jars)...)
@@ -37,8 +37,8 @@ func Write(classpath, dir string) error {
 	return os.Rename(part, archive)
 }
 
-// loaded runs a broker and its clients, and returns the names of all classes that they needed.
-func loaded(classpath, dir string) ([]string, error) {
+// loadedClasses runs a broker and its clients, and returns the names of all classes that they loaded.
+func loadedClasses(classpath, dir string) ([]string, error) {
 	flags, runs := brokers.JavaFlags, 0
 	next := func() {
 		runs++

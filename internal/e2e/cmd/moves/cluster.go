@@ -15,13 +15,13 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// layout says what cluster is wanted.
+// layout describes the cluster to start.
 type layout struct {
-	kafka  bool    // Apache Kafka's nodes, not ours
+	kafka  bool    // run Apache Kafka instead of Odradek
 	nodes  int     // numbered from 1
-	later  int     // so many of them, the last ones, are not started
-	voters []int32 // the controllers; they are brokers, too
-	dirs   int     // of each node; 0: one
+	later  int     // the number of nodes at the end that are not started
+	voters []int32 // the controllers, which are also brokers
+	dirs   int     // log directories per node; 0 means one
 	set    func(n *node) []string
 }
 
@@ -38,7 +38,7 @@ type cluster struct {
 	admin *clientlib.Admin
 }
 
-// cluster starts one, and waits until its brokers serve.
+// cluster starts a cluster, and waits until its brokers are serving.
 func (r *run) cluster(l layout) *cluster {
 	c := &cluster{run: r, layout: l, dir: must(os.MkdirTemp(r.dir, "cluster-"))}
 	r.atEnd(c.end)
@@ -48,7 +48,7 @@ func (r *run) cluster(l layout) *cluster {
 		config.Voters = append(config.Voters, int(id))
 	}
 	for _, process := range must(testcluster.Processes(c.binary, config)) {
-		c.all = append(c.all, c.lay(process))
+		c.all = append(c.all, c.prepareNode(process))
 	}
 	for _, n := range c.all[:l.nodes-l.later] {
 		check(n.Start())
@@ -60,7 +60,7 @@ func (r *run) cluster(l layout) *cluster {
 	return c
 }
 
-func (c *cluster) lay(process *testcluster.Node) *node {
+func (c *cluster) prepareNode(process *testcluster.Node) *node {
 	n := &node{Node: process, id: int32(process.ID)}
 	check(os.Mkdir(n.Data, 0o755))
 	n.File = n.Data + ".log"
@@ -98,7 +98,7 @@ func (c *cluster) bootstrap() string {
 	return strings.Join(out, ",")
 }
 
-// awaitBrokers waits until the nodes that run are the brokers that serve, in the eyes of each.
+// awaitBrokers waits until every running node lists exactly the running nodes as brokers.
 func (c *cluster) awaitBrokers() {
 	var want []int32
 	for _, n := range c.all {
@@ -109,10 +109,10 @@ func (c *cluster) awaitBrokers() {
 	for _, id := range want {
 		n := c.node(id)
 		client := must(clientlib.New(clientlib.Config{Bootstrap: n.Clients, Timeout: time.Second}))
-		check(n.Await(c.ctx, patience, func(ctx context.Context) bool {
-			told, _ := client.Admin().Cluster(ctx)
+		check(n.Await(c.ctx, waitTimeout, func(ctx context.Context) bool {
+			info, _ := client.Admin().Cluster(ctx)
 			time.Sleep(20 * time.Millisecond)
-			return slices.EqualFunc(told.Brokers, want, func(b clientlib.Broker, id int32) bool { return b.ID == id })
+			return slices.EqualFunc(info.Brokers, want, func(b clientlib.Broker, id int32) bool { return b.ID == id })
 		}))
 		client.Close()
 	}
@@ -131,11 +131,11 @@ func (c *cluster) kill(id int32) {
 }
 
 func (c *cluster) stop(id int32) {
-	check(c.node(id).Stop(patience))
+	check(c.node(id).Stop(waitTimeout))
 	c.awaitBrokers()
 }
 
-// striped lays so many partitions on brokers in turn.
+// striped assigns partitions to the given brokers round-robin.
 func striped(partitions, replicas int, ids ...int32) (out [][]int32) {
 	for p := range partitions {
 		out = append(out, slices.Concat(ids, ids)[p%len(ids):][:replicas])
@@ -143,7 +143,7 @@ func striped(partitions, replicas int, ids ...int32) (out [][]int32) {
 	return out
 }
 
-// create makes a topic with key=value as its configuration, and waits until it is whole.
+// create creates a topic with configs of the form key=value, and waits until all replicas are in sync.
 func (c *cluster) create(topic string, assignment [][]int32, configs ...string) {
 	wanted := clientlib.NewTopic{Name: topic, Assignment: assignment}
 	for _, entry := range configs {
@@ -168,30 +168,30 @@ func (c *cluster) partition(topic string, number int32) (p clientlib.Partition) 
 	return p
 }
 
-// awaitPartition waits until a partition is as it should be.
-func (c *cluster) awaitPartition(topic string, number int32, what string, is func(clientlib.Partition) bool) {
+// awaitPartition polls a partition until cond is true.
+func (c *cluster) awaitPartition(topic string, number int32, what string, cond func(clientlib.Partition) bool) {
 	c.await(fmt.Sprintf("%s-%d %s", topic, number, what), func() string {
-		if p := c.partition(topic, number); !is(p) {
+		if p := c.partition(topic, number); !cond(p) {
 			return fmt.Sprintf("%+v", p)
 		}
 		return ""
 	})
 }
 
-// awaitReplicas waits until a partition has just these replicas, all in sync.
+// awaitReplicas waits until a partition has exactly the given replicas, all in sync.
 func (c *cluster) awaitReplicas(topic string, number int32, want ...int32) {
 	c.awaitPartition(topic, number, fmt.Sprint("on ", want), func(p clientlib.Partition) bool {
 		return p.Healthy() && slices.Equal(slices.Sorted(slices.Values(p.Replicas)), slices.Sorted(slices.Values(want)))
 	})
 }
 
-// reassign asks for a move by the protocol alone; no replicas cancel it.
+// reassign starts a reassignment directly through the protocol. Without replicas, it cancels one.
 func (c *cluster) reassign(topic string, number int32, replicas ...int32) {
 	must(c.admin.Reassign(c.ctx, false, clientlib.Assignment{
 		TopicPartition: clientlib.TopicPartition{Topic: topic, Partition: number}, Replicas: replicas}))
 }
 
-// assignment is where the partitions of all topics lie.
+// assignment returns the replicas of all partitions.
 func (c *cluster) assignment() map[string][]int32 {
 	out := map[string][]int32{}
 	for _, t := range must(c.admin.Topics(c.ctx)) {
@@ -202,8 +202,8 @@ func (c *cluster) assignment() map[string][]int32 {
 	return out
 }
 
-// folders are those of partitions in a log directory, as its disk has them.
-func folders(dir string) (out []string) {
+// partitionDirs lists the partition directories on disk in a log directory.
+func partitionDirs(dir string) (out []string) {
 	for _, entry := range must(os.ReadDir(dir)) {
 		if entry.IsDir() && strings.Contains(entry.Name(), "-") &&
 			!strings.HasPrefix(entry.Name(), "__cluster_metadata") {
@@ -216,10 +216,10 @@ func folders(dir string) (out []string) {
 }
 
 func (c *cluster) awaitEmpty(dir string) {
-	c.await("no partition in "+dir, func() string { return strings.Join(folders(dir), " ") })
+	c.await("no partition in "+dir, func() string { return strings.Join(partitionDirs(dir), " ") })
 }
 
-// throttles are the keys of throttles that brokers and topics have a value for.
+// throttles lists the throttle configs that are set on brokers and topics.
 func (c *cluster) throttles() (out []string) {
 	var all []clientlib.Resource
 	for _, n := range c.all {

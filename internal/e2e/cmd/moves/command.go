@@ -10,20 +10,20 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// command is a program that runs beside the part.
+// command is a program that runs concurrently with a test part.
 type command struct {
-	cmd       *exec.Cmd
-	out, said testcluster.Output
-	ended     chan struct{}
+	cmd            *exec.Cmd
+	stdout, stderr testcluster.Output
+	ended          chan struct{}
 }
 
-func (r *run) begin(cmd *exec.Cmd) *command {
+func (r *run) startCommand(cmd *exec.Cmd) *command {
 	k := &command{cmd: cmd, ended: make(chan struct{})}
-	cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, &k.out, &k.said
+	cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, &k.stdout, &k.stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	check(cmd.Start())
 	go func() {
-		_ = cmd.Wait() // its state says how it ended
+		_ = cmd.Wait() // ProcessState has the result
 		close(k.ended)
 	}()
 	r.atEnd(k.end)
@@ -35,12 +35,12 @@ func (k *command) end() {
 	<-k.ended
 }
 
-// wait returns the exit code.
+// wait waits for the program to exit, and returns its exit code.
 func (k *command) wait() int {
 	select {
 	case <-k.ended:
-	case <-time.After(patience):
-		fail("it does not end: %s", k)
+	case <-time.After(waitTimeout):
+		fail("the command did not exit: %s", k)
 	}
 	return k.cmd.ProcessState.ExitCode()
 }
@@ -51,32 +51,32 @@ func (k *command) String() string {
 		args = args[1:]
 	}
 	tail := func(s string) string { return s[max(0, len(s)-4000):] }
-	return strings.Join(args, " ") + "\n" + tail(k.out.String()) + tail(k.said.String())
+	return strings.Join(args, " ") + "\n" + tail(k.stdout.String()) + tail(k.stderr.String())
 }
 
-// ends demands an exit code, and words in what was printed. It returns stdout.
-func (k *command) ends(code int, words ...string) string {
+// wantExit checks the exit code and that the output contains the given strings. It returns stdout.
+func (k *command) wantExit(code int, text ...string) string {
 	if got := k.wait(); got != code {
 		fail("exit code %d, want %d: %s", got, code, k)
 	}
-	for _, want := range words {
-		if !strings.Contains(k.out.String()+k.said.String(), want) {
-			fail("it does not say %q: %s", want, k)
+	for _, want := range text {
+		if !strings.Contains(k.stdout.String()+k.stderr.String(), want) {
+			fail("the output lacks %q: %s", want, k)
 		}
 	}
-	return k.out.String()
+	return k.stdout.String()
 }
 
-// odradek begins one of our commands. No word of it has a space.
+// odradek starts an odradek command. line is split at spaces.
 func (c *cluster) odradek(line string) *command {
-	return c.begin(exec.Command(c.binary, append(strings.Fields(line), "--bootstrap", c.bootstrap())...))
+	return c.startCommand(exec.Command(c.binary, append(strings.Fields(line), "--bootstrap", c.bootstrap())...))
 }
 
-// awaitSaying runs a command again until it prints some words.
-func (c *cluster) awaitSaying(line, words string) {
-	c.await("odradek "+line+" says "+words, func() string {
+// awaitOutput repeats a command until its output contains text.
+func (c *cluster) awaitOutput(line, text string) {
+	c.await("odradek "+line+" prints "+text, func() string {
 		k := c.odradek(line)
-		if k.wait(); !strings.Contains(k.out.String()+k.said.String(), words) {
+		if k.wait(); !strings.Contains(k.stdout.String()+k.stderr.String(), text) {
 			time.Sleep(200 * time.Millisecond)
 			return k.String()
 		}
@@ -85,10 +85,10 @@ func (c *cluster) awaitSaying(line, words string) {
 }
 
 func (c *cluster) awaitHealthy() {
-	c.odradek("cluster health --wait --timeout 100s").ends(0, "healthy")
+	c.odradek("cluster health --wait --timeout 100s").wantExit(0, "healthy")
 }
 
-// plan is what odradek cluster balance -o json prints.
+// plan is the output of odradek cluster balance -o json.
 type plan struct {
 	Partitions []json.RawMessage
 	Bytes      int64

@@ -12,7 +12,7 @@ import (
 	"odradek/bench/measure"
 )
 
-// The test of the copy rate.
+// Parameters of the copy rate measurement.
 const (
 	copyMiB   = 1024
 	copyTimes = 5
@@ -22,26 +22,26 @@ func copyRatePart(r *run) {
 	goal("copy rate of a new replica ÷ cp with fsync", r.copyRate(), "≥", 0.7)
 }
 
-// copyRate gives a partition a second replica, and copies its folder with cp, in turns. It returns
-// the median of the ratios.
+// copyRate alternates between adding a second replica to a partition and copying its directory with cp. It returns the
+// median ratio of the two rates.
 func (r *run) copyRate() float64 {
 	c := r.cluster(layout{nodes: 2, voters: []int32{1}})
 	c.create("one", [][]int32{{1}})
 	c.fill("one", 512, copyMiB<<10)
 	timed := func(do func()) float64 {
 		syscall.Sync()
-		// A virtual machine gives free memory away, and cp would spend most of its time getting it back.
+		// A virtual machine returns free memory to its host, and cp would spend most of its time faulting it back in.
 		check(must(measure.Hold(2 * copyMiB << 20)).Free())
-		began := time.Now()
+		start := time.Now()
 		do()
-		return copyMiB / time.Since(began).Seconds()
+		return copyMiB / time.Since(start).Seconds()
 	}
 	var ratios []float64
 	for range copyTimes {
 		copied := filepath.Join(c.dir, "copied")
 		plain := timed(func() {
-			c.begin(exec.Command("sh", "-c", `cp -r --reflink=never "$0" "$1" && sync "$1"/* "$1"`,
-				filepath.Join(c.node(1).LogDirs[0], "one-0"), copied)).ends(0)
+			c.startCommand(exec.Command("sh", "-c", `cp -r --reflink=never "$0" "$1" && sync "$1"/* "$1"`,
+				filepath.Join(c.node(1).LogDirs[0], "one-0"), copied)).wantExit(0)
 		})
 		check(os.RemoveAll(copied))
 		ours := timed(func() {
@@ -57,11 +57,11 @@ func (r *run) copyRate() float64 {
 	return ratios[copyTimes/2]
 }
 
-// awaitInSync asks often: the time until then counts.
+// awaitInSync polls frequently, because its duration is measured.
 func (c *cluster) awaitInSync(topic string, replicas int) {
-	for began := time.Now(); len(c.partition(topic, 0).ISR) < replicas; time.Sleep(5 * time.Millisecond) {
-		if time.Since(began) > patience {
-			fail("%s-0 has no %d replicas in sync after %v", topic, replicas, patience)
+	for start := time.Now(); len(c.partition(topic, 0).ISR) < replicas; time.Sleep(5 * time.Millisecond) {
+		if time.Since(start) > waitTimeout {
+			fail("%s-0 has no %d replicas in sync after %v", topic, replicas, waitTimeout)
 		}
 	}
 }

@@ -7,49 +7,50 @@ import (
 	"strings"
 )
 
-// cruisePart plays what Cruise Control and Strimzi ask of a cluster, with Kafka's Admin client.
+// cruisePart sends the requests of Cruise Control and Strimzi, using Kafka's Admin client.
 func cruisePart(r *run) {
 	if out, err := exec.Command("javac", "-nowarn", "-cp", r.classpath, "-d", r.dir, "clients/JavaCruise.java").
 		CombinedOutput(); err != nil {
 		fail("javac: %v\n%s", err, out)
 	}
-	c, l := r.loaded(1)
+	c, l := r.loadedCluster(1)
 	cruise := func(args ...string) *command {
-		return c.begin(c.java("JavaCruise", append([]string{c.bootstrap()}, args...)...))
+		return c.startCommand(c.java("JavaCruise", append([]string{c.bootstrap()}, args...)...))
 	}
-	cruise("in_use", "4").ends(0, "replicas: 9; in its directories: 9; cordoned: false")
-	c.rulesFit()
-	c.odradek("config alter --broker 4 cordoned.log.dirs=*").ends(0)
+	cruise("in_use", "4").wantExit(0, "replicas: 9; in its directories: 9; cordoned: false")
+	c.checkRecordingRules()
+	c.odradek("config alter --broker 4 cordoned.log.dirs=*").wantExit(0)
 	removal := cruise("remove_broker", "4", "500000")
-	c.awaitSaying("cluster moves", "the throttle of broker")
+	c.awaitOutput("cluster moves", "the throttle of broker")
 	c.kill(2)
-	c.awaitSaying("cluster moves", "broker 2 is fenced")
-	l.goesOn()
+	c.awaitOutput("cluster moves", "broker 2 is fenced")
+	l.awaitProgress()
 	c.start(2)
-	holds("remove_broker, while another broker is killed and comes back: %s",
-		strings.TrimSpace(removal.ends(0, "moved 9")))
+	passed("remove_broker, while another broker is killed and comes back: %s",
+		strings.TrimSpace(removal.wantExit(0, "moved 9")))
 	c.awaitNoThrottles()
 	c.awaitEmpty(c.node(4).LogDirs[0])
-	holds("Strimzi's question: %s",
-		strings.TrimSpace(cruise("in_use", "4").ends(0, "replicas: none; in its directories: none; cordoned: true")))
+	passed("Strimzi's question: %s",
+		strings.TrimSpace(cruise("in_use", "4").wantExit(0,
+			"replicas: none; in its directories: none; cordoned: true")))
 
-	c.odradek("config alter --broker 4 --delete cordoned.log.dirs").ends(0)
+	c.odradek("config alter --broker 4 --delete cordoned.log.dirs").wantExit(0)
 	c.awaitHealthy()
-	holds("rebalance: %s", strings.TrimSpace(cruise("rebalance", "4", "50000000").
-		ends(0, "leaders {1=3, 2=3, 3=3, 4=3}")))
+	passed("rebalance: %s", strings.TrimSpace(cruise("rebalance", "4", "50000000").
+		wantExit(0, "leaders {1=3, 2=3, 3=3, 4=3}")))
 	c.awaitNoThrottles()
 	if on := c.replicasOn(4); len(on) != 9 {
 		fail("broker 4 has %v", on)
 	}
-	cruise("remove_broker", "4", "50000000").ends(0, "moved 9")
+	cruise("remove_broker", "4", "50000000").wantExit(0, "moved 9")
 	c.stop(4)
-	holds("after a scale-down: %s", strings.TrimSpace(cruise("unregister", "4").ends(0, "registered: [1, 2, 3]")))
+	passed("after a scale-down: %s", strings.TrimSpace(cruise("unregister", "4").wantExit(0, "registered: [1, 2, 3]")))
 	c.awaitHealthy()
-	l.settle()
+	l.stopAndVerify()
 }
 
-// rulesFit demands that a node has every metric that the recording rules for Cruise Control read.
-func (c *cluster) rulesFit() {
+// checkRecordingRules checks that a node exports every metric that the recording rules for Cruise Control use.
+func (c *cluster) checkRecordingRules() {
 	rules := string(must(os.ReadFile("../../docs/examples/cruise-control.rules.yml")))
 	_, page, err := c.node(1).Get(c.ctx, "/metrics/detail")
 	check(err)
@@ -59,5 +60,5 @@ func (c *cluster) rulesFit() {
 			fail("the recording rules read %s, which a node does not have", name)
 		}
 	}
-	holds("the recording rules read our metrics in %d places, and a node has each", len(read))
+	passed("the recording rules read our metrics in %d places, and a node has each", len(read))
 }

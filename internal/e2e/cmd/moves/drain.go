@@ -14,8 +14,8 @@ import (
 	"odradek/core/record"
 )
 
-// loaded is four nodes with data on them, and producers at work.
-func (r *run) loaded(dirs int) (*cluster, *ledger) {
+// loadedCluster starts four nodes with data and running producers.
+func (r *run) loadedCluster(dirs int) (*cluster, *ledger) {
 	c := r.cluster(layout{nodes: 4, voters: []int32{1, 2, 3}, dirs: dirs})
 	c.create("ledger", striped(4, 3, 1, 2, 3, 4), "min.insync.replicas=2")
 	c.create("bulk", striped(8, 3, 1, 2, 3, 4), "min.insync.replicas=2")
@@ -23,58 +23,58 @@ func (r *run) loaded(dirs int) (*cluster, *ledger) {
 	return c, c.ledger("ledger", 4)
 }
 
-// drainPart drains one of four nodes under load while another one is killed, and takes that back.
+// drainPart drains one of four nodes under load while another is killed, and then undoes the drain.
 func drainPart(r *run) {
-	c, l := r.loaded(1)
+	c, l := r.loadedCluster(1)
 	before := c.assignment()
-	c.odradek("broker remove 4").ends(1, "has replicas", "odradek broker drain 4")
-	c.odradek("broker drain 4 --dry-run").ends(0, "at 10 MiB/s per broker (change the rate with --throttle")
-	c.odradek("broker drain 4 --dry-run --throttle off").ends(0, "not throttled")
+	c.odradek("broker remove 4").wantExit(1, "has replicas", "odradek broker drain 4")
+	c.odradek("broker drain 4 --dry-run").wantExit(0, "at 10 MiB/s per broker (change the rate with --throttle")
+	c.odradek("broker drain 4 --dry-run --throttle off").wantExit(0, "not throttled")
 
 	first := c.odradek("broker drain 4 --throttle 64KB --undo-file before.json")
-	c.awaitSaying("cluster moves", "the throttle of broker")
-	c.odradek("cluster health").ends(0, "healthy", "in progress")
-	c.odradek("cluster status").ends(0)
-	holds("while replicas move the cluster is healthy, and cluster moves names the throttle")
+	c.awaitOutput("cluster moves", "the throttle of broker")
+	c.odradek("cluster health").wantExit(0, "healthy", "in progress")
+	c.odradek("cluster status").wantExit(0)
+	passed("while replicas move the cluster is healthy, and cluster moves names the throttle")
 
 	c.kill(2)
-	c.awaitSaying("cluster moves", "broker 2 is fenced")
-	l.goesOn()
+	c.awaitOutput("cluster moves", "broker 2 is fenced")
+	l.awaitProgress()
 	check(first.cmd.Process.Signal(os.Interrupt))
-	first.ends(130, "the reassignments continue")
+	first.wantExit(130, "the reassignments continue")
 	if len(c.throttles()) == 0 {
 		fail("the throttles are gone while replicas move")
 	}
-	holds("a broker that copies is killed: cluster moves names it, producers go on")
+	passed("a broker that copies is killed: cluster moves names it, producers continue")
 
 	c.start(2)
-	c.odradek("broker drain 4 --throttle 100MB").ends(0, "drained\tbroker 4")
+	c.odradek("broker drain 4 --throttle 100MB").wantExit(0, "drained\tbroker 4")
 	c.awaitEmpty(c.node(4).LogDirs[0])
 	c.awaitNoThrottles()
-	c.odradek("topic create later -p 8 -r 3").ends(0)
+	c.odradek("topic create later -p 8 -r 3").wantExit(0)
 	if on := c.replicasOn(4); len(on) > 0 {
 		fail("broker 4 has %v", on)
 	}
-	holds("drained: no replica, no folder, no throttle is left, and a new topic passes it over")
+	passed("drained: no replica, no directory and no throttle is left, and a new topic avoids the broker")
 
-	c.odradek("cluster balance --apply before.json").ends(1, "odradek broker undrain 4")
-	c.odradek("broker undrain 4").ends(0, "undrained")
-	c.odradek("cluster balance --apply before.json").ends(0, "all reassignments are complete")
+	c.odradek("cluster balance --apply before.json").wantExit(1, "odradek broker undrain 4")
+	c.odradek("broker undrain 4").wantExit(0, "undrained")
+	c.odradek("cluster balance --apply before.json").wantExit(0, "all reassignments are complete")
 	after := c.assignment()
 	maps.DeleteFunc(after, func(name string, _ []int32) bool { return strings.HasPrefix(name, "later") })
 	if !maps.EqualFunc(before, after, slices.Equal) {
-		fail("after the undo the partitions lie on %v, and lay on %v", after, before)
+		fail("the assignment after the undo is %v, want %v", after, before)
 	}
-	holds("the undo file puts every partition back")
-	c.staleProducer()
+	passed("the undo file puts every partition back")
+	c.checkStaleProducer()
 
 	c.kill(4)
-	c.odradek("broker drain 4").ends(0, "drained\tbroker 4", "cannot be cordoned")
-	c.odradek("broker remove 4").ends(0, "removed")
+	c.odradek("broker drain 4").wantExit(0, "drained\tbroker 4", "cannot be cordoned")
+	c.odradek("broker remove 4").wantExit(0, "removed")
 	c.awaitHealthy()
-	c.odradek("broker remove 4").ends(5)
-	holds("a dead broker is drained and removed: the cluster is healthy without it")
-	l.settle()
+	c.odradek("broker remove 4").wantExit(5)
+	passed("a dead broker is drained and removed: the cluster is healthy without it")
+	l.stopAndVerify()
 }
 
 func (c *cluster) replicasOn(id int32) (out []string) {
@@ -87,8 +87,9 @@ func (c *cluster) replicasOn(id int32) (out []string) {
 	return out
 }
 
-// staleProducer sends with acks=1 to who led before a move, as a producer with old metadata does.
-func (c *cluster) staleProducer() {
+// checkStaleProducer sends a record with acks=1 to the former leader of a moved partition, as a producer with stale
+// metadata does.
+func (c *cluster) checkStaleProducer() {
 	c.create("stale", [][]int32{{1}})
 	former := c.client(kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()).Broker(1)
 	var b record.Builder
@@ -105,13 +106,13 @@ func (c *cluster) staleProducer() {
 	c.reassign("stale", 0, 3)
 	c.awaitReplicas("stale", 0, 3)
 	c.await("broker 1 drops stale-0", func() string {
-		if slices.Contains(folders(c.node(1).LogDirs[0]), "stale-0") {
-			return "its folder is there"
+		if slices.Contains(partitionDirs(c.node(1).LogDirs[0]), "stale-0") {
+			return "its directory still exists"
 		}
 		return ""
 	})
 	if err := send(); err != kerr.NotLeaderForPartition {
-		fail("the former leader answers acks=1 with %v", err)
+		fail("the former leader responded to acks=1 with %v", err)
 	}
-	holds("a producer with old metadata and acks=1 hears NOT_LEADER_OR_FOLLOWER from the former leader")
+	passed("a producer with old metadata and acks=1 gets NOT_LEADER_OR_FOLLOWER from the former leader")
 }

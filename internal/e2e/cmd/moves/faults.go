@@ -9,10 +9,10 @@ import (
 	"odradek/clientlib"
 )
 
-// faultsPart plays the three cases in which the controller of Apache Kafka 4.3.1 goes wrong.
+// faultsPart runs the three reassignment cases that the controller of Apache Kafka 4.3.1 handles incorrectly.
 func faultsPart(r *run) {
 	c := r.cluster(layout{nodes: 7, voters: []int32{5}})
-	c.stop(6) // a move to a broker that is down stays under way
+	c.stop(6) // a move to an offline broker stays in progress
 	c.stop(7)
 	inSync := func(topic string, ids ...int32) {
 		c.awaitPartition(topic, 0, "has its new replicas in sync", func(p clientlib.Partition) bool {
@@ -32,7 +32,7 @@ func faultsPart(r *run) {
 	c.reassign("changed", 0)
 	nothingMoves()
 	c.awaitReplicas("changed", 0, 1, 2, 3)
-	holds("1,2,3 to 4,5,6, changed to 4,5,7, cancelled: three replicas, 1,2,3")
+	passed("1,2,3 to 4,5,6, changed to 4,5,7, cancelled: three replicas, 1,2,3")
 
 	c.create("back", [][]int32{{1, 2, 3}})
 	c.reassign("back", 0, 1, 4, 6)
@@ -40,23 +40,23 @@ func faultsPart(r *run) {
 	c.reassign("back", 0, 1, 2, 3)
 	nothingMoves()
 	c.awaitReplicas("back", 0, 1, 2, 3)
-	holds("1,2,3 to 1,4,6, asked back to 1,2,3: the move is over")
+	passed("1,2,3 to 1,4,6, asked back to 1,2,3: the move is over")
 
-	c.eligible(inSync)
+	c.checkEligibleLeaders(inSync)
 }
 
-// eligible moves the last replica that is in sync away, and brings its broker back with an empty
+// checkEligibleLeaders moves the last in-sync replica to another broker, and restarts its old broker with an empty
 // disk.
-func (c *cluster) eligible(inSync func(topic string, ids ...int32)) {
+func (c *cluster) checkEligibleLeaders(inSync func(topic string, ids ...int32)) {
 	const topic = "eligible"
 	c.create(topic, [][]int32{{1, 2, 3}}, "min.insync.replicas=2")
 	l := c.ledger(topic, 1)
 	l.stop()
-	among := func() {
+	checkELR := func() {
 		p := c.partition(topic, 0)
 		for _, id := range must(c.admin.Eligible(c.ctx, topic))[clientlib.TopicPartition{Topic: topic}].ELR {
 			if !slices.Contains(p.Replicas, id) {
-				fail("broker %d may lead %+v, and is no replica of it", id, p)
+				fail("broker %d is an eligible leader of %+v, but not a replica", id, p)
 			}
 		}
 	}
@@ -64,26 +64,26 @@ func (c *cluster) eligible(inSync func(topic string, ids ...int32)) {
 	c.kill(3)
 	c.reassign(topic, 0, 4, 2, 3)
 	inSync(topic, 4)
-	if among(); len(must(c.admin.Reassignments(c.ctx))) != 1 {
+	if checkELR(); len(must(c.admin.Reassignments(c.ctx))) != 1 {
 		fail("the move has ended with one replica in sync: %+v", c.partition(topic, 0))
 	}
-	c.odradek("cluster moves").ends(0, "broker 2 is fenced")
-	holds("1,2,3 to 4,2,3 with 2 and 3 down: the move does not end with one copy, and says for whom it waits")
+	c.odradek("cluster moves").wantExit(0, "broker 2 is fenced")
+	passed("1,2,3 to 4,2,3 with 2 and 3 down: the move does not end with one copy, and reports the offline broker")
 
 	c.start(2)
 	c.awaitPartition(topic, 0, "leaves broker 1", func(p clientlib.Partition) bool {
 		return !slices.Contains(p.Replicas, 1)
 	})
 	c.kill(2)
-	among()
+	checkELR()
 	c.kill(1)
 	check(os.RemoveAll(c.node(1).LogDirs[0]))
 	c.start(1)
 	c.kill(4)
 	c.awaitPartition(topic, 0, "has no leader", func(p clientlib.Partition) bool { return p.Leader < 0 })
-	among()
+	checkELR()
 	c.start(2, 3, 4)
 	c.awaitReplicas(topic, 0, 2, 3, 4)
-	holds("broker 1 comes back empty and 4 dies: 1 is neither eligible nor elected; all %d records are there",
+	passed("broker 1 comes back empty and 4 dies: 1 is neither eligible nor elected; all %d records are there",
 		l.verify())
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// kafkaPart balances and drains a cluster of Apache Kafka with our commands.
+// kafkaPart balances and drains an Apache Kafka cluster with the odradek commands.
 func kafkaPart(r *run) {
 	c := r.cluster(layout{kafka: true, nodes: 3, voters: []int32{1}})
 	c.create("ledger", striped(3, 2, 1, 2))
@@ -21,53 +21,55 @@ func kafkaPart(r *run) {
 	}
 	c.fill("bulk", 64, sizes...)
 	l := c.ledger("ledger", 3)
-	before, uneven := c.assignment(), c.shares()
+	before, uneven := c.assignment(), c.brokerSizes()
 
 	c.odradek("cluster balance --apply --sample 1s --throttle 20MB --undo-file before.json").
-		ends(0, "all reassignments are complete")
+		wantExit(0, "all reassignments are complete")
 	c.awaitEven(uneven, "odradek cluster balance --apply")
 	c.awaitNoThrottles()
-	if again := planOf(c.odradek("cluster balance --sample 0 -o json").ends(0)); again.Bytes > 0 {
+	if again := planOf(c.odradek("cluster balance --sample 0 -o json").wantExit(0)); again.Bytes > 0 {
 		fail("a second plan copies %d bytes", again.Bytes)
 	}
-	c.odradek("cluster balance --apply before.json").ends(0, "all reassignments are complete")
+	c.odradek("cluster balance --apply before.json").wantExit(0, "all reassignments are complete")
 	c.await("the undo", func() string {
 		if now := c.assignment(); !maps.EqualFunc(before, now, slices.Equal) {
 			return fmt.Sprint(now)
 		}
 		return ""
 	})
-	holds("no throttle is left, a second plan copies nothing, and the undo file puts every partition back")
+	passed("no throttle is left, a second plan copies nothing, and the undo file puts every partition back")
 
 	c.await("broker 3 is empty", func() string {
-		if has := c.shares()[2]; has > 0 {
+		if has := c.brokerSizes()[2]; has > 0 {
 			return fmt.Sprint(has, " MiB")
 		}
 		return ""
 	})
 	file := filepath.Join(c.run.dir, "plan.json")
-	check(os.WriteFile(file, []byte(c.odradek("cluster balance --sample 0 -o json").ends(0)), 0o644))
-	c.begin(c.java(reassignTool, "--bootstrap-server", c.bootstrap(), "--execute", "--reassignment-json-file", file)).
-		ends(0, "Successfully started")
-	c.odradek("cluster moves --wait").ends(0)
+	check(os.WriteFile(file, []byte(c.odradek("cluster balance --sample 0 -o json").wantExit(0)), 0o644))
+	c.startCommand(c.java(reassignTool, "--bootstrap-server", c.bootstrap(), "--execute", "--reassignment-json-file",
+		file)).
+		wantExit(0, "Successfully started")
+	c.odradek("cluster moves --wait").wantExit(0)
 	c.awaitEven(uneven, "our plan, carried out by kafka-reassign-partitions")
 
-	c.odradek("broker drain 3 --throttle 20KB --no-wait --undo-file drain.json").ends(0, "the reassignments continue")
-	c.awaitSaying("cluster moves", "the throttle of broker")
-	c.odradek("cluster health").ends(0, "healthy")
-	c.odradek("broker undrain 3").ends(0, "cancelled")
+	c.odradek("broker drain 3 --throttle 20KB --no-wait --undo-file drain.json").wantExit(0,
+		"the reassignments continue")
+	c.awaitOutput("cluster moves", "the throttle of broker")
+	c.odradek("cluster health").wantExit(0, "healthy")
+	c.odradek("broker undrain 3").wantExit(0, "cancelled")
 	c.awaitNoThrottles()
-	c.odradek("broker drain 3 --throttle 50MB").ends(0, "drained\tbroker 3")
+	c.odradek("broker drain 3 --throttle 50MB").wantExit(0, "drained\tbroker 3")
 	c.stop(3)
-	c.odradek("broker remove 3").ends(0, "removed")
+	c.odradek("broker remove 3").wantExit(0, "removed")
 	c.awaitHealthy()
 	c.awaitNoThrottles()
-	holds("a broker of Kafka's is drained, undrained on the way, drained and removed")
-	l.settle()
+	passed("a broker of Kafka's is drained, undrained on the way, drained and removed")
+	l.stopAndVerify()
 }
 
-// shares are the MiB that each broker has, as a client of another make is told.
-func (c *cluster) shares() (out []int64) {
+// brokerSizes returns the MiB on each broker, as reported to a third-party client.
+func (c *cluster) brokerSizes() (out []int64) {
 	client := c.client()
 	defer client.Close()
 	for _, dirs := range must(kadm.NewClient(client).DescribeAllLogDirs(c.ctx, nil)) {
@@ -79,14 +81,14 @@ func (c *cluster) shares() (out []int64) {
 	return out
 }
 
-// awaitEven waits until the brokers differ by no more than a tenth.
+// awaitEven waits until the broker sizes differ by at most 10%.
 func (c *cluster) awaitEven(before []int64, after string) {
 	var now []int64
 	c.await("even brokers", func() string {
-		if now = c.shares(); slices.Min(now)*10 < slices.Max(now)*9 {
+		if now = c.brokerSizes(); slices.Min(now)*10 < slices.Max(now)*9 {
 			return fmt.Sprint(now, " MiB")
 		}
 		return ""
 	})
-	holds("%s: the brokers had %v MiB, and have %v", after, before, now)
+	passed("%s: the brokers had %v MiB, and have %v", after, before, now)
 }

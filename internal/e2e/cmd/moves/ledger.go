@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// client is one of another make than the nodes, and than the commands.
+// client returns a franz-go client, which shares no code with the nodes or the commands.
 func (c *cluster) client(opts ...kgo.Opt) *kgo.Client {
 	client := must(kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(strings.Split(c.bootstrap(), ",")...),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
@@ -24,7 +24,7 @@ func (c *cluster) client(opts ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// fill writes so many KiB to each partition of a topic, in batches of at most batch KiB.
+// fill writes kib[p] KiB to partition p of a topic, in batches of at most batch KiB.
 func (c *cluster) fill(topic string, batch int, kib ...int) {
 	client := c.client(kgo.ProducerBatchMaxBytes(int32(batch<<10)), kgo.MaxBufferedBytes(32<<20))
 	value := make([]byte, 8<<10)
@@ -38,8 +38,8 @@ func (c *cluster) fill(topic string, batch int, kib ...int) {
 	check(first.Err())
 }
 
-// ledger is what producers were told: for each partition the offset of each record, in their order.
-// A record holds its number.
+// ledger records the acknowledged offset of every produced record, in order, for each partition. Each value is the
+// record's sequence number.
 type ledger struct {
 	c     *cluster
 	topic string
@@ -51,10 +51,10 @@ type ledger struct {
 	failed error
 }
 
-// ledgerPause is between two records of a partition: the load leaves processors to the nodes.
+// ledgerPause is the delay between two records of a partition, which leaves CPU time for the nodes.
 const ledgerPause = 10 * time.Millisecond
 
-// ledger begins to write to each partition one record after the other, with acks=all.
+// ledger starts to produce to each partition, one record at a time, with acks=all.
 func (c *cluster) ledger(topic string, partitions int) *ledger {
 	ctx, end := context.WithCancel(c.ctx)
 	l := &ledger{c: c, topic: topic, end: end, acked: make([][]int64, partitions)}
@@ -67,7 +67,7 @@ func (c *cluster) ledger(topic string, partitions int) *ledger {
 			}
 		})
 	}
-	l.goesOn()
+	l.awaitProgress()
 	return l
 }
 
@@ -83,7 +83,7 @@ func (l *ledger) write(client *kgo.Client, p int32, n int) bool {
 	return err == nil
 }
 
-// counts are how many records of each partition were acknowledged.
+// counts returns the number of acknowledged records in each partition.
 func (l *ledger) counts() (out []int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -94,13 +94,13 @@ func (l *ledger) counts() (out []int) {
 	return out
 }
 
-// goesOn waits until each partition has taken more records.
-func (l *ledger) goesOn() {
+// awaitProgress waits until each partition has acknowledged more records.
+func (l *ledger) awaitProgress() {
 	from := l.counts()
-	l.c.await("producers go on", func() string {
+	l.c.await("producers make progress", func() string {
 		for p, n := range l.counts() {
 			if n < from[p]+10 {
-				return fmt.Sprintf("%s-%d stands at %d", l.topic, p, n)
+				return fmt.Sprintf("%s-%d is stuck at %d", l.topic, p, n)
 			}
 		}
 		return ""
@@ -108,16 +108,16 @@ func (l *ledger) goesOn() {
 }
 
 func (l *ledger) stop() {
-	l.goesOn()
+	l.awaitProgress()
 	l.end()
 	l.done.Wait()
 }
 
-// verify reads everything back: each record that was acknowledged is there once, at its offset, and
-// nothing else is. It returns how many there are.
+// verify reads the topic back, and returns the number of records. Each acknowledged record must be present exactly
+// once, at its offset, and there must be no others.
 func (l *ledger) verify() (total int) {
 	want := l.counts()
-	ctx, cancel := context.WithTimeout(l.c.ctx, patience)
+	ctx, cancel := context.WithTimeout(l.c.ctx, waitTimeout)
 	defer cancel()
 	client := l.c.client(kgo.ConsumeTopics(l.topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	var ends kadm.ListedOffsets
@@ -148,8 +148,8 @@ func (l *ledger) verify() (total int) {
 	return total
 }
 
-// settle ends the load, and demands that nothing is lost.
-func (l *ledger) settle() {
+// stopAndVerify stops the load, and checks that no record was lost.
+func (l *ledger) stopAndVerify() {
 	l.stop()
-	holds("%d records acknowledged meanwhile: each is there once, at its offset", l.verify())
+	passed("%d records acknowledged meanwhile: each is there once, at its offset", l.verify())
 }

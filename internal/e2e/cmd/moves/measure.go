@@ -14,26 +14,27 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// The test of latency: a drain copies 9 partitions of coldMiB, and those that producers write to.
+// Parameters of the latency measurement. A drain copies 9 partitions of coldMiB each, and the partitions that producers
+// write to.
 const (
 	partitions  = 12
 	coldMiB     = 64
 	throttleMiB = 12
-	hotRate     = 500 // records of 1 KiB in a second
+	hotRate     = 500 // records of 1 KiB per second
 	warmTime    = 10 * time.Second
-	killAfter   = 2 * time.Second // of a drain: its copies have begun
+	killAfter   = 2 * time.Second // into a drain, so that its copies have started
 	rounds      = 3
-	calmRounds  = 15 // without a kill the tail is the machine's, which changes from minute to minute
+	calmRounds  = 15 // without a kill, machine noise dominates the tail, so more rounds are needed
 )
 
-// latencyPart measures what a plain drain costs producers.
+// latencyPart measures the effect of a default drain on produce latency.
 func latencyPart(r *run) {
 	m := r.stage(false).compare(calmRounds, false)
 	m.print("")
 	goal("p99 with a drain ÷ with none", m.ratio(), "≤", 1.3)
 }
 
-// floorPart measures what as many bytes cost them without a drain, and a drain without a throttle.
+// floorPart measures the latency with a plain file copy of the same size, and with an unthrottled drain.
 func floorPart(r *run) {
 	s := r.stage(false)
 	long := s.drain("", false).took
@@ -48,17 +49,17 @@ func floorPart(r *run) {
 	lifted.print("drain --throttle off", rounds)
 }
 
-// killPart does so while another broker is killed.
+// killPart measures the effect of a drain while another broker is killed.
 func killPart(r *run) {
 	m := r.stage(false).compare(rounds, true)
 	m.print(", a kill")
 	goal("p99 with a drain and a kill ÷ with the kill alone", m.ratio(), "≤", 1.3)
 }
 
-// besidePart does that once, with our nodes and with Kafka's. Those do not sync.
-func besidePart(r *run) {
+// comparePart runs that measurement once on Odradek and once on Kafka, which does not fsync.
+func comparePart(r *run) {
 	flags := brokers.JavaFlags
-	// As Kafka's scripts have it.
+	// These are the flags of Kafka's start script.
 	brokers.JavaFlags = []string{"-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20"}
 	defer func() { brokers.JavaFlags = flags }()
 	once := func(kafka bool) comparison {
@@ -72,11 +73,11 @@ func besidePart(r *run) {
 	goal("p99 with a drain and a kill ÷ Kafka's", ours.with.ms(99)/kafka.with.ms(99), "≤", 0.5)
 }
 
-// throttlePart measures how well a drain keeps to its throttle.
+// throttlePart measures how closely a drain follows its throttle.
 func throttlePart(r *run) {
 	s := r.stage(false)
-	// At 1 MiB a second a plan's seconds are the MiB of its busiest broker.
-	busiest := planOf(s.odradek("broker drain 4 --dry-run --throttle 1MB -o json").ends(0)).Seconds
+	// At 1 MiB per second, a plan's duration in seconds equals the MiB of its busiest broker.
+	busiest := planOf(s.odradek("broker drain 4 --dry-run --throttle 1MB -o json").wantExit(0)).Seconds
 	seen := s.drain(fmt.Sprintf(" --throttle %dMB", throttleMiB), false)
 	seen.print(fmt.Sprintf("drain --throttle %dMB", throttleMiB), 1)
 	goal("time of a drain ÷ (bytes ÷ throttle)", seen.took.Seconds()*throttleMiB/float64(busiest), "≤", 1.1)
@@ -95,7 +96,7 @@ func (p *phase) print(name string, times int) {
 		p.ms(100), times, p.took.Seconds()/float64(times))
 }
 
-// stage is four nodes with data on them, and a producer at work.
+// stage is a cluster of four nodes with data and a running producer.
 type stage struct {
 	*cluster
 	load *producer
@@ -122,26 +123,26 @@ func (s *stage) close() {
 	check(os.RemoveAll(s.dir))
 }
 
-// comparison is what producers saw with drains, and for as long without.
+// comparison holds the produce latencies during drains, and during equally long periods without.
 type comparison struct {
 	with, without phase
 	times         int
-	ratios        []float64 // of the p99 in each round
+	ratios        []float64 // the p99 ratio of each round
 }
 
-// ratio is that of the middle round. Of all answers together, the worst minute would decide alone.
+// ratio returns the median over the rounds. If all samples were pooled, the worst minute would dominate.
 func (m *comparison) ratio() float64 {
 	of := measure.Bootstrap(m.ratios)
 	fmt.Printf("  p99 with ÷ without: the median lies between %.2f and %.2f\n", of.Low, of.High)
 	return of.Median
 }
 
-func (m *comparison) print(besides string) {
-	m.without.print("no drain"+besides, m.times)
-	m.with.print("drain"+besides, m.times)
+func (m *comparison) print(suffix string) {
+	m.without.print("no drain"+suffix, m.times)
+	m.with.print("drain"+suffix, m.times)
 }
 
-// compare takes turns, since a machine's speed changes.
+// compare alternates between drains and idle periods, because the machine's speed varies.
 func (s *stage) compare(times int, kill bool) comparison {
 	return s.compareWith(times, kill, func() phase { return s.drain("", kill) })
 }
@@ -150,24 +151,24 @@ func (s *stage) compareWith(times int, kill bool, disturb func() phase) comparis
 	m := comparison{times: times}
 	for range times {
 		seen := disturb()
-		calm := s.observe(kill, func() func() {
+		idle := s.observe(kill, func() func() {
 			end := time.Now().Add(seen.took)
 			return func() { time.Sleep(time.Until(end)) }
 		})
 		m.with.add(seen)
-		m.without.add(calm)
-		m.ratios = append(m.ratios, seen.ms(99)/calm.ms(99))
+		m.without.add(idle)
+		m.ratios = append(m.ratios, seen.ms(99)/idle.ms(99))
 		fmt.Printf("  p99 %6.1f ÷ %6.1f ms = %5.2f; the host kept %2.0f and %2.0f %% of the processors' time\n",
-			seen.ms(99), calm.ms(99), seen.ms(99)/calm.ms(99), 100*seen.stolen, 100*calm.stolen)
+			seen.ms(99), idle.ms(99), seen.ms(99)/idle.ms(99), 100*seen.stolen, 100*idle.stolen)
 		s.settle()
 	}
 	return m
 }
 
-// observe begins something and waits for its end. With kill, broker 2 is killed meanwhile, and
-// started when the others have taken over: moves to it wait for that.
+// observe measures latency while an operation runs. With kill, it also kills broker 2 and restarts it once the others
+// have taken over, because moves to that broker wait for it.
 func (s *stage) observe(kill bool, begin func() (wait func())) phase {
-	syscall.Sync() // what was written before is not part of this
+	syscall.Sync() // exclude earlier writes from the measurement
 	return s.load.during(func() {
 		wait := begin()
 		if kill {
@@ -179,21 +180,21 @@ func (s *stage) observe(kill bool, begin func() (wait func())) phase {
 	})
 }
 
-// drain drains broker 4, and takes that back.
+// drain measures a drain of broker 4, and then undoes it.
 func (s *stage) drain(flags string, kill bool) phase {
 	undo := filepath.Join(must(os.MkdirTemp(s.dir, "undo-")), "before.json")
 	seen := s.observe(kill, func() func() {
 		k := s.odradek("broker drain 4 --undo-file " + undo + flags)
-		return func() { k.ends(0, "drained") }
+		return func() { k.wantExit(0, "drained") }
 	})
-	s.odradek("broker undrain 4").ends(0)
-	s.odradek("cluster balance --throttle off --apply " + undo).ends(0)
+	s.odradek("broker undrain 4").wantExit(0)
+	s.odradek("cluster balance --throttle off --apply " + undo).wantExit(0)
 	s.settle()
 	return seen
 }
 
-// plainCopy writes and syncs as many bytes as a drain does, in as much time and in pieces of a
-// batch, and removes them. No broker has a part in it: this is what the machine makes a drain cost.
+// plainCopy writes and syncs as many bytes as a drain, over the same time and in batch-sized pieces, without any
+// broker. It shows the part of a drain's cost that the machine causes.
 func (s *stage) plainCopy(long time.Duration) phase {
 	const replicas, pieces = partitions * 3 / 4, 2 * coldMiB
 	piece := make([]byte, 512<<10)
@@ -213,13 +214,13 @@ func (s *stage) plainCopy(long time.Duration) phase {
 	})
 }
 
-// settle waits until all lies and is led as at first, and what has moved away is deleted.
+// settle waits until the original assignment and leaders are restored.
 func (s *stage) settle() {
 	for _, topic := range []string{"cold", "hot"} {
 		for p, replicas := range striped(partitions, 3, 1, 2, 3, 4) {
 			s.awaitReplicas(topic, int32(p), replicas...)
 			s.awaitPartition(topic, int32(p), "has its first leader", func(is clientlib.Partition) bool {
-				if is.Leader != replicas[0] { // what is refused is asked again
+				if is.Leader != replicas[0] { // on an error, the next poll retries
 					_ = s.admin.ElectPreferred(s.ctx, clientlib.TopicPartition{Topic: topic, Partition: int32(p)})
 				}
 				return is.Leader == replicas[0]

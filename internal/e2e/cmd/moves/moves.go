@@ -1,4 +1,5 @@
-// Package moves tests and measures partition reassignment, under load and with faults.
+// Package moves tests and measures partition reassignment, under load and with faults. Each entry of parts is one
+// independent test, so start reading there.
 package moves
 
 import (
@@ -19,22 +20,22 @@ type part struct {
 var parts = []part{
 	{"drain", false, drainPart}, {"manual", false, manualPart}, {"faults", false, faultsPart},
 	{"tool", true, toolPart}, {"cruise", true, cruisePart}, {"kafka", true, kafkaPart}, {"racks", true, racksPart},
-	{"latency", false, latencyPart}, {"kill", false, killPart}, {"beside", true, besidePart},
+	{"latency", false, latencyPart}, {"kill", false, killPart}, {"beside", true, comparePart},
 	{"floor", false, floorPart}, {"throttle", false, throttlePart}, {"copyrate", false, copyRatePart},
 }
 
-// run is one part that is running. What goes wrong in it ends it: see fail.
+// run is the state of a running part. Any error ends the part through fail.
 type run struct {
 	ctx               context.Context
 	binary, classpath string
 	dir               string
-	undo              []func()
+	cleanups          []func()
 }
 
-// failure is what ends a part.
+// failure is the panic value that ends a part.
 type failure struct{ error }
 
-// fail ends the part. It is for the part's own goroutine.
+// fail ends the part. Only the part's own goroutine may call it.
 func fail(format string, args ...any) { panic(failure{fmt.Errorf(format, args...)}) }
 
 func check(err error) {
@@ -48,31 +49,31 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// holds prints what was seen to hold.
-func holds(format string, args ...any) { fmt.Printf("  ok  "+format+"\n", args...) }
+// passed prints a check that has passed.
+func passed(format string, args ...any) { fmt.Printf("  ok  "+format+"\n", args...) }
 
-// patience bounds every wait for a state: it only ends what hangs.
-const patience = 2 * time.Minute
+// waitTimeout limits every wait. It exists only to end a test that hangs.
+const waitTimeout = 2 * time.Minute
 
-// await waits until nothing is missing.
+// await polls until missing returns "".
 func (r *run) await(what string, missing func() string) {
-	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
+	for start := time.Now(); ; time.Sleep(50 * time.Millisecond) {
 		why := missing()
 		if why == "" {
 			return
 		}
-		if check(r.ctx.Err()); time.Since(began) > patience {
-			fail("%s: not after %v: %s", what, patience, why)
+		if check(r.ctx.Err()); time.Since(start) > waitTimeout {
+			fail("%s: timed out after %v: %s", what, waitTimeout, why)
 		}
 	}
 }
 
-// atEnd has something done when the part ends, however it does.
-func (r *run) atEnd(do func()) { r.undo = append(r.undo, do) }
+// atEnd registers a cleanup function, which runs however the part ends.
+func (r *run) atEnd(do func()) { r.cleanups = append(r.cleanups, do) }
 
-func (r *run) play(p part, parent string) (err error) {
+func (r *run) runPart(p part, parent string) (err error) {
 	defer func() {
-		for _, do := range slices.Backward(r.undo) {
+		for _, do := range slices.Backward(r.cleanups) {
 			do()
 		}
 		switch caught := recover().(type) {

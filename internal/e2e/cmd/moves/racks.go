@@ -20,11 +20,11 @@ import (
 
 const selector = "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector"
 
-// consumers are the makes, each with a topic of its name.
+// consumers lists the clients under test. Each reads a topic of its own name.
 var consumers = []string{"java", "librdkafka", "franz-go", "odradek"}
 
-// racksPart has consumers of rack b read partitions that broker 1 leads in rack a, and broker 2
-// follows in rack b. Then broker 2 falls behind, and at the second time it dies.
+// racksPart lets consumers in rack b read partitions whose leader is broker 1 in rack a, and whose follower is broker 2
+// in rack b. Broker 2 then falls behind in the first pass, and is killed in the second.
 func racksPart(r *run) {
 	fmt.Println("  kcat with librdkafka", librdkafka())
 	between := r.gate(brokers.FreeAddress())
@@ -43,7 +43,7 @@ func racksPart(r *run) {
 		c.create(name, [][]int32{{1, 2}})
 		ledgers = append(ledgers, c.ledger(name, 1))
 	}
-	for _, trouble := range []struct {
+	for _, fault := range []struct {
 		name string
 		do   func()
 	}{{"falls behind", between.shut}, {"dies", func() { c.kill(2) }}} {
@@ -55,25 +55,25 @@ func racksPart(r *run) {
 		for _, k := range readers {
 			k.readsFrom(2)
 		}
-		trouble.do()
+		fault.do()
 		for _, k := range readers {
 			c.awaitPartition(k.topic, 0, "loses broker 2", func(p clientlib.Partition) bool { return len(p.ISR) == 1 })
 			k.readsFrom(1)
-			holds("%s reads from its rack alone, and from the leader when that replica %s: %d records, each once",
+			passed("%s reads from its rack alone, and from the leader when that replica %s: %d records, each once",
 				k.topic,
-				trouble.name, k.read())
+				fault.name, k.read())
 			k.end()
 		}
 		between.open()
 	}
 }
 
-// librdkafka is the version that kcat has.
+// librdkafka returns the version of librdkafka that kcat uses.
 func librdkafka() string {
-	said, err := exec.Command("kcat", "-V").Output()
-	m := regexp.MustCompile(`librdkafka (\d\S*)`).FindSubmatch(said)
+	output, err := exec.Command("kcat", "-V").Output()
+	m := regexp.MustCompile(`librdkafka (\d\S*)`).FindSubmatch(output)
 	if err != nil || m == nil {
-		fail("kcat stands for librdkafka: get it with: apt-get install kcat")
+		fail("the librdkafka test needs kcat: apt-get install kcat")
 	}
 	version := string(m[1])
 	if strings.HasPrefix(version, "1.") || strings.HasPrefix(version, "2.0.") {
@@ -83,7 +83,7 @@ func librdkafka() string {
 	return version
 }
 
-// rackReader is a consumer that prints the values of a ledger.
+// rackReader is a consumer that prints the values of a ledger topic.
 type rackReader struct {
 	*ledger
 	out *testcluster.Output
@@ -95,16 +95,18 @@ func (c *cluster) consume(name string, l *ledger) *rackReader {
 	var k *command
 	switch name {
 	case "java":
-		k = c.begin(c.java("org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", at, "--topic", name,
+		k = c.startCommand(c.java("org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", at,
+			"--topic", name,
 			"--partition", "0", "--offset", "earliest", "--command-property", "client.rack=b"))
 	case "librdkafka":
-		k = c.begin(exec.Command("kcat", "-C", "-u", "-E", "-q", "-b", at, "-t", name, "-o", "beginning", "-X",
+		k = c.startCommand(exec.Command("kcat", "-C", "-u", "-E", "-q", "-b", at, "-t", name, "-o", "beginning", "-X",
 			"client.rack=b"))
 	case "odradek":
 		k = c.odradek("consume odradek --follow -X client.rack=b")
 	default:
 		out := new(testcluster.Output)
-		client := must(kgo.NewClient(kgo.SeedBrokers(at), kgo.Rack("b"), kgo.ConsumeTopics(name))) // as it comes
+		// With default settings.
+		client := must(kgo.NewClient(kgo.SeedBrokers(at), kgo.Rack("b"), kgo.ConsumeTopics(name)))
 		c.atEnd(client.Close)
 		go func() {
 			for f := (kgo.Fetches{}); !f.IsClientClosed(); f = client.PollFetches(context.Background()) {
@@ -113,10 +115,10 @@ func (c *cluster) consume(name string, l *ledger) *rackReader {
 		}()
 		return &rackReader{l, out, client.Close}
 	}
-	return &rackReader{l, &k.out, k.end}
+	return &rackReader{l, &k.stdout, k.end}
 }
 
-// read is how many records the consumer has printed: each in its turn, or the part fails.
+// read returns the number of records that the consumer has printed. It fails the part if they are out of order.
 func (k *rackReader) read() (n int) {
 	for line := range strings.Lines(logged.ReplaceAllString(k.out.String(), "")) {
 		if !strings.HasSuffix(line, "\n") {
@@ -130,10 +132,10 @@ func (k *rackReader) read() (n int) {
 	return n
 }
 
-// catchUp waits until the consumer has all that is acknowledged, and some records more.
+// catchUp waits until the consumer has read all acknowledged records, and some more.
 func (k *rackReader) catchUp() {
 	want := k.counts()[0] + 50
-	k.c.await(k.topic+" goes on", func() string {
+	k.c.await(k.topic+" catches up", func() string {
 		if n := k.read(); n < want {
 			return fmt.Sprintf("it has read %d of %d records", n, want)
 		}
@@ -141,20 +143,20 @@ func (k *rackReader) catchUp() {
 	})
 }
 
-// readsFrom demands that new records reach the consumer from one broker, and from no other.
+// readsFrom checks that new records reach the consumer from the given broker only.
 func (k *rackReader) readsFrom(id int32) {
 	k.catchUp()
-	before := k.given()
+	before := k.bytesOut()
 	k.catchUp()
-	for i, now := range k.given() {
-		if gave := now > before[i]; gave != (int32(i+1) == id) {
+	for i, now := range k.bytesOut() {
+		if served := now > before[i]; served != (int32(i+1) == id) {
 			fail("%s should read from broker %d, and broker %d has given it %d bytes", k.topic, id, i+1, now-before[i])
 		}
 	}
 }
 
-// given are the bytes of the topic that each broker has sent to consumers.
-func (k *rackReader) given() (out []int64) {
+// bytesOut returns the bytes of the topic that each broker has sent to consumers.
+func (k *rackReader) bytesOut() (out []int64) {
 	series := regexp.MustCompile(`bytesout_total\{topic="` + k.topic + `"\} (\S+)`)
 	for _, n := range k.c.all {
 		var bytes float64
@@ -162,7 +164,7 @@ func (k *rackReader) given() (out []int64) {
 			_, page, err := n.Get(k.c.ctx, "/metrics/detail")
 			m := series.FindStringSubmatch(page)
 			if check(err); m == nil {
-				fail("broker %d does not tell what it gave of %s", n.id, k.topic)
+				fail("broker %d has no bytes-out metric for %s", n.id, k.topic)
 			}
 			bytes = must(strconv.ParseFloat(m[1], 64))
 		}
@@ -171,7 +173,7 @@ func (k *rackReader) given() (out []int64) {
 	return out
 }
 
-// gate passes connections on to an address, while it is open.
+// gate is a TCP proxy that can be opened and shut.
 type gate struct {
 	net.Listener
 	to string
@@ -211,7 +213,7 @@ func (g *gate) pass(near net.Conn) {
 	g.conns = append(g.conns, near, far)
 	for _, pair := range [][2]net.Conn{{near, far}, {far, near}} {
 		go func() {
-			_, _ = io.Copy(pair[0], pair[1]) // whoever is cut off notices it
+			_, _ = io.Copy(pair[0], pair[1]) // an error only ends this connection
 			pair[0].Close()
 		}()
 	}

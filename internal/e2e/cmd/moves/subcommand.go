@@ -90,17 +90,17 @@ func subcommand(ctx context.Context, env *harness.Env) error {
 	passed := true
 	for _, p := range chosen {
 		fmt.Println(p.name)
-		began := time.Now()
+		start := time.Now()
 		r := &run{ctx: ctx, binary: binary, classpath: classpath}
 		dir := env.Dir // a measurement needs the real disk
 		if slices.Contains(tests, p.name) {
 			dir = roomy
 		}
-		if err := r.play(p, dir); err != nil {
+		if err := r.runPart(p, dir); err != nil {
 			fmt.Printf("  FAILED: %v\n", err)
 			passed = false
 		}
-		fmt.Printf("  %.0f s\n", time.Since(began).Seconds())
+		fmt.Printf("  %.0f s\n", time.Since(start).Seconds())
 	}
 	return harness.Verdict(passed, nil)
 }

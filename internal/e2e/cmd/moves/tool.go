@@ -12,12 +12,12 @@ import (
 
 const reassignTool = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
 
-// toolStep is one call of kafka-reassign-partitions. In its file DISK-B-N is directory N of broker
+// toolStep is one invocation of kafka-reassign-partitions. In its file, DISK-B-N stands for log directory N of broker
 // B.
 type toolStep struct {
 	args, file string
-	says       string // words that it must print: the steps do what they are meant to
-	again      bool   // it is called until it does
+	wantText   string // text that the output must contain
+	retry      bool   // repeat the step until it does
 }
 
 func planFile(entries ...string) string {
@@ -63,8 +63,8 @@ func toolSteps() []toolStep {
 	}
 }
 
-// toolPart has kafka-reassign-partitions do its job on a cluster of each make. It must print the
-// same.
+// toolPart runs the same kafka-reassign-partitions steps on Kafka and on Odradek, and checks that the output is
+// identical.
 func toolPart(r *run) {
 	var sides [2]*cluster
 	for i := range sides {
@@ -73,7 +73,7 @@ func toolPart(r *run) {
 		}})
 		c.create("t", [][]int32{{1, 2}, {2, 3}})
 		c.create("u", [][]int32{{1}})
-		c.gather()
+		c.useFirstDirs()
 		c.fill("t", 32, 16<<10, 16<<10)
 		c.fill("u", 32, 16<<10)
 		sides[i] = c
@@ -82,10 +82,11 @@ func toolPart(r *run) {
 		var printed [2]string
 		for i, c := range sides {
 			c.await(step.args, func() string {
-				if printed[i] = c.tool(n, step); strings.Contains(printed[i], step.says) {
+				if printed[i] = c.tool(n, step); strings.Contains(printed[i], step.wantText) {
 					return ""
-				} else if !step.again {
-					fail("%s %s does not say %q (Kafka: %v):\n%s", step.args, step.file, step.says, c.kafka, printed[i])
+				} else if !step.retry {
+					fail("%s %s did not print %q (Kafka: %v):\n%s", step.args, step.file, step.wantText, c.kafka,
+						printed[i])
 				}
 				return printed[i]
 			})
@@ -93,22 +94,22 @@ func toolPart(r *run) {
 		if printed[0] != printed[1] {
 			fail("%s %s\nof Apache Kafka:\n%s\nof ours:\n%s", step.args, step.file, printed[0], printed[1])
 		}
-		holds("%s: the same %d lines (%s)", step.args, strings.Count(printed[0], "\n"), step.says)
+		passed("%s: the same %d lines (%s)", step.args, strings.Count(printed[0], "\n"), step.wantText)
 	}
 	for _, c := range sides {
 		c.awaitNoThrottles()
-		if has := folders(c.node(1).LogDirs[1]); !slices.Contains(has, "t-1") || !slices.Contains(has, "u-0") {
+		if has := partitionDirs(c.node(1).LogDirs[1]); !slices.Contains(has, "t-1") || !slices.Contains(has, "u-0") {
 			fail("the second directory of broker 1 has %v", has)
 		}
 	}
-	holds("no throttle is left, and the replicas lie in the directory that was asked for")
+	passed("no throttle is left, and the replicas are in the requested directory")
 }
 
-// gather takes all replicas into the first directories, so that both makes begin alike.
-func (c *cluster) gather() {
+// useFirstDirs moves all replicas into the first log directories, so that both clusters start alike.
+func (c *cluster) useFirstDirs() {
 	for _, n := range c.all {
-		c.odradek(fmt.Sprintf("broker drain %d --dir %s", n.id, n.LogDirs[1])).ends(0, "drained")
-		c.odradek(fmt.Sprintf("broker undrain %d", n.id)).ends(0, "undrained")
+		c.odradek(fmt.Sprintf("broker drain %d --dir %s", n.id, n.LogDirs[1])).wantExit(0, "drained")
+		c.odradek(fmt.Sprintf("broker undrain %d", n.id)).wantExit(0, "undrained")
 	}
 }
 
@@ -118,8 +119,7 @@ var (
 	logged   = regexp.MustCompile(`(?m)^(SLF4J|\[\d{4}-|\d{4}-\d\d-\d\dT).*\n`)
 )
 
-// tool calls the tool, and returns its exit code and what it printed, without what is this
-// cluster's own.
+// tool runs one step, and returns its output and exit code with cluster-specific details masked.
 func (c *cluster) tool(n int, step toolStep) string {
 	var mask, fill []string
 	for _, node := range c.all {
@@ -137,12 +137,12 @@ func (c *cluster) tool(n int, step toolStep) string {
 		}
 		args = append(args, path)
 	}
-	began := time.Now()
-	k := c.begin(c.java(reassignTool, args...))
+	start := time.Now()
+	k := c.startCommand(c.java(reassignTool, args...))
 	code := k.wait()
-	time.Sleep(time.Second - time.Since(began)) // brokers hear of what it has changed
-	text := strings.NewReplacer(mask...).Replace(logged.ReplaceAllString(k.out.String()+k.said.String(), ""))
-	text = proposed.ReplaceAllStringFunc(text, func(s string) string { // the tool draws lots
+	time.Sleep(time.Second - time.Since(start)) // let the brokers apply the change
+	text := strings.NewReplacer(mask...).Replace(logged.ReplaceAllString(k.stdout.String()+k.stderr.String(), ""))
+	text = proposed.ReplaceAllStringFunc(text, func(s string) string { // the proposal is random
 		return numbers.ReplaceAllString(s, `"replicas":[N,N]`)
 	})
 	return fmt.Sprintf("%sexit code %d\n", text, code)

@@ -1,4 +1,4 @@
-// Package pictures takes screenshots of console pages.
+// Package pictures takes screenshots of console pages, at desktop and phone width and in both color schemes.
 package pictures
 
 import (
@@ -28,19 +28,19 @@ func run(ctx context.Context, dir, address string, paths []string) error {
 		}, path), "-")
 		for _, width := range []int{1280, 390} {
 			for scheme, dark := range map[string]bool{"light": false, "dark": true} {
-				if err := p.Look(ctx, width, 800, dark); err != nil {
+				if err := p.Emulate(ctx, width, 800, dark); err != nil {
 					return err
 				}
 				if err := p.Visit(ctx, address+path); err != nil {
 					return err
 				}
-				said, err := p.Ask(ctx, browser.Wide)
+				overflow, err := p.Eval(ctx, browser.FindOverflow)
 				if err != nil {
 					return err
 				}
 				file := filepath.Join(dir, fmt.Sprintf("%s-%d-%s.png", name, width, scheme))
-				fmt.Println(file, said)
-				if err := p.Picture(ctx, file); err != nil {
+				fmt.Println(file, overflow)
+				if err := p.Screenshot(ctx, file); err != nil {
 					return err
 				}
 			}

@@ -1,4 +1,5 @@
-// Package powerloss looks for every acknowledged record on a copy of a running node's disk.
+// Package powerloss checks durability. It copies the disk image of a running node, which captures the state after a
+// power failure, and verifies that the copy has every acknowledged record. Start reading at run.
 package powerloss
 
 import (
@@ -20,7 +21,8 @@ import (
 
 const topic = "written"
 
-// acked is what producers were told, by partition: record n has offset n, for each has one partition and one record under way.
+// acked holds the number of acknowledged records in each partition. Record n has offset n, because each partition has
+// one producer with one record in flight.
 type acked struct {
 	mu   sync.Mutex
 	upTo []int64
@@ -63,7 +65,7 @@ func run(binary, dir string, partitions, rounds int) error {
 			return fmt.Errorf("a producer: %w", err)
 		case <-time.After(2 * time.Second):
 		}
-		if err := look(binary, dir, a, round); err != nil {
+		if err := checkCopy(binary, dir, a, round); err != nil {
 			return fmt.Errorf("copy %d: %w", round+1, err)
 		}
 	}
@@ -94,15 +96,15 @@ func value(partition int32, i int64) []byte {
 	return fmt.Appendf(nil, "%d/%d %s", partition, i, strings.Repeat("x", 200))
 }
 
-// look copies the disk and compares.
-func look(binary, dir string, a *acked, round int) error {
-	promised := a.copy()
+// checkCopy copies the disk image, recovers a node from the copy, and compares its records with the acknowledged ones.
+func checkCopy(binary, dir string, a *acked, round int) error {
+	acknowledged := a.copy()
 	image, at := filepath.Join(dir, "copy.img"), filepath.Join(dir, "copy")
 	if err := commands([]string{"cp", "--reflink=always", filepath.Join(dir, "disk.img"), image}, []string{"mount", "-o", "loop", image, at}); err != nil {
 		return err
 	}
 	defer func() {
-		for range 50 { // the system lets go of a process's files after its end
+		for range 50 { // the kernel releases a process's files some time after it exits
 			if commands([]string{"umount", at}) == nil {
 				break
 			}
@@ -128,28 +130,30 @@ func look(binary, dir string, a *acked, round int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	sum, left := int64(0), 0
-	for _, end := range promised {
+	for _, end := range acknowledged {
 		if sum += end; end > 0 {
 			left++
 		}
 	}
-	var wrong error
-	for next := make([]int64, len(promised)); left > 0 && wrong == nil; {
+	var errs error
+	for next := make([]int64, len(acknowledged)); left > 0 && errs == nil; {
 		fetches := c.PollFetches(ctx)
 		if ctx.Err() != nil {
-			return fmt.Errorf("%d partitions end before what was acknowledged: they have %v, promised were %v", left, next, promised)
+			return fmt.Errorf("%d partitions lack acknowledged records: they end at %v, want %v", left, next,
+				acknowledged)
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			if r.Offset != next[r.Partition] || string(r.Value) != string(value(r.Partition, r.Offset)) {
-				wrong = errors.Join(wrong, fmt.Errorf("partition %d: at offset %d, after %d records, is %.40q", r.Partition, r.Offset, next[r.Partition], r.Value))
+				errs = errors.Join(errs, fmt.Errorf("partition %d: offset %d, after %d records, has the value %.40q",
+					r.Partition, r.Offset, next[r.Partition], r.Value))
 			}
-			if next[r.Partition]++; next[r.Partition] == promised[r.Partition] {
+			if next[r.Partition]++; next[r.Partition] == acknowledged[r.Partition] {
 				left--
 			}
 		})
 	}
-	if wrong != nil {
-		return wrong
+	if errs != nil {
+		return errs
 	}
 	fmt.Printf("copy %d: all of %d acknowledged records are there; %s", round+1, sum, recovered[strings.IndexByte(string(recovered), '\t')+1:])
 	return nil

@@ -14,8 +14,8 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// cost has a producer of small batches run with quotas that it does not reach and without, in turn.
-// No fsync is waited for, which would hide the cost.
+// cost measures the overhead of quotas that are never reached, by alternating runs of a small-batch producer with and
+// without them. It disables fsync, which would hide the overhead.
 func cost(binary, _, dir string) error {
 	b, err := brokers.StartOdradek(binary, dir, nil)
 	if err != nil {
@@ -29,8 +29,8 @@ func cost(binary, _, dir string) error {
 	}
 	defer c.Close()
 	ctx, admin := context.Background(), kadm.NewClient(c)
-	relaxed := map[string]*string{"flush.messages": new("9223372036854775807")}
-	if _, err := admin.CreateTopic(ctx, 1, 1, relaxed, "t"); err != nil {
+	noFsync := map[string]*string{"flush.messages": new("9223372036854775807")}
+	if _, err := admin.CreateTopic(ctx, 1, 1, noFsync, "t"); err != nil {
 		return err
 	}
 	const pairs = 21
@@ -59,11 +59,11 @@ func cost(binary, _, dir string) error {
 	return nil
 }
 
-// produce returns the records a second of half a second.
+// produce produces for half a second, and returns the records per second.
 func produce(ctx context.Context, c *kgo.Client) (float64, error) {
 	var failed atomic.Pointer[error]
-	value, began, n := make([]byte, 100), time.Now(), 0
-	for ; n%100 != 0 || time.Since(began) < 500*time.Millisecond; n++ {
+	value, start, n := make([]byte, 100), time.Now(), 0
+	for ; n%100 != 0 || time.Since(start) < 500*time.Millisecond; n++ {
 		c.Produce(ctx, &kgo.Record{Topic: "t", Value: value}, func(_ *kgo.Record, err error) {
 			if err != nil {
 				failed.Store(&err)
@@ -74,5 +74,5 @@ func produce(ctx context.Context, c *kgo.Client) (float64, error) {
 	if cause := failed.Load(); cause != nil {
 		err = *cause
 	}
-	return float64(n) / time.Since(began).Seconds(), err
+	return float64(n) / time.Since(start).Seconds(), err
 }

@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	quota      = 1 << 20 // bytes a second, of each tenant
-	recordSize = 1000
-	records    = 60 * quota / recordSize // a minute's worth
-	plainLogin = "org.apache.kafka.common.security.plain.PlainLoginModule required "
+	quota       = 1 << 20 // bytes per second for each tenant
+	recordSize  = 1000
+	records     = 60 * quota / recordSize // a minute's worth
+	plainModule = "org.apache.kafka.common.security.plain.PlainLoginModule required "
 )
 
-// tenant is a user with a client id, and the entity whose quota holds for it.
+// tenant is a user with a client ID, and the quota entity that applies to it.
 type tenant struct{ user, client, entity string }
 
 var tenants = []tenant{
@@ -36,8 +36,8 @@ var tenants = []tenant{
 	{"dave", "other", "--client-defaults"},
 }
 
-// stand is one broker with Kafka's tools.
-type stand struct {
+// testBroker is one broker together with Kafka's tools.
+type testBroker struct {
 	*brokers.Broker
 	classpath, dir string
 }
@@ -46,7 +46,8 @@ func rates(binary, classpath, dir string) error {
 	set := map[string]string{"listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"inter.broker.listener.name": "PLAINTEXT", "sasl.enabled.mechanisms": "PLAIN",
 		"sasl.mechanism.inter.broker.protocol": "PLAIN",
-		"listener.name.plaintext.plain.sasl.jaas.config": plainLogin + `username="admin" password="p" user_admin="p" ` +
+		"listener.name.plaintext.plain.sasl.jaas.config": plainModule +
+			`username="admin" password="p" user_admin="p" ` +
 			`user_alice="p" user_bob="p" user_carol="p" user_dave="p";`}
 	kafka, ours, end, err := brokers.StartBoth(binary, classpath, dir, set, nil)
 	defer end()
@@ -54,7 +55,7 @@ func rates(binary, classpath, dir string) error {
 		return err
 	}
 	for _, b := range []*brokers.Broker{ours, kafka} {
-		s := stand{b, classpath, dir}
+		s := testBroker{b, classpath, dir}
 		if err := s.prepare(); err != nil {
 			return fmt.Errorf("%s: %w", b.Name, err)
 		}
@@ -65,14 +66,14 @@ func rates(binary, classpath, dir string) error {
 	return nil
 }
 
-// tool runs a class as a user.
-func (s stand) tool(user, client, class string, args ...string) (string, error) {
+// tool runs a Java class as the given user and client ID.
+func (s testBroker) tool(user, client, class string, args ...string) (string, error) {
 	file, err := os.CreateTemp(s.dir, "client")
 	if err != nil {
 		return "", err
 	}
 	fmt.Fprintf(file, "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nclient.id=%s\nbuffer.memory=2000000\n"+
-		"sasl.jaas.config=%susername=%q password=\"p\";\n", client, plainLogin, user)
+		"sasl.jaas.config=%susername=%q password=\"p\";\n", client, plainModule, user)
 	if err := file.Close(); err != nil {
 		return "", err
 	}
@@ -84,14 +85,14 @@ func (s stand) tool(user, client, class string, args ...string) (string, error) 
 	return string(out), err
 }
 
-func (s stand) setQuota(entity, values string) error {
+func (s testBroker) setQuota(entity, values string) error {
 	_, err := s.tool("admin", "admin", "kafka.admin.ConfigCommand",
 		append([]string{"--alter", "--add-config", values}, strings.Fields(entity)...)...)
 	return err
 }
 
-// prepare fills what the consumers read, and sets the quotas.
-func (s stand) prepare() error {
+// prepare fills the topic that the consumers read, and sets the quotas.
+func (s testBroker) prepare() error {
 	c, err := kgo.NewClient(kgo.SeedBrokers(s.Address), kgo.SASL(plain.Auth{User: "admin", Pass: "p"}.AsMechanism()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerBatchMaxBytes(64<<10))
 	if err != nil {
@@ -112,38 +113,39 @@ func (s stand) prepare() error {
 	return err
 }
 
-// What the tools print: records a second, and the metric of throttles.
+// These patterns extract the records per second and the throttle time from the tools' output.
 var (
-	producerSays = regexp.MustCompile(`(?s)sent, ([\d.]+) records/sec[^\n]*99\.9th.*produce-throttle-time-avg\S* *: ([\d.]+)`)
-	consumerSays = regexp.MustCompile(`(?s), ([\d.]+)\n.*fetch-throttle-time-avg\S* *: ([\d.]+)`)
+	producerOutput = regexp.MustCompile(
+		`(?s)sent, ([\d.]+) records/sec[^\n]*99\.9th.*produce-throttle-time-avg\S* *: ([\d.]+)`)
+	consumerOutput = regexp.MustCompile(`(?s), ([\d.]+)\n.*fetch-throttle-time-avg\S* *: ([\d.]+)`)
 )
 
-// measure has all tenants write and read at once.
-func (s stand) measure(judged bool) error {
+// measure lets all tenants produce and consume concurrently. With enforce, each rate must be within 5% of the quota.
+func (s testBroker) measure(enforce bool) error {
 	lines, errs := make([]string, 2*len(tenants)), make([]error, 2*len(tenants))
 	var all sync.WaitGroup
 	for i := range lines {
-		t, verb, says := tenants[i/2], "writes", producerSays
+		t, verb, pattern := tenants[i/2], "writes", producerOutput
 		args := []string{"org.apache.kafka.tools.ProducerPerformance", "--topic", "written", "--throughput", "-1",
 			"--record-size", fmt.Sprint(recordSize)}
 		if i%2 == 1 {
-			verb, says = "reads", consumerSays
+			verb, pattern = "reads", consumerOutput
 			args = []string{"org.apache.kafka.tools.ConsumerPerformance", "--topic", "read", "--timeout", "60000",
 				"--group", fmt.Sprint("g", i)}
 		}
 		all.Go(func() {
 			out, err := s.tool(t.user, t.client, args[0], append(args[1:], "--num-records", fmt.Sprint(records),
 				"--print-metrics")...)
-			said := says.FindStringSubmatch(out)
-			if said == nil {
+			match := pattern.FindStringSubmatch(out)
+			if match == nil {
 				errs[i] = errors.Join(err, fmt.Errorf("%s prints no rate:\n%.2000s", args[0], out))
 				return
 			}
-			perSecond, _ := strconv.ParseFloat(said[1], 64)
+			perSecond, _ := strconv.ParseFloat(match[1], 64)
 			got := perSecond * recordSize / quota
 			lines[i] = fmt.Sprintf("%-12s %-31s %-6s %.2f of its quota, throttle-time-avg %s ms", s.Name, t.entity, verb,
-				got, said[2])
-			if judged && (got < 0.95 || got > 1.05) {
+				got, match[2])
+			if enforce && (got < 0.95 || got > 1.05) {
 				errs[i] = errors.New(lines[i])
 			}
 		})
@@ -153,8 +155,8 @@ func (s stand) measure(judged bool) error {
 	return errors.Join(errs...)
 }
 
-// makeTopics has Java's Admin make more topics at once than its quota allows.
-func (s stand) makeTopics() error {
+// makeTopics uses Java's Admin client to create more topics at once than the mutation quota allows.
+func (s testBroker) makeTopics() error {
 	if err := s.setQuota("--user alice", "controller_mutation_rate=5"); err != nil {
 		return err
 	}

@@ -24,12 +24,13 @@ import (
 const (
 	pairs    = 21
 	turn     = 400 * time.Millisecond
-	underWay = 8 // requests
-	// The share is some hundred samples, and a piece is packed about once a minute.
+	inFlight = 8 // concurrent requests
+	// The profile is long, because the recorder accounts for only a few hundred samples, and compresses a segment about
+	// once a minute.
 	profiled = 90 * time.Second
 )
 
-// load is a topic, and the batches that it gets.
+// load describes a topic and the batches produced to it.
 type load struct {
 	name, flush   string
 	records, size int
@@ -43,17 +44,17 @@ type side struct {
 	client *kgo.Client
 }
 
-// measureCost produces in turn to a node with the recorder and to one without. A profile then shows
-// the recorder's share of the CPU time.
+// measureCost produces alternately to a node with the flight recorder and to one without. A profile then shows the
+// recorder's share of the CPU time.
 func measureCost(binary, parent string) error {
-	var sides [2]side // without, and with
-	for i, most := range []string{"0", "268435456"} {
+	var sides [2]side // without and with the recorder
+	for i, maxBytes := range []string{"0", "268435456"} {
 		dir, err := os.MkdirTemp(parent, "node")
 		if err != nil {
 			return err
 		}
 		c, err := brokers.StartCluster(binary, dir, brokers.Loopback(1, dir), map[string]string{
-			"recorder.max.bytes": most, "log.retention.bytes": "134217728", "log.segment.bytes": "67108864",
+			"recorder.max.bytes": maxBytes, "log.retention.bytes": "134217728", "log.segment.bytes": "67108864",
 			"log.retention.check.interval.ms": "200", "log.segment.delete.delay.ms": "0"})
 		defer c.End()
 		if err != nil {
@@ -112,7 +113,7 @@ func spread(ratios []float64) string {
 	return fmt.Sprintf("%.3f (%.3f, %.3f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75))
 }
 
-// produce returns how long each batch took.
+// produce sends batches for the given time, and returns the latency of each.
 func (s side) produce(l load, length time.Duration) (took []time.Duration, err error) {
 	var build record.Builder
 	build.Reset(record.PlainSpec(0))
@@ -126,9 +127,9 @@ func (s side) produce(l load, length time.Duration) (took []time.Duration, err e
 	topics, err := kadm.NewClient(s.client).ListTopics(context.Background(), l.name)
 	var mu sync.Mutex
 	var senders sync.WaitGroup
-	for end, i := time.Now().Add(length), 0; i < underWay && err == nil; i++ {
+	for end, i := time.Now().Add(length), 0; i < inFlight && err == nil; i++ {
 		senders.Go(func() {
-			for began, failed := time.Now(), error(nil); began.Before(end) && failed == nil; began = time.Now() {
+			for start, failed := time.Now(), error(nil); start.Before(end) && failed == nil; start = time.Now() {
 				req := &kmsg.ProduceRequest{Acks: -1, TimeoutMillis: 10_000, Topics: []kmsg.ProduceRequestTopic{{
 					Topic: l.name, TopicID: topics[l.name].ID,
 					Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch.Data}}}}}
@@ -137,7 +138,7 @@ func (s side) produce(l load, length time.Duration) (took []time.Duration, err e
 					failed = kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
 				}
 				mu.Lock()
-				took, err = append(took, time.Since(began)), errors.Join(err, failed)
+				took, err = append(took, time.Since(start)), errors.Join(err, failed)
 				mu.Unlock()
 			}
 		})
@@ -146,22 +147,22 @@ func (s side) produce(l load, length time.Duration) (took []time.Duration, err e
 	return took, err
 }
 
-// shown is how pprof says which share of all samples it shows.
+// shown matches the percentage of samples that pprof reports.
 var shown = regexp.MustCompile(`accounting for \S+, ([0-9.]+)% of`)
 
-// share is the percentage of the node's samples that have the recorder on their stack, its goroutine and
-// its page faults among them.
+// share returns the percentage of the node's CPU samples with the recorder on the stack, including its goroutine and
+// its page faults.
 func (s side) share(l load) (float64, error) {
 	done := make(chan error, 1)
 	go func() {
 		_, err := s.produce(l, profiled+time.Second)
 		done <- err
 	}()
-	said, err := exec.Command("go", "tool", "pprof", "-top", "-nodefraction=0", "-focus=odradek/node/recorder",
+	output, err := exec.Command("go", "tool", "pprof", "-top", "-nodefraction=0", "-focus=odradek/node/recorder",
 		fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", s.Place.Admin, profiled/time.Second)).CombinedOutput()
-	found := shown.FindSubmatch(said)
+	found := shown.FindSubmatch(output)
 	if err = errors.Join(err, <-done); err != nil || found == nil {
-		return 0, fmt.Errorf("the profile: %v: %s", err, said)
+		return 0, fmt.Errorf("profiling: %v: %s", err, output)
 	}
 	return strconv.ParseFloat(string(found[1]), 64)
 }

@@ -40,7 +40,7 @@ Exit code 1: the check failed. Exit code 3: Java, Python or a client library is 
 const (
 	topic, letterTopic, group = "jobs", "dlq.jobs", "workers"
 
-	patience = 3 * time.Minute // only ends a check that hangs
+	hangTimeout = 3 * time.Minute // only ends a check that hangs
 )
 
 var libraries = []string{"java", "librdkafka", "franz-go"}
@@ -174,7 +174,7 @@ func (c *check) run(ctx context.Context, rounds int) error {
 
 // round kills a worker and a broker under load, and restarts both.
 func (c *check) round(ctx context.Context, round int) error {
-	inSync, cancel := context.WithTimeout(ctx, patience)
+	inSync, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	topics := []string{topic, letterTopic, "__share_group_state", "__consumer_offsets"}
 	if _, err := c.cluster.AwaitInSync(inSync, c.client, topics...); err != nil {
@@ -212,7 +212,7 @@ func (c *check) awaitProgress(ctx context.Context) error {
 
 // await polls until pending returns nil. It fails at once on a violation, or if a worker exits.
 func (c *check) await(ctx context.Context, pending func() error) error {
-	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(hangTimeout); ; time.Sleep(100 * time.Millisecond) {
 		reason := pending()
 		if _, _, err := c.ledger.totals(); err != nil {
 			return err

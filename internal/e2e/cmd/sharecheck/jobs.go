@@ -32,7 +32,7 @@ func (c *check) produce(ctx context.Context) (jobs []string) {
 
 // verify waits until the group has finished all jobs, and checks what became of each.
 func (c *check) verify(ctx context.Context, jobs []string) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	if err := c.client.Flush(ctx); err != nil {
 		return fmt.Errorf("producing the last jobs: %w", err)

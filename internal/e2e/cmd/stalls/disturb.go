@@ -18,64 +18,67 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// perTopic is how many partitions each of the many topics has.
+// perTopic is the partition count of each generated topic.
 const perTopic = 5
 
-// perRequest is how many topics one request makes or deletes: Kafka's controller takes 10 000 records at most.
+// perRequest is the number of topics per create or delete request. Kafka's controller allows at most 10,000 records per
+// request.
 const perRequest = 1000
 
-// alone is what is done to a single node.
-func alone(partitions int) *stage {
+// singleNodeStage returns the disturbances for a single node.
+func singleNodeStage(partitions int) *stage {
 	return &stage{nodes: 1, partitions: partitions, disturbances: []disturbance{
-		{fmt.Sprintf("%d partitions are made", partitions), (*stage).make},
+		{fmt.Sprintf("%d partitions are made", partitions), (*stage).createTopics},
 		{"all topics are described, again and again", (*stage).describe},
 		{"all metrics are scraped, again and again", (*stage).scrape},
 		{"a default of all topics changes", (*stage).alter},
-		{"clients ask for much and read nothing", (*stage).ignore},
-		{"much is logged, and nobody reads the log", (*stage).talk},
-		{fmt.Sprintf("%d partitions are deleted", partitions), (*stage).drop},
+		{"clients ask for much and read nothing", (*stage).fetchWithoutReading},
+		{"much is logged, and nobody reads the log", (*stage).floodLog},
+		{fmt.Sprintf("%d partitions are deleted", partitions), (*stage).deleteTopics},
 	}}
 }
 
-// among is what is done to a cluster of three: the topic written to has two replicas, and the third node does without it.
-func among(partitions int) *stage {
+// clusterStage returns the disturbances for three nodes. The measured topic has two replicas, so the third node can
+// restart without affecting it.
+func clusterStage(partitions int) *stage {
 	return &stage{nodes: 3, partitions: partitions / 2, disturbances: []disturbance{
-		{fmt.Sprintf("%d partitions of 3 replicas are made", partitions/2), (*stage).make},
+		{fmt.Sprintf("%d partitions of 3 replicas are made", partitions/2), (*stage).createTopics},
 		{"the node that has no part in it restarts", (*stage).restart},
 	}}
 }
 
-func named(i int) string { return fmt.Sprintf("many-%d", i) }
+func topicName(i int) string { return fmt.Sprintf("many-%d", i) }
 
-func (s *stage) many() (names []string) {
+func (s *stage) topicNames() (names []string) {
 	for i := range s.partitions / perTopic {
-		names = append(names, named(i))
+		names = append(names, topicName(i))
 	}
 	return names
 }
 
-func (s *stage) make(ctx context.Context) error {
-	for names := range slices.Chunk(s.many(), perRequest) {
-		made, err := s.admin.CreateTopics(ctx, perTopic, int16(s.nodes), nil, names...)
-		if err = errors.Join(err, made.Error()); err != nil {
+func (s *stage) createTopics(ctx context.Context) error {
+	for names := range slices.Chunk(s.topicNames(), perRequest) {
+		created, err := s.admin.CreateTopics(ctx, perTopic, int16(s.nodes), nil, names...)
+		if err = errors.Join(err, created.Error()); err != nil {
 			return err
 		}
 	}
-	return s.folders(ctx, s.partitions)
+	return s.awaitDirs(ctx, s.partitions)
 }
 
-func (s *stage) drop(ctx context.Context) error {
-	for names := range slices.Chunk(s.many(), perRequest) {
-		gone, err := s.admin.DeleteTopics(ctx, names...)
-		if err = errors.Join(err, gone.Error()); err != nil {
+func (s *stage) deleteTopics(ctx context.Context) error {
+	for names := range slices.Chunk(s.topicNames(), perRequest) {
+		deleted, err := s.admin.DeleteTopics(ctx, names...)
+		if err = errors.Join(err, deleted.Error()); err != nil {
 			return err
 		}
 	}
-	return s.folders(ctx, 0)
+	return s.awaitDirs(ctx, 0)
 }
 
-// folders waits until every node has so many of the partitions on its disk: that is done behind the answer.
-func (s *stage) folders(ctx context.Context, want int) error {
+// awaitDirs waits until every node has the given number of partition directories, which it creates or deletes after it
+// has responded.
+func (s *stage) awaitDirs(ctx context.Context, want int) error {
 	for _, n := range s.cluster.Nodes {
 		for {
 			list, err := filepath.Glob(filepath.Join(n.Place.Data, "many-*"))
@@ -93,8 +96,8 @@ func (s *stage) folders(ctx context.Context, want int) error {
 	return nil
 }
 
-// forWhile does something again and again for a while.
-func forWhile(ctx context.Context, do func() error) error {
+// repeatForAWhile calls do repeatedly for two seconds.
+func repeatForAWhile(ctx context.Context, do func() error) error {
 	for end := time.Now().Add(2 * time.Second); time.Now().Before(end); {
 		if err := errors.Join(do(), ctx.Err()); err != nil {
 			return err
@@ -104,14 +107,14 @@ func forWhile(ctx context.Context, do func() error) error {
 }
 
 func (s *stage) describe(ctx context.Context) error {
-	return forWhile(ctx, func() error {
+	return repeatForAWhile(ctx, func() error {
 		if _, err := s.admin.ListTopics(ctx); err != nil {
 			return err
 		}
-		if _, err := s.admin.DescribeTopicConfigs(ctx, s.many()...); err != nil {
+		if _, err := s.admin.DescribeTopicConfigs(ctx, s.topicNames()...); err != nil {
 			return err
 		}
-		if _, err := s.admin.ListEndOffsets(ctx, s.many()...); err != nil {
+		if _, err := s.admin.ListEndOffsets(ctx, s.topicNames()...); err != nil {
 			return err
 		}
 		_, err := s.admin.DescribeAllLogDirs(ctx, nil)
@@ -120,7 +123,7 @@ func (s *stage) describe(ctx context.Context) error {
 }
 
 func (s *stage) scrape(ctx context.Context) error {
-	return forWhile(ctx, func() error {
+	return repeatForAWhile(ctx, func() error {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.cluster.Nodes[0].Place.Admin+"/metrics/detail", nil)
 		if err != nil {
 			return err
@@ -156,10 +159,11 @@ func firstOf(done kadm.AlterConfigsResponses) error {
 	return nil
 }
 
-// talk has each of many changes told in the log.
-func (s *stage) talk(ctx context.Context) error {
+// floodLog makes many config changes, each of which the node logs.
+func (s *stage) floodLog(ctx context.Context) error {
 	for i := range 1000 {
-		done, err := s.admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "max.message.bytes", Value: new(fmt.Sprint(1_000_000 + i))}}, named(0))
+		done, err := s.admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "max.message.bytes",
+			Value: new(fmt.Sprint(1_000_000 + i))}}, topicName(0))
 		if err = errors.Join(err, firstOf(done)); err != nil {
 			return err
 		}
@@ -167,10 +171,10 @@ func (s *stage) talk(ctx context.Context) error {
 	return nil
 }
 
-// ignore has clients ask for some hundred megabytes and read none of it.
-func (s *stage) ignore(ctx context.Context) error {
+// fetchWithoutReading makes clients request several hundred megabytes and read none of it.
+func (s *stage) fetchWithoutReading(ctx context.Context) error {
 	big := kgo.SliceRecord([]byte(strings.Repeat("much ", 100_000)))
-	big.Topic = named(0)
+	big.Topic = topicName(0)
 	for range 40 {
 		if err := s.client.ProduceSync(ctx, big).FirstErr(); err != nil {
 			return err
@@ -179,7 +183,7 @@ func (s *stage) ignore(ctx context.Context) error {
 	req := kmsg.NewPtrFetchRequest()
 	req.Version, req.MaxWaitMillis, req.MaxBytes, req.ReplicaID = 11, 100, 50<<20, -1
 	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic = named(0)
+	topic.Topic = topicName(0)
 	for i := range int32(perTopic) {
 		p := kmsg.NewFetchRequestTopicPartition()
 		p.Partition, p.PartitionMaxBytes, p.CurrentLeaderEpoch = i, 50<<20, -1
@@ -204,14 +208,14 @@ func (s *stage) ignore(ctx context.Context) error {
 	return pause(ctx, 2*time.Second)
 }
 
-// restart kills the node that has no replica of the topic written to, and starts it again.
+// restart kills and restarts the node that has no replica of the measured topic.
 func (s *stage) restart(ctx context.Context) error {
-	all, err := s.admin.ListTopics(ctx, written)
+	all, err := s.admin.ListTopics(ctx, measuredTopic)
 	if err != nil {
 		return err
 	}
 	has := map[int32]bool{}
-	for _, id := range all[written].Partitions[0].Replicas {
+	for _, id := range all[measuredTopic].Partitions[0].Replicas {
 		has[id] = true
 	}
 	for _, n := range s.cluster.Nodes {

@@ -1,4 +1,5 @@
-// Package stalls measures produce latency during disruptive operations.
+// Package stalls measures produce latency during disruptive operations. Start reading at stage.run. The operations are
+// in disturb.go.
 package stalls
 
 import (
@@ -17,10 +18,10 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// tookTooLong ends what hangs.
-const tookTooLong = 10 * time.Minute
+// stageTimeout ends a run that hangs.
+const stageTimeout = 10 * time.Minute
 
-// stage is a number of nodes and what is done to them.
+// stage is a cluster size and the disturbances to run on it.
 type stage struct {
 	nodes        int
 	partitions   int
@@ -28,25 +29,26 @@ type stage struct {
 
 	cluster *brokers.Cluster
 	admin   *kadm.Client
-	client  *kgo.Client // of admin
+	client  *kgo.Client // the client behind admin
 	dir     string
 }
 
-// disturbance is something that must not hold others up.
+// disturbance is an operation that must not stall producers.
 type disturbance struct {
 	name string
 	do   func(*stage, context.Context) error
 }
 
-// run starts the nodes, and writes while each disturbance goes on. It reports whether no record took much longer than undisturbed ones.
-func (s *stage) run(ctx context.Context, binary, parent, only string, most time.Duration) (bool, error) {
+// run starts the nodes, and produces during each disturbance. It reports whether the longest latency stayed within
+// maxExtra of the undisturbed one.
+func (s *stage) run(ctx context.Context, binary, parent, only string, maxExtra time.Duration) (bool, error) {
 	var err error
 	if s.dir, err = os.MkdirTemp(parent, "stage"); err != nil {
 		return false, err
 	}
 	defer os.RemoveAll(s.dir)
 	places := brokers.Loopback(s.nodes, s.dir)
-	if s.nodes == 1 { // its log goes where nobody reads it
+	if s.nodes == 1 { // send the log to a pipe that is never read
 		unread, err := unreadPipe(filepath.Join(s.dir, "log"))
 		if err != nil {
 			return false, err
@@ -79,22 +81,22 @@ func (s *stage) run(ctx context.Context, binary, parent, only string, most time.
 	quiet.print(out, "nothing else goes on")
 	ok := true
 	for _, d := range s.disturbances {
-		counts := strings.Contains(d.name, only)
+		selected := strings.Contains(d.name, only)
 		got, err := w.during(ctx, func() error { return d.do(s, ctx) })
 		if err != nil {
 			_ = out.Flush()
 			return false, fmt.Errorf("%s: %w", d.name, err)
 		}
-		if !counts { // what comes later needs it
+		if !selected { // it ran only because later disturbances need it
 			continue
 		}
 		got.print(out, d.name)
-		ok = ok && (most == 0 || got.longest <= quiet.longest+most)
+		ok = ok && (maxExtra == 0 || got.longest <= quiet.longest+maxExtra)
 	}
 	return ok, out.Flush()
 }
 
-// unreadPipe makes a named pipe that is open and never read.
+// unreadPipe creates a named pipe that is open but never read.
 func unreadPipe(path string) (*os.File, error) {
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
 		return nil, err

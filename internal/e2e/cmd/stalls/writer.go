@@ -11,10 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// written is the topic that is written to; nothing else has to do with it.
-const written = "old"
+// measuredTopic is the topic whose latency is measured. No disturbance touches it.
+const measuredTopic = "old"
 
-// writer sends one record after another, each when the last one is acknowledged by all replicas.
+// writer sends one record at a time, and waits for all replicas to acknowledge each.
 type writer struct {
 	client *kgo.Client
 	stop   context.CancelFunc
@@ -26,10 +26,12 @@ type writer struct {
 }
 
 func newWriter(ctx context.Context, s *stage) (*writer, error) {
-	if _, err := s.admin.CreateTopic(ctx, 1, int16(min(s.nodes, 2)), map[string]*string{"min.insync.replicas": new("1")}, written); err != nil {
+	if _, err := s.admin.CreateTopic(ctx, 1, int16(min(s.nodes, 2)),
+		map[string]*string{"min.insync.replicas": new("1")}, measuredTopic); err != nil {
 		return nil, err
 	}
-	client, err := kgo.NewClient(kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.ProducerLinger(0), kgo.MetadataMinAge(20*time.Millisecond), kgo.DefaultProduceTopic(written))
+	client, err := kgo.NewClient(kgo.SeedBrokers(s.cluster.Bootstrap()...), kgo.ProducerLinger(0),
+		kgo.MetadataMinAge(20*time.Millisecond), kgo.DefaultProduceTopic(measuredTopic))
 	if err != nil {
 		return nil, err
 	}
@@ -46,11 +48,11 @@ func newWriter(ctx context.Context, s *stage) (*writer, error) {
 func (w *writer) write(ctx context.Context) {
 	defer close(w.done)
 	for ctx.Err() == nil {
-		began := time.Now()
+		start := time.Now()
 		err := w.client.ProduceSync(ctx, kgo.StringRecord("x")).FirstErr()
 		w.mu.Lock()
-		if w.took = append(w.took, time.Since(began)); err != nil && ctx.Err() == nil {
-			w.err = fmt.Errorf("a record was not taken: %w", err)
+		if w.took = append(w.took, time.Since(start)); err != nil && ctx.Err() == nil {
+			w.err = fmt.Errorf("a record was not acknowledged: %w", err)
 		}
 		w.mu.Unlock()
 		time.Sleep(time.Millisecond)
@@ -69,30 +71,31 @@ func (w *writer) count() int {
 	return len(w.took)
 }
 
-// figures are of the records that were under way while something went on.
-type figures struct {
+// latencyStats summarizes the records produced during one operation.
+type latencyStats struct {
 	longest, median, took time.Duration
 	records               int
 }
 
-// settles is how long a disturbance is watched after it has been answered: much of it is done behind the answer.
-const settles = 2 * time.Second
+// settleTime is how long the measurement continues after an operation has returned, because much of its work happens
+// asynchronously.
+const settleTime = 2 * time.Second
 
-// during measures the records written while do runs, and a while longer.
-func (w *writer) during(ctx context.Context, do func() error) (figures, error) {
+// during measures the records produced while do runs, and for settleTime afterwards.
+func (w *writer) during(ctx context.Context, do func() error) (latencyStats, error) {
 	w.mu.Lock()
 	w.took = nil
 	w.mu.Unlock()
-	began := time.Now()
+	start := time.Now()
 	err := do()
-	f := figures{took: time.Since(began)}
+	f := latencyStats{took: time.Since(start)}
 	if err == nil {
-		err = pause(ctx, settles)
+		err = pause(ctx, settleTime)
 	}
 	if err != nil {
 		return f, err
 	}
-	for seen := w.count(); w.count() == seen; { // the record under way may be the longest
+	for seen := w.count(); w.count() == seen; { // the record in flight may be the slowest
 		if err := pause(ctx, time.Millisecond); err != nil {
 			return f, err
 		}
@@ -104,6 +107,6 @@ func (w *writer) during(ctx context.Context, do func() error) (figures, error) {
 	return f, w.err
 }
 
-func (f figures) print(out io.Writer, name string) {
+func (f latencyStats) print(out io.Writer, name string) {
 	fmt.Fprintf(out, "%s\t%v\t%v\t%d\t%v\t\n", name, f.longest.Round(100*time.Microsecond), f.median.Round(100*time.Microsecond), f.records, f.took.Round(10*time.Millisecond))
 }

@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// A part is the tests of one of Kafka's jars.
+// A part consists of the tests in one of Kafka's jars.
 type part struct{ name, jar, title string }
 
-// parts are in the order in which they run.
+// parts lists the parts in the order in which they run.
 var parts = []part{
 	{"clients", "kafka-clients-integration-tests-", "clients"},
 	{"tools", "kafka-tools-", "tools"},
@@ -25,19 +25,19 @@ var parts = []part{
 	{"streams", "kafka-streams-integration-tests-", "Streams"},
 }
 
-// A class is one of Kafka's that starts servers.
+// A class is a Kafka test class that starts servers.
 type class struct {
 	part, version string
-	full          string   // with its package
-	name          string   // without, unless two have the same
-	only          []string // patterns of the tests that are wanted; none: all
+	full          string   // the fully qualified name
+	name          string   // the simple name, prefixed with the part if it is ambiguous
+	only          []string // patterns of the selected tests; empty selects all
 }
 
 func (c class) wants(test string) bool {
 	return len(c.only) == 0 || slices.ContainsFunc(c.only, func(only string) bool { return matches(only, test) })
 }
 
-// readClasses reads what Prepare.java wrote: a jar and a class a line.
+// readClasses reads the output of Prepare.java, which has a jar and a class on each line.
 func readClasses(file string) ([]class, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -63,7 +63,8 @@ func readClasses(file string) ([]class, error) {
 	return all, nil
 }
 
-// choose returns what the names stand for, in their order: parts, Class or Class.test, with *.
+// choose returns the classes that names select, in that order. A name is a part, Class or Class.test, and may contain
+// *.
 func choose(all []class, names []string) ([]class, error) {
 	if len(names) == 0 {
 		return all, nil
@@ -84,7 +85,7 @@ func choose(all []class, names []string) ([]class, error) {
 			chosen[at].only = append(chosen[at].only, cmp.Or(test, "*"))
 		}
 		if !found {
-			return nil, fmt.Errorf("%q is no class that starts a server, and none of the parts: "+
+			return nil, fmt.Errorf("%q is neither a class that starts a server nor one of the parts: "+
 				"clients, tools, core, transactions, server, storage, connect, mirror, streams", name)
 		}
 	}

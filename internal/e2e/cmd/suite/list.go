@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// kinds are why a test may stand in the list, with their columns in the table.
+// kinds are the reasons for which a test may be listed, with their column titles in the table.
 var kinds = []struct{ name, title string }{
 	{"lacks", "Need an unsupported feature"},
 	{"inside", "Need Kafka internals"},
@@ -15,7 +15,7 @@ var kinds = []struct{ name, title string }{
 	{"fault", "Fail"},
 }
 
-// An entry names tests that do not pass.
+// An entry is a pattern of tests that are expected to fail.
 type entry struct {
 	pattern, kind, reason string
 	line                  int
@@ -23,7 +23,7 @@ type entry struct {
 
 type list []entry
 
-// readList reads not-passing.txt: a line "kind: reason", and indented below it the tests.
+// readList reads not-passing.txt. Each section has a line "kind: reason", followed by indented test patterns.
 func readList(path string) (list, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -44,7 +44,7 @@ func parseList(text string) (l list, _ error) {
 		case word == "" || word[0] == '#':
 		case line[0] != word[0]:
 			if head.kind == "" || !strings.Contains(word, ".") || strings.ContainsAny(word, " \t") {
-				return nil, fmt.Errorf("line %d: want one Class.test, below a line with its reason", i+1)
+				return nil, fmt.Errorf("line %d: want one Class.test, indented under a line with its reason", i+1)
 			}
 			l = append(l, entry{word, head.kind, head.reason, i + 1})
 		default:
@@ -58,7 +58,7 @@ func parseList(text string) (l list, _ error) {
 	return l, nil
 }
 
-// find returns the first entry that names Class.test; nil if none does.
+// find returns the first entry that matches Class.test, or nil.
 func (l list) find(name string) *entry {
 	for i := range l {
 		if matches(l[i].pattern, name) {
@@ -68,8 +68,8 @@ func (l list) find(name string) *entry {
 	return nil
 }
 
-// matches reports whether a pattern names a test. A * stands for any letters, and the name of a
-// method for each of its invocations, method[1] and so on.
+// matches reports whether a pattern matches a test. A * matches any text, and a method name also matches its
+// parameterized invocations, such as method[1].
 func matches(pattern, name string) bool {
 	head, rest, star := strings.Cut(pattern, "*")
 	tail, ok := strings.CutPrefix(name, head)
@@ -84,31 +84,31 @@ func matches(pattern, name string) bool {
 	return false
 }
 
-// judge returns a line for each test that fails and is not listed, or is listed and passes.
-func judge(chosen []class, l list, results *results) (wrong []string) {
+// unexpectedResults returns a line for each test that fails but is not listed, or is listed but passes.
+func unexpectedResults(chosen []class, l list, results *results) (problems []string) {
 	for _, c := range chosen {
 		for _, r := range results.of(c) {
 			switch e := l.find(r.name()); {
 			case r.outcome == failed && e == nil:
-				wrong = append(wrong, fmt.Sprintf("FAILS %s: %.300s (%s)", r.name(), r.why, r.logs))
+				problems = append(problems, fmt.Sprintf("FAILS %s: %.300s (%s)", r.name(), r.why, r.logs))
 			case r.outcome == passed && e != nil:
-				wrong = append(wrong, fmt.Sprintf("PASSES %s: take it out of line %d", r.name(), e.line))
+				problems = append(problems, fmt.Sprintf("PASSES %s: take it out of line %d", r.name(), e.line))
 			}
 		}
 	}
-	return wrong
+	return problems
 }
 
-// unused returns a line for each entry that names no failed test, though its classes have run.
-func unused(all []class, l list, results *results) (wrong []string) {
+// unused returns a line for each entry that matches no failed test, although its classes have run completely.
+func unused(all []class, l list, results *results) (problems []string) {
 	for _, e := range l {
 		classes, _, _ := strings.Cut(e.pattern, ".")
 		if !slices.ContainsFunc(all, func(c class) bool {
-			return matches(classes, c.name) && (!results.whole(c) || slices.ContainsFunc(results.of(c),
+			return matches(classes, c.name) && (!results.complete(c) || slices.ContainsFunc(results.of(c),
 				func(r result) bool { return r.outcome == failed && matches(e.pattern, r.name()) }))
 		}) {
-			wrong = append(wrong, fmt.Sprintf("UNUSED %s: take line %d out", e.pattern, e.line))
+			problems = append(problems, fmt.Sprintf("UNUSED %s: take line %d out", e.pattern, e.line))
 		}
 	}
-	return wrong
+	return problems
 }

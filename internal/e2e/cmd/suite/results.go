@@ -12,12 +12,12 @@ import (
 	"sync"
 )
 
-// Outcomes. Beside these a test may be "skipped" by Kafka itself, or pass with "no-server".
+// Outcomes of a test. Kafka may also report "skipped", and a test that starts no server passes as "no-server".
 const (
 	passed    = "passed"
 	failed    = "failed"
-	forgotten = "forgotten" // it is to run again
-	done      = "done"      // of a class, under the empty name: all of its tests have run
+	forgotten = "forgotten" // the test must run again
+	done      = "done"      // recorded under the empty test name when a class is complete
 )
 
 type result struct{ class, test, outcome, seconds, logs, why string }
@@ -28,12 +28,12 @@ func (r result) line() string {
 	return strings.Join([]string{r.class, r.test, r.outcome, r.seconds, r.logs, r.why}, "\t")
 }
 
-// results are kept in a file, a line each as they come. The last line about a test counts.
+// results are appended to a file as they arrive, one per line. The last line for a test is its result.
 type results struct {
 	mu      sync.Mutex
 	file    *os.File
 	byClass map[string]map[string]result
-	err     error // the first of writing
+	err     error // the first write error
 }
 
 func openResults(dir string) (*results, error) {
@@ -45,7 +45,7 @@ func openResults(dir string) (*results, error) {
 	rs := &results{byClass: map[string]map[string]result{}}
 	for line := range strings.Lines(string(text)) {
 		if f := strings.Split(strings.TrimSuffix(line, "\n"), "\t"); len(f) == 6 {
-			rs.note(result{f[0], f[1], f[2], f[3], f[4], f[5]})
+			rs.apply(result{f[0], f[1], f[2], f[3], f[4], f[5]})
 		}
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -55,7 +55,7 @@ func openResults(dir string) (*results, error) {
 	return rs, err
 }
 
-func (rs *results) note(r result) {
+func (rs *results) apply(r result) {
 	if rs.byClass[r.class] == nil {
 		rs.byClass[r.class] = map[string]result{}
 	}
@@ -68,7 +68,7 @@ func (rs *results) note(r result) {
 func (rs *results) add(r result) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	rs.note(r)
+	rs.apply(r)
 	if _, err := fmt.Fprintln(rs.file, r.line()); rs.err == nil {
 		rs.err = err
 	}
@@ -81,10 +81,10 @@ func (rs *results) has(c class, test string) bool {
 	return ok
 }
 
-// whole reports whether all tests of the class have run.
-func (rs *results) whole(c class) bool { return rs.has(c, "") }
+// complete reports whether all tests of the class have run.
+func (rs *results) complete(c class) bool { return rs.has(c, "") }
 
-// of returns the results of the tests that are wanted of a class, by name.
+// of returns the results of the selected tests of a class, sorted by name.
 func (rs *results) of(c class) (out []result) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
@@ -96,7 +96,7 @@ func (rs *results) of(c class) (out []result) {
 	return out
 }
 
-// forget drops some results, and returns the classes that had one.
+// forget discards the matching results, and returns the classes that had any.
 func (rs *results) forget(classes []class, which func(result) bool) (of []class) {
 	for _, c := range classes {
 		if slices.ContainsFunc(rs.of(c), which) {

@@ -1,5 +1,5 @@
-// Package suite runs Apache Kafka's integration tests with Odradek in place of its servers, and
-// compares the results with not-passing.txt.
+// Package suite runs Apache Kafka's integration tests with Odradek in place of Kafka's servers, and compares the
+// results with not-passing.txt. Start reading at run. The directory java has the classes that substitute the servers.
 package suite
 
 import (
@@ -43,16 +43,16 @@ func run(ctx context.Context, o *options, names []string) error {
 			return err
 		}
 	}
-	wrong := judge(chosen, list, results)
+	problems := unexpectedResults(chosen, list, results)
 	if len(names) == 0 {
-		wrong = append(wrong, unused(all, list, results)...)
+		problems = append(problems, unused(all, list, results)...)
 	}
 	fmt.Print("\n", table(chosen, list, results))
-	for _, line := range wrong {
+	for _, line := range problems {
 		fmt.Println(line)
 	}
-	if len(wrong) > 0 {
-		return fmt.Errorf("%d results are not as not-passing.txt says; logs are in %s", len(wrong), o.results)
+	if len(problems) > 0 {
+		return fmt.Errorf("%d results differ from not-passing.txt; logs are in %s", len(problems), o.results)
 	}
 	if o.write {
 		err = writeDocs(o.root, all, list, results)
@@ -60,8 +60,8 @@ func run(ctx context.Context, o *options, names []string) error {
 	return err
 }
 
-// runAll runs what has no result yet, then once more and one at a time what failed unforeseen:
-// Kafka's tests go by the clock, and a busy machine fails some.
+// runAll runs the tests that have no result yet. It then reruns unexpected failures one at a time, because Kafka's
+// tests depend on timing and some fail on a busy machine.
 func runAll(ctx context.Context, o *options, chosen []class, list list, results *results) error {
 	if o.again != "" {
 		again, err := regexp.Compile(o.again)
@@ -73,6 +73,6 @@ func runAll(ctx context.Context, o *options, chosen []class, list list, results 
 	if err := runClasses(ctx, o, o.jobs, chosen, list, results); err != nil || o.once {
 		return err
 	}
-	unforeseen := func(r result) bool { return r.outcome == failed && list.find(r.name()) == nil }
-	return runClasses(ctx, o, 1, results.forget(chosen, unforeseen), list, results)
+	unexpected := func(r result) bool { return r.outcome == failed && list.find(r.name()) == nil }
+	return runClasses(ctx, o, 1, results.forget(chosen, unexpected), list, results)
 }

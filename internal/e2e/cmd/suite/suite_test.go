@@ -20,19 +20,19 @@ func TestPatterns(t *testing.T) {
 	}
 }
 
-func TestListIsRead(t *testing.T) {
+func TestReadList(t *testing.T) {
 	if l, err := readList("not-passing.txt"); err != nil || len(l) == 0 {
 		t.Errorf("%d entries, %v", len(l), err)
 	}
 	for _, text := range []string{"  A.b", "lacks\n  A.b", "maybe: so\n  A.b", "lacks: x\n  A", "lacks: x\n  A.b c"} {
 		if _, err := parseList(text); err == nil {
-			t.Errorf("%q is taken", text)
+			t.Errorf("the invalid list %q was accepted", text)
 		}
 	}
 }
 
-// Both kinds of surprise fail a run, and the results outlive it.
-func TestJudge(t *testing.T) {
+// Both unexpected failures and unexpected passes are reported, and results persist between runs.
+func TestUnexpectedResults(t *testing.T) {
 	dir, classes := t.TempDir(), []class{{part: "tools", version: "1", name: "A"}}
 	first, err := openResults(dir)
 	if err != nil {
@@ -48,9 +48,9 @@ func TestJudge(t *testing.T) {
 	}
 	l, _ := parseList("lacks: wings\r\n  A.known\r\n  A.mended\r\n")
 	var got []string
-	for _, line := range slices.Concat(judge(classes, l, results), unused(classes, l, results)) {
-		said, _, _ := strings.Cut(line, ":")
-		got = append(got, said)
+	for _, line := range slices.Concat(unexpectedResults(classes, l, results), unused(classes, l, results)) {
+		output, _, _ := strings.Cut(line, ":")
+		got = append(got, output)
 	}
 	if want := []string{"PASSES A.mended", "FAILS A.new", "UNUSED A.mended"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)

@@ -10,18 +10,18 @@ import (
 	"strings"
 )
 
-// counts are of the tests in which a node ran, or which failed before one could.
+// counts covers the tests that ran a node, or that failed before one could start.
 type counts struct {
 	classes, whole int
 	tests, passed  int
-	byKind         map[string]int // a failure that is not listed is a fault
-	lacking        map[string]int // by reason
+	byKind         map[string]int // an unlisted failure counts as "fault"
+	lacking        map[string]int // failures for missing features, by reason
 }
 
 func count(classes []class, l list, results *results) counts {
 	n := counts{classes: len(classes), byKind: map[string]int{}, lacking: map[string]int{}}
 	for _, c := range classes {
-		if results.whole(c) {
+		if results.complete(c) {
 			n.whole++
 		}
 		for _, r := range results.of(c) {
@@ -70,8 +70,8 @@ func table(classes []class, l list, results *results) string {
 	return out + count(classes, l, results).row("all")
 }
 
-// wanted names what is asked for, the most wanted first.
-func (n counts) wanted() string {
+// missingFeatures lists the unsupported features, sorted by the number of tests that need them.
+func (n counts) missingFeatures() string {
 	reasons := slices.Sorted(maps.Keys(n.lacking))
 	slices.SortStableFunc(reasons, func(a, b string) int { return n.lacking[b] - n.lacking[a] })
 	for i, reason := range reasons {
@@ -85,7 +85,7 @@ func writeDocs(root string, all []class, l list, results *results) error {
 	n := count(all, l, results)
 	err := replace(filepath.Join(root, "docs/reference/protocol.md"),
 		`(?s)(<!-- suite: [^\n]*-->\n).*(<!-- suite: end -->)`,
-		table(all, l, results)+n.wanted())
+		table(all, l, results)+n.missingFeatures())
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func writeDocs(root string, all []class, l list, results *results) error {
 		fmt.Sprintf("%d of %d", n.passed, n.tests))
 }
 
-// replace puts text between the two groups of an expression.
+// replace replaces the text between the two capture groups of a regular expression in a file.
 func replace(path, expression, text string) error {
 	old, err := os.ReadFile(path)
 	if err != nil {
@@ -101,7 +101,7 @@ func replace(path, expression, text string) error {
 	}
 	at := regexp.MustCompile(expression).FindSubmatchIndex(old)
 	if at == nil {
-		return fmt.Errorf("%s has no place for the results: want %s", path, expression)
+		return fmt.Errorf("%s has no placeholder for the results: want %s", path, expression)
 	}
 	return os.WriteFile(path, slices.Concat(old[:at[3]], []byte(text), old[at[4]:]), 0o644)
 }

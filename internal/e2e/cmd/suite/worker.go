@@ -16,18 +16,18 @@ import (
 	"time"
 )
 
-// A worker is a JVM that runs classes one after the other: java/Worker.java.
+// A worker is a JVM that runs test classes one after another. See java/Worker.java.
 type worker struct {
 	cmd       *exec.Cmd
 	in        io.WriteCloser
-	lines     chan []string // what it says: a word, a test, a text
+	lines     chan []string // its messages: a keyword, a test name and a text
 	logs, tmp string
-	spoiled   bool // a class has left threads: those after it would fail for them
+	tainted   bool // a class leaked threads, which would fail later classes
 	failures  bool
 }
 
-// loopbackOnly is put before a command to give it a network of its own, where the system allows
-// that: Kafka's tests name fixed ports, and hosts that they expect to be absent.
+// loopbackOnly returns a command prefix that creates a private network namespace, if the system allows it. Kafka's
+// tests use fixed ports, and host names that must not resolve.
 var loopbackOnly = sync.OnceValue(func() []string {
 	prefix := []string{"unshare", "-rn", "sh", "-c", `ip link set lo up && exec "$@"`, "sh"}
 	if exec.Command(prefix[0], append(prefix[1:], "true")...).Run() != nil {
@@ -64,7 +64,7 @@ func startWorker(o *options) (w *worker, err error) {
 		"-cp", path, "suite.Worker")
 	w.cmd = exec.Command(args[0], args[1:]...)
 	w.cmd.Dir, w.cmd.Stderr, w.cmd.SysProcAttr = w.tmp, log, &syscall.SysProcAttr{Setpgid: true}
-	w.in, _ = w.cmd.StdinPipe() // both fail only after Start
+	w.in, _ = w.cmd.StdinPipe() // both can fail only after Start
 	out, _ := w.cmd.StdoutPipe()
 	if err := w.cmd.Start(); err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func startWorker(o *options) (w *worker, err error) {
 	return w, nil
 }
 
-// stop ends the JVM with its nodes. Its logs stay if a test failed.
+// stop kills the JVM and its nodes. It keeps the logs if a test failed.
 func (w *worker) stop() {
 	_ = syscall.Kill(-w.cmd.Process.Pid, syscall.SIGKILL)
 	for range w.lines {
@@ -99,26 +99,26 @@ func (w *worker) stop() {
 // grace is the time that an interrupted test has to clean up.
 const grace = 30 * time.Second
 
-// run runs the tests of a class that have no result. It returns false if the JVM ended or hung
-// over a test: a new one goes on with the others.
+// run runs the tests of a class that have no result yet. It returns false if the JVM exited or hung during a test, in
+// which case a new JVM continues with the rest.
 func (w *worker) run(ctx context.Context, o *options, c class, l list, results *results) (ended bool) {
-	test, began, interrupted := "", time.Now(), false
+	test, start, interrupted := "", time.Now(), false
 	timer := time.NewTimer(o.limit)
 	defer timer.Stop()
-	note := func(test, outcome, why string) {
+	record := func(test, outcome, why string) {
 		w.failures = w.failures || outcome == failed
 		if c.wants(test) || test == "(class)" {
-			seconds := fmt.Sprintf("%.1f", time.Since(began).Seconds())
+			seconds := fmt.Sprintf("%.1f", time.Since(start).Seconds())
 			results.add(result{c.name, test, outcome, seconds, filepath.Base(w.logs), fmt.Sprintf("%.1000s", why)})
 		}
 	}
 	fmt.Fprintln(w.in, c.full)
 	for {
-		var said []string
+		var message []string
 		select {
 		case <-ctx.Done():
 			return false
-		case said = <-w.lines:
+		case message = <-w.lines:
 		case <-timer.C:
 			if !interrupted {
 				interrupted = true
@@ -127,25 +127,25 @@ func (w *worker) run(ctx context.Context, o *options, c class, l list, results *
 				continue
 			}
 		}
-		if said == nil {
-			note(cmp.Or(test, "(class)"), failed, "the JVM ended, or did not answer within its time")
-			w.spoiled = true
+		if message == nil {
+			record(cmp.Or(test, "(class)"), failed, "the JVM ended, or did not answer within its time")
+			w.tainted = true
 			return test == ""
 		}
 		timer.Reset(o.limit)
 		test, interrupted = "", false
-		switch what, name, why := said[0], said[1], said[2]; {
+		switch what, name, why := message[0], message[1], message[2]; {
 		case what == done:
-			w.spoiled = why != ""
+			w.tainted = why != ""
 			return true
 		case what != "wanted?":
 			if !results.has(c, name) {
-				note(name, what, why)
+				record(name, what, why)
 			}
 		case results.has(c, name) || !c.wants(name):
 			fmt.Fprintln(w.in, "no")
 		default:
-			if test, began = name, time.Now(); l.find(c.name+"."+name) != nil {
+			if test, start = name, time.Now(); l.find(c.name+"."+name) != nil {
 				timer.Reset(o.limit / 8)
 			}
 			fmt.Fprintln(w.in, "yes")
@@ -153,11 +153,11 @@ func (w *worker) run(ctx context.Context, o *options, c class, l list, results *
 	}
 }
 
-// runClasses runs, so many at a time, the classes that have not run whole.
+// runClasses runs the incomplete classes with the given number of parallel JVMs.
 func runClasses(ctx context.Context, o *options, jobs int, classes []class, l list, results *results) error {
 	todo := make(chan class, len(classes))
 	for _, c := range classes {
-		if !results.whole(c) {
+		if !results.complete(c) {
 			todo <- c
 		}
 	}
@@ -165,14 +165,15 @@ func runClasses(ctx context.Context, o *options, jobs int, classes []class, l li
 	errs := make([]error, max(jobs, 1))
 	var all sync.WaitGroup
 	for i := range errs {
-		all.Go(func() { errs[i] = lane(ctx, o, todo, l, results) })
+		all.Go(func() { errs[i] = runQueue(ctx, o, todo, l, results) })
 	}
 	all.Wait()
 	return errors.Join(append(errs, ctx.Err(), results.err)...)
 }
 
-// lane keeps one JVM for as long as it can: a start costs more than most classes do.
-func lane(ctx context.Context, o *options, todo <-chan class, l list, results *results) (err error) {
+// runQueue runs classes from todo, and reuses one JVM for as long as possible, because its start takes longer than most
+// classes.
+func runQueue(ctx context.Context, o *options, todo <-chan class, l list, results *results) (err error) {
 	var w *worker
 	defer func() {
 		if w != nil {
@@ -180,7 +181,7 @@ func lane(ctx context.Context, o *options, todo <-chan class, l list, results *r
 		}
 	}()
 	for c := range todo {
-		began := time.Now()
+		start := time.Now()
 		for ended := false; !ended; {
 			if w == nil {
 				if w, err = startWorker(o); err != nil {
@@ -190,7 +191,7 @@ func lane(ctx context.Context, o *options, todo <-chan class, l list, results *r
 			if ended = w.run(ctx, o, c, l, results); ctx.Err() != nil {
 				return nil
 			}
-			if w.spoiled {
+			if w.tainted {
 				w.stop()
 				w = nil
 			}
@@ -199,7 +200,7 @@ func lane(ctx context.Context, o *options, todo <-chan class, l list, results *r
 			results.add(result{class: c.name, outcome: done})
 		}
 		n := count([]class{c}, l, results)
-		fmt.Printf("%-64s %3d of %3d pass %5.0fs\n", c.name, n.passed, n.tests, time.Since(began).Seconds())
+		fmt.Printf("%-64s %3d of %3d pass %5.0fs\n", c.name, n.passed, n.tests, time.Since(start).Seconds())
 	}
 	return nil
 }

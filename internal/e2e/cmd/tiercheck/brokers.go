@@ -20,7 +20,7 @@ func (c *check) replaceBroker(ctx context.Context) error {
 	const tieredPartitions = 2 * partitions
 	n := c.nodes[len(c.nodes)-1]
 	_, err := c.awaitStatus(ctx, c.live.topic, func(s *tierStatus) bool { return s.PendingBytes <= segmentBytes })
-	if err = errors.Join(err, n.Stop(patience), os.RemoveAll(n.Data)); err != nil {
+	if err = errors.Join(err, n.Stop(hangTimeout), os.RemoveAll(n.Data)); err != nil {
 		return err
 	}
 	if err := errors.Join(start(ctx, n), c.awaitInSync(ctx), c.moveLeadersTo(ctx, int32(n.ID))); err != nil {
@@ -85,7 +85,7 @@ func (c *check) checkShutdown(ctx context.Context) error {
 	defer cancel()
 	n := c.nodes[len(c.nodes)-1]
 	n.Settings = append(n.Settings, fmt.Sprint("tier.request.timeout.ms=", time.Hour.Milliseconds()))
-	if err := errors.Join(n.Stop(patience), c.store.set(storetest.Hanging), start(ctx, n), c.awaitInSync(ctx),
+	if err := errors.Join(n.Stop(hangTimeout), c.store.set(storetest.Hanging), start(ctx, n), c.awaitInSync(ctx),
 		c.moveLeadersTo(ctx, int32(n.ID))); err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (c *check) checkShutdown(ctx context.Context) error {
 		return err
 	}
 	stopping := time.Now()
-	if err := n.Stop(patience); err != nil {
+	if err := n.Stop(hangTimeout); err != nil {
 		return fmt.Errorf("stopping a broker while the store hangs: %w", err)
 	}
 	report("hanging store: broker %d started, and shut down gracefully in %v", n.ID,

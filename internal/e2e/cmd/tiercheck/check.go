@@ -221,7 +221,7 @@ func (c *check) round(node int, first, second storetest.Fault) func(context.Cont
 // measureLocalTraffic produces and consumes one record at a time on a tiered topic, whose segments roll meanwhile.
 func (c *check) measureLocalTraffic(ctx context.Context) (string, error) {
 	const records, limit = 100, 250 * time.Millisecond // any wait for the store takes at least 500 ms
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	client, err := c.connect()
 	if err != nil {

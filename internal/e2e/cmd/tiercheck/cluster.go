@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	partitions = 3
-	patience   = 3 * time.Minute // only ends a check that hangs
+	partitions  = 3
+	hangTimeout = 3 * time.Minute // only ends a check that hangs
 )
 
 // commonSettings make small segments and short intervals.
@@ -53,7 +53,7 @@ func startCluster(ctx context.Context, binary, dir string, settings ...string) (
 	if c.client, err = c.connect(); err != nil {
 		return c, err
 	}
-	return c, nodes.Start(ctx, patience)
+	return c, nodes.Start(ctx, hangTimeout)
 }
 
 func (c *cluster) stop() {
@@ -65,7 +65,7 @@ func (c *cluster) stop() {
 
 // connect returns a new client, because each has only one producer and one consumer.
 func (c *cluster) connect() (*clientlib.Client, error) {
-	return clientlib.New(clientlib.Config{Bootstrap: c.bootstrap, Timeout: patience})
+	return clientlib.New(clientlib.Config{Bootstrap: c.bootstrap, Timeout: hangTimeout})
 }
 
 // createTopic creates a topic with configurations in the form key=value.
@@ -81,7 +81,7 @@ func (c *cluster) createTopic(ctx context.Context, name string, configs ...strin
 
 // run runs a command of the binary. It returns the exit code, the standard output, and both outputs together.
 func run(ctx context.Context, binary string, args ...string) (code int, stdout, all string) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	var out, errOut strings.Builder
 	cmd := exec.CommandContext(ctx, binary, args...)
@@ -121,7 +121,7 @@ func expectFailure(ctx context.Context, binary string, args []string, causes ...
 
 // await polls until pending returns nil.
 func await(ctx context.Context, pending func() error) error {
-	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+	for end := time.Now().Add(hangTimeout); ; time.Sleep(100 * time.Millisecond) {
 		if reason := pending(); reason == nil || ctx.Err() != nil || time.Now().After(end) {
 			return reason
 		}
@@ -167,5 +167,5 @@ func (c *cluster) awaitStatus(ctx context.Context, topic string, holds func(*tie
 
 // start starts a node that is down, and waits until it serves.
 func start(ctx context.Context, n *testcluster.Node) error {
-	return testcluster.Cluster{n}.Start(ctx, patience)
+	return testcluster.Cluster{n}.Start(ctx, hangTimeout)
 }

@@ -64,7 +64,7 @@ func (c *check) checkConfigurationErrors(ctx context.Context) error {
 
 // firstObject returns the store, and the key of the first segment object of the history's partition 0.
 func (c *check) firstObject(ctx context.Context) (object.Store, string, error) {
-	store, prefix, err := connect.Open(c.store.url("check"), patience)
+	store, prefix, err := connect.Open(c.store.url("check"), hangTimeout)
 	if err != nil {
 		return nil, "", err
 	}

@@ -59,7 +59,7 @@ func availableReaders(ctx context.Context, env *harness.Env) ([]reader, error) {
 
 // read reads a topic to its end with the Go client. A position outside the log is an error.
 func (c *cluster) read(ctx context.Context, topic string, p pass) (got []entry, err error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	client, err := c.connect()
 	if err != nil {
@@ -126,7 +126,7 @@ func javaReader(classpath string) reader {
 }
 
 func output(ctx context.Context, program string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, program, args...).Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
@@ -177,7 +177,7 @@ func (c *cluster) verify(ctx context.Context, l *ledger, readers []reader, passe
 // readShared reads and accepts count records with a share consumer.
 func (c *cluster) readShared(ctx context.Context, topic string, count int) (got []entry, err error) {
 	const group = "shared"
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	client, err := c.connect()
 	if err != nil {

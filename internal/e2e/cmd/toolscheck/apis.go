@@ -16,14 +16,14 @@ const (
 	apisOfTool = "kafka-broker-api-versions"
 )
 
-// apiReasons say why a request is not served as Kafka serves it, by a part of its name.
+// apiReasons explain why the versions of an API differ from Kafka's. Each is keyed by a part of the API's name.
 var apiReasons = [][2]string{
 	{"Telemetry", "Kafka needs a plugin for client telemetry (KIP-714)"},
 }
 
 var apiLine = regexp.MustCompile(`^\t(\w+\(\d+\)): (UNSUPPORTED|\d+(?: to \d+)?)`)
 
-// apiTable returns what differs in what kafka-broker-api-versions printed of Kafka and of ours.
+// apiTable returns a table of the differences between the outputs of kafka-broker-api-versions for Kafka and Odradek.
 func apiTable(kafka, ours []string) (string, error) {
 	own := map[string]string{}
 	for _, line := range ours {
@@ -54,7 +54,7 @@ func apiTable(kafka, ours []string) (string, error) {
 		"| API | Apache Kafka | Odradek | Reason |\n|---|---|---|---|\n%s", apisOfTool, same, rows), nil
 }
 
-// checkAPIs holds the table in protocol.md against what the tool printed, or writes it anew.
+// checkAPIs compares the table in protocol.md with the tool's output, or rewrites it.
 func checkAPIs(printed [2]output, rewrite bool) error {
 	table, err := apiTable(printed[0].lines, printed[1].lines)
 	if err != nil {
@@ -68,11 +68,12 @@ func checkAPIs(printed [2]output, rewrite bool) error {
 	old, after, found := strings.Cut(rest, apisEnd)
 	switch {
 	case !found:
-		return fmt.Errorf("%s has no marks of where the requests stand", page)
+		return fmt.Errorf("%s lacks the markers for the API table", page)
 	case rewrite:
 		return os.WriteFile(page, []byte(before+apisBegin+table+apisEnd+after), 0o644)
 	case old != table:
-		return fmt.Errorf("%s does not say what %s prints: scripts/e2e tools-check BINARY -rewrite", page, apisOfTool)
+		return fmt.Errorf("%s does not match the output of %s: run scripts/e2e tools-check BINARY -rewrite", page,
+			apisOfTool)
 	}
 	return nil
 }

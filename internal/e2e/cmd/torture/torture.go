@@ -88,7 +88,7 @@ func (t *torture) round(ctx context.Context, lasts time.Duration) error {
 	}
 	ourProducer, ourConsumer := histories.Ours()
 	producers, consumers := append(histories.Producers(-1), ourProducer), append(histories.Consumers(), ourConsumer)
-	group := histories.NewGroupJudge(r.Topic + "-readers")
+	group := histories.NewGroupChecker(r.Topic + "-readers")
 	consumers = append(append(consumers, group.Members()...), chain.Members()...)
 	told, err := r.Work(ctx, strings.Join(t.cluster.Bootstrap(), ","), producers, consumers, func(ctx context.Context) error {
 		faulty, cancel := context.WithTimeout(ctx, lasts)

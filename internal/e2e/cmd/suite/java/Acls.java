@@ -18,7 +18,7 @@ import org.apache.kafka.server.authorizer.AclDeleteResult;
 import org.apache.kafka.server.authorizer.Authorizer;
 import scala.Option;
 
-/** A node's authorizer as far as tests use it: to see the ACLs, and to change them. */
+/** The part of a node's authorizer that tests use to read and change ACLs. */
 final class Acls {
     private Acls() { }
 

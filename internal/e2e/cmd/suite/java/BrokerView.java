@@ -35,7 +35,7 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 import scala.Option;
 import scala.jdk.javaapi.OptionConverters;
 
-/** What a test may learn of a broker from outside: from its metadata log, metrics and files. */
+/** Exposes the broker state that tests can get from outside: its metadata log, metrics and files. */
 final class BrokerView {
     private final Node node;
 
@@ -143,7 +143,7 @@ final class BrokerView {
             .map(dir -> Hollow.of(UnifiedLog.class, Map.of("dir", args -> dir, "parentDir", args -> dir.getParent())));
     }
 
-    /** A node makes a replica's directory with its first record. The metadata says where. */
+    /** A node creates a replica's directory only with its first record, so the path comes from the metadata. */
     private Optional<File> directory(TopicPartition partition) throws IOException {
         Optional<File> found = directories("\\Q" + partition + "\\E").stream().findFirst();
         PartitionRegistration state = found.isPresent() ? null : state(partition);

@@ -19,7 +19,7 @@ import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.raft.LogOffsetMetadata;
 import org.apache.kafka.raft.RaftLog;
 
-/** What a test may learn of a controller from outside: from its metadata log and its metrics. */
+/** Exposes the controller state that tests can get from outside: its metadata log and its metrics. */
 final class ControllerView {
     private ControllerView() { }
 
@@ -47,7 +47,7 @@ final class ControllerView {
             "controller", args -> controller(node));
     }
 
-    /** The answers of the SharedServer, which a node of either role has. */
+    /** The stubbed methods of the SharedServer, which brokers and controllers both have. */
     static Map<String, Hollow.Answer> shared(Node node) {
         return Map.of(
             "raftManager", args -> raft(node),

@@ -6,7 +6,7 @@ import javassist.util.proxy.Proxy;
 import javassist.util.proxy.ProxyFactory;
 import org.objenesis.ObjenesisStd;
 
-/** Objects of Kafka's classes with nothing inside: they answer what they are told to, and no more. */
+/** Creates uninitialized instances of Kafka's classes, on which only the stubbed methods work. */
 final class Hollow {
     interface Answer {
         Object to(Object[] args) throws Exception;

@@ -17,7 +17,7 @@ import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.metadata.MetadataRecordSerde;
 import org.apache.kafka.server.common.KRaftVersion;
 
-/** What a node knows: Kafka's own classes replay its metadata log as far as it has applied it. */
+/** A node's metadata image. Kafka's own classes replay the node's metadata log up to its applied offset. */
 final class Image {
     private static final String APPLIED = "kafka_server_broker_metadata_metrics_last_applied_record_offset";
     private static final int FIRST_TIER_RECORD = 10_000; // image.TypeTierStore
@@ -29,12 +29,12 @@ final class Image {
         this.node = node;
     }
 
-    /** The offset of the last record that the node has applied; -1 if it does not say. */
+    /** The offset of the last record that the node has applied, or -1 if the node does not report it. */
     long applied() {
         return node.metric("/metrics", APPLIED).orElse(-1L);
     }
 
-    /** Of a node that is down, what it knew when it was last asked. */
+    /** For a node that is down, this returns the image from the last call. */
     synchronized MetadataImage read() throws IOException {
         long applied = applied();
         if (applied <= image.offset()) {
@@ -70,7 +70,7 @@ final class Image {
         return header.readUnsignedVarint() < FIRST_TIER_RECORD;
     }
 
-    /** Transactions of metadata begin and end in one batch here. */
+    /** In Odradek, a metadata transaction begins and ends in one batch. */
     private static void replay(MetadataDelta delta, ApiMessage record) {
         if (!(record instanceof BeginTransactionRecord || record instanceof EndTransactionRecord)) {
             delta.replay(record);
@@ -83,7 +83,7 @@ final class Image {
         }
     }
 
-    /** A cache that is as new as the node at each call. */
+    /** A metadata cache that catches up with the node on each call. */
     KRaftMetadataCache cache() {
         return Hollow.handled(KRaftMetadataCache.class, (method, args) -> {
             var cache = new KRaftMetadataCache(node.id, () -> KRaftVersion.KRAFT_VERSION_0);

@@ -24,7 +24,7 @@ import org.apache.kafka.common.requests.SaslAuthenticateRequest;
 import org.apache.kafka.common.requests.SaslHandshakeRequest;
 import scala.collection.Seq;
 
-/** Who logs in where: what tests say in a JAAS file, and an administrator of the suite's own. */
+/** Configures authentication from the tests' JAAS files, and adds the suite's own administrator. */
 public final class Logins {
     static final String USER = "suite";
     static final String LISTENER = "SUITE";
@@ -50,7 +50,7 @@ public final class Logins {
             return;
         }
         keys.merge("super.users", "User:" + USER, (theirs, ours) -> theirs + ";" + ours);
-        if (controller) { // where Acls changes what Kafka's tests change inside the controller
+        if (controller) { // Acls uses this listener for changes that Kafka's tests make inside the controller.
             listen(keys, LISTENER_OF_CONTROLLER, node.ownControllerPort, List.of());
             keys.merge("controller.listener.names", "," + LISTENER_OF_CONTROLLER, String::concat);
         }
@@ -88,7 +88,7 @@ public final class Logins {
         return " user_" + name + "=\"" + password + "\"";
     }
 
-    /** A node reads no JAAS file: its entries become keys of the listeners. */
+    /** Converts the entries of the JAAS file to listener properties, because the node is not given the file. */
     private static void fromFile(Map<String, String> keys, Node node) {
         if (System.getProperty("java.security.auth.login.config") == null) {
             return;
@@ -115,7 +115,7 @@ public final class Logins {
         });
     }
 
-    /** An admin client that is to be a super user for its listener's sake logs in instead. */
+    /** Makes an admin client authenticate if the test expects its listener to make it a super user. */
     public static Properties ofAdmin(Seq<?> brokers, ListenerName listener, Properties config) {
         Node node = brokers.isEmpty() ? null : Servers.node(brokers.head());
         if (node == null || !listener.value().equals("BROKER") || !Principals.byListener(node)) {
@@ -128,7 +128,7 @@ public final class Logins {
         return all;
     }
 
-    /** Likewise for an admin client that bootstraps from the controllers. */
+    /** Does the same for an admin client that bootstraps from the controllers. */
     public static Map<Object, Object> ofControllerAdmin(Map<?, ?> config) {
         Map<Object, Object> all = new HashMap<>(config);
         if (Servers.nodes().stream().anyMatch(Principals::byListener)) {

@@ -23,8 +23,8 @@ import org.apache.kafka.common.Endpoint;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * One process of Odradek, in the place of a broker, a controller or both. Kafka's tests stop the
- * broker of a node that is both and let its controller go on: that is a restart with one role.
+ * An Odradek process that replaces a Kafka broker, a controller or both. Kafka's tests can stop the broker of a
+ * combined node while its controller keeps running. Here, that is a restart with one role.
  */
 final class Node {
     private static final AtomicInteger COUNT = new AtomicInteger();
@@ -44,7 +44,7 @@ final class Node {
     private final Path files;
     private boolean brokerWanted;
     private boolean controllerWanted;
-    private boolean ended; // with its cluster
+    private boolean ended; // stopped together with its cluster
     private volatile boolean broker; // the roles of the process
     private volatile boolean controller;
     private volatile Process process;
@@ -56,7 +56,7 @@ final class Node {
         files = Path.of(System.getProperty("suite.logs"), COUNT.incrementAndGet() + "-node" + id);
     }
 
-    /** Below those that the system hands out: else a client may get it before the node binds it. */
+    /** Picks a port below the ephemeral range, so that no client can take it before the node binds it. */
     private static int freePort() {
         for (int tries = 0; tries < PORTS; tries++) {
             int port = FIRST_PORT + LAST_PORT.incrementAndGet() % PORTS;
@@ -85,7 +85,7 @@ final class Node {
         ended = false;
     }
 
-    /** The test kit holds the ports open that it has chosen: they are taken over from it. */
+    /** Takes over the ports that Kafka's test kit has chosen and holds open. */
     private void takePorts(List<Endpoint> listeners, Map<String, Integer> ports) throws IOException {
         for (Endpoint listener : listeners) {
             var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), listener.port());
@@ -119,7 +119,8 @@ final class Node {
         boolean served = isBroker();
         brokerWanted = false;
         run();
-        if (served && alive() && config().quorumConfig().voters().size() == 1) { // no other controller has seen it go
+        if (served && alive() && config().quorumConfig().voters().size() == 1) {
+            // No other controller has seen the broker stop.
             await("fence its broker", () -> {
                 var registered = image.read().cluster().broker(id);
                 return registered == null || registered.fenced();
@@ -135,7 +136,7 @@ final class Node {
         run();
     }
 
-    /** Brings the process to the roles that are wanted. */
+    /** Starts, restarts or stops the process so that it has the wanted roles. */
     private void run() throws Exception {
         if (ended || alive() && broker == brokerWanted && controller == controllerWanted) {
             return;
@@ -205,7 +206,7 @@ final class Node {
         return broker && alive();
     }
 
-    /** Tells once how the process ended, if nobody had asked it to. */
+    /** Reports, once, how the process exited if that was unexpected. */
     synchronized Optional<String> died() {
         if (process == null || alive() || !broker && !controller) {
             return Optional.empty();
@@ -222,7 +223,7 @@ final class Node {
     void await(String what, Callable<Boolean> condition) throws Exception {
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         for (long pause = 20; !condition.call(); pause = Math.min(200, pause + 10)) {
-            synchronized (this) { // not in the middle of a restart
+            synchronized (this) { // Wait for a restart in progress.
                 if (!alive()) {
                     throw new IllegalStateException(died().orElse("node " + id + " has ended"));
                 }

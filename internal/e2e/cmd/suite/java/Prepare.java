@@ -26,11 +26,11 @@ import javassist.expr.ExprEditor;
 import javassist.expr.MethodCall;
 
 /**
- * Prepare DIR JAR... writes to DIR/front the few classes of Kafka that are changed so that its
- * servers are our processes, and to DIR/classes the test classes of the jars that start a server.
+ * Prepare DIR JAR... writes to DIR/front the few Kafka classes that are patched to run Odradek processes as their
+ * servers. It writes to DIR/classes the test classes from the jars that start a server.
  */
 public final class Prepare {
-    /** What a server answers as ever: it was given these, or they are for its logger. */
+    /** The server methods that stay unchanged, because they return constructor arguments or serve the logger. */
     private static final Set<String> KEPT = Set.of("sharedServer", "config", "time", "clusterId", "logIdent", "logger",
         "loggerName", "socketServerFirstBoundPortFuture", "bootstrapMetadata");
 
@@ -87,7 +87,7 @@ public final class Prepare {
             + method.getName() + "\", $args);");
     }
 
-    /** What lets tests get along with servers in other processes. */
+    /** Patches that let tests work with servers in other processes. */
     private static void helpers() throws Exception {
         divert(method("kafka.server.SharedServer", "loader"));
         divert(method("kafka.server.SharedServer", "raftManager"));
@@ -95,24 +95,25 @@ public final class Prepare {
             .insertBefore("suite.Servers.end(brokers.values(), controllers.values());");
 
         CtClass raft = method("org.apache.kafka.raft.KafkaRaftClient", "leaderAndEpoch").getDeclaringClass();
-        raft.setModifiers(raft.getModifiers() & ~Modifier.FINAL); // so that there can be a hollow one
+        raft.setModifiers(raft.getModifiers() & ~Modifier.FINAL); // so that Hollow can subclass it
 
-        // Tests begin with the level of the next release, which no node of this one has to know.
+        // Tests start with the next release's metadata version, which a node of this release need not support.
         method("org.apache.kafka.metadata.storage.Formatter", "setReleaseVersion").insertBefore("if ($1 != null"
             + " && !$1.isProduction() && suite.Servers.isAsked()) $1 = "
             + "org.apache.kafka.server.common.MetadataVersion.latestProduction();");
         for (String test : List.of("kafka.server.AbstractApiVersionsRequestTest",
                 "org.apache.kafka.clients.MetadataVersionIntegrationTest",
                 "org.apache.kafka.server.KRaftClusterTest")) {
-            replaceCalls(changed(test), "latestTesting", "suite.Servers.released($proceed())"); // they look for it
+            // These tests check for that version.
+            replaceCalls(changed(test), "latestTesting", "suite.Servers.released($proceed())");
         }
         replaceCalls(changed("org.apache.kafka.server.BootstrapControllersIntegrationTest"), "metadataVersion",
             "suite.Servers.released($proceed($$))");
 
-        // Likewise they would send versions of requests that no release has yet.
+        // They would also send request versions that no release supports yet.
         method("kafka.server.GroupCoordinatorBaseRequestTest", "isUnstableApiEnabled").setBody("return false;");
 
-        // Each test of rights ends with a look at the metrics in its own process.
+        // Each authorization test ends by checking metrics in its own process.
         method("kafka.api.EndToEndAuthorizationTest", "confirmReauthenticationMetrics").setBody("{ }");
 
         method("org.apache.kafka.server.UncleanLeaderElectionTest", "getLeaderElectionCount").setBody("return "
@@ -125,7 +126,7 @@ public final class Prepare {
         method("org.apache.kafka.common.test.ClusterInstance", "producer", "java.util.Map")
             .insertBefore("$1 = suite.Tiering.producerConfig($1);");
 
-        // Cases that come in a new order each time could not be named in the list.
+        // Cases that run in a different order each time could not be named in not-passing.txt.
         method("org.apache.kafka.streams.integration.IQv2StoreIntegrationTest", "data").instrument(new ExprEditor() {
             @Override
             public void edit(MethodCall call) throws CannotCompileException {
@@ -135,7 +136,7 @@ public final class Prepare {
             }
         });
 
-        // As TransactionsTest of the release before calls it.
+        // This is the signature that the previous release's TransactionsTest calls.
         CtClass harness = method("kafka.integration.KafkaServerTestHarness", "createTopic").getDeclaringClass();
         harness.addMethod(CtMethod.make("public scala.collection.immutable.Map createTopic(String a, int b, int c,"
             + " java.util.Properties d, org.apache.kafka.common.network.ListenerName e, java.util.Properties f) {"
@@ -179,16 +180,16 @@ public final class Prepare {
             .setBody("return suite.Quotas.requestThrottleTime(leaderNode, $1.name);");
     }
 
-    /** What only saves time. */
+    /** Patches that only save time. */
     private static void shortcuts() throws Exception {
-        // To search the whole class path for plug-ins costs each worker of Connect half a minute.
+        // Scanning the whole class path for plugins costs each Connect worker half a minute.
         method("org.apache.kafka.connect.runtime.WorkerConfig", "pluginDiscovery")
             .setBody("return org.apache.kafka.connect.runtime.isolation.PluginDiscoveryMode.SERVICE_LOAD;");
         // Likewise, each start of a KDC would search the class path for its LDAP schemas.
         method("org.apache.kafka.security.minikdc.MiniKdc", "start").insertBefore("System.setProperty("
             + "\"schema.resource.location\", org.apache.directory.api.ldap.model.name.Dn.class.getProtectionDomain()"
             + ".getCodeSource().getLocation().toURI().getPath());");
-        // Every cluster draws keys, also without TLS, and that costs more than the rest of most tests.
+        // Every cluster generates keys, even without TLS, which takes longer than the rest of most tests.
         method("org.apache.kafka.test.TestSslUtils", "generateKeyPair")
             .insertBefore("if ($1.equals(\"RSA\")) return suite.Stores.rsa();");
     }
@@ -219,7 +220,7 @@ public final class Prepare {
     }
 
     private static void list(Path path, PrintWriter out, String front) throws Exception {
-        // Of the older jar of core one class is wanted, with the helpers that it had.
+        // Only one class and its helpers are needed from the previous release's core jar.
         boolean older = path.getFileName().toString().startsWith("transactions-");
         String wanted = older ? "kafka/(api/TransactionsTest|utils/TestUtils[$.]).*class" : ".*\\.class";
         try (var jar = new JarFile(path.toFile())) {
@@ -255,13 +256,13 @@ public final class Prepare {
         }
     }
 
-    /** Jars of the release before run with this one's, in which some classes lie elsewhere. */
+    /** The previous release's jars run against this release, in which some classes have moved. */
     private static String newName(String name) {
         return name.replaceAll("^(org/apache/kafka/common/utils/)(AppInfoParser|Exit|Exit.Procedure|LogContext)$",
             "$1internals/$2")
             .replaceAll("^kafka/(coordinator/transaction/CoordinatorEpochAnd|security/JaasTestUtils)", "org/apache/$0")
             .replaceAll("^kafka/log/LogManager$", "org/apache/kafka/storage/internals/log/LogManager")
-            .replace("kafka/utils/Log4jControllerRegistration$", "scala/None$"); // it was only touched
+            .replace("kafka/utils/Log4jControllerRegistration$", "scala/None$"); // The test only references it.
     }
 
     private static boolean startsServers(ClassFile file) {
@@ -276,7 +277,7 @@ public final class Prepare {
             return !file.getSuperclass().startsWith("java.")
                 && startsServers(POOL.get(file.getSuperclass()).getClassFile2());
         } catch (NotFoundException e) {
-            return true; // its run will say what is missing
+            return true; // Running the class reports what is missing.
         }
     }
 }

@@ -1,6 +1,6 @@
 package suite;
 
-/** A test wants an object from inside Kafka's server, which another process does not have. */
+/** Thrown when a test needs an internal object of Kafka's server, which a separate process does not have. */
 final class ReachesIntoKafka extends Error {
     ReachesIntoKafka(String what) {
         super(what);

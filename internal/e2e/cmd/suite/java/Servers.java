@@ -12,7 +12,7 @@ import kafka.server.ControllerServer;
 import kafka.server.SharedServer;
 import org.apache.kafka.server.common.MetadataVersion;
 
-/** Where the calls arrive that tests make of Kafka's servers. Prepare diverts them here. */
+/** Handles the calls that tests make to Kafka's servers. Prepare redirects them here. */
 public final class Servers {
     private record View(Node node, Map<String, Hollow.Answer> answers) { }
 
@@ -49,7 +49,7 @@ public final class Servers {
         return answer.to(args);
     }
 
-    /** Whether it is a cluster for tests that is being formatted, and not a tool that is tested. */
+    /** Whether a test cluster is being formatted, as opposed to the storage tool being under test. */
     public static boolean isAsked() {
         return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame ->
             frame.getClassName().matches(".*\\.(KafkaClusterTestKit|QuorumTestHarness)")));
@@ -60,7 +60,7 @@ public final class Servers {
         return version.isProduction() ? version : MetadataVersion.latestProduction();
     }
 
-    /** Ends a whole cluster at once. */
+    /** Stops all nodes of a cluster at once. */
     public static void end(Collection<?> brokers, Collection<?> controllers) {
         Stream.concat(brokers.stream(), controllers.stream()).map(Servers::node).forEach(node -> {
             node.kill();
@@ -68,7 +68,7 @@ public final class Servers {
         });
     }
 
-    /** A metric of all nodes together. */
+    /** The sum of a metric over all nodes. */
     public static long sum(String metric) {
         return NODES.values().stream().filter(Node::alive)
             .mapToLong(node -> node.metric("/metrics", metric).orElse(0L)).sum();
@@ -113,7 +113,7 @@ public final class Servers {
         return used;
     }
 
-    /** Tells once of the nodes that ended without being asked to. */
+    /** Reports, once, the nodes that exited unexpectedly. */
     static String died() {
         return NODES.values().stream().flatMap(node -> node.died().stream()).collect(Collectors.joining("; "));
     }

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.config.types.Password;
 
-/** The configuration that a test gave Kafka's server, as the file of a process. */
+/** Converts the configuration that a test gave to Kafka's server into a node's properties file. */
 final class Settings {
     /** Settings that select Kafka's behavior, for the tests that depend on it. All others use the defaults. */
     private static final Map<String, Map.Entry<String, String>> KAFKAS_BEHAVIOR = Map.of(
@@ -31,7 +31,7 @@ final class Settings {
         });
         keys.put("process.roles", broker && controller ? "broker,controller" : broker ? "broker" : "controller");
 
-        // The metadata log lies in the first directory.
+        // The metadata log is in the first directory.
         var directories = new LinkedHashSet<>(List.of(node.config().metadataLogDir()));
         if (!node.brokerPorts.isEmpty()) {
             directories.addAll(node.config().logDirs());
@@ -53,7 +53,7 @@ final class Settings {
         for (String key : List.of("listeners", "advertised.listeners")) {
             keys.computeIfPresent(key, (k, listeners) -> withPorts(listeners, ports, key.equals("listeners")));
         }
-        if (broker) { // else a node tells each client the address that it came by
+        if (broker) { // Otherwise a node advertises the address on which each client connected.
             keys.putIfAbsent("advertised.listeners", withPorts(keys.get("listeners"), node.brokerPorts, true));
         }
         if (!keys.getOrDefault("controller.quorum.voters", "").isEmpty()) {
@@ -81,7 +81,7 @@ final class Settings {
         return value instanceof Class<?> type ? type.getName() : value.toString();
     }
 
-    /** Gives each listener the port that was chosen for it. Nobody listens beyond loopback. */
+    /** Gives each listener its chosen port. All listeners bind to loopback. */
     private static String withPorts(String listeners, Map<String, Integer> ports, boolean bound) {
         List<String> all = new ArrayList<>();
         for (String listener : listeners.split("\\s*,\\s*")) {
@@ -97,7 +97,7 @@ final class Settings {
 
     private static String voters(Node node) {
         Map<Integer, InetSocketAddress> voters = node.shared.controllerQuorumVotersFuture().getNow(null);
-        if (voters == null) { // the only controller, before it has told its port
+        if (voters == null) { // The only controller has not reported its port yet.
             return node.id + "@localhost:" + node.controllerPorts.values().iterator().next();
         }
         return voters.entrySet().stream().map(voter -> voter.getKey() + "@localhost:" + voter.getValue().getPort())

@@ -12,14 +12,14 @@ import java.util.Collections;
 import java.util.Map;
 import org.apache.kafka.common.config.types.Password;
 
-/** Turns into PKCS #12 what a node asks its operator to: JKS files, and PEM keys with a password. */
+/** Converts JKS files and encrypted PEM keys to PKCS #12, as a node asks its operator to do. */
 public final class Stores {
     private static final KeyPair[] KEYS = new KeyPair[16]; // more than one test uses
     private static int drawn;
 
     private Stores() { }
 
-    /** A short key, which an earlier test may have had. */
+    /** Returns a short key pair, which an earlier test may have used. */
     public static synchronized KeyPair rsa() throws NoSuchAlgorithmException {
         int next = drawn++ % KEYS.length;
         if (KEYS[next] == null) {

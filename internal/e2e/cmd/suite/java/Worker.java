@@ -21,13 +21,13 @@ import org.junit.platform.launcher.TestPlan;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
-/** Runs the classes that its input names, one after the other. worker.go has the other side. */
+/** Runs the test classes named on standard input, in sequence. worker.go is the other side. */
 public final class Worker implements TestExecutionListener, ExecutionCondition {
     private static final String NOT_WANTED = "not wanted";
     private static final PrintStream OUT = System.out;
     private static final BlockingQueue<String> IN = new LinkedBlockingQueue<>();
     private static final Thread MAIN = Thread.currentThread();
-    private static volatile String cutShort; // why the test that runs was interrupted
+    private static volatile String cutShort; // why the current test was interrupted
     private static volatile boolean testing;
 
     private final Set<UniqueId> told = new HashSet<>();
@@ -173,7 +173,7 @@ public final class Worker implements TestExecutionListener, ExecutionCondition {
         }
     }
 
-    /** What a failed class or method did not come to shares its fate. */
+    /** Reports the tests that a failed class or method did not reach with the same result. */
     private void neverBegun(TestIdentifier container, String outcome, String why) {
         if (plan.getChildren(container).isEmpty()) {
             say(outcome, name(container.getUniqueIdObject()), why);

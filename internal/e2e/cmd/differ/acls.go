@@ -9,28 +9,29 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// With -rights both brokers have ACLs, the same random ones, and the sequence is that of a user whom they concern. The program's own needs are an administrator's.
+// With -rights, both brokers get the same random ACLs, and the generated requests run as a user to whom they apply. The
+// program's own requests run as an administrator.
 const (
-	asked       = "alice"
-	administers = "admin"
+	testUser  = "alice"
+	adminUser = "admin"
 )
 
-// rightsSettings are what both are configured with besides.
-var rightsSettings = map[string]string{
+// aclSettings are the additional settings of both brokers with -rights.
+var aclSettings = map[string]string{
 	"listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT", "sasl.enabled.mechanisms": "PLAIN", "sasl.mechanism.inter.broker.protocol": "PLAIN",
 	"listener.name.plaintext.plain.sasl.jaas.config": `org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a" user_admin="a" user_alice="a";`,
 	"authorizer.class.name":                          "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:admin;User:ANONYMOUS",
 }
 
-// logIn logs in on a new connection, where the link has a user.
-func (l *link) logIn() error {
+// authenticate performs SASL PLAIN on a new connection, if the link has a user.
+func (l *link) authenticate() error {
 	if l.user == "" {
 		return nil
 	}
-	begin, prove := kmsg.NewPtrSASLHandshakeRequest(), kmsg.NewPtrSASLAuthenticateRequest()
+	begin, auth := kmsg.NewPtrSASLHandshakeRequest(), kmsg.NewPtrSASLAuthenticateRequest()
 	begin.Version, begin.Mechanism = 1, "PLAIN"
-	prove.Version, prove.SASLAuthBytes = 1, []byte("\x00"+l.user+"\x00a")
-	for _, req := range []kmsg.Request{begin, prove} {
+	auth.Version, auth.SASLAuthBytes = 1, []byte("\x00"+l.user+"\x00a")
+	for _, req := range []kmsg.Request{begin, auth} {
 		if _, err := l.conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID(clientID)).AppendRequest(nil, req, 1)); err != nil {
 			return err
 		}
@@ -39,21 +40,21 @@ func (l *link) logIn() error {
 			return err
 		}
 		if code := binary.BigEndian.Uint16(reply[4:]); code != 0 {
-			return fmt.Errorf("%s cannot log in: error %d", l.user, code)
+			return fmt.Errorf("%s failed to authenticate: error %d", l.user, code)
 		}
 	}
 	return nil
 }
 
-// drawACLs draws what the user may do: mostly something, here and there nothing.
-func drawACLs(seed uint64) *kmsg.CreateACLsRequest {
+// randomACLs generates the test user's ACLs, which allow most operations and deny some.
+func randomACLs(seed uint64) *kmsg.CreateACLsRequest {
 	g := rand.New(rand.NewPCG(seed, 0xac1))
 	req := kmsg.NewPtrCreateACLsRequest()
 	req.Version = 3
 	add := func(kind kmsg.ACLResourceType, name string, pattern kmsg.ACLResourcePatternType, operation kmsg.ACLOperation, deny bool) {
 		c := kmsg.NewCreateACLsRequestCreation()
 		c.ResourceType, c.ResourceName, c.ResourcePatternType, c.Operation, c.Host, c.PermissionType = kind, name, pattern, operation, "*", kmsg.ACLPermissionTypeAllow
-		if c.Principal = "User:" + asked; g.IntN(5) == 0 {
+		if c.Principal = "User:" + testUser; g.IntN(5) == 0 {
 			c.Principal = "User:*"
 		}
 		if deny {
@@ -83,31 +84,32 @@ func drawACLs(seed uint64) *kmsg.CreateACLsRequest {
 	return req
 }
 
-// giveRights makes the ACLs on a side.
-func (s *side) giveRights(seed uint64) error {
-	resp, err := s.call(drawACLs(seed))
+// createACLs creates the random ACLs on one broker.
+func (s *side) createACLs(seed uint64) error {
+	resp, err := s.call(randomACLs(seed))
 	if err != nil {
 		return err
 	}
 	for _, r := range resp.(*kmsg.CreateACLsResponse).Results {
 		if r.ErrorCode != 0 {
-			return fmt.Errorf("%s refuses an ACL: error %d", s.name, r.ErrorCode)
+			return fmt.Errorf("%s rejected an ACL: error %d", s.name, r.ErrorCode)
 		}
 	}
 	return nil
 }
 
-// withRights is common with what rights take.
-func withRights(rights bool) map[string]string {
+// brokerSettings returns the common settings, plus aclSettings if acls is set.
+func brokerSettings(acls bool) map[string]string {
 	all := maps.Clone(common)
-	if rights {
-		maps.Copy(all, rightsSettings)
+	if acls {
+		maps.Copy(all, aclSettings)
 	}
 	return all
 }
 
-// rightsRules explain what differs where there are ACLs: a fetch session counts on the connection on which it was judged, and a fetch of which something is refused gets none.
-var rightsRules = []rule{
+// aclRules explain the differences that occur with ACLs. In Odradek, a fetch session is valid only on the connection on
+// which it was authorized, and a partly denied fetch gets no session.
+var aclRules = []rule{
 	{name: "session-connection", rare: true, holds: func(o *op, d *difference, _ kmsg.Response) bool {
 		req, ok := o.req.(*kmsg.FetchRequest)
 		return ok && (req.SessionEpoch > 0 || d.plain == "SessionID")

@@ -18,39 +18,38 @@ import (
 	"odradek/internal/testcerts"
 )
 
-// user is who logs in. The password of each is its name.
+// user is a SASL user. Its password is its name.
 type user string
 
 const (
-	administrator user = "admin" // by PLAIN; may do everything
-	worker        user = "alice" // by SCRAM; may do what its ACLs say
+	administrator user = "admin" // uses PLAIN, and is a superuser
+	worker        user = "alice" // uses SCRAM, and is limited by ACLs
 )
 
-// guard is what a cluster needs where everybody logs in over TLS. Without one nobody does.
-type guard struct {
-	authority *testcerts.Authority
+// clusterSecurity holds the CA of a cluster that uses SASL over TLS. A nil pointer means no authentication.
+type clusterSecurity struct {
+	ca *testcerts.Authority
 }
 
-// folder lets certificates of tests be made where there is no test.
-type folder struct {
+// dirTB lets package testcerts create certificates outside a test.
+type dirTB struct {
 	testing.TB
 	path string
 }
 
-func (f folder) TempDir() string   { return f.path }
-func (f folder) Helper()           {}
-func (f folder) Fatal(args ...any) { panic(fmt.Sprint(args...)) }
+func (f dirTB) TempDir() string   { return f.path }
+func (f dirTB) Helper()           {}
+func (f dirTB) Fatal(args ...any) { panic(fmt.Sprint(args...)) }
 
-func newGuard(dir string) *guard {
+func newClusterSecurity(dir string) *clusterSecurity {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		panic(err)
 	}
-	return &guard{authority: testcerts.New(folder{path: dir})}
+	return &clusterSecurity{ca: testcerts.New(dirTB{path: dir})}
 }
 
-// settings are what a node's server.properties says of it: three listeners, so that clients, brokers and
-// controllers have one each.
-func (g *guard) settings(m *member, between string) []string {
+// settings returns a node's security properties. Clients, brokers and controllers each have their own listener.
+func (g *clusterSecurity) settings(m *member, interBroker string) []string {
 	if g == nil {
 		return append(plainListeners(m), "super.users=User:ANONYMOUS")
 	}
@@ -58,28 +57,28 @@ func (g *guard) settings(m *member, between string) []string {
 	nodes := class + `username="node" password="node" user_node="node";`
 	out := []string{
 		"listener.security.protocol.map=CLIENTS:SASL_SSL,BROKERS:SASL_SSL,CONTROLLER:SASL_SSL",
-		"ssl.keystore.type=PEM", "ssl.keystore.location=" + g.authority.Identity(fmt.Sprintf("node-%d", m.ID)),
-		"ssl.truststore.type=PEM", "ssl.truststore.location=" + g.authority.Path("ca.pem"),
+		"ssl.keystore.type=PEM", "ssl.keystore.location=" + g.ca.Identity(fmt.Sprintf("node-%d", m.ID)),
+		"ssl.truststore.type=PEM", "ssl.truststore.location=" + g.ca.Path("ca.pem"),
 		"super.users=User:node;User:" + string(administrator),
 		"sasl.mechanism.controller.protocol=PLAIN", "sasl.enabled.mechanisms=PLAIN",
 		"listener.name.controller.plain.sasl.jaas.config=" + nodes,
 	}
 	var listeners []string
-	if m.serves("broker") {
-		listeners = append(listeners, "CLIENTS://"+m.Clients, "BROKERS://"+between)
+	if m.hasRole("broker") {
+		listeners = append(listeners, "CLIENTS://"+m.Clients, "BROKERS://"+interBroker)
 		out = append(out, "inter.broker.listener.name=BROKERS", "sasl.mechanism.inter.broker.protocol=PLAIN",
 			"listener.name.brokers.plain.sasl.jaas.config="+nodes,
 			"listener.name.clients.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256",
 			fmt.Sprintf("listener.name.clients.plain.sasl.jaas.config=%suser_%[2]s=\"%[2]s\";", class, administrator),
 			"listener.name.clients.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;")
 	}
-	if m.serves("controller") {
+	if m.hasRole("controller") {
 		listeners = append(listeners, "CONTROLLER://"+m.Controllers)
 	}
 	return append(out, "listeners="+strings.Join(listeners, ","))
 }
 
-// plainListeners are those of a node that is not both broker and controller.
+// plainListeners returns the listeners of a node that has only one role.
 func plainListeners(m *member) []string {
 	switch m.roles {
 	case "broker":
@@ -90,49 +89,51 @@ func plainListeners(m *member) []string {
 	return nil
 }
 
-// login is how a client of Go's becomes that user.
-func (g *guard) login(as user) []kgo.Opt {
+// clientOptions returns the franz-go options that authenticate as a user.
+func (g *clusterSecurity) clientOptions(as user) []kgo.Opt {
 	if g == nil {
 		return nil
 	}
 	pool := x509.NewCertPool()
-	pool.AddCert(g.authority.Leaf)
-	how := scram.Auth{User: string(as), Pass: string(as)}.AsSha256Mechanism()
+	pool.AddCert(g.ca.Leaf)
+	mechanism := scram.Auth{User: string(as), Pass: string(as)}.AsSha256Mechanism()
 	if as == administrator {
-		how = plain.Auth{User: string(as), Pass: string(as)}.AsMechanism()
+		mechanism = plain.Auth{User: string(as), Pass: string(as)}.AsMechanism()
 	}
-	return []kgo.Opt{kgo.DialTLSConfig(&tls.Config{RootCAs: pool}), kgo.SASL(how)}
+	return []kgo.Opt{kgo.DialTLSConfig(&tls.Config{RootCAs: pool}), kgo.SASL(mechanism)}
 }
 
-// properties writes the file with which clients of Java's become that user.
+// properties writes the properties file with which Java clients authenticate as a user.
 func (c *cluster) properties(as user) (string, error) {
 	lines := []string{"bootstrap.servers=" + strings.Join(c.bootstrap(), ",")}
-	if c.guard != nil {
+	if c.security != nil {
 		mechanism, module := "SCRAM-SHA-256", "scram.Scram"
 		if as == administrator {
 			mechanism, module = "PLAIN", "plain.Plain"
 		}
-		lines = append(lines, "security.protocol=SASL_SSL", "ssl.truststore.type=PEM", "ssl.truststore.location="+c.guard.authority.Path("ca.pem"),
+		lines = append(lines, "security.protocol=SASL_SSL", "ssl.truststore.type=PEM",
+			"ssl.truststore.location="+c.security.ca.Path("ca.pem"),
 			"sasl.mechanism="+mechanism, fmt.Sprintf("sasl.jaas.config=org.apache.kafka.common.security.%sLoginModule required username=\"%s\" password=\"%[2]s\";", module, as))
 	}
 	path := filepath.Join(c.dir, string(as)+".properties")
 	return path, os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o600)
 }
 
-// grant makes the user of the load, and gives it what the load needs.
+// grant creates the user that runs the load, and its ACLs.
 func (c *cluster) grant(ctx context.Context) error {
-	if c.guard == nil {
+	if c.security == nil {
 		return nil
 	}
 	admin := kadm.NewClient(c.client)
-	made, err := admin.AlterUserSCRAMs(ctx, nil, []kadm.UpsertSCRAM{{User: string(worker), Mechanism: kadm.ScramSha256, Iterations: 4096, Password: string(worker)}})
+	result, err := admin.AlterUserSCRAMs(ctx, nil, []kadm.UpsertSCRAM{{User: string(worker),
+		Mechanism: kadm.ScramSha256, Iterations: 4096, Password: string(worker)}})
 	if err != nil {
 		return err
 	}
-	if err := made[string(worker)].Err; err != nil {
+	if err := result[string(worker)].Err; err != nil {
 		return err
 	}
-	for _, rights := range []*kadm.ACLBuilder{
+	for _, acls := range []*kadm.ACLBuilder{
 		kadm.NewACLs().Topics(topic, "transactions", "numbers", "out").Operations(kadm.OpRead, kadm.OpWrite, kadm.OpDescribe),
 		kadm.NewACLs().Groups("classic", "consumer", "transactions", "once").Operations(kadm.OpRead, kadm.OpDescribe),
 		kadm.NewACLs().TransactionalIDs("roll").Operations(kadm.OpWrite, kadm.OpDescribe),
@@ -140,10 +141,10 @@ func (c *cluster) grant(ctx context.Context) error {
 		kadm.NewACLs().Topics("once", string(worker)).ResourcePatternType(kadm.ACLPatternPrefixed).
 			Operations(kadm.OpRead, kadm.OpWrite, kadm.OpDescribe, kadm.OpCreate, kadm.OpDelete),
 	} {
-		if rights = rights.Allow("User:" + string(worker)); !rights.HasResource() {
-			return fmt.Errorf("rights without a resource")
+		if acls = acls.Allow("User:" + string(worker)); !acls.HasResource() {
+			return fmt.Errorf("ACL without a resource")
 		}
-		results, err := admin.CreateACLs(ctx, rights)
+		results, err := admin.CreateACLs(ctx, acls)
 		if err != nil {
 			return err
 		}

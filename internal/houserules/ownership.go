@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// doors finds state of another part that is assigned to. A part asks the owner, by a method. What
-// all parts share, core/env, is everybody's.
-func (c *checker) doors(f *ast.File) {
+// ownership reports assignments to state that another core package owns. A package must call a method of the owner
+// instead. The shared state in core/env is exempt.
+func (c *checker) ownership(f *ast.File) {
 	if c.pkg != "core" && !slices.Contains(rooms, c.pkg) {
 		return
 	}
@@ -19,26 +19,26 @@ func (c *checker) doors(f *ast.File) {
 		switch n := n.(type) {
 		case *ast.AssignStmt:
 			for _, e := range n.Lhs {
-				c.door(e)
+				c.checkAssignment(e)
 			}
 		case *ast.IncDecStmt:
-			c.door(n.X)
+			c.checkAssignment(n.X)
 		case *ast.RangeStmt:
 			if n.Tok == token.ASSIGN {
-				c.door(n.Key)
-				c.door(n.Value)
+				c.checkAssignment(n.Key)
+				c.checkAssignment(n.Value)
 			}
 		case *ast.CallExpr:
 			if id, ok := n.Fun.(*ast.Ident); ok && (id.Name == "delete" || id.Name == "clear") {
-				c.door(n.Args[0])
+				c.checkAssignment(n.Args[0])
 			}
 		}
 		return true
 	})
 }
 
-// door looks at what is assigned to: a field, an element of it, or a field of it.
-func (c *checker) door(e ast.Expr) {
+// checkAssignment checks the target of an assignment, which may be a field, an element of a field, or a nested field.
+func (c *checker) checkAssignment(e ast.Expr) {
 	for {
 		switch x := e.(type) {
 		case *ast.SelectorExpr:
@@ -51,7 +51,7 @@ func (c *checker) door(e ast.Expr) {
 				c.add(x.Pos(), "doors", fmt.Sprintf("%s must not change %s, which is %s's: that has a method for it", c.name(), v.Name(), owner))
 				return
 			}
-			e = x.X // of a struct that may be another part's
+			e = x.X // The enclosing struct may belong to another package.
 		case *ast.IndexExpr:
 			e = x.X
 		case *ast.ParenExpr:

@@ -9,12 +9,14 @@ import (
 
 const (
 	groupsTool = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"
-	// standing is a group, and the client id of its only member; modern is one by the consumer protocol.
+	// standing names a classic group and the client ID of its only member. modern does the same for a group with the
+	// consumer protocol.
 	standing, modern = "standing", "modern"
 )
 
-// stand begins a group with a member, and waits until the member has its partition: a group that is described has an end then, too. Earlier commands must not see the topic that groups make.
-func (s *side) stand(group string, more ...kgo.Opt) error {
+// startStableGroup starts a group with one member, and waits until the member has its partition, so that its
+// description is stable. Call it late, because earlier commands must not see the offsets topic that it creates.
+func (s *side) startStableGroup(group string, more ...kgo.Opt) error {
 	ctx, cancel := context.WithTimeout(context.Background(), barrierTime)
 	defer cancel()
 	assigned := make(chan struct{}, 1)
@@ -33,12 +35,12 @@ func (s *side) stand(group string, more ...kgo.Opt) error {
 	case <-assigned:
 		return nil
 	case <-ctx.Done():
-		return errors.New("the member of the group " + group + " is not assigned anything")
+		return errors.New("the member of the group " + group + " has no assignment")
 	}
 }
 
-// byConsumerProtocol has a member use the protocol in which the coordinator assigns.
+// byConsumerProtocol makes a member use the consumer protocol (KIP-848).
 func byConsumerProtocol() kgo.Opt {
-	//lint:ignore SA1029 the client looks for this very string
+	//lint:ignore SA1029 franz-go looks up this exact string
 	return kgo.WithContext(context.WithValue(context.Background(), "opt_in_kafka_next_gen_balancer_beta", true))
 }
