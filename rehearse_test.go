@@ -14,7 +14,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-func run(t *testing.T, args ...string) (out, said string, err error) {
+func run(t *testing.T, args ...string) (out, stderrText string, err error) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
 	cmd := root()
@@ -25,7 +25,7 @@ func run(t *testing.T, args ...string) (out, said string, err error) {
 	return stdout.String(), stderr.String(), err
 }
 
-// A running cluster is rehearsed: the worlds have what it says of itself, and it stays as it is.
+// Rehearsing an upgrade simulates a running cluster with its reported configuration, and does not change the cluster.
 func TestRehearse(t *testing.T) {
 	k := odradektest.Start(t, odradektest.Nodes(3), odradektest.Set("replica.fetch.max.bytes", "4096"),
 		odradektest.Topic("orders", 5, "compression.type=lz4", "unclean.leader.election.enable=true"),
@@ -38,19 +38,19 @@ func TestRehearse(t *testing.T) {
 		return out
 	}
 	before, file := levels(), filepath.Join(t.TempDir(), "cluster.json")
-	out, said, err := run(t, "cluster", "features", "upgrade", "--rehearse", "--seeds", "0-1", "--save", file,
+	out, stderrText, err := run(t, "cluster", "features", "upgrade", "--rehearse", "--seeds", "0-1", "--save", file,
 		"-o", "json", "--bootstrap", k.Addr())
-	var told client.Rehearsed
-	if err != nil || json.Unmarshal([]byte(out), &told) != nil {
-		t.Fatalf("%v\n%s%s", err, out, said)
+	var reported client.Rehearsed
+	if err != nil || json.Unmarshal([]byte(out), &reported) != nil {
+		t.Fatalf("%v\n%s%s", err, out, stderrText)
 	}
 	raised := []client.Raised{{Name: "metadata.version", From: 29, To: 33}}
-	if told.Seeds != 2 || told.Raised != 2 || !slices.Equal(told.Levels, raised) ||
-		!slices.Contains(told.LeftOut, "unclean.leader.election.enable") {
-		t.Errorf("%+v", told)
+	if reported.Seeds != 2 || reported.Raised != 2 || !slices.Equal(reported.Levels, raised) ||
+		!slices.Contains(reported.LeftOut, "unclean.leader.election.enable") {
+		t.Errorf("%+v", reported)
 	}
 	if after := levels(); after != before || before == "" {
-		t.Errorf("what can be raised was %q, and is %q", before, after)
+		t.Errorf("the available upgrades changed from %q to %q", before, after)
 	}
 	var own scenario.Rehearsal
 	if text, err := os.ReadFile(file); err != nil || json.Unmarshal(text, &own) != nil {
@@ -81,6 +81,6 @@ func TestRehearse(t *testing.T) {
 		}
 	}
 	if after := levels(); after != before {
-		t.Errorf("what can be raised was %q, and is %q", before, after)
+		t.Errorf("the available upgrades changed from %q to %q", before, after)
 	}
 }

@@ -19,7 +19,7 @@ var strangeRuns = flag.Int("strange", 0, "number of runs with random clients, on
 
 // randomClient sends random, individually valid requests one at a time.
 type randomClient struct {
-	generator *strange.Drawer
+	generator *strange.Generator
 	left      *int
 	busy      kmsg.Request
 	since     Time
