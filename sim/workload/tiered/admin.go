@@ -65,16 +65,16 @@ func (r *run) createTopic(s *script, name string) {
 		topic.Configs = append(topic.Configs,
 			kmsg.CreateTopicsRequestTopicConfig{Name: x.name, Value: new(fmt.Sprint(x.value))})
 	}
-	s.insist(func() bool {
+	s.Insist(func() bool {
 		req := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: 1000}
-		s.call(proto.Any(), req)
+		s.Call(proto.Any(), req)
 		return len(r.check.Logs(name)) > 0
 	})
 }
 
 func (r *run) deleteTopic(s *script, l *tiercheck.Log) {
-	s.insist(func() bool {
-		s.call(proto.Any(), &kmsg.DeleteTopicsRequest{Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: l.ID.Topic}},
+	s.Insist(func() bool {
+		s.Call(proto.Any(), &kmsg.DeleteTopicsRequest{Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: l.ID.Topic}},
 			TimeoutMillis: 1000})
 		_, exists := r.check.Image.TopicByID(l.ID.Topic)
 		return !exists
@@ -83,7 +83,7 @@ func (r *run) deleteTopic(s *script, l *tiercheck.Log) {
 
 func (r *run) setTiering(s *script, l *tiercheck.Log, on bool) {
 	l.Untiered = true
-	s.call(proto.Any(), &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+	s.Call(proto.Any(), &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: l.Topic,
 		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
 			{Name: "remote.storage.enable", Value: new(fmt.Sprint(on))},
@@ -107,7 +107,7 @@ func (r *run) deleteRecords(s *script, l *tiercheck.Log, offset record.Offset) b
 		return false
 	}
 	l.Asked = max(l.Asked, offset)
-	resp, _ := s.call(target, &kmsg.DeleteRecordsRequest{TimeoutMillis: 1000, Topics: []kmsg.DeleteRecordsRequestTopic{{
+	resp, _ := s.Call(target, &kmsg.DeleteRecordsRequest{TimeoutMillis: 1000, Topics: []kmsg.DeleteRecordsRequestTopic{{
 		Topic: l.Topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{
 			{Partition: l.ID.Partition, Offset: int64(offset)}}}}}).(*kmsg.DeleteRecordsResponse)
 	if resp == nil || resp.Topics[0].Partitions[0].ErrorCode != 0 {
@@ -136,7 +136,7 @@ func (r *run) move(s *script, l *tiercheck.Log) {
 	req.TimeoutMillis, req.Topics = 1000, []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: l.Topic,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
 			{Partition: l.ID.Partition, Replicas: brokers[:r.opt.Replicas]}}}}
-	resp, _ := s.call(proto.Any(), req).(*kmsg.AlterPartitionAssignmentsResponse)
+	resp, _ := s.Call(proto.Any(), req).(*kmsg.AlterPartitionAssignmentsResponse)
 	if resp != nil && resp.ErrorCode == 0 && resp.Topics[0].Partitions[0].ErrorCode == 0 {
 		r.w.Moves.Granted(asked)
 	}
@@ -148,7 +148,7 @@ func (s *script) manage(broker int, action tiermsg.Action) *tiermsg.ManageTierRe
 }
 
 func (s *script) manageWith(broker int, action tiermsg.Action, o tiermsg.Options) *tiermsg.ManageTierResponse {
-	resp, _ := s.call(proto.Broker(int32(broker)),
+	resp, _ := s.Call(proto.Broker(int32(broker)),
 		&tiermsg.ManageTierRequest{Action: action, AllTopics: true, Options: o}).(*tiermsg.ManageTierResponse)
 	if resp == nil || resp.ErrorCode != errcode.None {
 		return nil

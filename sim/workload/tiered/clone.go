@@ -20,7 +20,7 @@ const lockstep = 2 * millisecond
 // owner and conflict objects (O8). Then the operator stops it, and claims the store under faults.
 func (r *run) runClone(s *script) {
 	disks := r.snapshot
-	if !s.oneIn(4) { // only a recent copy has the token that is in the store
+	if !s.OneIn(4) { // only a recent copy has the token that is in the store
 		disks = r.snapshotDisks()
 	}
 	c := r.newCluster("cloned", r.w.Opt.Copy(2), r.store.Objects, r.w.Now)
@@ -37,32 +37,32 @@ func (r *run) runClone(s *script) {
 	c.store.OnWrite = func(node record.NodeID, key string, _ []byte) { c.store.OnDelete(node, key) }
 	producing := true
 	r.background("tier-late-producer", func(s *script) {
-		for ; producing; s.pause(second) {
+		for ; producing; s.SleepUpTo(second) {
 			r.produce(s, r.anyLog(s, r.topics()...))
 		}
 	})
 	for done := c.begin(r.misuseClone); c.advance(r.w.Now, done); {
-		s.sleep(lockstep)
+		s.Sleep(lockstep)
 	}
 	r.w.Reach(mark.TierCloneRan)
 	producing = false
 	s.failStore(r.store)
 	s.claim(tiermsg.Options{})
-	s.verify(s.oneIn(2), nil)
+	s.verify(s.OneIn(2), nil)
 	r.store.Faulty = false
-	s.insist(func() bool { return r.busy == 0 && r.store.Settled() })
+	s.Insist(func() bool { return r.busy == 0 && r.store.Settled() })
 }
 
 // misuseClone does what people do on a staging cluster.
 func (r *run) misuseClone(s *script) {
 	s.awaitBrokers()
 	for range 4 {
-		switch s.pause(second); s.rng.IntN(5) {
+		switch s.SleepUpTo(second); s.rng.IntN(5) {
 		case 0:
-			s.call(proto.Any(), &kmsg.DeleteTopicsRequest{TimeoutMillis: 1000,
+			s.Call(proto.Any(), &kmsg.DeleteTopicsRequest{TimeoutMillis: 1000,
 				Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: r.anyLog(s, r.topics()...).ID.Topic}}})
 		case 1:
-			s.call(proto.Any(), &kmsg.IncrementalAlterConfigsRequest{
+			s.Call(proto.Any(), &kmsg.IncrementalAlterConfigsRequest{
 				Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 					ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: events,
 					Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
@@ -76,5 +76,5 @@ func (r *run) misuseClone(s *script) {
 			r.produceTo(s, s.leader(l.Topic, l.ID.Partition), l)
 		}
 	}
-	s.sleep(2 * second) // longer than a new owner waits
+	s.Sleep(2 * second) // longer than a new owner waits
 }

@@ -48,16 +48,16 @@ func (r *run) operate(s *script) {
 		r.background("tier-snapshot", r.takeSnapshot)
 	}
 	r.step = "changing the partitions"
-	for s.pause(second); r.faulty(); s.pause(second) {
-		if l := r.anyLog(s, events, events, r.topics()[len(r.topics())-1]); r.opt.Moves && s.oneIn(2) {
+	for s.SleepUpTo(second); r.faulty(); s.SleepUpTo(second) {
+		if l := r.anyLog(s, events, events, r.topics()[len(r.topics())-1]); r.opt.Moves && s.OneIn(2) {
 			r.move(s, l)
-		} else if r.opt.Deletes && l.Topic == events && s.oneIn(2) {
+		} else if r.opt.Deletes && l.Topic == events && s.OneIn(2) {
 			r.deleteRecords(s, l, s.between(l.Start, l.End))
 		}
 	}
 	r.step = "waiting for the clients"
 	r.resolveConflict(s)
-	s.insist(func() bool { return r.busy == 0 && r.store.Settled() && !r.w.AnyApart() })
+	s.Insist(func() bool { return r.busy == 0 && r.store.Settled() && !r.w.AnyApart() })
 	r.finish(s)
 	r.finished = true
 	r.w.Phases.Check()
@@ -65,10 +65,10 @@ func (r *run) operate(s *script) {
 
 // audit starts audits in a third of the runs, which race with uploads and leader changes.
 func (r *run) audit(s *script) {
-	if !s.oneIn(3) {
+	if !s.OneIn(3) {
 		return
 	}
-	for ; r.faulty(); s.pause(200 * millisecond) {
+	for ; r.faulty(); s.SleepUpTo(200 * millisecond) {
 		s.manage(scenario.Between(s.rng, 1, s.w.Opt.BrokerCount()), tiermsg.Verify)
 	}
 }
@@ -76,20 +76,20 @@ func (r *run) audit(s *script) {
 // disturbStore changes the store's condition, and removes or corrupts objects.
 func (r *run) disturbStore(s *script) {
 	for r.faulty() {
-		s.pause(max(2*r.opt.Spell, second))
+		s.SleepUpTo(max(2*r.opt.Spell, second))
 		if r.opt.LosesObjects && r.faulty() {
 			r.objects.Lose(r.anyLog(s, events), s.rng.IntN)
 		}
-		for i := 0; r.opt.DamagesObjects && r.faulty() && i < 3 && !s.oneIn(3); i++ {
+		for i := 0; r.opt.DamagesObjects && r.faulty() && i < 3 && !s.OneIn(3); i++ {
 			r.objects.Damage(s.rng.IntN)
 		}
-		if r.opt.Cloned && r.faulty() && s.oneIn(2) {
+		if r.opt.Cloned && r.faulty() && s.OneIn(2) {
 			r.clone(s)
 		}
 		if r.opt.Spell > 0 && r.faulty() {
 			r.store.Condition = scenario.Pick(s.rng, objectstore.Down, objectstore.Forbidden, objectstore.Hanging,
 				objectstore.Slow)
-			s.pause(min(r.opt.Spell, second))
+			s.SleepUpTo(min(r.opt.Spell, second))
 			r.store.Condition = objectstore.Healthy
 		}
 	}
@@ -115,7 +115,7 @@ func (r *run) resolveConflict(s *script) {
 		return
 	}
 	// A check that has succeeded allows deletions for a second.
-	s.sleep(2*second + 2*millisecond*cluster.Time(r.opt.TimeoutMs))
+	s.Sleep(2*second + 2*millisecond*cluster.Time(r.opt.TimeoutMs))
 	owner, _, err := object.Fetch[object.Owner](context.Background(),
 		object.NewBucket(r.store.Objects, objectstore.Keys(r.opt)), r.objects.Root().OwnerKey())
 	if _, conflict := r.store.Objects.Bytes(r.objects.Root().ConflictKey()); conflict ||
@@ -126,14 +126,14 @@ func (r *run) resolveConflict(s *script) {
 			r.w.Fail(cluster.Correctness, "O3", "the cluster has deleted "+key+" while another cluster owned the store")
 		}
 		s.everyBroker(tiermsg.Verify, func(*tiermsg.ManageTierResponse) bool { return true })
-		s.sleep(second)
+		s.Sleep(second)
 		r.store.OnDelete = check
 	}
-	s.insist(func() bool {
+	s.Insist(func() bool {
 		if s.manage(1, tiermsg.Claim) == nil {
 			return false
 		}
-		return s.within(5*second, func() bool {
+		return s.Within(5*second, func() bool {
 			_, conflict := r.store.Objects.Bytes(r.objects.Root().ConflictKey())
 			return !conflict && s.everyBroker(tiermsg.Status, func(resp *tiermsg.ManageTierResponse) bool {
 				return !resp.Conflict && !resp.Claiming
@@ -147,12 +147,12 @@ func (r *run) churn(s *script) {
 	for r.faulty() {
 		r.createTopic(s, scratch)
 		l := r.check.Logs(scratch)[0]
-		s.sleep(second)
-		for on := false; s.oneIn(2) && r.faulty(); on = !on {
+		s.Sleep(second)
+		for on := false; s.OneIn(2) && r.faulty(); on = !on {
 			r.setTiering(s, l, on)
-			s.pause(second)
+			s.SleepUpTo(second)
 		}
-		if s.oneIn(4) {
+		if s.OneIn(4) {
 			return
 		}
 		r.deleteTopic(s, l)
@@ -174,8 +174,8 @@ func (r *run) finish(s *script) {
 	}
 	r.step = "reading the tiered topic"
 	for _, l := range r.check.Logs(events) {
-		r.readAll(s, l, s.oneIn(2))
-		if l.Start < l.End && !s.within(catchUpBound, func() bool {
+		r.readAll(s, l, s.OneIn(2))
+		if l.Start < l.End && !s.Within(catchUpBound, func() bool {
 			return r.findTime(s, l) && r.findEpochEnd(s, l, l.Start)
 		}) {
 			r.stuck("O4", "%s-%d: lookups by time or by leader epoch keep failing", l.Topic, l.ID.Partition)
@@ -196,7 +196,7 @@ func (r *run) surviveOutage(s *script) {
 	l := r.anyLog(s, events)
 	for range 4 {
 		var next record.Offset
-		if !s.within(3*second, func() (ok bool) {
+		if !s.Within(3*second, func() (ok bool) {
 			if next, ok = r.produce(s, l); !ok {
 				return false
 			}
@@ -207,7 +207,7 @@ func (r *run) surviveOutage(s *script) {
 		}
 		r.fetch(s, l, l.Start, false)
 	}
-	if r.opt.Deletes && !s.within(3*second, func() bool { return r.deleteRecords(s, l, min(l.Start+1, l.End)) }) {
+	if r.opt.Deletes && !s.Within(3*second, func() bool { return r.deleteRecords(s, l, min(l.Start+1, l.End)) }) {
 		r.stuck("O5", "%s-%d: DeleteRecords does not succeed while the store is down", l.Topic, l.ID.Partition)
 	}
 	r.store.Condition = objectstore.Healthy
@@ -224,17 +224,17 @@ func (r *run) settle(s *script) {
 		})
 	}
 	orphan := ""
-	if !s.within(catchUpBound, func() bool {
+	if !s.Within(catchUpBound, func() bool {
 		if !s.everyBroker(tiermsg.Verify, func(*tiermsg.ManageTierResponse) bool { return true }) {
 			return false
 		}
-		if !s.within(catchUpBound, func() bool { return s.everyBroker(tiermsg.Status, done) }) {
+		if !s.Within(catchUpBound, func() bool { return s.everyBroker(tiermsg.Status, done) }) {
 			r.stuck("O4", "the uploads or the audit of a partition do not finish: %+v", last)
 		}
 		if orphan != "" {
 			r.giveUpKeptPoint(s)
 		}
-		return s.within(second, func() bool {
+		return s.Within(second, func() bool {
 			orphan = r.objects.Orphan(r.opt.Backup)
 			return orphan == ""
 		})

@@ -18,7 +18,7 @@ import (
 func (r *run) message(s *script, l *tiercheck.Log, value string) *proto.Message {
 	m := &proto.Message{Key: fmt.Append(nil, s.rng.IntN(6)), Value: []byte(value),
 		Timestamp: s.wall() - record.UnixMillis(s.rng.IntN(50))}
-	if l.Topic == table && s.oneIn(3) {
+	if l.Topic == table && s.OneIn(3) {
 		m.Value = nil
 	}
 	return m
@@ -42,7 +42,7 @@ func (r *run) produceTo(s *script, target proto.Target, l *tiercheck.Log) (next 
 		build.Append(m.Timestamp, m.Key, m.Value, nil)
 	}
 	b, _ := build.Build(nil)
-	resp, _ := s.call(target, &kmsg.ProduceRequest{Acks: -1, TimeoutMillis: 800, Topics: []kmsg.ProduceRequestTopic{{
+	resp, _ := s.Call(target, &kmsg.ProduceRequest{Acks: -1, TimeoutMillis: 800, Topics: []kmsg.ProduceRequestTopic{{
 		Topic: l.Topic, TopicID: l.ID.Topic, Partitions: []kmsg.ProduceRequestTopicPartition{
 			{Partition: l.ID.Partition, Records: slices.Clone(b.Data)}}}}}).(*kmsg.ProduceResponse)
 	if resp == nil || resp.Topics[0].Partitions[0].ErrorCode != 0 {
@@ -70,12 +70,12 @@ func (r *run) produceAndCommit(s *script) {
 			partition := kmsg.NewOffsetCommitRequestTopicPartition()
 			partition.Partition, partition.Offset, partition.Metadata = l.ID.Partition, int64(next),
 				new(fmt.Sprint(int64(next)))
-			s.call(proto.Coordinator(proto.GroupCoordinator, tiercheck.AckedGroup),
+			s.Call(proto.Coordinator(proto.GroupCoordinator, tiercheck.AckedGroup),
 				&kmsg.OffsetCommitRequest{Group: tiercheck.AckedGroup,
 					Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: l.Topic, TopicID: l.ID.Topic,
 						Partitions: []kmsg.OffsetCommitRequestTopicPartition{partition}}}})
 		}
-		s.pause(r.pace(steps))
+		s.SleepUpTo(r.pace(steps))
 	}
 }
 
@@ -86,32 +86,32 @@ func (r *run) transact(s *script) {
 		TransactionTimeout: int64(3 * second)})
 	for n := 1; n <= r.opt.Batches && (r.faulty() || n == 1); n++ {
 		out.Begin(s.Client(), s.now())
-		start := s.await()
+		start := s.Await()
 		if start.Err != nil {
 			return
 		}
 		txn := r.points.Begin(s.name, n)
 		r.write(s, out, txn)
-		commits := !s.oneIn(3)
+		commits := !s.OneIn(3)
 		if r.opt.Backup {
 			out.SendOffsets(s.Client(), s.now(), start.ID, proto.GroupMember{Group: s.name, Generation: -1},
 				[]proto.GroupOffset{{TopicPartition: proto.TopicPartition{Topic: events}, LeaderEpoch: record.NoEpoch,
 					Metadata: fmt.Sprint(n)}})
-			commits = s.await().Err == nil && commits
+			commits = s.Await().Err == nil && commits
 		}
 		if txn.Commits = commits; commits {
 			out.Commit(s.Client(), s.now(), start.ID)
 		} else {
 			out.Abort(s.Client(), s.now(), start.ID)
 		}
-		ended := s.await()
+		ended := s.Await()
 		if ended.Err != nil && !errors.Is(ended.Err, proto.ErrAborted) {
 			return
 		}
 		if commits && ended.Err == nil {
 			r.points.Committed(txn)
 		}
-		s.pause(r.pace(r.opt.Batches) / 4)
+		s.SleepUpTo(r.pace(r.opt.Batches) / 4)
 	}
 }
 
@@ -123,9 +123,9 @@ func (r *run) write(s *script, out *proto.Producer, txn *tiercheck.Transaction) 
 			l.Topic != table && l.Topic != r.opt.Excluded {
 			txn.Wrote(l, txn.Value(i))
 		}
-		if s.oneIn(2) {
+		if s.OneIn(2) {
 			out.Flush(s.Client(), s.now())
-			s.pause(r.pace(r.opt.Batches) / 2)
+			s.SleepUpTo(r.pace(r.opt.Batches) / 2)
 		}
 	}
 }

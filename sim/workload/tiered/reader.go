@@ -36,11 +36,11 @@ func (r *run) fetch(s *script, l *tiercheck.Log, offset record.Offset, committed
 	req := fetchRequest(l.ID.Topic, l.ID.Partition, offset, committed)
 	p := &req.Topics[0].Partitions[0]
 	p.CurrentLeaderEpoch, p.PartitionMaxBytes = epoch, scenario.Pick[int32](s.rng, 1, 300, 1<<20, 1<<20)
-	if s.oneIn(2) && !r.opt.Lossy() {
+	if s.OneIn(2) && !r.opt.Lossy() {
 		p.LastFetchedEpoch = int32(l.EpochAt(offset - 1))
 	}
 	read, deleted := r.check.BeginRead(l, offset, committed), r.deleted[l.ID]
-	resp, _ := s.call(target, req).(*kmsg.FetchResponse)
+	resp, _ := s.Call(target, req).(*kmsg.FetchResponse)
 	if resp == nil || len(resp.Topics) == 0 {
 		return offset, errcode.NetworkException
 	}
@@ -65,7 +65,7 @@ func (r *run) findTime(s *script, l *tiercheck.Log) bool {
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{
 			{Partition: l.ID.Partition, CurrentLeaderEpoch: epoch, Timestamp: int64(time)}}}}
 	read := r.check.BeginRead(l, 0, false)
-	resp, _ := s.call(target, req).(*kmsg.ListOffsetsResponse)
+	resp, _ := s.Call(target, req).(*kmsg.ListOffsetsResponse)
 	if resp == nil {
 		return false
 	}
@@ -81,7 +81,7 @@ func (r *run) findEpochEnd(s *script, l *tiercheck.Log, offset record.Offset) bo
 		return false
 	}
 	read := r.check.BeginRead(l, offset, false)
-	resp, _ := s.call(target, &kmsg.OffsetForLeaderEpochRequest{ReplicaID: -1,
+	resp, _ := s.Call(target, &kmsg.OffsetForLeaderEpochRequest{ReplicaID: -1,
 		Topics: []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: l.Topic,
 			Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{{Partition: l.ID.Partition,
 				CurrentLeaderEpoch: epoch, LeaderEpoch: int32(l.EpochAt(offset))}}}},
@@ -96,16 +96,16 @@ func (r *run) findEpochEnd(s *script, l *tiercheck.Log, offset record.Offset) bo
 // readAround reads short sequences at random offsets while there are faults.
 func (r *run) readAround(s *script) {
 	for r.faulty() {
-		s.pause(400 * millisecond)
+		s.SleepUpTo(400 * millisecond)
 		l := r.anyLog(s, events, events, scratch)
 		if l == nil || l.End == 0 {
 			continue
 		}
-		if s.oneIn(4) && l.Topic == events {
+		if s.OneIn(4) && l.Topic == events {
 			r.findTime(s, l)
 			continue
 		}
-		offset, committed := s.between(max(l.Start-2, 0), l.End-1), s.oneIn(2)
+		offset, committed := s.between(max(l.Start-2, 0), l.End-1), s.OneIn(2)
 		for i, code := 0, errcode.None; i < 3 && code == errcode.None && offset < l.End; i++ {
 			offset, code = r.fetch(s, l, offset, committed)
 		}
@@ -121,7 +121,7 @@ func (r *run) readAll(s *script, l *tiercheck.Log, committed bool) {
 		case code == errcode.CorruptMessage:
 			next++
 		case code != errcode.None:
-			s.sleep(50 * millisecond)
+			s.Sleep(50 * millisecond)
 		}
 		if next = max(next, l.Start); next > offset {
 			offset, stalled = next, s.w.Now

@@ -12,7 +12,7 @@ import (
 )
 
 func (s *script) awaitBrokers() {
-	s.insist(func() bool {
+	s.Insist(func() bool {
 		return s.everyBroker(tiermsg.Status, func(*tiermsg.ManageTierResponse) bool { return true })
 	})
 }
@@ -21,7 +21,7 @@ func (s *script) awaitBrokers() {
 func (s *script) failStore(store *objectstore.Store) {
 	store.Faulty = true
 	launch(s.w, s.rng, s.name+"-store", func(s *script) {
-		s.sleep(6 * second)
+		s.Sleep(6 * second)
 		store.Faulty = false
 	})
 }
@@ -33,9 +33,9 @@ func (s *script) claim(o tiermsg.Options) {
 		last = resp
 		return !resp.Conflict && !resp.Claiming && resp.Survey.Error == ""
 	}
-	if !s.within(catchUpBound, func() bool {
+	if !s.Within(catchUpBound, func() bool {
 		return s.manageWith(1, tiermsg.Claim, o) != nil &&
-			s.within(3*second, func() bool { return s.everyBroker(tiermsg.Status, owns) })
+			s.Within(3*second, func() bool { return s.everyBroker(tiermsg.Status, owns) })
 	}) {
 		s.w.Fail(cluster.Liveness, "O4", fmt.Sprintf("a claim does not succeed: %+v", last))
 	}
@@ -45,10 +45,10 @@ func (s *script) claim(o tiermsg.Options) {
 func (s *script) verify(readData bool, see func(*tiermsg.ManageTierResponse)) {
 	o := tiermsg.Options{ReadData: readData}
 	for broker := 1; broker <= s.w.Opt.BrokerCount(); broker++ {
-		s.insist(func() bool { return s.manageWith(broker, tiermsg.Verify, o) != nil })
+		s.Insist(func() bool { return s.manageWith(broker, tiermsg.Verify, o) != nil })
 	}
 	var last *tiermsg.ManageTierResponse
-	if !s.within(catchUpBound, func() bool {
+	if !s.Within(catchUpBound, func() bool {
 		return s.everyBroker(tiermsg.Status, func(resp *tiermsg.ManageTierResponse) bool {
 			if last = resp; see != nil {
 				see(resp)
@@ -64,7 +64,7 @@ func (s *script) verify(readData bool, see func(*tiermsg.ManageTierResponse)) {
 // awaitPoint demands a complete point that begins after the call.
 func (r *run) awaitPoint(s *script) {
 	number, last := r.check.Image.Backup().Number, ""
-	if !s.within(catchUpBound, func() bool {
+	if !s.Within(catchUpBound, func() bool {
 		for broker := 1; broker <= s.w.Opt.BrokerCount(); broker++ {
 			if resp := s.manage(broker, tiermsg.Status); resp != nil && resp.BackupBlocked != "" {
 				last = resp.BackupBlocked
@@ -79,7 +79,7 @@ func (r *run) awaitPoint(s *script) {
 // repairBackup verifies the content of a store that has lost objects, and waits for a new point. That point must be
 // restorable unless the cluster reports it as damaged, which it may do only if records have no copy (B3).
 func (r *run) repairBackup(s *script) {
-	if !s.within(catchUpBound, func() bool {
+	if !s.Within(catchUpBound, func() bool {
 		s.verify(true, nil)
 		r.awaitPoint(s)
 		if r.check.Image.Backup().NewestIsDamaged() {
@@ -96,9 +96,9 @@ func (r *run) repairBackup(s *script) {
 // awaitExpiry demands that the points which have been replaced leave the store, whatever the clocks have shown (O4).
 func (r *run) awaitExpiry(s *script) {
 	number := r.check.Image.Backup().Complete.Number
-	if !s.within(catchUpBound, func() bool {
+	if !s.Within(catchUpBound, func() bool {
 		r.giveUpKeptPoint(s)
-		return s.within(second, func() bool { return r.points.Unexpired(number) == "" })
+		return s.Within(second, func() bool { return r.points.Unexpired(number) == "" })
 	}) {
 		r.stuck("O4", "%s does not expire, although point %d has replaced it", r.points.Unexpired(number), number)
 	}

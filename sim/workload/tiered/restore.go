@@ -42,7 +42,7 @@ func (r *run) newRestoration(s *script, x *tiercheck.Point, damaged *damagedBack
 	o := plan.Options{Brokers: s.w.Opt.BrokerCount(), Codec: s.w.Codec, Configs: []config.Entry{
 		{Key: "retention.ms", Value: "-1"}, {Key: "retention.bytes", Value: "-1"}, {Key: "flush.messages", Value: "1"},
 		{Key: "unclean.leader.election.enable", Value: "false"}}}
-	if s.oneIn(4) {
+	if s.OneIn(4) {
 		o.Configs = append(o.Configs, config.Entry{Key: "remote.storage.enable", Value: "false"})
 	}
 	open := r.points.Open
@@ -71,8 +71,8 @@ func (r *run) newRestoration(s *script, x *tiercheck.Point, damaged *damagedBack
 }
 
 func (t *restoration) send(req *tiermsg.RestoreBackupRequest) (resp *tiermsg.RestoreBackupResponse) {
-	t.insist(func() bool {
-		resp, _ = t.call(proto.Any(), req).(*tiermsg.RestoreBackupResponse)
+	t.Insist(func() bool {
+		resp, _ = t.Call(proto.Any(), req).(*tiermsg.RestoreBackupResponse)
 		return resp != nil && resp.ErrorCode == errcode.None
 	})
 	return resp
@@ -106,8 +106,8 @@ func (t *restoration) run(healthy func() bool) bool {
 		}
 		return n == partitions || t.point.Expired
 	}
-	t.insist(func() bool { return healthy() || restored() })
-	if !t.within(restoreBound, restored) {
+	t.Insist(func() bool { return healthy() || restored() })
+	if !t.Within(restoreBound, restored) {
 		t.w.Fail(cluster.Liveness, "B1", fmt.Sprintf("the restore of point %d does not finish: %+v", t.point.Number,
 			last))
 	}
@@ -125,8 +125,8 @@ func (t *restoration) run(healthy func() bool) bool {
 
 func (t *restoration) deleteTopics() {
 	for _, id := range t.ids {
-		t.insist(func() bool {
-			resp, _ := t.call(proto.Any(), &kmsg.DeleteTopicsRequest{TimeoutMillis: 1000,
+		t.Insist(func() bool {
+			resp, _ := t.Call(proto.Any(), &kmsg.DeleteTopicsRequest{TimeoutMillis: 1000,
 				Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: id}}}).(*kmsg.DeleteTopicsResponse)
 			return resp != nil && errcode.Code(resp.Topics[0].ErrorCode) == errcode.UnknownTopicID
 		})
@@ -186,9 +186,9 @@ func (s *script) leader(topic string, index int32) proto.Target {
 func (t *restoration) readRestored(i int, index int32, offset record.Offset,
 	got []tiercheck.Record) ([]tiercheck.Record, record.Offset) {
 	topic := &t.plan.Topics[i]
-	resp, _ := t.call(t.leader(topic.Name, index), fetchRequest(t.ids[i], index, offset, true)).(*kmsg.FetchResponse)
+	resp, _ := t.Call(t.leader(topic.Name, index), fetchRequest(t.ids[i], index, offset, true)).(*kmsg.FetchResponse)
 	if resp == nil || len(resp.Topics) == 0 {
-		t.sleep(50 * millisecond)
+		t.Sleep(50 * millisecond)
 		return got, offset
 	}
 	p, span := &resp.Topics[0].Partitions[0], topic.Restore.Partitions[index]
@@ -200,7 +200,7 @@ func (t *restoration) readRestored(i int, index int32, offset record.Offset,
 			p.HighWatermark, span.LogStart, span.End))
 		fallthrough
 	case code != errcode.None:
-		t.sleep(50 * millisecond)
+		t.Sleep(50 * millisecond)
 	}
 	aborts, hidden := p.AbortedTransactions, map[int64]bool{}
 	for it := record.Batches(p.RecordBatches); it.Next(); {
@@ -219,15 +219,15 @@ func (t *restoration) readRestored(i int, index int32, offset record.Offset,
 
 // restoreHere restores a topic into the same cluster, while the faults go on. The topic may have been deleted.
 func (r *run) restoreHere(s *script) {
-	s.sleep(second)
-	s.pause(r.w.Opt.Safety - min(s.w.Now, r.w.Opt.Safety))
+	s.Sleep(second)
+	s.SleepUpTo(r.w.Opt.Safety - min(s.w.Now, r.w.Opt.Safety))
 	if r.opt.LosesObjects || r.opt.DamagesObjects || len(r.points.Stored) == 0 {
 		return
 	}
 	stored := r.points.Stored
 	x := stored[max(len(stored)-1-s.rng.IntN(3), 0)]
 	t := r.newRestoration(s, x, nil, scenario.Pick(s.rng, events, events, scratch, table, plain))
-	if t != nil && t.run(func() bool { return !r.faulty() && r.clonedAt == 0 }) && s.oneIn(2) {
+	if t != nil && t.run(func() bool { return !r.faulty() && r.clonedAt == 0 }) && s.OneIn(2) {
 		t.deleteTopics()
 	}
 }
@@ -237,7 +237,7 @@ func (r *run) finishBackup(s *script) {
 	if r.awaitPoint(s); r.objects.Removed() {
 		r.repairBackup(s)
 	}
-	if r.opt.ClockJumps || s.oneIn(4) {
+	if r.opt.ClockJumps || s.OneIn(4) {
 		r.awaitExpiry(s)
 	}
 	r.points.VerifyRetained()

@@ -32,8 +32,8 @@ func (r *run) snapshotDisks() (disks []memory.Backup) {
 
 // takeSnapshot copies the disks at a random time during the faults, for a later restore or clone.
 func (r *run) takeSnapshot(s *script) {
-	s.pause(r.w.Opt.Safety - min(s.w.Now, r.w.Opt.Safety))
-	s.insist(func() bool { return !r.check.Image.TierStore().ID.IsZero() })
+	s.SleepUpTo(r.w.Opt.Safety - min(s.w.Now, r.w.Opt.Safety))
+	s.Insist(func() bool { return !r.check.Image.TierStore().ID.IsZero() })
 	r.snapshot = r.snapshotDisks()
 	s.w.Note(s.name, "operator: a snapshot of all disks is taken")
 }
@@ -127,14 +127,14 @@ func (b *rollback) operate(s *script) {
 	s.failStore(b.store)
 	s.awaitBrokers()
 	b.electLeaders(s)
-	if s.oneIn(3) {
+	if s.OneIn(3) {
 		b.produce(s)
 	}
-	s.pause(2 * second)
-	s.claim(tiermsg.Options{KeepLogEnd: s.oneIn(4)})
+	s.SleepUpTo(2 * second)
+	s.claim(tiermsg.Options{KeepLogEnd: s.OneIn(4)})
 	for range 2 {
 		b.electLeaders(s)
-		s.verify(s.oneIn(2), func(resp *tiermsg.ManageTierResponse) {
+		s.verify(s.OneIn(2), func(resp *tiermsg.ManageTierResponse) {
 			for _, p := range resp.Partitions {
 				if p.Adopted.From < p.Adopted.To {
 					r.w.Reach(mark.TierAdopted)
@@ -142,11 +142,11 @@ func (b *rollback) operate(s *script) {
 			}
 		})
 		b.produce(s)
-		s.sleep(millisecond * cluster.Time(1500+r.opt.RetainsPointsMs) / 2) // until the brokers may delete
+		s.Sleep(millisecond * cluster.Time(1500+r.opt.RetainsPointsMs) / 2) // until the brokers may delete
 	}
 	b.store.Faulty = false
 	number := max(b.image.Backup().Number, r.check.Image.Backup().Newest.Number)
-	if r.opt.Backup && !s.within(catchUpBound, func() bool { return b.image.Backup().Complete.Number > number }) {
+	if r.opt.Backup && !s.Within(catchUpBound, func() bool { return b.image.Backup().Complete.Number > number }) {
 		b.Fail(cluster.Liveness, "B1", "no complete point is stored after the claim")
 	}
 	s.verify(false, nil)
@@ -154,7 +154,7 @@ func (b *rollback) operate(s *script) {
 
 // electLeaders does what odradek cluster elect --accept-data-loss does, until every partition has a leader.
 func (b *rollback) electLeaders(s *script) {
-	s.insist(func() bool {
+	s.Insist(func() bool {
 		req := &kmsg.ElectLeadersRequest{ElectionType: 1, TimeoutMillis: 1000}
 		for t := range b.image.Topics() {
 			for i, p := range t.Partitions {
@@ -165,7 +165,7 @@ func (b *rollback) electLeaders(s *script) {
 			}
 		}
 		if len(req.Topics) > 0 {
-			s.call(proto.Any(), req)
+			s.Call(proto.Any(), req)
 		}
 		return len(req.Topics) == 0
 	})

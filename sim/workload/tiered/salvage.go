@@ -45,7 +45,7 @@ func (d *damagedBackup) damage(s *script, suffixes ...string) {
 		}
 		key := scenario.Pick(s.rng, keys...)
 		data, _ := d.Bytes(key)
-		if d.Remove(key); s.oneIn(2) {
+		if d.Remove(key); s.OneIn(2) {
 			data = slices.Clone(data)
 			data[s.rng.IntN(len(data))]++
 			d.Set(key, data)
@@ -96,7 +96,7 @@ func (t *restoration) surveyAll() {
 		d.damage(t.script, ".segment", ".segment", ".manifest", ".page", ".pack", ".part")
 		all()
 	}
-	if t.oneIn(2) {
+	if t.OneIn(2) {
 		d.damage(t.script, ".pack", ".part")
 	}
 }

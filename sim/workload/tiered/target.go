@@ -34,14 +34,14 @@ func (r *run) restoreInto(s *script, objects *memstore.Store) {
 	retained := slices.DeleteFunc(slices.Clone(r.points.Stored), func(x *tiercheck.Point) bool {
 		return x.Expired || x.Partial
 	})
-	if s.oneIn(2) {
+	if s.OneIn(2) {
 		launch(s.w, s.rng, "crasher", func(s *script) {
-			s.pause(300 * millisecond)
+			s.SleepUpTo(300 * millisecond)
 			scenario.Pick(s.rng, s.w.Nodes...).Strike(scenario.ProcessCrash)
 		})
 	}
 	var damaged *damagedBackup
-	if s.oneIn(2) {
+	if s.OneIn(2) {
 		damaged = &damagedBackup{Store: objects, source: r}
 	}
 	var done []*restoration
@@ -53,7 +53,7 @@ func (r *run) restoreInto(s *script, objects *memstore.Store) {
 		}
 	}
 	// Once nothing is borrowed, the new cluster needs its source no more.
-	s.insist(func() bool {
+	s.Insist(func() bool {
 		return s.everyBroker(tiermsg.Status, func(resp *tiermsg.ManageTierResponse) bool {
 			return !slices.ContainsFunc(resp.Partitions, func(p tiermsg.PartitionStatus) bool {
 				return p.BorrowedBytes > 0
@@ -62,7 +62,7 @@ func (r *run) restoreInto(s *script, objects *memstore.Store) {
 			return n.P == nil || n.P.View.Image == nil || n.P.View.Image.Borrows()
 		})
 	})
-	s.sleep(600 * millisecond) // for a purge
+	s.Sleep(600 * millisecond) // for a purge
 	for _, key := range objects.Keys() {
 		if strings.HasPrefix(key, r.objects.Root().Key()) {
 			objects.Remove(key)
@@ -77,12 +77,12 @@ func (r *run) restoreInto(s *script, objects *memstore.Store) {
 func (t *restoration) trimStart() {
 	topic := &t.plan.Topics[0]
 	span := &topic.Restore.Partitions[0]
-	if topic.From != events || t.oneIn(2) {
+	if topic.From != events || t.OneIn(2) {
 		return
 	}
 	start := (span.LogStart + span.End) / 2
-	t.insist(func() bool {
-		resp, _ := t.call(t.leader(topic.Name, 0), &kmsg.DeleteRecordsRequest{TimeoutMillis: 1000,
+	t.Insist(func() bool {
+		resp, _ := t.Call(t.leader(topic.Name, 0), &kmsg.DeleteRecordsRequest{TimeoutMillis: 1000,
 			Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: topic.Name,
 				Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: int64(start)}}}},
 		}).(*kmsg.DeleteRecordsResponse)

@@ -1,0 +1,114 @@
+package workload
+
+import (
+	"iter"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/prng"
+	"odradek/sim/scenario"
+)
+
+// Script is a client process whose logic is sequential code in a coroutine.
+type Script struct {
+	Process
+	w      *Driver
+	resume func() (struct{}, bool)
+	yield  func(struct{}) bool
+
+	sleeps bool
+	until  Time
+	done   *proto.Completion
+}
+
+// scriptStopped unwinds the coroutine when the run has ended.
+type scriptStopped struct{}
+
+// LaunchScript starts a process that runs body and then exits.
+func (w *Driver) LaunchScript(rng *prng.Source, name string, body func(*Script)) *Script {
+	s := &Script{w: w, sleeps: true}
+	cfg := proto.Config{RequestTimeout: int64(scenario.Pick(rng, Second, 2*Second)), ConnectTimeout: int64(Second)}
+	s.Process = w.Launch(name, rng.Split(), cfg, s)
+	resume, cancel := iter.Pull(func(yield func(struct{}) bool) {
+		defer func() {
+			if cause := recover(); cause != nil && cause != (scriptStopped{}) {
+				panic(cause)
+			}
+		}()
+		s.yield = yield
+		body(s)
+		s.Kill()
+	})
+	s.resume = resume
+	w.AtClose(cancel)
+	return s
+}
+
+// Work implements Application.
+func (s *Script) Work() {
+	if s.sleeps && s.w.Now >= s.until || !s.sleeps && s.done != nil {
+		s.resume()
+	}
+}
+
+// Due implements Application.
+func (s *Script) Due() (Time, bool) {
+	if s.sleeps {
+		return s.until, true
+	}
+	return s.w.Now, s.done != nil
+}
+
+// Done implements Application.
+func (s *Script) Done(d *proto.Completion) {
+	kept := *d
+	s.done = &kept
+}
+
+func (s *Script) suspend() {
+	if !s.yield(struct{}{}) {
+		panic(scriptStopped{})
+	}
+}
+
+// Sleep suspends the script.
+func (s *Script) Sleep(d Time) {
+	s.sleeps, s.until = true, s.w.Now+d
+	s.suspend()
+}
+
+// SleepUpTo sleeps for a random time up to a limit.
+func (s *Script) SleepUpTo(limit Time) { s.Sleep(Time(s.Random().N(uint64(limit + 1)))) }
+
+// Await returns the completion of the operation that the script has started.
+func (s *Script) Await() *proto.Completion {
+	for s.sleeps = false; s.done == nil; {
+		s.suspend()
+	}
+	done := s.done
+	s.done = nil
+	return done
+}
+
+// Call sends a request once, and returns its response, or nil.
+func (s *Script) Call(target proto.Target, req kmsg.Request) kmsg.Response {
+	s.Do(proto.Operation{Request: req, Target: target, MaxVersion: -1, OneTry: true, Timeout: int64(2 * Second)})
+	return s.Await().Response
+}
+
+// Within repeats an attempt until it succeeds, and reports whether it did in time.
+func (s *Script) Within(limit Time, attempt func() bool) bool {
+	for deadline := s.w.Now + limit; !attempt(); s.Sleep(100 * Millisecond) {
+		if s.w.Now > deadline {
+			return false
+		}
+	}
+	return true
+}
+
+// Insist repeats an attempt until it succeeds. The run's own limit ends a script that never does.
+func (s *Script) Insist(attempt func() bool) { s.Within(1<<60, attempt) }
+
+// OneIn returns true with a probability of 1/n.
+func (s *Script) OneIn(n int) bool { return s.Random().IntN(n) == 0 }
