@@ -44,7 +44,9 @@ func (s *State) alterMirror(img *image.Image, req *mirror.AlterRequest) ([]image
 		m.Spec = req.Spec
 		return []image.Record{&image.MirrorRecord{Mirror: m}}, nil
 	case mirror.Pause:
-		m.Paused = true
+		if m.Paused = true; old.Paused {
+			return nil, nil
+		}
 		return []image.Record{&image.MirrorRecord{Mirror: m}}, nil
 	case mirror.Resume:
 		return s.resumeMirror(img, m), nil
