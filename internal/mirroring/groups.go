@@ -88,7 +88,7 @@ func (s *Session) listGroups(c *cluster, patterns []string, share bool) (map[str
 // allOffsets returns the offsets of all groups that match patterns. With stable, it fails while a transaction has
 // offsets pending.
 func (s *Session) allOffsets(c *cluster, patterns []string, stable bool) (groupOffsets, error) {
-	groups, err := s.listGroups(c, patterns, false)
+	groups, err := s.listAllGroups(c, patterns)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,11 @@ func (s *Session) allOffsets(c *cluster, patterns []string, stable bool) (groupO
 		calls = append(calls, call{side: c.side, to: groups[group], version: offsetFetchVersion,
 			req: &kmsg.OffsetFetchRequest{Group: group, RequireStable: stable}})
 	}
-	return s.fetchOffsets(calls)
+	all, err := s.fetchOffsets(calls)
+	if err == nil {
+		s.knownGroups[c.side] = sortedKeys(all)
+	}
+	return all, err
 }
 
 // localOffsets returns the local offsets of groups.

@@ -40,6 +40,8 @@ type Session struct {
 	brokers [2][]int32 // of each side, as of its latest metadata
 	doubts  [2]int     // how often the metadata of each side was followed by an error
 	rotated [2]int
+
+	knownGroups [2][]string // that had offsets at the latest complete reading of each side
 }
 
 // wait returns when ready, which may be nil, returns true, and at the latest at a monotonic time.
