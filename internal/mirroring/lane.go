@@ -43,6 +43,7 @@ type lane struct {
 	buffered       int64
 	// quietAt is when the latest successful fetch was sent. A partition that it did not return had no further records.
 	quietAt record.UnixMillis
+	sentAt  record.UnixMillis // of the latest fetch
 }
 
 func (c *Copier) laneOf(broker int32) *lane {
@@ -125,7 +126,7 @@ func (c *Copier) sendFetch(l *lane, size int32) {
 			req.MaxWaitMillis = 0
 		}
 	}
-	l.changed, l.busy = nil, true
+	l.changed, l.busy, l.sentAt = nil, true, sentAt
 	fetching := call{to: proto.Broker(l.broker), req: req, version: version}
 	op := fetching.operation(max(c.cfg.RequestTimeout, 30*second))
 	c.send(Source, op, func(r Result) {
@@ -265,6 +266,9 @@ func (p *part) beginCopying() {
 
 // accept queues fetched batches for their append.
 func (c *Copier) accept(p *part, batches []record.Batch) {
+	if p.tip <= max(p.local.start, p.source.start) { // without records, no earlier tombstone or marker matters
+		p.caughtUp = max(p.caughtUp, p.lane.sentAt)
+	}
 	for i := range batches {
 		b, epoch := &batches[i], record.NoEpoch
 		switch {
