@@ -84,6 +84,17 @@ func (x *search) align(offset, lowest record.Offset, logs [2]span) (record.Offse
 	return offset, nil
 }
 
+// firstBatch returns the base offset of the source's first batch, or its log end if it has none.
+func (x *search) firstBatch(log span) (base record.Offset, err error) {
+	base = log.end
+	_, source := x.readers(span{log.start, min(log.start+1, log.end)}, 1)
+	err = source.each(func(b *record.Batch) bool {
+		base = b.BaseOffset
+		return false
+	})
+	return base, err
+}
+
 // scan reads both logs in full, and returns the offset after the last equal record before the first difference. A later
 // record that only one side has may have diverged, so it does not count as agreed.
 func (x *search) scan(within span) (record.Offset, error) {

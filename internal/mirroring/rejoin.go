@@ -149,13 +149,15 @@ func (s *Session) planTopic(v *view, t *mirror.TopicDescription, plan *RejoinTop
 // planPartition counts a local record as agreed only if it, or a later record, is equal on the source.
 func (s *Session) planPartition(at partition, t *mirror.TopicDescription, p *RejoinPartition) error {
 	local := span{p.local.Start, p.End}
-	if local.end <= p.source.start {
-		if p.expired = true; t.State == mirror.Stopped && !t.Held && local.end > 0 {
+	x := search{s: s, p: at, sparse: t.Compacted}
+	if p.expired = local.end <= p.source.start; p.expired {
+		// DeleteRecords can leave the source's log start inside a batch, which cannot be appended in part.
+		first, err := x.firstBatch(p.source)
+		if first < local.end || t.State == mirror.Stopped && !t.Held && local.end > 0 {
 			p.recreate = fmt.Sprintf("the source has deleted all offsets that %v has", at)
 		}
-		return nil
+		return err
 	}
-	x := search{s: s, p: at, sparse: t.Compacted}
 	both := span{max(local.start, p.source.start), min(local.end, p.source.end)}
 	agreed, err := x.bisect(both)
 	if err == nil && x.sparse {
