@@ -60,6 +60,7 @@ type run struct {
 	restartedAt   Time
 	workloads     []workload.Workload
 	drill         *drill.Drill // nil until the drill begins
+	peer          *run         // nil unless the run has a mirror
 }
 
 // workloads lists the constructors of all workloads. The order determines the sequence numbers of events,
@@ -80,6 +81,10 @@ func newRun(cfg cluster.Config) *run {
 // Run runs one seed to its end.
 func Run(cfg cluster.Config) (result Result) {
 	w := newRun(cfg)
+	if w.Opt.Mirror.Enabled {
+		w.addPeer()
+		defer w.peer.Close()
+	}
 	defer func() {
 		w.drill.Close()
 		w.Close()
@@ -91,28 +96,36 @@ func Run(cfg cluster.Config) (result Result) {
 			}
 		}
 	}()
-	w.begin()
-	for w.Failure == nil && w.Phase != cluster.PhaseDone {
-		e, ok := w.Heap.Pop()
+	if w.begin(); w.peer != nil {
+		w.peer.begin()
+	}
+	for w.running() {
+		next := w.earliest()
+		e, ok := next.Heap.Pop()
 		if !ok {
 			w.Fail(cluster.Liveness, "progress",
 				"the simulation is stuck: no events are pending, but the run has not finished")
 			break
 		}
-		w.Now = e.At
-		if w.Events++; w.Events > maxEvents {
+		if w.Now = e.At; w.peer != nil {
+			w.peer.Now = e.At
+		}
+		if next.Events++; next.Events > maxEvents {
 			w.Fail(cluster.Liveness, "progress", fmt.Sprintf("the run did not finish within %d events", maxEvents))
 			break
 		}
-		if r := cfg.Record; r != nil {
+		if r := cfg.Record; r != nil && next == w {
 			r.Times = append(r.Times, w.Now)
 		}
-		w.handle(&e)
+		next.handle(&e)
 	}
 	return w.result()
 }
 
 func (w *run) result() Result {
+	if w.peer != nil {
+		w.closePeer()
+	}
 	r := Result{Seed: w.Opt.Seed, Digest: w.Trace.Digest(), Events: w.Events, Faults: w.Counts, Virtual: w.Now,
 		Marks: w.Marks, Decisions: w.Decisions, Silenced: w.Silenced}
 	r.Acked, r.Read = w.Records.Count()

@@ -80,6 +80,14 @@ func (h *heap) Push(e Event) {
 	h.entries[i] = e
 }
 
+// NextAt returns the time of the earliest event. An empty heap is due at once, so that its run fails.
+func (h *heap) NextAt() Time {
+	if len(h.entries) == 0 {
+		return 0
+	}
+	return h.entries[0].At
+}
+
 func (h *heap) Pop() (Event, bool) {
 	n := len(h.entries)
 	if n == 0 {

@@ -207,6 +207,17 @@ const (
 	PointDamaged
 	PointRepaired
 	PointGivenUp
+	MirrorPoint
+	MirrorGapFilled
+	MirrorOvertaken
+	MirrorStopped
+	MirrorLeaderLacked
+	MirrorLocalMarker
+	MirrorPromoted
+	MirrorFailedOver
+	MirrorSaved
+	MirrorTruncated
+	MirrorRecreated
 	Kinds
 )
 
@@ -429,4 +440,16 @@ var Names = [Kinds]string{
 	PointDamaged:         "the cluster reported its newest restore point as damaged",
 	PointRepaired:        "a restore point was restorable after objects had been damaged",
 	PointGivenUp:         "the operator gave up an expired point that a lost object had kept",
+
+	MirrorPoint:        "a mirror stored a recovery point",
+	MirrorGapFilled:    "a mirror filled offsets that its source had removed",
+	MirrorOvertaken:    "the source's log start overtook a mirror that had producers",
+	MirrorStopped:      "a mirrored topic stopped because its source had changed its history",
+	MirrorLeaderLacked: "an unclean election lost records in a run with a mirror",
+	MirrorLocalMarker:  "a local coordinator ended a transaction in a read-only topic",
+	MirrorPromoted:     "a mirror was promoted",
+	MirrorFailedOver:   "a mirror failed over while its source had producers",
+	MirrorSaved:        "a rejoin saved diverged records",
+	MirrorTruncated:    "a rejoin truncated a partition",
+	MirrorRecreated:    "a rejoin deleted a topic and copied it again",
 }

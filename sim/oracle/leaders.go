@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/evidence"
 	"odradek/core/image"
+	"odradek/core/mirror"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"
@@ -92,6 +93,7 @@ func (r *Replicas) checkISR(img *image.Image, t *image.Topic, i int) {
 //   - A topic without fsync starts to sync its transaction markers.
 //   - A replica is removed, or a follower that consumers may read from leaves the ISR.
 //   - The log adopts records from the object store, which its replicas must not write again in the same epoch.
+//   - A mirror promotes, holds or truncates the topic.
 func (r *Replicas) checkEpochs(was, img *image.Image) {
 	for t := range img.Topics() {
 		old, ok := was.TopicByID(t.ID)
@@ -115,6 +117,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 					t.Name, i, p.Leader, p.LeaderEpoch)
 			// A review of the tier pointer has fenced the epoch.
 			case img.TierPointer(t.ID, int32(i)).Fence > old.Partitions[i].LeaderEpoch:
+			case fencesCopiers(was.Mirrored(t.ID), img.Mirrored(t.ID)):
 			case r.adoptsRecords(was, img, t.ID, int32(i), p.Leader):
 			case epochs == 1 && from == to && !marks && !toggled && before.Incarnation == after.Incarnation &&
 				len(without(old.Partitions[i].Replicas, p.Replicas)) == 0 &&
@@ -127,6 +130,11 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 			}
 		}
 	}
+}
+
+// fencesCopiers reports whether a mirrored topic has changed its state in any other way than by ending a promotion.
+func fencesCopiers(was, is *mirror.Topic) bool {
+	return is != nil && (was == nil || was.Generation != is.Generation && was.State != mirror.Promoting)
 }
 
 // adoptsRecords reports whether a new tier pointer ends beyond the log of the partition's leader.

@@ -1,12 +1,14 @@
 package oracle
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"odradek/core/contract"
 	"odradek/core/image"
+	"odradek/core/mirror"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/clock"
@@ -138,7 +140,10 @@ func (l *Logs) Observe(s *Step, newest *image.Image) {
 			if op.Copied {
 				o.forgetDeletedProducer(&op.Batch)
 			}
-			l.checkAppended(o, &op.Batch, op.Copied, op.Copied && isCompacted(newest, op.Stream))
+			img := cmp.Or(s.Effects.Publish, s.Image)
+			copied := op.Copied || img != nil && img.Mirrored(op.Stream.Topic) != nil
+			o.forgetBeforeRejoin(img, op)
+			l.checkAppended(o, &op.Batch, op.Copied, copied && isCompacted(cmp.Or(newest, img), op.Stream))
 		case contract.DiskRoll:
 			l.reach(mark.Rolled)
 		case contract.DiskTruncate:
@@ -221,6 +226,7 @@ func (l *Logs) checkEnds(s *Step, id stream.ID, o *log) {
 	emptied := !l.singleNode && o.part != nil && max(o.part.Start, o.part.AnewFrom) > 0 && !now.Leading &&
 		now.HighWatermark == now.LogStart
 	monotonic := l.singleNode || o.isDurable() && !l.damaged(o) && !emptied
+	monotonic = monotonic && !isRejoining(cmp.Or(s.Effects.Publish, s.Image), id, now.HighWatermark, o.hw)
 	switch {
 	case now.LogStart > now.HighWatermark || now.HighWatermark > now.LogEnd || now.Durable > now.LogEnd ||
 		now.Written > now.LogEnd:
@@ -273,6 +279,12 @@ func isCompacted(newest *image.Image, id stream.ID) bool {
 	}
 	t, ok := newest.TopicByID(id.Topic)
 	return ok && Compacts(newest, t.Name)
+}
+
+// isRejoining reports whether the truncation of a mirror's rejoin explains a lower high watermark.
+func isRejoining(img *image.Image, id stream.ID, now, before record.Offset) bool {
+	return now < before && img != nil && slices.ContainsFunc(img.Mirrored(id.Topic).Partition(id.Partition).Cuts,
+		func(c mirror.Cut) bool { return now <= c.Offset && c.Offset < before })
 }
 
 // Compacts reports whether a topic is compacted.

@@ -76,6 +76,9 @@ func (l *Logs) producersOf(o *log, now *LogState) (list []Producer, end record.O
 			if end = b.NextOffset(); !b.Idempotent() || end <= now.LogStart {
 				continue
 			}
+			if isResetMarker(b) {
+				list = nil
+			}
 			i := slices.IndexFunc(list, func(p Producer) bool { return p.ID == b.ProducerID })
 			if i < 0 {
 				i, list = len(list), append(list, Producer{ID: b.ProducerID, Last: record.NoOffset})

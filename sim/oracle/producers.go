@@ -1,9 +1,12 @@
 package oracle
 
 import (
+	"math"
+
 	"odradek/core/api"
 	"odradek/core/contract"
 	"odradek/core/errcode"
+	"odradek/core/image"
 	"odradek/core/record"
 	"odradek/core/stream"
 	"odradek/sim/mark"
@@ -15,9 +18,16 @@ type lastBatch struct {
 	offset record.Offset
 }
 
+// isResetMarker reports whether a batch makes its log forget all producers. A mirror appends one at its promotion.
+func isResetMarker(b *record.Batch) bool { return b.Control() && b.ProducerID == math.MaxInt64 }
+
 // checkAppended verifies a producer's batches in a log: sequence numbers are consecutive (oracle P2), none repeats
-// (P1), and the epoch never decreases (P3). mayHaveGaps is true for a batch that is copied from a compacted log.
+// (P1), and the epoch never decreases (P3). mayHaveGaps is true for a batch that is copied from a compacted log, or
+// from the log of another cluster.
 func (l *Logs) checkAppended(o *log, b *record.Batch, copied, mayHaveGaps bool) {
+	if isResetMarker(b) {
+		o.producers, o.lastBatches, o.appended = nil, nil, nil
+	}
 	if o.appended == nil {
 		o.appended = map[record.ProducerID]record.UnixMillis{}
 	}
@@ -70,6 +80,19 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, copied, mayHaveGaps bool) 
 		o.lastBatches = map[record.ProducerID]lastBatch{}
 	}
 	o.lastBatches[b.ProducerID] = lastBatch{b.ProducerEpoch, b.LastOffset()}
+}
+
+// forgetBeforeRejoin forgets a producer at its first batch after a mirror's rejoin. If the source has deleted the
+// offsets of the local log, it may have had another producer of that ID there.
+func (o *log) forgetBeforeRejoin(img *image.Image, op *contract.DiskOp) {
+	if img == nil {
+		return
+	}
+	for _, cut := range img.Mirrored(op.Stream.Topic).Partition(op.Stream.Partition).Cuts {
+		if o.producers[op.Batch.ProducerID].last < cut.Offset && cut.Offset <= op.Batch.BaseOffset {
+			delete(o.producers, op.Batch.ProducerID)
+		}
+	}
 }
 
 // mayHaveExpired reports whether this node may have dropped the state of a producer. If the running process has

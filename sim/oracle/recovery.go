@@ -121,6 +121,9 @@ func (l *Logs) reread(r *Recovery, o *log) {
 					"offset to epoch %d",
 					o.name, b.BaseOffset, b.LeaderEpoch, epoch)
 			}
+			if isResetMarker(&b) {
+				clear(last)
+			}
 			if b.Idempotent() && !b.Control() {
 				b.Data = nil
 				last[b.ProducerID] = b

@@ -133,6 +133,9 @@ func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
 	if !s.Durable(op.Stream) {
 		l.durable = b.NextOffset()
 	}
+	if isResetMarker(b) {
+		clear(l.producers)
+	}
 	if !b.Idempotent() || b.Control() || b.BaseSequence < 0 {
 		return
 	}

@@ -115,6 +115,7 @@ type Options struct {
 	Shares      ShareOptions
 	Streams     StreamsOptions
 	Tier        TierOptions
+	Mirror      MirrorOptions
 	Hardships   Hardships
 	Upgrade     UpgradeOptions
 	Operated    bool   // the run has the faults of operators and hostile environments
@@ -524,7 +525,7 @@ func (o *Options) Lines() []string {
 	out = append(out, o.Registry.lines()...)
 	out = append(out, o.Shares.lines()...)
 	out = append(out, o.Streams.lines()...)
-	out = append(out, o.Tier.lines()...)
+	out = append(append(out, o.Tier.lines()...), o.mirrorLines()...)
 	out = append(out, o.upgradeLines()...)
 	out = append(out, o.Hardships.lines()...)
 	for _, t := range o.Topics {

@@ -15,7 +15,7 @@ func TestAllCoversEveryProfileWithEveryRemainder(t *testing.T) {
 	}
 	for _, name := range ProfileNames() {
 		want := period
-		if name == Upgrade || name == Rehearse || name == Registry || name == Share || name == Tier {
+		if name == Upgrade || name == Rehearse || name == Registry || name == Share || name == Tier || name == Mirror {
 			want = 0
 		}
 		if got := len(seen[name]); got != want {

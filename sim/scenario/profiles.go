@@ -88,6 +88,9 @@ func profileTable() []profileSpec {
 		{name: Tier, summary: "test tiered storage, backup and restore",
 			generate: generateTier, clients: 1, faultPhase: shortest, batches: fewBatches,
 			fetchWaitMs: longWait, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
+		{name: Mirror, summary: "test mirroring, failover and failback between two clusters",
+			generate: generateMirror, clients: 1, faultPhase: shortest, batches: fewBatches,
+			fetchWaitMs: []int32{2000}, fetchMinBytes: []int32{1}, replicated: true, notInAll: true},
 		{name: Upgrade, summary: "test a rolling upgrade and rollback (run with scripts/releases)",
 			derive: generateUpgrade, replicated: true, needsRelease: true},
 		{name: Rehearse, summary: "test a rolling restart and feature upgrade on a model of your cluster",
@@ -124,7 +127,7 @@ func DescribeProfiles() (text string) {
 		text += fmt.Sprintf(format+"\n", row.name, row.summary)
 	}
 	return text + fmt.Sprintf(format, All,
-		"choose a random profile per seed, except registry, share, tier, upgrade and rehearsal")
+		"choose a random profile per seed, except registry, share, tier, mirror, upgrade and rehearsal")
 }
 
 // spec returns the row of the profile. Options that a test builds by hand have no profile, and get an

@@ -68,15 +68,9 @@ func (t *TierOptions) Lossy() bool { return t.Relaxed || t.Unclean }
 
 func generateTier(seed uint64, p Profile) Options {
 	rng := Source(seed, ForTier)
-	o := tierCluster(&rng, seed, p, Pick(&rng, 1, 2, 2, 3, 3))
+	o := smallCluster(&rng, seed, p, Pick(&rng, 1, 2, 2, 3, 3))
 	brokers := o.BrokerCount()
-	t := drawTopic(&rng, 0)
-	t.Partitions, t.Inherits, t.Replicas, t.FlushMessages, t.FlushMs = 1, false, brokers, 1, 0
-	c := drawClient(&rng, 0, p)
-	c.Churn, c.Batches, c.Acks = 0, 2, -1
-	o.Topics, o.Clients = []TopicOptions{t}, []ClientOptions{c}
-	o.Safety = o.Settles + p.safety(&rng)
-	drawMachines(&o)
+	o.addTokenClient(&rng, p)
 	o.Tier = generateTierOptions(&rng, brokers)
 	o.generateTierSettings(&rng)
 	period := (o.Safety - o.Settles) * p.rare()
@@ -97,6 +91,17 @@ func generateTier(seed uint64, p Profile) Options {
 	generateTierVariant(&o, period)
 	generateTierEvents(&o)
 	return o
+}
+
+// addTokenClient gives a cluster the one topic and client that the general checks need, and sets the time of faults.
+func (o *Options) addTokenClient(rng *prng.Source, p Profile) {
+	t := drawTopic(rng, 0)
+	t.Partitions, t.Inherits, t.Replicas, t.FlushMessages, t.FlushMs = 1, false, o.BrokerCount(), 1, 0
+	c := drawClient(rng, 0, p)
+	c.Churn, c.Batches, c.Acks = 0, 2, -1
+	o.Topics, o.Clients = []TopicOptions{t}, []ClientOptions{c}
+	o.Safety = o.Settles + p.safety(rng)
+	drawMachines(o)
 }
 
 // forTierEvents is the stream of generateTierEvents.
@@ -140,8 +145,8 @@ func generateTierVariant(o *Options, period Time) {
 	}
 }
 
-// tierCluster returns the options of a cluster without topics, clients or faults.
-func tierCluster(rng *prng.Source, seed uint64, p Profile, brokers int) Options {
+// smallCluster returns the options of a cluster without topics, clients or faults.
+func smallCluster(rng *prng.Source, seed uint64, p Profile, brokers int) Options {
 	o := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: Pick(rng, 16, 1), Seal: drawSeal(seed), Fill: drawFill(seed),
 		Journal: drawJournal(seed), Eligible: true, Index: Indexing{Bytes: 1000, Interval: Pick[int32](rng, 300, 1)}}
 	voters := Pick(rng, 0, 0, 1, brokers)
@@ -185,7 +190,7 @@ func generateTierOptions(rng *prng.Source, brokers int) TierOptions {
 }
 
 func (o *Options) generateTierSettings(rng *prng.Source) {
-	t, replicas := &o.Tier, fmt.Sprint(o.BrokerCount())
+	t := &o.Tier
 	o.set("tier.url", TierURL)
 	o.set("remote.log.storage.system.enable", "true")
 	o.set("tier.segment.bytes", Pick(rng, "700", "2000"))
@@ -207,15 +212,7 @@ func (o *Options) generateTierSettings(rng *prng.Source) {
 		o.set("backup.interval.ms", Pick(rng, "200", "400", "800"))
 		o.set("backup.retention.ms", fmt.Sprint(t.RetainsPointsMs))
 	}
-	o.set("offsets.topic.replication.factor", replicas)
-	o.set("transaction.state.log.replication.factor", replicas)
-	o.set("offsets.topic.num.partitions", Pick(rng, "1", "2"))
-	o.set("transaction.state.log.num.partitions", Pick(rng, "1", "2"))
-	o.set("transaction.state.log.min.isr", "1")
-	o.set("log.cleaner.backoff.ms", Pick(rng, "100", "300"))
-	o.set("log.cleaner.dedupe.buffer.size", "65536")
-	o.set("log.retention.check.interval.ms", "500")
-	o.Deletes = true // keeps generateExtras from setting a second retention interval
+	o.generateSmallInternalTopics(rng)
 	if o.Limits = Pick[limit.Scale](rng, 0, 0, 7, 9, 14); o.Limits > 0 {
 		o.set(config.LimitScale, fmt.Sprint(o.Limits))
 	}
@@ -226,7 +223,7 @@ func (o *Options) generateTierSettings(rng *prng.Source) {
 func (o *Options) RestoreTarget() Options {
 	seed := o.Seed ^ 0x5eed<<40
 	rng := Source(seed, ForTier)
-	target := tierCluster(&rng, seed, o.Profile, Pick(&rng, 1, 1, 2, 3))
+	target := smallCluster(&rng, seed, o.Profile, Pick(&rng, 1, 1, 2, 3))
 	target.Calm()
 	target.Downtime, target.Settles, target.Tier = 50*Millisecond, 0, o.Tier
 	target.Tier.Backup, target.Tier.Spell = false, 0

@@ -37,8 +37,11 @@ func (p Process) Client() *proto.Client { return p.p.m }
 // Pause freezes the process. Its connections stay open.
 func (p Process) Pause(d Time) { p.p.pause(d) }
 
-// Do starts an operation.
-func (p Process) Do(o proto.Operation) { p.p.m.Do(p.p.now(), o) }
+// Do starts an operation, and returns the ID of its completion.
+func (p Process) Do(o proto.Operation) uint64 { return p.p.m.Do(p.p.now(), o) }
+
+// Wake makes the process work soon. Call it after another process has given it something to do.
+func (p Process) Wake() { p.p.poke() }
 
 // LoseReplies breaks each open connection just before its next response.
 func (p Process) LoseReplies() {

@@ -169,7 +169,8 @@ func (m *model) checkHorizon(b, kept *record.Batch) {
 	}
 }
 
-// checkMarker: a marker stays while its transaction has records, and from then on until its delete horizon.
+// checkMarker: a marker stays while its transaction has records, and from then on until its delete horizon. A mirror's
+// reset marker always stays, because recovery would otherwise mix the producers of two clusters.
 func (m *model) checkMarker(i int, kept *record.Batch) {
 	b := &m.sources[i]
 	if b.Count == 0 {
@@ -186,6 +187,10 @@ func (m *model) checkMarker(i int, kept *record.Batch) {
 		}
 	}
 	switch stays := kept != nil && kept.Count > 0; {
+	case b.ProducerID == math.MaxInt64:
+		if !stays {
+			m.violates("the reset marker at offset %d is gone", b.BaseOffset)
+		}
 	case !stays && (records || !m.expired(b)):
 		m.violates("the marker at offset %d is gone before its transaction's records or its delete horizon",
 			b.BaseOffset)

@@ -3,6 +3,7 @@ package imagesum
 
 import (
 	"encoding/binary"
+	"fmt"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -67,6 +68,7 @@ func (h *Hasher) Sum(img *image.Image) uint64 {
 		b.string(string(user.StoredKey))
 	}
 	b.tier(img)
+	b.mirrors(img)
 	h.text = b
 	return xxhash.Sum64(b)
 }
@@ -168,6 +170,18 @@ func (b *imageText) tier(img *image.Image) {
 				p.Bytes} {
 				b.number(n)
 			}
+		}
+	}
+}
+
+// mirrors adds the mirrors, and the mirror state of each topic that has one.
+func (b *imageText) mirrors(img *image.Image) {
+	for m := range img.Mirrors() {
+		*b = fmt.Append(*b, *m)
+	}
+	for t := range img.Topics() {
+		if state := img.Mirrored(t.ID); state != nil {
+			*b = fmt.Append(*b, t.Name, *state)
 		}
 	}
 }

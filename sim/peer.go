@@ -1,0 +1,61 @@
+package sim
+
+import (
+	"fmt"
+
+	"odradek/sim/cluster"
+	"odradek/sim/workload/mirrored"
+)
+
+// A run with a mirror has a second cluster, its peer. The peer is a complete run with its own event queue, faults,
+// phases and oracles. Both share one clock.
+
+// peerName precedes the peer's lines in the trace.
+const peerName = "west"
+
+// addPeer creates the second cluster, and the workload that connects the two.
+func (w *run) addPeer() {
+	cfg := cluster.Config{Options: w.Opt.SecondCluster(), Codec: w.Codec, BlackBox: w.Cfg.BlackBox,
+		JudgesOnly: w.Cfg.JudgesOnly, Silenced: w.Cfg.Silenced, Shadow: w.Cfg.Shadow}
+	if trace := w.Cfg.Trace; trace != nil {
+		cfg.Trace = func(line []byte) { trace(append([]byte(peerName+" "), line...)) }
+	}
+	w.peer = newRun(cfg)
+	first, second := mirrored.New(w.Driver, w.peer.Driver)
+	w.workloads, w.peer.workloads = append(w.workloads, first), append(w.peer.workloads, second)
+}
+
+// running reports whether any cluster has work left, and none has failed.
+func (w *run) running() bool {
+	if w.peer == nil {
+		return w.Failure == nil && w.Phase != cluster.PhaseDone
+	}
+	if f := w.peer.Failure; f != nil {
+		w.Fail(f.Outcome, f.Oracle, "in the cluster "+peerName+": "+f.Found)
+	}
+	return w.Failure == nil && (w.Phase != cluster.PhaseDone || w.peer.Phase != cluster.PhaseDone)
+}
+
+// earliest returns the cluster whose event is next.
+func (w *run) earliest() *run {
+	if w.peer == nil || w.peer.Phase == cluster.PhaseDone {
+		return w
+	}
+	if w.Phase == cluster.PhaseDone || w.peer.Heap.NextAt() < w.Heap.NextAt() {
+		return w.peer
+	}
+	return w
+}
+
+// closePeer adds the peer's events and statistics to those of the run.
+func (w *run) closePeer() {
+	p := w.peer
+	w.Note("world", fmt.Sprintf("the cluster %s has ended with the digest %v", peerName, p.Trace.Digest()))
+	w.Events, w.Silenced = w.Events+p.Events, w.Silenced || p.Silenced
+	for k, n := range p.Counts {
+		w.Counts[k] += n
+	}
+	for m, reached := range p.Marks {
+		w.Marks[m] = w.Marks[m] || reached
+	}
+}

@@ -1,0 +1,195 @@
+package mirrored
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/clientlib/proto"
+	"odradek/core/mirror"
+	"odradek/core/record"
+	"odradek/internal/mirroring"
+	"odradek/sim/mark"
+	"odradek/sim/oracle/mirrorcheck"
+	"odradek/sim/workload"
+)
+
+// operate follows the manual's procedures. While there are faults, the clusters swap their roles several times. After
+// the faults, the mirror must become equal to its source, and a last promotion must lose nothing.
+func (r *run) operate(s *workload.Script) {
+	primary := r.sides[0]
+	r.step = "creating the topics"
+	for _, name := range r.topics {
+		primary.createTopic(s, name)
+	}
+	primary.startApps()
+	s.SleepUpTo(second)
+	primary.other.createMirror(s)
+	for n := 0; n < r.opt.Switches && (n == 0 || r.faulty()); n++ {
+		s.SleepUpTo(1500 * millisecond)
+		primary = primary.other
+		if s.OneIn(3) {
+			primary.promote(s)
+		} else {
+			primary.failover(s)
+		}
+		primary.change(s, mirror.Delete)
+		primary.startApps()
+		s.SleepUpTo(700 * millisecond)
+		primary.other.failBack(s)
+	}
+	standby := primary.other
+	if s.OneIn(4) {
+		standby.change(s, mirror.Pause)
+		s.SleepUpTo(second)
+		standby.change(s, mirror.Resume)
+	}
+	r.step = "waiting for the end of the faults"
+	s.Insist(func() bool { return !r.faulty() })
+	primary.stopApps(s)
+	standby.catchUp(s)
+	standby.promote(s)
+	standby.startApps()
+	standby.stopApps(s)
+	standby.do(s, standby.readOwnLogs)
+	r.finished = true
+}
+
+// createMirror sends the request of odradek mirror create. The command's test of the source needs the production host.
+func (x *side) createMirror(s *workload.Script) {
+	spec := mirror.Spec{Topics: x.topics, Groups: []string{group}, Throttle: x.opt.Throttle, Replicas: x.replicas()}
+	for _, kv := range x.localSettings() {
+		spec.Configs = append(spec.Configs, mirror.Config{Name: kv[0], Value: kv[1]})
+	}
+	x.step = "creating the mirror"
+	x.do(s, func(s *workload.Script) {
+		s.Insist(func() bool {
+			if p := x.other.w.Nodes[0].P; p != nil && p.Booted {
+				s.Call(proto.Any(), &mirror.AlterRequest{Action: mirror.Create, Name: mirrorcheck.Name, Spec: spec,
+					Source: p.View.ClusterID})
+			}
+			return x.model.Image.Mirror(mirrorcheck.Name) != nil
+		})
+	})
+}
+
+func (x *side) change(s *workload.Script, action mirror.Action) {
+	s.Insist(func() bool {
+		return x.command(s, action.String(), func(session *mirroring.Session) error {
+			return mirroring.Change(session, mirrorcheck.Name, action, false)
+		}) == nil || x.model.Image.Mirror(mirrorcheck.Name) == nil
+	})
+}
+
+// count returns how many topics are in any of the states.
+func (x *side) count(states ...mirror.State) (n int) {
+	for _, name := range x.topics {
+		if t, ok := x.model.Image.Topic(name); ok && x.model.Image.Mirrored(t.ID) != nil &&
+			slices.Contains(states, x.model.Image.Mirrored(t.ID).State) {
+			n++
+		}
+	}
+	return n
+}
+
+// failover makes the topics writable while the applications of the other cluster continue.
+func (x *side) failover(s *workload.Script) {
+	x.step = "waiting for the mirror's topics"
+	await(s, func() bool { return x.count(mirror.Copying, mirror.Stopped) == len(x.topics) })
+	s.Insist(func() bool {
+		return x.command(s, "failover", func(session *mirroring.Session) error {
+			_, err := mirroring.Failover(session, mirrorcheck.Name, nil)
+			return err
+		}) == nil
+	})
+	x.w.Reach(mark.MirrorFailedOver)
+}
+
+// failBack makes the former primary a mirror. In half of the cases, its applications are still running.
+func (x *side) failBack(s *workload.Script) {
+	if s.OneIn(2) || x.opt.Recreates {
+		x.stopApps(s)
+	}
+	x.createMirror(s)
+	s.Insist(func() bool { return x.rejoin(s) && x.count(mirror.Copying, mirror.Stopped) == len(x.topics) })
+	x.stopApps(s)
+}
+
+// rejoin runs odradek mirror rejoin, and reports whether it has succeeded.
+func (x *side) rejoin(s *workload.Script) bool {
+	x.model.BeginRejoin()
+	return x.command(s, "rejoin", func(session *mirroring.Session) error {
+		plan, err := mirroring.PlanRejoin(session, mirrorcheck.Name, nil)
+		if err != nil {
+			return err
+		}
+		return mirroring.Rejoin(session, plan, saver{x.model})
+	}) == nil
+}
+
+// saver gives the files of a rejoin to the model.
+type saver struct{ model *mirrorcheck.Cluster }
+
+type savedFile struct {
+	records []mirrorcheck.Record
+	commit  func([]mirrorcheck.Record)
+}
+
+func (v saver) Create(topic string, partition int32, undecided bool) (mirroring.RecordFile, error) {
+	return &savedFile{commit: func(records []mirrorcheck.Record) {
+		if !undecided {
+			v.model.Saved(topic, partition, records)
+		}
+	}}, nil
+}
+
+func (f *savedFile) Write(offset record.Offset, _ record.UnixMillis, r *record.Record) error {
+	f.records = append(f.records, mirrorcheck.Record{Offset: offset, Key: string(r.Key), Value: string(r.Value),
+		Tombstone: r.Value == nil})
+	return nil
+}
+
+func (f *savedFile) Commit() error {
+	f.commit(f.records)
+	return nil
+}
+
+// catchUp waits until the mirror has a recovery point after the source's last write, and compares the two (X5, X6).
+func (x *side) catchUp(s *workload.Script) {
+	s.Insist(func() bool {
+		if x.count(mirror.Stopped, mirror.Conflict) > 0 {
+			x.rejoin(s)
+			return false
+		}
+		x.step = "waiting for the mirror to catch up: " + x.lag()
+		return x.lag() == "" && x.hasNewPoint(s) && x.lag() == ""
+	})
+	x.do(s, func(s *workload.Script) {
+		for _, l := range x.model.Logs(x.topics...) {
+			x.compare(s, "X5", l, x.model.SourceOf(l), l.End)
+		}
+	})
+}
+
+// lag describes a partition of the source that is not copied completely, or returns "".
+func (x *side) lag() string {
+	for _, source := range x.other.model.Logs(x.topics...) {
+		logs := x.model.Logs(source.Topic)
+		if i := int(source.ID.Partition); i >= len(logs) || x.model.SourceOf(logs[i]) != source ||
+			logs[i].End != source.End || !source.Settled() {
+			return fmt.Sprintf("%s-%d is not copied up to offset %d", source.Topic, i, source.End)
+		}
+	}
+	return ""
+}
+
+// hasNewPoint waits a while for a recovery point that covers all topics.
+func (x *side) hasNewPoint(s *workload.Script) bool {
+	since := x.wall()
+	return s.Within(2*second, func() bool {
+		img := x.model.Image
+		return !slices.ContainsFunc(x.model.Logs(x.topics...), func(l *mirrorcheck.Log) bool {
+			state := img.Mirrored(l.ID.Topic)
+			return state.State != mirror.Copying || state.RecoveryPoint(img.Mirror(mirrorcheck.Name)) < since
+		})
+	})
+}

@@ -1,0 +1,112 @@
+package mirrored
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/clientlib/proto"
+	"odradek/core/mirror"
+	"odradek/core/record"
+	"odradek/internal/mirroring"
+	"odradek/sim/cluster"
+	"odradek/sim/mark"
+	"odradek/sim/oracle/mirrorcheck"
+	"odradek/sim/workload"
+)
+
+// sourceState is what the source had before an attempt to promote.
+type sourceState struct {
+	logs    []*mirrorcheck.Log
+	ends    []record.Offset
+	offsets map[*mirrorcheck.Log]groupOffset
+}
+
+type groupOffset struct {
+	offset   record.Offset
+	epoch    record.Epoch
+	metadata string
+}
+
+// promote stops the source's applications and runs odradek mirror promote. Nothing that the source had before may be
+// missing afterwards, and the group must resume exactly (X4).
+func (x *side) promote(s *workload.Script) {
+	x.other.stopApps(s)
+	var before sourceState
+	s.Insist(func() bool {
+		if x.count(mirror.Stopped, mirror.Conflict) > 0 && !x.rejoin(s) {
+			return false
+		}
+		if x.count(mirror.Promoting, mirror.Promoted) == 0 {
+			before = sourceState{logs: x.other.model.Logs(x.topics...), offsets: x.other.groupOffsets(s)}
+			for _, l := range before.logs {
+				before.ends = append(before.ends, l.End)
+			}
+		}
+		_ = x.command(s, "promote", func(session *mirroring.Session) error { // the state shows whether it is done
+			_, err := mirroring.Promote(session, mirroring.Promotion{Name: mirrorcheck.Name,
+				Idle: int64(100 * millisecond), Timeout: int64(2 * second)})
+			return err
+		})
+		return x.count(mirror.Promoted) == len(x.topics)
+	})
+	x.w.Reach(mark.MirrorPromoted)
+	x.step = "checking the promotion"
+	ours := x.groupOffsets(s)
+	after := x.other.groupOffsets(s) // A delayed commit may have arrived.
+	for i, source := range before.logs {
+		if slices.Contains(x.model.Unclean, source.Topic) || slices.Contains(x.other.model.Unclean, source.Topic) {
+			continue
+		}
+		logs := x.model.Logs(source.Topic)
+		if int(source.ID.Partition) >= len(logs) || x.model.Copied(logs[source.ID.Partition]) < before.ends[i] {
+			x.broken(source, "the promoted topic lacks some of the source's %d offsets", before.ends[i])
+			return
+		}
+		l := logs[source.ID.Partition]
+		if theirs, ok := before.offsets[source]; ok && theirs == after[source] {
+			x.checkResumes(l, ours[l], theirs)
+		}
+		x.do(s, func(s *workload.Script) { x.compare(s, "X4", l, source, x.model.Copied(l)) })
+	}
+}
+
+func (x *side) broken(l *mirrorcheck.Log, format string, args ...any) {
+	x.w.Fail(cluster.Correctness, "X4", fmt.Sprintf("%s-%d: ", l.Topic, l.ID.Partition)+fmt.Sprintf(format, args...))
+}
+
+// checkResumes compares the group's offsets in the two clusters. A consumer validates a committed leader epoch against
+// the local log, so it must be absent or right.
+func (x *side) checkResumes(l *mirrorcheck.Log, ours, theirs groupOffset) {
+	if ours.offset != theirs.offset || ours.metadata != theirs.metadata ||
+		ours.epoch != record.NoEpoch && ours.epoch != l.EpochAt(ours.offset-1) {
+		x.broken(l, "after the promotion, the group has %+v, but it had %+v on the source, and the record before that "+
+			"offset has the leader epoch %d here", ours, theirs, l.EpochAt(ours.offset-1))
+	}
+}
+
+// groupOffsets returns the pipeline's committed offsets in this cluster.
+func (x *side) groupOffsets(s *workload.Script) (all map[*mirrorcheck.Log]groupOffset) {
+	x.do(s, func(s *workload.Script) {
+		s.Insist(func() bool {
+			s.Do(proto.Operation{Request: &kmsg.OffsetFetchRequest{Group: group}, MaxVersion: 7, OneTry: true,
+				Target: proto.Coordinator(proto.GroupCoordinator, group), Timeout: int64(2 * second)})
+			resp, _ := s.Await().Response.(*kmsg.OffsetFetchResponse)
+			if resp == nil || resp.ErrorCode != 0 {
+				return false
+			}
+			all = map[*mirrorcheck.Log]groupOffset{}
+			for _, t := range resp.Topics {
+				for _, p := range t.Partitions {
+					if logs := x.model.Logs(t.Topic); int(p.Partition) < len(logs) && p.Metadata != nil {
+						all[logs[p.Partition]] = groupOffset{record.Offset(p.Offset), record.Epoch(p.LeaderEpoch),
+							*p.Metadata}
+					}
+				}
+			}
+			return true
+		})
+	})
+	return all
+}

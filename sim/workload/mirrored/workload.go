@@ -1,0 +1,142 @@
+// Package mirrored simulates two clusters that mirror their topics to each other: the copiers and rounds of the
+// brokers, the applications, and an operator who switches over and fails back. Package mirrorcheck has the oracles.
+// Start reading at operate.
+package mirrored
+
+import (
+	"fmt"
+
+	"odradek/core/contract"
+	"odradek/core/prng"
+	"odradek/core/record"
+	"odradek/core/stream"
+	"odradek/sim/clock"
+	"odradek/sim/cluster"
+	"odradek/sim/oracle"
+	"odradek/sim/oracle/mirrorcheck"
+	"odradek/sim/scenario"
+	"odradek/sim/workload"
+)
+
+const (
+	millisecond = clock.Millisecond
+	second      = clock.Second
+)
+
+// finishBound is how long the operator may need after the faults.
+const finishBound = 40 * second
+
+// The topics.
+const (
+	orders = "orders" // may have unclean elections, or be created again. It has no transactions, which could then hang
+	ledger = "ledger"
+	table  = "table" // compacted
+)
+
+// run is the state that both clusters share.
+type run struct {
+	opt    *scenario.MirrorOptions
+	rng    prng.Source
+	topics []string
+	sides  [2]*side
+	link   link
+
+	burstProducer record.ProducerID // counts the producers of replaceRecords
+
+	step     string // of the operator, for the message of a run that does not end
+	healedAt clock.Time
+	finished bool
+}
+
+// side is one cluster, and its share of the workload.
+type side struct {
+	workload.Defaults
+	*run
+	w     *workload.Driver
+	other *side
+	model *mirrorcheck.Cluster
+	hosts map[*cluster.Node]*brokerHosts
+	apps  *apps // nil while no applications use this cluster
+}
+
+// New returns the workloads of the first and the second cluster. The first is the initial source.
+func New(a, b *workload.Driver) (workload.Workload, workload.Workload) {
+	r := &run{opt: &a.Opt.Mirror, rng: scenario.Source(a.Opt.Seed, scenario.ForMirror+1),
+		topics: []string{orders, ledger}}
+	if r.opt.Compacted {
+		r.topics = append(r.topics, table)
+	}
+	models := mirrorcheck.NewPair([2]oracle.Run{a.Findings(), b.Findings()}, a.Codec, r.topics)
+	for i, w := range []*workload.Driver{a, b} {
+		r.sides[i] = &side{run: r, w: w, model: models[i], hosts: map[*cluster.Node]*brokerHosts{}}
+	}
+	r.sides[0].other, r.sides[1].other = r.sides[1], r.sides[0]
+	return r.sides[0], r.sides[1]
+}
+
+func (x *side) Prepare() {
+	x.w.Stable = x.model.Stable
+	x.w.OnStep = func(n *cluster.Node, _ *contract.Effects) {
+		x.model.Observe(cluster.LastStep(n), coreOf{n}, x.wall())
+		x.runMachines(n)
+	}
+}
+
+func (x *side) Start() {
+	if x == x.sides[1] { // Both clusters have their nodes now.
+		x.other.launch("mirror-operator", x.operate)
+	}
+}
+
+func (x *side) Pending() string {
+	if x.finished {
+		return ""
+	}
+	if x.healedAt == 0 && !x.faulty() {
+		x.healedAt = x.now()
+	}
+	if x.healedAt > 0 && x.now() > x.healedAt+finishBound {
+		x.w.Fail(cluster.Liveness, "X6", fmt.Sprintf("%s after the faults stopped, the operator is still %s",
+			finishBound, x.step))
+	}
+	return "the operator of the mirror is still " + x.step
+}
+
+func (x *side) launch(name string, body func(*workload.Script)) *workload.Script {
+	return x.w.LaunchScript(&x.rng, name, body)
+}
+
+// do runs a script in this cluster for a script of either cluster, which waits for it.
+func (x *side) do(s *workload.Script, body func(*workload.Script)) {
+	done := false
+	x.launch("mirror-admin", func(own *workload.Script) {
+		body(own)
+		done = true
+	})
+	await(s, func() bool { return done })
+}
+
+// await waits for a condition that another process brings about.
+func await(s *workload.Script, done func() bool) {
+	for !done() {
+		s.Sleep(25 * millisecond)
+	}
+}
+
+// faulty reports whether either cluster still injects faults.
+func (r *run) faulty() bool {
+	return r.sides[0].w.Phase == cluster.PhaseSafety || r.sides[1].w.Phase == cluster.PhaseSafety
+}
+
+func (r *run) now() clock.Time { return r.sides[0].w.Now }
+
+func (r *run) wall() record.UnixMillis {
+	return scenario.WallBase + record.UnixMillis(r.now()/millisecond)
+}
+
+// coreOf is a node as the oracles see it.
+type coreOf struct{ n *cluster.Node }
+
+func (c coreOf) Look(id stream.ID) (oracle.LogState, bool) { return c.n.P.CoreView().Look(id) }
+
+func (c coreOf) Epochs(id stream.ID) []stream.EpochStart { return c.n.P.Core.Epochs(id) }
