@@ -122,7 +122,9 @@ func (p *resourcePass) orphans(ctx context.Context, from client.Reader) ([]strin
 	own, stray := p.convert(list)
 	named := map[string]bool{}
 	for _, r := range slices.Concat(own, stray) { // a mistake in spec.cluster revokes nothing
-		named[r.Target()] = true
+		for _, name := range r.Names() {
+			named[name] = true
+		}
 	}
 	return slices.DeleteFunc(slices.Clone(p.users), func(user string) bool { return named[user] }), err
 }

@@ -79,6 +79,9 @@ func (o *operator) report(ctx context.Context, r *resource, ready bool, reason, 
 	if !changed && next.Replicas == current.Replicas && next.Memory == current.Memory {
 		return nil
 	}
+	if next.Memory == current.Memory { // r may be outdated, and must not restore a confirmation that has been used
+		next.Memory = resources.Memory{}
+	}
 	next.ObservedGeneration, next.Conditions, next.Users = r.GetGeneration(), current.Conditions, nil
 	return o.patchStatus(ctx, r, next)
 }

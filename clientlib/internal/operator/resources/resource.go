@@ -53,6 +53,8 @@ type Resource struct {
 type Memory struct {
 	Confirmed     string `json:"confirmed,omitempty"`     // the last confirmation that has been used
 	SecretVersion string `json:"secretVersion,omitempty"` // identifies the Secret whose password has been set
+	Subject       string `json:"subject,omitempty"`       // the topic ID or user name to which a confirmation applies
+	User          string `json:"user,omitempty"`          // the user that the resource has last taken over
 }
 
 // Kubernetes is what a pass needs from the API server.
@@ -118,6 +120,17 @@ func (r *Resource) token() string {
 
 func (r *Resource) confirmed() bool { return r.Confirmation == r.token() }
 
+// bind records the topic or user that a pass has found. It uses up a confirmation that was written for something else:
+// for an earlier topic with the same name, or for an earlier resource, whose generations have started again at 1.
+func (r *Resource) bind(subject string) {
+	text, _, _ := strings.Cut(r.Confirmation, ".")
+	generation, _ := strconv.ParseInt(text, 10, 64) // any other text never counts
+	if generation > r.Generation || r.confirmed() && subject != r.Memory.Subject {
+		r.Memory.Confirmed = r.Confirmation
+	}
+	r.Memory.Subject = subject
+}
+
 // allow reports whether a destructive step may be taken. If not, it records why.
 func (a *Applier) allow(ctx context.Context, r *Resource, what string) bool {
 	if !r.confirmed() {
@@ -131,9 +144,9 @@ func (a *Applier) allow(ctx context.Context, r *Resource, what string) bool {
 	return true
 }
 
-// permitted returns the changes of a plan, without the destructive ones unless they are confirmed.
-func (a *Applier) permitted(ctx context.Context, r *Resource, changes []plan.Change) []plan.Change {
-	var risks []string
+// permits reports whether a plan is harmless or confirmed. One confirmation covers the given risks too, so its request
+// lists them all.
+func (a *Applier) permits(ctx context.Context, r *Resource, changes []plan.Change, risks ...string) bool {
 	for _, c := range changes {
 		if c.Action == plan.Delete {
 			risks = append(risks, "this deletes "+c.ID.String())
@@ -145,13 +158,21 @@ func (a *Applier) permitted(ctx context.Context, r *Resource, changes []plan.Cha
 	if len(risks) > maxRisks {
 		risks = append(risks[:maxRisks], fmt.Sprintf("and %d more", len(risks)-maxRisks))
 	}
-	if len(risks) == 0 || a.allow(ctx, r, strings.Join(risks, "; ")) {
-		return changes
-	}
-	return slices.DeleteFunc(changes, plan.Change.Destructive)
+	return len(risks) == 0 || a.allow(ctx, r, shorten(strings.Join(risks, "; ")))
 }
 
-const maxRisks = 10 // in one message
+// The limits of a request for confirmation. The annotation at its end must fit into a condition.
+const (
+	maxRisks     = 10
+	maxRiskBytes = 900
+)
+
+func shorten(risks string) string {
+	if len(risks) > maxRiskBytes {
+		return strings.ToValidUTF8(risks[:maxRiskBytes], "") + "... and more"
+	}
+	return risks
+}
 
 func describe(c plan.Change) string {
 	return strings.TrimSuffix(fmt.Sprintf("%s %s: %s", c.Action, c.ID, c.Details()), ": ")

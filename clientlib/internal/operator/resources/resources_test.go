@@ -204,3 +204,80 @@ func TestUsers(t *testing.T) {
 		t.Errorf("the users %v and the ACLs %v remain", users, acls)
 	}
 }
+
+// TestConfirmationAppliesToOneTopic lists the ways in which an annotation outlives the topic or the resource for which
+// it was written. None may delete the topic.
+func TestConfirmationAppliesToOneTopic(t *testing.T) {
+	f := start(t)
+	const absent = `{"absent": true}`
+	pass := func(r *Resource, want string) {
+		t.Helper()
+		f.expect(f.Topics, map[*Resource]string{r: want})
+	}
+	for name, prepare := range map[string]func(r *Resource){
+		"restored-without-status": func(r *Resource) {
+			*r = *f.resource(r.Name, absent)
+			r.Confirmation = "1"
+		},
+		"recreated-with-an-old-annotation": func(r *Resource) {
+			*r = *f.resource(r.Name, `{}`)
+			r.Confirmation = "2"
+			pass(r, idle)
+			f.edit(r, absent)
+		},
+		"status-not-stored": func(r *Resource) { // or etcd is restored
+			f.edit(r, absent)
+			r.Confirmation = "2"
+			before := r.Memory
+			pass(r, "Applied: [delete topic")
+			pass(f.resource(r.Name, `{}`), "Applied: [create")
+			r.Memory = before
+		},
+		"older-resource-deleted": func(r *Resource) {
+			older := *r
+			*r = *f.resource("younger", `{"name": "`+r.Name+`", "absent": true}`)
+			r.Confirmation = "1"
+			f.expect(f.Topics, map[*Resource]string{&older: idle, r: "Conflict"})
+		},
+	} {
+		r := f.resource(name, `{}`)
+		pass(r, "Applied: [create")
+		prepare(r)
+		next := r.Confirmation + ".1"
+		for range 2 {
+			pass(r, "NeedsConfirmation: this deletes topic "+name+" … odradek/confirm="+next+"[]")
+		}
+		r.Confirmation = next
+		pass(r, "Applied: [delete topic")
+	}
+}
+
+func TestTakeoverOfAUserNeedsOneCompleteConfirmation(t *testing.T) {
+	f := start(t)
+	pass := func(r *Resource, want string) {
+		t.Helper()
+		f.expect(f.Users, map[*Resource]string{r: want})
+	}
+	pass(f.resource("ann", `{"rules": [{"resource": "topic", "name": "`+strings.Repeat("a", 240)+`",
+		"operations": ["read", "write", "create", "delete", "alter"]}]}`), "Applied")
+	f.api.managed = nil
+	r := f.resource("ann", `{}`)
+	pass(r, "NeedsConfirmation: this deletes acl … and more; to confirm … odradek/confirm=1[]")
+	delete(f.api.secrets, "ann")
+	pass(r, "NeedsConfirmation: spec.secret: the Secret ann is missing … this deletes acl … odradek/confirm=1[]")
+	if len(f.api.managed)+len(f.api.secrets) > 0 || len(r.Message) > 1000 {
+		t.Errorf("got the managed users %v, the Secrets %v and %q", f.api.managed, f.api.secrets, r.Message)
+	}
+	r.Confirmation = "1"
+	pass(r, "Applied: [update user ann: set … delete acl")
+
+	for _, c := range []struct {
+		name, want string
+		keeps      bool
+	}{{"User:ann", Invalid, true}, {"anna", Applied, false}} {
+		f.edit(r, `{"name": "`+c.name+`"}`)
+		if pass(r, c.want); slices.Contains(r.Names(), "ann") != c.keeps {
+			t.Errorf("with the name %s, the resource keeps the users %v", c.name, r.Names())
+		}
+	}
+}

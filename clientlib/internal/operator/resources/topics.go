@@ -1,7 +1,9 @@
 package resources
 
 import (
+	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"slices"
@@ -48,6 +50,9 @@ func (a *Applier) Topics(ctx context.Context, list []*Resource) error {
 	}
 	cluster := a.cluster()
 	actual, err := cluster.Read(ctx, named, nil)
+	if err == nil {
+		err = a.bindTopics(ctx, valid)
+	}
 	if err != nil {
 		return err
 	}
@@ -70,12 +75,35 @@ func (a *Applier) Topics(ctx context.Context, list []*Resource) error {
 	})
 	var changes []plan.Change
 	for _, c := range withoutFailed(planned, cluster.Validate(ctx, planned), owner) {
-		c.Losses = losses[c.Name]
-		changes = append(changes, a.permitted(ctx, owner[c.Name], []plan.Change{c})...)
+		if c.Losses = losses[c.Name]; a.permits(ctx, owner[c.Name], []plan.Change{c}) {
+			changes = append(changes, c)
+		}
 	}
 	await(ctx, cluster, execute(ctx, cluster, changes, owner), owner)
+	if len(changes) > 0 {
+		_ = a.bindTopics(ctx, valid) // for the new topics; the next pass tries again
+	}
 	for _, r := range valid {
 		r.succeed()
+	}
+	return nil
+}
+
+// bindTopics binds each resource to the ID of its topic. The resource of a missing topic keeps the last ID.
+func (a *Applier) bindTopics(ctx context.Context, list []*Resource) error {
+	if len(list) == 0 {
+		return nil
+	}
+	topics, err := a.Client.Admin().Topics(ctx)
+	if err != nil {
+		return err
+	}
+	ids := map[string]string{}
+	for _, t := range topics {
+		ids[t.Name] = base64.RawURLEncoding.EncodeToString(t.ID[:])
+	}
+	for _, r := range list {
+		r.bind(cmp.Or(ids[r.Target()], r.Memory.Subject))
 	}
 	return nil
 }

@@ -105,22 +105,43 @@ func (a *Applier) Users(ctx context.Context, list []*Resource) error {
 }
 
 func (a *Applier) applyUser(ctx context.Context, cluster *apply.Cluster, r *Resource, actual plan.State) error {
-	name := r.Target()
-	password, version, err := a.password(ctx, r, actual.Users[name])
+	name, prefix := r.Target(), r.Target()+"/" // with the prefix, a renamed user gets the password too
+	r.bind(name)
+	password, version, err := a.password(ctx, r, prefix, actual.Users[name])
 	if err != nil || r.Reason != "" {
 		return err
+	}
+	var risks []string
+	// After a lost Secret or a recreated namespace, the clients may still be using the old password.
+	if version == "" && len(actual.Users[name]) > 0 {
+		risks = append(risks, "spec.secret: the Secret "+r.secret()+" is missing; restore it, because a new password "+
+			"would lock out the clients of this user")
+	}
+	changes := planUser(actual, r.desired, prefix+version != r.Memory.SecretVersion)
+	if !a.permits(ctx, r, changes, risks...) {
+		// An unconfirmed resource does not take over an existing user, because deleting it would revoke that user.
+		if version == "" || r.Memory.User != name {
+			return nil
+		}
+		changes = slices.DeleteFunc(changes, plan.Change.Destructive)
+	}
+	if version == "" {
+		password = rand.Text()
+		if version, err = a.Kubernetes.CreateSecret(ctx, r.secret(), password); err != nil {
+			return err
+		}
 	}
 	if err := a.Kubernetes.Manage(ctx, name); err != nil {
 		return err
 	}
-	changes := a.permitted(ctx, r, planUser(actual, r.desired, version != r.Memory.SecretVersion))
+	r.Memory.User = name
 	errs := cluster.Validate(ctx, changes)
 	if len(errs) == 0 {
 		var done int
 		done, errs = cluster.Execute(ctx, changes, apply.Passwords{name: security.Secret(password)})
 		for _, c := range changes[:done] {
 			if r.Changes = append(r.Changes, describe(c)); c.Kind == plan.KindUser {
-				r.Memory.SecretVersion = version
+				r.Memory.SecretVersion = prefix + version
 			}
 		}
 	}
@@ -131,32 +152,30 @@ func (a *Applier) applyUser(ctx context.Context, cluster *apply.Cluster, r *Reso
 	return err
 }
 
-// password reads or creates a user's Secret, unless the user already has its password. The version includes the user's
-// name, so that a renamed user gets the password too.
-func (a *Applier) password(ctx context.Context, r *Resource, mechanisms []string) (
+func (r *Resource) secret() string { return cmp.Or(r.text("secret"), r.Name) }
+
+// password reads a user's Secret, unless the user already has its password. The version is "" for a missing Secret.
+func (a *Applier) password(ctx context.Context, r *Resource, prefix string, mechanisms []string) (
 	password, version string, err error) {
-	secret, prefix := cmp.Or(r.text("secret"), r.Name), r.Target()+"/"
+	secret := r.secret()
 	version, err = a.Kubernetes.SecretVersion(ctx, secret)
 	if prefix+version == r.Memory.SecretVersion && len(mechanisms) == len(r.desired.Users[r.Target()]) {
-		return "", prefix + version, err
+		return "", version, err
 	}
 	password, version, err = a.Kubernetes.Password(ctx, secret)
 	switch {
-	case err != nil:
-	case version == "":
-		// After a lost Secret or a recreated namespace, the clients may still be using the old password.
-		if len(mechanisms) == 0 || a.allow(ctx, r, "spec.secret: the Secret "+secret+" is missing; restore it, "+
-			"because a new password would lock out the clients of this user") {
-			password = rand.Text()
-			version, err = a.Kubernetes.CreateSecret(ctx, secret, password)
-		}
+	case err != nil || version == "":
 	case password == "":
 		r.fail(Invalid, "spec.secret: the Secret %s has no value for the key password; add one", secret)
 	case strings.ContainsAny(password, "\r\n"):
 		r.fail(Invalid, "spec.secret: the password in the Secret %s contains a line break; remove it", secret)
 	}
-	return password, prefix + version, err
+	return password, version, err
 }
+
+// Names returns the users that must not be revoked while a resource exists. A mistake in spec.name therefore revokes
+// nothing, and a renamed user stays until the new one exists.
+func (r *Resource) Names() []string { return []string{r.Target(), r.Memory.User} }
 
 // Revoke deletes the credentials, the ACLs and the quota of a user, unless it is reserved.
 func (a *Applier) Revoke(ctx context.Context, user string) error {
@@ -168,6 +187,10 @@ func (a *Applier) Revoke(ctx context.Context, user string) error {
 	if err != nil {
 		return err
 	}
-	_, errs := cluster.Execute(ctx, planUser(stateOf(user), plan.State{}, false), nil)
+	// The password goes first: a user that has lost a DENY but can still authenticate would gain access.
+	own := stateOf(user)
+	credentials := planUser(plan.State{Users: own.Users}, plan.State{}, false)
+	own.Users = nil
+	_, errs := cluster.Execute(ctx, append(credentials, planUser(own, plan.State{}, false)...), nil)
 	return errors.Join(errs...)
 }
