@@ -35,6 +35,7 @@ type clusterPass struct {
 	pods   map[int32]*core.Pod // by ordinal
 	state  planner.State
 	survey *brokers.Survey
+	read   time.Time // when the survey has ended
 
 	obstacles []error // they keep the cluster from being ready, but block no step
 	warnings  []string
@@ -106,8 +107,8 @@ func (p *clusterPass) run(ctx context.Context) (d planner.Decision, err error) {
 	if err := p.observe(ctx, hold.Wait); err != nil {
 		return d, err
 	}
-	// A slow request must not separate the deletion of a pod from the state that has allowed it.
-	fresh, cancel := context.WithTimeout(ctx, requestTimeout)
+	// A slow request must not separate the removal of a pod or a vote from the state that has allowed it.
+	fresh, cancel := context.WithDeadline(ctx, p.read.Add(requestTimeout))
 	defer cancel()
 	d = planner.Next(&p.state)
 	if err := p.setBudget(fresh, d.Evictable); err != nil {
@@ -117,7 +118,8 @@ func (p *clusterPass) run(ctx context.Context) (d planner.Decision, err error) {
 		p.syncVolumes(ctx)
 		p.syncServices(ctx)
 	}
-	if d.Action.Kind == planner.Restart || d.Action.Kind == planner.Replace {
+	switch d.Action.Kind {
+	case planner.Restart, planner.Replace, planner.RemoveVoter, planner.Resize:
 		ctx = fresh
 	}
 	return d, p.act(ctx, d)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
@@ -34,6 +35,7 @@ func (p *clusterPass) listPods(ctx context.Context, set *apps.StatefulSetSpec) e
 }
 
 func (p *clusterPass) observePods(ctx context.Context) error {
+	p.read = time.Now()
 	err := p.listPods(ctx, &p.set.Spec)
 	for _, id := range slices.Sorted(maps.Keys(p.pods)) {
 		pod := p.pods[id]

@@ -30,12 +30,14 @@ import (
 
 const fieldManager = "odradek-operator"
 
-// operator is what the two loops share. It does not change after the start.
+// operator is what the two loops share. It does not change while they run.
 type operator struct {
 	options
 	api   client.Client // reads from the API server, in the namespace
 	cache cache.Cache   // has the custom resources, and the metadata of pods and Secrets
 	nodes *nodeAccess
+
+	newCache func() (cache.Cache, error)
 }
 
 func run(ctx context.Context, flags options) error {
@@ -50,17 +52,28 @@ func run(ctx context.Context, flags options) error {
 	if err != nil {
 		return err
 	}
-	clusterChanged, resourcesChanged := make(trigger, 1), make(trigger, 1)
-	if err := errors.Join(o.watch(ctx, clusterChanged, resourcesChanged), serve(flags.listen)); err != nil {
+	if err := serve(flags.listen); err != nil {
 		return err
 	}
-	go func() { _ = o.cache.Start(ctx) }() // it fails only if it has been started before
-	return o.lead(ctx, config, func(ctx context.Context) {
-		var loops sync.WaitGroup
-		loops.Go(func() { o.loop(ctx, "cluster", clusterChanged, o.syncCluster) })
-		loops.Go(func() { o.loop(ctx, "resources", resourcesChanged, o.syncResources) })
-		loops.Wait()
-	})
+	return o.lead(ctx, config, o.work)
+}
+
+// work runs the loops during one term as the leader. Each term fills a new cache: after a restore of etcd, a watch
+// would wait for resource versions that do not exist yet, and would miss all changes until then.
+func (o *operator) work(ctx context.Context) (err error) {
+	if o.cache, err = o.newCache(); err != nil {
+		return err
+	}
+	clusterChanged, resourcesChanged := make(trigger, 1), make(trigger, 1)
+	if err := o.watch(ctx, clusterChanged, resourcesChanged); err != nil {
+		return err
+	}
+	var loops sync.WaitGroup
+	loops.Go(func() { _ = o.cache.Start(ctx) }) // it fails only if it has been started before
+	loops.Go(func() { o.loop(ctx, "cluster", clusterChanged, o.syncCluster) })
+	loops.Go(func() { o.loop(ctx, "resources", resourcesChanged, o.syncResources) })
+	loops.Wait()
+	return nil
 }
 
 // restConfig never falls back to the user's kubeconfig, which could name any cluster.
@@ -89,10 +102,10 @@ func newOperator(flags options, config *rest.Config) (*operator, error) {
 		return nil, err
 	}
 	o := &operator{options: flags, api: client.NewNamespacedClient(api, flags.namespace)}
-	if o.cache, err = cache.New(config, cache.Options{Scheme: scheme, Mapper: api.RESTMapper(),
-		DefaultNamespaces: map[string]cache.Config{flags.namespace: {}}, DefaultTransform: shrink,
-		DefaultUnsafeDisableDeepCopy: new(true)}); err != nil {
-		return nil, err
+	o.newCache = func() (cache.Cache, error) {
+		return cache.New(config, cache.Options{Scheme: scheme, Mapper: api.RESTMapper(),
+			DefaultNamespaces: map[string]cache.Config{flags.namespace: {}}, DefaultTransform: shrink,
+			DefaultUnsafeDisableDeepCopy: new(true)})
 	}
 	o.nodes, err = newNodeAccess(flags)
 	return o, err
@@ -100,7 +113,7 @@ func newOperator(flags options, config *rest.Config) (*operator, error) {
 
 // lead calls work whenever this process holds the Lease, until ctx ends. After an outage of the API server, it resumes
 // without the delay of a container restart.
-func (o *operator) lead(ctx context.Context, config *rest.Config, work func(context.Context)) error {
+func (o *operator) lead(ctx context.Context, config *rest.Config, work func(context.Context) error) error {
 	config = rest.CopyConfig(config)
 	config.Timeout = 5 * time.Second
 	leases, err := coordination.NewForConfig(config)
@@ -111,7 +124,7 @@ func (o *operator) lead(ctx context.Context, config *rest.Config, work func(cont
 	identity := cmp.Or(os.Getenv("OPERATOR_POD"), rand.Text())
 	lock := &resourcelock.LeaseLock{Client: leases, LockConfig: resourcelock.ResourceLockConfig{Identity: identity},
 		LeaseMeta: meta.ObjectMeta{Namespace: o.namespace, Name: o.cluster + "-operator"}}
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && err == nil {
 		// The election ends after the work, so that it releases the Lease only when no request is in progress.
 		election, resign := context.WithCancel(context.WithoutCancel(ctx))
 		elected, over := make(chan context.Context, 1), make(chan struct{})
@@ -127,12 +140,14 @@ func (o *operator) lead(ctx context.Context, config *rest.Config, work func(cont
 		case term := <-elected:
 			term, cancel := context.WithCancel(term)
 			stop := context.AfterFunc(ctx, cancel)
-			work(term)
+			if err = work(term); err == nil && ctx.Err() == nil {
+				slog.Warn("the operator has lost its Lease; waiting to acquire it again")
+			}
 			stop()
 			cancel()
 		}
 		resign()
 		<-over
 	}
-	return nil
+	return err
 }
