@@ -110,12 +110,20 @@ func (c *cluster) expectRecords(l *load) error {
 }
 
 func (c *cluster) adoption(ctx context.Context) []step {
+	rejected := func(values, reason string) error {
+		if err := c.set(ctx, values); !strings.Contains(fmt.Sprint(err), reason) {
+			return fmt.Errorf("expected a rejection of %s, got: %v", values, err)
+		}
+		return nil
+	}
 	return []step{
 		{"operator.enabled=true is rejected without operator.adopt=true", func() error {
-			if err := c.set(ctx, "operator.enabled=true"); !strings.Contains(fmt.Sprint(err), "first upgrade with") {
-				return fmt.Errorf("expected a rejection, got: %v", err)
-			}
-			return nil
+			return rejected("operator.enabled=true", "first upgrade with")
+		}},
+		{"it is also rejected if the upgrade with operator.adopt=true has failed", func() error {
+			return errors.Join(rejected("operator.adopt=true,storage.size=30Gi", "updates to statefulset spec"),
+				c.expectObjects(ctx, "configmap/"+release+"-chart", "{.data.operator}", "adopt"),
+				rejected("operator.enabled=true", "first upgrade with"))
 		}},
 		{"the adoption restarts no pod and replaces no Service", func() error {
 			const query = "{.items[*].metadata.uid}"

@@ -45,7 +45,7 @@ odradek.load validates the values and stores everything that the templates deriv
   {{- include "odradek.storage" $m }}
   {{- include "odradek.placement" $m }}
   {{- include "odradek.properties" $m }}
-  {{- include "odradek.operator" (list $m (.Files.Get "files/defaults.yaml" | fromYaml).operator) }}
+  {{- include "odradek.operator" (list $m (.Files.Get "files/defaults.yaml" | fromYaml).operator .Release.Namespace) }}
   {{- $_ = set . "odradek" $m }}
 {{- end }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{/* odradek.operator adds operator and keep to the model. It takes (list MODEL DEFAULTS). */}}
+{{/* odradek.operator adds operator and keep to the model. It takes (list MODEL DEFAULTS NAMESPACE). */}}
 {{- define "odradek.operator" }}
 {{- $m := index . 0 }}
 {{- $operator := deepCopy ($m.values.operator | default dict) }}
@@ -11,7 +11,11 @@
   {{- if not (contains "broker" (get $m.user "process.roles" | default "broker")) }}
     {{- fail "operator.enabled needs nodes with the broker role; disable it for a release of controllers" }}
   {{- end }}
-  {{- if and $m.installed (not (dig "data" "operator" "" $m.installed)) }}
+  {{- /* An upgrade that has failed can have marked the ConfigMap, but not the StatefulSet. */}}
+  {{- $set := lookup "apps/v1" "StatefulSet" (index . 2) $m.name }}
+  {{- $unmarked := and $set (eq (dig "spec" "updateStrategy" "type" "" $set) "RollingUpdate")
+    (ne (dig "metadata" "annotations" "helm.sh/resource-policy" "" $set) "keep") }}
+  {{- if or $unmarked (and $m.installed (not (dig "data" "operator" "" $m.installed))) }}
     {{- fail (print "operator.enabled=true would delete the running pods; first upgrade with operator.adopt=true and "
       "operator.enabled=false") }}
   {{- end }}
