@@ -192,6 +192,8 @@ var longReleaseRows = []Check{
 		Needs: needs(helm, apiServer, namespaces), Command: "scripts/e2e kubernetes-check $ODRADEK operator"},
 	{Name: "operator-resources", Features: features("kubernetes", "operator"), Takes: 5 * minute,
 		Needs: needs(helm, apiServer, namespaces), Command: "scripts/e2e kubernetes-check $ODRADEK resources"},
+	{Name: "operator-recovery", Features: features("kubernetes", "operator"), Takes: 6 * minute,
+		Needs: needs(helm, apiServer, namespaces), Command: "scripts/e2e kubernetes-check $ODRADEK recovery"},
 	{Name: "operator-planner", Features: features("operator", "mutation"), Load: Computes, Takes: 2 * minute,
 		Command: goTest + "./clientlib/internal/operator/planner",
 		Tests:   []string{"TestPlannerIsSafeAndConverges", "TestPlantedMistakes"}},

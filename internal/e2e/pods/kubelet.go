@@ -104,6 +104,26 @@ func (r *Running) prepare(v Volume) (err error) {
 	return err
 }
 
+// UpdateSecrets writes the current content of the pod's Secrets to their volumes.
+func (r *Running) UpdateSecrets() (err error) {
+	for _, v := range r.manifest.Spec.Volumes {
+		if v.Secret == nil {
+			continue
+		}
+		files, readErr := r.data("secrets", v.Secret)
+		err = errors.Join(err, readErr)
+		for name, content := range files {
+			err = errors.Join(err, WriteFile(filepath.Join(r.volumes[v.Name], name), []byte(content)))
+		}
+	}
+	return err
+}
+
+// LoseVolume makes the next pod with the same claim start with an empty volume.
+func (r *Running) LoseVolume(name string) error {
+	return os.Rename(r.volumes[name], r.volumes[name]+".lost")
+}
+
 func (r *Running) startContainer(c *ContainerSpec) error {
 	variables, err := r.environment(c)
 	if err != nil {

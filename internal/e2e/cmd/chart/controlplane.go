@@ -13,6 +13,8 @@ import (
 	"net"
 	"net/http"
 	"path/filepath"
+	"slices"
+	"sync"
 	"time"
 
 	"odradek/internal/e2e/pods"
@@ -27,6 +29,11 @@ type controlPlane struct {
 	kubeconfig string
 	token      string // of an administrator
 	http       *http.Client
+
+	host      *pods.Host
+	data      string // the directory of etcd
+	processes []*pods.Process
+	outage    sync.RWMutex // the requests of the check wait while the control plane is stopped
 }
 
 const kubeconfigFormat = `apiVersion: v1
@@ -53,18 +60,41 @@ func startControlPlane(ctx context.Context, host *pods.Host) (*controlPlane, err
 	c.kubeconfig = ca.Write("kubeconfig", fmt.Appendf(nil, kubeconfigFormat, apiAddress, ca.Path("ca.pem"), c.token))
 	keyPEM, certPEM := ca.PEM(ca.IssueLike(&x509.Certificate{
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.ParseIP(pods.HostIP)}}))
-	key, cert := ca.Write("server.key", keyPEM), ca.Write("server.crt", certPEM)
-	tokens := ca.Write("tokens", []byte(c.token+",admin,admin,system:masters\n"))
+	ca.Write("server.key", keyPEM)
+	ca.Write("server.crt", certPEM)
+	ca.Write("tokens", []byte(c.token+",admin,admin,system:masters\n"))
+	c.host, c.data = host, filepath.Join(dir, "etcd")
+	if err := c.start(ctx); err != nil {
+		return nil, err
+	}
+	_, err = pods.Forward(pods.HostIP+":443", func() string { return apiAddress })
+	return c, err
+}
+
+// restart kills the control plane, calls meanwhile, and starts the control plane again.
+func (c *controlPlane) restart(ctx context.Context, meanwhile func() error) error {
+	c.outage.Lock()
+	defer c.outage.Unlock()
+	for _, p := range slices.Backward(c.processes) {
+		p.Kill()
+	}
+	c.processes = nil
+	return errors.Join(meanwhile(), c.start(ctx))
+}
+
+func (c *controlPlane) start(ctx context.Context) error {
+	key, cert, tokens := c.ca.Path("server.key"), c.ca.Path("server.crt"), c.ca.Path("tokens")
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	start := func(name string, args ...string) {
-		if p, err := host.Daemon(name, args...); err != nil {
+		if p, err := c.host.Daemon(name, args...); err != nil {
 			cancel(err)
 		} else {
+			c.processes = append(c.processes, p)
 			go func() { cancel(p.Wait()) }()
 		}
 	}
-	start("etcd", "--data-dir", filepath.Join(dir, "etcd"), "--unsafe-no-fsync")
+	start("etcd", "--data-dir", c.data, "--unsafe-no-fsync")
 	start("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1",
 		"--advertise-address="+pods.HostIP, "--endpoint-reconciler-type=none",
 		"--service-cluster-ip-range=10.96.0.0/16", "--authorization-mode=RBAC",
@@ -72,19 +102,25 @@ func startControlPlane(ctx context.Context, host *pods.Host) (*controlPlane, err
 		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file="+cert,
 		"--service-account-signing-key-file="+key, "--disable-admission-plugins=TaintNodesByCondition",
 		"--kubelet-preferred-address-types=InternalIP")
-	if err := pods.Await(ctx, "the API server", func() error { return c.do("GET", "/readyz", nil, nil) }); err != nil {
-		return nil, err
+	ready := func() error { return c.send("GET", "/readyz", nil, nil) }
+	if err := pods.Await(ctx, "the API server", ready); err != nil {
+		return err
 	}
 	common := []string{"--kubeconfig=" + c.kubeconfig, "--leader-elect=false", "--secure-port=0"}
 	start("kube-controller-manager",
-		append(common, "--controllers="+controllers, "--root-ca-file="+ca.Path("ca.pem"))...)
+		append(common, "--controllers="+controllers, "--root-ca-file="+c.ca.Path("ca.pem"))...)
 	start("kube-scheduler", common...)
-	_, err = pods.Forward(pods.HostIP+":443", func() string { return apiAddress })
-	return c, errors.Join(err, context.Cause(ctx))
+	return context.Cause(ctx)
 }
 
 // do sends a request to the API server. A string body is JSON text. PATCH sends a JSON merge patch.
 func (c *controlPlane) do(method, path string, body, result any) error {
+	c.outage.RLock()
+	defer c.outage.RUnlock()
+	return c.send(method, path, body, result)
+}
+
+func (c *controlPlane) send(method, path string, body, result any) error {
 	content, err := json.Marshal(body)
 	if text, ok := body.(string); ok || body == nil {
 		content = []byte(text)

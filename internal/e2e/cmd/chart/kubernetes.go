@@ -32,6 +32,8 @@ Scenarios (the first four are the default, and take about five minutes together)
                 uninstall, while the operator is killed at random moments
   resources     install with the operator, apply topics and users, measure an idle pass with 5,000
                 topics, and leave the operator
+  recovery      with the operator and under load: rotate the CA, lose a volume, run two operators,
+                stop the control plane, restore etcd, and delete the namespace
 
 Exit code 3: a program, the Git history or user namespaces are not available.`,
 	Run:           runKubernetes,
@@ -42,7 +44,7 @@ Exit code 3: a program, the Git history or user namespaces are not available.`,
 var scenarios = map[string]func(*cluster, context.Context) error{
 	"loadbalancer": (*cluster).loadBalancer, "nodeport": (*cluster).nodePort,
 	"released": (*cluster).released, "manifest": (*cluster).manifest,
-	"operator": (*cluster).operator, "resources": (*cluster).resources,
+	"operator": (*cluster).operator, "resources": (*cluster).resources, "recovery": (*cluster).recovery,
 }
 
 func runKubernetes(ctx context.Context, env *harness.Env) error {
@@ -61,7 +63,9 @@ func runKubernetes(ctx context.Context, env *harness.Env) error {
 			return err
 		}
 	}
-	operated := slices.Contains(names, "operator") || slices.Contains(names, "resources")
+	operated := slices.ContainsFunc(names, func(name string) bool {
+		return name == "operator" || name == "resources" || name == "recovery"
+	})
 	if operated && !pods.InSandbox() {
 		if err := env.Build(ctx, env.Tree("clientlib/operator"), filepath.Join(env.Dir, operatorProgram)); err != nil {
 			return err

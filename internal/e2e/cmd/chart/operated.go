@@ -162,7 +162,8 @@ func (s samples) since(before samples, metric string) samples {
 	return increases
 }
 
-func (c *cluster) operatorSamples() (samples, error) {
+// operatorPod fails unless there is exactly one.
+func (c *cluster) operatorPod() (*pods.Running, error) {
 	var list struct{ Items []pods.Manifest }
 	err := c.api.do("GET", corePath(c.namespace, "pods", "")+"?labelSelector=app.kubernetes.io/name="+operatorProgram,
 		nil, &list)
@@ -172,6 +173,14 @@ func (c *cluster) operatorSamples() (samples, error) {
 	pod := c.agent.pod(c.namespace, list.Items[0].Metadata.Name)
 	if pod == nil {
 		return nil, errors.New("the operator has not started")
+	}
+	return pod, nil
+}
+
+func (c *cluster) operatorSamples() (samples, error) {
+	pod, err := c.operatorPod()
+	if err != nil {
+		return nil, err
 	}
 	return scrapeSamples("http://" + pod.IP + ":9645/metrics")
 }

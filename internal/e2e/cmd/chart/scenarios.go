@@ -107,6 +107,11 @@ func (c *cluster) installUnderLoad(ctx context.Context, values string, config *t
 	}}); err != nil {
 		return nil, err
 	}
+	return c.startLoad(ctx, config)
+}
+
+// startLoad connects through the load balancer with TLS, or through a node port if config is nil.
+func (c *cluster) startLoad(ctx context.Context, config *tls.Config) (*load, error) {
 	address := "{.status.loadBalancer.ingress[0].ip}:{.spec.ports[0].port}"
 	if config == nil {
 		address = nodeIP(0) + ":{.spec.ports[0].nodePort}"
