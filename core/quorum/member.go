@@ -31,6 +31,9 @@ const (
 	// number would throw each other out for ever.
 	rivalSilentMs = 60_000
 	leaveMs       = 8000
+	// fetchJitterMs is how much the reported time of one fetch can vary. The leader converts it from its monotonic
+	// clock for each response, and rounds both clocks.
+	fetchJitterMs = 100
 )
 
 // wish is what a controller wants of the leader.
@@ -181,8 +184,9 @@ func (q *Quorum) removeRival(now int64, p *kmsg.DescribeQuorumResponseTopicParti
 			continue
 		}
 		r := &q.member.rival
+		drift := max(v.LastFetchTimestamp-r.fetched, r.fetched-v.LastFetchTimestamp)
 		switch {
-		case r.directory != v.ReplicaDirectoryID || v.LastFetchTimestamp >= 0 && v.LastFetchTimestamp != r.fetched:
+		case r.directory != v.ReplicaDirectoryID || v.LastFetchTimestamp >= 0 && drift > fetchJitterMs:
 			*r = rival{v.ReplicaDirectoryID, v.LastFetchTimestamp, now}
 		case now-r.since >= rivalSilentMs*1_000_000:
 			q.askLeader(f, q.removeRequest(Key{q.cfg.Self, r.directory}))

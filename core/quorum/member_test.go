@@ -187,3 +187,16 @@ func TestObserverLooksAgain(t *testing.T) {
 		t.Errorf("the late answer counts: %t; it makes %d calls", d.Led(), len(f.Calls))
 	}
 }
+
+func TestSilentVoterIsRemovedAlthoughItsFetchTimeJitters(t *testing.T) {
+	d := joining(t, 3, disk(9))
+	for i := int64(0); d.now < 2*rivalSilentMs*ms; i++ {
+		if removed, asks := d.looks(d.now, d.now, 5000+i%2); asks {
+			if removed != key(3) || d.now < rivalSilentMs*ms {
+				t.Errorf("removed %v after %d ms", removed, d.now/ms)
+			}
+			return
+		}
+	}
+	t.Error("the silent voter stays")
+}
