@@ -11,7 +11,7 @@ import (
 
 const (
 	requestTimeout = 10 * time.Second
-	// connectionAge limits how long the operator keeps a certificate that may have been renewed.
+	// connectionAge limits how long the operator keeps credentials that may have been renewed.
 	connectionAge = 10 * time.Minute
 )
 
@@ -53,7 +53,7 @@ func (c *connection) get() (_ *clientlib.Client, err error) {
 	return c.client, err
 }
 
-// reset makes the next pass read the certificates again, and start from the bootstrap addresses.
+// reset makes the next pass read the credentials again, and start from the bootstrap addresses.
 func (c *connection) reset() {
 	if c.client != nil {
 		c.client.Close()

@@ -36,8 +36,8 @@ func ReadNode(environ []string) (*Node, error) {
 	return &Node{cfg, given.Entries()}, nil
 }
 
-// Connect connects to the inter-broker listener with the certificate and credentials of a node. It reads their files
-// again on each call. domain is the DNS name of the headless Service.
+// Connect connects to the inter-broker listener with the certificate and credentials of a node. Each new connection
+// reads the certificates again. domain is the DNS name of the headless Service.
 func (n *Node) Connect(client clientlib.Config, domain string) (*clientlib.Client, error) {
 	listeners, err := security.Read(n.config, n.entries)
 	if err != nil {
@@ -56,11 +56,14 @@ func (n *Node) Connect(client clientlib.Config, domain string) (*clientlib.Clien
 		return nil, err
 	}
 	if l.Protocol.TLS() {
-		certificates, err := secure.Read(&l.TLS)
-		if err != nil {
+		if _, err := secure.Read(&l.TLS); err != nil {
 			return nil, err
 		}
 		client.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			certificates, err := secure.Read(&l.TLS)
+			if err != nil {
+				return nil, err
+			}
 			return certificates.Dial(ctx, address, tcp.Dial)
 		}
 	}
