@@ -47,7 +47,13 @@ func Next(s *State) Decision {
 	d := s.step()
 	// An eviction must not coincide with a disruption. Close the budget first, and then decide again with a new state.
 	disrupts := d.Action.Kind == Restart || d.Action.Kind == RemoveVoter
-	d.Evictable = !disrupts && s.allSafe()
+	// Kubernetes counts a ready pod above the StatefulSet's size as a spare, and would allow a second eviction.
+	size := s.Replicas
+	if d.Action.Kind == Resize {
+		size = min(size, d.Action.Replicas)
+	}
+	spare := slices.ContainsFunc(s.Pods, func(p Pod) bool { return p.ID >= size && !p.Terminating })
+	d.Evictable = !disrupts && !spare && s.allSafe()
 	if disrupts && s.Evictable {
 		d.Action = Action{}
 	}

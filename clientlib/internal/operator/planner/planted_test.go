@@ -22,6 +22,7 @@ var plantedMistakes = []struct{ name, file, old, new string }{
 	{"counts a terminating pod", "safety.go", " && !pod.Terminating", ""},
 	{"waits for a topic that is never safe", "safety.go", "min(p.MinISR, others)", "p.MinISR"},
 	{"allows an eviction during a restart", "decision.go", "disrupts && s.Evictable", "false"},
+	{"allows two evictions during a scale-down", "decision.go", " && !spare", " && (!spare || true)"},
 	{"stops a running node without a survey", "restart.go", "return !p.Running", "return true"},
 	{"stops a fenced voter", "restart.go", `|| s.quorumNeeds(p.ID) == ""`, "|| true"},
 	{"never replaces a broken pod", "restart.go", "case !p.Outdated ||", "case true ||"},

@@ -52,6 +52,13 @@ func (r *run) pass(surveyFails, killed bool) Decision {
 		for id := range r.replicas {
 			r.requireHarmless(id, "evicting")
 		}
+		size := r.replicas
+		if a.Kind == Resize {
+			size = min(size, a.Replicas)
+		}
+		for _, id := range ids(size, maxNodes) {
+			r.require(!r.ready(id) || r.nodes[id].terminating, "removed pod %d allows a second eviction", id)
+		}
 	}
 	if a.Kind == "" {
 		return d
