@@ -94,8 +94,12 @@ func (s *Session) allOffsets(c *cluster, patterns []string, stable bool) (groupO
 	}
 	var calls []call
 	for _, group := range sortedKeys(groups) {
-		calls = append(calls, call{side: c.side, to: groups[group], version: offsetFetchVersion,
-			req: &kmsg.OffsetFetchRequest{Group: group, RequireStable: stable}})
+		fetch := call{side: c.side, to: groups[group], version: offsetFetchVersion,
+			req: &kmsg.OffsetFetchRequest{Group: group, RequireStable: stable}}
+		if fetch.to == proto.Coordinator(proto.GroupCoordinator, group) {
+			fetch.refused = offsetFetchCode // Otherwise the client would keep asking a former coordinator.
+		}
+		calls = append(calls, fetch)
 	}
 	all, err := s.fetchOffsets(calls)
 	if err == nil {
@@ -109,11 +113,13 @@ func (s *Session) localOffsets(groups []string) (groupOffsets, error) {
 	var calls []call
 	for _, group := range groups {
 		calls = append(calls, call{to: proto.Coordinator(proto.GroupCoordinator, group), version: offsetFetchVersion,
-			req: &kmsg.OffsetFetchRequest{Group: group}, refused: func(r kmsg.Response) errcode.Code {
-				return errcode.Code(r.(*kmsg.OffsetFetchResponse).ErrorCode)
-			}})
+			req: &kmsg.OffsetFetchRequest{Group: group}, refused: offsetFetchCode})
 	}
 	return s.fetchOffsets(calls)
+}
+
+func offsetFetchCode(r kmsg.Response) errcode.Code {
+	return errcode.Code(r.(*kmsg.OffsetFetchResponse).ErrorCode)
 }
 
 func (s *Session) fetchOffsets(calls []call) (groupOffsets, error) {
