@@ -139,6 +139,9 @@ func (s *State) sealMirrored(_ *image.Image, t mirroredTopic) ([]image.Record, *
 			all[c.Partition].Seal = c.Seal
 		}
 	}
+	if slices.EqualFunc(all, t.partitions(), func(a, b mirror.Partition) bool { return a.Seal == b.Seal }) {
+		return nil, nil // a repeated or outdated report
+	}
 	if !slices.ContainsFunc(all, func(p mirror.Partition) bool { return p.Seal == mirror.Seal{} }) {
 		r = s.withState(t.mirror, t.Topic, t.state, mirror.Promoted)
 	}
