@@ -10,13 +10,17 @@ import (
 )
 
 // rejoin has the files that the operator's rejoin commands have made durable.
-type rejoin struct{ saved map[*Log][]Record }
+type rejoin struct {
+	saved   map[*Log][]Record
+	sources []*Log // when the latest command began. The source may delete a topic after the comparison.
+}
 
-// BeginRejoin is called before the operator's first rejoin command. Without one, nothing may remove a copy's records.
+// BeginRejoin is called before each rejoin command of the operator. Without one, nothing may remove a copy's records.
 func (c *Cluster) BeginRejoin() {
 	if c.rejoin == nil {
 		c.rejoin = &rejoin{saved: map[*Log][]Record{}}
 	}
+	c.rejoin.sources = c.other.Logs(c.topics...)
 }
 
 // Saved records the content of a file that a rejoin has made durable.
@@ -82,8 +86,10 @@ func (c *Cluster) checkSaved(l *Log) {
 		ours = latest(ours)
 	}
 	var theirs []Record
-	if logs := c.other.Logs(l.Topic); int(l.ID.Partition) < len(logs) {
-		theirs = logs[l.ID.Partition].everVisible()
+	for _, source := range slices.Concat(c.other.Logs(l.Topic), c.rejoin.sources) {
+		if source.Topic == l.Topic && source.ID.Partition == l.ID.Partition {
+			theirs = append(theirs, source.everVisible()...)
+		}
 	}
 	for _, r := range ours {
 		if r.Offset >= l.highestStart && !slices.Contains(theirs, r) && !slices.Contains(c.rejoin.saved[l], r) {

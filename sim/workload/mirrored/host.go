@@ -95,7 +95,8 @@ func (c *client) Work() {
 // an abandoned connection.
 func (h *host) repeatLater(op proto.Operation) {
 	_, appends := op.Request.(*mirror.AppendRequest)
-	_, alters := op.Request.(*mirror.AlterRequest)
+	change, alters := op.Request.(*mirror.AlterRequest)
+	alters = alters && change.Action != mirror.Pause // A repeated pause is a new one.
 	if x := h.x; (appends || alters) && x.opt.LinkFaults && x.faulty() && x.rng.IntN(8) == 0 {
 		x.launch("delayed-request", func(s *workload.Script) {
 			s.SleepUpTo(scenario.Pick(s.Random(), 100*millisecond, 2*second))

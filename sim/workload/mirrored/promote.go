@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/clientlib/proto"
+	"odradek/core/errcode"
 	"odradek/core/mirror"
 	"odradek/core/record"
 	"odradek/internal/mirroring"
@@ -90,8 +91,11 @@ func (x *side) checkResumes(l *mirrorcheck.Log, ours, theirs groupOffset) {
 func (x *side) groupOffsets(s *workload.Script) (all map[*mirrorcheck.Log]groupOffset) {
 	x.do(s, func(s *workload.Script) {
 		s.Insist(func() bool {
-			s.Do(proto.Operation{Request: &kmsg.OffsetFetchRequest{Group: group}, MaxVersion: 7, OneTry: true,
-				Target: proto.Coordinator(proto.GroupCoordinator, group), Timeout: int64(2 * second)})
+			s.Do(proto.Operation{Request: &kmsg.OffsetFetchRequest{Group: group}, MaxVersion: 7,
+				Target: proto.Coordinator(proto.GroupCoordinator, group), Timeout: int64(2 * second),
+				Refused: func(r kmsg.Response) errcode.Code {
+					return errcode.Code(r.(*kmsg.OffsetFetchResponse).ErrorCode)
+				}})
 			resp, _ := s.Await().Response.(*kmsg.OffsetFetchResponse)
 			if resp == nil || resp.ErrorCode != 0 {
 				return false
