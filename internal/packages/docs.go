@@ -17,7 +17,7 @@ func readDocs(root string) ([]entry, error) {
 	}
 	docs = slices.DeleteFunc(docs, func(e entry) bool { return strings.HasSuffix(e.name, "_test.go") })
 	for _, name := range []string{"CONTRIBUTING.md", "README.md", "SECURITY.md", "sim/README.md",
-		"internal/e2e/cmd/suite/README.md"} {
+		"sim/oracle/README.md", "sim/workload/README.md", "internal/e2e/cmd/suite/README.md"} {
 		content, err := os.ReadFile(filepath.Join(root, name))
 		if err != nil {
 			return nil, err
