@@ -81,6 +81,8 @@ func (s *Session) describeVerified(partitions []clientlib.TierPartition, deleted
 		state := "ok"
 		if p.DamagedOffsets > 0 {
 			state = "damaged"
+		} else if p.Restoring { // The leader has not audited it.
+			state = "restoring"
 		}
 		lines = append(lines, []string{p.Topic, fmt.Sprint(p.Partition), state, text})
 		if objects := trouble.Plural(int(p.UnknownObjects), "unknown object"); deleted && p.UnknownObjects > 0 {
