@@ -64,7 +64,8 @@ func (c *Core) notePredecessor(old *image.Image) {
 	is, registered := c.Committed.Broker(c.Self)
 	switch {
 	case known && was.Incarnation != c.Incarnation:
-		c.logdir.SetRanKafka(!was.Ours())
+		// Like Kafka, a release without histories leaves the roles in place without updating them.
+		c.logdir.SetRanKafka(evidence.Level(was.Features) == 0)
 	case !known && registered && is.Incarnation == c.Incarnation:
 		c.logdir.DoubtAll()
 	}

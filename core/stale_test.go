@@ -3,6 +3,9 @@ package core
 import (
 	"testing"
 
+	"odradek/core/evidence"
+	"odradek/core/image"
+	"odradek/core/record"
 	"odradek/core/stream"
 )
 
@@ -16,5 +19,30 @@ func TestEvidenceWaitsForLocalChanges(t *testing.T) {
 	c.replica.LocalChanges = nil
 	if c.reviewEvidence(); c.history != historyVerified {
 		t.Error("the history was not marked as verified")
+	}
+}
+
+// Only a predecessor that writes histories has kept the roles up to date, or has removed them.
+func TestRolesAreNotTrustedAfterARollback(t *testing.T) {
+	ours, history := image.FeatureRange{Name: image.FlushesEach, Max: 1},
+		image.FeatureRange{Name: evidence.Feature, Max: evidence.Verified}
+	for _, predecessor := range []struct {
+		name     string
+		features []image.FeatureRange
+		trusted  bool
+	}{
+		{"Kafka", nil, false},
+		{"a release without histories", []image.FeatureRange{ours}, false},
+		{"this release", []image.FeatureRange{ours, history}, true},
+	} {
+		c, rep := oneNode(t)
+		old, err := c.Committed.Replay([]image.Record{&image.RegisterBrokerRecord{BrokerID: c.Self,
+			IncarnationID: record.UUID{0xff}, Features: predecessor.features}}, c.Committed.At())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c.notePredecessor(old); c.logdir.TracksRoles(rep.Dir) != predecessor.trusted {
+			t.Errorf("after %s: roles are trusted: %t", predecessor.name, !predecessor.trusted)
+		}
 	}
 }
