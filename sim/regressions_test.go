@@ -72,7 +72,7 @@ func TestSeedsThatFailed(t *testing.T) {
 		{scenario.Tier, 40020200, "a restored snapshot has deleted more local segments than its witness"},
 		{scenario.Tier, 40020553, "a late fetch arrives while the fetch that opens the follower's session is parked"},
 		{scenario.Tier, 40022840, "the header of a removed marker is in the range that compaction protects"},
-		{scenario.Operator, 41021589, "the real leader's snapshot replaces the log of a second cluster"},
+		{scenario.Operator, 41021589, "the real leader offers its snapshot to a second cluster"},
 		{scenario.Operator, 41021856, "a controller that has started a second cluster halts at its next boot"},
 		{scenario.Operator, 41021949, "a partition directory is restored after all of its records were deleted"},
 		{scenario.Operator, 41022676, "an added replica leads, and leaves the ISR before its first fetch as follower"},

@@ -171,6 +171,32 @@ func (l *Log) leadsOwnCluster() bool {
 	return s.founded && !s.hadPeers && l.Quorum.Alone() && l.committedEnd() > 0
 }
 
+// foundedAfter reports whether this node is the only voter of a log that began after a peer's batch, although that
+// peer knows another incarnation of this node. Unlike leadsOwnCluster, it also holds after a restart, as long as
+// the node reads its log from offset 0.
+func (l *Log) foundedAfter(p *evidence.Position) bool {
+	s, theirs := &l.stale, p.Committed
+	if theirs.End == 0 { // After a crash, the peer may not know what is committed.
+		theirs = p.Last
+	}
+	return l.Quorum.Alone() && len(s.times) > 0 && s.times[0].from == 0 &&
+		l.lacks(theirs) && theirs.Time > 0 && theirs.Time < s.times[0].first &&
+		!p.Receiver.IsZero() && !l.logdir.RanAs(p.Receiver) && !slices.Contains(s.registered, p.Receiver)
+}
+
+// removesCommitted reports whether a truncation would remove a committed record. After a crash, a node may not know any
+// high watermark. A controller writes metadata records only after a commit, so they prove that offset 0 is committed.
+func (l *Log) removesCommitted(to record.Offset) bool {
+	return to < l.committedEnd() ||
+		to == 0 && slices.ContainsFunc(l.Tail, func(b TailBatch) bool { return len(b.Records) > 0 })
+}
+
+// joinsOtherCluster reports whether a fetch response would continue or replace the log of this node's own cluster. An
+// only voter has all committed records, so no leader of its cluster has a snapshot beyond its log.
+func (l *Log) joinsOtherCluster(f *quorum.Facts) bool {
+	return l.leadsOwnCluster() && f.Records != nil || f.Empty != nil && l.Quorum.Alone() && l.committedEnd() > 0
+}
+
 // stopForked stops this node for good: it has built on metadata that was out of date.
 func (l *Log) stopForked(peer record.NodeID, p evidence.Point) {
 	if s := &l.stale; s.stopping == "" {
@@ -199,6 +225,9 @@ func (l *Log) contradicts(peer record.NodeID, epoch record.Epoch, p *evidence.Po
 	q, s := l.Quorum, &l.stale
 	switch {
 	case !q.Active() || l.Lead || l.Stop != env.Serving:
+	case !s.keepsOwn && l.foundedAfter(p):
+		l.stopForked(peer, p.Last)
+		return true
 	case !l.lacks(p.Committed):
 		// After a crash the peer may not know what is committed. It can still prove a restore.
 		if l.reuses(p.Last) || l.lacks(p.Last) && l.forgotten(p, false) && l.mayHaveForked(p.Last) {

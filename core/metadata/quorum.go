@@ -53,17 +53,16 @@ func (l *Log) carryOutQuorum(f *quorum.Facts) {
 	if f.Ended {
 		l.leadershipEnded()
 	}
-	if f.Cut && (f.To < l.committedEnd() || f.Conflict) {
+	if f.Cut && (l.removesCommitted(f.To) || f.Conflict) {
 		l.refuseCut(f.To)
 	} else if f.Cut {
 		l.truncate(f.To)
 	}
-	if alone := l.leadsOwnCluster(); f.Records != nil && alone {
+	if l.joinsOtherCluster(f) {
 		l.stopForked(l.Quorum.LeaderID(), evidence.Point{End: l.Quorum.Ends.Log})
 	} else if f.Records != nil {
 		l.acceptMetadata(f.Records)
-	}
-	if f.Empty != nil {
+	} else if f.Empty != nil {
 		l.wantSnapshot(*f.Empty)
 	}
 	if f.Began {

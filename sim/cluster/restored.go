@@ -97,10 +97,6 @@ func followFork(n *Node) {
 		n.Forked = false // it has found the first cluster before it had committed anything of its own
 		return
 	}
-	if n.Forked && q.Role == quorum.Follower && q.Observer && n.W.Quorum.Stores(n.Self(), n.W.Newest.Offset()) {
-		n.Forked, n.MayFork = false, false // the first cluster's snapshot has replaced its own log
-		return
-	}
 	if !n.Forked && q.Observer && n.W.Quorum.Stores(n.Self(), 0) {
 		n.MayFork = false // its disk has the first cluster's log
 	}

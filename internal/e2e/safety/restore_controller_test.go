@@ -209,9 +209,10 @@ func TestStaleVoterAbstains(t *testing.T) {
 // A wiped node that still has its first-boot flag never serves a second cluster beside the first.
 func TestWipedNodeKeepsStandalone(t *testing.T) {
 	t.Parallel()
-	for _, first := range []bool{false, true} {
-		t.Run(fmt.Sprint("first=", first), func(t *testing.T) {
+	for _, order := range []string{"last", "first", "first and restarted"} {
+		t.Run(order, func(t *testing.T) {
 			t.Parallel()
+			first := order != "last"
 			c := newCluster(t, layout{controllers: three, brokers: three, dynamic: true,
 				settings: []string{"min.insync.replicas=2"}})
 			wiped := c.nodes[1]
@@ -225,7 +226,11 @@ func TestWipedNodeKeepsStandalone(t *testing.T) {
 			}
 			wiped.wipe()
 			if wiped.start(); first {
-				wiped.awaitReady()
+				if wiped.awaitReady(); order == "first and restarted" {
+					wiped.stop()
+					wiped.start()
+					wiped.awaitReady()
+				}
 				c.start(2, 3)
 				wiped.awaitExit(forked)
 			} else {
