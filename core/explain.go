@@ -6,7 +6,8 @@ import (
 	"odradek/core/stream"
 )
 
-// ExplainPartition says how a replica stands, for who steps through a replay; nothing if it is not here.
+// ExplainPartition describes the state of a replica for the replay debugger. It returns nil if this node has no such
+// replica.
 func (c *Core) ExplainPartition(id stream.ID) []string {
 	if rep, ok := c.replica.Replicas[id]; ok {
 		return rep.Explain(c.NowMs())
@@ -14,7 +15,7 @@ func (c *Core) ExplainPartition(id stream.ID) []string {
 	return nil
 }
 
-// ExplainGroup does so for a group that this node coordinates.
+// ExplainGroup describes the state of a group that this node coordinates.
 func (c *Core) ExplainGroup(id string) (lines []string) {
 	in := coordinator.In{Mono: int64(c.Now.Mono), Wall: c.Now.Wall}
 	for _, s := range c.Coordinates() {

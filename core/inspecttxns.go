@@ -6,14 +6,13 @@ import (
 	"odradek/core/txn"
 )
 
-// TransactionsState is what operators see of the transactional ids that a node coordinates.
+// TransactionsState holds the metrics of the transaction coordinators on a node.
 type TransactionsState struct {
-	Shards []ShardState // by rising partition
+	Shards []ShardState // in partition order
 	Tally  txn.Tally
 }
 
-// InspectTransactions counts up to n transactional ids into out, and goes on from a place as
-// Inspect does.
+// InspectTransactions adds up to n transactional IDs to out. Like Inspect, it resumes from a cursor.
 func (c *Core) InspectTransactions(p ShardPlace, n int, out *TransactionsState) (next ShardPlace, more bool) {
 	led := c.shards.Shards(config.TransactionCoordinator)
 	return c.countShards(led, p, &out.Shards, func(m coordinator.Machine, from int) (int, bool) {

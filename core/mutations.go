@@ -10,23 +10,23 @@ import (
 	"odradek/core/quota"
 )
 
-// mutations keeps clients within controller_mutation_rate. It is the active controller's: a client
-// may ask any broker.
+// mutations enforces controller_mutation_rate. It runs on the active controller, because a client can send its requests
+// to any broker.
 type mutations struct {
 	meter quota.Meter
 	table *quota.Table
-	of    *image.Image // that table was read from
+	of    *image.Image // the image from which table was built
 }
 
-// refusesSince are the versions whose clients understand THROTTLING_QUOTA_EXCEEDED. What older ones
-// ask for is done, and they wait afterwards.
-var refusesSince = map[api.Key]int16{api.CreateTopics: 6, api.DeleteTopics: 5, api.CreatePartitions: 3}
+// rejectsSince holds the first request versions that support THROTTLING_QUOTA_EXCEEDED. Older requests are executed,
+// and the client is throttled afterwards.
+var rejectsSince = map[api.Key]int16{api.CreateTopics: 6, api.DeleteTopics: 5, api.CreatePartitions: 3}
 
-// decide has the controller decide a request, within the quota of who asks.
+// decide runs a controller operation, subject to the client's mutation quota.
 func (c *Core) decide(o *controller.Operation, r *contract.Request) ([]image.Record, kmsg.Response) {
 	s, m := c.controller(), &c.ctl.mutations
 	s.Asker = r.Subject
-	since, mutates := refusesSince[r.Key]
+	since, mutates := rejectsSince[r.Key]
 	if mutates && (m.of == nil || !m.of.SameQuotas(c.Committed)) {
 		m.table, m.of = quota.NewTable(c.Committed, c.Config.QuotaWindowMs, c.Config.MutationBurstMs), c.Committed
 	}

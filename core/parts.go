@@ -16,7 +16,7 @@ import (
 	"odradek/core/sharing"
 )
 
-// newParts makes the parts of a node, from the lowest up.
+// newParts creates the components of a node, starting with the lowest layer.
 func newParts() *Core {
 	env := &env.Env{}
 	c := &Core{Env: env}

@@ -18,9 +18,8 @@ import (
 	"odradek/core/sharing"
 )
 
-// A core is data and nothing else, so it can be written down between two Steps and go on elsewhere. A
-// part that keeps a function, or an interface with a type that is not listed here, fails each seed of
-// the simulator.
+// The state of a core is plain data, so it can be serialized between two Steps and restored in another process. If a
+// component stores a function, or an interface value of a type that is not listed here, every simulator run fails.
 
 var stateTypes = &values.Types{Examples: func() []any {
 	return slices.Concat([]any{&Core{}, quorum.Address{}, &controller.Refused{}, []string{}},
@@ -31,15 +30,15 @@ func stateGraph() *values.Graph[Core] {
 	return &values.Graph[Core]{Fixed: slices.Concat(config.Tables(), shards.Tables()), Types: stateTypes}
 }
 
-// AppendState writes all that the core knows, masked as its events are. It returns
-// values.ErrTooLarge, and soon, where that takes more than most bytes.
+// AppendState serializes the state of the core, with the same masking as its events. It fails early with
+// values.ErrTooLarge if the result would exceed most bytes.
 func (c *Core) AppendState(dst []byte, m *mask.Masks, most int) ([]byte, error) {
 	return stateGraph().Append(dst, c, slices.Concat(recording.Rules(m), shards.Masks(m), sharing.Masks(),
 		metadata.Masks(func(b []byte) []byte { return recording.MaskMetadata(m, b) }), []mask.Rule{
 			mask.Of(func(w *quota.Who) { w.User = m.User(w.User) }),
-			mask.Of(func(x *controller.TokenIndex) { *x = controller.TokenIndex{} }), // made again of the image
-			mask.Of(func(o *coordinator.Out) { *o = coordinator.Out{} }),             // of a call that is over
-			mask.Of(func(b *record.Builder) { *b = record.Builder{} }),               // likewise
+			mask.Of(func(x *controller.TokenIndex) { *x = controller.TokenIndex{} }), // rebuilt from the image
+			mask.Of(func(o *coordinator.Out) { *o = coordinator.Out{} }),             // scratch space
+			mask.Of(func(b *record.Builder) { *b = record.Builder{} }),               // scratch space
 			mask.Of(func(b *record.Batch) {
 				if !b.Control() {
 					b.Data = m.Zeros(b.Data)
@@ -49,6 +48,6 @@ func (c *Core) AppendState(dst []byte, m *mask.Masks, most int) ([]byte, error) 
 		}), most)
 }
 
-// Restore makes a core of what AppendState has written. Its error is values.ErrOtherProgram where that
-// was a program whose core has other types.
+// Restore creates a core from the output of AppendState. It returns values.ErrOtherProgram if the writer's core had
+// different types.
 func Restore(state []byte) (*Core, error) { return stateGraph().Read(state) }

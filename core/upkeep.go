@@ -7,7 +7,7 @@ import (
 	"odradek/core/replica"
 )
 
-// onUpkeep takes what came of work beside the use of a log.
+// onUpkeep dispatches the results of background work on logs.
 func (c *Core) onUpkeep(ev *contract.Event) {
 	switch ev.Kind {
 	case contract.EvCompacted:
@@ -26,16 +26,16 @@ func (c *Core) onUpkeep(ev *contract.Event) {
 	}
 }
 
-// Upkeep is what was scrubbed, mended and moved between directories since the start.
+// Upkeep holds the counters of scrubs, repairs and moves between log directories since startup.
 type Upkeep struct {
 	replica.Findings
 	follower.Repairs
-	Moving int // moves between directories that have not ended
+	Moving int // the unfinished moves between directories
 
 	Truncations evidence.Truncations
 }
 
-// Upkeep returns that. It is called between Steps.
+// Upkeep returns the current counters. It must be called between Steps.
 func (c *Core) Upkeep() Upkeep {
 	return Upkeep{c.replica.Findings, c.follower.Repairs, len(c.replica.Moves.All()), c.follower.Truncations()}
 }

@@ -5,8 +5,8 @@ import (
 	"odradek/core/record"
 )
 
-// onChangeVoters takes AddRaftVoter and RemoveRaftVoter. The leader of the quorum decides them: a
-// broker that is not sends them on.
+// onChangeVoters handles AddRaftVoter and RemoveRaftVoter. A broker that does not lead the quorum forwards them to the
+// leader.
 func (c *Core) onChangeVoters(r *contract.Request) {
 	if !c.metadata.Quorum.Active() && c.lifecycle.MayForward(r) {
 		c.lifecycle.Forward(r, nil)
@@ -15,16 +15,16 @@ func (c *Core) onChangeVoters(r *contract.Request) {
 	c.metadata.OnPeerRequest(r)
 }
 
-// onLeave has others take over what this node does: first its vote, if it is to give that up, then
-// its partitions.
+// onLeave hands this node's duties to other nodes. It first leaves the voters, if configured to, and then starts a
+// controlled shutdown.
 func (c *Core) onLeave() {
 	if !c.metadata.Leave() {
 		c.lifecycle.OnLeave()
 	}
 }
 
-// VoterIDs returns who votes, as far as this node knows; not to be changed. It is called between
-// Steps.
+// VoterIDs returns the voters that this node knows of. It must be called between Steps, and the caller must not modify
+// the result.
 func (c *Core) VoterIDs() []record.NodeID {
 	if c.metadata.Quorum == nil {
 		return nil

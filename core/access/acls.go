@@ -8,7 +8,7 @@ import (
 	"odradek/core/image"
 )
 
-// Choice chooses ACLs, as DescribeAcls and DeleteAcls do. A name, a principal or a host that is nil stands for any.
+// Choice is an ACL filter, as used by DescribeAcls and DeleteAcls. A nil name, principal or host matches any value.
 type Choice struct {
 	Type       kmsg.ACLResourceType
 	Pattern    kmsg.ACLResourcePatternType
@@ -19,7 +19,7 @@ type Choice struct {
 	Permission kmsg.ACLPermissionType
 }
 
-// Unknown says which half of a filter has a number that has no meaning; empty: none.
+// Unknown returns the name of the part of the filter that has an unknown enum value, or "" if the filter is valid.
 func (f *Choice) Unknown() string {
 	switch {
 	case f.Type < kmsg.ACLResourceTypeAny || f.Type > kmsg.ACLResourceType(7) || f.Pattern < kmsg.ACLResourcePatternTypeAny || f.Pattern > kmsg.ACLResourcePatternTypePrefixed:
@@ -30,7 +30,7 @@ func (f *Choice) Unknown() string {
 	return ""
 }
 
-// Matches reports whether an ACL is one of those that are chosen.
+// Matches reports whether an ACL matches the filter.
 func (f *Choice) Matches(a *image.AccessControlEntryRecord) bool {
 	is := func(want *string, have string) bool { return want == nil || *want == have }
 	return (f.Type == kmsg.ACLResourceTypeAny || f.Type == kmsg.ACLResourceType(a.ResourceType)) && f.matchesName(kmsg.ACLResourcePatternType(a.PatternType), a.ResourceName) &&
@@ -38,7 +38,8 @@ func (f *Choice) Matches(a *image.AccessControlEntryRecord) bool {
 		(f.Permission == kmsg.ACLPermissionTypeAny || f.Permission == kmsg.ACLPermissionType(a.PermissionType))
 }
 
-// matchesName goes by the pattern that is asked for: MATCH finds all ACLs that are about the name, the others that very one.
+// matchesName compares the resource name. The pattern type MATCH selects every ACL that applies to the name, including
+// wildcard and prefixed ACLs. The other types require an exact match.
 func (f *Choice) matchesName(pattern kmsg.ACLResourcePatternType, name string) bool {
 	if f.Pattern != kmsg.ACLResourcePatternTypeAny && f.Pattern != kmsg.ACLResourcePatternTypeMatch && f.Pattern != pattern {
 		return false
@@ -51,5 +52,5 @@ func (f *Choice) matchesName(pattern kmsg.ACLResourcePatternType, name string) b
 	case pattern == kmsg.ACLResourcePatternTypePrefixed:
 		return strings.HasPrefix(*f.Name, name)
 	}
-	return *f.Name == name || name == everyName
+	return *f.Name == name || name == wildcardName
 }

@@ -14,7 +14,7 @@ func (r *Rules) DecidingACL(s *Subject, operation kmsg.ACLOperation, on kmsg.ACL
 	if !r.loaded || slices.Contains(r.settings.SuperUsers, s.Principal) {
 		return nil
 	}
-	switch v := r.ask(s, operation, on, name); {
+	switch v := r.evaluate(s, operation, on, name); {
 	case v.denied != nil:
 		return v.denied.acl
 	case v.allowed != nil:

@@ -94,7 +94,7 @@ func (g *groupEntries) visit(c *client, found func(*entry)) {
 		}
 	}
 	if c.groups != "" || len(c.stored) > 0 {
-		all(g.byName[everyName])
+		all(g.byName[wildcardName])
 	}
 	for rest := string(c.groups); rest != ""; {
 		var name string

@@ -19,7 +19,7 @@ const (
 
 // MembershipRecord returns the entry, without an ID, that stores a user's membership in a group.
 func MembershipRecord(user, group string) image.AccessControlEntryRecord {
-	return image.AccessControlEntryRecord{Principal: memberPrefix + user, Host: everywhere,
+	return image.AccessControlEntryRecord{Principal: memberPrefix + user, Host: wildcardHost,
 		ResourceType: int8(kmsg.ACLResourceTypeUser), ResourceName: groupPrefix + group,
 		PatternType: int8(kmsg.ACLResourcePatternTypeLiteral), Operation: int8(describe),
 		PermissionType: int8(kmsg.ACLPermissionTypeAllow)}
@@ -51,7 +51,7 @@ func CheckMembership(a *image.AccessControlEntryRecord) error {
 		return nil
 	case !ok:
 		return errors.New("a group membership must be a LITERAL entry that allows DESCRIBE from the host *")
-	case user == "" || user == everyName || group == everyName:
+	case user == "" || user == wildcardName || group == wildcardName:
 		return errors.New("a group membership must name one user and one group, without the wildcard *")
 	}
 	return CheckGroupName(group)

@@ -8,25 +8,24 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// blanks are what openssl writes around the parts of a certificate's name, and Java does not.
-var blanks = regexp.MustCompile(`^([A-Z]+) *= *|, *([A-Z]+) *= *`)
+// dnSpaces matches the spaces that openssl prints around the parts of a distinguished name. Java omits them.
+var dnSpaces = regexp.MustCompile(`^([A-Z]+) *= *|, *([A-Z]+) *= *`)
 
-// CertificateName returns the name in a certificate, copied from where openssl has printed it,
-// without the blanks that Java's form does not have. Any other name stays as it is.
+// CertificateName converts a distinguished name from the format of openssl to that of Java by removing the extra
+// spaces. It returns any other name unchanged.
 func CertificateName(name string) string {
-	first := blanks.FindStringIndex(name)
+	first := dnSpaces.FindStringIndex(name)
 	if first == nil || first[0] != 0 {
 		return name
 	}
-	return blanks.ReplaceAllStringFunc(name, func(part string) string { return strings.ReplaceAll(part, " ", "") })
+	return dnSpaces.ReplaceAllStringFunc(name, func(part string) string { return strings.ReplaceAll(part, " ", "") })
 }
 
-// Supports reports whether an operation can be done to a kind of resource: an ACL for another one
-// would never be asked for.
+// Supports reports whether an operation is valid for a resource type. An ACL for any other operation has no effect.
 func Supports(on kmsg.ACLResourceType, operation kmsg.ACLOperation) bool {
 	of, known := operations[on]
 	return !known || operation == kmsg.ACLOperationAll || slices.Contains(of, operation)
 }
 
-// Operations are all that can be done to a kind of resource.
+// Operations returns the valid operations of a resource type.
 func Operations(on kmsg.ACLResourceType) []kmsg.ACLOperation { return slices.Clone(operations[on]) }

@@ -1,35 +1,36 @@
-// Package access holds principals and the ACL rules that apply to them.
+// Package access defines principals and evaluates ACLs, like Kafka's StandardAuthorizer. Start with Subject and
+// Rules.Allows.
 package access
 
 import "strings"
 
-// Subject says who asks.
+// Subject identifies the sender of a request.
 type Subject struct {
 	Principal Principal
-	Host      string // address of the client, without its port
-	Listener  string // by which it came: its name in listeners
-	ByToken   bool   // it has logged in with a delegation token of the principal's
+	Host      string // the client's address, without the port
+	Listener  string // the name of the listener that received the request
+	ByToken   bool   // the client authenticated with a delegation token
 	Groups    Groups // from its OAuth token or certificate; Rules adds the stored groups
 }
 
-// Principal is who a client is by its login. In ACLs it reads Type:Name.
+// Principal is the authenticated identity of a client. ACLs write it as Type:Name.
 type Principal struct{ Type, Name string }
 
 func (p Principal) String() string { return p.Type + ":" + p.Name }
 
-// Anonymous is Kafka's principal of a client without a login.
+// Anonymous returns Kafka's principal for unauthenticated clients.
 func Anonymous() Principal { return Principal{Type: "User", Name: "ANONYMOUS"} }
 
-// Host returns the address in host:port; none if that is something else. An IPv4 client of a socket that takes both kinds has its IPv4 address.
+// Host returns the host part of host:port, or "" if there is no colon. It converts an IPv4-mapped IPv6 address to IPv4.
 func Host(peer string) string {
 	host := peer[:max(strings.LastIndexByte(peer, ':'), 0)]
 	return strings.TrimPrefix(strings.Trim(host, "[]"), "::ffff:")
 }
 
-// ClientHost is the client's address as Kafka stores it with the members of a group.
+// ClientHost returns the client's address in the format that Kafka stores for group members.
 func (s *Subject) ClientHost() string { return "/" + s.javaHost() }
 
-// javaHost is the client's address as Java prints it, and so ACLs: no zeros are left out.
+// javaHost returns the client's address in Java's format, which ACLs use. Java does not abbreviate runs of zeros.
 func (s *Subject) javaHost() string {
 	before, after, short := strings.Cut(s.Host, "::")
 	if !short {

@@ -1,4 +1,5 @@
-// Package assignment holds how partitions become what the committed image says of them.
+// Package assignment reconciles the local replicas with the committed metadata: it creates and deletes them, and makes
+// them leaders or followers. Start with Assigner.ApplyLocalChanges.
 package assignment
 
 import (
@@ -18,7 +19,7 @@ import (
 	"odradek/core/stream"
 )
 
-// Assigner makes, assigns and removes the replicas of this node.
+// Assigner creates and removes the replicas of this node, and assigns their roles.
 type Assigner struct {
 	*env.Env
 	logdir   *logdir.Dirs
@@ -27,19 +28,19 @@ type Assigner struct {
 	follower *follower.Follower
 	remote   *remote.Host
 
-	placed  map[stream.ID]stream.DirID // partitions that have a directory and are not made yet
-	removed map[record.UUID]bool       // topics that a committed record deletes, until their partitions are gone
-	left    map[stream.ID]bool         // replicas that a committed record has moved away, until they are dropped
-	dropped stream.Generation          // the highest of all replicas that were dropped and may come again
+	placed  map[stream.ID]stream.DirID // the log directories of partitions that are not created yet
+	removed map[record.UUID]bool       // deleted topics whose partitions are not removed yet
+	left    map[stream.ID]bool         // replicas that were reassigned away and are not dropped yet
+	dropped stream.Generation          // the highest generation of the dropped replicas that may return
 
 	withheld     map[stream.ID]*contract.Opened // recovered copies that may be outdated
 	verification verification
 
-	// RecoveryApplied says that what recovery found is assigned: checkpoint files are written anew.
+	// RecoveryApplied is set once all recovered logs are assigned. From then on, the checkpoint files are rewritten.
 	RecoveryApplied bool
 }
 
-// New returns an Assigner on the parts below it.
+// New returns an Assigner that uses the given components.
 func New(env *env.Env, logdir *logdir.Dirs, replica *replica.Logs, leader *leader.Leader,
 	follower *follower.Follower) *Assigner {
 	return &Assigner{Env: env, logdir: logdir, replica: replica, leader: leader, follower: follower}
@@ -64,7 +65,7 @@ func (a *Assigner) ReviewTopic(old *image.Image, id record.UUID) { a.queueTopic(
 // no state for any other partition, so its work does not grow with the size of the cluster.
 func (a *Assigner) queueTopic(old *image.Image, id record.UUID, evenUnchanged bool) {
 	if a.Stop != env.Serving {
-		return // the next incarnation looks at them
+		return // the changes are applied after the restart
 	}
 	before, after := partitionsOf(old, id), partitionsOf(a.Committed, id)
 	for i := range max(len(before), len(after)) {
@@ -75,7 +76,7 @@ func (a *Assigner) queueTopic(old *image.Image, id record.UUID, evenUnchanged bo
 		p := stream.ID{Topic: id, Partition: int32(i)}
 		a.replica.MarkSessions(p)
 		a.replica.QueueChanges(p)
-		a.noteLeft(old, p)
+		a.markMovedAway(old, p)
 	}
 }
 
@@ -90,9 +91,9 @@ func partitionsOf(img *image.Image, topic record.UUID) []*image.Partition {
 	return nil
 }
 
-// noteLeft remembers a replica that was moved away: it may be back before it is looked at. Of a
-// snapshot only the directory tells, which is not assigned any more.
-func (a *Assigner) noteLeft(old *image.Image, id stream.ID) {
+// markMovedAway remembers that a replica was reassigned away, because it may be assigned back before the change is
+// applied. After a snapshot, the only evidence is that its directory is unassigned again.
+func (a *Assigner) markMovedAway(old *image.Image, id stream.ID) {
 	was, is := partitionOf(old, id), partitionOf(a.Committed, id)
 	if _, here := a.replica.Replicas[id]; !here || was == nil || is == nil {
 		return
@@ -106,7 +107,7 @@ func (a *Assigner) noteLeft(old *image.Image, id stream.ID) {
 	}
 }
 
-// partitionOf is what an image says of a partition; nil: nothing.
+// partitionOf returns the metadata of a partition, or nil if the image does not contain it.
 func partitionOf(img *image.Image, id stream.ID) *image.Partition {
 	if t, ok := img.TopicByID(id.Topic); ok && int(id.Partition) < len(t.Partitions) {
 		return t.Partitions[id.Partition]
@@ -114,14 +115,13 @@ func partitionOf(img *image.Image, id stream.ID) *image.Partition {
 	return nil
 }
 
-// HasWork reports whether there are local changes that can be applied: this broker is registered,
-// and all logs are known.
+// HasWork reports whether queued changes can be applied. That requires that the broker is registered and that all logs
+// are recovered.
 func (a *Assigner) HasWork() bool {
 	return len(a.replica.LocalChanges) > 0 && a.Stage >= env.StageRegistered && a.replica.Unopened == 0
 }
 
-// ApplyLocalChanges brings up to n partitions in line with the committed image, and reports whether
-// those were the last ones.
+// ApplyLocalChanges reconciles up to n partitions with the committed image. It reports whether this emptied the queue.
 func (a *Assigner) ApplyLocalChanges(n int) bool {
 	if !a.HasWork() {
 		return false
@@ -134,7 +134,7 @@ func (a *Assigner) ApplyLocalChanges(n int) bool {
 	return a.replica.ChangesApplied(n)
 }
 
-// applyChange makes one partition what the committed image says it is: here or not, led or not.
+// applyChange reconciles one partition with the committed image. It creates or drops the replica and sets its role.
 func (a *Assigner) applyChange(id stream.ID) {
 	left := a.left[id]
 	delete(a.left, id)
@@ -144,11 +144,11 @@ func (a *Assigner) applyChange(id stream.ID) {
 		return
 	}
 	p := t.Partitions[id.Partition]
-	if !slices.Contains(p.Replicas, a.Self) { // it has moved: whoever writes here would write for nobody
+	if !slices.Contains(p.Replicas, a.Self) { // reassigned: a write to this replica would be lost
 		a.dropReplica(id, errcode.NotLeaderOrFollower)
 		return
 	}
-	if left && a.replica.Replaceable(p) { // away and back: it begins anew
+	if left && a.replica.Replaceable(p) { // reassigned away and back: start from scratch
 		a.dropReplica(id, errcode.NotLeaderOrFollower)
 	}
 	rep := a.getOrCreate(id, t, p)
@@ -161,7 +161,7 @@ func (a *Assigner) applyChange(id stream.ID) {
 		a.follower.ReapplyAfterTruncation(id)
 		return
 	}
-	// Its folder was lost: it is made anew, and copied.
+	// The partition's directory was lost. Recreate the replica and copy it from the leader.
 	if rep.Failed() != errcode.None && !a.logdir.Dirs[rep.Dir].Failed && a.replica.Replaceable(p) {
 		a.dropReplica(id, errcode.NotLeaderOrFollower)
 		a.replica.QueueChanges(id)
@@ -207,7 +207,7 @@ func (a *Assigner) assign(rep *replica.Replica, p *image.Partition) {
 	case role != partition.Unchanged || !a.replica.Fetchers.Copies(id):
 		a.follower.CopyFromLeader(rep)
 	default:
-		a.replica.Fetchers.Count(rep.Position()) // when its move ends, what is written may count
+		a.replica.Fetchers.Count(rep.Position()) // written records may count once a reassignment ends
 	}
 	if a.follower.Repair(rep, p); cuts && leader == record.NoNode {
 		a.follower.CutDiverged(rep)
@@ -220,9 +220,9 @@ func unflushedInISR(p *image.Partition) bool {
 	return slices.ContainsFunc(p.Unflushed, func(id record.NodeID) bool { return slices.Contains(p.Isr, id) })
 }
 
-// beginRole syncs what a replica had before its present role: what recovery kept may lie in the
-// page cache only, and completions of appends in flight count no more. A relaxed partition syncs
-// what is written when it would sync what was just appended.
+// beginRole syncs the records that a replica had before its current role. Recovered records may be only in the page
+// cache, and the completions of in-flight appends no longer count. A relaxed partition syncs its written records on the
+// same schedule as new ones.
 func (a *Assigner) beginRole(rep *replica.Replica) {
 	if rep.Syncs() && rep.Ends.Durable < rep.Ends.Log || rep.Written < rep.Ends.Log {
 		a.replica.Sync(rep)
@@ -232,7 +232,7 @@ func (a *Assigner) beginRole(rep *replica.Replica) {
 	}
 }
 
-// dropReplica removes a partition that is no longer this node's, and tells who waits for it why.
+// dropReplica removes a partition that this node no longer hosts, and fails its pending requests with the given error.
 func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
 	a.unplace(id)
 	a.replica.SetOffline(id, false)
@@ -250,17 +250,16 @@ func (a *Assigner) dropReplica(id stream.ID, why errcode.Code) {
 	a.replica.Remove(rep)
 	a.follower.Forget(id)
 	a.remote.Forget(id)
-	if _, known := a.Committed.TopicByID(id.Topic); known { // it is made anew, or elsewhere
+	if _, known := a.Committed.TopicByID(id.Topic); known { // the partition is recreated here or elsewhere
 		a.dropped = max(a.dropped, rep.Generation)
 		a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: rep.Dir, All: true, Returns: true})
 	} else {
-		a.dropFolder(id, rep.Topic, rep.Dir)
+		a.dropDirectory(id, rep.Topic, rep.Dir)
 	}
 }
 
-// FinishRecovery goes on when all that recovery found is assigned. What the checkpoint files held
-// counted for the logs that were found with their topic; entries of others must be gone before a
-// partition is made.
+// FinishRecovery is called when all recovered logs are assigned. The old checkpoint entries applied to those logs only.
+// Entries of other partitions must be removed before any new partition is created.
 func (a *Assigner) FinishRecovery() {
 	a.RecoveryApplied = true
 	a.dropStrays()
@@ -271,8 +270,8 @@ func (a *Assigner) FinishRecovery() {
 	a.follower.BeginReports()
 }
 
-// TopicRemoved remembers a topic that a committed record deletes, until its partitions are gone:
-// what else the image does not know is kept.
+// TopicRemoved remembers a deleted topic until its partitions are removed. The logs of all other unknown topics are
+// kept.
 func (a *Assigner) TopicRemoved(id record.UUID) {
 	if a.removed == nil {
 		a.removed = map[record.UUID]bool{}
@@ -280,15 +279,14 @@ func (a *Assigner) TopicRemoved(id record.UUID) {
 	a.removed[id] = true
 }
 
-// ForgetRemoved is called when the partitions of all removed topics are gone.
+// ForgetRemoved is called when the partitions of all deleted topics have been removed.
 func (a *Assigner) ForgetRemoved() {
 	if a.RecoveryApplied {
 		clear(a.removed)
 	}
 }
 
-// dropStrays takes streams out that recovery found but the committed image does not give to this
-// node.
+// dropStrays removes the recovered logs that the committed image does not assign to this node.
 func (a *Assigner) dropStrays() {
 	for _, id := range replica.SortedIDs(a.replica.Opened) {
 		o, _ := a.replica.TakeOpened(id)
@@ -301,23 +299,23 @@ func (a *Assigner) dropStrays() {
 		if a.removed[id.Topic] {
 			a.Note(contract.NoteStrayDeleted, env.Text("topic", o.Topic), env.Text("id", id.String()))
 		}
-		a.dropFolder(id, o.Topic, o.Dir)
+		a.dropDirectory(id, o.Topic, o.Dir)
 	}
 }
 
-// movedAway reports whether a log that recovery found is of a partition that others have now. A
-// replica leaves in a new leader epoch: a log that has this one already is newer than the metadata,
-// which may have been restored from an older copy.
+// movedAway reports whether a recovered log belongs to a partition that was reassigned to other brokers. Removing a
+// replica starts a new leader epoch. A log that already has that epoch is therefore newer than the metadata, which may
+// have been restored from an older backup.
 func (a *Assigner) movedAway(id stream.ID, o *contract.Opened) bool {
 	p := partitionOf(a.Committed, id)
 	epochs := stream.NewEpochs(o.Epochs)
 	return p != nil && !slices.Contains(p.Replicas, a.Self) && epochs.Latest() < p.LeaderEpoch
 }
 
-// dropFolder deletes a partition that the metadata does not know, if a record says that its topic
-// was deleted. Where none does, the metadata may be those that are wrong: restored from an older
-// copy, or begun anew. Then the folder stays, under a name that nobody opens.
-func (a *Assigner) dropFolder(id stream.ID, topic string, dir stream.DirID) {
+// dropDirectory deletes a partition that is not in the metadata, but only if a record deleted its topic. Otherwise the
+// metadata may be wrong, for example because it was restored from an older backup or recreated. The directory is then
+// renamed, so that recovery ignores it.
+func (a *Assigner) dropDirectory(id stream.ID, topic string, dir stream.DirID) {
 	stray := !a.removed[id.Topic]
 	if stray {
 		a.Note(contract.NoteStrayKept, env.Text("topic", topic), env.Number("partition", id.Partition),

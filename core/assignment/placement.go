@@ -13,9 +13,9 @@ import (
 	"odradek/core/stream"
 )
 
-// Place gives each new partition of this node a directory, before the records that make it are
-// appended. So the metadata log tells where a partition lives, and one whose directory is missing
-// is offline, never made anew elsewhere.
+// Place chooses a log directory for each new partition of this node before the records that create it are appended. The
+// metadata log therefore always records where a partition is stored. A partition whose directory is missing goes
+// offline and is never recreated elsewhere.
 func (a *Assigner) Place(img *image.Image, records []image.Record) {
 	registered, _ := img.Broker(a.Self)
 	for _, r := range records {
@@ -28,10 +28,10 @@ func (a *Assigner) Place(img *image.Image, records []image.Record) {
 			continue
 		}
 		dir := a.nextLogDir()
-		if len(p.Directories) > at { // an older metadata.version knows none, and Kafka has then but one directory
+		if len(p.Directories) > at { // older metadata versions record no directories
 			p.Directories[at] = a.logdir.Dirs[dir].ID
-			// By the registration of the process before, the directory may be offline: this one
-			// tells of it later.
+			// The previous process may have registered the directory as offline. In that case, this process reports the
+			// assignment later.
 			if registered != nil && !image.DirOnline(p.Directories[at], registered.LogDirs) {
 				p.Directories[at] = image.DirUnassigned
 				continue
@@ -45,7 +45,7 @@ func (a *Assigner) Place(img *image.Image, records []image.Record) {
 	}
 }
 
-// unplace ends the time in which a partition is placed and not here: it is made, or gone.
+// unplace clears the pending placement of a partition that was created or deleted.
 func (a *Assigner) unplace(id stream.ID) {
 	if dir, ok := a.placed[id]; ok {
 		delete(a.placed, id)
@@ -53,15 +53,15 @@ func (a *Assigner) unplace(id stream.ID) {
 	}
 }
 
-// ForgetPlaced is called when nobody knows any more whether these partitions will be made.
+// ForgetPlaced clears all pending placements, when it is no longer known whether the partitions will be created.
 func (a *Assigner) ForgetPlaced() {
 	clear(a.placed)
 	a.logdir.ExpectNone()
 }
 
-// nextLogDir returns the standing directory with the fewest partitions, the first of several; a
-// full one only if all are full or cordoned, and a cordoned one only where all are. The metadata
-// directory stands as long as the node does.
+// nextLogDir returns the first online directory with the fewest partitions. It chooses a full directory only if all are
+// full or cordoned, and a cordoned one only if all are cordoned. The metadata directory is always online while the node
+// runs.
 func (a *Assigner) nextLogDir() stream.DirID {
 	load := func(d *logdir.DirState) int {
 		if a.Config.MetadataOnly(d.Path) { // the node halts when no other directory is left
@@ -84,9 +84,9 @@ func (a *Assigner) nextLogDir() stream.DirID {
 	return best
 }
 
-// directoryOf returns the directory of a partition that is not here; false if it is known and does
-// not stand. A directory that is none of this node's, while all of those stand, is gone for good:
-// what lay there is made anew where it can be copied from others, and nowhere else.
+// directoryOf returns the directory for a partition that has no local replica, and false if that directory is offline.
+// If the metadata names an unknown directory while all configured ones are online, that directory is permanently lost.
+// Its partitions are then recreated only if they can be copied from other replicas.
 func (a *Assigner) directoryOf(p *image.Partition) (stream.DirID, bool) {
 	id := p.DirectoryOf(a.Self)
 	if id == image.DirUnassigned || id == image.DirMigrating {
@@ -100,8 +100,8 @@ func (a *Assigner) directoryOf(p *image.Partition) (stream.DirID, bool) {
 	return a.nextLogDir(), len(a.logdir.Absent) == 0 && a.logdir.AllStand() && a.replica.Replaceable(p)
 }
 
-// getOrCreate finds or makes the replica of a partition; nil if it is offline, or waits for its
-// making.
+// getOrCreate returns the replica of a partition and creates it if necessary. It returns nil if the replica is offline
+// or its creation must wait.
 func (a *Assigner) getOrCreate(id stream.ID, t *image.Topic, p *image.Partition) *replica.Replica {
 	if rep, ok := a.replica.Replicas[id]; ok {
 		return rep
@@ -136,8 +136,7 @@ func (a *Assigner) getOrCreate(id stream.ID, t *image.Topic, p *image.Partition)
 	return rep
 }
 
-// GiveUpDirectory ends what a failed directory's partitions do. They have no leader until it is
-// back.
+// GiveUpDirectory takes a failed log directory and all of its replicas offline.
 func (a *Assigner) GiveUpDirectory(dir stream.DirID, id stream.ID, reason string) {
 	a.logdir.Fail(dir, id, reason)
 	for _, id := range a.replica.SortedReplicas() {
@@ -150,7 +149,7 @@ func (a *Assigner) GiveUpDirectory(dir stream.DirID, id stream.ID, reason string
 			a.replica.RoleChanged(rep)
 		}
 	}
-	a.replica.QueueChanges(a.logdir.Files.TakeDeferred(dir)...) // to be offline
+	a.replica.QueueChanges(a.logdir.Files.TakeDeferred(dir)...) // so that they are marked offline
 	a.logdir.Files.GiveUp(dir)
 	a.logdir.Dirs[dir].AbandonPass()
 	a.leader.TryCompleteDeletes()

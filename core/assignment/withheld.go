@@ -63,5 +63,5 @@ func (a *Assigner) dropWithheld(id stream.ID) {
 		a.Disk(contract.DiskOp{Kind: contract.DiskDelete, Stream: id, Dir: o.Dir, All: true, Returns: true})
 		return
 	}
-	a.dropFolder(id, o.Topic, o.Dir)
+	a.dropDirectory(id, o.Topic, o.Dir)
 }

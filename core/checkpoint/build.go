@@ -8,27 +8,27 @@ import (
 	"odradek/core/stream"
 )
 
-// Build is a file that is put together, over several Steps where partitions are many.
+// Build is a checkpoint file under construction. With many partitions, building it takes several Steps.
 type Build struct {
 	Dir   stream.DirID
 	Kind  Kind
 	Begun bool        // Left is set
-	Left  []stream.ID // partitions not yet looked at
+	Left  []stream.ID // the partitions that are not processed yet
 	lines []byte
 	count int
 }
 
-// Add enters where a partition stands.
+// Add adds the offset of a partition to the file.
 func (b *Build) Add(topic string, partition int32, at record.Offset) {
 	b.lines = (&contract.CheckpointEntry{Topic: topic, Partition: partition, Offset: at}).Append(b.lines)
 	b.count++
 }
 
-// Due reports whether a file is to be built.
+// Due reports whether a file needs to be built.
 func (s *Files) Due() bool { return s.due }
 
-// Builds goes through the builds that are under way or begin now. A build that is not given to
-// Finish goes on the next time.
+// Builds starts the builds that are due and yields all unfinished ones. A build that is not passed to Finish is yielded
+// again by the next call.
 func (s *Files) Builds(yield func(*Build) bool) {
 	s.due = false
 	for i := range s.dirs {
@@ -54,7 +54,7 @@ func (s *Files) Builds(yield func(*Build) bool) {
 	}
 }
 
-// Finish ends a build and returns the file.
+// Finish completes a build and returns the file to store.
 func (s *Files) Finish(b *Build) contract.Store {
 	f := &s.dirs[b.Dir].files[b.Kind]
 	file := contract.Store{
@@ -65,13 +65,13 @@ func (s *Files) Finish(b *Build) contract.Store {
 	return file
 }
 
-// Stored notes that a file is on disk, and returns which one.
+// Stored records that a version of a file is on disk, and returns the kind of the file.
 func (s *Files) Stored(slot contract.Slot, version uint64) Kind {
 	d := &s.dirs[slot.Dir]
 	k := Kind(slices.Index(names[:], slot.Name))
 	d.files[k].stored = version
 	s.due = s.due || d.files[k].wanted
-	for topic, needs := range d.cleared { // any order: each for itself
+	for topic, needs := range d.cleared { // any order: the entries are independent
 		if s.AreStored(slot.Dir, needs) {
 			delete(d.cleared, topic)
 		}

@@ -1,14 +1,13 @@
-// Package checkpoint decides which checkpoint files of the log directories are due, and knows which
-// versions are on disk and what waits for them. What a file says of a log is its caller's.
+// Package checkpoint schedules the writes of the checkpoint files in each log directory, and tracks which versions are
+// on disk. The caller supplies the contents. Start with Files.Want and Files.Builds.
 //
-// One build of a file, or its Store, is under way at a time. What changes meanwhile waits for the
-// next, so that many changes cost few files.
+// Each file has at most one build or write in progress. Changes in the meantime wait for the next build, so that many
+// changes need few writes.
 //
-// The files name partitions by topic and number, as Kafka's do, and so an entry could outlive its
-// topic and be taken for one of a later topic of that name. Therefore a new partition waits until
-// every file of its directory is stored without the old entry (MayName). What recovery found and
-// nobody has taken up keeps its entries; they go with the strays, and so no partition is made before
-// that (WantFirst).
+// As in Kafka, the files identify partitions by topic name and number. An entry could therefore outlive its topic and
+// be applied to a later topic of the same name. To prevent this, a new partition waits until every file of its
+// directory has been stored without the old entry (see MayName). Recovered logs keep their entries until they are
+// assigned or removed as strays, so no partition is created before then (see WantFirst).
 package checkpoint
 
 import (
@@ -18,7 +17,7 @@ import (
 	"odradek/core/stream"
 )
 
-// Kind tells the files of a directory apart.
+// Kind identifies one of the checkpoint files of a directory.
 type Kind uint8
 
 // The files of a directory.
@@ -27,36 +26,36 @@ const (
 	RecoveryPoints
 	HighWatermarks
 	Cleaned
-	Kinds // how many there are
+	Kinds // the number of kinds
 )
 
 var names = [Kinds]string{contract.LogStartCheckpoint, contract.RecoveryPointCheckpoint, contract.HighWatermarkCheckpoint, contract.CleanerCheckpoint}
 
-// Set is some of the files of a directory.
+// Set is a set of checkpoint files.
 type Set uint8
 
 // All is every file of a directory.
 const All Set = 1<<Kinds - 1
 
-// Add puts a file into the set.
+// Add adds a file to the set.
 func (s *Set) Add(k Kind) { *s |= 1 << k }
 
 // Has reports whether a file is in the set.
 func (s Set) Has(k Kind) bool { return s&(1<<k) != 0 }
 
-// Versions are versions of the files of one directory.
+// Versions holds a version for each file of a directory.
 type Versions [Kinds]uint64
 
-// file is one checkpoint file.
+// file is the state of one checkpoint file.
 //
-// Invariants: stored <= version, and less while a build or its Store is under way. What is so when a
-// build begins is in its file, and nobody relies on more: a change needs version+1.
+// Invariant: stored <= version, and stored < version while a build or write is in progress. A file is only guaranteed
+// to contain the state at the start of its build, so a later change needs version+1.
 type file struct {
-	stale    bool   // it does not say what is so; that is written at the next occasion
-	wanted   bool   // to be built as soon as none is under way
-	version  uint64 // of the last build; 0: this incarnation has not written it
-	first    uint64 // the version that names nothing but what was taken up; 0: that is still under way
-	stored   uint64 // the last one known to be on disk
+	stale    bool   // the contents are outdated and can be rewritten lazily
+	wanted   bool   // a build starts as soon as none is in progress
+	version  uint64 // of the last build, or 0 if this process has not written the file
+	first    uint64 // the first version without stray entries, or 0 during recovery
+	stored   uint64 // the last version that is known to be on disk
 	building bool
 	build    Build
 }
@@ -64,37 +63,37 @@ type file struct {
 type directory struct {
 	failed   bool
 	files    [Kinds]file
-	cleared  map[string]Versions // topics that went: the versions in which their entries are gone
+	cleared  map[string]Versions // for each deleted topic, the versions without its entries
 	deferred []stream.ID         // new partitions that wait for a file
 }
 
-// Files are the checkpoint files of all log directories.
+// Files tracks the checkpoint files of all log directories.
 type Files struct {
 	dirs []directory
-	due  bool // a file is to be built
+	due  bool // a file needs to be built
 }
 
-// New returns the files of so many directories.
+// New returns the Files for the given number of log directories.
 func New(dirs int) Files { return Files{dirs: make([]directory, dirs)} }
 
-// Outdated notes that a file does not say what is so. WantOutdated has it written.
+// Outdated marks a file as outdated. WantOutdated schedules the write.
 func (s *Files) Outdated(dir stream.DirID, k Kind) { s.dirs[dir].files[k].stale = true }
 
-// WantOutdated has a file written anew if it does not say what is so.
+// WantOutdated schedules a write of a file if it is outdated.
 func (s *Files) WantOutdated(dir stream.DirID, k Kind) {
 	if d := &s.dirs[dir]; d.files[k].stale && !d.failed {
 		s.Want(dir, k)
 	}
 }
 
-// Want has a file written anew and returns the version that says what is so now.
+// Want schedules a write of a file, and returns the version that will contain the current state.
 func (s *Files) Want(dir stream.DirID, k Kind) uint64 {
 	f := &s.dirs[dir].files[k]
 	f.wanted, s.due = true, true
 	return f.version + 1
 }
 
-// WantAll has every file written anew.
+// WantAll schedules a write of every file.
 func (s *Files) WantAll() {
 	for i := range s.dirs {
 		for k := range Kinds {
@@ -103,8 +102,8 @@ func (s *Files) WantAll() {
 	}
 }
 
-// WantFirst has every file written anew, now that there are no strays: what was there of earlier
-// topics is in none of them.
+// WantFirst schedules a write of every file after the stray logs were removed. The new versions have no entries of
+// earlier topics.
 func (s *Files) WantFirst() {
 	for i := range s.dirs {
 		for k := range Kinds {
@@ -128,16 +127,15 @@ func (s *Files) AreStored(dir stream.DirID, versions Versions) bool {
 	return true
 }
 
-// AllStored reports whether every file of the directories that stand says what was so when it was
-// last wanted.
+// AllStored reports whether all scheduled writes in the online directories have completed.
 func (s *Files) AllStored() bool {
 	return !slices.ContainsFunc(s.dirs, func(d directory) bool {
 		return !d.failed && slices.ContainsFunc(d.files[:], func(f file) bool { return f.wanted || f.stored < f.version })
 	})
 }
 
-// Removed notes that a partition is gone, of which the listed files may have an entry. A new one of
-// that name waits until they have none.
+// Removed records that a partition was deleted and that the listed files may have an entry for it. A new partition of
+// that topic name waits until the entries are gone.
 func (s *Files) Removed(dir stream.DirID, topic string, listed Set) {
 	if listed == 0 {
 		return
@@ -156,8 +154,8 @@ func (s *Files) Removed(dir stream.DirID, topic string, listed Set) {
 	d.cleared[topic] = needs
 }
 
-// MayName reports whether a file on disk may have an entry of an earlier topic of this name, and has
-// such files written anew.
+// MayName reports whether a file on disk may still have an entry of an earlier topic with this name. It schedules a
+// write of each such file.
 func (s *Files) MayName(dir stream.DirID, topic string) (may bool) {
 	d := &s.dirs[dir]
 	needs := d.cleared[topic]
@@ -171,13 +169,13 @@ func (s *Files) MayName(dir stream.DirID, topic string) (may bool) {
 	return may
 }
 
-// Defer has a new partition wait for the files of its directory.
+// Defer makes a new partition wait for the checkpoint files of its directory.
 func (s *Files) Defer(dir stream.DirID, id stream.ID) {
 	d := &s.dirs[dir]
 	d.deferred = append(d.deferred, id)
 }
 
-// TakeDeferred returns the partitions that wait, and forgets them.
+// TakeDeferred returns and clears the list of waiting partitions.
 func (s *Files) TakeDeferred(dir stream.DirID) []stream.ID {
 	d := &s.dirs[dir]
 	ids := d.deferred
@@ -185,5 +183,5 @@ func (s *Files) TakeDeferred(dir stream.DirID) []stream.ID {
 	return ids
 }
 
-// GiveUp forgets what can never be stored in a directory that has failed.
+// GiveUp discards the pending writes of a failed directory.
 func (s *Files) GiveUp(dir stream.DirID) { s.dirs[dir] = directory{failed: true} }

@@ -2,15 +2,18 @@ package config
 
 import "slices"
 
-// nowhere reports whether a host is one to listen on, at every address, and none to connect to.
-func nowhere(host string) bool { return host == "" || host == "0.0.0.0" || host == "::" }
+// isWildcardHost reports whether a host means "all interfaces". A node can listen on it, but clients cannot connect to
+// it.
+func isWildcardHost(host string) bool { return host == "" || host == "0.0.0.0" || host == "::" }
 
-// machineKey is ours: who starts a node sets it from the system, since this package asks nobody.
+// machineKey holds the host name. The caller sets it, because this package makes no system calls.
 const machineKey = "machine.name"
 
-// WantsMachine returns the entry that says what this machine is called, if others are to connect to it by that name; ok is false if each listener has a host, or it is said already.
+// WantsMachine returns the entry that sets the host name. The result ok is true if the name is not set yet and a
+// listener needs it because it has no host of its own.
 func (n *Node) WantsMachine(name string) (e Entry, ok bool) {
-	return Entry{machineKey, name}, n.machine == "" && slices.ContainsFunc(slices.Concat(n.advertised(), n.ControllerEndpoints()), func(l Listener) bool { return nowhere(l.Host) })
+	return Entry{machineKey, name}, n.machine == "" && slices.ContainsFunc(slices.Concat(n.advertised(),
+		n.ControllerEndpoints()), func(l Listener) bool { return isWildcardHost(l.Host) })
 }
 
 func (n *Node) advertised() []Listener {
@@ -20,13 +23,13 @@ func (n *Node) advertised() []Listener {
 	return n.Listeners
 }
 
-// Registered are the listeners as this broker registers them, for other brokers and for clients of others: where one has no host, and where it listens at every address, this
-// machine's name takes its place, as in Kafka. Port 0 is the one that is listened on.
+// Registered returns the listeners that this broker registers with the controller. As in Kafka, the machine's host name
+// replaces an empty or wildcard host. Port 0 is replaced with the port of the corresponding listener.
 func (n *Node) Registered() []Listener {
 	out := slices.Clone(n.advertised())
 	for i := range out {
 		l := &out[i]
-		if nowhere(l.Host) && n.machine != "" {
+		if isWildcardHost(l.Host) && n.machine != "" {
 			l.Host = n.machine
 		}
 		if at := slices.IndexFunc(n.Listeners, func(own Listener) bool { return own.Name == l.Name }); l.Port == 0 && at >= 0 {

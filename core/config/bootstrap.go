@@ -10,14 +10,13 @@ import (
 
 const bootstrapKey = "controller.quorum.bootstrap.servers"
 
-// setBootstrap reads where a quorum is found whose voters stand in the log. Beside
-// controller.quorum.voters, or on a controller, which may be a quorum by itself, an entry that is
-// no address is passed over.
+// setBootstrap parses the bootstrap servers of a dynamic quorum. It ignores an invalid address if
+// controller.quorum.voters is also set, or if the node is a controller, which can form a quorum by itself.
 func (n *Node) setBootstrap(v *values) error {
 	n.Quorum.AutoJoin = v.flag("controller.quorum.auto.join.enable")
 	for _, part := range splitList(v.text(bootstrapKey)) {
 		address := part
-		if _, rest, named := strings.Cut(part, "://"); named { // Kafka takes a listener's name before it
+		if _, rest, named := strings.Cut(part, "://"); named { // Kafka accepts a listener name as a prefix
 			address = rest
 		}
 		colon := strings.LastIndexByte(address, ':')
@@ -33,14 +32,14 @@ func (n *Node) setBootstrap(v *values) error {
 	return nil
 }
 
-// BadServer is the error of an entry of controller.quorum.bootstrap.servers that is no address.
+// BadServer returns the error for an invalid entry of controller.quorum.bootstrap.servers.
 func BadServer(entry string) error {
 	return wrong(bootstrapKey, "%s: invalid entry %q; expected HOST:PORT, such as 127.0.0.1:9093", bootstrapKey, entry)
 }
 
-// ControllerEndpoints are the controller's listeners as other nodes reach them: as advertised, else
-// as controller.quorum.voters has this node, else as they listen, with this machine's name for
-// every address.
+// ControllerEndpoints returns the addresses at which other nodes reach this controller. It prefers the advertised
+// listener, then this node's entry in controller.quorum.voters, and then the bound address. The machine's host name
+// replaces a wildcard host.
 func (n *Node) ControllerEndpoints() []Listener {
 	out := slices.Clone(n.Controllers)
 	own := slices.IndexFunc(n.Quorum.Voters, func(v Voter) bool { return v.ID == n.NodeID && v.Host != "" })
@@ -53,7 +52,7 @@ func (n *Node) ControllerEndpoints() []Listener {
 		} else if own >= 0 && l.Name == n.ControllersListener() {
 			l.Host, l.Port = n.Quorum.Voters[own].Host, n.Quorum.Voters[own].Port
 		}
-		if nowhere(l.Host) && n.machine != "" {
+		if isWildcardHost(l.Host) && n.machine != "" {
 			l.Host = n.machine
 		}
 	}

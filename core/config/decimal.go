@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// decimal is a number as text: 0.DIGITS times ten to the power of point. Nothing here computes with one, and it reads the same on every machine.
+// decimal represents the number 0.DIGITS times 10^point. It avoids floating point, so that a value parses identically
+// on every platform.
 type decimal struct {
 	negative bool
-	digits   string // neither begins nor ends with 0; empty: the number is 0
+	digits   string // without leading or trailing zeros; empty for 0
 	point    int
 }
 
-// parseDecimal reads what people write: 0.5, .5, 1, 5e-1.
+// parseDecimal parses forms such as 0.5, .5, 1 and 5e-1.
 func parseDecimal(s string) (n decimal, ok bool) {
 	if rest, minus := strings.CutPrefix(s, "-"); minus {
 		n.negative, s = true, rest
@@ -42,12 +43,12 @@ func parseDecimal(s string) (n decimal, ok bool) {
 	return n, true
 }
 
-// fraction reports whether the number is one from 0 to 1.
+// fraction reports whether the number is between 0 and 1, inclusive.
 func (n decimal) fraction() bool {
 	return n.digits == "" || !n.negative && (n.point <= 0 || n.point == 1 && n.digits == "1")
 }
 
-// shifted returns the number times ten to a power, without what is behind the point; at most 2⁶³−1, and 0 for one below 0.
+// shifted returns the number times 10^power, truncated to an integer and clamped to the range from 0 to MaxInt64.
 func (n decimal) shifted(power int) int64 {
 	size := n.point + power
 	switch {
@@ -62,7 +63,7 @@ func (n decimal) shifted(power int) int64 {
 	return whole
 }
 
-// String writes the number as Java does: 1.0, 0.25, 1.0E-4.
+// String formats the number like Java, for example as 1.0, 0.25 or 1.0E-4.
 func (n decimal) String() string {
 	sign := ""
 	if n.negative {

@@ -5,17 +5,17 @@ import (
 	"crypto/sha512"
 )
 
-// Delegation is what the keys delegation.token.* say.
+// Delegation holds the delegation.token.* properties.
 type Delegation struct {
-	LifetimeMs int64 // the most, with all renewals
-	ExpiryMs   int64 // from one renewal to the next
-	CheckMs    int64 // between two looks for expired tokens
+	LifetimeMs int64 // the maximum lifetime, including renewals
+	ExpiryMs   int64 // the renewal period
+	CheckMs    int64 // the interval between checks for expired tokens
 	key        *string
 }
 
 const delegationKey = "delegation.token.secret.key"
 
-// ParseDelegation reads what a node was given, with its passwords; nil: delegation tokens are off.
+// ParseDelegation parses a node's entries, including the secret key. It returns nil if delegation tokens are disabled.
 func ParseDelegation(given []Entry) (*Delegation, error) {
 	entries := Hide(given)
 	for _, e := range given {
@@ -30,20 +30,20 @@ func ParseDelegation(given []Entry) (*Delegation, error) {
 	return n.Delegation, nil
 }
 
-// readDelegation returns nil where delegation tokens are off. What stands for a hidden key is none:
-// everybody knows it.
+// readDelegation returns nil if delegation tokens are disabled. The placeholder of a hidden password is public, so it
+// does not count as a key.
 func readDelegation(v *values) *Delegation {
 	key := v.text(delegationKey)
 	if key == "" || key == Hidden {
 		return nil
 	}
-	const most = 1 << 42 // ms: a century
+	const most = 1 << 42 // about a century, in milliseconds
 	return &Delegation{key: &key, LifetimeMs: min(v.long("delegation.token.max.lifetime.ms"), most),
 		ExpiryMs: min(v.long("delegation.token.expiry.time.ms"), most),
 		CheckMs:  min(v.long("delegation.token.expiry.check.interval.ms"), most)}
 }
 
-// HMAC is the password of a token.
+// HMAC returns the password of a token.
 func (d *Delegation) HMAC(id string) []byte {
 	h := hmac.New(sha512.New, []byte(*d.key))
 	h.Write([]byte(id))

@@ -80,7 +80,7 @@ func (n *Node) At(img *image.Image) *Node {
 func (n *Node) with(d dynamic) *Node {
 	next := *n
 	next.dynamic = d
-	next.relive()
+	next.reloadLive()
 	next.rereadOthers(&n.dynamic)
 	var err error
 	if next.topicDefaults, err = n.defaultsUnder(&d); err == nil {

@@ -10,7 +10,7 @@ import (
 	"odradek/core/image"
 )
 
-// The configs that a single group may have (KIP-848), in place of the brokers' group.… of the same name.
+// A group can override the broker's group.* defaults with these properties (KIP-848).
 const (
 	GroupSession   = "consumer.session.timeout.ms"
 	GroupHeartbeat = "consumer.heartbeat.interval.ms"
@@ -75,7 +75,7 @@ func GroupSettings(node *Node, entries []Entry) []Setting {
 	return out
 }
 
-// CheckGroupChange reports what is wrong with new configs of a group. What was there before may stay.
+// CheckGroupChange validates the new configuration of a group. It accepts unchanged values without checking them.
 func CheckGroupChange(node *Node, before, after []Entry) error {
 	for _, e := range after {
 		k, known := Find(groupKeys, e.Key)
@@ -102,9 +102,10 @@ func CheckGroupChange(node *Node, before, after []Entry) error {
 		}
 	}
 	g, s, t := &node.Groups, &node.Shares.defaults, &node.Streams.defaults
-	return cmp.Or(tooSilent(before, after, GroupSession, GroupHeartbeat, g.ConsumerSessionMs, g.ConsumerBeatMs),
-		tooSilent(before, after, ShareSession, ShareHeartbeat, s.SessionMs, s.HeartbeatMs),
-		tooSilent(before, after, StreamsSession, StreamsHeartbeat, t.SessionMs, t.HeartbeatMs))
+	return cmp.Or(checkSessionTimeout(before, after, GroupSession, GroupHeartbeat, g.ConsumerSessionMs,
+		g.ConsumerBeatMs),
+		checkSessionTimeout(before, after, ShareSession, ShareHeartbeat, s.SessionMs, s.HeartbeatMs),
+		checkSessionTimeout(before, after, StreamsSession, StreamsHeartbeat, t.SessionMs, t.HeartbeatMs))
 }
 
 func checkGroupValue(node *Node, k *Key, value string) error {
@@ -114,8 +115,8 @@ func checkGroupValue(node *Node, k *Key, value string) error {
 	return checkShareValue(k, value)
 }
 
-// tooSilent refuses a session that is over before the next heartbeat, unless it was so before.
-func tooSilent(before, after []Entry, session, heartbeat string, sessionMs, heartbeatMs int32) error {
+// checkSessionTimeout rejects a change that makes the session timeout no longer than the heartbeat interval.
+func checkSessionTimeout(before, after []Entry, session, heartbeat string, sessionMs, heartbeatMs int32) error {
 	wrong := func(entries []Entry) bool {
 		value := func(key string, nodes int32) int64 {
 			text, _ := entry(entries, key)
@@ -141,7 +142,7 @@ func entry(list []Entry, key string) (string, bool) {
 	return "", false
 }
 
-// OfGroup is a config of one group, or the brokers'.
+// OfGroup returns the value of a group property, or the broker's default if the group does not set it.
 func OfGroup(img *image.Image, group, key string, brokers int32) int32 {
 	if value, ok := img.ConfigValue(image.ResourceGroup, group, key); ok {
 		if n, err := strconv.ParseInt(value, 10, 32); err == nil && n >= 0 {

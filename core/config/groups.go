@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// assignorClasses is the package of Kafka's own assignors, which may be named by their classes.
+// assignorClasses is the Java package of Kafka's built-in assignors. A configuration may name them by class.
 const assignorClasses = "org.apache.kafka.coordinator.group.assignor."
 
 const largeGroup = "internal.group.consumer.large.above"
 
 const firstEpoch = "internal.transaction.first.epoch"
 
-// groupsTogether checks values of groups that are right one by one.
-func groupsTogether(v *values) error {
+// checkGroupConsistency checks the constraints between group properties that are individually valid.
+func checkGroupConsistency(v *values) error {
 	const beats, session, protocols = "group.consumer.heartbeat.interval.ms", "group.consumer.session.timeout.ms",
 		"group.coordinator.rebalance.protocols"
 	if beat, silent := v.long(beats), v.long(session); beat >= silent {
@@ -28,7 +28,7 @@ func groupsTogether(v *values) error {
 	return nil
 }
 
-// The protocols by which members of a group share its partitions.
+// These are the names of the rebalance protocols.
 const (
 	classicProtocol  = "classic"
 	consumerProtocol = "consumer"

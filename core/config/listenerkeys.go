@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// mechanisms are the names of those that a listener may have, as keys have them.
+// mechanisms lists the SASL mechanisms as they are spelled in keys.
 var mechanisms = []string{"plain", "scram-sha-256", "scram-sha-512", "gssapi"}
 
-// byMechanism are the keys that a single mechanism may have.
+// byMechanism lists the keys that can be set for a single mechanism.
 var byMechanism = []string{"connections.max.reauth.ms", "sasl.jaas.config"}
 
-// CheckListenerKeys refuses keys of single listeners that are mistyped: their listener would be
-// less protected than its owner thinks. idle are those of listeners that this node has not.
+// CheckListenerKeys rejects misspelled per-listener keys, which would leave a listener less secure than intended. It
+// returns the keys of listeners that this node does not have as idle.
 func (n *Node) CheckListenerKeys(entries []Entry) (idle []string, err error) {
 	var here, named []string
 	for _, l := range slices.Concat(n.Listeners, n.Controllers) {
@@ -22,7 +22,7 @@ func (n *Node) CheckListenerKeys(entries []Entry) (idle []string, err error) {
 		here = append(here, strings.ToLower(name))
 	}
 	if _, given := lookup(entries, "listener.security.protocol.map"); given {
-		for name := range n.protocols { // any order: they are looked through
+		for name := range n.protocols { // any order: the list is only searched
 			named = append(named, strings.ToLower(name))
 		}
 	}
@@ -46,8 +46,8 @@ func (n *Node) CheckListenerKeys(entries []Entry) (idle []string, err error) {
 		if name == "" {
 			continue
 		}
-		right := listenerPrefix + name + "." + meant(key)
-		_, acts := Known(right) // a plug-in's own key may have capital letters
+		right := listenerPrefix + name + "." + intendedKey(key)
+		_, acts := Known(right) // the key of a plug-in may contain capital letters
 		if !strings.EqualFold(right, e.Key) || acts && right != e.Key {
 			return nil, wrong(e.Key, "configuration key %q applies to no listener: did you mean %q? (As an "+
 				"environment variable, with ___ for - and __ for _: %s)", Legible(e.Key), right, Variable(right))
@@ -56,23 +56,24 @@ func (n *Node) CheckListenerKeys(entries []Entry) (idle []string, err error) {
 	return idle, nil
 }
 
-// plainly writes a name as it is read where dots, dashes and underscores are mixed up, as in
-// variables.
-func plainly(name string) string { return strings.NewReplacer("_", ".", "-", ".").Replace(name) }
+// normalizeSeparators replaces dashes and underscores with dots, because environment variables confuse the three.
+func normalizeSeparators(name string) string {
+	return strings.NewReplacer("_", ".", "-", ".").Replace(name)
+}
 
-// cutName takes the name of a listener, or of a mechanism, from the beginning of a key, however its
-// parts are joined. Of several the longest.
+// cutName removes the longest matching listener or mechanism name from the start of a key. It accepts any separator.
 func cutName(rest string, names []string) (name, key string) {
 	for _, candidate := range names {
-		if candidate != "" && len(candidate) > len(name) && strings.HasPrefix(plainly(rest), plainly(candidate)+".") {
+		if candidate != "" && len(candidate) > len(name) &&
+			strings.HasPrefix(normalizeSeparators(rest), normalizeSeparators(candidate)+".") {
 			name, key = candidate, rest[len(candidate)+1:]
 		}
 	}
 	return name, key
 }
 
-// cutSegment takes a name that is mistyped: one letter is wrong, or two have changed places.
-// Internal is not external.
+// cutSegment removes a misspelled name from the start of a key. It accepts only one wrong letter or transposed letters,
+// so that "internal" does not match "external".
 func cutSegment(rest string, names []string) (name, key string) {
 	typed, key, _ := strings.Cut(rest, ".")
 	letters := func(s string) string { return string(slices.Sorted(slices.Values([]byte(s)))) }
@@ -84,9 +85,9 @@ func cutSegment(rest string, names []string) (name, key string) {
 	return "", ""
 }
 
-// meant is the key that is probably meant by what stands behind a listener's name; itself, if
-// nothing is wrong with it.
-func meant(key string) string {
+// intendedKey returns the corrected spelling of the part of a key that follows the listener name. It returns key itself
+// if it finds no mistake.
+func intendedKey(key string) string {
 	if k, _ := Known(key); k != nil && !strings.HasPrefix(key, listenerPrefix) {
 		return key
 	}
@@ -98,7 +99,7 @@ func meant(key string) string {
 		if near := Near(rest, byMechanism); near != "" {
 			return mechanism + "." + near
 		}
-		if k, ok := Find(NodeKeys, rest); ok && guards(rest) { // of a whole listener alone
+		if k, ok := Find(NodeKeys, rest); ok && isSecurityKey(rest) { // can be set only for a whole listener
 			return k.Name
 		}
 		return key
@@ -109,20 +110,19 @@ func meant(key string) string {
 	return key
 }
 
-// Variable is the variable of the environment that gives a key.
+// Variable returns the name of the environment variable that sets a key.
 func Variable(key string) string {
 	return "KAFKA_" + strings.ToUpper(strings.NewReplacer("-", "___", "_", "__", ".", "_").Replace(key))
 }
 
-// ofListeners reports whether a key acts on listeners, which look at its value when they are
-// opened. The keys of config providers also count: only the host reads them.
+// ofListeners reports whether a key configures listeners, which validate its value when they open. The keys of config
+// providers also count, because only the host reads them.
 func ofListeners(name string) bool {
 	_, ok := ofMechanism(name)
 	return ok || strings.HasPrefix(name, listenerPrefix) || isProviderKey(name)
 }
 
-// ofMechanism reports whether a key is one that holds for a mechanism at every listener, such as
-// plain.sasl.jaas.config.
+// ofMechanism returns the key if name configures one mechanism on all listeners, such as plain.sasl.jaas.config.
 func ofMechanism(name string) (*Key, bool) {
 	mechanism, rest, _ := strings.Cut(name, ".")
 	if !slices.Contains(mechanisms, mechanism) || !slices.Contains(byMechanism, rest) {

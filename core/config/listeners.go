@@ -66,7 +66,7 @@ func (n *Node) checkAdvertised() error {
 		return slices.ContainsFunc(list, func(l Listener) bool { return l.Name == name })
 	}
 	for _, l := range n.Advertised {
-		if nowhere(l.Host) && l.Host != "" {
+		if isWildcardHost(l.Host) && l.Host != "" {
 			return wrong(key, "%s: clients cannot connect to the wildcard address %s; set a host name or IP address "+
 				"that clients can reach", key, l.Host)
 		}

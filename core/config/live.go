@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// liveKeys are read anew while a node runs: see live.
+// liveKeys lists the properties that can change while a node runs. See Live.
 var liveKeys = [...]string{
 	"log.cleaner.backoff.ms", "log.cleaner.dedupe.buffer.size", "log.cleaner.io.max.bytes.per.second",
 	"max.connection.creation.rate", "max.connections", "max.connections.per.ip", "producer.id.expiration.ms",
@@ -26,8 +26,7 @@ const (
 	consumerAssignKey = "group.consumer.assignment.interval.ms"
 )
 
-// idleKeys are those of Kafka's that it changes while it runs, and that have no effect here. None
-// of them protects anything.
+// idleKeys lists Kafka's dynamic properties that have no effect here. None of them is security-related.
 var idleKeys = [...]string{
 	"background.threads", "num.io.threads", "num.network.threads", "num.recovery.threads.per.data.dir",
 	"num.replica.fetchers", "log.cleaner.io.buffer.load.factor", "log.cleaner.io.buffer.size", "log.cleaner.threads",
@@ -41,7 +40,7 @@ var idleKeys = [...]string{
 	"remote.log.manager.expiration.thread.pool.size", "remote.log.manager.follower.thread.pool.size",
 }
 
-// Live is what the metadata log may change while the node runs, beside topics' defaults.
+// Live holds the dynamic broker settings other than topic defaults.
 type Live struct {
 	Moves
 	Cleaner              Cleaner
@@ -72,8 +71,8 @@ func readLive(v *values) Live {
 	}
 }
 
-// relive is readLive under what the metadata log says now.
-func (n *Node) relive() {
+// reloadLive recomputes Live from the current dynamic configuration.
+func (n *Node) reloadLive() {
 	n.Live = n.ownLive
 	if !slices.ContainsFunc(liveKeys[:], n.dynamic.names) {
 		return

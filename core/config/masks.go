@@ -8,8 +8,7 @@ import (
 
 const superUsersKey = "super.users"
 
-// Secret reports whether the value of a config of anything may be a password: also where nobody knows
-// the key.
+// Secret reports whether the value of a property may be a password. Unknown properties count as secret.
 func Secret(name string) bool {
 	if _, ok := Find(TopicKeys, name); ok {
 		return false
@@ -20,7 +19,7 @@ func Secret(name string) bool {
 	return Shown(name).Type == Password
 }
 
-// MaskValue stands for the value of a key that a node was given.
+// MaskValue returns the value to record for a node property.
 func MaskValue(m *mask.Masks, key, value string) string {
 	switch {
 	case key == superUsersKey:
@@ -31,7 +30,7 @@ func MaskValue(m *mask.Masks, key, value string) string {
 	return value
 }
 
-// Masks are the rules for what a recording holds of a configuration.
+// Masks returns the rules that mask a configuration in a recording.
 func Masks(m *mask.Masks) []mask.Rule {
 	return []mask.Rule{
 		mask.Of(func(d *Delegation) { *d = *d.Masked() }),
@@ -40,12 +39,12 @@ func Masks(m *mask.Masks) []mask.Rule {
 	}
 }
 
-// Masked is d with a key that everybody knows.
+// Masked returns a copy of d with a well-known placeholder as its key.
 func (d *Delegation) Masked() *Delegation {
 	masked, key := *d, Hidden
 	masked.key = &key
 	return &masked
 }
 
-// Tables are those that configurations point to.
+// Tables returns the static key tables that configurations point to.
 func Tables() []any { return []any{NodeKeys, TopicKeys} }

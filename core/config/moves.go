@@ -10,7 +10,7 @@ import (
 	"odradek/core/record"
 )
 
-// Keys that bear on partitions that move.
+// These properties affect partition reassignments.
 const (
 	CordonedLogDirs = "cordoned.log.dirs"
 
@@ -20,18 +20,18 @@ const (
 	LeaderThrottledReplicas   = "leader.replication.throttled.replicas"
 	FollowerThrottledReplicas = "follower.replication.throttled.replicas"
 
-	// RackAwareSelector is the one class of replica.selector.class that acts here.
+	// RackAwareSelector is the only supported value of replica.selector.class.
 	RackAwareSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 
-	// All stands for every directory of a broker, or every replica of a topic.
+	// All selects every directory of a broker, or every replica of a topic.
 	All = "*"
 )
 
-// Moves is what holds for partitions that move. Rates are bytes a second; 0: no bound.
+// Moves holds the settings for partition reassignments. Rates are in bytes per second, and 0 means unlimited.
 type Moves struct {
-	LeaderRate       int64 // of what leaders send to throttled replicas that are not in sync
-	FollowerRate     int64 // of what those fetch
-	AlterLogDirsRate int64 // of copies between this node's directories
+	LeaderRate       int64 // limits what leaders send to throttled replicas outside the ISR
+	FollowerRate     int64 // limits what those replicas fetch
+	AlterLogDirsRate int64 // limits copies between this node's log directories
 	cordoned         string
 }
 
@@ -46,7 +46,7 @@ func readMoves(v *values) Moves {
 		AlterLogDirsRate: rate(AlterLogDirsRate), cordoned: v.text(CordonedLogDirs)}
 }
 
-// Cordoned reports whether a log directory takes no new partitions.
+// Cordoned reports whether a log directory is excluded from new partitions.
 func (m *Moves) Cordoned(path string) bool {
 	return m.cordoned == All || m.cordoned != "" && namesDir(splitList(m.cordoned), path)
 }
@@ -56,7 +56,7 @@ func namesDir(paths []string, path string) bool {
 	return slices.ContainsFunc(paths, func(other string) bool { return strings.TrimRight(other, "/") == path })
 }
 
-// CheckCordoned reports what is wrong with a value of cordoned.log.dirs on this node.
+// CheckCordoned validates a value of cordoned.log.dirs for this node.
 func (n *Node) CheckCordoned(value string) error {
 	paths := splitList(value)
 	for _, path := range paths {
@@ -71,18 +71,18 @@ func (n *Node) CheckCordoned(value string) error {
 	return nil
 }
 
-// Throttled says which replicas of a topic a throttle holds for.
+// Throttled is the set of a topic's throttled replicas.
 type Throttled struct {
 	all      bool
 	replicas map[[2]int32]bool // partition, broker
 }
 
-// Has reports whether it holds for a broker's replica of a partition.
+// Has reports whether a broker's replica of a partition is throttled.
 func (t Throttled) Has(partition int32, broker record.NodeID) bool {
 	return t.all || t.replicas[[2]int32{partition, int32(broker)}]
 }
 
-// ParseThrottled reads a list of PARTITION:BROKER, or *. What is neither names nothing.
+// ParseThrottled parses * or a list of PARTITION:BROKER entries. It ignores invalid entries.
 func ParseThrottled(value string) Throttled {
 	if trim(value) == All {
 		return Throttled{all: true}
@@ -103,7 +103,8 @@ func throttledReplica(part string) (replica [2]int32, ok bool) {
 	return [2]int32{int32(partition), int32(broker)}, err == nil && err2 == nil
 }
 
-// checkThrottled takes empty parts, as Kafka does: its tools leave them.
+// checkThrottled validates a list of throttled replicas. Like Kafka, it accepts empty entries, because Kafka's tools
+// produce them.
 func checkThrottled(name, value string) error {
 	if value == All {
 		return nil

@@ -2,13 +2,13 @@ package config
 
 import "math"
 
-// Nearest is the candidate that a mistyped name probably meant.
+// Nearest returns the candidate with the smallest edit distance from name.
 func Nearest(name string, candidates []string) string {
 	best, _ := nearest(name, "", math.MaxInt, candidates)
 	return best
 }
 
-// Near is the candidate that a name is but a letter or two away from; empty: there is none.
+// Near returns a candidate within two edits of name, or "" if there is none.
 func Near(name string, candidates []string) string {
 	if best, distance := nearest(name, "", math.MaxInt, candidates); distance <= typo {
 		return best
@@ -16,7 +16,8 @@ func Near(name string, candidates []string) string {
 	return ""
 }
 
-// nearest returns the candidate that needs the fewest edits to become name (what a typo probably meant), if fewer than best's.
+// nearest returns the candidate with the smallest edit distance from name, and that distance. It returns best and
+// distance unless a candidate is closer.
 func nearest(name, best string, distance int, candidates []string) (string, int) {
 	for _, c := range candidates {
 		if d := edits(name, c); d < distance {

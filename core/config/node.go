@@ -249,7 +249,7 @@ func checkGiven(entries []Entry) ([]Entry, error) {
 		k, acts := Known(e.Key)
 		switch {
 		case k == nil:
-			if err := checkForeign(e.Key, entries); err != nil {
+			if err := checkUnknownKey(e.Key, entries); err != nil {
 				return nil, err
 			}
 		case ofListeners(e.Key): // looked at when the listener is opened (core/security)
@@ -279,7 +279,7 @@ func together(v *values) error {
 		return wrong("max.connections.per.ip", "max.connections.per.ip=0 blocks all clients; list the allowed "+
 			"addresses in max.connections.per.ip.overrides")
 	}
-	return groupsTogether(v)
+	return checkGroupConsistency(v)
 }
 
 // queuedMost is queued.max.request.bytes, whose default gives way to a larger request.

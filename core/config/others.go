@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// OtherControllers returns the addresses in controller.quorum.bootstrap.servers that are not this node's own. It is for a controller that names no voters: alone in its quorum it would make
-// a cluster of its own beside theirs. isHere says whether a host is this machine.
+// OtherControllers returns the addresses in controller.quorum.bootstrap.servers that belong to other nodes. It applies
+// to a controller without configured voters, which would otherwise form a separate cluster. The function isHere reports
+// whether a host is this machine.
 func (n *Node) OtherControllers(entries []Entry, isHere func(host string) bool) (others []string) {
 	last := func(key string) (value string) {
 		for _, e := range entries {
@@ -19,7 +20,7 @@ func (n *Node) OtherControllers(entries []Entry, isHere func(host string) bool) 
 	if !n.Alone() || last("controller.quorum.voters") != "" {
 		return nil
 	}
-	own, _ := parseListeners("listeners", last("listeners")) // ParseNode has taken them
+	own, _ := parseListeners("listeners", last("listeners")) // ParseNode has validated them
 	for _, server := range splitList(last("controller.quorum.bootstrap.servers")) {
 		at, err := parseListeners("controller.quorum.bootstrap.servers", "CONTROLLER://"+strings.TrimSpace(server))
 		if err != nil || !slices.ContainsFunc(own, func(l Listener) bool {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Protocol is what is spoken on a listener, in Kafka's numbers (SecurityProtocol).
+// Protocol is the security protocol of a listener. The values are those of Kafka's SecurityProtocol.
 type Protocol int16
 
 // The protocols.
@@ -23,19 +23,20 @@ func (p Protocol) String() string { return protocolNames[p] }
 // TLS reports whether connections are encrypted.
 func (p Protocol) TLS() bool { return p == SSL || p == SaslSSL }
 
-// SASL reports whether clients log in.
+// SASL reports whether clients authenticate with SASL.
 func (p Protocol) SASL() bool { return p == SaslPlaintext || p == SaslSSL }
 
-// ParseProtocol reads a protocol's name, in any case.
+// ParseProtocol parses the name of a protocol, ignoring case.
 func ParseProtocol(name string) (Protocol, bool) {
 	i := slices.Index(protocolNames, strings.ToUpper(name))
 	return Protocol(max(i, 0)), i >= 0
 }
 
-// Protocol returns what is spoken on a listener of that name, here and on other nodes.
+// Protocol returns the security protocol of the named listener, which is the same on all nodes.
 func (n *Node) Protocol(listener string) Protocol { return n.protocols[listener] }
 
-// ControllersListener is the name of the listener by which controllers are reached: the first of controller.listener.names. Empty: there is none.
+// ControllersListener returns the listener that is used to reach controllers, which is the first of
+// controller.listener.names. It returns "" if there is none.
 func (n *Node) ControllersListener() string {
 	if len(n.controllerNames) == 0 {
 		return ""
@@ -43,7 +44,7 @@ func (n *Node) ControllersListener() string {
 	return n.controllerNames[0]
 }
 
-// protocolMap reads NAME:PROTOCOL, ….
+// protocolMap parses a comma-separated list of NAME:PROTOCOL entries.
 func protocolMap(s string) (map[string]Protocol, error) {
 	const key = "listener.security.protocol.map"
 	out := make(map[string]Protocol)
@@ -63,10 +64,11 @@ func protocolMap(s string) (map[string]Protocol, error) {
 	return out, nil
 }
 
-// interBroker sets the listener that brokers use among themselves: inter.broker.listener.name, else the one that speaks security.inter.broker.protocol, else the first.
+// interBroker selects the inter-broker listener. It prefers inter.broker.listener.name, then the listener that uses
+// security.inter.broker.protocol, and then the first listener.
 func (n *Node) interBroker(v *values) error {
 	if !n.Broker && len(n.Listeners) == 0 {
-		return nil // a controller alone is given what its brokers have, and nothing of it is its own
+		return nil // a dedicated controller may share the brokers' configuration
 	}
 	const byName, byProtocol = "inter.broker.listener.name", "security.inter.broker.protocol"
 	name := strings.ToUpper(v.text(byName))

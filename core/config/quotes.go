@@ -2,9 +2,8 @@ package config
 
 import "strings"
 
-// Unquoted takes away quotation marks that stand around a whole value: files of variables, and people
-// who know shells, leave them there. They are no part of any value but a password, which stays as it
-// is.
+// Unquoted removes quotation marks that enclose a whole value. They often come from environment files or shell habits.
+// Passwords are left unchanged, because the marks may be part of them.
 func Unquoted(k *Key, value string) string {
 	value = trim(value)
 	last := len(value) - 1

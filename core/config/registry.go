@@ -87,7 +87,7 @@ func (r *Registry) URL(brokerHost string) string {
 	if r.AdvertisedURL != "" {
 		return r.AdvertisedURL
 	}
-	if nowhere(host) {
+	if isWildcardHost(host) {
 		host = brokerHost
 	}
 	if strings.Contains(host, ":") {

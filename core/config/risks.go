@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// Risk is a value that is legal and may lose data, and how.
+// Risk is a valid setting that can lose data, with an explanation.
 type Risk struct{ Key, Value, Why string }
 
-// Risks returns those that the node was given. What holds by default is none.
+// Risks returns the risky settings of the node. Defaults are never reported.
 func (n *Node) Risks() []Risk {
 	var out []Risk
 	add := func(key, value, why string) { out = append(out, Risk{key, value, why}) }
@@ -41,7 +41,7 @@ func (n *Node) Risks() []Risk {
 	return out
 }
 
-// shortRetentionMs is a minute: who gives less has mostly another unit in mind.
+// shortRetentionMs is one minute. A shorter retention is usually a mistake in the unit.
 const shortRetentionMs = 60_000
 
 func (n *Node) gave(key string) bool {

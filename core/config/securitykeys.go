@@ -2,12 +2,13 @@ package config
 
 import "strings"
 
-// ListenerPrefix is what the keys of one listener begin with.
+// ListenerPrefix returns the prefix of the keys that configure one listener.
 func ListenerPrefix(listener string) string {
 	return listenerPrefix + strings.ToLower(listener) + "."
 }
 
-// ofListener returns the key that listener.name.NAME.KEY or listener.name.NAME.MECHANISM.KEY sets for one listener; nil: it acts on none.
+// ofListener returns the key that listener.name.NAME.KEY or listener.name.NAME.MECHANISM.KEY overrides, or nil if the
+// name has no effect.
 func ofListener(name string) *Key {
 	rest, ok := strings.CutPrefix(name, listenerPrefix)
 	if !ok {

@@ -8,16 +8,17 @@ import (
 	"strings"
 )
 
-// widths are Kafka's names of the types of whole numbers, and how many bits they have.
+// widths holds Kafka's name and the bit width of each integer type.
 var widths = map[Type]struct {
 	name string
 	bits int
 }{Int: {"INT", 32}, Long: {"LONG", 64}, Short: {"SHORT", 16}}
 
-// trim takes away what Java takes for blanks around a value: people leave them there, and they mean nothing.
+// trim removes leading and trailing whitespace, like Java's String.trim.
 func trim(s string) string { return strings.TrimFunc(s, func(r rune) bool { return r <= ' ' }) }
 
-// Read returns a value as it acts and is shown: True is true, 007 is 7, and a list has no blanks around its parts. What is no value of the key comes back as it is.
+// Read returns the canonical form of a value. For example, True becomes true, 007 becomes 7, and list items are
+// trimmed. An invalid value is only trimmed.
 func (k *Key) Read(value string) string {
 	value = trim(value)
 	switch k.Type {
@@ -46,7 +47,7 @@ func (k *Key) Read(value string) string {
 	return value
 }
 
-// Check reports what is wrong with value, if anything.
+// Check validates a value of the key.
 func (k *Key) Check(value string) error {
 	value = k.Read(value)
 	if k.Optional && value == "" {
@@ -76,7 +77,8 @@ func (k *Key) Check(value string) error {
 	return nil
 }
 
-// checkStored is Check for what the metadata log holds: an earlier version may have taken what is refused by now.
+// checkStored is like Check for values in the metadata log. It also accepts values that only an earlier release
+// allowed.
 func (k *Key) checkStored(value string) error {
 	if n, err := strconv.ParseInt(trim(value), 10, 64); err == nil && k.Kept > 0 && n >= k.Kept && n < k.Min {
 		return nil
@@ -87,7 +89,9 @@ func (k *Key) checkStored(value string) error {
 func (k *Key) checkWhole(value string) error {
 	n, err := strconv.ParseInt(value, 10, widths[k.Type].bits)
 	if err != nil {
-		words := fmt.Sprintf("Invalid value %s for configuration %s: Not a number of type %s", value, k.Name, widths[k.Type].name) // Kafka's
+		// Kafka's message.
+		words := fmt.Sprintf("Invalid value %s for configuration %s: Not a number of type %s", value, k.Name,
+			widths[k.Type].name)
 		return errors.New(words)
 	}
 	if k.Not0 && n == 0 {

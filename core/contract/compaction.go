@@ -7,18 +7,18 @@ import (
 	"odradek/core/stream"
 )
 
-// Compaction is what a cleaner has to know of one log: it decides nothing itself, and looks at no clock.
+// Compaction describes one run of the log cleaner. The cleaner makes no policy decisions and does not read the clock.
 type Compaction struct {
-	From record.Offset // records from here on replace older ones of their keys; what lies before has been cleaned
-	To   record.Offset // the base of a segment: nothing from there on is touched
+	From record.Offset // the first dirty offset; records from here on replace older ones
+	To   record.Offset // a segment base offset; later records are not touched
 	Now  UnixMillis
 
 	RetentionMs int64           // delete.retention.ms
-	Producers   []producer.Last // where each producer that is known has its last batch
-	Seeds       [2]uint64       // of the hashes of keys: nobody can choose keys that collide
-	MapBytes    int64           // most memory for the keys
-	Rate        int64           // most bytes to read and write in a second; 0: no bound
-	Segment     int32           // size up to which neighbouring segments become one
+	Producers   []producer.Last // the last batch of each known producer
+	Seeds       [2]uint64       // random hash seeds, so that clients cannot choose colliding keys
+	MapBytes    int64           // the memory limit of the key map
+	Rate        int64           // the I/O limit in bytes per second, or 0 for none
+	Segment     int32           // the size up to which adjacent segments are merged
 	Index       stream.IndexLimits
 
 	// If Keeps is set, tombstones and transaction markers from KeepFrom on stay: the backup or a replica may lack them.
@@ -26,24 +26,26 @@ type Compaction struct {
 	KeepFrom record.Offset
 }
 
-// Compacted is one file that a cleaner has written, or the end of its work.
+// Compacted reports a file that the cleaner has written, or the end of its run.
 type Compacted struct {
-	Err  errcode.Code // OFFSET_NOT_AVAILABLE: it could not begin, and may later. Other than None: it is given up, and what it has written and was not swapped in is gone
+	// Any error aborts the run and deletes the files that were not swapped in. OFFSET_NOT_AVAILABLE means that the run
+	// could not start and can be retried.
+	Err  errcode.Code
 	Why  string
-	File record.Offset // base of a new file, which waits for its Swap; NoOffset: none
-	Done bool          // the work is done: everything below End is clean
+	File record.Offset // the base offset of a new file to swap in, or NoOffset
+	Done bool          // the run is complete, and the log is clean below End
 	End  record.Offset
 
-	// Done: what it came to.
+	// These statistics are valid if Done is set.
 	Read, Written int64 // bytes of batches
 	Removed       int64 // records
-	Keyless       int64 // records without a key: they stay, since nothing replaces them
+	Keyless       int64 // records without a key, which are kept
 }
 
-// Swapped is a file of a cleaner that has taken the place of others: of the segments from its base up to Last.
+// Swapped reports that a cleaned file has replaced the segments from its base offset up to Last.
 type Swapped struct {
 	Segment stream.Segment
-	Last    record.Offset // base of the last segment that it replaces
+	Last    record.Offset // the base offset of the last replaced segment
 }
 
 // Protects reports whether a tombstone or transaction marker at an offset must stay, even after its delete horizon.

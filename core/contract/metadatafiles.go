@@ -13,34 +13,36 @@ const MetadataDir stream.DirID = 0
 // QuorumStateSlot holds the quorum's vote and epoch.
 var QuorumStateSlot = Slot{Dir: MetadataDir, Name: stream.MetadataName + "-0/quorum-state"}
 
-// ReplacesSlot is there while the directory stands in for a lost one of a static voter, and has never
-// caught up.
+// ReplacesSlot is a marker file. It exists while the directory replaces the lost disk of a static voter and has not
+// caught up yet.
 var ReplacesSlot = Slot{Dir: MetadataDir, Name: stream.MetadataName + "-0/replaces-lost-disk"}
 
-// QuorumStart is how a node takes part in the quorum, as far as its configuration does not say it.
+// QuorumStart holds the startup options for the quorum that are not part of the node's configuration.
 type QuorumStart struct {
-	// Joins: controller.quorum.bootstrap.servers names others, and so this controller is no quorum by
-	// itself. Whether an address is its own only the host can tell.
+	// Joins is set if controller.quorum.bootstrap.servers lists other nodes, so that this controller does not form a
+	// quorum by itself. Only the host can determine whether an address is local.
 	Joins bool
-	// Founds: with an empty log it begins one all the same, unless one of them knows of a quorum.
+	// Founds lets a node with an empty log create a new quorum anyway, unless a bootstrap server knows of an existing
+	// one.
 	Founds   bool
-	Replaces bool // ReplacesSlot is there
-	Leaves   bool // a Leave takes it out of the voters first
+	Replaces bool // ReplacesSlot exists
+	Leaves   bool // Leave first removes the node from the voters
 
-	Standalone  bool   // with Founds: it asks each bootstrap server only once
-	Conflict    []byte // the text of ConflictSlot; nil: there is none
+	Standalone  bool   // with Founds, each bootstrap server is queried only once
+	Conflict    []byte // the contents of ConflictSlot, or nil
 	AcceptsLoss bool   // the operator lets the node vote, lead and truncate although that can lose data
 }
 
-// What operators are told of the quorum.
+// These are the log events of the quorum.
 const (
-	NoteVoters     NoteKind = "voters"      // who they are, at a start and after each change
-	NoteVotesAgain NoteKind = "votes-again" // a disk that stands in for a lost one has caught up
-	NoteLeftQuorum NoteKind = "left-quorum" // a node that stops is no voter
-	NoteStaysVoter NoteKind = "stays-voter" // it was to leave, and has not
+	NoteVoters     NoteKind = "voters"      // lists the voters at startup and after each change
+	NoteVotesAgain NoteKind = "votes-again" // a replacement disk has caught up
+	NoteLeftQuorum NoteKind = "left-quorum" // a stopping node has left the voters
+	NoteStaysVoter NoteKind = "stays-voter" // a stopping node failed to leave the voters
 )
 
-// Snapshot names one snapshot of the metadata log: all below End is in it. Its name is that of Kafka's file.
+// Snapshot identifies a snapshot of the metadata log that contains all records below End. Its file name follows Kafka's
+// format.
 type Snapshot struct {
 	End   record.Offset
 	Epoch record.Epoch // of the last record contained
@@ -50,8 +52,9 @@ type Snapshot struct {
 
 func (s Snapshot) Name() string { return fmt.Sprintf("%020d-%010d.checkpoint", s.End, s.Epoch) }
 
-// SnapshotFolder is where snapshots lie below the metadata directory. BootstrapName is the file at its root that kafka-storage format writes: in a snapshot's
-// layout, what a new cluster is to begin with.
+// SnapshotFolder is the subdirectory of the metadata directory that holds snapshots. BootstrapName is the file that
+// kafka-storage format writes to the metadata directory. It holds the initial records of a new cluster in the snapshot
+// format.
 const (
 	SnapshotFolder = stream.MetadataName + "-0"
 	BootstrapName  = "bootstrap.checkpoint"

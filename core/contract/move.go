@@ -6,30 +6,30 @@ import (
 	"odradek/core/stream"
 )
 
-// Future is a folder in which a copy of a log grows, in another log directory than the log's own.
+// Future identifies a future replica: a copy of a log that is being built in another log directory.
 type Future struct {
 	Stream stream.ID
 	Topic  string
 	Dir    stream.DirID
-	Name   record.UUID // in the folder's name: no two copies have the same
+	Name   record.UUID // a unique suffix of the directory name
 }
 
-// MoveStep says what is to be done for a move.
+// MoveStep is a disk operation of a move between log directories.
 type MoveStep uint8
 
-// The steps of a move between log directories. One is under way at a time.
+// These are the steps of a move. Only one step runs at a time.
 const (
-	// MoveCopy makes the folder, or empties one that a start has found, and then has it get about
-	// Bytes of what it lacks.
+	// MoveCopy creates the future directory, or empties one that recovery found. It then copies about Bytes of the
+	// missing data.
 	MoveCopy MoveStep = iota + 1
-	// MoveSwap is a DiskMove. What is asked of the stream behind it waits until the copy has the
-	// rest and is the log, or until that has failed.
+	// MoveSwap is issued as a DiskMove. Later operations on the log wait until the copy is complete and has replaced
+	// the log, or until the swap has failed.
 	MoveSwap
-	MoveClear // what a swap has left in the directory From goes
-	MoveDrop  // the copy goes
+	MoveClear // deletes what a swap left in the directory From
+	MoveDrop  // deletes the copy
 )
 
-// String returns the step's word.
+// String returns the name of the step.
 func (s MoveStep) String() string { return [...]string{"?", "copy", "swap", "clear", "drop"}[s] }
 
 // Move is one step of a move. It completes with Moved, exactly once.
@@ -39,22 +39,22 @@ type Move struct {
 	From  stream.DirID
 	Bytes int64
 	Index stream.IndexLimits
-	Keeps bool // Clear: the old folder stays, by which a start will finish the move
+	Keeps bool // MoveClear keeps the old directory, so that recovery can finish the move
 }
 
-// Moved is what came of a step.
+// Moved is the result of a step.
 type Moved struct {
-	// OFFSET_NOT_AVAILABLE: it may go well later. CORRUPT_MESSAGE: the log is damaged, at Lost.
-	// KAFKA_STORAGE_ERROR: the copy is of no use any more.
+	// Err is OFFSET_NOT_AVAILABLE if a retry may succeed, CORRUPT_MESSAGE if the log is corrupt at Lost, and
+	// KAFKA_STORAGE_ERROR if the copy is unusable.
 	Err  errcode.Code
 	Why  string
 	Lost OffsetRange
 
-	Copied  int64         // bytes, by this step
-	Size    int64         // of the copy's segments
-	End     record.Offset // of the copy
-	Behind  bool          // the log had more when the step began
-	Swapped bool          // the copy is the log
+	Copied  int64         // the bytes that this step copied
+	Size    int64         // the total size of the copy's segments
+	End     record.Offset // the end offset of the copy
+	Behind  bool          // the log had more data when the step began
+	Swapped bool          // the copy has replaced the log
 }
 
 func (m *Move) print(l *line) {

@@ -5,28 +5,28 @@ import (
 	"odradek/core/stream"
 )
 
-// A core explains itself only when Effects.Explain is set, by a replay or by the log level DEBUG. So reasons
-// cost a branch, may be as long as is useful, and one that is added today explains a recording of last
-// month. They decide nothing.
+// The core reports the reasons for its decisions only if Effects.Explain is set, by a replay or by the log level DEBUG.
+// Otherwise a reason costs only a branch, so its text can be detailed. Reasons never affect decisions, which means that
+// a newly added reason also explains older recordings.
 
-// Rule names what was decided.
+// Rule identifies a kind of decision.
 type Rule uint8
 
-// The rules that give reasons.
+// These are the decisions that report reasons.
 const (
-	RuleRefuses    Rule = iota + 1 // a batch for Stream
-	RuleLags                       // Node is to leave the ISR of Stream
-	RuleCaughtUp                   // Node is to enter it
-	RuleRebalances                 // Group; Member is who causes it, if anybody does
-	RuleRemoves                    // Member from Group
+	RuleRefuses    Rule = iota + 1 // a batch for Stream is rejected
+	RuleLags                       // Node should leave the ISR of Stream
+	RuleCaughtUp                   // Node should join the ISR of Stream
+	RuleRebalances                 // Group rebalances, caused by Member if that is set
+	RuleRemoves                    // Member is removed from Group
 )
 
-// Reason is why a Step has decided something.
+// Reason explains a decision of a Step.
 type Reason struct {
 	Rule    Rule
 	Stream  stream.ID
 	Node    record.NodeID
 	Group   string
 	Member  string
-	Because string // in the words of the manual, with the numbers that decided
+	Because string // the explanation for operators, with the deciding values
 }

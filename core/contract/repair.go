@@ -6,40 +6,40 @@ import (
 	"odradek/core/stream"
 )
 
-// Scrub has about Bytes of a sealed segment read and checked. It completes with Scrubbed.
+// Scrub is a job that reads and verifies about Bytes of a closed segment. It completes with Scrubbed.
 type Scrub struct {
-	Base  record.Offset // of the segment
+	Base  record.Offset // the base offset of the segment
 	File  uint32
-	Pos   stream.Pos    // where a batch begins
-	Next  record.Offset // what follows the batch before it
+	Pos   stream.Pos    // the start of a batch
+	Next  record.Offset // the offset after the previous batch
 	Bytes int64
 }
 
-// Scrubbed says where a scrub goes on, and what it has found.
+// Scrubbed holds the position at which a scrub continues, and any corruption that it found.
 type Scrubbed struct {
 	Pos  stream.Pos
 	Next record.Offset
 	Read int64       // bytes
-	Lost OffsetRange // empty: nothing
-	Done bool        // the segment ends here, or is not there any more
+	Lost OffsetRange // the corrupt range, or empty
+	Done bool        // the segment ends here or no longer exists
 }
 
-// Mend is one step of writing a sealed segment anew: of its own good batches, and of a peer's in
-// place of the others. It completes with Mended. One is under way at a time.
+// Mend is one step of rewriting a corrupt, closed segment. The new file combines the intact local batches with a peer's
+// copies of the corrupt ones. The job completes with Mended, and only one runs at a time.
 type Mend struct {
-	Base    record.Offset // of the segment
-	Batches []byte        // the first ones, or all, of those that Mended.Wants; the job owns them
-	Bytes   int64         // about how many of its own are copied
+	Base    record.Offset // the base offset of the segment
+	Batches []byte        // a prefix of the batches in Mended.Wants; the job owns the slice
+	Bytes   int64         // roughly how many local bytes to copy
 	Index   stream.IndexLimits
-	Drop    bool // what was written goes; so the next step begins anew
+	Drop    bool // discards the new file, so that the next step starts over
 }
 
-// Mended is what came of a step.
+// Mended is the result of a repair step.
 type Mended struct {
-	Err   errcode.Code // OFFSET_NOT_AVAILABLE: the segment is not sealed yet
+	Err   errcode.Code // OFFSET_NOT_AVAILABLE if the segment is still active
 	Why   string
-	Wants OffsetRange // what the next step has to bring; empty: nothing
-	Done  bool        // the file waits for a DiskSwap that says Mended
+	Wants OffsetRange // the offsets that the next step must supply, or empty
+	Done  bool        // the file is ready for a DiskSwap with Mended set
 }
 
 func (s *Scrub) print(l *line) {
@@ -82,7 +82,7 @@ func (m *Mended) print(l *line, id stream.ID) {
 	}
 }
 
-// printUpkeep prints a job that moves, scrubs or mends; false: it is of another kind.
+// printUpkeep prints a move, scrub or repair job. It returns false for any other job.
 func (j *Job) printUpkeep(l *line) bool {
 	switch j.Kind {
 	case JobMove:
@@ -103,7 +103,7 @@ func (j *Job) printUpkeep(l *line) bool {
 	return true
 }
 
-// printUpkeep prints what came of such a job.
+// printUpkeep prints the result of a move, scrub or repair job.
 func (ev *Event) printUpkeep(l *line) {
 	switch ev.Kind {
 	case EvMoved:

@@ -12,10 +12,10 @@ import (
 	"odradek/core/record"
 )
 
-// aclsMax bounds what one request creates or deletes, as Kafka does (MAX_RECORDS_PER_USER_OP).
-const aclsMax = 10_000
+// maxACLsPerRequest limits the ACLs that one request creates or deletes, like Kafka's MAX_RECORDS_PER_USER_OP.
+const maxACLsPerRequest = 10_000
 
-// CreateACLs returns the records that make ACLs. One that is there already is made, too.
+// CreateACLs returns the records that create ACLs. Creating an ACL that already exists succeeds without a record.
 func (s *State) CreateACLs(img *image.Image, req *kmsg.CreateACLsRequest) ([]image.Record, *kmsg.CreateACLsResponse) {
 	response := req.ResponseKind().(*kmsg.CreateACLsResponse)
 	if response.Results = s.rejectGroupACLs(img, req); response.Results != nil {
@@ -30,8 +30,8 @@ func (s *State) CreateACLs(img *image.Image, req *kmsg.CreateACLsRequest) ([]ima
 		c := &req.Creations[i]
 		out := kmsg.NewCreateACLsResponseResult()
 		p := checkACL(c, img.Feature(image.MetadataVersion))
-		if p == nil && len(records) == aclsMax {
-			p = problem(errcode.PolicyViolation, "A request can create at most %d ACLs", aclsMax)
+		if p == nil && len(records) == maxACLsPerRequest {
+			p = problem(errcode.PolicyViolation, "A request can create at most %d ACLs", maxACLsPerRequest)
 		}
 		if p != nil {
 			out.ErrorCode, out.ErrorMessage = int16(p.Code), &p.Message
@@ -56,7 +56,7 @@ func withoutID(a *image.AccessControlEntryRecord) image.AccessControlEntryRecord
 	return out
 }
 
-// checkACL says what is wrong with an ACL, in Kafka's words.
+// checkACL validates an ACL. It uses Kafka's error messages.
 func checkACL(c *kmsg.CreateACLsRequestCreation, level int16) *Problem {
 	invalid := func(format string, args ...any) *Problem { return problem(errcode.InvalidRequest, format, args...) }
 	switch {
@@ -85,7 +85,7 @@ func checkACL(c *kmsg.CreateACLsRequestCreation, level int16) *Problem {
 	return nil
 }
 
-// DeleteACLs returns the records that remove the ACLs which filters choose.
+// DeleteACLs returns the records that delete the ACLs that match the filters.
 func (s *State) DeleteACLs(img *image.Image, req *kmsg.DeleteACLsRequest) ([]image.Record, *kmsg.DeleteACLsResponse) {
 	response := req.ResponseKind().(*kmsg.DeleteACLsResponse)
 	all := slices.Collect(img.ACLs())
@@ -116,15 +116,16 @@ func (s *State) DeleteACLs(img *image.Image, req *kmsg.DeleteACLsRequest) ([]ima
 		}
 		response.Results = append(response.Results, out)
 	}
-	if len(records) > aclsMax { // a part of them would be easily overlooked
-		return nil, refusedDeletions(req)
+	if len(records) > maxACLsPerRequest { // a partial deletion would be easy to overlook
+		return nil, rejectedDeletions(req)
 	}
 	return records, response
 }
 
-func refusedDeletions(req *kmsg.DeleteACLsRequest) *kmsg.DeleteACLsResponse {
+func rejectedDeletions(req *kmsg.DeleteACLsRequest) *kmsg.DeleteACLsResponse {
 	response := req.ResponseKind().(*kmsg.DeleteACLsResponse)
-	p := problem(errcode.InvalidRequest, "Cannot remove more than %d acls in a single delete operation.", aclsMax)
+	p := problem(errcode.InvalidRequest, "Cannot remove more than %d acls in a single delete operation.",
+		maxACLsPerRequest)
 	for range req.Filters {
 		out := kmsg.NewDeleteACLsResponseResult()
 		out.ErrorCode, out.ErrorMessage = int16(p.Code), &p.Message

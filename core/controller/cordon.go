@@ -11,9 +11,10 @@ import (
 	"odradek/core/record"
 )
 
-// takesNothing reports whether new partitions pass a broker over. Its configuration counts before
-// its heartbeat tells of it, and under a metadata.version that does not write heartbeats down.
-func takesNothing(img *image.Image, b *image.Broker) bool {
+// isCordoned reports whether a broker is excluded from new partitions. It also checks the broker's dynamic
+// configuration, which takes effect before the next heartbeat and under metadata versions that do not record cordoned
+// directories.
+func isCordoned(img *image.Image, b *image.Broker) bool {
 	value, _ := img.ConfigValue(image.ResourceBroker, strconv.Itoa(int(b.ID)), config.CordonedLogDirs)
 	return b.TakesNothing() || strings.TrimSpace(value) == config.All
 }
@@ -23,7 +24,7 @@ func allCordoned(id record.NodeID) *Problem {
 		"The manual partition assignment includes broker %d, but all its log directories are cordoned.", id)
 }
 
-// checkCordons checks what is asked of this broker's cordoned.log.dirs: only it knows its paths.
+// checkCordons validates a change of this broker's cordoned.log.dirs. Only the broker itself knows its paths.
 func (s *State) checkCordons(of resource, changes []change) *Problem {
 	for _, c := range changes {
 		if image.ResourceType(of.kind) != image.ResourceBroker || c.name != config.CordonedLogDirs || !c.sets() {
@@ -40,8 +41,8 @@ func (s *State) checkCordons(of resource, changes []change) *Problem {
 	return nil
 }
 
-// forgetDrain returns the records that take away what a drain has set for a broker: the next one
-// of its number shall not come cordoned and throttled.
+// forgetDrain returns the records that remove the settings of a broker drain. Otherwise the next broker with the same
+// ID would start cordoned and throttled.
 func forgetDrain(img *image.Image, id record.NodeID) (records []image.Record) {
 	name := strconv.Itoa(int(id))
 	keys := []string{config.CordonedLogDirs, config.LeaderThrottledRate, config.FollowerThrottledRate}

@@ -15,24 +15,26 @@ import (
 	"odradek/core/tier"
 )
 
-// kafkaFeatures are the features that Kafka has besides metadata.version. A directory of Kafka's may have any of them finalized: what this release does not run can be turned off.
+// kafkaFeatures lists Kafka's features other than metadata.version. A data directory from Kafka may have any of them
+// finalized, so those that this release does not implement can be disabled.
 var kafkaFeatures = []string{image.EligibleLeaders, image.GroupVersion, kraftVersion, image.ShareVersion,
 	image.StreamsVersion, image.TransactionVersion}
 
-// kraftVersion is the level of the quorum's own protocol. The quorum keeps it, not the image.
+// kraftVersion is the feature that versions the quorum protocol. The quorum stores its level, not the image.
 const kraftVersion = image.KRaftFeature
 
-// What a request may do to a level.
+// These are the upgrade types of UpdateFeatures.
 const (
 	upgrade         int8 = 1
 	safeDowngrade   int8 = 2
 	unsafeDowngrade int8 = 3
 )
 
-// UpdateFeatures returns the records that finalize other levels of features (KIP-584): all that are asked for, or none. Kafka's words.
+// UpdateFeatures returns the records that finalize new feature levels (KIP-584). It applies all updates or none, and
+// uses Kafka's error messages.
 func (s *State) UpdateFeatures(img *image.Image, req *kmsg.UpdateFeaturesRequest) ([]image.Record, *kmsg.UpdateFeaturesResponse) {
 	response := req.ResponseKind().(*kmsg.UpdateFeaturesResponse)
-	proposed := map[string]int16{} // of several updates of one feature the last counts
+	proposed := map[string]int16{} // the last update of each feature wins
 	for _, u := range req.FeatureUpdates {
 		proposed[u.Feature] = u.MaxVersionLevel
 	}
@@ -42,7 +44,7 @@ func (s *State) UpdateFeatures(img *image.Image, req *kmsg.UpdateFeaturesRequest
 			continue
 		}
 		if req.Version == 0 {
-			u.UpgradeType = upgrade // Kafka does not read AllowDowngrade any more
+			u.UpgradeType = upgrade // Kafka no longer reads AllowDowngrade
 		}
 		changes, why := s.updateFeature(img, &u, proposed)
 		if why != "" {
@@ -66,7 +68,7 @@ func (s *State) UpdateFeatures(img *image.Image, req *kmsg.UpdateFeaturesRequest
 	return records, response
 }
 
-// updateFeature returns the records that finalize one level, or why it cannot be.
+// updateFeature returns the records that finalize one level, or the reason why the update is invalid.
 func (s *State) updateFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFeatureUpdate, proposed map[string]int16) (records []image.Record, why string) {
 	name, level, current := u.Feature, u.MaxVersionLevel, img.Feature(u.Feature)
 	switch name {
@@ -82,11 +84,11 @@ func (s *State) updateFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFea
 		return nil, fmt.Sprintf("Invalid update version %d for feature %s. ", level, name) + fmt.Sprintf(format, args...)
 	}
 	lacking := ""
-	if level > current && u.UpgradeType == upgrade && ofRelease(name, proposed) {
+	if level > current && u.UpgradeType == upgrade && skippedInReleaseUpgrade(name, proposed) {
 		return nil, ""
 	}
 	if level >= 0 {
-		lacking = s.whoLacks(img, name, level)
+		lacking = s.checkSupport(img, name, level)
 	}
 	if lacking == "" && level > current {
 		lacking = config.FeatureBlocked(img, name, level)
@@ -127,17 +129,18 @@ func (s *State) updateFeature(img *image.Image, u *kmsg.UpdateFeaturesRequestFea
 	return append(records, set), ""
 }
 
-// ofRelease reports whether a feature is passed over: no release here runs it, and it is asked for
-// beside metadata.version. kafka-features upgrade --release-version names all features of a release
-// in one request, and would fail for all of them. Who asks for that feature alone hears that it is
-// not there. So is kraft.version: there is no way back from it, and so it is raised by itself.
-func ofRelease(name string, proposed map[string]int16) bool {
+// skippedInReleaseUpgrade reports whether to ignore a feature that is requested together with metadata.version. The
+// command kafka-features upgrade --release-version requests all features of a release at once, and one unimplemented
+// feature would fail them all. Requesting that feature by itself still returns an error. The feature kraft.version is
+// also ignored, because its upgrade is irreversible and must be explicit.
+func skippedInReleaseUpgrade(name string, proposed map[string]int16) bool {
 	_, whole := proposed[image.MetadataVersion]
 	runs := slices.ContainsFunc(image.Supported(), func(f image.FeatureRange) bool { return f.Name == name })
 	return whole && (!runs || name == kraftVersion) && slices.Contains(kafkaFeatures, name)
 }
 
-// switchElr returns what goes before the record that turns eligible leader replicas on or off, or why that cannot be.
+// switchElr returns the records that must precede enabling or disabling eligible leader replicas, or the reason why the
+// change is not possible.
 func (s *State) switchElr(img *image.Image, level int16, proposed map[string]int16) ([]image.Record, string) {
 	if level > 0 {
 		metadata, changes := proposed[image.MetadataVersion]
@@ -149,7 +152,8 @@ func (s *State) switchElr(img *image.Image, level int16, proposed map[string]int
 		}
 		return s.oneMinInsync(img), ""
 	}
-	// What the ELR says counts only as long as it is kept up. It goes with the feature, so somebody else must know what is committed.
+	// The ELR is valid only while it is maintained, so disabling the feature clears it. Every partition then needs an
+	// in-sync replica that has the committed records.
 	for t := range img.Topics() {
 		for i, p := range t.Partitions {
 			if len(p.Isr) == 0 {
@@ -162,10 +166,11 @@ func (s *State) switchElr(img *image.Image, level int16, proposed map[string]int
 	return []image.Record{&image.ClearElrRecord{}}, ""
 }
 
-// whoLacks names a node that cannot run a level: this one, a registered broker, or a controller. A controller that has not registered may lack it, too.
-func (s *State) whoLacks(img *image.Image, feature string, level int16) string {
+// checkSupport returns a message that names a node that does not support a level, or "" if all do. It checks this node,
+// the registered brokers and the controllers. An unregistered controller counts as unsupported.
+func (s *State) checkSupport(img *image.Image, feature string, level int16) string {
 	lacks := func(who string, features []image.FeatureRange) string {
-		var has image.FeatureRange // Kafka's DISABLED: level 0 alone
+		var has image.FeatureRange // the default is level 0 only, like Kafka's DISABLED
 		if i := slices.IndexFunc(features, func(f image.FeatureRange) bool { return f.Name == feature }); i >= 0 {
 			has = features[i]
 		}
@@ -188,7 +193,7 @@ func (s *State) whoLacks(img *image.Image, feature string, level int16) string {
 		}
 	}
 	if img.Feature(image.MetadataVersion) < image.MetadataVersionControllers {
-		return "" // controllers do not register
+		return "" // controllers do not register at this metadata version
 	}
 	found := []record.NodeID{s.Self}
 	for c := range img.Controllers() {

@@ -7,8 +7,8 @@ import (
 	"odradek/core/image"
 )
 
-// checkCase refuses a name that differs in letter case alone from that of a topic which is there,
-// or which records are about to make. On macOS both would have the same folders.
+// checkCase rejects a name that differs only in case from an existing topic, or from one that records is about to
+// create. On a case-insensitive file system, as on macOS, both would share the same directories.
 func checkCase(img *image.Image, records []image.Record, name string) *Problem {
 	var taken []string
 	for t := range img.Topics() {

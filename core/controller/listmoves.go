@@ -7,9 +7,8 @@ import (
 	"odradek/core/record"
 )
 
-// ListPartitionReassignments lists the partitions that move. The controller answers, not the broker
-// that is asked: tools take a move that is not listed for one that has ended, and a broker may not
-// have heard of it yet.
+// ListPartitionReassignments lists the reassignments in progress. The controller serves it because a broker's metadata
+// can lag, and tools treat an unlisted reassignment as complete.
 func (s *State) ListPartitionReassignments(img *image.Image,
 	req *kmsg.ListPartitionReassignmentsRequest) ([]image.Record, *kmsg.ListPartitionReassignmentsResponse) {
 	response := req.ResponseKind().(*kmsg.ListPartitionReassignmentsResponse)
@@ -42,8 +41,8 @@ func (s *State) ListPartitionReassignments(img *image.Image,
 	return nil, response
 }
 
-// listed reports whether a partition moves. A cancellation that waits only for its leader counts as complete, because
-// tools expect it to take effect at once.
+// listed reports whether a partition is being reassigned. A cancellation that waits only for its leader counts as
+// complete, because tools expect it to take effect at once.
 func listed(p *image.Partition) bool {
 	withdrawn := len(p.Withdrawn())
 	return p.Moving() && !(withdrawn == len(p.Adding) && withdrawn == len(p.Removing) && p.AwaitsRemoval())

@@ -10,8 +10,10 @@ import (
 	"odradek/core/image"
 )
 
-// checkMinInsync keeps one min.insync.replicas for all brokers while eligible leader replicas are on, with Kafka's words: a replica is eligible because the ISR was
-// too small to commit anything without it, and who leads must have counted as the controller does. A broker's own value of an earlier version can go.
+// checkMinInsync enforces a single min.insync.replicas for all brokers while eligible leader replicas are enabled. A
+// replica is eligible because the ISR was too small to commit without it, which is true only if the leader used the
+// same minimum as the controller. A per-broker value from an earlier release may be deleted. The error messages are
+// Kafka's.
 func checkMinInsync(img *image.Image, broker string, before []config.Entry, changes []change) *Problem {
 	if img.Feature(image.EligibleLeaders) == 0 {
 		return nil
@@ -32,8 +34,9 @@ func checkMinInsync(img *image.Image, broker string, before []config.Entry, chan
 	return nil
 }
 
-// UniteMinInsync returns the records that give all brokers one min.insync.replicas, where eligible leader replicas are on and an earlier version let it be taken away or set for
-// some: what Kafka writes when that feature is turned on.
+// UniteMinInsync returns the records that give all brokers the same min.insync.replicas, as Kafka does when it enables
+// eligible leader replicas. It is needed because an earlier release allowed deleting the cluster-wide value and setting
+// per-broker values.
 func (s *State) UniteMinInsync(img *image.Image) []image.Record {
 	if img.Feature(image.EligibleLeaders) == 0 {
 		return nil

@@ -7,10 +7,10 @@ import (
 	"odradek/core/image"
 )
 
-// recallsConsumers reports whether a partition is to get a new leader epoch because consumers may
-// read from a follower that can serve no more (KIP-392). franz-go leaves a dead replica only when
-// the metadata show another leader or epoch, or after half an hour. Kafka's controller raises none.
-// Coordinators would load their partitions again, so these are left alone.
+// recallsConsumers reports whether a partition needs a new leader epoch because consumers may be reading from a
+// follower that is going away (KIP-392). The franz-go client leaves a dead replica only when the leader or epoch
+// changes, or after 30 minutes. Kafka's controller does not bump the epoch here. Internal topics are excluded, because
+// their coordinators would have to reload.
 func (e *election) recallsConsumers(t *image.Topic, p *image.Partition, a ask) bool {
 	if !e.node.Replication.NearestReplica || a.leaves == nil || !slices.Contains(p.Isr, *a.leaves) ||
 		config.InternalTopic(t.Name) {

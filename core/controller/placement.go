@@ -41,7 +41,7 @@ func newPlacer(img *image.Image, random *prng.Source) *placer {
 		if b.InControlledShutdown && !b.Fenced { // one that has ended counts again: it is expected back
 			continue
 		}
-		if takesNothing(img, b) {
+		if isCordoned(img, b) {
 			w.cordoned = true
 			continue
 		}

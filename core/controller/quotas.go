@@ -13,7 +13,7 @@ import (
 	"odradek/core/quota"
 )
 
-// AlterClientQuotas returns the records of the quotas that change, and an answer for each entity.
+// AlterClientQuotas returns the records for the changed quotas, and a response with a result for each entity.
 func (s *State) AlterClientQuotas(img *image.Image,
 	req *kmsg.AlterClientQuotasRequest) ([]image.Record, *kmsg.AlterClientQuotasResponse) {
 	var records []image.Record
@@ -48,7 +48,7 @@ func (s *State) AlterClientQuotas(img *image.Image,
 	return records, response
 }
 
-// alterQuotas returns the records for one entity, whose parts are sorted.
+// alterQuotas returns the records for one entity. The components of the entity must be sorted.
 func alterQuotas(img *image.Image, entity []image.QuotaEntity,
 	ops []kmsg.AlterClientQuotasRequestEntryOp) (records []image.Record, _ *Problem) {
 	if wrong := checkEntity(entity); wrong != nil {
@@ -79,10 +79,10 @@ func alterQuotas(img *image.Image, entity []image.QuotaEntity,
 	return records, nil
 }
 
-// quotaNameMost bounds a name, as a string of the metadata log is bounded.
-const quotaNameMost = maxConfigValue
+// maxQuotaName limits an entity name to the maximum length of a string in the metadata log.
+const maxQuotaName = maxConfigValue
 
-// checkEntity says what is wrong with whom a quota is for, in Kafka's words.
+// checkEntity validates a quota entity. It uses Kafka's error messages.
 func checkEntity(entity []image.QuotaEntity) *Problem {
 	invalid := func(format string, args ...any) *Problem { return problem(errcode.InvalidRequest, format, args...) }
 	if len(entity) == 0 {
@@ -96,8 +96,8 @@ func checkEntity(entity []image.QuotaEntity) *Problem {
 			return invalid("Unhandled client quota entity type: %.100s", e.Type)
 		case e.Name != nil && *e.Name == "":
 			return invalid("Empty %s not supported", e.Type)
-		case e.Name != nil && len(*e.Name) > quotaNameMost:
-			return invalid("The name of a %s entity must not exceed %d bytes", e.Type, quotaNameMost)
+		case e.Name != nil && len(*e.Name) > maxQuotaName:
+			return invalid("The name of a %s entity must not exceed %d bytes", e.Type, maxQuotaName)
 		}
 	}
 	for _, e := range entity {
@@ -116,7 +116,7 @@ func checkEntity(entity []image.QuotaEntity) *Problem {
 	return nil
 }
 
-// checkQuota says what is wrong with a value, given as the bits of a double.
+// checkQuota validates a quota value, which is given as the bits of a float64.
 func checkQuota(ofAddress bool, key string, value uint64) *Problem {
 	kind := slices.Index(quota.Keys[:], key)
 	if kind < 0 || ofAddress != (quota.Kind(kind) == quota.Connection) {
@@ -137,13 +137,14 @@ func checkQuota(ofAddress bool, key string, value uint64) *Problem {
 	return nil
 }
 
-// twoToThe63 is the largest long as a double. Doubles above 0 are in the order of their bits.
+// twoToThe63 is the bit pattern of MaxInt64 as a float64. Positive floats have the same order as their bit patterns.
 const twoToThe63 = 0x43e0 << 48
 
-// Mutations says whether who asks may make or delete so many partitions now, and counts them if so.
+// Mutations reports whether the client's quota allows creating or deleting this many partitions. If so, it charges them
+// to the quota.
 type Mutations func(partitions int) bool
 
-// overQuota is what a topic hears whose partitions controller_mutation_rate does not allow now.
+// overQuota returns an error if controller_mutation_rate does not allow changing this many partitions now.
 func (s *State) overQuota(partitions int) *Problem {
 	if s.Mutations == nil || s.Mutations(partitions) {
 		return nil

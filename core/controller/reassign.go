@@ -10,12 +10,12 @@ import (
 	"odradek/core/record"
 )
 
-// AlterPartitionReassignments returns the records that begin, change and cancel moves, and the
-// answer for each partition. What moves stands in the metadata alone, so any controller ends it.
+// AlterPartitionReassignments returns the records that start, change or cancel reassignments, and a result for each
+// partition. All state of a reassignment is in the metadata, so any controller can complete it.
 func (s *State) AlterPartitionReassignments(img *image.Image,
 	req *kmsg.AlterPartitionAssignmentsRequest) ([]image.Record, *kmsg.AlterPartitionAssignmentsResponse) {
 	response := req.ResponseKind().(*kmsg.AlterPartitionAssignmentsResponse)
-	// Kafka answers a request without topics with the defaults of all fields.
+	// For a request without topics, Kafka returns the default of every field.
 	response.AllowReplicationFactorChange = req.Version == 0 || req.AllowReplicationFactorChange || len(req.Topics) == 0
 	w := reassigner{election: s.newElection(img), anyFactor: response.AllowReplicationFactorChange,
 		seen: map[place]bool{}}
@@ -35,15 +35,15 @@ func (s *State) AlterPartitionReassignments(img *image.Image,
 	return w.records, response
 }
 
-// reassigner decides the partitions of one request.
+// reassigner processes the partitions of one request.
 type reassigner struct {
 	*election
-	anyFactor bool // the number of replicas may change
+	anyFactor bool // the replication factor may change
 	seen      map[place]bool
 	records   []image.Record
 }
 
-// reassign decides one partition, with Kafka's checks in Kafka's order. Without replicas it cancels.
+// reassign processes one partition, with the same checks and order as Kafka. A nil replicas cancels the reassignment.
 func (w *reassigner) reassign(topic string, partition int32, replicas []int32) *Problem {
 	t, ok := w.img.Topic(topic)
 	switch {
@@ -64,8 +64,7 @@ func (w *reassigner) reassign(topic string, partition int32, replicas []int32) *
 		return wrong
 	}
 	c := w.change(t, int(partition), ask{target: target})
-	// What is no longer wanted of an earlier target goes at once, and may have records that nobody
-	// else has.
+	// Replicas that only the previous target needed are removed, and they may hold the only copy of some records.
 	if have := holders(p); len(have) > 0 && len(common(have, slices.Concat(target, p.Former()))) == 0 &&
 		(!w.configs(t).UncleanElection || c == nil || c.Leader == record.NoNode) {
 		return problem(errcode.InvalidReplicaAssignment, "Unable to revert partition assignment for %s:%d because "+
@@ -78,7 +77,7 @@ func (w *reassigner) reassign(topic string, partition int32, replicas []int32) *
 	return nil
 }
 
-// targetOf returns the replicas that a partition is to have.
+// targetOf returns the target replicas of a partition.
 func (w *reassigner) targetOf(p *image.Partition, replicas []int32) ([]record.NodeID, *Problem) {
 	if replicas == nil {
 		if !p.Moving() {
@@ -90,7 +89,7 @@ func (w *reassigner) targetOf(p *image.Partition, replicas []int32) ([]record.No
 		return nil, wrong
 	}
 	for _, id := range nodeIDs(replicas) {
-		if b, ok := w.img.Broker(id); ok && takesNothing(w.img, b) && !slices.Contains(p.Replicas, id) {
+		if b, ok := w.img.Broker(id); ok && isCordoned(w.img, b) && !slices.Contains(p.Replicas, id) {
 			return nil, allCordoned(id)
 		}
 	}
@@ -101,8 +100,8 @@ func (w *reassigner) targetOf(p *image.Partition, replicas []int32) ([]record.No
 	return nodeIDs(replicas), w.checkSpace(p, nodeIDs(replicas))
 }
 
-// holders are the replicas that are the best to lead a partition: they have all that is committed,
-// or were the last to have it.
+// holders returns the best leader candidates of a partition: the replicas that have all committed records, or the last
+// ones that did.
 func holders(p *image.Partition) []record.NodeID {
 	switch {
 	case len(p.Isr) > 0:
@@ -113,8 +112,8 @@ func holders(p *image.Partition) []record.NodeID {
 	return p.LastKnownElr
 }
 
-// retarget has a partition move to other replicas, from those that it had before it began to move.
-// So a cancel leads back to them, however often the target has changed.
+// retarget starts a reassignment from the partition's original replicas. A cancellation therefore restores the original
+// replicas, however often the target has changed.
 func (e *election) retarget(d *draft, target []record.NodeID) {
 	former := d.p.Former()
 	// Added replicas that are no longer wanted stay until withdraw removes them. If they are the only holders, the
@@ -128,9 +127,9 @@ func (e *election) retarget(d *draft, target []record.NodeID) {
 	e.setReplicas(d, slices.Concat(target, d.removing))
 }
 
-// canFinish reports whether the target of a move can do without the replicas that go.
-// One that stays and is behind holds nothing up, unless the target needs it for min.insync.replicas
-// or is smaller than the former set.
+// canFinish reports whether the target replicas no longer need the replicas that are being removed. A lagging replica
+// that stays does not block completion, unless the target needs it for min.insync.replicas or is smaller than the
+// original set.
 func (e *election) canFinish(t *image.Topic, d *draft) bool {
 	if len(d.adding)+len(d.removing) == 0 {
 		return false
@@ -144,14 +143,14 @@ func (e *election) canFinish(t *image.Topic, d *draft) bool {
 	return len(inSync) >= max(need, 1) && len(except(common(d.adding, target), inSync)) == 0
 }
 
-// finish ends a move.
+// finish completes a reassignment.
 func (e *election) finish(d *draft) {
 	e.setReplicas(d, except(d.replicas, d.removing))
 	d.adding, d.removing = nil, nil
 }
 
-// setReplicas gives a partition other replicas. Who is none, or was none until now, is on no list of
-// those that may lead.
+// setReplicas replaces the replicas of a partition. Neither removed nor newly added replicas are in the ISR or the ELR
+// afterwards.
 func (e *election) setReplicas(d *draft, replicas []record.NodeID) {
 	dirs := make([]record.UUID, len(replicas))
 	for i, id := range replicas {
@@ -166,7 +165,7 @@ func (e *election) setReplicas(d *draft, replicas []record.NodeID) {
 	d.isr, d.elr, d.lastKnown = common(d.isr, stay), common(d.elr, stay), common(d.lastKnown, stay)
 }
 
-// describeMove enters in a record what has become of a partition's replicas.
+// describeMove fills in the replica changes of a PartitionChangeRecord.
 func (e *election) describeMove(d *draft, c *image.PartitionChangeRecord) {
 	c.Replicas = differs(d.p.Replicas, d.replicas)
 	c.AddingReplicas, c.RemovingReplicas = differs(d.p.Adding, d.adding), differs(d.p.Removing, d.removing)
@@ -177,11 +176,11 @@ func (e *election) describeMove(d *draft, c *image.PartitionChangeRecord) {
 		c.Directories = d.dirs
 	}
 	if len(except(d.p.Replicas, d.replicas)) > 0 {
-		c.Leader = d.leader // the epoch rises: what a former replica claimed counts no more
+		c.Leader = d.leader // bumps the epoch, which fences the removed replicas
 	}
 }
 
-// common returns those of a list that are in another one, too, and except those that are not.
+// common returns the elements of list that are also in other.
 func common(list, other []record.NodeID) []record.NodeID {
 	return slices.DeleteFunc(slices.Clone(list), func(id record.NodeID) bool { return !slices.Contains(other, id) })
 }

@@ -13,15 +13,15 @@ import (
 	"odradek/core/security"
 )
 
-// Bounds of delegation tokens: every node keeps them all in memory, and everybody may make some.
+// Delegation tokens are limited because any user can create them, and every node keeps all of them in memory.
 const (
-	tokensMost    = 100_000
-	renewersMost  = 100
-	principalMost = 1024 // bytes
+	maxTokens         = 100_000
+	maxRenewers       = 100
+	maxPrincipalBytes = 1024
 )
 
-// TokenIndex finds delegation tokens by their HMAC, which no record has. It is the active
-// controller's, who makes all new ones. The zero value is ready.
+// TokenIndex finds delegation tokens by their HMAC, which is not stored in any record. Only the active controller keeps
+// one, because it creates all new tokens. The zero value is ready to use.
 type TokenIndex struct{ ids map[string]string }
 
 func (s *State) tokenIDs(img *image.Image) map[string]string {
@@ -34,7 +34,7 @@ func (s *State) tokenIDs(img *image.Image) map[string]string {
 	return s.Tokens.ids
 }
 
-// CreateDelegationToken makes a token. The connection has seen to it that the asker may.
+// CreateDelegationToken creates a token. The connection has already authorized the request.
 func (s *State) CreateDelegationToken(img *image.Image,
 	req *kmsg.CreateDelegationTokenRequest) ([]image.Record, *kmsg.CreateDelegationTokenResponse) {
 	resp := req.ResponseKind().(*kmsg.CreateDelegationTokenResponse)
@@ -55,8 +55,8 @@ func (s *State) CreateDelegationToken(img *image.Image,
 		code = errcode.TokenAuthDisabled
 	case img.Feature(image.MetadataVersion) < tokensSince:
 		code = errcode.UnsupportedVersion
-	case len(t.Renewers) > renewersMost || len(s.tokenIDs(img)) >= tokensMost ||
-		slices.ContainsFunc(named, func(p access.Principal) bool { return len(p.Name) > principalMost }):
+	case len(t.Renewers) > maxRenewers || len(s.tokenIDs(img)) >= maxTokens ||
+		slices.ContainsFunc(named, func(p access.Principal) bool { return len(p.Name) > maxPrincipalBytes }):
 		code = errcode.PolicyViolation
 	}
 	if resp.ErrorCode = int16(code); code != errcode.None {
@@ -71,10 +71,10 @@ func (s *State) CreateDelegationToken(img *image.Image,
 	return []image.Record{t}, resp
 }
 
-// tokensSince is the metadata.version that has their records: 3.6-IV2.
+// tokensSince is the first metadata.version with delegation token records (3.6-IV2).
 const tokensSince = 14
 
-// after is the time after what was asked for, or after the most if nothing or more was.
+// after returns the current time plus askedMs. It uses mostMs instead if askedMs is larger or not positive.
 func (s *State) after(askedMs, mostMs int64) record.UnixMillis {
 	if askedMs > 0 {
 		mostMs = min(askedMs, mostMs)
@@ -82,7 +82,7 @@ func (s *State) after(askedMs, mostMs int64) record.UnixMillis {
 	return s.Wall + record.UnixMillis(mostMs)
 }
 
-// ownToken finds a token that the asker may renew and end.
+// ownToken looks up a token and checks that the requester may renew or expire it.
 func (s *State) ownToken(img *image.Image, hmac []byte) (*image.DelegationTokenRecord, errcode.Code) {
 	if s.Config.Delegation == nil {
 		return nil, errcode.TokenAuthDisabled
@@ -97,8 +97,8 @@ func (s *State) ownToken(img *image.Image, hmac []byte) (*image.DelegationTokenR
 	return t, errcode.None
 }
 
-// lastUntil has a token that has not expired last until a time, or as long as it can.
-func (s *State) lastUntil(t *image.DelegationTokenRecord, until record.UnixMillis) ([]image.Record, int16, int64) {
+// setExpiry changes the expiration time of an unexpired token, up to its maximum lifetime.
+func (s *State) setExpiry(t *image.DelegationTokenRecord, until record.UnixMillis) ([]image.Record, int16, int64) {
 	if security.Ends(t) < s.Wall {
 		return nil, int16(errcode.TokenExpired), 0
 	}
@@ -109,19 +109,19 @@ func (s *State) lastUntil(t *image.DelegationTokenRecord, until record.UnixMilli
 	return []image.Record{&next}, 0, int64(next.ExpirationTimestamp)
 }
 
-// RenewDelegationToken has a token last for another period.
+// RenewDelegationToken extends a token by another renewal period.
 func (s *State) RenewDelegationToken(img *image.Image,
 	req *kmsg.RenewDelegationTokenRequest) (records []image.Record, resp *kmsg.RenewDelegationTokenResponse) {
 	resp = req.ResponseKind().(*kmsg.RenewDelegationTokenResponse)
 	t, code := s.ownToken(img, req.HMAC)
 	if resp.ErrorCode = int16(code); code == errcode.None {
-		records, resp.ErrorCode, resp.ExpiryTimestamp = s.lastUntil(t,
+		records, resp.ErrorCode, resp.ExpiryTimestamp = s.setExpiry(t,
 			s.after(req.RenewTimeMillis, s.Config.Delegation.ExpiryMs))
 	}
 	return records, resp
 }
 
-// ExpireDelegationToken ends a token after a time; at once, if that is negative.
+// ExpireDelegationToken makes a token expire after the requested period, or immediately if the period is negative.
 func (s *State) ExpireDelegationToken(img *image.Image,
 	req *kmsg.ExpireDelegationTokenRequest) (records []image.Record, resp *kmsg.ExpireDelegationTokenResponse) {
 	resp = req.ResponseKind().(*kmsg.ExpireDelegationTokenResponse)
@@ -133,13 +133,13 @@ func (s *State) ExpireDelegationToken(img *image.Image,
 		records, resp.ExpiryTimestamp = []image.Record{&image.RemoveDelegationTokenRecord{TokenID: t.TokenID}}, int64(s.Wall)
 	default:
 		left := int64(t.MaxTimestamp - s.Wall)
-		records, resp.ErrorCode, resp.ExpiryTimestamp = s.lastUntil(t,
+		records, resp.ErrorCode, resp.ExpiryTimestamp = s.setExpiry(t,
 			s.Wall+record.UnixMillis(min(req.ExpiryPeriodMillis, left)))
 	}
 	return records, resp
 }
 
-// ExpiredTokens returns the records that remove tokens which have expired, as many as one batch holds.
+// ExpiredTokens returns up to one batch of records that remove expired tokens.
 func (s *State) ExpiredTokens(img *image.Image) (records []image.Record) {
 	for t := range img.Tokens() {
 		if security.Ends(t) < s.Wall && len(records) < MaxRecords {

@@ -10,8 +10,9 @@ import (
 	"odradek/core/security"
 )
 
-// AlterUserSCRAM returns the records that set and delete passwords of users. The request has them salted: nobody learns them. As in Kafka a user comes once in a request, whatever the mechanism;
-// what was done is answered before what was not.
+// AlterUserSCRAM returns the records that set and delete SCRAM credentials. The request contains only salted passwords.
+// As in Kafka, a user may appear only once in a request, regardless of the mechanism, and the response lists successes
+// before failures.
 func (s *State) AlterUserSCRAM(img *image.Image, req *kmsg.AlterUserSCRAMCredentialsRequest) ([]image.Record, *kmsg.AlterUserSCRAMCredentialsResponse) {
 	response := req.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
 	var done, failed []kmsg.AlterUserSCRAMCredentialsResponseResult
@@ -65,7 +66,7 @@ func checkDeletion(img *image.Image, d *kmsg.AlterUserSCRAMCredentialsRequestDel
 	return nil
 }
 
-// saltMax bounds what a credential keeps: it is in every node's memory.
+// saltMax limits the size of a credential, because every node keeps it in memory.
 const saltMax = 1024
 
 func checkUpsertion(img *image.Image, u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) *Problem {

@@ -10,14 +10,14 @@ import (
 	"odradek/core/request"
 )
 
-// Quorum is what decisions need to know of the metadata quorum.
+// Quorum is the controller's view of the metadata quorum.
 type Quorum interface {
 	VoterIDs() []record.NodeID
-	// WhyStatic says why kraft.version cannot be raised; "": it can.
+	// WhyStatic returns the reason why kraft.version cannot be raised, or "" if it can.
 	WhyStatic() string
 }
 
-// voters returns the numbers of the controllers that vote.
+// voters returns the node IDs of the voters.
 func (s *State) voters() []record.NodeID {
 	if s.Quorum == nil {
 		return s.Config.Voters()
@@ -25,13 +25,13 @@ func (s *State) voters() []record.NodeID {
 	return s.Quorum.VoterIDs()
 }
 
-// byQuorum stands in the rows of requests that brokers send on like the others, and that the leader
-// of the quorum decides, not the controller.
+// byQuorum is the placeholder for requests that brokers forward like controller requests, but that the quorum leader
+// handles.
 func byQuorum[Q kmsg.Request](_ *State, _ *image.Image, req Q) ([]image.Record, kmsg.Response) {
 	return nil, request.ErrorResponse(req, errcode.NotLeaderOrFollower, nil)
 }
 
-// NotLeader is the code by which a node says that another one decides a request.
+// NotLeader returns the error code that redirects a request to the active controller.
 func NotLeader(key api.Key) errcode.Code {
 	if key == api.AddRaftVoter || key == api.RemoveRaftVoter {
 		return errcode.NotLeaderOrFollower

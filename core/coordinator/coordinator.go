@@ -1,11 +1,10 @@
-// Package coordinator is what the coordinators of groups and of transactions have in common: a
-// Machine keeps the state of one partition of an internal topic, and whoever leads that partition
-// calls it. It knows neither groups nor transactions.
+// Package coordinator defines the interface that the group and transaction coordinators share. A Machine holds the
+// state of one partition of an internal topic, and the leader of that partition drives it. Start with Machine, In and
+// Out.
 //
-// A machine decides, and then writes: it makes all its checks first, and after its first Write it
-// may not refuse any more. What it writes is replayed at once, so live state and the state that the
-// next leader loads come about in the same way. Only the loss of leadership takes a write back, and
-// with it goes the machine.
+// A Machine validates a request completely before it writes, and must not reject the request after its first Write.
+// Each write is replayed immediately, so the live state is built by the same code as the state that the next leader
+// loads. Only a loss of leadership reverts a write, and that also discards the Machine.
 package coordinator
 
 import (
@@ -21,49 +20,47 @@ import (
 	"odradek/core/record"
 )
 
-// Machine is the state of one led partition. The calls after Loaded come only when the whole log up
-// to the beginning of this leadership is replayed.
+// Machine is the state machine of one partition that this node leads. The methods after Loaded are called only once the
+// log has been replayed up to the start of this leadership.
 type Machine interface {
-	// Replay applies one record; stored state changes nowhere else but here and in Mark. A nil
-	// value is a tombstone. Key and value are the machine's for this call only. An error keeps the
-	// partition out of service.
+	// Replay applies one record. Only Replay and Mark may change persistent state. A nil value is a tombstone. The key
+	// and value are valid only during the call. An error keeps the partition out of service.
 	Replay(at record.Offset, p Producer, key, value []byte) error
-	// Mark applies the end of a transaction, a control record in the machine's own log, and returns
-	// the scopes whose stored state it changed.
+	// Mark applies a transaction marker in the coordinator's own log, and returns the scopes whose state it changed.
 	Mark(at record.Offset, p Producer, commit bool) []uint64
-	// Loaded begins the service.
+	// Loaded is called when loading is complete, before the first request.
 	Loaded(in *In, out *Out)
 	Request(in *In, r *Request, out *Out)
-	// Committed tells that a Write with this Notify is committed.
+	// Committed is called when a Write with this Notify value is committed.
 	Committed(in *In, notify uint64, out *Out)
-	// Answered brings the answer to a Call; nil if none came.
+	// Answered delivers the response to a Call, or nil if the call failed.
 	Answered(in *In, call uint64, resp kmsg.Response, out *Out)
-	// Due tells that a timer's time has come; it counts as cancelled from here on.
+	// Due is called when a timer fires. The timer is no longer set afterwards.
 	Due(in *In, timer uint64, out *Out)
-	// TopicChanged tells that a topic was made, grown or deleted. A deleted one is no longer in the
-	// image, hence the name.
+	// TopicChanged is called when a topic was created, expanded or deleted. It takes the name because a deleted topic
+	// is no longer in the image.
 	TopicChanged(in *In, id record.UUID, name string, out *Out)
-	// Resigned answers the requests that wait for members. The machine is not called again.
+	// Resigned responds to all pending requests. It is the last call to the Machine.
 	Resigned(out *Out)
 }
 
-// Request is a client's request. Its body has its version.
+// Request is a client request. Its version is set in Body.
 type Request struct {
-	Token    uint64 // names it in the Reply
-	Patient  bool   // no other request waits behind it: its answer may wait for what is about to happen
+	Token    uint64 // identifies the request in the Reply
+	Patient  bool   // no other request is queued behind it, so the response may be delayed
 	ClientID string
 	access.Subject
 	Body kmsg.Request
 }
 
-// Part is what one machine is asked of a request.
+// Part is the part of a request that one coordinator handles.
 type Part struct {
 	Partition int32 // of the internal topic
 	Request   kmsg.Request
 }
 
-// Owner returns whose state a stored record is: all keys of these topics begin with the version, and
-// then with the name of the group or the transactional id.
+// Owner returns the group or transactional ID that a stored record belongs to. Every key in these topics starts with a
+// version, followed by that name.
 func Owner(key []byte) []byte {
 	if len(key) < 4 {
 		return nil
@@ -75,37 +72,35 @@ func Owner(key []byte) []byte {
 	return key[4 : 4+n]
 }
 
-// In is what a decision depends on besides the machine's own state.
+// In holds the inputs of a decision other than the Machine's own state.
 type In struct {
-	Mono     int64 // nanoseconds; only differences count
+	Mono     int64 // monotonic time in nanoseconds
 	Wall     record.UnixMillis
 	Image    *image.Image
 	Config   *config.Node // with the dynamic configs of Image
 	Random   *prng.Source
-	Epoch    record.Epoch      // leader epoch of the partition: the coordinator epoch of markers
-	Refused  errcode.Code      // not None: nothing may be written now
-	MaxBatch int32             // largest batch that the topic takes
-	NextID   record.ProducerID // free to be taken; NoProducer: none at hand
+	Epoch    record.Epoch      // the partition's leader epoch, used as the coordinator epoch of markers
+	Refused  errcode.Code      // if set, the reason why nothing can be written now
+	MaxBatch int32             // the topic's maximum batch size
+	NextID   record.ProducerID // an unused producer ID, or NoProducer if none is available
 	Rules    Rules
-	// Explain takes why a group rebalances, or else loses a member; nil: nobody asks.
+	// Explain, if not nil, receives the reason why a group rebalances or loses a member.
 	Explain func(group, member string, rebalances bool, because string)
 
-	// Whose is set by the machine where it works for several, or where nobody is named: the group, or
-	// the transactional id, whose state it looks at. An error in the code then costs nobody else the
-	// service.
+	// Whose is the group or transactional ID that the Machine is working on. The Machine sets it when a call concerns
+	// several or names none, so that a panic disables only that one.
 	Whose string
 }
 
-// Rules says what clients may do.
+// Rules authorizes the actions that a coordinator takes on behalf of clients.
 type Rules interface {
-	// MayDescribe reports whether a client may know of a topic.
+	// MayDescribe reports whether a client may describe a topic.
 	MayDescribe(s *access.Subject, topic string) bool
 	// MayCreate reports whether a client may create a topic.
 	MayCreate(s *access.Subject, topic string) bool
 }
 
-// Refusal is what a client hears if these records cannot be written as one batch now; None if they
-// can.
+// Refusal returns the error for the client if the records cannot be written as one batch now, or None if they can.
 func (in *In) Refusal(pairs ...Pair) errcode.Code {
 	if in.Refused != errcode.None {
 		return ClientError(in.Refused)
@@ -116,8 +111,7 @@ func (in *In) Refusal(pairs ...Pair) errcode.Code {
 	return errcode.None
 }
 
-// ClientError translates why a batch could not be appended into what clients of a coordinator
-// understand.
+// ClientError maps an append error to an error that the clients of a coordinator understand.
 func ClientError(refused errcode.Code) errcode.Code {
 	switch refused {
 	case errcode.NotEnoughReplicas, errcode.NotEnoughReplicasAppend, errcode.UnknownTopicOrPartition,
@@ -131,11 +125,11 @@ func ClientError(refused errcode.Code) errcode.Code {
 	return refused
 }
 
-// Producer is who wrote a batch: a transaction, or nobody.
+// Producer identifies the transactional producer that wrote a batch.
 type Producer struct {
 	ID    record.ProducerID
 	Epoch int16
 }
 
-// NoProducer stands in batches that belong to no transaction.
+// NoProducer is the Producer of batches outside transactions.
 var NoProducer = Producer{ID: record.NoProducer, Epoch: record.NoProducerEpoch}

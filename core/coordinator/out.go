@@ -9,14 +9,14 @@ import (
 	"odradek/core/record"
 )
 
-// Out is what a machine wants done. Whoever called the machine takes all of it before the next
-// call: Writes in order, then the rest.
+// Out collects the outputs of a Machine. The caller must process all of them before the next call: first the Writes, in
+// order, and then the rest.
 type Out struct {
 	Writes  []Write
 	Replies []Reply
 	Calls   []Call
 	Timers  []Timer
-	TookID  bool // In.NextID is taken
+	TookID  bool // the Machine has used In.NextID
 	// Obsolete, if not 0, is the offset below which the records written so far have replaced the log.
 	Obsolete record.Offset
 
@@ -29,30 +29,30 @@ type Pair struct{ Key, Value []byte }
 
 // Write is one atomic batch.
 type Write struct {
-	Scope    uint64 // whose state it changes; replies of the scope wait for it
-	Notify   uint64 // not 0: Committed is called with it
+	Scope    uint64 // the state that it changes; replies of this scope wait for it
+	Notify   uint64 // if not 0, the value to pass to Committed
 	Producer Producer
 	Pairs    []Pair
 }
 
-// Reply answers a request when all writes of its scope are committed.
+// Reply is a response that is sent once all writes of its scope are committed.
 type Reply struct {
 	Token uint64
 	Scope uint64
 	Body  kmsg.Response
 }
 
-// NoWait is the scope of a reply that may leave at once, AllScopes of one that waits for every
-// write of the machine. Machines use neither for a Write.
+// A reply with the scope NoWait is sent immediately. One with AllScopes waits for all writes of the Machine. Neither is
+// valid in a Write.
 const (
 	NoWait    uint64 = 0
 	AllScopes uint64 = 1<<64 - 1
 )
 
-// Lane keeps calls apart that would hold one another up on one connection.
+// Lane separates calls that would block each other on a shared connection.
 type Lane uint8
 
-// A marker is answered only when it is committed, and verifications must not wait for that.
+// The response to a marker waits for its commit, and verifications must not queue behind it.
 const (
 	LaneVerify Lane = iota
 	LaneMarkers
@@ -76,19 +76,18 @@ type Client struct {
 	ID string
 }
 
-// Timer sets the machine's timer of this ID, in place of what it was set to. At is on the scale of
-// In.Mono; 0 cancels.
+// Timer sets or replaces the timer with this ID. At uses the clock of In.Mono, and 0 cancels the timer.
 type Timer struct {
 	ID uint64
 	At int64
 }
 
-// NewOut returns an empty Out for a machine whose log ends at next.
+// NewOut returns an empty Out for a Machine whose log ends at next.
 func NewOut(machine Machine, next record.Offset) *Out {
 	return &Out{machine: machine, next: next}
 }
 
-// Reset empties o for the next call, of the same machine or another one. Its memory is used again.
+// Reset empties o for the next call to any Machine, and reuses its memory.
 func (o *Out) Reset(machine Machine, next record.Offset) {
 	clear(o.Writes)
 	clear(o.Replies)
@@ -97,10 +96,10 @@ func (o *Out) Reset(machine Machine, next record.Offset) {
 		next: next}
 }
 
-// Next is the offset that the next record written gets.
+// Next returns the offset of the next record to be written.
 func (o *Out) Next() record.Offset { return o.next }
 
-// Write appends one batch and replays its records at once. The machine has asked In.Refusal before.
+// Write appends one batch and replays its records immediately. The caller must have checked In.Refusal.
 func (o *Out) Write(w Write) {
 	if len(w.Pairs) == 0 || w.Scope == NoWait || w.Scope == AllScopes {
 		panic(fmt.Sprintf("invariant: a coordinator wrote %d records of scope %d", len(w.Pairs), w.Scope))
@@ -114,14 +113,14 @@ func (o *Out) Write(w Write) {
 	}
 }
 
-// A batch's header, and the most that a record takes beside key and value: four varints of at most
-// five bytes, three single bytes.
+// These are the size of a batch header and the maximum overhead of a record, which has four varints of up to five bytes
+// and three single bytes.
 const (
 	batchHeader    = 61
 	recordOverhead = 5*4 + 3
 )
 
-// Size is the greatest size that a batch of these records can have.
+// Size returns an upper bound on the size of a batch of these records.
 func Size(pairs []Pair) int {
 	n := batchHeader
 	for _, p := range pairs {

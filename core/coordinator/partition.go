@@ -8,17 +8,17 @@ import (
 	"odradek/core/record"
 )
 
-// Place says to which part of a request a group, or a transactional id, belongs.
+// Place maps a group or transactional ID to a part of a request.
 type Place func(name string) int32
 
-// Among places names by the partition of an internal topic that has so many.
+// Among returns a Place that maps each name to its partition of an internal topic.
 func Among(partitions int32) Place {
 	return func(name string) int32 { return PartitionFor(name, partitions) }
 }
 
-// PartitionFor is the partition of an internal topic that a group or a transactional id belongs to.
-// It is Kafka's: |String.hashCode| mod partitions, where Java hashes UTF-16 units and the absolute
-// value of the smallest number counts as 0.
+// PartitionFor returns the partition of an internal topic that stores a group or transactional ID. Like Kafka, it
+// computes abs(String.hashCode) mod partitions. Java hashes UTF-16 code units, and the absolute value of MinInt32
+// counts as 0.
 func PartitionFor(name string, partitions int32) int32 {
 	var h int32
 	for _, r := range name {

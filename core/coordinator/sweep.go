@@ -1,12 +1,12 @@
 package coordinator
 
-// Sweep goes on with a look at all of a list, at most n of them, and reports whether some have still
-// to come. left is how many; 0 begins anew. Between two calls the list may change.
+// Sweep visits up to n more elements of a list, and reports whether any remain. The counter left holds the number of
+// unvisited elements, and 0 starts a new sweep. The list may change between calls.
 func Sweep[T any](list *[]T, left *int, n int, look func(T)) (more bool) {
 	if *left == 0 {
 		*left = len(*list)
 	}
-	// Backwards, since the last one takes the place of one that is forgotten: it has had its turn.
+	// Iterate backwards, because a removed element is replaced by the last one, which has already been visited.
 	for range n {
 		*left = min(*left, len(*list))
 		if *left == 0 {

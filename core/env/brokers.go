@@ -5,7 +5,7 @@ import (
 	"odradek/core/record"
 )
 
-// ReachableLeader returns who leads a partition, as far as this node knows and can reach him.
+// ReachableLeader returns the leader of a partition, if this node knows both the leader and its address.
 func (e *Env) ReachableLeader(topic string, partition int32) (record.NodeID, bool) {
 	t, ok := e.Committed.Topic(topic)
 	if !ok || partition < 0 || int(partition) >= len(t.Partitions) {
@@ -18,7 +18,7 @@ func (e *Env) ReachableLeader(topic string, partition int32) (record.NodeID, boo
 	return leader, true
 }
 
-// BrokerAddress is where a broker is reached by others.
+// BrokerAddress returns the inter-broker address of a broker.
 func (e *Env) BrokerAddress(id record.NodeID) (string, bool) {
 	b, ok := e.Committed.Broker(id)
 	if !ok {
@@ -32,7 +32,7 @@ func (e *Env) BrokerAddress(id record.NodeID) (string, bool) {
 	return "", false
 }
 
-// BrokerEpoch is this broker's, by the committed image; -1: it is not registered.
+// BrokerEpoch returns this broker's epoch in the committed image, or -1 if this process is not registered.
 func (e *Env) BrokerEpoch() int64 {
 	if b, ok := e.Committed.Broker(e.Self); ok && b.Incarnation == e.Incarnation {
 		return b.Epoch
@@ -40,7 +40,7 @@ func (e *Env) BrokerEpoch() int64 {
 	return -1
 }
 
-// BrokerEpochOf is a broker's by the committed image; NoBroker: it is not registered.
+// BrokerEpochOf returns a broker's epoch in the committed image, or NoBroker if it is not registered.
 func (e *Env) BrokerEpochOf(id record.NodeID) int64 {
 	if b, ok := e.Committed.Broker(id); ok {
 		return b.Epoch
@@ -48,5 +48,5 @@ func (e *Env) BrokerEpochOf(id record.NodeID) int64 {
 	return NoBroker
 }
 
-// NoBroker is no broker epoch, nor what a follower says that does not know its own.
+// NoBroker differs from every broker epoch, and from the -1 that a follower sends if it does not know its epoch.
 const NoBroker = -2

@@ -9,41 +9,40 @@ import (
 	"odradek/core/record"
 )
 
-// Coordinators of transactions and leaders of partitions have much to say to one another, each time
-// little. What comes for a broker while it is asked goes out together with the next request: a disk
-// that takes long to commit makes requests larger, not more.
+// Transaction coordinators and partition leaders exchange many small messages. While a request to a broker is in
+// flight, new items for that broker are batched into the next request. Slow commits therefore make requests larger
+// instead of more numerous.
 
-const bundleMax = 256 // of one request: a Step is bounded
+const bundleMax = 256 // items per request, which limits the work of a Step
 
-// Bundles are what waits for brokers, and is under way to them.
+// Bundles holds the queued and in-flight items for each broker.
 type Bundles[T any] struct {
 	waiting map[record.NodeID][]T
 	busy    map[record.NodeID]bool
-	Called  []record.NodeID // who got something to wait for in this Step
+	Called  []record.NodeID // the brokers for which this Step has queued items
 	sent    map[uint64]bundle[T]
-	last    uint64 // number of a bundle
+	last    uint64 // the ID of the last bundle
 }
 
-// bundle is under way.
+// bundle is the set of items in one in-flight request.
 type bundle[T any] struct {
 	to    record.NodeID
 	items []T
 }
 
-// Bundled is how one kind of things is sent.
+// Bundled describes how to send one kind of item.
 type Bundled[T any] struct {
-	Kind ContinuationKind // with the number of the bundle
+	Kind ContinuationKind // the continuation carries the ID of the bundle
 	Lane contract.Lane
-	// Pack makes a request of the first ones that go together, and returns how many those are.
+	// Pack builds a request from the longest compatible prefix of the items, and returns the length of that prefix.
 	Pack     func([]T) (kmsg.Request, int)
-	Done     func([]T, kmsg.Response) // takes the answer for them, nil if none came
-	Together func(a, b T) bool        // reports whether one may wait for the other where neither has to
+	Done     func([]T, kmsg.Response) // handles the response, which is nil if the call failed
+	Together func(a, b T) bool        // reports whether two items may share a local request
 	// Recipient returns the broker that an item must go to now; false if there is none.
 	Recipient func(T) (record.NodeID, bool)
 }
 
-// Add has something sent to a broker when the Step is over: then all that the Step has for it goes
-// together.
+// Add queues an item for a broker. All items of a Step are sent together when the Step ends.
 func (b *Bundles[T]) Add(to record.NodeID, item T) {
 	if b.waiting == nil {
 		b.waiting, b.busy = map[record.NodeID][]T{}, map[record.NodeID]bool{}
@@ -54,12 +53,12 @@ func (b *Bundles[T]) Add(to record.NodeID, item T) {
 	b.waiting[to] = append(b.waiting[to], item)
 }
 
-// SendBundles sends what the Step has brought, but to those that are being asked already.
+// SendBundles sends the items of this Step, except to brokers that already have a request in flight.
 func SendBundles[T any](e *Env, b *Bundles[T], how *Bundled[T]) {
-	for i := 0; i < len(b.Called); i++ { // where no answer can come, others may be called
+	for i := 0; i < len(b.Called); i++ { // a call that fails at once may append to Called
 		switch to := b.Called[i]; {
 		case to == e.Self:
-			sendHere(e, b, how)
+			sendLocal(e, b, how)
 		case !b.busy[to]:
 			sendBundle(e, b, to, how)
 		}
@@ -67,7 +66,7 @@ func SendBundles[T any](e *Env, b *Bundles[T], how *Bundled[T]) {
 	b.Called = b.Called[:0]
 }
 
-// sendBundle sends what waits for another broker, and the rest when that is answered.
+// sendBundle sends the queued items to another broker. Items that do not fit are sent after the response.
 func sendBundle[T any](e *Env, b *Bundles[T], to record.NodeID, how *Bundled[T]) {
 	items := b.waiting[to]
 	if len(items) == 0 {
@@ -81,9 +80,9 @@ func sendBundle[T any](e *Env, b *Bundles[T], to record.NodeID, how *Bundled[T])
 	send(e, b, to, how, sent, body)
 }
 
-// sendHere asks this node itself. No connection is between, on which one request would wait for the
-// one before: only what belongs together goes together.
-func sendHere[T any](e *Env, b *Bundles[T], how *Bundled[T]) {
+// sendLocal sends items to this node itself. Local requests share no connection and do not block each other, so only
+// related items are batched.
+func sendLocal[T any](e *Env, b *Bundles[T], how *Bundled[T]) {
 	items := b.waiting[e.Self]
 	delete(b.waiting, e.Self)
 	for len(items) > 0 {
@@ -105,15 +104,15 @@ func send[T any](e *Env, b *Bundles[T], to record.NodeID, how *Bundled[T], items
 	b.last++
 	b.sent[b.last] = bundle[T]{to, items}
 	addr, ok := e.BrokerAddress(to)
-	if !ok { // it was there when it was chosen
+	if !ok { // the broker was removed after it was chosen
 		EndBundle(e, b, how, b.last, nil)
 		return
 	}
 	e.Call(to, addr, how.Lane, body, Continuation{how.Kind, b.last})
 }
 
-// EndBundle takes the answer to a bundle, nil if none came, and sends what waits for the same
-// broker. While the node stops it does neither: nothing is appended any more.
+// EndBundle handles the response to a bundle, which is nil if the call failed. It then sends the next items for that
+// broker. During shutdown it does neither, because nothing can be appended.
 func EndBundle[T any](e *Env, b *Bundles[T], how *Bundled[T], number uint64, resp kmsg.Response) {
 	ended := b.sent[number]
 	delete(b.sent, number)

@@ -7,32 +7,32 @@ import (
 	"odradek/core/record"
 )
 
-// Continuation says who goes on with an answer. It is data, and the root has a switch for each kind
-// of answers (core/answers.go).
+// Continuation identifies the handler of a response. It is plain data, so that it can be serialized. The root package
+// dispatches on Kind in core/responses.go.
 type Continuation struct {
 	Kind  ContinuationKind
-	Whose any // what its owner has to know besides; nil: nothing
+	Whose any // an optional argument for the handler
 }
 
-// ContinuationKind names what goes on.
+// ContinuationKind identifies a handler.
 type ContinuationKind uint8
 
-// Answers to calls.
+// These continuations handle responses to calls.
 const (
-	CallVoter          ContinuationKind = iota + 1 // a request of the quorum's machine
-	CallSnapshot                                   // a piece of a snapshot, for a *snapshotFetch
-	CallWhose                                      // of which cluster a controller is
-	CallRegister                                   // the broker's registration, by turn
-	CallHeartbeat                                  // likewise
-	CallNameController                             // the controller's registration, with the controller that was asked
-	CallForward                                    // a client's request, by number
+	CallVoter          ContinuationKind = iota + 1 // a request of the quorum state machine
+	CallSnapshot                                   // a chunk of a snapshot, for a *snapshotFetch
+	CallWhose                                      // a query for a controller's cluster ID and voters
+	CallRegister                                   // the broker's registration, by sequence number
+	CallHeartbeat                                  // the broker's heartbeat, by sequence number
+	CallNameController                             // the controller's registration, by the node that received it
+	CallForward                                    // a forwarded client request, by ID
 	CallFetch                                      // the fetch of a *fetcher.Fetcher
-	CallDirectories                                // where partitions lie
-	CallAlterPartition                             // changes of in-sync replicas
-	CallProducerIDs                                // a block of producer ids
-	CallVerify                                     // whether transactions are open, by bundle
-	CallMarkers                                    // markers of transactions, by bundle
-	CallMend                                       // batches that are damaged here
+	CallDirectories                                // a report of the replicas' log directories
+	CallAlterPartition                             // ISR changes
+	CallProducerIDs                                // a block of producer IDs
+	CallVerify                                     // transaction verifications, by bundle
+	CallMarkers                                    // transaction markers, by bundle
+	CallMend                                       // a fetch of batches that are corrupt locally
 	CallOfGroup                                    // a group coordinator's request about share partitions
 
 	CallSharePartitions // reads and writes of share partition state, by bundle
@@ -40,21 +40,21 @@ const (
 	CallAlterTier       // tier pointers and the steps of restore points
 )
 
-// Bytes that were loaded.
+// These continuations handle disk reads.
 const (
 	LoadMetadata  ContinuationKind = iota + 100 // of the metadata log
-	LoadSnapshot                                // of the snapshot that is read
+	LoadSnapshot                                // of the snapshot that is being loaded
 	LoadForOthers                               // of a snapshot, for a *snapshotReply
 	LoadShard                                   // of a coordinator's log, for a *shards.Shard
 )
 
-// Decisions of the active controller that were asked for on behalf of clients.
+// These continuations handle requests that were forwarded to the active controller for a client.
 const (
-	// The client gets the answer, with the parts of a *controller.Refused.
+	// ForwardReply returns the response to the client, merged with the parts in a *controller.Refused.
 	ForwardReply        ContinuationKind = iota + 200
-	ForwardAutoCreate                    // topics are made that a Metadata request names
-	ForwardCoordinators                  // a topic of coordinators is made, for who looks for one
-	ForwardGroupsTopic                   // likewise, for AddOffsetsToTxn
+	ForwardAutoCreate                    // creates the topics of a Metadata request
+	ForwardCoordinators                  // creates an internal topic for FindCoordinator
+	ForwardGroupsTopic                   // creates __consumer_offsets for AddOffsetsToTxn
 	ForwardShareTopic                    // __share_group_state is created for a group coordinator
 
 	ForwardDeadLetterTopic // the dead-letter topic of a share group, by group ID
@@ -68,17 +68,16 @@ type Call struct {
 	Body kmsg.Request
 
 	lane        contract.Lane
-	brokerEpoch int64 // of To, when the call was made
+	brokerEpoch int64 // the epoch of To when the call was made
 	canceled    bool
 }
 
-// Call asks another node, or this one, for something. There is exactly one answer in this
-// incarnation.
+// Call sends a request to another node or to this one. Exactly one completion event follows, unless the process stops.
 func (e *Env) Call(node record.NodeID, addr string, lane contract.Lane, body kmsg.Request, then Continuation) {
 	e.CallWithin(node, addr, lane, e.callTimeoutMs(lane, body), body, then)
 }
 
-// CallWithin is Call with another timeout than the lane's.
+// CallWithin is like Call, but overrides the default timeout of the connection.
 func (e *Env) CallWithin(node record.NodeID, addr string, lane contract.Lane, timeoutMs int32, body kmsg.Request,
 	then Continuation) {
 	id := contract.CallID(e.NewID())
@@ -93,8 +92,8 @@ func (e *Env) CallWithin(node record.NodeID, addr string, lane contract.Lane, ti
 // PendingCall returns a call that has not ended, or nil.
 func (e *Env) PendingCall(id contract.CallID) *Call { return e.calls[id] }
 
-// EndCall returns the call that an event ends, and its answer; nil: none came. A call that is not
-// known is of an earlier incarnation.
+// EndCall returns the call that an event completes and its response, which is nil if the call failed. An unknown call
+// belongs to an earlier process.
 func (e *Env) EndCall(ev *contract.Event) (call *Call, answer kmsg.Response) {
 	if call = e.calls[ev.Call]; call == nil {
 		return nil, nil
@@ -107,7 +106,7 @@ func (e *Env) EndCall(ev *contract.Event) (call *Call, answer kmsg.Response) {
 	return call, answer
 }
 
-// Load asks for stored bytes.
+// Load starts a disk read.
 func (e *Env) Load(job contract.Job, then Continuation) contract.JobID {
 	job.Kind, job.ID = contract.JobLoad, contract.JobID(e.NewID())
 	if e.loads == nil {
@@ -118,7 +117,7 @@ func (e *Env) Load(job contract.Job, then Continuation) contract.JobID {
 	return job.ID
 }
 
-// EndLoad returns who takes the bytes of a job; its kind is 0 if nobody does.
+// EndLoad returns the continuation of a completed read. Its kind is 0 if the job is unknown.
 func (e *Env) EndLoad(job contract.JobID) Continuation {
 	then := e.loads[job]
 	delete(e.loads, job)

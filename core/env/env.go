@@ -1,4 +1,5 @@
-// Package env holds what all parts of a node share.
+// Package env holds the state that all components of the core share, such as the clock, the timers and the committed
+// metadata. Start with Env.
 package env
 
 import (
@@ -13,11 +14,11 @@ import (
 	"odradek/core/timer"
 )
 
-// Env is embedded in the struct of each part: the Step that runs, timers, calls to other nodes, the
-// configuration and the committed image.
+// Env is embedded in every component. It provides the current Step, timers, calls to other nodes, the configuration and
+// the committed image.
 type Env struct {
-	Config      *config.Node // as at the start
-	Node        *config.Node // as the committed image changes it: NodeConfig keeps it up to date
+	Config      *config.Node // the static configuration
+	Node        *config.Node // includes dynamic configs; NodeConfig keeps it up to date
 	ClusterID   string
 	Self        record.NodeID
 	Incarnation record.UUID
@@ -25,40 +26,41 @@ type Env struct {
 
 	ValidatesSchemas bool // see contract.Boot
 
-	// Of the Step that runs.
+	// These fields describe the current Step.
 	Now     contract.Now
 	Effects *contract.Effects
-	Frame   record.FrameID // holds the answer that the Step takes
-	Sound   bool           // the CRCs in that answer are known to be right
+	Frame   record.FrameID // the buffer of the response that the Step handles
+	Sound   bool           // the CRCs in that response are already verified
 	// WrongNode reports whether the call that ended last reached another node than the intended one.
 	WrongNode bool
 
-	// Committed is what broker, queries and policies read. It moves with the high watermark of the
-	// metadata log, and only to the end of whole transactions.
+	// Committed is the metadata that request handlers read. It follows the high watermark of the metadata log, but
+	// advances only by whole metadata transactions.
 	Committed *image.Image
-	Stage     stage // how far this incarnation has come
+	Stage     stage // the startup progress of this process
 	Stop      stopStage
 	Active    bool // this node is the active controller
 	Halted    bool
 
 	Timers      timer.Queue[TimerKey]
-	lastID      uint64 // of timers, calls and jobs, and of requests that wait
+	lastID      uint64 // the last ID of a timer, call, job or pending request
 	calls       map[contract.CallID]*Call
 	leadership  leadership // for which the calls were last checked
 	loads       map[contract.JobID]Continuation
-	faultsNoted map[string]contract.Instant // errors of the code that operators were told of, and when
+	faultsNoted map[string]contract.Instant // when each internal error was last logged
 }
 
-// WorkPerStep bounds what one Step does beyond its event: records replayed, partitions looked at.
+// WorkPerStep limits the background work of one Step, such as records replayed or partitions visited.
 const WorkPerStep = 256
 
-// NewID returns a number that this incarnation has not used.
+// NewID returns an ID that is unique within this process.
 func (e *Env) NewID() uint64 {
 	e.lastID++
 	return e.lastID
 }
 
-// Forever is a span in milliseconds from which on no deadline is set: nanoseconds would overflow.
+// Forever is the smallest delay in milliseconds for which no timer is set. It keeps nanosecond deadlines from
+// overflowing.
 const Forever = (1 << 62) / 1_000_000
 
 // After sets a deadline ms milliseconds from now.
@@ -68,33 +70,32 @@ func (e *Env) After(key TimerKey, ms int64) {
 	}
 }
 
-// Halt gives the node up. Nothing more is promised or answered; a new incarnation starts from the
-// disk.
+// Halt stops the node. It sends no further responses or acknowledgements, and the next process recovers from disk.
 func (e *Env) Halt(reason string) {
 	e.Halted = true
 	e.Effects.Halts = append(e.Effects.Halts, contract.Halt{Scope: contract.HaltNode, Reason: reason})
 }
 
-// Reply sends an answer.
+// Reply sends a response.
 func (e *Env) Reply(r contract.Reply) { e.Effects.Replies = append(e.Effects.Replies, r) }
 
-// NowMs is the monotonic time in milliseconds: by it followers lag and fetch sessions age.
+// NowMs returns the monotonic time in milliseconds. It is used for follower lag and for the age of fetch sessions.
 func (e *Env) NowMs() int64 { return int64(e.Now.Mono / 1_000_000) }
 
-// Answer answers a request.
+// Answer sends the response to a request.
 func (e *Env) Answer(r *contract.Request, body kmsg.Response) {
 	e.Reply(contract.Reply{Conn: r.Conn, Correlation: r.Correlation, Key: r.Key, Body: body})
 }
 
-// Disk has the disk do something.
+// Disk issues a disk operation.
 func (e *Env) Disk(op contract.DiskOp) { e.Effects.Disk = append(e.Effects.Disk, op) }
 
-// QueryView is what answers from the committed image are made of.
+// QueryView returns the inputs for requests that are served from the committed image.
 func (e *Env) QueryView() *query.View {
 	return &query.View{Image: e.Committed, Self: e.Self, ClusterID: e.ClusterID, Config: e.NodeConfig()}
 }
 
-// NewUUID draws an id of a topic; Kafka's reserved ids (the first hundred) are not drawn.
+// NewUUID generates a random topic ID. It avoids the first hundred IDs, which Kafka reserves.
 func (e *Env) NewUUID() record.UUID {
 	for {
 		var id record.UUID
@@ -106,7 +107,7 @@ func (e *Env) NewUUID() record.UUID {
 	}
 }
 
-// NodeConfig is the node's configuration as the committed image changes it.
+// NodeConfig returns the node's configuration, including the dynamic configs in the committed image.
 func (e *Env) NodeConfig() *config.Node {
 	e.Node = e.Node.At(e.Committed)
 	return e.Node

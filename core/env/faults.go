@@ -9,11 +9,11 @@ import (
 
 const (
 	faultsEvery = 60_000_000_000 // nanoseconds
-	faultsMax   = 1000           // that are remembered
+	faultsMax   = 1000           // the number of errors that are remembered
 )
 
-// NoteFault tells operators of an error of the code, and of the same place again a minute later:
-// who causes it may try without end.
+// NoteFault logs an internal error. It logs the same error at most once per minute, because a client may trigger it in
+// a retry loop.
 func (e *Env) NoteFault(f *fault.Fault, meaning string, fields ...contract.KeyValue) {
 	if e.faultsNoted == nil {
 		e.faultsNoted = map[string]contract.Instant{}

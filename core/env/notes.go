@@ -6,7 +6,7 @@ import (
 	"odradek/core/contract"
 )
 
-// Note tells operators something, in one line of the log.
+// Note emits a log event for operators.
 func (e *Env) Note(kind contract.NoteKind, fields ...contract.KeyValue) {
 	e.Effects.Notes = append(e.Effects.Notes, contract.Note{Kind: kind, Fields: fields})
 }

@@ -1,26 +1,26 @@
 package env
 
-// stage is how far this incarnation has come. Each ends by what the committed image shows.
+// stage is the startup progress of this process. Each stage ends when the committed image shows its result.
 type stage uint8
 
 const (
 	StageBooting     stage = iota // loading the metadata log
 	StageRegistering              // not registered yet
-	StageRegistered               // waiting for the last Opened, assigning partitions
-	StageUnfencing                // wants to be unfenced
+	StageRegistered               // waiting for log recovery and assigning partitions
+	StageUnfencing                // waiting to be unfenced
 	StageReady
 )
 
-// stopStage is how far a clean stop has come (decision 4). It moves when nothing that the stage
-// waits for is left, and leaves out directories that fail.
+// stopStage is the progress of a graceful shutdown (decision 4). A stage ends when all of its work has completed.
+// Failed directories are skipped.
 type stopStage uint8
 
 const (
 	Serving stopStage = iota
-	// Passes under way end, since a partition has one Checkpoint under way at a time. So do
-	// truncations: the last Checkpoint is of what they leave.
+	// StopDraining waits for running checkpoint passes, because a partition can have only one Checkpoint in progress.
+	// It also waits for truncations, because the final Checkpoint must describe their result.
 	StopDraining
-	StopClosing // every stream that stands gets its last Checkpoint
+	StopClosing // every online log gets its final Checkpoint
 	StopFiles   // the checkpoint files are stored
-	StopMarks   // the clean marks are stored
+	StopMarks   // the clean shutdown markers are stored
 )

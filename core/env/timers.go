@@ -1,6 +1,6 @@
 package env
 
-// TimerKey names a deadline.
+// TimerKey identifies a timer.
 type TimerKey struct {
 	Kind TimerKind
 	ID   uint64
@@ -11,39 +11,39 @@ func Key(kind TimerKind, id uint64) TimerKey { return TimerKey{kind, id} }
 type TimerKind uint8
 
 const (
-	TimerProduce     TimerKind = iota + 1 // a produce's timeout.ms
-	TimerFetch                            // a parked fetch's max_wait_ms
+	TimerProduce     TimerKind = iota + 1 // the timeout of a Produce request
+	TimerFetch                            // the maximum wait of a delayed fetch
 	TimerReply                            // a reply that waits for the metadata log
-	TimerRetention                        // the next look for segments to delete
+	TimerRetention                        // the next retention check
 	TimerFlush                            // flush.ms of a relaxed partition
-	TimerSnapshot                         // the next snapshot of the metadata by time
-	TimerPoints                           // the next pass of checkpoints
-	TimerMarks                            // the next look for high watermarks that moved
-	TimerQuorum                           // what the metadata quorum waits for
-	TimerFollow                           // a parked fetch of metadata
+	TimerSnapshot                         // the next periodic metadata snapshot
+	TimerPoints                           // the next checkpoint pass
+	TimerMarks                            // the next check for changed high watermarks
+	TimerQuorum                           // the next deadline of the metadata quorum
+	TimerFollow                           // a delayed fetch of the metadata log
 	TimerLife                             // the next registration or heartbeat
-	TimerDirectories                      // where partitions lie is reported again
-	TimerLeave                            // a stop waits no longer for others to lead
-	TimerSessions                         // a broker's session is over
-	TimerRebalance                        // leaderships go back to first replicas
-	TimerTokens                           // delegation tokens that have expired are removed
-	TimerForward                          // a forwarded request is sent again
-	TimerAutoCreated                      // topics are made and not seen here
-	TimerFetcher                          // a fetcher's next try
-	TimerISR                              // the next look for followers that lag
-	TimerDelete                           // a DeleteRecords has waited for its replicas
-	TimerAlter                            // an AlterPartition is to be sent again
-	TimerJoining                          // a start has waited for the controllers for long
+	TimerDirectories                      // a retry of the report of the replicas' directories
+	TimerLeave                            // the timeout of a controlled shutdown
+	TimerSessions                         // a broker's session expires
+	TimerRebalance                        // the next preferred leader election
+	TimerTokens                           // the next removal of expired delegation tokens
+	TimerForward                          // a retry of a forwarded request
+	TimerAutoCreated                      // the wait for created topics to become visible
+	TimerFetcher                          // a fetcher's backoff
+	TimerISR                              // the next check for lagging followers
+	TimerDelete                           // the timeout of a DeleteRecords request
+	TimerAlter                            // a retry of an AlterPartition request
+	TimerJoining                          // the warning that startup is still waiting for the controllers
 	TimerShard                            // a timer of a coordinator
-	TimerCommitted                        // an answer of a coordinator has waited for its commit
-	TimerMarkers                          // a WriteTxnMarkers has waited for its partitions
-	TimerVerify                           // a coordinator of transactions is asked again
-	TimerCleaning                         // the next look for a log to compact
-	TimerProducers                        // the next look for producers that are silent
+	TimerCommitted                        // the timeout of a coordinator response that waits for its commit
+	TimerMarkers                          // the timeout of a WriteTxnMarkers request
+	TimerVerify                           // a retry of a transaction verification
+	TimerCleaning                         // the next search for a log to compact
+	TimerProducers                        // the next check for idle producers
 	TimerPurge                            // file.delete.delay.ms of a deletion
-	TimerMoves                            // moves between directories that could not go on
-	TimerScrub                            // the next piece to read, or the next look for one
-	TimerMend                             // a mend has paused
+	TimerMoves                            // a retry of blocked moves between log directories
+	TimerScrub                            // the next read or scan of the scrubber
+	TimerMend                             // the backoff of a segment repair
 
 	TimerShareRequest   // a ShareFetch or ShareAcknowledge has waited long enough
 	TimerSharePartition // a lock, delay or retry of a share partition
@@ -54,8 +54,7 @@ const (
 	TimerMirrorAppend // a MirrorAppend has waited for its commit
 )
 
-// OfOne reports whether a deadline is that of one request, log or client. The others come again and
-// again.
+// OfOne reports whether a timer belongs to a single request, log or client. The other timers are periodic.
 func (k TimerKind) OfOne() bool {
 	switch k {
 	case TimerProduce, TimerFetch, TimerReply, TimerFlush, TimerFollow, TimerForward, TimerAutoCreated, TimerDelete,
@@ -65,7 +64,7 @@ func (k TimerKind) OfOne() bool {
 	return false
 }
 
-// Waiting is how many of one kind a part keeps for clients.
+// Waiting counts one kind of pending work in a component.
 type Waiting struct {
 	Count int
 	What  string

@@ -1,5 +1,5 @@
-// Package fault catches errors of the code itself where they can be kept to what they concern: a nil
-// pointer, an index out of range, a broken invariant.
+// Package fault recovers from panics, such as nil dereferences and violated invariants, where their effect can be
+// limited to one request, group or partition. Start with Catch.
 package fault
 
 import (
@@ -10,17 +10,17 @@ import (
 	"strings"
 )
 
-// Fault is an error of the code.
+// Fault describes a recovered panic.
 type Fault struct {
 	Reason string
-	Where  string // the calls that led there, the innermost first
+	Where  string // the call stack, innermost frame first
 }
 
-// maxFrames is how many calls a Fault names: enough to find the place, and still one line.
+// maxFrames limits the stack of a Fault. It is enough to locate the bug and still fits on one log line.
 const maxFrames = 8
 
-// Catch runs f, and returns what went wrong in it; nil if nothing did. What f has changed by then
-// stays changed: the caller throws away what may be half done.
+// Catch runs f and returns its panic, or nil if it did not panic. Changes that f made are not rolled back, so the
+// caller must discard any state that may be inconsistent.
 func Catch(f func()) (fault *Fault) {
 	defer func() {
 		if reason := recover(); reason != nil {
@@ -31,7 +31,7 @@ func Catch(f func()) (fault *Fault) {
 	return nil
 }
 
-// where names the calls between the one that failed and Catch. It is called by the deferred function.
+// where formats the stack between the panic and Catch. It must be called from the deferred function.
 func where() string {
 	var pcs [64]uintptr
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs[:])])

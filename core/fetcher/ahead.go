@@ -5,39 +5,39 @@ import (
 	"odradek/core/stream"
 )
 
-// A replica that catches up fetches ahead of its disk: one answer comes while the last is written
-// and those before are synced. Such a fetch offset is not durable, so it must claim nothing. It does
-// not if it lies below a high watermark that this leader has told: watermarks do not fall in a
-// leader epoch, and from below one nobody joins the ISR or commits anything. That holds for leaders
-// of Kafka's, too.
+// A replica that is catching up pipelines its fetches: it receives one response while it writes the previous one and
+// syncs earlier ones. Such a fetch offset is not durable, so the leader must not treat it as an acknowledgement. That
+// is guaranteed if the offset is below a high watermark that this leader has sent. The high watermark never decreases
+// within a leader epoch, and a fetch below it can neither join the ISR nor commit records. The same is true of Kafka
+// leaders.
 //
-// So it needs no sync for each answer either. Acknowledgements of the directory wait for a round that
-// syncs a copy, and few rounds should.
+// The replica therefore does not need a sync after each response. This matters because acknowledgements in the same log
+// directory have to wait for any group commit that includes such a sync.
 
 const (
-	// unwrittenMost is how many answers may wait in memory when the next is asked for.
-	unwrittenMost = 1
-	// syncStep is how many bytes answers bring before their sync is asked for.
+	// maxUnwritten is the number of responses that may still be unwritten when the next fetch is sent.
+	maxUnwritten = 1
+	// syncStep is the number of fetched bytes after which a sync is requested.
 	syncStep = 4 << 20
-	// unsyncedMost is how many such syncs may be under way when the next answer is asked for.
-	unsyncedMost = 4
+	// maxUnsynced is the number of syncs that may be in progress when the next fetch is sent.
+	maxUnsynced = 4
 )
 
-// answers is what the last ones have told and brought a partition.
+// answers tracks the recent fetch responses of a partition.
 type answers struct {
-	generation stream.Generation // another one may have another leader
+	generation stream.Generation // another generation may have another leader
 	committed  record.Offset
-	ends       [unwrittenMost + 1]record.Offset // of the log after each, the latest first
-	syncs      [unsyncedMost + 1]record.Offset  // and after each whose sync was asked for
-	bytes      int64                            // since the last of those
-	perOffset  int64                            // bytes, in the last answer
+	ends       [maxUnwritten + 1]record.Offset // the log end after each response, newest first
+	syncs      [maxUnsynced + 1]record.Offset  // the log end at each requested sync
+	bytes      int64                           // the bytes since the last requested sync
+	perOffset  int64                           // the bytes per offset in the last response
 }
 
 func (a *answers) enter(at Position, committed record.Offset, bytes int64) {
 	if a.generation != at.Generation {
 		*a = answers{generation: at.Generation}
 	}
-	offsets := max(int64(at.End-a.ends[0]), 1) // too many in the first one: then others are asked for, too
+	offsets := max(int64(at.End-a.ends[0]), 1) // an overestimate for the first response, which is harmless
 	a.perOffset = (bytes + offsets - 1) / offsets
 	if a.committed = committed; at.End != a.ends[0] {
 		copy(a.ends[1:], a.ends[:])
@@ -45,15 +45,14 @@ func (a *answers) enter(at Position, committed record.Offset, bytes int64) {
 	}
 }
 
-// SyncsNow reports whether what a partition was given is to be synced now. An answer of so many bytes
-// was just entered by Progress.
+// SyncsNow reports whether to sync a partition now. The caller has just passed a response of this size to Progress.
 func (s *Fetchers) SyncsNow(at Position, bytes int64) bool {
 	p := s.partitions[at.ID]
 	if p == nil {
 		return true
 	}
 	a := &p.answers
-	if a.bytes += bytes; a.bytes < syncStep && p.claimsNothing(at) {
+	if a.bytes += bytes; a.bytes < syncStep && p.acknowledgesNothing(at) {
 		return false
 	}
 	copy(a.syncs[1:], a.syncs[:])
@@ -62,14 +61,14 @@ func (s *Fetchers) SyncsNow(at Position, bytes int64) bool {
 	return true
 }
 
-// fetchesAhead reports whether a partition may be asked for though not all of its log counts.
+// fetchesAhead reports whether a partition may be fetched before all of its log is durable.
 func (p *partition) fetchesAhead(at Position) bool {
 	a := &p.answers
-	return p.claimsNothing(at) && at.Written >= a.ends[unwrittenMost] && at.Counted >= a.syncs[unsyncedMost]
+	return p.acknowledgesNothing(at) && at.Written >= a.ends[maxUnwritten] && at.Counted >= a.syncs[maxUnsynced]
 }
 
-// claimsNothing reports whether no leader acts on a fetch from the end of the log.
-func (p *partition) claimsNothing(at Position) bool {
+// acknowledgesNothing reports whether a fetch from the log end can affect neither the ISR nor the high watermark.
+func (p *partition) acknowledgesNothing(at Position) bool {
 	a := &p.answers
 	return p.by.CatchingUp && !at.InSync && a.generation == at.Generation && at.End < a.committed
 }

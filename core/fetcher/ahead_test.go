@@ -34,7 +34,7 @@ func written(at *Position) { at.Written = at.End }
 func TestCopyFetchesAheadOfItsDisk(t *testing.T) {
 	n := newNode()
 	id := n.adds(1)[0]
-	for answer := range unsyncedMost {
+	for answer := range maxUnsynced {
 		if n.brings(id, 1000); !n.mayFetch(id) {
 			t.Fatalf("it waits for answer %d to be written", answer)
 		}
@@ -42,17 +42,17 @@ func TestCopyFetchesAheadOfItsDisk(t *testing.T) {
 	}
 	n.brings(id, 1000)
 	if n.alter(id, written); n.mayFetch(id) {
-		t.Fatalf("it fetches while %d answers are not synced", unsyncedMost+1)
+		t.Fatalf("it fetches while %d answers are not synced", maxUnsynced+1)
 	}
 	if n.alter(id, func(at *Position) { at.Counted = 10 }); !n.mayFetch(id) {
 		t.Fatal("it waits though the oldest of them is synced")
 	}
 	n.alter(id, func(at *Position) { at.Counted = at.End })
-	for range unwrittenMost + 1 {
+	for range maxUnwritten + 1 {
 		n.brings(id, 1000)
 	}
 	if n.mayFetch(id) {
-		t.Fatalf("it fetches while %d answers wait in memory", unwrittenMost+1)
+		t.Fatalf("it fetches while %d answers wait in memory", maxUnwritten+1)
 	}
 }
 

@@ -12,30 +12,30 @@ import (
 	"odradek/core/stream"
 )
 
-// A replica that is not in sync and far behind catches up by a fetcher of its own: the next fetch
-// of those in sync leaves when all of the last one is durable, and acknowledgements wait for it.
-// It goes over to the other fetcher before it makes the claim that brings it into the ISR, so
-// nobody ever waits for this one. These fetches have no session: each names a few partitions.
+// A replica that is out of sync and far behind uses a separate catch-up fetcher. The regular fetcher sends its next
+// fetch only when the previous response is durable, so large responses would delay acknowledgements. A replica returns
+// to the regular fetcher before the fetch that adds it to the ISR, so no producer ever waits for the catch-up fetcher.
+// Catch-up fetches list only a few partitions and use no session.
 
 const (
-	// catchUpMost is how many partitions are copied from a leader at a time: some end soon, and
-	// their former replicas can go, where else all would end late.
-	catchUpMost = 10
-	// catchUpWaitMs bounds the wait of such a fetch: other partitions may have come meanwhile.
+	// maxCatchUpPartitions limits the partitions that are copied from one leader at a time. Some then finish early and
+	// their old replicas can be deleted, instead of all finishing late.
+	maxCatchUpPartitions = 10
+	// catchUpWaitMs limits the wait of a catch-up fetch, because other partitions may be added in the meantime.
 	catchUpWaitMs = 100
-	// unknownRest is the rest of a partition that has had no answer.
+	// unknownRest is the lag of a partition that has received no response yet.
 	unknownRest record.Offset = -1
 )
 
-// Throttle says what throttled replicas may fetch now.
+// Throttle is the current fetch allowance of the throttled replicas.
 type Throttle struct {
-	Holds func(stream.ID) bool // nil: for none
-	Bytes int64                // all of them together; 0: they wait
+	Holds func(stream.ID) bool // reports whether a replica is throttled; may be nil
+	Bytes int64                // the total allowance; 0 means that they must wait
 }
 
-// Progress enters an answer: the leader has committed so far, and it brought so many bytes. A
-// partition that answers leave behind goes over to the fetcher of those that catch up. Each time it
-// comes back it is given longer, so that it comes to be in sync even where it has waited for long.
+// Progress records the leader's high watermark and the size of a response. A partition that remains behind is
+// transferred to the catch-up fetcher. Its grace period grows each time it returns, so that it eventually joins the ISR
+// even after long waits.
 func (s *Fetchers) Progress(at Position, committed record.Offset, bytes int64) {
 	p := s.partitions[at.ID]
 	if p == nil {
@@ -56,13 +56,13 @@ func (s *Fetchers) Progress(at Position, committed record.Offset, bytes int64) {
 	}
 }
 
-// CatchesUp reports whether a partition is with a fetcher of those that do.
+// CatchesUp reports whether a partition uses a catch-up fetcher.
 func (s *Fetchers) CatchesUp(id stream.ID) bool {
 	p := s.partitions[id]
 	return p != nil && p.by.CatchingUp
 }
 
-// transfer gives a partition to the other fetcher of its leader and directory.
+// transfer switches a partition between the regular and the catch-up fetcher of its leader and directory.
 func (s *Fetchers) transfer(at Position, catchingUp bool) {
 	old := s.partitions[at.ID]
 	p := s.join(Key{old.by.Leader, old.by.Dir, catchingUp}, at.ID)
@@ -73,8 +73,8 @@ func (s *Fetchers) transfer(at Position, catchingUp bool) {
 	s.Advance(at)
 }
 
-// CatchUp begins a fetch of partitions that catch up, and returns its request; nil if none is to be
-// asked for now. held: some wait for the throttle, and Hold must follow if nothing is fetched.
+// CatchUp starts a catch-up fetch and returns its request, or nil if there is nothing to fetch now. The result held
+// reports that some partitions are waiting for the throttle. If there is no request, the caller must then call Hold.
 func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Position,
 	throttle Throttle) (req *kmsg.FetchRequest, held bool) {
 	var chosen []stream.ID
@@ -98,14 +98,14 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 	f.fetching, f.Granted = true, 0
 	req = by.request()
 	req.SessionEpoch, req.MaxWaitMillis = api.FinalSessionEpoch, min(req.MaxWaitMillis, catchUpWaitMs)
-	share := int64(min(len(chosen), catchUpMost))
+	share := int64(min(len(chosen), maxCatchUpPartitions))
 	for _, id := range chosen {
 		most := max(int64(by.Config.MaxBytes), int64(req.MaxBytes)/share)
 		if throttle.holds(id) {
 			most = min(most, max(throttle.Bytes/int64(len(chosen)), 1))
 			f.Granted += most
 		}
-		s.name(req, position(id), int32(most))
+		s.addPartition(req, position(id), int32(most))
 	}
 	f.dropWithdrawn()
 	f.changed = slices.DeleteFunc(f.changed, func(id stream.ID) bool { return !s.partitions[id].changed })
@@ -114,9 +114,9 @@ func (s *Fetchers) CatchUp(f *Fetcher, by *Broker, position func(stream.ID) Posi
 
 func (t *Throttle) holds(id stream.ID) bool { return t.Holds != nil && t.Holds(id) }
 
-// nextToCopy picks those with the smallest rest, and before them those whose rest is not known yet.
-// Of the throttled ones it takes no more than fill the portion: each further one is a file to be
-// found, written and synced, and producers feel that more than the bytes.
+// nextToCopy selects the partitions whose lag is unknown, followed by those with the smallest lag. It selects only as
+// many throttled partitions as the allowance needs. Each additional partition is another file to write and sync, which
+// affects producers more than the bytes do.
 func (s *Fetchers) nextToCopy(ids []stream.ID, throttle Throttle) []stream.ID {
 	byRest := func(a, b stream.ID) int {
 		return cmp.Or(cmp.Compare(s.partitions[a].rest, s.partitions[b].rest), a.Compare(b))
@@ -142,10 +142,10 @@ func (s *Fetchers) nextToCopy(ids []stream.ID, throttle Throttle) []stream.ID {
 	for unknown < len(ids) && s.partitions[ids[unknown]].rest == unknownRest {
 		unknown++
 	}
-	return ids[:min(len(ids), unknown+catchUpMost, partitionsPerFetch)]
+	return ids[:min(len(ids), unknown+maxCatchUpPartitions, partitionsPerFetch)]
 }
 
-// restBytes estimates how much is still to be copied; 0 if the last answer has brought nothing.
+// restBytes estimates the bytes that remain to be copied. It returns 0 if the last response was empty.
 func (p *partition) restBytes() int64 {
 	return min(max(int64(p.rest), 0), math.MaxInt32) * p.answers.perOffset
 }

@@ -13,7 +13,7 @@ import (
 	"odradek/core/stream"
 )
 
-// Broker is who fetches.
+// Broker identifies the broker that sends the fetches.
 type Broker struct {
 	ClusterID string
 	ID        record.NodeID
@@ -31,10 +31,10 @@ func (by *Broker) request() *kmsg.FetchRequest {
 	return req
 }
 
-// partitionsPerFetch bounds the partitions that one fetch names.
+// partitionsPerFetch limits the partitions in one fetch request.
 const partitionsPerFetch = 1000
 
-// Fetch begins a fetch and returns its request. It names what has changed since the last one.
+// Fetch starts a fetch and returns its request, which lists the partitions that changed since the last one.
 func (s *Fetchers) Fetch(f *Fetcher, by *Broker, position func(stream.ID) Position) *kmsg.FetchRequest {
 	f.dropWithdrawn()
 	f.fetching = true
@@ -43,7 +43,7 @@ func (s *Fetchers) Fetch(f *Fetcher, by *Broker, position func(stream.ID) Positi
 	n := min(len(f.changed), by.Limits.Of(partitionsPerFetch))
 	slices.SortFunc(f.changed[:n], stream.ID.Compare)
 	for _, id := range f.changed[:n] {
-		s.name(req, position(id), by.Config.MaxBytes)
+		s.addPartition(req, position(id), by.Config.MaxBytes)
 	}
 	f.changed = slices.Delete(f.changed, 0, n)
 	if len(f.changed) > 0 {
@@ -56,8 +56,8 @@ func (s *Fetchers) Fetch(f *Fetcher, by *Broker, position func(stream.ID) Positi
 	return req
 }
 
-// name has a fetch ask for what follows a partition's log.
-func (s *Fetchers) name(req *kmsg.FetchRequest, at Position, maxBytes int32) {
+// addPartition adds a partition to a request, with its log end as the fetch offset.
+func (s *Fetchers) addPartition(req *kmsg.FetchRequest, at Position, maxBytes int32) {
 	p := s.partitions[at.ID]
 	if !p.named {
 		p.by.named++
@@ -76,7 +76,7 @@ func (s *Fetchers) name(req *kmsg.FetchRequest, at Position, maxBytes int32) {
 	t.Partitions = append(t.Partitions, asked)
 }
 
-// forget lists the partitions that leave the session, but for those that have come back.
+// forget returns the partitions to remove from the session, except those that have been added again.
 func (s *Fetchers) forget(f *Fetcher) (topics []kmsg.FetchRequestForgottenTopic) {
 	slices.SortFunc(f.forgotten, stream.ID.Compare)
 	for _, id := range slices.Compact(f.forgotten) {
@@ -94,16 +94,16 @@ func (s *Fetchers) forget(f *Fetcher) (topics []kmsg.FetchRequestForgottenTopic)
 	return topics
 }
 
-// Answered ends a fetch. It returns the answer if its partitions are to be looked at, with Counts;
-// Continue must follow then. resp is nil if no answer came. inDir are the partitions of the
-// fetcher's directory, in the order in which a new session names them.
+// Answered completes a fetch. The argument resp is nil if the call failed. If Answered returns a response, the caller
+// must check each partition with Counts and then call Continue. The list inDir holds the partitions of the fetcher's
+// directory, in the order in which a new session adds them.
 func (s *Fetchers) Answered(f *Fetcher, resp kmsg.Response, inDir []stream.ID) (r *kmsg.FetchResponse, timer uint64) {
 	f.fetching = false
 	r, ok := resp.(*kmsg.FetchResponse)
 	if ok && errcode.Code(r.ErrorCode) == errcode.None {
 		return r, 0
 	}
-	s.resetSession(f, inDir) // nobody knows what the leader took of it
+	s.resetSession(f, inDir) // the leader's session state is unknown
 	if !ok || errcode.Code(r.ErrorCode) != errcode.FetchSessionIDNotFound {
 		timer = s.DelayAll(f)
 	}
@@ -111,15 +111,15 @@ func (s *Fetchers) Answered(f *Fetcher, resp kmsg.Response, inDir []stream.ID) (
 	return nil, timer
 }
 
-// Counts reports whether an answer counts for a partition: its log still is where it was asked for.
+// Counts reports whether a response is still valid for a partition, because its log has not changed since the request.
 func (s *Fetchers) Counts(f *Fetcher, at Position) bool {
 	p := s.partitions[at.ID]
 	return p != nil && p.by == f && p.named && !p.changed &&
 		p.generation == at.Generation && p.offset == at.End && !at.Truncating
 }
 
-// Continue goes on when an answer has been looked at. session is the one that the leader keeps;
-// 0: none, and each fetch names everything.
+// Continue schedules the next fetch after a response has been processed. The argument session is the leader's session
+// ID. If it is 0, every fetch lists all partitions.
 func (s *Fetchers) Continue(f *Fetcher, session int32, inDir []stream.ID) {
 	switch {
 	case session == 0:
@@ -133,7 +133,7 @@ func (s *Fetchers) Continue(f *Fetcher, session int32, inDir []stream.ID) {
 	s.schedule(f)
 }
 
-// resetSession has the next fetch make a session of everything.
+// resetSession makes the next fetch create a new session with all partitions.
 func (s *Fetchers) resetSession(f *Fetcher, inDir []stream.ID) {
 	f.session, f.epoch, f.forgotten = 0, 0, f.forgotten[:0]
 	for _, id := range inDir {

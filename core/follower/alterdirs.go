@@ -14,8 +14,8 @@ import (
 	"odradek/core/stream"
 )
 
-// OnAlterReplicaLogDirs has replicas move to other directories of this broker. The answer does not
-// wait for them. Of a partition that is named twice the last directory counts.
+// OnAlterReplicaLogDirs starts to move replicas to other log directories of this broker. It responds without waiting
+// for the copies. If a partition is listed twice, the last directory wins.
 func (f *Follower) OnAlterReplicaLogDirs(r *contract.Request) {
 	req := r.Body.(*kmsg.AlterReplicaLogDirsRequest)
 	var asked []relocate.Partition
@@ -44,7 +44,7 @@ func (f *Follower) OnAlterReplicaLogDirs(r *contract.Request) {
 	f.Answer(r, response)
 }
 
-// alterLogDir checks in Kafka's order.
+// alterLogDir starts one move, with the same order of checks as Kafka.
 func (f *Follower) alterLogDir(p relocate.Partition, path string) errcode.Code {
 	same := func(other string) bool { return strings.TrimRight(other, "/") == strings.TrimRight(path, "/") }
 	dir := slices.IndexFunc(f.logdir.Dirs, func(d logdir.DirState) bool { return same(d.Path) })
@@ -68,7 +68,7 @@ func (f *Follower) alterLogDir(p relocate.Partition, path string) errcode.Code {
 	f.replica.Moves.Wish(p, stream.DirID(dir))
 	switch code {
 	case errcode.None:
-		f.grantWish(rep)
+		f.startRequestedMove(rep)
 	case errcode.NotLeaderOrFollower:
 		return errcode.ReplicaNotAvailable
 	}

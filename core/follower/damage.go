@@ -13,12 +13,12 @@ import (
 	"odradek/core/replica"
 )
 
-// readTries is how often the same place must turn out to be damaged, one time after the other,
-// before the log is taken for so: a single read may have failed.
+// readTries is the number of consecutive failed reads at one offset after which the log counts as corrupt. A single
+// failure may be transient.
 const readTries = 3
 
-// FoundDamaged notes damage that came while the node runs, as a start would have found it: where
-// others have all of it, one of them leads, and this log is mended.
+// FoundDamaged handles corruption that a read found at runtime, in the same way as corruption found by recovery. If
+// another replica is complete, it becomes the leader and this log is repaired.
 func (f *Follower) FoundDamaged(rep *replica.Replica, at record.Offset) {
 	s := f.state(rep.ID)
 	if s.unread != at {
@@ -31,24 +31,23 @@ func (f *Follower) FoundDamaged(rep *replica.Replica, at record.Offset) {
 	f.Damaged(rep, contract.OffsetRange{From: at, To: at + 1, Why: why})
 }
 
-// Damaged enters a range that a reader, a scrub or a move has found damaged.
+// Damaged records a corrupt range that a read, a scrub or a move between directories has found.
 func (f *Follower) Damaged(rep *replica.Replica, lost contract.OffsetRange) {
 	if !rep.IsNews(lost) || f.Stop != env.Serving {
 		return
 	}
 	f.replica.AddLost(rep, lost)
-	f.replica.Fetchers.Leave(rep.ID) // it claims nothing any more
+	f.replica.Fetchers.Leave(rep.ID) // its fetches must no longer acknowledge records
 	if p := f.replica.CommittedPartition(rep); p != nil {
 		f.Repair(rep, p)
 	}
 }
 
-// leavesForLost reports whether a replica is to be written down as in a lost directory: what it
-// holds is damaged, and others may lead that have all of it. So nobody elects it or counts on it
-// until it has copied them anew. Where nobody else is eligible it serves what is whole, as on one
-// copy; also where that comes to be so while it is written down: of a relaxed topic the others
-// leave the ELR when they come back from an unclean end.
-func (f *Follower) leavesForLost(rep *replica.Replica, p *image.Partition) bool {
+// reportsAsLost reports whether to assign a replica to the lost directory, because it is corrupt and a complete replica
+// can lead. The controller then does not elect or rely on it until it has been repaired. If no other replica is
+// eligible, it keeps serving its intact records, like a single replica. That can also happen after it was reported: in
+// a relaxed topic, the other replicas leave the ELR after an unclean shutdown.
+func (f *Follower) reportsAsLost(rep *replica.Replica, p *image.Partition) bool {
 	broken := len(rep.Lost) > 0 || rep.Failed() != errcode.None && !f.logdir.Dirs[rep.Dir].Failed
 	other := func(id record.NodeID) bool { return id != f.Self }
 	if !broken || slices.ContainsFunc(p.Isr, other) || slices.ContainsFunc(p.Elr, other) {
@@ -58,13 +57,13 @@ func (f *Follower) leavesForLost(rep *replica.Replica, p *image.Partition) bool 
 	return p.DirectoryOf(f.Self) == image.DirLost && (len(rep.Lost) == 0 || !lastKnown)
 }
 
-// Repair mends a damaged replica once others have all that it ever acknowledged; where that cannot
-// be done it is copied anew. Before either the controller has written the damage down: that ends
-// what the replica has claimed, and what its leader has proposed for it.
+// Repair repairs a corrupt replica once other replicas have everything that it ever acknowledged. If a repair is
+// impossible, it copies the whole log again. In both cases the controller must first record the corruption, which
+// invalidates the replica's acknowledgements and any ISR proposal that includes it.
 func (f *Follower) Repair(rep *replica.Replica, p *image.Partition) {
 	f.directoryRecorded(rep.ID, p)
 	if len(rep.Lost) == 0 {
-		if p.DirectoryOf(f.Self) == image.DirLost { // of the replica that was here before, maybe
+		if p.DirectoryOf(f.Self) == image.DirLost { // possibly left over from an earlier replica
 			f.ReportDirectory(rep.ID)
 		}
 		return
@@ -77,12 +76,12 @@ func (f *Follower) Repair(rep *replica.Replica, p *image.Partition) {
 	case f.state(rep.ID).unmendable == "":
 		f.mends.Add(rep.ID)
 	default:
-		f.copyAnew(rep)
+		f.recopy(rep)
 	}
 }
 
-// copyAnew empties a damaged replica.
-func (f *Follower) copyAnew(rep *replica.Replica) {
+// recopy empties a corrupt replica, so that it is fetched again from the leader.
+func (f *Follower) recopy(rep *replica.Replica) {
 	x := truncation{all: true, base: rep.Start}
 	meaning := "the broker deletes the corrupt segments, because the new copy of the partition needs their disk space"
 	if f.logdir.Dirs[rep.Dir].Free-rep.Bytes() >= logdir.DiskReserve {
@@ -93,6 +92,6 @@ func (f *Follower) copyAnew(rep *replica.Replica) {
 	f.Note(contract.NoteDamagedCopied, env.Text("topic", rep.Topic), env.Number("partition", rep.ID.Partition),
 		env.Number("from", rep.Lost[0].From), env.Text("notMended", s.unmendable), env.Text("meaning", meaning))
 	s.unmendable = ""
-	f.voidMend(rep.ID)
+	f.cancelRepair(rep.ID)
 	f.truncate(rep, x)
 }

@@ -75,7 +75,7 @@ func (f *Follower) directoryToReport(id stream.ID) (dir record.UUID, differs boo
 		return dir, false
 	}
 	switch m := f.replica.Moves.Of(id); {
-	case f.leavesForLost(rep, p):
+	case f.reportsAsLost(rep, p):
 		dir = image.DirLost
 	case m.Bound() && rep.Failed() == errcode.None:
 		dir = f.logdir.Dirs[m.Dir].ID

@@ -12,18 +12,18 @@ import (
 	"odradek/core/stream"
 )
 
-// CopyFromLeader has a replica copy from the leader that it was assigned.
+// CopyFromLeader starts to fetch a replica from its assigned leader.
 func (f *Follower) CopyFromLeader(rep *replica.Replica) {
 	f.replica.Fetchers.Add(fetcher.Key{Leader: rep.Assigned().Leader, Dir: rep.Dir}, rep.Position())
 }
 
-// FetchSlice sends the fetches that are due, when no local change is to be applied first.
+// FetchSlice sends the fetches that are due, unless local metadata changes must be applied first.
 func (f *Follower) FetchSlice() {
 	if len(f.replica.LocalChanges) > 0 || f.Halted || f.Stop != env.Serving {
 		return
 	}
 	for due := f.replica.Fetchers.Due(); len(due) > 0; due = f.replica.Fetchers.Due() {
-		for _, from := range due { // one that catches up may make another due
+		for _, from := range due { // a catch-up fetcher may make another fetcher due
 			f.fetch(from)
 		}
 	}
@@ -53,8 +53,8 @@ func (f *Follower) fetch(from *fetcher.Fetcher) {
 	}
 }
 
-// throttle returns what the throttled replicas of a fetcher may fetch now, and how long they wait if
-// that is nothing.
+// throttle returns the current allowance of a fetcher's throttled replicas. If it is zero, waitMs is the time until
+// they may fetch.
 func (f *Follower) throttle(from *fetcher.Fetcher) (t fetcher.Throttle, waitMs int64) {
 	rate := f.NodeConfig().FollowerRate
 	if waitMs = f.pace.WaitBehind(f.NowMs(), rate, f.replica.Fetchers.Before(from)); rate == 0 {
@@ -71,7 +71,7 @@ func (f *Follower) isThrottled(rep *replica.Replica) bool {
 	return f.throttled.Has(f.Committed, rep.Topic, rep.ID.Partition, f.Self)
 }
 
-// progress enters what an answer has brought a replica.
+// progress updates the throttle and the catch-up state of a replica after a response.
 func (f *Follower) progress(rep *replica.Replica, p *kmsg.FetchResponseTopicPartition) {
 	at := rep.Position()
 	if at.InSync {
@@ -86,13 +86,12 @@ func (f *Follower) progress(rep *replica.Replica, p *kmsg.FetchResponseTopicPart
 	}
 }
 
-// delayFetch has a replica ask again after a while.
+// delayFetch makes a replica fetch again after the backoff.
 func (f *Follower) delayFetch(rep *replica.Replica) {
 	f.setFetcherTimer(f.replica.Fetchers.Delay(rep.ID))
 }
 
-// leaderLags reports whether a leader's refusal means that it has not read the metadata as far as
-// this node has.
+// leaderLags reports whether an error means that the leader's metadata is older than this node's.
 func leaderLags(code errcode.Code) bool {
 	switch code {
 	case errcode.NotLeaderOrFollower, errcode.UnknownLeaderEpoch, errcode.UnknownTopicID,
@@ -102,8 +101,8 @@ func leaderLags(code errcode.Code) bool {
 	return false
 }
 
-// retrySoon has a replica ask such a leader again in moments, and then less and less often:
-// acknowledgements wait for it.
+// retrySoon retries a fetch from a lagging leader with a short exponential backoff, because acknowledgements are
+// waiting for it.
 func (f *Follower) retrySoon(rep *replica.Replica) {
 	timer, waitMs := f.replica.Fetchers.DelayBriefly(rep.ID)
 	f.After(env.Key(env.TimerFetcher, timer), min(waitMs, f.Config.Replication.BackoffMs))

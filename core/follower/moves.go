@@ -17,11 +17,11 @@ import (
 	"odradek/core/stream"
 )
 
-// Replicas move between the directories of this broker, whoever leads them. core/relocate decides;
-// here the disk and the controller hear of it.
+// A replica can move between the log directories of this broker regardless of its role. Package core/relocate makes the
+// decisions. This file issues the disk operations and reports to the controller.
 
-// grantWish has a replica move where somebody has asked it to lie. During a swap the wish waits.
-func (f *Follower) grantWish(rep *replica.Replica) {
+// startRequestedMove starts to move a replica to the requested directory. During a swap, the request waits.
+func (f *Follower) startRequestedMove(rep *replica.Replica) {
 	moves := &f.replica.Moves
 	dir, wished := moves.Wished(rep.Name())
 	m := moves.Of(rep.ID)
@@ -32,7 +32,7 @@ func (f *Follower) grantWish(rep *replica.Replica) {
 		return
 	}
 	if m != nil {
-		f.giveUpMove(m, "a newer request assigned the replica to "+f.logdir.Dirs[dir].Path)
+		f.abortMove(m, "a newer request assigned the replica to "+f.logdir.Dirs[dir].Path)
 	}
 	if dir != rep.Dir {
 		future := contract.Future{Stream: rep.ID, Topic: rep.Topic, Dir: dir, Name: f.NewUUID()}
@@ -50,25 +50,25 @@ func (f *Follower) noteMove(kind contract.NoteKind, m *relocate.Move, more ...co
 		env.Text("from", f.logdir.Dirs[m.From].Path), env.Text("to", f.logdir.Dirs[m.Dir].Path)}, more...)...)
 }
 
-func (f *Follower) giveUpMove(m *relocate.Move, why string) {
+func (f *Follower) abortMove(m *relocate.Move, why string) {
 	f.replica.WithdrawMove(m)
 	f.Repairs.MovesGivenUp++
 	f.noteMove(contract.NoteMoveGivenUp, m, env.Text("reason", why))
 	f.ReportDirectory(m.Stream)
 }
 
-// DirectoryFailed tells the controller where the replicas lie that were about to leave it, and
-// ends a mend there.
+// DirectoryFailed cancels any repair in a failed directory, and reports the location of all moving replicas to the
+// controller again.
 func (f *Follower) DirectoryFailed(dir stream.DirID) {
 	if m := f.mends.Now; m != nil && !m.Void && f.replica.Replicas[m.Stream].Dir == dir {
-		f.voidMend(m.Stream)
+		f.cancelRepair(m.Stream)
 	}
 	for _, m := range f.replica.Moves.All() {
 		f.ReportDirectory(m.Stream)
 	}
 }
 
-// MoveSlice has the disk make the next step of a move, if one is due.
+// MoveSlice issues the next disk step of a move, if one is due.
 func (f *Follower) MoveSlice() {
 	f.joinFetchers()
 	logs := f.replica
@@ -85,7 +85,7 @@ func (f *Follower) MoveSlice() {
 			bytes, wait = 0, debt
 		}
 	}
-	if step := logs.Moves.Next(f.NowMs(), bytes, f.Stop != env.Serving, f.look); step != nil {
+	if step := logs.Moves.Next(f.NowMs(), bytes, f.Stop != env.Serving, f.logState); step != nil {
 		f.Effects.Jobs = append(f.Effects.Jobs, contract.Job{Kind: contract.JobMove, ID: contract.JobID(f.NewID()),
 			Stream: step.Stream, Move: step})
 	} else if len(logs.Moves.All()) > 0 {
@@ -93,8 +93,8 @@ func (f *Follower) MoveSlice() {
 	}
 }
 
-// reviewMoves begins what was wished for replicas that have come, goes on with what a start has
-// found, and gives up what cannot be done.
+// reviewMoves starts the requested moves of new replicas, resumes the moves that recovery found, and aborts those that
+// cannot complete.
 func (f *Follower) reviewMoves() {
 	logs := f.replica
 	for _, m := range logs.Moves.All() {
@@ -106,20 +106,20 @@ func (f *Follower) reviewMoves() {
 		case m.Stage == relocate.Found:
 			logs.Moves.Withdraw(m)
 		case m.Stage == relocate.Copying || m.Stage == relocate.Announced:
-			if why := f.hopeless(m, rep); why != "" {
-				f.giveUpMove(m, why)
+			if why := f.abortReason(m, rep); why != "" {
+				f.abortMove(m, why)
 			}
 		}
 	}
 	for _, id := range logs.TakeWished() {
 		if rep := logs.Replicas[id]; rep != nil {
-			f.grantWish(rep)
+			f.startRequestedMove(rep)
 		}
 	}
 }
 
-// hopeless says why a move cannot come to its end; "": it may.
-func (f *Follower) hopeless(m *relocate.Move, rep *replica.Replica) string {
+// abortReason returns the reason why a move cannot complete, or "" if it can.
+func (f *Follower) abortReason(m *relocate.Move, rep *replica.Replica) string {
 	to, p := &f.logdir.Dirs[m.Dir], f.replica.CommittedPartition(rep)
 	switch {
 	case to.Failed:
@@ -127,8 +127,8 @@ func (f *Follower) hopeless(m *relocate.Move, rep *replica.Replica) string {
 	case rep.Failed() != errcode.None && m.Stage == relocate.Copying:
 		return "the replica is offline"
 	case rep.Failed() != errcode.None:
-		return "" // it may have handed over: a start tells
-	case len(rep.Lost) > 0 && p != nil && !f.leavesForLost(rep, p):
+		return "" // the swap may have happened; recovery decides
+	case len(rep.Lost) > 0 && p != nil && !f.reportsAsLost(rep, p):
 		return "the log is corrupt and no other broker has a complete replica: stop this node and move the partition " +
 			"directory manually"
 	case to.Free-(rep.Bytes()-m.Size) < 2*logdir.DiskReserve:
@@ -139,8 +139,8 @@ func (f *Follower) hopeless(m *relocate.Move, rep *replica.Replica) string {
 	return ""
 }
 
-// look tells how things stand with the replica that a move is of.
-func (f *Follower) look(m *relocate.Move) relocate.Log {
+// logState returns the state of the replica that is being moved.
+func (f *Follower) logState(m *relocate.Move) relocate.Log {
 	rep := f.replica.Replicas[m.Stream]
 	if rep == nil {
 		return relocate.Log{}
@@ -160,11 +160,11 @@ func (f *Follower) look(m *relocate.Move) relocate.Log {
 	return log
 }
 
-// OnMoved takes what came of a step.
+// OnMoved handles the result of a step.
 func (f *Follower) OnMoved(done *contract.Moved) {
 	logs := f.replica
 	m := logs.Moves.Stepping()
-	log, rep, swapping := f.look(m), logs.Replicas[m.Stream], m.Swaps()
+	log, rep, swapping := f.logState(m), logs.Replicas[m.Stream], m.Swaps()
 	f.logdir.Dirs[m.Dir].Spend(done.Copied)
 	f.Repairs.MovedBytes += done.Copied
 	f.movePace.Spend(f.NowMs(), f.NodeConfig().AlterLogDirsRate, done.Copied)
@@ -178,23 +178,23 @@ func (f *Follower) OnMoved(done *contract.Moved) {
 		f.arrived(m, rep)
 	case relocate.Damaged:
 		if done.Lost.To <= rep.Start {
-			f.giveUpMove(m, done.Why+
+			f.abortMove(m, done.Why+
 				"; the corrupt records are already deleted, so retry the move after retention removes their segment")
 		}
 		f.Damaged(rep, done.Lost)
 	case relocate.Failed:
-		f.giveUpMove(m, done.Why)
+		f.abortMove(m, done.Why)
 	}
 	if f.Stop == env.Serving {
 		logs.RetryDeferred()
 	}
 	if swapping && rep != nil {
 		f.truncateAfterSwap(rep)
-		f.grantWish(rep)
+		f.startRequestedMove(rep)
 	}
 }
 
-// arrived goes on with a replica in its new directory; nil: it has gone meanwhile.
+// arrived switches a replica to its new directory. The argument rep is nil if the replica was deleted in the meantime.
 func (f *Follower) arrived(m *relocate.Move, rep *replica.Replica) {
 	if rep == nil {
 		return
@@ -213,9 +213,9 @@ func (f *Follower) arrived(m *relocate.Move, rep *replica.Replica) {
 	f.ReportDirectory(rep.ID)
 }
 
-// joinFetchers gives followers that have moved to the fetcher of their new directory, between two
-// of its fetches: one that waits at the leader does not name them, and acknowledgements would wait
-// as long. Until then the old one goes on.
+// joinFetchers transfers moved followers to the fetcher of their new directory. It does so only between two fetches,
+// because a fetch that is waiting at the leader does not include them and would delay acknowledgements. Until then they
+// stay on the old fetcher.
 func (f *Follower) joinFetchers() {
 	f.moved = slices.DeleteFunc(f.moved, func(id stream.ID) bool {
 		rep := f.replica.Replicas[id]

@@ -12,7 +12,7 @@ func (f *Follower) Restart(r remote.Restart) {
 	if rep == nil || rep.Cutting() || rep.Leading() || rep.Failed() != errcode.None {
 		return
 	}
-	f.voidMend(rep.ID)
+	f.cancelRepair(rep.ID)
 	f.state(rep.ID).unmendable = ""
 	f.truncate(rep, truncation{all: true, base: r.Base, state: r.State})
 }

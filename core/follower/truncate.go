@@ -13,21 +13,21 @@ import (
 	"odradek/core/stream"
 )
 
-// truncation is what a log is to lose: what lies at to and above, or everything, to begin anew at
-// base.
+// truncation describes how to truncate a log. It removes the offsets from to on. If all is set, it removes everything
+// and restarts the log at base.
 type truncation struct {
 	to    record.Offset
 	all   bool
 	base  record.Offset
-	aside []contract.OffsetRange // damaged: the files of their segments are kept
-	first *record.Batch          // what the log then begins with, below its start
+	aside []contract.OffsetRange // corrupt ranges whose segment files are kept
+	first *record.Batch          // the new first batch, which begins below the log start
 	state *contract.LogState     // of the records below base, from the object store
 	copy  contract.OffsetRange   // removed records that may have been acknowledged
-	needs checkpoint.Versions    // versions of the directory's files that say no more than what is left
+	needs checkpoint.Versions    // the checkpoint versions that cover only the remaining records
 }
 
-// truncate truncates a replica's log. Recovery takes for damage what is missing below a recovery
-// point or a stored high watermark; so the directory's files must say less before anything goes.
+// truncate truncates a replica's log. Recovery treats missing records below the recovery point or the stored high
+// watermark as corruption. The checkpoint files must therefore be lowered before any record is removed.
 func (f *Follower) truncate(rep *replica.Replica, x truncation) {
 	f.replica.Fetchers.Leave(rep.ID)
 	f.emptyTiered(rep, &x)
@@ -38,14 +38,15 @@ func (f *Follower) truncate(rep *replica.Replica, x truncation) {
 	if x.all && x.base < rep.Start && x.first == nil && f.replica.ForgetLogStart(rep.ID) {
 		x.needs[checkpoint.LogStarts] = f.logdir.Files.Want(rep.Dir, checkpoint.LogStarts)
 	}
-	sure := min(to, rep.SegmentBefore(to)) // a batch that holds to goes as a whole
+	sure := min(to, rep.SegmentBefore(to)) // the batch that contains to is removed entirely
 	below := rep.Point > sure || rep.Floor > sure || min(rep.HighWatermark(), rep.Ends.Durable) > sure ||
-		len(rep.Lost) > 0 // its point stands before the damage, and the file may still say what it was
+		len(rep.Lost) > 0 // the stored recovery point may still be above the corruption
 	rep.Cut(max(to, rep.Start))
 	f.replica.Fetchers.Count(rep.Position())
 	f.replica.VoidCleaning(rep.ID)
 	if rep.LowerPoints(sure) {
-		// What is written anew there is not clean: a tombstone would go, and leave an older value.
+		// New records at these offsets are dirty. Otherwise the cleaner could remove a tombstone and leave an older
+		// value.
 		x.needs[checkpoint.Cleaned] = f.logdir.Files.Want(rep.Dir, checkpoint.Cleaned)
 	}
 	f.state(rep.ID).waits = &x
@@ -59,7 +60,7 @@ func (f *Follower) truncate(rep *replica.Replica, x truncation) {
 	f.issueTruncate(rep)
 }
 
-// ResumeTruncations truncates what the files allow by now.
+// ResumeTruncations starts the truncations whose checkpoint files have been stored.
 func (f *Follower) ResumeTruncations() {
 	left := f.delayedTruncations[:0]
 	for _, id := range f.delayedTruncations {
@@ -77,8 +78,8 @@ func (f *Follower) ResumeTruncations() {
 	f.delayedTruncations = left
 }
 
-// truncateAfterSwap has a truncation that came during a swap wait for the files of the directory in
-// which the log lies now.
+// truncateAfterSwap makes a truncation that was requested during a swap wait for the checkpoint files of the log's new
+// directory.
 func (f *Follower) truncateAfterSwap(rep *replica.Replica) {
 	if x := f.delayed(rep.ID); x != nil {
 		for k := range checkpoint.Kinds {
@@ -87,7 +88,7 @@ func (f *Follower) truncateAfterSwap(rep *replica.Replica) {
 	}
 }
 
-// delayed returns the truncation of a log that waits for its directory's files; nil: none does.
+// delayed returns the truncation of a log that is waiting for checkpoint files, or nil.
 func (f *Follower) delayed(id stream.ID) *truncation {
 	if s := f.states[id]; s != nil {
 		return s.waits
@@ -107,20 +108,20 @@ func (f *Follower) issueTruncate(rep *replica.Replica) {
 		CopyFrom: x.copy.From, CopyBytes: f.copyDiverged(rep, x.copy)})
 }
 
-// truncateWithin has an empty log begin with a batch in whose middle its start lies: DeleteRecords
-// moved the leader's there. A segment is named after its first batch, so the one that is there
-// goes. The checkpoint file keeps the start meanwhile: a log that a crash leaves empty goes on
-// there. Kafka's truncateFullyAndStartAt with a log start does likewise.
+// truncateWithin restarts an empty log with a batch that contains the log start offset, which happens after
+// DeleteRecords on the leader. A segment is named after its first batch, so the existing segment is deleted. The
+// checkpoint file preserves the start offset, so a log that is empty after a crash continues from there. Kafka's
+// truncateFullyAndStartAt does the same.
 func (f *Follower) truncateWithin(rep *replica.Replica, first *record.Batch) {
-	first.Data, first.Frame = bytes.Clone(first.Data), record.NoFrame // the log is truncated in Steps to come
+	first.Data, first.Frame = bytes.Clone(first.Data), record.NoFrame // the truncation outlives this Step
 	f.replica.CheckpointLogStart(rep.ID, rep.Start)
 	x := truncation{all: true, base: first.BaseOffset, first: first}
 	x.needs[checkpoint.LogStarts] = f.logdir.Files.Want(rep.Dir, checkpoint.LogStarts)
 	f.truncate(rep, x)
 }
 
-// beginWithin takes the batch for which the log was truncated. It does so whatever has happened
-// meanwhile: without it the log would end below its start.
+// beginWithin appends the batch for which the log was truncated. It does so unconditionally, because the log would
+// otherwise end below its start offset.
 func (f *Follower) beginWithin(rep *replica.Replica, start record.Offset) {
 	s := f.state(rep.ID)
 	first := s.first
@@ -135,11 +136,10 @@ func (f *Follower) beginWithin(rep *replica.Replica, start record.Offset) {
 	f.replica.StartMoved(rep)
 }
 
-// ReapplyAfterTruncation has what the committed image says now applied to a log that is being
-// truncated.
+// ReapplyAfterTruncation applies the committed image to a replica again once its truncation completes.
 func (f *Follower) ReapplyAfterTruncation(id stream.ID) { f.state(id).reapply = true }
 
-// OnTruncated goes on with a replica's log as it is now.
+// OnTruncated reopens a replica's log after a truncation.
 func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Opened) {
 	rep, ok := f.replica.Replicas[id]
 	if !ok || !rep.Cutting() || g != rep.Generation {
@@ -152,7 +152,7 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 	epochs := rep.Epochs
 	if epochs.TruncateTo(o.LogEnd); o.LogStart >= o.LogEnd &&
 		(f.state(id).all || rep.Tier.Start >= min(rep.Tier.End, o.LogStart)) {
-		// An epoch of which nothing is left would part this log from its leader's again, and again.
+		// Keeping an epoch without records would make this log diverge from the leader's repeatedly.
 		epochs = stream.NewEpochs(f.state(id).epochs)
 	}
 	log := stream.NewLog(id, o.Dir, o.LogStart, o.LogEnd, o.LogEnd, o.Segments, epochs.Entries())
@@ -163,30 +163,30 @@ func (f *Follower) OnTruncated(id stream.ID, g stream.Generation, o *contract.Op
 	f.beginWithin(rep, start)
 	s := f.state(id)
 	if o.LogEnd < start && !s.all {
-		// The batch in which the log begins went as a whole: nothing is left, and a log start does
-		// not go back.
+		// The batch that contained the log start was removed entirely. The log is now empty, and its start offset must
+		// not decrease.
 		f.truncate(rep, truncation{all: true, base: start})
 		return
 	}
 	rep.LostAbove(o.LogEnd)
-	f.ReportDirectory(id) // if it was written down as damaged, it is whole
+	f.ReportDirectory(id) // it may have been reported as corrupt
 	rep.UpdateReadable()
 	rep.UpdateCopyable()
 	f.leader.CompleteDelayed(rep, &partition.Facts{Moved: true})
 	if s.reapply && f.Stop == env.Serving {
 		s.reapply = false
-		f.replica.QueueChanges(id) // before the next fetch leaves
+		f.replica.QueueChanges(id) // before the next fetch is sent
 	}
-	if f.replica.Fetchers.Copies(id) { // also where the image changes nothing for it
+	if f.replica.Fetchers.Copies(id) { // even if the image has not changed
 		f.replica.Fetchers.Advance(rep.Position())
 	}
 }
 
-// notTruncated goes on with a log that turned out to be damaged below where it was to be truncated:
-// it stands as it was. It is mended or copied anew once the controller knows of the damage.
+// notTruncated handles a truncation that failed because the log is corrupt below the target offset. The log is
+// unchanged. It is repaired or copied again once the controller has recorded the corruption.
 func (f *Follower) notTruncated(rep *replica.Replica, o *contract.Opened) {
 	rep.NotCut()
-	// Damage below the log start would be forgotten, and stand in the way of each further try.
+	// Corruption below the log start would be forgotten, and would then fail every retry.
 	lost := o.Lost[0]
 	lost.To = max(lost.To, rep.Start+1)
 	f.replica.TakeLost(rep, &contract.Opened{Lost: []contract.OffsetRange{lost}}, false)
@@ -197,7 +197,7 @@ func (f *Follower) notTruncated(rep *replica.Replica, o *contract.Opened) {
 	}
 }
 
-// Waits counts truncations that have not begun, and moves that have not ended.
+// Waits counts the pending truncations and the unfinished moves between log directories.
 func (f *Follower) Waits() []env.Waiting {
 	return []env.Waiting{{Count: len(f.delayedTruncations), What: "truncations waiting for segment files"},
 		{Count: len(f.replica.Moves.All()), What: "moves between log directories"}}

@@ -12,7 +12,7 @@ import (
 	"odradek/core/group/progress"
 )
 
-// protocolType is that of the members, or of those that were there last. A simple group has none.
+// protocolType returns the protocol type of the current or most recent members. A simple group has none.
 func (g *group) protocolType() string {
 	if g.consumer != nil {
 		return consumerType
@@ -26,7 +26,7 @@ func (g *group) protocolType() string {
 	return g.metadata.protocolType
 }
 
-// listGroups answers for this shard alone; the lists of all shards together are Kafka's answer.
+// listGroups lists the groups of this coordinator. The caller merges the lists of all coordinators on the broker.
 func (s *Shard) listGroups(token uint64, q *kmsg.ListGroupsRequest, out *coordinator.Out) {
 	resp := &kmsg.ListGroupsResponse{Version: q.Version}
 	wanted := func(filter []string, name string) bool {
@@ -83,10 +83,10 @@ func (s *Shard) describeGroups(in *coordinator.In, token uint64, q *kmsg.Describ
 	reply(out, token, scopeOfAll(q.Groups), resp)
 }
 
-// allOperations are those that there are on a group, a bit for each: read, delete, describe, describe and alter its configs.
+// allOperations is the bit field of all group operations: READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS and ALTER_CONFIGS.
 const allOperations = 1<<3 | 1<<6 | 1<<8 | 1<<10 | 1<<11
 
-// scopeOfAll is the scope of a reply about several groups.
+// scopeOfAll returns the scope of a reply that covers the given groups.
 func scopeOfAll(ids []string) uint64 {
 	if len(ids) == 1 {
 		return coordinator.ScopeOf(ids[0])
@@ -98,8 +98,8 @@ func describedGroup(id string, state State) kmsg.DescribeGroupsResponseGroup {
 	return kmsg.DescribeGroupsResponseGroup{Group: id, State: state.String(), AuthorizedOperations: -1 << 31}
 }
 
-// describe names the members. What they read is settled in a stable group alone; what they have been
-// assigned stays theirs until the next assignment.
+// describe describes a classic group. It includes the subscriptions only if the group is stable. A member keeps its
+// assignment until the next one replaces it.
 func (g *group) describe() kmsg.DescribeGroupsResponseGroup {
 	d := describedGroup(g.id, g.state())
 	d.ProtocolType = g.protocolType()
@@ -153,8 +153,8 @@ func (s *Shard) deleteGroups(in *coordinator.In, token uint64, q *kmsg.DeleteGro
 	s.deleteNextShareGroup(in, newShareClient(in, token, q, resp), out)
 }
 
-// tombstones remove all of a group, the offsets first: without its metadata, what is left of them
-// would be a simple group.
+// tombstones returns the records that delete a group. The offsets come first, because offsets without group metadata
+// would load as a simple group.
 func (g *group) tombstones() (pairs []coordinator.Pair) {
 	for _, t := range g.topics {
 		for _, o := range t.partitions {
@@ -193,7 +193,7 @@ func (s *Shard) deleteOffsets(in *coordinator.In, token uint64, q *kmsg.OffsetDe
 	reply(out, token, coordinator.ScopeOf(q.Group), resp)
 }
 
-// deleteSome answers for each partition, and returns the tombstones of those that have an offset.
+// deleteSome fills in the result of each partition, and returns tombstones for the offsets to delete.
 func (g *group) deleteSome(in *coordinator.In, q *kmsg.OffsetDeleteRequest,
 	resp *kmsg.OffsetDeleteResponse) (pairs []coordinator.Pair) {
 	read, known := g.subscribed()

@@ -7,23 +7,23 @@ import (
 	"odradek/core/record"
 )
 
-// reader is a member as an assignor sees it.
+// reader is the assignor's view of a member.
 type reader struct {
 	id, instance string
-	topics       []int   // that it reads, by rising number
-	had          []place // in the last target
+	topics       []int   // the indexes of its subscribed topics, in ascending order
+	had          []place // its previous target assignment
 	gets         []place
 }
 
-// readTopic is a topic that somebody reads.
+// readTopic is a subscribed topic.
 type readTopic struct {
 	id         record.UUID
 	partitions int32
-	readers    int // 0: it goes to nobody
+	readers    int // the number of subscribers; if 0, the topic is not assigned
 }
 
-// divide gives each reader its partitions. Topics are sorted by id.
-func divide(assignor string, readers []*reader, topics []readTopic) {
+// runAssignor assigns partitions to the members. The topics must be sorted by ID.
+func runAssignor(assignor string, readers []*reader, topics []readTopic) {
 	if assignor == "range" {
 		assignRange(readers, topics)
 		return
@@ -31,13 +31,13 @@ func divide(assignor string, readers []*reader, topics []readTopic) {
 	assignUniform(readers, topics)
 }
 
-// assignRange gives each reader of a topic a range of it, so that equal topics go together. It keeps
-// nothing where it was.
+// assignRange gives each subscriber a contiguous range of each topic, so that topics of equal size are co-partitioned.
+// It is not sticky.
 func assignRange(readers []*reader, topics []readTopic) {
 	order := slices.Clone(readers)
 	slices.SortFunc(order, func(a, b *reader) int {
 		if (a.instance == "") != (b.instance == "") {
-			return cmp.Compare(b.instance, a.instance) // who has an instance id goes first
+			return cmp.Compare(b.instance, a.instance) // static members come first
 		}
 		return cmp.Or(cmp.Compare(a.instance, b.instance), cmp.Compare(a.id, b.id))
 	})
@@ -66,8 +66,8 @@ func assignRange(readers []*reader, topics []readTopic) {
 	}
 }
 
-// assignUniform gives all readers as many partitions, as far as their topics allow, and leaves with
-// each what it had, as far as that does.
+// assignUniform balances the partition counts as far as the subscriptions allow. Within that constraint, members keep
+// their previous partitions.
 func assignUniform(readers []*reader, topics []readTopic) {
 	total := int32(0)
 	same := true
@@ -97,10 +97,10 @@ type uniform struct {
 	readers      []*reader
 	topics       []readTopic
 	taken        map[place]bool
-	least, extra int // how many each gets, and how many get one more
+	least, extra int // the minimum per member, and the number of members that get one more
 }
 
-// exists reports whether a partition is there, and read by somebody.
+// exists reports whether a partition exists and belongs to a subscribed topic.
 func (u *uniform) exists(p place) (topic int, ok bool) {
 	i, found := slices.BinarySearchFunc(u.topics, p.topic, func(t readTopic, id record.UUID) int {
 		return comparePlaces(place{topic: t.id}, place{topic: id})
@@ -108,8 +108,8 @@ func (u *uniform) exists(p place) (topic int, ok bool) {
 	return i, found && p.partition < u.topics[i].partitions
 }
 
-// keepQuota leaves with each reader what it had, up to its part. One more may stay with those who
-// have as many, as long as there are such to give.
+// keepQuota lets each member keep its previous partitions up to its quota. A member may keep one more while extra
+// partitions remain.
 func (u *uniform) keepQuota() {
 	u.taken = map[place]bool{}
 	for _, r := range u.readers {
@@ -131,7 +131,7 @@ func (u *uniform) keepQuota() {
 	}
 }
 
-// fillUp gives the rest to those who have less than their part.
+// fillUp assigns the remaining partitions to members that are below their quota.
 func (u *uniform) fillUp() {
 	at := 0
 	for _, t := range u.topics {
@@ -155,7 +155,7 @@ func (u *uniform) fillUp() {
 	}
 }
 
-// keepAll leaves with each reader what it had and still reads.
+// keepAll lets each member keep all previous partitions of topics to which it still subscribes.
 func (u *uniform) keepAll() {
 	u.taken = map[place]bool{}
 	for _, r := range u.readers {
@@ -173,8 +173,8 @@ func (r *reader) reads(topic int) bool {
 	return found
 }
 
-// share gives the rest out, of topics with many partitions for each reader first: each to whoever
-// has least.
+// share assigns each remaining partition to the least loaded subscriber. It starts with the topics that have the most
+// partitions per subscriber.
 func (u *uniform) share() {
 	order := make([]int, len(u.topics))
 	for i := range order {
@@ -197,7 +197,7 @@ func (u *uniform) share() {
 	}
 }
 
-// lightest is the reader of a topic with the fewest partitions, the first of several.
+// lightest returns the first subscriber of a topic with the fewest partitions.
 func (u *uniform) lightest(topic int) (lightest *reader) {
 	for _, r := range u.readers {
 		if r.reads(topic) && (lightest == nil || len(r.gets) < len(lightest.gets)) {
@@ -207,10 +207,10 @@ func (u *uniform) lightest(topic int) (lightest *reader) {
 	return lightest
 }
 
-// balanceRounds bounds how often all readers are looked at.
+// balanceRounds limits the number of passes over all members.
 const balanceRounds = 16
 
-// balance moves partitions from readers with many to such with at least two fewer.
+// balance moves partitions to subscribers that have at least two fewer than the current owner.
 func (u *uniform) balance() {
 	moved := true
 	for round := 0; moved && round < balanceRounds; round++ {

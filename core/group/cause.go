@@ -8,22 +8,19 @@ import (
 	"odradek/core/group/progress"
 )
 
-// history is what an operator wants to know of the rebalances of a group that does not come to
-// rest. It is not stored.
+// history helps operators to diagnose a group that keeps rebalancing. It is not persisted.
 type history struct {
-	rebalances int64 // begun since this coordinator has had the group
+	rebalances int64 // the number started since this coordinator loaded the group
 	last       progress.Cause
 }
 
-// maxReason is how much of a client's reason is kept, in bytes. Kafka's clients send up to 255
-// characters.
+// maxReason limits the stored part of a client's reason, in bytes. Kafka's clients send up to 255 characters.
 const maxReason = 1024
 
-// causedBy names the member that a rebalance comes from. The reason is the client's own, and lies in
-// its request.
+// causedBy returns the cause of a rebalance that a member triggered. It copies the reason, which aliases the request.
 func causedBy(kind progress.Kind, who progress.Client, reason *string) progress.Cause {
 	why := text(reason)
-	why = strings.ToValidUTF8(why[:min(len(why), maxReason)], "") // a character may be cut
+	why = strings.ToValidUTF8(why[:min(len(why), maxReason)], "") // the limit may split a character
 	return progress.Cause{Kind: kind, By: who, Reason: strings.Clone(why)}
 }
 
@@ -31,8 +28,8 @@ func (m *member) client() progress.Client {
 	return progress.Client{Member: m.id, InstanceID: text(m.instanceID), ClientID: m.clientID, Host: m.clientHost}
 }
 
-// note keeps why a rebalance begins.
-func (g *group) note(in *coordinator.In, why progress.Cause) {
+// recordCause records the cause of a new rebalance.
+func (g *group) recordCause(in *coordinator.In, why progress.Cause) {
 	if g.history == nil {
 		g.history = &history{}
 	}
@@ -41,7 +38,7 @@ func (g *group) note(in *coordinator.In, why progress.Cause) {
 	g.explainRebalance(in, &why)
 }
 
-// progress tells how far a rebalance is; nil if there has never been one here.
+// progress returns the progress of the group's rebalance, or nil if this coordinator has not seen one.
 func (g *group) progress(in *coordinator.In) *progress.Progress {
 	if g.history == nil {
 		return nil
@@ -55,7 +52,7 @@ func (g *group) progress(in *coordinator.In) *progress.Progress {
 	return p
 }
 
-// awaited adds who has still to do something, and until when the group waits.
+// awaited adds the members that the group is waiting for, with their deadlines.
 func (ms *membership) awaited(in *coordinator.In, p *progress.Progress) {
 	wall := func(mono int64) int64 { return int64(in.Wall) + (mono-in.Mono)/millisecond }
 	end := max(ms.joinAt, ms.syncAt)
@@ -78,7 +75,7 @@ func (ms *membership) awaited(in *coordinator.In, p *progress.Progress) {
 		slices.SortStableFunc(p.Awaited, func(a, b progress.Wait) int { return strings.Compare(a.Who.Member, b.Who.Member) })
 	case CompletingRebalance:
 		wait(progress.Assign, ms.leader.client(), ms.leader.deadline)
-	case Stable: // who has not asked yet works on nothing, and its time runs out
+	case Stable: // a member that has not synced is idle and will time out
 		for _, m := range ms.order {
 			if !m.synced && ms.syncAt != 0 {
 				wait(progress.Fetch, m.client(), m.deadline)
@@ -90,7 +87,7 @@ func (ms *membership) awaited(in *coordinator.In, p *progress.Progress) {
 	}
 }
 
-// pendingID is a member id that was given out, and that nobody has joined with yet.
+// pendingID is a member ID that was issued but has not been used to join yet.
 type pendingID struct {
 	until          int64
 	clientID, host string

@@ -12,9 +12,9 @@ import (
 // cleanup is the removal of a topic's stale offsets from all groups.
 type cleanup struct {
 	topic string
-	// Committed offsets that name no topic id are stale if they lie before this one in the log.
+	// An offset without a topic ID is stale if its record precedes this position in the log.
 	before record.Offset
-	left   int // how many of the topic's users are still to be looked at
+	left   int // the number of the topic's groups that remain to be checked
 }
 
 // TopicChanged removes the offsets of a deleted topic.
@@ -26,9 +26,9 @@ func (s *Shard) TopicChanged(in *coordinator.In, id record.UUID, name string, ou
 	s.clean(in, name, out.Next(), out)
 }
 
-// cleanAll looks at all topics, since the last leader may have died before it had removed the
-// offsets of one that was deleted. No offset is lost to an old image: this node leads the partition
-// by a later record than the one that made any topic for which its predecessors took commits.
+// cleanAll checks all topics, because the previous leader may have failed before it removed the offsets of a deleted
+// topic. A lagging image cannot cause valid offsets to be removed: the record that made this node the leader is newer
+// than every topic for which earlier leaders accepted commits.
 func (s *Shard) cleanAll(in *coordinator.In, out *coordinator.Out) {
 	names := make([]string, 0, len(s.topics))
 	for name := range s.topics { // any order: they are sorted below
@@ -51,7 +51,7 @@ func (s *Shard) clean(in *coordinator.In, name string, before record.Offset, out
 	}
 }
 
-// cleanupDue looks at some groups, and comes back at once while there are more.
+// cleanupDue checks a limited number of groups, and reschedules itself immediately if more remain.
 func (s *Shard) cleanupDue(in *coordinator.In, out *coordinator.Out) {
 	if in.Refused != errcode.None {
 		s.setTimer(timerCleanup, in.Mono+retryMs*millisecond, out)

@@ -2,7 +2,7 @@ package group
 
 import "odradek/core/limit"
 
-// Config holds the limits of groups, under the names of Kafka's keys.
+// Config holds the settings of the group coordinator.
 type Config struct {
 	Limits limit.Scale
 
@@ -14,20 +14,20 @@ type Config struct {
 	RetentionMs       int64 // offsets.retention.minutes
 	RetentionCheckMs  int64 // offsets.retention.check.interval.ms
 
-	// Of the consumer protocol.
+	// These settings apply to the consumer protocol.
 	ConsumerMaxSize   int      // group.consumer.max.size
 	ConsumerSessionMs int32    // group.consumer.session.timeout.ms
 	ConsumerBeatMs    int32    // group.consumer.heartbeat.interval.ms
-	ConsumerAssignMs  int32    // group.consumer.assignment.interval.ms: least time between two assignments of a large group
-	LargeAbove        int      // members that a group has at most which is assigned anew at once
-	RegexRefreshMs    int64    // group.consumer.regex.refresh.interval.ms: how often the topics of patterns are looked for, whatever happens
-	ClassicOnly       bool     // group.coordinator.rebalance.protocols: the consumer protocol is off
-	Assignors         []string // group.consumer.assignors: those that a group may ask for, the default first
-	Upgrade           bool     // group.consumer.migration.policy: a group with members may go over to the consumer protocol
-	Downgrade         bool     // and back
+	ConsumerAssignMs  int32    // group.consumer.assignment.interval.ms
+	LargeAbove        int      // the size above which ConsumerAssignMs applies
+	RegexRefreshMs    int64    // group.consumer.regex.refresh.interval.ms
+	ClassicOnly       bool     // group.coordinator.rebalance.protocols excludes consumer
+	Assignors         []string // group.consumer.assignors, with the default first
+	Upgrade           bool     // group.consumer.migration.policy allows online upgrades
+	Downgrade         bool     // the policy allows online downgrades
 }
 
-// Defaults returns Kafka's.
+// Defaults returns the default settings.
 func Defaults() Config {
 	return Config{
 		MaxSize:           1<<31 - 1,
@@ -50,10 +50,10 @@ func Defaults() Config {
 }
 
 const (
-	newMemberJoinMs = 300_000 // who does not know its id yet cannot send heartbeats: its Join may wait so long
-	retryMs         = 500     // until a timer that has to write tries again
-	maxPending      = 10_000  // member ids given out in one group that nobody has joined with yet
-	groupsPerStep   = 256     // that a timer's work looks at before others have their turn
+	newMemberJoinMs = 300_000 // the JoinGroup timeout of a new member, which cannot heartbeat yet
+	retryMs         = 500     // the backoff of a timer that could not write
+	maxPending      = 10_000  // the limit on issued but unused member IDs per group
+	groupsPerStep   = 256     // the groups that one timer event processes
 	millisecond     = 1_000_000
-	soon            = 1 // a timer that was set for now would be due again within the same step
+	soon            = 1 // a timer set to now would fire again within the same Step
 )

@@ -11,7 +11,7 @@ import (
 	"odradek/core/request"
 )
 
-// stateName is the group's state, under Kafka's names.
+// stateName returns Kafka's name for the state of the group.
 func (cg *consumerGroup) stateName() string {
 	switch {
 	case len(cg.order) == 0:
@@ -66,7 +66,8 @@ func (s *Shard) describeConsumer(img *image.Image, id string, cg *consumerGroup)
 		o.MemberID, o.InstanceID, o.RackID, o.MemberEpoch = m.id, m.instanceID, m.rack, m.epoch
 		o.ClientID, o.ClientHost = m.clientID, m.clientHost
 		o.SubscribedTopics, o.SubscribedTopicRegex = m.topics, kmsg.StringPtr(m.pattern)
-		owned := sortedPlaces(slices.Concat(m.assigned.places, m.revoking.places)) // until it has given them up
+		// It owns them until they are revoked.
+		owned := sortedPlaces(slices.Concat(m.assigned.places, m.revoking.places))
 		o.Assignment, o.TargetAssignment = describedPlaces(img, owned), describedPlaces(img, m.target)
 		if o.MemberType = 1; m.classic != nil {
 			o.MemberType = 0
@@ -76,7 +77,7 @@ func (s *Shard) describeConsumer(img *image.Image, id string, cg *consumerGroup)
 	return d
 }
 
-// describedPlaces names partitions. Topics that are deleted are left out.
+// describedPlaces converts partitions to the format of the response. It omits deleted topics.
 func describedPlaces(img *image.Image, list []place) (a kmsg.Assignment) {
 	for _, t := range byTopic(list) {
 		if there, ok := img.TopicByID(t.id); ok {
@@ -87,8 +88,9 @@ func describedPlaces(img *image.Image, list []place) (a kmsg.Assignment) {
 	return a
 }
 
-// notOf refuses what is not of the member's epoch. Clients of the classic protocol and of transactions do not know the newer error.
-func (m *consumerMember) notOf(oldRequest bool) errcode.Code {
+// epochError returns the error for a request with the wrong member epoch. Classic members and older transactional
+// clients do not understand STALE_MEMBER_EPOCH.
+func (m *consumerMember) epochError(oldRequest bool) errcode.Code {
 	if m.classic != nil || oldRequest {
 		return illegalGeneration
 	}

@@ -10,13 +10,13 @@ import (
 	"odradek/core/group/progress"
 )
 
-// leaveConsumer lets a member go. A static one may leave for a while: it keeps its partitions until
-// its session is over, but for those that it was giving up.
+// leaveConsumer removes a member. A static member may leave temporarily. It then keeps its partitions until its session
+// expires, except for those that it was revoking.
 func (s *Shard) leaveConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequest,
 	resp *kmsg.ConsumerGroupHeartbeatResponse, out *coordinator.Out) *refusal {
 	g := s.groups[q.Group]
 	if g == nil || g.consumer == nil {
-		return refuse(groupIDNotFound, "Group %s is not a consumer group.", q.Group)
+		return reject(groupIDNotFound, "Group %s is not a consumer group.", q.Group)
 	}
 	cg := g.consumer
 	m := cg.member(q.MemberID)
@@ -25,37 +25,40 @@ func (s *Shard) leaveConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 	}
 	switch {
 	case m == nil:
-		return refuse(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.Group)
+		return reject(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.Group)
 	case m.id != q.MemberID:
-		return refuse(fencedInstanceID, "Static member %s with instance id %s was fenced by member %s.", q.MemberID, *q.InstanceID, m.id)
+		return reject(fencedInstanceID, "Static member %s with instance id %s was fenced by member %s.", q.MemberID,
+			*q.InstanceID, m.id)
 	case in.Refused != errcode.None:
-		return refuse(coordinator.ClientError(in.Refused), "The coordinator cannot update the group at the moment.")
+		return reject(coordinator.ClientError(in.Refused), "The coordinator cannot update the group at the moment.")
 	}
 	resp.MemberID, resp.MemberEpoch = &m.id, q.MemberEpoch
-	if q.MemberEpoch == epochAway {
-		away := current{epoch: epochAway, previous: m.epoch, state: m.state, assigned: heldSince(m.assigned.places, 0)} // whoever comes back by its name has them from the beginning
+	if q.MemberEpoch == epochStaticLeave {
+		// Its successor owns them from epoch 0.
+		away := current{epoch: epochStaticLeave, previous: m.epoch, state: m.state,
+			assigned: heldSince(m.assigned.places, 0)}
 		if away.state == memberUnrevoked {
 			away.state = memberStable
 		}
 		cg.write(g, out, currentPair(g.id, m.id, &away))
-		m.revokeUntil = 0 // its place is kept for its session
+		m.revokeUntil = 0 // only the session timeout applies now
 		return nil
 	}
 	if code := s.fence(in, g, []*consumerMember{m}, out); code != errcode.None {
-		return refuse(code, "The coordinator cannot update the group at the moment.")
+		return reject(code, "The coordinator cannot update the group at the moment.")
 	}
 	return nil
 }
 
-// fence removes members, and has their partitions assigned to others. If only members of the classic
-// protocol stay, the group is theirs again.
+// fence removes members and triggers a new assignment. If only classic members remain, it downgrades the group.
 func (s *Shard) fence(in *coordinator.In, g *group, gone []*consumerMember, out *coordinator.Out) errcode.Code {
 	cg := g.consumer
 	if s.onlyClassic(cg, gone) && !onlyOfClassic(gone) {
 		first := gone[0]
 		why := causedBy(progress.Left, progress.Client{Member: first.id, InstanceID: text(first.instanceID),
 			ClientID: first.clientID, Host: first.clientHost}, nil)
-		if code := s.downgrade(in, g, gone, why, true, out); code != errcode.UnknownServerError { // else it does not fit a batch
+		// UNKNOWN_SERVER_ERROR means that the downgrade exceeds a batch.
+		if code := s.downgrade(in, g, gone, why, true, out); code != errcode.UnknownServerError {
 			return code
 		}
 	}
@@ -63,7 +66,7 @@ func (s *Shard) fence(in *coordinator.In, g *group, gone []*consumerMember, out 
 	return errcode.None
 }
 
-// without are the records that remove members.
+// without returns the records that remove members.
 func (cg *consumerGroup) without(id string, gone []*consumerMember) (pairs []coordinator.Pair) {
 	for _, m := range gone {
 		pairs = append(pairs, removal(id, m.id)...)
@@ -76,12 +79,12 @@ func onlyOfClassic(members []*consumerMember) bool {
 	return !slices.ContainsFunc(members, func(m *consumerMember) bool { return m.classic == nil })
 }
 
-// consumerDue removes the members whose session is over, and those that have not given up their
-// partitions in time.
+// consumerDue removes the members whose session has expired or that have not revoked their partitions in time.
 func (s *Shard) consumerDue(in *coordinator.In, g *group, late int64, out *coordinator.Out) {
 	cg := g.consumer
-	session := int64(s.config.ConsumerSessionMs) * millisecond // that of the others is about as long
-	if late > session/2 {                                      // the node was paused: heartbeats may wait to be read
+	session := int64(s.config.ConsumerSessionMs) * millisecond // per-member timeouts are similar
+	// The node was paused, and heartbeats may still be unread.
+	if late > session/2 {
 		for _, m := range cg.order {
 			m.deadline = max(m.deadline, in.Mono+session)
 			if m.revokeUntil != 0 {
@@ -113,7 +116,7 @@ func (s *Shard) consumerDue(in *coordinator.In, g *group, late int64, out *coord
 		return
 	}
 	if s.groups[g.id] != g || g.consumer != cg {
-		return // it is of the classic protocol
+		return // the group was downgraded
 	}
 	s.resolve(in, g, out)
 	if len(cg.order) > 0 {
@@ -121,10 +124,10 @@ func (s *Shard) consumerDue(in *coordinator.In, g *group, late int64, out *coord
 	}
 }
 
-// fencedAtOnce is how many members one batch removes at most.
+// fencedAtOnce limits the members that one batch removes.
 const fencedAtOnce = 1000
 
-// fenceAll removes members, as many at once as fit a batch.
+// fenceAll removes members in as few batches as possible.
 func (s *Shard) fenceAll(in *coordinator.In, g *group, gone []*consumerMember, out *coordinator.Out) errcode.Code {
 	for cg := g.consumer; len(gone) > 0; {
 		n := min(len(gone), s.config.Limits.Of(fencedAtOnce))
@@ -134,7 +137,7 @@ func (s *Shard) fenceAll(in *coordinator.In, g *group, gone []*consumerMember, o
 		if code := s.fence(in, g, gone[:n], out); code != errcode.None {
 			return code
 		}
-		if gone = gone[n:]; s.groups[g.id] != g || g.consumer != cg { // the group is a classic one, and the others have to leave that
+		if gone = gone[n:]; s.groups[g.id] != g || g.consumer != cg { // the group was downgraded
 			s.dismissAll(in, s.groups[g.id], gone, out)
 			return errcode.None
 		}
@@ -142,7 +145,7 @@ func (s *Shard) fenceAll(in *coordinator.In, g *group, gone []*consumerMember, o
 	return errcode.None
 }
 
-// dismissAll removes members from a group that has just gone back to the classic protocol.
+// dismissAll removes members from a group that was just downgraded to the classic protocol.
 func (s *Shard) dismissAll(in *coordinator.In, g *group, gone []*consumerMember, out *coordinator.Out) {
 	for _, was := range gone {
 		if m := g.members.byID[was.id]; m != nil {
@@ -154,7 +157,7 @@ func (s *Shard) dismissAll(in *coordinator.In, g *group, gone []*consumerMember,
 	}
 }
 
-// next is the earliest time at which something is due.
+// next returns the earliest deadline in the group.
 func (cg *consumerGroup) next() int64 {
 	at := cg.order[0].deadline
 	for _, m := range cg.order {
@@ -174,7 +177,7 @@ func (cg *consumerGroup) next() int64 {
 	return at
 }
 
-// restoreConsumer begins a session for every member that is stored.
+// restoreConsumer starts a session for each member that was loaded.
 func (s *Shard) restoreConsumer(in *coordinator.In, g *group, out *coordinator.Out) {
 	cg := g.consumer
 	for _, m := range cg.order {
@@ -183,7 +186,7 @@ func (s *Shard) restoreConsumer(in *coordinator.In, g *group, out *coordinator.O
 			m.revokeUntil = in.Mono + int64(m.rebalanceMs)*millisecond
 		}
 	}
-	cg.lookAgain(in.Mono)
+	cg.scheduleRefresh(in.Mono)
 	if len(cg.order) > 0 {
 		s.wake(g, cg.next(), out)
 	}

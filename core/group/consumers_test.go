@@ -251,7 +251,7 @@ func TestStaticConsumer(t *testing.T) {
 	if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, again.request()); errcode.Code(r.ErrorCode) != unreleasedInstanceID {
 		t.Errorf("who takes the instance id of a member that lives hears %v", errcode.Code(r.ErrorCode))
 	}
-	if r := one.leave(epochAway); r.ErrorCode != 0 || r.MemberEpoch != epochAway {
+	if r := one.leave(epochStaticLeave); r.ErrorCode != 0 || r.MemberEpoch != epochStaticLeave {
 		t.Errorf("who leaves for a while hears %+v", r)
 	}
 	settle(t, two)

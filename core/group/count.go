@@ -1,13 +1,13 @@
 package group
 
-// Totals count what has happened in a shard since it was made, as Kafka counts it.
+// Totals holds a coordinator's cumulative counters, which are defined as in Kafka.
 type Totals struct {
-	Rebalances                  int64 // that ended with an assignment
-	Committed, Expired, Deleted int64 // offsets; Deleted are those that an administrator deleted
+	Rebalances                  int64 // completed rebalances
+	Committed, Expired, Deleted int64 // offsets; Deleted counts deletions by administrators
 	ShareRebalances             int64
 }
 
-// Add adds those of another shard.
+// Add adds the counters of another coordinator.
 func (t *Totals) Add(o Totals) {
 	t.Rebalances += o.Rebalances
 	t.Committed += o.Committed
@@ -16,22 +16,22 @@ func (t *Totals) Add(o Totals) {
 	t.ShareRebalances += o.ShareRebalances
 }
 
-// Totals returns the shard's.
+// Totals returns the coordinator's counters.
 func (s *Shard) Totals() Totals { return s.totals }
 
-// Tally counts what there is.
+// Tally holds the current numbers of groups, members and offsets.
 type Tally struct {
 	States           [Dead]int64 // groups by State
-	Consumers        int64       // of them those of the consumer protocol
+	Consumers        int64       // groups that use the consumer protocol
 	Members, Offsets int64
 
 	ShareStates  [Dead]int64 // share groups by State, which is Empty or Stable
 	ShareMembers int64
 }
 
-// Count adds groups to a tally, from a place on, while n lasts, which each of them lowers. It returns
-// where to go on; more is false at the end. Groups that come or go between two calls may be missing
-// or there twice.
+// Count adds groups to a tally, starting at index from. It decrements *n for each group and stops at zero. It returns
+// the index at which to continue, and whether any groups remain. Groups that are created or deleted between calls may
+// be missed or counted twice.
 func (s *Shard) Count(from int, n *int, t *Tally) (next int, more bool) {
 	for ; from < len(s.order); from++ {
 		if *n <= 0 {

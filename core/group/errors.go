@@ -2,7 +2,7 @@ package group
 
 import "odradek/core/errcode"
 
-// The error codes that only groups answer, under Kafka's names.
+// These are short names for the error codes of group requests.
 const (
 	offsetMetadataTooLarge    = errcode.OffsetMetadataTooLarge
 	illegalGeneration         = errcode.IllegalGeneration

@@ -7,7 +7,7 @@ import (
 	"odradek/core/group/progress"
 )
 
-// explainRebalance says what begins one.
+// explainRebalance reports the cause of a rebalance.
 func (g *group) explainRebalance(in *coordinator.In, why *progress.Cause) {
 	if in.Explain == nil {
 		return
@@ -22,14 +22,14 @@ func (g *group) explainRebalance(in *coordinator.In, why *progress.Cause) {
 	in.Explain(g.id, why.By.Member, true, because)
 }
 
-// explainRemoval says which of its times a member has missed.
+// explainRemoval reports which timeout a removed member has missed.
 func (g *group) explainRemoval(in *coordinator.In, id, missed string, ms int32) {
 	if in.Explain != nil {
 		in.Explain(g.id, id, false, fmt.Sprintf("%s (%d ms)", missed, ms))
 	}
 }
 
-// The times that a member may miss.
+// These messages describe the timeouts that a member can miss.
 const (
 	missedSession = "the member sent no heartbeat within session.timeout.ms"
 	missedJoin    = "the member did not rejoin within the rebalance timeout, max.poll.interval.ms"
@@ -37,7 +37,7 @@ const (
 	missedRevoke  = "the member did not revoke its partitions within max.poll.interval.ms"
 )
 
-// Explain says how a group stands, a line for each fact; nothing if it is not here.
+// Explain describes the state of a group, one statement per line. It returns nil for an unknown group.
 func (s *Shard) Explain(in *coordinator.In, id string) (lines []string) {
 	g := s.groups[id]
 	switch {

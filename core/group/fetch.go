@@ -10,8 +10,8 @@ import (
 	"odradek/core/request"
 )
 
-// fetchOffsets answers for one group, or from version 8 on for several. A group that is not known
-// has no offsets; that is no error.
+// fetchOffsets returns the offsets of one group, or of several from version 8 on. An unknown group has no offsets,
+// which is not an error.
 func (s *Shard) fetchOffsets(in *coordinator.In, token uint64, q *kmsg.OffsetFetchRequest, out *coordinator.Out) {
 	resp := &kmsg.OffsetFetchResponse{Version: q.Version}
 	if q.Version >= 8 {
@@ -79,7 +79,7 @@ func (s *Shard) fetchGroup(img *image.Image, q *kmsg.OffsetFetchRequest,
 				answer.Partitions[j] = noOffset(p, errcode.UnknownTopicID)
 				continue
 			}
-			answer.Partitions[j] = g.offset(name, p).answer(p, id, q.RequireStable)
+			answer.Partitions[j] = g.offset(name, p).toResponse(p, id, q.RequireStable)
 		}
 		if !known && q.Version >= 10 {
 			unknown = append(unknown, answer)
@@ -91,8 +91,8 @@ func (s *Shard) fetchGroup(img *image.Image, q *kmsg.OffsetFetchRequest,
 	return resp
 }
 
-// fetchAll answers for every partition that the group has committed. From version 10 on topics are
-// named by id, which one that is deleted has not.
+// fetchAll returns all committed offsets of the group. From version 10 on it omits deleted topics, because the response
+// identifies topics by ID.
 func (g *group) fetchAll(img *image.Image, q *kmsg.OffsetFetchRequest) []kmsg.OffsetFetchResponseGroupTopic {
 	if g == nil {
 		return nil
@@ -106,7 +106,8 @@ func (g *group) fetchAll(img *image.Image, q *kmsg.OffsetFetchRequest) []kmsg.Of
 		}
 		for _, o := range t.partitions {
 			if o.has(answer.TopicID) {
-				answer.Partitions = append(answer.Partitions, o.answer(o.partition, answer.TopicID, q.RequireStable))
+				answer.Partitions = append(answer.Partitions,
+					o.toResponse(o.partition, answer.TopicID, q.RequireStable))
 			}
 		}
 		if len(answer.Partitions) > 0 && (known || q.Version < 10) {
@@ -116,14 +117,13 @@ func (g *group) fetchAll(img *image.Image, q *kmsg.OffsetFetchRequest) []kmsg.Of
 	return topics
 }
 
-// has reports whether an offset is committed. One for a deleted topic of the same name does not
-// count.
+// has reports whether an offset is committed. It ignores an offset of a deleted topic with the same name.
 func (o *partitionOffset) has(present record.UUID) bool {
 	return o.committed && (present.IsZero() || o.offset.topicID.IsZero() || o.offset.topicID == present)
 }
 
-// answer tells a partition's offset.
-func (o *partitionOffset) answer(partition int32, present record.UUID,
+// toResponse returns the OffsetFetch result of a partition.
+func (o *partitionOffset) toResponse(partition int32, present record.UUID,
 	stable bool) kmsg.OffsetFetchResponseGroupTopicPartition {
 	if o != nil && stable && len(o.pending) > 0 {
 		return noOffset(partition, unstableOffsetCommit)
@@ -142,7 +142,7 @@ func noOffset(partition int32, code errcode.Code) kmsg.OffsetFetchResponseGroupT
 		Metadata: &metadata, ErrorCode: int16(code)}
 }
 
-// checkFetch reports whether a member may ask for offsets; from version 9 on it can say who it is.
+// checkFetch checks whether a member may fetch offsets. From version 9 on, the request can identify the member.
 func (g *group) checkFetch(q *kmsg.OffsetFetchRequestGroup) errcode.Code {
 	if code := g.checkOther(); code != errcode.None {
 		return code
@@ -161,7 +161,7 @@ func (g *group) checkFetch(q *kmsg.OffsetFetchRequestGroup) errcode.Code {
 		return unknownMemberID
 	}
 	if q.MemberEpoch != m.epoch {
-		return m.notOf(false)
+		return m.epochError(false)
 	}
 	return errcode.None
 }

@@ -15,7 +15,7 @@ func (g *group) elsewhere() string {
 }
 
 func (g *group) notConsumer() *refusal {
-	return refuse(groupIDNotFound, "Group %s is not a consumer group.", g.id)
+	return reject(groupIDNotFound, "Group %s is not a consumer group.", g.id)
 }
 
 // checkOther refuses who wants offsets of a share group: it has none.

@@ -7,8 +7,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// heartbeat is the most frequent request by far: it writes one field, and leaves the group's timer
-// alone, which looks at the field when it is due.
+// heartbeat handles the most frequent request, so it only updates the member's deadline. It does not reset the group's
+// timer, which checks the deadline when it fires.
 func (s *Shard) heartbeat(in *coordinator.In, token uint64, q *kmsg.HeartbeatRequest, out *coordinator.Out) {
 	code := s.beat(in, q, out)
 	reply(out, token, coordinator.NoWait, &kmsg.HeartbeatResponse{Version: q.Version, ErrorCode: int16(code)})
@@ -23,7 +23,7 @@ func (s *Shard) beat(in *coordinator.In, q *kmsg.HeartbeatRequest, out *coordina
 		return unknownMemberID
 	}
 	if g.consumer != nil {
-		return s.beatInside(in, q, g, out)
+		return s.heartbeatMixed(in, q, g, out)
 	}
 	m, code := g.members.check(q.MemberID, q.InstanceID)
 	if code != errcode.None {

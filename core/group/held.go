@@ -6,13 +6,13 @@ import (
 	"odradek/core/group/records"
 )
 
-// A member commits what it has processed, and meanwhile its epoch may rise. So each partition has the epoch
-// in which the member got it (KIP-1251): a commit of that or a later one is the owner's.
+// A member's epoch may increase between processing a record and committing its offset. Each partition therefore records
+// the epoch in which it was assigned to the member (KIP-1251). A commit with that epoch or a later one is valid.
 
-// held are partitions of a member.
+// held is a set of partitions that a member owns.
 type held struct {
 	places []place
-	since  []int32 // the member's epoch in which it got each
+	since  []int32 // the member epoch in which each was assigned
 }
 
 func (h *held) epoch(p place) (epoch int32, has bool) {
@@ -23,14 +23,14 @@ func (h *held) epoch(p place) (epoch int32, has bool) {
 	return h.since[i], true
 }
 
-// heldSince are partitions that came in one epoch.
+// heldSince returns a set of partitions that were all assigned in the same epoch.
 func heldSince(places []place, epoch int32) held {
 	return held{places, slices.Repeat([]int32{epoch}, len(places))}
 }
 
-// date gives what the member has now the epochs that it had before. What is new came in the epoch to which
-// the member goes.
-func (c *current) date(was *current) {
+// inheritEpochs copies the assignment epochs from the member's previous state. New partitions get the member's new
+// epoch.
+func (c *current) inheritEpochs(was *current) {
 	c.assigned.since = make([]int32, len(c.assigned.places))
 	for i, p := range c.assigned.places {
 		epoch, had := was.assigned.epoch(p)
@@ -49,7 +49,8 @@ func (c *current) date(was *current) {
 	}
 }
 
-// ownedSince reports since when the member has a partition. What it is to give up is its own until then.
+// ownedSince returns the epoch in which a partition was assigned to the member. The member owns a partition until it
+// has revoked it.
 func (c *current) ownedSince(p place) (epoch int32, owned bool) {
 	if epoch, owned = c.assigned.epoch(p); owned {
 		return epoch, true

@@ -8,7 +8,8 @@ import (
 	"odradek/core/record"
 )
 
-// Generation returns that of a group, or its epoch where the coordinator assigns; false: it has neither.
+// Generation returns the generation of a classic group or the epoch of a consumer group. It returns false if the group
+// has neither.
 func (s *Shard) Generation(id string) (int32, bool) {
 	switch g := s.groups[id]; {
 	case g != nil && g.consumer != nil:
@@ -19,8 +20,8 @@ func (s *Shard) Generation(id string) (int32, bool) {
 	return 0, false
 }
 
-// AppendStored writes down all that is stored, a line for each fact, in an order that does not
-// depend on how it came about: two shards that have replayed the same log say the same.
+// AppendStored prints all persistent state in a canonical order. Two coordinators that have replayed the same log
+// produce the same output.
 func (s *Shard) AppendStored(dst []byte) []byte {
 	groups := slices.Clone(s.order)
 	slices.SortFunc(groups, func(a, b *group) int { return strings.Compare(a.id, b.id) })

@@ -23,9 +23,9 @@ func (s *Shard) leaveGroup(in *coordinator.In, token uint64, q *kmsg.LeaveGroupR
 	}
 	g := s.groups[q.Group]
 	left, why := false, progress.Cause{}
-	var inside []errcode.Code // of a group of the consumer protocol
+	var inside []errcode.Code // the results for a consumer-protocol group
 	if g != nil && g.consumer != nil {
-		inside = s.leaveInside(in, leaving, g, out)
+		inside = s.leaveMixed(in, leaving, g, out)
 		g = s.groups[q.Group]
 	}
 	for i := range leaving {
@@ -50,13 +50,12 @@ func (s *Shard) leaveGroup(in *coordinator.In, token uint64, q *kmsg.LeaveGroupR
 		s.rebalance(in, g, why, out)
 	}
 	if g != nil {
-		g.tidy()
+		g.releaseIfEmpty()
 	}
 	reply(out, token, coordinator.ScopeOf(q.Group), resp)
 }
 
-// leave removes one member, a pending id, or, for an administrator who names no member id, whoever
-// has the instance id.
+// leave removes a member or a pending member ID. An administrator may identify a static member by its instance ID only.
 func (g *group) leave(q *kmsg.LeaveGroupRequestMember, out *coordinator.Out) (progress.Cause, errcode.Code) {
 	ms := g.members
 	if ms.isPending(q.MemberID) {

@@ -9,7 +9,7 @@ import (
 	"odradek/core/mask"
 )
 
-// Masks are the rules for what a recording holds of groups.
+// Masks returns the rules that mask group state in a recording.
 func Masks(m *mask.Masks) []mask.Rule {
 	return []mask.Rule{
 		mask.Of(func(s *storedMember) {
@@ -21,7 +21,7 @@ func Masks(m *mask.Masks) []mask.Rule {
 	}
 }
 
-// MaskStored writes over what a recording must not hold of a record of __consumer_offsets.
+// MaskStored masks the sensitive parts of a record of __consumer_offsets in place.
 func MaskStored(m *mask.Masks, key, value []byte) {
 	kind := int16(-1)
 	if len(key) >= 2 {
@@ -45,13 +45,13 @@ func MaskStored(m *mask.Masks, key, value []byte) {
 			s.Subscription, s.Assignment = m.Subscription(s.Subscription), m.Assignment(s.Assignment)
 		}
 		writeOver(value, v.AppendTo(nil), err)
-	default: // a client wrote it, while the topic was like any other
+	default: // a client wrote it before the topic was protected
 		clear(key[min(len(key), 2):])
 		clear(value)
 	}
 }
 
-// writeOver replaces a value. Of one that cannot be read the version stays, and it still cannot.
+// writeOver replaces a value with its masked form. An unparsable value keeps its version and stays unparsable.
 func writeOver(value, masked []byte, unreadable error) {
 	if unreadable == nil && len(masked) == len(value) {
 		copy(value, masked)
@@ -62,7 +62,7 @@ func writeOver(value, masked []byte, unreadable error) {
 	}
 }
 
-// maskMember finds the subscriptions of a member of the classic protocol, as replayMember does.
+// maskMember masks the subscriptions of a classic member in a consumer group. It decodes them like replayMember.
 func maskMember(m *mask.Masks, value []byte) {
 	var r records.MemberMetadata
 	if err := records.Decode(value, &r); err != nil {

@@ -8,7 +8,7 @@ import (
 	"odradek/core/record"
 )
 
-// State is a classic group's, under Kafka's names.
+// State is the state of a classic group. The names are Kafka's.
 type State uint8
 
 // The states of a group; a group that does not exist is Dead.
@@ -24,38 +24,38 @@ var stateNames = [...]string{"Empty", "PreparingRebalance", "CompletingRebalance
 
 func (s State) String() string { return stateNames[s] }
 
-// membership is who is in a group now, and how far the rebalance is. Nothing of it is stored; in
-// Stable it says the same as the group's metadata.
+// membership holds the current members of a classic group and the progress of its rebalance. It is not persisted. In
+// the state Stable, it matches the group's stored metadata.
 type membership struct {
 	state        State
-	since        record.UnixMillis // when it got into the state
+	since        record.UnixMillis // when the group entered the state
 	generation   int32
 	protocolType string
-	protocol     string // the chosen one
+	protocol     string // the selected protocol
 	leader       *member
 	order        []*member // in the order of joining
 	byID         map[string]*member
 	byInstance   map[string]*member
-	support      map[string]int       // how many members know a protocol
-	joining      int                  // members whose Join waits
-	pending      map[string]pendingID // member ids given out and not used yet
+	support      map[string]int       // the number of members that support each protocol
+	joining      int                  // the number of members with a pending JoinGroup
+	pending      map[string]pendingID // member IDs that were issued but not used yet
 
-	joinAt, syncAt int64 // when the phase ends; 0: it is not under way
-	first          bool  // this rebalance began from Empty: members are waited for, however many have come
-	extend         bool  // somebody came since joinAt was set
-	delay, rest    int64 // the present wait of a first rebalance, and what may be added to it
+	joinAt, syncAt int64 // the deadline of each phase, or 0 outside that phase
+	first          bool  // the rebalance began in Empty, so the initial delay applies
+	extend         bool  // a member has joined since joinAt was set
+	delay, rest    int64 // the current initial delay, and how much it may still be extended
 }
 
 type member struct {
 	id, clientID, clientHost string
-	instanceID               *string // nil: a dynamic member
+	instanceID               *string // nil for a dynamic member
 	rebalanceMs, sessionMs   int32
-	protocols                []protocol // preferred first
-	assignment               []byte     // in Stable
-	deadline                 int64      // of the session, which stands still while a Join or a Sync waits
+	protocols                []protocol // in order of preference
+	assignment               []byte     // valid in Stable
+	deadline                 int64      // the session deadline, suspended while a join or sync is pending
 	join, sync               waiting
-	isNew                    bool // it has not heard its id yet
-	synced                   bool // it has asked for its assignment in this generation
+	isNew                    bool // the client has not received its member ID yet
+	synced                   bool // it has sent SyncGroup in this generation
 }
 
 type protocol struct {
@@ -63,20 +63,20 @@ type protocol struct {
 	metadata []byte
 }
 
-// waiting is a request that is answered later.
+// waiting is a request whose response is delayed.
 type waiting struct {
 	token   uint64
 	version int16
 	on      bool
 }
 
-// state is the group's, also when nobody is in it.
+// state returns the state of the group, which may have no members.
 func (g *group) state() State {
 	if g.elsewhere() == shareType && len(g.shared.members) > 0 || g.elsewhere() == streamsType && !g.streams.empty() {
 		return Stable
 	}
 	if g.consumer != nil && len(g.consumer.order) > 0 {
-		return Stable // what a classic group would be called
+		return Stable // the equivalent state of a classic group
 	}
 	if g.members == nil {
 		return Empty
@@ -84,8 +84,8 @@ func (g *group) state() State {
 	return g.members.state
 }
 
-// gather returns the group's members, of which there may be none yet.
-func (g *group) gather() *membership {
+// ensureMembers returns the group's membership, and creates an empty one if necessary.
+func (g *group) ensureMembers() *membership {
 	if g.members == nil {
 		g.members = &membership{since: g.metadata.since, generation: g.metadata.generation,
 			protocolType: g.metadata.protocolType, byID: map[string]*member{}, support: map[string]int{}}
@@ -93,7 +93,7 @@ func (g *group) gather() *membership {
 	return g.members
 }
 
-// add takes a member in. The first one decides the protocol type, and leads.
+// add adds a member. The first member sets the protocol type and becomes the leader.
 func (ms *membership) add(m *member, protocolType string) {
 	if len(ms.order) == 0 {
 		ms.protocolType, ms.leader = protocolType, m
@@ -110,8 +110,7 @@ func (ms *membership) add(m *member, protocolType string) {
 	delete(ms.pending, m.id)
 }
 
-// remove takes a member out, whose requests are answered already. If it led, the one that came
-// first of the others does.
+// remove removes a member that has no pending requests. If it was the leader, the oldest remaining member takes over.
 func (ms *membership) remove(m *member) {
 	i := slices.Index(ms.order, m)
 	ms.order = slices.Delete(ms.order, i, i+1)
@@ -128,8 +127,7 @@ func (ms *membership) remove(m *member) {
 	}
 }
 
-// rename gives the place of a static member, with all that it had, to the same instance under a new
-// id.
+// rename gives a static member a new member ID and keeps the rest of its state.
 func (ms *membership) rename(m *member, id string) {
 	delete(ms.byID, m.id)
 	m.id = id
@@ -144,8 +142,8 @@ func (ms *membership) count(m *member, by int) {
 	}
 }
 
-// choose returns the protocol of the next generation: of those that all members know, each votes
-// for the one that it prefers. If two have as many votes, the leader's order decides.
+// choose selects the protocol of the next generation. Each member votes for its favorite among the protocols that all
+// members support. The leader's preference breaks ties.
 func (ms *membership) choose() string {
 	votes := map[string]int{}
 	for _, m := range ms.order {
@@ -165,7 +163,7 @@ func (ms *membership) choose() string {
 	return best
 }
 
-// rebalanceTimeout is the longest that a member wants to be waited for, in nanoseconds.
+// rebalanceTimeout returns the longest rebalance timeout of all members, in nanoseconds.
 func (ms *membership) rebalanceTimeout() int64 {
 	longest := int32(0)
 	for _, m := range ms.order {
@@ -193,7 +191,7 @@ func (m *member) metadata(name string) []byte {
 	return nil
 }
 
-// check finds out whether a member id and an instance id belong to one another and to the group.
+// check returns the member with the given ID, and verifies that it owns the instance ID.
 func (ms *membership) check(memberID string, instanceID *string) (*member, errcode.Code) {
 	if ms == nil {
 		return nil, unknownMemberID
@@ -213,16 +211,16 @@ func (ms *membership) check(memberID string, instanceID *string) (*member, errco
 	return nil, unknownMemberID
 }
 
-func (g *group) answerSync(m *member, code errcode.Code, out *coordinator.Out) {
+func (g *group) respondSync(m *member, code errcode.Code, out *coordinator.Out) {
 	if m.sync.on {
 		reply(out, m.sync.token, g.scope, g.assignment(m, m.sync.version, code))
 		m.sync = waiting{}
 	}
 }
 
-// dismiss removes a member and answers what it waits for.
+// dismiss removes a member and fails its pending requests.
 func (g *group) dismiss(m *member, out *coordinator.Out) {
-	g.answerJoin(m, joinError(m.join.version, "", unknownMemberID), out)
-	g.answerSync(m, unknownMemberID, out)
+	g.respondJoin(m, joinError(m.join.version, "", unknownMemberID), out)
+	g.respondSync(m, unknownMemberID, out)
 	g.members.remove(m)
 }

@@ -11,16 +11,15 @@ import (
 	"odradek/core/image"
 )
 
-// A group changes its protocol while it is at work: the first member of the consumer protocol takes
-// the classic group along, and the last one that leaves gives it back. Clients can so be restarted
-// one by one.
+// A group can change its protocol online. The first consumer-protocol member upgrades a classic group, and the last one
+// to leave downgrades it. This allows a rolling restart of the clients.
 
-// upgrade turns a classic group into one whose coordinator assigns, for a member that joins. The others
-// keep what they have, and go on in their own protocol.
+// upgrade converts a classic group to a consumer group when a consumer-protocol member joins. The existing members keep
+// their assignments and continue to use the classic protocol.
 func (s *Shard) upgrade(in *coordinator.In, g *group, joins string, out *coordinator.Out) *refusal {
 	ms := g.members
 	no := func(why string) *refusal {
-		return refuse(groupIDNotFound, "Cannot upgrade classic group %s to consumer group because %s.", g.id, why)
+		return reject(groupIDNotFound, "Cannot upgrade classic group %s to consumer group because %s.", g.id, why)
 	}
 	switch {
 	case !s.config.Upgrade:
@@ -45,7 +44,7 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joins string, out *coordin
 			return no("the embedded consumer protocol is malformed")
 		}
 		for _, p := range next.target {
-			if taken[p] { // Kafka cannot load a group of which that is stored
+			if taken[p] { // Kafka could not load such a group
 				return no("the group leader assigned a partition to two members")
 			}
 			taken[p] = true
@@ -56,15 +55,15 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joins string, out *coordin
 	pairs = append(pairs, (&consumerGroup{}).epochPair(g.id, ms.generation, 0))
 	pairs = append(append(pairs, last...), targetEpochPair(g.id, ms.generation))
 	if code := in.Refusal(pairs...); code != errcode.None {
-		return refuse(code, "The coordinator cannot update the group at the moment.")
+		return reject(code, "The coordinator cannot update the group at the moment.")
 	}
 	for _, m := range ms.order {
-		g.answerJoin(m, joinError(m.join.version, m.id, rebalanceInProgress), out)
-		g.answerSync(m, rebalanceInProgress, out)
+		g.respondJoin(m, joinError(m.join.version, m.id, rebalanceInProgress), out)
+		g.respondSync(m, rebalanceInProgress, out)
 	}
 	g.members = nil
 	out.Write(coordinator.Write{Scope: g.scope, Producer: coordinator.NoProducer, Pairs: pairs})
-	g = s.groups[g.id] // its first tombstone may have taken the old one along
+	g = s.groups[g.id] // the tombstone may have removed the old group object
 	for _, m := range g.consumer.order {
 		m.deadline = in.Mono + int64(m.classic.sessionMs)*millisecond
 		s.wake(g, m.deadline, out)
@@ -72,11 +71,11 @@ func (s *Shard) upgrade(in *coordinator.In, g *group, joins string, out *coordin
 	return nil
 }
 
-// upgraded is a classic member as a group of the consumer protocol has it.
+// upgraded converts a classic member to a member of a consumer group.
 func upgraded(img *image.Image, m *member, ms *membership) (next consumerMember, ok bool) {
 	metadata := m.metadata(ms.protocol)
 	if metadata == nil && len(m.protocols) > 0 {
-		metadata = m.protocols[0].metadata // no protocol is chosen yet
+		metadata = m.protocols[0].metadata // no protocol is selected yet
 	}
 	topics, ok := subscribedTopics(metadata)
 	next = consumerMember{id: m.id, clientID: m.clientID, clientHost: m.clientHost, instanceID: m.instanceID, topics: topics,
@@ -102,8 +101,8 @@ func upgraded(img *image.Image, m *member, ms *membership) (next consumerMember,
 	return next, ok
 }
 
-// onlyClassic reports whether somebody stays when these members go, and all who stay speak the
-// classic protocol.
+// onlyClassic reports whether the group can be downgraded after removing the members in gone. At least one member must
+// remain, and all that remain must use the classic protocol.
 func (s *Shard) onlyClassic(cg *consumerGroup, gone []*consumerMember) bool {
 	if !s.config.Downgrade {
 		return false
@@ -120,8 +119,8 @@ func (s *Shard) onlyClassic(cg *consumerGroup, gone []*consumerMember) bool {
 	return left > 0 && left <= s.config.MaxSize
 }
 
-// downgrade gives a group back to the classic protocol, without the members that go. The others
-// join once more, and assign by themselves, unless all have what they are to have.
+// downgrade converts a consumer group to a classic group without the members in gone. If rebalance is set or the group
+// is too large, the remaining members rejoin and compute their own assignment.
 func (s *Shard) downgrade(in *coordinator.In, g *group, gone []*consumerMember, why progress.Cause, rebalance bool,
 	out *coordinator.Out) errcode.Code {
 	cg := g.consumer
@@ -134,7 +133,8 @@ func (s *Shard) downgrade(in *coordinator.In, g *group, gone []*consumerMember, 
 		ms.add(&member{id: m.id, clientID: m.clientID, clientHost: m.clientHost, instanceID: m.instanceID,
 			rebalanceMs: m.rebalanceMs, sessionMs: m.classic.sessionMs,
 			protocols: m.classic.protocols, synced: true,
-			assignment: classicAssignment(in.Image, m, joinPlaces(m.assigned.places, m.revoking.places))}, consumerType) // it may not have heard yet what it is to give up
+			// The member may not know about the revocation yet.
+			assignment: classicAssignment(in.Image, m, joinPlaces(m.assigned.places, m.revoking.places))}, consumerType)
 	}
 	ms.protocol = ms.choose()
 	pairs := append(cg.tombstones(g.id), new(ms.stored()).pair(g.id))
@@ -142,13 +142,13 @@ func (s *Shard) downgrade(in *coordinator.In, g *group, gone []*consumerMember, 
 		return code
 	}
 	out.Write(coordinator.Write{Scope: g.scope, Producer: coordinator.NoProducer, Pairs: pairs})
-	now := s.groups[g.id] // its last tombstone may have taken the old one along
+	now := s.groups[g.id] // the tombstones may have removed the old group object
 	now.members = ms
 	now.share()
 	for _, m := range ms.order {
 		s.renew(in, now, m, out)
 	}
-	now.note(in, why)
+	now.recordCause(in, why)
 	if rebalance || len(ms.order) > s.config.MaxSize {
 		s.rebalance(in, now, why, out)
 	}
@@ -164,8 +164,8 @@ func (c *classicMember) knows(name string) bool {
 	return false
 }
 
-// classicAssignment is what a member has, in the words of the classic protocol: in the version in
-// which its client describes itself.
+// classicAssignment encodes a member's partitions for the classic protocol, in the same version as the member's
+// subscription.
 func classicAssignment(img *image.Image, m *consumerMember, has []place) []byte {
 	a := kmsg.NewConsumerMemberAssignment()
 	if p := m.classic.protocols; len(p) > 0 && len(p[0].metadata) >= 2 {

@@ -2,5 +2,5 @@ package group
 
 import "odradek/core/request"
 
-// longestText is the most bytes that a string in a record of a group can have.
+// longestText is the maximum length in bytes of a string in a group record.
 const longestText = request.MaxStringBytes

@@ -12,13 +12,13 @@ import (
 	"odradek/core/record"
 )
 
-// topic is a topic that groups have committed offsets of.
+// topic indexes the groups that have committed offsets in one topic.
 type topic struct {
 	name  string
-	users []*topicOffsets // one for each group, in an order that the log alone decides
+	users []*topicOffsets // one for each group, in an order that depends only on the log
 }
 
-// topicOffsets are the offsets of one group in one topic.
+// topicOffsets holds the offsets of one group in one topic.
 type topicOffsets struct {
 	group      *group
 	topic      *topic
@@ -26,10 +26,10 @@ type topicOffsets struct {
 	partitions []*partitionOffset
 }
 
-// partitionOffset is what is committed in one partition, and what open transactions will commit.
+// partitionOffset holds the committed offset of one partition, and the pending offsets of open transactions.
 type partitionOffset struct {
 	partition int32
-	committed bool // if not, only transactions have something here
+	committed bool // if false, there are only pending offsets
 	offset    committedOffset
 	pending   []pendingOffset
 }
@@ -37,11 +37,11 @@ type partitionOffset struct {
 type committedOffset struct {
 	offset      int64
 	leaderEpoch int32
-	// Where the record itself lies: of two commits the later one counts, even if the other's
-	// transaction ended after it.
+	// at is the position of the commit record in the log. The later record wins, even if the transaction of the earlier
+	// one ends after it.
 	at       record.Offset
 	time     record.UnixMillis
-	expires  record.UnixMillis // NoTimestamp: when the group's retention is over
+	expires  record.UnixMillis // NoTimestamp means that the group's retention applies
 	topicID  record.UUID       // zero in old records
 	metadata string
 }
@@ -77,7 +77,8 @@ func (s *Shard) replayOffset(at record.Offset, p coordinator.Producer, key, valu
 	return nil
 }
 
-// offsets returns a group's offsets in a topic, for something that is about to be stored there.
+// offsets returns a group's offsets in a topic, and creates the entry if necessary. Call it only when replaying a
+// commit.
 func (s *Shard) offsets(g *group, name string) *topicOffsets {
 	i, found := g.findTopic(name)
 	if found {
@@ -106,7 +107,7 @@ func (t *topicOffsets) find(partition int32) (int, bool) {
 		func(o *partitionOffset, p int32) int { return cmp.Compare(o.partition, p) })
 }
 
-// at returns the place of a partition's offset, for something that is about to be stored there.
+// at returns the entry of a partition, and creates it if necessary. Call it only when replaying a commit.
 func (t *topicOffsets) at(partition int32) *partitionOffset {
 	i, found := t.find(partition)
 	if !found {
@@ -115,7 +116,7 @@ func (t *topicOffsets) at(partition int32) *partitionOffset {
 	return t.partitions[i]
 }
 
-// offset returns what a group has in a partition; nil if nothing.
+// offset returns a group's entry for a partition, or nil.
 func (g *group) offset(topic string, partition int32) *partitionOffset {
 	if g == nil {
 		return nil
@@ -128,8 +129,8 @@ func (g *group) offset(topic string, partition int32) *partitionOffset {
 	return nil
 }
 
-// removeOffset forgets what is committed in a partition and what transactions would commit; and
-// with the last one, the group that has nothing else.
+// removeOffset deletes the committed and pending offsets of a partition. It also deletes the group if nothing else is
+// left.
 func (s *Shard) removeOffset(id, topic string, partition int32) {
 	g := s.groups[id]
 	if g == nil {
@@ -162,7 +163,7 @@ func offsetKey(group, topic string, partition int32) []byte {
 	return (&kmsg.OffsetCommitKey{Version: keyOffset, Group: group, Topic: topic, Partition: partition}).AppendTo(nil)
 }
 
-// pair encodes the record of a committed offset. Only version 1 has a time at which it expires.
+// pair encodes the record of a committed offset. Only version 1 has an expiration time.
 func (c *committedOffset) pair(group, topic string, partition int32) coordinator.Pair {
 	v := kmsg.OffsetCommitValue{Version: offsetValue, Offset: c.offset, LeaderEpoch: c.leaderEpoch,
 		Metadata:        c.metadata,

@@ -11,22 +11,22 @@ import (
 	"odradek/core/group/records"
 )
 
-// pattern is an expression by which members of a group name topics, and the topics whose whole name
-// it matches. It is looked for them in the group's timer, and again when topics were made.
+// pattern is a subscribed regular expression, with the topics whose full name it matches. The group's timer resolves it
+// periodically, and after topics are created.
 type pattern struct {
 	expression string
 	topics     []string // sorted
 	version    int64    // offset of the image that was searched
-	at         int64    // when, by the wall clock
+	at         int64    // the wall-clock time of that search
 
-	lookedAt int64 // by this coordinator; 0: not yet
-	due      int64 // the next look; 0: nobody uses it
+	lookedAt int64 // when this coordinator last resolved it, or 0
+	due      int64 // when to resolve it next, or 0 if it is unused
 }
 
-const patternRestMs = 10_000 // between two looks, however often topics are made
+const patternRestMs = 10_000 // the minimum time between refreshes after topic creations
 
-// Looking at a topic takes time with the steps of a compiled expression, of which repetitions make
-// many from a few bytes. One may have as many as plain text of its length has, and these.
+// The cost of matching grows with the size of the compiled expression, and repetitions can expand a few bytes into many
+// instructions. An expression may have patternSteps more instructions than its length accounts for.
 const patternSteps = 4_096
 
 func (cg *consumerGroup) pattern(expression string) *pattern {
@@ -36,25 +36,26 @@ func (cg *consumerGroup) pattern(expression string) *pattern {
 	return nil
 }
 
-// checkPattern refuses what is no expression of RE2.
+// checkPattern rejects an expression that is not valid RE2 or is too complex.
 func checkPattern(expression string) *refusal {
 	re, err := syntax.Parse(expression, syntax.Perl)
 	if err != nil {
-		return refuse(invalidRegularExpression, "SubscribedTopicRegex `%s` is not a valid regular expression: %v.", expression, err)
+		return reject(invalidRegularExpression, "SubscribedTopicRegex `%s` is not a valid regular expression: %v.",
+			expression, err)
 	}
 	if most := 2*len(expression) + patternSteps; stepsOf(re) > most {
-		return refuse(invalidRegularExpression,
+		return reject(invalidRegularExpression,
 			"SubscribedTopicRegex is too complex: its repetitions expand to %d steps, and the limit is %d.",
 			stepsOf(re), most)
 	}
 	return nil
 }
 
-// stepsOf is about how many steps an expression has when it is compiled.
+// stepsOf estimates the number of instructions of the compiled expression.
 func stepsOf(re *syntax.Regexp) int {
 	n := max(1, len(re.Rune))
 	if re.Op == syntax.OpCharClass {
-		n = 1 + len(re.Rune)/8 // one step, which looks for the place
+		n = 1 + len(re.Rune)/8 // one instruction that searches the ranges
 	}
 	for _, sub := range re.Sub {
 		n += stepsOf(sub)
@@ -87,8 +88,7 @@ func patternPair(id string, p *pattern) coordinator.Pair {
 	return coordinator.Pair{Key: key, Value: records.Encode(&v)}
 }
 
-// usedPatterns are those of the group's members without some that go. Their expressions are the
-// keys.
+// usedPatterns returns the set of expressions that the members use, excluding the members in gone.
 func (cg *consumerGroup) usedPatterns(gone []*consumerMember) map[string]bool {
 	used := map[string]bool{}
 	if len(cg.patterns) == 0 {
@@ -102,7 +102,7 @@ func (cg *consumerGroup) usedPatterns(gone []*consumerMember) map[string]bool {
 	return used
 }
 
-// unusedPatterns are the tombstones of the stored patterns that are not used.
+// unusedPatterns returns tombstones for the stored patterns that are not in use.
 func (cg *consumerGroup) unusedPatterns(id string, used map[string]bool) (pairs []coordinator.Pair) {
 	for _, p := range cg.patterns {
 		if !used[p.expression] {
@@ -112,8 +112,8 @@ func (cg *consumerGroup) unusedPatterns(id string, used map[string]bool) (pairs 
 	return pairs
 }
 
-// resolve looks for the topics of patterns that are due, and begins another epoch if they are others
-// than before. A pattern names what the first of its members that was heard may describe.
+// resolve matches the patterns that are due against the topics, and bumps the group epoch if a result has changed. A
+// pattern matches only topics that its first member with a known principal may describe.
 func (s *Shard) resolve(in *coordinator.In, g *group, out *coordinator.Out) {
 	cg := g.consumer
 	if in.Refused != errcode.None {
@@ -136,7 +136,7 @@ func (s *Shard) resolve(in *coordinator.In, g *group, out *coordinator.Out) {
 		if p == nil || !slices.Equal(p.topics, found.topics) {
 			pairs = append(pairs, cg.epochPair(g.id, cg.epoch+1, cg.hash))
 		}
-		if in.Refusal(pairs...) != errcode.None { // more topics than a batch has room for
+		if in.Refusal(pairs...) != errcode.None { // the matching topics exceed the batch size
 			found.topics = nil
 			pairs = []coordinator.Pair{patternPair(g.id, &found)}
 		}
@@ -145,14 +145,14 @@ func (s *Shard) resolve(in *coordinator.In, g *group, out *coordinator.Out) {
 		p.lookedAt, p.due = in.Mono, in.Mono+s.config.RegexRefreshMs*millisecond
 	}
 	for _, p := range cg.patterns {
-		if p.due != 0 && p.due <= in.Mono { // nobody who has it was heard since this coordinator began
+		if p.due != 0 && p.due <= in.Mono { // no subscriber has sent a heartbeat to this coordinator
 			p.due = in.Mono + patternRestMs*millisecond
 		}
 	}
 }
 
-// hear remembers who has a pattern.
-func (m *consumerMember) hear(by *access.Subject) {
+// setSubject remembers the principal of a member that subscribes by pattern.
+func (m *consumerMember) setSubject(by *access.Subject) {
 	if m.pattern == "" {
 		m.subject = nil
 	} else if m.subject == nil || *m.subject != *by {
@@ -161,21 +161,21 @@ func (m *consumerMember) hear(by *access.Subject) {
 	}
 }
 
-// unresolved reports whether nobody knows yet which topics somebody's pattern names.
+// unresolved reports whether a member's pattern has not been resolved yet.
 func (cg *consumerGroup) unresolved() bool {
 	return slices.ContainsFunc(cg.order, func(m *consumerMember) bool {
 		return m.pattern != "" && cg.pattern(m.pattern) == nil
 	})
 }
 
-// resolvable reports whether the topics of somebody's pattern can be looked for now: by whose rights
-// is known when the member has been heard since the group was loaded.
+// resolvable reports whether an unresolved pattern can be resolved now. That needs the member's principal, which is
+// known after its first heartbeat to this coordinator.
 func (cg *consumerGroup) resolvable() bool {
 	return slices.ContainsFunc(cg.order, func(m *consumerMember) bool { return m.subject != nil && cg.pattern(m.pattern) == nil })
 }
 
-// lookAgain has the topics of patterns looked for again: at once, if the last look was a while ago.
-func (cg *consumerGroup) lookAgain(now int64) {
+// scheduleRefresh schedules all patterns to be resolved again, but no sooner than patternRestMs after the last time.
+func (cg *consumerGroup) scheduleRefresh(now int64) {
 	for _, p := range cg.patterns {
 		at := now + soon
 		if p.lookedAt != 0 {

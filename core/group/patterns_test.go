@@ -66,10 +66,10 @@ func TestRestartedWithAnotherPattern(t *testing.T) {
 	for _, assignor := range []string{"uniform", "range"} {
 		t.Run(assignor, func(t *testing.T) {
 			b, instance := newBroker(t, Defaults()), "machine"
-			byPattern(t, b, "one", "alph.*", assignor, &instance).leave(epochAway)
+			byPattern(t, b, "one", "alph.*", assignor, &instance).leave(epochStaticLeave)
 			two := byPattern(t, b, "two", "bet.*", assignor, &instance)
 			two.wantAll(t, "beta")
-			two.leave(epochAway)
+			two.leave(epochStaticLeave)
 			r := ask[*kmsg.JoinGroupResponse](b, with(join("g", ""), static(instance)))
 			if r.ErrorCode != 0 || strings.Contains(string(b.shard.AppendStored(nil)), "pattern \"bet") {
 				t.Errorf("with the classic protocol it hears %v, and stored is %s", errcode.Code(r.ErrorCode),
@@ -106,7 +106,7 @@ func TestTopicWithoutReaders(t *testing.T) {
 	for _, assignor := range []string{"uniform", "range"} {
 		topics := []readTopic{{id: record.UUID{1}, partitions: 3}, {id: record.UUID{2}, partitions: 3, readers: 1}}
 		r := &reader{id: "one", topics: []int{1}, had: []place{{record.UUID{1}, 0}}}
-		divide(assignor, []*reader{r, {id: "two"}}, topics)
+		runAssignor(assignor, []*reader{r, {id: "two"}}, topics)
 		if len(r.gets) != 3 || r.gets[0].topic != topics[1].id {
 			t.Errorf("%s gives %v", assignor, r.gets)
 		}

@@ -9,7 +9,7 @@ import (
 	"odradek/core/record"
 )
 
-// place is a partition of a topic. Sets of them are sorted lists without repetition.
+// place identifies a partition. A set of partitions is a sorted slice without duplicates.
 type place struct {
 	topic     record.UUID
 	partition int32
@@ -34,7 +34,7 @@ func hasPlace(set []place, p place) bool {
 	return found
 }
 
-// split parts a set into what is in another one and what is not.
+// splitPlaces splits a set into the partitions that are in other and those that are not.
 func splitPlaces(set, other []place) (in, out []place) {
 	for _, p := range set {
 		for len(other) > 0 && comparePlaces(other[0], p) < 0 {

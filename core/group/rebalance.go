@@ -7,34 +7,34 @@ import (
 	"odradek/core/record"
 )
 
-// goOn ends the join phase if nobody is waited for any more.
-func (s *Shard) goOn(in *coordinator.In, g *group, out *coordinator.Out) {
+// maybeCompleteJoin ends the join phase if all members have joined.
+func (s *Shard) maybeCompleteJoin(in *coordinator.In, g *group, out *coordinator.Out) {
 	if ms := g.members; !ms.first && ms.allJoined() {
 		s.completeJoin(in, g, out)
 	}
 }
 
-// rebalance has all members join, or goes on with it if they are at it already.
+// rebalance starts a rebalance, or advances the one that is in progress.
 func (s *Shard) rebalance(in *coordinator.In, g *group, why progress.Cause, out *coordinator.Out) {
 	ms := g.members
 	if ms.state == PreparingRebalance {
-		s.goOn(in, g, out)
+		s.maybeCompleteJoin(in, g, out)
 		return
 	}
-	g.note(in, why)
+	g.recordCause(in, why)
 	g.history.rebalances++
 	for _, m := range ms.order {
-		g.answerSync(m, rebalanceInProgress, out)
+		g.respondSync(m, rebalanceInProgress, out)
 		if ms.state == CompletingRebalance {
-			m.assignment = nil // what it had was of a generation that is over, and it gets nothing in this one
+			m.assignment = nil // the old assignment is obsolete, and this generation has none
 		}
 	}
 	ms.syncAt = 0
 	ms.first = ms.state == Empty
 	ms.enter(PreparingRebalance, in.Wall)
 	if ms.first {
-		// Members start at about the same time. Each rebalance stops them all, so the first one
-		// waits for more to come.
+		// Members usually start at about the same time, and each rebalance pauses all of them. The first rebalance
+		// therefore waits for more members.
 		ms.extend, ms.delay = false, int64(s.config.InitialDelayMs)*millisecond
 		ms.rest = max(ms.rebalanceTimeout()-ms.delay, 0)
 		s.endJoinAt(g, in.Mono+ms.delay, out)
@@ -46,14 +46,14 @@ func (s *Shard) rebalance(in *coordinator.In, g *group, why progress.Cause, out 
 }
 
 func (s *Shard) endJoinAt(g *group, at int64, out *coordinator.Out) {
-	g.members.joinAt = max(at, soon) // 0 means no deadline, and is a possible time under a fake clock
+	g.members.joinAt = max(at, soon) // 0 means no deadline, but is a valid time on a fake clock
 	s.wake(g, at, out)
 }
 
 func (ms *membership) enter(state State, now record.UnixMillis) { ms.state, ms.since = state, now }
 
-// joinDue ends the join phase, or makes it longer: a first rebalance as long as members came, and
-// no longer than they want to wait in all.
+// joinDue handles the deadline of the join phase. An initial rebalance is extended while new members keep arriving, up
+// to the rebalance timeout.
 func (s *Shard) joinDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	ms := g.members
 	if ms.first && ms.extend && ms.rest > 0 {
@@ -65,8 +65,7 @@ func (s *Shard) joinDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	s.completeJoin(in, g, out)
 }
 
-// completeJoin begins the next generation with who has joined, and with static members, whether
-// they have or not.
+// completeJoin starts the next generation. It includes the members that have joined and all static members.
 func (s *Shard) completeJoin(in *coordinator.In, g *group, out *coordinator.Out) {
 	ms := g.members
 	ms.joinAt = 0
@@ -81,7 +80,8 @@ func (s *Shard) completeJoin(in *coordinator.In, g *group, out *coordinator.Out)
 		return
 	}
 	if !ms.leader.join.on && !ms.leadByJoined() {
-		s.endJoinAt(g, in.Mono+max(ms.rebalanceTimeout(), retryMs*millisecond), out) // only static members, and none is back
+		// Only static members remain, and none has rejoined.
+		s.endJoinAt(g, in.Mono+max(ms.rebalanceTimeout(), retryMs*millisecond), out)
 		return
 	}
 	ms.generation++
@@ -90,7 +90,7 @@ func (s *Shard) completeJoin(in *coordinator.In, g *group, out *coordinator.Out)
 	for _, m := range ms.order {
 		m.isNew, m.synced = false, false
 		if m.join.on {
-			g.answerJoin(m, ms.joinAnswer(m, m.join.version), out)
+			g.respondJoin(m, ms.joinResponse(m, m.join.version), out)
 		}
 		s.renew(in, g, m, out)
 	}
@@ -98,7 +98,7 @@ func (s *Shard) completeJoin(in *coordinator.In, g *group, out *coordinator.Out)
 	s.wake(g, ms.syncAt, out)
 }
 
-// leadByJoined makes the first member leader that has joined.
+// leadByJoined makes the first member that has joined the leader.
 func (ms *membership) leadByJoined() bool {
 	for _, m := range ms.order {
 		if m.join.on {
@@ -109,8 +109,8 @@ func (ms *membership) leadByJoined() bool {
 	return false
 }
 
-// becomeEmpty stores that nobody is left. If that cannot be written now, the group stays in its
-// join phase for a while: who comes meanwhile is welcome.
+// becomeEmpty persists that the group has no members. If the write is not possible now, the group stays in the join
+// phase and accepts new members until the retry.
 func (s *Shard) becomeEmpty(in *coordinator.In, g *group, out *coordinator.Out) {
 	ms := g.members
 	empty := metadata{generation: ms.generation + 1, protocolType: ms.protocolType, since: in.Wall}
@@ -121,17 +121,17 @@ func (s *Shard) becomeEmpty(in *coordinator.In, g *group, out *coordinator.Out) 
 	ms.generation++
 	ms.protocol = ""
 	ms.enter(Empty, in.Wall)
-	g.tidy()
+	g.releaseIfEmpty()
 }
 
-// tidy frees what an empty group does not need.
-func (g *group) tidy() {
+// releaseIfEmpty frees the membership of an empty group.
+func (g *group) releaseIfEmpty() {
 	if g.members != nil && g.members.state == Empty && len(g.members.pending) == 0 {
 		g.members = nil
 	}
 }
 
-// store writes the group's metadata, or says why that is not possible now.
+// store writes the group's metadata, or returns the reason why it cannot be written now.
 func (g *group) store(in *coordinator.In, d metadata, out *coordinator.Out) errcode.Code {
 	pair := d.pair(g.id)
 	code := in.Refusal(pair)
@@ -142,7 +142,7 @@ func (g *group) store(in *coordinator.In, d metadata, out *coordinator.Out) errc
 	return code
 }
 
-// stored is the present generation as it is to be stored.
+// stored returns the metadata to persist for the current generation.
 func (ms *membership) stored() metadata {
 	d := metadata{generation: ms.generation, protocolType: ms.protocolType, protocol: ms.protocol,
 		leader: ms.leader.id, since: ms.since, members: make([]storedMember, len(ms.order))}
@@ -154,8 +154,7 @@ func (ms *membership) stored() metadata {
 	return d
 }
 
-// share has the members and what is stored of them point to the same memory. Both are in the order
-// of joining.
+// share makes the live and the stored members share their strings and slices. Both lists are in the order of joining.
 func (g *group) share() {
 	for i := range g.metadata.members {
 		m, d := g.members.order[i], &g.metadata.members[i]
@@ -164,17 +163,17 @@ func (g *group) share() {
 	}
 }
 
-// renew begins a whole session.
+// renew restarts a member's session timeout.
 func (s *Shard) renew(in *coordinator.In, g *group, m *member, out *coordinator.Out) {
 	m.deadline = in.Mono + int64(m.sessionMs)*millisecond
 	s.wake(g, m.deadline, out)
 }
 
-// restore takes the members of the last stored generation for present. Who is not will let its
-// session end.
+// restore recreates the members of the last stored generation. Members that are gone are removed when their sessions
+// expire.
 func (s *Shard) restore(in *coordinator.In, g *group, out *coordinator.Out) {
 	d := &g.metadata
-	ms := g.gather()
+	ms := g.ensureMembers()
 	ms.state, ms.protocol = Stable, d.protocol
 	for i := range d.members {
 		o := &d.members[i]
@@ -187,7 +186,7 @@ func (s *Shard) restore(in *coordinator.In, g *group, out *coordinator.Out) {
 	if leader := ms.byID[d.leader]; leader != nil {
 		ms.leader = leader
 	}
-	g.note(in, progress.Cause{Kind: progress.Loaded})
+	g.recordCause(in, progress.Cause{Kind: progress.Loaded})
 	if len(ms.order) > s.config.MaxSize {
 		s.rebalance(in, g, progress.Cause{Kind: progress.TooMany}, out)
 	}

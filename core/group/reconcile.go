@@ -2,21 +2,20 @@ package group
 
 import "odradek/core/record"
 
-// reconciliation is what brings a member a step towards its target. A partition that it is to get and
-// another member still has is withheld until that one has given it up: so nobody ever has a
-// partition together with somebody else.
+// reconciliation advances a member by one step toward its target assignment. A target partition is withheld until its
+// previous owner has revoked it, so two members never own the same partition.
 type reconciliation struct {
 	member      *consumerMember
 	owners      map[place]*consumerMember
 	targetEpoch int32
 	target      []place
 	subscribed  func(record.UUID) bool
-	changed     bool // the subscription has
-	told        bool // the member has said what it has
+	changed     bool // the subscription has changed
+	told        bool // the heartbeat lists the owned partitions
 	has         []place
 }
 
-// next returns where the member is now; date says since when it has each partition.
+// next returns the member's new state. The caller adds the assignment epochs with inheritEpochs.
 func (r *reconciliation) next() current {
 	m := r.member
 	switch m.state {
@@ -28,7 +27,7 @@ func (r *reconciliation) next() current {
 		if !r.stillHas(m.revoking.places) {
 			return r.compute()
 		}
-	default: // also a state that a newer broker has stored
+	default: // includes states that a newer broker has stored
 		return r.compute()
 	}
 	if r.changed {
@@ -37,8 +36,8 @@ func (r *reconciliation) next() current {
 	return m.current
 }
 
-// stillHas reports whether the member has any of these partitions: it does until it says what it
-// has.
+// stillHas reports whether the member still owns any of the partitions. It assumes so until the member reports its
+// owned partitions.
 func (r *reconciliation) stillHas(list []place) bool {
 	if !r.told {
 		return true
@@ -51,7 +50,7 @@ func (r *reconciliation) stillHas(list []place) bool {
 	return false
 }
 
-// compute goes on to the target, as far as partitions are free.
+// compute moves the member toward its target, as far as the partitions are free.
 func (r *reconciliation) compute() current {
 	m := r.member
 	var target []place
@@ -78,7 +77,7 @@ func (r *reconciliation) compute() current {
 	return next
 }
 
-// drop takes the partitions of topics away that the member does not read any more.
+// drop revokes the partitions of topics to which the member no longer subscribes.
 func (r *reconciliation) drop() current {
 	m := r.member
 	var keep, giveUp []place

@@ -68,11 +68,11 @@ func (sg *shareGroup) at(id string) *shareMember {
 func (s *Shard) findShare(id string) (*group, *refusal) {
 	switch g := s.groups[id]; {
 	case g == nil:
-		return nil, refuse(groupIDNotFound, "Group %s not found.", id)
+		return nil, reject(groupIDNotFound, "Group %s not found.", id)
 	case g.elsewhere() != shareType:
-		return nil, refuse(groupIDNotFound, "Group %s is not a share group.", id)
+		return nil, reject(groupIDNotFound, "Group %s is not a share group.", id)
 	case g.shared.unreadable:
-		return nil, refuse(errcode.UnknownServerError, "Share group %s is stored in a format that this release "+
+		return nil, reject(errcode.UnknownServerError, "Share group %s is stored in a format that this release "+
 			"cannot read. Run the release that wrote it, or delete the group.", id)
 	default:
 		return g, nil
@@ -174,9 +174,9 @@ func writeBatch(in *coordinator.In, id string, out *coordinator.Out, pairs ...co
 	switch code := in.Refusal(pairs...); code {
 	case errcode.None:
 	case errcode.UnknownServerError:
-		return refuse(code, "The group's metadata exceeds max.message.bytes of __consumer_offsets.")
+		return reject(code, "The group's metadata exceeds max.message.bytes of __consumer_offsets.")
 	default:
-		return refuse(code, "The coordinator cannot write to __consumer_offsets: %v.", in.Refused)
+		return reject(code, "The coordinator cannot write to __consumer_offsets: %v.", in.Refused)
 	}
 	out.Write(coordinator.Write{Scope: coordinator.ScopeOf(id), Producer: coordinator.NoProducer, Pairs: pairs})
 	return nil

@@ -13,11 +13,11 @@ import (
 
 // Kafka's tools print the messages of these two errors.
 func unknownShareTopic() *refusal {
-	return refuse(errcode.UnknownTopicOrPartition, "This server does not host this topic-partition.")
+	return reject(errcode.UnknownTopicOrPartition, "This server does not host this topic-partition.")
 }
 
 func noShareOffsets() *refusal {
-	return refuse(errcode.UnknownTopicOrPartition, "There is no offset information to delete.")
+	return reject(errcode.UnknownTopicOrPartition, "There is no offset information to delete.")
 }
 
 // failure returns the client's error for a task, or nil.
@@ -26,12 +26,12 @@ func (op *shareOperation) failure(t *shareTask) *refusal {
 	case t.code == errcode.None:
 		return nil
 	case op.step == readEndOffsets && t.hasLag():
-		return refuse(t.code, "The partition leader did not return the end offset: %v.", t.code)
+		return reject(t.code, "The partition leader did not return the end offset: %v.", t.code)
 	case t.pending():
-		return refuse(errcode.CoordinatorNotAvailable, "The share coordinator is unavailable (%v). Check the "+
+		return reject(errcode.CoordinatorNotAvailable, "The share coordinator is unavailable (%v). Check the "+
 			"partitions of __share_group_state, and retry.", t.code)
 	}
-	return refuse(t.code, "The share coordinator rejected the request: %v.", t.code)
+	return reject(t.code, "The share coordinator rejected the request: %v.", t.code)
 }
 
 func (op *shareOperation) firstFailure() *refusal {
@@ -47,11 +47,11 @@ func (op *shareOperation) firstFailure() *refusal {
 func (s *Shard) idleShare(id string) (*shareGroup, *refusal) {
 	switch g, why := s.findShare(id); {
 	case id == "":
-		return nil, refuse(invalidGroupID, "The group id is invalid.")
+		return nil, reject(invalidGroupID, "The group id is invalid.")
 	case why != nil:
 		return nil, why
 	case len(g.shared.members) > 0:
-		return nil, refuse(nonEmptyGroup, "The group is not empty.")
+		return nil, reject(nonEmptyGroup, "The group is not empty.")
 	case g.shared.operation != nil:
 		return nil, shareBusy()
 	default:

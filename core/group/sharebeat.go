@@ -54,17 +54,17 @@ func checkShareHeartbeat(q *kmsg.ShareGroupHeartbeatRequest) *refusal {
 	blank := func(s string) bool { return strings.TrimSpace(s) == "" }
 	switch {
 	case blank(q.MemberID) || utf8.RuneCountInString(q.MemberID) > maxShareMemberID:
-		return refuse(errcode.InvalidRequest, "MemberId must have 1 to %d characters.", maxShareMemberID)
+		return reject(errcode.InvalidRequest, "MemberId must have 1 to %d characters.", maxShareMemberID)
 	case blank(q.GroupID):
-		return refuse(errcode.InvalidRequest, "GroupId can't be empty.")
+		return reject(errcode.InvalidRequest, "GroupId can't be empty.")
 	case q.RackID != nil && blank(*q.RackID):
-		return refuse(errcode.InvalidRequest, "RackId can't be empty.")
+		return reject(errcode.InvalidRequest, "RackId can't be empty.")
 	case q.MemberEpoch == 0 && len(q.SubscribedTopicNames) == 0:
-		return refuse(errcode.InvalidRequest, "A member that joins must subscribe to at least one topic.")
+		return reject(errcode.InvalidRequest, "A member that joins must subscribe to at least one topic.")
 	case len(q.SubscribedTopicNames) > maxShareTopics:
-		return refuse(errcode.InvalidRequest, "A member can subscribe to at most %d topics.", maxShareTopics)
+		return reject(errcode.InvalidRequest, "A member can subscribe to at most %d topics.", maxShareTopics)
 	case q.MemberEpoch < -1:
-		return refuse(errcode.InvalidRequest, "MemberEpoch is invalid.")
+		return reject(errcode.InvalidRequest, "MemberEpoch is invalid.")
 	}
 	return nil
 }
@@ -85,15 +85,15 @@ func (s *Shard) admitShareMember(in *coordinator.In, q *kmsg.ShareGroupHeartbeat
 	sg := g.shared
 	switch m := sg.member(q.MemberID); {
 	case m != nil && q.MemberEpoch > 0 && q.MemberEpoch != m.epoch && q.MemberEpoch != m.previous:
-		return nil, refuse(fencedMemberEpoch, "The member sent epoch %d, but its epoch is %d. It must rejoin the "+
+		return nil, reject(fencedMemberEpoch, "The member sent epoch %d, but its epoch is %d. It must rejoin the "+
 			"group.", q.MemberEpoch, m.epoch)
 	case m != nil:
 		return m, nil
 	case len(sg.members) >= in.Config.Shares.MaxSize && q.MemberEpoch != -1:
-		return nil, refuse(groupMaxSizeReached, "The share group has reached group.share.max.size, which is %d.",
+		return nil, reject(groupMaxSizeReached, "The share group has reached group.share.max.size, which is %d.",
 			in.Config.Shares.MaxSize)
 	case !joins:
-		return nil, refuse(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.GroupID)
+		return nil, reject(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.GroupID)
 	case sg.operation != nil && sg.operation.client != nil:
 		return nil, shareBusy()
 	}
@@ -106,7 +106,7 @@ func checkShareBrokers(in *coordinator.In) *refusal {
 		return nil
 	}
 	if why := config.TopicBlocked(in.Image, config.ShareStateTopic); why != "" {
-		return refuse(errcode.UnsupportedVersion, "%s", why)
+		return reject(errcode.UnsupportedVersion, "%s", why)
 	}
 	return nil
 }

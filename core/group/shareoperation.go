@@ -91,7 +91,7 @@ func (t shareTask) pending() bool {
 
 // shareBusy makes clients retry at the same coordinator.
 func shareBusy() *refusal {
-	return refuse(errcode.CoordinatorLoadInProgress, "The coordinator is waiting for share coordinators. Retry.")
+	return reject(errcode.CoordinatorLoadInProgress, "The coordinator is waiting for share coordinators. Retry.")
 }
 
 func (s *Shard) addShareOperation(in *coordinator.In, op *shareOperation) {

@@ -13,16 +13,16 @@ import (
 	"odradek/core/record"
 )
 
-// metadata is a GroupMetadata record: a generation together with its assignment.
+// metadata holds a GroupMetadata record, which is a generation with its assignment.
 type metadata struct {
-	known        bool // there is such a record
+	known        bool // the record exists
 	generation   int32
 	protocolType string
 	protocol     string
 	leader       string
-	since        record.UnixMillis // when the group got into the state that was stored; NoTimestamp in old records
+	since        record.UnixMillis // when the group entered the stored state; NoTimestamp in old records
 	members      []storedMember
-	handedBack   bool // by the consumer protocol: its members have what they had there
+	handedBack   bool // the group was just downgraded, and has the assignments from before
 }
 
 type storedMember struct {
@@ -32,20 +32,20 @@ type storedMember struct {
 	subscription, assignment []byte
 }
 
-// The versions of keys are the types of records.
+// The version of a key identifies the type of the record.
 const (
 	keyOffset0       = 0
 	keyOffset        = 1
 	keyGroup         = 2
 	newestValue      = 4 // of both kinds of record
-	groupValue       = 3 // what Kafka writes
+	groupValue       = 3 // the version that Kafka writes
 	offsetValue      = 4
-	offsetValueUntil = 1 // with a time at which it expires
-	firstWithEpoch   = 3 // older ones do not say in which leader epoch the offset was read
+	offsetValueUntil = 1 // the version with an expiration time
+	firstWithEpoch   = 3 // the first version with the leader epoch of the offset
 )
 
-// Replay applies a record. Those that no coordinator wrote are passed over: clients could, while
-// the topic was like any other.
+// Replay applies a record. It ignores records that no coordinator wrote, because clients could write to the topic
+// before it was protected.
 func (s *Shard) Replay(at record.Offset, p coordinator.Producer, key, value []byte) error {
 	if len(key) < 2 {
 		return nil
@@ -95,7 +95,7 @@ func (s *Shard) replayGroup(key, value []byte, ended string) error {
 		return nil
 	}
 	var v kmsg.GroupMetadataValue
-	if err := v.UnsafeReadFrom(value); err != nil { // its texts lie in value
+	if err := v.UnsafeReadFrom(value); err != nil { // the strings in v alias value
 		return fmt.Errorf("cannot parse the metadata record of group %q: %w", k.Group, err)
 	}
 	since := record.UnixMillis(v.CurrentStateTimestamp)
@@ -109,8 +109,8 @@ func (s *Shard) replayGroup(key, value []byte, ended string) error {
 	return nil
 }
 
-// storedMembers copies what is kept, since the value is not ours. Members of one group often have
-// the same subscription, and the coordinator that writes has the same texts already: all is kept once.
+// storedMembers copies the members out of a record, whose buffer is reused. To save memory, it shares identical
+// subscriptions and the strings that the live members already have.
 func storedMembers(from []kmsg.GroupMetadataValueMember, now *membership) []storedMember {
 	if len(from) == 0 {
 		return nil
@@ -136,7 +136,7 @@ func storedMembers(from []kmsg.GroupMetadataValueMember, now *membership) []stor
 	return members
 }
 
-// keep returns b for keeping: other, if it is the same, else a copy.
+// keep returns other if it equals b, and otherwise a copy of b.
 func keep(b, other []byte) []byte {
 	if bytes.Equal(b, other) {
 		return other
@@ -144,7 +144,7 @@ func keep(b, other []byte) []byte {
 	return bytes.Clone(b)
 }
 
-// keepText is keep for texts.
+// keepText is keep for strings.
 func keepText(s, other string) string {
 	if s == other {
 		return other
@@ -159,7 +159,7 @@ func text(s *string) string {
 	return *s
 }
 
-// nullable is what Kafka stores and answers for a name that may be missing.
+// nullable converts an empty string to nil, which is how Kafka encodes a missing name.
 func nullable(s string) *string {
 	if s == "" {
 		return nil

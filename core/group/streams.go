@@ -95,13 +95,13 @@ func (sg *streamsGroup) stateName() string {
 func (s *Shard) findStreams(id string) (*group, *refusal) {
 	g := s.groups[id]
 	if g == nil {
-		return nil, refuse(groupIDNotFound, "Group %s not found.", id)
+		return nil, reject(groupIDNotFound, "Group %s not found.", id)
 	}
 	if g.elsewhere() != streamsType {
-		return nil, refuse(groupIDNotFound, "Group %s is not a streams group.", id)
+		return nil, reject(groupIDNotFound, "Group %s is not a streams group.", id)
 	}
 	if g.streams.unreadable || g.streams.topology == nil {
-		return nil, refuse(errcode.UnknownServerError, "The records of streams group %s are incomplete or have an "+
+		return nil, reject(errcode.UnknownServerError, "The records of streams group %s are incomplete or have an "+
 			"unknown format. Run the broker release that wrote them, or delete the group.", id)
 	}
 	return g, nil

@@ -265,7 +265,7 @@ func TestStaticStreamsMemberKeepsItsTasks(t *testing.T) {
 		t.Errorf("a second use of the instance ID: %v", code)
 	}
 	zombie, epoch := old.request(), other.epoch
-	old.beat(func(q *streamsRequest) { q.MemberEpoch = epochAway })
+	old.beat(func(q *streamsRequest) { q.MemberEpoch = epochStaticLeave })
 	next.beat()
 	next.wantTasks("[0 1] [2 3]")
 	if other.beat(); other.epoch != epoch {

@@ -21,7 +21,7 @@ const maxClientTags = 100
 func checkStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) *refusal {
 	if q.Topology != nil {
 		if why := request.ForbiddenTopics(streams.TopologyOf(q.Topology).Topics()); why != "" {
-			return refuse(errcode.StreamsInvalidTopology, "%s", why)
+			return reject(errcode.StreamsInvalidTopology, "%s", why)
 		}
 	}
 	blank := func(s *string) bool { return s != nil && strings.TrimSpace(*s) == "" }
@@ -45,17 +45,17 @@ func checkStreamsHeartbeat(q *kmsg.StreamsGroupHeartbeatRequest) *refusal {
 		{joins && q.RebalanceTimeoutMillis == -1, "RebalanceTimeoutMs must be provided in first request."},
 		{joins && (someNull || tasks > 0), "The three task lists must be empty when (re-)joining."},
 		{joins && q.Topology == nil, "Topology must be non-null when (re-)joining."},
-		{q.MemberEpoch == epochAway && q.InstanceID == nil, "InstanceId can't be null."},
-		{q.MemberEpoch < epochAway, "MemberEpoch must be -2 or greater."},
+		{q.MemberEpoch == epochStaticLeave && q.InstanceID == nil, "InstanceId can't be null."},
+		{q.MemberEpoch < epochStaticLeave, "MemberEpoch must be -2 or greater."},
 		{someNull && somePresent, "If one task-type is non-null, all must be non-null."},
 		{!joins && q.Topology != nil, "Topology can only be provided when (re-)joining."},
 	} {
 		if rule.broken {
-			return refuse(errcode.InvalidRequest, "%s", rule.why)
+			return reject(errcode.InvalidRequest, "%s", rule.why)
 		}
 	}
 	if max(tasks, len(q.TaskOffsets), len(q.TaskEndOffsets)) > streams.MaxTasks || len(q.ClientTags) > maxClientTags {
-		return refuse(errcode.InvalidRequest, "A member can report at most %d tasks and %d client tags.",
+		return reject(errcode.InvalidRequest, "A member can report at most %d tasks and %d client tags.",
 			streams.MaxTasks, maxClientTags)
 	}
 	return nil
@@ -71,7 +71,7 @@ func (s *Shard) admitStreamsGroup(in *coordinator.In, q *kmsg.StreamsGroupHeartb
 	vacant := g == nil || g.elsewhere() == "" && g.consumer == nil && g.state() == Empty
 	if q.MemberEpoch == 0 && vacant {
 		if why := config.FeatureBlocked(in.Image, image.StreamsVersion, 1); why != "" {
-			return nil, refuse(errcode.UnsupportedVersion, "%s", why)
+			return nil, reject(errcode.UnsupportedVersion, "%s", why)
 		}
 		sg := newStreamsGroup()
 		sg.topology = streams.TopologyOf(q.Topology)
@@ -84,7 +84,7 @@ func (s *Shard) admitStreamsGroup(in *coordinator.In, q *kmsg.StreamsGroupHeartb
 	sg := g.streams
 	if q.Topology != nil && q.Topology.Epoch >= sg.topology.Epoch &&
 		!sg.topology.Equal(streams.TopologyOf(q.Topology)) {
-		return nil, refuse(errcode.InvalidRequest, "Topology updates are not supported yet. Use a new application.id, "+
+		return nil, reject(errcode.InvalidRequest, "Topology updates are not supported yet. Use a new application.id, "+
 			"or stop all instances and run the new topology once with group.protocol=classic.")
 	}
 	return sg, nil
@@ -98,13 +98,13 @@ func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int)
 		i := slices.IndexFunc(sg.members, func(m *streamsMember) bool { return text(m.InstanceID) == *q.InstanceID })
 		switch {
 		case i < 0 && !joins:
-			return nil, refuse(unknownMemberID, "Instance id %s is unknown.", *q.InstanceID)
+			return nil, reject(unknownMemberID, "Instance id %s is unknown.", *q.InstanceID)
 		case i < 0:
 		case !joins:
-			return nil, refuse(fencedInstanceID, "Member %s has replaced member %s as instance %s.", sg.members[i].id,
+			return nil, reject(fencedInstanceID, "Member %s has replaced member %s as instance %s.", sg.members[i].id,
 				q.MemberID, *q.InstanceID)
-		case sg.members[i].Epoch != epochAway || m != nil:
-			return nil, refuse(unreleasedInstanceID, "Member %s still uses the instance id %s. Stop that instance, "+
+		case sg.members[i].Epoch != epochStaticLeave || m != nil:
+			return nil, reject(unreleasedInstanceID, "Member %s still uses the instance id %s. Stop that instance, "+
 				"or wait until its session expires.", sg.members[i].id, *q.InstanceID)
 		default:
 			return sg.members[i], nil
@@ -112,9 +112,9 @@ func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int)
 	}
 	switch {
 	case m == nil && !joins:
-		return nil, refuse(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.Group)
+		return nil, reject(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.Group)
 	case m == nil && len(sg.members) >= maxSize:
-		return nil, refuse(groupMaxSizeReached, "The streams group has reached group.streams.max.size, which is %d.",
+		return nil, reject(groupMaxSizeReached, "The streams group has reached group.streams.max.size, which is %d.",
 			maxSize)
 	}
 	return m, nil
@@ -131,23 +131,23 @@ func (m *streamsMember) checkEpoch(epoch int32, reported *streams.Assignment) *r
 	if epoch > m.Epoch {
 		relation = "greater"
 	}
-	return refuse(fencedMemberEpoch, "The streams group member has a %s member epoch (%d) than the one known by the "+
+	return reject(fencedMemberEpoch, "The streams group member has a %s member epoch (%d) than the one known by the "+
 		"group coordinator (%d). The member must abandon all its partitions and rejoin.", relation, epoch, m.Epoch)
 }
 
 // checkTasks rejects a topology that cannot run, and reported tasks that the topology does not have.
 func checkTasks(l *streams.Layout, reported *streams.Assignment) *refusal {
 	if l.Invalid != "" {
-		return refuse(errcode.StreamsInvalidTopology, "%s", l.Invalid)
+		return reject(errcode.StreamsInvalidTopology, "%s", l.Invalid)
 	}
 	if reported == nil || !l.Ready() {
 		return nil
 	}
 	for _, t := range reported.All() {
 		if sub := l.Subtopology(t.Subtopology); sub == nil {
-			return refuse(errcode.InvalidRequest, "Subtopology %s does not exist in the topology.", t.Subtopology)
+			return reject(errcode.InvalidRequest, "Subtopology %s does not exist in the topology.", t.Subtopology)
 		} else if t.Partition < 0 || t.Partition >= sub.Tasks {
-			return refuse(errcode.InvalidRequest, "Subtopology %s has %d tasks, so it has no task %d.", t.Subtopology,
+			return reject(errcode.InvalidRequest, "Subtopology %s has %d tasks, so it has no task %d.", t.Subtopology,
 				sub.Tasks, t.Partition)
 		}
 	}

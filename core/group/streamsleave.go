@@ -15,9 +15,10 @@ const missedTaskRevoke = "the member did not revoke its tasks within max.poll.in
 // leave removes the sender. A static member can instead keep its assigned tasks until its session expires.
 func (b *streamsBeat) leave(in *coordinator.In, out *coordinator.Out) (why *refusal) {
 	sg, m := b.group, b.sender
-	if b.MemberEpoch == epochAway {
+	if b.MemberEpoch == epochStaticLeave {
 		// The assignment epochs become 0, which is the epoch that the member has when it comes back.
-		away := streams.Current{Epoch: epochAway, PreviousEpoch: m.Epoch, State: streams.Stable, Assigned: m.Assigned}
+		away := streams.Current{Epoch: epochStaticLeave, PreviousEpoch: m.Epoch, State: streams.Stable,
+			Assigned: m.Assigned}
 		why = writeBatch(in, b.Group, out, streamsAssignmentPair(b.Group, m.id, away))
 	} else {
 		why = sg.remove(in, b.Group, m, out)

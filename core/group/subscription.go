@@ -2,11 +2,11 @@ package group
 
 import "encoding/binary"
 
-// What consumers of the classic protocol subscribe to is between them, and Kafka looks into it:
-// when it loads a group, too. It passes over bytes that end early. By lengths in them that cannot
-// be it fails, and with it the whole partition of __consumer_offsets.
+// The subscription of a classic consumer is nominally opaque, but Kafka parses it, also when it loads a group. Kafka
+// tolerates truncated data. An impossible length, however, makes it fail to load the whole partition of
+// __consumer_offsets.
 
-// loadable reports whether Kafka could load a group in which a consumer says this of itself.
+// loadable reports whether Kafka could load a group that contains this subscription.
 func loadable(subscription []byte) bool {
 	b := subscription
 	count, short := int32(0), len(b) < 6
@@ -26,5 +26,5 @@ func loadable(subscription []byte) bool {
 		}
 		b = b[n:]
 	}
-	return len(b) < 4 || int(int32(binary.BigEndian.Uint32(b))) <= len(b)-4 // the user's data
+	return len(b) < 4 || int(int32(binary.BigEndian.Uint32(b))) <= len(b)-4 // the length of the user data
 }

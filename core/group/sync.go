@@ -8,7 +8,7 @@ import (
 	"odradek/core/group/progress"
 )
 
-// assignment answers a Sync.
+// assignment returns the SyncGroup response for a member.
 func (g *group) assignment(m *member, version int16, code errcode.Code) *kmsg.SyncGroupResponse {
 	resp := &kmsg.SyncGroupResponse{Version: version, ErrorCode: int16(code)}
 	if code == errcode.None {
@@ -21,7 +21,7 @@ func (g *group) assignment(m *member, version int16, code errcode.Code) *kmsg.Sy
 func (s *Shard) syncGroup(in *coordinator.In, token uint64, q *kmsg.SyncGroupRequest, out *coordinator.Out) {
 	g := s.groups[q.Group]
 	if g != nil && g.consumer != nil {
-		reply(out, token, g.scope, s.syncInside(in, q, g))
+		reply(out, token, g.scope, s.syncMixed(in, q, g))
 		return
 	}
 	m, code := checkSync(g, q)
@@ -39,7 +39,7 @@ func (s *Shard) syncGroup(in *coordinator.In, token uint64, q *kmsg.SyncGroupReq
 		s.assign(in, token, q, g, m, out)
 		return
 	}
-	g.answerSync(m, rebalanceInProgress, out) // an older one, on which its client has given up
+	g.respondSync(m, rebalanceInProgress, out) // fails any older request, which the client has abandoned
 	m.sync, m.synced = waiting{token, q.Version, true}, true
 }
 
@@ -68,11 +68,11 @@ func checkSync(g *group, q *kmsg.SyncGroupRequest) (*member, errcode.Code) {
 	return m, errcode.None
 }
 
-// differs reports whether a client named something else than the group has; neither has to say.
+// differs reports whether the client's value conflicts with the group's. A missing value on either side is no conflict.
 func differs(asked *string, is string) bool { return asked != nil && is != "" && *asked != is }
 
-// assign stores the leader's assignment. Everybody's answer is given here, and leaves when the
-// record is committed.
+// assign persists the leader's assignment and responds to all waiting members. The responses are sent when the record
+// is committed.
 func (s *Shard) assign(in *coordinator.In, token uint64, q *kmsg.SyncGroupRequest, g *group, leader *member,
 	out *coordinator.Out) {
 	ms := g.members
@@ -85,31 +85,31 @@ func (s *Shard) assign(in *coordinator.In, token uint64, q *kmsg.SyncGroupReques
 		d.members[i].assignment = assigned[d.members[i].id]
 	}
 	if code := g.store(in, d, out); code != errcode.None {
-		s.refuseAssignment(in, token, q, g, code, out)
+		s.rejectAssignment(in, token, q, g, code, out)
 		return
 	}
 	s.totals.Rebalances++
 	ms.enter(Stable, in.Wall)
-	g.answerSync(leader, rebalanceInProgress, out)
+	g.respondSync(leader, rebalanceInProgress, out)
 	leader.sync, leader.synced = waiting{token, q.Version, true}, true
 	for _, m := range ms.order {
 		if m.sync.on {
-			g.answerSync(m, errcode.None, out)
+			g.respondSync(m, errcode.None, out)
 			s.renew(in, g, m, out)
 		}
 	}
 }
 
-// refuseAssignment tells the leader to try again. An assignment that is too large will not do the
-// second time either: then all hear of it.
-func (s *Shard) refuseAssignment(in *coordinator.In, token uint64, q *kmsg.SyncGroupRequest, g *group,
+// rejectAssignment makes the leader retry. If the assignment is too large to store, a retry cannot succeed, so all
+// members get the error and the group rebalances.
+func (s *Shard) rejectAssignment(in *coordinator.In, token uint64, q *kmsg.SyncGroupRequest, g *group,
 	code errcode.Code, out *coordinator.Out) {
 	reply(out, token, g.scope, &kmsg.SyncGroupResponse{Version: q.Version, ErrorCode: int16(code)})
 	if code != errcode.UnknownServerError {
 		return
 	}
 	for _, m := range g.members.order {
-		g.answerSync(m, code, out)
+		g.respondSync(m, code, out)
 	}
 	s.rebalance(in, g, causedBy(progress.TooLarge, g.members.leader.client(), nil), out)
 }

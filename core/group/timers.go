@@ -5,7 +5,7 @@ import (
 	"odradek/core/group/progress"
 )
 
-// groupDue looks for everything in a group whose time has come, and sets the group's timer again.
+// groupDue handles all expired deadlines of a group, and sets its timer again.
 func (s *Shard) groupDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	late := in.Mono - g.wakeAt
 	g.wakeAt = 0
@@ -24,7 +24,7 @@ func (s *Shard) groupDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	if g.members == nil {
 		return
 	}
-	g.members.forgive(in.Mono, late)
+	g.members.extendAfterPause(in.Mono, late)
 	if gone, who := s.expireMembers(in, g, out); gone {
 		s.rebalance(in, g, causedBy(progress.SessionExpired, who, nil), out)
 	}
@@ -34,7 +34,7 @@ func (s *Shard) groupDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	if ms := g.members; ms != nil && ms.syncAt != 0 && ms.syncAt <= in.Mono {
 		s.syncDue(in, g, out)
 	}
-	g.tidy()
+	g.releaseIfEmpty()
 	if g.members != nil {
 		if at := g.members.next(); at != 0 {
 			s.wake(g, at, out)
@@ -42,9 +42,9 @@ func (s *Shard) groupDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	}
 }
 
-// forgive gives everybody a whole session again if the timer is so late that the node must have
-// been paused: the members' heartbeats may still be waiting to be read.
-func (ms *membership) forgive(now, late int64) {
+// extendAfterPause restarts the sessions if the timer is so late that the node must have been paused. The members'
+// heartbeats may still be unread.
+func (ms *membership) extendAfterPause(now, late int64) {
 	grace := int64(0)
 	for _, m := range ms.order {
 		session := int64(m.sessionMs) * millisecond
@@ -56,7 +56,7 @@ func (ms *membership) forgive(now, late int64) {
 	if grace == 0 {
 		return
 	}
-	for id, o := range ms.pending { // any order: each is changed by itself
+	for id, o := range ms.pending { // any order: the entries are independent
 		o.until = max(o.until, now+grace)
 		ms.pending[id] = o
 	}
@@ -68,18 +68,18 @@ func (ms *membership) forgive(now, late int64) {
 	}
 }
 
-// expireMembers removes the members whose session is over, and ids that nobody came back with. It
-// reports whether the rebalance has to begin or go on, and the first member that is gone.
+// expireMembers removes the members and pending IDs whose sessions have expired. It reports whether a rebalance must
+// start or advance, and returns the first removed member.
 func (s *Shard) expireMembers(in *coordinator.In, g *group, out *coordinator.Out) (gone bool, first progress.Client) {
 	ms := g.members
-	for id, o := range ms.pending { // any order: each is removed by itself
+	for id, o := range ms.pending { // any order: the entries are independent
 		if o.until <= in.Mono {
 			delete(ms.pending, id)
 			gone = ms.state == PreparingRebalance
 		}
 	}
 	for i := len(ms.order) - 1; i >= 0; i-- {
-		if m := ms.order[i]; m.deadline <= in.Mono && !m.satisfied() {
+		if m := ms.order[i]; m.deadline <= in.Mono && !m.sessionSuspended() {
 			gone, first = true, m.client()
 			g.explainRemoval(in, m.id, missedSession, m.sessionMs)
 			g.dismiss(m, out)
@@ -88,12 +88,11 @@ func (s *Shard) expireMembers(in *coordinator.In, g *group, out *coordinator.Out
 	return gone, first
 }
 
-// satisfied reports whether the session stands still because the member waits for the group. A new
-// member is not waited for without end: its client may have given up, and only knows its id from
-// the answer.
-func (m *member) satisfied() bool { return !m.isNew && (m.join.on || m.sync.on) }
+// sessionSuspended reports whether the member's session is suspended because it is waiting for the group. This excludes
+// new members, which learn their ID only from the response and may already have disconnected.
+func (m *member) sessionSuspended() bool { return !m.isNew && (m.join.on || m.sync.on) }
 
-// syncDue removes the members that have joined and then not asked for their assignment.
+// syncDue removes the members that joined but did not send SyncGroup in time.
 func (s *Shard) syncDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	ms := g.members
 	ms.syncAt = 0
@@ -110,7 +109,7 @@ func (s *Shard) syncDue(in *coordinator.In, g *group, out *coordinator.Out) {
 	}
 }
 
-// next is the earliest time at which something may be due; 0 if nothing will.
+// next returns the earliest deadline, or 0 if there is none.
 func (ms *membership) next() int64 {
 	at := int64(0)
 	sooner := func(t int64) {
@@ -120,11 +119,11 @@ func (ms *membership) next() int64 {
 	}
 	sooner(ms.joinAt)
 	sooner(ms.syncAt)
-	for _, o := range ms.pending { // any order: the earliest counts
+	for _, o := range ms.pending { // any order: only the minimum is used
 		sooner(o.until)
 	}
 	for _, m := range ms.order {
-		if !m.satisfied() {
+		if !m.sessionSuspended() {
 			sooner(m.deadline)
 		}
 	}

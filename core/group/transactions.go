@@ -10,20 +10,19 @@ import (
 	"odradek/core/request"
 )
 
-// pendingOffset is committed when its producer's transaction is.
+// pendingOffset is an offset that takes effect when its transaction commits.
 type pendingOffset struct {
 	producer record.ProducerID
 	offset   committedOffset
 }
 
-// pendingPlace is where a producer has a pending offset. It may be gone since: a tombstone takes
-// pending offsets, too.
+// pendingPlace locates a pending offset of a producer. A tombstone may have removed the offset since.
 type pendingPlace struct {
 	group, topic string
 	partition    int32
 }
 
-// hold keeps what a transaction commits until its marker comes.
+// hold stores a transactional offset until the transaction marker arrives.
 func (s *Shard) hold(producer record.ProducerID, k kmsg.OffsetCommitKey, o *partitionOffset, c committedOffset) {
 	if i := o.pendingOf(producer); i >= 0 {
 		o.pending[i].offset = c
@@ -39,7 +38,7 @@ func (o *partitionOffset) pendingOf(producer record.ProducerID) int {
 	return slices.IndexFunc(o.pending, func(p pendingOffset) bool { return p.producer == producer })
 }
 
-// Mark ends a producer's transaction: what it holds is committed or dropped.
+// Mark ends a producer's transaction, and commits or discards its pending offsets.
 func (s *Shard) Mark(_ record.Offset, p coordinator.Producer, commit bool) []uint64 {
 	places := s.open[p.ID]
 	delete(s.open, p.ID)
@@ -68,12 +67,12 @@ func (s *Shard) Mark(_ record.Offset, p coordinator.Producer, commit bool) []uin
 	return scopes
 }
 
-// commitInTransaction takes offsets that count from the marker on. Whether the transaction is open,
-// its coordinator was asked before.
+// commitInTransaction writes offsets that take effect with the commit marker. The caller has already verified with the
+// transaction coordinator that the transaction is open.
 func (s *Shard) commitInTransaction(in *coordinator.In, token uint64, q *kmsg.TxnOffsetCommitRequest,
 	out *coordinator.Out) {
-	// Version 8 has all that is needed, and the same errors for an unknown group and an old epoch.
-	// With topic ids it is version 10.
+	// Convert the request to OffsetCommit version 8, which has all needed fields and the same errors for an unknown
+	// group or a stale epoch. Topic IDs need version 10.
 	plain := &kmsg.OffsetCommitRequest{Version: 8, Group: q.Group, Generation: q.Generation, MemberID: q.MemberID,
 		InstanceID: q.InstanceID, RetentionTimeMillis: -1}
 	if q.Version >= 6 {

@@ -81,7 +81,7 @@ func TestStaticMembersGoBackOneByOne(t *testing.T) {
 		for _, p := range m.has {
 			had[i] = append(had[i], p.partition)
 		}
-		m.leave(epochAway)
+		m.leave(epochStaticLeave)
 		if b.shard.groups["g"].consumer == nil {
 			t.Fatal("the group is a classic one, with a member of the consumer protocol")
 		}
@@ -122,7 +122,7 @@ func TestAwayWhileGivingUp(t *testing.T) {
 	settle(t, one)
 	two.beat()
 	one.beat()
-	one.leave(epochAway)
+	one.leave(epochStaticLeave)
 	b.pass(31_000) // its rebalance timeout is 30 s
 	if b.shard.groups["g"].consumer.member("one") == nil {
 		t.Error("its place is gone with its rebalance timeout")

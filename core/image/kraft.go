@@ -1,13 +1,13 @@
 package image
 
-// KRaftFeature is the feature whose level says where the voters of the metadata quorum stand: at 0
-// in the configuration, at KRaftDynamic in the log (KIP-853). Control records set it.
+// KRaftFeature is the feature that determines where the quorum's voters are defined: in the configuration at level 0,
+// and in the log at KRaftDynamic (KIP-853). Control records set its level.
 const (
 	KRaftFeature       = "kraft.version"
 	KRaftDynamic int16 = 1
 )
 
-// Finalized returns the level of a feature that is in force, whichever kind of record has set it.
+// Finalized returns the finalized level of a feature, including kraft.version.
 func (i *Image) Finalized(feature string) int16 {
 	if feature == KRaftFeature {
 		return i.kraft
@@ -15,7 +15,7 @@ func (i *Image) Finalized(feature string) int16 {
 	return i.Feature(feature)
 }
 
-// Controls takes the control records of a batch, or of a snapshot. Skip follows.
+// Controls applies the control records of a batch or snapshot. The caller must call Skip afterwards.
 func (p *Replayer) Controls(controls []Control) {
 	for _, r := range controls {
 		if v, ok := r.(*KRaftVersion); ok {

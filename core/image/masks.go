@@ -7,8 +7,8 @@ import (
 	"odradek/core/mirror"
 )
 
-// Mask replaces what a recording must not hold of a record. secret says which configs are passwords.
-// The record is the caller's own.
+// Mask masks the sensitive parts of a record in place, so the caller must own the record. The function secret reports
+// which properties are passwords.
 func Mask(m *mask.Masks, r Record, secret func(name string) bool) {
 	for _, rule := range recordRules(m, secret) {
 		if q, ok := r.(*ClientQuotaRecord); ok {
@@ -33,7 +33,7 @@ func HoldsSecrets(t Type) bool {
 	return false
 }
 
-// resourceUser is the type of an ACL's resource that is a user.
+// resourceUser is the ACL resource type USER.
 const resourceUser = 7
 
 func recordRules(m *mask.Masks, secret func(name string) bool) []mask.Rule {
@@ -61,7 +61,7 @@ func recordRules(m *mask.Masks, secret func(name string) bool) []mask.Rule {
 	}
 }
 
-// Masks are the rules for records and images.
+// Masks returns the rules that mask metadata records and images in a recording.
 func Masks(m *mask.Masks, secret func(name string) bool) []mask.Rule {
 	return append(recordRules(m, secret),
 		mask.Of(func(e *ConfigEntry) {
@@ -69,12 +69,12 @@ func Masks(m *mask.Masks, secret func(name string) bool) []mask.Rule {
 				e.Value = mask.Text(e.Value)
 			}
 		}),
-		// These keys have names of users in them. Restored makes them anew.
+		// These keys contain user names. Restored rebuilds them.
 		mask.Of(func(p *pair[credentialKey, *UserScramCredentialRecord]) { p.key = credentialKey{} }),
 		mask.Of(func(p *pair[nameKey, *Quota]) { p.key = "" }))
 }
 
-// Restored sorts what is kept by names of users under their stand-ins.
+// Restored rebuilds the tables that are keyed by user name, using the masked names.
 func (img *Image) Restored() {
 	credentials, quotas := img.credentials.sorted(), img.quotas.sorted()
 	img.credentials, img.quotas = table[credentialKey, *UserScramCredentialRecord]{}, table[nameKey, *Quota]{}
@@ -87,7 +87,7 @@ func (img *Image) Restored() {
 	}
 }
 
-// Examples has a value of each kind of Record and Control.
+// Examples returns a value of each type of Record and Control.
 func Examples() []any {
 	all := []any{&LeaderChange{}, &SnapshotHeader{}, &SnapshotFooter{}, &KRaftVersion{}, &Voters{}}
 	for _, kind := range slices.Concat(kinds[:], tierKinds[:], mirrorKinds[:]) {

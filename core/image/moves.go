@@ -6,13 +6,13 @@ import (
 	"odradek/core/record"
 )
 
-// Moving reports whether a reassignment of a partition is under way.
+// Moving reports whether the partition is being reassigned.
 func (p *Partition) Moving() bool { return len(p.Adding)+len(p.Removing) > 0 }
 
-// Former returns the replicas that a partition had before it began to move, and has after a cancel.
+// Former returns the replicas from before the reassignment, which a cancellation restores.
 func (p *Partition) Former() []record.NodeID { return p.replicasBut(p.Adding) }
 
-// Target returns the replicas that a partition has when its move ends.
+// Target returns the replicas that the partition has when the reassignment completes.
 func (p *Partition) Target() []record.NodeID { return p.replicasBut(p.Removing) }
 
 func (p *Partition) replicasBut(these []record.NodeID) []record.NodeID {

@@ -6,11 +6,11 @@ import (
 	"odradek/core/config"
 )
 
-// ComparePartitions looks whether this node's configuration has as many partitions of the internal
-// topics as they have. Nodes of this release go by the topics. A broker of Apache Kafka that started
-// before a topic was made goes by its own configuration: so the difference matters where there is one.
+// ComparePartitions warns if the configured partition count of an internal topic differs from the actual one. Odradek
+// uses the actual count. An Apache Kafka broker that started before the topic was created uses its configuration, so
+// the difference matters only in a mixed cluster.
 func (j *Joining) ComparePartitions() {
-	if !j.besideKafka() {
+	if !j.hasKafkaBroker() {
 		return
 	}
 	for _, c := range config.Coordinators {
@@ -27,8 +27,8 @@ func (j *Joining) ComparePartitions() {
 	}
 }
 
-// besideKafka reports whether a broker of Apache Kafka is registered.
-func (j *Joining) besideKafka() bool {
+// hasKafkaBroker reports whether an Apache Kafka broker is registered.
+func (j *Joining) hasKafkaBroker() bool {
 	for b := range j.Committed.Brokers() {
 		if b.ID != j.Self && !b.Ours() {
 			return true

@@ -1,4 +1,5 @@
-// Package joining tells operators why a node does not come to take part.
+// Package joining diagnoses why a node cannot join its cluster, and logs the cause with a remedy. Start with
+// Joining.AskedVoter and Joining.Due.
 package joining
 
 import (
@@ -19,30 +20,30 @@ import (
 	"odradek/core/record"
 )
 
-// Joining remembers what they have heard.
+// Joining collects the diagnostics and logs each cause once.
 type Joining struct {
 	*env.Env
 
-	quorum *quorum.Quorum // is only looked at
+	quorum *quorum.Quorum // read-only
 	told   map[string]bool
-	asking bool              // a controller is asked whose it is
-	last   map[string]string // how each controller, by its name, last took what it was asked
-	taken  int64             // since when another process has this broker's number, in ms; 0: none has
+	asking bool              // a DescribeCluster request is in flight
+	last   map[string]string // the last result from each controller
+	taken  int64             // since when another process has used this broker's ID, in ms, or 0
 
 	misdirected *quorum.Call // the call that reached the wrong node, while that node is being asked
 }
 
-// New returns a Joining on the parts below it.
+// New returns a Joining.
 func New(env *env.Env) *Joining { return &Joining{Env: env} }
 
-// Watch names the quorum that this node is to join.
+// Watch sets the quorum that this node is trying to join.
 func (j *Joining) Watch(q *quorum.Quorum) { j.quorum = q }
 
-// JoinPatienceMs is how long a start may wait for others before operators hear of it: longer than a
-// broker's session, by Kafka's default, too.
+// JoinPatienceMs is how long startup may wait for other nodes before a warning is logged. It exceeds the default broker
+// session timeout, including Kafka's.
 const JoinPatienceMs = 10_000
 
-// cannotJoin tells why this node does not take part, and what to do.
+// cannotJoin logs why this node cannot join and how to fix it, once for each cause.
 func (j *Joining) cannotJoin(cause, reason, remedy string) {
 	if j.told[cause] {
 		return
@@ -54,14 +55,14 @@ func (j *Joining) cannotJoin(cause, reason, remedy string) {
 	j.Note(contract.NoteCannotJoin, env.Text("reason", reason), env.Text("remedy", remedy))
 }
 
-// AskedVoter looks at what another controller made of a request of the quorum's machine.
+// AskedVoter checks a controller's response to a quorum request for signs of misconfiguration.
 func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
 	if key := api.Key(call.Body.Key()); key != api.Vote && key != api.BeginQuorumEpoch && key != api.Fetch {
 		return
 	}
 	code, leader, outcome := errcode.None, record.NoNode, "no response"
 	if resp != nil {
-		code, leader = judged(resp)
+		code, leader = errorAndLeader(resp)
 		outcome = code.String()
 	} else if j.WrongNode {
 		outcome = "a different node listens at that address"
@@ -72,16 +73,17 @@ func (j *Joining) AskedVoter(call quorum.Call, resp kmsg.Response) {
 		if j.last == nil {
 			j.last = map[string]string{}
 		}
-		j.last[named(call)] = outcome
+		j.last[describeTarget(call)] = outcome
 	}
 	switch {
 	case code == errcode.InconsistentClusterID || code == errcode.InconsistentVoterSet || j.WrongNode:
-		j.askWhose(call)
+		j.describeCluster(call)
 	case !static:
-	case leader != record.NoNode && !slices.Contains(q.VoterIDs(), leader) && (q.Current() || !placed(resp)):
-		// Until this node has read the log, that may yet make the leader a voter.
+	case leader != record.NoNode && !slices.Contains(q.VoterIDs(), leader) && (q.Current() || !hasLeaderAddress(resp)):
+		// Until this node has caught up, the log may still add the leader as a voter.
 		j.cannotJoin("voters", fmt.Sprintf("controller %s reports node %d as the leader, but "+
-			"controller.quorum.voters on this node lists only the nodes %v", named(call), leader, j.Config.Voters()),
+			"controller.quorum.voters on this node lists only the nodes %v", describeTarget(call), leader,
+			j.Config.Voters()),
 			"list every controller in controller.quorum.voters, each with its own address")
 	case code == errcode.InvalidVoterKey:
 		j.wrongAddress(call)
@@ -97,17 +99,16 @@ func (j *Joining) wrongAddress(call quorum.Call) {
 
 func address(at quorum.Address) string { return config.Address(at.Host, int32(at.Port)) }
 
-// named is how operators are told whom a call was for. Of a bootstrap server only the address is
-// known.
-func named(call quorum.Call) string {
+// describeTarget describes the recipient of a call for log messages. For a bootstrap server, only the address is known.
+func describeTarget(call quorum.Call) string {
 	if call.To < 0 {
 		return "at " + address(call.At)
 	}
 	return fmt.Sprintf("%d at %s", call.To, address(call.At))
 }
 
-// placed reports whether an answer says where the leader is.
-func placed(resp kmsg.Response) bool {
+// hasLeaderAddress reports whether a response contains the leader's endpoint.
+func hasLeaderAddress(resp kmsg.Response) bool {
 	switch r := resp.(type) {
 	case *kmsg.VoteResponse:
 		return len(r.NodeEndpoints) > 0
@@ -119,15 +120,14 @@ func placed(resp kmsg.Response) bool {
 	return false
 }
 
-// NotAdded tells why the leader refuses to make this node a voter.
+// NotAdded logs why the leader did not add this node as a voter.
 func (j *Joining) NotAdded(why string) {
 	j.cannotJoin("voter", "the active controller did not add this controller as a voter: "+why,
 		"this controller remains an observer and retries while controller.quorum.auto.join.enable is true")
 }
 
-// judged is the error of an answer, of the whole or of the metadata log, and the leader that it
-// names.
-func judged(resp kmsg.Response) (errcode.Code, record.NodeID) {
+// errorAndLeader returns the top-level or partition error of a quorum response, and the leader that it reports.
+func errorAndLeader(resp kmsg.Response) (errcode.Code, record.NodeID) {
 	whole, part, leader := int16(0), int16(0), int32(record.NoNode)
 	switch r := resp.(type) {
 	case *kmsg.VoteResponse:
@@ -149,24 +149,24 @@ func judged(resp kmsg.Response) (errcode.Code, record.NodeID) {
 	return errcode.Code(part), record.NodeID(leader)
 }
 
-// askWhose asks a controller that has refused this node for its cluster and its voters: operators
-// need both sides.
-func (j *Joining) askWhose(call quorum.Call) {
+// describeCluster requests the cluster ID and the voters of a controller that rejected this node, so that the log can
+// show both sides of the mismatch.
+func (j *Joining) describeCluster(call quorum.Call) {
 	if j.asking || j.told["cluster"] && j.told["voters"] {
 		return
 	}
 	j.asking, j.misdirected = true, nil
 	to := call.To
-	if j.WrongNode { // only a connection that names no node is accepted there
+	if j.WrongNode { // that node accepts only connections without a target ID
 		to, j.misdirected = record.NoNode, &quorum.Call{To: call.To, At: call.At}
 	}
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.Version, req.EndpointType = 1, 2 // controllers
 	j.Call(to, address(call.At), contract.LaneControl, req, env.Continuation{Kind: env.CallWhose,
-		Whose: named(call)})
+		Whose: describeTarget(call)})
 }
 
-// OnWhose compares what a controller says of itself with what this node has.
+// OnWhose compares a controller's cluster ID and voters with this node's.
 func (j *Joining) OnWhose(who string, resp kmsg.Response) {
 	j.asking = false
 	r, ok := resp.(*kmsg.DescribeClusterResponse)
@@ -199,11 +199,11 @@ func (j *Joining) OnWhose(who string, resp kmsg.Response) {
 	}
 }
 
-// NumberFree is called when the controller takes this broker's registration.
+// NumberFree is called when the controller accepts this broker's registration.
 func (j *Joining) NumberFree() { j.taken = 0 }
 
-// NumberTaken is called each time that the controller refuses this broker because another process
-// has its number. After a crash that is the last incarnation, whose session is over soon.
+// NumberTaken is called whenever the controller rejects the registration because another process uses the broker ID.
+// After a crash, that is the previous process, whose session soon expires, so the warning is delayed.
 func (j *Joining) NumberTaken() {
 	now := j.NowMs()
 	if j.taken == 0 {
@@ -220,13 +220,13 @@ func (j *Joining) NumberTaken() {
 		"give each of the two nodes a unique node.id")
 }
 
-// RegistrationRefused tells why the controller does not take this broker. kraft is the level of
-// kraft.version, which stands in the log of the quorum.
+// RegistrationRefused logs why the controller rejected this broker. The argument kraft is the level of kraft.version in
+// the metadata log.
 func (j *Joining) RegistrationRefused(code errcode.Code, kraft int16) {
 	remedy := "see the log of the active controller for details"
 	if code == errcode.UnsupportedVersion {
 		if j.Committed.Feature(image.MetadataVersion) == 0 {
-			return // what is finalized is not read yet, and this broker asks again
+			return // the finalized levels are not loaded yet; the broker retries
 		}
 		if remedy = j.levelsRemedy(kraft); !j.Config.Authorizer && access.ReliesOnGroupDeny(j.Committed) {
 			remedy = "the cluster has DENY ACLs for groups, which this broker would ignore: set authorizer.class.name"
@@ -239,7 +239,7 @@ func (j *Joining) RegistrationRefused(code errcode.Code, kraft int16) {
 	}
 }
 
-// Due tells of a start that goes on waiting for the controllers.
+// Due logs a warning if startup is still waiting for the controllers.
 func (j *Joining) Due(leader record.NodeID) {
 	if j.Stage != env.StageRegistering || len(j.told) > 0 || j.taken != 0 {
 		return
@@ -260,7 +260,7 @@ func (j *Joining) Due(leader record.NodeID) {
 	j.cannotJoin("quorum", "this node cannot find an active controller: "+strings.Join(said, ", "), j.majority())
 }
 
-// key is the one by which this node finds the controllers.
+// key returns the property that this node uses to find the controllers.
 func (j *Joining) key() string {
 	if j.Config.Quorum.Static {
 		return "controller.quorum.voters"
@@ -268,7 +268,7 @@ func (j *Joining) key() string {
 	return "controller.quorum.bootstrap.servers"
 }
 
-// majority says who must run for a leader to be elected.
+// majority returns a remedy that states which controllers must run to elect a leader.
 func (j *Joining) majority() string {
 	q := j.quorum
 	voters := q.Voters()

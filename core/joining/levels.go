@@ -15,7 +15,7 @@ import (
 	"odradek/core/tier"
 )
 
-// levelsRemedy says which finalized levels this release lacks, and what to do about each.
+// levelsRemedy returns a remedy that lists the finalized feature levels that this node does not support.
 func (j *Joining) levelsRemedy(kraft int16) string {
 	if j.Committed.Feature(tier.Feature) > 0 && j.Config.Tier.URL == "" {
 		return "the cluster uses tiered storage or backup: set " + config.TierURLKey + " to the same value as on the " +

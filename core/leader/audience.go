@@ -7,8 +7,8 @@ import (
 	"odradek/core/replica"
 )
 
-// readEnd is how far whoever asks may read: a follower to the written end, for it copies what is
-// not committed yet.
+// readEnd returns the offset up to which a fetch may read. Followers read to the written end, because they replicate
+// uncommitted records.
 func readEnd(req *api.FetchRequest, rep *replica.Replica) record.Offset {
 	if req.ReplicaID >= 0 {
 		return rep.Written
@@ -16,12 +16,12 @@ func readEnd(req *api.FetchRequest, rep *replica.Replica) record.Offset {
 	return consumerEnd(req.Isolation, rep)
 }
 
-// gets reports whether a partition of a fetch is to be given records now.
-func (l *Leader) gets(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) bool {
+// hasRecordsFor reports whether a partition of a fetch can return records now.
+func (l *Leader) hasRecordsFor(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) bool {
 	if diverges(req, rep, p) || p.Offset >= readEnd(req, rep) {
 		return false
 	}
-	_, elsewhere := l.nearer(req, rep, p)
+	_, elsewhere := l.preferredReplica(req, rep, p)
 	return !elsewhere && l.throttleWait(req, rep, p) == 0
 }
 
@@ -32,7 +32,7 @@ func consumerEnd(isolation api.Isolation, rep *replica.Replica) record.Offset {
 	return rep.ReadEnd()
 }
 
-// FetchDue ends the wait of a parked fetch whose time is up.
+// FetchDue completes a delayed fetch whose maximum wait has elapsed.
 func (l *Leader) FetchDue(id uint64) {
 	if w, ok := l.parkedFetch(id); ok {
 		l.wake(w)
@@ -50,9 +50,8 @@ func (l *Leader) parkedFetch(id uint64) (w *fetch.Waiter, ok bool) {
 	return w, ok
 }
 
-// copyable tells the followers of a partition how far it can be copied now. moved: the high
-// watermark has moved, of which they hear with whatever comes next, or at once where consumers read
-// from them.
+// copyable wakes the follower fetches of a partition that has new records. The argument moved means that the high
+// watermark has advanced. Followers learn that with their next records, or immediately if consumers may read from them.
 func (l *Leader) copyable(rep *replica.Replica, moved bool, ready []*fetch.Waiter) []*fetch.Waiter {
 	if len(rep.Assigned().Replicas) < 2 {
 		return ready

@@ -9,21 +9,21 @@ import (
 	"odradek/core/errcode"
 )
 
-// A follower may hear of a new leader a moment before that does. One of Apache Kafka that is
-// refused then waits for replica.fetch.backoff.ms, a second, and all producers wait with it. So its
-// fetch is put aside until this node has read the metadata as far. Followers of this release ask
-// again in milliseconds.
+// A follower may learn of a new leader shortly before the leader does. If the leader rejected its fetch, an Apache
+// Kafka follower would back off for replica.fetch.backoff.ms, one second by default, and all producers would wait. The
+// fetch is therefore delayed until this node's metadata has caught up. Odradek followers retry within milliseconds and
+// do not need this.
 
-// earlyMs is how long such a fetch waits.
+// earlyMs is the maximum delay of an early fetch.
 const earlyMs = 200
 
-// earlyFetch is one that was put aside: nothing of it has been looked at.
+// earlyFetch is a delayed fetch that has not been processed at all.
 type earlyFetch struct {
 	timer   uint64
 	request contract.Request
 }
 
-// isEarly reports whether a follower asks in a leader epoch that this node does not know yet.
+// isEarly reports whether a fetch has a leader epoch that this node does not know yet.
 func (l *Leader) isEarly(req *api.FetchRequest) bool {
 	for i := range req.Partitions {
 		p := &req.Partitions[i]
@@ -34,8 +34,8 @@ func (l *Leader) isEarly(req *api.FetchRequest) bool {
 	return false
 }
 
-// putAside has an early fetch of one of Kafka's brokers wait, and reports whether it does.
-func (l *Leader) putAside(r *contract.Request) bool {
+// delayEarly delays an early fetch from a Kafka broker, and reports whether it did.
+func (l *Leader) delayEarly(r *contract.Request) bool {
 	if b, ok := l.Committed.Broker(r.Fetch.ReplicaID); !ok || b.Ours() || !l.isEarly(r.Fetch) {
 		return false
 	}
@@ -45,7 +45,7 @@ func (l *Leader) putAside(r *contract.Request) bool {
 	return true
 }
 
-// ServeEarly serves the fetches that are early no more.
+// ServeEarly serves the delayed fetches whose leader epochs are now known.
 func (l *Leader) ServeEarly() {
 	for i := len(l.early) - 1; i >= 0 && len(l.replica.LocalChanges) == 0; i-- {
 		if e := &l.early[i]; !l.isEarly(e.request.Fetch) {
@@ -55,7 +55,7 @@ func (l *Leader) ServeEarly() {
 	}
 }
 
-// earlyDue serves one, if the timer is its.
+// earlyDue serves the early fetch that owns the timer, if there is one.
 func (l *Leader) earlyDue(timer uint64) {
 	if i := l.earlyAt(timer); i >= 0 {
 		r := l.early[i].request

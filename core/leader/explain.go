@@ -12,8 +12,8 @@ import (
 	"odradek/core/replica"
 )
 
-// explainRefusal says by which numbers a batch is refused.
-func (l *Leader) explainRefusal(rep *replica.Replica, code errcode.Code) {
+// explainRejection reports why a batch was rejected, with the deciding values.
+func (l *Leader) explainRejection(rep *replica.Replica, code errcode.Code) {
 	if !l.Effects.Explain || rep == nil {
 		return
 	}
@@ -42,7 +42,7 @@ func (l *Leader) explainRefusal(rep *replica.Replica, code errcode.Code) {
 		Because: because})
 }
 
-// explainProposal says why followers are to leave or enter the ISR.
+// explainProposal reports why each follower is proposed to leave or join the ISR.
 func (l *Leader) explainProposal(rep *replica.Replica, members []partition.Member) {
 	if !l.Effects.Explain {
 		return

@@ -10,8 +10,8 @@ import (
 	"odradek/core/replica"
 )
 
-// Guard has something done for a replica. An error of the code there gives the replica up, as if
-// its log were lost: another one leads, where there is any, and this one is copied anew.
+// Guard runs do for a replica and reports whether it completed. If do panics, the replica goes offline as if its log
+// were lost. Another replica then takes over if possible, and this one is copied again.
 func (l *Leader) Guard(rep *replica.Replica, do func()) (sound bool) {
 	l.freshFacts()
 	f := fault.Catch(do)
@@ -31,8 +31,8 @@ func (l *Leader) Guard(rep *replica.Replica, do func()) (sound bool) {
 	return false
 }
 
-// failAcked answers the produces and markers whose acknowledgement was under way when an error
-// came: whether they are committed is not known.
+// failAcked fails the produce requests and markers that were being acknowledged when a panic occurred. It is unknown
+// whether they are committed.
 func (l *Leader) failAcked() {
 	for _, a := range l.facts.Acked {
 		if p, ok := l.delayedProduces[a.Produce]; ok && p.waiting[a.Index] {
@@ -45,8 +45,7 @@ func (l *Leader) failAcked() {
 	}
 }
 
-// guardFetch is guardRead for a Fetch, wherever it has come to. Its client begins another fetch
-// session.
+// guardFetch is guardRead for any stage of a Fetch. After an error, the client starts a new fetch session.
 func (l *Leader) guardFetch(a *fetching, answer func()) {
 	if f := fault.Catch(answer); f != nil {
 		l.NoteFault(f, "the broker rejected the fetch request that caused the error; no data is lost")

@@ -1,5 +1,5 @@
-// Package leader holds what the leader of partitions does: produce, fetch, offsets, transaction
-// markers, the in-sync replicas.
+// Package leader serves the partitions that this node leads. It handles produce, fetch and offset requests, writes
+// transaction markers and maintains the ISR. Start with the type Leader.
 package leader
 
 import (
@@ -24,30 +24,30 @@ type Leader struct {
 	replica   *replica.Logs
 	remote    *remote.Host
 
-	// What waits, by its number.
+	// These fields hold the delayed requests.
 	delayedProduces map[uint64]*delayedProduce
 	delayedMarkers  map[uint64]*pendingMarkers
 	delayedMirrors  map[uint64]*delayedMirrorAppend
 	slowMarkers     slowMarkers
 	delayedDeletes  []*delayedDelete
-	reads           map[contract.JobID]*pendingRead // for the disk
-	verifying       verifications                   // for coordinators of transactions
-	early           []earlyFetch                    // for the metadata
-	timeLookups     map[uint64]timeLookup           // for the object store
+	reads           map[contract.JobID]*pendingRead // waiting for the disk
+	verifying       verifications                   // waiting for transaction coordinators
+	early           []earlyFetch                    // waiting for metadata
+	timeLookups     map[uint64]timeLookup           // waiting for the object store
 
 	alterPartition altering
 	newLeaderUntil map[record.NodeID]contract.Instant // followers whose fetches wait briefly, until then
-	facts          partition.Facts                    // of onWritten and onDurable, used again
+	facts          partition.Facts                    // scratch space for onWritten and onDurable
 
 	throttled quota.Replicas
-	pace      quota.Pace // of what is sent of them
+	pace      quota.Pace // the throttle of those replicas
 
-	// Facts, which the root carries on.
-	unreadable []Damage    // places that reads have found damaged
-	givenUp    []stream.ID // replicas that an error of the code has cost
+	// The root package collects these results.
+	unreadable []Damage    // corruption that reads have found
+	givenUp    []stream.ID // replicas that went offline after a panic
 }
 
-// New returns a Leader on the parts below it.
+// New returns a Leader that uses the given components.
 func New(env *env.Env, logdir *logdir.Dirs, lifecycle *lifecycle.Lifecycle, replica *replica.Logs) *Leader {
 	return &Leader{Env: env, logdir: logdir, lifecycle: lifecycle, replica: replica,
 		delayedProduces: map[uint64]*delayedProduce{}, reads: map[contract.JobID]*pendingRead{},
@@ -57,17 +57,17 @@ func New(env *env.Env, logdir *logdir.Dirs, lifecycle *lifecycle.Lifecycle, repl
 // UseRemote gives the leader access to the object store.
 func (l *Leader) UseRemote(host *remote.Host) { l.remote = host }
 
-// TakeUnreadable returns the damage that reads have found since that was asked last.
+// TakeUnreadable returns the corruption that reads have found since the last call.
 func (l *Leader) TakeUnreadable() []Damage {
 	found := l.unreadable
 	l.unreadable = nil
 	return found
 }
 
-// TakeGivenUp returns the replicas that an error of the code has cost since that was asked last.
+// TakeGivenUp returns the replicas that went offline after a panic since the last call.
 func (l *Leader) TakeGivenUp() []stream.ID {
 	lost := l.givenUp
-	if lost != nil { // this is asked after each event
+	if lost != nil { // avoids a write, because this runs after every event
 		l.givenUp = nil
 	}
 	return lost

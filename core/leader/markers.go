@@ -15,21 +15,20 @@ import (
 	"odradek/core/replica"
 )
 
-// WriteTxnMarkers ends transactions in partitions that this broker leads: a coordinator sends it,
-// or an administrator whose transaction hangs.
+// WriteTxnMarkers ends transactions in partitions that this broker leads. It comes from a transaction coordinator, or
+// from an administrator who aborts a hanging transaction.
 
-// markersWaitMs is how long an answer waits for slow partitions, which then count as timed
-// out. It must not hold up the others for longer: the coordinator sends the next markers for this
-// broker when it is answered.
+// markersWaitMs limits how long the response waits for slow partitions, which then time out. A longer wait would delay
+// other transactions, because the coordinator sends its next markers to this broker only after the response.
 const markersWaitMs = 1000
 
-// pendingMarkers is a WriteTxnMarkers of which some markers are not committed yet.
+// pendingMarkers is a WriteTxnMarkers request with uncommitted markers.
 type pendingMarkers struct {
 	conn        contract.ConnID
 	correlation int32
 	response    *kmsg.WriteTxnMarkersResponse
-	codes       []*int16 // of each partition of each marker, in order
-	waiting     []bool   // likewise
+	codes       []*int16 // points to the result of each partition of each marker
+	waiting     []bool   // parallel to codes
 	left        int
 }
 
@@ -77,20 +76,20 @@ func (l *Leader) OnWriteTxnMarkers(r *contract.Request) {
 	l.After(env.Key(env.TimerMarkers, id), markersWaitMs)
 }
 
-// writeMarker appends a marker to one partition, unless it is there, and reports whether its commit
-// must be waited for.
+// writeMarker appends a marker to one partition, unless it is a duplicate. It reports whether the response must wait
+// for the commit.
 func (l *Leader) writeMarker(m *kmsg.WriteTxnMarkersRequestMarker, topic string, partition int32, id uint64,
 	index int32) (code errcode.Code, waits bool) {
 	rep, code := l.replica.ReplicaFor(topic, record.UUID{}, partition)
 	if code == errcode.None {
 		code = rep.CanAppend(-1)
 	}
-	// Markers may take room that clients' records may not.
+	// Markers may use part of the disk space that is reserved against client records.
 	if code == errcode.None && l.logdir.Dirs[rep.Dir].Free < logdir.TransactionFloor {
 		code = errcode.KafkaStorageError
 	}
 	if code == errcode.None && topic == config.GroupsTopic && (rep.Listener == nil || !rep.Listener.TakesMarkers()) {
-		code = errcode.NotLeaderOrFollower // what it commits is not replayed yet: the coordinator sends it again
+		code = errcode.NotLeaderOrFollower // the group coordinator is still loading; the sender retries
 	}
 	if code == errcode.None && rep.Extending {
 		code = errcode.NotLeaderOrFollower
@@ -113,8 +112,8 @@ func (l *Leader) appendMarker(rep *replica.Replica, m *kmsg.WriteTxnMarkersReque
 		return errcode.None, t != nil && t.Held && rep.Park(-1, rep.Ends.Log, id, index)
 	}
 	marker := record.Marker{Commit: m.Committed, CoordinatorEpoch: m.CoordinatorEpoch}
-	// The copy that came before may not be committed: were it forgotten, nobody would send it
-	// again.
+	// A duplicate must also wait, because the original may be uncommitted. If it were lost after a successful response,
+	// it would never be sent again.
 	upTo := rep.Ends.Log
 	closes := rep.Producers.Continues(record.ProducerID(m.ProducerID), m.ProducerEpoch)
 	switch v := rep.Producers.CheckMarker(record.ProducerID(m.ProducerID), m.ProducerEpoch, marker,
@@ -135,11 +134,11 @@ func (l *Leader) appendMarker(rep *replica.Replica, m *kmsg.WriteTxnMarkersReque
 	return errcode.None, l.parkMarker(rep, m, closes, upTo, id, index)
 }
 
-// markerAcked ends the wait of one marker.
+// markerAcked records the result of one marker.
 func (l *Leader) markerAcked(id uint64, index int32, code errcode.Code) {
 	w, ok := l.delayedMarkers[id]
 	if !ok {
-		return // timed out before
+		return // the request has timed out
 	}
 	w.waiting[index] = false
 	*w.codes[index] = int16(code)
@@ -148,8 +147,7 @@ func (l *Leader) markerAcked(id uint64, index int32, code errcode.Code) {
 	}
 }
 
-// MarkersTimedOut answers REQUEST_TIMED_OUT for what is still waiting. The markers stay where they
-// are.
+// MarkersTimedOut returns REQUEST_TIMED_OUT for the uncommitted markers. They remain in the log.
 func (l *Leader) MarkersTimedOut(id uint64) {
 	w, ok := l.delayedMarkers[id]
 	if !ok {

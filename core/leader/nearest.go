@@ -10,13 +10,12 @@ import (
 	"odradek/core/replica"
 )
 
-// A consumer that names its rack reads from a replica there (KIP-392) if the leader has
-// replica.selector.class: the leader sends it to a follower that is in sync. The follower serves
-// what it knows to be committed, with or without a selector of its own, as in Kafka.
-// Whatever a follower cannot vouch for sends the consumer back to the leader:
-// only a leader says that an offset is out of range, or that logs have parted.
+// If replica.selector.class is set, the leader redirects a consumer that specifies its rack to an in-sync follower in
+// that rack (KIP-392). As in Kafka, a follower serves the records that it knows to be committed, regardless of its own
+// selector. In any doubtful case, it sends the consumer back to the leader. Only the leader reports that an offset is
+// out of range or that logs have diverged.
 
-// byRack reports whether a fetch is one of such a consumer.
+// byRack reports whether a fetch comes from a consumer that specifies its rack.
 func byRack(req *api.FetchRequest) bool { return req.ReplicaID < 0 && req.Rack != "" }
 
 // debuggingReplica is the replica ID with which a tool reads from any replica.
@@ -28,10 +27,12 @@ func anyReplica(req *api.FetchRequest, version int16) bool {
 	return byRack(req) || req.ReplicaID == record.NoNode && version >= 11 || req.ReplicaID == debuggingReplica
 }
 
-// nearer returns the follower from which a consumer is to read a partition that this node leads.
-// A leader that has lost the controller names no follower: it would not learn of a follower's
-// failure, and followers that have lost the controller too send their consumers back.
-func (l *Leader) nearer(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) (record.NodeID, bool) {
+// preferredReplica returns the follower from which a consumer should read. A leader that has lost contact with the
+// controller returns none. It would not learn of a follower's failure, and equally isolated followers send their
+// consumers back.
+func (l *Leader) preferredReplica(
+	req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition,
+) (record.NodeID, bool) {
 	if !byRack(req) || !l.Config.Replication.NearestReplica || req.Rack == l.Config.Rack || !rep.Leading() ||
 		l.lifecycle.Isolated() {
 		return record.NoNode, false
@@ -47,13 +48,13 @@ func (l *Leader) nearer(req *api.FetchRequest, rep *replica.Replica, p *api.Fetc
 	})
 }
 
-// followerServes reports whether consumers may read from a replica that does not lead. One that has
-// fallen behind, or would not hear of it, lets them go: they would wait there for minutes.
+// followerServes reports whether consumers may read from a follower. A follower that is out of sync, or is isolated and
+// would not notice, rejects them. They would otherwise stall for minutes.
 func (l *Leader) followerServes(rep *replica.Replica) bool {
 	return rep.Following() && !rep.Cutting() && rep.InSync() && !rep.Shortened() && !l.lifecycle.Isolated()
 }
 
-// followerCode is what a replica that does not lead says to a partition of a fetch.
+// followerCode returns the error code for a fetch from a follower, or None if the follower can serve it.
 func (l *Leader) followerCode(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) errcode.Code {
 	epoch := rep.Assigned().LeaderEpoch
 	otherEpoch := p.CurrentEpoch >= 0 && p.CurrentEpoch != epoch
@@ -71,16 +72,16 @@ func (l *Leader) followerCode(req *api.FetchRequest, rep *replica.Replica, p *ap
 	return errcode.None
 }
 
-// sendsBack reports whether a follower that does not serve a consumer names the leader as the replica
-// to read from. After an error franz-go and old versions of librdkafka see the same leader in the
-// metadata, and ask the same follower again, for minutes.
-func (l *Leader) sendsBack(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) bool {
+// redirectsToLeader reports whether a follower that cannot serve a consumer returns the leader as the preferred read
+// replica. After a plain error, franz-go and old versions of librdkafka see an unchanged leader in the metadata and
+// retry the same follower for minutes.
+func (l *Leader) redirectsToLeader(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) bool {
 	return rep != nil && byRack(req) && rep.Following() && rep.Assigned().Leader != record.NoNode &&
 		(p.CurrentEpoch < 0 || p.CurrentEpoch == rep.Assigned().LeaderEpoch)
 }
 
-// lagsWatermark reports whether a follower's fetch is to be answered though there are no records:
-// its consumers wait for the high watermark that it has not heard yet.
+// lagsWatermark reports whether a follower's fetch must return even without records, because its consumers are waiting
+// for the new high watermark.
 func (l *Leader) lagsWatermark(a *fetching) bool {
 	if !l.Config.Replication.NearestReplica || a.ReplicaID < 0 || a.session == nil {
 		return false

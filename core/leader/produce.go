@@ -47,7 +47,7 @@ func (l *Leader) OnProduce(r *contract.Request) {
 	req := r.Produce
 	pending := newPendingProduce(r)
 	id := l.NewID()
-	refuseTransactions(req)
+	rejectInvalidTransactions(req)
 	for i := range req.Partitions {
 		p, result := &req.Partitions[i], &pending.response.Partitions[i]
 		*result = api.ProduceResult{Topic: p.Topic, TopicID: p.TopicID, Partition: p.Partition,
@@ -99,7 +99,7 @@ func (l *Leader) producePartition(pending *delayedProduce, p *api.ProducePartiti
 	if code == errcode.None && p.Conditional {
 		code, result.Message = checkCondition(rep, p, acks)
 	}
-	if code == errcode.None && l.asksCoordinator(rep, pending, &p.Batch) {
+	if code == errcode.None && l.needsVerification(rep, pending, &p.Batch) {
 		if code, result.Message = l.holdBatch(rep, pending, &p.Batch, id, index); code == errcode.None {
 			return true
 		}
@@ -181,7 +181,7 @@ func (l *Leader) refuseProduce(rep *replica.Replica, code errcode.Code, noBatch 
 		code, result.Message = errcode.NotLeaderOrFollower, ""
 	}
 	result.Err = code
-	l.explainRefusal(rep, code)
+	l.explainRejection(rep, code)
 	switch code {
 	case errcode.UnknownTopicOrPartition, errcode.InvalidTopicException, errcode.NotLeaderOrFollower,
 		errcode.MessageTooLarge, errcode.CorruptMessage, errcode.KafkaStorageError:

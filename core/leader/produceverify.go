@@ -12,19 +12,19 @@ import (
 	"odradek/core/replica"
 )
 
-// The versions of Produce with which clients know more of transactions.
+// These versions of Produce introduced transaction features.
 const (
 	produceAbortable = 11                    // TRANSACTION_ABORTABLE
-	produceAdds      = api.ProduceBefore + 1 // partitions are added to the transaction by writing to them
+	produceAdds      = api.ProduceBefore + 1 // a write implicitly adds the partition to the transaction
 )
 
-// lowestMax bounds the producers of which a refused sequence is remembered.
+// lowestMax limits the number of producers whose rejected sequence is remembered.
 const lowestMax = 1 << 14
 
-// refuseTransactions refuses a request whose transactional batches nobody can vouch for: all of it
-// where it names no transactional id, since the right to write goes by that, and those batches
-// where they are of several producers, since a transactional id has one.
-func refuseTransactions(req *api.ProduceRequest) {
+// rejectInvalidTransactions rejects transactional batches that cannot be verified. Without a transactional ID, the
+// whole request fails, because authorization depends on that ID. Batches from several producers also fail, because a
+// transactional ID has only one producer.
+func rejectInvalidTransactions(req *api.ProduceRequest) {
 	first, many := record.NoProducer, false
 	for i := range req.Partitions {
 		if b := &req.Partitions[i].Batch; b.Attributes&record.AttrTransactional != 0 {
@@ -44,9 +44,9 @@ func refuseTransactions(req *api.ProduceRequest) {
 	}
 }
 
-// asksCoordinator reports whether a batch belongs to a transaction that is not known to be open
-// here. What is refused or was appended already needs no answer.
-func (l *Leader) asksCoordinator(rep *replica.Replica, pending *delayedProduce, b *record.Batch) bool {
+// needsVerification reports whether a batch belongs to a transaction that is not known to be open in this partition.
+// Duplicates and batches of fenced producers need no verification.
+func (l *Leader) needsVerification(rep *replica.Replica, pending *delayedProduce, b *record.Batch) bool {
 	if b.Attributes&record.AttrTransactional == 0 ||
 		!l.NodeConfig().VerifiesTransactions && pending.version < produceAdds ||
 		rep.Producers.Continues(b.ProducerID, b.ProducerEpoch) {
@@ -56,14 +56,15 @@ func (l *Leader) asksCoordinator(rep *replica.Replica, pending *delayedProduce, 
 	return v.Kind != producer.Duplicate && v.Code != errcode.InvalidProducerEpoch
 }
 
-// holdBatch keeps a batch until the coordinator of its transaction was asked, and returns why not.
+// holdBatch holds a batch until the transaction coordinator has verified it. It returns an error if the batch cannot be
+// held.
 func (l *Leader) holdBatch(rep *replica.Replica, pending *delayedProduce, b *record.Batch, id uint64,
 	index int32) (errcode.Code, string) {
 	if code := rep.CanAppend(pending.acks); code != errcode.None {
 		return code, ""
 	}
 	held := *b
-	held.Data, held.Frame = bytes.Clone(b.Data), record.NoFrame // the frame goes back after this Step
+	held.Data, held.Frame = bytes.Clone(b.Data), record.NoFrame // the request buffer is released after this Step
 	by := coordinator.Producer{ID: b.ProducerID, Epoch: b.ProducerEpoch}
 	code := l.verify(rep, pending.transaction, by, pending.version >= produceAdds, int64(len(b.Data)),
 		verified{batch: &held, produce: id, index: index})
@@ -73,11 +74,11 @@ func (l *Leader) holdBatch(rep *replica.Replica, pending *delayedProduce, b *rec
 	return errcode.None, ""
 }
 
-// batchVerified appends a batch whose transaction is open, or says why not.
+// batchVerified appends a batch whose transaction is open, or fails it with the verification error.
 func (l *Leader) batchVerified(rep *replica.Replica, b *record.Batch, code errcode.Code, id uint64, index int32) {
 	pending, ok := l.delayedProduces[id]
 	if !ok {
-		return // its time is over: the client sends it again
+		return // the request has timed out, and the client will retry
 	}
 	result := &pending.response.Partitions[index]
 	key := verifyKey{rep.ID, b.ProducerID, b.ProducerEpoch}

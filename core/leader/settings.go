@@ -6,12 +6,11 @@ import (
 	"odradek/core/replica"
 )
 
-// Configure brings a replica's settings in line with the committed image, and tells whom that lets
-// go on.
+// Configure applies the committed configuration to a replica, and completes the requests that this unblocks.
 //
-// Invariant: whoever was answered that a config is changed finds it in force. The change is
-// published before the answer, and what could acknowledge a record before the partition has had its
-// turn among the local changes configures it first.
+// Invariant: a configuration change is in effect once the client has received the response. The change is published
+// before the response is sent. Any code that could acknowledge a record before the queued change is applied calls
+// Configure first.
 func (l *Leader) Configure(rep *replica.Replica) {
 	var facts partition.Facts
 	if l.replica.Configure(rep, &facts) {
@@ -19,8 +18,8 @@ func (l *Leader) Configure(rep *replica.Replica) {
 	}
 }
 
-// configureEarly configures a leader whose turn may be some Steps away, or never come: a node that
-// stops applies no local changes.
+// configureEarly configures a leader ahead of the queue of local changes. The queue may take several Steps, and it is
+// not processed during shutdown.
 func (l *Leader) configureEarly(rep *replica.Replica) {
 	if (len(l.replica.LocalChanges) > 0 || l.Stop != env.Serving) && rep.Leading() {
 		l.Configure(rep)

@@ -7,10 +7,10 @@ import (
 	"odradek/core/replica"
 )
 
-// What a leader sends of a throttled replica to followers that catch up stays within
-// leader.replication.throttled.rate. Who is in sync, or has all that is committed, never waits.
+// The leader limits the data of throttled replicas to leader.replication.throttled.rate. Followers that are in the ISR
+// or have all committed records are never throttled.
 
-// throttleOf returns the rate that holds for a partition of a fetch; 0: none.
+// throttleOf returns the rate limit for a partition of a fetch, or 0 if it is not throttled.
 func (l *Leader) throttleOf(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) int64 {
 	if req.ReplicaID < 0 || p.Offset >= rep.HighWatermark() || slices.Contains(rep.Assigned().ISR, req.ReplicaID) ||
 		!l.throttled.Has(l.Committed, rep.Topic, rep.ID.Partition, l.Self) {
@@ -19,7 +19,7 @@ func (l *Leader) throttleOf(req *api.FetchRequest, rep *replica.Replica, p *api.
 	return l.NodeConfig().LeaderRate
 }
 
-// throttleWait returns for how many milliseconds a partition of a fetch gets nothing.
+// throttleWait returns the time in milliseconds until a partition of a fetch may return records.
 func (l *Leader) throttleWait(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) int64 {
 	if rate := l.throttleOf(req, rep, p); rate > 0 {
 		return l.pace.Wait(l.NowMs(), rate)
@@ -27,7 +27,7 @@ func (l *Leader) throttleWait(req *api.FetchRequest, rep *replica.Replica, p *ap
 	return 0
 }
 
-// maxBytes returns how much a partition of a fetch gets at once.
+// maxBytes returns the size limit for a partition of a fetch.
 func (l *Leader) maxBytes(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition) int32 {
 	if rate := l.throttleOf(req, rep, p); rate > 0 {
 		return int32(min(int64(p.MaxBytes), l.pace.Portion(rate)))
@@ -35,7 +35,7 @@ func (l *Leader) maxBytes(req *api.FetchRequest, rep *replica.Replica, p *api.Fe
 	return p.MaxBytes
 }
 
-// sent counts what a partition of a fetch gets.
+// sent charges the returned bytes to the throttle.
 func (l *Leader) sent(req *api.FetchRequest, rep *replica.Replica, p *api.FetchPartition, result *api.FetchResult) {
 	if rate := l.throttleOf(req, rep, p); rate > 0 {
 		l.pace.Spend(l.NowMs(), rate, result.Size())

@@ -19,7 +19,7 @@ func TestVerificationBytes(t *testing.T) {
 		t.Errorf("too much is answered %v", code)
 	}
 	for _, v := range n.leader.verifying.open { // any order: there is one
-		n.leader.answerVerification(v, errcode.NotCoordinator)
+		n.leader.completeVerification(v, errcode.NotCoordinator)
 	}
 	if left := n.leader.verifying.bytes; left != 0 {
 		t.Errorf("left are %d bytes", left)

@@ -6,7 +6,7 @@ import (
 	"odradek/core/env"
 )
 
-// Waits counts what clients and followers wait for.
+// Waits counts the delayed requests of clients and followers.
 func (l *Leader) Waits() []env.Waiting {
 	return []env.Waiting{
 		{Count: len(l.delayedProduces), What: "produces"},
@@ -18,7 +18,7 @@ func (l *Leader) Waits() []env.Waiting {
 	}
 }
 
-// Owns reports whether a deadline is that of something which waits here.
+// Owns reports whether a timer belongs to a request that is pending here.
 func (l *Leader) Owns(key env.TimerKey) (ok bool) {
 	switch key.Kind {
 	case env.TimerProduce:

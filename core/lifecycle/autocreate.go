@@ -9,14 +9,14 @@ import (
 	"odradek/core/env"
 )
 
-// AutoCreateTimeoutMs bounds the wait of a Metadata request for the topics it makes.
+// AutoCreateTimeoutMs limits how long a Metadata request waits for automatic topic creation.
 const AutoCreateTimeoutMs = 30000
 
-// seenMs bounds how long a Metadata request waits for topics that are made to be seen at this node.
+// seenMs limits how long a response waits for created topics to appear in this node's metadata.
 const seenMs = 500
 
-// awaited is a request whose topics the controller has made. It is answered from the image that
-// shows them, or with what the controller said.
+// awaited is a request whose topics the controller has created. Once they are visible, it gets the controller's
+// response, or one that is built from the image.
 type awaited struct {
 	id      uint64
 	request *contract.Request
@@ -24,8 +24,8 @@ type awaited struct {
 	answer  kmsg.Response
 }
 
-// AwaitTopics answers a request when this node shows topics, or after a while. They are made, or
-// refused: what is not there then the client asks for again.
+// AwaitTopics responds to a request when the topics are visible on this node, or after seenMs. The client retries for
+// topics that are still missing, including those that the controller rejected.
 func (l *Lifecycle) AwaitTopics(r *contract.Request, topics []string) {
 	id := l.NewID()
 	l.awaits = append(l.awaits, awaited{id: id, request: r, topics: topics})
@@ -33,9 +33,9 @@ func (l *Lifecycle) AwaitTopics(r *contract.Request, topics []string) {
 	l.AnswerAutoCreated()
 }
 
-// answerWhenSeen holds the answer to a client that has made topics back until this node shows them,
-// within the time that is left: it may write to them at once.
-func (l *Lifecycle) answerWhenSeen(r *contract.Request, answer *kmsg.CreateTopicsResponse, leftMs int64) {
+// respondWhenVisible delays a CreateTopics response until the topics are visible on this node, within the remaining
+// timeout. The client can then produce to them immediately.
+func (l *Lifecycle) respondWhenVisible(r *contract.Request, answer *kmsg.CreateTopicsResponse, leftMs int64) {
 	var made []string
 	for i := range answer.Topics {
 		if answer.Topics[i].ErrorCode == 0 && !r.Body.(*kmsg.CreateTopicsRequest).ValidateOnly {
@@ -48,7 +48,7 @@ func (l *Lifecycle) answerWhenSeen(r *contract.Request, answer *kmsg.CreateTopic
 	l.AnswerAutoCreated()
 }
 
-// AnswerAutoCreated answers those whose topics the committed image shows by now.
+// AnswerAutoCreated responds to the requests whose topics are now in the committed image.
 func (l *Lifecycle) AnswerAutoCreated() {
 	for i := 0; i < len(l.awaits); {
 		w := l.awaits[i]
@@ -62,7 +62,7 @@ func (l *Lifecycle) AnswerAutoCreated() {
 	}
 }
 
-// AutoCreatedDue answers one from what the committed image shows.
+// AutoCreatedDue responds to one waiting request, whether or not its topics are visible.
 func (l *Lifecycle) AutoCreatedDue(id uint64) {
 	i := slices.IndexFunc(l.awaits, func(w awaited) bool { return w.id == id })
 	if i < 0 {

@@ -12,11 +12,11 @@ import (
 	"odradek/core/errcode"
 )
 
-// Most requests go to the controller as they are: this broker has judged them. Where the controller
-// must know who asks, they go in an Envelope (KIP-590), as Kafka's brokers send all.
+// The broker authorizes most requests itself and forwards them unchanged. If the controller needs the client's
+// principal, the broker wraps the request in an Envelope (KIP-590). Kafka's brokers wrap every request.
 
-// needsAsker reports whether the controller's decision depends on who asks.
-func (l *Lifecycle) needsAsker(r *contract.Request) bool {
+// needsPrincipal reports whether the controller needs the client's principal to handle a request.
+func (l *Lifecycle) needsPrincipal(r *contract.Request) bool {
 	switch r.Key {
 	case api.CreateDelegationToken, api.RenewDelegationToken, api.ExpireDelegationToken:
 		return true
@@ -28,12 +28,12 @@ func (l *Lifecycle) needsAsker(r *contract.Request) bool {
 	return false
 }
 
-// wrap puts a client's request into an envelope.
+// wrap wraps a client's request in an Envelope.
 func wrap(r *contract.Request, body kmsg.Request, readsGroups bool) *kmsg.EnvelopeRequest {
 	compact := func(dst []byte, s string) []byte { return append(binary.AppendUvarint(dst, uint64(len(s))+1), s...) }
 	e := kmsg.NewPtrEnvelopeRequest()
 	e.RequestData = kmsg.NewRequestFormatter(kmsg.FormatterClientID(r.ClientID)).AppendRequest(nil, body, 0)[4:]
-	// Kafka's DefaultPrincipalData: version, type, name, whether a token stood for it, no tagged field.
+	// Encode Kafka's DefaultPrincipalData: the version, type, name, token flag and an empty set of tagged fields.
 	e.RequestPrincipal = append(compact(compact([]byte{0, 0}, r.Principal.Type), r.Principal.Name), 0, 0)
 	if r.ByToken {
 		e.RequestPrincipal[len(e.RequestPrincipal)-2] = 1
@@ -51,7 +51,7 @@ func wrap(r *contract.Request, body kmsg.Request, readsGroups bool) *kmsg.Envelo
 	return e
 }
 
-// unwrap returns the answer that an envelope brings; nil: the request is to be sent again.
+// unwrap returns the response in an Envelope, or nil if the request must be retried.
 func (l *Lifecycle) unwrap(body kmsg.Request, e *kmsg.EnvelopeResponse) kmsg.Response {
 	switch code := errcode.Code(e.ErrorCode); {
 	case Again(code):
@@ -59,9 +59,9 @@ func (l *Lifecycle) unwrap(body kmsg.Request, e *kmsg.EnvelopeResponse) kmsg.Res
 	case code != errcode.None:
 		return l.Refusal(body, code)
 	}
-	header := 4 // the correlation id
+	header := 4 // the correlation ID
 	if body.IsFlexible() {
-		header++ // and no tagged field
+		header++ // an empty set of tagged fields
 	}
 	resp := body.ResponseKind()
 	if len(e.ResponseData) < header || resp.ReadFrom(e.ResponseData[header:]) != nil {

@@ -14,8 +14,7 @@ import (
 	"odradek/core/record"
 )
 
-// AskController asks the active controller for something. It returns false if this node knows none:
-// then there is no answer.
+// AskController sends a request to the active controller. If none is known, it returns false and no response follows.
 func (l *Lifecycle) AskController(body kmsg.Request, then env.Continuation) (asked bool) {
 	return l.ask(contract.LaneControl, l.Config.Timeouts.Controller.FirstMs, body, then)
 }
@@ -30,17 +29,17 @@ func (l *Lifecycle) ask(lane contract.Lane, timeoutMs int32, body kmsg.Request, 
 	return true
 }
 
-// Forwarded is something that the active controller is asked for on behalf of a client's request.
+// Forwarded is a request to the active controller on behalf of a client.
 type Forwarded struct {
 	Then    env.Continuation
 	Request *contract.Request
-	until   contract.Instant // REQUEST_TIMED_OUT from then on
-	left    int64            // ms until then, when it was sent
+	until   contract.Instant // the deadline, after which it fails with REQUEST_TIMED_OUT
+	left    int64            // the remaining milliseconds at the last attempt
 	body    kmsg.Request
 }
 
 const (
-	maxForwarded   = 1000 // at a time; a connection has one at a time
+	maxForwarded   = 1000 // in total; each connection has at most one
 	retryForwardMs = 100
 )
 
@@ -49,8 +48,7 @@ func (l *Lifecycle) FromClient(r *contract.Request) bool {
 	return l.Config.Broker && r.Conn != contract.LoopbackConn && !l.Config.ControllerListener(r.Listener)
 }
 
-// MayForward reports whether a request came from a client of this broker, and the controller takes
-// it from this broker.
+// MayForward reports whether a request came from a client of this broker and is of a type that brokers forward.
 func (l *Lifecycle) MayForward(r *contract.Request) bool {
 	if !l.FromClient(r) {
 		return false
@@ -58,7 +56,8 @@ func (l *Lifecycle) MayForward(r *contract.Request) bool {
 	return r.Key == api.DescribeQuorum || controller.Operations[r.Key].Forwarded
 }
 
-// Forward sends a request on, and the answer back with what this broker refuses itself.
+// Forward forwards a request to the active controller. The response also includes the parts that this broker has
+// rejected itself.
 func (l *Lifecycle) Forward(r *contract.Request, refused *controller.Refused) {
 	timeoutMs := int32(controller.RequestTimeoutMs)
 	if o, ok := controller.Operations[r.Key]; ok {
@@ -69,12 +68,12 @@ func (l *Lifecycle) Forward(r *contract.Request, refused *controller.Refused) {
 	}
 }
 
-// AnswerForwarded answers the client.
+// AnswerForwarded returns the controller's response to the client.
 func (l *Lifecycle) AnswerForwarded(f *Forwarded, resp kmsg.Response) {
 	f.Then.Whose.(*controller.Refused).Put(resp)
 	r := f.Request
 	if made, ok := resp.(*kmsg.CreateTopicsResponse); ok {
-		l.answerWhenSeen(r, made, int64(f.until-l.Now.Mono)/1_000_000)
+		l.respondWhenVisible(r, made, int64(f.until-l.Now.Mono)/1_000_000)
 		return
 	}
 	if lacksACLs(l.Committed, r.Body, resp) {
@@ -84,10 +83,9 @@ func (l *Lifecycle) AnswerForwarded(f *Forwarded, resp kmsg.Response) {
 	l.Answer(r, resp)
 }
 
-// Send asks the active controller for something on behalf of a client's request, again and again
-// until it is decided or the time is up. A controller that goes away while it decides may have done
-// it: the next one may answer that it is done already, as Kafka's does. What is decided at once is
-// returned, with the answer.
+// Send sends a request to the active controller on behalf of a client, and retries until it gets a result or times out.
+// A controller that fails may already have applied the request, so a retry can report that the resource exists, as in
+// Kafka. If the request fails immediately, Send returns it with its response.
 func (l *Lifecycle) Send(r *contract.Request, body kmsg.Request, timeoutMs int32,
 	then env.Continuation) (*Forwarded, kmsg.Response) {
 	f := &Forwarded{Then: then, Request: r, body: body,
@@ -103,7 +101,7 @@ func (l *Lifecycle) Send(r *contract.Request, body kmsg.Request, timeoutMs int32
 	return l.SendAgain(id)
 }
 
-// SendAgain sends what was not decided yet. What is decided by that is returned.
+// SendAgain retries a pending request. If the request fails immediately, it returns the request and its response.
 func (l *Lifecycle) SendAgain(id uint64) (*Forwarded, kmsg.Response) {
 	f, ok := l.forwards[id]
 	if !ok {
@@ -114,7 +112,7 @@ func (l *Lifecycle) SendAgain(id uint64) (*Forwarded, kmsg.Response) {
 		return f, l.Refusal(f.body, errcode.RequestTimedOut)
 	}
 	forClient := f.Then.Kind == env.ForwardReply || f.Then.Kind == env.ForwardGroupCall
-	body, named := f.body, forClient && l.needsAsker(f.Request)
+	body, named := f.body, forClient && l.needsPrincipal(f.Request)
 	toSelf := l.metadata.Quorum.LeaderID() == l.Self
 	if named && !toSelf {
 		body = wrap(f.Request, body, l.Config.CredentialGroups())
@@ -130,7 +128,7 @@ func (l *Lifecycle) SendAgain(id uint64) (*Forwarded, kmsg.Response) {
 	return nil, nil
 }
 
-// OnForwarded takes the controller's answer, and returns what that decides.
+// OnForwarded handles the controller's response. It returns the completed request, or nil if it has scheduled a retry.
 func (l *Lifecycle) OnForwarded(id uint64, resp kmsg.Response) (*Forwarded, kmsg.Response) {
 	f := l.forwards[id]
 	if e, ok := resp.(*kmsg.EnvelopeResponse); ok {
@@ -144,8 +142,8 @@ func (l *Lifecycle) OnForwarded(id uint64, resp kmsg.Response) (*Forwarded, kmsg
 	return f, resp
 }
 
-// notController reports whether whoever was asked is not, or no longer, the active controller: then
-// every part of the answer says so.
+// notController reports whether the recipient was not the active controller. In that case, every part of the response
+// has the same error.
 func notController(resp kmsg.Response) bool {
 	if r, ok := resp.(*kmsg.DescribeQuorumResponse); ok {
 		return errcode.Code(r.ErrorCode) == errcode.NotLeaderOrFollower
@@ -154,8 +152,8 @@ func notController(resp kmsg.Response) bool {
 	return ok && o.FirstCode(resp) == controller.NotLeader(api.Key(resp.Key()))
 }
 
-// Observed is what any node can say of a request that the controller decides. Only the active one
-// knows the sessions of brokers.
+// Observed returns the part of the controller state that every node knows. It lacks the broker sessions, which only the
+// active controller has.
 func (l *Lifecycle) Observed() *controller.State {
 	return &controller.State{Self: l.Self, Incarnation: l.Incarnation, ClusterID: l.ClusterID, Config: l.NodeConfig(),
 		NewID: l.NewUUID, Random: &l.Random,
@@ -163,7 +161,7 @@ func (l *Lifecycle) Observed() *controller.State {
 		Quorum: l.metadata.Quorum}
 }
 
-// Refusal answers a request that this node cannot decide: each part of the reply says why.
+// Refusal returns a response with the given error in every part.
 func (l *Lifecycle) Refusal(body kmsg.Request, code errcode.Code) kmsg.Response {
 	response := body.ResponseKind()
 	if o, ok := controller.Operations[api.Key(body.Key())]; ok {
@@ -173,19 +171,18 @@ func (l *Lifecycle) Refusal(body kmsg.Request, code errcode.Code) kmsg.Response 
 	return response
 }
 
-// Again reports whether a request was not decided: the node is not the controller, or was not when
-// the answer was due.
+// Again reports whether an error means that the controller did not decide the request, so that it should be retried.
 func Again(code errcode.Code) bool {
 	return code == errcode.NotController || code == errcode.RequestTimedOut || code == errcode.CoordinatorNotAvailable
 }
 
-// Waits counts what clients wait for.
+// Waits counts the pending client requests.
 func (l *Lifecycle) Waits() []env.Waiting {
 	return []env.Waiting{{Count: len(l.forwards), What: "requests forwarded to the active controller"},
 		{Count: len(l.awaits), What: "requests waiting for topic creation"}}
 }
 
-// Owns reports whether a deadline is that of something which waits here.
+// Owns reports whether a timer belongs to a request that is pending here.
 func (l *Lifecycle) Owns(key env.TimerKey) (ok bool) {
 	switch key.Kind {
 	case env.TimerForward:

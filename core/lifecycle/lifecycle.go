@@ -1,5 +1,5 @@
-// Package lifecycle holds what a node says to the active controller: registration, heartbeats, and
-// requests of clients.
+// Package lifecycle handles a node's communication with the active controller: registration, heartbeats, controlled
+// shutdown and forwarded client requests. Start with Lifecycle.Communicate.
 package lifecycle
 
 import (
@@ -19,7 +19,7 @@ import (
 	"odradek/core/record"
 )
 
-// Lifecycle is how this node stands with the active controller.
+// Lifecycle tracks this node's registration and session with the active controller.
 type Lifecycle struct {
 	*env.Env
 	logdir   *logdir.Dirs
@@ -27,19 +27,19 @@ type Lifecycle struct {
 	metadata *metadata.Log
 
 	forwards         map[uint64]*Forwarded
-	awaits           []awaited // Metadata requests whose topics are made and not seen here yet
-	Epoch            int64     // of this incarnation's registration, as committed; 0: there is none
+	awaits           []awaited // requests that wait for created topics to become visible
+	Epoch            int64     // the committed broker epoch of this process, or 0
 	controller       record.NodeID
-	communication    uint64 // of the question whose answer counts
-	inFlight         bool   // a registration or heartbeat is on its way
-	communicateAgain bool   // something changed since it was sent
-	named            bool   // the controller knows this incarnation as a controller, or wants to hear nothing of it
+	communication    uint64 // the sequence number of the current request; older responses are ignored
+	inFlight         bool   // a registration or heartbeat is in flight
+	communicateAgain bool   // the state has changed since it was sent
+	named            bool   // the controller registration is complete or not supported
 	naming           bool
-	displaced        int   // how often another incarnation's registration as a controller has replaced that
-	shuttingDown     bool  // until other brokers lead what this one led
-	shutdownBy       int64 // no longer than until then, in ms
-	lastHeartbeat    int64 // when the controller last answered a heartbeat
-	ShutdownGranted  bool  // they do, or were waited for long enough
+	displaced        int   // how often another process has replaced that registration
+	shuttingDown     bool  // a controlled shutdown is in progress
+	shutdownBy       int64 // its deadline, in milliseconds
+	lastHeartbeat    int64 // the time of the last heartbeat response
+	ShutdownGranted  bool  // the controlled shutdown has completed or timed out
 	full             fullDirs
 
 	reports   evidence.EncodedReports // of replicas, for heartbeats
@@ -48,16 +48,16 @@ type Lifecycle struct {
 	hasStreamsGroups bool // this broker coordinates one
 }
 
-// New returns a Lifecycle on the parts below it.
+// New returns a Lifecycle that uses the given components.
 func New(env *env.Env, logdir *logdir.Dirs, joining *joining.Joining, metadata *metadata.Log) *Lifecycle {
 	return &Lifecycle{Env: env, logdir: logdir, joining: joining, metadata: metadata, controller: record.NoNode}
 }
 
-// RetryLifeMs is the wait before a registration or heartbeat that came to nothing is sent again.
+// RetryLifeMs is the backoff after a failed registration or heartbeat.
 const RetryLifeMs = 50
 
-// LeaderChanged is called when the quorum's leader may be another one. What the last one was asked
-// counts no more: it may never answer.
+// LeaderChanged is called when the quorum may have a new leader. It abandons the requests to the previous leader, which
+// may never respond.
 func (l *Lifecycle) LeaderChanged() {
 	if id := l.metadata.Quorum.LeaderID(); id != l.controller {
 		l.controller = id
@@ -67,14 +67,14 @@ func (l *Lifecycle) LeaderChanged() {
 	}
 }
 
-// Communicate tells the active controller what this node is and wants: at once, or when what is on
-// its way is answered.
+// Communicate sends a registration or heartbeat to the active controller. If one is in flight, the next one follows its
+// response.
 func (l *Lifecycle) Communicate() {
 	if l.Stage == env.StageBooting || l.Stop != env.Serving || l.ShutdownGranted || !l.logdir.HistoriesStored() ||
 		l.metadata.Quorum.LeaderID() == record.NoNode || l.metadata.Quorum.LeaderID() == l.Self && !l.Active {
 		return
 	}
-	l.nameController()
+	l.registerController()
 	if !l.Config.Broker {
 		return
 	}
@@ -124,8 +124,8 @@ func (l *Lifecycle) brokerHeartbeat() kmsg.Request {
 	return req
 }
 
-// cordoned lists the directories that take no new partitions. The controller hears nothing of them
-// as long as there never were any, or the cluster may have controllers that do not know the field.
+// cordoned returns the cordoned log directories. It returns nil, which omits the field, if there is nothing to report
+// or clear, or if a controller may not support the field.
 func (l *Lifecycle) cordoned() (dirs [][16]byte) {
 	if l.Committed.Feature(image.MetadataVersion) < image.MetadataVersionCordoned {
 		return nil
@@ -141,15 +141,15 @@ func (l *Lifecycle) cordoned() (dirs [][16]byte) {
 	return dirs
 }
 
-// ConfigsChanged tells the controller at once where directories may be cordoned, or no longer.
+// ConfigsChanged sends an immediate heartbeat if the cordoned directories may have changed.
 func (l *Lifecycle) ConfigsChanged() {
 	if l.Epoch != 0 && l.cordoned() != nil {
 		l.Communicate()
 	}
 }
 
-// OnRegistered takes the answer to a registration. That it is registered the broker learns from the
-// committed image, with all that was committed before.
+// OnRegistered handles the response to a registration. The broker counts as registered only once the committed image
+// shows it, which guarantees that it has all earlier metadata.
 func (l *Lifecycle) OnRegistered(turn uint64, resp kmsg.Response) {
 	if turn != l.communication {
 		return
@@ -165,7 +165,7 @@ func (l *Lifecycle) OnRegistered(turn uint64, resp kmsg.Response) {
 				"log directories", l.ClusterID))
 			return
 		case errcode.NotController, errcode.RequestTimedOut:
-		case errcode.DuplicateBrokerRegistration: // of the last incarnation, whose session is not over yet
+		case errcode.DuplicateBrokerRegistration: // the session of the previous process has not expired yet
 			l.joining.NumberTaken()
 		default:
 			l.joining.RegistrationRefused(code, l.metadata.Quorum.KRaftVersion())
@@ -175,7 +175,7 @@ func (l *Lifecycle) OnRegistered(turn uint64, resp kmsg.Response) {
 	l.scheduleNextCommunication(wait)
 }
 
-// OnHeartbeat takes the answer to a heartbeat.
+// OnHeartbeat handles the response to a heartbeat.
 func (l *Lifecycle) OnHeartbeat(turn uint64, resp kmsg.Response) {
 	if turn != l.communication {
 		return
@@ -195,14 +195,14 @@ func (l *Lifecycle) OnHeartbeat(turn uint64, resp kmsg.Response) {
 	}
 	if l.controller == l.Self && l.Stage == env.StageReady && wait == l.Config.Replication.HeartbeatMs &&
 		!l.communicateAgain && len(l.reports.Bytes) == 0 {
-		l.inFlight = false // while this node lives, so does its broker: only changes are worth telling
+		l.inFlight = false // a broker on the active controller's node reports only changes
 		return
 	}
 	l.scheduleNextCommunication(wait)
 }
 
-// Isolated reports whether the controller has been silent for so long that others may lead what
-// this node leads.
+// Isolated reports whether the controller has been unreachable for so long that other brokers may have taken over this
+// node's partitions.
 func (l *Lifecycle) Isolated() bool {
 	limit := l.Config.Replication.SessionMs / 2
 	if interval := l.Config.Replication.HeartbeatMs; interval >= limit {
@@ -211,7 +211,7 @@ func (l *Lifecycle) Isolated() bool {
 	return l.controller != l.Self && l.NowMs()-l.lastHeartbeat > limit
 }
 
-// scheduleNextCommunication sets when the controller hears of this broker again.
+// scheduleNextCommunication schedules the next registration or heartbeat.
 func (l *Lifecycle) scheduleNextCommunication(ms int64) {
 	if l.inFlight = false; l.communicateAgain {
 		l.Communicate()
@@ -220,8 +220,8 @@ func (l *Lifecycle) scheduleNextCommunication(ms int64) {
 	l.After(env.Key(env.TimerLife, 0), ms)
 }
 
-// nameController registers this incarnation as a controller.
-func (l *Lifecycle) nameController() {
+// registerController registers this process as a controller.
+func (l *Lifecycle) registerController() {
 	if !l.Config.Controller || l.named || l.naming {
 		return
 	}
@@ -233,7 +233,7 @@ func (l *Lifecycle) nameController() {
 	}
 }
 
-// OnNamed takes the answer of the controller that was asked.
+// OnNamed handles the response to a controller registration.
 func (l *Lifecycle) OnNamed(asked record.NodeID, resp kmsg.Response) {
 	if asked != l.controller {
 		return
@@ -244,8 +244,8 @@ func (l *Lifecycle) OnNamed(asked record.NodeID, resp kmsg.Response) {
 		code = errcode.Code(r.ErrorCode)
 	}
 	l.named = code != errcode.NotController && code != errcode.RequestTimedOut && code != errcode.StaleBrokerEpoch
-	// The level was too low. Who has seen such a level will see it rise, and is told to ask again
-	// then.
+	// The metadata.version was too low. If this node has seen such a version, it will also see the upgrade and register
+	// again then.
 	if level := l.Committed.Feature(image.MetadataVersion); code == errcode.UnsupportedVersion {
 		l.named = level > 0 && level < image.MetadataVersionControllers
 	}
@@ -254,21 +254,20 @@ func (l *Lifecycle) OnNamed(asked record.NodeID, resp kmsg.Response) {
 	}
 }
 
-// RegisteredAs takes over the epoch by which the committed image knows this broker; 0: it does not
-// know it any more.
+// RegisteredAs sets the broker epoch from the committed image. Zero means that the broker is no longer registered.
 func (l *Lifecycle) RegisteredAs(epoch int64) { l.Epoch = epoch }
 
-// displacedMost bounds how often a controller takes its registration back: two that live and have one
-// id would fill the metadata log.
-const displacedMost = 16
+// maxReregistrations limits how often a controller reclaims its registration. Two live controllers with the same ID
+// would otherwise fill the metadata log.
+const maxReregistrations = 16
 
-// Displaced notes that another incarnation has taken this controller's registration, and reports
-// whether to register again.
+// Displaced records that another process has replaced this controller's registration, and reports whether to register
+// again.
 func (l *Lifecycle) Displaced() bool {
 	l.displaced++
-	l.naming = false // the answer under way may be of before
-	return l.displaced <= displacedMost
+	l.naming = false // the response in flight may be stale
+	return l.displaced <= maxReregistrations
 }
 
-// NameAgain has this node register as a controller again.
+// NameAgain makes this node repeat its controller registration.
 func (l *Lifecycle) NameAgain() { l.named = false }

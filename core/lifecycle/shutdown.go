@@ -5,17 +5,16 @@ import (
 	"odradek/core/env"
 )
 
-// A controlled shutdown: other brokers lead what this one leads, before it stops.
+// In a controlled shutdown, the broker hands the leadership of its partitions to other brokers before it stops.
 
-// leaveMs bounds how long a stop waits until others lead what this broker led, and leaveSilentMs
-// how long it waits for a controller that says nothing: when all nodes stop at once there is none
-// in the end.
+// leaveMs limits the whole controlled shutdown. leaveSilentMs limits the wait for an unresponsive controller, because
+// none is left if all nodes stop together.
 const (
 	leaveMs       = 5000
 	leaveSilentMs = 2000
 )
 
-// OnLeave has other brokers lead what this one leads, while it still serves them and its clients.
+// OnLeave starts a controlled shutdown. The broker keeps serving followers and clients during it.
 func (l *Lifecycle) OnLeave() {
 	if l.Stop != env.Serving || l.ShutdownGranted {
 		return
@@ -25,8 +24,8 @@ func (l *Lifecycle) OnLeave() {
 	}
 }
 
-// BeginControlledShutdown begins a controlled shutdown, where there is anybody who could lead in
-// this broker's place. false: there is not.
+// BeginControlledShutdown starts a controlled shutdown. It returns false if there is no need, because the broker is not
+// active or no other broker could take over.
 func (l *Lifecycle) BeginControlledShutdown() bool {
 	if l.shuttingDown {
 		return true
@@ -45,7 +44,7 @@ func (l *Lifecycle) BeginControlledShutdown() bool {
 	return true
 }
 
-// ControlledShutdownDue ends the wait when it has been long enough, or in vain.
+// ControlledShutdownDue ends the controlled shutdown if it has timed out or the controller is unresponsive.
 func (l *Lifecycle) ControlledShutdownDue() {
 	if until := min(l.shutdownBy, l.lastHeartbeat+leaveSilentMs); l.NowMs() < until {
 		l.After(env.Key(env.TimerLeave, 0), until-l.NowMs())
@@ -54,8 +53,8 @@ func (l *Lifecycle) ControlledShutdownDue() {
 	l.controlledShutdownDone()
 }
 
-// controlledShutdownDone ends the controlled shutdown; a Stop goes on. The controller hears nothing
-// of this broker any more, and so it stays fenced.
+// controlledShutdownDone ends the controlled shutdown, so that a Stop can proceed. The broker sends no more heartbeats
+// and therefore stays fenced.
 func (l *Lifecycle) controlledShutdownDone() {
 	l.shuttingDown, l.ShutdownGranted = false, true
 	l.Timers.Cancel(env.Key(env.TimerLeave, 0))

@@ -1,4 +1,5 @@
-// Package logdir holds the log directories.
+// Package logdir tracks the state of the log directories: their health, free space, replicas and checkpoint files.
+// Start with Dirs.
 package logdir
 
 import (
@@ -12,12 +13,12 @@ import (
 	"odradek/core/stream"
 )
 
-// Dirs are the log directories of this node, with their checkpoint files.
+// Dirs holds the log directories of this node and their checkpoint files.
 type Dirs struct {
 	*env.Env
 
 	Dirs   []DirState
-	Absent []string // paths of directories that were given up before this incarnation began
+	Absent []string // the paths of the directories that were offline at startup
 	Files  checkpoint.Files
 
 	fullChanged bool      // see TakeFullChanged
@@ -25,28 +26,28 @@ type Dirs struct {
 	ranKafka    bool      // see SetRanKafka
 }
 
-// New returns the directories of a node before its Boot.
+// New returns an empty Dirs. Boot fills it.
 func New(env *env.Env) *Dirs { return &Dirs{Env: env} }
 
 // DirState is one log directory.
 type DirState struct {
 	ID     record.UUID
 	Path   string
-	Total  int64 // bytes of its file system
-	Free   int64 // bytes; less with each append, and set right by Space
-	Full   bool  // it fell below DiskReserve, and has not had twice as much since
+	Total  int64 // the size of the file system in bytes
+	Free   int64 // an estimate in bytes, which each Space event corrects
+	Full   bool  // set below DiskReserve, and cleared at twice that amount
 	Failed bool
-	marked bool  // the clean mark is stored: nothing follows
-	clean  bool  // the last stop was clean
-	left   int64 // the broker epoch that it was the stop of
+	marked bool  // the clean shutdown marker is stored; nothing may be written now
+	clean  bool  // the last shutdown was clean
+	left   int64 // the broker epoch at that shutdown
 
-	Replicas []stream.ID // each replica knows its place here
-	coming   int         // partitions placed here and not made yet
+	Replicas []stream.ID // each replica stores its index in this list
+	coming   int         // partitions that are placed here but not created yet
 	Pass     Pass
-	appended int64 // bytes since a pass began
+	appended int64 // bytes since the last checkpoint pass began
 }
 
-// Boot takes over what recovery found of the directories.
+// Boot initializes the directories from the results of recovery.
 func (l *Dirs) Boot(dirs []contract.Dir, absent []string) {
 	for _, d := range dirs {
 		l.Dirs = append(l.Dirs, DirState{ID: d.ID, Path: d.Path, Total: d.Total, Free: d.Free,
@@ -56,14 +57,14 @@ func (l *Dirs) Boot(dirs []contract.Dir, absent []string) {
 	l.Absent, l.Files = absent, checkpoint.New(len(l.Dirs))
 }
 
-// Fail gives a directory up.
+// Fail takes a directory offline.
 func (l *Dirs) Fail(dir stream.DirID, id stream.ID, reason string) {
 	l.Dirs[dir].Failed = true
 	l.Effects.Halts = append(l.Effects.Halts, contract.Halt{Scope: contract.HaltDir, Stream: id, Dir: dir,
 		Reason: reason})
 }
 
-// StoreMarks writes to each directory that it was left in order, by which broker epoch.
+// StoreMarks writes the clean shutdown marker, with the broker epoch, to each online directory.
 func (l *Dirs) StoreMarks(epoch int64) {
 	for i := range l.Dirs {
 		if l.Dirs[i].Failed {
@@ -75,17 +76,18 @@ func (l *Dirs) StoreMarks(epoch int64) {
 	}
 }
 
-// MarkStored is called when the mark of a directory is on the disk.
+// MarkStored is called when the marker of a directory is on disk.
 func (l *Dirs) MarkStored(dir stream.DirID) { l.Dirs[dir].marked = true }
 
-// AllMarked reports whether every directory that works has its mark.
+// AllMarked reports whether every online directory has its marker.
 func (l *Dirs) AllMarked() bool {
 	return !slices.ContainsFunc(l.Dirs, func(d DirState) bool { return !d.Failed && !d.marked })
 }
 
-// CleanEpoch is the broker epoch that every directory was left with in order; -1: one was not.
+// CleanEpoch returns the broker epoch of the last clean shutdown, or -1 unless all directories have a marker with the
+// same epoch.
 func (l *Dirs) CleanEpoch() int64 {
-	dirs := l.ForPartitions() // Kafka marks no others
+	dirs := l.ForPartitions() // Kafka writes the marker only to these
 	differs := func(d DirState) bool { return !d.clean || d.left != dirs[0].left }
 	if len(dirs) == 0 || slices.ContainsFunc(dirs, differs) {
 		return -1
@@ -93,7 +95,7 @@ func (l *Dirs) CleanEpoch() int64 {
 	return dirs[0].left
 }
 
-// Standing lists the ids of the directories of log.dirs that work.
+// Standing returns the IDs of the online directories in log.dirs.
 func (l *Dirs) Standing() (ids []record.UUID) {
 	for i := range l.Dirs {
 		if !l.Dirs[i].Failed && !l.MetadataOnly(stream.DirID(i)) {
@@ -103,29 +105,29 @@ func (l *Dirs) Standing() (ids []record.UUID) {
 	return ids
 }
 
-// Load is how many partitions a directory has, and will have.
+// Load returns the number of partitions in a directory, including those about to be created.
 func (d *DirState) Load() int { return len(d.Replicas) + d.coming }
 
-// Expect counts a partition that is to be made in a directory.
+// Expect counts a partition that is about to be created in the directory.
 func (d *DirState) Expect() { d.coming++ }
 
-// Expected ends that: it is made, or will not be.
+// Expected reverts Expect, once the partition is created or canceled.
 func (d *DirState) Expected() { d.coming-- }
 
-// ExpectNone forgets what was to be made.
+// ExpectNone reverts all calls of Expect.
 func (l *Dirs) ExpectNone() {
 	for i := range l.Dirs {
 		l.Dirs[i].coming = 0
 	}
 }
 
-// Add enters a replica, and returns its place.
+// Add adds a replica and returns its index.
 func (d *DirState) Add(id stream.ID) (place int) {
 	d.Replicas = append(d.Replicas, id)
 	return len(d.Replicas) - 1
 }
 
-// Remove takes out the replica at a place. The last one takes that, if it is another.
+// Remove removes the replica at an index. If another replica moves to that index, Remove returns it.
 func (d *DirState) Remove(place int) (moved stream.ID, ok bool) {
 	last := len(d.Replicas) - 1
 	moved = d.Replicas[last]
@@ -134,12 +136,12 @@ func (d *DirState) Remove(place int) (moved stream.ID, ok bool) {
 	return moved, place < last
 }
 
-// AllStand reports whether every directory works.
+// AllStand reports whether all directories are online.
 func (l *Dirs) AllStand() bool {
 	return !slices.ContainsFunc(l.Dirs, func(d DirState) bool { return d.Failed })
 }
 
-// CheckDirectories refuses two directories with one id.
+// CheckDirectories returns an error if two directories have the same ID.
 func CheckDirectories(dirs []contract.Dir) error {
 	for i := range dirs {
 		for j := range dirs[:i] {

@@ -6,16 +6,16 @@ import (
 	"odradek/core/stream"
 )
 
-// Pass is one walk through the partitions of a directory: the disk is asked for a Checkpoint of
-// each. The last one, at a clean stop, takes all whose log is whole, and closes them.
+// Pass is one iteration over the partitions of a directory that requests a Checkpoint of each. The final pass, during a
+// graceful shutdown, covers all online logs and closes them.
 type Pass struct {
 	Running bool
 	Closing bool
-	left    []stream.ID // not yet looked at
-	waits   int         // Checkpoints under way
+	left    []stream.ID // not visited yet
+	waits   int         // the number of Checkpoints in progress
 }
 
-// BeginPass begins to walk, unless that is done already.
+// BeginPass starts a pass, unless one is running or the directory has failed.
 func (d *DirState) BeginPass(closing bool) (begun bool) {
 	if d.Failed || d.Pass.Running {
 		return false
@@ -25,7 +25,7 @@ func (d *DirState) BeginPass(closing bool) (begun bool) {
 	return true
 }
 
-// Next returns the next partition to look at; false: there is none.
+// Next returns the next partition to visit, or false if there is none.
 func (p *Pass) Next() (id stream.ID, ok bool) {
 	if len(p.left) == 0 {
 		return id, false
@@ -34,19 +34,19 @@ func (p *Pass) Next() (id stream.ID, ok bool) {
 	return id, true
 }
 
-// Done reports whether all partitions were looked at.
+// Done reports whether all partitions have been visited.
 func (p *Pass) Done() bool { return len(p.left) == 0 }
 
-// Shorten leaves out what was not looked at.
+// Shorten skips the remaining partitions.
 func (p *Pass) Shorten() { p.left = nil }
 
-// Await counts a Checkpoint that the disk was asked for.
+// Await counts a requested Checkpoint.
 func (p *Pass) Await() { p.waits++ }
 
-// Received ends the wait for one.
+// Received counts a completed Checkpoint.
 func (p *Pass) Received() { p.waits-- }
 
-// EndPass ends a pass if nothing is left of it; false: something is, or there is none.
+// EndPass ends the running pass if all of its work is complete, and reports whether it did.
 func (d *DirState) EndPass() bool {
 	if !d.Pass.Running || len(d.Pass.left) > 0 || d.Pass.waits > 0 {
 		return false
@@ -55,10 +55,10 @@ func (d *DirState) EndPass() bool {
 	return true
 }
 
-// AbandonPass ends a pass of a directory that has failed.
+// AbandonPass ends the pass of a failed directory.
 func (d *DirState) AbandonPass() { d.Pass = Pass{} }
 
-// Passing reports whether a pass is under way anywhere.
+// Passing reports whether any directory has a running pass.
 func (l *Dirs) Passing() bool {
 	return slices.ContainsFunc(l.Dirs, func(d DirState) bool { return d.Pass.Running })
 }

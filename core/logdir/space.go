@@ -5,21 +5,21 @@ import (
 	"odradek/core/env"
 )
 
-// Spend enters bytes that are about to be written to a directory.
+// Spend subtracts bytes that are about to be written from the free space.
 func (d *DirState) Spend(bytes int64) { d.Free -= bytes }
 
-// Append enters bytes of partitions, and returns how many those are since a pass began.
+// Append accounts for appended partition data, and returns the total since the last pass began.
 func (d *DirState) Append(bytes int64) int64 {
 	d.Spend(bytes)
 	d.appended += bytes
 	return d.appended
 }
 
-// Appended is how many bytes partitions have got since a pass began.
+// Appended returns the bytes appended since the last pass began.
 func (d *DirState) Appended() int64 { return d.appended }
 
-// Fits reports whether a batch leaves a directory its reserve. Where the first one does not, the
-// directory is full: smaller ones may fit for a while.
+// Fits reports whether a batch can be written without using the directory's reserve. The first batch that does not fit
+// marks the directory as full, although smaller ones may still fit.
 func (l *Dirs) Fits(d *DirState, size int32) bool {
 	if d.Free-int64(size) >= DiskReserve {
 		return true
@@ -38,8 +38,8 @@ func (l *Dirs) isFull(d *DirState) {
 			"other brokers take over where possible: delete topics, shorten retention or add space"))
 }
 
-// OnSpace enters how much room a directory has. Operators hear when that becomes too little for
-// batches, and when it is twice as much again: around the limit they would hear every second.
+// OnSpace updates the free space of a directory. It logs when the space falls below the reserve, and when it recovers
+// to twice the reserve. The gap prevents a flood of messages near the limit.
 func (l *Dirs) OnSpace(d *DirState, free int64) {
 	d.Free = free
 	switch {

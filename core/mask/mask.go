@@ -1,8 +1,6 @@
-// Package mask says what a recording holds in place of what it must not hold: passwords, names of
-// users, what members of groups tell one another.
-//
-// A stand-in is as long as what it stands for, and equal values get equal stand-ins. So a core that is
-// told stand-ins decides as the one that was told the truth.
+// Package mask replaces sensitive values in flight recordings, such as passwords, user names and the data that group
+// members exchange. A replacement has the same length as the original, and equal values get equal replacements. A core
+// that replays the masked events therefore makes the same decisions. Start with Masks and Rule.
 package mask
 
 import (
@@ -13,38 +11,37 @@ import (
 	"odradek/core/prng"
 )
 
-// Masks makes the stand-ins of one incarnation of a node.
+// Masks generates the replacements for one process.
 type Masks struct {
-	// Blank makes all stand-ins of one length the same. Decisions are compared so: a replay has
-	// stand-ins where the node had the values.
+	// Blank makes all replacements of the same length equal. It is used to compare decisions, because a replay has
+	// replacements where the node had real values.
 	Blank bool
-	// Tokens returns the password that a token has in a replay; nil: there is no such token.
+	// Tokens returns the password that a delegation token has in a replay, or nil for an unknown token.
 	Tokens func(hmac []byte) []byte
 
 	key   [32]byte
 	users bool
-	words map[string]string // of names, with their stand-ins
+	words map[string]string // the replacement of each word of a name
 	taken map[string]bool
-	last  [2]string // the name that was asked for last, and its stand-in
+	last  [2]string // caches the last name and its replacement
 	zeros []byte
 }
 
-// New returns masks. Nobody who lacks the key can try guesses against a stand-in; it is never
-// written. With users, their names stay as they are.
+// New returns a Masks. The key is never recorded, so a reader cannot test guesses against a replacement. If users is
+// true, user names are not masked.
 func New(key [32]byte, users bool) *Masks {
 	return &Masks{key: key, users: users, words: map[string]string{}, taken: map[string]bool{}}
 }
 
-// Rule changes a shallow copy of each value of one type before it is written. It may replace texts,
-// bytes and lists of texts, and set anything to zero; it must not write to what the copy points to.
-//
-// Bytes in a type without a rule are written as zeros.
+// Rule modifies a shallow copy of each value of one type before it is recorded. It may replace strings, byte slices and
+// string slices, and may zero any field. It must not write through the copy's pointers. Byte slices in a type without a
+// rule are recorded as zeros.
 type Rule struct {
 	Of    any               // a nil pointer to the type
-	Apply func(pointer any) // it leaves other types alone
+	Apply func(pointer any) // ignores other types
 }
 
-// Of makes a rule.
+// Of returns a Rule for the type T.
 func Of[T any](apply func(*T)) Rule {
 	return Rule{(*T)(nil), func(p any) {
 		if v, ok := p.(*T); ok {
@@ -53,10 +50,10 @@ func Of[T any](apply func(*T)) Rule {
 	}}
 }
 
-// Keep is the rule of a type whose bytes are no secret.
+// Keep returns a Rule that records the byte slices of T unchanged.
 func Keep[T any]() Rule { return Rule{Of: (*T)(nil)} }
 
-// Zeros stands for bytes of which only the length decides anything. Nobody may write to them.
+// Zeros masks bytes of which only the length matters. The result is shared and must not be modified.
 func (m *Masks) Zeros(b []byte) []byte {
 	if len(b) == 0 {
 		return b
@@ -67,10 +64,10 @@ func (m *Masks) Zeros(b []byte) []byte {
 	return m.zeros[:len(b):len(b)]
 }
 
-// Text stands for a text of which only the length decides anything.
+// Text masks a string of which only the length matters.
 func Text(s string) string { return strings.Repeat("x", len(s)) }
 
-// Nullable applies a mask to a text that may be missing.
+// Nullable applies a mask to a nullable string.
 func Nullable(s *string, mask func(string) string) *string {
 	if s == nil || *s == "" {
 		return s
@@ -79,7 +76,7 @@ func Nullable(s *string, mask func(string) string) *string {
 	return &masked
 }
 
-// scramble replaces bytes by as many others, which depend on all of them.
+// scramble overwrites b with pseudorandom bytes that are derived from its contents and the key.
 func (m *Masks) scramble(b []byte) {
 	if len(b) == 0 {
 		return
@@ -91,8 +88,8 @@ func (m *Masks) scramble(b []byte) {
 	source.Bytes(b)
 }
 
-// User stands for the name of a user, a principal, or a list of principals. Each word is replaced by
-// itself, so that "alice" and "User:alice" still belong together.
+// User masks a user name, a principal or a list of principals. It replaces each word separately, so that "alice" and
+// "User:alice" still match.
 func (m *Masks) User(name string) string {
 	switch {
 	case m.users || name == "" || name == anonymous && !m.Blank:
@@ -115,7 +112,7 @@ func (m *Masks) User(name string) string {
 	return m.last[1]
 }
 
-// Users stands for several.
+// Users applies User to each name.
 func (m *Masks) Users(names []string) (masked []string) {
 	for _, name := range names {
 		masked = append(masked, m.User(name))
@@ -123,7 +120,7 @@ func (m *Masks) Users(names []string) (masked []string) {
 	return masked
 }
 
-// Entity stands for the name of what a quota is for.
+// Entity masks the name of a quota entity if it is a user.
 func (m *Masks) Entity(kind string, name *string) *string {
 	if kind != "user" {
 		return name
@@ -138,9 +135,9 @@ func inWord(c byte) bool {
 }
 
 const (
-	wordsMost = 100_000 // that are remembered
-	triesMost = 500     // for a short stand-in that no other word has
-	letters   = "abcdefghijklmnopqrstuvwxyz0123456789"
+	maxWords = 100_000 // the number of remembered words
+	maxTries = 500     // the attempts to find an unused replacement for a short word
+	letters  = "abcdefghijklmnopqrstuvwxyz0123456789"
 )
 
 func (m *Masks) word(word string) string {
@@ -152,7 +149,7 @@ func (m *Masks) word(word string) string {
 		return known
 	}
 	var other string
-	for try := 0; try == 0 || m.taken[other] && try < triesMost; try++ {
+	for try := 0; try == 0 || m.taken[other] && try < maxTries; try++ {
 		b := []byte(word + " " + strconv.Itoa(try))
 		m.scramble(b)
 		for i := range b {
@@ -160,13 +157,13 @@ func (m *Masks) word(word string) string {
 		}
 		other = string(b[:len(word)])
 	}
-	if len(m.words) < wordsMost && len(word) < 16 { // longer ones do not meet by chance
+	if len(m.words) < maxWords && len(word) < 16 { // longer words do not collide by chance
 		m.words[strings.Clone(word)], m.taken[other] = other, true
 	}
 	return other
 }
 
-// Token stands for the password of a delegation token.
+// Token masks the password of a delegation token.
 func (m *Masks) Token(hmac []byte) []byte {
 	if !m.Blank && m.Tokens != nil {
 		if other := m.Tokens(hmac); other != nil {
@@ -176,5 +173,5 @@ func (m *Masks) Token(hmac []byte) []byte {
 	return m.Zeros(hmac)
 }
 
-// KeepsUsers reports whether their names stay as they are.
+// KeepsUsers reports whether user names are recorded unmasked.
 func (m *Masks) KeepsUsers() bool { return m.users }

@@ -5,10 +5,10 @@ import (
 	"encoding/binary"
 )
 
-// Members of a classic group send bytes of their own. Of consumers a coordinator reads topics and
-// partitions in them; the rest it only compares, and that rest is replaced.
+// Members of a classic group exchange opaque bytes. For consumers, the coordinator parses the topics and partitions in
+// them. It only compares the rest, so the rest can be masked.
 
-// Subscription stands for what a member says of itself when it joins.
+// Subscription masks the protocol metadata of a joining member.
 func (m *Masks) Subscription(b []byte) []byte {
 	if m.Blank || len(b) == 0 {
 		return m.Zeros(b)
@@ -32,7 +32,7 @@ func (m *Masks) Subscription(b []byte) []byte {
 	return c.b
 }
 
-// Assignment stands for what the leader of a group gives a member.
+// Assignment masks the assignment that a group leader sends to a member.
 func (m *Masks) Assignment(b []byte) []byte {
 	if m.Blank || len(b) == 0 {
 		return m.Zeros(b)
@@ -45,15 +45,15 @@ func (m *Masks) Assignment(b []byte) []byte {
 	return c.b
 }
 
-// cursor walks over what is kept. It stops behind the first length that cannot be right: who reads
-// the stand-in fails there, too.
+// cursor skips over the fields that are kept. It stops after the first invalid length, so that parsing the masked data
+// fails at the same place.
 type cursor struct {
 	b   []byte
 	at  int
 	bad bool
 }
 
-// head passes the version. What is too short for a list behind it is no consumer's.
+// head reads the version. Data that is too short to contain a list does not come from a consumer.
 func (c *cursor) head() int {
 	c.bad = len(c.b) < 6
 	return c.number(2)

@@ -7,9 +7,8 @@ import (
 	"odradek/core/stream"
 )
 
-// Boot begins with the log and the snapshots that recovery found. The epoch in which this node will
-// lead is stored while they are read back. It returns false if there is nothing to read, or if the
-// node halts.
+// Boot starts from the log and the snapshots that recovery found. If this node will lead, its new epoch is stored while
+// they load. Boot returns false if there is nothing to load or the node halts.
 func (l *Log) Boot(b *contract.Boot) (reads bool) {
 	if !l.bootConflict(b) {
 		return false
@@ -30,14 +29,14 @@ func (l *Log) Boot(b *contract.Boot) (reads bool) {
 	sync := contract.DiskOp{Kind: contract.DiskSync, Stream: stream.Metadata, Generation: l.Quorum.Generation}
 	switch {
 	case !o.Exists:
-		// The folder must be there before its quorum-state: the Sync completes behind the Create.
+		// The directory must exist before quorum-state is written. The Sync completes after the Create.
 		l.Effects.Disk = append(l.Effects.Disk, contract.DiskOp{Kind: contract.DiskCreate, Stream: stream.Metadata,
 			Dir: contract.MetadataDir, Topic: stream.MetadataName}, sync)
-	case o.Durable < o.LogEnd: // what this node fetches from is a claim: it must be durable
+	case o.Durable < o.LogEnd: // a fetch offset is an acknowledgement, so it must be durable
 		l.Effects.Disk = append(l.Effects.Disk, sync)
 	}
 	l.created = o.Exists
-	l.carryOutQuorum(&f)
+	l.applyQuorumFacts(&f)
 	if l.reading = o.LogEnd > 0 || len(b.Snapshots) > 0 || b.Bootstrap; l.reading {
 		l.bootSources(b)
 	}

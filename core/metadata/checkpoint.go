@@ -8,14 +8,13 @@ import (
 	"odradek/core/stream"
 )
 
-// The metadata log's recovery point is in the file of its directory, beside those of partitions
-// (Kafka passes such an entry over: it reads all of that log at each start). Without one, rot in
-// the midst of the log could look like what an interrupted write leaves, and a start would cut what
-// is committed. The point covers committed offsets alone: what is not may be cut, and recovery
-// takes for damage what is missing below.
+// The recovery point of the metadata log is stored in the directory's checkpoint file, along with those of the
+// partitions. Kafka ignores that entry and reads the whole log at startup. Without a recovery point, corruption in the
+// middle of the log could look like a torn write, and recovery would truncate committed records. The point covers only
+// committed offsets, because uncommitted records may be truncated and recovery treats missing records below the point
+// as corruption.
 
-// MaybeCheckpoint asks for a Checkpoint that moves the point, unless the log is about to be another
-// one.
+// MaybeCheckpoint requests a Checkpoint that advances the recovery point, unless the log is being truncated.
 func (l *Log) MaybeCheckpoint() {
 	if !l.Asked && !l.Quorum.Cutting() && min(l.Quorum.Ends.Durable, l.Quorum.HighWatermark()) > l.Point {
 		l.Checkpoint(false)
@@ -29,14 +28,14 @@ func (l *Log) Checkpoint(closing bool) {
 		State: &contract.LogState{Epochs: l.Quorum.Epochs.Entries()}})
 }
 
-// OnCheckpointed moves the point as far as the log is committed.
+// OnCheckpointed advances the recovery point, up to the high watermark.
 func (l *Log) OnCheckpointed(g stream.Generation, upTo record.Offset) {
 	l.Asked = false
 	if point := min(upTo, l.Quorum.HighWatermark()); g == l.Quorum.Generation && !l.Quorum.Cutting() &&
 		point > l.Point {
 		l.Point = point
 		l.logdir.Files.Outdated(contract.MetadataDir, checkpoint.RecoveryPoints)
-		// Else the file is stored when that ends.
+		// Otherwise the file is stored at the end of the pass or the shutdown.
 		if !l.logdir.Dirs[contract.MetadataDir].Pass.Running && l.Stop == env.Serving {
 			l.logdir.Files.Want(contract.MetadataDir, checkpoint.RecoveryPoints)
 		}

@@ -56,7 +56,7 @@ func (l *Log) OnFetch(r *contract.Request) {
 	} else {
 		l.answerMetadataFetch(w, v)
 	}
-	l.carryOutQuorum(&f) // last: the watermark may have moved, and lets others go
+	l.applyQuorumFacts(&f) // last: the watermark may have moved, and lets others go
 }
 
 func (l *Log) judgeMetadataFetch(w *delayedFetch, f *quorum.Facts) quorum.Verdict {
@@ -106,7 +106,7 @@ func (l *Log) endMetadataFetch(w *delayedFetch) {
 	var f quorum.Facts
 	v := l.judgeMetadataFetch(w, &f)
 	l.answerMetadataFetch(w, v)
-	l.carryOutQuorum(&f)
+	l.applyQuorumFacts(&f)
 }
 
 // answerMetadataFetch replies with what the verdict says, and the records that the tail ring knows;

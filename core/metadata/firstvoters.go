@@ -7,8 +7,8 @@ import (
 	"odradek/core/record"
 )
 
-// FirstVoters returns the file by which the voters of a new dynamic quorum know one another, as
-// kafka-storage format writes it: a snapshot of the empty log.
+// FirstVoters returns the file that defines the initial voters of a dynamic quorum. As with kafka-storage format, it is
+// a snapshot of the empty log.
 func FirstVoters(voters []image.Voter, now record.UnixMillis) contract.Store {
 	l, w := &Log{Env: &env.Env{Now: contract.Now{Wall: now}}}, new(snapshotWriter)
 	l.snaps.writing = w

@@ -2,10 +2,10 @@ package metadata
 
 import "odradek/core/mask"
 
-// Masks are the rules for what a recording holds of a Log. batches masks those of a snapshot.
+// Masks returns the rules that mask a Log in a recording. The function batches masks the batches of a snapshot.
 func Masks(batches func([]byte) []byte) []mask.Rule {
 	return []mask.Rule{mask.Of(func(w *snapshotFetch) { w.bytes = batches(w.bytes) })}
 }
 
-// Examples has a value of each kind that only continuations hold.
+// Examples returns a value of each type that occurs only in continuations.
 func Examples() []any { return []any{&snapshotReply{}} }

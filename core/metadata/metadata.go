@@ -1,5 +1,5 @@
-// Package metadata holds the metadata log: the quorum that agrees on it, its images and its
-// snapshots.
+// Package metadata manages the metadata log. It drives the quorum state machine, replays records into images, and
+// writes and loads snapshots. Start with Log and Log.Boot.
 package metadata
 
 import (
@@ -16,72 +16,72 @@ import (
 	"odradek/core/stream"
 )
 
-// Log is the metadata log of this node, with everybody who waits for it.
+// Log is this node's metadata log, with the requests that are waiting for it.
 type Log struct {
 	*env.Env
 	logdir  *logdir.Dirs
 	joining *joining.Joining
 
 	Quorum   *quorum.Quorum
-	created  bool           // its folder is there
-	state    contract.Store // quorum-state that waits for the folder
-	Point    record.Offset  // the log's recovery point. Invariant: committed
-	Asked    bool           // a Checkpoint of the log is under way
+	created  bool           // the log's directory exists
+	state    contract.Store // a quorum-state write that waits for the directory
+	Point    record.Offset  // the recovery point, which is always committed
+	Asked    bool           // a Checkpoint of the log is in progress
 	builder  record.Builder
-	Lead     bool // leadership has begun: LeaderChange is appended when all of the tail is applied
-	ended    bool // leadership has ended, and the active controller does not know yet
+	Lead     bool // this node was elected, and appends LeaderChange once the tail is applied
+	ended    bool // leadership has ended, and the controller has not been notified yet
 	Replayer *image.Replayer
 
-	leaves, left bool         // a Leave takes this node out of the voters; it has, and the root does not know yet
-	toldVoters   *image.Voter // the first of those that operators heard of last
+	leaves, left bool         // Leave removes this node from the voters; the result for HasLeft
+	toldVoters   *image.Voter // the first element of the voter list that was logged last
 
-	// The tail is what lies above the high watermark, by rising end.
+	// Tail holds the batches above the high watermark, in log order.
 	Tail      []TailBatch
-	Applied   int        // batches of the tail that the working image holds
-	within    int        // records of Tail[Applied] that it holds besides
-	committed int        // batches that the committed image holds, while the other parts hear of them
-	open      []replayed // committed records of a metadata transaction that has not ended
+	Applied   int        // the number of tail batches in the working image
+	within    int        // the number of records of Tail[Applied] in the working image
+	committed int        // the tail batches in the committed image, during notification
+	open      []replayed // committed records of an unfinished metadata transaction
 
-	// What is read back at a start, or of a snapshot that was fetched.
+	// These fields track the loading of the log at startup, or of a fetched snapshot.
 	reading  bool
 	replay   []replayed     // records of a snapshot, not yet replayed
 	loading  contract.JobID // the Load in flight, 0 for none
 	loadedTo record.Offset
 
-	// How an empty log begins: as bootstrap.checkpoint says, or nil: as this node does by itself.
-	// With it these users.
+	// bootstrap holds the initial records from bootstrap.checkpoint, or nil to use the defaults. The users are added in
+	// both cases.
 	bootstrap []image.Record
 	users     []*image.UserScramCredentialRecord
 
 	stale stale
-	links map[record.NodeID]voterLink // of a leader
+	links map[record.NodeID]voterLink // used by the leader
 
 	snaps           snapshots
 	deferredReplies []deferredReply              // wait for a commit
-	peers           map[uint64]*contract.Request // of other nodes' quorum machines, by token: one for each connection
+	peers           map[uint64]*contract.Request // pending quorum requests by token, at most one per connection
 	delayedFetches  []*delayedFetch
 	Reads           map[contract.JobID]*metadataRead
 }
 
-// New returns a Log on the parts below it.
+// New returns a Log that uses the given components.
 func New(env *env.Env, logdir *logdir.Dirs, joining *joining.Joining) *Log {
 	return &Log{Env: env, logdir: logdir, joining: joining}
 }
 
-// replayed is one record and its place in the log.
+// replayed is a record with its position in the log.
 type replayed struct {
 	at     image.At
 	Record image.Record
 }
 
-// loadLog asks for the next piece of the metadata log.
+// loadLog reads the next chunk of the metadata log.
 func (l *Log) loadLog() {
 	l.loading = l.Load(contract.Job{Stream: stream.Metadata, From: l.loadedTo},
 		env.Continuation{Kind: env.LoadMetadata})
 }
 
-// OnPieceLoaded decodes a piece of the metadata log. Recovery checked the CRCs; bytes from disk are
-// checked again where they are used.
+// OnPieceLoaded decodes a chunk of the metadata log. Recovery has verified the CRCs, but data from disk is verified
+// again when it is used.
 func (l *Log) OnPieceLoaded(loaded *contract.Loaded) {
 	if l.Halted {
 		return
@@ -107,7 +107,7 @@ func (l *Log) OnPieceLoaded(loaded *contract.Loaded) {
 	}
 }
 
-// decode adds a batch of the log that was read back to the tail.
+// decode adds a batch that was read from disk to the tail.
 func (l *Log) decode(b *record.Batch) error {
 	from := l.loadedTo // a snapshot may end within a batch
 	if b.BaseOffset > from || b.NextOffset() <= from {
@@ -127,7 +127,7 @@ func (l *Log) decode(b *record.Batch) error {
 	return err
 }
 
-// checkLevel refuses a metadata.version whose records this node may not know.
+// checkLevel rejects a metadata.version that this release does not support.
 func checkLevel(r image.Record) error {
 	f, ok := r.(*image.FeatureLevelRecord)
 	if ok && f.Name == image.MetadataVersion && (f.Level < image.MetadataVersionMin ||
@@ -139,9 +139,8 @@ func checkLevel(r image.Record) error {
 	return nil
 }
 
-// ReplaySlice replays up to n records of the snapshot and the log that are being read back, then
-// asks for more. It returns true when all is read: the log, or a snapshot that was fetched, with
-// the image before it.
+// ReplaySlice replays up to n records of the snapshot or log that is being loaded, and then reads more. It returns true
+// when loading is complete. For a fetched snapshot, it also returns the previous image.
 func (l *Log) ReplaySlice(n int) (old *image.Image, done bool) {
 	if !l.reading {
 		return nil, false

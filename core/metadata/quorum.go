@@ -15,8 +15,8 @@ import (
 	"odradek/core/stream"
 )
 
-// callQuorum sends what the quorum's machine asks of another node. What waits for a commit must not
-// stand before the fetch that brings it about.
+// callQuorum sends a request of the quorum state machine. Requests that wait for a commit use a separate connection, so
+// that they cannot block the fetch that the commit needs.
 func (l *Log) callQuorum(call quorum.Call) {
 	lane := contract.LaneQuorum
 	switch call.Body.(type) {
@@ -29,24 +29,24 @@ func (l *Log) callQuorum(call quorum.Call) {
 		env.Continuation{Kind: env.CallVoter, Whose: call.At})
 }
 
-// OnVoterAnswered takes the answer to that.
+// OnVoterAnswered passes the response to a quorum request to the state machine.
 func (l *Log) OnVoterAnswered(call quorum.Call, resp kmsg.Response) {
 	if _, adds := resp.(*kmsg.ApiVersionsResponse); adds && l.Stop != env.Serving {
-		return // a leader that is alone does not resign as it stops, and its log may be closed by now
+		return // a sole voter does not resign at shutdown, and its log may be closed
 	}
 	l.joining.AskedVoter(call, resp)
 	l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Answered(now, call, resp, f) })
 }
 
-// QuorumStep lets the quorum's machine do something and carries out what it asks for.
+// QuorumStep runs one operation of the quorum state machine and executes its outputs.
 func (l *Log) QuorumStep(do func(q *quorum.Quorum, now int64, f *quorum.Facts)) {
 	var f quorum.Facts
 	do(l.Quorum, int64(l.Now.Mono), &f)
-	l.carryOutQuorum(&f)
+	l.applyQuorumFacts(&f)
 }
 
-// carryOutQuorum carries facts out, in the order of their fields.
-func (l *Log) carryOutQuorum(f *quorum.Facts) {
+// applyQuorumFacts executes the outputs of the state machine in the order of their fields.
+func (l *Log) applyQuorumFacts(f *quorum.Facts) {
 	if f.Store != nil {
 		l.storeQuorumState(contract.Store{Slot: contract.QuorumStateSlot, Version: f.Version, Bytes: f.Store})
 	}
@@ -75,12 +75,12 @@ func (l *Log) carryOutQuorum(f *quorum.Facts) {
 		l.appendControls(f.Write)
 	}
 	l.Quorum.Learn(f)
-	l.carryOutMembership(f)
+	l.applyMembershipFacts(f)
 	for i := range f.Calls {
 		l.callQuorum(f.Calls[i])
 	}
 	for i := range f.Replies {
-		l.answerPeer(f.Replies[i].Token, f.Replies[i].Body)
+		l.respondToPeer(f.Replies[i].Token, f.Replies[i].Body)
 	}
 	if f.Moved {
 		l.CompleteFetches()
@@ -88,7 +88,7 @@ func (l *Log) carryOutQuorum(f *quorum.Facts) {
 	l.armQuorum()
 }
 
-// armQuorum sets the timer to what the quorum's machine waits for.
+// armQuorum sets the timer to the next deadline of the state machine.
 func (l *Log) armQuorum() {
 	key := env.Key(env.TimerQuorum, 0)
 	if at := l.Quorum.Deadline(); at < env.Forever*1_000_000 {
@@ -98,7 +98,7 @@ func (l *Log) armQuorum() {
 	}
 }
 
-// storeQuorumState stores the vote and epoch; the folder must be there first.
+// storeQuorumState persists the vote and the epoch. The write is deferred until the log's directory exists.
 func (l *Log) storeQuorumState(s contract.Store) {
 	if !l.created {
 		l.state = s
@@ -107,8 +107,8 @@ func (l *Log) storeQuorumState(s contract.Store) {
 	l.Effects.Stores = append(l.Effects.Stores, s)
 }
 
-// OnDurable is a completion on the metadata stream. The first one, at offset 0 of a new log, says
-// that its folder exists.
+// OnDurable handles a completed sync of the metadata log. For a new log, the first completion confirms that its
+// directory exists.
 func (l *Log) OnDurable(g stream.Generation, upTo record.Offset) {
 	if !l.created {
 		l.created = true
@@ -119,8 +119,7 @@ func (l *Log) OnDurable(g stream.Generation, upTo record.Offset) {
 	l.MaybeSnapshot(false)
 }
 
-// leadershipEnded drops what only a leader has, and refuses who waited for it: what they were told
-// of may never be committed.
+// leadershipEnded discards the leader's state and fails the deferred replies, whose records may never be committed.
 func (l *Log) leadershipEnded() {
 	l.dropWorking()
 	l.ended, l.links = true, nil
@@ -133,8 +132,8 @@ func (l *Log) leadershipEnded() {
 	}
 }
 
-// acceptMetadata appends the batches that a leader sent. What does not fit is not taken: the next
-// fetch asks for it again.
+// acceptMetadata appends the batches from the leader. It stops at the first invalid batch, which the next fetch
+// requests again.
 func (l *Log) acceptMetadata(bytes []byte) {
 	it := record.Batches(bytes)
 	for it.Next() {
@@ -161,7 +160,7 @@ func (l *Log) acceptMetadata(bytes []byte) {
 	}
 }
 
-// truncate drops what the leader does not have.
+// truncate removes the records that the leader does not have.
 func (l *Log) truncate(to record.Offset) {
 	n := len(l.Tail)
 	for n > 0 && l.Tail[n-1].end > to {
@@ -176,10 +175,9 @@ func (l *Log) truncate(to record.Offset) {
 	l.Disk(contract.DiskOp{Kind: contract.DiskTruncate, Stream: stream.Metadata, Generation: g, To: to})
 }
 
-// recoveredLog is the log as the disk has it, durable below an offset. It begins behind the record
-// that its epochs begin with: when the log start moved up to a snapshot, those before were
-// forgotten, though the segment that holds their records may have stayed. Of records of forgotten
-// epochs a leader could not tell where a follower's log parts from them.
+// recoveredLog returns the log as recovery found it, durable up to the given offset. The log starts after the first
+// record of its oldest known epoch. Older epochs were discarded when the log start advanced to a snapshot, although
+// their segment may still exist. Without those epochs, a leader could not determine where a follower diverges.
 func recoveredLog(o *contract.Opened, durable record.Offset) stream.Log {
 	log := stream.NewLog(stream.Metadata, contract.MetadataDir, o.LogStart, o.LogEnd, durable, o.Segments, o.Epochs)
 	if len(o.Epochs) > 0 && o.Epochs[0].Start > log.Start {
@@ -188,7 +186,7 @@ func recoveredLog(o *contract.Opened, durable record.Offset) stream.Log {
 	return log
 }
 
-// OnTruncated goes on with the log as it is now.
+// OnTruncated reopens the log after a truncation.
 func (l *Log) OnTruncated(g stream.Generation, o *contract.Opened) {
 	if g != l.Quorum.Generation {
 		return
@@ -209,7 +207,7 @@ func (l *Log) OnTruncated(g stream.Generation, o *contract.Opened) {
 	})
 }
 
-// OnPeerRequest takes what another node, or an operator, asks of the quorum's machine.
+// OnPeerRequest passes a request from another node or an administrator to the quorum state machine.
 func (l *Log) OnPeerRequest(r *contract.Request) {
 	token := l.NewID()
 	if l.peers == nil {
@@ -239,7 +237,7 @@ func (l *Log) OnPeerRequest(r *contract.Request) {
 	})
 }
 
-func (l *Log) answerPeer(token uint64, body kmsg.Response) {
+func (l *Log) respondToPeer(token uint64, body kmsg.Response) {
 	r := l.peers[token]
 	delete(l.peers, token)
 	l.Answer(r, body)

@@ -15,7 +15,7 @@ import (
 	"odradek/core/stream"
 )
 
-// quorumConfig is what the quorum's machine goes by until the log says who votes.
+// quorumConfig returns the quorum configuration. Its voters apply until the log defines them.
 func (l *Log) quorumConfig(b *contract.Boot) quorum.Config {
 	given := &l.Config.Quorum
 	cfg := quorum.Config{Self: l.Self, Directory: l.logdir.Dirs[contract.MetadataDir].ID,
@@ -44,7 +44,7 @@ func (l *Log) quorumConfig(b *contract.Boot) quorum.Config {
 		cfg.Voters = l.Config.Voters()
 	}
 	switch cfg.Copies = l.stale.conflict == evidence.Discarded; {
-	case cfg.Copies || given.Static || len(cfg.Endpoints) == 0: // without a listener no other voter could come
+	case cfg.Copies || given.Static || len(cfg.Endpoints) == 0: // without a listener, no other voter could connect
 	case !b.Quorum.Joins:
 		cfg.Founds = quorum.FoundsAtOnce
 	case b.Quorum.Founds:
@@ -53,20 +53,20 @@ func (l *Log) quorumConfig(b *contract.Boot) quorum.Config {
 	return cfg
 }
 
-// Address returns where a voter or the leader is reached.
+// Address returns the address of a voter or of the leader.
 func (l *Log) Address(id record.NodeID) (addr string, ok bool) {
 	at, ok := l.Quorum.Address(id)
 	return config.Address(at.Host, int32(at.Port)), ok
 }
 
-// take enters the voters of a batch that the log has got.
+// take applies any voter changes in a newly appended batch.
 func (l *Log) take(t *TailBatch) {
 	if l.Quorum.Take(t.at.Offset, t.controls) {
 		l.QuorumStep(func(q *quorum.Quorum, now int64, f *quorum.Facts) { q.Settle(now, f) })
 	}
 }
 
-// appendControls has the leader append one batch of control records.
+// appendControls appends one batch of control records on the leader.
 func (l *Log) appendControls(controls []image.Control) record.Offset {
 	l.builder.Reset(record.PlainSpec(record.AttrControl))
 	for _, r := range controls {
@@ -84,14 +84,13 @@ func (l *Log) appendControls(controls []image.Control) record.Offset {
 	return end
 }
 
-// raises reports whether a record is the controller's decision to raise kraft.version, which stands
-// in control records instead.
+// raises reports whether a record raises kraft.version. That change is written as control records instead.
 func raises(r image.Record) bool {
 	f, ok := r.(*image.FeatureLevelRecord)
 	return ok && f.Name == image.KRaftFeature
 }
 
-// lacking names a broker that would stop reading the metadata when the voters change; "": none.
+// lacking names a broker that does not support dynamic voters, or returns "" if all do.
 func (l *Log) lacking() string {
 	knows := func(f image.FeatureRange) bool { return f.Name == image.KRaftFeature && f.Max > 0 }
 	for b := range l.Committed.Brokers() {
@@ -102,8 +101,8 @@ func (l *Log) lacking() string {
 	return ""
 }
 
-// Leave begins to take this node out of the voters, if it was started so. It reports whether a stop
-// has to wait for HasLeft.
+// Leave starts to remove this node from the voters, if it was started with that option. It reports whether the shutdown
+// must wait for HasLeft.
 func (l *Log) Leave() bool {
 	if !l.leaves || l.Stop != env.Serving {
 		return false
@@ -112,15 +111,15 @@ func (l *Log) Leave() bool {
 	return true
 }
 
-// HasLeft reports whether Leave has come to its end since that was asked last.
+// HasLeft reports whether Leave has finished since the last call.
 func (l *Log) HasLeft() bool {
 	left := l.left
 	l.left = false
 	return left
 }
 
-// carryOutMembership carries out the facts that are about this node's own place in the quorum.
-func (l *Log) carryOutMembership(f *quorum.Facts) {
+// applyMembershipFacts executes the outputs that concern this node's own membership in the quorum.
+func (l *Log) applyMembershipFacts(f *quorum.Facts) {
 	if f.Replaced {
 		l.Effects.Stores = append(l.Effects.Stores,
 			contract.Store{Slot: contract.ReplacesSlot, Version: snapshotRemoved, Remove: true})
@@ -138,8 +137,7 @@ func (l *Log) carryOutMembership(f *quorum.Facts) {
 	l.TellVoters()
 }
 
-// TellVoters names the voters of a dynamic quorum when they are others than operators have heard,
-// in the form of --initial-controllers.
+// TellVoters logs the voters of a dynamic quorum if they have changed. It uses the format of --initial-controllers.
 func (l *Log) TellVoters() {
 	voters := l.Quorum.Voters()
 	if l.Stage != env.StageReady || l.Quorum.KRaftVersion() == 0 || len(voters) == 0 || l.toldVoters == &voters[0] {

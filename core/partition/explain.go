@@ -7,7 +7,7 @@ import (
 	"odradek/core/record"
 )
 
-// ExplainFollower says how far a follower is, as its leader knows it. now is in milliseconds.
+// ExplainFollower describes a follower's progress as the leader sees it. The time now is in milliseconds.
 func (p *Partition) ExplainFollower(id record.NodeID, now int64) string {
 	switch f := p.followerOf(id); {
 	case f == nil:
@@ -25,13 +25,13 @@ func (p *Partition) ExplainFollower(id record.NodeID, now int64) string {
 	}
 }
 
-// ExplainISR says whether there are enough in-sync replicas.
+// ExplainISR compares the size of the ISR with min.insync.replicas.
 func (p *Partition) ExplainISR() string {
 	return fmt.Sprintf("%d of %d replicas are in sync, and min.insync.replicas requires %d", len(p.assigned.ISR),
 		len(p.assigned.Replicas), p.effectiveMinInsync())
 }
 
-// Explain says how a replica stands, a line for each fact.
+// Explain describes the state of a replica, one statement per line.
 func (p *Partition) Explain(now int64) []string {
 	a, mode := &p.assigned, "relaxed: records are acknowledged without fsync"
 	if p.Durable() {

@@ -6,7 +6,8 @@ import (
 	"odradek/core/stream"
 )
 
-// LastStable returns the first offset that readers of committed records do not get: behind what consumers may read, and behind every transaction of which they cannot know how it ended.
+// LastStable returns the last stable offset, which is the limit for read_committed consumers. It is at most the
+// readable end of the log, and precedes every transaction whose outcome is not visible yet.
 func (p *Partition) LastStable() record.Offset {
 	return max(p.txns.Stable(p.ReadEnd()), min(p.Start, p.ReadEnd()))
 }
@@ -16,7 +17,7 @@ func (p *Partition) OpenTransactions() (n int, oldest record.Offset) {
 	return p.txns.Len(), p.txns.Open(record.NoOffset)
 }
 
-// RestoreTransactions takes over the open transactions of a log that was taken up or cut.
+// RestoreTransactions rebuilds the open transactions after a log was opened or truncated.
 func (p *Partition) RestoreTransactions(entries []producer.Entry) {
 	p.txns, p.aborted, p.markers = producer.Transactions{}, nil, markers{}
 	for i := range entries {
@@ -29,7 +30,8 @@ func (p *Partition) RestoreTransactions(entries []producer.Entry) {
 	}
 }
 
-// Transacted enters what the batch appended last did to its producer's transaction. If that was aborted, the disk must enter it in the segment's index.
+// Transacted applies the effect of the last appended batch on its transaction. For an abort, it returns the entry that
+// the disk layer must add to the segment's transaction index.
 func (p *Partition) Transacted(c producer.TxnChange) *stream.AbortedTxn {
 	p.txns.Change(c)
 	if c.Kind != producer.TxnAborted {
@@ -43,7 +45,8 @@ func (p *Partition) Transacted(c producer.TxnChange) *stream.AbortedTxn {
 	return &a
 }
 
-// AbortedWithin returns the aborted transactions that have records from an offset in the tail ring on, and begin below limit.
+// AbortedWithin returns the aborted transactions that overlap the range from from to limit. The offset from must be in
+// the in-memory cache of recent batches.
 func (p *Partition) AbortedWithin(from, limit record.Offset) []stream.AbortedTxn {
 	var list []stream.AbortedTxn
 	for i := range p.aborted {

@@ -6,17 +6,18 @@ import (
 	"odradek/core/record"
 )
 
-// Transactions are those of one partition that readers of committed records must not read into: the open ones, and those that ended with a marker which readers do not see yet.
-// The zero value has none.
+// Transactions tracks the transactions of a partition that limit read_committed consumers: the open ones, and those
+// whose marker is not visible yet. The zero value is empty.
 type Transactions struct {
-	open  []record.Offset // first offsets, rising
-	ended []endedTxn      // rising by marker and by first
+	open  []record.Offset // their first offsets, in ascending order
+	ended []endedTxn      // ascending by both marker and first offset
 }
 
-// endedTxn is a transaction whose marker may not be committed yet. Of two, the one with the later marker and the lower first offset says all: it holds readers back further, and longer.
+// endedTxn is a transaction whose marker may be uncommitted. A transaction with a later marker and a lower first offset
+// supersedes another, because it blocks consumers earlier and for longer.
 type endedTxn struct{ first, marker record.Offset }
 
-// Begin enters a transaction that began at first, the end of the log until now, or at any place when a log is taken up.
+// Begin adds a transaction. Its first offset is normally the log end, but can be any offset when a log is opened.
 func (t *Transactions) Begin(first record.Offset) {
 	i := len(t.open)
 	for i > 0 && t.open[i-1] > first {
@@ -25,7 +26,7 @@ func (t *Transactions) Begin(first record.Offset) {
 	t.open = slices.Insert(t.open, i, first)
 }
 
-// End ends the transaction that began at first with a marker.
+// End records the marker of the transaction that began at first.
 func (t *Transactions) End(first, marker record.Offset) {
 	i, found := slices.BinarySearch(t.open, first)
 	if !found {
@@ -39,7 +40,7 @@ func (t *Transactions) End(first, marker record.Offset) {
 	t.ended = append(t.ended[:n], endedTxn{first, marker})
 }
 
-// Change carries out what a batch did.
+// Change applies the effect of a batch.
 func (t *Transactions) Change(c TxnChange) {
 	switch c.Kind {
 	case TxnBegan:
@@ -61,11 +62,12 @@ func (t *Transactions) Open(otherwise record.Offset) record.Offset {
 	return t.open[0]
 }
 
-// Len returns how many are open.
+// Len returns the number of open transactions.
 func (t *Transactions) Len() int { return len(t.open) }
 
-// Stable returns the last stable offset of a log that can be read up to end: end, or the first offset of the oldest transaction that is open or whose marker is not below end. end does not fall but
-// with a log that is cut, of which everything is entered anew.
+// Stable returns the last stable offset of a log that is readable up to end. That is end, or the first offset of the
+// oldest transaction that is open or whose marker is not below end. The value of end must not decrease, except after a
+// truncation, which rebuilds this state.
 func (t *Transactions) Stable(end record.Offset) record.Offset {
 	n := 0
 	for n < len(t.ended) && t.ended[n].marker < end {

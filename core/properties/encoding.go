@@ -9,17 +9,17 @@ import (
 	"unicode/utf8"
 )
 
-// Decode returns the text of a file in the encodings that editors write: UTF-8, with a byte-order mark or without, and UTF-16 with one. As in Java, bytes that are no UTF-8 are
-// ISO 8859-1, whose numbers are Unicode's.
+// Decode converts a text file to UTF-8. It accepts UTF-8 with or without a byte-order mark, and UTF-16 with one. As in
+// Java, a file that is not valid UTF-8 is read as ISO 8859-1.
 func Decode(file []byte) (string, error) {
 	text := string(file)
 	switch {
 	case strings.HasPrefix(text, "\xff\xfe\x00\x00"), strings.HasPrefix(text, "\x00\x00\xfe\xff"):
 		return "", errors.New("the file is encoded in UTF-32: save it as UTF-8")
 	case strings.HasPrefix(text, "\xff\xfe"):
-		return wide(file[2:], binary.LittleEndian)
+		return decodeUTF16(file[2:], binary.LittleEndian)
 	case strings.HasPrefix(text, "\xfe\xff"):
-		return wide(file[2:], binary.BigEndian)
+		return decodeUTF16(file[2:], binary.BigEndian)
 	}
 	text = strings.TrimPrefix(text, "\ufeff")
 	if strings.Contains(text, "\x00") {
@@ -40,8 +40,8 @@ func Decode(file []byte) (string, error) {
 	return out.String(), nil
 }
 
-// wide reads UTF-16.
-func wide(file []byte, order binary.ByteOrder) (string, error) {
+// decodeUTF16 converts UTF-16 to UTF-8.
+func decodeUTF16(file []byte, order binary.ByteOrder) (string, error) {
 	if len(file)%2 != 0 {
 		return "", errors.New("the file is encoded in UTF-16 and ends in the middle of a character: save it as UTF-8")
 	}

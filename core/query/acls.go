@@ -7,12 +7,12 @@ import (
 	"odradek/core/errcode"
 )
 
-// Without an authorizer who asks for access rules is told so in the words of a Kafka without an authorizer, which tools know to read as "there are none".
+// Without an authorizer, ACL requests get the same errors as in Kafka. Tools recognize them as "no ACLs".
 
-// noAuthorizer is what Kafka says of a change of rules.
+// noAuthorizer is Kafka's error message for an ACL change without an authorizer.
 const noAuthorizer = "No Authorizer is configured."
 
-// DescribeACLs lists the ACLs that a filter chooses, by the resource that they are about.
+// DescribeACLs returns the ACLs that match a filter, grouped by resource.
 func DescribeACLs(v *View, req *kmsg.DescribeACLsRequest) *kmsg.DescribeACLsResponse {
 	response := req.ResponseKind().(*kmsg.DescribeACLsResponse)
 	if v.Config.Authorizer {
@@ -24,7 +24,7 @@ func DescribeACLs(v *View, req *kmsg.DescribeACLsRequest) *kmsg.DescribeACLsResp
 	return response
 }
 
-// CreateACLs answers SECURITY_DISABLED for each rule.
+// CreateACLs returns SECURITY_DISABLED for each ACL.
 func CreateACLs(req *kmsg.CreateACLsRequest) *kmsg.CreateACLsResponse {
 	response := req.ResponseKind().(*kmsg.CreateACLsResponse)
 	for range req.Creations {
@@ -35,7 +35,7 @@ func CreateACLs(req *kmsg.CreateACLsRequest) *kmsg.CreateACLsResponse {
 	return response
 }
 
-// DeleteACLs answers SECURITY_DISABLED for each filter.
+// DeleteACLs returns SECURITY_DISABLED for each filter.
 func DeleteACLs(req *kmsg.DeleteACLsRequest) *kmsg.DeleteACLsResponse {
 	response := req.ResponseKind().(*kmsg.DeleteACLsResponse)
 	for range req.Filters {

@@ -15,7 +15,7 @@ import (
 // firstShareVersion is the first version of FindCoordinator that finds share coordinators.
 const firstShareVersion = 6
 
-// topicOf returns the topic in which the coordinators of a type keep their state; "": this release has none.
+// topicOf returns the internal topic of a coordinator type, or "" for an unknown type.
 func topicOf(kind int8) string {
 	if i, ok := config.CoordinatorOfKeyType(kind); ok {
 		return config.Coordinators[i].Topic
@@ -23,7 +23,7 @@ func topicOf(kind int8) string {
 	return ""
 }
 
-// MissingCoordinators returns the topic in which the coordinators that a request asks for would keep their state, if it is not made; else "".
+// MissingCoordinators returns the internal topic that must be created for a request, or "" if none is needed.
 func MissingCoordinators(v *View, req *kmsg.FindCoordinatorRequest) string {
 	topic := topicOf(req.CoordinatorType)
 	if _, made := v.Image.Topic(topic); made {
@@ -36,7 +36,8 @@ func MissingCoordinators(v *View, req *kmsg.FindCoordinatorRequest) string {
 	return topic
 }
 
-// FindCoordinator names for each group or transactional id the leader of its partition of the internal topic.
+// FindCoordinator returns the coordinator of each key, which is the leader of the key's partition in the internal
+// topic.
 func FindCoordinator(v *View, req *kmsg.FindCoordinatorRequest, at api.Reached) *kmsg.FindCoordinatorResponse {
 	response := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
 	if req.Version < 4 {

@@ -11,7 +11,7 @@ import (
 	"odradek/core/quota"
 )
 
-// quotaTypes are the kinds of names that a quota can be for.
+// quotaTypes lists the entity types of quotas.
 var quotaTypes = []string{quota.User, quota.ClientID, quota.IP}
 
 // DescribeClientQuotas lists the quotas that the metadata log holds.
@@ -38,14 +38,14 @@ func DescribeClientQuotas(v *View, req *kmsg.DescribeClientQuotasRequest) *kmsg.
 	return response
 }
 
-// How a part of the filter is meant.
+// These are the match types of a filter component.
 const (
 	quotaExact     kmsg.QuotasMatchType = 0
 	quotaDefault   kmsg.QuotasMatchType = 1
 	quotaSpecified kmsg.QuotasMatchType = 2
 )
 
-// checkQuotaFilter says what is wrong with a filter, in Kafka's words.
+// checkQuotaFilter validates a filter. It uses Kafka's error messages.
 func checkQuotaFilter(components []kmsg.DescribeClientQuotasRequestComponent) (errcode.Code, string) {
 	var seen []string
 	for i := range components {

@@ -9,8 +9,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// DescribeDelegationToken lists the tokens that some principals own, have asked for or may renew; all,
-// if the request names none. Where there are ACLs the connection takes out what its client may not see.
+// DescribeDelegationToken lists the tokens that the given principals own, requested or may renew. Without principals,
+// it lists all tokens. If authorization is enabled, the connection removes those that the client may not see.
 func DescribeDelegationToken(v *View, req *kmsg.DescribeDelegationTokenRequest) *kmsg.DescribeDelegationTokenResponse {
 	resp := req.ResponseKind().(*kmsg.DescribeDelegationTokenResponse)
 	if v.Config.Delegation == nil {

@@ -8,7 +8,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// DescribeUserSCRAM tells for which mechanisms users have passwords, and with how many iterations. No user named is every user.
+// DescribeUserSCRAM returns the mechanisms and iteration counts of the users' SCRAM credentials. An empty list selects
+// all users.
 func DescribeUserSCRAM(v *View, req *kmsg.DescribeUserSCRAMCredentialsRequest) *kmsg.DescribeUserSCRAMCredentialsResponse {
 	response := req.ResponseKind().(*kmsg.DescribeUserSCRAMCredentialsResponse)
 	var names []string

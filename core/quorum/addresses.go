@@ -10,14 +10,14 @@ import (
 	"odradek/core/record"
 )
 
-// Address is where a controller is reached. The zero value is none.
+// Address is the address of a controller. The zero value means unknown.
 type Address struct {
 	Host string
 	Port uint16
 }
 
-// Reach returns the endpoint of the listener by which this node asks controllers. Where the
-// configuration names none it is the first.
+// Reach returns the endpoint of the listener that this node uses for controllers. If none is configured, it returns the
+// first endpoint.
 func (q *Quorum) Reach(endpoints []image.VoterEndpoint) Address {
 	for _, e := range endpoints {
 		if q.cfg.Listener == "" || strings.EqualFold(e.Name, q.cfg.Listener) {
@@ -27,13 +27,13 @@ func (q *Quorum) Reach(endpoints []image.VoterEndpoint) Address {
 	return Address{}
 }
 
-// static reports whether a node is a voter by the configuration, and the log says nothing else.
+// static reports whether a node is a voter of a static quorum.
 func (q *Quorum) static(id record.NodeID) bool {
 	return q.set().level == 0 && q.set().find(id) != nil
 }
 
-// Address returns where a voter or the leader is reached; false: this node does not know. What was
-// told of the leader counts before the log, which may be behind.
+// Address returns the address of a voter or the leader, and false if it is unknown. An address that was announced for
+// the leader takes precedence over the log, which may be stale.
 func (q *Quorum) Address(id record.NodeID) (at Address, ok bool) {
 	switch v := q.set().find(id); {
 	case q.static(id):
@@ -48,8 +48,8 @@ func (q *Quorum) Address(id record.NodeID) (at Address, ok bool) {
 	return at, at != Address{}
 }
 
-// Named returns the leader that others are told of, and where it is. One without an address is not
-// named: a node of Kafka's ends when it is to follow such a one.
+// Named returns the leader to report to other nodes, and its address. It omits a leader without an address, because a
+// Kafka node exits if it has to follow one.
 func (q *Quorum) Named() (record.NodeID, Address) {
 	if at, ok := q.Address(q.leader); ok {
 		return q.leader, at
@@ -57,8 +57,8 @@ func (q *Quorum) Named() (record.NodeID, Address) {
 	return record.NoNode, Address{}
 }
 
-// Hint returns the leader and the epoch that the answer to a fetch tells of. It does not wait for
-// the disk, and so it is silent about a leadership that a crash would take back.
+// Hint returns the leader and epoch for a fetch response. That response does not wait for the disk, so it omits a
+// leadership that is not durable yet.
 func (q *Quorum) Hint() (record.NodeID, record.Epoch) {
 	if q.role == Leader && !q.leading {
 		return record.NoNode, q.epoch - 1
@@ -67,13 +67,13 @@ func (q *Quorum) Hint() (record.NodeID, record.Epoch) {
 	return leader, q.epoch
 }
 
-// firstServer is the number by which the first of the bootstrap servers is called, whose own is not
-// known; the next has one less.
+// firstServer is the placeholder ID of the first bootstrap server, whose real ID is unknown. The following servers
+// count down from it.
 const firstServer record.NodeID = -2
 
-// informants returns whom this node can ask who leads: the other voters, and behind them the
-// bootstrap servers that are none.
-func (q *Quorum) informants() (voters, servers []Call) {
+// discoveryTargets returns the nodes that may know the leader: the other voters, and the bootstrap servers that are not
+// voters.
+func (q *Quorum) discoveryTargets() (voters, servers []Call) {
 	known := []Address{q.Reach(q.cfg.Endpoints)}
 	for _, id := range q.set().ids {
 		if at, ok := q.Address(id); ok {
@@ -90,23 +90,23 @@ func (q *Quorum) informants() (voters, servers []Call) {
 	return voters, servers
 }
 
-// seek has a node that finds no leader among its voters ask a bootstrap server, too: while it was
-// away they may all have been replaced.
+// seek queries a bootstrap server when no known voter leads. All voters may have been replaced while this node was
+// down.
 func (q *Quorum) seek(f *Facts) {
-	_, servers := q.informants()
+	_, servers := q.discoveryTargets()
 	if len(servers) == 0 || q.seeking || q.Ends.Durable < q.Ends.Log {
 		return
 	}
 	q.seeking = true
-	q.askWhoLeads(servers, f)
+	q.discoverLeader(servers, f)
 }
 
-// askWhoLeads sends a fetch to the next of some nodes, and returns it.
-func (q *Quorum) askWhoLeads(nodes []Call, f *Facts) kmsg.Request {
+// discoverLeader sends a fetch to the next of the given nodes, and returns the request.
+func (q *Quorum) discoverLeader(nodes []Call, f *Facts) kmsg.Request {
 	c := nodes[q.asked%len(nodes)]
 	q.asked++
 	req := q.fetchRequest()
-	if c.To <= firstServer { // its records are not taken
+	if c.To <= firstServer { // records from a bootstrap server are ignored
 		req.MaxWaitMillis, req.MaxBytes = 0, 1
 	}
 	c.Body = req

@@ -11,36 +11,37 @@ import (
 	"odradek/core/stream"
 )
 
-// Founding says whether a node with an empty log begins a dynamic quorum of itself.
+// Founding determines whether a node with an empty log creates a new dynamic quorum.
 type Founding uint8
 
-// The ways to begin.
+// These are the values of Founding.
 const (
 	FoundsNot       Founding = iota
-	FoundsAtOnce             // nobody else is known
+	FoundsAtOnce             // no other node is configured
 	FoundsIfUnknown          // unless a bootstrap server knows of an epoch
 )
 
-// foundAfter is for how many fetch timeouts a founder asks the bootstrap servers at least.
+// foundAfter is the minimum number of fetch timeouts for which a node queries the bootstrap servers before it creates a
+// quorum.
 const foundAfter = 3
 
-// Boot takes up the log that recovery found and the quorum-state file, nil if there is none. facts
-// get the state to store. A node whose log was written in a later epoch than its state file says
-// has lost the file: it must not reuse that epoch either. snapshot is the epoch of its newest
-// snapshot, NoEpoch without one. A state that names other static voters than the configuration is
-// refused.
+// Boot creates the Quorum from the recovered log and the contents of the quorum-state file, which may be nil. It adds
+// the state to store to f. The argument snapshot is the epoch of the newest snapshot, or NoEpoch.
+//
+// If the log has a later epoch than the state file, the file was lost, and the node must not vote in that epoch again.
+// Boot returns an error if the stored static voters differ from the configured ones.
 func Boot(cfg Config, log stream.Log, state []byte, snapshot record.Epoch, random prng.Source, now int64,
 	f *Facts) (*Quorum, error) {
 	q := &Quorum{Log: log, cfg: cfg, random: random, hw: log.Start, leader: record.NoNode, voted: record.NoNode,
 		due: never, below: snapshot, abstains: cfg.Replaces, booted: now}
-	wasAlone, err := q.recall(state)
+	wasAlone, err := q.restoreState(state)
 	if err != nil {
 		return nil, err
 	}
 	q.Restore(0, nil)
 	q.ledLast = state == nil || q.leader == cfg.Self
 	if known := max(log.Epochs.Latest(), snapshot); known > q.epoch {
-		q.epoch, q.leader, q.voted = known, record.NoNode, cfg.Self // as if it had voted: it may have
+		q.epoch, q.leader, q.voted = known, record.NoNode, cfg.Self // assume that it has voted, because it may have
 	}
 	if q.epoch == math.MaxInt32 {
 		return nil, fmt.Errorf("the quorum epoch has reached its maximum of %d: no further leader can be elected for "+
@@ -50,11 +51,12 @@ func Boot(cfg Config, log stream.Log, state []byte, snapshot record.Epoch, rando
 		q.found()
 	}
 	switch {
-	case q.Alone() && q.stands() && (wasAlone || q.empty()): // else the log must say whether the quorum has grown
+	// Otherwise the log must show whether the quorum has grown.
+	case q.Alone() && q.mayBeCandidate() && (wasAlone || q.empty()):
 		q.epoch++
 		q.role, q.leader, q.voted = Leader, cfg.Self, record.NoNode
 		q.peers = map[Key]*peer{}
-	case q.leader == cfg.Self: // it led; its working image and who fetched are forgotten
+	case q.leader == cfg.Self: // it was the leader, but has lost the leader's volatile state
 		q.role = Resigned
 		q.wait(now, q.electionTime())
 	case q.leader != record.NoNode:
@@ -68,9 +70,9 @@ func Boot(cfg Config, log stream.Log, state []byte, snapshot record.Epoch, rando
 	return q, nil
 }
 
-// recall takes over what quorum-state says. It reports whether this node was the only voter of a
-// static quorum: then it is still, since the file says otherwise before another one is added.
-func (q *Quorum) recall(state []byte) (wasAlone bool, err error) {
+// restoreState loads the quorum-state file. It reports whether this node was the only voter of a static quorum. If so,
+// it still is, because the file is updated before another voter is added.
+func (q *Quorum) restoreState(state []byte) (wasAlone bool, err error) {
 	if state == nil {
 		return false, nil
 	}
@@ -80,7 +82,7 @@ func (q *Quorum) recall(state []byte) (wasAlone bool, err error) {
 	}
 	wasAlone = slices.Equal(s.Voters, []record.NodeID{q.cfg.Self})
 	switch {
-	case len(q.cfg.Voters) == 0 && wasAlone && !q.cfg.BrokerOnly: // whatever bootstrap servers are named by now
+	case len(q.cfg.Voters) == 0 && wasAlone && !q.cfg.BrokerOnly: // regardless of the current bootstrap servers
 		q.cfg.Voters = s.Voters
 	case len(q.cfg.Voters) > 0 && len(s.Voters) > 0 && !slices.Equal(s.Voters, q.cfg.Voters):
 		return false, fmt.Errorf("the metadata quorum has the voters %v, but controller.quorum.voters lists %v: the "+
@@ -93,50 +95,49 @@ func (q *Quorum) recall(state []byte) (wasAlone bool, err error) {
 // empty reports whether this node has neither records nor a snapshot.
 func (q *Quorum) empty() bool { return q.Ends.Log == 0 && q.below == record.NoEpoch }
 
-// LedLast reports whether this node followed nobody when it ran last: then no snapshot of a leader
-// was on its way.
+// LedLast reports whether the previous process was not a follower. If so, it cannot have been fetching a snapshot.
 func (q *Quorum) LedLast() bool { return q.ledLast }
 
-// found makes this node the only voter of a dynamic quorum. Its first batch writes that down.
+// found makes this node the only voter of a new dynamic quorum. Its first batch records that.
 func (q *Quorum) found() {
 	q.sets, q.schema = []voterSet{newSet(record.NoOffset, image.KRaftDynamic, []image.Voter{q.own()})},
 		image.KRaftDynamic
 	q.findSelf()
 }
 
-// maybeFound begins a quorum when each bootstrap server was asked twice, for long enough, and none
-// knows of an epoch.
+// maybeFound creates a quorum once each bootstrap server has been queried twice, enough time has passed, and none has
+// reported an epoch.
 func (q *Quorum) maybeFound(now int64, f *Facts) {
 	if q.cfg.Founds != FoundsIfUnknown || !q.loaded || q.epoch > 0 || !q.empty() || q.voter || q.stopping ||
 		q.foreign {
 		return
 	}
-	_, servers := q.informants()
+	_, servers := q.discoveryTargets()
 	askedAll := q.cfg.AsksOnce && q.asked >= len(servers) && !q.pull.busy
 	if len(servers) == 0 || askedAll || q.asked > 2*len(servers) && now-q.booted >= foundAfter*q.cfg.FetchMs*1_000_000 {
 		q.found()
-		q.leadAlone(now, f)
+		q.leadAsSoleVoter(now, f)
 	}
 }
 
-// leadAlone begins the next epoch of a node that needs no vote but its own.
-func (q *Quorum) leadAlone(now int64, f *Facts) {
+// leadAsSoleVoter starts the next epoch on a node that needs only its own vote.
+func (q *Quorum) leadAsSoleVoter(now int64, f *Facts) {
 	q.turn(Leader, q.epoch+1, q.cfg.Self, record.NoNode, f)
 	q.due, q.checked, q.peers = never, now, map[Key]*peer{}
 }
 
-// Loaded tells that the log is read back up to its recovered end: only now it is known who votes.
+// Loaded is called when the recovered log has been read to its end. The voters are not known before then.
 func (q *Quorum) Loaded(now int64, f *Facts) {
 	q.loaded = true
 	q.Settle(now, f)
 	at, known := q.Address(q.leader)
 	switch {
 	case q.role == Leader:
-	case q.Alone() && q.stands():
-		q.leadAlone(now, f)
+	case q.Alone() && q.mayBeCandidate():
+		q.leadAsSoleVoter(now, f)
 	case known:
 		q.leaderAt = at
-	case q.leader != record.NoNode: // the voters were configured otherwise, or the log does not know it yet
+	case q.leader != record.NoNode: // the voters have changed, or the log does not list the leader yet
 		q.forgetLeader(now, f)
 	}
 	q.maybeFound(now, f)
@@ -144,12 +145,11 @@ func (q *Quorum) Loaded(now int64, f *Facts) {
 	q.maybeFetch(now, f)
 }
 
-// Abstains reports whether this node stands in for a lost disk, and has not caught up yet.
+// Abstains reports whether this node replaces a lost disk and has not caught up yet.
 func (q *Quorum) Abstains() bool { return q.abstains }
 
-// maybeVoteAgain ends the abstention of a node whose disk was lost, once it has on its new one all
-// that a leader says to be committed. Before, it could help to elect somebody who lacks what the
-// lost disk had promised.
+// maybeVoteAgain lets a node with a replaced disk vote again once it has all committed records. Any earlier, it could
+// help to elect a leader that lacks records which the lost disk had acknowledged.
 func (q *Quorum) maybeVoteAgain(f *Facts) {
 	if q.CaughtUp() {
 		q.abstains, q.distrusted, f.Replaced = false, false, f.Replaced || q.abstains

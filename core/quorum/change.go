@@ -13,39 +13,39 @@ import (
 	"odradek/core/request"
 )
 
-// A leader changes the voters by one at a time (KIP-853): then each majority of the old set meets
-// each of the new one.
+// The leader adds or removes one voter at a time (KIP-853), so that every majority of the old set overlaps every
+// majority of the new set.
 
-// change is an addition or a removal that is under way.
+// change is an addition or removal of a voter that is in progress.
 type change struct {
 	token    uint64
 	request  kmsg.Request
 	voter    image.Voter
-	asked    kmsg.Request // the ApiVersions by which the new voter is to say what it can run; nil: it has
+	asked    kmsg.Request // the pending ApiVersions request to the new voter, or nil
 	until    int64
-	atAppend bool // the answer does not wait for the commit
+	atAppend bool // the response does not wait for the commit
 }
 
 const (
 	votersMax    = 32
 	endpointsMax = 16
-	nameMax      = 255    // of a host or a listener
-	changeMs     = 30_000 // the longest that an answer waits
-	// caughtUpWithin is for how many fetch timeouts a replica counts as caught up when it was.
+	nameMax      = 255    // of a host name or a listener name
+	changeMs     = 30_000 // the maximum wait for a response
+	// caughtUpWithin is the number of fetch timeouts for which a replica still counts as caught up.
 	caughtUpWithin = 5
 )
 
-// refusal is why a request is not carried out. The zero value is none.
+// refusal is the reason why a request is rejected. The zero value means success.
 type refusal struct {
 	code errcode.Code
 	why  string
 }
 
-func refuse(code errcode.Code, format string, args ...any) refusal {
+func reject(code errcode.Code, format string, args ...any) refusal {
 	return refusal{code, fmt.Sprintf(format, args...)}
 }
 
-func (q *Quorum) answer(f *Facts, token uint64, req kmsg.Request, r refusal) {
+func (q *Quorum) respond(f *Facts, token uint64, req kmsg.Request, r refusal) {
 	var message *string
 	if r.why != "" {
 		message = &r.why
@@ -53,20 +53,21 @@ func (q *Quorum) answer(f *Facts, token uint64, req kmsg.Request, r refusal) {
 	q.reply(f, token, request.ErrorResponse(req, r.code, message))
 }
 
-// AddVoter takes a request to make an observer a voter. lacking names a node that could not follow
-// the change, if there is one.
+// AddVoter handles a request to promote an observer to a voter. If a node does not support the change, lacking names
+// it.
 func (q *Quorum) AddVoter(now int64, token uint64, req *kmsg.AddRaftVoterRequest, lacking string, f *Facts) {
 	v := image.Voter{ID: record.NodeID(req.VoterID), DirectoryID: req.VoterDirectoryID}
 	for _, l := range req.Listeners {
 		v.Endpoints = append(v.Endpoints,
 			image.VoterEndpoint{Name: strings.ToUpper(l.Name), Host: l.Host, Port: l.Port})
 	}
-	if r := q.judgeAddition(req.ClusterID, &v, lacking); r.code != errcode.None {
-		q.answer(f, token, req, r)
+	if r := q.checkAddition(req.ClusterID, &v, lacking); r.code != errcode.None {
+		q.respond(f, token, req, r)
 		return
 	}
 	ask := kmsg.NewPtrApiVersionsRequest()
-	ask.Version, ask.ClientSoftwareName, ask.ClientSoftwareVersion = 4, "odradek", "1" // earlier ones omit the feature
+	// Earlier versions omit the feature.
+	ask.Version, ask.ClientSoftwareName, ask.ClientSoftwareVersion = 4, "odradek", "1"
 	waitMs := int64(req.TimeoutMillis)
 	if waitMs <= 0 || waitMs > changeMs {
 		waitMs = changeMs
@@ -76,12 +77,12 @@ func (q *Quorum) AddVoter(now int64, token uint64, req *kmsg.AddRaftVoterRequest
 	q.send(f, Call{To: v.ID, At: q.Reach(v.Endpoints), Body: ask})
 }
 
-// judgeAddition checks in Kafka's order.
-func (q *Quorum) judgeAddition(cluster *string, v *image.Voter, lacking string) refusal {
-	if r := q.judgeRequest(cluster, keyOf(v)); r.code != errcode.None {
+// checkAddition validates a new voter, in the same order as Kafka.
+func (q *Quorum) checkAddition(cluster *string, v *image.Voter, lacking string) refusal {
+	if r := q.checkChangeRequest(cluster, keyOf(v)); r.code != errcode.None {
 		return r
 	}
-	if why := q.unreachable(v.Endpoints); why != "" {
+	if why := q.checkEndpoints(v.Endpoints); why != "" {
 		return refusal{errcode.InvalidRequest, why}
 	}
 	if r := q.mayChange(lacking); r.code != errcode.None {
@@ -89,35 +90,35 @@ func (q *Quorum) judgeAddition(cluster *string, v *image.Voter, lacking string) 
 	}
 	switch has := q.set().find(v.ID); {
 	case has != nil:
-		return refuse(errcode.DuplicateVoter, "Node %d is already a voter, with directory ID %v.", v.ID,
+		return reject(errcode.DuplicateVoter, "Node %d is already a voter, with directory ID %v.", v.ID,
 			has.DirectoryID)
 	case v.ID == q.cfg.Self: // removed, and about to resign
-		return refuse(errcode.RequestTimedOut, "Node %d is still handing over the quorum leadership.", v.ID)
+		return reject(errcode.RequestTimedOut, "Node %d is still handing over the quorum leadership.", v.ID)
 	case len(q.set().ids) >= votersMax:
-		return refuse(errcode.InvalidRequest, "A quorum can have at most %d voters.", votersMax)
+		return reject(errcode.InvalidRequest, "A quorum can have at most %d voters.", votersMax)
 	case len(q.cfg.Endpoints) == 0:
-		return refuse(errcode.InvalidRequest,
+		return reject(errcode.InvalidRequest,
 			"Controller %d has no listener that other voters can reach: add one to controller.listener.names.",
 			q.cfg.Self)
 	}
 	return refusal{}
 }
 
-func (q *Quorum) judgeRequest(cluster *string, k Key) refusal {
+func (q *Quorum) checkChangeRequest(cluster *string, k Key) refusal {
 	switch {
 	case cluster != nil && *cluster != q.cfg.ClusterID:
-		return refuse(errcode.InconsistentClusterID,
+		return reject(errcode.InconsistentClusterID,
 			"The cluster ID in the request does not match this cluster's ID %s.", q.cfg.ClusterID)
 	case !q.Active():
 		return refusal{code: errcode.NotLeaderOrFollower}
 	case k.ID < 0 || k.Directory.IsZero():
-		return refuse(errcode.InvalidRequest, "A voter must be identified by a valid node ID and directory ID.")
+		return reject(errcode.InvalidRequest, "A voter must be identified by a valid node ID and directory ID.")
 	}
 	return refusal{}
 }
 
-// unreachable says what is wrong with the endpoints of a voter; "": nothing.
-func (q *Quorum) unreachable(endpoints []image.VoterEndpoint) string {
+// checkEndpoints returns the problem with a voter's endpoints, or "" if they are valid.
+func (q *Quorum) checkEndpoints(endpoints []image.VoterEndpoint) string {
 	if len(endpoints) > endpointsMax {
 		return fmt.Sprintf("A voter can have at most %d endpoints.", endpointsMax)
 	}
@@ -135,8 +136,8 @@ func (q *Quorum) unreachable(endpoints []image.VoterEndpoint) string {
 	return ""
 }
 
-// unsettled says why the voters cannot be changed just now; "": they can. Without a commit in its
-// own epoch a leader does not know whether a change of an earlier one is still to win.
+// unsettled returns the reason why the voters cannot change now, or "" if they can. Until a leader has committed a
+// record in its own epoch, a change from an earlier epoch could still take effect.
 func (q *Quorum) unsettled() string {
 	switch {
 	case !q.Ready() || q.stored < q.version:
@@ -152,15 +153,15 @@ func (q *Quorum) mayChange(lacking string) refusal {
 	case why != "":
 		return refusal{errcode.RequestTimedOut, why}
 	case q.set().level == 0:
-		return refuse(errcode.UnsupportedVersion,
+		return reject(errcode.UnsupportedVersion,
 			"The quorum has static voters, because kraft.version is 0: upgrade kraft.version to 1 first.")
 	case lacking != "":
-		return refuse(errcode.InvalidRequest, "%s does not support dynamic voters: upgrade it first.", lacking)
+		return reject(errcode.InvalidRequest, "%s does not support dynamic voters: upgrade it first.", lacking)
 	}
 	return refusal{}
 }
 
-// onVersions goes on with an addition when the new voter has said what it can run.
+// onVersions continues an addition when the new voter has reported its supported versions.
 func (q *Quorum) onVersions(now int64, asked kmsg.Request, resp kmsg.Response, f *Facts) {
 	c := q.change
 	if c == nil || c.asked != asked {
@@ -170,7 +171,7 @@ func (q *Quorum) onVersions(now int64, asked kmsg.Request, resp kmsg.Response, f
 	r, ok := resp.(*kmsg.ApiVersionsResponse)
 	if !ok || r.ErrorCode != 0 {
 		at := q.Reach(c.voter.Endpoints)
-		q.endChange(f, refuse(errcode.RequestTimedOut, "Node %d does not respond at host %s, port %d.", c.voter.ID,
+		q.endChange(f, reject(errcode.RequestTimedOut, "Node %d does not respond at host %s, port %d.", c.voter.ID,
 			at.Host, at.Port))
 		return
 	}
@@ -182,9 +183,9 @@ func (q *Quorum) onVersions(now int64, asked kmsg.Request, resp kmsg.Response, f
 	level, p := q.set().level, q.peers[keyOf(&c.voter)]
 	switch {
 	case c.voter.Min > level || c.voter.Max < level:
-		q.endChange(f, refuse(errcode.InvalidRequest, "Node %d does not support kraft.version %d.", c.voter.ID, level))
+		q.endChange(f, reject(errcode.InvalidRequest, "Node %d does not support kraft.version %d.", c.voter.ID, level))
 	case p == nil || p.end < 0 || p.caughtUp < 0 || now-p.caughtUp > caughtUpWithin*q.cfg.FetchMs*1_000_000:
-		q.endChange(f, refuse(errcode.RequestTimedOut,
+		q.endChange(f, reject(errcode.RequestTimedOut,
 			"Node %d with directory ID %v has not caught up with the leader's log.", c.voter.ID, c.voter.DirectoryID))
 	default:
 		f.Write = []image.Control{&image.Voters{Voters: append(slices.Clone(q.set().voters), c.voter)}}
@@ -194,39 +195,39 @@ func (q *Quorum) onVersions(now int64, asked kmsg.Request, resp kmsg.Response, f
 	}
 }
 
-// RemoveVoter takes a request to make a voter an observer.
+// RemoveVoter handles a request to demote a voter to an observer.
 func (q *Quorum) RemoveVoter(now int64, token uint64, req *kmsg.RemoveRaftVoterRequest, lacking string, f *Facts) {
 	k := Key{record.NodeID(req.VoterID), req.VoterDirectoryID}
-	r := q.judgeRequest(req.ClusterID, k)
+	r := q.checkChangeRequest(req.ClusterID, k)
 	if r.code == errcode.None {
 		r = q.mayChange(lacking)
 	}
 	switch {
 	case r.code != errcode.None:
 	case !q.set().has(k):
-		r = refuse(errcode.VoterNotFound, "Node %d with directory ID %v is not a voter.", k.ID, k.Directory)
+		r = reject(errcode.VoterNotFound, "Node %d with directory ID %v is not a voter.", k.ID, k.Directory)
 	case len(q.set().ids) == 1:
-		r = refuse(errcode.InvalidRequest, "Node %d is the last voter: add another voter first.", k.ID)
+		r = reject(errcode.InvalidRequest, "Node %d is the last voter: add another voter first.", k.ID)
 	default:
 		q.change = &change{token: token, request: req, until: now + changeMs*1_000_000}
 		f.Write = []image.Control{&image.Voters{Voters: q.set().without(k.ID)}}
 		return
 	}
-	q.answer(f, token, req, r)
+	q.respond(f, token, req, r)
 }
 
-// changeCommitted answers who waits for the last set.
+// changeCommitted responds to the pending change once the newest voter set is committed.
 func (q *Quorum) changeCommitted(f *Facts) {
 	if q.change != nil && q.change.asked == nil && q.hw > q.set().at {
 		q.endChange(f, refusal{})
 	}
 }
 
-// endChange answers the request for a change, if there is one. What was appended stays, and may
-// still be committed.
+// endChange responds to the pending change, if there is one. An appended record stays in the log and may still be
+// committed.
 func (q *Quorum) endChange(f *Facts, r refusal) {
 	if c := q.change; c != nil {
 		q.change = nil
-		q.answer(f, c.token, c.request, r)
+		q.respond(f, c.token, c.request, r)
 	}
 }

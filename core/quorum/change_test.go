@@ -66,8 +66,9 @@ func TestLeaderRemovesItself(t *testing.T) {
 		t.Fatal("it has resigned before the commit")
 	}
 	d.wants("both have it", d.fetches(key(3)), errcode.None)
-	if _, told := sent[*kmsg.EndQuorumEpochRequest](d.after(0)); !told || d.Role() != Resigned || d.stands() {
-		t.Errorf("after the commit it is %v, has told the voters: %t, and stands: %t", d.Role(), told, d.stands())
+	if _, told := sent[*kmsg.EndQuorumEpochRequest](d.after(0)); !told || d.Role() != Resigned || d.mayBeCandidate() {
+		t.Errorf("after the commit it is %v, has told the voters: %t, and stands: %t", d.Role(), told,
+			d.mayBeCandidate())
 	}
 }
 
@@ -82,8 +83,8 @@ func TestLeadershipEndsAChange(t *testing.T) {
 func TestSetsFollowTheLog(t *testing.T) {
 	d := dynamic(t, configOf(1), 1, 2, 3)
 	d.Take(6, votersOf(2, 3))
-	if d.votersAre(2, 3); !d.Observer() || !d.stands() {
-		t.Errorf("removed, and not for good: it observes: %t, stands: %t", d.Observer(), d.stands())
+	if d.votersAre(2, 3); !d.Observer() || !d.mayBeCandidate() {
+		t.Errorf("removed, and not for good: it observes: %t, stands: %t", d.Observer(), d.mayBeCandidate())
 	}
 	if got := d.SnapshotControls(6)[1].(*image.Voters); len(got.Voters) != 3 {
 		t.Errorf("a snapshot below the record has %v", got)

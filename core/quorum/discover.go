@@ -14,7 +14,7 @@ func (q *Quorum) discover(now int64, nodes []Call, f *Facts) {
 	})
 	if len(idle) > 0 {
 		to := idle[q.asked%len(idle)].To
-		q.probes = append(q.probes, Call{To: to, Body: q.askWhoLeads(idle, f)})
+		q.probes = append(q.probes, Call{To: to, Body: q.discoverLeader(idle, f)})
 	}
 }
 
@@ -27,7 +27,7 @@ func (q *Quorum) endProbe(call Call) {
 // tell each other of an election, but not the observers. A broker that waited for its fetch timeout could miss the
 // session timeout of the new controller, and be fenced.
 func (q *Quorum) doubtLeader(now int64) {
-	if q.role == Follower && !q.stands() && q.pull.askOthersAt == 0 {
+	if q.role == Follower && !q.mayBeCandidate() && q.pull.askOthersAt == 0 {
 		q.pull.askOthersAt = now + discoverMs*1_000_000
 	}
 }
@@ -40,14 +40,14 @@ func (q *Quorum) maybeAskOthers(now int64, f *Facts) {
 	if q.pull.askOthersAt == 0 || now < q.pull.askOthersAt {
 		return
 	}
-	if q.pull.askOthersAt = 0; !q.follows() || q.stands() {
+	if q.pull.askOthersAt = 0; !q.follows() || q.mayBeCandidate() {
 		return
 	}
 	if q.Ends.Durable < q.Ends.Log { // the offset in a fetch must be durable
 		q.doubtLeader(now)
 		return
 	}
-	voters, _ := q.informants()
+	voters, _ := q.discoveryTargets()
 	retry := q.pull.retry // of the fetch from the leader, which continues
 	q.discover(now, slices.DeleteFunc(voters, func(c Call) bool { return c.To == q.leader }), f)
 	q.pull.retry, q.pull.askOthersAt = retry, q.pull.retry

@@ -92,7 +92,7 @@ func (q *Quorum) becomeProspective(now int64, leader record.NodeID, f *Facts) {
 		q.due = never
 		return
 	}
-	if !q.stands() { // an observer never stands
+	if !q.mayBeCandidate() { // an observer never stands
 		q.lookAgain(now, f)
 		return
 	}
@@ -453,7 +453,7 @@ func (q *Quorum) Answered(now int64, call Call, resp kmsg.Response, f *Facts) {
 		q.onVersions(now, req, resp, f)
 	case *kmsg.UpdateRaftVoterRequest, *kmsg.AddRaftVoterRequest, *kmsg.RemoveRaftVoterRequest,
 		*kmsg.DescribeQuorumRequest:
-		q.onWishAnswered(now, req, resp, f)
+		q.onMemberResponse(now, req, resp, f)
 	}
 	if f.Records == nil { // else when they are durable, or refused
 		q.maybeFetch(now, f)

@@ -39,7 +39,8 @@ const commitWaitMs = 10
 
 // follows reports whether this node is to fetch: from its leader, or as an observer from any voter that may know who leads.
 func (q *Quorum) follows() bool {
-	return q.loaded && !q.cutting && !q.failed && !q.stopping && (q.role == Follower || !q.stands() && q.role != Leader)
+	return q.loaded && !q.cutting && !q.failed && !q.stopping &&
+		(q.role == Follower || !q.mayBeCandidate() && q.role != Leader)
 }
 
 // maybeFetch asks for what comes next, from the durable end on: the offset of a fetch is a claim.
@@ -48,14 +49,14 @@ func (q *Quorum) maybeFetch(now int64, f *Facts) {
 		return
 	}
 	if q.role != Follower { // an observer: one of the others knows who leads
-		if voters, servers := q.informants(); len(voters)+len(servers) > 0 {
+		if voters, servers := q.discoveryTargets(); len(voters)+len(servers) > 0 {
 			q.discover(now, append(voters, servers...), f)
 		} else {
 			q.pull.retry = now + q.cfg.FetchMs*1_000_000
 		}
 		return
 	}
-	if !q.stands() && !q.pull.failed { // the time that its own disk took is not the leader's
+	if !q.mayBeCandidate() && !q.pull.failed { // the time that its own disk took is not the leader's
 		q.wait(now, q.fetchTime())
 	}
 	q.pull.busy, q.pull.asked = true, q.fetchRequest()
@@ -205,7 +206,7 @@ func (q *Quorum) Reopened(now int64, log stream.Log, below record.Epoch, f *Fact
 	q.Log, q.below = log, below
 	q.hw = max(q.hw, log.Start)
 	q.cutting = false
-	q.takeBack(log.Ends.Log)
+	q.truncateSets(log.Ends.Log)
 	q.Settle(now, f)
 	q.maybeFetch(now, f)
 }

@@ -165,7 +165,7 @@ func (q *Quorum) leaderDue() int64 {
 // leaderTimeout tells voters that have not fetched who leads, and resigns when a majority has not fetched for too long: another one may lead a later epoch already.
 func (q *Quorum) leaderTimeout(now int64, f *Facts) {
 	if q.change != nil && now >= q.change.until {
-		q.endChange(f, refuse(errcode.RequestTimedOut,
+		q.endChange(f, reject(errcode.RequestTimedOut,
 			"The voter change was not committed in time. It may still be committed later."))
 	}
 	if q.removed() {

@@ -8,27 +8,27 @@ import (
 	"odradek/core/stream"
 )
 
-// membership is what a controller asks of the leader for itself: to be written down as it is now,
-// to become a voter, to be one no more. One request is under way at a time.
+// membership tracks a controller's requests about itself: to update its endpoints, to become a voter, or to leave the
+// voters. At most one request is in flight.
 type membership struct {
 	busy    bool
-	due     int64        // no request before
-	told    record.Epoch // whose leader knows this static voter's directory and endpoints
-	served  bool         // this incarnation was a voter: who removes it means it
-	leaveBy int64        // it leaves the quorum, and tries until then; 0: it does not
+	due     int64        // the earliest time of the next request
+	told    record.Epoch // the epoch whose leader has this static voter's directory and endpoints
+	served  bool         // this process was a voter, so it must not rejoin after a removal
+	leaveBy int64        // the deadline for leaving the quorum, or 0 if it is not leaving
 	rival   rival
 }
 
-// rival is the voter that has this node's number and another directory.
+// rival is a voter with this node's ID but another directory ID.
 type rival struct {
 	directory record.UUID
-	fetched   int64 // when it last did, by the leader's clock
-	since     int64 // when this node saw that change
+	fetched   int64 // the time of its last fetch, on the leader's clock
+	since     int64 // when this node saw that time change
 }
 
 const (
-	// rivalSilentMs is how long a rival must not fetch before it is removed: two machines with one
-	// number would throw each other out for ever.
+	// rivalSilentMs is how long a rival must be inactive before it is removed. Without the delay, two machines with the
+	// same ID would remove each other forever.
 	rivalSilentMs = 60_000
 	leaveMs       = 8000
 	// fetchJitterMs is how much the reported time of one fetch can vary. The leader converts it from its monotonic
@@ -36,37 +36,37 @@ const (
 	fetchJitterMs = 100
 )
 
-// wish is what a controller wants of the leader.
+// wish is the next request that a controller needs to send to the leader.
 type wish uint8
 
 const (
-	wishNothing wish = iota
-	wishUpdate
-	wishJoin
-	wishLook // at the leader's voters, before one is removed
+	needNothing wish = iota
+	needUpdate
+	needJoin
+	needDescribe // the voters must be checked before a removal
 )
 
-// Current reports whether this node follows a leader, and has all that it says to be committed.
+// Current reports whether this node follows a leader and has all records that the leader reported as committed.
 func (q *Quorum) Current() bool {
 	return q.role == Follower && q.pull.heard && q.pull.known > 0 && q.hw >= q.pull.known
 }
 
-func (q *Quorum) wish() wish {
+func (q *Quorum) nextRequest() wish {
 	m := &q.member
 	switch {
 	case m.busy || q.stopping || q.failed || len(q.cfg.Endpoints) == 0 || !q.Current() && !q.Ready():
 	case m.leaveBy > 0:
-		return wishLook
+		return needDescribe
 	case q.role == Leader:
 	case q.outdated() || q.voter && q.set().level == 0 && m.told != q.epoch && !q.abstains:
-		return wishUpdate
+		return needUpdate
 	case q.voter || !q.cfg.AutoJoin || m.served || q.set().level == 0:
 	case q.set().find(q.cfg.Self) != nil:
-		return wishLook
+		return needDescribe
 	default:
-		return wishJoin
+		return needJoin
 	}
-	return wishNothing
+	return needNothing
 }
 
 func (q *Quorum) memberDue() int64 {
@@ -74,7 +74,7 @@ func (q *Quorum) memberDue() int64 {
 	if q.member.leaveBy > 0 {
 		at = q.member.leaveBy
 	}
-	if q.wish() != wishNothing {
+	if q.nextRequest() != needNothing {
 		at = min(at, q.member.due)
 	}
 	return at
@@ -83,7 +83,7 @@ func (q *Quorum) memberDue() int64 {
 // noteServed is called when the high watermark may have moved.
 func (q *Quorum) noteServed() {
 	if !q.member.served && (q.Current() || q.Ready()) {
-		s := &q.sets[q.placeAt(q.hw)]
+		s := &q.sets[q.setIndexAt(q.hw)]
 		q.member.served = s.level > 0 && s.has(q.self())
 	}
 }
@@ -96,21 +96,21 @@ func (q *Quorum) memberTimeout(now int64, f *Facts) {
 	if now < q.member.due {
 		return
 	}
-	switch q.wish() {
-	case wishUpdate:
-		q.askLeader(f, q.updateRequest())
-	case wishJoin:
-		q.askLeader(f, q.joinRequest())
-	case wishLook:
+	switch q.nextRequest() {
+	case needUpdate:
+		q.sendToLeader(f, q.updateRequest())
+	case needJoin:
+		q.sendToLeader(f, q.joinRequest())
+	case needDescribe:
 		req := kmsg.NewPtrDescribeQuorumRequest()
 		req.Version = 2
 		req.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: stream.MetadataName,
 			Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
-		q.askLeader(f, req)
+		q.sendToLeader(f, req)
 	}
 }
 
-func (q *Quorum) askLeader(f *Facts, body kmsg.Request) {
+func (q *Quorum) sendToLeader(f *Facts, body kmsg.Request) {
 	q.member.busy = true
 	at, _ := q.Address(q.leader)
 	q.send(f, Call{To: q.leader, At: at, Body: body})
@@ -145,11 +145,11 @@ func (q *Quorum) removeRequest(k Key) kmsg.Request {
 	return req
 }
 
-// onWishAnswered takes what the leader says to a request of this node for itself.
-func (q *Quorum) onWishAnswered(now int64, body kmsg.Request, resp kmsg.Response, f *Facts) {
+// onMemberResponse handles the leader's response to a request about this node's membership.
+func (q *Quorum) onMemberResponse(now int64, body kmsg.Request, resp kmsg.Response, f *Facts) {
 	m := &q.member
 	m.busy, m.due = false, now+max(q.cfg.FetchMs/2, 1)*1_000_000
-	if m.leaveBy > 0 { // others may leave at the same time, one after the other
+	if m.leaveBy > 0 { // other voters may be leaving too, one at a time
 		m.due = now + max(q.cfg.FetchMs/10, 1)*1_000_000
 	}
 	switch r := resp.(type) {
@@ -166,7 +166,8 @@ func (q *Quorum) onWishAnswered(now int64, body kmsg.Request, resp kmsg.Response
 			q.endLeave(f, "")
 		}
 	case *kmsg.DescribeQuorumResponse:
-		if r.ErrorCode != 0 || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 || q.wish() != wishLook {
+		if r.ErrorCode != 0 || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 ||
+			q.nextRequest() != needDescribe {
 			return
 		}
 		if p := &r.Topics[0].Partitions[0]; p.ErrorCode == 0 && m.leaveBy > 0 {
@@ -177,7 +178,7 @@ func (q *Quorum) onWishAnswered(now int64, body kmsg.Request, resp kmsg.Response
 	}
 }
 
-// removeRival has the voter with this node's number removed when it has been silent for long.
+// removeRival requests the removal of a voter with this node's ID that has been inactive for rivalSilentMs.
 func (q *Quorum) removeRival(now int64, p *kmsg.DescribeQuorumResponseTopicPartition, f *Facts) {
 	for _, v := range p.CurrentVoters {
 		if record.NodeID(v.ReplicaID) != q.cfg.Self || v.ReplicaDirectoryID == q.cfg.Directory {
@@ -189,12 +190,12 @@ func (q *Quorum) removeRival(now int64, p *kmsg.DescribeQuorumResponseTopicParti
 		case r.directory != v.ReplicaDirectoryID || v.LastFetchTimestamp >= 0 && drift > fetchJitterMs:
 			*r = rival{v.ReplicaDirectoryID, v.LastFetchTimestamp, now}
 		case now-r.since >= rivalSilentMs*1_000_000:
-			q.askLeader(f, q.removeRequest(Key{q.cfg.Self, r.directory}))
+			q.sendToLeader(f, q.removeRequest(Key{q.cfg.Self, r.directory}))
 		}
 	}
 }
 
-// Leave has this node removed from the voters before it stops. Facts.Left tells of the end.
+// Leave starts to remove this node from the voters before a shutdown. Facts.Left reports the completion.
 func (q *Quorum) Leave(now int64, f *Facts) {
 	m := &q.member
 	if m.leaveBy > 0 {
@@ -211,7 +212,7 @@ func (q *Quorum) Leave(now int64, f *Facts) {
 	}
 }
 
-// leaveIfSpared asks for this node's removal if a majority of the others fetches.
+// leaveIfSpared requests this node's removal if a majority of the other voters is fetching.
 func (q *Quorum) leaveIfSpared(p *kmsg.DescribeQuorumResponseTopicPartition, f *Facts) {
 	latest, named, others, alive := int64(-1), false, 0, 0
 	for _, v := range p.CurrentVoters {
@@ -225,12 +226,12 @@ func (q *Quorum) leaveIfSpared(p *kmsg.DescribeQuorumResponseTopicPartition, f *
 		}
 	}
 	switch {
-	case !named && !q.stands():
+	case !named && !q.mayBeCandidate():
 		q.endLeave(f, "")
 	case named && others == 0:
 		q.endLeave(f, "this controller is the only remaining voter")
 	case named && alive > others/2:
-		q.askLeader(f, q.removeRequest(q.self()))
+		q.sendToLeader(f, q.removeRequest(q.self()))
 	}
 }
 

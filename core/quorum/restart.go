@@ -30,7 +30,7 @@ func (q *Quorum) hesitates(now int64) bool {
 
 // wonPreVote reports whether this node has a majority of pre-votes and no reason to yield.
 func (q *Quorum) wonPreVote(now int64) bool {
-	return q.role == Prospective && len(q.granted) >= q.majority() && !q.stopping && q.stands() && !q.cutting &&
+	return q.role == Prospective && len(q.granted) >= q.majority() && !q.stopping && q.mayBeCandidate() && !q.cutting &&
 		(len(q.rejected) == 0 || !q.cautious(now))
 }
 
@@ -57,7 +57,7 @@ func (q *Quorum) CaughtUp() bool { return q.Current() && q.Ends.Durable >= q.pul
 
 // Votes reports whether this node is in the committed voter set and takes part in elections.
 func (q *Quorum) Votes() bool {
-	return q.voter && (q.Alone() || q.sets[q.placeAt(q.hw)].has(q.self())) && q.stands()
+	return q.voter && (q.Alone() || q.sets[q.setIndexAt(q.hw)].has(q.self())) && q.mayBeCandidate()
 }
 
 // ShouldVote reports whether the operator counts on this node as a voter: its id is in the voter set,

@@ -11,8 +11,8 @@ import (
 	"odradek/core/record"
 )
 
-// UpdateVoter takes what a voter says of its endpoints and levels. Of static voters the leader only
-// remembers it, for the day when kraft.version is raised.
+// UpdateVoter handles a voter's report of its endpoints and supported versions. In a static quorum, the leader only
+// keeps the report in memory for a later upgrade of kraft.version.
 func (q *Quorum) UpdateVoter(token uint64, req *kmsg.UpdateRaftVoterRequest, f *Facts) {
 	v := image.Voter{ID: record.NodeID(req.VoterID), DirectoryID: req.VoterDirectoryID,
 		Min: req.KRaftVersionFeature.MinSupportedVersion, Max: req.KRaftVersionFeature.MaxSupportedVersion}
@@ -20,7 +20,7 @@ func (q *Quorum) UpdateVoter(token uint64, req *kmsg.UpdateRaftVoterRequest, f *
 		v.Endpoints = append(v.Endpoints,
 			image.VoterEndpoint{Name: strings.ToUpper(l.Name), Host: l.Host, Port: l.Port})
 	}
-	code := q.judgeUpdate(req, &v)
+	code := q.checkUpdate(req, &v)
 	switch {
 	case code != errcode.None:
 	case q.set().level == 0:
@@ -38,8 +38,8 @@ func (q *Quorum) UpdateVoter(token uint64, req *kmsg.UpdateRaftVoterRequest, f *
 	q.reply(f, token, resp)
 }
 
-// judgeUpdate checks in Kafka's order.
-func (q *Quorum) judgeUpdate(req *kmsg.UpdateRaftVoterRequest, v *image.Voter) errcode.Code {
+// checkUpdate validates an update, in the same order as Kafka.
+func (q *Quorum) checkUpdate(req *kmsg.UpdateRaftVoterRequest, v *image.Voter) errcode.Code {
 	epoch, level := record.Epoch(req.CurrentLeaderEpoch), q.set().level
 	switch {
 	case req.ClusterID != nil && *req.ClusterID != q.cfg.ClusterID:
@@ -54,7 +54,7 @@ func (q *Quorum) judgeUpdate(req *kmsg.UpdateRaftVoterRequest, v *image.Voter) e
 		return errcode.InvalidRequest
 	case q.unsettled() != "":
 		return errcode.RequestTimedOut
-	case v.Min > level || v.Max < level || level > 0 && q.unreachable(v.Endpoints) != "":
+	case v.Min > level || v.Max < level || level > 0 && q.checkEndpoints(v.Endpoints) != "":
 		return errcode.InvalidRequest
 	case !q.set().has(keyOf(v)):
 		return errcode.VoterNotFound
@@ -62,7 +62,7 @@ func (q *Quorum) judgeUpdate(req *kmsg.UpdateRaftVoterRequest, v *image.Voter) e
 	return errcode.None
 }
 
-// described returns the static voters as they have described themselves, or why one has not.
+// described returns the static voters with their reported details, or the reason why a report is missing or unusable.
 func (q *Quorum) described() (voters []image.Voter, why string) {
 	for _, id := range q.set().ids {
 		v := q.own()
@@ -77,7 +77,7 @@ func (q *Quorum) described() (voters []image.Voter, why string) {
 		if v.Max < image.KRaftDynamic {
 			return nil, fmt.Sprintf("Controller %d does not support this feature.", id)
 		}
-		if len(v.Endpoints) == 0 || q.unreachable(v.Endpoints) != "" {
+		if len(v.Endpoints) == 0 || q.checkEndpoints(v.Endpoints) != "" {
 			return nil, fmt.Sprintf("Controller %d has no listener that other voters can reach: the first entry of "+
 				"controller.listener.names must be the same on all controllers and must be in listeners.", id)
 		}
@@ -86,14 +86,14 @@ func (q *Quorum) described() (voters []image.Voter, why string) {
 	return voters, ""
 }
 
-// WhyStatic says why this leader cannot raise kraft.version to 1; "": it can.
+// WhyStatic returns the reason why this leader cannot raise kraft.version to 1, or "" if it can.
 func (q *Quorum) WhyStatic() string {
 	_, why := q.described()
 	return why
 }
 
-// Raise returns the records, for one batch, that raise kraft.version to 1. WhyStatic has nothing
-// against it.
+// Raise returns the records that raise kraft.version to 1, which must be appended as one batch. WhyStatic must return
+// "".
 func (q *Quorum) Raise() []image.Control {
 	voters, why := q.described()
 	if why != "" {

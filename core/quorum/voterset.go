@@ -9,8 +9,8 @@ import (
 	"odradek/core/record"
 )
 
-// Key names a replica of the metadata log: a node with one disk. A static voter has no directory,
-// and is whoever has its number.
+// Key identifies a replica of the metadata log by its node ID and directory ID. A static voter has no directory ID, and
+// matches any replica with its node ID.
 type Key struct {
 	ID        record.NodeID
 	Directory record.UUID
@@ -18,12 +18,11 @@ type Key struct {
 
 func keyOf(v *image.Voter) Key { return Key{v.ID, v.DirectoryID} }
 
-// voterSet is who votes from an offset on, whether that is committed or not (Raft dissertation
-// §4.1).
+// voterSet is the set of voters from an offset on. It takes effect before it is committed (Raft dissertation §4.1).
 type voterSet struct {
-	at     record.Offset // of its record; NoOffset: configured, or given when the directory was formatted
+	at     record.Offset // of its record, or NoOffset if configured or set by formatting
 	level  int16         // of kraft.version
-	voters []image.Voter // rising ids; never changed
+	voters []image.Voter // sorted by ID, and immutable
 	ids    []record.NodeID
 }
 
@@ -36,7 +35,7 @@ func newSet(at record.Offset, level int16, voters []image.Voter) voterSet {
 	return s
 }
 
-// find returns the voter that has a number; nil: none has.
+// find returns the voter with the given ID, or nil.
 func (s *voterSet) find(id record.NodeID) *image.Voter {
 	if i := slices.Index(s.ids, id); i >= 0 {
 		return &s.voters[i]
@@ -44,8 +43,8 @@ func (s *voterSet) find(id record.NodeID) *image.Voter {
 	return nil
 }
 
-// has reports whether a replica votes. Another disk of the same node does not: it lacks what the
-// voter has promised.
+// has reports whether a replica is a voter. Another disk of the same node is not, because it lacks the voter's votes
+// and acknowledged records.
 func (s *voterSet) has(k Key) bool {
 	v := s.find(k.ID)
 	return v != nil && (v.DirectoryID.IsZero() || v.DirectoryID == k.Directory)
@@ -56,11 +55,11 @@ func (s *voterSet) without(id record.NodeID) []image.Voter {
 	return slices.DeleteFunc(slices.Clone(s.voters), func(v image.Voter) bool { return v.ID == id })
 }
 
-// set returns the voters that count: the last ones of the log.
+// set returns the current voter set, which is the last one in the log.
 func (q *Quorum) set() *voterSet { return &q.sets[len(q.sets)-1] }
 
-// placeAt returns the place of the set that is in force where a log ends.
-func (q *Quorum) placeAt(end record.Offset) int {
+// setIndexAt returns the index of the voter set that applies to a log with the given end offset.
+func (q *Quorum) setIndexAt(end record.Offset) int {
 	i := len(q.sets) - 1
 	for i > 0 && q.sets[i].at >= end {
 		i--
@@ -70,7 +69,7 @@ func (q *Quorum) placeAt(end record.Offset) int {
 
 func (q *Quorum) self() Key { return Key{q.cfg.Self, q.cfg.Directory} }
 
-// own is this node as a Voters record has it.
+// own returns this node's entry for a Voters record.
 func (q *Quorum) own() image.Voter {
 	return image.Voter{ID: q.cfg.Self, DirectoryID: q.cfg.Directory, Endpoints: q.cfg.Endpoints,
 		Max: image.KRaftDynamic}
@@ -89,22 +88,21 @@ func (q *Quorum) configured() voterSet {
 	return newSet(record.NoOffset, 0, voters)
 }
 
-// Voters returns who votes, by rising id. It must not be changed.
+// Voters returns the voters, sorted by ID. The caller must not modify the result.
 func (q *Quorum) Voters() []image.Voter { return q.set().voters }
 
-// VoterIDs returns their numbers. It must not be changed.
+// VoterIDs returns the IDs of the voters. The caller must not modify the result.
 func (q *Quorum) VoterIDs() []record.NodeID { return q.set().ids }
 
 // KRaftVersion returns the level of kraft.version: 1 if the voters are in the log.
 func (q *Quorum) KRaftVersion() int16 { return q.set().level }
 
-// Alone reports whether this node is the only voter: it leads without asking anybody.
+// Alone reports whether this node is the only voter, and so can lead without an election.
 func (q *Quorum) Alone() bool { return q.voter && len(q.set().ids) == 1 }
 
-// stands reports whether this node may stand for election. Who is removed does until that is
-// committed: the others may lack the record, and cannot win against its longer log (Raft
-// dissertation §4.2.2).
-func (q *Quorum) stands() bool {
+// mayBeCandidate reports whether this node may run for election. A removed voter may until its removal is committed,
+// because the others may lack that record and could not win against its longer log (Raft dissertation §4.2.2).
+func (q *Quorum) mayBeCandidate() bool {
 	if q.abstains && q.set().level == 0 || q.cfg.BrokerOnly || q.distrusted || q.cfg.Copies && q.empty() {
 		return false
 	}
@@ -112,7 +110,7 @@ func (q *Quorum) stands() bool {
 	return q.voter || n > 1 && q.hw <= q.set().at && q.sets[n-2].level > 0 && q.sets[n-2].has(q.self())
 }
 
-// Check refuses a control record by which no quorum can go on.
+// Check returns an error for a control record that would make the quorum unusable.
 func Check(r image.Control) error {
 	switch r := r.(type) {
 	case *image.KRaftVersion:
@@ -129,8 +127,8 @@ func Check(r image.Control) error {
 	return nil
 }
 
-// Take enters the control records of a batch of the log that ends with an offset. It reports
-// whether they say who votes: then Settle is due, once the log is read back.
+// Take applies the control records of the batch that ends at the given offset. It reports whether they define a new
+// voter set. If so, the caller must call Settle once the log is loaded.
 func (q *Quorum) Take(at record.Offset, controls []image.Control) bool {
 	level, voters, says := q.set().level, q.set().voters, false
 	for _, r := range controls {
@@ -148,7 +146,7 @@ func (q *Quorum) Take(at record.Offset, controls []image.Control) bool {
 	return says
 }
 
-// Restore begins anew with the control records of a snapshot.
+// Restore resets the voter sets from the control records of a snapshot.
 func (q *Quorum) Restore(end record.Offset, controls []image.Control) {
 	q.sets = []voterSet{q.configured()}
 	if q.Take(end-1, controls) {
@@ -157,19 +155,18 @@ func (q *Quorum) Restore(end record.Offset, controls []image.Control) {
 	q.findSelf()
 }
 
-// takeBack forgets the sets whose records a cut has taken.
-func (q *Quorum) takeBack(end record.Offset) {
-	q.sets = q.sets[:q.placeAt(end)+1]
+// truncateSets discards the voter sets whose records were truncated.
+func (q *Quorum) truncateSets(end record.Offset) {
+	q.sets = q.sets[:q.setIndexAt(end)+1]
 	q.findSelf()
 }
 
 func (q *Quorum) findSelf() { q.voter = !q.cfg.BrokerOnly && q.set().has(q.self()) }
 
-// SnapshotControls returns what the first batch of a snapshot holds behind its header: the voters
-// that are in force at its end, where kraft.version keeps them in the log. Earlier ones are
-// forgotten.
+// SnapshotControls returns the control records that follow a snapshot's header. For a dynamic quorum, they hold the
+// voters at the end of the snapshot. It also discards the earlier voter sets.
 func (q *Quorum) SnapshotControls(end record.Offset) []image.Control {
-	q.sets = q.sets[q.placeAt(end):]
+	q.sets = q.sets[q.setIndexAt(end):]
 	s := &q.sets[0]
 	if s.level == 0 {
 		return nil
@@ -177,7 +174,7 @@ func (q *Quorum) SnapshotControls(end record.Offset) []image.Control {
 	return []image.Control{&image.KRaftVersion{Level: s.level}, &image.Voters{Voters: s.voters}}
 }
 
-// Settle draws what follows from other voters than before.
+// Settle updates the node's role and state after the voters have changed.
 func (q *Quorum) Settle(now int64, f *Facts) {
 	if level := q.set().level; level > q.schema {
 		q.schema = level
@@ -185,23 +182,24 @@ func (q *Quorum) Settle(now int64, f *Facts) {
 	}
 	switch {
 	case q.role == Leader:
-		q.checked = max(q.checked, now) // the new majority has its whole time
+		q.checked = max(q.checked, now) // the new majority gets a full timeout
 		q.meetVoters(now)
 		q.advance(f)
-	case (q.role == Prospective || q.role == Candidate) && !q.stands():
+	case (q.role == Prospective || q.role == Candidate) && !q.mayBeCandidate():
 		q.becomeUnattached(now, q.epoch, f)
 	}
 }
 
-// sameVoter reports whether two entries say the same. Kafka keeps endpoints in no order.
+// sameVoter reports whether two entries are equal. It ignores the order of the endpoints, which Kafka does not
+// preserve.
 func sameVoter(a, b *image.Voter) bool {
 	lacks := func(e image.VoterEndpoint) bool { return !slices.Contains(b.Endpoints, e) }
 	return keyOf(a) == keyOf(b) && a.Min == b.Min && a.Max == b.Max && len(a.Endpoints) == len(b.Endpoints) &&
 		!slices.ContainsFunc(a.Endpoints, lacks)
 }
 
-// outdated reports whether the log has this voter with other endpoints or levels than it has now.
-// One that was started without a listener leaves them as they are.
+// outdated reports whether the log has stale endpoints or versions for this voter. A node that was started without a
+// listener leaves them unchanged.
 func (q *Quorum) outdated() bool {
 	own := q.own()
 	return q.voter && q.set().level > 0 && len(own.Endpoints) > 0 && !sameVoter(&own, q.set().find(own.ID))

@@ -7,30 +7,30 @@ import (
 	"strings"
 )
 
-// Meter counts what the clients of one node use. The zero value is ready. Not safe for concurrent
-// use. Times are milliseconds.
+// Meter tracks the quota usage of the clients of one node. The zero value is ready to use. It is not safe for
+// concurrent use. Times are in milliseconds.
 type Meter struct {
 	accounts  map[Entity]*account
-	sweepAt   int          // number of accounts at which idle ones are looked for
-	sweptAt   int64        // when that was done last
-	throttled [Kinds]int64 // time that clients were told to wait
+	sweepAt   int          // the number of accounts that triggers a sweep for idle ones
+	sweptAt   int64        // the time of the last sweep
+	throttled [Kinds]int64 // the total throttle time returned to clients
 }
 
 type account struct {
 	bucket
-	rate      int64 // that it was charged at last
+	rate      int64 // the rate of the last charge
 	throttled int64
 }
 
 const (
-	// accountsMost bounds the entities that are told apart. Those that come beyond it share an account.
-	accountsMost = 100_000
-	// idleMs is after how long an entity without debts is forgotten.
+	// maxAccounts limits the number of tracked entities. Additional entities share one account.
+	maxAccounts = 100_000
+	// idleMs is the time after which an entity without debt is forgotten.
 	idleMs = 3_600_000
 )
 
-// Charge enters what a client has used, and returns how long it is to wait. Of processor time that is
-// a window at most, as in Kafka: one costly request shall not end a member's session.
+// Charge records a client's usage and returns its throttle time. As in Kafka, the throttle time of a request quota is
+// at most one window, so that one expensive request cannot expire a member's session.
 func (m *Meter) Charge(t *Table, kind Kind, who Who, amount, now int64) (throttleMs int32) {
 	a := m.account(t, kind, who, now)
 	if a == nil {
@@ -41,17 +41,18 @@ func (m *Meter) Charge(t *Table, kind Kind, who Who, amount, now int64) (throttl
 	if kind == Request {
 		wait = min(wait, t.windowMs)
 	}
-	return m.tell(kind, a, wait)
+	return m.recordThrottle(kind, a, wait)
 }
 
-// Use enters what a client has used. It is told with the next Charge.
+// Use records a client's usage. The next Charge returns the resulting throttle time.
 func (m *Meter) Use(t *Table, kind Kind, who Who, amount, now int64) {
 	if a := m.account(t, kind, who, now); a != nil {
 		a.spend(amount)
 	}
 }
 
-// Admit is Charge for what can be refused: while there is a debt nothing is spent, and ok is false.
+// Admit is like Charge for requests that can be rejected. While the client is in debt, it charges nothing and returns
+// false.
 func (m *Meter) Admit(t *Table, kind Kind, who Who, amount, now int64) (throttleMs int32, ok bool) {
 	a := m.account(t, kind, who, now)
 	if a == nil {
@@ -63,21 +64,21 @@ func (m *Meter) Admit(t *Table, kind Kind, who Who, amount, now int64) (throttle
 	return int32(min(a.wait(a.rate), math.MaxInt32)), ok
 }
 
-// Told counts a wait that Admit has returned, here or at the controller, and that a client is told.
+// Told adds a throttle time to the metrics. The time comes from Admit, on this node or on the controller.
 func (m *Meter) Told(t *Table, kind Kind, who Who, throttleMs int32, now int64) {
 	if a := m.account(t, kind, who, now); a != nil {
-		m.tell(kind, a, int64(throttleMs))
+		m.recordThrottle(kind, a, int64(throttleMs))
 	}
 }
 
-func (m *Meter) tell(kind Kind, a *account, wait int64) int32 {
+func (m *Meter) recordThrottle(kind Kind, a *account, wait int64) int32 {
 	wait = min(wait, math.MaxInt32)
 	a.throttled += wait
 	m.throttled[kind] += wait
 	return int32(wait)
 }
 
-// account returns a client's account as it is now; nil: it has no quota.
+// account returns a client's up-to-date account, or nil if no quota applies.
 func (m *Meter) account(t *Table, kind Kind, who Who, now int64) *account {
 	e, rate := t.find(kind, who)
 	if rate == 0 {
@@ -96,28 +97,28 @@ func (m *Meter) account(t *Table, kind Kind, who Who, now int64) *account {
 	return a
 }
 
-// open makes an account that has saved all it can.
+// open creates an account with the maximum burst credit.
 func (m *Meter) open(e Entity, now int64) *account {
 	if m.accounts == nil {
 		m.accounts = map[Entity]*account{}
 	}
-	if full := len(m.accounts) >= accountsMost; !full && len(m.accounts) >= m.sweepAt || full && now >= m.sweptAt+1000 {
+	if full := len(m.accounts) >= maxAccounts; !full && len(m.accounts) >= m.sweepAt || full && now >= m.sweptAt+1000 {
 		m.sweep(now, full)
 	}
-	if len(m.accounts) >= accountsMost {
+	if len(m.accounts) >= maxAccounts {
 		if e = (Entity{Kind: e.Kind}); m.accounts[e] != nil {
 			return m.accounts[e]
 		}
 	}
-	e.User, e.ClientID = strings.Clone(e.User), strings.Clone(e.ClientID) // of longer ones, maybe
-	a := &account{bucket: bucket{debt: -debtMost, at: now}}
+	e.User, e.ClientID = strings.Clone(e.User), strings.Clone(e.ClientID) // they may alias longer strings
+	a := &account{bucket: bucket{debt: -maxDebt, at: now}}
 	m.accounts[e] = a
 	return a
 }
 
-// sweep forgets entities whose debts are paid: idle ones, or all where there is no room.
+// sweep removes the idle accounts without debt. If the table is full, it removes all accounts without debt.
 func (m *Meter) sweep(now int64, full bool) {
-	for e, a := range m.accounts { // any order: each by itself
+	for e, a := range m.accounts { // any order: the accounts are independent
 		if pause := now - a.at; pause > a.wait(a.rate) && (full || pause > idleMs) {
 			delete(m.accounts, e)
 		}
@@ -125,13 +126,13 @@ func (m *Meter) sweep(now int64, full bool) {
 	m.sweepAt, m.sweptAt = 2*len(m.accounts)+1000, now
 }
 
-// Wait is for how long an entity's clients were told to wait, in all.
+// Wait is the total throttle time of an entity.
 type Wait struct {
 	Entity
 	Ms int64
 }
 
-// Throttled returns how long clients were told to wait, by kind, and the n entities that waited longest.
+// Throttled returns the total throttle time of each kind, and the n entities with the highest totals.
 func (m *Meter) Throttled(n int) (sums [Kinds]int64, worst []Wait) {
 	for e, a := range m.accounts { // any order: sorted below
 		if n > 0 && a.throttled > 0 {

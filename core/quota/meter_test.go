@@ -116,10 +116,10 @@ func TestManyNames(t *testing.T) {
 	q, debtor := table(t, set(of("-", ""), Produce, 1)), Who{ClientID: "debtor"}
 	var m Meter
 	m.Charge(q, Produce, debtor, 1_000_000, 0)
-	for i := range int64(2 * accountsMost) {
+	for i := range int64(2 * maxAccounts) {
 		m.Charge(q, Produce, Who{ClientID: fmt.Sprint(i)}, 1000, i/100)
 	}
-	if len(m.accounts) > accountsMost+1 {
+	if len(m.accounts) > maxAccounts+1 {
 		t.Errorf("%d accounts", len(m.accounts))
 	}
 	m.Charge(q, Produce, Who{ClientID: "late"}, 1, 2*idleMs)

@@ -1,82 +1,80 @@
-// Package quota keeps what clients and replicas use within their rates.
+// Package quota enforces client quotas and replication throttles. Start with Table and Meter for clients, and with Pace
+// for replication.
 package quota
 
-// bucket spreads what is used evenly over time. What is spent is a debt that time pays off at the
-// rate; a pause saves up, to a bound. The debt is kept as an amount, not as a time, so that another
-// rate acts at once.
-//
-// Times are milliseconds, rates are units a second.
+// bucket is a token bucket. Usage creates a debt that is repaid at the configured rate, and idle time earns limited
+// credit. The debt is an amount, not a duration, so a new rate takes effect immediately. Times are in milliseconds, and
+// rates are in units per second.
 type bucket struct {
-	debt int64 // in thousandths of a unit; below 0: saved
+	debt int64 // in thousandths of a unit; negative for credit
 	at   int64
 }
 
-// Bounds that keep products of time and rate, and sums of amounts, within 63 bits.
+// These limits keep products of time and rate, and sums of amounts, within 63 bits.
 const (
-	rateMost  = 1 << 39
-	pauseMost = 1 << 22
-	debtMost  = 1 << 61
+	maxRate  = 1 << 39
+	maxPause = 1 << 22
+	maxDebt  = 1 << 61
 )
 
-// pay lets time pass. savedMs is the time for which a pause can save up.
+// pay repays the debt for the elapsed time. The credit is limited to savedMs at the given rate.
 func (b *bucket) pay(now, rate, savedMs int64) {
-	rate = min(rate, rateMost)
-	pause := min(max(now-b.at, 0), pauseMost)
-	b.debt, b.at = max(b.debt-pause*rate, -rate*min(savedMs, pauseMost)), max(now, b.at)
+	rate = min(rate, maxRate)
+	pause := min(max(now-b.at, 0), maxPause)
+	b.debt, b.at = max(b.debt-pause*rate, -rate*min(savedMs, maxPause)), max(now, b.at)
 }
 
-func (b *bucket) spend(amount int64) { b.debt = min(b.debt+min(amount, debtMost/1000)*1000, debtMost) }
+func (b *bucket) spend(amount int64) { b.debt = min(b.debt+min(amount, maxDebt/1000)*1000, maxDebt) }
 
-// wait is how long it takes to pay the debt.
+// wait returns the time needed to repay the debt.
 func (b *bucket) wait(rate int64) int64 {
 	if b.debt <= 0 {
 		return 0
 	}
-	return (b.debt-1)/min(rate, rateMost) + 1
+	return (b.debt-1)/min(rate, maxRate) + 1
 }
 
-// Pace keeps a copy within a throttle, without bursts: nothing is spent while there is a debt, and a
-// pause saves up for one Share. Rates are bytes a second; 0 is no bound.
+// Pace throttles a data transfer without bursts. Nothing may be sent while there is a debt, and idle time earns at most
+// one Share. Rates are in bytes per second, and 0 means unlimited.
 type Pace struct {
 	bucket
-	nextAsk int64 // before this time nobody asks for more
+	nextAsk int64 // the earliest time of the next request
 }
 
-// ShareMs is the time whose bytes are best spent at once, and the longest wait that is told: the
-// rate may be another one by then.
+// ShareMs is the duration of one Share. It is also the longest wait that is returned, because the rate may change.
 const ShareMs = 100
 
-// Share returns how many bytes are best spent at once.
-func Share(rate int64) int64 { return max(min(rate, rateMost)*ShareMs/1000, 1) }
+// Share returns the preferred number of bytes to transfer at once.
+func Share(rate int64) int64 { return max(min(rate, maxRate)*ShareMs/1000, 1) }
 
-// portionMs is the time whose bytes a copy between brokers spends at once. Producers' requests wait
-// behind a large answer, and many small ones take their processors.
+// portionMs is the duration whose bytes one transfer between brokers carries. Large responses delay produce requests,
+// and many small ones waste CPU time.
 const portionMs = 30
 
-// Portion returns how many bytes such a copy is to spend now. One that portions cannot keep at its
-// rate, as over a long distance, saves up and gets more: a Share at most.
+// Portion returns the number of bytes for the next transfer between brokers. A transfer that cannot reach its rate, for
+// example because of latency, earns credit and gets up to one Share.
 func (p *Pace) Portion(rate int64) int64 { return max(Share(rate)*portionMs/ShareMs, -p.debt/1000, 1) }
 
-// Wait returns in how many milliseconds it is worth asking again; 0: bytes may be spent now.
+// Wait returns the milliseconds until the next attempt, or 0 if bytes may be sent now.
 func (p *Pace) Wait(now, rate int64) int64 {
 	p.Spend(now, rate, 0)
 	return min(p.wait(rate), ShareMs)
 }
 
-// Ask enters that bytes are asked for. They are spent when they come, and meanwhile others would find
-// no debt: so the next one waits for as long as they take, a portion's time at most.
+// Ask records that bytes were requested. They are charged only when they arrive, so other fetchers would see no debt in
+// the meantime. The next request therefore waits for their transfer time, up to portionMs.
 func (p *Pace) Ask(now, rate, bytes int64) {
 	if rate > 0 && bytes > 0 {
 		p.nextAsk = now + min(bytes*1000/rate, portionMs)
 	}
 }
 
-// WaitBehind is Wait for one that asks, and before whom so many others do.
+// WaitBehind is like Wait for a fetcher that is queued behind the given number of others.
 func (p *Pace) WaitBehind(now, rate int64, others int) int64 {
 	return min(max(p.Wait(now, rate), p.nextAsk-now)+int64(others)*portionMs, ShareMs)
 }
 
-// Spend enters bytes that were sent.
+// Spend charges bytes that were transferred.
 func (p *Pace) Spend(now, rate, bytes int64) {
 	if rate == 0 {
 		p.bucket = bucket{at: now}

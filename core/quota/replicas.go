@@ -6,8 +6,7 @@ import (
 	"odradek/core/record"
 )
 
-// Replicas knows which replicas a throttle holds for. It reads a topic's list once, not for each
-// of its partitions.
+// Replicas reports which replicas are throttled. It parses each topic's list once and caches it.
 type Replicas struct {
 	Key   string // the topic config that lists them
 	lists map[string]list
@@ -18,8 +17,8 @@ type list struct {
 	config.Throttled
 }
 
-// listsMost bounds the topics whose lists are kept: nothing tells when one is deleted.
-const listsMost = 10_000
+// maxLists limits the cached lists, because the cache is not notified of deleted topics.
+const maxLists = 10_000
 
 // Has reports whether a broker's replica of a partition is throttled.
 func (r *Replicas) Has(img *image.Image, topic string, partition int32, broker record.NodeID) bool {
@@ -30,7 +29,7 @@ func (r *Replicas) Has(img *image.Image, topic string, partition int32, broker r
 	}
 	l, ok := r.lists[topic]
 	if !ok || l.value != value {
-		if r.lists == nil || len(r.lists) >= listsMost {
+		if r.lists == nil || len(r.lists) >= maxLists {
 			r.lists = map[string]list{}
 		}
 		l = list{value, config.ParseThrottled(value)}

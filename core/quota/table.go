@@ -7,15 +7,15 @@ import (
 	"odradek/core/image"
 )
 
-// Kind is what a quota bounds.
+// Kind is the resource that a quota limits.
 type Kind uint8
 
-// The kinds, each with the unit in which it is counted.
+// The comment of each kind gives its unit.
 const (
 	Produce    Kind = iota // bytes of requests
-	Fetch                  // bytes of answers
-	Request                // nanoseconds of a processor
-	Mutation               // partitions that are made or deleted, in thousandths
+	Fetch                  // bytes of responses
+	Request                // nanoseconds of CPU time
+	Mutation               // created or deleted partitions, in thousandths
 	Connection             // new connections
 	Kinds
 )
@@ -24,52 +24,52 @@ const (
 var Keys = [Kinds]string{"producer_byte_rate", "consumer_byte_rate", "request_percentage",
 	"controller_mutation_rate", "connection_creation_rate"}
 
-// units are how many of its units a quota of 1 allows in a second.
+// units holds the units per second that a quota value of 1 allows.
 var units = [Kinds]uint64{1, 1, 10_000_000, 1000, 1}
 
-// String returns the kind's word.
+// String returns the name of the kind.
 func (k Kind) String() string {
 	return [Kinds]string{"produce", "fetch", "request", "mutation", "connection"}[k]
 }
 
-// The types of names that a quota can be for.
+// These are the entity types of quotas.
 const (
 	User     = "user"
 	ClientID = "client-id"
 	IP       = "ip"
 )
 
-// Who is a client. For a Connection its address stands in User.
+// Who identifies a client. For a Connection quota, User holds the IP address.
 type Who struct{ User, ClientID string }
 
-// part says how a quota names one of them.
+// part describes how a quota matches the user or the client ID.
 type part uint8
 
 const (
 	absent    part = iota
-	byDefault      // each name by itself
+	byDefault      // the default, which applies to each name separately
 	byName
 )
 
-// scope is whom a quota is set for.
+// scope is the set of clients for which a quota is configured.
 type scope struct {
 	user, client part
 	Who
 }
 
-// precedence has the scopes in the order in which Kafka looks for a quota.
+// precedence lists the scopes in the order in which Kafka searches for a quota.
 var precedence = [...][2]part{{byName, byName}, {byName, byDefault}, {byName, absent}, {byDefault, byName},
 	{byDefault, byDefault}, {byDefault, absent}, {absent, byName}, {absent, byDefault}}
 
-// Table are the quotas of a cluster. It never changes; any goroutine may ask it. nil has none.
+// Table holds the quotas of a cluster. It is immutable and safe for concurrent use. A nil Table has no quotas.
 type Table struct {
 	rates    [Kinds]map[scope]int64
 	windowMs int64 // quota.window.size.seconds
 	burstMs  int64 // of mutations
 }
 
-// NewTable reads the quotas of an image; nil: there are none. A pause saves up for windowMs, that of
-// mutations for burstMs.
+// NewTable returns the quotas of an image, or nil if there are none. An idle client earns credit for up to windowMs, or
+// up to burstMs for mutations.
 func NewTable(img *image.Image, windowMs, burstMs int64) (t *Table) {
 	for q := range img.Quotas() {
 		if t == nil {
@@ -108,20 +108,20 @@ func scopeOf(entity []image.QuotaEntity) (s scope) {
 	return s
 }
 
-// Has reports whether anybody has a quota of a kind.
+// Has reports whether any quota of a kind is configured.
 func (t *Table) Has(kind Kind) bool { return t != nil && t.rates[kind] != nil }
 
-// Entity is whose use is counted together. What the quota does not name is left out.
+// Entity identifies the clients that share an account. Fields that the quota does not specify are empty.
 type Entity struct {
 	Kind           Kind
-	OfUser, OfName bool // the quota names a user or an address; a client id
+	OfUser, OfName bool // the quota specifies a user or address, and a client ID
 	Who
 }
 
-// nameMost is how much of a name tells entities apart: clients choose their ids.
-const nameMost = 256
+// maxNameBytes limits the prefix of a name that distinguishes entities, because clients choose their own IDs.
+const maxNameBytes = 256
 
-// find returns the rate that holds for a client, in units a second, and who shares it; 0: none does.
+// find returns the entity of a client and its rate in units per second. The rate is 0 if no quota applies.
 func (t *Table) find(kind Kind, who Who) (e Entity, rate int64) {
 	if !t.Has(kind) {
 		return e, 0
@@ -139,31 +139,31 @@ func (t *Table) find(kind Kind, who Who) (e Entity, rate int64) {
 		}
 		e = Entity{Kind: kind, OfUser: s.user != absent, OfName: s.client != absent}
 		if e.OfUser {
-			e.User = who.User[:min(len(who.User), nameMost)]
+			e.User = who.User[:min(len(who.User), maxNameBytes)]
 		}
 		if e.OfName {
-			e.ClientID = who.ClientID[:min(len(who.ClientID), nameMost)]
+			e.ClientID = who.ClientID[:min(len(who.ClientID), maxNameBytes)]
 		}
 		break
 	}
 	return e, rate
 }
 
-// FetchBytes returns the most that one answer to a client is to bring: a window's worth. With more it
-// would wait for long afterwards, and have its records in leaps.
+// FetchBytes limits a fetch response to the bytes that the client's quota allows in one window. Larger responses would
+// cause long throttle times and bursty delivery.
 func (t *Table) FetchBytes(who Who, asked int32) int32 {
 	if _, rate := t.find(Fetch, who); rate > 0 {
-		return int32(min(int64(asked), max(min(rate, rateMost)*min(t.windowMs, pauseMost)/1000, 1)))
+		return int32(min(int64(asked), max(min(rate, maxRate)*min(t.windowMs, maxPause)/1000, 1)))
 	}
 	return asked
 }
 
-// Scale multiplies a number, given as the bits of an IEEE 754 double, by a unit. The product is
-// rounded down, and at most 2⁶³−1; whole says that nothing was rounded. ok is false for what is no
-// number above 0. The core has no floating point.
+// Scale multiplies a number, given as the bits of a float64, by a unit. It uses integer arithmetic, because the core
+// must not use floating point. The product is rounded down and limited to MaxInt64. The result whole reports that no
+// rounding was needed, and ok is false unless the number is positive.
 func Scale(number, unit uint64) (product int64, whole, ok bool) {
 	const fraction, bias, most = 52, 1075, 1<<63 - 1
-	exponent, digits := int(number>>fraction), number&(1<<fraction-1) // with the sign, which makes it too large
+	exponent, digits := int(number>>fraction), number&(1<<fraction-1) // a sign bit makes the exponent too large
 	switch {
 	case number == 0 || exponent > 0x7ff || exponent == 0x7ff && digits != 0:
 		return 0, false, false

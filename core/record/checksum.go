@@ -3,10 +3,10 @@ package record
 import "hash/crc32"
 
 const (
-	// cachedMost is how large a batch may be that a processor is expected to have in its cache.
-	cachedMost = 64 << 10
-	// checksumStep is below 4 032. From there on hash/crc32 reads three places far apart in turns,
-	// which a processor does not fetch ahead: from memory that has a third of the rate.
+	// maxCachedBytes is the largest batch that is expected to be in the CPU cache.
+	maxCachedBytes = 64 << 10
+	// checksumStep must be below 4032. From that size on, hash/crc32 interleaves three distant streams, which defeats
+	// prefetching and is three times slower for uncached data.
 	checksumStep = 7 * 504
 )
 
@@ -14,7 +14,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // Checksum returns the CRC-32C of b.
 func Checksum(b []byte) (crc uint32) {
-	if len(b) > cachedMost {
+	if len(b) > maxCachedBytes {
 		for ; len(b) > checksumStep; b = b[checksumStep:] {
 			crc = crc32.Update(crc, castagnoli, b[:checksumStep])
 		}

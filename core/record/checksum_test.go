@@ -10,8 +10,8 @@ func TestChecksumInSteps(t *testing.T) {
 	for i := range data {
 		data[i] = byte(i % 251)
 	}
-	whole := (cachedMost/checksumStep + 1) * checksumStep
-	for _, size := range []int{0, 1, cachedMost, cachedMost + 1, whole - 1, whole, whole + 1, len(data)} {
+	whole := (maxCachedBytes/checksumStep + 1) * checksumStep
+	for _, size := range []int{0, 1, maxCachedBytes, maxCachedBytes + 1, whole - 1, whole, whole + 1, len(data)} {
 		if got, want := Checksum(data[:size]), crc32.Checksum(data[:size], castagnoli); got != want {
 			t.Errorf("%d bytes: %08x, want %08x", size, got, want)
 		}

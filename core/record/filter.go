@@ -6,19 +6,21 @@ import (
 	"slices"
 )
 
-// Filter takes records out of batches, as compaction does. A batch keeps its offsets, leader epoch, producer, sequence and codec. It reuses its buffers: one call at a time.
+// Filter removes records from batches, for compaction. A batch keeps its offsets, leader epoch, producer, sequence and
+// codec. A Filter reuses its buffers, so it is not safe for concurrent use.
 type Filter struct {
 	Codec   Codec
 	scratch []byte // uncompressed records
-	kept    []byte // those that stay, where some go
+	kept    []byte // the retained records, if any are removed
 }
 
-// Horizon is when a batch's tombstones and markers may go: attribute bit 6 says that the base timestamp is that time.
+// Horizon returns the time after which the batch's tombstones and markers may be removed. If attribute bit 6 is set,
+// the base timestamp holds that time.
 func (b *Batch) Horizon() (at UnixMillis, ok bool) {
 	return b.BaseTimestamp, b.Attributes&AttrDeleteHorizon != 0
 }
 
-// Raw returns the uncompressed records of a batch, until the next call.
+// Raw returns the uncompressed records of a batch. The result is valid until the next call.
 func (f *Filter) Raw(b *Batch) ([]byte, error) {
 	raw, err := b.RawRecords(f.Codec, f.scratch)
 	if err == nil && b.Attributes.Codec() != CodecNone && cap(raw) <= maxScratch {
@@ -27,8 +29,8 @@ func (f *Filter) Raw(b *Batch) ([]byte, error) {
 	return raw, err
 }
 
-// Append appends to dst what is left of a batch when only those records stay for which stays says so, and returns their number; with none, dst is returned as it is. Where a record without a value stays
-// and the batch has no horizon, it gets this one.
+// Append appends a batch to dst with only the records for which stays returns true, and returns their number. If none
+// remain, dst is unchanged. If a tombstone remains and the batch has no delete horizon, it gets the given one.
 func (f *Filter) Append(dst []byte, b *Batch, horizon UnixMillis, stays func(*KeyIter) bool) (out []byte, left int32, err error) {
 	raw, err := f.Raw(b)
 	if err != nil {
@@ -37,10 +39,10 @@ func (f *Filter) Append(dst []byte, b *Batch, horizon UnixMillis, stays func(*Ke
 	return f.AppendRaw(dst, b, raw, horizon, stays)
 }
 
-// AppendRaw is Append for who has asked Raw for the records already.
+// AppendRaw is like Append for a caller that has already called Raw.
 func (f *Filter) AppendRaw(dst []byte, b *Batch, raw []byte, horizon UnixMillis, stays func(*KeyIter) bool) (out []byte, left int32, err error) {
 	f.kept = f.kept[:0]
-	from, tombstones, highest := 0, false, NoTimestamp // raw[from:] of what is walked is not in kept yet
+	from, tombstones, highest := 0, false, NoTimestamp // raw[from:] has not been copied to kept yet
 	it := Keys(raw, b.Count)
 	for it.Next() {
 		if !stays(&it) {
@@ -77,14 +79,15 @@ func (f *Filter) AppendRaw(dst []byte, b *Batch, raw []byte, horizon UnixMillis,
 	return out, left, err
 }
 
-// Marked appends a batch of markers to dst, with a horizon.
+// Marked appends a control batch to dst with the given delete horizon.
 func (b *Batch) Marked(dst []byte, horizon UnixMillis) ([]byte, error) {
 	n := *b
 	records := n.setHorizon(b.Data[HeaderSize:], horizon)
 	return n.appendTo(dst, records, nil)
 }
 
-// Emptied appends to dst what stays of a batch whose records all go: its header. It says which offsets there were, of which epoch, and the last sequence of a producer.
+// Emptied appends only the header of a batch to dst. The header preserves the offset range, the leader epoch and the
+// producer's last sequence.
 func (b *Batch) Emptied(dst []byte) []byte {
 	n := *b
 	n.Count, n.Attributes = 0, b.Attributes&(AttrLogAppendTime|AttrTransactional|AttrControl)
@@ -96,7 +99,8 @@ func (b *Batch) Emptied(dst []byte) []byte {
 	return out
 }
 
-// Gap returns a batch without records over the offsets from base up to but not including next, at most as many as one batch can have.
+// Gap returns an empty batch that covers the offsets from base up to, but not including, next. It covers at most the
+// maximum offset range of a batch.
 func Gap(base, next Offset, epoch Epoch) Batch {
 	b := Batch{BaseOffset: base, LastOffsetDelta: int32(min(next-base, 1<<31-1) - 1), LeaderEpoch: epoch, BaseTimestamp: NoTimestamp, MaxTimestamp: NoTimestamp,
 		ProducerID: NoProducer, ProducerEpoch: NoProducerEpoch, BaseSequence: NoSequence}
@@ -106,7 +110,7 @@ func Gap(base, next Offset, epoch Epoch) Batch {
 	return b
 }
 
-// setHorizon makes a time the base timestamp of b, and counts the records' times from there.
+// setHorizon makes horizon the base timestamp of b, and returns the records with adjusted timestamp deltas.
 func (b *Batch) setHorizon(records []byte, horizon UnixMillis) []byte {
 	shift := int64(b.BaseTimestamp - horizon)
 	b.BaseTimestamp, b.Attributes = horizon, b.Attributes|AttrDeleteHorizon
@@ -123,7 +127,7 @@ func (b *Batch) setHorizon(records []byte, horizon UnixMillis) []byte {
 	return out
 }
 
-// appendTo appends b with these records to dst, under a CRC of its own.
+// appendTo appends b with the given records to dst, and computes its CRC.
 func (b *Batch) appendTo(dst, records []byte, codec Codec) ([]byte, error) {
 	at := len(dst)
 	out := append(slices.Grow(dst, HeaderSize+len(records)), make([]byte, HeaderSize)...)

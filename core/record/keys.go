@@ -2,27 +2,29 @@ package record
 
 import "fmt"
 
-// KeyIter walks the records of a batch for who wants to know their keys: values are passed over.
+// KeyIter iterates over the keys of a batch's records and skips their values:
 //
 //	it := Keys(raw, b.Count)
-//	for it.Next() { use it.Key … }
-//	if it.Err() != nil …
+//	for it.Next() {
+//		use(it.Key)
+//	}
+//	err := it.Err()
 type KeyIter struct {
 	OffsetDelta    int32
 	TimestampDelta int64
-	Key            []byte // nil: null. It aliases the walked bytes
+	Key            []byte // nil for a null key; aliases the input
 	HasValue       bool
-	Start, End     int // of the record in the walked bytes
+	Start, End     int // the position of the record in the input
 
 	raw   []byte
 	left  int32
 	fault string
 }
 
-// Keys begins a walk over count uncompressed records.
+// Keys returns an iterator over count uncompressed records.
 func Keys(raw []byte, count int32) KeyIter { return KeyIter{raw: raw, left: count} }
 
-// Next moves to the next record and says whether there is one.
+// Next advances to the next record and reports whether there is one.
 func (it *KeyIter) Next() bool {
 	if it.left <= 0 || it.fault != "" {
 		if it.left == 0 && it.End != len(it.raw) && it.fault == "" {
@@ -48,7 +50,7 @@ func (it *KeyIter) Next() bool {
 	return true
 }
 
-// Err returns what ended the walk early.
+// Err returns the error that stopped the iteration, if any.
 func (it *KeyIter) Err() error {
 	if it.fault == "" {
 		return nil

@@ -9,13 +9,14 @@ import (
 // Marker is the control record that ends a producer's transaction in one partition.
 type Marker struct {
 	Commit           bool
-	CoordinatorEpoch int32 // leader epoch of the coordinator's partition: a marker of an earlier one is refused
+	CoordinatorEpoch int32 // markers from an older coordinator epoch are rejected
 }
 
 // markerValue is the size of a marker's value: int16 version, int32 coordinator epoch.
 const markerValue = 6
 
-// Marker reads the marker that a whole control batch holds. ok is false for control records of another kind, and for a batch that compaction has emptied.
+// Marker parses the transaction marker in a complete control batch. It returns false for other control records, and for
+// a batch that compaction has emptied.
 func (b *Batch) Marker() (m Marker, ok bool) {
 	if !b.Control() || b.Count == 0 || len(b.Data) < HeaderSize {
 		return m, false
@@ -31,7 +32,7 @@ func (b *Batch) Marker() (m Marker, ok bool) {
 	return Marker{Commit: kind == ControlCommit, CoordinatorEpoch: int32(binary.BigEndian.Uint32(records.Record.Value[2:]))}, true
 }
 
-// NewMarker builds the batch of a marker. Its offset and leader epoch are still to be assigned.
+// NewMarker builds the batch of a marker. The caller assigns its offset and leader epoch.
 func NewMarker(id ProducerID, epoch int16, m Marker, at UnixMillis) Batch {
 	kind := ControlAbort
 	if m.Commit {

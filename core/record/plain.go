@@ -2,7 +2,8 @@ package record
 
 import "bytes"
 
-// Plain returns a whole batch with its records decompressed, under a CRC of its own: for who has no codec. One that is not compressed is returned as it is.
+// Plain returns a batch with its records decompressed and a new CRC, for callers without a codec. It returns an
+// uncompressed batch unchanged.
 func Plain(b *Batch, decompress func(dst, src []byte, id CodecID, max int) ([]byte, error)) ([]byte, error) {
 	if b.Legacy { // converted to format 2, compressed or not
 		return b.upgraded(decompress)

@@ -13,28 +13,28 @@ import (
 	"odradek/core/record"
 )
 
-// Of a batch with a payload only the header is written. A replay gets a body of zeros whose last four
-// bytes are chosen so that the CRC comes out as it did, right or wrong: the core needs no switch.
+// Only the header of a data batch is recorded. A replay gets a body of zeros, whose last four bytes are chosen to
+// reproduce the original checksum, whether it was valid or not. The core therefore needs no special case for replays.
 
-// What is written of batches, one after another.
+// Each recorded batch starts with one of these tags.
 const (
-	packedRest   = iota // its length, and what is kept of its beginning
+	packedRest   = iota // the length and the first bytes of the trailing data
 	packedWhole         // a marker, or a batch without records
-	packedHeader        // of a batch whose CRC is right
-	packedWrong         // a header, and the CRC that its bytes had
+	packedHeader        // the header of a batch with a valid CRC
+	packedWrong         // a header, and the actual CRC of the corrupt batch
 	packedLegacy        // see packLegacy
 )
 
 const (
-	crcAt      = 17
-	crcFrom    = 21
-	markerMost = 128 // bytes
-	bodyLeast  = 4
+	crcAt          = 17
+	crcFrom        = 21
+	maxMarkerBytes = 128
+	minBodyBytes   = 4
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// pack appends what is written of batches with payloads. sound says that their CRCs are right.
+// pack appends the recorded form of data batches. If sound is true, their CRCs are already verified.
 func pack(dst, data []byte, sound bool) []byte {
 	it := record.StoredBatches(data)
 	for it.Next() {
@@ -47,7 +47,7 @@ func pack(dst, data []byte, sound bool) []byte {
 			crc = crc32.Checksum(b.Data[crcFrom:], castagnoli)
 		}
 		switch {
-		case b.Size < record.HeaderSize+bodyLeast || b.Control() && b.Size <= markerMost && crc == b.CRC:
+		case b.Size < record.HeaderSize+minBodyBytes || b.Control() && b.Size <= maxMarkerBytes && crc == b.CRC:
 			dst = append(append(dst, packedWhole), b.Data...)
 		case crc == b.CRC:
 			dst = append(append(dst, packedHeader), b.Data[:record.HeaderSize]...)
@@ -60,8 +60,8 @@ func pack(dst, data []byte, sound bool) []byte {
 	return append(binary.AppendUvarint(append(dst, packedRest), uint64(len(rest))), beginning(rest)...)
 }
 
-// beginning is what is kept of bytes that are no whole batch: the length and the version, at which a
-// reader gives up.
+// beginning returns the part of an incomplete batch that is recorded. It keeps the length and the magic byte, which are
+// what makes a parser stop.
 func beginning(rest []byte) []byte {
 	kept := bytes.Clone(rest[:min(len(rest), crcAt)])
 	clear(kept[:min(len(kept), 8)])
@@ -71,10 +71,10 @@ func beginning(rest []byte) []byte {
 
 var errPacked = errors.New("the recorded batch headers are truncated")
 
-// unpackedMost bounds the batches of one answer.
-const unpackedMost = 1 << 30
+// maxUnpacked limits the total size of the batches in one response.
+const maxUnpacked = 1 << 30
 
-// unpack makes batches of what pack has written. left is how many bytes it may still make.
+// unpack rebuilds the batches from the output of pack. It subtracts their size from the budget *left.
 func unpack(packed []byte, left *int) ([]byte, error) {
 	out := []byte{}
 	for len(packed) > 0 && packed[0] != packedRest {
@@ -115,17 +115,17 @@ func unpack(packed []byte, left *int) ([]byte, error) {
 	return out, nil
 }
 
-// forge sets the last four bytes of a batch so that its CRC is the one that is wanted. It runs the
-// CRC's shift register backwards over them.
+// forge sets the last four bytes of a batch so that it has the given CRC. It does so by running the CRC's shift
+// register backwards.
 func forge(batch []byte, want uint32) {
-	if len(batch) < record.HeaderSize+bodyLeast {
+	if len(batch) < record.HeaderSize+minBodyBytes {
 		return
 	}
 	forgeCRC(batch[crcFrom:], want, crc32.Castagnoli, castagnoli)
 }
 
 func forgeCRC(covered []byte, want, polynomial uint32, table *crc32.Table) {
-	end := len(covered) - bodyLeast
+	end := len(covered) - minBodyBytes
 	register := ^want
 	for range 32 {
 		if register&(1<<31) != 0 {
@@ -137,8 +137,8 @@ func forgeCRC(covered []byte, want, polynomial uint32, table *crc32.Table) {
 	binary.LittleEndian.PutUint32(covered[end:], register^^crc32.Checksum(covered[:end], table))
 }
 
-// maskRecords returns a copy of batches that the core reads, with each record masked. Batches that it
-// would not read lose their bodies.
+// maskRecords returns a copy of batches that the core parses, with each record masked. It zeros the bodies of batches
+// that the core could not parse.
 func maskRecords(data []byte, each func(key, value []byte)) []byte {
 	data = bytes.Clone(data)
 	it := record.Batches(data)
@@ -177,7 +177,7 @@ func maskEach(b *record.Batch, each func(key, value []byte)) bool {
 	return records.Err() == nil
 }
 
-// MaskMetadata stands for batches of the metadata log, or of a snapshot.
+// MaskMetadata masks batches of the metadata log or of a snapshot.
 func MaskMetadata(m *mask.Masks, data []byte) []byte {
 	return maskRecords(data, func(_, value []byte) {
 		const head = 3 // frame, type and version
@@ -202,7 +202,7 @@ func maskGroups(m *mask.Masks, data []byte) []byte {
 	return maskRecords(data, func(key, value []byte) { group.MaskStored(m, key, value) })
 }
 
-// maskTransactions keeps what coordinators have written: their keys have the version 0.
+// maskTransactions keeps the records that coordinators wrote, whose keys have version 0, and zeros all others.
 func maskTransactions(data []byte) []byte {
 	return maskRecords(data, func(key, value []byte) {
 		if len(key) < 2 || key[0] != 0 || key[1] != 0 {

@@ -14,9 +14,9 @@ import (
 	"odradek/core/stream"
 )
 
-// Decision is what one Step has asked for, as far as it is the same in a replay.
+// Decision holds the effects of one Step that a replay must reproduce.
 type Decision struct {
-	Metadata []image.Record // that it appends
+	Metadata []image.Record // the appended metadata records
 	Calls    []contract.Call
 	Replies  []contract.Reply
 	Notes    []contract.Note
@@ -26,15 +26,15 @@ type Decision struct {
 	Jobs     []contract.Job
 }
 
-// Mark is how many effects there were before a Step.
+// Mark holds the number of effects of each kind before a Step.
 type Mark struct{ disk, stores, jobs, replies, calls, notes, halts int }
 
-// MarkOf counts effects.
+// MarkOf returns the Mark for the current effects.
 func MarkOf(fx *contract.Effects) Mark {
 	return Mark{len(fx.Disk), len(fx.Stores), len(fx.Jobs), len(fx.Replies), len(fx.Calls), len(fx.Notes), len(fx.Halts)}
 }
 
-// take makes d the decision of the effects behind a mark. It shares all but Disk and Metadata with them.
+// take sets d to the effects that follow a mark. All fields except Disk and Metadata alias fx.
 func (d *Decision) take(fx *contract.Effects, from Mark) {
 	clear(d.Disk)
 	*d = Decision{Calls: fx.Calls[from.calls:], Replies: fx.Replies[from.replies:], Notes: fx.Notes[from.notes:],
@@ -45,11 +45,11 @@ func (d *Decision) take(fx *contract.Effects, from Mark) {
 		if d.Disk[i].Stream == stream.Metadata && b.Data != nil && !b.Control() {
 			d.Metadata = AppendRecords(d.Metadata, b)
 		}
-		b.Data, b.CRC = nil, 0 // what a core writes of stand-ins has another one
+		b.Data, b.CRC = nil, 0 // masked data has a different CRC
 	}
 }
 
-// AppendRecords decodes a batch of the metadata log, as far as it can be.
+// AppendRecords decodes a batch of the metadata log, and skips records that it cannot parse.
 func AppendRecords(dst []image.Record, b *record.Batch) []image.Record {
 	for it := b.Records(nil, nil); it.Next(); {
 		if r, _, err := image.ParseRecord(it.Record.Value); err == nil {
@@ -59,8 +59,8 @@ func AppendRecords(dst []image.Record, b *record.Batch) []image.Record {
 	return dst
 }
 
-// sum is seven bits that say what came of a Step. It is written for each one, so it looks at little.
-// Releases compare their sums: it stays as it is.
+// sum returns a seven-bit checksum of the effects of a Step. It runs for every Step, so it covers only a few fields. It
+// must not change, because releases compare their checksums.
 func sum(fx *contract.Effects, from Mark) byte {
 	h := uint64(0)
 	add := func(n int64) { h = (h ^ uint64(n)) * 0x9e3779b97f4a7c15 }
@@ -84,12 +84,12 @@ func sum(fx *contract.Effects, from Mark) byte {
 	return byte(h >> 57)
 }
 
-// Sum is that of the effects of one Step.
+// Sum returns the checksum of the effects of one Step.
 func Sum(fx *contract.Effects) byte { return sum(fx, Mark{}) }
 
-// seldom reports whether a Step has done what few do. Those are written whole: they tell the story
-// where there is no replay, and another release most often differs in them.
-func seldom(fx *contract.Effects, from Mark) bool {
+// isRare reports whether a Step had uncommon effects. Those are recorded in full, because they provide a timeline
+// without a replay and are where releases most often differ.
+func isRare(fx *contract.Effects, from Mark) bool {
 	if len(fx.Notes) > from.notes || len(fx.Halts) > from.halts {
 		return true
 	}
@@ -106,7 +106,7 @@ func seldom(fx *contract.Effects, from Mark) bool {
 	return false
 }
 
-// setsSecret looks at the configs that a note names, as "name=value,…".
+// setsSecret reports whether a logged list of the form "name=value,..." sets a secret property.
 func setsSecret(list string) bool {
 	return slices.ContainsFunc(strings.Split(list, ","), func(part string) bool {
 		name, _, named := strings.Cut(part, "=")
@@ -114,7 +114,7 @@ func setsSecret(list string) bool {
 	})
 }
 
-// decisionRules are Rules, and those for what only effects have.
+// decisionRules returns Rules, plus the rules for types that occur only in effects.
 func decisionRules(m *mask.Masks) []mask.Rule {
 	return append(Rules(m), mask.Of(func(kv *contract.KeyValue) {
 		if m.Blank && kv.Key == "set" && setsSecret(kv.Value) {
@@ -126,15 +126,15 @@ func decisionRules(m *mask.Masks) []mask.Rule {
 	}))
 }
 
-// Comparer compares decisions. The zero value is ready.
+// Comparer compares decisions. The zero value is ready to use.
 type Comparer struct {
 	form       values.Form[Decision]
-	encoders   [2]*values.Encoder // with the names of users, and without
+	encoders   [2]*values.Encoder // with and without user names
 	decoders   [2]*values.Decoder
 	one, other Decision
 }
 
-// blank returns a decision as it is written.
+// blank returns a decision as it would be read back from a recording.
 func (c *Comparer) blank(d *Decision, users bool) *Decision {
 	i := slices.Index([]bool{true, false}, users)
 	if c.encoders[i] == nil {
@@ -154,7 +154,7 @@ func (c *Comparer) blank(d *Decision, users bool) *Decision {
 
 func ignoreNothing(string, string) bool { return false }
 
-// Effects returns how what a core did differs from what its replay did; nil: it does not.
+// Effects returns the first difference between the effects of a core and those of its replay, or nil.
 func (c *Comparer) Effects(done, replayed *contract.Effects) *values.Difference {
 	if c.form == (values.Form[Decision]{}) {
 		c.form = values.FormOf[Decision]()
@@ -173,8 +173,8 @@ func isWording(typ, field string) bool {
 		field == "Reason" && typ == "contract.Halt"
 }
 
-// Recorded returns how a decision that a reader has read differs from what a replay did. What the
-// recording program did not know, and what it told its operators, is no decision.
+// Recorded returns the first difference between a recorded decision and the effects of its replay, or nil. It ignores
+// log events, error messages and fields that the recording release did not have.
 func (c *Comparer) Recorded(r *Reader, recorded *Decision, replayed *contract.Effects) *values.Difference {
 	c.form = r.forms.decision
 	c.other.take(replayed, Mark{})

@@ -11,7 +11,7 @@ import (
 // and the CRC that its bytes had.
 func packLegacy(dst []byte, b *record.Batch) []byte {
 	head := record.LegacyKeyAt(b.Data[record.LegacyCRCFrom])
-	if len(b.Data) < head+legacyLengths+bodyLeast {
+	if len(b.Data) < head+legacyLengths+minBodyBytes {
 		return append(append(dst, packedWhole), b.Data...)
 	}
 	dst = append(append(dst, packedLegacy), b.Data[:head]...)
@@ -28,7 +28,7 @@ func unpackLegacy(out, in []byte, left *int) (_, rest []byte, err error) {
 	}
 	head := record.LegacyKeyAt(in[record.LegacyCRCFrom])
 	size := int(binary.BigEndian.Uint32(in[8:])) + record.LogOverhead
-	if *left -= size; len(in) < head+4 || size < head+legacyLengths+bodyLeast || *left < 0 {
+	if *left -= size; len(in) < head+4 || size < head+legacyLengths+minBodyBytes || *left < 0 {
 		return nil, nil, errPacked
 	}
 	out = append(out, make([]byte, size)...)

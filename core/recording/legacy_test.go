@@ -14,7 +14,7 @@ func TestLegacyMessagesAreRecordedWithoutPayload(t *testing.T) {
 		t.Fatal(err)
 	}
 	data[len(data)-5] ^= 1 // in the last key
-	packed, left := pack(nil, data, false), unpackedMost
+	packed, left := pack(nil, data, false), maxUnpacked
 	replayed, err := unpack(packed, &left)
 	if err != nil || bytes.Contains(packed, []byte("key")) || len(replayed) != len(data) {
 		t.Fatalf("packed %q, unpacked %d of %d bytes: %v", packed, len(replayed), len(data), err)

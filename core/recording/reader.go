@@ -13,34 +13,34 @@ import (
 	"odradek/core/stream"
 )
 
-// Reader reads one piece.
+// Reader reads one piece of a recording.
 type Reader struct {
 	Head  Head
-	State []byte // for core.Restore; nil: the piece has none
-	Lean  bool   // the batches in leaders' answers are not made again: no core is to take them
+	State []byte // the input of core.Restore, or nil
+	Lean  bool   // skips rebuilding fetched batches; such events cannot be replayed
 
 	forms   forms
 	decoder *values.Decoder
 	repeats repeats
 }
 
-// Step is an event, and what is known of its outcome.
+// Step is a recorded event with what is known of its outcome.
 type Step struct {
 	Now      contract.Now
 	Event    *contract.Event
-	Gap      bool      // of the event only the kind is known
-	Ended    bool      // the Step came to its end, and Sum counts
+	Gap      bool      // only the kind of the event was recorded
+	Ended    bool      // the Step completed, and Sum is valid
 	Sum      byte      // of its effects
-	Decision *Decision // nil: they were not written
+	Decision *Decision // nil if the effects were not recorded
 }
 
-// Errors of reading, besides values.ErrMalformed.
+// A Reader returns these errors and values.ErrMalformed.
 var (
 	ErrNoRecording = errors.New("the file is not an Odradek flight recording")
 	ErrLater       = errors.New("the recording has a newer format: use a newer release to read it")
 )
 
-// NewReader reads the beginning of a piece.
+// NewReader reads the header and the state snapshot of a piece.
 func NewReader(piece []byte) (*Reader, error) {
 	r, err := readHead(piece)
 	if err != nil {
@@ -59,10 +59,10 @@ func NewReader(piece []byte) (*Reader, error) {
 	return r, nil
 }
 
-// HeadMost is how many bytes of a piece have its head, at most.
+// HeadMost is the maximum size of a piece's header in bytes.
 const HeadMost = 4096
 
-// ReadHead reads the head of a piece, of which the beginning is enough.
+// ReadHead reads the header of a piece. It needs only the first HeadMost bytes.
 func ReadHead(piece []byte) (Head, error) {
 	r, err := readHead(piece)
 	if err != nil {
@@ -89,10 +89,10 @@ func readHead(piece []byte) (*Reader, error) {
 	return r, r.forms.head.Read(r.decoder, &r.Head)
 }
 
-// Feed gives a reader that has read all so far what was written since.
+// Feed supplies more data to a reader that has consumed all of its input.
 func (r *Reader) Feed(more []byte) { r.decoder.Bytes = more }
 
-// Next reads a step; false: the piece has no more.
+// Next reads the next step. It returns false at the end of the piece.
 func (r *Reader) Next(s *Step) (bool, error) {
 	d := r.decoder
 	if len(d.Bytes) == 0 {
@@ -143,7 +143,7 @@ func (r *Reader) event(tag byte) (t told, err error) {
 	return t, nil
 }
 
-// complete reports whether an event has what those rely on who look at its kind.
+// complete reports whether an event has the fields that its kind requires.
 func complete(ev *contract.Event) bool {
 	switch ev.Kind {
 	case contract.EvBoot:
@@ -174,7 +174,7 @@ func complete(ev *contract.Event) bool {
 }
 
 func unpackRestored(done *contract.TierDone) (err error) {
-	if left := unpackedMost; done != nil && len(done.Batches) > 0 {
+	if left := maxUnpacked; done != nil && len(done.Batches) > 0 {
 		done.Batches, err = unpack(done.Batches, &left)
 	}
 	return err
@@ -182,7 +182,7 @@ func unpackRestored(done *contract.TierDone) (err error) {
 
 func unpackAnswer(answer kmsg.Response) (err error) {
 	r, ok := answer.(*kmsg.FetchResponse)
-	left := unpackedMost
+	left := maxUnpacked
 	for i := 0; ok && i < len(r.Topics); i++ {
 		t := &r.Topics[i]
 		if t.Topic == stream.MetadataName || t.TopicID == stream.MetadataTopic {
@@ -199,7 +199,7 @@ func unpackAnswer(answer kmsg.Response) (err error) {
 	return nil
 }
 
-// Append writes a step's event as one line, as a trace of the simulator has it.
+// Append formats the step's event as one line, in the format of the simulator's traces.
 func (s *Step) Append(dst []byte) []byte {
 	if s.Gap {
 		return fmt.Appendf(dst, "Gap kind=%d", s.Event.Kind)

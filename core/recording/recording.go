@@ -1,13 +1,13 @@
-// Package recording writes what a core is told as bytes, and reads it back: enough for a second core
-// to take every decision again, and neither payloads nor secrets (core/mask).
+// Package recording encodes and decodes the events that the core receives. A recording is sufficient to replay every
+// decision, but contains neither payloads nor secrets (see core/mask). Start with Writer and Reader.
 //
-// A recording is pieces, each of which can be read by itself:
+// A recording consists of pieces, each of which can be read independently:
 //
 //	piece = Magic, head, [state], steps
 //	step  = event or gap, [outcome]
 //
-// Every item begins with a tag; what follows is written by core/recording/values, or is a repeat of an
-// earlier event. An event is written before its Step, so the one that ends a process is there.
+// Each item starts with a tag. The rest is encoded by core/recording/values, or as a repeat of an earlier event. An
+// event is written before its Step runs, so the recording includes an event that crashes the process.
 package recording
 
 import (
@@ -21,24 +21,25 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// Magic begins a piece. Its digit is the format: 1 has no repeats, 2 no tagProduce.
+// Magic starts each piece. Its digit is the format version. Version 1 has no repeats, and version 2 has no tagProduce.
 const Magic = "odradek-recording-3\n"
 
 // The tags of items.
 const (
 	tagHead     = 1
-	tagState    = 2 // its length, then what Core.AppendState has written
+	tagState    = 2 // a length, followed by the output of Core.AppendState
 	tagEvent    = 3
 	tagGap      = 4 // an event of which only the kind was written
 	tagDecision = 5 // the effects of the Step; a sum follows
-	tagWritten  = 6 // repeats
+	tagWritten  = 6 // this and the next three tags are repeats
 	tagDurable  = 7
-	tagProduce2 = 8 // of format 2, with all its numbers
+	tagProduce2 = 8 // from format 2, which stores every number
 	tagProduce  = 9
 	tagSum      = 0x80 // with the sum in its lower bits
 )
 
-// The contexts of values. Events of one kind are alike, and requests of one key.
+// Values are delta-encoded within a context. Each event kind and each API key has its own, because their values are
+// similar.
 const (
 	contextHead = iota
 	contextDecision
@@ -47,7 +48,7 @@ const (
 	contextRequests = 48
 )
 
-// Head says whose piece it is.
+// Head identifies the process that wrote a piece.
 type Head struct {
 	Release     string // of the program
 	Revision    string
@@ -55,10 +56,10 @@ type Head struct {
 	Cluster     string
 	Node        record.NodeID
 	Incarnation record.UUID
-	Piece       int64 // of the incarnation, from 0: that one begins with the Boot
+	Piece       int64 // the sequence number within the process; piece 0 starts with the Boot
 	Began       contract.Now
-	Stands      bool // a replay can begin here
-	Users       bool // their names are as they were
+	Stands      bool // a replay can start at this piece
+	Users       bool // user names are not masked
 }
 
 // told is an event with its time.
@@ -67,7 +68,7 @@ type told struct {
 	Event *contract.Event
 }
 
-// forms are those of the items.
+// forms holds the type descriptions of the items.
 type forms struct {
 	head     values.Form[Head]
 	told     values.Form[told]
@@ -78,7 +79,7 @@ func newForms() forms {
 	return forms{values.FormOf[Head](), values.FormOf[told](), values.FormOf[Decision]()}
 }
 
-// Examples has a value of each type that an interface in an event or an effect may hold.
+// Examples returns a value of each type that an interface in an event or an effect may hold.
 func Examples() []any {
 	all := image.Examples()
 	for key := range int16(kmsg.MaxKey + 1) {

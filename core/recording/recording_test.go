@@ -161,7 +161,7 @@ func TestCopiedBatchesAreJudgedAlike(t *testing.T) {
 func TestLongLoadsLeaveAGap(t *testing.T) {
 	w := NewWriter(mask.New([32]byte{}, false))
 	w.Begin(Head{}, nil)
-	loaded := &contract.Loaded{Bytes: make([]byte, loadedMost/2)}
+	loaded := &contract.Loaded{Bytes: make([]byte, maxLoadedBytes/2)}
 	load := func(job contract.JobID, at contract.Instant) bool {
 		w.Outcome(&contract.Event{}, &contract.Effects{Jobs: []contract.Job{{Kind: contract.JobLoad, ID: job,
 			Stream: stream.ID{Topic: record.UUID{9}}}}}, Mark{})

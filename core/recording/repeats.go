@@ -9,35 +9,35 @@ import (
 	"odradek/core/stream"
 )
 
-// Most events of a busy node repeat an earlier one but for some numbers: a producer's next request, and
-// a log's next end. To visit each of their fields by its type would be most of the recorder's time. So
-// they are written as those numbers alone, each as it differs from the last:
+// On a busy node, most events differ from an earlier one only in a few numbers, such as a producer's next request or a
+// log's new end offset. Encoding them field by field would dominate the recorder's cost. They are therefore written as
+// deltas of those numbers:
 //
 //	end     = time, log, generation, offset
-//	produce = [time, connection, correlation, sent, frame, count], ([log, the header of a batch], CRC)…
+//	produce = [time, connection, correlation, sent, frame, count], ([log, batch header], CRC)...
 //
-// Of numbers in brackets most are 0: two bytes say which are not, and only those follow. All else,
-// every text among it, is that of an event that the piece has whole.
+// Most numbers in brackets are 0, so a two-byte bitmap marks the others and only those follow. All other fields,
+// including every string, come from an event that the piece contains in full.
 
 const (
 	senderSlots = 1024
-	logsMost    = 1 << 16
+	maxLogs     = 1 << 16
 )
 
-// repeats is what writer and reader both know of a piece.
+// repeats is the delta state that the writer and the reader of a piece both maintain.
 type repeats struct {
 	now     contract.Now
-	frame   [2]uint32 // the halves of the last one: each changes little
-	last    *knownLog // that was looked up
+	frame   [2]uint32 // the halves of the last frame ID, each of which changes slowly
+	last    *knownLog // caches the last lookup
 	numbers map[stream.ID]*knownLog
 	logs    []*knownLog
 	senders [senderSlots]*sender // by connection
 }
 
-// sender is the last whole Produce request of a connection.
+// sender holds the last fully recorded Produce request of a connection.
 type sender struct {
-	conn              contract.ConnID  // as the event has it
-	request           contract.Request // without what changes
+	conn              contract.ConnID  // from the event
+	request           contract.Request // with the varying fields cleared
 	produce           api.ProduceRequest
 	correlation, sent int32
 }
@@ -50,7 +50,7 @@ type knownLog struct {
 	header header // of the last batch
 }
 
-// header is the numbers of a batch that change little from one to the next.
+// header holds the fields of a batch header, which change little between batches.
 type header [11]int64
 
 func headerOf(b *record.Batch) header {
@@ -65,7 +65,7 @@ func steady(r *contract.Request) contract.Request {
 	return s
 }
 
-// learn takes note of an event that is written whole.
+// learn updates the delta state from an event that is recorded in full.
 func (rs *repeats) learn(ev *contract.Event) {
 	if ev.Kind == contract.EvWritten || ev.Kind == contract.EvDurable {
 		rs.enter(ev.Stream)
@@ -85,10 +85,10 @@ func (rs *repeats) learn(ev *contract.Event) {
 	}
 }
 
-// enter returns a log, which is new if there is room; else nil.
+// enter returns the entry of a log and creates it if necessary. It returns nil if the table is full.
 func (rs *repeats) enter(id stream.ID) *knownLog {
 	l := rs.find(id)
-	if l == nil && len(rs.logs) < logsMost {
+	if l == nil && len(rs.logs) < maxLogs {
 		if l = (&knownLog{id: id, number: len(rs.logs)}); rs.numbers == nil {
 			rs.numbers = map[stream.ID]*knownLog{}
 		}
@@ -104,7 +104,7 @@ func (rs *repeats) find(id stream.ID) *knownLog {
 	return rs.last
 }
 
-// append writes an event if it is a repeat; else it returns nil, and nothing has changed.
+// append encodes an event as a repeat. If the event is not a repeat, it returns nil and changes nothing.
 func (rs *repeats) append(dst []byte, now contract.Now, ev *contract.Event) []byte {
 	switch ev.Kind {
 	case contract.EvWritten:
@@ -123,15 +123,15 @@ type integer interface {
 	~int16 | ~int32 | ~int64 | ~uint16 | ~uint32 | ~uint64
 }
 
-// delta returns how a number differs from the last one, which it becomes.
+// delta returns now - *last, and sets *last to now.
 func delta[N integer](last *N, now N) int64 {
 	d := int64(now) - int64(*last)
 	*last = now
 	return d
 }
 
-// appendNumbers is one loop for all of them. A node comes here from the kernel, with cold caches: the
-// length of the code counts more than its steps.
+// appendNumbers appends varints in one shared loop. It usually runs after a system call, with cold caches, so code size
+// matters more than instruction count.
 //
 //go:noinline
 func appendNumbers(dst []byte, numbers ...int64) []byte {
@@ -150,7 +150,7 @@ func (rs *repeats) appendEnd(dst []byte, now contract.Now, ev *contract.Event) [
 		int64(ev.Generation), delta(&l.upTo, ev.UpTo))
 }
 
-// appendSparse appends which of 16 numbers at most are not 0, and those.
+// appendSparse appends a bitmap of the nonzero values among up to 16 numbers, followed by those values.
 //
 //go:noinline
 func appendSparse(dst []byte, numbers ...int64) []byte {
@@ -165,8 +165,8 @@ func appendSparse(dst []byte, numbers ...int64) []byte {
 	return dst
 }
 
-// hasMore reports whether an event has a field that no repeat has. To compare it whole takes several
-// calls; a test sees to it that none is forgotten.
+// hasMore reports whether an event sets a field that a repeat cannot encode. Listing the fields is faster than
+// comparing the struct, and a test checks that the list is complete.
 func hasMore(ev *contract.Event) bool {
 	return ev.Slot.Dir != 0 || ev.Slot.Name != "" || ev.Version != 0 || ev.Job != 0 || ev.Dir != 0 || ev.Free != 0 ||
 		ev.Reason != "" || ev.Boot != nil || ev.Opened != nil || ev.Located != nil || ev.Loaded != nil ||
@@ -174,11 +174,11 @@ func hasMore(ev *contract.Event) bool {
 		ev.Call != 0 || ev.Answer != nil || ev.Frame != 0 || ev.Sound || ev.Tier != nil
 }
 
-// senderOf returns the sender whose request an event repeats; nil: it is no repeat.
+// senderOf returns the sender whose request an event repeats, or nil if it is not a repeat.
 func (rs *repeats) senderOf(ev *contract.Event) *sender {
 	r := ev.Request
 	s, q := rs.senders[r.Conn%senderSlots], r.Produce
-	if s == nil || q == nil || len(q.Partitions) == 0 || !s.asksAgain(r) || ev.Conn != s.conn || hasMore(ev) ||
+	if s == nil || q == nil || len(q.Partitions) == 0 || !s.isRepeat(r) || ev.Conn != s.conn || hasMore(ev) ||
 		ev.Stream != (stream.ID{}) || ev.Generation != 0 || ev.UpTo != 0 {
 		return nil
 	}
@@ -194,8 +194,8 @@ func (rs *repeats) senderOf(ev *contract.Event) *sender {
 	return s
 }
 
-// asksAgain reports whether a request is the sender's last one but for what changes.
-func (s *sender) asksAgain(r *contract.Request) bool {
+// isRepeat reports whether a request equals the sender's last one, except for the varying fields.
+func (s *sender) isRepeat(r *contract.Request) bool {
 	was, q := &s.request, r.Produce
 	return r.Conn == was.Conn && r.Key == was.Key && r.Version == was.Version && r.Enveloped == was.Enveloped &&
 		r.Fetch == nil && was.Fetch == nil && r.Body == nil && was.Body == nil && r.ByToken == was.ByToken &&

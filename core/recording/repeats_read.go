@@ -11,14 +11,14 @@ import (
 	"odradek/core/stream"
 )
 
-// numbers reads those of a repeat. After a failure all are 0.
+// numbers reads the numbers of a repeat. After a failure, it returns zeros.
 type numbers struct {
 	*values.Decoder
 	failed bool
-	zeros  uint16 // which of the next ones are 0, and not written
+	zeros  uint16 // a bitmap of the next numbers that are 0 and were omitted
 }
 
-// sparse begins so many numbers that appendSparse has written.
+// sparse reads the bitmap of count numbers that appendSparse wrote.
 func (in *numbers) sparse(count int) {
 	if in.failed = in.failed || len(in.Bytes) < 2; !in.failed {
 		in.zeros, in.Bytes = ^binary.LittleEndian.Uint16(in.Bytes)&(1<<count-1), in.Bytes[2:]
@@ -38,7 +38,7 @@ func (in *numbers) next() int64 {
 	return n
 }
 
-// below reads a number from 0 up to a limit.
+// below reads a number that must be in the range [0, limit).
 func (in *numbers) below(limit int) int {
 	n := in.next()
 	if in.failed = in.failed || n < 0 || n >= int64(limit); in.failed {

@@ -17,15 +17,15 @@ import (
 	"odradek/core/record"
 )
 
-// Rules say what stands for secrets in events, effects and what the core keeps of them. Bytes of a type
-// that has no rule are written as zeros, so a new kind of bytes is safe until somebody says otherwise.
+// Rules returns the rules that mask secrets in events, effects and the core's state. Byte slices of a type without a
+// rule are recorded as zeros, so new fields are masked by default.
 func Rules(m *mask.Masks) []mask.Rule {
 	return slices.Concat(image.Masks(m, config.Secret), config.Masks(m), memberRules(m), userRules(m),
-		rightRules(m), tokenRules(m), configRules(), schemaRules(), []mask.Rule{
+		aclRules(m), tokenRules(m), configRules(), schemaRules(), []mask.Rule{
 			mask.Of(func(p *access.Principal) { p.Name = m.User(p.Name) }),
 			mask.Of(func(s *access.Subject) { s.Groups = access.Groups(m.User(string(s.Groups))) }),
 			mask.Of(func(b *mirror.Batch) {
-				if b.Attributes&record.AttrControl == 0 || b.Size > markerMost { // the core reads markers
+				if b.Attributes&record.AttrControl == 0 || b.Size > maxMarkerBytes { // the core reads markers
 					b.Data = m.Zeros(b.Data)
 				}
 			}),
@@ -63,7 +63,7 @@ func userRules(m *mask.Masks) []mask.Rule {
 	}
 }
 
-func rightRules(m *mask.Masks) []mask.Rule {
+func aclRules(m *mask.Masks) []mask.Rule {
 	resource := func(kind kmsg.ACLResourceType) func(string) string {
 		if kind == kmsg.ACLResourceTypeUser {
 			return m.User

@@ -14,14 +14,13 @@ import (
 	"odradek/core/stream"
 )
 
-// Writer writes the pieces of one incarnation. Each method returns bytes that are its own again at
-// the next call.
+// Writer encodes the pieces of one process. The bytes that a method returns are valid only until the next call.
 type Writer struct {
-	// What each Step touches lies together.
-	summed   [1]byte // an outcome that is its sum alone
+	// The fields that every Step uses are adjacent, for cache locality.
+	summed   [1]byte // the buffer for an outcome that is only a checksum
 	steps    uint64
 	now      contract.Instant // of the last event
-	sampleAt contract.Instant // from when on the next sample is taken
+	sampleAt contract.Instant // the earliest time of the next sample
 	repeats  repeats
 
 	masks   *mask.Masks
@@ -31,33 +30,33 @@ type Writer struct {
 	told    told
 	decided Decision
 
-	// What earlier effects say of the events to come.
+	// These fields are derived from earlier effects, and are needed to mask later events.
 	image   *image.Image
 	loads   map[contract.JobID]stream.ID // of coordinators' logs
-	wrapped map[contract.CallID]int16    // envelopes that ask for a delegation token, with the version
+	wrapped map[contract.CallID]int16    // the version of each CreateDelegationToken request in an Envelope
 	tokens  tokens
 
-	loaded   int              // bytes of coordinators' logs, since there was a pause in them
-	loadedAt contract.Instant // the last of them
+	loaded   int              // bytes read from coordinator logs since the last pause
+	loadedAt contract.Instant // the time of the last such read
 
-	event    *contract.Event // that is being written
-	metadata bool            // the partitions that follow in it are the metadata log's
+	event    *contract.Event // the event being written
+	metadata bool            // the following partitions belong to the metadata log
 	packed   []byte
 }
 
 const (
-	// sampled: the effects of one Step in so many are written, besides those that seldom names. It is
-	// odd, so that it does not fall in step with a request and its completions. Such a sample costs as
-	// much as many repeats, so a busy node takes none within samplePause of the last.
+	// The effects of one in every sampled Steps are recorded in full, in addition to the rare ones. The number is odd,
+	// so that sampling does not align with a request and its completions. A sample costs as much as many repeats, so
+	// samples are at least samplePause apart.
 	sampled     = 31
 	samplePause = 100_000_000
-	// loadedMost bounds what is written of coordinators' logs, until they were not read for loadPause.
-	// They may have hundreds of megabytes, and would push all else out of the ring.
-	loadedMost = 32 << 20
-	loadPause  = 10_000_000_000
+	// maxLoadedBytes limits the recorded data from coordinator logs, until none has been read for loadPause. Those logs
+	// can have hundreds of megabytes, and would evict everything else from the ring buffer.
+	maxLoadedBytes = 32 << 20
+	loadPause      = 10_000_000_000
 )
 
-// NewWriter begins an incarnation.
+// NewWriter returns the Writer for a new process.
 func NewWriter(m *mask.Masks) *Writer {
 	w := &Writer{masks: m, forms: newForms(), image: image.Empty(), loads: map[contract.JobID]stream.ID{},
 		wrapped: map[contract.CallID]int16{}}
@@ -75,7 +74,7 @@ func NewWriter(m *mask.Masks) *Writer {
 	return w
 }
 
-// Begin begins a piece. state is what Core.AppendState has written; nil: none.
+// Begin starts a piece. The argument state is the output of Core.AppendState, or nil.
 func (w *Writer) Begin(head Head, state []byte) []byte {
 	w.encoder, w.repeats = values.NewEncoder(w.rules), repeats{}
 	e := w.encoder
@@ -89,7 +88,7 @@ func (w *Writer) Begin(head Head, state []byte) []byte {
 	return begun
 }
 
-// Event writes an event that is about to be stepped. If it is not whole, no replay gets past it.
+// Event encodes an event before its Step runs. If whole is false, only a gap was recorded, and a replay stops there.
 func (w *Writer) Event(now contract.Now, ev *contract.Event) (b []byte, whole bool) {
 	if b := w.AppendRepeat(w.encoder.Bytes[:0], now, ev); b != nil {
 		w.encoder.Bytes = b
@@ -111,24 +110,24 @@ func (w *Writer) Event(now contract.Now, ev *contract.Event) (b []byte, whole bo
 	return w.write(tagEvent, context, now, ev), true
 }
 
-// AppendRepeat is Event for one that repeats an earlier one, into memory of the caller's. Of any other
-// it returns nil, and Event is to follow.
+// AppendRepeat appends an event to dst if it repeats an earlier one. Otherwise it returns nil, and the caller must call
+// Event.
 func (w *Writer) AppendRepeat(dst []byte, now contract.Now, ev *contract.Event) []byte {
 	w.now = now.Mono
 	return w.repeats.append(dst, now, ev)
 }
 
-// Gap writes of an event only that it was.
+// Gap records only the kind of an event.
 func (w *Writer) Gap(now contract.Now, ev *contract.Event) []byte {
 	return w.write(tagGap, contextGap, now, &contract.Event{Kind: ev.Kind})
 }
 
-// bufferMost is the largest buffer that is kept from one item to the next.
-const bufferMost = 1 << 20
+// maxBufferBytes is the largest buffer that is reused for the next item.
+const maxBufferBytes = 1 << 20
 
 func (w *Writer) write(tag byte, context int, now contract.Now, ev *contract.Event) []byte {
 	e := w.encoder
-	if cap(e.Bytes) > bufferMost {
+	if cap(e.Bytes) > maxBufferBytes {
 		e.Bytes = nil
 	}
 	e.Bytes, w.told = append(e.Bytes[:0], tag), told{now, ev}
@@ -144,13 +143,13 @@ func (w *Writer) mayLoad(now contract.Instant, ev *contract.Event) bool {
 		w.loaded = 0
 	}
 	w.loaded, w.loadedAt = w.loaded+len(ev.Loaded.Bytes), now
-	return w.loaded <= loadedMost
+	return w.loaded <= maxLoadedBytes
 }
 
-// Outcome writes what came of the Step of an event: the effects behind a mark.
+// Outcome encodes the result of a Step, which consists of the effects that follow a mark.
 func (w *Writer) Outcome(ev *contract.Event, fx *contract.Effects, from Mark) []byte {
 	w.follow(ev, fx, from)
-	if !w.samples() && !seldom(fx, from) {
+	if !w.samples() && !isRare(fx, from) {
 		w.summed[0] = tagSum | sum(fx, from)
 		return w.summed[:]
 	}
@@ -164,7 +163,7 @@ func (w *Writer) Outcome(ev *contract.Event, fx *contract.Effects, from Mark) []
 	return e.Bytes
 }
 
-// samples counts a Step, and reports whether it is one of the sample.
+// samples counts a Step and reports whether to sample it.
 func (w *Writer) samples() bool {
 	if w.steps++; w.steps%sampled != 0 || w.now < w.sampleAt {
 		return false
@@ -173,7 +172,7 @@ func (w *Writer) samples() bool {
 	return true
 }
 
-// follow takes note of what a Step has asked for.
+// follow tracks the effects of a Step that are needed to mask later events.
 func (w *Writer) follow(ev *contract.Event, fx *contract.Effects, from Mark) {
 	switch {
 	case ev.Kind == contract.EvLoaded:
@@ -234,16 +233,16 @@ func (w *Writer) maskSnapshot(data []byte) []byte {
 	return MaskMetadata(w.masks, data)
 }
 
-// maskWrapped masks the answer in an envelope. Only a new token has secrets.
+// maskWrapped masks the response in an Envelope. Only a new delegation token contains secrets.
 func (w *Writer) maskWrapped(data []byte) []byte {
 	version, ofToken := w.wrapped[w.event.Call]
 	if !ofToken {
 		return data
 	}
 	r := &kmsg.CreateDelegationTokenResponse{Version: version}
-	header := 4 // the correlation id
+	header := 4 // the correlation ID
 	if r.IsFlexible() {
-		header++ // and no tagged field
+		header++ // an empty set of tagged fields
 	}
 	if len(data) < header || r.ReadFrom(data[header:]) != nil {
 		return w.masks.Zeros(data)
@@ -254,10 +253,10 @@ func (w *Writer) maskWrapped(data []byte) []byte {
 
 // tokens finds delegation tokens by their passwords.
 type tokens struct {
-	key *config.Delegation // nil: there are none
-	of  *image.Image       // that was looked through last
+	key *config.Delegation // nil if tokens are disabled
+	of  *image.Image       // the image that was last indexed
 	ids map[string]string  // by password
-	has map[string]bool    // by id
+	has map[string]bool    // by ID
 }
 
 // replayed returns the password that a token has under the masked key.

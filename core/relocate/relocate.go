@@ -1,10 +1,10 @@
-// Package relocate decides how logs move between the log directories of one broker: which is
-// copied where, when the controller hears of it, and when a copy takes over or goes.
+// Package relocate schedules the moves of replicas between the log directories of one broker. It decides what to copy,
+// when to notify the controller, and when a copy replaces the log or is deleted. Start with Moves.Next and Moves.Done.
 //
-//	Copying ─ caught up → Announced ─ the controller has committed that → Swapping → Arrived
-//	   └────────── asked for elsewhere, or it cannot be done ─→ Withdrawn
+// A move starts in Copying and becomes Announced when the copy has caught up. Once the controller has committed the new
+// directory, it goes through Swapping to Arrived. A move that is superseded or cannot complete becomes Withdrawn.
 //
-// One step is with the disk at a time, and the moves take turns.
+// The disk executes one step at a time, and the moves take turns.
 package relocate
 
 import (
@@ -16,105 +16,105 @@ import (
 	"odradek/core/stream"
 )
 
-// Stage is how far a move has come.
+// Stage is the progress of a move.
 type Stage uint8
 
 // The stages.
 const (
-	Found     Stage = iota + 1 // by a start: nobody has looked yet whether its log is here
-	Copying                    // the copy catches up
-	Announced                  // the controller is told of the new directory; copying goes on
-	Swapping                   // nothing is written to the log until the disk has answered
-	Arrived                    // the old folder is to go
-	Withdrawn                  // the copy is to go
+	Found     Stage = iota + 1 // found by recovery, and not matched with its log yet
+	Copying                    // the copy is catching up
+	Announced                  // the new directory is reported to the controller; copying continues
+	Swapping                   // writes to the log wait until the swap completes
+	Arrived                    // the old directory must be deleted
+	Withdrawn                  // the copy must be deleted
 )
 
 const (
-	// PauseMs is how long a move waits that cannot go on now.
+	// PauseMs is the backoff of a move that cannot make progress.
 	PauseMs = 50
-	// StepBytes is the most that a step is to copy.
+	// StepBytes limits the bytes that one step copies.
 	StepBytes = 4 << 20
-	// restMost is the most that a copy may lack when appends begin to wait for it.
-	restMost = 4 << 20
-	// failuresMost is how many steps of a move may come to nothing.
-	failuresMost = 200
+	// maxLagBytes is the largest lag of a copy at which the swap may begin to block appends.
+	maxLagBytes = 4 << 20
+	// maxFailures is the number of failed steps after which a move is aborted.
+	maxFailures = 200
 )
 
-// Move is a log on its way to another directory.
+// Move is the state of a log that is moving to another directory.
 type Move struct {
 	contract.Future
 	From  stream.DirID
 	Stage Stage
 	Size  int64         // of the copy
-	End   record.Offset // likewise; 0 while it has nothing
-	// Starts is the version of the new directory's checkpoint that has the log's start.
+	End   record.Offset // of the copy, or 0 while it is empty
+	// Starts is the version of the new directory's checkpoint that contains the log start offset.
 	Starts uint64
 
-	told     bool // the metadata may name the copy's directory
-	made     bool // its folder is there
-	gone     bool // its log has gone while it was Swapping
-	unsure   bool // the new directory has failed while it took the log
+	told     bool // the metadata may refer to the copy's directory
+	made     bool // the copy's directory exists
+	gone     bool // the log was deleted during Swapping
+	unsure   bool // the new directory failed during the swap
 	failures int
-	due      int64 // no step before
-	began    Log   // when the step under way did
+	due      int64 // the earliest time of the next step
+	began    Log   // the state of the log when the current step began
 }
 
-// Log is what has to be known of the replica that a move is of. The zero value: it is not here.
+// Log is the state of the replica that is being moved. The zero value means that it does not exist.
 type Log struct {
 	Generation stream.Generation
 	Bytes      int64
 	Index      stream.IndexLimits
 	Failed     bool
-	Damaged    bool // it waits to be mended
-	Named      bool // the metadata name the copy's directory, or may come to
-	// Ready: the controller has committed the copy's directory, whose checkpoint files are as they
-	// must be, and nobody cuts or compacts the log.
+	Damaged    bool // it is waiting for a repair
+	Named      bool // the metadata refers to the copy's directory, or soon may
+	// Ready is set if the controller has committed the copy's directory, its checkpoint files are up to date, and the
+	// log is not being truncated or compacted.
 	Ready bool
 }
 
-// Moves are the moves of a broker. The zero value is ready.
+// Moves holds the moves of a broker. The zero value is ready to use.
 type Moves struct {
-	list     []*Move             // whose turn it is comes first
-	live     map[stream.ID]*Move // Copying, Announced or Swapping: at most one of a log
+	list     []*Move             // in round-robin order
+	live     map[stream.ID]*Move // in Copying, Announced or Swapping; at most one per log
 	stepping *Move
 	step     contract.MoveStep
-	due      bool // something has changed since they were looked at
+	due      bool // something has changed since the last review
 	wishes   map[Partition]stream.DirID
 }
 
 // All returns the moves, in whichever stage. The caller must not change the list.
 func (s *Moves) All() []*Move { return s.list }
 
-// Wake has the moves looked at.
+// Wake schedules a review of the moves.
 func (s *Moves) Wake() { s.due = true }
 
-// Woken reports whether they are to be, and takes it that they are now.
+// Woken reports whether a review is due, and clears that flag.
 func (s *Moves) Woken() (due bool) {
 	due, s.due = s.due, false
 	return due
 }
 
-// Of returns the move of a log; nil: it has none.
+// Of returns the active move of a log, or nil.
 func (s *Moves) Of(id stream.ID) *Move { return s.live[id] }
 
-// Bound reports whether a log's copy may come to take over, or has done so unheard.
+// Bound reports whether the copy may replace the log, or may already have done so.
 func (m *Move) Bound() bool { return m != nil && (m.Stage == Announced || m.Stage == Swapping) }
 
-// Swaps reports whether a log's folder is changing its place.
+// Swaps reports whether the copy is being swapped in.
 func (m *Move) Swaps() bool { return m != nil && m.Stage == Swapping }
 
-// Renames reports whether a folder of a topic's name is changing its place, or the list of its old
-// directory has still to forget it: no other may be made of that name.
+// Renames reports whether a partition of a topic is being swapped, or is still listed in its old directory. No
+// partition of that topic name may be created in the meantime.
 func (s *Moves) Renames(topic string) bool {
 	return slices.ContainsFunc(s.list, func(m *Move) bool { return m.renames() && m.Topic == topic })
 }
 
 func (m *Move) renames() bool { return m.Stage == Swapping || m.Stage == Arrived }
 
-// Busy reports whether a stop has to wait.
+// Busy reports whether a shutdown must wait for a move.
 func (s *Moves) Busy() bool { return s.stepping != nil || slices.ContainsFunc(s.list, (*Move).renames) }
 
-// Boot enters the copies that a start has found.
+// Boot adds the copies that recovery found.
 func (s *Moves) Boot(found []contract.Future) {
 	s.due = len(found) > 0
 	for _, f := range found {
@@ -122,7 +122,7 @@ func (s *Moves) Boot(found []contract.Future) {
 	}
 }
 
-// Begin has a log that has no move copied into a new folder.
+// Begin starts a move for a log that has none.
 func (s *Moves) Begin(f contract.Future, from stream.DirID) *Move {
 	m := &Move{Future: f}
 	s.list = append(s.list, m)
@@ -130,7 +130,7 @@ func (s *Moves) Begin(f contract.Future, from stream.DirID) *Move {
 	return m
 }
 
-// Resume goes on with a move that was Found.
+// Resume continues a move that is in the stage Found.
 func (s *Moves) Resume(m *Move, from stream.DirID) {
 	if s.live == nil {
 		s.live = map[stream.ID]*Move{}
@@ -138,7 +138,8 @@ func (s *Moves) Resume(m *Move, from stream.DirID) {
 	m.From, m.Stage, s.live[m.Stream], s.due = from, Copying, m, true
 }
 
-// Withdraw gives a move up. One that is Swapping ends as the disk says, and its log must be gone.
+// Withdraw aborts a move. During Swapping, it may be called only if the log was deleted, and the result of the swap
+// still applies.
 func (s *Moves) Withdraw(m *Move) {
 	if s.due = true; s.live[m.Stream] == m {
 		delete(s.live, m.Stream)
@@ -148,9 +149,9 @@ func (s *Moves) Withdraw(m *Move) {
 	}
 }
 
-// Next returns the step that the disk is to make now, in milliseconds; nil: none. bytes is what the
-// throttle allows. What gives room back comes first, then folders that are to be made: without one a
-// move does not outlive the process.
+// Next returns the next disk step, or nil. The time now is in milliseconds, and bytes is the throttle's allowance.
+// Steps that free space have priority, as do steps that create a directory, because a move without one does not survive
+// a restart.
 func (s *Moves) Next(now, bytes int64, stopping bool, look func(*Move) Log) *contract.Move {
 	if s.stepping != nil {
 		return nil
@@ -163,8 +164,8 @@ func (s *Moves) Next(now, bytes int64, stopping bool, look func(*Move) Log) *con
 	}
 	for i, m := range s.list {
 		if m.Stage == Withdrawn {
-			// While the metadata name its directory, the copy is what tells a start that the log
-			// lies in another one.
+			// While the metadata refers to the copy's directory, the copy must stay. It shows recovery that the log is
+			// stored in another directory.
 			if log := look(m); !m.told || !log.Named && !log.Failed {
 				return s.begin(i, contract.MoveDrop, log, 0)
 			}
@@ -183,7 +184,7 @@ func (s *Moves) Next(now, bytes int64, stopping bool, look func(*Move) Log) *con
 	return nil
 }
 
-// begin makes the move at a place the one that is with the disk, and the last one to have its turn.
+// begin starts a step of the move at index i, and moves it to the end of the queue.
 func (s *Moves) begin(i int, step contract.MoveStep, log Log, bytes int64) *contract.Move {
 	m := s.list[i]
 	s.list = append(slices.Delete(s.list, i, i+1), m)
@@ -192,24 +193,24 @@ func (s *Moves) begin(i int, step contract.MoveStep, log Log, bytes int64) *cont
 		Keeps: m.unsure}
 }
 
-// Outcome is what a step has come to.
+// Outcome tells the caller what to do after a step.
 type Outcome uint8
 
 // The outcomes.
 const (
 	GoesOn   Outcome = iota
-	CaughtUp         // the controller is to hear of the new directory
-	Swap             // Moves.Swap must follow, in this Step
-	Swapped          // the log lies in the new directory
-	Damaged          // the log is, at Moved.Lost
-	Failed           // the move is to be given up, for Moved.Why
-	Ended            // nothing is left of the move
+	CaughtUp         // report the new directory to the controller
+	Swap             // call Moves.Swap in this Step
+	Swapped          // the log is now in the new directory
+	Damaged          // the log is corrupt at Moved.Lost
+	Failed           // abort the move; Moved.Why has the reason
+	Ended            // the move has been removed
 )
 
-// Stepping returns the move that is with the disk.
+// Stepping returns the move whose step is in progress.
 func (s *Moves) Stepping() *Move { return s.stepping }
 
-// Done takes the disk's answer. log is how things stand now.
+// Done handles the result of a step. The argument log is the current state of the replica.
 func (s *Moves) Done(now int64, done *contract.Moved, log Log) Outcome {
 	m := s.stepping
 	s.stepping, s.due = nil, true
@@ -218,7 +219,7 @@ func (s *Moves) Done(now int64, done *contract.Moved, log Log) Outcome {
 		s.list = slices.DeleteFunc(s.list, func(other *Move) bool { return other == m })
 		return Ended
 	case done.Swapped:
-		delete(s.live, m.Stream) // no other one was made meanwhile: see Renames
+		delete(s.live, m.Stream) // no replacement was created in the meantime; see Renames
 		m.Stage, m.unsure = Arrived, done.Err != errcode.None
 		return Swapped
 	case m.gone:
@@ -240,9 +241,9 @@ func (s *Moves) Done(now int64, done *contract.Moved, log Log) Outcome {
 	case m.Stage == Copying:
 		m.Stage, m.told = Announced, true
 		return CaughtUp
-	case m.began.Ready && log.Ready && m.began.Generation == log.Generation && log.Bytes-m.Size <= restMost:
+	case m.began.Ready && log.Ready && m.began.Generation == log.Generation && log.Bytes-m.Size <= maxLagBytes:
 		return Swap
-	case log.Bytes-m.Size <= restMost:
+	case log.Bytes-m.Size <= maxLagBytes:
 		m.due = now + PauseMs
 	}
 	return GoesOn
@@ -252,16 +253,16 @@ func (m *Move) failed(done *contract.Moved, log *Log) Outcome {
 	m.failures++
 	switch {
 	case log.Failed && m.told:
-		return GoesOn // it may have handed over: a start tells
-	case done.Err == errcode.KafkaStorageError || m.failures >= failuresMost:
+		return GoesOn // the swap may have happened; recovery decides
+	case done.Err == errcode.KafkaStorageError || m.failures >= maxFailures:
 		return Failed
 	case done.Err == errcode.CorruptMessage && m.began.Generation == log.Generation:
-		return Damaged // else a cut may have taken the bytes from under the reader
+		return Damaged // otherwise a truncation may have caused the read error
 	}
 	return GoesOn
 }
 
-// Swap returns the step by which a copy takes over.
+// Swap returns the step that replaces the log with its copy.
 func (s *Moves) Swap(m *Move, log Log) *contract.Move {
 	m.Stage = Swapping
 	return s.begin(slices.Index(s.list, m), contract.MoveSwap, log, 0)

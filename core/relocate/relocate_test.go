@@ -67,7 +67,7 @@ func TestSwapWaits(t *testing.T) {
 	m := b.announced()
 	b.step(contract.MoveCopy, contract.Moved{}, GoesOn)
 	for _, during := range []Log{{Ready: true}, {Ready: true, Generation: 1},
-		{Ready: true, Generation: 1, Bytes: restMost + 1}} {
+		{Ready: true, Generation: 1, Bytes: maxLagBytes + 1}} {
 		b.next()
 		if b.log = during; b.Done(b.now, &contract.Moved{}, b.log) != GoesOn {
 			t.Fatalf("it goes on when the log has come to be %+v", during)
@@ -132,7 +132,7 @@ func TestFailures(t *testing.T) {
 	if b.log.Generation++; b.Done(b.now, &contract.Moved{Err: errcode.CorruptMessage}, b.log) != GoesOn {
 		t.Error("what was read during a cut counts as damage")
 	}
-	for range failuresMost - 3 {
+	for range maxFailures - 3 {
 		b.step(contract.MoveCopy, contract.Moved{Err: errcode.OffsetNotAvailable}, GoesOn)
 	}
 	b.step(contract.MoveCopy, contract.Moved{Err: errcode.OffsetNotAvailable}, Failed)

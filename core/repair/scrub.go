@@ -10,43 +10,43 @@ import (
 	"odradek/core/stream"
 )
 
-// Each sealed segment has its moment in the period of the scrub, by the wall clock, which follows
-// from its name. So nothing has to be written down, and a node that restarts every week reads its
-// last logs as often as its first.
+// Each closed segment is scrubbed at a fixed wall-clock time within the scrub period, which is derived from a hash of
+// its name. No progress has to be persisted, and a node that restarts often still scrubs all logs equally.
 
 const (
-	looksInPeriod = 64      // at least
-	lookMostMs    = 600_000 // between two looks for segments that are due
-	// A start goes back by this part of the period: for the time in which the node was down, and
-	// for what the last process had not come to.
+	minScansPerPeriod = 64
+	maxScanIntervalMs = 600_000
+	// After a restart, the scrubber goes back by 1/backPart of the period. This covers the downtime and the previous
+	// process's backlog.
 	backPart = 64
 
 	pieceBytes = 1 << 20 // of one read
-	rateLeast  = 1 << 20 // bytes a second
-	// Nobody else reads: so many times as fast as the period needs.
+	minRate    = 1 << 20 // bytes per second
+	// idleFactor is the speedup when the disk has no other reads.
 	idleFactor = 8
 )
 
-// Scrubber finds the segments that are due, and paces their reading. The zero value is ready.
+// Scrubber finds the segments that are due and paces their reads. The zero value is ready to use.
 type Scrubber struct {
-	from, to record.UnixMillis // of the last look
-	bytes    int64             // of all sealed segments, by that
+	from, to record.UnixMillis // the time range of the last scan
+	bytes    int64             // the size of all closed segments in that scan
 	queue    []Sealed
-	place    contract.Scrub // in the first of them
-	// Generation is its log's when the reading of that segment began.
+	place    contract.Scrub // the position in the first queued segment
+	// Generation is the log's generation when the scrub of that segment began.
 	Generation stream.Generation
 }
 
-// Sealed names a segment.
+// Sealed identifies a closed segment.
 type Sealed struct {
 	Stream stream.ID
 	Base   record.Offset
 }
 
-// LookMs is the time between two looks.
-func LookMs(periodMs int64) int64 { return max(min(periodMs/looksInPeriod, lookMostMs), 10) }
+// LookMs returns the interval between scans for due segments.
+func LookMs(periodMs int64) int64 { return max(min(periodMs/minScansPerPeriod, maxScanIntervalMs), 10) }
 
-// BeginLook begins a look for what has come to be due since the last one. Offer follows for each log.
+// BeginLook starts a scan for the segments that have become due since the last scan. The caller then calls Offer for
+// each log.
 func (s *Scrubber) BeginLook(now record.UnixMillis, periodMs int64) {
 	if s.to == 0 {
 		s.to = now - record.UnixMillis(LookMs(periodMs)+periodMs/backPart)
@@ -54,7 +54,7 @@ func (s *Scrubber) BeginLook(now record.UnixMillis, periodMs int64) {
 	s.from, s.to, s.bytes = min(s.to, now), now, 0
 }
 
-// Offer shows the segments of a log, of which the last one grows.
+// Offer queues the due segments of a log. It skips the last segment, which is active.
 func (s *Scrubber) Offer(id stream.ID, segments []stream.Segment, periodMs int64) {
 	var name [28]byte
 	copy(name[:], id.Topic[:])
@@ -69,7 +69,7 @@ func (s *Scrubber) Offer(id stream.ID, segments []stream.Segment, periodMs int64
 	}
 }
 
-// First returns the segment that is being read, or is next; false: none is due.
+// First returns the segment that is being read or is next. It returns false if none is due.
 func (s *Scrubber) First() (Sealed, bool) {
 	if len(s.queue) == 0 {
 		return Sealed{}, false
@@ -77,8 +77,8 @@ func (s *Scrubber) First() (Sealed, bool) {
 	return s.queue[0], true
 }
 
-// Read returns the next piece of that segment, as it is now. After a cut, or with another file, it
-// begins anew.
+// Read returns the job that reads the next chunk of a segment. It starts over if the log was truncated or the file was
+// replaced.
 func (s *Scrubber) Read(segment *stream.Segment, g stream.Generation) *contract.Scrub {
 	if s.place.Pos == 0 || s.place.File != segment.File || s.Generation != g {
 		s.place = contract.Scrub{Base: segment.Base, File: segment.File, Next: segment.Base, Bytes: pieceBytes}
@@ -88,17 +88,17 @@ func (s *Scrubber) Read(segment *stream.Segment, g stream.Generation) *contract.
 	return &piece
 }
 
-// Skip goes on with the next segment.
+// Skip advances to the next segment.
 func (s *Scrubber) Skip() { s.queue, s.place = s.queue[1:], contract.Scrub{} }
 
-// Done takes what was read, and returns how many milliseconds to wait before the next piece: so that
-// all is read in four fifths of the period while others read, too, and else sooner.
+// Done handles the result of a read and returns the delay before the next one. If the disk has other reads, the pace
+// covers all data in four fifths of the period. Otherwise it is faster.
 func (s *Scrubber) Done(done *contract.Scrubbed, periodMs int64, othersRead bool) (waitMs int64) {
 	s.place.Pos, s.place.Next = done.Pos, done.Next
 	if done.Done {
 		s.Skip()
 	}
-	rate := max(s.bytes*1250/periodMs, rateLeast)
+	rate := max(s.bytes*1250/periodMs, minRate)
 	if !othersRead {
 		rate *= idleFactor
 	}

@@ -17,11 +17,11 @@ import (
 	"odradek/core/stream"
 )
 
-// fetchBytes is how much is asked for at a time.
+// fetchBytes is the size of one repair fetch.
 const fetchBytes = 1 << 20
 
-// Request asks a leader for lost offsets as a consumer does. A replica's fetch would claim all that
-// lies below, and would be given what is not committed.
+// Request returns a fetch for corrupt offsets. It fetches as a consumer, because a replica fetch would acknowledge all
+// earlier offsets and could return uncommitted records.
 func Request(self record.NodeID, id stream.ID, from record.Offset, leaderEpoch record.Epoch) *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
 	req.Version, req.SessionEpoch, req.MaxBytes = 17, api.FinalSessionEpoch, fetchBytes
@@ -35,24 +35,23 @@ func Request(self record.NodeID, id stream.ID, from record.Offset, leaderEpoch r
 	return req
 }
 
-// Log is what a damaged replica knows, by which it judges its leader's batches.
+// Log is the state of a corrupt replica that is needed to validate the leader's batches.
 type Log struct {
 	Epochs    *stream.Epochs
 	Producers *producer.State
-	Cleaned   record.Offset // everything below is compacted
-	// Incomplete: a start has made producers and transactions of the log without what is lost.
+	Cleaned   record.Offset // the log is compacted below this offset
+	// Incomplete is set if recovery rebuilt the producer and transaction state without the corrupt batches.
 	Incomplete bool
 }
 
-// Why an answer has brought nothing, though another one may. After any other error of Take the
-// range cannot be mended.
+// Take returns these errors if a retry may succeed. After any other error, the range cannot be repaired.
 var (
 	ErrNoAnswer     = errors.New("the leader cannot serve these offsets at the moment")
 	ErrNotCommitted = errors.New("the requested offsets are not committed yet")
 )
 
-// Take returns a copy of the batches in a leader's answer with which a lost range begins.
-// resp is nil if none came.
+// Take returns a copy of the batches in the leader's response that start the corrupt range. The argument resp is nil if
+// the call failed.
 func (l *Log) Take(resp kmsg.Response, wants contract.OffsetRange) ([]byte, error) {
 	r, ok := resp.(*kmsg.FetchResponse)
 	if !ok || len(r.Topics) != 1 || len(r.Topics[0].Partitions) != 1 {
@@ -79,14 +78,14 @@ func (l *Log) Take(resp kmsg.Response, wants contract.OffsetRange) ([]byte, erro
 		size, next = size+int(it.Batch.Size), it.Batch.NextOffset()
 	}
 	if size == 0 {
-		return nil, ErrNoAnswer // a whole copy would end at the same place, with less than there is
+		return nil, ErrNoAnswer // a full copy would stop at the same place and lose more data
 	}
 	return bytes.Clone(p.RecordBatches[:size]), nil
 }
 
-// fits judges whether a batch is the very one that was lost at an offset, in a range up to another.
-// Replicas compact each at their own time: a part of one's log may lack the tombstone for a value
-// that the other has, or have a value whose tombstone has gone there.
+// fits checks that a batch is the one that was lost at offset at, within a range that ends at to. Compacted ranges
+// cannot be combined, because replicas compact independently. One replica may have already removed the tombstone for a
+// value that the other still has.
 func (l *Log) fits(b *record.Batch, at, to record.Offset) error {
 	_, horizon := b.Horizon()
 	switch {
@@ -103,7 +102,7 @@ func (l *Log) fits(b *record.Batch, at, to record.Offset) error {
 	return nil
 }
 
-// knowsWithout reports whether producers and transactions are the same with a batch as without.
+// knowsWithout reports whether the producer and transaction state is the same with and without a batch.
 func (l *Log) knowsWithout(b *record.Batch) bool {
 	if b.Attributes&record.AttrTransactional != 0 || b.Control() {
 		return false

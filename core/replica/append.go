@@ -5,9 +5,9 @@ import (
 	"odradek/core/record"
 )
 
-// AppendTo assigns offsets and tells the disk. The producer's state changes in the same breath:
-// were the append refused later, a retry would be taken for a duplicate (KAFKA-6683), so nothing
-// may fail from here on but the directory as a whole.
+// AppendTo assigns offsets to a batch and issues the disk write. It also updates the producer state immediately. If the
+// append could fail afterwards, a retry would be mistaken for a duplicate (KAFKA-6683). From here on, the only allowed
+// failure is that of the whole directory.
 func (l *Logs) AppendTo(rep *Replica, b *record.Batch) {
 	if rep.Append(b, l.Now.Wall, l.NowMs()) {
 		l.Roll(rep, b.BaseOffset)
@@ -15,7 +15,7 @@ func (l *Logs) AppendTo(rep *Replica, b *record.Batch) {
 	l.Appended(rep, b)
 }
 
-// Appended tells the disk of a batch that has its place in the log, and remembers its producer.
+// Appended issues the disk write for a batch that already has its offsets, and updates the producer state.
 func (l *Logs) Appended(rep *Replica, b *record.Batch) {
 	l.expireProducers(rep)
 	aborted := rep.Transacted(rep.Producers.Appended(b, l.Now.Wall))
@@ -34,11 +34,11 @@ func (l *Logs) Appended(rep *Replica, b *record.Batch) {
 	l.FlushLater(rep)
 }
 
-// catchesUp reports whether a replica is so far behind that nobody waits for it.
+// catchesUp reports whether a replica is so far behind that no acknowledgement depends on it.
 func (l *Logs) catchesUp(rep *Replica) bool { return !rep.InSync() && l.Fetchers.CatchesUp(rep.ID) }
 
-// Roll has the disk begin a segment at base. All but a log's first come with the state of what lies
-// below: recovery need not read that again.
+// Roll starts a new segment at base. Every segment but the first comes with a snapshot of the log's state, so that
+// recovery need not read earlier segments.
 func (l *Logs) Roll(rep *Replica, base record.Offset) {
 	if most := min(rep.JitterMs, rep.Roll.Ms); most > 0 {
 		rep.SetJitter(int64(l.Random.N(uint64(most))))

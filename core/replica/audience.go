@@ -7,15 +7,14 @@ import (
 	"odradek/core/stream"
 )
 
-// audience is one kind of those who fetch: consumers read what is replicated, or with
-// read_committed up to the last stable offset, and followers whatever is written.
+// audience holds the waiting fetches and the sessions of one class of readers. Consumers read up to the high watermark,
+// read_committed consumers up to the last stable offset, and followers up to the written end.
 type audience struct {
 	Waiters  fetch.Waiters
 	Sessions fetch.Sessions
 }
 
-// followerSessions bounds the fetch sessions of followers: one for each log directory of each other
-// broker.
+// followerSessions limits the fetch sessions of followers. Each log directory of each other broker needs one.
 const followerSessions = 1000
 
 func (l *Logs) Audience(req *api.FetchRequest) *audience {
@@ -28,30 +27,30 @@ func (l *Logs) Audience(req *api.FetchRequest) *audience {
 	return &l.Consumers
 }
 
-// Audiences are all of them.
+// Audiences returns all classes of readers.
 func (l *Logs) Audiences() [3]*audience {
 	return [3]*audience{&l.Consumers, &l.Committers, &l.Followers}
 }
 
-// Moved tells that so many bytes more can be read, and appends to ready those that have enough.
+// Moved reports that more bytes of a partition are readable. It appends the fetches that now have enough data to ready.
 func (a *audience) Moved(id stream.ID, bytes int64, ready []*fetch.Waiter) []*fetch.Waiter {
 	return a.Sessions.Moved(id, bytes, a.Waiters.Moved(id, bytes, ready))
 }
 
-// All tells that something other than bytes changed.
+// All reports a change other than new data, and appends all fetches of the partition to ready.
 func (a *audience) All(id stream.ID, ready []*fetch.Waiter) []*fetch.Waiter {
 	return a.Sessions.All(id, a.Waiters.All(id, ready))
 }
 
-// MarkSessions tells the sessions of a stream of something that wakes nobody.
+// MarkSessions marks a partition as changed in all fetch sessions, without waking any fetch.
 func (l *Logs) MarkSessions(id stream.ID) {
 	for _, a := range l.Audiences() {
 		a.Sessions.Mark(id)
 	}
 }
 
-// Consumable tells an audience of consumers that it can read a partition from one offset up to
-// another now. serves: it may be read here at all; marked: the high watermark has moved.
+// Consumable notifies consumers that the readable end of a partition has advanced from from to end. The argument serves
+// reports whether this replica may serve reads, and marked whether the high watermark has advanced.
 func (a *audience) Consumable(rep *Replica, from, end record.Offset, serves, marked bool,
 	ready []*fetch.Waiter) []*fetch.Waiter {
 	switch {

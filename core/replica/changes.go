@@ -7,13 +7,13 @@ import (
 	"odradek/core/stream"
 )
 
-// Local changes are partitions of which the committed image may say something else than what this
-// node has made of them. They are looked at in slices.
+// A local change is a partition whose replica may no longer match the committed image. The queue of local changes is
+// processed incrementally.
 
-// QueueChanges has partitions looked at.
+// QueueChanges queues partitions for reconciliation.
 func (l *Logs) QueueChanges(ids ...stream.ID) { l.LocalChanges = append(l.LocalChanges, ids...) }
 
-// QueueAll has every partition of an image looked at, each once.
+// QueueAll replaces the queue with all partitions of an image.
 func (l *Logs) QueueAll(img *image.Image) {
 	l.LocalChanges = l.LocalChanges[:0]
 	for t := range img.Topics() {
@@ -23,7 +23,7 @@ func (l *Logs) QueueAll(img *image.Image) {
 	}
 }
 
-// ChangesApplied ends the look at the first n, and reports whether those were the last ones.
+// ChangesApplied removes the first n partitions from the queue, and reports whether it is now empty.
 func (l *Logs) ChangesApplied(n int) bool {
 	if l.LocalChanges = l.LocalChanges[n:]; len(l.LocalChanges) > 0 {
 		return false
@@ -32,7 +32,7 @@ func (l *Logs) ChangesApplied(n int) bool {
 	return true
 }
 
-// OnOpened keeps what recovery found until the committed image says whose it is.
+// OnOpened holds a recovered log until the committed image assigns it.
 func (l *Logs) OnOpened(id stream.ID, o *contract.Opened) {
 	l.Opened[id] = o
 	l.Unopened--
@@ -42,14 +42,14 @@ func (l *Logs) OnOpened(id stream.ID, o *contract.Opened) {
 	}
 }
 
-// TakeOpened returns what recovery found of a partition, which is somebody else's from now on.
+// TakeOpened returns the recovered log of a partition and passes its ownership to the caller.
 func (l *Logs) TakeOpened(id stream.ID) (o *contract.Opened, found bool) {
 	o, found = l.Opened[id]
 	delete(l.Opened, id)
 	return o, found
 }
 
-// SetOffline notes whether the directory of a partition that is not here is missing, full or has failed.
+// SetOffline records whether a partition has no replica here because its directory is missing, full or failed.
 func (l *Logs) SetOffline(id stream.ID, offline bool) {
 	switch {
 	case !offline:
@@ -61,35 +61,35 @@ func (l *Logs) SetOffline(id stream.ID, offline bool) {
 	}
 }
 
-// StopUpkeep ends the upkeep of logs: the next incarnation goes on with it. Passes end with what
-// the disk was asked for.
+// StopUpkeep stops the background maintenance of logs for a shutdown. Checkpoint passes end once their pending
+// operations complete.
 func (l *Logs) StopUpkeep() {
 	l.LocalChanges, l.retentionQueue, l.scrub.left = nil, nil, nil
 	for i := range l.logdir.Dirs {
 		l.logdir.Dirs[i].Pass.Shorten()
-		l.logdir.Files.TakeDeferred(stream.DirID(i)) // nothing is made any more
+		l.logdir.Files.TakeDeferred(stream.DirID(i)) // no more partitions are created
 		l.maybeEndPass(stream.DirID(i))
 	}
 }
 
-// Truncating reports whether a log is being truncated: what is known of its producers is of more
-// than will be there.
+// Truncating reports whether any log is being truncated. The producer state of such a log still includes the removed
+// records.
 func (l *Logs) Truncating() bool {
-	for _, rep := range l.Replicas { // any order: one is enough
-		if rep.Cutting() && rep.stands() {
+	for _, rep := range l.Replicas { // any order: one match is enough
+		if rep.Cutting() && rep.isOnline() {
 			return true
 		}
 	}
 	return false
 }
 
-// HasWork reports whether a slice of upkeep is left.
+// HasWork reports whether any background maintenance is pending.
 func (l *Logs) HasWork() bool {
 	return len(l.retentionQueue)+len(l.expiryQueue)+len(l.scrub.left) > 0 ||
 		len(l.cleaning.left) > 0 && l.Stop == env.Serving || l.passesPending || l.canStore()
 }
 
-// Owns reports whether a deadline is that of a log.
+// Owns reports whether a timer belongs to a pending flush or file deletion.
 func (l *Logs) Owns(key env.TimerKey) (ok bool) {
 	switch key.Kind {
 	case env.TimerFlush:

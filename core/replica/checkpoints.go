@@ -138,7 +138,7 @@ func (l *Logs) build(b *checkpoint.Build, n int) int {
 func recovered(o *contract.Opened, k checkpoint.Kind) (record.Offset, bool) {
 	switch {
 	case k == checkpoint.LogStarts:
-		return o.LogStart, startUntold(o)
+		return o.LogStart, startNeedsCheckpoint(o)
 	case k == checkpoint.HighWatermarks:
 		return o.HighWatermark, true
 	case k == checkpoint.Cleaned:

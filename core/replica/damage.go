@@ -11,11 +11,11 @@ import (
 	"odradek/core/repair"
 )
 
-// Damage that recovery found below what was durable once is never truncated: its offsets are lost,
-// and everything around them is served (decision 4).
+// Corruption in data that was once durable never causes a truncation. The affected offsets are marked as lost, and the
+// records around them are still served (decision 4).
 
-// TakeLost enters what recovery found to be lost. Operators hear of it. Kafka's cleaner leaves gaps
-// between the segments of a compacted topic; elsewhere nobody does.
+// TakeLost records and logs the lost ranges that recovery found. It ignores gaps between the segments of a compacted
+// topic, which Kafka's cleaner creates. In any other topic, a gap is data loss.
 func (l *Logs) TakeLost(rep *Replica, o *contract.Opened, compacted bool) {
 	rep.Lost = o.Lost
 	if compacted {
@@ -28,15 +28,15 @@ func (l *Logs) TakeLost(rep *Replica, o *contract.Opened, compacted bool) {
 	rep.forgetLost()
 }
 
-// IsNews reports whether damage that was found is of a log as it is now, and not known yet.
+// IsNews reports whether a corrupt range is within the current log and is not known yet.
 func (r *Replica) IsNews(lost contract.OffsetRange) bool {
-	return r.stands() && !r.Cutting() && lost.To > r.Start && lost.From < r.Ends.Log &&
+	return r.isOnline() && !r.Cutting() && lost.To > r.Start && lost.From < r.Ends.Log &&
 		!slices.ContainsFunc(r.Lost, func(x contract.OffsetRange) bool {
 			return x.From <= max(lost.From, r.Start) && lost.To <= x.To
 		})
 }
 
-// AddLost enters damage that came while the node runs.
+// AddLost records corruption that was found at runtime.
 func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 	lost.From = max(lost.From, rep.Start)
 	all := lost
@@ -49,14 +49,14 @@ func (l *Logs) AddLost(rep *Replica, lost contract.OffsetRange) {
 	})
 	rep.Lost = append(rep.Lost, all)
 	slices.SortFunc(rep.Lost, func(a, b contract.OffsetRange) int { return cmp.Compare(a.From, b.From) })
-	if sound := rep.sound(rep.Point); sound < rep.Point { // the next start is to look at it, too
+	if sound := rep.sound(rep.Point); sound < rep.Point { // so that the next recovery also finds it
 		rep.Point = sound
 		l.logdir.Files.Want(rep.Dir, checkpoint.RecoveryPoints)
 	}
 	l.noteDamage(rep, lost)
 }
 
-// Mended enters a segment that was written anew, and forgets what was lost of it.
+// Mended swaps in a repaired segment and clears its lost ranges.
 func (l *Logs) Mended(rep *Replica, s *contract.Swapped) {
 	l.swapIn(rep, s)
 	segments, base := rep.Segments(), s.Segment.Base
@@ -79,7 +79,7 @@ func (l *Logs) noteDamage(rep *Replica, lost contract.OffsetRange) {
 		env.Number("from", lost.From), env.Number("to", lost.To), env.Text("why", lost.Why))
 }
 
-// IsLost reports whether the bytes of an offset are damaged.
+// IsLost reports whether an offset is in a corrupt range.
 func (r *Replica) IsLost(offset record.Offset) bool {
 	for i := range r.Lost {
 		if r.Lost[i].From <= offset && offset < r.Lost[i].To {
@@ -93,12 +93,13 @@ func (r *Replica) IsLost(offset record.Offset) bool {
 // so the records that remain may include some that were never committed.
 func (r *Replica) Shortened() bool { return len(r.Lost) > 0 && r.Lost[len(r.Lost)-1].To == r.Ends.Log }
 
-// LostWithin reports whether those of any offset from one on and below another are.
+// LostWithin reports whether any offset in [from, to) is corrupt.
 func (r *Replica) LostWithin(from, to record.Offset) bool {
 	return r.IsLost(from) || r.Whole(from, to) < to
 }
 
-// Whole returns end, or where the first lost range behind from begins: no extent reaches into one.
+// Whole returns the start of the first lost range after from, or end if that is lower. A response must not include any
+// part of a lost range.
 func (r *Replica) Whole(from, end record.Offset) record.Offset {
 	for i := range r.Lost {
 		if r.Lost[i].From > from {
@@ -108,19 +109,18 @@ func (r *Replica) Whole(from, end record.Offset) record.Offset {
 	return end
 }
 
-// sound returns point, or where the first lost range begins: a recovery point never passes one, so
-// that each start looks again.
+// sound limits a recovery point to the start of the first corrupt range, so that every recovery checks that range
+// again.
 func (r *Replica) sound(point record.Offset) record.Offset {
 	for i := range r.Lost {
-		if !r.Lost[i].Gap { // a gap is found again without reading
+		if !r.Lost[i].Gap { // recovery detects gaps without reading
 			return min(point, r.Lost[i].From)
 		}
 	}
 	return point
 }
 
-// LostAbove forgets the ranges above the end of a truncated log: what is fetched there anew is
-// whole.
+// LostAbove clears the lost ranges above the end of a truncated log, because those offsets are fetched again.
 func (r *Replica) LostAbove(end record.Offset) {
 	r.Lost = slices.DeleteFunc(slices.Clone(r.Lost), func(x contract.OffsetRange) bool {
 		return x.From >= end || r.Start >= end
@@ -128,7 +128,7 @@ func (r *Replica) LostAbove(end record.Offset) {
 	r.Incomplete = r.Incomplete && len(r.Lost) > 0
 }
 
-// forgetLost drops the ranges that the log start has left behind.
+// forgetLost clears the lost ranges below the log start offset.
 func (r *Replica) forgetLost() {
 	for len(r.Lost) > 0 && r.Lost[0].To <= r.Start {
 		r.Lost = r.Lost[1:]

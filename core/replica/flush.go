@@ -6,17 +6,17 @@ import (
 	"odradek/core/stream"
 )
 
-// copySyncMs is how long the batches of a replica that catches up stay unsynced at most. Its fetcher
-// asks for a sync when it needs one; this is for whoever else waits.
+// copySyncMs limits how long the batches of a replica that is catching up stay unsynced. Its fetcher requests syncs
+// when it needs them, so this is a fallback for other waiters.
 const copySyncMs = 2000
 
 // delayedFlush is a sync that waits for a timer.
 type delayedFlush struct {
 	id     stream.ID
-	ofCopy bool // else it is for flush.ms
+	ofCopy bool // set by syncCopyLater, as opposed to flush.ms
 }
 
-// FlushLater sets the time by which what a relaxed partition was given must be synced (flush.ms).
+// FlushLater starts the flush.ms timer of a relaxed partition that has unsynced records.
 func (l *Logs) FlushLater(rep *Replica) {
 	if rep.flushing || !rep.Unsynced() || rep.FlushMs >= env.Forever {
 		return
@@ -25,7 +25,7 @@ func (l *Logs) FlushLater(rep *Replica) {
 	l.flushAfter(rep.FlushMs, delayedFlush{id: rep.ID})
 }
 
-// syncCopyLater sets the time by which what a replica has caught up with must be synced.
+// syncCopyLater starts the sync timer of a replica that is catching up.
 func (l *Logs) syncCopyLater(rep *Replica) {
 	if !rep.copying {
 		rep.copying = true
@@ -39,7 +39,7 @@ func (l *Logs) flushAfter(ms int64, flush delayedFlush) {
 	l.After(env.Key(env.TimerFlush, id), ms)
 }
 
-// FlushDue syncs a partition if something is left to sync.
+// FlushDue syncs a partition if it has unsynced records.
 func (l *Logs) FlushDue(id uint64) {
 	flush := l.delayedFlushes[id]
 	delete(l.delayedFlushes, id)
@@ -57,8 +57,8 @@ func (l *Logs) FlushDue(id uint64) {
 	}
 }
 
-// Sync asks the disk to make a partition durable. Once the logs are being closed, its last
-// Checkpoint does that, and nothing may follow it.
+// Sync requests a sync of a partition. It does nothing once the logs are closing, because the final Checkpoint syncs
+// the log and must be its last operation.
 func (l *Logs) Sync(rep *Replica) {
 	if l.Stop < env.StopClosing {
 		l.Disk(contract.DiskOp{Kind: contract.DiskSync, Stream: rep.ID, Generation: rep.Generation})

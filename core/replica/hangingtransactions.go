@@ -7,12 +7,11 @@ import (
 	"odradek/core/record"
 )
 
-// lateMs is how much longer than the longest timeout a transaction may be open before it counts as
-// hanging, as with Kafka.
+// lateMs is how far a transaction may exceed the maximum timeout before it counts as hanging, as in Kafka.
 const lateMs = 5 * 60 * 1000
 
-// Hanging returns the producer whose transaction is open in a partition for longer than its
-// coordinator would have left it: nobody will end it, and it holds up who reads what is committed.
+// Hanging returns the producer whose transaction has been open for longer than its coordinator allows. Such a
+// transaction never ends by itself, and blocks read_committed consumers.
 func (l *Logs) Hanging(rep *Replica) (producer.Entry, bool) {
 	if !rep.Leading() || l.ReadOnly(rep) { // the source ends the transactions of a mirrored topic
 		return producer.Entry{}, false
@@ -21,8 +20,8 @@ func (l *Logs) Hanging(rep *Replica) (producer.Entry, bool) {
 	return e, ok && int64(l.Now.Wall-since) > int64(l.Config.Transactions.MaxTimeoutMs)+lateMs
 }
 
-// tellHanging has operators hear once of a transaction that hangs, and of how to end it.
-func (l *Logs) tellHanging(rep *Replica) {
+// reportHanging logs a hanging transaction once, with instructions for aborting it.
+func (l *Logs) reportHanging(rep *Replica) {
 	e, hangs := l.Hanging(rep)
 	if !hangs {
 		rep.hangs = record.NoOffset

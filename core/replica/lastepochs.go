@@ -12,7 +12,7 @@ func (l *Logs) StoreLastEpochs(brokerEpoch int64) {
 	epochs := make([][]evidence.LastEpoch, len(l.logdir.Dirs))
 	for _, id := range l.SortedReplicas() {
 		rep := l.Replicas[id]
-		if !rep.stands() || len(rep.Lost) > 0 || rep.Ends.Log <= rep.Start || len(rep.Assigned().Replicas) < 2 {
+		if !rep.isOnline() || len(rep.Lost) > 0 || rep.Ends.Log <= rep.Start || len(rep.Assigned().Replicas) < 2 {
 			continue
 		}
 		if last := rep.Epochs.At(rep.Ends.Log - 1); last > 0 {

@@ -6,18 +6,18 @@ import (
 	"odradek/core/stream"
 )
 
-// What a move between directories means for a log and for checkpoint files. From the moment at
-// which a copy may take over, both directories say where the log starts: whichever a start finds it
-// in, deleted records do not come back.
+// This file maintains logs and checkpoint files during a move between log directories. Once a copy may replace the log,
+// both directories checkpoint the log start offset. Deleted records then stay deleted, whichever directory recovery
+// finds the log in.
 
-// DirVersion is a version of a directory's checkpoint of log starts.
+// DirVersion identifies a version of a directory's log start checkpoint.
 type DirVersion struct {
 	Dir     stream.DirID
 	Version uint64
 }
 
-// WantLogStart has a log's start written wherever a start may find the log, and returns which files
-// say it.
+// WantLogStart schedules the checkpoint of a log's start offset in every directory where recovery may find the log. It
+// returns the versions to wait for.
 func (l *Logs) WantLogStart(rep *Replica) []DirVersion {
 	files := []DirVersion{{rep.Dir, l.logdir.Files.Want(rep.Dir, checkpoint.LogStarts)}}
 	if m := l.Moves.Of(rep.ID); m.Bound() {
@@ -27,14 +27,15 @@ func (l *Logs) WantLogStart(rep *Replica) []DirVersion {
 	return files
 }
 
-// WantLogStartOfCopy has it written in the directory to which the log moves, if it does.
+// WantLogStartOfCopy schedules the log start checkpoint in the target directory of a move, if the copy may replace the
+// log.
 func (l *Logs) WantLogStartOfCopy(id stream.ID) {
 	if m := l.Moves.Of(id); m.Bound() {
 		m.Starts = l.logdir.Files.Want(m.Dir, checkpoint.LogStarts)
 	}
 }
 
-// listCopy enters the start of a log in a file of the directory to which it moves.
+// listCopy adds a log's start offset to the checkpoint of its target directory.
 func (l *Logs) listCopy(b *checkpoint.Build, rep *Replica) {
 	if m := l.Moves.Of(rep.ID); b.Kind == checkpoint.LogStarts && m.Bound() && m.Dir == b.Dir {
 		if start, ok := l.LogStartCheckpoints[rep.ID]; ok {
@@ -43,7 +44,7 @@ func (l *Logs) listCopy(b *checkpoint.Build, rep *Replica) {
 	}
 }
 
-// WithdrawMove gives a move up.
+// WithdrawMove aborts a move.
 func (l *Logs) WithdrawMove(m *relocate.Move) {
 	if m.Bound() {
 		var listed checkpoint.Set
@@ -53,20 +54,19 @@ func (l *Logs) WithdrawMove(m *relocate.Move) {
 	l.Moves.Withdraw(m)
 }
 
-// Steady reports whether a log's files stay as they are, but for what is appended and deleted.
+// Steady reports whether only appends and deletions can currently change the log's files.
 func (r *Replica) Steady() bool {
-	return r.stands() && !r.Cutting() && !r.checkpointing && r.run == nil && len(r.Lost) == 0
+	return r.isOnline() && !r.Cutting() && !r.checkpointing && r.run == nil && len(r.Lost) == 0
 }
 
-// Arrive enters that a log lies in another directory. All of it is durable there, so its recovery
-// point holds.
+// Arrive switches a replica to its new directory. The copy is fully durable, so the recovery point remains valid.
 func (l *Logs) Arrive(rep *Replica, dir stream.DirID) {
 	l.leaveDir(rep)
 	rep.Dir, rep.listed = dir, 0
 	rep.listed.Add(checkpoint.LogStarts)
 	l.add(rep)
 	l.moveRole(rep)
-	if rep.Start > 0 { // the file may say it: a cut below has to know
+	if rep.Start > 0 { // a later truncation must know that the file may have an entry
 		l.CheckpointLogStart(rep.ID, max(rep.Start, l.LogStartCheckpoints[rep.ID]))
 	}
 	for k := range checkpoint.Kinds {
@@ -74,19 +74,18 @@ func (l *Logs) Arrive(rep *Replica, dir stream.DirID) {
 	}
 }
 
-// Name names a replica as clients do.
+// Name returns the topic name and partition number of the replica.
 func (r *Replica) Name() relocate.Partition {
 	return relocate.Partition{Topic: r.Topic, Number: r.ID.Partition}
 }
 
-// WishedDir returns the directory in which somebody has asked a new replica to lie, if it stands
-// and is not full.
+// WishedDir returns the directory that was requested for a new replica, if it is online and not full.
 func (l *Logs) WishedDir(topic string, partition int32) (stream.DirID, bool) {
 	dir, ok := l.Moves.Wished(relocate.Partition{Topic: topic, Number: partition})
 	return dir, ok && !l.logdir.Dirs[dir].Failed && !l.logdir.Dirs[dir].Full
 }
 
-// TakeWished returns the replicas that have come since the last call and have such a wish.
+// TakeWished returns the replicas that were created since the last call and have a requested directory.
 func (l *Logs) TakeWished() []stream.ID {
 	ids := l.wished
 	l.wished = nil

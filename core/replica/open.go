@@ -15,11 +15,11 @@ import (
 	"odradek/core/stream"
 )
 
-// Open starts a replica's machines from what recovery found of its log, or anew.
+// Open creates the in-memory state of a replica, from a recovered log or for a new one.
 func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool) *Replica {
 	cfg, ignored := config.StoredTopic(l.NodeConfig(), config.Entries(l.Committed, image.ResourceTopic, t.Name))
 	if id.Partition == 0 {
-		l.tellIgnored(t.Name, ignored)
+		l.reportIgnored(t.Name, ignored)
 	}
 	var inStore stored
 	inStore.configureStored(l.NodeConfig(), t.Name, &cfg)
@@ -36,7 +36,7 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 		hangs: record.NoOffset, Superseded: superseded, stored: inStore}
 	rep.Cleaned = min(o.Cleaned, o.LogEnd)
 	if found {
-		rep.listed = checkpoint.All // as the last incarnation may have left them
+		rep.listed = checkpoint.All // the previous process may have left entries in any file
 	} else {
 		l.logdir.Dirs[o.Dir].Spend(newPartitionBytes)
 	}
@@ -45,11 +45,11 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	rep.UpdateReadable()
 	l.TakeLost(rep, o, cfg.Compacted)
 	rep.Floor, rep.Point = rep.HighWatermark(), rep.sound(min(o.RecoveryPoint, o.LogEnd))
-	if startUntold(o) {
+	if startNeedsCheckpoint(o) {
 		l.CheckpointLogStart(id, o.LogStart)
 	}
 	if o.Damage != "" {
-		rep.Floor, rep.Point = o.HighWatermark, o.RecoveryPoint // they count again when the log is back
+		rep.Floor, rep.Point = o.HighWatermark, o.RecoveryPoint // they apply again when the log is restored
 		rep.Fail(errcode.KafkaStorageError, &partition.Facts{})
 		l.Effects.Halts = append(l.Effects.Halts, contract.Halt{Scope: contract.HaltStream, Stream: id, Dir: o.Dir,
 			Reason: o.Damage})
@@ -65,9 +65,9 @@ func (l *Logs) Open(id stream.ID, t *image.Topic, o *contract.Opened, found bool
 	return rep
 }
 
-// startUntold reports whether the names of segments may not tell where the log starts: the first
-// one begins below, or a power loss may yet take it.
-func startUntold(o *contract.Opened) bool {
+// startNeedsCheckpoint reports whether the segment names may not preserve the log start offset. The first segment may
+// begin below it, or may not survive a power loss.
+func startNeedsCheckpoint(o *contract.Opened) bool {
 	if len(o.Segments) == 0 {
 		return o.LogStart > 0
 	}
@@ -75,10 +75,10 @@ func startUntold(o *contract.Opened) bool {
 	return o.LogStart > first || first > 0 && o.Durable <= first
 }
 
-// tellIgnored names the stored configs of a topic that do not act.
-func (l *Logs) tellIgnored(topic string, ignored []config.Ignored) {
+// reportIgnored logs the stored properties of a topic that have no effect.
+func (l *Logs) reportIgnored(topic string, ignored []config.Ignored) {
 	if config.InternalTopic(topic) {
-		// Topics of coordinators are compacted, whatever the config says.
+		// Internal topics are always compacted.
 		ignored = slices.DeleteFunc(ignored, func(i config.Ignored) bool { return i.Key == "cleanup.policy" })
 	}
 	if len(ignored) == 0 {

@@ -7,14 +7,14 @@ import (
 	"odradek/core/stream"
 )
 
-// delayedPurge is when files go that a deletion has kept.
+// delayedPurge is a pending removal of the files of deleted segments.
 type delayedPurge struct {
 	stream stream.ID
 	below  record.Offset
 }
 
-// DeleteFiles has the disk delete the segments wholly below an offset: their files go at once, or
-// after file.delete.delay.ms.
+// DeleteFiles deletes the segments that are entirely below an offset. Their files are removed immediately or after
+// file.delete.delay.ms.
 func (l *Logs) DeleteFiles(rep *Replica, below record.Offset) {
 	kept := rep.DeleteDelayMs > 0
 	rep.deletedAt = rep.Ends.Log
@@ -30,8 +30,7 @@ func (l *Logs) DeleteFiles(rep *Replica, below record.Offset) {
 // completes one before any later append.
 func (r *Replica) mayBeDeleting() bool { return r.deletedAt > 0 && r.Ends.Durable <= r.deletedAt }
 
-// PurgeDue has the disk remove what a deletion has kept, unless the partition went before: the
-// files went with it.
+// PurgeDue removes the files of deleted segments, unless they were already removed with the partition.
 func (l *Logs) PurgeDue(id uint64) {
 	p := l.delayedPurges[id]
 	delete(l.delayedPurges, id)

@@ -9,29 +9,28 @@ import (
 	"odradek/core/stream"
 )
 
-// Recovery points (decision 4): everything below one is on disk for good, with what recovery would
-// otherwise have to read the log for. A pass asks the disk for a Checkpoint of each durable
-// partition that was appended to; when all have come, the directory's file is stored.
+// All data below a recovery point is durable, along with the state that recovery would otherwise rebuild from the log
+// (decision 4). A pass requests a Checkpoint of each durable partition that has new records. When all of them have
+// completed, the directory's checkpoint file is stored.
 
 const (
-	// CheckpointsPerStep bounds the partitions that one Step looks at: each Checkpoint carries a
-	// copy of the partition's state.
+	// CheckpointsPerStep limits the partitions that one Step visits, because each Checkpoint copies the partition's
+	// state.
 	CheckpointsPerStep = 64
-	// checkpointProducers is how many producers' states cost as much as a partition.
+	// checkpointProducers is the number of producer states that cost as much to copy as one partition.
 	checkpointProducers = 1024
-	// checkpointBytes is how much a directory is given before recovery points move, whatever the
-	// time: it bounds what a start has to read.
+	// checkpointBytes is the amount of appended data that triggers a pass before its timer. It limits the data that
+	// recovery must read.
 	checkpointBytes = 2 << 30
 )
 
-// StartCheckpoints sets the first passes. They begin when the node serves, which is when all logs
-// are known.
+// StartCheckpoints schedules the first passes. It is called when all logs are recovered and the node starts to serve.
 func (l *Logs) StartCheckpoints() {
 	l.After(env.Key(env.TimerPoints, 0), l.Config.RecoveryPointMs)
 	l.After(env.Key(env.TimerMarks, 0), l.Config.HighWatermarkMs)
 }
 
-// PointsDue begins a pass in each directory where none is under way.
+// PointsDue starts a pass in each directory that has none running.
 func (l *Logs) PointsDue() {
 	for i := range l.logdir.Dirs {
 		l.BeginPass(&l.logdir.Dirs[i], false)
@@ -39,21 +38,21 @@ func (l *Logs) PointsDue() {
 	l.After(env.Key(env.TimerPoints, 0), l.Config.RecoveryPointMs)
 }
 
-// BeginPass begins a pass in a directory, unless one is under way.
+// BeginPass starts a pass in a directory, unless one is running.
 func (l *Logs) BeginPass(d *logdir.DirState, closing bool) {
 	if d.BeginPass(closing) {
 		l.passesPending = true
 	}
 }
 
-// debit enters bytes that a directory is given.
+// debit accounts for bytes that are appended to a directory.
 func (l *Logs) debit(dir stream.DirID, bytes int64) {
 	if d := &l.logdir.Dirs[dir]; d.Append(bytes) >= l.Config.Limits.Bytes(checkpointBytes) {
 		l.BeginPass(d, false)
 	}
 }
 
-// PassSlice asks for the next Checkpoints, at a cost of about n partitions.
+// PassSlice requests the next Checkpoints, within a budget of about n partitions.
 func (l *Logs) PassSlice(n int) {
 	if !l.passesPending {
 		return
@@ -72,13 +71,13 @@ func (l *Logs) PassSlice(n int) {
 	}
 }
 
-// maybeCheckpoint asks for a Checkpoint of the pass's next partition if that moves its recovery
-// point, and returns how many producers its state holds.
+// maybeCheckpoint requests a Checkpoint of the next partition if that would advance its recovery point. It returns the
+// number of producers in the copied state.
 func (l *Logs) maybeCheckpoint(dir stream.DirID) (producers int) {
 	p := &l.logdir.Dirs[dir].Pass
 	id, _ := p.Next()
 	rep, ok := l.Replicas[id]
-	if !ok || !p.Closing && !rep.pointMoves() || !rep.stands() || rep.Dir != dir || l.Moves.Of(id).Swaps() {
+	if !ok || !p.Closing && !rep.pointMoves() || !rep.isOnline() || rep.Dir != dir || l.Moves.Of(id).Swaps() {
 		return 0
 	}
 	op := contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: id, Generation: rep.Generation, State: rep.state(),
@@ -89,8 +88,8 @@ func (l *Logs) maybeCheckpoint(dir stream.DirID) (producers int) {
 	return len(op.State.Producers)
 }
 
-// OnCheckpointed moves a recovery point, but not while the log is being truncated: what the files
-// say less of by then must not come back into them before that is done.
+// OnCheckpointed advances a recovery point. It does not do so during a truncation, which has lowered the checkpointed
+// offsets and needs them to stay low.
 func (l *Logs) OnCheckpointed(id stream.ID, g stream.Generation, upTo record.Offset) {
 	rep, ok := l.Replicas[id]
 	if !ok || !rep.checkpointing {
@@ -106,7 +105,7 @@ func (l *Logs) OnCheckpointed(id stream.ID, g stream.Generation, upTo record.Off
 	l.maybeEndPass(rep.Dir)
 }
 
-// maybeEndPass stores the recovery points when all that a pass asked for has come.
+// maybeEndPass stores the recovery points once all Checkpoints of a pass have completed.
 func (l *Logs) maybeEndPass(dir stream.DirID) {
 	d := &l.logdir.Dirs[dir]
 	if !d.EndPass() {

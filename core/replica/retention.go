@@ -6,27 +6,25 @@ import (
 	"odradek/core/errcode"
 )
 
-// StartRetention sets the first look for segments to delete. It begins with the broker, which is
-// when all logs are known.
+// StartRetention schedules the next retention check. It is first called when all logs are recovered.
 func (l *Logs) StartRetention() { l.After(env.Key(env.TimerRetention, 0), l.Config.RetentionCheckMs) }
 
-// RetentionDue queues every partition; they are looked at in slices.
+// RetentionDue queues all partitions for an incremental check.
 func (l *Logs) RetentionDue() {
 	l.retentionQueue = l.SortedReplicas()
 	l.StartRetention()
 }
 
-// DeleteOldSegmentsSlice looks at up to n partitions and deletes the segments that retention gives
-// up.
+// DeleteOldSegmentsSlice checks up to n partitions and deletes their expired segments.
 func (l *Logs) DeleteOldSegmentsSlice(n int) {
-	if len(l.retentionQueue) == 0 { // as in nearly every Step
+	if len(l.retentionQueue) == 0 { // the common case
 		return
 	}
 	n = min(n, len(l.retentionQueue))
 	for _, id := range l.retentionQueue[:n] {
 		if rep, ok := l.Replicas[id]; ok {
 			l.deleteOldSegments(rep)
-			l.tellHanging(rep)
+			l.reportHanging(rep)
 		}
 	}
 	if l.retentionQueue = l.retentionQueue[n:]; len(l.retentionQueue) == 0 {
@@ -34,9 +32,9 @@ func (l *Logs) DeleteOldSegmentsSlice(n int) {
 	}
 }
 
-// deleteOldSegments deletes a partition's expired segments. When the active one goes too, an empty
-// segment at the log end takes its place first, with the state of all that was before: the file's
-// name is all that then says where the log stands.
+// deleteOldSegments deletes a partition's expired segments. If the active segment has expired too, it first rolls an
+// empty segment with a snapshot of the log's state. The name of that file is then the only record of the log end
+// offset.
 func (l *Logs) deleteOldSegments(rep *Replica) {
 	if rep.Failed() != errcode.None || rep.Cutting() || rep.Held || rep.Restoring || rep.Leading() && rep.StartInTier {
 		return
@@ -58,7 +56,7 @@ func (l *Logs) deleteOldSegments(rep *Replica) {
 	}
 }
 
-// StartMoved carries on that a log start may have moved.
+// StartMoved must be called when a log start offset may have advanced.
 func (l *Logs) StartMoved(rep *Replica) {
 	rep.forgetLost()
 	l.MarkSessions(rep.ID)

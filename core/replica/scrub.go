@@ -7,38 +7,38 @@ import (
 	"odradek/core/stream"
 )
 
-// Findings counts, since the start, what was read to find damage, and what was found.
+// Findings counts the scrubbed data and the detected corruption since startup.
 type Findings struct {
 	ScrubbedBytes, ScrubbedSegments int64
-	ScrubFindings                   int64 // ranges of which nobody knew
-	DamagedRanges                   int64 // whoever has found them
+	ScrubFindings                   int64 // corrupt ranges that the scrubber found first
+	DamagedRanges                   int64 // corrupt ranges from any source
 }
 
-// scrubbing is the reading of sealed segments that nobody has asked for.
+// scrubbing is the state of the background verification of closed segments.
 type scrubbing struct {
 	repair.Scrubber
-	left       []stream.ID // logs that a look has not come to
-	othersRead bool        // since the last piece
-	told       Findings    // as operators last heard
+	left       []stream.ID // the logs that the current scan has not visited
+	othersRead bool        // the disk had other reads since the last chunk
+	told       Findings    // the counters at the last report
 	toldAt     int64
 }
 
-// scrubToldMs is the longest time between two lines that say what the scrub has read.
-const scrubToldMs = 24 * 3600 * 1000
+// scrubReportMs is the maximum interval between log messages about the scrubber's progress.
+const scrubReportMs = 24 * 3600 * 1000
 
-// StartScrub sets the first look. It begins when the node serves, which is when all logs are known.
+// StartScrub schedules the next scan. It is first called when all logs are recovered and the node starts to serve.
 func (l *Logs) StartScrub() {
 	if period := l.Config.ScrubMs; period > 0 {
 		l.After(env.Key(env.TimerScrub, 0), repair.LookMs(period))
 	}
 }
 
-// OthersRead notes that the disk has read for a client or a follower.
+// OthersRead records a disk read for a client or a follower.
 func (l *Logs) OthersRead() { l.scrub.othersRead = true }
 
-// ScrubDue reads on, or looks for what is due.
+// ScrubDue reads the next chunk, or starts a scan for due segments.
 func (l *Logs) ScrubDue() {
-	if l.readOn() {
+	if l.readNext() {
 		return
 	}
 	l.scrub.BeginLook(l.Now.Wall, l.Config.ScrubMs)
@@ -47,7 +47,7 @@ func (l *Logs) ScrubDue() {
 	}
 }
 
-// ScrubSlice looks at up to n logs, and begins to read after the last one.
+// ScrubSlice scans up to n logs, and starts to read after the last one.
 func (l *Logs) ScrubSlice(n int) {
 	x := &l.scrub
 	if len(x.left) == 0 {
@@ -59,16 +59,16 @@ func (l *Logs) ScrubSlice(n int) {
 			x.Offer(id, rep.Segments(), l.Config.ScrubMs)
 		}
 	}
-	if x.left = x.left[n:]; len(x.left) == 0 && !l.readOn() {
+	if x.left = x.left[n:]; len(x.left) == 0 && !l.readNext() {
 		l.StartScrub()
 	}
 }
 
-// readOn has the next piece read; false: nothing is due.
-func (l *Logs) readOn() bool {
+// readNext starts to read the next chunk. It returns false if no segment is due.
+func (l *Logs) readNext() bool {
 	x := &l.scrub
 	for due, ok := x.First(); ok; due, ok = x.First() {
-		if rep := l.Replicas[due.Stream]; rep != nil && rep.stands() && !rep.Cutting() {
+		if rep := l.Replicas[due.Stream]; rep != nil && rep.isOnline() && !rep.Cutting() {
 			segments := rep.Segments()
 			if i := repair.Holding(segments, due.Base); i >= 0 && segments[i].Base == due.Base {
 				piece := x.Read(&segments[i], rep.Generation)
@@ -83,11 +83,11 @@ func (l *Logs) readOn() bool {
 	return false
 }
 
-// OnScrubbed takes what was read. It returns the replica if that was found damaged, at done.Lost.
+// OnScrubbed handles the result of a read. It returns the replica if done.Lost is newly found corruption.
 func (l *Logs) OnScrubbed(id stream.ID, done *contract.Scrubbed) (damaged *Replica) {
 	x := &l.scrub
 	rep := l.Replicas[id]
-	// A cut may have taken the bytes from under the reader.
+	// If the generation has changed, a truncation may have caused the error.
 	if rep != nil && rep.Generation == x.Generation && done.Lost.From < done.Lost.To && rep.IsNews(done.Lost) {
 		damaged = rep
 		l.Findings.ScrubFindings++
@@ -102,7 +102,7 @@ func (l *Logs) OnScrubbed(id stream.ID, done *contract.Scrubbed) (damaged *Repli
 		l.StartScrub()
 	}
 	x.othersRead = false
-	if now := &l.Findings; l.NowMs()-x.toldAt >= min(l.Config.ScrubMs, scrubToldMs) {
+	if now := &l.Findings; l.NowMs()-x.toldAt >= min(l.Config.ScrubMs, scrubReportMs) {
 		l.Note(contract.NoteScrubbed, env.Number("segments", now.ScrubbedSegments-x.told.ScrubbedSegments),
 			env.Number("bytes", now.ScrubbedBytes-x.told.ScrubbedBytes),
 			env.Number("damaged", now.ScrubFindings-x.told.ScrubFindings),

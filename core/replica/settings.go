@@ -10,9 +10,9 @@ import (
 	"odradek/core/stream"
 )
 
-// settingsOf is what a topic's configuration says of its partitions. Nothing of an internal topic
-// goes by retention, whoever made it: a group may come back for its offsets at any time. The log start of a
-// read-only topic follows that of its source.
+// settingsOf derives the partition settings from a topic's configuration. Retention never applies to an internal topic,
+// however it was created, because a group may need its offsets at any time. The log start of a read-only topic follows
+// that of its source.
 func settingsOf(node *config.Node, topic string, cfg *config.Topic, readOnly bool) partition.Settings {
 	if config.InternalTopic(topic) || readOnly {
 		kept := *cfg
@@ -29,16 +29,15 @@ func settingsOf(node *config.Node, topic string, cfg *config.Topic, readOnly boo
 			DirtyRatio: cfg.DirtyRatio, TombstonesMs: cfg.TombstonesMs}}
 }
 
-// DefaultsChanged queues every partition: topics without entries of their own get something else
-// from now on.
+// DefaultsChanged queues all partitions, because the default topic configuration has changed.
 func (l *Logs) DefaultsChanged() {
 	if l.Stop == env.Serving {
 		l.QueueChanges(l.SortedReplicas()...)
 	}
 }
 
-// Configure brings a running replica's settings in line with the committed image, and reports
-// whether they have changed. The policy of its batches is the connections' to read.
+// Configure applies the committed configuration to a running replica, and reports whether its settings have changed.
+// The connections read the batch validation settings themselves.
 func (l *Logs) Configure(rep *Replica, facts *partition.Facts) (changed bool) {
 	set, defaults := l.Committed.Config(image.ResourceTopic, rep.Topic), l.NodeConfig()
 	readOnly := l.ReadOnly(rep)
@@ -57,12 +56,12 @@ func (l *Logs) Configure(rep *Replica, facts *partition.Facts) (changed bool) {
 	if rep.Configure(settings, facts) {
 		l.Sync(rep)
 	}
-	if l.Fetchers.Copies(rep.ID) && !rep.Settled() && !rep.Cutting() { // what it claims next must be durable
+	if l.Fetchers.Copies(rep.ID) && !rep.Settled() && !rep.Cutting() { // its next fetch offset must be durable
 		l.Sync(rep)
 	}
 	l.Fetchers.Count(rep.Position())
 	if sooner {
-		rep.flushing = false // the timer under way may come too late; it does no harm
+		rep.flushing = false // the pending timer may be too late; an extra one is harmless
 	}
 	l.FlushLater(rep)
 	return true

@@ -8,23 +8,23 @@ import (
 	"odradek/core/errcode"
 )
 
-// Act is what somebody has changed, or wanted to, as operators are told.
+// Act is an audit log entry for an attempted or completed change.
 type Act struct {
 	Who  access.Subject
 	What api.Key
-	On   []string // names of what it was about, the first ones
-	More int      // how many further names there are
+	On   []string // the names of the first affected resources
+	More int      // the number of additional resources
 	Code errcode.Code
 
-	Changes bool     // it changes something for others
-	Done    bool     // some of it was done, whatever Code says of the rest
+	Changes bool     // the request changes state that other clients see
+	Done    bool     // at least one part succeeded, regardless of Code
 	Unknown bool     // there was no response; Done then means that it may have been done
-	Denied  []string // rights that were lacking, the first ones
+	Denied  []string // the first permissions that were missing
 
 	effective bool // see Submit
 }
 
-// actNames is how many names an act tells.
+// actNames limits the names in one entry.
 const actNames = 10
 
 func (a *Act) on(name string) {
@@ -39,7 +39,7 @@ func (a *Act) on(name string) {
 	}
 }
 
-// Deny notes a right that was lacking.
+// Deny records a missing permission.
 func (a *Act) Deny(operation kmsg.ACLOperation, on kmsg.ACLResourceType, name string) {
 	if len(a.Denied) < actNames {
 		a.Denied = append(a.Denied, operation.String()+" "+on.String()+" "+name)

@@ -114,8 +114,7 @@ func FirstErrorCode(resp kmsg.Response) (first errcode.Code) {
 	return first
 }
 
-// Refuse is ErrorResponse for a request that no handler answers. Authorization errors get Kafka's
-// message.
+// Refuse is ErrorResponse for a request that no handler serves. Authorization errors get Kafka's message.
 func Refuse(req kmsg.Request, code errcode.Code) kmsg.Response {
 	if s := Lookup(api.Key(req.Key())); s != nil {
 		return s.refuse(req, code)

@@ -6,8 +6,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// Need is a permission that a request requires on the cluster, or on each resource of that type
-// that it names. One of the rights in Any is enough.
+// Need is a permission that a request requires on the cluster, or on each resource of that type that it names. One of
+// the permissions in Any is enough.
 type Need struct {
 	When When
 	Any  []Right
@@ -15,33 +15,33 @@ type Need struct {
 	Code errcode.Code // the error for a client that lacks it; None for Filter
 }
 
-// Right is an operation on a kind of resource.
+// Right is a permission: an operation on a resource type.
 type Right struct {
 	Operation kmsg.ACLOperation
 	On        kmsg.ACLResourceType
 }
 
-// Told says how much of a request fails.
+// Told determines how much of a request fails if a permission is missing.
 type Told uint8
 
 const (
-	Whole  Told = iota // all of it
-	Each               // the part that names the resource; the rest is served
-	Filter             // the part is left out of the answer, and nobody learns that it exists
+	Whole  Told = iota // the whole request fails
+	Each               // the part for that resource fails, and the rest is served
+	Filter             // the resource is omitted from the response, which hides its existence
 )
 
-// When says which requests of a key have a need.
+// When selects the requests of an API key to which a Need applies.
 type When uint8
 
 const (
 	Always       When = iota
-	AtController      // those at a listener of the controller, which have no other need
-	Replicas          // those of a broker that copies, at a broker's listener: they have no other need
-	Brokers           // those in a version that only brokers speak: they have no other need
-	Unnamed           // those that ask for all there is, instead of the need that tells Each
-	Others            // those, or their parts, that concern nothing that the other needs are about
-	Creating          // those that make topics which they name and nobody has made
-	Configs           // those whose answer tells the configs of a new topic
+	AtController      // requests on a controller listener; no other Need applies
+	Replicas          // replica fetches on a broker listener; no other Need applies
+	Brokers           // versions that only brokers send; no other Need applies
+	Unnamed           // requests for all resources; replaces the Need with Each
+	Others            // requests or parts that no other Need covers
+	Creating          // requests that automatically create missing topics
+	Configs           // responses that include the configuration of a new topic
 )
 
 const (

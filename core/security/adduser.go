@@ -9,10 +9,11 @@ import (
 	"odradek/core/image"
 )
 
-// SaltBytes is the length of the salts that we draw.
+// SaltBytes is the length of generated salts.
 const SaltBytes = 24
 
-// ParseUser reads a user in the words of kafka-storage format --add-scram: SCRAM-SHA-512=[name=admin,password=…]. salt is taken where none is given. Errors repeat nothing of the password.
+// ParseUser parses a user in the format of kafka-storage format --add-scram, such as
+// SCRAM-SHA-512=[name=admin,password=...]. It uses salt if the text has none. Errors never include the password.
 func ParseUser(text string, salt []byte) (*image.UserScramCredentialRecord, error) {
 	mechanism, of, ok := strings.Cut(strings.TrimSpace(text), "=")
 	s := scramOf(mechanism)

@@ -6,12 +6,12 @@ import (
 	"unicode"
 )
 
-// The letters of a name change as in Java, which goes by Unicode's SpecialCasing. Go changes letter
-// by letter, so that two names of certificates could become one user.
+// Case conversion follows Java, which implements Unicode's SpecialCasing. Go converts each rune separately, which could
+// map two certificate names to the same user.
 
-// longer are letters, each with what it is in capitals, where that is not the one letter that Go
-// knows.
-const longer = "\u00df SS \u0149 \u02bcN \u01f0 J\u030c \u0390 \u0399\u0308\u0301 \u03b0 \u03a5\u0308\u0301 " +
+// upperPairs lists the letters whose uppercase form differs from Go's single-rune mapping, each followed by that
+// form.
+const upperPairs = "\u00df SS \u0149 \u02bcN \u01f0 J\u030c \u0390 \u0399\u0308\u0301 \u03b0 \u03a5\u0308\u0301 " +
 	"\u0587 \u0535\u0552 \u1e96 H\u0331 \u1e97 T\u0308 \u1e98 W\u030a \u1e99 Y\u030a \u1e9a A\u02be " +
 	"\u1f50 \u03a5\u0313 \u1f52 \u03a5\u0313\u0300 \u1f54 \u03a5\u0313\u0301 \u1f56 \u03a5\u0313\u0342 " +
 	"\u1f80 \u1f08\u0399 \u1f81 \u1f09\u0399 \u1f82 \u1f0a\u0399 \u1f83 \u1f0b\u0399 \u1f84 \u1f0c\u0399 " +
@@ -34,7 +34,7 @@ const longer = "\u00df SS \u0149 \u02bcN \u01f0 J\u030c \u0390 \u0399\u0308\u030
 	"\ufb13 \u0544\u0546 \ufb14 \u0544\u0535 \ufb15 \u0544\u053b \ufb16 \u054e\u0546 \ufb17 \u0544\u053d"
 
 func toUpper(name string) string {
-	return strings.ToUpper(strings.NewReplacer(strings.Fields(longer)...).Replace(name))
+	return strings.ToUpper(strings.NewReplacer(strings.Fields(upperPairs)...).Replace(name))
 }
 
 func toLower(name string) string {
@@ -53,14 +53,14 @@ func toLower(name string) string {
 	return out.String()
 }
 
-// endsWord reports whether a letter comes before this one, and none behind it.
+// endsWord reports whether the rune at index i follows a letter and is not followed by one.
 func endsWord(letters []rune, i int) bool {
 	before, behind := slices.Clone(letters[:i]), letters[i+1:]
 	slices.Reverse(before)
 	return meetsLetter(before) && !meetsLetter(behind)
 }
 
-// meetsLetter reports whether the first sign that counts is a letter with capitals.
+// meetsLetter reports whether the first rune that is not case-ignorable is a cased letter.
 func meetsLetter(signs []rune) bool {
 	for _, r := range signs {
 		switch {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// ReadCredentials reads as whom a client logs in, by the keys of Java's clients and of librdkafka. Its
-// password, or its secret at a provider, may be missing: see Missing.
+// ReadCredentials reads a client's SASL credentials from the properties of the Java client or librdkafka. The password
+// or OAuth client secret may be absent; see Missing.
 func ReadCredentials(get Lookup) (*Credentials, error) {
 	c := &Credentials{Mechanism: strings.ToUpper(get.text("sasl.mechanism", ""))}
 	m := &Module{}
@@ -50,7 +50,7 @@ func ReadCredentials(get Lookup) (*Credentials, error) {
 	return c, nil
 }
 
-// Missing reports whether the password, or the secret at a provider, is yet to be told.
+// Missing reports whether the password or OAuth client secret still has to be set.
 func (c *Credentials) Missing() bool {
 	if c.Provider != nil {
 		return c.Provider.Secret == "" && !c.Provider.FromFile()
@@ -58,7 +58,7 @@ func (c *Credentials) Missing() bool {
 	return c.Password == "" && c.Mechanism != GSSAPI
 }
 
-// Tell gives it.
+// Tell sets the password or the OAuth client secret.
 func (c *Credentials) Tell(password Secret) {
 	if c.Password = password; c.Provider != nil {
 		c.Provider.Secret = password

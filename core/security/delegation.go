@@ -10,23 +10,24 @@ import (
 	"odradek/core/record"
 )
 
-// A delegation token (KIP-48) stands for its owner in a login by SCRAM. Its id is the name, and the
-// password is an HMAC of the id, by a key that all nodes have. The metadata hold neither.
+// A client can authenticate as the owner of a delegation token with SCRAM (KIP-48). The token ID is the user name, and
+// the password is an HMAC of the ID with a key that all nodes share. The metadata contains neither the key nor the
+// password.
 
-// Known is what a login is judged by.
+// Known holds the state against which a client is authenticated.
 type Known struct {
 	Image      *image.Image
-	Delegation *config.Delegation // nil: delegation tokens are off
+	Delegation *config.Delegation // nil if delegation tokens are disabled
 	Wall       record.UnixMillis
 }
 
-// Ends is when a delegation token does.
+// Ends returns the expiration time of a delegation token.
 func Ends(t *image.DelegationTokenRecord) record.UnixMillis {
 	return min(t.ExpirationTimestamp, t.MaxTimestamp)
 }
 
-// findToken finds what a client that shows a delegation token must prove. The password is salted
-// only when the proof has come: a refusal is slow, and a login that is left half done is not.
+// findToken looks up the delegation token that a client presents. The expensive salting is deferred until the proof
+// arrives. A failed authentication is delayed, but an abandoned one is not, so it must be cheap.
 func (s *scramServer) findToken(k Known) error {
 	t, ok := k.Image.Token(s.user)
 	switch {
@@ -46,7 +47,7 @@ func (s *scramServer) findToken(k Known) error {
 
 const userType = "User:"
 
-// Token is the delegation token with which the client has logged in; nil: it has shown none.
+// Token returns the delegation token with which the client authenticated, or nil.
 func (l *Login) Token() *image.DelegationTokenRecord {
 	if l.scram == nil {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Module is one login module of a JAAS text, such as
+// Module is one login module of a JAAS configuration, such as
 //
 //	org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="…" user_alice="…";
 type Module struct {
@@ -14,7 +14,7 @@ type Module struct {
 	Options []Option
 }
 
-// Option is one of its settings. The last of a name counts.
+// Option is an option of a login module. If a name is repeated, the last value wins.
 type Option struct {
 	Name  string
 	Value Secret
@@ -36,7 +36,8 @@ const (
 	modulesMax = 100
 )
 
-// ParseJaas reads a JAAS text as users write it: on one line or several, with or without the section KafkaServer { … } around it. Errors repeat nothing of it but names of options.
+// ParseJaas parses a JAAS configuration of one or more lines, with or without an enclosing section such as KafkaServer
+// { ... }. Errors never include the values of options.
 func ParseJaas(text string) ([]Module, error) {
 	if len(text) > jaasMax {
 		return nil, fmt.Errorf("the JAAS configuration is larger than %d bytes", jaasMax)
@@ -45,7 +46,7 @@ func ParseJaas(text string) ([]Module, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(tokens) == 1 && tokens[0].quoted { // all of it, as a file of variables may have it
+	if len(tokens) == 1 && tokens[0].quoted { // the whole value is quoted, as in an environment file
 		if tokens, err = jaasTokens(tokens[0].text); err != nil {
 			return nil, err
 		}
@@ -77,7 +78,7 @@ func ParseJaas(text string) ([]Module, error) {
 	return out, nil
 }
 
-// jaasToken is a word, a text in quotes, or a sign.
+// jaasToken is a word, a quoted string or a punctuation character.
 type jaasToken struct {
 	text   string
 	quoted bool
@@ -135,7 +136,7 @@ func jaasQuoted(text string) (value, rest string, err error) {
 	return "", "", errors.New("a closing quotation mark is missing")
 }
 
-// jaasModule reads CLASS FLAG NAME=VALUE … ;
+// jaasModule parses one module of the form CLASS FLAG NAME=VALUE ... ;
 func jaasModule(tokens []jaasToken) (m Module, rest []jaasToken, err error) {
 	if len(tokens) < 2 || !isFlag(tokens[1].text) {
 		return m, nil, errors.New("expected CLASS required NAME=\"VALUE\" … ;")

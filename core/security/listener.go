@@ -10,18 +10,20 @@ import (
 	"odradek/core/config"
 )
 
-// Listener is what protects the connections to one listener: those that a node takes there, and those that it makes to the listener of that name of other nodes.
+// Listener holds the security settings of one listener. They apply to incoming connections, and to outgoing connections
+// to the listener of the same name on other nodes.
 type Listener struct {
 	Name     string
 	Protocol config.Protocol
 	TLS      TLS
-	Logins   *Logins      // nil: nobody logs in
-	Own      *Credentials // with which this node logs in to others; nil: it does not
+	Logins   *Logins      // nil if SASL is disabled
+	Own      *Credentials // this node's credentials for other nodes, or nil
 	Groups   *GroupReader // may be nil
 	Notes    []Note
 }
 
-// lookup returns the values for one listener: listener.name.NAME.KEY comes before KEY.
+// lookup returns the properties of one listener. In get, listener.name.NAME.KEY overrides KEY. In own, only the
+// prefixed keys count.
 func lookup(entries []config.Entry, listener string) (get, own Lookup) {
 	find := func(name string) (value string, ok bool) {
 		for _, e := range entries {
@@ -41,7 +43,7 @@ func lookup(entries []config.Entry, listener string) (get, own Lookup) {
 	}, own
 }
 
-// Read reads what the configuration says of each listener of a node, and of the one by which it reaches controllers.
+// Read returns the security settings of each listener of a node, including the one that it uses to reach controllers.
 func Read(n *config.Node, entries []config.Entry) ([]*Listener, error) {
 	if _, bad := access.ReadSettings(n.SuperUsers, false); bad != "" {
 		return nil, wrong("super.users", "super.users: invalid principal %q: expected User:NAME, such as User:admin; "+
@@ -61,7 +63,7 @@ func Read(n *config.Node, entries []config.Entry) ([]*Listener, error) {
 	return out, nil
 }
 
-// readListener reads what the configuration says of a listener.
+// readListener returns the security settings of one listener.
 func readListener(n *config.Node, entries []config.Entry, name string) (*Listener, error) {
 	l := &Listener{Name: name, Protocol: n.Protocol(name)}
 	get, own := lookup(entries, name)
@@ -70,7 +72,7 @@ func readListener(n *config.Node, entries []config.Entry, name string) (*Listene
 		return nil, err
 	}
 	if l.Protocol.SASL() {
-		if err = l.readLogins(n, get); err != nil {
+		if err = l.readSASL(n, get); err != nil {
 			return nil, err
 		}
 	}
@@ -81,7 +83,7 @@ func readListener(n *config.Node, entries []config.Entry, name string) (*Listene
 		return nil, err
 	}
 	auth := get
-	if l.Protocol.SASL() { // as in Kafka: who logs in needs no certificate beside, unless this very listener says so
+	if l.Protocol.SASL() { // as in Kafka, a SASL listener needs its own ssl.client.auth
 		auth = own
 	}
 	if err := l.TLS.readClientAuth(auth.text("ssl.client.auth", "none")); err != nil {
@@ -98,8 +100,8 @@ func readListener(n *config.Node, entries []config.Entry, name string) (*Listene
 	return l, nil
 }
 
-// readLogins reads how clients log in, and as whom this node does.
-func (l *Listener) readLogins(n *config.Node, get Lookup) error {
+// readSASL reads the SASL settings for clients, and this node's own credentials.
+func (l *Listener) readSASL(n *config.Node, get Lookup) error {
 	const enabled = "sasl.enabled.mechanisms"
 	controllers := n.ControllersListener() == l.Name || n.ControllerListener(l.Name)
 	l.Logins = &Logins{users: map[string][32]byte{}, sessions: map[string]int64{}, Groups: l.Groups}
@@ -127,7 +129,7 @@ func (l *Listener) readLogins(n *config.Node, get Lookup) error {
 		return wrong(largest, "listener %s: %s must be a number of bytes, not %q", l.Name, largest,
 			get.text(largest, ""))
 	}
-	l.Logins.MessageMax = max(most, loginLeast)
+	l.Logins.MessageMax = max(most, minMessageLimit)
 	if err := l.readUsers(get); err != nil {
 		return err
 	}
@@ -144,7 +146,7 @@ func (l *Listener) readLogins(n *config.Node, get Lookup) error {
 	return l.readOwn(n, get, controllers)
 }
 
-// readUsers reads who may log in with PLAIN.
+// readUsers reads the users of SASL/PLAIN.
 func (l *Listener) readUsers(get Lookup) error {
 	enabled := slices.Contains(l.Logins.Mechanisms, Plain)
 	module, key, err := l.module(Plain, get)
@@ -180,7 +182,7 @@ func (l *Listener) readUsers(get Lookup) error {
 	return nil
 }
 
-// sessionMs is connections.max.reauth.ms: of a mechanism, else of all.
+// sessionMs returns connections.max.reauth.ms. A value for the mechanism overrides the general one.
 func (l *Listener) sessionMs(mechanism string, get Lookup) (int64, error) {
 	const all = "connections.max.reauth.ms"
 	for _, key := range []string{strings.ToLower(mechanism) + "." + all, all} {
@@ -196,10 +198,11 @@ func (l *Listener) sessionMs(mechanism string, get Lookup) (int64, error) {
 	return 0, nil
 }
 
-// loginLeast is the least limit of a login's messages: one of PLAIN fits.
-const loginLeast = 1024
+// minMessageLimit is the lowest allowed size limit of SASL messages. It is enough for PLAIN.
+const minMessageLimit = 1024
 
-// readOwn reads as whom this node logs in at the same listener of others, where it has others.
+// readOwn reads the credentials with which this node authenticates to other nodes, if the listener is used between
+// nodes.
 func (l *Listener) readOwn(n *config.Node, get Lookup, controllers bool) error {
 	key := "sasl.mechanism.inter.broker.protocol"
 	if controllers {
@@ -252,7 +255,8 @@ func (l *Listener) readOwn(n *config.Node, get Lookup, controllers bool) error {
 // allModules is the key of login modules for all listeners and mechanisms.
 const allModules = "sasl.jaas.config"
 
-// module returns the login module of a mechanism; nil: there is none. key is where it is set, or would be.
+// module returns the login module of a mechanism, or nil. It also returns the key that defines the module, or that
+// should define it.
 func (l *Listener) module(mechanism string, get Lookup) (m *Module, key string, err error) {
 	key = strings.ToLower(mechanism) + "." + allModules
 	text, ok := get(key)

@@ -12,14 +12,14 @@ import (
 	"odradek/core/image"
 )
 
-// Logins say how clients log in at one listener.
+// Logins holds the SASL settings of one listener.
 type Logins struct {
 	Mechanisms []string            // enabled
-	users      map[string][32]byte // of PLAIN: the hashes of their passwords
+	users      map[string][32]byte // the password hashes of the PLAIN users
 	sessions   map[string]int64    // by mechanism: connections.max.reauth.ms
-	MessageMax int                 // sasl.server.max.receive.size: bytes of a request until it has
-	Issuer     *Issuer             // of the tokens of OAUTHBEARER; nil: that is not enabled
-	Verify     Verifier            // looks at them: who runs the listener sets it
+	MessageMax int                 // sasl.server.max.receive.size, which applies before authentication
+	Issuer     *Issuer             // nil unless OAUTHBEARER is enabled
+	Verify     Verifier            // verifies OAuth tokens; set by the host
 
 	Kerberos *Kerberos         // nil: GSSAPI is not enabled
 	Accept   func() Acceptance // set by the host that has read the keytab
@@ -28,21 +28,21 @@ type Logins struct {
 	VerifyClaims ClaimsVerifier // set by the host; takes precedence over Verify
 }
 
-// SessionMs is after how long who has logged in by a mechanism must do so again; 0: never.
+// SessionMs returns the time after which a client of a mechanism must re-authenticate, or 0 for never.
 func (l *Logins) SessionMs(mechanism string) int64 { return max(l.sessions[mechanism], 0) }
 
-// HasUsers reports whether the configuration names users of PLAIN.
+// HasUsers reports whether the configuration defines any PLAIN users.
 func (l *Logins) HasUsers() bool { return len(l.users) > 0 }
 
-// plainUser begins the options of a JAAS text that name users of PLAIN.
+// plainUser is the prefix of the JAAS options that define PLAIN users.
 const plainUser = "user_"
 
-// Login is the server's half of one login.
+// Login is the server side of one SASL exchange.
 type Login struct {
 	by        *Logins
 	Mechanism string
-	User      string // whom the client says it is, as far as that is known
-	HoldsMs   int64  // for how long its token does; 0: it has shown none
+	User      string // the user name that the client claims, once known
+	HoldsMs   int64  // the remaining lifetime of its token, or 0 without a token
 	scram     *scramServer
 
 	Groups access.Groups // of its OAuth token
@@ -50,7 +50,7 @@ type Login struct {
 	acceptance Acceptance
 }
 
-// Begin begins a login; nil: the mechanism is not enabled.
+// Begin starts a SASL exchange. It returns nil if the mechanism is not enabled.
 func (l *Logins) Begin(mechanism string) *Login {
 	if !slices.Contains(l.Mechanisms, mechanism) {
 		return nil
@@ -58,7 +58,8 @@ func (l *Logins) Begin(mechanism string) *Login {
 	return &Login{by: l, Mechanism: mechanism}
 }
 
-// Next takes a message of the client's. The login is over where done is set; an error refuses it, and says why for our log alone.
+// Next processes a client message and returns the response. The exchange is complete when done is set. An error fails
+// the authentication. Its text is meant for the broker's log; see Refusal for the client's message.
 func (l *Login) Next(message []byte, nonce string, k Known) (answer []byte, done bool, err error) {
 	switch {
 	case l.Mechanism == Plain:
@@ -81,8 +82,7 @@ func (l *Login) Next(message []byte, nonce string, k Known) (answer []byte, done
 	}
 }
 
-// Credential is what the metadata log keeps of the password with which a client logs in by SCRAM;
-// nil: nothing.
+// Credential returns the stored SCRAM credential of the authenticating user, or nil.
 func (l *Login) Credential() *image.UserScramCredentialRecord {
 	if l.scram == nil || l.scram.token != nil {
 		return nil
@@ -102,7 +102,7 @@ func (l *Login) plain(message []byte) error {
 	if parts[0] != "" && parts[0] != l.User {
 		return errors.New("the authorization ID differs from the user name")
 	}
-	if parts[2] == "" { // as RFC 4616 has it, whatever the configuration says
+	if parts[2] == "" { // RFC 4616 forbids this, regardless of the configuration
 		return errors.New("the password is empty")
 	}
 	want, known := l.by.users[l.User]
@@ -113,8 +113,8 @@ func (l *Login) plain(message []byte) error {
 	return nil
 }
 
-// Refusal is what a client is told. Of a password that is the same whatever the cause, in Kafka's
-// words. Nobody learns by guessing what is wrong with a token of a provider's, so that is said.
+// Refusal returns the error message for the client. For passwords, it is Kafka's generic message, which hides the
+// cause. For OAuth and Kerberos it includes the cause, which does not help an attacker to guess.
 func Refusal(mechanism string, cause error) string {
 	if mechanism == OAuthBearer {
 		return "Authentication failed: invalid_token: " + cause.Error()
@@ -128,13 +128,14 @@ func Refusal(mechanism string, cause error) string {
 	return "Authentication failed during authentication due to invalid credentials with SASL mechanism " + mechanism
 }
 
-// Credentials are those of a client. It keeps salted passwords, so that another connection costs no hashing.
+// Credentials holds the SASL credentials of a client. It caches salted passwords, so that further connections need no
+// hashing.
 type Credentials struct {
 	Mechanism string
 	User      string
 	Password  Secret
-	Delegated bool      // User and Password are the id and the HMAC, in base64, of a delegation token
-	Provider  *Provider // of OAUTHBEARER: where tokens are got, unless there is
+	Delegated bool      // User and Password are a delegation token's ID and base64 HMAC
+	Provider  *Provider // the source of OAuth tokens, unless Tokens is set
 	Tokens    Tokens
 	Kerberos  *Kerberos // of GSSAPI
 	Tickets   Tickets   // of GSSAPI; nil: created from Kerberos
@@ -148,7 +149,8 @@ type salted struct {
 	password   []byte
 }
 
-// saltedMax is how many are kept: a user has one for each mechanism, and a new one when its password is set again.
+// saltedMax limits the cached salted passwords. A user has one for each mechanism, and gets a new one when the password
+// is reset.
 const saltedMax = 4
 
 func (c *Credentials) salt(salt []byte, iterations int) ([]byte, error) {
@@ -167,7 +169,7 @@ func (c *Credentials) salt(salt []byte, iterations int) ([]byte, error) {
 	return password, err
 }
 
-// Check reports what is missing.
+// Check returns an error if the credentials are incomplete.
 func (c *Credentials) Check() error {
 	if !slices.Contains(Mechanisms, c.Mechanism) {
 		return fmt.Errorf("unsupported SASL mechanism %q: use one of %s", c.Mechanism, strings.Join(Mechanisms, ", "))
@@ -184,7 +186,7 @@ func (c *Credentials) Check() error {
 	return nil
 }
 
-// ClientLogin is the client's half of one login.
+// ClientLogin is the client side of one SASL exchange.
 type ClientLogin struct {
 	by    *Credentials
 	scram scramClient
@@ -193,12 +195,13 @@ type ClientLogin struct {
 	initiation Initiation
 }
 
-// Begin begins a login.
+// Begin starts a SASL exchange.
 func (c *Credentials) Begin() *ClientLogin {
 	return &ClientLogin{by: c, scram: scramClient{scram: scramOf(c.Mechanism)}}
 }
 
-// Next takes the broker's message, nothing at first, and returns ours; nil: it is over.
+// Next processes the broker's message, which is empty on the first call, and returns the client's next message. It
+// returns nil when the exchange is complete.
 func (l *ClientLogin) Next(message []byte, nonce string) (answer []byte, err error) {
 	l.step++
 	switch {
@@ -209,8 +212,8 @@ func (l *ClientLogin) Next(message []byte, nonce string) (answer []byte, err err
 	case l.step == 1 && l.by.Mechanism == Plain:
 		return []byte("\x00" + l.by.User + "\x00" + string(l.by.Password)), nil
 	case l.step == 1 && l.by.Mechanism == OAuthBearer:
-		return l.by.showToken()
-	case l.by.Mechanism == OAuthBearer && len(message) > 0: // as Kafka refuses a token
+		return l.by.initialResponse()
+	case l.by.Mechanism == OAuthBearer && len(message) > 0: // Kafka's way of rejecting a token
 		return nil, fmt.Errorf("%.200q", message)
 	case l.by.Mechanism == Plain || l.by.Mechanism == OAuthBearer:
 		return nil, nil

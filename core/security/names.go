@@ -6,15 +6,16 @@ import (
 	"strings"
 )
 
-// NameRules make the name of a user of that in a certificate (ssl.principal.mapping.rules). None: the name stays.
+// NameRules maps the distinguished name of a certificate to a user name (ssl.principal.mapping.rules). Without rules,
+// the name is unchanged.
 type NameRules []nameRule
 
-// nameRule is DEFAULT where it has no pattern.
+// nameRule is one mapping rule. A rule without a pattern is DEFAULT.
 type nameRule struct {
 	pattern     *regexp.Regexp
-	whole       *regexp.Regexp // the pattern, for a name in full
+	whole       *regexp.Regexp // pattern, anchored at both ends
 	replacement string
-	twice       bool // Java replaces once more behind the whole name
+	twice       bool // Java also replaces the empty match at the end of the name
 	change      func(string) string
 }
 
@@ -23,7 +24,8 @@ const (
 	nameRulesMax = 1000
 )
 
-// ParseNameRules reads RULE:pattern/replacement/[LU] and DEFAULT, separated by commas. A slash within a part has a backslash before it.
+// ParseNameRules parses a comma-separated list of RULE:pattern/replacement/[LU] and DEFAULT. A backslash escapes a
+// slash.
 func ParseNameRules(text string) (rules NameRules, err error) {
 	rest := strings.TrimSpace(text)
 	for rest != "" {
@@ -82,7 +84,7 @@ func parseNameRule(text string) (rule nameRule, rest string, err error) {
 	return rule, rest, nil
 }
 
-// cutPart takes what stands before the next slash.
+// cutPart splits text at the first unescaped slash.
 func cutPart(text string) (part, rest string, ok bool) {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
@@ -95,7 +97,7 @@ func cutPart(text string) (part, rest string, ok bool) {
 	return "", "", false
 }
 
-// Apply returns the name that the first rule gives whose pattern matches all of name; ok is false if none does.
+// Apply maps a name with the first rule whose pattern matches all of it. It returns false if no rule matches.
 func (rules NameRules) Apply(name string) (user string, ok bool) {
 	if len(rules) == 0 {
 		return name, true
@@ -116,7 +118,8 @@ func (rules NameRules) Apply(name string) (user string, ok bool) {
 	return "", false
 }
 
-// replace replaces every match, as Java's replaceAll does: after the whole name a pattern that fits nothing has another match, and $1x is the first group and an x.
+// replace replaces every match, like Java's replaceAll. A pattern that matches the empty string matches once more at
+// the end of the name, and $1x means group 1 followed by x.
 func (r *nameRule) replace(name string) string {
 	var out strings.Builder
 	end := 0
@@ -141,14 +144,15 @@ func (r *nameRule) expand(out *strings.Builder, name string, match []int) {
 			out.WriteByte(text[i])
 		case c == '$' && i+1 < len(text) && text[i+1] >= '0' && text[i+1] <= '9':
 			group, digits := 0, 0
-			for j := i + 1; j < len(text) && text[j] >= '0' && text[j] <= '9'; j++ { // as many digits as name a group
+			// The longest run of digits that is a valid group.
+			for j := i + 1; j < len(text) && text[j] >= '0' && text[j] <= '9'; j++ {
 				next, _ := strconv.Atoi(text[i+1 : j+1])
 				if digits > 0 && next > r.pattern.NumSubexp() {
 					break
 				}
 				group, digits = next, digits+1
 			}
-			if group > r.pattern.NumSubexp() { // Kafka takes it for text
+			if group > r.pattern.NumSubexp() { // Kafka treats it as literal text
 				out.WriteString(text[i : i+1+digits])
 			} else if m := match[2*group : 2*group+2]; m[0] >= 0 {
 				out.WriteString(name[m[0]:m[1]])

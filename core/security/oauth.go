@@ -10,36 +10,36 @@ import (
 	"odradek/core/config"
 )
 
-// OAuthBearer is the mechanism by which a client shows a token of an identity provider (RFC 7628).
+// OAuthBearer is the mechanism in which a client presents a token from an identity provider (RFC 7628).
 const OAuthBearer = "OAUTHBEARER"
 
-// TokenMax bounds a token. Those that list a person's groups have a few kilobytes.
+// TokenMax limits the size of a token. Tokens that list a user's groups have a few kilobytes.
 const TokenMax = 64 << 10
 
-// Issuer says whose tokens a listener takes.
+// Issuer defines which tokens a listener accepts.
 type Issuer struct {
 	KeysURL   string   // sasl.oauthbearer.jwks.endpoint.url
-	Name      string   // that tokens must name; empty: any
-	Audiences []string // one of which they must name; none: they must name none
-	ForAnyone bool     // without Audiences they may name any
+	Name      string   // the required issuer, or "" for any
+	Audiences []string // a token must have one of these, or none if the list is empty
+	ForAnyone bool     // accepts any audience if Audiences is empty
 	UserClaim string
 	SkewMs    int64
-	RefreshMs int64 // of the keys
+	RefreshMs int64 // the refresh interval of the signing keys
 	Endpoint
 }
 
-// Endpoint says how an identity provider is asked.
+// Endpoint holds the connection settings for an identity provider.
 type Endpoint struct {
 	TLS                     TLS
 	BackoffMs, BackoffMaxMs int64
 	TimeoutMs               int64
 }
 
-// Verifier looks at a token. It returns whose it is, and for how long it holds. An error says why it
-// does not, in words that its bearer may hear.
+// Verifier verifies a token and returns its user and remaining lifetime. The text of an error must be safe to send to
+// the client.
 type Verifier func(token Secret) (user string, holdsMs int64, err error)
 
-// Provider says where a client gets its tokens: by the client credentials grant, or from a file.
+// Provider defines where a client gets its tokens: from the client credentials grant or from a file.
 type Provider struct {
 	URL      string // sasl.oauthbearer.token.endpoint.url
 	ClientID string
@@ -49,15 +49,15 @@ type Provider struct {
 	Endpoint
 }
 
-// Tokens gives a client's token. It does not wait.
+// Tokens supplies a client's current token without blocking.
 type Tokens interface{ Token() (Secret, error) }
 
-// ErrNoToken is wrapped by the error of a login that has no token to show. The next one may have.
+// ErrNoToken is wrapped by the authentication error of a client that has no token yet. A retry may succeed.
 var ErrNoToken = errors.New("the client has no OAuth token")
 
 const oauthKeys = "sasl.oauthbearer."
 
-// numbers reads whole numbers into their places, which hold their defaults.
+// numbers parses integer properties. A variable keeps its default if its key is not set.
 func (l Lookup) numbers(keys []string, into ...*int64) error {
 	for i, key := range keys {
 		if text := l.text(key, ""); text != "" {
@@ -71,8 +71,8 @@ func (l Lookup) numbers(keys []string, into ...*int64) error {
 	return nil
 }
 
-// readEndpoint reads how a provider is asked. As in Kafka, whom to trust there stands among the
-// options of the login module: ssl.truststore.location and its like.
+// readEndpoint reads the connection settings for a provider. As in Kafka, TLS settings such as ssl.truststore.location
+// are options of the login module.
 func readEndpoint(get Lookup, backoff string, m *Module) (e Endpoint, err error) {
 	e = Endpoint{BackoffMs: 100, BackoffMaxMs: 10_000, TimeoutMs: 10_000}
 	if err := get.numbers([]string{backoff + ".ms", backoff + ".max.ms", "sasl.login.read.timeout.ms"},
@@ -81,14 +81,14 @@ func readEndpoint(get Lookup, backoff string, m *Module) (e Endpoint, err error)
 	}
 	e.TLS, err = ReadTLS(func(key string) (string, bool) {
 		if key == "ssl.truststore.location" && m.Get(key) == "" {
-			return get("https.ca.location") // librdkafka's
+			return get("https.ca.location") // librdkafka's property
 		}
 		return string(m.Get(key)), m.Get(key) != ""
 	})
 	return e, err
 }
 
-// readURL reads where a provider is.
+// readURL reads and validates the URL of a provider.
 func (l Lookup) readURL(key, what string) (string, error) {
 	url := strings.Trim(l.text(key, ""), `"'`)
 	scheme, _, _ := strings.Cut(url, ":")
@@ -99,9 +99,9 @@ func (l Lookup) readURL(key, what string) (string, error) {
 	return url, nil
 }
 
-// kafkasHandlers are the classes of Kafka's whose work is done here. Another one may ask more of a
-// token, and to pass over it would let in whom it keeps out.
-var kafkasHandlers = []string{"OAuthBearerValidatorCallbackHandler", "OAuthBearerLoginCallbackHandler",
+// builtinHandlers lists the Kafka classes whose behavior Odradek implements. Any other class may perform extra checks,
+// so ignoring it could admit clients that it would reject.
+var builtinHandlers = []string{"OAuthBearerValidatorCallbackHandler", "OAuthBearerLoginCallbackHandler",
 	"DefaultJwtValidator", "BrokerJwtValidator", "ClientJwtValidator", "DefaultJwtRetriever",
 	"ClientCredentialsJwtRetriever", "FileJwtRetriever"}
 
@@ -109,7 +109,7 @@ func (l Lookup) checkHandlers(keys ...string) error {
 	for _, key := range keys {
 		class := l.text(key, "")
 		if class != "" && (!strings.HasPrefix(class, "org.apache.kafka.") ||
-			!slices.Contains(kafkasHandlers, class[strings.LastIndexByte(class, '.')+1:])) {
+			!slices.Contains(builtinHandlers, class[strings.LastIndexByte(class, '.')+1:])) {
 			return wrong(key, "%s specifies the Java class %s, which Odradek cannot run: remove the key; Odradek "+
 				"obtains tokens with client credentials or from a file, and verifies them with the issuer's "+
 				"public keys", key, config.Legible(class))
@@ -118,7 +118,7 @@ func (l Lookup) checkHandlers(keys ...string) error {
 	return nil
 }
 
-// ofOAuth returns the values for the mechanism: oauthbearer.KEY of a listener comes before KEY.
+// ofOAuth returns a Lookup in which a listener's oauthbearer.KEY overrides KEY.
 func ofOAuth(get Lookup) Lookup {
 	return func(key string) (string, bool) {
 		if value, ok := get("oauthbearer." + key); ok {
@@ -128,7 +128,7 @@ func ofOAuth(get Lookup) Lookup {
 	}
 }
 
-// readIssuer reads whose tokens a listener takes.
+// readIssuer reads the token validation settings of a listener.
 func (l *Listener) readIssuer(get Lookup) (*Issuer, error) {
 	m, _, err := l.module(OAuthBearer, get)
 	if err != nil {
@@ -171,15 +171,15 @@ func (l *Listener) readIssuer(get Lookup) (*Issuer, error) {
 	return i, err
 }
 
-// ProviderKeys are the keys of a client that ReadProvider reads, as Java and librdkafka have them.
+// ProviderKeys lists the client properties that ReadProvider reads, with the names of both Java and librdkafka.
 var ProviderKeys = []string{"https.ca.location", "sasl.login.callback.handler.class", "sasl.login.read.timeout.ms",
 	"sasl.login.retry.backoff.max.ms", "sasl.login.retry.backoff.ms", oauthKeys + "audience",
 	oauthKeys + "client.credentials.client.id",
 	oauthKeys + "client.credentials.client.secret", oauthKeys + "client.id", oauthKeys + "client.secret",
 	oauthKeys + "jwt.retriever.class", oauthKeys + "method", oauthKeys + "scope", oauthKeys + "token.endpoint.url"}
 
-// ReadProvider reads where a client gets its tokens. m is its login module, and may be nil. The
-// secret may be missing: it can be asked for.
+// ReadProvider reads the source of a client's tokens. The login module m may be nil. The secret may be absent, so that
+// the caller can prompt for it.
 func ReadProvider(get Lookup, m *Module) (*Provider, error) {
 	m = cmp.Or(m, &Module{})
 	if err := get.checkHandlers("sasl.login.callback.handler.class", oauthKeys+"jwt.retriever.class"); err != nil {
@@ -209,10 +209,12 @@ func ReadProvider(get Lookup, m *Module) (*Provider, error) {
 	return p, err
 }
 
-// FromFile reports whether somebody else puts the token into a file.
+// FromFile reports whether the token is read from a file that another program maintains.
 func (p *Provider) FromFile() bool { return strings.HasPrefix(strings.ToLower(p.URL), "file:") }
 
-// bearer takes a client's only message: n,[a=USER],^Aauth=Bearer TOKEN^A[KEY=VALUE^A]…^A
+// bearer processes the client's only message, which has this format:
+//
+//	n,[a=USER],^Aauth=Bearer TOKEN^A[KEY=VALUE^A]...^A
 func (l *Login) bearer(message []byte) (err error) {
 	head, rest, _ := strings.Cut(string(message), "\x01")
 	as, header := strings.CutPrefix(head, "n,")
@@ -242,8 +244,8 @@ func (l *Login) bearer(message []byte) (err error) {
 	return nil
 }
 
-// showToken is the client's message.
-func (c *Credentials) showToken() ([]byte, error) {
+// initialResponse returns the client's OAUTHBEARER message.
+func (c *Credentials) initialResponse() ([]byte, error) {
 	if c.Tokens == nil {
 		return nil, ErrNoToken
 	}

@@ -17,17 +17,17 @@ import (
 	"odradek/core/image"
 )
 
-// The mechanisms of SASL that there are.
+// These are the password-based SASL mechanisms.
 const (
 	Plain       = "PLAIN"
 	ScramSHA256 = "SCRAM-SHA-256"
 	ScramSHA512 = "SCRAM-SHA-512"
 )
 
-// Mechanisms are those that a listener may enable.
+// Mechanisms lists the mechanisms that a listener may enable.
 var Mechanisms = []string{Plain, ScramSHA256, ScramSHA512, OAuthBearer, GSSAPI}
 
-// scram is one mechanism of SCRAM (RFC 5802, RFC 7677). Its number is Kafka's, as credentials have it.
+// scram is one SCRAM mechanism (RFC 5802, RFC 7677). Its number is the one that Kafka stores in credentials.
 type scram struct {
 	name   string
 	number int8
@@ -46,7 +46,7 @@ func scramOf(name string) *scram {
 	return nil
 }
 
-// ScramNumber is Kafka's number of a SCRAM mechanism; 0: it is none.
+// ScramNumber returns Kafka's number for a SCRAM mechanism, or 0 for any other name.
 func ScramNumber(mechanism string) int8 {
 	if s := scramOf(mechanism); s != nil {
 		return s.number
@@ -54,7 +54,7 @@ func ScramNumber(mechanism string) int8 {
 	return 0
 }
 
-// ScramName is the name of a mechanism that has this number; empty: there is none.
+// ScramName returns the name of the SCRAM mechanism with this number, or "".
 func ScramName(number int8) string {
 	for _, s := range scrams {
 		if s.number == number {
@@ -64,7 +64,8 @@ func ScramName(number int8) string {
 	return ""
 }
 
-// Iterations of a credential: Kafka's bounds. A client takes more from a broker, and not so many that it stands still.
+// Stored credentials have Kafka's limits on iterations. A client accepts a higher count from a broker, but not one that
+// would make it hang.
 const (
 	IterationsMin     = 4096
 	IterationsMax     = 16384
@@ -89,7 +90,7 @@ func (s *scram) salted(password Secret, salt []byte, iterations int) ([]byte, er
 	return pbkdf2.Key(s.new, string(password), salt, iterations, s.size)
 }
 
-// NewCredential makes what the metadata log keeps of a password.
+// NewCredential derives the stored credential from a password.
 func NewCredential(user, mechanism string, password Secret, salt []byte, iterations int) (*image.UserScramCredentialRecord, error) {
 	s := scramOf(mechanism)
 	if s == nil {
@@ -102,19 +103,19 @@ func NewCredential(user, mechanism string, password Secret, salt []byte, iterati
 	return CredentialOf(user, s.number, salt, salted, iterations), nil
 }
 
-// CredentialOf makes it of a password that is salted already, as AlterUserScramCredentials brings it.
+// CredentialOf derives the stored credential from a salted password, as sent in AlterUserScramCredentials.
 func CredentialOf(user string, mechanism int8, salt, salted []byte, iterations int) *image.UserScramCredentialRecord {
 	s := scramOf(ScramName(mechanism))
 	return &image.UserScramCredentialRecord{Name: user, Mechanism: mechanism, Salt: salt, Iterations: int32(iterations),
 		StoredKey: s.hash(s.hmac(salted, "Client Key")), ServerKey: s.hmac(salted, "Server Key")}
 }
 
-// Salted is the salted password that AlterUserScramCredentials takes.
+// Salted returns the salted password for AlterUserScramCredentials.
 func Salted(mechanism int8, password Secret, salt []byte, iterations int) ([]byte, error) {
 	return scramOf(ScramName(mechanism)).salted(password, salt, iterations)
 }
 
-// attributes of a message: a letter, an equals sign, a value.
+// attributes parses the leading attributes of a message, which have the form letter=value and must match letters.
 func attributes(message string, letters string) ([]string, error) {
 	parts := strings.Split(message, ",")
 	if len(parts) < len(letters) {
@@ -130,7 +131,8 @@ func attributes(message string, letters string) ([]string, error) {
 	return out, nil
 }
 
-// escaped writes a name as SCRAM's messages have it, where a comma ends a part; unescaped reads it. The order of the steps counts: what one writes the other must not read.
+// escaped escapes the commas and equals signs in a SCRAM user name, and unescaped reverses it. The order of the
+// replacements matters, because the second must not match the output of the first.
 func escaped(name string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(name, "=", "=3D"), ",", "=2C")
 }
@@ -139,20 +141,20 @@ func unescaped(name string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(name, "=2C", ","), "=3D", "=")
 }
 
-// scramServer is the server's half of an exchange.
+// scramServer is the server side of an exchange.
 type scramServer struct {
 	*scram
 	user       string
 	credential *image.UserScramCredentialRecord
-	bare       string // the client's first message without what concerns channels
-	first      string // ours
-	nonce      string // our part of it
+	bare       string // the client-first message without its GS2 header
+	first      string // the server-first message
+	nonce      string // the server's part of the nonce
 
-	token    *image.DelegationTokenRecord // that user names; nil: it names a user
+	token    *image.DelegationTokenRecord // the token that user identifies, or nil
 	password Secret                       // of the token
 }
 
-// findUser finds what a user must prove.
+// findUser looks up the user's credential.
 func (s *scramServer) findUser(k Known) error {
 	credential, ok := k.Image.ScramCredential(s.user, s.number)
 	if !ok {
@@ -166,7 +168,7 @@ func (s *scramServer) findUser(k Known) error {
 	return nil
 }
 
-// begin takes the client's first message, and answers with salt and iterations.
+// begin processes the client-first message, and returns the salt and the iteration count.
 func (s *scramServer) begin(message []byte, nonce string, k Known) ([]byte, error) {
 	parts := strings.SplitN(string(message), ",", 3)
 	if len(parts) < 3 || parts[0] != "n" && parts[0] != "y" {
@@ -195,7 +197,7 @@ func (s *scramServer) begin(message []byte, nonce string, k Known) ([]byte, erro
 	return []byte(s.first), nil
 }
 
-// end takes the client's proof, and answers with ours.
+// end verifies the client's proof, and returns the server's signature.
 func (s *scramServer) end(message []byte) ([]byte, error) {
 	text := string(message)
 	at := strings.LastIndex(text, ",p=")
@@ -206,7 +208,9 @@ func (s *scramServer) end(message []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if channel, err := base64.StdEncoding.DecodeString(of[0]); err != nil || !bytes.HasPrefix(channel, []byte("n,")) && !bytes.HasPrefix(channel, []byte("y,")) || !strings.HasSuffix(of[1], s.nonce) { // as in Kafka: librdkafka puts its own nonce before it twice
+	// A suffix check, as in Kafka: librdkafka repeats its own nonce.
+	if channel, err := base64.StdEncoding.DecodeString(of[0]); err != nil || !bytes.HasPrefix(channel, []byte("n,")) &&
+		!bytes.HasPrefix(channel, []byte("y,")) || !strings.HasSuffix(of[1], s.nonce) {
 		return nil, errors.New("the SCRAM client-final message does not match the client-first message")
 	}
 	proof, err := base64.StdEncoding.DecodeString(text[at+len(",p="):])
@@ -227,7 +231,7 @@ func (s *scramServer) end(message []byte) ([]byte, error) {
 	return []byte("v=" + base64.StdEncoding.EncodeToString(s.hmac(s.credential.ServerKey, signed...))), nil
 }
 
-// scramClient is the client's half.
+// scramClient is the client side of an exchange.
 type scramClient struct {
 	*scram
 	bare     string
@@ -235,7 +239,7 @@ type scramClient struct {
 	expected string // the server's proof
 }
 
-// tokenAuth is Kafka's extension by which a client says that its name is that of a delegation token.
+// tokenAuth is Kafka's SCRAM extension that marks the user name as a delegation token ID.
 const tokenAuth = "tokenauth=true"
 
 func (s *scramClient) begin(by *Credentials, nonce string) []byte {
@@ -246,7 +250,7 @@ func (s *scramClient) begin(by *Credentials, nonce string) []byte {
 	return []byte("n,," + s.bare)
 }
 
-// prove answers the server's first message.
+// prove returns the client's proof for the server-first message.
 func (s *scramClient) prove(message []byte, salted func(salt []byte, iterations int) ([]byte, error)) ([]byte, error) {
 	of, err := attributes(string(message), "rsi")
 	if err != nil {
@@ -274,7 +278,7 @@ func (s *scramClient) prove(message []byte, salted func(salt []byte, iterations 
 	return []byte(without + ",p=" + base64.StdEncoding.EncodeToString(proof)), nil
 }
 
-// verify looks whether the broker knows the password, too.
+// verify checks the server's signature, which proves that the broker has the credential.
 func (s *scramClient) verify(message []byte) error {
 	if subtle.ConstantTimeCompare(message, []byte(s.expected)) != 1 {
 		return errors.New("SCRAM server signature is invalid: the server could be impersonating the broker")

@@ -1,4 +1,5 @@
-// Package security holds what protects connections, as far as it is pure: what the keys ssl.… and sasl.… ask for, names of certificates, logins. net/secure has the files and TLS.
+// Package security parses the ssl.* and sasl.* properties, maps certificate names to users, and implements the SASL
+// exchanges. It performs no I/O: net/secure reads the files and runs TLS. Start with Read and Login.
 package security
 
 import (
@@ -9,7 +10,7 @@ import (
 	"odradek/core/config"
 )
 
-// Secret is a text that is never printed: a password, a key.
+// Secret is a string that is never printed, such as a password or a key.
 type Secret string
 
 func (Secret) String() string { return config.Hidden }
@@ -17,7 +18,7 @@ func (Secret) String() string { return config.Hidden }
 // GoString is what %#v prints.
 func (Secret) GoString() string { return config.Hidden }
 
-// Store is where a private key with its certificates lies, or certificates that vouch for others: in a file, or in PEM in the configuration itself.
+// Store is a keystore or truststore. It is either a file, or PEM data in the configuration itself.
 type Store struct {
 	Location     string
 	Password     Secret
@@ -26,10 +27,10 @@ type Store struct {
 	Certificates Secret // PEM
 }
 
-// Set reports whether anything is there.
+// Set reports whether the store is configured.
 func (s *Store) Set() bool { return s.Location != "" || s.Key != "" || s.Certificates != "" }
 
-// ClientAuth says whether clients show a certificate.
+// ClientAuth determines whether clients must present a certificate.
 type ClientAuth uint8
 
 // The values of ssl.client.auth.
@@ -39,18 +40,18 @@ const (
 	Required
 )
 
-// TLS is what the keys ssl.… say.
+// TLS holds the ssl.* properties.
 type TLS struct {
-	Keys         Store // who we are
-	Trusted      Store // who vouches for others
+	Keys         Store // the keystore
+	Trusted      Store // the truststore
 	ClientAuth   ClientAuth
-	Least, Most  string   // version
-	CipherSuites []string // of TLS 1.2; none: the safe ones
-	AnyName      bool     // a server's certificate may be for another host
+	Least, Most  string   // the range of protocol versions
+	CipherSuites []string // empty for the secure defaults
+	AnyName      bool     // disables host name verification
 	Names        NameRules
 }
 
-// Lookup returns the value of a key as it was given; ok is false if it was not.
+// Lookup returns the raw value of a key, and whether it is set.
 type Lookup func(key string) (value string, ok bool)
 
 func (l Lookup) text(key, without string) string {
@@ -60,19 +61,19 @@ func (l Lookup) text(key, without string) string {
 	return without
 }
 
-// wrong is an error that knows its key.
+// wrong returns a config.KeyError.
 func wrong(key, format string, args ...any) error {
 	return &config.KeyError{Key: key, Err: fmt.Errorf(format, args...)}
 }
 
-// refused are keys of Kafka's that would have a class of its own, or of Java's, do the work.
-var refused = []string{"ssl.engine.factory.class", "ssl.provider", "security.providers"}
+// unsupportedKeys lists Kafka's properties that delegate TLS to a Java class.
+var unsupportedKeys = []string{"ssl.engine.factory.class", "ssl.provider", "security.providers"}
 
 var versions = []string{"TLSv1.2", "TLSv1.3"}
 
-// ReadTLS reads the keys ssl.….
+// ReadTLS reads the ssl.* properties.
 func ReadTLS(get Lookup) (TLS, error) {
-	for _, key := range refused {
+	for _, key := range unsupportedKeys {
 		if get.text(key, "") != "" {
 			return TLS{}, wrong(key, "%s specifies a Java class, which Odradek cannot run: remove the key", key)
 		}
@@ -105,7 +106,7 @@ func ReadTLS(get Lookup) (TLS, error) {
 	}
 	switch algorithm := get.text("ssl.endpoint.identification.algorithm", "https"); strings.ToLower(algorithm) {
 	case "https":
-	case "", "none": // librdkafka's word for it
+	case "", "none": // librdkafka uses "none"
 		t.AnyName = true
 	default:
 		return t, wrong("ssl.endpoint.identification.algorithm",
@@ -115,10 +116,10 @@ func ReadTLS(get Lookup) (TLS, error) {
 	return t, nil
 }
 
-// latestSuites are those of TLS 1.3.
+// latestSuites lists the cipher suites of TLS 1.3.
 var latestSuites = []string{"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"}
 
-// latest is how many suites of TLS 1.3 are named.
+// latest returns the number of configured TLS 1.3 cipher suites.
 func (t *TLS) latest() (n int) {
 	for _, suite := range t.CipherSuites {
 		if slices.Contains(latestSuites, suite) {
@@ -128,7 +129,7 @@ func (t *TLS) latest() (n int) {
 	return n
 }
 
-// boundBySuites leaves out the version of which no suite is named, as Java does.
+// boundBySuites disables a TLS version for which no cipher suite is configured, like Java.
 func (t *TLS) boundBySuites() error {
 	latest := t.latest()
 	switch {

@@ -7,7 +7,7 @@ import (
 	"odradek/core/image"
 )
 
-// Fits reports whether a password is the one of a credential, for whoever is given it as it is.
+// Fits reports whether a plaintext password matches a SCRAM credential.
 func Fits(of *image.UserScramCredentialRecord, password Secret) bool {
 	s := scramOf(ScramName(of.Mechanism))
 	if s == nil || password == "" || of.Iterations < IterationsMin || of.Iterations > IterationsMax {
@@ -17,7 +17,7 @@ func Fits(of *image.UserScramCredentialRecord, password Secret) bool {
 	return err == nil && subtle.ConstantTimeCompare(s.hash(s.hmac(salted, "Client Key")), of.StoredKey) == 1
 }
 
-// Fits reports whether the configuration gives a user of PLAIN this password.
+// Fits reports whether password is the configured password of a PLAIN user.
 func (l *Logins) Fits(user string, password Secret) bool {
 	want, known := l.users[user]
 	got := sha256.Sum256([]byte(password))

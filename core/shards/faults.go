@@ -8,20 +8,19 @@ import (
 	"odradek/core/request"
 )
 
-// An error of the code itself, met in the state of one group, transactional id or partition, costs
-// that one its service and nobody else. Operators hear of it; in the simulator it is a finding.
+// A panic in the state of one group, transactional ID or partition makes only that one unavailable. The broker logs it,
+// and the simulator reports it as a failure.
 
-// faultOf takes an error in a coordinator's machine. A request that only reads is refused, and no
-// more. Anything else may have left the machine's memory half changed. The log has nothing of that:
-// the partition is loaded from it anew, without the group, or the transactional id, in whose state
-// it happened. That one is served again by the next coordinator, or after a start.
+// faultOf handles a panic in a coordinator. A read-only request simply fails. Any other operation may have left the
+// in-memory state inconsistent, but has written nothing to the log. The partition is therefore reloaded without the
+// affected group or transactional ID, which becomes available again after a failover or restart.
 func (h *Host) faultOf(s *Shard, whose string, f *fault.Fault) {
 	of, asked := s.of, s.of.requests[s.asked]
 	if asked.Request != nil {
 		if names := named(asked.Request); len(names) == 1 {
 			whose = of.ownerOf(names[0])
 		}
-		h.answerPart(of, s.asked, request.CoordinatorError(asked.Request, errcode.UnknownServerError))
+		h.completePart(of, s.asked, request.CoordinatorError(asked.Request, errcode.UnknownServerError))
 	}
 	fields := []contract.KeyValue{env.Text("topic", of.topic), env.Number("partition", s.Rep.ID.Partition),
 		env.Text(of.whose, whose)}
@@ -29,7 +28,7 @@ func (h *Host) faultOf(s *Shard, whose string, f *fault.Fault) {
 		h.NoteFault(f, "the broker rejected the request that caused the error; no data is lost", fields...)
 		return
 	}
-	h.refuseAsked(s, errcode.NotCoordinator)
+	h.failPending(s, errcode.NotCoordinator)
 	h.endShard(s)
 	next := h.newShard(of, s.Rep)
 	if whose == "" {

@@ -103,7 +103,7 @@ func (h *Host) onTxnOffsetCommit(r *contract.Request) {
 	q := r.Body.(*kmsg.TxnOffsetCommitRequest)
 	t, ok := h.Committed.Topic(config.GroupsTopic)
 	if !ok || len(t.Partitions) == 0 {
-		h.askShards(r)
+		h.routeRequest(r)
 		return
 	}
 	by := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
@@ -116,11 +116,11 @@ func (h *Host) onTxnOffsetCommit(r *contract.Request) {
 				return
 			}
 		}
-		h.askShards(r)
+		h.routeRequest(r)
 		return
 	}
 	if s == nil || !s.Serves || s.Rep.Producers.Continues(by.ID, by.Epoch) {
-		h.askShards(r)
+		h.routeRequest(r)
 		return
 	}
 	code := h.leader.VerifyCommit(s.Rep, q.TransactionalID, by, r.Version >= offsetsAdd, offsetCommitBytes, r)
@@ -133,7 +133,7 @@ func (h *Host) onTxnOffsetCommit(r *contract.Request) {
 func (h *Host) OnCommitVerified(r *contract.Request, code errcode.Code) {
 	switch {
 	case code == errcode.None:
-		h.askShards(r)
+		h.routeRequest(r)
 		return
 	case code == errcode.NotLeaderOrFollower:
 		code = errcode.NotCoordinator

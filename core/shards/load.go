@@ -12,8 +12,8 @@ import (
 	"odradek/core/record"
 )
 
-// loadShard reads on in a shard's log, and begins the service when all that was there before this
-// leadership is replayed.
+// loadShard reads the next chunk of a coordinator's log. It activates the coordinator once all records from before this
+// leadership are replayed.
 func (h *Host) loadShard(s *Shard) {
 	if s.loading || s.Serves || s.ended || s.Broken {
 		return
@@ -28,7 +28,7 @@ func (h *Host) loadShard(s *Shard) {
 		env.Continuation{Kind: env.LoadShard, Whose: s})
 }
 
-// OnLoaded takes a piece of a shard's log.
+// OnLoaded handles a chunk of a coordinator's log.
 func (h *Host) OnLoaded(s *Shard, loaded *contract.Loaded) {
 	s.loading = false
 	if s.ended || h.Halted || h.Stop != env.Serving {
@@ -39,8 +39,8 @@ func (h *Host) OnLoaded(s *Shard, loaded *contract.Loaded) {
 	}
 }
 
-// replayShard takes in a piece of the log, and reports whether to go on at once. Where there is no
-// piece yet the bytes are on their way to the disk: the log goes on being read when they are there.
+// replayShard replays a chunk of the log, and reports whether to read the next one now. If the data has not been
+// written yet, OnWritten resumes the load.
 func (h *Host) replayShard(s *Shard, loaded *contract.Loaded) (more bool) {
 	if loaded.Err != errcode.None {
 		if i := slices.IndexFunc(s.Rep.Lost, func(r contract.OffsetRange) bool { return r.To > s.loadedTo }); i >= 0 {
@@ -84,14 +84,14 @@ func (h *Host) replayShard(s *Shard, loaded *contract.Loaded) (more bool) {
 	return true
 }
 
-// breakShard keeps a partition out of service: its machine would answer from half of the state.
+// breakShard keeps a partition out of service, because its coordinator has only part of the state.
 func (h *Host) breakShard(s *Shard, why string) {
 	s.Broken = true
 	h.Note(s.of.unreadable, env.Number("partition", s.Rep.ID.Partition), env.Number("offset", s.loadedTo),
 		env.Text("reason", why), env.Text("meaning", s.of.unserved))
 }
 
-// replayBatch has a machine take in a batch. Whose names the owner of the record that it is at.
+// replayBatch replays one batch. It sets *whose to the owner of the current record, to attribute a panic.
 func replayBatch(s *Shard, b *record.Batch, whose *[]byte) error {
 	if err := b.CheckCRC(); err != nil {
 		return err

@@ -9,17 +9,17 @@ import (
 	"odradek/core/record"
 )
 
-// shardEvent is news for a coordinator: a write of its own is committed, or a call is answered. It
-// comes in the slices of a Step, since anything may move a high watermark.
+// shardEvent notifies a coordinator of a committed write or a completed call. Events are queued and delivered later in
+// the Step, because any code may advance a high watermark.
 type shardEvent struct {
 	of        *Shard
-	committed uint64 // of Write.Notify; 0: a call is answered
+	committed uint64 // the value of Write.Notify, or 0 for a completed call
 	call      uint64
 	answer    kmsg.Response
 }
 
 func (h *Host) DeliverShardEvents(n int) {
-	if h.Stop != env.Serving { // nothing is appended any more: the next coordinator goes on
+	if h.Stop != env.Serving { // nothing can be appended; the next coordinator takes over
 		h.events = nil
 	}
 	for ; n > 0 && len(h.events) > 0; n-- {
@@ -40,15 +40,15 @@ func (h *Host) DeliverShardEvents(n int) {
 	}
 }
 
-// markerOut is a marker on its way from a coordinator to the leader of a partition.
+// markerOut is a marker that a coordinator is sending to the leader of a partition.
 type markerOut struct {
 	of     *Shard
 	call   uint64
 	marker kmsg.WriteTxnMarkersRequestMarker
 }
 
-// sendMarker sends what a coordinator of transactions has to say to a partition's leader. Without
-// one there is no answer, and the coordinator tries again.
+// sendMarker queues a marker for the leader of its partition. If there is no leader, the call fails and the coordinator
+// retries.
 func (h *Host) sendMarker(s *Shard, call *coordinator.Call) {
 	leader, ok := h.ReachableLeader(call.Topic, call.Partition)
 	if !ok {
@@ -62,7 +62,7 @@ func (h *Host) sendMarker(s *Shard, call *coordinator.Call) {
 // SendMarkers sends the markers of this Step.
 func (h *Host) SendMarkers() {
 	if len(h.markersOut.Called) == 0 {
-		return // most Steps: they allocate nothing for it
+		return // the common case, which must not allocate
 	}
 	env.SendBundles(h.Env, &h.markersOut, h.howToMark())
 }
@@ -84,7 +84,7 @@ func (h *Host) markerRecipient(m *markerOut) (record.NodeID, bool) {
 	return leader, ok && !m.of.ended
 }
 
-// OnMarkersSent takes the answer of partitions' leader to a bundle of markers.
+// OnMarkersSent handles a leader's response to a bundle of markers.
 func (h *Host) OnMarkersSent(bundle uint64, resp kmsg.Response) {
 	env.EndBundle(h.Env, &h.markersOut, h.howToMark(), bundle, resp)
 }
@@ -97,15 +97,15 @@ func packMarkers(items []*markerOut) (kmsg.Request, int) {
 	return req, len(items)
 }
 
-// markersSent hands each coordinator its part of an answer. Apache Kafka answers all partitions of a
-// producer together, and producers in any order.
+// markersSent delivers each result to its coordinator. Apache Kafka groups the results by producer, and returns the
+// producers in any order.
 func (h *Host) markersSent(items []*markerOut, resp kmsg.Response) {
 	answers := map[markedPlace]*kmsg.WriteTxnMarkersResponse{}
 	if r, ok := resp.(*kmsg.WriteTxnMarkersResponse); ok {
 		for _, m := range r.Markers {
 			for _, t := range m.Topics {
 				for _, p := range t.Partitions {
-					answers[markedPlace{m.ProducerID, t.Topic, p.Partition}] = markerAnswer(m.ProducerID, t.Topic, p)
+					answers[markedPlace{m.ProducerID, t.Topic, p.Partition}] = markerResponse(m.ProducerID, t.Topic, p)
 				}
 			}
 		}
@@ -120,15 +120,17 @@ func (h *Host) markersSent(items []*markerOut, resp kmsg.Response) {
 	}
 }
 
-// markedPlace is where a marker of a producer goes.
+// markedPlace identifies the marker of one producer in one partition.
 type markedPlace struct {
 	producer  int64
 	topic     string
 	partition int32
 }
 
-// markerAnswer is what a marker alone would be answered.
-func markerAnswer(producer int64, topic string, p kmsg.WriteTxnMarkersResponseMarkerTopicPartition) *kmsg.WriteTxnMarkersResponse {
+// markerResponse returns a response that contains the result of a single marker.
+func markerResponse(
+	producer int64, topic string, p kmsg.WriteTxnMarkersResponseMarkerTopicPartition,
+) *kmsg.WriteTxnMarkersResponse {
 	return &kmsg.WriteTxnMarkersResponse{Markers: []kmsg.WriteTxnMarkersResponseMarker{{ProducerID: producer,
 		Topics: []kmsg.WriteTxnMarkersResponseMarkerTopic{{Topic: topic,
 			Partitions: []kmsg.WriteTxnMarkersResponseMarkerTopicPartition{p}}}}}}

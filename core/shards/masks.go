@@ -2,7 +2,7 @@ package shards
 
 import "odradek/core/mask"
 
-// Masks are the rules for what a recording holds of coordinators.
+// Masks returns the rules that mask the coordinators' state in a recording.
 func Masks(m *mask.Masks) []mask.Rule {
 	var rules []mask.Rule
 	for _, kind := range kinds {
@@ -10,10 +10,10 @@ func Masks(m *mask.Masks) []mask.Rule {
 			rules = append(rules, kind.masks(m)...)
 		}
 	}
-	return append(rules, mask.Of(func(r *aclRules) { *r = aclRules{} })) // made again of the image
+	return append(rules, mask.Of(func(r *aclRules) { *r = aclRules{} })) // rebuilt from the image
 }
 
-// Tables are those that a Host points to.
+// Tables returns the static tables that a Host points to.
 func Tables() (tables []any) {
 	for _, kind := range kinds {
 		tables = append(tables, kind)
@@ -21,7 +21,7 @@ func Tables() (tables []any) {
 	return tables
 }
 
-// Examples has a value of each kind of machine, and of the continuation of their calls.
+// Examples returns a value of each coordinator type, and of the continuation of their calls.
 func Examples() (machines []any) {
 	for _, kind := range kinds {
 		machines = append(machines, kind.example)

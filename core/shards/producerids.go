@@ -39,7 +39,7 @@ func (h *Host) DropWaiting() { h.producing.waiting = nil }
 // coordinator decides.
 func (h *Host) giveProducerID(r *contract.Request) {
 	if r.Body.(*kmsg.InitProducerIDRequest).TransactionalID != nil {
-		h.askShards(r)
+		h.routeRequest(r)
 		return
 	}
 	h.answerInit(r, h.producing.next, errcode.None)

@@ -12,29 +12,29 @@ import (
 	"odradek/core/request"
 )
 
-// splitRequest is a request of which some shards have not answered their part.
+// splitRequest is a request that is waiting for the responses to some of its parts.
 type splitRequest struct {
 	request *contract.Request
 	answer  kmsg.Response
 	left    int
 }
 
-// askedPart is what one shard is asked of a request.
+// askedPart is the part of a request that one coordinator handles.
 type askedPart struct {
 	of *splitRequest
 	coordinator.Part
-	givenUp bool // it is about what is not served any more
+	givenUp bool // it concerns a name that was disabled after a panic
 }
 
 // OnRequest serves a request that has a request.Route.
 func (h *Host) OnRequest(r *contract.Request) {
 	if of := &h.byKind[request.RouteOf(r.Key).Kind]; of.intercept == nil || !of.intercept(h, r) {
-		h.askShards(r)
+		h.routeRequest(r)
 	}
 }
 
-// askShards passes the parts of a request to their shards.
-func (h *Host) askShards(r *contract.Request) {
+// routeRequest passes the parts of a request to their coordinators.
+func (h *Host) routeRequest(r *contract.Request) {
 	of := &h.byKind[request.RouteOf(r.Key).Kind]
 	all := &splitRequest{request: r}
 	parts := h.partsOf(of, all)
@@ -49,12 +49,12 @@ func (h *Host) askShards(r *contract.Request) {
 	for _, p := range parts {
 		token := h.NewID()
 		of.requests[token] = p
-		h.askShard(of, &p, coordinator.Request{Token: token, Patient: patient(r), ClientID: r.ClientID,
+		h.sendToShard(of, &p, coordinator.Request{Token: token, Patient: patient(r), ClientID: r.ClientID,
 			Subject: r.Subject, Body: p.Request})
 	}
 }
 
-// partsOf cuts a request. Who lists everything hears what can be read.
+// partsOf splits a request by coordinator. A list request skips the coordinators that failed to load.
 func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) {
 	body := all.request.Body
 	if request.RouteOf(all.request.Key).AllShards {
@@ -83,7 +83,7 @@ func (h *Host) partsOf(of *coordinators, all *splitRequest) (parts []askedPart) 
 	return parts
 }
 
-// served keeps apart what is given up.
+// served is a coordinator.Place that separates the names that were disabled after a panic.
 func (of *coordinators) served(name string) int32 {
 	if _, givenUp := of.givenUp[of.ownerOf(name)]; givenUp {
 		return 1
@@ -91,14 +91,15 @@ func (of *coordinators) served(name string) int32 {
 	return 0
 }
 
-// patient reports whether a request holds up nobody while it waits. Another broker has many
-// clients' questions behind the one that it has asked.
+// patient reports whether a request may be delayed without blocking others. A connection from another broker carries
+// the requests of many clients.
 func patient(r *contract.Request) bool {
 	_, fromBroker := request.Sender(r.Body)
 	return !fromBroker || r.Conn == contract.LoopbackConn
 }
 
-// unrouted answers a request that has no parts: it names nothing, or the topic does not exist.
+// unrouted returns the response to a request that has no parts, because it is empty or the internal topic does not
+// exist.
 func (h *Host) unrouted(of *coordinators, r *contract.Request) kmsg.Response {
 	if of.disabled != nil && of.disabled(h, request.RouteOf(r.Key)) {
 		return request.CoordinatorError(r.Body, errcode.UnsupportedVersion)
@@ -128,20 +129,20 @@ func named(body kmsg.Request) (names []string) {
 	return names
 }
 
-func (h *Host) askShard(of *coordinators, p *askedPart, r coordinator.Request) {
+func (h *Host) sendToShard(of *coordinators, p *askedPart, r coordinator.Request) {
 	if answer := h.precheck(of, r.Body); answer != nil {
-		h.answerPart(of, r.Token, answer)
+		h.completePart(of, r.Token, answer)
 		return
 	}
 	switch s := of.shard(p.Partition); {
 	case s == nil:
-		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.NotCoordinator))
+		h.completePart(of, r.Token, request.CoordinatorError(r.Body, errcode.NotCoordinator))
 	case s.Broken:
-		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.CoordinatorNotAvailable))
+		h.completePart(of, r.Token, request.CoordinatorError(r.Body, errcode.CoordinatorNotAvailable))
 	case !s.Serves:
-		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.CoordinatorLoadInProgress))
+		h.completePart(of, r.Token, request.CoordinatorError(r.Body, errcode.CoordinatorLoadInProgress))
 	case p.givenUp:
-		h.answerPart(of, r.Token, request.CoordinatorError(r.Body, errcode.UnknownServerError))
+		h.completePart(of, r.Token, request.CoordinatorError(r.Body, errcode.UnknownServerError))
 	default:
 		s.asked = r.Token
 		h.callShard(s, func(in *coordinator.In, out *coordinator.Out) { s.Machine.Request(in, &r, out) })
@@ -149,8 +150,8 @@ func (h *Host) askShard(of *coordinators, p *askedPart, r coordinator.Request) {
 	}
 }
 
-// answerPart takes a shard's part of an answer, and sends the whole when it has every part.
-func (h *Host) answerPart(of *coordinators, token uint64, body kmsg.Response) {
+// completePart merges the response to one part, and sends the result when all parts are complete.
+func (h *Host) completePart(of *coordinators, token uint64, body kmsg.Response) {
 	p, ok := of.requests[token]
 	if !ok {
 		return
@@ -171,8 +172,8 @@ func (h *Host) answerPart(of *coordinators, token uint64, body kmsg.Response) {
 	}
 }
 
-// refuseAsked answers all that a shard is still asked, by rising token.
-func (h *Host) refuseAsked(s *Shard, code errcode.Code) {
+// failPending fails all pending requests of a coordinator, in the order of their tokens.
+func (h *Host) failPending(s *Shard, code errcode.Code) {
 	var tokens []uint64
 	for token, p := range s.of.requests { // any order: they are sorted below
 		if p.Partition == s.Rep.ID.Partition {
@@ -181,11 +182,11 @@ func (h *Host) refuseAsked(s *Shard, code errcode.Code) {
 	}
 	slices.Sort(tokens)
 	for _, token := range tokens {
-		h.answerPart(s.of, token, request.CoordinatorError(s.of.requests[token].Request, code))
+		h.completePart(s.of, token, request.CoordinatorError(s.of.requests[token].Request, code))
 	}
 }
 
-// Waits counts what clients wait for.
+// Waits counts the pending client requests.
 func (h *Host) Waits() []env.Waiting {
 	waits := make([]env.Waiting, len(h.byKind))
 	for kind := range h.byKind {
@@ -194,7 +195,7 @@ func (h *Host) Waits() []env.Waiting {
 	return waits
 }
 
-// Owns reports whether a deadline is that of a coordinator that is here.
+// Owns reports whether a timer belongs to a coordinator on this node.
 func (h *Host) Owns(key env.TimerKey) bool {
 	if key.Kind != env.TimerShard {
 		return false
@@ -203,5 +204,5 @@ func (h *Host) Owns(key env.TimerKey) bool {
 	return ok
 }
 
-// HasWork reports whether coordinators have still to hear something.
+// HasWork reports whether any coordinator events are queued.
 func (h *Host) HasWork() bool { return len(h.events) > 0 }

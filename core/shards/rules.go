@@ -7,10 +7,10 @@ import (
 	"odradek/core/image"
 )
 
-// coordinatorRules are the rights by which coordinators look for topics on a client's behalf.
+// coordinatorRules authorizes the topic lookups and creations that coordinators perform for clients.
 type coordinatorRules Host
 
-// aclRules are rules made of an image. Few ask, so they are made when the first one does.
+// aclRules caches the ACLs of an image. They are rarely needed, so they are built on first use.
 type aclRules struct {
 	rules *access.Rules
 	of    *image.Image

@@ -27,8 +27,7 @@ func (h *Host) CreateCoordinators(topic string) *kmsg.CreateTopicsRequest {
 	return create
 }
 
-// coordinatorReplicas is how many replicas the topic gets: one, where nobody has said otherwise and
-// this node is a cluster by itself.
+// coordinatorReplicas returns the replication factor of an internal topic. On a single-node cluster, the default is 1.
 func (h *Host) coordinatorReplicas(configured int16, defaults bool) int16 {
 	brokers := 0
 	for range h.Committed.Brokers() {
@@ -40,8 +39,8 @@ func (h *Host) coordinatorReplicas(configured int16, defaults bool) int16 {
 	return configured
 }
 
-// CoordinatorsMade tells operators if the topic cannot be made: clients only hear that there is no
-// coordinator yet, and ask again.
+// CoordinatorsMade logs a failure to create an internal topic. Clients see only that the coordinator is unavailable,
+// and keep retrying.
 func (h *Host) CoordinatorsMade(topic string, answer kmsg.Response) {
 	r, ok := answer.(*kmsg.CreateTopicsResponse)
 	if !ok || len(r.Topics) == 0 {

@@ -6,31 +6,33 @@ import (
 	"odradek/core/record"
 )
 
-// Compaction says whether and when a log is compacted: it keeps the last record of each key.
+// Compaction holds the compaction settings of a log. Compaction keeps only the last record of each key.
 type Compaction struct {
 	On           bool
 	MinLagMs     int64
 	MaxLagMs     int64
-	DirtyRatio   int64 // least part of the log, in millionths, that was not compacted yet
+	DirtyRatio   int64 // min.cleanable.dirty.ratio, in millionths
 	TombstonesMs int64
 }
 
-// Dirty is what of a log can be compacted, and how much it is worth.
+// Dirty describes the compactable range of a log.
 type Dirty struct {
-	From, To record.Offset // To is the base of a segment
-	Ratio    int64         // part that was not compacted yet, in millionths
-	Overdue  bool          // a record there is older than it may get
+	From, To record.Offset // To is the base offset of a segment
+	Ratio    int64         // the dirty ratio, in millionths
+	Overdue  bool          // a record exceeds max.compaction.lag.ms
 	Largest  Pos           // size of the largest segment
-	Bytes    Pos           // of all segments that may be written anew
+	Bytes    Pos           // the size of all segments that may be rewritten
 }
 
-// Worth reports whether it is to be done.
+// Worth reports whether the range should be compacted.
 func (d *Dirty) Worth(c Compaction) bool {
 	return d.To > d.From && (d.Overdue || d.Ratio > c.DirtyRatio)
 }
 
-// Dirty tells what can be compacted of a log that was compacted up to cleaned: segments below the active one that end below stable, the last stable offset, whose successor is on the disk, and before the first with a record that is too young. Of a segment only
-// the largest timestamp is known after a start: then one gets overdue by as much later as it spans.
+// Dirty returns the compactable range of a log that is clean up to cleaned. A segment qualifies if it ends at or below
+// the last stable offset and its successor is on disk. The range stops at the first segment with a record younger than
+// MinLagMs. After a restart, only the largest timestamp of a segment is known, so it becomes overdue later by the time
+// that it spans.
 func (l *Log) Dirty(c Compaction, cleaned, stable record.Offset, now record.UnixMillis) Dirty {
 	d := Dirty{From: max(cleaned, l.Start)}
 	if cleaned > l.Log {
@@ -62,7 +64,7 @@ func (l *Log) Dirty(c Compaction, cleaned, stable record.Offset, now record.Unix
 	return d
 }
 
-// Swap puts a segment in the place of those that it was made from, the last of which begins at last. false: they are gone.
+// Swap replaces the segments with base offsets from s.Base to last with s. It returns false if they no longer exist.
 func (l *Log) Swap(s Segment, last record.Offset) bool {
 	from := slices.IndexFunc(l.segments, func(x Segment) bool { return x.Base >= s.Base && x.Base <= last })
 	if from < 0 {
@@ -78,7 +80,8 @@ func (l *Log) Swap(s Segment, last record.Offset) bool {
 	return true
 }
 
-// Names reports whether an extent names a file that is still a part of the log: compaction may have put another in its place since it was looked up.
+// Names reports whether a byte range refers to a file that is still part of the log. Compaction may have replaced the
+// file since the lookup.
 func (l *Log) Names(x Extent) bool {
 	i, found := slices.BinarySearchFunc(l.segments, x.Base, func(s Segment, base record.Offset) int { return int(max(min(s.Base-base, 1), -1)) })
 	return found && l.segments[i].File == x.File

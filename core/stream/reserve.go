@@ -1,31 +1,30 @@
 package stream
 
-// The last segment of a busy log takes its place on the disk before its batches come: zeros, which make
-// small syncs cheap (decision 11), and blocks that are set aside. Each is a part of what the segment
-// holds, so that a partition of little use takes little.
+// The active segment of a busy log reserves disk space ahead of its batches. It writes zeros, which make small syncs
+// cheap (decision 11), and preallocates blocks. Both are proportional to the segment's size, so a quiet partition
+// reserves little.
 const (
-	// ZerosMost is the largest step of zeros.
+	// ZerosMost is the maximum number of zeros written at a time.
 	ZerosMost = 256 << 10
-	// ZerosPart and ZerosLeastPart say which part of the segment a step is, and which part of ZerosMost
-	// it is at least.
+	// A write of zeros is 1/ZerosPart of the segment's size, and at least 1/ZerosLeastPart of ZerosMost.
 	ZerosPart      = 4
 	ZerosLeastPart = 16
 
-	roomPart  = 16
-	roomLeast = 1 << 20
-	roomMost  = 16 << 20
+	preallocDivisor = 16
+	minPrealloc     = 1 << 20
+	maxPrealloc     = 16 << 20
 )
 
-// Room returns how many bytes are set aside at a time behind a last segment of a size; 0: none.
+// Room returns the number of bytes to preallocate at a time for an active segment of the given size, which may be 0.
 func Room(size int64) int64 {
-	if size/roomPart < roomLeast {
+	if size/preallocDivisor < minPrealloc {
 		return 0
 	}
-	return min(size/roomPart, roomMost)
+	return min(size/preallocDivisor, maxPrealloc)
 }
 
-// Reserve returns how many bytes a last segment of a size takes on the disk behind its batches, at
-// most. The zeros lie within the room.
+// Reserve returns the maximum disk space that an active segment of the given size occupies after its batches. The zeros
+// are inside the preallocated range.
 func Reserve(size int64) int64 {
 	if size/ZerosPart < ZerosMost/ZerosLeastPart {
 		return 0
@@ -33,7 +32,7 @@ func Reserve(size int64) int64 {
 	return max(min(size/ZerosPart, ZerosMost), Room(size))
 }
 
-// Reserve is that of the log's last segment. No other has any.
+// Reserve returns the reserved space of the log's active segment. Other segments have none.
 func (l *Log) Reserve() int64 {
 	if len(l.segments) == 0 {
 		return 0

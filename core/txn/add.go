@@ -12,21 +12,22 @@ import (
 	"odradek/core/record"
 )
 
-// The transaction versions of clients, by how they add partitions: themselves, or through the broker that they write to.
+// In transaction version 0, the client adds partitions itself. In version 2, the partition leader adds them on the
+// first write.
 const (
 	addsItself   int16 = 0
 	addsByBroker int16 = 2
 )
 
-// addPartitions takes partitions into a transaction. A client names one transaction; a broker, whose requests begin with
-// version 4, several, of which each comes by itself (Split). It may also only ask whether the partitions are in it.
+// addPartitions adds partitions to a transaction, or only verifies that it contains them. A client's request has one
+// transaction. A broker's request, from version 4 on, can have several, which Split passes here one at a time.
 func (s *Shard) addPartitions(in *coordinator.In, token uint64, q *kmsg.AddPartitionsToTxnRequest, out *coordinator.Out) {
 	t, version := oneOf(q)
 	codes := s.addTo(in, t, version, out)
-	reply(out, token, coordinator.ScopeOf(t.TransactionalID), answerAdded(q, t, codes))
+	reply(out, token, coordinator.ScopeOf(t.TransactionalID), addPartitionsResponse(q, t, codes))
 }
 
-// oneOf returns the transaction that a request names, and who adds to it.
+// oneOf returns the single transaction in a request, and the transaction version that the request implies.
 func oneOf(q *kmsg.AddPartitionsToTxnRequest) (t *kmsg.AddPartitionsToTxnRequestTransaction, version int16) {
 	if q.Version >= 4 {
 		return &q.Transactions[0], addsByBroker
@@ -39,18 +40,18 @@ func oneOf(q *kmsg.AddPartitionsToTxnRequest) (t *kmsg.AddPartitionsToTxnRequest
 	return t, addsItself
 }
 
-// answerAdded answers a request in its version.
-func answerAdded(q *kmsg.AddPartitionsToTxnRequest, t *kmsg.AddPartitionsToTxnRequestTransaction,
+// addPartitionsResponse builds the response in the format of the request's version.
+func addPartitionsResponse(q *kmsg.AddPartitionsToTxnRequest, t *kmsg.AddPartitionsToTxnRequestTransaction,
 	codes func(place) errcode.Code) kmsg.Response {
 	resp := q.ResponseKind().(*kmsg.AddPartitionsToTxnResponse)
 	if q.Version >= 4 {
-		resp.Transactions = []kmsg.AddPartitionsToTxnResponseTransaction{answerTransaction(t, codes)}
+		resp.Transactions = []kmsg.AddPartitionsToTxnResponseTransaction{transactionResult(t, codes)}
 		return resp
 	}
-	for _, topic := range answerTransaction(t, codes).Topics {
+	for _, topic := range transactionResult(t, codes).Topics {
 		r := kmsg.AddPartitionsToTxnResponseTopic{Topic: topic.Topic}
 		for _, p := range topic.Partitions {
-			code := older(errcode.Code(p.ErrorCode), q.Version < 2)
+			code := downgradeFenced(errcode.Code(p.ErrorCode), q.Version < 2)
 			r.Partitions = append(r.Partitions, kmsg.AddPartitionsToTxnResponseTopicPartition{Partition: p.Partition,
 				ErrorCode: int16(code)})
 		}
@@ -59,23 +60,22 @@ func answerAdded(q *kmsg.AddPartitionsToTxnRequest, t *kmsg.AddPartitionsToTxnRe
 	return resp
 }
 
-// Unknown answers a request that names partitions which nobody can add, whoever coordinates the
-// transaction: a client that looked for another coordinator would hear the same there. nil: it
-// names none.
+// Unknown returns an error response if a request lists partitions that cannot be added, and otherwise nil. Any broker
+// can return this error, because every coordinator would return the same.
 func Unknown(img *image.Image, request kmsg.Request) kmsg.Response {
 	q, ok := request.(*kmsg.AddPartitionsToTxnRequest)
 	if !ok {
 		return nil
 	}
 	t, version := oneOf(q)
-	if _, refused := sortOut(img, t, version); len(refused) > 0 {
-		return answerAdded(q, t, notAttempted(refused))
+	if _, refused := classifyPartitions(img, t, version); len(refused) > 0 {
+		return addPartitionsResponse(q, t, notAttempted(refused))
 	}
 	return nil
 }
 
-// answerTransaction says of each partition that was named what its code is.
-func answerTransaction(t *kmsg.AddPartitionsToTxnRequestTransaction,
+// transactionResult returns the error code of each requested partition of a transaction.
+func transactionResult(t *kmsg.AddPartitionsToTxnRequestTransaction,
 	code func(place) errcode.Code) kmsg.AddPartitionsToTxnResponseTransaction {
 	r := kmsg.AddPartitionsToTxnResponseTransaction{TransactionalID: t.TransactionalID}
 	for _, topic := range t.Topics {
@@ -89,10 +89,10 @@ func answerTransaction(t *kmsg.AddPartitionsToTxnRequestTransaction,
 	return r
 }
 
-// addTo adds what one transaction names, or none of it.
+// addTo adds or verifies the partitions of one transaction. It adds either all of them or none.
 func (s *Shard) addTo(in *coordinator.In, q *kmsg.AddPartitionsToTxnRequestTransaction, version int16,
 	out *coordinator.Out) func(place) errcode.Code {
-	places, refused := sortOut(in.Image, q, version)
+	places, refused := classifyPartitions(in.Image, q, version)
 	if len(refused) > 0 {
 		return notAttempted(refused)
 	}
@@ -110,7 +110,7 @@ func (s *Shard) addTo(in *coordinator.In, q *kmsg.AddPartitionsToTxnRequestTrans
 	}
 }
 
-// notAttempted has the others of a transaction's partitions wait for those that are refused.
+// notAttempted returns the errors of the rejected partitions, and OPERATION_NOT_ATTEMPTED for all others.
 func notAttempted(refused map[place]errcode.Code) func(place) errcode.Code {
 	return func(p place) errcode.Code {
 		if code, ok := refused[p]; ok {
@@ -120,8 +120,8 @@ func notAttempted(refused map[place]errcode.Code) func(place) errcode.Code {
 	}
 }
 
-// sortOut tells partitions that can be added from those that cannot.
-func sortOut(img *image.Image, q *kmsg.AddPartitionsToTxnRequestTransaction, version int16) (places []place,
+// classifyPartitions separates the partitions that can be added from those that are rejected.
+func classifyPartitions(img *image.Image, q *kmsg.AddPartitionsToTxnRequestTransaction, version int16) (places []place,
 	refused map[place]errcode.Code) {
 	refused = map[place]errcode.Code{}
 	for _, t := range q.Topics {
@@ -129,7 +129,7 @@ func sortOut(img *image.Image, q *kmsg.AddPartitionsToTxnRequestTransaction, ver
 			at := place{t.Topic, p}
 			switch {
 			case version == addsItself && config.InternalTopic(t.Topic):
-				refused[at] = errcode.TopicAuthorizationFailed // groups' offsets are added by their own request
+				refused[at] = errcode.TopicAuthorizationFailed // clients must use AddOffsetsToTxn
 			case !exists(img, at):
 				refused[at] = errcode.UnknownTopicOrPartition
 			default:
@@ -150,7 +150,7 @@ func (t *transaction) has(p place) bool {
 	return found
 }
 
-// of returns the transaction of an id, if this producer has it and may change it now.
+// of returns the transaction of an ID if the producer owns it and may change it now.
 func (s *Shard) of(id string, by coordinator.Producer) (*transaction, errcode.Code) {
 	t := s.ids[id]
 	switch {
@@ -170,7 +170,7 @@ func (s *Shard) of(id string, by coordinator.Producer) (*transaction, errcode.Co
 	return t, errNone
 }
 
-// add takes partitions into a transaction, which begins with the first ones.
+// add adds partitions to a transaction, and starts the transaction if it is not open.
 func (s *Shard) add(in *coordinator.In, id string, by coordinator.Producer, places []place, version int16,
 	out *coordinator.Out) errcode.Code {
 	t, code := s.of(id, by)
@@ -182,7 +182,7 @@ func (s *Shard) add(in *coordinator.In, id string, by coordinator.Producer, plac
 		return errNone
 	}
 	if begins && s.open >= s.config.MaxOpen {
-		return errcode.ConcurrentTransactions // it may begin when others have ended
+		return errcode.ConcurrentTransactions // retriable, because other transactions will end
 	}
 	d := t.stored
 	d.places = slices.Concat(t.places, places)
@@ -201,7 +201,7 @@ func (s *Shard) add(in *coordinator.In, id string, by coordinator.Producer, plac
 	return errNone
 }
 
-// addOffsets adds the partition in which a group's offsets are committed.
+// addOffsets adds the partition of __consumer_offsets that stores a group's offsets.
 func (s *Shard) addOffsets(in *coordinator.In, token uint64, q *kmsg.AddOffsetsToTxnRequest, out *coordinator.Out) {
 	code := errcode.CoordinatorNotAvailable
 	if t, ok := in.Image.Topic(config.GroupsTopic); ok && len(t.Partitions) > 0 {
@@ -210,6 +210,6 @@ func (s *Shard) addOffsets(in *coordinator.In, token uint64, q *kmsg.AddOffsetsT
 		code = s.add(in, q.TransactionalID, by, []place{at}, addsItself, out)
 	}
 	resp := q.ResponseKind().(*kmsg.AddOffsetsToTxnResponse)
-	resp.ErrorCode = int16(older(code, q.Version < 2))
+	resp.ErrorCode = int16(downgradeFenced(code, q.Version < 2))
 	reply(out, token, coordinator.ScopeOf(q.TransactionalID), resp)
 }

@@ -11,7 +11,7 @@ import (
 	"odradek/core/record"
 )
 
-// raisesEpoch is the first version of EndTxn whose clients get a new epoch with every transaction.
+// raisesEpoch is the first version of EndTxn that bumps the producer epoch with every transaction.
 const raisesEpoch = 5
 
 func (s *Shard) endTxn(in *coordinator.In, token uint64, q *kmsg.EndTxnRequest, out *coordinator.Out) {
@@ -32,12 +32,12 @@ func (s *Shard) endTxn(in *coordinator.In, token uint64, q *kmsg.EndTxnRequest, 
 		code = s.end(in, t, q.Commit, out)
 	}
 	resp := q.ResponseKind().(*kmsg.EndTxnResponse)
-	resp.ErrorCode = int16(older(code, q.Version < 2))
+	resp.ErrorCode = int16(downgradeFenced(code, q.Version < 2))
 	resp.ProducerID, resp.ProducerEpoch = int64(now.ID), now.Epoch
 	reply(out, token, coordinator.ScopeOf(q.TransactionalID), resp)
 }
 
-// end decides a transaction whose producer keeps its epoch.
+// end commits or aborts a transaction without bumping the producer epoch.
 func (s *Shard) end(in *coordinator.In, t *transaction, commit bool, out *coordinator.Out) errcode.Code {
 	if t.state != Ongoing {
 		return t.state.repeated(commit)
@@ -47,7 +47,8 @@ func (s *Shard) end(in *coordinator.In, t *transaction, commit bool, out *coordi
 	return s.decide(in, t, &d, commit, out)
 }
 
-// repeated answers who ends a transaction that has ended: it may not have heard of it.
+// repeated returns the result of EndTxn for a transaction that is not open. The request may be a retry after a lost
+// response.
 func (s State) repeated(commit bool) errcode.Code {
 	switch {
 	case commit && s == CompleteCommit, !commit && s == CompleteAbort:
@@ -58,8 +59,8 @@ func (s State) repeated(commit bool) errcode.Code {
 	return errcode.InvalidTxnState
 }
 
-// endAndRaise decides a transaction whose producer goes on with another epoch, and returns what it has then. Such a
-// producer may abort where nothing is open: it cannot know whether a partition was added for it.
+// endAndRaise commits or aborts a transaction, bumps the epoch, and returns the new producer ID and epoch. The producer
+// may abort without an open transaction, because it cannot know whether a broker added a partition for it.
 func (s *Shard) endAndRaise(in *coordinator.In, t *transaction, by coordinator.Producer, commit bool,
 	out *coordinator.Out) (coordinator.Producer, errcode.Code) {
 	complete := t.state == CompleteCommit || t.state == CompleteAbort
@@ -78,7 +79,7 @@ func (s *Shard) endAndRaise(in *coordinator.In, t *transaction, by coordinator.P
 	case by.ID != t.producer || by.Epoch != t.epoch:
 		return coordinator.NoProducer, errcode.ProducerFenced
 	case t.state.decided():
-		return coordinator.NoProducer, errcode.ConcurrentTransactions // it ends the next transaction, and this one has still to be completed
+		return coordinator.NoProducer, errcode.ConcurrentTransactions // the previous transaction is not complete yet
 	case t.state != Ongoing && commit:
 		return coordinator.NoProducer, errcode.InvalidTxnState
 	}
@@ -100,11 +101,11 @@ func (s *Shard) endAndRaise(in *coordinator.In, t *transaction, by coordinator.P
 	return coordinator.Producer{ID: d.producer, Epoch: d.epoch}, errNone
 }
 
-// raisedVersion is the first transaction version in which an end raises the epoch.
+// raisedVersion is the first transaction version that bumps the epoch at the end of each transaction.
 const raisedVersion = image.TransactionRaises
 
-// raise gives a transaction that is about to be decided the next epoch. By version 2 the producer goes on with that; if it
-// was the last one, it needs another producer id for what comes after.
+// raise bumps the epoch of a transaction that is about to end. In version 2, the producer continues with the new epoch,
+// so it needs a new producer ID when the epochs are exhausted.
 func (s *Shard) raise(in *coordinator.In, d *stored, out *coordinator.Out) errcode.Code {
 	if d.epoch < math.MaxInt16 {
 		d.epoch++
@@ -119,8 +120,8 @@ func (s *Shard) raise(in *coordinator.In, d *stored, out *coordinator.Out) errco
 	return errNone
 }
 
-// abort ends an open transaction in place of its producer, whose time is over or who was replaced. Its epoch goes up by one,
-// so that it can neither add to the transaction nor commit it.
+// abort aborts the open transaction of a producer that has timed out or was replaced. It bumps the epoch, so that the
+// producer can neither extend nor commit the transaction.
 func (s *Shard) abort(in *coordinator.In, t *transaction, out *coordinator.Out) errcode.Code {
 	d := t.stored
 	d.version = clusterVersion(in.Image)
@@ -132,13 +133,13 @@ func (s *Shard) abort(in *coordinator.In, t *transaction, out *coordinator.Out) 
 		return code
 	}
 	if d.version < raisedVersion {
-		t.lastEpoch = record.NoProducerEpoch // its producer is fenced for good
+		t.lastEpoch = record.NoProducerEpoch // the producer is fenced permanently
 	}
 	return errNone
 }
 
-// decide fixes how a transaction ends. The markers leave when that is committed: if a failover forgot the decision, a marker
-// that is out would already have torn the transaction.
+// decide writes the outcome of a transaction. The markers are sent only after that record is committed. Otherwise a
+// failover could lose the decision after some partitions had applied it.
 func (s *Shard) decide(in *coordinator.In, t *transaction, d *stored, commit bool, out *coordinator.Out) errcode.Code {
 	last := t.epoch
 	d.state = PrepareAbort

@@ -6,7 +6,8 @@ import (
 
 const idsPerStep = 256
 
-// expiryDue looks at some of the ids for those that nobody has used for too long, and comes back at once while there are more.
+// expiryDue checks a limited number of transactional IDs for expiration, and reschedules itself immediately if more
+// remain.
 func (s *Shard) expiryDue(in *coordinator.In, out *coordinator.Out) {
 	next := func(at int64) { out.Timers = append(out.Timers, coordinator.Timer{ID: timerExpiry, At: at}) }
 	if in.Refused != errNone {

@@ -7,9 +7,11 @@ import (
 	"odradek/core/record"
 )
 
-// A transaction is decided before it is complete, and its producer hears of it then. What it asks for next comes while the markers are being written, which mostly takes less time than a pause after a refusal.
+// A producer gets its EndTxn response before the markers are written, so its next request often arrives while the
+// transaction is still completing. Holding that request is usually faster than rejecting it and letting the client back
+// off.
 
-// hold keeps a request until the transaction before is complete, for as long as a marker that failed waits at most.
+// hold delays a request until the previous transaction is complete, for at most the retry backoff of a marker.
 func (s *Shard) hold(in *coordinator.In, r *coordinator.Request, out *coordinator.Out) bool {
 	if !r.Patient {
 		return false
@@ -23,7 +25,8 @@ func (s *Shard) hold(in *coordinator.In, r *coordinator.Request, out *coordinato
 	return true
 }
 
-// begins returns the transaction that has to be complete before a request can have what it asks for; nil: none, or it is refused whatever happens.
+// begins returns the transaction that must complete before a request can succeed. It returns nil if there is none, or
+// if the request fails in any case.
 func (s *Shard) begins(body kmsg.Request) *transaction {
 	by := func(id string, producer int64, epoch int16) *transaction {
 		t := s.ids[id]
@@ -46,8 +49,8 @@ func (s *Shard) begins(body kmsg.Request) *transaction {
 	return nil
 }
 
-// letGo answers the requests that a transaction has held: it is complete now, or takes too long.
-func (s *Shard) letGo(in *coordinator.In, t *transaction, out *coordinator.Out) {
+// releaseHeld processes the held requests of a transaction that has completed or is taking too long.
+func (s *Shard) releaseHeld(in *coordinator.In, t *transaction, out *coordinator.Out) {
 	held := t.held
 	t.held = nil
 	for i := range held {

@@ -10,28 +10,28 @@ import (
 	"odradek/core/record"
 )
 
-// lastEpochGiven is the last epoch that a client gets: the one behind it is left for fencing it.
+// lastEpochGiven is the highest epoch that a client receives. The next one is reserved for fencing it.
 const lastEpochGiven int16 = math.MaxInt16 - 1
 
 func (s *Shard) initProducerID(in *coordinator.In, token uint64, q *kmsg.InitProducerIDRequest, out *coordinator.Out) {
 	id := *q.TransactionalID
 	given, code := s.initialize(in, id, q, out)
 	resp := q.ResponseKind().(*kmsg.InitProducerIDResponse)
-	resp.ErrorCode = int16(older(code, q.Version < 4))
+	resp.ErrorCode = int16(downgradeFenced(code, q.Version < 4))
 	resp.ProducerID, resp.ProducerEpoch = int64(given.ID), given.Epoch
 	reply(out, token, coordinator.ScopeOf(id), resp)
 }
 
-// older is what clients hear that do not know PRODUCER_FENCED.
-func older(code errcode.Code, old bool) errcode.Code {
+// downgradeFenced converts PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for clients that do not support it.
+func downgradeFenced(code errcode.Code, old bool) errcode.Code {
 	if old && code == errcode.ProducerFenced {
 		return errcode.InvalidProducerEpoch
 	}
 	return code
 }
 
-// initialize gives a transactional id a new epoch, which fences whoever had it before. A client that goes on after an
-// error names what it has, and is refused if somebody else has come meanwhile.
+// initialize bumps the epoch of a transactional ID, which fences the previous producer. A client that recovers from an
+// error sends its current ID and epoch, and is rejected if another producer has taken over.
 func (s *Shard) initialize(in *coordinator.In, id string, q *kmsg.InitProducerIDRequest,
 	out *coordinator.Out) (coordinator.Producer, errcode.Code) {
 	had := coordinator.Producer{ID: record.ProducerID(q.ProducerID), Epoch: q.ProducerEpoch}
@@ -56,7 +56,7 @@ func (s *Shard) initialize(in *coordinator.In, id string, q *kmsg.InitProducerID
 		return coordinator.NoProducer, code
 	case had != coordinator.NoProducer && had.Epoch != t.epoch:
 		if had.Epoch == t.lastEpoch {
-			return coordinator.Producer{ID: t.producer, Epoch: t.epoch}, errNone // the answer was lost
+			return coordinator.Producer{ID: t.producer, Epoch: t.epoch}, errNone // a retry after a lost response
 		}
 		return coordinator.NoProducer, errcode.ProducerFenced
 	}
@@ -71,18 +71,20 @@ func (s *Shard) initialize(in *coordinator.In, id string, q *kmsg.InitProducerID
 	return given, code
 }
 
-// knows reports whether a producer is the present one, the one before it that had used up its epochs, or the one that
-// follows when the transaction is complete.
+// knows reports whether p is the current producer, its predecessor that exhausted its epochs, or its designated
+// successor.
 func (t *transaction) knows(p coordinator.Producer) bool {
 	return p.ID == t.producer || p.ID == t.previous && p.Epoch >= lastEpochGiven || t.follows(p)
 }
 
-// follows reports whether a producer has been told already what it is called when the transaction is complete.
+// follows reports whether p is the successor that was returned to the client and takes effect when the transaction
+// completes.
 func (t *transaction) follows(p coordinator.Producer) bool {
 	return t.state.decided() && t.next != record.NoProducer && p.ID == t.next && p.Epoch == 0
 }
 
-// renew stores an id with the next epoch, or with a new producer id if there is none.
+// renew stores a transactional ID with its next epoch. It assigns a new producer ID if the ID is new or its epochs are
+// exhausted.
 func (s *Shard) renew(in *coordinator.In, id string, had stored, timeoutMs int32,
 	out *coordinator.Out) (coordinator.Producer, errcode.Code) {
 	d := stored{state: Empty, producer: had.producer, epoch: had.epoch + 1, previous: had.producer, next: record.NoProducer,
@@ -108,7 +110,7 @@ func (s *Shard) renew(in *coordinator.In, id string, had stored, timeoutMs int32
 	return coordinator.Producer{ID: d.producer, Epoch: d.epoch}, errNone
 }
 
-// store writes what is to be known of an id, unless it cannot be written now.
+// store writes the state of a transactional ID, or returns the reason why it cannot be written now.
 func (s *Shard) store(in *coordinator.In, id string, d *stored, notify uint64, out *coordinator.Out) errcode.Code {
 	pair := d.pair(id, clusterVersion(in.Image))
 	if code := in.Refusal(pair); code != errNone {

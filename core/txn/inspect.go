@@ -11,7 +11,7 @@ import (
 	"odradek/core/record"
 )
 
-// describe tells of one id; Split gives each shard one at a time.
+// describe describes one transactional ID. Split passes the IDs of a request one at a time.
 func (s *Shard) describe(token uint64, q *kmsg.DescribeTransactionsRequest, out *coordinator.Out) {
 	id := q.TransactionalIDs[0]
 	d := kmsg.NewDescribeTransactionsResponseTransactionState()
@@ -36,12 +36,12 @@ func (s *Shard) describe(token uint64, q *kmsg.DescribeTransactionsRequest, out 
 	reply(out, token, coordinator.ScopeOf(id), resp)
 }
 
-const maxPattern = 1 << 10 // bytes of an expression
+const maxPattern = 1 << 10 // the maximum length of a regular expression, in bytes
 
-// unstored are states that Kafka knows by name and that nobody is seen in.
+// unstored lists the states that Kafka accepts as filters, but that never occur here.
 var unstored = []string{"Dead", "PrepareEpochFence"}
 
-// list tells of all ids that a request does not leave out.
+// list returns the transactional IDs that match the filters of a request.
 func (s *Shard) list(in *coordinator.In, token uint64, q *kmsg.ListTransactionsRequest, out *coordinator.Out) {
 	resp := q.ResponseKind().(*kmsg.ListTransactionsResponse)
 	for _, name := range q.StateFilters {
@@ -62,7 +62,7 @@ func (s *Shard) list(in *coordinator.In, token uint64, q *kmsg.ListTransactionsR
 		}
 	}
 	for _, t := range s.order {
-		running := int64(in.Wall - t.began) // Kafka, too, takes an id without a transaction for one that has run for ever
+		running := int64(in.Wall - t.began) // as in Kafka, an ID without a transaction has the maximum duration
 		switch {
 		case len(q.StateFilters) > 0 && !slices.Contains(q.StateFilters, t.state.String()),
 			len(q.ProducerIDFilters) > 0 && !slices.Contains(q.ProducerIDFilters, int64(t.producer)),
@@ -76,17 +76,17 @@ func (s *Shard) list(in *coordinator.In, token uint64, q *kmsg.ListTransactionsR
 	reply(out, token, coordinator.AllScopes, resp)
 }
 
-// Tally counts what operators watch.
+// Tally holds the metrics of transaction coordinators.
 type Tally struct {
 	IDs     int64
 	Open    int64             // in Ongoing
-	Oldest  record.UnixMillis // when the first of these began; 0: there is none
-	Ending  int64             // decided, and not complete
-	Markers int64             // that are still to be written
+	Oldest  record.UnixMillis // the start of the oldest open transaction, or 0
+	Ending  int64             // decided, but not complete
+	Markers int64             // markers that are not written yet
 }
 
-// Count adds ids to a tally, from a place on, while n lasts, which each of them lowers. It returns where to go on; more is
-// false at the end.
+// Count adds transactional IDs to a tally, starting at index from. It decrements *n for each ID and stops at zero. It
+// returns the index at which to continue, and whether any IDs remain.
 func (s *Shard) Count(from int, n *int, t *Tally) (next int, more bool) {
 	for ; from < len(s.order); from++ {
 		if *n <= 0 {
@@ -101,7 +101,8 @@ func (s *Shard) Count(from int, n *int, t *Tally) (next int, more bool) {
 			}
 		case x.state.decided():
 			t.Ending++
-			t.Markers += int64(max(x.unmarked, len(x.places)-len(x.markers))) // all, while the decision is not committed
+			// All of them until the decision is committed.
+			t.Markers += int64(max(x.unmarked, len(x.places)-len(x.markers)))
 		}
 	}
 	return 0, false

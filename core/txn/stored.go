@@ -13,7 +13,7 @@ import (
 	"odradek/core/record"
 )
 
-// State is how far a transaction has come. The numbers are those of stored records.
+// State is the state of a transaction. The values are those of the stored records.
 type State int8
 
 // The states that are stored.
@@ -31,10 +31,10 @@ var stateNames = [...]string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort"
 // String returns the name that Kafka's tools show.
 func (s State) String() string { return stateNames[s] }
 
-// decided reports whether the outcome is fixed, while markers may be missing.
+// decided reports whether the outcome is final, but markers may still be missing.
 func (s State) decided() bool { return s == PrepareCommit || s == PrepareAbort }
 
-// place is a partition that has records of a transaction.
+// place identifies a partition of a transaction.
 type place struct {
 	topic     string
 	partition int32
@@ -44,27 +44,27 @@ func comparePlaces(a, b place) int {
 	return cmp.Or(strings.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
 }
 
-// stored is what a record says of a transactional id.
+// stored is the persistent state of a transactional ID.
 type stored struct {
 	state     State
 	producer  record.ProducerID
 	epoch     int16
-	previous  record.ProducerID // had the id before the last change; NoProducer: nobody
-	next      record.ProducerID // of a decided transaction whose producer has no epoch left: has the id afterwards, with epoch 0
+	previous  record.ProducerID // the producer ID before the last change, or NoProducer
+	next      record.ProducerID // the producer ID after completion, if the epochs are exhausted
 	timeoutMs int32
-	version   int16             // transaction version of who changed it last
-	began     record.UnixMillis // NoTimestamp: it did not
+	version   int16             // the transaction version of the last change
+	began     record.UnixMillis // NoTimestamp if no transaction has started
 	updated   record.UnixMillis
-	places    []place // sorted, without doubles
+	places    []place // sorted, without duplicates
 }
 
 const (
-	keyTransaction = 0 // the version of a key is the type of its record
+	keyTransaction = 0 // the version of a key identifies the record type
 	newestValue    = 1
 )
 
-// Replay applies a record. Other types are passed over, and so is what no coordinator wrote: clients could, while the
-// topic was like any other.
+// Replay applies a record. It ignores unknown record types, including records that clients wrote before the topic was
+// protected.
 func (s *Shard) Replay(_ record.Offset, _ coordinator.Producer, key, value []byte) error {
 	if len(key) < 2 || binary.BigEndian.Uint16(key) != keyTransaction {
 		return nil
@@ -132,18 +132,18 @@ func parse(value []byte) (stored, error) {
 	return out, nil
 }
 
-// pair encodes what is to be stored of an id. Clusters whose transaction version is 0 may have brokers that read no
-// other version.
+// pair encodes the state of an ID. At transaction version 0, it uses value version 0, because some brokers may support
+// no other.
 func (d *stored) pair(id string, cluster int16) coordinator.Pair {
 	v := kmsg.NewTxnMetadataValue()
 	if v.Version = min(cluster, newestValue); d.version >= raisedVersion {
-		v.Version = newestValue // which alone has room for what such a producer was told
+		v.Version = newestValue // only this version can store the next producer ID
 	}
 	v.ProducerID, v.ProducerEpoch, v.TimeoutMillis = int64(d.producer), d.epoch, d.timeoutMs
 	v.State, v.StartTimestamp, v.LastUpdateTimestamp = kmsg.TransactionState(d.state), int64(d.began), int64(d.updated)
 	v.PreviousProducerID, v.NextProducerID, v.ClientTransactionVersion = int64(d.previous), int64(d.next), d.version
 	if d.state != Empty {
-		v.Topics = []kmsg.TxnMetadataValueTopic{} // Kafka reads no null here
+		v.Topics = []kmsg.TxnMetadataValueTopic{} // Kafka rejects null here
 	}
 	for _, p := range d.places {
 		if n := len(v.Topics); n == 0 || v.Topics[n-1].Topic != p.topic {
@@ -159,7 +159,8 @@ func keyOf(id string) []byte {
 	return (&kmsg.TxnMetadataKey{Version: keyTransaction, TransactionalID: id}).AppendTo(nil)
 }
 
-// AppendStored prints all that is stored, by rising id: two coordinators of one log have the same.
+// AppendStored prints all persistent state, sorted by ID. Two coordinators that have replayed the same log produce the
+// same output.
 func (s *Shard) AppendStored(dst []byte) []byte {
 	ids := make([]string, 0, len(s.ids))
 	for id := range s.ids { // any order: sorted below

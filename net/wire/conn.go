@@ -115,7 +115,7 @@ type Conn struct {
 	clientID string
 	client   Client
 	light    bool // DecodeLight is at work
-	rights   rights
+	rights   aclCache
 	denied   *request.Act           // what the request that is being decoded was refused for the first time
 	ready    []api.ProducePartition // of the frame that it has given up: they must not be prepared twice
 
@@ -195,7 +195,7 @@ func (c *Conn) Decode(env *Env, f Frame) (Verdict, error) {
 	case api.ApiVersions:
 		err = c.decodeApiVersions(env, f, &v)
 	case api.SASLHandshake, api.SASLAuthenticate:
-		err = c.decodeLogin(env, f, &v)
+		err = c.decodeSASL(env, f, &v)
 	case api.Envelope:
 		err = c.decodeEnvelope(env, f, &v)
 	default:
@@ -276,7 +276,7 @@ func (c *Conn) decodeFetch(env *Env, f Frame, v *Verdict) error {
 	c.fill(&call.request, f, clientID)
 	call.request.Fetch = &call.fetch
 	call.request.FromNode = c.info.Control || call.sender >= 0 && c.isBroker(env, call.sender)
-	if env.Rules != nil && c.judgeFetch(env, &call.fetch, call.request.FromNode, v) {
+	if env.Rules != nil && c.authorizeFetch(env, &call.fetch, call.request.FromNode, v) {
 		return nil
 	}
 	v.Request, v.Submit = &call.request, true
@@ -340,7 +340,7 @@ func (c *Conn) take(env *Env, req *contract.Request, v *Verdict) error {
 	}
 	v.Request, v.Submit = req, true
 	if env.Rules != nil {
-		if done, err := c.judge(env, req, v); done || err != nil {
+		if done, err := c.authorize(env, req, v); done || err != nil {
 			return err
 		}
 	}
@@ -349,7 +349,7 @@ func (c *Conn) take(env *Env, req *contract.Request, v *Verdict) error {
 	}
 	if resp, ok := env.Query(req); ok {
 		v.Submit, v.slot.done, v.slot.reply.Body = false, true, resp
-		v.slot.judged()
+		v.slot.applyAuthorization()
 	}
 	return nil
 }
@@ -387,9 +387,9 @@ func (c *Conn) Reply(r *contract.Reply) error {
 		return fmt.Errorf("empty response to request %d (%v)", r.Correlation, s.key)
 	}
 	s.done, s.reply = true, *r
-	s.judged()
+	s.applyAuthorization()
 	if s.rules != nil && r.Fetch != nil {
-		c.rights.session, c.rights.judgedBy = r.Fetch.SessionID, s.rules
+		c.rights.session, c.rights.authorizedBy = r.Fetch.SessionID, s.rules
 	}
 	return nil
 }

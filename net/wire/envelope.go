@@ -12,17 +12,17 @@ import (
 	"odradek/core/request"
 )
 
-// Brokers of Apache Kafka wrap what their clients ask of the controller in an Envelope (KIP-590), which
-// says who asks: that client's rights count, not the broker's. Brokers of this release judge a request
-// themselves, and wrap it only where the controller must know who asks.
+// Apache Kafka brokers forward client requests to the controller in an Envelope (KIP-590), which identifies the client.
+// The controller then authorizes the client, not the broker. Odradek brokers authorize a request themselves, and wrap
+// it only if the controller needs the principal.
 
-// envelope is how the answer to a wrapped request is wrapped.
+// envelope holds what is needed to wrap the response to a forwarded request.
 type envelope struct {
-	correlation int32 // of the request in it
-	tags        bool  // the header of its answer has tagged fields
+	correlation int32 // of the inner request
+	tags        bool  // the inner response header has tagged fields
 }
 
-// forwarded is what a broker may wrap.
+// forwarded reports whether a request may arrive in an Envelope.
 func forwarded(key api.Key) bool {
 	switch key {
 	case api.CreateTopics, api.DeleteTopics, api.CreatePartitions, api.CreateACLs, api.DeleteACLs, api.AlterConfigs,
@@ -49,7 +49,7 @@ func (c *Conn) decodeEnvelope(env *Env, f Frame, v *Verdict) error {
 	outer, req := body.(*kmsg.EnvelopeRequest), new(contract.Request)
 	c.fill(req, f, clientID)
 	if req.Body = body; env.Rules != nil {
-		if done, err := c.judge(env, req, v); done || err != nil {
+		if done, err := c.authorize(env, req, v); done || err != nil {
 			return err
 		}
 	}
@@ -62,7 +62,7 @@ func (c *Conn) decodeEnvelope(env *Env, f Frame, v *Verdict) error {
 	return c.take(env, req, v)
 }
 
-// unwrap makes req the request that an envelope holds, of who it says has asked.
+// unwrap replaces req with the request in an Envelope, and sets its subject to the original client.
 func (c *Conn) unwrap(env *Env, e *kmsg.EnvelopeRequest, req *contract.Request, v *Verdict) errcode.Code {
 	who, ok := readPrincipal(e.RequestPrincipal, env.Rules != nil && env.Rules.CredentialGroups())
 	if !ok {
@@ -102,9 +102,8 @@ func (c *Conn) unwrap(env *Env, e *kmsg.EnvelopeRequest, req *contract.Request, 
 	return errcode.None
 }
 
-// readPrincipal reads who a client is as Kafka's brokers write it down (DefaultPrincipalData): its type,
-// its name, and whether a delegation token stood for it.
-// If this node reads groups from credentials, a broker that sends none leaves them unknown.
+// readPrincipal decodes Kafka's DefaultPrincipalData, which holds a principal's type, its name and a delegation token
+// flag. If this node reads groups from credentials and the broker sends none, the groups are unknown.
 func readPrincipal(data []byte, readsGroups bool) (who access.Subject, ok bool) {
 	cur := cursor{b: data, flex: true}
 	version := cur.i16()
@@ -121,8 +120,8 @@ func readPrincipal(data []byte, readsGroups bool) (who access.Subject, ok bool) 
 	return who, cur.err == nil && invalid == nil && version == 0 && len(cur.b) == 0 && who.Principal.Type != ""
 }
 
-// wrap puts an answer into the envelope that its request came in. One of a node that does not control
-// stays out: the broker has to look for who does, and ask again.
+// wrap wraps a response in an Envelope. If this node is not the active controller, the Envelope itself gets that error,
+// so that the broker finds the controller and retries.
 func (e *envelope) wrap(answer kmsg.Response) kmsg.Response {
 	out := kmsg.NewPtrEnvelopeResponse()
 	elsewhere := errcode.NotController

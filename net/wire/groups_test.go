@@ -66,7 +66,7 @@ func (g groupsToken) Token() (security.Secret, error) { return security.Secret(g
 // authenticateWith authenticates a connection, or does so again, with a token that names groups.
 func (l *loggedIn) authenticateWith(groups string) {
 	l.t.Helper()
-	l.now += 2 * again
+	l.now += 2 * minReauthInterval
 	l.client = Logins{By: &security.Credentials{Mechanism: security.OAuthBearer, Tokens: groupsToken(groups)}}
 	if err := l.logIn(); err != nil {
 		l.t.Fatal(err)

@@ -30,7 +30,7 @@ func (c *Conn) serveLocally(env *Env, req *contract.Request, v *Verdict) bool {
 	resp, after := env.Local(req, c.client)
 	if resp != nil {
 		v.Submit, v.slot.done, v.slot.reply.Body = false, true, resp
-		v.slot.judged()
+		v.slot.applyAuthorization()
 		return true
 	}
 	if denials := v.slot.after; after != nil {

@@ -9,17 +9,16 @@ import (
 	"odradek/core/quota"
 )
 
-// Quotas are counted here, since many requests never come to the core. An answer leaves at once,
-// with the time that its client is to wait, and the connection is not read for so long (KIP-219).
+// Quotas are enforced in the connection layer, because many requests never reach the core. The response is sent
+// immediately with the throttle time, and the connection is not read for that long (KIP-219).
 
-// Meter counts for all connections of a node: a quota.Meter, with the time.
+// Meter tracks the usage of all connections of a node. It wraps a quota.Meter and supplies the time.
 type Meter interface {
 	Charge(t *quota.Table, kind quota.Kind, who quota.Who, amount int64) (throttleMs int32)
 	Told(t *quota.Table, kind quota.Kind, who quota.Who, throttleMs int32)
 }
 
-// Limit has env count by the quotas of its image. Those of the env before are taken over while they
-// are the same.
+// Limit loads the quotas of the image into env. It reuses the table of the previous Env if the quotas have not changed.
 func (env *Env) Limit(cfg *config.Node, meter Meter, before *Env) {
 	if env.Meter = meter; before != nil && before.Meter != nil && before.Image.SameQuotas(env.Image) {
 		env.Quotas = before.Quotas
@@ -28,13 +27,13 @@ func (env *Env) Limit(cfg *config.Node, meter Meter, before *Env) {
 	env.Quotas = quota.NewTable(env.Image, cfg.QuotaWindowMs, cfg.MutationBurstMs)
 }
 
-// Metered reports whether quotas hold for a request, and whose. What nodes ask of one another is
-// never held up.
+// Metered returns the client to charge for a request, and whether quotas apply. Requests between nodes are never
+// throttled.
 func Metered(r *contract.Request) (who quota.Who, ok bool) {
 	return quota.Who{User: r.Principal.Name, ClientID: r.ClientID}, !r.FromNode
 }
 
-// bill is what is counted when a request is answered.
+// bill holds what is needed to charge a request when its response is sent.
 type bill struct {
 	table *quota.Table
 	meter Meter
@@ -42,7 +41,7 @@ type bill struct {
 	bytes int64 // of the request
 }
 
-// meter has a request counted, and a fetch ask for no more than its quota allows at once.
+// meter prepares the charge for a request, and limits the size of a fetch to the client's quota.
 func (c *Conn) meter(env *Env, f Frame, v *Verdict) {
 	if v.Request == nil {
 		return
@@ -60,8 +59,7 @@ func (c *Conn) meter(env *Env, f Frame, v *Verdict) {
 	}
 }
 
-// charge counts a request that is answered, and returns how long its client is to wait: the longest
-// of the times that its quotas ask for.
+// charge charges a completed request and returns the throttle time, which is the maximum over all applicable quotas.
 func (s *slot) charge() (throttleMs int32) {
 	b, r := &s.bill, &s.reply
 	switch {
@@ -72,17 +70,18 @@ func (s *slot) charge() (throttleMs int32) {
 	case s.key == api.ShareFetch && b.table.Has(quota.Fetch):
 		throttleMs = b.meter.Charge(b.table, quota.Fetch, b.who, shareFetchedBytes(r))
 	case s.key == api.CreateTopics || s.key == api.DeleteTopics || s.key == api.CreatePartitions:
-		if throttleMs, _ = r.Body.(kmsg.ThrottleResponse).Throttle(); throttleMs > 0 { // the controller has counted
+		// The controller has already charged it.
+		if throttleMs, _ = r.Body.(kmsg.ThrottleResponse).Throttle(); throttleMs > 0 {
 			b.meter.Told(b.table, quota.Mutation, b.who, throttleMs)
 		}
 	}
-	if b.table.Has(quota.Request) && !s.silent { // as in Kafka: who hears nothing waits for its bytes alone
+	if b.table.Has(quota.Request) && !s.silent { // as in Kafka, only the byte quota throttles acks=0
 		throttleMs = max(throttleMs, b.meter.Charge(b.table, quota.Request, b.who, 0))
 	}
 	return throttleMs
 }
 
-// fetchedBytes is about the size of an answer.
+// fetchedBytes estimates the size of a fetch response.
 func fetchedBytes(r *api.FetchResponse) int64 {
 	const head, partition = 20, 40
 	sum := int64(head)

@@ -1,6 +1,6 @@
-// Package progress is what a coordinator tells of a group's rebalances beside Kafka's answer to
-// DescribeGroups: what caused the last one, how far it is, and who is waited for. It travels in a
-// tagged field of the described group, which clients pass over that do not know it.
+// Package progress encodes the rebalance details that a coordinator adds to a DescribeGroups response: the cause of the
+// last rebalance, its phase, and the members that it is waiting for. They are sent in a tagged field, which other
+// clients ignore. Start with Progress.
 package progress
 
 import (
@@ -11,43 +11,42 @@ import (
 	"math"
 )
 
-// Tag is the number of the tagged field. Kafka counts its own from 0 on.
+// Tag is the number of the tagged field. It is far above Kafka's own tags, which start at 0.
 const Tag uint32 = 10_000
 
-// Progress is how a group has come to be where it is. Times are in Unix milliseconds by the
-// coordinator's clock.
+// Progress describes the rebalance state of a group. Times are Unix milliseconds on the coordinator's clock.
 type Progress struct {
-	Now        int64  // when this was told: a reader's clock may differ
-	Since      int64  // when the group got into its state; negative: unknown
-	Until      int64  // when the present phase of a rebalance ends at the latest; 0: there is none
-	Gathering  bool   // a first rebalance: whoever comes until then is taken in
-	Rebalances int64  // begun since the coordinator has had the group
-	Cause      Cause  // of the last one
-	Awaited    []Wait // for whom the group waits
+	Now        int64  // the time of the response, because the reader's clock may differ
+	Since      int64  // when the group entered its state, or negative if unknown
+	Until      int64  // the deadline of the current rebalance phase, or 0
+	Gathering  bool   // the initial rebalance is waiting for more members
+	Rebalances int64  // the number started since the coordinator loaded the group
+	Cause      Cause  // the cause of the last rebalance
+	Awaited    []Wait // the members that the group is waiting for
 }
 
-// Cause is what began a rebalance.
+// Cause describes what triggered a rebalance.
 type Cause struct {
 	Kind   Kind
 	At     int64
-	By     Client // Nobody's, where no member did
-	Reason string // what the client itself gave as its reason, and nothing if it gave none
+	By     Client // empty if no member caused it
+	Reason string // the reason that the client sent, if any
 }
 
-// Wait is a member that has still to do something.
+// Wait describes a member that the group is waiting for.
 type Wait struct {
 	For   Step
-	Until int64 // the group goes on without it then
+	Until int64 // when the group continues without the member
 	Who   Client
 }
 
 // Client is a member of a group.
 type Client struct{ Member, InstanceID, ClientID, Host string }
 
-// Name is what its owner knows it by.
+// Name returns the most recognizable identifier of the member.
 func (c *Client) Name() string { return cmp.Or(c.InstanceID, c.ClientID, c.Member) }
 
-// Kind is what can cause a rebalance. The numbers are told to other programs and stay.
+// Kind is a type of rebalance cause. The values are part of the wire format and must not change.
 type Kind uint8
 
 // The kinds of cause.
@@ -88,14 +87,14 @@ func (k Kind) String() string {
 	return kinds[Unknown]
 }
 
-// Step is what a member has still to do.
+// Step is the action that the group expects from a member.
 type Step uint8
 
-// The steps of a rebalance, by request.
+// These are the steps of a rebalance.
 const (
 	Join   Step = iota // JoinGroup
-	Return             // JoinGroup with the member id that it was given
-	Assign             // SyncGroup with everybody's assignment: it leads
+	Return             // JoinGroup with the issued member ID
+	Assign             // the leader's SyncGroup, with the whole assignment
 	Fetch              // SyncGroup, for its own assignment
 )
 
@@ -108,7 +107,7 @@ func (s Step) String() string {
 	return "complete a step that only a newer release recognizes"
 }
 
-// Append encodes p. What a later version adds stands behind it.
+// Append encodes p. Future versions must add their fields at the end.
 func (p *Progress) Append(dst []byte) []byte {
 	gathering := int64(0)
 	if p.Gathering {
@@ -138,7 +137,7 @@ func appendText(dst []byte, s string) []byte {
 	return append(binary.AppendVarint(dst, int64(len(s))), s...)
 }
 
-// Parse decodes what a coordinator has told.
+// Parse decodes the tagged field of a response.
 func Parse(b []byte) (Progress, error) {
 	r := reader{left: b}
 	p := Progress{Now: r.number(), Since: r.number(), Until: r.number(), Gathering: r.number() != 0, Rebalances: r.number()}
@@ -154,7 +153,7 @@ func Parse(b []byte) (Progress, error) {
 
 var errShort = errors.New("the coordinator's response is truncated")
 
-// reader takes fields from the front. The first error sticks.
+// reader consumes fields from a byte slice. After the first error, all reads fail.
 type reader struct {
 	left []byte
 	err  error
@@ -170,7 +169,7 @@ func (r *reader) number() int64 {
 	return n
 }
 
-// small reads a number of a list that may have grown since: one that does not fit is the last.
+// small reads an enum value. A value that is out of range becomes MaxUint8, which counts as unknown.
 func (r *reader) small() uint8 {
 	n := r.number()
 	if n < 0 || n > math.MaxUint8 {

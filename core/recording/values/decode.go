@@ -8,25 +8,25 @@ import (
 	"unsafe"
 )
 
-// Decoder reads one stream. Whatever the bytes are, it ends, and its memory is bounded by their number
-// and by zerosMost.
+// Decoder reads one stream. It terminates on any input, and its memory use is bounded by the input size and by
+// maxZeros.
 type Decoder struct {
-	Bytes []byte // what is left
+	Bytes []byte // the remaining input
 
 	types     *Types
 	structs   map[string]*described
 	tops      map[*plan]*written
 	contexts  map[uint64]map[*described]*recalled
-	recalls   map[*described]*recalled // of the present context
+	recalls   map[*described]*recalled // of the current context
 	texts     []string
 	ids       [][16]byte
 	zeros     []byte
 	depth     int
-	allowance int64        // bytes that the present value may still take
-	graph     *graphReader // nil: values are trees
+	allowance int64        // the bytes that the current value may still allocate
+	graph     *graphReader // nil when decoding trees
 }
 
-// written is a type as the writer had it.
+// written describes a type as the writer defined it.
 type written struct {
 	form  form
 	count int
@@ -35,7 +35,7 @@ type written struct {
 	of    *described
 }
 
-// described is a struct as the writer had it.
+// described describes a struct as the writer defined it.
 type described struct {
 	name   string
 	known  bool
@@ -43,35 +43,35 @@ type described struct {
 	fields []*written
 }
 
-// recalled is the last value of a struct.
+// recalled holds the previous value of a struct, for delta decoding.
 type recalled struct {
 	last  []recalledField
 	plan  *plan
-	lacks bool // the plan has fields that the writer had not
+	lacks bool // the local type has fields that the writer's type lacked
 }
 
 type recalledField struct {
-	to    *field // nil: it is passed over
+	to    *field // nil if the field is skipped
 	n     int64
 	text  string
 	id    [16]byte
 	inner *recalled
 }
 
-// failure ends the reading or writing of a value.
+// failure is the panic value that aborts encoding or decoding.
 type failure struct{ why string }
 
-// ErrMalformed is wrapped by all errors of reading.
+// ErrMalformed is wrapped by all decoding errors.
 var ErrMalformed = errors.New("damaged")
 
 const (
-	depthMost = 200
-	zerosMost = 1 << 30 // no batch is longer
-	// A struct that is as the last one takes one byte, and is this large at most.
-	growthMost = 1024
+	maxDepth = 200
+	maxZeros = 1 << 30 // no batch is larger
+	// maxGrowth is the largest decoded size of one input byte, which can encode an unchanged struct.
+	maxGrowth = 1024
 )
 
-// NewDecoder begins to read a stream.
+// NewDecoder returns a Decoder for a new stream.
 func NewDecoder(types *Types) *Decoder {
 	return &Decoder{types: types, structs: map[string]*described{}, tops: map[*plan]*written{},
 		contexts: map[uint64]map[*described]*recalled{}}
@@ -87,8 +87,8 @@ func caught(err *error, kind error) {
 	}
 }
 
-// Read reads the next value into v, which is zero. Long runs of zeros in it are shared, and must not
-// be written to. After an error nothing more can be read.
+// Read decodes the next value into v, which must be zero. Byte slices of zeros in the result are shared and must not be
+// modified. After an error, the Decoder is unusable.
 func (f Form[T]) Read(d *Decoder, v *T) (err error) {
 	defer caught(&err, ErrMalformed)
 	context := d.number()
@@ -96,7 +96,7 @@ func (f Form[T]) Read(d *Decoder, v *T) (err error) {
 		d.recalls = map[*described]*recalled{}
 		d.contexts[context] = d.recalls
 	}
-	d.depth, d.allowance = 0, min(int64(len(d.Bytes))*growthMost, zerosMost)
+	d.depth, d.allowance = 0, min(int64(len(d.Bytes))*maxGrowth, maxZeros)
 	if d.tops[f.plan] == nil {
 		d.tops[f.plan] = d.form()
 	}
@@ -104,7 +104,7 @@ func (f Form[T]) Read(d *Decoder, v *T) (err error) {
 	return nil
 }
 
-// Lacks reports whether the writer had a struct without a field.
+// Lacks reports whether the writer's version of a struct lacked a field.
 func (d *Decoder) Lacks(typ, name string) bool {
 	s := d.structs[typ]
 	if s == nil || !s.known {
@@ -141,7 +141,7 @@ func (d *Decoder) take(n uint64) []byte {
 	return b
 }
 
-// count reads how many follow, of which each takes a byte at least.
+// count reads the number of following elements, each of which takes at least one byte.
 func (d *Decoder) count() int {
 	n := d.number()
 	if n > uint64(len(d.Bytes)) {
@@ -150,7 +150,7 @@ func (d *Decoder) count() int {
 	return int(n)
 }
 
-// spend counts memory that is about to be taken.
+// spend charges an allocation to the allowance.
 func (d *Decoder) spend(size uintptr, n int) {
 	if d.allowance -= int64(size) * int64(n); d.allowance < 0 {
 		panic(failure{"a value exceeds the maximum size"})
@@ -158,7 +158,7 @@ func (d *Decoder) spend(size uintptr, n int) {
 }
 
 func (d *Decoder) enter() {
-	if d.depth++; d.depth > depthMost {
+	if d.depth++; d.depth > maxDepth {
 		panic(failure{"values exceed the maximum nesting depth"})
 	}
 }
@@ -172,7 +172,7 @@ func (d *Decoder) text() string {
 		return d.texts[n>>1]
 	}
 	s := string(d.take(n >> 1))
-	if len(s) <= sharedLong && len(d.texts) < sharedMost {
+	if len(s) <= maxSharedLength && len(d.texts) < maxShared {
 		d.texts = append(d.texts, s)
 	}
 	return s
@@ -187,7 +187,7 @@ func (d *Decoder) id() [16]byte {
 		return d.ids[n-1]
 	}
 	id := [16]byte(d.take(16))
-	if len(d.ids) < sharedMost {
+	if len(d.ids) < maxShared {
 		d.ids = append(d.ids, id)
 	}
 	return id
@@ -198,22 +198,23 @@ func (d *Decoder) bytes() []byte {
 	switch size := n >> 1; {
 	case n&1 == 1:
 		return append([]byte{}, d.take(size)...)
-	case size > zerosMost:
+	case size > maxZeros:
 		panic(failure{"a byte string exceeds the maximum length"})
-	case d.graph != nil || size == 0: // a core writes to its buffers
+	case d.graph != nil || size == 0: // the core writes to its buffers
 		d.spend(1, int(size))
 		return make([]byte, size)
 	}
 	return d.Zeros(n >> 1)
 }
 
-// Zeros stands for bytes that were not written; nil: they are more than any. Nobody may write to them.
+// Zeros returns a shared slice of zeros in place of bytes that were not recorded, or nil if size is too large. The
+// caller must not modify it.
 func (d *Decoder) Zeros(size uint64) []byte {
-	if size > zerosMost {
+	if size > maxZeros {
 		return nil
 	}
 	if uint64(len(d.zeros)) < size {
-		d.zeros = make([]byte, min(2*size, zerosMost))
+		d.zeros = make([]byte, min(2*size, maxZeros))
 	}
 	return d.zeros[:size:size]
 }
@@ -229,7 +230,7 @@ func (d *Decoder) form() *written {
 			d.structs[name] = w.of
 		}
 	case formArray:
-		w.count, w.elem = int(min(d.number(), zerosMost)), d.form()
+		w.count, w.elem = int(min(d.number(), maxZeros)), d.form()
 	case formMap:
 		w.key, w.elem = d.form(), d.form()
 	case formPointer, formList:
@@ -239,13 +240,13 @@ func (d *Decoder) form() *written {
 	return w
 }
 
-// fits reports whether what was written can be read into a type.
+// fits reports whether the recorded type can be decoded into a local type.
 func (w *written) fits(p *plan) bool {
 	return w.form == p.form && w.count == p.count && (w.key == nil || w.key.fits(p.key)) &&
 		(w.elem == nil || w.elem.fits(p.elem))
 }
 
-// recall begins a memory of a struct. p is nil where it is passed over.
+// recall creates the delta state of a struct. If the struct is skipped, p is nil.
 func (d *Decoder) recall(s *described, p *plan) *recalled {
 	if !s.known {
 		s.known = true
@@ -278,7 +279,7 @@ func (d *Decoder) match(r *recalled, s *described, p *plan) {
 	}
 }
 
-// value reads what is not nil, into at. If p is nil it is passed over.
+// value decodes a non-nil value into at. It skips the value if p is nil.
 func (d *Decoder) value(w *written, p *plan, at unsafe.Pointer) {
 	if p != nil && p.form != w.form {
 		panic(failure{"a " + p.name + " was recorded as a different type"})
@@ -329,8 +330,8 @@ func (p *plan) inner() *plan {
 	return p.elem
 }
 
-// room makes n values, unless they are passed over.
-func (d *Decoder) room(p *plan, n int) unsafe.Pointer {
+// allocate allocates n values. It returns nil if they are skipped.
+func (d *Decoder) allocate(p *plan, n int) unsafe.Pointer {
 	if p == nil {
 		return nil
 	}
@@ -343,17 +344,17 @@ func (d *Decoder) room(p *plan, n int) unsafe.Pointer {
 func (d *Decoder) pointer(w *written, p *plan, at unsafe.Pointer) {
 	to, refers := d.graph.referred(d, p.inner(), pointed)
 	if !refers {
-		to = d.room(p.inner(), 1)
+		to = d.allocate(p.inner(), 1)
 		d.element(w.elem, p.inner(), to)
 	}
 	set(p, at, to)
 }
 
 func (d *Decoder) list(w *written, p *plan, at unsafe.Pointer) {
-	n := int(min(d.number(), zerosMost))
+	n := int(min(d.number(), maxZeros))
 	data, refers := d.graph.referred(d, p.inner(), n)
 	if !refers {
-		data = d.room(p.inner(), n)
+		data = d.allocate(p.inner(), n)
 		d.elements(w.elem, p.inner(), data, n)
 	}
 	set(p, at, slice{data, n, n})
@@ -366,7 +367,7 @@ func (d *Decoder) element(w *written, p *plan, at unsafe.Pointer) {
 }
 
 func (d *Decoder) elements(w *written, p *plan, at unsafe.Pointer, n int) {
-	d.spend(1, n) // also of what is passed over, and takes no byte
+	d.spend(1, n) // also bounds skipped elements that take no input
 	for i := range n {
 		if p == nil {
 			d.element(w, nil, nil)
@@ -392,14 +393,14 @@ func (d *Decoder) entries(w *written, p *plan, at unsafe.Pointer) {
 	p.at(at).Set(m)
 	d.graph.made(m)
 	for range n {
-		key, value := d.room(p.key, 1), d.room(p.elem, 1)
+		key, value := d.allocate(p.key, 1), d.allocate(p.elem, 1)
 		d.element(w.key, p.key, key)
 		d.element(w.elem, p.elem, value)
 		m.SetMapIndex(p.key.at(key), p.elem.at(value))
 	}
 }
 
-// boxed reads an interface. It stays nil where this program has no such type.
+// boxed decodes an interface value. It leaves the interface nil if this program lacks the type.
 func (d *Decoder) boxed(p *plan, at unsafe.Pointer) {
 	name, w := d.text(), d.form()
 	held := d.types.find(name)
@@ -410,20 +411,20 @@ func (d *Decoder) boxed(p *plan, at unsafe.Pointer) {
 		d.graph.other = name
 		panic(failure{"unknown type " + name})
 	}
-	address := d.room(held, 1)
+	address := d.allocate(held, 1)
 	if d.element(w, held, address); held != nil {
 		p.at(at).Set(held.at(address))
 	}
 }
 
-// fields reads a struct; if it is not there, it is as its last value.
+// fields decodes a struct. If there is false, the struct repeats its previous value.
 func (d *Decoder) fields(s *described, r *recalled, p *plan, at unsafe.Pointer, there bool) {
 	if r.plan != p {
 		d.match(r, s, p)
 	}
 	d.enter()
 	d.spend(1, len(r.last))
-	if r.lacks { // messages of the protocol say what a field is that was not sent
+	if r.lacks { // protocol messages have defaults for missing fields
 		if v, ok := reflect.NewAt(p.typ, at).Interface().(interface{ Default() }); ok {
 			v.Default()
 		}

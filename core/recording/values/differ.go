@@ -8,14 +8,14 @@ import (
 	"unsafe"
 )
 
-// Difference is the first place in which two values are not the same.
+// Difference describes the first field in which two values differ.
 type Difference struct {
 	Path       string // such as Calls[0](BrokerRegistrationRequest).Features
 	One, Other string
 }
 
-// Differ compares two trees, but for the fields that ignored names; nil: they are the same. An empty
-// list is as a missing one.
+// Differ returns the first difference between two trees, or nil. It skips the fields that ignored selects, and treats
+// empty and nil slices as equal.
 func (f Form[T]) Differ(one, other *T, ignored func(typ, field string) bool) *Difference {
 	return differ(f.plan, unsafe.Pointer(one), unsafe.Pointer(other), ignored)
 }
@@ -50,7 +50,7 @@ func differ(p *plan, a, b unsafe.Pointer, ignored func(typ, field string) bool) 
 		held, one := unbox(p, a)
 		otherHeld, other := unbox(p, b)
 		if same = held == otherHeld; same {
-			return differ(held, one, other, ignored).within("(" + word(p.at(a)) + ")")
+			return differ(held, one, other, ignored).within("(" + summarize(p.at(a)) + ")")
 		}
 	case formBytes:
 		same = bytes.Equal(*(*[]byte)(a), *(*[]byte)(b))
@@ -62,7 +62,7 @@ func differ(p *plan, a, b unsafe.Pointer, ignored func(typ, field string) bool) 
 	if same {
 		return nil
 	}
-	return &Difference{One: word(p.at(a)), Other: word(p.at(b))}
+	return &Difference{One: summarize(p.at(a)), Other: summarize(p.at(b))}
 }
 
 func differEach(p *plan, a, b unsafe.Pointer, n int, ignored func(typ, field string) bool) *Difference {
@@ -82,13 +82,13 @@ func (d *Difference) within(step string) *Difference {
 	return d
 }
 
-// listedMost is how many elements of a list are named.
-const listedMost = 12
+// maxListed limits the elements of a slice that are printed.
+const maxListed = 12
 
 func listed(v reflect.Value) string {
 	var words []string
-	for i := range min(v.Len(), listedMost) {
-		words = append(words, word(v.Index(i)))
+	for i := range min(v.Len(), maxListed) {
+		words = append(words, summarize(v.Index(i)))
 	}
 	if len(words) == 0 {
 		return "none"
@@ -96,8 +96,9 @@ func listed(v reflect.Value) string {
 	return fmt.Sprintf("%d: %v", v.Len(), words)
 }
 
-// word is short for a value: of a struct its first text, else its type.
-func word(v reflect.Value) string {
+// summarize returns a short description of a value. For a struct, that is its first nonempty string or else its type
+// name.
+func summarize(v reflect.Value) string {
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Interface:
 		if v.IsNil() {
@@ -106,11 +107,11 @@ func word(v reflect.Value) string {
 		if held := reflect.Indirect(v.Elem()); v.Kind() == reflect.Interface && held.IsValid() {
 			return held.Type().Name()
 		}
-		return word(v.Elem())
+		return summarize(v.Elem())
 	case reflect.Struct:
 		for i := range v.NumField() {
 			if v.Field(i).Kind() == reflect.String && v.Field(i).Len() > 0 {
-				return word(v.Field(i))
+				return summarize(v.Field(i))
 			}
 		}
 		return v.Type().Name()

@@ -14,16 +14,16 @@ import (
 
 // Encoder writes one stream.
 type Encoder struct {
-	Bytes []byte // what is written; the caller may take it and cut it back
+	Bytes []byte // the output; the caller may consume and truncate it
 
 	rules     map[reflect.Type]mask.Rule
 	described map[*plan]bool
-	formed    map[*plan]bool // types of whole values, or of objects, whose form is written
+	formed    map[*plan]bool // the top-level and object types whose form has been written
 	contexts  []*[]*memory
-	memories  *[]*memory // of the present context, by plan
+	memories  *[]*memory // of the current context, by plan
 	texts     map[string]numbered
 	ids       map[[16]byte]uint64
-	graph     *graphWriter // nil: values are trees
+	graph     *graphWriter // nil when encoding trees
 }
 
 type numbered struct {
@@ -31,12 +31,12 @@ type numbered struct {
 	text string
 }
 
-// memory is the last value of a struct.
+// memory holds the previous value of a struct, for delta encoding.
 type memory struct {
 	last    []remembered
-	keeps   bool // it has a rule: its bytes are written as they are
+	keeps   bool // the struct has a rule, so its byte slices are recorded
 	apply   func(any)
-	copy    any // pointer to room for a copy
+	copy    any // points to scratch space for the rule
 	address unsafe.Pointer
 }
 
@@ -44,10 +44,10 @@ type remembered struct {
 	n     int64
 	text  string
 	id    [16]byte
-	inner *memory // of a struct within: each field has its own
+	inner *memory // for a nested struct; each field has its own
 }
 
-// NewEncoder begins a stream.
+// NewEncoder returns an Encoder for a new stream.
 func NewEncoder(rules []mask.Rule) *Encoder {
 	e := &Encoder{rules: make(map[reflect.Type]mask.Rule, len(rules)), described: map[*plan]bool{},
 		formed: map[*plan]bool{}, texts: map[string]numbered{}, ids: map[[16]byte]uint64{}}
@@ -57,14 +57,14 @@ func NewEncoder(rules []mask.Rule) *Encoder {
 	return e
 }
 
-// Form is a struct's type, looked at once.
+// Form is the cached description of a struct type.
 type Form[T any] struct{ plan *plan }
 
-// FormOf looks at a struct's type.
+// FormOf returns the Form of T.
 func FormOf[T any]() Form[T] { return Form[T]{planOf(reflect.TypeFor[T]())} }
 
-// Write appends a value. A context is a small number. Its values are of one type, and alike: each is
-// written as it differs from the last.
+// Write appends a value as a delta from the previous value of the same context. A context is a small number whose
+// values all have the same type and are usually similar.
 func (f Form[T]) Write(e *Encoder, context int, v *T) {
 	e.number(uint64(context))
 	if context >= len(e.contexts) {
@@ -82,13 +82,13 @@ func (f Form[T]) Write(e *Encoder, context int, v *T) {
 
 func (e *Encoder) number(n uint64) { e.Bytes = binary.AppendUvarint(e.Bytes, n) }
 
-// Limits of what is written once.
+// These constants limit the strings and IDs that are written only once.
 const (
-	sharedLong = 256
-	sharedMost = 1 << 16
+	maxSharedLength = 256
+	maxShared       = 1 << 16
 )
 
-// text writes a text, and returns an equal one that may be kept: the caller's may lie in a buffer.
+// text writes a string and returns a copy that is safe to retain, because s may alias a buffer.
 func (e *Encoder) text(s string) string {
 	if known, ok := e.texts[s]; ok {
 		e.number(known.n<<1 | 1)
@@ -96,7 +96,7 @@ func (e *Encoder) text(s string) string {
 	}
 	e.number(uint64(len(s)) << 1)
 	e.Bytes = append(e.Bytes, s...)
-	if s = strings.Clone(s); len(s) <= sharedLong && len(e.texts) < sharedMost {
+	if s = strings.Clone(s); len(s) <= maxSharedLength && len(e.texts) < maxShared {
 		e.texts[s] = numbered{uint64(len(e.texts)), s}
 	}
 	return s
@@ -108,12 +108,12 @@ func (e *Encoder) id(id *[16]byte) {
 		return
 	}
 	e.Bytes = append(append(e.Bytes, 0), id[:]...)
-	if len(e.ids) < sharedMost {
+	if len(e.ids) < maxShared {
 		e.ids[*id] = uint64(len(e.ids))
 	}
 }
 
-// bytes writes their length, and them unless they are zeros or stand for zeros.
+// bytes writes the length of b. It writes the contents only if keeps is set and they are not all zeros.
 func (e *Encoder) bytes(b []byte, keeps bool) {
 	if keeps && bytes.Count(b, []byte{0}) < len(b) {
 		e.number(uint64(len(b))<<1 | 1)
@@ -123,7 +123,7 @@ func (e *Encoder) bytes(b []byte, keeps bool) {
 	e.number(uint64(len(b)) << 1)
 }
 
-// form describes a type as far as to its structs. Each of them is described before its first value.
+// form describes a type down to its structs. Each struct is described separately before its first value.
 func (e *Encoder) form(p *plan) {
 	e.Bytes = append(e.Bytes, byte(p.form))
 	switch p.form {
@@ -140,7 +140,7 @@ func (e *Encoder) form(p *plan) {
 	}
 }
 
-// remember begins a memory of a struct.
+// remember creates the delta state of a struct, and describes the struct on first use.
 func (e *Encoder) remember(p *plan) *memory {
 	if !e.described[p] {
 		e.described[p] = true
@@ -159,7 +159,7 @@ func (e *Encoder) remember(p *plan) *memory {
 	return m
 }
 
-// value writes what is not nil. keeps says whether bytes in it are written as they are.
+// value writes a non-nil value. If keeps is set, its byte slices are recorded instead of zeroed.
 func (e *Encoder) value(p *plan, at unsafe.Pointer, keeps bool) {
 	switch p.form {
 	case formNumber:
@@ -201,7 +201,7 @@ func (e *Encoder) value(p *plan, at unsafe.Pointer, keeps bool) {
 	}
 }
 
-// element writes what may be nil.
+// element writes a value that may be nil.
 func (e *Encoder) element(p *plan, at unsafe.Pointer, keeps bool) {
 	if p.form.nilable() {
 		if absent(at) {
@@ -221,7 +221,7 @@ func (e *Encoder) elements(p *plan, at unsafe.Pointer, n int, keeps bool) {
 	}
 }
 
-// entries writes a map. In a tree its keys are numbers, and rise: equal values give equal bytes.
+// entries writes a map. In a tree, the keys are numbers and are sorted, so that the encoding is deterministic.
 func (e *Encoder) entries(p *plan, at unsafe.Pointer, keeps bool) {
 	if e.graph.knows(e, at) {
 		return
@@ -250,7 +250,7 @@ func (e *Encoder) entries(p *plan, at unsafe.Pointer, keeps bool) {
 	}
 }
 
-// fields writes a struct, and reports whether it has anything but its last value's numbers and texts.
+// fields writes a struct, and reports whether it wrote any field. Unchanged numbers and strings are omitted.
 func (e *Encoder) fields(p *plan, m *memory, at unsafe.Pointer) (differs bool) {
 	if m.apply != nil {
 		p.at(m.address).Set(p.at(at))

@@ -11,53 +11,54 @@ import (
 	"odradek/core/mask"
 )
 
-// In a graph two pointers may lead to one value, or one into another. So a first walk finds the
-// objects: stretches of memory that lie within no other. Pointers and lists are then written as an
-// object's number and an offset, and each object once, behind what names it first.
+// In a graph, two pointers may refer to the same value, or one may point inside another value. A first pass therefore
+// finds the objects, which are the maximal ranges of memory. Pointers and slices are then written as an object number
+// and an offset. Each object is written once, after its first reference. Strings, byte slices, pointers to those, and
+// slices of numbers or strings are copied, so they are no longer shared after decoding.
 //
-// Texts, bytes, pointers to those, and lists of numbers or texts are copied: who shares them shares
-// them no longer. Only a program with the very same types reads a graph.
+// Only a program with identical types can read a graph.
 
-// Graph is a kind of graph, with a T at its root.
+// Graph encodes and decodes object graphs whose root is a T.
 type Graph[T any] struct {
-	// Fixed are pointers to the program's tables, or slices of them. They are named, not written.
+	// Fixed lists the program's static tables, as pointers or slices. They are referenced but not written.
 	Fixed []any
 	Types *Types
 }
 
-// Restorer is a struct that its masks put out of order. It is called when the whole graph is read.
+// Restorer is implemented by structs whose invariants are broken by masking. Restored is called after the whole graph
+// is decoded.
 type Restorer interface{ Restored() }
 
-// Errors of graphs.
+// A Graph returns these errors.
 var (
 	ErrTooLarge     = errors.New("too large")
 	ErrOtherProgram = errors.New("written by a release with different data types")
 	errUnwritable   = errors.New("cannot be encoded")
 )
 
-// object is n values of a type, side by side.
+// object is an array of n values of one type.
 type object struct {
 	plan   *plan
 	at     unsafe.Pointer
 	n      int
-	number int // from 1 on; 0: nothing has named it yet
+	number int // starts at 1; 0 until the first reference
 }
 
 func (o *object) start() uintptr { return uintptr(o.at) }
 func (o *object) end() uintptr   { return uintptr(o.at) + uintptr(o.n)*o.plan.size }
 
-// pointed stands for the number of values where a pointer leads to one.
+// pointed is the count that denotes the single target of a pointer.
 const pointed = -1
 
-// shared reports whether n values are an object, or part of one, and how many they are.
+// shared reports whether n values belong to an object, as opposed to being copied. It also returns their actual count.
 func shared(p *plan, n int) (int, bool) {
-	if n == pointed { // who waits for a result may point to the number that takes it
+	if n == pointed { // a pending request may point to the number that receives its result
 		return 1, p.size > 0 && (p.form > formBytes || p.form == formNumber)
 	}
 	return n, n > 0 && p.size > 0 && p.form > formBytes
 }
 
-// holds reports whether n values of a type lie at an offset of count values of this one.
+// holds reports whether an array of count values of this type contains n values of type inner at an offset.
 func (p *plan) holds(count int, offset uintptr, inner *plan, n int) bool {
 	if p.size == 0 || offset/p.size >= uintptr(count) {
 		return false
@@ -94,18 +95,18 @@ type graphWriter struct {
 	maps    map[unsafe.Pointer]int
 	queue   []*object
 	named   int
-	left    int64 // bytes of memory that the first walk may still look at
-	most    int   // bytes that may be written
+	left    int64 // the bytes of memory that the first pass may still visit
+	most    int   // the limit on the length of the output
 }
 
-// tooLarge ends a walk.
+// tooLarge is the failure that aborts a pass at the size limit.
 const tooLarge = "the data exceeds the size limit"
 
-// memoryPerByte is about how many bytes of memory one written byte stands for.
+// memoryPerByte estimates the bytes of memory for each encoded byte.
 const memoryPerByte = 8
 
-// Append writes all that a root leads to, if that takes most bytes or fewer. The time that it takes
-// is bounded by most, too.
+// Append encodes everything that is reachable from root. It returns ErrTooLarge if that needs more than most bytes. The
+// limit also bounds its running time.
 func (g *Graph[T]) Append(dst []byte, root *T, rules []mask.Rule, most int) (out []byte, err error) {
 	w := &graphWriter{objects: fixedObjects(g.Fixed), found: map[object]bool{}, maps: map[unsafe.Pointer]int{},
 		named: len(g.Fixed), left: int64(most) * memoryPerByte, most: len(dst) + most}
@@ -159,7 +160,7 @@ func (w *graphWriter) find(p *plan, at unsafe.Pointer, n int) {
 	}
 }
 
-// walk finds what n values point to.
+// walk finds the objects that n values point to.
 func (w *graphWriter) walk(p *plan, first unsafe.Pointer, n int) {
 	for i := 0; i < n && p.points; i++ {
 		at := unsafe.Add(first, uintptr(i)*p.size)
@@ -206,7 +207,7 @@ func (w *graphWriter) walkMap(p *plan, at unsafe.Pointer) {
 	}
 }
 
-// merge leaves the objects that lie within no other. Lists that overlap become one.
+// merge removes the objects that are contained in others, and joins overlapping slices.
 func (w *graphWriter) merge() {
 	slices.SortFunc(w.objects, func(a, b *object) int {
 		if a.at != b.at {
@@ -236,7 +237,7 @@ func (w *graphWriter) merge() {
 	w.objects = outer
 }
 
-// refers writes where n values lie; false: they are to be written here.
+// refers writes a reference to n values. It returns false if the caller must write them inline.
 func (w *graphWriter) refers(e *Encoder, p *plan, at unsafe.Pointer, n int) bool {
 	if w == nil {
 		return false
@@ -267,7 +268,7 @@ func (w *graphWriter) refers(e *Encoder, p *plan, at unsafe.Pointer, n int) bool
 	return true
 }
 
-// knows writes the number of a map that was written before; false: it is to be written here.
+// knows writes the number of a map that was already written. It returns false if the caller must write the map inline.
 func (w *graphWriter) knows(e *Encoder, at unsafe.Pointer) bool {
 	if w == nil {
 		return false
@@ -285,10 +286,10 @@ type graphReader struct {
 	maps     []reflect.Value
 	restorer map[*plan]bool
 	restore  []Restorer
-	other    string // a type that this program does not have so
+	other    string // the name of a type that differs in this program
 }
 
-// Read makes the graph again.
+// Read decodes a graph.
 func (g *Graph[T]) Read(b []byte) (root *T, err error) {
 	r := &graphReader{objects: fixedObjects(g.Fixed), restorer: map[*plan]bool{}}
 	defer func() {
@@ -298,7 +299,7 @@ func (g *Graph[T]) Read(b []byte) (root *T, err error) {
 	}()
 	defer caught(&err, ErrMalformed)
 	d := NewDecoder(g.Types)
-	d.Bytes, d.graph, d.recalls, d.allowance = b, r, map[*described]*recalled{}, zerosMost
+	d.Bytes, d.graph, d.recalls, d.allowance = b, r, map[*described]*recalled{}, maxZeros
 	top, _ := r.referred(d, planOf(reflect.TypeFor[T]()), 1)
 	for i := len(g.Fixed); i < len(r.objects); i++ {
 		o := r.objects[i]
@@ -310,7 +311,7 @@ func (g *Graph[T]) Read(b []byte) (root *T, err error) {
 	return (*T)(top), nil
 }
 
-// referred reads where n values lie; false: they are written here.
+// referred reads a reference to n values. It returns false if they follow inline.
 func (r *graphReader) referred(d *Decoder, p *plan, n int) (unsafe.Pointer, bool) {
 	if r == nil {
 		return nil, false
@@ -322,7 +323,7 @@ func (r *graphReader) referred(d *Decoder, p *plan, n int) (unsafe.Pointer, bool
 	number := d.number()
 	if number == 0 {
 		name := d.text()
-		o := &object{plan: d.types.find(name), n: int(min(d.number(), zerosMost))}
+		o := &object{plan: d.types.find(name), n: int(min(d.number(), maxZeros))}
 		if o.plan != nil && d.tops[o.plan] == nil {
 			d.tops[o.plan] = d.form()
 		}
@@ -330,7 +331,7 @@ func (r *graphReader) referred(d *Decoder, p *plan, n int) (unsafe.Pointer, bool
 			r.other = name
 			panic(failure{"unknown value of type " + name})
 		}
-		o.at, r.objects = d.room(o.plan, o.n), append(r.objects, o)
+		o.at, r.objects = d.allocate(o.plan, o.n), append(r.objects, o)
 		number = uint64(len(r.objects))
 	}
 	offset := uintptr(d.number())
@@ -340,7 +341,7 @@ func (r *graphReader) referred(d *Decoder, p *plan, n int) (unsafe.Pointer, bool
 	return unsafe.Add(r.objects[number-1].at, offset), true
 }
 
-// known reads the number of a map; false: it is written here.
+// known reads a reference to a map. It returns false if the map follows inline.
 func (r *graphReader) known(d *Decoder, p *plan, at unsafe.Pointer) bool {
 	if r == nil {
 		return false
@@ -362,7 +363,7 @@ func (r *graphReader) made(m reflect.Value) {
 	}
 }
 
-// read takes note of a struct that is to be put in order.
+// read remembers a decoded struct if it implements Restorer.
 func (r *graphReader) read(p *plan, at unsafe.Pointer) {
 	if r == nil {
 		return

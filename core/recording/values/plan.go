@@ -1,14 +1,14 @@
-// Package values writes Go values as bytes, and reads them back, by their types alone.
+// Package values serializes Go values by reflection, for the flight recorder. Start with Form, Encoder and Decoder.
 //
-// A stream describes each struct before its first value: its name, and its fields' names and forms.
-// A reader matches fields by name and passes over what it does not know, so that releases read each
-// other's. A struct is a bitmap and then the fields that differ from its last value; numbers are
-// differences, and short texts are written once.
+// A stream describes each struct before its first value, with the struct's name and the names and forms of its fields.
+// A reader matches fields by name and skips unknown ones, so releases can read each other's recordings. Renaming a
+// recorded type or field therefore changes the format. A struct is encoded as a bitmap, followed by the fields that
+// differ from its previous value. Numbers are deltas, and short strings are written only once.
 //
-// Events are trees. A core's state is a graph: see graph.go.
+// Events are trees. The state of a core is a graph; see graph.go.
 //
-// The recorder runs on the core's thread, so fields are reached by their offsets. All uses of unsafe
-// follow a plan that was made of the very type.
+// The recorder runs on the core's thread, so it accesses fields by offset for speed. Every use of unsafe follows a plan
+// that was built from the value's exact type.
 package values
 
 import (
@@ -17,7 +17,7 @@ import (
 	"unsafe"
 )
 
-// form is how a value is written. The numbers are in files.
+// form is the encoding of a value. The constants are stored in files and must not change.
 type form uint8
 
 const (
@@ -31,10 +31,10 @@ const (
 	formArray
 	formMap
 	formAny  // an interface
-	formNone // functions: they cannot be written
+	formNone // functions, which cannot be encoded
 )
 
-// plan is what is known of a type.
+// plan is the cached reflection data of a type.
 type plan struct {
 	typ    reflect.Type
 	name   string
@@ -46,7 +46,7 @@ type plan struct {
 	key    *plan
 	elem   *plan
 	fields []field
-	points bool // it holds more than numbers and texts
+	points bool // the type contains pointers other than strings and byte slices
 }
 
 type field struct {
@@ -59,7 +59,7 @@ type field struct {
 var plans = struct {
 	sync.Mutex
 	of   map[reflect.Type]*plan
-	done sync.Map // of them, those that are whole
+	done sync.Map // the plans that are complete
 }{of: map[reflect.Type]*plan{}}
 
 func planOf(t reflect.Type) *plan {
@@ -86,7 +86,7 @@ func makePlan(t reflect.Type) *plan {
 	case formPointer, formList:
 		p.elem = makePlan(t.Elem())
 	case formArray:
-		p.points = true // until it is known: the element may lead back here
+		p.points = true // provisional, because the element type may be recursive
 		p.elem, p.count = makePlan(t.Elem()), t.Len()
 		p.points = p.elem.points
 	case formMap:
@@ -130,7 +130,7 @@ func formOf(t reflect.Type) form {
 	return formNone
 }
 
-// at is the value that lies at an address. It can be set, whether its field is exported or not.
+// at returns the value at an address. It is settable even if it is an unexported field.
 func (p *plan) at(address unsafe.Pointer) reflect.Value { return reflect.NewAt(p.typ, address).Elem() }
 
 // load reads a number.
@@ -168,17 +168,17 @@ func (p *plan) store(address unsafe.Pointer, n int64) {
 	}
 }
 
-// slice is any slice.
+// slice is the memory layout of any slice.
 type slice struct {
 	data     unsafe.Pointer
 	len, cap int
 }
 
-// absent reports whether a pointer, slice, map, interface or function is nil: each begins with a word
-// that says so.
+// absent reports whether a pointer, slice, map, interface or function is nil. In each case, the first word is then
+// zero.
 func absent(address unsafe.Pointer) bool { return *(*unsafe.Pointer)(address) == nil }
 
-// unbox returns what an interface holds, in memory of its own.
+// unbox returns the plan and a copy of the value in an interface.
 func unbox(p *plan, address unsafe.Pointer) (*plan, unsafe.Pointer) {
 	v := p.at(address).Elem()
 	own := reflect.New(v.Type())
@@ -186,10 +186,10 @@ func unbox(p *plan, address unsafe.Pointer) (*plan, unsafe.Pointer) {
 	return planOf(v.Type()), own.UnsafePointer()
 }
 
-// Types are those that a reader may make for an interface, or in a graph.
+// Types is the set of types that a decoder may create for interfaces and graph objects.
 type Types struct {
-	// Examples are values of them. All that these are made of counts, too. They are looked at when the
-	// first reader needs a type.
+	// Examples returns values of those types. All types that they contain are included too. It is called when a decoder
+	// first needs a type.
 	Examples func() []any
 
 	once  sync.Once

@@ -26,8 +26,8 @@ type Judge struct {
 // After adds the denied parts to a response, and removes what the client may not see.
 type After func(kmsg.Response)
 
-// Authorizer authorizes a request. It returns either the response that refuses the whole request,
-// or an optional After. It receives its own Spec because a lookup would be an initialization cycle.
+// Authorizer authorizes a request. It returns either the response that rejects the whole request, or an optional After.
+// It receives its own Spec because a lookup would be an initialization cycle.
 type Authorizer func(j *Judge, s *Spec, req kmsg.Request) (refused kmsg.Response, after After)
 
 // Request authorizes a request other than Produce and Fetch. If ok is false, the key has no
@@ -55,7 +55,7 @@ func (j *Judge) Request(req kmsg.Request) (refused kmsg.Response, after After, o
 	return j.whole(s, needs, req, ""), nil, true
 }
 
-// whole returns the refusal for the first need that the client lacks on the named resource, or nil.
+// whole returns the error response for the first need that the client lacks on the named resource, or nil.
 func (j *Judge) whole(s *Spec, needs []Need, req kmsg.Request, name string) kmsg.Response {
 	for i := range needs {
 		if !j.has(&needs[i], name) {

@@ -14,32 +14,31 @@ import (
 	"odradek/core/security"
 )
 
-// login is what a connection knows of the logins of its client, where the listener has them:
+// login is the SASL state of a connection. A client sends SaslHandshake and then one or more SaslAuthenticate requests.
+// If sessions expire, it may repeat the exchange to re-authenticate. After a failure, the broker sends the response and
+// closes the connection.
 //
-//	new ──SaslHandshake──▶ under way ──SaslAuthenticate──▶ logged in ──SaslHandshake, where sessions end──▶ under way …
-//	                           └──refused──▶ the answer leaves, and the connection closes
-//
-// Until the client has logged in nothing but ApiVersions and these two is served.
+// Until the client has authenticated, only ApiVersions and these two requests are served.
 type login struct {
-	under     *security.Login                  // under way; nil: none is
-	mechanism string                           // by which it has logged in; empty: it has not
-	since     int64                            // when it last did
-	ends      int64                            // when it must have done so again; 0: never
-	looked    *image.Image                     // in which its credential was last seen
-	by        *image.UserScramCredentialRecord // that credential; nil: the login was not by a user of SCRAM
-	token     *image.DelegationTokenRecord     // with which it has logged in; nil: none
+	under     *security.Login                  // the exchange in progress, or nil
+	mechanism string                           // empty until the client has authenticated
+	since     int64                            // the time of the last authentication
+	ends      int64                            // the deadline for re-authentication, or 0
+	looked    *image.Image                     // the image in which the credential was last checked
+	by        *image.UserScramCredentialRecord // the SCRAM credential of the user, or nil
+	token     *image.DelegationTokenRecord     // the delegation token that was used, or nil
 }
 
-// ErrLogin is wrapped by the errors of clients that are not served since they have not logged in.
+// ErrLogin is wrapped by the errors for requests from unauthenticated clients.
 var ErrLogin = errors.New("the client is not authenticated")
 
-// LoggedIn reports whether all requests of the client are served, as far as logins go.
+// LoggedIn reports whether the client has authenticated or does not need to.
 func (c *Conn) LoggedIn() bool { return c.info.Logins == nil || c.login.mechanism != "" }
 
-// again is the least time between two logins of a connection.
-const again int64 = 1_000_000_000
+// minReauthInterval is the minimum time between two authentications of a connection, in nanoseconds.
+const minReauthInterval int64 = 1_000_000_000
 
-// gate refuses what a client may not ask for before it has logged in.
+// gate rejects a request if the client has not authenticated, its session has expired, or its credential has changed.
 func (c *Conn) gate(env *Env, key api.Key) error {
 	l := &c.login
 	switch {
@@ -57,7 +56,7 @@ func (c *Conn) gate(env *Env, key api.Key) error {
 		if !ok {
 			return fmt.Errorf("%w: the client's delegation token has expired or was revoked", ErrLogin)
 		}
-		left := min(int64(security.Ends(now)-c.info.Wall()), sessionMostMs)
+		left := min(int64(security.Ends(now)-c.info.Wall()), maxSessionMs)
 		l.ends = min(l.ends, c.info.Now()+max(left, 0)*1_000_000)
 	case l.looked != env.Image && l.by != nil:
 		l.looked = env.Image
@@ -71,8 +70,8 @@ func (c *Conn) gate(env *Env, key api.Key) error {
 	return nil
 }
 
-// decodeLogin answers SaslHandshake and SaslAuthenticate.
-func (c *Conn) decodeLogin(env *Env, f Frame, v *Verdict) error {
+// decodeSASL handles SaslHandshake and SaslAuthenticate.
+func (c *Conn) decodeSASL(env *Env, f Frame, v *Verdict) error {
 	flex := flexible(f.Key, f.Version)
 	v.slot.tags = responseTags(f.Key, flex)
 	cur := cursor{b: f.Data}
@@ -94,7 +93,7 @@ func (c *Conn) decodeLogin(env *Env, f Frame, v *Verdict) error {
 	return nil
 }
 
-// handshake begins a login. The text says why the connection ends with the answer; empty: it does not.
+// handshake starts a SASL exchange. If the connection must close after the response, it also returns the reason.
 func (c *Conn) handshake(req *kmsg.SASLHandshakeRequest) (*kmsg.SASLHandshakeResponse, string) {
 	resp := req.ResponseKind().(*kmsg.SASLHandshakeResponse)
 	l := &c.login
@@ -103,7 +102,7 @@ func (c *Conn) handshake(req *kmsg.SASLHandshakeRequest) (*kmsg.SASLHandshakeRes
 		return resp, ""
 	}
 	resp.SupportedMechanisms = c.info.Logins.Mechanisms
-	if l.mechanism != "" && c.info.Now()-l.since < again {
+	if l.mechanism != "" && c.info.Now()-l.since < minReauthInterval {
 		resp.ErrorCode = int16(errcode.SaslAuthenticationFailed)
 		return resp, "the client re-authenticated more than once per second"
 	}
@@ -116,15 +115,15 @@ func (c *Conn) handshake(req *kmsg.SASLHandshakeRequest) (*kmsg.SASLHandshakeRes
 	return resp, ""
 }
 
-// authenticate goes on with it.
+// authenticate continues a SASL exchange. Its results are like those of handshake.
 func (c *Conn) authenticate(env *Env, req *kmsg.SASLAuthenticateRequest) (*kmsg.SASLAuthenticateResponse, string) {
 	resp := req.ResponseKind().(*kmsg.SASLAuthenticateResponse)
 	l := &c.login
-	refuse := func(code errcode.Code, message string) {
+	reject := func(code errcode.Code, message string) {
 		resp.ErrorCode, resp.ErrorMessage = int16(code), &message
 	}
 	if l.under == nil {
-		refuse(errcode.IllegalSaslState, "SaslAuthenticate request received after successful authentication")
+		reject(errcode.IllegalSaslState, "SaslAuthenticate request received after successful authentication")
 		if !c.LoggedIn() {
 			return resp, "the client sent SaslAuthenticate without a preceding SaslHandshake"
 		}
@@ -139,33 +138,34 @@ func (c *Conn) authenticate(env *Env, req *kmsg.SASLAuthenticateRequest) (*kmsg.
 		err = errors.New("the client tried to re-authenticate as a different user")
 	}
 	if err != nil {
-		refuse(errcode.SaslAuthenticationFailed, security.Refusal(l.under.Mechanism, err))
+		reject(errcode.SaslAuthenticationFailed, security.Refusal(l.under.Mechanism, err))
 		return resp, fmt.Sprintf("authentication failed: %v (user %.100q, %s)", err, l.under.User, l.under.Mechanism)
 	}
 	resp.SASLAuthBytes = answer
 	if done {
-		resp.SessionLifetimeMillis = c.admit()
+		resp.SessionLifetimeMillis = c.completeAuthentication()
 	}
 	return resp, ""
 }
 
-// sessionMostMs keeps the end of a session within 63 bits of nanoseconds.
-const sessionMostMs = 1 << 40
+// maxSessionMs keeps the end of a session within 63 bits of nanoseconds.
+const maxSessionMs = 1 << 40
 
-// admit ends a login that has succeeded. It returns for how long that holds; 0: for good.
-func (c *Conn) admit() (sessionMs int64) {
+// completeAuthentication applies a successful authentication. It returns the session lifetime, or 0 if that is
+// unlimited.
+func (c *Conn) completeAuthentication() (sessionMs int64) {
 	l := &c.login
 	by := l.under
 	was := c.subject
 	c.subject.Principal, c.subject.ByToken = access.Principal{Type: "User", Name: by.User}, by.Token() != nil
 	if c.subject.Groups = by.Groups; c.subject != was {
-		c.rights = rights{} // the cached verdicts and the fetch session depend on the groups
+		c.rights = aclCache{} // the cached verdicts and the fetch session depend on the groups
 	}
 	*l = login{mechanism: by.Mechanism, by: by.Credential(), token: by.Token()}
 	if sessionMs = c.info.Logins.SessionMs(l.mechanism); sessionMs == 0 || by.HoldsMs > 0 && by.HoldsMs < sessionMs {
 		sessionMs = by.HoldsMs
 	}
-	if sessionMs = min(sessionMs, sessionMostMs); sessionMs > 0 {
+	if sessionMs = min(sessionMs, maxSessionMs); sessionMs > 0 {
 		l.since = c.info.Now()
 		l.ends = l.since + sessionMs*1_000_000
 	}

@@ -9,13 +9,13 @@ import (
 	"odradek/core/config"
 )
 
-// Note is a key that protects less than its owner may think, or lets somebody in less, and why. It
-// is legal: the node starts.
+// Note is a warning about a valid setting that is less secure or more restrictive than the operator may expect. The
+// node still starts.
 type Note struct{ Key, Why string }
 
 func (l *Listener) note(key, why string) { l.Notes = append(l.Notes, Note{key, why}) }
 
-// noteOption looks at an option of the login module with the users of PLAIN.
+// noteOption warns about a suspicious option of the PLAIN login module.
 func (l *Listener) noteOption(key string, o *Option) {
 	user, ok := strings.CutPrefix(o.Name, plainUser)
 	switch {
@@ -29,12 +29,12 @@ func (l *Listener) noteOption(key string, o *Option) {
 	}
 }
 
-// Notes are those of all listeners, and of what is set and acts on none.
+// Notes returns the warnings for all listeners, and for settings that affect no listener.
 func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out []Note) {
 	for _, l := range listeners {
 		out = append(out, l.Notes...)
 	}
-	if gave(entries, "authorizer.class.name") && !n.Authorizer {
+	if isSet(entries, "authorizer.class.name") && !n.Authorizer {
 		out = append(out, Note{"authorizer.class.name",
 			"the value is empty, so authorization is disabled and every client has full access"})
 	}
@@ -43,7 +43,7 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 			config.StandardAuthorizer})
 	}
 	if s, _ := access.SettingsOf(n); s != nil {
-		out = append(out, ofSuperUsers(s, listeners)...)
+		out = append(out, superUserWarnings(s, listeners)...)
 	}
 	for _, l := range listeners {
 		if says, ok := config.ParseProtocol(l.Name); ok && says != l.Protocol {
@@ -51,7 +51,7 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 				l.Protocol.String()})
 		}
 		if l.Protocol == config.SSL && l.TLS.ClientAuth == NoCertificate && l.TLS.Trusted.Set() && n.Alone() &&
-			!gave(entries, "ssl.client.auth") {
+			!isSet(entries, "ssl.client.auth") {
 			out = append(out, Note{"ssl.truststore.location", "client certificates are not required on listener " +
 				l.Name +
 				": set ssl.client.auth=required to require them"})
@@ -68,13 +68,13 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 			}
 		}
 	}
-	out = slices.Concat(out, unspoken(entries, listeners), groupNotes(n))
-	idle, _ := n.CheckListenerKeys(entries) // Read has looked at it
+	out = slices.Concat(out, unusedKeyWarnings(entries, listeners), groupNotes(n))
+	idle, _ := n.CheckListenerKeys(entries) // Read has already reported any error
 	for _, key := range idle {
 		out = append(out, Note{config.Legible(key),
 			"the property name refers to a listener that this node does not have"})
 	}
-	var once []Note // what holds for all listeners is found at each
+	var once []Note // a shared setting causes the same warning on each listener
 	for _, note := range out {
 		if !slices.Contains(once, note) {
 			once = append(once, note)
@@ -83,15 +83,15 @@ func Notes(n *config.Node, entries []config.Entry, listeners []*Listener) (out [
 	return once
 }
 
-// gave reports whether a key is given, for all listeners or for one.
-func gave(entries []config.Entry, key string) bool {
+// isSet reports whether a key is set, globally or for one listener.
+func isSet(entries []config.Entry, key string) bool {
 	return slices.ContainsFunc(entries, func(e config.Entry) bool { return strings.HasSuffix(e.Key, key) })
 }
 
-// shortSessionMs is less than anybody wants: who gives it has another unit in mind.
+// shortSessionMs is the session lifetime below which the value is probably in the wrong unit.
 const shortSessionMs = 10_000
 
-// mechanisms are those of the listener's logins.
+// mechanisms returns the listener's enabled SASL mechanisms.
 func (l *Listener) mechanisms() []string {
 	if l.Logins == nil {
 		return nil
@@ -99,14 +99,14 @@ func (l *Listener) mechanisms() []string {
 	return l.Logins.Mechanisms
 }
 
-// ofSuperUsers tells of those who are nobody, as far as that is known.
-func ofSuperUsers(s *access.Settings, listeners []*Listener) (out []Note) {
+// superUserWarnings warns about super users that provably match no client.
+func superUserWarnings(s *access.Settings, listeners []*Listener) (out []Note) {
 	if len(s.SuperUsers) == 0 && !s.Everyone {
 		out = append(out, Note{"super.users",
 			"no super user is defined, so every request needs an ACL, including the request that creates the first " +
 				"ACL"})
 	}
-	known := slices.ContainsFunc(listeners, func(l *Listener) bool { // otherwise than here
+	known := slices.ContainsFunc(listeners, func(l *Listener) bool { // users may be defined outside the configuration
 		return l.Logins == nil || slices.ContainsFunc(l.mechanisms(), func(m string) bool { return m != Plain })
 	})
 	for _, who := range s.SuperUsers {
@@ -129,8 +129,8 @@ func ofSuperUsers(s *access.Settings, listeners []*Listener) (out []Note) {
 	return out
 }
 
-// unspoken are keys of logins and certificates where no listener speaks what they are for.
-func unspoken(entries []config.Entry, listeners []*Listener) (out []Note) {
+// unusedKeyWarnings warns about SASL and TLS properties that are set although no listener uses that protocol.
+func unusedKeyWarnings(entries []config.Entry, listeners []*Listener) (out []Note) {
 	get, _ := lookup(entries, "")
 	set := func(keys ...string) string {
 		for _, key := range keys {

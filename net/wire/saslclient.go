@@ -13,20 +13,21 @@ import (
 	"odradek/core/security"
 )
 
-// Logins are the client's half of the logins of a connection, one after the other. It says what to send; nil: nothing is left, the client has logged in.
+// Logins is the client side of the SASL exchanges on one connection. Begin and Next return the next request to send, or
+// nil once the client has authenticated.
 type Logins struct {
-	By        *security.Credentials // nil: the client does not log in
+	By        *security.Credentials // nil if the client does not authenticate
 	Random    prng.Source
 	Address   string // of the broker, for its Kerberos principal
-	SessionMs int64  // of the last login: how long it holds; 0: as long as the connection
+	SessionMs int64  // the lifetime of the last session, or 0 if it is unlimited
 
 	under *security.ClientLogin
 }
 
-// ErrRefused is wrapped by the error of a login that the broker refuses: to try again does not help.
+// ErrRefused is wrapped by the error for an authentication that the broker rejected. Retrying does not help.
 var ErrRefused = errors.New("the broker rejected the authentication")
 
-// Begin begins a login.
+// Begin starts a SASL exchange.
 func (l *Logins) Begin() kmsg.Request {
 	if l.By == nil {
 		return nil
@@ -37,7 +38,7 @@ func (l *Logins) Begin() kmsg.Request {
 	return req
 }
 
-// Next goes on with it.
+// Next continues the exchange with the broker's response.
 func (l *Logins) Next(answer kmsg.Response) (kmsg.Request, error) {
 	var message []byte
 	switch resp := answer.(type) {

@@ -12,9 +12,9 @@ import (
 	"odradek/core/shards"
 )
 
-// What a node has asked for comes back here, and goes to whoever goes on with it.
+// This file dispatches the results of asynchronous work to the component that started it.
 
-// onAnswered ends a call to another node, or to this one.
+// onAnswered handles the response to a request that this node sent to another node or to itself.
 func (c *Core) onAnswered(ev *contract.Event) {
 	call, resp := c.EndCall(ev)
 	if call == nil {
@@ -65,7 +65,7 @@ func (c *Core) onAnswered(ev *contract.Event) {
 	c.Frame, c.Sound = record.NoFrame, false
 }
 
-// onLoaded takes stored bytes.
+// onLoaded dispatches the result of a disk read.
 func (c *Core) onLoaded(job contract.JobID, loaded *contract.Loaded) {
 	switch then := c.EndLoad(job); then.Kind {
 	case env.LoadMetadata:
@@ -79,8 +79,8 @@ func (c *Core) onLoaded(job contract.JobID, loaded *contract.Loaded) {
 	}
 }
 
-// forwarded goes on with what the active controller has decided for a client's request; nil:
-// nothing is decided yet.
+// forwarded handles the active controller's response to a forwarded request. A nil f means that the request is still
+// pending.
 func (c *Core) forwarded(f *lifecycle.Forwarded, answer kmsg.Response) {
 	if f == nil {
 		return

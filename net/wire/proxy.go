@@ -10,10 +10,9 @@ import (
 	"odradek/core/request"
 )
 
-// What is here is for who stands between a client and a node, and reads every request with kmsg.
+// This file provides helpers for proxies, which decode every request with kmsg.
 
-// DecodeRequest reads a frame, without its size field, that a broker's listener serves. The request
-// may alias it.
+// DecodeRequest decodes a request frame for a broker listener, without its size field. The result may alias the frame.
 func DecodeRequest(frame []byte) (correlation int32, clientID string, req kmsg.Request, err error) {
 	c := cursor{b: frame}
 	key, version, correlation := api.Key(c.i16()), c.i16(), c.i32()
@@ -43,7 +42,7 @@ func DecodeRequest(frame []byte) (correlation int32, clientID string, req kmsg.R
 	return correlation, clientID, req, req.ReadFrom(body)
 }
 
-// AppendResponse appends a whole response frame, size included, of the version set in resp.
+// AppendResponse appends a complete response frame, including its size, in the version that is set in resp.
 func AppendResponse(dst []byte, correlation int32, resp kmsg.Response) []byte {
 	at := len(dst)
 	dst = appendResponseHeader(dst, correlation, responseTags(api.Key(resp.Key()), resp.IsFlexible()))

@@ -11,12 +11,14 @@ import (
 	"odradek/core/group/progress"
 )
 
-// Members of the classic protocol in a group whose coordinator assigns. Their epoch is the
-// generation; with each Join they come a step further, and no leader is named.
+// This file serves classic-protocol members of a consumer-protocol group. The member epoch serves as their generation,
+// each JoinGroup advances their reconciliation by one step, and no member is the leader.
 
-// joinInside takes the Join of such a member.
-func (s *Shard) joinInside(in *coordinator.In, r *coordinator.Request, q *kmsg.JoinGroupRequest, g *group, out *coordinator.Out) {
-	resp, code := s.joinedInside(in, r, q, g, out)
+// joinMixed handles the JoinGroup request of a classic member.
+func (s *Shard) joinMixed(
+	in *coordinator.In, r *coordinator.Request, q *kmsg.JoinGroupRequest, g *group, out *coordinator.Out,
+) {
+	resp, code := s.tryJoinMixed(in, r, q, g, out)
 	if code != errcode.None {
 		resp = joinError(q.Version, q.MemberID, code)
 		if code == memberIDRequired {
@@ -26,7 +28,7 @@ func (s *Shard) joinInside(in *coordinator.In, r *coordinator.Request, q *kmsg.J
 	reply(out, r.Token, coordinator.ScopeOf(q.Group), resp)
 }
 
-func (s *Shard) joinedInside(in *coordinator.In, r *coordinator.Request, q *kmsg.JoinGroupRequest, g *group,
+func (s *Shard) tryJoinMixed(in *coordinator.In, r *coordinator.Request, q *kmsg.JoinGroupRequest, g *group,
 	out *coordinator.Out) (*kmsg.JoinGroupResponse, errcode.Code) {
 	cg := g.consumer
 	if !s.config.Upgrade && !s.config.Downgrade {
@@ -36,7 +38,7 @@ func (s *Shard) joinedInside(in *coordinator.In, r *coordinator.Request, q *kmsg
 	if m == nil && len(cg.order) >= s.config.ConsumerMaxSize {
 		return nil, groupMaxSizeReached
 	}
-	if q.ProtocolType != consumerType || len(q.Protocols) == 0 || !describesItself(q) || !cg.fits(q) {
+	if q.ProtocolType != consumerType || len(q.Protocols) == 0 || !hasValidMetadata(q) || !cg.fits(q) {
 		return nil, inconsistentGroupProtocol
 	}
 	was, code := cg.admitClassic(in, r, q)
@@ -62,20 +64,20 @@ func (s *Shard) joinedInside(in *coordinator.In, r *coordinator.Request, q *kmsg
 	now := cg.member(next.id)
 	s.refresh(in, g, out)
 	if s.onlyClassic(cg, nil) {
-		if resp := s.joinedBack(in, q, g, now, out); resp != nil {
+		if resp := s.downgradeOnRejoin(in, q, g, now, out); resp != nil {
 			return resp, errcode.None
 		}
 	}
 	s.retarget(in, g, out)
 	cg.reconcile(in, g, now, owned(in, &subscription), !slices.Equal(next.topics, was.topics), out)
 	now.deadline = in.Mono + int64(now.classic.sessionMs)*millisecond
-	now.revokeUntil = in.Mono + int64(now.rebalanceMs)*millisecond // until it must have asked for its assignment
+	now.revokeUntil = in.Mono + int64(now.rebalanceMs)*millisecond // the deadline for its SyncGroup request
 	s.wakeFor(g, now, out)
 	kind, name := consumerType, now.classic.protocols[0].name
 	return &kmsg.JoinGroupResponse{Version: q.Version, Generation: now.epoch, ProtocolType: &kind, Protocol: &name, MemberID: now.id}, errcode.None
 }
 
-// admitClassic finds the member that a Join comes from, or makes sure that it may join.
+// admitClassic finds the member that sent a JoinGroup request, or checks that a new member may join.
 func (cg *consumerGroup) admitClassic(in *coordinator.In, r *coordinator.Request,
 	q *kmsg.JoinGroupRequest) (*candidate, errcode.Code) {
 	was := &candidate{consumerMember: consumerMember{id: strings.Clone(q.MemberID), rebalanceMs: -1}, fresh: true}
@@ -92,13 +94,13 @@ func (cg *consumerGroup) admitClassic(in *coordinator.In, r *coordinator.Request
 	}
 	had := cg.byInstance[*q.InstanceID]
 	switch {
-	case had == nil && q.MemberID != "": // the group has gone on without it, and it has to hear that
+	case had == nil && q.MemberID != "": // the member was removed and must be notified
 		return nil, unknownMemberID
 	case q.MemberID != "" && had.id != q.MemberID:
 		return nil, fencedInstanceID
 	case q.MemberID != "":
 		return &candidate{consumerMember: *had}, errcode.None
-	case had != nil: // it has restarted
+	case had != nil: // the static member has restarted
 		was = &candidate{consumerMember: *had, replaces: had}
 		was.epoch, was.previous = 0, 0
 	}
@@ -106,10 +108,10 @@ func (cg *consumerGroup) admitClassic(in *coordinator.In, r *coordinator.Request
 	return was, errcode.None
 }
 
-// joinedBack gives the group back to the classic protocol with a static member that comes back with
-// it as the last one. If the others have what they are to have, nobody else notices. It returns nil
-// if that cannot be written now.
-func (s *Shard) joinedBack(in *coordinator.In, q *kmsg.JoinGroupRequest, g *group, m *consumerMember,
+// downgradeOnRejoin converts the group to the classic protocol when its last consumer-protocol member, a static one,
+// rejoins as a classic member. If all assignments are reconciled, no rebalance is needed. It returns nil if the change
+// cannot be written now.
+func (s *Shard) downgradeOnRejoin(in *coordinator.In, q *kmsg.JoinGroupRequest, g *group, m *consumerMember,
 	out *coordinator.Out) *kmsg.JoinGroupResponse {
 	cg := g.consumer
 	settled := cg.epoch == cg.targetEpoch && slices.Equal(m.assigned.places, m.target) &&
@@ -127,8 +129,8 @@ func (s *Shard) joinedBack(in *coordinator.In, q *kmsg.JoinGroupRequest, g *grou
 		ProtocolType: nullable(ms.protocolType), Protocol: nullable(ms.protocol), MemberID: id}
 }
 
-// fits reports whether all members of the classic protocol, this one too, know a protocol in common:
-// the group may be theirs alone again.
+// fits reports whether the joining member shares a protocol with all classic members. A later downgrade depends on
+// that.
 func (cg *consumerGroup) fits(q *kmsg.JoinGroupRequest) bool {
 	return slices.ContainsFunc(q.Protocols, func(p kmsg.JoinGroupRequestProtocol) bool {
 		return !slices.ContainsFunc(cg.order, func(m *consumerMember) bool {
@@ -137,7 +139,7 @@ func (cg *consumerGroup) fits(q *kmsg.JoinGroupRequest) bool {
 	})
 }
 
-// classicMember finds a member that speaks the classic protocol.
+// classicMember looks up a classic member and validates its instance ID and generation.
 func (cg *consumerGroup) classicMember(id string, instanceID *string, generation int32) (*consumerMember, errcode.Code) {
 	m := cg.member(id)
 	if instanceID != nil {
@@ -154,8 +156,8 @@ func (cg *consumerGroup) classicMember(id string, instanceID *string, generation
 	return m, errcode.None
 }
 
-// syncInside tells such a member what it has.
-func (s *Shard) syncInside(in *coordinator.In, q *kmsg.SyncGroupRequest, g *group) *kmsg.SyncGroupResponse {
+// syncMixed returns the current assignment of a classic member.
+func (s *Shard) syncMixed(in *coordinator.In, q *kmsg.SyncGroupRequest, g *group) *kmsg.SyncGroupResponse {
 	resp := &kmsg.SyncGroupResponse{Version: q.Version}
 	m, code := g.consumer.classicMember(q.MemberID, q.InstanceID, q.Generation)
 	switch {
@@ -174,35 +176,39 @@ func (s *Shard) syncInside(in *coordinator.In, q *kmsg.SyncGroupRequest, g *grou
 	return resp
 }
 
-// beatInside sends such a member to join again where it can come a step further.
-func (s *Shard) beatInside(in *coordinator.In, q *kmsg.HeartbeatRequest, g *group, out *coordinator.Out) errcode.Code {
+// heartbeatMixed handles the heartbeat of a classic member. It makes the member rejoin if its reconciliation can
+// advance.
+func (s *Shard) heartbeatMixed(
+	in *coordinator.In, q *kmsg.HeartbeatRequest, g *group, out *coordinator.Out,
+) errcode.Code {
 	cg := g.consumer
 	m, code := cg.classicMember(q.MemberID, q.InstanceID, q.Generation)
 	if code != errcode.None {
 		return code
 	}
 	m.deadline = in.Mono + int64(m.classic.sessionMs)*millisecond
-	if in.Refused == errcode.None { // there may be no member of the other protocol that has it done
+	if in.Refused == errcode.None { // there may be no consumer-protocol member to trigger this
 		s.refresh(in, g, out)
 		s.retarget(in, g, out)
 	}
 	if m.epoch >= cg.targetEpoch && m.state != memberUnrevoked && !(m.state == memberUnreleased && cg.released(m)) {
 		return errcode.None
 	}
-	if m.revokeUntil == 0 { // until it must have joined
+	if m.revokeUntil == 0 { // the deadline for its JoinGroup request
 		m.revokeUntil = in.Mono + int64(m.rebalanceMs)*millisecond
 		s.wakeFor(g, m, out)
 	}
 	return rebalanceInProgress
 }
 
-// released reports whether nobody has any of the partitions any more that a member waits for.
+// released reports whether other members have released all partitions of a member's target assignment.
 func (cg *consumerGroup) released(m *consumerMember) bool {
 	return !slices.ContainsFunc(m.target, func(p place) bool { return cg.owners[p] != nil && cg.owners[p] != m })
 }
 
-// leaveInside removes members of either protocol, also for an administrator, and answers for each.
-func (s *Shard) leaveInside(in *coordinator.In, leaving []kmsg.LeaveGroupRequestMember, g *group,
+// leaveMixed removes members of either protocol, on their own or an administrator's request. It returns an error code
+// for each.
+func (s *Shard) leaveMixed(in *coordinator.In, leaving []kmsg.LeaveGroupRequestMember, g *group,
 	out *coordinator.Out) []errcode.Code {
 	codes, named := make([]errcode.Code, len(leaving)), map[*consumerMember]bool{}
 	var gone []*consumerMember
@@ -225,7 +231,7 @@ func (s *Shard) leaveInside(in *coordinator.In, leaving []kmsg.LeaveGroupRequest
 	return codes
 }
 
-// leaving is who is to go.
+// leaving returns the member that an entry of a LeaveGroup request identifies.
 func (cg *consumerGroup) leaving(q *kmsg.LeaveGroupRequestMember) (*consumerMember, errcode.Code) {
 	m := cg.member(q.MemberID)
 	if q.InstanceID != nil {

@@ -16,16 +16,16 @@ import (
 	"odradek/core/record"
 )
 
-// A member of a consumer group only sends heartbeats: with them it joins, leaves, says what it reads
-// and has, and is told what it is to have.
+// Members of a consumer group send only heartbeats. A heartbeat joins or leaves the group and reports the subscription
+// and the owned partitions. Its response carries the assignment.
 
-// refusal is an error with its reason, which clients log.
+// refusal is an error code with a message, which clients log.
 type refusal struct {
 	code errcode.Code
 	why  string
 }
 
-func refuse(code errcode.Code, format string, args ...any) *refusal {
+func reject(code errcode.Code, format string, args ...any) *refusal {
 	return &refusal{code, fmt.Sprintf(format, args...)}
 }
 
@@ -33,12 +33,12 @@ func (s *Shard) consumerHeartbeat(in *coordinator.In, r *coordinator.Request, q 
 	out *coordinator.Out) {
 	resp := q.ResponseKind().(*kmsg.ConsumerGroupHeartbeatResponse)
 	resp.Version = q.Version
-	why := s.checkForm(in, q)
+	why := s.validateHeartbeat(in, q)
 	if why == nil {
 		if q.MemberEpoch < 0 {
 			why = s.leaveConsumer(in, q, resp, out)
 		} else {
-			why = s.beatConsumer(in, r, q, resp, out)
+			why = s.handleHeartbeat(in, r, q, resp, out)
 		}
 	}
 	if why != nil {
@@ -47,15 +47,16 @@ func (s *Shard) consumerHeartbeat(in *coordinator.In, r *coordinator.Request, q 
 	reply(out, r.Token, coordinator.ScopeOf(q.Group), resp)
 }
 
-// checkForm finds what no group could make sense of.
-func (s *Shard) checkForm(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequest) *refusal {
-	invalid := func(why string) *refusal { return refuse(errcode.InvalidRequest, "%s", why) }
+// validateHeartbeat performs the checks that do not depend on the state of the group.
+func (s *Shard) validateHeartbeat(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequest) *refusal {
+	invalid := func(why string) *refusal { return reject(errcode.InvalidRequest, "%s", why) }
 	switch {
 	case s.config.ClassicOnly:
-		return refuse(errcode.UnsupportedVersion,
+		return reject(errcode.UnsupportedVersion,
 			"The consumer group protocol is not enabled: group.coordinator.rebalance.protocols does not name it.")
 	case in.Image.Feature(image.GroupVersion) == 0:
-		return refuse(errcode.UnsupportedVersion, "The consumer group protocol is not enabled: the level of %s is 0.", image.GroupVersion)
+		return reject(errcode.UnsupportedVersion, "The consumer group protocol is not enabled: the level of %s is 0.",
+			image.GroupVersion)
 	case q.MemberID == "" && (q.Version >= 1 || q.MemberEpoch > 0 || q.MemberEpoch == -1):
 		return invalid("MemberId can't be empty.")
 	case q.Group == "":
@@ -64,9 +65,9 @@ func (s *Shard) checkForm(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequ
 		return invalid("InstanceId can't be empty.")
 	case q.RackID != nil && *q.RackID == "":
 		return invalid("RackId can't be empty.")
-	case q.MemberEpoch == epochAway && q.InstanceID == nil:
+	case q.MemberEpoch == epochStaticLeave && q.InstanceID == nil:
 		return invalid("InstanceId can't be null.")
-	case q.MemberEpoch < epochAway:
+	case q.MemberEpoch < epochStaticLeave:
 		return invalid("MemberEpoch is invalid.")
 	case q.MemberEpoch == 0 && q.RebalanceTimeoutMillis == -1:
 		return invalid("RebalanceTimeoutMs must be provided in first request.")
@@ -75,15 +76,16 @@ func (s *Shard) checkForm(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequ
 	case q.MemberEpoch == 0 && q.SubscribedTopicNames == nil && q.SubscribedTopicRegex == nil:
 		return invalid("Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.")
 	case q.ServerAssignor != nil && !slices.Contains(s.config.Assignors, *q.ServerAssignor):
-		return refuse(unsupportedAssignor, "ServerAssignor %s is not supported. Supported assignors: %s.", *q.ServerAssignor,
+		return reject(unsupportedAssignor, "ServerAssignor %s is not supported. Supported assignors: %s.",
+			*q.ServerAssignor,
 			strings.Join(s.config.Assignors, ", "))
 	}
 	return nil
 }
 
-// beatConsumer takes a member's heartbeat: it changes what the member says of itself, has the
-// partitions assigned anew if that is due, and brings the member a step further.
-func (s *Shard) beatConsumer(in *coordinator.In, r *coordinator.Request, q *kmsg.ConsumerGroupHeartbeatRequest,
+// handleHeartbeat updates the member's metadata, computes a new target assignment if one is due, and advances the
+// member's reconciliation.
+func (s *Shard) handleHeartbeat(in *coordinator.In, r *coordinator.Request, q *kmsg.ConsumerGroupHeartbeatRequest,
 	resp *kmsg.ConsumerGroupHeartbeatResponse, out *coordinator.Out) *refusal {
 	if q.MemberID == "" {
 		var id record.UUID
@@ -109,7 +111,7 @@ func (s *Shard) beatConsumer(in *coordinator.In, r *coordinator.Request, q *kmsg
 	cg := g.consumer
 	now := cg.member(q.MemberID)
 	reads := !slices.Equal(next.topics, m.topics) || next.pattern != m.pattern
-	now.hear(&r.Subject)
+	now.setSubject(&r.Subject)
 	before := now.assigned.places
 	if in.Refused == errcode.None {
 		s.refresh(in, g, out)
@@ -118,10 +120,10 @@ func (s *Shard) beatConsumer(in *coordinator.In, r *coordinator.Request, q *kmsg
 	}
 	now.deadline = in.Mono + int64(s.sessionOf(in, g))*millisecond
 	s.wakeFor(g, now, out)
-	resp.MemberID, resp.MemberEpoch, resp.HeartbeatIntervalMillis = &now.id, now.epoch, s.nextBeat(in, g, now)
+	resp.MemberID, resp.MemberEpoch, resp.HeartbeatIntervalMillis = &now.id, now.epoch, s.heartbeatInterval(in, g, now)
 	full := q.RebalanceTimeoutMillis != -1 && (q.SubscribedTopicNames != nil || q.SubscribedTopicRegex != nil) && q.Topics != nil
 	moved := !slices.Equal(before, now.assigned.places)
-	if again := now.unheard(in.Mono, moved, q); q.MemberEpoch == 0 || full || moved || again {
+	if again := now.needsResend(in.Mono, moved, q); q.MemberEpoch == 0 || full || moved || again {
 		resp.Assignment = &kmsg.ConsumerGroupHeartbeatResponseAssignment{Topics: []kmsg.ConsumerGroupHeartbeatResponseAssignmentTopic{}}
 		for _, t := range byTopic(now.assigned.places) {
 			resp.Assignment.Topics = append(resp.Assignment.Topics,
@@ -131,35 +133,36 @@ func (s *Shard) beatConsumer(in *coordinator.In, r *coordinator.Request, q *kmsg
 	return nil
 }
 
-// toldAt of a member that has said since that it has what it was told.
-const heardAll = -1
+// assignmentConfirmed is the value of toldAt once the member has confirmed its assignment.
+const assignmentConfirmed = -1
 
-// unheard reports whether the member is to be told again what it has. Kafka tells that once. But who hears it may be nobody: a heartbeat that was held up on a connection that the member has given up is
-// taken like any other, and the partitions that it brings would be read by no one. So they are named until the member says that it has them, not more often than members are heard that wait; and once more
-// by each coordinator that takes the group over.
-func (m *consumerMember) unheard(now int64, moved bool, q *kmsg.ConsumerGroupHeartbeatRequest) bool {
+// needsResend reports whether to send the member its assignment again. Kafka sends it only once, but that response can
+// be lost: a delayed heartbeat on an abandoned connection is processed like any other, and its partitions would never
+// be consumed. The coordinator therefore repeats the assignment until the member confirms it, at most once per soonMs.
+// A new coordinator also repeats it once.
+func (m *consumerMember) needsResend(now int64, moved bool, q *kmsg.ConsumerGroupHeartbeatRequest) bool {
 	told := m.toldAt
 	switch {
 	case q.Topics != nil && slices.Equal(placesOf(q.Topics), m.assigned.places):
-		m.toldAt = heardAll
+		m.toldAt = assignmentConfirmed
 	case moved:
 		m.toldAt = now
 	case told == 0:
-		m.toldAt = heardAll
+		m.toldAt = assignmentConfirmed
 		return true
-	case told != heardAll && now >= told+soonMs*millisecond:
+	case told != assignmentConfirmed && now >= told+soonMs*millisecond:
 		m.toldAt = now
 		return true
 	}
 	return false
 }
 
-// soonMs is after how long a member is heard again that waits for partitions.
+// soonMs is the heartbeat interval of a member that is waiting for partitions.
 const soonMs = 500
 
-// nextBeat is after how many milliseconds a member is to be heard again. One that waits for partitions need not wait for a whole interval more, but all of a group together send at most two heartbeats
-// a millisecond for it.
-func (s *Shard) nextBeat(in *coordinator.In, g *group, m *consumerMember) int32 {
+// heartbeatInterval returns the time until the member's next heartbeat, in milliseconds. A member that is waiting for
+// partitions gets a shorter interval, but the whole group sends at most two such heartbeats per millisecond.
+func (s *Shard) heartbeatInterval(in *coordinator.In, g *group, m *consumerMember) int32 {
 	usual := config.OfGroup(in.Image, g.id, config.GroupHeartbeat, s.config.ConsumerBeatMs)
 	if cg := g.consumer; m.state == memberUnreleased || cg.epoch > cg.targetEpoch {
 		return min(usual, max(soonMs, int32(len(cg.order)/2)))
@@ -167,12 +170,12 @@ func (s *Shard) nextBeat(in *coordinator.In, g *group, m *consumerMember) int32 
 	return usual
 }
 
-// sessionOf is how long a member of the group may be silent.
+// sessionOf returns the session timeout of the group's members.
 func (s *Shard) sessionOf(in *coordinator.In, g *group) int32 {
 	return config.OfGroup(in.Image, g.id, config.GroupSession, s.config.ConsumerSessionMs)
 }
 
-// wakeFor sets the group's timer for one member.
+// wakeFor advances the group's timer to the member's next deadline.
 func (s *Shard) wakeFor(g *group, m *consumerMember, out *coordinator.Out) {
 	s.wake(g, m.deadline, out)
 	if m.revokeUntil != 0 {
@@ -188,14 +191,14 @@ func (s *Shard) wakeFor(g *group, m *consumerMember, out *coordinator.Out) {
 	}
 }
 
-// candidate is a member before a heartbeat; an empty one if it is new.
+// candidate is the state of a member before a heartbeat is applied. It is empty for a new member.
 type candidate struct {
 	consumerMember
 	fresh    bool
-	replaces *consumerMember // whose instance id and partitions it takes over
+	replaces *consumerMember // the static member whose instance ID and partitions it takes over
 }
 
-// admitConsumer finds the member that a heartbeat comes from, or makes sure that it may join.
+// admitConsumer finds the member that sent a heartbeat, or checks that a new member may join.
 func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeatRequest, out *coordinator.Out) (c *candidate, why *refusal) {
 	joins := q.MemberEpoch == 0
 	g := s.groups[q.Group]
@@ -203,7 +206,7 @@ func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 		return nil, g.notConsumer()
 	}
 	if joins && g != nil && g.consumer == nil && g.state() != Empty {
-		if q.SubscribedTopicRegex != nil { // who is refused changes nothing
+		if q.SubscribedTopicRegex != nil { // a rejected request must not upgrade the group
 			if why := checkPattern(*q.SubscribedTopicRegex); why != nil {
 				return nil, why
 			}
@@ -215,7 +218,7 @@ func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 	}
 	if g == nil || g.consumer == nil {
 		if !joins {
-			return nil, refuse(groupIDNotFound, "Group %s is not a consumer group.", q.Group)
+			return nil, reject(groupIDNotFound, "Group %s is not a consumer group.", q.Group)
 		}
 		return &candidate{consumerMember: newConsumerMember(q), fresh: true}, nil
 	}
@@ -229,7 +232,7 @@ func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 	}
 	switch {
 	case m == nil && !joins:
-		return nil, refuse(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.Group)
+		return nil, reject(unknownMemberID, "Member %s is not a member of group %s.", q.MemberID, q.Group)
 	case m == nil:
 		return &candidate{consumerMember: newConsumerMember(q), fresh: true}, nil
 	}
@@ -237,28 +240,31 @@ func (s *Shard) admitConsumer(in *coordinator.In, q *kmsg.ConsumerGroupHeartbeat
 }
 
 func (s *Shard) isFull() *refusal {
-	return refuse(groupMaxSizeReached, "The consumer group has reached its maximum capacity of %d members.", s.config.ConsumerMaxSize)
+	return reject(groupMaxSizeReached, "The consumer group has reached its maximum capacity of %d members.",
+		s.config.ConsumerMaxSize)
 }
 
 func newConsumerMember(q *kmsg.ConsumerGroupHeartbeatRequest) consumerMember {
 	return consumerMember{id: strings.Clone(q.MemberID), rebalanceMs: -1}
 }
 
-// admitInstance does the same for a member with an instance id. Who joins takes the place of the
-// one that had it before, if that one has left for a while.
+// admitInstance is admitConsumer for static members. A joining member replaces the previous owner of the instance ID if
+// that member has left temporarily or uses the classic protocol.
 func (cg *consumerGroup) admitInstance(q *kmsg.ConsumerGroupHeartbeatRequest, joins bool) (*candidate, *refusal) {
 	had := cg.byInstance[*q.InstanceID]
 	switch {
 	case had == nil && joins:
 		return &candidate{consumerMember: newConsumerMember(q), fresh: true}, nil
 	case had == nil:
-		return nil, refuse(unknownMemberID, "Instance id %s is unknown.", *q.InstanceID)
+		return nil, reject(unknownMemberID, "Instance id %s is unknown.", *q.InstanceID)
 	case !joins && had.id != q.MemberID:
-		return nil, refuse(fencedInstanceID, "Static member %s with instance id %s was fenced by member %s.", q.MemberID, *q.InstanceID, had.id)
+		return nil, reject(fencedInstanceID, "Static member %s with instance id %s was fenced by member %s.",
+			q.MemberID, *q.InstanceID, had.id)
 	case !joins:
 		return &candidate{consumerMember: *had}, had.checkEpoch(q)
-	case had.epoch != epochAway && had.classic == nil:
-		return nil, refuse(unreleasedInstanceID, "Static member %s with instance id %s cannot join the group because the instance id is owned by %s member.",
+	case had.epoch != epochStaticLeave && had.classic == nil:
+		return nil, reject(unreleasedInstanceID, "Static member %s with instance id %s cannot join the group "+
+			"because the instance id is owned by %s member.",
 			q.MemberID, *q.InstanceID, had.id)
 	}
 	c := &candidate{consumerMember: *had, replaces: had}
@@ -266,22 +272,24 @@ func (cg *consumerGroup) admitInstance(q *kmsg.ConsumerGroupHeartbeatRequest, jo
 	return c, nil
 }
 
-// checkEpoch refuses a member that others have taken the place of. One that has not heard its last
-// epoch goes on, if it has nothing that it should not.
+// checkEpoch fences a member with the wrong epoch. A member that missed its last epoch bump may continue if it owns
+// only partitions that are still assigned to it.
 func (m *consumerMember) checkEpoch(q *kmsg.ConsumerGroupHeartbeatRequest) *refusal {
 	const abandon = "The member must abandon all its partitions and rejoin."
 	switch {
 	case q.MemberEpoch == 0 || q.MemberEpoch == m.epoch:
 		return nil
 	case q.MemberEpoch > m.epoch:
-		return refuse(fencedMemberEpoch, "The consumer group member has a greater member epoch (%d) than the one known by the group coordinator (%d). %s",
+		return reject(fencedMemberEpoch, "The consumer group member has a greater member epoch (%d) "+
+			"than the one known by the group coordinator (%d). %s",
 			q.MemberEpoch, m.epoch, abandon)
 	case q.MemberEpoch == m.previous && q.Topics != nil:
 		if _, more := splitPlaces(placesOf(q.Topics), m.assigned.places); len(more) == 0 {
 			return nil
 		}
 	}
-	return refuse(fencedMemberEpoch, "The consumer group member has a smaller member epoch (%d) than the one known by the group coordinator (%d). %s",
+	return reject(fencedMemberEpoch, "The consumer group member has a smaller member epoch (%d) "+
+		"than the one known by the group coordinator (%d). %s",
 		q.MemberEpoch, m.epoch, abandon)
 }
 
@@ -294,7 +302,7 @@ func placesOf(topics []kmsg.ConsumerGroupHeartbeatRequestTopic) (list []place) {
 	return sortedPlaces(list)
 }
 
-// described is the member as the heartbeat describes it: what it does not say stays.
+// described returns the member with the heartbeat's fields applied. Fields that the heartbeat omits are unchanged.
 func (s *Shard) described(r *coordinator.Request, q *kmsg.ConsumerGroupHeartbeatRequest, c *candidate) (next consumerMember, changed bool) {
 	next = c.consumerMember
 	keep := func(to **string, said *string) {
@@ -330,11 +338,11 @@ func (s *Shard) described(r *coordinator.Request, q *kmsg.ConsumerGroupHeartbeat
 	return next, changed || c.fresh
 }
 
-// firstEpoch is that of a group that nobody has joined yet: its first member makes it 2, as with Kafka.
+// firstEpoch is the epoch of a group without members. As in Kafka, the first member raises it to 2.
 const firstEpoch = 1
 
-// storeMember writes what has changed of a member as one batch: with it the group, if it is new, and
-// the next epoch, if another assignment is due.
+// storeMember writes the changes of a member as one batch. The batch also creates the group if it is new, and bumps the
+// group epoch if a new assignment is needed.
 func (s *Shard) storeMember(in *coordinator.In, id string, was *candidate, next consumerMember, out *coordinator.Out) *refusal {
 	g := s.groups[id]
 	var pairs []coordinator.Pair
@@ -342,7 +350,7 @@ func (s *Shard) storeMember(in *coordinator.In, id string, was *candidate, next 
 	if g != nil && g.consumer != nil {
 		cg = g.consumer
 	} else if g != nil && g.metadata.known {
-		pairs = append(pairs, coordinator.Pair{Key: groupKey(id)}) // nobody is in it: it changes its protocol
+		pairs = append(pairs, coordinator.Pair{Key: groupKey(id)}) // an empty classic group changes its protocol
 	}
 	if old := was.replaces; old != nil {
 		pairs = append(pairs, removal(id, old.id)...)
@@ -361,21 +369,21 @@ func (s *Shard) storeMember(in *coordinator.In, id string, was *candidate, next 
 		pairs = append(pairs, cg.epochPair(id, cg.epoch+1, cg.hash))
 	}
 	if code := in.Refusal(pairs...); code != errcode.None {
-		return refuse(code, "The coordinator cannot store the member at the moment.")
+		return reject(code, "The coordinator cannot store the member at the moment.")
 	}
 	out.Write(coordinator.Write{Scope: coordinator.ScopeOf(id), Producer: coordinator.NoProducer, Pairs: pairs})
 	if g = s.groups[id]; g.members != nil {
-		g.members = nil // ids that the classic protocol has given out and nobody has used
+		g.members = nil // drops the unused member IDs of the classic protocol
 	}
 	return nil
 }
 
-// refresh begins another epoch if the topics that the group reads have changed since it last looked.
+// refresh bumps the group epoch if the subscribed topics have changed since the last check.
 func (s *Shard) refresh(in *coordinator.In, g *group, out *coordinator.Out) {
 	cg := g.consumer
-	if made := in.Image.TopicCount() + s.deleted; cg.made != made { // not the number alone: one may have gone for each that came
+	if made := in.Image.TopicCount() + s.deleted; cg.made != made { // deletions could hide creations
 		cg.made = made
-		cg.lookAgain(in.Mono)
+		cg.scheduleRefresh(in.Mono)
 	}
 	if cg.looked == in.Image.Offset() && cg.epoch == cg.targetEpoch {
 		return
@@ -396,7 +404,7 @@ func (cg *consumerGroup) write(g *group, out *coordinator.Out, pairs ...coordina
 	out.Write(coordinator.Write{Scope: g.scope, Producer: coordinator.NoProducer, Pairs: pairs})
 }
 
-// topicsHash changes with the topics that members read: their ids and numbers of partitions.
+// topicsHash hashes the IDs and partition counts of the subscribed topics.
 func (cg *consumerGroup) topicsHash(img *image.Image) int64 {
 	h := xxhash.New()
 	for _, name := range cg.subscribed() {
@@ -410,7 +418,7 @@ func (cg *consumerGroup) topicsHash(img *image.Image) int64 {
 	return int64(h.Sum64())
 }
 
-// subscribed are the names of all topics that members read, sorted.
+// subscribed returns the sorted names of all subscribed topics.
 func (cg *consumerGroup) subscribed() (names []string) {
 	var last []string
 	for _, m := range cg.order {
@@ -428,11 +436,11 @@ func (cg *consumerGroup) subscribed() (names []string) {
 	return slices.Compact(names)
 }
 
-// retarget has the partitions assigned anew if the epoch has risen since. Where many join a large group one after the other, that would cost more than they bring: there it is done once for all who
-// have come meanwhile.
+// retarget computes a new target assignment if the group epoch has increased. In a large group, it does so at most once
+// per assignment interval, because an assignment for each joining member would be too expensive.
 func (s *Shard) retarget(in *coordinator.In, g *group, out *coordinator.Out) {
 	cg, assignMs := g.consumer, s.config.ConsumerAssignMs
-	if in.Config != nil { // it has the dynamic value
+	if in.Config != nil { // prefer the dynamic value
 		assignMs = in.Config.Groups.ConsumerAssignMs
 	}
 	if cg.epoch <= cg.targetEpoch || len(cg.order) > s.config.LargeAbove && cg.assignedAt != 0 &&
@@ -441,18 +449,19 @@ func (s *Shard) retarget(in *coordinator.In, g *group, out *coordinator.Out) {
 	}
 	cg.assignedAt = in.Mono
 	readers, topics := cg.readers(in.Image)
-	divide(s.assignor(cg), readers, topics)
+	runAssignor(s.assignor(cg), readers, topics)
 	var pairs []coordinator.Pair
 	for i, m := range cg.order {
 		if !slices.Equal(readers[i].gets, m.target) {
 			pairs = append(pairs, targetPair(g.id, m.id, readers[i].gets))
 		}
 	}
-	// The epoch goes last: if some of this is lost with the leader, the next one assigns again.
+	// The epoch is written last. If a failover loses part of these records, the next coordinator computes the
+	// assignment again.
 	writeInParts(in, g.scope, append(pairs, targetEpochPair(g.id, cg.epoch)), out)
 }
 
-// readers are the members for an assignor, and the topics that they read.
+// readers returns the members and their subscribed topics as input for an assignor.
 func (cg *consumerGroup) readers(img *image.Image) (readers []*reader, topics []readTopic) {
 	place := map[string]int{}
 	for _, name := range cg.subscribed() {
@@ -480,7 +489,7 @@ func (cg *consumerGroup) readers(img *image.Image) (readers []*reader, topics []
 	return readers, topics
 }
 
-// reads are the names of the topics that a member reads.
+// reads returns the names of the topics to which a member subscribes, by name or by pattern.
 func (cg *consumerGroup) reads(m *consumerMember) []string {
 	p := cg.pattern(m.pattern)
 	if p == nil || len(p.topics) == 0 {
@@ -491,10 +500,10 @@ func (cg *consumerGroup) reads(m *consumerMember) []string {
 	return slices.Compact(names)
 }
 
-// assignor is the one that most members ask for, the first of several.
+// assignor returns the assignor that most members request. The configured order breaks ties.
 func (s *Shard) assignor(cg *consumerGroup) string { return s.assignorOf(cg.order) }
 
-// changesAssignor reports whether the group would have another assignor with a member as it is now.
+// changesAssignor reports whether the update of a member changes the group's assignor.
 func (s *Shard) changesAssignor(cg *consumerGroup, was *candidate, next *consumerMember) bool {
 	if text(next.assignor) == text(was.assignor) {
 		return false
@@ -521,7 +530,7 @@ func (s *Shard) assignorOf(members []*consumerMember) string {
 	return best
 }
 
-// reconcile brings a member a step towards its target.
+// reconcile advances a member by one step toward its target assignment.
 func (cg *consumerGroup) reconcile(in *coordinator.In, g *group, m *consumerMember, q *kmsg.ConsumerGroupHeartbeatRequest,
 	changed bool, out *coordinator.Out) {
 	if !changed && m.state == memberStable && m.epoch == cg.targetEpoch {
@@ -538,7 +547,7 @@ func (cg *consumerGroup) reconcile(in *coordinator.In, g *group, m *consumerMemb
 	if next.equal(&m.current) {
 		return
 	}
-	next.date(&m.current)
+	next.inheritEpochs(&m.current)
 	cg.write(g, out, currentPair(g.id, m.id, &next))
 	if m.revokeUntil = 0; m.state == memberUnrevoked {
 		m.revokeUntil = in.Mono + int64(m.rebalanceMs)*millisecond
@@ -557,7 +566,7 @@ func (c *current) equal(o *current) bool {
 		slices.Equal(c.revoking.places, o.revoking.places)
 }
 
-// topicPlaces are the partitions of one topic.
+// topicPlaces lists partitions of one topic.
 type topicPlaces struct {
 	id         record.UUID
 	partitions []int32
@@ -574,8 +583,8 @@ func byTopic(list []place) (out []topicPlaces) {
 	return out
 }
 
-// owned says what a client has, as a heartbeat of the other protocol would. An eager one has
-// given up all that it had.
+// owned converts the owned partitions of a classic subscription to a consumer-protocol heartbeat. An eager consumer has
+// already revoked all of its partitions.
 func owned(in *coordinator.In, subscription *kmsg.ConsumerMemberMetadata) *kmsg.ConsumerGroupHeartbeatRequest {
 	q := &kmsg.ConsumerGroupHeartbeatRequest{Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{}}
 	for _, t := range subscription.OwnedPartitions {

@@ -14,8 +14,9 @@ import (
 	"odradek/core/request"
 )
 
-// Authorize has env judge requests by the ACLs of its image; settings that are nil let everybody do everything. The rules of the env before are taken over while the ACLs are the same. Until
-// loaded is set the node does not know all of them, and nobody but super users may do anything.
+// Authorize loads the ACLs of the image into env. Nil settings disable authorization. It reuses the rules of the
+// previous Env if the ACLs have not changed. Until loaded is true, the node may lack some ACLs, so only super users are
+// allowed.
 func (env *Env) Authorize(settings *access.Settings, before *Env, loaded bool) {
 	switch {
 	case settings == nil:
@@ -26,20 +27,21 @@ func (env *Env) Authorize(settings *access.Settings, before *Env, loaded bool) {
 	}
 }
 
-// rights are what a connection remembers of its client's, while the rules are the same.
-type rights struct {
+// aclCache caches a connection's authorization results until the rules or the principal change.
+type aclCache struct {
 	rules *access.Rules
 	user  access.Principal
 	write map[string]bool // by topic
 	read  map[string]bool
 	txn   string // the transactional ID that was last allowed
 
-	// Of the answering half: the fetch session that the last answer named, and the rules by which its partitions were judged.
-	session  int32
-	judgedBy *access.Rules
+	// The response path sets these fields: the session of the last fetch response, and the rules that authorized its
+	// partitions.
+	session      int32
+	authorizedBy *access.Rules
 }
 
-func (c *Conn) remembered(rules *access.Rules) *rights {
+func (c *Conn) remembered(rules *access.Rules) *aclCache {
 	r := &c.rights
 	if r.rules != rules || r.user != c.subject.Principal || len(r.write)+len(r.read) >= namesMax {
 		r.rules, r.user, r.write, r.read = rules, c.subject.Principal, map[string]bool{}, map[string]bool{}
@@ -76,7 +78,8 @@ func (c *Conn) mayRead(rules *access.Rules, topic string) bool {
 	return may
 }
 
-// may asks the rules, and notes a refusal: a client that asks again and again is told of once for each topic.
+// may checks a permission on a topic and records a denial for the audit log. The callers cache the result, so a client
+// that retries is logged only once per topic.
 func (c *Conn) may(rules *access.Rules, key api.Key, operation kmsg.ACLOperation, topic string) bool {
 	if rules.Allows(&c.subject, operation, kmsg.ACLResourceTypeTopic, topic) {
 		return true
@@ -88,8 +91,9 @@ func (c *Conn) may(rules *access.Rules, key api.Key, operation kmsg.ACLOperation
 	return false
 }
 
-// judge judges a request other than Produce and Fetch. done: it is answered.
-func (c *Conn) judge(env *Env, req *contract.Request, v *Verdict) (done bool, err error) {
+// authorize authorizes a request other than Produce and Fetch. If done is true, it has rejected the request and set the
+// response.
+func (c *Conn) authorize(env *Env, req *contract.Request, v *Verdict) (done bool, err error) {
 	subject := req.Subject
 	j := &request.Judge{Rules: env.Rules, Subject: &subject, Image: env.Image,
 		AtController: c.info.Control, AutoCreate: env.Creates, Act: request.ActOf(&subject, req.Body)}
@@ -100,7 +104,7 @@ func (c *Conn) judge(env *Env, req *contract.Request, v *Verdict) (done bool, er
 		return false, NotServedError("no authorization rule is defined for this API key")
 	case refused != nil:
 		v.Submit, v.slot.done, v.slot.reply.Body = false, true, refused
-		v.slot.judged()
+		v.slot.applyAuthorization()
 		return true, nil
 	}
 	v.slot.after = after
@@ -108,8 +112,8 @@ func (c *Conn) judge(env *Env, req *contract.Request, v *Verdict) (done bool, er
 	return false, nil
 }
 
-// judged has the rules see an answer before it leaves.
-func (s *slot) judged() {
+// applyAuthorization adds the denied parts to a response, filters it, and completes its audit entry.
+func (s *slot) applyAuthorization() {
 	if s.reply.Body != nil && s.after != nil {
 		s.after(s.reply.Body)
 	}
@@ -142,10 +146,11 @@ func unreadable(p *api.FetchPartition, code errcode.Code) api.FetchResult {
 		CurrentLeader: record.NoNode, CurrentEpoch: record.NoEpoch}
 }
 
-// judgeFetch takes out of a Fetch what its client may not read. It reports whether the request is answered by that.
-//
-// An incremental fetch does not name what it goes on with, so its session counts only on the connection on which it was judged, and while the rules are the same; else the client is asked to name all.
-func (c *Conn) judgeFetch(env *Env, req *api.FetchRequest, fromNode bool, v *Verdict) (answered bool) {
+// authorizeFetch removes the partitions that the client may not read from a Fetch, and reports whether it has already
+// set the response. An incremental fetch does not list all of its partitions. Its session is therefore valid only on
+// the connection that authorized it, and only while the rules are unchanged. Otherwise the client must send a full
+// fetch.
+func (c *Conn) authorizeFetch(env *Env, req *api.FetchRequest, fromNode bool, v *Verdict) (answered bool) {
 	rules := env.Rules
 	answer := func(code errcode.Code) bool {
 		resp := &api.FetchResponse{Err: code, ByID: req.ByID, Isolation: req.Isolation}
@@ -165,7 +170,7 @@ func (c *Conn) judgeFetch(env *Env, req *api.FetchRequest, fromNode bool, v *Ver
 		return false
 	}
 	incremental := req.SessionEpoch > api.InitialSessionEpoch
-	if incremental && (c.rights.session != req.SessionID || c.rights.judgedBy != rules) {
+	if incremental && (c.rights.session != req.SessionID || c.rights.authorizedBy != rules) {
 		return answer(errcode.InvalidFetchSessionEpoch)
 	}
 	kept := slices.DeleteFunc(req.Partitions, func(p api.FetchPartition) bool {
@@ -180,14 +185,16 @@ func (c *Conn) judgeFetch(env *Env, req *api.FetchRequest, fromNode bool, v *Ver
 		v.slot.refused = nil
 		return answer(errcode.InvalidFetchSessionEpoch)
 	}
-	if len(v.slot.refused) > 0 && req.SessionEpoch == api.InitialSessionEpoch { // in a session the refusal would be told once
+	// A session would report the denial only once.
+	if len(v.slot.refused) > 0 && req.SessionEpoch == api.InitialSessionEpoch {
 		req.SessionEpoch = api.FinalSessionEpoch
 	}
 	req.Partitions, v.slot.rules = kept, rules
 	return false
 }
 
-// topicName is what the rules know a topic by. One whose id nobody knows has none, and is answered as such.
+// topicName returns the name under which a fetched topic is authorized. An unknown topic ID has no name, and the core
+// reports it as unknown.
 func topicName(img *image.Image, p *api.FetchPartition, byID bool) (name string, known bool) {
 	if p.Topic != "" || !byID {
 		return p.Topic, true

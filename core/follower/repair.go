@@ -15,19 +15,19 @@ import (
 	"odradek/core/stream"
 )
 
-// A damaged segment is written anew, with the leader's batches in place of those that are lost
-// (decision 23). Its replica does not lead meanwhile, and nobody counts on it.
+// A corrupt segment is rewritten, with the leader's batches in place of the corrupt ones (decision 23). During the
+// repair, the replica neither leads nor counts toward commits.
 
 const (
-	mendBytes   = 4 << 20 // of its own batches, that one step copies
-	mendPauseMs = 250
-	// After so many answers that bring nothing another log has its turn. What is still not committed
-	// may wait for this very replica.
-	mendRefusals = 12
+	repairBytes   = 4 << 20 // the local bytes that one step copies
+	repairPauseMs = 250
+	// After this many unsuccessful fetches, another log takes its turn. The missing records may be uncommitted because
+	// their commit is waiting for this replica.
+	maxRepairRetries = 12
 )
 
-// mendable reports whether a replica is to be mended now.
-func (f *Follower) mendable(rep *replica.Replica) bool {
+// repairable reports whether a replica can be repaired now.
+func (f *Follower) repairable(rep *replica.Replica) bool {
 	if rep == nil || len(rep.Lost) == 0 || rep.Cutting() || !f.replica.Fetchers.Copies(rep.ID) {
 		return false
 	}
@@ -35,26 +35,26 @@ func (f *Follower) mendable(rep *replica.Replica) bool {
 	return p != nil && f.replica.Replaceable(p) && f.state(rep.ID).unmendable == ""
 }
 
-// Swapping reports whether a file or a folder is changing its place: a stop waits for that.
+// Swapping reports whether a file or directory is being swapped in. A shutdown waits for that.
 func (f *Follower) Swapping() bool {
 	return f.replica.Moves.Busy() || f.mends.Now != nil && f.mends.Now.Stage == repair.Swapping
 }
 
-// MendDue goes on after a pause.
+// MendDue resumes a repair after its backoff.
 func (f *Follower) MendDue() {
 	if m := f.mends.Now; m != nil && m.Stage == repair.Pausing {
 		m.Stage = repair.Idle
 	}
 }
 
-// MendSlice makes the next step of a mend that waits for nothing.
+// MendSlice starts the next step of a repair that is not waiting for anything.
 func (f *Follower) MendSlice() {
 	if f.Stop != env.Serving {
 		return
 	}
 	for id, ok := f.mends.Next(); ok; id, ok = f.mends.Next() {
-		if rep := f.replica.Replicas[id]; f.mendable(rep) {
-			f.beginMend(rep)
+		if rep := f.replica.Replicas[id]; f.repairable(rep) {
+			f.beginRepair(rep)
 		}
 	}
 	m := f.mends.Now
@@ -63,30 +63,31 @@ func (f *Follower) MendSlice() {
 	}
 	rep := f.replica.Replicas[m.Stream]
 	switch {
-	case m.Void || !f.mendable(rep) || !rep.Names(stream.Extent{Base: m.Segment.Base, File: m.Segment.File}):
-		f.mendStep(m, repair.Dropping, &contract.Mend{Drop: true})
+	case m.Void || !f.repairable(rep) || !rep.Names(stream.Extent{Base: m.Segment.Base, File: m.Segment.File}):
+		f.repairStep(m, repair.Dropping, &contract.Mend{Drop: true})
 	case rep.Compacting() || f.replica.Moves.Of(rep.ID).Swaps():
-		f.pauseMend(m)
+		f.pauseRepair(m)
 	case m.Written:
 		m.Stage = repair.Swapping
 		f.Disk(contract.DiskOp{Kind: contract.DiskSwap, Stream: rep.ID, Base: m.Segment.Base, Mended: true})
 	case m.Wants.From < m.Wants.To && m.Batches == nil:
-		f.askLeader(m, rep)
+		f.fetchFromLeader(m, rep)
 	default:
-		f.mendStep(m, repair.Writing, &contract.Mend{Base: m.Segment.Base, Batches: m.Batches,
-			Bytes: f.Config.Limits.Bytes(mendBytes), Index: rep.Roll.Index})
+		f.repairStep(m, repair.Writing, &contract.Mend{Base: m.Segment.Base, Batches: m.Batches,
+			Bytes: f.Config.Limits.Bytes(repairBytes), Index: rep.Roll.Index})
 	}
 }
 
-// beginMend begins with the segment of a replica's first damage. One that grows is sealed first.
-func (f *Follower) beginMend(rep *replica.Replica) {
+// beginRepair starts with the segment of the first corrupt range. If that is the active segment, it rolls the log
+// first.
+func (f *Follower) beginRepair(rep *replica.Replica) {
 	segments := rep.Segments()
 	i := repair.Holding(segments, rep.Lost[0].From)
 	switch {
 	case i < 0 || segments[i].Base == rep.Ends.Log:
-		f.cannotMend(rep, "the segment file that held the corrupt offsets no longer exists")
+		f.abandonRepair(rep, "the segment file that held the corrupt offsets no longer exists")
 	case f.logdir.Dirs[rep.Dir].Free-int64(segments[i].Size) < logdir.DiskReserve:
-		f.cannotMend(rep, "the log directory has too little free space to rewrite the corrupt segment")
+		f.abandonRepair(rep, "the log directory has too little free space to rewrite the corrupt segment")
 	default:
 		f.mends.Now = &repair.Mend{Stream: rep.ID, Segment: segments[i]}
 		f.replica.VoidCleaning(rep.ID)
@@ -97,24 +98,24 @@ func (f *Follower) beginMend(rep *replica.Replica) {
 	}
 }
 
-// cannotMend has a replica copied whole.
-func (f *Follower) cannotMend(rep *replica.Replica, why string) {
+// abandonRepair falls back to copying the whole replica.
+func (f *Follower) abandonRepair(rep *replica.Replica, why string) {
 	f.state(rep.ID).unmendable = why
 	f.replica.QueueChanges(rep.ID)
 }
 
-func (f *Follower) pauseMend(m *repair.Mend) {
+func (f *Follower) pauseRepair(m *repair.Mend) {
 	m.Stage = repair.Pausing
-	f.After(env.Key(env.TimerMend, 0), mendPauseMs)
+	f.After(env.Key(env.TimerMend, 0), repairPauseMs)
 }
 
-func (f *Follower) mendStep(m *repair.Mend, stage repair.Stage, step *contract.Mend) {
+func (f *Follower) repairStep(m *repair.Mend, stage repair.Stage, step *contract.Mend) {
 	m.Stage, m.Batches = stage, nil
 	f.Effects.Jobs = append(f.Effects.Jobs, contract.Job{Kind: contract.JobMend, ID: contract.JobID(f.NewID()),
 		Stream: m.Stream, Mend: step})
 }
 
-// OnMended takes what came of the disk's step.
+// OnMended handles the result of a repair step on disk.
 func (f *Follower) OnMended(done *contract.Mended) {
 	m := f.mends.Now
 	stage := m.Stage
@@ -124,19 +125,19 @@ func (f *Follower) OnMended(done *contract.Mended) {
 		f.mends.Now = nil
 		f.mends.Add(m.Stream)
 	case m.Void || done.Err == errcode.None:
-	case done.Err == errcode.OffsetNotAvailable && m.Taken == 0 && m.Refused < 10*mendRefusals:
+	case done.Err == errcode.OffsetNotAvailable && m.Taken == 0 && m.Refused < 10*maxRepairRetries:
 		m.Refused++
-		f.pauseMend(m)
+		f.pauseRepair(m)
 	default:
-		f.cannotMend(f.replica.Replicas[m.Stream], done.Why)
+		f.abandonRepair(f.replica.Replicas[m.Stream], done.Why)
 	}
 }
 
-func (f *Follower) askLeader(m *repair.Mend, rep *replica.Replica) {
+func (f *Follower) fetchFromLeader(m *repair.Mend, rep *replica.Replica) {
 	of := rep.Assigned()
 	addr, ok := f.BrokerAddress(of.Leader)
 	if !ok {
-		f.pauseMend(m)
+		f.pauseRepair(m)
 		return
 	}
 	m.Stage = repair.Asking
@@ -144,7 +145,7 @@ func (f *Follower) askLeader(m *repair.Mend, rep *replica.Replica) {
 		env.Continuation{Kind: env.CallMend})
 }
 
-// OnMendFetched takes the leader's answer.
+// OnMendFetched handles the leader's response to a repair fetch.
 func (f *Follower) OnMendFetched(resp kmsg.Response) {
 	m := f.mends.Now
 	if m.Stage = repair.Idle; m.Void {
@@ -158,18 +159,18 @@ func (f *Follower) OnMendFetched(resp kmsg.Response) {
 		return
 	}
 	m.Refused++
-	waits := m.Refused < mendRefusals
+	waits := m.Refused < maxRepairRetries
 	switch {
 	case errors.Is(err, repair.ErrNoAnswer) && !waits && f.mends.Waiting() > 0:
 		m.Void = true
 	case errors.Is(err, repair.ErrNoAnswer), errors.Is(err, repair.ErrNotCommitted) && waits:
-		f.pauseMend(m)
+		f.pauseRepair(m)
 	default:
-		f.cannotMend(rep, fmt.Sprintf("offsets %d to %d: %v", m.Wants.From, m.Wants.To-1, err))
+		f.abandonRepair(rep, fmt.Sprintf("offsets %d to %d: %v", m.Wants.From, m.Wants.To-1, err))
 	}
 }
 
-// OnSwapped ends a mend whose file has taken its place.
+// OnSwapped completes a repair whose file has replaced the corrupt segment.
 func (f *Follower) OnSwapped(id stream.ID, s *contract.Swapped) {
 	m := f.mends.Now
 	if !f.mends.Of(id) || m.Stage != repair.Swapping {
@@ -190,9 +191,9 @@ func (f *Follower) OnSwapped(id stream.ID, s *contract.Swapped) {
 	}
 }
 
-// voidMend has what was written for a replica not count any more. A file on its way to its place is
-// the log's, and goes with it.
-func (f *Follower) voidMend(id stream.ID) {
+// cancelRepair discards the partial repair of a replica. A file that is already being swapped in belongs to the log and
+// is deleted with it.
+func (f *Follower) cancelRepair(id stream.ID) {
 	switch m := f.mends.Now; {
 	case !f.mends.Of(id):
 	case m.Stage == repair.Swapping:

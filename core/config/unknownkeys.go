@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// KeyError says which key is wrong, so that who knows where it was given can say that too.
+// KeyError is an error in one property. It carries the key, so that the caller can report where the value was set.
 type KeyError struct {
 	Key string
 	Err error
@@ -18,10 +18,11 @@ func (e *KeyError) Unwrap() error { return e.Err }
 
 func wrong(key, format string, args ...any) error { return &KeyError{key, fmt.Errorf(format, args...)} }
 
-// plugInKeys are keys that Kafka hands on to its own classes. Those that end in a dot begin others' names.
+// plugInKeys are the keys that Kafka passes to its plug-in classes. An entry that ends in a dot is a prefix.
 var plugInKeys = []string{"rlmm.config.", "rsm.config."}
 
-// removedKeys are keys of older brokers that Kafka 4 no longer has, and why they can be left out. Those that end in a dot begin others' names.
+// removedKeys lists the keys that Kafka 4 removed, each with the reason why it is not needed. An entry that ends in a
+// dot is a prefix.
 var removedKeys = [][2]string{
 	{"broker.id.generation.enable", "set node.id instead"},
 	{"control.plane.listener.name", "use controller.listener.names instead"},
@@ -39,31 +40,32 @@ var removedKeys = [][2]string{
 	{"zookeeper.", "KRaft controllers replace ZooKeeper"},
 }
 
-// Words in the names of keys that protect: who may do what, and what connections are. One that does nothing would leave the node open without a sign.
+// These words mark a key as security-related. Silently ignoring such a key could leave the node unprotected.
 var (
 	accessWords     = []string{"acl", "acls", "authentication", "authorization", "authorizer", "delegation", "ldap", "oauth", "principal", "rbac", "super"}
 	connectionWords = []string{"sasl", "security", "ssl"}
 )
 
-// guards reports whether a key of Kafka's protects the node.
-func guards(name string) bool {
+// isSecurityKey reports whether a Kafka property is security-related.
+func isSecurityKey(name string) bool {
 	words := strings.Split(name, ".")
 	return slices.ContainsFunc(words, func(word string) bool {
 		return slices.Contains(accessWords, word) || slices.Contains(connectionWords, word)
 	})
 }
 
-// Unprotected returns the keys among those of Inert that would protect a node of Kafka.
+// Unprotected returns the security-related keys among those that Inert returned.
 func Unprotected(inert []string) []string {
-	return slices.DeleteFunc(slices.Clone(inert), func(name string) bool { return !guards(name) })
+	return slices.DeleteFunc(slices.Clone(inert), func(name string) bool { return !isSecurityKey(name) })
 }
 
-// typo is how many letters a key may be away from one that is known and still count as that one mistyped.
+// typo is the largest edit distance at which an unknown key counts as a misspelling of a known one.
 const typo = 2
 
-// checkForeign refuses a key that Kafka does not know, where passing over it would be a trap: a mistyped key, one that protects the node, and the connection to ZooKeeper of a broker
-// that has no role in a cluster without it. Kafka passes over every other, and so does a node: plug-ins have keys of their own.
-func checkForeign(name string, entries []Entry) error {
+// checkUnknownKey rejects an unknown key if ignoring it would be dangerous: a misspelled key, a security-related key,
+// or zookeeper.connect without process.roles. Like Kafka, the node ignores all other unknown keys, because plug-ins
+// define their own.
+func checkUnknownKey(name string, entries []Entry) error {
 	if name == "zookeeper.connect" && !slices.ContainsFunc(entries, func(e Entry) bool { return e.Key == "process.roles" }) {
 		return wrong(name, "configuration key %q was removed in Kafka 4, where KRaft controllers replace ZooKeeper; "+
 			"remove the key and set process.roles", name)
@@ -74,7 +76,7 @@ func checkForeign(name string, entries []Entry) error {
 	if Mistyped(name) != "" {
 		return CheckKnown(name)
 	}
-	words := strings.Split(name, ".") // a plug-in's own connection may be secured, as in my.reporter.ssl.keystore.location: it opens none
+	words := strings.Split(name, ".") // a plug-in's own TLS keys, like my.reporter.ssl.*, are harmless
 	if slices.Contains(connectionWords, words[0]) || slices.ContainsFunc(words, func(word string) bool { return slices.Contains(accessWords, word) }) {
 		return wrong(name, "configuration key %q appears to configure a security plug-in, and Odradek does not run "+
 			"plug-ins; remove the key if the node can run without that protection", Legible(name))
@@ -82,15 +84,15 @@ func checkForeign(name string, entries []Entry) error {
 	return nil
 }
 
-// CheckVariable refuses a variable that names no key, where it was to protect the node: one that is
-// near a key which does, or that belongs to a plug-in for it. Others may be anybody's.
+// CheckVariable rejects an environment variable that matches no key but looks security-related, because it resembles
+// such a key or belongs to a security plug-in. Other variables may belong to other programs.
 func CheckVariable(key string) error {
-	plain := strings.TrimPrefix(key, "cfg.") // as Bitnami's image had them
+	plain := strings.TrimPrefix(key, "cfg.") // the prefix of Bitnami's image
 	right := Mistyped(plain)
 	if k, _ := Known(plain); k != nil {
 		right = plain
 	}
-	if right != "" && guards(right) {
+	if right != "" && isSecurityKey(right) {
 		return wrong(key, "this environment variable matches no configuration key: did you mean %s?", Variable(right))
 	}
 	if slices.ContainsFunc(strings.Split(key, "."), func(word string) bool {
@@ -102,7 +104,7 @@ func CheckVariable(key string) error {
 	return nil
 }
 
-// Mistyped returns the key that a name probably meant; "" if it is none of ours with a letter or two wrong.
+// Mistyped returns the known key of which name is probably a misspelling, or "" if there is none.
 func Mistyped(name string) string {
 	best, distance := nearestKnown(name)
 	// Plug-ins and clients use schema.registry.url, which is two letters from schema.registry.ssl.
@@ -112,7 +114,7 @@ func Mistyped(name string) string {
 	return best
 }
 
-// CheckKnown refuses every key that Kafka does not know.
+// CheckKnown returns an error for any key that Kafka does not define.
 func CheckKnown(name string) error {
 	if k, _ := Known(name); k != nil {
 		return nil
@@ -124,7 +126,7 @@ func CheckKnown(name string) error {
 	return wrong(name, "unknown configuration key %q: did you mean %q?", Legible(name), best)
 }
 
-// removed says why a key is gone since Kafka 4; "" if it is not.
+// removed returns the reason why Kafka 4 removed a key, or "" if it did not.
 func removed(name string) string {
 	for _, r := range removedKeys {
 		if inList(r[:1], name) {
@@ -134,7 +136,7 @@ func removed(name string) string {
 	return ""
 }
 
-// Foreign returns what to tell about each key among the entries that nobody here knows and that is passed over.
+// Foreign returns a description of each unknown key that the node ignores.
 func Foreign(entries []Entry) []string {
 	var out []string
 	for _, e := range entries {
@@ -154,7 +156,8 @@ func Foreign(entries []Entry) []string {
 	return out
 }
 
-// nearestKnown is the key that a mistyped one probably meant. Letter case, and what stands between words, do not count.
+// nearestKnown returns the known key that is closest to name, and its edit distance. It ignores case and the kind of
+// separator.
 func nearestKnown(name string) (string, int) {
 	plain := strings.NewReplacer("_", ".", "-", ".").Replace(strings.ToLower(name))
 	best, distance := nearest(plain, "", math.MaxInt, names(NodeKeys))
@@ -167,7 +170,7 @@ func nearestKnown(name string) (string, int) {
 	return nearest(plain, best, distance, kafkas)
 }
 
-// unknownTopicKey says what to do about a config that topics do not have. Many have a broker's key in mind.
+// unknownTopicKey returns the error for an unknown topic property. Users often specify the broker property by mistake.
 func unknownTopicKey(name string) error {
 	for _, s := range topicSynonyms {
 		if s[1] == name || slices.ContainsFunc(coarser[s[1]], func(c Synonym) bool { return c.Name == name }) {

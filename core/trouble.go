@@ -4,19 +4,19 @@ import (
 	"odradek/core/env"
 )
 
-// Trouble is what keeps a node that serves from doing all that it should. The zero value is none.
+// Trouble lists the conditions that degrade a running node. The zero value means that the node is healthy.
 type Trouble struct {
-	Uncontrolled bool // no controller leads: nothing can be created, elected or configured
-	Fenced       bool // the controller counts this broker as gone: it leads nothing
-	Waits        bool // the metadata stand still just now: trouble if that lasts
-	Full         bool // a log directory is full: records are refused
+	Uncontrolled bool // there is no active controller, so metadata cannot change
+	Fenced       bool // the broker is fenced and leads no partitions
+	Waits        bool // metadata replication is stalled, which is a problem if it lasts
+	Full         bool // a log directory is full and rejects records
 
 	Diverged bool // the active controller lacks metadata that this node has committed
 	NoVote   bool // the operator counts on this controller as a voter, and it cannot vote yet
-	Keeps    bool // a replica refuses to truncate committed records
+	Keeps    bool // a replica declines to truncate committed records
 }
 
-// Trouble looks at this node. It is called between Steps.
+// Trouble returns the current problems of this node. It must be called between Steps.
 func (c *Core) Trouble() Trouble {
 	t := Trouble{Uncontrolled: c.metadata.Quorum != nil && !c.metadata.Quorum.Led()}
 	t.Waits = c.metadata.Quorum != nil && c.metadata.Quorum.Waits()

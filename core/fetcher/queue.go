@@ -1,0 +1,30 @@
+package fetcher
+
+import "slices"
+
+// Fetchers that wait for the throttle form a queue and fetch one at a time. Otherwise all of them would fetch as soon
+// as the throttle opens, and acknowledgements would wait behind all of their responses.
+//
+// Invariant: every fetcher in the queue has a timer or is due, so the queue cannot stall.
+
+// Hold queues a fetcher and suspends it until its timer fires. The caller sets the timer.
+func (s *Fetchers) Hold(f *Fetcher) (timer uint64) {
+	if !slices.Contains(s.line, f) {
+		s.line = append(s.line, f)
+	}
+	f.delayed = true
+	s.time(f)
+	return f.timer
+}
+
+// Before returns the number of fetchers that are ahead of f in the queue.
+func (s *Fetchers) Before(f *Fetcher) int {
+	if i := slices.Index(s.line, f); i >= 0 {
+		return i
+	}
+	return len(s.line)
+}
+
+func (s *Fetchers) leaveLine(f *Fetcher) {
+	s.line = slices.DeleteFunc(s.line, func(other *Fetcher) bool { return other == f })
+}
