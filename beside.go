@@ -19,7 +19,7 @@ import (
 	"odradek/node/runtime"
 )
 
-// beside is what a node runs with that is a client of it.
+// beside holds the services that run inside a node's process and connect to it as clients.
 var beside = node.Beside{Console: consoleOf, Groups: groupsOf, Registry: registryOf, Proxy: proxyOf,
 	Mirrors: mirrorsOf}
 

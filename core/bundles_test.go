@@ -8,7 +8,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// endRaising commits the transaction of the id t, and gives its producer the next epoch.
+// endRaising commits the transaction of the ID "t" and bumps its producer epoch.
 func (x *transactor) endRaising(epoch int16) {
 	x.t.Helper()
 	if r := x.ask(&kmsg.EndTxnRequest{Version: 5, TransactionalID: "t", ProducerID: x.pid, ProducerEpoch: epoch,
@@ -17,8 +17,7 @@ func (x *transactor) endRaising(epoch int16) {
 	}
 }
 
-// TestNextTransaction: who writes on while the transaction before is being completed waits for
-// that, and for no pause.
+// A write that arrives while the previous transaction is completing waits for it, without a backoff.
 func TestNextTransaction(t *testing.T) {
 	x := newTransactor(t)
 	result, answered := x.write(0, "version=12")
@@ -35,8 +34,7 @@ func TestNextTransaction(t *testing.T) {
 	}
 }
 
-// TestBundlesToItself: what a node asks itself waits for no other transaction, and all of one
-// transaction goes together.
+// Local calls of different transactions do not wait for each other, and those of one transaction are batched.
 func TestBundlesToItself(t *testing.T) {
 	x := newTransactor(t)
 	x.command([]string{"create", "topic=b", "partitions=2"})

@@ -14,8 +14,7 @@ import (
 	"odradek/core/stream"
 )
 
-// compactedNode has a topic with a sealed segment and an active one, and what the core wants of the
-// disk.
+// compactedNode returns a node whose topic has a closed and an active segment, with its disk operations.
 func compactedNode(t *testing.T) (n *testNode, ask func(kmsg.Request) kmsg.Response, rep *replica.Replica,
 	ops *[]contract.DiskOp, jobs *[]contract.Job) {
 	n, ask = asking(t, "boot", "create topic=a cleanup.policy=compact internal.segment.bytes=100",
@@ -28,8 +27,7 @@ func compactedNode(t *testing.T) (n *testNode, ask func(kmsg.Request) kmsg.Respo
 	return n, ask, rep, ops, jobs
 }
 
-// Where bytes lie was looked up before compaction put another file in their place: the answer has
-// no records, and the client asks again.
+// If compaction replaces a file after a fetch has located its bytes, the response is empty and the client retries.
 func TestLocatedBeforeASwap(t *testing.T) {
 	n, _, rep, ops, jobs := compactedNode(t)
 	rep.Ring.Reset()
@@ -37,11 +35,11 @@ func TestLocatedBeforeASwap(t *testing.T) {
 	if len(*jobs) != 1 {
 		t.Fatalf("%d jobs", len(*jobs))
 	}
-	n.command(strings.Fields("timeout after-ms=15000")) // a cleaner begins, and its file is asked to take its place
+	n.command(strings.Fields("timeout after-ms=15000")) // the cleaner starts, and its file is being swapped in
 	n.step(contract.Event{Kind: contract.EvCompacted, Job: (*jobs)[1].ID, Compacted: &contract.Compacted{File: 0}})
 	n.step(contract.Event{Kind: contract.EvSwapped, Stream: rep.ID,
 		Swapped: &contract.Swapped{Segment: stream.Segment{Base: 0, File: 1, Size: 50}, Last: 1}})
-	// And of no other file
+	// Other files are not affected.
 	if last := (*ops)[len(*ops)-1]; last.Kind != contract.DiskForget || last.Base != 0 || last.To != 1 {
 		t.Errorf("want what that file replaced to be given up: %+v", last)
 	}
@@ -82,7 +80,7 @@ func TestLogStartMovesDuringASwap(t *testing.T) {
 	}
 }
 
-// Where cleanup.policy has no delete, nobody deletes records by request.
+// DeleteRecords is rejected if cleanup.policy is compact only.
 func TestDeleteRecordsOfACompactedTopic(t *testing.T) {
 	_, ask, _, _, _ := compactedNode(t)
 	req := kmsg.NewPtrDeleteRecordsRequest()
@@ -94,7 +92,7 @@ func TestDeleteRecordsOfACompactedTopic(t *testing.T) {
 	}
 }
 
-// Where it has neither, nothing but a request deletes any.
+// With an empty cleanup.policy, only DeleteRecords deletes records.
 func TestDeleteRecordsWithoutAPolicy(t *testing.T) {
 	_, ask := asking(t, "boot", "create topic=a cleanup.policy=", "produce topic=a n=3")
 	req := kmsg.NewPtrDeleteRecordsRequest()

@@ -16,8 +16,7 @@ import (
 	"odradek/core/record"
 )
 
-// faulty is a machine with an error in its code: it fails where the state of one group is looked
-// at.
+// faulty is a coordinator that panics when it accesses the state of one group.
 type faulty struct {
 	coordinator.Machine
 	at    string // request, read, replay, timer
@@ -25,7 +24,7 @@ type faulty struct {
 }
 
 func (m *faulty) Request(in *coordinator.In, r *coordinator.Request, out *coordinator.Out) {
-	m.Machine.Request(in, r, out) // half of the work is done when it fails
+	m.Machine.Request(in, r, out) // the panic leaves the work half done
 	switch q := r.Body.(type) {
 	case *kmsg.OffsetCommitRequest:
 		if q.Group == "bad" && m.at == "request" {
@@ -53,7 +52,7 @@ func (m *faulty) Due(in *coordinator.In, _ uint64, _ *coordinator.Out) {
 	}
 }
 
-// groupsOfOne has a node whose groups share one partition, which fails in the given place.
+// groupsOfOne is a node whose groups share one partition, with a coordinator that panics at the given place.
 type groupsOfOne struct {
 	*transactor
 	faults []contract.Note
@@ -78,7 +77,7 @@ func newGroupsOfOne(t *testing.T, at string) *groupsOfOne {
 	return x
 }
 
-// breaks has the machine that keeps the groups fail.
+// breaks makes the group coordinator panic.
 func (x *groupsOfOne) breaks(m *faulty) {
 	s := x.core.shards.Shards(config.GroupCoordinator)[0]
 	m.Machine, s.Machine = s.Machine, m
@@ -120,8 +119,7 @@ func (x *groupsOfOne) wantFault(names ...string) {
 	}
 }
 
-// TestFaultOfOneGroup: an error of the code that a request meets costs its group the service, and
-// no other one.
+// A panic in a request disables only the affected group.
 func TestFaultOfOneGroup(t *testing.T) {
 	x := newGroupsOfOne(t, "request")
 	if code := x.commit("good", 3); code != errcode.None {
@@ -146,7 +144,7 @@ func TestFaultOfOneGroup(t *testing.T) {
 	x.wantFault()
 }
 
-// TestFaultOfARead: where nothing can be half changed, one request is refused and no more.
+// A panic in a read-only request fails only that request.
 func TestFaultOfARead(t *testing.T) {
 	x := newGroupsOfOne(t, "read")
 	if _, code := x.fetch("bad"); code != errcode.UnknownServerError {
@@ -158,7 +156,7 @@ func TestFaultOfARead(t *testing.T) {
 	}
 }
 
-// TestFaultOfATimer: nobody has asked, and the machine says whose state it was at.
+// After a panic in a timer, the group that the coordinator was processing is disabled.
 func TestFaultOfATimer(t *testing.T) {
 	x := newGroupsOfOne(t, "timer")
 	if code := x.commit("good", 3); code != errcode.None {
@@ -171,8 +169,7 @@ func TestFaultOfATimer(t *testing.T) {
 	}
 }
 
-// TestFaultOfARecord: what is stored of one group cannot be taken in, and the others of the
-// partition are served.
+// A panic while loading one group does not affect the other groups of the partition.
 func TestFaultOfARecord(t *testing.T) {
 	x := newGroupsOfOne(t, "")
 	for i, group := range []string{"bad", "good", "bad", "worse"} {
@@ -181,7 +178,7 @@ func TestFaultOfARecord(t *testing.T) {
 		}
 	}
 	m := x.core.shards.Shards(config.GroupCoordinator)[0].Machine.(*faulty)
-	m.at, m.timer = "timer", "worse" // so that the partition is loaded anew
+	m.at, m.timer = "timer", "worse" // forces a reload of the partition
 	heard := x.watch
 	x.watch = func(fx *contract.Effects) { // before the new machine has any record
 		heard(fx)
@@ -203,7 +200,7 @@ func TestFaultOfARecord(t *testing.T) {
 	}
 }
 
-// TestFaultOfOnePartition: a broken invariant costs one replica its service.
+// A violated invariant takes only one replica offline.
 func TestFaultOfOnePartition(t *testing.T) {
 	x := newGroupsOfOne(t, "")
 	x.command([]string{"create", "topic=b"})
@@ -233,8 +230,7 @@ func TestFaultOfOnePartition(t *testing.T) {
 	x.wantFault()
 }
 
-// TestFaultOfADecision: the controller refuses the request that it fails on, and has changed
-// nothing.
+// After a panic, the controller rejects the request and changes nothing.
 func TestFaultOfADecision(t *testing.T) {
 	x := newGroupsOfOne(t, "")
 	was := controller.Operations[api.CreateTopics]

@@ -10,8 +10,7 @@ import (
 	"odradek/core/contract"
 )
 
-// A node beside brokers of Apache Kafka says where its configuration has another number of
-// partitions than an internal topic. Alone among its own kind it goes by the topic, and says nothing.
+// A node warns about a mismatched partition count of an internal topic only if the cluster has Apache Kafka brokers.
 func TestInternalTopicsAreCompared(t *testing.T) {
 	var said []string
 	n := &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}, files: map[string][]byte{}}

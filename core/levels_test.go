@@ -12,7 +12,7 @@ import (
 	"odradek/core/record"
 )
 
-// finalize has a node finalize a level, and waits until all heard of it.
+// finalize finalizes a level and waits until all nodes have applied it.
 func (v *voters) finalize(at int, feature string, level int16) {
 	v.t.Helper()
 	req := kmsg.NewPtrUpdateFeaturesRequest()
@@ -29,9 +29,8 @@ func (v *voters) finalize(at int, feature string, level int16) {
 	v.run(3000)
 }
 
-// TestOldClusterIsRaised: a cluster of Kafka 3.3's metadata.version, whose log has neither
-// controllers nor directories, is raised while it serves. Then all nodes have told of both, and no
-// broker lost its epoch or a leadership by it.
+// A running cluster is upgraded from the metadata.version of Kafka 3.3. All nodes then register their controllers and
+// directories, and no broker loses its epoch or a leadership.
 func TestOldClusterIsRaised(t *testing.T) {
 	for seed := range uint64(5) {
 		v := newVoters(t, seed, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionMin})
@@ -96,8 +95,8 @@ func TestLivingControllerRegistersAgain(t *testing.T) {
 	}
 }
 
-// A request of a controller's dead predecessor comes late. The one that lives takes its place back, but
-// not for ever.
+// A controller reclaims its registration from a delayed request of its previous process, but only a limited number of
+// times.
 func TestControllerTakesItsRegistrationBack(t *testing.T) {
 	v := newVoters(t, 1, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionUnregister})
 	v.allReady()
@@ -114,8 +113,8 @@ func TestControllerTakesItsRegistrationBack(t *testing.T) {
 	}
 }
 
-// A controller is refused just before the level from which on controllers register, and hears of
-// that behind the new level. Unless it asks again, no level can be raised any more.
+// A controller whose registration is rejected just before the upgrade must retry, or it would block all further
+// upgrades.
 func TestControllerThatWasRefusedRegisters(t *testing.T) {
 	v := newVoters(t, 1, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionMin})
 	v.allReady()

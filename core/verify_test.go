@@ -82,7 +82,7 @@ func (x *transactor) end(commit bool) {
 	}
 }
 
-// write sends a batch, and returns what its client is told; ok is false while it waits.
+// write sends a batch and returns its error code. The result ok is false while the batch is waiting.
 func (x *transactor) write(sequence int, more ...string) (result api.ProduceResult, ok bool) {
 	x.replies = nil
 	x.command(append([]string{"produce", "topic=a", "txn=t", fmt.Sprint("pid=", x.pid), fmt.Sprint("seq=", sequence)},
@@ -106,7 +106,7 @@ func (x *transactor) wants(code errcode.Code, result api.ProduceResult, answered
 	}
 }
 
-// answer lets the questions go that are held, and with them their answers.
+// answer releases the held verification requests and their responses.
 func (x *transactor) answer() {
 	calls := x.calls
 	x.calls = nil
@@ -115,8 +115,7 @@ func (x *transactor) answer() {
 	}
 }
 
-// TestVerification: a batch enters the log only within an open transaction that has the partition.
-// Once one is in, the others need no question.
+// A batch is appended only if its open transaction includes the partition. Only the first batch needs verification.
 func TestVerification(t *testing.T) {
 	x := newTransactor(t)
 	result, answered := x.write(0, "version=11")
@@ -159,8 +158,7 @@ func TestVerification(t *testing.T) {
 	}
 }
 
-// TestVerificationOfAnEarlierLeadership: its answer is for those who wrote then. Who writes to the leader of
-// now is not told that it does not lead.
+// A verification from an earlier leader epoch does not fail writes of the current epoch.
 func TestVerificationOfAnEarlierLeadership(t *testing.T) {
 	x := newTransactor(t)
 	x.add()
@@ -180,8 +178,7 @@ func TestVerificationOfAnEarlierLeadership(t *testing.T) {
 	x.wants(errcode.None, result, answered)
 }
 
-// TestVerificationOfWhatEnds: an answer from before the end of a transaction does not let a batch
-// in after it.
+// A verification from before the end of a transaction does not admit a batch after it.
 func TestVerificationOfWhatEnds(t *testing.T) {
 	x := newTransactor(t)
 	x.add()
@@ -232,8 +229,7 @@ func TestVerificationAdds(t *testing.T) {
 	x.wants(errcode.InvalidProducerEpoch, result, answered)
 }
 
-// TestVerificationLimits: what is too much, or has no coordinator, is refused, and nothing of it is
-// kept.
+// A batch that exceeds the limit or has no coordinator is rejected, and leaves no state behind.
 func TestVerificationLimits(t *testing.T) {
 	x := newTransactor(t)
 	x.add()
@@ -273,8 +269,7 @@ func (x *transactor) partitionOf(topic string) (id stream.ID) {
 	return id
 }
 
-// TestHangingTransaction: operators hear once of a transaction that its coordinator would have
-// ended long ago, and see it until it ends.
+// A hanging transaction is logged once, and is reported until it ends.
 func TestHangingTransaction(t *testing.T) {
 	x := &transactor{testNode: &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}}, pid: 7}
 	var notes []contract.NoteKind
@@ -339,8 +334,8 @@ func TestOffsetsOfTheFirstGroup(t *testing.T) {
 	}
 }
 
-// TestLoadedDecision: a coordinator that finds a decision in its log sends no marker before that is
-// committed. The next one might not have it.
+// A coordinator sends no marker for a loaded decision until that is committed, because the next coordinator might lack
+// it.
 func TestLoadedDecision(t *testing.T) {
 	x := newTransactor(t)
 	x.add()
@@ -374,8 +369,7 @@ func TestLoadedDecision(t *testing.T) {
 	}
 }
 
-// TestUnknownTopicBeforeCoordinator: a client that names a topic which there is not hears of that,
-// also where nobody coordinates transactions: elsewhere it would hear the same.
+// An unknown topic is reported even by a broker that is not the coordinator.
 func TestUnknownTopicBeforeCoordinator(t *testing.T) {
 	x := &transactor{testNode: &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}}}
 	x.watch = func(fx *contract.Effects) {
@@ -403,8 +397,7 @@ func TestUnknownTopicBeforeCoordinator(t *testing.T) {
 	}
 }
 
-// TestReplacedProducerCommitsOffsets: where nobody asks the transaction's coordinator, the group's
-// partition knows the later epoch.
+// Without verification, the group's partition still fences a producer with an older epoch.
 func TestReplacedProducerCommitsOffsets(t *testing.T) {
 	x := newTransactor(t)
 	x.ask(&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{

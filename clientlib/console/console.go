@@ -1,5 +1,6 @@
-// Package console shows a Kafka cluster in a browser: topics and their messages, groups and how far they are behind, brokers. It is a Kafka client like any other, with the rights of
-// whoever uses it. Pages are made by the server, from links and forms, and work without a script; the address of a page holds all that was chosen.
+// Package console serves a web UI for a Kafka cluster, with its topics, messages, consumer groups and brokers. It is an
+// ordinary Kafka client that acts with the permissions of its user. Pages are rendered on the server and work without
+// JavaScript, and a page's URL holds all of its state. Start with New.
 package console
 
 import (
@@ -15,20 +16,21 @@ import (
 	"odradek/net/oauth"
 )
 
-// Options say what a console shows and allows.
+// Options configures a console.
 type Options struct {
-	Cluster clientlib.Config // how the cluster is reached
-	// Mechanisms are those of which a user's name and password may be; none: nobody logs in here, and all have the rights of Cluster.Login.
+	Cluster clientlib.Config // how to connect to the cluster
+	// Mechanisms lists the SASL mechanisms with which users sign in. If it is empty, all users share Cluster.Login.
 	Mechanisms []string
-	// Provider is where people log in with their browser, if Mechanisms has OAUTHBEARER; nil: nowhere.
+	// Provider is the identity provider for browser sign-in with OAUTHBEARER. It may be nil.
 	Provider *oauth.CodeFlow
-	URL      string // by which browsers reach the console; nothing: as their requests say
+	URL      string // the public URL; by default, derived from each request
 	ReadOnly bool
-	// Bootstrap is the address that commands are shown with; nothing: their default.
+	// Bootstrap is the address in the example commands. If it is empty, they use their default.
 	Bootstrap string
-	// Name and Color tell this cluster's pages from those of another; nothing: as its nodes say, in cluster.name and cluster.color, else by its id.
+	// Name and Color distinguish the pages of this cluster. They default to cluster.name and cluster.color, and then to
+	// values derived from the cluster ID.
 	Name, Color string
-	// Refuse says why a request is not served; nothing: it is.
+	// Refuse returns the reason for rejecting a request, or "" to serve it.
 	Refuse func(*http.Request) string
 	// Registry configures the schema registry. By default, the console uses the URL that the cluster advertises, with
 	// the TLS settings of Cluster and the credentials of each user.
@@ -37,7 +39,7 @@ type Options struct {
 	Log *slog.Logger
 }
 
-// Limits of what all who use a console may do at a time.
+// These limits are shared by all users of a console.
 const (
 	searchesMax    = 4
 	requestTimeout = 15 * time.Second
@@ -52,13 +54,13 @@ type Console struct {
 	options  Options
 	handler  http.Handler
 	searches chan struct{}
-	everyone *session // nil: each user has one
+	everyone *session // nil if each user has a separate session
 	logins   logins
 	names    names
 	closing  sync.Once
 }
 
-// New returns a console. It connects to the cluster when it is first asked for a page.
+// New returns a console. It connects to the cluster on the first request.
 func New(o Options) (*Console, error) {
 	if o.Cluster.ClientID == "" {
 		o.Cluster.ClientID = "odradek-console"
@@ -90,7 +92,7 @@ func (c *Console) Close() {
 	})
 }
 
-// page is who answers a request for one page, or why it cannot.
+// page handles the request for one page.
 type page func(w http.ResponseWriter, r *http.Request, s *session) error
 
 // router is the part of http.ServeMux that routes uses. A test lists the routes through it.
@@ -140,7 +142,8 @@ func file(name, kind string) http.HandlerFunc {
 	}
 }
 
-// policy lets a page load nothing but our own files, and no other page show this one in a frame. Texts of users are escaped; if one ever were not, it still would not run.
+// policy is the Content-Security-Policy. It allows only our own files and forbids framing, so that user text could not
+// run even if it were not escaped.
 const policy = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 // ServeHTTP serves a page.

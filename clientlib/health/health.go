@@ -1,5 +1,5 @@
-// Package health says what is wrong with a whole cluster: one trouble for each cause, the worst
-// first. Commands and pages ask it, so that they never disagree.
+// Package health diagnoses the problems of a cluster. It reports one problem for each cause, with the most severe
+// first. The CLI and the console both use it, so that they agree. Start with Looker.Look and Assess.
 package health
 
 import (
@@ -15,7 +15,7 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// Urgency is how soon somebody has to act.
+// Urgency is how soon an operator has to act.
 type Urgency = trouble.Urgency
 
 // The urgencies.
@@ -25,10 +25,10 @@ const (
 	Watch = trouble.Watch
 )
 
-// Trouble is one thing that is wrong, whatever follows from it.
+// Trouble is one root cause, with its consequences.
 type Trouble = trouble.Trouble
 
-// Report is one look at a cluster.
+// Report is the result of one health check.
 type Report struct {
 	*State
 	Troubles   []Trouble // the worst first
@@ -39,11 +39,10 @@ type Report struct {
 	UnderReplicated int // partitions with a replica that is not in the ISR
 }
 
-// Healthy reports whether nothing is wrong. What is only to be watched does not count: an upgrade
-// need not wait for it.
+// Healthy reports whether the cluster has no problems. Warnings do not count, so they do not block an upgrade.
 func (r *Report) Healthy() bool { return r.Count() == 0 }
 
-// Count is how many things are wrong.
+// Count returns the number of problems.
 func (r *Report) Count() (n int) {
 	for i := range r.Troubles {
 		if r.Troubles[i].Urgency != Watch {
@@ -53,7 +52,7 @@ func (r *Report) Count() (n int) {
 	return n
 }
 
-// Summary says in one sentence how the cluster is.
+// Summary describes the cluster's health in one sentence.
 func (r *Report) Summary() string {
 	return strings.TrimSpace(r.Headline() + " " + r.PartitionSummary())
 }
@@ -103,17 +102,17 @@ func Severity(u Urgency) string {
 	return [...]string{Now: "Critical", Soon: "Warning", Watch: "Notice"}[u]
 }
 
-// State is what a cluster tells of itself. What was not told has its error.
+// State is the data that was collected from a cluster. Each part that is missing has an error.
 type State struct {
 	At         time.Time
 	Cluster    clientlib.Cluster
 	Brokers    []clientlib.Registered
 	Topics     []clientlib.Topic
 	TopicsErr  error
-	Quorum     *clientlib.Quorum // nil: the cluster has none, or does not tell
-	Leaderless bool              // nobody says who controls the cluster
+	Quorum     *clientlib.Quorum // nil if the cluster has no quorum or did not report it
+	Leaderless bool              // no broker reports an active controller
 	Dirs       []clientlib.LogDir
-	Silent     map[int32]error            // brokers that did not tell of their directories
+	Silent     map[int32]error            // brokers that did not describe their log directories
 	Unseen     int                        // topics that this user may not describe
 	MinInSync  map[string]int             // min.insync.replicas of the topics that lack replicas
 	Throttled  bool                       // a broker has a throttle that a command has set for moves
@@ -132,7 +131,7 @@ type State struct {
 	groupDeny trouble.GroupDenyGaps
 }
 
-// Assess says what is wrong.
+// Assess returns the problems in a State.
 func (s *State) Assess() *Report {
 	a := &assessment{State: s, report: &Report{State: s}, lacks: map[int32]int{}, waits: map[int32]int{}}
 	a.controllers()
@@ -158,7 +157,7 @@ type assessment struct {
 	*State
 	report *Report
 	lacks  map[int32]int // partitions that lack the replica of a broker
-	waits  map[int32]int // partitions whose leader does not answer
+	waits  map[int32]int // partitions whose leader does not respond
 }
 
 func (a *assessment) tell(t Trouble) { a.report.Troubles = append(a.report.Troubles, t) }
@@ -173,7 +172,7 @@ func (a *assessment) of(broker int32) *Trouble {
 	return nil
 }
 
-// away reports whether a broker does not serve.
+// away reports whether a broker is offline.
 func (s *State) away(id int32) bool {
 	i := slices.IndexFunc(s.Brokers, func(b clientlib.Registered) bool { return b.ID == id })
 	return i < 0 || s.Brokers[i].Fenced

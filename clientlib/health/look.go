@@ -18,26 +18,26 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// Looker is how a cluster is looked at. Everything is asked for at the same time, so that several
-// brokers that do not answer take as long as one.
+// Looker collects the state of a cluster. It sends all requests concurrently, so that several unresponsive brokers cost
+// only one timeout.
 type Looker struct {
 	Client   *clientlib.Client
-	Patience time.Duration // for each broker's answer
+	Patience time.Duration // for each broker's response
 
-	// Topics returns the topics, where somebody has them already; nil: they are asked for.
+	// Topics supplies cached topics. If it is nil, they are requested.
 	Topics func(context.Context) ([]clientlib.Topic, error)
-	// Hidden has topics looked for that the user may not describe. It takes the names of all replicas.
+	// Hidden enables the search for topics that the user may not describe, which lists all replicas.
 	Hidden bool
 }
 
 const (
-	// quorumPatience is how long a cluster may take to say who controls it: an election takes less.
+	// quorumPatience limits the wait for an active controller. An election takes less time.
 	quorumPatience = 5 * time.Second
-	// askedMost is how many groups in a rebalance, and how many open transactions, are asked about.
+	// askedMost limits the rebalancing groups and the open transactions that are described.
 	askedMost = 50
 )
 
-// Look asks a cluster how it is. The error says that no broker answers.
+// Look checks the health of a cluster. It returns an error if no broker responds.
 func (l *Looker) Look(ctx context.Context) (*Report, error) {
 	if err := proto.CheckDuration("Looker.Patience", int64(l.Patience)); err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func (l *Looker) topics(ctx context.Context, s *State) {
 	s.MinInSync = l.minInSync(ctx, lacking)
 }
 
-// minInSync asks how many replicas topics want in sync. What nobody tells is left out.
+// minInSync returns min.insync.replicas of the topics. It omits those that could not be described.
 func (l *Looker) minInSync(ctx context.Context, topics []string) map[string]int {
 	const key = "min.insync.replicas"
 	if len(topics) == 0 {
@@ -125,8 +125,7 @@ func (l *Looker) quorum(ctx context.Context, s *State) {
 	}
 }
 
-// registered asks for the brokers that the controller knows. Of older clusters those that answer
-// are known.
+// registered returns the brokers that the controller knows. Older clusters list only live brokers.
 func (l *Looker) registered(ctx context.Context, s *State) {
 	var err error
 	if s.Brokers, err = l.Client.Admin().Registered(ctx); err != nil {
@@ -137,8 +136,8 @@ func (l *Looker) registered(ctx context.Context, s *State) {
 	}
 }
 
-// directories asks each broker for its log directories. It returns the topics of which they have
-// replicas, if that is looked for.
+// directories describes the log directories of each broker. If Hidden is set, it returns the topics that have replicas
+// there.
 func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
 	dirs, errs := make([][]clientlib.LogDir, len(s.Cluster.Brokers)), make([]error, len(s.Cluster.Brokers))
 	truncated := make([]evidence.Truncations, len(s.Cluster.Brokers))
@@ -183,8 +182,8 @@ func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
 	return stored
 }
 
-// dirsOf describes a broker's log directories, without the replicas in them where nobody wants to
-// know: there may be many thousands.
+// dirsOf describes a broker's log directories. It omits the replicas unless they are needed, because there may be
+// thousands.
 func (l *Looker) dirsOf(ctx context.Context, broker int32) ([]clientlib.LogDir, *kmsg.DescribeLogDirsResponse, error) {
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	if !l.Hidden {
@@ -213,9 +212,8 @@ func (l *Looker) dirsOf(ctx context.Context, broker int32) ([]clientlib.LogDir, 
 	return out, resp, nil
 }
 
-// unseen counts topics that this user may not describe: brokers list what they store to whoever may
-// describe the cluster, and topics only to whoever may describe these. Nobody can say then that all
-// is well.
+// unseen counts the topics that brokers store but that this user may not describe. With such topics, the check is
+// incomplete.
 func (l *Looker) unseen(ctx context.Context, s *State, stored map[string]bool) {
 	for i := range s.Topics {
 		delete(stored, s.Topics[i].Name)
@@ -245,7 +243,7 @@ func refused(err error) (n int) {
 	return 0
 }
 
-// groups asks why groups are in a rebalance. Who may not see groups has none.
+// groups collects the causes of rebalances. It finds none if the user may not describe groups.
 func (l *Looker) groups(ctx context.Context, s *State) {
 	outer := ctx
 	ctx, cancel := context.WithTimeout(ctx, l.Patience)
@@ -266,7 +264,7 @@ func (l *Looker) groups(ctx context.Context, s *State) {
 	l.shareGroups(outer, s, listed)
 }
 
-// transactions asks about those that are open. Who may not see them has none.
+// transactions collects the open transactions that the user may describe.
 func (l *Looker) transactions(ctx context.Context, s *State) {
 	ctx, cancel := context.WithTimeout(ctx, l.Patience)
 	defer cancel()

@@ -10,7 +10,7 @@ import (
 	"odradek/core/stream"
 )
 
-// dir is one directory in which topic t has a partition, or has none, beside its files on disk.
+// dir models a directory with at most one partition of topic t, and its checkpoint files.
 type dir struct {
 	Files
 	here   bool
@@ -19,7 +19,7 @@ type dir struct {
 	disk   [Kinds]string
 }
 
-// build finishes the builds that are due, but some of them only the next time.
+// build finishes the builds that are due, but defers some of them to the next call.
 func (d *dir) build(t *rapid.T, all bool) {
 	for b := range d.Builds {
 		if !all && rapid.Bool().Draw(t, "goes on") {
@@ -47,8 +47,8 @@ func (d *dir) store() {
 	}
 }
 
-// A partition is made only while no file, on disk or on its way there, names an earlier one; and
-// whatever waits, comes to be.
+// A partition is created only when no stored or in-flight file lists an earlier one, and every waiting partition is
+// eventually created.
 func TestNamesAreCleared(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := &dir{Files: New(1)}
@@ -97,7 +97,7 @@ func (d *dir) make(t *rapid.T) {
 	d.here = true
 }
 
-// What waits in a directory that fails is told once, and nothing of that directory is built.
+// When a directory fails, its waiting partitions are returned once, and none of its files is built.
 func TestFailedDirectory(t *testing.T) {
 	s := New(2)
 	s.WantFirst()

@@ -7,7 +7,7 @@ import (
 	"odradek/core/image"
 )
 
-// What topics get under the metadata log is what the places of each key say, whoever reads them.
+// Topic defaults follow the precedence of each key's sources, regardless of which node computes them.
 func TestDefaultsUnderTheMetadataLog(t *testing.T) {
 	n, err := ParseNode([]Entry{{"log.retention.hours", "2"}, {"log.flush.interval.messages", "5"}, {"min.insync.replicas", "2"}})
 	if err != nil {
@@ -51,8 +51,8 @@ func BenchmarkAt(b *testing.B) {
 	}
 }
 
-// TestKeysOfARunningBroker: what Kafka changes while a broker runs is taken, and acts where it acts
-// at all; what would open a node is not.
+// Kafka's dynamic broker properties are accepted, and take effect if they are implemented. Properties that would weaken
+// security are rejected.
 func TestKeysOfARunningBroker(t *testing.T) {
 	set := func(key, value string) error { return CheckBrokerChange(nil, []Entry{{key, value}}) }
 	taken := map[string]string{"log.cleaner.backoff.ms": "15001", "sasl.kerberos.min.time.before.relogin": "58000",

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestGroupsTogether: what no group could live with does not start.
+// Inconsistent group settings prevent startup.
 func TestGroupsTogether(t *testing.T) {
 	const beats, session, protocols = "group.consumer.heartbeat.interval.ms", "group.consumer.session.timeout.ms",
 		"group.coordinator.rebalance.protocols"

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// verdict is what Apache Kafka says of one value of a key.
+// verdict is Apache Kafka's result for one value of a key.
 type verdict struct {
 	of, key, value, read string // of: node or topic; read: the value as Kafka reads it
 	taken                bool
@@ -17,7 +17,8 @@ type verdict struct {
 
 var quotedValue = regexp.MustCompile(`("(?:[^"\\]|\\.)*")(?:=("(?:[^"\\]|\\.)*"))?`)
 
-// kafkaVerdicts reads testdata/kafka-values.txt, which scripts/kafka-keys writes: what Kafka's own classes take and refuse.
+// kafkaVerdicts reads the values that Kafka accepts and rejects from testdata/kafka-values.txt, which
+// scripts/kafka-keys writes.
 func kafkaVerdicts(t *testing.T) (out []verdict) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/kafka-values.txt")
@@ -49,12 +50,12 @@ func kafkaVerdicts(t *testing.T) (out []verdict) {
 	return out
 }
 
-// alone is a node that is its cluster's only one: what the verdicts were asked of.
+// alone is the single-node configuration from which the verdicts were generated.
 var alone = []Entry{{"process.roles", "broker,controller"}, {"node.id", "1"}, {"log.dir", "/data"},
 	{"listeners", "PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093"},
 	{"controller.listener.names", "CONTROLLER"}, {"controller.quorum.voters", "1@localhost:9093"}}
 
-// explained returns the names of keys that kafka-values.md has under a heading, where the reason stands; * is any rest.
+// explained returns the keys that kafka-values.md documents under a heading. A trailing * matches any suffix.
 func explained(t *testing.T, heading string) map[string]bool {
 	t.Helper()
 	text, err := os.ReadFile("kafka-values.md")
@@ -72,7 +73,7 @@ func explained(t *testing.T, heading string) map[string]bool {
 	return names
 }
 
-// covers reports whether one of the names stands for key, and notes each that does.
+// covers reports whether any of the names matches key, and marks those that do.
 func covers(names map[string]bool, key string) (found bool) {
 	for name := range names { // any order: each is looked at
 		if prefix, any := strings.CutSuffix(name, "*"); name == key || any && strings.HasPrefix(key, prefix) {
@@ -82,8 +83,8 @@ func covers(names map[string]bool, key string) (found bool) {
 	return found
 }
 
-// Each value that Apache Kafka takes is taken, each that it refuses is refused, and what is taken
-// is read in the same way; where not, kafka-values.md says why.
+// Odradek accepts, rejects and normalizes the same values as Apache Kafka. The exceptions are documented in
+// kafka-values.md.
 func TestValuesAreKafkas(t *testing.T) {
 	topics, err := ParseNode(alone)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A controller without voters that is told of others must not begin a cluster of its own; one that names only itself may.
+// A controller without voters must not form a new cluster if its bootstrap servers include other nodes.
 func TestOtherControllers(t *testing.T) {
 	isHere := func(host string) bool { return host == "localhost" || host == "node-1" }
 	for _, c := range []struct{ servers, voters, want string }{

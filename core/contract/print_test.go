@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestQuotedAsGoDoes: a text that is printed as it is reads like any other.
+// Strings that take the fast path are quoted like all others.
 func TestQuotedAsGoDoes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.OneOf(rapid.String(), rapid.StringMatching(`[ -~]{0,20}`)).Draw(t, "text")

@@ -12,7 +12,7 @@ import (
 	"odradek/core/record"
 )
 
-// featured is a world of the brokers 2 and 3, and controller 1, under a metadata.version.
+// featured returns a cluster of controller 1 and brokers 2 and 3 with the given metadata.version.
 func featured(t *testing.T, level int16) *world {
 	w := &world{t: t, s: state(t)}
 	w.img = replay(t, image.Empty(), []image.Record{&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: level}})
@@ -21,7 +21,7 @@ func featured(t *testing.T, level int16) *world {
 	return w
 }
 
-// update asks for levels, each by "name=level"; it returns what the answer says.
+// update requests levels of the form "name=level", and returns the error of the response.
 func (w *world) update(kind int8, levels ...any) (records []image.Record, why string) {
 	w.t.Helper()
 	req := kmsg.NewPtrUpdateFeaturesRequest()
@@ -91,7 +91,7 @@ func TestUpdateFeatures(t *testing.T) {
 	}
 }
 
-// TestUpgradeToARelease: kafka-features upgrade --release-version 4.3 raises what there is.
+// kafka-features upgrade --release-version 4.3 raises all implemented features.
 func TestUpgradeToARelease(t *testing.T) {
 	w := featured(t, 29)
 	records, why := w.update(upgrade, metadata, 30, "group.version", 1, "transaction.version", 2, elr, 1,
@@ -108,7 +108,7 @@ func TestUpgradeToARelease(t *testing.T) {
 	}
 }
 
-// A level that one node cannot run is refused, and the answer names it.
+// A level that a node does not support is rejected, and the error names that node.
 func TestUpdateFeaturesNamesWhoLacks(t *testing.T) {
 	w := featured(t, 29)
 	for _, c := range []struct {
@@ -131,7 +131,8 @@ func TestUpdateFeaturesNamesWhoLacks(t *testing.T) {
 	}
 }
 
-// What the ELR says is not kept up while the feature is off: it must not count when that is on again. As long as a partition has nothing else, the feature stays on.
+// Disabling the feature clears the ELR, which would be stale when it is enabled again. The feature cannot be disabled
+// while a partition has an empty ISR.
 func TestElrGoesWithItsFeature(t *testing.T) {
 	w := featured(t, 29)
 	w.take([]image.Record{&image.ConfigRecord{ResourceType: image.ResourceBroker, ResourceName: "2", Name: "min.insync.replicas", Value: kmsg.StringPtr("1")}})
@@ -155,7 +156,8 @@ func TestElrGoesWithItsFeature(t *testing.T) {
 	}
 }
 
-// A partition that lost its leader before the feature was on has its last replica in sync. If that may have lost records, it is still the last one known, and leads again.
+// A partition that lost its leader before the feature was enabled still has its last replica in the ISR. After an
+// unclean shutdown, that replica is the last known leader and is elected again.
 func TestElrForWhoHadNoLeader(t *testing.T) {
 	w := featured(t, 29)
 	w.take([]image.Record{&image.TopicRecord{Name: "t", ID: record.UUID{5}}, &image.ConfigRecord{ResourceType: image.ResourceTopic, ResourceName: "t", Name: "flush.messages", Value: kmsg.StringPtr("100")},
@@ -172,7 +174,7 @@ func TestElrForWhoHadNoLeader(t *testing.T) {
 	}
 }
 
-// Under another metadata.version everything that was written before can be written anew, as a snapshot does.
+// After metadata.version changes, all earlier metadata can still be encoded, as a snapshot requires.
 func TestMetadataSurvivesItsVersions(t *testing.T) {
 	w := featured(t, image.MetadataVersionMin)
 	w.take([]image.Record{&image.TopicRecord{Name: "t", ID: record.UUID{5}}, &image.PartitionRecord{TopicID: record.UUID{5}, Replicas: []record.NodeID{1}, Isr: []record.NodeID{1}, Leader: 1}})
@@ -213,13 +215,13 @@ func (w *world) amend(id record.NodeID) (int64, errcode.Code) {
 	return resp.BrokerEpoch, errcode.Code(resp.ErrorCode)
 }
 
-// staticVoters is a quorum that has something against kraft.version 1, or nothing.
+// staticVoters is a Quorum with a fixed result of WhyStatic.
 type staticVoters string
 
 func (staticVoters) VoterIDs() []record.NodeID { return []record.NodeID{1} }
 func (why staticVoters) WhyStatic() string     { return string(why) }
 
-// kraft.version is raised where the quorum can, and never as a part of a release.
+// kraft.version is raised only on explicit request, and only if the quorum allows it.
 func TestKRaftVersionIsRaisedByItself(t *testing.T) {
 	for _, c := range []struct {
 		quorum  staticVoters
@@ -239,7 +241,7 @@ func TestKRaftVersionIsRaisedByItself(t *testing.T) {
 	}
 }
 
-// A controller that is gone holds the cluster at the levels that it knew, until it is unregistered.
+// A decommissioned controller blocks feature upgrades until it is unregistered.
 func TestUnregisterController(t *testing.T) {
 	gone := &image.RegisterControllerRecord{ControllerID: 7,
 		Features: []image.FeatureRange{{Name: metadata, Min: 7, Max: 33}}}

@@ -10,14 +10,14 @@ import (
 	"odradek/core/record"
 )
 
-// A topic that becomes durable was not for a broker that had not read of it, or had not flushed yet. Until the leader says that it has, it may not lead what it has of the topic when it comes
-// back from a power loss, whichever controller it comes back to.
+// When a topic becomes durable, a broker may not have seen the change or flushed its records yet. Until the leader
+// confirms the flush, that broker must not lead after a power loss, even after a controller failover.
 func TestHardenedUnflushed(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		leader    bool
 		confirmed bool
-		previous  int64 // broker epoch that broker 2 says it had; another one than it had, 5: it did not stop in order
+		previous  int64 // the previous broker epoch that broker 2 reports; only 5 means a clean shutdown
 		elr       []record.NodeID
 	}{
 		{"power loss", true, false, -1, nil},

@@ -2,8 +2,8 @@ package controller
 
 import "testing"
 
-// Consumers that read from a follower hear by the leader epoch that it is gone. Where nobody reads
-// from followers the epoch stays, as in Kafka.
+// A new leader epoch notifies consumers that their follower is gone. Without follower fetching, the epoch is unchanged,
+// as in Kafka.
 func TestFencedFollowerWithARackRaisesTheEpoch(t *testing.T) {
 	for _, x := range []struct {
 		selector bool

@@ -14,7 +14,7 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// elsewhere are the keys that no controller decides: the broker, the quorum or the committed image answers.
+// elsewhere lists the API keys that the broker, the quorum or the committed image serves instead of the controller.
 var elsewhere = []api.Key{api.Produce, api.Fetch, api.ListOffsets, api.Metadata, api.FindCoordinator, api.ApiVersions, api.DeleteRecords, api.InitProducerID, api.OffsetForLeaderEpoch,
 	api.JoinGroup, api.SyncGroup, api.Heartbeat, api.LeaveGroup, api.OffsetCommit, api.OffsetFetch, api.OffsetDelete, api.DescribeGroups, api.ListGroups, api.DeleteGroups, api.WriteTxnMarkers, api.AddPartitionsToTxn, api.AddOffsetsToTxn, api.EndTxn, api.TxnOffsetCommit, api.DescribeTransactions, api.ListTransactions, api.ConsumerGroupHeartbeat, api.ConsumerGroupDescribe, api.DescribeACLs, api.DescribeConfigs, api.DescribeLogDirs, api.AlterReplicaLogDirs, api.Vote, api.BeginQuorumEpoch, api.EndQuorumEpoch, api.DescribeQuorum,
 	api.Envelope, api.UpdateRaftVoter, api.FetchSnapshot, api.DescribeCluster, api.DescribeProducers, api.ListConfigResources, api.DescribeTopicPartitions, api.SASLHandshake, api.SASLAuthenticate, api.DescribeUserSCRAM, api.DescribeClientQuotas,
@@ -35,7 +35,7 @@ func lacks(o *Operation) string {
 	return ""
 }
 
-// Every key that a node takes is decided somewhere, and each one of the controller's has a whole row.
+// Every served API key has a handler, and every controller operation sets all of its fields.
 func TestOperationsAreWhole(t *testing.T) {
 	for _, r := range slices.Concat(api.Served, api.ByController) {
 		o, ok := Operations[r.Key]
@@ -53,7 +53,7 @@ func TestOperationsAreWhole(t *testing.T) {
 	}
 }
 
-// An answer of a controller that is none any more says so in every part, and in nothing else.
+// A former controller returns the error in every part of a response, and no results.
 func TestRefusalsHaveEveryPart(t *testing.T) {
 	img := image.Empty()
 	for key, o := range Operations { // any order: each by itself

@@ -46,7 +46,7 @@ func (w *world) wantReplicas(want string) {
 	}
 }
 
-// moving is a world of seven brokers with a topic t.
+// moving returns a cluster of seven brokers with a topic t.
 func moving(t *testing.T, minInsync string, replicas ...int32) *world {
 	w := newWorld(t, true)
 	w.up(1, 2, 3, 4, 5, 6, 7)
@@ -54,7 +54,7 @@ func moving(t *testing.T, minInsync string, replicas ...int32) *world {
 	return w
 }
 
-// As Apache Kafka 4.4.0 does: only the answer to a request with topics repeats what was asked.
+// As in Apache Kafka 4.4.0, the response echoes the request's options only if the request has topics.
 func TestMoveOfNothingIsAnsweredWithDefaults(t *testing.T) {
 	w, req := moving(t, "2", 1, 2, 3), moveOf("t", 0, []int32{3, 2, 1})
 	req.AllowReplicationFactorChange = false
@@ -214,7 +214,7 @@ func TestMovesThatAreRefused(t *testing.T) {
 	}
 }
 
-// Kafka's controller may leave a move in which the same replicas come and go.
+// Kafka's controller may leave a reassignment that both adds and removes the same replicas.
 func TestNewControllerEndsWhatKafkaLeftStanding(t *testing.T) {
 	w := moving(t, "2", 1, 2, 3, 4, 5)
 	topic, _ := w.img.Topic("t")

@@ -10,8 +10,8 @@ import (
 	"odradek/core/record"
 )
 
-// TestPartitionFor has what Java's Utils.abs(name.hashCode()) % 50 gives. The hash of the fourth
-// name is the smallest number, which has no absolute value.
+// The expected values are those of Java's Utils.abs(name.hashCode()) % 50. The fourth name hashes to MinInt32, which
+// has no absolute value.
 func TestPartitionFor(t *testing.T) {
 	for name, want := range map[string]int32{"": 0, "g": 3, "my-group": 12, "polygenelubricants": 0,
 		"groupe d'été": 49, "🧵 thread": 13, "connect-cluster": 13} {
@@ -33,7 +33,7 @@ func (r *recorder) Replay(at record.Offset, p Producer, key, value []byte) error
 	return r.err
 }
 
-// TestWrite sees records replayed at once, each with the offset that it will have in the log.
+// Write replays each record immediately, with the offset that it will have in the log.
 func TestWrite(t *testing.T) {
 	r := &recorder{}
 	out := NewOut(r, 7)
@@ -71,8 +71,7 @@ func TestWriteRefusesWhatNobodyCouldReplay(t *testing.T) {
 	}
 }
 
-// TestSize holds the bound against batches as they are built: never too small, or the topic would
-// refuse what the machine has already replayed.
+// Size must never underestimate a batch, or the log would reject records that the coordinator has already replayed.
 func TestSize(t *testing.T) {
 	for _, n := range []int{1, 2, 63, 64, 8191, 20000} {
 		pairs := make([]Pair, n)

@@ -9,8 +9,8 @@ import (
 	"odradek/core/stream"
 )
 
-// A follower of Kafka's begins to fetch before it knows its broker epoch. The fetch that has it names
-// every partition of the session, and the next one only what the follower names.
+// A Kafka follower starts to fetch before it knows its broker epoch. The first fetch with the epoch covers every
+// partition of the session, and later ones are incremental again.
 func TestFollowerLearnsItsEpoch(t *testing.T) {
 	c := NewSessions(10)
 	full := &api.FetchRequest{ReplicaID: 2, ReplicaEpoch: -1, Partitions: []api.FetchPartition{{Topic: "a"}, {Topic: "a", Partition: 1, Offset: 5}}}
@@ -30,7 +30,7 @@ func TestFollowerLearnsItsEpoch(t *testing.T) {
 	}
 }
 
-// After a late fetch has claimed less, the follower's session says once more what it has.
+// After a delayed fetch has reported a lower offset, the session reports all offsets again.
 func TestDoubtedSessionNamesAll(t *testing.T) {
 	c := NewSessions(10)
 	full := &api.FetchRequest{ReplicaID: 2, ReplicaEpoch: 9, Partitions: []api.FetchPartition{{Topic: "a", Offset: 25}}}
@@ -48,8 +48,8 @@ func TestDoubtedSessionNamesAll(t *testing.T) {
 	}
 }
 
-// A follower that names a partition again without having got further has dropped an answer. Were the
-// watermark not told again, its consumers would wait for the next record.
+// A follower that repeats a fetch offset has dropped a response. The high watermark must be sent again, or its
+// consumers would wait for the next record.
 func TestDroppedWatermarkIsToldAgain(t *testing.T) {
 	for _, x := range []struct {
 		replica record.NodeID

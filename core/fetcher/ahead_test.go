@@ -7,11 +7,10 @@ import (
 	"odradek/core/stream"
 )
 
-// brings has an answer give a partition ten offsets more, of a leader that has committed so far. It
-// is large enough for a sync of its own.
+// brings delivers a response with ten more offsets and the given high watermark. It is large enough to trigger a sync.
 func (n *node) brings(id stream.ID, committed record.Offset) { n.bringsBytes(id, committed, syncStep) }
 
-// bringsBytes does so with an answer of any size, and reports whether a sync is asked for.
+// bringsBytes is like brings for a response of any size, and reports whether it triggered a sync.
 func (n *node) bringsBytes(id stream.ID, committed record.Offset, bytes int64) bool {
 	n.alter(id, func(at *Position) { at.End += 10 })
 	n.Advance(n.at[id])
@@ -73,7 +72,7 @@ func TestSmallAnswersShareASync(t *testing.T) {
 	}
 }
 
-// Wherever a leader may take the fetch offset for a claim, the fetch waits until all counts.
+// If the leader could treat the fetch offset as an acknowledgement, the fetch waits until the log is durable.
 func TestNoClaimAheadOfTheDisk(t *testing.T) {
 	for name, x := range map[string]struct {
 		committed record.Offset

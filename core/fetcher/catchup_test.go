@@ -16,7 +16,7 @@ var (
 	catchesUp = Key{Leader: 2, CatchingUp: true}
 )
 
-// adds has a move add partitions.
+// adds adds partitions as a reassignment would.
 func (n *node) adds(count int32) (ids []stream.ID) {
 	for i := range count {
 		id := stream.ID{Topic: record.UUID{1}, Partition: i}
@@ -26,8 +26,7 @@ func (n *node) adds(count int32) (ids []stream.ID) {
 	return ids
 }
 
-// round makes one fetch of those that catch up, has its leader say how far each is committed, and
-// returns what was asked for.
+// round runs one catch-up fetch with the given high watermarks, and returns the requested partitions.
 func (n *node) round(throttle Throttle, committed func(partition int32) record.Offset) (asked []int32, bytes int32) {
 	f := n.fetchers[catchesUp]
 	by := Broker{Config: &config.Replication{WaitMs: 500, MaxBytes: 100, ResponseMaxBytes: 10_000}}
@@ -86,7 +85,7 @@ func TestFewPartitionsFillAPortion(t *testing.T) {
 		portion int64
 		want    []int32
 	}{
-		{1, []int32{0, 1, 2, 3, 4, 5}}, // nobody knows the rests yet
+		{1, []int32{0, 1, 2, 3, 4, 5}}, // the lags are still unknown
 		{1000, []int32{0, 5}},
 		{1001, []int32{0, 1, 5}},
 		{7000, []int32{0, 1, 2, 3, 5}},
@@ -104,8 +103,8 @@ func TestFewPartitionsFillAPortion(t *testing.T) {
 	}
 }
 
-// A replica that is behind after a restart leaves the fetch of those in sync, and is given more
-// answers there each time it comes back. One in sync stays, however far behind it is.
+// A replica that lags after a restart moves to the catch-up fetcher, with a longer grace period each time it returns. A
+// replica in the ISR never moves.
 func TestWhoIsBehindFetchesApart(t *testing.T) {
 	n := newNode()
 	id := n.add(0, 2)

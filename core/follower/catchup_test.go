@@ -11,7 +11,7 @@ import (
 	"odradek/core/replica"
 )
 
-// arriving is a node whose one partition a move adds.
+// arriving returns a node whose only partition is being added by a reassignment.
 func arriving(t *testing.T) (*node, *replica.Replica) {
 	c, rep := newNode(t)
 	rep.Assign(partition.Assignment{Leader: 2, LeaderEpoch: 1, PartitionEpoch: 1, Replicas: []record.NodeID{2, 1},
@@ -20,7 +20,7 @@ func arriving(t *testing.T) (*node, *replica.Replica) {
 	return c, rep
 }
 
-// answerOf is that of a leader that has committed so far: the next record, with a value of a size.
+// answerOf returns a leader's response with the next record, of the given size, and the given high watermark.
 func answerOf(t *testing.T, rep *replica.Replica, size int64,
 	committed record.Offset) kmsg.FetchResponseTopicPartition {
 	t.Helper()
@@ -38,7 +38,7 @@ func answerOf(t *testing.T, rep *replica.Replica, size int64,
 	return p
 }
 
-// brings has such a leader answer.
+// brings delivers such a response.
 func (c *node) brings(t *testing.T, rep *replica.Replica, committed record.Offset) {
 	t.Helper()
 	p, want := answerOf(t, rep, 1, committed), rep.Ends.Log+1
@@ -69,7 +69,7 @@ func TestCopyIsSyncedWhenItHasCaughtUp(t *testing.T) {
 	}
 }
 
-// No further answer may come, and others than the fetcher wait for the log to be durable.
+// The log is synced even if no further response arrives, because the fetcher is not the only waiter.
 func TestCopyThatStandsStillIsSynced(t *testing.T) {
 	c, rep := arriving(t)
 	for round := range 2 {

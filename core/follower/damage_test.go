@@ -11,9 +11,8 @@ import (
 	"odradek/core/record"
 )
 
-// A damaged replica fetches nothing before its log is emptied: the fetch offset claims all that is
-// below, and a fetch that was still on its way when the emptied log was written down as good let
-// the replica into the ISR (seed 1541 of cluster).
+// A corrupt replica must not fetch before its log is emptied. Its fetch offset acknowledges all earlier records, so a
+// delayed fetch could add the emptied replica to the ISR.
 func TestDamagedReplicaClaimsNothing(t *testing.T) {
 	c, rep, f := copier(t)
 	c.replica.Fetchers.Remove(rep.ID)
@@ -31,9 +30,9 @@ func TestDamagedReplicaClaimsNothing(t *testing.T) {
 	}
 }
 
-// A damaged replica is written down as in a lost directory while others are eligible, and until it
-// is copied anew. If they have left the ELR since, by an unclean start, and it is the last known
-// leader, it is written down where it lies: what is whole of it is all that there is.
+// A corrupt replica is reported as lost while other replicas are eligible, until it has been copied again. If they
+// leave the ELR and it is the last known leader, it reports its real directory, because its intact records are all that
+// remain.
 func TestLastKnownLeaderIsDamaged(t *testing.T) {
 	c, rep, _ := copier(t)
 	home, other := c.logdir.Dirs[rep.Dir].ID, c.Self+1
@@ -67,7 +66,7 @@ func TestLastKnownLeaderIsDamaged(t *testing.T) {
 	}
 }
 
-// What is damaged is kept beside the copy, unless the copy needs its space.
+// Corrupt segments are kept, unless the new copy needs their space.
 func TestDamagedSegmentsAreKept(t *testing.T) {
 	for _, x := range []struct {
 		free int64
@@ -92,8 +91,7 @@ func TestDamagedSegmentsAreKept(t *testing.T) {
 	}
 }
 
-// Damage that comes while a node runs is found by reads, and dealt with as if a start had found it:
-// not for one failed read, and not where the log was read well meanwhile.
+// Corruption that reads find at runtime is handled as in recovery, but only after several consecutive failures.
 func TestDamageFoundByReads(t *testing.T) {
 	c, rep, _ := copier(t)
 	other := c.Self + 1

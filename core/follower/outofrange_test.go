@@ -11,8 +11,7 @@ import (
 	"odradek/core/record"
 )
 
-// A follower whose log ends before its leader's begins is told where that is, and begins anew
-// there.
+// A follower whose log ends before the leader's log start restarts from that offset.
 func TestBehindTheLeadersStart(t *testing.T) {
 	c, rep, _ := copier(t)
 	rep.Start = rep.Ends.Log
@@ -27,8 +26,8 @@ func TestBehindTheLeadersStart(t *testing.T) {
 	}
 }
 
-// A follower that has deleted records which its leader has lost, of a relaxed topic, begins anew
-// where the leader's log ends; the checkpoint says no more that it begins behind that.
+// A follower of a relaxed topic whose log starts after the leader's log end restarts from that end, and lowers its
+// checkpointed log start.
 func TestLeaderEndsBeforeTheOwnStart(t *testing.T) {
 	c, rep, _ := copier(t)
 	rep.Start = rep.Ends.Log
@@ -43,8 +42,8 @@ func TestLeaderEndsBeforeTheOwnStart(t *testing.T) {
 	}
 }
 
-// A follower whose log parts from its leader's below where that begins keeps nothing of it: records
-// that the leader never had would be left there. Seed 1150 of cluster served them as committed.
+// A follower that diverges below the leader's log start discards its whole log. Otherwise it would keep, and could
+// serve, records that the leader never had.
 func TestPartsBelowTheLeadersStart(t *testing.T) {
 	for _, c := range []struct {
 		// The leader's log start, where it says that the epoch ends, where this log begins then;
@@ -63,9 +62,8 @@ func TestPartsBelowTheLeadersStart(t *testing.T) {
 	}
 }
 
-// A follower whose log ends where its leader's begins, and agrees with it, keeps its records and
-// what it knows of producers. When it began anew there, and led next, the retry of a batch that had
-// been deleted was appended again (seed 611098 of cluster).
+// A follower whose log ends at the leader's log start keeps its records and producer state. Without that state, it
+// would append a retried batch twice after becoming the leader.
 func TestEndsAtTheLeadersStart(t *testing.T) {
 	c, rep, _ := copier(t)
 	a := *rep.Assigned()
@@ -81,8 +79,7 @@ func TestEndsAtTheLeadersStart(t *testing.T) {
 	}
 }
 
-// A follower that has deleted all, and is told that it parts from its leader in that, begins anew:
-// it would be told so for ever.
+// A follower that diverges within its deleted records restarts its log. Otherwise it would diverge forever.
 func TestPartsInWhatIsDeleted(t *testing.T) {
 	c, rep, _ := copier(t)
 	start := rep.Ends.Log
@@ -94,9 +91,8 @@ func TestPartsInWhatIsDeleted(t *testing.T) {
 	}
 }
 
-// A follower whose log is empty has no epoch by which its leader could tell where they part. If the
-// leader's log ends before it, it is told that it is out of range, and begins anew where the
-// leader's begins; where that is its own start it waits.
+// An empty follower has no epoch with which to detect divergence. If it is ahead of the leader, it gets
+// OFFSET_OUT_OF_RANGE and restarts at the leader's log start, or waits if it is already there.
 func TestLeaderEndsBeforeAnEmptyLog(t *testing.T) {
 	for start, begins := range map[record.Offset]bool{0: true, record.NoOffset: false,
 		3: false} { // any order: each by itself

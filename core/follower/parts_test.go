@@ -13,7 +13,7 @@ import (
 	"odradek/internal/parts"
 )
 
-// node is a node up to this part. Its one partition is copied, or led.
+// node contains this component and those below it, with one partition.
 type node struct {
 	*env.Env
 	logdir    *logdir.Dirs

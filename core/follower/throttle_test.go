@@ -14,7 +14,7 @@ import (
 	"odradek/core/stream"
 )
 
-const throttleRate = 1000 // bytes a millisecond
+const throttleRate = 1000 // bytes per millisecond
 
 // throttledCopies is a node to which a throttled move adds a partition of each of so many leaders.
 func throttledCopies(t *testing.T, leaders int) *node {
@@ -44,13 +44,13 @@ func throttledCopies(t *testing.T, leaders int) *node {
 	return c
 }
 
-// underWay is a fetch, and when its answer comes.
+// underWay is a fetch in flight, with the time of its response.
 type underWay struct {
 	call     contract.Call
 	answerAt int64
 }
 
-// answer brings a fetch as much as it has asked for, a batch at least, and makes that durable.
+// answer completes a fetch with the requested bytes, at least one batch, and makes them durable.
 func (c *node) answer(t *testing.T, call *contract.Call, batch int64) (bytes int64) {
 	asked := &call.Body.(*kmsg.FetchRequest).Topics[0]
 	rep := c.replica.Replicas[stream.ID{Topic: asked.TopicID, Partition: asked.Partitions[0].Partition}]
@@ -63,8 +63,8 @@ func (c *node) answer(t *testing.T, call *contract.Call, batch int64) (bytes int
 	return int64(len(p.RecordBatches))
 }
 
-// copyFor lets time pass, in which each answer takes tripMs. It returns what each leader has sent, and
-// the most fetches of one millisecond after the first second.
+// copyFor advances the clock, with a round-trip time of tripMs. It returns the bytes from each leader, and the peak
+// number of fetches per millisecond after the first second.
 func (c *node) copyFor(t *testing.T, ms, tripMs, batch int64) (sent map[record.NodeID]int64, atOnce int) {
 	sent = map[record.NodeID]int64{}
 	var calls []underWay

@@ -10,8 +10,7 @@ import (
 	"odradek/core/stream"
 )
 
-// The image may change while a follower's log is cut, and change nothing for it: it fetches on all
-// the same when the cut is done.
+// A follower resumes fetching after a truncation, even if an unrelated metadata change happened in the meantime.
 func TestCutThatTheImageOvertakes(t *testing.T) {
 	for _, overtaken := range []bool{false, true} {
 		c, rep, _ := copier(t)
@@ -30,8 +29,8 @@ func TestCutThatTheImageOvertakes(t *testing.T) {
 	}
 }
 
-// A log that could not be cut, as it is damaged below, stands as it was. Where this replica may
-// lead, the controller is told first that it has not what it promised; then it is emptied.
+// A log that is corrupt below the truncation point stays unchanged. If the replica is eligible to lead, the corruption
+// is reported to the controller before the log is emptied.
 func TestNotCut(t *testing.T) {
 	c, rep, _ := copier(t)
 	end := rep.Ends.Log
@@ -52,7 +51,7 @@ func TestNotCut(t *testing.T) {
 	}
 }
 
-// Damage among deleted records keeps a log from being cut, too: it must not be forgotten.
+// Corruption among deleted records also blocks a truncation, so it must not be forgotten.
 func TestNotCutForWhatIsDeleted(t *testing.T) {
 	c, rep, _ := copier(t)
 	rep.DeleteBelow(1)
@@ -64,8 +63,8 @@ func TestNotCutForWhatIsDeleted(t *testing.T) {
 	}
 }
 
-// A log that was emptied knows no epoch: what it would name as its last one its leader may have
-// deleted, and tell it to begin elsewhere, for ever (seed 2792 of cluster).
+// An emptied log has no leader epochs. The leader may have deleted a stale epoch, and would report a divergence
+// forever.
 func TestEmptiedLogKnowsNoEpoch(t *testing.T) {
 	c, rep, _ := copier(t)
 	if len(rep.Epochs.Entries()) == 0 {
@@ -82,9 +81,8 @@ func TestEmptiedLogKnowsNoEpoch(t *testing.T) {
 	}
 }
 
-// A Checkpoint that completes while a cut waits for the file of recovery points moves no point: the
-// next store of that file would say more than the cut leaves, and after a power loss recovery would
-// take what was cut for lost.
+// A Checkpoint that completes while a truncation is waiting must not advance the recovery point. After a power loss,
+// recovery would report the truncated records as lost.
 func TestCheckpointedWhileACutWaits(t *testing.T) {
 	c, rep, _ := copier(t)
 	end := rep.Ends.Log
@@ -105,10 +103,8 @@ func TestCheckpointedWhileACutWaits(t *testing.T) {
 	}
 }
 
-// A batch that holds the offset of a cut goes as a whole: the log may end below it. What the
-// directory's files say of the log before the cut is carried out must be true after it, or the next
-// recovery takes it for damaged (seed 424656 of cluster). If the log start lies in that batch, the
-// log begins anew there.
+// A truncation removes the whole batch that contains its offset. The checkpoint files must allow for that, or recovery
+// would report corruption. If that batch contains the log start, the log restarts there.
 func TestCutWithinABatch(t *testing.T) {
 	c, rep, _ := copier(t)
 	rep.Point, rep.Floor = 3, 3

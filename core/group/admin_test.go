@@ -140,8 +140,7 @@ func TestOffsetDelete(t *testing.T) {
 	}
 }
 
-// TestUnreadableSubscription keeps the offsets of a group whose members say in an unknown way what
-// they read.
+// Offsets are kept if the subscriptions of a group cannot be parsed.
 func TestUnreadableSubscription(t *testing.T) {
 	whole := subscription("alpha")
 	for _, length := range []int{0, 5, 7} {
@@ -160,7 +159,7 @@ func TestUnreadableSubscription(t *testing.T) {
 	}
 }
 
-// requests has one of each kind that a shard answers, about two groups where it can be.
+// requests returns a request of each type that the coordinator serves, for two groups where possible.
 func requests() []kmsg.Request {
 	consumer := []kmsg.OffsetFetchRequestTopic{{Topic: "alpha", Partitions: []int32{0}}}
 	return []kmsg.Request{join("g", "m"), sync("g", "m", 1), heartbeat("g", "m", 1), leave("g", "m"),
@@ -175,8 +174,7 @@ func requests() []kmsg.Request {
 		&kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{"g", "h"}}, &kmsg.ListGroupsRequest{Version: 5}}
 }
 
-// TestRefuse demands of each kind of answer that it has the code in it, in the form in which it
-// goes to the client.
+// Every type of error response carries the error code after encoding.
 func TestRefuse(t *testing.T) {
 	for _, q := range requests() {
 		r := request.CoordinatorError(q, errcode.NotCoordinator)
@@ -198,7 +196,7 @@ func windows(b []byte) (pairs []string) {
 	return pairs
 }
 
-// TestSplit cuts requests, asks each part of its shard, and puts the answers together again.
+// TestSplit splits requests, sends each part to its coordinator, and merges the responses.
 func TestSplit(t *testing.T) {
 	b := newBroker(t, Defaults())
 	for _, q := range requests() {

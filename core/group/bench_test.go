@@ -9,8 +9,7 @@ import (
 	"odradek/core/record"
 )
 
-// BenchmarkHeartbeat is one heartbeat in a coordinator of 10 000 groups. It may allocate its
-// answer, and nothing else.
+// BenchmarkHeartbeat measures one heartbeat in a coordinator with 10,000 groups. Only the response may be allocated.
 func BenchmarkHeartbeat(b *testing.B) {
 	broker := newBroker(b, Defaults())
 	many(broker, 10_000, 10)
@@ -48,8 +47,7 @@ func many(b *broker, groups, members int) {
 	}
 }
 
-// BenchmarkLoad loads 10 000 groups: idle ones, which have an offset each, and such with ten
-// members. It says how much memory each group and member takes.
+// BenchmarkLoad loads 10,000 idle groups or groups of ten members, and reports the memory per group and member.
 func BenchmarkLoad(b *testing.B) {
 	for _, members := range []int{0, 10} {
 		b.Run(fmt.Sprintf("%d members", members), func(b *testing.B) {

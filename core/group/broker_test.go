@@ -16,8 +16,7 @@ import (
 	"odradek/core/timer"
 )
 
-// broker drives a shard as the core does: it keeps the log, answers and timers, and can hand the
-// log to a new shard.
+// broker drives a coordinator as the core does. It keeps the log, responses and timers, and can simulate a failover.
 type broker struct {
 	t       testing.TB
 	config  Config
@@ -29,9 +28,9 @@ type broker struct {
 	answers map[uint64]kmsg.Response
 	token   uint64
 	client  string
-	secret  string // a topic that clients may not know of
+	secret  string // a topic that clients may not describe
 	slack   int    // by how much a batch may be too large
-	after   func() // every call of the shard is looked at, those of timers, too
+	after   func() // runs after every call of the coordinator, including timers
 }
 
 type logged struct {
@@ -54,7 +53,7 @@ func newBroker(t testing.TB, config Config) *broker {
 	return b
 }
 
-// MayDescribe has everybody know of all topics but the secret one.
+// MayDescribe allows all topics but the secret one.
 func (b *broker) MayDescribe(_ *access.Subject, topic string) bool { return topic != b.secret }
 
 // MayCreate allows all topics but the secret one.
@@ -82,7 +81,7 @@ func topicID(name string) (id record.UUID) {
 	return id
 }
 
-// do makes one call and takes out what came of it.
+// do makes one call and collects its outputs.
 func (b *broker) do(call func()) {
 	b.out.Reset(b.shard, record.Offset(len(b.log)))
 	call()
@@ -115,7 +114,7 @@ func (b *broker) do(call func()) {
 	}
 }
 
-// send returns the token under which the answer will lie.
+// send sends a request and returns the token of its response.
 func (b *broker) send(q kmsg.Request) uint64 {
 	b.token++
 	r := &coordinator.Request{Token: b.token, ClientID: b.client, Subject: access.Subject{Host: "127.0.0.1"}, Body: q}
@@ -123,7 +122,7 @@ func (b *broker) send(q kmsg.Request) uint64 {
 	return b.token
 }
 
-// ask returns the answer to a request that is answered at once.
+// ask sends a request and returns its immediate response.
 func ask[R kmsg.Response](b *broker, q kmsg.Request) R {
 	b.t.Helper()
 	return answer[R](b, b.send(q))
@@ -140,7 +139,7 @@ func answer[R kmsg.Response](b *broker, token uint64) R {
 
 func (b *broker) waits(token uint64) bool { return b.answers[token] == nil }
 
-// pass lets time go by, in which timers fire when they are due.
+// pass advances the clock and fires the timers that become due.
 func (b *broker) pass(ms int64) {
 	until := b.in.Mono + ms*millisecond
 	for fired := 0; ; fired++ {
@@ -231,7 +230,7 @@ func (b *broker) committed(group, topic string, partition int32) int64 {
 	return resp.Topics[0].Partitions[0].Offset
 }
 
-// newID joins as a new member does, up to the point where it knows its id.
+// newID obtains a member ID like a new member.
 func (b *broker) newID(group string) string {
 	b.t.Helper()
 	resp := ask[*kmsg.JoinGroupResponse](b, join(group, ""))
@@ -241,8 +240,7 @@ func (b *broker) newID(group string) string {
 	return resp.MemberID
 }
 
-// stable makes a group of so many members, who all know their assignments, and returns their ids;
-// the first one leads.
+// stable creates a stable group and returns its member IDs, with the leader first.
 func (b *broker) stable(group string, members int) []string {
 	b.t.Helper()
 	ids := b.joined(group, members)
@@ -279,7 +277,7 @@ func (b *broker) wantState(group string, want State) {
 	}
 }
 
-// code returns the error of an answer, wherever its kind has it; None if there is no answer yet.
+// code returns the error code of any response, or None if there is no response yet.
 func (b *broker) code(token uint64) errcode.Code {
 	b.t.Helper()
 	switch r := b.answers[token].(type) {

@@ -10,7 +10,7 @@ import (
 	"odradek/core/group/progress"
 )
 
-// told asks as a client does, and decodes what stands beside Kafka's answer.
+// told sends DescribeGroups and decodes the rebalance progress in the response.
 func (b *broker) told(group string) *progress.Progress {
 	b.t.Helper()
 	req := &kmsg.DescribeGroupsRequest{Version: 6, Groups: []string{group}}
@@ -30,7 +30,7 @@ func (b *broker) told(group string) *progress.Progress {
 	return p
 }
 
-// TestCauses begins a rebalance in each way there is, and is told who did it, when, and with which reason.
+// TestCauses triggers a rebalance in each possible way, and checks the reported member, time and reason.
 func TestCauses(t *testing.T) {
 	reason := "the consumer is being closed"
 	for _, c := range []struct {
@@ -145,7 +145,7 @@ func TestOtherCauses(t *testing.T) {
 	}
 }
 
-// TestAwaited follows a group through a rebalance, and is told each time for whom it waits, and until when.
+// TestAwaited checks the awaited members and their deadlines in each phase of a rebalance.
 func TestAwaited(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.send(commit("simple", "", -1, "alpha", 0, 1))
@@ -194,7 +194,7 @@ func (b *broker) deadline(group, member string) int64 {
 	return int64(b.in.Wall) + (b.shard.groups[group].members.byID[member].deadline-b.in.Mono)/millisecond
 }
 
-// TestLongReason cuts what a client gives as its reason between two characters.
+// A long reason is truncated at a character boundary.
 func TestLongReason(t *testing.T) {
 	long := "x" + strings.Repeat("é", maxReason)
 	if got := causedBy(progress.Left, progress.Client{}, &long).Reason; got != long[:maxReason-1] {

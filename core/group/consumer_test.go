@@ -8,8 +8,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// consumer behaves as clients do: it joins, assigns if it leads, asks for its part, and joins again
-// when it hears that it has to.
+// consumer models a classic client. It joins, assigns if it is the leader, syncs, and rejoins when the coordinator
+// requires it.
 type consumer struct {
 	group, instance string // instance "": a dynamic member
 	topics          []string
@@ -21,10 +21,10 @@ type consumer struct {
 	assigned   []int32
 	stable     bool
 	changed    bool // it reads other topics than it has joined with
-	fenced     bool // somebody else has its instance id, or the group is full: it has given up
+	fenced     bool // it has stopped because it was fenced or the group is full
 }
 
-// act takes the next step, if the answer to the last one is there.
+// act takes the next step if the previous response has arrived.
 func (c *consumer) act(b *broker) {
 	if c.fenced || c.token != 0 && b.waits(c.token) {
 		return
@@ -42,8 +42,7 @@ func (c *consumer) act(b *broker) {
 			return
 		}
 		c.stable, c.assigned = true, partitionsOf(r.MemberAssignment)
-		// An instance that comes back reading other topics gets what it had before. Clients see
-		// that, and join again.
+		// A static member that returns with a new subscription gets its old assignment. Clients notice that and rejoin.
 		c.changed = c.changed || len(c.assigned) > 0 && (c.assigned[0] >= 10) != (c.topics[0] == "beta")
 		c.token = b.send(c.heartbeat())
 	case *kmsg.HeartbeatResponse:

@@ -14,7 +14,7 @@ import (
 	"odradek/core/image"
 )
 
-// nextMember is a client of the consumer protocol. It says what it has whenever that has changed.
+// nextMember models a consumer-protocol client, which reports its owned partitions whenever they change.
 type nextMember struct {
 	b        *broker
 	group    string
@@ -53,12 +53,12 @@ func (c *nextMember) request() *kmsg.ConsumerGroupHeartbeatRequest {
 	return q
 }
 
-// forget is that it begins anew.
+// forget resets the client's state.
 func (c *nextMember) forget() {
 	c.epoch, c.has, c.assigned, c.told, c.joined = 0, nil, nil, false, false
 }
 
-// beat sends a heartbeat and does what the answer says. It reports whether anything is different since.
+// beat sends a heartbeat and applies the response. It reports whether anything changed.
 func (c *nextMember) beat() (changed bool) {
 	r := ask[*kmsg.ConsumerGroupHeartbeatResponse](c.b, c.request())
 	switch errcode.Code(r.ErrorCode) {
@@ -110,7 +110,7 @@ func exclusive(t interface{ Fatalf(string, ...any) }, all ...*nextMember) (taken
 	return len(owner)
 }
 
-// settle has all beat until nothing changes any more.
+// settle sends heartbeats from all members until nothing changes.
 func settle(t interface{ Fatalf(string, ...any) }, all ...*nextMember) {
 	for range 100 {
 		changed := false
@@ -133,7 +133,7 @@ func sizes(all ...*nextMember) (list []int) {
 	return list
 }
 
-// TestConsumersShare has members come and go. Who stays keeps what it had, as far as that is fair.
+// As members join and leave, the others keep their partitions as far as balance allows.
 func TestConsumersShare(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one, two, three := newConsumer(b, "g", "one", "alpha", "beta"), newConsumer(b, "g", "two", "alpha", "beta"), newConsumer(b, "g", "three", "alpha", "beta")
@@ -168,7 +168,7 @@ func TestConsumersShare(t *testing.T) {
 	}
 }
 
-// TestRevokedFirst withholds a partition until the member that has it gives it up, or its time is over.
+// A partition is withheld until its owner revokes it or times out.
 func TestRevokedFirst(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one, two := newConsumer(b, "g", "one", "alpha"), newConsumer(b, "g", "two", "alpha")
@@ -203,7 +203,7 @@ func TestRevokedFirst(t *testing.T) {
 	}
 }
 
-// TestAnswerThatNobodyHears has an answer bring partitions to a connection that the member has given up: it is told again, by the next coordinator too.
+// An assignment whose response was lost is sent again, also by the next coordinator.
 func TestAnswerThatNobodyHears(t *testing.T) {
 	for _, after := range []func(b *broker){func(b *broker) { b.pass(soonMs) }, (*broker).failover} {
 		b := newBroker(t, Defaults())
@@ -238,7 +238,7 @@ func TestAnswerThatNobodyHears(t *testing.T) {
 	}
 }
 
-// TestStaticConsumer restarts a member with an instance id: what it had waits for it.
+// A restarted static member gets its previous partitions.
 func TestStaticConsumer(t *testing.T) {
 	b := newBroker(t, Defaults())
 	name := "machine"
@@ -267,8 +267,7 @@ func TestStaticConsumer(t *testing.T) {
 	}
 }
 
-// TestConsumerPattern subscribes by a pattern, which is looked for after the answer, and again when
-// topics are made.
+// A pattern is resolved after the response, and again when topics are created.
 func TestConsumerPattern(t *testing.T) {
 	b := newBroker(t, Defaults())
 	expression := "(al|ga).*"
@@ -297,7 +296,8 @@ func TestConsumerPattern(t *testing.T) {
 	}
 }
 
-// TestPatternWithoutRights matches a topic that the member may not know of: nobody is to have its partitions, since nobody would read them. A new coordinator waits until it knows who asks.
+// A pattern does not match topics that the member may not describe. A new coordinator waits until it knows the member's
+// principal.
 func TestPatternWithoutRights(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.secret = "beta"
@@ -324,7 +324,7 @@ func TestPatternWithoutRights(t *testing.T) {
 	}
 }
 
-// TestConsumerRefusals sends what no group takes.
+// TestConsumerRefusals sends invalid heartbeats.
 func TestConsumerRefusals(t *testing.T) {
 	type request = kmsg.ConsumerGroupHeartbeatRequest
 	empty, bad, unheard := "", "(", "unheard of"
@@ -370,7 +370,7 @@ func TestConsumerRefusals(t *testing.T) {
 	}
 }
 
-// TestCommitsOfEarlierEpochs takes them for partitions that the member had then, and has had ever since: it may have processed a record before it heard of its next epoch.
+// A commit with an older epoch is accepted for partitions that the member has owned since that epoch.
 func TestCommitsOfEarlierEpochs(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one, two := newConsumer(b, "g", "one", "alpha"), newConsumer(b, "g", "two", "alpha")
@@ -461,9 +461,8 @@ func TestEmptyGroupChangesProtocol(t *testing.T) {
 	}
 }
 
-// TestConsumersAtRandom has members join, leave, sleep and say what they have late, while coordinators
-// fail. Nobody ever has what another one has; at rest everything is shared fairly, and the log says
-// what the shard has.
+// TestConsumersAtRandom runs random joins, leaves, pauses and failovers. No partition may have two owners, the final
+// assignment must be balanced, and the log must match the coordinator's state.
 func TestConsumersAtRandom(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		b := newBroker(t, Defaults())

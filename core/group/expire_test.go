@@ -12,7 +12,7 @@ import (
 
 const week = 7 * 24 * 3_600_000
 
-// TestExpiry has a row for each kind of group: what is committed at first, and when it goes.
+// TestExpiry checks when the offsets of each kind of group expire.
 func TestExpiry(t *testing.T) {
 	for _, c := range []struct {
 		name    string
@@ -106,8 +106,7 @@ func TestExpiryInSlices(t *testing.T) {
 	}
 }
 
-// TestDeletedTopic removes the offsets of a topic that is gone, also if it is there again under
-// another id, or if the coordinator has changed before that.
+// The offsets of a deleted topic are removed, even if the topic was recreated or the coordinator has changed.
 func TestDeletedTopic(t *testing.T) {
 	for _, change := range []bool{false, true} {
 		b := newBroker(t, Defaults())
@@ -160,8 +159,7 @@ func recreated(t *testing.T) *image.Image {
 	return next
 }
 
-// TestExpiryBeforePatternsAreRead: a leader that finds a member's pattern in the log, and not yet its
-// topics, does not know what the member reads: nothing of it expires.
+// No offset expires while a loaded pattern is unresolved, because the subscribed topics are unknown.
 func TestExpiryBeforePatternsAreRead(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one, expression := newConsumer(b, "g", "one"), "alph.*"

@@ -9,8 +9,7 @@ import (
 	"odradek/core/record"
 )
 
-// fold is what the log says, found in the simplest way: of each key the last record. It knows the
-// schemas, and nothing of Shard.
+// fold is a simple model of the log that keeps the last record of each key. It is independent of Shard.
 type fold struct {
 	last    map[string]entry
 	pending map[record.ProducerID]map[string]entry
@@ -98,7 +97,7 @@ func (f *fold) group(id string) (v kmsg.GroupMetadataValue, known bool) {
 	return v, known
 }
 
-// expired says why an offset may not be removed by its age; nil if it may.
+// expired returns an error if an offset may not expire yet.
 func (f *fold) expired(key []byte, now record.UnixMillis, retention int64) error {
 	var k kmsg.OffsetCommitKey
 	var v kmsg.OffsetCommitValue

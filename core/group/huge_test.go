@@ -7,9 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestHugeRequests: a request may have as many elements as its bytes allow. The time that it takes
-// grows with their number, and not with its square: that would be minutes here, in which the node
-// did nothing else, and this test would not end.
+// The time to process a huge request must be linear in its size. A quadratic algorithm would block the node for
+// minutes, and this test would time out.
 func TestHugeRequests(t *testing.T) {
 	const n = 100_000
 	names := make([]string, n)

@@ -11,8 +11,7 @@ import (
 
 type joinRequest = kmsg.JoinGroupRequest
 
-// TestJoinRefusals breaks several rules at once, from the last check to the first: the one that
-// Kafka makes first is told.
+// TestJoinRefusals violates several rules at once, and expects the error that Kafka checks first.
 func TestJoinRefusals(t *testing.T) {
 	config := Defaults()
 	config.MaxSize = 2
@@ -141,8 +140,7 @@ func leave(group, member string) *kmsg.LeaveGroupRequest {
 		Members: []kmsg.LeaveGroupRequestMember{{MemberID: member}}}
 }
 
-// TestStaticMemberComesBack restarts an instance in a stable group: nobody else notices, and the
-// place is stored under the new id.
+// A static member restarts in a stable group without a rebalance, and its new ID is persisted.
 func TestStaticMemberComesBack(t *testing.T) {
 	for _, version := range []int16{5, 8, 9} {
 		b := newBroker(t, Defaults())
@@ -182,7 +180,8 @@ func TestStaticMemberComesBack(t *testing.T) {
 	}
 }
 
-// TestStaticMemberOwesPartitions restarts a member that was to give a partition up and to join again: the group is assigned anew in its place, or nobody would get that partition.
+// If a static member restarts with a pending revocation, the group rebalances. Otherwise the partition would stay
+// unassigned.
 func TestStaticMemberOwesPartitions(t *testing.T) {
 	for _, c := range []struct {
 		assigned []int32
@@ -203,8 +202,7 @@ func TestStaticMemberOwesPartitions(t *testing.T) {
 	}
 }
 
-// TestStaticMemberComesBackDuringRebalance fences who waited under the old id, and takes part under
-// the new one.
+// The request with the old ID is fenced, and the member joins with its new ID.
 func TestStaticMemberComesBackDuringRebalance(t *testing.T) {
 	config := Defaults()
 	config.InitialDelayMs = 14_000
@@ -294,8 +292,7 @@ func TestVotes(t *testing.T) {
 	}
 }
 
-// TestShrinksToMaxSize lowers group.max.size below the size of a group: at the next rebalance those
-// who come first stay.
+// If group.max.size is lowered, the first members to rejoin stay in the group.
 func TestShrinksToMaxSize(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 3)

@@ -12,8 +12,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// oldMember is a client of the classic protocol, which keeps its partitions while it joins again, or
-// not. Its leader assigns in turn.
+// oldMember models a cooperative or eager classic client. Its leader assigns round-robin.
 type oldMember struct {
 	b           *broker
 	id          string
@@ -169,8 +168,8 @@ type mixed struct {
 	new []*nextMember
 }
 
-// check counts the partitions of members. Of those of the classic protocol it takes who is at rest in the present generation: another one may not have heard yet that it has been
-// missed, and what it is to give up.
+// check counts the partitions of the members. It includes only classic members that are stable in the current
+// generation, because others may not know about their revocations yet.
 func (g *mixed) check(t interface{ Fatalf(string, ...any) }) (taken int) {
 	all := slices.Clone(g.new)
 	for _, m := range g.old {
@@ -216,8 +215,8 @@ func (g *mixed) settle(t interface{ Fatalf(string, ...any) }, b *broker) {
 	t.Fatalf("the group does not come to rest, %d of 8 partitions are read: %s", g.check(t), b.shard.AppendStored(nil))
 }
 
-// TestProtocolsChange restarts the members of a group one by one with the other protocol, and back.
-// Never have two the same partition, and nobody has to stop but eager members.
+// TestProtocolsChange switches the members to the other protocol and back in a rolling restart. No partition may have
+// two owners, and only eager members pause.
 func TestProtocolsChange(t *testing.T) {
 	for _, cooperative := range []bool{true, false} {
 		b, g := newBroker(t, Defaults()), &mixed{}
@@ -291,7 +290,7 @@ func TestMixedAtRandom(t *testing.T) {
 	})
 }
 
-// Who is refused does not take a classic group along: it stays what it was.
+// A rejected member does not upgrade a classic group.
 func TestRefusedJoinChangesNoProtocol(t *testing.T) {
 	config := Defaults()
 	config.InitialDelayMs, config.ConsumerMaxSize = 0, 2
@@ -312,7 +311,7 @@ func TestRefusedJoinChangesNoProtocol(t *testing.T) {
 	}
 }
 
-// The last member of the consumer protocol leaves, and another coordinator takes the group over before the others have joined again: they share what it had.
+// After a downgrade and an immediate failover, the remaining members take over the partitions of the member that left.
 func TestHandedBackBeforeAFailover(t *testing.T) {
 	config := Defaults()
 	config.InitialDelayMs = 0
@@ -342,8 +341,7 @@ func TestOverlappingAssignmentsStayClassic(t *testing.T) {
 	}
 }
 
-// Where the group's way back to the classic protocol does not fit a batch, the last member of the
-// other one can leave all the same.
+// The last consumer-protocol member can leave even if the downgrade does not fit in a batch.
 func TestWayBackThatDoesNotFit(t *testing.T) {
 	b, g := newBroker(t, Defaults()), &mixed{}
 	g.old = []*oldMember{{b: b, state: "join"}, {b: b, state: "join"}}

@@ -41,8 +41,7 @@ func (c *nextMember) wantAll(t *testing.T, topic string) {
 	}
 }
 
-// TestPatternThatNobodyHas: who reads by another pattern than before takes the old one's last
-// reader away from its topics.
+// When the only subscriber of a pattern switches to another, the topics of the old pattern are unassigned.
 func TestPatternThatNobodyHas(t *testing.T) {
 	for _, assignor := range []string{"uniform", "range"} {
 		t.Run(assignor, func(t *testing.T) {
@@ -101,7 +100,7 @@ func TestPatternLeftBehind(t *testing.T) {
 	}
 }
 
-// TestTopicWithoutReaders: it goes to nobody, and the others are shared as if it were not there.
+// A topic without subscribers is not assigned and does not affect the balance.
 func TestTopicWithoutReaders(t *testing.T) {
 	for _, assignor := range []string{"uniform", "range"} {
 		topics := []readTopic{{id: record.UUID{1}, partitions: 3}, {id: record.UUID{2}, partitions: 3, readers: 1}}
@@ -139,8 +138,7 @@ func TestTopicInPlaceOfAnother(t *testing.T) {
 	}
 }
 
-// TestPatternsAreLookedForNowAndThen: who may know of another topic since gets it, though none was
-// made.
+// Patterns are refreshed periodically, so a newly authorized topic is matched even if no topic was created.
 func TestPatternsAreLookedForNowAndThen(t *testing.T) {
 	config := Defaults()
 	config.RegexRefreshMs = 20_000
@@ -160,7 +158,7 @@ func TestPatternsAreLookedForNowAndThen(t *testing.T) {
 	}
 }
 
-// TestLongPatterns takes lists of many topics, and not what would take for ever to look for.
+// Long lists of topics are accepted, but expressions that are too expensive to match are rejected.
 func TestLongPatterns(t *testing.T) {
 	var names []string
 	for i := range 1000 {

@@ -9,7 +9,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// TestMigrationPolicy: a group with members changes its protocol only the way that it may.
+// A group with members changes its protocol only as group.consumer.migration.policy allows.
 func TestMigrationPolicy(t *testing.T) {
 	for _, c := range []struct {
 		up, down   bool
@@ -46,7 +46,7 @@ func TestMigrationPolicy(t *testing.T) {
 	}
 }
 
-// TestAssignors: the first one that is configured is taken where nobody asks, and no other may be asked for.
+// The first configured assignor is the default, and unconfigured ones are rejected.
 func TestAssignors(t *testing.T) {
 	config := Defaults()
 	config.Assignors = []string{"range"}
@@ -63,7 +63,7 @@ func TestAssignors(t *testing.T) {
 	}
 }
 
-// TestLargeGroup: who joins a large group soon after another one is given partitions with all who have come meanwhile, and is heard again soon.
+// In a large group, members that join in quick succession share one assignment and get a short heartbeat interval.
 func TestLargeGroup(t *testing.T) {
 	config := Defaults()
 	config.LargeAbove = 1
@@ -85,7 +85,7 @@ func TestLargeGroup(t *testing.T) {
 	}
 }
 
-// TestOnlyClassicMembersLeft: where a group may not change its protocol back, classic members alone have the partitions of one that is gone given out.
+// If downgrades are disabled, the remaining classic members still take over the partitions of a member that left.
 func TestOnlyClassicMembersLeft(t *testing.T) {
 	config := Defaults()
 	config.InitialDelayMs, config.Downgrade = 0, false

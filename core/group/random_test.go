@@ -12,7 +12,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// world is some consumers in two groups, and whoever disturbs them.
+// world holds consumers in two groups and the faults that are injected.
 type world struct {
 	t         *rapid.T
 	b         *broker
@@ -22,9 +22,8 @@ type world struct {
 	deleting  bool             // tombstones come from somebody's request
 }
 
-// TestRandomGroups has members join, commit, leave, crash and sleep, while coordinators change and
-// the log takes no records at times. At each step what is stored is what the log says; at the end,
-// left in peace, every group comes to rest with each partition in one hand.
+// TestRandomGroups runs random joins, commits, leaves, crashes, failovers and write failures. The state must match the
+// log after each step, and each partition must end with exactly one owner.
 func TestRandomGroups(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		config := Defaults()
@@ -95,8 +94,7 @@ func (w *world) step() {
 	}
 }
 
-// commit demands that what is taken was of the present generation, and that what is refused leaves
-// no record.
+// commit checks that an accepted commit has the current generation, and that a rejected one writes no record.
 func (w *world) commit(c *consumer) {
 	generation := c.generation + int32(rapid.SampledFrom([]int{0, 0, 0, -1, 1}).Draw(w.t, "off by"))
 	if generation < 1 {
@@ -134,8 +132,7 @@ func (w *world) check() {
 	}
 }
 
-// read takes up what is new in the log: no partition is in two hands, and no offset goes before its
-// time.
+// read checks the new records: no partition has two owners, and no offset expires early.
 func (w *world) read() {
 	for ; w.fold.read < len(w.b.log); w.fold.read++ {
 		l := w.b.log[w.fold.read]
@@ -158,8 +155,7 @@ func (w *world) read() {
 	}
 }
 
-// rest lets the consumers do what they want to do. Within the longest session and the longest
-// rebalance, and some time, all must be well.
+// rest runs the consumers without faults. All groups must stabilize within the session and rebalance timeouts.
 func (w *world) rest() {
 	w.b.in.Refused = errcode.None
 	for range 10 + 10 + 15 {

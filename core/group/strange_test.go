@@ -18,10 +18,9 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// Requests that clients may send, one by one, and that nobody would send in this order: members who
-// are somebody else by now, both protocols at once, epochs of before and to come, topics that go
-// and come again, and coordinators that begin anew between them. Whatever comes, the machine
-// answers, gives no partition to two, and has what its log says.
+// These tests send individually valid requests in unusual orders: stale members, mixed protocols, wrong epochs,
+// recreated topics and failovers. The coordinator must always respond, never give a partition two owners, and match its
+// log.
 
 var strangeFor = flag.Duration("strange", 0, "draw strange requests for so long, from other seeds than the usual ones")
 
@@ -83,7 +82,7 @@ func shrunk(t *testing.T, seed uint64, steps []uint64, failed string) []uint64 {
 	return steps
 }
 
-// strangeWorld is a machine and those who disturb it.
+// strangeWorld holds a coordinator and its random clients.
 type strangeWorld struct {
 	b      *broker
 	rng    *rand.Rand // of the present step
@@ -333,7 +332,7 @@ func wholeState(s *Shard) string {
 	return string(text)
 }
 
-// end lets everybody's time pass: whoever waits is answered.
+// end advances the clock past all timeouts, so that every pending request completes.
 func (w *strangeWorld) end() {
 	w.reload()
 	w.b.in.Refused, w.b.in.MaxBatch = 0, 8<<20

@@ -8,8 +8,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// TestSubscriptionsThatKafkaLoads: with one of the others in the log Kafka gives up the whole
-// partition, all its groups and offsets. Which is which was seen with Apache Kafka 4.3.1.
+// Kafka fails to load a whole partition of __consumer_offsets that contains one of the invalid subscriptions. The
+// expected results are those of Apache Kafka 4.3.1.
 func TestSubscriptionsThatKafkaLoads(t *testing.T) {
 	whole := subscription("alpha", "beta")
 	for _, c := range []struct {

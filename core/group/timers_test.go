@@ -8,7 +8,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// TestFirstRebalance waits as long as members come, and no longer than they want to wait in all.
+// The first rebalance waits while members keep joining, up to the rebalance timeout.
 func TestFirstRebalance(t *testing.T) {
 	b := newBroker(t, Defaults())
 	old := func(q *joinRequest) { q.Version, q.RebalanceTimeoutMillis = 3, 10_000 }
@@ -98,8 +98,7 @@ func TestNobodyJoins(t *testing.T) {
 	b.wantState("g", Empty)
 }
 
-// TestSyncPhaseEnds removes who joins and never asks for its assignment: the leader, without whom
-// nobody gets one, and a follower in a stable group.
+// A member that joins but never syncs is removed, whether it is the leader or a follower.
 func TestSyncPhaseEnds(t *testing.T) {
 	for _, silent := range []int{0, 1} {
 		b := newBroker(t, Defaults())
@@ -149,8 +148,7 @@ func TestSessions(t *testing.T) {
 	}
 }
 
-// TestWaitingSuspendsSessions has members wait for a slow one for longer than their sessions, first
-// for its Join and then for its Sync. Each answer begins a whole session.
+// Sessions are suspended while members wait for a slow one to join and sync. Each response restarts the session.
 func TestWaitingSuspendsSessions(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 2)
@@ -220,8 +218,8 @@ func TestNewMemberMayWaitLong(t *testing.T) {
 	}
 }
 
-// TestPause stops the node for an hour. The members' heartbeats are still to be read: nobody is
-// removed, until a whole session has passed again.
+// After the node pauses for an hour, no member is removed until a full session has passed, because heartbeats may be
+// unread.
 func TestPause(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 2)
@@ -285,8 +283,7 @@ func TestHeartbeatSetsNoTimer(t *testing.T) {
 	}
 }
 
-// TestNobodyIsBack: only a static member is left that wants to be waited for no time at all. Its
-// group is looked at now and then.
+// A group whose only member is static and has a rebalance timeout of zero is rechecked periodically.
 func TestNobodyIsBack(t *testing.T) {
 	config := Defaults()
 	config.InitialDelayMs = 0

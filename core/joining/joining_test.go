@@ -11,8 +11,8 @@ import (
 	"odradek/core/image"
 )
 
-// beside returns a node whose cluster has finalized levels.
-func beside(t *testing.T, levels ...*image.FeatureLevelRecord) *Joining {
+// nodeWithLevels returns a node whose cluster has finalized the given levels.
+func nodeWithLevels(t *testing.T, levels ...*image.FeatureLevelRecord) *Joining {
 	t.Helper()
 	cfg, err := config.ParseNode([]config.Entry{{Key: "node.id", Value: "7"}})
 	if err != nil {
@@ -29,7 +29,7 @@ func beside(t *testing.T, levels ...*image.FeatureLevelRecord) *Joining {
 	return New(&env.Env{Config: cfg, Self: 7, Committed: img, Effects: new(contract.Effects)})
 }
 
-// remedy is what operators are told to do; empty: they are told nothing.
+// remedy returns the logged remedy, or "" if nothing was logged.
 func (j *Joining) remedy() string {
 	for _, n := range j.Effects.Notes {
 		if n.Kind == contract.NoteCannotJoin {
@@ -39,9 +39,9 @@ func (j *Joining) remedy() string {
 	return ""
 }
 
-// Who is refused for a level hears which it lacks, not which it has.
+// A broker that is rejected for a feature level logs the level that it lacks.
 func TestRefusedForLevels(t *testing.T) {
-	j := beside(t, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionLatest},
+	j := nodeWithLevels(t, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionLatest},
 		&image.FeatureLevelRecord{Name: "share.version", Level: 1},
 		&image.FeatureLevelRecord{Name: image.GroupVersion, Level: 9},
 		&image.FeatureLevelRecord{Name: "queue.version", Level: 2})
@@ -61,9 +61,9 @@ func TestRefusedForLevels(t *testing.T) {
 	}
 }
 
-// A node that has not read yet what its cluster has finalized waits with what it says.
+// A node logs nothing until it has loaded the cluster's finalized levels.
 func TestRefusedBeforeLevelsAreKnown(t *testing.T) {
-	j := beside(t)
+	j := nodeWithLevels(t)
 	j.RegistrationRefused(errcode.UnsupportedVersion, 0)
 	if said := j.remedy(); said != "" {
 		t.Errorf("it says %q of levels that it does not know", said)

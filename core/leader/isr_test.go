@@ -10,10 +10,8 @@ import (
 	"odradek/core/replica"
 )
 
-// A leader that has not heard of a follower's new registration counts one as a member that the
-// controller has taken out of the ISR: what that one has now is claimed by the fetch of a broker
-// epoch that the leader does not know, and counts when it does (seed 622179 of cluster: two
-// replicas acknowledged, one of them lost it, and the other could not lead).
+// A fetch with a broker epoch that the leader does not know yet must not advance the high watermark. The controller may
+// already have removed that follower from the ISR, so acknowledged records could be lost.
 func TestClaimsOfAnUnknownBrokerEpoch(t *testing.T) {
 	c, rep, claim := claimer(t)
 	c.registers(t, 2, 7)
@@ -30,8 +28,8 @@ func TestClaimsOfAnUnknownBrokerEpoch(t *testing.T) {
 	}
 }
 
-// Such a claim is entered when the registration is known: a follower that has nothing to fetch
-// names the partition no more (seed 660839 of cluster: it never came to be in sync).
+// Such a fetch counts once the registration is known, because a caught-up follower does not repeat the partition in its
+// session.
 func TestClaimsWaitForTheRegistration(t *testing.T) {
 	c, rep, claim := claimer(t)
 	c.leader.updateFollowerFetchState(claim(9))
@@ -48,8 +46,7 @@ func TestClaimsWaitForTheRegistration(t *testing.T) {
 	}
 }
 
-// While the partitions are not all as the committed image says, its ISR may be one of before the
-// registration: the claim waits for that, too (seed 740174 of cluster).
+// The fetch also waits for pending local changes, because the ISR may predate the registration.
 func TestClaimsWaitForTheTakeUp(t *testing.T) {
 	c, rep, claim := claimer(t)
 	c.registers(t, 2, 9)
@@ -64,9 +61,8 @@ func TestClaimsWaitForTheTakeUp(t *testing.T) {
 	}
 }
 
-// claimer is a core that leads a partition for itself and broker 2, both in sync, with a record
-// more than broker 2 has claimed; claim is the fetch that claims it, from an incarnation of that
-// broker.
+// claimer returns a leader with broker 2 in the ISR and one record that it has not acknowledged, and a function that
+// fetches as that broker.
 func claimer(t *testing.T) (c *node, rep *replica.Replica, claim func(brokerEpoch int64) *api.FetchRequest) {
 	c, rep = newNode(t)
 	a := *rep.Assigned()

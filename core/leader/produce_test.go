@@ -31,8 +31,8 @@ func (n *node) produce(t *testing.T, rep *replica.Replica, sequence int32) api.P
 	return n.Effects.Replies[0].Produce.Partitions[0]
 }
 
-// A batch that is sent again is not acknowledged where its original is damaged: no consumer would get
-// it. Nor is it appended again, since the original may be mended.
+// A retried batch is not acknowledged if its original is corrupt, because no consumer could read it. It is not appended
+// again either, because the original may be repaired.
 func TestDuplicateOfALostBatch(t *testing.T) {
 	for _, x := range []struct {
 		from, to record.Offset

@@ -7,8 +7,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// TestVerificationBytes: what waits for coordinators of transactions is bounded, and counts no more
-// when it is answered.
+// The bytes that wait for verification are limited, and are released with the response.
 func TestVerificationBytes(t *testing.T) {
 	n, rep := newNode(t)
 	by := coordinator.Producer{ID: 7}

@@ -8,9 +8,8 @@ import (
 	"odradek/core/stream"
 )
 
-// TestMetadataLogBeginsWithItsEpochs: the log start moved up to a snapshot, its segment stayed, and
-// the log was opened anew. A leader that took the segment's base for the log start knew no epoch of
-// the records between, and had a follower cut what is committed (seed 322797 of cluster).
+// After a restart, the log must start with its oldest known epoch, not at the base of a retained segment. Otherwise the
+// leader could make a follower truncate committed records.
 func TestMetadataLogBeginsWithItsEpochs(t *testing.T) {
 	segments := []stream.Segment{{Base: 22, Size: 300, MaxTimestamp: record.NoTimestamp}}
 	for _, c := range []struct {

@@ -16,7 +16,7 @@ func joining(t *testing.T, self record.NodeID, directory record.UUID) *driven {
 	return d
 }
 
-// Who was removed on purpose does not join again before a restart (KAFKA-19850).
+// A removed voter does not rejoin before a restart (KAFKA-19850).
 func TestJoinsOnce(t *testing.T) {
 	d := joining(t, 4, disk(4))
 	call, asks := sent[*kmsg.AddRaftVoterRequest](d.after(1))
@@ -58,7 +58,7 @@ func (d *driven) looks(fetched ...int64) (removed Key, asks bool) {
 	return removed, asks
 }
 
-// Of two machines with one number the second waits as long as the first fetches, and a minute more.
+// Of two machines with the same ID, the second waits until the first has not fetched for a minute.
 func TestTwoNodesWithOneNumber(t *testing.T) {
 	d := joining(t, 3, disk(9))
 	for d.now < 3*rivalSilentMs*ms {
@@ -114,8 +114,8 @@ func TestWhoGetsAVote(t *testing.T) {
 	}
 }
 
-// An empty disk of a static voter neither votes nor leads before it has caught up, not even as the
-// only voter that its configuration names (seed 4 of voters).
+// A static voter with an empty disk neither votes nor leads before it has caught up, even if it is the only configured
+// voter.
 func TestReplacedDiskAbstains(t *testing.T) {
 	cfg := configOf(1)
 	cfg.Voters, cfg.Replaces = []record.NodeID{1}, true
@@ -148,8 +148,8 @@ func TestAloneByTheLog(t *testing.T) {
 	}
 }
 
-// A founder asks first. Of its epoch it tells nobody before its disk has it: else it would hear of
-// it after a crash, and take it for another quorum's (seed 1761 of voters).
+// A node queries the bootstrap servers before it creates a quorum. It announces its epoch only once that is durable, or
+// it would mistake the epoch for another quorum's after a crash.
 func TestFounder(t *testing.T) {
 	for _, known := range []int32{0, 3} {
 		cfg := configOf(1)
@@ -175,8 +175,7 @@ func TestFounder(t *testing.T) {
 	}
 }
 
-// An observer gives a silent leader up as soon as a voter would. The answer that comes after all
-// does not make two fetches of one (seed 1042 of voters).
+// An observer abandons an unresponsive leader as soon as a voter would. A late response does not start a second fetch.
 func TestObserverLooksAgain(t *testing.T) {
 	d := dynamic(t, configOf(4), 1, 2, 3)
 	if call, asks := sent[*kmsg.FetchRequest](d.after(d.cfg.FetchMs)); !asks || call.To != 1 || d.Led() {

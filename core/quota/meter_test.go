@@ -68,7 +68,7 @@ func TestWhoSharesAQuota(t *testing.T) {
 	}
 }
 
-// Who heeds its throttles gets its quota, whatever the sizes of its requests.
+// A client that honors its throttle times gets its quota, regardless of its request sizes.
 func TestRate(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		rate := rapid.Int64Range(1000, 1<<30).Draw(r, "rate")
@@ -111,7 +111,7 @@ func TestProcessorTimeCostsAWindowAtMost(t *testing.T) {
 	}
 }
 
-// Clients choose their ids: they get neither memory nor the end of a debt by that.
+// Changing the client ID neither grows the broker's memory without limit nor clears a debt.
 func TestManyNames(t *testing.T) {
 	q, debtor := table(t, set(of("-", ""), Produce, 1)), Who{ClientID: "debtor"}
 	var m Meter

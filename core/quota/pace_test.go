@@ -7,8 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Who spends whenever it may gets its rate, and no more than one piece and one share beyond it,
-// however long it has paused before.
+// A greedy sender gets its rate, and exceeds it by at most one transfer and one Share after any pause.
 func TestPaceKeepsItsRate(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		rate := rapid.Int64Range(1, 1<<30).Draw(r, "rate")

@@ -101,8 +101,8 @@ func TestTake(t *testing.T) {
 	}
 }
 
-// Each sealed segment is read once in a period, evenly over it, and at least once though the process
-// is another one every few hours and away for a while between them.
+// Each closed segment is scrubbed once per period, evenly spread, and at least once despite frequent restarts and
+// downtime.
 func TestEverySegmentHasItsTurn(t *testing.T) {
 	const period, hour = 14 * 24 * 3600_000, 3600_000
 	segments := make([]stream.Segment, 1401)
@@ -143,7 +143,7 @@ func TestEverySegmentHasItsTurn(t *testing.T) {
 	}
 }
 
-// A terabyte is read in four fifths of the period while others read, and eight times as fast else.
+// A terabyte is scrubbed in four fifths of the period under load, and eight times as fast when idle.
 func TestScrubPace(t *testing.T) {
 	const period = 100_000_000
 	var s Scrubber

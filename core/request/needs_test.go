@@ -24,7 +24,7 @@ func without(needs map[api.Key][]Need) (missing []api.Key) {
 	return missing
 }
 
-// A key without a row would be open to everybody on the day that there are ACLs.
+// An API key without declared permissions would be open to all clients.
 func TestEveryKeyHasNeeds(t *testing.T) {
 	if missing := without(allNeeds()); missing != nil {
 		t.Errorf("no row says what right these keys take: %v", missing)
@@ -38,8 +38,8 @@ func TestEveryKeyHasNeeds(t *testing.T) {
 	}
 }
 
-// Who is refused hears what he lacks. Kafka names the topic in spite of a need of the cluster where
-// topics are what the request is about.
+// An authorization error names the missing permission. For requests about topics, Kafka returns the topic error even if
+// a cluster permission is missing.
 func TestRefusalsNameWhatIsLacking(t *testing.T) {
 	codes := map[kmsg.ACLResourceType]errcode.Code{topic: errcode.TopicAuthorizationFailed,
 		group:   errcode.GroupAuthorizationFailed,

@@ -14,7 +14,8 @@ import (
 	"odradek/core/timer"
 )
 
-// broker drives a shard as the core does: it keeps the log, answers, timers and calls, and can hand the log to a new shard.
+// broker drives a coordinator as the core does. It keeps the log, responses, timers and calls, and can simulate a
+// failover.
 type broker struct {
 	t        fataler
 	config   Config
@@ -144,7 +145,7 @@ func (b *broker) settle() {
 	}
 }
 
-// pass lets time go by, in which timers fire when they are due.
+// pass advances the clock and fires the timers that become due.
 func (b *broker) pass(ms int64) {
 	until := b.in.Mono + ms*millisecond
 	for {

@@ -9,7 +9,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// askPatiently sends a request whose answer may wait, and returns where that will be.
+// askPatiently sends a request that may be held, and returns the token of its response.
 func (b *broker) askPatiently(q kmsg.Request) (token uint64) {
 	b.token++
 	r := &coordinator.Request{Token: b.token, Patient: true, Body: q}
@@ -41,7 +41,7 @@ func added(resp kmsg.Response) errcode.Code {
 	return errcode.UnknownServerError
 }
 
-// TestHeld: who takes something into the next transaction is answered when the one before is complete, and at once if that would not help.
+// A request for the next transaction is held until the previous one completes, unless it would fail anyway.
 func TestHeld(t *testing.T) {
 	for name := range adding("", coordinator.NoProducer) {
 		begin := func() (*broker, uint64) {

@@ -30,9 +30,8 @@ type client struct {
 	version int16 // of EndTxn
 }
 
-// TestRandomTransactions has clients, some of the same id, begin and end transactions, while coordinators change, markers are
-// lost, and nothing can be written at times. At each step the log tells a possible story, and a new coordinator
-// has what the present one has. In the end, left in peace, every transaction is complete.
+// TestRandomTransactions runs random transactions with shared IDs, failovers, lost markers and write failures. The log
+// must always have valid state transitions and match the coordinator, and every transaction must eventually complete.
 func TestRandomTransactions(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		version := int16(rapid.IntRange(0, 2).Draw(rt, "transaction.version"))

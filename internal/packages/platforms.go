@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// platform is a system with a processor, and what others call the two.
+// platform is an operating system and CPU architecture, with its names in other ecosystems.
 type platform struct {
 	os, arch string // as Go does
 	wheel    string // Python's tags
@@ -22,7 +22,7 @@ type platform struct {
 	maven    string // what activates a profile
 }
 
-// platforms are those that Odradek is built for. Its binary needs no C library.
+// platforms lists the build targets. The binary needs no C library.
 var platforms = []platform{
 	{"linux", "amd64", "manylinux2014_x86_64.musllinux_1_1_x86_64", "linux-x64",
 		"<name>linux</name><arch>amd64</arch>"},
@@ -42,7 +42,7 @@ func (p platform) program() string {
 	return "odradek"
 }
 
-// choose reads a list of platforms: all, here, or names with commas between them.
+// choose parses "all", "here" or a comma-separated list of platforms.
 func choose(list string) (chosen []platform, err error) {
 	if list == "all" {
 		return platforms, nil
@@ -119,7 +119,7 @@ func (r *release) archiveFor(p platform, binary []byte) (name string, content []
 	return name + ".tar.gz", content, err
 }
 
-// formula is for Homebrew. It builds this commit of this checkout.
+// formula returns a Homebrew formula that builds the current commit.
 func (r *release) formula() ([]byte, error) {
 	checkout, err := os.Getwd()
 	if err != nil {

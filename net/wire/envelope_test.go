@@ -14,7 +14,7 @@ import (
 	"odradek/core/request"
 )
 
-// enveloped is a request as a broker of Kafka's sends it on for a user at 10.0.0.7.
+// enveloped wraps a request as a Kafka broker does for a user at 10.0.0.7.
 func enveloped(user string, req kmsg.Request) *kmsg.EnvelopeRequest {
 	out := kmsg.NewPtrEnvelopeRequest()
 	out.RequestData = AppendRequest(nil, 77, "client", req)[4:]
@@ -24,7 +24,7 @@ func enveloped(user string, req kmsg.Request) *kmsg.EnvelopeRequest {
 	return out
 }
 
-// TestEnvelope: who is named in it must have the right, and the broker that sends it must be one.
+// Both the client in an Envelope and the broker that sends it must be authorized.
 func TestEnvelope(t *testing.T) {
 	create := kmsg.NewPtrCreateTopicsRequest()
 	create.SetVersion(7)
@@ -139,8 +139,7 @@ func TestEnvelope(t *testing.T) {
 	}
 }
 
-// TestForwardedHaveParts: of each answer that can come in an envelope it is known where it says
-// NOT_CONTROLLER.
+// Every response that an Envelope can carry has an ErrorForm, so that NOT_CONTROLLER can be detected.
 func TestForwardedHaveParts(t *testing.T) {
 	for _, r := range api.ByController {
 		if req := kmsg.RequestForKey(int16(r.Key)); forwarded(r.Key) &&

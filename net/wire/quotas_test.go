@@ -14,7 +14,7 @@ import (
 	"odradek/core/quota"
 )
 
-// stillMeter counts while no time passes.
+// stillMeter is a Meter with a stopped clock.
 type stillMeter struct{ counts quota.Meter }
 
 func (m *stillMeter) Charge(t *quota.Table, kind quota.Kind, who quota.Who, amount int64) int32 {
@@ -23,7 +23,7 @@ func (m *stillMeter) Charge(t *quota.Table, kind quota.Kind, who quota.Who, amou
 
 func (m *stillMeter) Told(*quota.Table, quota.Kind, quota.Who, int32) {}
 
-// limited returns a connection of a user who may write and read 1000 bytes a second.
+// limited returns a connection of a user with produce and fetch quotas of 1000 bytes per second.
 func limited(t *testing.T) (*Conn, *Env) {
 	t.Helper()
 	var records []image.Record
@@ -40,7 +40,7 @@ func limited(t *testing.T) (*Conn, *Env) {
 	return NewConn(Info{Peer: "p", Subject: access.Subject{Principal: access.Anonymous()}}), env
 }
 
-// The answer says how long the connection is muted; without an answer it is muted all the same.
+// The response carries the throttle time. With acks=0, the connection is muted without a response.
 func TestProduceAboveItsQuota(t *testing.T) {
 	for _, acks := range []int16{0, 1} {
 		c, env := limited(t)

@@ -64,7 +64,7 @@ func newLoggedIn(t *testing.T, by *security.Credentials, sessionMs string) *logg
 	return l
 }
 
-// ask sends one request, and returns its answer; closes says that the connection ends behind it.
+// ask sends one request and returns its response, and whether the connection then closes.
 func (l *loggedIn) ask(req kmsg.Request) (resp kmsg.Response, closes bool, err error) {
 	l.t.Helper()
 	l.last++
@@ -117,7 +117,7 @@ func someRequest() kmsg.Request {
 	return req
 }
 
-// Our client logs in with each mechanism; a wrong password, user or mechanism is refused with the same words for each cause.
+// The client authenticates with each mechanism. A wrong password or user gets the same error message.
 func TestLogins(t *testing.T) {
 	for _, c := range []struct {
 		by   security.Credentials
@@ -153,7 +153,8 @@ func TestLogins(t *testing.T) {
 	}
 }
 
-// A login that holds for a while is renewed on the connection, by the same user; else the connection ends. A user that is deleted is out at once.
+// A session with a lifetime must be renewed by the same user, or the connection closes. Deleting the user ends it
+// immediately.
 func TestLoginsEnd(t *testing.T) {
 	by := &security.Credentials{Mechanism: security.ScramSHA512, User: "alice", Password: "pencil"}
 	l := newLoggedIn(t, by, "60000")
@@ -195,8 +196,7 @@ func TestLoginsEnd(t *testing.T) {
 	}
 }
 
-// Who has logged in with a password that is another by now is out with the next request; what else
-// changes in the metadata ends nothing.
+// A password change ends the session at the next request. Other metadata changes do not.
 func TestOldPasswordsEnd(t *testing.T) {
 	l := newLoggedIn(t, &security.Credentials{Mechanism: security.ScramSHA512, User: "alice", Password: "pencil"}, "0")
 	if err := l.logIn(); err != nil {
@@ -225,7 +225,7 @@ func TestOldPasswordsEnd(t *testing.T) {
 	}
 }
 
-// Messages that are out of order or hostile end the login, and nothing worse.
+// Out-of-order or malformed SASL messages only fail the authentication.
 func TestHostileLogins(t *testing.T) {
 	for _, messages := range [][]string{{""}, {"n,,n=alice"}, {"p=tls-unique,,n=alice,r=x"}, {"n,a=bob,n=alice,r=x"}, {"n,,n=alice,r=x,tokenauth=true"}, {"n,,n=alice,r=x", "c=biws,r=x,p=AAAA"},
 		{"n,,n=alice,r=x", "r=x"}, {"n,,n=alice,r=x", strings.Repeat(",", 1000)}, {"\x00alice\x00pencil"}} {

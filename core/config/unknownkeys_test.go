@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// A server.properties that starts Kafka has keys of plug-ins, and of brokers long gone: they are told of and passed over. What is a mistake, or would protect the node, is refused.
+// A server.properties file from Kafka may contain plug-in keys and removed keys, which are logged and ignored.
+// Misspelled and security-related keys are rejected.
 func TestForeignKeys(t *testing.T) {
 	plugIn := []Entry{{"metric.reporters", "com.linkedin.kafka.cruisecontrol.metricsreporter.CruiseControlMetricsReporter"}, {"cruise.control.metrics.reporter.bootstrap.servers", "h:9092"},
 		{"cruise.control.metrics.reporter.ssl.keystore.password", "hunter2"}, {"confluent.support.metrics.enable", "false"}, {"zookeeper.connection.timeout.ms", "18000"},
@@ -25,7 +26,8 @@ func TestForeignKeys(t *testing.T) {
 	if strings.Contains(told, "hunter2") || strings.Contains(told, "metric.reporters") {
 		t.Errorf("told too much:\n%s", told)
 	}
-	broken := []Entry{{`"hunter2";`, ""}, {"ssl.keystore.password;hunter2", ""}} // a line that was to be continued, and a sign forgotten
+	// A missing line continuation, and a missing separator.
+	broken := []Entry{{`"hunter2";`, ""}, {"ssl.keystore.password;hunter2", ""}}
 	if told := Foreign(broken); strings.Contains(strings.Join(told, ""), "hunter2") || len(told) != 2 || len(Hide(broken)) != 0 {
 		t.Errorf("told %q, written down %v", told, Hide(broken))
 	}
@@ -41,7 +43,7 @@ func TestForeignKeys(t *testing.T) {
 	}
 }
 
-// Who gives a topic a broker's key is led to the topic's own.
+// Setting a broker property on a topic suggests the topic property.
 func TestTopicsHintForBrokersKeys(t *testing.T) {
 	n, err := ParseNode(nil)
 	if err != nil {
@@ -55,7 +57,7 @@ func TestTopicsHintForBrokersKeys(t *testing.T) {
 	}
 }
 
-// The value of a key that may hold a password is kept from everybody, whichever listener or plug-in it is for.
+// The value of a possible password is hidden, for any listener or plug-in.
 func TestSecretKeys(t *testing.T) {
 	secret := []string{"ssl.keystore.password", "listener.name.outside.ssl.key.password", "listener.name.outside.plain.sasl.jaas.config", "listener.name.a.b.ssl.truststore.password",
 		"listener.name.outside.no.such.key", "rsm.config.aws.secret.access.key", "cruise.control.metrics.reporter.ssl.key.password"}
@@ -77,7 +79,8 @@ func TestSecretKeys(t *testing.T) {
 	}
 }
 
-// Nobody is told to connect to a host that is none: this machine's name takes its place in what a broker registers, and another one's is refused.
+// A broker never advertises a wildcard host. It registers the machine's host name instead, and rejects a wildcard for
+// another node.
 func TestRegisteredHosts(t *testing.T) {
 	for _, c := range []struct {
 		entries []Entry

@@ -19,11 +19,12 @@ import (
 	"odradek/node/weborigin"
 )
 
-// Beside are parts of the program that run with a node and are its clients. A node does not know them: whoever makes the program gives them.
+// Beside holds the services that run inside a node's process as its clients. The main package supplies them, so that
+// the node does not depend on client code.
 type Beside struct {
-	// Console makes the pages at admin.listener; nil: there are none.
+	// Console creates the web console on admin.listener. It may be nil.
 	Console func(Pages) (handler http.Handler, stop func(), err error)
-	// Groups tells Prometheus how far the groups are behind that the node of this door coordinates; nil: nobody does.
+	// Groups creates the lag metrics of the groups that this node coordinates. It may be nil.
 	Groups func(runtime.Door) (groups prometheus.Collector, stop func(), err error)
 	// Registry returns the schema validator for a new broker, and the function that connects it to the registry.
 	// If it is nil, the node has neither.
@@ -35,20 +36,20 @@ type Beside struct {
 	Mirrors func(*runtime.Node, runtime.Door, *slog.Logger) (metrics prometheus.Collector, stop func())
 }
 
-// Pages are what a console is to show, and to whom.
+// Pages holds the settings of the embedded console.
 type Pages struct {
 	Door     runtime.Door
 	ReadOnly bool
-	Provider *oauth.CodeFlow            // where people log in; nil: by their passwords
+	Provider *oauth.CodeFlow            // the identity provider, or nil for password sign-in
 	URL      string                     // console.url
-	Refuse   func(*http.Request) string // why a request is not served; nothing: it is
+	Refuse   func(*http.Request) string // returns the reason for rejecting a request, or ""
 	Registry http.Handler               // the node's schema registry, with authentication; may be nil
 	Log      *slog.Logger               // for the audit events of the console
 }
 
-// attached is what runs beside a node.
+// attached holds the running embedded services of a node.
 type attached struct {
-	console  string // its address; nothing: there is none
+	console  string // the URL of the console, if any
 	registry string // the URL of the schema registry, if any
 	proxy    string // the URL of the HTTP API, if any
 	metrics  []prometheus.Collector
@@ -64,7 +65,8 @@ func (a *attached) stop() {
 	a.stops = nil
 }
 
-// attach lets the admin listener look at the node, and starts what runs beside it. What fails is told, and the node serves without it.
+// attach connects the admin listener to the node and starts the embedded services. If one fails, it logs the error and
+// the node runs without it.
 func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Settings, cfg *config.Node,
 	log *slog.Logger) {
 	if adm == nil {
@@ -81,7 +83,7 @@ func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, give
 		tellNoLag(cfg, log)
 	case own.Login != nil && own.Login.Provider == nil && own.Login.Kerberos == nil &&
 		errors.Is(node.Visit(own.Login.User, own.Login.Password, "127.0.0.1"),
-			runtime.ErrVisitor): // it would try again and again
+			runtime.ErrVisitor): // the client would retry forever
 		log.Warn("the lag of groups is not among the metrics: this node's own login is refused", "user", own.Login.User,
 			"listener", cfg.InterBroker,
 			"hint", "set the user's current password in sasl.jaas.config, then restart the node")
@@ -131,7 +133,7 @@ func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, give
 	a.console, a.stops = adm.URL(), append(a.stops, stop)
 }
 
-// consoleMode is what a console may do, or why there is none.
+// consoleMode returns the console's access mode, or the reason why it is disabled.
 func consoleMode(mode string, local bool, door *runtime.Door) (allowed, off string) {
 	const elsewhere = "; to run the console on your own machine, use odradek console --bootstrap HOST:PORT"
 	switch {
@@ -140,7 +142,7 @@ func consoleMode(mode string, local bool, door *runtime.Door) (allowed, off stri
 	case door.ByLeaf:
 		return "", "this cluster authenticates clients by TLS certificate, which the node's console does not support" +
 			elsewhere + " with --config client.properties"
-	case mode == "" && !local: // else whoever may scrape metrics could read every record
+	case mode == "" && !local: // otherwise any metrics scraper could read all records
 		return "", "the console is disabled because other machines can reach this address; to enable it, set " +
 			"console.mode=read or console.mode=write" + elsewhere
 	case mode == "":
@@ -149,7 +151,7 @@ func consoleMode(mode string, local bool, door *runtime.Door) (allowed, off stri
 	return mode, ""
 }
 
-// refusal says why the console does not serve a request.
+// refusal returns the reason why the console rejects a request, or "".
 func refusal(r *http.Request, node *runtime.Node, door *runtime.Door, local, asked bool) string {
 	const elsewhere = "use odradek console --bootstrap HOST:PORT --config client.properties on your own machine"
 	if local && !asked && !weborigin.Direct(r) {
@@ -171,8 +173,7 @@ func refusal(r *http.Request, node *runtime.Node, door *runtime.Door, local, ask
 	return ""
 }
 
-// hosts reads a list of names, which may be copied from where a browser shows them: with https://
-// before, and a port and a path behind.
+// hosts parses a comma-separated list of host names. It strips any scheme, port and path, so that URLs can be pasted.
 func hosts(list string) (out []string) {
 	for one := range strings.SplitSeq(list, ",") {
 		if _, address, ok := strings.Cut(one, "://"); ok {

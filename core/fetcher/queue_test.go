@@ -8,7 +8,7 @@ import (
 	"odradek/core/stream"
 )
 
-// Whatever becomes of the first in the line, the one behind it has its turn.
+// The second fetcher in the queue gets its turn, whatever happens to the first.
 func TestNobodyWaitsBehindOneThatDoesNotCome(t *testing.T) {
 	catchUp := func(n *node, bytes int64) {
 		for _, f := range n.Due() {

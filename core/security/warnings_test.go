@@ -9,7 +9,7 @@ import (
 
 const plainModule = "org.apache.kafka.common.security.plain.PlainLoginModule required "
 
-// read reads lines KEY=VALUE as a node does, and returns what is wrong and what is told.
+// read parses KEY=VALUE lines as a node does, and returns the error and the warnings.
 func read(lines ...string) (notes string, listeners []*Listener, err error) {
 	var entries []config.Entry
 	for _, line := range lines {
@@ -29,8 +29,8 @@ func read(lines ...string) (notes string, listeners []*Listener, err error) {
 	return notes, listeners, nil
 }
 
-// What would leave a listener less protected than its owner thinks stops the start, or is told;
-// what is right is not.
+// A setting that leaves a listener less secure than expected causes an error or a warning. Correct settings cause
+// neither.
 func TestKeysThatProtectNothing(t *testing.T) {
 	sasl := []string{"listeners=LOGIN://127.0.0.1:1,MY_OWN://127.0.0.1:2,CLIENTS://127.0.0.1:3",
 		"listener.security.protocol.map=LOGIN:SASL_PLAINTEXT,MY_OWN:SASL_PLAINTEXT,CLIENTS:SASL_PLAINTEXT,AWAY:SSL",
@@ -119,7 +119,7 @@ func TestKeysThatProtectNothing(t *testing.T) {
 	}
 }
 
-// How long a login holds may be said for a single mechanism of a single listener.
+// The session lifetime can be set for one mechanism of one listener.
 func TestSessionsByMechanism(t *testing.T) {
 	_, listeners, err := read("listeners=A://127.0.0.1:1", "listener.security.protocol.map=A:SASL_PLAINTEXT",
 		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
@@ -137,7 +137,7 @@ func TestSessionsByMechanism(t *testing.T) {
 	}
 }
 
-// A node logs in to others with a name and a password, and neither is empty.
+// A node needs a nonempty user name and password to authenticate to other nodes.
 func TestOwnLogin(t *testing.T) {
 	for login, want := range map[string]string{ // any order: each by itself
 		`username="node" password="x" user_node="x"`: "",

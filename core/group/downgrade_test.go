@@ -33,8 +33,7 @@ func (b *broker) joinsConsumers(t *testing.T, change func(*kmsg.JoinGroupRequest
 	return r
 }
 
-// TestAssignorsOutliveTheWayBack: members keep all that they know, and vote for the one that most
-// prefer.
+// After a downgrade, members keep all of their assignors and vote for the preferred one.
 func TestAssignorsOutliveTheWayBack(t *testing.T) {
 	b := newBroker(t, Defaults())
 	last := newConsumer(b, "g", "new", "alpha")
@@ -55,8 +54,7 @@ func TestAssignorsOutliveTheWayBack(t *testing.T) {
 	}
 }
 
-// TestFencedStaticMemberHearsIt: the group has gone on without a static classic member, whose old
-// id is nobody's.
+// A removed static classic member gets an error for its old ID.
 func TestFencedStaticMemberHearsIt(t *testing.T) {
 	b := newBroker(t, Defaults())
 	settle(t, newConsumer(b, "g", "new", "alpha"))
@@ -66,8 +64,7 @@ func TestFencedStaticMemberHearsIt(t *testing.T) {
 	}
 }
 
-// TestStaticMembersGoBackOneByOne: with the last of them the group is a classic one, and everybody
-// has what it had.
+// The group is downgraded with the last static member, and all members keep their partitions.
 func TestStaticMembersGoBackOneByOne(t *testing.T) {
 	b := newBroker(t, Defaults())
 	names := []string{"one", "two"}
@@ -112,8 +109,7 @@ func TestAdministratorRemovesAConsumer(t *testing.T) {
 	}
 }
 
-// TestAwayWhileGivingUp: the place of a member that is to be back is kept for its session, whatever
-// it had still to do.
+// A static member that leaves temporarily keeps its place for the whole session, even with a pending revocation.
 func TestAwayWhileGivingUp(t *testing.T) {
 	b := newBroker(t, Defaults())
 	name := "machine"
@@ -133,8 +129,7 @@ func TestAwayWhileGivingUp(t *testing.T) {
 	}
 }
 
-// TestIDBeforeSubscription: who has no member id yet gets one before anybody reads what it
-// subscribes to.
+// A new member gets its ID before its subscription is parsed.
 func TestIDBeforeSubscription(t *testing.T) {
 	b := newBroker(t, Defaults())
 	newConsumer(b, "g", "new", "alpha").beat()
@@ -146,8 +141,7 @@ func TestIDBeforeSubscription(t *testing.T) {
 	}
 }
 
-// TestMostLeaveAtOnce: with the first of more members than one batch removes the group is a classic
-// one. The others leave that.
+// If the first batch of removals downgrades the group, the remaining members leave the classic group.
 func TestMostLeaveAtOnce(t *testing.T) {
 	b := newBroker(t, Defaults())
 	newConsumer(b, "g", "new", "alpha").beat()

@@ -17,9 +17,10 @@ import (
 	"odradek/internal/input/textfile"
 )
 
-// What hands that know Apache Kafka's tools type works where it can mean one thing. Else the message says what it is called here.
+// The commands accept the flags of Apache Kafka's tools where they are unambiguous. Otherwise the error names the
+// equivalent.
 
-// kafkaFlags are Apache Kafka's names of flags that are here, by the command that has them; "" is any.
+// kafkaFlags maps Kafka's flag names to ours, for each command. The key "" applies to all commands.
 var kafkaFlags = map[string]map[string]string{
 	"":        {"bootstrap-server": "bootstrap", "bootstrap-servers": "bootstrap", "broker-list": "bootstrap"},
 	"create":  {"replication-factor": "replicas"},
@@ -31,7 +32,7 @@ var kafkaFlags = map[string]map[string]string{
 	"produce": {"compression-codec": "compression", "compression-type": "compression", "request-required-acks": "acks", "producer-property": "set", "command-property": "set"},
 }
 
-// asKafka has a command take Kafka's names of its flags.
+// asKafka makes a command accept Kafka's names for its flags.
 func asKafka(cmd *cobra.Command) {
 	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		for _, of := range []string{"", cmd.Name()} {
@@ -50,13 +51,13 @@ func asKafka(cmd *cobra.Command) {
 	}
 }
 
-// kafkaFiles are the flags by which Kafka's tools take a client.properties.
+// kafkaFiles lists the flags with which Kafka's tools read a client.properties file.
 var kafkaFiles = []string{"command-config", "producer.config", "consumer.config"}
 
-// configsOfTopic marks a command whose --config takes a topic's configs, too: the name of a file is none of them.
+// configsOfTopic marks a command whose --config flag accepts topic configs as well as file names.
 const configsOfTopic = "configs of topic"
 
-// clientFiles takes the files of client settings from the flags.
+// clientFiles extracts the names of client configuration files from the flags.
 func clientFiles(cmd *cobra.Command) (files [][2]string) {
 	for _, flag := range kafkaFiles {
 		if path, err := cmd.Flags().GetString(flag); err == nil && path != "" {
@@ -81,14 +82,14 @@ func clientFiles(cmd *cobra.Command) (files [][2]string) {
 	return files
 }
 
-// topicFlag has a command take the topics that are its arguments with --topic, too.
+// topicFlag lets a command also accept its topic arguments with --topic.
 func topicFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringArray("topic", nil, "topic name, for compatibility with Kafka's tools")
 	_ = cmd.Flags().MarkHidden("topic")
 	return cmd
 }
 
-// withTopics are a command's arguments, and what topicFlag took.
+// withTopics returns a command's arguments and the values of --topic.
 func withTopics(cmd *cobra.Command, given []string) []string {
 	if f := cmd.Flags().Lookup("topic"); f != nil && f.Hidden {
 		if topics, err := cmd.Flags().GetStringArray("topic"); err == nil {
@@ -98,8 +99,8 @@ func withTopics(cmd *cobra.Command, given []string) []string {
 	return given
 }
 
-// settingsFiles reads the files of client settings that a command was given, as what -X would be. Of what Kafka's clients know and ours does not, such as serializers, nothing is taken.
-// Each comes with the flag that names it.
+// settingsFiles reads a command's client configuration files and returns their entries in the form of -X, each with the
+// flag that named the file. It ignores Java client properties that do not apply, such as serializers.
 func settingsFiles(cmd *cobra.Command, files [][2]string) (*fileSettings, error) {
 	read := &fileSettings{sources: origin.Sources{}}
 	for _, file := range files {
@@ -138,11 +139,11 @@ func settingsFiles(cmd *cobra.Command, files [][2]string) (*fileSettings, error)
 	return read, nil
 }
 
-// settingsMax bounds a file of client settings; one with certificates in it has some kilobytes.
+// settingsMax limits the size of a client configuration file. One with certificates has a few kilobytes.
 const settingsMax = 4 << 20
 
-// mistyped is the key of security that another one probably stands for; empty: none. Without it a
-// command would go to its cluster with less protection than its file asks for.
+// mistyped returns the security property of which a key is probably a misspelling, or "". Ignoring such a key would
+// make the connection less secure than intended.
 func mistyped(key string) string {
 	if k, _ := config.Known(key); k != nil {
 		return ""
@@ -154,7 +155,7 @@ func mistyped(key string) string {
 	return config.Near(strings.ToLower(key), names)
 }
 
-// elsewhere says what to do instead of a flag of Kafka's tools that is not here.
+// elsewhere gives the alternative for each unsupported flag of Kafka's tools.
 var elsewhere = map[string]string{
 	"to": "use --to-earliest, --to-latest, --to-offset N or --to-datetime TIME",
 	"timeout-ms": "consume exits at the end of the log by default; use --timeout 5s to limit " +
@@ -186,7 +187,7 @@ var elsewhere = map[string]string{
 
 var unknownFlag = regexp.MustCompile(`^unknown flag: --([\w.-]+)$`)
 
-// Explain adds to an error of a command's flags what the flag is called here, where that is known.
+// Explain adds the equivalent or intended flag to a flag error, if it is known.
 func Explain(cmd *cobra.Command, err error) error {
 	if words := cmd.Flags().Args(); !cmd.HasParent() && len(words) > 0 { // the word before the flag was no command
 		return NoCommand(cmd, words[0])
@@ -209,7 +210,7 @@ func Explain(cmd *cobra.Command, err error) error {
 	return fmt.Errorf("%w: see %s --help", err, cmd.CommandPath())
 }
 
-// nearFlag is a command's flag that a mistyped one may stand for; empty: none is near.
+// nearFlag returns the flag of which a name is probably a misspelling, or "".
 func nearFlag(cmd *cobra.Command, typed string) string {
 	words := &cobra.Command{SuggestionsMinimumDistance: 2} // which it measures for commands
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
@@ -223,7 +224,7 @@ func nearFlag(cmd *cobra.Command, typed string) string {
 	return ""
 }
 
-// kafkaCommands are words that people know from Apache Kafka's tools, and what does it here.
+// kafkaCommands maps the names of Kafka's tools to the equivalent commands.
 var kafkaCommands = map[string]string{
 	"list":                      "odradek topic list",
 	"create":                    "odradek topic create NAME",
@@ -265,7 +266,7 @@ var kafkaCommands = map[string]string{
 	"rebalance":                 "odradek cluster balance",
 }
 
-// NoCommand is the error of a word that is no command of root.
+// NoCommand returns the error for an unknown subcommand of root.
 func NoCommand(root *cobra.Command, typed string) error {
 	text := typed + ": no such command: "
 	if hint, ok := kafkaCommands[strings.TrimSuffix(typed, ".sh")]; ok {

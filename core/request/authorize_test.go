@@ -61,8 +61,8 @@ func codes(v reflect.Value, out *[]errcode.Code) {
 	}
 }
 
-// Who has no right at all is refused by every key that is served, in each version, with the code of
-// its row; who may do everything by none.
+// Every API key and version rejects a client without permissions with the declared error, and accepts one with all
+// permissions.
 func TestEveryKeyIsJudged(t *testing.T) {
 	// the last three tell less, and no error
 	open := []api.Key{api.GetTelemetrySubscriptions, api.PushTelemetry,
@@ -161,7 +161,7 @@ func TestSyncGroupWithoutProtocol(t *testing.T) {
 	}
 }
 
-// TestWrongBeforeRefused: what nobody could have a right to is told as wrong, not as forbidden.
+// An invalid request is reported as invalid, not as unauthorized.
 func TestWrongBeforeRefused(t *testing.T) {
 	coordinator := kmsg.NewPtrFindCoordinatorRequest()
 	coordinator.Version, coordinator.CoordinatorType, coordinator.CoordinatorKey = 3, -1, "g"
