@@ -28,20 +28,20 @@ func compactedNode(t *testing.T) (n *testNode, ask func(kmsg.Request) kmsg.Respo
 }
 
 // If compaction replaces a file after a fetch has located its bytes, the response is empty and the client retries.
-func TestLocatedBeforeASwap(t *testing.T) {
+func TestFetchLocatedBeforeSegmentSwapIsEmpty(t *testing.T) {
 	n, _, rep, ops, jobs := compactedNode(t)
 	rep.Ring.Reset()
 	n.command(strings.Fields("fetch topic=a offset=0"))
 	if len(*jobs) != 1 {
 		t.Fatalf("%d jobs", len(*jobs))
 	}
-	n.command(strings.Fields("timeout after-ms=15000")) // the cleaner starts, and its file is being swapped in
+	n.command(strings.Fields("timeout after-ms=15000")) // the cleaner starts, and its output is being swapped in
 	n.step(contract.Event{Kind: contract.EvCompacted, Job: (*jobs)[1].ID, Compacted: &contract.Compacted{File: 0}})
 	n.step(contract.Event{Kind: contract.EvSwapped, Stream: rep.ID,
 		Swapped: &contract.Swapped{Segment: stream.Segment{Base: 0, File: 1, Size: 50}, Last: 1}})
 	// Other files are not affected.
 	if last := (*ops)[len(*ops)-1]; last.Kind != contract.DiskForget || last.Base != 0 || last.To != 1 {
-		t.Errorf("want what that file replaced to be given up: %+v", last)
+		t.Errorf("want the replaced segment to be released: %+v", last)
 	}
 	var got *api.FetchResponse
 	n.watch = func(fx *contract.Effects) {

@@ -38,14 +38,15 @@ func newControllersAndBrokers(t *testing.T, broker ...contract.KeyValue) *voters
 	return v
 }
 
-func (v *voters) cutOff(i int) {
+func (v *voters) isolate(i int) {
 	for other := range v.nodes {
 		v.apart[NodePair{i, other}], v.apart[NodePair{other, i}] = true, true
 	}
 }
 
-// A deposed leader must not reject a producer's sequence number, because its successor may have the missing batches.
-// It knows that risk from Isolated, which has to be true before the session ends and false between heartbeats.
+// A deposed leader must not reject a producer's sequence number, because the new leader may have the missing batches.
+// The broker detects this risk with Isolated, which must become true before the session expires and stay false between
+// regular heartbeats.
 func TestIsolatedBroker(t *testing.T) {
 	const sessionMs = 9000
 	for _, heartbeatMs := range []int{500, 2000, 4500, 6000} {
@@ -62,7 +63,7 @@ func TestIsolatedBroker(t *testing.T) {
 					t.Fatal("a broker with a controller counts as isolated")
 				}
 			}
-			v.cutOff(3)
+			v.isolate(3)
 			for waited := 0; !isolated(); waited += 100 {
 				if v.run(100); waited >= sessionMs {
 					t.Fatal("the broker does not count as isolated at the end of its session")
@@ -83,7 +84,7 @@ func TestBrokerFindsNewControllerBeforeItsFetchTimesOut(t *testing.T) {
 	v := newControllersAndBrokers(t, contract.KeyValue{Key: "controller.quorum.fetch.timeout.ms", Value: "60000"},
 		contract.KeyValue{Key: "controller.quorum.request.timeout.ms", Value: "60000"})
 	former := v.leader(-1)
-	v.cutOff(former)
+	v.isolate(former)
 	leader := v.leader(former)
 	for range 200 {
 		v.run(100)
@@ -93,8 +94,8 @@ func TestBrokerFindsNewControllerBeforeItsFetchTimesOut(t *testing.T) {
 	}
 }
 
-// A broker can have an uncommitted registration of a voter's process from before the wipe. The voter has abstained
-// and caught up since, so that record does not prove a second history.
+// A broker can hold an uncommitted registration of a voter from before that voter's disk was wiped. The voter has
+// abstained and caught up since then, so the record is no evidence of a diverged metadata log.
 func TestRecoveredVoterLeadsDespiteUncommittedRegistration(t *testing.T) {
 	v := newVoters(t, 1)
 	v.run(5000)

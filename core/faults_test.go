@@ -19,8 +19,8 @@ import (
 // faulty is a coordinator that panics when it accesses the state of one group.
 type faulty struct {
 	coordinator.Machine
-	at    string // request, read, replay, timer
-	timer string // whose timer fails
+	at    string // where it panics: "request", "read", "replay" or "timer"
+	timer string // the group whose timer panics
 }
 
 func (m *faulty) Request(in *coordinator.In, r *coordinator.Request, out *coordinator.Out) {
@@ -60,9 +60,9 @@ type groupsOfOne struct {
 
 func newGroupsOfOne(t *testing.T, at string) *groupsOfOne {
 	x := &groupsOfOne{transactor: newTransactor(t)}
-	heard := x.watch
+	previousWatch := x.watch
 	x.watch = func(fx *contract.Effects) {
-		heard(fx)
+		previousWatch(fx)
 		for _, n := range fx.Notes {
 			if n.Kind == contract.NoteFault {
 				x.faults = append(x.faults, n)
@@ -73,12 +73,12 @@ func newGroupsOfOne(t *testing.T, at string) *groupsOfOne {
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.Version, find.CoordinatorKeys = 4, []string{"good"}
 	x.ask(find)
-	x.breaks(&faulty{at: at, timer: "bad"})
+	x.injectPanic(&faulty{at: at, timer: "bad"})
 	return x
 }
 
-// breaks makes the group coordinator panic.
-func (x *groupsOfOne) breaks(m *faulty) {
+// injectPanic makes the group coordinator panic.
+func (x *groupsOfOne) injectPanic(m *faulty) {
 	s := x.core.shards.Shards(config.GroupCoordinator)[0]
 	m.Machine, s.Machine = s.Machine, m
 }
@@ -106,58 +106,58 @@ func (x *groupsOfOne) fetch(group string) (int64, errcode.Code) {
 func (x *groupsOfOne) wantFault(names ...string) {
 	x.t.Helper()
 	if len(x.faults) != 1 {
-		x.t.Fatalf("operators are told of %d faults: %v", len(x.faults), x.faults)
+		x.t.Fatalf("logged %d faults: %v", len(x.faults), x.faults)
 	}
-	said := ""
+	logged := ""
 	for _, f := range x.faults[0].Fields {
-		said += f.Key + "=" + f.Value + " "
+		logged += f.Key + "=" + f.Value + " "
 	}
 	for _, name := range names {
-		if !strings.Contains(said, name) {
-			x.t.Errorf("%q does not say %q", said, name)
+		if !strings.Contains(logged, name) {
+			x.t.Errorf("%q does not contain %q", logged, name)
 		}
 	}
 }
 
 // A panic in a request disables only the affected group.
-func TestFaultOfOneGroup(t *testing.T) {
+func TestPanicInRequestDisablesOneGroup(t *testing.T) {
 	x := newGroupsOfOne(t, "request")
 	if code := x.commit("good", 3); code != errcode.None {
 		t.Fatal(code)
 	}
 	if code := x.commit("bad", 4); code != errcode.UnknownServerError {
-		t.Errorf("the request that fails is answered %v", code)
+		t.Errorf("the request that fails got %v", code)
 	}
 	x.wantFault("group=bad", "nil pointer", "faults_test.go", "unavailable until")
 	if at, code := x.fetch("good"); at != 3 || code != errcode.None {
-		t.Errorf("another group of the partition stands at %d (%v), want 3", at, code)
+		t.Errorf("another group of the partition is at offset %d (%v), want 3", at, code)
 	}
 	if _, code := x.fetch("bad"); code != errcode.UnknownServerError {
-		t.Errorf("the group that is given up is answered %v", code)
+		t.Errorf("the disabled group got %v", code)
 	}
 	if code := x.commit("good", 5); code != errcode.None {
 		t.Errorf("another group commits: %v", code)
 	}
 	if waits := x.core.Waits(); len(waits) != 0 {
-		t.Errorf("left are %v", waits)
+		t.Errorf("still pending: %v", waits)
 	}
 	x.wantFault()
 }
 
 // A panic in a read-only request fails only that request.
-func TestFaultOfARead(t *testing.T) {
+func TestPanicInReadFailsOneRequest(t *testing.T) {
 	x := newGroupsOfOne(t, "read")
 	if _, code := x.fetch("bad"); code != errcode.UnknownServerError {
-		t.Errorf("the request that fails is answered %v", code)
+		t.Errorf("the request that fails got %v", code)
 	}
 	x.wantFault("group=bad", "rejected the request that caused the error")
 	if code := x.commit("bad", 4); code != errcode.None {
-		t.Errorf("the group goes on with %v", code)
+		t.Errorf("the next commit got %v", code)
 	}
 }
 
 // After a panic in a timer, the group that the coordinator was processing is disabled.
-func TestFaultOfATimer(t *testing.T) {
+func TestPanicInTimerDisablesOneGroup(t *testing.T) {
 	x := newGroupsOfOne(t, "timer")
 	if code := x.commit("good", 3); code != errcode.None {
 		t.Fatal(code)
@@ -165,12 +165,12 @@ func TestFaultOfATimer(t *testing.T) {
 	x.command([]string{"timeout", "after-ms=601000"})
 	x.wantFault("group=bad", "a timer of nobody")
 	if at, code := x.fetch("good"); at != 3 || code != errcode.None {
-		t.Errorf("another group of the partition stands at %d (%v), want 3", at, code)
+		t.Errorf("another group of the partition is at offset %d (%v), want 3", at, code)
 	}
 }
 
 // A panic while loading one group does not affect the other groups of the partition.
-func TestFaultOfARecord(t *testing.T) {
+func TestPanicInReplayDisablesOneGroup(t *testing.T) {
 	x := newGroupsOfOne(t, "")
 	for i, group := range []string{"bad", "good", "bad", "worse"} {
 		if code := x.commit(group, int64(i)); code != errcode.None {
@@ -179,59 +179,59 @@ func TestFaultOfARecord(t *testing.T) {
 	}
 	m := x.core.shards.Shards(config.GroupCoordinator)[0].Machine.(*faulty)
 	m.at, m.timer = "timer", "worse" // forces a reload of the partition
-	heard := x.watch
-	x.watch = func(fx *contract.Effects) { // before the new machine has any record
-		heard(fx)
+	previousWatch := x.watch
+	x.watch = func(fx *contract.Effects) { // runs before the new coordinator replays any record
+		previousWatch(fx)
 		if x.core.shards.Shards(config.GroupCoordinator)[0].Machine != coordinator.Machine(m) && len(fx.Jobs) > 0 {
-			x.breaks(&faulty{at: "replay"})
+			x.injectPanic(&faulty{at: "replay"})
 		}
 	}
 	x.command([]string{"timeout", "after-ms=601000"})
 	if len(x.faults) != 2 {
-		t.Fatalf("operators are told of %d faults: %v", len(x.faults), x.faults)
+		t.Fatalf("logged %d faults: %v", len(x.faults), x.faults)
 	}
 	x.faults = x.faults[1:]
 	x.wantFault("group=bad", "a record of nobody")
 	if at, code := x.fetch("good"); at != 1 || code != errcode.None {
-		t.Errorf("another group of the partition stands at %d (%v), want 1", at, code)
+		t.Errorf("another group of the partition is at offset %d (%v), want 1", at, code)
 	}
 	if _, code := x.fetch("bad"); code != errcode.UnknownServerError {
-		t.Errorf("the group whose record fails is answered %v", code)
+		t.Errorf("the group whose record fails got %v", code)
 	}
 }
 
 // A violated invariant takes only one replica offline.
-func TestFaultOfOnePartition(t *testing.T) {
+func TestInvariantViolationTakesOneReplicaOffline(t *testing.T) {
 	x := newGroupsOfOne(t, "")
 	x.command([]string{"create", "topic=b"})
 	rep, code := x.core.replica.ReplicaFor("b", record.UUID{}, 0)
 	if code != errcode.None {
 		t.Fatal(code)
 	}
-	rep.Ends.Durable = 7 // beyond what is written
+	rep.Ends.Durable = 7 // beyond the written offset, which violates an invariant
 	write := func(topic string) errcode.Code {
 		x.replies = nil
 		x.command([]string{"produce", "topic=" + topic})
 		if len(x.replies) == 0 {
-			t.Fatalf("no answer from %s; faults %v; out %s", topic, x.faults, x.out)
+			t.Fatalf("no response from %s; faults %v; out %s", topic, x.faults, x.out)
 		}
 		return x.replies[0].Produce.Partitions[0].Err
 	}
 	if code := write("b"); code != errcode.KafkaStorageError {
-		t.Errorf("the partition is answered %v", code)
+		t.Errorf("the partition got %v", code)
 	}
 	x.wantFault("topic=b", "invariant: ", "other partitions are not affected")
 	if code := write("a"); code != errcode.None {
-		t.Errorf("another partition is answered %v", code)
+		t.Errorf("another partition got %v", code)
 	}
 	if code := write("b"); code != errcode.KafkaStorageError {
-		t.Errorf("the partition that is given up is answered %v", code)
+		t.Errorf("the offline partition got %v", code)
 	}
 	x.wantFault()
 }
 
 // After a panic, the controller rejects the request and changes nothing.
-func TestFaultOfADecision(t *testing.T) {
+func TestPanicInControllerRejectsRequest(t *testing.T) {
 	x := newGroupsOfOne(t, "")
 	was := controller.Operations[api.CreateTopics]
 	t.Cleanup(func() { controller.Operations[api.CreateTopics] = was })
@@ -245,11 +245,11 @@ func TestFaultOfADecision(t *testing.T) {
 	q.Version, q.Topics = 5, []kmsg.CreateTopicsRequestTopic{{Topic: "c", NumPartitions: 1, ReplicationFactor: 1}}
 	if r := x.ask(q).(*kmsg.CreateTopicsResponse); len(r.Topics) != 1 ||
 		errcode.Code(r.Topics[0].ErrorCode) != errcode.UnknownServerError {
-		t.Errorf("answered %+v", r)
+		t.Errorf("got %+v", r)
 	}
 	x.wantFault("request=CreateTopics", "index out of range")
 	controller.Operations[api.CreateTopics] = was
 	if r := x.ask(q).(*kmsg.CreateTopicsResponse); r.Topics[0].ErrorCode != 0 {
-		t.Errorf("the next one is answered %v", errcode.Code(r.Topics[0].ErrorCode))
+		t.Errorf("the next one got %v", errcode.Code(r.Topics[0].ErrorCode))
 	}
 }

@@ -11,21 +11,21 @@ import (
 )
 
 // A node warns about a mismatched partition count of an internal topic only if the cluster has Apache Kafka brokers.
-func TestInternalTopicsAreCompared(t *testing.T) {
-	var said []string
+func TestInternalTopicMismatchWarnsOnlyInMixedCluster(t *testing.T) {
+	var logged []string
 	n := &testNode{t: t, held: map[string]bool{}, out: &strings.Builder{}, files: map[string][]byte{}}
 	n.watch = func(fx *contract.Effects) {
 		for _, note := range fx.Notes {
 			if note.Kind == contract.NoteCannotJoin {
-				said = append(said, note.Fields[0].Value+"; "+note.Fields[1].Value)
+				logged = append(logged, note.Fields[0].Value+"; "+note.Fields[1].Value)
 			}
 		}
 	}
 	n.command([]string{"boot"})
 	n.command([]string{"create", "topic=__transaction_state", "partitions=3"})
 	n.command([]string{"boot"})
-	if len(said) > 0 {
-		t.Fatalf("alone it says %q", said)
+	if len(logged) > 0 {
+		t.Fatalf("without Kafka brokers the node logged %q", logged)
 	}
 	req := kmsg.NewPtrBrokerRegistrationRequest()
 	req.BrokerID, req.ClusterID, req.IncarnationID = 9, n.core.ClusterID, [16]byte{9}
@@ -43,13 +43,13 @@ func TestInternalTopicsAreCompared(t *testing.T) {
 		t.Fatal("the broker of Apache Kafka is not registered")
 	}
 	n.command([]string{"boot"})
-	if len(said) != 1 || !strings.Contains(said[0], "__transaction_state has 3 partitions") ||
-		!strings.Contains(said[0], "set transaction.state.log.num.partitions=3") {
-		t.Errorf("beside Kafka it says %q", said)
+	if len(logged) != 1 || !strings.Contains(logged[0], "__transaction_state has 3 partitions") ||
+		!strings.Contains(logged[0], "set transaction.state.log.num.partitions=3") {
+		t.Errorf("with a Kafka broker the node logged %q", logged)
 	}
-	said = nil
+	logged = nil
 	n.command([]string{"boot", "transaction.state.log.num.partitions=3"})
-	if len(said) > 0 {
-		t.Errorf("with the right number it says %q", said)
+	if len(logged) > 0 {
+		t.Errorf("with a matching count the node logged %q", logged)
 	}
 }

@@ -18,20 +18,20 @@ func (v *voters) finalize(at int, feature string, level int16) {
 	req := kmsg.NewPtrUpdateFeaturesRequest()
 	req.Version, req.FeatureUpdates = 2,
 		[]kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: feature, MaxVersionLevel: level, UpgradeType: 1}}
-	var answer *kmsg.UpdateFeaturesResponse
-	v.ask(at, req, func(r *contract.Reply) { answer = r.Body.(*kmsg.UpdateFeaturesResponse) })
-	for k := 0; k < 20 && answer == nil; k++ {
+	var response *kmsg.UpdateFeaturesResponse
+	v.ask(at, req, func(r *contract.Reply) { response = r.Body.(*kmsg.UpdateFeaturesResponse) })
+	for k := 0; k < 20 && response == nil; k++ {
 		v.run(100)
 	}
-	if answer == nil || answer.ErrorCode != 0 {
-		v.t.Fatalf("%s %d: %+v", feature, level, answer)
+	if response == nil || response.ErrorCode != 0 {
+		v.t.Fatalf("%s %d: %+v", feature, level, response)
 	}
 	v.run(3000)
 }
 
 // A running cluster is upgraded from the metadata.version of Kafka 3.3. All nodes then register their controllers and
 // directories, and no broker loses its epoch or a leadership.
-func TestOldClusterIsRaised(t *testing.T) {
+func TestMetadataVersionUpgradeOnRunningCluster(t *testing.T) {
 	for seed := range uint64(5) {
 		v := newVoters(t, seed, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionMin})
 		v.allReady()
@@ -66,12 +66,12 @@ func TestOldClusterIsRaised(t *testing.T) {
 			before, _ := old.Topic("a")
 			for k, p := range a.Partitions {
 				if p.DirectoryOf(id) != b.LogDirs[0] || p.LeaderEpoch != before.Partitions[k].LeaderEpoch {
-					t.Errorf("seed %d: a-%d lies in %v of broker %d, in epoch %d after %d", seed, k, p.DirectoryOf(id),
+					t.Errorf("seed %d: a-%d is in %v of broker %d, in epoch %d after %d", seed, k, p.DirectoryOf(id),
 						i, p.LeaderEpoch, before.Partitions[k].LeaderEpoch)
 				}
 			}
 		}
-		v.kill(control) // the next one reads the same, and goes on with it
+		v.kill(control) // the next controller must load the same state
 		v.run(10_000)
 		v.start(control)
 		v.allReady()
@@ -79,8 +79,8 @@ func TestOldClusterIsRaised(t *testing.T) {
 	}
 }
 
-// A controller that is unregistered while it lives registers again.
-func TestLivingControllerRegistersAgain(t *testing.T) {
+// A controller that is unregistered while it is running registers again.
+func TestUnregisteredControllerRegistersAgain(t *testing.T) {
 	v := newVoters(t, 1, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionUnregister})
 	v.allReady()
 	v.run(1000)
@@ -97,7 +97,7 @@ func TestLivingControllerRegistersAgain(t *testing.T) {
 
 // A controller reclaims its registration from a delayed request of its previous process, but only a limited number of
 // times.
-func TestControllerTakesItsRegistrationBack(t *testing.T) {
+func TestControllerReclaimsItsRegistration(t *testing.T) {
 	v := newVoters(t, 1, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionUnregister})
 	v.allReady()
 	v.run(1000)
@@ -115,7 +115,7 @@ func TestControllerTakesItsRegistrationBack(t *testing.T) {
 
 // A controller whose registration is rejected just before the upgrade must retry, or it would block all further
 // upgrades.
-func TestControllerThatWasRefusedRegisters(t *testing.T) {
+func TestRejectedControllerRetriesRegistration(t *testing.T) {
 	v := newVoters(t, 1, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionMin})
 	v.allReady()
 	control := v.controller()

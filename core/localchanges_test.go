@@ -24,7 +24,7 @@ func commitAndCount(c *Core, records ...image.Record) (queued int) {
 
 // A broker's work for a batch depends on its own changed replicas, not on the size of their topic.
 func TestOnlyChangedLocalReplicasAreQueued(t *testing.T) {
-	const partitions, local = 1000, 10 // the first ten have a replica on this node
+	const partitions, local = 1000, 10 // the first ten partitions have a replica on this node
 	c, _ := oneNode(t)
 	id := record.UUID{9}
 	create := []image.Record{&image.TopicRecord{Name: "wide", ID: id}}

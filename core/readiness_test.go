@@ -10,7 +10,7 @@ import (
 	"odradek/core/stream"
 )
 
-// controllerSettings configures nodes 0 and 1 as voters, and node 2 as a controller that has to look for them.
+// controllerSettings configures nodes 0 and 1 as voters, and node 2 as a controller that must discover them.
 func controllerSettings(autoJoin bool) func(int) []contract.KeyValue {
 	return func(i int) []contract.KeyValue {
 		settings := []contract.KeyValue{{Key: "node.id", Value: fmt.Sprint(i)},

@@ -25,9 +25,9 @@ func votersOfTwoDirs(t *testing.T) *voters {
 	return v
 }
 
-// A broker that is unregistered while it has directories to tell of tells them when it is
-// registered again, at whichever moment that comes.
-func TestDirectoriesAreToldAfterARegistration(t *testing.T) {
+// If a broker is unregistered before it has reported its directory assignments, it reports them after it registers
+// again, regardless of the timing.
+func TestDirectoriesAreReportedAfterReregistration(t *testing.T) {
 	for after := int64(0); after < 30; after += 5 {
 		v := votersOfTwoDirs(t)
 		control := v.controller()
@@ -40,23 +40,22 @@ func TestDirectoriesAreToldAfterARegistration(t *testing.T) {
 		for ms := 0; ms < 1000 && v.nodes[gone].core.lifecycle.Epoch != 0; ms++ {
 			v.run(1)
 		}
-		v.apart[NodePair{gone, control}], v.apart[NodePair{control, gone}] = true, true // so that it takes a while
+		v.apart[NodePair{gone, control}], v.apart[NodePair{control, gone}] = true, true // delays the new registration
 		v.run(200)
 		clear(v.apart)
 		v.run(10_000)
 		a, _ := v.nodes[control].core.Committed.Topic("a")
 		for i, p := range a.Partitions {
 			if slices.Contains(p.Directories, image.DirUnassigned) {
-				t.Fatalf("unregistered after %d ms: partition %d on %v lies in %v", after, i, p.Replicas, p.Directories)
+				t.Fatalf("unregistered after %d ms: partition %d on %v is in %v", after, i, p.Replicas, p.Directories)
 			}
 		}
 	}
 }
 
-// A controller that is a broker, too, places nothing in a directory that its registration does not
-// have: the replica would be in sync and offline. So it is when the process before had lost that
-// directory.
-func TestOwnReplicasLieInRegisteredDirectories(t *testing.T) {
+// A combined broker and controller must not place a replica in a directory that its registration lacks, because the
+// replica would be both in sync and offline. This can happen if the previous process had lost that directory.
+func TestOwnReplicasUseOnlyRegisteredDirectories(t *testing.T) {
 	v := votersOfTwoDirs(t)
 	control := v.controller()
 	c := v.nodes[control].core
@@ -70,11 +69,11 @@ func TestOwnReplicasLieInRegisteredDirectories(t *testing.T) {
 		a, made = c.metadata.Working().Topic("a")
 	}
 	if !made {
-		t.Fatal("the topic is not made")
+		t.Fatal("the topic was not created")
 	}
 	for i, p := range a.Partitions {
 		if dir := p.DirectoryOf(b.ID); !image.DirOnline(dir, b.LogDirs[:1]) {
-			t.Errorf("partition %d has the ISR %v, and lies in %v of broker %d", i, p.Isr, dir, b.ID)
+			t.Errorf("partition %d has the ISR %v, and is in %v of broker %d", i, p.Isr, dir, b.ID)
 		}
 	}
 }

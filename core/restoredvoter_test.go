@@ -17,7 +17,7 @@ import (
 type restoredVoter struct {
 	*voters
 	restored, lagging int
-	preVote           *kmsg.VoteRequest // of the lagging voter, for the restored one
+	preVote           *kmsg.VoteRequest // sent by the lagging voter to the restored one
 }
 
 // newRestoredVoter builds that quorum. With partial, the restored voter has since copied the log up to
@@ -85,7 +85,7 @@ func TestRestoredVoterDeniesVotes(t *testing.T) {
 }
 
 // The lagging voter would grant its vote, because both logs end at the same offset.
-func TestPartlyCaughtUpVoterDoesNotStand(t *testing.T) {
+func TestPartlyCaughtUpVoterStartsNoElection(t *testing.T) {
 	r := newRestoredVoter(t, true)
 	r.kill(r.lagging)
 	r.start(r.restored)
@@ -128,7 +128,7 @@ func TestLeaderOvertakesEpochOfObserver(t *testing.T) {
 	fetch.Topics[0].Partitions[0].CurrentLeaderEpoch = int32(later)
 	for second := range 8 {
 		if epoch := v.nodes[leader].core.Quorum().Epoch; second < 5 && epoch >= later {
-			t.Fatalf("the leader gave up its epoch after only %d s", second)
+			t.Fatalf("the leader abandoned its epoch after only %d s", second)
 		}
 		v.ask(leader, &fetch, func(*contract.Reply) {})
 		v.run(1000)

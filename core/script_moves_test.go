@@ -9,7 +9,7 @@ import (
 	"odradek/core/record"
 )
 
-// moveDirs runs the commands about moves between directories.
+// moveDirs runs the script commands that move replicas between log directories.
 func (n *testNode) moveDirs(command string, f fields) {
 	if command == "movedir" { // movedir topic=t partition=0 to=/d1
 		req := &kmsg.AlterReplicaLogDirsRequest{Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{Dir: f["to"],
@@ -25,7 +25,7 @@ func (n *testNode) moveDirs(command string, f fields) {
 		n.request(f, api.AlterReplicaLogDirs, 2, func(r *contract.Request) { r.Body = req })
 		return
 	}
-	// moved copied=70 end=1 behind swapped: what came of the step that is with the disk
+	// The command "moved copied=70 end=1 behind swapped" delivers the result of the pending disk step.
 	done := &contract.Moved{Copied: f.num("copied", 0), Size: f.num("size", 0), End: record.Offset(f.num("end", 0))}
 	_, done.Behind = f["behind"]
 	_, done.Swapped = f["swapped"]

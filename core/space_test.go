@@ -56,7 +56,7 @@ func TestControllerResignsOnlyWhenItCannotWrite(t *testing.T) {
 	}
 }
 
-// NOT_LEADER_OR_FOLLOWER would hide that the disk is full.
+// The broker returns KAFKA_STORAGE_ERROR, because NOT_LEADER_OR_FOLLOWER would hide that the disk is full.
 func TestPartitionWithoutSpaceReportsStorageError(t *testing.T) {
 	c, _ := oneNode(t)
 	c.logdir.Dirs[0].Free = logdir.CreateFloor

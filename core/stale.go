@@ -25,7 +25,7 @@ const (
 	historyVerified
 )
 
-// noteElections passes a committed batch to the parts that judge the age of replicas.
+// noteElections passes a committed batch to the components that detect stale replicas.
 func (c *Core) noteElections(old *image.Image, t *metadata.TailBatch) {
 	if !c.Config.Broker {
 		return

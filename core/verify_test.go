@@ -17,7 +17,7 @@ import (
 	"odradek/core/stream"
 )
 
-// transactor is a node with the topic a, whose transactional id t has a producer.
+// transactor is a node with a topic "a" and a producer for the transactional ID "t".
 type transactor struct {
 	*testNode
 	replies []contract.Reply
@@ -47,7 +47,7 @@ func (x *transactor) ask(body kmsg.Request) kmsg.Response {
 	x.replies = nil
 	x.request(fields{}, api.Key(body.Key()), body.GetVersion(), func(r *contract.Request) { r.Body = body })
 	if len(x.replies) != 1 {
-		x.t.Fatalf("%T has %d answers", body, len(x.replies))
+		x.t.Fatalf("%T has %d responses", body, len(x.replies))
 	}
 	return x.replies[0].Body
 }
@@ -87,10 +87,10 @@ func (x *transactor) write(sequence int, more ...string) (result api.ProduceResu
 	x.replies = nil
 	x.command(append([]string{"produce", "topic=a", "txn=t", fmt.Sprint("pid=", x.pid), fmt.Sprint("seq=", sequence)},
 		more...))
-	return x.told()
+	return x.nextResult()
 }
 
-func (x *transactor) told() (result api.ProduceResult, ok bool) {
+func (x *transactor) nextResult() (result api.ProduceResult, ok bool) {
 	if len(x.replies) == 0 {
 		return result, false
 	}
@@ -99,15 +99,15 @@ func (x *transactor) told() (result api.ProduceResult, ok bool) {
 	return r.Produce.Partitions[0], true
 }
 
-func (x *transactor) wants(code errcode.Code, result api.ProduceResult, answered bool) {
+func (x *transactor) wantResult(code errcode.Code, result api.ProduceResult, responded bool) {
 	x.t.Helper()
-	if !answered || result.Err != code {
-		x.t.Errorf("answered %t with %v, want %v", answered, result.Err, code)
+	if !responded || result.Err != code {
+		x.t.Errorf("responded: %t with %v, want %v", responded, result.Err, code)
 	}
 }
 
-// answer releases the held verification requests and their responses.
-func (x *transactor) answer() {
+// releaseCalls delivers the held requests and their responses.
+func (x *transactor) releaseCalls() {
 	calls := x.calls
 	x.calls = nil
 	for i := range calls {
@@ -116,45 +116,45 @@ func (x *transactor) answer() {
 }
 
 // A batch is appended only if its open transaction includes the partition. Only the first batch needs verification.
-func TestVerification(t *testing.T) {
+func TestOnlyFirstBatchIsVerified(t *testing.T) {
 	x := newTransactor(t)
-	result, answered := x.write(0, "version=11")
-	x.wants(errcode.TransactionAbortable, result, answered)
-	result, answered = x.write(0)
-	x.wants(errcode.InvalidTxnState, result, answered)
+	result, responded := x.write(0, "version=11")
+	x.wantResult(errcode.TransactionAbortable, result, responded)
+	result, responded = x.write(0)
+	x.wantResult(errcode.InvalidTxnState, result, responded)
 	x.add()
 	x.held["verify"] = true
-	if _, answered = x.write(0); answered || len(x.calls) != 1 {
-		t.Fatalf("a batch is answered %t before its coordinator, %d questions", answered, len(x.calls))
+	if _, responded = x.write(0); responded || len(x.calls) != 1 {
+		t.Fatalf("responded before the verification: %t, with %d calls", responded, len(x.calls))
 	}
-	if _, answered = x.write(1); answered || len(x.calls) != 1 {
-		t.Fatal("a second one is")
+	if _, responded = x.write(1); responded || len(x.calls) != 1 {
+		t.Fatal("the second batch did not wait for the same verification")
 	}
-	x.answer()
+	x.releaseCalls()
 	for at := range record.Offset(2) {
-		result, answered = x.told()
-		if x.wants(errcode.None, result, answered); result.BaseOffset != at {
-			t.Errorf("it lies at %d, want %d", result.BaseOffset, at)
+		result, responded = x.nextResult()
+		if x.wantResult(errcode.None, result, responded); result.BaseOffset != at {
+			t.Errorf("the batch is at offset %d, want %d", result.BaseOffset, at)
 		}
 	}
-	result, answered = x.write(2)
-	x.wants(errcode.None, result, answered)
-	result, answered = x.write(1)
-	if x.wants(errcode.None, result, answered); result.BaseOffset != 1 {
-		t.Errorf("a repetition lies at %d", result.BaseOffset)
+	result, responded = x.write(2)
+	x.wantResult(errcode.None, result, responded)
+	result, responded = x.write(1)
+	if x.wantResult(errcode.None, result, responded); result.BaseOffset != 1 {
+		t.Errorf("a retry is at offset %d", result.BaseOffset)
 	}
 	x.end(true)
-	if result, answered = x.write(2); result.BaseOffset != 2 || !answered {
-		t.Errorf("a repetition after the end: %t, %+v", answered, result)
+	if result, responded = x.write(2); result.BaseOffset != 2 || !responded {
+		t.Errorf("a repetition after the end: %t, %+v", responded, result)
 	}
 	if x.write(3); len(x.calls) != 1 {
-		t.Errorf("the next transaction asks %d questions", len(x.calls))
+		t.Errorf("the next transaction sends %d verifications", len(x.calls))
 	}
-	x.answer()
-	result, answered = x.told()
-	x.wants(errcode.InvalidTxnState, result, answered)
+	x.releaseCalls()
+	result, responded = x.nextResult()
+	x.wantResult(errcode.InvalidTxnState, result, responded)
 	if names := x.core.Waits(); len(names) > 0 {
-		t.Errorf("left are %q", names)
+		t.Errorf("still pending: %q", names)
 	}
 }
 
@@ -169,23 +169,23 @@ func TestVerificationOfAnEarlierLeadership(t *testing.T) {
 	next.LeaderEpoch++
 	rep.Assign(next, 0, new(partition.Facts))
 	if x.write(0); len(x.calls) != 2 {
-		t.Fatalf("%d questions are asked for two leaderships", len(x.calls))
+		t.Fatalf("%d verifications were sent for two leader epochs", len(x.calls))
 	}
-	x.answer()
-	result, answered := x.told()
-	x.wants(errcode.NotLeaderOrFollower, result, answered)
-	result, answered = x.told()
-	x.wants(errcode.None, result, answered)
+	x.releaseCalls()
+	result, responded := x.nextResult()
+	x.wantResult(errcode.NotLeaderOrFollower, result, responded)
+	result, responded = x.nextResult()
+	x.wantResult(errcode.None, result, responded)
 }
 
 // A verification from before the end of a transaction does not admit a batch after it.
-func TestVerificationOfWhatEnds(t *testing.T) {
+func TestVerificationDoesNotOutliveTransaction(t *testing.T) {
 	x := newTransactor(t)
 	x.add()
 	x.held["verify"] = true
 	x.write(0)
 	var kept []contract.Event
-	for i := range x.calls { // the coordinator says yes, and the answer is slow
+	for i := range x.calls { // the coordinator confirms, but its response is delayed
 		ev := x.self.Request(&x.calls[i])
 		x.fx.Reset()
 		x.core.Step(x.now, &ev, &x.fx)
@@ -197,36 +197,35 @@ func TestVerificationOfWhatEnds(t *testing.T) {
 		return a.Answer.(*kmsg.AddPartitionsToTxnResponse).Transactions[0].Topics[0].Partitions[0].ErrorCode
 	}
 	if len(kept) != 1 || added(kept[0]) != 0 {
-		t.Fatalf("the coordinator says %+v", kept)
+		t.Fatalf("the coordinator returned %+v", kept)
 	}
 	x.end(false)
 	x.replies = nil
 	x.step(kept[0])
-	result, answered := x.told()
-	x.wants(errcode.NotEnoughReplicas, result, answered)
+	result, responded := x.nextResult()
+	x.wantResult(errcode.NotEnoughReplicas, result, responded)
 	if n, _ := x.core.replica.Replicas[x.partitionOf("a")].OpenTransactions(); n != 0 {
-		t.Error("a transaction is open that nobody ends")
+		t.Error("a hanging transaction was created")
 	}
-	x.add() // the next one
-	if _, answered = x.write(1); answered {
-		t.Error("it asks nobody")
+	x.add() // starts the next transaction
+	if _, responded = x.write(1); responded {
+		t.Error("the batch was not verified")
 	}
-	x.answer()
-	result, answered = x.told()
-	x.wants(errcode.OutOfOrderSequenceNumber, result, answered)
+	x.releaseCalls()
+	result, responded = x.nextResult()
+	x.wantResult(errcode.OutOfOrderSequenceNumber, result, responded)
 }
 
-// TestVerificationAdds: clients since version 12 add a partition by writing to it, and begin with
-// sequence 0.
-func TestVerificationAdds(t *testing.T) {
+// From Produce v12 on, a client adds a partition to its transaction by writing to it, and must start at sequence 0.
+func TestProduceV12AddsPartitionImplicitly(t *testing.T) {
 	x := newTransactor(t)
-	result, answered := x.write(5, "version=12")
-	x.wants(errcode.OutOfOrderSequenceNumber, result, answered)
-	result, answered = x.write(0, "version=12")
-	x.wants(errcode.None, result, answered)
+	result, responded := x.write(5, "version=12")
+	x.wantResult(errcode.OutOfOrderSequenceNumber, result, responded)
+	result, responded = x.write(0, "version=12")
+	x.wantResult(errcode.None, result, responded)
 	x.end(true)
-	result, answered = x.write(0, "version=12", "epoch=1")
-	x.wants(errcode.InvalidProducerEpoch, result, answered)
+	result, responded = x.write(0, "version=12", "epoch=1")
+	x.wantResult(errcode.InvalidProducerEpoch, result, responded)
 }
 
 // A batch that exceeds the limit or has no coordinator is rejected, and leaves no state behind.
@@ -234,15 +233,15 @@ func TestVerificationLimits(t *testing.T) {
 	x := newTransactor(t)
 	x.add()
 	x.held["verify"] = true
-	if _, answered := x.write(0, "timeout=10"); answered {
-		t.Fatal("it is answered at once")
+	if _, responded := x.write(0, "timeout=10"); responded {
+		t.Fatal("it got an immediate response")
 	}
 	x.command([]string{"timeout", "after-ms=20"})
-	result, answered := x.told()
-	x.wants(errcode.RequestTimedOut, result, answered)
-	x.answer()
+	result, responded := x.nextResult()
+	x.wantResult(errcode.RequestTimedOut, result, responded)
+	x.releaseCalls()
 	if end := x.core.replica.Replicas[x.partitionOf("a")].Ends.Log; end != 0 {
-		t.Errorf("a batch whose time was over lies in a log that ends at %d", end)
+		t.Errorf("a timed-out batch was appended: the log ends at %d", end)
 	}
 	x.command([]string{"delete", "topic=__transaction_state"})
 	x.replies = nil
@@ -250,13 +249,13 @@ func TestVerificationLimits(t *testing.T) {
 	for range 8 {
 		x.command([]string{"timeout", "after-ms=20"})
 	}
-	result, answered = x.told()
-	x.wants(errcode.NotEnoughReplicas, result, answered)
+	result, responded = x.nextResult()
+	x.wantResult(errcode.NotEnoughReplicas, result, responded)
 	if waits := x.core.Waits(); len(waits) != 0 {
-		t.Errorf("left are %v", waits)
+		t.Errorf("still pending: %v", waits)
 	}
-	result, answered = x.write(0, "txn=")
-	x.wants(errcode.TxnIDAuthorizationFailed, result, answered)
+	result, responded = x.write(0, "txn=")
+	x.wantResult(errcode.TxnIDAuthorizationFailed, result, responded)
 }
 
 func (x *transactor) partitionOf(topic string) (id stream.ID) {
@@ -286,8 +285,9 @@ func TestHangingTransaction(t *testing.T) {
 		x.command([]string{"timeout", "after-ms=60000"})
 		x.command([]string{"timeout"})
 		s, _ := x.core.Look(x.partitionOf("a"))
-		if told := slices.Contains(notes, contract.NoteTransactionHangs); s.Late != (minute >= 19) || told != s.Late {
-			t.Fatalf("after %d minutes it is late: %t, told: %t", minute+1, s.Late, told)
+		if reported := slices.Contains(notes, contract.NoteTransactionHangs); s.Late != (minute >= 19) ||
+			reported != s.Late {
+			t.Fatalf("after %d minutes it is late: %t, logged: %t", minute+1, s.Late, reported)
 		}
 	}
 	x.command([]string{"marker", "topic=a", "pid=7", "ends=abort"})
@@ -296,13 +296,12 @@ func TestHangingTransaction(t *testing.T) {
 	}
 	if n := len(slices.DeleteFunc(notes,
 		func(k contract.NoteKind) bool { return k != contract.NoteTransactionHangs })); n != 1 {
-		t.Errorf("told %d times", n)
+		t.Errorf("logged %d times", n)
 	}
 }
 
-// TestOffsetsOfTheFirstGroup: a transaction may commit the offsets of a group before any group was
-// looked for.
-func TestOffsetsOfTheFirstGroup(t *testing.T) {
+// A transaction can commit offsets before any client has looked up a group coordinator.
+func TestTransactionalCommitBeforeAnyGroupLookup(t *testing.T) {
 	x := newTransactor(t)
 	add := &kmsg.AddOffsetsToTxnRequest{Version: 3, TransactionalID: "t", ProducerID: x.pid, Group: "g"}
 	if r := x.ask(add).(*kmsg.AddOffsetsToTxnResponse); r.ErrorCode != 0 {
@@ -321,11 +320,11 @@ func TestOffsetsOfTheFirstGroup(t *testing.T) {
 		return r.(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0].Offset
 	}
 	if at := committed(); at != -1 {
-		t.Errorf("before the end the group stands at %d", at)
+		t.Errorf("before the end the group is at offset %d", at)
 	}
 	x.end(true)
 	if at := committed(); at != 5 {
-		t.Errorf("after the end the group stands at %d, want 5", at)
+		t.Errorf("after the end the group is at offset %d, want 5", at)
 	}
 	commit.ProducerEpoch = 3
 	r := x.ask(commit).(*kmsg.TxnOffsetCommitResponse)
@@ -336,7 +335,7 @@ func TestOffsetsOfTheFirstGroup(t *testing.T) {
 
 // A coordinator sends no marker for a loaded decision until that is committed, because the next coordinator might lack
 // it.
-func TestLoadedDecision(t *testing.T) {
+func TestLoadedDecisionWaitsForCommit(t *testing.T) {
 	x := newTransactor(t)
 	x.add()
 	x.held["data"] = true
@@ -354,17 +353,17 @@ func TestLoadedDecision(t *testing.T) {
 	rep := x.core.shards.Shards(config.TransactionCoordinator)[0].Rep
 	end := rep.Ends.Log
 	p := x.core.replica.CommittedPartition(rep)
-	for _, leader := range []record.NodeID{2, x.core.Self} { // another one leads, and this one again
+	for _, leader := range []record.NodeID{2, x.core.Self} { // leadership moves to another broker and back
 		p.Leader, p.LeaderEpoch, p.PartitionEpoch = leader, p.LeaderEpoch+1, p.PartitionEpoch+1
 		x.core.replica.QueueChanges(rep.ID)
 		x.command([]string{"timeout"})
 	}
 	if markers != 0 || !x.core.shards.Shards(config.TransactionCoordinator)[0].Serves {
-		t.Fatalf("%d markers are out before the decision is committed", markers)
+		t.Fatalf("%d markers were sent before the decision is committed", markers)
 	}
 	x.command([]string{"release", "data"})
 	if markers != 1 || rep.Ends.Log != end+1 {
-		t.Errorf("%d markers are out, and the log ends at %d, want %d: the transaction is complete", markers,
+		t.Errorf("%d markers were sent, and the log ends at %d, want %d: the transaction is complete", markers,
 			rep.Ends.Log, end+1)
 	}
 }
@@ -382,7 +381,7 @@ func TestUnknownTopicBeforeCoordinator(t *testing.T) {
 	x.command([]string{"boot"})
 	x.command([]string{"create", "topic=a"})
 	for topics, want := range map[string]string{"a": "NOT_COORDINATOR", "never": "UNKNOWN_TOPIC_OR_PARTITION",
-		"a never": "OPERATION_NOT_ATTEMPTED UNKNOWN_TOPIC_OR_PARTITION"} { // any order: each by itself
+		"a never": "OPERATION_NOT_ATTEMPTED UNKNOWN_TOPIC_OR_PARTITION"} { // any order: independent cases
 		q := &kmsg.AddPartitionsToTxnRequest{Version: 3, TransactionalID: "t", ProducerID: 1}
 		for _, name := range strings.Fields(topics) {
 			q.Topics = append(q.Topics, kmsg.AddPartitionsToTxnRequestTopic{Topic: name, Partitions: []int32{0}})
@@ -398,7 +397,7 @@ func TestUnknownTopicBeforeCoordinator(t *testing.T) {
 }
 
 // Without verification, the group's partition still fences a producer with an older epoch.
-func TestReplacedProducerCommitsOffsets(t *testing.T) {
+func TestFencedProducerCannotCommitOffsets(t *testing.T) {
 	x := newTransactor(t)
 	x.ask(&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeBroker, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{
@@ -416,19 +415,18 @@ func TestReplacedProducerCommitsOffsets(t *testing.T) {
 		t.Fatal(code)
 	}
 	if code := commit(0); code != errcode.InvalidProducerEpoch {
-		t.Errorf("the producer that was replaced is answered %v", code)
+		t.Errorf("the producer that was replaced got %v", code)
 	}
 }
 
-// TestUnnamedTransaction: a transactional batch in a request without a transactional id is refused,
-// also while its transaction is open.
-func TestUnnamedTransaction(t *testing.T) {
+// A transactional batch in a request without a transactional ID is rejected, even while its transaction is open.
+func TestBatchWithoutTransactionalIDIsRejected(t *testing.T) {
 	x := newTransactor(t)
 	x.add()
-	result, answered := x.write(0)
-	x.wants(errcode.None, result, answered)
-	result, answered = x.write(1, "txn=")
-	x.wants(errcode.TxnIDAuthorizationFailed, result, answered)
-	result, answered = x.write(1)
-	x.wants(errcode.None, result, answered)
+	result, responded := x.write(0)
+	x.wantResult(errcode.None, result, responded)
+	result, responded = x.write(1, "txn=")
+	x.wantResult(errcode.TxnIDAuthorizationFailed, result, responded)
+	result, responded = x.write(1)
+	x.wantResult(errcode.None, result, responded)
 }

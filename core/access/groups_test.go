@@ -24,7 +24,8 @@ func member(t testing.TB, name string, groups ...string) *Subject {
 // TestEveryCombinationOfGroupACLs compares each subset of the entries with the rule that any DENY wins, and that
 // otherwise any ALLOW is enough. It does so for each form of pattern, and for authorization by resource type.
 func TestEveryCombinationOfGroupACLs(t *testing.T) {
-	principals := []string{"User:alice", "Group:claimed", "Group:stored", "Group:claim"} // alice is not in the last
+	// Alice is not a member of the last group.
+	principals := []string{"User:alice", "Group:claimed", "Group:stored", "Group:claim"}
 	for _, pattern := range []string{"orders", "ord prefixed", "*"} {
 		for subset := range 1 << (2 * len(principals)) {
 			lines := []string{"allow Member:alice describe user Group:stored",
@@ -55,7 +56,7 @@ func TestEveryCombinationOfGroupACLs(t *testing.T) {
 	}
 }
 
-func TestGroupVerdicts(t *testing.T) {
+func TestGroupACLDecisions(t *testing.T) {
 	img := acls(t, "allow Group:eng read topic t", "allow Group:ops read topic t from 10.0.0.9",
 		"allow User:ann read topic t", "deny Group:temps read topic t", "allow Group:* read topic staff",
 		"allow User:ann read topic own", "allow Member:sam describe user Group:eng",
@@ -98,7 +99,7 @@ func TestGroupVerdicts(t *testing.T) {
 	}
 }
 
-func numbered(n int) (names []string) {
+func groupNames(n int) (names []string) {
 	for i := range n {
 		names = append(names, fmt.Sprint("team-", i))
 	}
@@ -110,9 +111,9 @@ func TestGroupLimits(t *testing.T) {
 		names []string
 		err   string
 	}{
-		{numbered(MaxGroups), ""},
-		{slices.Concat(numbered(MaxGroups), numbered(2), []string{"", " "}), ""},
-		{numbered(MaxGroups + 1), "1001 groups exceed the limit of 1000"},
+		{groupNames(MaxGroups), ""},
+		{slices.Concat(groupNames(MaxGroups), groupNames(2), []string{"", " "}), ""},
+		{groupNames(MaxGroups + 1), "1001 groups exceed the limit of 1000"},
 		{[]string{strings.Repeat("x", MaxGroupNameBytes)}, ""},
 		{[]string{"a", strings.Repeat("x", MaxGroupNameBytes+1)}, "the limit is 512"},
 		{[]string{"a\nadmins"}, "control character"},
@@ -127,23 +128,24 @@ func TestGroupLimits(t *testing.T) {
 			t.Errorf("%.40q does not survive an envelope: %v", c.names[0], err)
 		}
 	}
-	if _, err := ParseGroups([]byte(strings.Join(numbered(MaxGroups+2), "\n"))); err == nil {
+	if _, err := ParseGroups([]byte(strings.Join(groupNames(MaxGroups+2), "\n"))); err == nil {
 		t.Error("an envelope may exceed the limit")
 	}
 }
 
-// tenThousandACLs has 5,000 groups with an ACL on a prefix of the topic orders, and as many on the topic itself.
+// tenThousandACLs returns an image in which each of 5,000 groups has two ACLs: one on a prefix of the topic "orders",
+// and one on the topic itself.
 func tenThousandACLs(t testing.TB) *image.Image {
 	var lines []string
-	for _, group := range numbered(5000) {
+	for _, group := range groupNames(5000) {
 		lines = append(lines, "allow Group:"+group+" read topic ord prefixed",
 			"allow Group:"+group+" write topic orders")
 	}
 	return acls(t, lines...)
 }
 
-func TestGroupVerdictsDoNotAllocate(t *testing.T) {
-	r, who := NewRules(&Settings{}, tenThousandACLs(t), true), member(t, "alice", numbered(100)...)
+func TestGroupAuthorizationDoesNotAllocate(t *testing.T) {
+	r, who := NewRules(&Settings{}, tenThousandACLs(t), true), member(t, "alice", groupNames(100)...)
 	if n := testing.AllocsPerRun(20, func() {
 		if !r.Allows(who, write, topic, "orders") {
 			t.Fatal("denied")
@@ -154,7 +156,7 @@ func TestGroupVerdictsDoNotAllocate(t *testing.T) {
 }
 
 func BenchmarkGroupVerdict(b *testing.B) {
-	r, who := NewRules(&Settings{}, tenThousandACLs(b), true), member(b, "alice", numbered(100)...)
+	r, who := NewRules(&Settings{}, tenThousandACLs(b), true), member(b, "alice", groupNames(100)...)
 	for b.Loop() {
 		r.Allows(who, write, topic, "orders")
 	}

@@ -11,7 +11,7 @@ import (
 	"odradek/core/record"
 )
 
-// acls makes an image of lines "allow|deny PRINCIPAL OPERATION TYPE NAME [prefixed] [from HOST]".
+// acls builds an image from lines of the form "allow|deny PRINCIPAL OPERATION TYPE NAME [prefixed] [from HOST]".
 func acls(t testing.TB, lines ...string) *image.Image {
 	t.Helper()
 	d := image.Empty().Draft()
@@ -48,8 +48,8 @@ func user(name string) *Subject {
 	return &Subject{Principal: Principal{"User", name}, Host: "10.0.0.1"}
 }
 
-// The verdicts are those of Kafka's StandardAuthorizer.
-func TestVerdicts(t *testing.T) {
+// The expected decisions are those of Kafka's StandardAuthorizer.
+func TestDecisionsMatchStandardAuthorizer(t *testing.T) {
 	img := acls(t, "allow User:alice read topic orders", "allow User:alice write topic logs- prefixed", "deny User:alice write topic logs-secret", "allow User:* describe topic public",
 		"deny User:bob all topic *", "allow User:bob read topic orders", "allow User:carol read topic orders from 10.0.0.9", "allow User:carol read topic far from 2001:db8::1",
 		"allow User:dave alter_configs topic orders", "deny User:dave read topic orders", "allow User:dave alter topic orders", "allow User:erin all group g")
@@ -63,7 +63,7 @@ func TestVerdicts(t *testing.T) {
 	}{
 		{user("alice"), read, topic, "orders", true}, {user("alice"), write, topic, "orders", false}, {user("alice"), describe, topic, "orders", true},
 		{user("alice"), write, topic, "logs-web", true}, {user("alice"), write, topic, "logs", false}, {user("alice"), write, topic, "logs-secret", false},
-		{user("alice"), describe, topic, "logs-secret", true}, // a DENY implies nothing
+		{user("alice"), describe, topic, "logs-secret", true}, // a DENY does not imply other operations
 		{user("zoe"), describe, topic, "public", true}, {user("bob"), read, topic, "orders", false}, {user("bob"), describe, topic, "public", false},
 		{user("carol"), read, topic, "orders", false}, {&Subject{Principal: Principal{"User", "carol"}, Host: "10.0.0.9"}, read, topic, "orders", true},
 		{&Subject{Principal: Principal{"User", "carol"}, Host: "2001:db8::1"}, read, topic, "far", true},
@@ -77,14 +77,14 @@ func TestVerdicts(t *testing.T) {
 	}
 	open := NewRules(&Settings{Everyone: true}, acls(t, "allow User:alice read topic orders"), true)
 	if !open.Allows(user("zoe"), write, topic, "nobody's") || open.Allows(user("zoe"), write, topic, "orders") {
-		t.Error("allow.everyone.if.no.acl.found is about resources without ACLs, and about no others")
+		t.Error("allow.everyone.if.no.acl.found must apply only to resources without ACLs")
 	}
 	if early := NewRules(&Settings{Everyone: true, SuperUsers: []Principal{{"User", "root"}}}, image.Empty(), false); early.Allows(user("zoe"), read, topic, "t") || !early.Allows(user("root"), read, topic, "t") {
-		t.Error("before the ACLs are known nobody but super users may do anything")
+		t.Error("only super users may have access before the ACLs are loaded")
 	}
 }
 
-func TestAnyTopic(t *testing.T) {
+func TestAllowsAnyTopic(t *testing.T) {
 	for _, c := range []struct {
 		acls string
 		want bool
@@ -104,7 +104,7 @@ func TestAnyTopic(t *testing.T) {
 	}
 }
 
-func TestChoices(t *testing.T) {
+func TestACLFilterMatching(t *testing.T) {
 	img := acls(t, "allow User:a read topic orders", "allow User:a read topic ord prefixed", "allow User:a read topic *", "allow User:b read topic orders", "allow User:a read group orders")
 	name, who := "orders", "User:a"
 	for _, c := range []struct {
@@ -125,11 +125,11 @@ func TestChoices(t *testing.T) {
 			}
 		}
 		if n != c.want || f.Unknown() != "" {
-			t.Errorf("%+v chooses %d, want %d", c.choice, n, c.want)
+			t.Errorf("%+v matches %d ACLs, want %d", c.choice, n, c.want)
 		}
 	}
 	if (&Choice{}).Unknown() == "" {
-		t.Error("a choice without numbers is taken")
+		t.Error("a filter with unknown enum values was accepted")
 	}
 }
 
@@ -145,7 +145,7 @@ func BenchmarkVerdict(b *testing.B) {
 	}
 }
 
-func TestRangesOfAddresses(t *testing.T) {
+func TestACLHostsWithCIDRRanges(t *testing.T) {
 	r := NewRules(&Settings{}, acls(t, "allow User:a read topic t from 10.1.2.3/16",
 		"deny User:a read topic t from 10.1.9.0/24", "allow User:a read topic t from 2001:db8::/32"), true)
 	for host, want := range map[string]bool{"10.1.0.0": true, "10.1.255.255": true, "10.2.0.0": false,

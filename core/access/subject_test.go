@@ -2,7 +2,7 @@ package access
 
 import "testing"
 
-// The texts are what Java's InetAddress prints of the same addresses.
+// The expected strings are what Java's InetAddress prints for the same addresses.
 func TestClientHost(t *testing.T) {
 	for _, c := range []struct{ peer, host, stored string }{
 		{"127.0.0.1:4242", "127.0.0.1", "/127.0.0.1"},
@@ -20,6 +20,6 @@ func TestClientHost(t *testing.T) {
 		}
 	}
 	if got := Anonymous().String(); got != "User:ANONYMOUS" {
-		t.Errorf("who has no login is %q", got)
+		t.Errorf("the anonymous principal is %q", got)
 	}
 }

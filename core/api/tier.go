@@ -20,7 +20,7 @@ var TierByController = []Range{
 	{RestoreBackup, 0, 0, 0, "RestoreBackup"},
 }
 
-// TierTable returns what a listener serves in addition to Table. hasStore says that the node has a tier.url.
+// TierTable returns what a listener serves in addition to Table. hasStore is true if the node has a tier.url.
 func TierTable(controller, hasStore bool) []Range {
 	switch {
 	case controller:

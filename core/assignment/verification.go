@@ -33,9 +33,8 @@ type doubt struct {
 	stale     bool // it is an outdated copy: from a directory that was offline, or a superseded one
 }
 
-// MetadataReplayed is called, until the broker has registered, for each committed batch of the
-// metadata log. old is the image before the batch. local says that the batch was on the disk at the
-// start.
+// MetadataReplayed is called, until the broker has registered, for each committed batch of the metadata log. old is the
+// image before the batch. local is true if the batch was on the disk at the start.
 func (a *Assigner) MetadataReplayed(old *image.Image, local bool, changes []*image.PartitionChangeRecord) {
 	v := &a.verification
 	if v.known == nil {

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// cuttingMs is how long the coordinator waits for the cuts. Brokers that have paused give up earlier.
+	// cuttingMs is how long the coordinator waits for the cuts. Brokers that have paused time out earlier.
 	cuttingMs = 3 * pauseMs
 	// packingMs is how long it waits for the packs of brokers that are alive.
 	packingMs, throttledPackingMs = 30 * 60 * 1000, 24 * 3600 * 1000

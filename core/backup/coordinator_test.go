@@ -7,7 +7,7 @@ import (
 	"odradek/internal/parts"
 )
 
-func TestNextPointWaitsForItsTime(t *testing.T) {
+func TestNextRestorePointIsScheduled(t *testing.T) {
 	const interval = 600_000
 	for _, c := range []struct {
 		name   string

@@ -14,7 +14,7 @@ import (
 const minBacklog = 8
 
 // expiryCheck is the coordinator's search for expired points that have the last copy of a record. It only reads, so it
-// runs beside new points. A new coordinator starts again at the oldest point.
+// runs concurrently with new restore points. A new coordinator starts again at the oldest point.
 type expiryCheck struct {
 	job        contract.JobID
 	point, cut int64 // the next to check. Earlier points may be deleted

@@ -12,7 +12,8 @@ import (
 	"odradek/internal/parts"
 )
 
-// TestConsentReleasesOnlyWhatWasReported runs sequences of job results and consents, which begin at point 3.
+// TestConsentReleasesOnlyWhatWasReported checks that an operator's consent to data loss applies only to losses that
+// have already been reported. Each case is a sequence of job results and consents that starts at restore point 3.
 func TestConsentReleasesOnlyWhatWasReported(t *testing.T) {
 	type step func(h *Host)
 	id, keyless := parts.New(t).ID, stream.ID{}
@@ -57,7 +58,8 @@ func TestConsentReleasesOnlyWhatWasReported(t *testing.T) {
 	}
 }
 
-// The point with a corrupt object may take many jobs to check, and a new coordinator finds a backlog behind it.
+// Checking a restore point with a corrupt object can take many jobs, so a new coordinator may find a backlog of later
+// points. It must still read the full content of the first one.
 func TestANewCoordinatorReadsAllContentOfItsFirstPoint(t *testing.T) {
 	for _, c := range []struct {
 		name    string

@@ -13,10 +13,10 @@ import (
 // dir models a directory with at most one partition of topic t, and its checkpoint files.
 type dir struct {
 	Files
-	here   bool
-	listed Set
-	onWay  []contract.Store
-	disk   [Kinds]string
+	hasPartition bool
+	listed       Set
+	inFlight     []contract.Store
+	disk         [Kinds]string
 }
 
 // build finishes the builds that are due, but defers some of them to the next call.
@@ -25,44 +25,44 @@ func (d *dir) build(t *rapid.T, all bool) {
 		if !all && rapid.Bool().Draw(t, "goes on") {
 			continue
 		}
-		if d.here {
+		if d.hasPartition {
 			b.Add("t", 0, 1)
 			d.listed.Add(b.Kind)
 		}
 		s := d.Finish(b)
-		for i := range d.onWay {
-			if d.onWay[i].Slot == s.Slot {
-				t.Fatalf("two Stores of %s are under way", s.Slot.Name)
+		for i := range d.inFlight {
+			if d.inFlight[i].Slot == s.Slot {
+				t.Fatalf("two Stores of %s are in flight", s.Slot.Name)
 			}
 		}
-		d.onWay = append(d.onWay, s)
+		d.inFlight = append(d.inFlight, s)
 	}
 }
 
 func (d *dir) store() {
-	if len(d.onWay) > 0 {
-		s := d.onWay[0]
-		d.onWay = d.onWay[1:]
+	if len(d.inFlight) > 0 {
+		s := d.inFlight[0]
+		d.inFlight = d.inFlight[1:]
 		d.disk[d.Stored(s.Slot, s.Version)] = string(s.Bytes)
 	}
 }
 
 // A partition is created only when no stored or in-flight file lists an earlier one, and every waiting partition is
 // eventually created.
-func TestNamesAreCleared(t *testing.T) {
+func TestPartitionIsCreatedOnlyAfterStaleEntriesAreCleared(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		d := &dir{Files: New(1)}
 		d.WantFirst()
 		for range rapid.IntRange(1, 80).Draw(t, "steps") {
 			switch rapid.IntRange(0, 4).Draw(t, "what") {
 			case 0:
-				if !d.here && !d.MayName(0, "t") {
-					d.make(t)
+				if !d.hasPartition && !d.MayName(0, "t") {
+					d.createPartition(t)
 				}
 			case 1:
-				if d.here {
+				if d.hasPartition {
 					d.Removed(0, "t", d.listed)
-					d.here, d.listed = false, 0
+					d.hasPartition, d.listed = false, 0
 				}
 			case 2:
 				d.Want(0, Kind(rapid.IntRange(0, int(Kinds)-1).Draw(t, "file")))
@@ -77,28 +77,28 @@ func TestNamesAreCleared(t *testing.T) {
 			d.build(t, true)
 			d.store()
 		}
-		if !d.AllStored() || d.Due() || !d.here && d.MayName(0, "t") {
+		if !d.AllStored() || d.Due() || !d.hasPartition && d.MayName(0, "t") {
 			t.Fatalf("stored: %t, due: %t", d.AllStored(), d.Due())
 		}
 	})
 }
 
-func (d *dir) make(t *rapid.T) {
+func (d *dir) createPartition(t *rapid.T) {
 	for _, text := range d.disk {
 		if strings.Contains(text, "t 0 ") {
-			t.Fatalf("a partition is made while %q is on disk", text)
+			t.Fatalf("a partition was created while %q is on disk", text)
 		}
 	}
-	for _, s := range d.onWay {
+	for _, s := range d.inFlight {
 		if strings.Contains(string(s.Bytes), "t 0 ") {
-			t.Fatalf("a partition is made while %q is on its way", s.Bytes)
+			t.Fatalf("a partition was created while %q is being written", s.Bytes)
 		}
 	}
-	d.here = true
+	d.hasPartition = true
 }
 
 // When a directory fails, its waiting partitions are returned once, and none of its files is built.
-func TestFailedDirectory(t *testing.T) {
+func TestFailedDirectoryIsSkipped(t *testing.T) {
 	s := New(2)
 	s.WantFirst()
 	s.Defer(1, stream.ID{Partition: 3})
@@ -115,6 +115,6 @@ func TestFailedDirectory(t *testing.T) {
 		s.Stored(file.Slot, file.Version)
 	}
 	if !s.AllStored() {
-		t.Error("a failed directory is waited for")
+		t.Error("AllStored waits for a failed directory")
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTokensNeedTheKeyItself(t *testing.T) {
+func TestDelegationTokensRequireTheSecretKey(t *testing.T) {
 	password := func(key string) []byte {
 		d, err := ParseDelegation([]Entry{{delegationKey, key}})
 		if err != nil {
@@ -20,9 +20,9 @@ func TestTokensNeedTheKeyItself(t *testing.T) {
 		t.Errorf("two keys give the passwords %x and %x", one, other)
 	}
 	if password("") != nil {
-		t.Error("there are tokens with an empty key")
+		t.Error("tokens are enabled with an empty key")
 	}
 	if n, err := ParseNode(Hide([]Entry{{delegationKey, "one"}})); err != nil || n.Delegation != nil {
-		t.Errorf("there are tokens with a hidden key, or %v", err)
+		t.Errorf("tokens are enabled with a redacted key, or parsing failed: %v", err)
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // Topic defaults follow the precedence of each key's sources, regardless of which node computes them.
-func TestDefaultsUnderTheMetadataLog(t *testing.T) {
+func TestTopicDefaultsFollowDynamicConfigs(t *testing.T) {
 	n, err := ParseNode([]Entry{{"log.retention.hours", "2"}, {"log.flush.interval.messages", "5"}, {"min.insync.replicas", "2"}})
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +34,7 @@ func TestDefaultsUnderTheMetadataLog(t *testing.T) {
 			t.Errorf("%+v: topics get %v, want %v", d, next.topicDefaults.set, want.set)
 		}
 		if next.FlushesEach() {
-			t.Errorf("%+v changes what the node's own configuration says", d)
+			t.Errorf("%+v overrides the node's static flush setting", d)
 		}
 	}
 }
@@ -53,11 +53,11 @@ func BenchmarkAt(b *testing.B) {
 
 // Kafka's dynamic broker properties are accepted, and take effect if they are implemented. Properties that would weaken
 // security are rejected.
-func TestKeysOfARunningBroker(t *testing.T) {
+func TestDynamicBrokerProperties(t *testing.T) {
 	set := func(key, value string) error { return CheckBrokerChange(nil, []Entry{{key, value}}) }
-	taken := map[string]string{"log.cleaner.backoff.ms": "15001", "sasl.kerberos.min.time.before.relogin": "58000",
+	accepted := map[string]string{"log.cleaner.backoff.ms": "15001", "sasl.kerberos.min.time.before.relogin": "58000",
 		"num.io.threads": "9", "log.cleaner.threads": "2"}
-	for key, value := range taken { // any order: each by itself
+	for key, value := range accepted { // any order: independent cases
 		if err := set(key, value); err != nil {
 			t.Error(err)
 		}
@@ -65,7 +65,7 @@ func TestKeysOfARunningBroker(t *testing.T) {
 	for key, value := range map[string]string{"num.io.threads": "0", "advertised.listeners": "PLAINTEXT://h:1",
 		"ssl.keystore.location": "/k", "super.users": "User:a", "process.roles": "broker", "nobody.knows": "1"} {
 		if err := set(key, value); err == nil {
-			t.Errorf("%s=%s is taken", key, value)
+			t.Errorf("%s=%s is accepted", key, value)
 		}
 	}
 	n, err := ParseNode([]Entry{{"producer.id.expiration.ms", "5"}, {"log.cleaner.backoff.ms", "7"}})
@@ -75,10 +75,10 @@ func TestKeysOfARunningBroker(t *testing.T) {
 	changed := n.with(dynamic{cluster: []image.ConfigEntry{{Name: "log.cleaner.backoff.ms", Value: "9"},
 		{Name: "num.io.threads", Value: "4"}}, own: []image.ConfigEntry{{Name: "log.cleaner.backoff.ms", Value: "11"}}})
 	if changed.Cleaner.BackoffMs != 11 || changed.ProducerExpirationMs != 5 || !changed.Cleaner.Enabled {
-		t.Errorf("it acts as %+v, %d", changed.Cleaner, changed.ProducerExpirationMs)
+		t.Errorf("the effective settings are %+v, %d", changed.Cleaner, changed.ProducerExpirationMs)
 	}
 	if again := changed.with(dynamic{}); again.Cleaner != n.Cleaner {
-		t.Errorf("taken back: %+v, was %+v", again.Cleaner, n.Cleaner)
+		t.Errorf("after the revert: %+v, was %+v", again.Cleaner, n.Cleaner)
 	}
 	shown := 0
 	for _, s := range NodeSettings(changed) {

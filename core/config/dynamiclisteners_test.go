@@ -33,7 +33,7 @@ func TestControllerListenersCannotChange(t *testing.T) {
 	}
 }
 
-func TestSettingsOutsideLiveFollowTheMetadata(t *testing.T) {
+func TestGroupAndConnectionSettingsAreDynamic(t *testing.T) {
 	n, err := ParseNode([]Entry{{consumerAssignKey, "7"}, {PerIPOverrides, "a:1"}})
 	if err != nil {
 		t.Fatal(err)
@@ -50,7 +50,7 @@ func TestSettingsOutsideLiveFollowTheMetadata(t *testing.T) {
 	}
 }
 
-func TestKafkaTextsAndAdvice(t *testing.T) {
+func TestErrorMessagesMatchKafka(t *testing.T) {
 	n, err := ParseNode(nil)
 	if err != nil {
 		t.Fatal(err)

@@ -30,7 +30,7 @@ func TestGroupSettings(t *testing.T) {
 	}
 	node.Groups.bounds["group.consumer.max.heartbeat.interval.ms"] = 100_000
 	if err := CheckGroupChange(node, nil, []Entry{{Key: GroupHeartbeat, Value: "45000"}}); err == nil || err.Error() != "consumer.session.timeout.ms must be greater than consumer.heartbeat.interval.ms" {
-		t.Errorf("a heartbeat as rare as sessions are long: %v", err)
+		t.Errorf("a heartbeat interval equal to the session timeout: %v", err)
 	}
 	if err := CheckGroupChange(node, nil, []Entry{{Key: GroupHeartbeat, Value: "45000"}, {Key: GroupSession, Value: "60000"}}); err != nil {
 		t.Errorf("with a longer session: %v", err)

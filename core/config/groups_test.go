@@ -6,12 +6,12 @@ import (
 )
 
 // Inconsistent group settings prevent startup.
-func TestGroupsTogether(t *testing.T) {
+func TestInconsistentGroupSettingsAreRejected(t *testing.T) {
 	const beats, session, protocols = "group.consumer.heartbeat.interval.ms", "group.consumer.session.timeout.ms",
 		"group.coordinator.rebalance.protocols"
 	for _, c := range []struct {
-		given []Entry
-		wrong string // the key that is named
+		given   []Entry
+		wantKey string // the key that the error must name, or "" for no error
 	}{
 		{[]Entry{{beats, "2000"}, {session, "1500"}}, beats},
 		{[]Entry{{beats, "45000"}}, beats},
@@ -21,7 +21,7 @@ func TestGroupsTogether(t *testing.T) {
 		{[]Entry{{"group.consumer.regex.refresh.interval.ms", "9999"}}, "group.consumer.regex.refresh.interval.ms"},
 	} {
 		_, err := ParseNode(c.given)
-		if (err == nil) != (c.wrong == "") || err != nil && !strings.Contains(err.Error(), c.wrong) {
+		if (err == nil) != (c.wantKey == "") || err != nil && !strings.Contains(err.Error(), c.wantKey) {
 			t.Errorf("%v: %v", c.given, err)
 		}
 	}
@@ -30,6 +30,6 @@ func TestGroupsTogether(t *testing.T) {
 		t.Errorf("%v, %+v", err, n)
 	}
 	if n, err = ParseNode(nil); err != nil || n.Groups.ClassicOnly {
-		t.Errorf("nothing given: %v", err)
+		t.Errorf("with the defaults: %v", err)
 	}
 }

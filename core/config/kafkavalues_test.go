@@ -11,8 +11,8 @@ import (
 
 // verdict is Apache Kafka's result for one value of a key.
 type verdict struct {
-	of, key, value, read string // of: node or topic; read: the value as Kafka reads it
-	taken                bool
+	of, key, value, read string // of is "node" or "topic"; read is the value as Kafka normalizes it
+	accepted             bool
 }
 
 var quotedValue = regexp.MustCompile(`("(?:[^"\\]|\\.)*")(?:=("(?:[^"\\]|\\.)*"))?`)
@@ -50,13 +50,14 @@ func kafkaVerdicts(t *testing.T) (out []verdict) {
 	return out
 }
 
-// alone is the single-node configuration from which the verdicts were generated.
-var alone = []Entry{{"process.roles", "broker,controller"}, {"node.id", "1"}, {"log.dir", "/data"},
+// singleNodeConfig is the configuration with which the Kafka results were generated.
+var singleNodeConfig = []Entry{{"process.roles", "broker,controller"}, {"node.id", "1"}, {"log.dir", "/data"},
 	{"listeners", "PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093"},
 	{"controller.listener.names", "CONTROLLER"}, {"controller.quorum.voters", "1@localhost:9093"}}
 
-// explained returns the keys that kafka-values.md documents under a heading. A trailing * matches any suffix.
-func explained(t *testing.T, heading string) map[string]bool {
+// documentedExceptions returns the keys that kafka-values.md documents under a heading. A trailing * matches any
+// suffix.
+func documentedExceptions(t *testing.T, heading string) map[string]bool {
 	t.Helper()
 	text, err := os.ReadFile("kafka-values.md")
 	if err != nil {
@@ -75,7 +76,7 @@ func explained(t *testing.T, heading string) map[string]bool {
 
 // covers reports whether any of the names matches key, and marks those that do.
 func covers(names map[string]bool, key string) (found bool) {
-	for name := range names { // any order: each is looked at
+	for name := range names { // any order: every name is checked
 		if prefix, any := strings.CutSuffix(name, "*"); name == key || any && strings.HasPrefix(key, prefix) {
 			names[name], found = true, true
 		}
@@ -85,12 +86,13 @@ func covers(names map[string]bool, key string) (found bool) {
 
 // Odradek accepts, rejects and normalizes the same values as Apache Kafka. The exceptions are documented in
 // kafka-values.md.
-func TestValuesAreKafkas(t *testing.T) {
-	topics, err := ParseNode(alone)
+func TestValueValidationMatchesKafka(t *testing.T) {
+	topics, err := ParseNode(singleNodeConfig)
 	if err != nil {
 		t.Fatal(err)
 	}
-	refused, taken := explained(t, "Values that only Kafka accepts"), explained(t, "Values that only Odradek accepts")
+	rejected, accepted := documentedExceptions(t, "Values that only Kafka accepts"),
+		documentedExceptions(t, "Values that only Odradek accepts")
 	verdicts := kafkaVerdicts(t)
 	for _, v := range verdicts {
 		k, _ := Known(v.key)
@@ -102,26 +104,26 @@ func TestValuesAreKafkas(t *testing.T) {
 			continue
 		}
 		if v.of == "node" {
-			_, err = ParseNode(append(slices.Clone(alone), Entry{v.key, v.value}))
+			_, err = ParseNode(append(slices.Clone(singleNodeConfig), Entry{v.key, v.value}))
 		} else {
 			err = CheckTopic(topics, []Entry{{v.key, v.value}})
 		}
 		switch read := k.Read(v.value); {
-		case v.taken && err != nil && !covers(refused, v.key):
-			t.Errorf("%s %s=%q is taken by Kafka, and refused here: %v", v.of, v.key, v.value, err)
-		case !v.taken && err == nil && !covers(taken, v.key):
-			t.Errorf("%s %s=%q is refused by Kafka, and taken here", v.of, v.key, v.value)
-		case v.taken && err == nil && k.Type != Password && read != v.read:
+		case v.accepted && err != nil && !covers(rejected, v.key):
+			t.Errorf("%s %s=%q is accepted by Kafka, and rejected here: %v", v.of, v.key, v.value, err)
+		case !v.accepted && err == nil && !covers(accepted, v.key):
+			t.Errorf("%s %s=%q is rejected by Kafka, and accepted here", v.of, v.key, v.value)
+		case v.accepted && err == nil && k.Type != Password && read != v.read:
 			t.Errorf("%s %s=%q is read as %q, by Kafka as %q", v.of, v.key, v.value, read, v.read)
 		}
 	}
 	if len(verdicts) < 5000 {
 		t.Errorf("only %d values were compared", len(verdicts))
 	}
-	for _, names := range []map[string]bool{refused, taken} {
-		for name, used := range names { // any order: each by itself
+	for _, names := range []map[string]bool{rejected, accepted} {
+		for name, used := range names { // any order: independent cases
 			if !used {
-				t.Errorf("kafka-values.md explains %s, which differs no more", name)
+				t.Errorf("kafka-values.md explains %s, which no longer differs from Kafka", name)
 			}
 		}
 	}

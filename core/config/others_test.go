@@ -12,7 +12,7 @@ func TestOtherControllers(t *testing.T) {
 		{"", "", ""},
 		{"localhost:9093", "", ""},
 		{"node-1:9093, localhost:9093", "", ""},
-		{"10.0.0.1:9093", "", ""}, // as listeners has it
+		{"10.0.0.1:9093", "", ""}, // the node's own listener address
 		{"localhost:9094", "", "localhost:9094"},
 		{"node-2:9093", "", "node-2:9093"},
 		{"node-1:9093,node-2:9093", "", "node-2:9093"},

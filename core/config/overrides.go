@@ -38,9 +38,9 @@ func (n *Node) Overrides() (out []Override) {
 	return out
 }
 
-// Command returns the shell command that stores the static value in place of the dynamic one. It
-// does not delete the dynamic value: the controller rejects that for min.insync.replicas, and other
-// brokers would fall back to values that nobody has looked at. bootstrap may be empty.
+// Command returns the shell command that stores the static value in place of the dynamic one. It does not delete the
+// dynamic value: the controller rejects that for min.insync.replicas, and other brokers would fall back to values that
+// have not been checked. bootstrap may be empty.
 func (o *Override) Command(bootstrap string) string {
 	words := []string{"odradek", "config", "alter", "--brokers"}
 	if o.Broker != "" {

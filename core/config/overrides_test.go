@@ -7,7 +7,7 @@ import (
 	"odradek/core/image"
 )
 
-// twoValues returns two values that a key accepts and that differ.
+// twoValues returns two different values that the key accepts.
 func twoValues(t *testing.T, k *Key) (a, b string) {
 	var found []string
 	for _, v := range []string{k.Default, "true", "false", "compact", "delete", "CreateTime", "LogAppendTime", "gzip",
@@ -30,8 +30,8 @@ func overridesOf(t *testing.T, given Entry, d dynamic) []Override {
 	return n.with(d).Overrides()
 }
 
-// Every key that can be set dynamically is reported, for one broker and for all, unless the values
-// agree. The value in the command is one that the controller accepts.
+// An override is reported for every dynamic key, at the broker and the cluster level, unless it equals the static
+// value. The controller must accept the value in the suggested command.
 func TestEveryOverrideIsReported(t *testing.T) {
 	names := slices.Concat(liveKeys[:], idleKeys[:])
 	for _, s := range topicSynonyms {

@@ -2,7 +2,7 @@ package config
 
 import "testing"
 
-// The controller decides with a peer's defaults whether that broker can have lost records in a power loss.
+// The controller uses a broker's own flush default to decide whether that broker can have lost records in a power loss.
 func TestPeerHasItsOwnFlushDefault(t *testing.T) {
 	node, err := ParseNode(nil)
 	if err != nil {

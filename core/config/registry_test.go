@@ -29,7 +29,8 @@ func TestRegistryKeys(t *testing.T) {
 			t.Errorf("%v: %v", e, err)
 		}
 	}
-	node, err := ParseNode([]Entry{{"schema.registry.url", "http://host"}}) // a plug-in's key, and no typo
+	// A plug-in key, which must not be treated as a typo.
+	node, err := ParseNode([]Entry{{"schema.registry.url", "http://host"}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Tiering is what a topic's configuration says about the object store. It is comparable.
+// Tiering holds a topic's object store settings. It is comparable.
 type Tiering struct {
 	On           bool // remote.storage.enable, on a broker with a tier.url
 	CopyDisabled bool // remote.log.copy.disable

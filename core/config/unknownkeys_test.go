@@ -8,30 +8,31 @@ import (
 
 // A server.properties file from Kafka may contain plug-in keys and removed keys, which are logged and ignored.
 // Misspelled and security-related keys are rejected.
-func TestForeignKeys(t *testing.T) {
+func TestUnknownKeysAreIgnoredOrRejected(t *testing.T) {
 	plugIn := []Entry{{"metric.reporters", "com.linkedin.kafka.cruisecontrol.metricsreporter.CruiseControlMetricsReporter"}, {"cruise.control.metrics.reporter.bootstrap.servers", "h:9092"},
 		{"cruise.control.metrics.reporter.ssl.keystore.password", "hunter2"}, {"confluent.support.metrics.enable", "false"}, {"zookeeper.connection.timeout.ms", "18000"},
 		{"log.message.format.version", "3.0-IV1"}, {"retention.ms", "5"}, {"process.roles", "broker,controller"}, {"zookeeper.connect", "h:2181"}}
 	if _, err := ParseNode(plugIn); err != nil {
 		t.Error(err)
 	}
-	told := strings.Join(Foreign(plugIn), "\n")
+	reported := strings.Join(Foreign(plugIn), "\n")
 	for _, want := range []string{"cruise.control.metrics.reporter.bootstrap.servers",
 		"zookeeper.connection.timeout.ms (removed in Kafka 4: ",
 		"retention.ms (a topic property; the broker property is log.retention.ms)"} {
-		if !strings.Contains(told, want) {
-			t.Errorf("%q is not told in\n%s", want, told)
+		if !strings.Contains(reported, want) {
+			t.Errorf("%q is missing from\n%s", want, reported)
 		}
 	}
-	if strings.Contains(told, "hunter2") || strings.Contains(told, "metric.reporters") {
-		t.Errorf("told too much:\n%s", told)
+	if strings.Contains(reported, "hunter2") || strings.Contains(reported, "metric.reporters") {
+		t.Errorf("the warning reveals too much:\n%s", reported)
 	}
-	// A missing line continuation, and a missing separator.
+	// These entries result from a missing line continuation and from a missing separator.
 	broken := []Entry{{`"hunter2";`, ""}, {"ssl.keystore.password;hunter2", ""}}
-	if told := Foreign(broken); strings.Contains(strings.Join(told, ""), "hunter2") || len(told) != 2 || len(Hide(broken)) != 0 {
-		t.Errorf("told %q, written down %v", told, Hide(broken))
+	if reported := Foreign(broken); strings.Contains(strings.Join(reported, ""), "hunter2") || len(reported) != 2 ||
+		len(Hide(broken)) != 0 {
+		t.Errorf("logged %q, recorded %v", reported, Hide(broken))
 	}
-	for key, want := range map[string]string{ // any order: each by itself
+	for key, want := range map[string]string{ // any order: independent cases
 		"num.partition": `did you mean "num.partitions"?`, "Num_Partitions": `did you mean "num.partitions"?`, "log.retention.minute": `did you mean "log.retention.minutes"?`,
 		"zookeeper.connect": "set process.roles", "ssl.no.such.key": "security plug-in",
 		"strimzi.authorization.enabled": "security plug-in",
@@ -44,7 +45,7 @@ func TestForeignKeys(t *testing.T) {
 }
 
 // Setting a broker property on a topic suggests the topic property.
-func TestTopicsHintForBrokersKeys(t *testing.T) {
+func TestBrokerKeyOnTopicSuggestsTopicKey(t *testing.T) {
 	n, err := ParseNode(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -58,7 +59,7 @@ func TestTopicsHintForBrokersKeys(t *testing.T) {
 }
 
 // The value of a possible password is hidden, for any listener or plug-in.
-func TestSecretKeys(t *testing.T) {
+func TestSecretValuesAreRedacted(t *testing.T) {
 	secret := []string{"ssl.keystore.password", "listener.name.outside.ssl.key.password", "listener.name.outside.plain.sasl.jaas.config", "listener.name.a.b.ssl.truststore.password",
 		"listener.name.outside.no.such.key", "rsm.config.aws.secret.access.key", "cruise.control.metrics.reporter.ssl.key.password"}
 	plain := []string{"num.partitions", "num.io.threads", "listener.name.outside.ssl.client.auth", "listener.name.outside.max.connections", "super.users"}
@@ -71,17 +72,17 @@ func TestSecretKeys(t *testing.T) {
 	}
 	for _, e := range Hide(entries) {
 		if (e.Value == Hidden) != slices.Contains(secret, e.Key) {
-			t.Errorf("%s=%s is written down", e.Key, e.Value)
+			t.Errorf("%s=%s is recorded", e.Key, e.Value)
 		}
 	}
 	if got := Unprotected([]string{"num.io.threads", "ssl.keymanager.algorithm", "principal.builder.class", "listener.name.x.sasl.login.class"}); len(got) != 3 {
-		t.Errorf("%q protect nothing", got)
+		t.Errorf("Unprotected returned %q", got)
 	}
 }
 
 // A broker never advertises a wildcard host. It registers the machine's host name instead, and rejects a wildcard for
 // another node.
-func TestRegisteredHosts(t *testing.T) {
+func TestWildcardHostIsNeverAdvertised(t *testing.T) {
 	for _, c := range []struct {
 		entries []Entry
 		wants   bool
@@ -117,7 +118,7 @@ func TestRegisteredHosts(t *testing.T) {
 	}
 }
 
-func TestRisks(t *testing.T) {
+func TestRiskySettingsAreReported(t *testing.T) {
 	for _, c := range []struct {
 		entries []Entry
 		want    string

@@ -7,13 +7,12 @@ import "odradek/core/record"
 // lead to controllers.
 const LaneHeartbeat Lane = 0
 
-// WrongNode is the Reason of an Answered event without an answer when another node than the
-// intended one listens at the call's address.
+// WrongNode is the Reason of an Answered event without a response when a different node listens at the call's address.
 const WrongNode = "wrong node"
 
-// Cancel asks the host to stop waiting for a call to another node. The call still ends with exactly
-// one Answered event, which has no answer unless the answer had already arrived. The other node may
-// or may not have carried out the request. The host handles a Step's Cancels after its Calls.
+// Cancel asks the host to stop waiting for a call to another node. The call still ends with exactly one Answered event,
+// which has no response unless one had already arrived. The other node may or may not have carried out the request. The
+// host handles a Step's Cancels after its Calls.
 type Cancel struct {
 	ID   CallID
 	Node record.NodeID

@@ -8,7 +8,7 @@ import (
 )
 
 // Strings that take the fast path are quoted like all others.
-func TestQuotedAsGoDoes(t *testing.T) {
+func TestQuotedMatchesStrconv(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.OneOf(rapid.String(), rapid.StringMatching(`[ -~]{0,20}`)).Draw(t, "text")
 		var l line

@@ -6,7 +6,7 @@ import (
 	"odradek/core/record"
 )
 
-// KeepFrom is the first offset that the backup lacks.
+// KeepFrom is the first offset that has not been backed up, so compaction must keep it and all later offsets.
 func TestProtectsFromKeepFrom(t *testing.T) {
 	plan := Compaction{Keeps: true, KeepFrom: 5}
 	for offset, want := range map[record.Offset]bool{4: false, 5: true, 6: true} {

@@ -7,8 +7,8 @@ import (
 	"odradek/core/tier"
 )
 
-// TierKind says which fields of a TierJob and of its TierDone count. The comments name the job's fields, then the
-// result's. Store always counts. A job that names a Pointer also names its Stream.
+// TierKind determines which fields of a TierJob and its TierDone apply. The comments name the job's fields, then the
+// result's. Store always applies. A job that names a Pointer also names its Stream.
 type TierKind uint8
 
 // The jobs that use the object store or the read cache. Recordings store these numbers: a new kind comes last.
@@ -195,13 +195,13 @@ type Cut struct {
 	Since    int64
 }
 
-// TierFailure says why a job has failed.
+// TierFailure is the reason why a job failed.
 type TierFailure uint8
 
 // The failures of a TierJob.
 const (
 	TierOK TierFailure = iota
-	// TierUnavailable: the store has failed or refused a request, or an object needs a key that is not configured.
+	// TierUnavailable: the store has failed or rejected a request, or an object needs a key that is not configured.
 	TierUnavailable
 	// TierMissing: an object is missing or corrupt. Lost has its offsets, and is empty if it is not a segment object.
 	TierMissing

@@ -38,7 +38,8 @@ func checkBrokerConfigs(img *image.Image, name string, before, after []config.En
 	return checkMinInsync(img, name, before, changes)
 }
 
-// releaseFeatures tell this release from earlier ones, which ignore dynamic listener properties and log their values.
+// releaseFeatures distinguish this release from earlier ones, which ignore dynamic listener properties and log their
+// values.
 var releaseFeatures = []string{image.ShareVersion, "streams.version"}
 
 // earlierReleases returns the registered nodes of Odradek that lack one of releaseFeatures. A broker shows a feature

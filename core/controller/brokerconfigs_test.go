@@ -43,7 +43,7 @@ func TestListenerConfigsInMixedClusters(t *testing.T) {
 	}
 }
 
-// Authorization lets malformed resources pass, so the host must not read files for them.
+// Authorization does not reject malformed resources, so they must not make the broker read any files.
 func TestMalformedResourcesAreNotProposed(t *testing.T) {
 	change, cfg, img := step("listeners", appendTo, "B://h:1"), state(t).Config, brokers(t, 1)
 	valid := steps(kmsg.ConfigResourceTypeBroker, "1", change)

@@ -12,8 +12,8 @@ import (
 	"odradek/core/record"
 )
 
-// featured returns a cluster of controller 1 and brokers 2 and 3 with the given metadata.version.
-func featured(t *testing.T, level int16) *world {
+// clusterAtVersion returns a cluster of controller 1 and brokers 2 and 3 with the given metadata.version.
+func clusterAtVersion(t *testing.T, level int16) *world {
 	w := &world{t: t, s: state(t)}
 	w.img = replay(t, image.Empty(), []image.Record{&image.FeatureLevelRecord{Name: image.MetadataVersion, Level: level}})
 	w.register(2, 1, -1)
@@ -21,7 +21,8 @@ func featured(t *testing.T, level int16) *world {
 	return w
 }
 
-// update requests levels of the form "name=level", and returns the error of the response.
+// update sends UpdateFeatures for pairs of a feature name and a level. It returns the records and the error message,
+// and checks that a validate-only request gets the same result.
 func (w *world) update(kind int8, levels ...any) (records []image.Record, why string) {
 	w.t.Helper()
 	req := kmsg.NewPtrUpdateFeaturesRequest()
@@ -32,7 +33,8 @@ func (w *world) update(kind int8, levels ...any) (records []image.Record, why st
 	records, resp := w.s.UpdateFeatures(w.img, req)
 	req.ValidateOnly = true
 	if changes, same := w.s.UpdateFeatures(w.img, req); len(changes) > 0 || same.ErrorCode != resp.ErrorCode {
-		w.t.Errorf("%v: validated only, it is %v with %d records; carried out it is %v", levels, errcode.Code(same.ErrorCode), len(changes), errcode.Code(resp.ErrorCode))
+		w.t.Errorf("%v: validation returns %v with %d records, but the update returns %v", levels,
+			errcode.Code(same.ErrorCode), len(changes), errcode.Code(resp.ErrorCode))
 	}
 	if (resp.ErrorCode != 0) != (resp.ErrorMessage != nil) || resp.ErrorCode != 0 && (errcode.Code(resp.ErrorCode) != errcode.InvalidUpdateVersion || records != nil) {
 		w.t.Errorf("%v: %v with %d records", levels, errcode.Code(resp.ErrorCode), len(records))
@@ -48,7 +50,7 @@ const (
 	elr      = image.EligibleLeaders
 )
 
-// The texts are those of Apache Kafka's FeatureControlManager.
+// The expected messages are those of Apache Kafka's FeatureControlManager.
 func TestUpdateFeatures(t *testing.T) {
 	for _, c := range []struct {
 		level  int16
@@ -77,7 +79,7 @@ func TestUpdateFeatures(t *testing.T) {
 		{29, upgrade, []any{"fluff", 0}, "Invalid update version 0 for feature fluff. Feature fluff not found."},
 		{29, upgrade, []any{metadata, 30, "fluff", 1}, "Invalid update version 1 for feature fluff. Local controller 1 does not support this feature."},
 	} {
-		w := featured(t, c.level)
+		w := clusterAtVersion(t, c.level)
 		records, why := w.update(c.kind, c.levels...)
 		if why != c.why {
 			t.Errorf("%d to %v: %q, want %q", c.level, c.levels, why, c.why)
@@ -93,7 +95,7 @@ func TestUpdateFeatures(t *testing.T) {
 
 // kafka-features upgrade --release-version 4.3 raises all implemented features.
 func TestUpgradeToARelease(t *testing.T) {
-	w := featured(t, 29)
+	w := clusterAtVersion(t, 29)
 	records, why := w.update(upgrade, metadata, 30, "group.version", 1, "transaction.version", 2, elr, 1,
 		"kraft.version", 1, "share.version", 1, "streams.version", 1)
 	if why != "" {
@@ -101,7 +103,7 @@ func TestUpgradeToARelease(t *testing.T) {
 	}
 	w.take(records)
 	for name, want := range map[string]int16{metadata: 30, "group.version": 1, "transaction.version": 2, elr: 1,
-		"share.version": 1, "streams.version": 1} { // any order: each by itself
+		"share.version": 1, "streams.version": 1} { // any order: independent cases
 		if got := w.img.Feature(name); got != want {
 			t.Errorf("%s is finalized as %d, want %d", name, got, want)
 		}
@@ -109,8 +111,8 @@ func TestUpgradeToARelease(t *testing.T) {
 }
 
 // A level that a node does not support is rejected, and the error names that node.
-func TestUpdateFeaturesNamesWhoLacks(t *testing.T) {
-	w := featured(t, 29)
+func TestUpdateFeaturesNamesUnsupportingNode(t *testing.T) {
+	w := clusterAtVersion(t, 29)
 	for _, c := range []struct {
 		record image.Record
 		why    string
@@ -124,17 +126,17 @@ func TestUpdateFeaturesNamesWhoLacks(t *testing.T) {
 			t.Errorf("%q, want %q", why, c.why)
 		}
 	}
-	other := featured(t, 29)
-	other.s.Self = 9 // the voter is another node, which has not told what it can run
+	other := clusterAtVersion(t, 29)
+	other.s.Self = 9 // the voter is another node, which has not registered its features
 	if _, why := other.update(upgrade, metadata, 30); !strings.HasSuffix(why, "controller 1 has not registered, and may not support this feature") {
-		t.Errorf("a controller that nobody knows: %q", why)
+		t.Errorf("with an unregistered controller: %q", why)
 	}
 }
 
 // Disabling the feature clears the ELR, which would be stale when it is enabled again. The feature cannot be disabled
 // while a partition has an empty ISR.
-func TestElrGoesWithItsFeature(t *testing.T) {
-	w := featured(t, 29)
+func TestDisablingFeatureClearsELR(t *testing.T) {
+	w := clusterAtVersion(t, 29)
 	w.take([]image.Record{&image.ConfigRecord{ResourceType: image.ResourceBroker, ResourceName: "2", Name: "min.insync.replicas", Value: kmsg.StringPtr("1")}})
 	on, why := w.update(upgrade, elr, 1)
 	if w.take(on); why != "" || len(w.img.Config(image.ResourceBroker, "2")) != 0 || len(w.img.Config(image.ResourceBroker, "")) != 1 {
@@ -158,8 +160,8 @@ func TestElrGoesWithItsFeature(t *testing.T) {
 
 // A partition that lost its leader before the feature was enabled still has its last replica in the ISR. After an
 // unclean shutdown, that replica is the last known leader and is elected again.
-func TestElrForWhoHadNoLeader(t *testing.T) {
-	w := featured(t, 29)
+func TestEnablingELRWithLeaderlessPartition(t *testing.T) {
+	w := clusterAtVersion(t, 29)
 	w.take([]image.Record{&image.TopicRecord{Name: "t", ID: record.UUID{5}}, &image.ConfigRecord{ResourceType: image.ResourceTopic, ResourceName: "t", Name: "flush.messages", Value: kmsg.StringPtr("100")},
 		&image.PartitionRecord{TopicID: record.UUID{5}, Replicas: []record.NodeID{2}, Isr: []record.NodeID{2}, Leader: record.NoNode}})
 	on, _ := w.update(upgrade, elr, 1)
@@ -175,8 +177,8 @@ func TestElrForWhoHadNoLeader(t *testing.T) {
 }
 
 // After metadata.version changes, all earlier metadata can still be encoded, as a snapshot requires.
-func TestMetadataSurvivesItsVersions(t *testing.T) {
-	w := featured(t, image.MetadataVersionMin)
+func TestMetadataIsEncodableAtEveryVersion(t *testing.T) {
+	w := clusterAtVersion(t, image.MetadataVersionMin)
 	w.take([]image.Record{&image.TopicRecord{Name: "t", ID: record.UUID{5}}, &image.PartitionRecord{TopicID: record.UUID{5}, Replicas: []record.NodeID{1}, Isr: []record.NodeID{1}, Leader: 1}})
 	for level := image.MetadataVersionMin + 1; level <= image.MetadataVersionLatest; level++ {
 		records, why := w.update(upgrade, metadata, int(level))
@@ -189,7 +191,8 @@ func TestMetadataSurvivesItsVersions(t *testing.T) {
 		}
 		b, _ := w.img.Broker(2)
 		lacking := b.LacksDirectories(level)
-		if _, code := w.amend(2); code != errcode.None || lacking != (level == image.MetadataVersionDirectories) {
+		if _, code := w.resendRegistration(2); code != errcode.None ||
+			lacking != (level == image.MetadataVersionDirectories) {
 			t.Errorf("%d: the registration lacks directories: %t; it is amended: %v", level, lacking, code)
 		}
 		if after, _ := w.img.Broker(2); after.Epoch != b.Epoch || after.Fenced != b.Fenced || after.LacksDirectories(level) {
@@ -206,8 +209,8 @@ func TestMetadataSurvivesItsVersions(t *testing.T) {
 	}
 }
 
-// amend has a broker send its registration once more.
-func (w *world) amend(id record.NodeID) (int64, errcode.Code) {
+// resendRegistration sends a broker's registration again with the same incarnation.
+func (w *world) resendRegistration(id record.NodeID) (int64, errcode.Code) {
 	cfg := *w.s.Config
 	cfg.NodeID = id
 	records, resp := w.s.RegisterBroker(w.img, BrokerRegistration(&cfg, "c", record.UUID{byte(id), 1}, []record.UUID{{8, byte(id)}}, -1))
@@ -222,7 +225,7 @@ func (staticVoters) VoterIDs() []record.NodeID { return []record.NodeID{1} }
 func (why staticVoters) WhyStatic() string     { return string(why) }
 
 // kraft.version is raised only on explicit request, and only if the quorum allows it.
-func TestKRaftVersionIsRaisedByItself(t *testing.T) {
+func TestKRaftVersionUpgradeNeedsQuorumApproval(t *testing.T) {
 	for _, c := range []struct {
 		quorum  staticVoters
 		levels  []any
@@ -232,7 +235,7 @@ func TestKRaftVersionIsRaisedByItself(t *testing.T) {
 		{"Controller 2 is silent.", []any{image.KRaftFeature, 1}, 0},
 		{"", []any{image.KRaftFeature, 1, image.MetadataVersion, 29}, 0},
 	} {
-		w := featured(t, 29)
+		w := clusterAtVersion(t, 29)
 		w.s.Quorum = c.quorum
 		records, why := w.update(upgrade, c.levels...)
 		if len(records) != c.records || (why == "") != (c.quorum == "") || !strings.HasSuffix(why, string(c.quorum)) {
@@ -253,18 +256,18 @@ func TestUnregisterController(t *testing.T) {
 		{33, 7, errcode.None}, {32, 7, errcode.UnsupportedVersion}, {33, 8, errcode.ControllerIDNotRegistered},
 		{33, 1, errcode.InvalidRequest},
 	} {
-		w := featured(t, c.level)
+		w := clusterAtVersion(t, c.level)
 		w.take([]image.Record{gone})
 		records, resp := w.s.UnregisterController(w.img, &kmsg.UnregisterControllerRequest{ControllerID: c.id})
 		w.take(records)
 		_, why := w.update(upgrade, elr, 1)
 		if errcode.Code(resp.ErrorCode) != c.want || (why == "") != (c.want == errcode.None) {
-			t.Errorf("%+v: %v, and an upgrade is told %q", c, errcode.Code(resp.ErrorCode), why)
+			t.Errorf("%+v: %v, and an upgrade got %q", c, errcode.Code(resp.ErrorCode), why)
 		}
 	}
 }
 
-func TestRangesOfAddressesNeedTheirLevel(t *testing.T) {
+func TestCIDRHostsRequireMetadataVersion(t *testing.T) {
 	for _, c := range []struct {
 		level int16
 		host  string

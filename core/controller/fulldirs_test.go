@@ -45,7 +45,7 @@ func TestFullBrokersLeaveLeadershipAndISR(t *testing.T) {
 		{"the only in-sync replica", "2", nodes(3, 2), nodes(1), 1, nodes(1), nodes(2)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := moving(t, c.minISR, 1, 2, 3)
+			w := reassignmentCluster(t, c.minISR, 1, 2, 3)
 			for _, id := range c.fenced {
 				w.silence(id)
 			}
@@ -60,14 +60,14 @@ func TestFullBrokersLeaveLeadershipAndISR(t *testing.T) {
 }
 
 func TestFullReplicaReturnsOnlyWithSpaceOrWhenNeeded(t *testing.T) {
-	w := moving(t, "2", 1, 2, 3, 4)
+	w := reassignmentCluster(t, "2", 1, 2, 3, 4)
 	w.silence(4)
 	w.fillDisks(1)
 	if code := w.alter("t", 2, nil, 1, 2, 3); code != errcode.IneligibleReplica {
 		t.Errorf("a proposal that adds only the full replica: %v", code)
 	}
 	w.up(4)
-	w.alter("t", 2, nil, 1, 2, 3, 4) // from a leader that does not know of full directories
+	w.alter("t", 2, nil, 1, 2, 3, 4) // sent by a leader that is unaware of full directories
 	w.want("t", 2, nodes(2, 3, 4), nil)
 
 	w.silence(3)
@@ -84,7 +84,7 @@ func TestFullReplicaReturnsOnlyWithSpaceOrWhenNeeded(t *testing.T) {
 }
 
 func TestFullReplicaLeadsUntilAnotherIsInSync(t *testing.T) {
-	w := moving(t, "1", 1, 2)
+	w := reassignmentCluster(t, "1", 1, 2)
 	w.fillDisks(1)
 	w.want("t", 2, nodes(2), nil)
 	w.reportFull(1)
@@ -97,9 +97,9 @@ func TestFullReplicaLeadsUntilAnotherIsInSync(t *testing.T) {
 }
 
 func TestOnlyTheFullDirectoryIsAvoided(t *testing.T) {
-	w := moving(t, "1", 1, 2)
+	w := reassignmentCluster(t, "1", 1, 2)
 	w.topic("u", on(1, 2))
-	for name, dir := range map[string]record.UUID{"t": {8, 1}, "u": {9, 1}} { // any order: each by itself
+	for name, dir := range map[string]record.UUID{"t": {8, 1}, "u": {9, 1}} { // any order: independent cases
 		topic, _ := w.img.Topic(name)
 		c := image.NewPartitionChange()
 		c.TopicID, c.Directories = topic.ID, []record.UUID{dir, image.DirUnassigned}
@@ -116,10 +116,10 @@ func TestOnlyTheFullDirectoryIsAvoided(t *testing.T) {
 func TestPlacementAvoidsFullBrokers(t *testing.T) {
 	for _, c := range []struct {
 		name              string
-		racks             string // of brokers 1, 2, ...
+		racks             string // one letter for each of the brokers 1, 2, ...
 		full              []record.NodeID
 		factor            int16
-		replica, isLeader bool // broker 1, of some partition
+		replica, isLeader bool // whether broker 1 has that role for any partition
 	}{
 		{"enough others", "aaa", nodes(1), 2, false, false},
 		{"too few others", "aaa", nodes(1), 3, true, false},
@@ -154,17 +154,17 @@ func TestPlacementAvoidsFullBrokers(t *testing.T) {
 }
 
 func TestExplicitAssignmentsWithAFullBroker(t *testing.T) {
-	w := moving(t, "1", 2, 3)
+	w := reassignmentCluster(t, "1", 2, 3)
 	w.fillDisks(1, 3)
 	w.topic("u", on(1, 2))
 	w.want("u", 2, nodes(2), nil)
-	if code := w.reassign(moveOf("t", 0, []int32{1, 2})); code != errcode.InvalidReplicaAssignment {
+	if code := w.reassign(reassignmentRequest("t", 0, []int32{1, 2})); code != errcode.InvalidReplicaAssignment {
 		t.Errorf("a reassignment that adds the full broker: %v", code)
 	}
-	w.move(3, 2, 4) // a full replica may stay
+	w.move(3, 2, 4) // an existing replica on a full broker may stay
 }
 
-func TestFullFollowerWithARackRaisesTheEpoch(t *testing.T) {
+func TestFullFollowerWithRackBumpsLeaderEpoch(t *testing.T) {
 	w := newWorld(t, true)
 	cfg := *w.s.Config
 	cfg.Replication.NearestReplica, cfg.Rack = true, "b"
@@ -177,7 +177,7 @@ func TestFullFollowerWithARackRaisesTheEpoch(t *testing.T) {
 }
 
 func TestMalformedOrForeignFullDirsAreIgnored(t *testing.T) {
-	w := moving(t, "1", 1, 2)
+	w := reassignmentCluster(t, "1", 1, 2)
 	w.heartbeat(1, func(r *kmsg.BrokerHeartbeatRequest) { r.UnknownTags.Set(tagFullDirs, []byte{0, 0, 0, 1}) })
 	w.heartbeat(2, func(r *kmsg.BrokerHeartbeatRequest) { FullDirs{{1, image.DirUnassigned}}.Tag(&r.UnknownTags) })
 	w.want("t", 1, nodes(1, 2), nil)

@@ -41,7 +41,8 @@ func creationOf(acls []aclRecord) *kmsg.CreateACLsRequest {
 	return req
 }
 
-// groupWorld has an authorizer, the voter 1, the brokers 2 and 3, and some ACLs that no check has seen.
+// groupWorld returns a cluster with an authorizer, voter 1, and brokers 2 and 3. It stores the given ACLs without
+// validating them.
 func groupWorld(t *testing.T, stored ...aclRecord) *world {
 	w := newWorld(t, false)
 	w.s.Config.Authorizer = true
@@ -66,8 +67,8 @@ func (w *world) registerWithoutGroups(id record.NodeID) errcode.Code {
 	return errcode.Code(resp.ErrorCode)
 }
 
-// aclEntrances are all ways in which ACLs enter a cluster. Each returns the error message, or "" for success.
-var aclEntrances = map[string]func(w *world, acls []aclRecord) string{
+// aclCreationPaths lists every way to create ACLs. Each function returns the error message, or "" on success.
+var aclCreationPaths = map[string]func(w *world, acls []aclRecord) string{
 	"controller": func(w *world, acls []aclRecord) string {
 		records, resp := w.s.CreateACLs(w.img, creationOf(acls))
 		if len(records) > 0 {
@@ -76,12 +77,12 @@ var aclEntrances = map[string]func(w *world, acls []aclRecord) string{
 		return *resp.Results[len(acls)-1].ErrorMessage
 	},
 	"forwarding broker": func(w *world, acls []aclRecord) string {
-		rest, refused := w.s.Screen(w.img, creationOf(acls))
+		rest, rejected := w.s.Screen(w.img, creationOf(acls))
 		if rest != nil {
 			return ""
 		}
 		resp := new(kmsg.CreateACLsResponse)
-		refused.Put(resp)
+		rejected.Put(resp)
 		return *resp.Results[len(acls)-1].ErrorMessage
 	},
 	"restore": func(w *world, acls []aclRecord) string {
@@ -96,7 +97,7 @@ var aclEntrances = map[string]func(w *world, acls []aclRecord) string{
 	},
 }
 
-func TestGroupDenyNeedsEveryNode(t *testing.T) {
+func TestGroupDenyRequiresSupportOnEveryNode(t *testing.T) {
 	clusters := map[string]func(w *world){
 		"": func(*world) {},
 		"broker 3 ignores": func(w *world) {
@@ -120,7 +121,7 @@ func TestGroupDenyNeedsEveryNode(t *testing.T) {
 		{[]aclRecord{groupDeny}, []aclRecord{membership}, true},
 	} {
 		for why, change := range clusters {
-			for name, enter := range aclEntrances {
+			for name, enter := range aclCreationPaths {
 				w := groupWorld(t, c.stored...)
 				change(w)
 				got := enter(w, c.added)
@@ -132,18 +133,18 @@ func TestGroupDenyNeedsEveryNode(t *testing.T) {
 	}
 }
 
-func TestGroupDenyKeepsOtherBrokersOut(t *testing.T) {
+func TestGroupDenyRejectsBrokersWithoutSupport(t *testing.T) {
 	for _, c := range []struct {
 		stored []aclRecord
 		claim  string
 		want   errcode.Code
 	}{
-		{[]aclRecord{groupDeny}, "", errcode.None}, // no client has a group
+		{[]aclRecord{groupDeny}, "", errcode.None}, // no client belongs to a group
 		{[]aclRecord{groupAllow, membership}, "groups", errcode.None},
 		{[]aclRecord{groupDeny, membership}, "", errcode.UnsupportedVersion},
 		{[]aclRecord{groupDeny}, "groups", errcode.UnsupportedVersion},
 	} {
-		for _, id := range []record.NodeID{3, 4} { // a rollback, and a new broker
+		for _, id := range []record.NodeID{3, 4} { // a rolled-back broker and a new broker
 			w := groupWorld(t, c.stored...)
 			w.s.Config.GroupSources.Claim = c.claim
 			w.restartWith(w.s.Config.Tier, 2)
@@ -169,7 +170,7 @@ func TestInvalidMemberships(t *testing.T) {
 	fromHost := access.MembershipRecord("bob", "g")
 	fromHost.Host = "10.0.0.1"
 	w := groupWorld(t, full...)
-	for name, enter := range aclEntrances {
+	for name, enter := range aclCreationPaths {
 		for want, a := range map[string]aclRecord{"limit is 1000": membership, "LITERAL entry": fromHost,
 			"wildcard": access.MembershipRecord("*", "g"), "space": access.MembershipRecord("bob", "g "),
 			"limit is 512": access.MembershipRecord("bob", strings.Repeat("x", 513))} {

@@ -9,7 +9,7 @@ import (
 	"odradek/core/image"
 )
 
-// TestGroupConfigs sets the times of one group.
+// TestGroupConfigs checks that valid group timeouts are stored, and that invalid values and keys are rejected.
 func TestGroupConfigs(t *testing.T) {
 	for _, c := range []struct {
 		group, name, value string
@@ -22,7 +22,7 @@ func TestGroupConfigs(t *testing.T) {
 		{"g", "retention.ms", "1", errcode.InvalidConfig},
 		{"", "consumer.session.timeout.ms", "50000", errcode.InvalidRequest},
 	} {
-		w := featured(t, 29)
+		w := clusterAtVersion(t, 29)
 		req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		value := c.value
 		req.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: c.group,
@@ -33,7 +33,7 @@ func TestGroupConfigs(t *testing.T) {
 		}
 		w.take(records)
 		if got, ok := w.img.ConfigValue(image.ResourceGroup, c.group, c.name); ok != (c.want == errcode.None) || ok && got != c.value {
-			t.Errorf("%+v: stored is %q", c, got)
+			t.Errorf("%+v: the stored state is %q", c, got)
 		}
 	}
 }

@@ -38,7 +38,8 @@ func TestElectionParsesEqualConfigsOnce(t *testing.T) {
 	}
 }
 
-// Listing more than 16 topics allocates a sorted copy, which shows whether a heartbeat scans them.
+// Listing more than 16 topics allocates a sorted copy, so the allocation count reveals whether a heartbeat scans the
+// topics.
 func TestHeartbeatsDoNotScanPartitions(t *testing.T) {
 	leave := func(r *kmsg.BrokerHeartbeatRequest) { r.WantShutdown = true }
 	allocations := func(topics int) float64 {

@@ -12,7 +12,7 @@ import (
 
 // When a topic becomes durable, a broker may not have seen the change or flushed its records yet. Until the leader
 // confirms the flush, that broker must not lead after a power loss, even after a controller failover.
-func TestHardenedUnflushed(t *testing.T) {
+func TestUnflushedReplicaIsNotEligibleAfterPowerLoss(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		leader    bool
@@ -21,10 +21,10 @@ func TestHardenedUnflushed(t *testing.T) {
 		elr       []record.NodeID
 	}{
 		{"power loss", true, false, -1, nil},
-		{"power loss after the leader's word", true, true, -1, []record.NodeID{2}},
-		{"stopped in order", true, false, 5, []record.NodeID{2}},
-		{"power loss, nobody leads", false, false, -1, []record.NodeID{1}},
-		{"stopped in order, nobody leads", false, false, 5, []record.NodeID{1, 2}},
+		{"power loss after confirmation", true, true, -1, []record.NodeID{2}},
+		{"clean shutdown", true, false, 5, []record.NodeID{2}},
+		{"power loss, no leader", false, false, -1, []record.NodeID{1}},
+		{"clean shutdown, no leader", false, false, 5, []record.NodeID{1, 2}},
 	} {
 		often, each, min := "1000", "1", "2"
 		s := state(t)
@@ -64,7 +64,7 @@ func TestHardenedUnflushed(t *testing.T) {
 		if c.leader {
 			fence(2)
 		}
-		s.Sessions.Begin(img, s.Now) // another controller
+		s.Sessions.Begin(img, s.Now) // a controller failover
 		s.Now += foreignSessionMs * 1_000_000
 		back := kmsg.NewPtrBrokerRegistrationRequest()
 		back.ClusterID, back.BrokerID, back.IncarnationID, back.PreviousBrokerEpoch = s.ClusterID, 2, record.UUID{7}, c.previous
@@ -79,12 +79,12 @@ func TestHardenedUnflushed(t *testing.T) {
 		topic, _ := img.Topic("t")
 		elr := slices.Sorted(slices.Values(topic.Partitions[0].Elr))
 		if !slices.Equal(elr, c.elr) {
-			t.Errorf("%s: eligible besides the ISR: %v, want %v", c.name, elr, c.elr)
+			t.Errorf("%s: the ELR is %v, want %v", c.name, elr, c.elr)
 		}
 	}
 }
 
-// alter is the AlterPartition by which the leader proposes an ISR, with broker epochs that it does not know.
+// alter returns an AlterPartition request in which the leader proposes an ISR without broker epochs.
 func alter(p *image.Partition, isr ...record.NodeID) *kmsg.AlterPartitionRequest {
 	req := kmsg.NewPtrAlterPartitionRequest()
 	req.Version, req.BrokerID, req.BrokerEpoch = 3, int32(p.Leader), 4

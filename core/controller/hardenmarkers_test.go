@@ -8,8 +8,9 @@ import (
 	"odradek/core/record"
 )
 
-// A topic gets a new leader epoch and unflushed replicas exactly when it begins to sync more than before.
-func TestHardenMarkers(t *testing.T) {
+// When a config change makes a topic sync more than before, the controller bumps the leader epoch and marks the
+// replicas as unflushed. Other changes do neither.
+func TestStricterSyncPolicyBumpsLeaderEpoch(t *testing.T) {
 	const relaxed, compact, tiered = "flush.messages=1000 ", "cleanup.policy=compact ", "remote.storage.enable=true "
 	entries := func(text string) (records []image.Record) {
 		for _, field := range strings.Fields(text) {

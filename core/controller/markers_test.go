@@ -13,7 +13,8 @@ import (
 	"odradek/core/record"
 )
 
-// registerReleased registers a broker that offers share.version without the marker.
+// registerReleased registers a broker of an earlier release, which offers share.version but lacks the feature marker
+// that shows that it serves share groups.
 func (w *world) registerReleased(id record.NodeID) errcode.Code {
 	cfg := *w.s.Config
 	cfg.NodeID = id
@@ -62,7 +63,8 @@ func TestMarkerProtectsReleasedBrokers(t *testing.T) {
 	expect("disabling the feature", setLevel(0, safeDowngrade), errcode.None)
 	expect("a rollback at level 0", w.registerReleased(2), errcode.None)
 
-	// A cluster that came from Kafka can have the level and the topic before its upgrade begins.
+	// A cluster that was migrated from Kafka can already have the feature level and the topic before its upgrade
+	// begins.
 	w.take([]image.Record{&image.FeatureLevelRecord{Name: image.ShareVersion, Level: 1}})
 	expect("a restart during the upgrade", w.registerReleased(2), errcode.None)
 	expect("a rollback during the upgrade", w.registerReleased(1), errcode.None)

@@ -4,7 +4,7 @@ import "testing"
 
 // A new leader epoch notifies consumers that their follower is gone. Without follower fetching, the epoch is unchanged,
 // as in Kafka.
-func TestFencedFollowerWithARackRaisesTheEpoch(t *testing.T) {
+func TestFencedFollowerWithRackBumpsLeaderEpoch(t *testing.T) {
 	for _, x := range []struct {
 		selector bool
 		rack     string
@@ -23,7 +23,7 @@ func TestFencedFollowerWithARackRaisesTheEpoch(t *testing.T) {
 			t.Errorf("%+v: leader epoch %d", x, epoch)
 		}
 		if w.up(2); w.partition("t").LeaderEpoch != epoch {
-			t.Errorf("%+v: its return raises the epoch, too", x)
+			t.Errorf("%+v: unfencing the follower bumped the epoch again", x)
 		}
 	}
 }

@@ -114,7 +114,7 @@ func (w *world) something(r *rapid.T, id record.NodeID, step int) (what string, 
 	case "isr":
 		records = w.drawIsr(r, id)
 	case "move":
-		records = w.drawMove(r)
+		records = w.randomReassignment(r)
 	case "config":
 		key, value := "unclean.leader.election.enable", rapid.SampledFrom([]string{"true", "false"}).Draw(r, "value")
 		if rapid.Bool().Draw(r, "min") {

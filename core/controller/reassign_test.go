@@ -14,7 +14,7 @@ import (
 	"odradek/core/record"
 )
 
-func moveOf(topic string, partition int32, replicas []int32) *kmsg.AlterPartitionAssignmentsRequest {
+func reassignmentRequest(topic string, partition int32, replicas []int32) *kmsg.AlterPartitionAssignmentsRequest {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	req.Version = 1
 	req.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic,
@@ -30,10 +30,10 @@ func (w *world) reassign(req *kmsg.AlterPartitionAssignmentsRequest) errcode.Cod
 	return errcode.Code(parts[len(parts)-1].ErrorCode)
 }
 
-// move moves the first partition of t; without replicas it cancels.
+// move reassigns partition t-0 to the given replicas. Without replicas, it cancels the reassignment.
 func (w *world) move(replicas ...int32) {
 	w.t.Helper()
-	if code := w.reassign(moveOf("t", 0, replicas)); code != errcode.None {
+	if code := w.reassign(reassignmentRequest("t", 0, replicas)); code != errcode.None {
 		w.t.Fatalf("a move to %v: %v", replicas, code)
 	}
 }
@@ -46,8 +46,8 @@ func (w *world) wantReplicas(want string) {
 	}
 }
 
-// moving returns a cluster of seven brokers with a topic t.
-func moving(t *testing.T, minInsync string, replicas ...int32) *world {
+// reassignmentCluster returns a cluster of seven brokers with a topic t.
+func reassignmentCluster(t *testing.T, minInsync string, replicas ...int32) *world {
 	w := newWorld(t, true)
 	w.up(1, 2, 3, 4, 5, 6, 7)
 	w.topic("t", on(replicas...), set("min.insync.replicas", minInsync))
@@ -55,8 +55,8 @@ func moving(t *testing.T, minInsync string, replicas ...int32) *world {
 }
 
 // As in Apache Kafka 4.4.0, the response echoes the request's options only if the request has topics.
-func TestMoveOfNothingIsAnsweredWithDefaults(t *testing.T) {
-	w, req := moving(t, "2", 1, 2, 3), moveOf("t", 0, []int32{3, 2, 1})
+func TestEmptyReassignmentReturnsDefaults(t *testing.T) {
+	w, req := reassignmentCluster(t, "2", 1, 2, 3), reassignmentRequest("t", 0, []int32{3, 2, 1})
 	req.AllowReplicationFactorChange = false
 	for _, want := range []bool{false, true} {
 		if _, resp := w.s.AlterPartitionReassignments(w.img, req); resp.AllowReplicationFactorChange != want {
@@ -66,24 +66,24 @@ func TestMoveOfNothingIsAnsweredWithDefaults(t *testing.T) {
 	}
 }
 
-func TestMoveEndsWithTheProposalThatMakesItTrue(t *testing.T) {
-	w := moving(t, "2", 1, 2, 3)
+func TestReassignmentCompletesWhenTargetJoinsISR(t *testing.T) {
+	w := reassignmentCluster(t, "2", 1, 2, 3)
 	w.move(5, 4, 3)
 	w.wantReplicas("[5 4 3 1 2] +[4 5] -[1 2]")
 	if p := w.partition("t"); p.LeaderEpoch != 0 || p.DirectoryOf(4) != image.DirUnassigned {
-		t.Fatalf("at its beginning: %+v", p)
+		t.Fatalf("at the start of the reassignment: %+v", p)
 	}
 	w.alter("t", 1, nil, 1, 2, 3, 4)
 	w.wantReplicas("[5 4 3 1 2] +[4 5] -[1 2]")
 	if code := w.alter("t", 1, nil, 1, 2, 3, 4, 5); code != errcode.NewLeaderElected {
-		t.Fatalf("the leader that goes hears %v", code)
+		t.Fatalf("the removed leader got %v", code)
 	}
 	w.wantReplicas("[5 4 3] +[] -[]")
 	w.want("t", 5, nodes(3, 4, 5), nil)
 }
 
-func TestAnotherOrderEndsAtOnce(t *testing.T) {
-	w := moving(t, "2", 1, 2, 3)
+func TestReorderingReplicasCompletesImmediately(t *testing.T) {
+	w := reassignmentCluster(t, "2", 1, 2, 3)
 	w.move(3, 2, 1)
 	w.wantReplicas("[3 2 1] +[] -[]")
 	if p := w.partition("t"); p.Leader != 1 || p.LeaderEpoch != 0 {
@@ -91,9 +91,9 @@ func TestAnotherOrderEndsAtOnce(t *testing.T) {
 	}
 }
 
-// Apache Kafka 4.3.1 keeps six replicas here.
-func TestCancelAfterAnotherTarget(t *testing.T) {
-	w := moving(t, "2", 1, 2, 3)
+// Apache Kafka 4.3.1 keeps six replicas in this case.
+func TestCancelAfterRetargetRestoresOriginalReplicas(t *testing.T) {
+	w := reassignmentCluster(t, "2", 1, 2, 3)
 	w.move(4, 5, 6)
 	w.move(4, 5, 7)
 	w.wantReplicas("[4 5 7 1 2 3] +[4 5 7] -[1 2 3]")
@@ -104,17 +104,17 @@ func TestCancelAfterAnotherTarget(t *testing.T) {
 	w.wantReplicas("[1 2 3] +[] -[]")
 }
 
-// In Apache Kafka 4.3.1 this move never ends.
-func TestMoveBackIsACancel(t *testing.T) {
-	w := moving(t, "2", 1, 2, 3)
+// In Apache Kafka 4.3.1, this reassignment never completes.
+func TestReassigningToOriginalReplicasCancels(t *testing.T) {
+	w := reassignmentCluster(t, "2", 1, 2, 3)
 	w.move(1, 4, 5)
 	w.move(1, 2, 3)
 	w.wantReplicas("[1 2 3] +[] -[]")
 }
 
-// Apache Kafka 4.3.1 ends this move with one copy, and keeps broker 1 eligible.
-func TestMoveDoesNotEndBelowMinInsync(t *testing.T) {
-	w := moving(t, "2", 1, 2, 3)
+// Apache Kafka 4.3.1 completes this reassignment with one in-sync replica, and keeps broker 1 in the ELR.
+func TestReassignmentDoesNotCompleteBelowMinISR(t *testing.T) {
+	w := reassignmentCluster(t, "2", 1, 2, 3)
 	w.silence(2)
 	w.silence(3)
 	w.move(4, 2, 3)
@@ -122,12 +122,12 @@ func TestMoveDoesNotEndBelowMinInsync(t *testing.T) {
 	w.wantReplicas("[4 2 3 1] +[4] -[1]")
 	w.heartbeat(2, nil)
 	w.alter("t", 1, nil, 1, 4, 2)
-	w.wantReplicas("[4 2 3] +[] -[]") // 3 is behind, and is not needed
+	w.wantReplicas("[4 2 3] +[] -[]") // broker 3 lags, but min.insync.replicas is met without it
 	w.want("t", 4, nodes(4, 2), nil)
 }
 
-func TestLowerMinInsyncEndsAMove(t *testing.T) {
-	w := moving(t, "2", 1, 2)
+func TestLoweringMinISRCompletesReassignment(t *testing.T) {
+	w := reassignmentCluster(t, "2", 1, 2)
 	w.silence(2)
 	w.move(4, 2)
 	w.alter("t", 1, nil, 1, 4)
@@ -138,8 +138,8 @@ func TestLowerMinInsyncEndsAMove(t *testing.T) {
 	w.wantReplicas("[4 2] +[] -[]")
 }
 
-func TestFewerReplicasWaitForAllThatStay(t *testing.T) {
-	w := moving(t, "1", 1, 2, 3)
+func TestShrinkWaitsForRemainingReplicas(t *testing.T) {
+	w := reassignmentCluster(t, "1", 1, 2, 3)
 	w.silence(2)
 	w.move(1, 2)
 	w.wantReplicas("[1 2 3] +[] -[3]")
@@ -148,8 +148,8 @@ func TestFewerReplicasWaitForAllThatStay(t *testing.T) {
 	w.wantReplicas("[1 2] +[] -[]")
 }
 
-func TestWhoIsDroppedIsNotEligible(t *testing.T) {
-	w := moving(t, "3", 1, 2, 3)
+func TestRemovedReplicaLeavesELR(t *testing.T) {
+	w := reassignmentCluster(t, "3", 1, 2, 3)
 	w.move(1, 4, 5)
 	w.silence(3)
 	w.alter("t", 1, nil, 1, 2, 4)
@@ -159,13 +159,13 @@ func TestWhoIsDroppedIsNotEligible(t *testing.T) {
 	w.want("t", 1, nodes(1, 2), nil)
 }
 
-func TestTheOnlyCopyIsNotDropped(t *testing.T) {
+func TestLastInSyncReplicaIsNotRemoved(t *testing.T) {
 	for _, target := range [][]int32{nil, {1}, {6, 5}} {
-		w := moving(t, "1", 1)
+		w := reassignmentCluster(t, "1", 1)
 		w.move(4, 5)
 		w.alter("t", 1, nil, 1, 4)
 		w.silence(1)
-		if code := w.reassign(moveOf("t", 0, target)); code != errcode.InvalidReplicaAssignment {
+		if code := w.reassign(reassignmentRequest("t", 0, target)); code != errcode.InvalidReplicaAssignment {
 			t.Errorf("to %v: %v", target, code)
 		}
 		w.wantReplicas("[4 5 1] +[4 5] -[1]")
@@ -179,8 +179,8 @@ func TestUncleanCancel(t *testing.T) {
 	w.move(4, 5)
 	w.alter("t", 1, nil, 1, 4)
 	w.silence(1)
-	if code := w.reassign(moveOf("t", 0, nil)); code != errcode.InvalidReplicaAssignment {
-		t.Fatalf("while nobody of the former replicas can lead: %v", code)
+	if code := w.reassign(reassignmentRequest("t", 0, nil)); code != errcode.InvalidReplicaAssignment {
+		t.Fatalf("while no original replica can lead: %v", code)
 	}
 	w.heartbeat(1, nil)
 	w.move()
@@ -189,22 +189,22 @@ func TestUncleanCancel(t *testing.T) {
 	}
 }
 
-func TestMovesThatAreRefused(t *testing.T) {
-	w := moving(t, "1", 1, 2)
-	same, twice := moveOf("t", 0, []int32{3}), moveOf("t", 0, []int32{2, 1})
+func TestInvalidReassignmentsAreRejected(t *testing.T) {
+	w := reassignmentCluster(t, "1", 1, 2)
+	same, twice := reassignmentRequest("t", 0, []int32{3}), reassignmentRequest("t", 0, []int32{2, 1})
 	same.AllowReplicationFactorChange = false
 	twice.Topics[0].Partitions = slices.Repeat(twice.Topics[0].Partitions, 2)
 	for _, c := range []struct {
 		req  *kmsg.AlterPartitionAssignmentsRequest
 		want errcode.Code
 	}{
-		{moveOf("none", 0, []int32{1}), errcode.UnknownTopicOrPartition},
-		{moveOf("t", 1, []int32{1}), errcode.UnknownTopicOrPartition},
-		{moveOf("t", -1, []int32{1}), errcode.UnknownTopicOrPartition},
-		{moveOf("t", 0, nil), errcode.NoReassignmentInProgress},
-		{moveOf("t", 0, []int32{}), errcode.InvalidReplicaAssignment},
-		{moveOf("t", 0, []int32{1, 99}), errcode.InvalidReplicaAssignment},
-		{moveOf("t", 0, []int32{3, 3}), errcode.InvalidReplicaAssignment},
+		{reassignmentRequest("none", 0, []int32{1}), errcode.UnknownTopicOrPartition},
+		{reassignmentRequest("t", 1, []int32{1}), errcode.UnknownTopicOrPartition},
+		{reassignmentRequest("t", -1, []int32{1}), errcode.UnknownTopicOrPartition},
+		{reassignmentRequest("t", 0, nil), errcode.NoReassignmentInProgress},
+		{reassignmentRequest("t", 0, []int32{}), errcode.InvalidReplicaAssignment},
+		{reassignmentRequest("t", 0, []int32{1, 99}), errcode.InvalidReplicaAssignment},
+		{reassignmentRequest("t", 0, []int32{3, 3}), errcode.InvalidReplicaAssignment},
 		{same, errcode.InvalidReplicationFactor},
 		{twice, errcode.InvalidRequest},
 	} {
@@ -215,8 +215,8 @@ func TestMovesThatAreRefused(t *testing.T) {
 }
 
 // Kafka's controller may leave a reassignment that both adds and removes the same replicas.
-func TestNewControllerEndsWhatKafkaLeftStanding(t *testing.T) {
-	w := moving(t, "2", 1, 2, 3, 4, 5)
+func TestNewControllerCompletesStuckReassignment(t *testing.T) {
+	w := reassignmentCluster(t, "2", 1, 2, 3, 4, 5)
 	topic, _ := w.img.Topic("t")
 	c := image.NewPartitionChange()
 	c.TopicID, c.AddingReplicas, c.RemovingReplicas = topic.ID, nodes(4, 5), nodes(4, 5)
@@ -226,8 +226,8 @@ func TestNewControllerEndsWhatKafkaLeftStanding(t *testing.T) {
 	w.wantReplicas("[1 2 3] +[] -[]")
 }
 
-func TestNewPartitionsPassOverMovesAndCordons(t *testing.T) {
-	w := moving(t, "1", 1, 2)
+func TestPlacementSkipsCordonedBrokers(t *testing.T) {
+	w := reassignmentCluster(t, "1", 1, 2)
 	w.move(3, 4)
 	all := config.All
 	for _, id := range []string{"1", "2", "3", "4", "5"} {
@@ -239,17 +239,17 @@ func TestNewPartitionsPassOverMovesAndCordons(t *testing.T) {
 	if got := slices.Sorted(slices.Values(records[0].(*image.PartitionRecord).Replicas)); !slices.Equal(got, nodes(6, 7)) {
 		t.Errorf("the new partition is on %v", got)
 	}
-	if code := w.reassign(moveOf("t", 0, []int32{3, 5})); code != errcode.InvalidReplicaAssignment {
+	if code := w.reassign(reassignmentRequest("t", 0, []int32{3, 5})); code != errcode.InvalidReplicaAssignment {
 		t.Errorf("a move to a cordoned broker: %v", code)
 	}
-	w.move(3, 6) // what is there may stay
+	w.move(3, 6) // an existing replica on a cordoned broker may stay
 	records, _ = w.s.UnregisterBroker(w.img, &kmsg.UnregisterBrokerRequest{BrokerID: 5})
 	if w.take(records); len(w.img.Config(image.ResourceBroker, "5")) > 0 {
-		t.Error("the next broker 5 would come cordoned")
+		t.Error("the next broker 5 would start cordoned")
 	}
 }
 
-func TestCordonsNameDirectoriesOfTheBroker(t *testing.T) {
+func TestCordonedLogDirsAreValidated(t *testing.T) {
 	s := state(t)
 	s.Config.LogDirs = []string{"/a", "/b/"}
 	for _, c := range []struct {
@@ -260,14 +260,14 @@ func TestCordonsNameDirectoriesOfTheBroker(t *testing.T) {
 		req.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeBroker,
 			ResourceName: c.broker, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
 				{Name: config.CordonedLogDirs, Value: &c.value}}}}
-		if _, refused := s.Foreign(req); (refused == nil) != c.taken {
-			t.Errorf("%+v: refused: %v", c, refused != nil)
+		if _, rejected := s.Foreign(req); (rejected == nil) != c.taken {
+			t.Errorf("%+v: rejected: %v", c, rejected != nil)
 		}
 	}
 }
 
-// drawMove moves a partition somewhere, or cancels its move.
-func (w *world) drawMove(r *rapid.T) []image.Record {
+// randomReassignment reassigns a random partition, or cancels its reassignment.
+func (w *world) randomReassignment(r *rapid.T) []image.Record {
 	var ids []int32
 	for b := range w.img.Brokers() {
 		ids = append(ids, int32(b.ID))
@@ -281,7 +281,7 @@ func (w *world) drawMove(r *rapid.T) []image.Record {
 			target = rapid.Permutation(ids).Draw(r, "target")[:n]
 		}
 		former := t.Partitions[0].Former()
-		records, _ := w.s.AlterPartitionReassignments(w.img, moveOf(t.Name, 0, target))
+		records, _ := w.s.AlterPartitionReassignments(w.img, reassignmentRequest(t.Name, 0, target))
 		after, _ := replay(w.t, w.img, records).TopicByID(t.ID)
 		set := func(ids []record.NodeID) string { return fmt.Sprint(slices.Sorted(slices.Values(ids))) }
 		if p := after.Partitions[0]; (p.Moving() || target == nil) && set(p.Former()) != set(former) {
@@ -293,11 +293,11 @@ func (w *world) drawMove(r *rapid.T) []image.Record {
 }
 
 func TestListPartitionReassignments(t *testing.T) {
-	w := moving(t, "1", 1, 2)
+	w := reassignmentCluster(t, "1", 1, 2)
 	w.topic("still", on(1))
 	req := kmsg.NewPtrListPartitionReassignmentsRequest()
 	if _, resp := w.s.ListPartitionReassignments(w.img, req); len(resp.Topics) != 0 {
-		t.Errorf("while nothing moves: %+v", resp)
+		t.Errorf("without reassignments: %+v", resp)
 	}
 	w.move(3, 2)
 	req.Topics = []kmsg.ListPartitionReassignmentsRequestTopic{{Topic: "t", Partitions: []int32{0, 7, -1}},

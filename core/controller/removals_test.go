@@ -12,7 +12,7 @@ import (
 	"odradek/core/record"
 )
 
-// proposeISR sends a proposal of the current leader. Without members, it repeats the ISR.
+// proposeISR sends AlterPartition from the current leader. Without members, it proposes the current ISR.
 func (w *world) proposeISR(members ...record.NodeID) {
 	w.t.Helper()
 	topic, _ := w.img.Topic("t")
@@ -27,13 +27,14 @@ func (w *world) proposeISR(members ...record.NodeID) {
 	w.take(records)
 }
 
-// Each way to remove a replica waits for a leader that stays, unless two current copies remain.
-func TestRemovalsWaitForALeaderThatStays(t *testing.T) {
+// A replica is removed only after a leader that remains in the replica set has confirmed it, unless two up-to-date
+// replicas remain.
+func TestRemovalWaitsForRemainingLeader(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		replicas []int32
 		steps    func(*world)
-		pending  string // after the steps; "": nothing waits
+		pending  string // the replicas after the steps, or "" if no removal is pending
 		leader   record.NodeID
 		done     string
 	}{
@@ -54,7 +55,7 @@ func TestRemovalsWaitForALeaderThatStays(t *testing.T) {
 			"", 1, "[2 1] +[] -[]"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := moving(t, "1", c.replicas...)
+			w := reassignmentCluster(t, "1", c.replicas...)
 			if c.steps(w); c.pending != "" {
 				w.wantReplicas(c.pending)
 				if !w.partition("t").AwaitsRemoval() {
@@ -69,9 +70,10 @@ func TestRemovalsWaitForALeaderThatStays(t *testing.T) {
 	}
 }
 
-// Broker 2 is stopped for a restore when the request arrives, so it never confirms.
+// Broker 2 is down for a restore when the request arrives, so it never confirms the removal and broker 1 must keep its
+// replica.
 func TestRemovalKeepsTheLastCurrentCopy(t *testing.T) {
-	w := moving(t, "1", 1, 2)
+	w := reassignmentCluster(t, "1", 1, 2)
 	w.move(2)
 	w.silence(2)
 	if w.wantReplicas("[2 1] +[] -[1]"); w.partition("t").Leader != 1 {
@@ -79,10 +81,10 @@ func TestRemovalKeepsTheLastCurrentCopy(t *testing.T) {
 	}
 }
 
-// Broker 2 is in the ELR after a crash, and broker 4 may have what it lacks.
+// Broker 2 is in the ELR after a crash, and broker 4 may have records that broker 2 lacks.
 func TestRemovalTakesUnverifiedReplicasOutOfTheELR(t *testing.T) {
 	for level, want := range map[int16]int{evidence.Verified: 1, evidence.Unverified: 0} { // any order
-		w := moving(t, "2", 1, 2)
+		w := reassignmentCluster(t, "2", 1, 2)
 		w.move(1, 4)
 		w.silence(2)
 		w.reregister(2, restart{level: level})
@@ -95,7 +97,7 @@ func TestRemovalTakesUnverifiedReplicasOutOfTheELR(t *testing.T) {
 }
 
 func TestRemovalDoesNotWaitForAnEarlierRelease(t *testing.T) {
-	w := moving(t, "1", 1, 2)
+	w := reassignmentCluster(t, "1", 1, 2)
 	w.withoutRemovals(2)
 	w.move(2)
 	w.wantReplicas("[2] +[] -[]")
@@ -112,7 +114,7 @@ func (w *world) withoutRemovals(ids ...record.NodeID) {
 }
 
 func TestPendingCancellationIsListedOnlyWhileOffline(t *testing.T) {
-	w := moving(t, "1", 1)
+	w := reassignmentCluster(t, "1", 1)
 	w.move(2)
 	w.move()
 	for _, want := range []int{0, 1} {

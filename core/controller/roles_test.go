@@ -45,7 +45,7 @@ func TestDivergedLogsAfterACrash(t *testing.T) {
 				w.silence(1)
 			}
 			topic, _ := w.img.Topic("t")
-			for i, r := range []evidence.Report{doubted(c.one, 2), c.other} {
+			for i, r := range []evidence.Report{unverifiedReport(c.one, 2), c.other} {
 				w.reregister(record.NodeID(i+1), restart{level: evidence.Unverified})
 				r.ID, r.LeaderEpoch = stream.ID{Topic: topic.ID}, w.partition("t").LeaderEpoch
 				w.heartbeat(record.NodeID(i+1), func(req *kmsg.BrokerHeartbeatRequest) {

@@ -36,9 +36,9 @@ func checkValidationSupport(img *image.Image, before, after []config.Entry) *Pro
 	return nil
 }
 
-// Screen answers the parts of a client's request that the receiving broker rejects itself: those
-// of Foreign, and changes that would damage its schemas topic. The controller cannot check these,
-// because it may have no registry configuration. The results are as for Foreign.
+// Screen responds to the parts of a client's request that the receiving broker rejects itself: those of Foreign, and
+// changes that would damage its schemas topic. The controller cannot check these, because it may have no registry
+// configuration. The results are as for Foreign.
 func (s *State) Screen(img *image.Image, body kmsg.Request) (rest kmsg.Request, refused *Refused) {
 	if req, ok := body.(*kmsg.CreateACLsRequest); ok { // the active controller may not know ACLs for groups
 		if results := s.rejectGroupACLs(img, req); results != nil {

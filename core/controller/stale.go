@@ -29,8 +29,8 @@ type StaleReplicas struct {
 func staleOn(old *image.Broker, req *kmsg.BrokerRegistrationRequest) func(*image.Partition) bool {
 	dirs := evidence.Directories(req)
 	if old == nil || evidence.Level(old.Features) == 0 || dirs == nil {
-		// Without histories only the record of a clean shutdown tells. A late registration of a dead
-		// process makes that look old, too, so the last eligible replica keeps its place.
+		// Without histories, the record of a clean shutdown is the only evidence. A delayed registration of a dead
+		// process also makes that record look old, so the last eligible replica stays eligible.
 		earlier := old != nil && req.PreviousBrokerEpoch > 0 && req.PreviousBrokerEpoch < old.Epoch
 		return func(p *image.Partition) bool { return earlier && othersEligible(p, old.ID) }
 	}
@@ -91,8 +91,8 @@ func (e *election) disqualify(t *image.Topic, partition int, id record.NodeID) *
 	return e.change(t, partition, ask{leaves: &id, lost: true, stale: true})
 }
 
-// returned returns the records that follow when a broker registers again. stale and lost tell what
-// it is known to have lost, and what it may have lost.
+// returned returns the records that follow when a broker registers again. stale and lost describe what it is known to
+// have lost, and what it may have lost.
 func (e *election) returned(id record.NodeID, stale func(*image.Partition) bool,
 	lost func(*image.Topic, *image.Partition) bool) (records []image.Record) {
 	for t := range e.img.Topics() {

@@ -15,12 +15,12 @@ import (
 	"odradek/core/tier"
 )
 
-// restart describes how a broker that keeps histories comes back.
+// restart describes the state in which a broker with incarnation histories restarts.
 type restart struct {
 	level    int16
 	restored []record.UUID // directories that lack the previous incarnation
-	replaced bool          // it has other directories than before
-	lost     bool          // its metadata is older than its logs
+	replaced bool          // the broker has new log directories
+	lost     bool          // the broker's metadata is older than its logs
 }
 
 // reregister registers a new incarnation of a broker, which stays fenced.
@@ -51,7 +51,8 @@ func (w *world) reregister(id record.NodeID, r restart) {
 	}
 }
 
-// offline returns a world in which topic t was on brokers 1, 2 and 3, and these stopped from 3 to 1.
+// offline returns a cluster in which topic t is assigned to brokers 1, 2 and 3, which have stopped in the order 3, 2,
+// 1.
 func offline(t *testing.T, elr bool, minISR int, more ...func(*kmsg.CreateTopicsRequestTopic)) *world {
 	w := newWorld(t, elr)
 	for _, id := range nodes(1, 2, 3) {
@@ -68,7 +69,7 @@ func offline(t *testing.T, elr bool, minISR int, more ...func(*kmsg.CreateTopics
 	return w
 }
 
-// report sends a heartbeat with a report of topic t, at rest in the partition's leader epoch.
+// report sends a heartbeat with a replica report for topic t in the partition's current leader epoch.
 func (w *world) report(id record.NodeID, r evidence.Report) {
 	w.t.Helper()
 	t, _ := w.img.Topic("t")
@@ -83,12 +84,12 @@ func (w *world) electUnclean() {
 	w.take(records)
 }
 
-// logTo is a log of epoch 0.
+// logTo returns the report of a log whose records all have epoch 0.
 func logTo(end, hw record.Offset) evidence.Report {
 	return evidence.Report{End: end, HighWatermark: hw, Epochs: []stream.EpochStart{{}}}
 }
 
-func doubted(r evidence.Report, witnesses ...record.NodeID) evidence.Report {
+func unverifiedReport(r evidence.Report, witnesses ...record.NodeID) evidence.Report {
 	r.Unverified, r.Witnesses = true, witnesses
 	return r
 }
@@ -99,8 +100,8 @@ func TestRestoredBrokerNeverLeadsFirst(t *testing.T) {
 		elr      bool
 		minISR   int
 		restored record.UUID
-		first    record.NodeID // leads when broker 1 is back
-		then     record.NodeID // leads when broker 2 is back, too
+		first    record.NodeID // the leader after broker 1 has restarted
+		then     record.NodeID // the leader after broker 2 has restarted too
 	}{
 		{"another replica is eligible", true, 2, record.UUID{8, 1}, record.NoNode, 2},
 		{"no other is eligible", true, 1, record.UUID{8, 1}, record.NoNode, record.NoNode},
@@ -113,7 +114,7 @@ func TestRestoredBrokerNeverLeadsFirst(t *testing.T) {
 			if w.report(1, logTo(5, 5)); w.partition("t").Leader != c.first {
 				t.Fatalf("with the restored broker alone, %d leads", w.partition("t").Leader)
 			}
-			w.silence(1) // the verdict survives a restart, after which the directory looks current
+			w.silence(1) // the replica stays stale after another restart, although its directory then looks current
 			w.reregister(1, restart{level: evidence.Verified})
 			w.report(1, logTo(5, 5))
 			w.reregister(2, restart{level: evidence.Verified})
@@ -127,7 +128,8 @@ func TestRestoredBrokerNeverLeadsFirst(t *testing.T) {
 	}
 }
 
-// Broker 1 is the only eligible replica and comes back from a crash. 0 means that nobody leads.
+// Broker 1 is the only eligible replica and restarts after a crash. An expected leader of 0 means that the partition
+// stays offline.
 func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 	diverged := evidence.Report{End: 9, Epochs: []stream.EpochStart{{}, {Epoch: 1, Start: 3}}}
 	damaged, relaxed, trimmed := logTo(5, 5), logTo(5, 5), logTo(5, 5)
@@ -144,30 +146,31 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 		atOnce, later record.NodeID
 	}{
 		{"verified", logTo(5, 5), nil, 1, 1},
-		{"no witness is back", doubted(logTo(5, 5), 2, 3), nil, 0, 0},
-		{"another replica is no witness", doubted(logTo(5, 5), 2), reports{3: logTo(5, 5)}, 0, 0},
-		{"a majority is back", doubted(logTo(5, 5), 2, 3), reports{2: logTo(4, 4)}, 0, 1},
-		{"all are back", doubted(logTo(5, 5), 2, 3), reports{2: logTo(5, 5), 3: logTo(4, 4)}, 1, 1},
-		{"a witness has more", doubted(logTo(5, 5), 2, 3), reports{2: logTo(7, 5), 3: logTo(9, 4)}, 3, 3},
-		{"a witness has other records", doubted(logTo(5, 5), 2), reports{2: diverged}, 1, 1},
-		{"the second of two diverged witnesses has a later epoch", doubted(logTo(2, 2), 2, 3),
+		{"no witness is back", unverifiedReport(logTo(5, 5), 2, 3), nil, 0, 0},
+		{"another replica is no witness", unverifiedReport(logTo(5, 5), 2), reports{3: logTo(5, 5)}, 0, 0},
+		{"a majority is back", unverifiedReport(logTo(5, 5), 2, 3), reports{2: logTo(4, 4)}, 0, 1},
+		{"all are back", unverifiedReport(logTo(5, 5), 2, 3), reports{2: logTo(5, 5), 3: logTo(4, 4)}, 1, 1},
+		{"a witness has more", unverifiedReport(logTo(5, 5), 2, 3), reports{2: logTo(7, 5), 3: logTo(9, 4)}, 3, 3},
+		{"a witness has other records", unverifiedReport(logTo(5, 5), 2), reports{2: diverged}, 1, 1},
+		{"the second of two diverged witnesses has a later epoch", unverifiedReport(logTo(2, 2), 2, 3),
 			reports{2: logTo(12, 0), 3: diverged}, 3, 3},
-		{"the first of two diverged witnesses has a later epoch", doubted(logTo(2, 2), 2, 3),
+		{"the first of two diverged witnesses has a later epoch", unverifiedReport(logTo(2, 2), 2, 3),
 			reports{2: diverged, 3: logTo(12, 0)}, 2, 2},
-		{"a witness has more, but an earlier log start", doubted(trimmed, 2), reports{2: logTo(9, 5)}, 2, 2},
-		{"a witness has no more, and an earlier log start", doubted(trimmed, 2), reports{2: logTo(5, 5)}, 1, 1},
-		{"another replica has more, but also deleted records", doubted(trimmed, 2),
+		{"a witness has more, but an earlier log start", unverifiedReport(trimmed, 2), reports{2: logTo(9, 5)}, 2, 2},
+		{"a witness has no more, and an earlier log start", unverifiedReport(trimmed, 2), reports{2: logTo(5, 5)}, 1,
+			1},
+		{"another replica has more, but also deleted records", unverifiedReport(trimmed, 2),
 			reports{2: logTo(5, 5), 3: logTo(9, 5)}, 1, 1},
-		{"the longest witness has an earlier log start", doubted(trimmed, 2, 3),
+		{"the longest witness has an earlier log start", unverifiedReport(trimmed, 2, 3),
 			reports{2: longerTrimmed, 3: logTo(9, 5)}, 3, 3},
-		{"a witness proves a loss", doubted(logTo(5, 5), 2), reports{2: logTo(9, 9)}, 0, 0},
-		{"a loss without fsync", doubted(relaxed, 2), reports{2: logTo(9, 9)}, 2, 2},
-		{"a witness has the damaged records", doubted(damaged, 2), reports{2: logTo(5, 5)}, 2, 2},
-		{"a witness has committed the missing end", doubted(shortened, 2), reports{2: logTo(5, 5)}, 2, 2},
-		{"a witness may have the missing end", doubted(shortened, 2), reports{2: logTo(5, 3)}, 0, 0},
-		{"a witness may have it in a later epoch", doubted(shortened, 2), reports{2: diverged}, 0, 0},
-		{"a witness has a part of the missing end", doubted(shortened, 2), reports{2: logTo(4, 3)}, 0, 0},
-		{"no witness has the missing end", doubted(shortened, 2), reports{2: logTo(3, 3)}, 1, 1},
+		{"a witness proves a loss", unverifiedReport(logTo(5, 5), 2), reports{2: logTo(9, 9)}, 0, 0},
+		{"a loss without fsync", unverifiedReport(relaxed, 2), reports{2: logTo(9, 9)}, 2, 2},
+		{"a witness has the damaged records", unverifiedReport(damaged, 2), reports{2: logTo(5, 5)}, 2, 2},
+		{"a witness has committed the missing end", unverifiedReport(shortened, 2), reports{2: logTo(5, 5)}, 2, 2},
+		{"a witness may have the missing end", unverifiedReport(shortened, 2), reports{2: logTo(5, 3)}, 0, 0},
+		{"a witness may have it in a later epoch", unverifiedReport(shortened, 2), reports{2: diverged}, 0, 0},
+		{"a witness has a part of the missing end", unverifiedReport(shortened, 2), reports{2: logTo(4, 3)}, 0, 0},
+		{"no witness has the missing end", unverifiedReport(shortened, 2), reports{2: logTo(3, 3)}, 1, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := offline(t, true, 1)
@@ -193,7 +196,7 @@ func TestUnverifiedReplicaWaitsForWitnesses(t *testing.T) {
 func TestUncleanElectionStopsWaitingForAFencedCandidate(t *testing.T) {
 	w := offline(t, true, 1, set("unclean.leader.election.enable", "true"))
 	w.reregister(1, restart{level: evidence.Unverified})
-	w.report(1, doubted(logTo(5, 5), 2, 3))
+	w.report(1, unverifiedReport(logTo(5, 5), 2, 3))
 	w.reregister(2, restart{level: evidence.Verified})
 	w.report(2, logTo(4, 4))
 	if leader := w.partition("t").Leader; leader != record.NoNode {
@@ -204,12 +207,13 @@ func TestUncleanElectionStopsWaitingForAFencedCandidate(t *testing.T) {
 	}
 }
 
-// A broker that has shut down cleanly can have unverified replicas too: restored partition directories.
+// Even a broker that has shut down cleanly can have unverified replicas, because a partition directory may have been
+// restored.
 func TestNewControllerWaitsForReports(t *testing.T) {
 	for _, start := range []restart{{level: evidence.Unverified}, {level: evidence.Verified}} {
 		w := offline(t, true, 1)
 		w.reregister(1, start)
-		w.report(1, doubted(logTo(5, 5), 2))
+		w.report(1, unverifiedReport(logTo(5, 5), 2))
 		w.s.Sessions.Begin(w.img, w.s.Now)
 		if w.take(w.s.Elect(w.img)); w.partition("t").Leader != record.NoNode {
 			t.Errorf("level %d: a controller that has no report elects an unverified replica", start.level)
@@ -228,12 +232,12 @@ func TestBrokerWithOtherDisksIsUnverified(t *testing.T) {
 	}
 }
 
-// After older metadata was restored, no leader epoch and no producer id is used a second time.
+// After older metadata has been restored, no leader epoch or producer ID may be reused.
 func TestLogsNewerThanMetadata(t *testing.T) {
 	w := offline(t, true, 1)
 	next := w.img.NextProducerID()
 	w.reregister(1, restart{level: evidence.Unverified, lost: true})
-	newer := doubted(evidence.Report{End: 5, Epochs: []stream.EpochStart{{Epoch: 40}}})
+	newer := unverifiedReport(evidence.Report{End: 5, Epochs: []stream.EpochStart{{Epoch: 40}}})
 	w.report(1, newer)
 	w.report(1, newer)
 	if p := w.partition("t"); p.Leader != 1 || p.LeaderEpoch <= 40 || w.img.NextProducerID() < next+lostProducerIDs {
@@ -256,8 +260,8 @@ func TestRestoredControllerRegistersOnlyWhenCaughtUp(t *testing.T) {
 	before, now := record.UUID{1}, record.UUID{2}
 	for _, c := range []struct {
 		name    string
-		level   int16         // of the previous registration; 0: by a release without histories
-		history []record.UUID // nil: the controller has caught up
+		level   int16         // the level in the previous registration, or 0 for a release without histories
+		history []record.UUID // nil if the controller has caught up
 		want    errcode.Code
 	}{
 		{"restarted", 7, []record.UUID{before, now}, errcode.None},
@@ -285,7 +289,7 @@ func TestRestoredControllerRegistersOnlyWhenCaughtUp(t *testing.T) {
 
 // The request of a dead process can arrive after its successor has registered and stopped. Its history lacks the
 // successor, like that of a restored disk.
-func TestLateRegistrationIsNoRestore(t *testing.T) {
+func TestDelayedRegistrationIsNotTreatedAsRestore(t *testing.T) {
 	w := newWorld(t, true)
 	cfg, dirs := *w.s.Config, []record.UUID{{8, 1}}
 	cfg.NodeID = 1
@@ -321,7 +325,7 @@ func TestLongerTieredLogLeadsWhereverItsLocalSegmentsBegin(t *testing.T) {
 		for _, id := range nodes(1, 2) {
 			w.reregister(id, restart{level: evidence.Unverified})
 		}
-		candidate, witness := doubted(logTo(5, 5), 2), logTo(9, 5)
+		candidate, witness := unverifiedReport(logTo(5, 5), 2), logTo(9, 5)
 		candidate.Start, witness.Start = starts[0], starts[1]
 		w.report(1, candidate)
 		w.report(2, witness)
@@ -341,7 +345,7 @@ func TestReplicaIsNotStaleForRecordsInTheStore(t *testing.T) {
 			w.reregister(id, restart{level: evidence.Unverified})
 		}
 		for range 2 {
-			w.report(1, doubted(logTo(0, 0), 2))
+			w.report(1, unverifiedReport(logTo(0, 0), 2))
 			w.report(2, logTo(10, 6))
 		}
 		if leader := w.partition("t").Leader; (leader != record.NoNode) != leads {

@@ -7,7 +7,7 @@ import (
 	"odradek/core/image"
 )
 
-// syncLevel says what the replicas of a topic sync before they count it.
+// syncLevel specifies what the replicas of a topic must sync before it counts as replicated.
 type syncLevel int
 
 const (

@@ -22,7 +22,7 @@ var (
 	tiered     = set(config.RemoteStorageKey, "true")
 )
 
-// tierWorld has the brokers 1 and 2, and a controller without a store.
+// tierWorld returns a cluster with brokers 1 and 2, and a controller that has no object store configured.
 func tierWorld(t *testing.T, brokers config.Tier) *world {
 	w := newWorld(t, false)
 	w.take([]image.Record{&image.RegisterControllerRecord{ControllerID: 1,
@@ -65,19 +65,19 @@ func (w *world) step(by record.NodeID, step tiermsg.Step) *tier.Backup {
 
 func TestTierFeatureNeedsAllNodes(t *testing.T) {
 	w := tierWorld(t, withStore)
-	refused := func(name, want string) {
+	rejected := func(name, want string) {
 		t.Helper()
 		records, resp := w.s.CreateTopics(w.img, create(topic(name, tiered)))
 		if out := resp.Topics[0]; len(records) > 0 || !strings.Contains(*out.ErrorMessage, want) {
 			t.Fatalf("%d records, %q; want %q", len(records), *out.ErrorMessage, want)
 		}
 	}
-	refused(config.GroupsTopic, "internal topic")
+	rejected(config.GroupsTopic, "internal topic")
 	w.up(3)
-	refused("a", "Broker 3 must run")
+	rejected("a", "Broker 3 must run")
 	w.restartWith(withStore, 3)
 	w.take([]image.Record{&image.RegisterControllerRecord{ControllerID: 7, Features: image.Supported()}})
-	refused("a", "controller 7 lacks it")
+	rejected("a", "controller 7 lacks it")
 	w.take([]image.Record{&image.UnregisterControllerRecord{ControllerID: 7}})
 
 	w.topic("a")

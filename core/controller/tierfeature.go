@@ -47,7 +47,7 @@ func (s *State) whoLacksTier(img *image.Image) string {
 	return s.whoLacksOwn(img, tier.Feature, "Tiered storage and backup require", " with "+config.TierURLKey, "")
 }
 
-// whoLacksOwn says which node does not offer a feature that its first use finalizes, and how to run such a node.
+// whoLacksOwn describes which node lacks a feature that is finalized on first use, and how to run such a node.
 func (s *State) whoLacksOwn(img *image.Image, feature, subject, brokerNeeds, controllerNeeds string) string {
 	needs := subject + " the feature " + feature + " on all nodes, but "
 	for b := range img.Brokers() {

@@ -32,7 +32,7 @@ func TestPointNumbersContinueAfterAFork(t *testing.T) {
 	}
 }
 
-// The store's token must stay among the latest ones, however many brokers start at once.
+// The token in the object store must remain in the list of recent tokens, however many brokers start at once.
 func TestOnlyOneTokenFollowsAnother(t *testing.T) {
 	w := tierWorld(t, withBackup)
 	first := record.UUID{1}

@@ -45,7 +45,7 @@ func (s *State) takeReports(img *image.Image, b *image.Broker, req *kmsg.BrokerH
 		now.of = make(map[stream.ID]*heardReport, len(list))
 	}
 	for _, r := range list {
-		// A replica of a tiered partition reports where its local segments begin, which says nothing about deleted
+		// A replica of a tiered partition reports where its local segments begin, which does not indicate deleted
 		// records. The pointer has the log start of all replicas.
 		if pointer := img.TierPointer(r.ID.Topic, r.ID.Partition); pointer.Tiered {
 			r.Start = pointer.LogStart
@@ -96,7 +96,7 @@ func (e *election) unverified(d *draft, id record.NodeID) bool {
 	}
 	if b, ok := e.img.Broker(id); ok && !heard {
 		// After a clean shutdown, a partition directory may have been restored. If the partition has a leader, the
-		// broker reports that replica as lost before it is unfenced. Otherwise only its heartbeats tell.
+		// broker reports that replica as lost before it is unfenced. Otherwise only its heartbeats reveal the restore.
 		level := evidence.Level(b.Features)
 		return level == evidence.Unverified || level != 0 && d.p.Leader == record.NoNode
 	}
@@ -256,8 +256,8 @@ func (e *election) corrections(view *election, from record.NodeID, list []eviden
 	return records
 }
 
-// provenStale returns an electable replica that the reports show to be stale, or NoNode: its broker
-// says so, or a witness knows records to be committed that it lacks.
+// provenStale returns an electable replica that the reports show to be stale, or NoNode: its broker reports that, or a
+// witness knows records to be committed that it lacks.
 func (e *election) provenStale(d *draft, from record.NodeID, r *evidence.Report) record.NodeID {
 	// A directory that is gone may only be unmounted. Its replica stays eligible until another one leads.
 	led := d.p.Leader != record.NoNode

@@ -21,7 +21,7 @@ func TestPartitionFor(t *testing.T) {
 	}
 }
 
-// recorder remembers what it is asked to replay. The calls that Write does not make are missing.
+// recorder records the calls to Replay. It implements no other method of Machine, because Write calls no other.
 type recorder struct {
 	Machine
 	replayed []string
@@ -34,7 +34,7 @@ func (r *recorder) Replay(at record.Offset, p Producer, key, value []byte) error
 }
 
 // Write replays each record immediately, with the offset that it will have in the log.
-func TestWrite(t *testing.T) {
+func TestWriteReplaysRecordsImmediately(t *testing.T) {
 	r := &recorder{}
 	out := NewOut(r, 7)
 	out.Write(Write{Scope: 1, Producer: NoProducer, Pairs: []Pair{{[]byte("a"), []byte("1")}, {[]byte("b"), nil}}})
@@ -49,7 +49,7 @@ func TestWrite(t *testing.T) {
 	}
 }
 
-func TestWriteRefusesWhatNobodyCouldReplay(t *testing.T) {
+func TestWritePanicsOnInvalidRecords(t *testing.T) {
 	good := []Pair{{Key: []byte("k")}}
 	for name, c := range map[string]struct {
 		write Write
@@ -63,7 +63,7 @@ func TestWriteRefusesWhatNobodyCouldReplay(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			defer func() {
 				if recover() == nil {
-					t.Fatal("it was written")
+					t.Fatal("Write did not panic")
 				}
 			}()
 			NewOut(&recorder{err: c.err}, 0).Write(c.write)
@@ -72,7 +72,7 @@ func TestWriteRefusesWhatNobodyCouldReplay(t *testing.T) {
 }
 
 // Size must never underestimate a batch, or the log would reject records that the coordinator has already replayed.
-func TestSize(t *testing.T) {
+func TestSizeIsAnUpperBound(t *testing.T) {
 	for _, n := range []int{1, 2, 63, 64, 8191, 20000} {
 		pairs := make([]Pair, n)
 		var b record.Builder
@@ -86,12 +86,12 @@ func TestSize(t *testing.T) {
 			t.Fatal(err)
 		}
 		if size := int(batch.Size); Size(pairs) < size || Size(pairs) > size+n*recordOverhead {
-			t.Errorf("%d records make a batch of %d bytes, expected were up to %d", n, size, Size(pairs))
+			t.Errorf("%d records make a batch of %d bytes, estimated at most %d", n, size, Size(pairs))
 		}
 	}
 }
 
-func TestRefusal(t *testing.T) {
+func TestWriteErrorsMapToCoordinatorErrors(t *testing.T) {
 	pair := Pair{Key: make([]byte, 10), Value: make([]byte, 100)}
 	for _, c := range []struct {
 		refused errcode.Code
@@ -107,7 +107,7 @@ func TestRefusal(t *testing.T) {
 	} {
 		in := In{Refused: c.refused, MaxBatch: c.max}
 		if got := in.Refusal(pair); got != c.want {
-			t.Errorf("refused %v, at most %d bytes: the client hears %v, want %v", c.refused, c.max, got, c.want)
+			t.Errorf("rejected %v, at most %d bytes: the client got %v, want %v", c.refused, c.max, got, c.want)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func newEnv(t *testing.T, entries ...config.Entry) *Env {
 	return e
 }
 
-// Each kind of request to node 2 is canceled by exactly the changes that make it useless.
+// Each type of request to node 2 is canceled by exactly those metadata changes that make it obsolete.
 func TestCancelDeposed(t *testing.T) {
 	changes := []struct {
 		name       string
@@ -107,7 +107,7 @@ func TestCancelDeposed(t *testing.T) {
 	}
 }
 
-// Items follow their recipients, and each ends exactly once.
+// When the recipient of a batched item changes, the item is rerouted. Each item completes exactly once.
 func TestRerouteBundles(t *testing.T) {
 	e, b := newEnv(t), &Bundles[string]{}
 	recipients := map[string]record.NodeID{"a": 2, "b": 2, "c": 2, "d": 2}
@@ -140,7 +140,7 @@ func TestRerouteBundles(t *testing.T) {
 	step("[done[] send[d]]", 1)
 }
 
-// A fetch outlasts the time for which its leader may wait, whatever the timeouts are.
+// The timeout of a fetch always exceeds its maximum wait time, regardless of the configured timeouts.
 func TestFetchTimeoutExceedsItsWait(t *testing.T) {
 	e := newEnv(t)
 	e.Call(2, "h:9092", contract.LaneFetch, &kmsg.FetchRequest{MaxWaitMillis: 5000}, Continuation{})

@@ -7,10 +7,9 @@ import (
 	"odradek/core/record"
 )
 
-// RerouteBundles moves the items whose recipient has changed to the new recipient, whether they are
-// waiting or were sent. An item that has no recipient now ends without an answer. A request that no
-// item waits for any more is canceled; other requests continue, so that nothing is sent twice to
-// the same broker.
+// RerouteBundles moves the items whose recipient has changed to the new recipient, whether they are waiting or were
+// sent. An item that has no recipient now ends without a response. A request that no item waits for any more is
+// canceled; other requests continue, so that nothing is sent twice to the same broker.
 func RerouteBundles[T any](e *Env, b *Bundles[T], how *Bundled[T]) {
 	var moved []T
 	keep := func(to record.NodeID, items []T) []T {

@@ -12,7 +12,7 @@ import (
 	"odradek/core/stream"
 )
 
-// Through any sequence of starts, the history keeps the last registered incarnation, and stays small.
+// After any sequence of restarts, the history contains the last registered incarnation and has a bounded size.
 func TestHistoryKeepsRegisteredIncarnation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var h History
@@ -66,7 +66,7 @@ func TestTaggedFieldsRoundTrip(t *testing.T) {
 	}
 }
 
-// No bytes make a parser panic, or yield more elements than they have bytes.
+// FuzzEvidence checks that no input makes a parser panic or return more elements than the input has bytes.
 func FuzzEvidence(f *testing.F) {
 	f.Add(AppendReport(nil, &Report{Epochs: []stream.EpochStart{{}}, Witnesses: []record.NodeID{1}}))
 	f.Add(append(make([]byte, 16), 0xfe, 0xff, 0xff, 0xff, 0x0f))

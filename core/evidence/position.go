@@ -20,8 +20,8 @@ func (p Point) After(other Point) bool {
 	return cmp.Or(cmp.Compare(p.Epoch, other.Epoch), cmp.Compare(p.End, other.End)) > 0
 }
 
-// Position is what a node tells a controller about its metadata log, in each Fetch, Vote and
-// BeginQuorumEpoch request.
+// Position describes a node's metadata log. The node sends it to a controller in each Fetch, Vote and BeginQuorumEpoch
+// request.
 type Position struct {
 	Committed, Last Point
 	// Receiver is the incarnation under which the log last registered the receiving controller, and

@@ -23,8 +23,8 @@ type Report struct {
 	Start, HighWatermark, End record.Offset
 	Epochs                    []stream.EpochStart
 
-	// Unverified says that the replica must be compared with its Witnesses before it leads. They
-	// are the replicas that were in sync when its state ended, or later.
+	// Unverified is true if the replica must be compared with its Witnesses before it leads. They are the replicas that
+	// were in sync when its state ended, or later.
 	Unverified bool
 	Witnesses  []record.NodeID
 	Stale      bool // the broker knows that the replica lacks records that it had

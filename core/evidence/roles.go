@@ -68,9 +68,9 @@ func (roles Roles) parse(value string) {
 	}
 }
 
-// Standing is a replica's Role as the controller uses it. The zero value says nothing.
+// Standing is a replica's Role as the controller uses it. The zero value carries no information.
 type Standing struct {
-	// Bounded says that the replica has confirmed and committed nothing after the epoch Latest.
+	// Bounded is true if the replica has confirmed and committed nothing after the epoch Latest.
 	Bounded bool
 	Latest  record.Epoch
 	// The records below MatchedEnd were in the log of the leader of the epoch Matched.

@@ -7,7 +7,8 @@ import (
 	"odradek/core/record"
 )
 
-// A role that is missing or too early could get committed records replaced, so any corruption must void all roles.
+// A missing or outdated role could let the controller discard committed records, so any corruption must invalidate all
+// roles in the file.
 func TestCorruptRolesAreNotTrusted(t *testing.T) {
 	roles := Roles{{Topic: record.UUID{1}}: {7, 6, 100, 5}, {Topic: record.UUID{2}, Partition: 3}: {9, -1, 0, 0}}
 	text := (&History{Roles: roles, TracksRoles: true}).Append(nil)

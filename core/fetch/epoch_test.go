@@ -31,7 +31,7 @@ func TestFollowerLearnsItsEpoch(t *testing.T) {
 }
 
 // After a delayed fetch has reported a lower offset, the session reports all offsets again.
-func TestDoubtedSessionNamesAll(t *testing.T) {
+func TestSessionReportsAllOffsetsAfterDelayedFetch(t *testing.T) {
 	c := NewSessions(10)
 	full := &api.FetchRequest{ReplicaID: 2, ReplicaEpoch: 9, Partitions: []api.FetchPartition{{Topic: "a", Offset: 25}}}
 	s := c.Add(full, nil, 0, func(uint64) uint64 { return 6 })
@@ -50,17 +50,17 @@ func TestDoubtedSessionNamesAll(t *testing.T) {
 
 // A follower that repeats a fetch offset has dropped a response. The high watermark must be sent again, or its
 // consumers would wait for the next record.
-func TestDroppedWatermarkIsToldAgain(t *testing.T) {
+func TestHighWatermarkIsResentAfterDroppedResponse(t *testing.T) {
 	for _, x := range []struct {
 		replica record.NodeID
 		offset  record.Offset
-		told    bool
+		resent  bool
 	}{{2, 19, true}, {2, 16, true}, {2, 20, false}, {-1, 19, false}} {
 		c, result := NewSessions(10), api.FetchResult{Topic: "a", HighWatermark: 19}
 		req := &api.FetchRequest{ReplicaID: x.replica, Partitions: []api.FetchPartition{{Topic: "a", Offset: 19}}}
 		s := c.Add(req, []api.FetchResult{result}, 0, func(uint64) uint64 { return 6 })
 		req.SessionID, req.SessionEpoch, req.Partitions[0].Offset = s.ID, s.Epoch, x.offset
-		if _, code := c.Use(req, 0); code != errcode.None || s.Queue()[0].Answer(&result, true) != x.told {
+		if _, code := c.Use(req, 0); code != errcode.None || s.Queue()[0].Answer(&result, true) != x.resent {
 			t.Errorf("%+v: %v", x, code)
 		}
 	}

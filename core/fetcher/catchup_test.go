@@ -12,12 +12,12 @@ import (
 )
 
 var (
-	inSync    = Key{Leader: 2}
-	catchesUp = Key{Leader: 2, CatchingUp: true}
+	inSync     = Key{Leader: 2}
+	catchUpKey = Key{Leader: 2, CatchingUp: true}
 )
 
-// adds adds partitions as a reassignment would.
-func (n *node) adds(count int32) (ids []stream.ID) {
+// addReassigned adds partitions as a reassignment would.
+func (n *node) addReassigned(count int32) (ids []stream.ID) {
 	for i := range count {
 		id := stream.ID{Topic: record.UUID{1}, Partition: i}
 		n.at[id] = Position{ID: id, Adding: true}
@@ -26,9 +26,11 @@ func (n *node) adds(count int32) (ids []stream.ID) {
 	return ids
 }
 
-// round runs one catch-up fetch with the given high watermarks, and returns the requested partitions.
-func (n *node) round(throttle Throttle, committed func(partition int32) record.Offset) (asked []int32, bytes int32) {
-	f := n.fetchers[catchesUp]
+// catchUpOnce runs one catch-up fetch with the given high watermarks, and returns the requested partitions.
+func (n *node) catchUpOnce(
+	throttle Throttle, committed func(partition int32) record.Offset,
+) (asked []int32, bytes int32) {
+	f := n.fetchers[catchUpKey]
 	by := Broker{Config: &config.Replication{WaitMs: 500, MaxBytes: 100, ResponseMaxBytes: 10_000}}
 	req, _ := n.CatchUp(f, &by, n.position, throttle)
 	if req == nil {
@@ -37,50 +39,52 @@ func (n *node) round(throttle Throttle, committed func(partition int32) record.O
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
 			asked, bytes = append(asked, p.Partition), bytes+p.PartitionMaxBytes
-			n.Progress(n.at[stream.ID{Topic: t.TopicID, Partition: p.Partition}], committed(p.Partition), n.answerBytes)
+			n.Progress(n.at[stream.ID{Topic: t.TopicID, Partition: p.Partition}], committed(p.Partition),
+				n.responseBytes)
 		}
 	}
-	n.answer(f, kmsg.NewPtrFetchResponse())
+	n.respond(f, kmsg.NewPtrFetchResponse())
 	return asked, bytes
 }
 
-func TestTenCatchUpAtATime(t *testing.T) {
+func TestCatchUpIsLimitedToTenPartitions(t *testing.T) {
 	n := newNode()
-	ids := n.adds(13)
+	ids := n.addReassigned(13)
 	committed := func(partition int32) record.Offset { return 100 - record.Offset(partition) }
-	if asked, _ := n.round(Throttle{}, committed); len(asked) != 13 {
-		t.Fatalf("while nobody knows how much there is: %v", asked)
+	if asked, _ := n.catchUpOnce(Throttle{}, committed); len(asked) != 13 {
+		t.Fatalf("while the lags are unknown: %v", asked)
 	}
-	if asked, bytes := n.round(Throttle{}, committed); !slices.Equal(asked, []int32{12, 11, 10, 9, 8, 7, 6, 5, 4, 3}) ||
+	if asked, bytes := n.catchUpOnce(Throttle{}, committed); !slices.Equal(asked,
+		[]int32{12, 11, 10, 9, 8, 7, 6, 5, 4, 3}) ||
 		bytes != 10_000 {
-		t.Fatalf("%v are asked for, %d bytes; want the ten smallest, and a whole answer", asked, bytes)
+		t.Fatalf("%v were requested, %d bytes; want the ten smallest, and a whole response", asked, bytes)
 	}
 	n.at[ids[12]] = Position{ID: ids[12], Adding: true, End: 88}
-	n.round(Throttle{}, committed)
-	if asked, _ := n.round(Throttle{}, committed); asked[9] != 2 || n.partitions[ids[12]].by.Key != inSync {
+	n.catchUpOnce(Throttle{}, committed)
+	if asked, _ := n.catchUpOnce(Throttle{}, committed); asked[9] != 2 || n.partitions[ids[12]].by.Key != inSync {
 		t.Fatalf("when one has caught up: %v, and it is with %+v", asked, n.partitions[ids[12]].by.Key)
 	}
 }
 
 func TestOnlyThrottledReplicasWait(t *testing.T) {
 	n := newNode()
-	n.adds(3)
+	n.addReassigned(3)
 	throttle := Throttle{Holds: func(id stream.ID) bool { return id.Partition > 0 }}
 	behind := func(int32) record.Offset { return 100 }
-	if asked, _ := n.round(throttle, behind); !slices.Equal(asked, []int32{0}) {
-		t.Errorf("while the throttle has nothing to give: %v", asked)
+	if asked, _ := n.catchUpOnce(throttle, behind); !slices.Equal(asked, []int32{0}) {
+		t.Errorf("while the throttle is exhausted: %v", asked)
 	}
 	throttle = Throttle{Holds: func(stream.ID) bool { return true }, Bytes: 60}
-	if asked, bytes := n.round(throttle, behind); len(asked) != 3 || bytes != 60 {
+	if asked, bytes := n.catchUpOnce(throttle, behind); len(asked) != 3 || bytes != 60 {
 		t.Errorf("when it has 60 bytes: %v, %d bytes", asked, bytes)
 	}
 }
 
-func TestFewPartitionsFillAPortion(t *testing.T) {
+func TestThrottledFetchRequestsOnlyEnoughPartitions(t *testing.T) {
 	n := newNode()
-	n.adds(6)
+	n.addReassigned(6)
 	committed := func(partition int32) record.Offset { return 10 * record.Offset(partition+1) }
-	n.answerBytes = 100 // for each offset: the rests are 1 000 bytes, 2 000, and so on
+	n.responseBytes = 100 // bytes per offset, so the lags are 1,000 bytes, 2,000 bytes, and so on
 	for _, c := range []struct {
 		portion int64
 		want    []int32
@@ -91,43 +95,43 @@ func TestFewPartitionsFillAPortion(t *testing.T) {
 		{7000, []int32{0, 1, 2, 3, 5}},
 	} {
 		throttle := Throttle{Holds: func(id stream.ID) bool { return id.Partition < 5 }, Bytes: c.portion}
-		if asked, _ := n.round(throttle, committed); !slices.Equal(asked, c.want) {
-			t.Errorf("a portion of %d bytes: %v are asked for, want %v", c.portion, asked, c.want)
+		if asked, _ := n.catchUpOnce(throttle, committed); !slices.Equal(asked, c.want) {
+			t.Errorf("a portion of %d bytes: %v were requested, want %v", c.portion, asked, c.want)
 		}
 	}
-	n.answerBytes = 0
+	n.responseBytes = 0
 	throttle := Throttle{Holds: func(stream.ID) bool { return true }, Bytes: 1000}
-	n.round(throttle, committed)
-	if asked, _ := n.round(throttle, committed); !slices.Equal(asked, []int32{0, 1}) {
-		t.Errorf("behind one that its leader gives nothing of: %v", asked)
+	n.catchUpOnce(throttle, committed)
+	if asked, _ := n.catchUpOnce(throttle, committed); !slices.Equal(asked, []int32{0, 1}) {
+		t.Errorf("after an empty response: %v", asked)
 	}
 }
 
 // A replica that lags after a restart moves to the catch-up fetcher, with a longer grace period each time it returns. A
 // replica in the ISR never moves.
-func TestWhoIsBehindFetchesApart(t *testing.T) {
+func TestLaggingReplicaMovesToCatchUpFetcher(t *testing.T) {
 	n := newNode()
 	id := n.add(0, 2)
-	answers := func() (count int) {
+	responses := func() (count int) {
 		for ; n.partitions[id].by.Key == inSync && count < 50; count++ {
 			n.Progress(n.at[id], 100, 1)
 		}
 		return count
 	}
 	for _, want := range []int{1, 5, 13} {
-		if got := answers(); got != want {
-			t.Fatalf("it leaves after %d answers, want %d", got, want)
+		if got := responses(); got != want {
+			t.Fatalf("the replica moved after %d responses, want %d", got, want)
 		}
-		n.round(Throttle{}, func(int32) record.Offset { return 0 })
-		n.round(Throttle{}, nil)
+		n.catchUpOnce(Throttle{}, func(int32) record.Offset { return 0 })
+		n.catchUpOnce(Throttle{}, nil)
 	}
 	n.at[id] = Position{ID: id, InSync: true}
-	if got := answers(); got != 50 {
-		t.Fatalf("a member of the ISR leaves after %d answers", got)
+	if got := responses(); got != 50 {
+		t.Fatalf("a member of the ISR leaves after %d responses", got)
 	}
 }
 
-func TestRefusalsOfALeaderThatLagsAreTriedSoon(t *testing.T) {
+func TestErrorsFromLaggingLeaderAreRetriedWithBackoff(t *testing.T) {
 	n := newNode()
 	id := n.add(0, 2)
 	slow := n.Delay(id)
@@ -136,7 +140,7 @@ func TestRefusalsOfALeaderThatLagsAreTriedSoon(t *testing.T) {
 			t.Fatalf("timer %d in %d ms, want %d in %d", timer, wait, slow, want)
 		}
 	}
-	n.add(0, 2) // in another epoch
+	n.add(0, 2) // in a new leader epoch
 	if _, wait := n.DelayBriefly(id); wait != 2 {
 		t.Fatalf("the next leader is asked again after %d ms", wait)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // The second fetcher in the queue gets its turn, whatever happens to the first.
-func TestNobodyWaitsBehindOneThatDoesNotCome(t *testing.T) {
+func TestThrottleQueueAlwaysAdvances(t *testing.T) {
 	catchUp := func(n *node, bytes int64) {
 		for _, f := range n.Due() {
 			n.CatchUp(f, &Broker{Config: &config.Replication{}}, n.position,
@@ -51,10 +51,10 @@ func TestNobodyWaitsBehindOneThatDoesNotCome(t *testing.T) {
 		timer := n.Hold(due[0])
 		n.Hold(due[1])
 		if n.Hold(due[0]); n.Before(due[0]) != 0 || n.Before(due[1]) != 1 {
-			t.Fatalf("the line is %v", n.line)
+			t.Fatalf("the queue is %v", n.line)
 		}
 		if becomes(n, due[0], ids[0], timer); n.Before(due[1]) != 0 || n.Before(due[0]) != 1 {
-			t.Errorf("%s: it is still the first", name)
+			t.Errorf("%s: the fetcher is still first in the queue", name)
 		}
 	}
 }

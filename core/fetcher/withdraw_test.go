@@ -28,7 +28,7 @@ func TestRemovalsRewriteTheQueueOnce(t *testing.T) {
 		t.Errorf("%d removals rewrote the queue", rewrites)
 	}
 
-	n.Add(Key{Leader: 1}, at(3)) // it returns twice
+	n.Add(Key{Leader: 1}, at(3)) // the partition is added again twice
 	n.Remove(at(3).ID)
 	n.Add(Key{Leader: 1}, at(3))
 	req := n.Fetch(f, &Broker{Config: &config.Replication{}}, func(id stream.ID) Position { return at(id.Partition) })

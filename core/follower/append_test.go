@@ -7,13 +7,13 @@ import (
 
 func TestMalformedRecords(t *testing.T) {
 	_, rep := newNode(t)
-	whole := answerOf(t, rep, 1, 0).RecordBatches
+	whole := leaderResponse(t, rep, 1, 0).RecordBatches
 	badMagic := slices.Clone(whole)
 	badMagic[16] = 9
 	for _, c := range []struct {
 		name            string
 		records         []byte
-		asFirst, asNext bool // whether they are malformed
+		asFirst, asNext bool // whether the records are malformed in the first and in a later partition
 	}{
 		{"no records", nil, false, false},
 		{"a batch", whole, false, false},

@@ -11,8 +11,8 @@ import (
 	"odradek/core/replica"
 )
 
-// arriving returns a node whose only partition is being added by a reassignment.
-func arriving(t *testing.T) (*node, *replica.Replica) {
+// nodeWithAddingReplica returns a node whose only partition is being added by a reassignment.
+func nodeWithAddingReplica(t *testing.T) (*node, *replica.Replica) {
 	c, rep := newNode(t)
 	rep.Assign(partition.Assignment{Leader: 2, LeaderEpoch: 1, PartitionEpoch: 1, Replicas: []record.NodeID{2, 1},
 		ISR: []record.NodeID{2}, Adding: []record.NodeID{1}}, 0, &partition.Facts{})
@@ -20,8 +20,8 @@ func arriving(t *testing.T) (*node, *replica.Replica) {
 	return c, rep
 }
 
-// answerOf returns a leader's response with the next record, of the given size, and the given high watermark.
-func answerOf(t *testing.T, rep *replica.Replica, size int64,
+// leaderResponse returns a leader's response with the next record, of the given size, and the given high watermark.
+func leaderResponse(t *testing.T, rep *replica.Replica, size int64,
 	committed record.Offset) kmsg.FetchResponseTopicPartition {
 	t.Helper()
 	var build record.Builder
@@ -38,16 +38,16 @@ func answerOf(t *testing.T, rep *replica.Replica, size int64,
 	return p
 }
 
-// brings delivers such a response.
-func (c *node) brings(t *testing.T, rep *replica.Replica, committed record.Offset) {
+// deliverRecord delivers a response with one record, and checks that the follower appends it.
+func (c *node) deliverRecord(t *testing.T, rep *replica.Replica, committed record.Offset) {
 	t.Helper()
-	p, want := answerOf(t, rep, 1, committed), rep.Ends.Log+1
+	p, want := leaderResponse(t, rep, 1, committed), rep.Ends.Log+1
 	if c.follower.processPartitionData(rep, &p); rep.Ends.Log != want {
-		t.Fatalf("the record was not taken: %+v", c.Effects.Notes)
+		t.Fatalf("the record was not appended: %+v", c.Effects.Notes)
 	}
 }
 
-// syncs counts the syncs that were asked for since the last call.
+// syncs returns the number of syncs that were requested since the last call.
 func (c *node) syncs() (n int) {
 	for i := range c.Effects.Disk {
 		if op := &c.Effects.Disk[i]; op.Sync || op.Kind == contract.DiskSync {
@@ -58,24 +58,24 @@ func (c *node) syncs() (n int) {
 	return n
 }
 
-func TestCopyIsSyncedWhenItHasCaughtUp(t *testing.T) {
-	c, rep := arriving(t)
+func TestNewReplicaSyncsWhenCaughtUp(t *testing.T) {
+	c, rep := nodeWithAddingReplica(t)
 	committed := rep.Ends.Log + 3
 	for i, want := range []int{0, 0, 1} {
-		c.brings(t, rep, committed)
+		c.deliverRecord(t, rep, committed)
 		if got := c.syncs(); got != want {
-			t.Errorf("answer %d: %d syncs, want %d", i, got, want)
+			t.Errorf("response %d: %d syncs, want %d", i, got, want)
 		}
 	}
 }
 
 // The log is synced even if no further response arrives, because the fetcher is not the only waiter.
-func TestCopyThatStandsStillIsSynced(t *testing.T) {
-	c, rep := arriving(t)
+func TestStalledReplicaSyncsAfterTimeout(t *testing.T) {
+	c, rep := nodeWithAddingReplica(t)
 	for round := range 2 {
 		before := c.Timers.Len()
-		c.brings(t, rep, 1000)
-		c.brings(t, rep, 1000)
+		c.deliverRecord(t, rep, 1000)
+		c.deliverRecord(t, rep, 1000)
 		if c.syncs() != 0 || c.Timers.Len() != before+1 {
 			t.Fatalf("round %d: a sync at once, or %d timers", round, c.Timers.Len()-before)
 		}

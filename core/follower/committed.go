@@ -23,7 +23,7 @@ type committed struct {
 	acceptsLoss bool
 	skipped     bool                       // a snapshot may have hidden unclean elections
 	unclean     map[stream.ID]record.Epoch // the leader epoch by the latest unclean election
-	refused     map[stream.ID]record.Epoch // the leader epoch in which a replica refuses to truncate
+	refused     map[stream.ID]record.Epoch // the leader epoch in which a replica rejects truncation
 	done        evidence.Truncations
 	doneAt      int64 // monotonic time of the latest truncation, in ms
 }
@@ -34,7 +34,7 @@ func (f *Follower) AcceptLoss() { f.committed.acceptsLoss = true }
 // MetadataSkipped is called when the leader's snapshot replaces metadata that this node never saw.
 func (f *Follower) MetadataSkipped() { f.committed.skipped = true }
 
-// UncleanElection notes that a partition has got a leader that may lack committed records.
+// UncleanElection records that a partition has a leader that may lack committed records.
 func (f *Follower) UncleanElection(id stream.ID, epoch record.Epoch) {
 	if f.committed.unclean == nil {
 		f.committed.unclean = map[stream.ID]record.Epoch{}
@@ -59,8 +59,8 @@ func (f *Follower) lossExpected(rep *replica.Replica) bool {
 	return cfg.UncleanElection || !ok || !leader.Ours()
 }
 
-// keepsCommitted decides about a truncation to an offset. It returns true if the follower refuses.
-// Otherwise it logs and counts the committed records that the truncation removes.
+// keepsCommitted checks a truncation to an offset. It returns true if the follower rejects it. Otherwise it logs and
+// counts the committed records that the truncation removes.
 func (f *Follower) keepsCommitted(rep *replica.Replica, to record.Offset) bool {
 	committed := rep.HighWatermark()
 	if cut, missed := f.replica.MissedCut(rep); missed { // it was being repaired when a rejoin removed these records
@@ -115,13 +115,13 @@ func partitionName(rep *replica.Replica) string {
 	return fmt.Sprintf("%s-%d", rep.Topic, rep.ID.Partition)
 }
 
-// refuses reports whether a replica has refused a truncation by its present leader.
+// refuses reports whether a replica has rejected a truncation by its current leader.
 func (f *Follower) refuses(id stream.ID) bool {
 	rep := f.replica.Replicas[id]
 	return rep != nil && rep.Following() && rep.Assigned().LeaderEpoch == f.committed.refused[id]
 }
 
-// KeepsCommitted reports whether any replica refuses to truncate committed records.
+// KeepsCommitted reports whether any replica has rejected a truncation of committed records.
 func (f *Follower) KeepsCommitted() bool {
 	for id := range f.committed.refused { // any order: one is enough
 		if f.refuses(id) {
@@ -131,7 +131,7 @@ func (f *Follower) KeepsCommitted() bool {
 	return false
 }
 
-// Truncations summarizes the committed records that this broker has truncated, or refuses to.
+// Truncations summarizes the committed records that this broker has truncated, or has kept by rejecting a truncation.
 func (f *Follower) Truncations() evidence.Truncations {
 	c := &f.committed
 	t := c.done

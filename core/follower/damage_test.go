@@ -13,27 +13,28 @@ import (
 
 // A corrupt replica must not fetch before its log is emptied. Its fetch offset acknowledges all earlier records, so a
 // delayed fetch could add the emptied replica to the ISR.
-func TestDamagedReplicaClaimsNothing(t *testing.T) {
+func TestCorruptReplicaDoesNotFetch(t *testing.T) {
 	c, rep, f := copier(t)
 	c.replica.Fetchers.Remove(rep.ID)
 	rep.Lost = []contract.OffsetRange{{From: 1, To: 2, Why: "its CRC"}}
 	c.follower.CopyFromLeader(rep)
 	if ids, _ := c.named(); len(ids) != 0 {
-		t.Fatalf("it asks for %v, and lacks %v", ids, rep.Lost)
+		t.Fatalf("the follower fetches %v, and lacks %v", ids, rep.Lost)
 	}
 	c.follower.truncate(rep, truncation{all: true})
 	c.settleCuts()
 	c.follower.OnTruncated(rep.ID, rep.Generation, &contract.Opened{Exists: true, Topic: rep.Topic})
-	c.follower.Fetched(f, kmsg.NewPtrFetchResponse()) // to the fetch that left the session
+	// The response to the fetch that removed the partition from the session.
+	c.follower.Fetched(f, kmsg.NewPtrFetchResponse())
 	if ids, _ := c.named(); len(ids) != 1 || rep.Ends.Log != 0 {
-		t.Fatalf("emptied, it asks for %v from offset %d", ids, rep.Ends.Log)
+		t.Fatalf("emptied, the follower fetches %v from offset %d", ids, rep.Ends.Log)
 	}
 }
 
 // A corrupt replica is reported as lost while other replicas are eligible, until it has been copied again. If they
 // leave the ELR and it is the last known leader, it reports its real directory, because its intact records are all that
 // remain.
-func TestLastKnownLeaderIsDamaged(t *testing.T) {
+func TestCorruptLastKnownLeaderReportsItsDirectory(t *testing.T) {
 	c, rep, _ := copier(t)
 	home, other := c.logdir.Dirs[rep.Dir].ID, c.Self+1
 	for _, x := range []struct {
@@ -60,14 +61,14 @@ func TestLastKnownLeaderIsDamaged(t *testing.T) {
 			rep.Lost = []contract.OffsetRange{{From: 0, To: 1, Why: "its CRC"}}
 		}
 		if got, differs := c.follower.directoryToReport(rep.ID); got != x.want || differs != (x.dir != x.want) {
-			t.Errorf("leader %d, ISR %v, ELR %v and %v, written down in %v: it tells of %v (%t), want %v", x.leader,
+			t.Errorf("leader %d, ISR %v, ELR %v and %v, assigned to %v: reported %v (%t), want %v", x.leader,
 				x.isr, x.elr, x.lastKnown, x.dir, got, differs, x.want)
 		}
 	}
 }
 
 // Corrupt segments are kept, unless the new copy needs their space.
-func TestDamagedSegmentsAreKept(t *testing.T) {
+func TestCorruptSegmentsAreKeptIfSpaceAllows(t *testing.T) {
 	for _, x := range []struct {
 		free int64
 		kept bool
@@ -80,7 +81,7 @@ func TestDamagedSegmentsAreKept(t *testing.T) {
 		rep.Lost = []contract.OffsetRange{{From: 1, To: 2, Why: "its CRC"}}
 		c.logdir.Dirs[rep.Dir].Free, c.follower.state(rep.ID).unmendable = x.free, "it is compacted"
 		if c.follower.Repair(rep, p); c.follower.delayed(rep.ID) == nil || len(c.Effects.Disk) > 0 {
-			t.Fatalf("it is cut before the files of its directory say less: %+v", c.Effects.Disk)
+			t.Fatalf("truncated before the checkpoint files were updated: %+v", c.Effects.Disk)
 		}
 		c.settleCuts()
 		ops := c.Effects.Disk
@@ -92,7 +93,7 @@ func TestDamagedSegmentsAreKept(t *testing.T) {
 }
 
 // Corruption that reads find at runtime is handled as in recovery, but only after several consecutive failures.
-func TestDamageFoundByReads(t *testing.T) {
+func TestRepeatedReadFailuresMarkCorruption(t *testing.T) {
 	c, rep, _ := copier(t)
 	other := c.Self + 1
 	p := c.replica.CommittedPartition(rep)
@@ -102,15 +103,15 @@ func TestDamageFoundByReads(t *testing.T) {
 	c.follower.FoundDamaged(rep, 3)
 	c.follower.FoundDamaged(rep, 1)
 	if c.follower.FoundDamaged(rep, 3); len(rep.Lost) > 0 {
-		t.Fatalf("after two reads of one place in turn %v is lost", rep.Lost)
+		t.Fatalf("%v is marked as lost after only two consecutive failures", rep.Lost)
 	}
 	c.follower.FoundDamaged(rep, 3)
 	c.follower.FoundDamaged(rep, 3)
 	c.follower.FoundDamaged(rep, 3)
 	if len(rep.Lost) != 1 || rep.Lost[0].From != 3 || !rep.IsLost(3) || rep.IsLost(4) || rep.Point != 3 {
-		t.Errorf("lost is %v, the recovery point %d", rep.Lost, rep.Point)
+		t.Errorf("the lost ranges are %v, the recovery point %d", rep.Lost, rep.Point)
 	}
 	if _, differs := c.follower.directoryToReport(rep.ID); !differs {
-		t.Error("the controller is not to be told")
+		t.Error("the corruption is not reported to the controller")
 	}
 }

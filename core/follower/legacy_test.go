@@ -17,7 +17,7 @@ func TestLegacyWrappersAreCopiedUnchanged(t *testing.T) {
 	}
 	c, rep, _ := copier(t)
 	start := rep.Ends.Log
-	for it := record.StoredBatches(data); it.Next(); { // no CRC covers the offsets
+	for it := record.StoredBatches(data); it.Next(); { // the CRC does not cover the offsets
 		binary.BigEndian.PutUint64(it.Batch.Data, uint64(start+it.Batch.BaseOffset))
 	}
 	c.Effects.Disk = nil

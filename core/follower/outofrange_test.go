@@ -12,42 +12,42 @@ import (
 )
 
 // A follower whose log ends before the leader's log start restarts from that offset.
-func TestBehindTheLeadersStart(t *testing.T) {
+func TestFollowerBehindLeaderLogStartRestarts(t *testing.T) {
 	c, rep, _ := copier(t)
 	rep.Start = rep.Ends.Log
-	told := &kmsg.FetchResponseTopicPartition{ErrorCode: int16(errcode.OffsetOutOfRange),
+	resp := &kmsg.FetchResponseTopicPartition{ErrorCode: int16(errcode.OffsetOutOfRange),
 		LogStartOffset: int64(rep.Ends.Log) + 5}
-	c.follower.processPartitionData(rep, told)
+	c.follower.processPartitionData(rep, resp)
 	if c.follower.delayed(rep.ID) == nil && len(c.Effects.Disk) == 0 || !rep.Cutting() {
-		t.Fatal("it does not begin anew")
+		t.Fatal("the log was not restarted")
 	}
 	if x := c.follower.delayed(rep.ID); x != nil && (!x.all || x.base != rep.Ends.Log+5) {
-		t.Fatalf("it is cut: %+v", *x)
+		t.Fatalf("unexpected truncation: %+v", *x)
 	}
 }
 
 // A follower of a relaxed topic whose log starts after the leader's log end restarts from that end, and lowers its
 // checkpointed log start.
-func TestLeaderEndsBeforeTheOwnStart(t *testing.T) {
+func TestFollowerStartingAfterLeaderLogEndRestarts(t *testing.T) {
 	c, rep, _ := copier(t)
 	rep.Start = rep.Ends.Log
 	c.replica.CheckpointLogStart(rep.ID, rep.Start)
 	c.follower.truncateToDivergence(rep, rep.Epochs.Latest(), 0, 0)
 	if x := c.follower.delayed(rep.ID); !rep.Cutting() || x == nil || !x.all || x.base != 0 ||
 		x.needs[checkpoint.LogStarts] == 0 {
-		t.Fatalf("cutting: %t, %+v", rep.Cutting(), x)
+		t.Fatalf("truncating: %t, %+v", rep.Cutting(), x)
 	}
 	if _, ok := c.replica.LogStartCheckpoints[rep.ID]; ok {
-		t.Error("it is promised to begin behind its end")
+		t.Error("the checkpointed log start is beyond the log end")
 	}
 }
 
 // A follower that diverges below the leader's log start discards its whole log. Otherwise it would keep, and could
 // serve, records that the leader never had.
-func TestPartsBelowTheLeadersStart(t *testing.T) {
+func TestDivergenceBelowLeaderLogStartDiscardsLog(t *testing.T) {
 	for _, c := range []struct {
-		// The leader's log start, where it says that the epoch ends, where this log begins then;
-		// -1: it is cut
+		// start is the leader's log start, and end is the end offset of the epoch on the leader. base is the expected
+		// new start of the follower's log, or -1 if the log is only truncated.
 		start, end, base record.Offset
 	}{{1, 1, -1}, {1, 0, 1}, {0, 0, -1}} {
 		core, rep, _ := copier(t)
@@ -64,7 +64,7 @@ func TestPartsBelowTheLeadersStart(t *testing.T) {
 
 // A follower whose log ends at the leader's log start keeps its records and producer state. Without that state, it
 // would append a retried batch twice after becoming the leader.
-func TestEndsAtTheLeadersStart(t *testing.T) {
+func TestFollowerEndingAtLeaderLogStartKeepsState(t *testing.T) {
 	c, rep, _ := copier(t)
 	a := *rep.Assigned()
 	a.Leader, a.LeaderEpoch, a.PartitionEpoch, a.Replicas, a.ISR = 2, a.LeaderEpoch+1, a.PartitionEpoch+
@@ -75,12 +75,12 @@ func TestEndsAtTheLeadersStart(t *testing.T) {
 	p := kmsg.NewFetchResponseTopicPartition()
 	p.LogStartOffset, p.HighWatermark = int64(rep.Ends.Log), int64(rep.Ends.Log)
 	if c.follower.processPartitionData(rep, &p); rep.Cutting() || rep.Start != rep.Ends.Log {
-		t.Errorf("it begins anew: %t; its log starts at %d of %d", rep.Cutting(), rep.Start, rep.Ends.Log)
+		t.Errorf("restarted: %t; its log starts at %d of %d", rep.Cutting(), rep.Start, rep.Ends.Log)
 	}
 }
 
 // A follower that diverges within its deleted records restarts its log. Otherwise it would diverge forever.
-func TestPartsInWhatIsDeleted(t *testing.T) {
+func TestDivergenceInDeletedRecordsRestartsLog(t *testing.T) {
 	c, rep, _ := copier(t)
 	start := rep.Ends.Log
 	rep.DeleteBelow(start)
@@ -93,9 +93,9 @@ func TestPartsInWhatIsDeleted(t *testing.T) {
 
 // An empty follower has no epoch with which to detect divergence. If it is ahead of the leader, it gets
 // OFFSET_OUT_OF_RANGE and restarts at the leader's log start, or waits if it is already there.
-func TestLeaderEndsBeforeAnEmptyLog(t *testing.T) {
+func TestEmptyFollowerAheadOfLeaderRestarts(t *testing.T) {
 	for start, begins := range map[record.Offset]bool{0: true, record.NoOffset: false,
-		3: false} { // any order: each by itself
+		3: false} { // any order: independent cases
 		c, rep, _ := copier(t)
 		rep.Start = rep.Ends.Log
 		c.replica.CheckpointLogStart(rep.ID, rep.Start)
@@ -104,13 +104,14 @@ func TestLeaderEndsBeforeAnEmptyLog(t *testing.T) {
 				&kmsg.FetchResponseTopicPartition{ErrorCode: int16(errcode.OffsetOutOfRange),
 					LogStartOffset: int64(start)})
 		})
-		if _, promised := c.replica.LogStartCheckpoints[rep.ID]; rep.Cutting() != begins || promised == begins ||
+		if _, checkpointed := c.replica.LogStartCheckpoints[rep.ID]; rep.Cutting() != begins ||
+			checkpointed == begins ||
 			delayed == begins {
-			t.Errorf("told that the log starts at %d: cutting %t, promised to begin behind its end: %t, delayed: %t",
-				start, rep.Cutting(), promised, delayed)
+			t.Errorf("leader log start %d: truncating: %t, log start checkpointed: %t, delayed: %t",
+				start, rep.Cutting(), checkpointed, delayed)
 		}
 		if x := c.follower.delayed(rep.ID); begins && (x == nil || !x.all || x.base != start) {
-			t.Errorf("it is cut: %+v", x)
+			t.Errorf("unexpected truncation: %+v", x)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"odradek/internal/parts"
 )
 
-// node contains this component and those below it, with one partition.
+// node is a test fixture with the follower, the components that it depends on, and one partition.
 type node struct {
 	*env.Env
 	logdir    *logdir.Dirs

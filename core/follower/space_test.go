@@ -31,7 +31,7 @@ func TestFollowerUsesTheReserveOnlyWhenNeeded(t *testing.T) {
 			Replicas: []record.NodeID{2, 1, 3}, ISR: c.isr}, 0, &partition.Facts{})
 		n.follower.CopyFromLeader(rep)
 		rep.Topic, rep.MinInsync, n.logdir.Dirs[0].Free = c.topic, 2, c.free
-		p, end := answerOf(t, rep, 1, rep.Ends.Log), rep.Ends.Log
+		p, end := leaderResponse(t, rep, 1, rep.Ends.Log), rep.Ends.Log
 		if n.follower.processPartitionData(rep, &p); (rep.Ends.Log > end) != c.copies {
 			t.Errorf("%+v: the log end moved from %d to %d", c, end, rep.Ends.Log)
 		}

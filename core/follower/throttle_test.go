@@ -16,7 +16,8 @@ import (
 
 const throttleRate = 1000 // bytes per millisecond
 
-// throttledCopies is a node to which a throttled move adds a partition of each of so many leaders.
+// throttledCopies returns a node to which a throttled reassignment adds one partition from each of the given number of
+// leaders.
 func throttledCopies(t *testing.T, leaders int) *node {
 	c, first := newNode(t)
 	rate, all := "1000000", "*"
@@ -44,17 +45,17 @@ func throttledCopies(t *testing.T, leaders int) *node {
 	return c
 }
 
-// underWay is a fetch in flight, with the time of its response.
-type underWay struct {
-	call     contract.Call
-	answerAt int64
+// inFlightFetch is a fetch in flight, with the time of its response.
+type inFlightFetch struct {
+	call      contract.Call
+	respondAt int64
 }
 
-// answer completes a fetch with the requested bytes, at least one batch, and makes them durable.
-func (c *node) answer(t *testing.T, call *contract.Call, batch int64) (bytes int64) {
+// completeFetch responds to a fetch with the requested bytes, or at least one batch, and makes them durable.
+func (c *node) completeFetch(t *testing.T, call *contract.Call, batch int64) (bytes int64) {
 	asked := &call.Body.(*kmsg.FetchRequest).Topics[0]
 	rep := c.replica.Replicas[stream.ID{Topic: asked.TopicID, Partition: asked.Partitions[0].Partition}]
-	p := answerOf(t, rep, max(int64(asked.Partitions[0].PartitionMaxBytes), batch), 1<<30)
+	p := leaderResponse(t, rep, max(int64(asked.Partitions[0].PartitionMaxBytes), batch), 1<<30)
 	ended, resp := c.EndCall(&contract.Event{Call: call.ID, Answer: &kmsg.FetchResponse{
 		Topics: []kmsg.FetchResponseTopic{{TopicID: asked.TopicID, Partitions: []kmsg.FetchResponseTopicPartition{p}}}}})
 	c.follower.Fetched(ended.Then.Whose.(*fetcher.Fetcher), resp)
@@ -67,11 +68,11 @@ func (c *node) answer(t *testing.T, call *contract.Call, batch int64) (bytes int
 // number of fetches per millisecond after the first second.
 func (c *node) copyFor(t *testing.T, ms, tripMs, batch int64) (sent map[record.NodeID]int64, atOnce int) {
 	sent = map[record.NodeID]int64{}
-	var calls []underWay
+	var calls []inFlightFetch
 	for now := range ms {
 		c.Now.Mono = contract.Instant(now * 1e6)
-		for ; len(calls) > 0 && calls[0].answerAt <= now; calls = calls[1:] {
-			sent[calls[0].call.Node] += c.answer(t, &calls[0].call, batch)
+		for ; len(calls) > 0 && calls[0].respondAt <= now; calls = calls[1:] {
+			sent[calls[0].call.Node] += c.completeFetch(t, &calls[0].call, batch)
 		}
 		for key, ok := c.Timers.Pop(int64(c.Now.Mono)); ok; key, ok = c.Timers.Pop(int64(c.Now.Mono)) {
 			if key == env.Key(env.TimerFetcher, key.ID) {
@@ -83,18 +84,18 @@ func (c *node) copyFor(t *testing.T, ms, tripMs, batch int64) (sent map[record.N
 			atOnce = max(atOnce, len(c.Effects.Calls))
 		}
 		for _, call := range c.Effects.Calls {
-			calls = append(calls, underWay{call, now + tripMs})
+			calls = append(calls, inFlightFetch{call, now + tripMs})
 		}
 	}
 	return sent, atOnce
 }
 
-func TestThrottledCopiesTakeTurns(t *testing.T) {
+func TestThrottleIsSharedFairlyAmongLeaders(t *testing.T) {
 	const ms = 60_000
 	for name, c := range map[string]struct {
 		leaders       int
 		tripMs, batch int64
-		least         float64 // of the rate
+		least         float64 // the minimum throughput, as a fraction of the throttle rate
 	}{
 		"one leader":                       {1, 1, 1000, 0.98},
 		"small batches":                    {3, 1, 1000, 0.98},

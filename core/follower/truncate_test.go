@@ -11,7 +11,7 @@ import (
 )
 
 // A follower resumes fetching after a truncation, even if an unrelated metadata change happened in the meantime.
-func TestCutThatTheImageOvertakes(t *testing.T) {
+func TestFetchResumesAfterTruncationAndMetadataChange(t *testing.T) {
 	for _, overtaken := range []bool{false, true} {
 		c, rep, _ := copier(t)
 		id := rep.ID
@@ -24,35 +24,36 @@ func TestCutThatTheImageOvertakes(t *testing.T) {
 			Segments: rep.Segments(), Epochs: rep.Epochs.Entries()})
 		c.replica.LocalChanges = nil
 		if ids, _ := c.named(); !slices.Contains(ids, id) {
-			t.Errorf("after a cut, overtaken by the image: %t, the next fetch does not name the partition", overtaken)
+			t.Errorf("metadata changed: %t; the fetch after the truncation omits the partition", overtaken)
 		}
 	}
 }
 
 // A log that is corrupt below the truncation point stays unchanged. If the replica is eligible to lead, the corruption
 // is reported to the controller before the log is emptied.
-func TestNotCut(t *testing.T) {
+func TestCorruptLogIsNotTruncated(t *testing.T) {
 	c, rep, _ := copier(t)
 	end := rep.Ends.Log
 	rep.Cut(0)
 	c.follower.OnTruncated(rep.ID, rep.Generation, &contract.Opened{LogEnd: end,
 		Lost: []contract.OffsetRange{{From: 0, To: end, Why: "magic 7"}}})
 	if rep.Cutting() || rep.Ends.Log != end || !rep.IsLost(0) || !slices.Contains(c.replica.LocalChanges, rep.ID) {
-		t.Fatalf("cutting: %t, the log ends at %d, lost: %v, to be taken up: %v", rep.Cutting(), rep.Ends.Log, rep.Lost,
+		t.Fatalf("truncating: %t, the log ends at %d, lost: %v, local changes: %v", rep.Cutting(), rep.Ends.Log,
+			rep.Lost,
 			c.replica.LocalChanges)
 	}
 	lost := rep.Lost
-	c, rep, _ = copier(t) // and so it stays when an answer comes
+	c, rep, _ = copier(t) // a diverging fetch response must not truncate the log either
 	rep.Lost = lost
 	p := kmsg.NewFetchResponseTopicPartition()
 	p.LogStartOffset, p.DivergingEpoch.Epoch, p.DivergingEpoch.EndOffset = 0, 0, 0
 	if delayed := c.delays(func() { c.follower.processPartitionData(rep, &p) }); rep.Cutting() || !delayed {
-		t.Errorf("who may lead cuts what it promised: %t; it asks again later: %t", rep.Cutting(), delayed)
+		t.Errorf("an eligible replica truncates: %t; it retries later: %t", rep.Cutting(), delayed)
 	}
 }
 
 // Corruption among deleted records also blocks a truncation, so it must not be forgotten.
-func TestNotCutForWhatIsDeleted(t *testing.T) {
+func TestCorruptionInDeletedRecordsBlocksTruncation(t *testing.T) {
 	c, rep, _ := copier(t)
 	rep.DeleteBelow(1)
 	rep.Cut(2)
@@ -65,7 +66,7 @@ func TestNotCutForWhatIsDeleted(t *testing.T) {
 
 // An emptied log has no leader epochs. The leader may have deleted a stale epoch, and would report a divergence
 // forever.
-func TestEmptiedLogKnowsNoEpoch(t *testing.T) {
+func TestEmptiedLogHasNoEpochs(t *testing.T) {
 	c, rep, _ := copier(t)
 	if len(rep.Epochs.Entries()) == 0 {
 		t.Fatal("the log has no epoch to forget")
@@ -74,7 +75,7 @@ func TestEmptiedLogKnowsNoEpoch(t *testing.T) {
 	rep.Cut(0)
 	c.follower.OnTruncated(rep.ID, rep.Generation, &contract.Opened{LogStart: 32, LogEnd: 32, Durable: 32})
 	if len(rep.Lost) > 0 {
-		t.Errorf("what is lost of an empty log: %v", rep.Lost)
+		t.Errorf("an empty log has lost ranges: %v", rep.Lost)
 	}
 	if left := rep.Epochs.Entries(); len(left) != 0 || rep.Start != 32 || rep.Ends.Log != 32 {
 		t.Errorf("the log goes from %d to %d, in epochs %v", rep.Start, rep.Ends.Log, left)
@@ -83,7 +84,7 @@ func TestEmptiedLogKnowsNoEpoch(t *testing.T) {
 
 // A Checkpoint that completes while a truncation is waiting must not advance the recovery point. After a power loss,
 // recovery would report the truncated records as lost.
-func TestCheckpointedWhileACutWaits(t *testing.T) {
+func TestCheckpointDuringTruncationKeepsRecoveryPoint(t *testing.T) {
 	c, rep, _ := copier(t)
 	end := rep.Ends.Log
 	rep.Point = 0
@@ -92,20 +93,20 @@ func TestCheckpointedWhileACutWaits(t *testing.T) {
 	rep.Point = end
 	c.follower.truncate(rep, truncation{to: end - 2})
 	if c.follower.delayed(rep.ID) == nil || rep.Point != 0 {
-		t.Fatalf("the cut does not wait for the files: the point is %d", rep.Point)
+		t.Fatalf("the truncation does not wait for the checkpoint: the point is %d", rep.Point)
 	}
 	c.replica.OnCheckpointed(rep.ID, rep.Generation, end)
 	if rep.Point != 0 {
-		t.Errorf("the point is %d while the log is to be cut to %d", rep.Point, end-2)
+		t.Errorf("the point is %d while the log awaits truncation to %d", rep.Point, end-2)
 	}
 	if c.logdir.Passing() {
-		t.Error("the Checkpoint counts as under way")
+		t.Error("the Checkpoint counts as in flight")
 	}
 }
 
 // A truncation removes the whole batch that contains its offset. The checkpoint files must allow for that, or recovery
 // would report corruption. If that batch contains the log start, the log restarts there.
-func TestCutWithinABatch(t *testing.T) {
+func TestTruncationWithinABatch(t *testing.T) {
 	c, rep, _ := copier(t)
 	rep.Point, rep.Floor = 3, 3
 	rep.DeleteBelow(2)
@@ -118,7 +119,7 @@ func TestCutWithinABatch(t *testing.T) {
 		c.Effects.Disk = nil
 		c.settleCuts()
 		if len(c.Effects.Disk) != 1 || c.Effects.Disk[0].Kind != contract.DiskTruncate {
-			t.Fatalf("no cut: %+v", c.Effects.Disk)
+			t.Fatalf("no truncation: %+v", c.Effects.Disk)
 		}
 		return &c.Effects.Disk[0]
 	}
@@ -128,11 +129,11 @@ func TestCutWithinABatch(t *testing.T) {
 	c.follower.OnTruncated(rep.ID, rep.Generation, &contract.Opened{LogEnd: 1, Durable: 1,
 		Segments: rep.Segments()[:1]})
 	if op := carryOut(); !op.All || op.Base != 2 {
-		t.Fatalf("its start was 2, and it is cut to end at 1: %+v", op)
+		t.Fatalf("the log start is 2, but the log was truncated to 1: %+v", op)
 	}
 	c.follower.OnTruncated(rep.ID, rep.Generation, &contract.Opened{LogStart: 2, LogEnd: 2, Durable: 2,
 		Segments: []stream.Segment{{Base: 2}}})
 	if rep.Start != 2 || rep.Ends.Log != 2 || rep.Cutting() {
-		t.Fatalf("the log begins at %d and ends at %d; cutting: %t", rep.Start, rep.Ends.Log, rep.Cutting())
+		t.Fatalf("the log begins at %d and ends at %d; truncating: %t", rep.Start, rep.Ends.Log, rep.Cutting())
 	}
 }

@@ -46,7 +46,8 @@ func TestDescribeGroups(t *testing.T) {
 	r := ask[*kmsg.DescribeGroupsResponse](b, &kmsg.DescribeGroupsRequest{Version: 6,
 		Groups: []string{"stable", "completing", "missing"}, IncludeAuthorizedOperations: true})
 	if r.Groups[0].AuthorizedOperations != allOperations || r.Groups[2].AuthorizedOperations != -1<<31 {
-		t.Errorf("operations allowed are %d, and on an unknown group %d", r.Groups[0].AuthorizedOperations, r.Groups[2].AuthorizedOperations)
+		t.Errorf("the authorized operations are %d, and on an unknown group %d", r.Groups[0].AuthorizedOperations,
+			r.Groups[2].AuthorizedOperations)
 	}
 	stable, completing, missing := r.Groups[0], r.Groups[1], r.Groups[2]
 	if m := stable.Members[0]; stable.State != "Stable" || stable.Protocol != "range" || m.MemberID != ids[0] ||
@@ -67,8 +68,8 @@ func TestDescribeGroups(t *testing.T) {
 	}
 }
 
-// TestDescribeRebalance shows what members are working on while they join.
-func TestDescribeRebalance(t *testing.T) {
+// While a group rebalances, DescribeGroups shows the assignments that the members still have.
+func TestDescribeGroupsDuringRebalance(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.inState("g", PreparingRebalance)
 	r := ask[*kmsg.DescribeGroupsResponse](b, &kmsg.DescribeGroupsRequest{Version: 6, Groups: []string{"g"}})
@@ -97,7 +98,7 @@ func TestDeleteGroups(t *testing.T) {
 		Groups: []string{"empty"}})); code != errcode.CoordinatorNotAvailable {
 		t.Errorf("while nothing can be written: %v", code)
 	}
-	b.in.Refused, b.in.MaxBatch = errcode.None, 120 // a batch for each tombstone
+	b.in.Refused, b.in.MaxBatch = errcode.None, 120 // so that each tombstone needs its own batch
 	r := ask[*kmsg.DeleteGroupsResponse](b, &kmsg.DeleteGroupsRequest{Version: 2,
 		Groups: []string{"empty", "stable", "missing", "empty"}})
 	var got []errcode.Code
@@ -105,7 +106,7 @@ func TestDeleteGroups(t *testing.T) {
 		got = append(got, errcode.Code(g.ErrorCode))
 	}
 	if !slices.Equal(got, []errcode.Code{0, nonEmptyGroup, groupIDNotFound}) || len(b.out.Writes) != 3 {
-		t.Errorf("deleting was answered %v with %d batches", got, len(b.out.Writes))
+		t.Errorf("deleting got %v with %d batches", got, len(b.out.Writes))
 	}
 	if b.wantState("empty", Dead); b.load().groups["empty"] != nil {
 		t.Error("the next coordinator has the group again")
@@ -136,17 +137,17 @@ func TestOffsetDelete(t *testing.T) {
 		}
 	}
 	if b.committed("g", "alpha", 0) != 1 || b.committed("g", "beta", 0) != -1 {
-		t.Error("not the right offsets are gone")
+		t.Error("the wrong offsets were deleted")
 	}
 }
 
 // Offsets are kept if the subscriptions of a group cannot be parsed.
-func TestUnreadableSubscription(t *testing.T) {
+func TestUnparsableSubscriptionKeepsOffsets(t *testing.T) {
 	whole := subscription("alpha")
 	for _, length := range []int{0, 5, 7} {
 		b := newBroker(t, Defaults())
 		b.send(with(join("g", ""), func(q *joinRequest) { q.Version, q.Protocols[0].Metadata = 3, whole[:length] }))
-		b.pass(6_000)
+		b.advance(6_000)
 		b.send(&kmsg.TxnOffsetCommitRequest{Version: 1, Group: "g", ProducerID: 7,
 			Topics: []kmsg.TxnOffsetCommitRequestTopic{
 				{Topic: "beta", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 9}}}}})
@@ -154,7 +155,7 @@ func TestUnreadableSubscription(t *testing.T) {
 		q := &kmsg.OffsetDeleteRequest{Group: "g", Topics: []kmsg.OffsetDeleteRequestTopic{
 			{Topic: "beta", Partitions: []kmsg.OffsetDeleteRequestTopicPartition{{}}}}}
 		if code := b.code(b.send(q)); code != groupSubscribedToTopic || b.committed("g", "beta", 0) != 9 {
-			t.Errorf("%d bytes of a subscription: deleting was answered %v", length, code)
+			t.Errorf("%d bytes of a subscription: deleting got %v", length, code)
 		}
 	}
 }
@@ -175,17 +176,17 @@ func requests() []kmsg.Request {
 }
 
 // Every type of error response carries the error code after encoding.
-func TestRefuse(t *testing.T) {
+func TestErrorResponsesCarryTheCode(t *testing.T) {
 	for _, q := range requests() {
 		r := request.CoordinatorError(q, errcode.NotCoordinator)
 		code := []byte{0, byte(errcode.NotCoordinator)}
 		if body := r.AppendTo(nil); !slices.Contains(windows(body), string(code)) || r.GetVersion() != q.GetVersion() {
-			t.Errorf("%s of version %d is refused with %x", kmsg.NameForKey(q.Key()), q.GetVersion(), body)
+			t.Errorf("%s of version %d is rejected with %x", kmsg.NameForKey(q.Key()), q.GetVersion(), body)
 		}
 	}
 	loading := request.CoordinatorError(heartbeat("g", "m", 1), errcode.CoordinatorLoadInProgress)
 	if r := loading.(*kmsg.HeartbeatResponse); r.ErrorCode != 0 {
-		t.Errorf("a heartbeat during a load is answered %v", errcode.Code(r.ErrorCode))
+		t.Errorf("a heartbeat during a load got %v", errcode.Code(r.ErrorCode))
 	}
 }
 
@@ -196,8 +197,8 @@ func windows(b []byte) (pairs []string) {
 	return pairs
 }
 
-// TestSplit splits requests, sends each part to its coordinator, and merges the responses.
-func TestSplit(t *testing.T) {
+// TestSplitAndMergeRequests splits requests, sends each part to its coordinator, and merges the responses.
+func TestSplitAndMergeRequests(t *testing.T) {
 	b := newBroker(t, Defaults())
 	for _, q := range requests() {
 		parts := request.Split(q, coordinator.Among(50))
@@ -205,7 +206,7 @@ func TestSplit(t *testing.T) {
 		groups := 0
 		for _, part := range parts {
 			b.send(part.Request)
-			r := b.answers[b.token]
+			r := b.responses[b.token]
 			if all == nil {
 				all = r
 			} else {
@@ -215,7 +216,7 @@ func TestSplit(t *testing.T) {
 		switch r := all.(type) {
 		case nil:
 			if q.Key() != (&kmsg.ListGroupsRequest{}).Key() {
-				t.Errorf("nobody is asked with %s", kmsg.NameForKey(q.Key()))
+				t.Errorf("no coordinator receives %s", kmsg.NameForKey(q.Key()))
 			}
 			continue
 		case *kmsg.DescribeGroupsResponse:

@@ -12,7 +12,7 @@ import (
 // BenchmarkHeartbeat measures one heartbeat in a coordinator with 10,000 groups. Only the response may be allocated.
 func BenchmarkHeartbeat(b *testing.B) {
 	broker := newBroker(b, Defaults())
-	many(broker, 10_000, 10)
+	writeGroups(broker, 10_000, 10)
 	broker.failover()
 	requests := make([]coordinator.Request, 0, 10_000)
 	for _, g := range broker.shard.order {
@@ -28,8 +28,8 @@ func BenchmarkHeartbeat(b *testing.B) {
 	}
 }
 
-// many writes groups of some members each into the log, with an offset for each member.
-func many(b *broker, groups, members int) {
+// writeGroups appends groups with the given number of members to the log, with one offset for each member.
+func writeGroups(b *broker, groups, members int) {
 	for i := range groups {
 		d := metadata{generation: 1, protocolType: consumerType, protocol: "range", since: b.in.Wall}
 		id := fmt.Sprint("group-", i)
@@ -57,7 +57,7 @@ func BenchmarkLoad(b *testing.B) {
 					broker.send(commit(fmt.Sprint("group-", i), "", -1, "alpha", 0, 1))
 				}
 			} else {
-				many(broker, 10_000, members)
+				writeGroups(broker, 10_000, members)
 			}
 			broker.shard = nil
 			broker.out = coordinator.NewOut(nil, 0)

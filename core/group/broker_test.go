@@ -18,25 +18,25 @@ import (
 
 // broker drives a coordinator as the core does. It keeps the log, responses and timers, and can simulate a failover.
 type broker struct {
-	t       testing.TB
-	config  Config
-	shard   *Shard
-	out     *coordinator.Out
-	in      coordinator.In
-	log     []logged
-	timers  timer.Queue[uint64]
-	answers map[uint64]kmsg.Response
-	token   uint64
-	client  string
-	secret  string // a topic that clients may not describe
-	slack   int    // by how much a batch may be too large
-	after   func() // runs after every call of the coordinator, including timers
+	t           testing.TB
+	config      Config
+	shard       *Shard
+	out         *coordinator.Out
+	in          coordinator.In
+	log         []logged
+	timers      timer.Queue[uint64]
+	responses   map[uint64]kmsg.Response
+	token       uint64
+	client      string
+	hiddenTopic string // a topic that clients may not describe
+	slack       int    // the bytes by which a batch may exceed the limit
+	after       func() // runs after every call of the coordinator, including timers
 }
 
 type logged struct {
 	producer   coordinator.Producer
 	key, value []byte
-	marker     bool // the end of a transaction
+	marker     bool // a transaction marker
 	commit     bool
 }
 
@@ -44,7 +44,7 @@ var defaultNode, _ = config.ParseNode(nil)
 
 func newBroker(t testing.TB, config Config) *broker {
 	random := prng.FromNumber(1, 1)
-	b := &broker{t: t, config: config, shard: New(config), answers: map[uint64]kmsg.Response{}, client: "client"}
+	b := &broker{t: t, config: config, shard: New(config), responses: map[uint64]kmsg.Response{}, client: "client"}
 	b.in = coordinator.In{Mono: 1, Wall: 1_700_000_000_000, Random: &random, MaxBatch: 8 << 20,
 		Image: topics(t, "alpha", "beta"), Rules: b}
 	b.in.Config = defaultNode
@@ -53,11 +53,11 @@ func newBroker(t testing.TB, config Config) *broker {
 	return b
 }
 
-// MayDescribe allows all topics but the secret one.
-func (b *broker) MayDescribe(_ *access.Subject, topic string) bool { return topic != b.secret }
+// MayDescribe allows all topics except hiddenTopic.
+func (b *broker) MayDescribe(_ *access.Subject, topic string) bool { return topic != b.hiddenTopic }
 
-// MayCreate allows all topics but the secret one.
-func (b *broker) MayCreate(_ *access.Subject, topic string) bool { return topic != b.secret }
+// MayCreate allows all topics except hiddenTopic.
+func (b *broker) MayCreate(_ *access.Subject, topic string) bool { return topic != b.hiddenTopic }
 
 // topics returns an image with topics of four partitions each.
 func topics(t testing.TB, names ...string) *image.Image {
@@ -81,13 +81,13 @@ func topicID(name string) (id record.UUID) {
 	return id
 }
 
-// do makes one call and collects its outputs.
+// do calls the coordinator once and collects its outputs.
 func (b *broker) do(call func()) {
 	b.out.Reset(b.shard, record.Offset(len(b.log)))
 	call()
 	for _, w := range b.out.Writes {
 		if size := coordinator.Size(w.Pairs); size > int(b.in.MaxBatch)+b.slack || b.in.Refused != errcode.None {
-			b.t.Fatalf("a batch of %d bytes was written, allowed were %d, refused %v", size, b.in.MaxBatch,
+			b.t.Fatalf("a batch of %d bytes was written, the limit is %d, rejected %v", size, b.in.MaxBatch,
 				b.in.Refused)
 		}
 		for _, p := range w.Pairs {
@@ -95,10 +95,10 @@ func (b *broker) do(call func()) {
 		}
 	}
 	for _, r := range b.out.Replies {
-		if b.answers[r.Token] != nil {
-			b.t.Fatalf("token %d was answered twice: %+v, then %+v", r.Token, b.answers[r.Token], r.Body)
+		if b.responses[r.Token] != nil {
+			b.t.Fatalf("token %d got two responses: %+v, then %+v", r.Token, b.responses[r.Token], r.Body)
 		}
-		b.answers[r.Token] = r.Body
+		b.responses[r.Token] = r.Body
 	}
 	for _, t := range b.out.Timers {
 		if t.At == 0 {
@@ -125,26 +125,26 @@ func (b *broker) send(q kmsg.Request) uint64 {
 // ask sends a request and returns its immediate response.
 func ask[R kmsg.Response](b *broker, q kmsg.Request) R {
 	b.t.Helper()
-	return answer[R](b, b.send(q))
+	return responseTo[R](b, b.send(q))
 }
 
-func answer[R kmsg.Response](b *broker, token uint64) R {
+func responseTo[R kmsg.Response](b *broker, token uint64) R {
 	b.t.Helper()
-	r, ok := b.answers[token].(R)
+	r, ok := b.responses[token].(R)
 	if !ok {
-		b.t.Fatalf("token %d has the answer %+v", token, b.answers[token])
+		b.t.Fatalf("token %d has the response %+v", token, b.responses[token])
 	}
 	return r
 }
 
-func (b *broker) waits(token uint64) bool { return b.answers[token] == nil }
+func (b *broker) waits(token uint64) bool { return b.responses[token] == nil }
 
-// pass advances the clock and fires the timers that become due.
-func (b *broker) pass(ms int64) {
+// advance advances the clock and fires the timers that become due.
+func (b *broker) advance(ms int64) {
 	until := b.in.Mono + ms*millisecond
 	for fired := 0; ; fired++ {
 		if fired > 100_000+int(ms/10) {
-			b.t.Fatalf("timers fire without end")
+			b.t.Fatalf("timers fire endlessly")
 		}
 		at, ok := b.timers.Next()
 		if !ok || at > until {
@@ -178,7 +178,7 @@ func (b *broker) load() *Shard {
 	return s
 }
 
-// failover puts a new leader in place of the present one.
+// failover replaces the coordinator with a new one that has loaded the log.
 func (b *broker) failover() {
 	b.do(func() { b.shard.Resigned(b.out) })
 	b.timers = timer.Queue[uint64]{}
@@ -219,7 +219,7 @@ func commit(group, member string, generation int32, topic string, partition int3
 				LeaderEpoch: 3}}}}}
 }
 
-// committed asks for an offset.
+// committed returns a group's committed offset, using OffsetFetch.
 func (b *broker) committed(group, topic string, partition int32) int64 {
 	b.t.Helper()
 	resp := ask[*kmsg.OffsetFetchResponse](b, &kmsg.OffsetFetchRequest{Version: 7, Group: group,
@@ -230,12 +230,12 @@ func (b *broker) committed(group, topic string, partition int32) int64 {
 	return resp.Topics[0].Partitions[0].Offset
 }
 
-// newID obtains a member ID like a new member.
+// newID obtains a member ID as a new member does.
 func (b *broker) newID(group string) string {
 	b.t.Helper()
 	resp := ask[*kmsg.JoinGroupResponse](b, join(group, ""))
 	if errcode.Code(resp.ErrorCode) != memberIDRequired || resp.MemberID == "" {
-		b.t.Fatalf("a new member was answered %+v", resp)
+		b.t.Fatalf("a new member got %+v", resp)
 	}
 	return resp.MemberID
 }
@@ -251,7 +251,7 @@ func (b *broker) stable(group string, members int) []string {
 	return ids
 }
 
-// joined makes a group whose leader has still to assign.
+// joined creates a group that is waiting for its leader's assignment, and returns the member IDs.
 func (b *broker) joined(group string, members int) []string {
 	b.t.Helper()
 	var ids []string
@@ -261,7 +261,7 @@ func (b *broker) joined(group string, members int) []string {
 	for _, id := range ids {
 		b.send(join(group, id))
 	}
-	b.pass(2 * int64(b.config.InitialDelayMs))
+	b.advance(2 * int64(b.config.InitialDelayMs))
 	b.wantState(group, CompletingRebalance)
 	return ids
 }
@@ -280,7 +280,7 @@ func (b *broker) wantState(group string, want State) {
 // code returns the error code of any response, or None if there is no response yet.
 func (b *broker) code(token uint64) errcode.Code {
 	b.t.Helper()
-	switch r := b.answers[token].(type) {
+	switch r := b.responses[token].(type) {
 	case nil:
 		return errcode.None
 	case *kmsg.JoinGroupResponse:
@@ -306,7 +306,7 @@ func (b *broker) code(token uint64) errcode.Code {
 	case *kmsg.DeleteGroupsResponse:
 		return errcode.Code(r.Groups[0].ErrorCode)
 	}
-	b.t.Fatalf("the answer %T has no code", b.answers[token])
+	b.t.Fatalf("the response %T has no code", b.responses[token])
 	return 0
 }
 

@@ -10,8 +10,8 @@ import (
 	"odradek/core/group/progress"
 )
 
-// told sends DescribeGroups and decodes the rebalance progress in the response.
-func (b *broker) told(group string) *progress.Progress {
+// describeProgress sends DescribeGroups and decodes the rebalance progress in the response.
+func (b *broker) describeProgress(group string) *progress.Progress {
 	b.t.Helper()
 	req := &kmsg.DescribeGroupsRequest{Version: 6, Groups: []string{group}}
 	if ask[*kmsg.DescribeGroupsResponse](b, req).Groups[0].UnknownTags.Len() > 0 {
@@ -30,12 +30,12 @@ func (b *broker) told(group string) *progress.Progress {
 	return p
 }
 
-// TestCauses triggers a rebalance in each possible way, and checks the reported member, time and reason.
-func TestCauses(t *testing.T) {
+// TestRebalanceCauses triggers a rebalance in each possible way, and checks the reported member, time and reason.
+func TestRebalanceCauses(t *testing.T) {
 	reason := "the consumer is being closed"
 	for _, c := range []struct {
 		kind   progress.Kind
-		by     int // of three members; -1: nobody, 3: a new one
+		by     int // the index of the member that causes it; -1 for none, 3 for a new member
 		reason string
 		begin  func(b *broker, ids []string)
 	}{
@@ -52,7 +52,7 @@ func TestCauses(t *testing.T) {
 		}},
 		{progress.SessionExpired, 1, "", func(b *broker, ids []string) {
 			for range 3 {
-				b.pass(4_000)
+				b.advance(4_000)
 				b.send(heartbeat("g", ids[0], 1))
 				b.send(with(heartbeat("g", ids[2], 1), func(q *kmsg.HeartbeatRequest) { q.InstanceID = nullable("s") }))
 			}
@@ -73,11 +73,11 @@ func TestCauses(t *testing.T) {
 	} {
 		t.Run(c.kind.String(), func(t *testing.T) {
 			b := newBroker(t, Defaults())
-			ids := b.trio("g")
-			b.pass(1_000)
+			ids := b.stableGroupOfThree("g")
+			b.advance(1_000)
 			before := b.in.Wall
 			c.begin(b, ids)
-			p := b.told("g")
+			p := b.describeProgress("g")
 			if p.Cause.Kind != c.kind || p.Cause.Reason != c.reason || p.Cause.At < int64(before) || p.Cause.At > int64(b.in.Wall) {
 				t.Fatalf("the cause is %v %+v, want %v", p.Cause.Kind, p.Cause, c.kind)
 			}
@@ -85,26 +85,26 @@ func TestCauses(t *testing.T) {
 			switch {
 			case c.by < 0:
 				if who != (progress.Client{}) {
-					t.Fatalf("nobody did it, told is %+v", who)
+					t.Fatalf("want no member, got %+v", who)
 				}
 			case c.by < 3 && who.Member != ids[c.by], who.ClientID != "client", who.Host != "/127.0.0.1",
 				(c.by == 2) != (who.InstanceID == "s"):
-				t.Fatalf("it was member %d of %v, told is %+v", c.by, ids, who)
+				t.Fatalf("want member %d of %v, got %+v", c.by, ids, who)
 			}
 		})
 	}
 }
 
-// trio makes a stable group of three, of which the last is static: the instance s.
-func (b *broker) trio(group string) []string {
+// stableGroupOfThree creates a stable group of three members. The last one is static, with the instance ID "s".
+func (b *broker) stableGroupOfThree(group string) []string {
 	b.t.Helper()
 	ids := []string{b.newID(group), b.newID(group)}
 	for _, id := range ids {
 		b.send(join(group, id))
 	}
 	third := b.send(with(join(group, ""), static("s")))
-	b.pass(6_000)
-	ids = append(ids, answer[*kmsg.JoinGroupResponse](b, third).MemberID)
+	b.advance(6_000)
+	ids = append(ids, responseTo[*kmsg.JoinGroupResponse](b, third).MemberID)
 	for _, i := range []int{1, 0} {
 		b.send(sync(group, ids[i], 1, ids...))
 	}
@@ -113,58 +113,59 @@ func (b *broker) trio(group string) []string {
 	return ids
 }
 
-// TestOtherCauses are those that need a rebalance under way.
-func TestOtherCauses(t *testing.T) {
+// These causes can occur only while a rebalance is in progress.
+func TestCausesDuringRebalance(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.joined("g", 2)
 	b.send(sync("g", ids[0], 1, ids...))
 	for range 8 {
-		b.pass(7_500)
+		b.advance(7_500)
 		b.send(heartbeat("g", ids[0], 1))
 		b.send(heartbeat("g", ids[1], 1))
 	}
-	if p := b.told("g"); p.Cause.Kind != progress.SyncMissed || p.Cause.By.Member != ids[1] || p.Rebalances != 2 {
-		t.Errorf("the follower did not sync, told is %+v", p)
+	if p := b.describeProgress("g"); p.Cause.Kind != progress.SyncMissed || p.Cause.By.Member != ids[1] ||
+		p.Rebalances != 2 {
+		t.Errorf("the follower did not sync, got %+v", p)
 	}
 
 	b = newBroker(t, Defaults())
 	ids = b.joined("g", 1)
 	b.in.MaxBatch = 100
 	b.send(sync("g", ids[0], 1, ids...))
-	if p := b.told("g"); p.Cause.Kind != progress.TooLarge || p.Cause.By.Member != ids[0] {
-		t.Errorf("the assignment did not fit, told is %+v", p)
+	if p := b.describeProgress("g"); p.Cause.Kind != progress.TooLarge || p.Cause.By.Member != ids[0] {
+		t.Errorf("the assignment did not fit, got %+v", p)
 	}
 
 	b = newBroker(t, Defaults())
 	b.send(with(join("g", ""), static("s")))
-	b.pass(6_000)
+	b.advance(6_000)
 	b.wantState("g", CompletingRebalance)
 	b.send(with(join("g", ""), static("s")))
-	if p := b.told("g"); p.Cause.Kind != progress.InstanceRestarted || p.Cause.By.InstanceID != "s" {
-		t.Errorf("a static member came again before its group was stable, told is %+v", p)
+	if p := b.describeProgress("g"); p.Cause.Kind != progress.InstanceRestarted || p.Cause.By.InstanceID != "s" {
+		t.Errorf("a static member came again before its group was stable, got %+v", p)
 	}
 }
 
-// TestAwaited checks the awaited members and their deadlines in each phase of a rebalance.
-func TestAwaited(t *testing.T) {
+// TestRebalanceReportsAwaitedMembers checks the awaited members and their deadlines in each phase of a rebalance.
+func TestRebalanceReportsAwaitedMembers(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.send(commit("simple", "", -1, "alpha", 0, 1))
-	if p := b.told("simple"); p != nil {
+	if p := b.describeProgress("simple"); p != nil {
 		t.Errorf("a group without members has a history: %+v", p)
 	}
 	one := b.newID("g")
 	b.send(join("g", one))
 	in := func(ms int64) int64 { return int64(b.in.Wall) + ms }
-	if p := b.told("g"); !p.Gathering || len(p.Awaited) != 0 || p.Until != in(60_000) || p.Since != in(0) {
+	if p := b.describeProgress("g"); !p.Gathering || len(p.Awaited) != 0 || p.Until != in(60_000) || p.Since != in(0) {
 		t.Fatalf("while the first members gather: %+v", p)
 	}
-	b.pass(6_000)
+	b.advance(6_000)
 	who := func(id string) progress.Client {
 		return progress.Client{Member: id, ClientID: "client", Host: "/127.0.0.1"}
 	}
 	want := func(when string, until int64, awaited ...progress.Wait) {
 		t.Helper()
-		if p := b.told("g"); p.Until != until || !reflect.DeepEqual(p.Awaited, awaited) || p.Gathering {
+		if p := b.describeProgress("g"); p.Until != until || !reflect.DeepEqual(p.Awaited, awaited) || p.Gathering {
 			t.Fatalf("%s: %+v, want until %d %+v", when, p, until, awaited)
 		}
 	}
@@ -175,7 +176,7 @@ func TestAwaited(t *testing.T) {
 	two := b.newID("g")
 	b.send(join("g", two))
 	pending := b.newID("g")
-	b.pass(2_000)
+	b.advance(2_000)
 	waits := []progress.Wait{{For: progress.Join, Until: b.deadline("g", one), Who: who(one)}, {For: progress.Return, Until: in(8_000), Who: who(pending)}}
 	if strings.Compare(one, pending) > 0 {
 		waits[0], waits[1] = waits[1], waits[0]
@@ -184,20 +185,21 @@ func TestAwaited(t *testing.T) {
 	b.send(leave("g", pending))
 	b.send(join("g", one))
 	b.send(sync("g", one, 2, one, two))
-	want("one has not heard what it reads", in(60_000), progress.Wait{For: progress.Fetch, Until: in(10_000), Who: who(two)})
+	want("one has not fetched its assignment", in(60_000),
+		progress.Wait{For: progress.Fetch, Until: in(10_000), Who: who(two)})
 	b.send(sync("g", two, 2))
 	want("it is stable again", 0)
 }
 
-// deadline is when a member's session ends, by the wall clock.
+// deadline returns the wall-clock time at which a member's session expires.
 func (b *broker) deadline(group, member string) int64 {
 	return int64(b.in.Wall) + (b.shard.groups[group].members.byID[member].deadline-b.in.Mono)/millisecond
 }
 
 // A long reason is truncated at a character boundary.
-func TestLongReason(t *testing.T) {
+func TestLongReasonIsTruncated(t *testing.T) {
 	long := "x" + strings.Repeat("é", maxReason)
 	if got := causedBy(progress.Left, progress.Client{}, &long).Reason; got != long[:maxReason-1] {
-		t.Errorf("kept are %d bytes that end in %q", len(got), got[len(got)-3:])
+		t.Errorf("kept %d bytes that end in %q", len(got), got[len(got)-3:])
 	}
 }

@@ -11,17 +11,17 @@ import (
 // consumer models a classic client. It joins, assigns if it is the leader, syncs, and rejoins when the coordinator
 // requires it.
 type consumer struct {
-	group, instance string // instance "": a dynamic member
+	group, instance string // instance is "" for a dynamic member
 	topics          []string
-	version         int16 // of Join
+	version         int16 // the JoinGroup version
 
 	member     string
 	generation int32
-	token      uint64 // of the answer that it waits for
+	token      uint64 // identifies the pending response
 	assigned   []int32
 	stable     bool
-	changed    bool // it reads other topics than it has joined with
-	fenced     bool // it has stopped because it was fenced or the group is full
+	changed    bool // the subscription has changed since the last join
+	fenced     bool // the consumer has stopped because it was fenced or the group is full
 }
 
 // act takes the next step if the previous response has arrived.
@@ -33,7 +33,7 @@ func (c *consumer) act(b *broker) {
 		c.join(b)
 		return
 	}
-	switch r := b.answers[c.token].(type) {
+	switch r := b.responses[c.token].(type) {
 	case *kmsg.JoinGroupResponse:
 		c.joined(b, r)
 	case *kmsg.SyncGroupResponse:
@@ -106,7 +106,7 @@ func (c *consumer) failed(b *broker, code errcode.Code) {
 	c.join(b)
 }
 
-// assign deals the four partitions of each topic to the members that read it, by turns.
+// assign distributes the four partitions of each topic round-robin among its subscribers.
 func assign(members []kmsg.JoinGroupResponseMember) []kmsg.SyncGroupRequestGroupAssignment {
 	parts := make([]kmsg.ConsumerMemberAssignment, len(members))
 	for _, topic := range []string{"alpha", "beta"} {
@@ -132,7 +132,7 @@ func assign(members []kmsg.JoinGroupResponseMember) []kmsg.SyncGroupRequestGroup
 	return result
 }
 
-// partitionsOf reads an assignment: alpha's partitions are 0 to 3, beta's 10 to 13.
+// partitionsOf decodes an assignment. It numbers the partitions of alpha from 0 to 3, and those of beta from 10 to 13.
 func partitionsOf(assignment []byte) (partitions []int32) {
 	var a kmsg.ConsumerMemberAssignment
 	if a.ReadFrom(assignment) != nil {

@@ -14,8 +14,8 @@ import (
 	"odradek/core/image"
 )
 
-// nextMember models a consumer-protocol client, which reports its owned partitions whenever they change.
-type nextMember struct {
+// consumerClient models a consumer-protocol client, which reports its owned partitions whenever they change.
+type consumerClient struct {
 	b        *broker
 	group    string
 	id       string
@@ -24,29 +24,29 @@ type nextMember struct {
 	pattern  *string
 	assignor *string
 	epoch    int32
-	assigned []place // as it was last told
-	has      []place
-	told     bool // it has said what it has
-	joined   bool // it has described itself
-	slow     bool // it gives nothing up
+	assigned []place // the last assignment that the client received
+	owned    []place
+	reported bool // the client has reported its owned partitions
+	joined   bool // the client has sent its subscription
+	slow     bool // the client does not revoke partitions
 }
 
-func newConsumer(b *broker, group, id string, topics ...string) *nextMember {
+func newConsumer(b *broker, group, id string, topics ...string) *consumerClient {
 	if topics == nil {
 		topics = []string{}
 	}
-	return &nextMember{b: b, group: group, id: id, topics: topics}
+	return &consumerClient{b: b, group: group, id: id, topics: topics}
 }
 
-func (c *nextMember) request() *kmsg.ConsumerGroupHeartbeatRequest {
+func (c *consumerClient) request() *kmsg.ConsumerGroupHeartbeatRequest {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.MemberEpoch, q.InstanceID = 1, c.group, c.id, c.epoch, c.instance
 	if !c.joined {
 		q.RebalanceTimeoutMillis, q.SubscribedTopicNames, q.SubscribedTopicRegex, q.ServerAssignor = 30_000, c.topics, c.pattern, c.assignor
 	}
-	if !c.told {
+	if !c.reported {
 		q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
-		for _, t := range byTopic(c.has) {
+		for _, t := range byTopic(c.owned) {
 			q.Topics = append(q.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: t.id, Partitions: t.partitions})
 		}
 	}
@@ -54,12 +54,12 @@ func (c *nextMember) request() *kmsg.ConsumerGroupHeartbeatRequest {
 }
 
 // forget resets the client's state.
-func (c *nextMember) forget() {
-	c.epoch, c.has, c.assigned, c.told, c.joined = 0, nil, nil, false, false
+func (c *consumerClient) forget() {
+	c.epoch, c.owned, c.assigned, c.reported, c.joined = 0, nil, nil, false, false
 }
 
 // beat sends a heartbeat and applies the response. It reports whether anything changed.
-func (c *nextMember) beat() (changed bool) {
+func (c *consumerClient) beat() (changed bool) {
 	r := ask[*kmsg.ConsumerGroupHeartbeatResponse](c.b, c.request())
 	switch errcode.Code(r.ErrorCode) {
 	case errcode.None:
@@ -67,10 +67,10 @@ func (c *nextMember) beat() (changed bool) {
 		c.forget()
 		return true
 	default:
-		c.b.t.Fatalf("%s hears %v: %s", c.id, errcode.Code(r.ErrorCode), text(r.ErrorMessage))
+		c.b.t.Fatalf("%s got %v: %s", c.id, errcode.Code(r.ErrorCode), text(r.ErrorMessage))
 	}
-	changed = !c.told || !c.joined || r.MemberEpoch != c.epoch
-	c.epoch, c.told, c.joined = r.MemberEpoch, true, true
+	changed = !c.reported || !c.joined || r.MemberEpoch != c.epoch
+	c.epoch, c.reported, c.joined = r.MemberEpoch, true, true
 	if r.Assignment != nil {
 		c.assigned = nil
 		for _, t := range r.Assignment.Topics {
@@ -81,26 +81,26 @@ func (c *nextMember) beat() (changed bool) {
 	}
 	list := sortedPlaces(slices.Clone(c.assigned))
 	if c.slow {
-		list = joinPlaces(c.has, list)
+		list = joinPlaces(c.owned, list)
 	}
-	if !slices.Equal(list, c.has) {
-		c.has, c.told, changed = list, false, true
+	if !slices.Equal(list, c.owned) {
+		c.owned, c.reported, changed = list, false, true
 	}
 	return changed
 }
 
-func (c *nextMember) leave(epoch int32) *kmsg.ConsumerGroupHeartbeatResponse {
+func (c *consumerClient) leave(epoch int32) *kmsg.ConsumerGroupHeartbeatResponse {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.MemberEpoch, q.InstanceID = 1, c.group, c.id, epoch, c.instance
 	c.forget()
 	return ask[*kmsg.ConsumerGroupHeartbeatResponse](c.b, q)
 }
 
-// exclusive fails if two have the same partition.
-func exclusive(t interface{ Fatalf(string, ...any) }, all ...*nextMember) (taken int) {
+// checkExclusive fails if two members own the same partition, and returns the number of owned partitions.
+func checkExclusive(t interface{ Fatalf(string, ...any) }, all ...*consumerClient) (taken int) {
 	owner := map[place]string{}
 	for _, c := range all {
-		for _, p := range c.has {
+		for _, p := range c.owned {
 			if other, twice := owner[p]; twice {
 				t.Fatalf("%s and %s both have partition %d of %s", other, c.id, p.partition, p.topic)
 			}
@@ -111,65 +111,65 @@ func exclusive(t interface{ Fatalf(string, ...any) }, all ...*nextMember) (taken
 }
 
 // settle sends heartbeats from all members until nothing changes.
-func settle(t interface{ Fatalf(string, ...any) }, all ...*nextMember) {
+func settle(t interface{ Fatalf(string, ...any) }, all ...*consumerClient) {
 	for range 100 {
 		changed := false
 		for _, c := range all {
 			changed = c.beat() || changed
-			exclusive(t, all...)
+			checkExclusive(t, all...)
 		}
 		if !changed {
 			return
 		}
 	}
-	t.Fatalf("the group does not come to rest: %s", all[0].b.shard.AppendStored(nil))
+	t.Fatalf("the group did not stabilize: %s", all[0].b.shard.AppendStored(nil))
 }
 
-func sizes(all ...*nextMember) (list []int) {
+func sizes(all ...*consumerClient) (list []int) {
 	for _, c := range all {
-		list = append(list, len(c.has))
+		list = append(list, len(c.owned))
 	}
 	slices.Sort(list)
 	return list
 }
 
 // As members join and leave, the others keep their partitions as far as balance allows.
-func TestConsumersShare(t *testing.T) {
+func TestConsumerAssignmentIsBalancedAndSticky(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one, two, three := newConsumer(b, "g", "one", "alpha", "beta"), newConsumer(b, "g", "two", "alpha", "beta"), newConsumer(b, "g", "three", "alpha", "beta")
 	settle(t, one)
-	if len(one.has) != 8 {
-		t.Fatalf("a lone member has %v", one.has)
+	if len(one.owned) != 8 {
+		t.Fatalf("a lone member has %v", one.owned)
 	}
 	settle(t, one, two, three)
 	if got := sizes(one, two, three); !slices.Equal(got, []int{2, 3, 3}) {
 		t.Fatalf("three members have %v partitions", got)
 	}
-	before := slices.Clone(two.has)
+	before := slices.Clone(two.owned)
 	if r := three.leave(-1); r.ErrorCode != 0 || r.MemberEpoch != -1 {
-		t.Fatalf("who leaves hears %+v", r)
+		t.Fatalf("the leaving member got %+v", r)
 	}
 	settle(t, one, two)
 	if got := sizes(one, two); !slices.Equal(got, []int{4, 4}) {
 		t.Fatalf("two members have %v partitions", got)
 	}
-	if _, gone := splitPlaces(before, two.has); len(gone) > 0 {
+	if _, gone := splitPlaces(before, two.owned); len(gone) > 0 {
 		t.Errorf("a member lost %v though it was to get more", gone)
 	}
 	b.failover()
 	settle(t, one, two)
-	b.pass(int64(b.config.ConsumerSessionMs) - 1000)
+	b.advance(int64(b.config.ConsumerSessionMs) - 1000)
 	one.beat()
-	b.pass(2000) // the other one has been silent for a session
-	two.has = nil
+	b.advance(2000) // the second member's session expires
+	two.owned = nil
 	settle(t, one)
-	if len(one.has) != 8 {
-		t.Errorf("the one that is left has %d partitions", len(one.has))
+	if len(one.owned) != 8 {
+		t.Errorf("the one that is left has %d partitions", len(one.owned))
 	}
 }
 
 // A partition is withheld until its owner revokes it or times out.
-func TestRevokedFirst(t *testing.T) {
+func TestPartitionIsRevokedBeforeReassignment(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one, two := newConsumer(b, "g", "one", "alpha"), newConsumer(b, "g", "two", "alpha")
 	settle(t, one)
@@ -178,8 +178,8 @@ func TestRevokedFirst(t *testing.T) {
 		two.beat()
 		one.beat()
 	}
-	if len(two.has) != 0 || len(one.has) != 4 {
-		t.Fatalf("before anything was given up they have %d and %d partitions", len(one.has), len(two.has))
+	if len(two.owned) != 0 || len(one.owned) != 4 {
+		t.Fatalf("before the revocation they have %d and %d partitions", len(one.owned), len(two.owned))
 	}
 	d := ask[*kmsg.ConsumerGroupDescribeResponse](b, &kmsg.ConsumerGroupDescribeRequest{Version: 1, Groups: []string{"g", "none"}})
 	if g := d.Groups[0]; g.State != "Reconciling" || len(g.Members) != 2 || len(g.Members[0].Assignment.TopicPartitions[0].Partitions) != 4 {
@@ -189,12 +189,12 @@ func TestRevokedFirst(t *testing.T) {
 		t.Errorf("a group that is not there: %+v", d.Groups[1])
 	}
 	for range 4 {
-		b.pass(10_000)
+		b.advance(10_000)
 		one.beat()
 		two.beat()
 	}
-	if one.epoch != 0 && len(one.has) > 0 && one.joined {
-		t.Errorf("who gives nothing up in its time stays: %+v", one)
+	if one.epoch != 0 && len(one.owned) > 0 && one.joined {
+		t.Errorf("a member that did not revoke in time is still in the group: %+v", one)
 	}
 	one.slow = false
 	settle(t, one, two)
@@ -204,8 +204,8 @@ func TestRevokedFirst(t *testing.T) {
 }
 
 // An assignment whose response was lost is sent again, also by the next coordinator.
-func TestAnswerThatNobodyHears(t *testing.T) {
-	for _, after := range []func(b *broker){func(b *broker) { b.pass(soonMs) }, (*broker).failover} {
+func TestLostAssignmentIsResent(t *testing.T) {
+	for _, after := range []func(b *broker){func(b *broker) { b.advance(soonMs) }, (*broker).failover} {
 		b := newBroker(t, Defaults())
 		one, two := newConsumer(b, "g", "one", "alpha"), newConsumer(b, "g", "two", "alpha")
 		settle(t, one)
@@ -214,15 +214,16 @@ func TestAnswerThatNobodyHears(t *testing.T) {
 			two.beat()
 			one.beat()
 		}
-		one.slow = false // it gives two partitions up
+		one.slow = false // the member revokes two partitions
 		one.beat()
 		one.beat()
-		if unheard := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, two.request()); unheard.Assignment == nil || unheard.MemberEpoch != two.epoch {
-			t.Fatalf("the answer that is lost is %+v", unheard)
+		if unknown := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, two.request()); unknown.Assignment == nil ||
+			unknown.MemberEpoch != two.epoch {
+			t.Fatalf("the response that is lost is %+v", unknown)
 		}
 		two.beat()
-		if len(two.has) != 0 {
-			t.Error("it is told again at once: Kafka tells it once")
+		if len(two.owned) != 0 {
+			t.Error("the assignment was resent immediately, but Kafka sends it once")
 		}
 		after(b)
 		settle(t, one, two)
@@ -230,54 +231,54 @@ func TestAnswerThatNobodyHears(t *testing.T) {
 			t.Errorf("they read %v of 4 partitions", got)
 		}
 		for range 3 {
-			b.pass(soonMs)
+			b.advance(soonMs)
 			if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, two.request()); r.Assignment != nil {
-				t.Error("it is told again what it has said to have")
+				t.Error("an acknowledged assignment was resent")
 			}
 		}
 	}
 }
 
 // A restarted static member gets its previous partitions.
-func TestStaticConsumer(t *testing.T) {
+func TestStaticConsumerKeepsPartitionsAcrossRestart(t *testing.T) {
 	b := newBroker(t, Defaults())
 	name := "machine"
 	one, two := newConsumer(b, "g", "one", "alpha"), newConsumer(b, "g", "two", "alpha")
 	one.instance = &name
 	settle(t, one, two)
-	had := slices.Clone(one.has)
+	had := slices.Clone(one.owned)
 	again := newConsumer(b, "g", "one again", "alpha")
 	again.instance = &name
 	if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, again.request()); errcode.Code(r.ErrorCode) != unreleasedInstanceID {
-		t.Errorf("who takes the instance id of a member that lives hears %v", errcode.Code(r.ErrorCode))
+		t.Errorf("a member that reuses a live instance ID got %v", errcode.Code(r.ErrorCode))
 	}
 	if r := one.leave(epochStaticLeave); r.ErrorCode != 0 || r.MemberEpoch != epochStaticLeave {
-		t.Errorf("who leaves for a while hears %+v", r)
+		t.Errorf("the temporarily leaving member got %+v", r)
 	}
 	settle(t, two)
-	if len(two.has) != 2 {
-		t.Errorf("meanwhile the other one has %d partitions", len(two.has))
+	if len(two.owned) != 2 {
+		t.Errorf("meanwhile the other one has %d partitions", len(two.owned))
 	}
 	settle(t, again, two)
-	if !slices.Equal(again.has, had) {
-		t.Errorf("after the restart it has %v, before %v", again.has, had)
+	if !slices.Equal(again.owned, had) {
+		t.Errorf("after the restart it has %v, before %v", again.owned, had)
 	}
 	if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, with(one.request(), func(q *kmsg.ConsumerGroupHeartbeatRequest) { q.MemberEpoch = 2 })); errcode.Code(r.ErrorCode) != fencedInstanceID {
-		t.Errorf("the one before hears %v", errcode.Code(r.ErrorCode))
+		t.Errorf("the previous member got %v", errcode.Code(r.ErrorCode))
 	}
 }
 
 // A pattern is resolved after the response, and again when topics are created.
-func TestConsumerPattern(t *testing.T) {
+func TestPatternSubscriptionIsResolved(t *testing.T) {
 	b := newBroker(t, Defaults())
 	expression := "(al|ga).*"
 	one := newConsumer(b, "g", "one")
 	one.pattern = &expression
 	settle(t, one)
-	b.pass(1)
+	b.advance(1)
 	settle(t, one)
-	if len(one.has) != 4 {
-		t.Fatalf("by the pattern it has %v", one.has)
+	if len(one.owned) != 4 {
+		t.Fatalf("by the pattern it has %v", one.owned)
 	}
 	img, err := topics(t, "alpha", "beta", "gamma").Replay([]image.Record{&image.TopicRecord{Name: "z", ID: topicID("z")}}, image.At{Offset: 9, Epoch: 1})
 	if err != nil {
@@ -285,49 +286,49 @@ func TestConsumerPattern(t *testing.T) {
 	}
 	b.in.Image = img
 	one.beat()
-	b.pass(patternRestMs)
+	b.advance(patternRestMs)
 	settle(t, one)
-	if len(one.has) != 8 {
-		t.Errorf("with a new topic it has %v", one.has)
+	if len(one.owned) != 8 {
+		t.Errorf("with a new topic it has %v", one.owned)
 	}
 	one.leave(-1)
 	if stored := string(b.shard.AppendStored(nil)); strings.Contains(stored, "pattern \"") {
-		t.Errorf("nobody uses it any more: %s", stored)
+		t.Errorf("the unused pattern is still stored: %s", stored)
 	}
 }
 
 // A pattern does not match topics that the member may not describe. A new coordinator waits until it knows the member's
 // principal.
-func TestPatternWithoutRights(t *testing.T) {
+func TestPatternSkipsUnauthorizedTopics(t *testing.T) {
 	b := newBroker(t, Defaults())
-	b.secret = "beta"
+	b.hiddenTopic = "beta"
 	every := ".*"
 	one := newConsumer(b, "g", "one")
 	one.pattern = &every
 	settle(t, one)
-	b.pass(1)
+	b.advance(1)
 	settle(t, one)
-	if len(one.has) != 4 || one.has[0].topic != topicID("alpha") {
-		t.Fatalf("by the pattern it has %v", one.has)
+	if len(one.owned) != 4 || one.owned[0].topic != topicID("alpha") {
+		t.Fatalf("by the pattern it has %v", one.owned)
 	}
 	b.failover()
-	b.pass(patternRestMs)
+	b.advance(patternRestMs)
 	if strings.Contains(string(b.shard.AppendStored(nil)), `"beta"`) {
-		t.Errorf("stored is %s", b.shard.AppendStored(nil))
+		t.Errorf("the stored state is %s", b.shard.AppendStored(nil))
 	}
-	b.secret = ""
+	b.hiddenTopic = ""
 	one.beat()
-	b.pass(patternRestMs)
+	b.advance(patternRestMs)
 	settle(t, one)
-	if len(one.has) != 8 {
-		t.Errorf("when it may know of both it has %v", one.has)
+	if len(one.owned) != 8 {
+		t.Errorf("with access to both topics the member has %v", one.owned)
 	}
 }
 
-// TestConsumerRefusals sends invalid heartbeats.
-func TestConsumerRefusals(t *testing.T) {
+// An invalid heartbeat gets an error with a message, and does not change the stored state.
+func TestInvalidConsumerHeartbeatsAreRejected(t *testing.T) {
 	type request = kmsg.ConsumerGroupHeartbeatRequest
-	empty, bad, unheard := "", "(", "unheard of"
+	empty, bad, unknown := "", "(", "unheard of"
 	for _, c := range []struct {
 		name   string
 		change func(*request)
@@ -342,7 +343,7 @@ func TestConsumerRefusals(t *testing.T) {
 		{"it has something already", func(q *request) { q.Topics = nil }, errcode.InvalidRequest},
 		{"epoch below all", func(q *request) { q.MemberEpoch = -3 }, errcode.InvalidRequest},
 		{"away without an instance id", func(q *request) { q.MemberEpoch = -2 }, errcode.InvalidRequest},
-		{"assignor", func(q *request) { q.ServerAssignor = &unheard }, unsupportedAssignor},
+		{"assignor", func(q *request) { q.ServerAssignor = &unknown }, unsupportedAssignor},
 		{"pattern", func(q *request) { q.SubscribedTopicRegex = &bad }, invalidRegularExpression},
 		{"no such group", func(q *request) { q.Group, q.MemberEpoch = "none", 1 }, groupIDNotFound},
 		{"no such member", func(q *request) { q.MemberID, q.MemberEpoch = "nobody", 1 }, unknownMemberID},
@@ -360,13 +361,13 @@ func TestConsumerRefusals(t *testing.T) {
 			t.Errorf("%s: %v %s, want %v", c.name, errcode.Code(r.ErrorCode), text(r.ErrorMessage), c.want)
 		}
 		if after := b.shard.AppendStored(nil); !bytes.Equal(before, after) {
-			t.Errorf("%s: it was refused and changed\n%s to\n%s", c.name, before, after)
+			t.Errorf("%s: it was rejected and changed\n%s to\n%s", c.name, before, after)
 		}
 	}
 	b := newBroker(t, Defaults())
 	b.in.Image = image.Empty()
 	if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, newConsumer(b, "g", "one").request()); errcode.Code(r.ErrorCode) != errcode.UnsupportedVersion {
-		t.Errorf("where the feature is off: %v", errcode.Code(r.ErrorCode))
+		t.Errorf("with the feature disabled: %v", errcode.Code(r.ErrorCode))
 	}
 }
 
@@ -375,11 +376,11 @@ func TestCommitsOfEarlierEpochs(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one, two := newConsumer(b, "g", "one", "alpha"), newConsumer(b, "g", "two", "alpha")
 	settle(t, one)
-	alone, all := one.epoch, one.has
+	alone, all := one.epoch, one.owned
 	settle(t, one, two)
-	kept, lost := splitPlaces(all, one.has)
+	kept, lost := splitPlaces(all, one.owned)
 	if one.epoch <= alone || len(kept) == 0 || len(lost) == 0 {
-		t.Fatalf("in epoch %d it has %v, in %d had %v", one.epoch, one.has, alone, all)
+		t.Fatalf("in epoch %d it has %v, in %d had %v", one.epoch, one.owned, alone, all)
 	}
 	send := func(epoch int32, offset int64, partitions ...place) errcode.Code {
 		q := commit("g", "one", epoch, "alpha", 0, offset)
@@ -401,7 +402,7 @@ func TestCommitsOfEarlierEpochs(t *testing.T) {
 	check("both", send(alone, 7, kept[0], lost[0]), staleMemberEpoch)
 	check("kept, in an epoch to come", send(one.epoch+1, 7, kept[0]), staleMemberEpoch)
 	if got := b.committed("g", "alpha", kept[0].partition); got != 5 {
-		t.Errorf("committed is %d", got)
+		t.Errorf("the committed offset is %d", got)
 	}
 	shared := one.epoch
 	two.leave(-1)
@@ -413,8 +414,8 @@ func TestCommitsOfEarlierEpochs(t *testing.T) {
 	check("back again, for the next coordinator", send(shared, 9, lost[0]), staleMemberEpoch)
 }
 
-// TestConsumerCommits takes offsets from members of the group alone.
-func TestConsumerCommits(t *testing.T) {
+// While a group has members, only they can commit offsets.
+func TestConsumerGroupAcceptsCommitsOnlyFromMembers(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one := newConsumer(b, "g", "one", "alpha")
 	settle(t, one)
@@ -432,18 +433,18 @@ func TestConsumerCommits(t *testing.T) {
 		}
 	}
 	if got := b.committed("g", "alpha", 0); got != 5 {
-		t.Errorf("committed is %d", got)
+		t.Errorf("the committed offset is %d", got)
 	}
 	one.leave(-1)
 	if got := b.code(b.send(commit("g", "", -1, "alpha", 1, 7))); got != errcode.None {
-		t.Errorf("when nobody is in it: %v", got)
+		t.Errorf("in the empty group: %v", got)
 	}
 	if r := ask[*kmsg.DeleteGroupsResponse](b, &kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{"g"}}); r.Groups[0].ErrorCode != 0 || len(b.shard.AppendStored(nil)) > 0 {
-		t.Errorf("deleted with %v, and left is %s", r.Groups[0].ErrorCode, b.shard.AppendStored(nil))
+		t.Errorf("deleted with %v, and the remaining state is %s", r.Groups[0].ErrorCode, b.shard.AppendStored(nil))
 	}
 }
 
-// TestEmptyGroupChangesProtocol lets the other kind of member into a group that nobody is in.
+// An empty group accepts members of the other protocol, and keeps its offsets.
 func TestEmptyGroupChangesProtocol(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 1)
@@ -457,17 +458,17 @@ func TestEmptyGroupChangesProtocol(t *testing.T) {
 		t.Errorf("after both changes the group is at offset %d", got)
 	}
 	if want, got := b.shard.AppendStored(nil), b.load().AppendStored(nil); !bytes.Equal(want, got) {
-		t.Errorf("the next leader has\n%s, this one\n%s", got, want)
+		t.Errorf("a new coordinator has\n%s, this one\n%s", got, want)
 	}
 }
 
-// TestConsumersAtRandom runs random joins, leaves, pauses and failovers. No partition may have two owners, the final
+// TestRandomConsumerGroups runs random joins, leaves, pauses and failovers. No partition may have two owners, the final
 // assignment must be balanced, and the log must match the coordinator's state.
-func TestConsumersAtRandom(t *testing.T) {
+func TestRandomConsumerGroups(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		b := newBroker(t, Defaults())
 		assignor := rapid.SampledFrom([]string{"uniform", "range"}).Draw(rt, "assignor")
-		var all []*nextMember
+		var all []*consumerClient
 		for i := range rapid.IntRange(1, 5).Draw(rt, "members") {
 			c := newConsumer(b, "g", fmt.Sprint("member ", i), rapid.SampledFrom([][]string{{"alpha"}, {"alpha", "beta"}, {"beta"}, {"alpha", "beta"}}).Draw(rt, "topics")...)
 			c.assignor = &assignor
@@ -479,24 +480,24 @@ func TestConsumersAtRandom(t *testing.T) {
 			case 0:
 				c.leave(-1)
 			case 1:
-				b.pass(20_000)
+				b.advance(20_000)
 			case 2:
 				b.failover()
 			case 3:
 				c.slow = !c.slow
 			case 4:
-				c.forget() // its process begins anew
+				c.forget() // the client restarts
 			default:
 				c.beat()
 			}
-			for _, o := range all { // who was silent for too long knows it by its own clock
+			for _, o := range all { // a client notices by itself that its session has expired
 				if m := b.shard.groups["g"]; m == nil || m.consumer == nil || m.consumer.member(o.id) == nil {
 					o.forget()
 				}
 			}
-			exclusive(rt, all...)
+			checkExclusive(rt, all...)
 			if want, got := b.shard.AppendStored(nil), b.load().AppendStored(nil); !bytes.Equal(want, got) {
-				rt.Fatalf("the next leader has\n%s, this one\n%s", got, want)
+				rt.Fatalf("a new coordinator has\n%s, this one\n%s", got, want)
 			}
 		}
 		for _, c := range all {
@@ -509,7 +510,7 @@ func TestConsumersAtRandom(t *testing.T) {
 				read[topic] = true
 			}
 		}
-		if taken := exclusive(rt, all...); taken != 4*len(read) {
+		if taken := checkExclusive(rt, all...); taken != 4*len(read) {
 			rt.Fatalf("at rest %d of %d partitions are read", taken, 4*len(read))
 		}
 	})

@@ -6,10 +6,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestCount counts groups in every state, all at once and three at a time, and what has happened to them.
-func TestCount(t *testing.T) {
+// Counting in slices gives the same result as counting all groups at once. The totals include deleted and expired
+// offsets.
+func TestCountGroupsByState(t *testing.T) {
 	config := Defaults()
-	config.InitialDelayMs = 0 // no session ends while the groups are made
+	config.InitialDelayMs = 0 // so that no session expires during the setup
 	b := newBroker(t, config)
 	b.stable("stable", 3)
 	b.inState("preparing", PreparingRebalance)
@@ -44,8 +45,8 @@ func TestCount(t *testing.T) {
 	b.send(&kmsg.OffsetDeleteRequest{Group: "simplest", Topics: []kmsg.OffsetDeleteRequestTopic{
 		{Topic: "alpha", Partitions: []kmsg.OffsetDeleteRequestTopicPartition{{Partition: 0}}}}})
 	b.send(&kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{"simpler", "empty"}})
-	b.pass(b.config.RetentionMs + 2*b.config.RetentionCheckMs)
-	totals.Deleted, totals.Expired = totals.Deleted+3, totals.Expired+3 // those of simplest and simple
+	b.advance(b.config.RetentionMs + 2*b.config.RetentionCheckMs)
+	totals.Deleted, totals.Expired = totals.Deleted+3, totals.Expired+3 // the offsets of "simplest" and "simple" expire
 	if got := b.shard.Totals(); got != totals || got.Committed != 6 || got.Rebalances < 2 {
 		t.Errorf("totals are %+v, want %+v", got, totals)
 	}

@@ -9,8 +9,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// knowing has a Join name these assignors, preferred first.
-func knowing(names ...string) func(*kmsg.JoinGroupRequest) {
+// withAssignors makes a JoinGroup request list the given assignors, in order of preference.
+func withAssignors(names ...string) func(*kmsg.JoinGroupRequest) {
 	return func(q *kmsg.JoinGroupRequest) {
 		q.Protocols = nil
 		for _, name := range names {
@@ -20,52 +20,52 @@ func knowing(names ...string) func(*kmsg.JoinGroupRequest) {
 	}
 }
 
-// joinsConsumers has a classic member join a group of the consumer protocol.
-func (b *broker) joinsConsumers(t *testing.T, change func(*kmsg.JoinGroupRequest)) *kmsg.JoinGroupResponse {
+// joinAsClassic adds a classic member to a consumer-protocol group.
+func (b *broker) joinAsClassic(t *testing.T, change func(*kmsg.JoinGroupRequest)) *kmsg.JoinGroupResponse {
 	t.Helper()
 	r := ask[*kmsg.JoinGroupResponse](b, with(join("g", ""), change))
 	if errcode.Code(r.ErrorCode) == memberIDRequired {
 		r = ask[*kmsg.JoinGroupResponse](b, with(join("g", r.MemberID), change))
 	}
 	if r.ErrorCode != 0 {
-		t.Fatalf("who joins hears %v", errcode.Code(r.ErrorCode))
+		t.Fatalf("the joining member got %v", errcode.Code(r.ErrorCode))
 	}
 	return r
 }
 
 // After a downgrade, members keep all of their assignors and vote for the preferred one.
-func TestAssignorsOutliveTheWayBack(t *testing.T) {
+func TestDowngradeKeepsAssignors(t *testing.T) {
 	b := newBroker(t, Defaults())
 	last := newConsumer(b, "g", "new", "alpha")
 	last.beat()
 	for _, names := range [][]string{{"range", "sticky"}, {"sticky", "range"}, {"sticky", "range"}} {
-		b.joinsConsumers(t, knowing(names...))
+		b.joinAsClassic(t, withAssignors(names...))
 	}
 	last.leave(-1)
 	g := b.shard.groups["g"]
 	if g.consumer != nil || g.members.protocol != "sticky" {
-		t.Fatalf("the group goes on with %+v", g.members)
+		t.Fatalf("the downgraded group is %+v", g.members)
 	}
 	for _, name := range []string{"range", "sticky"} {
 		if code := errcode.Code(ask[*kmsg.JoinGroupResponse](b, with(join("g", ""),
-			knowing(name))).ErrorCode); code != memberIDRequired {
-			t.Errorf("who joins with %s alone hears %v", name, code)
+			withAssignors(name))).ErrorCode); code != memberIDRequired {
+			t.Errorf("a member that joins with %s alone got %v", name, code)
 		}
 	}
 }
 
 // A removed static classic member gets an error for its old ID.
-func TestFencedStaticMemberHearsIt(t *testing.T) {
+func TestRemovedStaticMemberGetsError(t *testing.T) {
 	b := newBroker(t, Defaults())
 	settle(t, newConsumer(b, "g", "new", "alpha"))
 	if r := ask[*kmsg.JoinGroupResponse](b, with(join("g", "one of before"),
 		static("one"))); errcode.Code(r.ErrorCode) != unknownMemberID {
-		t.Errorf("it hears %v", errcode.Code(r.ErrorCode))
+		t.Errorf("it got %v", errcode.Code(r.ErrorCode))
 	}
 }
 
 // The group is downgraded with the last static member, and all members keep their partitions.
-func TestStaticMembersGoBackOneByOne(t *testing.T) {
+func TestRollingDowngradeOfStaticMembers(t *testing.T) {
 	b := newBroker(t, Defaults())
 	names := []string{"one", "two"}
 	one, two := newConsumer(b, "g", "1", "alpha"), newConsumer(b, "g", "2", "alpha")
@@ -73,19 +73,19 @@ func TestStaticMembersGoBackOneByOne(t *testing.T) {
 	settle(t, one, two)
 	had := [][]int32{}
 	var back []*kmsg.JoinGroupResponse
-	for i, m := range []*nextMember{one, two} {
+	for i, m := range []*consumerClient{one, two} {
 		had = append(had, nil)
-		for _, p := range m.has {
+		for _, p := range m.owned {
 			had[i] = append(had[i], p.partition)
 		}
 		m.leave(epochStaticLeave)
 		if b.shard.groups["g"].consumer == nil {
 			t.Fatal("the group is a classic one, with a member of the consumer protocol")
 		}
-		back = append(back, b.joinsConsumers(t, static(names[i])))
+		back = append(back, b.joinAsClassic(t, static(names[i])))
 	}
 	if b.shard.groups["g"].consumer != nil {
-		t.Fatal("all speak the classic protocol, and the group is none")
+		t.Fatal("all members are classic, but the group was not downgraded")
 	}
 	b.wantState("g", Stable)
 	for i, r := range back {
@@ -94,23 +94,23 @@ func TestStaticMembersGoBackOneByOne(t *testing.T) {
 		a := kmsg.NewConsumerMemberAssignment()
 		if err := a.ReadFrom(s.MemberAssignment); s.ErrorCode != 0 || err != nil || len(a.Topics) != 1 ||
 			!slices.Equal(a.Topics[0].Partitions, had[i]) {
-			t.Errorf("%s hears %v and gets %+v, it had %v", names[i], errcode.Code(s.ErrorCode), a.Topics, had[i])
+			t.Errorf("%s got %v and the assignment %+v, want %v", names[i], errcode.Code(s.ErrorCode), a.Topics, had[i])
 		}
 	}
 }
 
-// TestAdministratorRemovesAConsumer that has no instance id.
+// An administrator can remove a consumer that has no instance ID.
 func TestAdministratorRemovesAConsumer(t *testing.T) {
 	b := newBroker(t, Defaults())
 	settle(t, newConsumer(b, "g", "one", "alpha"), newConsumer(b, "g", "two", "alpha"))
 	if code := b.code(b.send(leave("g", "one"))); code != errcode.None ||
 		b.shard.groups["g"].consumer.member("one") != nil {
-		t.Errorf("it is answered %v", code)
+		t.Errorf("it got %v", code)
 	}
 }
 
 // A static member that leaves temporarily keeps its place for the whole session, even with a pending revocation.
-func TestAwayWhileGivingUp(t *testing.T) {
+func TestStaticLeaveDuringRevocationKeepsMember(t *testing.T) {
 	b := newBroker(t, Defaults())
 	name := "machine"
 	one, two := newConsumer(b, "g", "one", "alpha"), newConsumer(b, "g", "two", "alpha")
@@ -119,42 +119,42 @@ func TestAwayWhileGivingUp(t *testing.T) {
 	two.beat()
 	one.beat()
 	one.leave(epochStaticLeave)
-	b.pass(31_000) // its rebalance timeout is 30 s
+	b.advance(31_000) // the rebalance timeout is 30 s
 	if b.shard.groups["g"].consumer.member("one") == nil {
-		t.Error("its place is gone with its rebalance timeout")
+		t.Error("the member was removed at its rebalance timeout")
 	}
-	b.pass(15_000)
+	b.advance(15_000)
 	if b.shard.groups["g"].consumer.member("one") != nil {
-		t.Error("its place is kept for longer than a session")
+		t.Error("the member outlived its session")
 	}
 }
 
 // A new member gets its ID before its subscription is parsed.
-func TestIDBeforeSubscription(t *testing.T) {
+func TestMemberIDIsAssignedBeforeSubscriptionIsParsed(t *testing.T) {
 	b := newBroker(t, Defaults())
 	newConsumer(b, "g", "new", "alpha").beat()
 	q := join("g", "")
 	q.Protocols[0].Metadata = nil
 	r := ask[*kmsg.JoinGroupResponse](b, q)
 	if errcode.Code(r.ErrorCode) != memberIDRequired || r.MemberID == "" {
-		t.Errorf("it hears %v, and is %q", errcode.Code(r.ErrorCode), r.MemberID)
+		t.Errorf("it got %v, and is %q", errcode.Code(r.ErrorCode), r.MemberID)
 	}
 }
 
 // If the first batch of removals downgrades the group, the remaining members leave the classic group.
-func TestMostLeaveAtOnce(t *testing.T) {
+func TestBulkLeaveContinuesAfterDowngrade(t *testing.T) {
 	b := newBroker(t, Defaults())
 	newConsumer(b, "g", "new", "alpha").beat()
 	q := leave("g", "new")
-	stays := b.joinsConsumers(t, knowing("range")).MemberID
+	stays := b.joinAsClassic(t, withAssignors("range")).MemberID
 	for range fencedAtOnce + 10 {
-		q.Members = append(q.Members, kmsg.LeaveGroupRequestMember{MemberID: b.joinsConsumers(t,
-			knowing("range")).MemberID})
+		q.Members = append(q.Members, kmsg.LeaveGroupRequestMember{MemberID: b.joinAsClassic(t,
+			withAssignors("range")).MemberID})
 	}
 	r := ask[*kmsg.LeaveGroupResponse](b, q)
 	for _, m := range r.Members {
 		if m.ErrorCode != 0 {
-			t.Fatalf("%s hears %v", m.MemberID, errcode.Code(m.ErrorCode))
+			t.Fatalf("%s got %v", m.MemberID, errcode.Code(m.ErrorCode))
 		}
 	}
 	g := b.shard.groups["g"]

@@ -12,14 +12,14 @@ import (
 
 const week = 7 * 24 * 3_600_000
 
-// TestExpiry checks when the offsets of each kind of group expire.
-func TestExpiry(t *testing.T) {
+// TestOffsetExpiry checks when the offsets of each kind of group expire.
+func TestOffsetExpiry(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		prepare func(b *broker)
-		beat    bool   // the members stay
-		topic   string // where the offset is
-		after   int64  // milliseconds until it goes; 0: it stays
+		beat    bool   // the members stay in the group
+		topic   string // the topic of the committed offset
+		after   int64  // milliseconds until the offset expires, or 0 if it never does
 	}{
 		{"simple", func(b *broker) { b.send(commit("g", "", -1, "alpha", 0, 1)) }, false, "alpha", week},
 		{"explicit time", func(b *broker) {
@@ -30,7 +30,7 @@ func TestExpiry(t *testing.T) {
 			ids := b.stable("g", 1)
 			b.send(commit("g", ids[0], 1, "alpha", 0, 1))
 			for range 1000 {
-				b.pass(9_000)
+				b.advance(9_000)
 				b.send(heartbeat("g", ids[0], 1))
 			}
 			b.send(leave("g", ids[0]))
@@ -53,13 +53,13 @@ func TestExpiry(t *testing.T) {
 		from := b.in.Mono
 		hold := func(ms int64) {
 			if !c.beat {
-				b.pass(ms)
+				b.advance(ms)
 				return
 			}
 			m := b.shard.groups["g"].members.order[0]
-			m.sessionMs = 1<<31 - 1 // heartbeats of a week would take long
+			m.sessionMs = 1<<31 - 1 // avoids simulating a week of heartbeats
 			b.send(heartbeat("g", m.id, 1))
-			b.pass(ms)
+			b.advance(ms)
 		}
 		expect := c.after
 		if expect == 0 {
@@ -67,7 +67,7 @@ func TestExpiry(t *testing.T) {
 		}
 		hold(expect - 1_000)
 		if b.committed("g", c.topic, 0) != 1 {
-			t.Errorf("%s: it went before its time", c.name)
+			t.Errorf("%s: the offset expired early", c.name)
 		}
 		hold(config.RetentionCheckMs + 1_000)
 		if gone := b.committed("g", c.topic, 0) == -1; gone != (c.after != 0) {
@@ -82,15 +82,15 @@ func TestExpiry(t *testing.T) {
 	}
 }
 
-// TestExpiryInSlices has more groups than are looked at in one step, and a partition that takes no
-// records for a while.
-func TestExpiryInSlices(t *testing.T) {
+// Expiry processes a limited number of groups in each step, and resumes after the partition has rejected writes for a
+// while.
+func TestExpiryIsIncremental(t *testing.T) {
 	b := newBroker(t, Defaults())
 	for i := range 600 {
 		b.send(commit(fmt.Sprint("g", i), "", -1, "alpha", 0, 1))
 	}
 	b.in.Refused = errcode.NotEnoughReplicas
-	b.pass(week + 1)
+	b.advance(week + 1)
 	b.in.Refused = errcode.None
 	most := 0
 	for len(b.shard.groups) > 0 {
@@ -102,12 +102,12 @@ func TestExpiryInSlices(t *testing.T) {
 		most = max(most, before-len(b.shard.groups))
 	}
 	if most != groupsPerStep || b.in.Mono > (week+2_000)*millisecond {
-		t.Fatalf("up to %d groups went in a step, the last after %d ms", most, b.in.Mono/millisecond)
+		t.Fatalf("up to %d groups expired in one step, the last after %d ms", most, b.in.Mono/millisecond)
 	}
 }
 
 // The offsets of a deleted topic are removed, even if the topic was recreated or the coordinator has changed.
-func TestDeletedTopic(t *testing.T) {
+func TestDeletedTopicRemovesOffsets(t *testing.T) {
 	for _, change := range []bool{false, true} {
 		b := newBroker(t, Defaults())
 		for i := range 600 {
@@ -122,15 +122,15 @@ func TestDeletedTopic(t *testing.T) {
 			b.do(func() { b.shard.TopicChanged(&b.in, topicID("alpha"), "alpha", b.out) })
 		}
 		b.send(commit("new", "", -1, "alpha", 0, 1))
-		b.pass(1)
+		b.advance(1)
 		if len(b.shard.groups) != 2 || b.committed("new", "alpha", 0) != 1 || b.committed("other", "beta", 0) != 1 {
 			t.Fatalf("failover %v: %d groups are left", change, len(b.shard.groups))
 		}
 	}
 }
 
-// TestChangedTopic has a topic grow, which touches no offset, and then go for good.
-func TestChangedTopic(t *testing.T) {
+// A change to a topic keeps its offsets, and its deletion removes them.
+func TestOffsetsSurviveTopicChangeUntilDeletion(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.send(commit("g", "", -1, "alpha", 0, 1))
 	for _, step := range []struct {
@@ -140,14 +140,14 @@ func TestChangedTopic(t *testing.T) {
 		b.in.Image = topics(t, step.topics...)
 		b.do(func() { b.shard.TopicChanged(&b.in, topicID("alpha"), "alpha", b.out) })
 		b.do(func() { b.shard.TopicChanged(&b.in, topicID("unused"), "unused", b.out) })
-		b.pass(1)
+		b.advance(1)
 		if at := b.committed("g", "alpha", 0); at != step.want {
 			t.Errorf("with topics %q the offset is %d", step.topics, at)
 		}
 	}
 }
 
-// recreated has another topic alpha, besides the same beta.
+// recreated returns an image in which alpha has a new topic ID and beta is unchanged.
 func recreated(t *testing.T) *image.Image {
 	img := topics(t, "beta")
 	next, err := img.Replay([]image.Record{&image.TopicRecord{Name: "alpha", ID: topicID("alpha again")},
@@ -160,7 +160,7 @@ func recreated(t *testing.T) *image.Image {
 }
 
 // No offset expires while a loaded pattern is unresolved, because the subscribed topics are unknown.
-func TestExpiryBeforePatternsAreRead(t *testing.T) {
+func TestNoExpiryWhilePatternsAreUnresolved(t *testing.T) {
 	b := newBroker(t, Defaults())
 	one, expression := newConsumer(b, "g", "one"), "alph.*"
 	one.pattern = &expression

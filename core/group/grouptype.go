@@ -18,7 +18,7 @@ func (g *group) notConsumer() *refusal {
 	return reject(groupIDNotFound, "Group %s is not a consumer group.", g.id)
 }
 
-// checkOther refuses who wants offsets of a share group: it has none.
+// checkOther rejects offset requests for a share group, which has no committed offsets.
 func (g *group) checkOther() errcode.Code {
 	if g.elsewhere() == shareType {
 		return groupIDNotFound

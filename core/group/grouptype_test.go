@@ -12,14 +12,15 @@ import (
 	"odradek/core/group/records"
 )
 
-// othersOfKafka has the keys of a share group and of a streams group, with values in an unknown format.
-func othersOfKafka(share, streams string) (log []logged) {
+// kafkaShareAndStreamsRecords returns the records of a share group and a streams group, with values in an unknown
+// format.
+func kafkaShareAndStreamsRecords(share, streams string) (log []logged) {
 	for _, kind := range []int16{10, 11, 12, 13, 14, 15, 19, 17, 20, 21, 22, 23} {
 		names := []string{share, "member"}
 		if kind > 15 {
 			names[0] = streams
 		}
-		if slices.Contains([]int16{11, 12, 15, 17, 20, 23}, kind) { // of the whole group
+		if slices.Contains([]int16{11, 12, 15, 17, 20, 23}, kind) { // group-level records have no member ID
 			names = names[:1]
 		}
 		log = append(log, logged{producer: coordinator.NoProducer, key: records.Key(kind, names...),
@@ -28,20 +29,20 @@ func othersOfKafka(share, streams string) (log []logged) {
 	return log
 }
 
-// ofKafka has a coordinator begin with a share group "s" and a streams group "t".
-func ofKafka(t *testing.T) *broker {
+// brokerWithKafkaGroups returns a coordinator that has loaded a share group "s" and a streams group "t".
+func brokerWithKafkaGroups(t *testing.T) *broker {
 	b := newBroker(t, Defaults())
-	b.log = othersOfKafka("s", "t")
+	b.log = kafkaShareAndStreamsRecords("s", "t")
 	old := (&committedOffset{offset: 7, time: b.in.Wall}).pair("t", "alpha", 0)
 	b.log = append(b.log, logged{producer: coordinator.NoProducer, key: old.Key, value: old.Value})
 	b.failover()
 	return b
 }
 
-// TestNamesOfKafkasOtherGroups: a group of the consumer protocol under such a name is one that
-// Kafka cannot load.
-func TestNamesOfKafkasOtherGroups(t *testing.T) {
-	b := ofKafka(t)
+// The ID of a share or streams group must not be reused for a consumer group, because Kafka could not load the
+// resulting log.
+func TestShareAndStreamsGroupIDsAreReserved(t *testing.T) {
+	b := brokerWithKafkaGroups(t)
 	before := len(b.log)
 	for _, id := range []string{"s", "t"} {
 		if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, newConsumer(b, id, "one",
@@ -89,9 +90,9 @@ func TestNamesOfKafkasOtherGroups(t *testing.T) {
 	}
 	list := ask[*kmsg.ListGroupsResponse](b, &kmsg.ListGroupsRequest{Version: 5})
 	if len(list.Groups) != 2 || list.Groups[0].GroupType != "share" || list.Groups[1].GroupType != "streams" {
-		t.Errorf("listed are %+v", list.Groups)
+		t.Errorf("listed %+v", list.Groups)
 	}
-	b.pass(2 * b.config.RetentionMs)
+	b.advance(2 * b.config.RetentionMs)
 	if len(b.log) != before {
 		t.Errorf("%d records were written", len(b.log)-before)
 	}
@@ -106,13 +107,13 @@ func txnCommit(group string) *kmsg.TxnOffsetCommitRequest {
 			{Topic: "alpha", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{}}}}}
 }
 
-// TestStreamsGroupGoesOnAsAClassicOne: its application may speak the classic protocol here. Kafka
-// ends the streams group then, too.
-func TestStreamsGroupGoesOnAsAClassicOne(t *testing.T) {
-	b := ofKafka(t)
+// A streams application may switch to the classic protocol. As in Kafka, the coordinator then deletes the streams group
+// and keeps its offsets.
+func TestStreamsGroupConvertsToClassic(t *testing.T) {
+	b := brokerWithKafkaGroups(t)
 	b.stable("t", 1)
 	if got := b.committed("t", "alpha", 0); got != 7 {
-		t.Errorf("the group goes on at offset %d", got)
+		t.Errorf("the group resumes at offset %d", got)
 	}
 	var ended []int16
 	for _, l := range b.log {
@@ -125,21 +126,20 @@ func TestStreamsGroupGoesOnAsAClassicOne(t *testing.T) {
 	}
 	if want, got := b.shard.AppendStored(nil), b.load().AppendStored(nil); !bytes.Equal(want, got) ||
 		bytes.Contains(want, []byte("streams group")) {
-		t.Errorf("the next leader has\n%s, this one\n%s", got, want)
+		t.Errorf("a new coordinator has\n%s, this one\n%s", got, want)
 	}
 }
 
-// TestNameThatWasTaken loads what an earlier release has made of a share group's name: a consumer
-// group. It goes on.
-func TestNameThatWasTaken(t *testing.T) {
-	b := ofKafka(t)
+// An earlier release could create a consumer group with the ID of a share group. Such a group must keep working.
+func TestConsumerGroupWithShareGroupIDStillWorks(t *testing.T) {
+	b := brokerWithKafkaGroups(t)
 	for _, p := range []coordinator.Pair{(&consumerMember{id: "one", topics: []string{"alpha"}}).pair("s"),
 		(&consumerGroup{}).epochPair("s", 2, 0)} {
 		b.log = append(b.log, logged{producer: coordinator.NoProducer, key: p.Key, value: p.Value})
 	}
 	b.failover()
 	settle(t, newConsumer(b, "s", "one", "alpha"))
-	b.pass(2 * int64(b.config.ConsumerSessionMs))
+	b.advance(2 * int64(b.config.ConsumerSessionMs))
 	if code := b.code(b.send(&kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{"s"}})); code != 0 {
 		t.Errorf("it is deleted with %v", code)
 	}

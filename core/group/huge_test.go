@@ -9,7 +9,7 @@ import (
 
 // The time to process a huge request must be linear in its size. A quadratic algorithm would block the node for
 // minutes, and this test would time out.
-func TestHugeRequests(t *testing.T) {
+func TestHugeRequestsTakeLinearTime(t *testing.T) {
 	const n = 100_000
 	names := make([]string, n)
 	for i := range names {
@@ -55,13 +55,13 @@ func TestHugeRequests(t *testing.T) {
 		{"describe consumers", &kmsg.ConsumerGroupDescribeRequest{Version: 1, Groups: names}},
 		{"list", &kmsg.ListGroupsRequest{Version: 5, StatesFilter: names}},
 	} {
-		t.Log(c.name) // the last one is the one that does not end
+		t.Log(c.name) // after a timeout, the last logged name identifies the slow request
 		if b.waits(b.send(c.q)) {
-			b.pass(6_000)
+			b.advance(6_000)
 		}
 	}
-	b.pass(30_000)
-	if n := keptBy(b.shard); n != 0 || len(b.answers) != int(b.token) {
-		t.Errorf("%d requests have no answer", int(b.token)-len(b.answers))
+	b.advance(30_000)
+	if n := pendingRequests(b.shard); n != 0 || len(b.responses) != int(b.token) {
+		t.Errorf("%d requests have no response", int(b.token)-len(b.responses))
 	}
 }

@@ -11,8 +11,8 @@ import (
 
 type joinRequest = kmsg.JoinGroupRequest
 
-// TestJoinRefusals violates several rules at once, and expects the error that Kafka checks first.
-func TestJoinRefusals(t *testing.T) {
+// TestJoinGroupErrorPrecedence violates several rules at once, and expects the error that Kafka checks first.
+func TestJoinGroupErrorPrecedence(t *testing.T) {
 	config := Defaults()
 	config.MaxSize = 2
 	b := newBroker(t, config)
@@ -56,27 +56,28 @@ func TestJoinRefusals(t *testing.T) {
 			t.Errorf("%s: %v for member %q, generation %d", c.name, errcode.Code(r.ErrorCode), r.MemberID, r.Generation)
 		}
 		if len(b.log) != before {
-			t.Errorf("%s: it was refused, and something stored", c.name)
+			t.Errorf("%s: it was rejected, but a record was written", c.name)
 		}
 	}
 }
 
-// TestWhoJoins has every kind of member join a group in every state.
-func TestWhoJoins(t *testing.T) {
+// Each type of member joins a group in each state.
+func TestJoinGroupInEveryState(t *testing.T) {
 	type outcome struct {
 		waits bool
 		code  errcode.Code
 		state State
 	}
 	waits := func(s State) outcome { return outcome{waits: true, state: s} }
-	answered := func(code errcode.Code, s State) outcome { return outcome{code: code, state: s} }
+	responded := func(code errcode.Code, s State) outcome { return outcome{code: code, state: s} }
 	for name, c := range map[string]struct {
 		request                              func(b *broker, ids []string) *joinRequest
 		empty, preparing, completing, stable outcome
 	}{
 		"new": {func(*broker, []string) *joinRequest { return join("g", "") },
-			answered(memberIDRequired, Empty), answered(memberIDRequired,
-				PreparingRebalance), answered(memberIDRequired, CompletingRebalance), answered(memberIDRequired, Stable)},
+			responded(memberIDRequired, Empty), responded(memberIDRequired,
+				PreparingRebalance), responded(memberIDRequired, CompletingRebalance),
+			responded(memberIDRequired, Stable)},
 		"new, old client": {func(*broker, []string) *joinRequest {
 			return with(join("g", ""), func(q *joinRequest) { q.Version = 3 })
 		},
@@ -86,14 +87,16 @@ func TestWhoJoins(t *testing.T) {
 		"new instance": {func(*broker, []string) *joinRequest { return with(join("g", ""), static("new")) },
 			waits(PreparingRebalance), waits(PreparingRebalance), waits(PreparingRebalance), waits(PreparingRebalance)},
 		"the leader": {func(_ *broker, ids []string) *joinRequest { return join("g", ids[0]) },
-			answered(unknownMemberID, Empty), waits(PreparingRebalance), answered(0,
+			responded(unknownMemberID, Empty), waits(PreparingRebalance), responded(0,
 				CompletingRebalance), waits(PreparingRebalance)},
 		"a follower": {func(_ *broker, ids []string) *joinRequest { return join("g", ids[1]) },
-			answered(unknownMemberID, Empty), waits(PreparingRebalance), answered(0, CompletingRebalance), answered(0,
+			responded(unknownMemberID, Empty), waits(PreparingRebalance), responded(0, CompletingRebalance),
+			responded(0,
 				Stable)},
 		"a follower with a new subscription": {func(_ *broker, ids []string) *joinRequest {
 			return with(join("g", ids[1]), func(q *joinRequest) { q.Protocols[0].Metadata = subscription("beta") })
-		}, answered(unknownMemberID, Empty), waits(PreparingRebalance), waits(PreparingRebalance), waits(PreparingRebalance)},
+		}, responded(unknownMemberID, Empty), waits(PreparingRebalance), waits(PreparingRebalance),
+			waits(PreparingRebalance)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for state, want := range map[State]outcome{Empty: c.empty, PreparingRebalance: c.preparing,
@@ -106,9 +109,9 @@ func TestWhoJoins(t *testing.T) {
 					t.Errorf("in %v: %+v, want %+v", state, got, want)
 				}
 				if !got.waits && got.code == 0 {
-					r := answer[*kmsg.JoinGroupResponse](b, token)
+					r := responseTo[*kmsg.JoinGroupResponse](b, token)
 					if r.Generation != 1 || r.LeaderID != ids[0] || (len(r.Members) == 3) != (r.MemberID == ids[0]) {
-						t.Errorf("in %v: it was told %+v", state, r)
+						t.Errorf("in %v: it got %+v", state, r)
 					}
 				}
 			}
@@ -116,7 +119,7 @@ func TestWhoJoins(t *testing.T) {
 	}
 }
 
-// inState brings a group of three into a state. In PreparingRebalance the third has joined again.
+// inState creates a group of three members in the given state. In PreparingRebalance, the third member has rejoined.
 func (b *broker) inState(group string, state State) []string {
 	b.t.Helper()
 	if state == CompletingRebalance {
@@ -141,14 +144,14 @@ func leave(group, member string) *kmsg.LeaveGroupRequest {
 }
 
 // A static member restarts in a stable group without a rebalance, and its new ID is persisted.
-func TestStaticMemberComesBack(t *testing.T) {
+func TestStaticMemberRejoinsWithoutRebalance(t *testing.T) {
 	for _, version := range []int16{5, 8, 9} {
 		b := newBroker(t, Defaults())
 		j1 := b.send(with(join("g", ""), static("one")))
 		j2 := b.send(with(join("g", ""), static("two")))
-		b.pass(6_000)
-		old := []string{answer[*kmsg.JoinGroupResponse](b, j1).MemberID,
-			answer[*kmsg.JoinGroupResponse](b, j2).MemberID}
+		b.advance(6_000)
+		old := []string{responseTo[*kmsg.JoinGroupResponse](b, j1).MemberID,
+			responseTo[*kmsg.JoinGroupResponse](b, j2).MemberID}
 		if !strings.HasPrefix(old[0], "one-") || len(old[0]) != len("one-")+36 {
 			t.Fatalf("a static member has the id %q", old[0])
 		}
@@ -159,11 +162,11 @@ func TestStaticMemberComesBack(t *testing.T) {
 		r := ask[*kmsg.JoinGroupResponse](b, with(with(join("g", ""), static("one")),
 			func(q *joinRequest) { q.Version = version }))
 		if r.ErrorCode != 0 || r.Generation != 1 || r.MemberID == old[0] {
-			t.Fatalf("version %d: it came back to %+v", version, r)
+			t.Fatalf("version %d: the rejoining member got %+v", version, r)
 		}
 		if version >= 9 && (r.LeaderID != r.MemberID || !r.SkipAssignment || len(r.Members) != 2) || version < 9 &&
 			(r.LeaderID != old[0] || r.SkipAssignment || len(r.Members) != 0) {
-			t.Errorf("version %d: a leader that came back was told %+v", version, r)
+			t.Errorf("version %d: a leader that came back got %+v", version, r)
 		}
 		if s := ask[*kmsg.SyncGroupResponse](b, sync("g", r.MemberID, 1)); string(s.MemberAssignment) != "for "+old[0] {
 			t.Errorf("version %d: it has the assignment %q", version, s.MemberAssignment)
@@ -171,18 +174,18 @@ func TestStaticMemberComesBack(t *testing.T) {
 		fenced := heartbeat("g", old[0], 1)
 		fenced.InstanceID = &[]string{"one"}[0]
 		if code := b.code(b.send(fenced)); code != fencedInstanceID {
-			t.Errorf("version %d: its former self heard %v", version, code)
+			t.Errorf("version %d: its old member ID got %v", version, code)
 		}
 		b.failover()
 		if code := b.code(b.send(heartbeat("g", r.MemberID, 1))); code != 0 {
-			t.Errorf("version %d: the next coordinator answered %v", version, code)
+			t.Errorf("version %d: the next coordinator returned %v", version, code)
 		}
 	}
 }
 
 // If a static member restarts with a pending revocation, the group rebalances. Otherwise the partition would stay
 // unassigned.
-func TestStaticMemberOwesPartitions(t *testing.T) {
+func TestStaticMemberWithPendingRevocationRebalances(t *testing.T) {
 	for _, c := range []struct {
 		assigned []int32
 		state    State
@@ -191,8 +194,9 @@ func TestStaticMemberOwesPartitions(t *testing.T) {
 		had := kmsg.ConsumerMemberMetadata{Version: 1, Topics: []string{"alpha"}, OwnedPartitions: []kmsg.ConsumerMemberMetadataOwnedPartition{{Topic: "alpha", Partitions: []int32{0, 1}}}}
 		one := b.send(with(with(join("g", ""), static("one")), func(q *joinRequest) { q.Protocols[0].Metadata = had.AppendTo(nil) }))
 		two := b.send(with(join("g", ""), static("two")))
-		b.pass(6_000)
-		ids := []string{answer[*kmsg.JoinGroupResponse](b, one).MemberID, answer[*kmsg.JoinGroupResponse](b, two).MemberID}
+		b.advance(6_000)
+		ids := []string{responseTo[*kmsg.JoinGroupResponse](b, one).MemberID,
+			responseTo[*kmsg.JoinGroupResponse](b, two).MemberID}
 		plan := sync("g", ids[0], 1, ids...)
 		plan.GroupAssignment[0].MemberAssignment = (&kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: "alpha", Partitions: c.assigned}}}).AppendTo(nil)
 		b.send(plan)
@@ -203,29 +207,29 @@ func TestStaticMemberOwesPartitions(t *testing.T) {
 }
 
 // The request with the old ID is fenced, and the member joins with its new ID.
-func TestStaticMemberComesBackDuringRebalance(t *testing.T) {
+func TestStaticMemberRejoinsDuringRebalance(t *testing.T) {
 	config := Defaults()
 	config.InitialDelayMs = 14_000
 	b := newBroker(t, config)
 	first := b.send(with(join("g", ""), static("one")))
 	second := b.send(with(join("g", ""), static("one")))
 	if b.code(first) != fencedInstanceID || !b.waits(second) {
-		t.Fatalf("the first was answered %v", b.answers[first])
+		t.Fatalf("the first got %v", b.responses[first])
 	}
-	b.pass(15_000) // longer than its session: it knows its id from the first answer, and waits as any member does
-	id := answer[*kmsg.JoinGroupResponse](b, second).MemberID
+	b.advance(15_000) // longer than the session, which is suspended while the member waits
+	id := responseTo[*kmsg.JoinGroupResponse](b, second).MemberID
 	third := b.send(with(join("g", ""), static("one")))
-	r := answer[*kmsg.JoinGroupResponse](b, third) // from CompletingRebalance, where the leader may already assign to the old id
+	// In CompletingRebalance, the leader may already be assigning to the old ID.
+	r := responseTo[*kmsg.JoinGroupResponse](b, third)
 	if r.Generation != 2 || r.MemberID == id || len(r.Members) != 1 {
-		t.Fatalf("the third was answered %+v", r)
+		t.Fatalf("the third got %+v", r)
 	}
 	if code := b.code(b.send(sync("g", id, 1, id))); code != unknownMemberID {
 		t.Fatalf("the second could still assign: %v", code)
 	}
 }
 
-// TestChangedProtocolRebalances has an instance come back that prefers another protocol than the
-// group has chosen.
+// A static member that restarts with a different preferred protocol triggers a rebalance.
 func TestChangedProtocolRebalances(t *testing.T) {
 	b := newBroker(t, Defaults())
 	both := func(first, second string) func(*joinRequest) {
@@ -235,18 +239,17 @@ func TestChangedProtocolRebalances(t *testing.T) {
 		}
 	}
 	j := b.send(with(with(join("g", ""), static("one")), both("range", "sticky")))
-	b.pass(6_000)
-	id := answer[*kmsg.JoinGroupResponse](b, j).MemberID
+	b.advance(6_000)
+	id := responseTo[*kmsg.JoinGroupResponse](b, j).MemberID
 	b.send(sync("g", id, 1, id))
 	r := ask[*kmsg.JoinGroupResponse](b, with(with(join("g", ""), static("one")), both("sticky", "range")))
 	if r.Generation != 2 || *r.Protocol != "sticky" {
-		t.Fatalf("it came back to %+v", r)
+		t.Fatalf("the rejoining member got %+v", r)
 	}
 }
 
-// TestFirstVersion joins as the first clients did: without an id beforehand, and with the session
-// for a rebalance timeout.
-func TestFirstVersion(t *testing.T) {
+// JoinGroup v0 has no rebalance timeout, so the session timeout takes its place.
+func TestJoinGroupV0UsesSessionTimeoutForRebalance(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.send(with(join("g", ""), func(q *joinRequest) { q.Version, q.RebalanceTimeoutMillis = 0, -1 }))
 	if got := b.shard.groups["g"].members.order[0].rebalanceMs; got != 10_000 {
@@ -254,27 +257,27 @@ func TestFirstVersion(t *testing.T) {
 	}
 }
 
-// TestPendingLimit asks for more member ids than a group gives out at a time.
-func TestPendingLimit(t *testing.T) {
+// A group rejects new members while too many member IDs are pending.
+func TestPendingMemberIDsAreLimited(t *testing.T) {
 	b := newBroker(t, Defaults())
 	for range maxPending {
 		b.newID("g")
 	}
 	if code := b.code(b.send(join("g", ""))); code != errcode.CoordinatorLoadInProgress {
-		t.Fatalf("one too many was answered %v", code)
+		t.Fatalf("one too many got %v", code)
 	}
-	b.pass(10_000)
+	b.advance(10_000)
 	b.newID("g")
 }
 
-// TestVotes lets members choose among the protocols that all of them know.
-func TestVotes(t *testing.T) {
+// The members vote among the protocols that all of them support.
+func TestProtocolSelection(t *testing.T) {
 	for want, members := range map[string][][]string{
-		"a": {{"a", "b"}, {"b", "a"}},                  // as many votes: the leader's order
+		"a": {{"a", "b"}, {"b", "a"}},                  // a tie is broken by the leader's order
 		"b": {{"a", "b"}, {"b", "a"}, {"b", "a"}},      // most votes
-		"c": {{"a", "b", "c"}, {"b", "c"}, {"a", "c"}}, // the only one that all know
-		"d": {{"x", "d"}, {"y", "d", "x"}, {"d", "x"}}, // d and x are known to all; two are for d
-		"e": {{"e", "e"}, {"f", "e"}},                  // a name that stands there twice has one vote
+		"c": {{"a", "b", "c"}, {"b", "c"}, {"a", "c"}}, // the only protocol that all members support
+		"d": {{"x", "d"}, {"y", "d", "x"}, {"d", "x"}}, // all support d and x, and two prefer d
+		"e": {{"e", "e"}, {"f", "e"}},                  // a duplicate name counts once
 	} {
 		b := newBroker(t, Defaults())
 		var last uint64
@@ -285,8 +288,8 @@ func TestVotes(t *testing.T) {
 			}
 			last = b.send(q)
 		}
-		b.pass(9_000)
-		if r := answer[*kmsg.JoinGroupResponse](b, last); *r.Protocol != want {
+		b.advance(9_000)
+		if r := responseTo[*kmsg.JoinGroupResponse](b, last); *r.Protocol != want {
 			t.Errorf("%v chose %q, want %q", members, *r.Protocol, want)
 		}
 	}
@@ -301,10 +304,10 @@ func TestShrinksToMaxSize(t *testing.T) {
 	b.wantState("g", PreparingRebalance)
 	one, two := b.send(join("g", ids[2])), b.send(join("g", ids[1]))
 	if code := b.code(b.send(join("g", ids[0]))); code != groupMaxSizeReached {
-		t.Fatalf("the third of two heard %v", code)
+		t.Fatalf("the third of two got %v", code)
 	}
-	if r := answer[*kmsg.JoinGroupResponse](b, one); r.Generation != 2 || r.LeaderID != ids[1] &&
+	if r := responseTo[*kmsg.JoinGroupResponse](b, one); r.Generation != 2 || r.LeaderID != ids[1] &&
 		r.LeaderID != ids[2] || b.waits(two) {
-		t.Fatalf("the others were told %+v", r)
+		t.Fatalf("the others got %+v", r)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// TestSyncAndHeartbeatRefusals asks in every state, and breaks several rules at once.
-func TestSyncAndHeartbeatRefusals(t *testing.T) {
+// The requests violate several rules at once, in each group state, to check which error takes precedence.
+func TestSyncAndHeartbeatErrorPrecedence(t *testing.T) {
 	taken, free := "taken", "free"
 	type request struct {
 		group, member string
@@ -62,32 +62,32 @@ func TestSyncAndHeartbeatRefusals(t *testing.T) {
 	}
 }
 
-// TestLeaderCannotStore tries to assign while nothing can be written: the leader hears it and tries
-// again, the others go on waiting.
-func TestLeaderCannotStore(t *testing.T) {
+// If the assignment cannot be written, the leader gets a retriable error and the followers keep waiting. If it is too
+// large, all members get an error.
+func TestSyncGroupWhileLogRejectsWrites(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.joined("g", 2)
 	follower := b.send(sync("g", ids[1], 1))
 	b.in.Refused = errcode.NotEnoughReplicas
 	if code := b.code(b.send(sync("g", ids[0], 1, ids...))); code != errcode.CoordinatorNotAvailable ||
 		!b.waits(follower) {
-		t.Fatalf("the leader heard %v, the other %+v", code, b.answers[follower])
+		t.Fatalf("the leader got %v, the other %+v", code, b.responses[follower])
 	}
 	b.in.Refused = errcode.None
 	r := ask[*kmsg.JoinGroupResponse](b, join("g", ids[0]))
 	if r.Generation != 1 || len(r.Members) != 2 {
-		t.Fatalf("joining again, the leader was told %+v", r)
+		t.Fatalf("joining again, the leader got %+v", r)
 	}
 	b.in.MaxBatch = 200
 	if code := b.code(b.send(sync("g", ids[0], 1, ids...))); code != errcode.UnknownServerError ||
 		b.code(follower) != errcode.UnknownServerError {
-		t.Fatalf("of an assignment that is too large the leader heard %v, the other %v", code, b.code(follower))
+		t.Fatalf("of an assignment that is too large the leader got %v, the other %v", code, b.code(follower))
 	}
 	b.wantState("g", PreparingRebalance)
 }
 
-// TestLeave lets members go by all ways there are.
-func TestLeave(t *testing.T) {
+// Members leave by member ID, by instance ID, and while their ID is pending.
+func TestLeaveGroup(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 2)
 	s := b.send(with(join("g", ""), static("s")))
@@ -104,7 +104,7 @@ func TestLeave(t *testing.T) {
 		}
 	}
 	if b.code(s) != unknownMemberID {
-		t.Errorf("whose instance was removed heard %v", b.code(s))
+		t.Errorf("the removed static member got %v", b.code(s))
 	}
 	if r := ask[*kmsg.JoinGroupResponse](b, join("g", ids[1])); len(r.Members) != 1 {
 		t.Errorf("the last one joined with %+v", r)
@@ -116,26 +116,25 @@ func TestLeave(t *testing.T) {
 			q.Version, q.MemberID = version, "nobody"
 			if r := ask[*kmsg.LeaveGroupResponse](b, q); b.code(b.token) != want ||
 				(r.ErrorCode == 0) != (version == 3 && group != "") {
-				t.Errorf("version %d, group %q: answered %+v", version, group, r)
+				t.Errorf("version %d, group %q: returned %+v", version, group, r)
 			}
 		}
 	}
 }
 
-// TestLeaveWhileWaiting answers what the member waited for.
-func TestLeaveWhileWaiting(t *testing.T) {
+func TestLeaveGroupFailsPendingSync(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.joined("g", 2)
 	s := b.send(sync("g", ids[1], 1))
 	b.send(leave("g", ids[1]))
 	if b.code(s) != unknownMemberID {
-		t.Fatalf("its Sync was answered %+v", b.answers[s])
+		t.Fatalf("its Sync got %+v", b.responses[s])
 	}
 }
 
-// TestCooperative rebalances twice, as consumers do that give up partitions first: what they own is
-// in the bytes of their subscription.
-func TestCooperative(t *testing.T) {
+// Cooperative consumers revoke partitions first, so the group rebalances twice. They report their owned partitions in
+// the subscription.
+func TestCooperativeRebalanceTakesTwoGenerations(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 1)
 	second := b.newID("g")
@@ -146,22 +145,22 @@ func TestCooperative(t *testing.T) {
 				Partitions: []int32{0, 1}}}}).AppendTo(nil)
 	}
 	b.send(with(join("g", ids[0]), owns))
-	if r := answer[*kmsg.JoinGroupResponse](b, j); r.Generation != 2 {
+	if r := responseTo[*kmsg.JoinGroupResponse](b, j); r.Generation != 2 {
 		t.Fatalf("the new one joined with %+v", r)
 	}
 	s := b.send(sync("g", second, 2))
 	b.send(sync("g", ids[0], 2, ids[0]))
-	if r := answer[*kmsg.SyncGroupResponse](b, s); r.ErrorCode != 0 || len(r.MemberAssignment) != 0 {
-		t.Fatalf("who gets nothing yet was told %+v", r)
+	if r := responseTo[*kmsg.SyncGroupResponse](b, s); r.ErrorCode != 0 || len(r.MemberAssignment) != 0 {
+		t.Fatalf("the member without partitions got %+v", r)
 	}
-	b.send(join("g", ids[0])) // it has given up a partition
+	b.send(join("g", ids[0])) // the member has revoked a partition
 	if code := b.code(b.send(heartbeat("g", second, 2))); code != rebalanceInProgress {
 		t.Fatalf("there was no second rebalance: %v", code)
 	}
 }
 
-// TestResigned answers all who wait, once.
-func TestResigned(t *testing.T) {
+// A coordinator that resigns responds exactly once to each pending request.
+func TestResignationFailsPendingRequests(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.joined("g", 2)
 	s := b.send(sync("g", ids[1], 1))
@@ -169,10 +168,10 @@ func TestResigned(t *testing.T) {
 	b.do(func() { b.shard.Resigned(b.out) })
 	for _, r := range b.out.Replies {
 		if r.Scope != coordinator.NoWait {
-			t.Errorf("an answer waits for a commit that will not come: %+v", r)
+			t.Errorf("a response waits for a commit that will not come: %+v", r)
 		}
 	}
 	if b.code(s) != errcode.NotCoordinator || b.code(j) != errcode.NotCoordinator || len(b.out.Replies) != 2 {
-		t.Fatalf("answered were %+v", b.out.Replies)
+		t.Fatalf("the responses are %+v", b.out.Replies)
 	}
 }

@@ -12,31 +12,33 @@ import (
 	"odradek/core/errcode"
 )
 
-// oldMember models a cooperative or eager classic client. Its leader assigns round-robin.
-type oldMember struct {
-	b           *broker
-	id          string
-	instance    *string
-	generation  int32
-	has         []place
-	plan        []kmsg.SyncGroupRequestGroupAssignment
-	state       string // join, joining, sync, syncing, stable
-	token       uint64
-	cooperative bool
-	heard       int64 // when it was answered last
+// classicClient models a cooperative or eager classic client. Its leader assigns round-robin.
+type classicClient struct {
+	b            *broker
+	id           string
+	instance     *string
+	generation   int32
+	has          []place
+	plan         []kmsg.SyncGroupRequestGroupAssignment
+	state        string // join, joining, sync, syncing, stable
+	token        uint64
+	cooperative  bool
+	lastResponse int64 // the monotonic time of the last response
 }
 
-// lapsed: its session is over, and it drops what it has by itself, as clients do.
-func (m *oldMember) lapsed() bool { return m.b.in.Mono-m.heard >= 10_000*millisecond }
+// sessionExpired reports whether the session has expired. Real clients then drop their partitions on their own.
+func (m *classicClient) sessionExpired() bool {
+	return m.b.in.Mono-m.lastResponse >= 10_000*millisecond
+}
 
-func (m *oldMember) step() (changed bool) {
-	if m.lapsed() {
+func (m *classicClient) step() (changed bool) {
+	if m.sessionExpired() {
 		if m.has = nil; m.state == "stable" || m.state == "sync" {
 			m.state = "join"
 		}
 	}
 	if m.state != "joining" && m.state != "syncing" || !m.b.waits(m.token) {
-		m.heard = m.b.in.Mono
+		m.lastResponse = m.b.in.Mono
 	}
 	switch m.state {
 	case "join":
@@ -58,9 +60,9 @@ func (m *oldMember) step() (changed bool) {
 			return false
 		}
 		if m.state == "joining" {
-			m.joined(answer[*kmsg.JoinGroupResponse](m.b, m.token))
+			m.joined(responseTo[*kmsg.JoinGroupResponse](m.b, m.token))
 		} else {
-			m.synced(answer[*kmsg.SyncGroupResponse](m.b, m.token))
+			m.synced(responseTo[*kmsg.SyncGroupResponse](m.b, m.token))
 		}
 		return true
 	case "sync":
@@ -73,26 +75,26 @@ func (m *oldMember) step() (changed bool) {
 	q := heartbeat("g", m.id, m.generation)
 	q.InstanceID = m.instance
 	r := ask[*kmsg.HeartbeatResponse](m.b, q)
-	return m.refused(errcode.Code(r.ErrorCode))
+	return m.handleError(errcode.Code(r.ErrorCode))
 }
 
-func (m *oldMember) refused(code errcode.Code) bool {
+func (m *classicClient) handleError(code errcode.Code) bool {
 	switch code {
 	case errcode.None:
 		return false
-	case rebalanceInProgress, errcode.NotCoordinator: // whose answer was under way when another one came to lead
+	case rebalanceInProgress, errcode.NotCoordinator: // the request was pending during a coordinator failover
 	case unknownMemberID, illegalGeneration:
 		if m.has = nil; code == unknownMemberID {
 			m.id = ""
 		}
 	default:
-		m.b.t.Fatalf("%s hears %v", m.id, code)
+		m.b.t.Fatalf("%s got %v", m.id, code)
 	}
 	m.state = "join"
 	return true
 }
 
-func (m *oldMember) joined(r *kmsg.JoinGroupResponse) {
+func (m *classicClient) joined(r *kmsg.JoinGroupResponse) {
 	switch code := errcode.Code(r.ErrorCode); code {
 	case errcode.None:
 		m.id, m.generation, m.state, m.plan = r.MemberID, r.Generation, "sync", nil
@@ -102,12 +104,12 @@ func (m *oldMember) joined(r *kmsg.JoinGroupResponse) {
 	case memberIDRequired:
 		m.id, m.state = r.MemberID, "join"
 	default:
-		m.refused(code)
+		m.handleError(code)
 	}
 }
 
-// assign withholds what another member has, as cooperative assignors do.
-func (m *oldMember) assign(members []kmsg.JoinGroupResponseMember) {
+// assign withholds the partitions that another member still owns, as cooperative assignors do.
+func (m *classicClient) assign(members []kmsg.JoinGroupResponseMember) {
 	owner := map[string]string{}
 	for _, o := range members {
 		meta := kmsg.NewConsumerMemberMetadata()
@@ -138,9 +140,9 @@ func (m *oldMember) assign(members []kmsg.JoinGroupResponseMember) {
 	}
 }
 
-func (m *oldMember) synced(r *kmsg.SyncGroupResponse) {
+func (m *classicClient) synced(r *kmsg.SyncGroupResponse) {
 	if r.ErrorCode != 0 {
-		m.refused(errcode.Code(r.ErrorCode))
+		m.handleError(errcode.Code(r.ErrorCode))
 		return
 	}
 	var list []place
@@ -162,25 +164,25 @@ func (m *oldMember) synced(r *kmsg.SyncGroupResponse) {
 	}
 }
 
-// mixed is a group of both kinds of member.
-type mixed struct {
-	old []*oldMember
-	new []*nextMember
+// mixedGroup is a group with members of both protocols.
+type mixedGroup struct {
+	old []*classicClient
+	new []*consumerClient
 }
 
 // check counts the partitions of the members. It includes only classic members that are stable in the current
 // generation, because others may not know about their revocations yet.
-func (g *mixed) check(t interface{ Fatalf(string, ...any) }) (taken int) {
+func (g *mixedGroup) check(t interface{ Fatalf(string, ...any) }) (taken int) {
 	all := slices.Clone(g.new)
 	for _, m := range g.old {
-		if m.state == "stable" && !m.lapsed() && m.generation == generationOf(m.b, m.id) {
-			all = append(all, &nextMember{id: "old " + m.id, has: m.has})
+		if m.state == "stable" && !m.sessionExpired() && m.generation == generationOf(m.b, m.id) {
+			all = append(all, &consumerClient{id: "old " + m.id, owned: m.has})
 		}
 	}
-	return exclusive(t, all...)
+	return checkExclusive(t, all...)
 }
 
-// generationOf is the generation in which a group has a member; -1: it has not.
+// generationOf returns a member's generation or epoch, or -1 if it is not in the group.
 func generationOf(b *broker, id string) int32 {
 	g := b.shard.groups["g"]
 	switch {
@@ -194,7 +196,7 @@ func generationOf(b *broker, id string) int32 {
 	return -1
 }
 
-func (g *mixed) settle(t interface{ Fatalf(string, ...any) }, b *broker) {
+func (g *mixedGroup) settle(t interface{ Fatalf(string, ...any) }, b *broker) {
 	for range 200 {
 		changed := false
 		for _, m := range g.old {
@@ -205,22 +207,23 @@ func (g *mixed) settle(t interface{ Fatalf(string, ...any) }, b *broker) {
 			changed = m.beat() || changed
 			g.check(t)
 		}
-		if !changed && !slices.ContainsFunc(g.old, func(m *oldMember) bool { return m.state != "stable" }) && g.check(t) == 8 {
+		if !changed && !slices.ContainsFunc(g.old, func(m *classicClient) bool { return m.state != "stable" }) &&
+			g.check(t) == 8 {
 			return
 		}
 		if !changed {
-			b.pass(5000) // the group waits for more to come, or for one who never heard that it is a member
+			b.advance(5000) // the group is waiting for more members, or for one that never received its ID
 		}
 	}
-	t.Fatalf("the group does not come to rest, %d of 8 partitions are read: %s", g.check(t), b.shard.AppendStored(nil))
+	t.Fatalf("the group did not stabilize, %d of 8 partitions are read: %s", g.check(t), b.shard.AppendStored(nil))
 }
 
-// TestProtocolsChange switches the members to the other protocol and back in a rolling restart. No partition may have
-// two owners, and only eager members pause.
-func TestProtocolsChange(t *testing.T) {
+// TestRollingProtocolMigration switches the members to the other protocol and back in a rolling restart. No partition
+// may have two owners, and only eager members pause.
+func TestRollingProtocolMigration(t *testing.T) {
 	for _, cooperative := range []bool{true, false} {
-		b, g := newBroker(t, Defaults()), &mixed{}
-		oldOne := func() { g.old = append(g.old, &oldMember{b: b, state: "join", cooperative: cooperative}) }
+		b, g := newBroker(t, Defaults()), &mixedGroup{}
+		oldOne := func() { g.old = append(g.old, &classicClient{b: b, state: "join", cooperative: cooperative}) }
 		for range 3 {
 			oldOne()
 		}
@@ -248,18 +251,19 @@ func TestProtocolsChange(t *testing.T) {
 			t.Errorf("after all that the group is at offset %d", got)
 		}
 		if want, got := b.shard.AppendStored(nil), b.load().AppendStored(nil); !bytes.Equal(want, got) {
-			t.Errorf("the next leader has\n%s, this one\n%s", got, want)
+			t.Errorf("a new coordinator has\n%s, this one\n%s", got, want)
 		}
 	}
 }
 
-// TestMixedAtRandom mixes both protocols while members come, go and sleep, and coordinators fail.
-func TestMixedAtRandom(t *testing.T) {
+// Members of both protocols join, leave and pause at random, while the coordinator fails over.
+func TestRandomMixedProtocolGroups(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		b, g := newBroker(t, Defaults()), &mixed{}
+		b, g := newBroker(t, Defaults()), &mixedGroup{}
 		b.config.InitialDelayMs = 0
 		for i := range rapid.IntRange(0, 3).Draw(rt, "old") {
-			g.old = append(g.old, &oldMember{b: b, state: "join", cooperative: i%2 == 0 || rapid.Bool().Draw(rt, "cooperative")})
+			g.old = append(g.old,
+				&classicClient{b: b, state: "join", cooperative: i%2 == 0 || rapid.Bool().Draw(rt, "cooperative")})
 		}
 		for i := range rapid.IntRange(1, 3).Draw(rt, "new") {
 			g.new = append(g.new, newConsumer(b, "g", fmt.Sprint("new ", i), "alpha", "beta"))
@@ -271,7 +275,7 @@ func TestMixedAtRandom(t *testing.T) {
 			case what == 0:
 				b.failover()
 			case what == 1:
-				b.pass(3000)
+				b.advance(3000)
 			case i < len(g.old) && what == 2 && g.old[i].state == "stable":
 				b.send(leave("g", g.old[i].id))
 				g.old[i].id, g.old[i].has, g.old[i].state = "", nil, "join"
@@ -283,7 +287,7 @@ func TestMixedAtRandom(t *testing.T) {
 				g.new[i-len(g.old)].beat()
 			}
 			if want, got := b.shard.AppendStored(nil), b.load().AppendStored(nil); !bytes.Equal(want, got) {
-				rt.Fatalf("the next leader has\n%s, this one\n%s", got, want)
+				rt.Fatalf("a new coordinator has\n%s, this one\n%s", got, want)
 			}
 		}
 		g.settle(rt, b)
@@ -291,33 +295,33 @@ func TestMixedAtRandom(t *testing.T) {
 }
 
 // A rejected member does not upgrade a classic group.
-func TestRefusedJoinChangesNoProtocol(t *testing.T) {
+func TestRejectedJoinDoesNotUpgradeGroup(t *testing.T) {
 	config := Defaults()
 	config.InitialDelayMs, config.ConsumerMaxSize = 0, 2
-	b, g := newBroker(t, config), &mixed{}
-	g.old = []*oldMember{{b: b, state: "join"}, {b: b, state: "join"}}
+	b, g := newBroker(t, config), &mixedGroup{}
+	g.old = []*classicClient{{b: b, state: "join"}, {b: b, state: "join"}}
 	g.settle(t, b)
 	bad := "("
-	for want, c := range map[errcode.Code]*nextMember{
+	for want, c := range map[errcode.Code]*consumerClient{
 		groupMaxSizeReached:      newConsumer(b, "g", "new", "alpha"),
 		invalidRegularExpression: {b: b, group: "g", id: "new", topics: []string{}, pattern: &bad},
 	} {
 		if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, c.request()); errcode.Code(r.ErrorCode) != want {
-			t.Errorf("it hears %v, want %v", errcode.Code(r.ErrorCode), want)
+			t.Errorf("it got %v, want %v", errcode.Code(r.ErrorCode), want)
 		}
 		if b.shard.groups["g"].consumer != nil {
-			t.Fatalf("the group has changed its protocol for one who heard %v", want)
+			t.Fatalf("the group has changed its protocol for a member that got %v", want)
 		}
 	}
 }
 
 // After a downgrade and an immediate failover, the remaining members take over the partitions of the member that left.
-func TestHandedBackBeforeAFailover(t *testing.T) {
+func TestDowngradeSurvivesFailover(t *testing.T) {
 	config := Defaults()
 	config.InitialDelayMs = 0
-	b, g := newBroker(t, config), &mixed{}
-	g.old = []*oldMember{{b: b, state: "join", cooperative: true}, {b: b, state: "join", cooperative: true}}
-	g.new = []*nextMember{newConsumer(b, "g", "new", "alpha", "beta")}
+	b, g := newBroker(t, config), &mixedGroup{}
+	g.old = []*classicClient{{b: b, state: "join", cooperative: true}, {b: b, state: "join", cooperative: true}}
+	g.new = []*consumerClient{newConsumer(b, "g", "new", "alpha", "beta")}
 	g.settle(t, b)
 	g.new[0].leave(-1)
 	g.new = nil
@@ -325,8 +329,8 @@ func TestHandedBackBeforeAFailover(t *testing.T) {
 	g.settle(t, b)
 }
 
-// A leader that gives partitions to two members makes a group that cannot change its protocol: the
-// coordinator gives each to one.
+// A classic group cannot be upgraded while its leader has assigned a partition to two members, because the consumer
+// protocol allows only one owner.
 func TestOverlappingAssignmentsStayClassic(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.joined("g", 2)
@@ -337,18 +341,18 @@ func TestOverlappingAssignmentsStayClassic(t *testing.T) {
 	}))
 	r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, newConsumer(b, "g", "new", "alpha").request())
 	if errcode.Code(r.ErrorCode) != groupIDNotFound || b.shard.groups["g"].consumer != nil {
-		t.Errorf("who joins hears %v %s", errcode.Code(r.ErrorCode), text(r.ErrorMessage))
+		t.Errorf("the joining member got %v %s", errcode.Code(r.ErrorCode), text(r.ErrorMessage))
 	}
 }
 
 // The last consumer-protocol member can leave even if the downgrade does not fit in a batch.
-func TestWayBackThatDoesNotFit(t *testing.T) {
-	b, g := newBroker(t, Defaults()), &mixed{}
-	g.old = []*oldMember{{b: b, state: "join"}, {b: b, state: "join"}}
-	g.new = []*nextMember{newConsumer(b, "g", "new", "alpha", "beta")}
+func TestLeaveSucceedsIfDowngradeIsTooLarge(t *testing.T) {
+	b, g := newBroker(t, Defaults()), &mixedGroup{}
+	g.old = []*classicClient{{b: b, state: "join"}, {b: b, state: "join"}}
+	g.new = []*consumerClient{newConsumer(b, "g", "new", "alpha", "beta")}
 	g.settle(t, b)
 	b.in.MaxBatch = 500
 	if r := g.new[0].leave(-1); r.ErrorCode != 0 || b.shard.groups["g"].consumer.member("new") != nil {
-		t.Errorf("who leaves hears %v", errcode.Code(r.ErrorCode))
+		t.Errorf("the leaving member got %v", errcode.Code(r.ErrorCode))
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// TestNamesLongerThanARecordCanSay refuses them: newer versions of requests have room for such.
-func TestNamesLongerThanARecordCanSay(t *testing.T) {
+// Newer request versions can carry longer strings than the record format can store.
+func TestNamesTooLongForRecordsAreRejected(t *testing.T) {
 	long := strings.Repeat("x", longestText+1)
 	type beat = kmsg.ConsumerGroupHeartbeatRequest
 	for what, change := range map[string]func(*beat){
@@ -41,7 +41,7 @@ func TestNamesLongerThanARecordCanSay(t *testing.T) {
 	}
 }
 
-// TestLongClientID: member ids begin with the client's, and still have to fit a record.
+// A member ID starts with the client ID, but must still fit in a record.
 func TestLongClientID(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.client = strings.Repeat("c", longestText)
@@ -53,8 +53,8 @@ func TestLongClientID(t *testing.T) {
 	b.wantState("g", Stable)
 }
 
-// TestLongMetadataOfACommit: where offset.metadata.max.bytes allows more than a record can say.
-func TestLongMetadataOfACommit(t *testing.T) {
+// Metadata that does not fit in a record is rejected, even if offset.metadata.max.bytes allows it.
+func TestOversizedCommitMetadataIsRejected(t *testing.T) {
 	config := Defaults()
 	config.OffsetMetadataMax = 1 << 20
 	b := newBroker(t, config)
@@ -63,18 +63,18 @@ func TestLongMetadataOfACommit(t *testing.T) {
 	note := strings.Repeat("n", longestText+1)
 	q.Topics[0].Partitions[0].Metadata = &note
 	if got := b.code(b.send(q)); got != offsetMetadataTooLarge {
-		t.Errorf("answered %v", got)
+		t.Errorf("got %v", got)
 	}
 }
 
-// TestManyMembersWithLongNamesEnd: as many are removed at once as fit a batch.
-func TestManyMembersWithLongNamesEnd(t *testing.T) {
+// Expired members are removed in batches that fit the size limit.
+func TestManyMembersWithLongIDsExpire(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.in.MaxBatch = 1 << 20
 	for i := range 30 {
 		newConsumer(b, "g", strings.Repeat(string(rune('A'+i)), 30_000), "alpha").beat()
 	}
-	b.pass(2 * int64(b.config.ConsumerSessionMs))
+	b.advance(2 * int64(b.config.ConsumerSessionMs))
 	if n := len(b.shard.groups["g"].consumer.order); n != 0 {
 		t.Errorf("%d members are still there", n)
 	}

@@ -12,8 +12,8 @@ import (
 	"odradek/core/record"
 )
 
-// TestWhoCommits tries each way to name the committer on each state of a group.
-func TestWhoCommits(t *testing.T) {
+// Each way to identify the committer is tried in each group state, with and without a transaction.
+func TestCommitValidationInEveryState(t *testing.T) {
 	nobody, simple := func(q *kmsg.OffsetCommitRequest) {
 		q.MemberID, q.Generation = "",
 			-1
@@ -64,10 +64,9 @@ func TestWhoCommits(t *testing.T) {
 	}
 }
 
-// TestCommitPartByPart answers for each partition by itself.
-func TestCommitPartByPart(t *testing.T) {
+func TestCommitReturnsErrorsPerPartition(t *testing.T) {
 	b := newBroker(t, Defaults())
-	long, fits := strings.Repeat("🧵", 2049), strings.Repeat("🧵", 2048) // two UTF-16 units each
+	long, fits := strings.Repeat("🧵", 2049), strings.Repeat("🧵", 2048) // two UTF-16 code units each
 	parts := []kmsg.OffsetCommitRequestTopicPartition{{Partition: 0, Offset: 1, Metadata: &long},
 		{Partition: 1, Offset: 2, Metadata: &fits}, {Partition: 4, Offset: 3}, {Partition: -1}}
 	for _, version := range []int16{9, 10} {
@@ -91,18 +90,17 @@ func TestCommitPartByPart(t *testing.T) {
 		}
 	}
 	if b.committed("", "alpha", 1) != 2 || b.committed("", "alpha", 0) != -1 {
-		t.Error("not what was accepted is committed")
+		t.Error("the committed offsets differ from the accepted ones")
 	}
 	b.in.Refused = errcode.NotEnoughReplicas
 	if code := b.code(b.send(commit("g", "", -1, "alpha", 0, 1))); code != errcode.CoordinatorNotAvailable ||
 		b.shard.groups["g"] != nil {
-		t.Errorf("a commit that cannot be written was answered %v", code)
+		t.Errorf("a commit that cannot be written got %v", code)
 	}
 }
 
-// TestFetch reads offsets in all forms: one group or several, topics by name and by id, all that
-// there are.
-func TestFetch(t *testing.T) {
+// The test covers all forms of the request: one or several groups, topics by name or by ID, and all topics.
+func TestOffsetFetch(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.send(commit("g", "", -1, "alpha", 2, 42))
 	b.send(commit("g", "", -1, "beta", 0, 7))
@@ -113,7 +111,7 @@ func TestFetch(t *testing.T) {
 	}
 	if r := ask[*kmsg.OffsetFetchResponse](b, &kmsg.OffsetFetchRequest{Version: 7, Group: "g",
 		Topics: []kmsg.OffsetFetchRequestTopic{}}); len(r.Topics) != 0 {
-		t.Errorf("of no topics there are %+v", r)
+		t.Errorf("an empty topic list returned %+v", r)
 	}
 	several := ask[*kmsg.OffsetFetchResponse](b, &kmsg.OffsetFetchRequest{Version: 10,
 		Groups: []kmsg.OffsetFetchRequestGroup{
@@ -141,13 +139,12 @@ func TestFetch(t *testing.T) {
 	}
 }
 
-// TestTransactions has offsets count from the marker on, and a later plain commit before an older
-// one in a transaction.
-func TestTransactions(t *testing.T) {
+// Transactional offsets become visible with the commit marker. A later plain commit takes precedence over them.
+func TestTransactionalOffsetsApplyAtTheMarker(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		commit bool
-		later  bool // a plain commit comes between
+		later  bool // a plain commit arrives before the marker
 		want   int64
 	}{{"committed", true, false, 2}, {"aborted", false, false, 1}, {"overtaken", true, true, 3}} {
 		b := newBroker(t, Defaults())
@@ -181,30 +178,29 @@ func TestTransactions(t *testing.T) {
 	}
 }
 
-// mark appends the end of a transaction.
+// mark appends a transaction marker.
 func (b *broker) mark(producer record.ProducerID, commit bool) []uint64 {
 	p := coordinator.Producer{ID: producer}
 	b.log = append(b.log, logged{producer: p, marker: true, commit: commit})
 	return b.shard.Mark(record.Offset(len(b.log)-1), p, commit)
 }
 
-// TestTombstoneEndsPending deletes a group while a transaction holds offsets of it: the marker
-// brings nothing back.
-func TestTombstoneEndsPending(t *testing.T) {
+// If a group is deleted while a transaction has pending offsets, the commit marker does not restore them.
+func TestDeletingGroupDiscardsPendingOffsets(t *testing.T) {
 	b := newBroker(t, Defaults())
 	b.send(&kmsg.TxnOffsetCommitRequest{Version: 3, Group: "g", Generation: -1, ProducerID: 7,
 		Topics: []kmsg.TxnOffsetCommitRequestTopic{
 			{Topic: "alpha", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Partition: 0, Offset: 9}}}}})
 	if code := b.code(b.send(&kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{"g"}})); code != 0 {
-		t.Fatalf("deleting was answered %v", code)
+		t.Fatalf("deleting got %v", code)
 	}
 	if scopes := b.mark(7, true); len(scopes) != 0 || b.committed("g", "alpha", 0) != -1 ||
 		len(b.shard.AppendStored(nil)) != 0 {
-		t.Fatalf("the marker changed %v, stored is %s", scopes, b.shard.AppendStored(nil))
+		t.Fatalf("the marker changed %v, the stored state is %s", scopes, b.shard.AppendStored(nil))
 	}
 }
 
-// TestCommitWithRetention has no leader epoch: the record that holds the time has no place for it.
+// A commit with a retention time loses its leader epoch, because that record version has no field for it.
 func TestCommitWithRetention(t *testing.T) {
 	b := newBroker(t, Defaults())
 	q := commit("g", "", -1, "alpha", 0, 5)
@@ -213,11 +209,11 @@ func TestCommitWithRetention(t *testing.T) {
 	r := ask[*kmsg.OffsetFetchResponse](b, &kmsg.OffsetFetchRequest{Version: 5, Group: "g",
 		Topics: []kmsg.OffsetFetchRequestTopic{{Topic: "alpha", Partitions: []int32{0}}}})
 	if p := r.Topics[0].Partitions[0]; p.Offset != 5 || p.LeaderEpoch != -1 {
-		t.Errorf("committed is %+v, want offset 5 and no leader epoch", p)
+		t.Errorf("the committed offset is %+v, want offset 5 and no leader epoch", p)
 	}
 }
 
-// From version 6 on a transaction's commit names topics by id, and hears that there is no such group.
+// From version 6 on, TxnOffsetCommit identifies topics by ID and returns GROUP_ID_NOT_FOUND for an unknown group.
 func TestCommitInTransactionByTopicID(t *testing.T) {
 	b := newBroker(t, Defaults())
 	send := func(id record.UUID, generation int32) errcode.Code {
@@ -229,6 +225,6 @@ func TestCommitInTransactionByTopicID(t *testing.T) {
 	b.mark(7, true)
 	if !slices.Equal(got, []errcode.Code{errcode.UnknownTopicID, groupIDNotFound, errcode.None}) ||
 		b.committed("g", "alpha", 0) != 9 {
-		t.Errorf("answered %v, and %d is committed", got, b.committed("g", "alpha", 0))
+		t.Errorf("got %v, and %d is committed", got, b.committed("g", "alpha", 0))
 	}
 }

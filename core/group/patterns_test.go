@@ -14,8 +14,8 @@ import (
 	"odradek/core/record"
 )
 
-// byPattern is a consumer that reads what an expression names, and has got it.
-func byPattern(t *testing.T, b *broker, id, expression, assignor string, instance *string) *nextMember {
+// patternConsumer returns a consumer that has subscribed to a regular expression and received its assignment.
+func patternConsumer(t *testing.T, b *broker, id, expression, assignor string, instance *string) *consumerClient {
 	t.Helper()
 	c := newConsumer(b, "g", id)
 	c.pattern, c.assignor, c.instance = &expression, &assignor, instance
@@ -23,67 +23,66 @@ func byPattern(t *testing.T, b *broker, id, expression, assignor string, instanc
 	return c
 }
 
-// read has the member go on until it has what its pattern names.
-func (c *nextMember) read(t *testing.T) {
+// read sends heartbeats until the member owns the partitions that its pattern matches.
+func (c *consumerClient) read(t *testing.T) {
 	t.Helper()
 	settle(t, c)
-	c.b.pass(1)
+	c.b.advance(1)
 	settle(t, c)
 }
 
-func (c *nextMember) wantAll(t *testing.T, topic string) {
+func (c *consumerClient) wantAll(t *testing.T, topic string) {
 	t.Helper()
-	if len(c.has) != 4 || c.has[0].topic != topicID(topic) {
-		t.Errorf("%s has %v, and not %s", c.id, c.has, topic)
+	if len(c.owned) != 4 || c.owned[0].topic != topicID(topic) {
+		t.Errorf("%s has %v, and not %s", c.id, c.owned, topic)
 	}
 	if want, got := c.b.shard.AppendStored(nil), c.b.load().AppendStored(nil); !bytes.Equal(want, got) {
-		t.Errorf("the next leader has\n%s, this one\n%s", got, want)
+		t.Errorf("a new coordinator has\n%s, this one\n%s", got, want)
 	}
 }
 
 // When the only subscriber of a pattern switches to another, the topics of the old pattern are unassigned.
-func TestPatternThatNobodyHas(t *testing.T) {
+func TestUnusedPatternIsRemoved(t *testing.T) {
 	for _, assignor := range []string{"uniform", "range"} {
 		t.Run(assignor, func(t *testing.T) {
 			b := newBroker(t, Defaults())
-			one := byPattern(t, b, "one", "alph.*", assignor, nil)
+			one := patternConsumer(t, b, "one", "alph.*", assignor, nil)
 			one.wantAll(t, "alpha")
 			other := "bet.*"
 			one.pattern, one.joined = &other, false
 			one.read(t)
 			one.wantAll(t, "beta")
 			if strings.Contains(string(b.shard.AppendStored(nil)), `pattern "alph.*"`) {
-				t.Errorf("stored is still the pattern that nobody has: %s", b.shard.AppendStored(nil))
+				t.Errorf("the unused pattern is still stored: %s", b.shard.AppendStored(nil))
 			}
 		})
 	}
 }
 
-// TestRestartedWithAnotherPattern has a static member come back with another pattern, and with the
-// classic protocol.
+// A static member restarts with a different pattern, and then with the classic protocol.
 func TestRestartedWithAnotherPattern(t *testing.T) {
 	for _, assignor := range []string{"uniform", "range"} {
 		t.Run(assignor, func(t *testing.T) {
 			b, instance := newBroker(t, Defaults()), "machine"
-			byPattern(t, b, "one", "alph.*", assignor, &instance).leave(epochStaticLeave)
-			two := byPattern(t, b, "two", "bet.*", assignor, &instance)
+			patternConsumer(t, b, "one", "alph.*", assignor, &instance).leave(epochStaticLeave)
+			two := patternConsumer(t, b, "two", "bet.*", assignor, &instance)
 			two.wantAll(t, "beta")
 			two.leave(epochStaticLeave)
 			r := ask[*kmsg.JoinGroupResponse](b, with(join("g", ""), static(instance)))
 			if r.ErrorCode != 0 || strings.Contains(string(b.shard.AppendStored(nil)), "pattern \"bet") {
-				t.Errorf("with the classic protocol it hears %v, and stored is %s", errcode.Code(r.ErrorCode),
+				t.Errorf("with the classic protocol it got %v, and the stored state is %s", errcode.Code(r.ErrorCode),
 					b.shard.AppendStored(nil))
 			}
 		})
 	}
 }
 
-// TestPatternLeftBehind loads a pattern without members, as earlier releases left it in the log.
-func TestPatternLeftBehind(t *testing.T) {
+// Earlier releases could leave a pattern without subscribers in the log.
+func TestOrphanedPatternIsRemovedAfterLoad(t *testing.T) {
 	for _, assignor := range []string{"uniform", "range"} {
 		t.Run(assignor, func(t *testing.T) {
 			b := newBroker(t, Defaults())
-			one := byPattern(t, b, "one", "bet.*", assignor, nil)
+			one := patternConsumer(t, b, "one", "bet.*", assignor, nil)
 			left := patternPair("g", &pattern{expression: "alph.*", topics: []string{"alpha"}})
 			b.do(func() {
 				b.out.Write(coordinator.Write{Scope: coordinator.ScopeOf("g"), Producer: coordinator.NoProducer,
@@ -92,7 +91,7 @@ func TestPatternLeftBehind(t *testing.T) {
 			b.failover()
 			newConsumer(b, "g", "two", "beta").beat()
 			one.read(t)
-			b.pass(patternRestMs)
+			b.advance(patternRestMs)
 			if strings.Contains(string(b.shard.AppendStored(nil)), `pattern "alph.*"`) {
 				t.Errorf("it is still there: %s", b.shard.AppendStored(nil))
 			}
@@ -101,7 +100,7 @@ func TestPatternLeftBehind(t *testing.T) {
 }
 
 // A topic without subscribers is not assigned and does not affect the balance.
-func TestTopicWithoutReaders(t *testing.T) {
+func TestTopicWithoutSubscribersIsNotAssigned(t *testing.T) {
 	for _, assignor := range []string{"uniform", "range"} {
 		topics := []readTopic{{id: record.UUID{1}, partitions: 3}, {id: record.UUID{2}, partitions: 3, readers: 1}}
 		r := &reader{id: "one", topics: []int{1}, had: []place{{record.UUID{1}, 0}}}
@@ -112,8 +111,8 @@ func TestTopicWithoutReaders(t *testing.T) {
 	}
 }
 
-// made has the cluster have these topics.
-func (b *broker) made(t *testing.T, at record.Offset, names ...string) {
+// setTopics replaces the cluster's topics.
+func (b *broker) setTopics(t *testing.T, at record.Offset, names ...string) {
 	img, err := topics(t, names...).Replay([]image.Record{&image.FeatureLevelRecord{Name: "any", Level: 1}},
 		image.At{Offset: at, Epoch: 1})
 	if err != nil {
@@ -122,39 +121,38 @@ func (b *broker) made(t *testing.T, at record.Offset, names ...string) {
 	b.in.Image = img
 }
 
-// TestTopicInPlaceOfAnother: a topic is made and another one deleted, so that there are as many as
-// before.
-func TestTopicInPlaceOfAnother(t *testing.T) {
+// One topic is created and another is deleted, so the number of topics does not reveal the change.
+func TestPatternMatchesTopicThatReplacesAnother(t *testing.T) {
 	b := newBroker(t, Defaults())
-	one := byPattern(t, b, "one", "al.*", "uniform", nil)
-	b.pass(patternRestMs)
-	b.made(t, 9, "alpha", "altitude")
+	one := patternConsumer(t, b, "one", "al.*", "uniform", nil)
+	b.advance(patternRestMs)
+	b.setTopics(t, 9, "alpha", "altitude")
 	b.do(func() { b.shard.TopicChanged(&b.in, record.UUID{}, "beta", b.out) })
 	one.beat()
-	b.pass(1) // the last look is a while ago
+	b.advance(1) // the minimum refresh interval has already passed
 	settle(t, one)
-	if len(one.has) != 8 {
-		t.Errorf("it has %v", one.has)
+	if len(one.owned) != 8 {
+		t.Errorf("it has %v", one.owned)
 	}
 }
 
 // Patterns are refreshed periodically, so a newly authorized topic is matched even if no topic was created.
-func TestPatternsAreLookedForNowAndThen(t *testing.T) {
+func TestPatternsAreRefreshedPeriodically(t *testing.T) {
 	config := Defaults()
 	config.RegexRefreshMs = 20_000
 	b := newBroker(t, config)
-	b.secret = "beta"
-	one := byPattern(t, b, "one", ".*", "uniform", nil)
-	b.secret = ""
-	b.pass(19_000)
+	b.hiddenTopic = "beta"
+	one := patternConsumer(t, b, "one", ".*", "uniform", nil)
+	b.hiddenTopic = ""
+	b.advance(19_000)
 	settle(t, one)
-	if len(one.has) != 4 {
-		t.Fatalf("it has %v", one.has)
+	if len(one.owned) != 4 {
+		t.Fatalf("it has %v", one.owned)
 	}
-	b.pass(1_000)
+	b.advance(1_000)
 	settle(t, one)
-	if len(one.has) != 8 {
-		t.Errorf("after the interval it has %v", one.has)
+	if len(one.owned) != 8 {
+		t.Errorf("after the interval it has %v", one.owned)
 	}
 }
 
@@ -182,19 +180,19 @@ func TestLongPatterns(t *testing.T) {
 	}
 }
 
-// TestConsumerProtocolTurnedOff: the brokers' configuration leaves the classic protocol alone.
-func TestConsumerProtocolTurnedOff(t *testing.T) {
+// If the broker configuration disables the consumer protocol, classic groups still work.
+func TestConsumerProtocolDisabled(t *testing.T) {
 	config := Defaults()
 	config.ClassicOnly = true
 	b := newBroker(t, config)
 	if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, newConsumer(b, "g", "one",
 		"alpha").request()); errcode.Code(r.ErrorCode) != errcode.UnsupportedVersion {
-		t.Errorf("who joins hears %v", errcode.Code(r.ErrorCode))
+		t.Errorf("the joining member got %v", errcode.Code(r.ErrorCode))
 	}
 	r := ask[*kmsg.ConsumerGroupDescribeResponse](b, &kmsg.ConsumerGroupDescribeRequest{Version: 1,
 		Groups: []string{"g"}})
 	if len(r.Groups) != 1 || errcode.Code(r.Groups[0].ErrorCode) != errcode.UnsupportedVersion {
-		t.Errorf("described is %+v", r.Groups)
+		t.Errorf("the description is %+v", r.Groups)
 	}
 	b.stable("g", 1)
 }

@@ -13,9 +13,9 @@ import (
 func TestMigrationPolicy(t *testing.T) {
 	for _, c := range []struct {
 		up, down   bool
-		joins      errcode.Code // what a member of the consumer protocol hears in a classic group
-		classic    errcode.Code // what a classic one hears in a group of the consumer protocol
-		handedBack bool
+		joins      errcode.Code // the result of a consumer-protocol member that joins a classic group
+		classic    errcode.Code // the result of a classic member that joins a consumer group
+		downgraded bool
 	}{
 		{true, true, errcode.None, errcode.None, true},
 		{true, false, errcode.None, errcode.None, false},
@@ -24,16 +24,16 @@ func TestMigrationPolicy(t *testing.T) {
 	} {
 		config := Defaults()
 		config.InitialDelayMs, config.Upgrade, config.Downgrade = 0, c.up, c.down
-		b, g := newBroker(t, config), &mixed{}
-		g.old = []*oldMember{{b: b, state: "join"}}
+		b, g := newBroker(t, config), &mixedGroup{}
+		g.old = []*classicClient{{b: b, state: "join"}}
 		g.settle(t, b)
 		joins := newConsumer(b, "g", "new", "alpha")
 		if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, joins.request()); errcode.Code(r.ErrorCode) != c.joins {
-			t.Errorf("%+v: who joins a classic group hears %v", c, errcode.Code(r.ErrorCode))
+			t.Errorf("%+v: a member that joins a classic group got %v", c, errcode.Code(r.ErrorCode))
 		}
 		if c.joins == errcode.None {
 			joins.leave(-1)
-			if back := b.shard.groups["g"].consumer == nil; back != c.handedBack {
+			if back := b.shard.groups["g"].consumer == nil; back != c.downgraded {
 				t.Errorf("%+v: only classic members are left, and the group is classic: %t", c, back)
 			}
 		}
@@ -41,7 +41,7 @@ func TestMigrationPolicy(t *testing.T) {
 		q := join("other", "")
 		q.Version, q.Protocols[0].Metadata = 3, subscription("alpha")
 		if r := ask[*kmsg.JoinGroupResponse](b, q); errcode.Code(r.ErrorCode) != c.classic {
-			t.Errorf("%+v: a classic member hears %v", c, errcode.Code(r.ErrorCode))
+			t.Errorf("%+v: a classic member got %v", c, errcode.Code(r.ErrorCode))
 		}
 	}
 }
@@ -59,26 +59,26 @@ func TestAssignors(t *testing.T) {
 	q, uniform := newConsumer(b, "g", "b", "alpha").request(), "uniform"
 	q.ServerAssignor = &uniform
 	if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, q); errcode.Code(r.ErrorCode) != unsupportedAssignor {
-		t.Errorf("who asks for uniform hears %v", errcode.Code(r.ErrorCode))
+		t.Errorf("a member that requests uniform got %v", errcode.Code(r.ErrorCode))
 	}
 }
 
 // In a large group, members that join in quick succession share one assignment and get a short heartbeat interval.
-func TestLargeGroup(t *testing.T) {
+func TestLargeGroupBatchesAssignments(t *testing.T) {
 	config := Defaults()
 	config.LargeAbove = 1
 	b := newBroker(t, config)
 	a, c, d := newConsumer(b, "g", "a", "alpha"), newConsumer(b, "g", "c", "alpha"), newConsumer(b, "g", "d", "alpha")
 	a.beat()
-	for _, m := range []*nextMember{c, d} {
+	for _, m := range []*consumerClient{c, d} {
 		if r := ask[*kmsg.ConsumerGroupHeartbeatResponse](b, m.request()); r.HeartbeatIntervalMillis != soonMs || r.Assignment == nil || len(r.Assignment.Topics) > 0 {
-			t.Errorf("who joins at once hears %+v", r)
+			t.Errorf("a member that joins at once got %+v", r)
 		}
 	}
 	if cg := b.shard.groups["g"].consumer; cg.targetEpoch != 2 || cg.epoch != 4 {
 		t.Errorf("assigned in epoch %d of %d", cg.targetEpoch, cg.epoch)
 	}
-	b.pass(1000)
+	b.advance(1000)
 	settle(t, a, c, d)
 	if got := sizes(a, c, d); slices.Max(got) > 2 {
 		t.Errorf("shares of %v", got)
@@ -86,12 +86,12 @@ func TestLargeGroup(t *testing.T) {
 }
 
 // If downgrades are disabled, the remaining classic members still take over the partitions of a member that left.
-func TestOnlyClassicMembersLeft(t *testing.T) {
+func TestClassicMembersTakeOverWithoutDowngrade(t *testing.T) {
 	config := Defaults()
 	config.InitialDelayMs, config.Downgrade = 0, false
-	b, g := newBroker(t, config), &mixed{}
-	g.old = []*oldMember{{b: b, state: "join"}}
-	g.new = []*nextMember{newConsumer(b, "g", "new", "alpha", "beta")}
+	b, g := newBroker(t, config), &mixedGroup{}
+	g.old = []*classicClient{{b: b, state: "join"}}
+	g.new = []*consumerClient{newConsumer(b, "g", "new", "alpha", "beta")}
 	g.settle(t, b)
 	g.new[0].leave(-1)
 	g.new = nil

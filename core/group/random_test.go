@@ -12,14 +12,14 @@ import (
 	"odradek/core/errcode"
 )
 
-// world holds consumers in two groups and the faults that are injected.
-type world struct {
+// randomRun holds consumers in two groups and the faults that are injected.
+type randomRun struct {
 	t         *rapid.T
 	b         *broker
-	fold      *fold
+	fold      *logModel
 	consumers []*consumer
-	newest    map[uint64]int32 // by the scope of a group: the last generation that its members were told of, or that is stored
-	deleting  bool             // tombstones come from somebody's request
+	newest    map[uint64]int32 // by group scope: the latest generation that was returned or stored
+	deleting  bool             // tombstones are caused by a DeleteGroups request
 }
 
 // TestRandomGroups runs random joins, commits, leaves, crashes, failovers and write failures. The state must match the
@@ -30,24 +30,24 @@ func TestRandomGroups(t *testing.T) {
 		config.InitialDelayMs = int32(rapid.SampledFrom([]int{0, 3_000}).Draw(rt, "delay"))
 		config.RetentionMs, config.RetentionCheckMs = 60_000, 5_000
 		config.MaxSize = rapid.SampledFrom([]int{2, 100}).Draw(rt, "max size")
-		w := &world{t: rt, b: newBroker(t, config), fold: newFold(), newest: map[uint64]int32{}}
+		w := &randomRun{t: rt, b: newBroker(t, config), fold: newLogModel(), newest: map[uint64]int32{}}
 		w.b.after = w.check
 		for i := range rapid.IntRange(1, 6).Draw(rt, "consumers") {
 			c := &consumer{group: fmt.Sprint("g", i%2), topics: []string{[]string{"alpha", "beta"}[i%3%2]},
 				version: int16(rapid.SampledFrom([]int{3, 5, 9}).Draw(rt, "version"))}
 			if c.version >= 5 && rapid.Bool().Draw(rt, "static") {
-				c.instance = fmt.Sprint("i", i/4) // sometimes two have the same
+				c.instance = fmt.Sprint("i", i/4) // two consumers sometimes share an instance ID
 			}
 			w.consumers = append(w.consumers, c)
 		}
 		for range rapid.IntRange(1, 150).Draw(rt, "steps") {
 			w.step()
 		}
-		w.rest()
+		w.stabilize()
 	})
 }
 
-func (w *world) step() {
+func (w *randomRun) step() {
 	b := w.b
 	c := w.consumers[rapid.IntRange(0, len(w.consumers)-1).Draw(w.t, "who")]
 	switch rapid.SampledFrom([]string{"act", "act", "act", "act", "act", "act", "commit", "commit", "pass", "pass",
@@ -58,20 +58,20 @@ func (w *world) step() {
 	case "commit":
 		w.commit(c)
 	case "pass":
-		b.pass(int64(rapid.IntRange(1, 4_000).Draw(w.t, "ms")))
+		b.advance(int64(rapid.IntRange(1, 4_000).Draw(w.t, "ms")))
 	case "sleep":
-		b.pass(int64(rapid.IntRange(4_000, 80_000).Draw(w.t, "ms")))
+		b.advance(int64(rapid.IntRange(4_000, 80_000).Draw(w.t, "ms")))
 	case "crash":
 		*c = consumer{group: c.group, instance: c.instance, topics: c.topics, version: c.version}
 	case "leave":
 		b.send(leave(c.group, c.member))
-	case "retry": // the answer did not come
+	case "retry": // the response was lost
 		c.join(b)
 	case "topics":
 		c.topics, c.changed = []string{rapid.SampledFrom([]string{"alpha", "beta"}).Draw(w.t, "topic")}, true
 	case "failover":
 		b.failover()
-		for _, id := range []string{"g0", "g1"} { // a generation that was not stored is forgotten
+		for _, id := range []string{"g0", "g1"} { // a generation that was not stored is lost
 			g, _ := w.fold.group(id)
 			w.newest[coordinator.ScopeOf(id)] = g.Generation
 		}
@@ -95,7 +95,7 @@ func (w *world) step() {
 }
 
 // commit checks that an accepted commit has the current generation, and that a rejected one writes no record.
-func (w *world) commit(c *consumer) {
+func (w *randomRun) commit(c *consumer) {
 	generation := c.generation + int32(rapid.SampledFrom([]int{0, 0, 0, -1, 1}).Draw(w.t, "off by"))
 	if generation < 1 {
 		return
@@ -109,12 +109,12 @@ func (w *world) commit(c *consumer) {
 		w.t.Fatalf("%s took a commit of generation %d, the present one is %d", c.group, generation, newest)
 	}
 	if (code == errcode.None) != (len(w.b.log) == before+1) {
-		w.t.Fatalf("a commit was answered %v, and %d records written", code, len(w.b.log)-before)
+		w.t.Fatalf("a commit got %v, and %d records written", code, len(w.b.log)-before)
 	}
 }
 
-// check holds the shard against its log after each call.
-func (w *world) check() {
+// check compares the shard with its log after each call.
+func (w *randomRun) check() {
 	for _, r := range w.b.out.Replies {
 		if j, ok := r.Body.(*kmsg.JoinGroupResponse); ok && j.ErrorCode == 0 {
 			w.newest[r.Scope] = j.Generation
@@ -127,13 +127,13 @@ func (w *world) check() {
 	if now, loaded := string(w.b.shard.AppendStored(nil)), string(w.b.load().AppendStored(nil)); now != loaded {
 		w.t.Fatalf("a new coordinator has\n%s\ninstead of\n%s", loaded, now)
 	}
-	if sent, answered, kept := int(w.b.token), len(w.b.answers), keptBy(w.b.shard); sent-answered != kept {
-		w.t.Fatalf("of %d requests %d are answered and %d kept", sent, answered, kept)
+	if sent, responded, kept := int(w.b.token), len(w.b.responses), pendingRequests(w.b.shard); sent-responded != kept {
+		w.t.Fatalf("of %d requests %d have a response and %d kept", sent, responded, kept)
 	}
 }
 
 // read checks the new records: no partition has two owners, and no offset expires early.
-func (w *world) read() {
+func (w *randomRun) read() {
 	for ; w.fold.read < len(w.b.log); w.fold.read++ {
 		l := w.b.log[w.fold.read]
 		if !l.marker {
@@ -155,8 +155,8 @@ func (w *world) read() {
 	}
 }
 
-// rest runs the consumers without faults. All groups must stabilize within the session and rebalance timeouts.
-func (w *world) rest() {
+// stabilize runs the consumers without faults. All groups must stabilize within the session and rebalance timeouts.
+func (w *randomRun) stabilize() {
 	w.b.in.Refused = errcode.None
 	for range 10 + 10 + 15 {
 		for _, c := range w.consumers {
@@ -164,7 +164,7 @@ func (w *world) rest() {
 				c.act(w.b)
 			}
 		}
-		w.b.pass(1_000)
+		w.b.advance(1_000)
 	}
 	for _, id := range []string{"g0", "g1"} {
 		var assigned, want []int32
@@ -173,7 +173,7 @@ func (w *world) rest() {
 				continue
 			}
 			if !c.stable {
-				w.t.Fatalf("%s has not come to rest: %+v", id, c)
+				w.t.Fatalf("%s did not stabilize: %+v", id, c)
 			}
 			assigned = append(assigned, c.assigned...)
 			first := map[string]int32{"alpha": 0, "beta": 10}[c.topics[0]]

@@ -25,7 +25,7 @@ type shareRig struct {
 	commits []uint64
 	calls   []coordinator.Call
 	sent    []kmsg.Request
-	lose    func() bool // decides for each request and each response
+	lose    func() bool // decides whether to drop each request and each response
 }
 
 func newShareRig(t *testing.T) *shareRig {
@@ -62,7 +62,7 @@ func (r *shareRig) serve(q kmsg.Request) kmsg.Response {
 	return out.Replies[0].Body
 }
 
-// run delivers commits and calls for some time.
+// run advances the clock by ms milliseconds, and delivers commits and calls meanwhile.
 func (r *shareRig) run(ms int) {
 	for range ms / 50 {
 		for ; len(r.commits) > 0; r.commits = r.commits[1:] {
@@ -77,7 +77,7 @@ func (r *shareRig) run(ms int) {
 			}
 			r.do(func() { r.shard.Answered(&r.in, r.calls[0].ID, resp, r.out) })
 		}
-		r.pass(50)
+		r.advance(50)
 	}
 }
 
@@ -106,7 +106,7 @@ func (r *shareRig) expect(q kmsg.Request, want errcode.Code) kmsg.Response {
 	for i := 0; r.waits(token) && i < 300; i++ {
 		r.run(50)
 	}
-	resp := answer[kmsg.Response](r.broker, token)
+	resp := responseTo[kmsg.Response](r.broker, token)
 	request.VisitErrors(resp, func(code *int16, _ **string) {
 		if r.t.Helper(); errcode.Code(*code) != want {
 			r.t.Fatalf("%+v: got %v, want %v", q, errcode.Code(*code), want)
@@ -150,16 +150,16 @@ func TestShareMembership(t *testing.T) {
 		r.expect(q, nonEmptyGroup)
 	}
 	r.failover()
-	r.pass(44_000)
+	r.advance(44_000)
 	r.in.Refused = errcode.NotEnoughReplicas
 	r.beat("a", 3)
-	r.pass(5000)
+	r.advance(5000)
 	r.in.Refused = errcode.None
-	if r.pass(1000); len(r.shard.groups["g"].shared.members) != 1 {
+	if r.advance(1000); len(r.shard.groups["g"].shared.members) != 1 {
 		t.Fatalf("only member a has kept its session:\n%s", r.shard.AppendStored(nil))
 	}
 	r.in.Image = topics(t, "beta")
-	r.pass(2 * r.config.RetentionMs)
+	r.advance(2 * r.config.RetentionMs)
 	if r.wantState("g", Empty); len(r.shard.groups["g"].shared.initialized) > 0 {
 		t.Error("the group still lists a deleted topic")
 	}
@@ -181,7 +181,7 @@ func TestShareOffsets(t *testing.T) {
 	token := r.send(deleteAlpha)
 	r.expect(shareBeat("a", 0, "alpha"), errcode.CoordinatorLoadInProgress)
 	r.run(12_000)
-	if answer[*kmsg.DeleteShareGroupOffsetsResponse](r.broker, token).ErrorCode == 0 {
+	if responseTo[*kmsg.DeleteShareGroupOffsetsResponse](r.broker, token).ErrorCode == 0 {
 		t.Fatal("the deletion succeeded without the share coordinator")
 	}
 	r.expect(deleteShareGroup, errcode.CoordinatorNotAvailable)
@@ -194,7 +194,7 @@ func TestShareOffsets(t *testing.T) {
 
 func TestUnreadableShareGroupCanBeDeleted(t *testing.T) {
 	r := newShareRig(t)
-	r.log = othersOfKafka("g", "t")
+	r.log = kafkaShareAndStreamsRecords("g", "t")
 	r.failover()
 	r.expect(shareBeat("a", 0, "alpha"), errcode.UnknownServerError)
 	r.expect(deleteShareGroup, errcode.None)
@@ -227,8 +227,8 @@ func TestRandomShareHistories(t *testing.T) {
 		all := allPlaces(r.in.Image, []record.UUID{topicID("alpha"), topicID("beta")})
 		stored := r.shard.AppendStored(nil)
 		if !slices.Equal(joinPlaces(members[0].assigned, members[1].assigned), all) || len(members[1].assigned) != 2 ||
-			len(r.answers) != int(r.token) || !bytes.Equal(stored, r.load().AppendStored(nil)) {
-			t.Fatalf("seed %d: %d of %d responses\n%s", seed, len(r.answers), r.token, stored)
+			len(r.responses) != int(r.token) || !bytes.Equal(stored, r.load().AppendStored(nil)) {
+			t.Fatalf("seed %d: %d of %d responses\n%s", seed, len(r.responses), r.token, stored)
 		}
 	}
 }

@@ -142,7 +142,7 @@ func (s *Shard) shareRound(in *coordinator.In, op *shareOperation, out *coordina
 	}
 }
 
-// Answered takes a response. After the last one of a round, it ends the operation or schedules a retry.
+// Answered handles a response. After the last one of an attempt, it ends the operation or schedules a retry.
 func (s *Shard) Answered(in *coordinator.In, id uint64, resp kmsg.Response, out *coordinator.Out) {
 	if _, creates := s.creations[id]; creates {
 		s.internalTopicsCreated(in, id, resp)

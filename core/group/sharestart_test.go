@@ -9,7 +9,7 @@ import (
 	"odradek/core/sharestate"
 )
 
-// growAlpha adds a fifth partition.
+// growAlpha adds a fifth partition to the topic alpha.
 func (r *shareRig) growAlpha() {
 	added := &image.PartitionRecord{PartitionID: 4, TopicID: topicID("alpha"), Replicas: nodes(1), Isr: nodes(1),
 		Leader: 1}

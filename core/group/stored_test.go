@@ -13,7 +13,7 @@ import (
 	"odradek/core/record"
 )
 
-// kafkaRecords reads what testdata/Records.java had Apache Kafka write.
+// kafkaRecords returns the records that testdata/Records.java generated with Apache Kafka's classes.
 func kafkaRecords(t *testing.T) map[string]coordinator.Pair {
 	text, err := os.ReadFile("testdata/records.txt")
 	if err != nil {
@@ -34,8 +34,8 @@ func kafkaRecords(t *testing.T) map[string]coordinator.Pair {
 	return records
 }
 
-// TestKafkasBytes holds each kind of record against Apache Kafka's, written and read.
-func TestKafkasBytes(t *testing.T) {
+// Each record type must be encoded byte for byte as Apache Kafka encodes it.
+func TestRecordEncodingMatchesKafka(t *testing.T) {
 	const now = 1_700_000_000_000
 	id := record.UUID{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}
 	instance := "instance"
@@ -83,8 +83,8 @@ func TestKafkasBytes(t *testing.T) {
 	}
 }
 
-// TestReplayOfKafkas reads the records again, and passes over what it does not know.
-func TestReplayOfKafkas(t *testing.T) {
+// Replay reads Kafka's records, and ignores unknown record types.
+func TestReplayKafkaRecords(t *testing.T) {
 	kafkas := kafkaRecords(t)
 	s := New(Defaults())
 	replay := func(pair coordinator.Pair) {
@@ -102,7 +102,7 @@ member "two" of "g" instance "instance" client "client" host "/127.0.0.1" rebala
 offset "g" alpha-2 producer -1: 42 epoch 3 at 0 time 1700000000000 expires -1 topic AQIDBAUGBwgJCgsMDQ4PEA metadata "who é"
 `
 	if got := string(s.AppendStored(nil)); got != want {
-		t.Fatalf("stored is\n%s\nwant\n%s", got, want)
+		t.Fatalf("the stored state is\n%s\nwant\n%s", got, want)
 	}
 	replay(kafkas["offset-tombstone"])
 	replay(kafkas["group-tombstone"])
@@ -111,9 +111,9 @@ offset "g" alpha-2 producer -1: 42 epoch 3 at 0 time 1700000000000 expires -1 to
 	}
 }
 
-// TestOldRecords reads what brokers wrote before members had a rebalance timeout, and groups the
-// time of their last change: the session stands for the first, the commit for the second.
-func TestOldRecords(t *testing.T) {
+// Old group records have neither a rebalance timeout nor a state timestamp. The session timeout replaces the former,
+// and the latter stays unset.
+func TestReplayOldRecordVersions(t *testing.T) {
 	s := New(Defaults())
 	v := kmsg.GroupMetadataValue{Version: 0, ProtocolType: "consumer", Generation: 1,
 		Members: []kmsg.GroupMetadataValueMember{
@@ -126,9 +126,9 @@ func TestOldRecords(t *testing.T) {
 	}
 }
 
-// TestStoredLeaderLeads loads a group whose leader is not the first of its members: when it joins
-// again, all have to; when another one does, it is told who leads.
-func TestStoredLeaderLeads(t *testing.T) {
+// The stored leader is not the first member. When it rejoins, the group rebalances. When another member rejoins, the
+// response names the stored leader.
+func TestStoredLeaderIsRestored(t *testing.T) {
 	b := newBroker(t, Defaults())
 	d := metadata{generation: 7, protocolType: "consumer", protocol: "range", leader: "two"}
 	for _, id := range []string{"one", "two"} {
@@ -139,15 +139,15 @@ func TestStoredLeaderLeads(t *testing.T) {
 	b.log = append(b.log, logged{producer: coordinator.NoProducer, key: p.Key, value: p.Value})
 	b.failover()
 	if r := ask[*kmsg.JoinGroupResponse](b, join("g", "one")); r.Generation != 7 || r.LeaderID != "two" {
-		t.Fatalf("a follower was told %+v", r)
+		t.Fatalf("a follower got %+v", r)
 	}
 	if !b.waits(b.send(join("g", "two"))) {
-		t.Fatal("the leader joined again, and nobody else had to")
+		t.Fatal("the leader joined again, but no rebalance began")
 	}
 }
 
-// TestReplayOfOthers passes over what clients wrote to the topic before it was a coordinator's.
-func TestReplayOfOthers(t *testing.T) {
+// Clients may have written to the topic before a coordinator used it.
+func TestReplayIgnoresClientRecords(t *testing.T) {
 	s := New(Defaults())
 	for _, key := range [][]byte{nil, {}, {1}, []byte("key")} {
 		if err := s.Replay(0, coordinator.NoProducer, key, []byte("value")); err != nil || len(s.groups) != 0 {
@@ -156,9 +156,8 @@ func TestReplayOfOthers(t *testing.T) {
 	}
 }
 
-// TestReplayOfDamage demands an error for each record that cannot be understood: the partition must
-// not serve without it.
-func TestReplayOfDamage(t *testing.T) {
+// A record that cannot be decoded must fail the load, because the partition must not serve incomplete state.
+func TestReplayRejectsCorruptRecords(t *testing.T) {
 	kafkas := kafkaRecords(t)
 	for name, pair := range map[string]coordinator.Pair{
 		"a newer offset":       {Key: kafkas["offset"].Key, Value: append([]byte{0, 5}, kafkas["offset"].Value[2:]...)},
@@ -178,8 +177,8 @@ func TestReplayOfDamage(t *testing.T) {
 	}
 }
 
-// TestReplayOfKafkasConsumers reads a group of the consumer protocol that Apache Kafka stored.
-func TestReplayOfKafkasConsumers(t *testing.T) {
+// Replay reads a consumer-protocol group that Apache Kafka has stored.
+func TestReplayKafkaConsumerGroup(t *testing.T) {
 	kafkas, s := kafkaRecords(t), New(Defaults())
 	for _, name := range []string{"consumer", "consumer-bare", "consumer-classic", "epoch", "target", "target-epoch", "current", "pattern"} {
 		if err := s.Replay(0, coordinator.NoProducer, kafkas[name].Key, kafkas[name].Value); err != nil {
@@ -196,7 +195,7 @@ consumer "two" of "g" instance "" rack "" client "client" host "/127.0.0.1" topi
 		`epoch 0 before 0 state 0 assigned  revoking  target 
 `
 	if got := string(s.AppendStored(nil)); got != want {
-		t.Errorf("stored is\n%s\nwant\n%s", got, want)
+		t.Errorf("the stored state is\n%s\nwant\n%s", got, want)
 	}
 	if c := s.groups["g"].consumer.member("three").classic; c == nil || c.sessionMs != 10_000 || len(c.protocols) != 1 || s.groups["g"].consumer.member("two").classic != nil {
 		t.Errorf("a member of the classic protocol is %+v", c)
@@ -204,13 +203,14 @@ consumer "two" of "g" instance "" rack "" client "client" host "/127.0.0.1" topi
 	if err := s.Replay(0, coordinator.NoProducer, kafkas["epoch-tombstone"].Key, nil); err != nil || len(s.groups) != 0 {
 		t.Errorf("after the tombstone there are %d groups, %v", len(s.groups), err)
 	}
-	for name, pair := range kafkas { // any order: each by itself
+	for name, pair := range kafkas { // any order: independent cases
 		for cut := range pair.Value {
-			_ = New(Defaults()).Replay(0, coordinator.NoProducer, pair.Key, pair.Value[:cut]) // an error or not, it returns
+			// May fail, but must not panic.
+			_ = New(Defaults()).Replay(0, coordinator.NoProducer, pair.Key, pair.Value[:cut])
 		}
 		for cut := 2; cut < len(pair.Key); cut++ {
 			if err := New(Defaults()).Replay(0, coordinator.NoProducer, pair.Key[:cut], pair.Value); err == nil {
-				t.Errorf("%s: a key of %d of %d bytes is taken", name, cut, len(pair.Key))
+				t.Errorf("%s: a key of %d of %d bytes is accepted", name, cut, len(pair.Key))
 			}
 		}
 	}

@@ -25,13 +25,13 @@ import (
 var strangeFor = flag.Duration("strange", 0, "draw strange requests for so long, from other seeds than the usual ones")
 
 const (
-	strangeWorlds = 150 // with the usual seeds
-	strangeSteps  = 200 // of one world at most
+	randomRuns     = 150 // the number of runs with the default seeds
+	maxRandomSteps = 200 // the maximum number of steps in a run
 )
 
 func TestStrangeRequests(t *testing.T) {
-	sent, first, worlds := 0, uint64(1), uint64(strangeWorlds)
-	answered := map[string]int{}
+	sent, first, worlds := 0, uint64(1), uint64(randomRuns)
+	responded := map[string]int{}
 	if !need.IsLong() {
 		worlds /= 3
 	}
@@ -41,35 +41,35 @@ func TestStrangeRequests(t *testing.T) {
 	for begun, seed := time.Now(), first; seed < first+worlds && (*strangeFor == 0 ||
 		time.Since(begun) < *strangeFor); seed++ {
 		rng := rand.New(rand.NewPCG(seed, 1))
-		steps := make([]uint64, 1+rng.IntN(strangeSteps))
+		steps := make([]uint64, 1+rng.IntN(maxRandomSteps))
 		for i := range steps {
 			steps[i] = rng.Uint64()
 		}
-		w, failed := strangeRun(t, seed, steps, false)
+		w, failed := runSteps(t, seed, steps, false)
 		sent += int(w.b.token)
-		for what, n := range w.heard {
-			answered[what] += n
+		for what, n := range w.responseCounts {
+			responded[what] += n
 		}
 		if failed == "" {
 			continue
 		}
-		steps = shrunk(t, seed, steps, failed)
-		w, failed = strangeRun(t, seed, steps, true)
+		steps = shrink(t, seed, steps, failed)
+		w, failed = runSteps(t, seed, steps, true)
 		t.Fatalf("after %d requests, seed %d, %d steps are enough:\n%s\n%s", sent, seed, len(steps),
-			strings.Join(w.did, "\n"), failed)
+			strings.Join(w.trace, "\n"), failed)
 	}
-	t.Logf("%d requests, answered %v", sent, answered)
+	t.Logf("%d requests, answered %v", sent, responded)
 }
 
-// shrunk leaves out steps as long as the run fails in the same way.
-func shrunk(t *testing.T, seed uint64, steps []uint64, failed string) []uint64 {
+// shrink removes steps for as long as the run still fails in the same way.
+func shrink(t *testing.T, seed uint64, steps []uint64, failed string) []uint64 {
 	kind, _, _ := strings.Cut(failed, "\n")
 	kind = strings.TrimRight(kind[:min(len(kind), 25)], "0123456789 ")
 	for size := len(steps) / 2; size > 0; {
 		smaller := false
 		for at := 0; at+size <= len(steps); {
 			fewer := append(append([]uint64(nil), steps[:at]...), steps[at+size:]...)
-			if _, f := strangeRun(t, seed, fewer, false); strings.HasPrefix(f, kind) {
+			if _, f := runSteps(t, seed, fewer, false); strings.HasPrefix(f, kind) {
 				steps, smaller = fewer, true
 			} else {
 				at += size
@@ -82,45 +82,45 @@ func shrunk(t *testing.T, seed uint64, steps []uint64, failed string) []uint64 {
 	return steps
 }
 
-// strangeWorld holds a coordinator and its random clients.
-type strangeWorld struct {
-	b      *broker
-	rng    *rand.Rand // of the present step
-	seen   []strangeID
-	made   int // topics
-	at     int64
-	open   map[record.ProducerID]bool
-	static []*string
-	heard  map[string]int // how often which answer came
-	loud   bool
-	did    []string // if it is loud
+// fuzzRun holds a coordinator and its random clients.
+type fuzzRun struct {
+	b              *broker
+	rng            *rand.Rand // seeded for the current step
+	seen           []knownMember
+	topicsCreated  int // used to make topic IDs unique
+	at             int64
+	open           map[record.ProducerID]bool
+	static         []*string
+	responseCounts map[string]int // by API and error code
+	verbose        bool
+	trace          []string // requests are included only if verbose is set
 }
 
-// strangeID is what an answer has told of a member.
-type strangeID struct {
+// knownMember is what a client knows about a member from earlier responses.
+type knownMember struct {
 	group, id string
 	instance  *string
 	epoch     int32
 	has       []place
 }
 
-// fatal has the harness end a run, and not the test.
+// fatal turns a fatal test failure into a panic, so that it ends only the current run.
 type fatal struct{ testing.TB }
 
 func (fatal) Helper()                           {}
 func (fatal) Fatal(args ...any)                 { panic(fmt.Sprint(args...)) }
 func (fatal) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
 
-func strangeRun(t *testing.T, seed uint64, steps []uint64, loud bool) (w *strangeWorld, failed string) {
+func runSteps(t *testing.T, seed uint64, steps []uint64, loud bool) (w *fuzzRun, failed string) {
 	config := Defaults()
 	config.InitialDelayMs = []int32{0, 3_000}[seed%2]
 	config.MaxSize, config.ConsumerMaxSize = []int{2, 1000}[seed/2%2], []int{2, 1000, 1000}[seed%3]
 	config.LargeAbove = []int{1, 100}[seed/3%2]
 	config.Upgrade, config.Downgrade = seed%7 != 0, seed%5 != 0
 	config.RetentionMs, config.RetentionCheckMs = 60_000, 5_000
-	w = &strangeWorld{loud: loud, heard: map[string]int{}, b: newBroker(fatal{t}, config), at: 10,
+	w = &fuzzRun{verbose: loud, responseCounts: map[string]int{}, b: newBroker(fatal{t}, config), at: 10,
 		open: map[record.ProducerID]bool{}}
-	w.b.slack = 4 * longestText // a member with a long id is removed, however little a batch may have by now
+	w.b.slack = 4 * longestText // a member with a long ID is removed even if the batch limit has been lowered
 	none, one, two := "", "i0", "i1"
 	w.static = []*string{nil, &one, &one, &one, &two, &two, &one, &two, &two, &none}
 	defer func() {
@@ -129,7 +129,7 @@ func strangeRun(t *testing.T, seed uint64, steps []uint64, loud bool) (w *strang
 		}
 	}()
 	if seed%3 == 0 {
-		w.b.log = othersOfKafka("b", "c")
+		w.b.log = kafkaShareAndStreamsRecords("b", "c")
 		w.b.failover()
 	}
 	for _, step := range steps {
@@ -141,52 +141,52 @@ func strangeRun(t *testing.T, seed uint64, steps []uint64, loud bool) (w *strang
 	return w, ""
 }
 
-func (w *strangeWorld) step() {
+func (w *fuzzRun) step() {
 	b := w.b
 	switch n := w.rng.IntN(100); {
 	case n < 72:
 		w.request()
 	case n < 74:
-		w.crew()
+		w.formClassicGroup()
 	case n < 79:
 		ms := []int64{1, 1, 600, 600, 3_000, 3_000, 3_000, 3_000, 3_000, 7_000, 30_000, 700_000}[w.rng.IntN(12)]
-		w.say("%d ms pass", ms)
-		b.pass(ms)
+		w.logf("%d ms pass", ms)
+		b.advance(ms)
 	case n < 80:
-		w.late(int64(1 + w.rng.IntN(20_000)))
+		w.pauseNode(int64(1 + w.rng.IntN(20_000)))
 	case n < 84:
-		w.say("failover")
+		w.logf("failover")
 		b.failover()
 	case n < 90:
 		w.topic()
 	case n < 94:
 		b.in.Refused = []errcode.Code{0, 0, 0, 0, errcode.NotEnoughReplicas, errcode.KafkaStorageError}[w.rng.IntN(6)]
-		w.say("refused is %v", b.in.Refused)
+		w.logf("refused is %v", b.in.Refused)
 	case n < 96:
 		b.in.MaxBatch = []int32{8 << 20, 8 << 20, 1 << 20, 700, 5000}[w.rng.IntN(5)]
-		w.say("a batch may have %d bytes", b.in.MaxBatch)
+		w.logf("a batch may have %d bytes", b.in.MaxBatch)
 	default:
 		if p := record.ProducerID(w.rng.IntN(2)); w.open[p] {
 			delete(w.open, p)
-			w.say("transaction of %d ends", p)
+			w.logf("transaction of %d ends", p)
 			b.mark(p, w.rng.IntN(2) == 0)
 		}
 	}
 }
 
-func (w *strangeWorld) say(format string, args ...any) {
-	w.did = append(w.did, fmt.Sprintf(format, args...))
+func (w *fuzzRun) logf(format string, args ...any) {
+	w.trace = append(w.trace, fmt.Sprintf(format, args...))
 }
 
-// late is a pause of the node: all timers are due long after their time.
-func (w *strangeWorld) late(ms int64) {
-	w.say("the node pauses for %d ms", ms)
+// pauseNode simulates a pause of the node, after which its timers fire late.
+func (w *fuzzRun) pauseNode(ms int64) {
+	w.logf("the node pauses for %d ms", ms)
 	w.b.clock(w.b.in.Mono + ms*millisecond)
-	w.b.pass(0)
+	w.b.advance(0)
 }
 
-// topic makes, deletes or extends a topic.
-func (w *strangeWorld) topic() {
+// topic creates, deletes or expands a random topic.
+func (w *fuzzRun) topic() {
 	name, img := w.topicName(), w.b.in.Image
 	if name == "" {
 		return
@@ -200,8 +200,8 @@ func (w *strangeWorld) topic() {
 	}
 	switch {
 	case !there:
-		w.made++
-		id := topicID(fmt.Sprint(w.made, name))
+		w.topicsCreated++
+		id := topicID(fmt.Sprint(w.topicsCreated, name))
 		records = append(records, &image.TopicRecord{Name: name, ID: id})
 		for p := range int32(w.rng.IntN(5)) {
 			partition(id, p)
@@ -216,19 +216,19 @@ func (w *strangeWorld) topic() {
 		panic(err)
 	}
 	w.b.in.Image = next
-	w.say("topic %s: %T", name, records[0])
+	w.logf("topic %s: %T", name, records[0])
 	w.b.do(func() { w.b.shard.TopicChanged(&w.b.in, record.UUID{}, name, w.b.out) })
 }
 
-// check holds the machine against its log.
-func (w *strangeWorld) check() {
+// check verifies that no request is lost and no partition has two owners, and sometimes reloads the log.
+func (w *fuzzRun) check() {
 	s := w.b.shard
-	if sent, answered, kept := int(w.b.token), len(w.b.answers), keptBy(s); sent-answered != kept {
-		panic(fmt.Sprintf("of the requests %d are without answer, and %d are kept", sent-answered, kept))
+	if sent, responded, kept := int(w.b.token), len(w.b.responses), pendingRequests(s); sent-responded != kept {
+		panic(fmt.Sprintf("of the requests %d are without answer, and %d are kept", sent-responded, kept))
 	}
 	for _, g := range s.order {
 		if g.consumer != nil {
-			onceOwned(g)
+			checkSingleOwner(g)
 		}
 	}
 	if w.rng.IntN(8) == 0 {
@@ -236,8 +236,8 @@ func (w *strangeWorld) check() {
 	}
 }
 
-// onceOwned: no partition is two members', neither now nor in the assignment that they go to.
-func onceOwned(g *group) {
+// checkSingleOwner panics if two members share a partition in the current or the target assignment.
+func checkSingleOwner(g *group) {
 	now, target := map[place]string{}, map[place]string{}
 	take := func(owners map[place]string, m *consumerMember, list []place) {
 		for _, p := range list {
@@ -258,8 +258,8 @@ func onceOwned(g *group) {
 	}
 }
 
-// reload has another machine read the log, whole and compacted: it must come to the same.
-func (w *strangeWorld) reload() {
+// reload loads the log into a new coordinator, with and without compaction. Both must result in the same state.
+func (w *fuzzRun) reload() {
 	has := wholeState(w.b.shard)
 	if loads := wholeState(w.b.load()); loads != has {
 		panic(fmt.Sprintf("another coordinator loads\n%s\ninstead of\n%s", loads, has))
@@ -281,8 +281,8 @@ func (w *strangeWorld) reload() {
 	}
 }
 
-// compacted says which records a cleaner leaves: of each key the last one below the first
-// transaction that is still open, without those of aborted ones.
+// compacted reports which records survive compaction. Below the first open transaction, only the last record of each
+// key survives, and aborted records are removed.
 func compacted(log []logged) []bool {
 	aborted, open, end := make([]bool, len(log)), map[record.ProducerID][]int{}, len(log)
 	for i, l := range log {
@@ -311,7 +311,7 @@ func compacted(log []logged) []bool {
 	return keeps
 }
 
-// wholeState is all that is stored, with what AppendStored leaves out.
+// wholeState returns the stored state, including the fields that AppendStored omits.
 func wholeState(s *Shard) string {
 	text := s.AppendStored(nil)
 	groups := slices.Clone(s.order)
@@ -322,7 +322,7 @@ func wholeState(s *Shard) string {
 		}
 		for _, m := range g.consumer.order {
 			text = fmt.Appendf(text, "%s of %s: stored %t, leads its instance %t\n", m.id, g.id, m.stored,
-				g.consumer.byInstance[text0(m.instanceID)] == m)
+				g.consumer.byInstance[stringOrDash(m.instanceID)] == m)
 			if m.classic != nil {
 				text = fmt.Appendf(text, "%s of %s: session %d protocols %q\n", m.id, g.id, m.classic.sessionMs,
 					m.classic.protocols)
@@ -333,12 +333,12 @@ func wholeState(s *Shard) string {
 }
 
 // end advances the clock past all timeouts, so that every pending request completes.
-func (w *strangeWorld) end() {
+func (w *fuzzRun) end() {
 	w.reload()
 	w.b.in.Refused, w.b.in.MaxBatch = 0, 8<<20
-	w.say("the end")
-	w.b.pass(3 * 3_600_000)
-	if left := int(w.b.token) - len(w.b.answers); left != 0 {
+	w.logf("the end")
+	w.b.advance(3 * 3_600_000)
+	if left := int(w.b.token) - len(w.b.responses); left != 0 {
 		panic(fmt.Sprintf("without answer, though everybody's time is over: %d requests", left))
 	}
 	w.reload()

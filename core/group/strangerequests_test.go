@@ -13,9 +13,9 @@ import (
 	"odradek/core/record"
 )
 
-func pickFrom[T any](w *strangeWorld, list ...T) T { return list[w.rng.IntN(len(list))] }
+func pickFrom[T any](w *fuzzRun, list ...T) T { return list[w.rng.IntN(len(list))] }
 
-func (w *strangeWorld) group() string {
+func (w *fuzzRun) group() string {
 	if w.rng.IntN(200) == 0 {
 		return strings.Repeat("g", 40_000)
 	}
@@ -25,17 +25,17 @@ func (w *strangeWorld) group() string {
 	return pickFrom(w, "a", "a", "a", "a", "a", "a", "b", "b", "c")
 }
 
-func (w *strangeWorld) topicName() string {
+func (w *fuzzRun) topicName() string {
 	if w.rng.IntN(300) == 0 {
 		return ""
 	}
 	return pickFrom(w, "alpha", "beta", "alphabet", "gamma")
 }
 
-// member is one that was heard of, mostly in this group, or a stranger.
-func (w *strangeWorld) member(group string) strangeID {
+// member returns a random member: usually a known one of this group, and sometimes an unknown one.
+func (w *fuzzRun) member(group string) knownMember {
 	if len(w.seen) > 0 && w.rng.IntN(8) > 0 {
-		var of []strangeID
+		var of []knownMember
 		for _, m := range w.seen[max(0, len(w.seen)-30):] {
 			if m.group == group {
 				of = append(of, m)
@@ -46,7 +46,7 @@ func (w *strangeWorld) member(group string) strangeID {
 			return of[len(of)-1-w.rng.IntN(min(len(of), 5))]
 		}
 		if len(of) > 0 && w.rng.IntN(12) > 0 {
-			m = of[max(w.rng.IntN(len(of)), w.rng.IntN(len(of)))] // the newer ones
+			m = of[max(w.rng.IntN(len(of)), w.rng.IntN(len(of)))] // prefer recent members
 		}
 		if w.rng.IntN(10) == 0 {
 			m.instance = pickFrom(w, w.static...)
@@ -57,31 +57,31 @@ func (w *strangeWorld) member(group string) strangeID {
 	if w.rng.IntN(200) == 0 {
 		id = strings.Repeat("m", 40_000)
 	}
-	m := strangeID{group: group, id: id}
+	m := knownMember{group: group, id: id}
 	if w.rng.IntN(2) == 0 {
 		m.instance = pickFrom(w, w.static...)
 	}
 	return m
 }
 
-// present is mostly one that is in the group, as it knows itself.
-func (w *strangeWorld) present(group string) strangeID {
+// present usually returns a current member of the group, with its correct epoch and partitions.
+func (w *fuzzRun) present(group string) knownMember {
 	g := w.b.shard.groups[group]
 	if g == nil || w.rng.IntN(6) == 0 {
 		return w.member(group)
 	}
-	var all []strangeID
+	var all []knownMember
 	if g.members != nil {
 		for _, m := range g.members.order {
-			all = append(all, strangeID{group: group, id: m.id, instance: m.instanceID, epoch: g.members.generation})
+			all = append(all, knownMember{group: group, id: m.id, instance: m.instanceID, epoch: g.members.generation})
 		}
 		for _, id := range slices.Sorted(maps.Keys(g.members.pending)) {
-			all = append(all, strangeID{group: group, id: id})
+			all = append(all, knownMember{group: group, id: id})
 		}
 	}
 	if g.consumer != nil {
 		for _, m := range g.consumer.order {
-			all = append(all, strangeID{group: group, id: m.id, instance: m.instanceID, epoch: m.epoch,
+			all = append(all, knownMember{group: group, id: m.id, instance: m.instanceID, epoch: m.epoch,
 				has: m.assigned.places})
 		}
 	}
@@ -91,14 +91,14 @@ func (w *strangeWorld) present(group string) strangeID {
 	return pickFrom(w, all...)
 }
 
-func (w *strangeWorld) epoch(m strangeID) int32 {
+func (w *fuzzRun) epoch(m knownMember) int32 {
 	if w.rng.IntN(12) > 0 {
 		return m.epoch
 	}
 	return pickFrom(w, 0, 0, -1, -1, -2, -2, -3, 1, m.epoch+1, m.epoch-1, math.MaxInt32, math.MinInt32)
 }
 
-func (w *strangeWorld) pattern() *string {
+func (w *fuzzRun) pattern() *string {
 	all := []string{"al.*", "al.*", "al.*", "be.*", "be.*", "be.*", ".*", ".*", "gamma", "gamma", "", "", "(",
 		"[[:alpha:]]+", "(?i)ALPHA"}
 	if w.rng.IntN(50) == 0 {
@@ -108,7 +108,7 @@ func (w *strangeWorld) pattern() *string {
 	return &p
 }
 
-func (w *strangeWorld) names() []string {
+func (w *fuzzRun) names() []string {
 	switch w.rng.IntN(30) {
 	case 0:
 		return nil
@@ -130,8 +130,8 @@ func (w *strangeWorld) names() []string {
 	return list
 }
 
-// partitions are what a member says to have.
-func (w *strangeWorld) partitions(m strangeID) []place {
+// partitions returns the partitions that a member reports as owned, which may be wrong.
+func (w *fuzzRun) partitions(m knownMember) []place {
 	switch w.rng.IntN(8) {
 	case 0:
 		return nil
@@ -147,20 +147,20 @@ func (w *strangeWorld) partitions(m strangeID) []place {
 	return m.has
 }
 
-func (w *strangeWorld) request() {
+func (w *fuzzRun) request() {
 	build := pickFrom(w, w.consumerHeartbeat, w.consumerHeartbeat, w.consumerHeartbeat, w.consumerHeartbeat,
 		w.consumerHeartbeat,
 		w.join, w.join, w.join, w.join, w.sync, w.sync, w.sync, w.heartbeat, w.leave, w.commit, w.commit, w.txnCommit,
-		w.fetch, w.deleteOffsets, w.ask)
+		w.fetch, w.deleteOffsets, w.adminRequest)
 	w.b.client = pickFrom(w, "client", "client", "client", "other", "")
 	if w.rng.IntN(300) == 0 {
 		w.b.client = strings.Repeat("c", 32_767)
 	}
-	w.b.secret = pickFrom(w, "", "", "beta")
+	w.b.hiddenTopic = pickFrom(w, "", "", "beta")
 	q, about := build()
 	token := w.b.token + 1
-	if w.loud {
-		w.say("%d: %T %s", token, q, brief(q))
+	if w.verbose {
+		w.logf("%d: %T %s", token, q, brief(q))
 	}
 	w.b.send(q)
 	w.learn(token, about)
@@ -171,35 +171,35 @@ func brief(q any) string {
 	switch q := q.(type) {
 	case *kmsg.ConsumerGroupHeartbeatRequest:
 		text = fmt.Sprintf("%q %q epoch %d instance %q topics %q pattern %q assignor %q has %v", q.Group, q.MemberID,
-			q.MemberEpoch, text0(q.InstanceID), q.SubscribedTopicNames,
-			text0(q.SubscribedTopicRegex), text0(q.ServerAssignor), q.Topics)
+			q.MemberEpoch, stringOrDash(q.InstanceID), q.SubscribedTopicNames,
+			stringOrDash(q.SubscribedTopicRegex), stringOrDash(q.ServerAssignor), q.Topics)
 	case *kmsg.JoinGroupRequest:
 		text = fmt.Sprintf("v%d %q %q instance %q session %d rebalance %d type %s %+v", q.Version, q.Group,
-			q.MemberID, text0(q.InstanceID), q.SessionTimeoutMillis,
+			q.MemberID, stringOrDash(q.InstanceID), q.SessionTimeoutMillis,
 			q.RebalanceTimeoutMillis, q.ProtocolType, q.Protocols)
 	case *kmsg.SyncGroupRequest:
 		text = fmt.Sprintf("v%d %q %q instance %q generation %d %+v", q.Version, q.Group, q.MemberID,
-			text0(q.InstanceID), q.Generation, q.GroupAssignment)
+			stringOrDash(q.InstanceID), q.Generation, q.GroupAssignment)
 	}
 	return text[:min(len(text), 600)]
 }
 
-func text0(s *string) string {
+func stringOrDash(s *string) string {
 	if s == nil {
 		return "-"
 	}
 	return *s
 }
 
-func (w *strangeWorld) consumerHeartbeat() (kmsg.Request, strangeID) {
+func (w *fuzzRun) consumerHeartbeat() (kmsg.Request, knownMember) {
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group = pickFrom[int16](w, 0, 1, 1, 1), w.group()
 	m := w.member(q.Group)
 	if g := w.b.shard.groups[q.Group]; (g == nil || g.consumer == nil || g.consumer.member(m.id) == nil) &&
 		w.rng.IntN(8) > 0 {
-		m.epoch = 0 // it has heard that it is no member, and joins
+		m.epoch = 0 // the client has learned that it is not a member, and joins
 	}
-	if m.id == "" && w.rng.IntN(10) > 0 { // the client has made an id for itself
+	if m.id == "" && w.rng.IntN(10) > 0 { // the client generates its own member ID
 		m.id = fmt.Sprint("m", w.rng.IntN(9))
 	}
 	q.MemberID, q.MemberEpoch, q.InstanceID = m.id, w.epoch(m), m.instance
@@ -229,8 +229,8 @@ func (w *strangeWorld) consumerHeartbeat() (kmsg.Request, strangeID) {
 	return q, m
 }
 
-// subscription is a classic member's, or something else.
-func (w *strangeWorld) subscription(m strangeID) []byte {
+// subscription returns a classic member's subscription, which is occasionally malformed.
+func (w *fuzzRun) subscription(m knownMember) []byte {
 	if w.rng.IntN(20) == 0 {
 		return pickFrom(w, nil, []byte{0}, []byte{0, 1, 0, 0, 0, 9}, []byte{0, 1, 255, 255, 255, 255, 0, 0, 0, 0},
 			make([]byte, 100_000), []byte{255, 255, 0, 0, 0, 0})
@@ -246,7 +246,7 @@ func (w *strangeWorld) subscription(m strangeID) []byte {
 	return meta.AppendTo(nil)
 }
 
-func (w *strangeWorld) join() (kmsg.Request, strangeID) {
+func (w *fuzzRun) join() (kmsg.Request, knownMember) {
 	q := kmsg.NewPtrJoinGroupRequest()
 	q.Version, q.Group = pickFrom[int16](w, 0, 2, 3, 5, 9, 9, 9), w.group()
 	m := w.present(q.Group)
@@ -271,24 +271,24 @@ func (w *strangeWorld) join() (kmsg.Request, strangeID) {
 	return q, m
 }
 
-// crew has some members of the classic protocol come together, as usual: it is from there that most
-// strange things begin.
-func (w *strangeWorld) crew() {
+// formClassicGroup lets several classic members form a group normally. Most interesting sequences start from that
+// state.
+func (w *fuzzRun) formClassicGroup() {
 	b, name := w.b, pickFrom(w, "a", "b")
-	w.say("a crew joins %s", name)
+	w.logf("a crew joins %s", name)
 	var ids []string
 	for i := range w.rng.IntN(3) {
 		b.send(with(join(name, ""), static(fmt.Sprint("i", i))))
 	}
 	for range 1 + w.rng.IntN(4) {
-		if r, ok := b.answers[b.send(join(name, ""))].(*kmsg.JoinGroupResponse); ok && r.MemberID != "" {
+		if r, ok := b.responses[b.send(join(name, ""))].(*kmsg.JoinGroupResponse); ok && r.MemberID != "" {
 			ids = append(ids, r.MemberID)
 		}
 	}
 	for _, id := range ids {
 		b.send(join(name, id))
 	}
-	b.pass(6_000)
+	b.advance(6_000)
 	if g := b.shard.groups[name]; g != nil && g.members != nil && g.members.state == CompletingRebalance {
 		q := sync(name, g.members.leader.id, g.members.generation)
 		protocol := g.members.protocol
@@ -297,8 +297,8 @@ func (w *strangeWorld) crew() {
 	}
 }
 
-// assignments are what a leader gives the members, which may be wrong.
-func (w *strangeWorld) assignments(g *group) (list []kmsg.SyncGroupRequestGroupAssignment) {
+// assignments returns a leader's assignments, which may overlap or be malformed.
+func (w *fuzzRun) assignments(g *group) (list []kmsg.SyncGroupRequestGroupAssignment) {
 	overlap := w.rng.IntN(10) == 0
 	for i, m := range g.members.order {
 		a := kmsg.NewConsumerMemberAssignment()
@@ -320,7 +320,7 @@ func (w *strangeWorld) assignments(g *group) (list []kmsg.SyncGroupRequestGroupA
 	return list
 }
 
-func (w *strangeWorld) sync() (kmsg.Request, strangeID) {
+func (w *fuzzRun) sync() (kmsg.Request, knownMember) {
 	q := kmsg.NewPtrSyncGroupRequest()
 	q.Version, q.Group = pickFrom[int16](w, 0, 3, 5, 5, 5), w.group()
 	if g := w.b.shard.groups[q.Group]; (g == nil || g.state() == Empty) && w.rng.IntN(6) > 0 {
@@ -342,14 +342,14 @@ func (w *strangeWorld) sync() (kmsg.Request, strangeID) {
 	return q, m
 }
 
-func (w *strangeWorld) heartbeat() (kmsg.Request, strangeID) {
+func (w *fuzzRun) heartbeat() (kmsg.Request, knownMember) {
 	group := w.group()
 	m := w.present(group)
 	return &kmsg.HeartbeatRequest{Version: 4, Group: group, MemberID: m.id, Generation: w.epoch(m),
 		InstanceID: m.instance}, m
 }
 
-func (w *strangeWorld) leave() (kmsg.Request, strangeID) {
+func (w *fuzzRun) leave() (kmsg.Request, knownMember) {
 	q := &kmsg.LeaveGroupRequest{Version: pickFrom[int16](w, 1, 5, 5), Group: w.group()}
 	m := w.present(q.Group)
 	q.MemberID = m.id
@@ -362,7 +362,7 @@ func (w *strangeWorld) leave() (kmsg.Request, strangeID) {
 	return q, m
 }
 
-func (w *strangeWorld) commit() (kmsg.Request, strangeID) {
+func (w *fuzzRun) commit() (kmsg.Request, knownMember) {
 	q := &kmsg.OffsetCommitRequest{Version: pickFrom[int16](w, 2, 4, 6, 8, 9, 9, 10), Group: w.group()}
 	m := w.present(q.Group)
 	q.MemberID, q.Generation, q.InstanceID, q.RetentionTimeMillis = m.id, w.epoch(m), m.instance, pickFrom[int64](w,
@@ -388,7 +388,7 @@ func (w *strangeWorld) commit() (kmsg.Request, strangeID) {
 	return q, m
 }
 
-func (w *strangeWorld) txnCommit() (kmsg.Request, strangeID) {
+func (w *fuzzRun) txnCommit() (kmsg.Request, knownMember) {
 	plain, m := w.commit()
 	c := plain.(*kmsg.OffsetCommitRequest)
 	q := &kmsg.TxnOffsetCommitRequest{Version: pickFrom[int16](w, 0, 2, 3, 5), Group: c.Group,
@@ -406,7 +406,7 @@ func (w *strangeWorld) txnCommit() (kmsg.Request, strangeID) {
 	return q, m
 }
 
-func (w *strangeWorld) fetch() (kmsg.Request, strangeID) {
+func (w *fuzzRun) fetch() (kmsg.Request, knownMember) {
 	q := &kmsg.OffsetFetchRequest{Version: pickFrom[int16](w, 1, 2, 7, 8, 9, 10), Group: w.group(),
 		RequireStable: w.rng.IntN(2) == 0}
 	m := w.member(q.Group)
@@ -431,40 +431,39 @@ func (w *strangeWorld) fetch() (kmsg.Request, strangeID) {
 	return q, m
 }
 
-func (w *strangeWorld) deleteOffsets() (kmsg.Request, strangeID) {
+func (w *fuzzRun) deleteOffsets() (kmsg.Request, knownMember) {
 	q := &kmsg.OffsetDeleteRequest{Group: w.group()}
 	for _, name := range w.names() {
 		q.Topics = append(q.Topics, kmsg.OffsetDeleteRequestTopic{Topic: name,
 			Partitions: []kmsg.OffsetDeleteRequestTopicPartition{{Partition: 0}, {Partition: 1}, {Partition: -1}}})
 	}
-	return q, strangeID{}
+	return q, knownMember{}
 }
 
-// ask wants to know, or deletes, groups.
-func (w *strangeWorld) ask() (kmsg.Request, strangeID) {
+// adminRequest returns a request that describes, lists or deletes groups.
+func (w *fuzzRun) adminRequest() (kmsg.Request, knownMember) {
 	names := []string{w.group(), w.group()}
 	switch w.rng.IntN(5) {
 	case 0:
 		return &kmsg.DescribeGroupsRequest{Version: pickFrom[int16](w, 5, 6), Groups: names,
-			IncludeAuthorizedOperations: true}, strangeID{}
+			IncludeAuthorizedOperations: true}, knownMember{}
 	case 1:
 		return &kmsg.ConsumerGroupDescribeRequest{Version: 1, Groups: names, IncludeAuthorizedOperations: true},
-			strangeID{}
+			knownMember{}
 	case 2:
 		return &kmsg.ListGroupsRequest{Version: 5, StatesFilter: pickFrom(w, nil, []string{"stable"}, []string{""}),
-			TypesFilter: pickFrom(w, nil, []string{"Consumer"})}, strangeID{}
+			TypesFilter: pickFrom(w, nil, []string{"Consumer"})}, knownMember{}
 	}
-	return &kmsg.DeleteGroupsRequest{Version: 2, Groups: names}, strangeID{}
+	return &kmsg.DeleteGroupsRequest{Version: 2, Groups: names}, knownMember{}
 }
 
-// learn takes from the answers what a client would know, so that later requests are near to
-// something.
-func (w *strangeWorld) learn(token uint64, about strangeID) {
-	w.heard[heardOf(w.b.answers[token])]++
-	switch r := w.b.answers[token].(type) {
+// learn records what a client would learn from a response, so that later requests are almost valid.
+func (w *fuzzRun) learn(token uint64, about knownMember) {
+	w.responseCounts[responseSummary(w.b.responses[token])]++
+	switch r := w.b.responses[token].(type) {
 	case *kmsg.ConsumerGroupHeartbeatResponse:
 		if r.ErrorCode != 0 {
-			w.say("  → %v", errcode.Code(r.ErrorCode))
+			w.logf("  → %v", errcode.Code(r.ErrorCode))
 			return
 		}
 		about.id, about.epoch = *r.MemberID, r.MemberEpoch
@@ -478,14 +477,14 @@ func (w *strangeWorld) learn(token uint64, about strangeID) {
 		}
 	case *kmsg.JoinGroupResponse:
 		if r.ErrorCode != 0 {
-			w.say("  → %v", errcode.Code(r.ErrorCode))
+			w.logf("  → %v", errcode.Code(r.ErrorCode))
 		}
 		if about.id = r.MemberID; r.Generation > 0 {
 			about.epoch = r.Generation
 		}
 	case *kmsg.SyncGroupResponse:
 		if r.ErrorCode != 0 {
-			w.say("  → %v", errcode.Code(r.ErrorCode))
+			w.logf("  → %v", errcode.Code(r.ErrorCode))
 		}
 		return
 	default:
@@ -496,9 +495,9 @@ func (w *strangeWorld) learn(token uint64, about strangeID) {
 	}
 }
 
-func heardOf(answer kmsg.Response) string {
+func responseSummary(response kmsg.Response) string {
 	code := int16(0)
-	switch r := answer.(type) {
+	switch r := response.(type) {
 	case nil:
 		return "later"
 	case *kmsg.ConsumerGroupHeartbeatResponse:
@@ -518,5 +517,5 @@ func heardOf(answer kmsg.Response) string {
 			code = r.Topics[0].Partitions[0].ErrorCode
 		}
 	}
-	return fmt.Sprintf("%s %v", kmsg.NameForKey(answer.Key()), errcode.Code(code))
+	return fmt.Sprintf("%s %v", kmsg.NameForKey(response.Key()), errcode.Code(code))
 }

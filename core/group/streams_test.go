@@ -73,7 +73,7 @@ func (m *streamThread) request() *streamsRequest {
 	return q
 }
 
-// beat sends a heartbeat after the given changes, and obeys the response at once.
+// beat sends a heartbeat with the given changes, and applies the response immediately.
 func (m *streamThread) beat(changes ...func(*streamsRequest)) *streamsResponse {
 	q := m.request()
 	for _, change := range changes {
@@ -154,7 +154,7 @@ func TestStreamsTasksMoveAfterTheirRevocation(t *testing.T) {
 	b.wantCode("a client outside the group", commit("app", "", -1, "alpha", 0, 2), unknownMemberID)
 
 	for range 10 { // the session of the second member expires, and its standbys become active without a gap
-		b.pass(5_000)
+		b.advance(5_000)
 		one.beat()
 	}
 	one.wantTasks("[0 1 2 3] []")
@@ -168,11 +168,11 @@ func TestStreamsMemberThatDoesNotRevokeIsRemoved(t *testing.T) {
 	two.beat()
 	stubborn := one.request()
 	ask[*streamsResponse](b, stubborn)
-	b.pass(9_000)
+	b.advance(9_000)
 	if r := ask[*streamsResponse](b, stubborn); r.ErrorCode != 0 || r.ActiveTasks == nil {
 		t.Fatalf("a member that missed its assignment gets %+v", r)
 	}
-	b.pass(1_001)
+	b.advance(1_001)
 	two.beat()
 	two.wantTasks("[0 1 2 3] []")
 	if code := errcode.Code(one.beat().ErrorCode); code != unknownMemberID {
@@ -185,9 +185,9 @@ func TestStreamsGroupCreatesInternalTopics(t *testing.T) {
 	var calls []coordinator.Call
 	b.after = func() { calls = append(calls, b.out.Calls...) }
 	m := b.thread("one", "p")
-	m.changelog, b.secret = "log", "log"
+	m.changelog, b.hiddenTopic = "log", "log"
 	wantStatus(t, m.beat(), streams.MissingInternalTopics, "Unauthorized to CREATE on topics log.")
-	b.secret = ""
+	b.hiddenTopic = ""
 	m.beat()
 	m.beat()
 	if len(calls) != 1 || calls[0].For.ID != "client" || b.streamsState() != "NotReady" {
@@ -198,9 +198,9 @@ func TestStreamsGroupCreatesInternalTopics(t *testing.T) {
 	}
 	failed := &kmsg.CreateTopicsResponse{Topics: []kmsg.CreateTopicsResponseTopic{{Topic: "log", ErrorCode: 38}}}
 	b.do(func() { b.shard.Answered(&b.in, calls[0].ID, failed, b.out) })
-	b.pass(9_000)
+	b.advance(9_000)
 	wantStatus(t, m.beat(), streams.MissingInternalTopics, "Creation failed: log (INVALID_REPLICATION_FACTOR).")
-	b.pass(1_000)
+	b.advance(1_000)
 	if m.beat(); len(calls) != 2 {
 		t.Fatalf("%d calls after the back-off", len(calls))
 	}
@@ -220,7 +220,7 @@ func TestStreamsStatuses(t *testing.T) {
 	r := one.beat(func(q *streamsRequest) { q.Topology.Epoch = 2 })
 	wantStatus(t, r, streams.AssignmentDelayed, "initial")
 	wantStatus(t, r, streams.MissingClientTags, "[zone]")
-	b.pass(int64(r.HeartbeatIntervalMillis))
+	b.advance(int64(r.HeartbeatIntervalMillis))
 	if r = one.beat(func(q *streamsRequest) { q.Version = 0 }); len(r.Status) > 0 || len(one.runs.Active) != 4 {
 		t.Errorf("after the delay, version 0 gets %+v", r)
 	}
@@ -284,7 +284,7 @@ func TestStreamsGroupConvertsOnlyWhileEmpty(t *testing.T) {
 	if code := errcode.Code(m.beat().ErrorCode); code != groupIDNotFound {
 		t.Fatalf("joining a classic group with a member: %v", code)
 	}
-	b.pass(11_000)
+	b.advance(11_000)
 	m.beat()
 	b.wantCode("a classic join", join("app", ""), inconsistentGroupProtocol)
 	b.wantCode("a deletion", &kmsg.DeleteGroupsRequest{Groups: []string{"app"}}, nonEmptyGroup)
@@ -302,13 +302,13 @@ func TestEmptyStreamsGroupExpires(t *testing.T) {
 	b.wantCode("a commit", commit("app", "one", m.epoch, "alpha", 0, 7), errcode.None)
 	b.in.Wall += record.UnixMillis(b.config.RetentionMs)
 	for range b.config.RetentionCheckMs/40_000 + 1 {
-		b.pass(40_000)
+		b.advance(40_000)
 		m.beat()
 	}
 	if got := b.committed("app", "alpha", 0); got != 7 {
 		t.Errorf("a running application has the offset %d", got)
 	}
-	if b.pass(2 * b.config.RetentionCheckMs); len(b.load().AppendStored(nil)) > 0 {
+	if b.advance(2 * b.config.RetentionCheckMs); len(b.load().AppendStored(nil)) > 0 {
 		t.Errorf("after the retention the log holds\n%s", b.load().AppendStored(nil))
 	}
 }

@@ -120,8 +120,8 @@ func (sg *streamsGroup) admit(q *kmsg.StreamsGroupHeartbeatRequest, maxSize int)
 	return m, nil
 }
 
-// checkEpoch fences a member that is out of step. A member that only missed the response with its last epoch goes on,
-// unless it runs a task that is no longer assigned to it.
+// checkEpoch fences a member with the wrong epoch. A member that only missed the response with its last epoch
+// continues, unless it runs a task that is no longer assigned to it.
 func (m *streamsMember) checkEpoch(epoch int32, reported *streams.Assignment) *refusal {
 	missed := epoch < m.Epoch && epoch == m.PreviousEpoch
 	if epoch == m.Epoch || missed && reported != nil && reported.Within(m.Assigned) {

@@ -16,7 +16,7 @@ func TestStreamsGroupAssignsNothingDuringItsInitialDelay(t *testing.T) {
 	one.beat()
 	one.beat()
 	one.wantTasks("[] []")
-	b.pass(3000)
+	b.advance(3000)
 	one.beat()
 	one.wantTasks("[0 1 2 3] []")
 }

@@ -41,7 +41,7 @@ func (sg *streamsGroup) remove(in *coordinator.In, id string, m *streamsMember, 
 	return writeBatch(in, id, out, pairs...)
 }
 
-// startRevocation sets the time by which the member must have given up its revoked tasks, if it has any.
+// startRevocation sets the time by which the member must have released its revoked tasks, if it has any.
 func (m *streamsMember) startRevocation(now int64) {
 	if m.revokeUntil = 0; m.State == streams.Unrevoked {
 		m.revokeUntil = now + int64(max(m.RebalanceTimeoutMs, 1))*millisecond

@@ -17,7 +17,7 @@ import (
 // TestRandomStreamsRequests has members repeat and skip epochs, share instance IDs and restart in other processes,
 // while topics change and the log rejects writes. No task may be held twice, and the state must equal that of the log.
 func TestRandomStreamsRequests(t *testing.T) {
-	answers := map[errcode.Code]int{}
+	responses := map[errcode.Code]int{}
 	for seed := range uint64(60) {
 		rng, b := rand.New(rand.NewPCG(seed, 2)), newStreamsBroker(t)
 		var threads []*streamThread
@@ -26,7 +26,7 @@ func TestRandomStreamsRequests(t *testing.T) {
 		}
 		for step := range 200 {
 			if m := threads[rng.IntN(len(threads))]; rng.IntN(6) > 0 {
-				answers[randomStreamsBeat(rng, m)]++
+				responses[randomStreamsBeat(rng, m)]++
 			} else {
 				disturbStreams(rng, b, step)
 			}
@@ -42,8 +42,8 @@ func TestRandomStreamsRequests(t *testing.T) {
 	}
 	for _, code := range []errcode.Code{errcode.None, fencedMemberEpoch, unknownMemberID, unreleasedInstanceID,
 		fencedInstanceID, errcode.CoordinatorNotAvailable} {
-		if answers[code] == 0 {
-			t.Errorf("no heartbeat got %v: %v", code, answers)
+		if responses[code] == 0 {
+			t.Errorf("no heartbeat got %v: %v", code, responses)
 		}
 	}
 }
@@ -90,7 +90,7 @@ func disturbStreams(rng *rand.Rand, b *broker, step int) {
 	case 4:
 		b.send(&kmsg.DeleteGroupsRequest{Groups: []string{"app"}})
 	default:
-		b.pass(rng.Int64N(20_000))
+		b.advance(rng.Int64N(20_000))
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 // Kafka fails to load a whole partition of __consumer_offsets that contains one of the invalid subscriptions. The
 // expected results are those of Apache Kafka 4.3.1.
-func TestSubscriptionsThatKafkaLoads(t *testing.T) {
+func TestSubscriptionsThatKafkaCannotLoadAreRejected(t *testing.T) {
 	whole := subscription("alpha", "beta")
 	for _, c := range []struct {
 		what  string

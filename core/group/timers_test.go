@@ -9,7 +9,7 @@ import (
 )
 
 // The first rebalance waits while members keep joining, up to the rebalance timeout.
-func TestFirstRebalance(t *testing.T) {
+func TestInitialRebalanceDelay(t *testing.T) {
 	b := newBroker(t, Defaults())
 	old := func(q *joinRequest) { q.Version, q.RebalanceTimeoutMillis = 3, 10_000 }
 	first := b.send(with(join("g", ""), old))
@@ -18,7 +18,7 @@ func TestFirstRebalance(t *testing.T) {
 		joins bool
 		done  bool
 	}{{2_999, true, false}, {3_000, true, false}, {2_999, true, false}, {1_001, false, false}, {1, false, true}} {
-		b.pass(step.pass)
+		b.advance(step.pass)
 		if b.waits(first) == step.done {
 			t.Fatalf("after %d ms the join phase is over: %v", b.in.Mono/millisecond, !step.done)
 		}
@@ -26,97 +26,96 @@ func TestFirstRebalance(t *testing.T) {
 			b.send(with(join("g", ""), old))
 		}
 	}
-	if r := answer[*kmsg.JoinGroupResponse](b, first); len(r.Members) != 4 {
+	if r := responseTo[*kmsg.JoinGroupResponse](b, first); len(r.Members) != 4 {
 		t.Fatalf("%d members are in the first generation", len(r.Members))
 	}
 }
 
-// TestPendingMember has a client ask for an id and never come back: the join phase waits for it
-// until its session is over.
-func TestPendingMember(t *testing.T) {
+// A client obtains a member ID and never returns. The join phase waits for it until its session expires.
+func TestJoinPhaseWaitsForPendingMember(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 1)
 	b.newID("g")
 	j := b.send(join("g", ids[0]))
-	b.pass(9_999)
+	b.advance(9_999)
 	if !b.waits(j) {
 		t.Fatal("the join phase ended without the pending member")
 	}
-	b.pass(1)
-	if r := answer[*kmsg.JoinGroupResponse](b, j); r.Generation != 2 || len(r.Members) != 1 {
+	b.advance(1)
+	if r := responseTo[*kmsg.JoinGroupResponse](b, j); r.Generation != 2 || len(r.Members) != 1 {
 		t.Fatalf("joined with %+v", r)
 	}
 }
 
-// TestJoinPhaseEnds removes dynamic members that do not come back in time, and keeps static ones.
-func TestJoinPhaseEnds(t *testing.T) {
+// Dynamic members that do not rejoin in time are removed, but static members stay.
+func TestJoinTimeoutRemovesOnlyDynamicMembers(t *testing.T) {
 	b := newBroker(t, Defaults())
-	patient := func(q *joinRequest) { q.SessionTimeoutMillis = 100_000 }
+	longSession := func(q *joinRequest) { q.SessionTimeoutMillis = 100_000 }
 	old := func(q *joinRequest) { q.Version = 3 }
-	tokens := []uint64{b.send(with(with(join("g", ""), patient), old)),
-		b.send(with(with(join("g", ""), patient), old)), b.send(with(with(join("g", ""), patient), static("s")))}
-	b.pass(6_000)
+	tokens := []uint64{b.send(with(with(join("g", ""), longSession), old)),
+		b.send(with(with(join("g", ""), longSession), old)),
+		b.send(with(with(join("g", ""), longSession), static("s")))}
+	b.advance(6_000)
 	var ids []string
 	for _, token := range tokens {
-		ids = append(ids, answer[*kmsg.JoinGroupResponse](b, token).MemberID)
+		ids = append(ids, responseTo[*kmsg.JoinGroupResponse](b, token).MemberID)
 	}
 	for i := range ids {
 		b.send(sync("g", ids[2-i], 1, ids...))
 	}
 	b.wantState("g", Stable)
-	j := b.send(with(join("g", ids[0]), patient))
-	b.pass(59_999)
+	j := b.send(with(join("g", ids[0]), longSession))
+	b.advance(59_999)
 	if !b.waits(j) {
 		t.Fatal("the join phase ended early")
 	}
-	b.pass(1)
-	r := answer[*kmsg.JoinGroupResponse](b, j)
+	b.advance(1)
+	r := responseTo[*kmsg.JoinGroupResponse](b, j)
 	if len(r.Members) != 2 || r.Members[1].MemberID != ids[2] {
 		t.Fatalf("members are %+v", r.Members)
 	}
 }
 
-// TestNobodyJoins has only a static member that does not come: the group waits for it again, until
-// its session is over.
-func TestNobodyJoins(t *testing.T) {
+// If the only member is static and does not rejoin, the group keeps waiting until its session expires.
+func TestJoinPhaseWaitsForOnlyStaticMember(t *testing.T) {
 	b := newBroker(t, Defaults())
 	j := b.send(with(join("g", ""), static("s")))
-	b.pass(6_000)
-	id := answer[*kmsg.JoinGroupResponse](b, j).MemberID
+	b.advance(6_000)
+	id := responseTo[*kmsg.JoinGroupResponse](b, j).MemberID
 	b.send(sync("g", id, 1, id))
 	b.config.MaxSize = 0
 	b.failover() // the limit makes the group rebalance
 	b.wantState("g", PreparingRebalance)
 	for range 7 {
-		b.pass(9_000)
+		b.advance(9_000)
 		if code := b.code(b.send(heartbeat("g", id, 1))); code != rebalanceInProgress {
-			t.Fatalf("a heartbeat was answered %v", code)
+			t.Fatalf("a heartbeat got %v", code)
 		}
 	}
 	b.wantState("g", PreparingRebalance)
-	b.pass(10_000)
+	b.advance(10_000)
 	b.wantState("g", Empty)
 }
 
 // A member that joins but never syncs is removed, whether it is the leader or a follower.
-func TestSyncPhaseEnds(t *testing.T) {
+func TestSyncTimeoutRemovesMember(t *testing.T) {
 	for _, silent := range []int{0, 1} {
 		b := newBroker(t, Defaults())
 		ids := b.joined("g", 2)
 		s := b.send(sync("g", ids[1-silent], 1, ids...))
 		for range 9 {
-			b.pass(6_000)
+			b.advance(6_000)
 			for _, id := range ids {
 				b.send(heartbeat("g", id, 1))
 			}
 		}
 		if b.wantState("g", []State{CompletingRebalance, Stable}[silent]); b.waits(s) != (silent == 0) {
-			t.Fatalf("the other one's answer is %+v", b.answers[s])
+			t.Fatalf("the other one's response is %+v", b.responses[s])
 		}
-		b.pass(6_000)
+		b.advance(6_000)
 		b.wantState("g", PreparingRebalance)
 		if silent == 0 && b.code(s) != rebalanceInProgress {
-			t.Fatalf("who waited for the leader heard %v", b.code(s))
+			t.Fatalf("the waiting follower got %v", b.code(s))
 		}
 		if r := ask[*kmsg.JoinGroupResponse](b, join("g", ids[1-silent])); r.Generation != 2 || len(r.Members) != 1 {
 			t.Fatalf("the other one joined with %+v", r)
@@ -124,8 +123,8 @@ func TestSyncPhaseEnds(t *testing.T) {
 	}
 }
 
-// TestSessions ends those that nothing renews.
-func TestSessions(t *testing.T) {
+// Valid heartbeats, commits and syncs renew a session. Other requests do not.
+func TestRequestsThatRenewSession(t *testing.T) {
 	for name, c := range map[string]struct {
 		renew func(b *broker, id string)
 		state State
@@ -139,7 +138,7 @@ func TestSessions(t *testing.T) {
 		b := newBroker(t, Defaults())
 		ids := b.stable("g", 1)
 		for range 3 {
-			b.pass(6_000)
+			b.advance(6_000)
 			c.renew(b, ids[0])
 		}
 		if got := b.shard.groups["g"].state(); got != c.state {
@@ -153,32 +152,31 @@ func TestWaitingSuspendsSessions(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 2)
 	slow := func() {
-		b.pass(9_000)
+		b.advance(9_000)
 		b.send(heartbeat("g", ids[0], b.shard.groups["g"].members.generation))
-		b.pass(9_000)
+		b.advance(9_000)
 	}
 	j := b.send(with(join("g", ids[1]), func(q *joinRequest) { q.Protocols[0].Metadata = subscription("beta") }))
 	slow()
 	b.send(join("g", ids[0]))
-	if r := answer[*kmsg.JoinGroupResponse](b, j); r.Generation != 2 {
-		t.Fatalf("who waited for the other's Join was told %+v", r)
+	if r := responseTo[*kmsg.JoinGroupResponse](b, j); r.Generation != 2 {
+		t.Fatalf("the member waiting in JoinGroup got %+v", r)
 	}
-	b.pass(9_000)
+	b.advance(9_000)
 	b.send(heartbeat("g", ids[0], 2))
 	s := b.send(sync("g", ids[1], 2))
 	slow()
 	b.send(sync("g", ids[0], 2, ids...))
 	if code := b.code(s); code != 0 || b.waits(s) {
-		t.Fatalf("who waited for the other's Sync heard %v", code)
+		t.Fatalf("the member waiting in SyncGroup got %v", code)
 	}
-	b.pass(9_000)
+	b.advance(9_000)
 	if code := b.code(b.send(heartbeat("g", ids[1], 2))); code != 0 {
-		t.Fatalf("within its session it heard %v", code)
+		t.Fatalf("within its session it got %v", code)
 	}
 }
 
-// TestSyncInEachGeneration removes a member that has asked for its assignment in the last
-// generation, but not in this one.
+// A member is removed if it does not sync in the current generation, even if it synced in the previous one.
 func TestSyncInEachGeneration(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 2)
@@ -187,7 +185,7 @@ func TestSyncInEachGeneration(t *testing.T) {
 	b.send(sync("g", ids[0], 2, ids...))
 	b.wantState("g", Stable)
 	for range 10 {
-		b.pass(6_000)
+		b.advance(6_000)
 		b.send(heartbeat("g", ids[0], 2))
 		b.send(heartbeat("g", ids[1], 2))
 	}
@@ -196,81 +194,81 @@ func TestSyncInEachGeneration(t *testing.T) {
 	}
 }
 
-// TestNewMemberMayWaitLong holds up a first join beyond the session, since the client cannot send
-// heartbeats yet; but not for ever.
-func TestNewMemberMayWaitLong(t *testing.T) {
+// A new member cannot send heartbeats yet, so its first join may take longer than its session timeout. The wait is
+// still bounded.
+func TestNewMemberOutlivesSessionWhileJoining(t *testing.T) {
 	b := newBroker(t, Defaults())
 	slow := func(q *joinRequest) {
 		q.RebalanceTimeoutMillis, q.SessionTimeoutMillis, q.Version = 1_000_000, 1_800_000, 3
 	}
 	j := b.send(with(join("g", ""), slow))
-	b.pass(6_000)
-	id := answer[*kmsg.JoinGroupResponse](b, j).MemberID
+	b.advance(6_000)
+	id := responseTo[*kmsg.JoinGroupResponse](b, j).MemberID
 	b.send(sync("g", id, 1, id))
 	waiting := b.send(with(join("g", ""), func(q *joinRequest) { q.Version = 3 }))
-	b.pass(299_999)
+	b.advance(299_999)
 	if !b.waits(waiting) {
-		t.Fatalf("a new member was answered %+v", b.answers[waiting])
+		t.Fatalf("a new member got %+v", b.responses[waiting])
 	}
-	b.pass(1)
+	b.advance(1)
 	if b.code(waiting) != unknownMemberID {
-		t.Fatal("a new member waits without end")
+		t.Fatal("a new member waits forever")
 	}
 }
 
 // After the node pauses for an hour, no member is removed until a full session has passed, because heartbeats may be
 // unread.
-func TestPause(t *testing.T) {
+func TestNodePauseDoesNotExpireSessions(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 2)
 	b.clock(b.in.Mono + 3_600_000*millisecond)
-	b.pass(0)
+	b.advance(0)
 	b.wantState("g", Stable)
-	b.pass(9_000)
+	b.advance(9_000)
 	if code := b.code(b.send(heartbeat("g", ids[0], 1))); code != errcode.None {
-		t.Fatalf("after a pause a heartbeat was answered %v", code)
+		t.Fatalf("after a pause a heartbeat got %v", code)
 	}
-	b.pass(1_000)
+	b.advance(1_000)
 	b.wantState("g", PreparingRebalance)
 }
 
-// TestPauseWhileJoining stops the node in the join phase: who has not joined yet gets the chance.
+// If the node pauses during the join phase, the members that have not rejoined yet get more time.
 func TestPauseWhileJoining(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 2)
 	first := b.send(join("g", ids[0]))
 	b.clock(b.in.Mono + 3_600_000*millisecond)
-	b.pass(5_000)
+	b.advance(5_000)
 	second := b.send(join("g", ids[1]))
-	if r := answer[*kmsg.JoinGroupResponse](b, first); len(r.Members) != 2 || b.waits(second) {
+	if r := responseTo[*kmsg.JoinGroupResponse](b, first); len(r.Members) != 2 || b.waits(second) {
 		t.Fatalf("after the pause the first joined with %+v", r)
 	}
 }
 
-// TestEmptyIsStoredLater has the last member leave while nothing can be written.
-func TestEmptyIsStoredLater(t *testing.T) {
+// The last member leaves while the log rejects writes, so the coordinator stores the empty group later.
+func TestEmptyStateIsWrittenAfterRetry(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 1)
 	b.in.Refused = errcode.NotEnoughReplicas
 	if code := b.code(b.send(leave("g", ids[0]))); code != 0 {
-		t.Fatalf("leaving was answered %v", code)
+		t.Fatalf("leaving got %v", code)
 	}
-	b.pass(5_000)
+	b.advance(5_000)
 	b.wantState("g", PreparingRebalance)
 	b.in.Refused = errcode.None
-	b.pass(500)
+	b.advance(500)
 	b.wantState("g", Empty)
 	if d := b.load().groups["g"].metadata; d.generation != 2 || len(d.members) != 0 {
-		t.Fatalf("stored is %+v", d)
+		t.Fatalf("the stored state is %+v", d)
 	}
 }
 
-// TestHeartbeatSetsNoTimer counts on the group's timer to look at the sessions when it is due.
+// Heartbeats set no timers. The group has a single timer, which checks all sessions when it fires.
 func TestHeartbeatSetsNoTimer(t *testing.T) {
 	b := newBroker(t, Defaults())
 	ids := b.stable("g", 3)
 	for range 100 {
-		b.pass(100)
+		b.advance(100)
 		for _, id := range ids {
 			b.send(heartbeat("g", id, 1))
 			if len(b.out.Timers) != 0 {
@@ -284,7 +282,7 @@ func TestHeartbeatSetsNoTimer(t *testing.T) {
 }
 
 // A group whose only member is static and has a rebalance timeout of zero is rechecked periodically.
-func TestNobodyIsBack(t *testing.T) {
+func TestStaticMemberWithZeroRebalanceTimeout(t *testing.T) {
 	config := Defaults()
 	config.InitialDelayMs = 0
 	b := newBroker(t, config)
@@ -294,8 +292,8 @@ func TestNobodyIsBack(t *testing.T) {
 			func(q *kmsg.JoinGroupRequest) { q.RebalanceTimeoutMillis = waits }))
 	}
 	first := joins(s, "", 60_000)
-	b.pass(0)
-	id := answer[*kmsg.JoinGroupResponse](b, first).MemberID
+	b.advance(0)
+	id := responseTo[*kmsg.JoinGroupResponse](b, first).MemberID
 	for generation := range int32(2) {
 		b.send(with(sync("g", id, generation+1, id), func(q *kmsg.SyncGroupRequest) { q.InstanceID = &s }))
 		b.wantState("g", Stable)
@@ -306,5 +304,5 @@ func TestNobodyIsBack(t *testing.T) {
 	joins(other, "", 0)
 	b.send(with(leave("g", ""), func(q *kmsg.LeaveGroupRequest) { q.Members[0].InstanceID = &other }))
 	b.wantState("g", PreparingRebalance)
-	b.pass(9_000)
+	b.advance(9_000)
 }

@@ -14,11 +14,11 @@ func TestJoinAtTimeZero(t *testing.T) {
 	b := newBroker(t, config)
 	b.in.Mono = 0
 	token := b.send(join("g", b.newID("g")))
-	b.pass(1)
+	b.advance(1)
 	if b.waits(token) {
 		t.Fatal("the join phase does not end")
 	}
-	if r := answer[*kmsg.JoinGroupResponse](b, token); r.ErrorCode != 0 || r.Generation != 1 {
+	if r := responseTo[*kmsg.JoinGroupResponse](b, token); r.ErrorCode != 0 || r.Generation != 1 {
 		t.Errorf("joined with %+v", r)
 	}
 }

@@ -13,10 +13,10 @@ import (
 	"odradek/core/tier"
 )
 
-// tier applies what a record does to the state of the object store. It runs before the record's other effects.
+// tier applies a record to the model's object store state. It runs before the record's other effects.
 func (n *naive) tier(r Record) error {
 	drop := func(prefix string) (found bool) {
-		for k := range n.lines { // any order: each is looked at
+		for k := range n.lines { // any order: every key is checked
 			if strings.HasPrefix(k, "tier "+prefix) {
 				found = true
 				delete(n.lines, k)
@@ -73,7 +73,7 @@ func (n *naive) tier(r Record) error {
 
 func (n *naive) tierLines() []string {
 	borrows := false
-	for k, v := range n.lines { // any order: one is enough
+	for k, v := range n.lines { // any order: one match is enough
 		borrows = borrows || strings.HasPrefix(k, "tier restore") || strings.Contains(v, "Borrowed:1")
 	}
 	return []string{fmt.Sprintf("backup %+v %t", n.backup, borrows)}

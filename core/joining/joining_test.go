@@ -40,32 +40,32 @@ func (j *Joining) remedy() string {
 }
 
 // A broker that is rejected for a feature level logs the level that it lacks.
-func TestRefusedForLevels(t *testing.T) {
+func TestRejectedBrokerLogsMissingFeatureLevels(t *testing.T) {
 	j := nodeWithLevels(t, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionLatest},
 		&image.FeatureLevelRecord{Name: "share.version", Level: 1},
 		&image.FeatureLevelRecord{Name: image.GroupVersion, Level: 9},
 		&image.FeatureLevelRecord{Name: "queue.version", Level: 2})
 	j.RegistrationRefused(errcode.UnsupportedVersion, 2)
-	said := j.remedy()
+	logged := j.remedy()
 	for _, want := range []string{"group.version 9 (this release supports 0 to 1)",
 		"queue.version 2 (this release does not support the feature)",
 		"kraft.version 2 (this release supports 0 to 1)"} {
-		if !strings.Contains(said, want) {
-			t.Errorf("%q is not in %q", want, said)
+		if !strings.Contains(logged, want) {
+			t.Errorf("%q is not in %q", want, logged)
 		}
 	}
 	for _, has := range []string{image.MetadataVersion, "share.version"} {
-		if strings.Contains(said, has) {
-			t.Errorf("%s is there, and it says %q", has, said)
+		if strings.Contains(logged, has) {
+			t.Errorf("%s is supported, but the node logged %q", has, logged)
 		}
 	}
 }
 
 // A node logs nothing until it has loaded the cluster's finalized levels.
-func TestRefusedBeforeLevelsAreKnown(t *testing.T) {
+func TestNothingIsLoggedBeforeLevelsAreKnown(t *testing.T) {
 	j := nodeWithLevels(t)
 	j.RegistrationRefused(errcode.UnsupportedVersion, 0)
-	if said := j.remedy(); said != "" {
-		t.Errorf("it says %q of levels that it does not know", said)
+	if logged := j.remedy(); logged != "" {
+		t.Errorf("the node logged %q before it knew the levels", logged)
 	}
 }

@@ -10,11 +10,12 @@ import (
 	"odradek/core/replica"
 )
 
-// leaderWithFullFollower leads a partition of three replicas that needs two. Broker 3 is full.
+// leaderWithFullFollower returns the leader of a partition with three replicas and min.insync.replicas=2. The disk of
+// broker 3 is full.
 func leaderWithFullFollower(t *testing.T, isr ...record.NodeID) (*node, *replica.Replica) {
 	n, rep := newNode(t)
-	n.registers(t, 2, 5)
-	n.registers(t, 3, 6)
+	n.registerBroker(t, 2, 5)
+	n.registerBroker(t, 3, 6)
 	n.assign(rep, n.Self, isr...)
 	rep.MinInsync = 2
 	n.lifecycle.SetFullDirs(controller.FullDirs{{Broker: 3, Dir: image.DirUnassigned}})

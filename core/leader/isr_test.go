@@ -12,9 +12,9 @@ import (
 
 // A fetch with a broker epoch that the leader does not know yet must not advance the high watermark. The controller may
 // already have removed that follower from the ISR, so acknowledged records could be lost.
-func TestClaimsOfAnUnknownBrokerEpoch(t *testing.T) {
-	c, rep, claim := claimer(t)
-	c.registers(t, 2, 7)
+func TestFetchWithUnknownBrokerEpochIsIgnored(t *testing.T) {
+	c, rep, claim := leaderWithLaggingFollower(t)
+	c.registerBroker(t, 2, 7)
 	before := rep.HighWatermark()
 	for _, x := range []struct {
 		epoch int64
@@ -22,48 +22,50 @@ func TestClaimsOfAnUnknownBrokerEpoch(t *testing.T) {
 	}{{-1, false}, {9, false}, {7, true}} {
 		c.leader.updateFollowerFetchState(claim(x.epoch))
 		if moved := rep.HighWatermark() > before; moved != x.moves {
-			t.Errorf("a claim of broker epoch %d, and 7 is known: the high watermark moves from %d to %d", x.epoch,
+			t.Errorf("a fetch with broker epoch %d, and 7 is known: the high watermark moves from %d to %d", x.epoch,
 				before, rep.HighWatermark())
 		}
 	}
 }
 
-// Such a fetch counts once the registration is known, because a caught-up follower does not repeat the partition in its
-// session.
-func TestClaimsWaitForTheRegistration(t *testing.T) {
-	c, rep, claim := claimer(t)
+// A fetch with an unknown broker epoch counts as soon as the leader sees the registration, because a caught-up follower
+// does not repeat the partition in its session.
+func TestDeferredFetchCountsAfterRegistration(t *testing.T) {
+	c, rep, claim := leaderWithLaggingFollower(t)
 	c.leader.updateFollowerFetchState(claim(9))
 	for epoch := int64(7); epoch <= 9; epoch++ {
 		want := rep.Ends.Log - 1
 		if epoch == 9 {
 			want++
 		}
-		c.registers(t, 2, epoch)
+		c.registerBroker(t, 2, epoch)
 		if c.leader.RetryFollowerStates(); rep.HighWatermark() != want {
-			t.Errorf("broker epoch %d is known, and 9 claimed all: the high watermark is %d, want %d", epoch,
+			t.Errorf("broker epoch %d is known, and the fetch has epoch 9: the high watermark is %d, want %d", epoch,
 				rep.HighWatermark(), want)
 		}
 	}
 }
 
 // The fetch also waits for pending local changes, because the ISR may predate the registration.
-func TestClaimsWaitForTheTakeUp(t *testing.T) {
-	c, rep, claim := claimer(t)
-	c.registers(t, 2, 9)
+func TestDeferredFetchWaitsForLocalChanges(t *testing.T) {
+	c, rep, claim := leaderWithLaggingFollower(t)
+	c.registerBroker(t, 2, 9)
 	c.replica.LocalChanges = append(c.replica.LocalChanges, rep.ID)
 	c.leader.updateFollowerFetchState(claim(9))
 	for _, want := range []record.Offset{rep.Ends.Log - 1, rep.Ends.Log} {
 		if c.leader.RetryFollowerStates(); rep.HighWatermark() != want {
-			t.Errorf("%d partitions to take up: the high watermark is %d, want %d", len(c.replica.LocalChanges),
+			t.Errorf("%d pending local changes: the high watermark is %d, want %d", len(c.replica.LocalChanges),
 				rep.HighWatermark(), want)
 		}
 		c.replica.LocalChanges = nil
 	}
 }
 
-// claimer returns a leader with broker 2 in the ISR and one record that it has not acknowledged, and a function that
-// fetches as that broker.
-func claimer(t *testing.T) (c *node, rep *replica.Replica, claim func(brokerEpoch int64) *api.FetchRequest) {
+// leaderWithLaggingFollower returns a leader with broker 2 in the ISR and one record that broker 2 has not
+// acknowledged. The returned function builds a fetch from that broker.
+func leaderWithLaggingFollower(
+	t *testing.T,
+) (c *node, rep *replica.Replica, claim func(brokerEpoch int64) *api.FetchRequest) {
 	c, rep = newNode(t)
 	a := *rep.Assigned()
 	a.LeaderEpoch, a.PartitionEpoch, a.Replicas, a.ISR = a.LeaderEpoch+1, a.PartitionEpoch+
@@ -78,8 +80,8 @@ func claimer(t *testing.T) (c *node, rep *replica.Replica, claim func(brokerEpoc
 	}
 }
 
-// registers puts a broker into the committed image.
-func (c *node) registers(t *testing.T, id record.NodeID, epoch int64) {
+// registerBroker adds a broker to the committed image.
+func (c *node) registerBroker(t *testing.T, id record.NodeID, epoch int64) {
 	t.Helper()
 	at := c.Committed.At()
 	at.Offset++

@@ -14,7 +14,7 @@ import (
 	"odradek/core/replica"
 )
 
-// commit changes the committed image.
+// commit applies records to the committed image.
 func (n *node) commit(t *testing.T, records ...image.Record) {
 	t.Helper()
 	img, err := n.Committed.Replay(records, n.Committed.At())
@@ -24,7 +24,7 @@ func (n *node) commit(t *testing.T, records ...image.Record) {
 	n.Committed = img
 }
 
-// assign gives a replica a leader, and brokers 2 and 3 as the others.
+// assign sets the leader and the ISR of a replica in a new epoch. The other replicas are on brokers 2 and 3.
 func (n *node) assign(rep *replica.Replica, leader record.NodeID, isr ...record.NodeID) {
 	a := *rep.Assigned()
 	a.Leader, a.LeaderEpoch, a.PartitionEpoch = leader, a.LeaderEpoch+1, a.PartitionEpoch+1
@@ -32,7 +32,7 @@ func (n *node) assign(rep *replica.Replica, leader record.NodeID, isr ...record.
 	rep.Assign(a, 0, &partition.Facts{})
 }
 
-// fetch asks for a replica's records, and returns what the Step answers; nil: nothing.
+// fetch sends a fetch for a replica and returns the immediate response, or nil if there is none.
 func (n *node) fetch(rep *replica.Replica, by record.NodeID, rack string, offset record.Offset) *api.FetchResult {
 	*n.Effects = contract.Effects{}
 	n.leader.OnFetch(&contract.Request{Conn: contract.ConnID(n.NewID()), Key: api.Fetch, Fetch: &api.FetchRequest{
@@ -46,7 +46,7 @@ func (n *node) fetch(rep *replica.Replica, by record.NodeID, rack string, offset
 	return &n.Effects.Replies[0].Fetch.Partitions[0]
 }
 
-func TestLeaderThrottlesWhoCatchesUp(t *testing.T) {
+func TestLeaderThrottlesOnlyOutOfSyncFollowers(t *testing.T) {
 	n, rep := newNode(t)
 	rate, all := "1000", config.All
 	n.commit(t, &image.ConfigRecord{ResourceType: image.ResourceBroker, Name: config.LeaderThrottledRate, Value: &rate},
@@ -64,13 +64,13 @@ func TestLeaderThrottlesWhoCatchesUp(t *testing.T) {
 	}
 	n.leader.pace.Spend(n.NowMs(), 1000, 600)
 	if jobs := reads(3); len(jobs) > 0 || len(n.Effects.Replies) > 0 {
-		t.Fatalf("above the rate it reads %+v and answers %+v", jobs, n.Effects.Replies)
+		t.Fatalf("above the rate it reads %+v and returns %+v", jobs, n.Effects.Replies)
 	}
 	if len(reads(record.NoNode)) != 1 || len(reads(2)) != 1 {
 		t.Fatal("a consumer, or a member of the ISR, waits")
 	}
 	if n.Now.Mono += 500e6; len(reads(3)) != 1 {
-		t.Fatal("it waits when all is paid for")
+		t.Fatal("the fetch is still throttled after the delay")
 	}
 }
 
@@ -86,38 +86,38 @@ func TestConsumersAreSentToTheirRack(t *testing.T) {
 	n.fetch(rep, 2, "", rep.Ends.Log)
 	n.fetch(rep, 3, "", rep.Ends.Log)
 	if r := n.fetch(rep, record.NoNode, "b", 0); r == nil || !r.Redirects || r.Preferred != 2 || len(r.Extents) > 0 {
-		t.Errorf("a consumer in the rack of a follower hears %+v", r)
+		t.Errorf("a consumer in the rack of a follower got %+v", r)
 	}
-	for _, rack := range []string{"", "a", "c", "d"} { // the replica in c is not in sync
+	for _, rack := range []string{"", "a", "c", "d"} { // the replica in rack c is not in sync
 		if r := n.fetch(rep, record.NoNode, rack, 0); r != nil || len(n.Effects.Jobs) != 1 {
 			t.Errorf("a consumer in rack %q is not served by the leader: %+v", rack, r)
 		}
 	}
 }
 
-func TestFollowerServesWhatItCanVouchFor(t *testing.T) {
+func TestFollowerServesConsumersOnlyWhileInSync(t *testing.T) {
 	n, rep := newNode(t)
 	n.assign(rep, 2, 2, n.Self)
 	rep.Learn(rep.Ends.Log, &partition.Facts{})
-	refused := func(rack string, offset record.Offset) bool {
+	rejected := func(rack string, offset record.Offset) bool {
 		r := n.fetch(rep, record.NoNode, rack, offset)
 		if rack == "" {
 			return r != nil && r.Err == errcode.NotLeaderOrFollower
 		}
 		return r != nil && r.Redirects && r.Preferred == 2 && len(r.Extents) == 0
 	}
-	if refused("a", 0) || len(n.Effects.Jobs) != 1 || refused("a", rep.Ends.Log) {
-		t.Error("what is committed is not served")
+	if rejected("a", 0) || len(n.Effects.Jobs) != 1 || rejected("a", rep.Ends.Log) {
+		t.Error("committed records are not served")
 	}
-	if !refused("", 0) || !refused("a", rep.Ends.Log+1) {
-		t.Error("it serves who names no rack, or says that an offset is out of range")
+	if !rejected("", 0) || !rejected("a", rep.Ends.Log+1) {
+		t.Error("the follower did not send the consumer to the leader")
 	}
-	if n.assign(rep, 2, 2); !refused("a", 0) {
-		t.Error("it serves when it has fallen behind")
+	if n.assign(rep, 2, 2); !rejected("a", 0) {
+		t.Error("the follower serves while it is out of sync")
 	}
 	n.assign(rep, 2, 2, n.Self)
-	if n.Now.Mono += 60e9; !refused("a", 0) {
-		t.Error("it serves when it has not heard from the controller for a minute")
+	if n.Now.Mono += 60e9; !rejected("a", 0) {
+		t.Error("the follower serves after a minute without controller contact")
 	}
 }
 
@@ -131,7 +131,7 @@ func TestFetchOfKafkasFollowerWaitsForItsEpoch(t *testing.T) {
 			MaxWaitMs: 500, SessionEpoch: api.FinalSessionEpoch, Partitions: []api.FetchPartition{{Topic: rep.Topic,
 				Offset: rep.Ends.Log, CurrentEpoch: rep.Assigned().LeaderEpoch + 1, LastFetchedEpoch: record.NoEpoch}}}})
 		if n.leader.ServeEarly(); len(n.Effects.Replies) > 0 {
-			t.Fatalf("it is refused: %+v", n.Effects.Replies[0].Fetch)
+			t.Fatalf("it is rejected: %+v", n.Effects.Replies[0].Fetch)
 		}
 	}
 	early()
@@ -144,6 +144,6 @@ func TestFetchOfKafkasFollowerWaitsForItsEpoch(t *testing.T) {
 	early()
 	n.leader.FetchDue(n.leader.early[0].timer)
 	if r := n.Effects.Replies; len(r) != 1 || r[0].Fetch.Partitions[0].Err != errcode.UnknownLeaderEpoch {
-		t.Fatalf("when its time is up: %+v", r)
+		t.Fatalf("after the timeout: %+v", r)
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"odradek/core/record"
 )
 
-// The leader names a follower only if nothing keeps that follower from serving the consumer.
-func TestConsumerIsSentOnlyWhereItIsServed(t *testing.T) {
-	type world struct {
+// The leader returns a preferred read replica only if that follower can serve the consumer.
+func TestPreferredReadReplicaMustBeAbleToServe(t *testing.T) {
+	type scenario struct {
 		broker           image.RegisterBrokerRecord
 		isr              []record.NodeID
 		offset           record.Offset
@@ -20,20 +20,20 @@ func TestConsumerIsSentOnlyWhereItIsServed(t *testing.T) {
 		leaderNoSelector bool
 	}
 	const served = "nothing is wrong"
-	for name, change := range map[string]func(*world){ // any order: each by itself
-		served:                    func(*world) {},
-		"no such listener":        func(w *world) { w.broker.EndPoints[0].Name = "OTHER" },
-		"fenced":                  func(w *world) { w.broker.Fenced = true },
-		"shutting down":           func(w *world) { w.broker.InControlledShutdown = true },
-		"log directory offline":   func(w *world) { w.broker.LogDirs = []record.UUID{{9}} },
-		"not in sync":             func(w *world) { w.isr = w.isr[:1] },
-		"lacks the offset":        func(w *world) { w.offset = 3 },
-		"no controller":           func(w *world) { w.now = 60e9 },
-		"leader without selector": func(w *world) { w.leaderNoSelector = true },
+	for name, change := range map[string]func(*scenario){ // any order: independent cases
+		served:                    func(*scenario) {},
+		"no such listener":        func(w *scenario) { w.broker.EndPoints[0].Name = "OTHER" },
+		"fenced":                  func(w *scenario) { w.broker.Fenced = true },
+		"shutting down":           func(w *scenario) { w.broker.InControlledShutdown = true },
+		"log directory offline":   func(w *scenario) { w.broker.LogDirs = []record.UUID{{9}} },
+		"not in sync":             func(w *scenario) { w.isr = w.isr[:1] },
+		"lacks the offset":        func(w *scenario) { w.offset = 3 },
+		"no controller":           func(w *scenario) { w.now = 60e9 },
+		"leader without selector": func(w *scenario) { w.leaderNoSelector = true },
 	} {
 		n, rep := newNode(t)
 		rack, dir, both := "b", record.UUID{8}, []record.NodeID{n.Self, 2}
-		w := world{isr: both, broker: image.RegisterBrokerRecord{BrokerID: 2, BrokerEpoch: 5, Rack: &rack,
+		w := scenario{isr: both, broker: image.RegisterBrokerRecord{BrokerID: 2, BrokerEpoch: 5, Rack: &rack,
 			LogDirs: []record.UUID{dir}, EndPoints: []image.Endpoint{{Name: "CLIENTS"}}}}
 		change(&w)
 		n.Config.Replication.NearestReplica, n.Now.Mono = !w.leaderNoSelector, w.now

@@ -12,7 +12,7 @@ import (
 	"odradek/internal/parts"
 )
 
-// node contains this component and those below it, with one partition.
+// node is a test fixture with the leader, the components that it depends on, and one partition.
 type node struct {
 	*env.Env
 	logdir    *logdir.Dirs

@@ -18,7 +18,7 @@ func TestPositionCountsIfEpochArrivesBeforeResponse(t *testing.T) {
 		return api.FetchPartition{Topic: rep.Topic, Partition: rep.ID.Partition, Offset: offset, MaxBytes: 1 << 20,
 			CurrentEpoch: epoch, LastFetchedEpoch: record.NoEpoch}
 	}
-	// The first entry stands for another partition, whose records make the fetch wait for the disk.
+	// The first entry represents another partition, whose records make the fetch wait for the disk.
 	n.leader.OnFetch(&contract.Request{Key: api.Fetch, Fetch: &api.FetchRequest{ReplicaID: 2,
 		ReplicaEpoch: n.BrokerEpochOf(2), MaxBytes: 1 << 20, SessionEpoch: api.FinalSessionEpoch,
 		Partitions: []api.FetchPartition{position(epoch, 0), position(epoch+1, rep.Ends.Log)}}})

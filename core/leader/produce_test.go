@@ -10,7 +10,7 @@ import (
 	"odradek/core/replica"
 )
 
-// produce sends two records of producer 7, has them written and synced, and returns the answer.
+// produce sends two records from producer 7, completes the write and the sync, and returns the result.
 func (n *node) produce(t *testing.T, rep *replica.Replica, sequence int32) api.ProduceResult {
 	t.Helper()
 	var b record.Builder
@@ -33,7 +33,7 @@ func (n *node) produce(t *testing.T, rep *replica.Replica, sequence int32) api.P
 
 // A retried batch is not acknowledged if its original is corrupt, because no consumer could read it. It is not appended
 // again either, because the original may be repaired.
-func TestDuplicateOfALostBatch(t *testing.T) {
+func TestRetryOfCorruptBatchIsNotAcknowledged(t *testing.T) {
 	for _, x := range []struct {
 		from, to record.Offset
 		want     errcode.Code
@@ -50,7 +50,7 @@ func TestDuplicateOfALostBatch(t *testing.T) {
 		}
 		rep.Lost = nil
 		if got := n.produce(t, rep, 0); got.Err != errcode.None || got.BaseOffset != 3 || rep.Ends.Log != 7 {
-			t.Errorf("mended: %v at %d, and the log ends at %d", got.Err, got.BaseOffset, rep.Ends.Log)
+			t.Errorf("after the repair: %v at %d, and the log ends at %d", got.Err, got.BaseOffset, rep.Ends.Log)
 		}
 	}
 }

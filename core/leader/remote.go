@@ -97,7 +97,7 @@ type timeLookup struct {
 	index int // in the request's Locate job
 }
 
-// findRemoteTime starts the lookup of the last partition of a ListOffsets job, if the store may have its answer.
+// findRemoteTime starts the lookup of the last partition of a ListOffsets job, if the store may have the result.
 func (l *Leader) findRemoteTime(read *pendingRead, rep *replica.Replica, req *kmsg.ListOffsetsRequest,
 	time record.UnixMillis) {
 	list := read.list
@@ -147,7 +147,7 @@ func (list *listOffsets) timeResult(k int, rep *replica.Replica) (found *contrac
 	return &list.local.Partitions[k], rep == nil || rep.Start == list.starts[k] || rep.LogStart() == rep.Start
 }
 
-// tieredOffset answers the timestamps -4, -5 and -6 of ListOffsets.
+// tieredOffset resolves the timestamps -4, -5 and -6 of ListOffsets.
 func tieredOffset(rep *replica.Replica, timestamp int64, out *kmsg.ListOffsetsResponseTopicPartition) {
 	pointer, offset := &rep.Pointer, record.NoOffset
 	switch {

@@ -59,7 +59,7 @@ func (l *Leader) parkMarker(rep *replica.Replica, m *kmsg.WriteTxnMarkersRequest
 	return true
 }
 
-// finish forgets the markers of an answered request, except for those that have timed out.
+// finish forgets the markers of a completed request, except for those that have timed out.
 func (s *slowMarkers) finish(request uint64, waiting []bool) {
 	for _, m := range s.pending[request] {
 		if !waiting[m.index] {

@@ -26,7 +26,7 @@ func TestMarkerOnSlowLink(t *testing.T) {
 					TransactionVersion: version,
 					Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{
 						{Topic: rep.Topic, Partitions: []int32{0}}}}}}})
-			for id := range n.leader.delayedMarkers { // any order: there is one at most
+			for id := range n.leader.delayedMarkers { // any order: there is at most one
 				n.leader.MarkersTimedOut(id)
 			}
 			resp := n.Effects.Replies[0].Body.(*kmsg.WriteTxnMarkersResponse)

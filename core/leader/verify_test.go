@@ -8,19 +8,19 @@ import (
 )
 
 // The bytes that wait for verification are limited, and are released with the response.
-func TestVerificationBytes(t *testing.T) {
+func TestPendingVerificationBytesAreLimited(t *testing.T) {
 	n, rep := newNode(t)
 	by := coordinator.Producer{ID: 7}
 	if code := n.leader.verify(rep, "t", by, false, verifyBytesMax, verified{}); code != errcode.None {
 		t.Fatal(code)
 	}
 	if code := n.leader.verify(rep, "t", by, false, 1, verified{}); code != errcode.NotEnoughReplicas {
-		t.Errorf("too much is answered %v", code)
+		t.Errorf("a batch above the limit got %v", code)
 	}
 	for _, v := range n.leader.verifying.open { // any order: there is one
 		n.leader.completeVerification(v, errcode.NotCoordinator)
 	}
 	if left := n.leader.verifying.bytes; left != 0 {
-		t.Errorf("left are %d bytes", left)
+		t.Errorf("%d bytes were not released", left)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"odradek/internal/parts"
 )
 
-// A broker confirms a forwarded change of ACLs when it enforces the change, and a rejection at once.
+// A broker responds to a forwarded ACL change only when it enforces that change. It returns a rejection immediately.
 func TestACLResponseWaitsForImage(t *testing.T) {
 	acl := &image.AccessControlEntryRecord{ID: record.UUID{1}, ResourceType: 2, ResourceName: "a", PatternType: 3,
 		Principal: "User:x", Host: "*", Operation: 3, PermissionType: 3}

@@ -11,9 +11,10 @@ import (
 	"odradek/core/image"
 )
 
-// A controller that is refused for the level asks again, unless it will see that level rise.
-func TestRefusedControllerAsksAgain(t *testing.T) {
-	for level, again := range map[int16]bool{0: true, 14: false, 15: true} { // any order: each by itself
+// A controller whose registration is rejected with UNSUPPORTED_VERSION retries, unless it can wait for metadata.version
+// to rise in its own image.
+func TestRejectedControllerRetries(t *testing.T) {
+	for level, again := range map[int16]bool{0: true, 14: false, 15: true} { // any order: independent cases
 		draft := image.Empty().Draft()
 		feature := &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: max(level, 7)}
 		if err := draft.Replay(feature); err != nil {
@@ -23,13 +24,13 @@ func TestRefusedControllerAsksAgain(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if level == 0 { // it has read nothing yet
+		if level == 0 { // the controller has not loaded any metadata yet
 			img = image.Empty()
 		}
 		l := New(&env.Env{Committed: img, Config: &config.Node{Broker: true, Controller: true}}, nil, nil, nil)
 		l.OnNamed(l.controller, &kmsg.ControllerRegistrationResponse{ErrorCode: int16(errcode.UnsupportedVersion)})
 		if l.named == again {
-			t.Errorf("at level %d it asks again: %t", level, !l.named)
+			t.Errorf("at level %d the controller retries: %t", level, !l.named)
 		}
 	}
 }

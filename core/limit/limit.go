@@ -8,7 +8,7 @@ type Scale uint8
 // Of returns a scaled limit, which is at least 1.
 func (s Scale) Of(limit int) int { return max(limit>>s, 1) }
 
-// minBytes keeps room for the header of a record batch.
+// minBytes leaves space for the header of a record batch.
 const minBytes = 256
 
 // Bytes returns a scaled limit on a number of bytes.

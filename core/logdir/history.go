@@ -38,7 +38,7 @@ func (l *Dirs) BootHistories(dirs []contract.Dir, metadataEnd record.Offset) (co
 		h.TracksRoles = h.TracksRoles && !h.missed
 		switch {
 		case committed > metadataEnd || h.missed || anyClean && !dirs[i].Clean:
-			h.Doubt(0) // the metadata log does not tell how old this directory is
+			h.Doubt(0) // the metadata log does not show how old this directory is
 		case dirs[i].Clean:
 		case stream.DirID(i) == contract.MetadataDir || len(h.Incarnations) == 0:
 			h.Doubt(metadataEnd)

@@ -29,7 +29,7 @@ func flush(l *Dirs, files *[2][]byte) int {
 	return len(stores)
 }
 
-func TestEachDirectoryHasItsOwnAge(t *testing.T) {
+func TestEachDirectoryTracksItsOwnMetadataOffset(t *testing.T) {
 	var files [2][]byte
 	l := start(1, files, 0)
 	l.UpdateHistories(10, true)

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestUsers(t *testing.T) {
+func TestUserNamesAreMasked(t *testing.T) {
 	m := New([32]byte{1}, false)
 	alice := m.User("alice")
 	if len(alice) != 5 || alice == "alice" || alice == New([32]byte{2}, false).User("alice") {
@@ -24,14 +24,14 @@ func TestUsers(t *testing.T) {
 		taken[m.User(name)] = true
 	}
 	if len(taken) != 26 {
-		t.Errorf("26 short names have %d stand-ins", len(taken))
+		t.Errorf("26 short names have %d pseudonyms", len(taken))
 	}
 	if got := New([32]byte{}, true).User("alice"); got != "alice" {
-		t.Errorf("where users are kept alice is %q", got)
+		t.Errorf("with masking disabled, alice is %q", got)
 	}
 }
 
-func TestSubscriptionKeepsWhatCoordinatorsRead(t *testing.T) {
+func TestMaskedSubscriptionKeepsCoordinatorFields(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := New([32]byte{1}, false)
 		given := kmsg.ConsumerMemberMetadata{Version: rapid.Int16Range(0, 3).Draw(t, "version"),
@@ -50,7 +50,7 @@ func TestSubscriptionKeepsWhatCoordinatorsRead(t *testing.T) {
 	})
 }
 
-func TestBytesOfOtherProtocols(t *testing.T) {
+func TestOtherProtocolMetadataIsMasked(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := New([32]byte{1}, false)
 		one, other := rapid.SliceOf(rapid.Byte()).Draw(t, "one"), []byte("\x00\x01\x00\x16http://a-secret.example")

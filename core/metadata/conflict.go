@@ -288,7 +288,7 @@ func (l *Log) onConflict(peer record.NodeID, committed evidence.Point) {
 // conflictsReported bounds for how many peers a leader logs a conflict.
 const conflictsReported = 1000
 
-// refuseCut keeps committed records that the leader lacks. The logs part at the offset at.
+// refuseCut keeps committed records that the leader lacks. The logs diverge at the offset at.
 func (l *Log) refuseCut(at record.Offset) {
 	q, s := l.Quorum, &l.stale
 	q.RefuseCut(int64(l.Now.Mono))

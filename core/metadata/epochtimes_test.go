@@ -26,7 +26,7 @@ func TestEpochTimesExcludeAnotherHistory(t *testing.T) {
 		{evidence.Point{End: 12, Epoch: 1, Time: 190}, false},
 		{evidence.Point{End: 12, Epoch: 1, Time: 189}, true},
 		{evidence.Point{End: 12, Epoch: 1, Time: 201}, true},
-		{evidence.Point{End: 10, Epoch: 1, Time: 100}, false}, // before what this process has seen
+		{evidence.Point{End: 10, Epoch: 1, Time: 100}, false}, // earlier than any batch that this process has seen
 		{evidence.Point{End: 12, Epoch: 1}, false},
 		{evidence.Point{End: 13, Epoch: 2, Time: 500}, true},
 		{evidence.Point{End: 13, Epoch: 3, Time: 1}, false},

@@ -14,9 +14,8 @@ import (
 	"odradek/core/record"
 )
 
-// Each Fetch, Vote and BeginQuorumEpoch request says how far the sender's metadata log goes. From that
-// a controller learns that its own disk is older than the cluster believes, and the leader learns
-// which voters cannot vote.
+// Each Fetch, Vote and BeginQuorumEpoch request reports the end of the sender's metadata log. From that a controller
+// learns that its own disk is older than the cluster believes, and the leader learns which voters cannot vote.
 
 // voterLink is what the leader knows of the latest fetch of a node.
 type voterLink struct {
@@ -85,10 +84,10 @@ func (l *Log) noteRegistration(r image.Record) {
 	}
 }
 
-// forgotten reports whether a peer knows an incarnation of this controller that has left no trace on
-// its disk. A dynamic quorum tells disks apart, so there only an incarnation on this directory counts,
-// unless this process has begun the log. named is true if the peer addresses this voter by its
-// directory: the quorum is dynamic, even if this node's log does not say so yet.
+// forgotten reports whether a peer knows an incarnation of this controller that has left no trace on its disk. A
+// dynamic quorum distinguishes disks, so there only an incarnation on this directory counts, unless this process has
+// begun the log. named is true if the peer addresses this voter by its directory: the quorum is dynamic, even if this
+// node's log does not show that yet.
 func (l *Log) forgotten(p *evidence.Position, named bool) bool {
 	return !p.Receiver.IsZero() && l.standsFor(p.Directory, named) &&
 		!l.logdir.RanAs(p.Receiver) && !slices.Contains(l.stale.registered, p.Receiver)
@@ -193,7 +192,7 @@ func (l *Log) onFetchPosition(r *contract.Request, asked quorum.Asked) (conflict
 	return ok && l.contradicts(asked.Replica, asked.Epoch, &p)
 }
 
-// ConnectionClosed notes that a voter which fetched on a connection is gone.
+// ConnectionClosed records that a voter which fetched on a connection is gone.
 func (l *Log) ConnectionClosed(conn contract.ConnID) {
 	for id, link := range l.links { // any order: each is looked at by itself
 		if link.conn == conn {
@@ -203,7 +202,7 @@ func (l *Log) ConnectionClosed(conn contract.ConnID) {
 	}
 }
 
-// Inability tells, on the leader, why a voter cannot vote.
+// Inability returns, on the leader, the reason why a voter cannot vote.
 func (l *Log) Inability(voter quorum.Key) evidence.Inability {
 	link, ok := l.links[voter.ID]
 	if ok && !voter.Directory.IsZero() && !link.directory.IsZero() && link.directory != voter.Directory {

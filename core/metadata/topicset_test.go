@@ -7,7 +7,7 @@ import (
 	"odradek/core/record"
 )
 
-func TestTopicSetKeepsFirstMentions(t *testing.T) {
+func TestTopicSetDeduplicatesInInsertionOrder(t *testing.T) {
 	var s topicSet
 	for _, id := range []record.UUID{{3}, {1}, {3}, {2}, {1}} {
 		s.add(id)

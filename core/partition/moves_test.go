@@ -7,8 +7,8 @@ import (
 	"odradek/core/record"
 )
 
-// moving is the only replica of a partition, which moves to broker 2.
-func moving(t *testing.T, change func(*Assignment)) *Partition {
+// reassigningLeader returns the only replica of a partition that is being reassigned to broker 2.
+func reassigningLeader(t *testing.T, change func(*Assignment)) *Partition {
 	p := leader(t, 1)
 	a := Assignment{Leader: 1, LeaderEpoch: 3, PartitionEpoch: 1, Replicas: []record.NodeID{2, 1},
 		ISR: []record.NodeID{1}, Adding: []record.NodeID{2}, Leaves: true}
@@ -19,19 +19,19 @@ func moving(t *testing.T, change func(*Assignment)) *Partition {
 	return p
 }
 
-func TestCopiesDoNotRaiseMinInsync(t *testing.T) {
-	p := moving(t, nil)
+func TestAddingReplicasDoNotRaiseMinISR(t *testing.T) {
+	p := reassigningLeader(t, nil)
 	if p.MinInsync = 2; p.CanAppend(-1) != errcode.None {
 		t.Errorf("acks=all waits for the copy: %v", p.CanAppend(-1))
 	}
-	p = moving(t, func(a *Assignment) { a.Eligible = true })
+	p = reassigningLeader(t, func(a *Assignment) { a.Eligible = true })
 	if p.MinInsync = 2; p.CanAppend(-1) != errcode.NotEnoughReplicas {
-		t.Error("records are taken that the ELR would lack")
+		t.Error("the leader accepts records that the ELR would lack")
 	}
 }
 
-func TestLeaderThatGoesAcknowledgesNothingAlone(t *testing.T) {
-	p := moving(t, nil)
+func TestDepartingLeaderWaitsForNewReplica(t *testing.T) {
+	p := reassigningLeader(t, nil)
 	acked := func() bool {
 		var facts Facts
 		end := add(p, 1)
@@ -46,10 +46,10 @@ func TestLeaderThatGoesAcknowledgesNothingAlone(t *testing.T) {
 	p.Heard(2, 7, 7, 1, 0, 0, &Facts{})
 	p.Proposed(p.Propose(0, 1000, func(record.NodeID) (int64, bool) { return 7, true }))
 	if acked() {
-		t.Fatal("a record is acknowledged that goes with this replica")
+		t.Fatal("a record that only the departing replica has was acknowledged")
 	}
 	var facts Facts
 	if p.Heard(2, 7, 7, 2, 0, 0, &facts); len(facts.Acked) != 1 {
-		t.Fatalf("when the other one has it: %+v", facts.Acked)
+		t.Fatalf("after replication: %+v", facts.Acked)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"odradek/core/record"
 )
 
-// An election after a crash waits until the replicas are settled. If the topic became durable in the meantime and
-// no replica synced, the partition stayed offline for good.
+// An election after a crash waits until the replicas have settled. If the topic becomes durable in the meantime, the
+// replica must sync, or the partition would stay offline forever.
 func TestOfflineReplicaSyncsWhenTopicBecomesDurable(t *testing.T) {
 	p := leader(t, 1000)
 	end := add(p, 3)

@@ -7,7 +7,7 @@ import (
 	"unicode/utf16"
 )
 
-// Files as editors save them are read; of others the error names the encoding.
+// Decode accepts the encodings that editors commonly save. For other encodings, the error names the problem.
 func TestEncodings(t *testing.T) {
 	const text = "broker.rack=Köln \U0001F9F5\n"
 	units := append([]uint16{0xfeff}, utf16.Encode([]rune(text))...)
@@ -25,7 +25,7 @@ func TestEncodings(t *testing.T) {
 	}
 	for file, want := range map[string]string{"\xff\xfe\x00\x00a\x00\x00\x00": "UTF-32",
 		"a\x00=\x00": "UTF-16 without a byte-order mark", "\xff\xfea": "ends in the middle of a character",
-		"a=b\n\x1f\x8b\x08": "not a text file: line 2"} { // any order: each by itself
+		"a=b\n\x1f\x8b\x08": "not a text file: line 2"} { // any order: independent cases
 		if _, err := Decode([]byte(file)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", file, err, want)
 		}

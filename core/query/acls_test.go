@@ -9,7 +9,7 @@ import (
 	"odradek/core/errcode"
 )
 
-// Whoever asks for access rules, or wants to change some, is told that there is no authorizer: once for each rule or filter.
+// Without an authorizer, ACL requests return SECURITY_DISABLED, once for each creation or filter.
 func TestACLsWithoutAnAuthorizer(t *testing.T) {
 	create, drop := kmsg.NewPtrCreateACLsRequest(), kmsg.NewPtrDeleteACLsRequest()
 	create.Creations, drop.Filters = make([]kmsg.CreateACLsRequestCreation, 2), make([]kmsg.DeleteACLsRequestFilter, 3)

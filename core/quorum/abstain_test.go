@@ -33,8 +33,8 @@ func TestDistrustKeepsTheLeader(t *testing.T) {
 // An addition is in progress from the moment at which the leader contacts the new voter.
 func TestChangeWaitsForPendingAddition(t *testing.T) {
 	d := leading(t, 1, 2, 3)
-	d.fetches(key(2), key(4))
-	d.wants("an addition", d.do(func(f *Facts) { d.AddVoter(d.now, 1, addition(4), "", f) }), unanswered)
-	d.wants("a removal", d.removes(key(3)), errcode.RequestTimedOut)
-	d.votersAre(1, 2, 3)
+	d.fetchFrom(key(2), key(4))
+	d.wantCode("an addition", d.do(func(f *Facts) { d.AddVoter(d.now, 1, addition(4), "", f) }), noResponse)
+	d.wantCode("a removal", d.requestRemove(key(3)), errcode.RequestTimedOut)
+	d.wantVoters(1, 2, 3)
 }

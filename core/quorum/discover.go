@@ -24,7 +24,7 @@ func (q *Quorum) endProbe(call Call) {
 }
 
 // doubtLeader makes an observer ask the other voters for a newer leader until its own leader responds again. Voters
-// tell each other of an election, but not the observers. A broker that waited for its fetch timeout could miss the
+// notify each other of an election, but not the observers. A broker that waited for its fetch timeout could miss the
 // session timeout of the new controller, and be fenced.
 func (q *Quorum) doubtLeader(now int64) {
 	if q.role == Follower && !q.mayBeCandidate() && q.pull.askOthersAt == 0 {

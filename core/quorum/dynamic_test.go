@@ -14,7 +14,7 @@ import (
 	"odradek/core/stream"
 )
 
-// disk is the directory that a node of these tests has.
+// disk returns the directory ID of a test node.
 func disk(id record.NodeID) record.UUID { return record.UUID{1, byte(id)} }
 
 func voter(id record.NodeID) image.Voter {
@@ -35,16 +35,15 @@ func configOf(self record.NodeID) Config {
 		ElectionMs: 100, FetchMs: 200, BackoffMs: 50, RetryMs: 5, MaxBytes: 1 << 20, Limits: stream.RollLimits{Bytes: 1 << 20}}
 }
 
-// driven is a machine whose disk is done at once.
-type driven struct {
+// testQuorum is a Quorum whose disk operations complete immediately.
+type testQuorum struct {
 	*Quorum
 	t   *testing.T
 	now int64
 }
 
-// dynamic boots a node that followed node 2 in epoch 4, on a log of 9 offsets that names voters at
-// offset 2.
-func dynamic(t *testing.T, cfg Config, ids ...record.NodeID) *driven {
+// dynamic boots a node that followed node 2 in epoch 4. Its log has 9 offsets, with a voter set at offset 2.
+func dynamic(t *testing.T, cfg Config, ids ...record.NodeID) *testQuorum {
 	t.Helper()
 	log := stream.NewLog(stream.Metadata, 0, 0, 9, 9, []stream.Segment{{}}, []stream.EpochStart{{Epoch: 4}})
 	d := booted(t, cfg, log, []byte(follows))
@@ -53,7 +52,7 @@ func dynamic(t *testing.T, cfg Config, ids ...record.NodeID) *driven {
 	return d
 }
 
-func booted(t *testing.T, cfg Config, log stream.Log, state []byte) *driven {
+func booted(t *testing.T, cfg Config, log stream.Log, state []byte) *testQuorum {
 	t.Helper()
 	var f Facts
 	q, err := Boot(cfg, log, state, record.NoEpoch, prng.FromNumber(1, 1), 0, &f)
@@ -61,13 +60,13 @@ func booted(t *testing.T, cfg Config, log stream.Log, state []byte) *driven {
 		t.Fatal(err)
 	}
 	q.Stored(0, f.Version, &f)
-	return &driven{Quorum: q, t: t}
+	return &testQuorum{Quorum: q, t: t}
 }
 
 func emptyLog() stream.Log { return stream.NewLog(stream.Metadata, 0, 0, 0, 0, nil, nil) }
 
-// do carries out what the machine wants of its disk, and returns all facts.
-func (d *driven) do(something func(*Facts)) *Facts {
+// do runs an action, completes the disk operations that it requests, and returns the resulting facts.
+func (d *testQuorum) do(something func(*Facts)) *Facts {
 	f := new(Facts)
 	if something(f); f.Write != nil {
 		d.write(f.Write, f)
@@ -79,7 +78,7 @@ func (d *driven) do(something func(*Facts)) *Facts {
 	return f
 }
 
-func (d *driven) write(controls []image.Control, f *Facts) {
+func (d *testQuorum) write(controls []image.Control, f *Facts) {
 	b := record.Batch{Size: 100, Count: 1}
 	d.Append(&b)
 	if d.Take(b.BaseOffset, controls) {
@@ -89,13 +88,13 @@ func (d *driven) write(controls []image.Control, f *Facts) {
 	d.OnDurable(d.now, d.Generation, d.Ends.Log, f)
 }
 
-func (d *driven) after(passed int64) *Facts {
+func (d *testQuorum) after(passed int64) *Facts {
 	d.now += passed * ms
 	return d.do(func(f *Facts) { d.Timeout(d.now, f) })
 }
 
 // leading returns node 1 as the leader of epoch 5, with its first batch appended.
-func leading(t *testing.T, ids ...record.NodeID) *driven {
+func leading(t *testing.T, ids ...record.NodeID) *testQuorum {
 	d := dynamic(t, configOf(1), ids...)
 	if len(ids) > 1 {
 		elect(t, d.Quorum)
@@ -105,8 +104,8 @@ func leading(t *testing.T, ids ...record.NodeID) *driven {
 	return d
 }
 
-// fetches has replicas say that they have all of the log.
-func (d *driven) fetches(keys ...Key) *Facts {
+// fetchFrom sends a fetch at the log end from each of the given replicas.
+func (d *testQuorum) fetchFrom(keys ...Key) *Facts {
 	return d.do(func(f *Facts) {
 		for _, k := range keys {
 			d.Fetch(d.now, Asked{Replica: k.ID, Directory: k.Directory, Epoch: 5, Offset: d.Ends.Log, LastEpoch: 5}, nil, nil, f)
@@ -120,8 +119,8 @@ func addition(id record.NodeID) *kmsg.AddRaftVoterRequest {
 	return (&Quorum{cfg: configOf(id)}).joinRequest().(*kmsg.AddRaftVoterRequest)
 }
 
-// adds asks for a voter. versions is what that answers if it is asked; nil: nothing.
-func (d *driven) adds(req *kmsg.AddRaftVoterRequest, versions kmsg.Response) *Facts {
+// requestAdd sends AddRaftVoter. versions is the new voter's ApiVersions response, or nil if it does not respond.
+func (d *testQuorum) requestAdd(req *kmsg.AddRaftVoterRequest, versions kmsg.Response) *Facts {
 	f := d.do(func(f *Facts) { d.AddVoter(d.now, 1, req, "", f) })
 	if len(f.Calls) == 0 {
 		return f
@@ -129,18 +128,18 @@ func (d *driven) adds(req *kmsg.AddRaftVoterRequest, versions kmsg.Response) *Fa
 	return d.do(func(next *Facts) { d.Answered(d.now, f.Calls[0], versions, next) })
 }
 
-func (d *driven) removes(k Key) *Facts {
+func (d *testQuorum) requestRemove(k Key) *Facts {
 	return d.do(func(f *Facts) { d.RemoveVoter(d.now, 1, d.removeRequest(k).(*kmsg.RemoveRaftVoterRequest), "", f) })
 }
 
-var runsDynamic = &kmsg.ApiVersionsResponse{SupportedFeatures: []kmsg.ApiVersionsResponseSupportedFeature{
+var supportsDynamicQuorum = &kmsg.ApiVersionsResponse{SupportedFeatures: []kmsg.ApiVersionsResponseSupportedFeature{
 	{Name: image.KRaftFeature, MaxVersion: 1}}}
 
-const unanswered errcode.Code = -2
+const noResponse errcode.Code = -2
 
-func (d *driven) wants(what string, f *Facts, want errcode.Code) {
+func (d *testQuorum) wantCode(what string, f *Facts, want errcode.Code) {
 	d.t.Helper()
-	got := unanswered
+	got := noResponse
 	for _, r := range f.Replies {
 		switch r := r.Body.(type) {
 		case *kmsg.AddRaftVoterResponse:
@@ -154,14 +153,14 @@ func (d *driven) wants(what string, f *Facts, want errcode.Code) {
 	}
 }
 
-func (d *driven) votersAre(ids ...record.NodeID) {
+func (d *testQuorum) wantVoters(ids ...record.NodeID) {
 	d.t.Helper()
 	if !slices.Equal(d.VoterIDs(), ids) {
 		d.t.Fatalf("the voters are %v, want %v", d.VoterIDs(), ids)
 	}
 }
 
-// sent returns the first call of a kind.
+// sent returns the first call with a request of type R.
 func sent[R kmsg.Request](f *Facts) (Call, bool) {
 	i := slices.IndexFunc(f.Calls, func(c Call) bool { _, is := c.Body.(R); return is })
 	if i < 0 {
@@ -170,8 +169,8 @@ func sent[R kmsg.Request](f *Facts) (Call, bool) {
 	return f.Calls[i], true
 }
 
-// hears has a follower told by node 2 that all of its log is committed.
-func (d *driven) hears() *Facts {
+// receiveFetchResponse delivers a response from leader 2 whose high watermark is the follower's log end.
+func (d *testQuorum) receiveFetchResponse() *Facts {
 	p := kmsg.NewFetchResponseTopicPartition()
 	p.CurrentLeader.LeaderID, p.CurrentLeader.LeaderEpoch, p.HighWatermark = 2, 4, int64(d.Ends.Log)
 	resp := &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{p}}}}

@@ -8,16 +8,16 @@ import (
 	"odradek/core/record"
 )
 
-func joining(t *testing.T, self record.NodeID, directory record.UUID) *driven {
+func joining(t *testing.T, self record.NodeID, directory record.UUID) *testQuorum {
 	cfg := configOf(self)
 	cfg.AutoJoin, cfg.Directory = true, directory
 	d := dynamic(t, cfg, 1, 2, 3)
-	d.hears()
+	d.receiveFetchResponse()
 	return d
 }
 
 // A removed voter does not rejoin before a restart (KAFKA-19850).
-func TestJoinsOnce(t *testing.T) {
+func TestAutoJoinHappensOnlyOnce(t *testing.T) {
 	d := joining(t, 4, disk(4))
 	call, asks := sent[*kmsg.AddRaftVoterRequest](d.after(1))
 	if !asks || call.To != 2 || call.At.Host != "h2" {
@@ -25,20 +25,20 @@ func TestJoinsOnce(t *testing.T) {
 	}
 	d.do(func(f *Facts) { d.Answered(d.now, call, new(kmsg.AddRaftVoterResponse), f) })
 	d.Take(7, votersOf(1, 2, 3, 4))
-	d.hears()
+	d.receiveFetchResponse()
 	d.Take(8, votersOf(1, 2, 3))
 	for range 20 {
-		d.hears()
+		d.receiveFetchResponse()
 		if _, again := sent[*kmsg.AddRaftVoterRequest](d.after(100)); again {
 			t.Fatal("it joins again")
 		}
 	}
 }
 
-// looks answers a question for the voters with when each has fetched, and returns the voter whose
-// removal follows.
-func (d *driven) looks(fetched ...int64) (removed Key, asks bool) {
-	d.hears()
+// describeVoters responds to the node's DescribeQuorum request with each voter's last fetch time. It returns the voter
+// that the node then tries to remove.
+func (d *testQuorum) describeVoters(fetched ...int64) (removed Key, asks bool) {
+	d.receiveFetchResponse()
 	call, looks := sent[*kmsg.DescribeQuorumRequest](d.after(150))
 	if !looks {
 		d.t.Fatal("it does not ask for the voters")
@@ -59,17 +59,17 @@ func (d *driven) looks(fetched ...int64) (removed Key, asks bool) {
 }
 
 // Of two machines with the same ID, the second waits until the first has not fetched for a minute.
-func TestTwoNodesWithOneNumber(t *testing.T) {
+func TestDuplicateNodeIDWaitsForSilentVoter(t *testing.T) {
 	d := joining(t, 3, disk(9))
 	for d.now < 3*rivalSilentMs*ms {
-		if _, asks := d.looks(d.now, d.now, d.now); asks {
-			t.Fatal("it has a voter removed that fetches")
+		if _, asks := d.describeVoters(d.now, d.now, d.now); asks {
+			t.Fatal("the node removes a voter that is still fetching")
 		}
 	}
 	for last := d.now; d.now < 5*rivalSilentMs*ms; {
-		if removed, asks := d.looks(d.now, d.now, -1); asks { // a new leader has never heard of it
+		if removed, asks := d.describeVoters(d.now, d.now, -1); asks { // a new leader has no fetch time for the voter
 			if silent := (d.now - last) / ms; removed != key(3) || silent < rivalSilentMs {
-				t.Errorf("after %d ms it has %v removed", silent, removed)
+				t.Errorf("after %d ms the node removes %v", silent, removed)
 			}
 			return
 		}
@@ -77,40 +77,40 @@ func TestTwoNodesWithOneNumber(t *testing.T) {
 	t.Error("a silent voter stays")
 }
 
-func TestLeavesWhereTheOthersCanDoWithout(t *testing.T) {
+func TestVoterLeavesOnlyIfQuorumStaysHealthy(t *testing.T) {
 	d := joining(t, 1, disk(1))
 	d.do(func(f *Facts) { d.Leave(d.now, f) })
-	if _, asks := d.looks(5000, 5000, 1000); asks {
-		t.Error("it leaves two voters of which one is silent")
+	if _, asks := d.describeVoters(5000, 5000, 1000); asks {
+		t.Error("the node leaves although one of the two other voters is silent")
 	}
-	if removed, _ := d.looks(5000, 5000, 4900); removed != key(1) {
-		t.Errorf("it has %v removed", removed)
+	if removed, _ := d.describeVoters(5000, 5000, 4900); removed != key(1) {
+		t.Errorf("the node removes %v", removed)
 	}
 	if f := d.after(leaveMs); !f.Left || f.Stays == "" {
-		t.Errorf("without an answer: it has ended: %t, and says %q", f.Left, f.Stays)
+		t.Errorf("without a response: finished: %t, reason %q", f.Left, f.Stays)
 	}
 }
 
-func (d *driven) grants(candidate record.NodeID, directory record.UUID) bool {
+func (d *testQuorum) grants(candidate record.NodeID, directory record.UUID) bool {
 	req := dynamic(d.t, configOf(candidate), candidate, d.cfg.Self).voteRequest(d.cfg.Self, d.epoch+5, false).(*kmsg.VoteRequest)
 	req.Topics[0].Partitions[0].VoterDirectoryID = directory
 	resp := d.do(func(f *Facts) { d.Vote(d.now, 1, req, f) }).Replies[0].Body.(*kmsg.VoteResponse)
 	return resp.ErrorCode == 0 && resp.Topics[0].Partitions[0].VoteGranted
 }
 
-func TestWhoGetsAVote(t *testing.T) {
+func TestVoteGrantingRules(t *testing.T) {
 	if !dynamic(t, configOf(4), 1, 2, 3).grants(7, disk(4)) {
-		t.Error("not a candidate whose log is ahead, and names both")
+		t.Error("denied a candidate whose log is ahead and contains both voters")
 	}
 	if dynamic(t, configOf(1), 1, 2, 3).grants(2, disk(9)) {
-		t.Error("a candidate that asks another disk")
+		t.Error("granted a vote that was addressed to another directory")
 	}
 	if dynamic(t, configOf(1), 1).grants(2, record.UUID{}) {
-		t.Error("a candidate of a static quorum that somebody has configured beside this one")
+		t.Error("granted a vote to a candidate of a separate static quorum")
 	}
 	joins := booted(t, configOf(3), emptyLog(), nil)
 	if joins.do(func(f *Facts) { joins.Loaded(0, f) }); joins.grants(2, record.UUID{}) {
-		t.Error("a static candidate, of an empty disk that has a voter's number")
+		t.Error("a node with an empty disk granted a vote to a static candidate")
 	}
 }
 
@@ -127,17 +127,17 @@ func TestReplacedDiskAbstains(t *testing.T) {
 	for _, caughtUp := range []bool{false, true} {
 		d = booted(t, cfg, machine(t, 1, follows).Log, []byte(follows))
 		d.do(func(f *Facts) { d.Loaded(0, f) })
-		if caughtUp && !d.hears().Replaced {
-			t.Error("its file stays")
+		if caughtUp && !d.receiveFetchResponse().Replaced {
+			t.Error("the replacement marker was not cleared")
 		}
 		if _, stands := sent[*kmsg.VoteRequest](d.after(1000)); stands != caughtUp || d.grants(3, record.UUID{}) != caughtUp {
-			t.Errorf("it has caught up: %t; it stands: %t, or votes", caughtUp, stands)
+			t.Errorf("it has caught up: %t; it requests votes: %t", caughtUp, stands)
 		}
 	}
 }
 
-// The first node of a quorum that has grown does not lead by its configuration.
-func TestAloneByTheLog(t *testing.T) {
+// The first node of a quorum that has since grown must not elect itself, although its configuration lists only itself.
+func TestVoterSetInLogOverridesConfiguration(t *testing.T) {
 	cfg := configOf(1)
 	cfg.Voters, cfg.Founds = []record.NodeID{1}, FoundsAtOnce
 	if d := dynamic(t, cfg, 1, 2, 3); d.Role() == Leader || d.Epoch() != 4 {
@@ -150,7 +150,7 @@ func TestAloneByTheLog(t *testing.T) {
 
 // A node queries the bootstrap servers before it creates a quorum. It announces its epoch only once that is durable, or
 // it would mistake the epoch for another quorum's after a crash.
-func TestFounder(t *testing.T) {
+func TestQuorumCreationChecksBootstrapServers(t *testing.T) {
 	for _, known := range []int32{0, 3} {
 		cfg := configOf(1)
 		cfg.Founds, cfg.Bootstrap = FoundsIfUnknown, []Address{{"h1", 9093}, {"h2", 9093}}
@@ -170,27 +170,28 @@ func TestFounder(t *testing.T) {
 			calls = f.Calls
 		}
 		if leader, epoch := d.Hint(); (d.Role() == Leader) != (known == 0) || leader != record.NoNode || epoch != record.Epoch(known) {
-			t.Errorf("another node knows of epoch %d: it is %v, and tells of leader %d in epoch %d", known, d.Role(), leader, epoch)
+			t.Errorf("another node knows of epoch %d: it is %v, and reports leader %d in epoch %d", known, d.Role(),
+				leader, epoch)
 		}
 	}
 }
 
 // An observer abandons an unresponsive leader as soon as a voter would. A late response does not start a second fetch.
-func TestObserverLooksAgain(t *testing.T) {
+func TestObserverAbandonsUnresponsiveLeader(t *testing.T) {
 	d := dynamic(t, configOf(4), 1, 2, 3)
 	if call, asks := sent[*kmsg.FetchRequest](d.after(d.cfg.FetchMs)); !asks || call.To != 1 || d.Led() {
 		t.Fatalf("it asks another voter: %t, %+v", asks, call)
 	}
 	d.do(func(f *Facts) { d.observe(d.now, 4, 2, Address{}, f) })
-	if f := d.hears(); !d.Led() || len(f.Calls) > 0 {
-		t.Errorf("the late answer counts: %t; it makes %d calls", d.Led(), len(f.Calls))
+	if f := d.receiveFetchResponse(); !d.Led() || len(f.Calls) > 0 {
+		t.Errorf("the late response counts: %t; it makes %d calls", d.Led(), len(f.Calls))
 	}
 }
 
 func TestSilentVoterIsRemovedAlthoughItsFetchTimeJitters(t *testing.T) {
 	d := joining(t, 3, disk(9))
 	for i := int64(0); d.now < 2*rivalSilentMs*ms; i++ {
-		if removed, asks := d.looks(d.now, d.now, 5000+i%2); asks {
+		if removed, asks := d.describeVoters(d.now, d.now, 5000+i%2); asks {
 			if removed != key(3) || d.now < rivalSilentMs*ms {
 				t.Errorf("removed %v after %d ms", removed, d.now/ms)
 			}

@@ -2,9 +2,9 @@ package quorum
 
 import "odradek/core/record"
 
-// A voter that has just started may have a restored or wiped disk. Two such voters could elect each
-// other while a third one has the newer log. So a voter that has not heard a leader since its start
-// waits for all pre-vote responses, and yields for a while to a voter that rejects it.
+// A voter that has just started may have a restored or wiped disk. Two such voters could elect each other while a third
+// one has the newer log. So a voter that has had no contact with a leader since its start waits for all pre-vote
+// responses, and yields for a while to a voter that rejects it.
 
 // restart is the state of that caution.
 type restart struct {
@@ -41,8 +41,8 @@ func (q *Quorum) preVoteEnded(now int64, f *Facts) {
 	}
 }
 
-// Distrust makes this node step down, and abstain until it has caught up. Its disk lacks what an earlier
-// process of this node has promised.
+// Distrust makes this node step down, and abstain until it has caught up. Its disk lacks what an earlier process of
+// this node has acknowledged.
 func (q *Quorum) Distrust(now int64, f *Facts) {
 	if q.distrusted = true; q.role == Prospective || q.role == Candidate || q.role == Leader {
 		q.becomeUnattached(now, q.epoch, f)
@@ -52,7 +52,7 @@ func (q *Quorum) Distrust(now int64, f *Facts) {
 // Distrusted reports whether this node abstains because its disk was found to be old.
 func (q *Quorum) Distrusted() bool { return q.distrusted }
 
-// CaughtUp reports whether this node has, on its disk, all that its leader says is committed.
+// CaughtUp reports whether this node has, on its disk, all records up to its leader's high watermark.
 func (q *Quorum) CaughtUp() bool { return q.Current() && q.Ends.Durable >= q.pull.known }
 
 // Votes reports whether this node is in the committed voter set and takes part in elections.
@@ -67,8 +67,8 @@ func (q *Quorum) ShouldVote() bool {
 	return !q.cfg.BrokerOnly && (q.set().find(q.cfg.Self) != nil || joins)
 }
 
-// Holds reports whether the log of a leader has the record before end, in that epoch. Of a record
-// that a snapshot has replaced it can only tell that its epoch is possible.
+// Holds reports whether the log of a leader has the record before end, in that epoch. For a record that a snapshot has
+// replaced, it can only check that its epoch is possible.
 func (q *Quorum) Holds(end record.Offset, epoch record.Epoch) bool {
 	switch {
 	case end > q.Ends.Log:

@@ -9,10 +9,11 @@ import (
 	"odradek/core/record"
 )
 
-// Voter 1 has just started, and voter 2 grants its pre-vote. What voter 3 does decides when it stands.
-func TestRestartedVoterHearsAllPreVotes(t *testing.T) {
+// Voter 1 has just started, and voter 2 grants its pre-vote. The behavior of voter 3 determines when voter 1 becomes a
+// candidate.
+func TestRestartedVoterWaitsForAllPreVotes(t *testing.T) {
 	const second = 1_000_000_000
-	answer := func(q *Quorum, now int64, from record.NodeID, granted bool) {
+	response := func(q *Quorum, now int64, from record.NodeID, granted bool) {
 		resp, p := kmsg.NewPtrVoteResponse(), kmsg.NewVoteResponseTopicPartition()
 		p.LeaderEpoch, p.LeaderID, p.VoteGranted = 4, -1, granted
 		resp.Topics = []kmsg.VoteResponseTopic{{Partitions: []kmsg.VoteResponseTopicPartition{p}}}
@@ -24,12 +25,12 @@ func TestRestartedVoterHearsAllPreVotes(t *testing.T) {
 		want  Role
 	}{
 		{"has not responded", func(*Quorum) {}, Prospective},
-		{"grants", func(q *Quorum) { answer(q, 2, 3, true) }, Candidate},
+		{"grants", func(q *Quorum) { response(q, 2, 3, true) }, Candidate},
 		{"is down", func(q *Quorum) { q.Answered(2, Call{To: 3, Body: q.voteRequest(3, 4, true)}, nil, &Facts{}) },
 			Candidate},
 		{"never responds", func(q *Quorum) { q.Timeout(2*second, &Facts{}) }, Candidate},
-		{"rejects", func(q *Quorum) { answer(q, 2, 3, false); q.Timeout(2*second, &Facts{}) }, Prospective},
-		{"rejects and does not win", func(q *Quorum) { answer(q, 2, 3, false); q.Timeout(3*second, &Facts{}) },
+		{"rejects", func(q *Quorum) { response(q, 2, 3, false); q.Timeout(2*second, &Facts{}) }, Prospective},
+		{"rejects and does not win", func(q *Quorum) { response(q, 2, 3, false); q.Timeout(3*second, &Facts{}) },
 			Candidate},
 		{"proves a restore", func(q *Quorum) { q.Distrust(2, &Facts{}); q.Timeout(9*second, &Facts{}) }, Unattached},
 	} {
@@ -37,7 +38,7 @@ func TestRestartedVoterHearsAllPreVotes(t *testing.T) {
 			leader: record.NoNode, voted: record.NoNode, random: prng.FromNumber(1, 1)}
 		q.Restore(0, nil)
 		q.becomeProspective(0, record.NoNode, &Facts{})
-		answer(q, 1, 2, true)
+		response(q, 1, 2, true)
 		if c.third(q); q.role != c.want {
 			t.Errorf("voter 3 %s: voter 1 is %v, want %v", c.name, q.role, c.want)
 		}

@@ -8,7 +8,7 @@ import (
 	"odradek/core/record"
 )
 
-// A leader and a follower keep their roles exactly while a transfer makes progress.
+// A leader and a follower keep their roles for as long as a slow transfer makes progress, and no longer.
 func TestTransferKeepsLeaderAndFollower(t *testing.T) {
 	leader, follower := machine(t, 2, follows), machine(t, 1, follows)
 	var f Facts
@@ -47,21 +47,21 @@ func TestTransferKeepsLeaderAndFollower(t *testing.T) {
 	}
 }
 
-// Bytes from a former leader, or from one that has resigned, do not put an election off.
+// Data from a former leader, or from one that has resigned, does not postpone an election.
 func TestTransferFromDeposedLeader(t *testing.T) {
 	q := machine(t, 1, follows)
 	due := q.due
 	if q.Receiving(100*ms, 3); q.due != due {
-		t.Error("another node than the leader puts the election off")
+		t.Error("another node than the leader postpones the election")
 	}
 	end := machine(t, 2, follows).endRequest(4, []record.NodeID{1, 3})
 	q.EndEpoch(100*ms, 1, end.(*kmsg.EndQuorumEpochRequest), &Facts{})
 	if q.Receiving(100*ms, 2); q.due != 100*ms || q.Led() {
-		t.Error("a leader that has resigned puts the election off")
+		t.Error("a leader that has resigned postpones the election")
 	}
 }
 
-// An observer asks all voters who leads although none of them responds, and each only once.
+// An observer sends one request to each voter to find the leader, without waiting for unresponsive ones.
 func TestObserverDoesNotWaitForFrozenVoter(t *testing.T) {
 	q := machine(t, 9, follows)
 	q.forgetLeader(0, &Facts{})
@@ -78,9 +78,9 @@ func TestObserverDoesNotWaitForFrozenVoter(t *testing.T) {
 	}
 }
 
-// Requests for a snapshot keep the leader in office if they come from a voter.
+// FetchSnapshot requests prevent the leader from resigning only if they come from a voter.
 func TestSnapshotRequestsKeepLeader(t *testing.T) {
-	for by, stays := range map[record.NodeID]bool{1: true, 9: false} { // any order: each by itself
+	for by, stays := range map[record.NodeID]bool{1: true, 9: false} { // any order: independent cases
 		q := machine(t, 2, follows)
 		q.becomeCandidate(0, &Facts{})
 		q.becomeLeader(0, &Facts{})

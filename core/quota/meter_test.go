@@ -11,8 +11,8 @@ import (
 	"odradek/core/image"
 )
 
-// of names an entity: "" is the default, "-" leaves the part out.
-func of(user, client string) (entity []image.QuotaEntity) {
+// entityOf returns a quota entity. An empty name selects the default, and "-" omits that component.
+func entityOf(user, client string) (entity []image.QuotaEntity) {
 	for _, p := range [][2]string{{ClientID, client}, {User, user}} {
 		switch p[1] {
 		case "-":
@@ -38,12 +38,12 @@ func table(t *testing.T, records ...image.Record) *Table {
 	return NewTable(img, 1000, 11_000)
 }
 
-func TestTheMostExactQuotaHolds(t *testing.T) {
+func TestMostSpecificQuotaApplies(t *testing.T) {
 	order := [][2]string{{"u", "c"}, {"u", ""}, {"u", "-"}, {"", "c"}, {"", ""}, {"", "-"}, {"-", "c"}, {"-", ""}}
 	for first, want := range order {
-		records := []image.Record{set(of("v", "c"), Produce, 99), set(of("u", "c"), Fetch, 99)}
+		records := []image.Record{set(entityOf("v", "c"), Produce, 99), set(entityOf("u", "c"), Fetch, 99)}
 		for i := first; i < len(order); i++ {
-			records = append(records, set(of(order[i][0], order[i][1]), Produce, float64(i+1)))
+			records = append(records, set(entityOf(order[i][0], order[i][1]), Produce, float64(i+1)))
 		}
 		e, rate := table(t, records...).find(Produce, Who{"u", "c"})
 		if rate != int64(first+1) || (e.User == "u") != (want[0] != "-") || (e.ClientID == "c") != (want[1] != "-") {
@@ -52,8 +52,8 @@ func TestTheMostExactQuotaHolds(t *testing.T) {
 	}
 }
 
-func TestWhoSharesAQuota(t *testing.T) {
-	q := table(t, set(of("u", "-"), Produce, 1000), set(of("", "-"), Produce, 1000))
+func TestClientsOfOneUserShareAQuota(t *testing.T) {
+	q := table(t, set(entityOf("u", "-"), Produce, 1000), set(entityOf("", "-"), Produce, 1000))
 	var m Meter
 	for i, c := range []struct {
 		who  Who
@@ -69,11 +69,11 @@ func TestWhoSharesAQuota(t *testing.T) {
 }
 
 // A client that honors its throttle times gets its quota, regardless of its request sizes.
-func TestRate(t *testing.T) {
+func TestThrottledClientGetsItsQuota(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		rate := rapid.Int64Range(1000, 1<<30).Draw(r, "rate")
 		size := rapid.Int64Range(rate/100, 3*rate).Draw(r, "size")
-		q := table(t, set(of("u", "-"), Fetch, float64(rate)))
+		q := table(t, set(entityOf("u", "-"), Fetch, float64(rate)))
 		var m Meter
 		var now, sum int64
 		for ; now < 60_000; sum += size {
@@ -85,8 +85,8 @@ func TestRate(t *testing.T) {
 	})
 }
 
-func TestMutationsAreRefusedInDebt(t *testing.T) {
-	q, who := table(t, set(of("u", "-"), Mutation, 0.5)), Who{User: "u"}
+func TestMutationsAreRejectedAboveQuota(t *testing.T) {
+	q, who := table(t, set(entityOf("u", "-"), Mutation, 0.5)), Who{User: "u"}
 	var m Meter
 	for _, c := range []struct {
 		now, partitions int64
@@ -99,8 +99,8 @@ func TestMutationsAreRefusedInDebt(t *testing.T) {
 	}
 }
 
-func TestProcessorTimeCostsAWindowAtMost(t *testing.T) {
-	q, who := table(t, set(of("-", "c"), Request, 10)), Who{ClientID: "c"}
+func TestRequestThrottleIsCappedAtOneWindow(t *testing.T) {
+	q, who := table(t, set(entityOf("-", "c"), Request, 10)), Who{ClientID: "c"}
 	var m Meter
 	m.Use(q, Request, who, 150_000_000, 0)
 	if wait := m.Charge(q, Request, who, 0, 0); wait != 500 {
@@ -112,8 +112,8 @@ func TestProcessorTimeCostsAWindowAtMost(t *testing.T) {
 }
 
 // Changing the client ID neither grows the broker's memory without limit nor clears a debt.
-func TestManyNames(t *testing.T) {
-	q, debtor := table(t, set(of("-", ""), Produce, 1)), Who{ClientID: "debtor"}
+func TestManyClientIDsUseBoundedMemory(t *testing.T) {
+	q, debtor := table(t, set(entityOf("-", ""), Produce, 1)), Who{ClientID: "debtor"}
 	var m Meter
 	m.Charge(q, Produce, debtor, 1_000_000, 0)
 	for i := range int64(2 * maxAccounts) {
@@ -146,6 +146,6 @@ func TestScale(t *testing.T) {
 		}
 	})
 	if _, _, ok := Scale(math.Float64bits(math.NaN()), 1); ok {
-		t.Error("what is no number is taken")
+		t.Error("NaN was accepted")
 	}
 }

@@ -30,12 +30,12 @@ func TestPaceKeepsItsRate(t *testing.T) {
 	})
 }
 
-func TestAnotherRateActsAtOnce(t *testing.T) {
+func TestRateChangeAppliesImmediately(t *testing.T) {
 	for _, rate := range []int64{0, 1 << 30, math.MaxInt64} {
 		var p Pace
 		p.Spend(5, 1, 1<<20)
 		if wait := p.Wait(1000, 1); wait != ShareMs {
-			t.Fatalf("a megabyte at a byte a second waits %d ms", wait)
+			t.Fatalf("a megabyte at one byte per second waits %d ms", wait)
 		}
 		if wait := p.Wait(1000+ShareMs, rate); wait != 0 {
 			t.Errorf("at a rate of %d it waits %d ms more", rate, wait)

@@ -2,10 +2,10 @@ package quota
 
 import "testing"
 
-// A copy spends little at a time, and still has its rate where answers take long.
+// A throttled transfer uses small portions, and still reaches its rate when responses are slow.
 func TestPortionsKeepTheRate(t *testing.T) {
 	const rate, seconds = 1_000_000, 20
-	for _, x := range []struct{ answerMs, largest int64 }{{1, 30_000}, {40, 50_000}, {90, 100_000}} {
+	for _, x := range []struct{ responseMs, largest int64 }{{1, 30_000}, {40, 50_000}, {90, 100_000}} {
 		var p Pace
 		var sum, largest int64
 		for now := int64(0); now < seconds*1000; {
@@ -15,10 +15,10 @@ func TestPortionsKeepTheRate(t *testing.T) {
 			}
 			n := p.Portion(rate)
 			p.Spend(now, rate, n)
-			now, sum, largest = now+x.answerMs, sum+n, max(largest, n)
+			now, sum, largest = now+x.responseMs, sum+n, max(largest, n)
 		}
 		if sum < seconds*rate*98/100 || sum > seconds*rate*101/100 || largest > x.largest {
-			t.Errorf("answers take %d ms: %d bytes a second, %d at once", x.answerMs, sum/seconds, largest)
+			t.Errorf("responses take %d ms: %d bytes per second, %d at once", x.responseMs, sum/seconds, largest)
 		}
 	}
 }

@@ -18,7 +18,7 @@ func TestChecksumInSteps(t *testing.T) {
 	}
 }
 
-// BenchmarkChecksum takes batches of 1 MiB from more memory than a cache holds.
+// BenchmarkChecksum reads 1 MiB batches from a buffer that is larger than the CPU cache.
 func BenchmarkChecksum(b *testing.B) {
 	const batch, batches = 1 << 20, 256
 	data := make([]byte, batches*batch)

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// What a filter leaves reads as the records that were to stay, each with its own offset, time, key, value and headers.
+// The records that a filter keeps retain their offsets, timestamps, keys, values and headers.
 func TestFilterKeepsRecords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var build Builder
@@ -30,7 +30,7 @@ func TestFilterKeepsRecords(t *testing.T) {
 			t.Fatal(err)
 		}
 		horizon := UnixMillis(rapid.Int64Range(0, 1<<42).Draw(t, "horizon"))
-		for pass := range 2 { // the second finds a horizon there
+		for pass := range 2 { // the second pass finds an existing delete horizon
 			var f Filter
 			out, left, err := f.Append([]byte("before"), &b, horizon+UnixMillis(pass), func(it *KeyIter) bool { return keeps[it.OffsetDelta] })
 			if err != nil {
@@ -38,7 +38,7 @@ func TestFilterKeepsRecords(t *testing.T) {
 			}
 			if left == 0 {
 				if string(out) != "before" {
-					t.Fatal("something stays of nothing")
+					t.Fatal("the filter wrote a batch without records")
 				}
 				return
 			}
@@ -77,11 +77,12 @@ func compareKept(t *rapid.T, before, after *Batch, keeps []bool) {
 		}
 	}
 	if is.Next() || is.Err() != nil || after.MaxTimestamp != highest {
-		t.Fatalf("more is there than was to stay, or the largest time is %d and not %d: %v", after.MaxTimestamp, highest, is.Err())
+		t.Fatalf("extra records remain, or the maximum timestamp is %d and not %d: %v", after.MaxTimestamp, highest,
+			is.Err())
 	}
 }
 
-func TestMarkersGetAHorizon(t *testing.T) {
+func TestMarkersGetADeleteHorizon(t *testing.T) {
 	b := NewMarker(7, 2, Marker{Commit: true, CoordinatorEpoch: 4}, 1000)
 	out, err := b.Marked(nil, 5000)
 	if err != nil {
@@ -94,7 +95,7 @@ func TestMarkersGetAHorizon(t *testing.T) {
 	}
 }
 
-func TestGap(t *testing.T) {
+func TestGapIsAnEmptyBatch(t *testing.T) {
 	b := Gap(10, 15, 4)
 	got, err := ParseHeader(b.Data)
 	if err != nil || got.CheckCRC() != nil || got.Count != 0 || got.BaseOffset != 10 || got.NextOffset() != 15 || got.LeaderEpoch != 4 || got.Idempotent() {

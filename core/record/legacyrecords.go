@@ -18,8 +18,8 @@ type legacyRecord struct {
 	key, value []byte
 }
 
-// Resolve sets the base offset and the record count of a legacy wrapper, which only its compressed
-// content tells. Other batches do not change.
+// Resolve sets the base offset and the record count of a legacy wrapper, which are only available in its compressed
+// content. Other batches do not change.
 func (b *Batch) Resolve(codec Codec) error {
 	if !b.Legacy || b.Attributes.Codec() == CodecNone {
 		return nil

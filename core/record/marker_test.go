@@ -18,7 +18,7 @@ func TestMarkerRoundTrip(t *testing.T) {
 	}
 }
 
-func TestMarkerOfOtherBatches(t *testing.T) {
+func TestOtherBatchesAreNotMarkers(t *testing.T) {
 	var build Builder
 	build.Reset(PlainSpec(AttrControl))
 	build.Append(0, AppendControlKey(nil, ControlLeaderChange), []byte{0, 0, 0, 0, 0, 0}, nil)
@@ -27,11 +27,11 @@ func TestMarkerOfOtherBatches(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, ok := b.Marker(); ok {
-		t.Error("a leader change is taken for a marker")
+		t.Error("a leader change was parsed as a marker")
 	}
 	emptied := NewMarker(1, 1, Marker{Commit: true}, 0)
 	emptied.Count, emptied.Data = 0, emptied.Data[:HeaderSize]
 	if _, ok := emptied.Marker(); ok {
-		t.Error("an emptied batch is taken for a marker")
+		t.Error("an emptied batch was parsed as a marker")
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestPlain: a compressed batch without its compression is the batch that a producer would have sent without.
-func TestPlain(t *testing.T) {
+// Decompressing a batch gives the same bytes that a producer would have sent without compression.
+func TestPlainEqualsUncompressedBatch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		records := genRecords().Draw(t, "records")
 		spec := PlainSpec(0)

@@ -11,7 +11,7 @@ import (
 )
 
 // A release may reword an error and still replay older recordings. It may not change the error code.
-func TestWordingIsNotADecision(t *testing.T) {
+func TestReplayIgnoresErrorWording(t *testing.T) {
 	for name, effects := range map[string]func(text string, code errcode.Code) *contract.Effects{
 		"halt": func(text string, code errcode.Code) *contract.Effects {
 			return &contract.Effects{Halts: []contract.Halt{{Scope: contract.HaltScope(code), Reason: text}}}
@@ -25,7 +25,7 @@ func TestWordingIsNotADecision(t *testing.T) {
 			produce := &api.ProduceResponse{Partitions: []api.ProduceResult{{Err: code, Message: text}}}
 			return &contract.Effects{Replies: []contract.Reply{{Produce: produce}}}
 		},
-	} { // any order: each by itself
+	} { // any order: independent cases
 		r, err := NewReader(written(&contract.Event{Kind: contract.EvDurable}, effects("old text", 1)))
 		if err != nil {
 			t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"odradek/core/contract"
 )
 
-func TestWhatAReleaseMayChange(t *testing.T) {
+func TestOnlyObservableEffectsAreCompared(t *testing.T) {
 	type effects = *contract.Effects
 	recorded := func() effects {
 		return &contract.Effects{Notes: []contract.Note{{Kind: contract.NoteReady}},

@@ -21,18 +21,18 @@ import (
 
 const marked = "MARKED"
 
-// written is a piece with one event and its outcome.
+// written returns a recording with one event and its outcome.
 func written(ev *contract.Event, fx *contract.Effects) []byte {
 	w := NewWriter(mask.New([32]byte{1}, false))
 	piece := w.Begin(Head{}, nil)
 	b, _ := w.Event(contract.Now{}, ev)
 	piece = append(piece, b...)
-	fx.Notes = append(fx.Notes, contract.Note{}) // so that the effects are written
+	fx.Notes = append(fx.Notes, contract.Note{}) // forces the effects to be recorded
 	return append(piece, w.Outcome(ev, fx, Mark{})...)
 }
 
-// markField marks one field of bytes or text, at whatever depth, and gives each list an element. It counts
-// down which, and returns its name.
+// markField writes a marker into the string or byte field with the index *which, at any depth, and returns the field's
+// name. It adds one element to each slice on the way.
 func markField(v reflect.Value, name string, which *int) (found string) {
 	switch {
 	case v.Kind() == reflect.String || v.Type() == reflect.TypeFor[[]byte]():
@@ -59,12 +59,12 @@ func markField(v reflect.Value, name string, which *int) (found string) {
 	return found
 }
 
-// private reports whether a field of the protocol is nobody's business, by its name and type.
+// private reports, from its name and type, whether a protocol field is sensitive and must not be recorded.
 func private(field string) bool {
 	typ, name, _ := strings.Cut(field, ".")
 	switch {
 	case strings.HasPrefix(typ, "Describe") && !strings.HasPrefix(typ, "DescribeGroups"):
-		return strings.HasSuffix(name, "[]uint8") // connections answer these, and no core sees them
+		return strings.HasSuffix(name, "[]uint8") // the connection layer serves these, so they never reach the core
 	case typ == "EnvelopeResponse":
 		return false // see TestRecordingsKeepSecrets of internal/e2e
 	case strings.HasSuffix(name, "[]uint8"), strings.HasPrefix(name, "Metadata "), strings.HasPrefix(name, "User "):
@@ -72,12 +72,12 @@ func private(field string) bool {
 	case strings.Contains(typ, "SCRAM"):
 		return strings.HasPrefix(name, "Name ")
 	case strings.HasSuffix(typ, "RequestResourceConfig") || typ == "CreateTopicsRequestTopicConfig":
-		return strings.HasPrefix(name, "Value ") // of a key that nobody knows
+		return strings.HasPrefix(name, "Value ") // the value of an unknown key may be a secret
 	}
 	return strings.Contains(name, "Principal") && !strings.Contains(name, "PrincipalType")
 }
 
-// Each field of each request and answer is marked in turn, and goes in and out of a core.
+// Each sensitive field of each request and response is marked in turn. The marker must not appear in the recording.
 func TestNoFieldOfTheProtocolLeaks(t *testing.T) {
 	checked := 0
 	for _, example := range Examples() {
@@ -106,7 +106,7 @@ func TestNoFieldOfTheProtocolLeaks(t *testing.T) {
 		}
 	}
 	if checked < 35 {
-		t.Errorf("only %d fields were looked at", checked)
+		t.Errorf("only %d fields were checked", checked)
 	}
 }
 
@@ -123,8 +123,8 @@ func batchOf(t *rapid.T) []byte {
 	return b.Data
 }
 
-// verdicts are what a follower makes of bytes.
-func verdicts(data []byte) (all []string) {
+// parseResults returns the headers, CRC results and errors that a follower gets when it parses the bytes.
+func parseResults(data []byte) (all []string) {
 	it := record.Batches(data)
 	for it.Next() {
 		all = append(all, fmt.Sprint(string(it.Batch.Append(nil)), it.Batch.CheckCRC()))
@@ -132,7 +132,7 @@ func verdicts(data []byte) (all []string) {
 	return append(all, fmt.Sprint(it.Rest(), it.Err()))
 }
 
-func TestCopiedBatchesAreJudgedAlike(t *testing.T) {
+func TestReplayedBatchesValidateLikeOriginals(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		data := slices.Concat(batchOf(t), batchOf(t), batchOf(t))
 		data = data[:len(data)-rapid.IntRange(0, 70).Draw(t, "cut")]
@@ -151,8 +151,8 @@ func TestCopiedBatchesAreJudgedAlike(t *testing.T) {
 		if err != nil || bytes.Contains(piece, []byte(marked)) {
 			t.Fatalf("%v: %q", err, piece)
 		}
-		got := verdicts(s.Event.Answer.(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches)
-		if want := verdicts(data); !slices.Equal(got, want) {
+		got := parseResults(s.Event.Answer.(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches)
+		if want := parseResults(data); !slices.Equal(got, want) {
 			t.Fatalf("replayed %q\nwas      %q", got, want)
 		}
 	})
@@ -173,7 +173,7 @@ func TestLongLoadsLeaveAGap(t *testing.T) {
 	}
 }
 
-func TestOtherFiles(t *testing.T) {
+func TestReaderRejectsOtherFiles(t *testing.T) {
 	for text, want := range map[string]error{"": ErrNoRecording, "hello": ErrNoRecording, "odradek-recording-4\n": ErrLater} {
 		if _, err := NewReader([]byte(text)); !errors.Is(err, want) {
 			t.Errorf("%q: %v", text, err)
@@ -181,7 +181,7 @@ func TestOtherFiles(t *testing.T) {
 	}
 }
 
-// BenchmarkWriter is what a produce request costs with all that follows from it.
+// BenchmarkWriter measures the cost of recording a produce request and its write and sync events.
 func BenchmarkWriter(b *testing.B) {
 	w := NewWriter(mask.New([32]byte{}, false))
 	w.Begin(Head{}, nil)

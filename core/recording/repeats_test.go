@@ -24,7 +24,7 @@ func busyEvents() []*contract.Event {
 		{Kind: contract.EvWritten, Stream: id}, {Kind: contract.EvDurable, Stream: id}}
 }
 
-// changeField changes one field, at whatever depth. It counts down which, and returns its name.
+// changeField changes the field with the index *which, at any depth, and returns its name.
 func changeField(v reflect.Value, name string, which *int) (found string) {
 	switch {
 	case v.Kind() == reflect.Struct:
@@ -83,8 +83,8 @@ func lastOf(piece []byte) (last Step, err error) {
 	return last, err
 }
 
-// Whatever field differs from the events before, also one that is added some day, the event is read as
-// if it had been written alone.
+// A delta-encoded event must decode to the same value as a fully encoded one, whichever field differs from the earlier
+// events. Reflection also covers fields that are added later.
 func TestRepeatsLoseNoField(t *testing.T) {
 	repeated := 0
 	for kind := range busyEvents() {
@@ -112,7 +112,7 @@ func TestRepeatsLoseNoField(t *testing.T) {
 	}
 }
 
-func TestDamagedRepeatsAreRefused(t *testing.T) {
+func TestCorruptRepeatsAreRejected(t *testing.T) {
 	whole, _ := pieceOf(busyEvents()[0])
 	piece, tag := pieceOf(busyEvents()[0], busyEvents()[0])
 	if tag != tagProduce {
@@ -126,7 +126,7 @@ func TestDamagedRepeatsAreRefused(t *testing.T) {
 	head, _ := pieceOf()
 	for _, tag := range []byte{tagWritten, tagDurable, tagProduce, tagProduce2} {
 		if _, err := lastOf(append(append(head, tag), piece[len(whole)+1:]...)); err == nil {
-			t.Errorf("tag %d: a repeat of nothing is read", tag)
+			t.Errorf("tag %d: a repeat without a previous event was accepted", tag)
 		}
 	}
 }
@@ -139,7 +139,7 @@ func TestFirstFormatIsRead(t *testing.T) {
 	}
 }
 
-func TestSamplesHaveAPause(t *testing.T) {
+func TestSamplesAreRateLimited(t *testing.T) {
 	const steps = 100 * sampled
 	for apart, want := range map[contract.Instant]int{samplePause: 100, samplePause / sampled / 9: 10} {
 		w, ev, got := NewWriter(mask.New([32]byte{1}, false)), busyEvents()[1], 0
@@ -156,7 +156,7 @@ func TestSamplesHaveAPause(t *testing.T) {
 	}
 }
 
-// changedEvents repeat busyEvents with other numbers.
+// changedEvents returns busyEvents with different field values.
 func changedEvents() []*contract.Event {
 	events := busyEvents()
 	r := events[0].Request
@@ -168,7 +168,7 @@ func changedEvents() []*contract.Event {
 	return events
 }
 
-// The file has busyEvents and changedEvents, as the last program of format 2 wrote them.
+// The file contains busyEvents and changedEvents, as the last release with format 2 wrote them.
 func TestSecondFormatIsRead(t *testing.T) {
 	old, err := os.ReadFile("testdata/format-2.piece")
 	if err != nil {

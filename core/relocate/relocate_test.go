@@ -9,7 +9,7 @@ import (
 	"odradek/core/stream"
 )
 
-// broker has moves whose logs are all alike.
+// broker drives log directory moves. All of its partitions share one log state.
 type broker struct {
 	Moves
 	t   *testing.T
@@ -26,7 +26,7 @@ func (b *broker) next() *contract.Move {
 	return b.Next(b.now, 100, false, func(*Move) Log { return b.log })
 }
 
-// step demands a step, answers it, and demands what it comes to.
+// step checks the next step, completes it with done, and checks the outcome.
 func (b *broker) step(want contract.MoveStep, done contract.Moved, outcome Outcome) *contract.Move {
 	b.t.Helper()
 	step := b.next()
@@ -34,7 +34,7 @@ func (b *broker) step(want contract.MoveStep, done contract.Moved, outcome Outco
 		b.t.Fatalf("the step is %+v, want %v", step, want)
 	}
 	if got := b.Done(b.now, &done, b.log); got != outcome {
-		b.t.Fatalf("%+v comes to %d, want %d", done, got, outcome)
+		b.t.Fatalf("%+v results in %d, want %d", done, got, outcome)
 	}
 	return step
 }
@@ -45,8 +45,8 @@ func (b *broker) announced() *Move {
 	return m
 }
 
-// All folders are made before anything is copied, and then the moves take turns.
-func TestTurns(t *testing.T) {
+// All target directories are created before any data is copied. After that, the moves alternate.
+func TestMovesAlternate(t *testing.T) {
 	b := &broker{t: t}
 	b.begin(0)
 	b.begin(1)
@@ -61,8 +61,8 @@ func TestTurns(t *testing.T) {
 	}
 }
 
-// A copy takes over only where little is left, and nothing was in the way from before its last step.
-func TestSwapWaits(t *testing.T) {
+// The copy replaces the log only if its lag is small, and the log was ready and was not truncated during the last step.
+func TestSwapWaitsUntilCopyHasCaughtUp(t *testing.T) {
 	b := &broker{t: t}
 	m := b.announced()
 	b.step(contract.MoveCopy, contract.Moved{}, GoesOn)
@@ -70,23 +70,23 @@ func TestSwapWaits(t *testing.T) {
 		{Ready: true, Generation: 1, Bytes: maxLagBytes + 1}} {
 		b.next()
 		if b.log = during; b.Done(b.now, &contract.Moved{}, b.log) != GoesOn {
-			t.Fatalf("it goes on when the log has come to be %+v", during)
+			t.Fatalf("the move did not keep copying with the log %+v", during)
 		}
 	}
 	b.step(contract.MoveCopy, contract.Moved{Size: 1}, Swap)
 	if b.Swap(m, b.log); !b.Renames("t") || !b.Busy() || b.next() != nil {
-		t.Fatal("others go on beside a swap")
+		t.Fatal("other steps run during a swap")
 	}
 	if b.Done(b.now, &contract.Moved{Swapped: true}, b.log) != Swapped || b.Of(m.Stream) != nil || !b.Renames("t") {
-		t.Fatal("it has not arrived")
+		t.Fatal("the swap did not complete")
 	}
 	if step := b.step(contract.MoveClear, contract.Moved{}, Ended); step.Keeps || b.Renames("t") || b.Busy() {
 		t.Errorf("after %+v something is left", step)
 	}
 }
 
-// The old folder is all by which a start can finish a move whose new directory has failed in it.
-func TestOldFolderStays(t *testing.T) {
+// If the target log directory fails during the swap, the next startup needs the old directory to finish the move.
+func TestOldDirectoryIsKeptAfterFailedSwap(t *testing.T) {
 	b := &broker{t: t}
 	b.Swap(b.announced(), b.log)
 	b.Done(b.now, &contract.Moved{Swapped: true, Err: errcode.KafkaStorageError}, b.log)
@@ -95,11 +95,11 @@ func TestOldFolderStays(t *testing.T) {
 	}
 }
 
-// A copy that the metadata may name stays until they do not, and while its log is offline.
-func TestWithdrawn(t *testing.T) {
+// The copy of a canceled move is kept while the metadata may refer to it, and while its log is offline.
+func TestCanceledCopyIsKeptWhileReferenced(t *testing.T) {
 	b := &broker{t: t, log: Log{Named: true}}
 	b.Withdraw(b.begin(0))
-	b.step(contract.MoveDrop, contract.Moved{}, Ended) // nobody has heard of it
+	b.step(contract.MoveDrop, contract.Moved{}, Ended) // the controller was never notified of this copy
 	b.Withdraw(b.announced())
 	for _, b.log = range []Log{{Named: true}, {Failed: true}} {
 		if step := b.next(); step != nil {
@@ -110,8 +110,8 @@ func TestWithdrawn(t *testing.T) {
 	b.step(contract.MoveDrop, contract.Moved{}, Ended)
 }
 
-// A log that goes during its swap leaves nothing, however that ends.
-func TestGoneDuringSwap(t *testing.T) {
+// A log that is deleted during its swap leaves no files behind, whether or not the swap succeeds.
+func TestLogDeletedDuringSwapIsCleanedUp(t *testing.T) {
 	for swapped, then := range map[bool]contract.MoveStep{true: contract.MoveClear, false: contract.MoveDrop} {
 		b := &broker{t: t}
 		m := b.announced()
@@ -130,7 +130,7 @@ func TestFailures(t *testing.T) {
 	b.step(contract.MoveCopy, contract.Moved{Err: errcode.CorruptMessage}, Damaged)
 	b.next()
 	if b.log.Generation++; b.Done(b.now, &contract.Moved{Err: errcode.CorruptMessage}, b.log) != GoesOn {
-		t.Error("what was read during a cut counts as damage")
+		t.Error("a read during a truncation counts as corruption")
 	}
 	for range maxFailures - 3 {
 		b.step(contract.MoveCopy, contract.Moved{Err: errcode.OffsetNotAvailable}, GoesOn)

@@ -11,8 +11,8 @@ import (
 	"odradek/core/tier/tiermsg"
 )
 
-// A store can fail for one kind of request or for one partition only, so no other success says anything about a job
-// that has failed. Its failure stays until the same job succeeds, or is no longer needed.
+// A store can fail for one kind of request or for one partition only, so the success of another job does not clear a
+// failure. A failure stays until the same job succeeds, or is no longer needed.
 
 // failingLogMs is how long an operation fails before the broker logs it. Single failures are normal.
 const failingLogMs = 10_000

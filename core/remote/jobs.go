@@ -257,7 +257,7 @@ func (h *Host) noteStore(r *running, done *contract.TierDone) {
 	case done.Failure != contract.TierOK:
 	case deletes(r.kind) || r.kind == contract.TierFindTime: // these may make no request
 	case r.kind == contract.TierCheckExpiry: // it succeeds if a request fails after some progress
-	case r.kind == contract.TierCheck && g.retry.failures > 0: // the store may refuse only writes
+	case r.kind == contract.TierCheck && g.retry.failures > 0: // the store may reject only writes
 	default:
 		g.failure = ""
 	}

@@ -8,8 +8,8 @@ import (
 	"odradek/core/tier"
 )
 
-// The metadata only says that a segment was uploaded. Its object may have been lost since, or tier.url may name another
-// place now. Each replica therefore finds the objects in the store before it deletes its own copy.
+// The metadata only records that a segment was uploaded. Its object may have been lost since, or tier.url may name
+// another place now. Each replica therefore finds the objects in the store before it deletes its own copy.
 
 // confirmation is a replica's progress with that.
 type confirmation struct {

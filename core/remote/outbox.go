@@ -23,7 +23,7 @@ const (
 
 // outbox holds what the controller has yet to accept. One request is in flight at a time.
 //
-// A leader never gives up a pointer within its leader epoch, because an earlier request may still arrive. It sends the
+// A leader never abandons a pointer within its leader epoch, because an earlier request may still arrive. It sends the
 // same pointer until the image shows that sequence.
 type outbox struct {
 	parts []*part
@@ -31,7 +31,7 @@ type outbox struct {
 	dirty bool                     // next is not empty
 	sent  *tiermsg.AlterTierRequest
 	retry backoff
-	// refusal is why the controller has refused the latest request.
+	// refusal is why the controller has rejected the latest request.
 	refusal string
 	since   int64 // when the oldest request left that the controller has not committed; 0: there is none
 }
@@ -51,7 +51,7 @@ func (h *Host) change() *tiermsg.AlterTierRequest {
 // SendStep sends a step of a restore point. It replaces a step that has not been sent yet.
 func (h *Host) SendStep(step tiermsg.Step) { h.change().Step = step }
 
-// SendOldest tells the controller which restore point is the oldest.
+// SendOldest reports the oldest restore point to the controller.
 func (h *Host) SendOldest(oldest, at int64) {
 	r := h.change()
 	r.SetOldest, r.Oldest, r.OldestAt = true, oldest, at
@@ -185,5 +185,5 @@ func (h *Host) stalled() string {
 	return ""
 }
 
-// Refusal returns why the controller has refused this broker's latest change, or "".
+// Refusal returns why the controller has rejected this broker's latest change, or "".
 func (h *Host) Refusal() string { return h.outbox.refusal }

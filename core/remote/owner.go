@@ -56,7 +56,7 @@ type owner struct {
 	claim  claim
 }
 
-// Owns reports whether this broker may write to the store, or delete from it. If it cannot tell, it starts a check.
+// Owns reports whether this broker may write to the store, or delete from it. If that is unknown, it starts a check.
 func (h *Host) Owns(deletes bool) bool { return h.recentlyChecked(deletes) && h.settled(deletes) }
 
 func (h *Host) recentlyChecked(deletes bool) bool {

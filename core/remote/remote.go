@@ -40,7 +40,7 @@ type Host struct {
 	results Results
 }
 
-// Results are what the components above must hear of. The root takes them after each step.
+// Results holds the outcomes that higher-level components must handle. The core collects them after each step.
 type Results struct {
 	Readable []stream.ID // waiting readers should try again
 	Started  []stream.ID // the log start offset of a leader has moved

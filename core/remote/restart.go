@@ -9,7 +9,7 @@ import (
 	"odradek/core/stream"
 )
 
-// Restart says that a replica is to discard its log, and to begin again at Base with State.
+// Restart instructs a replica to discard its log and start again at Base with State.
 type Restart struct {
 	Stream stream.ID
 	Base   record.Offset
@@ -104,8 +104,8 @@ func (h *Host) onRestartLoaded(p *part, r *running, done *contract.TierDone) {
 	}
 }
 
-// lostForGood reports whether nobody will repair an object that a restarting replica has missed. Only a leader can:
-// a follower waits until the leader's audit has confirmed the loss.
+// lostForGood reports whether an object that a restarting replica could not find will never be repaired. Only a leader
+// can repair it, so a follower waits until the leader's audit has confirmed the loss.
 func (h *Host) lostForGood(p *part, r *running, done *contract.TierDone) bool {
 	pointer := &p.rep.Pointer
 	if r.manifest != pointer.Manifest || !h.Owns(false) { // the object may be in the real store

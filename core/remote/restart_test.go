@@ -10,7 +10,8 @@ import (
 	"odradek/internal/parts"
 )
 
-// A follower that cannot start from the store tries its leader if waiting cannot help, or blocks producers.
+// If a follower cannot restart its log from the object store, it copies from the leader when the object is missing or
+// when waiting would block producers.
 func TestFailedRestartFallsBackToTheLeader(t *testing.T) {
 	for _, c := range []struct {
 		failure contract.TierFailure

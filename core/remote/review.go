@@ -44,7 +44,7 @@ func (h *Host) review(p *part) {
 	}
 }
 
-// withdrawUnwanted gives up a partition's first pointer if its topic no longer uses the store. No object depends on it.
+// withdrawUnwanted abandons a partition's first pointer if its topic no longer uses the store. No object depends on it.
 func (h *Host) withdrawUnwanted(p *part) {
 	if p.lead.proposal != nil && !p.lead.accepted && p.rep.Pointer.Sequence == 0 && !p.rep.Stored() {
 		p.lead.proposal, p.problem = nil, ""

@@ -15,7 +15,7 @@ import (
 	"odradek/core/stream"
 )
 
-// batchAt has two records of epoch 3.
+// batchAt returns a batch of two records in leader epoch 3.
 func batchAt(t *testing.T, base record.Offset, change func(*record.Spec)) record.Batch {
 	var b record.Builder
 	spec := record.PlainSpec(0)
@@ -32,7 +32,7 @@ func batchAt(t *testing.T, base record.Offset, change func(*record.Spec)) record
 	return built
 }
 
-func answer(code errcode.Code, hw int64, batches ...record.Batch) kmsg.Response {
+func fetchResponse(code errcode.Code, hw int64, batches ...record.Batch) kmsg.Response {
 	p := kmsg.FetchResponseTopicPartition{ErrorCode: int16(code), HighWatermark: hw}
 	for _, b := range batches {
 		p.RecordBatches = append(p.RecordBatches, b.Data...)
@@ -40,17 +40,17 @@ func answer(code errcode.Code, hw int64, batches ...record.Batch) kmsg.Response 
 	return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Partitions: []kmsg.FetchResponseTopicPartition{p}}}}
 }
 
-func TestTake(t *testing.T) {
+func TestTakeValidatesRepairResponse(t *testing.T) {
 	at := func(base record.Offset) record.Batch { return batchAt(t, base, nil) }
 	of := func(id record.ProducerID, attributes record.Attributes) func(*record.Spec) {
 		return func(s *record.Spec) {
 			s.ProducerID, s.ProducerEpoch, s.BaseSequence, s.Attributes = id, 0, 0, attributes
 		}
 	}
-	rotten := at(10)
-	rotten.Data[len(rotten.Data)-2] ^= 1
+	corrupt := at(10)
+	corrupt.Data[len(corrupt.Data)-2] ^= 1
 	var producers producer.State
-	for i := range producer.Window { // producer 7 has gone on, and 8 has but one more batch
+	for i := range producer.Window { // producer 7 has filled its window since, and producer 8 has only one later batch
 		b := batchAt(t, record.Offset(20+2*i), of(7, 0))
 		producers.Appended(&b, 1)
 	}
@@ -58,35 +58,37 @@ func TestTake(t *testing.T) {
 	producers.Appended(&later, 1)
 	epochs := stream.NewEpochs([]stream.EpochStart{{Epoch: 3, Start: 0}})
 	for name, x := range map[string]struct {
-		resp       kmsg.Response
-		cleaned    record.Offset
-		incomplete bool
-		taken      int    // batches
-		waits      error  // for another answer
-		why        string // it cannot be mended
+		resp        kmsg.Response
+		cleaned     record.Offset
+		incomplete  bool
+		wantBatches int    // the number of accepted batches
+		waits       error  // the error that causes a retry
+		why         string // part of the error if the range cannot be repaired
 	}{
-		"the range, and no more": {resp: answer(0, 99, at(10), at(12), at(14)), taken: 2},
-		"above compaction":       {resp: answer(0, 14, at(10)), cleaned: 10, taken: 1},
-		"its beginning":          {resp: answer(0, 14, at(10)), taken: 1},
+		"the range, and no more": {resp: fetchResponse(0, 99, at(10), at(12), at(14)), wantBatches: 2},
+		"above compaction":       {resp: fetchResponse(0, 14, at(10)), cleaned: 10, wantBatches: 1},
+		"its beginning":          {resp: fetchResponse(0, 14, at(10)), wantBatches: 1},
 		"no answer":              {waits: ErrNoAnswer},
-		"damaged there, too":     {resp: answer(errcode.CorruptMessage, -1), waits: ErrNoAnswer},
-		"a bad CRC":              {resp: answer(0, 99, rotten, at(12)), waits: ErrNoAnswer},
-		"not committed":          {resp: answer(0, 13, at(10), at(12)), waits: ErrNotCommitted},
-		"deleted there":          {resp: answer(errcode.OffsetOutOfRange, -1), why: "does not contain"},
-		"no right":               {resp: answer(errcode.TopicAuthorizationFailed, -1), why: "super.users"},
-		"another beginning":      {resp: answer(0, 99, at(9)), why: "within"},
-		"compacted here":         {resp: answer(0, 99, at(10)), cleaned: 11, why: "compacted"},
-		"compacted there":        {resp: answer(0, 99, at(12)), why: "compacted"},
-		"emptied there":          {resp: answer(0, 99, record.Gap(10, 14, 3)), why: "compacted"},
-		"another epoch": {resp: answer(0, 99, batchAt(t, 10, func(s *record.Spec) { s.LeaderEpoch = 4 })),
+		"damaged there, too":     {resp: fetchResponse(errcode.CorruptMessage, -1), waits: ErrNoAnswer},
+		"a bad CRC":              {resp: fetchResponse(0, 99, corrupt, at(12)), waits: ErrNoAnswer},
+		"not committed":          {resp: fetchResponse(0, 13, at(10), at(12)), waits: ErrNotCommitted},
+		"deleted there":          {resp: fetchResponse(errcode.OffsetOutOfRange, -1), why: "does not contain"},
+		"no right":               {resp: fetchResponse(errcode.TopicAuthorizationFailed, -1), why: "super.users"},
+		"another beginning":      {resp: fetchResponse(0, 99, at(9)), why: "within"},
+		"compacted here":         {resp: fetchResponse(0, 99, at(10)), cleaned: 11, why: "compacted"},
+		"compacted there":        {resp: fetchResponse(0, 99, at(12)), why: "compacted"},
+		"emptied there":          {resp: fetchResponse(0, 99, record.Gap(10, 14, 3)), why: "compacted"},
+		"another epoch": {resp: fetchResponse(0, 99, batchAt(t, 10, func(s *record.Spec) { s.LeaderEpoch = 4 })),
 			why: "epoch 4"},
-		"a transaction": {resp: answer(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))), taken: 1},
+		"a transaction": {resp: fetchResponse(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))), wantBatches: 1},
 		"a transaction that a start has not seen": {
-			resp:       answer(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))),
+			resp:       fetchResponse(0, 99, batchAt(t, 10, of(7, record.AttrTransactional))),
 			incomplete: true, why: "at startup"},
-		"forgotten anyway":    {resp: answer(0, 99, batchAt(t, 10, of(7, 0))), incomplete: true, taken: 1},
-		"not to be forgotten": {resp: answer(0, 99, batchAt(t, 10, of(8, 0))), incomplete: true, why: "at startup"},
-		"of nobody known":     {resp: answer(0, 99, batchAt(t, 10, of(9, 0))), incomplete: true, why: "at startup"},
+		"forgotten anyway": {resp: fetchResponse(0, 99, batchAt(t, 10, of(7, 0))), incomplete: true, wantBatches: 1},
+		"not to be forgotten": {resp: fetchResponse(0, 99, batchAt(t, 10, of(8, 0))), incomplete: true,
+			why: "at startup"},
+		"of nobody known": {resp: fetchResponse(0, 99, batchAt(t, 10, of(9, 0))), incomplete: true,
+			why: "at startup"},
 	} {
 		log := Log{Epochs: &epochs, Producers: &producers, Cleaned: x.cleaned, Incomplete: x.incomplete}
 		got, err := log.Take(x.resp, contract.OffsetRange{From: 10, To: 14})
@@ -94,16 +96,16 @@ func TestTake(t *testing.T) {
 		case x.waits != nil && !errors.Is(err, x.waits),
 			x.why != "" && (err == nil || !strings.Contains(err.Error(), x.why)):
 			t.Errorf("%s: %v", name, err)
-		case x.taken > 0 && (err != nil || len(got) != x.taken*int(rotten.Size) ||
+		case x.wantBatches > 0 && (err != nil || len(got) != x.wantBatches*int(corrupt.Size) ||
 			!bytes.HasPrefix(x.resp.(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches, got)):
-			t.Errorf("%s: %d bytes are taken, want %d batches: %v", name, len(got), x.taken, err)
+			t.Errorf("%s: %d bytes are accepted, want %d batches: %v", name, len(got), x.wantBatches, err)
 		}
 	}
 }
 
 // Each closed segment is scrubbed once per period, evenly spread, and at least once despite frequent restarts and
 // downtime.
-func TestEverySegmentHasItsTurn(t *testing.T) {
+func TestEverySegmentIsScrubbed(t *testing.T) {
 	const period, hour = 14 * 24 * 3600_000, 3600_000
 	segments := make([]stream.Segment, 1401)
 	for i := range segments {
@@ -132,7 +134,7 @@ func TestEverySegmentHasItsTurn(t *testing.T) {
 				t.Fatalf("restarts: %t; segment %d is read %d times", restarts, i, n)
 			}
 		}
-		if len(read) < 1390 { // the last hour is one in which the node is away
+		if len(read) < 1390 { // the node is down during the last hour
 			t.Errorf("restarts: %t; %d segments are read", restarts, len(read))
 		}
 		for day, n := range ofDay {
@@ -151,6 +153,6 @@ func TestScrubPace(t *testing.T) {
 	s.Offer(stream.ID{}, []stream.Segment{{Size: 1_000_000_000_000}, {Base: 1}}, period)
 	piece := &contract.Scrubbed{Read: 1_000_000}
 	if busy, idle := s.Done(piece, period, true), s.Done(piece, period, false); busy != 80 || idle != 10 {
-		t.Errorf("after a millionth it waits for %d ms, and %d where nobody reads", busy, idle)
+		t.Errorf("after 1 MB the scrubber waits %d ms under load and %d ms when idle", busy, idle)
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"odradek/core/record"
 )
 
-// TestFilesKeepWhatNobodyHasTakenUp: a file that is written before a log of the last process is
-// taken up says of it what it said before, as far as recovery found that to be so.
-func TestFilesKeepWhatNobodyHasTakenUp(t *testing.T) {
+// A checkpoint file that is written before a recovered log is opened keeps that log's previous entry, unless recovery
+// has found the entry to be too high.
+func TestCheckpointsKeepEntriesOfUnopenedLogs(t *testing.T) {
 	whole := contract.Opened{LogStart: 3, LogEnd: 20, HighWatermark: 18, RecoveryPoint: 15, Cleaned: 9}
 	cut, torn, gap := whole, whole, whole
 	cut.LogEnd = 12
@@ -35,6 +35,6 @@ func TestFilesKeepWhatNobodyHasTakenUp(t *testing.T) {
 		}
 	}
 	if _, ok := recovered(&contract.Opened{LogEnd: 5}, checkpoint.Cleaned); ok {
-		t.Error("a log that was never compacted is named")
+		t.Error("a log that was never compacted has a cleaner checkpoint")
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"odradek/internal/parts"
 )
 
-// compacted is a log with a sealed segment and an active one, which is to be compacted.
+// compacted returns a compacted log with one closed and one active segment.
 func compacted(t *testing.T) (*Logs, *Replica) {
 	p := parts.New(t)
 	l := New(p.Env, p.Dirs, p.Metadata)
@@ -30,16 +30,16 @@ func open(l *Logs, p *parts.Parts, partitionID int32) *Replica {
 	return rep
 }
 
-// file is a file that the cleaner has written, and done the end of its work.
+// file returns the cleaner's result for one output file, and done returns its final result.
 func file() *contract.Compacted { return &contract.Compacted{File: 0} }
 
 func done() *contract.Compacted {
 	return &contract.Compacted{File: record.NoOffset, Done: true, End: 2}
 }
 
-// A log whose cleaner failed on it is left alone, and what was written goes; one that was truncated
-// meanwhile is tried again.
-func TestCompactionGivenUp(t *testing.T) {
+// If the cleaner fails, its output is deleted and the log becomes uncleanable. If the log was truncated in the
+// meantime, it is retried instead.
+func TestFailedCompaction(t *testing.T) {
 	for _, truncated := range []bool{false, true} {
 		l, rep := compacted(t)
 		l.clean(rep, &stream.Dirty{To: 2})
@@ -51,16 +51,16 @@ func TestCompactionGivenUp(t *testing.T) {
 		ops := l.Effects.Disk
 		if len(ops) != 1 || ops[0].Kind != contract.DiskSwap || !ops[0].All || rep.Uncleanable == truncated ||
 			l.cleaning.job != 0 {
-			t.Errorf("truncated %t: %+v, given up for good: %t, under way: %d", truncated, ops, rep.Uncleanable,
+			t.Errorf("truncated %t: %+v, uncleanable: %t, job: %d", truncated, ops, rep.Uncleanable,
 				l.cleaning.job)
 		}
 	}
 }
 
-// Files that a cleaner has made wait until the end of the log is committed up to which they were
-// made. If the log is truncated meanwhile, or has lost what they stand for, they go.
-func TestHeldFilesGo(t *testing.T) {
-	for name, ends := range map[string]func(*Logs, *Replica){ // any order: each by itself
+// The cleaner's output is held until the log is committed up to the end that the cleaner saw. It is discarded if the
+// log is truncated, or the source segments are deleted, in the meantime.
+func TestHeldFilesAreDiscarded(t *testing.T) {
+	for name, ends := range map[string]func(*Logs, *Replica){ // any order: independent cases
 		"truncated while one is held": func(l *Logs, rep *Replica) {
 			if l.OnCompacted(l.cleaning.job, file()); len(rep.run.held) != 1 {
 				t.Fatalf("held: %v", rep.run.held)
@@ -93,9 +93,9 @@ func TestHeldFilesGo(t *testing.T) {
 	}
 }
 
-// TestHeldFilesHoldUpNobody: a log whose end is not committed waits with what a cleaner has made of
-// it, and the next log has its turn. Operators hear of one that waits for long.
-func TestHeldFilesHoldUpNobody(t *testing.T) {
+// While one log waits for a commit with its cleaned files, the cleaner continues with the next log. A long wait is
+// logged once.
+func TestHeldFilesDoNotBlockOtherLogs(t *testing.T) {
 	p := parts.New(t)
 	l := New(p.Env, p.Dirs, p.Metadata)
 	first, second := open(l, p, 0), open(l, p, 1)
@@ -114,19 +114,19 @@ func TestHeldFilesHoldUpNobody(t *testing.T) {
 		l.CleaningDue()
 		l.CleanSlice(env.WorkPerStep)
 	}
-	told := 0
+	reported := 0
 	for _, note := range l.Effects.Notes {
 		if note.Kind == contract.NoteNotCompacted {
-			told++
+			reported++
 		}
 	}
-	if told != 1 {
-		t.Errorf("operators are told %d times that a log waits", told)
+	if reported != 1 {
+		t.Errorf("the blocked compaction was logged %d times", reported)
 	}
 }
 
-// TestRoomForACleaner: what a cleaner writes is what counts, not how large a segment may get.
-func TestRoomForACleaner(t *testing.T) {
+// The free space that the cleaner needs depends on what it writes, not on the maximum segment size.
+func TestCleanerSpaceRequirement(t *testing.T) {
 	l, rep := compacted(t)
 	rep.Roll.Bytes = 1 << 30
 	for _, c := range []struct {
@@ -136,8 +136,8 @@ func TestRoomForACleaner(t *testing.T) {
 		ok             bool
 	}{
 		{500 << 20, 100, 300, 1 << 30, true},                   // three records on a small disk
-		{logdir.DiskReserve, 1 << 20, 5 << 20, 1 << 30, true},  // on a full disk, where it would help
-		{logdir.DiskReserve, 5 << 20, 50 << 20, 5 << 20, true}, // likewise, one segment after the other
+		{logdir.DiskReserve, 1 << 20, 5 << 20, 1 << 30, true},  // a full disk, on which compaction would free space
+		{logdir.DiskReserve, 5 << 20, 50 << 20, 5 << 20, true}, // the same, one segment at a time
 		{logdir.DiskReserve, 50 << 20, 50 << 20, 0, false},
 		{10 << 30, 1 << 30, 50 << 30, 1 << 30, true},
 	} {

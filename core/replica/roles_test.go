@@ -43,7 +43,7 @@ func TestReplicaWaitsForItsRole(t *testing.T) {
 }
 
 // The broker has crashed, so only the role describes the log. The directory has offsets 0 to 2, all of epoch 0.
-func TestRoleRevealsAnEarlierCopy(t *testing.T) {
+func TestRoleDetectsRestoredLog(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		role evidence.Role

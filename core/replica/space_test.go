@@ -22,7 +22,7 @@ func TestNewPartitionsLeaveSpaceForCoordinators(t *testing.T) {
 	}
 }
 
-func TestFilesKeptForLaterAreDeletedOnAFullDisk(t *testing.T) {
+func TestFullDiskDeletesDeferredFiles(t *testing.T) {
 	l, rep := compacted(t)
 	rep.DeleteDelayMs = 60_000
 	l.DeleteFiles(rep, 0)

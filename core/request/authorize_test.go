@@ -13,8 +13,7 @@ import (
 	"odradek/core/image"
 )
 
-// fill gives each list of a request one element, and each text a name, so that it is about
-// something.
+// fill adds one element to each slice of a request and sets each string, so that the request names a resource.
 func fill(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -39,7 +38,7 @@ func fill(v reflect.Value) {
 	}
 }
 
-// codes collects the error codes of an answer.
+// codes collects the nonzero error codes of a response.
 func codes(v reflect.Value, out *[]errcode.Code) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -63,15 +62,15 @@ func codes(v reflect.Value, out *[]errcode.Code) {
 
 // Every API key and version rejects a client without permissions with the declared error, and accepts one with all
 // permissions.
-func TestEveryKeyIsJudged(t *testing.T) {
-	// the last three tell less, and no error
+func TestEveryKeyIsAuthorized(t *testing.T) {
+	// These keys need no permission. The last three filter their results instead of returning an error.
 	open := []api.Key{api.GetTelemetrySubscriptions, api.PushTelemetry,
 		api.ApiVersions, api.SASLHandshake, api.SASLAuthenticate, api.ListGroups, api.ListTransactions,
 		api.DescribeCluster}
 	for _, atController := range []bool{false, true} {
 		for _, row := range api.Table(atController) {
 			for version := max(row.Min, row.Refused); version <= row.Max; version++ {
-				if row.Key == api.Produce || row.Key == api.Fetch { // which net/wire judges
+				if row.Key == api.Produce || row.Key == api.Fetch { // net/wire authorizes these
 					continue
 				}
 				req := kmsg.RequestForKey(int16(row.Key))
@@ -91,21 +90,21 @@ func TestEveryKeyIsJudged(t *testing.T) {
 					if may {
 						settings.SuperUsers = []access.Principal{{Type: "User", Name: "alice"}}
 					}
-					got := judgedCodes(t, &Judge{Rules: access.NewRules(settings, image.Empty(), true),
+					got := authorizationCodes(t, &Judge{Rules: access.NewRules(settings, image.Empty(), true),
 						Subject: user("alice"), Image: image.Empty(), AtController: atController}, req)
-					refused := !may && (!slices.Contains(open, row.Key) || row.Key == api.DescribeCluster &&
+					rejected := !may && (!slices.Contains(open, row.Key) || row.Key == api.DescribeCluster &&
 						atController)
 					if row.Key >= api.CreateDelegationToken && row.Key <= api.DescribeDelegationToken {
-						// One's own tokens take no right, and only version 3 names another owner.
-						refused = !may && row.Key == api.CreateDelegationToken && version >= 3
+						// Users need no permission for their own tokens, and only version 3 can name another owner.
+						rejected = !may && row.Key == api.CreateDelegationToken && version >= 3
 					}
-					if (len(got) > 0) != refused {
-						t.Errorf("%v version %d, at the controller %t, allowed %t: refused with %v", row.Key, version,
+					if (len(got) > 0) != rejected {
+						t.Errorf("%v version %d, at the controller %t, allowed %t: rejected with %v", row.Key, version,
 							atController, may, got)
 					}
 					for _, code := range got {
 						if !slices.ContainsFunc(Lookup(row.Key).Needs, func(n Need) bool { return n.Code == code }) {
-							t.Errorf("%v version %d is refused with %v, which its row does not have", row.Key, version,
+							t.Errorf("%v version %d is rejected with %v, which its row does not have", row.Key, version,
 								code)
 						}
 					}
@@ -115,29 +114,29 @@ func TestEveryKeyIsJudged(t *testing.T) {
 	}
 }
 
-func judgedCodes(t *testing.T, j *Judge, req kmsg.Request) (out []errcode.Code) {
+func authorizationCodes(t *testing.T, j *Judge, req kmsg.Request) (out []errcode.Code) {
 	t.Helper()
 	copied := kmsg.RequestForKey(req.Key())
 	copied.SetVersion(req.GetVersion())
 	if err := copied.ReadFrom(req.AppendTo(nil)); err != nil {
 		t.Fatal(err)
 	}
-	refused, after, ok := j.Request(copied)
+	rejected, after, ok := j.Request(copied)
 	if !ok {
-		t.Errorf("%v has no judge", api.Key(req.Key()))
+		t.Errorf("%v has no authorization rule", api.Key(req.Key()))
 		return nil
 	}
-	if refused == nil {
-		refused = req.ResponseKind()
+	if rejected == nil {
+		rejected = req.ResponseKind()
 		if after != nil {
-			after(refused)
+			after(rejected)
 		}
 	}
-	codes(reflect.ValueOf(refused), &out)
+	codes(reflect.ValueOf(rejected), &out)
 	return out
 }
 
-// A key without a row is not served.
+// An API key without an authorization rule is not served, even to a super user.
 func TestUnknownKeysAreNotServed(t *testing.T) {
 	j := &Judge{Rules: access.NewRules(&access.Settings{SuperUsers: []access.Principal{{Type: "User", Name: "root"}}},
 		image.Empty(), true), Subject: user("root"), Image: image.Empty()}
@@ -146,14 +145,14 @@ func TestUnknownKeysAreNotServed(t *testing.T) {
 	}
 }
 
-// A SyncGroup that leaves its protocol out is told of that, by whomever it comes.
+// From version 5 on, a SyncGroup without a protocol fails validation before it is authorized.
 func TestSyncGroupWithoutProtocol(t *testing.T) {
 	for version, want := range map[int16]errcode.Code{4: errcode.GroupAuthorizationFailed,
 		5: errcode.InconsistentGroupProtocol} {
 		req := kmsg.NewPtrSyncGroupRequest()
 		req.SetVersion(version)
 		req.Group = "g"
-		got := judgedCodes(t, &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true),
+		got := authorizationCodes(t, &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true),
 			Subject: user("alice"), Image: image.Empty()}, req)
 		if !slices.Equal(got, []errcode.Code{want}) {
 			t.Errorf("version %d: %v, want %v", version, got, want)
@@ -162,16 +161,16 @@ func TestSyncGroupWithoutProtocol(t *testing.T) {
 }
 
 // An invalid request is reported as invalid, not as unauthorized.
-func TestWrongBeforeRefused(t *testing.T) {
+func TestValidationPrecedesAuthorization(t *testing.T) {
 	coordinator := kmsg.NewPtrFindCoordinatorRequest()
 	coordinator.Version, coordinator.CoordinatorType, coordinator.CoordinatorKey = 3, -1, "g"
 	producers := kmsg.NewPtrDescribeProducersRequest()
 	producers.Topics = []kmsg.DescribeProducersRequestTopic{{Topic: "b/d", Partitions: []int32{0}}}
 	for _, req := range []kmsg.Request{coordinator, producers} {
-		judge := &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true), Subject: user("alice"),
+		authorizer := &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true), Subject: user("alice"),
 			Image: image.Empty()}
-		if got := judgedCodes(t, judge, req); len(got) > 0 {
-			t.Errorf("%s: refused with %v", kmsg.NameForKey(req.Key()), got)
+		if got := authorizationCodes(t, authorizer, req); len(got) > 0 {
+			t.Errorf("%s: rejected with %v", kmsg.NameForKey(req.Key()), got)
 		}
 	}
 }

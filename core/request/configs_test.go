@@ -21,9 +21,10 @@ func TestConfiguringAnyBrokerNeedsPermission(t *testing.T) {
 			&kmsg.IncrementalAlterConfigsRequest{
 				Resources: []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: broker, ResourceName: name}}},
 		} {
-			judge := &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true), Subject: user("alice"),
-				Image: image.Empty()}
-			got := fmt.Sprint(judgedCodes(t, judge, req))
+			authorizer := &Judge{Rules: access.NewRules(&access.Settings{}, image.Empty(), true),
+				Subject: user("alice"),
+				Image:   image.Empty()}
+			got := fmt.Sprint(authorizationCodes(t, authorizer, req))
 			if want := fmt.Sprint([]errcode.Code{errcode.ClusterAuthorizationFailed}); got != want {
 				t.Errorf("%s for broker %q: got %s, want %s", kmsg.NameForKey(req.Key()), name, got, want)
 			}

@@ -11,9 +11,9 @@ import (
 	"odradek/internal/strange"
 )
 
-// Whatever is asked, each part of the answer says why it is refused, and can be sent. Taken back,
-// it says something else.
-func TestForms(t *testing.T) {
+// For any request, every entry of the error response has the code and the message, and the response can be encoded.
+// Fail replaces the code and clears the message.
+func TestErrorResponsesCoverEveryEntry(t *testing.T) {
 	forms := collect(func(s *Spec) (*ErrorForm, bool) { return s.Errors, s.Errors != nil && s.Key < api.AlterTier })
 	var keys []api.Range
 	for _, r := range slices.Concat(api.Served, api.ByController) {
@@ -22,36 +22,37 @@ func TestForms(t *testing.T) {
 		}
 	}
 	if len(keys) != len(forms) {
-		t.Errorf("%d of %d forms are of a request that somebody serves", len(keys), len(forms))
+		t.Errorf("%d of %d forms belong to a served request", len(keys), len(forms))
 	}
-	drawer := strange.New(1, keys)
+	generator := strange.New(1, keys)
 	parts := map[string]int{}
 	for range 100 * len(keys) {
-		req, why := drawer.Request(), "why"
+		req, why := generator.Request(), "why"
 		name := kmsg.NameForKey(req.Key())
 		resp := ErrorResponse(req, errcode.NotCoordinator, &why)
 		VisitErrors(resp, func(code *int16, message **string) {
 			if parts[name]++; errcode.Code(*code) != errcode.NotCoordinator || message != nil && *message != &why {
-				t.Fatalf("%s: a part of %+v says nothing", name, resp)
+				t.Fatalf("%s: an entry of %+v has no error", name, resp)
 			}
 		})
 		if resp.GetVersion() != req.GetVersion() || len(resp.AppendTo(nil)) == 0 {
-			t.Fatalf("%s: version %d is answered in %d", name, req.GetVersion(), resp.GetVersion())
+			t.Fatalf("%s: the request has version %d, but the response has %d", name, req.GetVersion(),
+				resp.GetVersion())
 		}
 		Fail(resp, errcode.NotController)
 		VisitErrors(resp, func(code *int16, message **string) {
 			if errcode.Code(*code) != errcode.NotController || message != nil && *message != nil {
-				t.Fatalf("%s: a part of %+v is not taken back", name, resp)
+				t.Fatalf("%s: Fail missed an entry of %+v", name, resp)
 			}
 		})
 	}
 	if len(parts) != len(forms) {
-		t.Errorf("only %d of %d answers have parts", len(parts), len(forms))
+		t.Errorf("only %d of %d responses have parts", len(parts), len(forms))
 	}
 }
 
-// A member whose join fails keeps its id, and no answer keeps what it said.
-func TestFailForgets(t *testing.T) {
+// Fail clears the results of a response, but a JoinGroup response keeps its member ID.
+func TestFailClearsResults(t *testing.T) {
 	join := &kmsg.JoinGroupResponse{Version: 5, Generation: 3, MemberID: "m", LeaderID: "l"}
 	if Fail(join, errcode.NotCoordinator); join.MemberID != "m" || join.Generation != -1 || join.LeaderID != "" {
 		t.Errorf("a join: %+v", join)
@@ -61,6 +62,6 @@ func TestFailForgets(t *testing.T) {
 		t.Errorf("a list: %+v", list)
 	}
 	if ErrorResponse(kmsg.NewPtrProduceRequest(), errcode.NotCoordinator, nil) != nil {
-		t.Error("a Produce, which has other structs, is answered")
+		t.Error("Produce has a generic error response, although it uses its own structs")
 	}
 }

@@ -17,7 +17,7 @@ type Route struct {
 	Kind config.CoordinatorKind
 	// AllShards sends the unchanged request to every shard on the node. Set either this or Split.
 	AllShards bool
-	// Split cuts the request into parts, and calls place once for each group or ID that it names.
+	// Split divides the request into parts, and calls place once for each group or ID that it names.
 	Split Splitter
 	// Merge adds the response of one part to the others. It is nil if there is always one part.
 	Merge func(all, part kmsg.Response)
@@ -34,7 +34,7 @@ type Route struct {
 	AdjustError func(kmsg.Request, kmsg.Response)
 }
 
-// Splitter cuts a request into the parts that single shards serve.
+// Splitter divides a request into the parts that single shards serve.
 type Splitter func(req kmsg.Request, place coordinator.Place) []coordinator.Part
 
 // ConsumerProtocol is the Route.Protocol of the KIP-848 requests.
@@ -48,7 +48,7 @@ func RouteOf(key api.Key) *Route {
 	return nil
 }
 
-// Split cuts a coordinator request into parts. A request for all shards has none.
+// Split divides a coordinator request into parts. A request for all shards has none.
 func Split(req kmsg.Request, place coordinator.Place) []coordinator.Part {
 	route := RouteOf(api.Key(req.Key()))
 	if route.AllShards {

@@ -59,9 +59,9 @@ func hasSeveralParts(s *Spec) bool {
 		return true
 	}
 	row, _ := api.Lookup(s.Key)
-	drawer := strange.New(1, []api.Range{row})
+	generator := strange.New(1, []api.Range{row})
 	for range 200 {
-		req := drawer.Request()
+		req := generator.Request()
 		if q, ok := req.(*kmsg.InitProducerIDRequest); ok && q.TransactionalID == nil {
 			continue
 		}
@@ -104,8 +104,8 @@ func TestIncompleteSpecsAreDetected(t *testing.T) {
 	}
 }
 
-// The core refuses these requests when their handler panics, so each needs an error response.
-func TestGuardedReadsCanBeRefused(t *testing.T) {
+// The core rejects these requests when their handler panics, so each needs an error response.
+func TestGuardedReadsHaveErrorResponses(t *testing.T) {
 	for _, key := range []api.Key{api.ListOffsets, api.OffsetForLeaderEpoch, api.DescribeProducers,
 		api.DescribeLogDirs, api.DescribeQuorum} {
 		if Refuse(kmsg.RequestForKey(int16(key)), errcode.UnknownServerError) == nil {

@@ -197,7 +197,7 @@ func authorizeAddOffsetsToTxn(j *Judge, s *Spec, r kmsg.Request) (kmsg.Response,
 	return j.txnAndGroup(s, req, req.TransactionalID, req.Group), nil
 }
 
-// txnAndGroup refuses a client that may not write with the transactional ID or read from the group.
+// txnAndGroup rejects a client that may not write with the transactional ID or read from the group.
 func (j *Judge) txnAndGroup(s *Spec, req kmsg.Request, id, name string) kmsg.Response {
 	if n := s.need(Always, txn); !j.has(n, id) {
 		return s.refuse(req, n.Code)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The answers are those of Kafka's SslPrincipalMapper.
+// The expected results are those of Kafka's SslPrincipalMapper.
 func TestNameRules(t *testing.T) {
 	const name = "CN=Alice,OU=ops,O=Acme,C=DE"
 	for _, c := range []struct{ rules, name, want string }{
@@ -20,7 +20,7 @@ func TestNameRules(t *testing.T) {
 		{`RULE:^CN=(.*?),.*$/$2$1/`, name, "$2Alice"},
 		{`RULE:^CN=(.*?)\/(.*?)$/$1\/$2/`, "CN=a/b", "a/b"},
 		{`RULE:^CN=Bob$/b/`, name, ""},
-		{`RULE:^CN=(.*)$/$1/L`, "CN=ADM\u0130N", "admi\u0307n"}, // no administrator
+		{`RULE:^CN=(.*)$/$1/L`, "CN=ADM\u0130N", "admi\u0307n"}, // must not map to "admin"
 		{`RULE:^CN=(.*)$/$1/L`, "CN=\u0391\u03a3 \u03a3\u0391", "\u03b1\u03c2 \u03c3\u03b1"},
 		{`RULE:^CN=(.*)$/$1/U`, "CN=Stra\u00dfe \ufb01x \u01f0", "STRASSE FIX J\u030c"},
 	} {
@@ -30,12 +30,12 @@ func TestNameRules(t *testing.T) {
 			continue
 		}
 		if got, ok := rules.Apply(c.name); got != c.want || ok != (c.want != "") {
-			t.Errorf("%s makes %q of %s, want %q", c.rules, got, c.name, c.want)
+			t.Errorf("%s returns %q for %s, want %q", c.rules, got, c.name, c.want)
 		}
 	}
 	for text, want := range map[string]string{"DEFAULTS": "comma is missing", "RULE:a/b": "expected RULE:pattern",
 		"x": "must start with RULE:", `RULE:(?=a)b/c/`: "lookahead",
-		strings.Repeat("DEFAULT,", nameRulesMax+1): "more than"} { // any order: each by itself
+		strings.Repeat("DEFAULT,", nameRulesMax+1): "more than"} { // any order: independent cases
 		if _, err := ParseNameRules(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40s: %v, want %q", text, err, want)
 		}

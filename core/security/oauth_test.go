@@ -8,7 +8,7 @@ import (
 func TestBearerMessage(t *testing.T) {
 	by := &Logins{Mechanisms: []string{OAuthBearer},
 		Verify: func(token Secret) (string, int64, error) { return "a,b:" + string(token), 1, nil }}
-	for message, taken := range map[string]bool{ // any order: each by itself
+	for message, accepted := range map[string]bool{ // any order: independent cases
 		"n,,^auth=Bearer t^^": true, "n,a=a=2Cb:t,^host=h^auth=bearer  t^x=y^^": true,
 		"n,a=admin,^auth=Bearer t^^": false, "y,,^auth=Bearer t^^": false, "n,,^auth=Basic t^^": false,
 		"n,,^auth=Bearer t^": false, "n,,^auth=Bearer ^^": false, "n,,^^": false, "^": false, "": false, "n,": false,
@@ -16,7 +16,7 @@ func TestBearerMessage(t *testing.T) {
 	} {
 		l := by.Begin(OAuthBearer)
 		_, done, err := l.Next([]byte(strings.ReplaceAll(message, "^", "\x01")), "", Known{})
-		if !done || (err == nil) != taken || taken && l.User != "a,b:t" {
+		if !done || (err == nil) != accepted || accepted && l.User != "a,b:t" {
 			t.Errorf("%.50q: user %q, %v", message, l.User, err)
 		}
 	}
@@ -24,7 +24,7 @@ func TestBearerMessage(t *testing.T) {
 
 func TestReadProvider(t *testing.T) {
 	const url, id = "sasl.oauthbearer.token.endpoint.url=https://p/t|", "sasl.oauthbearer.client.credentials.client.id=a|"
-	for text, want := range map[string]string{ // any order: each by itself
+	for text, want := range map[string]string{ // any order: independent cases
 		url + id + "sasl.oauthbearer.client.credentials.client.secret=s":                        "",
 		url + "sasl.oauthbearer.client.id=a|sasl.oauthbearer.client.secret=s":                   "",
 		url + `sasl.jaas.config=OAuthBearerLoginModule required clientId="a" clientSecret="s";`: "",

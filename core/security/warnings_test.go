@@ -31,17 +31,17 @@ func read(lines ...string) (notes string, listeners []*Listener, err error) {
 
 // A setting that leaves a listener less secure than expected causes an error or a warning. Correct settings cause
 // neither.
-func TestKeysThatProtectNothing(t *testing.T) {
+func TestIneffectiveSecuritySettingsAreReported(t *testing.T) {
 	sasl := []string{"listeners=LOGIN://127.0.0.1:1,MY_OWN://127.0.0.1:2,CLIENTS://127.0.0.1:3",
 		"listener.security.protocol.map=LOGIN:SASL_PLAINTEXT,MY_OWN:SASL_PLAINTEXT,CLIENTS:SASL_PLAINTEXT,AWAY:SSL",
 		"sasl.enabled.mechanisms=PLAIN,scram-sha-512", "sasl.jaas.config=" + plainModule + `user_a="x";`}
 	plain := []string{"listeners=PLAINTEXT://127.0.0.1:1"}
 	standard := "authorizer.class.name=" + config.StandardAuthorizer
 	for _, c := range []struct {
-		base  []string
-		line  string
-		wrong string // part of the error
-		told  string // part of a note; nothing: there is none
+		base        []string
+		line        string
+		wantErr     string // a substring of the expected error
+		wantWarning string // a substring of the expected warning, or "" for none
 	}{
 		{sasl, "listener.name.login.connections.max.reauth.ms=60000", "", ""},
 		{sasl, "listener.name.login.plain.connections.max.reauth.ms=60000", "", ""},
@@ -78,14 +78,15 @@ func TestKeysThatProtectNothing(t *testing.T) {
 		{append(sasl, "listener.name.login.plain.sasl.jaas.config="+plainModule+`user_b="x";`),
 			"listener.name.login.sasl.enabled.mechanisms=SCRAM-SHA-256", "",
 			"user_b cannot authenticate: sasl.enabled.mechanisms of listener LOGIN does not include PLAIN"},
-		{sasl, "sasl.jaas.config='" + plainModule + `user_a="x";'`, "", ""}, // as a file of variables has it
+		{sasl, "sasl.jaas.config='" + plainModule + `user_a="x";'`, "", ""}, // quoted as in an environment file
 		{sasl, "connections.max.reauth.ms=3600", "", "every 3600 milliseconds"},
 		{plain, "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT",
 			"both SASL_PLAINTEXT and PLAINTEXT", ""},
 		{plain, "listeners=SSL://127.0.0.1:1", "ssl.keystore.location", ""},
 		{append(plain, "listeners=SSL://127.0.0.1:1"), "listener.security.protocol.map=SSL:PLAINTEXT", "",
 			"listener SSL speaks PLAINTEXT"},
-		{plain, "super.users=User:a;authorizer.class.name=x", "semicolons", ""}, // of a line that ended in a backslash
+		// Results from a line that ends in a backslash.
+		{plain, "super.users=User:a;authorizer.class.name=x", "semicolons", ""},
 		{append(plain, "ssl.keystore.location=/x", "listeners=SSL://127.0.0.1:1"), "ssl.truststore.location=/x", "",
 			"set ssl.client.auth=required"},
 		{append(plain, "ssl.keystore.location=/x", "listeners=SSL://127.0.0.1:1"),
@@ -96,7 +97,7 @@ func TestKeysThatProtectNothing(t *testing.T) {
 			"ssl.cipher.suites=TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384", "remove one of the two keys", ""},
 		{plain, standard, "", "no super user is defined"},
 		{plain, "authorizer.class.name=", "", "every client has full access"},
-		{append(sasl, standard), "super.users=User:admin", "", ""}, // who may be one of SCRAM
+		{append(sasl, standard), "super.users=User:admin", "", ""}, // admin may be a SCRAM user
 		{append(sasl, standard, "sasl.enabled.mechanisms=PLAIN"), "super.users=User:admin", "",
 			"no sasl.jaas.config defines user_admin"},
 		{append(sasl, standard), `super.users="User:a"`, "semicolons", ""},
@@ -111,10 +112,11 @@ func TestKeysThatProtectNothing(t *testing.T) {
 	} {
 		notes, _, err := read(append(c.base[:len(c.base):len(c.base)], c.line)...)
 		switch {
-		case c.wrong == "" && err != nil || c.wrong != "" && (err == nil || !strings.Contains(err.Error(), c.wrong)):
-			t.Errorf("%s: %v, want %q", c.line, err, c.wrong)
-		case c.told == "" && notes != "" || !strings.Contains(notes, c.told):
-			t.Errorf("%s: told %q, want %q", c.line, notes, c.told)
+		case c.wantErr == "" && err != nil ||
+			c.wantErr != "" && (err == nil || !strings.Contains(err.Error(), c.wantErr)):
+			t.Errorf("%s: %v, want %q", c.line, err, c.wantErr)
+		case c.wantWarning == "" && notes != "" || !strings.Contains(notes, c.wantWarning):
+			t.Errorf("%s: logged %q, want %q", c.line, notes, c.wantWarning)
 		}
 	}
 }
@@ -130,7 +132,7 @@ func TestSessionsByMechanism(t *testing.T) {
 		t.Fatal(err)
 	}
 	for mechanism, want := range map[string]int64{Plain: 3, ScramSHA256: 4,
-		ScramSHA512: 2} { // any order: each by itself
+		ScramSHA512: 2} { // any order: independent cases
 		if got := listeners[0].Logins.SessionMs(mechanism); got != want {
 			t.Errorf("%s: %d, want %d", mechanism, got, want)
 		}
@@ -138,8 +140,8 @@ func TestSessionsByMechanism(t *testing.T) {
 }
 
 // A node needs a nonempty user name and password to authenticate to other nodes.
-func TestOwnLogin(t *testing.T) {
-	for login, want := range map[string]string{ // any order: each by itself
+func TestInterNodeCredentialsAreValidated(t *testing.T) {
+	for login, want := range map[string]string{ // any order: independent cases
 		`username="node" password="x" user_node="x"`: "",
 		`username="node" password="" user_node=""`:   "this node's username",
 		`username="" password="x" user_node="x"`:     "this node's username",

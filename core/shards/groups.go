@@ -110,7 +110,7 @@ func (h *Host) onTxnOffsetCommit(r *contract.Request) {
 	s := h.byKind[config.GroupCoordinator].shard(coordinator.PartitionFor(q.Group, int32(len(t.Partitions))))
 	if !h.NodeConfig().VerifiesTransactions && r.Version < offsetsAdd {
 		if s != nil && s.Serves {
-			// It was replaced, and nobody else looks.
+			// The coordinator was replaced, and no other code checks for that.
 			if e, known := s.Rep.Producers.Lookup(by.ID); known && by.Epoch < e.Epoch {
 				h.Answer(r, request.CoordinatorError(q, errcode.InvalidProducerEpoch))
 				return
@@ -129,7 +129,7 @@ func (h *Host) onTxnOffsetCommit(r *contract.Request) {
 	}
 }
 
-// OnCommitVerified has the group commit offsets if their transaction is open, or says why not.
+// OnCommitVerified commits the offsets if their transaction is open, and otherwise responds with the error.
 func (h *Host) OnCommitVerified(r *contract.Request, code errcode.Code) {
 	switch {
 	case code == errcode.None:

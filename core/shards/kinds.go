@@ -39,8 +39,8 @@ type coordinatorKind struct {
 
 	// watchesTopics makes the host report deleted topics to Machine.TopicChanged.
 	watchesTopics bool
-	// intercept may take over a request before it is routed, and reports whether it did. It then
-	// answers the request or passes it to routeRequest, now or later.
+	// intercept may take over a request before it is routed, and reports whether it did. It then responds to the
+	// request or passes it to routeRequest, now or later.
 	intercept func(*Host, *contract.Request) bool
 	// precheck returns a response that does not depend on any shard, or nil.
 	precheck func(*Host, kmsg.Request) kmsg.Response

@@ -8,9 +8,9 @@ import (
 	"odradek/core/errcode"
 )
 
-// Apache Kafka's leader answers the markers of a producer as one, whatever the request had, and in an
-// order of its own. Each still gets what is said of it, and one that nothing is said of no answer.
-func TestMarkersAnsweredTogether(t *testing.T) {
+// A Kafka leader merges the results for all markers of a producer, and may reorder them. Each marker must still get its
+// own result, and a marker that the response omits gets none.
+func TestMergedMarkerResponsesAreSplit(t *testing.T) {
 	marker := func(producer int64, topic string, partition int32) *markerOut {
 		return &markerOut{call: uint64(partition), marker: kmsg.WriteTxnMarkersRequestMarker{ProducerID: producer,
 			Topics: []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: topic, Partitions: []int32{partition}}}}}
@@ -33,12 +33,12 @@ func TestMarkersAnsweredTogether(t *testing.T) {
 		switch {
 		case i == len(want):
 			if e.answer != nil {
-				t.Errorf("marker %d has the answer %v", i, e.answer)
+				t.Errorf("marker %d has the response %v", i, e.answer)
 			}
 		case r == nil:
-			t.Errorf("marker %d has no answer", i)
+			t.Errorf("marker %d has no response", i)
 		case errcode.Code(r.Markers[0].Topics[0].Partitions[0].ErrorCode) != want[i]:
-			t.Errorf("marker %d has the answer %v, want %v", i, r, want[i])
+			t.Errorf("marker %d has the response %v, want %v", i, r, want[i])
 		}
 	}
 }

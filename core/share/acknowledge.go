@@ -163,7 +163,7 @@ func (p *Partition) ReleaseMember(member string, r *Rules) {
 		if s.state != Acquired || s.member != member {
 			continue
 		}
-		if s.deadline = 0; s.phase == stored { // a refused write must not restore the lock
+		if s.deadline = 0; s.phase == stored { // a rejected write must not restore the lock
 			p.release(s, r)
 		}
 	}

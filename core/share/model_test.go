@@ -9,19 +9,19 @@ import (
 	"odradek/core/record"
 )
 
-// cell is one offset of the reference model.
-type cell struct {
+// offsetState is the state of one offset in the reference model.
+type offsetState struct {
 	state, target State
 	phase         phase
 	count         int16
 	member        string
 	deadline      int64
 
-	storedState State // at the share coordinator
+	storedState State // the state that the share coordinator has stored
 	storedCount int16
 }
 
-// model runs a Partition and a naive implementation with one cell per offset.
+// model runs a Partition side by side with a naive implementation that tracks each offset separately.
 type model struct {
 	*testing.T
 	*rand.Rand
@@ -29,7 +29,7 @@ type model struct {
 	rules Rules
 	now   int64
 
-	cells       []cell
+	cells       []offsetState
 	batchEnd    []record.Offset // by offset
 	gap         []bool
 	write       *Write
@@ -43,7 +43,7 @@ func newModel(t *testing.T, seed uint64) *model {
 	for len(m.cells) < 120 {
 		next, gap := len(m.cells)+1+m.IntN(9), m.IntN(8) == 0
 		for len(m.cells) < next {
-			m.cells, m.gap = append(m.cells, cell{}), append(m.gap, gap)
+			m.cells, m.gap = append(m.cells, offsetState{}), append(m.gap, gap)
 			m.batchEnd = append(m.batchEnd, record.Offset(next))
 		}
 	}
@@ -53,11 +53,11 @@ func newModel(t *testing.T, seed uint64) *model {
 
 func (m *model) member() string { return string(rune('a' + m.IntN(3))) }
 
-func (c *cell) deliverable() bool {
+func (c *offsetState) deliverable() bool {
 	return c.state == Available && c.phase == stored && c.deadline == 0
 }
 
-func (c *cell) heldBy(member string) bool {
+func (c *offsetState) heldBy(member string) bool {
 	return c.state == Acquired && c.phase == stored && c.member == member
 }
 
@@ -101,7 +101,7 @@ func (m *model) fetch() {
 	}
 }
 
-func (m *model) apply(c *cell, t AckType) {
+func (m *model) apply(c *offsetState, t AckType) {
 	switch {
 	case t == AckRenew:
 		c.deadline = m.now + m.rules.Lock
@@ -148,7 +148,7 @@ func (m *model) acknowledge() {
 	}
 }
 
-func (m *model) each(f func(c *cell)) {
+func (m *model) each(f func(c *offsetState)) {
 	for i := range m.cells {
 		f(&m.cells[i])
 	}
@@ -157,7 +157,7 @@ func (m *model) each(f func(c *cell)) {
 func (m *model) passTime() {
 	m.now += m.Int64N(40)
 	m.p.Expire(&m.rules, m.now)
-	m.each(func(c *cell) {
+	m.each(func(c *offsetState) {
 		if due := c.phase == stored && c.deadline <= m.now; due && c.state == Acquired {
 			m.apply(c, AckRelease)
 		} else if due {
@@ -169,7 +169,7 @@ func (m *model) passTime() {
 func (m *model) leave() {
 	member := m.member()
 	m.p.ReleaseMember(member, &m.rules)
-	m.each(func(c *cell) {
+	m.each(func(c *offsetState) {
 		if c.heldBy(member) {
 			m.apply(c, AckRelease)
 		}
@@ -179,7 +179,7 @@ func (m *model) leave() {
 	})
 }
 
-func (m *model) settle(c *cell, state State) {
+func (m *model) settle(c *offsetState, state State) {
 	if c.state, c.phase, c.member, c.deadline = state, stored, "", 0; state == Available && c.count > 0 {
 		if wait := min(m.rules.Backoff<<(c.count-1), m.rules.BackoffMax); wait > 0 {
 			c.deadline = m.now + wait
@@ -194,7 +194,7 @@ func (m *model) store() {
 		if m.p.Dirty() {
 			m.p.fragments += m.IntN(maxFragments / 2)
 			m.write = new(m.p.BeginWrite())
-			m.each(func(c *cell) { c.phase = map[phase]phase{queued: sent}[c.phase] })
+			m.each(func(c *offsetState) { c.phase = map[phase]phase{queued: sent}[c.phase] })
 		}
 		return
 	}
@@ -206,7 +206,7 @@ func (m *model) store() {
 		}
 	}
 	m.p.Committed(&m.rules, m.now)
-	m.each(func(c *cell) {
+	m.each(func(c *offsetState) {
 		if c.phase == sent {
 			m.settle(c, c.target)
 		}
@@ -216,10 +216,10 @@ func (m *model) store() {
 	}
 }
 
-func (m *model) refuse() {
+func (m *model) rejectWrite() {
 	m.write = nil
 	m.p.Refused(&m.rules, m.now)
-	m.each(func(c *cell) {
+	m.each(func(c *offsetState) {
 		if c.phase == sent && c.state != Acquired {
 			c.phase = queued
 		} else if c.phase == sent {
@@ -284,7 +284,7 @@ func TestPartitionMatchesModel(t *testing.T) {
 		ok := t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := newModel(t, seed)
 			usual := []func(){m.fetch, m.fetch, m.acknowledge, m.store, m.store, m.passTime, m.writeDeadLetters}
-			rare := []func(){m.leave, m.refuse, m.refuse, m.failOver}
+			rare := []func(){m.leave, m.rejectWrite, m.rejectWrite, m.failOver}
 			for step := 0; int(m.p.Start()) < len(m.cells); step++ {
 				if step > 20_000 {
 					t.Fatalf("the partition is stuck: %+v", *m.p)

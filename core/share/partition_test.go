@@ -10,7 +10,7 @@ import (
 	"odradek/core/stream"
 )
 
-// take acquires from a log of batches with the given size.
+// take acquires records from a log whose batches have the given size.
 func take(p *Partition, t Take, r *Rules, batch int64) []Delivery {
 	for from, ok := p.Next(&t, r); ok; from, ok = p.Next(&t, r) {
 		next := from + 1

@@ -17,7 +17,7 @@ func randomBatches(rng *rand.Rand) (list []Batch) {
 	return list
 }
 
-// byOffset is the reference for merging: it decides each offset by itself.
+// byOffset is the reference implementation of merging. It computes the state of each offset separately.
 func byOffset(written []Batch, start int64) (list []Batch) {
 	previous := 0
 	for offset := max(start, 0); offset < modelOffsets; offset++ {

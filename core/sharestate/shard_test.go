@@ -22,7 +22,7 @@ func fenceAt(offset record.Offset) coordinator.Fence {
 	return coordinator.Fence{Topic: record.UUID{2}, Offset: offset}
 }
 
-// host runs a shard. The writes in out are its log, of which it has deleted those below out.Obsolete.
+// host runs a shard. The writes in out form its log, and those below out.Obsolete count as deleted.
 type host struct {
 	*Shard
 	t   *testing.T

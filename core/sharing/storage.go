@@ -46,7 +46,7 @@ type storage struct {
 	retry   backoff
 
 	write      *share.Write // begun and not ended
-	unanswered int          // attempts that were sent and not clearly refused: any of them may have stored it
+	unanswered int          // attempts that were sent and not clearly rejected: any of them may have stored it
 	writing    []pendingAck // the acknowledgements in write
 	waiting    []pendingAck // those for the next one
 }

@@ -2,8 +2,9 @@ package stream
 
 import "testing"
 
-// TestHigherEpochGoes: an entry of a higher epoch than the one that begins was never right. Kept, it would part the log from its followers' again and again.
-func TestHigherEpochGoes(t *testing.T) {
+// An entry with a higher epoch than the newly assigned one is invalid. If it stayed, the followers would detect a
+// divergence again and again.
+func TestAssignRemovesHigherEpochs(t *testing.T) {
 	c := NewEpochs([]EpochStart{{Epoch: 1, Start: 0}, {Epoch: 5, Start: 7}})
 	c.Assign(3, 10)
 	if got := c.Entries(); len(got) != 2 || got[1] != (EpochStart{Epoch: 3, Start: 10}) {

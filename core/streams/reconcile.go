@@ -8,7 +8,7 @@ type MemberState int8
 // The states of a member.
 const (
 	Stable     MemberState = 1
-	Unrevoked  MemberState = 2 // it must give up tasks first
+	Unrevoked  MemberState = 2 // the member must revoke tasks first
 	Unreleased MemberState = 3 // it waits for tasks that other members still hold
 )
 
@@ -42,7 +42,7 @@ func (c *Current) OwnedIn(epoch int32, t Task) bool { return c.RunsActive(t) && 
 type Step struct {
 	TargetEpoch int32
 	Target      Assignment
-	// Reported is what the member runs according to its heartbeat, or nil if the heartbeat does not say.
+	// Reported is what the member runs according to its heartbeat, or nil if the heartbeat omits the tasks.
 	Reported *Assignment
 	// ActiveElsewhere reports whether another member runs a task as its owner.
 	ActiveElsewhere func(Task) bool
@@ -50,7 +50,7 @@ type Step struct {
 	InProcess func(Task) bool
 }
 
-// Next moves a member toward its target, and reports whether anything changed. A member gives up tasks before it gets
+// Next moves a member toward its target, and reports whether anything changed. A member revokes tasks before it gets
 // new ones, and gets a task only when it is free. A task that changes its role within the member is never closed in
 // between, so it keeps its in-memory state.
 func (c *Current) Next(s *Step) (next Current, changed bool) {

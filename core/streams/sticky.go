@@ -154,7 +154,7 @@ func (a *assignor) assignActive() {
 	}
 }
 
-// taker returns the claimant if it has room. Otherwise another member of its process can use the same state, except
+// taker returns the claimant if it has capacity. Otherwise another member of its process can use the same state, except
 // that the surplus of a previous owner is left for the other claims and for new processes.
 func (c claim) taker(hasRoom func(*worker) bool) *worker {
 	switch {

@@ -34,8 +34,8 @@ func TestAssignPrefersState(t *testing.T) {
 	}
 }
 
-// TestAssignWhileMembersComeAndGo checks the guarantees of Assign over random histories.
-func TestAssignWhileMembersComeAndGo(t *testing.T) {
+// TestAssignWithRandomMembershipChanges checks the guarantees of Assign over random histories.
+func TestAssignWithRandomMembershipChanges(t *testing.T) {
 	for seed := range uint64(300) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		l, standbys := sized(1+rng.Int32N(9), 1+rng.Int32N(9), 1+rng.Int32N(3)), rng.IntN(3)

@@ -33,7 +33,7 @@ type Stored struct {
 	Partial bool
 }
 
-// Backup is what the metadata log says about restore points.
+// Backup is the state of the restore points in the metadata log.
 type Backup struct {
 	Number int64 // of the point that was started last
 	Phase  Phase

@@ -6,8 +6,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestHorizon stores points and ticks at random. A point must stay for the retention after its successor, and must not
-// stay much longer.
+// TestHorizon stores restore points and advances the clock at random. A point must be kept for the retention period
+// after its successor is stored, and must expire soon after that.
 func TestHorizon(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		retention := rapid.SampledFrom([]int64{10, 640, 6400}).Draw(t, "retention")

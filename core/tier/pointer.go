@@ -14,8 +14,8 @@ type Name struct {
 	Random   uint64
 }
 
-// Pointer is what the metadata log says about a partition's objects. The zero value means that the partition has
-// never used the store.
+// Pointer describes a partition's objects in the metadata log. The zero value means that the partition has never used
+// the store.
 //
 // Invariants: LogStart <= End. The manifest's objects cover the offsets from LogStart to End, except for Damaged of
 // them. The manifest may still list objects below LogStart.
@@ -58,7 +58,7 @@ type Evidence struct {
 	Excluded int64
 }
 
-// Keeps reports whether the store has objects of another history, which only the operator can give up.
+// Keeps reports whether the store has objects of another history, which only the operator can discard.
 func (e Evidence) Keeps() bool { return e.Unknown > 0 && e.Fence > 0 }
 
 // Oldest describes the first object of a manifest, so that retention needs no request to find that nothing expires.

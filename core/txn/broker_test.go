@@ -17,19 +17,19 @@ import (
 // broker drives a coordinator as the core does. It keeps the log, responses, timers and calls, and can simulate a
 // failover.
 type broker struct {
-	t        fataler
-	config   Config
-	shard    *Shard
-	out      *coordinator.Out
-	in       coordinator.In
-	log      []coordinator.Pair
-	notifies []uint64 // of writes that are not committed
-	calls    []coordinator.Call
-	timers   timer.Queue[uint64]
-	answers  map[uint64]kmsg.Response
-	token    uint64
-	version  int16 // transaction.version
-	after    func()
+	t         fataler
+	config    Config
+	shard     *Shard
+	out       *coordinator.Out
+	in        coordinator.In
+	log       []coordinator.Pair
+	notifies  []uint64 // the notifications of uncommitted writes
+	calls     []coordinator.Call
+	timers    timer.Queue[uint64]
+	responses map[uint64]kmsg.Response
+	token     uint64
+	version   int16 // transaction.version
+	after     func()
 }
 
 type fataler interface {
@@ -39,7 +39,7 @@ type fataler interface {
 
 func newBroker(t fataler, version int16) *broker {
 	random := prng.FromNumber(1, 1)
-	b := &broker{t: t, answers: map[uint64]kmsg.Response{},
+	b := &broker{t: t, responses: map[uint64]kmsg.Response{},
 		config: Config{MaxTimeoutMs: 900_000, ExpirationMs: 7 * 86_400_000, ExpiryCheckMs: 3_600_000, MaxOpen: 3}}
 	b.in = coordinator.In{Mono: 1, Wall: 1_700_000_000_000, Random: &random, MaxBatch: 1 << 20, NextID: 1000, Epoch: 5}
 	b.setVersion(version, "alpha", "beta", "__consumer_offsets")
@@ -85,10 +85,10 @@ func (b *broker) do(call func()) {
 		b.in.NextID++
 	}
 	for _, r := range b.out.Replies {
-		if b.answers[r.Token] != nil {
-			b.t.Fatalf("token %d was answered twice", r.Token)
+		if b.responses[r.Token] != nil {
+			b.t.Fatalf("token %d got two responses", r.Token)
 		}
-		b.answers[r.Token] = r.Body
+		b.responses[r.Token] = r.Body
 	}
 	b.calls = append(b.calls, b.out.Calls...)
 	for _, t := range b.out.Timers {
@@ -103,19 +103,19 @@ func (b *broker) do(call func()) {
 	}
 }
 
-// ask returns the answer to a request.
+// ask sends a request and returns its immediate response.
 func (b *broker) ask(q kmsg.Request) kmsg.Response {
 	b.t.Helper()
 	b.token++
 	r := &coordinator.Request{Token: b.token, Body: q}
 	b.do(func() { b.shard.Request(&b.in, r, b.out) })
-	if b.answers[b.token] == nil {
-		b.t.Fatalf("%T is not answered", q)
+	if b.responses[b.token] == nil {
+		b.t.Fatalf("%T got no response", q)
 	}
-	return b.answers[b.token]
+	return b.responses[b.token]
 }
 
-// commit tells the shard that all it wrote is committed.
+// commit notifies the shard that all of its writes are committed.
 func (b *broker) commit() {
 	for len(b.notifies) > 0 {
 		n := b.notifies[0]
@@ -124,7 +124,7 @@ func (b *broker) commit() {
 	}
 }
 
-// reply answers the oldest call; UnknownServerError stands for no answer.
+// reply responds to the oldest call. UnknownServerError simulates a lost response.
 func (b *broker) reply(code errcode.Code) {
 	c := b.calls[0]
 	b.calls = b.calls[1:]
@@ -137,7 +137,7 @@ func (b *broker) reply(code errcode.Code) {
 	b.do(func() { b.shard.Answered(&b.in, c.ID, resp, b.out) })
 }
 
-// settle commits, and writes every marker.
+// settle commits all writes and acknowledges all markers.
 func (b *broker) settle() {
 	b.commit()
 	for len(b.calls) > 0 {
@@ -145,8 +145,8 @@ func (b *broker) settle() {
 	}
 }
 
-// pass advances the clock and fires the timers that become due.
-func (b *broker) pass(ms int64) {
+// advance advances the clock and fires the timers that become due.
+func (b *broker) advance(ms int64) {
 	until := b.in.Mono + ms*millisecond
 	for {
 		at, ok := b.timers.Next()
@@ -176,7 +176,7 @@ func (b *broker) load() *Shard {
 	return s
 }
 
-// failover puts a new leader in place of the present one.
+// failover replaces the coordinator with a new one that has loaded the log.
 func (b *broker) failover() {
 	b.do(func() { b.shard.Resigned(b.out) })
 	b.timers, b.calls, b.notifies = timer.Queue[uint64]{}, nil, nil
@@ -185,7 +185,7 @@ func (b *broker) failover() {
 	b.do(func() { b.shard.Loaded(&b.in, b.out) })
 }
 
-// initialize returns what a client of the id gets; had is what it names.
+// initialize sends InitProducerId for a transactional ID. had is the client's current producer, if it has one.
 func (b *broker) initialize(id string, had ...coordinator.Producer) (coordinator.Producer, errcode.Code) {
 	b.t.Helper()
 	q := kmsg.NewPtrInitProducerIDRequest()
@@ -204,8 +204,10 @@ func (b *broker) add(id string, by coordinator.Producer, topic string, partition
 	return errcode.Code(r.Topics[0].Partitions[0].ErrorCode)
 }
 
-// throughBroker is how a broker adds a partition, or asks whether it is in the transaction.
-func (b *broker) throughBroker(id string, by coordinator.Producer, verify bool, topic string, partition int32) errcode.Code {
+// addAsBroker sends the broker form of AddPartitionsToTxn, which adds a partition or only verifies it.
+func (b *broker) addAsBroker(
+	id string, by coordinator.Producer, verify bool, topic string, partition int32,
+) errcode.Code {
 	b.t.Helper()
 	r := b.ask(&kmsg.AddPartitionsToTxnRequest{Version: 5, Transactions: []kmsg.AddPartitionsToTxnRequestTransaction{{
 		TransactionalID: id, ProducerID: int64(by.ID), ProducerEpoch: by.Epoch, VerifyOnly: verify,
@@ -220,7 +222,7 @@ func (b *broker) end(version int16, id string, by coordinator.Producer, commit b
 	return coordinator.Producer{ID: record.ProducerID(r.ProducerID), Epoch: r.ProducerEpoch}, errcode.Code(r.ErrorCode)
 }
 
-// put stores a state, as if it had come about.
+// put writes a transaction state directly to the log.
 func (b *broker) put(id string, d stored) {
 	b.do(func() {
 		b.out.Write(coordinator.Write{Scope: 7, Producer: coordinator.NoProducer, Pairs: []coordinator.Pair{d.pair(id, 1)}})

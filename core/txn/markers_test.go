@@ -11,12 +11,12 @@ import (
 	"odradek/core/record"
 )
 
-// begun returns a producer with an open transaction in two partitions.
-func begun(b *broker, version int16) coordinator.Producer {
+// beginTransaction returns a producer with an open transaction in two partitions.
+func beginTransaction(b *broker, version int16) coordinator.Producer {
 	p, _ := b.initialize("t")
 	if version >= 2 {
-		b.throughBroker("t", p, false, "alpha", 0)
-		b.throughBroker("t", p, false, "beta", 1)
+		b.addAsBroker("t", p, false, "alpha", 0)
+		b.addAsBroker("t", p, false, "beta", 1)
 	} else {
 		b.add("t", p, "alpha", 0)
 		b.add("t", p, "beta", 1)
@@ -31,17 +31,18 @@ func (b *broker) wantState(want State) {
 	}
 }
 
-// TestMarkers: no marker precedes the commit of the decision, each is sent until it is written, and then the transaction is complete.
-func TestMarkers(t *testing.T) {
+// No marker is sent before the decision is committed. Each marker is retried until it is written, and then the
+// transaction completes.
+func TestMarkersFollowCommittedDecision(t *testing.T) {
 	b := newBroker(t, 2)
-	p := begun(b, 2)
+	p := beginTransaction(b, 2)
 	b.end(5, "t", p, true)
 	if len(b.calls) != 0 {
-		t.Fatal("a marker is out before the decision is committed")
+		t.Fatal("a marker was sent before the decision is committed")
 	}
 	b.commit()
 	if len(b.calls) != 2 {
-		t.Fatalf("%d markers are out, want 2", len(b.calls))
+		t.Fatalf("%d markers are in flight, want 2", len(b.calls))
 	}
 	m := b.calls[0].Body.(*kmsg.WriteTxnMarkersRequest).Markers[0]
 	if m.ProducerID != int64(p.ID) || m.ProducerEpoch != p.Epoch+1 || !m.Committed || m.CoordinatorEpoch != 5 || m.TransactionVersion != 2 {
@@ -50,66 +51,66 @@ func TestMarkers(t *testing.T) {
 	for _, code := range []errcode.Code{errcode.NotLeaderOrFollower, errcode.UnknownServerError} {
 		b.reply(code)
 	}
-	b.reply2(t, errcode.RequestTimedOut, errcode.TransactionCoordinatorFenced)
+	b.replyToRetries(t, errcode.RequestTimedOut, errcode.TransactionCoordinatorFenced)
 	if len(b.calls) != 0 {
-		t.Fatal("a marker is sent again though another coordinator is at work")
+		t.Fatal("a marker is sent again although the coordinator is fenced")
 	}
 	b.failover()
-	b.reply2(t, errcode.None, errcode.InvalidProducerEpoch)
+	b.replyToRetries(t, errcode.None, errcode.InvalidProducerEpoch)
 	b.wantState(CompleteCommit)
 	if got := b.shard.ids["t"]; len(got.places) != 0 || got.epoch != p.Epoch+1 {
 		t.Errorf("afterwards it is %+v", got.stored)
 	}
 }
 
-// reply2 waits until two markers are out again, and answers them.
-func (b *broker) reply2(t *testing.T, codes ...errcode.Code) {
+// replyToRetries waits until two markers have been resent, and responds with the given codes.
+func (b *broker) replyToRetries(t *testing.T, codes ...errcode.Code) {
 	t.Helper()
-	b.pass(markerRetryMs)
+	b.advance(markerRetryMs)
 	if len(b.calls) != 2 {
-		t.Fatalf("%d markers are out, want 2", len(b.calls))
+		t.Fatalf("%d markers are in flight, want 2", len(b.calls))
 	}
 	for _, code := range codes {
 		b.reply(code)
 	}
-	b.pass(markerRetryMs)
-	for len(b.calls) > 0 { // what is sent again
+	b.advance(markerRetryMs)
+	for len(b.calls) > 0 { // acknowledge further retries
 		b.reply(errcode.None)
 	}
 }
 
-// TestMarkersOfWhatIsGone: a deleted topic takes no marker, and a coordinator that cannot write completes later.
-func TestMarkersOfWhatIsGone(t *testing.T) {
+// A deleted topic needs no marker. If the coordinator cannot write, it completes the transaction later.
+func TestDeletedTopicGetsNoMarker(t *testing.T) {
 	b := newBroker(t, 2)
-	p := begun(b, 2)
+	p := beginTransaction(b, 2)
 	b.end(5, "t", p, false)
 	b.setVersion(2, "alpha")
 	b.commit()
 	if len(b.calls) != 1 || b.calls[0].Topic != "alpha" {
-		t.Fatalf("markers are out: %+v", b.calls)
+		t.Fatalf("markers are in flight: %+v", b.calls)
 	}
 	b.in.Refused = errcode.NotEnoughReplicas
 	b.reply(errcode.None)
 	b.wantState(PrepareAbort)
 	b.in.Refused = errcode.None
-	b.pass(retryMs)
+	b.advance(retryMs)
 	b.wantState(CompleteAbort)
 }
 
-// TestTimeout: a transaction that takes too long is aborted with another epoch, by whoever coordinates then.
-func TestTimeout(t *testing.T) {
+// A transaction that times out is aborted with an epoch bump, even after a coordinator failover.
+func TestTransactionTimeoutAborts(t *testing.T) {
 	for version := range int16(3) {
 		b := newBroker(t, version)
-		p := begun(b, version)
-		b.pass(40_000)
+		p := beginTransaction(b, version)
+		b.advance(40_000)
 		b.failover()
-		b.pass(19_000)
+		b.advance(19_000)
 		b.wantState(Ongoing)
 		b.in.Refused = errcode.NotEnoughReplicas
-		b.pass(2_000)
+		b.advance(2_000)
 		b.wantState(Ongoing)
 		b.in.Refused = errcode.None
-		b.pass(retryMs)
+		b.advance(retryMs)
 		b.wantState(PrepareAbort)
 		b.settle()
 		b.wantState(CompleteAbort)
@@ -119,22 +120,23 @@ func TestTimeout(t *testing.T) {
 		had := coordinator.Producer{ID: p.ID, Epoch: p.Epoch}
 		got, code := b.initialize("t", had)
 		if want := map[bool]errcode.Code{true: none, false: fenced}[version >= 2]; code != want || want == none && got.Epoch != p.Epoch+1 {
-			t.Errorf("version %d: its producer goes on with %v %v, want %v", version, got, code, want)
+			t.Errorf("version %d: InitProducerId returned %v %v, want %v", version, got, code, want)
 		}
 	}
 }
 
-// TestEpochsUsedUp: the producer that has the last epoch goes on with another id, whoever ends its transaction, and whoever coordinates meanwhile.
-func TestEpochsUsedUp(t *testing.T) {
+// A producer with the maximum epoch gets a new producer ID, regardless of how its transaction ends, and even across a
+// failover.
+func TestEpochExhaustionRotatesProducerID(t *testing.T) {
 	last := coordinator.Producer{ID: 7, Epoch: lastEpochGiven}
-	open := in(Ongoing)
+	open := storedIn(Ongoing)
 	open.epoch, open.version = last.Epoch, 2
 	for name, end := range map[string]func(b *broker){
 		"its client": func(b *broker) {
 			if got, code := b.end(5, "t", last, false); code != none || got != (coordinator.Producer{ID: 1000}) {
-				t.Errorf("it is told %v %v", got, code)
+				t.Errorf("it got %v %v", got, code)
 			}
-			if code := b.throughBroker("t", coordinator.Producer{ID: 1000}, false, "alpha", 0); code != concurrent {
+			if code := b.addAsBroker("t", coordinator.Producer{ID: 1000}, false, "alpha", 0); code != concurrent {
 				t.Errorf("the next transaction begins too early: %v", code)
 			}
 			if _, code := b.end(5, "t", last, false); code != concurrent {
@@ -156,21 +158,21 @@ func TestEpochsUsedUp(t *testing.T) {
 			t.Errorf("%s: it ends as %+v", name, x.stored)
 		}
 		if got, code := b.end(5, "t", last, false); code != none || got != (coordinator.Producer{ID: 1000}) {
-			t.Errorf("%s: its client asks again and is told %v %v", name, got, code)
+			t.Errorf("%s: its client asks again and got %v %v", name, got, code)
 		}
 	}
 	b := newBroker(t, 2)
-	idle := in(CompleteCommit)
+	idle := storedIn(CompleteCommit)
 	idle.epoch = lastEpochGiven
 	b.put("t", idle)
-	for range 2 { // the second time it has lost the answer
+	for range 2 { // the second request is a retry after a lost response
 		if got, code := b.initialize("t", last); code != none || got != (coordinator.Producer{ID: 1000}) {
 			t.Errorf("without a transaction it gets %v %v", got, code)
 		}
 	}
 }
 
-// TestFirstEpoch: a new id may begin where its epochs are nearly used up; the producer that follows begins at 0.
+// A new transactional ID can be configured to start near the maximum epoch. Its next producer ID starts at epoch 0.
 func TestFirstEpoch(t *testing.T) {
 	b := newBroker(t, 2)
 	b.shard.config.FirstEpoch = lastEpochGiven
@@ -181,29 +183,29 @@ func TestFirstEpoch(t *testing.T) {
 	}
 }
 
-// TestExpiry: an id that nobody uses is forgotten, also by the next coordinator; one with an open transaction stays.
-func TestExpiry(t *testing.T) {
+// An idle transactional ID expires, and stays deleted after a reload. An ID with an unfinished transaction is kept.
+func TestTransactionalIDExpiry(t *testing.T) {
 	b := newBroker(t, 2)
 	for _, state := range states {
-		d := in(state)
+		d := storedIn(state)
 		d.updated = b.in.Wall
 		if state == Ongoing {
 			d.places, d.timeoutMs = nil, 900_000
 		}
 		b.put(state.String(), d)
 	}
-	b.pass(b.config.ExpirationMs - 1)
+	b.advance(b.config.ExpirationMs - 1)
 	if len(b.shard.ids) != 6 {
 		t.Fatalf("%d ids are left too early", len(b.shard.ids))
 	}
-	b.pass(b.config.ExpiryCheckMs)
+	b.advance(b.config.ExpiryCheckMs)
 	if len(b.shard.ids) != 3 || len(b.load().ids) != 3 || b.shard.ids["Ongoing"] == nil {
-		t.Errorf("left is\n%s", b.shard.AppendStored(nil))
+		t.Errorf("the remaining state is\n%s", b.shard.AppendStored(nil))
 	}
 }
 
-// TestStoredByKafka reads and writes what Kafka does, in both versions of values.
-func TestStoredByKafka(t *testing.T) {
+// Both versions of Kafka's transaction log value can be read and written.
+func TestStoredFormatMatchesKafka(t *testing.T) {
 	v := kmsg.NewTxnMetadataValue()
 	v.ProducerID, v.ProducerEpoch, v.TimeoutMillis, v.State = 4, 2, 1000, 1
 	v.Topics = []kmsg.TxnMetadataValueTopic{{Topic: "b", Partitions: []int32{1, 0}}, {Topic: "a", Partitions: []int32{3}}}
@@ -225,6 +227,6 @@ func TestStoredByKafka(t *testing.T) {
 	}
 	v.State = 6
 	if _, err := parse(v.AppendTo(nil)); err == nil {
-		t.Error("a state that nobody stores is read")
+		t.Error("an invalid state was accepted")
 	}
 }

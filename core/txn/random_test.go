@@ -13,8 +13,8 @@ import (
 	"odradek/core/record"
 )
 
-// follows are the states that each state may lead to, in the log.
-var follows = map[State][]State{
+// validTransitions lists the states that may follow each state in the log.
+var validTransitions = map[State][]State{
 	Empty:          {Empty, Ongoing, PrepareAbort},
 	Ongoing:        {Ongoing, PrepareCommit, PrepareAbort},
 	PrepareCommit:  {CompleteCommit},
@@ -23,11 +23,11 @@ var follows = map[State][]State{
 	CompleteAbort:  {Empty, Ongoing, PrepareAbort},
 }
 
-// client is who uses a transactional id, and believes to have its newest producer.
+// client is a producer that uses a transactional ID and assumes that its producer epoch is current.
 type client struct {
 	id      string
 	has     coordinator.Producer
-	version int16 // of EndTxn
+	version int16 // the EndTxn version
 }
 
 // TestRandomTransactions runs random transactions with shared IDs, failovers, lost markers and write failures. The log
@@ -36,7 +36,7 @@ func TestRandomTransactions(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		version := int16(rapid.IntRange(0, 2).Draw(rt, "transaction.version"))
 		b := newBroker(rt, version)
-		w := &world{t: rt, b: b, was: map[string]stored{}, given: map[coordinator.Producer]bool{}}
+		w := &randomRun{t: rt, b: b, was: map[string]stored{}, given: map[coordinator.Producer]bool{}}
 		b.after = w.check
 		for i := range 3 {
 			c := &client{id: fmt.Sprint("t", i/2), has: coordinator.NoProducer, version: 4}
@@ -57,33 +57,33 @@ func TestRandomTransactions(t *testing.T) {
 		}
 		b.in.Refused = errcode.None
 		for range 3 {
-			b.pass(61_000)
+			b.advance(61_000)
 			b.settle()
 		}
 		for _, token := range w.asked {
-			if b.answers[token] == nil {
-				rt.Fatalf("request %d is never answered", token)
+			if b.responses[token] == nil {
+				rt.Fatalf("request %d never got a response", token)
 			}
 		}
 		for _, x := range b.shard.order {
 			if x.state == Ongoing || x.state.decided() {
-				rt.Fatalf("%s has not come to rest: %+v", x.id, x)
+				rt.Fatalf("%s did not stabilize: %+v", x.id, x)
 			}
 		}
 	})
 }
 
-type world struct {
+type randomRun struct {
 	t       *rapid.T
 	b       *broker
 	clients []*client
 	read    int
 	was     map[string]stored
 	given   map[coordinator.Producer]bool
-	asked   []uint64 // patiently
+	asked   []uint64 // the tokens of requests that the coordinator may hold
 }
 
-func (w *world) step() {
+func (w *randomRun) step() {
 	b := w.b
 	c := w.clients[rapid.IntRange(0, len(w.clients)-1).Draw(w.t, "who")]
 	switch rapid.SampledFrom([]string{"init", "add", "add", "add", "add patiently", "verify", "end", "end", "commit", "commit", "commit", "marker", "marker", "marker", "pass", "sleep", "failover", "refuse"}).Draw(w.t, "what") {
@@ -102,15 +102,15 @@ func (w *world) step() {
 		c.has, w.given[got] = got, true
 	case "add patiently":
 		who := rapid.SampledFrom([]string{"a client", "a broker", "a client with offsets"}).Draw(w.t, "by")
-		w.asked = append(w.asked, b.askPatiently(adding(c.id, c.has)[who]))
+		w.asked = append(w.asked, b.sendHoldable(addRequests(c.id, c.has)[who]))
 	case "add":
 		if c.version == 5 {
-			b.throughBroker(c.id, c.has, false, "alpha", int32(rapid.IntRange(0, 1).Draw(w.t, "partition")))
+			b.addAsBroker(c.id, c.has, false, "alpha", int32(rapid.IntRange(0, 1).Draw(w.t, "partition")))
 		} else {
 			b.add(c.id, c.has, "beta", int32(rapid.IntRange(0, 1).Draw(w.t, "partition")))
 		}
 	case "verify":
-		if code := b.throughBroker(c.id, c.has, true, "alpha", 0); code == none && b.shard.ids[c.id].state != Ongoing {
+		if code := b.addAsBroker(c.id, c.has, true, "alpha", 0); code == none && b.shard.ids[c.id].state != Ongoing {
 			w.t.Fatal("a partition is in a transaction that is not open")
 		}
 	case "end":
@@ -125,9 +125,9 @@ func (w *world) step() {
 			b.reply(rapid.SampledFrom([]errcode.Code{none, none, errcode.NotLeaderOrFollower, errcode.UnknownServerError, errcode.InvalidProducerEpoch}).Draw(w.t, "answer"))
 		}
 	case "pass":
-		b.pass(int64(rapid.IntRange(1, 300).Draw(w.t, "ms")))
+		b.advance(int64(rapid.IntRange(1, 300).Draw(w.t, "ms")))
 	case "sleep":
-		b.pass(int64(rapid.IntRange(1_000, 70_000).Draw(w.t, "ms")))
+		b.advance(int64(rapid.IntRange(1_000, 70_000).Draw(w.t, "ms")))
 	case "failover":
 		b.failover()
 	case "refuse":
@@ -135,8 +135,8 @@ func (w *world) step() {
 	}
 }
 
-// check reads on in the log, and holds the shard and its markers against it.
-func (w *world) check() {
+// check validates the new log records, and compares the shard and its markers with the log.
+func (w *randomRun) check() {
 	for ; w.read < len(w.b.log); w.read++ {
 		var k kmsg.TxnMetadataKey
 		if err := k.ReadFrom(w.b.log[w.read].Key); err != nil {
@@ -153,7 +153,7 @@ func (w *world) check() {
 			if now.state != Empty || now.epoch != 0 {
 				w.t.Fatalf("%s begins as %+v", k.TransactionalID, now)
 			}
-		case !slices.Contains(follows[was.state], now.state),
+		case !slices.Contains(validTransitions[was.state], now.state),
 			now.producer == was.producer && (now.epoch < was.epoch || int(now.epoch) > int(was.epoch)+1),
 			now.producer != was.producer && now.epoch != 0,
 			now.state == Ongoing && (now.epoch != was.epoch || now.epoch > lastEpochGiven),

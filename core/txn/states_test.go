@@ -18,8 +18,9 @@ const (
 	mapping    = errcode.InvalidProducerIDMapping
 )
 
-// in is producer 7 with epoch 3 in a state, with one partition where a transaction may have some.
-func in(state State) stored {
+// storedIn returns the record of producer 7 with epoch 3 in the given state. An unfinished transaction has one
+// partition.
+func storedIn(state State) stored {
 	d := stored{state: state, producer: 7, epoch: 3, previous: 7, next: record.NoProducer, timeoutMs: 60_000, began: 1, updated: 1}
 	if state == Ongoing || state.decided() {
 		d.places = []place{{"alpha", 0}}
@@ -29,19 +30,19 @@ func in(state State) stored {
 
 var states = []State{Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, CompleteAbort}
 
-// TestEnd has every cell of the table of EndTxn.
-func TestEnd(t *testing.T) {
+// The test covers each combination of state, request version, epoch and outcome.
+func TestEndTxnInEveryState(t *testing.T) {
 	type cell struct {
 		code errcode.Code
 		to   State
 	}
 	same := func(code errcode.Code) cell { return cell{code, -1} }
 	for _, c := range []struct {
-		version        int16
-		epoch          int16
-		commit         bool
-		want           [6]cell // by state
-		told, toldNone coordinator.Producer
+		version                  int16
+		epoch                    int16
+		commit                   bool
+		want                     [6]cell // indexed by state
+		wantChanged, wantRetried coordinator.Producer
 	}{
 		{4, 3, true, [6]cell{same(invalid), {none, PrepareCommit}, same(concurrent), same(invalid), same(none), same(invalid)}, coordinator.NoProducer, coordinator.NoProducer},
 		{4, 3, false, [6]cell{same(invalid), {none, PrepareAbort}, same(invalid), same(concurrent), same(invalid), same(none)}, coordinator.NoProducer, coordinator.NoProducer},
@@ -54,19 +55,20 @@ func TestEnd(t *testing.T) {
 	} {
 		for _, state := range states {
 			b := newBroker(t, 2)
-			b.put("t", in(state))
+			b.put("t", storedIn(state))
 			got, code := b.end(c.version, "t", coordinator.Producer{ID: 7, Epoch: c.epoch}, c.commit)
-			now, want, told := b.shard.ids["t"], c.want[state], coordinator.NoProducer
+			now, want, reported := b.shard.ids["t"], c.want[state], coordinator.NoProducer
 			if want.to < 0 {
 				want.to = state
 				if want.code == none {
-					told = c.toldNone
+					reported = c.wantRetried
 				}
 			} else {
-				told = c.told
+				reported = c.wantChanged
 			}
-			if code != want.code || now.state != want.to || got != told {
-				t.Errorf("EndTxn %d, epoch %d, commit %t in %v: %v, state %v, told %v; want %v, %v, %v", c.version, c.epoch, c.commit, state, code, now.state, got, want.code, want.to, told)
+			if code != want.code || now.state != want.to || got != reported {
+				t.Errorf("EndTxn %d, epoch %d, commit %t in %v: %v, state %v, got %v; want %v, %v, %v", c.version,
+					c.epoch, c.commit, state, code, now.state, got, want.code, want.to, reported)
 			}
 			if raised := c.version == 5 && want.to != state; raised != (now.epoch == 4) {
 				t.Errorf("EndTxn %d in %v: the epoch is %d", c.version, state, now.epoch)
@@ -75,9 +77,9 @@ func TestEnd(t *testing.T) {
 	}
 }
 
-func TestEndRefuses(t *testing.T) {
+func TestEndTxnRejectsInvalidRequests(t *testing.T) {
 	b := newBroker(t, 2)
-	b.put("t", in(Ongoing))
+	b.put("t", storedIn(Ongoing))
 	for _, version := range []int16{1, 4, 5} {
 		if _, code := b.end(version, "", coordinator.Producer{ID: 7, Epoch: 3}, true); code != errcode.InvalidRequest {
 			t.Errorf("no id: %v", code)
@@ -90,7 +92,7 @@ func TestEndRefuses(t *testing.T) {
 		}
 	}
 	if _, code := b.end(1, "t", coordinator.Producer{ID: 7, Epoch: 2}, true); code != errcode.InvalidProducerEpoch {
-		t.Errorf("an old client that is fenced hears %v", code)
+		t.Errorf("an old client that is fenced got %v", code)
 	}
 	b.in.Refused = errcode.NotEnoughReplicas
 	if _, code := b.end(5, "t", coordinator.Producer{ID: 7, Epoch: 3}, true); code != errcode.CoordinatorNotAvailable || b.shard.ids["t"].state != Ongoing {
@@ -98,9 +100,9 @@ func TestEndRefuses(t *testing.T) {
 	}
 }
 
-// TestInit has every cell of the table of InitProducerId: without a producer, with the present one, with the epoch before
-// it, and with others.
-func TestInit(t *testing.T) {
+// In each state, the client sends no producer, the current one, the previous epoch, an older epoch or another producer
+// ID.
+func TestInitProducerIDInEveryState(t *testing.T) {
 	present, last, other := coordinator.Producer{ID: 7, Epoch: 3}, coordinator.Producer{ID: 7, Epoch: 2}, coordinator.Producer{ID: 8, Epoch: 3}
 	next := coordinator.Producer{ID: 7, Epoch: 4}
 	for _, state := range states {
@@ -112,7 +114,7 @@ func TestInit(t *testing.T) {
 		}{{nil, next, none}, {[]coordinator.Producer{present}, next, none}, {[]coordinator.Producer{last}, present, none},
 			{[]coordinator.Producer{{ID: 7, Epoch: 1}}, coordinator.NoProducer, fenced}, {[]coordinator.Producer{other}, coordinator.NoProducer, fenced}} {
 			b := newBroker(t, 2)
-			b.put("t", in(state))
+			b.put("t", storedIn(state))
 			b.shard.ids["t"].lastEpoch = 2
 			want, code := c.want, c.code
 			if !idle && (len(c.had) == 0 || c.had[0] != other) {
@@ -132,7 +134,7 @@ func TestInit(t *testing.T) {
 	}
 	b.in.NextID = record.NoProducer
 	if _, code := b.initialize("newer"); code != errcode.CoordinatorLoadInProgress || b.shard.ids["newer"] != nil {
-		t.Errorf("without a producer id at hand: %v", code)
+		t.Errorf("without a producer id available: %v", code)
 	}
 	id := "t"
 	for _, timeout := range []int32{0, -1, 900_001} {
@@ -143,17 +145,17 @@ func TestInit(t *testing.T) {
 	}
 }
 
-// TestAdd has the table of AddPartitionsToTxn, of clients and of brokers.
-func TestAdd(t *testing.T) {
+// The test covers the client and the broker form of AddPartitionsToTxn.
+func TestAddPartitionsInEveryState(t *testing.T) {
 	by := coordinator.Producer{ID: 7, Epoch: 3}
 	for _, state := range states {
 		b := newBroker(t, 2)
-		b.put("t", in(state))
+		b.put("t", storedIn(state))
 		want, asked := none, errcode.TransactionAbortable
 		if state.decided() {
 			want, asked = concurrent, concurrent
 		}
-		if code := b.throughBroker("t", by, true, "beta", 1); code != asked || b.shard.ids["t"].state != state {
+		if code := b.addAsBroker("t", by, true, "beta", 1); code != asked || b.shard.ids["t"].state != state {
 			t.Errorf("asked in %v: %v, want %v", state, code, asked)
 		}
 		if code := b.add("t", by, "beta", 1); code != want {
@@ -166,18 +168,18 @@ func TestAdd(t *testing.T) {
 			t.Errorf("from %v came %+v", state, x.stored)
 		}
 		before := len(b.log)
-		if code := b.throughBroker("t", by, false, "beta", 1); code != none || len(b.log) != before {
+		if code := b.addAsBroker("t", by, false, "beta", 1); code != none || len(b.log) != before {
 			t.Errorf("added twice: %v, %d records", code, len(b.log)-before)
 		}
-		if code := b.throughBroker("t", by, true, "beta", 1); code != none {
-			t.Errorf("what is there is not found: %v", code)
+		if code := b.addAsBroker("t", by, true, "beta", 1); code != none {
+			t.Errorf("an added partition fails verification: %v", code)
 		}
 	}
 }
 
-func TestAddRefuses(t *testing.T) {
+func TestAddPartitionsRejectsInvalidRequests(t *testing.T) {
 	b := newBroker(t, 2)
-	b.put("t", in(Empty))
+	b.put("t", storedIn(Empty))
 	by := coordinator.Producer{ID: 7, Epoch: 3}
 	for name, c := range map[string]struct{ got, want errcode.Code }{
 		"no id":            {b.add("", by, "alpha", 0), errcode.InvalidRequest},
@@ -193,7 +195,7 @@ func TestAddRefuses(t *testing.T) {
 		}
 	}
 	if b.shard.ids["t"].state != Empty {
-		t.Error("a refused request has begun a transaction")
+		t.Error("a rejected request has begun a transaction")
 	}
 	r := b.ask(&kmsg.AddOffsetsToTxnRequest{Version: 3, TransactionalID: "t", ProducerID: 7, ProducerEpoch: 3, Group: "g"})
 	if code := errcode.Code(r.(*kmsg.AddOffsetsToTxnResponse).ErrorCode); code != none || !b.shard.ids["t"].has(place{"__consumer_offsets", 1}) {
@@ -202,7 +204,7 @@ func TestAddRefuses(t *testing.T) {
 	for _, id := range []string{"u", "v", "w"} {
 		p, _ := b.initialize(id)
 		if code, want := b.add(id, p, "alpha", 0), none; id == "w" && code != concurrent || id != "w" && code != want {
-			t.Errorf("transaction %s beside the open ones: %v", id, code)
+			t.Errorf("transaction %s with other transactions open: %v", id, code)
 		}
 	}
 }

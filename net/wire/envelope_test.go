@@ -25,7 +25,7 @@ func enveloped(user string, req kmsg.Request) *kmsg.EnvelopeRequest {
 }
 
 // Both the client in an Envelope and the broker that sends it must be authorized.
-func TestEnvelope(t *testing.T) {
+func TestEnvelopeAuthorizesClientAndBroker(t *testing.T) {
 	create := kmsg.NewPtrCreateTopicsRequest()
 	create.SetVersion(7)
 	create.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: "a", NumPartitions: 1, ReplicationFactor: 1}}
@@ -56,11 +56,11 @@ func TestEnvelope(t *testing.T) {
 		t.Helper()
 		out, ok := c.Next()
 		if !ok {
-			t.Fatal("no answer")
+			t.Fatal("no response")
 		}
 		correlation, resp, err := DecodeResponse(kmsg.NewPtrEnvelopeRequest(), gather(out)[4:])
 		if err != nil || correlation != 5 {
-			t.Fatalf("answer to request %d: %v", correlation, err)
+			t.Fatalf("response to request %d: %v", correlation, err)
 		}
 		return resp.(*kmsg.EnvelopeResponse)
 	}
@@ -68,7 +68,7 @@ func TestEnvelope(t *testing.T) {
 		t.Helper()
 		correlation, resp, err := DecodeResponse(create, open(c).ResponseData)
 		if err != nil || correlation != 77 {
-			t.Fatalf("answer to the client's request %d: %v", correlation, err)
+			t.Fatalf("response to the client's request %d: %v", correlation, err)
 		}
 		return resp.(*kmsg.CreateTopicsResponse)
 	}
@@ -76,12 +76,12 @@ func TestEnvelope(t *testing.T) {
 	c, v := ask("node", enveloped("alice", create))
 	if r := v.Request; !v.Submit || r.Key != api.CreateTopics || r.Subject.Principal.Name != "alice" ||
 		r.Subject.Host != "10.0.0.7" || r.ClientID != "client" {
-		t.Fatalf("who may is not served: %+v", r)
+		t.Fatalf("an authorized client is not served: %+v", r)
 	}
-	answer := create.ResponseKind().(*kmsg.CreateTopicsResponse)
-	answer.Topics = []kmsg.CreateTopicsResponseTopic{{Topic: "a", TopicID: [16]byte{9}}}
+	response := create.ResponseKind().(*kmsg.CreateTopicsResponse)
+	response.Topics = []kmsg.CreateTopicsResponseTopic{{Topic: "a", TopicID: [16]byte{9}}}
 	if err := c.Reply(&contract.Reply{Correlation: v.Request.Correlation, Key: api.CreateTopics,
-		Body: answer, ThrottleMs: 30}); err != nil {
+		Body: response, ThrottleMs: 30}); err != nil {
 		t.Fatal(err)
 	}
 	if got := inner(c); len(got.Topics) != 1 || got.Topics[0].TopicID != [16]byte{9} || got.ThrottleMillis != 30 {
@@ -89,14 +89,14 @@ func TestEnvelope(t *testing.T) {
 	}
 
 	c, v = ask("node", enveloped("alice", create))
-	answer = create.ResponseKind().(*kmsg.CreateTopicsResponse)
-	answer.Topics = []kmsg.CreateTopicsResponseTopic{{Topic: "a", ErrorCode: int16(errcode.NotController)}}
+	response = create.ResponseKind().(*kmsg.CreateTopicsResponse)
+	response.Topics = []kmsg.CreateTopicsResponseTopic{{Topic: "a", ErrorCode: int16(errcode.NotController)}}
 	if err := c.Reply(&contract.Reply{Correlation: v.Request.Correlation, Key: api.CreateTopics,
-		Body: answer}); err != nil {
+		Body: response}); err != nil {
 		t.Fatal(err)
 	}
 	if got := open(c); errcode.Code(got.ErrorCode) != errcode.NotController || got.ResponseData != nil {
-		t.Fatalf("of a node that does not control: %+v", got)
+		t.Fatalf("from a node that is not the controller: %+v", got)
 	}
 
 	elsewhere := enveloped("alice", create)
@@ -105,7 +105,7 @@ func TestEnvelope(t *testing.T) {
 		"alice at an address that is not hers": elsewhere} {
 		c, v = ask("node", e)
 		if n := len(v.Request.Body.(*kmsg.CreateTopicsRequest).Topics); n > 0 {
-			t.Fatalf("%s has %d topics made", who, n)
+			t.Fatalf("%s has %d topics created", who, n)
 		}
 		if err := c.Reply(&contract.Reply{Correlation: v.Request.Correlation, Key: api.CreateTopics,
 			Body: create.ResponseKind()}); err != nil {
@@ -134,17 +134,17 @@ func TestEnvelope(t *testing.T) {
 		"with nothing in it":  {"node", &kmsg.EnvelopeRequest{RequestPrincipal: nowhere.RequestPrincipal, ClientHostAddress: elsewhere.ClientHostAddress}, errcode.UnsupportedVersion},
 	} {
 		if c, v := ask(is.from, is.e); v.Submit || errcode.Code(open(c).ErrorCode) != is.want {
-			t.Errorf("an envelope %s is not refused with %v", name, is.want)
+			t.Errorf("an envelope %s is not rejected with %v", name, is.want)
 		}
 	}
 }
 
 // Every response that an Envelope can carry has an ErrorForm, so that NOT_CONTROLLER can be detected.
-func TestForwardedHaveParts(t *testing.T) {
+func TestForwardedRequestsHaveErrorForms(t *testing.T) {
 	for _, r := range api.ByController {
 		if req := kmsg.RequestForKey(int16(r.Key)); forwarded(r.Key) &&
 			request.ErrorResponse(req, errcode.NotController, nil) == nil {
-			t.Errorf("%v has none", r.Key)
+			t.Errorf("%v has no ErrorForm", r.Key)
 		}
 	}
 }

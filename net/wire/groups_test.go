@@ -30,7 +30,7 @@ func onEverything(permission kmsg.ACLPermissionType, principal string) (acls []a
 	return acls
 }
 
-// withACLs returns the environment that follows before once the entries are added.
+// withACLs returns the environment that results from adding the entries to before.
 func withACLs(t testing.TB, before *Env, acls ...aclRecord) *Env {
 	d, n := before.Image.Draft(), 0
 	for range before.Image.ACLs() {
@@ -58,22 +58,22 @@ func engNotTemps(t testing.TB) *Env {
 		onEverything(kmsg.ACLPermissionTypeDeny, "Group:temps")...)...)
 }
 
-// groupsToken is alice's token. Its text is the value of its claim.
+// groupsToken is an OAuth token for alice. Its text is the value of the groups claim.
 type groupsToken string
 
 func (g groupsToken) Token() (security.Secret, error) { return security.Secret(g), nil }
 
-// authenticateWith authenticates a connection, or does so again, with a token that names groups.
-func (l *loggedIn) authenticateWith(groups string) {
+// authenticateWith authenticates or reauthenticates the connection with a token that lists the given groups.
+func (l *saslConn) authenticateWith(groups string) {
 	l.t.Helper()
 	l.now += 2 * minReauthInterval
 	l.client = Logins{By: &security.Credentials{Mechanism: security.OAuthBearer, Tokens: groupsToken(groups)}}
-	if err := l.logIn(); err != nil {
+	if err := l.authenticate(); err != nil {
 		l.t.Fatal(err)
 	}
 }
 
-func newTokenConn(t *testing.T) *loggedIn {
+func newTokenConn(t *testing.T) *saslConn {
 	reader, err := security.NewGroupReader(&config.Node{Authorizer: true,
 		GroupSources: config.GroupSources{Claim: "groups", Delimiter: "comma"}})
 	if err != nil {
@@ -83,14 +83,14 @@ func newTokenConn(t *testing.T) *loggedIn {
 		VerifyClaims: func(token security.Secret) (string, int64, map[string]any, error) {
 			return "alice", 3_600_000, map[string]any{"groups": string(token)}, nil
 		}}
-	l := &loggedIn{t: t, env: engNotTemps(t)}
+	l := &saslConn{t: t, env: engNotTemps(t)}
 	l.conn = NewConn(Info{Logins: logins, Random: prng.FromNumber(2, 2), Now: func() int64 { return l.now },
 		Subject: access.Subject{Principal: access.Anonymous(), Groups: "temps"}}) // as if from a certificate
 	return l
 }
 
 // passes sends a request, and reports whether all of it reaches the core.
-func (l *loggedIn) passes(req kmsg.Request) bool {
+func (l *saslConn) passes(req kmsg.Request) bool {
 	l.t.Helper()
 	v, err := l.conn.Frame(l.env, frameOf(1, req))
 	if err != nil {
@@ -112,9 +112,9 @@ func (l *loggedIn) passes(req kmsg.Request) bool {
 	return passed
 }
 
-// TestCachedVerdictsFollowGroups covers each verdict that a connection caches, with each way in which the groups of an
-// open connection can change.
-func TestCachedVerdictsFollowGroups(t *testing.T) {
+// A connection caches its authorization decisions. The test checks that each cached decision is invalidated by each way
+// in which the connection's groups can change.
+func TestCachedDecisionsFollowGroupChanges(t *testing.T) {
 	produce := func(transactionalID *string) kmsg.Request {
 		return &kmsg.ProduceRequest{Version: 11, Acks: -1, TransactionID: transactionalID,
 			Topics: []kmsg.ProduceRequestTopic{{Topic: "t",
@@ -124,10 +124,10 @@ func TestCachedVerdictsFollowGroups(t *testing.T) {
 	fetch.Version, fetch.SessionEpoch = 12, 0
 	fetch.Topics = []kmsg.FetchRequestTopic{{Topic: "t", Partitions: []kmsg.FetchRequestTopicPartition{{}}}}
 	incremental.Version, incremental.SessionID, incremental.SessionEpoch = 12, 7, 1
-	changes := map[string]func(l *loggedIn){
-		"a token with a denied group": func(l *loggedIn) { l.authenticateWith("eng,temps") },
-		"a token without the group":   func(l *loggedIn) { l.authenticateWith("sales") },
-		"a stored group": func(l *loggedIn) {
+	changes := map[string]func(l *saslConn){
+		"a token with a denied group": func(l *saslConn) { l.authenticateWith("eng,temps") },
+		"a token without the group":   func(l *saslConn) { l.authenticateWith("sales") },
+		"a stored group": func(l *saslConn) {
 			l.env = withACLs(t, l.env, access.MembershipRecord("alice", "temps"))
 		},
 	}
@@ -152,7 +152,7 @@ func TestEnvelopeCarriesGroups(t *testing.T) {
 	env := withACLs(t, engNotTemps(t), onEverything(kmsg.ACLPermissionTypeAllow, "User:own")...)
 	for _, c := range []struct {
 		user   string
-		groups *string // nil: the broker sends none, as Apache Kafka does
+		groups *string // nil if the broker sends no groups, as Apache Kafka does
 		want   bool
 	}{
 		{"alice", new("eng"), true}, {"alice", new("eng\ntemps"), false}, {"alice", new(""), false},

@@ -20,7 +20,7 @@ import (
 
 const registeredBroker = 2
 
-// originPrincipals lists who may send a request, and whether that principal may act as a node.
+// originPrincipals maps each test principal to whether it may act as a node.
 var originPrincipals = map[string]bool{"no authorizer": true, "broker": true, "client": false}
 
 // originConn returns a connection to a cluster with one registered broker. "broker" has only
@@ -122,7 +122,7 @@ func forBrokers(key api.Key, version int16) bool {
 	switch key {
 	case api.AddPartitionsToTxn:
 		return version >= 4
-	case api.FindCoordinator: // only for share groups, which are not supported
+	case api.FindCoordinator: // brokers use it only for share group coordinators
 		return false
 	}
 	return slices.ContainsFunc(request.Lookup(key).Needs, func(n request.Need) bool {

@@ -90,8 +90,8 @@ func (p *Peer) watchRejections(now contract.Instant, resp kmsg.Response, fx *Pee
 	}
 }
 
-// rejection returns the code with which a response says that the request was meant for another
-// node, or None. telling is false if the response allows no conclusion.
+// rejection returns the code with which a response indicates that the request was meant for another node, or None.
+// telling is false if the response allows no conclusion.
 func rejection(resp kmsg.Response) (code errcode.Code, telling bool) {
 	switch r := resp.(type) {
 	case *kmsg.FetchResponse:

@@ -16,9 +16,10 @@ import (
 	"odradek/core/security"
 )
 
-// A lane to node 2 of cluster "ours" sends its calls only to a node that does not deny being that.
+// A connection to node 2 of the cluster "ours" carries requests only if the other node does not report a different
+// identity.
 func TestPeerVerifiesNode(t *testing.T) {
-	const never, atOnce, afterLogin, unsupported = 0, 1, 2, 3 // when the other node checks the ids
+	const never, atOnce, afterLogin, unsupported = 0, 1, 2, 3 // when the other node checks the IDs
 	for _, c := range []struct {
 		name, cluster, self string
 		wanted              record.NodeID
@@ -57,16 +58,17 @@ func TestPeerVerifiesNode(t *testing.T) {
 			}
 			fx = s.respond(resp)
 		}
-		refused := strings.Contains(fx.Down, "not node 2 of cluster ours") && fx.Avoid && len(fx.Write) == 0 &&
+		rejected := strings.Contains(fx.Down, "not node 2 of cluster ours") && fx.Avoid && len(fx.Write) == 0 &&
 			len(fx.Answers) == 1 && fx.Answers[0].Event().Reason == contract.WrongNode
-		if fx.Up != c.up || refused == c.up {
+		if fx.Up != c.up || rejected == c.up {
 			t.Errorf("%s: %+v", c.name, fx)
 		}
 	}
 }
 
-// A node that does not check the ids is left when it keeps rejecting requests, on every lane.
-func TestPeerLeavesNodeThatRejects(t *testing.T) {
+// If a node does not check the IDs but keeps rejecting requests as misdirected, the peer disconnects from it. This
+// applies to every type of request.
+func TestPeerDisconnectsFromNodeThatKeepsRejecting(t *testing.T) {
 	fetch := func(codes ...errcode.Code) kmsg.Response {
 		resp := &kmsg.FetchResponse{Topics: make([]kmsg.FetchResponseTopic, 1)}
 		for _, code := range codes {

@@ -37,8 +37,8 @@ func (p *Peer) Reading(now contract.Instant, fx *PeerEffects) {
 	}
 }
 
-// Cancel ends a call without an answer, unless it has ended already. A call that was sent takes the
-// connection with it; that does not count as a failure of the other node.
+// Cancel ends a call without a response, unless it has ended already. A call that was sent closes the connection, which
+// does not count as a failure of the other node.
 func (p *Peer) Cancel(now contract.Instant, id contract.CallID, fx *PeerEffects) {
 	if p.sent && p.queue[0].id == id {
 		p.end(nil, fx)

@@ -10,7 +10,7 @@ import (
 	"odradek/core/contract"
 )
 
-// offering is a response to ApiVersions that offers every request in every version.
+// offering returns an ApiVersions response that supports every request in every version.
 func offering(version int16) *kmsg.ApiVersionsResponse {
 	resp := &kmsg.ApiVersionsResponse{Version: version}
 	for key := range int16(kmsg.MaxKey + 1) {
@@ -23,12 +23,12 @@ func (s *byHand) receive(b []byte) PeerEffects {
 	return s.do(func(now contract.Instant, fx *PeerEffects) { s.peer.Received(now, b, fx) })
 }
 
-// respond delivers the response to the request under way.
+// respond delivers the response to the request in flight.
 func (s *byHand) respond(resp kmsg.Response) PeerEffects {
 	return s.receive(AppendResponse(nil, s.peer.number, resp))
 }
 
-// send makes a call, and completes the connection if there is none.
+// send makes a call, and first completes the connection setup if necessary.
 func (s *byHand) send(call contract.Call) {
 	call.Addr = "a:1"
 	s.do(func(now contract.Instant, fx *PeerEffects) { s.peer.Call(now, &call, fx) })
@@ -41,7 +41,7 @@ func (s *byHand) send(call contract.Call) {
 	}
 }
 
-// silence lets time pass until the connection is given up, and returns how many ms that took.
+// silence advances the clock until the peer closes the connection, and returns the elapsed milliseconds.
 func (s *byHand) silence() int64 {
 	for from := s.now; ; {
 		if due, _ := s.peer.Due(); s.at(int64(due / 1_000_000)).Hangup {
@@ -50,8 +50,8 @@ func (s *byHand) silence() int64 {
 	}
 }
 
-// Neither the handshake, nor a response, nor a call behind them times out while bytes arrive. Only
-// the quorum's lane reports the arrival.
+// While bytes keep arriving, neither the handshake, the response nor a queued call times out. Only the quorum
+// connection reports this progress to the core.
 func TestPeerProgress(t *testing.T) {
 	for _, lane := range []contract.Lane{contract.LaneQuorum, contract.LaneFetch} {
 		s := &byHand{peer: NewPeer("n", peerLimits, nil)}
@@ -62,7 +62,7 @@ func TestPeerProgress(t *testing.T) {
 			})
 		}
 		s.do(s.peer.Connected)
-		var answers, reports int
+		var responses, reports int
 		for _, resp := range []kmsg.Response{offering(3), &kmsg.AllocateProducerIDsResponse{}} {
 			for _, b := range AppendResponse(nil, s.peer.number, resp) {
 				if fx := s.at(int64(s.now/1_000_000) + 799); fx.Hangup || len(fx.Answers) > 0 {
@@ -72,13 +72,13 @@ func TestPeerProgress(t *testing.T) {
 					if a.Event().Kind == contract.EvReceiving {
 						reports++
 					} else if a.Answer != nil {
-						answers++
+						responses++
 					}
 				}
 			}
 		}
-		if answers != 1 || (reports > 0) != (lane == contract.LaneQuorum) {
-			t.Errorf("%v: %d answers, %d reports", lane, answers, reports)
+		if responses != 1 || (reports > 0) != (lane == contract.LaneQuorum) {
+			t.Errorf("%v: %d responses, %d reports", lane, responses, reports)
 		}
 		if ms := s.silence(); ms != 800 {
 			t.Errorf("%v: silence is noticed after %d ms, want 800", lane, ms)
@@ -110,7 +110,8 @@ func TestPeerTimeoutsDouble(t *testing.T) {
 	}
 }
 
-// A canceled call ends once. The next one gets a new connection at once; nothing has failed.
+// A canceled call completes exactly once. The next call reconnects immediately, because a cancellation is not a
+// failure.
 func TestPeerCancel(t *testing.T) {
 	s := &byHand{peer: NewPeer("n", peerLimits, nil)}
 	for id := range contract.CallID(3) {

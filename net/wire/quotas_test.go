@@ -14,14 +14,14 @@ import (
 	"odradek/core/quota"
 )
 
-// stillMeter is a Meter with a stopped clock.
-type stillMeter struct{ counts quota.Meter }
+// frozenMeter is a Meter with a stopped clock.
+type frozenMeter struct{ counts quota.Meter }
 
-func (m *stillMeter) Charge(t *quota.Table, kind quota.Kind, who quota.Who, amount int64) int32 {
+func (m *frozenMeter) Charge(t *quota.Table, kind quota.Kind, who quota.Who, amount int64) int32 {
 	return m.counts.Charge(t, kind, who, amount, 0)
 }
 
-func (m *stillMeter) Told(*quota.Table, quota.Kind, quota.Who, int32) {}
+func (m *frozenMeter) Told(*quota.Table, quota.Kind, quota.Who, int32) {}
 
 // limited returns a connection of a user with produce and fetch quotas of 1000 bytes per second.
 func limited(t *testing.T) (*Conn, *Env) {
@@ -36,12 +36,12 @@ func limited(t *testing.T) (*Conn, *Env) {
 		t.Fatal(err)
 	}
 	env := &Env{Image: img, Prepare: plainPrepare}
-	env.Limit(&config.Node{QuotaWindowMs: 1000}, &stillMeter{}, nil)
+	env.Limit(&config.Node{QuotaWindowMs: 1000}, &frozenMeter{}, nil)
 	return NewConn(Info{Peer: "p", Subject: access.Subject{Principal: access.Anonymous()}}), env
 }
 
 // The response carries the throttle time. With acks=0, the connection is muted without a response.
-func TestProduceAboveItsQuota(t *testing.T) {
+func TestProduceAboveQuotaIsThrottled(t *testing.T) {
 	for _, acks := range []int16{0, 1} {
 		c, env := limited(t)
 		req := &kmsg.ProduceRequest{Version: 9, Acks: acks, Topics: []kmsg.ProduceRequestTopic{{Topic: "t",
@@ -64,12 +64,12 @@ func TestProduceAboveItsQuota(t *testing.T) {
 		}
 		if _, resp, err := DecodeResponse(req, gather(out)[4:]); err != nil ||
 			resp.(*kmsg.ProduceResponse).ThrottleMillis != want {
-			t.Errorf("the client hears %+v, %v", resp, err)
+			t.Errorf("the client got %+v, %v", resp, err)
 		}
 	}
 }
 
-func TestFetchAsksForAWindow(t *testing.T) {
+func TestFetchSizeIsLimitedToOneQuotaWindow(t *testing.T) {
 	for replica, want := range map[int32]int32{-1: 1000, registeredBroker: 1 << 20} {
 		c, env := originConn(t, "no authorizer")
 		v, err := c.Frame(env, frameOf(1, &kmsg.FetchRequest{Version: 12, ReplicaID: replica, MaxBytes: 1 << 20}))

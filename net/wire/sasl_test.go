@@ -15,8 +15,8 @@ import (
 	"odradek/core/security"
 )
 
-// loggedIn is a connection to a listener with SASL, and its client.
-type loggedIn struct {
+// saslConn is a connection to a SASL listener, together with its client.
+type saslConn struct {
 	t      *testing.T
 	conn   *Conn
 	env    *Env
@@ -25,7 +25,7 @@ type loggedIn struct {
 	last   int32
 }
 
-// users are alice, who has a password for both mechanisms, and the users of PLAIN.
+// users returns an image in which alice has credentials for both SCRAM mechanisms.
 func users(t *testing.T) *image.Image {
 	t.Helper()
 	d := image.Empty().Draft()
@@ -45,7 +45,7 @@ func users(t *testing.T) *image.Image {
 	return img
 }
 
-func newLoggedIn(t *testing.T, by *security.Credentials, sessionMs string) *loggedIn {
+func newSASLConn(t *testing.T, by *security.Credentials, sessionMs string) *saslConn {
 	t.Helper()
 	entries := []config.Entry{{Key: "listeners", Value: "SASL_PLAINTEXT://:1"}, {Key: "machine.name", Value: "m"}, {Key: "sasl.enabled.mechanisms", Value: "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512"},
 		{Key: "connections.max.reauth.ms", Value: sessionMs},
@@ -59,13 +59,13 @@ func newLoggedIn(t *testing.T, by *security.Credentials, sessionMs string) *logg
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &loggedIn{t: t, env: &Env{Image: users(t)}, client: Logins{By: by, Random: prng.FromNumber(1, 1)}}
+	l := &saslConn{t: t, env: &Env{Image: users(t)}, client: Logins{By: by, Random: prng.FromNumber(1, 1)}}
 	l.conn = NewConn(Info{Peer: "p", Subject: access.Subject{Principal: access.Anonymous()}, Logins: listeners[0].Logins, Random: prng.FromNumber(2, 2), Now: func() int64 { return l.now }})
 	return l
 }
 
 // ask sends one request and returns its response, and whether the connection then closes.
-func (l *loggedIn) ask(req kmsg.Request) (resp kmsg.Response, closes bool, err error) {
+func (l *saslConn) ask(req kmsg.Request) (resp kmsg.Response, closes bool, err error) {
 	l.t.Helper()
 	l.last++
 	v, err := l.conn.Frame(l.env, frameOf(l.last, req))
@@ -77,7 +77,7 @@ func (l *loggedIn) ask(req kmsg.Request) (resp kmsg.Response, closes bool, err e
 	}
 	out, ok := l.conn.Next()
 	if !ok || out.Close {
-		l.t.Fatalf("no answer: %+v", out)
+		l.t.Fatalf("no response: %+v", out)
 	}
 	_, resp, err = DecodeResponse(req, gather(out)[4:])
 	if err != nil {
@@ -87,7 +87,7 @@ func (l *loggedIn) ask(req kmsg.Request) (resp kmsg.Response, closes bool, err e
 	return resp, ends && after.Close && after.Login, nil
 }
 
-func (l *loggedIn) logIn() error {
+func (l *saslConn) authenticate() error {
 	l.t.Helper()
 	for req := l.client.Begin(); req != nil; {
 		resp, closes, err := l.ask(req)
@@ -118,15 +118,15 @@ func someRequest() kmsg.Request {
 }
 
 // The client authenticates with each mechanism. A wrong password or user gets the same error message.
-func TestLogins(t *testing.T) {
+func TestSASLAuthentication(t *testing.T) {
 	for _, c := range []struct {
 		by   security.Credentials
-		want string // part of the refusal
+		want string // a substring of the expected error
 	}{
 		{security.Credentials{Mechanism: security.Plain, User: "bob", Password: "pen,cil="}, ""},
 		{security.Credentials{Mechanism: security.ScramSHA256, User: "alice", Password: "pencil"}, ""},
 		{security.Credentials{Mechanism: security.ScramSHA512, User: "alice", Password: "pencil"}, ""},
-		// whose password is configured as empty
+		// eve is configured with an empty password.
 		{security.Credentials{Mechanism: security.Plain, User: "eve", Password: ""}, "Invalid username or password"},
 		{security.Credentials{Mechanism: security.Plain, User: "bob", Password: "pen"}, "Invalid username or password"},
 		{security.Credentials{Mechanism: security.Plain, User: "alice", Password: "pencil"}, "Invalid username or password"},
@@ -134,12 +134,12 @@ func TestLogins(t *testing.T) {
 		{security.Credentials{Mechanism: security.ScramSHA256, User: "bob", Password: "pen,cil="}, "invalid credentials with SASL mechanism SCRAM-SHA-256"},
 		{security.Credentials{Mechanism: "GSSAPI", User: "bob"}, "mechanisms are PLAIN, SCRAM-SHA-256, SCRAM-SHA-512"},
 	} {
-		l := newLoggedIn(t, &c.by, "0")
+		l := newSASLConn(t, &c.by, "0")
 		if _, _, err := l.ask(someRequest()); !errors.Is(err, ErrLogin) {
-			t.Errorf("served before the login: %v", err)
+			t.Errorf("served before authentication: %v", err)
 		}
-		l = newLoggedIn(t, &c.by, "0")
-		err := l.logIn()
+		l = newSASLConn(t, &c.by, "0")
+		err := l.authenticate()
 		if c.want == "" && err != nil || c.want != "" && (!errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s with %s: %v, want %q", c.by.User, c.by.Mechanism, err, c.want)
 		}
@@ -155,40 +155,40 @@ func TestLogins(t *testing.T) {
 
 // A session with a lifetime must be renewed by the same user, or the connection closes. Deleting the user ends it
 // immediately.
-func TestLoginsEnd(t *testing.T) {
+func TestSASLSessionExpiry(t *testing.T) {
 	by := &security.Credentials{Mechanism: security.ScramSHA512, User: "alice", Password: "pencil"}
-	l := newLoggedIn(t, by, "60000")
-	if err := l.logIn(); err != nil || l.client.SessionMs != 60000 {
+	l := newSASLConn(t, by, "60000")
+	if err := l.authenticate(); err != nil || l.client.SessionMs != 60000 {
 		t.Fatal(err, l.client.SessionMs)
 	}
 	l.now += 54_000_000_000
-	if err := l.logIn(); err != nil {
+	if err := l.authenticate(); err != nil {
 		t.Fatal(err)
 	}
 	l.now += 54_000_000_000
 	if _, _, err := l.ask(someRequest()); err != nil {
 		t.Fatal(err)
 	}
-	l.conn.head++ // as if it were answered
+	l.conn.head++ // simulates a response to the request
 	l.now += 7_000_000_000
 	if _, _, err := l.ask(someRequest()); !errors.Is(err, ErrLogin) {
 		t.Errorf("served beyond the session: %v", err)
 	}
 
-	l = newLoggedIn(t, by, "60000")
-	if err := l.logIn(); err != nil {
+	l = newSASLConn(t, by, "60000")
+	if err := l.authenticate(); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.logIn(); !errors.Is(err, ErrRefused) {
-		t.Errorf("two logins in a second: %v", err)
+	if err := l.authenticate(); !errors.Is(err, ErrRefused) {
+		t.Errorf("two authentications within a second: %v", err)
 	}
 
-	l = newLoggedIn(t, by, "0")
-	if err := l.logIn(); err != nil {
+	l = newSASLConn(t, by, "0")
+	if err := l.authenticate(); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.logIn(); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "ILLEGAL_SASL_STATE") {
-		t.Errorf("a second login where sessions do not end: %v", err)
+	if err := l.authenticate(); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "ILLEGAL_SASL_STATE") {
+		t.Errorf("reauthentication without a session lifetime: %v", err)
 	}
 	l.env = &Env{Image: image.Empty()}
 	if _, _, err := l.ask(someRequest()); !errors.Is(err, ErrLogin) || !strings.Contains(err.Error(), "deleted") {
@@ -197,9 +197,9 @@ func TestLoginsEnd(t *testing.T) {
 }
 
 // A password change ends the session at the next request. Other metadata changes do not.
-func TestOldPasswordsEnd(t *testing.T) {
-	l := newLoggedIn(t, &security.Credentials{Mechanism: security.ScramSHA512, User: "alice", Password: "pencil"}, "0")
-	if err := l.logIn(); err != nil {
+func TestPasswordChangeEndsSession(t *testing.T) {
+	l := newSASLConn(t, &security.Credentials{Mechanism: security.ScramSHA512, User: "alice", Password: "pencil"}, "0")
+	if err := l.authenticate(); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
@@ -226,10 +226,10 @@ func TestOldPasswordsEnd(t *testing.T) {
 }
 
 // Out-of-order or malformed SASL messages only fail the authentication.
-func TestHostileLogins(t *testing.T) {
+func TestMalformedSASLMessagesFailAuthentication(t *testing.T) {
 	for _, messages := range [][]string{{""}, {"n,,n=alice"}, {"p=tls-unique,,n=alice,r=x"}, {"n,a=bob,n=alice,r=x"}, {"n,,n=alice,r=x,tokenauth=true"}, {"n,,n=alice,r=x", "c=biws,r=x,p=AAAA"},
 		{"n,,n=alice,r=x", "r=x"}, {"n,,n=alice,r=x", strings.Repeat(",", 1000)}, {"\x00alice\x00pencil"}} {
-		l := newLoggedIn(t, nil, "0")
+		l := newSASLConn(t, nil, "0")
 		begin := kmsg.NewPtrSASLHandshakeRequest()
 		begin.Version, begin.Mechanism = 1, security.ScramSHA256
 		if _, _, err := l.ask(begin); err != nil {
@@ -245,8 +245,8 @@ func TestHostileLogins(t *testing.T) {
 			}
 		}
 	}
-	l := newLoggedIn(t, nil, "0")
+	l := newSASLConn(t, nil, "0")
 	if _, closes, err := l.ask(kmsg.NewPtrSASLAuthenticateRequest()); err != nil || !closes {
-		t.Errorf("a login that was not begun goes on: %v", err)
+		t.Errorf("SaslAuthenticate without a handshake left the connection open: %v", err)
 	}
 }

@@ -10,16 +10,17 @@ import (
 	"odradek/internal/strange"
 )
 
-// shareRequests returns, for each key of share groups, the largest of some random requests that are not too long.
+// shareRequests returns one request for each share group API: the largest of several random ones, preferring those
+// below 300 bytes.
 func shareRequests() (list []kmsg.Request) {
 	for _, row := range api.Served {
 		if !strings.Contains(row.Name, "Share") {
 			continue
 		}
-		drawer := strange.New(1, []api.Range{row})
-		largest := drawer.Request()
+		generator := strange.New(1, []api.Range{row})
+		largest := generator.Request()
 		for range 20 {
-			q := drawer.Request()
+			q := generator.Request()
 			if size := len(q.AppendTo(nil)); size < 300 && size > len(largest.AppendTo(nil)) {
 				largest = q
 			}

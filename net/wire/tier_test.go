@@ -21,7 +21,7 @@ import (
 
 var tierKeys = []api.Key{api.AlterTier, api.ManageTier, api.RestoreBackup}
 
-// fillAll gives every field another value than all fields before it, so that a codec can neither omit nor swap one.
+// fillAll sets consecutive fields to different values, so that a round trip detects an omitted or swapped field.
 func fillAll(v reflect.Value, next *int64) {
 	*next = *next%120 + 1
 	switch v.Kind() {

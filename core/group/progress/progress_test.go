@@ -22,20 +22,20 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// TestOtherVersions reads what a newer coordinator tells: more at the end, kinds and steps that are not known here.
-func TestOtherVersions(t *testing.T) {
+// A newer coordinator may append fields, and may use causes and steps that this release does not know.
+func TestParseAcceptsNewerVersions(t *testing.T) {
 	p := example()
 	p.Cause.Kind, p.Awaited[0].For = 200, 201
 	got, err := Parse(append(p.Append(nil), "more"...))
 	if err != nil || !reflect.DeepEqual(got, p) {
-		t.Fatalf("read is %+v, %v", got, err)
+		t.Fatalf("parsed %+v, %v", got, err)
 	}
 	if got.Cause.Kind.String() != "unknown" || !strings.Contains(got.Awaited[0].For.String(), "newer") {
-		t.Errorf("told as %v and %v", got.Cause.Kind, got.Awaited[0].For)
+		t.Errorf("printed as %v and %v", got.Cause.Kind, got.Awaited[0].For)
 	}
 }
 
-func TestCutShort(t *testing.T) {
+func TestParseRejectsTruncatedInput(t *testing.T) {
 	p := example()
 	whole := p.Append(nil)
 	for n := range whole {

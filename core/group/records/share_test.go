@@ -10,7 +10,7 @@ import (
 // The bytes follow Kafka's schema of ShareGroupStatePartitionMetadataValue. A round trip would not notice a field that
 // is missing in both directions.
 func TestSharePartitionsHaveKafkasFormat(t *testing.T) {
-	const topic = "01000000000000000000000000000000" + "0274" // its ID and its name
+	const topic = "01000000000000000000000000000000" + "0274" // the topic ID and name
 	id := record.UUID{1}
 	got := Encode(&SharePartitions{Initialized: []ShareTopic{{ID: id, Name: "t", Partitions: []int32{3}}},
 		Initializing: []ShareTopic{}, Deleting: []ShareTopic{{ID: id, Name: "t"}}})

@@ -36,7 +36,7 @@ func drawSample(t *rapid.T) sample { return rapid.Make[sample]().Draw(t, "sample
 
 var keepAll = []mask.Rule{mask.Keep[sample]()}
 
-func TestValuesComeBack(t *testing.T) {
+func TestValuesRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e, d, form := NewEncoder(keepAll), NewDecoder(nil), FormOf[sample]()
 		var written []sample
@@ -72,17 +72,17 @@ func TestBytesWithoutARuleAreZeros(t *testing.T) {
 	}
 }
 
-// later is sample as another release has it.
+// later is the type sample as a later release might define it.
 type later struct {
 	New   int
 	List  []struct{ Text string }
-	Large string // it was a number
+	Large string // an integer in sample
 	Name  string
 }
 
 func (l *later) Default() { l.New = -1 }
 
-func TestAnotherReleaseReads(t *testing.T) {
+func TestDecodeIntoChangedStruct(t *testing.T) {
 	e, d := NewEncoder(keepAll), NewDecoder(nil)
 	for _, name := range []string{"one", "one", "other"} {
 		FormOf[sample]().Write(e, 0, &sample{Large: 7, Name: name, Bytes: []byte{1}, List: []inner{{1, name}},
@@ -109,22 +109,22 @@ func TestDiffer(t *testing.T) {
 		t.Errorf("the difference is %+v", d)
 	}
 	if d := form.Differ(&one, &other, func(_, field string) bool { return field == "N" }); d != nil {
-		t.Errorf("what is ignored differs: %+v", d)
+		t.Errorf("an ignored field was reported: %+v", d)
 	}
 }
 
-// web has every kind of sharing that a core has.
+// web contains every kind of shared reference that occurs in the core's state.
 type web struct {
 	self   *web
 	own    inner
-	into   *inner // own
+	into   *inner // points to own
 	all    []inner
-	tail   []inner // of all
-	second *inner  // of all
+	tail   []inner // a subslice of all
+	second *inner  // points to an element of all
 	byName map[string]*inner
-	same   map[string]*inner // byName
+	same   map[string]*inner // the same map as byName
 	whose  any
-	result *int32 // of all
+	result *int32 // points to a field of an element of all
 	table  []inner
 	secret []byte
 	do     func()
@@ -142,13 +142,13 @@ func webGraph() *Graph[web] {
 func newWeb() *web {
 	w := &web{own: inner{7, "own"}, all: []inner{{1, "a"}, {2, "b"}, {3, "c"}}, table: table[1:], secret: []byte("hidden")}
 	w.self, w.into, w.tail, w.second = w, &w.own, w.all[1:], &w.all[1]
-	w.all = w.all[:2] // it overlaps tail, and neither holds the other
+	w.all = w.all[:2] // all overlaps tail, but neither contains the other
 	w.byName = map[string]*inner{"b": w.second}
 	w.same, w.whose, w.result = w.byName, w.into, &w.all[1].N
 	return w
 }
 
-func TestGraphKeepsWhatIsShared(t *testing.T) {
+func TestGraphPreservesSharedReferences(t *testing.T) {
 	b, err := webGraph().Append(nil, newWeb(), nil, 1<<20)
 	if err != nil {
 		t.Fatal(err)
@@ -176,25 +176,25 @@ func TestGraphKeepsWhatIsShared(t *testing.T) {
 	}
 }
 
-func TestGraphRefuses(t *testing.T) {
+func TestGraphRejectsUnsupportedValues(t *testing.T) {
 	w := newWeb()
 	w.all = make([]inner, 100_000)
 	if _, err := webGraph().Append(nil, w, nil, 10_000); !errors.Is(err, ErrTooLarge) {
-		t.Errorf("a large one: %v", err)
+		t.Errorf("an oversized graph: %v", err)
 	}
 	w = newWeb()
 	w.do = func() {}
 	if _, err := webGraph().Append(nil, w, nil, 10_000); err == nil || errors.Is(err, ErrTooLarge) {
-		t.Errorf("one with a function: %v", err)
+		t.Errorf("a graph with a function: %v", err)
 	}
 	b, _ := webGraph().Append(nil, newWeb(), nil, 10_000)
 	renamed := strings.Replace(string(b), "second", "minute", 1)
 	if _, err := webGraph().Read([]byte(renamed)); !errors.Is(err, ErrOtherProgram) {
-		t.Errorf("one with another field: %v", err)
+		t.Errorf("a graph with another field: %v", err)
 	}
 }
 
-// Whatever the bytes are, reading ends without a panic.
+// FuzzRead checks that no input makes a reader panic.
 func FuzzRead(f *testing.F) {
 	graph, _ := webGraph().Append(nil, newWeb(), nil, 1<<20)
 	e, text := NewEncoder(keepAll), "text"

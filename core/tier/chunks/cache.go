@@ -108,7 +108,7 @@ func (c *Cache) Remove(chunk *Chunk) bool {
 func (c *Cache) Of(id stream.ID) []*Chunk { return slices.Clone(c.byStream[id]) }
 
 // Victim returns the chunk to evict so that the cache gets within its limits, or nil. That is the least recently used
-// one that nobody needs.
+// chunk that is no longer needed.
 func (c *Cache) Victim(maxBytes int64, maxFiles int, now int64) (victim *Chunk) {
 	if c.bytes <= maxBytes && len(c.all) <= maxFiles {
 		return nil

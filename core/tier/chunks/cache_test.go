@@ -12,13 +12,13 @@ import (
 
 const offsets = 30
 
-// model keeps the chunks in the order of their use, and searches them all.
+// model is a reference cache that keeps the chunks in LRU order and searches them linearly.
 type model struct {
 	cache  Cache
 	chunks []*Chunk
 }
 
-func drawStream(t *rapid.T) stream.ID {
+func randomStream(t *rapid.T) stream.ID {
 	return stream.ID{Partition: rapid.Int32Range(0, 1).Draw(t, "partition")}
 }
 
@@ -33,7 +33,7 @@ func (m *model) serving(id stream.ID, offset record.Offset) (list []*Chunk) {
 
 func (m *model) add(t *rapid.T) {
 	offset := rapid.Int64Range(0, offsets-1).Draw(t, "offset")
-	c := &Chunk{Stream: drawStream(t), Base: record.Offset(rapid.Int64Range(0, offset).Draw(t, "base")),
+	c := &Chunk{Stream: randomStream(t), Base: record.Offset(rapid.Int64Range(0, offset).Draw(t, "base")),
 		Next: record.Offset(rapid.Int64Range(offset+1, offsets).Draw(t, "next")), Bytes: offset + 1,
 		Readers: rapid.IntRange(0, 1).Draw(t, "readers"), KeepUntil: rapid.Int64Range(0, 2).Draw(t, "keep")}
 	free := len(m.serving(c.Stream, record.Offset(offset))) == 0

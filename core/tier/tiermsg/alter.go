@@ -9,8 +9,8 @@ import (
 )
 
 // AlterTierRequest asks the active controller to change the metadata of tiered storage and backup. Only brokers send
-// it. Every part is optional and idempotent, and the response leaves once the changes are committed. The first
-// request of a cluster finalizes tier.Feature and draws the store ID.
+// it. Every part is optional and idempotent, and the response leaves once the changes are committed. The first request
+// of a cluster finalizes tier.Feature and generates the store ID.
 type AlterTierRequest struct {
 	Version     int16
 	BrokerID    record.NodeID
@@ -58,7 +58,7 @@ type Proposal struct {
 	Extends bool
 }
 
-// StepKind says what a Step does to a restore point.
+// StepKind specifies what a Step does to a restore point.
 type StepKind uint8
 
 // The kinds of Step. The controller ignores a step that does not fit the point's number and phase.
@@ -66,9 +66,9 @@ const (
 	NoStep StepKind = iota
 	// Begin starts the point Number, which is one above the last, and replaces any point in progress.
 	Begin
-	// Report says that the broker has finished Phase. For tier.Packing, Pack is what it has uploaded.
+	// Report indicates that the broker has finished Phase. For tier.Packing, Pack is what it has uploaded.
 	Report
-	// Finish says, in the phase tier.Writing, that the point is stored.
+	// Finish indicates, in the phase tier.Writing, that the point is stored.
 	Finish
 	// Abandon ends the point in any phase.
 	Abandon
@@ -83,7 +83,7 @@ type Step struct {
 	Partial bool       // Finish
 }
 
-// AlterTierResponse answers an AlterTierRequest.
+// AlterTierResponse is the response to an AlterTierRequest.
 type AlterTierResponse struct {
 	Version   int16
 	ErrorCode errcode.Code

@@ -45,7 +45,7 @@ type Options struct {
 	Compared      bool // Status: describe the partitions as the latest Compare has found them
 }
 
-// ManageTierResponse answers a ManageTierRequest.
+// ManageTierResponse is the response to a ManageTierRequest.
 type ManageTierResponse struct {
 	Version   int16
 	ErrorCode errcode.Code
@@ -97,7 +97,7 @@ type Survey struct {
 // Points is the restore points from First to Last. The zero value has none.
 type Points struct{ First, Last int64 }
 
-// KeyUse says how many objects an encryption key has encrypted.
+// KeyUse counts the objects that an encryption key has encrypted.
 type KeyUse struct {
 	ID         uint64 // 0: the objects are not encrypted
 	Objects    int64

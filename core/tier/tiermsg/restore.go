@@ -67,7 +67,8 @@ func (t *RestoreTopic) Weight() int {
 	return n
 }
 
-// RestoreBackupResponse answers a RestoreBackupRequest. ErrorCode is the first error that has prevented the change.
+// RestoreBackupResponse is the response to a RestoreBackupRequest. ErrorCode is the first error that has prevented the
+// change.
 type RestoreBackupResponse struct {
 	Version   int16
 	ErrorCode errcode.Code
@@ -97,7 +98,7 @@ type RestoreResult struct {
 	Continued bool // the topic was already being restored from this source
 }
 
-// SettingOutcome says what has become of a setting.
+// SettingOutcome is the result of restoring one setting.
 type SettingOutcome uint8
 
 // The outcomes.

@@ -8,8 +8,8 @@ import (
 	"odradek/core/errcode"
 )
 
-// endRaising commits the transaction of the ID "t" and bumps its producer epoch.
-func (x *transactor) endRaising(epoch int16) {
+// commitAndBumpEpoch commits the transaction of the ID "t" and bumps its producer epoch.
+func (x *transactor) commitAndBumpEpoch(epoch int16) {
 	x.t.Helper()
 	if r := x.ask(&kmsg.EndTxnRequest{Version: 5, TransactionalID: "t", ProducerID: x.pid, ProducerEpoch: epoch,
 		Commit: true}).(*kmsg.EndTxnResponse); r.ErrorCode != 0 || r.ProducerEpoch != epoch+1 {
@@ -18,24 +18,24 @@ func (x *transactor) endRaising(epoch int16) {
 }
 
 // A write that arrives while the previous transaction is completing waits for it, without a backoff.
-func TestNextTransaction(t *testing.T) {
+func TestWriteWaitsForPreviousTransaction(t *testing.T) {
 	x := newTransactor(t)
-	result, answered := x.write(0, "version=12")
-	x.wants(errcode.None, result, answered)
+	result, responded := x.write(0, "version=12")
+	x.wantResult(errcode.None, result, responded)
 	x.held["markers"] = true
-	x.endRaising(0)
-	if _, answered = x.write(0, "version=12", "epoch=1"); answered || len(x.calls) != 1 {
-		t.Fatalf("it is answered %t while %d markers are out", answered, len(x.calls))
+	x.commitAndBumpEpoch(0)
+	if _, responded = x.write(0, "version=12", "epoch=1"); responded || len(x.calls) != 1 {
+		t.Fatalf("responded: %t, with %d marker requests in flight", responded, len(x.calls))
 	}
-	x.answer()
-	if result, answered = x.told(); !answered || result.Err != errcode.None || result.BaseOffset != 2 {
-		t.Errorf("when the transaction before is complete: %t, %+v; want the offset behind its marker", answered,
+	x.releaseCalls()
+	if result, responded = x.nextResult(); !responded || result.Err != errcode.None || result.BaseOffset != 2 {
+		t.Errorf("after the previous transaction: %t, %+v; want the offset after its marker", responded,
 			result)
 	}
 }
 
 // Local calls of different transactions do not wait for each other, and those of one transaction are batched.
-func TestBundlesToItself(t *testing.T) {
+func TestLocalMarkersAreBatchedByTransaction(t *testing.T) {
 	x := newTransactor(t)
 	x.command([]string{"create", "topic=b", "partitions=2"})
 	both := []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "b", Partitions: []int32{0, 1}}}
@@ -51,11 +51,11 @@ func TestBundlesToItself(t *testing.T) {
 			t.Fatalf("EndTxn of %s: %v", id, errcode.Code(r.ErrorCode))
 		}
 		if len(x.calls) != i+1 {
-			t.Fatalf("%d requests with markers are out, want one for each of %d transactions", len(x.calls), i+1)
+			t.Fatalf("%d requests with markers are in flight, want one for each of %d transactions", len(x.calls), i+1)
 		}
 		if markers := x.calls[i].Body.(*kmsg.WriteTxnMarkersRequest).Markers; len(markers) != 2 ||
 			markers[0].ProducerID != producers[id] {
-			t.Errorf("that of %s has %+v, want its two markers", id, markers)
+			t.Errorf("the request of %s has %+v, want its two markers", id, markers)
 		}
 	}
 }

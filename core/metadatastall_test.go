@@ -8,14 +8,14 @@ import (
 	"odradek/core/image"
 )
 
-// A node that refuses what its leader sends has a leader, and is in trouble all the same.
-func TestMetadataStandStill(t *testing.T) {
+// A node that cannot apply its leader's records reports a problem, even though it has a leader.
+func TestStalledMetadataIsReported(t *testing.T) {
 	v := newVoters(t, 1)
 	v.allReady()
 	leader := v.leader(-1)
 	follower := v.nodes[v.other(leader)].core
 	if v.run(100); follower.Trouble() != (Trouble{}) {
-		t.Fatalf("at rest: %+v", follower.Trouble())
+		t.Fatalf("while idle: %+v", follower.Trouble())
 	}
 	v.write(leader, &image.FeatureLevelRecord{Name: image.MetadataVersion, Level: image.MetadataVersionLatest + 1})
 	v.run(200)
@@ -26,13 +26,13 @@ func TestMetadataStandStill(t *testing.T) {
 	}
 }
 
-// A controller is ready before it has read anything. A snapshot of that would hide the voters that
-// its directory was formatted with (seed 20 of voters).
-func TestNoSnapshotOfNothing(t *testing.T) {
+// A controller is ready before it has read any metadata. A snapshot of that empty state would hide the voters with
+// which its directory was formatted.
+func TestNoSnapshotBeforeMetadataIsLoaded(t *testing.T) {
 	v := newVoters(t, 1)
 	c := v.nodes[0].core
 	c.Stage, c.Effects = env.StageReady, new(contract.Effects)
 	if c.metadata.MaybeSnapshot(true); c.metadata.BuildingSnapshot() {
-		t.Error("it is written")
+		t.Error("an empty snapshot is being written")
 	}
 }

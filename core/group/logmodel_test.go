@@ -9,11 +9,11 @@ import (
 	"odradek/core/record"
 )
 
-// fold is a simple model of the log that keeps the last record of each key. It is independent of Shard.
-type fold struct {
+// logModel is a simple model of the log that keeps the last record of each key. It is independent of Shard.
+type logModel struct {
 	last    map[string]entry
 	pending map[record.ProducerID]map[string]entry
-	read    int // records of the log that are in it
+	read    int // the number of log records that have been applied
 }
 
 type entry struct {
@@ -21,11 +21,11 @@ type entry struct {
 	at    int
 }
 
-func newFold() *fold {
-	return &fold{last: map[string]entry{}, pending: map[record.ProducerID]map[string]entry{}}
+func newLogModel() *logModel {
+	return &logModel{last: map[string]entry{}, pending: map[record.ProducerID]map[string]entry{}}
 }
 
-func (f *fold) apply(l logged, at int) {
+func (f *logModel) apply(l logged, at int) {
 	producer, key := l.producer.ID, string(l.key)
 	switch {
 	case l.marker:
@@ -50,8 +50,8 @@ func (f *fold) apply(l logged, at int) {
 	}
 }
 
-// differs compares the fold with what a shard has stored, written as records again.
-func (f *fold) differs(s *Shard) error {
+// differs encodes the shard's state as records, and returns an error if they differ from the model.
+func (f *logModel) differs(s *Shard) error {
 	stored := 0
 	check := func(key, value []byte) error {
 		stored++
@@ -88,8 +88,8 @@ func (f *fold) differs(s *Shard) error {
 	return nil
 }
 
-// group reads a group's metadata from the fold.
-func (f *fold) group(id string) (v kmsg.GroupMetadataValue, known bool) {
+// group returns a group's metadata from the model.
+func (f *logModel) group(id string) (v kmsg.GroupMetadataValue, known bool) {
 	e, known := f.last[string(groupKey(id))]
 	if known && v.ReadFrom([]byte(e.value)) != nil {
 		panic("the shard has written metadata that cannot be read")
@@ -98,7 +98,7 @@ func (f *fold) group(id string) (v kmsg.GroupMetadataValue, known bool) {
 }
 
 // expired returns an error if an offset may not expire yet.
-func (f *fold) expired(key []byte, now record.UnixMillis, retention int64) error {
+func (f *logModel) expired(key []byte, now record.UnixMillis, retention int64) error {
 	var k kmsg.OffsetCommitKey
 	var v kmsg.OffsetCommitValue
 	if err := k.ReadFrom(key); err != nil {
@@ -125,8 +125,7 @@ func (f *fold) expired(key []byte, now record.UnixMillis, retention int64) error
 	return nil
 }
 
-// assignedOnce reports whether a record of a group's metadata gives each partition to one member at
-// most.
+// assignedOnce returns an error if a group metadata record assigns a partition to more than one member.
 func assignedOnce(l logged) error {
 	if l.value == nil || binary.BigEndian.Uint16(l.key) != keyGroup {
 		return nil
@@ -148,8 +147,8 @@ func assignedOnce(l logged) error {
 	return nil
 }
 
-// keptBy is how many requests a shard keeps.
-func keptBy(s *Shard) (n int) {
+// pendingRequests returns the number of JoinGroup and SyncGroup requests that a shard is holding.
+func pendingRequests(s *Shard) (n int) {
 	for _, g := range s.order {
 		if g.members == nil {
 			continue
