@@ -33,7 +33,7 @@ func (s *session) surveyWithRates(ctx context.Context, sample time.Duration) (*m
 	}
 	survey, err := s.mover().LookBusy(ctx, sample)
 	if err == nil {
-		err = s.mover().SeesAll(ctx, survey)
+		err = s.mover().CheckVisibility(ctx, survey)
 	}
 	if err != nil {
 		return nil, err
@@ -109,13 +109,13 @@ func (s *session) planFromFile(ctx context.Context, path string) (*moves.Survey,
 	if err != nil {
 		return nil, nil, usagef("%s: %w", path, err)
 	}
-	survey, err := s.mover().Look(ctx)
+	survey, err := s.mover().Survey(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	c, err := survey.Given(file)
 	if err != nil {
-		err = errors.Join(s.mover().SeesAll(ctx, survey), err) // a hidden topic looks like a missing one
+		err = errors.Join(s.mover().CheckVisibility(ctx, survey), err) // a hidden topic looks like a missing one
 		return nil, nil, worded{err, path + ": " + err.Error() + "; no reassignment was started"}
 	}
 	return survey, c, nil

@@ -49,7 +49,7 @@ func (s *session) surveyBrokers(ctx context.Context, given []string, dir string)
 	if dir != "" && len(brokers) != 1 {
 		return nil, nil, usagef("specify exactly one broker with the log directory %s", dir)
 	}
-	survey, err := s.mover().Look(ctx)
+	survey, err := s.mover().Survey(ctx)
 	for i := 0; err == nil && i < len(brokers); i++ {
 		err = notFound(survey.Known(brokers[i]))
 	}

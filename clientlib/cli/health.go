@@ -70,8 +70,8 @@ const healthPause = 200 * time.Millisecond
 
 // checkHealth checks the whole cluster. One failed check does not prevent the others.
 func (s *session) checkHealth(ctx context.Context) (*health.Report, error) {
-	l := health.Looker{Client: s.client, Patience: min(s.config.client.Timeout, quorumPatience), Hidden: true}
-	return l.Look(ctx)
+	l := health.Checker{Client: s.client, Patience: min(s.config.client.Timeout, quorumPatience), Hidden: true}
+	return l.Check(ctx)
 }
 
 func (s *session) printHealth(report *health.Report, partitions bool) error {

@@ -61,7 +61,7 @@ func clusterMoves() *cobra.Command {
 		case len(only) > 0 && (wait || throttling):
 			return usagef("--wait and --throttle apply to all reassignments: omit the partition names")
 		}
-		survey, err := s.mover().Look(ctx)
+		survey, err := s.mover().Survey(ctx)
 		if err == nil && s.cmd.Flags().Changed("throttle") {
 			err = s.mover().Throttle(ctx, survey, rate)
 		}
@@ -108,7 +108,7 @@ func (s *session) showMoves(ctx context.Context, survey *moves.Survey, only []cl
 	list := w.Progress(ctx, m, survey)
 	if len(list) > 0 {
 		time.Sleep(rateSample)
-		if survey, err = m.Look(ctx); err != nil {
+		if survey, err = m.Survey(ctx); err != nil {
 			return err
 		}
 		list = w.Progress(ctx, m, survey)
@@ -166,7 +166,7 @@ func (s *session) printMoves(list []moves.Progress) error {
 
 // removeThrottles removes the throttles of completed reassignments.
 func (s *session) removeThrottles(ctx context.Context) error {
-	removed, err := s.mover().Tidy(ctx)
+	removed, err := s.mover().RemoveThrottles(ctx)
 	if err != nil {
 		return fmt.Errorf("could not remove the throttles of completed reassignments: %w", err)
 	}

@@ -45,7 +45,7 @@ func (a *stallReporter) report(ctx context.Context, parts []clientlib.TopicParti
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(ctx, diagnosisTimeout)
 	defer cancel()
-	found, err := (&health.Looker{Client: client, Patience: diagnosisBrokerTimeout}).Look(ctx)
+	found, err := (&health.Checker{Client: client, Patience: diagnosisBrokerTimeout}).Check(ctx)
 	if err != nil || ctx.Err() != nil { // an interrupted check would blame brokers that were about to respond
 		return
 	}

@@ -81,7 +81,7 @@ func (c *Console) backup(w http.ResponseWriter, r *http.Request, s *session) err
 		return err
 	}
 	if len(found.Tier) == 0 { // the health check drops the cause
-		ctx, cancel := context.WithTimeout(r.Context(), brokerPatience)
+		ctx, cancel := context.WithTimeout(r.Context(), brokerTimeout)
 		defer cancel()
 		if found.Tier, err = s.admin().TierStatus(ctx); len(found.Tier) == 0 && !errors.Is(err, proto.ErrUnsupported) {
 			return cmp.Or(err, errors.New("no broker has reported the state of the backup: see the Overview page"))
@@ -161,7 +161,7 @@ func (row *backupRow) rank() int {
 }
 
 func (c *Console) createRestorePoint(w http.ResponseWriter, r *http.Request, s *session) error {
-	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout-brokerPatience)
+	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout-brokerTimeout)
 	defer cancel()
 	status := "waiting for the brokers"
 	point, err := s.admin().CreateRestorePoint(ctx, func(latest string) { status = latest })

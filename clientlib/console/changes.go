@@ -119,7 +119,7 @@ func parseForm(r *http.Request) error {
 	}
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		return &problem{http.StatusRequestEntityTooLarge, fmt.Sprintf("the form is larger than %d MiB: use odradek "+
-			"produce for a large record, and odradek schema register for a large schema", formMax>>20)}
+			"produce for a large record, and odradek schema register for a large schema", maxFormBytes>>20)}
 	} else if err != nil {
 		return wrong("cannot parse the form: %v", err)
 	}

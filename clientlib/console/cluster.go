@@ -11,8 +11,8 @@ import (
 	"odradek/clientlib/health"
 )
 
-// brokerPatience limits the wait for one broker, so that a hung broker does not block a page.
-const brokerPatience = 3 * time.Second
+// brokerTimeout limits the wait for one broker, so that a hung broker does not block a page.
+const brokerTimeout = 3 * time.Second
 
 type brokerRow struct {
 	clientlib.Registered
@@ -70,8 +70,8 @@ type state struct {
 
 // cluster collects the state of the cluster with the same checks as odradek cluster health.
 func (s *session) cluster(ctx context.Context) (*state, error) {
-	l := health.Looker{Client: s.client, Patience: brokerPatience, Topics: s.allTopics, Hidden: s.user != ""}
-	report, err := l.Look(ctx)
+	l := health.Checker{Client: s.client, Patience: brokerTimeout, Topics: s.allTopics, Hidden: s.user != ""}
+	report, err := l.Check(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func (p *clusterPage) command() command {
 }
 
 func (c *Console) cluster(w http.ResponseWriter, r *http.Request, s *session) error {
-	ctx, cancel := context.WithTimeout(r.Context(), brokerPatience)
+	ctx, cancel := context.WithTimeout(r.Context(), brokerTimeout)
 	defer cancel()
 	featuresCh := make(chan clientlib.Features, 1)
 	go func() {
@@ -171,7 +171,7 @@ func (c *Console) cluster(w http.ResponseWriter, r *http.Request, s *session) er
 		if err != nil || !slices.ContainsFunc(report.Rows, func(b brokerRow) bool { return int64(b.ID) == id }) {
 			return wrong("broker %q does not exist", page.Broker)
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), brokerPatience)
+		ctx, cancel := context.WithTimeout(r.Context(), brokerTimeout)
 		defer cancel()
 		if page.Configs, err = s.admin().Configs(ctx, clientlib.BrokerResource(int32(id))); err != nil {
 			page.Failed = err.Error()

@@ -41,9 +41,9 @@ type Options struct {
 
 // These limits are shared by all users of a console.
 const (
-	searchesMax    = 4
+	maxSearches    = 4
 	requestTimeout = 15 * time.Second
-	formMax        = 4 << 20 // bytes; a record is at most 1 MiB unless the cluster says otherwise
+	maxFormBytes   = 4 << 20 // in bytes; by default, a record has at most 1 MiB
 )
 
 //go:embed static
@@ -68,7 +68,8 @@ func New(o Options) (*Console, error) {
 	if o.Cluster.Timeout == 0 {
 		o.Cluster.Timeout = 10 * time.Second
 	}
-	c := &Console{options: o, searches: make(chan struct{}, searchesMax), logins: logins{sessions: map[string]*session{}, failed: map[string][]time.Time{}}}
+	c := &Console{options: o, searches: make(chan struct{}, maxSearches),
+		logins: logins{sessions: map[string]*session{}, failed: map[string][]time.Time{}}}
 	if len(o.Mechanisms) == 0 {
 		s, err := newSession(&o.Cluster, o.Registry, "")
 		if err != nil {
@@ -101,7 +102,7 @@ type router interface {
 }
 
 func (c *Console) routes(mux router) {
-	for path, p := range map[string]page{ // any order: the mux knows which counts
+	for path, p := range map[string]page{ // any order: the mux picks the most specific pattern
 		"/{$}": c.overview, "/topics": c.topics, "/topic": c.topic, "/messages": c.messages, "/record": c.record, "/save": c.save, "/groups": c.groups, "/group": c.group,
 		"/reset": c.previewReset, "/cluster": c.cluster, "/transactions": c.transactions, "/find": c.find, "/produce": c.produceForm,
 		"/moves": c.moves, "/drain": c.previewDrain, manualRoot: c.manual, "/schemas": c.subjects, "/schema": c.schema,
@@ -133,7 +134,7 @@ func (c *Console) routes(mux router) {
 func file(name, kind string) http.HandlerFunc {
 	content, err := static.ReadFile("static/" + name)
 	if err != nil {
-		panic(err) // it is part of this package
+		panic(err) // the file is embedded
 	}
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", kind)
@@ -160,7 +161,7 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, formMax)
+	r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
 	c.handler.ServeHTTP(w, r)
 }
 

@@ -263,7 +263,7 @@ func (p *browser) checkGroupReset(at string) {
 	// A console refreshes lag only every 15 seconds.
 	fresh := openConsole(p.t, Options{Cluster: clientlib.Config{Bootstrap: at}})
 	for _, path := range []string{"/groups", "/", "/topic?name=orders", "/find?q=img"} {
-		<-fresh.console.everyone.lags.Look()
+		<-fresh.console.everyone.lags.Refresh()
 		resp, err := fresh.Get(fresh.baseURL + path)
 		page := p.read(resp, err, http.StatusOK)
 		p.wantEscaped(page)
@@ -313,7 +313,7 @@ func TestGuards(t *testing.T) {
 	req.Header.Set("Origin", "http://elsewhere.example")
 	resp, err := p.Do(req)
 	p.read(resp, err, http.StatusForbidden)
-	p.wantText(p.post(http.StatusRequestEntityTooLarge, "/produce", "value", strings.Repeat("x", formMax)),
+	p.wantText(p.post(http.StatusRequestEntityTooLarge, "/produce", "value", strings.Repeat("x", maxFormBytes)),
 		"use odradek produce")
 	p.wantText(p.getStatus(http.StatusNotFound, "/none"), "page not found")
 	reads := openConsole(t, Options{Cluster: clientlib.Config{Bootstrap: at}, ReadOnly: true})

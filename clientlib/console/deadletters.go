@@ -52,7 +52,7 @@ func (s *session) deadLettersOf(ctx context.Context, group string) *deadLetters 
 
 // countDeadLetters adds the dead letters of the page's share groups, as far as the brokers respond in time.
 func (s *session) countDeadLetters(ctx context.Context, page *groupsPage) {
-	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
+	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	_ = schemas.ForEach(ctx, len(page.Rows), func(ctx context.Context, i int) error {
 		if row := &page.Rows[i]; row.Type == clientlib.ShareGroupType {

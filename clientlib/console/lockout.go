@@ -24,7 +24,7 @@ func (s *session) principal() access.Principal {
 // authorizer marks the properties as unknown if the user may not read the brokers' configuration, or if no broker
 // responds in time.
 func (s *session) authorizer(ctx context.Context) *aclcheck.Authorizer {
-	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
+	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	if found, err := aclcheck.LoadAuthorizer(ctx, s.admin()); err == nil {
 		return found

@@ -239,7 +239,7 @@ func (s *session) setSearchRange(
 // bounds returns the start and end offsets of the partitions whose leaders respond in time. It sends both requests
 // concurrently, so that a hung broker costs only one timeout.
 func (s *session) bounds(ctx context.Context, parts []clientlib.TopicPartition) (from, to map[int32]int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, brokerPatience)
+	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	var startErr error
 	var wg sync.WaitGroup

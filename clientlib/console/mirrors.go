@@ -40,7 +40,7 @@ func pointTime(t *record.UnixMillis) time.Time {
 }
 
 func (c *Console) mirrors(w http.ResponseWriter, r *http.Request, s *session) error {
-	all, err := host.Describe(r.Context(), s.client, "", brokerPatience)
+	all, err := host.Describe(r.Context(), s.client, "", brokerTimeout)
 	page := &mirrorsPage{Unsupported: errors.Is(err, proto.ErrUnsupported), Search: field(r.URL.Query(), "q")}
 	if err != nil && !page.Unsupported {
 		return err

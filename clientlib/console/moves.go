@@ -45,7 +45,7 @@ func (*movesPage) Time(p moves.Progress) string {
 }
 
 func (c *Console) moves(w http.ResponseWriter, r *http.Request, s *session) error {
-	survey, err := s.mover().Look(r.Context())
+	survey, err := s.mover().Survey(r.Context())
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (c *Console) moves(w http.ResponseWriter, r *http.Request, s *session) erro
 }
 
 func (c *Console) cancelMoves(w http.ResponseWriter, r *http.Request, s *session) error {
-	survey, err := s.mover().Look(r.Context())
+	survey, err := s.mover().Survey(r.Context())
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func (c *Console) throttleMoves(w http.ResponseWriter, r *http.Request, s *sessi
 	if err != nil {
 		return wrong("%v", err)
 	}
-	survey, err := s.mover().Look(r.Context())
+	survey, err := s.mover().Survey(r.Context())
 	if err == nil {
 		err = s.mover().Throttle(r.Context(), survey, rate)
 	}
@@ -90,7 +90,7 @@ func (c *Console) throttleMoves(w http.ResponseWriter, r *http.Request, s *sessi
 // list.
 func (s *session) finishMoveChange(w http.ResponseWriter, r *http.Request, what string, err error) error {
 	s.invalidateTopics()
-	if _, tidyErr := s.mover().Tidy(r.Context()); err != nil || tidyErr != nil {
+	if _, tidyErr := s.mover().RemoveThrottles(r.Context()); err != nil || tidyErr != nil {
 		return errors.Join(err, tidyErr)
 	}
 	return back(w, r, "/moves", what)
@@ -102,7 +102,7 @@ func (s *session) brokerOf(r *http.Request) (*moves.Survey, int32, error) {
 	if err != nil {
 		return nil, 0, wrong("no broker specified: select one on the Cluster page")
 	}
-	survey, err := s.mover().Look(r.Context())
+	survey, err := s.mover().Survey(r.Context())
 	if err != nil {
 		return nil, 0, err
 	}

@@ -90,7 +90,7 @@ func (s *session) sample() bool {
 
 // committed sums the committed offsets of all groups for each topic, from the latest lag measurement.
 func (s *session) committed() map[string]int64 {
-	s.lags.Look()
+	s.lags.Refresh()
 	groups, _, _ := s.lags.Last()
 	out := map[string]int64{}
 	for i := range groups {

@@ -204,7 +204,7 @@ func meaning(e clientlib.ConfigEntry) string {
 	if e.Value == nil {
 		return ""
 	}
-	return units.Tell(e.Name, *e.Value)
+	return units.Format(e.Name, *e.Value)
 }
 
 // trend returns an arrow that shows whether lag is growing or shrinking.

@@ -45,7 +45,7 @@ func (s *session) readShareAges(ctx context.Context, v *shareView) {
 		}
 	}
 	if len(unknown) > 0 {
-		ctx, cancel := context.WithTimeout(ctx, brokerPatience)
+		ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
 		defer cancel()
 		v.written, _ = s.admin().Impatient(measureTimeout).RecordTimes(ctx, unknown...) // needs READ on the topic
 	}

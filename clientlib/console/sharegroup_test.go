@@ -72,7 +72,7 @@ func TestShareGroupWithoutWorkersHasAnAge(t *testing.T) {
 	s := p.console.everyone
 	must(t, queues.Offsets{Admin: s.admin(), Group: "workers", Share: true}.Alter(t.Context(),
 		clientlib.CommitOffset{TopicPartition: clientlib.TopicPartition{Topic: "jobs"}, LeaderEpoch: -1}))
-	<-s.lags.Look()
+	<-s.lags.Refresh()
 	for _, path := range []string{"/group", "/groups", "/"} {
 		p.wantText(p.get(path, "id", "workers"), " "+formatSeconds(5*3600)+" ")
 	}

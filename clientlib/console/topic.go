@@ -50,7 +50,7 @@ func (s *session) findTopic(ctx context.Context, name string) (*clientlib.Topic,
 	if name == "" {
 		return nil, wrong("no topic specified: select one on the Topics page")
 	}
-	listCtx, cancel := context.WithTimeout(ctx, brokerPatience)
+	listCtx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	topics, err := s.admin().TopicsMoving(listCtx, name)
 	if listCtx.Err() != nil && ctx.Err() == nil { // that broker hangs, so try another

@@ -30,7 +30,7 @@ func (p *transactionsPage) command() command { return odradek("txn list") }
 
 // allTransactions lists the transactional IDs of all brokers that respond. silent is set if some did not.
 func (s *session) allTransactions(ctx context.Context) (list []clientlib.ListedTransaction, silent bool, err error) {
-	listCtx, cancel := context.WithTimeout(ctx, brokerPatience)
+	listCtx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	list, err = s.admin().Transactions(listCtx)
 	silent, err = s.classifyListError(ctx, len(list), err)

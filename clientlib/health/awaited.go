@@ -60,7 +60,7 @@ func (r *Report) Unread(parts ...clientlib.TopicPartition) (out []string) {
 				waits[p.Leader] = append(waits[p.Leader], fmt.Sprintf("%s-%d", t.Name, p.Partition))
 			}
 			lost.Add(&trouble.Partition{Topic: t.Name, Partition: p.Partition, Leader: p.Leader, Replicas: p.Replicas, ISR: p.ISR},
-				func(id int32) bool { return r.away(id) || slices.Contains(p.Offline, id) })
+				func(id int32) bool { return r.offline(id) || slices.Contains(p.Offline, id) })
 		}
 	}
 	for _, t := range lost.Troubles() {
@@ -81,7 +81,7 @@ func (r *Report) brokerProblem(id int32) string {
 			return t.Text
 		}
 	}
-	if r.away(id) {
+	if r.offline(id) {
 		return fmt.Sprintf("broker %d is offline", id)
 	}
 	return ""

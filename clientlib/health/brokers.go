@@ -17,7 +17,7 @@ const maxVoterSilence = 5 * time.Second
 
 func (a *assessment) controllers() {
 	if a.Leaderless {
-		a.tell(trouble.Uncontrolled())
+		a.add(trouble.Uncontrolled())
 		return
 	}
 	if a.Quorum == nil {
@@ -32,11 +32,11 @@ func (a *assessment) controllers() {
 			t := trouble.CannotVote(v.ID,
 				"the controller's metadata directory ID differs from the ID recorded in the quorum's voter set")
 			t.Next = fmt.Sprint("odradek quorum replace ", v.ID)
-			a.tell(t)
+			a.add(t)
 			continue
 		} else if follows && silent <= maxVoterSilence {
 			if why != "" && a.Silent[v.ID] == nil {
-				a.tell(trouble.CannotVote(v.ID, why))
+				a.add(trouble.CannotVote(v.ID, why))
 			}
 			continue
 		}
@@ -45,7 +45,7 @@ func (a *assessment) controllers() {
 		if follows {
 			t.Text, t.Since = fmt.Sprintf("controller %d is offline", v.ID), a.At.Add(-silent)
 		}
-		a.tell(t)
+		a.add(t)
 	}
 }
 
@@ -61,10 +61,10 @@ func (a *assessment) truncations() {
 	for _, id := range slices.Sorted(maps.Keys(a.truncated)) {
 		t := a.truncated[id]
 		if t.Refused > 0 {
-			a.tell(trouble.KeepsCommitted(id, t.Example))
+			a.add(trouble.KeepsCommitted(id, t.Example))
 		}
 		if t.Done > 0 {
-			a.tell(trouble.Truncated(id, t.Offsets, t.Latest, a.At.Add(-time.Duration(t.AgoMs)*time.Millisecond), a.At))
+			a.add(trouble.Truncated(id, t.Offsets, t.Latest, a.At.Add(-time.Duration(t.AgoMs)*time.Millisecond), a.At))
 		}
 	}
 }
@@ -72,7 +72,7 @@ func (a *assessment) truncations() {
 func (a *assessment) dynamicConfigs() {
 	for _, t := range a.unapplied {
 		if t != nil {
-			a.tell(*t)
+			a.add(*t)
 		}
 	}
 }
@@ -114,11 +114,11 @@ func (a *assessment) brokers() {
 				a.report.Online++
 				continue
 			} else if code != errcode.None { // an error response shows that the broker is running
-				a.tell(Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("refuses ", b.ID),
+				a.add(Trouble{Urgency: Soon, Broker: -1, Key: fmt.Sprint("refuses ", b.ID),
 					Text: fmt.Sprintf("broker %d rejected the request to describe its log directories: %v", b.ID,
 						code)})
 			} else if err != nil {
-				a.tell(Trouble{Urgency: Now, Broker: b.ID, Key: fmt.Sprint("broker ", b.ID), Next: trouble.LostNode,
+				a.add(Trouble{Urgency: Now, Broker: b.ID, Key: fmt.Sprint("broker ", b.ID), Next: trouble.LostNode,
 					Text: fmt.Sprintf("broker %d at %s is not responding", b.ID, b.Address)})
 				continue
 			}
@@ -129,7 +129,7 @@ func (a *assessment) brokers() {
 		if silent, known := a.sinceLastFetch(b.ID); known && silent > 0 {
 			t.Since = a.At.Add(-silent)
 		}
-		a.tell(t)
+		a.add(t)
 	}
 }
 
@@ -141,7 +141,7 @@ func (a *assessment) directories() {
 			dir.Failed = clientlib.Code(d.Err).String()
 		}
 		if t, ok := dir.Trouble(); ok {
-			a.tell(t)
+			a.add(t)
 		}
 	}
 }

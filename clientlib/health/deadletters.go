@@ -12,7 +12,7 @@ import (
 const deadLettersSection = "docs/develop/share-groups.md#dead-letter-topics"
 
 // shareGroups fetches the state of the share partitions. Brokers that do not respond are reported elsewhere.
-func (l *Looker) shareGroups(ctx context.Context, s *State, listed []clientlib.ListedGroup) {
+func (l *Checker) shareGroups(ctx context.Context, s *State, listed []clientlib.ListedGroup) {
 	var ids []string
 	for i := range listed {
 		if listed[i].Type == clientlib.ShareGroupType {
@@ -41,7 +41,7 @@ func (a *assessment) deadLetters() {
 		}
 		report := func(key, verb string, letters int) {
 			if letters > 0 {
-				a.tell(Trouble{Urgency: Watch, Broker: -1, Key: key + " " + group, Next: deadLettersSection,
+				a.add(Trouble{Urgency: Watch, Broker: -1, Key: key + " " + group, Next: deadLettersSection,
 					Text: fmt.Sprintf("share group %s %s %s: %s", group, verb, trouble.Plural(letters, "dead letter"),
 						cause)})
 			}

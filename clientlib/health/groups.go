@@ -24,7 +24,7 @@ func (a *assessment) groups() {
 			}
 			text += " to " + p.Awaited[0].For.String()
 		}
-		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "group " + g.ID, Text: text,
+		a.add(Trouble{Urgency: Watch, Broker: -1, Key: "group " + g.ID, Text: text,
 			Since: a.At.Add(-time.Duration(p.Now-p.Since) * time.Millisecond),
 			Next:  "odradek group describe " + g.ID})
 	}

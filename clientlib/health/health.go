@@ -1,5 +1,5 @@
 // Package health diagnoses the problems of a cluster. It reports one problem for each cause, with the most severe
-// first. The CLI and the console both use it, so that they agree. Start with Looker.Look and Assess.
+// first. The CLI and the console both use it, so that they agree. Start with Checker.Check and Assess.
 package health
 
 import (
@@ -31,10 +31,10 @@ type Trouble = trouble.Trouble
 // Report is the result of one health check.
 type Report struct {
 	*State
-	Troubles   []Trouble // the worst first
+	Troubles   []Trouble // the most severe first
 	Partitions int
-	Led        int // partitions that have a leader, which answers
-	Online     int // brokers that serve
+	Led        int // partitions whose leader responds
+	Online     int // brokers that are online
 
 	UnderReplicated int // partitions with a replica that is not in the ISR
 }
@@ -115,10 +115,10 @@ type State struct {
 	Silent     map[int32]error            // brokers that did not describe their log directories
 	Unseen     int                        // topics that this user may not describe
 	MinInSync  map[string]int             // min.insync.replicas of the topics that lack replicas
-	Throttled  bool                       // a broker has a throttle that a command has set for moves
-	Groups     []clientlib.DescribedGroup // that are in a rebalance
+	Throttled  bool                       // a broker has a throttle that a command has set for reassignments
+	Groups     []clientlib.DescribedGroup // the groups that are rebalancing
 
-	Transactions []clientlib.DescribedTransaction // that are open
+	Transactions []clientlib.DescribedTransaction // the open transactions
 
 	Tier []clientlib.TierStatus // of the brokers that have an object store
 
@@ -160,9 +160,9 @@ type assessment struct {
 	waits  map[int32]int // partitions whose leader does not respond
 }
 
-func (a *assessment) tell(t Trouble) { a.report.Troubles = append(a.report.Troubles, t) }
+func (a *assessment) add(t Trouble) { a.report.Troubles = append(a.report.Troubles, t) }
 
-// of returns the trouble that a broker has itself; nil: none.
+// of returns the problem of a broker itself, or nil.
 func (a *assessment) of(broker int32) *Trouble {
 	for i := range a.report.Troubles {
 		if t := &a.report.Troubles[i]; t.Broker == broker && t.Urgency != Watch {
@@ -172,8 +172,8 @@ func (a *assessment) of(broker int32) *Trouble {
 	return nil
 }
 
-// away reports whether a broker is offline.
-func (s *State) away(id int32) bool {
+// offline reports whether a broker is offline.
+func (s *State) offline(id int32) bool {
 	i := slices.IndexFunc(s.Brokers, func(b clientlib.Registered) bool { return b.ID == id })
 	return i < 0 || s.Brokers[i].Fenced
 }

@@ -15,7 +15,7 @@ const (
 )
 
 // mirrors asks for the status of all mirrors. A cluster that supports none, or does not respond, reports nothing here.
-func (l *Looker) mirrors(ctx context.Context, s *State) {
+func (l *Checker) mirrors(ctx context.Context, s *State) {
 	ctx, cancel := context.WithTimeout(ctx, l.Patience)
 	defer cancel()
 	s.mirrors, _ = host.Describe(ctx, l.Client, "", l.Patience/2)
@@ -36,6 +36,6 @@ func (a *assessment) mirrorProblems() {
 		default:
 			continue
 		}
-		a.tell(t)
+		a.add(t)
 	}
 }

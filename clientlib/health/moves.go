@@ -26,7 +26,7 @@ func (a *assessment) moves() {
 		}
 	}
 	if moving > 0 {
-		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "moves", Next: "odradek cluster moves",
+		a.add(Trouble{Urgency: Watch, Broker: -1, Key: "moves", Next: "odradek cluster moves",
 			Text: trouble.Plural(moving, "reassignment") + " in progress"})
 	}
 	for i := range a.Brokers {
@@ -47,11 +47,11 @@ func (a *assessment) moves() {
 				t.Next = fmt.Sprintf("stop the broker and run odradek broker remove %d, or reuse it with odradek "+
 					"broker undrain %d", id, id)
 			}
-			a.tell(t)
+			a.add(t)
 		}
 	}
 	if moving == 0 && a.Throttled {
-		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "throttles",
+		a.add(Trouble{Urgency: Watch, Broker: -1, Key: "throttles",
 			Next: "run odradek cluster moves to remove the throttles",
 			Text: "replication throttles are still set for completed reassignments"})
 	}

@@ -10,11 +10,11 @@ import (
 // partitions reports partitions that cannot be read or written, and counts the missing replicas of each broker.
 func (a *assessment) partitions() {
 	if a.TopicsErr != nil {
-		a.tell(Trouble{Urgency: Now, Broker: -1, Key: "topics", Text: fmt.Sprintf("cannot describe the topics: %v",
+		a.add(Trouble{Urgency: Now, Broker: -1, Key: "topics", Text: fmt.Sprintf("cannot describe the topics: %v",
 			a.TopicsErr)})
 	}
 	if a.Unseen > 0 {
-		a.tell(Trouble{Urgency: Soon, Broker: -1, Key: unseenKey,
+		a.add(Trouble{Urgency: Soon, Broker: -1, Key: unseenKey,
 			Text: fmt.Sprintf("%s could not be checked: this user needs the DESCRIBE permission on all topics",
 				trouble.Plural(a.Unseen, "topic")),
 			Next: "odradek acl add --allow USER --operation describe --topic '*'"})
@@ -38,17 +38,17 @@ func (a *assessment) partitions() {
 			for _, id := range seen.Missing() {
 				a.lacks[id]++
 			}
-			lost.Add(&seen, func(id int32) bool { return a.away(id) || slices.Contains(p.Offline, id) })
+			lost.Add(&seen, func(id int32) bool { return a.offline(id) || slices.Contains(p.Offline, id) })
 		}
 	}
 	for _, t := range lost.Troubles() {
-		a.tell(t)
+		a.add(t)
 	}
 }
 
 // silent reports whether a broker does not respond although it is not fenced.
 func (a *assessment) silent(id int32) bool {
-	return a.Unresponsive(id) && !a.away(id)
+	return a.Unresponsive(id) && !a.offline(id)
 }
 
 // followers reports brokers with out-of-sync replicas. If a broker already has a problem, that is the cause, and the
@@ -71,12 +71,12 @@ func (a *assessment) followers() {
 		case t != nil && t.Effect == "":
 			t.Effect = lack
 		case t != nil:
-		case a.away(id):
+		case a.offline(id):
 			gone := trouble.Behind(id, 0, 0)
 			gone.Text = fmt.Sprintf("broker %d is offline: %s", id, lack)
-			a.tell(gone)
+			a.add(gone)
 		default:
-			a.tell(trouble.Behind(id, a.lacks[id], a.report.Partitions))
+			a.add(trouble.Behind(id, a.lacks[id], a.report.Partitions))
 		}
 	}
 }

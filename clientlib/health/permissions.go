@@ -56,7 +56,7 @@ func (r *Report) Faults() (n int) {
 // permissions reports the checks that were denied on the cluster.
 func (a *assessment) permissions() {
 	if a.clusterDenial() != nil {
-		a.tell(Trouble{Urgency: Soon, Broker: -1, Key: deniedKey,
+		a.add(Trouble{Urgency: Soon, Broker: -1, Key: deniedKey,
 			Text: "the controller quorum and the log directories could not be checked: this user needs the " +
 				"DESCRIBE permission on the cluster",
 			Next: "odradek acl add --allow USER --operation describe --cluster"})

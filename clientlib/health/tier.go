@@ -24,7 +24,7 @@ const (
 )
 
 // objectStore asks the brokers about their store. Brokers that have none, or do not respond, report nothing here.
-func (l *Looker) objectStore(ctx context.Context, s *State) {
+func (l *Checker) objectStore(ctx context.Context, s *State) {
 	ctx, cancel := context.WithTimeout(ctx, l.Patience)
 	defer cancel()
 	s.Tier, _ = l.Client.Admin().TierStatus(ctx)
@@ -33,7 +33,7 @@ func (l *Looker) objectStore(ctx context.Context, s *State) {
 func (a *assessment) objectStore() {
 	a.storeErrors()
 	if slices.ContainsFunc(a.Tier, func(b clientlib.TierStatus) bool { return b.Conflict }) {
-		a.tell(Trouble{Urgency: Soon, Broker: -1, Key: "store-conflict",
+		a.add(Trouble{Urgency: Soon, Broker: -1, Key: "store-conflict",
 			Text:   "this cluster was restored, or a clone uses its part of the object store",
 			Effect: "uploads and deletions have stopped",
 			Next:   "after a restore, run odradek tier claim; after a clone, stop it and add --keep-log-end"})
@@ -104,7 +104,7 @@ func (a *assessment) storeErrors() {
 		if s.For > 0 && s.For < storeFailureGrace {
 			t.Urgency = Watch
 		}
-		a.tell(t)
+		a.add(t)
 	}
 }
 
@@ -124,7 +124,7 @@ func (a *assessment) storedPartitions() {
 			}
 		}
 		if kept > 0 {
-			a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "store-kept " + topic, Next: tierPage + "#kept-objects",
+			a.add(Trouble{Urgency: Watch, Broker: -1, Key: "store-kept " + topic, Next: tierPage + "#kept-objects",
 				Text: fmt.Sprintf("the object store keeps %s of topic %s that the log does not use",
 					trouble.Plural(kept, "object"), topic),
 				Effect: "they may be the only copy of some records, so retention does not delete them"})
@@ -138,10 +138,10 @@ func (a *assessment) storedPartitions() {
 		if !tiered {
 			t.Urgency, t.Effect = Soon, "the topic's backup is incomplete"
 		}
-		a.tell(t)
+		a.add(t)
 	}
 	if restoring > 0 {
-		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "restore",
+		a.add(Trouble{Urgency: Watch, Broker: -1, Key: "restore",
 			Text:   "a restore of " + trouble.Plural(restoring, "topic") + " is in progress",
 			Effect: "clients cannot use these topics yet", Next: "if odradek restore was interrupted, run it again"})
 	}
@@ -156,7 +156,7 @@ func (a *assessment) backup() {
 		}
 	}
 	if b != nil && b.Newest.Damaged {
-		a.tell(Trouble{Urgency: Soon, Broker: -1, Key: "backup-damaged", Next: "odradek tier verify",
+		a.add(Trouble{Urgency: Soon, Broker: -1, Key: "backup-damaged", Next: "odradek tier verify",
 			Text:   fmt.Sprintf("the newest restore point, %d, may lack objects in the store", b.Newest.Number),
 			Effect: "a restore may fail, or lack records"})
 	}
@@ -172,5 +172,5 @@ func (a *assessment) backup() {
 	if b.Blocked != "" {
 		t.Text += ": " + b.Blocked
 	}
-	a.tell(t)
+	a.add(t)
 }

@@ -33,7 +33,7 @@ func (a *assessment) transactions() {
 		if t.State == "Ongoing" {
 			next = "odradek txn abort " + t.ID
 		}
-		a.tell(Trouble{Urgency: Watch, Broker: -1, Key: "transaction " + t.ID, Since: t.Begun, Next: next,
+		a.add(Trouble{Urgency: Watch, Broker: -1, Key: "transaction " + t.ID, Since: t.Begun, Next: next,
 			Text: fmt.Sprintf("transaction %s is stuck and blocks read_committed consumers in %s", t.ID,
 				trouble.Plural(len(t.Partitions), "partition"))})
 	}

@@ -108,7 +108,7 @@ func TestGroupsOfTokensOnEveryPath(t *testing.T) {
 
 // createWithToken sends CreateTopics to the fixture's own node.
 func (f fixture) createWithToken(token, topic string) errcode.Code {
-	door := f.node.SASLDoors()[0]
+	door := f.node.SASLEndpoints()[0]
 	door.Login = &security.Credentials{Mechanism: security.OAuthBearer, Tokens: &bearerToken{security.Secret(token)}}
 	client, err := connect(f.t.Context(), door)
 	must(f.t, err)

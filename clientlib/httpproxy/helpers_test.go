@@ -73,7 +73,7 @@ func attach(t *testing.T, node *runtime.Node, validator *validation.Validator, e
 	must(t, endpoint.Listen())
 	proxy := New(node, registry.NewServer(store))
 	endpoint.Serve(node, proxy)
-	door, _ := node.OwnDoor()
+	door, _ := node.BrokerEndpoint()
 	kafka, err := clientlib.New(clientlib.Config{Bootstrap: door.Address, Login: door.Login, Dial: door.Dial})
 	must(t, err)
 	for _, stop := range []func(){store.Close, proxy.Close, endpoint.Close, kafka.Close} {

@@ -28,7 +28,7 @@ type session struct {
 	principal   string
 	credentials [sha256.Size]byte
 	batchSize   int // of its producer
-	door        runtime.Door
+	door        runtime.LocalEndpoint
 	client      *clientlib.Client
 	producer    *clientlib.Producer // created on first use
 	partitions  map[string]int32    // of the topics that the producer has used
@@ -127,18 +127,18 @@ func (t *bearerToken) Token() (security.Secret, error) { return t.token, nil }
 
 // doorsFor lists the listeners and credentials to try for a caller. A client certificate cannot be
 // forwarded, so its requests use the node's own identity, and call.authorize alone enforces the ACLs.
-func doorsFor(node *runtime.Node, caller *httpapi.Caller) (doors []runtime.Door) {
+func doorsFor(node *runtime.Node, caller *httpapi.Caller) (doors []runtime.LocalEndpoint) {
 	if caller.User == "" && caller.Secret == "" {
-		door, ok := node.UsersDoor()
+		door, ok := node.UserEndpoint()
 		if caller.Principal != access.Anonymous() {
-			door, ok = node.OwnDoor()
+			door, ok = node.BrokerEndpoint()
 		}
 		if ok {
 			doors = append(doors, door)
 		}
 		return doors
 	}
-	for _, door := range node.SASLDoors() {
+	for _, door := range node.SASLEndpoints() {
 		for _, mechanism := range mechanismsFor(node, caller.User) {
 			door.Login = &security.Credentials{Mechanism: mechanism, User: caller.User, Password: caller.Secret}
 			if mechanism == security.OAuthBearer {
@@ -165,7 +165,7 @@ func mechanismsFor(node *runtime.Node, user string) (mechanisms []string) {
 }
 
 // connect returns a client whose credentials the listener has accepted.
-func connect(ctx context.Context, door runtime.Door) (*clientlib.Client, error) {
+func connect(ctx context.Context, door runtime.LocalEndpoint) (*clientlib.Client, error) {
 	client, err := clientlib.New(clientlib.Config{Bootstrap: door.Address, Login: door.Login, Dial: door.Dial,
 		ClientID: "odradek-http-proxy", Timeout: deliveryTimeout})
 	if err != nil || door.Login == nil {

@@ -71,7 +71,7 @@ const refreshTimeout = 15 * time.Second
 // queried, it returns the others together with the error.
 func (r *Reader) Groups(ctx context.Context) ([]Group, error) {
 	select {
-	case <-r.Look():
+	case <-r.Refresh():
 		groups, _, err := r.Last()
 		return groups, err
 	case <-ctx.Done():
@@ -79,9 +79,9 @@ func (r *Reader) Groups(ctx context.Context) ([]Group, error) {
 	}
 }
 
-// Look starts a refresh if the data is older than Every and no refresh is running. It returns a channel that is closed
-// when the data is current. The refresh continues even if no caller waits for it.
-func (r *Reader) Look() <-chan struct{} {
+// Refresh starts a refresh if the data is older than Every and no refresh is running. It returns a channel that is
+// closed when the data is current. The refresh continues even if no caller waits for it.
+func (r *Reader) Refresh() <-chan struct{} {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.refreshing != nil {

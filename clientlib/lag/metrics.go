@@ -44,7 +44,7 @@ var (
 // Collect exports the cached lag. It omits groups that could not be queried, so that they do not fail the scrape.
 func (c *Collector) Collect(out chan<- prometheus.Metric) {
 	select {
-	case <-c.reader.Look():
+	case <-c.reader.Refresh():
 	case <-time.After(scrapeTimeout):
 	}
 	groups, _, _ := c.reader.Last()

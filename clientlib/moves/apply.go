@@ -96,7 +96,7 @@ func (m *Mover) Apply(ctx context.Context, s *Survey, c *Change, throttle int64)
 		if err != nil && throttle > 0 {
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*brokerTimeout)
 			defer cancel()
-			_, _ = m.Tidy(ctx) // best effort; the next command also removes them
+			_, _ = m.RemoveThrottles(ctx) // best effort; the next command also removes them
 		}
 	}()
 	copies := c.copies(s)

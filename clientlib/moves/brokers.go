@@ -96,7 +96,7 @@ func (s *Survey) addDirMove(c *Change, r replica, dirPath string) error {
 
 // Remove unregisters a broker. The broker must be stopped and have no replicas.
 func (m *Mover) Remove(ctx context.Context, s *Survey, id int32) error {
-	if err := errors.Join(s.Known(id), m.SeesAll(ctx, s)); err != nil {
+	if err := errors.Join(s.Known(id), m.CheckVisibility(ctx, s)); err != nil {
 		return err
 	}
 	if partitions := s.On(id); len(partitions) > 0 {
@@ -120,7 +120,7 @@ const maxGrow = 10_000
 // controller places them instead if the user lacks permissions for the survey, or if too few brokers have free space.
 func (m *Mover) Grow(ctx context.Context, topic string, count int32) error {
 	var brokers [][]int32
-	if s, err := m.Look(ctx); err == nil {
+	if s, err := m.Survey(ctx); err == nil {
 		i := slices.IndexFunc(s.Topics, func(t clientlib.Topic) bool { return t.Name == topic })
 		if i >= 0 && int(count) > len(s.Topics[i].Partitions) && int(count)-len(s.Topics[i].Partitions) <= maxGrow {
 			brokers = balance.Grow(s.Cluster(), topic, int(count)-len(s.Topics[i].Partitions))

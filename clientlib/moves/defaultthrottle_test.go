@@ -28,13 +28,13 @@ func TestUsualThrottleOutrunsProducers(t *testing.T) {
 // A command that is repeated without --throttle keeps the rate of the moves in progress.
 func TestUsualThrottleKeepsCurrentRate(t *testing.T) {
 	m, ctx := threeBrokers(t), t.Context()
-	usual := func() int64 { return must(m.UsualThrottle(ctx, must(m.Look(ctx)), &Change{})) }
+	usual := func() int64 { return must(m.UsualThrottle(ctx, must(m.Survey(ctx)), &Change{})) }
 	awaitRate := func(want int64) {
 		nodes.Await(t, func() string { return map[bool]string{false: "another throttle"}[usual() == want] })
 	}
 	awaitRate(LeastUsualThrottle)
 	startMove(t, m, "a", 20_000, 2)
 	awaitRate(20_747)
-	must(m.Cancel(ctx, must(m.Look(ctx)))) // the leftover throttle is ignored
+	must(m.Cancel(ctx, must(m.Survey(ctx)))) // the leftover throttle is ignored
 	awaitRate(LeastUsualThrottle)
 }

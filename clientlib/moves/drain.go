@@ -26,7 +26,7 @@ type Drain struct {
 
 // Plan returns the remaining work of the drain. The drain is complete if the change is empty and has no stuck replicas.
 func (d *Drain) Plan(ctx context.Context, m *Mover, s *Survey) (*Change, error) {
-	if err := m.SeesAll(ctx, s); err != nil {
+	if err := m.CheckVisibility(ctx, s); err != nil {
 		return nil, err
 	}
 	if d.Dir != "" {
@@ -116,7 +116,7 @@ func (d *Drain) Follow(
 		if err := m.Wait(ctx, c, watch); err != nil {
 			return nil, err
 		}
-		s, err := m.Look(ctx)
+		s, err := m.Survey(ctx)
 		if err == nil {
 			c, err = d.Plan(ctx, m, s)
 		}

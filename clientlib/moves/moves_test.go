@@ -30,7 +30,7 @@ func threeBrokers(t *testing.T) *Mover {
 
 func startMove(t *testing.T, m *Mover, topic string, throttle int64, to ...int32) *Change {
 	t.Helper()
-	s := must(m.Look(t.Context()))
+	s := must(m.Survey(t.Context()))
 	c := must(s.Given(&File{Partitions: []Entry{{Topic: topic, Partition: new(int32), Replicas: to}}}))
 	if err := m.Apply(t.Context(), s, c, throttle); err != nil {
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func wantThrottles(t *testing.T, m *Mover, want string) {
 	t.Helper()
 	nodes.Await(t, func() string {
 		var got []string
-		for _, b := range must(m.Look(t.Context())).Brokers {
+		for _, b := range must(m.Survey(t.Context())).Brokers {
 			if b.rate(leaderRate)+b.rate(followerRate) > 0 {
 				got = append(got, fmt.Sprintf("%d=%d/%d", b.ID, b.rate(leaderRate), b.rate(followerRate)))
 			}
@@ -63,7 +63,7 @@ func wantThrottles(t *testing.T, m *Mover, want string) {
 func TestStillMovesIgnoresOtherChanges(t *testing.T) {
 	m := threeBrokers(t)
 	slow := startMove(t, m, "a", 1000, 2)
-	other := must(must(m.Look(t.Context())).Given(&File{Partitions: []Entry{
+	other := must(must(m.Survey(t.Context())).Given(&File{Partitions: []Entry{
 		{Topic: "b", Partition: new(int32), Replicas: []int32{3}}}}))
 	if !m.stillMoves(t.Context(), slow) || m.stillMoves(t.Context(), other) {
 		t.Error("stillMoves must be true for topic a and false for topic b")
@@ -90,16 +90,17 @@ func TestThrottles(t *testing.T) {
 	if len(notes) != 1 || !strings.Contains(notes[0], "broker 3 keeps its existing "+leaderRate) {
 		t.Errorf("notes: %q", notes)
 	}
-	if done := must(m.Cancel(ctx, must(m.Look(ctx)), partition{Topic: "a"})); len(done) != 1 || !must(m.Tidy(ctx)) {
+	if done := must(m.Cancel(ctx, must(m.Survey(ctx)), partition{Topic: "a"})); len(done) != 1 ||
+		!must(m.RemoveThrottles(ctx)) {
 		t.Fatalf("cancelled: %v", done)
 	}
 	wantThrottles(t, m, "1=20747/20747 2=20747/20747 3=5000000/20747 a=/ b=*/7:1,0:3,0:M")
-	if err := errors.Join(m.Throttle(ctx, must(m.Look(ctx)), 1<<30),
+	if err := errors.Join(m.Throttle(ctx, must(m.Survey(ctx)), 1<<30),
 		m.Wait(ctx, second, func([]Progress) {})); err != nil {
 		t.Fatal(err)
 	}
 	wantThrottles(t, m, "3=5000000/0 a=/ b=*/7:1")
-	if on := must(m.Look(ctx)).On(3); !slices.Equal(on, []partition{{Topic: "b"}}) {
+	if on := must(m.Survey(ctx)).On(3); !slices.Equal(on, []partition{{Topic: "b"}}) {
 		t.Errorf("broker 3 has %v", on)
 	}
 }
@@ -108,7 +109,7 @@ func TestThrottles(t *testing.T) {
 func TestUndoAndGrow(t *testing.T) {
 	m, ctx := threeBrokers(t), t.Context()
 	startMove(t, m, "a", 20_000, 2)
-	nodes.Await(t, func() string { return map[int]string{0: "nothing moves"}[len(must(m.Look(ctx)).Moving)] })
+	nodes.Await(t, func() string { return map[int]string{0: "nothing moves"}[len(must(m.Survey(ctx)).Moving)] })
 	if err := m.Wait(ctx, startMove(t, m, "a", 0, 1), func([]Progress) {}); err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +118,7 @@ func TestUndoAndGrow(t *testing.T) {
 		t.Fatal(err)
 	}
 	nodes.Await(t, func() string {
-		s := must(m.Look(ctx))
+		s := must(m.Survey(ctx))
 		return strings.TrimPrefix(fmt.Sprint(len(s.On(1)), len(s.On(2)), len(s.On(3))), "2 2 2")
 	})
 }
@@ -229,7 +230,7 @@ func TestReadThrottle(t *testing.T) {
 
 func TestThrottleIgnoresDepartedBroker(t *testing.T) {
 	m := threeBrokers(t)
-	s := must(m.Look(t.Context()))
+	s := must(m.Survey(t.Context()))
 	s.Brokers = append(s.Brokers, Broker{Registered: clientlib.Registered{Broker: clientlib.Broker{ID: 9}}})
 	if err := m.throttle(t.Context(), s, &throttles{dirBrokers: []int32{1, 9}}, 1<<20); err != nil {
 		t.Fatal(err)

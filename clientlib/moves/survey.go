@@ -2,7 +2,7 @@
 // at once and the brokers do the rest, so the process that started them may exit. The package keeps no state: a later
 // command finds everything that it needs in the cluster.
 //
-// Start reading at Mover.Look, which takes a Survey, and continue with Mover.Apply and Mover.Wait.
+// Start reading at Mover.Survey, and continue with Mover.Apply and Mover.Wait.
 package moves
 
 import (
@@ -78,8 +78,8 @@ type Survey struct {
 // brokerTimeout limits the wait for one broker during a survey.
 const brokerTimeout = 5 * time.Second
 
-// Look surveys the brokers, the replica placement and the moves in progress.
-func (m *Mover) Look(ctx context.Context) (*Survey, error) {
+// Survey surveys the brokers, the replica placement and the moves in progress.
+func (m *Mover) Survey(ctx context.Context) (*Survey, error) {
 	s := &Survey{}
 	brokers, err := m.registered(ctx)
 	if err != nil {
@@ -258,10 +258,10 @@ func (b *Broker) Cordoned() bool {
 	return len(b.Dirs) > 0 && !slices.ContainsFunc(b.Dirs, func(d clientlib.LogDir) bool { return !d.Cordoned })
 }
 
-// LookBusy is like Look, but also measures write rates. It reads the end offsets twice, with the given interval in
+// LookBusy is like Survey, but also measures write rates. It reads the end offsets twice, with the given interval in
 // between.
 func (m *Mover) LookBusy(ctx context.Context, interval time.Duration) (*Survey, error) {
-	s, err := m.Look(ctx)
+	s, err := m.Survey(ctx)
 	if err != nil || interval <= 0 {
 		return s, err
 	}
@@ -286,7 +286,7 @@ func (m *Mover) LookBusy(ctx context.Context, interval time.Duration) (*Survey, 
 	}
 	took, last := time.Since(start), offsets(clientlib.OffsetLatest)
 	starts := offsets(clientlib.OffsetEarliest)
-	if s, err = m.Look(ctx); err != nil {
+	if s, err = m.Survey(ctx); err != nil {
 		return nil, err
 	}
 	s.rates = map[partition]int64{}
@@ -302,9 +302,9 @@ func (m *Mover) LookBusy(ctx context.Context, interval time.Duration) (*Survey, 
 	return s, nil
 }
 
-// SeesAll returns an error if the brokers store topics that the user may not describe. In that case, a broker that
-// appears empty might not be.
-func (m *Mover) SeesAll(ctx context.Context, s *Survey) error {
+// CheckVisibility returns an error if the brokers store topics that the user may not describe. In that case, a broker
+// that appears empty might not be.
+func (m *Mover) CheckVisibility(ctx context.Context, s *Survey) error {
 	unknown := map[string]bool{}
 	for r := range s.current { // any order: they are sorted
 		if s.parts[r.partition] == nil {

@@ -186,10 +186,10 @@ func (m *Mover) HasThrottle(ctx context.Context, id int32) bool {
 	})
 }
 
-// Tidy removes this package's throttles for moves that have ended, and reports whether there were any. Rates stay while
-// any move is in progress, regardless of who started it.
-func (m *Mover) Tidy(ctx context.Context) (bool, error) {
-	s, err := m.Look(ctx)
+// RemoveThrottles removes this package's throttles for moves that have ended, and reports whether there were any. Rates
+// stay while any move is in progress, regardless of who started it.
+func (m *Mover) RemoveThrottles(ctx context.Context) (bool, error) {
+	s, err := m.Survey(ctx)
 	if err != nil {
 		return false, err
 	}

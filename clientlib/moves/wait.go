@@ -34,7 +34,7 @@ func (m *Mover) Wait(ctx context.Context, c *Change, watch func([]Progress)) err
 	start, active, lastErr := time.Now(), time.Now(), ""
 	for {
 		surveyed := time.Now()
-		s, err := m.Look(ctx)
+		s, err := m.Survey(ctx)
 		switch code := clientlib.Code(err); {
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -153,7 +153,7 @@ func (m *Mover) finish(ctx context.Context, s *Survey, c *Change, misplaced []st
 		failed = append(failed, fmt.Errorf("the reassignments of %s did not complete as planned: another client may "+
 			"have cancelled or changed them; otherwise check the broker logs", trouble.Which(misplaced)))
 	}
-	removed, err := m.Tidy(ctx)
+	removed, err := m.RemoveThrottles(ctx)
 	if err != nil {
 		failed = append(failed, fmt.Errorf("the reassignments are complete, but their throttles could not be removed "+
 			"(run odradek cluster moves to retry): %w", err))

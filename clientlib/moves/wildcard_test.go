@@ -29,7 +29,7 @@ func TestWildcardThrottle(t *testing.T) {
 			Replicas: []int32{1, 2}, Adding: []int32{2}})
 	}
 	look := func() *Survey {
-		s, err := m.Look(ctx)
+		s, err := m.Survey(ctx)
 		must(err)
 		return s
 	}
@@ -53,7 +53,7 @@ func TestWildcardThrottle(t *testing.T) {
 	_, err = m.removeThrottles(ctx, look(), throttles{copies: copies[:1]})
 	must(err)
 	expect("during the reassignments", "*|*||*")
-	_, err = m.Tidy(ctx)
+	_, err = m.RemoveThrottles(ctx)
 	must(err)
 	if expect("after the cleanup", "|||*"); look().Throttled() != 0 {
 		t.Error("a rate remains after the cleanup")
@@ -68,7 +68,7 @@ func TestWildcardThrottle(t *testing.T) {
 	set("wide", "")
 	set("other", everything)
 	must(m.throttle(ctx, look(), &throttles{copies: copies}, 1<<20))
-	_, err = m.Tidy(ctx)
+	_, err = m.RemoveThrottles(ctx)
 	must(err)
 	expect("with a wildcard of another tool", "*|*|*|*")
 }

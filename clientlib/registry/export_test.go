@@ -11,7 +11,7 @@ import (
 )
 
 // NewTestStore returns a store that connects through the given listener, with timeouts that only end a hanging test.
-func NewTestStore(t testing.TB, node *runtime.Node, door runtime.Door, log *slog.Logger) *Store {
+func NewTestStore(t testing.TB, node *runtime.Node, door runtime.LocalEndpoint, log *slog.Logger) *Store {
 	store, err := newStore(node, door, node.Config().Registry, log)
 	if err != nil {
 		t.Fatal(err)

@@ -43,7 +43,7 @@ func (l *badLink) Read(p []byte) (int, error) {
 }
 
 func serveOverBadLink(t *testing.T, node *runtime.Node, appends *atomic.Int32) api {
-	door, _ := node.OwnDoor()
+	door, _ := node.BrokerEndpoint()
 	dial, log := door.Dial, slog.New(slog.DiscardHandler)
 	door.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 		conn, err := dial(ctx, address)
@@ -92,7 +92,7 @@ func TestCatchUpNeedsTheFollowers(t *testing.T) {
 	serveOverBadLink(t, nodes.Node(1).Node, new(atomic.Int32)).run(registerInt)
 	topic, _ := nodes.Node(1).Image().Topic("_schemas")
 	leader := nodes.Node(int(topic.Partitions[0].Leader))
-	door, _ := leader.OwnDoor()
+	door, _ := leader.BrokerEndpoint()
 	var healed atomic.Bool
 	dial := door.Dial
 	door.Dial = func(ctx context.Context, address string) (net.Conn, error) {

@@ -26,7 +26,7 @@ var secured = []string{"listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,
 		`username="admin" password="pw" user_admin="pw" user_reader="pw" user_writer="pw";`,
 	"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:admin"}
 
-func grant(t *testing.T, door runtime.Door, user string, operation kmsg.ACLOperation, topic string) {
+func grant(t *testing.T, door runtime.LocalEndpoint, user string, operation kmsg.ACLOperation, topic string) {
 	client, err := clientlib.New(clientlib.Config{Bootstrap: door.Address, Login: door.Login})
 	must(t, err)
 	defer client.Close()
@@ -44,7 +44,7 @@ func TestACLsAuditLogAndMetrics(t *testing.T) {
 			entries = append(entries, config.Entry{Key: e.Key, Value: e.Value})
 		}
 	}).Node(1).Node
-	door, _ := node.OwnDoor()
+	door, _ := node.BrokerEndpoint()
 	grant(t, door, "reader", kmsg.ACLOperationRead, "orders")
 	grant(t, door, "writer", kmsg.ACLOperationWrite, "orders")
 	grant(t, door, "writer", kmsg.ACLOperationAll, "eu.a_b")

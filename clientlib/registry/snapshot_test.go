@@ -48,7 +48,7 @@ func TestARestoredSnapshotSkipsIDsBeforeTheStoreIsClaimed(t *testing.T) {
 		n := testcluster.InProcess(t, testcluster.Config{Dir: dir,
 			Settings: []string{"tier.url=file://" + store, "backup.enable=true"}}).Node(1)
 		defer func() { must(t, n.Stop()) }()
-		door, _ := n.OwnDoor()
+		door, _ := n.BrokerEndpoint()
 		log := slog.New(slog.DiscardHandler)
 		schemas := registry.NewTestStore(t, n.Node, door, log)
 		defer schemas.Close()

@@ -66,14 +66,14 @@ type Store struct {
 // NewStore returns the store of a running broker. It connects as the node's own principal.
 func NewStore(node *runtime.Node, log *slog.Logger) (*Store, error) {
 	cfg := node.Config().Registry
-	door, ok := node.OwnDoor()
+	door, ok := node.BrokerEndpoint()
 	if !ok {
 		return nil, fmt.Errorf("cannot read the topic %s: %w", cfg.Topic, runtime.ErrNoOwnCredentials)
 	}
 	return newStore(node, door, cfg, log)
 }
 
-func newStore(node *runtime.Node, door runtime.Door, cfg config.Registry, log *slog.Logger) (*Store, error) {
+func newStore(node *runtime.Node, door runtime.LocalEndpoint, cfg config.Registry, log *slog.Logger) (*Store, error) {
 	s := &Store{node: node, nodeID: door.NodeID, cfg: cfg, log: log, formats: newFormatCache(),
 		catchUpTimeout: 5 * time.Second, writeTimeout: 10 * time.Second, ownerCheckTimeout: 5 * time.Second,
 		started: time.Now(),

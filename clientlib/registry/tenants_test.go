@@ -25,7 +25,7 @@ func serveUsers(t *testing.T) (_ *registry.Server, busy, other api) {
 			entries = append(entries, config.Entry(e))
 		}
 	}).Node(1).Node
-	door, _ := node.OwnDoor()
+	door, _ := node.BrokerEndpoint()
 	log := slog.New(slog.DiscardHandler)
 	endpoint, err := httpapi.New(httpapi.Options{Address: "127.0.0.1:0", Log: log}, node.Config(), entries)
 	must(t, err)

@@ -1,5 +1,5 @@
 // Package units parses and formats config values with units, such as 7d for retention.ms or 1GiB for segment.bytes.
-// Kafka itself accepts only plain numbers. Start reading at Read and Tell.
+// Kafka itself accepts only plain numbers. Start reading at Read and Format.
 package units
 
 import (
@@ -11,7 +11,7 @@ import (
 	"odradek/internal/input/quantity"
 )
 
-// unit is a unit in which Tell formats values.
+// unit is a unit in which Format formats values.
 type unit struct {
 	name   string
 	factor int64
@@ -41,8 +41,8 @@ func Read(key, value string) string {
 	return plain
 }
 
-// Tell formats a config value with a unit, such as "7 days". It returns "" if a unit would add nothing.
-func Tell(key, value string) string {
+// Format formats a config value with a unit, such as "7 days". It returns "" if a unit would add nothing.
+func Format(key, value string) string {
 	n, err := strconv.ParseInt(value, 10, 64)
 	if err != nil || n <= 0 || n == math.MaxInt64 || n == math.MaxInt32 {
 		return ""

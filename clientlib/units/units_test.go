@@ -24,7 +24,7 @@ func TestTell(t *testing.T) {
 		{"segment.bytes", "1073741824", "1 GiB"}, {"max.message.bytes", "1048588", "1 MiB"}, {"cleanup.policy", "delete", ""},
 		{"min.insync.replicas", "2000", ""},
 	} {
-		if got := Tell(c[0], c[1]); got != c[2] {
+		if got := Format(c[0], c[1]); got != c[2] {
 			t.Errorf("%s=%s: %q, want %q", c[0], c[1], got, c[2])
 		}
 	}

@@ -52,7 +52,7 @@ var (
 	fence   = regexp.MustCompile("(?ms)^ *```.*?^ *```")
 )
 
-// TestManual: the pages are those that there should be.
+// TestManual checks that the manual has exactly the listed pages.
 func TestManual(t *testing.T) {
 	found := manualPages(t)
 	for _, page := range found {
@@ -113,7 +113,7 @@ func readText(t *testing.T, path string) string {
 	return string(text)
 }
 
-// TestLinks: every link of the docs leads to a file that is there, and to a heading in it.
+// TestLinks checks that every link in the docs leads to an existing file and heading.
 func TestLinks(t *testing.T) {
 	all, err := filepath.Glob("../../*.md")
 	if err != nil {
@@ -147,7 +147,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// anchors are the names by which headings are linked to.
+// anchors returns the link targets of a page's headings.
 func anchors(text string) (names []string) {
 	for _, m := range heading.FindAllStringSubmatch(fence.ReplaceAllString(text, ""), -1) {
 		name := notWord.ReplaceAllString(strings.ToLower(m[1]), "")
@@ -156,13 +156,13 @@ func anchors(text string) (names []string) {
 	return names
 }
 
-// walk is a file with functions of it, as the request paths of architecture.md name them.
+// walk is a file and some of its functions, as a request path in architecture.md lists them.
 var (
 	walk = regexp.MustCompile("`([a-z]+/[a-z/]+\\.go)`: ((?:`\\w+`(?:, )?)+)")
 	name = regexp.MustCompile("`(\\w+)`")
 )
 
-// TestWalks: the functions that the manual names are in the files that it names.
+// TestWalks checks that the functions that the manual names are in the files that it names.
 func TestWalks(t *testing.T) {
 	found := 0
 	for _, page := range pages {

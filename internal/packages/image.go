@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// user is whom the image runs as: nobody in particular, as other images without a system have it.
+// user is the unprivileged user that the image runs as. Other images without an operating system use the same ID.
 const user = 65532
 
-// blob is a file of an OCI layout, which is called by its digest.
+// blob is a file of an OCI layout. Its name is its digest.
 type blob struct {
 	MediaType string `json:"mediaType"`
 	Digest    string `json:"digest"`
@@ -28,7 +28,8 @@ func jsonBlob(kind string, value any) (blob, error) {
 	return newBlob(kind, text), err
 }
 
-// image is an OCI layout in a tar: podman load, docker load and skopeo copy oci-archive:… take it. There is nothing in it but the program and what it needs.
+// image returns an OCI layout as a tar archive, for podman load, docker load and skopeo copy. It contains only the
+// programs and the files that they need.
 func (r *release) image() ([]byte, error) {
 	root := []entry{
 		{"etc/", 0o755, nil, 0},

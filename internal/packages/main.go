@@ -1,5 +1,6 @@
-// Packages makes what people install: archives, a formula for Homebrew, the kits for tests, a Debian package, a container image, a Helm chart and an example for Kubernetes. scripts/package runs it. Of one commit, one version of Go makes the same bytes on
-// every machine: no tool of the system takes part, and every file has the time of the commit.
+// Command packages builds the release artifacts: archives, a Homebrew formula, the test kits, a Debian package, a
+// container image, a Helm chart and a Kubernetes example. scripts/package runs it. The output is reproducible for a
+// given commit and Go version, because it uses no system tool and gives every file the time of the commit.
 package main
 
 import (
@@ -18,15 +19,15 @@ import (
 //go:embed all:files
 var files embed.FS
 
-// release is what is packaged.
+// release holds the contents of the packages.
 type release struct {
 	version  string
 	revision string
-	arch     string // as Go calls it
+	arch     string // GOARCH
 	at       time.Time
 	binary   []byte
 	operator []byte // only in the image
-	bash     []byte // completion
+	bash     []byte // the Bash completion script
 	license  []byte
 	notice   []byte
 	roots    []byte // certificates that the image trusts
@@ -68,10 +69,10 @@ func run() error {
 	return r.writePackages(folder(flag.Arg(0)), chosen)
 }
 
-// folder is where things are written to.
+// folder is the output directory.
 type folder string
 
-// put writes what make returns, and prints where.
+// put writes the file that make returns, and prints its path.
 func (f folder) put(name string, make func() ([]byte, error)) error {
 	content, err := make()
 	if err != nil {
@@ -102,7 +103,8 @@ func (r *release) writePackages(out folder, chosen []platform) error {
 	if r.bash, err = command(nil, "go", "run", "-trimpath", ".", "completion", "bash"); err != nil {
 		return err
 	}
-	r.roots, _ = os.ReadFile("/etc/ssl/certs/ca-certificates.crt") // without it the image trusts what it is told to
+	// Without this file, the image trusts only configured CAs.
+	r.roots, _ = os.ReadFile("/etc/ssl/certs/ca-certificates.crt")
 	for _, p := range chosen {
 		binary, err := r.compile(p)
 		if err != nil {
@@ -132,7 +134,7 @@ func command(env []string, name string, args ...string) ([]byte, error) {
 	return out, nil
 }
 
-// read finds out what the release is, and reads what goes with every program.
+// read determines the release's version, and reads the files that every package includes.
 func (r *release) read() error {
 	said, err := command(nil, "git", "log", "-1", "--format=%ct %h %H", "--abbrev=10")
 	if err != nil {
@@ -160,11 +162,11 @@ func (r *release) read() error {
 	return err
 }
 
-// file is one of those that lie in this package.
+// file returns an embedded file.
 func (r *release) file(name string) []byte {
 	content, err := files.ReadFile("files/" + name)
 	if err != nil {
-		panic(err) // it is part of this package
+		panic(err) // the file is embedded
 	}
 	return []byte(strings.ReplaceAll(string(content), "VERSION", r.version))
 }

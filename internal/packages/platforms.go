@@ -16,10 +16,10 @@ import (
 
 // platform is an operating system and CPU architecture, with its names in other ecosystems.
 type platform struct {
-	os, arch string // as Go does
-	wheel    string // Python's tags
+	os, arch string // GOOS and GOARCH
+	wheel    string // the platform tags of a Python wheel
 	npm      string // process.platform and process.arch
-	maven    string // what activates a profile
+	maven    string // the activation of a Maven profile
 }
 
 // platforms lists the build targets. The binary needs no C library.
@@ -80,7 +80,7 @@ func (r *release) compileModule(module string, p platform) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-// zipped writes entries in their order, each with the same time.
+// zipped returns a ZIP archive with the entries in order, all with the same time.
 func zipped(at time.Time, entries []entry) ([]byte, error) {
 	var out bytes.Buffer
 	w := zip.NewWriter(&out)
@@ -99,7 +99,7 @@ func zipped(at time.Time, entries []entry) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// archiveFor is the archive of a platform, and its name.
+// archiveFor returns the name and the content of a platform's archive.
 func (r *release) archiveFor(p platform, binary []byte) (name string, content []byte, err error) {
 	name, top := fmt.Sprintf("odradek-%s-%v", r.version, p), "odradek-"+r.version+"/"
 	entries := []entry{{top + "LICENSE", 0o644, r.license, 0}, {top + "NOTICE", 0o644, r.notice, 0},
@@ -125,12 +125,12 @@ func (r *release) formula() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	at := url.URL{Scheme: "file", Path: filepath.ToSlash(checkout)} // which escapes what Ruby would read as code
+	at := url.URL{Scheme: "file", Path: filepath.ToSlash(checkout)} // it escapes text that Ruby would interpret
 	return []byte(strings.NewReplacer("CHECKOUT", at.String(), "REVISION", r.revision).Replace(
 		string(r.file("odradek.rb")))), nil
 }
 
-// notices returns the licences of the libraries that are in the program, on any platform.
+// notices returns the licenses of the libraries that the program links on any platform.
 func notices() ([]byte, error) {
 	var modules []string
 	for _, system := range []string{"linux", "darwin", "windows"} {

@@ -22,7 +22,7 @@ import (
 // except the reason why the node is not ready.
 type Guard struct {
 	Log    *slog.Logger
-	Logins bool              // accept the credentials of cluster users, once Admit has been called
+	Logins bool              // accept the credentials of cluster users, once SetAuthenticator has been called
 	Token  func(string) bool // if set, validates a token
 }
 
@@ -50,8 +50,8 @@ func credentials(r *http.Request) (user, secret string, given bool) {
 	return r.BasicAuth()
 }
 
-// Admit sets the function that verifies a user's credentials.
-func (s *Server) Admit(visit func(user, password, host string) error) {
+// SetAuthenticator sets the function that verifies a user's credentials.
+func (s *Server) SetAuthenticator(visit func(user, password, host string) error) {
 	if s != nil {
 		s.visit.Store(&visit)
 	}

@@ -71,7 +71,7 @@ func TestUnauthenticatedClients(t *testing.T) {
 	if code, _ := request(remote, "/metrics/detail", "prometheus"); code != 503 {
 		t.Errorf("while the node starts: %d", code)
 	}
-	s.Admit(func(user, password, host string) error {
+	s.SetAuthenticator(func(user, password, host string) error {
 		if user != "prometheus" || password != "secret" || host != remote {
 			return errors.New("no")
 		}

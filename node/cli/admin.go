@@ -143,7 +143,7 @@ func isToken(path, presented string) bool {
 }
 
 // codeFlow returns the OIDC authorization code flow for console users, or nil if it is not configured.
-func codeFlow(given *settings.Settings, door *runtime.Door) (*oauth.CodeFlow, error) {
+func codeFlow(given *settings.Settings, door *runtime.LocalEndpoint) (*oauth.CodeFlow, error) {
 	id, secret := given.Process("console.oidc.client.id"), ""
 	if id == "" {
 		return nil, nil

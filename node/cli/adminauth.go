@@ -23,11 +23,13 @@ func requiresAuth(cfg *config.Node, entries []config.Entry) bool {
 
 // admit makes the node verify the credentials that its admin listener receives.
 func admit(adm *admin.Server, node *runtime.Node) {
-	adm.Admit(func(user, password, host string) error { return node.Visit(user, security.Secret(password), host) })
+	adm.SetAuthenticator(func(user, password, host string) error {
+		return node.Visit(user, security.Secret(password), host)
+	})
 }
 
-// tellNoLag logs why consumer lag is missing from the metrics, because an alert on it would never fire.
-func tellNoLag(cfg *config.Node, log *slog.Logger) {
+// logMissingLag logs why consumer lag is missing from the metrics, because an alert on it would never fire.
+func logMissingLag(cfg *config.Node, log *slog.Logger) {
 	if !cfg.Broker {
 		return
 	}

@@ -25,7 +25,7 @@ const actAs = "ODRADEK_TEST_ACT_AS"
 func TestMain(m *testing.M) {
 	switch what, data, _ := strings.Cut(os.Getenv(actAs), ":"); what {
 	case "node":
-		cmd := Serve(Beside{})
+		cmd := Serve(Services{})
 		cmd.SetArgs(slices.DeleteFunc(os.Args[1:], func(arg string) bool { return arg == "serve" }))
 		if err := cmd.ExecuteContext(context.Background()); err != nil {
 			fmt.Fprintln(os.Stderr, err)

@@ -19,13 +19,13 @@ import (
 	"odradek/node/weborigin"
 )
 
-// Beside holds the services that run inside a node's process as its clients. The main package supplies them, so that
+// Services holds the services that run inside a node's process as its clients. The main package supplies them, so that
 // the node does not depend on client code.
-type Beside struct {
+type Services struct {
 	// Console creates the web console on admin.listener. It may be nil.
 	Console func(Pages) (handler http.Handler, stop func(), err error)
 	// Groups creates the lag metrics of the groups that this node coordinates. It may be nil.
-	Groups func(runtime.Door) (groups prometheus.Collector, stop func(), err error)
+	Groups func(runtime.LocalEndpoint) (groups prometheus.Collector, stop func(), err error)
 	// Registry returns the schema validator for a new broker, and the function that connects it to the registry.
 	// If it is nil, the node has neither.
 	Registry func() (runtime.Schemas, StartRegistry)
@@ -33,12 +33,12 @@ type Beside struct {
 	Proxy func(broker *runtime.Node, registry http.Handler) (handler http.Handler, metrics prometheus.Collector,
 		stop func())
 	// Mirrors starts the copiers and rounds of a broker with mirror.sources.dir. It may be nil.
-	Mirrors func(*runtime.Node, runtime.Door, *slog.Logger) (metrics prometheus.Collector, stop func())
+	Mirrors func(*runtime.Node, runtime.LocalEndpoint, *slog.Logger) (metrics prometheus.Collector, stop func())
 }
 
 // Pages holds the settings of the embedded console.
 type Pages struct {
-	Door     runtime.Door
+	Door     runtime.LocalEndpoint
 	ReadOnly bool
 	Provider *oauth.CodeFlow            // the identity provider, or nil for password sign-in
 	URL      string                     // console.url
@@ -67,8 +67,8 @@ func (a *attached) stop() {
 
 // attach connects the admin listener to the node and starts the embedded services. If one fails, it logs the error and
 // the node runs without it.
-func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, given *settings.Settings, cfg *config.Node,
-	log *slog.Logger) {
+func (a *attached) attach(b *Services, node *runtime.Node, adm *admin.Server, given *settings.Settings,
+	cfg *config.Node, log *slog.Logger) {
 	if adm == nil {
 		return
 	}
@@ -76,11 +76,11 @@ func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, give
 	adm.Checks(node.Checks)
 	admit(adm, node)
 	more := append([]prometheus.Collector{troubles{node.Assess}}, a.metrics...)
-	own, ok := node.OwnDoor()
+	own, ok := node.BrokerEndpoint()
 	switch {
 	case b.Groups == nil:
 	case !ok:
-		tellNoLag(cfg, log)
+		logMissingLag(cfg, log)
 	case own.Login != nil && own.Login.Provider == nil && own.Login.Kerberos == nil &&
 		errors.Is(node.Visit(own.Login.User, own.Login.Password, "127.0.0.1"),
 			runtime.ErrVisitor): // the client would retry forever
@@ -105,7 +105,7 @@ func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, give
 	if b.Console == nil {
 		return
 	}
-	door, ok := node.UsersDoor()
+	door, ok := node.UserEndpoint()
 	mode, off := consoleMode(given.Process("console.mode"), local, &door)
 	if !ok {
 		off = "this node is only a controller; open the console on a broker"
@@ -134,7 +134,7 @@ func (a *attached) attach(b *Beside, node *runtime.Node, adm *admin.Server, give
 }
 
 // consoleMode returns the console's access mode, or the reason why it is disabled.
-func consoleMode(mode string, local bool, door *runtime.Door) (allowed, off string) {
+func consoleMode(mode string, local bool, door *runtime.LocalEndpoint) (allowed, off string) {
 	const elsewhere = "; to run the console on your own machine, use odradek console --bootstrap HOST:PORT"
 	switch {
 	case mode == "off":
@@ -152,7 +152,7 @@ func consoleMode(mode string, local bool, door *runtime.Door) (allowed, off stri
 }
 
 // refusal returns the reason why the console rejects a request, or "".
-func refusal(r *http.Request, node *runtime.Node, door *runtime.Door, local, asked bool) string {
+func refusal(r *http.Request, node *runtime.Node, door *runtime.LocalEndpoint, local, asked bool) string {
 	const elsewhere = "use odradek console --bootstrap HOST:PORT --config client.properties on your own machine"
 	if local && !asked && !weborigin.Direct(r) {
 		return "this request came through a proxy, but the console accepts only local requests by default; to allow " +

@@ -23,7 +23,7 @@ func readProxy(cfg *config.Node, given *settings.Settings, log *slog.Logger) (*h
 }
 
 // listenHTTP binds the listeners of the HTTP API and the schema registry. Call closeHTTP even if it fails.
-func (s *startup) listenHTTP(b *Beside, o *runtime.Options) error {
+func (s *startup) listenHTTP(b *Services, o *runtime.Options) error {
 	if b.Proxy == nil {
 		s.proxy = nil
 	}
@@ -36,7 +36,7 @@ func (s *startup) listenHTTP(b *Beside, o *runtime.Options) error {
 }
 
 // serveHTTP starts the schema registry and the HTTP API of a running node.
-func (s *startup) serveHTTP(b *Beside, a *attached, node *runtime.Node, log *slog.Logger) error {
+func (s *startup) serveHTTP(b *Services, a *attached, node *runtime.Node, log *slog.Logger) error {
 	registry, err := s.registry.launch(a, node, log)
 	if err != nil || s.proxy == nil {
 		return err

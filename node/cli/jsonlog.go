@@ -14,8 +14,8 @@ import (
 	"odradek/node/settings"
 )
 
-// tellReady reports the node's addresses, as a log line if the log format is JSON, and otherwise as a banner.
-func tellReady(out io.Writer, given *settings.Settings, log *slog.Logger, node *runtime.Node, cfg *config.Node,
+// reportReady reports the node's addresses, as a log line if the log format is JSON, and otherwise as a banner.
+func reportReady(out io.Writer, given *settings.Settings, log *slog.Logger, node *runtime.Node, cfg *config.Node,
 	adm *admin.Server, services *attached) {
 	if given.Process("log.format") != "json" {
 		banner(out, node, cfg, adm, services)
@@ -49,14 +49,14 @@ func jsonLine(msg, key string, value any) string {
 	return string(line)
 }
 
-// LastWords is the reason why a node exits or fails to start. Line is that reason in the format of the node's log.
-type LastWords struct {
+// ExitError is the reason why a node exits or fails to start. Line is that reason in the format of the node's log.
+type ExitError struct {
 	Err  error
 	Line string
 }
 
-func (e LastWords) Error() string { return e.Err.Error() }
-func (e LastWords) Unwrap() error { return e.Err }
+func (e ExitError) Error() string { return e.Err.Error() }
+func (e ExitError) Unwrap() error { return e.Err }
 
 // asLogged wraps an error so that it is printed as a JSON line, if the log format is JSON.
 func (f *serveFlags) asLogged(err error) error {
@@ -67,5 +67,5 @@ func (f *serveFlags) asLogged(err error) error {
 	if gatherErr != nil || given.Process("log.format") != "json" {
 		return err
 	}
-	return LastWords{err, jsonLine("the node ends", "reason", err.Error())}
+	return ExitError{err, jsonLine("the node ends", "reason", err.Error())}
 }

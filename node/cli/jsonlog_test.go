@@ -16,7 +16,7 @@ func TestEveryLineIsJSON(t *testing.T) {
 	if err := end(); err != nil {
 		t.Fatal(err)
 	}
-	last := LastWords{}
+	last := ExitError{}
 	if err := f.asLogged(errors.New(`a "reason"`)); !errors.As(err, &last) || err.Error() != `a "reason"` {
 		t.Fatalf("%v", err)
 	}

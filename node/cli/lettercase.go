@@ -14,9 +14,9 @@ import (
 // caseProbe is the name of a temporary file in a new log directory.
 const caseProbe = "odradek-case-probe"
 
-// mindCase informs the controller if a file system is case-insensitive, as on macOS. There, Orders-0 and orders-0 are
-// the same directory, and creating the second topic would set the first topic's records aside.
-func mindCase(o *runtime.Options) {
+// detectCaseInsensitiveDirs informs the controller if a file system is case-insensitive, as on macOS. There, Orders-0
+// and orders-0 are the same directory, and creating the second topic would set the first topic's records aside.
+func detectCaseInsensitiveDirs(o *runtime.Options) {
 	if slices.ContainsFunc(o.Paths, ignoresCase) {
 		o.Config = append(o.Config, contract.KeyValue{Key: config.IgnoreCase, Value: "true"})
 	}

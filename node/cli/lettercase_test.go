@@ -19,13 +19,13 @@ func TestDiskThatIgnoresCase(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if mindCase(&o); len(o.Config) != 0 {
+	if detectCaseInsensitiveDirs(&o); len(o.Config) != 0 {
 		t.Fatalf("a case-sensitive file system got %v", o.Config)
 	}
 	if err := os.Link(file, filepath.Join(dir, "META.PROPERTIES")); err != nil {
 		t.Fatal(err)
 	}
-	if mindCase(&o); len(o.Config) != 1 || o.Config[0].Key != config.IgnoreCase {
+	if detectCaseInsensitiveDirs(&o); len(o.Config) != 1 || o.Config[0].Key != config.IgnoreCase {
 		t.Fatalf("a case-insensitive file system got %v", o.Config)
 	}
 }

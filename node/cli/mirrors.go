@@ -9,11 +9,11 @@ import (
 )
 
 // startMirrors starts the copiers of a broker that has mirror.sources.dir.
-func (a *attached) startMirrors(b *Beside, node *runtime.Node, log *slog.Logger) {
+func (a *attached) startMirrors(b *Services, node *runtime.Node, log *slog.Logger) {
 	if cfg := node.Config(); b.Mirrors == nil || !cfg.Broker || cfg.Mirror.Dir == "" {
 		return
 	}
-	door, ok := node.OwnDoor()
+	door, ok := node.BrokerEndpoint()
 	if !ok {
 		reason := runtime.ErrNoOwnCredentials.Error()
 		log.Warn("mirror-failing", "reason", reason)

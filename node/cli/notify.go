@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// startPatience is how long systemctl start waits for a node. A node that takes longer to recover, or waits for a
+// systemdStartTimeout is how long systemctl start waits for a node. A node that takes longer to recover, or waits for a
 // majority of the controllers, is reported to systemd as started. An operator who starts three machines in sequence
 // must get the prompt back after the first.
-const startPatience = 10 * time.Second
+const systemdStartTimeout = 10 * time.Second
 
 // notify sends a state to systemd if the unit has Type=notify. It ignores errors, because nothing may be listening.
 func notify(state string) {

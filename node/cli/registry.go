@@ -44,7 +44,7 @@ func readRegistry(cfg *config.Node, given *settings.Settings, log *slog.Logger) 
 	r.endpoint, err = httpapi.New(httpapi.Options{Name: "schema.registry", Address: cfg.Registry.Listener,
 		TLS: cfg.Registry.TLS, Hosts: hosts(given.Process("console.hosts") + "," + cfg.Registry.AdvertisedURL),
 		Log: log}, cfg, given.Entries())
-	if missing := runtime.CheckOwnDoor(cfg, given.Entries()); err == nil && missing != nil {
+	if missing := runtime.CheckBrokerEndpoint(cfg, given.Entries()); err == nil && missing != nil {
 		err = fmt.Errorf("%s: %w", config.RegistryListenerKey, missing)
 	}
 	if err = r.tolerate(err, log); err != nil {
@@ -73,7 +73,7 @@ func (r *registryListener) tolerate(err error, log *slog.Logger) error {
 }
 
 // listen binds the listener before the node starts, so that the node advertises only an address that it holds.
-func (r *registryListener) listen(b *Beside, o *runtime.Options) error {
+func (r *registryListener) listen(b *Services, o *runtime.Options) error {
 	if b.Registry == nil {
 		r.endpoint = nil
 	} else {

@@ -147,7 +147,7 @@ func TestDoctorReportsEveryRejection(t *testing.T) {
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			cmd := Serve(Beside{})
+			cmd := Serve(Services{})
 			cmd.SetArgs(args)
 			cmd.SetOut(new(output))
 			cmd.SetErr(new(output))

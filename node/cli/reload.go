@@ -14,9 +14,9 @@ import (
 	"odradek/node/settings"
 )
 
-// takeHangups starts catching SIGHUP, so that a reload does not kill a node that is recovering or waiting for other
+// catchSIGHUP starts catching SIGHUP, so that a reload does not kill a node that is recovering or waiting for other
 // nodes.
-func takeHangups() (hangup chan os.Signal, end func()) {
+func catchSIGHUP() (hangup chan os.Signal, end func()) {
 	hangup = make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
 	return hangup, func() { signal.Stop(hangup) }

@@ -45,7 +45,7 @@ type serveFlags struct {
 	set     []string
 	users   []string
 	quorum  quorumFlags
-	beside  Beside
+	beside  Services
 }
 
 func (f *serveFlags) add(cmd *cobra.Command) {
@@ -72,7 +72,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 }
 
 // Serve returns the command `odradek serve`.
-func Serve(beside Beside) *cobra.Command {
+func Serve(beside Services) *cobra.Command {
 	f := serveFlags{beside: beside}
 	cmd := &cobra.Command{
 		Use:   "serve [SERVER.PROPERTIES]",
@@ -137,7 +137,7 @@ func (f *serveFlags) options(given *settings.Settings, cfg *config.Node, log *sl
 	}
 	var err error
 	if o.Quorum, err = f.quorum.options(cfg); err == nil {
-		o.Users, err = firstUsers(f.users, cfg, log)
+		o.Users, err = initialUsers(f.users, cfg, log)
 	}
 	return o, err
 }
@@ -150,7 +150,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	tuneProcess(ctx)
 	ctx, stop := signal.NotifyContext(system.Tied(ctx), syscall.SIGTERM, os.Interrupt)
 	defer stop()
-	hangup, endHangup := takeHangups()
+	hangup, endHangup := catchSIGHUP()
 	defer endHangup()
 	logpipe.Outlive()
 	said := logpipe.New(out)
@@ -167,7 +167,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 		return err
 	}
 	defer adm.Close()
-	tellGiven(log, given, cfg)
+	logConfigWarnings(log, given, cfg)
 	options := checked.options
 	options.Levels = levels
 	defer checked.closeHTTP()
@@ -177,14 +177,14 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	if err := openDirs(ctx, &options, cfg.Directories(), log); err != nil {
 		return err
 	}
-	mindCase(&options)
+	detectCaseInsensitiveDirs(&options)
 	options.Events = strings.TrimRight(options.Paths[0], "/") + ".halt.log" // outside it: its disk may fail
 	if options.Recorder, err = given.Recorder(options.Paths[0]); err != nil {
 		return UsageError{err}
 	}
 	watchHaltLog(ctx, options.Events, log)
 	adm.Recording(options.Recorder)
-	serves := notifyStart(startPatience, watchStart(&options, adm).text)
+	serves := notifyStart(systemdStartTimeout, watchStart(&options, adm).text)
 	node, err := runtime.Start(ctx, options)
 	if err != nil && ctx.Err() != nil {
 		log.Info("stopped before it served")
@@ -203,7 +203,7 @@ func serve(ctx context.Context, f *serveFlags, out io.Writer) error {
 	beside.startMirrors(&f.beside, node, log)
 	beside.attach(&f.beside, node, adm, given, cfg, log)
 	adm.Ready(true)
-	tellReady(out, given, log, node, cfg, adm, beside)
+	reportReady(out, given, log, node, cfg, adm, beside)
 	serves()
 	go releaseStartupMemory()
 	go renewOnHangup(ctx, hangup, node, f, given, log)

@@ -29,7 +29,7 @@ func TestConsoleMode(t *testing.T) {
 		{"off", true, false, "", "console.mode"},
 		{"write", true, true, "", "authenticates clients by TLS certificate"},
 	} {
-		allowed, off := consoleMode(c.mode, c.local, &runtime.Door{ByLeaf: c.byLeaf})
+		allowed, off := consoleMode(c.mode, c.local, &runtime.LocalEndpoint{ByLeaf: c.byLeaf})
 		if allowed != c.allowed || (off == "") != (c.off == "") || !strings.Contains(off, c.off) {
 			t.Errorf("%+v: %q, %q", c, allowed, off)
 		}
@@ -42,9 +42,9 @@ func TestServices(t *testing.T) {
 	f := flagsFor(filepath.Join(t.TempDir(), "data"))
 	f.set = append(f.set, "admin.listener=127.0.0.1:0", "console.hosts=https://kafka.example:9644/topics")
 	stopped := 0
-	f.beside = Beside{Console: func(p Pages) (http.Handler, func(), error) {
+	f.beside = Services{Console: func(p Pages) (http.Handler, func(), error) {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprintln(w, "pages", p.Refuse(r)) }), func() { stopped++ }, nil
-	}, Groups: func(runtime.Door) (prometheus.Collector, func(), error) {
+	}, Groups: func(runtime.LocalEndpoint) (prometheus.Collector, func(), error) {
 		return prometheus.NewGauge(prometheus.GaugeOpts{Name: "test_group_lag"}), func() { stopped++ }, nil
 	}}
 	end, out := serving(t, f)
@@ -94,7 +94,7 @@ func TestServices(t *testing.T) {
 
 // A node that cannot authenticate to itself warns that it will not export consumer lag, and names the key to set.
 func TestWarnsAboutMissingLagMetrics(t *testing.T) {
-	groups := func(runtime.Door) (prometheus.Collector, func(), error) {
+	groups := func(runtime.LocalEndpoint) (prometheus.Collector, func(), error) {
 		return prometheus.NewGauge(prometheus.GaugeOpts{Name: "test_group_lag"}), func() {}, nil
 	}
 	own := func(password string) []string {
@@ -108,7 +108,7 @@ func TestWarnsAboutMissingLagMetrics(t *testing.T) {
 	}{{nil, "no login of its own"}, {own("old"), "own login is refused"}, {own("pw"), ""}} {
 		f := flagsFor(filepath.Join(t.TempDir(), "data"), append(c.set, "listeners=SASL_PLAINTEXT://127.0.0.1:0",
 			"sasl.enabled.mechanisms=SCRAM-SHA-512", "admin.listener=127.0.0.1:0")...)
-		f.users, f.beside = []string{"SCRAM-SHA-512=[name=admin,password=pw]"}, Beside{Groups: groups}
+		f.users, f.beside = []string{"SCRAM-SHA-512=[name=admin,password=pw]"}, Services{Groups: groups}
 		end, out := serving(t, f)
 		_, text := get(t, adminLine.FindStringSubmatch(out.String())[1]+"/metrics/detail")
 		if strings.Contains(text, "test_group_lag") != (c.told == "") || !strings.Contains(out.String(), c.told) ||

@@ -28,7 +28,7 @@ var serveOnly = map[string]struct {
 	"cli.listenHTTP":          {3, "binds ports; probeAddress predicts the result"},
 	"cli.listen":              {3, "binds the registry's port; probeAddress predicts the result"},
 	"cli.serveHTTP":           {2, "passes on the error of launch"},
-	"cli.launch":              {2, "needs the running node; runtime.CheckOwnDoor predicts the result"},
+	"cli.launch":              {2, "needs the running node; CheckBrokerEndpoint predicts the result"},
 	"cli.openDirs":            {2, "creates directories; probeDir predicts the result"},
 	"cli.openDir":             {7, "creates a directory; probeDir predicts the result"},
 	"runtime.Start":           {7, "passes on the errors of the others"},

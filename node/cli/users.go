@@ -21,9 +21,9 @@ const usersFile = "ODRADEK_ADD_SCRAM_FILE"
 // maxUsersBytes bounds that file. It fits ten thousand lines of 100 bytes.
 const maxUsersBytes = 1 << 20
 
-// firstUsers returns the users that a new cluster starts with. An existing cluster already has its users, so the
+// initialUsers returns the users that a new cluster starts with. An existing cluster already has its users, so the
 // arguments are ignored and the file need not exist.
-func firstUsers(given []string, cfg *config.Node, log *slog.Logger) (
+func initialUsers(given []string, cfg *config.Node, log *slog.Logger) (
 	out []*image.UserScramCredentialRecord, err error) {
 	path, named := os.LookupEnv(usersFile)
 	switch {

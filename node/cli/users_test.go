@@ -10,7 +10,7 @@ import (
 // An unset variable in a script must not start a node without its configuration.
 func TestEmptyFlags(t *testing.T) {
 	for _, args := range [][]string{{"--config", ""}, {"--data="}, {"--cluster-id", " "}, {""}} {
-		cmd := Serve(Beside{})
+		cmd := Serve(Services{})
 		// The unknown key prevents the start in any case.
 		cmd.SetArgs(append(args, "--set", "listeners=PLAINTEXT://127.0.0.1:0", "--set", "no.such.key=1"))
 		cmd.SilenceUsage, cmd.SilenceErrors = true, true

@@ -8,9 +8,9 @@ import (
 	"odradek/node/settings"
 )
 
-// tellGiven logs the settings that have no effect, and the valid settings that risk data loss. It is called once at
-// startup.
-func tellGiven(log *slog.Logger, given *settings.Settings, cfg *config.Node) {
+// logConfigWarnings logs the settings that have no effect, and the valid settings that risk data loss. It is called
+// once at startup.
+func logConfigWarnings(log *slog.Logger, given *settings.Settings, cfg *config.Node) {
 	entries := given.Entries()
 	inert := config.Inert(entries)
 	if len(inert) > 0 {

@@ -19,38 +19,38 @@ import (
 	"odradek/node/runtime"
 )
 
-// still is a Source with fixed values.
-type still struct {
+// fakeNode is a Source with fixed values.
+type fakeNode struct {
 	img  *image.Image
 	look runtime.Look
 	lost []string
 }
 
-func (s *still) Image() *image.Image                           { return s.img }
-func (s *still) Inspect(context.Context) (runtime.Look, error) { return s.look, nil }
-func (s *still) Traffic() runtime.Traffic                      { return runtime.Traffic{} }
-func (s *still) TopicTraffic() (map[string]runtime.Traffic, runtime.Traffic) {
+func (s *fakeNode) Image() *image.Image                           { return s.img }
+func (s *fakeNode) Inspect(context.Context) (runtime.Look, error) { return s.look, nil }
+func (s *fakeNode) Traffic() runtime.Traffic                      { return runtime.Traffic{} }
+func (s *fakeNode) TopicTraffic() (map[string]runtime.Traffic, runtime.Traffic) {
 	return nil, runtime.Traffic{}
 }
-func (s *still) FetchSessions() fetch.SessionStats     { return fetch.SessionStats{} }
-func (s *still) CertificateEnds() map[string]time.Time { return nil }
+func (s *fakeNode) FetchSessions() fetch.SessionStats     { return fetch.SessionStats{} }
+func (s *fakeNode) CertificateEnds() map[string]time.Time { return nil }
 
-func (s *still) Throttled(entities int) (sums [quota.Kinds]int64, worst []quota.Wait) {
+func (s *fakeNode) Throttled(entities int) (sums [quota.Kinds]int64, worst []quota.Wait) {
 	for _, id := range []string{"\xff", "\xfe"}[:min(entities, 2)] {
 		worst = append(worst, quota.Wait{Entity: quota.Entity{Who: quota.Who{ClientID: id}}, Ms: 1})
 	}
 	return sums, worst
 }
 
-func (s *still) Refusals() (int64, int64)                 { return 0, 0 }
-func (s *still) Stats() store.Stats                       { return store.Stats{} }
-func (s *still) Spaces() []runtime.Space                  { return nil }
-func (s *still) OfflineDirs() []string                    { return s.lost }
-func (s *still) Connections() map[string]int              { return nil }
-func (s *still) Peers() []runtime.PeerState               { return nil }
-func (s *still) Latencies() map[api.Key]tcp.LatencyCounts { return nil }
-func (s *still) Busy() time.Duration                      { return 0 }
-func (s *still) UncleanElections() int64                  { return 0 }
+func (s *fakeNode) Refusals() (int64, int64)                 { return 0, 0 }
+func (s *fakeNode) Stats() store.Stats                       { return store.Stats{} }
+func (s *fakeNode) Spaces() []runtime.Space                  { return nil }
+func (s *fakeNode) OfflineDirs() []string                    { return s.lost }
+func (s *fakeNode) Connections() map[string]int              { return nil }
+func (s *fakeNode) Peers() []runtime.PeerState               { return nil }
+func (s *fakeNode) Latencies() map[api.Key]tcp.LatencyCounts { return nil }
+func (s *fakeNode) Busy() time.Duration                      { return 0 }
+func (s *fakeNode) UncleanElections() int64                  { return 0 }
 
 // metricValue returns the value of a series, or "" if it is missing.
 func metricValue(t *testing.T, s Source, name string) string {
@@ -84,11 +84,11 @@ func TestAlertMetricsExist(t *testing.T) {
 		if name == "kafka_server_kafkaserver_brokerstate" {
 			want = "3"
 		}
-		if got := metricValue(t, &still{img: image.Empty()}, name); got != want {
+		if got := metricValue(t, &fakeNode{img: image.Empty()}, name); got != want {
 			t.Errorf("%s of an empty node is %q", name, got)
 		}
 	}
-	if got := metricValue(t, &still{img: image.Empty(), lost: []string{"/disk2"}},
+	if got := metricValue(t, &fakeNode{img: image.Empty(), lost: []string{"/disk2"}},
 		"kafka_log_logmanager_offlinelogdirectorycount"); got != "1" {
 		t.Errorf("offline directories: %q", got)
 	}
@@ -109,7 +109,7 @@ func TestOnlyLeadersReportPartitions(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, leads := range []bool{true, false} {
-		n := &still{img: img, look: runtime.Look{Partitions: []core.PartitionState{{Stream: stream.ID{Topic: id},
+		n := &fakeNode{img: img, look: runtime.Look{Partitions: []core.PartitionState{{Stream: stream.ID{Topic: id},
 			Topic: "orders", Leading: leads, MinInsync: 3}}}}
 		want := map[bool]string{true: "1", false: "0"}[leads]
 		for _, name := range []string{"kafka_server_replicamanager_underreplicatedpartitions",

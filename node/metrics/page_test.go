@@ -28,7 +28,7 @@ import (
 )
 
 // complete is a node that uses every feature that has metrics.
-type complete struct{ still }
+type complete struct{ fakeNode }
 
 func (*complete) CertificateEnds() map[string]time.Time { return map[string]time.Time{"SSL": {}} }
 func (*complete) Spaces() []runtime.Space               { return []runtime.Space{{Path: "/data"}} }
@@ -51,7 +51,7 @@ func newComplete(t *testing.T) *complete {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &complete{still{img: img, look: runtime.Look{
+	return &complete{fakeNode{img: img, look: runtime.Look{
 		Partitions: []core.PartitionState{{Stream: stream.ID{Topic: id}, Topic: "orders", Leading: true}},
 		Groups:     core.GroupsState{Shards: []core.ShardState{{State: "active"}}},
 

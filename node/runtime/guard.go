@@ -52,8 +52,8 @@ func (g *guard) read(cfg *config.Node, entries []config.Entry, log *slog.Logger)
 	return g.checkOwnPrincipal(cfg)
 }
 
-// getKeys keeps the signing keys of identity providers current until the context is done.
-func (g *guard) getKeys(ctx context.Context) {
+// refreshKeys keeps the signing keys of identity providers current until the context is done.
+func (g *guard) refreshKeys(ctx context.Context) {
 	for _, p := range g.sorted() {
 		p.refreshKeys(ctx)
 	}

@@ -7,9 +7,10 @@ import (
 	"odradek/core/security"
 )
 
-// tellOpen warns about listeners that protect less than the operator may assume: those that accept remote connections
-// without authentication, those that receive passwords or tokens unencrypted, and SASL listeners without any user.
-func (g *guard) tellOpen(listeners []*protection, img *image.Image) {
+// warnAboutInsecureListeners warns about listeners that protect less than the operator may assume: those that accept
+// remote connections without authentication, those that receive passwords or tokens unencrypted, and SASL listeners
+// without any user.
+func (g *guard) warnAboutInsecureListeners(listeners []*protection, img *image.Image) {
 	var open, cleartext, noUsers []string
 	for _, by := range listeners {
 		l, p, remote := by.spec, by.spec.Protocol, by.remote()

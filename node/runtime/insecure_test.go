@@ -32,7 +32,7 @@ func TestInsecureListenerWarnings(t *testing.T) {
 			if err := g.read(cfg, c.set, slog.New(slog.NewTextHandler(&out, nil))); err != nil {
 				t.Fatal(err)
 			}
-			g.tellOpen(g.bound(), image.Empty())
+			g.warnAboutInsecureListeners(g.bound(), image.Empty())
 			if n := strings.Count(out.String(), "\n"); n != min(len(c.words), 1) {
 				t.Errorf("%d lines: %s", n, out.String())
 			}

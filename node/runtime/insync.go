@@ -21,10 +21,10 @@ const (
 	progressTimeout = time.Minute
 )
 
-// comeback tracks the period from startup until the node's replicas are back in the ISR. A rolling restart must wait
-// for that, because the next node may be needed for min.insync.replicas. Once the period is over, a replica that falls
-// behind does not restart it.
-type comeback struct{ over atomic.Bool }
+// catchUpState tracks the period from startup until the node's replicas are back in the ISR. A rolling restart must
+// wait for that, because the next node may be needed for min.insync.replicas. Once the period is over, a replica that
+// falls behind does not restart it.
+type catchUpState struct{ over atomic.Bool }
 
 // behind returns this broker's out-of-sync replicas that its readiness waits for.
 func (n *Node) behind() (ids []stream.ID, problem *trouble.Trouble) {
@@ -56,9 +56,9 @@ func (n *Node) catchUpStatus() string {
 	return problem.Line()
 }
 
-// comeBack ends the catch-up period when the replicas are in sync, even if nothing polls readiness. It warns if they
-// make no progress.
-func (n *Node) comeBack(ctx context.Context) {
+// awaitCatchUp ends the catch-up period when the replicas are in sync, even if nothing polls readiness. It warns if
+// they make no progress.
+func (n *Node) awaitCatchUp(ctx context.Context) {
 	tick := time.NewTicker(inSyncInterval)
 	defer tick.Stop()
 	progress, next := catchUpProgress{}, time.Now()

@@ -17,21 +17,21 @@ import (
 	"odradek/net/tcp"
 )
 
-// Door holds what a client inside this process needs to connect to the cluster. The client uses one of this node's
-// listeners, like any other client.
-type Door struct {
+// LocalEndpoint holds what a client inside this process needs to connect to the cluster. The client uses one of this
+// node's listeners, like any other client.
+type LocalEndpoint struct {
 	NodeID     int32
 	Address    string                // the address that the listener is bound to
-	Login      *security.Credentials // the node's own credentials, set only by OwnDoor; may be nil
+	Login      *security.Credentials // the node's own credentials, set only by BrokerEndpoint; may be nil
 	Mechanisms []string              // the SASL mechanisms for users; empty without SASL
 	Issuer     *security.Issuer      // the issuer of users' OAuth tokens; may be nil
 	ByLeaf     bool                  // the listener requires a client certificate
 	Dial       func(ctx context.Context, address string) (net.Conn, error)
 }
 
-// OwnDoor returns the inter-broker listener, with this node's credentials and certificate. ok is false if the node is
-// not a broker, or if it is a single node that lacks the credentials that the listener requires.
-func (n *Node) OwnDoor() (d Door, ok bool) {
+// BrokerEndpoint returns the inter-broker listener, with this node's credentials and certificate. ok is false if the
+// node is not a broker, or if it is a single node that lacks the credentials that the listener requires.
+func (n *Node) BrokerEndpoint() (d LocalEndpoint, ok bool) {
 	if d, ok = n.localListener(n.cfg.InterBroker); !ok {
 		return d, false
 	}
@@ -50,9 +50,9 @@ func (n *Node) OwnDoor() (d Door, ok bool) {
 	return d, true
 }
 
-// UsersDoor returns a listener for connections on behalf of users. It prefers a SASL listener, because one without
+// UserEndpoint returns a listener for connections on behalf of users. It prefers a SASL listener, because one without
 // authentication may not be meant for them. The connection does not present this node's certificate.
-func (n *Node) UsersDoor() (d Door, ok bool) {
+func (n *Node) UserEndpoint() (d LocalEndpoint, ok bool) {
 	rank := func(l config.Listener) int {
 		switch p := n.cfg.Protocol(l.Name); {
 		case p.SASL():
@@ -74,9 +74,9 @@ func (n *Node) UsersDoor() (d Door, ok bool) {
 	return d, ok
 }
 
-// SASLDoors is like UsersDoor, but returns every SASL listener. The inter-broker listener is last.
-func (n *Node) SASLDoors() []Door {
-	var clients, brokers []Door
+// SASLEndpoints is like UserEndpoint, but returns every SASL listener. The inter-broker listener is last.
+func (n *Node) SASLEndpoints() []LocalEndpoint {
+	var clients, brokers []LocalEndpoint
 	for _, l := range n.cfg.Listeners {
 		switch d, _ := n.userListener(l.Name); {
 		case len(d.Mechanisms) == 0:
@@ -89,7 +89,7 @@ func (n *Node) SASLDoors() []Door {
 	return append(clients, brokers...)
 }
 
-func (n *Node) userListener(name string) (d Door, ok bool) {
+func (n *Node) userListener(name string) (d LocalEndpoint, ok bool) {
 	if d, ok = n.localListener(name); !ok {
 		return d, false
 	}
@@ -110,11 +110,11 @@ func (n *Node) userListener(name string) (d Door, ok bool) {
 
 // localListener finds the address that a listener is bound to. The returned Dial substitutes it for the advertised
 // address, which may not lead back to this node, for example behind a container's port mapping.
-func (n *Node) localListener(listener string) (Door, bool) {
+func (n *Node) localListener(listener string) (LocalEndpoint, bool) {
 	endpoints := n.Endpoints()
 	i := slices.IndexFunc(endpoints, func(e tcp.Endpoint) bool { return e.Listener == listener })
 	if i < 0 {
-		return Door{}, false
+		return LocalEndpoint{}, false
 	}
 	bound := endpoints[i].Addr.String()
 	if host, port, err := net.SplitHostPort(bound); err == nil && net.ParseIP(host).IsUnspecified() {
@@ -135,12 +135,13 @@ func (n *Node) localListener(listener string) (Door, bool) {
 			advertised = net.JoinHostPort(a.Host, strconv.Itoa(int(a.Port)))
 		}
 	}
-	return Door{NodeID: int32(n.cfg.NodeID), Address: bound, Dial: func(ctx context.Context, address string) (net.Conn, error) {
+	dialLocally := func(ctx context.Context, address string) (net.Conn, error) {
 		if address == advertised {
 			address = bound
 		}
 		return dial(ctx, address)
-	}}, true
+	}
+	return LocalEndpoint{NodeID: int32(n.cfg.NodeID), Address: bound, Dial: dialLocally}, true
 }
 
 // overTLS connects with TLS. It accepts a server certificate that the truststore validates, or one of this node's own
@@ -231,12 +232,12 @@ func singleNodeCredentials(cfg *config.Node, entries []config.Entry) *security.C
 // Config returns the configuration that the node started with. You must not modify it.
 func (n *Node) Config() *config.Node { return n.cfg }
 
-// ErrNoOwnCredentials is the reason why OwnDoor fails on a broker.
+// ErrNoOwnCredentials is the reason why BrokerEndpoint fails on a broker.
 var ErrNoOwnCredentials = errors.New("the node has no SASL credentials of its own; set " +
 	"sasl.mechanism.inter.broker.protocol, and add the username and password of a super user to sasl.jaas.config")
 
-// CheckOwnDoor predicts whether OwnDoor succeeds on a broker with this configuration.
-func CheckOwnDoor(cfg *config.Node, entries []config.Entry) error {
+// CheckBrokerEndpoint predicts whether BrokerEndpoint succeeds on a broker with this configuration.
+func CheckBrokerEndpoint(cfg *config.Node, entries []config.Entry) error {
 	listeners, err := security.Read(cfg, entries)
 	for _, l := range listeners {
 		if l.Name == cfg.InterBroker && l.Protocol.SASL() && l.Own == nil &&

@@ -190,7 +190,7 @@ func (r *reconfigurer) open(ctx context.Context, l *protection) error {
 		n.guard.warnOfCertificate(name, l.TLS)
 	}
 	if !r.starting {
-		n.guard.tellOpen([]*protection{l}, n.Image())
+		n.guard.warnAboutInsecureListeners([]*protection{l}, n.Image())
 	}
 	return nil
 }

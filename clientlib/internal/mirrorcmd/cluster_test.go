@@ -87,7 +87,7 @@ func (c *cluster) write(path, text string) { c.check(os.WriteFile(path, []byte(t
 
 func (c *cluster) startService(id int) {
 	node := c.nodes.Node(id)
-	door, _ := node.OwnDoor()
+	door, _ := node.BrokerEndpoint()
 	c.services[id] = host.Start(host.Broker{Config: node.Config(), Image: node.Image, ReadSource: cli.ReadClientFile,
 		Client: clientlib.Config{Bootstrap: door.Address, Dial: door.Dial}, Log: slog.New(slog.DiscardHandler),
 		Patience: 300 * time.Millisecond, Missing: 300 * time.Millisecond})

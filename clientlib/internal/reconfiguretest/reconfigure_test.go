@@ -176,7 +176,7 @@ func listens(address string) bool {
 // warning returns what cluster health reports about dynamic configuration.
 func (b *broker) warning() string {
 	b.t.Helper()
-	report, err := (&health.Looker{Client: b.client, Patience: time.Minute}).Look(b.t.Context())
+	report, err := (&health.Checker{Client: b.client, Patience: time.Minute}).Check(b.t.Context())
 	if err != nil {
 		b.t.Fatal(err)
 	}

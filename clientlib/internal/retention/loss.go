@@ -77,7 +77,7 @@ func (c Config) bounds() string {
 func describe(key string, v value) string {
 	n, err := strconv.ParseInt(v.text, 10, 64)
 	exact := v.text + " " + key[strings.LastIndex(key, ".")+1:]
-	switch rounded := units.Tell(key, v.text); {
+	switch rounded := units.Format(key, v.text); {
 	case !v.known:
 		return "the broker's default"
 	case err != nil:

@@ -28,11 +28,11 @@ func inUnits(name string, value *string) string {
 	if value == nil {
 		return ""
 	}
-	if size := units.Tell(".bytes", *value); size != "" && strings.HasSuffix(name, "_byte_rate") {
+	if size := units.Format(".bytes", *value); size != "" && strings.HasSuffix(name, "_byte_rate") {
 		return size + "/s"
 	}
 	if *value == "-1" && strings.Contains(name, "retention.") {
 		return "no limit"
 	}
-	return units.Tell(name, *value)
+	return units.Format(name, *value)
 }

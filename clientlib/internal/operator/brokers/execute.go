@@ -77,7 +77,7 @@ func (s *Survey) finishMoves(ctx context.Context, mover *moves.Mover) error {
 	if len(elect) > 0 {
 		_ = s.admin.ElectPreferred(ctx, elect...) // the controller also rebalances the leaders periodically
 	}
-	_, err := mover.Tidy(ctx)
+	_, err := mover.RemoveThrottles(ctx)
 	return err
 }
 

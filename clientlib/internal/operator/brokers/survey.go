@@ -52,7 +52,7 @@ func Read(ctx context.Context, admin *clientlib.Admin, state *planner.State) (*S
 
 func (s *Survey) readMoves(ctx context.Context, leaving []int32) (err error) {
 	mover := &moves.Mover{Admin: s.admin}
-	if s.look, err = mover.Look(ctx); err != nil {
+	if s.look, err = mover.Survey(ctx); err != nil {
 		return err
 	}
 	if list := new(moves.Watcher).Progress(ctx, mover, s.look); len(list) > 0 {

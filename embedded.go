@@ -19,16 +19,16 @@ import (
 	"odradek/node/runtime"
 )
 
-// beside holds the services that run inside a node's process and connect to it as clients.
-var beside = node.Beside{Console: consoleOf, Groups: groupsOf, Registry: registryOf, Proxy: proxyOf,
-	Mirrors: mirrorsOf}
+// embeddedServices holds the services that run inside a node's process and connect to it as clients.
+var embeddedServices = node.Services{Console: newConsole, Groups: newLagMetrics, Registry: newRegistry, Proxy: newProxy,
+	Mirrors: startMirrors}
 
-func through(d *runtime.Door) clientlib.Config {
+func clientConfig(d *runtime.LocalEndpoint) clientlib.Config {
 	return clientlib.Config{Bootstrap: d.Address, Login: d.Login, Dial: d.Dial}
 }
 
-func consoleOf(p node.Pages) (http.Handler, func(), error) {
-	cfg := through(&p.Door)
+func newConsole(p node.Pages) (http.Handler, func(), error) {
+	cfg := clientConfig(&p.Door)
 	cfg.ClientID = "odradek-console"
 	options := console.Options{Cluster: cfg, Mechanisms: p.Door.Mechanisms, ReadOnly: p.ReadOnly,
 		Provider: p.Provider, URL: p.URL, Bootstrap: p.Door.Address, Refuse: p.Refuse, Log: p.Log}
@@ -42,8 +42,8 @@ func consoleOf(p node.Pages) (http.Handler, func(), error) {
 	return c, c.Close, nil
 }
 
-func groupsOf(d runtime.Door) (prometheus.Collector, func(), error) {
-	cfg := through(&d)
+func newLagMetrics(d runtime.LocalEndpoint) (prometheus.Collector, func(), error) {
+	cfg := clientConfig(&d)
 	cfg.ClientID = "odradek-lag"
 	client, err := clientlib.New(cfg)
 	if err != nil {
@@ -55,7 +55,7 @@ func groupsOf(d runtime.Door) (prometheus.Collector, func(), error) {
 	return lag.NewCollector(lag.New(client, ours)), client.Close, nil
 }
 
-func registryOf() (runtime.Schemas, node.StartRegistry) {
+func newRegistry() (runtime.Schemas, node.StartRegistry) {
 	validator := new(validation.Validator)
 	return validator, func(broker *runtime.Node, log *slog.Logger) (node.Registry, error) {
 		store, err := registry.NewStore(broker, log)
@@ -71,13 +71,13 @@ func registryOf() (runtime.Schemas, node.StartRegistry) {
 	}
 }
 
-func proxyOf(broker *runtime.Node, schemas http.Handler) (http.Handler, prometheus.Collector, func()) {
+func newProxy(broker *runtime.Node, schemas http.Handler) (http.Handler, prometheus.Collector, func()) {
 	proxy := httpproxy.New(broker, schemas)
 	return proxy, proxy.Metrics(), proxy.Close
 }
 
-func mirrorsOf(broker *runtime.Node, door runtime.Door, log *slog.Logger) (prometheus.Collector, func()) {
-	service := host.Start(host.Broker{Config: broker.Config(), Image: broker.Image, Client: through(&door),
+func startMirrors(broker *runtime.Node, door runtime.LocalEndpoint, log *slog.Logger) (prometheus.Collector, func()) {
+	service := host.Start(host.Broker{Config: broker.Config(), Image: broker.Image, Client: clientConfig(&door),
 		ReadSource: client.ReadClientFile, Log: log})
 	broker.SetMirrorAnnotator(service.Annotate)
 	return mirrorMetrics{service}, service.Stop

@@ -18,9 +18,9 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// Looker collects the state of a cluster. It sends all requests concurrently, so that several unresponsive brokers cost
-// only one timeout.
-type Looker struct {
+// Checker collects the state of a cluster. It sends all requests concurrently, so that several unresponsive brokers
+// cost only one timeout.
+type Checker struct {
 	Client   *clientlib.Client
 	Patience time.Duration // for each broker's response
 
@@ -31,14 +31,14 @@ type Looker struct {
 }
 
 const (
-	// quorumPatience limits the wait for an active controller. An election takes less time.
-	quorumPatience = 5 * time.Second
-	// askedMost limits the rebalancing groups and the open transactions that are described.
-	askedMost = 50
+	// quorumTimeout limits the wait for an active controller. An election takes less time.
+	quorumTimeout = 5 * time.Second
+	// maxDescribed limits the rebalancing groups and the open transactions that are described.
+	maxDescribed = 50
 )
 
-// Look checks the health of a cluster. It returns an error if no broker responds.
-func (l *Looker) Look(ctx context.Context) (*Report, error) {
+// Check checks the health of a cluster. It returns an error if no broker responds.
+func (l *Checker) Check(ctx context.Context) (*Report, error) {
 	if err := proto.CheckDuration("Looker.Patience", int64(l.Patience)); err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (l *Looker) Look(ctx context.Context) (*Report, error) {
 	return s.Assess(), nil
 }
 
-func (l *Looker) topics(ctx context.Context, s *State) {
+func (l *Checker) topics(ctx context.Context, s *State) {
 	if l.Topics != nil {
 		s.Topics, s.TopicsErr = l.Topics(ctx)
 	} else {
@@ -81,7 +81,7 @@ func (l *Looker) topics(ctx context.Context, s *State) {
 }
 
 // minInSync returns min.insync.replicas of the topics. It omits those that could not be described.
-func (l *Looker) minInSync(ctx context.Context, topics []string) map[string]int {
+func (l *Checker) minInSync(ctx context.Context, topics []string) map[string]int {
 	const key = "min.insync.replicas"
 	if len(topics) == 0 {
 		return nil
@@ -109,12 +109,12 @@ func (l *Looker) minInSync(ctx context.Context, topics []string) map[string]int 
 	return out
 }
 
-func (l *Looker) quorum(ctx context.Context, s *State) {
-	ctx, cancel := context.WithTimeout(ctx, quorumPatience)
+func (l *Checker) quorum(ctx context.Context, s *State) {
+	ctx, cancel := context.WithTimeout(ctx, quorumTimeout)
 	defer cancel()
 	q, err := l.Client.Admin().Quorum(ctx)
 	switch {
-	case errors.Is(err, proto.ErrUnsupported): // before Kafka 3.3, or one with ZooKeeper
+	case errors.Is(err, proto.ErrUnsupported): // Kafka before 3.3, or with ZooKeeper
 		s.Leaderless = s.Cluster.Controller < 0
 	case denied(err):
 		s.QuorumDenied = err
@@ -126,7 +126,7 @@ func (l *Looker) quorum(ctx context.Context, s *State) {
 }
 
 // registered returns the brokers that the controller knows. Older clusters list only live brokers.
-func (l *Looker) registered(ctx context.Context, s *State) {
+func (l *Checker) registered(ctx context.Context, s *State) {
 	var err error
 	if s.Brokers, err = l.Client.Admin().Registered(ctx); err != nil {
 		s.Brokers = nil
@@ -138,7 +138,7 @@ func (l *Looker) registered(ctx context.Context, s *State) {
 
 // directories describes the log directories of each broker. If Hidden is set, it returns the topics that have replicas
 // there.
-func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
+func (l *Checker) directories(ctx context.Context, s *State) map[string]bool {
 	dirs, errs := make([][]clientlib.LogDir, len(s.Cluster.Brokers)), make([]error, len(s.Cluster.Brokers))
 	truncated := make([]evidence.Truncations, len(s.Cluster.Brokers))
 	s.unapplied = make([]*Trouble, len(s.Cluster.Brokers))
@@ -184,10 +184,10 @@ func (l *Looker) directories(ctx context.Context, s *State) map[string]bool {
 
 // dirsOf describes a broker's log directories. It omits the replicas unless they are needed, because there may be
 // thousands.
-func (l *Looker) dirsOf(ctx context.Context, broker int32) ([]clientlib.LogDir, *kmsg.DescribeLogDirsResponse, error) {
+func (l *Checker) dirsOf(ctx context.Context, broker int32) ([]clientlib.LogDir, *kmsg.DescribeLogDirsResponse, error) {
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	if !l.Hidden {
-		req.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would be all
+		req.Topics = []kmsg.DescribeLogDirsRequestTopic{} // nil would request all topics
 	}
 	answer, err := l.Client.Do(ctx, clientlib.Operation{Request: req, Target: proto.Broker(broker)})
 	if err != nil {
@@ -214,7 +214,7 @@ func (l *Looker) dirsOf(ctx context.Context, broker int32) ([]clientlib.LogDir, 
 
 // unseen counts the topics that brokers store but that this user may not describe. With such topics, the check is
 // incomplete.
-func (l *Looker) unseen(ctx context.Context, s *State, stored map[string]bool) {
+func (l *Checker) unseen(ctx context.Context, s *State, stored map[string]bool) {
 	for i := range s.Topics {
 		delete(stored, s.Topics[i].Name)
 	}
@@ -222,18 +222,18 @@ func (l *Looker) unseen(ctx context.Context, s *State, stored map[string]bool) {
 		return
 	}
 	names := make([]string, 0, len(stored))
-	for name := range stored { // any order: they are counted
+	for name := range stored { // any order: only counts
 		names = append(names, name)
 	}
-	_, err := l.Client.Admin().Topics(ctx, names...) // others were made or deleted meanwhile
-	s.Unseen = refused(err)
+	_, err := l.Client.Admin().Topics(ctx, names...) // other topics were created or deleted in the meantime
+	s.Unseen = countDenied(err)
 }
 
-// refused counts the topics that a user may not describe among the errors of several.
-func refused(err error) (n int) {
+// countDenied counts the topics that a user may not describe among the errors of several.
+func countDenied(err error) (n int) {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		for _, err := range joined.Unwrap() {
-			n += refused(err)
+			n += countDenied(err)
 		}
 		return n
 	}
@@ -244,7 +244,7 @@ func refused(err error) (n int) {
 }
 
 // groups collects the causes of rebalances. It finds none if the user may not describe groups.
-func (l *Looker) groups(ctx context.Context, s *State) {
+func (l *Checker) groups(ctx context.Context, s *State) {
 	outer := ctx
 	ctx, cancel := context.WithTimeout(ctx, l.Patience)
 	defer cancel()
@@ -253,7 +253,7 @@ func (l *Looker) groups(ctx context.Context, s *State) {
 	for i := range listed {
 		switch listed[i].State {
 		case "PreparingRebalance", "CompletingRebalance":
-			if len(ids) < askedMost {
+			if len(ids) < maxDescribed {
 				ids = append(ids, listed[i].ID)
 			}
 		}
@@ -265,13 +265,13 @@ func (l *Looker) groups(ctx context.Context, s *State) {
 }
 
 // transactions collects the open transactions that the user may describe.
-func (l *Looker) transactions(ctx context.Context, s *State) {
+func (l *Checker) transactions(ctx context.Context, s *State) {
 	ctx, cancel := context.WithTimeout(ctx, l.Patience)
 	defer cancel()
 	listed, _ := l.Client.Admin().Transactions(ctx)
 	var ids []string
 	for i := range listed {
-		if listed[i].Open() && len(ids) < askedMost {
+		if listed[i].Open() && len(ids) < maxDescribed {
 			ids = append(ids, listed[i].ID)
 		}
 	}
