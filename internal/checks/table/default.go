@@ -42,6 +42,8 @@ var defaultRows = []Check{
 		Needs: needs(javac, kafka, kcat, seaweedFS), Command: "scripts/e2e tier-check $ODRADEK -short -encrypt"},
 	{Name: "backup", Features: features("backup"), Needs: needs(seaweedFS), Takes: 40 * second,
 		Command: "scripts/e2e backup-drill $ODRADEK 1"},
+	{Name: "mirror", Features: features("mirroring"), Needs: needs(kafka), Takes: minute,
+		Command: "scripts/e2e mirror-check $ODRADEK manual"},
 
 	{Name: "kafka-directory", Features: features("migration"), Needs: needs(kafka), Takes: minute,
 		Command: "scripts/e2e kafka-dir-check $ODRADEK clean"},

@@ -125,6 +125,13 @@ var longClusterRows = []Check{
 		Needs: needs(javac, kafka, kcat), Command: "scripts/e2e tier-check $ODRADEK -short -files"},
 	{Name: "backup-long", Features: features("backup"), Needs: needs(seaweedFS), Takes: 2 * minute,
 		Command: "scripts/e2e backup-drill $ODRADEK"},
+	{Name: "mirror-clients", Features: features("mirroring"), Takes: 5 * minute,
+		Needs:   needs(javac, kafka, kafkaOld, kcat),
+		Command: "scripts/e2e mirror-check $ODRADEK kafka kafka-2.8 streams failback services"},
+	{Name: "mirror-rollback", Features: features("mirroring"), Needs: needs(releases), Takes: 2 * minute,
+		Command: "scripts/e2e mirror-check $ODRADEK rollback"},
+	{Name: "mirror-costs", Features: features("mirroring"), Needs: needs(kafkaBefore), Takes: 3 * minute,
+		Command: "scripts/e2e mirror-check $ODRADEK costs idle"},
 	{Name: "recording-planted", Features: features("flight-recorder"), Load: Computes, Takes: 4 * minute,
 		Command: "scripts/e2e recording-check planted"},
 }

@@ -52,6 +52,7 @@ var (
 	// The class archive halves the start time of Kafka's JVMs.
 	kafka       = kafkaJars("Apache Kafka", "&& scripts/e2e kafka-classes")
 	kafkaBefore = kafkaJars("the previous Apache Kafka release", "-before")
+	kafkaOld    = kafkaJars("Apache Kafka 2.8", "-version 2.8.2")
 	kafkaTests  = kafkaJars("Apache Kafka's tests", "-tests")
 	flink       = kafkaJars("Apache Flink", "-flink")
 	debezium    = kafkaJars("Debezium", "-debezium")

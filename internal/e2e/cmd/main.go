@@ -25,6 +25,7 @@ import (
 	"odradek/internal/e2e/cmd/gotests"
 	"odradek/internal/e2e/cmd/history"
 	"odradek/internal/e2e/cmd/kafkaclasses"
+	"odradek/internal/e2e/cmd/mirrorcheck"
 	"odradek/internal/e2e/cmd/moves"
 	"odradek/internal/e2e/cmd/pictures"
 	"odradek/internal/e2e/cmd/powerloss"
@@ -46,7 +47,7 @@ var commands = []harness.Command{
 	dumpcheck.KafkaDirCommand, suite.Command, chart.KubernetesCommand, moves.Command, pictures.Command,
 	powerloss.Command, quotas.Command, recording.Command, sharecheck.Command, stalls.Command, gotests.Streams,
 	toolscheck.Command, torture.Command, beside.VotersCommand,
-	beside.ShareCommand, tiercheck.Command, tiercheck.DrillCommand, apps.Flink, apps.Debezium,
+	beside.ShareCommand, tiercheck.Command, tiercheck.DrillCommand, apps.Flink, apps.Debezium, mirrorcheck.Command,
 
 	powerloss.Worker, sharecheck.Worker, torture.Worker, torture.Relay, // internal
 }
