@@ -2,6 +2,7 @@ package mirroring
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 
@@ -85,9 +86,17 @@ func (s *Session) listGroups(c *cluster, patterns []string, share bool) (map[str
 	return groups, nil
 }
 
-// allOffsets returns the offsets of all groups that match patterns. With stable, it fails while a transaction has
-// offsets pending.
-func (s *Session) allOffsets(c *cluster, patterns []string, stable bool) (groupOffsets, error) {
+func setOf(partitions iter.Seq[partition]) map[partition]bool {
+	set := map[partition]bool{}
+	for p := range partitions {
+		set[p] = true
+	}
+	return set
+}
+
+// allOffsets returns the offsets of all groups that match patterns. It fails while a transaction has offsets pending
+// in one of the stable partitions, and may omit pending offsets of other partitions.
+func (s *Session) allOffsets(c *cluster, patterns []string, stable map[partition]bool) (groupOffsets, error) {
 	groups, err := s.listAllGroups(c, patterns)
 	if err != nil {
 		return nil, err
@@ -95,13 +104,13 @@ func (s *Session) allOffsets(c *cluster, patterns []string, stable bool) (groupO
 	var calls []call
 	for _, group := range sortedKeys(groups) {
 		fetch := call{side: c.side, to: groups[group], version: offsetFetchVersion,
-			req: &kmsg.OffsetFetchRequest{Group: group, RequireStable: stable}}
+			req: &kmsg.OffsetFetchRequest{Group: group, RequireStable: len(stable) > 0}}
 		if fetch.to == proto.Coordinator(proto.GroupCoordinator, group) {
 			fetch.refused = offsetFetchCode // Otherwise the client would keep asking a former coordinator.
 		}
 		calls = append(calls, fetch)
 	}
-	all, err := s.fetchOffsets(calls)
+	all, err := s.fetchOffsets(calls, stable)
 	if err == nil {
 		s.knownGroups[c.side] = sortedKeys(all)
 	}
@@ -115,14 +124,14 @@ func (s *Session) localOffsets(groups []string) (groupOffsets, error) {
 		calls = append(calls, call{to: proto.Coordinator(proto.GroupCoordinator, group), version: offsetFetchVersion,
 			req: &kmsg.OffsetFetchRequest{Group: group}, refused: offsetFetchCode})
 	}
-	return s.fetchOffsets(calls)
+	return s.fetchOffsets(calls, nil)
 }
 
 func offsetFetchCode(r kmsg.Response) errcode.Code {
 	return errcode.Code(r.(*kmsg.OffsetFetchResponse).ErrorCode)
 }
 
-func (s *Session) fetchOffsets(calls []call) (groupOffsets, error) {
+func (s *Session) fetchOffsets(calls []call, stable map[partition]bool) (groupOffsets, error) {
 	all := groupOffsets{}
 	for i, r := range s.all(calls) {
 		if r.Err != nil {
@@ -134,6 +143,9 @@ func (s *Session) fetchOffsets(calls []call) (groupOffsets, error) {
 		for _, t := range resp.Topics {
 			for _, q := range t.Partitions {
 				p := partition{t.Topic, q.Partition}
+				if errcode.Code(q.ErrorCode) == errcode.UnstableOffsetCommit && len(stable) > 0 && !stable[p] {
+					continue
+				}
 				if err = cmp.Or(err, rejected(side, "OffsetFetch "+group, p, q.ErrorCode, "")); q.Offset >= 0 {
 					all.set(group, p, committed{record.Offset(q.Offset), record.Epoch(q.LeaderEpoch), text(q.Metadata)})
 				}

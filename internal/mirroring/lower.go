@@ -2,6 +2,7 @@ package mirroring
 
 import (
 	"cmp"
+	"maps"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -18,7 +19,7 @@ func (s *Session) lowerOffsets(m *mirror.Mirror, ends map[partition]record.Offse
 	if err != nil {
 		return err
 	}
-	theirs, err := s.allOffsets(source, m.Spec.Groups, false)
+	theirs, err := s.allOffsets(source, m.Spec.Groups, nil)
 	if err != nil {
 		return err
 	}
@@ -26,7 +27,7 @@ func (s *Session) lowerOffsets(m *mirror.Mirror, ends map[partition]record.Offse
 	if err != nil {
 		return err
 	}
-	ours, err := s.allOffsets(local, []string{"*"}, true)
+	ours, err := s.allOffsets(local, []string{"*"}, setOf(maps.Keys(ends))) // any order: fills a map
 	if err != nil {
 		return err
 	}

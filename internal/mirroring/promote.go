@@ -99,7 +99,7 @@ func (s *Session) inspectPromotion(p *Promotion) (v *view, source *cluster, _ *s
 	if err != nil || len(list) == 0 {
 		return v, source, nil, "", err
 	}
-	offsets, err := s.allOffsets(source, v.Spec.Groups, true)
+	offsets, err := s.allOffsets(source, v.Spec.Groups, setOf(slices.Values(list)))
 	if err != nil {
 		return nil, nil, nil, "", err
 	}

@@ -111,7 +111,7 @@ func (r *Rounds) round(s *Session, m *mirror.Mirror) error {
 	var offsets groupOffsets
 	var offsetsErr error
 	if copies {
-		offsets, offsetsErr = s.allOffsets(source, m.Spec.Groups, false)
+		offsets, offsetsErr = s.allOffsets(source, m.Spec.Groups, nil)
 	}
 	v, source, err := r.syncTopics(s, m)
 	if err = cmp.Or(err, offsetsErr); err != nil || !copies {
