@@ -102,6 +102,7 @@ type Copier struct {
 	lanes     []*lane
 	buffered  int64 // bytes that are fetched and not appended
 	fetchAt   int64 // by the throttle
+	throttle  int64 // that fetchAt is based on
 	ready     []*part
 	appending bool
 	lagging   []*part // their log start is below the source's
@@ -154,7 +155,7 @@ func (c *Copier) follow(img *image.Image) {
 		}
 		tombstonesMs := int64(-1)
 		if cfg, _ := config.StoredTopic(node, config.Entries(img, image.ResourceTopic, t.Name)); cfg.Compacted {
-			tombstonesMs = cfg.TombstonesMs
+			tombstonesMs = tombstonesOverride(&c.mirror.Spec, cfg.TombstonesMs)
 		}
 		for i, led := range t.Partitions {
 			at := partition{t.Name, int32(i)}

@@ -93,10 +93,11 @@ func (c *Copier) sendFetches() {
 	// A lane has one fetch in flight while the previous one is appended.
 	budget := int64(brokerBytes / max(c.img.MirrorCount(), 1))
 	size := min(budget/int64(2*len(c.lanes)), maxFetchBytes, int64(c.cfg.Node.RequestMaxBytes/4))
-	if rate := c.mirror.Spec.Throttle; rate > 0 {
-		size = min(size, rate/int64(len(c.lanes)))
-	} else {
-		c.fetchAt = 0
+	if rate := c.mirror.Spec.Throttle; rate != c.throttle {
+		c.throttle, c.fetchAt = rate, 0
+	}
+	if c.throttle > 0 {
+		size = min(size, c.throttle/int64(len(c.lanes)))
 	}
 	size = max(size, minFetchBytes)
 	for _, l := range c.lanes {

@@ -191,11 +191,31 @@ func (s *Session) readFinalEnds(v *view, patterns []string) error {
 // Failover makes the chosen topics writable as they are. It needs no source, and waits until every partition has a
 // leader that has committed its reset marker.
 func Failover(s *Session, name string, topics []string) (*Status, error) {
+	if err := s.poll(0, func() (string, error) { return "", s.applyOverrides(name, topics) }); err != nil {
+		return nil, err
+	}
 	v, err := s.promote(name, topics, func(*mirror.TopicDescription) error { return nil })
 	if err != nil {
 		return nil, err
 	}
 	return v.status(), nil
+}
+
+// applyOverrides sets the mirror's own configs on the chosen topics, because rounds do so only while the source
+// responds. Retention begins at the failover, and would otherwise delete records that an override protects.
+func (s *Session) applyOverrides(name string, patterns []string) error {
+	v, err := s.describe(name)
+	if err != nil || len(v.Spec.Configs) == 0 {
+		return err
+	}
+	var changes []mirror.TopicChange
+	for _, t := range v.chosen(patterns) {
+		if t.State == mirror.Copying {
+			changes = append(changes, mirror.TopicChange{Name: t.Name, Generation: t.Generation,
+				Configs: v.Spec.Configs})
+		}
+	}
+	return s.alterTopics(&v.Mirror, mirror.AlterRequest{Action: mirror.Sync}, changes)
 }
 
 // promote promotes the chosen read-only topics that allow accepts, and waits until all brokers accept writes.

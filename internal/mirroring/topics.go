@@ -3,6 +3,7 @@ package mirroring
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
 	"odradek/core/image"
 	"odradek/core/mirror"
@@ -32,6 +33,19 @@ func configsFor(spec *mirror.Spec, source map[string]string) (configs []mirror.C
 		configs = append(configs, mirror.Config{Name: name, Value: values[name]})
 	}
 	return configs
+}
+
+// tombstonesOverride returns the mirror's delete.retention.ms if it has one, and otherwise the topic's. A stopped topic
+// gets an override only some rounds after it is resumed, and the copier would stop it again before that.
+func tombstonesOverride(spec *mirror.Spec, topicMs int64) int64 {
+	for _, c := range spec.Configs {
+		if c.Name == "delete.retention.ms" {
+			if ms, err := strconv.ParseInt(c.Value, 10, 64); err == nil {
+				return ms
+			}
+		}
+	}
+	return topicMs
 }
 
 // newTopics returns the source's topics that the mirror should have, and does not.

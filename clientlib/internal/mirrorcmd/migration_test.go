@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -343,6 +344,7 @@ func TestACLs(t *testing.T) {
 		for _, acl := range acls {
 			names = append(names, acl.Principal)
 		}
+		slices.Sort(names)
 		return names
 	}
 	b.mirror(a, "--topic t --acls app*")
@@ -426,6 +428,8 @@ func TestThrottle(t *testing.T) {
 	b.awaitEnd("t", 1) // a batch is copied whole
 	b.fails("mirror promote m --idle 10ms --timeout 1s --source "+a.file, 10, "t-0")
 	b.awaitEnd("t", 1)
+	b.run("mirror alter m --throttle 2kB") // the wait for the earlier rate no longer applies
+	b.awaitEnd("t", 2)
 	b.run("mirror alter m --throttle off")
 	b.awaitEnd("t", 3)
 }

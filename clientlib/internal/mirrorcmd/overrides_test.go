@@ -1,0 +1,41 @@
+package mirrorcmd_test
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestFailoverAppliesOverrides(t *testing.T) {
+	t.Parallel()
+	a, b := start(t, "a", 1), start(t, "b", 1)
+	a.run("topic create t")
+	b.mirror(a, "--topic t -c retention.ms=1")
+	a.produce("t", 0, "only-copy")
+	b.awaitEnd("t", 1)
+	a.stop(1)
+	b.run("mirror alter m -c retention.ms=999999999")
+	b.run("mirror failover m -y")
+	if configs := b.run("config describe --topic t"); !strings.Contains(configs, "999999999") {
+		t.Fatalf("the failover has not applied the override:\n%s", configs)
+	}
+	equal(t, "values", b.values("t"), "only-copy")
+}
+
+// The test follows the advice in the reason of a topic that may lack tombstones.
+func TestResumeWithLongerTombstoneRetention(t *testing.T) {
+	t.Parallel()
+	a, b := start(t, "a", 1), start(t, "b", 1, "mirror.sync.interval.ms=2000")
+	a.run("topic create t" + compacted)
+	a.produce("t", 0, "a=1")
+	b.mirror(a, "--topic t -c delete.retention.ms=1")
+	b.awaitEnd("t", 1)
+	b.run("mirror pause m")
+	a.produce("t", 0, "c=1 c=2")
+	a.compact("t", "a=1 c=2")
+	b.run("mirror resume m")
+	b.awaitState("t", "stopped", "tombstone")
+	b.run("mirror alter m -c delete.retention.ms=1h")
+	b.sync()
+	b.run("mirror resume m")
+	b.awaitValues("t", a.values("t"))
+}
