@@ -171,6 +171,32 @@ func TestDivergenceIsFoundInFewFetches(t *testing.T) {
 	}
 }
 
+func TestRejoinOfLongestTopicName(t *testing.T) {
+	t.Parallel()
+	a, b, topic, dir := start(t, "a", 1), start(t, "b", 1), strings.Repeat("t", 249), t.TempDir()
+	a.run("topic create " + topic)
+	b.run("topic create " + topic)
+	a.produce(topic, 0, "diverged")
+	a.mirror(b, "--topic *")
+	a.run("mirror rejoin m -y --save " + dir + " --source " + b.file)
+	files, _ := filepath.Glob(filepath.Join(dir, "t*-0.jsonl"))
+	equal(t, "files", len(files), 1)
+	b.run("topic import " + topic + " " + files[0])
+	equal(t, "imported values", b.values(topic), "diverged")
+}
+
+func TestFailedRejoinNamesItsFiles(t *testing.T) {
+	t.Parallel()
+	a, b, dir := start(t, "a", 1), start(t, "b", 1), t.TempDir()
+	a.run("topic create first second")
+	b.run("topic create first second")
+	a.produce("first", 0, "diverged")
+	a.produce("second", 0, "diverged")
+	a.mirror(b, "--topic *")
+	a.write(filepath.Join(dir, "second-0.jsonl"), "other\n")
+	a.fails("mirror rejoin m -y --save "+dir+" --source "+b.file, 1, "saved "+filepath.Join(dir, "first-0.jsonl"))
+}
+
 func TestRejoinResetsShareGroups(t *testing.T) {
 	t.Parallel()
 	shares := []string{"share.coordinator.state.topic.num.partitions=1", "share.coordinator.state.topic.min.isr=1",

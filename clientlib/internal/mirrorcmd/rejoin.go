@@ -53,13 +53,12 @@ func rejoin(read ReadSource) subcommand.Command {
 			return err
 		}
 		defer files.discard()
-		if err := run(ctx, s, source, func(m *mirroring.Session) error {
-			return mirroring.Rejoin(m, plan, files)
-		}); err != nil {
-			return err
-		}
-		for _, path := range files.saved {
+		err = run(ctx, s, source, func(m *mirroring.Session) error { return mirroring.Rejoin(m, plan, files) })
+		for _, path := range files.saved { // also after an error, because a repetition omits the finished topics
 			s.Log("saved %s", path)
+		}
+		if err != nil {
+			return err
 		}
 		return showRejoin(s, plan, true)
 	})

@@ -57,12 +57,25 @@ func (s *saver) discard() {
 	s.temporary = nil
 }
 
+// maxFileName is the limit of common file systems. A topic name alone can have 249 bytes.
+const maxFileName = 255
+
+// fileName replaces the end of a topic name that is too long with a tilde, which no topic name has, and a hash.
+func fileName(topic string, partition int32, undecided bool) string {
+	suffix := fmt.Sprintf("-%d.jsonl", partition)
+	if undecided {
+		suffix = fmt.Sprintf("-%d.undecided.jsonl", partition)
+	}
+	if len(topic)+len(suffix) > maxFileName {
+		sum := sha256.Sum256([]byte(topic))
+		topic = fmt.Sprintf("%.200s~%x", topic, sum[:8])
+	}
+	return topic + suffix
+}
+
 // Create implements mirroring.Saver.
 func (s *saver) Create(topic string, partition int32, undecided bool) (mirroring.RecordFile, error) {
-	name := fmt.Sprintf("%s-%d.jsonl", topic, partition)
-	if undecided {
-		name = fmt.Sprintf("%s-%d.undecided.jsonl", topic, partition)
-	}
+	name := fileName(topic, partition, undecided)
 	file, err := s.createTemporary()
 	if err != nil {
 		return nil, err
