@@ -37,6 +37,12 @@ type resource struct {
 // IncrementalAlterConfigs returns the records that change the configs of req and the reply that holds once they are committed. A resource with an error gets
 // no records; one that names a value already set gets none for it.
 func (s *State) IncrementalAlterConfigs(img *image.Image, req *kmsg.IncrementalAlterConfigsRequest) ([]image.Record, *kmsg.IncrementalAlterConfigsResponse) {
+	return s.alterIncrementally(img, req, false)
+}
+
+// alterIncrementally serves a client's request or, with byMirror, the changes that a mirror copies from its source.
+func (s *State) alterIncrementally(img *image.Image, req *kmsg.IncrementalAlterConfigsRequest,
+	byMirror bool) ([]image.Record, *kmsg.IncrementalAlterConfigsResponse) {
 	var records []image.Record
 	response := req.ResponseKind().(*kmsg.IncrementalAlterConfigsResponse)
 	seen := map[resource]int{}
@@ -48,6 +54,9 @@ func (s *State) IncrementalAlterConfigs(img *image.Image, req *kmsg.IncrementalA
 		out := kmsg.NewIncrementalAlterConfigsResponseResource()
 		out.ResourceType, out.ResourceName = asked.ResourceType, asked.ResourceName
 		made, problem := s.alter(img, resource{asked.ResourceType, asked.ResourceName}, seen, incremental(asked.Configs), len(records))
+		if problem == nil && !byMirror {
+			problem = checkReadOnlyConfigs(img, made)
+		}
 		if problem != nil {
 			out.ErrorCode, out.ErrorMessage = int16(problem.Code), &problem.Message
 		} else if !req.ValidateOnly {
@@ -72,6 +81,9 @@ func (s *State) AlterConfigs(img *image.Image, req *kmsg.AlterConfigsRequest) ([
 		out.ResourceType, out.ResourceName = asked.ResourceType, asked.ResourceName
 		changes := replacing(img, asked)
 		made, problem := s.alter(img, resource{asked.ResourceType, asked.ResourceName}, seen, changes, len(records))
+		if problem == nil {
+			problem = checkReadOnlyConfigs(img, made)
+		}
 		if problem != nil {
 			out.ErrorCode, out.ErrorMessage = int16(problem.Code), &problem.Message
 		} else if !req.ValidateOnly {

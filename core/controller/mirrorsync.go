@@ -29,6 +29,8 @@ func (s *State) syncMirrored(img *image.Image, m *mirror.Mirror,
 		case ok && t.state.State == mirror.Copying:
 			made, p = s.growMirrored(img, t)
 			configs.Resources = append(configs.Resources, changedConfigs(img, change)...)
+		case ok && t.state.State == mirror.Stopped && !t.state.Held: // the overrides of a failover
+			configs.Resources = append(configs.Resources, changedConfigs(img, change)...)
 		case change.Generation != 0 || m.Closed || !m.Spec.Selects(change.Name):
 		case t.Topic != nil:
 			made = s.markConflict(t)
@@ -50,13 +52,29 @@ func (s *State) syncMirrored(img *image.Image, m *mirror.Mirror,
 	if records = s.withTier(img, records); len(configs.Resources) == 0 {
 		return records, first
 	}
-	altered, response := s.IncrementalAlterConfigs(s.newElection(img, records...).img, &configs)
+	altered, response := s.alterIncrementally(s.newElection(img, records...).img, &configs, true)
 	for _, r := range response.Resources {
 		if r.ErrorCode != 0 {
 			fail(r.ResourceName, &Problem{errcode.Code(r.ErrorCode), *r.ErrorMessage})
 		}
 	}
 	return append(records, altered...), first
+}
+
+// checkReadOnlyConfigs rejects a client's change of the cleanup policy of a read-only topic. Compaction would remove
+// records that the source still has, and no later round would copy them again.
+func checkReadOnlyConfigs(img *image.Image, records []image.Record) *Problem {
+	for _, r := range records {
+		c, ok := r.(*image.ConfigRecord)
+		if !ok || c.ResourceType != image.ResourceTopic || c.Name != "cleanup.policy" {
+			continue
+		}
+		if t, ok := img.Topic(c.ResourceName); ok && img.Mirrored(t.ID).ReadOnly() {
+			return problem(errcode.PolicyViolation, "the topic %s is a read-only copy in the mirror %s: change "+
+				"cleanup.policy on the source, or after the promotion", t.Name, img.Mirrored(t.ID).Mirror)
+		}
+	}
+	return nil
 }
 
 // markConflict leaves a topic alone that belongs to a mirror already.

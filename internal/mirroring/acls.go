@@ -29,7 +29,7 @@ func compareACLs(a, b acl) int {
 // fences reports whether an ACL denies all users to write to topics. Operators add such an ACL to the source before a
 // promotion, and its copy would lock the producers out of the new cluster too.
 func (a *acl) fences() bool {
-	return a.kind == kmsg.ACLResourceTypeTopic && a.principal == "User:*" && a.host == "*" &&
+	return a.kind == kmsg.ACLResourceTypeTopic && a.name == "*" && a.principal == "User:*" && a.host == "*" &&
 		a.operation == kmsg.ACLOperationWrite && a.permission == kmsg.ACLPermissionTypeDeny
 }
 

@@ -23,7 +23,8 @@ type Config struct {
 	// Patience is how long the source must seem to have lost records or replaced a topic before the topic is stopped,
 	// because a broker that is cut off reports old metadata and offsets. The default is 5 s.
 	Patience int64
-	// Missing is how long a topic must be missing on the source before it is stopped. The default is 5 minutes.
+	// Missing is how long a topic must be missing on the source before it is stopped, unless all brokers agree that it
+	// is. The default is 5 minutes.
 	Missing int64
 }
 

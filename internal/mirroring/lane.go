@@ -147,7 +147,9 @@ func (c *Copier) fetched(l *lane, r Result) bool {
 	}
 	if err != nil {
 		l.session, l.full = 0, true
-		if code := codeOf(err); code == errcode.FetchSessionIDNotFound || code == errcode.InvalidFetchSessionEpoch {
+		// Without topic IDs, only a restart notices that the address now belongs to another cluster.
+		code := codeOf(err)
+		if !l.byName && (code == errcode.FetchSessionIDNotFound || code == errcode.InvalidFetchSessionEpoch) {
 			return false
 		}
 		for _, p := range l.sorted() { // the broker may come back with another log

@@ -47,13 +47,7 @@ func (s *Session) listAllGroups(c *cluster, patterns []string) (map[string]proto
 // offsetLeaders asks all brokers for the leaders of __consumer_offsets. A partition has a leader only if that broker
 // itself reports so, in the latest epoch that any of them knows. The list is empty if no broker shows the topic.
 func (s *Session) offsetLeaders(c *cluster) (leaders []leader, _ error) {
-	var calls []call
-	for _, broker := range c.brokers {
-		req := kmsg.NewPtrMetadataRequest()
-		req.AllowAutoTopicCreation, req.Topics = false, []kmsg.MetadataRequestTopic{{Topic: new(config.GroupsTopic)}}
-		calls = append(calls, call{side: c.side, to: proto.Broker(broker), req: req, version: metadataVersion})
-	}
-	for i, r := range s.all(calls) {
+	for i, r := range s.askBrokersAbout(c, config.GroupsTopic) {
 		if r.Err != nil {
 			s.doubt(c.side)
 			return nil, r.Err
@@ -72,4 +66,15 @@ func (s *Session) offsetLeaders(c *cluster) (leaders []leader, _ error) {
 		}
 	}
 	return leaders, nil
+}
+
+// askBrokersAbout requests the metadata of a topic from each broker of a cluster.
+func (s *Session) askBrokersAbout(c *cluster, topic string) []Result {
+	var calls []call
+	for _, broker := range c.brokers {
+		req := kmsg.NewPtrMetadataRequest()
+		req.AllowAutoTopicCreation, req.Topics = false, []kmsg.MetadataRequestTopic{{Topic: &topic}}
+		calls = append(calls, call{side: c.side, to: proto.Broker(broker), req: req, version: metadataVersion})
+	}
+	return s.all(calls)
 }

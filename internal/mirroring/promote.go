@@ -210,7 +210,7 @@ func (s *Session) applyOverrides(name string, patterns []string) error {
 	}
 	var changes []mirror.TopicChange
 	for _, t := range v.chosen(patterns) {
-		if t.State == mirror.Copying {
+		if t.State == mirror.Copying || t.State == mirror.Stopped && !t.Held {
 			changes = append(changes, mirror.TopicChange{Name: t.Name, Generation: t.Generation,
 				Configs: v.Spec.Configs})
 		}

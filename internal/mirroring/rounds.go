@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/errcode"
 	"odradek/core/image"
 	"odradek/core/mirror"
@@ -240,6 +242,9 @@ func (r *Rounds) checkIdentities(s *Session, v *view, source *cluster) (first er
 			}
 			reason, patience = "the topic no longer exists on the source; delete it here, or keep it with odradek "+
 				"mirror failover --topic "+t.Name, r.cfg.Missing
+			if s.unknownToAllBrokers(source, t.Name) { // The wait delays the recovery point of all other topics.
+				patience = r.cfg.Patience
+			}
 		}
 		suspects[t.Name] = cmp.Or(r.suspects[t.Name], r.now.Mono+1)
 		if r.now.Mono-suspects[t.Name] >= patience {
@@ -249,6 +254,17 @@ func (r *Rounds) checkIdentities(s *Session, v *view, source *cluster) (first er
 	}
 	r.suspects = suspects
 	return first
+}
+
+// unknownToAllBrokers reports whether every broker of a cluster responds that a topic does not exist.
+func (s *Session) unknownToAllBrokers(c *cluster, topic string) bool {
+	return !slices.ContainsFunc(s.askBrokersAbout(c, topic), func(r Result) bool {
+		if r.Err != nil {
+			return true
+		}
+		_, err := clusterOf(c.side, r.Response.(*kmsg.MetadataResponse)).topic(topic)
+		return codeOf(err) != errcode.UnknownTopicOrPartition
+	})
 }
 
 func (r *Rounds) readTargets(s *Session, v *view, source *cluster) (map[partition]target, error) {
@@ -324,7 +340,8 @@ func (r *Rounds) awaitTargets(s *Session, v *view, targets map[partition]target)
 	return ends, nil
 }
 
-// copyOffsets moves an offset backwards only if the source's has done so since the previous round.
+// copyOffsets moves an offset backwards only if the source's has done so since the previous round. Without a previous
+// round, an offset without a leader epoch counts as an earlier copy, from before a reset on the source.
 func (r *Rounds) copyOffsets(s *Session, offsets groupOffsets) error {
 	changed := maps.Clone(offsets)
 	if r.syncs%fullRounds != 1 { // a full round also restores offsets that have expired locally
@@ -332,9 +349,11 @@ func (r *Rounds) copyOffsets(s *Session, offsets groupOffsets) error {
 			return maps.Equal(of, r.previous[group])
 		})
 	}
-	active, err := s.copyOffsets(changed, func(group string, p partition, _ committed) bool {
-		before, known := r.previous[group][p]
-		return known && offsets[group][p].offset < before.offset
+	active, err := s.copyOffsets(changed, func(group string, p partition, local committed) bool {
+		if before, known := r.previous[group][p]; known {
+			return offsets[group][p].offset < before.offset
+		}
+		return local.epoch == record.NoEpoch
 	})
 	if err == nil {
 		for _, group := range active {

@@ -23,7 +23,7 @@ func (c *cluster) awaitISR(topic string, ids ...record.NodeID) {
 
 func TestFailoverAndFailback(t *testing.T) {
 	t.Parallel()
-	a, b := start(t, "a", 3), start(t, "b", 1)
+	a, b := start(t, "a", 3, "offsets.topic.replication.factor=3"), start(t, "b", 1)
 	a.run("topic create t --replica-assignment 2:3")
 	a.produce("t", 0, "both")
 	straddling := a.begin("straddling").send("t", "s1")

@@ -351,9 +351,10 @@ func TestACLs(t *testing.T) {
 	b.sync()
 	equal(t, "principals", fmt.Sprint(principals()), "[User:app1 User:local]")
 	b.run("mirror alter m --acls *")
-	a.run("acl add --deny User:* --operation write --topic t")
+	a.run("acl add --deny User:* --operation write --topic *")
+	a.run("acl add --deny User:* --operation write --topic archive") // only this denial is copied
 	b.promote(a)
-	equal(t, "principals", fmt.Sprint(principals()), "[User:app1 User:other]")
+	equal(t, "principals", fmt.Sprint(principals()), "[User:* User:app1 User:other]")
 }
 
 func TestApplyAndExport(t *testing.T) {

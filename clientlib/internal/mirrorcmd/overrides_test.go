@@ -39,3 +39,35 @@ func TestResumeWithLongerTombstoneRetention(t *testing.T) {
 	b.run("mirror resume m")
 	b.awaitValues("t", a.values("t"))
 }
+
+// A topic that the source has deleted is the only copy, and must not delay the other topics.
+func TestDeletedTopicStopsAndKeepsItsRecords(t *testing.T) {
+	t.Parallel()
+	a, b := start(t, "a", 1), start(t, "b", 1)
+	a.run("topic create t other")
+	b.mirror(a, "--topic t --topic other -c retention.ms=1")
+	a.produce("t", 0, "only-copy")
+	b.awaitEnd("t", 1)
+	a.run("topic delete t")
+	b.awaitState("t", "stopped", "no longer exists")
+	b.run("mirror alter m -c retention.ms=999999999")
+	b.run("mirror failover m --topic t -y")
+	if configs := b.run("config describe --topic t"); !strings.Contains(configs, "999999999") {
+		t.Fatalf("the failover has not applied the override:\n%s", configs)
+	}
+	equal(t, "values", b.values("t"), "only-copy")
+}
+
+func TestReadOnlyTopicKeepsItsCleanupPolicy(t *testing.T) {
+	t.Parallel()
+	a, b := start(t, "a", 1), start(t, "b", 1)
+	a.run("topic create t")
+	b.mirror(a, "--topic t")
+	b.sync()
+	b.fails("config alter --topic t cleanup.policy=compact -y", 1, "read-only copy")
+	a.run("config alter --topic t cleanup.policy=compact -y")
+	b.promote(a)
+	if configs := b.run("config describe --topic t"); !strings.Contains(configs, "compact") {
+		t.Fatalf("the mirror has not copied the source's policy:\n%s", configs)
+	}
+}
