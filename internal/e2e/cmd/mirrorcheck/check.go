@@ -24,11 +24,11 @@ var Command = harness.Command{
 	Usage:   "BINARY SCENARIO...",
 	Summary: "Mirror Apache Kafka and Odradek, promote, fail over and fail back",
 	Help: `Scenarios:
-  manual     runs both procedures of docs/operations/mirroring.md as written. The hosted source is Apache
-             Kafka with TLS, SCRAM and only the documented permissions. It also tries bad input.
-  kafka      mirrors three Kafka brokers while Java, librdkafka and franz-go produce and consume, kills a
-             broker on each side, promotes, and compares bytes, committed records and group positions.
-  kafka-2.8  is the same with Kafka 2.8 and ZooKeeper, and with topics in the message formats v0 and v1.
+  manual     runs both procedures of docs/operations/mirroring.md as written, and tries bad input.
+             The hosted source is Apache Kafka with TLS, SCRAM and only the documented permissions.
+  kafka      mirrors three Kafka brokers under load from Java, librdkafka and franz-go. It kills a
+             broker on each side, promotes, and compares bytes, committed records and offsets.
+  kafka-2.8  is the same with Kafka 2.8 and ZooKeeper, and with the message formats v0 and v1.
   streams    moves an exactly-once Kafka Streams application from Kafka.
   failback   kills a whole cluster under load, fails over, writes, rejoins and promotes.
   services   uses the schema registry and the HTTP API before and after a promotion.

@@ -159,6 +159,7 @@
       cordoned.log.dirs: /var/lib/odradek/b
       metadata.log.dir: /var/lib/odradek-metadata/log
       recorder.path: /scratch/recording
+      mirror.sources.dir: /scratch/mirrors
       admin.listener: 127.0.0.1:9000
       console.hosts: [console.test]
       controller.quorum.bootstrap.servers: [shop-0.shop.NAMESPACE.svc:9093]
