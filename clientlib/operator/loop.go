@@ -38,7 +38,7 @@ func (o *operator) loop(ctx context.Context, name string, changed trigger,
 	defer nodes.reset()
 	for lastError := ""; ctx.Err() == nil; {
 		pause, err := pass(ctx, nodes)
-		if passes.WithLabelValues(name).Inc(); err == nil {
+		if passes.increment(name); err == nil {
 			lastError = ""
 		} else if pause = busyPause; ctx.Err() == nil && err.Error() != lastError {
 			lastError = err.Error()

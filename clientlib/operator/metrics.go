@@ -5,23 +5,55 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"odradek/node/metrics/label"
 )
 
 var (
-	passes = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "odradek_operator_passes_total",
-		Help: "Passes that the operator has finished, by loop: cluster or resources."}, []string{"loop"})
-	apiRequests = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "odradek_operator_api_requests_total",
-		Help: "Requests to the Kubernetes API server by HTTP method, except those for the Lease."}, []string{"method"})
+	passes = newCounters("odradek_operator_passes_total", "loop",
+		"Passes that the operator has finished, by loop: cluster or resources.")
+	apiRequests = newCounters("odradek_operator_api_requests_total", "method",
+		"Requests to the Kubernetes API server by HTTP method, except those for the Lease.")
 )
+
+// counters is a counter metric with one label.
+type counters struct {
+	desc   *prometheus.Desc
+	mutex  sync.Mutex
+	counts map[string]float64
+}
+
+func newCounters(name, labelName, help string) *counters {
+	return &counters{desc: prometheus.NewDesc(name, help, []string{labelName}, nil), counts: map[string]float64{}}
+}
+
+func (c *counters) increment(value string) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	c.counts[value]++
+}
+
+// Describe implements prometheus.Collector.
+func (c *counters) Describe(out chan<- *prometheus.Desc) { out <- c.desc }
+
+// Collect implements prometheus.Collector.
+func (c *counters) Collect(out chan<- prometheus.Metric) {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	for value, count := range c.counts {
+		out <- label.Sample(c.desc, prometheus.CounterValue, count, value)
+	}
+}
 
 type countingTransport struct{ http.RoundTripper }
 
 func (t countingTransport) RoundTrip(request *http.Request) (*http.Response, error) {
-	apiRequests.WithLabelValues(request.Method).Inc()
+	apiRequests.increment(request.Method)
 	return t.RoundTripper.RoundTrip(request)
 }
 
