@@ -25,4 +25,6 @@ func (n *Node) SASLDoors() []LocalEndpoint { return n.SASLEndpoints() }
 // CheckOwnDoor is the former name of CheckBrokerEndpoint.
 //
 // Deprecated: Use CheckBrokerEndpoint.
-func CheckOwnDoor(cfg *config.Node, entries []config.Entry) error { return CheckBrokerEndpoint(cfg, entries) }
+func CheckOwnDoor(cfg *config.Node, entries []config.Entry) error {
+	return CheckBrokerEndpoint(cfg, entries)
+}
