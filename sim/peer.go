@@ -36,8 +36,8 @@ func (w *run) running() bool {
 	return w.Failure == nil && (w.Phase != cluster.PhaseDone || w.peer.Phase != cluster.PhaseDone)
 }
 
-// earliest returns the cluster whose event is next.
-func (w *run) earliest() *run {
+// nextToRun returns the cluster whose event is next.
+func (w *run) nextToRun() *run {
 	if w.peer == nil || w.peer.Phase == cluster.PhaseDone {
 		return w
 	}

@@ -10,7 +10,8 @@ import (
 )
 
 // After the final read and before the nodes stop, the cluster must become idle: no work is pending, all replicas have
-// the same records, and no unknown files remain. Such a leak is harmless for a minute, but not for a month.
+// the same records, and no unknown files remain. This detects leaks that are harmless in a short run but would
+// accumulate in production.
 
 const (
 	quietPoll    = 200 * Millisecond
@@ -80,7 +81,7 @@ func (w *run) checkQuiet() {
 		pending = w.unregisteredController()
 	}
 	if pending == "" {
-		pending = w.differ()
+		pending = w.divergedReplicas()
 	}
 	switch left, misplaced := w.Moves.Leftovers(), w.Misplaced(); {
 	case pending == "" && left == "" && misplaced == "":
@@ -105,8 +106,8 @@ func (w *run) checkQuiet() {
 	}
 }
 
-// differ describes the replicas whose records differ from their leader's, or returns "".
-func (w *run) differ() string {
+// divergedReplicas describes the replicas whose records differ from their leader's, or returns "".
+func (w *run) divergedReplicas() string {
 	if w.Alone() || w.Cfg.BlackBox || w.Newest == nil {
 		return ""
 	}

@@ -50,7 +50,7 @@ func (r *Result) FaultCount() int {
 // maxEvents ends a run that loops without making progress.
 const maxEvents = 2_000_000
 
-// run is one simulated run. It moves through the phases and makes the checks that end each one.
+// run is one simulated run. It advances through the phases, and performs the checks at the end of each phase.
 type run struct {
 	*workload.Driver
 
@@ -63,8 +63,8 @@ type run struct {
 	peer          *run         // nil unless the run has a mirror
 }
 
-// workloads lists the constructors of all workloads. The order determines the sequence numbers of events,
-// and so the outcome of every seed: only append.
+// workloads lists the constructors of all workloads. The order determines the sequence numbers of events, and therefore
+// the outcome of every seed, so add new workloads only at the end.
 var workloads = []func(*workload.Driver) workload.Workload{workload.VoterChanges, workload.Clients,
 	workload.Transactions, workload.Admins, workload.Recovery, registry.New, share.New, streamsapp.New, tiered.New}
 
@@ -100,7 +100,7 @@ func Run(cfg cluster.Config) (result Result) {
 		w.peer.begin()
 	}
 	for w.running() {
-		next := w.earliest()
+		next := w.nextToRun()
 		e, ok := next.Heap.Pop()
 		if !ok {
 			w.Fail(cluster.Liveness, "progress",

@@ -84,14 +84,14 @@ func runRandomClients(t *testing.T, shared *cluster.Codec, seed uint64, response
 				t.Fatalf("no response to %T %+v", busy.busy, busy.busy)
 			}
 		}
-		s.pass(Time(rng.N(uint64(300 * Millisecond))))
+		s.advance(Time(rng.N(uint64(300 * Millisecond))))
 		if n := s.w.Nodes[0]; rounds%200 == 199 && n.Serving() {
 			n.LosePower()
 			n.Down("while strangers talk")
 			s.run(func() bool { return s.w.Nodes[0].Serving() })
 		}
 	}
-	s.pass(strangerPatience)
+	s.advance(strangerPatience)
 	for _, l := range lines {
 		if busy := l.Talk.(*randomClient).busy; busy != nil {
 			t.Fatalf("no response to %T %+v", busy, busy)
@@ -99,8 +99,8 @@ func runRandomClients(t *testing.T, shared *cluster.Codec, seed uint64, response
 	}
 }
 
-// pass advances the simulation by d.
-func (s *stranger) pass(d Time) {
+// advance advances the simulation by d.
+func (s *stranger) advance(d Time) {
 	s.w.Events = 0
 	end := s.w.Now + d
 	for s.w.Failure == nil {

@@ -20,8 +20,8 @@ const (
 	loadBound = 4 * Second
 	// unfenceBound is how long a broker may stay fenced after it has read its registration, once faults have stopped.
 	unfenceBound = 10 * Second
-	// cleanBound is how long, beyond its backoff, a cleaner may stay idle while a log is dirty.
-	cleanBound = 1500 * Millisecond
+	// maxCleanerIdle is how long, beyond its backoff, a cleaner may stay idle while a log is dirty.
+	maxCleanerIdle = 1500 * Millisecond
 )
 
 func (w *run) watch() {
@@ -155,7 +155,7 @@ func checkCleaned(n *cluster.Node) {
 		p.Watched.Cleans = w.Now
 	}
 	pause := Time(n.Cfg.Cleaner.BackoffMs) * Millisecond
-	if since := max(p.Watched.Cleans, n.PausedUntil, n.SlowUntil+cluster.SlowMost); w.Now > since+pause+cleanBound {
+	if since := max(p.Watched.Cleans, n.PausedUntil, n.SlowUntil+cluster.SlowMost); w.Now > since+pause+maxCleanerIdle {
 		w.Fail(cluster.Liveness, "L10", fmt.Sprintf("the log cleaner of %s has been idle for %s, although %s needs "+
 			"compaction",
 			n.Name,

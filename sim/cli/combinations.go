@@ -13,7 +13,7 @@ import (
 type combinations map[[2]string]int
 
 func (c combinations) add(o *scenario.Options, faults []int) {
-	var features, struck []string
+	var features, injectedFaults []string
 	for _, f := range scenario.Features {
 		if f.In(o) {
 			features = append(features, f.Name)
@@ -21,11 +21,11 @@ func (c combinations) add(o *scenario.Options, faults []int) {
 	}
 	for k, name := range scenario.FaultNames() {
 		if faults[k] > 0 {
-			struck = append(struck, name)
+			injectedFaults = append(injectedFaults, name)
 		}
 	}
 	for _, feature := range features {
-		for _, other := range append(struck, features...) {
+		for _, other := range append(injectedFaults, features...) {
 			c[[2]string{feature, other}]++
 		}
 	}

@@ -19,8 +19,8 @@ type failure struct {
 	found   string
 }
 
-// seedsListed is the number of seeds that the summary lists for each oracle.
-const seedsListed = 8
+// maxSeedsListed is the number of seeds that the summary lists for each oracle.
+const maxSeedsListed = 8
 
 // summarize prints the oracles that failed, each with its seeds and one finding, and the command to run next.
 func summarize(out io.Writer, f *flags, failures []failure) {
@@ -39,7 +39,7 @@ func summarize(out io.Writer, f *flags, failures []failure) {
 		end := first
 		var seeds []string
 		for ; end < len(failures) && failures[end].oracle == failures[first].oracle; end++ {
-			if len(seeds) < seedsListed {
+			if len(seeds) < maxSeedsListed {
 				seeds = append(seeds, fmt.Sprint(failures[end].seed))
 			}
 		}

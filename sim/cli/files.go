@@ -25,7 +25,8 @@ func (f *flags) setupOutputFiles(cfg *sim.Config) (write func() error, err error
 			if err != nil {
 				return nil, err
 			}
-			return &page{file: file, clients: len(cfg.Options.Clients), records: partitionName.FindString(part) == part}, nil
+			return &historyPage{file: file, clients: len(cfg.Options.Clients),
+				records: partitionName.FindString(part) == part}, nil
 		}
 	}
 	if f.history == "" {
@@ -44,16 +45,16 @@ func (f *flags) setupOutputFiles(cfg *sim.Config) (write func() error, err error
 	}, nil
 }
 
-// page buffers one of Porcupine's HTML pages before it is written to a file.
-type page struct {
+// historyPage buffers one of Porcupine's HTML pages before it is written to a file.
+type historyPage struct {
 	bytes.Buffer
 	file    *os.File
 	clients int
-	records bool // the page shows records, not committed offsets, whose clients are named differently
+	records bool // true if the page shows records; false if it shows committed offsets, which use other client names
 }
 
 // Close writes the page, with the client and record names that the timeline uses.
-func (p *page) Close() error {
+func (p *historyPage) Close() error {
 	text := p.Bytes()
 	if p.records {
 		text = shrink.Picture(text, p.clients)

@@ -18,13 +18,13 @@ const progressInterval = 10 * time.Second
 // progress reports the progress of shrinking. It updates one line on a terminal, and otherwise prints a line
 // periodically.
 type progress struct {
-	out     io.Writer
-	initial shrink.Size
-	started bool
-	left    time.Duration // time remaining when the last line was printed
-	lines   *mpb.Progress // nil if the output is not a terminal
-	line    *mpb.Bar
-	text    atomic.Value
+	out       io.Writer
+	initial   shrink.Size
+	started   bool
+	remaining time.Duration // time remaining when the last line was printed
+	lines     *mpb.Progress // nil if the output is not a terminal
+	line      *mpb.Bar
+	text      atomic.Value
 }
 
 func newProgress(out io.Writer) *progress {
@@ -45,8 +45,8 @@ func (p *progress) update(now shrink.Size, left time.Duration) {
 		formatChange(p.initial.Batches, now.Batches), left.Seconds())
 	p.text.Store(text)
 	switch {
-	case p.lines == nil && (!p.started || p.left-left >= progressInterval):
-		p.left = left
+	case p.lines == nil && (!p.started || p.remaining-left >= progressInterval):
+		p.remaining = left
 		fmt.Fprintln(p.out, text)
 	case p.lines != nil && p.line == nil:
 		p.line = p.lines.New(0, mpb.NopStyle(), mpb.BarRemoveOnComplete(),

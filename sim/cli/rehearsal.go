@@ -15,12 +15,12 @@ import (
 	"odradek/sim/scenario"
 )
 
-// rehearsalMax limits the size of a rehearsal file. It allows about 50,000 distinct topic configurations.
-const rehearsalMax = 16 << 20
+// maxRehearsalBytes limits the size of a rehearsal file. It allows about 50,000 distinct topic configurations.
+const maxRehearsalBytes = 16 << 20
 
 // readRehearsal reads the cluster description that Rehearse wrote.
 func readRehearsal(path string) (*scenario.Rehearsal, error) {
-	text, err := textfile.Read(path, rehearsalMax)
+	text, err := textfile.Read(path, maxRehearsalBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,9 @@ func writeRehearsal(path string, spec *scenario.Rehearsal) error {
 // defaultRehearsal is the file to which the cluster description is saved if a seed fails and no path was given.
 const defaultRehearsal = "rehearsal.json"
 
-// Rehearsed summarizes the outcomes of a rehearsal's seeds.
+// Rehearsed summarizes the results of a rehearsal, which simulates an upgrade on a model of a real cluster. Seeds is
+// the number of runs, Raised counts the finalizations of higher feature levels, and WentBack counts the rollbacks.
+// Failed lists the seeds that failed.
 type Rehearsed struct {
 	Seeds, Raised, WentBack int
 	Failed                  []uint64

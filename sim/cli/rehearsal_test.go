@@ -26,7 +26,7 @@ func TestReadRehearsal(t *testing.T) {
 		{edited("flush.ms", "segment.ms"), "does not support this configuration key"},
 		{edited("metadata.version", "kraft.version"), "is unknown or listed twice"},
 		{edited(`"to": 30`, `"to": 28`), "cannot lower the level"},
-		{smallCluster + strings.Repeat(" ", rehearsalMax), "is larger than the limit"},
+		{smallCluster + strings.Repeat(" ", maxRehearsalBytes), "is larger than the limit"},
 	} {
 		file := filepath.Join(t.TempDir(), "cluster.json")
 		if err := os.WriteFile(file, []byte(c.text), 0o644); err != nil {

@@ -117,12 +117,12 @@ func checkSameCluster(pieces []archive.Piece) error {
 }
 
 func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
-	files, asks := args, slices.IndexFunc(args, func(word string) bool { return strings.EqualFold(word, "why") })
+	files, whyArg := args, slices.IndexFunc(args, func(word string) bool { return strings.EqualFold(word, "why") })
 	var q story.Question
 	var err error
-	if asks >= 0 {
-		files = args[:asks]
-		q, err = story.ParseQuestion(args[asks+1:])
+	if whyArg >= 0 {
+		files = args[:whyArg]
+		q, err = story.ParseQuestion(args[whyArg+1:])
 	}
 	hidden := strings.EqualFold(f.names, "hidden")
 	switch {
@@ -132,7 +132,7 @@ func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 		return UsageError{fmt.Errorf("invalid --names %s: must be shown or hidden", f.names)}
 	case f.slow <= 0:
 		return UsageError{fmt.Errorf("invalid --slow %s: must be a positive duration, such as 100ms", f.slow)}
-	case hidden && f.at != "" && asks < 0 && f.page == "":
+	case hidden && f.at != "" && whyArg < 0 && f.page == "":
 		return UsageError{errors.New("--names hidden cannot be used when stepping with --at, because the debugger " +
 			"prints raw events")}
 	}
@@ -152,7 +152,7 @@ func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 	if hidden {
 		s.HideNames()
 	}
-	if err := f.print(cmd, s, filter, q, asks >= 0); err != nil || !s.Differs() {
+	if err := f.print(cmd, s, filter, q, whyArg >= 0); err != nil || !s.Differs() {
 		return err
 	}
 	return divergedError{}
@@ -162,9 +162,9 @@ func (f *replayFlags) run(cmd *cobra.Command, args []string) error {
 const maxExplanations = 8
 
 func (f *replayFlags) print(
-	cmd *cobra.Command, s *story.Story, filter story.Filter, q story.Question, asks bool,
+	cmd *cobra.Command, s *story.Story, filter story.Filter, q story.Question, whyArg bool,
 ) error {
-	if f.page == "" && f.at != "" && !asks {
+	if f.page == "" && f.at != "" && !whyArg {
 		s.Step(textfile.NewReader(cmd.InOrStdin(), nil), cmd.OutOrStdout(), q.At)
 		return nil
 	}
@@ -173,7 +173,7 @@ func (f *replayFlags) print(
 	switch {
 	case f.page != "":
 		err = writePage(f.page, s, filter, q)
-	case asks:
+	case whyArg:
 		chains := s.Answer(q)
 		for i, chain := range chains[:min(len(chains), maxExplanations)] {
 			if i > 0 {

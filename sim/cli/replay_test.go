@@ -20,8 +20,8 @@ import (
 	"odradek/sim/story"
 )
 
-// recorded runs a seed and returns the recording chunks of all its nodes.
-func recorded(t *testing.T, profile string, seed uint64, change func(*scenario.Options)) (pieces [][]byte) {
+// recordSeed runs a seed and returns the recording chunks of all its nodes.
+func recordSeed(t *testing.T, profile string, seed uint64, change func(*scenario.Options)) (pieces [][]byte) {
 	t.Helper()
 	cfg := sim.Config{Options: scenario.Draw(seed, scenario.Profile{Name: profile, Rate: scenario.Usual}), Shadow: true,
 		Pieces: &pieces}
@@ -65,8 +65,8 @@ func execute(cmd *cobra.Command, input string, args ...string) (string, int) {
 	return out.String(), 0
 }
 
-// crashes configures three nodes that have widely differing clocks and that crash.
-func crashes(o *scenario.Options) {
+// withCrashesAndClockSkew configures three nodes that have widely differing clocks and that crash.
+func withCrashesAndClockSkew(o *scenario.Options) {
 	like := scenario.Incident{Mishap: scenario.Ends, Nodes: []scenario.NodeOptions{{Voter: true, Broker: true},
 		{Voter: true, Broker: true, SkewMs: 20_000}, {Voter: true, Broker: true, SkewMs: -7000}},
 		Topics: []scenario.IncidentTopic{{Partitions: 2, Replicas: 3, MinInsync: 3, Durable: true,
@@ -76,7 +76,7 @@ func crashes(o *scenario.Options) {
 }
 
 func TestReplay(t *testing.T) {
-	pieces := recorded(t, scenario.Cluster, 1, crashes)
+	pieces := recordSeed(t, scenario.Cluster, 1, withCrashesAndClockSkew)
 	path := writeRecording(t, pieces)
 	whole, code := execute(Replay(), "", path, path) // Naming a file twice has no effect.
 	leads := regexp.MustCompile(`(?m)^(\S+) .* t0\S*( \S+)?: the leader changes from node \d to node`).
@@ -127,7 +127,7 @@ func TestReplay(t *testing.T) {
 }
 
 func TestReplayOfBadFiles(t *testing.T) {
-	pieces := recorded(t, scenario.Brief, 3, nil)
+	pieces := recordSeed(t, scenario.Brief, 3, nil)
 	whole, _ := os.ReadFile(writeRecording(t, pieces))
 	for want, data := range map[string][]byte{"is empty": {}, "not an Odradek flight recording": []byte("hello, world"),
 		"not copied completely": whole[:len(whole)-10]} {
@@ -152,7 +152,7 @@ func TestReplayOfBadFiles(t *testing.T) {
 
 // TestReplayReportsDivergence edits a recorded decision, as if a different binary had made it.
 func TestReplayReportsDivergence(t *testing.T) {
-	piece := recorded(t, scenario.Brief, 3, nil)[0]
+	piece := recordSeed(t, scenario.Brief, 3, nil)[0]
 	if !bytes.Contains(piece, []byte("Bootstrap records")) {
 		t.Fatal("the first transaction has no name")
 	}
@@ -169,7 +169,7 @@ func TestRecordingsOfSeeds(t *testing.T) {
 	seeds := need.Count[uint64](6, 60)
 	for seed := range seeds {
 		profile := []string{scenario.Duel, scenario.Txns, scenario.Change}[seed%3]
-		path := writeRecording(t, recorded(t, profile, seed, nil))
+		path := writeRecording(t, recordSeed(t, profile, seed, nil))
 		if output, code := execute(Command(), "", "--recording", path); code != 0 {
 			t.Errorf("seed %d of %s: exit code %d:\n%s", seed, profile, code, output)
 		}
@@ -182,7 +182,7 @@ func TestRecordingsOfSeeds(t *testing.T) {
 }
 
 func TestSeedsLikeARecording(t *testing.T) {
-	path := writeRecording(t, recorded(t, scenario.Cluster, 1, crashes))
+	path := writeRecording(t, recordSeed(t, scenario.Cluster, 1, withCrashesAndClockSkew))
 	output, code := execute(Command(), "", "--recording", path, "--seed", "5")
 	for _, want := range []string{"n2 ", "partitions=2 flush.messages=1 ",
 		"replicas=3 min-insync=3", "idempotent=true", "power loss"} {

@@ -96,7 +96,7 @@ func (l *PeerLane) carryOut() {
 		l.Ch = w.Dial(l, fmt.Sprintf("%s-%v", l.n.Name, l.Lane), addr)
 		l.Ch.From, l.Ch.fromLife, l.Ch.misrouted, l.transfer = l.n, l.life, addr != fx.Dial, transfer{}
 	}
-	l.transfer.up = l.transfer.up || fx.Up
+	l.transfer.handshakeDone = l.transfer.handshakeDone || fx.Up
 	if len(fx.Write) > 0 && l.Ch != nil { // else it was for a connection that is given up
 		l.Ch.Send(simnet.Client, fx.Write)
 		Spoil(fx.Write)

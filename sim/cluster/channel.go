@@ -175,7 +175,7 @@ func (ch *Channel) arrive(e *Event) {
 		}
 		ch.End.Arrived(ch, piece)
 	default:
-		ch.acknowledged()
+		ch.reportProgress()
 		ch.Server.arrived(piece)
 		ch.Node.settle()
 	}
@@ -457,7 +457,7 @@ func (c *serverConn) acknowledges(r *api.ProduceResult, sent *record.Batch, acks
 	}
 	if k.Durable = n.W.Durable(r.Topic) || single && n.durableNow(r.Topic); k.Durable {
 		led, _ := n.W.LogStart(r.Topic, r.Partition)
-		own, _ := n.P.Core.lookAtLog(k.ID) // another may lead by now, who has deleted less
+		own, _ := n.P.Core.logState(k.ID) // another may lead by now, who has deleted less
 		k.LogStart = max(led, own.LogStart)
 	}
 	if w := n.W; w.Shares != nil && w.Swaps > 0 && k.Durable { // a retry can arrive after compaction

@@ -219,7 +219,7 @@ func (w *World) publishes(img *image.Image) {
 	}
 	before := w.Newest
 	w.ClientHooks.OnMetadata()
-	w.followRestores(img)
+	w.updateOutdatedReplicas(img)
 	if w.Newest = img; !w.Cfg.BlackBox {
 		w.checkFenced(before)
 		w.Replicas.Published(img)

@@ -102,7 +102,7 @@ func (n *Node) checkLost(root, dir string, o *contract.Opened) {
 		if x.To == o.LogEnd {
 			n.W.Reach(mark.LostAtEnd)
 		}
-		if at, bad := p.unexplained(x); bad && !slices.Contains(known, x) || !p.HurtHere(n) {
+		if at, bad := p.firstUnexplainedLoss(x); bad && !slices.Contains(known, x) || !p.HurtHere(n) {
 			n.W.Fail(Correctness, "damage",
 				fmt.Sprintf(
 					"%s: log recovery reported offset %d as lost, but the simulator had not corrupted that offset: %s",
@@ -127,8 +127,8 @@ func (n *Node) checkLost(root, dir string, o *contract.Opened) {
 	}
 }
 
-// unexplained returns an offset in a lost range that was acknowledged and not corrupted, if there is one.
-func (p *partLedger) unexplained(x contract.OffsetRange) (record.Offset, bool) {
+// firstUnexplainedLoss returns an offset in a lost range that was acknowledged and not corrupted, if there is one.
+func (p *partLedger) firstUnexplainedLoss(x contract.OffsetRange) (record.Offset, bool) {
 	for at := x.From; at < min(x.To, p.AckedEnd); at++ {
 		to, hit := p.DamagedAt(at)
 		if !hit {
@@ -139,7 +139,7 @@ func (p *partLedger) unexplained(x contract.OffsetRange) (record.Offset, bool) {
 	return 0, false
 }
 
-// Hurt records that the simulator has corrupted a range of offsets.
+// Hurt records that the simulator has corrupted a range of offsets in a partition.
 func (l *ledger) Hurt(topic int, partition int32, s oracle.Span) {
 	p := l.Part(topic, partition)
 	for _, h := range p.Damaged {

@@ -11,16 +11,19 @@ import (
 	"odradek/core/record"
 )
 
+// This file checks that a node stops waiting for a response once it knows that the recipient is deposed, which means
+// that the recipient is no longer the active controller or a partition leader.
+
 // awaitedCall is a request to the active controller or to a partition leader that has no response yet.
 type awaitedCall struct {
-	id      contract.CallID
-	key     api.Key
-	to      record.NodeID
-	deposed Time // since when the node knows that the recipient has lost its role; 0: it has not
+	id           contract.CallID
+	key          api.Key
+	to           record.NodeID
+	deposedSince Time // when the node learned that the recipient lost its role, or 0 if it has not
 }
 
-// deposedBound is how long a node may keep waiting for such a recipient. It is below every timeout.
-const deposedBound = 100 * Millisecond
+// maxWaitForDeposed is how long a node may keep waiting for a deposed recipient. It is shorter than every timeout.
+const maxWaitForDeposed = 100 * Millisecond
 
 // checkDeposed checks that a request to a former controller or a fenced leader does not delay the
 // request to its successor.
@@ -41,12 +44,13 @@ func checkDeposed(n *Node, ev *contract.Event) {
 	for i := range p.awaited {
 		switch c := &p.awaited[i]; {
 		case p.Ends() || !knowsDeposed(n, c):
-			c.deposed = 0
-		case c.deposed == 0:
-			c.deposed = now
-		case now > max(c.deposed, n.PausedUntil)+deposedBound:
+			c.deposedSince = 0
+		case c.deposedSince == 0:
+			c.deposedSince = now
+		case now > max(c.deposedSince, n.PausedUntil)+maxWaitForDeposed:
 			n.W.Fail(Liveness, "deposed", fmt.Sprintf("%s still waits for the response to a %v request to node %d, "+
-				"although it has known for %s that this node has lost its role", n.Name, c.key, c.to, now-c.deposed))
+				"although it has known for %s that this node has lost its role", n.Name, c.key, c.to,
+				now-c.deposedSince))
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"odradek/core/stream"
 )
 
-// This file decides when a partition is excused from making progress. Only faults of the nodes that the partition needs
-// count as an excuse.
+// This file decides when a partition is not required to make progress. Only faults on the nodes that the partition
+// depends on justify a lack of progress.
 
 // Place is a partition's state in one metadata image.
 type Place struct {
@@ -24,8 +24,9 @@ func PlaceOf(t *image.Topic, partition int32) Place {
 	return Place{t.Partitions[partition], t.Name, stream.ID{Topic: t.ID, Partition: partition}}
 }
 
-// knows reports whether the node is serving and has the same partition epoch, and therefore the same leader and ISR.
-func (n *Node) knows(p Place) bool {
+// hasCurrentEpoch reports whether the node is serving and has the same partition epoch as p, and therefore knows the
+// same leader and ISR.
+func (n *Node) hasCurrentEpoch(p Place) bool {
 	if !n.Serving() || n.P.View.Image == nil {
 		return false
 	}
@@ -36,7 +37,7 @@ func (n *Node) knows(p Place) bool {
 
 // LeaderIn returns the leader of a partition. It returns nil if there is none, or if that node has not started to lead.
 func (w *World) LeaderIn(p Place) *Node {
-	if p.Leader < 1 || !w.Nodes[p.Leader-1].knows(p) {
+	if p.Leader < 1 || !w.Nodes[p.Leader-1].hasCurrentEpoch(p) {
 		return nil
 	}
 	n := w.Nodes[p.Leader-1]
@@ -80,18 +81,18 @@ func (w *World) DisturbedUntil(places []Place) Time {
 		}
 	}
 	for _, n := range w.Nodes {
-		if needed[n.ID] && slices.ContainsFunc(places, func(p Place) bool { return !n.knows(p) }) {
+		if needed[n.ID] && slices.ContainsFunc(places, func(p Place) bool { return !n.hasCurrentEpoch(p) }) {
 			return w.Now
 		}
 	}
 	// A leader waits for a replica that it has proposed for the ISR until the controller responds.
 	underReplicated := slices.ContainsFunc(places, func(p Place) bool { return len(p.Isr) < len(p.Replicas) })
-	if underReplicated && !w.needQuorum(needed) {
+	if underReplicated && !w.addQuorumNodes(needed) {
 		return w.Now
 	}
 	for _, p := range places {
 		if p.Topic == config.TransactionsTopic {
-			w.LeaderIn(p).needMarkerTargets(needed)
+			w.LeaderIn(p).addMarkerTargets(needed)
 		}
 	}
 	until := w.Healed
@@ -126,17 +127,17 @@ func (n *Node) trackMarkerCalls(ev *contract.Event) {
 	}
 }
 
-// needMarkerTargets adds the nodes from which a coordinator awaits a WriteTxnMarkers response. Markers sent to a former
+// addMarkerTargets adds the nodes from which a coordinator awaits a WriteTxnMarkers response. Markers sent to a former
 // leader go to the new one only after that request has failed.
-func (n *Node) needMarkerTargets(needed []bool) {
+func (n *Node) addMarkerTargets(needed []bool) {
 	for _, c := range n.P.Watched.markers {
 		needed[c.to-1] = needed[c.to-1] || n.W.Now <= c.sent+markerTimeout
 	}
 }
 
-// needQuorum adds the active controller to the needed nodes. It also adds the other voters, unless the needed nodes
+// addQuorumNodes adds the active controller to the needed nodes. It also adds the other voters, unless the needed nodes
 // already form a majority. It reports whether there is an active controller.
-func (w *World) needQuorum(needed []bool) bool {
+func (w *World) addQuorumNodes(needed []bool) bool {
 	active := w.QuorumLeader()
 	if active == nil {
 		return false

@@ -7,7 +7,8 @@ import (
 	"odradek/sim/mark"
 )
 
-// Exempt returns applies, and counts the use of an exemption. Call it last, when a check would otherwise fail.
+// Exempt returns applies and, if it is true, counts the use of the exemption. Call it last, when a check would
+// otherwise fail.
 func (w *World) Exempt(applies bool, exemption mark.Mark) bool {
 	if applies {
 		w.Reach(exemption)
@@ -23,8 +24,9 @@ func (w *World) Lives() (sum uint32) {
 	return sum
 }
 
-// StorageFailedSince reports whether a node that has hosted a partition may return KAFKA_STORAGE_ERROR for it: the
-// node has had an offline log directory at or after an event, or it got an empty one and replicas still catch up.
+// StorageFailedSince reports whether a node that has hosted a partition may return KAFKA_STORAGE_ERROR for it. That is
+// the case if the node had an offline log directory at or after the given event, or if a log directory was replaced
+// with an empty one and replicas are still catching up.
 func (w *World) StorageFailedSince(topic string, partition int32, event int64) bool {
 	return slices.ContainsFunc(w.Nodes, func(n *Node) bool {
 		if !w.Alone() && w.Opt.Moves.Every == 0 { // after a reassignment, a former replica may have responded
@@ -37,8 +39,8 @@ func (w *World) StorageFailedSince(topic string, partition int32, event int64) b
 	})
 }
 
-// followAppends records whether the batches that leaders append to a client's partition form one sequence.
-func followAppends(n *Node) {
+// trackAppends records whether the batches that leaders append to a client's partition have consecutive offsets.
+func trackAppends(n *Node) {
 	for i := range n.P.Fx.Disk {
 		op := &n.P.Fx.Disk[i]
 		if op.Kind != contract.DiskAppend || op.Copied {

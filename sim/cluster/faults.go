@@ -13,18 +13,20 @@ func (w *World) Source(p scenario.Purpose) prng.Source {
 	return scenario.Source(w.Opt.Seed, p)
 }
 
-// Decided records a fault in the run's decisions. drawn is the position of the fault's PRNG, for a replay.
+// Decided records a fault in the run's list of decisions, so that a replay can repeat it. drawn is the position of the
+// fault's PRNG.
 func (w *World) Decided(k scenario.FaultKind, from scenario.Origin, drawn uint64) {
 	w.Decisions.Faults = append(w.Decisions.Faults,
 		scenario.Blow{Kind: scenario.Fault(k), At: w.Now, From: from, Drawn: drawn})
 }
 
-// Strike holds the random parameters of a fault. All are generated for every fault, even if its kind ignores them.
+// Strike holds the random parameters of one injected fault. N is the target node, and Half is true half of the time.
+// All parameters are generated for every fault, even if its kind ignores them.
 type Strike struct {
-	RNG   *prng.Source // the PRNG of the fault kind, for further choices
+	RNG   *prng.Source // the PRNG of the fault kind, for further random choices
 	N     *Node
-	Size  Time // less than a second
-	Small int  // less than 40
+	Size  Time // a random duration of less than a second
+	Small int  // a random number below 40
 	Half  bool
 }
 

@@ -80,7 +80,7 @@ func (n *Node) tellRoom() {
 	default:
 		for i := range n.P.Dirs {
 			n.Tell(Lane{Kind: contract.EvSpace},
-				contract.Event{Kind: contract.EvSpace, Dir: stream.DirID(i), Free: freeIn(n, i)})
+				contract.Event{Kind: contract.EvSpace, Dir: stream.DirID(i), Free: freeSpaceIn(n, i)})
 		}
 	}
 }

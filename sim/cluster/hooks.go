@@ -26,7 +26,8 @@ type FaultHooks interface {
 	AfterGroupStep(n *Node, ev *contract.Event)
 	// BeforeHandoverStep is called before each file operation that swaps in a moved replica.
 	BeforeHandoverStep(n *Node)
-	// InterruptHandover is called for the event that BeforeHandoverStep may schedule.
+	// InterruptHandover is called for the event that BeforeHandoverStep may schedule. It may crash the node while a
+	// moved replica replaces its original.
 	InterruptHandover(n *Node)
 	// AfterPowerLoss is called when the disk has dropped what was not durable.
 	AfterPowerLoss(n *Node)
@@ -60,7 +61,7 @@ type Membership interface {
 	Identity(n *Node, voters []string) []contract.KeyValue
 	// Start returns the quorum flags that a node is started with.
 	Start(n *Node) contract.QuorumStart
-	// Swaps replaces the disk of a stopped node, and reports false if the quorum cannot afford that.
+	// Swaps replaces the disk of a stopped node. It returns false if the quorum would not survive the replacement.
 	Swaps(n *Node) bool
 }
 
@@ -78,13 +79,13 @@ type Actor interface{ Wake() }
 // ActorID identifies an Actor in events.
 type ActorID int32
 
-// AddActor registers an actor, so that it can call wakeAt.
+// AddActor registers an actor, and returns the ID to pass to WakeAt.
 func (w *World) AddActor(a Actor) ActorID {
 	w.actors = append(w.actors, a)
 	return ActorID(len(w.actors) - 1)
 }
 
-// WakeAt schedules a call of the actor.
+// WakeAt schedules a call of the actor's Wake method at the given time.
 func (w *World) WakeAt(at Time, id ActorID) { w.At(Event{Kind: EvWake, At: at, Who: int32(id)}) }
 
 // The client's end of a connection may implement any of the next four interfaces.
@@ -118,7 +119,7 @@ func (ch *Channel) User() access.Principal {
 	return access.Anonymous()
 }
 
-// HookDisk connects the node's current disk with the faults that are pending for the node.
+// HookDisk installs the hooks through which the node's pending faults affect its current disk.
 func (n *Node) HookDisk() {
 	n.Disk.Before, n.Disk.Full = n.before, n.full
 	n.Disk.Reads = func(op memory.Op, p []byte) { n.W.FaultHooks.AfterRead(n, op, p) }

@@ -35,7 +35,7 @@ func (n *Node) compact(job *contract.Job) {
 		}
 		if err == nil {
 			n.P.Cleaner = &cleaner{job: job.ID, dir: d, c: c}
-			if t, ok := n.P.Core.lookAtLog(job.Stream); ok && !n.W.Cfg.BlackBox {
+			if t, ok := n.P.Core.logState(job.Stream); ok && !n.W.Cfg.BlackBox {
 				dir := fmt.Sprintf("%s%s-%d", d.root, t.Topic, job.Stream.Partition)
 				n.P.Cleaner.check = cleancheck.Begin(findings{n.W}, n.Disk, dir, job.Compact, n.codec())
 			}
@@ -78,8 +78,9 @@ func readsMayDiffer(w *World) bool {
 		w.Counts[scenario.StaleRead]+w.Counts[scenario.StateRot] > 0
 }
 
-// armSwap schedules the next swap of a compacted file, if there is one. Its steps are interleaved with other events.
-func (d *LogDir) armSwap() {
+// scheduleSwap schedules the next swap of a compacted file, if there is one. Its steps are interleaved with other
+// events.
+func (d *LogDir) scheduleSwap() {
 	if d.Swap != nil {
 		return
 	}
@@ -109,7 +110,7 @@ func (d *LogDir) swapStep() {
 		d.n.Tell(laneOf(&events[i]), events[i])
 	}
 	d.Swap, d.blocked = nil, false
-	d.armSwap()
+	d.scheduleSwap()
 	d.arm()
 }
 
@@ -152,9 +153,9 @@ func (n *Node) countSwap(ev *contract.Event, delta int) {
 	n.W.Swaps++
 }
 
-// keepBehindSwaps makes the events of a log that is created again follow the Swapped events of the deleted one. The
-// production store reports a swap before it executes a deletion.
-func (p *process) keepBehindSwaps(op *contract.DiskOp) {
+// orderEventsAfterSwaps makes sure that, if a log is deleted and recreated, the events of the new log arrive after the
+// Swapped events of the deleted one. The production store also reports a swap before it executes a deletion.
+func (p *process) orderEventsAfterSwaps(op *contract.DiskOp) {
 	if op.Kind != contract.DiskDelete || !op.All || p.swapping[op.Stream] == 0 {
 		return
 	}

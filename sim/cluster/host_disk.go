@@ -104,7 +104,7 @@ func (n *Node) queueDisk() {
 		case contract.DiskCreate:
 			n.Logs.CheckCreated(p.Dirs[op.Dir].oracleView(), op)
 		}
-		n.route(op)
+		n.routeOp(op)
 	}
 	for i := range p.Fx.Stores {
 		d := p.Dirs[p.Fx.Stores[i].Slot.Dir]
@@ -122,7 +122,7 @@ func (n *Node) queueDisk() {
 // arm has the stages run that have something to do.
 func (d *LogDir) arm() {
 	if len(d.queue) > 0 && !d.blocked && !d.writing {
-		d.armWrite()
+		d.scheduleWrite()
 	}
 	if len(d.stores) > 0 && !d.storing {
 		d.storing = true
@@ -138,7 +138,7 @@ func (d *LogDir) write() {
 		return
 	}
 	d.writing = false
-	ops, events := d.next()
+	ops, events := d.takeNextOps()
 	if a := d.Dir.Ahead(ops); a != nil && n.W.Opt.Ahead() {
 		other := n.injected
 		n.injected = ""
@@ -165,7 +165,7 @@ func (d *LogDir) write() {
 		if op := &ops[i]; op.Kind == contract.DiskCreate {
 			n.W.ClientHooks.OnLogCreated(op.Topic, op.Stream.Partition)
 		}
-		n.P.keepBehindSwaps(&ops[i])
+		n.P.orderEventsAfterSwaps(&ops[i])
 		if f := ops[i].Batch.Frame; f != record.NoFrame && !n.W.Cfg.Broken.ReleaseEarly &&
 			!n.W.Cfg.Broken.ReleaseNever {
 			n.P.pool.Release(f)
@@ -180,7 +180,7 @@ func (d *LogDir) write() {
 	}
 	d.takeChanges()
 	d.checkPassedOver()
-	d.endHolds(ops[:done])
+	d.releaseHeldOps(ops[:done])
 	if !n.W.Cfg.BlackBox {
 		n.Logs.CheckMirror(d.oracleView(), CoreView{n.P.Core},
 			slices.DeleteFunc(slices.Clone(ops[:done]), n.hasHeldOps),
@@ -195,7 +195,7 @@ func (d *LogDir) write() {
 		}
 	}
 	d.armSync()
-	d.armSwap()
+	d.scheduleSwap()
 	d.arm()
 }
 
@@ -327,7 +327,7 @@ func (d *LogDir) endSync() {
 		d.n.Tell(laneOf(&events[i]), events[i])
 	}
 	d.armSync()
-	d.armSwap()
+	d.scheduleSwap()
 	d.arm()
 }
 

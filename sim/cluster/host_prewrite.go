@@ -6,12 +6,12 @@ import (
 	"odradek/core/contract"
 )
 
-// On the parallel path (design record 75), a write has two events. The first takes operations from the queue and
-// prewrites their batches. The second, one disk delay later, executes the operations. Syncs, swaps, faults and power
-// losses can happen in between.
+// With parallel writes (design record 75), the simulator splits a write into two events. The first event takes
+// operations from the queue and prewrites their batches. The second event, one disk delay later, executes the
+// operations. Syncs, swaps, faults and power losses can happen in between.
 
-// armWrite schedules the next event of the write stage.
-func (d *LogDir) armWrite() {
+// scheduleWrite schedules the next event of the write stage.
+func (d *LogDir) scheduleWrite() {
 	d.writing = true
 	if n := d.n; n.W.Opt.ParallelWrites {
 		n.W.After(0, Event{Kind: EvWrite, N: uint64(d.Dir.ID()), Who: n.ID, Life: n.Life})
@@ -20,12 +20,14 @@ func (d *LogDir) armWrite() {
 	}
 }
 
-// prewrite is the first event. The operations stay at the front of the queue, where the oracles expect them.
+// prewrite handles the first of the two events. The operations stay at the front of the queue, where the oracles expect
+// them.
 func (d *LogDir) prewrite() {
 	n := d.n
 	ops := d.choose()
 	d.queue, d.taken = slices.Concat(ops, d.queue), len(ops)
-	if !slices.ContainsFunc(ops, func(op contract.DiskOp) bool { return op.CatchesUp }) { // those use Ahead
+	// Catch-up appends are written through Ahead instead.
+	if !slices.ContainsFunc(ops, func(op contract.DiskOp) bool { return op.CatchesUp }) {
 		d.appends.Gather(ops)
 	}
 	d.Dir.Reserve(d.appends.Runs)
@@ -40,17 +42,18 @@ func (d *LogDir) prewrite() {
 	d.later(EvWrite)
 }
 
-// next removes the operations that a write executes from the queue, and confirms what was prewritten for them.
-func (d *LogDir) next() ([]contract.DiskOp, []contract.Event) {
+// takeNextOps removes the operations of the next write from the queue, and confirms the batches that were prewritten
+// for them.
+func (d *LogDir) takeNextOps() ([]contract.DiskOp, []contract.Event) {
 	if d.taken == 0 {
 		return d.choose(), nil
 	}
 	ops := d.queue[:d.taken:d.taken]
 	d.queue = slices.Clone(d.queue[d.taken:])
-	return ops, d.confirm()
+	return ops, d.confirmPrewrites()
 }
 
-func (d *LogDir) confirm() []contract.Event {
+func (d *LogDir) confirmPrewrites() []contract.Event {
 	events := d.Dir.Confirm(d.appends.Runs, nil)
 	d.appends.Reset()
 	d.taken = 0

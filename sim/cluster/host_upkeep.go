@@ -10,6 +10,9 @@ import (
 	"odradek/sim/mark"
 )
 
+// This file runs the maintenance ("upkeep") jobs of a node, which move, scrub and repair logs. A handover is the last
+// part of a move between log directories, in which the copy replaces the original replica.
+
 // upkeepHost implements segment.Host for the jobs that move, scrub and repair logs.
 type upkeepHost struct{ n *Node }
 
@@ -19,8 +22,8 @@ func (h upkeepHost) Dir(id stream.DirID) *segment.Dir { return h.n.P.Dirs[id].Di
 
 func (h upkeepHost) With(dir stream.DirID, _ stream.ID, do func(*segment.Dir)) { do(h.Dir(dir)) }
 
-// route queues an operation in the log directory of its stream, unless it must be held back.
-func (n *Node) route(op *contract.DiskOp) {
+// routeOp queues an operation in the log directory of its stream, unless it must be held back.
+func (n *Node) routeOp(op *contract.DiskOp) {
 	p := n.P
 	dir, ok := p.router.Route(op)
 	if !ok {
@@ -32,15 +35,15 @@ func (n *Node) route(op *contract.DiskOp) {
 	p.Dirs[dir].queue = append(p.Dirs[dir].queue, *op)
 }
 
-// endHolds continues the streams whose later operations were held back by one of ops, which have been executed.
-func (d *LogDir) endHolds(ops []contract.DiskOp) {
+// releaseHeldOps resumes the streams whose later operations were waiting for one of the executed operations in ops.
+func (d *LogDir) releaseHeldOps(ops []contract.DiskOp) {
 	for i := range ops {
 		switch op := &ops[i]; {
 		case op.Kind == contract.DiskMove:
 			d.n.P.handover, d.n.P.handsOver = d.Dir.HandOver(op), *op.Move
 			d.n.later(EvHandover, 0)
 		case op.Returns:
-			d.n.resume(op.Stream)
+			d.n.resumeStream(op.Stream)
 		}
 	}
 }
@@ -50,11 +53,11 @@ func (n *Node) hasHeldOps(op contract.DiskOp) bool {
 	return segment.Holds(&op) || n.P.router.Holding(op.Stream)
 }
 
-// resume queues the operations of a stream that were held back.
-func (n *Node) resume(id stream.ID) {
+// resumeStream queues the operations of a stream that were held back.
+func (n *Node) resumeStream(id stream.ID) {
 	ops := n.P.router.Release(id)
 	for i := range ops {
-		n.route(&ops[i])
+		n.routeOp(&ops[i])
 	}
 	for _, d := range n.P.Dirs {
 		d.arm()
@@ -80,7 +83,7 @@ func (n *Node) handoverStep() {
 		n.W.mendedAll()
 	}
 	n.deliverUpkeep(events)
-	n.resume(id)
+	n.resumeStream(id)
 }
 
 // upkeep runs a job that moves, scrubs or repairs a log.
@@ -146,9 +149,9 @@ func (n *Node) markMoves() {
 	n.moveCut = n.moveCut || len(left) > 0
 }
 
-// mayLack reports whether recovery may legitimately find only the leftovers of a move instead of the log. That happens
-// if the log directory was lost, or if the replica was removed before its copy.
-func (n *Node) mayLack(id stream.ID) bool {
+// mayMissLog reports whether recovery may legitimately find only the leftovers of a move instead of the log. That
+// happens if the log directory was lost, or if the replica was removed before its copy.
+func (n *Node) mayMissLog(id stream.ID) bool {
 	if n.moveCut && n.Logs.PromisedNothing(id) {
 		n.P.lacks = append(n.P.lacks, id)
 	}

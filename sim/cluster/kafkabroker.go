@@ -11,8 +11,9 @@ import (
 	"odradek/core/image"
 )
 
-// To a controller, an Apache Kafka broker in a mixed cluster differs in two ways. It sends a heartbeat only every two
-// seconds, and its registration has no Odradek features. The controller must allow for the longer interval.
+// This file simulates an Apache Kafka broker in a mixed cluster. For a controller, such a broker differs from an
+// Odradek broker in two ways. It sends a heartbeat only every two seconds, and its registration has no Odradek
+// features. The controller must allow for the longer interval.
 
 // kafkaGracePeriod is the minimum time after a heartbeat response for which a Kafka broker must stay unfenced. It is
 // the session timeout of nine seconds, less an allowance for the response's delay.

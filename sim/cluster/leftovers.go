@@ -9,16 +9,16 @@ import (
 	"odradek/sim/mark"
 )
 
-// Baring describes the index files that the injector deleted before a node started.
+// Baring describes the index files that the fault injector deleted from a partition directory before a node started.
 type Baring struct {
 	Folder  string
-	Entries map[string]bool // by deleted index file: whether the rebuilt file must have entries
+	Entries map[string]bool // for each deleted index file, whether the rebuilt file must have entries
 }
 
-// checkIndexed checks that recovery has rebuilt the deleted index files. The index of a closed segment must have
+// checkIndexesRebuilt checks that recovery has rebuilt the deleted index files. The index of a closed segment must have
 // entries if it had any before. The last segment is exempt, because a power loss may have removed the indexed batches.
 // Oracle R12 checks the content of the entries.
-func (n *Node) checkIndexed() {
+func (n *Node) checkIndexesRebuilt() {
 	deleted := n.Gone
 	if n.Gone = nil; deleted == nil {
 		return
@@ -56,9 +56,9 @@ type PutBack struct {
 	Log  []byte // content of its first segment
 }
 
-// checkPutBack checks that the directories that the injector placed in a log directory still exist, although the
+// checkPlacedDirsKept checks that the directories that the injector placed in a log directory still exist, although the
 // metadata does not list them.
-func (n *Node) checkPutBack() {
+func (n *Node) checkPlacedDirsKept() {
 	for _, b := range n.Back {
 		if !n.hasDirectory(&b) {
 			n.W.Fail(Correctness, "stray",

@@ -7,23 +7,25 @@ import (
 	"odradek/sim/scenario"
 )
 
-// machine holds the state machines that run in a process.
+// machine holds the state machines that run in a process: the core, and the constructors of its connections.
 type machine struct {
 	scenario.Core
 	scenario.Wire
-	today
+	currentCore
 }
 
-// today provides the methods that scenario.Core lacks. Its Core is nil if the process runs an earlier release, and the
-// methods must not be called then.
-type today struct{ *core.Core }
+// currentCore provides the methods that only the current version of the core has, and that scenario.Core therefore
+// lacks. Its Core is nil if the process runs an earlier release, in which case the methods must not be called.
+type currentCore struct{ *core.Core }
 
-func newCurrentMachine(c *core.Core) *machine { return &machine{c, TodaysWire{}, today{c}} }
+func newCurrentMachine(c *core.Core) *machine { return &machine{c, TodaysWire{}, currentCore{c}} }
 
-func (m *machine) Released() bool { return m.today.Core == nil }
+// Released reports whether the process runs an earlier release instead of the current code.
+func (m *machine) Released() bool { return m.currentCore.Core == nil }
 
-// lookAtLog returns the state of a partition like Look, but uses the cheaper LookAtLog if the core has it.
-func (m *machine) lookAtLog(id stream.ID) (core.PartitionState, bool) {
+// logState returns the state of a partition, as Look does. It uses the cheaper LookAtLog unless the process runs an
+// earlier release.
+func (m *machine) logState(id stream.ID) (core.PartitionState, bool) {
 	if m.Released() {
 		s, here := m.Look(id)
 		s.LocalStart = s.LogStart
@@ -32,6 +34,7 @@ func (m *machine) lookAtLog(id stream.ID) (core.PartitionState, bool) {
 	return m.LookAtLog(id)
 }
 
+// TodaysWire creates the connection state machines of the current code.
 type TodaysWire struct{}
 
 func (TodaysWire) NewConn(info wire.Info) scenario.Conn { return wire.NewConn(info) }

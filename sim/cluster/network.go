@@ -29,25 +29,27 @@ func (ch *Channel) bandwidth() int64 {
 	return 0
 }
 
-// transfer is what the oracles know of the progress on a lane's connection.
+// transfer tracks the progress of the data transfer on a connection between two nodes, for the oracles.
 type transfer struct {
-	moved     Time // when bytes last arrived at either end
-	receiving Time // since when the current response has been arriving without a pause; 0: none has
-	up        bool // the handshake is over
+	lastProgress   Time // when bytes last arrived at either end
+	receivingSince Time // when the current response began to arrive without a pause, or 0
+	handshakeDone  bool // the handshake has completed
 }
 
-// progressGap is the longest pause of a transfer that makes progress. Every timeout between nodes is longer.
-const progressGap = 2 * Time(simnet.PieceTime)
+// maxProgressGap is the longest pause in a transfer that still counts as making progress. Every timeout between nodes
+// is longer.
+const maxProgressGap = 2 * Time(simnet.PieceTime)
 
-// acknowledged tells the node that dialed that the other host has received bytes, as TCP_INFO does.
-func (ch *Channel) acknowledged() {
+// reportProgress notifies the connecting node that the other host has received bytes. In production, the node learns
+// that from TCP_INFO.
+func (ch *Channel) reportProgress() {
 	l, ok := ch.End.(*PeerLane)
 	if !ok || !ch.throttled || l.Ch != ch || ch.orphaned() {
 		return
 	}
-	if today, ok := l.m.(interface{ Progress(contract.Instant) }); ok {
-		today.Progress(l.n.mono())
-		l.transfer.moved, l.slowMoved = ch.w.Now, ch.w.Now
+	if peer, ok := l.m.(interface{ Progress(contract.Instant) }); ok {
+		peer.Progress(l.n.mono())
+		l.transfer.lastProgress, l.slowMoved = ch.w.Now, ch.w.Now
 	}
 }
 
@@ -55,11 +57,11 @@ func (ch *Channel) acknowledged() {
 func (t *transfer) received(now Time, complete bool) {
 	switch {
 	case complete:
-		t.receiving = 0
-	case t.receiving == 0 || now > t.moved+progressGap:
-		t.receiving = now
+		t.receivingSince = 0
+	case t.receivingSince == 0 || now > t.lastProgress+maxProgressGap:
+		t.receivingSince = now
 	}
-	t.moved = now
+	t.lastProgress = now
 }
 
 // checkTimeout checks that a timeout has not closed a connection that is making progress. A forwarded
@@ -67,15 +69,15 @@ func (t *transfer) received(now Time, complete bool) {
 func (l *PeerLane) checkTimeout() {
 	w := l.n.W
 	if l.fx.Down != "" && l.Ch != nil && l.Ch.throttled && l.Lane != contract.LaneForward &&
-		w.Now <= l.transfer.moved+progressGap {
+		w.Now <= l.transfer.lastProgress+maxProgressGap {
 		w.Fail(Liveness, "timeout", fmt.Sprintf("%s closed connection %s, although the transfer had made progress %s "+
-			"earlier: %s", l.n.Name, l.Ch.Name, w.Now-l.transfer.moved, l.fx.Down))
+			"earlier: %s", l.n.Name, l.Ch.Name, w.Now-l.transfer.lastProgress, l.fx.Down))
 	}
 }
 
-// forwarding returns when a request that this node forwards last made progress on a slow link. The
-// request's timeout restarts with each progress.
-func forwarding(n *Node) (moved Time) {
+// lastForwardProgress returns when a request that this node forwards last made progress on a slow link. The request's
+// timeout restarts whenever it makes progress.
+func lastForwardProgress(n *Node) (moved Time) {
 	for _, l := range n.P.Peers {
 		if l.Lane == contract.LaneForward {
 			moved = max(moved, l.slowMoved)
@@ -84,15 +86,16 @@ func forwarding(n *Node) (moved Time) {
 	return moved
 }
 
-// contactAfter is how long a response must have been arriving before the core is sure to know of it.
-const contactAfter = 400 * Millisecond
+// responseNoticedAfter is how long a response must have been arriving before the core is guaranteed to have noticed it.
+const responseNoticedAfter = 400 * Millisecond
 
 // receivingFrom returns the quorum leader from which this follower is receiving a long response, or nil.
 func receivingFrom(n *Node) *Node {
 	for _, l := range n.P.Peers {
 		t := &l.transfer
-		if l.Lane != contract.LaneQuorum || l.Ch == nil || !l.Ch.throttled || !t.up || t.receiving == 0 ||
-			n.W.Now < t.receiving+contactAfter || n.W.Now > t.moved+progressGap {
+		if l.Lane != contract.LaneQuorum || l.Ch == nil || !l.Ch.throttled || !t.handshakeDone ||
+			t.receivingSince == 0 ||
+			n.W.Now < t.receivingSince+responseNoticedAfter || n.W.Now > t.lastProgress+maxProgressGap {
 			continue
 		}
 		if q, leader := n.Quorum(), n.W.QuorumLeader(); q.Role == quorum.Follower && leader == l.Ch.Node &&
@@ -116,8 +119,8 @@ func checkContact(n *Node, leader *Node) {
 
 // resolve returns the address that a node really reaches when it connects to addr.
 func resolve(n *Node, addr string) string {
-	meant, control := n.W.listens(addr)
-	if to := n.Misrouted[meant]; to != nil {
+	intended, control := n.W.listens(addr)
+	if to := n.Misrouted[intended]; to != nil {
 		if other, _ := n.W.listens(to.Address(control)); other != nil {
 			return to.Address(control)
 		}

@@ -73,7 +73,7 @@ type Node struct {
 	outdatedBy    int                 // how many Incarnations there were at the last restore
 	lostDirUntil  int64               // the last event at which an earlier process had an offline log directory
 
-	installed
+	installedRelease
 	ailments
 	injected string // the path of an operation that was made to fail; "": none that was not looked for yet
 	Cut      bool   // the power failed within the present event
@@ -110,7 +110,7 @@ type process struct {
 	Peers    []*PeerLane
 	armed    Time // of the evTimer that is coming; 0: none
 	answered Time // when the controller last answered a heartbeat
-	Watched  watched
+	Watched  livenessState
 
 	Dirs      []*LogDir             // by DirID
 	Where     map[stream.ID]*LogDir // of every stream that is, or was
@@ -124,7 +124,7 @@ type process struct {
 	lacks     []stream.ID // logs of which the start has found a copy alone
 	told      map[Lane]Time
 	awaited   []awaitedCall
-	comeback  comeback
+	comeback  readinessTarget
 	knownFree []int64 // by DirID: the free space that the core last received
 }
 
@@ -254,7 +254,7 @@ func (n *Node) Down(why string) {
 	if why != "stopped" {
 		n.W.Replicas.EndedUnclean(n.Self())
 	} else if !n.W.Cfg.BlackBox && n.W.Refusal == nil {
-		n.checkPutBack()
+		n.checkPlacedDirsKept()
 		n.checkCoordinators()
 	}
 	n.recordProcessEnd()
@@ -336,7 +336,7 @@ func (n *Node) start() {
 	p.answers.Stable = n.W.Stable
 	p.prepare.Codec = n.W.Codec
 	p.upkeep = segment.NewUpkeep(upkeepHost{n})
-	n.P, p.comeback = p, n.W.newComeback()
+	n.P, p.comeback = p, n.W.newReadinessTarget()
 	if n.W.Phase == PhaseSafety && n.W.Opt.Faults[scenario.PowerLossAt] > 0 && n.W.Cfg.Edit == nil {
 		n.CutSoon()
 	}

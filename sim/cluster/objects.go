@@ -10,12 +10,13 @@ import (
 
 // Objects runs the jobs of tiered storage and backup for the nodes of a run.
 type Objects interface {
-	// Start begins a JobTier. Resume continues it at an EvObject event, whose N is the job's ID.
+	// Start begins a job of kind JobTier. Resume continues the job when an EvObject event with the job's ID in N
+	// occurs.
 	Start(n *Node, job *contract.Job)
 	Resume(n *Node, id contract.JobID)
 	// Answer executes a job that reads the cache.
 	Answer(n *Node, job *contract.Job) contract.Event
-	// Pin returns the cache file of an extent.
+	// Pin returns the cache file that holds an extent, and a function that releases it.
 	Pin(n *Node, x stream.Extent) (file vfs.File, release func(), err error)
 }
 
@@ -25,7 +26,7 @@ func Views(n *Node) segment.Views { return n.viewed }
 // LastStep returns the latest event of a node's core, with its effects.
 func LastStep(n *Node) *oracle.Step { return n.lastStep() }
 
-// Complete brings the result of a job to a node's core.
+// Complete delivers the result of a job to a node's core.
 func Complete(n *Node, ev contract.Event) {
 	n.W.After(n.W.Opt.Core.Draw(&n.RNG), Event{Kind: EvCore, Who: n.ID, Life: n.Life, Core: n.W.eventOf(ev)})
 }
@@ -47,7 +48,7 @@ func readCached(n *Node, x stream.Extent) []byte {
 // AtClose registers a function that releases a coroutine when the run has ended.
 func (w *World) AtClose(release func()) { w.closers = append(w.closers, release) }
 
-// Close calls the functions of AtClose.
+// Close calls the functions that were registered with AtClose.
 func (w *World) Close() {
 	for _, release := range w.closers {
 		release()

@@ -15,14 +15,14 @@ import (
 	"odradek/sim/oracle/local"
 )
 
-// This file shows the oracles of sim/oracle every event of the core with its effects, and the results of every
-// recovery.
+// This file passes every event of the core, its effects, and the results of every recovery to the oracles of
+// sim/oracle.
 
 // CoreView is the oracles' view of a core.
 type CoreView struct{ C *machine }
 
 func (v CoreView) Look(id stream.ID) (oracle.LogState, bool) {
-	s, here := v.C.lookAtLog(id)
+	s, here := v.C.logState(id)
 	return oracle.LogState{Topic: s.Topic, LogStart: s.LocalStart, HighWatermark: s.HighWatermark,
 		LogEnd: s.LogEnd, Written: s.Written, Durable: s.Durable, Bytes: s.Bytes, Leading: s.Leading, Failed: s.Failed,
 		Shortened: s.Shortened, Remote: max(s.LocalStart-s.LogStart, 0)}, here
@@ -44,15 +44,15 @@ func (v CoreView) Coordinates() (list []stream.ID) {
 // lastStep returns the node's most recent step, in the form that oracles see.
 func (n *Node) lastStep() *oracle.Step { return &n.P.did }
 
-// observe shows the oracles an event of the core with its effects.
+// observe passes an event of the core and its effects to the oracles.
 func (n *Node) observe(ev *contract.Event) {
 	w := n.W
 	n.P.did = oracle.Step{Node: n.Self(), Life: n.Life, Event: ev, Effects: &n.P.Fx, Core: CoreView{n.P.Core},
 		Image: n.P.View.Image, Released: n.P.Core.Released(), Wall: n.wall()}
 	if w.Opt.Operated && !w.Cfg.BlackBox {
-		checkFloors(n, ev)
+		checkReservedSpace(n, ev)
 	}
-	if followFork(n); !w.Alone() && n.P.Booted && !w.Cfg.BlackBox && !n.Forked {
+	if detectSecondCluster(n); !w.Alone() && n.P.Booted && !w.Cfg.BlackBox && !n.Forked {
 		if !n.halts() {
 			w.Quorum.Observe(n.lastStep())
 		}
@@ -98,7 +98,7 @@ func (n *Node) observe(ev *contract.Event) {
 	}
 	if !w.Cfg.BlackBox {
 		n.Logs.Observe(n.lastStep(), w.Newest)
-		followAppends(n)
+		trackAppends(n)
 	}
 	if !w.Cfg.BlackBox && !n.P.Core.Released() {
 		checkTruncations(n, ev)
@@ -111,7 +111,7 @@ func (n *Node) observe(ev *contract.Event) {
 	}
 }
 
-// checkOutcomes shows oracle T8 the jobs of the last step. In a mixed cluster, it checks only the node's own disk.
+// checkOutcomes passes the jobs of the last step to oracle T8. In a mixed cluster, it checks only the node's own disk.
 func checkOutcomes(n *Node) {
 	w := n.W
 	if len(n.P.Fx.Jobs) == 0 || w.Newest == nil {
@@ -129,11 +129,12 @@ func checkOutcomes(n *Node) {
 func (n *Node) moment() *oracle.Moment {
 	n.P.moment = oracle.Moment{Now: n.W.Now, Paused: n.PausedUntil, Slow: n.SlowUntil + SlowMost, Lossy: n.W.LossyUntil,
 		Stopping: n.P.Stopping, Unheard: !n.W.Alone() && n.W.Now-n.P.answered > n.session/2,
-		Forwarding: forwarding(n), Released: n.P.Core.Released(), Core: CoreView{n.P.Core}, Image: n.P.View.Image}
+		Forwarding: lastForwardProgress(n), Released: n.P.Core.Released(), Core: CoreView{n.P.Core},
+		Image: n.P.View.Image}
 	return &n.P.moment
 }
 
-// observeImage shows the oracles a metadata image that is about to be published.
+// observeImage passes a metadata image that is about to be published to the oracles.
 func (n *Node) observeImage(img *image.Image) {
 	w := n.W
 	switch {
@@ -148,7 +149,7 @@ func (n *Node) observeImage(img *image.Image) {
 	}
 }
 
-// observeStart shows the oracles the result of recovery.
+// observeStart passes the result of recovery to the oracles.
 func (n *Node) observeStart(opened []contract.Event) {
 	w := n.W
 	if !w.Alone() && !n.Forked {
@@ -163,8 +164,8 @@ func (n *Node) observeStart(opened []contract.Event) {
 		n.Logs.CheckLeftovers(d.oracleView())
 	}
 	if w.Refusal == nil {
-		n.checkPutBack()
-		n.checkIndexed()
+		n.checkPlacedDirsKept()
+		n.checkIndexesRebuilt()
 	}
 	n.Logs.Started()
 	if !n.P.Core.Released() {

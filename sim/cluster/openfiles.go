@@ -11,15 +11,15 @@ import (
 	"odradek/sim/oracle"
 )
 
-// linking is a log directory on a file system with hard links.
-type linking struct {
+// hardLinkFS is a log directory on a file system that supports hard links.
+type hardLinkFS struct {
 	vfs.FS
 	disk *memory.FS
 	root string
 }
 
 // Link implements vfs.Linker.
-func (l linking) Link(from, to string) error { return l.disk.HardLink(l.root+from, l.root+to) }
+func (l hardLinkFS) Link(from, to string) error { return l.disk.HardLink(l.root+from, l.root+to) }
 
 // CheckOpenFiles looks for segments and journals that another process has removed, as the production
 // store does once per second. It returns false if a sync in flight has postponed the check of a journal.
@@ -66,7 +66,7 @@ func noteWarning(n *Node, w segment.Warning) {
 	}
 }
 
-// reusesJournal reports whether an operation is the first write over an old part of a journal.
+// reusesJournal reports whether an operation is the first write that overwrites a previously used part of a journal.
 func reusesJournal(n *Node, op memory.Op) bool {
 	if op.Kind != memory.OpWrite || !strings.HasSuffix(op.Path, oracle.JournalFile) ||
 		op.Off%n.W.Opt.Journal.Part != 0 {

@@ -48,7 +48,7 @@ type throttling struct {
 // quotasChecked reports whether the quota oracle checks this connection.
 func (c *serverConn) quotasChecked() bool { return c.n.W.Opt.Quotas.Every > 0 && c.n.P.meter != nil }
 
-// quotaRequest shows the oracle a request that was read from the connection.
+// quotaRequest passes a request that was read from the connection to the quota oracle.
 func (c *serverConn) quotaRequest(r *contract.Request, f *wire.Frame) {
 	if r == nil || !c.quotasChecked() {
 		return
@@ -95,7 +95,7 @@ func (c *serverConn) quotaFetched(r *contract.Reply) {
 	c.uses[c.last] = u
 }
 
-// quotaResponse shows the oracle a response, and mutes the connection for the throttle time.
+// quotaResponse passes a response to the quota oracle, and mutes the connection for the throttle time.
 func (c *serverConn) quotaResponse(response []byte, muteMs int32) {
 	if len(response) > 0 && len(c.uses) > 0 {
 		correlation := int32(binary.BigEndian.Uint32(response[4:]))

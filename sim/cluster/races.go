@@ -5,8 +5,8 @@ import (
 	"odradek/core/stream"
 )
 
-// races is the state that the injector keeps for one process, to provoke race conditions between coordinators.
-type races struct {
+// raceState is the state that the injector keeps for one process, to provoke race conditions between coordinators.
+type raceState struct {
 	Commits   map[string]string // the group of the last TxnOffsetCommit, by transactional id
 	Questions []Question
 	Lost      map[stream.ID]LostLead
@@ -22,7 +22,7 @@ type Question struct {
 	Generation int32
 }
 
-// LostLead records that a process has lost the leadership of a coordinator partition.
+// LostLead records when a process lost the leadership of a coordinator partition.
 type LostLead struct {
 	At    Time
 	Taken bool // another node has become its leader since

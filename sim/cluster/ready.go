@@ -9,18 +9,18 @@ import (
 	"odradek/core/stream"
 )
 
-// comeback is what a process must catch up with before it may report that it is ready.
-type comeback struct {
-	over      bool                        // it has reported that
-	metadata  record.Offset               // the last metadata record that was committed at its start
-	committed map[stream.ID]record.Offset // the end of the committed records of each partition at its start
+// readinessTarget is the committed data that a restarted process must have before it may report that it is ready.
+type readinessTarget struct {
+	reportedReady bool                        // the process has reported that it is ready
+	metadata      record.Offset               // offset of the last committed metadata record when the process started
+	committed     map[stream.ID]record.Offset // committed end offset of each partition when the process started
 }
 
-func (w *World) newComeback() comeback {
+func (w *World) newReadinessTarget() readinessTarget {
 	if !w.Opt.Operated || w.Newest == nil {
-		return comeback{}
+		return readinessTarget{}
 	}
-	return comeback{metadata: w.Newest.Offset(), committed: w.Replicas.CommittedEnds()}
+	return readinessTarget{metadata: w.Newest.Offset(), committed: w.Replicas.CommittedEnds()}
 }
 
 // Readyz reports whether /readyz would succeed. The production host ignores a missing controller and
@@ -32,18 +32,18 @@ func Readyz(n *Node) bool {
 	if t := n.P.Core.Trouble(); t.Diverged || t.NoVote || t.Fenced || t.Keeps || t.Full {
 		return false
 	}
-	return n.P.comeback.over || !n.W.Opt.Nodes[n.ID].Broker ||
+	return n.P.comeback.reportedReady || !n.W.Opt.Nodes[n.ID].Broker ||
 		len(core.OutOfSync(n.P.View.Image, n.Self(), n.anyDirFailed())) == 0
 }
 
-// checkReady checks, when a process first reports that it is ready, that the next node of a rolling
-// restart may stop: this node can vote, and has what was committed before it started.
+// checkReady runs when a process first reports that it is ready. It verifies that a rolling restart can safely stop the
+// next node: this node must be able to vote, and must have everything that was committed before it started.
 func checkReady(n *Node) {
 	w, p := n.W, n.P
-	if w.Alone() || n.Forked || p.comeback.over || p.View.Image == nil || !Readyz(n) {
+	if w.Alone() || n.Forked || p.comeback.reportedReady || p.View.Image == nil || !Readyz(n) {
 		return
 	}
-	p.comeback.over = true
+	p.comeback.reportedReady = true
 	if w.Opt.Nodes[n.ID].Voter && p.comeback.metadata > 0 && w.Quorum.EndOf(n.Self()) <= p.comeback.metadata &&
 		p.View.Image.Offset() < p.comeback.metadata {
 		w.Fail(Correctness, "ready", fmt.Sprintf("controller %s reports that it is ready, but lacks the metadata up "+

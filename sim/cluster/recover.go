@@ -127,7 +127,7 @@ func (n *Node) openDirs(boot *contract.Boot) error {
 			fs = below{disk, d.root}
 		}
 		if n.W.Opt.Operated {
-			fs = linking{fs, disk, d.root}
+			fs = hardLinkFS{fs, disk, d.root}
 		}
 		d.Dir = segment.OpenDirWith(fs, stream.DirID(i), segment.Options{IndexInterval: int64(n.W.Opt.Index.Interval),
 			IndexBytes: int64(n.W.Opt.Index.Bytes), SyncAllAbove: n.W.Opt.SyncAll,
@@ -190,7 +190,7 @@ func (n *Node) claim(dir *segment.Dir, props segment.Properties, boot *contract.
 		return err
 	}
 	free, err := dir.FS().Free()
-	if free = min(free, freeIn(n, int(dir.ID()))); clean {
+	if free = min(free, freeSpaceIn(n, int(dir.ID()))); clean {
 		n.W.Reach(mark.CleanStart)
 	}
 	if n.RoomAt > 0 {
@@ -239,7 +239,7 @@ func (d *LogDir) enlist(boot *contract.Boot, events []contract.Event) ([]contrac
 		d.n.P.router.Found(id, d.Dir.ID())
 	}
 	for _, f := range lost {
-		if r := d.n.W.Refusal; d.n.mayLack(f.Stream) || r != nil && r.LacksName(f.Opened.Topic, f.Stream.Partition) {
+		if r := d.n.W.Refusal; d.n.mayMissLog(f.Stream) || r != nil && r.LacksName(f.Opened.Topic, f.Stream.Partition) {
 			if f.Stream == stream.Metadata {
 				boot.Metadata = *f.Opened
 				continue

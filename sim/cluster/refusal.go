@@ -12,8 +12,8 @@ import (
 	"odradek/disk/segment"
 )
 
-// Refusal describes the final faults of a run, after which a node may decline to start or to serve a partition. It
-// holds the node's earlier state, the damage and the outcome.
+// Refusal describes the destructive faults at the end of a run, after which a node is allowed to fail at startup or to
+// keep a partition offline. It holds the node's earlier state, the damage and the outcome.
 type Refusal struct {
 	Topics  map[string]record.UUID
 	Cluster string
@@ -24,12 +24,12 @@ type Refusal struct {
 	Above   bool
 	Unread  bool     // the corruption is below a snapshot, where recovery does not read
 	Spoiled []string // other files that were corrupted
-	Wiped   []bool   // by log directory
+	Wiped   []bool   // for each log directory, whether it was wiped
 	Halted  string   // why the node did not start
 	Before  stateBefore
 }
 
-// mayFail reports whether the damage entitles the node not to start, or not to serve a partition.
+// mayFail reports whether the damage justifies a failed startup or an offline partition.
 func (r *Refusal) mayFail() bool { return r != nil && (r.Rotten || r.Wiped[0] || len(r.Spoiled) > 0) }
 
 // recordHalt records that the node does not start. It returns false if the damage does not justify that.

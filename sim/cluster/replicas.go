@@ -9,7 +9,7 @@ import (
 	"odradek/core/record"
 )
 
-// Apart describes the partitions that are offline or under-replicated.
+// Apart returns a description of the partitions that are offline or under-replicated, or "" if there are none.
 func (w *World) Apart() (lacking string) {
 	for at, p := range w.PartsApart {
 		lacking += fmt.Sprintf("%s-%d is offline or under-replicated: leader %d, replicas %v, ISR %v, ELR %v, last "+
@@ -19,8 +19,8 @@ func (w *World) Apart() (lacking string) {
 	return lacking
 }
 
-// AnyApart reports whether Apart would describe any partition. It builds no text, because it is called after every
-// client action.
+// AnyApart reports whether any partition is offline or under-replicated. Unlike Apart, it builds no text, because it is
+// called after every client action.
 func (w *World) AnyApart() bool {
 	for range w.PartsApart {
 		return true
@@ -28,6 +28,7 @@ func (w *World) AnyApart() bool {
 	return false
 }
 
+// PartsApart iterates over the partitions that are offline, under-replicated or being reassigned.
 func (w *World) PartsApart(yield func(proto.TopicPartition, *image.Partition) bool) {
 	if w.Newest == nil {
 		return

@@ -22,9 +22,10 @@ func (w *World) Restored(n *Node, ids []stream.ID) {
 	n.Outdated, n.outdatedBy = append(n.Outdated, ids...), len(n.Incarnations)
 }
 
-// outdateNewReplicas adds the replicas to Node.Outdated that were assigned to the node's previous registration, but
-// were not visible at the restore. The controller cannot know that they never had a record.
-func outdateNewReplicas(n *Node, img *image.Image) {
+// markNewReplicasOutdated adds to Node.Outdated the replicas that were assigned to the node's previous registration,
+// but that were not yet in the metadata at the time of the restore. The controller cannot know that these replicas
+// never held a record.
+func markNewReplicasOutdated(n *Node, img *image.Image) {
 	for t := range img.Topics() {
 		before, known := n.RestoredAt.TopicByID(t.ID)
 		for i, p := range t.Partitions {
@@ -37,12 +38,12 @@ func outdateNewReplicas(n *Node, img *image.Image) {
 	}
 }
 
-// followRestores takes the replicas off Node.Outdated that are in sync again.
-func (w *World) followRestores(img *image.Image) {
+// updateOutdatedReplicas removes the replicas that are in sync again from Node.Outdated.
+func (w *World) updateOutdatedReplicas(img *image.Image) {
 	for _, n := range w.Nodes {
 		b, ok := img.Broker(n.Self())
 		if n.RestoredAt != nil && ok {
-			outdateNewReplicas(n, img)
+			markNewReplicasOutdated(n, img)
 		}
 		if len(n.Outdated) == 0 && n.RestoredAt == nil || !ok ||
 			!slices.Contains(n.Incarnations[n.outdatedBy:], b.Incarnation) {
@@ -82,11 +83,11 @@ func (w *World) OutdatedSince(topic string, partition int32, event int64) bool {
 		slices.ContainsFunc(w.Nodes, func(n *Node) bool { return slices.Contains(n.Outdated, id) })
 }
 
-// followFork notices when a wiped controller with --standalone has started a second cluster. It may do
-// that if no other controller responds. Until it halts, the quorum oracles ignore that node, and check
-// that no other node follows it.
-func followFork(n *Node) {
-	// A core that halts at its boot has no quorum.
+// detectSecondCluster detects that a wiped controller with --standalone has started a second cluster. It may do that if
+// no other controller responds. Until that node halts, the quorum oracles ignore it, and check that no other node
+// follows it.
+func detectSecondCluster(n *Node) {
+	// A core that halts during startup has no quorum state.
 	if !n.MayFork && !n.Forked || !n.P.Booted || n.lastStep().Event.Kind == contract.EvBoot && n.halts() {
 		return
 	}
@@ -94,11 +95,11 @@ func followFork(n *Node) {
 	n.emptyLog = q.LogEnd == 0
 	n.forkCommitted = n.Forked && (n.forkCommitted || !q.Observer && q.HighWatermark > 0)
 	if q.Role == quorum.Follower && (n.emptyLog || q.Observer && (wasEmpty || n.Forked && !n.forkCommitted)) {
-		n.Forked = false // it has found the first cluster before it had committed anything of its own
+		n.Forked = false // it joined the original cluster before it committed anything of its own
 		return
 	}
 	if !n.Forked && q.Observer && n.W.Quorum.Stores(n.Self(), 0) {
-		n.MayFork = false // its disk has the first cluster's log
+		n.MayFork = false // its disk has the original cluster's log
 	}
 	if n.Forked || q.Observer {
 		return
@@ -109,8 +110,9 @@ func followFork(n *Node) {
 	}
 }
 
-// stopIfForkedEarlier is the operator's response to a metadata-conflict event. Only the process that has
-// started a second cluster must halt by itself: a later one cannot tell which history is the outdated one.
+// stopIfForkedEarlier simulates the operator's response to a metadata-conflict event, which is to stop the node. Only
+// the process that started the second cluster must halt by itself, because a later process cannot determine which
+// history is outdated.
 func stopIfForkedEarlier(n *Node) {
 	if n.Forked && n.Life != n.forkedIn && !n.ForkHalted {
 		n.W.Note(n.Name, "operator: the node is stopped because of the metadata conflict")

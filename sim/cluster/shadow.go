@@ -20,10 +20,10 @@ type shadow struct {
 	comparer   recording.Comparer
 	head       recording.Head
 	rng        prng.Source // a separate source, so that the run is the same without the replay
-	left       int         // steps until the next chunk starts
+	stepsLeft  int         // steps until the next chunk starts
 	step       []byte
 	chunkIndex int  // index of the current chunk in Config.Pieces
-	off        bool // the replay is disabled or has failed
+	disabled   bool // the replay is disabled or has failed
 }
 
 // These limit the number of steps in a process's first chunk and in later ones, and the size of a state snapshot.
@@ -38,7 +38,7 @@ func OfShadow(oracle string) bool { return oracle == "D1" || oracle == "D2" }
 
 func (n *Node) newShadow(of *machine) *shadow {
 	if !n.W.Cfg.Shadow || of.Released() {
-		return &shadow{off: true}
+		return &shadow{disabled: true}
 	}
 	s := &shadow{rng: prng.FromNumber(n.W.Opt.Seed, 1<<32|uint64(n.ID)<<24|uint64(n.Life)),
 		head: recording.Head{Release: "simulated", Node: n.Self(), Piece: -1}, player: replay.Player{Restores: true}}
@@ -52,10 +52,10 @@ func (n *Node) newShadow(of *machine) *shadow {
 // record records an event before the core handles it.
 func (n *Node) record(now contract.Now, ev *contract.Event) {
 	s := n.P.shadow
-	if s.off {
+	if s.disabled {
 		return
 	}
-	if s.left--; s.left < 0 {
+	if s.stepsLeft--; s.stepsLeft < 0 {
 		n.beginChunk(now, ev)
 	}
 	b, _ := s.writer.Event(now, ev)
@@ -64,11 +64,11 @@ func (n *Node) record(now contract.Now, ev *contract.Event) {
 
 func (n *Node) beginChunk(now contract.Now, ev *contract.Event) {
 	s := n.P.shadow
-	s.head.Piece, s.head.Began, s.left = s.head.Piece+1, now, s.rng.IntN(maxChunkSteps)
+	s.head.Piece, s.head.Began, s.stepsLeft = s.head.Piece+1, now, s.rng.IntN(maxChunkSteps)
 	var state []byte
 	var err error
 	if ev.Kind == contract.EvBoot {
-		s.head.Cluster, s.head.Incarnation, s.left = ev.Boot.ClusterID, ev.Boot.Incarnation,
+		s.head.Cluster, s.head.Incarnation, s.stepsLeft = ev.Boot.ClusterID, ev.Boot.Incarnation,
 			s.rng.IntN(maxFirstChunkSteps)
 	} else {
 		state, err = n.P.Core.AppendState(nil, s.masks, maxStateBytes)
@@ -84,7 +84,7 @@ func (n *Node) beginChunk(now contract.Now, ev *contract.Event) {
 		err = fmt.Errorf("%v", s.player.Stop)
 	}
 	if err != nil {
-		s.off = true
+		s.disabled = true
 		n.W.Fail(Correctness, "D2", fmt.Sprintf(
 			"%s: the flight recorder cannot save and restore a snapshot of the node's state: %v", n.Name, err))
 	}
@@ -93,7 +93,7 @@ func (n *Node) beginChunk(now contract.Now, ev *contract.Event) {
 // replay runs the latest step on the second core and compares the effects.
 func (n *Node) replay(ev *contract.Event) {
 	s := n.P.shadow
-	if s.off {
+	if s.disabled {
 		return
 	}
 	s.step = append(s.step, s.writer.Outcome(ev, &n.P.Fx, recording.Mark{})...)
@@ -113,7 +113,7 @@ func (n *Node) replay(ev *contract.Event) {
 	} else {
 		return
 	}
-	s.off = true
+	s.disabled = true
 	found := fmt.Sprintf("diverges at %s: %s", ev.Brief(nil), why)
 	if s.head.Piece == 0 {
 		n.W.Fail(Correctness, "D1", "the flight recording of "+n.Name+", replayed from the node's start, "+

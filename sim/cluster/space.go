@@ -19,11 +19,11 @@ const ampleSpace = 1 << 40
 // Shortage is the free space of a node's log directories while another program fills them. Writes
 // still succeed, as they do while the reserve file lasts.
 type Shortage struct {
-	Dirs []int // the affected log directories; none: there is no shortage
+	Dirs []int // the affected log directories; empty if there is no shortage
 	Free int64
 }
 
-func freeIn(n *Node, dir int) int64 {
+func freeSpaceIn(n *Node, dir int) int64 {
 	if slices.Contains(n.Shortage.Dirs, dir) {
 		return n.Shortage.Free
 	}
@@ -41,7 +41,7 @@ func MeasureSpace(n *Node) {
 		return
 	}
 	for i, d := range n.P.Dirs {
-		free := freeIn(n, i)
+		free := freeSpaceIn(n, i)
 		n.Tell(Lane{Kind: contract.EvSpace}, contract.Event{Kind: contract.EvSpace, Dir: d.Dir.ID(), Free: free})
 		d.Dir.SetScarce(free < logdir.ScarceSpace)
 		events := d.Dir.Reclaim(func(stream.ID) bool { return false }, nil)
@@ -54,16 +54,17 @@ func MeasureSpace(n *Node) {
 	n.settle()
 }
 
-// The free space below which, according to the manual, producers' records, and markers, are no longer written.
+// These are the free space limits from the manual, in bytes. Below them, a broker stops writing transaction markers,
+// producers' records as a leader, and producers' records as a follower.
 const (
-	markerFloor   = 2 << 20
-	leaderFloor   = 16 << 20
-	followerFloor = 6 << 20
+	minFreeForMarkers  = 2 << 20
+	minFreeForLeader   = 16 << 20
+	minFreeForFollower = 6 << 20
 )
 
-// checkFloors checks that a step writes no records of producers into the space that is reserved for
-// coordinators, markers and metadata.
-func checkFloors(n *Node, ev *contract.Event) {
+// checkReservedSpace verifies that a step writes no producer records into the space that is reserved for coordinators,
+// transaction markers and metadata.
+func checkReservedSpace(n *Node, ev *contract.Event) {
 	p := n.P
 	switch ev.Kind {
 	case contract.EvBoot:
@@ -76,7 +77,7 @@ func checkFloors(n *Node, ev *contract.Event) {
 	for i := range p.Fx.Disk {
 		op := &p.Fx.Disk[i]
 		d := p.Where[op.Stream]
-		if op.Kind != contract.DiskAppend || d == nil || p.knownFree[d.Dir.ID()] >= leaderFloor {
+		if op.Kind != contract.DiskAppend || d == nil || p.knownFree[d.Dir.ID()] >= minFreeForLeader {
 			continue
 		}
 		log, _ := p.Core.Look(op.Stream)
@@ -84,7 +85,7 @@ func checkFloors(n *Node, ev *contract.Event) {
 		case op.Stream == stream.Metadata:
 		case config.InternalTopic(log.Topic) || op.Batch.Control():
 			n.W.Reach(mark.ReserveUsed)
-		case !op.Copied || free < followerFloor &&
+		case !op.Copied || free < minFreeForFollower &&
 			!n.W.Exempt(fillsGapBeforeMarker(p.Fx.Disk[i:]), mark.ExemptGapBeforeMarker):
 			n.W.Fail(Correctness, "space", fmt.Sprintf("%s appended a producer's batch to %s-%d, although the log "+
 				"directory has only %d bytes free", n.Name, log.Topic, op.Stream.Partition, free))
@@ -114,17 +115,17 @@ type fullReplica struct {
 // leadership, within a broker session timeout if the other in-sync replicas satisfy min.insync.replicas.
 func (w *World) CheckFullReplicas() {
 	was := w.fullSince
-	if w.fullSince = nil; w.Newest == nil || !slices.ContainsFunc(w.Nodes, isShort) {
+	if w.fullSince = nil; w.Newest == nil || !slices.ContainsFunc(w.Nodes, hasSpaceShortage) {
 		return
 	}
 	w.fullSince = map[fullReplica]Time{}
-	calm := w.calmSince()
+	lastFault := w.lastFaultTime()
 	for t := range w.Newest.Topics() {
 		for i := range int32(len(t.Partitions)) {
 			p := PlaceOf(t, i)
-			for _, id := range w.expendable(p) {
+			for _, id := range w.removableFullReplicas(p) {
 				at := fullReplica{p.ID, id}
-				since := max(cmp.Or(was[at], w.Now), calm)
+				since := max(cmp.Or(was[at], w.Now), lastFault)
 				if w.fullSince[at] = since; w.Now > since+w.Opt.Session()+4*w.Opt.LongestTrip() {
 					w.Fail(Liveness, "full", fmt.Sprintf("%s-%d: broker %d has had a full disk for %s and is still in "+
 						"the ISR %v (leader %d), although the other replicas satisfy min.insync.replicas",
@@ -135,10 +136,11 @@ func (w *World) CheckFullReplicas() {
 	}
 }
 
-func isShort(n *Node) bool { return len(n.Shortage.Dirs) > 0 }
+func hasSpaceShortage(n *Node) bool { return len(n.Shortage.Dirs) > 0 }
 
-// expendable returns the members of an ISR whose log directory is full, if the others are enough.
-func (w *World) expendable(p Place) (full []record.NodeID) {
+// removableFullReplicas returns the members of an ISR whose log directory is full, provided that the other members
+// satisfy min.insync.replicas.
+func (w *World) removableFullReplicas(p Place) (full []record.NodeID) {
 	leader := w.LeaderIn(p)
 	if leader == nil {
 		return nil
@@ -148,7 +150,7 @@ func (w *World) expendable(p Place) (full []record.NodeID) {
 		if n.P == nil || n.P.Where[p.ID] == nil {
 			return nil
 		}
-		if n.P.knownFree != nil && n.P.knownFree[n.P.Where[p.ID].Dir.ID()] < leaderFloor {
+		if n.P.knownFree != nil && n.P.knownFree[n.P.Where[p.ID].Dir.ID()] < minFreeForLeader {
 			full = append(full, id)
 		}
 	}
@@ -158,8 +160,8 @@ func (w *World) expendable(p Place) (full []record.NodeID) {
 	return full
 }
 
-// calmSince returns when a fault last affected any node or the metadata quorum.
-func (w *World) calmSince() (since Time) {
+// lastFaultTime returns when a fault last affected any node or the metadata quorum.
+func (w *World) lastFaultTime() (since Time) {
 	if leader := w.QuorumLeader(); leader == nil || !leader.Quorum().Active {
 		return w.Now
 	}
@@ -171,4 +173,4 @@ func (w *World) calmSince() (since Time) {
 }
 
 // blocksMarkers reports whether a disk is too full even for transaction markers.
-func blocksMarkers(n *Node) bool { return isShort(n) && n.Shortage.Free < markerFloor }
+func blocksMarkers(n *Node) bool { return hasSpaceShortage(n) && n.Shortage.Free < minFreeForMarkers }

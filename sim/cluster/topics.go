@@ -6,7 +6,7 @@ import (
 )
 
 // durableNow reports whether a topic's acknowledgements currently guarantee durability, according to the node's
-// published metadata. A config change may have made a relaxed topic durable.
+// published metadata. A config change may have enabled fsync for a topic that started without it.
 func (n *Node) durableNow(topic string) bool {
 	if n.W.Durable(topic) {
 		return true

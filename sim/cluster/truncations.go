@@ -6,8 +6,8 @@ import (
 	"odradek/core/stream"
 )
 
-// checkTruncations remembers a log's producers when the core truncates it, and shows them to the oracle with the
-// result.
+// checkTruncations saves a log's producer state when the core starts a truncation. When the truncation completes, it
+// passes the saved state and the result to the oracle.
 func checkTruncations(n *Node, ev *contract.Event) {
 	p := n.P
 	if before, ok := p.Watched.truncated[ev.Stream]; ok && ev.Kind == contract.EvTruncated {

@@ -8,10 +8,10 @@ import (
 	"odradek/sim/mark"
 )
 
-// installed records which release a node runs.
-type installed struct {
+// installedRelease records which release a node runs.
+type installedRelease struct {
 	Upgraded   bool // its next process runs the current source tree
-	ranCurrent bool // such a process has booted on this node
+	ranCurrent bool // a process with the current source tree has already run on this node
 }
 
 // Mixed reports whether an earlier release takes part in the run.

@@ -12,15 +12,15 @@ import (
 	"odradek/sim/mark"
 )
 
-// watched is the state that the periodic liveness checks keep for a process.
-type watched struct {
+// livenessState is the state that the periodic liveness checks keep for a process.
+type livenessState struct {
 	Unserved   map[stream.ID]Time // since when each replica has been out of service
 	Registered Time               // since when the process has known that it is registered, or 0
 	Cleans     Time               // when its log cleaner last made progress or had no work
 	Next       int                // index of the replica whose memory is checked next
 	markers    []markerCall
-	scarce     map[stream.DirID]bool // the last free space that the core has received is too little to compact
-	Races      races
+	lowOnSpace map[stream.DirID]bool // the free space last reported to the core is too little for compaction
+	Races      raceState
 
 	truncated map[stream.ID][]producer.Entry // producer state of each log that is being truncated
 }
@@ -51,10 +51,10 @@ func (n *Node) anyDirFailed() bool {
 func (n *Node) trackCompaction(ev *contract.Event) {
 	switch ev.Kind {
 	case contract.EvSpace:
-		if n.P.Watched.scarce == nil {
-			n.P.Watched.scarce = map[stream.DirID]bool{}
+		if n.P.Watched.lowOnSpace == nil {
+			n.P.Watched.lowOnSpace = map[stream.DirID]bool{}
 		}
-		n.P.Watched.scarce[ev.Dir] = ev.Free < 2*FullAt
+		n.P.Watched.lowOnSpace[ev.Dir] = ev.Free < 2*FullAt
 		n.P.Watched.Cleans = n.W.Now
 	case contract.EvSwapped:
 		n.compacted[ev.Stream] = true
@@ -75,7 +75,7 @@ func (n *Node) trackCompaction(ev *contract.Event) {
 func (n *Node) CleanerBlocked() bool {
 	for i, d := range n.P.Dirs {
 		names, _ := n.Disk.Names(strings.TrimSuffix(d.root, "/"))
-		if n.P.Watched.scarce[stream.DirID(i)] ||
+		if n.P.Watched.lowOnSpace[stream.DirID(i)] ||
 			slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, "-future") }) {
 			return true
 		}

@@ -9,7 +9,7 @@ import (
 	"odradek/sim/replay"
 )
 
-// Witness passes replays of real nodes' recordings to the oracle that can check them.
+// Witness passes the replayed steps of real nodes' flight recordings to oracle.Witness, which checks them.
 type Witness struct {
 	// Broken receives each finding. The first one is the one to report.
 	Broken func(oracle, found string)

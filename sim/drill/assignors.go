@@ -9,18 +9,19 @@ import (
 	"odradek/sim/scenario"
 )
 
-// checkAssignors: whatever the subscriptions, an assignor gives each partition to exactly one subscriber. The uniform
-// assignor leaves no member with two partitions more than another member that could take one of them.
+// checkAssignors verifies that an assignor gives each partition to exactly one subscriber, whatever the subscriptions
+// are. With the uniform assignor, no member may have two partitions more than another member that could take one of
+// them.
 func checkAssignors(d *Drill) {
-	d.settle()
+	d.awaitStable()
 	m, groups := d.newMember(), &d.config().Groups
 	if m == nil || !d.hasConsumerProtocol() || groups.LargeAbove < 3 || groups.ConsumerMaxSize < 3 ||
-		d.w.Opt.Limits > 0 { // large groups assign with a delay, and slow metadata can outlast a session
+		d.w.Opt.Limits > 0 { // assignment is delayed in large groups, and slow metadata can make a session expire
 		return
 	}
 	other := d.createTopic(int32(1+d.rng.IntN(4)), 1)
-	d.settle()
-	both, assignor := []string{d.orders.name, other.name}, scenario.Pick(&d.rng, "uniform", "uniform", "range")
+	d.awaitStable()
+	both, assignor := []string{d.mainTopic.name, other.name}, scenario.Pick(&d.rng, "uniform", "uniform", "range")
 	subscriptions := map[string][]string{"a": both, "b": both[d.rng.IntN(2):], "c": both[:1+d.rng.IntN(2)]}
 	if d.rng.IntN(2) == 0 {
 		subscriptions["b"], subscriptions["c"] = both[1:], both[:1]
@@ -33,8 +34,8 @@ func checkAssignors(d *Drill) {
 	}
 	members := call[*kmsg.ConsumerGroupDescribeResponse](d, m.to,
 		&kmsg.ConsumerGroupDescribeRequest{Groups: []string{m.group}}).Groups[0].Members
-	if len(members) == len(ids) { // else a session has expired
-		checkTargets(d, members, subscriptions, assignor == "uniform", len(d.orders.values)+len(other.values))
+	if len(members) == len(ids) { // otherwise a session has expired
+		checkTargets(d, members, subscriptions, assignor == "uniform", len(d.mainTopic.values)+len(other.values))
 	}
 }
 
@@ -44,7 +45,7 @@ func checkTargets(d *Drill, members []kmsg.ConsumerGroupDescribeResponseGroupMem
 	counts := map[string]int{}
 	for _, m := range members {
 		for _, t := range m.TargetAssignment.TopicPartitions {
-			d.equal("member "+m.MemberID+" subscribes to its assigned topic "+t.Topic,
+			d.expectEqual("member "+m.MemberID+" subscribes to its assigned topic "+t.Topic,
 				slices.Contains(subscriptions[m.MemberID], t.Topic), true)
 			for _, p := range t.Partitions {
 				assigned = append(assigned, fmt.Sprint(t.Topic, "-", p))
@@ -53,7 +54,7 @@ func checkTargets(d *Drill, members []kmsg.ConsumerGroupDescribeResponseGroupMem
 		}
 	}
 	slices.Sort(assigned)
-	d.equal("all and distinct partitions in the target assignment",
+	d.expectEqual("all and distinct partitions in the target assignment",
 		[]int{len(assigned), len(slices.Compact(assigned))}, []int{total, total})
 	for _, m := range members {
 		for _, t := range m.TargetAssignment.TopicPartitions {

@@ -10,8 +10,9 @@ import (
 	"odradek/sim/scenario"
 )
 
-// If the cluster has an authorizer, the drill sends valid requests twice: as a user that may do everything except one
-// operation that the request needs, and then as a user that may do only what it needs.
+// If the cluster has an authorizer, the drill sends each valid request twice. The first attempt uses a "denied" user,
+// which lacks one permission that the request needs. The second uses a "minimal" user, which has only the permissions
+// that the request needs.
 
 // permission is an operation on all resources of a type.
 type permission struct {
@@ -32,12 +33,13 @@ const (
 	toDescribe = kmsg.ACLOperationDescribe
 )
 
-var denials = map[kmsg.ACLResourceType]errcode.Code{onTopic: errcode.TopicAuthorizationFailed,
+var denialCodes = map[kmsg.ACLResourceType]errcode.Code{onTopic: errcode.TopicAuthorizationFailed,
 	onGroup: errcode.GroupAuthorizationFailed, onCluster: errcode.ClusterAuthorizationFailed,
 	onTransaction: errcode.TxnIDAuthorizationFailed}
 
-// required lists the permissions that Kafka demands for each request. It is independent of the broker's own table.
-var required = map[kmsg.Key][]permission{
+// requiredPermissions lists the permissions that Kafka requires for each request. It is independent of the broker's own
+// table.
+var requiredPermissions = map[kmsg.Key][]permission{
 	kmsg.Produce:                 {{onTopic, toWrite}},
 	kmsg.Fetch:                   {{onTopic, toRead}},
 	kmsg.ListOffsets:             {{onTopic, toDescribe}},
@@ -84,9 +86,9 @@ var required = map[kmsg.Key][]permission{
 	kmsg.UpdateFeatures:               {{onCluster, toAlter}},
 }
 
-// guardedPerDrill is the number of request types for which a drill creates users in a cluster, where ACLs take time to
-// propagate. On a single node, it creates users for all types.
-const guardedPerDrill = 8
+// authorizedTypesPerDrill is the number of request types for which a drill creates users in a multi-node cluster, where
+// ACLs take time to propagate. On a single node, the drill creates users for all types.
+const authorizedTypesPerDrill = 8
 
 func minimalUser(key kmsg.Key) string { return "only-" + key.Name() }
 func deniedUser(key kmsg.Key) string  { return "not-" + key.Name() }
@@ -100,45 +102,46 @@ func (p permission) acl(user string, kind kmsg.ACLPermissionType) kmsg.CreateACL
 	return acl
 }
 
-// createUsers creates the ACLs of the two users of some request types.
+// createUsers selects request types at random, and creates the ACLs of the denied user and the minimal user for each.
 func (d *Drill) createUsers() {
 	if !d.config().Authorizer {
 		return
 	}
 	const allow, deny = kmsg.ACLPermissionTypeAllow, kmsg.ACLPermissionTypeDeny
 	var keys []kmsg.Key
-	for key := range required { // any order: sorted below
+	for key := range requiredPermissions { // any order: sorted below
 		keys = append(keys, key)
 	}
 	slices.Sort(keys)
 	denied := map[kmsg.Key]permission{}
-	for len(keys) > 0 && (d.w.Alone() || len(denied) < guardedPerDrill) {
+	for len(keys) > 0 && (d.w.Alone() || len(denied) < authorizedTypesPerDrill) {
 		at := d.rng.IntN(len(keys))
 		key := keys[at]
-		keys, denied[key] = slices.Delete(keys, at, at+1), scenario.Pick(&d.rng, required[key]...)
+		keys, denied[key] = slices.Delete(keys, at, at+1), scenario.Pick(&d.rng, requiredPermissions[key]...)
 		// Responses omit the topics that a user may not describe.
 		acls := []kmsg.CreateACLsRequestCreation{denied[key].acl(deniedUser(key), deny),
 			permission{onTopic, toDescribe}.acl(minimalUser(key), allow)}
-		for _, p := range required[key] {
+		for _, p := range requiredPermissions[key] {
 			acls = append(acls, p.acl(minimalUser(key), allow),
 				permission{p.on, kmsg.ACLOperationAll}.acl(deniedUser(key), allow))
 		}
-		acls = d.throughGroups(key, acls)
+		acls = d.convertToGroupACLs(key, acls)
 		d.do(step{to: d.anyBroker, req: &kmsg.CreateACLsRequest{Version: 1, Creations: acls}})
-		d.propagate()
+		d.awaitMetadata()
 	}
 	d.denied = denied
 }
 
-// authorize sends a valid request as a user that lacks a permission, and returns the user that has just enough. It
-// returns "", the super user, for all other requests. Later checks notice if the denied request had an effect.
+// authorize sends a valid request as the denied user, and returns the minimal user, as which the caller must send it
+// next. For requests that have no such users, it returns "", which stands for the super user. Later checks detect it if
+// the denied request had an effect.
 func (d *Drill) authorize(s step) string {
 	key := kmsg.Key(s.req.Key())
 	lacking, guarded := d.denied[key]
-	if !guarded || s.want != errcode.None || s.privileged || d.w.Now < d.settled {
+	if !guarded || s.want != errcode.None || s.privileged || d.w.Now < d.stableAt {
 		return ""
 	}
-	denial := step{to: s.to, req: s.req, exact: true, user: deniedUser(key), want: denials[lacking.on],
+	denial := step{to: s.to, req: s.req, keepVersion: true, user: deniedUser(key), want: denialCodes[lacking.on],
 		why: fmt.Sprintf("a user that is denied %v on the %v", lacking.op, lacking.on)}
 	switch req := s.req.(type) {
 	case *kmsg.InitProducerIDRequest:
@@ -147,7 +150,7 @@ func (d *Drill) authorize(s step) string {
 		}
 	case *kmsg.ProduceRequest:
 		if req.TransactionID != nil {
-			denial.user, denial.want = minimalUser(key), denials[onTransaction]
+			denial.user, denial.want = minimalUser(key), denialCodes[onTransaction]
 			denial.why = "a user that has no ACL for the transactional ID"
 			d.do(denial)
 			return ""
@@ -170,7 +173,7 @@ func checkUsers(d *Drill) {
 		Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{{Name: name}}}
 	twice := upsert(name, mechanism, 4096)
 	twice.Upsertions = append(twice.Upsertions, twice.Upsertions...)
-	d.rejectsAll(d.anyBroker, []step{
+	d.expectErrors(d.anyBroker, []step{
 		{why: "too few iterations", want: errcode.UnacceptableCredential, req: upsert(name, mechanism, 4095)},
 		{why: "too many iterations", want: errcode.UnacceptableCredential, req: upsert(name, mechanism, 16385)},
 		{why: "no user name", want: errcode.UnacceptableCredential, req: upsert("", mechanism, 4096)},
@@ -179,10 +182,10 @@ func checkUsers(d *Drill) {
 		{why: "an unknown user", want: errcode.ResourceNotFound, req: remove},
 	})
 	iterations := scenario.Pick[int32](&d.rng, 4096, 16384)
-	d.change(upsert(name, mechanism, iterations))
+	d.changeMetadata(upsert(name, mechanism, iterations))
 	found := call[*kmsg.DescribeUserSCRAMCredentialsResponse](d, d.anyBroker, look).Results[0].CredentialInfos
-	d.equal("credentials of a user", found, []kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo{{
+	d.expectEqual("credentials of a user", found, []kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo{{
 		Mechanism: mechanism, Iterations: iterations}})
-	d.change(remove)
-	d.rejects("a deleted user", errcode.ResourceNotFound, d.anyBroker, look)
+	d.changeMetadata(remove)
+	d.expectError("a deleted user", errcode.ResourceNotFound, d.anyBroker, look)
 }

@@ -14,23 +14,24 @@ import (
 	"odradek/sim/scenario"
 )
 
-// No request fails if a broker's periodic work stops, so the drill gives each job something to do and waits for the
-// result.
+// If a broker's periodic work stops, no request fails. To detect that, the drill gives each background job something to
+// do and waits for the result.
 
 const (
-	// longestPeriod is the longest interval for which the drill waits in a cluster, where idle time costs heartbeats.
+	// longestPeriod is the longest job interval for which the drill waits in a multi-node cluster, where waiting is
+	// expensive because heartbeats must be simulated.
 	longestPeriod = 16 * second
-	// longestPeriodAlone is that interval for a single node.
-	longestPeriodAlone = 300 * second
+	// longestPeriodSingleNode is the longest job interval for which the drill waits on a single node.
+	longestPeriodSingleNode = 300 * second
 
 	oldRecords    = 5
 	oldBatchBytes = 71
 	oldTimestamp  = scenario.WallBase - 30*24*3_600_000
 )
 
-// job is work that a broker does by itself.
-type job struct {
-	periodMs int64 // how often it runs; 0: never
+// backgroundJob is periodic work that a broker does without a request.
+type backgroundJob struct {
+	periodMs int64 // how often the job runs, or 0 if it is disabled
 	// prepare gives the job work. The function that it returns describes what is not done yet, or returns "".
 	prepare func() (missing func() string)
 }
@@ -39,28 +40,29 @@ type job struct {
 func checkBackgroundWork(d *Drill) {
 	c, longest := d.config(), longestPeriod
 	if d.w.Alone() {
-		longest = longestPeriodAlone
+		longest = longestPeriodSingleNode
 	}
-	for _, j := range []job{
+	for _, j := range []backgroundJob{
 		{c.RetentionCheckMs, d.prepareRetention},
 		{c.Cleaner.BackoffMs, d.prepareCompaction},
 		{d.slowestCheckpointMs(), d.prepareCheckpoint},
 		{int64(c.Groups.MinSessionMs), d.prepareSilentMember},
 		{int64(c.Groups.ConsumerSessionMs), d.prepareSilentConsumer},
-		{abandonedMs, d.prepareAbandonedTransaction},
+		{abandonedTxnTimeoutMs, d.prepareAbandonedTransaction},
 		{snapshotPeriodMs, d.prepareSnapshots},
 		{deleteDelayMs, d.preparePurge},
 		{c.ScrubMs, d.prepareScrub},
 		{flushMs, d.prepareFlush},
 	} {
 		if period := Time(j.periodMs) * millisecond; period > 0 && period <= longest && d.rng.IntN(2) == 0 {
-			d.settle()
+			d.awaitStable()
 			d.runJob(period, j.prepare())
 		}
 	}
 }
 
-// runJob allows two periods, because the job may have started just before it got its work.
+// runJob waits until missing returns "", and fails the run if that takes too long. It allows two periods, because the
+// job may have started just before it received its work.
 func (d *Drill) runJob(period Time, missing func() string) {
 	if missing == nil {
 		return
@@ -85,11 +87,12 @@ func (d *Drill) fillSegments() *topic {
 	return t
 }
 
-// eachReplica returns the first complaint about a healthy replica of a topic's partition 0.
-func (d *Drill) eachReplica(t *topic, complain func(n *cluster.Node, id stream.ID) string) string {
+// eachReplica calls check for each in-sync replica of a topic's partition 0, and returns the first problem that check
+// reports, or "".
+func (d *Drill) eachReplica(t *topic, check func(n *cluster.Node, id stream.ID) string) string {
 	described, _ := d.image().Topic(t.name)
 	for _, id := range described.Partitions[0].Isr {
-		if text := complain(d.node(id), stream.ID{Topic: described.ID}); text != "" {
+		if text := check(d.node(id), stream.ID{Topic: described.ID}); text != "" {
 			return text
 		}
 	}
@@ -108,7 +111,7 @@ func (d *Drill) prepareRetention() func() string {
 		return d.eachReplica(t, func(n *cluster.Node, id stream.ID) string {
 			s, _ := n.P.Core.Look(id)
 			if int(s.LogStart) > start {
-				d.equal("log start offset after retention on "+n.Name, s.LogStart, start)
+				d.expectEqual("log start offset after retention on "+n.Name, s.LogStart, start)
 			}
 			if int(s.LogStart) < start {
 				return fmt.Sprintf("the log of %s starts at offset %d on %s, expected %d",
@@ -119,13 +122,13 @@ func (d *Drill) prepareRetention() func() string {
 	}
 }
 
-// prepareCompaction: compaction keeps only the last record of the closed segments.
+// prepareCompaction enables compaction for a topic, after which only the last record of the closed segments may remain.
 func (d *Drill) prepareCompaction() func() string {
 	if !d.config().Cleaner.Enabled || slices.ContainsFunc(d.brokers(), (*cluster.Node).CleanerBlocked) {
 		return nil
 	}
 	t := d.fillSegments()
-	if d.w.Alone() { // where waiting costs no heartbeats
+	if d.w.Alone() { // waiting is cheap on a single node, which sends no heartbeats
 		checkCompactionLag(d, t)
 	}
 	d.alterTopic(t.name, "min.compaction.lag.ms", "0")
@@ -139,7 +142,8 @@ func (d *Drill) prepareCompaction() func() string {
 	}
 }
 
-// slowestCheckpointMs looks at all brokers, because a rolling change of the interval may not have reached all of them.
+// slowestCheckpointMs returns the longest high watermark checkpoint interval of any broker. The intervals can differ
+// during a rolling configuration change.
 func (d *Drill) slowestCheckpointMs() (ms int64) {
 	for _, n := range d.brokers() {
 		ms = max(ms, n.Cfg.HighWatermarkMs)
@@ -163,7 +167,8 @@ func (d *Drill) prepareCheckpoint() func() string {
 	}
 }
 
-// prepareSilentMember: a member of a classic group is removed when its session expires, and not earlier.
+// prepareSilentMember adds a member to a classic group, and sends no heartbeats for it. The member must be removed when
+// its session expires, and not earlier.
 func (d *Drill) prepareSilentMember() func() string {
 	m := d.newMember()
 	if m == nil {
@@ -171,14 +176,14 @@ func (d *Drill) prepareSilentMember() func() string {
 	}
 	session := d.config().Groups.MinSessionMs
 	join := func() *kmsg.JoinGroupRequest {
-		req := m.join(d.orders.name, "range")
+		req := m.join(d.mainTopic.name, "range")
 		req.SessionTimeoutMillis = session
 		return req
 	}
 	m.id = d.do(step{to: m.to, req: join(), want: errcode.MemberIDRequired,
 		why: "no member ID"}).(*kmsg.JoinGroupResponse).MemberID
-	d.do(step{to: m.to, req: join(), waits: Time(d.config().Groups.InitialDelayMs) * millisecond})
-	return d.expiry("the silent member of "+m.group, Time(session)*millisecond, func() bool {
+	d.do(step{to: m.to, req: join(), allowedWait: Time(d.config().Groups.InitialDelayMs) * millisecond})
+	return d.expiryCheck("the silent member of "+m.group, Time(session)*millisecond, func() bool {
 		req := &kmsg.DescribeGroupsRequest{Groups: []string{m.group}}
 		return len(call[*kmsg.DescribeGroupsResponse](d, m.to, req).Groups[0].Members) == 0
 	})
@@ -190,9 +195,9 @@ func (d *Drill) prepareSilentConsumer() func() string {
 	if m == nil || !d.hasConsumerProtocol() {
 		return nil
 	}
-	d.do(step{to: m.to, req: m.consumerHeartbeat(d.orders.name, "member", 0)})
+	d.do(step{to: m.to, req: m.consumerHeartbeat(d.mainTopic.name, "member", 0)})
 	session := Time(d.config().Groups.ConsumerSessionMs) * millisecond
-	return d.expiry("the silent member of "+m.group, session, func() bool {
+	return d.expiryCheck("the silent member of "+m.group, session, func() bool {
 		listed := call[*kmsg.ListGroupsResponse](d, m.to, &kmsg.ListGroupsRequest{Version: 4}).Groups
 		return !slices.ContainsFunc(listed, func(g kmsg.ListGroupsResponseGroup) bool {
 			return g.Group == m.group && g.GroupState != "Empty"
@@ -200,19 +205,19 @@ func (d *Drill) prepareSilentConsumer() func() string {
 	})
 }
 
-// abandonedMs is the timeout of a transaction that the drill never ends.
-const abandonedMs = 400
+// abandonedTxnTimeoutMs is the timeout of a transaction that the drill never ends.
+const abandonedTxnTimeoutMs = 400
 
 func (d *Drill) prepareAbandonedTransaction() func() string {
 	if d.w.Opt.Groups.WallSpeed != 0 { // transactions time out by the wall clock
 		return nil
 	}
-	p := d.newTransactional(d.newName(), abandonedMs)
+	p := d.newTransactional(d.newName(), abandonedTxnTimeoutMs)
 	if p == nil {
 		return nil
 	}
 	partition, offset := d.begin(p)
-	return d.expiry("the open transaction of "+*p.transactionalID, abandonedMs*millisecond, func() bool {
+	return d.expiryCheck("the open transaction of "+*p.transactionalID, abandonedTxnTimeoutMs*millisecond, func() bool {
 		ended := d.lastStable(partition) > int64(offset)
 		if ended {
 			d.awaitMarker(partition, offset, 0)
@@ -221,8 +226,9 @@ func (d *Drill) prepareAbandonedTransaction() func() string {
 	})
 }
 
-// expiry describes something that began with the last requests, and must end after a timeout, but not before.
-func (d *Drill) expiry(what string, timeout Time, ended func() bool) func() string {
+// expiryCheck returns a function that checks the expiry of a member or transaction that the last requests created. It
+// must expire after the timeout, and not before.
+func (d *Drill) expiryCheck(what string, timeout Time, ended func() bool) func() string {
 	earliest := d.w.Now + timeout - 2*latencyBound
 	return func() string {
 		if !ended() {

@@ -28,7 +28,7 @@ func checkAssignedTopic(d *Drill) {
 		createRequest(name, 1, 1)
 	counted.Topics[0].NumPartitions, gap.Topics[0].ReplicaAssignment[0].Partition = 1, 1
 	twice.Topics = append(twice.Topics, twice.Topics...)
-	d.rejectsAll(d.anyBroker, []step{
+	d.expectErrors(d.anyBroker, []step{
 		{why: "both an assignment and a partition count", want: errcode.InvalidRequest, req: counted},
 		{why: "a repeated topic", want: errcode.InvalidRequest, req: twice},
 		{why: "no partition 0", want: errcode.InvalidReplicaAssignment, req: gap},
@@ -40,16 +40,16 @@ func checkAssignedTopic(d *Drill) {
 	created := d.do(step{to: d.anyBroker, req: req, privileged: true}).(*kmsg.CreateTopicsResponse).Topics[0]
 	d.leadersChanged()
 	t, _ := d.image().Topic(name)
-	d.equal("replicas of an assigned partition", t.Partitions[0].Replicas, []int32{id})
-	d.equal("ID and size of the topic in CreateTopics",
+	d.expectEqual("replicas of an assigned partition", t.Partitions[0].Replicas, []int32{id})
+	d.expectEqual("ID and size of the topic in CreateTopics",
 		[]any{created.TopicID, created.NumPartitions, created.ReplicationFactor}, []any{[16]byte(t.ID), 1, 1})
-	d.rejects("a name that collides in metrics", errcode.InvalidTopicException, d.anyBroker,
+	d.expectError("a name that collides in metrics", errcode.InvalidTopicException, d.anyBroker,
 		createRequest(base+"_a", 1, 1))
 	checkConfigOperations(d, name)
 	remove := &kmsg.DeleteTopicsRequest{Version: 6, TimeoutMillis: timeoutMs,
 		Topics: []kmsg.DeleteTopicsRequestTopic{{TopicID: t.ID}}}
-	d.change(remove)
-	d.rejects("the ID of a deleted topic", errcode.UnknownTopicID, d.anyBroker, remove)
+	d.changeMetadata(remove)
+	d.expectError("the ID of a deleted topic", errcode.UnknownTopicID, d.anyBroker, remove)
 }
 
 func checkConfigOperations(d *Drill, topic string) {
@@ -67,13 +67,13 @@ func checkConfigOperations(d *Drill, topic string) {
 	} {
 		req := alterRequest(topic, key, c.value)
 		req.Resources[0].Configs[0].Op, req.ValidateOnly = c.op, c.dryRun
-		d.change(req)
-		d.equal(fmt.Sprintf("%s after %v %q", key, c.op, c.value), d.topicConfig(topic, key), c.want)
+		d.changeMetadata(req)
+		d.expectEqual(fmt.Sprintf("%s after %v %q", key, c.op, c.value), d.topicConfig(topic, key), c.want)
 	}
-	d.change(&kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{ResourceName: topic,
+	d.changeMetadata(&kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{ResourceName: topic,
 		ResourceType: kmsg.ConfigResourceTypeTopic,
 		Configs:      []kmsg.AlterConfigsRequestResourceConfig{{Name: "flush.ms", Value: kmsg.StringPtr("77")}}}}})
-	d.equal("configs after AlterConfigs has replaced them",
+	d.expectEqual("configs after AlterConfigs has replaced them",
 		[]string{d.topicConfig(topic, key), d.topicConfig(topic, "flush.ms")}, []string{"delete", "77"})
 }
 
@@ -86,7 +86,7 @@ func brokerConfigRequest(broker, key, value string) kmsg.Request {
 	return req
 }
 
-// checkBrokerConfigs: a topic inherits a cluster-wide default until that is deleted.
+// checkBrokerConfigs verifies that a topic inherits a cluster-wide default until that is deleted.
 func checkBrokerConfigs(d *Drill) {
 	n := d.anyBroker()
 	steps := []step{
@@ -97,18 +97,19 @@ func checkBrokerConfigs(d *Drill) {
 		steps = append(steps, step{why: why, want: errcode.InvalidConfig, req: brokerConfigRequest("", key, "")},
 			step{why: why, want: errcode.InvalidConfig, req: brokerConfigRequest(fmt.Sprint(n.Self()), key, "9")})
 	}
-	d.rejectsAll(fixed(n), steps)
+	d.expectErrors(fixed(n), steps)
 	const key, value = "message.timestamp.before.max.ms", "86400000000"
-	want := d.topicConfigs(fixed(n), d.orders.name)
+	want := d.topicConfigs(fixed(n), d.mainTopic.name)
 	for _, c := range []struct{ set, inherited string }{{value, value}, {"", want[key]}} {
 		d.do(step{to: d.anyBroker, req: brokerConfigRequest("", "log."+key, c.set), privileged: true})
-		d.propagate()
+		d.awaitMetadata()
 		want[key] = c.inherited
-		d.equal("configs of a topic after a change of the default "+key, d.topicConfigs(fixed(n), d.orders.name), want)
+		d.expectEqual("configs of a topic after a change of the default "+key,
+			d.topicConfigs(fixed(n), d.mainTopic.name), want)
 	}
 }
 
-// checkRewriting: the broker applies a topic's compression.type and message.timestamp.type to each batch.
+// checkRewriting verifies that the broker applies a topic's compression.type and message.timestamp.type to each batch.
 func checkRewriting(d *Drill) {
 	codec, appendTime := 1+d.rng.IntN(3), d.rng.IntN(2)
 	t := d.createTopic(1, 1, "compression.type", []string{1: "gzip", "snappy", "lz4"}[codec],
@@ -116,11 +117,11 @@ func checkRewriting(d *Drill) {
 	to := d.leader(t.name, 0)
 	stamp := call[*kmsg.ProduceResponse](d, to, produceRequest(t.name, 0, record.PlainSpec(0), oldTimestamp, "v")).
 		Topics[0].Partitions[0].LogAppendTime
-	d.equal("the Produce response has an append time", stamp > int64(oldTimestamp), appendTime == 1)
+	d.expectEqual("the Produce response has an append time", stamp > int64(oldTimestamp), appendTime == 1)
 	var b kmsg.RecordBatch
 	fetched := call[*kmsg.FetchResponse](d, to, fetchRequest(t.name, 0, 0))
 	err := b.ReadFrom(fetched.Topics[0].Partitions[0].RecordBatches)
-	d.equal("attributes and timestamp of a rewritten batch", []any{err, b.Attributes, b.MaxTimestamp},
+	d.expectEqual("attributes and timestamp of a rewritten batch", []any{err, b.Attributes, b.MaxTimestamp},
 		[]any{nil, appendTime<<3 | codec, max(stamp, int64(oldTimestamp))})
 	d.deleteTopic(t)
 }

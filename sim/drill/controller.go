@@ -8,7 +8,8 @@ import (
 	"odradek/core/record"
 )
 
-// Healthy brokers never send what the controller must reject, so the drill sends such requests in their name.
+// Healthy brokers never send requests that the controller must reject, so the drill sends such requests on their
+// behalf.
 
 // toController reports whether only controller listeners serve a request.
 func toController(req kmsg.Request) bool {
@@ -39,7 +40,7 @@ func checkBrokerRejections(d *Drill) {
 	tooOld := kmsg.BrokerRegistrationRequestFeature{Name: image.MetadataVersion, MinSupportedVersion: 1,
 		MaxSupportedVersion: 1}
 	const wrongEpoch = "a wrong broker epoch"
-	d.rejectsAll(d.w.QuorumLeader, []step{
+	d.expectErrors(d.w.QuorumLeader, []step{
 		{why: wrongEpoch, want: errcode.StaleBrokerEpoch,
 			req: &kmsg.BrokerHeartbeatRequest{BrokerID: id, BrokerEpoch: stale, WantFence: true}},
 		{why: wrongEpoch, want: errcode.StaleBrokerEpoch,
@@ -84,7 +85,7 @@ func checkISRRejections(d *Drill) {
 	if d.w.Alone() {
 		return
 	}
-	t, _ := d.image().Topic(d.orders.name)
+	t, _ := d.image().Topic(d.mainTopic.name)
 	partition := d.anyPartition()
 	p := t.Partitions[partition]
 	var steps []step
@@ -114,13 +115,13 @@ func checkISRRejections(d *Drill) {
 				NewEpochISR[1].BrokerEpoch++
 		}
 	}
-	d.rejectsAll(d.w.QuorumLeader, steps)
+	d.expectErrors(d.w.QuorumLeader, steps)
 }
 
-// checkElectionRejections: an election changes no healthy leader, and elects no broker that is out.
+// checkElectionRejections verifies that an election replaces no healthy leader, and elects no unavailable broker.
 func checkElectionRejections(d *Drill) {
 	const preferred, unclean = 0, 1
-	t, _ := d.image().Topic(d.orders.name)
+	t, _ := d.image().Topic(d.mainTopic.name)
 	partition := d.anyPartition()
 	elect := func(kind int8, partition int32) kmsg.Request {
 		return &kmsg.ElectLeadersRequest{ElectionType: kind, TimeoutMillis: timeoutMs,
@@ -131,7 +132,7 @@ func checkElectionRejections(d *Drill) {
 	if d.outage.affects(d.node(t.Partitions[partition].Replicas[0])) {
 		again.why, again.want = "a preferred replica that is out", errcode.PreferredLeaderNotAvailable
 	}
-	d.rejectsAll(d.anyBroker, []step{again,
+	d.expectErrors(d.anyBroker, []step{again,
 		{why: "a partition that has a leader", want: errcode.ElectionNotNeeded, req: elect(unclean, partition)},
 		{why: "an unknown partition", want: errcode.UnknownTopicOrPartition,
 			req: elect(preferred, int32(len(t.Partitions)))},
@@ -157,7 +158,7 @@ func checkVoterRejections(d *Drill) {
 		}
 		duplicate, missing = errcode.UnsupportedVersion, errcode.UnsupportedVersion
 	}
-	d.rejectsAll(d.anyBroker, []step{
+	d.expectErrors(d.anyBroker, []step{
 		{why: "another cluster's ID", want: errcode.InconsistentClusterID, req: remove("other", leader)},
 		{why: "a negative voter ID", want: errcode.InvalidRequest, req: remove(d.w.Cluster, -1)},
 		{why: "a wrong directory ID", want: missing, req: remove(d.w.Cluster, leader)},

@@ -13,38 +13,39 @@ import (
 
 // checkDescriptions compares the responses that describe the cluster with the committed metadata.
 func checkDescriptions(d *Drill) {
-	d.propagate()
+	d.awaitMetadata()
 	var brokers, partitions []string
 	for _, n := range d.brokers() {
 		brokers = append(brokers, fmt.Sprint(n.Self(), "@", n.Address(false)))
 	}
 	for t := range d.image().Topics() {
 		for i, p := range t.Partitions {
-			if t.Name == d.orders.name {
+			if t.Name == d.mainTopic.name {
 				partitions = append(partitions, fmt.Sprint(i, p.Leader, p.Replicas, p.Isr))
 			}
 		}
 	}
 
 	metadata := call[*kmsg.MetadataResponse](d, d.anyBroker,
-		&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &d.orders.name}}})
-	d.equal("brokers in Metadata", printed(metadata.Brokers, func(b kmsg.MetadataResponseBroker) string {
+		&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &d.mainTopic.name}}})
+	d.expectEqual("brokers in Metadata", sortedStrings(metadata.Brokers, func(b kmsg.MetadataResponseBroker) string {
 		return fmt.Sprint(b.NodeID, "@", b.Host, ":", b.Port)
 	}), brokers)
-	d.equal("partitions in Metadata", printed(metadata.Topics[0].Partitions,
+	d.expectEqual("partitions in Metadata", sortedStrings(metadata.Topics[0].Partitions,
 		func(p kmsg.MetadataResponseTopicPartition) string {
 			return fmt.Sprint(p.Partition, p.Leader, p.Replicas, p.ISR)
 		}), partitions)
 
 	cluster := call[*kmsg.DescribeClusterResponse](d, d.anyBroker, kmsg.NewPtrDescribeClusterRequest())
-	d.equal("brokers in DescribeCluster", printed(cluster.Brokers, func(b kmsg.DescribeClusterResponseBroker) string {
-		return fmt.Sprint(b.NodeID, "@", b.Host, ":", b.Port)
-	}), brokers)
+	d.expectEqual("brokers in DescribeCluster",
+		sortedStrings(cluster.Brokers, func(b kmsg.DescribeClusterResponseBroker) string {
+			return fmt.Sprint(b.NodeID, "@", b.Host, ":", b.Port)
+		}), brokers)
 
 	req := kmsg.NewPtrDescribeTopicPartitionsRequest()
-	req.Topics = []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: d.orders.name}}
+	req.Topics = []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: d.mainTopic.name}}
 	described := call[*kmsg.DescribeTopicPartitionsResponse](d, d.anyBroker, req)
-	d.equal("partitions in DescribeTopicPartitions", printed(described.Topics[0].Partitions,
+	d.expectEqual("partitions in DescribeTopicPartitions", sortedStrings(described.Topics[0].Partitions,
 		func(p kmsg.DescribeTopicPartitionsResponseTopicPartition) string {
 			return fmt.Sprint(p.Partition, p.LeaderID, p.Replicas, p.ISR)
 		}), partitions)
@@ -55,7 +56,7 @@ func checkDescriptions(d *Drill) {
 	checkLogDirs(d)
 }
 
-// checkLogDirs: a broker lists exactly the replicas that are assigned to it.
+// checkLogDirs verifies that a broker lists exactly the replicas that are assigned to it.
 func checkLogDirs(d *Drill) {
 	n := d.anyBroker()
 	var got, want []string
@@ -75,16 +76,17 @@ func checkLogDirs(d *Drill) {
 	}
 	slices.Sort(got)
 	slices.Sort(want)
-	d.equal("replicas in DescribeLogDirs of "+n.Name, got, want)
+	d.expectEqual("replicas in DescribeLogDirs of "+n.Name, got, want)
 }
 
-// checkQuorum: DescribeQuorum shows the leader's state, and a fetch time for each healthy node.
+// checkQuorum verifies that DescribeQuorum shows the leader's state, and a fetch time for each healthy node.
 func checkQuorum(d *Drill) {
 	q, leader := d.describeQuorum(), d.w.QuorumLeader()
-	d.equal("leader, epoch and high watermark in DescribeQuorum", []any{q.LeaderID, q.LeaderEpoch, q.HighWatermark},
+	d.expectEqual("leader, epoch and high watermark in DescribeQuorum",
+		[]any{q.LeaderID, q.LeaderEpoch, q.HighWatermark},
 		[]any{leader.Self(), leader.Quorum().Epoch, d.image().Offset() + 1})
-	for _, n := range d.up() {
-		d.equal("DescribeQuorum has a fetch time for "+n.Name, slices.ContainsFunc(
+	for _, n := range d.availableNodes() {
+		d.expectEqual("DescribeQuorum has a fetch time for "+n.Name, slices.ContainsFunc(
 			slices.Concat(q.CurrentVoters, q.Observers),
 			func(r kmsg.DescribeQuorumResponseTopicPartitionReplicaState) bool {
 				return r.ReplicaID == int32(n.Self()) && r.LastFetchTimestamp > 0
@@ -99,8 +101,8 @@ func (d *Drill) describeQuorum() *kmsg.DescribeQuorumResponseTopicPartition {
 	return &call[*kmsg.DescribeQuorumResponse](d, d.anyBroker, req).Topics[0].Partitions[0]
 }
 
-// printed formats each item, and sorts the results.
-func printed[T any](items []T, format func(T) string) (list []string) {
+// sortedStrings formats each item, and sorts the results.
+func sortedStrings[T any](items []T, format func(T) string) (list []string) {
 	for _, item := range items {
 		list = append(list, format(item))
 	}
@@ -108,7 +110,7 @@ func printed[T any](items []T, format func(T) string) (list []string) {
 	return list
 }
 
-// checkFeatureUpdate validates the levels that the nodes support, and levels that they do not.
+// checkFeatureUpdate sends validate-only UpdateFeatures requests for supported and unsupported feature levels.
 func checkFeatureUpdate(d *Drill) {
 	update := func(feature string, level int16) kmsg.Request {
 		return &kmsg.UpdateFeaturesRequest{Version: 1, TimeoutMillis: timeoutMs, ValidateOnly: true,
@@ -116,7 +118,7 @@ func checkFeatureUpdate(d *Drill) {
 				UpgradeType: 1}}}
 	}
 	level := d.image().Feature(image.MetadataVersion)
-	d.rejectsAll(d.anyBroker, []step{
+	d.expectErrors(d.anyBroker, []step{
 		{req: update(image.MetadataVersion, level)},
 		{req: update(image.EligibleLeaders, 1)},
 		{req: update(image.TransactionVersion, 2)},
@@ -126,21 +128,23 @@ func checkFeatureUpdate(d *Drill) {
 	})
 }
 
-// checkControllers: the active controller lists each voter once, and names itself as the active one.
+// checkControllers verifies that the active controller lists each voter once, and names itself as the active one.
 func checkControllers(d *Drill) {
 	if d.w.Alone() {
 		return
 	}
-	d.settle()
+	d.awaitStable()
 	var voters []string
 	for _, v := range d.describeQuorum().CurrentVoters {
 		voters = append(voters, fmt.Sprint(v.ReplicaID))
 	}
 	slices.Sort(voters)
-	resp := d.do(step{to: d.w.QuorumLeader, privileged: true, exact: true, req: &kmsg.DescribeClusterRequest{Version: 1,
-		EndpointType: controllerEndpoints}}).(*kmsg.DescribeClusterResponse)
-	d.equal("active controller in DescribeCluster", resp.ControllerID, d.w.QuorumLeader().Self())
-	d.equal("controllers in DescribeCluster", printed(resp.Brokers, func(b kmsg.DescribeClusterResponseBroker) string {
-		return fmt.Sprint(b.NodeID)
-	}), voters)
+	resp := d.do(step{to: d.w.QuorumLeader, privileged: true, keepVersion: true,
+		req: &kmsg.DescribeClusterRequest{Version: 1,
+			EndpointType: controllerEndpoints}}).(*kmsg.DescribeClusterResponse)
+	d.expectEqual("active controller in DescribeCluster", resp.ControllerID, d.w.QuorumLeader().Self())
+	d.expectEqual("controllers in DescribeCluster",
+		sortedStrings(resp.Brokers, func(b kmsg.DescribeClusterResponseBroker) string {
+			return fmt.Sprint(b.NodeID)
+		}), voters)
 }

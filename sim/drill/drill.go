@@ -1,11 +1,11 @@
-// Package drill is the last phase of a simulated run. On the cluster that the faults have left behind, one client sends
-// every kind of request: first with all nodes healthy, then while one node is out, and again after it has returned.
-// Nothing else disturbs the cluster, so every error, delay and metadata change needs a cause that the drill knows. Five
-// oracles apply to all requests: Start reading at Start.
+// Package drill is the last phase of a simulated run. On the cluster as it is after the fault phase, one client sends
+// every kind of request: first with all nodes healthy, then while one node is unavailable, and again after it has
+// returned. Nothing else disturbs the cluster, so every error, delay and metadata change needs a cause that the drill
+// knows. Five oracles apply to all requests: Start reading at Start.
 //
 //	deadline      a request or a recovery finishes within its bound once the nodes that it needs are healthy
 //	no-cause      a valid request does not fail while the nodes that it needs are healthy
-//	waste         requests are fast, an idle cluster stays idle, and an outage affects only the node that is out
+//	waste         requests are fast, an idle cluster stays idle, and an outage affects only the unavailable node
 //	precondition  a request that meets the condition of a documented rejection gets that error
 //	content       a response has everything that it should have, and nothing else
 //
@@ -51,17 +51,18 @@ type Drill struct {
 
 	idle   map[*cluster.Node][]*conn // connections without a request in flight
 	outage outage
-	// settled is when the last cause of errors and delays ends: an outage, or a metadata change of the drill itself.
-	settled Time
-	names   int // topics, groups and transactional IDs that were named so far
+	// stableAt is the time at which the last known cause of errors and delays ends. Such a cause is an outage, or a
+	// metadata change that the drill itself made.
+	stableAt  Time
+	nameCount int // number of names generated for topics, groups and transactional IDs
 
-	orders *topic // lives as long as the drill
-	writer producer
-	denied map[kmsg.Key]permission // what the denied user of each request type lacks
+	mainTopic *topic // exists for the whole drill
+	writer    producer
+	denied    map[kmsg.Key]permission // for each request type, the permission that its denied user lacks
 }
 
-// stopped unwinds the coroutine when the run has ended.
-type stopped struct{}
+// drillStopped is the panic value that unwinds the coroutine when the run has ended.
+type drillStopped struct{}
 
 // Start begins a drill, and returns nil if the run has none. The drill ends by entering PhaseStop.
 func Start(w *inject.Injector) *Drill {
@@ -75,7 +76,7 @@ func Start(w *inject.Injector) *Drill {
 	}
 	d.resume, d.cancel = iter.Pull(func(yield func(struct{}) bool) {
 		defer func() {
-			if cause := recover(); cause != nil && cause != (stopped{}) {
+			if cause := recover(); cause != nil && cause != (drillStopped{}) {
 				panic(cause)
 			}
 		}()
@@ -110,14 +111,14 @@ func (d *Drill) run() {
 	}
 	d.removeDefaultQuotas()
 	d.createUsers()
-	d.orders = d.createTopic(int32(len(d.brokers())), d.replicationFactor())
+	d.mainTopic = d.createTopic(int32(len(d.brokers())), d.replicationFactor())
 	d.writer = d.newProducer()
 	d.electPreferred()
-	d.round()
+	d.runChecks()
 	if !d.planOutage() {
 		checkBackgroundWork(d)
 		d.watchIdle()
-		d.lastRound()
+		d.runFinalChecks()
 		return
 	}
 	d.note("%s of %s", d.outage.kind, d.outage.node.Name)
@@ -129,8 +130,8 @@ func (d *Drill) run() {
 		inFlight = append(inFlight, d.transactDuringFailure, d.transactDuringFailure)
 	}
 	scenario.Pick(&d.rng, inFlight...)()
-	d.settle()
-	d.round()
+	d.awaitStable()
+	d.runChecks()
 	d.watchIdle()
 	d.endOutage()
 	if d.rng.IntN(2) == 0 || !d.awaitRebalance() {
@@ -138,18 +139,19 @@ func (d *Drill) run() {
 	}
 	checkRecords(d)
 	checkBackgroundWork(d)
-	d.lastRound()
+	d.runFinalChecks()
 }
 
-// lastRound runs the checks that must not change the earlier part of a drill, on which recorded seeds depend.
-func (d *Drill) lastRound() {
+// runFinalChecks runs further checks at the end of the drill. Running them earlier would change the events on which
+// recorded seeds depend.
+func (d *Drill) runFinalChecks() {
 	checkControllers(d)
 	checkAssignors(d)
 }
 
-// round runs a random selection of the checks, and always those of the records.
-func (d *Drill) round() {
-	d.settle()
+// runChecks runs checkRecords and a random selection of the other checks.
+func (d *Drill) runChecks() {
+	d.awaitStable()
 	checkRecords(d)
 	for _, check := range []func(*Drill){checkBrokerRejections, checkISRRejections, checkElectionRejections,
 		checkVoterRejections, checkUsers, checkBrokerConfigs, checkFetchLimits, checkPaging,
@@ -157,7 +159,7 @@ func (d *Drill) round() {
 		checkAssignedTopic, checkRolling, checkEpochBump, checkImplicitTransaction, checkPendingOffsets,
 		checkRewriting, checkGrowingTopic, checkSubscriptionChange} {
 		if d.rng.IntN(3) == 0 {
-			d.settle()
+			d.awaitStable()
 			check(d)
 		}
 	}
@@ -171,10 +173,10 @@ func (d *Drill) round() {
 	}
 }
 
-// await runs the simulation until a condition holds, and reports false if the time comes first.
+// await runs the simulation until a condition holds. It returns false if the time until is reached first.
 func (d *Drill) await(until Time, holds func() bool) bool {
 	for next := Time(0); ; {
-		d.followOutage()
+		d.monitorOutage()
 		if holds() {
 			return true
 		}
@@ -182,22 +184,23 @@ func (d *Drill) await(until Time, holds func() bool) bool {
 			return false
 		}
 		if d.w.Now >= next {
-			next = min(until, d.w.Now+pollInterval, max(d.outage.due(), d.w.Now+1))
+			next = min(until, d.w.Now+pollInterval, max(d.outage.beginsAt(), d.w.Now+1))
 			d.w.WakeAt(next, d.actor)
 		}
 		if !d.yield(struct{}{}) {
-			panic(stopped{})
+			panic(drillStopped{})
 		}
 	}
 }
 
 func (d *Drill) sleep(span Time) { d.await(d.w.Now+span, func() bool { return false }) }
 
-// settle waits until no error or delay has a cause.
-func (d *Drill) settle() { d.await(never, func() bool { return d.w.Now >= d.settled }) }
+// awaitStable waits until all known causes of errors and delays have ended.
+func (d *Drill) awaitStable() { d.await(never, func() bool { return d.w.Now >= d.stableAt }) }
 
-// within fails the run unless a state is reached in time. missing describes what is not there yet, or returns "".
-func (d *Drill) within(bound Time, missing func() string) {
+// requireWithin fails the run unless a state is reached within bound. missing describes what has not happened yet, or
+// returns "".
+func (d *Drill) requireWithin(bound Time, missing func() string) {
 	if !d.await(d.w.Now+bound, func() bool { return missing() == "" }) {
 		d.fail("deadline", "after %s, %s", bound, missing())
 	}
@@ -213,11 +216,11 @@ func (d *Drill) fail(oracle, format string, args ...any) {
 	if d.w.Failure == nil {
 		d.w.Phase = cluster.PhaseDone
 	}
-	panic(stopped{})
+	panic(drillStopped{})
 }
 
-// equal fails the run if a part of a response differs from the drill's model. It compares the printed values.
-func (d *Drill) equal(what string, got, want any) {
+// expectEqual fails the run if a part of a response differs from the drill's model. It compares the printed values.
+func (d *Drill) expectEqual(what string, got, want any) {
 	if g, w := fmt.Sprint(got), fmt.Sprint(want); g != w {
 		d.fail("content", "%s: got %s, expected %s", what, g, w)
 	}
@@ -226,8 +229,8 @@ func (d *Drill) equal(what string, got, want any) {
 func (d *Drill) note(format string, args ...any) { d.w.Note("drill", fmt.Sprintf(format, args...)) }
 
 func (d *Drill) newName() string {
-	d.names++
-	return fmt.Sprint("drill-", d.names)
+	d.nameCount++
+	return fmt.Sprint("drill-", d.nameCount)
 }
 
 // image returns the newest committed metadata.

@@ -12,18 +12,18 @@ import (
 	"odradek/sim/cluster"
 )
 
-// watchEffects shows the effects of every healthy node to a check while an action runs. The first complaint of the
-// check fails the run as wasted work.
-func (d *Drill) watchEffects(complain func(*cluster.Node, *contract.Effects) string, action func()) {
-	complaint := ""
+// watchEffects passes the effects of every healthy node to findProblem while an action runs. The first problem that it
+// reports fails the run as wasted work.
+func (d *Drill) watchEffects(findProblem func(*cluster.Node, *contract.Effects) string, action func()) {
+	problem := ""
 	d.w.OnStep = func(n *cluster.Node, fx *contract.Effects) {
-		if complaint == "" && !d.outage.affects(n) {
-			complaint = complain(n, fx)
+		if problem == "" && !d.outage.affects(n) {
+			problem = findProblem(n, fx)
 		}
 	}
 	action()
-	if d.w.OnStep = nil; complaint != "" {
-		d.fail("waste", "%s", complaint)
+	if d.w.OnStep = nil; problem != "" {
+		d.fail("waste", "%s", problem)
 	}
 }
 
@@ -48,22 +48,22 @@ type idleWork struct {
 	done   map[*cluster.Node]map[string]int
 }
 
-// keepsInTouch are the requests that idle nodes send periodically.
-var keepsInTouch = []kmsg.Key{kmsg.Fetch, kmsg.BrokerHeartbeat, kmsg.BeginQuorumEpoch}
+// periodicRequests are the requests that idle nodes send periodically.
+var periodicRequests = []kmsg.Key{kmsg.Fetch, kmsg.BrokerHeartbeat, kmsg.BeginQuorumEpoch}
 
-// complain describes work that a node repeats although none of its logs has changed, or returns "".
-func (w *idleWork) complain(n *cluster.Node, fx *contract.Effects) (complaint string) {
-	count := func(most int, work ...any) {
+// findRepeatedWork describes work that a node repeats although none of its logs has changed, or returns "".
+func (w *idleWork) findRepeatedWork(n *cluster.Node, fx *contract.Effects) (problem string) {
+	count := func(limit int, work ...any) {
 		if w.done[n] == nil {
 			w.done[n] = map[string]int{}
 		}
 		text := fmt.Sprint(work...)
-		if w.done[n][text]++; w.done[n][text] > most {
-			complaint = fmt.Sprintf("on an idle cluster, %s repeated this work %d times: %s", n.Name, most, text)
+		if w.done[n][text]++; w.done[n][text] > limit {
+			problem = fmt.Sprintf("on an idle cluster, %s repeated this work %d times: %s", n.Name, limit, text)
 		}
 	}
 	for i := range fx.Disk {
-		if op := &fx.Disk[i]; op.Kind == contract.DiskAppend { // an expiry
+		if op := &fx.Disk[i]; op.Kind == contract.DiskAppend { // an expiry has changed a log, so counting starts again
 			clear(w.done[n])
 		} else {
 			count(2, "disk operation ", op.Kind, " on ", op.Stream, " at ", op.Base, op.To)
@@ -80,7 +80,7 @@ func (w *idleWork) complain(n *cluster.Node, fx *contract.Effects) (complaint st
 		count(2, "storing ", fx.Stores[i].Slot, " with ", string(fx.Stores[i].Bytes))
 	}
 	for i := range fx.Calls {
-		if key := kmsg.Key(fx.Calls[i].Body.Key()); w.d.outage.node == nil && !slices.Contains(keepsInTouch, key) {
+		if key := kmsg.Key(fx.Calls[i].Body.Key()); w.d.outage.node == nil && !slices.Contains(periodicRequests, key) {
 			count(2, "sending ", key.Name())
 		}
 	}
@@ -90,5 +90,5 @@ func (w *idleWork) complain(n *cluster.Node, fx *contract.Effects) (complaint st
 				job.Scrub.Pos)
 		}
 	}
-	return complaint
+	return problem
 }

@@ -9,8 +9,9 @@ import (
 	"odradek/core/image"
 )
 
-// lastingProducer returns a transactional producer whose ID does not expire and has some epochs left, or nil.
-func (d *Drill) lastingProducer() *transactional {
+// newLongLivedProducer returns a transactional producer whose ID does not expire and that has several epochs left. It
+// returns nil if the run allows no such producer.
+func (d *Drill) newLongLivedProducer() *transactional {
 	p := d.newTransactional(d.newName(), d.config().Transactions.MaxTimeoutMs)
 	if h := &d.w.Opt.Hardships; p == nil || p.epoch > math.MaxInt16-5 || h.Expires || h.Forgets {
 		return nil
@@ -18,9 +19,10 @@ func (d *Drill) lastingProducer() *transactional {
 	return p
 }
 
-// checkEpochBump: a producer can raise its own epoch and retry that request, but no earlier one (KIP-360).
+// checkEpochBump verifies that a producer can bump its own epoch and retry that request, and that a retry of an earlier
+// bump is rejected (KIP-360).
 func checkEpochBump(d *Drill) {
-	p := d.lastingProducer()
+	p := d.newLongLivedProducer()
 	if p == nil {
 		return
 	}
@@ -31,14 +33,16 @@ func checkEpochBump(d *Drill) {
 	}
 	for _, from := range []int16{p.epoch, p.epoch, p.epoch + 1} {
 		resp := call[*kmsg.InitProducerIDResponse](d, p.to, bump(from))
-		d.equal("producer ID and epoch after a bump", []any{resp.ProducerID, resp.ProducerEpoch}, []any{p.id, from + 1})
+		d.expectEqual("producer ID and epoch after a bump", []any{resp.ProducerID, resp.ProducerEpoch},
+			[]any{p.id, from + 1})
 	}
-	d.rejects("the epoch before the previous one", errcode.ProducerFenced, p.to, bump(p.epoch))
+	d.expectError("the epoch before the previous one", errcode.ProducerFenced, p.to, bump(p.epoch))
 }
 
-// checkImplicitTransaction uses transaction protocol 2: a write adds its partition, and each end raises the epoch.
+// checkImplicitTransaction uses transaction protocol 2, in which a write adds its partition to the transaction, and
+// each commit or abort bumps the epoch.
 func checkImplicitTransaction(d *Drill) {
-	p, t, partition := d.lastingProducer(), d.orders, d.anyPartition()
+	p, t, partition := d.newLongLivedProducer(), d.mainTopic, d.anyPartition()
 	if p == nil || d.image().Feature(image.TransactionVersion) < 2 {
 		return
 	}
@@ -49,19 +53,21 @@ func checkImplicitTransaction(d *Drill) {
 	d.do(step{to: to, req: first})
 	t.values[partition] = append(t.values[partition], "implicit")
 	d.describeTransaction(p, partition, offset)
-	d.equal("epoch after a transaction", call[*kmsg.EndTxnResponse](d, p.to, end).ProducerEpoch, p.epoch+1)
+	d.expectEqual("epoch after a transaction", call[*kmsg.EndTxnResponse](d, p.to, end).ProducerEpoch, p.epoch+1)
 	d.awaitMarker(partition, offset, latencyBound)
-	d.sleep(latencyBound) // for the coordinator's last record
+	d.sleep(latencyBound) // wait for the coordinator's last record
 	d.writesNothing("a repeated EndTxn", *p.transactionalID, func() {
-		d.equal("epoch after a repeated EndTxn", call[*kmsg.EndTxnResponse](d, p.to, end).ProducerEpoch, p.epoch+1)
+		d.expectEqual("epoch after a repeated EndTxn", call[*kmsg.EndTxnResponse](d, p.to, end).ProducerEpoch,
+			p.epoch+1)
 	})
-	d.rejects("a record of a transaction that has ended", errcode.InvalidProducerEpoch, to, late)
+	d.expectError("a record of a transaction that has ended", errcode.InvalidProducerEpoch, to, late)
 	d.readAll(t, partition)
 }
 
-// checkPendingOffsets: if two transactions hold the same offset, the abort of one does not affect the other.
+// checkPendingOffsets verifies that if two transactions hold the same offset, the abort of one does not affect the
+// other.
 func checkPendingOffsets(d *Drill) {
-	aborting, committing, m := d.lastingProducer(), d.lastingProducer(), d.newMember()
+	aborting, committing, m := d.newLongLivedProducer(), d.newLongLivedProducer(), d.newMember()
 	if aborting == nil || committing == nil || m == nil {
 		return
 	}
@@ -69,10 +75,10 @@ func checkPendingOffsets(d *Drill) {
 	d.commitInTransaction(committing, m)
 	d.do(step{to: aborting.to, req: aborting.end(false)})
 	d.sleep(latencyBound)
-	d.rejects("an offset of an open transaction", errcode.UnstableOffsetCommit, m.to,
+	d.expectError("an offset of an open transaction", errcode.UnstableOffsetCommit, m.to,
 		&kmsg.OffsetFetchRequest{Version: 7, Group: m.group, RequireStable: true,
-			Topics: []kmsg.OffsetFetchRequestTopic{{Topic: d.orders.name, Partitions: []int32{0}}}})
+			Topics: []kmsg.OffsetFetchRequestTopic{{Topic: d.mainTopic.name, Partitions: []int32{0}}}})
 	d.do(step{to: committing.to, req: committing.end(true)})
 	d.sleep(latencyBound)
-	d.equal("offsets after one of two transactions has committed", d.committed(m), []int64{1})
+	d.expectEqual("offsets after one of two transactions has committed", d.committed(m), []int64{1})
 }

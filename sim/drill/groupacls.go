@@ -9,8 +9,9 @@ import (
 	"odradek/core/image"
 )
 
-// In a run with ACLs for groups, two of three request types are authorized through a group. The user has that group
-// from its credential or from the stored list. Its name is the user's name with a prefix.
+// In a run with group ACLs, two out of three request types are authorized through a group. The user belongs to that
+// group either through its credential ("claimed") or through the stored member list ("stored"). The group's name is the
+// user's name with one of these prefixes.
 
 const claimedPrefix, storedPrefix = "claimed-", "stored-"
 
@@ -23,9 +24,11 @@ func (c *conn) Groups() access.Groups {
 	return groups
 }
 
-// throughGroups rewrites the ACLs of a request type's two users. The denied user keeps its own ALLOW, which the DENY
-// for its group must override.
-func (d *Drill) throughGroups(key kmsg.Key, acls []kmsg.CreateACLsRequestCreation) []kmsg.CreateACLsRequestCreation {
+// convertToGroupACLs rewrites the ACLs of a request type's denied and minimal users to apply to groups. The denied user
+// keeps its own ALLOW rule, which the DENY rule for its group must override.
+func (d *Drill) convertToGroupACLs(
+	key kmsg.Key, acls []kmsg.CreateACLsRequestCreation,
+) []kmsg.CreateACLsRequestCreation {
 	prefix := [...]string{"", claimedPrefix, storedPrefix}[(d.w.Opt.Seed+uint64(key))%3]
 	if prefix == "" || !d.w.Opt.GroupACLs() || !d.allEnforceGroups() {
 		return acls

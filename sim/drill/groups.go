@@ -60,49 +60,51 @@ func (d *Drill) committed(m *member) (offsets []int64) {
 }
 
 func checkClassicGroup(d *Drill) {
-	d.settle()
-	m, topic := d.newMember(), d.orders.name
+	d.awaitStable()
+	m, topic := d.newMember(), d.mainTopic.name
 	if m == nil {
 		return
 	}
 	found := call[*kmsg.FindCoordinatorResponse](d, d.anyBroker, &kmsg.FindCoordinatorRequest{CoordinatorKey: m.group})
-	d.equal("coordinator in FindCoordinator", found.NodeID, m.to().Self())
+	d.expectEqual("coordinator in FindCoordinator", found.NodeID, m.to().Self())
 	batched := call[*kmsg.FindCoordinatorResponse](d, d.anyBroker,
 		&kmsg.FindCoordinatorRequest{Version: 4, CoordinatorKeys: []string{m.group}}).Coordinators[0]
-	d.equal("coordinator in a batched FindCoordinator", []any{batched.Key, fmt.Sprint(batched.Host, ":", batched.Port)},
+	d.expectEqual("coordinator in a batched FindCoordinator",
+		[]any{batched.Key, fmt.Sprint(batched.Host, ":", batched.Port)},
 		[]any{m.group, m.to().Address(false)})
 	short := m.join(topic, "range")
 	short.SessionTimeoutMillis = d.config().Groups.MinSessionMs - 1
-	d.rejects("a session timeout below the minimum", errcode.InvalidSessionTimeout, m.to, short)
+	d.expectError("a session timeout below the minimum", errcode.InvalidSessionTimeout, m.to, short)
 	m.id = d.do(step{to: m.to, req: m.join(topic, "range"), want: errcode.MemberIDRequired,
 		why: "no member ID"}).(*kmsg.JoinGroupResponse).MemberID
 	joined := d.do(step{to: m.to, req: m.join(topic, "range"),
-		waits: Time(d.config().Groups.InitialDelayMs) * millisecond}).(*kmsg.JoinGroupResponse)
-	d.equal("members in the leader's JoinGroup response", len(joined.Members), 1)
+		allowedWait: Time(d.config().Groups.InitialDelayMs) * millisecond}).(*kmsg.JoinGroupResponse)
+	d.expectEqual("members in the leader's JoinGroup response", len(joined.Members), 1)
 	m.generation = joined.Generation
 	assignment := (&kmsg.ConsumerMemberAssignment{
 		Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: topic, Partitions: []int32{0}}}}).AppendTo(nil)
 	synced := call[*kmsg.SyncGroupResponse](d, m.to, &kmsg.SyncGroupRequest{Group: m.group, MemberID: m.id,
 		Generation:      m.generation,
 		GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: m.id, MemberAssignment: assignment}}})
-	d.equal("assignment in SyncGroup", synced.MemberAssignment, assignment)
+	d.expectEqual("assignment in SyncGroup", synced.MemberAssignment, assignment)
 	d.do(step{to: m.to, req: m.heartbeat()})
 	d.do(step{to: m.to, req: m.commit(topic, 1)})
 
 	checkMemberRejections(d, m)
 	described := call[*kmsg.DescribeGroupsResponse](d, m.to, &kmsg.DescribeGroupsRequest{Groups: []string{m.group}})
-	d.equal("state in DescribeGroups", described.Groups[0].State, "Stable")
-	d.equal("protocol in DescribeGroups", described.Groups[0].Protocol, "range")
-	d.equal("members in DescribeGroups", printed(described.Groups[0].Members,
+	d.expectEqual("state in DescribeGroups", described.Groups[0].State, "Stable")
+	d.expectEqual("protocol in DescribeGroups", described.Groups[0].Protocol, "range")
+	d.expectEqual("members in DescribeGroups", sortedStrings(described.Groups[0].Members,
 		func(m kmsg.DescribeGroupsResponseGroupMember) string { return m.MemberID }), []string{m.id})
 	d.do(step{to: m.to, req: &kmsg.LeaveGroupRequest{Group: m.group, MemberID: m.id}})
-	d.rejects("a member that has left", errcode.UnknownMemberID, m.to, m.heartbeat())
+	d.expectError("a member that has left", errcode.UnknownMemberID, m.to, m.heartbeat())
 	d.deleteGroup(m)
 }
 
-// checkMemberRejections needs a stable classic group that has committed offset 1.
+// checkMemberRejections sends invalid requests for a member. The group must be a stable classic group that has
+// committed offset 1.
 func checkMemberRejections(d *Drill, m *member) {
-	topic := d.orders.name
+	topic := d.mainTopic.name
 	stranger, outdated, outsider := *m, *m, *m
 	stranger.id, outdated.generation, outsider.id, outsider.generation = "stranger", m.generation+1, "", -1
 	large := m.commit(topic, 2)
@@ -122,19 +124,20 @@ func checkMemberRejections(d *Drill, m *member) {
 		d.do(s)
 	}
 	if n := d.nonLeader(m.to); n != nil {
-		d.rejects("a group of another coordinator", errcode.NotCoordinator, fixed(n), m.commit(topic, 2))
+		d.expectError("a group of another coordinator", errcode.NotCoordinator, fixed(n), m.commit(topic, 2))
 	}
 	checkActiveGroup(d, m)
 }
 
-// checkActiveGroup needs a group of either protocol that has a member, and has committed offset 1.
+// checkActiveGroup checks the administrative requests for a group that is in use. The group may use either protocol,
+// must have a member, and must have committed offset 1.
 func checkActiveGroup(d *Drill, m *member) {
-	d.rejects("an active group", errcode.NonEmptyGroup, m.to, &kmsg.DeleteGroupsRequest{Groups: []string{m.group}})
-	d.rejects("a topic that the group consumes", errcode.GroupSubscribedToTopic, m.to, &kmsg.OffsetDeleteRequest{
-		Group: m.group, Topics: []kmsg.OffsetDeleteRequestTopic{{Topic: d.orders.name,
+	d.expectError("an active group", errcode.NonEmptyGroup, m.to, &kmsg.DeleteGroupsRequest{Groups: []string{m.group}})
+	d.expectError("a topic that the group consumes", errcode.GroupSubscribedToTopic, m.to, &kmsg.OffsetDeleteRequest{
+		Group: m.group, Topics: []kmsg.OffsetDeleteRequestTopic{{Topic: d.mainTopic.name,
 			Partitions: []kmsg.OffsetDeleteRequestTopicPartition{{}}}}})
-	d.equal("offsets in OffsetFetch", d.committed(m), []int64{1})
-	d.equal("the group is in ListGroups", d.listed(m), true)
+	d.expectEqual("offsets in OffsetFetch", d.committed(m), []int64{1})
+	d.expectEqual("the group is in ListGroups", d.listed(m), true)
 }
 
 func (d *Drill) listed(m *member) bool {
@@ -148,9 +151,9 @@ func (d *Drill) deleteGroup(m *member) {
 		d.w.Groups.Deleting(m.group)
 	}
 	d.do(step{to: m.to, req: req})
-	d.rejects("a deleted group", errcode.GroupIDNotFound, m.to, req)
-	d.equal("offsets of a deleted group", d.committed(m), []int64{})
-	d.equal("the deleted group is in ListGroups", d.listed(m), false)
+	d.expectError("a deleted group", errcode.GroupIDNotFound, m.to, req)
+	d.expectEqual("offsets of a deleted group", d.committed(m), []int64{})
+	d.expectEqual("the deleted group is in ListGroups", d.listed(m), false)
 }
 
 func (d *Drill) hasConsumerProtocol() bool { return d.image().Feature(image.GroupVersion) > 0 }
@@ -163,44 +166,44 @@ func (m *member) consumerHeartbeat(topic, id string, epoch int32) *kmsg.Consumer
 
 // checkConsumerGroup uses the consumer protocol of KIP-848.
 func checkConsumerGroup(d *Drill) {
-	d.settle()
+	d.awaitStable()
 	m := d.newMember()
 	if m == nil || !d.hasConsumerProtocol() {
 		return
 	}
 	m.id = "member"
 	heartbeat := func(id string, epoch int32) *kmsg.ConsumerGroupHeartbeatRequest {
-		return m.consumerHeartbeat(d.orders.name, id, epoch)
+		return m.consumerHeartbeat(d.mainTopic.name, id, epoch)
 	}
 	unsupported := heartbeat(m.id, 0)
 	unsupported.ServerAssignor = kmsg.StringPtr("none")
-	d.rejects("an unknown assignor", errcode.UnsupportedAssignor, m.to, unsupported)
+	d.expectError("an unknown assignor", errcode.UnsupportedAssignor, m.to, unsupported)
 	checkHeartbeatForms(d, m)
 	joined := call[*kmsg.ConsumerGroupHeartbeatResponse](d, m.to, heartbeat(m.id, 0))
 	assigned := 0
 	for i := 0; joined.Assignment != nil && i < len(joined.Assignment.Topics); i++ {
 		assigned += len(joined.Assignment.Topics[i].Partitions)
 	}
-	d.equal("partitions of a group's only member", assigned, len(d.orders.values))
+	d.expectEqual("partitions of a group's only member", assigned, len(d.mainTopic.values))
 
 	commit := func(epoch int32, offset int64) kmsg.Request {
 		m.generation = epoch
-		req := m.commit(d.orders.name, offset)
+		req := m.commit(d.mainTopic.name, offset)
 		req.Version = 9
 		return req
 	}
 	d.do(step{to: m.to, req: commit(joined.MemberEpoch, 1)})
-	d.rejects("a future member epoch", errcode.StaleMemberEpoch, m.to, commit(joined.MemberEpoch+1, 2))
-	d.rejects("a future member epoch", errcode.FencedMemberEpoch, m.to, heartbeat(m.id, joined.MemberEpoch+1))
-	d.rejects("an unknown member", errcode.UnknownMemberID, m.to, heartbeat("stranger", joined.MemberEpoch))
+	d.expectError("a future member epoch", errcode.StaleMemberEpoch, m.to, commit(joined.MemberEpoch+1, 2))
+	d.expectError("a future member epoch", errcode.FencedMemberEpoch, m.to, heartbeat(m.id, joined.MemberEpoch+1))
+	d.expectError("an unknown member", errcode.UnknownMemberID, m.to, heartbeat("stranger", joined.MemberEpoch))
 	checkActiveGroup(d, m)
 	described := call[*kmsg.ConsumerGroupDescribeResponse](d, m.to,
 		&kmsg.ConsumerGroupDescribeRequest{Groups: []string{m.group}})
-	d.equal("members in ConsumerGroupDescribe", len(described.Groups[0].Members), 1)
+	d.expectEqual("members in ConsumerGroupDescribe", len(described.Groups[0].Members), 1)
 	d.do(step{to: m.to, req: heartbeat(m.id, -1)})
 	m.id = ""
 	d.do(step{to: m.to, req: commit(-1, 3)}) // an empty group accepts offsets from an administrator
-	d.equal("offsets of an empty group", d.committed(m), []int64{3})
+	d.expectEqual("offsets of an empty group", d.committed(m), []int64{3})
 	d.deleteGroup(m)
 }
 
@@ -208,8 +211,8 @@ func checkConsumerGroup(d *Drill) {
 func checkHeartbeatForms(d *Drill, m *member) {
 	type request = kmsg.ConsumerGroupHeartbeatRequest
 	for _, c := range []struct {
-		why   string
-		spoil func(*request)
+		why        string
+		invalidate func(*request)
 	}{
 		{"no member ID", func(r *request) { r.MemberID = "" }},
 		{"an empty instance ID", func(r *request) { r.InstanceID = new(string) }},
@@ -220,21 +223,21 @@ func checkHeartbeatForms(d *Drill, m *member) {
 		{"no list of owned partitions", func(r *request) { r.Topics = nil }},
 		{"no subscription", func(r *request) { r.SubscribedTopicNames = nil }},
 	} {
-		req := m.consumerHeartbeat(d.orders.name, m.id, 0)
-		c.spoil(req)
-		d.rejects(c.why, errcode.InvalidRequest, m.to, req)
+		req := m.consumerHeartbeat(d.mainTopic.name, m.id, 0)
+		c.invalidate(req)
+		d.expectError(c.why, errcode.InvalidRequest, m.to, req)
 	}
 }
 
-// commitDuringFailure: an offset commit that is under way when a node fails completes.
+// commitDuringFailure verifies that an offset commit completes although a node fails while it is in flight.
 func (d *Drill) commitDuringFailure() {
 	d.failSoon()
 	m := d.newMember()
 	if m == nil {
 		return
 	}
-	d.do(step{to: m.to, req: m.commit(d.orders.name, 1)})
-	if d.settle(); d.w.Opt.Groups.WallSpeed == 0 { // a fast wall clock expires the offset during the failover
-		d.equal("offsets after a failover", d.committed(m), []int64{1})
+	d.do(step{to: m.to, req: m.commit(d.mainTopic.name, 1)})
+	if d.awaitStable(); d.w.Opt.Groups.WallSpeed == 0 { // a fast wall clock expires the offset during the failover
+		d.expectEqual("offsets after a failover", d.committed(m), []int64{1})
 	}
 }

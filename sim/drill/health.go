@@ -12,27 +12,27 @@ import (
 	"odradek/sim/scenario"
 )
 
-// This file is the drill's model of what the cluster must be able to do.
+// This file determines which nodes and partitions must be available during the drill.
 
 func (d *Drill) config() *config.Node { return d.w.Nodes[0].Cfg }
 
 func (d *Drill) node(id record.NodeID) *cluster.Node { return d.w.Nodes[id-1] }
 
-// up returns the nodes that are not out.
-func (d *Drill) up() []*cluster.Node {
+// availableNodes returns the nodes that the outage does not affect.
+func (d *Drill) availableNodes() []*cluster.Node {
 	return slices.DeleteFunc(slices.Clone(d.w.Nodes), d.outage.affects)
 }
 
-// brokers returns the brokers that are not out.
+// brokers returns the brokers that the outage does not affect.
 func (d *Drill) brokers() []*cluster.Node {
-	return slices.DeleteFunc(d.up(), func(n *cluster.Node) bool { return !d.w.Opt.Nodes[n.ID].Broker })
+	return slices.DeleteFunc(d.availableNodes(), func(n *cluster.Node) bool { return !d.w.Opt.Nodes[n.ID].Broker })
 }
 
 func (d *Drill) anyBroker() *cluster.Node { return scenario.Pick(&d.rng, d.brokers()...) }
 
 func (d *Drill) replicationFactor() int { return min(3, len(d.brokers())) }
 
-// leader routes to the leader of a partition.
+// leader returns the route to the leader of a partition.
 func (d *Drill) leader(topic string, partition int32) route {
 	return func() *cluster.Node {
 		if t, ok := d.image().Topic(topic); ok && t.Partitions[partition].Leader != record.NoNode {
@@ -42,8 +42,8 @@ func (d *Drill) leader(topic string, partition int32) route {
 	}
 }
 
-// coordinator routes to the coordinator of a group or transactional ID. It returns nil if the cluster lacks the
-// internal topic, or if the outage leaves the partition with too few replicas.
+// coordinator returns the route to the coordinator of a group or transactional ID. It returns nil if the cluster lacks
+// the internal topic, or if the outage leaves the partition with too few replicas.
 func (d *Drill) coordinator(internal, key string) route {
 	t, ok := d.image().Topic(internal)
 	if !ok {
@@ -74,8 +74,8 @@ func (d *Drill) writable(t *image.Topic, partition int32) bool {
 	return available >= min(needed, len(replicas))
 }
 
-// awaitHealthy waits until the cluster is whole. It reports false if the run has ended with corruption that no
-// replica can repair, or with a broker that an operator has cordoned.
+// awaitHealthy waits until all nodes and replicas are in service. It reports false if the run has ended with corruption
+// that no replica can repair, or with a broker that an operator has cordoned.
 func (d *Drill) awaitHealthy() bool {
 	if !d.await(d.w.Now+10*second, func() bool { return d.unhealthy() == "" }) {
 		d.note("skipped: %s", d.unhealthy())
@@ -118,7 +118,7 @@ func (d *Drill) unhealthy() string {
 
 // lagging describes a node that does not serve the newest metadata, or returns "".
 func (d *Drill) lagging() string {
-	for _, n := range d.up() {
+	for _, n := range d.availableNodes() {
 		if !n.Serving() || n.P.Ends() || n.P.View.Image == nil {
 			return n.Name + " does not serve requests"
 		}
@@ -129,13 +129,13 @@ func (d *Drill) lagging() string {
 	return ""
 }
 
-// propagate waits until all nodes have the metadata that the controller has committed.
-func (d *Drill) propagate() {
-	if d.settled == never {
-		d.settle()
+// awaitMetadata waits until all nodes have the metadata that the controller has committed.
+func (d *Drill) awaitMetadata() {
+	if d.stableAt == never {
+		d.awaitStable()
 	}
 	// With a short metadata retention, a node may have to retry because the leader has just deleted a snapshot.
-	d.within(latencyBound+d.slack()+2*Time(d.config().Quorum.RetryMs)*millisecond, d.lagging)
+	d.requireWithin(latencyBound+d.slack()+2*Time(d.config().Quorum.RetryMs)*millisecond, d.lagging)
 }
 
 // followerDelay is how long a follower may take to start fetching a partition that has a new leader.
@@ -149,8 +149,8 @@ func (d *Drill) followerDelay() Time {
 
 // leadersChanged allows errors and delays until the followers have found their new leaders.
 func (d *Drill) leadersChanged() {
-	d.propagate()
-	d.settled = max(d.settled, d.w.Now+d.followerDelay())
+	d.awaitMetadata()
+	d.stableAt = max(d.stableAt, d.w.Now+d.followerDelay())
 }
 
 // heartbeatsOften reports whether brokers always have a recent heartbeat. A broker whose last one is older than half

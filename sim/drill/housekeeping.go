@@ -16,12 +16,12 @@ const snapshotPeriodMs = 500
 // prepareSnapshots changes the metadata twice. Each node must then have a snapshot of all of it, and must have deleted
 // the metadata files that exceed its retention.
 func (d *Drill) prepareSnapshots() func() string {
-	d.alterTopic(d.orders.name, "segment.jitter.ms", "1")
-	d.alterTopic(d.orders.name, "segment.jitter.ms", "0")
+	d.alterTopic(d.mainTopic.name, "segment.jitter.ms", "1")
+	d.alterTopic(d.mainTopic.name, "segment.jitter.ms", "0")
 	end := int64(d.image().Offset()) + 1
 	return func() string {
-		for _, n := range d.up() {
-			if text := metadataFilesComplaint(n, end); text != "" {
+		for _, n := range d.availableNodes() {
+			if text := metadataFilesProblem(n, end); text != "" {
 				return n.Name + " " + text
 			}
 		}
@@ -29,7 +29,7 @@ func (d *Drill) prepareSnapshots() func() string {
 	}
 }
 
-func metadataFilesComplaint(n *cluster.Node, end int64) string {
+func metadataFilesProblem(n *cluster.Node, end int64) string {
 	dir := n.Disk.Root(0) + stream.MetadataName + "-0/"
 	names, _ := n.Disk.Names(strings.TrimSuffix(dir, "/"))
 	var snapshots []int64
@@ -90,7 +90,7 @@ func (d *Drill) awaitRebalance() bool {
 // deleteDelayMs is the file.delete.delay.ms of the topic in preparePurge.
 const deleteDelayMs = 300
 
-// preparePurge deletes records. Their segment files must leave the disks after file.delete.delay.ms.
+// preparePurge deletes records. The brokers must remove their segment files after file.delete.delay.ms.
 func (d *Drill) preparePurge() func() string {
 	if Time(d.config().RetentionCheckMs)*millisecond > longestPeriod {
 		return nil
@@ -98,7 +98,7 @@ func (d *Drill) preparePurge() func() string {
 	t := d.fillSegments()
 	d.alterTopic(t.name, "file.delete.delay.ms", fmt.Sprint(deleteDelayMs))
 	d.do(step{to: d.leader(t.name, 0), req: deleteRecordsRequest(t.name, 0, oldRecords-1),
-		waits: 2 * d.followerDelay()})
+		allowedWait: 2 * d.followerDelay()})
 	d.sleep(Time(d.config().RetentionCheckMs) * millisecond)
 	return func() string {
 		return d.eachReplica(t, func(n *cluster.Node, _ stream.ID) string {
@@ -114,7 +114,7 @@ func (d *Drill) preparePurge() func() string {
 
 const firstSegment = "00000000000000000000"
 
-// prepareScrub: each replica reads the new closed segments within log.scrub.days.
+// prepareScrub creates closed segments, which each replica must read within log.scrub.days.
 func (d *Drill) prepareScrub() func() string {
 	if d.w.Opt.Groups.WallSpeed != 0 { // the schedule follows the wall clock
 		return nil

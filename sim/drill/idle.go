@@ -5,10 +5,10 @@ import (
 	"odradek/sim/scenario"
 )
 
-// watchIdle leaves the cluster alone, and checks that the healthy nodes do nothing but keep in touch. One period in
-// twenty outlasts the 30-second timeouts between nodes.
+// watchIdle sends no requests for a while, and verifies that the healthy nodes exchange only their periodic requests.
+// In one case out of twenty, it waits longer than the 30-second timeouts between nodes.
 func (d *Drill) watchIdle() {
-	d.settle()
+	d.awaitStable()
 	d.sleep(second + d.followerDelay()) // for a second after a leader change, followers poll on purpose
 	period := scenario.Pick(&d.rng, second, second, 3*second)
 	if d.rng.IntN(20) == 0 {
@@ -20,7 +20,7 @@ func (d *Drill) watchIdle() {
 		requests[i] = ch.Requests
 	}
 	work := idleWork{d, period, map[*cluster.Node]map[string]int{}}
-	d.watchEffects(work.complain, func() { d.sleep(period) })
+	d.watchEffects(work.findRepeatedWork, func() { d.sleep(period) })
 	if now := d.image().Offset(); now != offset {
 		d.fail("waste", "the metadata log grew from offset %d to %d in %s without a request", offset, now, period)
 	}

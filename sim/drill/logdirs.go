@@ -33,7 +33,7 @@ func checkLogDirMove(d *Drill) {
 	t, p := d.createTopic(1, 1), d.newProducer()
 	d.produce(&p, t, 0)
 	n := d.leader(t.name, 0)()
-	d.rejects("an unknown log directory", errcode.LogDirNotFound, fixed(n), moveRequest(t.name, "/none"))
+	d.expectError("an unknown log directory", errcode.LogDirNotFound, fixed(n), moveRequest(t.name, "/none"))
 	if target := d.rng.IntN(d.w.Opt.Dirs); !n.Cfg.At(d.image()).Cordoned(cluster.DirPath(target)) {
 		path := cluster.DirPath(target)
 		d.do(step{to: fixed(n), req: moveRequest(t.name, path)})

@@ -9,16 +9,17 @@ import (
 	"odradek/sim/scenario"
 )
 
-// checkStaticMember: a static member of a classic group returns without a rebalance, and fences its predecessor.
+// checkStaticMember verifies that a static member of a classic group returns without a rebalance, and fences its
+// predecessor.
 func checkStaticMember(d *Drill) {
 	m, instance := d.newMember(), "instance"
 	if m == nil {
 		return
 	}
 	start := func(waits Time, assignment []byte) (member, []byte) {
-		join := m.join(d.orders.name, "range")
+		join := m.join(d.mainTopic.name, "range")
 		join.Version, join.InstanceID = 5, &instance
-		joined := d.do(step{to: m.to, req: join, waits: waits}).(*kmsg.JoinGroupResponse)
+		joined := d.do(step{to: m.to, req: join, allowedWait: waits}).(*kmsg.JoinGroupResponse)
 		sync := &kmsg.SyncGroupRequest{Version: 3, Group: m.group, MemberID: joined.MemberID, InstanceID: &instance,
 			Generation: joined.Generation}
 		if assignment != nil {
@@ -31,15 +32,16 @@ func checkStaticMember(d *Drill) {
 	old, assigned := start(Time(d.config().Groups.InitialDelayMs)*millisecond,
 		new(kmsg.ConsumerMemberAssignment).AppendTo(nil))
 	successor, inherited := start(0, nil)
-	d.equal("generation and assignment of a static member that has returned", []any{successor.generation, inherited},
+	d.expectEqual("generation and assignment of a static member that has returned",
+		[]any{successor.generation, inherited},
 		[]any{old.generation, assigned})
-	heartbeat, commit := old.heartbeat(), old.commit(d.orders.name, 1)
+	heartbeat, commit := old.heartbeat(), old.commit(d.mainTopic.name, 1)
 	heartbeat.Version, heartbeat.InstanceID, commit.Version, commit.InstanceID = 3, &instance, 7, &instance
-	d.rejects("a replaced static member", errcode.FencedInstanceID, m.to, heartbeat)
-	d.rejects("a replaced static member", errcode.FencedInstanceID, m.to, commit)
+	d.expectError("a replaced static member", errcode.FencedInstanceID, m.to, heartbeat)
+	d.expectError("a replaced static member", errcode.FencedInstanceID, m.to, commit)
 	d.do(step{to: m.to, req: &kmsg.LeaveGroupRequest{Version: 3, Group: m.group,
 		Members: []kmsg.LeaveGroupRequestMember{{InstanceID: &instance}}}})
-	d.rejects("a member that an administrator has removed", errcode.UnknownMemberID, m.to, successor.heartbeat())
+	d.expectError("a member that an administrator has removed", errcode.UnknownMemberID, m.to, successor.heartbeat())
 }
 
 // consumer is a member of a group with the consumer protocol.
@@ -67,10 +69,10 @@ func (c *consumer) partitions() (n int) {
 	return n
 }
 
-// beat sends a heartbeat, and accepts the epoch and the assignment of its response.
-func (d *Drill) beat(c *consumer) { d.beatFor(c, d.orders.name) }
+// sendHeartbeat sends a heartbeat, and accepts the epoch and the assignment of its response.
+func (d *Drill) sendHeartbeat(c *consumer) { d.sendHeartbeatFor(c, d.mainTopic.name) }
 
-func (d *Drill) beatFor(c *consumer, topic string) {
+func (d *Drill) sendHeartbeatFor(c *consumer, topic string) {
 	resp := call[*kmsg.ConsumerGroupHeartbeatResponse](d, c.to, c.request(topic))
 	if c.generation = resp.MemberEpoch; resp.Assignment != nil {
 		c.owned = c.owned[:0:0]
@@ -80,53 +82,55 @@ func (d *Drill) beatFor(c *consumer, topic string) {
 	}
 }
 
-// checkReconciliation: two consumers share the partitions evenly after a few heartbeats, a stable group writes
-// nothing, and a static consumer returns to its partitions.
+// checkReconciliation verifies that two consumers share the partitions evenly after a few heartbeats, that a stable
+// group writes no records, and that a static consumer gets its partitions back when it rejoins.
 func checkReconciliation(d *Drill) {
-	m, instance, total := d.newMember(), "instance", len(d.orders.values)
-	if m == nil || !d.hasConsumerProtocol() || d.config().Groups.LargeAbove < 2 { // large groups assign with a delay
+	m, instance, total := d.newMember(), "instance", len(d.mainTopic.values)
+	// Assignment is delayed in large groups.
+	if m == nil || !d.hasConsumerProtocol() || d.config().Groups.LargeAbove < 2 {
 		return
 	}
 	first, second := newConsumer(m, "first", &instance), newConsumer(m, "second", nil)
-	d.beat(first)
-	d.rejects("an instance ID that is in use", errcode.UnreleasedInstanceID, m.to,
-		newConsumer(m, "twin", &instance).request(d.orders.name))
-	d.beat(second)
-	d.equal("partitions of a new consumer before any is revoked", second.partitions(), 0)
+	d.sendHeartbeat(first)
+	d.expectError("an instance ID that is in use", errcode.UnreleasedInstanceID, m.to,
+		newConsumer(m, "twin", &instance).request(d.mainTopic.name))
+	d.sendHeartbeat(second)
+	d.expectEqual("partitions of a new consumer before any is revoked", second.partitions(), 0)
 	for _, c := range []*consumer{first, first, second, second} {
-		d.beat(c)
+		d.sendHeartbeat(c)
 	}
 	a, b := first.partitions(), second.partitions()
-	d.equal("partitions of two consumers", []int{min(a, b), max(a, b)}, []int{total / 2, total - total/2})
+	d.expectEqual("partitions of two consumers", []int{min(a, b), max(a, b)}, []int{total / 2, total - total/2})
 	described := call[*kmsg.ConsumerGroupDescribeResponse](d, m.to,
 		&kmsg.ConsumerGroupDescribeRequest{Groups: []string{m.group}}).Groups[0]
-	d.equal("state and epochs of a reconciled group",
+	d.expectEqual("state and epochs of a reconciled group",
 		[]any{described.State, described.Epoch, described.AssignmentEpoch},
 		[]any{"Stable", first.generation, second.generation})
-	d.writesNothing("a heartbeat in a stable group", m.group, func() { d.beat(scenario.Pick(&d.rng, first, second)) })
+	d.writesNothing("a heartbeat in a stable group", m.group,
+		func() { d.sendHeartbeat(scenario.Pick(&d.rng, first, second)) })
 	if d.config().Groups.ConsumerMaxSize == 2 {
-		d.rejects("a full group", errcode.GroupMaxSizeReached, m.to,
-			newConsumer(m, "third", nil).request(d.orders.name))
+		d.expectError("a full group", errcode.GroupMaxSizeReached, m.to,
+			newConsumer(m, "third", nil).request(d.mainTopic.name))
 	} else {
 		before := fmt.Sprint(first.generation, first.partitions())
 		first.generation = -2
-		d.beat(first)
+		d.sendHeartbeat(first)
 		first = newConsumer(m, "successor", &instance)
-		d.beat(first)
-		d.equal("epoch and partitions of a static consumer that has returned",
+		d.sendHeartbeat(first)
+		d.expectEqual("epoch and partitions of a static consumer that has returned",
 			fmt.Sprint(first.generation, first.partitions()), before)
 	}
 	second.generation = -1
-	d.beat(second)
-	d.beat(first)
-	d.equal("partitions of the remaining consumer", first.partitions(), total)
+	d.sendHeartbeat(second)
+	d.sendHeartbeat(first)
+	d.expectEqual("partitions of the remaining consumer", first.partitions(), total)
 	first.generation = -1
-	d.beat(first)
+	d.sendHeartbeat(first)
 }
 
-// checkOffsets: a committed offset returns with all of its fields, until it is deleted.
+// checkOffsets verifies that OffsetFetch returns all fields of a committed offset until the offset is deleted.
 func checkOffsets(d *Drill) {
-	m, topic := d.newMember(), d.orders.name
+	m, topic := d.newMember(), d.mainTopic.name
 	if m == nil || d.w.Opt.Groups.WallSpeed != 0 { // a fast wall clock expires the offset
 		return
 	}
@@ -139,61 +143,63 @@ func checkOffsets(d *Drill) {
 	}
 	remove := &kmsg.OffsetDeleteRequest{Group: m.group, Topics: []kmsg.OffsetDeleteRequestTopic{{Topic: topic,
 		Partitions: []kmsg.OffsetDeleteRequestTopicPartition{{}}}}}
-	d.rejects("an unknown group", errcode.GroupIDNotFound, m.to, remove)
+	d.expectError("an unknown group", errcode.GroupIDNotFound, m.to, remove)
 	commit := m.commit(topic, 7)
 	p := &commit.Topics[0].Partitions[0]
 	commit.Version, p.LeaderEpoch, p.Metadata = 6, 3, kmsg.StringPtr("note")
 	d.do(step{to: m.to, req: commit})
-	d.equal("offset, leader epoch and metadata of a commit", fetched(), []any{7, 3, true})
+	d.expectEqual("offset, leader epoch and metadata of a commit", fetched(), []any{7, 3, true})
 	if d.w.Groups != nil {
 		d.w.Groups.Deleting(m.group)
 	}
 	d.do(step{to: m.to, req: remove})
-	d.equal("offset, leader epoch and metadata after OffsetDelete", fetched(), []any{-1, -1, false})
+	d.expectEqual("offset, leader epoch and metadata after OffsetDelete", fetched(), []any{-1, -1, false})
 }
 
-// checkGrowingTopic: a consumer gets the partitions that are added to its topic.
+// checkGrowingTopic verifies that a consumer gets the partitions that are added to its topic.
 func checkGrowingTopic(d *Drill) {
 	m := d.newMember()
-	if m == nil || !d.hasConsumerProtocol() || d.w.Opt.Limits > 0 { // slow metadata can outlast a session
+	if m == nil || !d.hasConsumerProtocol() || d.w.Opt.Limits > 0 { // slow metadata can make a session expire
 		return
 	}
 	t, c := d.createTopic(1, 1), newConsumer(m, "member", nil)
-	d.beatFor(c, t.name)
-	d.change(growRequest(t.name, 2))
-	d.beatFor(c, t.name)
-	d.equal("partitions of a consumer after its topic has grown", c.partitions(), 2)
+	d.sendHeartbeatFor(c, t.name)
+	d.changeMetadata(growRequest(t.name, 2))
+	d.sendHeartbeatFor(c, t.name)
+	d.expectEqual("partitions of a consumer after its topic has grown", c.partitions(), 2)
 	c.generation = -1
-	d.beatFor(c, t.name)
+	d.sendHeartbeatFor(c, t.name)
 	d.deleteTopic(t)
 }
 
-// expireDuringFailure: a member or transaction that its client has abandoned also expires under a new coordinator.
+// expireDuringFailure verifies that a member or transaction that its client has abandoned still expires after the
+// coordinator has failed over.
 func (d *Drill) expireDuringFailure() {
 	g := &d.config().Groups
-	j := scenario.Pick(&d.rng, job{int64(g.MinSessionMs), d.prepareSilentMember},
-		job{int64(g.ConsumerSessionMs), d.prepareSilentConsumer}, job{abandonedMs, d.prepareAbandonedTransaction})
+	j := scenario.Pick(&d.rng, backgroundJob{int64(g.MinSessionMs), d.prepareSilentMember},
+		backgroundJob{int64(g.ConsumerSessionMs), d.prepareSilentConsumer},
+		backgroundJob{abandonedTxnTimeoutMs, d.prepareAbandonedTransaction})
 	missing := j.prepare()
 	d.failSoon()
-	d.settle()
+	d.awaitStable()
 	d.runJob(Time(j.periodMs)*millisecond, missing)
 }
 
-// checkSubscriptionChange: a consumer that subscribes to another topic gets its partitions, and the offsets of a topic
-// are deleted with it.
+// checkSubscriptionChange verifies that a consumer that subscribes to another topic gets its partitions, and the
+// offsets of a topic are deleted with it.
 func checkSubscriptionChange(d *Drill) {
 	m := d.newMember()
-	if m == nil || !d.hasConsumerProtocol() || d.w.Opt.Limits > 0 { // slow metadata can outlast a session
+	if m == nil || !d.hasConsumerProtocol() || d.w.Opt.Limits > 0 { // slow metadata can make a session expire
 		return
 	}
-	t, c := d.createTopic(int32(len(d.orders.values)+1), 1), newConsumer(m, "member", nil)
-	d.beat(c)
-	for range 3 { // to revoke, to confirm it, and to be assigned
-		d.beatFor(c, t.name)
+	t, c := d.createTopic(int32(len(d.mainTopic.values)+1), 1), newConsumer(m, "member", nil)
+	d.sendHeartbeat(c)
+	for range 3 { // one heartbeat each to revoke, to confirm the revocation, and to get the assignment
+		d.sendHeartbeatFor(c, t.name)
 	}
-	d.equal("partitions of a consumer after it has changed its subscription", c.partitions(), len(t.values))
+	d.expectEqual("partitions of a consumer after it has changed its subscription", c.partitions(), len(t.values))
 	c.generation = -1
-	d.beatFor(c, t.name)
+	d.sendHeartbeatFor(c, t.name)
 	d.do(step{to: m.to, req: m.commit(t.name, 0)})
 	if d.w.Groups != nil {
 		d.w.Groups.Deleting(m.group)

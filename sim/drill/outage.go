@@ -12,7 +12,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// The ways in which a node goes out.
+// These are the kinds of outage.
 const (
 	crash     = "crash"
 	shutdown  = "graceful shutdown"
@@ -20,56 +20,57 @@ const (
 	isolation = "network isolation"
 )
 
-// stage is how far the cluster has come with an outage.
-type stage uint8
+// outagePhase is how far the cluster has progressed in handling an outage.
+type outagePhase uint8
 
 const (
-	none     stage = iota
-	planned        // the node is still healthy
-	electing       // the node was the active controller, and the others elect a new one
-	fencing        // the controller has to notice that the broker is gone
+	noOutage outagePhase = iota
+	planned              // the node is still healthy
+	electing             // the node was the active controller, and the others elect a new one
+	fencing              // the controller has not yet fenced the broker
 	handled
 )
 
-// outage is one node that is out, while a majority of the voters and at least one broker stay healthy.
+// outage is the failure of one node, while a majority of the voters and at least one broker stay healthy.
 type outage struct {
 	node  *cluster.Node
 	kind  string
-	stage stage
+	phase outagePhase
 	begin Time
-	since Time // of the stage
+	since Time // when the current phase began
 
-	downtime   Time         // the run's own, which the outage overrides
-	checked    *image.Image // the last metadata that checkBystanders has seen
+	downtime   Time         // the run's configured downtime, which the outage overrides
+	checked    *image.Image // the last metadata that checkOtherNodesUnaffected has seen
 	controller *cluster.Node
-	epoch      record.Epoch // of the quorum, before the outage
+	epoch      record.Epoch // the quorum epoch before the outage
 }
 
-func (o *outage) affects(n *cluster.Node) bool { return o.stage > planned && n == o.node }
+func (o *outage) affects(n *cluster.Node) bool { return o.phase > planned && n == o.node }
 
-// abandons reports whether a client would abandon its request to a node, because the cluster has moved on without it.
-func (o *outage) abandons(n *cluster.Node) bool { return o.stage == handled && n == o.node }
+// abandons reports whether a client would abandon its request to a node, because the cluster has completed the failover
+// from that node.
+func (o *outage) abandons(n *cluster.Node) bool { return o.phase == handled && n == o.node }
 
-func (o *outage) due() Time {
-	if o.stage == planned {
+func (o *outage) beginsAt() Time {
+	if o.phase == planned {
 		return o.begin
 	}
 	return never
 }
 
 func (o *outage) describe(now Time) string {
-	if o.stage <= planned {
+	if o.phase <= planned {
 		return "all nodes are running"
 	}
 	return fmt.Sprintf("the only fault is the %s of %s, %s ago", o.kind, o.node.Name, now-o.begin)
 }
 
-// planOutage chooses the node that goes out, and reports false if the cluster cannot do without any.
+// planOutage chooses the node that will fail. It returns false if the cluster cannot tolerate the failure of any node.
 func (d *Drill) planOutage() bool {
 	if d.w.Alone() {
 		return false
 	}
-	d.settle()
+	d.awaitStable()
 	controller := d.w.QuorumLeader()
 	var voting []record.NodeID // a voter whose disk was replaced is still listed, but does not vote
 	voters := d.describeQuorum().CurrentVoters
@@ -78,7 +79,7 @@ func (d *Drill) planOutage() bool {
 			voting = append(voting, record.NodeID(voters[i].ReplicaID))
 		}
 	}
-	spare := slices.DeleteFunc(d.up(), func(n *cluster.Node) bool {
+	spare := slices.DeleteFunc(d.availableNodes(), func(n *cluster.Node) bool {
 		needed := slices.Contains(voting, n.Self()) && 2*(len(voting)-1) <= len(voters)
 		return needed || slices.Equal(d.brokers(), []*cluster.Node{n})
 	})
@@ -95,16 +96,16 @@ func (d *Drill) planOutage() bool {
 
 // failSoon starts the outage within the next few network hops, so that it hits the requests that follow.
 func (d *Drill) failSoon() {
-	d.outage.stage, d.outage.begin = planned, d.w.Now+Time(d.rng.N(uint64(4*d.w.Opt.LongestTrip())))
-	d.settled = never
+	d.outage.phase, d.outage.begin = planned, d.w.Now+Time(d.rng.N(uint64(4*d.w.Opt.LongestTrip())))
+	d.stableAt = never
 }
 
 func (d *Drill) beginOutage() {
 	o, w := &d.outage, d.w
-	o.stage, o.since, o.checked = fencing, w.Now, d.image()
+	o.phase, o.since, o.checked = fencing, w.Now, d.image()
 	w.Reach(mark.DrillOutage)
 	if o.node == o.controller {
-		o.stage = electing
+		o.phase = electing
 		w.Reach(mark.DrillFailover)
 	}
 	o.downtime, w.Opt.Downtime = w.Opt.Downtime, never // endOutage starts the node
@@ -121,18 +122,18 @@ func (d *Drill) beginOutage() {
 	}
 }
 
-// followOutage checks that the cluster handles the outage in time. It is called whenever the drill waits.
-func (d *Drill) followOutage() {
+// monitorOutage checks that the cluster handles the outage in time. It is called whenever the drill waits.
+func (d *Drill) monitorOutage() {
 	o := &d.outage
-	if o.stage == planned && d.w.Now >= o.begin {
+	if o.phase == planned && d.w.Now >= o.begin {
 		d.beginOutage()
 	}
-	if o.stage <= planned {
+	if o.phase <= planned {
 		return
 	}
-	checkBystanders(d)
+	checkOtherNodesUnaffected(d)
 	missing, bound := "", Time(0)
-	switch o.stage {
+	switch o.phase {
 	case electing:
 		missing, bound = d.withoutController(), d.electionBound()
 	case fencing:
@@ -141,8 +142,8 @@ func (d *Drill) followOutage() {
 		return
 	}
 	if missing == "" {
-		if o.stage, o.since = o.stage+1, d.w.Now; o.stage == handled {
-			d.settled = d.w.Now + d.followerDelay()
+		if o.phase, o.since = o.phase+1, d.w.Now; o.phase == handled {
+			d.stableAt = d.w.Now + d.followerDelay()
 		}
 	} else if d.w.Now > o.since+bound {
 		d.fail("deadline", "after %s, %s", bound, missing)
@@ -154,7 +155,7 @@ func (d *Drill) withoutController() string {
 	if leader == nil || leader == d.outage.node || !leader.Quorum().Active {
 		return "the cluster has no active controller"
 	}
-	for _, n := range d.up() {
+	for _, n := range d.availableNodes() {
 		if n.Quorum().Leader != leader.Self() {
 			return n.Name + " has not found the new active controller"
 		}
@@ -183,8 +184,8 @@ func (d *Drill) fencingBound() Time {
 	return Time(sessionMs)*millisecond + responseBound
 }
 
-// checkBystanders fails the run if the outage has made another node, replica or leader unavailable.
-func checkBystanders(d *Drill) {
+// checkOtherNodesUnaffected fails the run if the outage has made another node, replica or leader unavailable.
+func checkOtherNodesUnaffected(d *Drill) {
 	o, now := &d.outage, d.image()
 	if o.node != o.controller && d.w.Quorum.Epoch() != o.epoch {
 		d.fail("waste", "the controller quorum went from epoch %d to %d although its leader %s is healthy", o.epoch,
@@ -226,7 +227,7 @@ func checkPartitionChange(d *Drill, name string, was, is *image.Partition) {
 func (d *Drill) endOutage() {
 	o, w := d.outage, d.w
 	if o.kind == shutdown {
-		d.within(cluster.DrainBound, func() string {
+		d.requireWithin(cluster.DrainBound, func() string {
 			if o.node.P != nil {
 				return o.node.Name + " has not finished its graceful shutdown"
 			}
@@ -246,7 +247,7 @@ func (d *Drill) endOutage() {
 	}
 	d.outage = outage{}
 	d.disconnect()
-	d.within(d.electionBound()+d.fencingBound()+d.catchUpBound(), d.unhealthy)
+	d.requireWithin(d.electionBound()+d.fencingBound()+d.catchUpBound(), d.unhealthy)
 }
 
 // catchUpBound allows for a follower that copies one small batch per fetch.

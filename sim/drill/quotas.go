@@ -21,7 +21,7 @@ func quotaRequest(entity []image.QuotaEntity, ops ...kmsg.AlterClientQuotasReque
 
 // removeDefaultQuotas removes the quotas that the run has left and that apply to the drill.
 func (d *Drill) removeDefaultQuotas() {
-	d.settled = d.w.Now + d.electionBound() // until the last fault of the run has no effect
+	d.stableAt = d.w.Now + d.electionBound() // allow time for the effects of the run's last fault to end
 	for q := range d.image().Quotas() {
 		if slices.ContainsFunc(q.Entity, func(e image.QuotaEntity) bool { return e.Name != nil }) {
 			continue
@@ -32,10 +32,11 @@ func (d *Drill) removeDefaultQuotas() {
 		}
 		d.do(step{to: d.anyBroker, req: quotaRequest(q.Entity, ops...)})
 	}
-	d.propagate()
+	d.awaitMetadata()
 }
 
-// checkQuota: the tightest quotas of another client, and of another user with this client ID, do not slow the drill.
+// checkQuota sets very low quotas for another client, and for another user with the drill's client ID. It verifies that
+// they do not throttle the drill.
 func checkQuota(d *Drill) {
 	other, own := d.newName(), clientID
 	const one = 1023 << 52 // the bits of 1.0
@@ -45,13 +46,13 @@ func checkQuota(d *Drill) {
 	d.do(step{to: d.anyBroker, req: quotaRequest(client, tight...)})
 	d.do(step{to: d.anyBroker, req: quotaRequest([]image.QuotaEntity{{Type: quota.User, Name: &other},
 		{Type: quota.ClientID, Name: &own}}, tight...)})
-	d.rejects("a quota of zero", errcode.InvalidRequest, d.anyBroker,
+	d.expectError("a quota of zero", errcode.InvalidRequest, d.anyBroker,
 		quotaRequest(client, kmsg.AlterClientQuotasRequestEntryOp{Key: tight[0].Key}))
-	d.propagate()
+	d.awaitMetadata()
 	described := call[*kmsg.DescribeClientQuotasResponse](d, d.anyBroker, &kmsg.DescribeClientQuotasRequest{
 		Components: []kmsg.DescribeClientQuotasRequestComponent{{EntityType: quota.ClientID, Match: &other}}})
-	d.equal("entities in DescribeClientQuotas", len(described.Entries), 1)
-	d.equal("values in DescribeClientQuotas", len(described.Entries[0].Values), len(tight))
-	d.settle()
+	d.expectEqual("entities in DescribeClientQuotas", len(described.Entries), 1)
+	d.expectEqual("values in DescribeClientQuotas", len(described.Entries[0].Values), len(tight))
+	d.awaitStable()
 	checkRecords(d)
 }

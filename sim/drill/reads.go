@@ -25,20 +25,20 @@ func checkTimestamps(d *Drill) {
 	}
 	for range 4 {
 		from := int64(oldTimestamp) + int64(d.rng.IntN(10))
-		d.equal(fmt.Sprintf("first offset at or after %d among the timestamps %v", from, times),
+		d.expectEqual(fmt.Sprintf("first offset at or after %d among the timestamps %v", from, times),
 			d.listOffset(listOffsetsRequest(t.name, 0, from)),
 			slices.IndexFunc(times, func(at int64) bool { return at >= from }))
 	}
 	newest := listOffsetsRequest(t.name, 0, maxTimestamp)
 	newest.Version = 7
-	d.equal(fmt.Sprint("offset of the largest of the timestamps ", times), d.listOffset(newest),
+	d.expectEqual(fmt.Sprint("offset of the largest of the timestamps ", times), d.listOffset(newest),
 		slices.Index(times, slices.Max(times)))
 	d.deleteTopic(t)
 }
 
-// checkFetchLimits: a fetch honors its limits on time and size, and reports the ends of the log.
+// checkFetchLimits verifies that a fetch honors its limits on time and size, and reports the ends of the log.
 func checkFetchLimits(d *Drill) {
-	t, partition := d.orders, d.anyPartition()
+	t, partition := d.mainTopic, d.anyPartition()
 	d.produce(&d.writer, t, partition)
 	d.produce(&d.writer, t, partition)
 	to, end := d.leader(t.name, partition), len(t.values[partition])
@@ -46,16 +46,16 @@ func checkFetchLimits(d *Drill) {
 	small.Version = 5
 	*scenario.Pick(&d.rng, &small.MaxBytes, &small.Topics[0].Partitions[0].PartitionMaxBytes) = 1
 	resp := call[*kmsg.FetchResponse](d, to, small)
-	d.equal("records of a fetch with a limit of one byte", valuesOf(resp), t.values[partition][end-2:end-1])
+	d.expectEqual("records of a fetch with a limit of one byte", valuesOf(resp), t.values[partition][end-2:end-1])
 	p := &resp.Topics[0].Partitions[0]
-	d.equal("log start, last stable offset and high watermark in a fetch",
+	d.expectEqual("log start, last stable offset and high watermark in a fetch",
 		[]int64{p.LogStartOffset, p.LastStableOffset, p.HighWatermark}, []int{t.start[partition], end, end})
 
 	const wait = 2 * latencyBound
-	patient, began := fetchRequest(t.name, partition, end-1), d.w.Now
-	patient.MinBytes, patient.MaxWaitMillis = 1000, int32(wait/millisecond)
-	resp = d.do(step{to: to, req: patient, waits: wait, privileged: true}).(*kmsg.FetchResponse)
-	d.equal("records of a fetch that timed out", valuesOf(resp), t.values[partition][end-1:])
+	waiting, began := fetchRequest(t.name, partition, end-1), d.w.Now
+	waiting.MinBytes, waiting.MaxWaitMillis = 1000, int32(wait/millisecond)
+	resp = d.do(step{to: to, req: waiting, allowedWait: wait, privileged: true}).(*kmsg.FetchResponse)
+	d.expectEqual("records of a fetch that timed out", valuesOf(resp), t.values[partition][end-1:])
 	if took := d.w.Now - began; took < wait {
 		d.fail("waste", "a fetch returned fewer than its minimum bytes after %s, although it may wait %s", took, wait)
 	}
@@ -65,47 +65,48 @@ func checkFetchLimits(d *Drill) {
 	ends := t.requestsInEpoch(partition, epoch)[2].(*kmsg.OffsetForLeaderEpochRequest)
 	ends.Topics[0].Partitions[0].LeaderEpoch = epoch
 	found := call[*kmsg.OffsetForLeaderEpochResponse](d, to, ends).Topics[0].Partitions[0]
-	d.equal("end of the current leader epoch", []any{found.LeaderEpoch, found.EndOffset}, []any{epoch, end})
+	d.expectEqual("end of the current leader epoch", []any{found.LeaderEpoch, found.EndOffset}, []any{epoch, end})
 	byID := fetchRequest("", partition, 0)
 	byID.Version, byID.Topics[0].TopicID = 13, [16]byte{1}
-	d.rejects("an unknown topic ID", errcode.UnknownTopicID, to, byID)
+	d.expectError("an unknown topic ID", errcode.UnknownTopicID, to, byID)
 }
 
 // checkPaging reads the partitions of a topic one by one with DescribeTopicPartitions.
 func checkPaging(d *Drill) {
 	req := &kmsg.DescribeTopicPartitionsRequest{ResponsePartitionLimit: 1,
-		Topics: []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: d.orders.name}}}
-	for i := range d.orders.values {
+		Topics: []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: d.mainTopic.name}}}
+	for i := range d.mainTopic.values {
 		resp := call[*kmsg.DescribeTopicPartitionsResponse](d, d.anyBroker, req)
-		d.equal("partitions of a page", printed(resp.Topics[0].Partitions,
+		d.expectEqual("partitions of a page", sortedStrings(resp.Topics[0].Partitions,
 			func(p kmsg.DescribeTopicPartitionsResponseTopicPartition) string { return fmt.Sprint(p.Partition) }),
 			[]int{i})
-		d.equal("the page has a cursor", resp.NextCursor != nil, i+1 < len(d.orders.values))
+		d.expectEqual("the page has a cursor", resp.NextCursor != nil, i+1 < len(d.mainTopic.values))
 		req.Cursor = (*kmsg.DescribeTopicPartitionsRequestCursor)(resp.NextCursor)
 	}
 }
 
-// checkDuplicateWindow: a leader recognizes retries of a producer's last five batches, and stores no older one again.
+// checkDuplicateWindow verifies that a leader recognizes retries of a producer's last five batches, and stores no older
+// one again.
 func checkDuplicateWindow(d *Drill) {
 	const window = 5
 	if d.w.Opt.Hardships.Forgets || !d.heartbeatsOften() {
 		return
 	}
-	t, partition, p := d.orders, d.anyPartition(), d.newProducer()
+	t, partition, p := d.mainTopic, d.anyPartition(), d.newProducer()
 	var sent []*kmsg.ProduceRequest
 	for range window + 1 {
 		sent = append(sent, d.produce(&p, t, partition))
 	}
 	to := d.leader(t.name, partition)
 	again := call[*kmsg.ProduceResponse](d, to, sent[1]).Topics[0].Partitions[0].BaseOffset
-	d.equal("offset of the fifth last batch", again, len(t.values[partition])-window)
-	d.rejects("the sixth last batch", errcode.OutOfOrderSequenceNumber, to, sent[0])
+	d.expectEqual("offset of the fifth last batch", again, len(t.values[partition])-window)
+	d.expectError("the sixth last batch", errcode.OutOfOrderSequenceNumber, to, sent[0])
 	corrupt := p.request(t.name, partition, 0, "x")
 	batch := corrupt.Topics[0].Partitions[0].Records
 	batch[len(batch)-2]++
-	d.rejects("a wrong CRC", errcode.CorruptMessage, to, corrupt)
+	d.expectError("a wrong CRC", errcode.CorruptMessage, to, corrupt)
 	p.epoch++
-	d.rejects("a new epoch that does not begin at sequence 0", errcode.OutOfOrderSequenceNumber, to,
+	d.expectError("a new epoch that does not begin at sequence 0", errcode.OutOfOrderSequenceNumber, to,
 		p.request(t.name, partition, 0, "x"))
 	d.readAll(t, partition)
 }

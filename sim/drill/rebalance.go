@@ -8,9 +8,10 @@ import (
 	"odradek/core/errcode"
 )
 
-// checkRebalance forms a classic group of two members. A rebalance needs a cause, and must happen if it has one.
+// checkRebalance forms a classic group of two members. It verifies that the group rebalances when the protocol requires
+// it, and at no other time.
 func checkRebalance(d *Drill) {
-	d.settle()
+	d.awaitStable()
 	first := d.newMember()
 	if first == nil {
 		return
@@ -18,11 +19,11 @@ func checkRebalance(d *Drill) {
 	second, delay := *first, Time(d.config().Groups.InitialDelayMs)*millisecond
 	members := []*member{first, &second}
 	for _, m := range members {
-		m.id = d.do(step{to: m.to, req: m.join(d.orders.name, "range"), want: errcode.MemberIDRequired,
+		m.id = d.do(step{to: m.to, req: m.join(d.mainTopic.name, "range"), want: errcode.MemberIDRequired,
 			why: "no member ID"}).(*kmsg.JoinGroupResponse).MemberID
 	}
 	if delay <= latencyBound { // the first member does not wait for the second, and has to join again
-		d.do(step{to: first.to, req: first.join(d.orders.name, "range"), waits: delay})
+		d.do(step{to: first.to, req: first.join(d.mainTopic.name, "range"), allowedWait: delay})
 		members = []*member{&second, first}
 	}
 	began := d.w.Now
@@ -33,19 +34,19 @@ func checkRebalance(d *Drill) {
 	}
 	d.syncTogether(leader, follower)
 
-	rejoined := call[*kmsg.JoinGroupResponse](d, follower.to, follower.join(d.orders.name, "range"))
-	d.equal("generation after a follower has repeated its JoinGroup", rejoined.Generation, follower.generation)
+	rejoined := call[*kmsg.JoinGroupResponse](d, follower.to, follower.join(d.mainTopic.name, "range"))
+	d.expectEqual("generation after a follower has repeated its JoinGroup", rejoined.Generation, follower.generation)
 	d.do(step{to: leader.to, req: leader.heartbeat()})
 	before := leader.generation
 	leader, follower = d.joinTogether([]*member{leader, follower}, 0)
-	d.equal("generation after the leader has joined again", leader.generation, before+1)
+	d.expectEqual("generation after the leader has joined again", leader.generation, before+1)
 	d.syncTogether(leader, follower)
 
 	left := call[*kmsg.LeaveGroupResponse](d, leader.to, &kmsg.LeaveGroupRequest{Version: 3, Group: leader.group,
 		Members: []kmsg.LeaveGroupRequestMember{{MemberID: leader.id}, {MemberID: follower.id}}})
-	d.equal("members in the LeaveGroup response", printed(left.Members,
+	d.expectEqual("members in the LeaveGroup response", sortedStrings(left.Members,
 		func(m kmsg.LeaveGroupResponseMember) string { return m.MemberID }),
-		printed(members, func(m *member) string { return m.id }))
+		sortedStrings(members, func(m *member) string { return m.id }))
 	d.describeTogether(first.group)
 }
 
@@ -54,24 +55,24 @@ func (d *Drill) joinTogether(members []*member, waits Time) (leader, follower *m
 	const gap = latencyBound / 8
 	steps, conns := make([]step, len(members)), make([]*conn, len(members))
 	for i, m := range members {
-		steps[i] = step{to: m.to, req: m.join(d.orders.name, "range"), waits: waits + 2*gap}
+		steps[i] = step{to: m.to, req: m.join(d.mainTopic.name, "range"), allowedWait: waits + 2*gap}
 		d.pickVersion(steps[i].req)
 		conns[i] = d.send(m.to(), steps[i].req)
 		d.sleep(gap)
 	}
 	for i, m := range members {
-		resp, problem := d.finish(conns[i], steps[i])
+		resp, problem := d.awaitResponse(conns[i], steps[i])
 		if problem != "" {
 			d.fail("no-cause", "%s failed although the coordinator is healthy: %s", describe(steps[i].req), problem)
 		}
 		joined := resp.(*kmsg.JoinGroupResponse)
 		if m.generation = joined.Generation; joined.LeaderID == m.id {
 			leader, follower = m, members[1-i]
-			d.equal("members in the leader's JoinGroup response", len(joined.Members), len(members))
+			d.expectEqual("members in the leader's JoinGroup response", len(joined.Members), len(members))
 		}
 	}
-	d.equal("one member is the group's leader", leader != nil, true)
-	d.equal("generation of the follower", follower.generation, leader.generation)
+	d.expectEqual("one member is the group's leader", leader != nil, true)
+	d.expectEqual("generation of the follower", follower.generation, leader.generation)
 	return leader, follower
 }
 
@@ -80,7 +81,7 @@ func (d *Drill) syncTogether(leader, follower *member) {
 	var assignments []kmsg.SyncGroupRequestGroupAssignment
 	for i, m := range []*member{leader, follower} {
 		own := kmsg.ConsumerMemberAssignment{
-			Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: d.orders.name, Partitions: []int32{int32(i)}}}}
+			Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: d.mainTopic.name, Partitions: []int32{int32(i)}}}}
 		assignments = append(assignments,
 			kmsg.SyncGroupRequestGroupAssignment{MemberID: m.id, MemberAssignment: own.AppendTo(nil)})
 	}
@@ -89,12 +90,13 @@ func (d *Drill) syncTogether(leader, follower *member) {
 		if m == leader {
 			req.GroupAssignment = assignments
 		}
-		d.equal("assignment in SyncGroup", call[*kmsg.SyncGroupResponse](d, m.to, req).MemberAssignment,
+		d.expectEqual("assignment in SyncGroup", call[*kmsg.SyncGroupResponse](d, m.to, req).MemberAssignment,
 			assignments[i].MemberAssignment)
 	}
 }
 
-// describeTogether: a request that names several groups of one coordinator has exactly one result for each.
+// describeTogether verifies that a DescribeGroups request for several groups of one coordinator returns exactly one
+// result for each.
 func (d *Drill) describeTogether(group string) {
 	first, names := d.groupCoordinator(group), []string{group}
 	for i := range 8 {
@@ -103,6 +105,6 @@ func (d *Drill) describeTogether(group string) {
 		}
 	}
 	described := call[*kmsg.DescribeGroupsResponse](d, first, &kmsg.DescribeGroupsRequest{Groups: names})
-	d.equal("groups in DescribeGroups", printed(described.Groups,
+	d.expectEqual("groups in DescribeGroups", sortedStrings(described.Groups,
 		func(g kmsg.DescribeGroupsResponseGroup) string { return g.Group }), names)
 }

@@ -14,7 +14,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// The timestamps with which ListOffsets asks for the ends of a log.
+// These are the special ListOffsets timestamps that request the latest and the earliest offset.
 const (
 	latest   = -1
 	earliest = -2
@@ -32,7 +32,7 @@ type producer struct {
 	transactionalID *string
 	id              int64
 	epoch           int16
-	sequences       map[string]int32 // the next one, by topic and partition
+	sequences       map[string]int32 // the next sequence number, by topic and partition
 }
 
 func (d *Drill) newProducer() producer {
@@ -121,13 +121,14 @@ func (d *Drill) listOffset(req *kmsg.ListOffsetsRequest) int64 {
 	return call[*kmsg.ListOffsetsResponse](d, to, req).Topics[0].Partitions[0].Offset
 }
 
-// expectEnd compares an offset with the end of the model's partition. A new transaction coordinator may repeat a
-// marker, so after a first marker the model takes unknown offsets for markers; readAll then verifies that they are.
+// expectEnd compares an offset with the end of the partition in the drill's model. A new transaction coordinator may
+// repeat a marker, so once the partition has a marker, the model assumes that unexpected offsets are markers too.
+// readAll later verifies that assumption.
 func (d *Drill) expectEnd(what string, t *topic, partition int32, end int64) {
 	for slices.Contains(t.values[partition], "") && int64(len(t.values[partition])) < end {
 		t.values[partition] = append(t.values[partition], "")
 	}
-	d.equal(what, end, len(t.values[partition]))
+	d.expectEqual(what, end, len(t.values[partition]))
 }
 
 // readAll compares a partition with the model.
@@ -139,16 +140,16 @@ func (d *Drill) readAll(t *topic, partition int32) {
 		sent := d.w.Now
 		more := valuesOf(call[*kmsg.FetchResponse](d, d.leader(t.name, partition),
 			fetchRequest(t.name, partition, len(got))))
-		if got = append(got, more...); len(more) == 0 && sent >= d.settled { // a new leader may lack the watermark
+		if got = append(got, more...); len(more) == 0 && sent >= d.stableAt { // a new leader's high watermark may lag
 			break
 		}
 	}
-	d.equal(fmt.Sprintf("records of %s-%d", t.name, partition), got, want)
+	d.expectEqual(fmt.Sprintf("records of %s-%d", t.name, partition), got, want)
 }
 
 // writablePartitions returns the partitions of the drill's main topic that the outage leaves writable.
 func (d *Drill) writablePartitions() (list []int32) {
-	t, _ := d.image().Topic(d.orders.name)
+	t, _ := d.image().Topic(d.mainTopic.name)
 	for i := range int32(len(t.Partitions)) {
 		if d.writable(t, i) {
 			list = append(list, i)
@@ -162,30 +163,31 @@ func (d *Drill) anyPartition() int32 { return scenario.Pick(&d.rng, d.writablePa
 // checkRecords writes to every partition and reads it back.
 func checkRecords(d *Drill) {
 	for _, partition := range d.writablePartitions() {
-		d.produce(&d.writer, d.orders, partition)
-		d.readAll(d.orders, partition)
+		d.produce(&d.writer, d.mainTopic, partition)
+		d.readAll(d.mainTopic, partition)
 	}
 }
 
-// checkLongPoll: a fetch that waits on an idle partition returns as soon as there is a record, and not before.
+// checkLongPoll verifies that a fetch that waits on an idle partition returns as soon as there is a record, and not
+// before.
 func checkLongPoll(d *Drill) {
-	d.settle()
+	d.awaitStable()
 	partition := d.anyPartition()
-	req := fetchRequest(d.orders.name, partition, len(d.orders.values[partition]))
+	req := fetchRequest(d.mainTopic.name, partition, len(d.mainTopic.values[partition]))
 	req.MinBytes, req.MaxWaitMillis = 1, timeoutMs
 	d.pickVersion(req)
-	c := d.send(d.leader(d.orders.name, partition)(), req)
+	c := d.send(d.leader(d.mainTopic.name, partition)(), req)
 	d.sleep(latencyBound)
 	if c.resp != nil {
 		d.fail("waste", "%s responded to a fetch without records before the fetch's maximum wait time", c.node.Name)
 	}
-	d.produce(&d.writer, d.orders, partition)
-	resp, problem := d.finish(c, step{req: req, waits: d.w.Now - c.sent})
+	d.produce(&d.writer, d.mainTopic, partition)
+	resp, problem := d.awaitResponse(c, step{req: req, allowedWait: d.w.Now - c.sent})
 	if problem != "" {
 		d.fail("no-cause", "a waiting fetch failed although the nodes that it needs are healthy: %s", problem)
 	}
-	values := d.orders.values[partition]
-	d.equal("records of a waiting fetch", valuesOf(resp.(*kmsg.FetchResponse)), values[len(values)-1:])
+	values := d.mainTopic.values[partition]
+	d.expectEqual("records of a waiting fetch", valuesOf(resp.(*kmsg.FetchResponse)), values[len(values)-1:])
 }
 
 // nonLeader returns a healthy broker that does not lead a partition, or nil.
@@ -197,48 +199,49 @@ func (d *Drill) nonLeader(leader route) *cluster.Node {
 }
 
 func checkProduceRejections(d *Drill) {
-	d.settle()
-	t, partition, p := d.orders, d.anyPartition(), d.newProducer()
+	d.awaitStable()
+	t, partition, p := d.mainTopic, d.anyPartition(), d.newProducer()
 	to, plain := d.leader(t.name, partition), record.PlainSpec(0)
 	p.epoch++
 	first := d.produce(&p, t, partition)
 	again := call[*kmsg.ProduceResponse](d, to, first).Topics[0].Partitions[0].BaseOffset
-	d.equal("offset of a repeated batch", again, len(t.values[partition])-1)
+	d.expectEqual("offset of a repeated batch", again, len(t.values[partition])-1)
 
 	if d.heartbeatsOften() {
-		d.rejects("a gap in the sequence numbers", errcode.OutOfOrderSequenceNumber, to,
+		d.expectError("a gap in the sequence numbers", errcode.OutOfOrderSequenceNumber, to,
 			p.request(t.name, partition, 1, "x"))
 	}
 	p.epoch--
-	d.rejects("an old producer epoch", errcode.InvalidProducerEpoch, to, p.request(t.name, partition, 0, "x"))
-	d.rejects("a batch above max.message.bytes", errcode.MessageTooLarge, to,
+	d.expectError("an old producer epoch", errcode.InvalidProducerEpoch, to, p.request(t.name, partition, 0, "x"))
+	d.expectError("a batch above max.message.bytes", errcode.MessageTooLarge, to,
 		produceRequest(t.name, partition, plain, scenario.WallBase, strings.Repeat("x", maxMessageBytes)))
-	d.rejects("a timestamp a year ahead", errcode.InvalidTimestamp, to,
+	d.expectError("a timestamp a year ahead", errcode.InvalidTimestamp, to,
 		produceRequest(t.name, partition, plain, scenario.WallBase+365*24*3_600_000, "x"))
-	d.rejects("an unknown topic", errcode.UnknownTopicOrPartition, to,
+	d.expectError("an unknown topic", errcode.UnknownTopicOrPartition, to,
 		produceRequest(d.newName(), 0, plain, scenario.WallBase, "x"))
-	d.rejects("an unknown partition", errcode.UnknownTopicOrPartition, to,
+	d.expectError("an unknown partition", errcode.UnknownTopicOrPartition, to,
 		produceRequest(t.name, int32(len(t.values)), plain, scenario.WallBase, "x"))
 	req := produceRequest(t.name, partition, plain, scenario.WallBase, "x")
 	if n := d.nonLeader(to); n != nil {
-		d.rejects("a partition that another broker leads", errcode.NotLeaderOrFollower, fixed(n), req)
+		d.expectError("a partition that another broker leads", errcode.NotLeaderOrFollower, fixed(n), req)
 	}
 	req.Acks = 2
-	d.rejects("acks=2", errcode.InvalidRequiredAcks, to, req)
+	d.expectError("acks=2", errcode.InvalidRequiredAcks, to, req)
 	d.readAll(t, partition) // no rejected record was stored
 }
 
 func checkReadRejections(d *Drill) {
-	d.settle()
-	t, partition := d.orders, d.anyPartition()
+	d.awaitStable()
+	t, partition := d.mainTopic, d.anyPartition()
 	to, end := d.leader(t.name, partition), len(t.values[partition])
 	if d.heartbeatsOften() {
-		d.rejects("an offset beyond the log end", errcode.OffsetOutOfRange, to, fetchRequest(t.name, partition, end+1))
+		d.expectError("an offset beyond the log end", errcode.OffsetOutOfRange, to,
+			fetchRequest(t.name, partition, end+1))
 	}
-	d.rejects("an offset beyond the high watermark", errcode.OffsetOutOfRange, to,
+	d.expectError("an offset beyond the high watermark", errcode.OffsetOutOfRange, to,
 		deleteRecordsRequest(t.name, partition, end+1))
 	if n := d.nonLeader(to); n != nil {
-		d.rejects("a partition that another broker leads", errcode.NotLeaderOrFollower, fixed(n),
+		d.expectError("a partition that another broker leads", errcode.NotLeaderOrFollower, fixed(n),
 			listOffsetsRequest(t.name, partition, latest))
 	}
 	described, _ := d.image().Topic(t.name)
@@ -247,11 +250,11 @@ func checkReadRejections(d *Drill) {
 		d.do(step{to: to, req: req})
 	}
 	for _, req := range t.requestsInEpoch(partition, epoch+1) {
-		d.rejects("a future leader epoch", errcode.UnknownLeaderEpoch, to, req)
+		d.expectError("a future leader epoch", errcode.UnknownLeaderEpoch, to, req)
 	}
 	for _, req := range t.requestsInEpoch(partition, epoch-1) {
 		if epoch > 0 {
-			d.rejects("an old leader epoch", errcode.FencedLeaderEpoch, to, req)
+			d.expectError("an old leader epoch", errcode.FencedLeaderEpoch, to, req)
 		}
 	}
 	session := fetchRequest(t.name, partition, 0)
@@ -260,7 +263,7 @@ func checkReadRejections(d *Drill) {
 	if d.config().Authorizer { // a session is valid only on the connection on which it was authorized
 		unknown = errcode.InvalidFetchSessionEpoch
 	}
-	d.rejects("an unknown fetch session", unknown, to, session)
+	d.expectError("an unknown fetch session", unknown, to, session)
 }
 
 // requestsInEpoch returns each kind of request in which a client states the leader epoch that it knows.
@@ -281,37 +284,40 @@ func deleteRecordsRequest(topic string, partition int32, offset int) *kmsg.Delet
 
 // checkDeleteRecords deletes the oldest record of a partition.
 func checkDeleteRecords(d *Drill) {
-	t, partition := d.orders, d.anyPartition()
+	t, partition := d.mainTopic, d.anyPartition()
 	to, start := d.leader(t.name, partition), t.start[partition]+1
 	// The leader responds when its followers have reported the new log start offset in a fetch.
-	d.do(step{to: to, req: deleteRecordsRequest(t.name, partition, start), waits: 2 * d.followerDelay()})
+	d.do(step{to: to, req: deleteRecordsRequest(t.name, partition, start), allowedWait: 2 * d.followerDelay()})
 	t.start[partition] = start
 	described, _ := d.image().Topic(t.name)
 	for _, id := range described.Partitions[partition].Isr {
 		s, _ := d.node(id).P.Core.Look(stream.ID{Topic: described.ID, Partition: partition})
-		d.equal("log start offset on "+d.node(id).Name+" after DeleteRecords", s.LogStart, start)
+		d.expectEqual("log start offset on "+d.node(id).Name+" after DeleteRecords", s.LogStart, start)
 	}
-	d.equal("earliest offset after DeleteRecords", d.listOffset(listOffsetsRequest(t.name, partition, earliest)), start)
-	d.rejects("an offset below the log start", errcode.OffsetOutOfRange, to, fetchRequest(t.name, partition, start-1))
+	d.expectEqual("earliest offset after DeleteRecords", d.listOffset(listOffsetsRequest(t.name, partition, earliest)),
+		start)
+	d.expectError("an offset below the log start", errcode.OffsetOutOfRange, to,
+		fetchRequest(t.name, partition, start-1))
 	d.readAll(t, partition)
 }
 
 // checkMinInsync raises min.insync.replicas above the number of healthy replicas of a partition, and lowers it again.
 func checkMinInsync(d *Drill) {
-	t, _ := d.image().Topic(d.orders.name)
+	t, _ := d.image().Topic(d.mainTopic.name)
 	partition := d.anyPartition()
 	p := t.Partitions[partition]
 	if len(p.Isr) == len(p.Replicas) {
 		return
 	}
 	d.alterTopic(t.Name, "min.insync.replicas", fmt.Sprint(len(p.Replicas)))
-	d.rejects("fewer in-sync replicas than min.insync.replicas", errcode.NotEnoughReplicas, d.leader(t.Name, partition),
+	d.expectError("fewer in-sync replicas than min.insync.replicas", errcode.NotEnoughReplicas,
+		d.leader(t.Name, partition),
 		d.writer.request(t.Name, partition, 0, "x"))
 	d.alterTopic(t.Name, "min.insync.replicas", fmt.Sprint(minInsync(len(p.Replicas))))
 	checkRecords(d)
 }
 
-// produceDuringFailure: writes that are under way when a node fails complete, each exactly once.
+// produceDuringFailure verifies that writes complete exactly once although a node fails while they are in flight.
 func (d *Drill) produceDuringFailure() {
 	d.failSoon()
 	if !d.w.Opt.Hardships.Forgets { // a retry is a duplicate if the producer ID expires during the failover

@@ -16,10 +16,11 @@ import (
 )
 
 const (
-	// latencyBound is the limit for a request on a settled cluster, where a network hop or a disk operation takes at
-	// most a millisecond. It is below every timer of the broker, so a request that waits for one exceeds it.
+	// latencyBound is the longest time that a request may take on a stable cluster, where a network hop or a disk
+	// operation takes at most a millisecond. It is shorter than every timer of the broker, so a request that waits for
+	// a timer exceeds it.
 	latencyBound = 80 * millisecond
-	// responseBound is how long any request may stay without a response once the cluster has settled.
+	// responseBound is how long any request may stay without a response once the cluster is stable.
 	responseBound = second
 	// timeoutMs is the timeout in requests. It is so long that a timeout never ends a request that hangs.
 	timeoutMs = 120_000
@@ -27,8 +28,8 @@ const (
 	retryPause = 40 * millisecond
 )
 
-// transient are the errors with which a cluster reports that it is unavailable for the moment.
-var transient = []errcode.Code{errcode.UnknownTopicOrPartition, errcode.LeaderNotAvailable,
+// transientErrors are the errors with which a cluster reports that it is temporarily unavailable.
+var transientErrors = []errcode.Code{errcode.UnknownTopicOrPartition, errcode.LeaderNotAvailable,
 	errcode.NotLeaderOrFollower, errcode.RequestTimedOut, errcode.CoordinatorLoadInProgress,
 	errcode.CoordinatorNotAvailable, errcode.NotCoordinator, errcode.NotEnoughReplicas,
 	errcode.NotEnoughReplicasAppend, errcode.NotController, errcode.ConcurrentTransactions,
@@ -55,13 +56,13 @@ func fixed(n *cluster.Node) route { return func() *cluster.Node { return n } }
 // step is a request and what the drill expects of it.
 type step struct {
 	to   route
-	req  kmsg.Request // its version is the lowest that has the fields in use
+	req  kmsg.Request // its version must be the lowest one that has all the fields in use
 	want errcode.Code
-	why  string // the condition that want is documented for
-	// waits is how long the broker may hold the request on purpose.
-	waits Time
-	// exact keeps the request's version, for results that depend on it.
-	exact bool
+	why  string // describes the condition for which the error in want is documented
+	// allowedWait is how long the broker may hold the request on purpose.
+	allowedWait Time
+	// keepVersion keeps the request's version, for results that depend on it.
+	keepVersion bool
 	// user sends the request. If it is empty, Drill.authorize chooses one, unless the request is privileged.
 	user       string
 	privileged bool
@@ -72,13 +73,13 @@ func call[R kmsg.Response](d *Drill, to route, req kmsg.Request) R {
 	return d.do(step{to: to, req: req}).(R)
 }
 
-// rejects sends a request that meets the condition of a documented rejection.
-func (d *Drill) rejects(why string, want errcode.Code, to route, req kmsg.Request) {
+// expectError sends an invalid request, and verifies that the broker returns the documented error.
+func (d *Drill) expectError(why string, want errcode.Code, to route, req kmsg.Request) {
 	d.do(step{to: to, req: req, want: want, why: why})
 }
 
-// rejectsAll sends requests that must each be rejected, and checks that none of them changes the metadata.
-func (d *Drill) rejectsAll(to route, steps []step) {
+// expectErrors sends requests that must each be rejected, and checks that none of them changes the metadata.
+func (d *Drill) expectErrors(to route, steps []step) {
 	var before *image.Image
 	// Each broker may prefetch a block of producer IDs meanwhile. The requests are then repeated.
 	for range len(d.w.Nodes) + 1 {
@@ -91,13 +92,13 @@ func (d *Drill) rejectsAll(to route, steps []step) {
 			break
 		}
 	}
-	d.equal("end of the metadata log after requests that change nothing", d.image().Offset(), before.Offset())
+	d.expectEqual("end of the metadata log after requests that change nothing", d.image().Offset(), before.Offset())
 }
 
-// change sends a valid request that changes the metadata, and waits until all nodes have the change.
-func (d *Drill) change(req kmsg.Request) {
+// changeMetadata sends a valid request that changes the metadata, and waits until all nodes have the change.
+func (d *Drill) changeMetadata(req kmsg.Request) {
 	d.do(step{to: d.anyBroker, req: req})
-	d.propagate()
+	d.awaitMetadata()
 }
 
 // slack is the extra time that any work may take if small limits divide it into many steps.
@@ -108,9 +109,10 @@ func (d *Drill) slack() Time {
 	return 0
 }
 
-// do sends a request until it has the expected result. It retries only while errors have a cause.
+// do sends a request until it has the expected result. It retries only while a known cause, such as an outage, explains
+// the errors.
 func (d *Drill) do(s step) kmsg.Response {
-	if !s.exact {
+	if !s.keepVersion {
 		d.pickVersion(s.req)
 	}
 	if s.user == "" {
@@ -120,11 +122,11 @@ func (d *Drill) do(s step) kmsg.Response {
 		sent, problem := d.w.Now, "no broker is available"
 		if n := s.to(); n != nil {
 			var resp kmsg.Response
-			if resp, problem = d.finish(d.sendAs(s.user, n, s.req), s); problem == "" {
+			if resp, problem = d.awaitResponse(d.sendAs(s.user, n, s.req), s); problem == "" {
 				return resp
 			}
 		}
-		if sent >= d.settled {
+		if sent >= d.stableAt {
 			d.fail("no-cause", "%s failed although the nodes that it needs are healthy: %s", describe(s.req), problem)
 		}
 		d.sleep(retryPause)
@@ -137,10 +139,13 @@ func (d *Drill) pickVersion(req kmsg.Request) {
 	req.SetVersion(int16(scenario.Between(&d.rng, lowest, max(lowest, span[1]))))
 }
 
-// finish waits for a response and checks it. It returns the response, or the problem that a client would retry after.
-func (d *Drill) finish(c *conn, s step) (resp kmsg.Response, problem string) {
-	s.waits += d.slack()
-	overdue := func() bool { return d.settled < never && d.w.Now > max(c.sent, d.settled)+s.waits+responseBound }
+// awaitResponse waits for a response and checks it. It returns either the response or a description of a retriable
+// failure.
+func (d *Drill) awaitResponse(c *conn, s step) (resp kmsg.Response, problem string) {
+	s.allowedWait += d.slack()
+	overdue := func() bool {
+		return d.stableAt < never && d.w.Now > max(c.sent, d.stableAt)+s.allowedWait+responseBound
+	}
 	d.await(never, func() bool { return c.resp != nil || c.lost || d.outage.abandons(c.node) || overdue() })
 	switch {
 	case c.resp != nil:
@@ -153,7 +158,7 @@ func (d *Drill) finish(c *conn, s step) (resp kmsg.Response, problem string) {
 	}
 	switch code := firstError(reflect.ValueOf(c.resp)); {
 	case code == s.want:
-	case slices.Contains(transient, code) && (s.want == errcode.None || c.sent < d.settled):
+	case slices.Contains(transientErrors, code) && (s.want == errcode.None || c.sent < d.stableAt):
 		return nil, fmt.Sprintf("%s returned %v", c.node.Name, code)
 	case s.want == errcode.None:
 		d.fail("no-cause", "%s rejected a valid %s with %v", c.node.Name, describe(s.req), code)
@@ -166,9 +171,9 @@ func (d *Drill) finish(c *conn, s step) (resp kmsg.Response, problem string) {
 	if flaw != "" {
 		d.fail("content", "the response to a %s has %s", describe(s.req), flaw)
 	}
-	if took := d.w.Now - c.sent; c.sent >= d.settled && took > s.waits+latencyBound {
+	if took := d.w.Now - c.sent; c.sent >= d.stableAt && took > s.allowedWait+latencyBound {
 		d.fail("waste", "%s took %s for a %s, and the limit is %s", c.node.Name, took, describe(s.req),
-			s.waits+latencyBound)
+			s.allowedWait+latencyBound)
 	}
 	return c.resp, ""
 }

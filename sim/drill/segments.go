@@ -11,7 +11,7 @@ import (
 	"odradek/sim/oracle"
 )
 
-// checkRolling: a log rolls when its records span more than segment.ms, and not earlier.
+// checkRolling verifies that a log rolls when its records span more than segment.ms, and not earlier.
 func checkRolling(d *Drill) {
 	const segmentMs = 1000
 	t := d.createTopic(1, 1, "segment.ms", fmt.Sprint(segmentMs), "segment.jitter.ms", "0")
@@ -21,7 +21,7 @@ func checkRolling(d *Drill) {
 	}
 	dir := to().Disk.FolderOf(t.name + "-0")
 	names, _ := to().Disk.Names(dir)
-	d.equal("base offsets of the segments of "+t.name, printed(oracle.LogFiles(dir, names),
+	d.expectEqual("base offsets of the segments of "+t.name, sortedStrings(oracle.LogFiles(dir, names),
 		func(path string) string { return fmt.Sprint(oracle.BaseOffset(path)) }), []int{0, 2})
 	d.deleteTopic(t)
 }
@@ -29,11 +29,11 @@ func checkRolling(d *Drill) {
 // flushMs is the flush.ms of the topic in prepareFlush.
 const flushMs = 300
 
-// prepareFlush: each replica syncs a record of a topic without fsync after flush.ms.
+// prepareFlush writes a record to a topic without fsync. Each replica must sync it after flush.ms.
 func (d *Drill) prepareFlush() func() string {
 	t, p := d.createTopic(1, d.replicationFactor(), "flush.ms", fmt.Sprint(flushMs)), d.newProducer()
 	d.alterTopic(t.name, "flush.messages", "1000")
-	d.settle()
+	d.awaitStable()
 	d.produce(&p, t, 0)
 	return func() string {
 		return d.eachReplica(t, func(n *cluster.Node, id stream.ID) string {
@@ -45,7 +45,7 @@ func (d *Drill) prepareFlush() func() string {
 	}
 }
 
-// checkCompactionLag: compaction leaves records alone that are younger than min.compaction.lag.ms.
+// checkCompactionLag verifies that compaction does not remove records that are younger than min.compaction.lag.ms.
 func checkCompactionLag(d *Drill, t *topic) {
 	d.alterTopic(t.name, "min.compaction.lag.ms", fmt.Sprint(int64(365*24*3_600_000)))
 	d.alterTopic(t.name, "cleanup.policy", "compact")

@@ -33,9 +33,9 @@ func (d *Drill) createTopic(partitions int32, replicas int, configs ...string) *
 	d.do(step{to: d.anyBroker, req: createRequest(t.name, partitions, replicas, configs...)})
 	d.leadersChanged()
 	created, ok := d.image().Topic(t.name)
-	d.equal("the created topic is in the metadata", ok && len(created.Partitions) == int(partitions), true)
+	d.expectEqual("the created topic is in the metadata", ok && len(created.Partitions) == int(partitions), true)
 	for _, p := range created.Partitions {
-		d.equal("replicas of a new partition", len(p.Replicas), replicas)
+		d.expectEqual("replicas of a new partition", len(p.Replicas), replicas)
 		// As in Kafka, the controller spreads replicas over racks even if a rack has only fenced brokers.
 		if len(p.Isr) < replicas && d.w.Opt.Moves.Racks == 0 {
 			d.fail("waste", "a new partition has the replicas %v and the ISR %v, although %d brokers are healthy",
@@ -46,8 +46,8 @@ func (d *Drill) createTopic(partitions int32, replicas int, configs ...string) *
 }
 
 func (d *Drill) deleteTopic(t *topic) {
-	d.change(&kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMs, TopicNames: []string{t.name}})
-	d.rejects("a deleted topic", errcode.UnknownTopicOrPartition, d.anyBroker, fetchRequest(t.name, 0, 0))
+	d.changeMetadata(&kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMs, TopicNames: []string{t.name}})
+	d.expectError("a deleted topic", errcode.UnknownTopicOrPartition, d.anyBroker, fetchRequest(t.name, 0, 0))
 }
 
 func alterRequest(topic, key, value string) *kmsg.IncrementalAlterConfigsRequest {
@@ -58,13 +58,13 @@ func alterRequest(topic, key, value string) *kmsg.IncrementalAlterConfigsRequest
 
 // alterTopic sets a topic config, and reads it back from any broker.
 func (d *Drill) alterTopic(topic, key, value string) {
-	d.change(alterRequest(topic, key, value))
-	d.equal("value of "+key, d.topicConfig(topic, key), value)
+	d.changeMetadata(alterRequest(topic, key, value))
+	d.expectEqual("value of "+key, d.topicConfig(topic, key), value)
 }
 
 func (d *Drill) topicConfig(topic, key string) string {
 	configs := d.topicConfigs(d.anyBroker, topic, key)
-	d.equal("number of configs in the response for one name", len(configs), 1)
+	d.expectEqual("number of configs in the response for one name", len(configs), 1)
 	return configs[key]
 }
 
@@ -82,10 +82,10 @@ func (d *Drill) topicConfigs(to route, topic string, keys ...string) map[string]
 	return configs
 }
 
-// alterDuringFailure: an administrative request that is under way when a node fails completes.
+// alterDuringFailure verifies that an administrative request completes although a node fails while it is in flight.
 func (d *Drill) alterDuringFailure() {
 	d.failSoon()
-	d.alterTopic(d.orders.name, "segment.jitter.ms", "7")
+	d.alterTopic(d.mainTopic.name, "segment.jitter.ms", "7")
 }
 
 func growRequest(topic string, partitions int) *kmsg.CreatePartitionsRequest {
@@ -99,7 +99,7 @@ func checkTopicLifecycle(d *Drill) {
 	d.do(step{to: d.anyBroker, req: growRequest(t.name, 2)})
 	t.values = append(t.values, nil)
 	d.leadersChanged()
-	d.settle()
+	d.awaitStable()
 	for _, partition := range []int32{0, 1, 1} {
 		d.produce(&p, t, partition)
 	}
@@ -109,16 +109,16 @@ func checkTopicLifecycle(d *Drill) {
 	d.alterTopic(t.name, "cleanup.policy", "compact")
 	keyless := p.request(t.name, 1, 0, "x")
 	keyless.Version = 8
-	d.rejects("a record without a key for a compacted topic", errcode.InvalidRecord, to, keyless)
-	d.rejects("a compacted topic", errcode.PolicyViolation, to, deleteRecordsRequest(t.name, 1, 2))
+	d.expectError("a record without a key for a compacted topic", errcode.InvalidRecord, to, keyless)
+	d.expectError("a compacted topic", errcode.PolicyViolation, to, deleteRecordsRequest(t.name, 1, 2))
 	d.deleteTopic(t)
 }
 
 func checkAdminRejections(d *Drill) {
-	name, unknown := d.orders.name, d.newName()
+	name, unknown := d.mainTopic.name, d.newName()
 	validated := createRequest(unknown, 1, 1)
 	validated.ValidateOnly = true
-	d.rejectsAll(d.anyBroker, []step{
+	d.expectErrors(d.anyBroker, []step{
 		{req: validated},
 		{why: "an existing topic", want: errcode.TopicAlreadyExists, req: createRequest(name, 1, 1)},
 		{why: "an invalid name", want: errcode.InvalidTopicException, req: createRequest("a b", 1, 1)},
@@ -127,7 +127,7 @@ func checkAdminRejections(d *Drill) {
 			req: createRequest(unknown, 1, d.w.Opt.BrokerCount()+1)},
 		{why: "an unknown config", want: errcode.InvalidConfig, req: createRequest(unknown, 1, 1, "no.such", "1")},
 		{why: "as many partitions as before", want: errcode.InvalidPartitions,
-			req: growRequest(name, len(d.orders.values))},
+			req: growRequest(name, len(d.mainTopic.values))},
 		{why: "an unknown topic", want: errcode.UnknownTopicOrPartition, req: growRequest(unknown, 2)},
 		{why: "an unknown topic", want: errcode.UnknownTopicOrPartition,
 			req: &kmsg.DeleteTopicsRequest{TimeoutMillis: timeoutMs, TopicNames: []string{unknown}}},
@@ -149,22 +149,22 @@ func reassignRequest(topic string, replicas []int32) *kmsg.AlterPartitionAssignm
 	return req
 }
 
-// checkReassignment moves a partition to another healthy broker. If a broker is out, it first starts a reassignment
-// to that broker, which cannot finish, and cancels it.
+// checkReassignment moves a partition to another healthy broker. If a broker is unavailable, it first starts a
+// reassignment to that broker, which cannot finish, and cancels it.
 func checkReassignment(d *Drill) {
 	t, p := d.createTopic(1, 1), d.newProducer()
 	d.produce(&p, t, 0)
 	source, target := d.leader(t.name, 0)(), d.anyBroker()
 	if out := d.outage.node; out != nil && d.w.Opt.Nodes[out.ID].Broker {
 		d.reassign(t, out)
-		d.equal("reassignments in progress", d.reassignments(), []string{t.name})
+		d.expectEqual("reassignments in progress", d.reassignments(), []string{t.name})
 		d.reassign(t)
 		d.leadersChanged()
-		d.equal("leader after a cancelled reassignment", d.leader(t.name, 0)() == source, true)
+		d.expectEqual("leader after a cancelled reassignment", d.leader(t.name, 0)() == source, true)
 		d.produce(&p, t, 0)
 	}
 	d.reassign(t, target)
-	d.within(responseBound+4*d.followerDelay(), func() string {
+	d.requireWithin(responseBound+4*d.followerDelay(), func() string {
 		moved, _ := d.image().Topic(t.name)
 		if !slices.Equal(moved.Partitions[0].Replicas, []record.NodeID{target.Self()}) {
 			return fmt.Sprintf("the reassignment from %s to %s has not finished", source.Name, target.Name)
@@ -172,7 +172,7 @@ func checkReassignment(d *Drill) {
 		return ""
 	})
 	d.leadersChanged()
-	d.equal("reassignments in progress", d.reassignments(), []string{})
+	d.expectEqual("reassignments in progress", d.reassignments(), []string{})
 	d.produce(&p, t, 0)
 	d.readAll(t, 0)
 	d.deleteTopic(t)
@@ -200,12 +200,12 @@ func (d *Drill) reassignments() (topics []string) {
 
 // electPreferred gives every partition its preferred leader, so that the controller has no reason to move one later.
 func (d *Drill) electPreferred() {
-	d.settled = max(d.settled, d.w.Now+responseBound) // the run or the outage has only just ended
+	d.stableAt = max(d.stableAt, d.w.Now+responseBound) // the run or the outage has only just ended
 	d.do(step{to: fixed(d.anyBroker()), req: &kmsg.ElectLeadersRequest{TimeoutMillis: timeoutMs}})
 	d.leadersChanged()
 	for t := range d.image().Topics() {
 		for i, p := range t.Partitions {
-			d.equal(fmt.Sprintf("leader of %s-%d after a preferred election", t.Name, i), p.Leader, p.Replicas[0])
+			d.expectEqual(fmt.Sprintf("leader of %s-%d after a preferred election", t.Name, i), p.Leader, p.Replicas[0])
 		}
 	}
 }

@@ -23,7 +23,8 @@ func initRequest(id string, timeoutMs int32) *kmsg.InitProducerIDRequest {
 	return req
 }
 
-// newTransactional returns nil if the transactional ID has no coordinator that can store it.
+// newTransactional initializes a transactional producer. It returns nil if the transactional ID has no coordinator that
+// can store it.
 func (d *Drill) newTransactional(id string, timeoutMs int32) *transactional {
 	to := d.coordinator(config.TransactionsTopic, id)
 	if to == nil {
@@ -45,7 +46,7 @@ func (p *transactional) end(commit bool) *kmsg.EndTxnRequest {
 }
 
 func (d *Drill) lastStable(partition int32) int64 {
-	req := listOffsetsRequest(d.orders.name, partition, latest)
+	req := listOffsetsRequest(d.mainTopic.name, partition, latest)
 	req.IsolationLevel = 1
 	return d.listOffset(req)
 }
@@ -53,49 +54,49 @@ func (d *Drill) lastStable(partition int32) int64 {
 // begin opens a transaction with one record, and returns the record's partition and offset.
 func (d *Drill) begin(p *transactional) (partition int32, offset int) {
 	partition = d.anyPartition()
-	offset = len(d.orders.values[partition])
-	d.do(step{to: p.to, req: p.add(d.orders.name, partition)})
-	d.produce(&p.producer, d.orders, partition)
+	offset = len(d.mainTopic.values[partition])
+	d.do(step{to: p.to, req: p.add(d.mainTopic.name, partition)})
+	d.produce(&p.producer, d.mainTopic, partition)
 	return partition, offset
 }
 
 // awaitMarker waits until read_committed consumers can read past a transaction that has ended.
 func (d *Drill) awaitMarker(partition int32, offset int, bound Time) {
 	for ended := d.w.Now; d.lastStable(partition) <= int64(offset); d.sleep(pollInterval / 4) {
-		if d.settled < never && d.w.Now > max(ended, d.settled)+bound {
+		if d.stableAt < never && d.w.Now > max(ended, d.stableAt)+bound {
 			d.fail("deadline", "%s after a transaction has ended, it still blocks read_committed consumers of %s-%d",
-				d.w.Now-ended, d.orders.name, partition)
+				d.w.Now-ended, d.mainTopic.name, partition)
 		}
 	}
 	// A coordinator repeats a marker if it has not received the response.
-	for d.settle(); len(d.orders.values[partition]) < int(d.lastStable(partition)); {
-		d.orders.values[partition] = append(d.orders.values[partition], "")
+	for d.awaitStable(); len(d.mainTopic.values[partition]) < int(d.lastStable(partition)); {
+		d.mainTopic.values[partition] = append(d.mainTopic.values[partition], "")
 	}
 }
 
 func checkTransaction(d *Drill) {
-	d.settle()
-	p, t := d.newTransactional(d.newName(), d.config().Transactions.MaxTimeoutMs), d.orders
+	d.awaitStable()
+	p, t := d.newTransactional(d.newName(), d.config().Transactions.MaxTimeoutMs), d.mainTopic
 	if p == nil {
 		return
 	}
 	long := initRequest(*p.transactionalID, d.config().Transactions.MaxTimeoutMs+1)
-	d.rejects("a timeout above transaction.max.timeout.ms", errcode.InvalidTxnTimeout, p.to, long)
-	d.rejects("no open transaction", errcode.InvalidTxnState, p.to, p.end(true))
+	d.expectError("a timeout above transaction.max.timeout.ms", errcode.InvalidTxnTimeout, p.to, long)
+	d.expectError("no open transaction", errcode.InvalidTxnState, p.to, p.end(true))
 	early := d.anyPartition()
 	stray := p.request(t.name, early, 0, "x")
 	stray.Version = 11 // earlier versions get INVALID_TXN_STATE
-	d.rejects("a partition that is not in the transaction", errcode.TransactionAbortable,
+	d.expectError("a partition that is not in the transaction", errcode.TransactionAbortable,
 		d.leader(t.name, early), stray)
 
 	partition, offset := d.begin(p)
-	d.equal("last stable offset during a transaction", d.lastStable(partition), offset)
+	d.expectEqual("last stable offset during a transaction", d.lastStable(partition), offset)
 	d.describeTransaction(p, partition, offset)
 	impostor, future := *p, *p
 	impostor.id, future.epoch = p.id+1, p.epoch+1
-	d.rejects("a wrong producer ID", errcode.InvalidProducerIDMapping, p.to, impostor.end(true))
-	d.rejects("a wrong producer epoch", errcode.ProducerFenced, p.to, future.end(true))
-	d.rejects("a wrong producer epoch", errcode.ProducerFenced, p.to, future.add(t.name, partition))
+	d.expectError("a wrong producer ID", errcode.InvalidProducerIDMapping, p.to, impostor.end(true))
+	d.expectError("a wrong producer epoch", errcode.ProducerFenced, p.to, future.end(true))
+	d.expectError("a wrong producer epoch", errcode.ProducerFenced, p.to, future.add(t.name, partition))
 	commit := d.rng.IntN(2) == 0
 	m := d.newMember()
 	if m != nil {
@@ -103,15 +104,15 @@ func checkTransaction(d *Drill) {
 	}
 	d.do(step{to: p.to, req: p.end(commit)})
 	d.awaitMarker(partition, offset, latencyBound)
-	d.sleep(latencyBound) // for the other markers, and for the coordinator's last record
-	d.rejects("the opposite outcome", errcode.InvalidTxnState, p.to, p.end(!commit))
+	d.sleep(latencyBound) // wait for the other markers, and for the coordinator's last record
+	d.expectError("the opposite outcome", errcode.InvalidTxnState, p.to, p.end(!commit))
 
 	fetch := fetchRequest(t.name, partition, offset)
 	fetch.IsolationLevel = 1
 	fetched := call[*kmsg.FetchResponse](d, d.leader(t.name, partition), fetch).Topics[0].Partitions[0]
-	d.equal("the fetch lists an aborted transaction", len(fetched.AbortedTransactions) > 0, !commit)
+	d.expectEqual("the fetch lists an aborted transaction", len(fetched.AbortedTransactions) > 0, !commit)
 	if m != nil {
-		d.equal("the group has the transaction's offset", len(d.committed(m)) > 0, commit)
+		d.expectEqual("the group has the transaction's offset", len(d.committed(m)) > 0, commit)
 	}
 }
 
@@ -120,33 +121,34 @@ func (d *Drill) commitInTransaction(p *transactional, m *member) {
 	d.do(step{to: p.to, req: &kmsg.AddOffsetsToTxnRequest{TransactionalID: *p.transactionalID, ProducerID: p.id,
 		ProducerEpoch: p.epoch, Group: m.group}})
 	d.do(step{to: m.to, req: &kmsg.TxnOffsetCommitRequest{TransactionalID: *p.transactionalID, ProducerID: p.id,
-		ProducerEpoch: p.epoch, Group: m.group, Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: d.orders.name,
+		ProducerEpoch: p.epoch, Group: m.group, Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: d.mainTopic.name,
 			Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: 1, LeaderEpoch: -1}}}}}})
-	d.equal("offsets of an open transaction", d.committed(m), []int64{})
+	d.expectEqual("offsets of an open transaction", d.committed(m), []int64{})
 }
 
-// describeTransaction: the coordinator and the partition leader both show an open transaction.
+// describeTransaction verifies that both the coordinator and the partition leader report an open transaction.
 func (d *Drill) describeTransaction(p *transactional, partition int32, offset int) {
 	id := *p.transactionalID
 	state := call[*kmsg.DescribeTransactionsResponse](d, p.to,
 		&kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{id}}).TransactionStates[0]
-	d.equal("state in DescribeTransactions", state.State, "Ongoing")
-	d.equal("topics in DescribeTransactions", len(state.Topics), 1)
+	d.expectEqual("state in DescribeTransactions", state.State, "Ongoing")
+	d.expectEqual("topics in DescribeTransactions", len(state.Topics), 1)
 	listed := call[*kmsg.ListTransactionsResponse](d, p.to, &kmsg.ListTransactionsRequest{}).TransactionStates
-	d.equal("the transaction is in ListTransactions", slices.ContainsFunc(listed,
+	d.expectEqual("the transaction is in ListTransactions", slices.ContainsFunc(listed,
 		func(t kmsg.ListTransactionsResponseTransactionState) bool { return t.TransactionalID == id }), true)
 	var starts []int64
-	for _, active := range call[*kmsg.DescribeProducersResponse](d, d.leader(d.orders.name, partition),
-		&kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{{Topic: d.orders.name,
+	for _, active := range call[*kmsg.DescribeProducersResponse](d, d.leader(d.mainTopic.name, partition),
+		&kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{{Topic: d.mainTopic.name,
 			Partitions: []int32{partition}}}}).Topics[0].Partitions[0].ActiveProducers {
 		if active.CurrentTxnStartOffset >= 0 {
 			starts = append(starts, active.CurrentTxnStartOffset)
 		}
 	}
-	d.equal("open transactions in DescribeProducers", starts, []int{offset})
+	d.expectEqual("open transactions in DescribeProducers", starts, []int{offset})
 }
 
-// transactDuringFailure: a commit that is under way when a node fails reaches its partition.
+// transactDuringFailure verifies that a commit marker reaches its partition although a node fails while the commit is
+// in flight.
 func (d *Drill) transactDuringFailure() {
 	p := d.newTransactional(d.newName(), d.config().Transactions.MaxTimeoutMs)
 	if p == nil || d.w.Opt.Hardships.Expires { // an ID that expires during the failover rejects the retry
@@ -159,29 +161,30 @@ func (d *Drill) transactDuringFailure() {
 	d.awaitMarker(partition, offset, responseBound)
 }
 
-// checkFencing: producer IDs are unique, and a new instance of a producer fences the old one in every request version.
+// checkFencing verifies that producer IDs are unique, and a new instance of a producer fences the old one in every
+// request version.
 func checkFencing(d *Drill) {
-	d.settle()
+	d.awaitStable()
 	timeout := d.config().Transactions.MaxTimeoutMs
 	old, other := d.newTransactional(d.newName(), timeout), d.newTransactional(d.newName(), timeout)
 	if old == nil || other == nil {
 		return
 	}
-	d.equal("two new producers have the same ID", old.id == other.id || other.id == d.newProducer().id, false)
+	d.expectEqual("two new producers have the same ID", old.id == other.id || other.id == d.newProducer().id, false)
 	successor := d.newTransactional(*old.transactionalID, timeout)
 	if old.epoch == math.MaxInt16-1 { // the epochs of this producer ID are exhausted
-		d.equal("a successor after the last epoch has a new ID and epoch 0",
+		d.expectEqual("a successor after the last epoch has a new ID and epoch 0",
 			successor.id != old.id && successor.epoch == 0, true)
 		return
 	}
-	d.equal("ID and epoch of a producer's successor", []any{successor.id, successor.epoch},
+	d.expectEqual("ID and epoch of a producer's successor", []any{successor.id, successor.epoch},
 		[]any{old.id, old.epoch + 1})
-	for _, req := range []kmsg.Request{old.end(true), old.add(d.orders.name, 0)} {
+	for _, req := range []kmsg.Request{old.end(true), old.add(d.mainTopic.name, 0)} {
 		req.SetVersion(int16(d.rng.IntN(4)))
 		want := errcode.ProducerFenced
 		if req.GetVersion() < 2 {
 			want = errcode.InvalidProducerEpoch
 		}
-		d.do(step{to: old.to, req: req, exact: true, want: want, why: "the epoch of a fenced producer"})
+		d.do(step{to: old.to, req: req, keepVersion: true, want: want, why: "the epoch of a fenced producer"})
 	}
 }

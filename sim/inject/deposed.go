@@ -10,15 +10,16 @@ import (
 // it crashes or partitions the next leader. The first leader therefore returns with a log that may be longer than the
 // others but has an older epoch. Elections and followers must distinguish the two.
 type deposed struct {
-	node             *cluster.Node // the partitioned leader, or nil
-	topic            string        // it leads this topic's first partition or, if empty, the metadata quorum
-	ends             Time          // time by which it is reconnected
-	successorFailsAt Time          // when its successor fails; 0 until there is one
+	node *cluster.Node // the partitioned leader, or nil
+	// The node leads this topic's first partition or, if topic is empty, the metadata quorum.
+	topic            string
+	reconnectAt      Time // time by which it is reconnected
+	successorFailsAt Time // when its successor fails; 0 until there is one
 	params           cluster.Strike
 }
 
-// deposedStep is the interval at which the network partition is renewed.
-const deposedStep = 10 * Millisecond
+// isolationRenewInterval is the interval at which the network partition is renewed.
+const isolationRenewInterval = 10 * Millisecond
 
 // currentLeader returns the node that considers itself the leader in the highest epoch, or nil.
 func (d *deposed) currentLeader(w *Injector) (leader *cluster.Node) {
@@ -40,7 +41,7 @@ func (d *deposed) currentLeader(w *Injector) (leader *cluster.Node) {
 
 // depose starts to isolate the leader of the quorum, or of a topic that clients write to.
 func (w *Injector) depose(b *cluster.Strike) bool {
-	d := deposed{ends: w.Now + 6*Second, params: *b}
+	d := deposed{reconnectAt: w.Now + 6*Second, params: *b}
 	if len(w.Opt.Topics) > 0 && (b.Small%2 == 0 || len(w.Voters()) < 3) {
 		d.topic = w.Opt.Topics[b.Small/2%len(w.Opt.Topics)].Name
 	}
@@ -48,16 +49,17 @@ func (w *Injector) depose(b *cluster.Strike) bool {
 		return false
 	}
 	w.deposed = d
-	w.keepDeposed()
+	w.keepLeaderIsolated()
 	return true
 }
 
-// keepDeposed keeps the old leader isolated until its successor fails.
-func (w *Injector) keepDeposed() {
+// keepLeaderIsolated keeps the old leader isolated until its successor fails.
+func (w *Injector) keepLeaderIsolated() {
 	d := &w.deposed
 	next := d.currentLeader(w)
 	succeeded := next != nil && next != d.node
-	if w.Phase != cluster.PhaseSafety || w.Now >= d.ends || d.successorFailsAt > 0 && w.Now >= d.successorFailsAt {
+	if w.Phase != cluster.PhaseSafety || w.Now >= d.reconnectAt ||
+		d.successorFailsAt > 0 && w.Now >= d.successorFailsAt {
 		if w.Phase == cluster.PhaseSafety && succeeded {
 			w.failSuccessor(next)
 		}
@@ -65,10 +67,10 @@ func (w *Injector) keepDeposed() {
 		return
 	}
 	if d.successorFailsAt == 0 && succeeded {
-		d.successorFailsAt = w.Now + Time(1+d.params.Small)*deposedStep
+		d.successorFailsAt = w.Now + Time(1+d.params.Small)*isolationRenewInterval
 	}
-	w.Isolate(d.node, 2*deposedStep)
-	w.After(deposedStep, cluster.Event{Kind: cluster.EvDeposed})
+	w.Isolate(d.node, 2*isolationRenewInterval)
+	w.After(isolationRenewInterval, cluster.Event{Kind: cluster.EvDeposed})
 }
 
 // failSuccessor crashes or isolates the new leader.

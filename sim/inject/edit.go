@@ -7,8 +7,8 @@ import (
 	"odradek/sim/scenario"
 )
 
-// Edit applies Config.Edit to the options, and schedules the faults that it lists. The run has its own copy of the
-// options, but shares the contents of their slices.
+// Edit applies Config.Edit, the list of recorded decisions to replay, to the options. It also schedules the faults in
+// that list. The run has its own copy of the options, but shares the contents of their slices.
 func (w *Injector) Edit() {
 	e := w.Cfg.Edit
 	if err := e.Check(w.Opt); err != nil {

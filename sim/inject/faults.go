@@ -38,6 +38,7 @@ func (w *Injector) fire(k scenario.FaultKind) {
 	w.applyAndCount(k, &b)
 }
 
+// DrawBlow generates the random parameters of one fault.
 func (w *Injector) DrawBlow(rng *prng.Source) cluster.Strike {
 	return cluster.Strike{RNG: rng, N: w.Nodes[rng.IntN(len(w.Nodes))], Size: Time(rng.N(uint64(Second))),
 		Small: rng.IntN(40), Half: rng.IntN(2) == 0}
@@ -69,7 +70,7 @@ func (w *Injector) apply(k scenario.FaultKind, b *cluster.Strike) bool {
 	case scenario.ReplyLost:
 		w.onOpenLink(b.RNG, func(ch *cluster.Channel) { ch.LosesReply = true })
 	case scenario.SwizzleClog:
-		return w.swizzle(b)
+		return w.stallConnections(b)
 	case scenario.OneWayCut:
 		blockOneWay(n, b.Half, b.Size+Second/10)
 		return true
@@ -144,9 +145,9 @@ func (w *Injector) onOpenLink(rng *prng.Source, do func(*cluster.Channel)) bool 
 	return true
 }
 
-// swizzle stalls a random subset of the connections one after another, in both directions, and then resumes them in a
-// different order.
-func (w *Injector) swizzle(b *cluster.Strike) bool {
+// stallConnections stalls a random subset of the connections one after another, in both directions, and then resumes
+// them in a different order.
+func (w *Injector) stallConnections(b *cluster.Strike) bool {
 	open := w.OpenLinks()
 	gap := b.Size / 20
 	for i := range open {

@@ -20,9 +20,9 @@ import (
 // first start, as they do in a unit file or a manifest. The flags apply again after a wipe.
 type firstBoot struct {
 	w       *Injector
-	initial []image.Voter  // the value of --initial-controllers; nil: the first controller has --standalone
-	disks   []oracle.Voter // by node: its current metadata directory
-	discard []bool         // by node: its next start has --discard-metadata --accept-data-loss
+	initial []image.Voter  // the value of --initial-controllers, or nil if the first controller has --standalone
+	disks   []oracle.Voter // for each node, its current metadata directory
+	discard []bool         // for each node, whether its next start has --discard-metadata --accept-data-loss
 }
 
 // UseFirstBootFlags makes the quorum dynamic, if the scenario asks for that. Call it before the nodes start.
@@ -36,7 +36,7 @@ func (w *Injector) UseFirstBootFlags() {
 	for _, n := range w.Nodes {
 		disk := oracle.Voter{ID: n.Self(), Directory: n.NewUUID()}
 		switch f.disks = append(f.disks, disk); {
-		case f.founds(n):
+		case f.isStandaloneFounder(n):
 			first = append(first, disk)
 		case w.Opt.Nodes[n.ID].Voter && w.Opt.FirstBoot == scenario.InitialControllers:
 			first = append(first, disk)
@@ -50,7 +50,7 @@ func (w *Injector) UseFirstBootFlags() {
 	}
 }
 
-func (f *firstBoot) founds(n *cluster.Node) bool {
+func (f *firstBoot) isStandaloneFounder(n *cluster.Node) bool {
 	return f.w.Opt.FirstBoot == scenario.Standalone && n == f.w.Voters()[0]
 }
 
@@ -67,7 +67,7 @@ func (f *firstBoot) Identity(*cluster.Node, []string) []contract.KeyValue {
 
 // Start implements cluster.Membership.
 func (f *firstBoot) Start(n *cluster.Node) contract.QuorumStart {
-	start := contract.QuorumStart{Joins: true, Founds: f.founds(n), Standalone: f.founds(n),
+	start := contract.QuorumStart{Joins: true, Founds: f.isStandaloneFounder(n), Standalone: f.isStandaloneFounder(n),
 		AcceptsLoss: f.discard[n.ID]}
 	f.discard[n.ID] = false
 	return start
@@ -76,13 +76,13 @@ func (f *firstBoot) Start(n *cluster.Node) contract.QuorumStart {
 // Swaps implements cluster.Membership. The operator profile has no fault that calls it.
 func (f *firstBoot) Swaps(*cluster.Node) bool { return true }
 
-// wiped gives a node the directory ID that it will format its empty disk with.
-func (f *firstBoot) wiped(n *cluster.Node) {
+// onDiskWiped chooses the directory ID with which a wiped node will format its empty disk.
+func (f *firstBoot) onDiskWiped(n *cluster.Node) {
 	if f.initial == nil || !f.w.Opt.Nodes[n.ID].Voter {
 		f.disks[n.ID].Directory = n.NewUUID()
 		f.w.Quorum.Swapped(f.disks[n.ID], nil)
 	}
-	n.MayFork = f.founds(n)
+	n.MayFork = f.isStandaloneFounder(n)
 }
 
 // prepare formats an empty disk according to the flags. If the node has halted because it had started a second cluster,
@@ -109,8 +109,8 @@ func (f *firstBoot) prepare(n *cluster.Node) {
 	})
 }
 
-// complete reports whether all controllers are voters with their current disks.
-func (f *firstBoot) complete() bool {
+// allVotersCurrent reports whether all controllers are voters with their current disks.
+func (f *firstBoot) allVotersCurrent() bool {
 	sets := f.w.Quorum.InQuestion()
 	for _, v := range f.w.Voters() {
 		if len(sets) > 1 || !sets[0].Has(f.disks[v.ID]) {

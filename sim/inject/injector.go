@@ -18,10 +18,10 @@ type Injector struct {
 	targetedRNG     prng.Source
 	targets         []targetState // one for each of Options.Aims
 	lastTarget      int32         // the node that the last targeted fault hit
-	deferred        conditions    // takes effect at Options.Settles
+	deferred        conditions    // the delays that take effect at Options.Settles
 	deposed         deposed
 	restoring       *restore   // nil if no restore is in progress
-	firstBoot       *firstBoot // nil: the quorum is static, or the voters profile runs it
+	firstBoot       *firstBoot // nil if the quorum is static, or if the voters profile manages it
 	rollingOut      bool
 }
 
@@ -57,13 +57,13 @@ func (w *Injector) HandleFault(e *cluster.Event) bool {
 	case cluster.EvInstall:
 		w.install(&w.Opt.Upgrade.Installs[e.N])
 	case cluster.EvNewSessions:
-		w.endReleasedSessions()
+		w.resetOldReleaseSessions()
 	case cluster.EvRoll:
 		rolls(w.Nodes[e.Who])
 	case cluster.EvFault:
 		w.inject(scenario.FaultKind(e.N))
 	case cluster.EvDeposed:
-		w.keepDeposed()
+		w.keepLeaderIsolated()
 	case cluster.EvAim:
 		w.injectTargeted(w.Nodes[e.Who], w.Nodes[e.N])
 	case cluster.EvTopUp:
@@ -78,7 +78,7 @@ func (w *Injector) HandleFault(e *cluster.Event) bool {
 
 // DelaysStart implements cluster.FaultHooks.
 func (w *Injector) DelaysStart(n *cluster.Node) bool {
-	return w.keptDown(n) || w.awaitsDisk(n) || w.awaitsDir(n)
+	return w.delayStartIfDown(n) || w.awaitsDisk(n) || w.awaitsDir(n)
 }
 
 // BeforeRecovery implements cluster.FaultHooks.

@@ -44,7 +44,7 @@ func moveDirs(n *cluster.Node) {
 	if len(dirs) == 0 {
 		return
 	}
-	err := copyBack(n, fs, dirs[choice%len(dirs)])
+	err := addUnknownPartitionDir(n, fs, dirs[choice%len(dirs)])
 	if moved := dirs[choice/2%len(dirs)]; err == nil && n.W.Opt.Dirs > 1 {
 		name := moved[len(n.Disk.Root(0)):]
 		to := n.Disk.Root(0) + name
@@ -80,8 +80,8 @@ func partitionDirs(n *cluster.Node) (all []string) {
 	return all
 }
 
-// copyBack copies a partition directory under the name and ID of a topic that never existed.
-func copyBack(n *cluster.Node, fs vfs.FS, dir string) error {
+// addUnknownPartitionDir copies a partition directory under the name and ID of a topic that never existed.
+func addUnknownPartitionDir(n *cluster.Node, fs vfs.FS, dir string) error {
 	names, err := n.Disk.Names(dir)
 	if err != nil {
 		return err

@@ -16,8 +16,8 @@ func (w *Injector) limitBandwidth(b *cluster.Strike) bool {
 	return true
 }
 
-// misroute makes the addresses of two nodes lead to each other for a while, and breaks the connections
-// to them. With StaleDNS, only one node's name server is wrong.
+// misroute temporarily swaps the addresses of two nodes, and breaks the connections to them. With StaleDNS, only one
+// node resolves the addresses wrongly.
 func (w *Injector) misroute(k scenario.FaultKind, b *cluster.Strike) bool {
 	first, second := b.N, w.Nodes[(int(b.N.ID)+1+b.Small%(len(w.Nodes)-1))%len(w.Nodes)]
 	misled := w.Nodes

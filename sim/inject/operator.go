@@ -7,7 +7,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// applyOperatorFault is apply for the faults of the operator profile. It returns false for other kinds.
+// applyOperatorFault applies a fault of the operator profile, like apply. It returns false for other kinds of fault.
 func (w *Injector) applyOperatorFault(k scenario.FaultKind, b *cluster.Strike) bool {
 	switch k {
 	case scenario.RestoredBackup, scenario.RestoredSnapshot, scenario.WipedInService, scenario.RestoredPartition:
@@ -41,7 +41,8 @@ func (w *Injector) failWriteback(b *cluster.Strike) {
 	}
 }
 
-// freeSpaces has one value in each range of free space in which a node stops another kind of write.
+// freeSpaces lists amounts of free disk space in bytes. A node stops more kinds of writes as space runs out, and the
+// list has a value for each of these ranges.
 var freeSpaces = []int64{40 << 20, 15 << 20, 15 << 20, 5 << 20, 5 << 20, 7 << 19, 5 << 19, 3 << 19, 1 << 19, 0}
 
 // measureEvery is how often a node measures its free space during a shortage.

@@ -19,8 +19,8 @@ import (
 // This file records coverage marks for the race conditions that coordinators must survive. Each is detected from the
 // inputs and outputs of a process, whichever fault caused it.
 
-// returnsWithin is how soon a node must regain a leadership for the mark LeadReturned.
-const returnsWithin = Second
+// leaderReturnWindow is how soon a node must regain a leadership for the coverage mark LeadReturned.
+const leaderReturnWindow = Second
 
 // coordinatorTerm is a node that acts as coordinator in a leader epoch.
 type coordinatorTerm struct {
@@ -134,7 +134,7 @@ func markLeaderReturns(n *cluster.Node, was, now *image.Image) {
 			lost, wasLost := r.Lost[p.ID]
 			switch {
 			case p.Leader == n.Self():
-				if delete(r.Lost, p.ID); lost.Taken && n.W.Now-lost.At <= returnsWithin {
+				if delete(r.Lost, p.ID); lost.Taken && n.W.Now-lost.At <= leaderReturnWindow {
 					n.W.Reach(mark.LeadReturned)
 				}
 			case old.Partitions[i].Leader == n.Self() && n.P.Ready:

@@ -7,9 +7,9 @@ import (
 
 // This file provokes the race conditions of races.go, which randomly timed faults seldom reach.
 
-// offsetsLate replaces Hardships.LateAnswers for the verification of offset commits, because a group seldom rebalances
-// during one.
-const offsetsLate = 2
+// offsetCommitDelayOneIn replaces Hardships.LateAnswers for the verification of offset commits. These are delayed more
+// often, because a group seldom rebalances during one.
+const offsetCommitDelayOneIn = 2
 
 // delayVerification may delay the response to a transaction verification. For an offset commit, it pauses the
 // application for the same time, so that it may lose its group membership.
@@ -19,7 +19,7 @@ func (w *Injector) delayVerification(n *cluster.Node, call *contract.Call, id st
 		return
 	}
 	if offsets {
-		every = offsetsLate
+		every = offsetCommitDelayOneIn
 	}
 	for _, l := range n.P.Peers {
 		if l.To != call.Node || l.Lane != call.Lane || l.Ch == nil || w.lateResponseRNG.IntN(every) > 0 {

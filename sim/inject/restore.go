@@ -17,46 +17,48 @@ import (
 	"odradek/sim/scenario"
 )
 
-// An operator copies a node's disk or one of its log directories, and later puts the copy back. A wipe is the restore
-// of an empty copy. One fault decision covers both steps, so that shrinking keeps or drops them together. The restore
-// happens only in a state for which the manual guarantees that no acknowledged record is lost.
+// This file simulates an operator who copies a node's disk or one of its log directories, and later restores that copy.
+// A wipe is simulated as the restore of an empty copy. One fault decision covers both steps, so that shrinking keeps or
+// drops them together. The restore happens only in a state for which the manual guarantees that no acknowledged record
+// is lost.
 
-// restorePatience is how long a restore waits for such a state.
-const restorePatience = 2 * Second
+// maxRestoreWait is how long a restore waits for the cluster to reach a state in which the restore is safe.
+const maxRestoreWait = 2 * Second
 
 // startOrder selects what happens to the other nodes around a restore.
 type startOrder int
 
 const (
-	othersRun       startOrder = iota
-	startsFirst                // all nodes lose power, and the restored node starts first
-	startsLast                 // likewise, and it starts last
-	leadsLastAlone             // the other brokers fail earlier, and the restored node starts first
-	startOrderCount            // the number of orders
+	othersKeepRunning startOrder = iota
+	startsFirst                  // all nodes lose power, and the restored node starts first
+	startsLast                   // all nodes lose power, and the restored node starts last
+	lastInISR                    // the other brokers fail earlier, and the restored node starts first
+	startOrderCount              // the number of orders
 )
 
 // restore is one restore in progress.
 type restore struct {
-	kind   scenario.FaultKind
-	n      *cluster.Node
-	dir    int       // the log directory, or wholeDisk
-	part   stream.ID // with RestoredPartition
-	folder string    // its directory
-	order  startOrder
-	age    Time // of the copy when it is put back
-	lead   Time // by which the first nodes start before the others
+	kind      scenario.FaultKind
+	n         *cluster.Node
+	dir       int       // the log directory, or wholeDisk
+	part      stream.ID // the restored partition, if kind is RestoredPartition
+	folder    string    // the directory of that partition
+	order     startOrder
+	backupAge Time // age of the copy when it is restored
+	headStart Time // how much earlier the first nodes start than the others
 
 	copied       bool
 	backup       memory.Backup
 	incarnations int           // how many processes the node had started when it was copied
-	registeredAt record.Offset // a metadata offset by which a later controller process is registered; 0: none
+	registeredAt record.Offset // metadata offset by which a later controller process has registered, or 0
 	due          Time
-	stopping     bool          // the node shuts down for the restore of a partition
-	done         bool          // the copy is back in place
-	failover     record.Offset // the quorum leader crashes when the node has caught up beyond this; 0: never
+	stopping     bool // the node shuts down for the restore of a partition
+	done         bool // the copy has been restored
+	// The quorum leader crashes when the node has caught up beyond this offset; 0 disables that.
+	failover record.Offset
 
-	inSync map[stream.ID][]record.NodeID // the ISRs before the other brokers failed
-	tails  map[stream.ID]oracle.Batch    // the last batch of each replica when the copy was taken
+	inSync      map[stream.ID][]record.NodeID // the ISRs before the other brokers failed
+	lastBatches map[stream.ID]oracle.Batch    // the last batch of each replica when the copy was taken
 }
 
 const wholeDisk = -1
@@ -68,10 +70,10 @@ func (r *restore) path() string {
 	return strings.TrimSuffix(r.n.Disk.Root(r.dir), "/")
 }
 
-// beginRestore takes the copy. Only one node at a time is restored and catching up.
+// beginRestore starts a restore by taking the copy. Only one node at a time is restored or catching up.
 func (w *Injector) beginRestore(k scenario.FaultKind, b *cluster.Strike) {
 	r := &restore{kind: k, n: b.N, dir: wholeDisk, order: startOrder(b.RNG.IntN(int(startOrderCount))),
-		age: Second/4 + 2*b.Size, lead: Time(1+b.Small) * 50 * Millisecond}
+		backupAge: Second/4 + 2*b.Size, headStart: Time(1+b.Small) * 50 * Millisecond}
 	if dir := b.RNG.IntN(2); w.Opt.Dirs > 1 && b.Half && w.Opt.Nodes[r.n.ID].Broker {
 		r.dir = dir
 	}
@@ -84,7 +86,7 @@ func (w *Injector) beginRestore(k scenario.FaultKind, b *cluster.Strike) {
 	if k == scenario.RestoredPartition && !w.choosePartition(r, b) {
 		return
 	}
-	if w.restoring != nil || r.n.P == nil || !r.n.P.Booted || w.hitsVoter(r) && len(w.Voters()) < 3 {
+	if w.restoring != nil || r.n.P == nil || !r.n.P.Booted || w.includesVoter(r) && len(w.Voters()) < 3 {
 		return
 	}
 	w.restoring = r
@@ -99,16 +101,17 @@ func (w *Injector) beginRestore(k scenario.FaultKind, b *cluster.Strike) {
 	w.poll(func() bool { return w.advanceRestore(r) })
 }
 
-// takeSnapshot copies a running node. An isolated node first gets records that its successors will make it truncate.
-// It is restored soon after it has rejoined the ISR, as its last member.
+// takeSnapshot copies the disk of a running node. If isolated is set, the node is first partitioned from the others, so
+// that the copy holds records that a later leader will make it truncate. The node is then restored soon after it has
+// rejoined the ISR and has become its last member.
 func (w *Injector) takeSnapshot(r *restore, isolated bool) {
 	var delay Time
 	if session := w.Opt.Session(); isolated && w.Isolate(r.n, session+Second/4) {
-		delay, r.age, r.order = session/2, session/2+Second/2+r.age/4, leadsLastAlone
+		delay, r.backupAge, r.order = session/2, session/2+Second/2+r.backupAge/4, lastInISR
 	}
 	w.later(delay, func() {
-		if !r.copied { // by a restart in the meantime
-			w.copied(r, r.n.Disk.Snapshot(r.path()), "a snapshot is taken")
+		if !r.copied { // a restart in the meantime may have taken the copy already
+			w.recordCopy(r, r.n.Disk.Snapshot(r.path()), "a snapshot is taken")
 		}
 	})
 }
@@ -129,10 +132,12 @@ func (w *Injector) choosePartition(r *restore, b *cluster.Strike) bool {
 	return err == nil
 }
 
-// hitsMetadata reports whether the restore includes the metadata log.
-func (r *restore) hitsMetadata() bool { return r.dir < 1 && r.folder == "" }
+// includesMetadata reports whether the restore includes the metadata log.
+func (r *restore) includesMetadata() bool { return r.dir < 1 && r.folder == "" }
 
-func (w *Injector) hitsVoter(r *restore) bool { return r.hitsMetadata() && w.Opt.Nodes[r.n.ID].Voter }
+func (w *Injector) includesVoter(r *restore) bool {
+	return r.includesMetadata() && w.Opt.Nodes[r.n.ID].Voter
+}
 
 // whileStopped takes the steps of a restore that need a stopped node: it takes a backup, or replaces a
 // partition directory after a graceful shutdown.
@@ -147,12 +152,12 @@ func (w *Injector) whileStopped(n *cluster.Node) {
 	}
 	if !r.copied {
 		backup, _ := n.Disk.Backup(r.path()) // a directory that does not exist yet is an empty one
-		w.copied(r, backup, "a backup is taken")
+		w.recordCopy(r, backup, "a backup is taken")
 	}
 	if r.stopping {
 		_, unclean := n.Disk.Peek(path.Join(path.Dir(r.folder), contract.CleanMark))
-		assigned := len(w.placesOn(r)) > 0 // a reassignment may have removed the replica during the shutdown
-		if _, gone := n.Disk.Peek(r.folder); unclean == nil && gone == nil && assigned && w.restorable(r) {
+		assigned := len(w.affectedPartitions(r)) > 0 // a reassignment may have removed the replica during the shutdown
+		if _, gone := n.Disk.Peek(r.folder); unclean == nil && gone == nil && assigned && w.isSafeToRestore(r) {
 			asAnotherProcess(n, n.Disk.Mount().SyncAll)
 			w.replaceFiles(r)
 		}
@@ -160,9 +165,9 @@ func (w *Injector) whileStopped(n *cluster.Node) {
 	}
 }
 
-func (w *Injector) copied(r *restore, backup memory.Backup, what string) {
-	r.copied, r.backup, r.incarnations, r.due = true, backup, len(r.n.Incarnations), w.Now+r.age
-	r.tails = w.Replicas.LastBatches(r.n.Self())
+func (w *Injector) recordCopy(r *restore, backup memory.Backup, what string) {
+	r.copied, r.backup, r.incarnations, r.due = true, backup, len(r.n.Incarnations), w.Now+r.backupAge
+	r.lastBatches = w.Replicas.LastBatches(r.n.Self())
 	w.Note(r.n.Name, "operator: "+what+r.scope())
 }
 
@@ -176,8 +181,8 @@ func (r *restore) scope() string {
 	return " (log directory " + cluster.DirPath(r.dir) + ")"
 }
 
-// missedBy reports whether a process of the node started after the copy was taken.
-func (r *restore) missedBy(incarnation record.UUID) bool {
+// startedAfterCopy reports whether a process of the node started after the copy was taken.
+func (r *restore) startedAfterCopy(incarnation record.UUID) bool {
 	return slices.Contains(r.n.Incarnations[r.incarnations:], incarnation)
 }
 
@@ -186,19 +191,19 @@ func (w *Injector) advanceRestore(r *restore) bool {
 	if !r.copied || w.Newest == nil {
 		return w.restoring != r
 	}
-	if c := w.Newest.Controller(r.n.Self()); r.registeredAt == 0 && c != nil && r.missedBy(c.IncarnationID) {
+	if c := w.Newest.Controller(r.n.Self()); r.registeredAt == 0 && c != nil && r.startedAfterCopy(c.IncarnationID) {
 		r.registeredAt = w.Newest.Offset()
 	}
 	switch {
 	case r.done:
 		return w.caughtUp(r)
 	case w.Now < r.due || r.stopping:
-	case r.order == leadsLastAlone && r.inSync == nil:
+	case r.order == lastInISR && r.inSync == nil:
 		w.failOtherBrokers(r)
-	case w.Now > r.due+restorePatience:
+	case w.Now > r.due+maxRestoreWait:
 		w.restoring = nil
 		return true
-	case !w.restorable(r):
+	case !w.isSafeToRestore(r):
 	case r.folder != "":
 		r.stopping = r.n.Strike(scenario.CleanRestart)
 	default:
@@ -213,19 +218,19 @@ func (w *Injector) advanceRestore(r *restore) bool {
 // restored is the last replica in each ISR.
 func (w *Injector) failOtherBrokers(r *restore) {
 	r.inSync, r.due = map[stream.ID][]record.NodeID{}, w.Now+w.Opt.Session()+Second/4
-	for _, p := range w.placesOn(r) {
+	for _, p := range w.affectedPartitions(r) {
 		r.inSync[p.ID] = p.Isr
 	}
 	for _, n := range w.Nodes {
 		if o := w.Opt.Nodes[n.ID]; n != r.n && o.Broker && !o.Voter {
-			n.DownUntil = r.due + r.lead
+			n.DownUntil = r.due + r.headStart
 			n.Strike(scenario.ProcessCrash)
 		}
 	}
 }
 
-// placesOn returns the partitions that a restore affects.
-func (w *Injector) placesOn(r *restore) (places []cluster.Place) {
+// affectedPartitions returns the partitions that a restore affects.
+func (w *Injector) affectedPartitions(r *restore) (places []cluster.Place) {
 	for t := range w.Newest.Topics() {
 		for i, p := range t.Partitions {
 			at := cluster.PlaceOf(t, int32(i))
@@ -238,20 +243,20 @@ func (w *Injector) placesOn(r *restore) (places []cluster.Place) {
 	return places
 }
 
-// restorable reports whether the manual guarantees that the restore loses nothing now.
-func (w *Injector) restorable(r *restore) bool {
-	if w.hitsVoter(r) && (!w.quorumSurvives(r) || w.firstBoot != nil && !w.firstBoot.complete()) {
+// isSafeToRestore reports whether the manual guarantees that the restore loses nothing now.
+func (w *Injector) isSafeToRestore(r *restore) bool {
+	if w.includesVoter(r) && (!w.quorumSurvives(r) || w.firstBoot != nil && !w.firstBoot.allVotersCurrent()) {
 		return false
 	}
 	b, registered := w.Newest.Broker(r.n.Self())
-	for _, p := range w.placesOn(r) {
+	for _, p := range w.affectedPartitions(r) {
 		others := p.Replicas
-		if !registered || !r.missedBy(b.Incarnation) || r.folder != "" {
+		if !registered || !r.startedAfterCopy(b.Incarnation) || r.folder != "" {
 			// The restore looks like a crash, so only replicas that were in sync are compared.
 			others = slices.Concat(p.Isr, r.inSync[p.ID])
 		}
 		others = slices.DeleteFunc(slices.Clone(others), func(id record.NodeID) bool {
-			return !slices.Contains(p.Replicas, id) || w.released(r.n, p, id)
+			return !slices.Contains(p.Replicas, id) || w.removalApproved(r.n, p, id)
 		})
 		if !w.Replicas.Replaceable(r.n.Self(), p.ID, fmt.Sprintf("%s-%d", p.Topic, p.ID.Partition), others) {
 			return false
@@ -260,9 +265,10 @@ func (w *Injector) restorable(r *restore) bool {
 	return true
 }
 
-// released reports whether a leader has already sent its consent to the removal of a replica, which is therefore no
-// longer a copy: no controller can tell a restore just before its decision from one just after it.
-func (w *Injector) released(leader *cluster.Node, p cluster.Place, replica record.NodeID) bool {
+// removalApproved reports whether a leader has already sent its approval for the removal of a replica. Such a replica
+// no longer counts as a copy of the data, because the controller cannot distinguish a restore just before its decision
+// from one just after it.
+func (w *Injector) removalApproved(leader *cluster.Node, p cluster.Place, replica record.NodeID) bool {
 	return slices.Contains(p.Removing, replica) && !slices.Contains(p.Removing, leader.Self()) &&
 		w.Replicas.Proposed(leader.Self(), p.ID, p.PartitionEpoch)
 }
@@ -271,17 +277,19 @@ func (w *Injector) otherVoters(n *cluster.Node) []*cluster.Node {
 	return slices.DeleteFunc(w.Voters(), func(v *cluster.Node) bool { return v == n })
 }
 
-// provable reports whether each other voter has stored a controller registration that the copy lacks.
-func (w *Injector) provable(r *restore) bool {
+// isRestoreDetectable reports whether each other voter has stored a controller registration that the copy lacks, which
+// proves that the node was restored.
+func (w *Injector) isRestoreDetectable(r *restore) bool {
 	return r.registeredAt > 0 && !slices.ContainsFunc(w.otherVoters(r.n), func(v *cluster.Node) bool {
 		return !w.Quorum.Stores(v.Self(), r.registeredAt)
 	})
 }
 
-// quorumSurvives reports whether the restore is provable, or else each other voter has all that this
-// voter has confirmed, with no election under way.
+// quorumSurvives reports whether the quorum keeps its committed metadata after the restore. That is the case if the
+// restore is detectable. It is also the case if no election is in progress and each other voter has everything that
+// this voter has confirmed.
 func (w *Injector) quorumSurvives(r *restore) bool {
-	return w.provable(r) || !slices.ContainsFunc(w.otherVoters(r.n), func(v *cluster.Node) bool {
+	return w.isRestoreDetectable(r) || !slices.ContainsFunc(w.otherVoters(r.n), func(v *cluster.Node) bool {
 		if v.P == nil || !v.P.Booted || !w.Quorum.Replaces(v.Self(), r.n.Self()) {
 			return true
 		}
@@ -294,7 +302,7 @@ func (w *Injector) quorumSurvives(r *restore) bool {
 func (w *Injector) replaceFiles(r *restore) {
 	n := r.n
 	var ids []stream.ID
-	for _, p := range w.placesOn(r) {
+	for _, p := range w.affectedPartitions(r) {
 		ids = append(ids, p.ID)
 		if slices.Contains(p.Isr, n.Self()) && len(p.Isr) == 1 || slices.Contains(p.Elr, n.Self()) {
 			w.Reach(mark.LastReplicaRestored)
@@ -304,7 +312,7 @@ func (w *Injector) replaceFiles(r *restore) {
 		}
 	}
 	for _, id := range w.Replicas.On(n.Self()) {
-		if last, ok := r.tails[id]; ok && slices.Contains(ids, id) && !w.Replicas.Holds(n.Self(), id, last) {
+		if last, ok := r.lastBatches[id]; ok && slices.Contains(ids, id) && !w.Replicas.Holds(n.Self(), id, last) {
 			w.Reach(mark.TruncatedTailRestored)
 		}
 		t, ok := w.Newest.TopicByID(id.Topic)
@@ -314,15 +322,15 @@ func (w *Injector) replaceFiles(r *restore) {
 	}
 	w.Struck(r.kind, n.Name)
 	w.Note(n.Name, "operator: the files are replaced"+r.scope())
-	if r.done, n.StaleCopy = true, r.part; w.hitsVoter(r) && r.order == othersRun {
+	if r.done, n.StaleCopy = true, r.part; w.includesVoter(r) && r.order == othersKeepRunning {
 		r.failover = r.registeredAt
 	}
 	if r.folder == "" {
 		n.RestoredAt = w.Newest
 	}
 	n.Outdated = append(n.Outdated, w.movingInto(r)...)
-	if w.Restored(n, ids); r.hitsMetadata() {
-		w.Quorum.Restored(n.Self(), w.provable(r))
+	if w.Restored(n, ids); r.includesMetadata() {
+		w.Quorum.Restored(n.Self(), w.isRestoreDetectable(r))
 	}
 	if err := n.Disk.Restore(r.path(), r.backup); err != nil {
 		w.Fail(cluster.Crash, "wipe", err.Error())
@@ -331,12 +339,12 @@ func (w *Injector) replaceFiles(r *restore) {
 		w.removeDuplicates(r)
 	}
 	if r.kind == scenario.WipedInService && w.firstBoot != nil {
-		w.firstBoot.wiped(n)
+		w.firstBoot.onDiskWiped(n)
 	}
 }
 
 // movingInto returns the replicas that are being moved into the restored log directory. The metadata names the
-// destination before the move ends, so the controller may take them for restored, although they have lost nothing.
+// destination before the move ends, so the controller may treat them as restored, although they have lost nothing.
 func (w *Injector) movingInto(r *restore) (ids []stream.ID) {
 	if r.dir == wholeDisk || r.folder != "" {
 		return nil
@@ -354,8 +362,8 @@ func (w *Injector) movingInto(r *restore) (ids []stream.ID) {
 	return ids
 }
 
-// removeDuplicates follows the instructions of a node that finds a partition in the restored log directory and in the
-// one to which the partition has moved since the backup.
+// removeDuplicates deletes the restored copy of each partition that has moved to the other log directory since the
+// backup. A node that finds a partition in both directories instructs the operator to do that.
 func (w *Injector) removeDuplicates(r *restore) {
 	disk := r.n.Disk
 	names, _ := disk.Names(r.path())
@@ -377,12 +385,13 @@ func (w *Injector) orderStarts(r *restore) {
 		if n != r.n {
 			cutPower(n)
 		}
-		waits := n != r.n && (w.Opt.Nodes[n.ID].Broker || w.hitsVoter(r))
+		waits := n != r.n && (w.Opt.Nodes[n.ID].Broker || w.includesVoter(r))
 		if r.order == startsFirst && waits || r.order == startsLast && n == r.n {
-			n.DownUntil = w.Now + r.lead
+			n.DownUntil = w.Now + r.headStart
 		}
 	}
-	if w.hitsVoter(r) && r.order == startsLast && r.lead < Second { // it still reads its log during the election
+	// The restored node is still reading its log during the election.
+	if w.includesVoter(r) && r.order == startsLast && r.headStart < Second {
 		r.n.DownUntil, r.n.SlowUntil, r.n.SlowBy = 0, w.Now+w.Opt.Downtime+pollEvery, 2000
 	}
 }
@@ -397,13 +406,14 @@ func (w *Injector) interruptCatchUp(n *cluster.Node) {
 	r.failover = 0
 	w.later(0, func() {
 		if leader := w.QuorumLeader(); leader != nil {
-			leader.DownUntil = w.Now + Second + r.lead
+			leader.DownUntil = w.Now + Second + r.headStart
 			leader.Strike(scenario.ProcessCrash)
 		}
 	})
 }
 
-// caughtUp ends a restore once the node has what it had lost, so that the next one can begin.
+// caughtUp reports whether the node has regained the data that it lost. If so, it ends the restore, so that the next
+// one can begin.
 func (w *Injector) caughtUp(r *restore) bool {
 	n := r.n
 	if _, abstains := n.Disk.DurableData(n.Disk.Root(0) + evidence.ConflictFile); abstains {

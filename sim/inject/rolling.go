@@ -7,11 +7,11 @@ import (
 	"odradek/sim/scenario"
 )
 
-// rollout is a rolling restart that stops the next node as soon as /readyz succeeds on the previous one,
-// as Kubernetes does. A rollout that is unfinished when the faults stop stays so.
+// rollout is a rolling restart that stops the next node as soon as /readyz succeeds on the previous one, as Kubernetes
+// does. A rollout that is unfinished when the faults stop is never completed.
 type rollout struct {
-	left    []*cluster.Node
-	setting *contract.KeyValue // that each node gets with its restart; nil: none
+	remaining []*cluster.Node
+	setting   *contract.KeyValue // a property that each node gets with its restart, or nil
 }
 
 // beginRollout starts a rollout, unless one is in progress.
@@ -21,24 +21,24 @@ func (w *Injector) beginRollout(k scenario.FaultKind, b *cluster.Strike) bool {
 	}
 	r := &rollout{}
 	for i := range w.Nodes {
-		r.left = append(r.left, w.Nodes[(int(b.N.ID)+i)%len(w.Nodes)])
+		r.remaining = append(r.remaining, w.Nodes[(int(b.N.ID)+i)%len(w.Nodes)])
 	}
 	if k == scenario.RollingChange {
 		r.setting = new(w.Opt.DrawChange(b.RNG))
 	}
 	w.rollingOut = true
-	w.rollOn(r)
+	w.restartNextNode(r)
 	return true
 }
 
-func (w *Injector) rollOn(r *rollout) {
-	if len(r.left) == 0 {
+func (w *Injector) restartNextNode(r *rollout) {
+	if len(r.remaining) == 0 {
 		w.rollingOut = false
 		w.Reach(mark.RolledOut)
 		return
 	}
-	n := r.left[0]
-	r.left = r.left[1:]
+	n := r.remaining[0]
+	r.remaining = r.remaining[1:]
 	if r.setting != nil {
 		n.Settings = append(n.Settings, *r.setting)
 		w.Note(n.Name, "operator: the configuration gets "+r.setting.Key+"="+r.setting.Value)
@@ -49,7 +49,7 @@ func (w *Injector) rollOn(r *rollout) {
 		if len(n.Incarnations) == started || !cluster.Readyz(n) {
 			return false
 		}
-		w.rollOn(r)
+		w.restartNextNode(r)
 		return true
 	})
 }

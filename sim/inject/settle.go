@@ -13,6 +13,7 @@ type conditions struct {
 	disk, core scenario.Delays
 }
 
+// Settle removes the scenario's network and disk delays until the time Options.Settles.
 func (w *Injector) Settle() {
 	o := w.Opt
 	w.deferred = conditions{o.Network, o.Disk, o.Core}

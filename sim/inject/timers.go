@@ -40,8 +40,8 @@ func cutPower(n *cluster.Node) {
 	}
 }
 
-// keptDown reports whether a node must not start yet, and schedules its next attempt.
-func (w *Injector) keptDown(n *cluster.Node) bool {
+// delayStartIfDown reports whether a node must not start yet, and schedules its next attempt.
+func (w *Injector) delayStartIfDown(n *cluster.Node) bool {
 	if w.Now >= n.DownUntil {
 		return false
 	}

@@ -18,11 +18,11 @@ func (w *Injector) beginUpgrade() {
 // of oracle L5.
 const sessionResetDelay = 3 * Second
 
-// endReleasedSessions resets, once, the connections from followers to leaders that run the earlier release. Such a
+// resetOldReleaseSessions resets, once, the connections from followers to leaders that run the earlier release. Such a
 // leader learns about an idle partition only at the start of a fetch session, and forgets it if the follower registers
 // again or an older fetch arrives late. A replica that is still out of sync afterwards has another cause, which the
 // oracles report.
-func (w *Injector) endReleasedSessions() {
+func (w *Injector) resetOldReleaseSessions() {
 	for _, ch := range w.OpenLinks() {
 		if l, ok := ch.End.(*cluster.PeerLane); ok && l.Lane.Fetches() && ch.Node.P != nil &&
 			ch.Node.P.Core.Released() {

@@ -10,7 +10,7 @@ import (
 	"odradek/core/stream"
 )
 
-// pollInterval is the resolution of Counts.Milliseconds, and convergeLimit the longest wait.
+// pollInterval is the resolution of Counts.Milliseconds. convergeLimit is the longest time that a scenario may take.
 const (
 	pollInterval  = 5 * millisecond
 	convergeLimit = 120 * second

@@ -10,9 +10,9 @@ import (
 
 // Counts is the work of the whole cluster in one scenario. The same Plan always gives the same Counts.
 type Counts struct {
-	Milliseconds int64 `json:"simulated_ms"` // until the cluster has converged
+	Milliseconds int64 `json:"simulated_ms"` // simulated time until the cluster has converged
 
-	Records      int64 `json:"records"` // appended to the metadata log
+	Records      int64 `json:"records"` // records appended to the metadata log
 	Batches      int64 `json:"batches"`
 	LogBytes     int64 `json:"log_bytes"`
 	LargestBatch int64 `json:"largest_batch_bytes"`

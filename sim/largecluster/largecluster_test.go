@@ -38,7 +38,7 @@ func TestOneRecordPerReplicaAndFewRounds(t *testing.T) {
 	counts := countsOf(t, Plan{Brokers: 3, Partitions: partitions, TopicPartitions: 30, Restarts: 1})
 	for _, want := range []struct {
 		scenario               string
-		partitionRecords, most int64 // most bounds the batches, and the records about brokers
+		partitionRecords, most int64 // most limits the number of batches, and the number of records about brokers
 	}{
 		{"idle", 0, 3}, {"broker failure", partitions, 1}, {"broker recovery", partitions, 8},
 		{"controller failover", 0, 3}, {"rolling restart", 2 * partitions, 10},

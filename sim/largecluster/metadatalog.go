@@ -62,7 +62,8 @@ func (l *metadataLog) deleteBelow(offset record.Offset) {
 	l.batches = slices.DeleteFunc(l.batches, func(b storedBatch) bool { return b.segment < keep })
 }
 
-// read returns the batches from offset on and below limit: at least one, and else at most maxBytes.
+// read returns the batches from offset up to limit. Their total size is at most maxBytes, except that the first batch
+// is always included.
 func (l *metadataLog) read(offset, limit record.Offset, maxBytes int) []storedBatch {
 	rest := l.batches[l.search(offset):]
 	for i := range rest {
@@ -95,7 +96,7 @@ func (l *metadataLog) appendExtent(dst []byte, x stream.Extent) []byte {
 	return dst
 }
 
-// opened returns what recovery finds.
+// opened returns the result that recovery would report for this log.
 func (l *metadataLog) opened() *contract.Opened {
 	o := &contract.Opened{Exists: l.exists, Topic: stream.MetadataName, LogEnd: l.end(), Durable: l.end()}
 	for _, b := range l.batches {

@@ -29,20 +29,21 @@ type process struct {
 	core     *core.Core
 	fx       contract.Effects
 	loopback contract.Loopback
-	wireEnv  *wire.Env // nil: to be built from the committed image
+	wireEnv  *wire.Env // nil if it must be rebuilt from the committed image
 	lanes    map[laneKey]*lane
 	conns    []*connection // inbound; the index is the connection ID minus 1
 	wake     alarm
 }
 
-// alarm avoids one event for each change of a deadline: only an earlier deadline adds an event.
+// alarm is a timer for a deadline that changes often. To avoid one event for each change, it schedules a new event only
+// if the deadline becomes earlier.
 type alarm struct {
 	set bool
 	at  contract.Instant
 }
 
-// arm calls ring at the time at, or earlier. ring must check what is due, and arm the alarm again.
-func (p *process) arm(a *alarm, at contract.Instant, ring func()) {
+// arm calls onDue at the time at, or earlier. onDue must check what is due, and arm the alarm again.
+func (p *process) arm(a *alarm, at contract.Instant, onDue func()) {
 	if at = max(at, p.cluster.now); a.set && a.at <= at {
 		return
 	}
@@ -50,7 +51,7 @@ func (p *process) arm(a *alarm, at contract.Instant, ring func()) {
 	p.after(at-p.cluster.now, func() {
 		if a.set && a.at == at {
 			a.set = false
-			ring()
+			onDue()
 		}
 	})
 }

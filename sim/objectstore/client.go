@@ -15,16 +15,16 @@ type client struct{ *host }
 
 // write sends a request that changes an object, and waits for its response.
 func (c client) write(verb, key string, apply func()) error {
-	f := c.store.randomFate()
+	f := c.store.randomOutcome()
 	c.note(verb, key, f)
-	if f.applies >= 0 {
-		c.store.schedule(f.applies, key, apply)
+	if f.applyAfter >= 0 {
+		c.store.schedule(f.applyAfter, key, apply)
 	}
-	c.wait(f.responds)
+	c.wait(f.respondAfter)
 	return wrap(verb, key, f.err)
 }
 
-func (c client) note(verb, key string, f fate) {
+func (c client) note(verb, key string, f requestOutcome) {
 	if f.err != nil {
 		key += " fails: " + f.err.Error()
 	}
@@ -46,7 +46,7 @@ func (c client) set(key string, data []byte) {
 }
 
 func (c client) Put(_ context.Context, key string, body io.ReaderAt, size int64) error {
-	c.wait(c.store.upTo(1_000_000)) // the log may change before the body is read
+	c.wait(c.store.randomDelay(1_000_000)) // the log may change before the body is read
 	data := make([]byte, size)
 	if _, err := io.ReadFull(io.NewSectionReader(body, 0, size), data); err != nil {
 		return wrap("PUT", key, err)
@@ -81,15 +81,15 @@ func (c client) Copy(_ context.Context, from, to string) error {
 }
 
 // read waits until a request that changes nothing reaches the store, and returns the time left until its response.
-func (c client) read(verb, key string) (f fate) {
-	f = c.store.randomFate()
+func (c client) read(verb, key string) (f requestOutcome) {
+	f = c.store.randomOutcome()
 	c.note(verb, key, f)
 	if f.err != nil {
-		c.wait(f.responds)
+		c.wait(f.respondAfter)
 		return f
 	}
-	c.wait(f.applies)
-	f.responds -= f.applies
+	c.wait(f.applyAfter)
+	f.respondAfter -= f.applyAfter
 	return f
 }
 
@@ -102,12 +102,13 @@ func (c client) Get(ctx context.Context, key string, offset, length int64, dst [
 	if err == nil && c.store.OnRead != nil {
 		c.store.OnRead(c.node.Self(), key)
 	}
-	// A job takes three corrupt downloads in a row for a corrupt object, so those count as a lost object.
-	if n := len(out) - len(dst); f.garbled && n > 0 && c.garbled != key {
+	// A job treats three consecutive corrupt downloads as a corrupt object, which would count as a lost object. The
+	// same key is therefore not corrupted twice in a row.
+	if n := len(out) - len(dst); f.corrupt && n > 0 && c.lastCorruptKey != key {
 		out[len(dst)+c.store.rng.IntN(n)] ^= 0x10
-		c.garbled = key
+		c.lastCorruptKey = key
 	}
-	c.wait(f.responds)
+	c.wait(f.respondAfter)
 	return out, err
 }
 
@@ -117,17 +118,17 @@ func (c client) List(ctx context.Context, prefix, after string, dirs bool) ([]ob
 		return nil, false, wrap("LIST", prefix, f.err)
 	}
 	page, more, err := c.store.Objects.List(ctx, prefix, after, dirs)
-	if f.garbled && !more && !dirs {
-		page = c.store.stale(page, prefix, after)
+	if f.corrupt && !more && !dirs {
+		page = c.store.staleListing(page, prefix, after)
 	}
-	c.wait(f.responds)
+	c.wait(f.respondAfter)
 	return page, more, err
 }
 
-// stale undoes the recent changes in the last page of a listing.
-func (s *Store) stale(page []object.Info, prefix, after string) []object.Info {
+// staleListing undoes the recent changes in the last page of a listing.
+func (s *Store) staleListing(page []object.Info, prefix, after string) []object.Info {
 	for _, r := range slices.Backward(s.recent) {
-		if r.at < s.w.Now-staleFor || !strings.HasPrefix(r.key, prefix) || r.key <= after {
+		if r.at < s.w.Now-maxListingLag || !strings.HasPrefix(r.key, prefix) || r.key <= after {
 			continue
 		}
 		page = slices.DeleteFunc(page, func(i object.Info) bool { return i.Key == r.key })

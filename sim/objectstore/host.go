@@ -19,13 +19,13 @@ import (
 
 // host runs the jobs of one process.
 type host struct {
-	store   *Store
-	node    *cluster.Node
-	life    uint32
-	runner  *jobs.Runner
-	tasks   []*task
-	current *task
-	garbled string // the key of the latest corrupt download
+	store          *Store
+	node           *cluster.Node
+	life           uint32
+	runner         *jobs.Runner
+	tasks          []*task
+	current        *task
+	lastCorruptKey string // the key of the latest corrupt download
 }
 
 // task is a job that is suspended in a request.
@@ -36,13 +36,13 @@ type task struct {
 	yield  func(struct{}) bool
 }
 
-// ended unwinds the coroutine of a process that has ended.
-type ended struct{}
+// processEnded is the panic value that unwinds the coroutine of a process that has ended.
+type processEnded struct{}
 
-// random makes a PRNG the source of salts.
-type random struct{ rng *prng.Source }
+// prngReader adapts a PRNG to io.Reader, to provide deterministic salts.
+type prngReader struct{ rng *prng.Source }
 
-func (r random) Read(p []byte) (int, error) {
+func (r prngReader) Read(p []byte) (int, error) {
 	r.rng.Bytes(p)
 	return len(p), nil
 }
@@ -63,7 +63,7 @@ func (s *Store) hostOf(n *cluster.Node) *host {
 	s.hosts[n.ID].close()
 	h := &host{store: s, node: n, life: n.Life}
 	h.runner = jobs.New(jobs.Config{Store: client{h}, Prefix: scenario.TierPrefix, Keys: Keys(s.opt),
-		Random: random{&s.rng}, Logs: cluster.Views(n), Cache: memory.New().Mount(), Codec: s.w.Codec,
+		Random: prngReader{&s.rng}, Logs: cluster.Views(n), Cache: memory.New().Mount(), Codec: s.w.Codec,
 		Limits: s.w.Opt.Limits})
 	s.hosts[n.ID] = h
 	return h
@@ -90,7 +90,7 @@ func (s *Store) Start(n *cluster.Node, job *contract.Job) {
 	h, t := s.hostOf(n), &task{id: job.ID}
 	t.resume, t.cancel = iter.Pull(func(yield func(struct{}) bool) {
 		defer func() {
-			if cause := recover(); cause != nil && cause != (ended{}) {
+			if cause := recover(); cause != nil && cause != (processEnded{}) {
 				panic(cause)
 			}
 		}()
@@ -118,7 +118,7 @@ func (h *host) wait(d clock.Time) {
 	t, n := h.current, h.node
 	n.W.After(d, cluster.Event{Kind: cluster.EvObject, Who: n.ID, Life: h.life, N: uint64(t.id)})
 	if !t.yield(struct{}{}) {
-		panic(ended{})
+		panic(processEnded{})
 	}
 }
 

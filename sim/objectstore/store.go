@@ -14,15 +14,15 @@ import (
 	"odradek/sim/scenario"
 )
 
-// Condition is how the store treats all requests for a while.
+// Condition is the state of the store, which affects all requests for a while.
 type Condition uint8
 
-// The conditions.
+// These are the conditions of the store.
 const (
 	Healthy   Condition = iota
-	Down                // 503
-	Forbidden           // 403
-	Hanging             // no response
+	Down                // requests fail with status 503
+	Forbidden           // requests fail with status 403
+	Hanging             // requests get no response
 	Slow
 )
 
@@ -35,7 +35,7 @@ type Store struct {
 	OnDelete func(node record.NodeID, key string)
 	// OnRead, if set, is called when a node's request reads an object.
 	OnRead func(node record.NodeID, key string)
-	// Faulty enables the faults of single requests, and Condition applies to all of them.
+	// Faulty enables random faults of individual requests. Condition applies to all requests.
 	Faulty    bool
 	Condition Condition
 
@@ -63,8 +63,8 @@ type recentChange struct {
 	size    int64
 }
 
-// staleFor is how long a listing may lag behind.
-const staleFor = 150 * clock.Millisecond
+// maxListingLag is how long a listing may lag behind.
+const maxListingLag = 150 * clock.Millisecond
 
 // New creates the store of a simulated cluster. objects may be the content of another cluster's store.
 func New(w *cluster.World, objects *memstore.Store) *Store {
@@ -76,7 +76,7 @@ func New(w *cluster.World, objects *memstore.Store) *Store {
 	return s
 }
 
-// Settled reports whether no request is still to take effect.
+// Settled reports whether all requests that will take effect have done so.
 func (s *Store) Settled() bool { return len(s.pending) == 0 }
 
 // Wake implements cluster.Actor.
@@ -85,7 +85,7 @@ func (s *Store) Wake() {
 		c := s.pending[0]
 		s.pending = s.pending[1:]
 		old, existed := s.Objects.Bytes(c.key)
-		s.recent = slices.DeleteFunc(s.recent, func(r recentChange) bool { return r.at < s.w.Now-staleFor })
+		s.recent = slices.DeleteFunc(s.recent, func(r recentChange) bool { return r.at < s.w.Now-maxListingLag })
 		s.recent = append(s.recent, recentChange{s.w.Now, c.key, existed, int64(len(old))})
 		c.apply()
 	}
@@ -101,12 +101,12 @@ func (s *Store) schedule(after clock.Time, key string, apply func()) {
 	s.w.WakeAt(at, s.actor)
 }
 
-// fate is what happens to one request.
-type fate struct {
-	responds clock.Time // after which the sender has its response, or times out
-	applies  clock.Time // after which the request takes effect; negative: never
-	err      error
-	garbled  bool // a download is corrupt, or a listing is stale
+// requestOutcome describes what happens to one request.
+type requestOutcome struct {
+	respondAfter clock.Time // delay until the sender receives its response or times out
+	applyAfter   clock.Time // delay until the request takes effect; negative if it never does
+	err          error
+	corrupt      bool // a download is corrupt, or a listing is stale
 }
 
 type storeError string
@@ -120,34 +120,36 @@ const (
 	errReset     storeError = "the connection was reset"
 )
 
-func (s *Store) upTo(limit clock.Time) clock.Time { return 1 + clock.Time(s.rng.N(uint64(limit))) }
+func (s *Store) randomDelay(limit clock.Time) clock.Time {
+	return 1 + clock.Time(s.rng.N(uint64(limit)))
+}
 
-func (s *Store) randomFate() fate {
+func (s *Store) randomOutcome() requestOutcome {
 	timeout := clock.Time(s.opt.TimeoutMs) * clock.Millisecond
-	delay := s.upTo(scenario.Pick(&s.rng, 2*clock.Millisecond, 2*clock.Millisecond, 20*clock.Millisecond))
+	delay := s.randomDelay(scenario.Pick(&s.rng, 2*clock.Millisecond, 2*clock.Millisecond, 20*clock.Millisecond))
 	if s.Condition == Slow {
-		delay = s.upTo(timeout)
+		delay = s.randomDelay(timeout)
 	}
-	f := fate{responds: delay, applies: s.upTo(delay)}
+	f := requestOutcome{respondAfter: delay, applyAfter: s.randomDelay(delay)}
 	kind := -1
 	if s.Faulty && s.opt.FailOneIn > 0 && s.rng.IntN(s.opt.FailOneIn) == 0 {
 		kind = s.rng.IntN(6)
 	}
 	switch {
 	case s.Condition == Down || kind == 0:
-		f.applies, f.err = -1, errDown
+		f.applyAfter, f.err = -1, errDown
 	case s.Condition == Forbidden:
-		f.applies, f.err = -1, errForbidden
+		f.applyAfter, f.err = -1, errForbidden
 	case s.Condition == Hanging || kind == 1:
-		f = fate{responds: timeout, applies: -1, err: errTimeout}
+		f = requestOutcome{respondAfter: timeout, applyAfter: -1, err: errTimeout}
 	case kind == 2:
 		f.err = errReset
 		s.w.Reach(mark.StoreResponseLost)
-	case kind == 3: // within the grace period of a tombstone
-		f = fate{responds: timeout, applies: timeout + s.upTo(timeout/2), err: errTimeout}
+	case kind == 3: // the request takes effect after its timeout, but within the grace period of a tombstone
+		f = requestOutcome{respondAfter: timeout, applyAfter: timeout + s.randomDelay(timeout/2), err: errTimeout}
 		s.w.Reach(mark.StoreAppliedLate)
 	case kind > 3:
-		f.garbled = true
+		f.corrupt = true
 	}
 	return f
 }

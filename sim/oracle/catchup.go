@@ -23,7 +23,8 @@ type Copies struct {
 	rate       int64                    // follower.replication.throttled.rate, or 0
 	mayUseMain map[stream.ID]bool       // replicas that have used a catch-up fetcher or have been in sync
 	calls      map[contract.CallID]bool // catch-up fetches in flight
-	paid       clock.Time               // time at which the rate covers all bytes that throttled replicas have received
+	// When the throttle rate will have covered all bytes that throttled replicas have received.
+	throttledUntil clock.Time
 }
 
 // NewCopies returns the checker for one process.
@@ -45,7 +46,7 @@ func (c *Copies) Observe(s *Step, now clock.Time) {
 		for i := range s.Effects.Disk {
 			if op := &s.Effects.Disk[i]; op.Kind == contract.DiskAppend && op.Copied && c.throttled(s, op.Stream) &&
 				op.Batch.Count > 0 { // A follower fills gaps with empty batches of its own.
-				c.paid = max(c.paid, now-maxThrottleCredit) +
+				c.throttledUntil = max(c.throttledUntil, now-maxThrottleCredit) +
 					clock.Time(int64(op.Batch.Size)*int64(clock.Second)/c.rate)
 			}
 		}
@@ -57,7 +58,8 @@ func (c *Copies) Observe(s *Step, now clock.Time) {
 	}
 }
 
-// noteInSync finds the added replicas that have caught up. One that leads can leave the ISR before its next fetch.
+// noteInSync records the newly assigned replicas that have joined the ISR. It cannot wait for their next fetch, because
+// a replica that becomes leader may leave the ISR again before it fetches.
 func (c *Copies) noteInSync(s *Step) {
 	for t := range s.Effects.Publish.Topics() {
 		for i, p := range t.Partitions {
@@ -105,9 +107,9 @@ func (c *Copies) checkFetch(s *Step, call *contract.Call, now clock.Time) {
 					"%s: node %d should copy a newly assigned replica with the fetcher for out-of-sync replicas, but "+
 						"used the fetcher for in-sync replicas",
 					id, s.Node)
-			case catchesUp && c.throttled(s, id) && now < c.paid-2*clock.Millisecond:
+			case catchesUp && c.throttled(s, id) && now < c.throttledUntil-2*clock.Millisecond:
 				c.broken("throttle", "%s: node %d fetched %s earlier than its replication throttle allows",
-					id, s.Node, c.paid-now)
+					id, s.Node, c.throttledUntil-now)
 			case catchesUp && c.throttled(s, id):
 				c.reach(mark.Throttled)
 			}

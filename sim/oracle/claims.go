@@ -10,10 +10,10 @@ import (
 	"odradek/core/stream"
 )
 
-// checkClaims verifies the fetch offsets of replicas outside the ISR. Such a replica may report an offset that is not
-// durable on its disk only below the committed end, because from there on the leader adds it to the ISR. The offsets of
-// ISR members are checked when they are committed (oracle R5).
-func (r *Replicas) checkClaims(n *replicaNode, s *Step) {
+// checkFetchOffsets verifies the fetch offsets of replicas outside the ISR. Such a replica may report an offset that is
+// not durable on its disk only below the committed end, because from there on the leader adds it to the ISR. The
+// offsets of ISR members are checked when they are committed (oracle R5).
+func (r *Replicas) checkFetchOffsets(n *replicaNode, s *Step) {
 	for i := range s.Effects.Calls {
 		call := &s.Effects.Calls[i]
 		req, ok := call.Body.(*kmsg.FetchRequest)
@@ -24,19 +24,19 @@ func (r *Replicas) checkClaims(n *replicaNode, s *Step) {
 			for _, asked := range t.Partitions {
 				id := stream.ID{Topic: t.TopicID, Partition: asked.Partition}
 				if _, isr := leaderEpoch(s.image(), id); !slices.Contains(isr, n.ID) {
-					r.checkClaim(n, id, record.Offset(asked.FetchOffset))
+					r.checkFetchOffset(n, id, record.Offset(asked.FetchOffset))
 				}
 			}
 		}
 	}
 }
 
-func (r *Replicas) checkClaim(n *replicaNode, id stream.ID, offset record.Offset) {
+func (r *Replicas) checkFetchOffset(n *replicaNode, id stream.ID, offset record.Offset) {
 	p, batches := r.part(id), n.log(id).batches
 	if p == nil || !p.topic.Durable || offset < p.end() || len(batches) == 0 {
 		return
 	}
-	if last := batches[len(batches)-1]; last.Next == offset && !r.mustKeep(n, id, p, last) {
+	if last := batches[len(batches)-1]; last.Next == offset && !r.isDurableOrExempt(n, id, p, last) {
 		r.broken("copies", "%s: follower %s reported offset %d in a fetch, which can admit the follower to the ISR, "+
 			"before it had synced the batch at offset %d to disk", p.name, n.Name, offset, last.Base)
 	}

@@ -11,31 +11,31 @@ import (
 	"odradek/core/record"
 )
 
-// This file extends fold to groups with server-side assignment (KIP-848). kmsg does not define their records, so they
-// are decoded here from Kafka's schemas.
+// This file extends groupState to groups with server-side assignment (KIP-848). kmsg does not define their records, so
+// they are decoded here from Kafka's schemas.
 
-// foldedGroup holds the latest record of each key of such a group.
-type foldedGroup struct {
+// storedConsumerGroup holds the latest record of each key of a group with server-side assignment.
+type storedConsumerGroup struct {
 	epoch, assigned int32
 	hash            int64
-	members         map[string]*foldedMember
+	members         map[string]*storedConsumer
 	patterns        map[string]string
 }
 
-type foldedMember struct {
+type storedConsumer struct {
 	metadata           string // the member's metadata, formatted as text
 	topics             []string
 	pattern            string
 	epoch, previous    int32
 	state              int8
-	assigned, revoking []foldedPartition // assigned partitions, and those pending revocation
-	target             []foldedPartition
+	assigned, revoking []assignedPartition // assigned partitions, and those pending revocation
+	target             []assignedPartition
 	// Assignment epoch of each of those partitions, according to the latest record.
-	stored map[foldedPartition]int32
-	since  map[foldedPartition]int32 // the same, derived from the sequence of records
+	storedEpochs  map[assignedPartition]int32
+	derivedEpochs map[assignedPartition]int32 // the assignment epochs as derived from the sequence of records
 }
 
-type foldedPartition struct {
+type assignedPartition struct {
 	topic     record.UUID
 	partition int32
 }
@@ -69,12 +69,12 @@ func (r *flexReader) texts() (list []string) {
 }
 
 // partitions reads a list of partitions, and stores their optional assignment epochs in since.
-func (r *flexReader) partitions(since map[foldedPartition]int32) (list []foldedPartition) {
+func (r *flexReader) partitions(since map[assignedPartition]int32) (list []assignedPartition) {
 	for range r.number() - 1 {
 		topic := record.UUID(r.take(16))
 		first := len(list)
 		for range r.number() - 1 {
-			list = append(list, foldedPartition{topic, r.int32()})
+			list = append(list, assignedPartition{topic, r.int32()})
 		}
 		if r.number() > 0 { // There is only one tagged field.
 			r.take(1)
@@ -85,7 +85,7 @@ func (r *flexReader) partitions(since map[foldedPartition]int32) (list []foldedP
 			}
 		}
 	}
-	slices.SortFunc(list, func(a, b foldedPartition) int {
+	slices.SortFunc(list, func(a, b assignedPartition) int {
 		return cmp.Or(slices.Compare(a.topic[:], b.topic[:]), cmp.Compare(a.partition, b.partition))
 	})
 	return list
@@ -96,8 +96,8 @@ func (r *flexReader) keyString() string {
 	return string(r.take(int(binary.BigEndian.Uint16(r.take(2)))))
 }
 
-// readConsumers applies one record of such a group.
-func (f *fold) readConsumers(kind uint16, key, value []byte) (group string, err error) {
+// readConsumers applies one record of a group with server-side assignment.
+func (f *groupState) readConsumers(kind uint16, key, value []byte) (group string, err error) {
 	defer func() {
 		if recover() != nil {
 			err = errors.New("the record is truncated")
@@ -110,7 +110,7 @@ func (f *fold) readConsumers(kind uint16, key, value []byte) (group string, err 
 		if value == nil {
 			return group, nil
 		}
-		g = &foldedGroup{members: map[string]*foldedMember{}, patterns: map[string]string{}}
+		g = &storedConsumerGroup{members: map[string]*storedConsumer{}, patterns: map[string]string{}}
 		f.consumers[group] = g
 	}
 	if value != nil {
@@ -145,7 +145,7 @@ func (f *fold) readConsumers(kind uint16, key, value []byte) (group string, err 
 	return group, nil
 }
 
-func (g *foldedGroup) readMember(kind uint16, id string, value []byte) {
+func (g *storedConsumerGroup) readMember(kind uint16, id string, value []byte) {
 	if value == nil && kind == 5 {
 		delete(g.members, id)
 		return
@@ -155,7 +155,7 @@ func (g *foldedGroup) readMember(kind uint16, id string, value []byte) {
 		if value == nil {
 			return
 		}
-		m = &foldedMember{}
+		m = &storedConsumer{}
 		g.members[id] = m
 	}
 	v := flexReader{value}
@@ -173,34 +173,35 @@ func (g *foldedGroup) readMember(kind uint16, id string, value []byte) {
 			m.target = v.partitions(nil)
 		}
 	case value == nil:
-		m.epoch, m.previous, m.state, m.assigned, m.revoking, m.stored, m.since = 0, 0, 0, nil, nil, nil, nil
+		m.epoch, m.previous, m.state, m.assigned, m.revoking, m.storedEpochs, m.derivedEpochs = 0, 0, 0, nil, nil, nil,
+			nil
 	default:
-		before, had := m.since, m.assigned
+		before, previouslyAssigned := m.derivedEpochs, m.assigned
 		m.epoch, m.previous, m.state = v.int32(), v.int32(), int8(v.take(1)[0])
-		m.stored = map[foldedPartition]int32{}
-		m.assigned, m.revoking = v.partitions(m.stored), v.partitions(m.stored)
-		m.deriveEpochs(before, had)
+		m.storedEpochs = map[assignedPartition]int32{}
+		m.assigned, m.revoking = v.partitions(m.storedEpochs), v.partitions(m.storedEpochs)
+		m.deriveEpochs(before, previouslyAssigned)
 	}
 }
 
 // deriveEpochs derives the epoch in which the member received each of its partitions. A new member may have replaced
 // another one, so its record is taken as is.
-func (m *foldedMember) deriveEpochs(before map[foldedPartition]int32, had []foldedPartition) {
+func (m *storedConsumer) deriveEpochs(before map[assignedPartition]int32, previouslyAssigned []assignedPartition) {
 	if before == nil {
-		m.since = m.stored
+		m.derivedEpochs = m.storedEpochs
 		return
 	}
-	m.since = map[foldedPartition]int32{}
+	m.derivedEpochs = map[assignedPartition]int32{}
 	for _, p := range m.assigned {
-		if m.since[p] = before[p]; !slices.Contains(had, p) {
-			m.since[p] = m.epoch
+		if m.derivedEpochs[p] = before[p]; !slices.Contains(previouslyAssigned, p) {
+			m.derivedEpochs[p] = m.epoch
 		}
 		if m.epoch < 0 { // The static member has left. Its replacement owns the partitions from epoch 0.
-			m.since[p] = 0
+			m.derivedEpochs[p] = 0
 		}
 	}
 	for _, p := range m.revoking {
-		m.since[p] = before[p]
+		m.derivedEpochs[p] = before[p]
 	}
 }
 
@@ -214,8 +215,8 @@ func sortedKeys[V any](m map[string]V) (keys []string) {
 
 // owners returns the member that owns, or must still revoke, each partition. conflict describes a partition with two
 // owners, if there is one.
-func (g *foldedGroup) owners() (owner map[foldedPartition]string, conflict string) {
-	owner = map[foldedPartition]string{}
+func (g *storedConsumerGroup) owners() (owner map[assignedPartition]string, conflict string) {
+	owner = map[assignedPartition]string{}
 	for _, id := range sortedKeys(g.members) {
 		for _, p := range slices.Concat(g.members[id].assigned, g.members[id].revoking) {
 			if other, taken := owner[p]; taken {
@@ -229,7 +230,7 @@ func (g *foldedGroup) owners() (owner map[foldedPartition]string, conflict strin
 	return owner, conflict
 }
 
-func (g *foldedGroup) appendStored(dst []byte, id string) []byte {
+func (g *storedConsumerGroup) appendStored(dst []byte, id string) []byte {
 	dst = fmt.Appendf(dst, "consumers %q epoch %d hash %d assigned in %d\n", id, g.epoch, g.hash, g.assigned)
 	for _, expression := range sortedKeys(g.patterns) {
 		dst = fmt.Appendf(dst, "pattern %q of %q: %s\n", expression, id, g.patterns[expression])
@@ -238,33 +239,33 @@ func (g *foldedGroup) appendStored(dst []byte, id string) []byte {
 		m := g.members[name]
 		dst = fmt.Appendf(dst, "consumer %q of %q %s epoch %d before %d state %d assigned %s revoking %s target %s\n",
 			name, id, m.metadata,
-			m.epoch, m.previous, m.state, m.describe(m.assigned), m.describe(m.revoking), describeFolded(m.target))
+			m.epoch, m.previous, m.state, m.describe(m.assigned), m.describe(m.revoking), describePartitions(m.target))
 	}
 	return dst
 }
 
 // epochsAgree reports whether the stored assignment epochs match the derived ones.
-func (m *foldedMember) epochsAgree() bool {
-	for p, epoch := range m.since { // any order: the checks are independent
-		if stored, exists := m.stored[p]; !exists || stored != epoch {
+func (m *storedConsumer) epochsAgree() bool {
+	for p, epoch := range m.derivedEpochs { // any order: the checks are independent
+		if stored, exists := m.storedEpochs[p]; !exists || stored != epoch {
 			return false
 		}
 	}
-	return len(m.stored) == len(m.since)
+	return len(m.storedEpochs) == len(m.derivedEpochs)
 }
 
-func (m *foldedMember) describe(list []foldedPartition) string {
+func (m *storedConsumer) describe(list []assignedPartition) string {
 	if len(list) == 0 {
 		return ""
 	}
 	var since []int32
 	for _, p := range list {
-		since = append(since, m.stored[p])
+		since = append(since, m.storedEpochs[p])
 	}
-	return fmt.Sprintf("%s since %v", describeFolded(list), since)
+	return fmt.Sprintf("%s since %v", describePartitions(list), since)
 }
 
-func describeFolded(list []foldedPartition) (text string) {
+func describePartitions(list []assignedPartition) (text string) {
 	for i := 0; i < len(list); {
 		var partitions []int32
 		topic := list[i].topic
@@ -277,7 +278,7 @@ func describeFolded(list []foldedPartition) (text string) {
 }
 
 // subscribes reports whether any member subscribes to the topic, by name or by pattern.
-func (g *foldedGroup) subscribes(topic string) bool {
+func (g *storedConsumerGroup) subscribes(topic string) bool {
 	if g == nil {
 		return false
 	}

@@ -14,7 +14,7 @@ import (
 // read as they were written. The check runs after a graceful shutdown, when the files hold everything that was
 // appended.
 func CheckCoordinator(run Run, node, partition string, machine coordinator.Machine, files [][]byte) {
-	fresh, read := group.New(group.Defaults()), newFold()
+	fresh, read := group.New(group.Defaults()), newGroupState()
 	for _, data := range files {
 		for it := record.Batches(data); it.Next(); {
 			if it.Batch.CheckCRC() != nil || replayInto(fresh, &it.Batch) != nil || read.readBatch(&it.Batch) != nil {

@@ -41,7 +41,7 @@ func (l *Logs) CheckGivenUp(s *Step, d *Directory) {
 	}
 }
 
-// CheckPassedOver verifies that the host never ignores a failed write or fsync: it must fence the log directory.
+// CheckPassedOver verifies that the host never ignores a failed write or fsync. It must take the log directory offline.
 func (l *Logs) CheckPassedOver(d *Directory, failed string) {
 	if d.Files.Err() == nil {
 		l.broken("passed over",
@@ -61,12 +61,12 @@ func (l *Logs) CheckLeftovers(d *Directory) {
 
 // CheckCleanMark verifies that startup reports a clean shutdown exactly if the marker file existed, and removes that
 // file.
-func (l *Logs) CheckCleanMark(path string, had, clean bool) {
-	if _, gone := l.node.Disk.Peek(path); clean != had || gone == nil {
+func (l *Logs) CheckCleanMark(path string, existed, clean bool) {
+	if _, gone := l.node.Disk.Peek(path); clean != existed || gone == nil {
 		l.broken("stop",
 			"startup should detect and then remove the clean shutdown marker %s, but did not (marker was present=%t, "+
 				"shutdown reported as clean=%t, marker removed=%t)",
-			path, had, clean, gone != nil)
+			path, existed, clean, gone != nil)
 	}
 }
 
@@ -80,10 +80,10 @@ func (l *Logs) LookForZeros(dir string) {
 	}
 }
 
-// CheckMirror compares the core's view of a log with its files, once the disk has executed all operations on it. Their
-// size and end offset must match. After a deletion, no segment may remain that is entirely below the log start offset.
-// Such segments found by recovery remain until the next retention check. swapped counts the swaps that the core has not
-// learned of.
+// CheckMirror verifies that the core's view of a log matches its files, once the disk has executed all operations on
+// the log. Their size and end offset must be equal. After a deletion, no segment may remain that is entirely below the
+// log start offset. If recovery finds such segments, they remain until the next retention check. swapped counts the
+// swaps that the core has not learned of.
 func (l *Logs) CheckMirror(d *Directory, c Core, done, queue []contract.DiskOp, swapped map[stream.ID]int) {
 	if d.Lost || d.Files.Err() != nil {
 		return
@@ -91,15 +91,16 @@ func (l *Logs) CheckMirror(d *Directory, c Core, done, queue []contract.DiskOp, 
 	for i := range done {
 		id := done[i].Stream
 		of := func(op contract.DiskOp) bool { return op.Stream == id }
-		if l.settled(id) && swapped[id] == 0 && !d.Files.Swapping(id) && !slices.ContainsFunc(done[i+1:], of) &&
+		if l.isComparable(id) && swapped[id] == 0 && !d.Files.Swapping(id) && !slices.ContainsFunc(done[i+1:], of) &&
 			!slices.ContainsFunc(queue, of) {
 			l.checkFiles(d, c, id, done[i].Kind == contract.DiskDelete)
 		}
 	}
 }
 
-// settled reports whether a log's files should match the core's view: the log is neither corrupt nor being truncated.
-func (l *Logs) settled(id stream.ID) bool {
+// isComparable reports whether a log's files should match the core's view: the log is neither corrupt nor being
+// truncated.
+func (l *Logs) isComparable(id stream.ID) bool {
 	o := l.log(id)
 	return o != nil && !l.damaged(o) && !o.truncating
 }
@@ -125,7 +126,7 @@ func (l *Logs) checkFiles(d *Directory, c Core, id stream.ID, deletes bool) {
 	case view.Next() != now.LogEnd:
 		l.broken("mirror", "%s: the segment files end at offset %d, but the log in memory ends at %d",
 			name, view.Next(), now.LogEnd)
-	case size != now.Bytes && !l.isFilled(last, size-now.Bytes):
+	case size != now.Bytes && !l.isPreallocated(last, size-now.Bytes):
 		l.broken("mirror",
 			"%s: the segment files with base offsets %v hold %d bytes, but the broker's in-memory log size is %d bytes",
 			name, bases, size, now.Bytes)
@@ -136,9 +137,9 @@ func (l *Logs) checkFiles(d *Directory, c Core, id stream.ID, deletes bool) {
 	}
 }
 
-// isFilled reports whether the extra bytes at the end of a log's last file are valid preallocated zeros, which a log
-// with fsync gets one step at a time.
-func (l *Logs) isFilled(file []byte, extra int64) bool {
+// isPreallocated reports whether the extra bytes at the end of a log's last file are valid preallocated zeros, which a
+// log with fsync gets one step at a time.
+func (l *Logs) isPreallocated(file []byte, extra int64) bool {
 	if extra <= 0 || extra > min(l.rules.Fill, int64(len(file))/4) ||
 		len(bytes.Trim(file[int64(len(file))-extra:], "\x00")) > 0 {
 		return false

@@ -53,7 +53,7 @@ func (d *Disk) FolderOf(partition string) string {
 			return d.Root(i) + partition
 		}
 	}
-	return cmp.Or(d.handingOver(partition), d.Root(0)+partition)
+	return cmp.Or(d.handoverTarget(partition), d.Root(0)+partition)
 }
 
 // hasPartitionDir reports whether any log directory has the partition's directory, in use or renamed.
@@ -68,7 +68,7 @@ func (d *Disk) hasPartitionDir(partition string, topic record.UUID) bool {
 	return false
 }
 
-// Keeps reports whether a batch would be intact in a log's directory after a power loss. below means that the log
+// Keeps reports whether a batch would be intact in a log's directory after a power loss. below is true if the log
 // exists but starts after the batch.
 func (d *Disk) Keeps(dir string, b Batch) (has, below bool) {
 	l := d.logs[dir]

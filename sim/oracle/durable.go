@@ -35,7 +35,7 @@ func (a *Answers) Acknowledged(m *Moment, k *Acknowledgement, d *Directory) {
 			"the partition's log directory is offline", r.Topic,
 			r.Partition, r.BaseOffset)
 	}
-	if !k.Durable || !k.Single && !a.singleNode && m.Image != nil && !m.part(r.Topic, r.Partition).serves {
+	if !k.Durable || !k.Single && !a.singleNode && m.Image != nil && !m.part(r.Topic, r.Partition).leads {
 		return
 	}
 	if r.BaseOffset < k.LogStart || l.ledger.IsDamaged(l.node.ID, r.Topic, r.Partition) {

@@ -7,8 +7,8 @@ import (
 	"odradek/core/record"
 )
 
-// epochSettings has the metadata records that change a topic property which can start a new leader epoch. Two images
-// do not show a change that was reversed between them.
+// epochSettings lists the metadata records that change a topic property which can start a new leader epoch. The oracle
+// needs the records, because comparing two images does not reveal a change that was reverted between them.
 type epochSettings []epochSetting
 
 type epochSetting struct {
@@ -16,8 +16,9 @@ type epochSetting struct {
 	topic, key string
 }
 
-// note takes a batch that a controller appends as the leader. The batch may never be committed.
-func (s *epochSettings) note(b *record.Batch) {
+// recordBatch adds the relevant records of a batch that the active controller appends. The batch may never be
+// committed.
+func (s *epochSettings) recordBatch(b *record.Batch) {
 	for it := b.Records(nil, nil); !b.Control() && it.Next(); {
 		parsed, _, _ := image.ParseRecord(it.Record.Value)
 		c, ok := parsed.(*image.ConfigRecord)
@@ -28,7 +29,7 @@ func (s *epochSettings) note(b *record.Batch) {
 	}
 }
 
-// toggled reports whether one of a topic's properties was set more than once after one offset, and up to another.
+// toggled reports whether one of a topic's properties was set more than once in the offset range (after, last].
 func (s epochSettings) toggled(topic string, after, last record.Offset) bool {
 	var keys []string
 	for _, x := range s {

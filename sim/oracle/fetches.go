@@ -125,7 +125,7 @@ func (a *Answers) CheckParked(m *Moment, s *Step) {
 		now, ok := s.Core.Look(id)
 		end := min(now.HighWatermark, now.Written)
 		if q.Isolation == api.ReadCommitted && a.txns != nil {
-			end = a.txns.stable(s.Node, id, end)
+			end = a.txns.lastStableOffset(s.Node, id, end)
 		} else if q.Isolation == api.ReadCommitted && a.Stable != nil {
 			end = a.Stable(id, end)
 		}

@@ -4,7 +4,8 @@ import (
 	"odradek/sim/mark"
 )
 
-// Judge compares the final read of every partition with what producers sent and what was acknowledged.
+// Judge is the final check of a run. It compares the final read of every partition with what producers sent and what
+// was acknowledged.
 func (l *Records) Judge() {
 	for topic := range l.parts {
 		for partition := range l.parts[topic] {
@@ -23,7 +24,7 @@ func (l *Records) Judge() {
 func (l *Records) checkRecord(client int, g *producedRecord) {
 	c, t := &l.clients[client], l.topicOf(client)
 	part := &l.parts[c.Topic][g.partition]
-	if g.rejected && part.lost() {
+	if g.rejected && part.hasLostData() {
 		return
 	}
 	if !g.acked {
@@ -78,7 +79,7 @@ func (l *Records) checkPartition(topic int, partition int32) {
 		c := &l.clients[at.client]
 		if count[s.Name]++; count[s.Name] > 1 {
 			// Either the producer never retries, or retries are deduplicated.
-			if (c.Idempotent || c.Acks == 0) && !part.lost() {
+			if (c.Idempotent || c.Acks == 0) && !part.hasLostData() {
 				l.broken("P1", "%s-%d: duplicate record: %s appears again at offset %d",
 					t.Name, partition, s.Name, s.Offset)
 			}
@@ -97,12 +98,13 @@ func (l *Records) mayReorder(c *Client, t *Topic, part *readPartition) bool {
 	switch {
 	case c.Acks == 0: // Records on a new connection may overtake those on the old one.
 		return true
-	case !c.Idempotent && (part.lost() || part.last[0].Offset > 0): // The first copy of a retried record is gone.
+	// The first copy of a retried record is gone.
+	case !c.Idempotent && (part.hasLostData() || part.last[0].Offset > 0):
 		return true
 	case c.InFlight <= 1:
 		return false
 	// With several requests in flight and no sequence numbers, a retry may be overtaken.
-	case part.lost() || !c.Idempotent:
+	case part.hasLostData() || !c.Idempotent:
 		return true
 	}
 	// Sequence numbers do not help either if a topic without fsync has lost the producer's state. If the leader then

@@ -12,15 +12,15 @@ import (
 	"odradek/core/record"
 )
 
-// fold is the group state in one partition of __consumer_offsets, computed in the simplest way: the last record of each
-// key wins. It knows Kafka's record schemas and shares no code with the coordinator.
-type fold struct {
+// groupState is the group state in one partition of __consumer_offsets, computed in the simplest way: the last record
+// of each key wins. It knows Kafka's record schemas and shares no code with the coordinator.
+type groupState struct {
 	groups    map[string]*kmsg.GroupMetadataValue
-	offsets   map[offsetKey]foldedOffset
-	consumers map[string]*foldedGroup
+	offsets   map[offsetKey]storedOffset
+	consumers map[string]*storedConsumerGroup
 
-	within  record.ProducerID // producer of the transaction being read, or NoProducer
-	pending map[record.ProducerID]map[offsetKey]foldedOffset
+	txnProducer record.ProducerID // producer of the transaction being read, or NoProducer
+	pending     map[record.ProducerID]map[offsetKey]storedOffset
 }
 
 // offsetKey identifies a committed offset.
@@ -29,29 +29,29 @@ type offsetKey struct {
 	partition    int32
 }
 
-type foldedOffset struct {
+type storedOffset struct {
 	kmsg.OffsetCommitValue
 	at record.Offset
 }
 
-func newFold() *fold {
-	return &fold{groups: map[string]*kmsg.GroupMetadataValue{}, offsets: map[offsetKey]foldedOffset{},
-		consumers: map[string]*foldedGroup{},
-		within:    record.NoProducer, pending: map[record.ProducerID]map[offsetKey]foldedOffset{}}
+func newGroupState() *groupState {
+	return &groupState{groups: map[string]*kmsg.GroupMetadataValue{}, offsets: map[offsetKey]storedOffset{},
+		consumers:   map[string]*storedConsumerGroup{},
+		txnProducer: record.NoProducer, pending: map[record.ProducerID]map[offsetKey]storedOffset{}}
 }
 
-// storedRecord is a decoded record of the log. For other record types than groups and offsets, neither group nor place
-// is set.
+// storedRecord is a decoded record of the log. For record types other than groups and offsets, neither group nor key is
+// set.
 type storedRecord struct {
 	at        record.Offset
 	group     string
-	place     offsetKey // set for an offset commit
+	key       offsetKey // set for an offset commit
 	offset    bool
 	consumers bool // the group uses server-side assignment
 }
 
 // read applies one record.
-func (f *fold) read(at record.Offset, key, value []byte) (r storedRecord, err error) {
+func (f *groupState) read(at record.Offset, key, value []byte) (r storedRecord, err error) {
 	r.at = at
 	if len(key) < 2 {
 		return r, nil
@@ -65,24 +65,24 @@ func (f *fold) read(at record.Offset, key, value []byte) (r storedRecord, err er
 		if err := k.ReadFrom(key); err != nil {
 			return r, err
 		}
-		r.group, r.place, r.offset = k.Group, offsetKey{k.Group, k.Topic, k.Partition}, true
+		r.group, r.key, r.offset = k.Group, offsetKey{k.Group, k.Topic, k.Partition}, true
 		if value == nil {
-			delete(f.offsets, r.place)
+			delete(f.offsets, r.key)
 			for _, pending := range f.pending { // any order: the deletions are independent
-				delete(pending, r.place)
+				delete(pending, r.key)
 			}
 			return r, nil
 		}
-		o := foldedOffset{at: at}
+		o := storedOffset{at: at}
 		err = o.ReadFrom(value)
-		if f.within != record.NoProducer {
-			if f.pending[f.within] == nil {
-				f.pending[f.within] = map[offsetKey]foldedOffset{}
+		if f.txnProducer != record.NoProducer {
+			if f.pending[f.txnProducer] == nil {
+				f.pending[f.txnProducer] = map[offsetKey]storedOffset{}
 			}
-			f.pending[f.within][r.place] = o
+			f.pending[f.txnProducer][r.key] = o
 			return r, err
 		}
-		f.offsets[r.place] = o
+		f.offsets[r.key] = o
 	case 2:
 		var k kmsg.GroupMetadataKey
 		if err := k.ReadFrom(key); err != nil {
@@ -100,9 +100,9 @@ func (f *fold) read(at record.Offset, key, value []byte) (r storedRecord, err er
 }
 
 // readBatch applies the records of a batch.
-func (f *fold) readBatch(b *record.Batch) error {
+func (f *groupState) readBatch(b *record.Batch) error {
 	if m, ends := b.Marker(); ends {
-		f.mark(b.ProducerID, m.Commit)
+		f.applyMarker(b.ProducerID, m.Commit)
 		return nil
 	}
 	f.begin(b)
@@ -117,38 +117,39 @@ func (f *fold) readBatch(b *record.Batch) error {
 }
 
 // begin records the transaction, if any, to which a batch belongs.
-func (f *fold) begin(b *record.Batch) {
-	if f.within = record.NoProducer; b.Attributes&record.AttrTransactional != 0 {
-		f.within = b.ProducerID
+func (f *groupState) begin(b *record.Batch) {
+	if f.txnProducer = record.NoProducer; b.Attributes&record.AttrTransactional != 0 {
+		f.txnProducer = b.ProducerID
 	}
 }
 
-// mark ends a transaction. On a commit, each of its offsets takes effect unless a later commit has overwritten it.
-func (f *fold) mark(of record.ProducerID, commit bool) {
-	for place, o := range f.pending[of] { // any order: the offsets are independent
-		if was, exists := f.offsets[place]; commit && (!exists || o.at > was.at) {
-			f.offsets[place] = o
+// applyMarker ends a transaction. On a commit, each of its offsets takes effect unless a later commit has overwritten
+// it.
+func (f *groupState) applyMarker(of record.ProducerID, commit bool) {
+	for offsetID, o := range f.pending[of] { // any order: the offsets are independent
+		if was, exists := f.offsets[offsetID]; commit && (!exists || o.at > was.at) {
+			f.offsets[offsetID] = o
 		}
 	}
 	delete(f.pending, of)
 }
 
 // appendStored formats the whole state in the same way as a coordinator formats its own.
-func (f *fold) appendStored(dst []byte) []byte {
+func (f *groupState) appendStored(dst []byte) []byte {
 	var ids []string
 	places := map[string][]offsetKey{}
 	for id := range f.groups { // any order: sorted below
 		ids = append(ids, id)
 	}
-	for place := range f.offsets { // any order: sorted below
-		ids = append(ids, place.group)
-		places[place.group] = append(places[place.group], place)
+	for offsetID := range f.offsets { // any order: sorted below
+		ids = append(ids, offsetID.group)
+		places[offsetID.group] = append(places[offsetID.group], offsetID)
 	}
 	for _, pending := range f.pending { // any order: sorted below
-		for place := range pending { // any order: sorted below
-			ids = append(ids, place.group)
-			if _, committed := f.offsets[place]; !committed && !slices.Contains(places[place.group], place) {
-				places[place.group] = append(places[place.group], place)
+		for offsetID := range pending { // any order: sorted below
+			ids = append(ids, offsetID.group)
+			if _, committed := f.offsets[offsetID]; !committed && !slices.Contains(places[offsetID.group], offsetID) {
+				places[offsetID.group] = append(places[offsetID.group], offsetID)
 			}
 		}
 	}
@@ -166,8 +167,8 @@ func (f *fold) appendStored(dst []byte) []byte {
 		slices.SortFunc(places[id], func(a, b offsetKey) int {
 			return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.partition, b.partition))
 		})
-		for _, place := range places[id] {
-			dst = f.appendOffset(dst, place)
+		for _, offsetID := range places[id] {
+			dst = f.appendOffset(dst, offsetID)
 		}
 	}
 	return dst
@@ -193,26 +194,28 @@ func appendGroup(dst []byte, id string, g *kmsg.GroupMetadataValue) []byte {
 	return dst
 }
 
-func (f *fold) appendOffset(dst []byte, place offsetKey) []byte {
-	if o, exists := f.offsets[place]; exists {
-		dst = o.append(dst, place, record.NoProducer)
+func (f *groupState) appendOffset(dst []byte, offsetID offsetKey) []byte {
+	if o, exists := f.offsets[offsetID]; exists {
+		dst = o.append(dst, offsetID, record.NoProducer)
 	}
 	var by []record.ProducerID
 	for id, pending := range f.pending { // any order: sorted below
-		if _, exists := pending[place]; exists {
+		if _, exists := pending[offsetID]; exists {
 			by = append(by, id)
 		}
 	}
 	slices.SortFunc(by,
-		func(a, b record.ProducerID) int { return cmp.Compare(f.pending[a][place].at, f.pending[b][place].at) })
+		func(a, b record.ProducerID) int {
+			return cmp.Compare(f.pending[a][offsetID].at, f.pending[b][offsetID].at)
+		})
 	for _, id := range by {
-		o := f.pending[id][place]
-		dst = o.append(dst, place, id)
+		o := f.pending[id][offsetID]
+		dst = o.append(dst, offsetID, id)
 	}
 	return dst
 }
 
-func (o *foldedOffset) append(dst []byte, place offsetKey, by record.ProducerID) []byte {
+func (o *storedOffset) append(dst []byte, offsetID offsetKey, by record.ProducerID) []byte {
 	expires, epoch := int64(-1), int32(-1)
 	if o.Version == 1 {
 		expires = o.ExpireTimestamp
@@ -221,7 +224,7 @@ func (o *foldedOffset) append(dst []byte, place offsetKey, by record.ProducerID)
 		epoch = o.LeaderEpoch
 	}
 	return fmt.Appendf(dst, "offset %s producer %d: %d epoch %d at %d time %d expires %d topic %s metadata %q\n",
-		fmt.Sprintf("%q %s-%d", place.group, place.topic, place.partition), by, o.Offset, epoch, o.at,
+		fmt.Sprintf("%q %s-%d", offsetID.group, offsetID.topic, offsetID.partition), by, o.Offset, epoch, o.at,
 		o.CommitTimestamp, expires, record.UUID(o.TopicID), o.Metadata)
 }
 

@@ -56,10 +56,10 @@ type GroupRules struct {
 
 // groupLog is one partition of __consumer_offsets.
 type groupLog struct {
-	batches map[record.NodeID][]record.Batch
-	fold    *fold
-	folded  record.Offset // committed records below this offset have been applied to fold
-	terms   []leaderTerm
+	batches     map[record.NodeID][]record.Batch
+	state       *groupState
+	appliedUpTo record.Offset // committed records below this offset have been applied to state
+	terms       []leaderTerm
 }
 
 // leaderTerm records the event since which a node leads, according to the newest metadata.
@@ -130,7 +130,7 @@ func NewGroups(run Run, nodes []Node, rules GroupRules) *Groups {
 		stored: map[string][]groupVersion{}, commits: map[string]commitRecord{},
 		rejected: map[string]errcode.Code{}, consumers: map[string][]consumerVersion{}, pending: map[pendingKey]int64{}}
 	for range rules.Partitions {
-		l.parts = append(l.parts, &groupLog{batches: map[record.NodeID][]record.Batch{}, fold: newFold()})
+		l.parts = append(l.parts, &groupLog{batches: map[record.NodeID][]record.Batch{}, state: newGroupState()})
 	}
 	return l
 }
@@ -183,19 +183,19 @@ func byBase(b record.Batch, to record.Offset) int { return cmp.Compare(b.BaseOff
 // commit applies the batches that a leader has newly reported as committed.
 func (l *Groups) commit(s *Step, p *groupLog, id stream.ID) {
 	now, _ := s.Core.Look(id)
-	if now.HighWatermark <= p.folded {
+	if now.HighWatermark <= p.appliedUpTo {
 		return
 	}
 	all := p.batches[s.Node]
-	first, _ := slices.BinarySearchFunc(all, p.folded, byBase)
+	first, _ := slices.BinarySearchFunc(all, p.appliedUpTo, byBase)
 	for i := range all[first:] {
 		b := &all[first+i]
 		if b.NextOffset() > now.HighWatermark {
 			return
 		}
-		if b.BaseOffset > p.folded {
+		if b.BaseOffset > p.appliedUpTo {
 			l.broken("P4", "%s leads partition %s-%d, but its log is missing the committed records at offsets %d to %d",
-				l.nodes[s.Node-1].Name, config.GroupsTopic, id.Partition, p.folded, b.BaseOffset)
+				l.nodes[s.Node-1].Name, config.GroupsTopic, id.Partition, p.appliedUpTo, b.BaseOffset)
 			return
 		}
 		if err := l.readCommitted(p, b); err != nil {
@@ -203,7 +203,7 @@ func (l *Groups) commit(s *Step, p *groupLog, id stream.ID) {
 				id.Partition, b.BaseOffset, err)
 			return
 		}
-		if p.folded = b.NextOffset(); l.OnCommitted != nil {
+		if p.appliedUpTo = b.NextOffset(); l.OnCommitted != nil {
 			l.OnCommitted(b)
 		}
 	}
@@ -211,17 +211,17 @@ func (l *Groups) commit(s *Step, p *groupLog, id stream.ID) {
 
 func (l *Groups) readCommitted(p *groupLog, b *record.Batch) error {
 	if m, ends := b.Marker(); ends {
-		l.resolvePending(p.fold, b.ProducerID, m.Commit)
+		l.resolvePending(p.state, b.ProducerID, m.Commit)
 		return nil
 	}
-	p.fold.begin(b)
+	p.state.begin(b)
 	var moved []string
 	records := b.Records(nil, nil)
 	for records.Next() {
 		r := &records.Record
 		wall := b.BaseTimestamp + record.UnixMillis(r.TimestampDelta)
-		l.checkRemoval(p.fold, r, wall)
-		got, err := p.fold.read(b.BaseOffset+record.Offset(r.OffsetDelta), r.Key, r.Value)
+		l.checkRemoval(p.state, r, wall)
+		got, err := p.state.read(b.BaseOffset+record.Offset(r.OffsetDelta), r.Key, r.Value)
 		if err != nil {
 			return err
 		}
@@ -230,27 +230,27 @@ func (l *Groups) readCommitted(p *groupLog, b *record.Batch) error {
 			if !slices.Contains(moved, got.group) {
 				moved = append(moved, got.group)
 			}
-		case got.offset && p.fold.within != record.NoProducer:
-			l.recordPending(p.fold, &got)
+		case got.offset && p.state.txnProducer != record.NoProducer:
+			l.recordPending(p.state, &got)
 		case got.offset:
-			l.recordOffset(p.fold, &got)
+			l.recordOffset(p.state, &got)
 		case got.group != "":
-			g := p.fold.groups[got.group]
+			g := p.state.groups[got.group]
 			l.stored[got.group] = append(l.stored[got.group], groupVersion{l.event(), g})
 			l.checkGeneration(got.group, g)
 		}
 	}
 	for _, group := range moved { // Check only after the whole batch, because a batch is atomic.
-		l.recordConsumers(p.fold, group)
+		l.recordConsumers(p.state, group)
 	}
 	return records.Err()
 }
 
 func (l *Groups) event() int64 { return l.run.Event() }
 
-func (l *Groups) recordOffset(f *fold, got *storedRecord) {
+func (l *Groups) recordOffset(f *groupState, got *storedRecord) {
 	v := offsetVersion{l.event(), -1}
-	if o, ok := f.offsets[got.place]; ok {
+	if o, ok := f.offsets[got.key]; ok {
 		v.offset = o.Offset
 		l.commits[o.Metadata] = l.commitRecord(f, got, &o)
 		if code, rejected := l.rejected[o.Metadata]; rejected {
@@ -261,16 +261,16 @@ func (l *Groups) recordOffset(f *fold, got *storedRecord) {
 	} else {
 		l.reach(mark.OffsetRemoved)
 		for at := range l.pending { // any order: the entries are independent
-			if at.offsetKey == got.place {
+			if at.offsetKey == got.key {
 				l.pending[at] = 0 // A transaction may write the offset again.
 			}
 		}
 	}
-	l.offsets[got.place] = append(l.offsets[got.place], v)
+	l.offsets[got.key] = append(l.offsets[got.key], v)
 }
 
 // commitRecord returns the group's state at the log position of one of its offset commits.
-func (l *Groups) commitRecord(f *fold, got *storedRecord, o *foldedOffset) commitRecord {
+func (l *Groups) commitRecord(f *groupState, got *storedRecord, o *storedOffset) commitRecord {
 	c := commitRecord{at: got.at, group: f.groups[got.group]}
 	g := f.consumers[got.group]
 	if g == nil {
@@ -278,12 +278,12 @@ func (l *Groups) commitRecord(f *fold, got *storedRecord, o *foldedOffset) commi
 	}
 	topic := o.TopicID
 	if topic == (record.UUID{}) { // The record version with an expiration time has no topic ID.
-		topic = l.rules.TopicID(got.place.topic)
+		topic = l.rules.TopicID(got.key.topic)
 	}
 	c.epochs, c.since = map[string]int32{}, map[string]int32{}
 	for id, m := range g.members { // any order: a copy
 		c.epochs[id] = m.epoch
-		if epoch, has := m.since[foldedPartition{topic, got.place.partition}]; has {
+		if epoch, has := m.derivedEpochs[assignedPartition{topic, got.key.partition}]; has {
 			c.since[id] = epoch
 		}
 	}
@@ -332,7 +332,7 @@ func (l *Groups) Deleting(group string) {
 
 // checkRemoval verifies that a committed offset is removed only after its retention time or at a client's request, and
 // never while members consume its topic (oracle G4).
-func (l *Groups) checkRemoval(f *fold, r *record.Record, now record.UnixMillis) {
+func (l *Groups) checkRemoval(f *groupState, r *record.Record, now record.UnixMillis) {
 	var k kmsg.OffsetCommitKey
 	if r.Value != nil || len(r.Key) < 2 || r.Key[0] != 0 || r.Key[1] > 1 || k.ReadFrom(r.Key) != nil {
 		return
@@ -458,7 +458,7 @@ func (l *Groups) CheckFetched(a *Asked, topic string, partition int32, offset in
 }
 
 // Stored formats the state of all groups in the partition that stores the given group.
-func (l *Groups) Stored(group string) []byte { return l.logOf(group).fold.appendStored(nil) }
+func (l *Groups) Stored(group string) []byte { return l.logOf(group).state.appendStored(nil) }
 
 func (l *Groups) versions(place offsetKey) string {
 	var text strings.Builder
@@ -497,7 +497,7 @@ func (l *Groups) checkCommitter(group, name, member string, generation int32, c 
 	case !exists:
 		l.broken("G2", "group %s: offset commit %s was acknowledged but is missing from __consumer_offsets (checked "+
 			"up to offset %d)",
-			group, name, l.logOf(group).folded)
+			group, name, l.logOf(group).appliedUpTo)
 	case generation < 0:
 		if c.group != nil && len(c.group.Members) > 0 || len(c.epochs) > 0 {
 			l.broken("G2",
@@ -574,7 +574,7 @@ func (l *Groups) last(group string) string {
 // CheckAssigned verifies that a member receives the assignment that the log stores for its generation (oracle G1).
 func (l *Groups) CheckAssigned(group, member string, generation int32, reported []byte) {
 	versions := l.stored[group]
-	if l.logOf(group).fold.consumers[group] != nil {
+	if l.logOf(group).state.consumers[group] != nil {
 		return // With server-side assignment, it may have changed since.
 	}
 	for i := len(versions) - 1; i >= 0; i-- {
@@ -601,7 +601,7 @@ type consumerVersion struct {
 }
 
 // recordConsumers records the member epochs of a group, and verifies that no partition has two owners (oracle G1).
-func (l *Groups) recordConsumers(f *fold, group string) {
+func (l *Groups) recordConsumers(f *groupState, group string) {
 	g := f.consumers[group]
 	if g == nil {
 		return
@@ -613,7 +613,7 @@ func (l *Groups) recordConsumers(f *fold, group string) {
 		if !m.epochsAgree() {
 			l.broken("G2", "group %s: __consumer_offsets records that member %s received its partitions in the "+
 				"epochs %v, expected %v", group,
-				id, m.stored, m.since)
+				id, m.storedEpochs, m.derivedEpochs)
 		}
 		key := group + " " + id
 		if versions := l.consumers[key]; len(versions) == 0 || versions[len(versions)-1].epoch != m.epoch {

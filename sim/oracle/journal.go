@@ -24,12 +24,12 @@ const (
 
 // journalEntry is a range of a log file that the journal holds.
 type journalEntry struct {
-	seq   uint64
-	place string // topic ID and partition
-	path  string // relative to the log directory
-	pos   int
-	bytes []byte
-	void  bool
+	seq          uint64
+	partitionKey string // topic ID and partition
+	path         string // relative to the log directory
+	pos          int
+	bytes        []byte
+	void         bool
 }
 
 // DurableLog returns the contents of a log file after a power loss that drops all unsynced data, followed by a journal
@@ -53,7 +53,7 @@ func (d *Disk) DurableLog(path string) []byte {
 	}
 	data = slices.Clone(data)
 	for _, e := range entries {
-		if !d.hasTopic(root, dir, record.UUID([]byte(e.place[:16]))) {
+		if !d.hasTopic(root, dir, record.UUID([]byte(e.partitionKey[:16]))) {
 			continue // The entry belongs to an earlier topic of the same name.
 		}
 		if end := e.pos + len(e.bytes); end > len(data) {
@@ -100,12 +100,12 @@ func (d *Disk) journalOf(root string) map[string][]journalEntry {
 	voided := map[string]int{} // index after the last void entry of each partition
 	for i, e := range entries {
 		if e.void {
-			voided[e.place] = i + 1
+			voided[e.partitionKey] = i + 1
 		}
 	}
 	files := map[string][]journalEntry{}
 	for i, e := range entries {
-		if i >= voided[e.place] {
+		if i >= voided[e.partitionKey] {
 			files[e.path] = append(files[e.path], e)
 		}
 	}
@@ -123,7 +123,7 @@ func appendJournalPart(entries []journalEntry, b []byte) []journalEntry {
 		}
 		for at := 20; at < end; {
 			length, name := u32(at+36), int(binary.BigEndian.Uint16(b[at+40:]))
-			e := journalEntry{seq: seq, place: string(b[at : at+20]), void: length == 1<<32-1,
+			e := journalEntry{seq: seq, partitionKey: string(b[at : at+20]), void: length == 1<<32-1,
 				pos: int(binary.BigEndian.Uint64(b[at+28:]))}
 			if e.void {
 				length = 0

@@ -56,9 +56,9 @@ func (r *Replicas) awaitsVerification(img *image.Image, t *image.Topic, partitio
 	}
 	for _, id := range candidates {
 		if b, _ := img.Broker(id); isAvailable(img, p, id) {
-			doubted := evidence.Level(b.Features) == evidence.Unverified ||
+			unverified := evidence.Level(b.Features) == evidence.Unverified ||
 				r.damage.IsDamaged(id, t.Name, int32(partition))
-			if awaits = doubted && len(p.Replicas) > 1; !awaits {
+			if awaits = unverified && len(p.Replicas) > 1; !awaits {
 				return false
 			}
 		}
@@ -101,7 +101,7 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 			continue
 		}
 		from, to := flushMessages(was, t.Name), flushMessages(img, t.Name)
-		marks := to != "1" && !ActsOnOutcomes(was, t.Name) && ActsOnOutcomes(img, t.Name)
+		syncsMarkers := to != "1" && !ActsOnOutcomes(was, t.Name) && ActsOnOutcomes(img, t.Name)
 		toggled := r.settings.toggled(t.Name, was.Offset(), img.Offset())
 		for i, p := range t.Partitions {
 			if i >= len(old.Partitions) || old.Partitions[i].Leader != p.Leader || p.Leader == record.NoNode {
@@ -115,13 +115,13 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 					"%s-%d: changing flush.messages to 1 should start a new leader epoch, but broker %d still leads "+
 						"in epoch %d",
 					t.Name, i, p.Leader, p.LeaderEpoch)
-			// A review of the tier pointer has fenced the epoch.
+			// A review of the tiered storage pointer has fenced the old leader epoch.
 			case img.TierPointer(t.ID, int32(i)).Fence > old.Partitions[i].LeaderEpoch:
-			case fencesCopiers(was.Mirrored(t.ID), img.Mirrored(t.ID)):
+			case mirrorChangeNeedsNewEpoch(was.Mirrored(t.ID), img.Mirrored(t.ID)):
 			case r.adoptsRecords(was, img, t.ID, int32(i), p.Leader):
-			case epochs == 1 && from == to && !marks && !toggled && before.Incarnation == after.Incarnation &&
+			case epochs == 1 && from == to && !syncsMarkers && !toggled && before.Incarnation == after.Incarnation &&
 				len(without(old.Partitions[i].Replicas, p.Replicas)) == 0 &&
-				!wasMarkedLost(old.Partitions[i], p) && !r.recallsConsumers(old.Partitions[i], p) &&
+				!wasMarkedLost(old.Partitions[i], p) && !r.mayRedirectConsumers(old.Partitions[i], p) &&
 				!r.exempt(r.mayHaveDropped(t, i, old.Partitions[i]), mark.ExemptMergedChanges):
 				// This checks only single elections: of two, the first may have chosen another leader.
 				r.broken("epochs", "%s-%d: unnecessary leader epoch change: broker %d leads in epoch %d and also led "+
@@ -132,8 +132,9 @@ func (r *Replicas) checkEpochs(was, img *image.Image) {
 	}
 }
 
-// fencesCopiers reports whether a mirrored topic has changed its state in any other way than by ending a promotion.
-func fencesCopiers(was, is *mirror.Topic) bool {
+// mirrorChangeNeedsNewEpoch reports whether the state of a mirrored topic has changed in a way that must fence the
+// copying of records. The only change that does not is the completion of a promotion.
+func mirrorChangeNeedsNewEpoch(was, is *mirror.Topic) bool {
 	return is != nil && (was == nil || was.Generation != is.Generation && was.State != mirror.Promoting)
 }
 
@@ -150,8 +151,9 @@ func (r *Replicas) mayHaveDropped(t *image.Topic, i int, was *image.Partition) b
 		len(r.moves.part(stream.ID{Topic: t.ID, Partition: int32(i)}).open) > 0
 }
 
-// recallsConsumers reports whether a follower may have left the ISR in a run in which consumers read from followers.
-func (r *Replicas) recallsConsumers(was, is *image.Partition) bool {
+// mayRedirectConsumers reports whether a follower may have left the ISR in a run in which consumers read from
+// followers.
+func (r *Replicas) mayRedirectConsumers(was, is *image.Partition) bool {
 	return r.rules.Nearest && (len(without(was.Isr, is.Isr)) > 0 ||
 		r.exempt(is.PartitionEpoch > was.PartitionEpoch+1, mark.ExemptMergedChanges))
 }

@@ -39,24 +39,24 @@ type log struct {
 	part      *Partition // nil if it is not a client topic
 
 	// These fields describe the current process.
-	hw, start     record.Offset
-	durable       record.Offset // offset that the host reported as durable, or recovery as committed
-	behind        clock.Time    // since when it has served less than was acknowledged, or 0
-	producers     map[record.ProducerID]sequence
-	appended      map[record.ProducerID]record.UnixMillis // when each producer last appended a batch
-	generation    stream.Generation                       // the latest generation in a disk operation
-	truncating    bool
-	durableBefore record.Offset     // durable offset before the last truncation
-	truncated     stream.Generation // generation of the last truncation; events of earlier ones are ignored
+	hw, start          record.Offset
+	durable            record.Offset // offset that the host reported as durable, or recovery as committed
+	laggingSince       clock.Time    // when it began to serve less than was acknowledged, or 0
+	producers          map[record.ProducerID]sequence
+	appended           map[record.ProducerID]record.UnixMillis // when each producer last appended a batch
+	generation         stream.Generation                       // the latest generation in a disk operation
+	truncating         bool
+	durableBefore      record.Offset     // durable offset before the last truncation
+	truncateGeneration stream.Generation // generation of the last truncation; events of earlier ones are ignored
 
 	// These fields persist across restarts.
-	root             string                   // root of the log directory that holds it
-	batches          map[record.Offset]uint32 // CRCs of the batches that were served
-	powerLosses      int                      // number of power losses before they were served
-	everDurable      record.Offset            // highest offset that was reported as durable
-	lastBatches      map[record.ProducerID]lastBatch
-	checkpointLosses int // number of power losses before its last checkpoint
-	deleted          bool
+	root                    string                   // root of the log directory that holds it
+	servedCRCs              map[record.Offset]uint32 // CRCs of the batches that were served
+	powerLosses             int                      // number of power losses before they were served
+	everDurable             record.Offset            // highest offset that was reported as durable
+	lastBatches             map[record.ProducerID]lastBatch
+	powerLossesAtCheckpoint int // number of power losses before its last checkpoint
+	deleted                 bool
 
 	unexpired map[record.ProducerID]record.Offset // last offsets of the producers that the previous process had kept
 }
@@ -155,7 +155,7 @@ func (l *Logs) Observe(s *Step, newest *image.Image) {
 			}
 		}
 		o.generation = max(o.generation, op.Generation)
-		l.checkEnds(s, op.Stream, o)
+		l.checkOffsets(s, op.Stream, o)
 	}
 }
 
@@ -170,7 +170,7 @@ func (l *Logs) observeEvent(s *Step) {
 	switch {
 	case o == nil:
 		return
-	case ev.Kind == contract.EvTruncated && ev.Generation < o.truncated:
+	case ev.Kind == contract.EvTruncated && ev.Generation < o.truncateGeneration:
 		return // The event is from a replica that has since moved away and come back.
 	case ev.Kind == contract.EvTruncated:
 		if o.truncating = false; len(ev.Opened.Lost) > 0 { // The disk found corruption and truncated nothing.
@@ -178,15 +178,15 @@ func (l *Logs) observeEvent(s *Step) {
 		}
 		return
 	case ev.Kind == contract.EvWritten:
-	case ev.Generation < o.truncated:
+	case ev.Generation < o.truncateGeneration:
 		return // The event refers to data that is being truncated.
 	default:
 		if ev.Kind == contract.EvCheckpointed {
-			o.checkpointLosses = l.powerLosses
+			o.powerLossesAtCheckpoint = l.powerLosses
 		}
 		o.durable, o.everDurable = max(o.durable, ev.UpTo), max(o.everDurable, ev.UpTo)
 	}
-	l.checkEnds(s, ev.Stream, o)
+	l.checkOffsets(s, ev.Stream, o)
 }
 
 // truncate records that a follower truncates its divergent tail, or its whole log.
@@ -197,9 +197,9 @@ func (o *log) truncate(op *contract.DiskOp) {
 	o.durableBefore = o.durable
 	o.everDurable, o.durable = min(o.everDurable, op.To), min(o.durable, op.To)
 	o.appended = nil
-	o.producers, o.lastBatches, o.truncating, o.truncated = nil, nil, true, op.Generation
+	o.producers, o.lastBatches, o.truncating, o.truncateGeneration = nil, nil, true, op.Generation
 	if !o.isDurable() {
-		o.batches = nil // Without fsync, the new leader may have lost some of what this node served.
+		o.servedCRCs = nil // Without fsync, the new leader may have lost some of what this node served.
 	}
 }
 
@@ -207,15 +207,15 @@ func (o *log) truncate(op *contract.DiskOp) {
 func (o *log) drop() {
 	*o = log{name: o.name, partition: o.partition, topic: o.topic, part: o.part, root: o.root,
 		powerLosses: o.powerLosses,
-		deleted:     true, generation: o.generation, truncated: o.generation + 1}
+		deleted:     true, generation: o.generation, truncateGeneration: o.generation + 1}
 }
 
 // isDurable reports whether a log belongs to a client topic with fsync, which never loses acknowledged records.
 func (o *log) isDurable() bool { return o.topic != nil && o.topic.Durable }
 
-// checkEnds verifies that a log's offsets are consistent and never decrease (oracle R6). With fsync, the high watermark
-// must not pass the offset reported as durable (R9).
-func (l *Logs) checkEnds(s *Step, id stream.ID, o *log) {
+// checkOffsets verifies that a log's offsets are consistent and never decrease (oracle R6). With fsync, the high
+// watermark must not pass the offset reported as durable (R9).
+func (l *Logs) checkOffsets(s *Step, id stream.ID, o *log) {
 	now, ok := s.Core.Look(id)
 	if !ok {
 		return
@@ -247,7 +247,7 @@ func (l *Logs) checkEnds(s *Step, id stream.ID, o *log) {
 	}
 	o.hw, o.start = now.HighWatermark, now.LogStart
 	if o.part != nil {
-		o.part.startsAt(now.LogStart, l.run.Event())
+		o.part.observeStart(now.LogStart, l.run.Event())
 	}
 }
 

@@ -19,7 +19,8 @@ type Outcomes struct {
 	Disk func(record.NodeID) *Disk
 }
 
-// ActsOnOutcomes reports whether a topic's own configuration enables compaction or tiering.
+// ActsOnOutcomes reports whether a topic's own configuration enables compaction or tiered storage. Both act
+// irreversibly on the outcomes of transactions.
 func ActsOnOutcomes(img *image.Image, topic string) bool {
 	return Compacts(img, topic) || configOf(img, topic, "remote.storage.enable") == "true"
 }

@@ -27,16 +27,16 @@ type Partition struct {
 
 	// Start is the highest log start offset seen. A power loss may bring back records that retention had deleted, after
 	// a reader has already skipped them.
-	Start   record.Offset
-	earlier record.Offset // value of Start before the event that last changed it
-	movedIn int64
+	Start          record.Offset
+	previousStart  record.Offset // value of Start before the event that last changed it
+	startChangedIn int64
 }
 
-// startsAt records an observed log start offset.
-func (p *Partition) startsAt(start record.Offset, event int64) {
+// observeStart records an observed log start offset.
+func (p *Partition) observeStart(start record.Offset, event int64) {
 	if start > p.Start {
-		if p.movedIn != event {
-			p.earlier, p.movedIn = p.Start, event
+		if p.startChangedIn != event {
+			p.previousStart, p.startChangedIn = p.Start, event
 		}
 		p.Start = start
 	}
@@ -44,8 +44,8 @@ func (p *Partition) startsAt(start record.Offset, event int64) {
 
 // startBefore returns the highest log start offset before the given event.
 func (p *Partition) startBefore(event int64) record.Offset {
-	if p.movedIn == event {
-		return p.earlier
+	if p.startChangedIn == event {
+		return p.previousStart
 	}
 	return p.Start
 }
@@ -59,8 +59,8 @@ type Retention struct {
 	Now         record.UnixMillis
 }
 
-// lost reports whether corruption has destroyed records or producer state of the partition.
-func (p *Partition) lost() bool { return len(p.Damaged) > 0 || p.LedDamaged }
+// hasLostData reports whether corruption has destroyed records or producer state of the partition.
+func (p *Partition) hasLostData() bool { return len(p.Damaged) > 0 || p.LedDamaged }
 
 // Span is the offset range [From, To).
 type Span struct{ From, To record.Offset }

@@ -23,11 +23,11 @@ func CommittedAs(member string, generation int32) string {
 
 // recordPending records a transactional offset commit, and verifies that it is from a member of the current generation
 // (oracle G2).
-func (l *Groups) recordPending(f *fold, got *storedRecord) {
-	if at := (pendingKey{f.within, got.place}); l.pending[at] == 0 {
+func (l *Groups) recordPending(f *groupState, got *storedRecord) {
+	if at := (pendingKey{f.txnProducer, got.key}); l.pending[at] == 0 {
 		l.pending[at] = l.event()
 	}
-	o := f.pending[f.within][got.place]
+	o := f.pending[f.txnProducer][got.key]
 	var member string
 	var generation int32
 	if _, err := fmt.Sscanf(o.Metadata, "%d %s", &generation, &member); err != nil {
@@ -40,11 +40,11 @@ func (l *Groups) recordPending(f *fold, got *storedRecord) {
 }
 
 // resolvePending applies a transaction marker.
-func (l *Groups) resolvePending(f *fold, by record.ProducerID, commit bool) {
+func (l *Groups) resolvePending(f *groupState, by record.ProducerID, commit bool) {
 	pending := f.pending[by]
-	f.mark(by, commit)
+	f.applyMarker(by, commit)
 	for at := range l.pending { // any order: the offsets are independent
-		if at.by != by || l.logOf(at.group).fold != f {
+		if at.by != by || l.logOf(at.group).state != f {
 			continue
 		}
 		delete(l.pending, at)
@@ -58,7 +58,7 @@ func (l *Groups) resolvePending(f *fold, by record.ProducerID, commit bool) {
 
 // pendingSince returns the event since which a transaction has had a pending offset for the key, or 0 if none has.
 func (l *Groups) pendingSince(place offsetKey) (since int64) {
-	for by, pending := range l.logOf(place.group).fold.pending { // any order: a minimum
+	for by, pending := range l.logOf(place.group).state.pending { // any order: a minimum
 		if _, exists := pending[place]; exists && (since == 0 || l.pending[pendingKey{by, place}] < since) {
 			since = l.pending[pendingKey{by, place}]
 		}

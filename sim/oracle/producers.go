@@ -82,8 +82,8 @@ func (l *Logs) checkAppended(o *log, b *record.Batch, copied, mayHaveGaps bool) 
 	o.lastBatches[b.ProducerID] = lastBatch{b.ProducerEpoch, b.LastOffset()}
 }
 
-// forgetBeforeRejoin forgets a producer at its first batch after a mirror's rejoin. If the source has deleted the
-// offsets of the local log, it may have had another producer of that ID there.
+// forgetBeforeRejoin drops the state of a producer when it appends its first batch after a mirror's rejoin. The source
+// may have deleted the offsets that the local log holds, and may have had another producer with the same ID there.
 func (o *log) forgetBeforeRejoin(img *image.Image, op *contract.DiskOp) {
 	if img == nil {
 		return
@@ -190,7 +190,7 @@ func (l *Logs) checkProducersSurvive(r *Recovery, o *log) {
 			delete(o.lastBatches, producer) // Once the producer may have been forgotten, it stays forgotten.
 		}
 	}
-	if lost >= 0 && o.checkpointLosses == l.powerLosses && !l.node.Disk.hasCorruptFile(r.Folder) {
+	if lost >= 0 && o.powerLossesAtCheckpoint == l.powerLosses && !l.node.Disk.hasCorruptFile(r.Folder) {
 		l.broken("P4", "%s: log recovery lost a producer's state, although the producer's last batch (offset %d) was "+
 			"on disk; the log was synced up to offset %d", o.name, lost, o.everDurable)
 	}

@@ -17,23 +17,24 @@ import (
 // of each disk, and what each node reports as committed.
 type Quorum struct {
 	findings
-	nodes       []*quorumNode  // indexed by node ID minus one
-	committed   []Batch        // batches that any node has reported as committed
-	committedIn []record.Epoch // for each committed batch, the epoch in which it was committed
-	leaders     map[record.Epoch]record.NodeID
-	epoch       record.Epoch // the latest epoch that had a leader
-	votes       map[vote]record.NodeID
-	lostVotes   map[vote]record.NodeID // cast by a disk that was lost since; they still count for their candidate
-	images      map[record.Offset]imageSeen
-	controls    map[Batch]bool // control batches, which only record a leader or the start of a snapshot
-	barriers    map[Batch]bool // appended while the leader had a request in verifying
-	latest      record.Offset  // highest offset in images
-	hasher      imagesum.Hasher
-	released    map[record.Epoch]bool           // epochs whose leader runs an earlier release
-	owed        map[record.NodeID]record.Offset // the metadata that a restored voter must regain before it votes
-	Forked      record.NodeID                   // the leader of a second cluster, or 0
-	rolledBack  []confirmation                  // what voters had when they were restored or wiped
-	changing    *voterHistory                   // nil if the voters never change
+	nodes            []*quorumNode  // indexed by node ID minus one
+	committed        []Batch        // batches that any node has reported as committed
+	committedIn      []record.Epoch // for each committed batch, the epoch in which it was committed
+	leaders          map[record.Epoch]record.NodeID
+	epoch            record.Epoch // the latest epoch that had a leader
+	votes            map[vote]record.NodeID
+	lostVotes        map[vote]record.NodeID // cast by a disk that was lost since; they still count for their candidate
+	images           map[record.Offset]imageSeen
+	controlBatches   map[Batch]bool // control batches, which only record a leader or the start of a snapshot
+	barriers         map[Batch]bool // batches that a leader appended while it had a request in quorumNode.verifying
+	latest           record.Offset  // highest offset in images
+	hasher           imagesum.Hasher
+	oldReleaseEpochs map[record.Epoch]bool // epochs whose leader runs an earlier release
+	// The metadata offset that a restored voter must reach before it votes.
+	requiredEnd map[record.NodeID]record.Offset
+	Forked      record.NodeID  // the leader of a second cluster, or 0
+	rolledBack  []confirmation // the batches that voters had when they were restored or wiped
+	dynamic     *voterHistory  // nil if the voters never change
 }
 
 // quorumNode holds a node's metadata log as its core sees it, and the node's high watermark.
@@ -67,8 +68,9 @@ const metadataDir = stream.MetadataName + "-0"
 // NewQuorum returns the quorum checker. nodes is indexed by node ID minus one.
 func NewQuorum(run Run, nodes []Node) *Quorum {
 	q := &Quorum{findings: findings{run}, leaders: map[record.Epoch]record.NodeID{},
-		votes: map[vote]record.NodeID{}, images: map[record.Offset]imageSeen{}, controls: map[Batch]bool{},
-		released: map[record.Epoch]bool{}, owed: map[record.NodeID]record.Offset{}, barriers: map[Batch]bool{}}
+		votes: map[vote]record.NodeID{}, images: map[record.Offset]imageSeen{}, controlBatches: map[Batch]bool{},
+		oldReleaseEpochs: map[record.Epoch]bool{}, requiredEnd: map[record.NodeID]record.Offset{},
+		barriers: map[Batch]bool{}}
 	for _, n := range nodes {
 		q.nodes = append(q.nodes, &quorumNode{Node: n})
 	}
@@ -131,7 +133,7 @@ func (q *Quorum) Observe(s *Step) {
 		})
 	})
 	if s.Released && now.Leads {
-		q.released[now.Epoch] = true
+		q.oldReleaseEpochs[now.Epoch] = true
 	}
 	q.checkMessages(n, s)
 	q.checkTold(n, s.Event, now.Epoch)
@@ -152,27 +154,27 @@ func (q *Quorum) logChanged(n *quorumNode, op *contract.DiskOp, epoch record.Epo
 				"log, which ends at offset %d (epoch %d)",
 				n.Name, b.Base, b.Epoch, n.batches[k-1].Next, n.batches[k-1].Epoch)
 		}
-		if q.changing != nil {
+		if q.dynamic != nil {
 			q.checkChangeOfVoters(n, &op.Batch)
 		}
 		if n.batches = append(n.batches, b); len(n.verifying) > 0 && !op.Copied {
 			q.barriers[b] = true
 		}
 		if op.Batch.Control() {
-			if !q.controls[b] && !op.Copied {
+			if !q.controlBatches[b] && !op.Copied {
 				q.checkLeaderChange(n, &op.Batch)
 			}
-			q.controls[b] = true
+			q.controlBatches[b] = true
 		}
 	case contract.DiskTruncate:
 		for k := len(n.batches); k > 0 && (op.All || n.batches[k-1].Next > op.To); k-- {
 			if b := n.batches[k-1]; !op.All && q.committedBy(b, epoch) {
-				q.broken(q.rule("Q3", "V3"),
+				q.broken(q.oracleName("Q3", "V3"),
 					"%s truncated its metadata log to offset %d, which removed the committed batch at offset %d "+
 						"(epoch %d)", n.Name, op.To,
 					b.Base, b.Epoch)
 			}
-			if q.changing != nil && !op.All && q.changing.written[n.batches[k-1]] != nil {
+			if q.dynamic != nil && !op.All && q.dynamic.written[n.batches[k-1]] != nil {
 				q.reach(mark.VotersCut)
 			}
 			n.batches = n.batches[:k-1]
@@ -222,10 +224,11 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 		return
 	}
 	if other, known := q.leaders[n.epoch]; known && other != n.ID {
-		q.broken(q.rule("Q1", "V1"), "nodes %d and %d are both quorum leader in epoch %d, but an epoch may have only "+
-			"one leader", other, n.ID, n.epoch)
+		q.broken(q.oracleName("Q1", "V1"),
+			"nodes %d and %d are both quorum leader in epoch %d, but an epoch may have only "+
+				"one leader", other, n.ID, n.epoch)
 	}
-	if q.changing != nil {
+	if q.dynamic != nil {
 		q.checkElected(n)
 	}
 	q.leaders[n.epoch] = n.ID
@@ -233,16 +236,16 @@ func (q *Quorum) checkLeader(n *quorumNode, now *QuorumState) {
 	if len(q.leaders) > 1 {
 		q.reach(mark.LeaderChanged)
 	}
-	if b, ok := q.missing(n, n.epoch); ok {
-		q.broken(q.rule("Q3", "V3"),
+	if b, ok := q.firstMissingBatch(n, n.epoch); ok {
+		q.broken(q.oracleName("Q3", "V3"),
 			"%s is quorum leader in epoch %d but is missing the committed batch at offset %d (epoch %d)",
 			n.Name, n.epoch, b.Base, b.Epoch)
 	}
 }
 
-// missing returns the first batch that was committed before an epoch and that the node lacks. A log that starts with a
-// snapshot counts as having everything below it.
-func (q *Quorum) missing(n *quorumNode, epoch record.Epoch) (Batch, bool) {
+// firstMissingBatch returns the first batch that was committed before an epoch and that the node lacks. A log that
+// starts with a snapshot counts as having everything below it.
+func (q *Quorum) firstMissingBatch(n *quorumNode, epoch record.Epoch) (Batch, bool) {
 	has := n.batches
 	for i, b := range q.committed {
 		if q.committedIn[i] >= epoch {
@@ -266,7 +269,7 @@ func (q *Quorum) missing(n *quorumNode, epoch record.Epoch) (Batch, bool) {
 // The high watermark never decreases.
 func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 	if now.HighWatermark < n.hw {
-		q.broken(q.rule("Q3", "V4"),
+		q.broken(q.oracleName("Q3", "V4"),
 			"the metadata high watermark of node %s must never decrease, but went from offset %d to %d",
 			n.Name, n.hw, now.HighWatermark)
 	}
@@ -282,14 +285,14 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 			continue
 		}
 		q.committed, q.committedIn = append(q.committed, b), append(q.committedIn, now.Epoch)
-		if q.changing != nil && q.changing.written[b] != nil {
-			q.changing.committed = append(q.changing.committed, b)
+		if q.dynamic != nil && q.dynamic.written[b] != nil {
+			q.dynamic.committed = append(q.dynamic.committed, b)
 		}
 		confirmed := func(v Voter) bool {
 			return q.voterKeeps(v, b) || slices.Contains(q.rolledBack, confirmation{v.ID, now.Epoch, b})
 		}
 		if voters := q.votersOf(n); !voters.Majority(confirmed) {
-			q.broken(q.rule("Q3", "V3"),
+			q.broken(q.oracleName("Q3", "V3"),
 				"%s considers metadata offset %d committed, but no majority of the voters %v has it on disk",
 				n.Name, b.Base, voters)
 		}
@@ -302,9 +305,9 @@ func (q *Quorum) checkCommitted(n *quorumNode, now *QuorumState) {
 	}
 }
 
-// keeps reports whether a batch of the metadata log would survive a power loss. A snapshot covers everything below the
-// log start offset.
-func (n *quorumNode) keeps(b Batch) bool {
+// isDurable reports whether a batch of the metadata log would survive a power loss. A snapshot covers everything below
+// the log start offset.
+func (n *quorumNode) isDurable(b Batch) bool {
 	has, below := n.Disk.Keeps(n.Disk.Root(0)+metadataDir, b)
 	return has || below
 }
@@ -313,11 +316,11 @@ func (n *quorumNode) keeps(b Batch) bool {
 // If so, that node's disk can safely be wiped.
 func (q *Quorum) Replaces(voter, lost record.NodeID) bool {
 	v, other := q.node(voter), q.node(lost)
-	if _, misses := q.missing(v, math.MaxInt32); misses {
+	if _, misses := q.firstMissingBatch(v, math.MaxInt32); misses {
 		return false
 	}
-	return (len(q.committed) == 0 || v.keeps(q.committed[len(q.committed)-1])) &&
-		(len(other.batches) == 0 || v.keeps(other.batches[len(other.batches)-1]))
+	return (len(q.committed) == 0 || v.isDurable(q.committed[len(q.committed)-1])) &&
+		(len(other.batches) == 0 || v.isDurable(other.batches[len(other.batches)-1]))
 }
 
 // Published verifies that all nodes have the same image at the same offset (oracle Q4). It reports whether this is the
@@ -350,7 +353,7 @@ func (q *Quorum) checkChange(at record.Offset) {
 	}
 	changes, barrier := 0, false
 	for i := len(q.committed) - 1; i >= 0 && q.committed[i].Next > before+1; i-- {
-		if b := q.committed[i]; b.Next <= at+1 && !q.controls[b] {
+		if b := q.committed[i]; b.Next <= at+1 && !q.controlBatches[b] {
 			changes, barrier = changes+1, q.barriers[b]
 		}
 	}

@@ -23,9 +23,11 @@ type Moves struct {
 
 // reassignState is the oracle's state of one partition.
 type reassignState struct {
-	requested [][]record.NodeID // every requested target, nil for a cancellation; a request may take effect much later
-	open      []*Reassignment   // the requests that have not succeeded yet
-	old       Batch             // without fsync, the last committed batch when the reassignment started
+	// Every requested target, nil for a cancellation; a request may take effect much later.
+	requested [][]record.NodeID
+	open      []*Reassignment // the requests that have not succeeded yet
+	// For a topic without fsync, the last committed batch when the reassignment started.
+	lastBeforeMove Batch
 }
 
 // Reassignment is one request for one partition.
@@ -100,12 +102,13 @@ func (m *Moves) changed(name string, id stream.ID, was, is *image.Partition) {
 		m.checkKept(name, id, is)
 	}
 	if !oneRecord {
-		k.old = Batch{}
+		k.lastBeforeMove = Batch{}
 		return
 	}
 	m.checkStep(name, id, was, is)
-	if p := m.replicas.part(id); len(was.Adding) == 0 && len(is.Adding) > 0 && p != nil && len(p.relaxed) > 0 {
-		k.old = p.relaxed[len(p.relaxed)-1].Batch
+	if p := m.replicas.part(id); len(was.Adding) == 0 && len(is.Adding) > 0 && p != nil &&
+		len(p.unsyncedCommitted) > 0 {
+		k.lastBeforeMove = p.unsyncedCommitted[len(p.unsyncedCommitted)-1].Batch
 	}
 }
 
@@ -114,26 +117,26 @@ func (m *Moves) changed(name string, id stream.ID, was, is *image.Partition) {
 func (m *Moves) checkStep(name string, id stream.ID, was, is *image.Partition) {
 	k := m.part(id)
 	former, target := without(was.Replicas, was.Adding), without(was.Replicas, was.Removing)
-	moved, moves := len(was.Adding)+len(was.Removing) > 0, len(is.Adding)+len(is.Removing) > 0
+	wasMoving, isMoving := len(was.Adding)+len(was.Removing) > 0, len(is.Adding)+len(is.Removing) > 0
 	asked := func(target []record.NodeID) bool {
 		return slices.ContainsFunc(k.requested, func(t []record.NodeID) bool { return slices.Equal(t, target) })
 	}
 	now := without(is.Replicas, is.Removing)
-	back := sameSet(now, former)
+	onOriginal := sameSet(now, former)
 	switch {
-	case moves && !sameSet(without(is.Replicas, is.Adding), former):
+	case isMoving && !sameSet(without(is.Replicas, is.Adding), former):
 		m.broken("M3", "%s: a reassignment in progress must keep the original replicas %v, but the partition state "+
 			"is %+v", name, former, is)
-	case moved && back && asked(nil):
+	case wasMoving && onOriginal && asked(nil):
 		m.reach(mark.MoveCancelled)
 	case !slices.Equal(now, target) && !asked(now):
 		m.broken("M3",
 			"%s: the target replicas of the reassignment changed to %v, although no client requested that change; "+
 				"the partition state is now %+v and was %+v",
 			name, now, is, was)
-	case moves && moved && !slices.Equal(now, target):
+	case isMoving && wasMoving && !slices.Equal(now, target):
 		m.reach(mark.MoveRetargeted)
-	case !moves && !back:
+	case !isMoving && !onOriginal:
 		m.checkEnd(name, id, former, is)
 	}
 }
@@ -153,10 +156,10 @@ func (m *Moves) checkEnd(name string, id stream.ID, former []record.NodeID, is *
 		m.broken("M1", "%s: the reassignment from %v to %v completed with too few in-sync replicas: the ISR is %v",
 			name, former, is.Replicas, is.Isr)
 	}
-	old := m.part(id).old
-	for _, who := range added {
-		if n := m.replicas.node(who); p != nil && slices.Contains(n.log(id).batches, old) && !p.overrun &&
-			!m.replicas.mustKeep(n, id, p, old) {
+	old := m.part(id).lastBeforeMove
+	for _, nodeID := range added {
+		if n := m.replicas.node(nodeID); p != nil && slices.Contains(n.log(id).batches, old) && !p.lostCommitted &&
+			!m.replicas.isDurableOrExempt(n, id, p, old) {
 			m.broken("M1", "%s: the reassignment completed, but the disk of %s is missing the batch at offset %d, "+
 				"which was committed before the reassignment began", name, n.Name, old.Base)
 		}
@@ -174,9 +177,9 @@ func (m *Moves) checkKept(name string, id stream.ID, is *image.Partition) {
 	if p == nil || !p.topic.Durable {
 		return
 	}
-	for _, who := range slices.Concat(is.Isr, is.Elr) {
+	for _, nodeID := range slices.Concat(is.Isr, is.Elr) {
 		for _, b := range p.committed {
-			if n := m.replicas.node(who); !m.replicas.mustKeep(n, id, p, b) &&
+			if n := m.replicas.node(nodeID); !m.replicas.isDurableOrExempt(n, id, p, b) &&
 				!m.exempt(n.lostToRestore(m.newest, id, b), mark.ExemptRestoredReplica) {
 				m.broken("M1", "%s: after a reassignment removed replicas, %s is eligible to become leader but is "+
 					"missing the committed batch at offset %d", name, n.Name, b.Base)

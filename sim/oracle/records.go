@@ -68,27 +68,27 @@ type readPartition struct {
 // byOffset stores records by offset. Low offsets use a slice and high ones a map, because a log may continue at a far
 // higher offset after a corrupt tail.
 type byOffset struct {
-	near []readRecord
-	far  map[record.Offset]*readRecord
+	low  []readRecord
+	high map[record.Offset]*readRecord
 }
 
-// nearMax is the first offset that is stored in the map.
-const nearMax = 1 << 20
+// maxSliceOffset is the first offset that is stored in the map.
+const maxSliceOffset = 1 << 20
 
 func (b *byOffset) at(offset record.Offset) *readRecord {
-	if offset < nearMax {
-		for int(offset) >= len(b.near) {
-			b.near = append(b.near, readRecord{})
+	if offset < maxSliceOffset {
+		for int(offset) >= len(b.low) {
+			b.low = append(b.low, readRecord{})
 		}
-		return &b.near[offset]
+		return &b.low[offset]
 	}
-	if b.far == nil {
-		b.far = map[record.Offset]*readRecord{}
+	if b.high == nil {
+		b.high = map[record.Offset]*readRecord{}
 	}
-	if b.far[offset] == nil {
-		b.far[offset] = new(readRecord)
+	if b.high[offset] == nil {
+		b.high[offset] = new(readRecord)
 	}
-	return b.far[offset]
+	return b.high[offset]
 }
 
 // LastRead is a record of the final read.
@@ -207,7 +207,7 @@ func (l *Records) Delivered(client int, id uint64, partition int32, offset recor
 	case code != errcode.None:
 		g.rejected = true
 		// Corruption excuses the error, because the broker lost the producer's state with its batches.
-		if !part.lost() {
+		if !part.hasLostData() {
 			l.broken("refused", "%s: record %s was rejected with a non-retriable error: %v", c.Name, g.name, code)
 		}
 	default:

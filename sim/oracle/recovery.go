@@ -23,7 +23,8 @@ type Recovery struct {
 func (l *Logs) Started() {
 	for _, o := range l.logs { // any order: the logs are independent
 		l.noteUnexpired(o)
-		o.hw, o.start, o.durable, o.behind, o.producers, o.truncating, o.truncated = 0, 0, 0, 0, nil, false, 0
+		o.hw, o.start, o.durable, o.laggingSince, o.producers, o.truncating, o.truncateGeneration = 0, 0, 0, 0, nil,
+			false, 0
 		o.appended = nil
 		o.generation = 0
 	}
@@ -64,7 +65,7 @@ func (l *Logs) Recovered(r *Recovery) {
 		}
 	}
 	if !l.damaged(o) {
-		l.reread(r, o)
+		l.verifyRecoveredLog(r, o)
 	}
 }
 
@@ -90,14 +91,14 @@ func (l *Logs) CheckFound(opened []contract.Event) {
 // hold other data.
 func (l *Logs) forgetServed(o *log) {
 	if o.powerLosses != l.powerLosses && !o.isDurable() {
-		o.batches = nil
+		o.servedCRCs = nil
 	}
 	o.powerLosses = l.powerLosses
 }
 
-// reread reads a log from its start and checks the results of recovery: the epoch of every batch (oracle R10), the
-// producers (P4), the end offset, and every index entry (R12).
-func (l *Logs) reread(r *Recovery, o *log) {
+// verifyRecoveredLog reads a log from its start and checks the results of recovery: the epoch of every batch (oracle
+// R10), the producers (P4), the end offset, and every index entry (R12).
+func (l *Logs) verifyRecoveredLog(r *Recovery, o *log) {
 	opened, disk := r.Opened, l.node.Disk
 	epochs := stream.NewEpochs(opened.Epochs)
 	last := map[record.ProducerID]record.Batch{}
@@ -141,7 +142,7 @@ func (l *Logs) reread(r *Recovery, o *log) {
 	}
 	l.checkProducers(r, o, last)
 	l.checkProducersSurvive(r, o)
-	l.checkWork(r, o)
+	l.checkScannedBytes(r, o)
 }
 
 // checkIndex compares an offset index with the batches of its segment. Zeros may follow the entries.
@@ -228,16 +229,16 @@ func lastSequence(b *record.Batch) int32 {
 	return b.LastSequence()
 }
 
-// checkWork verifies that recovery scans no more of a log than necessary. Below the recovery point, it relies on the
-// indexes, the leader epoch file and the producer snapshot. It reads every batch from there on, and possibly the whole
-// segment that contains the point (design record 4).
+// checkScannedBytes verifies that recovery scans no more of a log than necessary. Below the recovery point, it relies
+// on the indexes, the leader epoch file and the producer snapshot. It reads every batch from there on, and possibly the
+// whole segment that contains the point (design record 4).
 //
 // It may read more after corruption or a truncation. It may also after a power loss, which can destroy the files for
 // the recovery point while they are being replaced.
-func (l *Logs) checkWork(r *Recovery, o *log) {
+func (l *Logs) checkScannedBytes(r *Recovery, o *log) {
 	disk, opened := l.node.Disk, r.Opened
 	if l.damaged(o) || disk.hasCorruptFile(r.Folder) || disk.Rotten[r.Dir.Root+contract.RecoveryPointCheckpoint] ||
-		o.checkpointLosses != l.powerLosses ||
+		o.powerLossesAtCheckpoint != l.powerLosses ||
 		opened.Cut > 0 || len(opened.Lost) > 0 {
 		return
 	}

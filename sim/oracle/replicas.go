@@ -68,10 +68,10 @@ type replicaNode struct {
 	recopied     []string // partitions whose replica was corrupt and has been copied again
 	crashedEpoch int64    // broker epoch at the last unclean shutdown
 
-	dropped    map[stream.ID][]Batch // batches of replicas that were reassigned away
-	rolledBack map[hadBatch]bool     // batches that it had when it was restored or wiped
+	dropped    map[stream.ID][]Batch  // batches of replicas that were reassigned away
+	rolledBack map[appendedBatch]bool // batches that it had when it was restored or wiped
 
-	had map[hadBatch]bool
+	everAppended map[appendedBatch]bool
 	// Offset at which a log last restarted, after an earlier leader deleted the rest.
 	restartedAt map[stream.ID]record.Offset
 	proposal    *kmsg.AlterPartitionRequest // its latest AlterPartition request
@@ -93,13 +93,13 @@ type replica struct {
 
 // partition is the oracle's state of a partition, across all nodes and restarts.
 type partition struct {
-	name        string
-	topic       *Topic
-	committed   []Batch        // batches that a leader has reported as committed
-	committedIn []record.Epoch // for each committed batch, the epoch in which it was committed
-	batches     map[batchKey]Batch
-	relaxed     []relaxedBatch // committed batches, if the topic does not use fsync
-	overrun     bool           // a leader lacked some of them, because too many replicas had lost them
+	name              string
+	topic             *Topic
+	committed         []Batch        // batches that a leader has reported as committed
+	committedIn       []record.Epoch // for each committed batch, the epoch in which it was committed
+	batches           map[batchKey]Batch
+	unsyncedCommitted []unsyncedBatch // committed batches, if the topic does not use fsync
+	lostCommitted     bool            // a leader lacked some of these batches, because too many replicas had lost them
 }
 
 // batchKey is the base offset and leader epoch of a batch. Batches with the same key must be identical (oracle R3).
@@ -113,8 +113,8 @@ func NewReplicas(run Run, nodes []Node, rules Rules, damage Damage) *Replicas {
 	r := &Replicas{findings: findings{run}, rules: rules, damage: damage, parts: map[stream.ID]*partition{}}
 	for _, n := range nodes {
 		r.nodes = append(r.nodes,
-			&replicaNode{Node: n, had: map[hadBatch]bool{}, restartedAt: map[stream.ID]record.Offset{},
-				rolledBack: map[hadBatch]bool{}, proposedIn: map[stream.ID]int32{}})
+			&replicaNode{Node: n, everAppended: map[appendedBatch]bool{}, restartedAt: map[stream.ID]record.Offset{},
+				rolledBack: map[appendedBatch]bool{}, proposedIn: map[stream.ID]int32{}})
 	}
 	return r
 }
@@ -202,7 +202,7 @@ func (r *Replicas) Recovered(node record.NodeID, id stream.ID, o *contract.Opene
 		}
 		data = data[:min(int64(s.Size), int64(len(data)))]
 		if corrupt {
-			l.batches = append(l.batches, goodBatches(data)...)
+			l.batches = append(l.batches, intactBatches(data)...)
 			continue
 		}
 		for it := record.Batches(data); it.Next(); {
@@ -216,8 +216,8 @@ func (r *Replicas) Recovered(node record.NodeID, id stream.ID, o *contract.Opene
 	}
 }
 
-// goodBatches returns the intact batches of a corrupt log file.
-func goodBatches(data []byte) (list []Batch) {
+// intactBatches returns the intact batches of a corrupt log file.
+func intactBatches(data []byte) (list []Batch) {
 	for i := 0; len(data)-i >= record.HeaderSize; {
 		it := record.Batches(data[i:])
 		if data[i+16] == 2 && it.Next() && it.Batch.CheckCRC() == nil {
@@ -241,10 +241,10 @@ func (r *Replicas) Observe(s *Step) {
 		if op := &s.Effects.Disk[i]; op.Stream != stream.Metadata {
 			r.logChanged(n, op)
 		} else if op.Kind == contract.DiskAppend && !op.Copied {
-			r.settings.note(&op.Batch)
+			r.settings.recordBatch(&op.Batch)
 		}
 	}
-	r.checkClaims(n, s)
+	r.checkFetchOffsets(n, s)
 	r.checkProposals(n, s)
 	for _, l := range n.logs {
 		if now, here := s.Core.Look(l.id); here && !now.Failed {
@@ -260,7 +260,7 @@ func (r *Replicas) logChanged(n *replicaNode, op *contract.DiskOp) {
 	switch op.Kind {
 	case contract.DiskAppend:
 		b := BatchOf(&op.Batch)
-		l.batches, n.had[hadBatch{l.id, b}] = append(l.batches, b), true
+		l.batches, n.everAppended[appendedBatch{l.id, b}] = append(l.batches, b), true
 		if p == nil {
 			return
 		}
@@ -334,14 +334,14 @@ func (r *Replicas) checkReplica(n *replicaNode, l *replica, s *Step, now *LogSta
 		l.hw = now.HighWatermark
 		return
 	}
-	began := now.Leading && !l.leads
+	becameLeader := now.Leading && !l.leads
 	l.leads, l.hw = now.Leading, now.HighWatermark
 	if !p.topic.Durable {
-		r.checkRelaxed(n, l, s, now, began)
+		r.checkUnsyncedReplica(n, l, s, now, becameLeader)
 		return
 	}
 	epoch, isr := leaderEpoch(s.image(), l.id)
-	if began && !r.damage.LeadsDamaged(n.ID, l.id) {
+	if becameLeader && !r.damage.LeadsDamaged(n.ID, l.id) {
 		for i, b := range p.committed {
 			if p.committedIn[i] < epoch && b.Next > now.LogStart && !slices.Contains(l.batches, b) {
 				r.broken("R1",
@@ -401,21 +401,21 @@ func leaderEpoch(img *image.Image, id stream.ID) (record.Epoch, []record.NodeID)
 func (r *Replicas) checkMembers(img *image.Image, id stream.ID, p *partition, b Batch, isr []record.NodeID) {
 	have := 0
 	for _, n := range r.nodes {
-		has, may := r.mustKeep(n, id, p, b), r.mayLead(id, n.ID)
+		has, eligible := r.isDurableOrExempt(n, id, p, b), r.mayLead(id, n.ID)
 		// A leader that has not learned that a reassignment is complete counts what a removed replica had.
-		if has || !may && slices.Contains(n.dropped[id], b) ||
+		if has || !eligible && slices.Contains(n.dropped[id], b) ||
 			r.exempt(n.lostToRestore(img, id, b), mark.ExemptRestoredReplica) {
 			have++
 			continue
 		}
 		// A leader that has not learned that a replica left the ISR counts what that replica reported before its disk
 		// was wiped or its log corrupted.
-		left := !may && (n.newDisk || slices.Contains(n.recopied, p.name))
+		left := !eligible && (n.newDisk || slices.Contains(n.recopied, p.name))
 		if slices.Contains(isr, n.ID) && !left {
 			r.broken("R5", "%s: offset %d is committed but is not on the disk of %s, which is in the ISR %v",
 				p.name, b.Base, n.Name, isr)
 		}
-		if may {
+		if eligible {
 			r.broken("R2",
 				"%s: offset %d is committed but is not on the disk of replica %s, which is eligible to become leader",
 				p.name,
@@ -428,13 +428,13 @@ func (r *Replicas) checkMembers(img *image.Image, id stream.ID, p *partition, b 
 	}
 }
 
-// mustKeep reports whether a batch would survive a power loss on the node, or is exempt. It is exempt if it has been
-// deleted, or if the replica is corrupt, so that its headers may be meaningless.
-func (r *Replicas) mustKeep(n *replicaNode, id stream.ID, p *partition, b Batch) bool {
+// isDurableOrExempt reports whether a batch would survive a power loss on the node, or is exempt. It is exempt if it
+// has been deleted, or if the replica is corrupt, so that its headers may be meaningless.
+func (r *Replicas) isDurableOrExempt(n *replicaNode, id stream.ID, p *partition, b Batch) bool {
 	if r.damage.IsDamaged(n.ID, p.topic.Name, id.Partition) {
 		return true
 	}
-	has, below := n.keeps(p, b)
+	has, below := n.hasOnDisk(p, b)
 	return has || r.rules.Deletes && (below || n.durableStart(p, id) >= b.Next)
 }
 
@@ -451,12 +451,12 @@ func (n *replicaNode) durableStart(p *partition, id stream.ID) record.Offset {
 	return 0
 }
 
-func (n *replicaNode) keeps(p *partition, b Batch) (has, below bool) {
+func (n *replicaNode) hasOnDisk(p *partition, b Batch) (has, below bool) {
 	return n.Disk.Keeps(n.Disk.FolderOf(p.name), b)
 }
 
 // mayLead reports whether a node is in a partition's ISR or ELR in the newest metadata, and so may become its leader.
-func (r *Replicas) mayLead(id stream.ID, who record.NodeID) bool {
+func (r *Replicas) mayLead(id stream.ID, nodeID record.NodeID) bool {
 	if r.newest == nil {
 		return false
 	}
@@ -465,13 +465,14 @@ func (r *Replicas) mayLead(id stream.ID, who record.NodeID) bool {
 		return false
 	}
 	p := t.Partitions[id.Partition]
-	return slices.Contains(p.Isr, who) || slices.Contains(p.Elr, who)
+	return slices.Contains(p.Isr, nodeID) || slices.Contains(p.Elr, nodeID)
 }
 
 // Committed reports whether a leader has reported a batch as committed.
 func (r *Replicas) Committed(id stream.ID, b Batch) bool {
 	p := r.part(id)
-	return p != nil && (p.has(b) || slices.ContainsFunc(p.relaxed, func(l relaxedBatch) bool { return l.Batch == b }))
+	return p != nil &&
+		(p.has(b) || slices.ContainsFunc(p.unsyncedCommitted, func(l unsyncedBatch) bool { return l.Batch == b }))
 }
 
 // Spare reports whether another node that may become the partition's leader has the batch on disk.
@@ -481,7 +482,7 @@ func (r *Replicas) Spare(id stream.ID, b Batch, except record.NodeID) bool {
 		if n.ID == except || !r.mayLead(id, n.ID) {
 			return false
 		}
-		has, _ := n.keeps(p, b)
+		has, _ := n.hasOnDisk(p, b)
 		return has
 	})
 }
@@ -528,7 +529,8 @@ func (r *Replicas) checkJoins(was *image.Image, t *image.Topic, partition int) {
 		if !slices.Contains(isr, n.ID) || slices.Contains(before, n.ID) {
 			continue
 		}
-		if last := p.committed[len(p.committed)-1]; !r.mustKeep(n, id, p, last) && !n.lostToRestore(was, id, last) {
+		if last := p.committed[len(p.committed)-1]; !r.isDurableOrExempt(n, id, p, last) &&
+			!n.lostToRestore(was, id, last) {
 			r.broken("R2",
 				"partition %s: node %s joined the ISR %v without the committed batch at offset %d (epoch %d)", p.name,
 				n.Name, isr, last.Base, last.Epoch)

@@ -70,17 +70,17 @@ type request struct {
 	at            clock.Time
 	timeoutMs     int32 // 0 means no timeout
 	request       *contract.Request
-	parts         []partState
+	parts         []partitionState
 	noHeartbeat   bool
 	wasController bool // the node was the active controller at that time
 	image         *image.Image
 }
 
-// partState is the state of a partition that a request names.
-type partState struct {
+// partitionState is the state of a partition that a request names.
+type partitionState struct {
 	topic     string
 	partition int32
-	serves    bool // this node leads it
+	leads     bool // this node leads it
 	start     record.Offset
 	local     record.Offset // local log start offset
 	epoch     record.Epoch
@@ -95,14 +95,14 @@ func (m *Moment) look(topic string, partition int32) (LogState, bool) {
 	return m.Core.Look(stream.ID{Topic: t.ID, Partition: partition})
 }
 
-func (m *Moment) part(topic string, partition int32) partState {
-	p := partState{topic: topic, partition: partition}
+func (m *Moment) part(topic string, partition int32) partitionState {
+	p := partitionState{topic: topic, partition: partition}
 	t, ok := m.Image.Topic(topic)
 	if !ok || partition < 0 || int(partition) >= len(t.Partitions) {
 		return p
 	}
 	s, ok := m.look(topic, partition)
-	p.serves, p.start, p.epoch = ok && s.Leading && !s.Failed, s.LogStart-s.Remote, t.Partitions[partition].LeaderEpoch
+	p.leads, p.start, p.epoch = ok && s.Leading && !s.Failed, s.LogStart-s.Remote, t.Partitions[partition].LeaderEpoch
 	p.local = s.LogStart
 	return p
 }
@@ -257,7 +257,7 @@ func (a *Answers) checkErrorCode(c *Conn, m *Moment, h *request, topic string, p
 	lookup := req != nil && code == errcode.NotLeaderOrFollower && readsRecords(timestampOf(req, topic, partition))
 	for _, was := range h.parts {
 		trimmed := was.local != now.local
-		if was.local = now.local; was == now && was.serves && !a.exempt(lookup && trimmed, mark.ExemptLookupRace) {
+		if was.local = now.local; was == now && was.leads && !a.exempt(lookup && trimmed, mark.ExemptLookupRace) {
 			a.broken("refused",
 				"%s: %v for %s-%d returned %v although the partition was available during the whole request",
 				c.Name, h.request.Key, topic, partition, code)
@@ -280,7 +280,7 @@ func (a *Answers) checkListCode(c *Conn, code errcode.Code, version int16) {
 // several concurrent clients.
 func (a *Answers) checkLowWatermark(m *Moment, topic string, p *kmsg.DeleteRecordsResponseTopicPartition) {
 	now := m.part(topic, p.Partition)
-	if errcode.Code(p.ErrorCode) != errcode.None || !now.serves {
+	if errcode.Code(p.ErrorCode) != errcode.None || !now.leads {
 		return
 	}
 	if at := int64(now.start); at < p.LowWatermark || a.singleNode && a.rules.Deletes && at > p.LowWatermark {

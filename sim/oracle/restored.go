@@ -8,11 +8,11 @@ import (
 	"odradek/core/stream"
 )
 
-// A restore takes away batches that a node has confirmed. A leader may still count such a confirmation,
-// so the oracles exempt exactly those batches on that node.
+// A restore removes batches that a node has already confirmed to its leader. The leader may still count such a
+// confirmation, so the oracles exempt exactly those batches on that node.
 
-// Replaceable reports whether one of the given nodes has on its disk all that a node's replica may
-// have helped to commit.
+// Replaceable reports whether a node's replica can be lost safely. That is the case if one of the nodes in others has,
+// on its disk, every batch that may have been committed with this replica's confirmation.
 func (r *Replicas) Replaceable(node record.NodeID, id stream.ID, name string, others []record.NodeID) bool {
 	var last Batch
 	if p := r.part(id); p != nil && len(p.committed) > 0 {
@@ -51,44 +51,44 @@ func (r *Replicas) Holds(node record.NodeID, id stream.ID, b Batch) bool {
 	return slices.Contains(r.node(node).log(id).batches, b)
 }
 
-// Restored records that the given replicas of a node go back to an earlier state.
+// Restored records that the given replicas of a node are reverted to an earlier state.
 func (r *Replicas) Restored(node record.NodeID, ids []stream.ID) {
 	for _, id := range ids {
 		for _, b := range r.node(node).log(id).batches {
-			r.node(node).rolledBack[hadBatch{id, b}] = true
+			r.node(node).rolledBack[appendedBatch{id, b}] = true
 		}
 		// The replica had also confirmed the committed batches that it has since deleted from the start of its log.
 		if p, kept := r.part(id), r.node(node).log(id).batches; p != nil && len(kept) > 0 {
 			for i := 0; i < len(p.committed) && p.committed[i].Next <= kept[0].Base; i++ {
-				r.node(node).rolledBack[hadBatch{id, p.committed[i]}] = true
+				r.node(node).rolledBack[appendedBatch{id, p.committed[i]}] = true
 			}
 		}
 	}
 }
 
-// lostToRestore reports whether a node had a batch before it was restored, and the given metadata
-// still has the registration of a process from before that.
+// lostToRestore reports whether a node had a batch before it was restored, and the given metadata still has the node's
+// registration from before the restore.
 func (n *replicaNode) lostToRestore(img *image.Image, id stream.ID, b Batch) bool {
-	return n.rolledBack[hadBatch{id, b}] && n.registeredBeforeCrash(img)
+	return n.rolledBack[appendedBatch{id, b}] && n.registeredBeforeCrash(img)
 }
 
 // Stores reports whether a node has the committed metadata record at an offset on its disk.
 func (q *Quorum) Stores(node record.NodeID, offset record.Offset) bool {
 	i := slices.IndexFunc(q.committed, func(b Batch) bool { return b.Base <= offset && offset < b.Next })
-	return i >= 0 && q.node(node).keeps(q.committed[i])
+	return i >= 0 && q.node(node).isDurable(q.committed[i])
 }
 
-// Restored records that the metadata directory of a node goes back to an earlier state. The node forgets its votes, and
-// the current leader may still count the batches that the node had confirmed. provable means that every other voter has
-// evidence of the restore.
-func (q *Quorum) Restored(node record.NodeID, provable bool) {
+// Restored records that the metadata directory of a node is reverted to an earlier state. The node forgets its votes,
+// and the current leader may still count the batches that the node had confirmed. detectable is true if every other
+// voter has stored metadata that reveals the restore.
+func (q *Quorum) Restored(node record.NodeID, detectable bool) {
 	q.DiskLost(node)
 	n := q.node(node)
-	if provable {
-		q.owed[node] = max(q.owed[node], min(q.EndOf(node), q.end()))
+	if detectable {
+		q.requiredEnd[node] = max(q.requiredEnd[node], min(q.EndOf(node), q.end()))
 	}
 	for _, b := range n.batches {
-		if n.keeps(b) {
+		if n.isDurable(b) {
 			q.rolledBack = append(q.rolledBack, confirmation{node, n.epoch, b})
 		}
 	}
@@ -97,9 +97,9 @@ func (q *Quorum) Restored(node record.NodeID, provable bool) {
 // checkCaughtUp checks that a restored voter does not vote before it has regained the committed
 // metadata that it had.
 func (q *Quorum) checkCaughtUp(n *quorumNode, epoch record.Epoch) {
-	if end := max(q.EndOf(n.ID), n.start); end < q.owed[n.ID] {
+	if end := max(q.EndOf(n.ID), n.start); end < q.requiredEnd[n.ID] {
 		q.broken("restored", "%s voted in epoch %d although its metadata log ends at offset %d, and had committed "+
-			"records up to offset %d before its disk was restored or wiped", n.Name, epoch, end, q.owed[n.ID])
+			"records up to offset %d before its disk was restored or wiped", n.Name, epoch, end, q.requiredEnd[n.ID])
 	}
 }
 
@@ -110,7 +110,7 @@ type confirmation struct {
 	batch Batch
 }
 
-// CommittedEnds returns where the committed records of each partition with fsync end.
+// CommittedEnds returns the committed end offset of each partition with fsync.
 func (r *Replicas) CommittedEnds() map[stream.ID]record.Offset {
 	ends := map[stream.ID]record.Offset{}
 	for id, p := range r.parts { // any order: into a map
@@ -119,7 +119,7 @@ func (r *Replicas) CommittedEnds() map[stream.ID]record.Offset {
 	return ends
 }
 
-// IsVoter reports whether a voter set that may count has a node with its current disk.
+// IsVoter reports whether a node, with its current disk, is in any voter set under which a leader may still be elected.
 func (q *Quorum) IsVoter(node record.NodeID) bool {
 	return slices.ContainsFunc(q.InQuestion(), func(s Voters) bool { return s.Has(q.node(node).disk()) })
 }

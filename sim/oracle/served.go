@@ -34,13 +34,13 @@ func (l *Logs) served(id stream.ID, p *api.FetchResult, extents [][]byte, asked,
 func (l *Logs) checkWatermarkLag(o *log, p *api.FetchResult, asked, now clock.Time) {
 	switch {
 	case !o.topic.Durable || p.HighWatermark >= o.part.AckedEnd || !l.singleNode:
-		o.behind = 0
-	case o.behind == 0:
-		o.behind = now
-	case asked-o.behind > watermarkLagLimit:
+		o.laggingSince = 0
+	case o.laggingSince == 0:
+		o.laggingSince = now
+	case asked-o.laggingSince > watermarkLagLimit:
 		l.stuck("L4", "%s: the high watermark in fetch responses has stayed at %d for %s, although the broker has "+
 			"acknowledged all offsets below %d", o.name,
-			p.HighWatermark, now-o.behind, o.part.AckedEnd)
+			p.HighWatermark, now-o.laggingSince, o.part.AckedEnd)
 	}
 }
 
@@ -59,15 +59,15 @@ func (l *Logs) checkEmptyFetch(c Core, id stream.ID, offset record.Offset) {
 // before (oracle R4).
 func (l *Logs) checkServed(o *log, p *api.FetchResult, extents [][]byte) {
 	l.forgetServed(o)
-	if o.batches == nil {
-		o.batches = map[record.Offset]uint32{}
+	if o.servedCRCs == nil {
+		o.servedCRCs = map[record.Offset]uint32{}
 	}
 	next := record.NoOffset
 	for _, x := range extents {
 		it := record.Batches(x)
 		for it.Next() {
 			b := &it.Batch
-			switch old, seen := o.batches[b.BaseOffset]; {
+			switch old, seen := o.servedCRCs[b.BaseOffset]; {
 			case seen && old != b.CRC:
 				l.broken("R4",
 					"%s: the batch at offset %d changed between two fetches: its CRC was %08x and is now %08x", o.name,
@@ -81,7 +81,7 @@ func (l *Logs) checkServed(o *log, p *api.FetchResult, extents [][]byte) {
 					"%s: a fetch should return consecutive offsets, but returned offset %d directly after offset %d",
 					o.name, b.BaseOffset, next-1)
 			}
-			o.batches[b.BaseOffset] = b.CRC
+			o.servedCRCs[b.BaseOffset] = b.CRC
 			next = b.NextOffset()
 		}
 		if it.Err() != nil {

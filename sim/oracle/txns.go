@@ -47,11 +47,11 @@ type Programs interface {
 // txnLog is one partition of __transaction_state, of __consumer_offsets, or of a topic that the applications write.
 type txnLog struct {
 	groupLog
-	id     stream.ID
-	topic  string
-	states bool                          // it belongs to __transaction_state
-	open   map[record.ProducerID]txnOpen // each producer's transaction with records since its last marker
-	ends   map[txnEpoch]int              // number of markers
+	id           stream.ID
+	topic        string
+	isStateLog   bool                          // it belongs to __transaction_state
+	open         map[record.ProducerID]txnOpen // each producer's transaction with records since its last marker
+	markerCounts map[txnEpoch]int              // number of markers
 }
 
 // txnOpen is a transaction that has records in a partition but no marker yet.
@@ -89,7 +89,7 @@ func (l *Txns) Observe(s *Step) {
 			continue
 		}
 		if p := l.log(s, op.Stream); p != nil {
-			if m, ends := op.Batch.Marker(); ends && !op.Copied && !p.states {
+			if m, ends := op.Batch.Marker(); ends && !op.Copied && !p.isStateLog {
 				l.checkDecided(p, &op.Batch, m.Commit)
 			}
 			p.append(s.Node, op.Batch)
@@ -115,7 +115,7 @@ func (l *Txns) log(s *Step, id stream.ID) *txnLog {
 		return nil
 	}
 	p := &txnLog{groupLog: groupLog{batches: map[record.NodeID][]record.Batch{}}, id: id, topic: now.Topic,
-		states: now.Topic == txnTopic, open: map[record.ProducerID]txnOpen{}, ends: map[txnEpoch]int{}}
+		isStateLog: now.Topic == txnTopic, open: map[record.ProducerID]txnOpen{}, markerCounts: map[txnEpoch]int{}}
 	l.logs = append(l.logs, p)
 	return p
 }
@@ -123,20 +123,20 @@ func (l *Txns) log(s *Step, id stream.ID) *txnLog {
 // commit processes the batches that a node has newly reported as committed.
 func (l *Txns) commit(s *Step, p *txnLog) {
 	all := p.batches[s.Node]
-	if len(all) == 0 || all[len(all)-1].BaseOffset < p.folded {
+	if len(all) == 0 || all[len(all)-1].BaseOffset < p.appliedUpTo {
 		return // In most steps, the node has no unprocessed batches.
 	}
 	now, ok := s.Core.Look(p.id)
-	if !ok || now.HighWatermark <= p.folded {
+	if !ok || now.HighWatermark <= p.appliedUpTo {
 		return
 	}
-	first, _ := slices.BinarySearchFunc(all, p.folded, byBase)
+	first, _ := slices.BinarySearchFunc(all, p.appliedUpTo, byBase)
 	for i := first; i < len(all); i++ {
 		b := &all[i]
-		if b.BaseOffset != p.folded || b.NextOffset() > now.HighWatermark {
+		if b.BaseOffset != p.appliedUpTo || b.NextOffset() > now.HighWatermark {
 			continue
 		}
-		if p.folded = b.NextOffset(); p.states {
+		if p.appliedUpTo = b.NextOffset(); p.isStateLog {
 			l.readStates(b)
 		} else {
 			l.readData(p, b)
@@ -144,9 +144,9 @@ func (l *Txns) commit(s *Step, p *txnLog) {
 	}
 }
 
-// stable computes the last stable offset of a node's log with a naive scan. It is the first record of the earliest
-// transaction without a marker below end.
-func (l *Txns) stable(node record.NodeID, id stream.ID, end record.Offset) record.Offset {
+// lastStableOffset computes the last stable offset of a node's log with a naive scan. It is the first record of the
+// earliest transaction without a marker below end.
+func (l *Txns) lastStableOffset(node record.NodeID, id stream.ID, end record.Offset) record.Offset {
 	i := slices.IndexFunc(l.logs, func(p *txnLog) bool { return p.id == id })
 	if i < 0 {
 		return end
@@ -172,7 +172,7 @@ func (l *Txns) stable(node record.NodeID, id stream.ID, end record.Offset) recor
 func (l *Txns) End(of proto.TopicPartition) record.Offset {
 	for _, p := range l.logs {
 		if p.topic == of.Topic && p.id.Partition == of.Partition {
-			return p.folded
+			return p.appliedUpTo
 		}
 	}
 	return 0
@@ -187,7 +187,7 @@ func (l *Txns) readStates(b *record.Batch) {
 			return
 		}
 		if records.Record.Value == nil {
-			l.step(k.TransactionalID, nil)
+			l.checkTransition(k.TransactionalID, nil)
 			continue
 		}
 		v := kmsg.NewTxnMetadataValue()
@@ -195,7 +195,7 @@ func (l *Txns) readStates(b *record.Batch) {
 			l.broken("T6", "cannot decode a record value of %s at offset %d: %v", txnTopic, b.BaseOffset, err)
 			return
 		}
-		l.step(k.TransactionalID, &v)
+		l.checkTransition(k.TransactionalID, &v)
 	}
 }
 
@@ -209,8 +209,8 @@ const (
 	txnCompleteAbort
 )
 
-// step checks one state transition of a transactional ID (oracle T6).
-func (l *Txns) step(id string, next *kmsg.TxnMetadataValue) {
+// checkTransition checks one state transition of a transactional ID (oracle T6).
+func (l *Txns) checkTransition(id string, next *kmsg.TxnMetadataValue) {
 	last := l.last[id]
 	if l.last[id] = next; next == nil {
 		l.reach(mark.TxnIDExpired)
@@ -327,12 +327,13 @@ func (l *Txns) readData(p *txnLog, b *record.Batch) {
 	if m, ends := b.Marker(); ends {
 		open, was := p.open[b.ProducerID]
 		delete(p.open, b.ProducerID)
-		if p.ends[of]++; l.rules.First {
+		if p.markerCounts[of]++; l.rules.First {
 			if was && !l.isEndOf(open, b.ProducerID, m.Commit) {
 				l.reach(mark.TxnOverlap)
 				l.programs.EndedLate(open.name)
 			}
-		} else if p.ends[of] > len(l.decisions[of]) && !l.exempt(!was && l.rules.Forgets, mark.ExemptRepeatedMarker) {
+		} else if p.markerCounts[of] > len(l.decisions[of]) &&
+			!l.exempt(!was && l.rules.Forgets, mark.ExemptRepeatedMarker) {
 			l.broken("T5", "%s-%d has a duplicate transaction marker for producer %d (epoch %d) at offset %d", p.topic,
 				p.id.Partition, of.producer, of.epoch, b.BaseOffset)
 		}

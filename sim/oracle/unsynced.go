@@ -10,26 +10,26 @@ import (
 	"odradek/sim/mark"
 )
 
-// A replicated topic without fsync (a "relaxed" topic) can lose a batch if all replicas that have it lose power. Its
-// guarantee is therefore conditional: while fewer than min.insync.replicas replicas may have lost a committed batch,
-// every leader has that batch.
+// A replicated topic without fsync can lose a batch if all replicas that have it lose power. Its guarantee is therefore
+// conditional: while fewer than min.insync.replicas replicas may have lost a committed batch, every leader has that
+// batch.
 //
 // To the controller, any replica that was not shut down gracefully may have lost data. So may a replica that is marked
 // as corrupt, because the controller tracks replicas and not offset ranges. The guarantee requires eligible leader
 // replicas (KIP-966). Without them, the last member of the ISR becomes leader whatever it has lost.
 
-// relaxedBatch is a committed batch of a topic without fsync.
-type relaxedBatch struct {
+// unsyncedBatch is a committed batch of a topic without fsync.
+type unsyncedBatch struct {
 	Batch
 	committedIn record.Epoch // the epoch in which it was committed
-	lost        uint64       // bit set of the nodes that had it and have since crashed or become corrupt
+	lostBy      uint64       // bit set of the nodes that had it and have since crashed or become corrupt
 }
 
-// checkRelaxed tracks the batches that leaders report as committed, and checks each new leader.
-func (r *Replicas) checkRelaxed(n *replicaNode, l *replica, s *Step, now *LogState, began bool) {
+// checkUnsyncedReplica tracks the batches that leaders report as committed, and checks each new leader.
+func (r *Replicas) checkUnsyncedReplica(n *replicaNode, l *replica, s *Step, now *LogState, becameLeader bool) {
 	p := l.part
 	epoch, isr := leaderEpoch(s.image(), l.id)
-	if began && !r.damage.LeadsDamaged(n.ID, l.id) {
+	if becameLeader && !r.damage.LeadsDamaged(n.ID, l.id) {
 		r.checkLosses(n, l, now, epoch)
 	}
 	if !now.Leading {
@@ -38,17 +38,17 @@ func (r *Replicas) checkRelaxed(n *replicaNode, l *replica, s *Step, now *LogSta
 	for l.checked < len(l.batches) && l.batches[l.checked].Next <= l.hw {
 		b := l.batches[l.checked]
 		l.checked++
-		if k := len(p.relaxed); k > 0 && b.Base < p.relaxed[k-1].Next {
+		if k := len(p.unsyncedCommitted); k > 0 && b.Base < p.unsyncedCommitted[k-1].Next {
 			continue
 		}
-		c := relaxedBatch{Batch: b, committedIn: epoch}
+		c := unsyncedBatch{Batch: b, committedIn: epoch}
 		for _, m := range r.nodes {
 			if slices.Contains(isr, m.ID) && (!slices.Contains(m.log(l.id).batches, b) || r.markedCorrupt(m, l.id) ||
 				m.registeredBeforeCrash(s.image())) {
-				c.lost |= m.bit() // The node had reported that it has the batch.
+				c.lostBy |= m.bit() // The node had reported that it has the batch.
 			}
 		}
-		p.relaxed = append(p.relaxed, c)
+		p.unsyncedCommitted = append(p.unsyncedCommitted, c)
 		// A batch of an earlier epoch may have been committed before the switch to fsync.
 		if b.Epoch == epoch && r.isDurable(s, l.id) {
 			r.checkMembers(s.image(), l.id, p, b, isr)
@@ -79,32 +79,35 @@ func (r *Replicas) isDurable(s *Step, id stream.ID) bool {
 // have lost (oracle R1). It forgets the batches that were legitimately lost.
 func (r *Replicas) checkLosses(n *replicaNode, l *replica, now *LogState, epoch record.Epoch) {
 	p := l.part
-	budget := min(max(p.topic.MinInsync, 1), max(p.topic.Replicas, 1)) - 1
-	left := p.relaxed[:0]
-	for _, c := range p.relaxed {
+	tolerated := min(max(p.topic.MinInsync, 1), max(p.topic.Replicas, 1)) - 1
+	left := p.unsyncedCommitted[:0]
+	for _, c := range p.unsyncedCommitted {
 		if slices.Contains(l.batches, c.Batch) || c.Next <= now.LogStart {
 			left = append(left, c)
 			continue
 		}
-		if losers := bits.OnesCount64(c.lost); losers <= budget && c.committedIn < epoch && r.rules.Eligible &&
-			!r.exempt(bits.OnesCount64(c.lost|r.removedWith(l.id, c.Batch)) > budget, mark.ExemptRemovedReplica) {
+		if lossCount := bits.OnesCount64(c.lostBy); lossCount <= tolerated && c.committedIn < epoch &&
+			r.rules.Eligible &&
+			!r.exempt(bits.OnesCount64(c.lostBy|r.removedHolders(l.id, c.Batch)) > tolerated,
+				mark.ExemptRemovedReplica) {
 			r.broken("R1", "%s: %s became leader in epoch %d without the committed batch at offset %d (epoch %d); "+
 				"the batch should have survived, because at most %d replicas lost unsynced data and "+
 				"min.insync.replicas is %d", p.name, n.Name, epoch, c.Base,
-				c.Epoch, losers, p.topic.MinInsync)
+				c.Epoch, lossCount, p.topic.MinInsync)
 			return
 		}
 		r.reach(mark.RelaxedOverrun)
-		p.overrun = true
+		p.lostCommitted = true
 	}
-	p.relaxed = left
+	p.unsyncedCommitted = left
 }
 
-// removedWith returns the nodes whose replica had a batch when a reassignment removed it, a bit for each.
-func (r *Replicas) removedWith(id stream.ID, b Batch) (nodes uint64) {
+// removedHolders returns a bit set of the nodes whose replica had a batch when a reassignment removed that replica.
+func (r *Replicas) removedHolders(id stream.ID, b Batch) (nodes uint64) {
 	t, ok := r.newest.TopicByID(id.Topic)
 	for _, n := range r.nodes {
-		removed := ok && !slices.Contains(t.Partitions[id.Partition].Replicas, n.ID) && n.had[hadBatch{id, b}]
+		removed := ok && !slices.Contains(t.Partitions[id.Partition].Replicas, n.ID) &&
+			n.everAppended[appendedBatch{id, b}]
 		if removed || slices.Contains(n.dropped[id], b) {
 			nodes |= n.bit()
 		}
@@ -114,7 +117,7 @@ func (r *Replicas) removedWith(id stream.ID, b Batch) (nodes uint64) {
 
 // Overrun reports whether a partition without fsync has had a leader that lacked committed batches, because too many
 // replicas had lost them.
-func (r *Replicas) Overrun(id stream.ID) bool { return r.parts[id] != nil && r.parts[id].overrun }
+func (r *Replicas) Overrun(id stream.ID) bool { return r.parts[id] != nil && r.parts[id].lostCommitted }
 
 // EndedUnclean is called when a process ends without a graceful shutdown. The next process may lack data that this one
 // had.
@@ -136,9 +139,9 @@ func (r *Replicas) mayHaveLost(n *replicaNode, l *replica) {
 	if p == nil {
 		return
 	}
-	for i := range p.relaxed {
-		if c := &p.relaxed[i]; slices.Contains(l.batches, c.Batch) {
-			c.lost |= n.bit()
+	for i := range p.unsyncedCommitted {
+		if c := &p.unsyncedCommitted[i]; slices.Contains(l.batches, c.Batch) {
+			c.lostBy |= n.bit()
 		}
 	}
 }
@@ -159,9 +162,9 @@ func (r *Replicas) PowerLost(id record.NodeID) {
 		if p == nil || p.topic.Durable {
 			continue
 		}
-		kept, had := n.durableBatches(p), len(l.batches)
+		kept, batchesBefore := n.durableBatches(p), len(l.batches)
 		l.batches = slices.DeleteFunc(l.batches, func(b Batch) bool { return !slices.Contains(kept, b) })
-		if l.checked = min(l.checked, len(l.batches)); len(l.batches) < had && len(p.relaxed) > 0 {
+		if l.checked = min(l.checked, len(l.batches)); len(l.batches) < batchesBefore && len(p.unsyncedCommitted) > 0 {
 			r.reach(mark.RelaxedGone)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // This file checks moves between the log directories of a node (oracle M6) and repairs of corrupt ranges (M7). As
-// always, S1 and S5 check that recovery finds all durable data, in one directory.
+// always, oracles S1 and S5 check that recovery finds all durable data, in one directory.
 
 // checkHandovers verifies that a copy takes over only once the committed metadata names its log directory. Otherwise
 // the loss of that directory would look like a partition that has not been created yet.
@@ -41,7 +41,7 @@ func (l *Logs) HandedOver(m *contract.Move, to *Directory) {
 	o, disk := l.log(m.Stream), l.node.Disk
 	name := fmt.Sprintf("%s-%d", m.Topic, m.Stream.Partition)
 	old := fmt.Sprintf("%s%s.%x-moved", disk.Root(int(m.From)), name, m.Name[:])
-	o.root, o.checkpointLosses = to.Root, -1 // Its recovery point is written later.
+	o.root, o.powerLossesAtCheckpoint = to.Root, -1 // Its recovery point is written later.
 	names, _ := disk.Names(old)
 	for _, file := range names {
 		disk.Rotten[to.Root+name+"/"+file] = disk.Rotten[disk.Root(int(m.From))+name+"/"+file]
@@ -55,9 +55,9 @@ func (l *Logs) HandedOver(m *contract.Move, to *Directory) {
 	kept, _ := disk.DurableNames(to.Root + name)
 	was, is := LogFiles(old, names), LogFiles(to.Root+name, kept)
 	if !slices.EqualFunc(was, is, func(a, b string) bool {
-		had, _ := disk.Peek(a)
+		oldData, _ := disk.Peek(a)
 		has, _ := disk.DurableData(b)
-		rest, begins := bytes.CutPrefix(had, has)
+		rest, begins := bytes.CutPrefix(oldData, has)
 		return BaseOffset(a) == BaseOffset(b) && begins && len(bytes.Trim(rest, "\x00")) == 0
 	}) {
 		l.broken("M6", "%s: after %s moved the replica to another log directory, the copied files on disk %v differ "+
@@ -65,8 +65,8 @@ func (l *Logs) HandedOver(m *contract.Move, to *Directory) {
 	}
 }
 
-// PromisedNothing reports whether no guarantee depends on the node's copy of a log: it is deleted, or none of it was
-// ever reported as durable.
+// PromisedNothing reports whether the node may lose its copy of a log without breaking a guarantee. That is the case if
+// the log is deleted, or if none of it was ever reported as durable.
 func (l *Logs) PromisedNothing(id stream.ID) bool {
 	o := l.logs[id]
 	return o == nil || o.deleted || o.everDurable == 0
@@ -100,8 +100,9 @@ func (l *Logs) Misplaced(img *image.Image) (text string) {
 	return text
 }
 
-// handingOver returns the path of the copy to which a partition's old directory has handed over, or "".
-func (d *Disk) handingOver(partition string) string {
+// handoverTarget returns the path of the copy that is replacing a partition's old directory in a move between log
+// directories, or "".
+func (d *Disk) handoverTarget(partition string) string {
 	for from := range d.dirs {
 		names, _ := d.DurableNames(strings.TrimSuffix(d.Root(from), "/"))
 		for _, name := range names {
@@ -156,7 +157,7 @@ func (r *Replicas) checkRepaired(n *replicaNode, id stream.ID, base record.Offse
 	next := base
 	for it := record.Batches(data); it.Next() && it.Batch.CheckCRC() == nil && it.Batch.BaseOffset == next; {
 		b := BatchOf(&it.Batch)
-		if i, had := findBatch(l.batches, b.Base); !had {
+		if i, found := findBatch(l.batches, b.Base); !found {
 			l.batches = append(l.batches, b)
 			slices.SortFunc(l.batches, func(a, b Batch) int { return cmp.Compare(a.Base, b.Base) })
 			l.checked = min(l.checked, i)

@@ -63,26 +63,26 @@ type voterHistory struct {
 
 // Changes makes the oracle read the voters from the logs. first applies until a log contains a voter set.
 func (q *Quorum) Changes(first Voters) {
-	q.changing = &voterHistory{first: first, written: map[Batch]Voters{}, removedDisks: map[Voter]*Disk{}}
+	q.dynamic = &voterHistory{first: first, written: map[Batch]Voters{}, removedDisks: map[Voter]*Disk{}}
 }
 
-// Swapped records that a stopped node now has a different disk. The old disk is kept as out, and its data still counts
-// for the majorities that it was part of.
+// Swapped records that a stopped node now has a different disk. out is the old disk, whose data still counts for the
+// majorities that it was part of.
 func (q *Quorum) Swapped(now Voter, out *Disk) {
 	n := q.node(now.ID)
 	if out != nil {
-		q.changing.removedDisks[n.disk()] = out
+		q.dynamic.removedDisks[n.disk()] = out
 	}
-	delete(q.changing.removedDisks, now)
+	delete(q.dynamic.removedDisks, now)
 	n.directory = now.Directory
 	q.Recovered(now.ID)
 }
 
 func (n *quorumNode) disk() Voter { return Voter{n.ID, n.directory} }
 
-// rule returns the name of an oracle. Some have a different name with a dynamic quorum.
-func (q *Quorum) rule(static, dynamic string) string {
-	if q.changing != nil {
+// oracleName returns the name of an oracle. Some have a different name with a dynamic quorum.
+func (q *Quorum) oracleName(static, dynamic string) string {
+	if q.dynamic != nil {
 		return dynamic
 	}
 	return static
@@ -99,15 +99,15 @@ func (c *voterHistory) committedBelow(end record.Offset) Voters {
 }
 
 // Committed returns the latest committed voter set.
-func (q *Quorum) Committed() Voters { return q.changing.committedBelow(q.end()) }
+func (q *Quorum) Committed() Voters { return q.dynamic.committedBelow(q.end()) }
 
 // Changed returns the number of committed voter set records.
-func (q *Quorum) Changed() int { return len(q.changing.committed) }
+func (q *Quorum) Changed() int { return len(q.dynamic.committed) }
 
 // CommittedSince returns the committed voter sets after the given number of records.
 func (q *Quorum) CommittedSince(changed int) (sets []Voters) {
-	for _, b := range q.changing.committed[changed:] {
-		sets = append(sets, q.changing.written[b])
+	for _, b := range q.dynamic.committed[changed:] {
+		sets = append(sets, q.dynamic.written[b])
 	}
 	return sets
 }
@@ -121,7 +121,7 @@ func (q *Quorum) InQuestion() []Voters {
 	var open []Batch
 	for _, n := range q.nodes {
 		for _, b := range n.batches {
-			if _, ok := q.changing.written[b]; ok && b.Next > q.end() && !slices.Contains(open, b) {
+			if _, ok := q.dynamic.written[b]; ok && b.Next > q.end() && !slices.Contains(open, b) {
 				open = append(open, b)
 			}
 		}
@@ -129,14 +129,14 @@ func (q *Quorum) InQuestion() []Voters {
 	slices.SortFunc(open, func(a, b Batch) int { return int(b.Epoch - a.Epoch) })
 	sets := []Voters{q.Committed()}
 	for _, b := range open {
-		sets = append(sets, q.changing.written[b])
+		sets = append(sets, q.dynamic.written[b])
 	}
 	return sets
 }
 
 // votersOf returns the voter set according to a node's log.
 func (q *Quorum) votersOf(n *quorumNode) (voters Voters) {
-	if q.changing == nil {
+	if q.dynamic == nil {
 		for _, v := range q.nodes {
 			if v.Voter {
 				voters = append(voters, Voter{ID: v.ID})
@@ -145,22 +145,22 @@ func (q *Quorum) votersOf(n *quorumNode) (voters Voters) {
 		return voters
 	}
 	for _, b := range slices.Backward(n.batches) {
-		if voters, ok := q.changing.written[b]; ok {
+		if voters, ok := q.dynamic.written[b]; ok {
 			return voters
 		}
 	}
-	return q.changing.committedBelow(n.start)
+	return q.dynamic.committedBelow(n.start)
 }
 
 // voterKeeps reports whether a voter's disk has a batch, even if the disk has been removed from its node.
 func (q *Quorum) voterKeeps(v Voter, b Batch) bool {
-	if n := q.node(v.ID); v.Is(n.disk()) && n.keeps(b) {
+	if n := q.node(v.ID); v.Is(n.disk()) && n.isDurable(b) {
 		return true
 	}
-	if q.changing == nil {
+	if q.dynamic == nil {
 		return false
 	}
-	for of, disk := range q.changing.removedDisks { // any order: one is enough
+	for of, disk := range q.dynamic.removedDisks { // any order: one is enough
 		if has, below := disk.Keeps(disk.Root(0)+metadataDir, b); v.Is(of) && (has || below) {
 			return true
 		}
@@ -188,14 +188,14 @@ func votersIn(b *record.Batch) (voters Voters) {
 // Otherwise two majorities might not overlap.
 func (q *Quorum) checkChangeOfVoters(n *quorumNode, batch *record.Batch) {
 	b, next := BatchOf(batch), votersIn(batch)
-	if _, known := q.changing.written[b]; next == nil || known {
+	if _, known := q.dynamic.written[b]; next == nil || known {
 		return
 	}
 	before, differ := q.votersOf(n), 0
 	open := slices.ContainsFunc(n.batches, func(earlier Batch) bool {
-		return q.changing.written[earlier] != nil && !slices.Contains(q.changing.committed, earlier)
+		return q.dynamic.written[earlier] != nil && !slices.Contains(q.dynamic.committed, earlier)
 	})
-	q.changing.written[b] = next
+	q.dynamic.written[b] = next
 	for _, v := range next {
 		if !before.Has(v) {
 			differ++
@@ -263,7 +263,7 @@ func (q *Quorum) checkSnapshotVoters(n *quorumNode, end record.Offset, file []by
 	if !it.Next() {
 		return
 	}
-	has, want := votersIn(&it.Batch), q.changing.committedBelow(end)
+	has, want := votersIn(&it.Batch), q.dynamic.committedBelow(end)
 	if !slices.Equal(has, want) && !(has == nil && want.Static()) {
 		q.broken("V2", "%s stored a metadata snapshot at offset %d that lists the voters %v, expected %v", n.Name,
 			end, has,

@@ -63,12 +63,12 @@ func (q *Quorum) checkTold(n *quorumNode, ev *contract.Event, epoch record.Epoch
 	if p.ErrorCode != 0 || record.Epoch(p.CurrentLeader.LeaderEpoch) != epoch || p.HighWatermark < 0 {
 		return
 	}
-	if told := record.Offset(p.HighWatermark); told < knew && !q.released[epoch] &&
+	if told := record.Offset(p.HighWatermark); told < knew && !q.oldReleaseEpochs[epoch] &&
 		record.NodeID(p.CurrentLeader.LeaderID) != q.Forked {
 		found := fmt.Sprintf("quorum leader %d (epoch %d) sent %s the high watermark %d, although that follower had "+
 			"already received the higher value %d",
 			p.CurrentLeader.LeaderID, epoch, n.Name, told, knew)
-		if q.changing != nil {
+		if q.dynamic != nil {
 			q.broken("V4", "%s", found)
 		} else {
 			q.broken("Q9", "%s", found)
@@ -116,7 +116,7 @@ func (q *Quorum) checkCall(n *quorumNode, c *contract.Call) {
 			q.broken("Q1", "%s requested votes in a controller election, although the node is not a quorum voter",
 				n.Name)
 		}
-		if q.changing != nil {
+		if q.dynamic != nil {
 			q.checkVoteRequest(n, b)
 		}
 		if p := &b.Topics[0].Partitions[0]; !p.PreVote {
@@ -201,7 +201,7 @@ func (q *Quorum) checkFetchOffset(n *quorumNode, offset record.Offset) {
 		if b.Next > offset {
 			continue
 		}
-		if !n.keeps(b) {
+		if !n.isDurable(b) {
 			q.broken("Q3",
 				"%s reported metadata offset %d in a fetch before it had synced the batch at offset %d (epoch "+
 					"%d) to disk", n.Name,
@@ -222,7 +222,7 @@ func (q *Quorum) checkSnapshot(n *quorumNode, s *contract.Store) {
 		q.broken("Q7", "%s: %v", s.Slot.Name, err)
 		return
 	}
-	if q.changing != nil {
+	if q.dynamic != nil {
 		q.checkSnapshotVoters(n, end, s.Bytes)
 	}
 	want, seen := q.images[end-1]

@@ -18,7 +18,7 @@ import (
 type Witness struct {
 	findings
 	life        uint32
-	logs        map[stream.ID]*witnessed
+	logs        map[stream.ID]*observedLog
 	produces    map[[2]uint64]*contract.Request // keyed by connection and correlation ID
 	leaderships map[stream.ID]map[record.Epoch]*leadership
 	unclean     map[string]bool // topics whose leaders may lack records
@@ -26,10 +26,10 @@ type Witness struct {
 	Acknowledged int
 }
 
-// witnessed is the state of a log within one process.
-type witnessed struct {
+// observedLog is the state of a log within one process.
+type observedLog struct {
 	synced       record.Offset // NoOffset if unknown
-	durable      record.Offset // all batches from this offset on were appended while the topic used fsync
+	fsyncFrom    record.Offset // all batches from this offset on were appended while the topic used fsync
 	leadership   *leadership   // nil if the node is not the leader
 	fetchOffsets map[record.NodeID]record.Offset
 	producers    map[record.ProducerID]seenProducer
@@ -45,7 +45,7 @@ type leadership struct {
 	name, topic  string
 	node         record.NodeID
 	epoch        record.Epoch
-	begins       record.Offset // the log end offset when it was first observed
+	startOffset  record.Offset // the log end offset when it was first observed
 	acknowledged record.Offset // end of the records acknowledged with acks=all and fsync
 }
 
@@ -65,7 +65,7 @@ type Replayed struct {
 // Observe checks one step. Life must change whenever steps are missing before it.
 func (w *Witness) Observe(s *Replayed) {
 	if w.logs == nil || s.Life != w.life {
-		w.life, w.logs, w.produces = s.Life, map[stream.ID]*witnessed{}, map[[2]uint64]*contract.Request{}
+		w.life, w.logs, w.produces = s.Life, map[stream.ID]*observedLog{}, map[[2]uint64]*contract.Request{}
 	}
 	switch ev := s.Event; {
 	case ev.Kind == contract.EvDurable || ev.Kind == contract.EvCheckpointed:
@@ -76,8 +76,8 @@ func (w *Witness) Observe(s *Replayed) {
 		w.produces[[2]uint64{uint64(ev.Request.Conn), uint64(ev.Request.Correlation)}] = ev.Request
 	case ev.Kind == contract.EvRequest && ev.Request.Fetch != nil && ev.Request.Fetch.ReplicaID >= 0:
 		for _, p := range ev.Request.Fetch.Partitions {
-			claims := w.log(stream.ID{Topic: p.TopicID, Partition: p.Partition}).fetchOffsets
-			claims[ev.Request.Fetch.ReplicaID] = max(claims[ev.Request.Fetch.ReplicaID], p.Offset)
+			fetchOffsets := w.log(stream.ID{Topic: p.TopicID, Partition: p.Partition}).fetchOffsets
+			fetchOffsets[ev.Request.Fetch.ReplicaID] = max(fetchOffsets[ev.Request.Fetch.ReplicaID], p.Offset)
 		}
 	}
 	for _, note := range s.Effects.Notes {
@@ -86,7 +86,7 @@ func (w *Witness) Observe(s *Replayed) {
 		}
 	}
 	for i := range s.Effects.Disk {
-		w.disk(s, &s.Effects.Disk[i])
+		w.observeDiskOp(s, &s.Effects.Disk[i])
 	}
 	for i := range s.Effects.Replies {
 		r := &s.Effects.Replies[i]
@@ -98,9 +98,9 @@ func (w *Witness) Observe(s *Replayed) {
 	}
 }
 
-func (w *Witness) log(id stream.ID) *witnessed {
+func (w *Witness) log(id stream.ID) *observedLog {
 	if w.logs[id] == nil {
-		w.logs[id] = &witnessed{synced: record.NoOffset, fetchOffsets: map[record.NodeID]record.Offset{},
+		w.logs[id] = &observedLog{synced: record.NoOffset, fetchOffsets: map[record.NodeID]record.Offset{},
 			producers: map[record.ProducerID]seenProducer{}}
 	}
 	return w.logs[id]
@@ -113,11 +113,11 @@ func topicAndPartition(img *image.Image, id stream.ID) (*image.Topic, *image.Par
 	return nil, nil
 }
 
-// producerMemory is how long a node is certain to remember a producer, in nanoseconds. It may be configured to expire
-// producers soon.
-const producerMemory = 1_000_000_000
+// minProducerRetention is how long a node is certain to remember a producer, in nanoseconds. It is short because a node
+// may be configured to expire producers soon.
+const minProducerRetention = 1_000_000_000
 
-func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
+func (w *Witness) observeDiskOp(s *Replayed, op *contract.DiskOp) {
 	l, b := w.log(op.Stream), &op.Batch
 	t, _ := topicAndPartition(s.Image, op.Stream)
 	switch state, _ := s.Core.Look(op.Stream); {
@@ -128,10 +128,10 @@ func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
 		return
 	case l.leadership == nil || l.leadership.epoch != b.LeaderEpoch:
 		clear(l.producers)
-		l.leadership, l.durable = w.begin(s, op.Stream, t.Name, b), b.BaseOffset
+		l.leadership, l.fsyncFrom = w.recordLeadership(s, op.Stream, t.Name, b), b.BaseOffset
 	}
 	if !s.Durable(op.Stream) {
-		l.durable = b.NextOffset()
+		l.fsyncFrom = b.NextOffset()
 	}
 	if isResetMarker(b) {
 		clear(l.producers)
@@ -141,7 +141,7 @@ func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
 	}
 	was, known := l.producers[b.ProducerID]
 	switch {
-	case !known || s.Now-was.at > producerMemory:
+	case !known || s.Now-was.at > minProducerRetention:
 	case b.ProducerEpoch < was.epoch:
 		w.broken("P3", "%s: stale producer epoch: producer %d appended with epoch %d after epoch %d",
 			l.leadership.name, b.ProducerID, b.ProducerEpoch, was.epoch)
@@ -158,15 +158,15 @@ func (w *Witness) disk(s *Replayed, op *contract.DiskOp) {
 	l.producers[b.ProducerID] = seenProducer{sequence{b.ProducerEpoch, next, b.LastOffset(), false}, s.Now}
 }
 
-// begin records the first batch that a leader is seen to append in its epoch.
-func (w *Witness) begin(s *Replayed, id stream.ID, topic string, b *record.Batch) *leadership {
+// recordLeadership records the first batch that a leader is seen to append in its epoch.
+func (w *Witness) recordLeadership(s *Replayed, id stream.ID, topic string, b *record.Batch) *leadership {
 	if w.leaderships[id] == nil {
 		w.leaderships[id] = map[record.Epoch]*leadership{}
 	}
 	r := w.leaderships[id][b.LeaderEpoch]
 	if r == nil {
 		r = &leadership{name: topic + "-" + strconv.Itoa(int(id.Partition)), topic: topic, node: s.Node,
-			epoch: b.LeaderEpoch, begins: b.BaseOffset}
+			epoch: b.LeaderEpoch, startOffset: b.BaseOffset}
 		w.leaderships[id][b.LeaderEpoch] = r
 	}
 	if r.node != s.Node {
@@ -178,16 +178,16 @@ func (w *Witness) begin(s *Replayed, id stream.ID, topic string, b *record.Batch
 // checkAcks checks the acknowledgements of batches that the current leadership appended.
 func (w *Witness) checkAcks(s *Replayed, q *contract.Request, reply *contract.Reply) {
 	for i := range min(len(reply.Produce.Partitions), len(q.Produce.Partitions)) {
-		given, result := &q.Produce.Partitions[i], &reply.Produce.Partitions[i]
-		id := stream.ID{Topic: given.TopicID, Partition: given.Partition}
-		l, end := w.log(id), result.BaseOffset+record.Offset(given.Batch.LastOffsetDelta)+1
+		sent, result := &q.Produce.Partitions[i], &reply.Produce.Partitions[i]
+		id := stream.ID{Topic: sent.TopicID, Partition: sent.Partition}
+		l, end := w.log(id), result.BaseOffset+record.Offset(sent.Batch.LastOffsetDelta)+1
 		_, p := topicAndPartition(s.Image, id)
 		if result.Err != errcode.None || q.Produce.Acks == 0 || l.leadership == nil ||
-			result.BaseOffset < l.leadership.begins ||
+			result.BaseOffset < l.leadership.startOffset ||
 			p == nil || p.LeaderEpoch != l.leadership.epoch {
 			continue
 		}
-		if w.Acknowledged++; !s.Durable(id) || result.BaseOffset < l.durable {
+		if w.Acknowledged++; !s.Durable(id) || result.BaseOffset < l.fsyncFrom {
 			continue
 		}
 		if l.synced != record.NoOffset && l.synced < end {
@@ -201,9 +201,9 @@ func (w *Witness) checkAcks(s *Replayed, q *contract.Request, reply *contract.Re
 		}
 		l.leadership.acknowledged = max(l.leadership.acknowledged, end)
 		for _, member := range p.Isr {
-			if claim, known := l.fetchOffsets[member]; known && claim < end {
+			if fetchOffset, known := l.fetchOffsets[member]; known && fetchOffset < end {
 				w.broken("R5", "%s: node %d acknowledged up to offset %d with acks=all, but ISR member %d had "+
-					"replicated only up to %d", l.leadership.name, s.Node, end, member, claim)
+					"replicated only up to %d", l.leadership.name, s.Node, end, member, fetchOffset)
 			}
 		}
 	}
@@ -212,23 +212,23 @@ func (w *Witness) checkAcks(s *Replayed, q *contract.Request, reply *contract.Re
 // End runs the check that needs all nodes: each leader has everything that was acknowledged before its epoch (oracle
 // R1).
 func (w *Witness) End() {
-	for _, id := range keysBy(w.leaderships, stream.ID.Compare) {
-		var most *leadership
-		for _, epoch := range keysBy(w.leaderships[id], cmp.Compare) {
+	for _, id := range sortedKeysBy(w.leaderships, stream.ID.Compare) {
+		var highest *leadership
+		for _, epoch := range sortedKeysBy(w.leaderships[id], cmp.Compare) {
 			r := w.leaderships[id][epoch]
-			if most != nil && r.begins < most.acknowledged && !w.unclean[r.topic] {
+			if highest != nil && r.startOffset < highest.acknowledged && !w.unclean[r.topic] {
 				w.broken("R1", "%s: acknowledged records were lost: node %d had acknowledged records up to offset "+
 					"%d, but the new leader, node %d (epoch %d), resumed writing at offset %d",
-					r.name, most.node, most.acknowledged, r.node, r.epoch, r.begins)
+					r.name, highest.node, highest.acknowledged, r.node, r.epoch, r.startOffset)
 			}
-			if most == nil || r.acknowledged > most.acknowledged {
-				most = r
+			if highest == nil || r.acknowledged > highest.acknowledged {
+				highest = r
 			}
 		}
 	}
 }
 
-func keysBy[K comparable, V any](m map[K]V, compare func(a, b K) int) (keys []K) {
+func sortedKeysBy[K comparable, V any](m map[K]V, compare func(a, b K) int) (keys []K) {
 	for k := range m { // any order: sorted below
 		keys = append(keys, k)
 	}

@@ -18,8 +18,9 @@ import (
 	"odradek/sim/scenario"
 )
 
-// The flag --alone shows that an oracle is necessary: with the oracles that a bug's file names disabled, the seeds must
-// pass. An oracle that detects a bug first could otherwise be redundant with another one.
+// The flag --alone shows that an oracle is necessary. It disables the oracles that a planted bug's file lists, and
+// requires that all seeds then pass. If a seed still fails, another oracle detects the same bug, and the listed ones
+// may be redundant.
 
 // minExtraSeeds is the minimum number of seeds to run beyond the one that detected the bug.
 const minExtraSeeds = 100
@@ -59,7 +60,7 @@ func (t *tree) sweepSilenced(ctx context.Context, v *verdict, f *flags) (*aloneR
 	return u, json.Unmarshal(out, u)
 }
 
-// runSilenced is the subcommand that sweepSilenced runs in that simulator.
+// runSilenced implements the subcommand "silenced", which sweepSilenced runs in the simulator with the planted bug.
 func runSilenced(args []string) error {
 	if len(args) < 4 {
 		return errors.New("silenced: expected a profile, a seed count, a job count and oracle names")

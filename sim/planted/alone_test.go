@@ -7,7 +7,8 @@ import (
 	"odradek/sim/cluster"
 )
 
-// A bug belongs to its oracles alone if no seed fails without them. Otherwise the lowest failing seed is reported.
+// TestAlone checks that --alone passes if no seed fails with the bug's oracles disabled, and that it otherwise reports
+// the lowest failing seed.
 func TestAlone(t *testing.T) {
 	for _, c := range []struct {
 		failsFrom int

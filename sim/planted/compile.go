@@ -10,29 +10,29 @@ import (
 
 // compileAll checks that every bug applies to the source tree and compiles, and lists all that do not.
 func compileAll(ctx context.Context, out io.Writer, t *tree, bugs []bug) error {
-	var fit []bug
-	var wrong []error
+	var applicable []bug
+	var failures []error
 	for i := range bugs {
 		err := t.plant(&bugs[i])
 		if err == nil {
-			fit = append(fit, bugs[i])
+			applicable = append(applicable, bugs[i])
 		} else {
-			wrong = append(wrong, err)
+			failures = append(failures, err)
 		}
 		if err := t.revert(); err != nil {
 			return err
 		}
 	}
-	for _, round := range rounds(fit) {
+	for _, round := range rounds(applicable) {
 		broken, err := compileRound(ctx, t, round)
 		if err != nil {
 			return err
 		}
-		wrong = append(wrong, broken...)
+		failures = append(failures, broken...)
 	}
-	if len(wrong) > 0 {
-		return fmt.Errorf("%d of %d planted bugs do not apply or do not compile:\n%w", len(wrong), len(bugs),
-			errors.Join(wrong...))
+	if len(failures) > 0 {
+		return fmt.Errorf("%d of %d planted bugs do not apply or do not compile:\n%w", len(failures), len(bugs),
+			errors.Join(failures...))
 	}
 	fmt.Fprintf(out, "%d planted bugs compile\n", len(bugs))
 	return nil

@@ -206,7 +206,7 @@ func choose(all []bug, f *flags, root string) ([]bug, error) {
 		if err != nil {
 			return nil, err
 		}
-		turn, err := rotation(root)
+		turn, err := rotationSeed(root)
 		if err != nil {
 			return nil, err
 		}
@@ -294,7 +294,7 @@ func try(ctx context.Context, t *tree, b *bug, f *flags) verdict {
 		v = t.sweep(ctx, b, f)
 	}
 	if f.share > 0 && v.err == nil && v.caught != nil {
-		v.share, v.err = t.measureShare(ctx, &v, f)
+		v.share, v.err = t.measureDetectionRate(ctx, &v, f)
 	}
 	if f.alone && v.err == nil && v.caught != nil {
 		v.alone, v.err = t.sweepSilenced(ctx, &v, f)
@@ -312,7 +312,7 @@ func (v *verdict) line() string {
 		also = fmt.Sprintf(" (other oracles failed in %d earlier seeds; %s in seed %d: %s)", len(v.others), o.oracle,
 			o.seed, o.text)
 	}
-	if v.share.of > 0 {
+	if v.share.total > 0 {
 		also += "  detected in " + v.share.String() + " seeds"
 	}
 	if v.alone != nil {

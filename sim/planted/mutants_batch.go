@@ -16,9 +16,10 @@ import (
 	"strings"
 )
 
-// A build takes longer than the seeds that kill most mutants, so one simulator contains a whole batch of them. Each
-// mutated function begins with a copy of its body that has the change, and runs that copy if the environment selects
-// the mutant. In the original body, a probe before the mutated statement records which seeds reach it.
+// Building the simulator takes longer than running the seeds that detect most mutants, so one simulator binary contains
+// a whole batch of mutants. Each mutated function begins with a copy of its body that has the change, and runs that
+// copy if an environment variable selects the mutant. In the original body, a probe before the mutated statement
+// records which seeds reach it.
 
 // mutantVariable is the environment variable with the number of the active mutant.
 const mutantVariable = "ODRADEK_MUTANT"
@@ -52,8 +53,9 @@ func init() {
 }
 `}
 
-// weave returns a file's source with a guarded copy of the enclosing function for each mutant, by number.
-func weave(source string, mutants map[int]*mutant) (string, error) {
+// insertMutants returns a file's source with a guarded copy of the enclosing function for each mutant. mutants is keyed
+// by mutant number.
+func insertMutants(source string, mutants map[int]*mutant) (string, error) {
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, "", source, parser.SkipObjectResolution)
 	if err != nil {
@@ -84,7 +86,8 @@ func weave(source string, mutants map[int]*mutant) (string, error) {
 	return source, nil
 }
 
-// statementAt returns the start of the innermost statement around a position before which another can be inserted.
+// statementAt returns the start of the innermost statement that contains a position and before which a statement can be
+// inserted.
 func statementAt(body *ast.BlockStmt, at token.Pos) (start token.Pos) {
 	ast.Inspect(body, func(n ast.Node) bool {
 		var list []ast.Stmt
@@ -104,9 +107,9 @@ func statementAt(body *ast.BlockStmt, at token.Pos) (start token.Pos) {
 	return start
 }
 
-// guardedCopy returns the statement that runs a changed body. The body is a function literal with the same parameters
-// and results, so its declarations and labels mean what they did. The line directives make the compiler name the
-// mutant in its errors.
+// guardedCopy returns the statement that runs a mutated function body. The body becomes a function literal with the
+// same parameters and results, so its declarations and labels keep their meaning. The line directives make the compiler
+// name the mutant in its errors.
 func guardedCopy(id int, selector string, fn *ast.FuncDecl, body string, text func(ast.Node) string) string {
 	var params, args []string
 	for _, field := range fn.Type.Params.List {
@@ -132,7 +135,8 @@ func guardedCopy(id int, selector string, fn *ast.FuncDecl, body string, text fu
 
 var mutantInError = regexp.MustCompile(`mutant-(\d+)\.go:`)
 
-// buildBatch builds one simulator with the given mutants, by number, and returns those that do not compile.
+// buildBatch builds one simulator with the given mutants, which are keyed by number. It returns the numbers of the
+// mutants that do not compile.
 func (t *tree) buildBatch(ctx context.Context, batch map[int]*mutant) (invalid map[int]bool, err error) {
 	for name, source := range generatedFiles { // any order: each file is written by itself
 		path := filepath.Join(t.root, name)
@@ -145,7 +149,7 @@ func (t *tree) buildBatch(ctx context.Context, batch map[int]*mutant) (invalid m
 	}
 	invalid = map[int]bool{}
 	for { // the compiler stops at the lowest packages that have errors
-		if err := t.weaveAll(batch, invalid); err != nil {
+		if err := t.insertAllMutants(batch, invalid); err != nil {
 			return nil, err
 		}
 		failure := t.run(ctx, "build", "-trimpath", "-buildvcs=false", "-gcflags=odradek/...=-e", "-o", simulator,
@@ -164,9 +168,9 @@ func (t *tree) buildBatch(ctx context.Context, batch map[int]*mutant) (invalid m
 	}
 }
 
-func (t *tree) weaveAll(batch map[int]*mutant, invalid map[int]bool) error {
+func (t *tree) insertAllMutants(batch map[int]*mutant, invalid map[int]bool) error {
 	byFile := map[string]map[int]*mutant{}
-	for id, m := range batch { // any order: weave sorts them
+	for id, m := range batch { // any order: insertMutants sorts them
 		if invalid[id] {
 			continue
 		}
@@ -176,7 +180,8 @@ func (t *tree) weaveAll(batch map[int]*mutant, invalid map[int]bool) error {
 		byFile[m.path][id] = m
 	}
 	for path, mutants := range byFile { // any order: each file is changed by itself
-		if err := t.change(path, func(source string) (string, error) { return weave(source, mutants) }); err != nil {
+		if err := t.change(path,
+			func(source string) (string, error) { return insertMutants(source, mutants) }); err != nil {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}

@@ -18,13 +18,13 @@ import (
 	"odradek/sim/scenario"
 )
 
-// seedRun is one seed of a mutation test. The simulator of the batch fills in the result.
+// seedRun is one seed of a mutation test. The simulator that contains the mutants fills in the result.
 type seedRun struct {
 	Profile string
 	Seed    int
 
 	Digest        string
-	Oracle, Found string // of the failure, if any
+	Oracle, Found string // the oracle that failed and its message, if any
 	Reached       []int  // the mutants whose statements the run executed
 }
 
@@ -34,9 +34,10 @@ func (r *seedRun) String() string { return fmt.Sprint(r.Profile, " ", r.Seed) }
 // simulator of a batch.
 var takeReached = func() []int { return nil }
 
-// runListedSeeds is the simulator's side of runSeeds. Each argument is a profile and a seed.
+// runListedSeeds implements the subcommand that runSeeds starts in the simulator. Each argument is a profile and a
+// seed.
 func runListedSeeds(args []string) error {
-	debug.SetGCPercent(400) // with the ballast, the same as in a sweep
+	debug.SetGCPercent(400) // use the same GC setting and heap ballast as a sweep
 	defer runtime.KeepAlive(make([]byte, 24<<20))
 	codec, out := cluster.NewCodec(), json.NewEncoder(os.Stdout)
 	for _, arg := range args {
@@ -55,9 +56,10 @@ func runListedSeeds(args []string) error {
 	return nil
 }
 
-// runSeeds runs seeds in order, and passes each result to more until that returns false. A seed that hangs the
-// simulator, crashes it or uses up its memory is the last, and has "time", "crash" or "memory" as its oracle.
-func (t *tree) runSeeds(ctx context.Context, seeds []seedRun, limit time.Duration, more func(seedRun) bool) error {
+// runSeeds runs seeds in order, and passes each result to onResult until that returns false. It also stops after a seed
+// that hangs the simulator, crashes it or exhausts its memory. The result of such a seed has "time", "crash" or
+// "memory" as its oracle.
+func (t *tree) runSeeds(ctx context.Context, seeds []seedRun, limit time.Duration, onResult func(seedRun) bool) error {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	cmd := exec.CommandContext(running, filepath.Join(t.root, simulator), "listed")
@@ -89,14 +91,14 @@ func (t *tree) runSeeds(ctx context.Context, seeds []seedRun, limit time.Duratio
 			default:
 				r.Oracle, r.Found = "crash", stderr.String()
 			}
-			more(r)
+			onResult(r)
 			return ctx.Err()
 		}
-		if hung.Reset(limit); !more(r) {
+		if hung.Reset(limit); !onResult(r) {
 			break
 		}
 	}
 	stop()
-	_ = cmd.Wait() // it has delivered every result that is needed
+	_ = cmd.Wait() // the process has delivered every result that is needed
 	return ctx.Err()
 }

@@ -124,7 +124,7 @@ func TestProbes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	woven, err := weave(source, map[int]*mutant{0: &found[0], 1: &found[1], 2: &found[2]})
+	woven, err := insertMutants(source, map[int]*mutant{0: &found[0], 1: &found[1], 2: &found[2]})
 	for _, want := range []string{"Reached[0] = true; switch", "Reached[1] = true; x =", "Reached[2] = true; g()"} {
 		if err != nil || !strings.Contains(woven, want) {
 			t.Errorf("no %q in %s (%v)", want, woven, err)

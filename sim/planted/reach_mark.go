@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// marked is a code block whose executions are counted.
-type marked struct {
+// codeBlock is a code block whose executions are counted.
+type codeBlock struct {
 	path string
 	line int
 	text string // its first line
@@ -60,7 +60,7 @@ func init() {
 `
 
 // markBlocks instruments every code block in the given directories to record that it was executed.
-func (t *tree) markBlocks(dirs []string) (all []marked, err error) {
+func (t *tree) markBlocks(dirs []string) (all []codeBlock, err error) {
 	for _, dir := range dirs {
 		paths, err := filepath.Glob(filepath.Join(t.root, dir, "*.go"))
 		if err != nil {
@@ -94,7 +94,7 @@ func (t *tree) markBlocks(dirs []string) (all []marked, err error) {
 }
 
 // markFile instruments the blocks of a file, and numbers them starting at from.
-func markFile(path, source string, from int) (string, []marked, error) {
+func markFile(path, source string, from int) (string, []codeBlock, error) {
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, path, source, parser.SkipObjectResolution)
 	if err != nil {
@@ -130,7 +130,7 @@ func markFile(path, source string, from int) (string, []marked, error) {
 	}
 	slices.Sort(at)
 	var out strings.Builder
-	var found []marked
+	var found []codeBlock
 	name := files.Position(file.Name.End()).Offset
 	out.WriteString(source[:name] + `; import reached "odradek/core/reached"`)
 	for last := name; ; {
@@ -142,7 +142,7 @@ func markFile(path, source string, from int) (string, []marked, error) {
 		fmt.Fprintf(&out, "%s reached.At[%d] = true;", source[last:next], from+len(found))
 		begin := strings.LastIndexByte(source[:next-1], '\n') + 1
 		end := next + strings.IndexByte(source[next:]+"\n", '\n')
-		found = append(found, marked{path, 1 + strings.Count(source[:next-1], "\n"), short(source[begin:end])})
+		found = append(found, codeBlock{path, 1 + strings.Count(source[:next-1], "\n"), short(source[begin:end])})
 		last = next
 	}
 }

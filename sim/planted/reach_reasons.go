@@ -16,7 +16,7 @@ type unreachable struct {
 	path, text, reason string
 }
 
-func (r *unreachable) matches(b *marked) bool {
+func (r *unreachable) matches(b *codeBlock) bool {
 	return r.path == b.path && strings.Contains(b.text, r.text)
 }
 
@@ -47,7 +47,7 @@ func parseReasons(text string) (list []unreachable, err error) {
 }
 
 // reasonFor returns the reason why a block is unreachable, or "" if none is listed.
-func reasonFor(list []unreachable, b *marked) string {
+func reasonFor(list []unreachable, b *codeBlock) string {
 	for i := range list {
 		if list[i].matches(b) {
 			return list[i].reason
@@ -56,10 +56,10 @@ func reasonFor(list []unreachable, b *marked) string {
 	return ""
 }
 
-// stale returns the entries that match no block in the source tree.
-func stale(list []unreachable, blocks []marked) (out []string) {
+// staleReasons returns the entries that match no block in the source tree.
+func staleReasons(list []unreachable, blocks []codeBlock) (out []string) {
 	for _, r := range list {
-		if !slices.ContainsFunc(blocks, func(b marked) bool { return r.matches(&b) }) {
+		if !slices.ContainsFunc(blocks, func(b codeBlock) bool { return r.matches(&b) }) {
 			out = append(out, r.path+" | "+r.text)
 		}
 	}

@@ -16,7 +16,7 @@ func TestReasonsFitTheTree(t *testing.T) {
 	if err != nil || len(reasons) == 0 {
 		t.Fatalf("%d reasons: %v", len(reasons), err)
 	}
-	var blocks []marked
+	var blocks []codeBlock
 	read := map[string]bool{}
 	for _, r := range reasons {
 		if read[r.path] {
@@ -33,7 +33,7 @@ func TestReasonsFitTheTree(t *testing.T) {
 		}
 		blocks = append(blocks, found...)
 	}
-	for _, line := range stale(reasons, blocks) {
+	for _, line := range staleReasons(reasons, blocks) {
 		t.Errorf("%s: no block matches %q", reasonsFile, line)
 	}
 }
@@ -44,7 +44,7 @@ func TestReasons(t *testing.T) {
 		t.Fatalf("%+v, %v", list, err)
 	}
 	for _, c := range []struct{ path, text, want string }{{"a.go", "if x > 1 {", "never"}, {"a.go", "if y {", ""}, {"b.go", "if y {", "all of it"}, {"c.go", "if x > 1 {", ""}} {
-		if got := reasonFor(list, &marked{path: c.path, text: c.text}); got != c.want {
+		if got := reasonFor(list, &codeBlock{path: c.path, text: c.text}); got != c.want {
 			t.Errorf("%s, %s: %q, want %q", c.path, c.text, got, c.want)
 		}
 	}

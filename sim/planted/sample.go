@@ -14,8 +14,8 @@ import (
 // sampleSeconds is the longest sweep that CI can afford for one bug.
 const sampleSeconds = 5
 
-// rotation returns a number that changes with every commit to core. A rerun on the same commit tests the same bugs.
-func rotation(root string) (uint64, error) {
+// rotationSeed returns a number that changes with every commit to core. A rerun on the same commit tests the same bugs.
+func rotationSeed(root string) (uint64, error) {
 	tree, err := exec.Command("git", "-C", root, "rev-parse", "HEAD:core").Output()
 	if err != nil {
 		return 0, fmt.Errorf("git rev-parse HEAD:core: %w", err)
@@ -25,9 +25,9 @@ func rotation(root string) (uint64, error) {
 	return sum.Sum64(), nil
 }
 
-// sample returns the canary and n bugs that the last run detected quickly. turn selects them, so that over many
-// commits CI notices each of these rows of the results if it goes stale.
-func sample(bugs []bug, last []pageRow, n int, turn uint64) []bug {
+// sample returns the harmless canary bug, and n of the bugs that the last full run detected quickly. seed determines
+// the selection. Over many commits, CI therefore notices if any of these bugs is no longer detected.
+func sample(bugs []bug, last []pageRow, n int, seed uint64) []bug {
 	var quick, canaries []bug
 	for _, b := range bugs {
 		at := slices.IndexFunc(last, func(r pageRow) bool { return r.name == b.name })
@@ -40,6 +40,6 @@ func sample(bugs []bug, last []pageRow, n int, turn uint64) []bug {
 			}
 		}
 	}
-	rand.New(rand.NewPCG(turn, 0)).Shuffle(len(quick), func(i, j int) { quick[i], quick[j] = quick[j], quick[i] })
+	rand.New(rand.NewPCG(seed, 0)).Shuffle(len(quick), func(i, j int) { quick[i], quick[j] = quick[j], quick[i] })
 	return append(quick[:min(n, len(quick))], canaries...)
 }

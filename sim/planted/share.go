@@ -5,25 +5,26 @@ import (
 	"fmt"
 )
 
-// share is how many of the seeds from 0 on detect a bug. A bug that few seeds detect is easily lost when the
-// simulator changes.
-type share struct{ detected, of int }
+// detectionRate is the number of seeds that detect a bug, out of the seeds run. If few seeds detect a bug, a change to
+// the simulator can easily leave it undetected.
+type detectionRate struct{ detected, total int }
 
-func (s share) String() string {
-	if s.of == 0 {
+func (s detectionRate) String() string {
+	if s.total == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d/%d", s.detected, s.of)
+	return fmt.Sprintf("%d/%d", s.detected, s.total)
 }
 
-// measureShare runs --share seeds against a bug that the sweep has detected, unless the sweep has needed more.
-func (t *tree) measureShare(ctx context.Context, v *verdict, f *flags) (share, error) {
+// measureDetectionRate runs the number of seeds given by --share against a bug that the sweep has detected. It runs
+// none if the sweep already needed at least that many seeds.
+func (t *tree) measureDetectionRate(ctx context.Context, v *verdict, f *flags) (detectionRate, error) {
 	if v.caught.seed+1 >= f.share {
-		return share{1, v.caught.seed + 1}, nil
+		return detectionRate{1, v.caught.seed + 1}, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, f.patience)
 	defer cancel()
-	b, s := v.bug, share{of: f.share}
+	b, s := v.bug, detectionRate{total: f.share}
 	found, err := t.seeds(ctx, seedRange{b.profile, 0, f.share, b.allowed("D1") || b.allowed("D2")}, f.jobs,
 		func(finding) bool { return false })
 	for _, each := range found {

@@ -29,7 +29,7 @@ type verdict struct {
 	caught  *finding     // the first seed in which an oracle fired that its file names
 	others  []finding    // seeds before it in which another one did
 	alone   *aloneResult // nil: not asked
-	share   share
+	share   detectionRate
 	seeds   int     // of the sweep, at most
 	seconds float64 // of the sweep
 	err     error   // it did not come to a sweep, or the sweep did not come to an end

@@ -14,15 +14,16 @@ import (
 	"odradek/sim/scenario"
 )
 
-// A build takes longer than the sweep of most bugs. Bugs that change only the bodies of functions therefore share one
-// simulator, in the same way as mutants.
+// Building the simulator takes longer than the sweep for most bugs. Bugs that change only function bodies therefore
+// share one simulator binary, in the same way as mutants.
 
-// fewBugs is the number of bugs up to which separate builds are faster, because they reuse more of the build cache.
-const fewBugs = 3
+// maxSeparateBuilds is the number of bugs up to which separate builds are faster, because they reuse more of the build
+// cache.
+const maxSeparateBuilds = 3
 
 // buildTogether builds one simulator with all bugs that can share it, and returns the environment that selects each.
 func (t *tree) buildTogether(ctx context.Context, bugs []bug) (map[string][]string, error) {
-	if len(bugs) <= fewBugs {
+	if len(bugs) <= maxSeparateBuilds {
 		return nil, nil
 	}
 	batch, envs := map[int]*mutant{}, map[string][]string{}
@@ -43,8 +44,8 @@ func (t *tree) buildTogether(ctx context.Context, bugs []bug) (map[string][]stri
 	return envs, err
 }
 
-// asMutants plants a bug, and returns a mutant for each function that it changes. It returns nil if the bug needs a
-// build of its own, which also reports any error.
+// asMutants plants a bug, and returns a mutant for each function that the bug changes. It returns nil if the bug needs
+// a separate build, or if an error occurs. The separate build then reports that error.
 func (t *tree) asMutants(b *bug) (all []mutant) {
 	if (scenario.Profile{Name: b.profile}).NeedsRelease() || t.plant(b) != nil {
 		return nil

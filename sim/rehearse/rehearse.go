@@ -19,12 +19,12 @@ import (
 // one.
 func With(release scenario.Release) client.Rehearser {
 	return func(ctx context.Context, r client.Rehearsal) (*client.Rehearsed, error) {
-		s := survey{admin: r.Admin, leftOut: map[string]bool{}}
+		s := survey{admin: r.Admin, ignored: map[string]bool{}}
 		if err := s.read(ctx, r.Levels); err != nil {
 			return nil, fmt.Errorf("--rehearse: %w", err)
 		}
 		result := &client.Rehearsed{Levels: []client.Raised{}, Failed: []uint64{},
-			LeftOut: slices.AppendSeq([]string{}, maps.Keys(s.leftOut))}
+			LeftOut: slices.AppendSeq([]string{}, maps.Keys(s.ignored))}
 		slices.Sort(result.LeftOut)
 		for _, l := range s.spec.Levels {
 			if l.To > l.From {

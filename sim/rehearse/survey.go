@@ -20,9 +20,9 @@ import (
 type survey struct {
 	admin *clientlib.Admin
 	spec  scenario.Rehearsal
-	// leftOut holds the properties that are set in the cluster but not simulated. It holds only names, because a value
+	// ignored holds the properties that are set in the cluster but not simulated. It holds only names, because a value
 	// may be a secret.
-	leftOut map[string]bool
+	ignored map[string]bool
 }
 
 func (s *survey) read(ctx context.Context, wanted map[string]int16) error {
@@ -66,7 +66,7 @@ func (s *survey) readLevels(ctx context.Context, wanted map[string]int16) error 
 	now := map[string]int16{}
 	for _, f := range has.List {
 		if now[f.Name] = f.Level; f.Level > 0 && !slices.Contains(scenario.RehearsedFeatures, f.Name) {
-			s.leftOut[f.Name] = true
+			s.ignored[f.Name] = true
 		}
 	}
 	for _, f := range image.Supported() {
@@ -142,14 +142,14 @@ func (s *survey) readSettings(ctx context.Context, broker int32) (scenario.Rehea
 		case e.Default ||
 			slices.ContainsFunc(perNodePrefixes, func(p string) bool { return strings.HasPrefix(e.Name, p) }):
 		default:
-			s.leftOut[e.Name] = true
+			s.ignored[e.Name] = true
 		}
 	}
 	return t, err
 }
 
-// topicsAtOnce limits the number of topic configurations in memory.
-const topicsAtOnce = 1000
+// topicsPerRequest limits the number of topic configurations in memory.
+const topicsPerRequest = 1000
 
 // readTopics records one topic for each distinct replication factor and configuration.
 func (s *survey) readTopics(ctx context.Context) error {
@@ -159,7 +159,7 @@ func (s *survey) readTopics(ctx context.Context) error {
 	}
 	all = slices.DeleteFunc(all, func(t clientlib.Topic) bool { return t.Internal || len(t.Partitions) == 0 })
 	kinds := map[string]bool{}
-	for chunk := range slices.Chunk(all, topicsAtOnce) {
+	for chunk := range slices.Chunk(all, topicsPerRequest) {
 		var names []string
 		for _, t := range chunk {
 			names = append(names, t.Name)
@@ -189,7 +189,7 @@ func (s *survey) topicOf(t *clientlib.Topic, values map[string]string) scenario.
 		if slices.Contains(scenario.RehearsedTopicKeys, name) {
 			topic.Configs[name] = value
 		} else if key, known := config.Find(config.TopicKeys, name); known && value != key.Default {
-			s.leftOut[name] = true
+			s.ignored[name] = true
 		}
 	}
 	return topic

@@ -10,45 +10,48 @@ import (
 	"odradek/core/stream"
 )
 
-// maxAddedWrites bounds the writes that the adapter completes in one step, because each can cause another.
+// maxAddedWrites limits the number of writes that the adapter completes in one step, because each completion can cause
+// another write.
 const maxAddedWrites = 100_000
 
-// adapter lets a core replay the recording of another release, whose housekeeping differs. A recording has no
-// completions for the state files and checkpoints that this release adds, and has completions for those that it omits
-// or postpones. The adapter changes nothing until a step has differed from the recording.
+// adapter lets a core replay a recording from another release, which may write state files and checkpoints at different
+// times. The recording has no completion events for writes that the current release adds, and it has completion events
+// for writes that the current release omits or postpones. The adapter changes nothing until a step has differed from
+// the recording.
 type adapter struct {
 	active  bool
-	stopped bool // the node is shutting down, which is almost only housekeeping
+	stopped bool // the node is shutting down, so it does little but write state files
 	ahead   lookahead
 
-	pending map[target][]uint64          // the writes that wait for a recorded completion, by version
-	early   map[target]int               // recorded completions of writes that the core has not issued
+	pending map[writeTarget][]uint64     // versions of the writes that wait for a recorded completion
+	early   map[writeTarget]int          // number of recorded completions for writes that the core has not issued
 	durable map[stream.ID]contract.Event // the latest Durable event of each log
 	calls   callMatcher
-	slots   []contract.Slot // of the pending stores, oldest first
+	slots   []contract.Slot // the slots of the pending stores, oldest first
 
-	stores, disk, called int // how many effects of the current step the adapter has seen
+	stores, disk, called int // numbers of the current step's effects that have been processed
 }
 
-// target is a state file, or the checkpoint of a log.
-type target struct {
+// writeTarget is the destination of a write: either a state file or the checkpoint of a log.
+type writeTarget struct {
 	slot contract.Slot
 	log  stream.ID
 }
 
-func completedTarget(ev *contract.Event) (target, bool) {
+func completedTarget(ev *contract.Event) (writeTarget, bool) {
 	if ev.Kind == contract.EvStored {
-		return target{slot: ev.Slot}, true
+		return writeTarget{slot: ev.Slot}, true
 	}
-	return target{log: ev.Stream}, ev.Kind == contract.EvCheckpointed
+	return writeTarget{log: ev.Stream}, ev.Kind == contract.EvCheckpointed
 }
 
 // reset prepares for a new core.
 func (a *adapter) reset() {
-	*a = adapter{pending: map[target][]uint64{}, early: map[target]int{}, durable: map[stream.ID]contract.Event{}}
+	*a = adapter{pending: map[writeTarget][]uint64{}, early: map[writeTarget]int{},
+		durable: map[stream.ID]contract.Event{}}
 }
 
-// translate returns the event that the core must get for a recorded one, or nil if it must get none.
+// translate returns the event to pass to the core in place of a recorded one, or nil if the event must be dropped.
 func (a *adapter) translate(recorded *contract.Event) *contract.Event {
 	switch recorded.Kind {
 	case contract.EvStop:
@@ -88,12 +91,12 @@ func (a *adapter) step(c *core.Core, s *recording.Step, fx *contract.Effects, sa
 	exact = same()
 	a.active = a.active || !exact
 	a.stores, a.disk, a.called = 0, 0, 0
-	a.follow(c, s.Now, fx, exact)
+	a.processEffects(c, s.Now, fx, exact)
 	return exact
 }
 
-// follow records new effects, and completes the writes among them that the recording does not complete.
-func (a *adapter) follow(c *core.Core, now contract.Now, fx *contract.Effects, exact bool) {
+// processEffects registers the new effects in fx, and completes the writes for which the recording has no completion.
+func (a *adapter) processEffects(c *core.Core, now contract.Now, fx *contract.Effects, exact bool) {
 	for a.stores < len(fx.Stores) || a.disk < len(fx.Disk) {
 		var done contract.Event
 		if a.stores < len(fx.Stores) {
@@ -105,7 +108,7 @@ func (a *adapter) follow(c *core.Core, now contract.Now, fx *contract.Effects, e
 			done = contract.Event{Kind: contract.EvCheckpointed, Stream: op.Stream, Generation: op.Generation,
 				UpTo: a.durable[op.Stream].UpTo}
 		}
-		if t, ok := completedTarget(&done); ok && !a.await(t, done.Version, exact) && a.stores < maxAddedWrites {
+		if t, ok := completedTarget(&done); ok && !a.willComplete(t, done.Version, exact) && a.stores < maxAddedWrites {
 			c.Step(now, &done, fx)
 		}
 	}
@@ -113,20 +116,20 @@ func (a *adapter) follow(c *core.Core, now contract.Now, fx *contract.Effects, e
 	a.called = len(fx.Calls)
 }
 
-// hasten completes the oldest pending store, because this release may wait for one that the recorded release did not
-// wait for. It returns false if none is pending.
-func (a *adapter) hasten(c *core.Core, now contract.Now, fx *contract.Effects) bool {
+// completeOldestStore completes the oldest pending store early, because the current release may wait for a store that
+// the recorded release did not wait for. It returns false if no store is pending.
+func (a *adapter) completeOldestStore(c *core.Core, now contract.Now, fx *contract.Effects) bool {
 	if len(a.slots) == 0 || a.stores >= maxAddedWrites {
 		return false
 	}
-	t := target{slot: a.slots[0]}
+	t := writeTarget{slot: a.slots[0]}
 	c.Step(now, &contract.Event{Kind: contract.EvStored, Slot: t.slot, Version: a.pop(t)}, fx)
-	a.follow(c, now, fx, false)
+	a.processEffects(c, now, fx, false)
 	return true
 }
 
 // pop removes the oldest pending write of a target, and returns its version.
-func (a *adapter) pop(t target) (version uint64) {
+func (a *adapter) pop(t writeTarget) (version uint64) {
 	version, a.pending[t] = a.pending[t][0], a.pending[t][1:]
 	if i := slices.Index(a.slots, t.slot); i >= 0 {
 		a.slots = slices.Delete(a.slots, i, i+1)
@@ -134,8 +137,9 @@ func (a *adapter) pop(t target) (version uint64) {
 	return version
 }
 
-// await reports whether a later event of the recording completes a write.
-func (a *adapter) await(t target, version uint64, exact bool) bool {
+// willComplete reports whether a later event of the recording completes a write. If so, it registers the write as
+// pending.
+func (a *adapter) willComplete(t writeTarget, version uint64, exact bool) bool {
 	switch {
 	case exact && (!a.active || a.ahead.mentions(t)):
 	case a.early[t] > 0:
@@ -150,8 +154,8 @@ func (a *adapter) await(t target, version uint64, exact bool) bool {
 	return true
 }
 
-// initialFeatures returns the feature levels with which a step has created a cluster. A newer release enables more
-// features, and their records would shift every later offset of the metadata log.
+// initialFeatures returns the feature levels with which a recorded step created a cluster. The replay must use the same
+// levels: a newer release enables more features, and their records would shift every later offset of the metadata log.
 func initialFeatures(d *recording.Decision) (features []image.Record) {
 	if d == nil {
 		return nil
@@ -167,8 +171,9 @@ func initialFeatures(d *recording.Decision) (features []image.Record) {
 // maxPostponedStores is how many state files a release may write in a later step than the recorded one did.
 const maxPostponedStores = 4
 
-// explains reports whether housekeeping alone can account for the checksum of a step whose effects were not recorded.
-func (a *adapter) explains(sum byte, replayed *contract.Effects) bool {
+// explainsChecksum reports whether different state file and checkpoint writes alone can explain the recorded checksum
+// of a step. It is used for steps whose effects were not recorded.
+func (a *adapter) explainsChecksum(sum byte, replayed *contract.Effects) bool {
 	if a.stopped {
 		return true
 	}
@@ -192,6 +197,6 @@ func (a *adapter) explains(sum byte, replayed *contract.Effects) bool {
 // withoutAdded omits the checkpoints that the adapter has completed.
 func (a *adapter) withoutAdded(ops []contract.DiskOp) []contract.DiskOp {
 	return slices.DeleteFunc(slices.Clone(ops), func(op contract.DiskOp) bool {
-		return op.Kind == contract.DiskCheckpoint && len(a.pending[target{log: op.Stream}]) == 0
+		return op.Kind == contract.DiskCheckpoint && len(a.pending[writeTarget{log: op.Stream}]) == 0
 	})
 }

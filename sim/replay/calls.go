@@ -8,8 +8,8 @@ import (
 	"odradek/core/contract"
 )
 
-// callMatcher assigns recorded responses to the replayed fetches. Two releases may start the fetches from several
-// leaders in a different order, and so give them each other's IDs.
+// callMatcher assigns recorded responses to the replayed fetches. Two releases may start their fetches from several
+// leaders in a different order, so the same fetch can have a different call ID in the replay.
 type callMatcher struct {
 	fetches []openFetch
 }
@@ -27,7 +27,8 @@ func (m *callMatcher) add(calls []contract.Call) {
 	}
 }
 
-// answer returns the event for a recorded response. With reassign, it goes to the fetch that asked for its partitions.
+// answer returns the event for a recorded response. If reassign is set, the response goes to the fetch that requested
+// its partitions, even if that fetch has another ID.
 func (m *callMatcher) answer(recorded *contract.Event, reassign bool) *contract.Event {
 	i := slices.IndexFunc(m.fetches, func(f openFetch) bool { return f.recorded == recorded.Call })
 	if i < 0 {

@@ -6,30 +6,31 @@ import (
 	"odradek/core/recording"
 )
 
-// soon is the number of steps within which a recorded write normally completes.
-const soon = 200
+// completionWindow is the number of steps within which a recorded write normally completes.
+const completionWindow = 200
 
-// lookahead knows at which steps of a piece the recorded writes complete. It reads the piece when it is first needed.
+// lookahead finds the steps of a recording chunk (piece) at which the recorded writes complete. It reads the chunk on
+// first use.
 type lookahead struct {
 	piece []byte
-	step  int // the current one, from 1
+	step  int // the current step, starting at 1
 
-	steps   map[target][]int // ascending
-	targets map[int]target
+	steps   map[writeTarget][]int // the steps that complete a write of each target, in ascending order
+	targets map[int]writeTarget
 }
 
 func (l *lookahead) read() {
 	if l.steps != nil {
 		return
 	}
-	l.steps, l.targets = map[target][]int{}, map[int]target{}
+	l.steps, l.targets = map[writeTarget][]int{}, map[int]writeTarget{}
 	r, err := recording.NewReader(l.piece)
 	if err != nil {
 		return
 	}
 	r.Lean = true
 	for step, s := 1, new(recording.Step); ; step++ {
-		if more, _ := r.Next(s); !more { // the player reports the damage when it gets there
+		if more, _ := r.Next(s); !more { // the player reports the corruption when it reaches this step
 			return
 		}
 		if t, ok := completedTarget(s.Event); ok {
@@ -38,23 +39,24 @@ func (l *lookahead) read() {
 	}
 }
 
-// mentions reports whether the piece completes any write of a target.
-func (l *lookahead) mentions(t target) bool {
+// mentions reports whether the chunk has a completion for any write of a target.
+func (l *lookahead) mentions(t writeTarget) bool {
 	l.read()
 	return len(l.steps[t]) > 0
 }
 
 // remaining counts the completions of a target after the current step.
-func (l *lookahead) remaining(t target) int {
+func (l *lookahead) remaining(t writeTarget) int {
 	l.read()
 	passed, _ := slices.BinarySearch(l.steps[t], l.step+1)
 	return len(l.steps[t]) - passed
 }
 
-// completesUnissued reports whether the recording soon completes a write that is not pending.
-func (l *lookahead) completesUnissued(pending map[target][]uint64) bool {
+// completesUnissued reports whether, within completionWindow steps, the recording completes a write that is not
+// pending.
+func (l *lookahead) completesUnissued(pending map[writeTarget][]uint64) bool {
 	l.read()
-	for step := l.step + 1; step <= l.step+soon; step++ {
+	for step := l.step + 1; step <= l.step+completionWindow; step++ {
 		if t, ok := l.targets[step]; ok && len(pending[t]) == 0 {
 			return true
 		}

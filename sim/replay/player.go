@@ -141,7 +141,7 @@ func (p *Player) runTolerantly() *Stop {
 		return nil
 	}
 	stop := p.compareObservable()
-	for stop != nil && p.adapter.hasten(p.Core, p.Step.Now, &p.Effects) {
+	for stop != nil && p.adapter.completeOldestStore(p.Core, p.Step.Now, &p.Effects) {
 		if p.compareObservable() == nil {
 			return nil
 		}
@@ -167,7 +167,7 @@ func (p *Player) compare() *Stop {
 func (p *Player) compareObservable() *Stop {
 	s := &p.Step
 	if s.Decision == nil {
-		if p.adapter.explains(s.Sum, &p.Effects) {
+		if p.adapter.explainsChecksum(s.Sum, &p.Effects) {
 			return nil
 		}
 		return &Stop{Kind: Differs}

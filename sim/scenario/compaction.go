@@ -10,7 +10,7 @@ func generateCompaction(o *Options) {
 	}
 }
 
-// compactionOptions has the number of operations on the compacted topic, and the log cleaner's settings.
+// compactionOptions holds the number of operations on the compacted topic, and the log cleaner's settings.
 type compactionOptions struct {
 	operations      int
 	memory, backoff string

@@ -11,7 +11,7 @@ const (
 	ForShifter Purpose = 0x1101
 )
 
-// DiskOptions describe how replicas are moved between log directories, corrupted and scrubbed in a run.
+// DiskOptions describes how replicas are moved between log directories, corrupted and scrubbed in a run.
 type DiskOptions struct {
 	Every   Time  // longest time between two actions of the log directory mover; 0 disables it
 	Rate    int64 // throttle for moves, in bytes per second; 0 means unlimited
@@ -44,7 +44,7 @@ func generateDiskOptions(o *Options, oneOf int) {
 		d.ScrubMs = 2592 // equal to the log.scrub.days below
 		o.Node = append(o.Node, contract.KeyValue{Key: "log.scrub.days", Value: "0.00003"})
 	}
-	if t := &o.Topics[0]; d.Rots && d.Aims && o.Profile.spec().rotsTails && t.Replicas > 1 {
+	if t := &o.Topics[0]; d.Rots && d.Aims && o.Profile.spec().corruptsUncommitted && t.Replicas > 1 {
 		t.MinInsync, o.Eligible = t.Replicas, true // required by corruptUnreportedBatch in sim/inject
 	}
 	o.Disks = d

@@ -1,14 +1,16 @@
 package scenario
 
-// ForDrill decides whether a run ends with a drill; ForDrill+1 is for the drill's own choices.
+// ForDrill is the PRNG stream that decides whether a run ends with a drill. ForDrill+1 is the stream for the drill's
+// own choices.
 const ForDrill Purpose = 0x3000
 
-// drillOneIn is the share of the runs that end with a drill.
+// One in drillOneIn runs ends with a drill.
 const drillOneIn = 4
 
-// Drills reports whether the run ends with a drill (package sim/drill). Runs that model a user's cluster or include
-// an earlier release have none, because the drill's limits and expected errors are those of generated clusters.
-// Registry and share runs have none either, because it would repeat the drill of the duel profile.
+// Drills reports whether the run ends with a drill, which sends every kind of request to the cluster (package
+// sim/drill). Runs that model a user's cluster or include an earlier release have no drill, because its limits and
+// expected errors apply only to generated clusters. Registry and share runs have none either, because it would repeat
+// the drill of the duel profile.
 func (o *Options) Drills() bool {
 	rng := Source(o.Seed, ForDrill)
 	return rng.IntN(drillOneIn) == 0 && o.Profile.generated() && o.Registry.Nodes == 0 && len(o.Shares.Groups) == 0 &&

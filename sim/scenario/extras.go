@@ -9,13 +9,13 @@ import (
 	"odradek/core/limit"
 )
 
-// The purposes of the streams that select the runs with small limits and with extra features.
+// These PRNG streams select the runs with small limits and the runs with extra features.
 const (
 	forLimits Purpose = 0x3285
 	forExtras Purpose = 0x3441
 )
 
-// generateLimits shrinks the broker's size limits in an eighth of the runs, so that small workloads cross them.
+// generateLimits reduces the broker's size limits in an eighth of the runs, so that small workloads exceed them.
 func generateLimits(o *Options) {
 	if rng := Source(o.Seed, forLimits); rng.IntN(8) == 0 && o.Profile.generated() && o.Limits == 0 {
 		o.Limits = Pick[limit.Scale](&rng, 7, 9, 14, 20)
@@ -23,9 +23,9 @@ func generateLimits(o *Options) {
 	}
 }
 
-// generateExtras gives an eighth of the runs features that their profile otherwise lacks, so that each feature meets
-// the faults and the features of the other profiles. Each of the generator functions enables its feature only in some
-// seeds.
+// generateExtras adds features that the profile otherwise lacks to an eighth of the runs, so that each feature is
+// tested together with the faults and features of the other profiles. Each of the generator functions enables its
+// feature only in some seeds.
 func generateExtras(o *Options) {
 	rng := Source(o.Seed, forExtras)
 	if rng.IntN(8) != 0 || !o.Profile.generated() {

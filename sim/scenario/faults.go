@@ -65,8 +65,8 @@ const (
 	// The remaining kinds occur only in the operator profile.
 
 	RestoredBackup    // a node or a log directory is restored from a backup of the stopped node
-	RestoredSnapshot  // likewise, from a disk snapshot of the running node
-	WipedInService    // likewise, it is wiped although the cluster depends on it, and keeps its flags
+	RestoredSnapshot  // a node or a log directory is restored from a disk snapshot of the running node
+	WipedInService    // a node or a log directory is wiped while in use, and the node keeps its flags
 	FailedWriteback   // an fsync fails, and the node restarts without a reboot
 	FilledDisk        // another program fills the disk of any node for some seconds
 	CleanupJob        // another process removes the *-delete directories, with the journal
@@ -75,7 +75,7 @@ const (
 	SwappedAddresses  // two nodes get each other's addresses for a while
 	StaleDNS          // one node resolves two names to each other's addresses for a while
 	ReadinessRollout  // the nodes restart one by one, each when the previous one is ready
-	RollingChange     // likewise, and each gets a new setting
+	RollingChange     // like ReadinessRollout, but each node also gets a new setting
 	JournalReuseCut   // the power fails during the first write over an old part of a journal
 	RestoredPartition // one partition's directory is restored from a backup
 	FaultKinds
@@ -128,6 +128,7 @@ var FaultTable = [FaultKinds]struct {
 // LastFaults are the kinds that end a run.
 var LastFaults = []FaultKind{MetadataRot, Wipe, IdentityRot, ImageRot}
 
+// IsLast reports whether a fault of this kind ends the run.
 func (k FaultKind) IsLast() bool { return slices.Contains(LastFaults, k) }
 
 // Spoils reports whether a kind of corruption applies to files with the given name.

@@ -16,7 +16,7 @@ func anyTopic(has func(TopicOptions) bool) func(*Options) bool {
 	return func(o *Options) bool { return slices.ContainsFunc(o.Topics, has) }
 }
 
-// Features are what a sweep reports combinations of. Add a row for each new workload.
+// Features lists the features whose combinations a sweep reports. Add a row for each new workload.
 var Features = []Feature{
 	{"topics with fsync", anyTopic(func(t TopicOptions) bool { return t.Durable() })},
 	{"topics without fsync", anyTopic(func(t TopicOptions) bool { return !t.Durable() })},

@@ -40,12 +40,12 @@ func (g *GroupOptions) lines() (out []string) {
 	for i := range g.Teams {
 		t := &g.Teams[i]
 		line := fmt.Sprintf("group crew%d members=%d", i, len(t.Members))
-		for _, is := range []struct {
+		for _, flag := range []struct {
 			so   bool
 			word string
 		}{{t.Manual, "manual"}, {t.Cooperative, "cooperative"}, {t.NextGen, "next-gen"}, {t.Mixed, "mixed"}, {g.Deletes, "deleted"}} {
-			if is.so {
-				line += " " + is.word
+			if flag.so {
+				line += " " + flag.word
 			}
 		}
 		out = append(out, line)

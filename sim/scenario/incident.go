@@ -61,46 +61,48 @@ func generateIncident(seed uint64, p Profile) Options {
 	in, rng := p.Like, Source(seed, ForIncident)
 	p.Like = nil
 	o := draw(seed, p)
-	like := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: o.SyncAll, Seal: o.Seal, Fill: o.Fill, Journal: o.Journal,
-		Index: o.Index, Network: o.Network, Disk: o.Disk, Core: o.Core, Downtime: o.Downtime, Safety: o.Safety,
+	variation := Options{Seed: seed, Profile: p, Dirs: 1, SyncAll: o.SyncAll, Seal: o.Seal, Fill: o.Fill,
+		Journal: o.Journal,
+		Index:   o.Index, Network: o.Network, Disk: o.Disk, Core: o.Core, Downtime: o.Downtime, Safety: o.Safety,
 		Nodes: slices.Clone(in.Nodes), Eligible: true}
-	like.Node = append(like.Node, contract.KeyValue{Key: "auto.create.topics.enable", Value: "false"},
+	variation.Node = append(variation.Node, contract.KeyValue{Key: "auto.create.topics.enable", Value: "false"},
 		contract.KeyValue{Key: "log.index.size.max.bytes", Value: fmt.Sprint(o.Index.Bytes)},
 		contract.KeyValue{Key: "log.index.interval.bytes", Value: fmt.Sprint(o.Index.Interval)})
 	brokers := 0
-	for _, n := range like.Nodes {
+	for _, n := range variation.Nodes {
 		if n.Broker {
 			brokers++
 		}
 	}
-	if len(like.Nodes) > 1 { // Use the simulator's timeouts, because production values would fill a run with waiting.
-		like.Node = append(append(like.Node, drawQuorumTimes(&rng)...), drawReplication(&rng, "100")...)
-		like.Settles = Second
+	// Use the simulator's timeouts, because production values would fill a run with waiting.
+	if len(variation.Nodes) > 1 {
+		variation.Node = append(append(variation.Node, drawQuorumTimes(&rng)...), drawReplication(&rng, "100")...)
+		variation.Settles = Second
 	}
 	for i, given := range in.Topics[:min(len(in.Topics), incidentTopics)] {
 		t := drawTopic(&rng, i)
 		t.Partitions, t.Inherits = min(given.Partitions, incidentPartitions), false
 		t.FlushMessages, t.FlushMs = map[bool]int64{true: 1, false: 1 << 40}[given.Durable], 0
-		if len(like.Nodes) > 1 {
+		if len(variation.Nodes) > 1 {
 			t.Replicas = min(given.Replicas, brokers)
 			t.MinInsync = min(given.MinInsync, t.Replicas)
 		}
-		like.Topics = append(like.Topics, t)
+		variation.Topics = append(variation.Topics, t)
 		for j := range max(len(given.Producers), 2) {
-			c, by := drawClient(&rng, i, p), given.Producers[j%len(given.Producers)]
-			c.Churn, c.Acks, c.Idempotent, c.Codec = 0, by.Acks, by.Idempotent, by.Codec
+			c, producer := drawClient(&rng, i, p), given.Producers[j%len(given.Producers)]
+			c.Churn, c.Acks, c.Idempotent, c.Codec = 0, producer.Acks, producer.Idempotent, producer.Codec
 			c.Versions.Produce = max(c.Versions.Produce, 7) // zstd requires version 7.
-			like.Clients = append(like.Clients, c)
+			variation.Clients = append(variation.Clients, c)
 		}
 	}
 	for bit, kinds := range faultsByMishap {
 		for _, k := range kinds {
-			if in.Mishap&(1<<bit) != 0 && k.strikes(&like) {
-				like.Faults[k] = like.Safety / Pick[Time](&rng, 1, 3, 6)
+			if in.Mishap&(1<<bit) != 0 && k.strikes(&variation) {
+				variation.Faults[k] = variation.Safety / Pick[Time](&rng, 1, 3, 6)
 			}
 		}
 	}
-	like.Faults[ConnReset] = like.Safety / 3 // Every incident includes connection resets.
-	drawMachines(&like)
-	return like
+	variation.Faults[ConnReset] = variation.Safety / 3 // Every incident includes connection resets.
+	drawMachines(&variation)
+	return variation
 }

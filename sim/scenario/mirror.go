@@ -9,10 +9,10 @@ import (
 // Mirror is the profile of cluster mirroring. Each of its runs has two clusters.
 const Mirror = "mirror"
 
-// ForMirror selects the options of a run with a mirror. ForMirror+1 is for its clients.
+// ForMirror is the PRNG stream for the options of a run with a mirror. ForMirror+1 is the stream for its clients.
 const ForMirror Purpose = 0x3170
 
-// MirrorOptions describe the mirrored topics and the operator's plan. Only those of the first cluster count.
+// MirrorOptions describes the mirrored topics and the operator's plan. Only the first cluster's MirrorOptions are used.
 type MirrorOptions struct {
 	Enabled bool
 
@@ -23,9 +23,9 @@ type MirrorOptions struct {
 
 	Compacted    bool // there is a compacted topic
 	TombstonesMs int  // its delete.retention.ms
-	Unclean      bool // one topic has unclean elections
-	Recreates    bool // that topic is deleted and created again
-	Deletes      bool // retention and DeleteRecords move log starts
+	Unclean      bool // one topic has unclean leader elections
+	Recreates    bool // the topic that may have unclean elections is deleted and recreated
+	Deletes      bool // retention and DeleteRecords advance log start offsets
 	Throttle     int64
 	LinkFaults   bool // the link between the clusters is slow or cut at times, and old requests arrive again
 }
@@ -34,7 +34,7 @@ func generateMirror(seed uint64, p Profile) Options {
 	rng := Source(seed, ForMirror)
 	o := smallCluster(&rng, seed, p, Pick(&rng, 1, 2, 2, 2, 3))
 	o.Settles = 700 * Millisecond
-	o.addTokenClient(&rng, p)
+	o.addMinimalClient(&rng, p)
 	oneIn := func(n int) bool { return rng.IntN(n) == 0 }
 	o.Mirror = MirrorOptions{Enabled: true, Switches: Pick(&rng, 0, 1, 1, 2, 3), Partitions: Pick[int32](&rng, 1, 1, 2),
 		SegmentBytes: Pick(&rng, 300, 1000), Pace: Pick[Time](&rng, 100, 200, 400) * Millisecond,
@@ -56,7 +56,8 @@ func generateMirror(seed uint64, p Profile) Options {
 	return o
 }
 
-// generateSmallInternalTopics makes the coordinators and the periodic jobs fit a run of a few seconds.
+// generateSmallInternalTopics configures small coordinator topics and short job intervals, which suit a run of a few
+// seconds.
 func (o *Options) generateSmallInternalTopics(rng *prng.Source) {
 	replicas := fmt.Sprint(o.BrokerCount())
 	o.set("offsets.topic.replication.factor", replicas)

@@ -12,7 +12,8 @@ import (
 type NodeOptions struct {
 	Voter, Broker bool
 	SkewMs        int64
-	// The broker heartbeats as rarely as an Apache Kafka broker, and does not identify itself as Odradek.
+	// Kafkas makes the broker behave like an Apache Kafka broker: it sends heartbeats at Kafka's longer interval, and
+	// does not identify itself as Odradek.
 	Kafkas bool
 }
 

@@ -8,7 +8,7 @@ import (
 	"odradek/core/prng"
 )
 
-// The purposes of the operator profile's PRNG streams.
+// These are the PRNG streams of the operator profile.
 const (
 	forOperatorScenario Purpose = 0x2300
 	// ForRecovery is the stream of the operator who brings offline partitions back.
@@ -17,7 +17,7 @@ const (
 	forOperatorMoves Purpose = 0x23f0
 )
 
-// The flags with which the controllers of a dynamic quorum first start.
+// These are the flags with which the controllers of a dynamic quorum first start.
 const (
 	InitialControllers = "--initial-controllers"
 	Standalone         = "--standalone" // on the first controller; the others join automatically
@@ -28,8 +28,8 @@ const (
 var backgroundKinds = []FaultKind{ProcessCrash, PowerLoss, PowerLossAt, CleanRestart, ConnReset, NodePause, SlowDisk,
 	ReplyLost, IsolateNode, CutWay, Darkness}
 
-// generateOperator generates a scenario in which operators, cleanup jobs and the environment work
-// against the nodes. The cluster is a single node, runs transactions, or has plain replicated topics.
+// generateOperator generates a scenario with faults that operators, cleanup jobs and the environment cause. The cluster
+// is a single node, runs transactions, or has plain replicated topics.
 func generateOperator(seed uint64, p Profile) (o Options) {
 	rng := Source(seed, forOperatorScenario)
 	switch rng.IntN(8) {
@@ -49,7 +49,8 @@ func generateOperator(seed uint64, p Profile) (o Options) {
 	return o
 }
 
-// generateOperatedCluster generates a cluster with the settings that the guarantees after a restore need.
+// generateOperatedCluster generates a cluster whose settings meet the conditions under which a restore is guaranteed to
+// lose no data.
 func generateOperatedCluster(rng *prng.Source, seed uint64, p Profile) Options {
 	o := Options{Seed: seed, Profile: p, Dirs: Pick(rng, 1, 1, 2), SyncAll: Pick(rng, 16, 16, 1),
 		Seal: drawSeal(seed), Fill: drawFill(seed), Journal: drawJournal(seed),
@@ -108,7 +109,7 @@ func generateOperatorFaults(rng *prng.Source, o *Options) {
 		for k := firstOperatorKind; k < FaultKinds; k++ {
 			own := Source(o.Seed, ForFaults+Purpose(k))
 			chance, mean := own.IntN(100), (o.Safety-o.Settles)/Pick[Time](&own, 2, 3, 5)
-			if k.suits(o) && chance < FaultTable[k].percent+25*round {
+			if k.appliesTo(o) && chance < FaultTable[k].percent+25*round {
 				o.Faults[k] = mean * o.Profile.rare()
 			}
 		}
@@ -118,8 +119,8 @@ func generateOperatorFaults(rng *prng.Source, o *Options) {
 	}
 }
 
-// suits reports whether an operator fault applies to the cluster of a scenario.
-func (k FaultKind) suits(o *Options) bool {
+// appliesTo reports whether an operator fault applies to the cluster of a scenario.
+func (k FaultKind) appliesTo(o *Options) bool {
 	switch k {
 	case RestoredBackup, RestoredSnapshot, WipedInService, RestoredPartition:
 		return o.BrokerCount() > 1

@@ -2,7 +2,7 @@ package scenario
 
 import "testing"
 
-// The seeds of the other profiles must keep their runs when an operator fault is added.
+// Adding an operator fault must not change the runs of the other profiles.
 func TestOperatorFaultsOccurOnlyInTheirProfile(t *testing.T) {
 	for _, row := range profileTable() {
 		var enabled [FaultKinds]bool

@@ -2,7 +2,8 @@ package scenario
 
 import "testing"
 
-// Other decisions depend on the seed's remainders by 2, 3 and 10. Each profile must meet all of them.
+// Other decisions depend on the seed modulo 2, 3 and 10. Each profile must therefore be run with every combination of
+// these remainders.
 func TestAllCoversEveryProfileWithEveryRemainder(t *testing.T) {
 	const period = 30
 	seen := map[string]map[uint64]bool{}

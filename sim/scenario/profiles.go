@@ -6,13 +6,13 @@ import (
 	"odradek/core/prng"
 )
 
-// profileSpec is one row of the profile table. Of each list of values, a seed picks one.
+// profileSpec is one row of the profile table. Where a field lists several values, each seed picks one of them.
 type profileSpec struct {
 	name    string
 	summary string // for --help
 
-	// generate builds the options of a seed. A profile that modifies the scenario of another profile has derive
-	// instead, and none of the sizes.
+	// generate builds the options of a seed. A profile that modifies the scenario of another profile sets derive
+	// instead, and leaves the size fields below unset.
 	generate, derive func(seed uint64, p Profile) Options
 	// addStress adds load on the coordinators or the controller to the options. It may be nil.
 	addStress func(rng *prng.Source, o *Options)
@@ -24,13 +24,13 @@ type profileSpec struct {
 	fetchMinBytes []int32
 	minFaults     int // at the usual rate, extra faults are injected until a run has this many
 
-	replicated   bool // partitions have several replicas
-	streams      bool // some runs have a Kafka Streams application
-	metadataOnly bool // clients change metadata and produce no records
-	rotsTails    bool // a follower's uncommitted batches may be corrupted at a power loss
-	recreates    bool // power losses may follow the recreation of a topic
-	needsRelease bool // it runs only in a simulator that has a released version built in
-	notInAll     bool // adding it to All would change the profile of every recorded seed
+	replicated          bool // partitions have several replicas
+	streams             bool // some runs have a Kafka Streams application
+	metadataOnly        bool // clients change metadata and produce no records
+	corruptsUncommitted bool // a follower's uncommitted batches may be corrupted at a power loss
+	recreates           bool // power losses may follow the recreation of a topic
+	needsRelease        bool // it runs only in a simulator that has a released version built in
+	notInAll            bool // adding it to All would change the profile of every recorded seed
 }
 
 // profileTable returns all profiles. It is a function because the generator functions read the table: as a variable it
@@ -72,7 +72,7 @@ func profileTable() []profileSpec {
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes, replicated: true, addStress: generateTxnProfileStress},
 		{name: Change, summary: "test partition reassignments, log directory moves and quotas",
 			generate: generateChange, clients: 4, faultPhase: shortest, batches: fewBatches,
-			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, rotsTails: true},
+			fetchWaitMs: midWait, fetchMinBytes: someBytes, replicated: true, corruptsUncommitted: true},
 		{name: Voters, summary: "test adding, removing and replacing controllers",
 			generate: generateVoters, clients: 4, faultPhase: minute,
 			fetchWaitMs: shortWait, fetchMinBytes: anyBytes},

@@ -1,6 +1,6 @@
 package scenario
 
-// ForRecreation is the stream of the power losses that follow the recreation of a topic.
+// ForRecreation is the PRNG stream for the power losses that follow the recreation of a topic.
 const ForRecreation Purpose = 0x3550
 
 // generateRecreation targets power losses at a recreated topic. It applies to the runs of the brief profile whose

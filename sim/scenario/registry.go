@@ -5,15 +5,16 @@ import "fmt"
 // Registry is the profile in which several schema registry nodes share a topic.
 const Registry = "registry"
 
-// ForRegistry selects the registry's options; ForRegistry+1+i is for the choices of registry node i.
+// ForRegistry is the PRNG stream for the registry's options. ForRegistry+1+i is the stream for the choices of registry
+// node i.
 const ForRegistry Purpose = 0x7600
 
-// RegistryOptions describe the schema registry nodes of a run.
+// RegistryOptions describes the schema registry nodes of a run.
 type RegistryOptions struct {
-	Nodes        int  // 0: the run has no registry
+	Nodes        int  // 0 if the run has no registry
 	Pause        Time // the longest time between two requests to a node
 	Lifetime     Time // the longest time between two crashes of a node
-	Timeout      Time // of a request to a broker
+	Timeout      Time // timeout of a request to a broker
 	LosesReplies int  // one in this many responses to an append is lost
 	SegmentBytes int
 }

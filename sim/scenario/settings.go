@@ -1,10 +1,10 @@
 package scenario
 
-// ForSettings selects the optional settings of a run.
+// ForSettings is the PRNG stream that selects the optional settings of a run.
 const ForSettings Purpose = 0x3100
 
-// optionalSettings are broker properties that no profile depends on, with values that small runs notice.
-// testdata/fixed-settings.txt explains each property that no seed varies.
+// optionalSettings are broker properties that no profile depends on. Their values are chosen to have an effect even in
+// a small run. testdata/fixed-settings.txt explains each property that no seed varies.
 var optionalSettings = []struct {
 	key    string
 	values []string

@@ -12,15 +12,16 @@ import (
 // Share is the profile in which share groups process a topic as a work queue.
 const Share = "share"
 
-// ForShare selects the options of share groups; ForShare+1 is for the choices of their clients.
+// ForShare is the PRNG stream for the options of share groups. ForShare+1 is the stream for the choices of their
+// clients.
 const ForShare Purpose = 0x7800
 
-// ShareOptions describe the share groups of a run and their clients. Most runs have no groups.
+// ShareOptions describes the share groups of a run and their clients. Most runs have no groups.
 type ShareOptions struct {
 	sharecheck.Rules
 	Workers []ShareWorker
 
-	Batches, BatchMax int // of each producer
+	Batches, BatchMax int // number of batches per producer, and maximum records per batch
 	Codec             record.CodecID
 	Transactions      bool
 	SegmentBytes      int
@@ -38,7 +39,7 @@ type ShareOptions struct {
 // ShareWorker describes one consumer.
 type ShareWorker struct {
 	Group        int
-	Raw          bool // it builds its own requests, and acknowledges late, twice and for other members
+	Raw          bool // it builds its own requests, and sends late, repeated and foreign acknowledgements
 	MaxRecords   int
 	Strict       bool
 	MaxBytes     int32
@@ -137,8 +138,8 @@ func generateShareSettings(rng *prng.Source, o *Options) {
 	o.Deletes = true // keeps generateExtras from setting a second retention interval
 }
 
-// loseShareCoordinator gives the state a single replica, which the workload stops while leaders keep running. With
-// small limits, they soon abandon their writes.
+// loseShareCoordinator gives the share state topic a single replica, which the workload stops while the partition
+// leaders keep running. It also sets small limits, so that the leaders soon abandon their state writes.
 func (o *Options) loseShareCoordinator() {
 	o.Shares.StateReplicas, o.Downtime, o.Limits = 1, 3*Second, 7
 	o.set(config.LimitScale, fmt.Sprint(o.Limits))
@@ -154,7 +155,7 @@ func generateShareFaults(rng *prng.Source, o *Options) {
 		}
 	}
 	if o.Operated = rng.IntN(5) == 0; o.Operated {
-		if k := Pick(rng, FilledDisk, LimitedBandwidth, RestoredSnapshot); k.suits(o) {
+		if k := Pick(rng, FilledDisk, LimitedBandwidth, RestoredSnapshot); k.appliesTo(o) {
 			o.Faults[k] = period / 3
 		} else {
 			o.Faults[FilledDisk] = period / 3

@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// ForStreams selects the options of the streams application. ForStreams+1 is for its operator, ForStreams+2 for its
-// oracle, and ForStreams+3+i for the choices of its thread i.
+// ForStreams is the PRNG stream for the options of the streams application. ForStreams+1 is for its operator,
+// ForStreams+2 for its oracle, and ForStreams+3+i for the choices of its thread i.
 const ForStreams Purpose = 0x7800
 
-// StreamsOptions describe the Kafka Streams application of a run, which uses a streams group.
+// StreamsOptions describes the Kafka Streams application of a run, which uses a streams group.
 type StreamsOptions struct {
-	Threads       []int // of each process; empty: the run has no such application
+	Threads       []int // number of threads in each process; empty if the run has no such application
 	Subtopologies []SubtopologyOptions
 	Standbys      int
 	Static        bool
@@ -20,10 +20,10 @@ type StreamsOptions struct {
 	Rebalance     Time // the time that a thread has to revoke tasks
 }
 
-// SubtopologyOptions describe one part of the topology.
+// SubtopologyOptions describes one part of the topology.
 type SubtopologyOptions struct {
-	Partitions int32 // of its source topic; 0: it has none
-	Upstream   int   // the earlier subtopology whose repartition topic it reads; -1: none
+	Partitions int32 // partitions of its source topic, or 0 if it has none
+	Upstream   int   // the earlier subtopology whose repartition topic it reads, or -1
 	Stateful   bool
 }
 

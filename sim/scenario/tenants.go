@@ -2,7 +2,7 @@ package scenario
 
 import "fmt"
 
-// QuotaOptions describe the additional clients (tenants) that are subject to quotas, and how often the quotas change.
+// QuotaOptions describes the additional clients (tenants) that are subject to quotas, and how often the quotas change.
 type QuotaOptions struct {
 	Every   Time // longest time between two changes; 0 disables quotas
 	Tenants int

@@ -11,7 +11,8 @@ import (
 // Tier is the profile of tiered storage, backup and restore.
 const Tier = "tier"
 
-// ForTier selects the options of the object store. ForTier+1 is for its faults, and ForTier+2 for the clients.
+// ForTier is the PRNG stream for the options of the object store. ForTier+1 is for its faults, and ForTier+2 for the
+// clients.
 const ForTier Purpose = 0x7a00
 
 // TierURL is the tier.url of all simulated clusters, and TierPrefix the prefix of their keys.
@@ -20,13 +21,13 @@ const (
 	TierPrefix = "cluster/"
 )
 
-// TierOptions describe the object store of a run, and the topics and clients that use it. Most runs have none.
+// TierOptions describes the object store of a run, and the topics and clients that use it. Most runs have none.
 type TierOptions struct {
 	Enabled, Backup, Encrypted bool
 	TimeoutMs, RetainsPointsMs int
 
-	FailOneIn    int  // requests that fail by themselves; 0: none
-	Spell        Time // the mean time between two periods in which the store is down, slow or denies access; 0: none
+	FailOneIn    int  // one in this many requests fails at random; 0 for none
+	Spell        Time // mean time between periods in which the store is down, slow or denies access; 0 for none
 	LosesObjects bool
 	Cloned       bool // another cluster overwrites the owner object
 	Outage       bool // the store is down for a while after all other faults have stopped
@@ -42,7 +43,7 @@ type TierOptions struct {
 	Deletes, Moves, Scratch bool // DeleteRecords; reassignments; a topic is deleted, or stops and resumes tiering
 
 	RestoresHere      bool // a topic is restored under another name during the faults
-	RestoresElsewhere bool // points are restored into a new cluster at the end
+	RestoresElsewhere bool // restore points are restored into a new cluster at the end
 
 	LagMs, LagBytes int    // remote.copy.lag.ms and remote.copy.lag.bytes; 0: not set
 	Excluded        string // the topic that is not backed up, if any
@@ -53,10 +54,10 @@ type TierOptions struct {
 	Rollback       Rollback
 }
 
-// Rollback is which disks return to an earlier snapshot at the end of a run.
+// Rollback selects the disks that are reverted to an earlier snapshot at the end of a run.
 type Rollback uint8
 
-// The kinds of rollback.
+// These are the kinds of rollback.
 const (
 	NoRollback Rollback = iota
 	AllDisks
@@ -70,7 +71,7 @@ func generateTier(seed uint64, p Profile) Options {
 	rng := Source(seed, ForTier)
 	o := smallCluster(&rng, seed, p, Pick(&rng, 1, 2, 2, 3, 3))
 	brokers := o.BrokerCount()
-	o.addTokenClient(&rng, p)
+	o.addMinimalClient(&rng, p)
 	o.Tier = generateTierOptions(&rng, brokers)
 	o.generateTierSettings(&rng)
 	period := (o.Safety - o.Settles) * p.rare()
@@ -84,7 +85,7 @@ func generateTier(seed uint64, p Profile) Options {
 		}
 	}
 	if o.Operated = rng.IntN(6) == 0; o.Operated {
-		if k := Pick(&rng, FilledDisk, LimitedBandwidth); k.suits(&o) {
+		if k := Pick(&rng, FilledDisk, LimitedBandwidth); k.appliesTo(&o) {
 			o.Faults[k] = period / 3
 		}
 	}
@@ -93,8 +94,8 @@ func generateTier(seed uint64, p Profile) Options {
 	return o
 }
 
-// addTokenClient gives a cluster the one topic and client that the general checks need, and sets the time of faults.
-func (o *Options) addTokenClient(rng *prng.Source, p Profile) {
+// addMinimalClient adds the one topic and client that the general oracles need, and sets the length of the fault phase.
+func (o *Options) addMinimalClient(rng *prng.Source, p Profile) {
 	t := drawTopic(rng, 0)
 	t.Partitions, t.Inherits, t.Replicas, t.FlushMessages, t.FlushMs = 1, false, o.BrokerCount(), 1, 0
 	c := drawClient(rng, 0, p)
@@ -104,10 +105,11 @@ func (o *Options) addTokenClient(rng *prng.Source, p Profile) {
 	drawMachines(o)
 }
 
-// forTierEvents is the stream of generateTierEvents.
+// forTierEvents is the PRNG stream of generateTierEvents.
 const forTierEvents Purpose = 0x7c41
 
-// generateTierEvents adds the events after which the metadata, the store and the clocks disagree.
+// generateTierEvents adds faults that make the metadata, the object store and the clocks inconsistent with each other:
+// damaged objects, clock jumps, clones and rollbacks.
 func generateTierEvents(o *Options) {
 	rng, t := Source(o.Seed, forTierEvents), &o.Tier
 	t.DamagesObjects, t.ClockJumps, t.RunsClone = rng.IntN(5) == 0, rng.IntN(6) == 0, rng.IntN(8) == 0
@@ -127,7 +129,7 @@ func generateTierEvents(o *Options) {
 	}
 }
 
-// forTierVariant is the stream of generateTierVariant.
+// forTierVariant is the PRNG stream of generateTierVariant.
 const forTierVariant Purpose = 0x7c40
 
 // generateTierVariant gives some runs an upload lag, a topic without backup, or restores of disk snapshots.

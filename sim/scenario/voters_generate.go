@@ -9,13 +9,13 @@ import (
 // VoterOptions describes a scenario whose quorum voters change.
 type VoterOptions struct {
 	First    int  // number of initial voters, which are the first nodes; 0 if they never change
-	Static   bool // uses controller.quorum.voters, not --initial-controllers or a standalone founder
+	Static   bool // uses controller.quorum.voters instead of --initial-controllers or --standalone
 	Raised   bool // an operator upgrades kraft.version of a static quorum
-	Asks     bool // the founder contacts the bootstrap servers first
+	Asks     bool // the standalone controller contacts the bootstrap servers first
 	AutoJoin bool
 	Leaves   bool // a controller leaves the quorum when it shuts down gracefully
 	Changes  int  // number of changes that each operator requests while faults occur
-	Away     Time // from then until faults stop, one initial voter is isolated; 0 for none
+	Away     Time // from this time until faults stop, one initial voter is isolated; 0 for none
 	Aimed    int  // percentage of voter changes during which the leader fails
 }
 

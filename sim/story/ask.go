@@ -14,7 +14,7 @@ import (
 // Question describes a symptom that a user wants explained.
 type Question struct {
 	Subject string    // a partition, topic, group or node; "" matches all
-	Kinds   []Kind    // nil matches what clients noticed or, failing that, any change
+	Kinds   []Kind    // nil matches the events that clients noticed or, if there are none, any change
 	At      time.Time // zero means any time
 }
 
@@ -90,7 +90,7 @@ func (s *Story) Answer(q Question) (chains []Chain) {
 		detail string
 		at     time.Time
 	}
-	explained, within := map[end]bool{}, map[*Happening]bool{}
+	explained, partOfChain := map[end]bool{}, map[*Happening]bool{}
 	for _, h := range found {
 		chain := s.Why(h)
 		last := chain[len(chain)-1]
@@ -98,12 +98,12 @@ func (s *Story) Answer(q Question) (chains []Chain) {
 		if len(chain) == 1 || last.Kind == 0 {
 			key.at = time.Time{}
 		}
-		if explained[key] || within[h] {
+		if explained[key] || partOfChain[h] {
 			continue
 		}
 		explained[key], chains = true, append(chains, chain)
 		for _, link := range chain {
-			within[link] = true
+			partOfChain[link] = true
 		}
 	}
 	// Chains with a cause come first.

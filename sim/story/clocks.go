@@ -32,13 +32,13 @@ type Arrow struct {
 	What     string
 }
 
-// pair is one request and its response, as both nodes recorded them.
-type pair struct{ asked, served *exchange }
+// matchedExchange is one request and its response, as both nodes recorded them.
+type matchedExchange struct{ asked, served *exchange }
 
-// offset is the approximate time by which the server's clock is ahead.
-func (p *pair) offset() time.Duration { return p.served.ended.Sub(p.asked.ended) }
+// offset returns the approximate time by which the server's clock is ahead of the client's.
+func (p *matchedExchange) offset() time.Duration { return p.served.ended.Sub(p.asked.ended) }
 
-func (s *Story) pairs() []pair {
+func (s *Story) matchExchanges() []matchedExchange {
 	served := map[exchangeID][]*exchange{}
 	for _, n := range s.Nodes {
 		for _, r := range n.Runs {
@@ -48,13 +48,13 @@ func (s *Story) pairs() []pair {
 			}
 		}
 	}
-	var all []pair
+	var all []matchedExchange
 	for _, n := range s.Nodes {
-		byServer := map[record.NodeID][]pair{}
+		byServer := map[record.NodeID][]matchedExchange{}
 		for _, r := range n.Runs {
 			for i := range r.sent {
 				for _, x := range served[r.sent[i].exchangeID] {
-					byServer[x.to] = append(byServer[x.to], pair{&r.sent[i], x})
+					byServer[x.to] = append(byServer[x.to], matchedExchange{&r.sent[i], x})
 				}
 			}
 		}
@@ -62,48 +62,50 @@ func (s *Story) pairs() []pair {
 			all = append(all, consistentPairs(byServer[id])...)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b pair) int { return a.asked.began.Compare(b.asked.began) })
+	slices.SortStableFunc(all, func(a, b matchedExchange) int { return a.asked.began.Compare(b.asked.began) })
 	return all
 }
 
 // consistentPairs keeps the pairs whose clock offset agrees with most others at their time. Each process numbers its
 // requests from 1, so some pairs match requests of different processes. A clock may also have been reset.
-func consistentPairs(pairs []pair) (kept []pair) {
+func consistentPairs(pairs []matchedExchange) (kept []matchedExchange) {
 	const within, others, least = 250 * time.Millisecond, 16, 20
-	slices.SortFunc(pairs, func(a, b pair) int { return cmp.Compare(a.offset(), b.offset()) })
+	slices.SortFunc(pairs, func(a, b matchedExchange) int { return cmp.Compare(a.offset(), b.offset()) })
 	for round := 0; round <= others && len(pairs) > 0; round++ {
-		var most []pair
+		var largest []matchedExchange
 		for from, to := 0, 0; to < len(pairs); to++ {
 			for pairs[to].offset()-pairs[from].offset() > within {
 				from++
 			}
-			if to+1-from > len(most) {
-				most = pairs[from : to+1]
+			if to+1-from > len(largest) {
+				largest = pairs[from : to+1]
 			}
 		}
-		if round > 0 && len(most) < least {
+		if round > 0 && len(largest) < least {
 			break
 		}
-		byTime := func(a, b pair) int { return a.asked.began.Compare(b.asked.began) }
-		first, last := slices.MinFunc(most, byTime), slices.MaxFunc(most, byTime)
-		kept = append(kept, most...)
-		pairs = slices.DeleteFunc(pairs, func(p pair) bool { return byTime(p, first) >= 0 && byTime(p, last) <= 0 })
+		byTime := func(a, b matchedExchange) int { return a.asked.began.Compare(b.asked.began) }
+		first, last := slices.MinFunc(largest, byTime), slices.MaxFunc(largest, byTime)
+		kept = append(kept, largest...)
+		pairs = slices.DeleteFunc(pairs,
+			func(p matchedExchange) bool { return byTime(p, first) >= 0 && byTime(p, last) <= 0 })
 	}
 	return kept
 }
 
-// bound requires the clock ahead to be shifted by at least by more than the clock of.
-type bound struct {
-	ahead, of record.NodeID
-	by        time.Duration
+// shiftConstraint requires that the shift of node's clock exceeds the shift of relativeTo's clock by at least the
+// duration by.
+type shiftConstraint struct {
+	node, relativeTo record.NodeID
+	by               time.Duration
 }
 
-func (s *Story) setClocks() {
-	all, shifts := s.pairs(), map[record.NodeID]time.Duration{}
+func (s *Story) alignClocks() {
+	all, shifts := s.matchExchanges(), map[record.NodeID]time.Duration{}
 	for rest := all; len(rest) > 0; {
 		end := sort.Search(len(rest),
 			func(i int) bool { return rest[i].asked.began.Sub(rest[0].asked.began) > clockWindow })
-		s.settle(rest[:end], shifts)
+		s.solveShifts(rest[:end], shifts)
 		rest = rest[end:]
 	}
 	reference := median(slices.Collect(maps.Values(shifts))) // Assume that most clocks are correct.
@@ -118,7 +120,8 @@ func (s *Story) setClocks() {
 	drawn := map[exchangeID]time.Time{}
 	for _, p := range all {
 		x := p.asked
-		if same := (exchangeID{from: x.from, to: x.to, key: x.key}); !routine(x) && x.began.Sub(drawn[same]) > time.Second {
+		if same := (exchangeID{from: x.from, to: x.to, key: x.key}); !isRoutine(x) &&
+			x.began.Sub(drawn[same]) > time.Second {
 			drawn[same] = x.began
 			s.Arrows = append(s.Arrows, Arrow{s.NodeOf(x.from).Corrected(x.began), x.from, x.to, x.key.String()})
 		}
@@ -129,8 +132,8 @@ func (s *Story) setClocks() {
 	}
 }
 
-// routine reports whether a request is of no interest to the reader of a timeline.
-func routine(x *exchange) bool {
+// isRoutine reports whether a request is of no interest to the reader of a timeline.
+func isRoutine(x *exchange) bool {
 	return x.lane > contract.LaneForward ||
 		slices.Contains([]api.Key{api.Fetch, api.BrokerHeartbeat, api.ControllerRegistration, api.UpdateRaftVoter}, x.key)
 }
@@ -143,15 +146,16 @@ func median(all []time.Duration) time.Duration {
 	return all[(len(all)-1)/2]
 }
 
-// settle finds shifts for one window under which no message arrives before it was sent.
-func (s *Story) settle(pairs []pair, shifts map[record.NodeID]time.Duration) {
-	var bounds []bound
+// solveShifts finds shifts for one window under which no message arrives before it was sent.
+func (s *Story) solveShifts(pairs []matchedExchange, shifts map[record.NodeID]time.Duration) {
+	var bounds []shiftConstraint
 	first := map[record.NodeID]time.Time{}
-	tighten := func(b bound, seen time.Time) {
-		if at, ok := first[b.ahead]; !ok || seen.Before(at) {
-			first[b.ahead] = seen
+	tighten := func(b shiftConstraint, seen time.Time) {
+		if at, ok := first[b.node]; !ok || seen.Before(at) {
+			first[b.node] = seen
 		}
-		i := slices.IndexFunc(bounds, func(o bound) bool { return o.ahead == b.ahead && o.of == b.of })
+		i := slices.IndexFunc(bounds,
+			func(o shiftConstraint) bool { return o.node == b.node && o.relativeTo == b.relativeTo })
 		if i < 0 {
 			bounds = append(bounds, b)
 		} else {
@@ -159,16 +163,17 @@ func (s *Story) settle(pairs []pair, shifts map[record.NodeID]time.Duration) {
 		}
 	}
 	for _, p := range pairs {
-		tighten(bound{p.asked.to, p.asked.from, p.asked.began.Sub(p.served.began)}, p.served.began)
-		tighten(bound{p.asked.from, p.asked.to, p.served.ended.Sub(p.asked.ended)}, p.asked.began)
+		tighten(shiftConstraint{p.asked.to, p.asked.from, p.asked.began.Sub(p.served.began)}, p.served.began)
+		tighten(shiftConstraint{p.asked.from, p.asked.to, p.served.ended.Sub(p.asked.ended)}, p.asked.began)
 	}
 	next := maps.Clone(shifts)
 	for range first { // This many passes satisfy all constraints that can be satisfied.
 		for _, b := range bounds {
-			next[b.ahead] = max(next[b.ahead], next[b.of]+b.by)
+			next[b.node] = max(next[b.node], next[b.relativeTo]+b.by)
 		}
 	}
-	if slices.ContainsFunc(bounds, func(b bound) bool { return next[b.of]+b.by-next[b.ahead] > maxDrift }) {
+	if slices.ContainsFunc(bounds,
+		func(b shiftConstraint) bool { return next[b.relativeTo]+b.by-next[b.node] > maxDrift }) {
 		return // A clock was reset within the window, so no single shift is correct.
 	}
 	var moved []time.Duration
@@ -194,11 +199,11 @@ func (n *Node) Corrected(at time.Time) time.Time {
 }
 
 // Wrong returns the largest correction of the node's clock.
-func (n *Node) Wrong() (most time.Duration) {
+func (n *Node) Wrong() (largest time.Duration) {
 	for _, s := range n.shifts {
-		if s.by.Abs() > most.Abs() {
-			most = s.by
+		if s.by.Abs() > largest.Abs() {
+			largest = s.by
 		}
 	}
-	return most
+	return largest
 }

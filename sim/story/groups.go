@@ -109,7 +109,7 @@ func (r *reader) onMemberRequest(q *contract.Request) {
 	// The consumer protocol has no global rebalance: a member joins or leaves, and partitions move.
 	if b, ok := q.Body.(*kmsg.ConsumerGroupHeartbeatRequest); ok && b.MemberEpoch <= 0 {
 		verb := map[bool]string{true: "joins", false: "leaves"}[b.MemberEpoch == 0]
-		r.reportOnce(repeat{kind: Rebalances, detail: id.group + id.id + verb}, func() *Happening {
+		r.reportOnce(repeatKey{kind: Rebalances, detail: id.group + id.id + verb}, func() *Happening {
 			return r.ofGroup(id.group, &Happening{Kind: Rebalances, Member: id.id,
 				Text: fmt.Sprintf("group %q rebalances", id.group), Because: fmt.Sprintf("%q %s", q.ClientID, verb)})
 		})
@@ -171,7 +171,7 @@ func (r *reader) onMemberResponse(q *groupRequest, body kmsg.Response, removed *
 	switch waited := r.now.Sub(q.at); {
 	case code == errcode.UnknownMemberID || code == errcode.FencedInstanceID || commits && code != errcode.None:
 		what := map[bool]string{true: "an offset commit", false: "a request"}[commits]
-		r.reportOnce(repeat{kind: Rejected, detail: q.group + q.client + what + code.String()}, func() *Happening {
+		r.reportOnce(repeatKey{kind: Rejected, detail: q.group + q.client + what + code.String()}, func() *Happening {
 			return r.ofGroup(q.group, &Happening{Kind: Rejected, Code: code, Member: q.id,
 				Text: fmt.Sprintf("rejects %s from %q in group %q: %v", what, q.client, q.group, code)})
 		})
@@ -185,6 +185,6 @@ func (r *reader) onMemberResponse(q *groupRequest, body kmsg.Response, removed *
 		} else if removed != nil {
 			h.Because = "the rebalance waited for all members to join, and one member did not join"
 		}
-		r.reportOnce(repeat{kind: JoinWaits, detail: q.group}, func() *Happening { return r.ofGroup(q.group, h) })
+		r.reportOnce(repeatKey{kind: JoinWaits, detail: q.group}, func() *Happening { return r.ofGroup(q.group, h) })
 	}
 }

@@ -10,13 +10,13 @@ import (
 	"odradek/core/config"
 )
 
-// quoted matches the quoted text in a timeline: names of clients and groups, and strings that clients sent. locations
-// matches addresses and paths.
+// quotedPattern matches the quoted text in a timeline: names of clients and groups, and strings that clients sent.
+// locations matches addresses and paths.
 var (
-	quoted    = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-	locations = regexp.MustCompile(`[^\s="]*[/\\][^\s;,]*|\b\d+\.\d+\.\d+\.\d+\b`)
-	words     = regexp.MustCompile(`[A-Za-z0-9._-]+`)
-	number    = regexp.MustCompile(`-\d+$`)
+	quotedPattern   = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	locationPattern = regexp.MustCompile(`[^\s="]*[/\\][^\s;,]*|\b\d+\.\d+\.\d+\.\d+\b`)
+	wordPattern     = regexp.MustCompile(`[A-Za-z0-9._-]+`)
+	partitionSuffix = regexp.MustCompile(`-\d+$`)
 )
 
 // HideNames replaces the names of topics, groups, clients, hosts and paths, so that the timeline can be shared. It also
@@ -41,13 +41,13 @@ func (s *Story) HideNames() {
 		alias(topic, "topic")
 	}
 	hide := func(text string) string {
-		text = quoted.ReplaceAllStringFunc(text, func(q string) string { return `"` + alias(q, "name") + `"` })
-		text = locations.ReplaceAllStringFunc(text, func(p string) string { return alias(p, "place") })
-		return words.ReplaceAllStringFunc(text, func(word string) string {
+		text = quotedPattern.ReplaceAllStringFunc(text, func(q string) string { return `"` + alias(q, "name") + `"` })
+		text = locationPattern.ReplaceAllStringFunc(text, func(p string) string { return alias(p, "place") })
+		return wordPattern.ReplaceAllStringFunc(text, func(word string) string {
 			if topics[word] {
 				return alias(word, "topic")
 			}
-			if topic := number.ReplaceAllString(word, ""); topics[topic] {
+			if topic := partitionSuffix.ReplaceAllString(word, ""); topics[topic] {
 				return alias(topic, "topic") + word[len(topic):]
 			}
 			return word

@@ -56,7 +56,7 @@ func (r *reader) watchLifecycle() {
 	}
 	for i := range p.Effects.Notes {
 		if h := r.fromLogEvent(&p.Effects.Notes[i]); h != nil {
-			r.reportOnce(repeat{kind: h.Kind, detail: h.Text}, func() *Happening { return h })
+			r.reportOnce(repeatKey{kind: h.Kind, detail: h.Text}, func() *Happening { return h })
 		}
 	}
 	for _, halt := range p.Effects.Halts {

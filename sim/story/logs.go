@@ -85,10 +85,11 @@ func (r *reader) watchLogs() {
 	}
 	for _, why := range fx.Reasons {
 		if why.Rule == contract.RuleLags {
-			r.reportOnce(repeat{Lags, why.Stream, "", why.Node}, func() *Happening {
-				return r.about(why.Stream, &Happening{Kind: Lags, Other: why.Node, Quiet: true, Because: why.Because,
-					Text: fmt.Sprintf("asks the controller to remove node %d from the ISR of %s",
-						why.Node, r.name(why.Stream))})
+			r.reportOnce(repeatKey{Lags, why.Stream, "", why.Node}, func() *Happening {
+				return r.forPartition(why.Stream,
+					&Happening{Kind: Lags, Other: why.Node, Quiet: true, Because: why.Because,
+						Text: fmt.Sprintf("asks the controller to remove node %d from the ISR of %s",
+							why.Node, r.name(why.Stream))})
 			})
 		}
 	}
@@ -107,7 +108,7 @@ func (r *reader) watchDisk(op *contract.DiskOp) {
 			h.Text = fmt.Sprintf("truncates the log of %s at offset %d", r.name(op.Stream), op.To)
 			h.Because = fmt.Sprintf("the leader, node %d, does not have the truncated records", h.Other)
 		}
-		r.report(r.about(op.Stream, h))
+		r.report(r.forPartition(op.Stream, h))
 	}
 }
 
@@ -142,7 +143,7 @@ func (r *reader) opened(id stream.ID, o *contract.Opened) {
 	default:
 		h.Because, h.Quiet = "the missing records had been neither synced to disk nor acknowledged to a producer", true
 	}
-	r.report(r.about(id, h))
+	r.report(r.forPartition(id, h))
 }
 
 func (r *reader) synced(id stream.ID, upTo record.Offset) {
@@ -160,7 +161,7 @@ func (r *reader) synced(id stream.ID, upTo record.Offset) {
 	if took < r.story.options.Slow {
 		return
 	}
-	key := repeat{kind: DiskSlow}
+	key := repeatKey{kind: DiskSlow}
 	h := r.countRepeat(key)
 	if h == nil {
 		h = r.report(&Happening{Kind: DiskSlow, At: r.now.Add(-took)})
@@ -211,13 +212,13 @@ func (r *reader) fetched(reply *contract.Reply) {
 			continue
 		}
 		id := r.streamOf(p.Topic, p.TopicID, p.Partition)
-		r.reportOnce(repeat{Missing, id, f.client, 0}, func() *Happening { return r.missing(id, &f, p.Err) })
+		r.reportOnce(repeatKey{Missing, id, f.client, 0}, func() *Happening { return r.missing(id, &f, p.Err) })
 	}
 	for i := 0; !got && i < len(f.Partitions) && r.now.Sub(f.at) >= r.story.options.Slow; i++ {
 		p := &f.Partitions[i]
 		id := r.streamOf(p.Topic, p.TopicID, p.Partition)
-		r.reportOnce(repeat{Idle, id, f.client, 0}, func() *Happening {
-			return r.about(id, &Happening{Kind: Idle, Quiet: true,
+		r.reportOnce(repeatKey{Idle, id, f.client, 0}, func() *Happening {
+			return r.forPartition(id, &Happening{Kind: Idle, Quiet: true,
 				Text: fmt.Sprintf("a fetch from client %q waits %s for records of partition %s",
 					f.client, formatDuration(r.now.Sub(f.at)), r.name(id)),
 				Because: fmt.Sprintf("the fetch requested at least %s from offset %d, but less data than that was "+
@@ -239,7 +240,7 @@ func (r *reader) missing(id stream.ID, f *fetch, code errcode.Code) *Happening {
 			}
 		}
 	}
-	return r.about(id, h)
+	return r.forPartition(id, h)
 }
 
 // belowStart is the value of Member in a Missing event whose offset had been deleted.

@@ -99,7 +99,7 @@ func (r *reader) watchController() {
 		for _, rec := range recording.AppendRecords(nil, &op.Batch) {
 			if change, ok := rec.(*image.PartitionChangeRecord); ok {
 				if decided == nil {
-					decided = r.report(r.whyDecided(began))
+					decided = r.report(r.describeDecision(began))
 				}
 				h := r.story.partitions.of(stream.ID{Topic: change.TopicID, Partition: change.PartitionID})
 				h.decisions = append(h.decisions, decision{op.Batch.BaseOffset, decided})
@@ -108,8 +108,8 @@ func (r *reader) watchController() {
 	}
 }
 
-// whyDecided describes what caused the controller to change partitions in the current step.
-func (r *reader) whyDecided(began bool) *Happening {
+// describeDecision describes what caused the controller to change partitions in the current step.
+func (r *reader) describeDecision(began bool) *Happening {
 	h := &Happening{Kind: Decided, Quiet: true, Other: record.NoNode,
 		Text:    "the controller elects the preferred leaders",
 		Because: "auto.leader.rebalance.enable is true"}
@@ -181,7 +181,7 @@ func (s *Story) reportPartitions() {
 			before, after := h.states[epochs[i-1]], h.states[epochs[i]]
 			for _, c := range changesOf(before, after, h.topic) {
 				if reported[c] == nil {
-					reported[c] = s.reportChange(c, after, h.decided(before, after))
+					reported[c] = s.reportChange(c, after, h.findDecision(before, after))
 				}
 				reported[c].Partitions = append(reported[c].Partitions, id.Partition)
 			}
@@ -223,8 +223,8 @@ func changesOf(before, after *state, topic string) (list []change) {
 	return list
 }
 
-// decided returns the first decision between two states. It returns nil if that controller's recording is missing.
-func (h *history) decided(before, after *state) (first *Happening) {
+// findDecision returns the first decision between two states. It returns nil if that controller's recording is missing.
+func (h *history) findDecision(before, after *state) (first *Happening) {
 	at := after.offset + 1
 	for _, d := range h.decisions {
 		// Of two decisions at the same offset, the later one was committed.

@@ -62,7 +62,7 @@ func (r *reader) produced(reply *contract.Reply) {
 		l := r.log(b.id)
 		l.waiting = slices.DeleteFunc(l.waiting, func(other *batch) bool { return other == b })
 		if result.Err != errcode.None {
-			r.reportOnce(repeat{Refused, b.id, p.client + " " + result.Err.String(), 0}, func() *Happening {
+			r.reportOnce(repeatKey{Refused, b.id, p.client + " " + result.Err.String(), 0}, func() *Happening {
 				return r.rejected(p, b, result.Topic, result.Err, result.Message)
 			})
 			continue
@@ -109,7 +109,7 @@ func (r *reader) rejected(p *produce, b *batch, topic string, code errcode.Code,
 		h.Other, h.Because = r.waitedFor(p, b)
 		h.worst = waited
 	}
-	return r.about(b.id, h)
+	return r.forPartition(b.id, h)
 }
 
 // waitedFor returns the follower that a batch has been waiting for, or NoNode, and an explanation.
@@ -140,10 +140,10 @@ func (r *reader) waitedFor(p *produce, b *batch) (record.NodeID, string) {
 
 func (r *reader) slow(p *produce, b *batch, took time.Duration) {
 	other, because := r.waitedFor(p, b)
-	key := repeat{Slow, b.id, "", other}
+	key := repeatKey{Slow, b.id, "", other}
 	h := r.countRepeat(key)
 	if h == nil {
-		h = r.report(r.about(b.id, &Happening{Kind: Slow, Other: other}))
+		h = r.report(r.forPartition(b.id, &Happening{Kind: Slow, Other: other}))
 		r.repeats[key] = h
 	}
 	if took > h.worst {

@@ -26,7 +26,7 @@ type reader struct {
 	image  *image.Image // the latest published metadata
 	lines  []string     // the current step as text, computed on demand
 
-	repeats map[repeat]*Happening
+	repeats map[repeatKey]*Happening
 	life    lifecycle
 	peers   peers
 	logs    logs
@@ -90,7 +90,7 @@ func (r *reader) readPiece(piece []byte) error {
 	case p.Stop != nil && ran:
 		r.reportStop()
 	case p.Core != nil && !ran:
-		r.forget()
+		r.resetState()
 		r.report(&Happening{Kind: Replay, Text: "the replay resumes here"})
 	}
 	if p.Core != nil && p.Core.Committed != nil && r.image != p.Core.Committed {
@@ -109,12 +109,12 @@ func (r *reader) beginRun(head *recording.Head) {
 	r.run = &Run{Head: *head, node: r.node, From: r.clock.at(head.Began), To: r.clock.at(head.Began)}
 	r.node.Runs = append(r.node.Runs, r.run)
 	r.logs.before = r.logs.of
-	r.forget()
+	r.resetState()
 }
 
-// forget drops the state of everything in progress.
-func (r *reader) forget() {
-	r.repeats, r.life, r.peers, r.groups = map[repeat]*Happening{}, lifecycle{}, newPeers(), newGroups()
+// resetState drops the state of everything in progress.
+func (r *reader) resetState() {
+	r.repeats, r.life, r.peers, r.groups = map[repeatKey]*Happening{}, lifecycle{}, newPeers(), newGroups()
 	r.logs, r.image = newLogs(r.logs.before), image.Empty()
 }
 
@@ -206,8 +206,8 @@ func (r *reader) report(h *Happening) *Happening {
 var aboutOthers = map[Kind]bool{Unanswered: true, Answered: true, Fenced: true, Decided: true, Leads: true,
 	OutOfSync: true, InSync: true, Lags: true, Slow: true, Cut: true, Refused: true}
 
-// repeat is the key by which repeated events are merged.
-type repeat struct {
+// repeatKey is the key by which repeated events are merged.
+type repeatKey struct {
 	kind   Kind
 	stream stream.ID
 	detail string
@@ -219,7 +219,7 @@ const repeatsWithin = 5 * time.Second
 
 // countRepeat merges an occurrence into the previous event with the same key and returns that event. It returns nil if
 // there is no recent one.
-func (r *reader) countRepeat(key repeat) *Happening {
+func (r *reader) countRepeat(key repeatKey) *Happening {
 	h := r.repeats[key]
 	if h == nil || r.now.Sub(h.Until) > repeatsWithin {
 		return nil
@@ -229,7 +229,7 @@ func (r *reader) countRepeat(key repeat) *Happening {
 }
 
 // reportOnce adds an event to the timeline, unless it repeats a recent one.
-func (r *reader) reportOnce(key repeat, make func() *Happening) {
+func (r *reader) reportOnce(key repeatKey, make func() *Happening) {
 	if r.countRepeat(key) == nil {
 		r.repeats[key] = r.report(make())
 	}
@@ -294,8 +294,8 @@ func topicName(img *image.Image, id record.UUID) string {
 	return id.String()
 }
 
-// about associates an event with a partition, and adds the partition's state to it.
-func (r *reader) about(id stream.ID, h *Happening) *Happening {
+// forPartition associates an event with a partition, and adds the partition's state to it.
+func (r *reader) forPartition(id stream.ID, h *Happening) *Happening {
 	if h.Topic == "" {
 		h.Topic = topicName(r.image, id.Topic)
 	}

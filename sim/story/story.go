@@ -142,7 +142,7 @@ func Tell(pieces []archive.Piece, o Options) *Story {
 	for _, n := range s.Nodes {
 		newReader(s, n).read()
 	}
-	s.setClocks()
+	s.alignClocks()
 	s.reportCrashes()
 	s.reportPartitions()
 	slices.SortStableFunc(s.Happenings, func(a, b *Happening) int { return a.At.Compare(b.At) })

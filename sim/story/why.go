@@ -48,8 +48,8 @@ func (h *Happening) sharesPartition(other *Happening) bool {
 	})
 }
 
-// before returns the last earlier event of the given kinds for h's partition.
-func (s *Story) before(h *Happening, kinds ...Kind) *Happening {
+// previousEvent returns the last earlier event of the given kinds for h's partition.
+func (s *Story) previousEvent(h *Happening, kinds ...Kind) *Happening {
 	return s.latest(time.Time{}, h.At.Add(clockTolerance/10), func(other *Happening) bool {
 		return other != h && slices.Contains(kinds, other.Kind) && other.sharesPartition(h)
 	})
@@ -73,11 +73,11 @@ func (s *Story) causeOf(h *Happening) *Happening {
 		return s.causeOfWait(h)
 	case Missing:
 		if h.Member == belowStart {
-			return s.before(h, Deleted)
+			return s.previousEvent(h, Deleted)
 		}
 		return s.causeOfLoss(h)
 	case Cut:
-		return s.before(h, Leads)
+		return s.previousEvent(h, Leads)
 	case Fenced, Lags:
 		return s.causeOfLag(h.Other, h, lookback)
 	case Unanswered:
@@ -126,9 +126,9 @@ func (s *Story) causeOfChange(h *Happening) *Happening {
 func (s *Story) causeOfRejection(h *Happening) *Happening {
 	switch h.Code {
 	case errcode.NotEnoughReplicas, errcode.NotEnoughReplicasAppend:
-		return s.before(h, OutOfSync)
+		return s.previousEvent(h, OutOfSync)
 	case errcode.NotLeaderOrFollower, errcode.FencedLeaderEpoch:
-		if changed := s.before(h, Leads); changed != nil {
+		if changed := s.previousEvent(h, Leads); changed != nil {
 			return changed
 		}
 		return s.atNode(h.Node, h.At.Add(-lookback), h.At, Unanswered, Started)
@@ -144,7 +144,7 @@ func (s *Story) causeOfRejection(h *Happening) *Happening {
 
 // causeOfLoss explains why records that a client had seen are gone.
 func (s *Story) causeOfLoss(h *Happening) *Happening {
-	if lost := s.before(h, Lost, Cut); lost != nil {
+	if lost := s.previousEvent(h, Lost, Cut); lost != nil {
 		return lost
 	}
 	return s.atNode(h.Node, h.At.Add(-10*lookback), h.At, Started)
@@ -158,11 +158,11 @@ func (s *Story) causeOfWait(h *Happening) *Happening {
 	if h.Other >= 0 {
 		return s.causeOfLag(h.Other, h, h.worst+time.Second)
 	}
-	return s.during(h.Node, since, h.Until, DiskSlow)
+	return s.overlappingEvent(h.Node, since, h.Until, DiskSlow)
 }
 
-// during returns an event of the given kind at a node that overlaps a period.
-func (s *Story) during(id record.NodeID, since, until time.Time, kind Kind) *Happening {
+// overlappingEvent returns an event of the given kind at a node that overlaps a period.
+func (s *Story) overlappingEvent(id record.NodeID, since, until time.Time, kind Kind) *Happening {
 	if h := s.atNode(id, time.Time{}, until, kind); h != nil && h.Until.After(since) {
 		return h
 	}
@@ -170,7 +170,7 @@ func (s *Story) during(id record.NodeID, since, until time.Time, kind Kind) *Hap
 }
 
 func (s *Story) pause(id record.NodeID, since, until time.Time) *Happening {
-	return s.during(id, since, until, StoodStill)
+	return s.overlappingEvent(id, since, until, StoodStill)
 }
 
 // causeOfDowntime explains why a node was inactive before h. It returns nil if the node was running.
@@ -199,24 +199,25 @@ func (s *Story) causeOfLag(id record.NodeID, h *Happening, lasted time.Duration)
 		return down
 	}
 	since := h.At.Add(-lasted)
-	if copies := s.during(id, since, h.At, CannotCopy); copies != nil && h.Kind != Fenced {
+	if copies := s.overlappingEvent(id, since, h.At, CannotCopy); copies != nil && h.Kind != Fenced {
 		return copies
 	}
 	if failed := s.atNode(id, since, h.At, DiskFailed); failed != nil {
 		return failed
 	}
-	if silence := s.silence(id, h, func(other record.NodeID) bool { return other == h.Node }); silence != nil {
+	if silence := s.findUnresponsivePeriod(id, h,
+		func(other record.NodeID) bool { return other == h.Node }); silence != nil {
 		return silence
 	}
-	if slow := s.during(id, since, h.Until, DiskSlow); slow != nil {
+	if slow := s.overlappingEvent(id, since, h.Until, DiskSlow); slow != nil {
 		return slow
 	}
 	// No request may have been in flight between these two nodes, or none for long enough.
-	return s.silence(id, h, func(record.NodeID) bool { return true })
+	return s.findUnresponsivePeriod(id, h, func(record.NodeID) bool { return true })
 }
 
-// silence returns a period around h in which the node and some other node did not respond to each other.
-func (s *Story) silence(id record.NodeID, h *Happening, with func(record.NodeID) bool) *Happening {
+// findUnresponsivePeriod returns a period around h in which the node and some other node did not respond to each other.
+func (s *Story) findUnresponsivePeriod(id record.NodeID, h *Happening, with func(record.NodeID) bool) *Happening {
 	return s.latest(time.Time{}, h.Until, func(o *Happening) bool {
 		between := o.Node == id && with(o.Other) || o.Other == id && with(o.Node)
 		return o.Kind == Unanswered && between && (o.ongoing || o.Until.After(h.At.Add(-time.Second)))

@@ -29,14 +29,14 @@ func (l *Line) User() access.Principal {
 	return access.Anonymous()
 }
 
-// grant is an ACL for the guest on its client's topic.
-type grant struct {
+// aclEntry is an ACL for the guest on its client's topic.
+type aclEntry struct {
 	deny, prefixed bool
 	group          string // the ACL names this group instead of the guest
 	member         string // if set, the entry is not an ACL, but this user's membership in the group
 	exists         bool
-	unsureUntil    uint32 // the node's incarnation in which a request with a lost response may still take effect
-	unsure         bool
+	uncertainUntil uint32 // the node's incarnation in which a request with a lost response may still take effect
+	uncertain      bool
 }
 
 // aclAdmin changes one ACL at a time. A confirmed change must stay in effect, even across crashes.
@@ -46,7 +46,7 @@ type aclAdmin struct {
 	rng     prng.Source
 	left    int
 	nextAt  Time
-	acls    []grant
+	acls    []aclEntry
 	at      int // index of the ACL that the request in flight changes
 	busy    bool
 	sentIn  uint32 // the node's incarnation when the request was sent
@@ -57,10 +57,10 @@ func newACLAdmin(c *Client) *aclAdmin {
 	g := &aclAdmin{c: c, rng: scenario.Source(c.W.Opt.Seed, scenario.ForRights+scenario.Purpose(c.id)),
 		left: c.opt.Rights}
 	if c.W.Opt.GroupACLs() {
-		g.acls = groupGrants()
+		g.acls = groupACLEntries()
 		return g
 	}
-	g.acls = make([]grant, 4)
+	g.acls = make([]aclEntry, 4)
 	for i := range g.acls {
 		g.acls[i].deny, g.acls[i].prefixed = i%2 == 1, i/2 == 1
 	}
@@ -108,9 +108,9 @@ func (g *aclAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
 	}
 	switch code {
 	case errcode.None:
-		a.exists, a.unsure = !a.exists, g.line.Ch.Life <= a.unsureUntil
+		a.exists, a.uncertain = !a.exists, g.line.Ch.Life <= a.uncertainUntil
 	case errcode.RequestTimedOut, errcode.NotController: // The change may still be committed.
-		a.unsure, a.unsureUntil = true, g.line.Ch.Life
+		a.uncertain, a.uncertainUntil = true, g.line.Ch.Life
 	default:
 		g.c.W.Fail(cluster.Correctness, "rights",
 			fmt.Sprintf("an ACL change for topic %s returned the unexpected error %v", g.c.topic.Name, code))
@@ -119,7 +119,7 @@ func (g *aclAdmin) Answered(_ kmsg.Request, resp kmsg.Response) {
 
 func (g *aclAdmin) Lost() {
 	if g.busy {
-		g.acls[g.at].unsure, g.acls[g.at].unsureUntil = true, g.sentIn
+		g.acls[g.at].uncertain, g.acls[g.at].uncertainUntil = true, g.sentIn
 		g.changes++
 	}
 	g.busy = false
@@ -134,7 +134,7 @@ func (g *aclAdmin) allows() (allowed, sure bool) {
 	if g.busy {
 		return false, false
 	}
-	return verdictOf(slices.Clone(g.acls))
+	return evaluateACLs(slices.Clone(g.acls))
 }
 
 // guestClient requests the start offset of the topic's first partition as the guest. The request must be denied unless

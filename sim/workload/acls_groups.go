@@ -9,8 +9,9 @@ import (
 	"odradek/core/access"
 )
 
-// The guest's credential names claimedGroup, between two groups that no ACL names. It is in storedGroup while that
-// membership is stored. Another user is in foreignGroup.
+// These are the groups of the guest user. The guest's credential lists claimedGroup, between two groups that no ACL
+// refers to. The guest belongs to storedGroup while that membership is stored in the metadata. Only another user can
+// belong to foreignGroup.
 const (
 	claimedGroup = "claimed"
 	storedGroup  = "stored"
@@ -26,16 +27,16 @@ func (l *Line) Groups() access.Groups {
 	return groups
 }
 
-// groupGrants are the entries that a run with ACLs for groups changes.
-func groupGrants() []grant {
-	return []grant{{}, {deny: true, prefixed: true},
+// groupACLEntries returns the entries that a run with group ACLs creates and deletes.
+func groupACLEntries() []aclEntry {
+	return []aclEntry{{}, {deny: true, prefixed: true},
 		{group: claimedGroup}, {group: claimedGroup, deny: true, prefixed: true},
 		{group: storedGroup, prefixed: true}, {group: storedGroup, deny: true}, {group: storedGroup, member: guestName},
 		{group: foreignGroup}, {group: foreignGroup, deny: true}, {group: foreignGroup, member: "other"}}
 }
 
-// forGroup turns the guest's own ACL into the entry that a grant stands for.
-func (a *grant) forGroup(acl kmsg.CreateACLsRequestCreation) kmsg.CreateACLsRequestCreation {
+// forGroup converts the guest's own ACL into the group ACL or membership that the entry describes.
+func (a *aclEntry) forGroup(acl kmsg.CreateACLsRequestCreation) kmsg.CreateACLsRequestCreation {
 	switch {
 	case a.member != "":
 		acl.Principal = "Member:" + a.member
@@ -46,8 +47,8 @@ func (a *grant) forGroup(acl kmsg.CreateACLsRequestCreation) kmsg.CreateACLsRequ
 	return acl
 }
 
-// pick returns the entry to change next. With groups, it creates a DENY less often, or one would nearly always hide
-// the other entries.
+// pick returns the index of the entry to change next. With groups, it creates a DENY rule less often, because otherwise
+// one would nearly always override the other entries.
 func (g *aclAdmin) pick() int {
 	for {
 		at := g.rng.IntN(len(g.acls))
@@ -57,14 +58,14 @@ func (g *aclAdmin) pick() int {
 	}
 }
 
-// verdictOf is the model of authorization. The verdict is definite if it does not depend on the entries that are in
-// doubt.
-func verdictOf(acls []grant) (allowed, sure bool) {
-	if i := slices.IndexFunc(acls, func(a grant) bool { return a.unsure }); i >= 0 {
-		acls[i].unsure, acls[i].exists = false, true
-		with, sureWith := verdictOf(slices.Clone(acls))
+// evaluateACLs is the model of authorization. It reports whether the guest is allowed, and whether that result is
+// independent of the entries whose state is uncertain.
+func evaluateACLs(acls []aclEntry) (allowed, sure bool) {
+	if i := slices.IndexFunc(acls, func(a aclEntry) bool { return a.uncertain }); i >= 0 {
+		acls[i].uncertain, acls[i].exists = false, true
+		with, sureWith := evaluateACLs(slices.Clone(acls))
 		acls[i].exists = false
-		without, sureWithout := verdictOf(acls)
+		without, sureWithout := evaluateACLs(acls)
 		return with, sureWith && sureWithout && with == without
 	}
 	principals := []string{"", claimedGroup}

@@ -25,7 +25,7 @@ type churning struct {
 	rounds int
 	trim   trimming
 
-	recreation *recreation // nil in most runs
+	recreation *recreationFault // nil in most runs
 
 	builder record.Builder
 	// A request whose answer was lost may still reach the core behind later ones of other connections, as long as the process lives that was to get it.
@@ -109,7 +109,7 @@ func (r *churning) Answered(_ kmsg.Request, resp kmsg.Response) {
 		switch p := &a.Topics[0].Partitions[0]; errcode.Code(p.ErrorCode) {
 		case errcode.None:
 			if r.left--; r.left == 0 && r.recreation != nil {
-				r.recreation.filled()
+				r.recreation.onTopicFilled()
 			}
 			r.trim.end = max(r.trim.end, record.Offset(p.BaseOffset)+1)
 		case errcode.UnknownTopicOrPartition, errcode.NotLeaderOrFollower, errcode.RequestTimedOut, errcode.KafkaStorageError:

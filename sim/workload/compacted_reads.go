@@ -79,8 +79,8 @@ func (k *compactionClient) onFetch(a *kmsg.FetchResponse) {
 	}
 }
 
-// checkLastStable checks T3: the last stable offset must not pass the start of an open transaction.
-func (k *compactionClient) checkLastStable(stable, mark record.Offset) {
+// checkLastStable verifies that the last stable offset does not pass the start of an open transaction (oracle T3).
+func (k *compactionClient) checkLastStable(stable, highWatermark record.Offset) {
 	for i := range k.producers {
 		if p := &k.producers[i]; len(p.open) > 0 && stable > p.open[0] {
 			k.c.W.Fail(cluster.Correctness, "T3",
@@ -89,10 +89,10 @@ func (k *compactionClient) checkLastStable(stable, mark record.Offset) {
 					stable, p.open[0]))
 		}
 	}
-	if stable > mark {
+	if stable > highWatermark {
 		k.c.W.Fail(cluster.Correctness, "T3",
 			fmt.Sprintf("the last stable offset of %s is %d, but must not exceed the high watermark, %d",
-				KeptTopic, stable, mark))
+				KeptTopic, stable, highWatermark))
 	}
 }
 
@@ -148,7 +148,7 @@ func (k *compactionClient) checkRecords(p *kmsg.FetchResponseTopicPartition) {
 	}
 }
 
-// checkLatestValues checks T7: the last committed record of each key must survive compaction.
+// checkLatestValues verifies that the last committed record of each key survives compaction (oracle T7).
 func (k *compactionClient) checkLatestValues() {
 	last := map[string]record.Offset{}
 	for _, at := range k.order {

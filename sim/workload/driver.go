@@ -16,7 +16,7 @@ type Driver struct {
 	programs []*program
 	chain    *txnChain           // nil if the run has no transactional applications
 	stalls   map[stream.ID]stall // as of the last periodic check
-	// A minority of the voters stays disconnected, and the majority must make progress.
+	// Frozen is set while a minority of the voters stays disconnected, and the majority must make progress.
 	Frozen        bool
 	PartLater     bool         // a voter is to be disconnected from the leader only, once there is a leader
 	isolateLeader bool         // the leader is to be disconnected from all nodes instead

@@ -87,8 +87,8 @@ func (f *finalizer) Lost() { f.busy = false }
 
 func (f *finalizer) Deadline(now Time) (Time, bool) { return f.nextAt, f.nextAt > now }
 
-// Unfinished requires that, if all nodes are upgraded, the levels are finalized once faults have stopped, and that
-// every node has them.
+// Unfinished implements the final check. If all nodes are upgraded, the levels must be finalized once faults have
+// stopped, and every node must have them.
 func (f *finalizer) Unfinished() string {
 	if f.w.Phase > cluster.PhaseDrain {
 		return ""

@@ -19,7 +19,8 @@ const (
 	HealedLook  = 100 * Millisecond
 )
 
-// HealWays ends the network partitions between nodes. In some runs it leaves a minority of the voters disconnected.
+// HealWays ends the network partitions between nodes when the fault phase ends. In some runs it leaves a minority of
+// the voters disconnected.
 func (w *Driver) HealWays() {
 	w.MendWays()
 	voters := w.Voters()
@@ -79,9 +80,9 @@ func (w *Driver) PartFromLeader() {
 	w.HoldUp()
 }
 
-// checkSteady checks that no election succeeds while all voters but one can reach the leader (KIP-996). It describes
-// what it is still waiting for, or returns "".
-func (w *Driver) checkSteady() (why string) {
+// checkLeaderStable checks that no election succeeds while all voters but one can reach the leader (KIP-996). It
+// describes what it is still waiting for, or returns "".
+func (w *Driver) checkLeaderStable() (why string) {
 	switch {
 	case w.PartLater:
 		return "the quorum has no leader: " + w.States()
@@ -124,10 +125,11 @@ func (w *Driver) Unsettled() string {
 				w.States()
 		}
 	}
-	return w.checkSteady()
+	return w.checkLeaderStable()
 }
 
-// JudgeQuorum compares the metadata on which all nodes agree with the responses that the admin clients received.
+// JudgeQuorum is the final check of the metadata. It compares the metadata on which all nodes agree with the responses
+// that the admin clients received.
 func (w *Driver) JudgeQuorum() {
 	for _, a := range w.admins {
 		a.judge(w.Nodes[0].P.View.Image)

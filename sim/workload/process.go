@@ -40,7 +40,7 @@ func (p Process) Pause(d Time) { p.p.pause(d) }
 // Do starts an operation, and returns the ID of its completion.
 func (p Process) Do(o proto.Operation) uint64 { return p.p.m.Do(p.p.now(), o) }
 
-// Wake makes the process work soon. Call it after another process has given it something to do.
+// Wake schedules a call of the application's Work method. Call it after another process has given this one work.
 func (p Process) Wake() { p.p.poke() }
 
 // LoseReplies breaks each open connection just before its next response.

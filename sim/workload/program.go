@@ -14,17 +14,17 @@ import (
 // program is a client process: a client state machine and an application that uses it. The whole process can be paused,
 // for longer than others wait for it. It handles the input that arrived during a pause when it resumes.
 type program struct {
-	w     *Driver
-	id    int32
-	name  string
-	m     *proto.Client
-	app   application
-	rng   prng.Source
-	links []*programLink
-	actor cluster.ActorID
-	armed Time // time of the scheduled wake-up, or 0
-	until Time // it is paused until this time
-	ended bool
+	w           *Driver
+	id          int32
+	name        string
+	m           *proto.Client
+	app         application
+	rng         prng.Source
+	links       []*programLink
+	actor       cluster.ActorID
+	wakeAt      Time // time of the scheduled wake-up, or 0
+	pausedUntil Time // it is paused until this time
+	ended       bool
 
 	backlog    []func()
 	dropEndTxn int // one in this many EndTxn responses is dropped; 0 for none
@@ -63,30 +63,30 @@ func (w *Driver) launch(name string, rng prng.Source, cfg proto.Config) *program
 
 func (p *program) now() int64 { return int64(p.w.Now) }
 
-func (p *program) poke() { p.arm(p.w.Now) }
+func (p *program) poke() { p.scheduleWake(p.w.Now) }
 
-func (p *program) arm(at Time) {
-	if p.ended || p.armed > 0 && p.armed <= at {
+func (p *program) scheduleWake(at Time) {
+	if p.ended || p.wakeAt > 0 && p.wakeAt <= at {
 		return
 	}
-	p.armed = max(at, 1)
-	p.w.WakeAt(p.armed, p.actor)
+	p.wakeAt = max(at, 1)
+	p.w.WakeAt(p.wakeAt, p.actor)
 }
 
 // pause suspends the program for d.
 func (p *program) pause(d Time) {
-	p.until = p.w.Now + d
+	p.pausedUntil = p.w.Now + d
 	p.w.Note(p.name, "the simulator pauses this client for "+d.String())
-	p.armed = 0
-	p.arm(p.until)
+	p.wakeAt = 0
+	p.scheduleWake(p.pausedUntil)
 }
 
 // Wake performs any work that is due.
 func (p *program) Wake() {
-	if p.ended || p.w.Now < p.armed || p.armed == 0 || p.w.Now < p.until {
+	if p.ended || p.w.Now < p.wakeAt || p.wakeAt == 0 || p.w.Now < p.pausedUntil {
 		return
 	}
-	p.armed = 0
+	p.wakeAt = 0
 	for len(p.backlog) > 0 && !p.ended {
 		next := p.backlog[0]
 		p.backlog = p.backlog[1:]
@@ -97,15 +97,15 @@ func (p *program) Wake() {
 	}
 	p.m.Tick(p.now())
 	p.applyEffects()
-	if p.app.work(); p.ended || p.w.Now < p.until {
+	if p.app.work(); p.ended || p.w.Now < p.pausedUntil {
 		return
 	}
 	p.applyEffects()
 	if at, ok := p.m.Deadline(); ok {
-		p.arm(max(Time(at), p.w.Now+1))
+		p.scheduleWake(max(Time(at), p.w.Now+1))
 	}
 	if at, ok := p.app.due(); ok {
-		p.arm(max(at, p.w.Now+1))
+		p.scheduleWake(max(at, p.w.Now+1))
 	}
 	p.w.Phases.Check()
 }
@@ -121,7 +121,7 @@ func (p *program) end() {
 
 // deliver handles an external input now or, if the program is paused, when it resumes.
 func (p *program) deliver(handle func()) {
-	if p.w.Now < p.until || len(p.backlog) > 0 {
+	if p.w.Now < p.pausedUntil || len(p.backlog) > 0 {
 		p.backlog = append(p.backlog, handle)
 		return
 	}
@@ -218,7 +218,7 @@ func (l *programLink) Connected(_ *cluster.Channel, ok bool) {
 
 func (l *programLink) Arrived(_ *cluster.Channel, bytes []byte) {
 	p := l.of
-	if p.w.Now < p.until || len(p.backlog) > 0 {
+	if p.w.Now < p.pausedUntil || len(p.backlog) > 0 {
 		bytes = append([]byte(nil), bytes...)
 	}
 	p.deliver(func() {

@@ -14,13 +14,13 @@ import (
 const (
 	// recoveryEvery is how often the operator looks for offline partitions.
 	recoveryEvery = 100 * Millisecond
-	// recoveryPatience is how long all brokers must have been up before the operator acts.
-	recoveryPatience = 3 * Second
+	// recoveryDelay is how long all brokers must have been up before the operator acts.
+	recoveryDelay = 3 * Second
 )
 
-// Recovery returns the workload of an operator who follows "Offline partitions after a restore" in the
-// manual, once the faults have stopped: start all brokers, then run cluster elect --accept-data-loss.
-// Some replica has every committed record, so the oracles still demand that the election loses nothing.
+// Recovery returns the workload of an operator who follows "Offline partitions after a restore" in the manual, once the
+// faults have stopped. The operator waits for all brokers to start, and then runs `cluster elect --accept-data-loss`.
+// Some replica has every committed record, so the oracles still require that the election loses no data.
 func Recovery(w *Driver) Workload { return &recovery{w: w} }
 
 type recovery struct {
@@ -29,7 +29,7 @@ type recovery struct {
 	rng   prng.Source
 	line  *Line
 	actor cluster.ActorID
-	due   Time // of the next election
+	due   Time // time of the next election request
 	busy  bool
 }
 
@@ -39,7 +39,7 @@ func (r *recovery) Enter(p cluster.Phase) {
 	if p != cluster.PhaseDrain || !slices.ContainsFunc(w.Nodes, outdated) {
 		return
 	}
-	r.rng, r.actor, r.due = scenario.Source(w.Opt.Seed, scenario.ForRecovery), w.AddActor(r), w.Now+recoveryPatience
+	r.rng, r.actor, r.due = scenario.Source(w.Opt.Seed, scenario.ForRecovery), w.AddActor(r), w.Now+recoveryDelay
 	r.line = &Line{W: w, C: r, Name: "recovery", Talk: r, Patient: 2 * Second}
 	w.WakeAt(w.Now, r.actor)
 }
@@ -64,7 +64,7 @@ func (r *recovery) Wake() {
 		return
 	}
 	if !r.allBrokersUp() {
-		r.due = w.Now + recoveryPatience
+		r.due = w.Now + recoveryDelay
 	}
 	r.line.Work()
 	w.WakeAt(w.Now+recoveryEvery, r.actor)
@@ -86,7 +86,7 @@ func (r *recovery) Poll(now Time) kmsg.Request {
 	}
 	req := kmsg.NewPtrElectLeadersRequest()
 	req.SetVersion(2)
-	req.ElectionType, req.TimeoutMillis = 1, 1000 // unclean
+	req.ElectionType, req.TimeoutMillis = 1, 1000 // 1 is an unclean election
 	for t := range r.w.Newest.Topics() {
 		offline := kmsg.ElectLeadersRequestTopic{Topic: t.Name}
 		for i := range int32(len(t.Partitions)) {
@@ -102,7 +102,7 @@ func (r *recovery) Poll(now Time) kmsg.Request {
 		return nil
 	}
 	r.w.Reach(mark.OperatorElected)
-	r.busy, r.due = true, now+recoveryPatience
+	r.busy, r.due = true, now+recoveryDelay
 	return req
 }
 
@@ -115,6 +115,6 @@ func (r *recovery) Deadline(Time) (Time, bool) { return 0, false }
 
 func (r *recovery) Unfinished() string { return "" }
 
-func (r *recovery) poke() {} // it polls
+func (r *recovery) poke() {} // the operator polls instead
 
 func (r *recovery) random() *prng.Source { return &r.rng }

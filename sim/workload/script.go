@@ -97,7 +97,7 @@ func (s *Script) Call(target proto.Target, req kmsg.Request) kmsg.Response {
 	return s.Await().Response
 }
 
-// Within repeats an attempt until it succeeds, and reports whether it did in time.
+// Within repeats an attempt until it succeeds, and reports whether it succeeded within the time limit.
 func (s *Script) Within(limit Time, attempt func() bool) bool {
 	for deadline := s.w.Now + limit; !attempt(); s.Sleep(100 * Millisecond) {
 		if s.w.Now > deadline {
@@ -107,7 +107,7 @@ func (s *Script) Within(limit Time, attempt func() bool) bool {
 	return true
 }
 
-// Insist repeats an attempt until it succeeds. The run's own limit ends a script that never does.
+// Insist repeats an attempt until it succeeds. If it never does, the run fails at its own time limit.
 func (s *Script) Insist(attempt func() bool) { s.Within(1<<60, attempt) }
 
 // OneIn returns true with a probability of 1/n.

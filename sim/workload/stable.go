@@ -28,8 +28,8 @@ const (
 // stall is a last stable offset that is below the end of its log.
 type stall struct {
 	at     record.Offset
-	epochs [2]int32      // partition epochs of it and of the coordinator's; a change restarts the bound
-	holder oracle.Holder // as first seen, or as of its decision
+	epochs [2]int32      // epochs of the partition and of its coordinator's partition; a change restarts the bound
+	holder oracle.Holder // the blocking transaction as first seen, or as of its commit or abort
 	since  Time
 }
 

@@ -408,7 +408,7 @@ func (t *consumerGroup) unstable() string {
 	return ""
 }
 
-// partitions are those of all topics.
+// partitions returns the partitions of all topics.
 func (w *Driver) partitions() (list []proto.TopicPartition) {
 	for i := range w.Opt.Topics {
 		for p := range w.Opt.Topics[i].Partitions {

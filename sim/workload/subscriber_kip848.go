@@ -119,7 +119,7 @@ func (w *Driver) startGroupOracle() {
 		}})
 }
 
-// askGroup tells the oracle that a node is about to receive a request for a group.
+// askGroup notifies the oracle that a node is about to receive a request for a group.
 func (w *Driver) askGroup(n *cluster.Node, group string) oracle.Asked {
 	if n.P == nil {
 		return w.Groups.Ask(n.Self(), group, nil, nil)

@@ -206,7 +206,7 @@ func (t *txnChain) begin(a *txnWorker, name string) *txnAttempt {
 func (t *txnChain) ended(x *txnAttempt, from proto.TopicPartition, offsets []proto.GroupOffset, committed bool) {
 	x.times.ended = t.w.Past.event()
 	if !committed {
-		if x.outcome = outcomeAborted; x.seen > 0 && !t.excused(x) {
+		if x.outcome = outcomeAborted; x.seen > 0 && !t.isExempt(x) {
 			t.reportAnomaly(x, abortedRead,
 				"was reported as aborted, but one of the transaction's records is committed")
 		}
@@ -229,8 +229,9 @@ func (t *txnChain) checkRecord(at proto.TopicPartition, r *proto.Received) {
 	if x.seen == 0 {
 		x.times.read = t.w.Past.event()
 	}
-	if x.seen++; (x.outcome == outcomeAborted || !x.commitSent) && !t.excused(x) {
-		t.reportAnomaly(x, abortedRead, "%s, but %s-%d contains its committed record %s at offset %d", x.fate(),
+	if x.seen++; (x.outcome == outcomeAborted || !x.commitSent) && !t.isExempt(x) {
+		t.reportAnomaly(x, abortedRead, "%s, but %s-%d contains its committed record %s at offset %d",
+			x.describeOutcome(),
 			at.Topic, at.Partition, name, r.Offset)
 		return
 	}
@@ -243,8 +244,8 @@ func (t *txnChain) checkRecord(at proto.TopicPartition, r *proto.Received) {
 	x.stage.seen[name] = seenRecord{x.name, at, r.Offset}
 }
 
-// fate describes the outcome of a transaction as its application knows it.
-func (x *txnAttempt) fate() string {
+// describeOutcome describes the outcome of a transaction as its application knows it.
+func (x *txnAttempt) describeOutcome() string {
 	switch {
 	case x.outcome == outcomeCommitted:
 		return "was reported as committed"
@@ -317,7 +318,7 @@ func (t *txnChain) unfinished() string {
 	for p := range topic.Partitions {
 		from := proto.TopicPartition{Topic: topic.Name, Partition: p}
 		for offset := range t.w.Txns.End(from) {
-			if why := t.lacks(sourceName(p, offset), from, offset, read); why != "" {
+			if why := t.missingOutput(sourceName(p, offset), from, offset, read); why != "" {
 				return why
 			}
 		}
@@ -332,9 +333,9 @@ func (t *txnChain) unfinished() string {
 // lostBound is how long after the faults to wait for the output of a record that may legitimately be lost.
 const lostBound = 30 * Second
 
-// lacks describes the first stage that has no output for a record yet. If that stage has committed past the record, the
-// output is lost (oracle G6).
-func (t *txnChain) lacks(name string, at proto.TopicPartition, offset record.Offset, read bool) string {
+// missingOutput describes the first stage that has no output for a record yet. If that stage has committed past the
+// record, the output is lost (oracle G6).
+func (t *txnChain) missingOutput(name string, at proto.TopicPartition, offset record.Offset, read bool) string {
 	for _, s := range t.stages {
 		seen, exists := s.seen[name]
 		if !exists {
@@ -366,13 +367,15 @@ func (t *txnChain) checkAtomicity() {
 		switch wrote := len(x.sources); {
 		case wrote == 0:
 		case x.seen > 0 && (x.outcome == outcomeAborted || !x.commitSent):
-			t.reportAnomaly(x, abortedRead, "%s, and %d of its %d records are committed", x.fate(), x.seen, wrote)
+			t.reportAnomaly(x, abortedRead, "%s, and %d of its %d records are committed", x.describeOutcome(), x.seen,
+				wrote)
 		case x.seen == 0 && x.outcome == outcomeCommitted:
-			t.reportAnomaly(x, lostWrite, "%s, but none of the transaction's %d records is committed", x.fate(), wrote)
+			t.reportAnomaly(x, lostWrite, "%s, but none of the transaction's %d records is committed",
+				x.describeOutcome(), wrote)
 		case x.seen != 0 && x.seen != wrote:
 			t.reportAnomaly(x, tornTransaction,
 				"%s, and atomicity is violated: only %d of the transaction's %d records "+
-					"are committed", x.fate(), x.seen, wrote)
+					"are committed", x.describeOutcome(), x.seen, wrote)
 		}
 	}
 }

@@ -68,7 +68,7 @@ func (p *program) process() int { return len(p.w.Opt.Clients) + len(p.w.Opt.Topi
 // request affected them, which transaction.version 1 allows.
 func (t *txnChain) isChecked(id string) bool {
 	for _, x := range t.order {
-		if t.excused(x) && x.by.slot.name == id {
+		if t.isExempt(x) && x.by.slot.name == id {
 			return false
 		}
 	}

@@ -30,7 +30,7 @@ const (
 // txnRequest is a request that a program sent within a transaction.
 type txnRequest struct {
 	correlation int32
-	of          *txnAttempt
+	attempt     *txnAttempt
 }
 
 // txnKeys lists the requests that add to a transaction or end it.
@@ -68,14 +68,14 @@ const maxRequestDelay = 3 * Second
 // delayedConn is a stalled connection with a request of one transaction. It delivers the request once the next
 // transaction has started.
 type delayedConn struct {
-	ch *cluster.Channel
-	of *txnAttempt
+	ch      *cluster.Channel
+	attempt *txnAttempt
 }
 
 // releaseDelayed lets stalled requests arrive while their application is in its next transaction.
 func (t *txnChain) releaseDelayed(a *txnWorker) {
 	t.delayed = slices.DeleteFunc(t.delayed, func(h delayedConn) bool {
-		if h.of == a.attempt || !h.of.over || h.ch.End.(*programLink).of != a.p {
+		if h.attempt == a.attempt || !h.attempt.over || h.ch.End.(*programLink).of != a.p {
 			return false
 		}
 		h.ch.Release(1 +
@@ -90,7 +90,7 @@ func (l *programLink) Arrives(correlation int32) {
 	if i < 0 {
 		return
 	}
-	of := l.inFlight[i].of
+	of := l.inFlight[i].attempt
 	l.inFlight = slices.Delete(l.inFlight, i, i+1)
 	if a := l.of.app.(*txnWorker); of.over {
 		a.arrivedLate(of)
@@ -125,8 +125,8 @@ func (t *txnChain) markAffected(x *txnAttempt) {
 	}
 }
 
-// excused reports whether a transaction is exempt from the checks.
-func (t *txnChain) excused(x *txnAttempt) bool { return t.isV1() && x.late }
+// isExempt reports whether a transaction is exempt from the checks.
+func (t *txnChain) isExempt(x *txnAttempt) bool { return t.isV1() && x.late }
 
 // EndedLate records that a delayed marker has ended the next transaction, which transaction.version 1 cannot prevent.
 func (t *txnChain) EndedLate(txn string) {
@@ -148,7 +148,7 @@ func (t *txnChain) isV1() bool { return t.w.Opt.Txns.Version < 2 }
 // protocol version allows a delayed request to cause it.
 func (t *txnChain) reportAnomaly(x *txnAttempt, anomaly, format string, args ...any) {
 	text := x.name + " " + fmt.Sprintf(format, args...)
-	if !t.excused(x) {
+	if !t.isExempt(x) {
 		t.w.Fail(cluster.Correctness, "T1", anomaly+": "+text)
 		return
 	}

@@ -21,7 +21,7 @@ type txnOffsetSender struct {
 	out                 *proto.Producer
 	rng                 prng.Source
 	step                workerStep
-	waits, txn          uint64
+	awaitedOp, txn      uint64
 	nextAt              Time
 	aborts              bool
 }
@@ -41,27 +41,27 @@ func (h *txnOffsetSender) due() (Time, bool) { return h.nextAt, h.nextAt > h.p.w
 
 func (h *txnOffsetSender) work() {
 	w, m, now := h.p.w, h.p.m, h.p.now()
-	if w.Now < h.nextAt || h.waits != 0 {
+	if w.Now < h.nextAt || h.awaitedOp != 0 {
 		return
 	}
 	switch {
 	case h.step == workerPolls && w.Phase == cluster.PhaseSafety:
-		h.waits, h.aborts = h.out.Begin(m, now), h.rng.IntN(4) == 0
+		h.awaitedOp, h.aborts = h.out.Begin(m, now), h.rng.IntN(4) == 0
 	case h.step == workerWrites:
 		w.offsetsSent++ // Use offsets that no offsetCommitter commits.
 		o := proto.GroupOffset{TopicPartition: w.partitions()[0], Offset: record.Offset(1<<30 + w.offsetsSent),
 			LeaderEpoch: record.NoEpoch}
-		h.waits = h.out.SendOffsets(m, now, h.txn, proto.GroupMember{Group: "crew0", Generation: -1},
+		h.awaitedOp = h.out.SendOffsets(m, now, h.txn, proto.GroupMember{Group: "crew0", Generation: -1},
 			[]proto.GroupOffset{o})
 	case h.step == workerEnds && h.aborts:
-		h.waits = h.out.Abort(m, now, h.txn)
+		h.awaitedOp = h.out.Abort(m, now, h.txn)
 	case h.step == workerEnds:
-		h.waits = h.out.Commit(m, now, h.txn)
+		h.awaitedOp = h.out.Commit(m, now, h.txn)
 	}
 }
 
 func (h *txnOffsetSender) done(d *proto.Completion) {
-	if d.ID != h.waits {
+	if d.ID != h.awaitedOp {
 		return
 	}
 	w := h.p.w
@@ -74,7 +74,7 @@ func (h *txnOffsetSender) done(d *proto.Completion) {
 	if h.step == workerPolls {
 		h.txn = d.ID
 	}
-	h.waits, h.step = 0, (h.step+1)%(workerEnds+1)
+	h.awaitedOp, h.step = 0, (h.step+1)%(workerEnds+1)
 	h.nextAt = w.Now + Time(h.rng.N(uint64(scenario.Pick(&h.rng, 20*Millisecond, 600*Millisecond))))
 	h.p.poke()
 }

@@ -39,7 +39,7 @@ type txnWorker struct {
 	step       workerStep
 	nextAt     Time
 	polling    bool
-	waits      uint64 // the operation that it waits for, or 0
+	awaitedOp  uint64 // the operation that it waits for, or 0
 	read       []proto.Received
 	from       proto.TopicPartition // the partition of read
 	count      int                  // number of transactions so far
@@ -104,7 +104,7 @@ func (a *txnWorker) due() (Time, bool) { return a.nextAt, a.nextAt > a.p.w.Now }
 
 func (a *txnWorker) work() {
 	w := a.p.w
-	if w.Now < a.nextAt || a.waits != 0 || a.p.ended {
+	if w.Now < a.nextAt || a.awaitedOp != 0 || a.p.ended {
 		return
 	}
 	switch a.step {
@@ -152,7 +152,7 @@ func (a *txnWorker) poll() {
 		if a.read, a.from = records, (proto.TopicPartition{Topic: chunk.Topic, Partition: chunk.Partition}); len(records) > 0 {
 			a.g.EndPoll(a.p.now())
 			a.polling = false
-			a.waits = a.out.Begin(m, a.p.now())
+			a.awaitedOp = a.out.Begin(m, a.p.now())
 			a.beganAt = w.Past.event()
 			return
 		}
@@ -168,7 +168,7 @@ func (a *txnWorker) write() {
 	n := a.slot.opt.Aborts
 	a.commits = n == 0 || a.p.w.Phase != cluster.PhaseSafety || a.rng.IntN(n) > 0
 	a.writeMore()
-	a.disturb()
+	a.maybeInjectFailure()
 }
 
 // writeMore produces all or some of the remaining records, and may then pause.
@@ -200,8 +200,9 @@ func (a *txnWorker) writeMore() {
 	a.slot.chain.releaseDelayed(a)
 }
 
-// disturb sometimes injects an application failure between two steps of a transaction, while faults are active.
-func (a *txnWorker) disturb() {
+// maybeInjectFailure sometimes injects an application failure between two steps of a transaction, while faults are
+// active.
+func (a *txnWorker) maybeInjectFailure() {
 	w, o := a.p.w, a.slot.opt
 	if w.Phase != cluster.PhaseSafety || a.rng.IntN(o.Restless) > 0 {
 		return
@@ -230,13 +231,13 @@ func (a *txnWorker) sendOffsets() {
 		lost = &proto.Error{Op: "TxnOffsetCommit", Partition: -1, Cause: proto.ErrLostPartitions}
 	}
 	if a.step = workerEnds; lost != nil {
-		a.waits = a.out.FailTransaction(a.p.m, a.p.now(), a.txn, lost)
+		a.awaitedOp = a.out.FailTransaction(a.p.m, a.p.now(), a.txn, lost)
 		return
 	}
 	for i := range a.offsets {
 		a.offsets[i].Metadata = oracle.CommittedAs(of.Member, of.Generation)
 	}
-	a.waits = a.out.SendOffsets(a.p.m, a.p.now(), a.txn, of, a.offsets)
+	a.awaitedOp = a.out.SendOffsets(a.p.m, a.p.now(), a.txn, of, a.offsets)
 }
 
 func (a *txnWorker) end() {
@@ -244,19 +245,19 @@ func (a *txnWorker) end() {
 	if a.commits {
 		a.attempt.commitSent = true
 		a.p.w.Note(a.p.name, "commits "+a.attempt.name)
-		a.waits = a.out.Commit(a.p.m, a.p.now(), a.txn)
+		a.awaitedOp = a.out.Commit(a.p.m, a.p.now(), a.txn)
 		return
 	}
 	a.p.w.Note(a.p.name, "aborts "+a.attempt.name)
-	a.waits = a.out.Abort(a.p.m, a.p.now(), a.txn)
+	a.awaitedOp = a.out.Abort(a.p.m, a.p.now(), a.txn)
 }
 
 // done handles the completion of the operation that the worker waits for.
 func (a *txnWorker) done(d *proto.Completion) {
-	if d.ID != a.waits {
+	if d.ID != a.awaitedOp {
 		return
 	}
-	a.waits = 0
+	a.awaitedOp = 0
 	if errors.Is(d.Err, proto.ErrFenced) {
 		a.fenced()
 		return
@@ -279,7 +280,7 @@ func (a *txnWorker) done(d *proto.Completion) {
 		a.ended(d.Err)
 	default:
 		a.attempt.ending = true
-		a.disturb()
+		a.maybeInjectFailure()
 	}
 	a.p.poke()
 }

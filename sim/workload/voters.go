@@ -36,10 +36,11 @@ type voterScenario struct {
 // controllerDisk is a disk together with its node's configuration.
 type controllerDisk struct {
 	oracle.Voter
-	out    *oracle.Disk // nil while the disk is installed
-	static bool         // its configuration names controller.quorum.voters
-	founds bool
-	// It was removed from a static quorum, which could not distinguish it from its successor, so it never returns.
+	removed    *oracle.Disk // nil while the disk is installed
+	static     bool         // its configuration names controller.quorum.voters
+	standalone bool
+	// lost is set if the disk was removed from a static quorum. Such a quorum could not distinguish the disk from its
+	// replacement, so it is never reinstalled.
 	lost bool
 }
 
@@ -56,7 +57,7 @@ func (w *Driver) startVoterChanges() {
 		case c.opt.Static && i < c.opt.First:
 			first, d.static = append(first, oracle.Voter{ID: d.ID}), true
 		case i < c.opt.First:
-			first, d.founds = append(first, d.Voter), c.opt.First == 1
+			first, d.standalone = append(first, d.Voter), c.opt.First == 1
 			initial = append(initial, image.Voter{ID: d.ID, DirectoryID: d.Directory, Max: image.KRaftDynamic,
 				Endpoints: []image.VoterEndpoint{{Name: cluster.ListenerName(true), Host: n.Name, Port: 9093}}})
 		default:
@@ -119,7 +120,7 @@ func (c *voterScenario) Identity(n *cluster.Node, voters []string) []contract.Ke
 	case d.static:
 		list[1].Value = strings.Join(voters[:c.opt.First], ",")
 	// Model the first node of a cluster that was not planned to grow.
-	case d.founds && !c.opt.Asks && c.w.Opt.Seed%2 == 0:
+	case d.standalone && !c.opt.Asks && c.w.Opt.Seed%2 == 0:
 		return list[1:]
 	}
 	return list
@@ -128,43 +129,44 @@ func (c *voterScenario) Identity(n *cluster.Node, voters []string) []contract.Ke
 // Start returns a node's startup options, other than its configuration.
 func (c *voterScenario) Start(n *cluster.Node) contract.QuorumStart {
 	d := c.disks[n.ID][0]
-	return contract.QuorumStart{Joins: !d.static && (!d.founds || c.opt.Asks), Founds: d.founds,
+	return contract.QuorumStart{Joins: !d.static && (!d.standalone || c.opt.Asks), Founds: d.standalone,
 		Replaces: n.Abstains(), Leaves: c.opt.Leaves}
 }
 
 // Swaps gives a stopped controller another disk, either empty or one that it had before. It reports whether the node
 // can start. A dynamic quorum tolerates this at any time.
 func (c *voterScenario) Swaps(n *cluster.Node) bool {
-	had, static := c.disks[n.ID], c.w.Quorum.Committed().Static()
+	disks, static := c.disks[n.ID], c.w.Quorum.Committed().Static()
 	switch {
 	case c.w.Opt.Nodes[n.ID].Broker: // Other profiles test the effect on partitions.
 		return true
-	case static && (!had[0].static || c.opt.First < 3):
+	case static && (!disks[0].static || c.opt.First < 3):
 		return true
 	case c.opt.Static && !c.staticAllowsSwap(n, static):
 		return false
 	}
-	if i := c.rng.IntN(len(had) + 1); i > 0 && i < len(had) && !had[i].lost {
-		c.putBack(n, i)
+	if i := c.rng.IntN(len(disks) + 1); i > 0 && i < len(disks) && !disks[i].lost {
+		c.reinstall(n, i)
 		return true
 	}
 	d := &controllerDisk{Voter: oracle.Voter{ID: n.Self(), Directory: n.NewUUID()},
-		static: had[0].static && (static || c.rng.IntN(2) == 0)}
+		static: disks[0].static && (static || c.rng.IntN(2) == 0)}
 	var file *contract.Store
 	if d.static {
 		file = &contract.Store{Slot: contract.ReplacesSlot, Bytes: []byte("lost")}
 		c.w.Reach(mark.StaticReplaced)
 	}
-	had[0].lost, d.out = static, c.formatted(d, file)
-	c.disks[n.ID] = append(had, d)
-	c.swap(n, len(had))
+	disks[0].lost, d.removed = static, c.formatted(d, file)
+	c.disks[n.ID] = append(disks, d)
+	c.swap(n, len(disks))
 	c.w.Reach(mark.VoterWiped)
 	return true
 }
 
 // staticAllowsSwap reports whether a disk may be replaced in a quorum that started as static. Static voters do not
-// identify disks. No node may therefore still lead or campaign in an epoch that the old disk has seen end, and none of
-// that node's messages may be in flight. This takes seconds, which is less than a real disk replacement takes.
+// identify their disks. No node may therefore still lead or campaign in an epoch that the old disk knew to have ended,
+// and no message from the stopped node may be in flight. Reaching that state takes seconds, which is less than a real
+// disk replacement takes.
 func (c *voterScenario) staticAllowsSwap(n *cluster.Node, static bool) bool {
 	w := c.w
 	for _, v := range w.Voters() {
@@ -200,20 +202,20 @@ func listsRegistration(v *cluster.Node) bool {
 	return slices.Contains(evidence.ParseHistory(text).Incarnations, v.W.Newest.Controller(v.Self()).IncarnationID)
 }
 
-func (c *voterScenario) putBack(n *cluster.Node, i int) {
+func (c *voterScenario) reinstall(n *cluster.Node, i int) {
 	c.swap(n, i)
 	c.w.Reach(mark.DiskPutBack)
 }
 
 // swap installs another of a stopped node's disks.
 func (c *voterScenario) swap(n *cluster.Node, i int) {
-	had := c.disks[n.ID]
-	had[0].out, had[i].out = c.insert(n, had[i].out), nil
-	had[0], had[i] = had[i], had[0]
-	c.w.Quorum.Swapped(had[0].Voter, had[i].out)
+	disks := c.disks[n.ID]
+	disks[0].removed, disks[i].removed = c.insert(n, disks[i].removed), nil
+	disks[0], disks[i] = disks[i], disks[0]
+	c.w.Quorum.Swapped(disks[0].Voter, disks[i].removed)
 	n.Logs.DiskLost()
 	n.CutAt = 0
-	c.w.Note(n.Name, fmt.Sprintf("has the disk %v", oracle.Voters{had[0].Voter}))
+	c.w.Note(n.Name, fmt.Sprintf("has the disk %v", oracle.Voters{disks[0].Voter}))
 }
 
 // isAlive reports whether a voter can take part in elections.
@@ -223,7 +225,8 @@ func (c *voterScenario) isAlive(v oracle.Voter) bool {
 		!(v.Directory.IsZero() && (n.Abstains() || c.abstainsAgain(n)))
 }
 
-// abstainsAgain reports whether a voter with a replaced disk has restarted before it was ready, and has noticed that.
+// abstainsAgain reports whether a voter with a replaced disk restarted before it was ready, and has detected that it is
+// behind.
 func (c *voterScenario) abstainsAgain(v *cluster.Node) bool {
 	text, _ := v.Disk.Peek(evidence.ConflictFile) // A missing file records no conflict.
 	conflict, _ := evidence.ParseConflict(text)
@@ -319,7 +322,7 @@ func (c *voterScenario) restoreVoterDisks() (any bool) {
 				n.LosePower()
 				n.Cut = false
 			}
-			c.putBack(n, i)
+			c.reinstall(n, i)
 			any = true
 		}
 	}

@@ -19,8 +19,8 @@ var (
 	positionPattern = regexp.MustCompile(`\b(?:offset|at) ([0-9]+)\b`)
 
 	// These patterns match the findings of Porcupine and of the watermark oracle.
-	misplaced   = regexp.MustCompile(`operation ([a-z]+) ([0-9]+)\b.* \(time ([0-9]+) to [0-9]+\) cannot follow`)
-	observedEnd = regexp.MustCompile(`(?:visible up to|already acknowledged or returned was) ([0-9]+)\b`)
+	unorderedOpPattern = regexp.MustCompile(`operation ([a-z]+) ([0-9]+)\b.* \(time ([0-9]+) to [0-9]+\) cannot follow`)
+	observedEndPattern = regexp.MustCompile(`(?:visible up to|already acknowledged or returned was) ([0-9]+)\b`)
 )
 
 // valueOf converts the two parts of a record's display name back to its value in the history.
@@ -42,7 +42,7 @@ func (t *Story) markConflicts() {
 	slices.SortStableFunc(ops, func(a, b *Op) int { return cmp.Compare(a.To, b.To) })
 	finding := Named(t.Result.Found)
 	found := conflictsByName(ops, finding)
-	if end := observedEnd.FindStringSubmatch(finding); end != nil {
+	if end := observedEndPattern.FindStringSubmatch(finding); end != nil {
 		found = conflictsByOrder(ops, finding, numbers([][]string{end})[0])
 	}
 	for _, op := range found {
@@ -77,7 +77,7 @@ func conflictsByName(ops []*Op, finding string) []*Op {
 		}
 		return []*Op{first, lastContradiction(ops, first, records[0])}
 	case len(offsets) > 0:
-		return missing(ops, offsets[0], strings.Contains(finding, "acknowledged"))
+		return conflictsForMissingRecord(ops, offsets[0], strings.Contains(finding, "acknowledged"))
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func conflictsByName(ops []*Op, finding string) []*Op {
 // offset end.
 func conflictsByOrder(ops []*Op, finding string, end int64) []*Op {
 	var last *Op
-	if m := misplaced.FindStringSubmatch(finding); m != nil {
+	if m := unorderedOpPattern.FindStringSubmatch(finding); m != nil {
 		at := numbers([][]string{m[1:], m[2:]})
 		i := slices.IndexFunc(ops, func(o *Op) bool {
 			return string(o.Op) == m[1] && o.Offset == at[0] && o.Call <= at[1] && at[1] <= o.Return
@@ -123,9 +123,9 @@ func (o *Op) offsetOf(record uint64) (offset int64, ok bool) {
 	return o.Offsets[i], true
 }
 
-// recordAt returns what the operation observed at an offset: a record, or, if some is false, a gap. ok is false if it
-// observed nothing there.
-func (o *Op) recordAt(offset int64) (record uint64, some, ok bool) {
+// recordAt returns what the operation observed at an offset. It observed a record if present is true, and a gap
+// otherwise. ok is false if the operation did not cover the offset.
+func (o *Op) recordAt(offset int64) (record uint64, present, ok bool) {
 	switch o.Op {
 	case linearizability.Produce:
 		if i := offset - o.Offset; !o.Open && o.Outcome == linearizability.OK && o.Offset != linearizability.NoOffset && i >= 0 && i < int64(len(o.Values)) {
@@ -174,30 +174,30 @@ func lastContradiction(ops []*Op, first *Op, record uint64) *Op {
 			continue
 		}
 		other, elsewhere := o.offsetOf(record)
-		exists, some, known := o.recordAt(at)
+		exists, present, known := o.recordAt(at)
 		rejected := o.Op == linearizability.Produce && o.Outcome == linearizability.Fail &&
 			slices.Contains(o.Values, record)
-		if placed && (elsewhere && other != at || known && (!some || exists != record) || rejected) {
+		if placed && (elsewhere && other != at || known && (!present || exists != record) || rejected) {
 			return o
 		}
 	}
 	return nil
 }
 
-// missing returns an operation that observed a record at the offset, and one that read past the offset without finding
-// it. For an acknowledged record that is not on disk, there may be only the acknowledgement.
-func missing(ops []*Op, offset int64, acknowledged bool) []*Op {
-	var had, nothing *Op
+// conflictsForMissingRecord returns an operation that observed a record at the offset, and one that read past the
+// offset without finding it. For an acknowledged record that is not on disk, there may be only the acknowledgement.
+func conflictsForMissingRecord(ops []*Op, offset int64, acknowledged bool) []*Op {
+	var sawRecord, sawGap *Op
 	for _, o := range ops {
-		switch _, some, known := o.recordAt(offset); {
-		case known && some:
-			had = o
+		switch _, present, known := o.recordAt(offset); {
+		case known && present:
+			sawRecord = o
 		case known:
-			nothing = o
+			sawGap = o
 		}
 	}
-	if had == nil || nothing == nil && !acknowledged {
+	if sawRecord == nil || sawGap == nil && !acknowledged {
 		return nil
 	}
-	return []*Op{had, nothing}
+	return []*Op{sawRecord, sawGap}
 }

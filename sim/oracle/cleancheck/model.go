@@ -32,15 +32,17 @@ type model struct {
 	end record.Offset // the pass has compacted the offsets below it
 
 	sources []record.Batch // the batches below the plan's end
-	entries [][]entry      // of each source
-	aborted []bool         // of each source
-	// mapped and latest have the last offset of each key among the new records: below end, and in all sources.
-	mapped, latest map[string]record.Offset
+	entries [][]entry      // the decoded records of each batch in sources
+	aborted []bool         // for each batch in sources, whether its transaction was aborted
+	// lastBelowEnd and lastOverall map each key of the not yet compacted records to its last offset. The first covers
+	// the offsets below end, and the second covers all of sources.
+	lastBelowEnd, lastOverall map[string]record.Offset
 }
 
-// newModel returns nil if the log is corrupt, or if the marker of a transaction is not yet in its files.
+// newModel builds the model of a pass that ended at offset end. It returns nil if the log is corrupt, or if the marker
+// of a transaction is not yet in its files.
 func newModel(p *Pass, end record.Offset) *model {
-	m := &model{Pass: p, end: end, mapped: map[string]record.Offset{}, latest: map[string]record.Offset{},
+	m := &model{Pass: p, end: end, lastBelowEnd: map[string]record.Offset{}, lastOverall: map[string]record.Offset{},
 		aborted: make([]bool, len(p.log))}
 	commits := map[record.ProducerID]bool{}
 	for i := len(p.log) - 1; i >= 0; i-- {
@@ -64,8 +66,8 @@ func newModel(p *Pass, end record.Offset) *model {
 			if e.key == nil || m.aborted[i] || e.offset < p.plan.From {
 				continue
 			}
-			if m.latest[string(e.key)] = e.offset; e.offset < end {
-				m.mapped[string(e.key)] = e.offset
+			if m.lastOverall[string(e.key)] = e.offset; e.offset < end {
+				m.lastBelowEnd[string(e.key)] = e.offset
 			}
 		}
 	}
@@ -85,21 +87,23 @@ func (m *model) decode(b *record.Batch) (entries []entry) {
 }
 
 func (m *model) check(result *contract.Compacted) {
-	if m.end > m.plan.To || m.end < m.plan.To && int64(len(m.latest)+2)*bytesPerKey <= m.plan.MapBytes {
-		m.violates("the pass ended at offset %d, although all %d keys fit in %d bytes", m.end, len(m.latest),
+	if m.end > m.plan.To || m.end < m.plan.To && int64(len(m.lastOverall)+2)*bytesPerKey <= m.plan.MapBytes {
+		m.reportViolation("the pass ended at offset %d, although all %d keys fit in %d bytes", m.end,
+			len(m.lastOverall),
 			m.plan.MapBytes)
 	}
 	var removed int64
 	for i := range m.sources {
 		b := &m.sources[i]
-		kept, last := m.outcome(b)
+		kept, last := m.compactedBatch(b)
 		if removed += int64(b.Count); kept != nil {
 			removed -= int64(kept.Count)
 		}
 		switch {
 		case b.BaseOffset >= m.end:
 			if kept == nil || kept.CRC != b.CRC {
-				m.violates("the batch at offset %d has changed, but the pass ended at offset %d", b.BaseOffset, m.end)
+				m.reportViolation("the batch at offset %d has changed, but the pass ended at offset %d", b.BaseOffset,
+					m.end)
 			}
 			continue
 		case b.Control():
@@ -110,7 +114,7 @@ func (m *model) check(result *contract.Compacted) {
 		m.checkHeader(i, kept, last)
 	}
 	if result.Removed != removed {
-		m.violates("the cleaner reports %d removed records, but has removed %d", result.Removed, removed)
+		m.reportViolation("the cleaner reports %d removed records, but has removed %d", result.Removed, removed)
 	}
 }
 
@@ -135,42 +139,45 @@ func (m *model) checkRecords(i int, kept *record.Batch) {
 	}
 	for _, e := range m.entries[i] {
 		obsolete := m.aborted[i] ||
-			e.key != nil && (m.mapped[string(e.key)] > e.offset || e.value == nil && m.expired(b))
+			e.key != nil && (m.lastBelowEnd[string(e.key)] > e.offset || e.value == nil && m.expired(b))
 		stays := len(left) > 0 && left[0].offset == e.offset
 		switch {
 		case stays && obsolete:
-			m.violates("the record at offset %d remains, although it is aborted, superseded or expired", e.offset)
+			m.reportViolation("the record at offset %d remains, although it is aborted, superseded or expired",
+				e.offset)
 		case stays && !e.equal(&left[0]):
-			m.violates("the record at offset %d has changed from %+v to %+v", e.offset, e, left[0])
-		case !stays && !obsolete && (e.key == nil || m.latest[string(e.key)] <= e.offset):
-			m.violates("the record at offset %d is gone, although it is the last one of its key", e.offset)
+			m.reportViolation("the record at offset %d has changed from %+v to %+v", e.offset, e, left[0])
+		case !stays && !obsolete && (e.key == nil || m.lastOverall[string(e.key)] <= e.offset):
+			m.reportViolation("the record at offset %d is gone, although it is the last one of its key", e.offset)
 		}
 		if stays {
 			left, tombstones = left[1:], tombstones || e.key != nil && e.value == nil
 		}
 	}
 	if len(left) > 0 {
-		m.violates("the compacted log has a record at offset %d, which the original log lacks", left[0].offset)
+		m.reportViolation("the compacted log has a record at offset %d, which the original log lacks", left[0].offset)
 	}
 	if tombstones {
 		m.checkHorizon(b, kept)
 	}
 }
 
-// checkHorizon: the first pass that keeps a tombstone or an idle marker sets its delete horizon, and no pass moves it.
+// checkHorizon verifies that the first pass that keeps a tombstone, or a marker whose transaction has no records left,
+// sets its delete horizon. No later pass may change the horizon.
 func (m *model) checkHorizon(b, kept *record.Batch) {
 	want, has := b.Horizon()
 	if !has {
 		want = m.plan.Now + record.UnixMillis(min(m.plan.RetentionMs, math.MaxInt64-int64(m.plan.Now)))
 	}
 	if got, has := kept.Horizon(); !has || got != want {
-		m.violates("the batch at offset %d has the delete horizon %d (set: %t), expected %d", b.BaseOffset, got, has,
+		m.reportViolation("the batch at offset %d has the delete horizon %d (set: %t), expected %d", b.BaseOffset, got,
+			has,
 			want)
 	}
 }
 
-// checkMarker: a marker stays while its transaction has records, and from then on until its delete horizon. A mirror's
-// reset marker always stays, because recovery would otherwise mix the producers of two clusters.
+// checkMarker verifies that a marker stays while its transaction has records, and from then on until its delete
+// horizon. A mirror's reset marker always stays, because recovery would otherwise mix the producers of two clusters.
 func (m *model) checkMarker(i int, kept *record.Batch) {
 	b := &m.sources[i]
 	if b.Count == 0 {
@@ -189,21 +196,21 @@ func (m *model) checkMarker(i int, kept *record.Batch) {
 	switch stays := kept != nil && kept.Count > 0; {
 	case b.ProducerID == math.MaxInt64:
 		if !stays {
-			m.violates("the reset marker at offset %d is gone", b.BaseOffset)
+			m.reportViolation("the reset marker at offset %d is gone", b.BaseOffset)
 		}
 	case !stays && (records || !m.expired(b)):
-		m.violates("the marker at offset %d is gone before its transaction's records or its delete horizon",
+		m.reportViolation("the marker at offset %d is gone before its transaction's records or its delete horizon",
 			b.BaseOffset)
-	case !stays, batches, m.expired(b) && m.needs(b, begin), m.awaitsBackup(b.BaseOffset):
+	case !stays, batches, m.expired(b) && m.snapshotNeedsMarker(b, begin), m.awaitsBackup(b.BaseOffset):
 	case m.expired(b):
-		m.violates("the marker at offset %d remains after its delete horizon", b.BaseOffset)
+		m.reportViolation("the marker at offset %d remains after its delete horizon", b.BaseOffset)
 	default:
 		m.checkHorizon(b, kept)
 	}
 }
 
-// checkHeader: a batch keeps its offsets, leader epoch and producer. Without records, it remains only as the first
-// batch of a leader epoch, the last one of a producer, or the last one of a segment.
+// checkHeader verifies that a batch keeps its offsets, leader epoch and producer. Without records, it remains only as
+// the first batch of a leader epoch, the last one of a producer, or the last one of a segment.
 func (m *model) checkHeader(i int, kept *record.Batch, last bool) {
 	b := &m.sources[i]
 	beginsEpoch := i == 0 || m.sources[i-1].LeaderEpoch != b.LeaderEpoch
@@ -213,14 +220,15 @@ func (m *model) checkHeader(i int, kept *record.Batch, last bool) {
 	})
 	switch {
 	case kept == nil && (beginsEpoch || ofProducer):
-		m.violates("the batch at offset %d is gone, but begins a leader epoch or is its producer's last", b.BaseOffset)
+		m.reportViolation("the batch at offset %d is gone, but begins a leader epoch or is its producer's last",
+			b.BaseOffset)
 	case kept == nil:
 	case kept.LastOffset() != b.LastOffset() || kept.LeaderEpoch != b.LeaderEpoch:
-		m.violates("the batch at offset %d has a different last offset or leader epoch", b.BaseOffset)
+		m.reportViolation("the batch at offset %d has a different last offset or leader epoch", b.BaseOffset)
 	case kept.Count == 0 && !beginsEpoch && !ofProducer && !last:
-		m.violates("the empty batch at offset %d remains without a reason", b.BaseOffset)
+		m.reportViolation("the empty batch at offset %d remains without a reason", b.BaseOffset)
 	case (kept.Count > 0 || ofProducer) && (kept.ProducerID != b.ProducerID || kept.ProducerEpoch != b.ProducerEpoch ||
 		kept.BaseSequence != b.BaseSequence || kept.Control() != b.Control()):
-		m.violates("the batch at offset %d has a different producer, sequence number or type", b.BaseOffset)
+		m.reportViolation("the batch at offset %d has a different producer, sequence number or type", b.BaseOffset)
 	}
 }

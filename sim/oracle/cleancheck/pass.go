@@ -24,32 +24,32 @@ type Pass struct {
 	plan   *contract.Compaction
 	codec  record.Codec
 
-	log       []record.Batch // all batches when the pass began
-	segments  []file         // the same batches, by file
-	snapshots []snapshot     // the producer snapshots at its begin and its end
-	files     []file         // that the pass has written
+	log       []record.Batch     // all batches when the pass began
+	segments  []segmentFile      // the same batches, by file
+	snapshots []producerSnapshot // the producer snapshots that existed when the pass began and when it ended
+	files     []segmentFile      // the files that the pass has written
 }
 
-// file is a segment.
-type file struct {
+// segmentFile holds the batches of one segment.
+type segmentFile struct {
 	base    record.Offset
 	batches []record.Batch
 }
 
-// snapshot is a producer snapshot.
-type snapshot struct {
+// producerSnapshot is the content of a producer snapshot file.
+type producerSnapshot struct {
 	at        record.Offset
 	producers []producer.Entry
 	invalid   bool
 }
 
-// Begin copies the log in a directory.
+// Begin is called when a compaction starts. It copies the log in dir, for the later comparison.
 func Begin(run oracle.Run, disk *oracle.Disk, dir string, plan *contract.Compaction, codec record.Codec) *Pass {
 	p := &Pass{run: run, disk: disk, folder: dir, plan: plan, codec: codec}
 	names, _ := disk.Names(dir) // a missing directory has no batches
 	for _, path := range oracle.WrittenFiles(dir, names) {
 		batches := p.read(path)
-		p.log, p.segments = append(p.log, batches...), append(p.segments, file{oracle.BaseOffset(path), batches})
+		p.log, p.segments = append(p.log, batches...), append(p.segments, segmentFile{oracle.BaseOffset(path), batches})
 	}
 	p.readSnapshots()
 	return p
@@ -61,22 +61,22 @@ func (p *Pass) readSnapshots() {
 		if at, ok := formats.ParseSnapshotName(name); ok && at <= p.plan.To {
 			data, _ := p.disk.Peek(p.folder + "/" + name) // it was just listed
 			producers, err := formats.ParseSnapshot(data)
-			p.snapshots = append(p.snapshots, snapshot{at, producers, err != nil})
+			p.snapshots = append(p.snapshots, producerSnapshot{at, producers, err != nil})
 		}
 	}
 }
 
-// needs reports whether recovery from a snapshot would need the marker of a transaction that began at or after an
-// offset.
-func (p *Pass) needs(marker *record.Batch, begin record.Offset) bool {
+// snapshotNeedsMarker reports whether recovery from a snapshot would need the marker of a transaction that began at or
+// after an offset.
+func (p *Pass) snapshotNeedsMarker(marker *record.Batch, begin record.Offset) bool {
 	open := func(e producer.Entry) bool { return e.ID == marker.ProducerID && e.Open }
-	return slices.ContainsFunc(p.snapshots, func(s snapshot) bool {
+	return slices.ContainsFunc(p.snapshots, func(s producerSnapshot) bool {
 		return begin <= s.at && s.at <= marker.BaseOffset && (s.invalid || slices.ContainsFunc(s.producers, open))
 	})
 }
 
-// checkSize: a pass joins segments only if together they fit in one.
-func (p *Pass) checkSize(f *file) {
+// checkSize verifies that a pass joins segments only if together they fit in one.
+func (p *Pass) checkSize(f *segmentFile) {
 	var joined, size int64
 	for _, s := range p.segments {
 		if n := len(f.batches); n > 0 && len(s.batches) > 0 && f.base <= s.base &&
@@ -88,29 +88,31 @@ func (p *Pass) checkSize(f *file) {
 		}
 	}
 	if joined > 1 && size > int64(p.plan.Segment) {
-		p.violates("%d segments with %d bytes are joined, but the limit is %d bytes", joined, size, p.plan.Segment)
+		p.reportViolation("%d segments with %d bytes are joined, but the limit is %d bytes", joined, size,
+			p.plan.Segment)
 	}
 }
 
-// checkUseful: a pass replaces a segment only if it changes the segment, or joins it with the next one.
-func (p *Pass) checkUseful(f *file) {
-	at := slices.IndexFunc(p.segments, func(s file) bool { return s.base == f.base })
+// checkSegmentChanged verifies that a pass replaces a segment only if it changes the segment, or joins it with the next
+// one.
+func (p *Pass) checkSegmentChanged(f *segmentFile) {
+	at := slices.IndexFunc(p.segments, func(s segmentFile) bool { return s.base == f.base })
 	if at < 0 || at+1 == len(p.segments) || len(p.segments[at+1].batches) == 0 {
 		return
 	}
 	same := func(a, b record.Batch) bool { return bytes.Equal(a.Data, b.Data) }
 	if slices.EqualFunc(f.batches, p.segments[at].batches, same) {
-		p.violates("the segment at offset %d is replaced with an identical copy", f.base)
+		p.reportViolation("the segment at offset %d is replaced with an identical copy", f.base)
 	}
 }
 
-// checkDurable: a compacted segment and its indexes are on the disk before they replace anything.
+// checkDurable verifies that a compacted segment and its indexes are on the disk before they replace anything.
 func (p *Pass) checkDurable(base record.Offset) {
 	for _, kind := range []string{"log", "index", "timeindex", "txnindex"} {
 		path := fmt.Sprintf("%s/%020d.%s.cleaned", p.folder, base, kind)
 		data, err := p.disk.Peek(path)
 		if durable, ok := p.disk.DurableData(path); err == nil && (!ok || !bytes.Equal(durable, data)) {
-			p.violates("%s is ready to replace a file, but a power loss would change it", path)
+			p.reportViolation("%s is ready to replace a file, but a power loss would change it", path)
 		}
 	}
 }
@@ -123,21 +125,22 @@ func (p *Pass) read(path string) (batches []record.Batch) {
 	return batches
 }
 
-func (p *Pass) violates(format string, args ...any) {
+func (p *Pass) reportViolation(format string, args ...any) {
 	p.run.Broken("cleaner", fmt.Sprintf("compaction of %s from offset %d to %d: ", p.folder, p.plan.From, p.plan.To)+
 		fmt.Sprintf(format, args...))
 }
 
-// Report takes a result of the cleaner, before the core can replace any segment with the file that it names.
+// Report checks a result of the cleaner. Call it before the core can replace any segment with the file that the result
+// names.
 func (p *Pass) Report(result *contract.Compacted) {
 	switch {
 	case p == nil || result.Err != errcode.None:
 	case result.File != record.NoOffset:
 		path := fmt.Sprintf("%s/%020d.log.cleaned", p.folder, result.File)
-		p.files = append(p.files, file{result.File, p.read(path)})
+		p.files = append(p.files, segmentFile{result.File, p.read(path)})
 		p.checkDurable(result.File)
 		p.checkSize(&p.files[len(p.files)-1])
-		p.checkUseful(&p.files[len(p.files)-1])
+		p.checkSegmentChanged(&p.files[len(p.files)-1])
 	case result.Done:
 		p.readSnapshots()
 		if m := newModel(p, result.End); m != nil {
@@ -146,9 +149,9 @@ func (p *Pass) Report(result *contract.Compacted) {
 	}
 }
 
-// outcome returns what the pass has made of a batch, or nil if it has removed it. last reports whether the batch ends
-// its file. A batch that no compacted segment covers is unchanged.
-func (p *Pass) outcome(b *record.Batch) (kept *record.Batch, last bool) {
+// compactedBatch returns a batch as it is after the pass, or nil if the pass has removed it. last reports whether the
+// batch ends its file. A batch that no compacted segment covers is unchanged.
+func (p *Pass) compactedBatch(b *record.Batch) (kept *record.Batch, last bool) {
 	for _, f := range p.files {
 		if n := len(f.batches); n == 0 || b.BaseOffset < f.base || b.BaseOffset > f.batches[n-1].LastOffset() {
 			continue

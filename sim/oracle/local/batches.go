@@ -26,13 +26,14 @@ func (c *Checker) checkBatches(s *oracle.Step) {
 			}
 			records = append(records, r)
 		}
-		c.checkHardening(s.Image, records)
+		c.checkUnflushedMarks(s.Image, records)
 	}
 }
 
-// checkHardening: a change of topic configs marks replicas as unflushed only in the topics that it makes durable,
-// compacted or tiered. Each mark costs a leader epoch, and keeps the replica from leading after a power loss.
-func (c *Checker) checkHardening(img *image.Image, records []image.Record) {
+// checkUnflushedMarks verifies that a change of topic configs marks replicas as unflushed only in the topics that it
+// makes durable, compacted or tiered. Each mark starts a new leader epoch, and prevents the replica from becoming
+// leader after a power loss.
+func (c *Checker) checkUnflushedMarks(img *image.Image, records []image.Record) {
 	var durable map[string]bool
 	for _, r := range records {
 		switch r := r.(type) {

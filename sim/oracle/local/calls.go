@@ -21,14 +21,14 @@ var timeoutKeys = [contract.LaneFetch + 1]string{
 	contract.LaneFetch:   "replica.socket.timeout.ms",
 }
 
-// calls is the state of the checks of requests to other nodes.
-type calls struct {
-	timeoutMs  [len(timeoutKeys)]int // 0: the property is not set
-	allocating contract.CallID       // the pending AllocateProducerIds request; 0: none
-	tokens     bool                  // a client has authenticated with a delegation token
+// callState is the state of the checks of requests to other nodes.
+type callState struct {
+	timeoutMs      [len(timeoutKeys)]int // 0 if the property is not set
+	producerIDCall contract.CallID       // the pending AllocateProducerIds request, or 0
+	tokenAuthSeen  bool                  // a client has authenticated with a delegation token
 }
 
-func (c *calls) configure(properties []contract.KeyValue) {
+func (c *callState) configure(properties []contract.KeyValue) {
 	for _, kv := range properties {
 		for lane, key := range timeoutKeys {
 			if kv.Key == key {
@@ -38,11 +38,12 @@ func (c *calls) configure(properties []contract.KeyValue) {
 	}
 }
 
-// checkCalls: requests use the configured timeouts, and a broker requests one block of producer IDs at a time.
+// checkCalls verifies that requests use the configured timeouts, and a broker requests one block of producer IDs at a
+// time.
 func (c *Checker) checkCalls(s *oracle.Step) {
-	c.calls.tokens = c.calls.tokens || s.Event.Kind == contract.EvRequest && s.Event.Request.ByToken
-	if s.Event.Kind == contract.EvAnswered && s.Event.Call == c.calls.allocating {
-		c.calls.allocating = 0
+	c.calls.tokenAuthSeen = c.calls.tokenAuthSeen || s.Event.Kind == contract.EvRequest && s.Event.Request.ByToken
+	if s.Event.Kind == contract.EvAnswered && s.Event.Call == c.calls.producerIDCall {
+		c.calls.producerIDCall = 0
 	}
 	for i := range s.Effects.Calls {
 		call := &s.Effects.Calls[i]
@@ -61,10 +62,10 @@ func (c *Checker) checkCalls(s *oracle.Step) {
 		case *kmsg.AddPartitionsToTxnRequest:
 			c.checkVerifications(body)
 		case *kmsg.AllocateProducerIDsRequest:
-			if c.calls.allocating != 0 {
+			if c.calls.producerIDCall != 0 {
 				c.broken("calls", "the broker requested a block of producer IDs while an earlier request was pending")
 			}
-			c.calls.allocating = call.ID
+			c.calls.producerIDCall = call.ID
 		}
 		if want > 0 && call.Node != s.Node && int(call.TimeoutMs) != want {
 			c.broken("calls", "a %v request has a timeout of %d ms, but %s requires %d ms", api.Key(call.Body.Key()),
@@ -73,7 +74,8 @@ func (c *Checker) checkCalls(s *oracle.Step) {
 	}
 }
 
-// checkVerifications: results are keyed by transactional ID, so a request must not name one twice.
+// checkVerifications verifies that an AddPartitionsToTxn request lists no transactional ID twice, because its results
+// are keyed by that ID.
 func (c *Checker) checkVerifications(req *kmsg.AddPartitionsToTxnRequest) {
 	var ids []string
 	for i := range req.Transactions {
@@ -88,7 +90,7 @@ func (c *Checker) checkVerifications(req *kmsg.AddPartitionsToTxnRequest) {
 func (c *Checker) checkPrincipal(encoded []byte) {
 	var p kmsg.DefaultPrincipalData
 	if err := p.ReadFrom(encoded); err != nil || p.Version != 0 || p.Type == "" || p.Name == "" ||
-		p.TokenAuthenticated && !c.calls.tokens || !bytes.Equal(p.AppendTo(nil), encoded) {
+		p.TokenAuthenticated && !c.calls.tokenAuthSeen || !bytes.Equal(p.AppendTo(nil), encoded) {
 		c.broken("calls", "a forwarded request has the wrong principal %x (%+v)", encoded, p)
 	}
 }

@@ -15,15 +15,17 @@ import (
 
 // restoreEvidence is what a process must store and report, so that the cluster can detect a restored disk.
 type restoreEvidence struct {
-	// provenAge is, for each directory without a clean shutdown, the metadata offset at which its own files prove
-	// that it was in use. An entry ends with the first write of the directory's history.
-	provenAge  map[stream.DirID]record.Offset
-	committed  record.Offset                 // the part of the metadata log that the histories record as committed
-	registered map[record.NodeID]record.UUID // the controllers' latest registrations that this process has appended
+	// lastKnownUse holds, for each log directory without a clean shutdown, the metadata offset at which the directory's
+	// own files show that it was still in use. The entry is deleted when the process first writes the directory's
+	// history file.
+	lastKnownUse map[stream.DirID]record.Offset
+	committed    record.Offset // end of the metadata that the history files record as committed
+	// The latest registration of each controller that this process has appended.
+	registered map[record.NodeID]record.UUID
 }
 
 func (e *restoreEvidence) start(boot *contract.Boot) {
-	e.provenAge, e.registered = map[stream.DirID]record.Offset{}, map[record.NodeID]record.UUID{}
+	e.lastKnownUse, e.registered = map[stream.DirID]record.Offset{}, map[record.NodeID]record.UUID{}
 	end := boot.Metadata.LogEnd
 	for _, s := range boot.Snapshots {
 		end = max(end, s.End)
@@ -37,11 +39,11 @@ func (e *restoreEvidence) start(boot *contract.Boot) {
 			age = min(age, h.Since)
 		}
 		if !boot.Dirs[i].Clean {
-			e.provenAge[stream.DirID(i)] = age
+			e.lastKnownUse[stream.DirID(i)] = age
 		}
 		e.committed = max(e.committed, h.MetadataEnd)
 	}
-	if e.committed > end { // the metadata log is the restored part
+	if e.committed > end { // the metadata log itself was restored from an older copy
 		e.committed = 0
 	}
 }
@@ -55,7 +57,7 @@ func (c *Checker) checkEvidence(s *oracle.Step) {
 	changed := false
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Stream == stream.Metadata {
-			c.evidence.follow(op)
+			c.evidence.applyMetadataOp(op)
 			changed = true
 		}
 	}
@@ -69,20 +71,21 @@ func (c *Checker) checkEvidence(s *oracle.Step) {
 	}
 }
 
-// checkHistory: after a crash, a directory is marked as unverified, and as no newer than its own files prove.
+// checkHistory verifies that, after a crash, the first history file that a process writes marks its directory as
+// unverified. The recorded offset must not be later than the directory's last known use.
 func (c *Checker) checkHistory(store *contract.Store) {
-	age, crashed := c.evidence.provenAge[store.Slot.Dir]
+	age, crashed := c.evidence.lastKnownUse[store.Slot.Dir]
 	if !crashed {
 		return
 	}
-	delete(c.evidence.provenAge, store.Slot.Dir)
+	delete(c.evidence.lastKnownUse, store.Slot.Dir)
 	if h := evidence.ParseHistory(store.Bytes); !h.Unverified || h.Since > age {
 		c.broken("evidence", "log directory %d may be a snapshot from metadata offset %d, but its history has "+
 			"unverified=%t since offset %d", store.Slot.Dir, age, h.Unverified, h.Since)
 	}
 }
 
-func (e *restoreEvidence) follow(op *contract.DiskOp) {
+func (e *restoreEvidence) applyMetadataOp(op *contract.DiskOp) {
 	if op.Kind == contract.DiskTruncate {
 		clear(e.registered)
 		e.committed = min(e.committed, op.To)
@@ -101,7 +104,8 @@ func (e *restoreEvidence) follow(op *contract.DiskOp) {
 	}
 }
 
-// checkPosition: a quorum request carries everything that could prove the receiver's disk outdated.
+// checkPosition verifies that a Fetch or Vote request of the quorum includes all the information that could show that
+// the receiver's disk is outdated.
 func (c *Checker) checkPosition(call *contract.Call) {
 	var p evidence.Position
 	var ok bool
@@ -118,7 +122,7 @@ func (c *Checker) checkPosition(call *contract.Call) {
 		c.broken("evidence", "the node reports metadata up to offset %d as committed, but its disk recorded %d",
 			p.Committed.End, c.evidence.committed)
 	}
-	// Registrations of released versions are not reported.
+	// The request omits the registration of a controller that runs an earlier release.
 	if want, known := c.evidence.registered[call.Node]; known && !p.Receiver.IsZero() && p.Receiver != want {
 		c.broken("evidence", "the node reports incarnation %v of controller %d, but its log last registered %v",
 			p.Receiver, call.Node, want)

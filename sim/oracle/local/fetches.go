@@ -11,7 +11,8 @@ import (
 	"odradek/sim/oracle"
 )
 
-// checkFetches compares the fields of each Fetch response that no record depends on with the request and the log.
+// checkFetches checks the fields of each Fetch response other than the records, by comparing them with the request and
+// the log.
 func (c *Checker) checkFetches(s *oracle.Step) {
 	switch ev := s.Event; {
 	case ev.Kind == contract.EvRequest && ev.Request.Fetch != nil:
@@ -48,7 +49,7 @@ func (c *Checker) checkFetches(s *oracle.Step) {
 	}
 }
 
-// checkQuorumEpoch: a node serves the metadata log only in its own epoch, and fences only earlier epochs.
+// checkQuorumEpoch verifies that a node serves the metadata log only in its own epoch, and fences only earlier epochs.
 func (c *Checker) checkQuorumEpoch(s *oracle.Step, asked record.Epoch, p *api.FetchResult) {
 	if p.Err == errcode.None && asked != p.CurrentEpoch ||
 		p.Err == errcode.FencedLeaderEpoch && asked >= s.Core.Quorum().Epoch {
@@ -72,7 +73,8 @@ func invalidResult(s *oracle.Step, req *api.FetchRequest, p *api.FetchResult) st
 	return ""
 }
 
-// invalidRedirect: a leader sends a consumer to its rack, and a follower sends it back to the leader.
+// invalidRedirect returns the rule that a preferred read replica violates, or "". A leader must redirect a consumer to
+// a replica in the consumer's rack, and a follower redirects it back to the leader.
 func invalidRedirect(s *oracle.Step, req *api.FetchRequest, p *api.FetchResult) string {
 	if req.Rack == "" || req.ReplicaID >= 0 || p.Preferred == s.Node || p.Preferred < 0 {
 		return "only a consumer with a rack is redirected, and to another broker"

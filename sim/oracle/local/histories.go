@@ -13,11 +13,12 @@ import (
 	"odradek/sim/oracle"
 )
 
-// histories follows how recent the history of each log directory is. After a crash, a directory counts as no newer than
-// its history. If that lacks an ISR change, the controller waits for replicas that left the ISR long ago.
+// histories tracks how up to date the history file of each log directory is. After a crash, the controller assumes that
+// a directory is only as recent as its history file. If the file predates an ISR change, the controller waits for
+// replicas that left the ISR long ago.
 type histories struct {
-	recorded []record.Offset // by directory: the metadata offset at which it was last in use
-	due      record.Offset   // a lower bound of the latest snapshot, or ISR change of the node's partitions
+	recorded []record.Offset // for each directory, the metadata offset that its history file records
+	required record.Offset   // a lower bound for the offset of the latest snapshot or ISR change on this node
 	failed   bool            // a directory has failed
 }
 
@@ -27,7 +28,7 @@ func (h *histories) observe(s *oracle.Step) {
 			h.recorded = append(h.recorded, evidence.ParseHistory(dir.History).MetadataEnd)
 		}
 	}
-	if len(h.recorded) < 2 { // the metadata log proves the age of its own directory
+	if len(h.recorded) < 2 { // the metadata log already shows how recent its own directory is
 		return
 	}
 	for i := range s.Effects.Stores {
@@ -35,12 +36,12 @@ func (h *histories) observe(s *oracle.Step) {
 			h.recorded[store.Slot.Dir] = evidence.ParseHistory(store.Bytes).MetadataEnd
 		} else if s.Image != nil && !store.Remove && strings.HasPrefix(store.Slot.Name, stream.MetadataName) &&
 			strings.HasSuffix(store.Slot.Name, ".checkpoint") { // a restart cannot replay the changes below a snapshot
-			h.due = s.Image.Offset() + 1
+			h.required = s.Image.Offset() + 1
 		}
 	}
 	h.failed = h.failed || len(s.Effects.Halts) > 0
 	if s.Image != nil && s.Effects.Publish != nil && changesISR(s.Image, s.Effects.Publish, s.Node) {
-		h.due = s.Image.Offset() + 1
+		h.required = s.Image.Offset() + 1
 	}
 }
 
@@ -62,9 +63,9 @@ func changesISR(before, after *image.Image, node record.NodeID) bool {
 func (c *Checker) overdueHistory() string {
 	h := &c.histories
 	for dir, recorded := range h.recorded {
-		if stream.DirID(dir) != contract.MetadataDir && recorded < h.due && !h.failed {
+		if stream.DirID(dir) != contract.MetadataDir && recorded < h.required && !h.failed {
 			return fmt.Sprintf("the history of log directory %d on %s ends at metadata offset %d, before the ISR "+
-				"change or snapshot at or after offset %d; ", dir, c.node.Name, recorded, h.due)
+				"change or snapshot at or after offset %d; ", dir, c.node.Name, recorded, h.required)
 		}
 	}
 	return ""

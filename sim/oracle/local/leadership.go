@@ -11,17 +11,19 @@ import (
 	"odradek/sim/oracle"
 )
 
-// leadership follows a node's role in the metadata quorum.
+// leadership tracks a node's role in the metadata quorum.
 type leadership struct {
-	before                   oracle.QuorumState // after the previous step
-	stored                   image.QuorumState  // the latest quorum-state that this process has written
-	version, durable         uint64             // of the latest one that it has written, and that is on the disk
-	fetch                    *contract.Cancel   // the pending fetch of the metadata log; nil: none
+	previous oracle.QuorumState // the quorum state after the previous step
+	stored   image.QuorumState  // the latest quorum-state that this process has written
+	// Versions of the latest quorum-state that was written, and of the latest on disk.
+	version, durable         uint64
+	pendingFetch             *contract.Cancel // the pending fetch of the metadata log, or nil
 	booted, stopping, halted bool
 }
 
-// checkLeadership: quorum-state follows the epoch and the leader, and a leader that resigns by choice names its
-// successors. Without that request, the quorum has no leader until a fetch times out.
+// checkLeadership verifies that the quorum-state file matches the node's epoch and leader. It also verifies that a
+// leader that resigns voluntarily sends EndQuorumEpoch to its successors. Without that request, the quorum has no
+// leader until a fetch times out.
 func (c *Checker) checkLeadership(s *oracle.Step) {
 	l, ev := &c.leadership, s.Event
 	halts := func(h contract.Halt) bool { return h.Scope == contract.HaltNode }
@@ -47,10 +49,11 @@ func (c *Checker) checkLeadership(s *oracle.Step) {
 		c.broken("resign", "quorum-state has leader %d and epoch %d, but the node is in epoch %d (leader: %t)",
 			l.stored.Leader, l.stored.Epoch, now.Epoch, now.Leads)
 	}
-	// A timer can also show a leader that it has lost its majority. Requests wait until quorum-state is on the disk.
-	byChoice := l.stopping && ev.Kind != contract.EvTimeout || ev.Kind == contract.EvSpace
-	resigns := l.before.Leads && !now.Leads && l.before.Epoch == now.Epoch
-	if l.before = now; resigns && byChoice && l.durable == l.version && !c.checkSuccessors(s) {
+	// A resignation after a timeout may be involuntary, because the leader may have lost its majority. The node holds
+	// back requests until quorum-state is on disk.
+	voluntary := l.stopping && ev.Kind != contract.EvTimeout || ev.Kind == contract.EvSpace
+	resigns := l.previous.Leads && !now.Leads && l.previous.Epoch == now.Epoch
+	if l.previous = now; resigns && voluntary && l.durable == l.version && !c.checkSuccessors(s) {
 		c.broken("resign", "the leader of quorum epoch %d resigned without an EndQuorumEpoch request", now.Epoch)
 	}
 }
@@ -64,9 +67,9 @@ func (c *Checker) checkSuccessors(s *oracle.Step) bool {
 			continue
 		}
 		p := &req.Topics[0].Partitions[0]
-		if p.LeaderID != int32(s.Node) || p.LeaderEpoch != int32(c.leadership.before.Epoch) {
+		if p.LeaderID != int32(s.Node) || p.LeaderEpoch != int32(c.leadership.previous.Epoch) {
 			c.broken("resign", "EndQuorumEpoch names leader %d and epoch %d, expected this node and epoch %d",
-				p.LeaderID, p.LeaderEpoch, c.leadership.before.Epoch)
+				p.LeaderID, p.LeaderEpoch, c.leadership.previous.Epoch)
 		}
 		named, receivers = named[:0], append(receivers, s.Effects.Calls[i].Node)
 		for _, candidate := range p.PreferredCandidates {
@@ -80,26 +83,26 @@ func (c *Checker) checkSuccessors(s *oracle.Step) bool {
 	return len(receivers) > 0
 }
 
-// checkCancels: a node cancels its fetch of the metadata log exactly when it learns of another leader.
+// checkCancels verifies that a node cancels its fetch of the metadata log exactly when it learns of another leader.
 func (c *Checker) checkCancels(s *oracle.Step, leader record.NodeID) {
 	l := &c.leadership
-	if l.fetch != nil && s.Event.Kind == contract.EvAnswered && s.Event.Call == l.fetch.ID {
-		l.fetch = nil
+	if l.pendingFetch != nil && s.Event.Kind == contract.EvAnswered && s.Event.Call == l.pendingFetch.ID {
+		l.pendingFetch = nil
 	}
 	for i := range s.Effects.Calls {
 		if call := &s.Effects.Calls[i]; call.Lane == contract.LaneQuorum && call.Body.Key() == int16(kmsg.Fetch) {
-			l.fetch = &contract.Cancel{ID: call.ID, Node: call.Node, Lane: call.Lane}
+			l.pendingFetch = &contract.Cancel{ID: call.ID, Node: call.Node, Lane: call.Lane}
 		}
 	}
-	if l.fetch == nil {
+	if l.pendingFetch == nil {
 		return
 	}
-	deposed := l.fetch.Node >= 0 && leader != record.NoNode && leader != l.fetch.Node
-	if cancelled := slices.Contains(s.Effects.Cancels, *l.fetch); cancelled && !deposed ||
-		!cancelled && deposed && leader != l.before.Leader && !l.stopping {
+	deposed := l.pendingFetch.Node >= 0 && leader != record.NoNode && leader != l.pendingFetch.Node
+	if cancelled := slices.Contains(s.Effects.Cancels, *l.pendingFetch); cancelled && !deposed ||
+		!cancelled && deposed && leader != l.previous.Leader && !l.stopping {
 		c.broken("deposed", "the node knows quorum leader %d, and its fetch from node %d has cancelled=%t", leader,
-			l.fetch.Node, cancelled)
+			l.pendingFetch.Node, cancelled)
 	} else if cancelled {
-		l.fetch = nil
+		l.pendingFetch = nil
 	}
 }

@@ -19,24 +19,25 @@ type Checker struct {
 	run  oracle.Run
 	node oracle.Node
 
-	calls    calls
+	calls    callState
 	evidence restoreEvidence
-	repair   repair
+	repair   repairState
 
-	leadership leadership
-	histories  histories
-	fetches    map[contract.ConnID]*api.FetchRequest // the latest one of each connection
-	asked      map[requestID]question                // the pending requests
-	restarts   map[stream.ID]record.Offset           // the new start of each log that is being restarted
-	warned     bool                                  // the process has logged that the object store fails
+	leadership      leadership
+	histories       histories
+	fetches         map[contract.ConnID]*api.FetchRequest // the latest fetch on each connection
+	pendingRequests map[requestID]pendingRequest          // requests that have no response yet
+	// The new start offset of each log that is being emptied and restarted.
+	restarts           map[stream.ID]record.Offset
+	storeFailureLogged bool // the process has logged that the object store fails
 
-	storedEpoch record.Epoch // of the last quorum state that the node has stored
+	storedEpoch record.Epoch // the epoch of the last quorum state that the node stored
 }
 
 // New returns the checker for a new process of a node.
 func New(run oracle.Run, node oracle.Node) *Checker {
 	return &Checker{run: run, node: node, fetches: map[contract.ConnID]*api.FetchRequest{},
-		asked: map[requestID]question{}, restarts: map[stream.ID]record.Offset{}}
+		pendingRequests: map[requestID]pendingRequest{}, restarts: map[stream.ID]record.Offset{}}
 }
 
 func (c *Checker) broken(oracle, format string, args ...any) {

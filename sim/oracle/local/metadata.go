@@ -42,7 +42,7 @@ func (c *Checker) checkPartition(topic string, index int, was, is *image.Partiti
 	}
 }
 
-// checkQuorumState: a node reports no epoch that it has not reached, and stores its own vote completely.
+// checkQuorumState verifies that a node reports no epoch that it has not reached, and stores its own vote completely.
 func (c *Checker) checkQuorumState(s *oracle.Step) {
 	for i := range s.Effects.Replies {
 		if f := s.Effects.Replies[i].Fetch; f != nil && len(f.Partitions) == 1 &&

@@ -5,7 +5,8 @@ import (
 	"odradek/sim/oracle"
 )
 
-// checkNotes: the log messages about a failing and a recovered object store alternate, so an alert can rely on them.
+// checkNotes verifies that the log messages about a failing and a recovered object store alternate, so an alert can
+// rely on them.
 func (c *Checker) checkNotes(s *oracle.Step) {
 	for i := range s.Effects.Notes {
 		kind := s.Effects.Notes[i].Kind
@@ -13,9 +14,9 @@ func (c *Checker) checkNotes(s *oracle.Step) {
 			continue
 		}
 		failing := kind == contract.NoteStoreFailing
-		if failing == c.warned {
+		if failing == c.storeFailureLogged {
 			c.broken("fields", "the node logs %q, but has not logged the opposite before", kind)
 		}
-		c.warned = failing
+		c.storeFailureLogged = failing
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"odradek/sim/oracle"
 )
 
-// checkPurges: no purge starts while the first restore point is being taken. That point may need any object, and the
-// metadata does not list it yet.
+// checkPurges verifies that no purge of the object store starts while the first restore point is being created. That
+// restore point may need any object, and the metadata does not list it yet.
 func (c *Checker) checkPurges(s *oracle.Step) {
 	for i := range s.Effects.Jobs {
 		job := &s.Effects.Jobs[i]

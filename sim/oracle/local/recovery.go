@@ -13,14 +13,14 @@ import (
 	"odradek/sim/oracle"
 )
 
-// Recovered compares the result of a log's recovery with its directory. Later writes reuse file names, so a file that
-// recovery overlooks would be taken for a part of the new log.
+// Recovered compares the result of a log's recovery with its directory. Later writes reuse file names, so a stale file
+// that recovery overlooks would be mistaken for a part of the new log.
 func (c *Checker) Recovered(r *oracle.Recovery) {
 	if r.Opened.Damage != "" {
 		return
 	}
 	c.checkListed(r)
-	names, _ := c.node.Disk.Names(strings.TrimSuffix(r.Folder, "/")) // S5 reports a missing directory
+	names, _ := c.node.Disk.Names(strings.TrimSuffix(r.Folder, "/")) // oracle S5 reports a missing directory
 	for _, name := range names {
 		digits, kind, _ := strings.Cut(name, ".")
 		stale := kind == "log.next"
@@ -43,8 +43,8 @@ func (c *Checker) Recovered(r *oracle.Recovery) {
 	}
 }
 
-// checkListed: recovery adds each log to the directory's list of partitions. Otherwise, the next start would take a
-// removed partition directory for a new partition.
+// checkListed verifies that recovery adds each log to the log directory's list of partitions. Otherwise, if the
+// partition's directory were removed, the next startup would treat the partition as new.
 func (c *Checker) checkListed(r *oracle.Recovery) {
 	path := r.Dir.Root + formats.StreamsFile
 	text, err := c.node.Disk.Peek(path)
@@ -56,12 +56,12 @@ func (c *Checker) checkListed(r *oracle.Recovery) {
 	}
 }
 
-// checkTimestamps: retention and ListOffsets rely on each segment's largest timestamp, which recovery usually takes
-// from an index.
+// checkTimestamps verifies the largest timestamp of each segment, which recovery usually reads from an index. Retention
+// and ListOffsets rely on it.
 func (c *Checker) checkTimestamps(r *oracle.Recovery) {
 	for _, s := range r.Opened.Segments {
 		path := fmt.Sprintf("%s%020d.log", r.Folder, s.Base)
-		data, _ := c.node.Disk.Peek(path) // S1 reports a missing file
+		data, _ := c.node.Disk.Peek(path) // oracle S1 reports a missing file
 		for it := record.Batches(data[:min(int(s.Size), len(data))]); it.Next(); {
 			if it.Batch.MaxTimestamp > s.MaxTimestamp && it.Batch.CheckCRC() == nil {
 				c.broken("recovered", "recovery reports %d as the largest timestamp of %s, but offset %d has %d",
@@ -71,8 +71,8 @@ func (c *Checker) checkTimestamps(r *oracle.Recovery) {
 	}
 }
 
-// checkTimeIndexes: the time index of a closed segment ends with the segment's largest timestamp. Both Kafka and the
-// next recovery take that timestamp from there.
+// checkTimeIndexes verifies that the time index of a closed segment ends with the segment's largest timestamp. Both
+// Kafka and the next recovery take that timestamp from there.
 func (c *Checker) checkTimeIndexes(r *oracle.Recovery) {
 	const entrySize = 12
 	segments := r.Opened.Segments
@@ -92,7 +92,8 @@ func (c *Checker) checkTimeIndexes(r *oracle.Recovery) {
 	}
 }
 
-// checkSnapshots: recovery reports the time of each metadata snapshot as its file has it.
+// checkSnapshots verifies that the timestamp that recovery reports for each metadata snapshot equals the one in the
+// snapshot's header.
 func (c *Checker) checkSnapshots(snapshots []contract.Snapshot) {
 	for _, s := range snapshots {
 		data, _ := c.node.Disk.Peek(c.node.Disk.Root(int(contract.MetadataDir)) + s.Slot().Name)

@@ -14,26 +14,27 @@ import (
 	"odradek/sim/oracle"
 )
 
-// repair follows the repair of one segment. If a repair fails, the broker copies the whole partition instead, so no
-// check of the records notices the failure.
-type repair struct {
-	wants     contract.OffsetRange
-	fetch     contract.CallID
-	received  bool               // the leader has returned the first wanted batch
-	rewritten map[stream.ID]bool // logs whose segments this process has removed, replaced or moved
+// repairState tracks the repair of one segment. If a repair fails, the broker copies the whole partition instead, so
+// the oracles that check records would not notice the failure.
+type repairState struct {
+	wantedRange contract.OffsetRange
+	fetch       contract.CallID
+	received    bool               // the leader has returned the first wanted batch
+	rewritten   map[stream.ID]bool // logs whose segments this process has removed, replaced or moved
 }
 
-// checkRepair: a repair fails only for a cause, and uses the batches that it receives.
+// checkRepair verifies that a repair fails only because of a disk error or a concurrent change of the log, and that it
+// does not fetch a batch again after it has received it.
 func (c *Checker) checkRepair(s *oracle.Step) {
 	r := &c.repair
 	switch ev := s.Event; {
 	case ev.Kind == contract.EvMended:
-		r.wants, r.received = ev.Mended.Wants, false
+		r.wantedRange, r.received = ev.Mended.Wants, false
 		if ev.Mended.Err == errcode.KafkaStorageError && !r.rewritten[ev.Stream] && !isDiskError(ev.Mended.Why) {
 			c.broken("repair", "the repair of a segment of %v failed without a cause: %s", ev.Stream, ev.Mended.Why)
 		}
 	case ev.Kind == contract.EvAnswered && ev.Call == r.fetch:
-		r.received = returnsBatch(ev.Answer, r.wants)
+		r.received = returnsBatch(ev.Answer, r.wantedRange)
 	}
 	for i := range s.Effects.Disk {
 		switch op := &s.Effects.Disk[i]; op.Kind {
@@ -48,7 +49,7 @@ func (c *Checker) checkRepair(s *oracle.Step) {
 		if call := &s.Effects.Calls[i]; call.Lane == contract.LaneMend {
 			if r.fetch = call.ID; r.received {
 				c.broken("repair", "a repair fetches offset %d again, although the leader has returned it",
-					r.wants.From)
+					r.wantedRange.From)
 			}
 		}
 	}

@@ -15,20 +15,20 @@ type requestID struct {
 	correlation int32
 }
 
-// question is what the response to a request depends on.
-type question struct {
+// pendingRequest holds the parts of a request that are needed to check its response.
+type pendingRequest struct {
 	partitions []string
-	creates    bool // a client creates topics
+	creates    bool // the request is a CreateTopics request from a client
 }
 
-// checkResults: a response of any type has a result for exactly the partitions of its request.
+// checkResults verifies that a response of any type has a result for exactly the partitions of its request.
 func (c *Checker) checkResults(s *oracle.Step) {
 	if r := s.Event.Request; s.Event.Kind == contract.EvRequest && r.Body != nil {
 		create, ok := r.Body.(*kmsg.CreateTopicsRequest)
 		creates := ok && !create.ValidateOnly && !r.Enveloped && r.Conn != contract.LoopbackConn
-		q := question{shape.Asked(r.Body), creates}
+		q := pendingRequest{shape.Asked(r.Body), creates}
 		if q.partitions != nil || q.creates {
-			c.asked[requestID{r.Conn, r.Correlation}] = q
+			c.pendingRequests[requestID{r.Conn, r.Correlation}] = q
 		}
 	}
 	for i := range s.Effects.Replies {
@@ -37,18 +37,18 @@ func (c *Checker) checkResults(s *oracle.Step) {
 		if r.Body == nil {
 			continue
 		}
-		if flaw := shape.Mismatch(c.asked[id].partitions, r.Body); flaw != "" {
+		if flaw := shape.Mismatch(c.pendingRequests[id].partitions, r.Body); flaw != "" {
 			c.broken("fields", "a %v response has %s", r.Key, flaw)
 		}
-		if created, ok := r.Body.(*kmsg.CreateTopicsResponse); ok && c.asked[id].creates {
+		if created, ok := r.Body.(*kmsg.CreateTopicsResponse); ok && c.pendingRequests[id].creates {
 			c.checkCreated(s, created)
 		}
-		delete(c.asked, id)
+		delete(c.pendingRequests, id)
 	}
 }
 
-// checkCreated: a broker holds the controller's response back until it knows the new topics, so that the client can
-// write to them at once.
+// checkCreated verifies that a broker delays the controller's CreateTopics response until its own metadata has the new
+// topics, so that the client can write to them immediately.
 func (c *Checker) checkCreated(s *oracle.Step, resp *kmsg.CreateTopicsResponse) {
 	switch s.Event.Answer.(type) {
 	case *kmsg.EnvelopeResponse, *kmsg.CreateTopicsResponse:

@@ -9,8 +9,8 @@ import (
 	"odradek/sim/oracle"
 )
 
-// checkStartState: when a log has restarted at the tier end, its producer snapshot is on the disk. No local batch
-// could rebuild it.
+// checkStartState verifies that the producer snapshot is durable when a log restarts at the end of its tiered data. The
+// broker could not rebuild the snapshot, because it has no local batches.
 func (c *Checker) checkStartState(s *oracle.Step) {
 	if ev := s.Event; ev.Kind == contract.EvTruncated {
 		base, restarted := c.restarts[ev.Stream]

@@ -7,7 +7,8 @@ import (
 	"odradek/core/record"
 )
 
-// checkTransition checks the form of an image, and that its counters have not gone back. Kafka's nodes assume both.
+// checkTransition verifies that a new metadata image is well-formed, and that none of its counters has decreased. Kafka
+// nodes assume both.
 func (c *Checker) checkTransition(before, after *image.Image) {
 	if after.NextProducerID() < before.NextProducerID() {
 		c.broken("records", "the next producer ID went back from %d to %d", before.NextProducerID(),
@@ -40,7 +41,7 @@ func (c *Checker) checkTransition(before, after *image.Image) {
 	}
 }
 
-// checkPointers checks the form of each partition's pointer to the object store.
+// checkPointers verifies that each partition's pointer to its data in the object store is well-formed.
 func (c *Checker) checkPointers(before, after *image.Image) {
 	for t := range after.Topics() {
 		for i := range int32(len(t.Partitions)) {

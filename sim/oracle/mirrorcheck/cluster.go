@@ -37,8 +37,8 @@ type Cluster struct {
 	byID   map[stream.ID]*Log // includes deleted topics
 	seen   map[replicaKey]oracle.LogState
 
-	commits []*commit // of the pipeline's group, in this cluster
-	rejoin  *rejoin   // nil unless the operator is running one
+	commits []*offsetCommit // the offset commits of the test application's group in this cluster
+	rejoin  *rejoinState    // nil unless the operator is running a rejoin
 }
 
 type replicaKey struct {
@@ -90,7 +90,7 @@ func (c *Cluster) Stable(id stream.ID, end record.Offset) record.Offset {
 	return end
 }
 
-// Observe takes one step of a node. now is the true time.
+// Observe checks one step of a node. now is the true time, without clock skew.
 func (c *Cluster) Observe(s *oracle.Step, core Core, now record.UnixMillis) {
 	img := s.Image
 	if s.Effects.Publish != nil {
@@ -100,12 +100,12 @@ func (c *Cluster) Observe(s *oracle.Step, core Core, now record.UnixMillis) {
 		return
 	}
 	if img.Offset() > c.Image.Offset() {
-		c.published(img)
+		c.onMetadata(img)
 	}
 	for i := range s.Effects.Disk {
 		if op := &s.Effects.Disk[i]; op.Kind == contract.DiskAppend && !op.Copied && c.byID[op.Stream] != nil {
 			epochs := stream.NewEpochs(core.Epochs(op.Stream))
-			c.appended(c.byID[op.Stream], &op.Batch, &epochs, img.Mirrored(op.Stream.Topic))
+			c.onLeaderAppend(c.byID[op.Stream], &op.Batch, &epochs, img.Mirrored(op.Stream.Topic))
 		}
 	}
 	for _, l := range c.logs {
@@ -113,12 +113,12 @@ func (c *Cluster) Observe(s *oracle.Step, core Core, now record.UnixMillis) {
 		if state, here := core.Look(l.ID); here && state.Leading && !state.Failed && state != c.seen[key] {
 			epochs := stream.NewEpochs(core.Epochs(l.ID))
 			c.seen[key] = state
-			c.led(l, &state, &epochs, img.Mirrored(l.ID.Topic), now)
+			c.onLeaderState(l, &state, &epochs, img.Mirrored(l.ID.Topic), now)
 		}
 	}
 }
 
-func (c *Cluster) published(img *image.Image) {
+func (c *Cluster) onMetadata(img *image.Image) {
 	before := c.Image
 	c.Image = img
 	for _, l := range c.logs {
@@ -128,7 +128,7 @@ func (c *Cluster) published(img *image.Image) {
 		t, ok := img.Topic(name)
 		for i := 0; ok && i < len(t.Partitions); i++ {
 			if id := (stream.ID{Topic: t.ID, Partition: int32(i)}); c.byID[id] == nil {
-				l := &Log{ID: id, Topic: name, Compacted: oracle.Compacts(img, name), byPlace: map[place]*batch{},
+				l := &Log{ID: id, Topic: name, Compacted: oracle.Compacts(img, name), byKey: map[batchKey]*batch{},
 					epoch: record.NoEpoch}
 				c.byID[id], c.logs = l, append(c.logs, l)
 			}
@@ -140,22 +140,24 @@ func (c *Cluster) published(img *image.Image) {
 	}
 }
 
-// appended adds a leader's batch to the model. state is the topic's mirror state, as that leader knows it.
-func (c *Cluster) appended(l *Log, raw *record.Batch, epochs *stream.Epochs, state *mirror.Topic) {
+// onLeaderAppend adds a leader's batch to the model. state is the topic's mirror state, as that leader knows it.
+func (c *Cluster) onLeaderAppend(l *Log, raw *record.Batch, epochs *stream.Epochs, state *mirror.Topic) {
 	b := &batch{Batch: *raw, next: raw.NextOffset(), records: Records(raw, c.codec),
 		prev: l.endingAt(epochs, raw.BaseOffset)}
 	if m, ok := raw.Marker(); raw.Control() && ok {
 		b.commits = m.Commit
 	}
 	b.Data = nil
-	l.byPlace[place{b.LeaderEpoch, b.next}], l.all = b, append(l.all, b)
+	l.byKey[batchKey{b.LeaderEpoch, b.next}], l.all = b, append(l.all, b)
 	if state.ReadOnly() {
 		c.checkAppend(l, b, state)
 	}
 }
 
-// led takes the state of a leader.
-func (c *Cluster) led(l *Log, s *oracle.LogState, epochs *stream.Epochs, state *mirror.Topic, now record.UnixMillis) {
+// onLeaderState updates the model from the state of a leader's log, and checks that state.
+func (c *Cluster) onLeaderState(
+	l *Log, s *oracle.LogState, epochs *stream.Epochs, state *mirror.Topic, now record.UnixMillis,
+) {
 	tip := l.endingAt(epochs, s.HighWatermark)
 	for b := tip; b != nil && b.committedAt == 0; b = b.prev {
 		b.committedAt = now
@@ -164,7 +166,7 @@ func (c *Cluster) led(l *Log, s *oracle.LogState, epochs *stream.Epochs, state *
 	c.checkLogStart(l, s.LogStart, state)
 	l.highestStart = max(l.highestStart, s.LogStart)
 	epoch := epochs.Latest()
-	if epoch < l.epoch || epoch < l.cut.Epoch {
+	if epoch < l.epoch || epoch < l.lastTruncation.Epoch {
 		return
 	}
 	if epoch > l.epoch {
@@ -178,9 +180,10 @@ func (c *Cluster) led(l *Log, s *oracle.LogState, epochs *stream.Epochs, state *
 
 // checkLeader compares a new leader's log with the committed one.
 func (c *Cluster) checkLeader(l *Log, s *oracle.LogState, epochs *stream.Epochs) {
-	if last := epochs.At(s.LogEnd - 1); s.LogEnd > max(l.cut.Offset, s.LogStart) && last < l.cut.Epoch {
+	if last := epochs.At(s.LogEnd - 1); s.LogEnd > max(l.lastTruncation.Offset, s.LogStart) &&
+		last < l.lastTruncation.Epoch {
 		c.broken("X5", l, "a rejoin has truncated the partition to offset %d in epoch %d, but the leader of epoch %d "+
-			"has offset %d from epoch %d", l.cut.Offset, l.cut.Epoch, l.epoch, s.LogEnd-1, last)
+			"has offset %d from epoch %d", l.lastTruncation.Offset, l.lastTruncation.Epoch, l.epoch, s.LogEnd-1, last)
 	}
 	kept := l.last
 	for kept != nil && (kept.next > s.LogEnd || kept.next > s.LogStart && epochs.At(kept.next-1) != kept.LeaderEpoch) {
@@ -198,7 +201,7 @@ func (c *Cluster) checkLeader(l *Log, s *oracle.LogState, epochs *stream.Epochs)
 	l.setLast(kept)
 }
 
-// checkLogStart verifies that a read-only topic deletes only what its source has deleted (X2).
+// checkLogStart verifies that a read-only topic deletes only what its source has deleted (oracle X2).
 func (c *Cluster) checkLogStart(l *Log, start record.Offset, state *mirror.Topic) {
 	if start <= l.highestStart || !state.ReadOnly() {
 		return
@@ -208,7 +211,8 @@ func (c *Cluster) checkLogStart(l *Log, start record.Offset, state *mirror.Topic
 	}
 }
 
-// checkStop verifies that a topic stops copying only for a reason (X6).
+// checkStop verifies that a mirror stops copying a topic only if the source topic was deleted, tombstones may have been
+// lost, or an unclean election happened (oracle X6).
 func (c *Cluster) checkStop(t *image.Topic, before *image.Image) {
 	was, is := before.Mirrored(t.ID), c.Image.Mirrored(t.ID)
 	if was == nil || was.State != mirror.Copying || is == nil || is.State != mirror.Stopped {

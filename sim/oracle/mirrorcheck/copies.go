@@ -9,7 +9,8 @@ import (
 	"odradek/sim/mark"
 )
 
-// checkAppend verifies that a read-only topic gets only its source's batches, and the mirror's own markers (X1).
+// checkAppend verifies that a read-only topic receives only batches of its source, and markers that the mirror itself
+// writes (oracle X1).
 func (c *Cluster) checkAppend(l *Log, b *batch, state *mirror.Topic) {
 	aborts := b.Control() && !b.commits
 	source := c.sourceIn(state, l)
@@ -25,30 +26,31 @@ func (c *Cluster) checkAppend(l *Log, b *batch, state *mirror.Topic) {
 	default:
 		problem := c.findOrigin(b, source)
 		if problem != "" && aborts && b.BaseOffset < source.highestStart {
-			c.run.Reach(mark.MirrorOvertaken) // The marker stands for offsets that the source has deleted.
+			c.run.Reach(mark.MirrorOvertaken) // The marker replaces offsets that the source has deleted.
 		} else if problem != "" {
 			c.broken("X1", l, "the mirror has appended the offsets %d to %d, but %s", b.BaseOffset, b.next-1, problem)
 		}
 	}
 }
 
-// findOrigin looks for the source's batch of which b is a copy, in a history that also has the mirror's earlier
-// records. It returns why there is none.
+// findOrigin finds the source batch that b is a copy of, and sets b.origin. The source's log before that batch must
+// match the mirror's earlier records. If there is no such batch, findOrigin returns the reason.
 func (c *Cluster) findOrigin(b *batch, source *Log) (problem string) {
 	problem = "the source has never committed that batch there"
-	for _, theirs := range source.all {
-		if theirs.committedAt == 0 || theirs.BaseOffset != b.BaseOffset || !isCopy(b, theirs, source.Compacted) {
+	for _, sourceBatch := range source.all {
+		if sourceBatch.committedAt == 0 || sourceBatch.BaseOffset != b.BaseOffset ||
+			!isCopy(b, sourceBatch, source.Compacted) {
 			continue
 		}
-		if problem = compareHistories(b.prev, theirs.prev, source); problem == "" {
-			b.origin = theirs
+		if problem = compareHistories(b.prev, sourceBatch.prev, source); problem == "" {
+			b.origin = sourceBatch
 			break
 		}
 	}
 	return problem
 }
 
-// isCopy reports whether a batch has the bytes of another one, or is what compaction leaves of it.
+// isCopy reports whether b has the same bytes as another batch, or could result from compacting that batch.
 func isCopy(b, of *batch, compacted bool) bool {
 	if b.next != of.next || b.ProducerID != of.ProducerID || b.commits != of.commits {
 		return false
@@ -57,19 +59,19 @@ func isCopy(b, of *batch, compacted bool) bool {
 		compacted && !slices.ContainsFunc(b.records, func(r Record) bool { return !slices.Contains(of.records, r) })
 }
 
-// compareHistories describes the first difference between the mirror's log and the source's, each up to a batch. It
-// ignores the offsets that the source has deleted, which no copier can compare.
-func compareHistories(ours, theirs *batch, source *Log) string {
-	if ours == nil || ours.origin != nil && ours.origin == theirs {
+// compareHistories describes the first difference between the mirror's log and the source's log, each up to the given
+// batch. It ignores the offsets that the source has deleted, because the mirror cannot compare them either.
+func compareHistories(mirrorBatch, sourceBatch *batch, source *Log) string {
+	if mirrorBatch == nil || mirrorBatch.origin != nil && mirrorBatch.origin == sourceBatch {
 		return ""
 	}
-	from, have := max(source.highestStart, history(ours)[0].BaseOffset), map[record.Offset]Record{}
-	for _, b := range history(ours) {
+	from, have := max(source.highestStart, batchesUpTo(mirrorBatch)[0].BaseOffset), map[record.Offset]Record{}
+	for _, b := range batchesUpTo(mirrorBatch) {
 		for _, r := range b.records {
 			have[r.Offset] = r
 		}
 	}
-	for _, b := range history(theirs) {
+	for _, b := range batchesUpTo(sourceBatch) {
 		for _, r := range b.records {
 			switch own, ok := have[r.Offset]; {
 			case r.Offset < from || own == r:
@@ -85,25 +87,26 @@ func compareHistories(ours, theirs *batch, source *Log) string {
 
 // mayHaveCompacted reports whether compaction may remove a record: it is a tombstone, aborted or superseded.
 func (l *Log) mayHaveCompacted(r Record) bool {
-	records, _ := visible(l.last)
-	return l.Compacted && !slices.Contains(latest(records), r)
+	records, _ := readCommitted(l.last)
+	return l.Compacted && !slices.Contains(lastValues(records), r)
 }
 
 // Settled reports whether a log has no open transaction.
 func (l *Log) Settled() bool {
-	_, open := visible(l.last)
+	_, open := readCommitted(l.last)
 	return !open
 }
 
-// CheckRead compares what a read_committed consumer has got from a log, between two offsets, with the committed
-// records of want. That is the same log, or its source. Of a compacted log, only each key's last value counts.
+// CheckRead compares the records that a read_committed consumer received from a log in the range [from, to) with the
+// committed records of want. want is either the same log or its source. For a compacted log, only the last value of
+// each key is compared.
 func (c *Cluster) CheckRead(name string, l, want *Log, from, to record.Offset, got []Record) {
-	expected, _ := visible(want.last)
+	expected, _ := readCommitted(want.last)
 	from = max(from, l.highestStart, want.highestStart) // A new leader may have missed a DeleteRecords.
 	outside := func(r Record) bool { return r.Offset < from || r.Offset >= to }
 	expected, got = slices.DeleteFunc(expected, outside), slices.DeleteFunc(got, outside)
 	if l.Compacted {
-		expected, got = latest(expected), latest(got)
+		expected, got = lastValues(expected), lastValues(got)
 	}
 	if !slices.Equal(got, expected) {
 		c.broken(name, l, "from offset %d to %d, a read_committed consumer gets %v, expected %v", from, to, got,

@@ -1,6 +1,6 @@
-// Package mirrorcheck has the oracles of cluster mirroring, X1 to X6. It keeps a model of every log of two clusters,
-// built from the leaders' appends and high watermarks, and shares no decision with the broker or the copier. Start
-// reading at Cluster.
+// Package mirrorcheck implements the oracles X1 to X6, which check cluster mirroring. It keeps a model of every log of
+// two clusters, built from the leaders' appends and high watermarks. It shares no logic with the broker or with the
+// code that copies records. Start reading at Cluster.
 package mirrorcheck
 
 import (
@@ -19,22 +19,23 @@ type Record struct {
 	Tombstone  bool
 }
 
-// batch is a batch that a leader has appended. With prev, the batches of a partition form a tree of all its histories.
+// batch is a batch that a leader has appended. The prev links form a tree of all versions of a partition's log, which
+// branches where leaders diverged.
 type batch struct {
 	record.Batch // without its data
 	next         record.Offset
 	records      []Record
 	commits      bool // it is a commit marker
 
-	prev        *batch // in the log to which it was appended; nil at the start of that log
-	origin      *batch // in the other cluster, if this is a copy
+	prev        *batch // the preceding batch in the log, or nil for the first one
+	origin      *batch // the batch in the other cluster that this one is a copy of, or nil
 	committedAt record.UnixMillis
 }
 
 func (b *batch) transactional() bool { return b.Attributes&record.AttrTransactional != 0 }
 
-// place identifies a batch by its leader epoch and the offset after it.
-type place struct {
+// batchKey identifies a batch by its leader epoch and the offset after it.
+type batchKey struct {
 	epoch record.Epoch
 	next  record.Offset
 }
@@ -52,14 +53,14 @@ type Log struct {
 	highestStart, highestEnd record.Offset
 	last                     *batch // the last committed batch
 	all                      []*batch
-	byPlace                  map[place]*batch
-	epoch                    record.Epoch // of the latest leader
-	cut                      mirror.Cut   // of the latest rejoin
+	byKey                    map[batchKey]*batch
+	epoch                    record.Epoch // the epoch of the latest leader
+	lastTruncation           mirror.Cut   // the truncation of the latest rejoin
 }
 
 // endingAt returns the batch that ends at an offset in a replica with these epochs, or nil.
 func (l *Log) endingAt(epochs *stream.Epochs, next record.Offset) *batch {
-	if b := l.byPlace[place{epochs.At(next - 1), next}]; b != nil {
+	if b := l.byKey[batchKey{epochs.At(next - 1), next}]; b != nil {
 		return b
 	}
 	if epochs.At(next-1) != record.NoEpoch {
@@ -82,8 +83,8 @@ func (l *Log) setLast(b *batch) {
 	}
 }
 
-// history returns the batches up to b in the order of their offsets.
-func history(b *batch) (list []*batch) {
+// batchesUpTo returns the batches up to b in the order of their offsets.
+func batchesUpTo(b *batch) (list []*batch) {
 	for ; b != nil; b = b.prev {
 		list = append(list, b)
 	}
@@ -91,10 +92,11 @@ func history(b *batch) (list []*batch) {
 	return list
 }
 
-// visible returns the records up to a batch that a read_committed consumer gets, and whether a transaction is open.
-func visible(last *batch) (list []Record, open bool) {
+// readCommitted returns the records that a read_committed consumer receives up to the batch last, and whether a
+// transaction is still open there.
+func readCommitted(last *batch) (list []Record, open bool) {
 	pending := map[record.ProducerID][]Record{}
-	for _, b := range history(last) {
+	for _, b := range batchesUpTo(last) {
 		switch {
 		case b.Control() && b.ProducerID == record.ResetProducer:
 			clear(pending)
@@ -113,14 +115,15 @@ func visible(last *batch) (list []Record, open bool) {
 	return list, len(pending) > 0
 }
 
-// Holds reports whether a leader has committed a record. That can be a deposed leader, whose successor has not advanced
-// its high watermark yet.
+// Holds reports whether any leader has committed a record. That may be a deposed leader whose successor has not
+// advanced its high watermark yet.
 func (l *Log) Holds(r Record) bool {
 	return slices.ContainsFunc(l.all, func(b *batch) bool { return b.committedAt > 0 && slices.Contains(b.records, r) })
 }
 
-// History identifies the log between two truncations by a rejoin, which give its offsets to other records.
-func (l *Log) History() string { return fmt.Sprintf("%v/%d", l.ID.Topic, l.cut.Epoch) }
+// History returns an identifier for the current version of the log. It changes when a rejoin truncates the log, because
+// other records then reuse the offsets.
+func (l *Log) History() string { return fmt.Sprintf("%v/%d", l.ID.Topic, l.lastTruncation.Epoch) }
 
 // EpochAt returns the leader epoch of a committed offset, or NoEpoch.
 func (l *Log) EpochAt(offset record.Offset) record.Epoch {
@@ -132,8 +135,8 @@ func (l *Log) EpochAt(offset record.Offset) record.Epoch {
 	return record.NoEpoch
 }
 
-// latest returns the last record of each key, without the deleted keys, in the order of their offsets.
-func latest(records []Record) (list []Record) {
+// lastValues returns the last record of each key, without the deleted keys, in the order of their offsets.
+func lastValues(records []Record) (list []Record) {
 	for i, r := range records {
 		if !r.Tombstone && !slices.ContainsFunc(records[i+1:], func(later Record) bool { return later.Key == r.Key }) {
 			list = append(list, r)

@@ -9,22 +9,23 @@ import (
 	"odradek/sim/mark"
 )
 
-// commit is an offset that a client or a round has sent to a cluster for the pipeline's group.
-type commit struct {
+// offsetCommit is an offset of the test application's group that a client or the mirror has sent to a cluster.
+type offsetCommit struct {
 	log     *Log
 	offset  record.Offset
-	ackedAt record.UnixMillis // 0: it is not acknowledged, or a round has sent it
+	ackedAt record.UnixMillis // 0 if it is not acknowledged, or if the mirror sent it
 }
 
-// Committing records an offset that is about to be sent. Call the result when the cluster has acknowledged it.
+// Committing records an offset commit that is about to be sent. Call the returned function when the cluster has
+// acknowledged the commit.
 func (c *Cluster) Committing(l *Log, offset record.Offset) (acked func(record.UnixMillis)) {
-	x := &commit{log: l, offset: offset}
+	x := &offsetCommit{log: l, offset: offset}
 	c.commits = append(c.commits, x)
 	return func(now record.UnixMillis) { x.ackedAt = now }
 }
 
-// stableCopy returns the source of a log that is being copied, unless either of them may have lost records.
-func (c *Cluster) stableCopy(l *Log) *Log {
+// reliableSource returns the source of a log that is being copied, unless either of them may have lost records.
+func (c *Cluster) reliableSource(l *Log) *Log {
 	state := c.Image.Mirrored(l.ID.Topic)
 	if state == nil || state.State != mirror.Copying || slices.Contains(c.Unclean, l.Topic) ||
 		slices.Contains(c.other.Unclean, l.Topic) {
@@ -33,29 +34,30 @@ func (c *Cluster) stableCopy(l *Log) *Log {
 	return c.SourceOf(l)
 }
 
-// CheckCopiedOffset verifies that the output which preceded an input offset has arrived before it (X3). The source's
-// log output had reached end when that offset was committed.
+// CheckCopiedOffset is called when the mirror copies a committed input offset of the test application. It verifies that
+// the mirror already has the output that the application produced before that commit (oracle X3). output is the output
+// log in the source cluster, and end was its end offset at the time of the commit.
 func (c *Cluster) CheckCopiedOffset(output *Log, end record.Offset) {
 	for _, l := range c.Logs(output.Topic) {
-		// A round does not wait for a topic that was stopped when it began.
-		covered := c.rejoin == nil || c.stableCopy(l) != nil &&
+		// A round of offset copying does not wait for a topic that was stopped when the round began.
+		covered := c.rejoin == nil || c.reliableSource(l) != nil &&
 			c.Image.Mirrored(l.ID.Topic).Generation <= c.Image.Mirror(Name).Point.Covers
-		if c.stableCopy(l) == output && covered && l.End < end {
+		if c.reliableSource(l) == output && covered && l.End < end {
 			c.broken("X3", l, "a round commits an input offset whose output ends at offset %d, but the mirror has "+
 				"only %d offsets", end, l.End)
 		}
 	}
 }
 
-// checkPoint verifies that a topic has all records and offsets that its source committed before a new recovery point
-// (X3).
+// checkPoint runs when the mirror reports a new recovery point. It verifies that a mirrored topic has all records and
+// group offsets that its source committed before the time of that recovery point (oracle X3).
 func (c *Cluster) checkPoint(t *image.Topic, before *image.Image) {
 	m, was, state := c.Image.Mirror(Name), before.Mirror(Name), c.Image.Mirrored(t.ID)
 	if m == nil || state == nil || was != nil && was.Point == m.Point || state.Generation > m.Point.Covers {
 		return
 	}
 	for _, l := range c.Logs(t.Name) {
-		source := c.stableCopy(l)
+		source := c.reliableSource(l)
 		if source == nil {
 			continue
 		}
@@ -66,12 +68,12 @@ func (c *Cluster) checkPoint(t *image.Topic, before *image.Image) {
 					"committed at %d", m.Point.Time, b.next-1, b.committedAt)
 			}
 		}
-		for _, theirs := range c.other.commits {
-			covers := func(x *commit) bool { return x.log == l && x.offset >= theirs.offset }
-			if theirs.log == source && theirs.ackedAt > 0 && theirs.ackedAt < m.Point.Time &&
+		for _, sourceCommit := range c.other.commits {
+			covers := func(x *offsetCommit) bool { return x.log == l && x.offset >= sourceCommit.offset }
+			if sourceCommit.log == source && sourceCommit.ackedAt > 0 && sourceCommit.ackedAt < m.Point.Time &&
 				!slices.ContainsFunc(c.commits, covers) {
 				c.broken("X3", l, "the recovery point is %d, but the mirror lacks the group's offset %d, which the "+
-					"source committed at %d", m.Point.Time, theirs.offset, theirs.ackedAt)
+					"source committed at %d", m.Point.Time, sourceCommit.offset, sourceCommit.ackedAt)
 			}
 		}
 	}

@@ -9,16 +9,21 @@ import (
 	"odradek/sim/mark"
 )
 
-// rejoin has the files that the operator's rejoin commands have made durable.
-type rejoin struct {
+// After a failover, the operator rejoins the old cluster as a mirror of the new one. A rejoin saves the records that
+// only the old cluster has to files, and then truncates its logs. This file verifies that no record is lost in that
+// process.
+
+// rejoinState holds the records that the operator's rejoin commands have durably saved to files.
+type rejoinState struct {
 	saved   map[*Log][]Record
-	sources []*Log // when the latest command began. The source may delete a topic after the comparison.
+	sources []*Log // the source's logs when the latest command began; the source may delete a topic later
 }
 
-// BeginRejoin is called before each rejoin command of the operator. Without one, nothing may remove a copy's records.
+// BeginRejoin is called before each rejoin command of the operator. Only a rejoin may remove records from a mirrored
+// topic.
 func (c *Cluster) BeginRejoin() {
 	if c.rejoin == nil {
-		c.rejoin = &rejoin{saved: map[*Log][]Record{}}
+		c.rejoin = &rejoinState{saved: map[*Log][]Record{}}
 	}
 	c.rejoin.sources = c.other.Logs(c.topics...)
 }
@@ -31,7 +36,7 @@ func (c *Cluster) Saved(topic string, partition int32, records []Record) {
 	}
 }
 
-// checkRemoval looks for metadata that truncates or deletes a read-only log (X2 and X5).
+// checkRemoval checks a metadata change that truncates or deletes a read-only log (oracles X2 and X5).
 func (c *Cluster) checkRemoval(l *Log, before *image.Image) {
 	_, exists := c.Image.TopicByID(l.ID.Topic)
 	cuts := c.Image.Mirrored(l.ID.Topic).Partition(l.ID.Partition).Cuts
@@ -39,7 +44,7 @@ func (c *Cluster) checkRemoval(l *Log, before *image.Image) {
 	switch {
 	case !exists && before.Mirrored(l.ID.Topic).ReadOnly():
 		c.run.Reach(mark.MirrorRecreated)
-	case exists && len(cuts) > 0 && cuts[len(cuts)-1] != l.cut:
+	case exists && len(cuts) > 0 && cuts[len(cuts)-1] != l.lastTruncation:
 		cut = cuts[len(cuts)-1]
 	default:
 		return
@@ -63,15 +68,16 @@ func (c *Cluster) checkRemoval(l *Log, before *image.Image) {
 		c.checkSuperseded(l, kept)
 	}
 	if exists {
-		l.cut = cut
+		l.lastTruncation = cut
 		l.setLast(kept)
 	}
 }
 
-// checkSuperseded verifies that a truncation makes no record current that compaction may have removed (X5).
+// checkSuperseded verifies that, after a truncation, the last value of each key is not a record that compaction may
+// already have removed (oracle X5).
 func (c *Cluster) checkSuperseded(l *Log, kept *batch) {
-	records, _ := visible(kept)
-	for _, r := range latest(records) {
+	records, _ := readCommitted(kept)
+	for _, r := range lastValues(records) {
 		if l.mayHaveCompacted(r) {
 			c.broken("X5", l, "a rejoin truncates the records that have superseded %+v, which may be compacted away", r)
 			return
@@ -79,30 +85,31 @@ func (c *Cluster) checkSuperseded(l *Log, kept *batch) {
 	}
 }
 
-// checkSaved verifies that the files have every committed record of a log that the source has not committed (X5).
+// checkSaved verifies that the saved files contain every committed record of a log that the source does not have
+// (oracle X5).
 func (c *Cluster) checkSaved(l *Log) {
-	ours, _ := visible(l.last)
+	localRecords, _ := readCommitted(l.last)
 	if l.Compacted {
-		ours = latest(ours)
+		localRecords = lastValues(localRecords)
 	}
-	var theirs []Record
+	var sourceRecords []Record
 	for _, source := range slices.Concat(c.other.Logs(l.Topic), c.rejoin.sources) {
 		if source.Topic == l.Topic && source.ID.Partition == l.ID.Partition {
-			theirs = append(theirs, source.everVisible()...)
+			sourceRecords = append(sourceRecords, source.everVisible()...)
 		}
 	}
-	for _, r := range ours {
-		if r.Offset >= l.highestStart && !slices.Contains(theirs, r) && !slices.Contains(c.rejoin.saved[l], r) {
+	for _, r := range localRecords {
+		if r.Offset >= l.highestStart && !slices.Contains(sourceRecords, r) && !slices.Contains(c.rejoin.saved[l], r) {
 			c.broken("X5", l, "a rejoin gives up the committed record %+v, which is neither on the source nor saved", r)
 			return
 		}
 	}
 }
 
-// everVisible returns the records that were visible in any committed history. An unclean election can remove them from
+// everVisible returns the records that were visible to consumers at any time. An unclean election can remove them from
 // the source after a rejoin has compared the logs.
 func (l *Log) everVisible() []Record {
-	list, _ := visible(l.last)
+	list, _ := readCommitted(l.last)
 	for _, b := range l.all {
 		if l.Losses > 0 && b.committedAt > 0 && !b.transactional() {
 			list = append(list, b.records...)
@@ -111,7 +118,7 @@ func (l *Log) everVisible() []Record {
 	return list
 }
 
-// Copied returns the end of the records that a promoted log has copied.
+// Copied returns the offset up to which a promoted log had copied its source.
 func (c *Cluster) Copied(l *Log) record.Offset {
 	return c.Image.Mirrored(l.ID.Topic).Partition(l.ID.Partition).Seal.Copied
 }

@@ -40,7 +40,8 @@ type Use struct {
 	atMs         int64
 }
 
-// Owed holds the time until which a connection must stay throttled after its last response.
+// Owed is the throttle state of a connection. It holds the time until which the connection must stay throttled after
+// its last response.
 type Owed struct {
 	untilMs int64
 }

@@ -1,4 +1,5 @@
-// Package shape has the rules that hold for the responses to all request types. Start reading at Mismatch.
+// Package shape checks the structural rules that apply to the responses of all request types. Start reading at
+// Mismatch.
 package shape
 
 import (
@@ -40,7 +41,8 @@ func Mismatch(asked []string, resp kmsg.Response) string {
 	return ""
 }
 
-// Unnamed describes a response whose results do not name the entities or resources of its request, or returns "".
+// Unnamed describes a response whose results are not for the entities or resources that its request named, or returns
+// "".
 func Unnamed(req kmsg.Request, resp kmsg.Response) string {
 	for _, path := range [][2]string{{"Entries", "Entity"}, {"Resources", "ResourceName"}} {
 		asked, got := namesIn(req, path), namesIn(resp, path)
@@ -76,8 +78,8 @@ func Duplicate(resp kmsg.Response) string {
 	return ""
 }
 
-// Unexplained describes a top-level error that a user cannot understand without the message that it lacks, or returns
-// "".
+// Unexplained describes a response that has a top-level error code but lacks the message that a user needs to
+// understand it. It returns "" for any other response.
 func Unexplained(resp kmsg.Response) string {
 	body := reflect.ValueOf(resp).Elem()
 	code, message := body.FieldByName("ErrorCode"), body.FieldByName("ErrorMessage")

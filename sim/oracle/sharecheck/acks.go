@@ -9,7 +9,7 @@ import (
 	"odradek/sim/oracle"
 )
 
-// The acknowledgement types.
+// These are the acknowledgement types of share consumers.
 const (
 	ackAccept  = 1
 	ackRelease = 2
@@ -28,7 +28,7 @@ type requestID struct {
 	correlation int32
 }
 
-// request is a share consumer's request without a response.
+// request is a share consumer's request that has no response yet.
 type request struct {
 	sessionID
 	at          clock.Time
@@ -36,9 +36,10 @@ type request struct {
 	acks        []ack
 }
 
-// ack is the acknowledgement of one offset that was not below the start offset when it arrived.
+// ack is the acknowledgement of one offset. Offsets that were below the start offset when the request arrived have no
+// ack.
 type ack struct {
-	load   *load
+	leader *leaderState
 	offset int64
 	kind   int8
 	held   *lock // nil if the member did not hold the record
@@ -94,22 +95,22 @@ func (c *Checker) onRequest(proc *process, r *contract.Request) {
 }
 
 func (c *Checker) addAcks(proc *process, req *request, partition int32, first, last int64, kinds []int8) {
-	l := proc.loads[c.partition(req.group, partition)]
+	l := proc.leaders[c.partition(req.group, partition)]
 	if l == nil || l.g.start < 0 { // the offsets may be below a start offset that is not stored yet
 		return
 	}
 	for o := max(first, l.g.start); o <= last; o++ {
-		a := ack{load: l, offset: o, kind: kinds[min(int(o-first), len(kinds)-1)]}
+		a := ack{leader: l, offset: o, kind: kinds[min(int(o-first), len(kinds)-1)]}
 		held := l.locks[o]
 		if held != nil && held.member == req.member &&
-			(l.superseded() || !l.released(o, held.count) && !l.g.settled(o)) {
+			(l.superseded() || !l.released(o, held.count) && !l.g.isUndeliverable(o)) {
 			a.held = held
 			l.g.history(o).acks |= 1 << a.kind
 			if a.kind != ackRenew && held.ackedAt == 0 && held.orphanedAt == 0 {
 				held.ackedAt = c.run.Event()
 			}
 		}
-		c.count(a.held == nil, mark.ShareAckNotHeld)
+		c.reachIf(a.held == nil, mark.ShareAckNotHeld)
 		req.acks = append(req.acks, a)
 	}
 	for o := first; o <= last && o < l.g.start; o++ { // a superseded leader still has these locks
@@ -121,8 +122,8 @@ func (c *Checker) addAcks(proc *process, req *request, partition int32, first, l
 
 func (c *Checker) endSession(proc *process, id sessionID) {
 	delete(proc.sessions, id)
-	for p, l := range proc.loads { // any order: loads are independent
-		for _, held := range l.locks { // any order: so are locks
+	for p, l := range proc.leaders { // any order: leaders are independent
+		for _, held := range l.locks { // any order: locks are independent
 			if p.group.ID == id.group && held.member == id.member && held.orphanedAt == 0 {
 				held.orphanedAt = c.run.Event()
 			}
@@ -164,17 +165,18 @@ func (c *Checker) onAssigned(group string, assignment *kmsg.ShareGroupHeartbeatR
 	}
 }
 
-// onAcknowledged requires that only holders succeed, and only after their change is committed.
+// onAcknowledged verifies that an acknowledgement succeeds only if the member holds the record's lock, and only after
+// the resulting state change is committed.
 func (c *Checker) onAcknowledged(proc *process, req *request, p *partition, code int16) {
 	for _, a := range req.acks {
-		switch l := a.load; {
+		switch l := a.leader; {
 		case l.p != p || code != 0:
 		case a.held == nil:
 			c.broken("H1", p, "node %d let %s acknowledge offset %d, which it does not hold", proc.node, req.member,
 				a.offset)
 		case a.kind == ackRenew:
 			a.held.deadline = req.at + p.group.Lock
-		case !l.g.settled(a.offset) && (a.kind != ackRelease || !l.released(a.offset, a.held.count)):
+		case !l.g.isUndeliverable(a.offset) && (a.kind != ackRelease || !l.released(a.offset, a.held.count)):
 			c.broken("H2", p, "node %d confirmed acknowledgement type %d of offset %d, but the committed state is %+v",
 				proc.node, a.kind, a.offset, l.g.at(a.offset))
 		case a.kind == ackReject && p.group.DeadLetters && !l.g.history(a.offset).archiving:
@@ -184,16 +186,17 @@ func (c *Checker) onAcknowledged(proc *process, req *request, p *partition, code
 	}
 }
 
-// CheckConfirmed requires that an accept or reject is committed if a client reports its success.
+// CheckConfirmed is called when a client reports that it has accepted or rejected a record. It verifies that this
+// result is committed.
 func (c *Checker) CheckConfirmed(group string, index int32, offset int64) {
 	p := c.partition(group, index)
 	for _, g := range p.generations {
-		if g.settled(offset) {
+		if g.isUndeliverable(offset) {
 			return
 		}
 	}
 	// A leader ignores offsets below its start offset, which may not be stored yet after a reset.
-	if c.count(len(p.generations) > 1 && p.generations[len(p.generations)-1].start < 0, mark.ExemptShareReset) {
+	if c.reachIf(len(p.generations) > 1 && p.generations[len(p.generations)-1].start < 0, mark.ExemptShareReset) {
 		return
 	}
 	c.broken("H2", p, "a client reported that offset %d is finished, but that was never committed", offset)

@@ -49,7 +49,7 @@ type Rules struct {
 	AddsPartition        bool // the source topic gets its last partition during the run
 }
 
-// Checker is the oracle. Event numbers order what it sees.
+// Checker is the share group oracle. It orders its observations by event number.
 type Checker struct {
 	run    oracle.Run
 	rules  Rules
@@ -61,7 +61,7 @@ type Checker struct {
 	sources    []*source
 	partitions []*partition
 	processes  map[record.NodeID]*process
-	resets     map[string]int // by group: the requests that may discard its state
+	resets     map[string]int // for each group, the number of requests that may discard its state
 
 	// StoredWrites are the successful Write and Initialize requests.
 	StoredWrites []contract.Call
@@ -93,9 +93,9 @@ type process struct {
 	life     uint32
 	calls    map[contract.CallID]sentCall
 	requests map[requestID]*request
-	fenced   map[requestID][]*partition // writes that must fail
+	mustFail map[requestID][]*partition // writes that must fail
 	sessions map[sessionID]contract.ConnID
-	loads    map[*partition]*load
+	leaders  map[*partition]*leaderState
 }
 
 type sentCall struct {
@@ -131,8 +131,9 @@ func (c *Checker) broken(name string, p *partition, format string, args ...any) 
 	c.run.Broken(name, p.String()+": "+fmt.Sprintf(format, args...))
 }
 
-// count returns reached, and counts a rare state or the use of an exemption.
-func (c *Checker) count(reached bool, m mark.Mark) bool {
+// reachIf records the coverage mark m if reached is true, and returns reached. The mark stands for a rare state or for
+// the use of an exemption.
+func (c *Checker) reachIf(reached bool, m mark.Mark) bool {
 	if reached {
 		c.run.Reach(m)
 	}
@@ -145,9 +146,9 @@ func (c *Checker) Observe(s *oracle.Step, now clock.Time, newest *image.Image) {
 	proc := c.processes[s.Node]
 	if proc == nil || proc.life != s.Life {
 		proc = &process{node: s.Node, life: s.Life, calls: map[contract.CallID]sentCall{},
-			fenced:   map[requestID][]*partition{},
+			mustFail: map[requestID][]*partition{},
 			requests: map[requestID]*request{}, sessions: map[sessionID]contract.ConnID{},
-			loads: map[*partition]*load{}}
+			leaders: map[*partition]*leaderState{}}
 		c.processes[s.Node] = proc
 	}
 	c.followLogs(s)
@@ -186,7 +187,7 @@ func (c *Checker) onCall(proc *process, call *contract.Call) {
 	case *kmsg.WriteShareGroupStateRequest:
 		for _, t := range req.Topics {
 			for _, w := range t.Partitions {
-				if l := proc.loads[c.partition(req.GroupID, w.Partition)]; l != nil && l.epoch == w.LeaderEpoch {
+				if l := proc.leaders[c.partition(req.GroupID, w.Partition)]; l != nil && l.epoch == w.LeaderEpoch {
 					c.checkWrite(l, w.StateBatches)
 				}
 			}
@@ -198,7 +199,7 @@ func (c *Checker) onCall(proc *process, call *contract.Call) {
 	proc.calls[call.ID] = sentCall{*call, c.run.Event()}
 }
 
-// Unfinished describes a share partition that has unfinished records, or returns "" (H8).
+// Unfinished describes a share partition that has unfinished records, or returns "" (oracle H8).
 func (c *Checker) Unfinished() string {
 	for _, p := range c.partitions {
 		switch g := p.current(); {

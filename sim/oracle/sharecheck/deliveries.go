@@ -8,21 +8,21 @@ import (
 	"odradek/sim/mark"
 )
 
-// load is a share partition on a leader, during one leader epoch and one generation.
-type load struct {
+// leaderState is the state of a share partition on one leader, for one leader epoch and one generation.
+type leaderState struct {
 	p      *partition
 	g      *generation
 	node   record.NodeID
 	epoch  int32
-	loaded version
-	locks  map[int64]*lock // the latest of each offset
+	loaded stateVersion
+	locks  map[int64]*lock // the latest lock of each offset
 }
 
-// superseded reports whether a later leader has requested the state. Acquisitions are not stored, so
-// this leader finds out only from its next write or from the metadata.
-func (l *load) superseded() bool { return l.epoch < l.p.newestEpoch }
+// superseded reports whether a later leader has requested the partition's state. Acquisitions are not stored, so this
+// leader learns of its successor only from its next write or from the metadata.
+func (l *leaderState) superseded() bool { return l.epoch < l.p.newestEpoch }
 
-// lock is one delivery of an offset.
+// lock is the acquisition lock of one delivery of an offset.
 type lock struct {
 	member     string
 	count      int16
@@ -39,7 +39,7 @@ func (c *Checker) onFetched(proc *process, wall record.UnixMillis, req *request,
 			p := c.partition(req.group, r.Partition)
 			c.onAcknowledged(proc, req, p, r.AcknowledgeErrorCode)
 			for _, a := range r.AcquiredRecords {
-				l := proc.loads[p]
+				l := proc.leaders[p]
 				if l == nil || l.g.start < 0 {
 					c.broken("H4", p, "node %d delivered offset %d before a start offset was stored", proc.node,
 						a.FirstOffset)
@@ -65,51 +65,53 @@ func (c *Checker) onFetched(proc *process, wall record.UnixMillis, req *request,
 	}
 }
 
-func (l *load) released(offset int64, count int16) bool {
+func (l *leaderState) released(offset int64, count int16) bool {
 	_, ok := l.g.history(offset).releasedAt[count]
 	return ok
 }
 
-// checkDelivery checks H1, H2 and H3.
-func (c *Checker) checkDelivery(l *load, offset int64, member string, count int16) {
+// checkDelivery verifies that a delivered record is not locked by another delivery (oracle H1), is not finished (H2),
+// and has the correct delivery count (H3).
+func (c *Checker) checkDelivery(l *leaderState, offset int64, member string, count int16) {
 	p, previous, held := l.p, l.loaded.at(offset).count, l.locks[offset]
 	if held != nil {
 		previous = held.count
 	}
-	c.count(!l.g.live(), mark.ExemptShareReset)
+	c.reachIf(!l.g.live(), mark.ExemptShareReset)
 	switch {
 	case held != nil && !l.released(offset, held.count):
 		c.broken("H1", p, "node %d delivered offset %d to %s, but no release by its holder %s is committed",
 			l.node, offset, member, held.member)
-	case l.loaded.settled(offset), l.g.settled(offset) && !c.count(l.superseded(), mark.ExemptShareDeposedLeader):
+	case l.loaded.isUndeliverable(offset), l.g.isUndeliverable(offset) &&
+		!c.reachIf(l.superseded(), mark.ExemptShareDeposedLeader):
 		c.broken("H2", p, "node %d delivered the finished offset %d to %s (start offset %d, stored as %+v)",
 			l.node, offset, member, l.g.start, l.g.at(offset))
 	case count != previous+1 || count > p.group.DeliveryLimit:
 		c.broken("H3", p, "node %d delivered offset %d with count %d after count %d; the limit is %d",
 			l.node, offset, count, previous, p.group.DeliveryLimit)
-	case count <= l.g.at(offset).count && !c.count(l.superseded(), mark.ExemptShareDeposedLeader):
+	case count <= l.g.at(offset).count && !c.reachIf(l.superseded(), mark.ExemptShareDeposedLeader):
 		c.broken("H3", p, "node %d delivered offset %d with count %d, but count %d is already committed",
 			l.node, offset, count, l.g.at(offset).count)
 	}
 }
 
 // checkEligible checks the isolation level, the window, the back-off and the delay.
-func (c *Checker) checkEligible(l *load, offset int64, count int16, wall record.UnixMillis) {
+func (c *Checker) checkEligible(l *leaderState, offset int64, count int16, wall record.UnixMillis) {
 	p, g, r := l.p, l.p.group, &l.p.source.records[offset]
 	if g.ReadCommitted && (r.aborted || p.source.unstable(offset)) {
 		c.broken("H7", p, "node %d delivered offset %d (aborted: %t, in or after an open transaction: %t)", l.node,
 			offset, r.aborted, p.source.unstable(offset))
 	}
-	c.count(g.ReadCommitted && p.source.followsOpen(offset), mark.ExemptDeletedTransaction)
+	c.reachIf(g.ReadCommitted && p.source.followsOpen(offset), mark.ExemptDeletedTransaction)
 	used := r.batchStart - l.g.start
 	if g.WindowUnfinished || g.Backoff > 0 {
 		used -= int64(l.g.completed)
 	}
-	if c.count(used+offset-r.batchStart+1 >= g.Window, mark.ShareWindowFull) && used >= g.Window {
+	if c.reachIf(used+offset-r.batchStart+1 >= g.Window, mark.ShareWindowFull) && used >= g.Window {
 		c.broken("share-limits", p, "node %d delivered offset %d, although %d earlier records fill the window of %d",
 			l.node, offset, used, g.Window)
 	}
-	if c.count(count > 1 && g.Backoff > 0, mark.ShareBackedOff) {
+	if c.reachIf(count > 1 && g.Backoff > 0, mark.ShareBackedOff) {
 		waited, want := c.now-l.g.history(offset).releasedAt[count-1], min(g.Backoff<<(count-2), g.BackoffMax)
 		if waited < want {
 			c.broken("share-limits", p, "delivery %d of offset %d came after %v, but the back-off is %v", count, offset,
@@ -122,8 +124,9 @@ func (c *Checker) checkEligible(l *load, offset int64, count int16, wall record.
 	}
 }
 
-// checkWrite requires that no lock ends early, and that a session's end releases all of its records.
-func (c *Checker) checkWrite(l *load, batches []kmsg.WriteShareGroupStateRequestTopicPartitionStateBatch) {
+// checkWrite checks a write of share state. No lock may end before it expires unless its holder acknowledged it or lost
+// its session. When a session ends, all of its records must be released.
+func (c *Checker) checkWrite(l *leaderState, batches []kmsg.WriteShareGroupStateRequestTopicPartitionStateBatch) {
 	var builtAfter int64 // the write was built in or after this event
 	for _, b := range batches {
 		for o := b.FirstOffset; o <= b.LastOffset; o++ {
@@ -133,7 +136,7 @@ func (c *Checker) checkWrite(l *load, batches []kmsg.WriteShareGroupStateRequest
 			}
 			switch held.written = true; {
 			case c.now >= held.deadline:
-				c.count(held.ackedAt == 0 && held.orphanedAt == 0, mark.ShareLockExpired)
+				c.reachIf(held.ackedAt == 0 && held.orphanedAt == 0, mark.ShareLockExpired)
 			case held.ackedAt != 0:
 				builtAfter = max(builtAfter, held.ackedAt)
 			case held.orphanedAt != 0:

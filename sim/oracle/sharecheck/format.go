@@ -2,7 +2,7 @@ package sharecheck
 
 import "encoding/binary"
 
-// The stored delivery states.
+// These are the delivery states as they are stored in the share state topic.
 const (
 	available    = 0
 	acknowledged = 2
@@ -12,19 +12,20 @@ const (
 
 type stateBatch struct {
 	first, last int64
-	stored
+	deliveryState
 }
 
-// stored is the durable state of one offset.
-type stored struct {
+// deliveryState is the durable state of one offset.
+type deliveryState struct {
 	state int8
 	count int16
 }
 
-func (s stored) finished() bool { return s.state == acknowledged || s.state == archived }
+func (s deliveryState) finished() bool { return s.state == acknowledged || s.state == archived }
 
-// outranks is the rule for overlapping batches: the higher count wins, then the higher state.
-func (s stored) outranks(o stored) bool {
+// outranks reports whether s takes precedence over o where two state batches overlap. The higher delivery count wins,
+// and then the higher state.
+func (s deliveryState) outranks(o deliveryState) bool {
 	return s.count > o.count || s.count == o.count && s.state > o.state
 }
 
@@ -35,30 +36,30 @@ type stateRecord struct {
 	snapshot   bool
 	stateEpoch int32
 	start      int64
-	created    int64 // of a snapshot: when the state was initialized
+	created    int64 // for a snapshot, the time at which the state was initialized
 	completed  int32
 	batches    []stateBatch
 }
 
-// fields reads Kafka's encoding. It panics at a truncated record, which fails the run.
-type fields []byte
+// fieldReader reads Kafka's encoding. It panics at a truncated record, which fails the run.
+type fieldReader []byte
 
-func (f *fields) take(n int) (taken fields) {
+func (f *fieldReader) take(n int) (taken fieldReader) {
 	taken, *f = (*f)[:n], (*f)[n:]
 	return taken
 }
 
-func (f *fields) int16() int16 { return int16(binary.BigEndian.Uint16(f.take(2))) }
-func (f *fields) int32() int32 { return int32(binary.BigEndian.Uint32(f.take(4))) }
-func (f *fields) int64() int64 { return int64(binary.BigEndian.Uint64(f.take(8))) }
+func (f *fieldReader) int16() int16 { return int16(binary.BigEndian.Uint16(f.take(2))) }
+func (f *fieldReader) int32() int32 { return int32(binary.BigEndian.Uint32(f.take(4))) }
+func (f *fieldReader) int64() int64 { return int64(binary.BigEndian.Uint64(f.take(8))) }
 
-func (f *fields) uvarint() int {
+func (f *fieldReader) uvarint() int {
 	v, n := binary.Uvarint(*f)
 	f.take(n)
 	return int(v)
 }
 
-func parseStateRecord(key, value fields) stateRecord {
+func parseStateRecord(key, value fieldReader) stateRecord {
 	r := stateRecord{snapshot: key.int16() == 0, completed: -1}
 	r.group = string(key.take(int(key.int16())))
 	key.take(16) // topic ID
@@ -76,7 +77,7 @@ func parseStateRecord(key, value fields) stateRecord {
 	}
 	for range value.uvarint() - 1 {
 		first, last, state := value.int64(), value.int64(), value.take(1)
-		r.batches = append(r.batches, stateBatch{first, last, stored{int8(state[0]), value.int16()}})
+		r.batches = append(r.batches, stateBatch{first, last, deliveryState{int8(state[0]), value.int16()}})
 		value.uvarint() // no tagged fields
 	}
 	for range value.uvarint() {

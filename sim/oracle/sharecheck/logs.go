@@ -13,7 +13,7 @@ import (
 type committedLog struct {
 	id         stream.ID
 	topic      string
-	tails      [][]record.Batch // by node ID: the batches from end onward
+	tails      [][]record.Batch // for each node ID, the batches at or after the offset end
 	start, end record.Offset
 }
 
@@ -93,7 +93,7 @@ func (c *Checker) commit(l *committedLog, tail *[]record.Batch, highWatermark re
 	}
 }
 
-// source is everything that was ever committed to a partition of the source topic.
+// source holds every record that was ever committed to a partition of the source topic.
 type source struct {
 	index        int32
 	compacted    bool

@@ -2,7 +2,8 @@ package sharecheck
 
 import "fmt"
 
-// Unpruned describes a state log that still has records before its oldest needed snapshot, or returns "".
+// Unpruned describes a partition of the share state topic that still has records before the oldest snapshot that is
+// needed. It returns "" if there is none.
 func (c *Checker) Unpruned() string {
 	for _, l := range c.logs {
 		needed, used := l.end, false

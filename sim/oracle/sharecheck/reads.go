@@ -10,16 +10,16 @@ import (
 )
 
 // find returns the newest generation that had a matching version at or after an event.
-func (p *partition) find(since int64, matches func(*generation, *version) bool) *generation {
+func (p *partition) find(since int64, matches func(*generation, *stateVersion) bool) *generation {
 	for _, g := range slices.Backward(p.generations) {
-		if slices.ContainsFunc(g.versions, func(v *version) bool { return v.until >= since && matches(g, v) }) {
+		if slices.ContainsFunc(g.versions, func(v *stateVersion) bool { return v.until >= since && matches(g, v) }) {
 			return g
 		}
 	}
 	return nil
 }
 
-// onStateResponse checks a share coordinator's response where it arrives.
+// onStateResponse checks a share coordinator's response when the requesting node receives it.
 func (c *Checker) onStateResponse(proc *process, call sentCall, response kmsg.Response) {
 	succeeded := false
 	switch resp := response.(type) {
@@ -42,7 +42,7 @@ func (c *Checker) onStateResponse(proc *process, call sentCall, response kmsg.Re
 				succeeded = succeeded && r.ErrorCode == 0
 			}
 		}
-		c.count(!succeeded, mark.ShareWriteFailed)
+		c.reachIf(!succeeded, mark.ShareWriteFailed)
 	case *kmsg.InitializeShareGroupStateResponse:
 		succeeded = len(resp.Topics) > 0
 		for _, t := range resp.Topics {
@@ -65,7 +65,7 @@ func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupSta
 	}
 	req := call.Body.(*kmsg.ReadShareGroupStateRequest)
 	p := c.partition(req.GroupID, r.Partition)
-	l := &load{p: p, node: proc.node, loaded: version{start: r.StartOffset}, locks: map[int64]*lock{}}
+	l := &leaderState{p: p, node: proc.node, loaded: stateVersion{start: r.StartOffset}, locks: map[int64]*lock{}}
 	for _, t := range req.Topics {
 		for _, asked := range t.Partitions {
 			if asked.Partition == r.Partition {
@@ -74,25 +74,25 @@ func (c *Checker) onLoad(proc *process, call sentCall, r *kmsg.ReadShareGroupSta
 		}
 	}
 	for _, b := range r.StateBatches {
-		l.loaded.merge(stateBatch{b.FirstOffset, b.LastOffset, stored{b.DeliveryState, b.DeliveryCount}})
-		c.count(b.DeliveryState == archiving, mark.ShareArchivingLoaded)
+		l.loaded.merge(stateBatch{b.FirstOffset, b.LastOffset, deliveryState{b.DeliveryState, b.DeliveryCount}})
+		c.reachIf(b.DeliveryState == archiving, mark.ShareArchivingLoaded)
 	}
-	c.count(slices.Contains(l.loaded.offsets, stored{}), mark.ShareHoleLoaded)
-	matches := func(g *generation, v *version) bool {
+	c.reachIf(slices.Contains(l.loaded.offsets, deliveryState{}), mark.ShareHoleLoaded)
+	matches := func(g *generation, v *stateVersion) bool {
 		return g.stateEpoch == r.StateEpoch && v.start == r.StartOffset && slices.Equal(v.offsets, l.loaded.offsets)
 	}
 	if l.g = c.findRead(p, call, matches); l.g == nil {
 		c.broken("H5", p, "node %d returned state epoch %d, start offset %d and the batches %v, which was not the "+
 			"committed state during the request", call.Node, r.StateEpoch, r.StartOffset, r.StateBatches)
-	} else if old := proc.loads[p]; old == nil || old.epoch < l.epoch || old.epoch == l.epoch && old.g != l.g {
-		proc.loads[p], l.g.loadedEpoch = l, max(l.g.loadedEpoch, l.epoch)
+	} else if old := proc.leaders[p]; old == nil || old.epoch < l.epoch || old.epoch == l.epoch && old.g != l.g {
+		proc.leaders[p], l.g.loadedEpoch = l, max(l.g.loadedEpoch, l.epoch)
 	}
 }
 
 // findRead returns the generation whose state a coordinator has returned, or nil.
-func (c *Checker) findRead(p *partition, call sentCall, matches func(*generation, *version) bool) *generation {
+func (c *Checker) findRead(p *partition, call sentCall, matches func(*generation, *stateVersion) bool) *generation {
 	g := p.find(call.event, matches)
-	if g == nil && c.count(c.deposed(p, call.Node), mark.ExemptShareDeposedCoordinator) {
+	if g == nil && c.reachIf(c.deposed(p, call.Node), mark.ExemptShareDeposedCoordinator) {
 		return p.find(0, matches)
 	}
 	return g
@@ -108,7 +108,7 @@ func (c *Checker) deposed(p *partition, coordinator record.NodeID) bool {
 
 func (c *Checker) checkSummary(call sentCall, r *kmsg.ReadShareGroupStateSummaryResponseTopicPartition) {
 	p := c.partition(call.Body.(*kmsg.ReadShareGroupStateSummaryRequest).GroupID, r.Partition)
-	if r.ErrorCode == 0 && r.StartOffset >= 0 && c.findRead(p, call, func(g *generation, v *version) bool {
+	if r.ErrorCode == 0 && r.StartOffset >= 0 && c.findRead(p, call, func(g *generation, v *stateVersion) bool {
 		return g.stateEpoch == r.StateEpoch && v.start == r.StartOffset && v.completed == r.DeliveryCompleteCount
 	}) == nil {
 		c.broken("H5", p, "node %d returned start offset %d and completed count %d, which was not the committed "+
@@ -116,10 +116,10 @@ func (c *Checker) checkSummary(call sentCall, r *kmsg.ReadShareGroupStateSummary
 	}
 }
 
-// CheckLag requires that a reported lag follows from a committed state and a committed log end.
+// CheckLag verifies that a reported lag is consistent with some committed state and some committed log end offset.
 func (c *Checker) CheckLag(group string, index int32, start, lag int64) {
 	p := c.partition(group, index)
-	if start >= 0 && p.find(0, func(_ *generation, v *version) bool {
+	if start >= 0 && p.find(0, func(_ *generation, v *stateVersion) bool {
 		end := start + int64(v.completed) + lag
 		return v.start == start && lag >= 0 &&
 			(lag == 0 || end == p.source.end() || end < p.source.end() && p.source.records[end].batchStart == end)

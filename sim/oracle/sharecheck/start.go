@@ -9,7 +9,7 @@ func (c *Checker) AddingPartition() {
 	}
 }
 
-// checkFirstStart checks the start offset of a new generation, unless an operator may have chosen it (H4).
+// checkFirstStart checks the start offset of a new generation, unless an operator may have chosen it (oracle H4).
 func (c *Checker) checkFirstStart(p *partition, start int64) {
 	original := !c.rules.AddsPartition || p.source.index < c.rules.Partitions-1
 	switch {
@@ -21,8 +21,8 @@ func (c *Checker) checkFirstStart(p *partition, start int64) {
 	}
 }
 
-// repeatedBy reports whether a record repeats the initialization that began the generation.
-func (g *generation) repeatedBy(r stateRecord) bool {
+// isRepeatedInit reports whether a record repeats the initialization that began the generation.
+func (g *generation) isRepeatedInit(r stateRecord) bool {
 	switch first := g.versions[0].start; {
 	case !r.snapshot:
 		return false

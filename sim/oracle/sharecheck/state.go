@@ -10,53 +10,55 @@ import (
 	"odradek/sim/mark"
 )
 
-// version is the committed state of a share partition during a range of events.
-type version struct {
+// stateVersion is the committed state of a share partition during a range of events.
+type stateVersion struct {
 	start     int64
-	offsets   []stored // from start onward, without trailing zero values
+	offsets   []deliveryState // from start onward, without trailing zero values
 	completed int32
 	until     int64
 }
 
-func (v *version) at(offset int64) stored {
+func (v *stateVersion) at(offset int64) deliveryState {
 	if i := offset - v.start; i >= 0 && i < int64(len(v.offsets)) {
 		return v.offsets[i]
 	}
-	return stored{}
+	return deliveryState{}
 }
 
-func (v *version) finished(offset int64) bool { return offset < v.start || v.at(offset).finished() }
+func (v *stateVersion) finished(offset int64) bool {
+	return offset < v.start || v.at(offset).finished()
+}
 
-// settled reports whether a record must never be delivered again.
-func (v *version) settled(offset int64) bool {
+// isUndeliverable reports whether a record must never be delivered again.
+func (v *stateVersion) isUndeliverable(offset int64) bool {
 	return offset < v.start || v.at(offset).state != available
 }
 
-func (v *version) merge(b stateBatch) {
+func (v *stateVersion) merge(b stateBatch) {
 	for o := max(b.first, v.start); o <= b.last; o++ {
 		if b.outranks(v.at(o)) {
-			v.offsets = append(v.offsets, make([]stored, max(0, int(o-v.start)+1-len(v.offsets)))...)
-			v.offsets[o-v.start] = b.stored
+			v.offsets = append(v.offsets, make([]deliveryState, max(0, int(o-v.start)+1-len(v.offsets)))...)
+			v.offsets[o-v.start] = b.deliveryState
 		}
 	}
 }
 
 // generation is the state of a share partition from one initialization to the next.
 type generation struct {
-	*version    // the newest
-	versions    []*version
-	stateEpoch  int32
-	created     int64
-	loadedEpoch int32 // the highest leader epoch that has received the state
-	assigned    bool  // the group coordinator has assigned the partition to a member
-	histories   map[int64]*history
+	*stateVersion // the newest version
+	versions      []*stateVersion
+	stateEpoch    int32
+	created       int64
+	loadedEpoch   int32 // the highest leader epoch that has received the state
+	assigned      bool  // the group coordinator has assigned the partition to a member
+	histories     map[int64]*history
 }
 
 // history is what has happened to one offset in a generation.
 type history struct {
-	acks       ackSet               // from members that held the record
+	acks       ackSet               // the acknowledgement types sent by members that held the record
 	deliveries int16                // the highest delivery count
-	releasedAt map[int16]clock.Time // by delivery count: when its release was committed
+	releasedAt map[int16]clock.Time // for each delivery count, when its release was committed
 	archiving  bool
 	deadLetter bool
 }
@@ -88,7 +90,7 @@ func (c *Checker) onStateRecord(log stream.ID, at record.Offset, raw *record.Rec
 	}
 	// The group coordinator repeats an initialization until it has recorded the success. Only a client that
 	// ignores its assignment can have fetched by then.
-	if g != nil && c.count(!g.assigned && g.repeatedBy(r), mark.ExemptShareUnassigned) {
+	if g != nil && c.reachIf(!g.assigned && g.isRepeatedInit(r), mark.ExemptShareUnassigned) {
 		g.until = c.run.Event()
 		g = nil
 	}
@@ -99,7 +101,7 @@ func (c *Checker) onStateRecord(log stream.ID, at record.Offset, raw *record.Rec
 	if raw.Value == nil {
 		return
 	}
-	next := &version{start: r.start, completed: r.completed, until: math.MaxInt64}
+	next := &stateVersion{start: r.start, completed: r.completed, until: math.MaxInt64}
 	if !r.snapshot {
 		if g == nil {
 			c.broken("H5", p, "the update at offset %d of the state log has no snapshot before it", at)
@@ -121,7 +123,7 @@ func (c *Checker) onStateRecord(log stream.ID, at record.Offset, raw *record.Rec
 		c.checkChange(p, g, next)
 		g.until = c.run.Event()
 	}
-	g.version, g.versions = next, append(g.versions, next)
+	g.stateVersion, g.versions = next, append(g.versions, next)
 	c.checkCompleted(p, next)
 }
 
@@ -135,7 +137,7 @@ func (c *Checker) discard(p *partition, g *generation) {
 	}
 }
 
-func (c *Checker) checkCompleted(p *partition, v *version) {
+func (c *Checker) checkCompleted(p *partition, v *stateVersion) {
 	var finished int32
 	for _, s := range v.offsets {
 		if s.finished() {
@@ -149,7 +151,7 @@ func (c *Checker) checkCompleted(p *partition, v *version) {
 }
 
 // checkChange checks the step from a generation's newest version to the next.
-func (c *Checker) checkChange(p *partition, g *generation, next *version) {
+func (c *Checker) checkChange(p *partition, g *generation, next *stateVersion) {
 	from, end := g.start, max(g.start+int64(len(g.offsets)), next.start+int64(len(next.offsets)))
 	switch {
 	case next.start < g.start:
@@ -167,7 +169,7 @@ func (c *Checker) checkChange(p *partition, g *generation, next *version) {
 		case o >= next.start && was == is:
 		case o >= next.start && was.outranks(is):
 			c.broken("H5", p, "offset %d changed from %+v to %+v, but the higher count and state must win", o, was, is)
-		case g.settled(o) && !next.settled(o):
+		case g.isUndeliverable(o) && !next.isUndeliverable(o):
 			c.broken("H2", p, "offset %d changed from %+v back to available", o, was)
 		case next.finished(o):
 			if !was.finished() {
@@ -192,17 +194,18 @@ func (h *history) failed(g *Group) bool {
 	return h.acks.has(ackReject) || h.deliveries >= g.DeliveryLimit
 }
 
-// checkFinished requires a reason why the group is done with an offset.
+// checkFinished verifies that an offset is marked as finished only for a valid reason, such as an acknowledgement, a
+// dead letter or the deletion of the record.
 func (c *Checker) checkFinished(p *partition, h *history, offset int64) {
 	r := &p.source.records[offset]
-	c.count(h.deliveries >= p.group.DeliveryLimit && !h.acks.has(ackAccept), mark.ShareExhausted)
+	c.reachIf(h.deliveries >= p.group.DeliveryLimit && !h.acks.has(ackAccept), mark.ShareExhausted)
 	switch {
 	case r.control, h.deadLetter:
 	case h.archiving:
 		c.broken("H6", p, "offset %d was archived before its dead letter was committed", offset)
 	case h.acks.has(ackAccept), h.failed(p.group) && !p.group.DeadLetters:
-	case c.count(r.aborted && p.group.ReadCommitted, mark.ShareAbortedSkipped):
-	case c.count(p.source.removable(offset), mark.ExemptShareRemoved):
+	case c.reachIf(r.aborted && p.group.ReadCommitted, mark.ShareAbortedSkipped):
+	case c.reachIf(p.source.removable(offset), mark.ExemptShareRemoved):
 	case h.failed(p.group):
 		c.broken("H6", p, "offset %d was rejected or exhausted, but was archived without a dead letter", offset)
 	default:
@@ -211,7 +214,7 @@ func (c *Checker) checkFinished(p *partition, h *history, offset int64) {
 	}
 }
 
-// checkPruned requires that a state log keeps the newest snapshot of every share partition.
+// checkPruned verifies that a state log keeps the newest snapshot of every share partition.
 func (c *Checker) checkPruned(l *committedLog) {
 	c.run.Reach(mark.SharePruned)
 	for _, p := range c.partitions {

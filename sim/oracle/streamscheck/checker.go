@@ -16,34 +16,34 @@ import (
 	"odradek/sim/oracle"
 )
 
-// Checker is the oracle.
+// Checker is the oracle for one streams group.
 type Checker struct {
-	run     oracle.Run
-	group   string
-	readers map[string]string // the subtopology of each input topic
+	run           oracle.Run
+	group         string
+	subtopologyOf map[string]string // the subtopology of each input topic
 
-	log       []logged
-	members   map[string]*stored
+	log       []logRecord
+	members   map[string]*storedMember
 	removedAt map[string]int64 // the event that committed the last removal of a member
 }
 
-type logged struct {
+type logRecord struct {
 	offset       record.Offset
 	key, value   []byte
 	firstOfBatch bool
 }
 
-// stored is a member according to the log.
-type stored struct {
+// storedMember is the state of a member according to the log.
+type storedMember struct {
 	process string
 	epoch   int32
-	held    []streams.Task         // in any role
-	owned   map[streams.Task]int32 // the active ones, with the first epoch of an unbroken ownership
+	held    []streams.Task         // its tasks in any role
+	owned   map[streams.Task]int32 // its active tasks, each with the epoch since which it has owned the task
 }
 
 // New returns a checker for a group.
 func New(run oracle.Run, group string, readers map[string]string) *Checker {
-	return &Checker{run: run, group: group, readers: readers, members: map[string]*stored{},
+	return &Checker{run: run, group: group, subtopologyOf: readers, members: map[string]*storedMember{},
 		removedAt: map[string]int64{}}
 }
 
@@ -51,12 +51,12 @@ func (c *Checker) broken(name, format string, args ...any) {
 	c.run.Broken(name, "streams group "+c.group+": "+fmt.Sprintf(format, args...))
 }
 
-// Committed takes the next committed batch of a partition of __consumer_offsets.
+// Committed checks the next committed batch of a partition of __consumer_offsets.
 func (c *Checker) Committed(b *record.Batch) {
 	before := len(c.log)
 	for it := b.Records(nil, nil); it.Next(); {
 		if r := &it.Record; string(coordinator.Owner(r.Key)) == c.group {
-			l := logged{b.BaseOffset + record.Offset(r.OffsetDelta), slices.Clone(r.Key), slices.Clone(r.Value),
+			l := logRecord{b.BaseOffset + record.Offset(r.OffsetDelta), slices.Clone(r.Key), slices.Clone(r.Value),
 				len(c.log) == before}
 			if c.log = append(c.log, l); c.read(l) != nil {
 				c.broken("W3", "cannot decode the record at offset %d", l.offset)
@@ -68,7 +68,7 @@ func (c *Checker) Committed(b *record.Batch) {
 	}
 }
 
-func (c *Checker) read(l logged) error {
+func (c *Checker) read(l logRecord) error {
 	recordType := binary.BigEndian.Uint16(l.key)
 	if recordType <= 1 {
 		return c.checkOffset(l)
@@ -83,7 +83,7 @@ func (c *Checker) read(l logged) error {
 		return err
 	}
 	if c.members[id] == nil {
-		c.members[id] = &stored{}
+		c.members[id] = &storedMember{}
 	}
 	if recordType == records.TypeStreamsAssignment {
 		return c.members[id].assign(l.value)
@@ -94,8 +94,9 @@ func (c *Checker) read(l logged) error {
 	return err
 }
 
-// assign derives the epochs of ownership from the history, and does not trust the stored ones.
-func (m *stored) assign(value []byte) error {
+// assign applies an assignment record. It derives the epoch since which the member owns each task from the earlier
+// records, and ignores the stored epochs.
+func (m *storedMember) assign(value []byte) error {
 	var r records.StreamsAssignment
 	err := records.Decode(value, &r)
 	owned := map[streams.Task]int32{}
@@ -108,12 +109,13 @@ func (m *stored) assign(value []byte) error {
 	return err
 }
 
-func (m *stored) owns(t streams.Task) bool {
+func (m *storedMember) owns(t streams.Task) bool {
 	_, ok := m.owned[t]
 	return ok
 }
 
-// checkHolders is W1 for the stored state.
+// checkHolders verifies that, in the stored state, no task is active on two members, and no two members of one process
+// hold the same task (oracle W1).
 func (c *Checker) checkHolders(at record.Offset) {
 	var ids []string
 	for id := range c.members { // any order: they are sorted below
@@ -134,7 +136,7 @@ func (c *Checker) checkHolders(at record.Offset) {
 	}
 }
 
-// Runner is a member as it sees itself.
+// Runner is a member's own view of its state.
 type Runner struct {
 	ID       string
 	JoinedAt int64 // the event in which it sent its last heartbeat with epoch 0
@@ -144,8 +146,9 @@ type Runner struct {
 	Running streams.Assignment
 }
 
-// Started is W1 for the members themselves: a member has just changed its tasks. One that was removed from the group
-// may run its tasks until it finds out, and W2 keeps it from committing.
+// Started is called when a member has changed its tasks. It verifies that no other member runs the same active task
+// (oracle W1). A member that was removed from the group may keep running its tasks until it learns of the removal, and
+// oracle W2 verifies that it cannot commit.
 func (c *Checker) Started(r *Runner, all []*Runner) {
 	excused := func(r *Runner) bool { return r.InDoubt || c.removedAt[r.ID] >= r.JoinedAt }
 	for _, other := range all {
@@ -159,8 +162,9 @@ func (c *Checker) Started(r *Runner, all []*Runner) {
 // CommitMetadata is what a member attaches to an offset, so that the log shows who committed it.
 func CommitMetadata(member string, epoch int32) string { return fmt.Sprint(member, " ", epoch) }
 
-// checkOffset is W2.
-func (c *Checker) checkOffset(l logged) error {
+// checkOffset verifies that an offset is committed only by a member that may commit for its task, and is not deleted
+// while the group has members (oracle W2).
+func (c *Checker) checkOffset(l logRecord) error {
 	var key kmsg.OffsetCommitKey
 	var value kmsg.OffsetCommitValue
 	if err := key.ReadFrom(l.key); err != nil || l.value == nil {
@@ -180,14 +184,16 @@ func (c *Checker) checkOffset(l logged) error {
 	if _, err := fmt.Sscan(value.Metadata, &id, &epoch); err != nil {
 		return err
 	}
-	if t := (streams.Task{Subtopology: c.readers[key.Topic], Partition: key.Partition}); !c.mayCommit(id, epoch, t) {
+	if t := (streams.Task{Subtopology: c.subtopologyOf[key.Topic], Partition: key.Partition}); !c.mayCommit(id, epoch,
+		t) {
 		c.broken("W2", "at offset %d, %s committed for task %v with epoch %d, although it had lost the task", l.offset,
 			id, t, epoch)
 	}
 	return nil
 }
 
-// mayCommit allows the owner to commit. As in Kafka, a member's current epoch also suffices for a task without one.
+// mayCommit reports whether a member may commit for a task with the given epoch. The task's owner may commit. As in
+// Kafka, any member with its current epoch may commit for a task that has no owner.
 func (c *Checker) mayCommit(id string, epoch int32, t streams.Task) bool {
 	m := c.members[id]
 	if m == nil || epoch > m.epoch {

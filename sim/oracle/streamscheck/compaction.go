@@ -6,12 +6,13 @@ import (
 	"odradek/core/prng"
 )
 
-// compactions is the number of random forms of the log that one check loads.
-const compactions = 8
+// compactionsPerCheck is the number of randomly compacted versions of the log that one check loads.
+const compactionsPerCheck = 8
 
-// CheckCompaction is W3: each compacted form of the group's records loads to the same state as all of them.
+// CheckCompaction verifies that a coordinator loads the same state from any compacted version of the group's records as
+// from the complete log (oracle W3).
 func (c *Checker) CheckCompaction(rng *prng.Source) {
-	for range compactions {
+	for range compactionsPerCheck {
 		log := c.log[:len(c.log)-rng.IntN(2)*rng.IntN(len(c.log)+1)]
 		for len(log) > 0 && len(log) < len(c.log) && !c.log[len(log)].firstOfBatch {
 			log = log[:len(log)-1]
@@ -23,9 +24,10 @@ func (c *Checker) CheckCompaction(rng *prng.Source) {
 	}
 }
 
-// compact removes all replaced records and all tombstones from a random prefix, as the cleaner does in the long run.
-// After the prefix it removes random replaced records: a coordinator can see that if it loads while the cleaner runs.
-func compact(log []logged, rng *prng.Source) (kept []logged) {
+// compact removes all superseded records and all tombstones from a random prefix of the log, as the cleaner eventually
+// does. After the prefix, it removes a random subset of the superseded records. A coordinator can see such a log if it
+// loads while the cleaner runs.
+func compact(log []logRecord, rng *prng.Source) (kept []logRecord) {
 	last := map[string]int{}
 	for i, l := range log {
 		last[string(l.key)] = i
@@ -41,8 +43,8 @@ func compact(log []logged, rng *prng.Source) (kept []logged) {
 	return kept
 }
 
-// load returns the state after a replay, or its error.
-func load(log []logged) string {
+// load replays the log into a new coordinator, and returns the resulting state or the error as text.
+func load(log []logRecord) string {
 	s := group.New(group.Defaults())
 	for _, l := range log {
 		if err := s.Replay(l.offset, coordinator.NoProducer, l.key, l.value); err != nil {

@@ -29,26 +29,26 @@ type Core interface {
 	Epochs(stream.ID) []stream.EpochStart
 }
 
-// Checker follows the topics of the workload.
+// Checker keeps a model of the logs of the workload's topics, and checks the replicas against it.
 type Checker struct {
 	run    oracle.Run
 	codec  record.Codec
 	topics []string
-	lossy  bool // leaders may lack committed records above the tier end
+	lossy  bool // leaders may lack committed records that are not yet in the object store
 
-	// Lag applies to all uploads.
+	// Lag is the upload delay that applies to all segments.
 	Lag Lag
 	// Image is the newest committed metadata.
 	Image *image.Image
 	logs  []*Log
 	byID  map[stream.ID]*Log
 	seen  map[replicaKey]Replica
-	// previous is what seen was before a replica's latest deletion of segments.
-	previous map[replicaKey]Replica
-	// earliest and latest are the times that the nodes' clocks have shown. As in Kafka, retention and the expiry of
-	// producers follow the leader's clock.
+	// beforeDelete holds the state of each replica before its latest deletion of segments.
+	beforeDelete map[replicaKey]Replica
+	// earliest and latest are the lowest and the highest time that any node's clock has shown. As in Kafka, retention
+	// and the expiry of producers depend on the leader's clock.
 	earliest, latest record.UnixMillis
-	// restarts are the truncations under way that begin a log with state from the store.
+	// restarts holds the truncations in progress that restart a log with producer state from the object store.
 	restarts map[replicaKey]stream.Generation
 }
 
@@ -61,7 +61,7 @@ type replicaKey struct {
 // New returns a Checker of the named topics.
 func New(run oracle.Run, codec record.Codec, topics []string, lossy bool) *Checker {
 	return &Checker{run: run, codec: codec, topics: topics, lossy: lossy, Image: image.Empty(),
-		byID: map[stream.ID]*Log{}, seen: map[replicaKey]Replica{}, previous: map[replicaKey]Replica{},
+		byID: map[stream.ID]*Log{}, seen: map[replicaKey]Replica{}, beforeDelete: map[replicaKey]Replica{},
 		restarts: map[replicaKey]stream.Generation{}}
 }
 
@@ -77,7 +77,7 @@ func (c *Checker) exempt(applies bool, exemption mark.Mark) bool {
 	return applies
 }
 
-// Stable returns a lower bound of the last stable offset of a leader whose high watermark is end. Only the followed
+// Stable returns a lower bound of the last stable offset of a leader whose high watermark is end. Only the checked
 // topics have transactions.
 func (c *Checker) Stable(id stream.ID, end record.Offset) record.Offset {
 	if l := c.byID[id]; l != nil {
@@ -95,20 +95,20 @@ func (c *Checker) Logs(topic string) (list []*Log) {
 	return list
 }
 
-// Observe takes one step of a node.
+// Observe checks one step of a node.
 func (c *Checker) Observe(s *oracle.Step, core Core) {
 	c.earliest, c.latest = min(cmp.Or(c.earliest, s.Wall), s.Wall), max(c.latest, s.Wall)
 	if img := s.Effects.Publish; img != nil && img.Offset() > c.Image.Offset() {
-		c.published(img)
+		c.onMetadata(img)
 	}
 	for i := range s.Effects.Disk {
 		op := &s.Effects.Disk[i]
 		switch l := c.byID[op.Stream]; {
 		case l == nil:
 		case op.Kind == contract.DiskAppend && !op.Copied:
-			c.appended(l, &op.Batch)
+			c.onLeaderAppend(l, &op.Batch)
 		case op.Kind == contract.DiskDelete:
-			c.previous[replicaKey{s.Node, s.Life, l.ID}] = c.seen[replicaKey{s.Node, s.Life, l.ID}]
+			c.beforeDelete[replicaKey{s.Node, s.Life, l.ID}] = c.seen[replicaKey{s.Node, s.Life, l.ID}]
 		case op.Kind == contract.DiskTruncate && op.State != nil:
 			c.restarts[replicaKey{s.Node, s.Life, l.ID}] = op.Generation
 		}
@@ -124,13 +124,13 @@ func (c *Checker) Observe(s *oracle.Step, core Core) {
 		now, here := core.Replica(l.ID)
 		if was, known := c.seen[key]; here && (now != was || !known) {
 			c.seen[key] = now
-			c.look(l, now, core, c.latest)
+			c.checkReplica(l, now, core, c.latest)
 		}
 	}
 	c.checkLag(s)
 }
 
-func (c *Checker) published(img *image.Image) {
+func (c *Checker) onMetadata(img *image.Image) {
 	before := c.Image
 	c.Image = img
 	for _, name := range c.topics {
@@ -139,9 +139,9 @@ func (c *Checker) published(img *image.Image) {
 			id := stream.ID{Topic: t.ID, Partition: int32(i)}
 			l := c.byID[id]
 			if l == nil {
-				l = &Log{ID: id, Topic: name, appended: map[place]*batch{}, epoch: record.NoEpoch,
-					compacted: oracle.Compacts(img, name), intact: math.MaxInt64,
-					handover: map[record.Epoch]record.Offset{}}
+				l = &Log{ID: id, Topic: name, appended: map[batchKey]*batch{}, epoch: record.NoEpoch,
+					compacted: oracle.Compacts(img, name), intactBelow: math.MaxInt64,
+					endAtLeaderChange: map[record.Epoch]record.Offset{}}
 				c.byID[id], c.logs = l, append(c.logs, l)
 			}
 			p := img.TierPointer(t.ID, id.Partition)
@@ -164,7 +164,8 @@ func (c *Checker) published(img *image.Image) {
 	}
 }
 
-// checkFenced demands that a deposed leader commits no manifest: an audit of its successor may delete its objects.
+// checkFenced verifies that a deposed leader commits no manifest, because its successor's audit may delete the objects
+// that the manifest lists.
 func (c *Checker) checkFenced(l *Log, before *image.Image, name tier.Name) {
 	t, ok := before.TopicByID(l.ID.Topic)
 	if !ok || name == (tier.Name{}) || name == before.TierPointer(l.ID.Topic, l.ID.Partition).Manifest {
@@ -175,32 +176,32 @@ func (c *Checker) checkFenced(l *Log, before *image.Image, name tier.Name) {
 	}
 }
 
-func (c *Checker) appended(l *Log, b *record.Batch) {
+func (c *Checker) onLeaderAppend(l *Log, b *record.Batch) {
 	x := &batch{Batch: *b, next: b.NextOffset(), records: Records(b, c.codec), outcome: committed}
 	if b.Attributes&record.AttrTransactional != 0 {
 		x.outcome = open
 	}
 	if m, ok := b.Marker(); b.Control() && ok {
-		if x.marks = aborted; m.Commit {
-			x.marks = committed
+		if x.markerOutcome = aborted; m.Commit {
+			x.markerOutcome = committed
 		}
 	}
 	x.Data = nil
-	l.appended[place{b.LeaderEpoch, b.BaseOffset}], l.all = x, append(l.all, x)
+	l.appended[batchKey{b.LeaderEpoch, b.BaseOffset}], l.all = x, append(l.all, x)
 }
 
-// look checks a replica whose state has changed.
-func (c *Checker) look(l *Log, r Replica, core Core, now record.UnixMillis) {
+// checkReplica checks a replica whose state has changed.
+func (c *Checker) checkReplica(l *Log, r Replica, core Core, now record.UnixMillis) {
 	if r.Leading {
 		epochs := stream.NewEpochs(core.Epochs(l.ID))
 		if epoch := epochs.Latest(); epoch > l.epoch {
-			l.handover[l.epoch], l.epoch = l.End, epoch
+			l.endAtLeaderChange[l.epoch], l.epoch = l.End, epoch
 			c.checkLeader(l, r, &epochs)
 		}
 		if epochs.Latest() == l.epoch {
-			c.extend(l, r, &epochs)
-		} else if end := l.handover[epochs.Latest()]; c.lossy && r.HighWatermark > end {
-			l.intact, l.forked = min(l.intact, end), true // a deposed leader commits its own version
+			c.commitUpToWatermark(l, r, &epochs)
+		} else if end := l.endAtLeaderChange[epochs.Latest()]; c.lossy && r.HighWatermark > end {
+			l.intactBelow, l.forked = min(l.intactBelow, end), true // a deposed leader commits its own version
 		}
 		c.checkLogStart(l, r.LogStart, now)
 	}
@@ -233,15 +234,15 @@ func (c *Checker) checkLeader(l *Log, r Replica, epochs *stream.Epochs) {
 	l.formerStart, l.Start = max(l.formerStart, l.Start), min(l.Start, max(l.End, r.LogStart))
 }
 
-// extend commits the batches below a leader's high watermark.
-func (c *Checker) extend(l *Log, r Replica, epochs *stream.Epochs) {
+// commitUpToWatermark commits the batches below a leader's high watermark.
+func (c *Checker) commitUpToWatermark(l *Log, r Replica, epochs *stream.Epochs) {
 	for l.End < r.HighWatermark {
-		b := l.appended[place{epochs.At(l.End), l.End}]
+		b := l.appended[batchKey{epochs.At(l.End), l.End}]
 		switch {
 		case b != nil:
 			l.commit(b)
 		case c.lossy && l.End < r.LocalStart:
-			l.End = r.LocalStart // an unclean leader has deleted what it alone had
+			l.End = r.LocalStart // an uncleanly elected leader has deleted records that no other replica had
 		default:
 			c.broken("O1", l, "no leader has appended a batch of epoch %d at offset %d", epochs.At(l.End), l.End)
 			return
@@ -249,7 +250,7 @@ func (c *Checker) extend(l *Log, r Replica, epochs *stream.Epochs) {
 	}
 }
 
-func (c *Checker) setting(l *Log, key string) int64 {
+func (c *Checker) intConfig(l *Log, key string) int64 {
 	text, _ := c.Image.ConfigValue(image.ResourceTopic, l.Topic, key)
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
@@ -258,14 +259,14 @@ func (c *Checker) setting(l *Log, key string) int64 {
 	return n
 }
 
-// checkLogStart demands a reason for each batch that a leader deletes.
+// checkLogStart verifies that retention or DeleteRecords justifies each batch that a leader deletes.
 func (c *Checker) checkLogStart(l *Log, start record.Offset, now record.UnixMillis) {
 	from := max(l.Start, l.Asked)
 	l.Start = max(l.Start, start)
 	if t, ok := c.Image.Topic(l.Topic); !ok || t.ID != l.ID.Topic || l.Untiered || start <= from {
 		return
 	}
-	for _, b := range l.batches[l.search(from):] {
+	for _, b := range l.batches[l.indexOf(from):] {
 		if b.next > start {
 			break
 		}
@@ -278,10 +279,10 @@ func (c *Checker) checkLogStart(l *Log, start record.Offset, now record.UnixMill
 	c.run.Reach(mark.TierExpired)
 }
 
-// expired reports whether retention may delete a batch, if the log has grown by some more bytes.
-func (c *Checker) expired(l *Log, b *batch, now record.UnixMillis, more int64) bool {
-	ms, bytes := c.setting(l, "retention.ms"), c.setting(l, "retention.bytes")
-	return ms >= 0 && int64(now-b.MaxTimestamp) > ms || bytes >= 0 && l.bytesAfter(b)+more >= bytes
+// expired reports whether retention may delete a batch, assuming that the log has grown by extraBytes.
+func (c *Checker) expired(l *Log, b *batch, now record.UnixMillis, extraBytes int64) bool {
+	ms, bytes := c.intConfig(l, "retention.ms"), c.intConfig(l, "retention.bytes")
+	return ms >= 0 && int64(now-b.MaxTimestamp) > ms || bytes >= 0 && l.bytesAfter(b)+extraBytes >= bytes
 }
 
 // checkRestart compares the state of a replica that has started at the tier end with the committed log.
@@ -296,7 +297,7 @@ func (c *Checker) checkRestart(l *Log, o *contract.Opened, entries []stream.Epoc
 	epochs, want := stream.NewEpochs(entries), map[record.ProducerID]*producer.Entry{}
 	var ids []record.ProducerID
 	start := max(l.Start, c.Image.TierPointer(l.ID.Topic, l.ID.Partition).LogStart) // the leader may not know it yet
-	for _, b := range l.batches[l.search(start):max(l.search(o.LogEnd), l.search(start))] {
+	for _, b := range l.batches[l.indexOf(start):max(l.indexOf(o.LogEnd), l.indexOf(start))] {
 		if at := max(b.BaseOffset, start); epochs.At(at) != b.LeaderEpoch &&
 			!c.exempt(removed, mark.ExemptRestartState) {
 			differs("a replica that starts at offset %d has epoch %d for offset %d, expected %d", o.LogEnd,

@@ -39,14 +39,14 @@ func (c *Checker) appendIDs(list []batchID, id stream.ID, data []byte) []batchID
 	return list
 }
 
-// decoded is the batches of one version of an object.
-type decoded struct {
+// decodedObject caches the batches of one version of an object.
+type decodedObject struct {
 	data    *byte
 	batches []batchID
 }
 
-// batchesIn returns the batches that a segment object, pack or part has, as the store holds it now. It omits chunks
-// that are corrupt. The batches of a part also count as those of its pack, whose index they need.
+// batchesIn returns the batches that a segment object, a pack or a part of a pack currently contains. It omits corrupt
+// chunks. The batches of a part are also returned for its pack, because they cannot be read without the pack's index.
 func (o *Objects) batchesIn(store *memstore.Store, key string) []batchID {
 	data, _ := store.Bytes(key)
 	if len(data) == 0 {
@@ -64,15 +64,16 @@ func (o *Objects) batchesIn(store *memstore.Store, key string) []batchID {
 		}
 	case isPack || strings.HasSuffix(key, ".part"):
 		var hasParts bool
-		if list, hasParts = o.packed(bucket, key); hasParts {
-			return list // they depend on several objects
+		if list, hasParts = o.batchesInPack(bucket, key); hasParts {
+			return list // the result depends on several objects, so it is not cached
 		}
 	}
-	o.decoded[key] = decoded{&data[0], list}
+	o.decoded[key] = decodedObject{&data[0], list}
 	return list
 }
 
-// packOf returns the key of the pack that has the index of a part, or else the key itself.
+// packOf returns the key of the pack that holds the index of a part. For any other object, it returns the key
+// unchanged.
 func packOf(key string) string {
 	if !strings.HasSuffix(key, ".part") {
 		return key
@@ -80,7 +81,7 @@ func packOf(key string) string {
 	return key[:strings.LastIndexByte(key, '-')] + ".pack"
 }
 
-func (o *Objects) packed(bucket *object.Bucket, key string) (list []batchID, hasParts bool) {
+func (o *Objects) batchesInPack(bucket *object.Bucket, key string) (list []batchID, hasParts bool) {
 	index := packOf(key)
 	x, err := object.Probe[object.Pack](context.Background(), bucket, index)
 	if err != nil {
@@ -118,7 +119,7 @@ func (o *Objects) appendChunks(list []batchID, id stream.ID, bucket *object.Buck
 	return list
 }
 
-// withoutLocal removes the batches of a log that a segment file on one of the disks has, or will have after recovery.
+// withoutLocal removes from list the batches that exist in a segment file on one of the disks, now or after recovery.
 func (c *Checker) withoutLocal(list []batchID, l *Log, disks []*oracle.Disk) []batchID {
 	for i := 0; i < len(disks) && len(list) > 0; i++ {
 		dir := disks[i].FolderOf(fmt.Sprintf("%s-%d", l.Topic, l.ID.Partition))
@@ -133,7 +134,7 @@ func (c *Checker) withoutLocal(list []batchID, l *Log, disks []*oracle.Disk) []b
 	return list
 }
 
-// without removes the batches that others has from a list.
+// without removes the batches in others from list.
 func without(list, others []batchID) []batchID {
 	return slices.DeleteFunc(list, func(b batchID) bool { return slices.Contains(others, b) })
 }

@@ -12,27 +12,30 @@ import (
 	"odradek/sim/oracle"
 )
 
-// Copies checks that no operation removes the last copy of a committed batch that retention still covers (O8). It
-// decodes the objects and the segment files itself, and ignores what manifests and restore points list.
+// Copies verifies that no operation removes the last copy of a committed batch that must still be retained (oracle O8).
+// It decodes the objects and the segment files itself, and ignores what manifests and restore points list.
 type Copies struct {
 	*Objects
 	// Store and Disks are all the places in which a copy can be.
 	Store *memstore.Store
 	Disks func() []*oracle.Disk
-	// GivenUp is set once the operator has asked for the deletion of the points that have the last copy of a batch.
+	// GivenUp is set once the operator has requested the deletion of the restore points that hold the last copy of a
+	// batch.
 	GivenUp bool
-	// released, if set, reports whether a batch of a lost history need not stay in an object. See After.
-	released func(l *Log, b *batch, key string) bool
+	// mayDiscard is set only for a restored cluster. It reports whether an object no longer needs to keep a batch of
+	// the original cluster. See After.
+	mayDiscard func(l *Log, b *batch, key string) bool
 }
 
-// NewCopies returns the oracle for the cluster that o follows.
+// NewCopies returns the oracle for the cluster that o checks.
 func NewCopies(o *Objects, disks func() []*oracle.Disk) *Copies {
 	return &Copies{Objects: o, Store: o.store, Disks: disks}
 }
 
-// covered returns the committed batches with records that nothing has deleted: neither retention, DeleteRecords,
-// compaction, an abort, the end of tiering, nor the deletion of the topic. O2 checks the log start offset.
-func (o *Objects) covered(l *Log) (list []*batch) {
+// retainedBatches returns the committed batches whose records must still exist. It omits the batches that were removed
+// by retention, DeleteRecords, compaction, an aborted transaction, the disabling of tiered storage or the deletion of
+// the topic. Oracle O2 checks the log start offset.
+func (o *Objects) retainedBatches(l *Log) (list []*batch) {
 	if _, exists := o.Image.TopicByID(l.ID.Topic); !exists || l.Untiered {
 		return nil
 	}
@@ -42,7 +45,7 @@ func (o *Objects) covered(l *Log) (list []*batch) {
 		latest = LastValues(l.Visible(0, l.End))
 	}
 	isLatest := func(r Record) bool { return slices.Contains(latest, r) }
-	for _, b := range l.batches[l.search(start):] {
+	for _, b := range l.batches[l.indexOf(start):] {
 		if !b.Control() && b.outcome != aborted && (!l.compacted || slices.ContainsFunc(b.records, isLatest)) {
 			list = append(list, b)
 		}
@@ -52,15 +55,16 @@ func (o *Objects) covered(l *Log) (list []*batch) {
 
 // CheckRemoval is called before a node deletes an object.
 func (c *Copies) CheckRemoval(node record.NodeID, key string) {
-	if number, kind, ok := c.Root().ParsePointKey(key); ok && kind == object.KindPoint && c.released == nil {
+	if number, kind, ok := c.Root().ParsePointKey(key); ok && kind == object.KindPoint && c.mayDiscard == nil {
 		c.checkLastPoint(node, number)
-	} else if !c.removed[key] { // a corrupt object is no copy
-		c.checkHeld(node, key, c.batchesIn(c.Store, key))
+	} else if !c.removed[key] { // a corrupt object does not count as a copy
+		c.checkOtherCopyExists(node, key, c.batchesIn(c.Store, key))
 	}
 }
 
-// checkLastPoint is called before a node deletes a restore point. A restore can read a pack only through a point, so
-// the last point that has a batch in its packs is the last copy if the batch's segment object was destroyed.
+// checkLastPoint is called before a node deletes a restore point. A restore can read a pack only through a restore
+// point. If a batch's segment object was destroyed, the last restore point whose packs contain the batch is therefore
+// its last copy.
 func (c *Copies) checkLastPoint(node record.NodeID, number int64) {
 	ranges := c.inPacks[number]
 	if delete(c.inPacks, number); c.removed[c.Root().PointKey(number)] || c.GivenUp {
@@ -68,12 +72,12 @@ func (c *Copies) checkLastPoint(node record.NodeID, number int64) {
 	}
 	for _, l := range c.logs {
 		var needed []batchID
-		for _, b := range c.covered(l) {
+		for _, b := range c.retainedBatches(l) {
 			id := c.idOf(l.ID, &b.Batch)
 			destroyed := func(d damage) bool {
 				return strings.HasSuffix(d.key, ".segment") && slices.Contains(d.batches, id)
 			}
-			if ranges.have(id) && slices.ContainsFunc(c.damages, destroyed) && !c.pointHas(id, false) {
+			if ranges.contains(id) && slices.ContainsFunc(c.damages, destroyed) && !c.inRestorePoint(id, false) {
 				needed = append(needed, id)
 			}
 		}
@@ -87,15 +91,15 @@ func (c *Copies) checkLastPoint(node record.NodeID, number int64) {
 // packedRanges are the offsets that a restore point has in packs.
 type packedRanges map[stream.ID]object.Range
 
-func (p packedRanges) have(b batchID) bool {
+func (p packedRanges) contains(b batchID) bool {
 	return p[b.stream].From <= b.base && b.next <= p[b.stream].To
 }
 
-// pointHas reports whether a point that has not expired has a batch in its packs. With intact, the point object
-// must be readable too.
-func (c *Copies) pointHas(b batchID, intact bool) bool {
+// inRestorePoint reports whether the packs of an unexpired restore point contain a batch. If intact is set, the restore
+// point's own object must be readable too.
+func (c *Copies) inRestorePoint(b batchID, intact bool) bool {
 	for number, ranges := range c.inPacks { // any order: the result is a disjunction
-		if ranges.have(b) && !(intact && c.removed[c.Root().PointKey(number)]) {
+		if ranges.contains(b) && !(intact && c.removed[c.Root().PointKey(number)]) {
 			return true
 		}
 	}
@@ -112,18 +116,19 @@ func (c *Copies) CheckOverwrite(node record.NodeID, key string, data []byte) {
 	c.Store.Set(key, data)
 	held = without(slices.Clone(held), c.batchesIn(c.Store, key))
 	c.Store.Set(key, old)
-	c.checkHeld(node, key, held)
+	c.checkOtherCopyExists(node, key, held)
 }
 
-func (c *Copies) checkHeld(node record.NodeID, key string, held []batchID) {
+func (c *Copies) checkOtherCopyExists(node record.NodeID, key string, held []batchID) {
 	for _, l := range c.logs {
 		if !slices.ContainsFunc(held, func(b batchID) bool { return b.stream == l.ID }) {
 			continue
 		}
 		var needed []batchID
-		for _, b := range c.covered(l) {
+		for _, b := range c.retainedBatches(l) {
 			id := c.idOf(l.ID, &b.Batch)
-			if slices.Contains(held, id) && (c.released == nil || !c.released(l, b, key)) && !c.unreachable(id, key) {
+			if slices.Contains(held, id) && (c.mayDiscard == nil || !c.mayDiscard(l, b, key)) &&
+				!c.unreachable(id, key) {
 				needed = append(needed, id)
 			}
 		}
@@ -134,18 +139,18 @@ func (c *Copies) checkHeld(node record.NodeID, key string, held []batchID) {
 	}
 }
 
-// unreachable reports whether a pack is no longer a copy of a batch whose segment object was destroyed, because its
-// points have expired. checkLastPoint has checked their deletion.
+// unreachable reports whether a pack no longer counts as a copy of a batch whose segment object was destroyed, because
+// the restore points that refer to the pack have expired. checkLastPoint has already checked their deletion.
 func (c *Copies) unreachable(b batchID, key string) bool {
-	return strings.HasPrefix(key, c.Root().PointsKey()) && (c.released != nil || !c.pointHas(b, true)) &&
+	return strings.HasPrefix(key, c.Root().PointsKey()) && (c.mayDiscard != nil || !c.inRestorePoint(b, true)) &&
 		slices.ContainsFunc(c.damages, func(d damage) bool { return d.key != key && slices.Contains(d.batches, b) })
 }
 
-// withoutStored removes the batches that another object than the given one has. A fault can destroy that object at any
-// moment, so it also counts if the node cannot know of the fault.
+// withoutStored removes from list the batches that exist in any object other than key. A fault can destroy such an
+// object at any moment, so a damaged object still counts if the node cannot know of the damage.
 func (c *Copies) withoutStored(list []batchID, node record.NodeID, key string) []batchID {
 	for _, d := range c.damages {
-		if d.key != key && (d.silent || slices.Contains(d.readers, node)) {
+		if d.key != key && (d.footerIntact || slices.Contains(d.readers, node)) {
 			list = without(list, d.batches)
 		}
 	}
@@ -161,8 +166,8 @@ func (c *Copies) withoutStored(list []batchID, node record.NodeID, key string) [
 	return list
 }
 
-// CheckLocal takes a step that Observe has seen. Replicas delete their segments independently of each other, so only a
-// segment object counts as another copy.
+// CheckLocal verifies that a replica deletes a local segment only if a segment object has its batches. Call it after
+// Observe has seen the step. Other replicas do not count as copies, because they delete their segments independently.
 func (c *Copies) CheckLocal(s *oracle.Step) {
 	for i := range s.Effects.Disk {
 		op := &s.Effects.Disk[i]
@@ -170,9 +175,9 @@ func (c *Copies) CheckLocal(s *oracle.Step) {
 		if l == nil || op.Kind != contract.DiskDelete || op.All || l.compacted {
 			continue
 		}
-		was := c.previous[replicaKey{s.Node, s.Life, l.ID}]
+		was := c.beforeDelete[replicaKey{s.Node, s.Life, l.ID}]
 		var needed []batchID
-		for _, b := range c.covered(l) {
+		for _, b := range c.retainedBatches(l) {
 			if b.BaseOffset >= was.LocalStart && b.next <= min(op.To, was.LogEnd) {
 				needed = append(needed, c.idOf(l.ID, &b.Batch))
 			}
@@ -184,20 +189,21 @@ func (c *Copies) CheckLocal(s *oracle.Step) {
 	}
 }
 
-// LostHistory is what a cluster that was restored from earlier disks does to the records of its original.
+// LostHistory describes a cluster that was restored from older disks, and that therefore does not know the later
+// records of the original cluster.
 type LostHistory struct {
-	// Now returns the true time, and Appended the bytes that the restored cluster has added to a log.
+	// Now returns the true time. Appended returns the number of bytes that the restored cluster has added to a log.
 	Now      func() record.UnixMillis
 	Appended func(*Log) int64
-	// BackupUntil is how long the original's restore points must stay.
+	// BackupUntil is the time until which the original cluster's restore points must be kept.
 	BackupUntil record.UnixMillis
 }
 
-// After returns the oracle for a restored cluster, which has a store and disks of its own. The committed logs are those
-// of the original, which must not run meanwhile. A record must stay for as long as the original's retention covers it.
-// If only the backup has it, it must stay for backup.retention.ms.
+// After returns the oracle for a restored cluster, which has its own store and disks. The oracle uses the committed
+// logs of the original cluster, which must not run in the meantime. A record must be kept for as long as the original
+// cluster's retention settings require. If only the backup has the record, it must be kept for backup.retention.ms.
 func (c *Copies) After(h LostHistory, store *memstore.Store, disks func() []*oracle.Disk) *Copies {
-	return &Copies{Objects: c.Objects, Store: store, Disks: disks, released: func(l *Log, b *batch, key string) bool {
+	return &Copies{Objects: c.Objects, Store: store, Disks: disks, mayDiscard: func(l *Log, b *batch, key string) bool {
 		tiered := c.Image.TierPointer(l.ID.Topic, l.ID.Partition).Tiered && strings.HasSuffix(key, ".segment")
 		return !tiered && h.Now() >= h.BackupUntil || c.expired(l, b, h.Now(), h.Appended(l))
 	}}

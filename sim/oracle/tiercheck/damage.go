@@ -12,11 +12,11 @@ import (
 
 // damage is an object that the simulator has removed or corrupted.
 type damage struct {
-	key     string
-	batches []batchID       // that it had
-	readers []record.NodeID // that had read it by then
-	gone    bool            // it was removed
-	silent  bool            // its footer is intact, so only a download of its batches shows the damage
+	key          string
+	batches      []batchID       // the batches that the object contained
+	readers      []record.NodeID // the nodes that had read the object before the damage
+	removed      bool            // it was removed
+	footerIntact bool            // only a download of the object's batches reveals the damage
 }
 
 // NoteRead records that a node has read an object.
@@ -29,7 +29,7 @@ func (o *Objects) NoteRead(node record.NodeID, key string) {
 // Lose removes one of the objects that a partition's manifest needs, as a lifecycle rule would.
 func (o *Objects) Lose(l *Log, choose func(n int) int) {
 	pointer := o.Image.TierPointer(l.ID.Topic, l.ID.Partition)
-	if list, ok := o.needed(l.ID, &pointer); ok && len(list) > 0 {
+	if list, ok := o.requiredObjects(l.ID, &pointer); ok && len(list) > 0 {
 		o.replace(list[choose(len(list))].key, nil, false)
 	}
 }
@@ -67,7 +67,7 @@ func (o *Objects) Damage(choose func(n int) int) {
 	}
 }
 
-// replace gives an object other bytes, or removes it if data is nil.
+// replace overwrites an object with data, or removes it if data is nil.
 func (o *Objects) replace(key string, data []byte, silent bool) {
 	d := damage{key, o.batchesIn(o.store, key), o.readers[key], data == nil, silent}
 	if id, _, ok := o.Root().ParseKey(key); ok && o.byID[id] != nil && len(d.batches) > 0 {
@@ -90,7 +90,7 @@ func (c *Copies) Irreparable(excluded string) bool {
 			continue
 		}
 		var list []batchID
-		for _, b := range l.batches[l.search(c.Image.TierPointer(l.ID.Topic, l.ID.Partition).LogStart):] {
+		for _, b := range l.batches[l.indexOf(c.Image.TierPointer(l.ID.Topic, l.ID.Partition).LogStart):] {
 			if l.isLost(b.BaseOffset, b.next) {
 				list = append(list, c.idOf(l.ID, &b.Batch))
 			}

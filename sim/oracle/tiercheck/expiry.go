@@ -25,15 +25,16 @@ func (p *Points) CheckDelete(key string, now record.UnixMillis) {
 	p.checkExpiry(number, now)
 }
 
-// CheckDeleteAfter is CheckDelete for a restored cluster. Its start replaces the original's newest points.
+// CheckDeleteAfter is like CheckDelete, for a cluster that was restored from older disks. The original cluster's newest
+// restore points count as replaced at the time when the restored cluster starts.
 func (p *Points) CheckDeleteAfter(h LostHistory, key string) {
 	if number, kind, ok := p.Root().ParsePointKey(key); ok && kind == object.KindPoint && h.Now() < h.BackupUntil {
 		p.checkExpiry(number, h.Now())
 	}
 }
 
-// checkExpiry demands that a point was replaced at least backup.retention.ms ago (O8). A partial point replaces the
-// earlier ones only until the first complete point exists.
+// checkExpiry verifies that a restore point is deleted only if a newer one replaced it at least backup.retention.ms ago
+// (oracle O8). A partial restore point replaces earlier ones only as long as no complete one exists.
 func (p *Points) checkExpiry(number int64, now record.UnixMillis) {
 	complete := false
 	for _, x := range p.Stored {
@@ -41,7 +42,7 @@ func (p *Points) checkExpiry(number int64, now record.UnixMillis) {
 		if complete = complete || !x.Partial; !replaces {
 			continue
 		}
-		if age := int64(now - x.storedAt); age < p.retainsMs {
+		if age := int64(now - x.storedAt); age < p.retentionMs {
 			p.run.Broken("O8", fmt.Sprintf("the cluster deletes point %d, but its successor %d was stored only %d ms "+
 				"ago", number, x.Number, age))
 		}
@@ -50,7 +51,8 @@ func (p *Points) checkExpiry(number int64, now record.UnixMillis) {
 	p.run.Broken("O8", fmt.Sprintf("the cluster deletes point %d, which no complete point has replaced", number))
 }
 
-// CheckOverwrite is called before a cluster writes an object. Only the retry of a request may replace a point (O8).
+// CheckOverwrite is called before a cluster writes an object. Only the retry of a request may replace a restore point
+// (oracle O8).
 func (p *Points) CheckOverwrite(store *memstore.Store, key string, data []byte) {
 	number, kind, ok := p.Root().ParsePointKey(key)
 	if _, exists := store.Bytes(key); !ok || kind != object.KindPoint || !exists {
@@ -70,7 +72,7 @@ func (p *Points) CheckOverwrite(store *memstore.Store, key string, data []byte) 
 	}
 }
 
-// Unexpired returns the key of a point object below a number, or "".
+// Unexpired returns the key of an existing restore point whose number is less than below, or "" if there is none.
 func (p *Points) Unexpired(below int64) string {
 	for _, key := range p.store.Keys() {
 		if number, kind, ok := p.Root().ParsePointKey(key); ok && kind == object.KindPoint && number < below {

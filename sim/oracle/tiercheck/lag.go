@@ -7,18 +7,19 @@ import (
 	"odradek/sim/oracle"
 )
 
-// Lag is how long a leader must delay the upload of a closed segment: until it has the age Ms, or is followed by
-// Bytes. A negative limit is never reached. The zero value means no delay.
+// Lag specifies how long a leader must delay the upload of a closed segment. The upload may start when the segment is
+// Ms milliseconds old, or when Bytes bytes follow it in the log. A negative limit is never reached. The zero value
+// means no delay.
 type Lag struct{ Ms, Bytes int64 }
 
-// checkLag demands that no upload starts before its lag has passed (O7).
+// checkLag verifies that no upload starts before its lag has passed (oracle O7).
 func (c *Checker) checkLag(s *oracle.Step) {
 	for i := 0; c.Lag != (Lag{}) && i < len(s.Effects.Jobs); i++ {
 		job := &s.Effects.Jobs[i]
 		if job.Kind != contract.JobTier || job.Tier.Kind != contract.TierUpload {
 			continue
 		}
-		// The committed log does not describe the segments of every leader of a forked log.
+		// If leaders have diverged, the model does not describe the segments of every leader.
 		if l := c.byID[job.Tier.Stream]; l != nil && !c.exempt(l.forked, mark.ExemptForkedLog) {
 			for _, r := range job.Tier.Ranges {
 				c.checkDue(l, r, s.Wall)
@@ -37,7 +38,7 @@ func (c *Checker) checkDue(l *Log, r contract.OffsetRange, now record.UnixMillis
 		}
 	}
 	c.run.Reach(mark.TierLagged)
-	for _, b := range l.batches[l.search(r.From):l.search(r.To)] {
+	for _, b := range l.batches[l.indexOf(r.From):l.indexOf(r.To)] {
 		age := int64(now - b.MaxTimestamp)
 		if (c.Lag.Ms < 0 || age < c.Lag.Ms) && (c.Lag.Bytes < 0 || after < c.Lag.Bytes) {
 			c.broken("O7", l, "the upload of offsets %d to %d starts although they are %d ms old and have %d bytes "+

@@ -1,6 +1,6 @@
-// Package tiercheck has the oracles of tiered storage (O1 to O8) and of backup (B1 to B3). They compare what brokers
-// serve, store and restore with a copy of each committed log, which they build from the leaders' appends. Start reading
-// at Checker.
+// Package tiercheck implements the oracles for tiered storage (O1 to O8) and for backup (B1 to B3). They compare what
+// brokers serve, store and restore with a model of each committed log, which they build from the leaders' appends. The
+// "tier end" of a partition is the offset up to which its records are in the object store. Start reading at Checker.
 package tiercheck
 
 import (
@@ -18,29 +18,29 @@ type Record struct {
 	Tombstone  bool
 }
 
-// outcome is how the transaction of a batch has ended.
-type outcome uint8
+// txnOutcome is how the transaction of a batch has ended.
+type txnOutcome uint8
 
 const (
-	open outcome = iota
+	open txnOutcome = iota
 	committed
 	aborted
 )
 
 // batch is a batch that a leader has appended.
 type batch struct {
-	record.Batch // without its data
-	next         record.Offset
-	records      []Record
-	marks        outcome // of a marker
+	record.Batch  // without its data
+	next          record.Offset
+	records       []Record
+	markerOutcome txnOutcome // for a transaction marker, the outcome that it records
 
 	wasCommitted bool
-	outcome      outcome       // of data; a batch outside a transaction is committed
+	outcome      txnOutcome    // the outcome of its transaction; a non-transactional batch counts as committed
 	endedAt      record.Offset // the offset of its marker
 	markerLost   bool          // its transaction had a committed marker, which a later leader lacked
 }
 
-type place struct {
+type batchKey struct {
 	epoch record.Epoch
 	base  record.Offset
 }
@@ -59,50 +59,51 @@ type Log struct {
 
 	formerStart record.Offset // the highest Start before a leader lacked batches; followers may still begin there
 
-	compacted bool
-	batches   []*batch // committed, ascending
-	appended  map[place]*batch
-	all       []*batch     // appended, in that order
-	epoch     record.Epoch // of the latest leader
-	rewrites  int          // how often a leader has lacked committed batches
-	lost      []lostRange  // whose objects the simulator has removed or corrupted
+	compacted   bool
+	batches     []*batch // the committed batches, in offset order
+	appended    map[batchKey]*batch
+	all         []*batch     // all appended batches, in the order of appending
+	epoch       record.Epoch // the epoch of the latest leader
+	truncations int          // how often a leader has lacked committed batches
+	lost        []lostRange  // offset ranges whose objects the simulator has removed or corrupted
 
-	intact   record.Offset                  // no leader has lacked a committed batch below it
-	forked   bool                           // a leader has lacked batches that another leader has committed
-	handover map[record.Epoch]record.Offset // End, when the successor of each leader took over
+	intactBelow       record.Offset                  // no leader has lacked a committed batch below it
+	forked            bool                           // a leader has lacked batches that another leader has committed
+	endAtLeaderChange map[record.Epoch]record.Offset // for each leader epoch, End when the next leader took over
 }
 
 type lostRange struct{ from, to record.Offset }
 
-// search returns the position of the first committed batch that ends above an offset.
-func (l *Log) search(offset record.Offset) int {
+// indexOf returns the position of the first committed batch that ends above an offset.
+func (l *Log) indexOf(offset record.Offset) int {
 	return sort.Search(len(l.batches), func(i int) bool { return l.batches[i].next > offset })
 }
 
 // EpochAt returns the leader epoch of a committed offset, or NoEpoch.
 func (l *Log) EpochAt(offset record.Offset) record.Epoch {
-	if i := l.search(offset); i < len(l.batches) && l.batches[i].BaseOffset <= offset {
+	if i := l.indexOf(offset); i < len(l.batches) && l.batches[i].BaseOffset <= offset {
 		return l.batches[i].LeaderEpoch
 	}
 	return record.NoEpoch
 }
 
-// commit appends a batch, and ends the transaction of a marker.
+// commit appends a batch to the committed log. If the batch is a marker, commit also sets the outcome of its
+// transaction.
 func (l *Log) commit(b *batch) {
 	b.wasCommitted, l.End = true, b.next
-	for i := len(l.batches) - 1; i >= 0 && b.marks != open; i-- {
+	for i := len(l.batches) - 1; i >= 0 && b.markerOutcome != open; i-- {
 		if earlier := l.batches[i]; earlier.ProducerID == b.ProducerID {
 			if earlier.Control() || earlier.outcome != open {
 				break
 			}
-			earlier.outcome, earlier.endedAt = b.marks, b.BaseOffset
+			earlier.outcome, earlier.endedAt = b.markerOutcome, b.BaseOffset
 		}
 	}
 	l.batches = append(l.batches, b)
 }
 
-// recommit continues the log up to an offset with batches that were committed before a leader lacked them. A claim
-// adopts such batches if the store has them and nothing has taken their place.
+// recommit extends the log up to end with batches that had been committed before a new leader lost them. A leader
+// adopts such batches from the object store if no other batches have taken their offsets.
 func (l *Log) recommit(end record.Offset) {
 	for _, b := range l.all {
 		if b.wasCommitted && b.BaseOffset == l.End && b.next <= end {
@@ -111,24 +112,25 @@ func (l *Log) recommit(end record.Offset) {
 	}
 }
 
-// decided returns the outcome of a batch's transaction, even if its marker is not committed yet: the coordinator has
-// decided before it sends one. As in Kafka, a leader that has recovered its log does not wait for such a marker.
-func (l *Log) decided(b *batch) outcome {
+// decidedOutcome returns the outcome of a batch's transaction, even if its marker is not committed yet: the coordinator
+// has decided before it sends one. As in Kafka, a leader that has recovered its log does not wait for such a marker.
+func (l *Log) decidedOutcome(b *batch) txnOutcome {
 	for i := 0; b.outcome == open && i < len(l.all); i++ {
-		if m := l.all[i]; m.marks != open && m.ProducerID == b.ProducerID && m.BaseOffset >= l.End &&
+		if m := l.all[i]; m.markerOutcome != open && m.ProducerID == b.ProducerID && m.BaseOffset >= l.End &&
 			m.LeaderEpoch >= b.LeaderEpoch {
-			return m.marks
+			return m.markerOutcome
 		}
 	}
 	return b.outcome
 }
 
-// truncate drops the batches from a position on. Transactions above the tier end whose markers go are open again.
+// truncate drops the batches from index at onward. Transactions above the tier end that lose their markers become open
+// again.
 func (l *Log) truncate(at int) {
 	kept := l.batches[:at]
 	l.End, l.batches = l.batches[at].BaseOffset, nil
-	l.rewrites++
-	l.intact, l.forked = min(l.intact, l.End), true
+	l.truncations++
+	l.intactBelow, l.forked = min(l.intactBelow, l.End), true
 	for _, b := range l.all {
 		b.markerLost = b.markerLost || b.outcome != open && b.endedAt > 0 && b.endedAt >= l.End
 		if b.Attributes&record.AttrTransactional != 0 && b.next > l.Stored {
@@ -144,7 +146,7 @@ func (l *Log) truncate(at int) {
 
 // Visible returns the records from one offset up to another that a read_committed consumer gets.
 func (l *Log) Visible(from, to record.Offset) (list []Record) {
-	for _, b := range l.batches[l.search(from):] {
+	for _, b := range l.batches[l.indexOf(from):] {
 		for _, r := range b.records {
 			if b.outcome == committed && r.Offset >= from && r.Offset < to {
 				list = append(list, r)
@@ -185,10 +187,10 @@ func Records(b *record.Batch, codec record.Codec) (list []Record) {
 	return list
 }
 
-// stableBelow returns an offset that the last stable offset has reached on a leader whose high watermark is end.
+// stableBelow returns a lower bound for the last stable offset of a leader whose high watermark is end.
 func (l *Log) stableBelow(end record.Offset) record.Offset {
-	end = min(end, l.End, l.intact)
-	for _, b := range l.batches[:l.search(end)] {
+	end = min(end, l.End, l.intactBelow)
+	for _, b := range l.batches[:l.indexOf(end)] {
 		if !b.Control() && (b.outcome == open || b.endedAt >= end || b.markerLost) {
 			return b.BaseOffset
 		}

@@ -21,15 +21,15 @@ type Objects struct {
 	// removed are the keys of the objects that the simulator has removed or corrupted.
 	removed map[string]bool
 	damages []damage
-	readers map[string][]record.NodeID // by key
-	decoded map[string]decoded         // by key
-	inPacks map[int64]packedRanges     // by the number of a point that has not expired
-	// needs caches the keys that a manifest needs, by its key.
-	needs map[string][]need
+	readers map[string][]record.NodeID // the nodes that have read each key
+	decoded map[string]decodedObject   // the decoded batches of each key
+	inPacks map[int64]packedRanges     // the offsets in the packs of each unexpired restore point
+	// requiredCache caches the objects that each manifest requires, by the manifest's key.
+	requiredCache map[string][]requiredObject
 }
 
-// need is an object that a manifest names. Only a segment object has offsets.
-type need struct {
+// requiredObject is an object that a manifest refers to. Range is set only for a segment object.
+type requiredObject struct {
 	key string
 	object.Range
 }
@@ -37,8 +37,8 @@ type need struct {
 // NewObjects returns the oracle of a store.
 func NewObjects(c *Checker, store *memstore.Store, prefix string, keys object.Keyring) *Objects {
 	return &Objects{Checker: c, store: store, bucket: object.NewBucket(store, keys), prefix: prefix,
-		removed: map[string]bool{}, needs: map[string][]need{}, readers: map[string][]record.NodeID{},
-		decoded: map[string]decoded{}, inPacks: map[int64]packedRanges{}}
+		removed: map[string]bool{}, requiredCache: map[string][]requiredObject{}, readers: map[string][]record.NodeID{},
+		decoded: map[string]decodedObject{}, inPacks: map[int64]packedRanges{}}
 }
 
 // Root returns the cluster's part of the store.
@@ -49,17 +49,18 @@ func (o *Objects) Root() object.Root {
 // Removed reports whether the simulator has removed or corrupted any object.
 func (o *Objects) Removed() bool { return len(o.removed) > 0 }
 
-// needed returns the objects that a pointer's manifest names, itself first. ok is false if it cannot be read.
-func (o *Objects) needed(id stream.ID, pointer *tier.Pointer) (list []need, ok bool) {
+// requiredObjects returns a pointer's manifest, followed by the objects that the manifest refers to. ok is false if the
+// manifest cannot be read.
+func (o *Objects) requiredObjects(id stream.ID, pointer *tier.Pointer) (list []requiredObject, ok bool) {
 	if pointer.Manifest == (tier.Name{}) {
 		return nil, true
 	}
 	part := o.Root().Partition(id)
 	key := part.Key(object.ManifestName(pointer.Manifest))
-	if list, ok = o.needs[key]; ok {
+	if list, ok = o.requiredCache[key]; ok {
 		return list, true
 	}
-	list = []need{{key: key}}
+	list = []requiredObject{{key: key}}
 	x, err := o.bucket.Index(context.Background(), part, pointer)
 	if err != nil {
 		return list, false
@@ -67,15 +68,15 @@ func (o *Objects) needed(id stream.ID, pointer *tier.Pointer) (list []need, ok b
 	var entries []object.Entry
 	for i := range x.Pages {
 		page, err := x.Page(context.Background(), &x.Pages[i])
-		if list = append(list, need{key: x.PageKey(&x.Pages[i])}); err != nil {
+		if list = append(list, requiredObject{key: x.PageKey(&x.Pages[i])}); err != nil {
 			return list, false
 		}
 		entries = append(entries, page...)
 	}
 	for _, e := range append(entries, x.Entries...) {
-		list = append(list, need{part.At(e.Source).Key(e.Name()), e.Range()})
+		list = append(list, requiredObject{part.At(e.Source).Key(e.Name()), e.Range()})
 	}
-	o.needs[key] = list
+	o.requiredCache[key] = list
 	return list, true
 }
 
@@ -91,23 +92,24 @@ func (o *Objects) pointers(yield func(stream.ID, *tier.Pointer) bool) {
 	}
 }
 
-// CheckDelete is called before the cluster deletes an object (O3).
+// CheckDelete is called before the cluster deletes an object (oracle O3).
 func (o *Objects) CheckDelete(key string) {
 	if !strings.HasPrefix(key, o.Root().Key()) {
 		o.run.Broken("O3", "the cluster has deleted "+key+", which belongs to another cluster")
 	}
 	for id, p := range o.pointers {
-		list, _ := o.needed(id, p)
-		if slices.ContainsFunc(list, func(n need) bool { return n.key == key && (n.To == 0 || n.To > p.LogStart) }) {
+		list, _ := o.requiredObjects(id, p)
+		if slices.ContainsFunc(list,
+			func(n requiredObject) bool { return n.key == key && (n.To == 0 || n.To > p.LogStart) }) {
 			o.run.Broken("O3", "the cluster has deleted "+key+", which the committed manifest of "+id.String()+" needs")
 		}
 	}
 }
 
-// CheckPointers demands that the objects of all committed manifests exist (O3).
+// CheckPointers verifies that the objects of all committed manifests exist (oracle O3).
 func (o *Objects) CheckPointers() {
 	for id, p := range o.pointers {
-		list, _ := o.needed(id, p)
+		list, _ := o.requiredObjects(id, p)
 		for _, n := range list {
 			if _, exists := o.store.Bytes(n.key); !exists && !o.removed[n.key] && (n.To == 0 || n.To > p.LogStart) {
 				o.run.Broken("O3", "the committed manifest of "+id.String()+" needs "+n.key+", which does not exist")

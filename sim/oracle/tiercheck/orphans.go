@@ -13,14 +13,14 @@ import (
 	"odradek/sim/oracle"
 )
 
-// Orphan returns an object below topics/ that has no reason to stay, or "" (O4). An object may stay if the committed
-// manifest needs it, if retained points may need it, or if it may have the only copy of a batch. The last reason also
-// keeps the partition's unknown manifests and pages, without which a review could not adopt the object, and the later
-// objects of a fenced history.
+// Orphan returns the key of an object below topics/ that the cluster should have deleted, or "" if there is none
+// (oracle O4). An object may remain if the committed manifest requires it, if retained restore points may require it,
+// or if it may hold the only copy of a batch. In the last case, the partition's unlisted manifests and pages may remain
+// too, because a leader needs them to adopt the object. So may the later objects from the same fenced leader epochs.
 func (o *Objects) Orphan(backups bool) string {
 	keep := map[string]bool{}
 	for id, p := range o.pointers {
-		list, _ := o.needed(id, p)
+		list, _ := o.requiredObjects(id, p)
 		for _, n := range list {
 			keep[n.key] = n.To == 0 || n.To > p.LogStart
 		}
@@ -50,7 +50,8 @@ func (o *Objects) Orphan(backups bool) string {
 	return ""
 }
 
-// keepSuperseded adds what the chain of manifests has superseded, because retained points may need it.
+// keepSuperseded adds the earlier manifests of a partition, and the objects that they have superseded, to keep.
+// Retained restore points may still require them.
 func (o *Objects) keepSuperseded(keep map[string]bool, id stream.ID, p *tier.Pointer) {
 	part := o.Root().Partition(id)
 	for name := p.Manifest; name != (tier.Name{}); {
@@ -66,21 +67,22 @@ func (o *Objects) keepSuperseded(keep map[string]bool, id stream.ID, p *tier.Poi
 	}
 }
 
-// mayBeOnlyCopy reports whether an unknown segment object is unreadable, or has a batch that is neither in an intact
-// listed object nor in the committed log above the tier end. Batches below the log start offset count only in the
-// leader epochs that a review has fenced, because those may belong to another history.
+// mayBeOnlyCopy reports whether a segment object that no manifest lists may hold the only copy of a batch. That is the
+// case if the object is unreadable, or if it has a batch that is neither in an intact listed object nor in the
+// committed log above the tier end. Batches below the log start offset count only if their leader epoch is fenced,
+// because they may then belong to a diverged version of the log.
 func (o *Objects) mayBeOnlyCopy(id stream.ID, name object.Name, key string) bool {
 	p, l := o.Image.TierPointer(id.Topic, id.Partition), o.byID[id]
 	switch t, exists := o.Image.TopicByID(id.Topic); {
 	case !exists:
 		return false
-	case oracle.Compacts(o.Image, t.Name): // another history of a user's topic may not have been compacted
+	case oracle.Compacts(o.Image, t.Name): // a diverged version of a user's topic may not have been compacted
 		return name.Epoch < p.Fence && !config.InternalTopic(t.Name)
 	case o.removed[key]:
 		return true
 	}
 	start := p.LogStart
-	if l != nil && !p.Tiered { // the pointer of a backup follows the log start only with an upload
+	if l != nil && !p.Tiered { // if the topic is only backed up, its pointer's log start changes only with an upload
 		start = max(start, l.Start)
 	}
 	list := slices.DeleteFunc(slices.Clone(o.batchesIn(o.store, key)), func(b batchID) bool {
@@ -91,7 +93,7 @@ func (o *Objects) mayBeOnlyCopy(id stream.ID, name object.Name, key string) bool
 			return o.idOf(id, &x.Batch) == b
 		})
 	})
-	listed, _ := o.needed(id, &p)
+	listed, _ := o.requiredObjects(id, &p)
 	for _, n := range listed {
 		if !o.removed[n.key] && n.To > p.LogStart {
 			list = without(list, o.batchesIn(o.store, n.key))

@@ -18,55 +18,59 @@ import (
 	"odradek/sim/mark"
 )
 
-// Points checks each restore point when it is stored (B1, B2), and that it stays intact until it expires (O3).
+// Points checks each restore point when it is stored (B1, B2), and that it stays intact until it expires (oracle O3).
 type Points struct {
 	*Objects
-	retainsMs int64
+	retentionMs int64
 
 	// Excluded is the topic that backup.exclude.topics matches, if any.
 	Excluded string
-	// Stored has the points that the metadata has reported as stored, oldest first.
+	// Stored lists the restore points that the metadata has reported as stored, oldest first.
 	Stored       []*Point
-	began        beginning // of the point in progress
+	atStart      startState // the state when the current restore point began
 	transactions []*Transaction
 	acknowledged int // transactions whose commit has been acknowledged
 	deletions    int // objects deleted since the points were last verified
 }
 
-// beginning is what was committed when a point began.
-type beginning struct {
+// startState records what was committed when the creation of a restore point began.
+type startState struct {
 	ends         map[stream.ID]record.Offset
 	acknowledged int
-	damages      int          // objects that the simulator had removed or corrupted
-	image        *image.Image // the last one without the point
+	damages      int          // number of objects that the simulator had removed or corrupted
+	image        *image.Image // the last metadata image before the restore point began
 }
 
 // Point is a stored restore point.
 type Point struct {
 	tier.Stored
-	// Records are what each followed partition restores. It is nil if the point could not be read.
+	// Records holds the records that a restore yields for each checked partition. It is nil if the restore point could
+	// not be read.
 	Records map[stream.ID][]Record
 	Expired bool
 
-	storedAt record.UnixMillis // by the true time
+	storedAt record.UnixMillis // the true time at which it was stored
 	decided  []decidedBatch
 }
 
-// decidedBatch is a batch whose transaction was open at its cut, and is restored.
+// decidedBatch is a batch that a restore point includes, although its transaction was still open at the restore point's
+// end offset.
 type decidedBatch struct {
 	*batch
 	log *Log
 }
 
 // NewPoints returns the oracle of restore points.
-func NewPoints(o *Objects, retainsMs int64) *Points { return &Points{Objects: o, retainsMs: retainsMs} }
+func NewPoints(o *Objects, retainsMs int64) *Points {
+	return &Points{Objects: o, retentionMs: retainsMs}
+}
 
-// Open reads a point with an empty cache.
+// Open reads a restore point with an empty cache.
 func (p *Points) Open(number int64) (*points.Point, error) {
 	return points.New(p.store, p.prefix, p.bucket.Keys).Open(context.Background(), p.Root().Store, number)
 }
 
-// Published is called when Image has replaced before.
+// Published is called when new metadata has been committed. before is the previous image.
 func (p *Points) Published(before *image.Image, now record.UnixMillis) {
 	was, is := before.Backup(), p.Image.Backup()
 	if is.Newest != was.Newest && is.Newest.Number > 0 {
@@ -81,17 +85,18 @@ func (p *Points) Published(before *image.Image, now record.UnixMillis) {
 		p.run.Reach(mark.PointAbandoned)
 	}
 	if is.Number != was.Number {
-		p.began = beginning{map[stream.ID]record.Offset{}, p.acknowledged, len(p.damages), before}
+		p.atStart = startState{map[stream.ID]record.Offset{}, p.acknowledged, len(p.damages), before}
 		for _, l := range p.logs {
-			p.began.ends[l.ID] = l.End
+			p.atStart.ends[l.ID] = l.End
 		}
 	} else if was.Phase.Cutting() && is.Phase.Cutting() {
 		p.checkLeaders(before)
 	}
 }
 
-// checkLeaders demands that a point takes all its cuts under the same leaders. A new transaction coordinator would not
-// be paused, but few runs commit a transaction in that short time.
+// checkLeaders verifies that no leader changes while a restore point determines the end offsets of the partitions. A
+// new transaction coordinator would not be paused. The check is direct because few runs commit a transaction in that
+// short time.
 func (p *Points) checkLeaders(before *image.Image) {
 	for t := range before.Topics() {
 		now, ok := p.Image.TopicByID(t.ID)
@@ -104,7 +109,7 @@ func (p *Points) checkLeaders(before *image.Image) {
 	}
 }
 
-// VerifyRetained demands that the oldest and the newest retained point have all their objects.
+// VerifyRetained verifies that all objects of the oldest and of the newest retained restore point exist.
 func (p *Points) VerifyRetained() {
 	oldest := slices.IndexFunc(p.Stored, func(x *Point) bool { return !x.Expired })
 	if oldest < 0 || p.Removed() || p.deletions == 0 {
@@ -122,7 +127,8 @@ func (p *Points) VerifyRetained() {
 	}
 }
 
-// CheckRestorable demands that every batch and every committed offset of the newest point can be read (B3).
+// CheckRestorable verifies that every batch and every committed offset of the newest restore point can be read (oracle
+// B3).
 func (p *Points) CheckRestorable() {
 	x := p.Stored[len(p.Stored)-1]
 	point, err := p.Open(x.Number)
@@ -140,40 +146,41 @@ func (p *Points) CheckRestorable() {
 	p.run.Reach(mark.PointRepaired)
 }
 
-// unreadable takes the error of a point that has just been stored. A fault may have damaged one of its objects, but a
-// complete point must not name a pack that was gone when the point began.
-func (p *Points) unreadable(x *Point, err error) {
+// checkReadError checks the error from reading a restore point that has just been stored. An injected fault may have
+// damaged one of its objects, but a complete restore point must not refer to a pack that was already missing when it
+// began.
+func (p *Points) checkReadError(x *Point, err error) {
 	var m *object.Missing
 	if x.Records = nil; !p.Removed() || !errors.As(err, &m) {
 		p.run.Broken("B1", fmt.Sprintf("point %d cannot be restored: %v", x.Number, err))
 		return
 	}
 	if !x.Partial && errors.Is(err, object.ErrNotFound) && strings.HasSuffix(packOf(m.Key), ".pack") &&
-		slices.ContainsFunc(p.damages[:p.began.damages], func(d damage) bool { return d.key == m.Key && d.gone }) {
+		slices.ContainsFunc(p.damages[:p.atStart.damages], func(d damage) bool { return d.key == m.Key && d.removed }) {
 		p.run.Broken("B3", fmt.Sprintf("point %d was stored as complete, but %v", x.Number, err))
 	}
 }
 
 func (p *Points) checkPoint(x *Point) {
 	point, err := p.Open(x.Number)
-	var whole *plan.Plan
+	var restorePlan *plan.Plan
 	if err == nil {
 		p.inPacks[x.Number] = packedRanges{}
 		for _, id := range point.Streams() {
 			part, _ := point.Partition(id)
 			p.inPacks[x.Number][id] = object.Range{From: part.ObjectsEnd(), To: part.End}
 		}
-		whole, err = plan.Build(context.Background(), point, plan.Options{Codec: p.codec})
+		restorePlan, err = plan.Build(context.Background(), point, plan.Options{Codec: p.codec})
 	}
 	if err != nil {
-		p.unreadable(x, err)
+		p.checkReadError(x, err)
 		return
 	}
-	p.checkSelection(x, whole)
+	p.checkSelection(x, restorePlan)
 	x.Records = map[stream.ID][]Record{}
 	consistent := !x.Partial
-	for i := range whole.Topics {
-		t := &whole.Topics[i]
+	for i := range restorePlan.Topics {
+		t := &restorePlan.Topics[i]
 		for _, id := range t.Streams {
 			l := p.byID[id]
 			if l == nil {
@@ -181,16 +188,16 @@ func (p *Points) checkPoint(x *Point) {
 			}
 			part, _ := point.Partition(id)
 			if x.Records[id], err = p.read(point, id, &part, t.Restore.Committed); err != nil {
-				p.unreadable(x, err)
+				p.checkReadError(x, err)
 				return
 			}
-			consistent = consistent && l.rewrites == 0
+			consistent = consistent && l.truncations == 0
 			p.checkPartition(x, l, &part, t.Restore.Committed)
 		}
 	}
 	if consistent {
-		p.checkOffsets(x, point, whole)
-		p.checkTransactions(x, point, whole)
+		p.checkOffsets(x, point, restorePlan)
+		p.checkTransactions(x, point, restorePlan)
 	}
 }
 
@@ -212,17 +219,18 @@ func (p *Points) read(point *points.Point, id stream.ID, part *points.Partition,
 // checkPartition compares what a partition restores with its committed log.
 func (p *Points) checkPartition(x *Point, l *Log, part *points.Partition, decided []record.ProducerID) {
 	got := x.Records[l.ID]
-	if l.rewrites > 0 {
-		p.checkRewritten(x, l, part)
+	if l.truncations > 0 {
+		p.checkTruncatedLog(x, l, part)
 		return
 	}
-	if began := p.began.ends[l.ID]; part.End < began && !part.Carried || part.End > l.End || part.LogStart > l.Start &&
-		!l.Untiered {
+	if began := p.atStart.ends[l.ID]; part.End < began && !part.Carried || part.End > l.End ||
+		part.LogStart > l.Start &&
+			!l.Untiered {
 		p.broken("B1", l, "point %d has offsets %d to %d, but the log had reached %d when the point began, and has "+
 			"offsets %d to %d now", x.Number, part.LogStart, part.End, began, l.Start, l.End)
 	}
 	var want []Record
-	for _, b := range l.batches[l.search(part.LogStart):l.search(part.End)] {
+	for _, b := range l.batches[l.indexOf(part.LogStart):l.indexOf(part.End)] {
 		restored := b.outcome == committed
 		if b.Attributes&record.AttrTransactional != 0 && !b.Control() && (b.outcome == open || b.endedAt >= part.End) {
 			if restored = slices.Contains(decided, b.ProducerID); restored && !x.Partial {
@@ -245,12 +253,13 @@ func (p *Points) checkPartition(x *Point, l *Log, part *points.Partition, decide
 	}
 }
 
-// checkRewritten is for logs that have lost committed batches. A leader must have appended each record. The records
-// below the loss must be there, unless compaction or the outcome of a transaction may have removed them.
-func (p *Points) checkRewritten(x *Point, l *Log, part *points.Partition) {
+// checkTruncatedLog checks a restore point for a log that has lost committed batches. Each restored record must have
+// been appended by some leader. The records before the first loss must be restored, unless compaction or the outcome of
+// a transaction may have removed them.
+func (p *Points) checkTruncatedLog(x *Point, l *Log, part *points.Partition) {
 	p.run.Reach(mark.ExemptForkedLog)
-	got, end := x.Records[l.ID], min(part.End, l.intact)
-	for _, b := range l.batches[:l.search(end)] {
+	got, end := x.Records[l.ID], min(part.End, l.intactBelow)
+	for _, b := range l.batches[:l.indexOf(end)] {
 		if !l.compacted && b.Attributes&record.AttrTransactional == 0 && b.BaseOffset >= part.LogStart &&
 			!slices.Contains(got, b.records[0]) {
 			p.broken("B1", l, "point %d lacks offset %d, which every leader has had", x.Number, b.BaseOffset)
@@ -273,15 +282,17 @@ func LastValues(records []Record) (list []Record) {
 	return list
 }
 
-// AckedGroup commits the offset after an acknowledged record, and repeats it in the metadata.
+// AckedGroup is a consumer group that commits the offset after an acknowledged record, and repeats that offset in the
+// commit's metadata.
 const AckedGroup = "reader"
 
-// checkOffsets demands that no committed offset exceeds its log end. So the output before a commit is there too.
-func (p *Points) checkOffsets(x *Point, point *points.Point, whole *plan.Plan) {
-	for _, g := range whole.Groups {
+// checkOffsets verifies that no restored group offset exceeds the restored end of its log. This shows that the records
+// written before an offset commit are restored too.
+func (p *Points) checkOffsets(x *Point, point *points.Point, restorePlan *plan.Plan) {
+	for _, g := range restorePlan.Groups {
 		for _, o := range g.Offsets {
-			at := slices.IndexFunc(whole.Topics, func(t plan.Topic) bool { return t.Name == o.Topic })
-			part, _ := point.Partition(whole.Topics[at].Streams[o.Partition])
+			at := slices.IndexFunc(restorePlan.Topics, func(t plan.Topic) bool { return t.Name == o.Topic })
+			part, _ := point.Partition(restorePlan.Topics[at].Streams[o.Partition])
 			if n, _ := strconv.ParseInt(o.Metadata, 10, 64); g.ID == AckedGroup &&
 				(n > int64(part.End) || n != o.Offset) {
 				p.run.Broken("B1", fmt.Sprintf("point %d restores offset %d (committed as %d) for %s-%d, whose log "+
@@ -291,7 +302,7 @@ func (p *Points) checkOffsets(x *Point, point *points.Point, whole *plan.Plan) {
 	}
 }
 
-// CheckDecisions demands that no transaction which a point has restored was aborted in the end.
+// CheckDecisions verifies that no restore point includes a transaction that was later aborted.
 func (p *Points) CheckDecisions() {
 	for _, x := range p.Stored {
 		for _, b := range x.decided {

@@ -10,7 +10,7 @@ import (
 	"odradek/sim/mark"
 )
 
-// Read is a request of a reader, with what the log was when it left.
+// Read is a consumer's request, together with the state of the log when the request was sent.
 type Read struct {
 	Log       *Log
 	Offset    record.Offset
@@ -20,29 +20,31 @@ type Read struct {
 	rewrites           int
 }
 
-// BeginRead is called when a request leaves. The request must name the current leader epoch.
+// BeginRead is called when a consumer sends a request. The request must specify the current leader epoch.
 func (c *Checker) BeginRead(l *Log, offset record.Offset, committed bool) Read {
-	return Read{l, offset, committed, l.Start, l.Stored, l.End, l.rewrites}
+	return Read{l, offset, committed, l.Start, l.Stored, l.End, l.truncations}
 }
 
-// settled reports whether every leader must have agreed with the committed log up to an offset during a read. After an
-// unclean election, a deposed leader may still serve its own version. Call it last, because it counts an exemption.
-func (c *Checker) settled(r *Read, to record.Offset) bool {
-	return !c.exempt(r.Log.forked && (to > r.stored || r.Log.rewrites > 0), mark.ExemptForkedLog)
+// mustMatchModel reports whether the response to a read must match the committed log up to an offset. After an unclean
+// election it need not, because a deposed leader may still serve its own version. Call it last, because it counts the
+// use of an exemption.
+func (c *Checker) mustMatchModel(r *Read, to record.Offset) bool {
+	return !c.exempt(r.Log.forked && (to > r.stored || r.Log.truncations > 0), mark.ExemptForkedLog)
 }
 
-// CheckFetch checks a fetch response (O1), and returns the offset after its last batch.
+// CheckFetch checks a fetch response (oracle O1), and returns the offset after its last batch.
 func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next record.Offset) {
 	l, code := r.Log, errcode.Code(p.ErrorCode)
 	switch {
-	case code == errcode.OffsetOutOfRange && r.Offset >= l.Start && r.Offset <= r.end && c.settled(r, r.Offset+1):
+	case code == errcode.OffsetOutOfRange && r.Offset >= l.Start && r.Offset <= r.end &&
+		c.mustMatchModel(r, r.Offset+1):
 		c.broken("O1", l, "a fetch at offset %d failed with OFFSET_OUT_OF_RANGE, but the log has offsets %d to %d",
 			r.Offset, l.Start, l.End)
 	case code == errcode.CorruptMessage && !l.isLost(r.Offset, r.Offset+1):
 		c.broken("O1", l, "a fetch at offset %d failed with CORRUPT_MESSAGE, but its object was never lost", r.Offset)
 	case code == errcode.CorruptMessage:
 		c.run.Reach(mark.TierLossReported)
-	case code == errcode.None && p.DivergingEpoch.EndOffset >= 0 && c.settled(r, r.Offset):
+	case code == errcode.None && p.DivergingEpoch.EndOffset >= 0 && c.mustMatchModel(r, r.Offset):
 		c.broken("O1", l, "a fetch at offset %d reported that the log diverges at offset %d", r.Offset,
 			p.DivergingEpoch.EndOffset)
 	}
@@ -50,7 +52,7 @@ func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next
 	aborts, abortedNow := slices.Clone(p.AbortedTransactions), map[record.ProducerID]bool{}
 	for it := record.Batches(p.RecordBatches); it.Next(); {
 		got := &it.Batch
-		b := l.appended[place{got.LeaderEpoch, got.BaseOffset}]
+		b := l.appended[batchKey{got.LeaderEpoch, got.BaseOffset}]
 		switch {
 		case b == nil || b.CRC != got.CRC || got.CheckCRC() != nil ||
 			!b.wasCommitted && !c.exempt(l.forked, mark.ExemptForkedLog):
@@ -58,25 +60,25 @@ func (c *Checker) CheckFetch(r *Read, p *kmsg.FetchResponseTopicPartition) (next
 			return next
 		case got.BaseOffset > next || got.NextOffset() <= next:
 			c.broken("O1", l, "a fetch returned the batch at offset %d where offset %d was due", got.BaseOffset, next)
-		case l.EpochAt(b.BaseOffset) != b.LeaderEpoch && (b.next <= l.intact || c.settled(r, b.next)):
+		case l.EpochAt(b.BaseOffset) != b.LeaderEpoch && (b.next <= l.intactBelow || c.mustMatchModel(r, b.next)):
 			c.broken("O1", l, "the batch at offset %d has changed", got.BaseOffset)
 		}
 		next = b.next
-		// This is how clients use the list.
+		// Apply the list of aborted transactions in the same way as clients do.
 		aborts = slices.DeleteFunc(aborts, func(a kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
 			if a.FirstOffset < int64(b.next) {
 				abortedNow[record.ProducerID(a.ProducerID)] = true
 			}
 			return a.FirstOffset < int64(b.next)
 		})
-		if b.marks == aborted {
+		if b.markerOutcome == aborted {
 			delete(abortedNow, b.ProducerID)
 		}
 		hidden := b.Attributes&record.AttrTransactional != 0 && abortedNow[b.ProducerID]
 		if !r.Committed || b.Control() {
 			continue
 		}
-		if o := l.decided(b); (o == open || hidden != (o == aborted)) && c.settled(r, b.next) {
+		if o := l.decidedOutcome(b); (o == open || hidden != (o == aborted)) && c.mustMatchModel(r, b.next) {
 			c.broken("O1", l, "a read_committed fetch at offset %d treats the batch at offset %d as aborted=%t, but "+
 				"its outcome is %d (0 open, 1 committed, 2 aborted)", r.Offset, b.BaseOffset, hidden, o)
 		}
@@ -93,7 +95,7 @@ func (c *Checker) CheckTime(r *Read, time record.UnixMillis, p *kmsg.ListOffsets
 	if p.ErrorCode != 0 || c.exempt(l.forked, mark.ExemptForkedLog) {
 		return
 	}
-	for _, b := range l.batches[l.search(r.start):] {
+	for _, b := range l.batches[l.indexOf(r.start):] {
 		for _, x := range b.records {
 			switch {
 			case x.Offset == got && x.Time >= time:
@@ -116,7 +118,7 @@ func (c *Checker) CheckTime(r *Read, time record.UnixMillis, p *kmsg.ListOffsets
 func (c *Checker) CheckEpochEnd(r *Read, p *kmsg.OffsetForLeaderEpochResponseTopicPartition) {
 	l := r.Log
 	epoch, want := l.EpochAt(r.Offset), l.End
-	for _, b := range l.batches[l.search(r.Offset):] {
+	for _, b := range l.batches[l.indexOf(r.Offset):] {
 		if b.LeaderEpoch != epoch {
 			want = b.BaseOffset
 			break
@@ -130,7 +132,7 @@ func (c *Checker) CheckEpochEnd(r *Read, p *kmsg.OffsetForLeaderEpochResponseTop
 
 // TimeAt returns the timestamp of a committed offset's batch.
 func (l *Log) TimeAt(offset record.Offset) record.UnixMillis {
-	if i := l.search(offset); i < len(l.batches) {
+	if i := l.indexOf(offset); i < len(l.batches) {
 		return l.batches[i].MaxTimestamp
 	}
 	return 0

@@ -7,14 +7,14 @@ import (
 	"odradek/sim/mark"
 )
 
-// checkSelection demands that a point restores no excluded topic, and that a complete point restores every other topic
-// that has existed since the point began (B1).
+// checkSelection verifies that a restore point restores no excluded topic, and that a complete restore point restores
+// every other topic that has existed since the restore point began (oracle B1).
 func (p *Points) checkSelection(x *Point, whole *plan.Plan) {
 	for _, l := range p.logs {
 		restored := slices.ContainsFunc(whole.Topics, func(t plan.Topic) bool {
 			return slices.Contains(t.Streams, l.ID)
 		})
-		_, existed := p.began.image.TopicByID(l.ID.Topic)
+		_, existed := p.atStart.image.TopicByID(l.ID.Topic)
 		_, exists := p.Image.TopicByID(l.ID.Topic)
 		switch excluded := l.Topic == p.Excluded; {
 		case excluded && restored:

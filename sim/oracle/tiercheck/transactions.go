@@ -18,7 +18,7 @@ type Transaction struct {
 	Commits bool
 
 	writes       []write
-	acknowledged int // its place among the acknowledged commits, from 1; 0: none
+	acknowledged int // its position among the acknowledged commits, starting at 1; 0 if not acknowledged
 }
 
 type write struct {
@@ -26,7 +26,7 @@ type write struct {
 	value string
 }
 
-// Begin enters a transaction.
+// Begin registers a new transaction.
 func (p *Points) Begin(id string, number int) *Transaction {
 	t := &Transaction{ID: id, Number: number}
 	p.transactions = append(p.transactions, t)
@@ -42,10 +42,11 @@ func (p *Points) Committed(t *Transaction) {
 // Value returns the value of the transaction's ith record.
 func (t *Transaction) Value(i int) string { return fmt.Sprintf("%s-%d-%d", t.ID, t.Number, i) }
 
-// Wrote enters a record of a topic that is not compacted.
+// Wrote registers a record that the transaction wrote to a topic that is not compacted.
 func (t *Transaction) Wrote(l *Log, value string) { t.writes = append(t.writes, write{l, value}) }
 
-// checkTransactions demands that a point has each transaction entirely or not at all, with its offset.
+// checkTransactions verifies that a restore point contains each transaction, including its offset commit, either
+// entirely or not at all.
 func (p *Points) checkTransactions(x *Point, point *points.Point, whole *plan.Plan) {
 	for _, t := range p.transactions {
 		offset := 0
@@ -56,7 +57,7 @@ func (p *Points) checkTransactions(x *Point, point *points.Point, whole *plan.Pl
 		for _, w := range t.writes {
 			is := func(r Record) bool { return r.Value == w.value }
 			part, _ := point.Partition(w.log.ID)
-			deleted := w.log.batches[:min(w.log.search(part.LogStart)+1, len(w.log.batches))]
+			deleted := w.log.batches[:min(w.log.indexOf(part.LogStart)+1, len(w.log.batches))]
 			if slices.ContainsFunc(x.Records[w.log.ID], is) {
 				present = append(present, w.value)
 			} else if !slices.ContainsFunc(deleted, func(b *batch) bool {
@@ -66,7 +67,7 @@ func (p *Points) checkTransactions(x *Point, point *points.Point, whole *plan.Pl
 				absent = append(absent, w.value)
 			}
 		}
-		earlier := t.acknowledged > 0 && t.acknowledged <= p.began.acknowledged
+		earlier := t.acknowledged > 0 && t.acknowledged <= p.atStart.acknowledged
 		restored := len(present) > 0 || offset == t.Number
 		if (restored || earlier) && (len(absent) > 0 || offset < t.Number || !t.Commits) {
 			p.run.Broken("B1", fmt.Sprintf("point %d splits or lacks transaction %d of %s (commit requested: %t, "+

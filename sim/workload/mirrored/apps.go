@@ -18,13 +18,14 @@ import (
 	"odradek/sim/workload"
 )
 
-// group is the consumer group of the pipeline.
-const group = "pipeline"
+// pipelineGroup is the consumer group of the pipeline application.
+const pipelineGroup = "pipeline"
 
-// sharedProducer is the first producer ID that the pipeline uses in either cluster, each time from sequence 0.
-const sharedProducer record.ProducerID = 1 << 20
+// firstProducerID is the first producer ID that the pipeline uses. It uses the same ID in both clusters, each time
+// starting at sequence 0.
+const firstProducerID record.ProducerID = 1 << 20
 
-// apps are the applications of one cluster, from its promotion until the operator stops them.
+// apps holds the applications of one cluster, which run from its promotion until the operator stops them.
 type apps struct {
 	*side
 	stopping bool
@@ -34,7 +35,7 @@ type apps struct {
 func (x *side) startApps() {
 	a := &apps{side: x}
 	x.apps = a
-	for i, body := range []func(*workload.Script){a.pipeline, a.transact, a.disturb} {
+	for i, body := range []func(*workload.Script){a.pipeline, a.transact, a.injectDisruptions} {
 		name := []string{"pipeline", "transactions", "disturber"}[i]
 		a.running = append(a.running, name)
 		x.launch(name, func(s *workload.Script) {
@@ -62,7 +63,7 @@ func (x *side) anyLog(s *workload.Script, topics ...string) *mirrorcheck.Log {
 	return nil
 }
 
-// leaderOf returns a partition's leader by the newest metadata.
+// leaderOf returns a partition's leader according to the newest metadata.
 func (x *side) leaderOf(l *mirrorcheck.Log) (target proto.Target, ok bool) {
 	t, exists := x.model.Image.TopicByID(l.ID.Topic)
 	if !exists {
@@ -82,19 +83,20 @@ func (x *side) message(s *workload.Script, l *mirrorcheck.Log) *proto.Message {
 	return m
 }
 
-// sequencer is the pipeline's idempotent producer in one partition.
-type sequencer struct {
+// producerState is the state of the pipeline's idempotent producer in one partition.
+type producerState struct {
 	id       record.ProducerID
 	sequence int32
 }
 
-// pipeline writes its output with an idempotent producer, and then commits an input offset that names that output.
+// pipeline is an application that writes its output with an idempotent producer, and then commits an input offset. The
+// commit's metadata identifies that output.
 func (a *apps) pipeline(s *workload.Script) {
-	producers := map[*mirrorcheck.Log]*sequencer{}
+	producers := map[*mirrorcheck.Log]*producerState{}
 	for n := 0; !a.stopping || n < 2; n++ {
 		output, input := a.anyLog(s, a.topics...), a.anyLog(s, a.topics...)
 		if producers[output] == nil {
-			producers[output] = &sequencer{id: sharedProducer}
+			producers[output] = &producerState{id: firstProducerID}
 		}
 		if end, ok := a.produce(s, output, producers[output]); ok && s.OneIn(2) {
 			a.commit(s, input, fmt.Sprintf("%s %d %s %d", output.Topic, output.ID.Partition, output.History(), end))
@@ -105,9 +107,9 @@ func (a *apps) pipeline(s *workload.Script) {
 	}
 }
 
-// produce sends one batch, and returns the offset after it if it is acknowledged. The other cluster has used the same
-// producer ID and sequences, which must have no effect here (X4).
-func (a *apps) produce(s *workload.Script, l *mirrorcheck.Log, p *sequencer) (end record.Offset, ok bool) {
+// produce sends one batch, and returns the offset after it if it is acknowledged. The other cluster has seen the same
+// producer ID and sequence numbers, and that must not affect this cluster (oracle X4).
+func (a *apps) produce(s *workload.Script, l *mirrorcheck.Log, p *producerState) (end record.Offset, ok bool) {
 	target, ok := a.leaderOf(l)
 	if !ok {
 		return 0, false
@@ -147,21 +149,23 @@ func (a *apps) produce(s *workload.Script, l *mirrorcheck.Log, p *sequencer) (en
 	return b.NextOffset(), true
 }
 
-// commit stores the end of a log as the group's offset, with the leader epoch as the Java consumer does.
+// commit commits the end offset of a log as the group's offset. It includes the leader epoch, as the Java consumer
+// does.
 func (a *apps) commit(s *workload.Script, l *mirrorcheck.Log, metadata string) {
 	p := kmsg.NewOffsetCommitRequestTopicPartition()
 	p.Partition, p.Offset, p.Metadata = l.ID.Partition, int64(l.End), &metadata
 	p.LeaderEpoch = int32(l.EpochAt(l.End - 1))
 	acked := a.model.Committing(l, l.End)
-	resp, _ := s.Call(proto.Coordinator(proto.GroupCoordinator, group), &kmsg.OffsetCommitRequest{Group: group,
-		Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: l.Topic, TopicID: l.ID.Topic,
-			Partitions: []kmsg.OffsetCommitRequestTopicPartition{p}}}}).(*kmsg.OffsetCommitResponse)
+	resp, _ := s.Call(proto.Coordinator(proto.GroupCoordinator, pipelineGroup),
+		&kmsg.OffsetCommitRequest{Group: pipelineGroup,
+			Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: l.Topic, TopicID: l.ID.Topic,
+				Partitions: []kmsg.OffsetCommitRequestTopicPartition{p}}}}).(*kmsg.OffsetCommitResponse)
 	if resp != nil && resp.Topics[0].Partitions[0].ErrorCode == 0 {
 		acked(a.wall())
 	}
 }
 
-// checkCopiedOffsets shows the model the offsets that a round is about to commit.
+// checkCopiedOffsets passes the offsets that the mirror is about to commit to the oracle.
 func (x *side) checkCopiedOffsets(req kmsg.Request) {
 	commit, ok := req.(*kmsg.OffsetCommitRequest)
 	for i := 0; ok && i < len(commit.Topics); i++ {
@@ -211,9 +215,9 @@ func (a *apps) transact(s *workload.Script) {
 	}
 }
 
-// strayTransaction makes this cluster's coordinator send a marker to a partition that may be read-only. It uses the
+// runStrayTransaction makes this cluster's coordinator send a marker to a partition that may be read-only. It uses the
 // original transaction protocol, in which a producer adds a partition before it writes.
-func (x *side) strayTransaction(s *workload.Script) {
+func (x *side) runStrayTransaction(s *workload.Script) {
 	const id = "stray"
 	call := func(req kmsg.Request, version int16) kmsg.Response {
 		s.Do(proto.Operation{Request: req, Target: proto.Coordinator(proto.TxnCoordinator, id),
@@ -228,7 +232,7 @@ func (x *side) strayTransaction(s *workload.Script) {
 	}) {
 		return
 	}
-	l := x.anyLog(s, ledger)
+	l := x.anyLog(s, ledgerTopic)
 	if l == nil {
 		return
 	}

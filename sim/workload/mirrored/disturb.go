@@ -14,9 +14,10 @@ import (
 	"odradek/sim/workload"
 )
 
-// disturb changes the topics of the applications' cluster, and the link to the other one, while there are faults.
-func (a *apps) disturb(s *workload.Script) {
-	for s.SleepUpTo(600 * millisecond); !a.stopping && a.faulty(); s.SleepUpTo(600 * millisecond) {
+// injectDisruptions changes the topics of the applications' cluster, and slows or cuts the link to the other cluster,
+// during the fault phase.
+func (a *apps) injectDisruptions(s *workload.Script) {
+	for s.SleepUpTo(600 * millisecond); !a.stopping && a.inFaultPhase(); s.SleepUpTo(600 * millisecond) {
 		until := a.now() + clock.Time(s.Random().N(uint64(1500*millisecond)))
 		switch choice := s.Random().IntN(10); {
 		case a.opt.Unclean && a.burstProducer == 0 && a.other.model.Image.MirrorCount() > 0:
@@ -26,28 +27,28 @@ func (a *apps) disturb(s *workload.Script) {
 		case choice == 1 && a.opt.LinkFaults:
 			a.link.cutUntil = until
 		case choice == 2:
-			a.other.launch("stray", a.other.strayTransaction)
+			a.other.launch("stray", a.other.runStrayTransaction)
 		case choice == 3 && s.OneIn(3):
 			a.addPartition(s)
-		case choice == 4 && a.opt.Recreates && a.primary():
-			a.deleteTopic(s, orders)
-			a.createTopic(s, orders)
+		case choice == 4 && a.opt.Recreates && a.isPrimary():
+			a.deleteTopic(s, ordersTopic)
+			a.createTopic(s, ordersTopic)
 		case choice >= 5 && choice <= 6 && a.opt.Deletes:
 			a.deleteRecords(s)
 		case choice == 7 && a.opt.Unclean:
-			a.other.do(s, func(s *workload.Script) { a.other.loseLeader(s, func() {}) })
+			a.other.runAndWait(s, func(s *workload.Script) { a.other.forceUncleanElection(s, func() {}) })
 		case choice >= 7 && a.opt.Unclean:
 			a.replaceRecords(s)
 		}
 	}
 }
 
-// primary reports whether the other cluster mirrors this one, and not the reverse.
-func (x *side) primary() bool { return x.other.apps == nil && x.model.Image.MirrorCount() == 0 }
+// isPrimary reports whether the other cluster mirrors this one, and not the reverse.
+func (x *side) isPrimary() bool { return x.other.apps == nil && x.model.Image.MirrorCount() == 0 }
 
 func (x *side) replicas() int16 { return int16(x.w.Opt.BrokerCount()) }
 
-// localSettings are the topic properties that a mirror does not copy.
+// localSettings returns the topic properties that a mirror does not copy.
 func (x *side) localSettings() [][2]string {
 	return [][2]string{{"flush.messages", "1"}, {"internal.segment.bytes", fmt.Sprint(x.opt.SegmentBytes)},
 		{"min.cleanable.dirty.ratio", "0.01"}, {"min.insync.replicas", "1"}}
@@ -57,12 +58,12 @@ func (x *side) createTopic(s *workload.Script, name string) {
 	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 1, ReplicationFactor: x.replicas()}
 	settings := x.localSettings()
 	switch {
-	case name == table:
+	case name == tableTopic:
 		settings = append(settings, [2]string{"cleanup.policy", "compact"},
 			[2]string{"delete.retention.ms", fmt.Sprint(x.opt.TombstonesMs)})
-	case name == orders && x.opt.Deletes:
+	case name == ordersTopic && x.opt.Deletes:
 		settings = append(settings, [2]string{"retention.bytes", "600"})
-	case name == ledger:
+	case name == ledgerTopic:
 		topic.NumPartitions = x.opt.Partitions
 	}
 	for _, kv := range settings {
@@ -87,11 +88,11 @@ func (x *side) deleteTopic(s *workload.Script, name string) {
 
 func (x *side) addPartition(s *workload.Script) {
 	s.Call(proto.Any(), &kmsg.CreatePartitionsRequest{TimeoutMillis: 1000,
-		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: ledger, Count: x.opt.Partitions + 1}}})
+		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: ledgerTopic, Count: x.opt.Partitions + 1}}})
 }
 
 func (x *side) deleteRecords(s *workload.Script) {
-	l := x.anyLog(s, orders, ledger)
+	l := x.anyLog(s, ordersTopic, ledgerTopic)
 	if target, ok := x.leaderOf(l); ok {
 		offset := max(l.End-record.Offset(s.Random().IntN(4)), 0)
 		s.Call(target, &kmsg.DeleteRecordsRequest{TimeoutMillis: 1000, Topics: []kmsg.DeleteRecordsRequestTopic{{
@@ -100,17 +101,18 @@ func (x *side) deleteRecords(s *workload.Script) {
 	}
 }
 
-// replaceRecords makes the source lose records that the mirror has, and write others at their offsets. In half of the
-// cases, the mirror sees only the result, and its copiers have restarted meanwhile.
+// replaceRecords makes the source lose records that the mirror already has, and then writes other records at their
+// offsets. In half of the cases, the link is cut and the mirror's copiers restart in the meantime, so that the mirror
+// sees only the result.
 func (a *apps) replaceRecords(s *workload.Script) {
 	write := func(batches int) {
-		for l := a.anyLog(s, orders); batches > 0 && l != nil; batches-- {
+		for l := a.anyLog(s, ordersTopic); batches > 0 && l != nil; batches-- {
 			a.burstProducer++
-			a.produce(s, l, &sequencer{id: 2*sharedProducer + a.burstProducer})
+			a.produce(s, l, &producerState{id: 2*firstProducerID + a.burstProducer})
 		}
 	}
 	a.burstProducer++
-	a.loseLeader(s, func() {
+	a.forceUncleanElection(s, func() {
 		write(2)
 		if s.Sleep(50 * millisecond); s.OneIn(2) {
 			a.link.cutUntil = a.now() + 5*second
@@ -119,16 +121,16 @@ func (a *apps) replaceRecords(s *workload.Script) {
 			}
 		}
 	})
-	if s.Sleep(100 * millisecond); slices.Contains(a.model.Unclean, orders) {
+	if s.Sleep(100 * millisecond); slices.Contains(a.model.Unclean, ordersTopic) {
 		write(6)
 	}
 	a.link.cutUntil = a.now()
 }
 
-// loseLeader crashes the followers of a partition. When they have left the ISR, it calls alone, crashes the leader
-// instead, and elects one of them.
-func (x *side) loseLeader(s *workload.Script, alone func()) {
-	t, ok := x.model.Image.Topic(orders)
+// forceUncleanElection crashes the followers of a partition. When they have left the ISR, it calls whileAlone, crashes
+// the leader, and elects one of the former followers.
+func (x *side) forceUncleanElection(s *workload.Script, whileAlone func()) {
+	t, ok := x.model.Image.Topic(ordersTopic)
 	if !ok || x.replicas() < 2 || x.w.Opt.Nodes[1].Voter || t.Partitions[0].Leader == record.NoNode {
 		return
 	}
@@ -146,14 +148,15 @@ func (x *side) loseLeader(s *workload.Script, alone func()) {
 		}
 	}
 	s.Sleep(outage - 200*millisecond)
-	alone()
+	whileAlone()
 	crash(p.Leader, outage+500*millisecond)
 	s.Within(outage+second, func() bool {
-		if t, ok = x.model.Image.Topic(orders); !ok || t.Partitions[0].Leader != record.NoNode || !x.faulty() {
-			return !x.faulty()
+		if t, ok = x.model.Image.Topic(ordersTopic); !ok || t.Partitions[0].Leader != record.NoNode ||
+			!x.inFaultPhase() {
+			return !x.inFaultPhase()
 		}
-		if !slices.Contains(x.model.Unclean, orders) {
-			x.model.Unclean = append(x.model.Unclean, orders)
+		if !slices.Contains(x.model.Unclean, ordersTopic) {
+			x.model.Unclean = append(x.model.Unclean, ordersTopic)
 			x.launch("election", x.repeatElection)
 		}
 		electUncleanly(s)
@@ -161,12 +164,13 @@ func (x *side) loseLeader(s *workload.Script, alone func()) {
 	})
 }
 
-// repeatElection elects a leader again if the faults have left none. A leader that crashes just after its unclean
-// election looks restored, because its predecessor has committed more, so the controller waits for the operator.
+// repeatElection repeats the unclean election if the faults have left the partition without a leader. If a leader
+// crashes just after its unclean election, it appears to have been restored from a backup, because its predecessor had
+// committed more records. The controller then waits for the operator.
 func (x *side) repeatElection(s *workload.Script) {
-	await(s, func() bool { return !x.faulty() })
+	await(s, func() bool { return !x.inFaultPhase() })
 	for s.Sleep(2 * second); !x.finished; s.Sleep(second) {
-		if t, ok := x.model.Image.Topic(orders); ok && t.Partitions[0].Leader == record.NoNode {
+		if t, ok := x.model.Image.Topic(ordersTopic); ok && t.Partitions[0].Leader == record.NoNode {
 			electUncleanly(s)
 		}
 	}
@@ -174,5 +178,5 @@ func (x *side) repeatElection(s *workload.Script) {
 
 func electUncleanly(s *workload.Script) {
 	s.Call(proto.Any(), &kmsg.ElectLeadersRequest{ElectionType: 1, TimeoutMillis: 1000,
-		Topics: []kmsg.ElectLeadersRequestTopic{{Topic: orders, Partitions: []int32{0}}}})
+		Topics: []kmsg.ElectLeadersRequestTopic{{Topic: ordersTopic, Partitions: []int32{0}}}})
 }

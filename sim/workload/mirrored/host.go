@@ -17,30 +17,30 @@ import (
 
 // link is the network between the two clusters.
 type link struct {
-	slowUntil clock.Time // responses wait until then
-	cutUntil  clock.Time // responses are lost before then
+	slowUntil clock.Time // responses are delayed until this time
+	cutUntil  clock.Time // responses are lost until this time
 }
 
-// host runs one machine of the production code, with a client process in each cluster.
+// host runs one of the production mirroring state machines. It has a client process in each cluster.
 type host struct {
 	x       *side
 	machine mirroring.Machine
-	clients [2]*client // by mirroring.Side
+	clients [2]*client // indexed by mirroring.Side
 	node    *cluster.Node
-	life    uint32 // of the node's process; the machine ends with it
+	life    uint32 // identifies the node's process, with which the state machine ends
 	arrived [2][]mirroring.Result
 	ended   bool
 }
 
-// client is the process that reaches one cluster for a host.
+// client is the process through which a host sends requests to one cluster.
 type client struct {
 	workload.Process
 	h     *host
 	side  mirroring.Side
-	calls map[uint64]uint64 // the machine's IDs, by the client's
+	calls map[uint64]uint64 // maps the client's operation IDs to the state machine's call IDs
 }
 
-// start runs a machine whose local cluster is this one. node is nil for an operator's command.
+// start runs a state machine whose local cluster is this one. node is nil for an operator's command.
 func (x *side) start(name string, m mirroring.Machine, node *cluster.Node) *host {
 	h := &host{x: x, machine: m, node: node}
 	if node != nil {
@@ -83,7 +83,7 @@ func (c *client) Work() {
 	for _, call := range h.machine.Step(mirroring.Now{Mono: int64(now), Wall: h.x.wall()}, results) {
 		if call.Side == mirroring.Local {
 			h.x.checkCopiedOffsets(call.Request)
-			h.repeatLater(call.Operation)
+			h.resendLater(call.Operation)
 		}
 		to := h.clients[call.Side]
 		to.calls[to.Do(call.Operation)] = call.ID
@@ -91,13 +91,13 @@ func (c *client) Work() {
 	}
 }
 
-// repeatLater makes some appends and changes of the mirror arrive a second time, like a request that was delayed on
-// an abandoned connection.
-func (h *host) repeatLater(op proto.Operation) {
+// resendLater sends some of the mirror's append and alter requests a second time. This simulates a request that was
+// delayed on an abandoned connection.
+func (h *host) resendLater(op proto.Operation) {
 	_, appends := op.Request.(*mirror.AppendRequest)
 	change, alters := op.Request.(*mirror.AlterRequest)
-	alters = alters && change.Action != mirror.Pause // A repeated pause is a new one.
-	if x := h.x; (appends || alters) && x.opt.LinkFaults && x.faulty() && x.rng.IntN(8) == 0 {
+	alters = alters && change.Action != mirror.Pause // A repeated pause would act as a new pause.
+	if x := h.x; (appends || alters) && x.opt.LinkFaults && x.inFaultPhase() && x.rng.IntN(8) == 0 {
 		x.launch("delayed-request", func(s *workload.Script) {
 			s.SleepUpTo(scenario.Pick(s.Random(), 100*millisecond, 2*second))
 			op.OneTry = true
@@ -137,14 +137,16 @@ func (c *client) Done(d *proto.Completion) {
 	h.clients[mirroring.Local].Wake()
 }
 
-// brokerHosts are the copier and the rounds of one broker process, for one generation of the mirror.
+// brokerHosts holds the two mirroring state machines of one broker process, for one generation of the mirror. One
+// copies records, and the other runs the periodic synchronization rounds.
 type brokerHosts struct {
 	life       uint32
 	generation record.Offset
 	hosts      [2]*host
 }
 
-// runMachines makes the machines of a node match its metadata, as the production host does.
+// runMachines starts and stops the mirroring state machines of a node according to its metadata, as the production host
+// does.
 func (x *side) runMachines(n *cluster.Node) {
 	p := n.P
 	if !x.w.Opt.Nodes[n.ID].Broker || !p.Ready || p.View.Image == nil || x.finished {
@@ -173,14 +175,14 @@ func (x *side) options() mirroring.Options {
 // errInterrupted is the result of a command that the operator has killed.
 var errInterrupted = fmt.Errorf("the operator has interrupted the command")
 
-// command runs a procedure of the CLI against this cluster. While there are faults, the operator may interrupt it.
+// command runs a CLI command against this cluster. During the fault phase, the operator may interrupt the command.
 func (x *side) command(s *workload.Script, name string, procedure func(*mirroring.Session) error) error {
 	x.step = "running mirror " + name
 	x.w.Note("mirror-operator", "operator: mirror "+name)
 	options := x.options()
 	options.Progress = func(text string) { x.step = "running mirror " + name + ": " + text }
 	task, killAt := mirroring.NewTask(options, procedure), clock.Time(1<<62)
-	if x.faulty() && s.OneIn(5) {
+	if x.inFaultPhase() && s.OneIn(5) {
 		killAt = x.now() + clock.Time(s.Random().N(uint64(200*millisecond)))
 	}
 	h := x.start("mirror-"+name, task, nil)

@@ -13,8 +13,9 @@ import (
 	"odradek/sim/workload"
 )
 
-// operate follows the manual's procedures. While there are faults, the clusters swap their roles several times. After
-// the faults, the mirror must become equal to its source, and a last promotion must lose nothing.
+// operate is the operator's script, which follows the procedures in the manual. During the fault phase, the clusters
+// swap their roles several times. After the faults, the mirror must become equal to its source, and a final promotion
+// must lose no data.
 func (r *run) operate(s *workload.Script) {
 	primary := r.sides[0]
 	r.step = "creating the topics"
@@ -24,7 +25,7 @@ func (r *run) operate(s *workload.Script) {
 	primary.startApps()
 	s.SleepUpTo(second)
 	primary.other.createMirror(s)
-	for n := 0; n < r.opt.Switches && (n == 0 || r.faulty()); n++ {
+	for n := 0; n < r.opt.Switches && (n == 0 || r.inFaultPhase()); n++ {
 		s.SleepUpTo(1500 * millisecond)
 		primary = primary.other
 		if s.OneIn(3) {
@@ -32,36 +33,38 @@ func (r *run) operate(s *workload.Script) {
 		} else {
 			primary.failover(s)
 		}
-		primary.change(s, mirror.Delete)
+		primary.alterMirror(s, mirror.Delete)
 		primary.startApps()
 		s.SleepUpTo(700 * millisecond)
 		primary.other.failBack(s)
 	}
 	standby := primary.other
 	if s.OneIn(4) {
-		standby.change(s, mirror.Pause)
+		standby.alterMirror(s, mirror.Pause)
 		s.SleepUpTo(second)
-		standby.change(s, mirror.Resume)
+		standby.alterMirror(s, mirror.Resume)
 	}
 	r.step = "waiting for the end of the faults"
-	s.Insist(func() bool { return !r.faulty() })
+	s.Insist(func() bool { return !r.inFaultPhase() })
 	primary.stopApps(s)
 	standby.catchUp(s)
 	standby.promote(s)
 	standby.startApps()
 	standby.stopApps(s)
-	standby.do(s, standby.readOwnLogs)
+	standby.runAndWait(s, standby.readOwnLogs)
 	r.finished = true
 }
 
-// createMirror sends the request of odradek mirror create. The command's test of the source needs the production host.
+// createMirror sends the request of `odradek mirror create`. It omits the command's connectivity test of the source,
+// which needs the production host.
 func (x *side) createMirror(s *workload.Script) {
-	spec := mirror.Spec{Topics: x.topics, Groups: []string{group}, Throttle: x.opt.Throttle, Replicas: x.replicas()}
+	spec := mirror.Spec{Topics: x.topics, Groups: []string{pipelineGroup}, Throttle: x.opt.Throttle,
+		Replicas: x.replicas()}
 	for _, kv := range x.localSettings() {
 		spec.Configs = append(spec.Configs, mirror.Config{Name: kv[0], Value: kv[1]})
 	}
 	x.step = "creating the mirror"
-	x.do(s, func(s *workload.Script) {
+	x.runAndWait(s, func(s *workload.Script) {
 		s.Insist(func() bool {
 			if p := x.other.w.Nodes[0].P; p != nil && p.Booted {
 				s.Call(proto.Any(), &mirror.AlterRequest{Action: mirror.Create, Name: mirrorcheck.Name, Spec: spec,
@@ -72,7 +75,7 @@ func (x *side) createMirror(s *workload.Script) {
 	})
 }
 
-func (x *side) change(s *workload.Script, action mirror.Action) {
+func (x *side) alterMirror(s *workload.Script, action mirror.Action) {
 	s.Insist(func() bool {
 		return x.command(s, action.String(), func(session *mirroring.Session) error {
 			return mirroring.Change(session, mirrorcheck.Name, action, false)
@@ -80,8 +83,8 @@ func (x *side) change(s *workload.Script, action mirror.Action) {
 	})
 }
 
-// count returns how many topics are in any of the states.
-func (x *side) count(states ...mirror.State) (n int) {
+// countTopics returns how many topics are in any of the states.
+func (x *side) countTopics(states ...mirror.State) (n int) {
 	for _, name := range x.topics {
 		if t, ok := x.model.Image.Topic(name); ok && x.model.Image.Mirrored(t.ID) != nil &&
 			slices.Contains(states, x.model.Image.Mirrored(t.ID).State) {
@@ -94,7 +97,7 @@ func (x *side) count(states ...mirror.State) (n int) {
 // failover makes the topics writable while the applications of the other cluster continue.
 func (x *side) failover(s *workload.Script) {
 	x.step = "waiting for the mirror's topics"
-	await(s, func() bool { return x.count(mirror.Copying, mirror.Stopped) == len(x.topics) })
+	await(s, func() bool { return x.countTopics(mirror.Copying, mirror.Stopped) == len(x.topics) })
 	s.Insist(func() bool {
 		return x.command(s, "failover", func(session *mirroring.Session) error {
 			_, err := mirroring.Failover(session, mirrorcheck.Name, nil)
@@ -104,13 +107,13 @@ func (x *side) failover(s *workload.Script) {
 	x.w.Reach(mark.MirrorFailedOver)
 }
 
-// failBack makes the former primary a mirror. In half of the cases, its applications are still running.
+// failBack makes the former primary cluster a mirror. In half of the cases, its applications are still running.
 func (x *side) failBack(s *workload.Script) {
 	if s.OneIn(2) || x.opt.Recreates {
 		x.stopApps(s)
 	}
 	x.createMirror(s)
-	s.Insist(func() bool { return x.rejoin(s) && x.count(mirror.Copying, mirror.Stopped) == len(x.topics) })
+	s.Insist(func() bool { return x.rejoin(s) && x.countTopics(mirror.Copying, mirror.Stopped) == len(x.topics) })
 	x.stopApps(s)
 }
 
@@ -122,19 +125,19 @@ func (x *side) rejoin(s *workload.Script) bool {
 		if err != nil {
 			return err
 		}
-		return mirroring.Rejoin(session, plan, saver{x.model})
+		return mirroring.Rejoin(session, plan, modelSaver{x.model})
 	}) == nil
 }
 
-// saver gives the files of a rejoin to the model.
-type saver struct{ model *mirrorcheck.Cluster }
+// modelSaver passes the records that a rejoin saves to the oracle, instead of writing files.
+type modelSaver struct{ model *mirrorcheck.Cluster }
 
 type savedFile struct {
 	records []mirrorcheck.Record
 	commit  func([]mirrorcheck.Record)
 }
 
-func (v saver) Create(topic string, partition int32, undecided bool) (mirroring.RecordFile, error) {
+func (v modelSaver) Create(topic string, partition int32, undecided bool) (mirroring.RecordFile, error) {
 	return &savedFile{commit: func(records []mirrorcheck.Record) {
 		if !undecided {
 			v.model.Saved(topic, partition, records)
@@ -153,17 +156,18 @@ func (f *savedFile) Commit() error {
 	return nil
 }
 
-// catchUp waits until the mirror has a recovery point after the source's last write, and compares the two (X5, X6).
+// catchUp waits until the mirror has a recovery point after the source's last write, and then compares the logs of the
+// two clusters (oracles X5 and X6).
 func (x *side) catchUp(s *workload.Script) {
 	s.Insist(func() bool {
-		if x.count(mirror.Stopped, mirror.Conflict) > 0 {
+		if x.countTopics(mirror.Stopped, mirror.Conflict) > 0 {
 			x.rejoin(s)
 			return false
 		}
 		x.step = "waiting for the mirror to catch up: " + x.lag()
-		return x.lag() == "" && x.hasNewPoint(s) && x.lag() == ""
+		return x.lag() == "" && x.awaitRecoveryPoint(s) && x.lag() == ""
 	})
-	x.do(s, func(s *workload.Script) {
+	x.runAndWait(s, func(s *workload.Script) {
 		for _, l := range x.model.Logs(x.topics...) {
 			x.compare(s, "X5", l, x.model.SourceOf(l), l.End)
 		}
@@ -182,8 +186,9 @@ func (x *side) lag() string {
 	return ""
 }
 
-// hasNewPoint waits a while for a recovery point that covers all topics.
-func (x *side) hasNewPoint(s *workload.Script) bool {
+// awaitRecoveryPoint waits up to two seconds for a new recovery point that covers all topics, and reports whether there
+// is one.
+func (x *side) awaitRecoveryPoint(s *workload.Script) bool {
 	since := x.wall()
 	return s.Within(2*second, func() bool {
 		img := x.model.Image

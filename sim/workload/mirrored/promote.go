@@ -17,7 +17,7 @@ import (
 	"odradek/sim/workload"
 )
 
-// sourceState is what the source had before an attempt to promote.
+// sourceState is the state of the source cluster before an attempt to promote the mirror.
 type sourceState struct {
 	logs    []*mirrorcheck.Log
 	ends    []record.Offset
@@ -30,31 +30,32 @@ type groupOffset struct {
 	metadata string
 }
 
-// promote stops the source's applications and runs odradek mirror promote. Nothing that the source had before may be
-// missing afterwards, and the group must resume exactly (X4).
+// promote stops the source's applications and runs `odradek mirror promote`. Afterwards, the promoted cluster must have
+// everything that the source had, and the consumer group must resume at the same offsets (oracle X4).
 func (x *side) promote(s *workload.Script) {
 	x.other.stopApps(s)
 	var before sourceState
 	s.Insist(func() bool {
-		if x.count(mirror.Stopped, mirror.Conflict) > 0 && !x.rejoin(s) {
+		if x.countTopics(mirror.Stopped, mirror.Conflict) > 0 && !x.rejoin(s) {
 			return false
 		}
-		if x.count(mirror.Promoting, mirror.Promoted) == 0 {
+		if x.countTopics(mirror.Promoting, mirror.Promoted) == 0 {
 			before = sourceState{logs: x.other.model.Logs(x.topics...), offsets: x.other.groupOffsets(s)}
 			for _, l := range before.logs {
 				before.ends = append(before.ends, l.End)
 			}
 		}
-		_ = x.command(s, "promote", func(session *mirroring.Session) error { // the state shows whether it is done
+		// The topic states show whether it succeeded.
+		_ = x.command(s, "promote", func(session *mirroring.Session) error {
 			_, err := mirroring.Promote(session, mirroring.Promotion{Name: mirrorcheck.Name,
 				Idle: int64(100 * millisecond), Timeout: int64(2 * second)})
 			return err
 		})
-		return x.count(mirror.Promoted) == len(x.topics)
+		return x.countTopics(mirror.Promoted) == len(x.topics)
 	})
 	x.w.Reach(mark.MirrorPromoted)
 	x.step = "checking the promotion"
-	ours := x.groupOffsets(s)
+	promoted := x.groupOffsets(s)
 	after := x.other.groupOffsets(s) // A delayed commit may have arrived.
 	for i, source := range before.logs {
 		if slices.Contains(x.model.Unclean, source.Topic) || slices.Contains(x.other.model.Unclean, source.Topic) {
@@ -66,10 +67,10 @@ func (x *side) promote(s *workload.Script) {
 			return
 		}
 		l := logs[source.ID.Partition]
-		if theirs, ok := before.offsets[source]; ok && theirs == after[source] {
-			x.checkResumes(l, ours[l], theirs)
+		if inSource, ok := before.offsets[source]; ok && inSource == after[source] {
+			x.checkResumes(l, promoted[l], inSource)
 		}
-		x.do(s, func(s *workload.Script) { x.compare(s, "X4", l, source, x.model.Copied(l)) })
+		x.runAndWait(s, func(s *workload.Script) { x.compare(s, "X4", l, source, x.model.Copied(l)) })
 	}
 }
 
@@ -78,21 +79,21 @@ func (x *side) broken(l *mirrorcheck.Log, format string, args ...any) {
 }
 
 // checkResumes compares the group's offsets in the two clusters. A consumer validates a committed leader epoch against
-// the local log, so it must be absent or right.
-func (x *side) checkResumes(l *mirrorcheck.Log, ours, theirs groupOffset) {
-	if ours.offset != theirs.offset || ours.metadata != theirs.metadata ||
-		ours.epoch != record.NoEpoch && ours.epoch != l.EpochAt(ours.offset-1) {
+// the local log, so the epoch must be either absent or correct for that log.
+func (x *side) checkResumes(l *mirrorcheck.Log, promoted, inSource groupOffset) {
+	if promoted.offset != inSource.offset || promoted.metadata != inSource.metadata ||
+		promoted.epoch != record.NoEpoch && promoted.epoch != l.EpochAt(promoted.offset-1) {
 		x.broken(l, "after the promotion, the group has %+v, but it had %+v on the source, and the record before that "+
-			"offset has the leader epoch %d here", ours, theirs, l.EpochAt(ours.offset-1))
+			"offset has the leader epoch %d here", promoted, inSource, l.EpochAt(promoted.offset-1))
 	}
 }
 
 // groupOffsets returns the pipeline's committed offsets in this cluster.
 func (x *side) groupOffsets(s *workload.Script) (all map[*mirrorcheck.Log]groupOffset) {
-	x.do(s, func(s *workload.Script) {
+	x.runAndWait(s, func(s *workload.Script) {
 		s.Insist(func() bool {
-			s.Do(proto.Operation{Request: &kmsg.OffsetFetchRequest{Group: group}, MaxVersion: 7,
-				Target: proto.Coordinator(proto.GroupCoordinator, group), Timeout: int64(2 * second),
+			s.Do(proto.Operation{Request: &kmsg.OffsetFetchRequest{Group: pipelineGroup}, MaxVersion: 7,
+				Target: proto.Coordinator(proto.GroupCoordinator, pipelineGroup), Timeout: int64(2 * second),
 				Refused: func(r kmsg.Response) errcode.Code {
 					return errcode.Code(r.(*kmsg.OffsetFetchResponse).ErrorCode)
 				}})

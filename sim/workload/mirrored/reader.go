@@ -11,8 +11,8 @@ import (
 	"odradek/sim/workload"
 )
 
-// compare reads a log up to an offset as a read_committed consumer, and has the model compare the records with those
-// of want.
+// compare reads the log l up to an offset as a read_committed consumer. The oracle then compares the records with those
+// of the log want.
 func (x *side) compare(s *workload.Script, oracle string, l, want *mirrorcheck.Log, end record.Offset) {
 	var got []mirrorcheck.Record
 	next := record.Offset(0)
@@ -71,7 +71,8 @@ func (x *side) committedRecords(p *kmsg.FetchResponseTopicPartition,
 	return list, next
 }
 
-// readOwnLogs verifies that no transaction of the former source blocks or hides the records of a promoted topic (X4).
+// readOwnLogs verifies that no transaction of the former source blocks or hides the records of a promoted topic (oracle
+// X4).
 func (x *side) readOwnLogs(s *workload.Script) {
 	for _, l := range x.model.Logs(x.topics...) {
 		x.step = fmt.Sprintf("waiting for the transactions of %s-%d to end", l.Topic, l.ID.Partition)

@@ -1,5 +1,5 @@
-// Package mirrored simulates two clusters that mirror their topics to each other: the copiers and rounds of the
-// brokers, the applications, and an operator who switches over and fails back. Package mirrorcheck has the oracles.
+// Package mirrored simulates two clusters that mirror their topics to each other. It runs the brokers' mirroring state
+// machines, the applications, and an operator who switches over and fails back. Package mirrorcheck has the oracles.
 // Start reading at operate.
 package mirrored
 
@@ -23,14 +23,15 @@ const (
 	second      = clock.Second
 )
 
-// finishBound is how long the operator may need after the faults.
+// finishBound is how long the operator may take to finish after the faults have stopped.
 const finishBound = 40 * second
 
-// The topics.
+// These are the mirrored topics.
 const (
-	orders = "orders" // may have unclean elections, or be created again. It has no transactions, which could then hang
-	ledger = "ledger"
-	table  = "table" // compacted
+	// May have unclean elections or be recreated; it has no transactions, because those could then hang.
+	ordersTopic = "orders"
+	ledgerTopic = "ledger"
+	tableTopic  = "table" // compacted
 )
 
 // run is the state that both clusters share.
@@ -43,12 +44,12 @@ type run struct {
 
 	burstProducer record.ProducerID // counts the producers of replaceRecords
 
-	step     string // of the operator, for the message of a run that does not end
+	step     string // the operator's current step, for the message if the run does not end
 	healedAt clock.Time
 	finished bool
 }
 
-// side is one cluster, and its share of the workload.
+// side is one of the two clusters, with its part of the workload.
 type side struct {
 	workload.Defaults
 	*run
@@ -62,9 +63,9 @@ type side struct {
 // New returns the workloads of the first and the second cluster. The first is the initial source.
 func New(a, b *workload.Driver) (workload.Workload, workload.Workload) {
 	r := &run{opt: &a.Opt.Mirror, rng: scenario.Source(a.Opt.Seed, scenario.ForMirror+1),
-		topics: []string{orders, ledger}}
+		topics: []string{ordersTopic, ledgerTopic}}
 	if r.opt.Compacted {
-		r.topics = append(r.topics, table)
+		r.topics = append(r.topics, tableTopic)
 	}
 	models := mirrorcheck.NewPair([2]oracle.Run{a.Findings(), b.Findings()}, a.Codec, r.topics)
 	for i, w := range []*workload.Driver{a, b} {
@@ -77,7 +78,7 @@ func New(a, b *workload.Driver) (workload.Workload, workload.Workload) {
 func (x *side) Prepare() {
 	x.w.Stable = x.model.Stable
 	x.w.OnStep = func(n *cluster.Node, _ *contract.Effects) {
-		x.model.Observe(cluster.LastStep(n), coreOf{n}, x.wall())
+		x.model.Observe(cluster.LastStep(n), nodeCore{n}, x.wall())
 		x.runMachines(n)
 	}
 }
@@ -92,7 +93,7 @@ func (x *side) Pending() string {
 	if x.finished {
 		return ""
 	}
-	if x.healedAt == 0 && !x.faulty() {
+	if x.healedAt == 0 && !x.inFaultPhase() {
 		x.healedAt = x.now()
 	}
 	if x.healedAt > 0 && x.now() > x.healedAt+finishBound {
@@ -106,8 +107,9 @@ func (x *side) launch(name string, body func(*workload.Script)) *workload.Script
 	return x.w.LaunchScript(&x.rng, name, body)
 }
 
-// do runs a script in this cluster for a script of either cluster, which waits for it.
-func (x *side) do(s *workload.Script, body func(*workload.Script)) {
+// runAndWait runs body as a new script in this cluster, and suspends the script s until body has finished. s may belong
+// to either cluster.
+func (x *side) runAndWait(s *workload.Script, body func(*workload.Script)) {
 	done := false
 	x.launch("mirror-admin", func(own *workload.Script) {
 		body(own)
@@ -116,15 +118,15 @@ func (x *side) do(s *workload.Script, body func(*workload.Script)) {
 	await(s, func() bool { return done })
 }
 
-// await waits for a condition that another process brings about.
+// await waits until a condition holds that another process establishes.
 func await(s *workload.Script, done func() bool) {
 	for !done() {
 		s.Sleep(25 * millisecond)
 	}
 }
 
-// faulty reports whether either cluster still injects faults.
-func (r *run) faulty() bool {
+// inFaultPhase reports whether either cluster still injects faults.
+func (r *run) inFaultPhase() bool {
 	return r.sides[0].w.Phase == cluster.PhaseSafety || r.sides[1].w.Phase == cluster.PhaseSafety
 }
 
@@ -134,9 +136,9 @@ func (r *run) wall() record.UnixMillis {
 	return scenario.WallBase + record.UnixMillis(r.now()/millisecond)
 }
 
-// coreOf is a node as the oracles see it.
-type coreOf struct{ n *cluster.Node }
+// nodeCore adapts a node to the interface that the oracle uses.
+type nodeCore struct{ n *cluster.Node }
 
-func (c coreOf) Look(id stream.ID) (oracle.LogState, bool) { return c.n.P.CoreView().Look(id) }
+func (c nodeCore) Look(id stream.ID) (oracle.LogState, bool) { return c.n.P.CoreView().Look(id) }
 
-func (c coreOf) Epochs(id stream.ID) []stream.EpochStart { return c.n.P.Core.Epochs(id) }
+func (c nodeCore) Epochs(id stream.ID) []stream.EpochStart { return c.n.P.Core.Epochs(id) }

@@ -12,9 +12,10 @@ import (
 
 var errUnconfirmed = errors.New("the leader is not confirmed")
 
-// confirmLeader finds a leader epoch of which the in-sync followers know no successor.
+// confirmLeader reads the leader epoch of the schemas partition, and asks in-sync followers to confirm that they know
+// no later epoch. It passes the epoch or an error to the callback.
 func (n *node) confirmLeader(then func(epoch int32, err error)) {
-	n.partitionAt(proto.Leader(schemasTopic, 0), func(p *kmsg.MetadataResponseTopicPartition) {
+	n.fetchPartitionMetadata(proto.Leader(schemasTopic, 0), func(p *kmsg.MetadataResponseTopicPartition) {
 		if p == nil {
 			then(0, errUnconfirmed)
 			return
@@ -29,7 +30,7 @@ func (n *node) confirmWith(followers []int32, epoch int32, then func(int32, erro
 		then(epoch, nil)
 		return
 	}
-	n.partitionAt(proto.Broker(followers[0]), func(p *kmsg.MetadataResponseTopicPartition) {
+	n.fetchPartitionMetadata(proto.Broker(followers[0]), func(p *kmsg.MetadataResponseTopicPartition) {
 		if p == nil || p.LeaderEpoch > epoch {
 			then(0, errUnconfirmed)
 		} else {
@@ -38,8 +39,9 @@ func (n *node) confirmWith(followers []int32, epoch int32, then func(int32, erro
 	})
 }
 
-// partitionAt passes on the schemas partition according to a broker's metadata, or nil after a failure.
-func (n *node) partitionAt(target proto.Target, then func(*kmsg.MetadataResponseTopicPartition)) {
+// fetchPartitionMetadata requests the metadata of the schemas partition from a broker, and passes it to the callback.
+// It passes nil after a failure.
+func (n *node) fetchPartitionMetadata(target proto.Target, then func(*kmsg.MetadataResponseTopicPartition)) {
 	req := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new(schemasTopic)}}}
 	n.call(proto.Operation{Request: req, Target: target, MaxVersion: -1}, func(resp kmsg.Response, err error) {
 		if err != nil || len(resp.(*kmsg.MetadataResponse).Topics[0].Partitions) == 0 {

@@ -22,7 +22,8 @@ type schemasRecord struct {
 	offset int64
 }
 
-// call sends a request to the cluster. An error code that o.Refused finds becomes an error.
+// call sends a request to the cluster. If o.Refused finds an error code in the response, the callback receives it as an
+// error.
 func (n *node) call(o proto.Operation, then func(kmsg.Response, error)) {
 	o.Timeout = int64(n.all.w.Opt.Registry.Timeout)
 	n.onResponse = func(d *proto.Completion) {
@@ -122,8 +123,8 @@ func (n *node) latestOffset(epoch int32, then func(int64, error)) {
 	})
 }
 
-// read fetches up to the end offset and then applies the records. Each response can raise the end,
-// because compaction may have replaced a record below it with a later one.
+// read fetches the records up to the end offset and then applies them. Each response can raise the end offset, because
+// compaction may have replaced a record below it with a later one.
 func (n *node) read(next, end int64, records []schemasRecord, then func(error)) {
 	if next >= end {
 		n.apply(records, next)
@@ -158,7 +159,7 @@ func (n *node) read(next, end int64, records []schemasRecord, then func(error)) 
 	})
 }
 
-// apply passes records to the state machine. Tombstones outlive any run, so half of the starting
+// apply passes records to the state machine. No run is long enough for tombstones to expire, so half of the starting
 // nodes see the log as it would be days later: fully compacted, and without tombstones.
 func (n *node) apply(records []schemasRecord, end int64) {
 	if n.state.View().End() == 0 && n.p.Random().IntN(2) == 0 {
@@ -171,7 +172,7 @@ func (n *node) apply(records []schemasRecord, end int64) {
 		})
 	}
 	for _, r := range records {
-		_ = n.state.Apply(r.offset, r.Record) // a skipped or conflicting record shows in the history
+		_ = n.state.Apply(r.offset, r.Record) // the history check detects a skipped or conflicting record
 	}
 	n.state.Advance(end)
 }

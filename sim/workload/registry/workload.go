@@ -21,9 +21,9 @@ type registries struct {
 	workload.Defaults
 	w       *workload.Driver
 	nodes   []*node
-	legacy  []state.Record // written by an earlier registry, with another form of the keys
+	legacy  []state.Record // records written by an earlier registry, which formats its keys differently
 	history []model.Operation
-	clock   int64 // orders the beginnings and ends of requests
+	clock   int64 // a logical clock that orders the starts and ends of requests
 	maxID   int   // the highest ID in any response
 }
 

@@ -8,7 +8,7 @@ import (
 
 // startLateWrites repeats earlier Write and Initialize requests at the share coordinator. A request
 // that timed out can arrive after its retry and after later writes, but network faults rarely cause that.
-func (q *queues) startLateWrites() {
+func (q *shareWorkload) startLateWrites() {
 	s := &script{}
 	s.launch(q, "latewrites", proto.Config{}, s)
 	var step func()
@@ -19,7 +19,7 @@ func (q *queues) startLateWrites() {
 			writes = lost
 		}
 		switch {
-		case !q.faulty():
+		case !q.inFaultPhase():
 			s.Kill()
 		case len(writes) == 0:
 			wait(nil)

@@ -9,20 +9,21 @@ import (
 	"odradek/sim/oracle/sharecheck"
 )
 
-// operator sets the groups up, watches their lag, resets and deletes them, adds a partition, and deletes records.
+// operator sets up the share groups and monitors their lag. It also resets and deletes groups, adds a partition, and
+// deletes records.
 type operator struct {
 	script
-	caughtUp int // after the faults: the groups that have reported no lag
+	caughtUp int // number of groups that have reported no lag after the faults
 }
 
-func (q *queues) startOperator() {
+func (q *shareWorkload) startOperator() {
 	o := &operator{}
 	o.launch(q, "shareoperator", proto.Config{}, o)
 	o.after(retryPause, o.setUp)
 }
 
 func (o *operator) wait() {
-	if o.faulty() {
+	if o.inFaultPhase() {
 		o.after(min(1500*clock.Millisecond, max(o.w.Ends()-o.w.Now, 0)+retryPause), o.step)
 	} else {
 		o.after(retryPause, o.step)
@@ -32,9 +33,9 @@ func (o *operator) wait() {
 func (o *operator) step() {
 	group := o.Random().IntN(len(o.opt.Groups))
 	switch {
-	case o.existing < o.opt.Partitions && (!o.faulty() || o.oneIn(2)):
+	case o.partitionCount < o.opt.Partitions && (!o.inFaultPhase() || o.oneIn(2)):
 		o.addPartition()
-	case !o.faulty():
+	case !o.inFaultPhase():
 		o.verify()
 	case o.opt.Resets && o.oneIn(2):
 		o.stopped[group] = true
@@ -50,18 +51,18 @@ func (o *operator) addPartition() {
 	o.w.Shares.AddingPartition()
 	req := &kmsg.CreatePartitionsRequest{TimeoutMillis: 1000,
 		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: sharecheck.SourceTopic, Count: o.opt.Partitions}}}
-	o.insist(req, func(r kmsg.Response) bool {
+	o.retryUntilSuccess(req, func(r kmsg.Response) bool {
 		code := errcode.Code(r.(*kmsg.CreatePartitionsResponse).Topics[0].ErrorCode)
 		return code == errcode.None || code == errcode.InvalidPartitions // an earlier attempt has succeeded
 	}, func() {
-		o.existing = o.opt.Partitions
+		o.partitionCount = o.opt.Partitions
 		o.wait()
 	})
 }
 
-// verify ends the workload when every record is finished and every group reports that.
+// verify ends the workload once every record is finished and every group reports no lag.
 func (o *operator) verify() {
-	if o.producing > 0 || o.w.Shares.Unfinished() != "" {
+	if o.activeProducers > 0 || o.w.Shares.Unfinished() != "" {
 		o.wait()
 		return
 	}
@@ -130,7 +131,7 @@ func (o *operator) resetRequest(group string) kmsg.Request {
 			Topics: []kmsg.DeleteShareGroupOffsetsRequestTopic{{Topic: sharecheck.SourceTopic}}}
 	}
 	topic := kmsg.AlterShareGroupOffsetsRequestTopic{Topic: sharecheck.SourceTopic}
-	for p := range 1 + int32(o.Random().IntN(int(o.existing))) {
+	for p := range 1 + int32(o.Random().IntN(int(o.partitionCount))) {
 		topic.Partitions = append(topic.Partitions,
 			kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: p, StartOffset: o.randomOffset(p)})
 	}
@@ -140,7 +141,7 @@ func (o *operator) resetRequest(group string) kmsg.Request {
 // reset repeats a request until the group is empty, and then restarts the workers whatever the result.
 func (o *operator) reset(group int, req kmsg.Request) {
 	o.askCoordinator(group, req, func(d *proto.Completion) {
-		if groupError(d.Response) == errcode.NonEmptyGroup && o.faulty() {
+		if groupError(d.Response) == errcode.NonEmptyGroup && o.inFaultPhase() {
 			o.after(4*retryPause, func() { o.reset(group, req) })
 			return
 		}
@@ -150,7 +151,7 @@ func (o *operator) reset(group int, req kmsg.Request) {
 }
 
 func (o *operator) deleteRecords() {
-	p := int32(o.Random().IntN(int(o.existing)))
+	p := int32(o.Random().IntN(int(o.partitionCount)))
 	req := &kmsg.DeleteRecordsRequest{TimeoutMillis: 500, Topics: []kmsg.DeleteRecordsRequestTopic{{
 		Topic:      sharecheck.SourceTopic,
 		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: p, Offset: o.randomOffset(p)}}}}}

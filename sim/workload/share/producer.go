@@ -18,18 +18,18 @@ type producer struct {
 	batches, sent int
 }
 
-func (q *queues) startProducer(transactionalID string) {
+func (q *shareWorkload) startProducer(transactionalID string) {
 	p := &producer{}
 	p.launch(q, transactionalID+"producer", proto.Config{}, p)
 	p.out = p.Client().NewProducer(proto.ProducerConfig{TransactionalID: transactionalID, Compression: q.opt.Codec,
 		TransactionTimeout: int64(3 * clock.Second), BatchSize: 800})
-	q.producing++
+	q.activeProducers++
 	p.after(0, p.next)
 }
 
 func (p *producer) next() {
 	switch {
-	case p.batches < p.opt.Batches && (p.faulty() || p.batches == 0):
+	case p.batches < p.opt.Batches && (p.inFaultPhase() || p.batches == 0):
 		if p.out.TransactionalID() != "" {
 			p.transact()
 			return
@@ -43,7 +43,7 @@ func (p *producer) next() {
 }
 
 func (p *producer) finish() {
-	p.producing--
+	p.activeProducers--
 	p.Kill()
 }
 
@@ -51,7 +51,7 @@ func (p *producer) finish() {
 // compaction can remove them entirely.
 func (p *producer) sendBatch(then func()) {
 	rng := p.Random()
-	partition, keys := int32(rng.IntN(int(p.existing))), scenario.Pick(rng, 2, 20, 1000)
+	partition, keys := int32(rng.IntN(int(p.partitionCount))), scenario.Pick(rng, 2, 20, 1000)
 	for range scenario.Between(rng, 1, p.opt.BatchMax) {
 		p.sent++
 		_, _ = p.out.Send(p.Client(), p.now(), uint64(p.sent), sharecheck.SourceTopic, partition, &proto.Message{

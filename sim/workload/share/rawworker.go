@@ -19,9 +19,9 @@ type heldRange struct {
 	first, last int64
 }
 
-// rawWorker sends what the production client never does: acknowledgements that are late, repeated or
-// for other members, renewals in fetches, and acknowledgements that close the session. It sends no
-// heartbeats, like a member that the group has removed, and it stops when the faults do.
+// rawWorker sends requests that the production client never sends: acknowledgements that are late, repeated or for
+// other members' records, renewals in fetches, and acknowledgements that close the session. It sends no heartbeats,
+// like a member that the group has removed. It stops at the end of the fault phase.
 type rawWorker struct {
 	script
 	scenario.ShareWorker
@@ -30,18 +30,18 @@ type rawWorker struct {
 	held   []heldRange
 }
 
-func (q *queues) startRawWorker(index int) {
+func (q *shareWorkload) startRawWorker(index int) {
 	r := &rawWorker{ShareWorker: q.opt.Workers[index], broker: 1}
 	r.launch(q, fmt.Sprint("worker", index), proto.Config{}, r)
 	r.after(clock.Second, r.step)
 }
 
 func (r *rawWorker) step() {
-	if !r.faulty() {
+	if !r.inFaultPhase() {
 		r.Kill()
 		return
 	}
-	partition := int32(r.Random().IntN(int(r.existing)))
+	partition := int32(r.Random().IntN(int(r.partitionCount)))
 	if leader, _, ok := r.w.Leads(sharecheck.SourceTopic, partition); ok && r.epoch == 0 {
 		r.broker = int32(leader.Self())
 	}
@@ -80,7 +80,7 @@ func (r *rawWorker) addAcks(entry *kmsg.ShareFetchRequestTopicPartition) (renews
 	}
 	batch := kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{FirstOffset: h.first, LastOffset: h.last}
 	for o := h.first; o <= h.last; o++ {
-		batch.AcknowledgeTypes = append(batch.AcknowledgeTypes, int8(r.outcome(o)))
+		batch.AcknowledgeTypes = append(batch.AcknowledgeTypes, int8(r.chooseAckType(o)))
 	}
 	if renews = r.oneIn(5); renews {
 		batch.AcknowledgeTypes[0], r.held = int8(proto.AckRenew),

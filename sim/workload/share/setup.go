@@ -20,7 +20,8 @@ type setting struct {
 	value any
 }
 
-// setUp creates the source topic last, so that a broker that knows it also knows the group configs.
+// setUp creates the topics and the group configs. It creates the source topic last, so that a broker that knows this
+// topic also knows the group configs.
 func (o *operator) setUp() {
 	policy := "delete"
 	if o.opt.Compacted {
@@ -28,7 +29,7 @@ func (o *operator) setUp() {
 	}
 	configure := func() {
 		o.configureGroups(func() {
-			o.createTopic(sharecheck.SourceTopic, o.existing, o.awaitTopic, setting{"cleanup.policy", policy},
+			o.createTopic(sharecheck.SourceTopic, o.partitionCount, o.awaitTopic, setting{"cleanup.policy", policy},
 				setting{"min.cleanable.dirty.ratio", "0.01"}, setting{"internal.segment.bytes", o.opt.SegmentBytes},
 				setting{"retention.bytes", o.opt.RetentionBytes})
 		})
@@ -41,14 +42,14 @@ func (o *operator) setUp() {
 		setting{"errors.deadletterqueue.group.enable", true})
 }
 
-// insist repeats a request until it succeeds.
-func (o *operator) insist(req kmsg.Request, succeeded func(kmsg.Response) bool, then func()) {
+// retryUntilSuccess repeats a request until it succeeds.
+func (o *operator) retryUntilSuccess(req kmsg.Request, succeeded func(kmsg.Response) bool, then func()) {
 	o.call(proto.Operation{Request: req, Target: proto.Any()}, func(d *proto.Completion) {
 		if d.Err == nil && succeeded(d.Response) {
 			then()
 			return
 		}
-		o.after(retryPause, func() { o.insist(req, succeeded, then) })
+		o.after(retryPause, func() { o.retryUntilSuccess(req, succeeded, then) })
 	})
 }
 
@@ -60,7 +61,7 @@ func (o *operator) createTopic(name string, partitions int32, then func(), setti
 			kmsg.CreateTopicsRequestTopicConfig{Name: s.name, Value: new(fmt.Sprint(s.value))})
 	}
 	req := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}, TimeoutMillis: 1000}
-	o.insist(req, func(r kmsg.Response) bool {
+	o.retryUntilSuccess(req, func(r kmsg.Response) bool {
 		code := errcode.Code(r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
 		return code == errcode.None || code == errcode.TopicAlreadyExists
 	}, then)
@@ -68,7 +69,7 @@ func (o *operator) createTopic(name string, partitions int32, then func(), setti
 
 func (o *operator) awaitTopic() {
 	req := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new(sharecheck.SourceTopic)}}}
-	o.insist(req, func(r kmsg.Response) bool {
+	o.retryUntilSuccess(req, func(r kmsg.Response) bool {
 		o.topicID = r.(*kmsg.MetadataResponse).Topics[0].TopicID
 		return o.topicID != [16]byte{}
 	}, func() {
@@ -88,7 +89,7 @@ func (o *operator) configureGroups(then func()) {
 		}
 		req.Resources = append(req.Resources, resource)
 	}
-	o.insist(req, func(r kmsg.Response) bool {
+	o.retryUntilSuccess(req, func(r kmsg.Response) bool {
 		return !slices.ContainsFunc(r.(*kmsg.IncrementalAlterConfigsResponse).Resources,
 			func(r kmsg.IncrementalAlterConfigsResponseResource) bool { return r.ErrorCode != 0 })
 	}, then)

@@ -28,7 +28,7 @@ type worker struct {
 	finished         []*proto.ShareDelivery // accepted or rejected, but not yet confirmed
 }
 
-func (q *queues) startWorker(index int) {
+func (q *shareWorkload) startWorker(index int) {
 	k := &worker{ShareWorker: q.opt.Workers[index], index: index}
 	versions := map[api.Key]int16{}
 	if q.rng.IntN(8) == 0 {
@@ -53,7 +53,7 @@ func (k *worker) Work() {
 		k.close()
 	default:
 		if k.script.Work(); k.polling {
-			k.take()
+			k.takeRecords()
 		}
 	}
 }
@@ -88,7 +88,7 @@ func (k *worker) poll() {
 		k.after(200*clock.Millisecond, k.poll)
 		return
 	}
-	if !k.faulty() {
+	if !k.inFaultPhase() {
 		k.MaxRecords, k.Think = 200, 0
 	}
 	k.polling = true
@@ -98,7 +98,7 @@ func (k *worker) poll() {
 	}
 }
 
-func (k *worker) take() {
+func (k *worker) takeRecords() {
 	taken := k.consumer.Take(k.now(), math.MaxInt)
 	if len(taken) == 0 {
 		return
@@ -114,10 +114,10 @@ func (k *worker) take() {
 	}
 }
 
-// stopCoordinator shuts down the only replica of the state, so that the last attempt of a record ends
-// while no write can succeed.
+// stopCoordinator shuts down the only replica of the share state topic, so that a record's last delivery attempt ends
+// while no state write can succeed.
 func (k *worker) stopCoordinator() bool {
-	if k.opt.StateReplicas == k.w.Opt.BrokerCount() || !k.faulty() {
+	if k.opt.StateReplicas == k.w.Opt.BrokerCount() || !k.inFaultPhase() {
 		return false
 	}
 	n, _, ok := k.w.Leads(config.ShareStateTopic, 0)
@@ -129,10 +129,10 @@ func (k *worker) stopCoordinator() bool {
 
 // step acknowledges some or all of the held records.
 func (k *worker) step() {
-	if k.faulty() && k.oneIn(k.TroubleOneIn) && k.trouble() {
+	if k.inFaultPhase() && k.oneIn(k.TroubleOneIn) && k.injectClientFault() {
 		return
 	}
-	partial := k.faulty() && k.oneIn(3)
+	partial := k.inFaultPhase() && k.oneIn(3)
 	k.held = slices.DeleteFunc(k.held, func(d *proto.ShareDelivery) bool {
 		if partial && k.oneIn(2) {
 			if k.oneIn(4) {
@@ -140,7 +140,7 @@ func (k *worker) step() {
 			}
 			return false
 		}
-		kind := k.outcome(int64(d.Offset))
+		kind := k.chooseAckType(int64(d.Offset))
 		if k.consumer.Acknowledge(d, kind); kind != proto.AckRelease {
 			k.finished = append(k.finished, d)
 		}
@@ -152,10 +152,10 @@ func (k *worker) step() {
 	k.poll()
 }
 
-// outcome decides how a worker acknowledges a record.
-func (s *script) outcome(offset int64) proto.AckType {
+// chooseAckType decides how a worker acknowledges a record.
+func (s *script) chooseAckType(offset int64) proto.AckType {
 	switch {
-	case (uint64(offset)+s.w.Opt.Seed)%uint64(s.opt.PoisonOneIn) == 0, s.faulty() && s.oneIn(6):
+	case (uint64(offset)+s.w.Opt.Seed)%uint64(s.opt.PoisonOneIn) == 0, s.inFaultPhase() && s.oneIn(6):
 		return proto.AckRelease
 	case s.oneIn(10):
 		return proto.AckReject
@@ -163,8 +163,8 @@ func (s *script) outcome(offset int64) proto.AckType {
 	return proto.AckAccept
 }
 
-// trouble injects a client fault, and reports whether it ends the step.
-func (k *worker) trouble() bool {
+// injectClientFault injects a client fault, and reports whether the fault ends the current step.
+func (k *worker) injectClientFault() bool {
 	switch k.Random().IntN(5) {
 	case 0:
 		k.w.Note(k.name, "the simulator kills this client")
@@ -175,7 +175,7 @@ func (k *worker) trouble() bool {
 		k.after(2*clock.Second, k.step)
 	case 3:
 		k.after(0, k.step)
-		k.Pause(1 + k.upTo(2*clock.Second))
+		k.Pause(1 + k.randomDelay(2*clock.Second))
 	default:
 		k.LoseReplies()
 		return false

@@ -16,7 +16,7 @@ const requestTimeout = 500 * clock.Millisecond
 type actor struct {
 	app        *application
 	p          workload.Process
-	onResponse func(kmsg.Response) // nil: there was none
+	onResponse func(kmsg.Response) // called with nil if there was no response
 	onTimer    func()
 	timerAt    clock.Time
 }
@@ -29,13 +29,14 @@ func (a *actor) launch(app *application, name string, rng prng.Source) {
 
 func (a *actor) oneIn(n int) bool { return a.p.Random().IntN(n) == 0 }
 
-func (a *actor) upTo(limit clock.Time) clock.Time {
+func (a *actor) randomDelay(limit clock.Time) clock.Time {
 	return 1 + clock.Time(a.p.Random().N(uint64(limit)))
 }
 
 func (a *actor) after(d clock.Time, next func()) { a.timerAt, a.onTimer = a.app.w.Now+d, next }
 
-// askCoordinator sends a request once, or again if code finds that the coordinator has moved.
+// askCoordinator sends a request to the group coordinator. It retries only if the coordinator has moved. code extracts
+// the error code from a response.
 func askCoordinator[R kmsg.Response](a *actor, q kmsg.Request, version int16, code func(R) int16, then func(R)) {
 	a.onResponse = func(resp kmsg.Response) {
 		r, _ := resp.(R)

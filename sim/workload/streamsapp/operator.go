@@ -11,14 +11,14 @@ import (
 	"odradek/sim/scenario"
 )
 
-// operator creates the source topics. During the faults it also does what turns an empty streams group into a classic
-// group, or gives the group offsets before it has any other record.
+// operator creates the source topics. During the fault phase, it also sends requests that turn an empty streams group
+// into a classic group, or that commit offsets before the group has any other record.
 type operator struct{ actor }
 
 func (a *application) startOperator() *operator {
 	o := &operator{}
 	o.launch(a, "app-operator", scenario.Source(a.w.Opt.Seed, scenario.ForStreams+1))
-	o.after(o.upTo(300*clock.Millisecond), o.createSources)
+	o.after(o.randomDelay(300*clock.Millisecond), o.createSources)
 	return o
 }
 
@@ -35,21 +35,21 @@ func (o *operator) createSources() {
 		if ok && !slices.ContainsFunc(r.Topics, func(t kmsg.CreateTopicsResponseTopic) bool {
 			return t.ErrorCode != 0 && errcode.Code(t.ErrorCode) != errcode.TopicAlreadyExists
 		}) {
-			o.meddle()
+			o.sendClassicRequests()
 		} else {
-			o.after(o.upTo(200*clock.Millisecond), o.createSources)
+			o.after(o.randomDelay(200*clock.Millisecond), o.createSources)
 		}
 	}
 	o.p.Do(proto.Operation{Request: q, Target: proto.Any(), MaxVersion: -1, Timeout: int64(2 * requestTimeout)})
 }
 
-func (o *operator) meddle() {
-	again := func() { o.after(o.upTo(600*clock.Millisecond), o.meddle) }
+func (o *operator) sendClassicRequests() {
+	again := func() { o.after(o.randomDelay(600*clock.Millisecond), o.sendClassicRequests) }
 	switch {
-	case !o.app.faulty():
+	case !o.app.inFaultPhase():
 	case o.oneIn(2):
 		o.commit("", -1, "", sourceTopic(0), 0, again)
-	default: // the coordinator stores the classic group before it hands out a member ID, which stays unused
+	default: // the coordinator stores a classic group before it returns a member ID, which is never used
 		q := &kmsg.JoinGroupRequest{Group: groupID, SessionTimeoutMillis: 300, RebalanceTimeoutMillis: 300,
 			ProtocolType: "consumer", Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "stream"}}}
 		askCoordinator(&o.actor, q, -1, func(r *kmsg.JoinGroupResponse) int16 { return r.ErrorCode },

@@ -24,16 +24,16 @@ type thread struct {
 	processID     string
 	endsAt        clock.Time
 
-	epoch    int32
-	assigned streams.Assignment
-	applyAt  clock.Time // when it has closed the revoked tasks, and runs what is assigned
-	reported bool       // the coordinator knows what it runs
-	status   string
-	grants   []grant // the most recent ones, including those of tasks that it has lost
+	epoch     int32
+	assigned  streams.Assignment
+	applyAt   clock.Time // when it will have closed the revoked tasks and will run its assignment
+	reported  bool       // the coordinator knows its running tasks
+	status    string
+	heldTasks []heldTask // its most recent tasks, including those that it has lost
 }
 
-// grant is an active task with an epoch in which the member had it.
-type grant struct {
+// heldTask is an active task, with an epoch in which the member held it.
+type heldTask struct {
 	task  streams.Task
 	epoch int32
 }
@@ -43,15 +43,15 @@ func (a *application) startThread(slot, process int, rng prng.Source) *thread {
 	t := &thread{slot: slot, process: process, processID: fmt.Sprintf("process%d.%d", process, a.restarts[process])}
 	t.ID = fmt.Sprintf("thread%d.%d", slot, a.started)
 	t.launch(a, t.ID, rng)
-	down := t.upTo(a.o.Downtime)
-	t.endsAt = max(a.w.Now, a.w.Opt.Settles) + down + t.upTo(a.o.Lifetime)
+	down := t.randomDelay(a.o.Downtime)
+	t.endsAt = max(a.w.Now, a.w.Opt.Settles) + down + t.randomDelay(a.o.Lifetime)
 	t.after(down, t.step)
 	return t
 }
 
 // step chooses what the thread does next.
 func (t *thread) step() {
-	now, faulty := t.app.w.Now, t.app.faulty()
+	now, faulty := t.app.w.Now, t.app.inFaultPhase()
 	if !t.Running.Equal(t.assigned) && (now >= t.applyAt || !faulty) {
 		t.Running, t.reported = t.assigned, false
 		var all []*streamscheck.Runner
@@ -64,8 +64,8 @@ func (t *thread) step() {
 	case faulty && now >= t.endsAt:
 		t.end()
 	case faulty && t.oneIn(60):
-		t.after(t.upTo(2*scenario.StreamsSession), t.commitAny)
-	case len(t.grants) > 0 && t.oneIn(2):
+		t.after(t.randomDelay(2*scenario.StreamsSession), t.commitAny)
+	case len(t.heldTasks) > 0 && t.oneIn(2):
 		t.commitAny()
 	default:
 		t.heartbeat()
@@ -74,11 +74,11 @@ func (t *thread) step() {
 
 // commitAny commits for a task that the member has or once had, as a delayed request would.
 func (t *thread) commitAny() {
-	if len(t.grants) == 0 {
+	if len(t.heldTasks) == 0 {
 		t.heartbeat()
 		return
 	}
-	g := t.grants[t.p.Random().IntN(len(t.grants))]
+	g := t.heldTasks[t.p.Random().IntN(len(t.heldTasks))]
 	subtopology, _ := strconv.Atoi(g.task.Subtopology)
 	t.commit(t.ID, g.epoch, streamscheck.CommitMetadata(t.ID, g.epoch), t.app.input(subtopology), g.task.Partition,
 		t.heartbeat)
@@ -93,7 +93,7 @@ func (t *thread) end() {
 		}
 		a.threads[t.slot] = a.startThread(t.slot, t.process, *t.p.Random())
 	}
-	t.lose()
+	t.resetMembership()
 	if t.oneIn(3) {
 		a.w.Note(t.ID, "the simulator kills this stream thread")
 		replace(nil)
@@ -106,7 +106,7 @@ func (t *thread) end() {
 	t.send(q, replace)
 }
 
-func (t *thread) lose() {
+func (t *thread) resetMembership() {
 	t.epoch, t.assigned, t.Running = 0, streams.Assignment{}, streams.Assignment{}
 }
 
@@ -133,14 +133,14 @@ func (t *thread) heartbeat() {
 	if r := &t.Running; t.epoch == 0 || !t.reported {
 		q.ActiveTasks, q.StandbyTasks, q.WarmupTasks = r.Active.IDs(), r.Standby.IDs(), r.Warmup.IDs()
 	}
-	if t.app.faulty() && t.oneIn(50) {
+	if t.app.inFaultPhase() && t.oneIn(50) {
 		t.p.LoseReplies()
 	}
 	t.send(q, t.onHeartbeat)
 }
 
 func (t *thread) onHeartbeat(r *kmsg.StreamsGroupHeartbeatResponse) {
-	wait := t.upTo(100 * clock.Millisecond)
+	wait := t.randomDelay(100 * clock.Millisecond)
 	if t.reported = r != nil && r.ErrorCode == 0; r == nil {
 		t.InDoubt = true
 		t.after(wait, t.step)
@@ -148,13 +148,13 @@ func (t *thread) onHeartbeat(r *kmsg.StreamsGroupHeartbeatResponse) {
 	}
 	switch code := errcode.Code(r.ErrorCode); code {
 	case errcode.None:
-		t.accept(r)
+		t.applyResponse(r)
 		if t.Running.Equal(t.assigned) {
 			wait = clock.Time(r.HeartbeatIntervalMillis) * clock.Millisecond
 		}
 	case errcode.FencedMemberEpoch, errcode.UnknownMemberID, errcode.GroupIDNotFound, errcode.FencedInstanceID,
 		errcode.UnreleasedInstanceID:
-		t.lose()
+		t.resetMembership()
 	case errcode.NotCoordinator, errcode.CoordinatorNotAvailable, errcode.CoordinatorLoadInProgress,
 		errcode.UnsupportedVersion: // a broker that has just started may not have read the feature levels
 	default:
@@ -163,7 +163,7 @@ func (t *thread) onHeartbeat(r *kmsg.StreamsGroupHeartbeatResponse) {
 	t.after(wait, t.step)
 }
 
-func (t *thread) accept(r *kmsg.StreamsGroupHeartbeatResponse) {
+func (t *thread) applyResponse(r *kmsg.StreamsGroupHeartbeatResponse) {
 	t.epoch, t.status = r.MemberEpoch, ""
 	for _, s := range r.Status {
 		t.status += s.StatusDetail
@@ -175,12 +175,12 @@ func (t *thread) accept(r *kmsg.StreamsGroupHeartbeatResponse) {
 	if !next.Equal(t.assigned) {
 		t.app.w.Note(t.ID, fmt.Sprintf("is assigned %+v in epoch %d", next, t.epoch))
 		if t.assigned, t.applyAt = next, t.app.w.Now; !t.Running.Within(next) {
-			t.applyAt += t.upTo(t.app.o.Rebalance)
+			t.applyAt += t.randomDelay(t.app.o.Rebalance)
 		}
 	}
 	for _, task := range next.Active {
-		if g := (grant{task, t.epoch}); !slices.Contains(t.grants, g) {
-			t.grants = append(t.grants[max(len(t.grants)-11, 0):], g)
+		if g := (heldTask{task, t.epoch}); !slices.Contains(t.heldTasks, g) {
+			t.heldTasks = append(t.heldTasks[max(len(t.heldTasks)-11, 0):], g)
 		}
 	}
 }

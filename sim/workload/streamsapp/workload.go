@@ -25,11 +25,11 @@ type application struct {
 	o        *scenario.StreamsOptions
 	check    *streamscheck.Checker // nil unless the application runs
 	topology *kmsg.StreamsGroupHeartbeatRequestTopology
-	tasks    []int32 // of each subtopology
+	tasks    []int32 // number of tasks in each subtopology
 	operator *operator
 	threads  []*thread
-	restarts []int // of each process, after which it has a new process ID
-	started  int   // threads
+	restarts []int // restarts of each process; each gives it a new process ID
+	started  int   // number of threads started
 }
 
 func sourceTopic(subtopology int) string      { return fmt.Sprint("input", subtopology) }
@@ -43,7 +43,8 @@ func (a *application) input(subtopology int) string {
 	return repartitionTopic(subtopology)
 }
 
-// buildTopology copartitions a repartition topic with the source topic of its reader, if that has one.
+// buildTopology builds the application's topology. It copartitions each repartition topic with the source topic of the
+// subtopology that reads it, if there is one.
 func (a *application) buildTopology() {
 	subs := make([]kmsg.StreamsGroupHeartbeatRequestTopologySubtopology, len(a.o.Subtopologies))
 	internal := func(name string) []kmsg.TopicInfo {
@@ -86,10 +87,10 @@ func (a *application) Start() {
 	}
 }
 
-func (a *application) faulty() bool { return a.w.Phase == cluster.PhaseSafety }
+func (a *application) inFaultPhase() bool { return a.w.Phase == cluster.PhaseSafety }
 
-// Pending requires that each task runs at one member and has its standbys. It counts the tasks without the
-// coordinator's code.
+// Pending verifies that each task runs on exactly one member and has its standbys. It counts the tasks independently of
+// the coordinator's code.
 func (a *application) Pending() string {
 	if a.check == nil {
 		return ""

@@ -25,12 +25,12 @@ func (r *run) settingsOf(topic string) []setting {
 	if o.Relaxed {
 		list[3].value = 1 << 40
 	}
-	if topic == table {
+	if topic == tableTopic {
 		return append(list, setting{"cleanup.policy", "compact"}, setting{"min.cleanable.dirty.ratio", "0.01"},
 			setting{"delete.retention.ms", 0})
 	}
 	list = append(list, setting{"retention.bytes", o.RetentionBytes}, setting{"retention.ms", o.RetentionMs})
-	if topic == plain {
+	if topic == plainTopic {
 		return list
 	}
 	if o.LagMs != 0 {
@@ -40,7 +40,8 @@ func (r *run) settingsOf(topic string) []setting {
 		setting{"local.retention.ms", o.LocalMs})
 }
 
-// lag returns the effective upload lag. A lag of -1 stands for the local limit, and a local limit of -2 for the total.
+// lag returns the effective upload lag. A configured lag of -1 means the local retention limit, and a local limit of -2
+// means the total retention limit.
 func (r *run) lag() tiercheck.Lag {
 	effective := func(lag, local, total int) int64 {
 		switch {
@@ -58,7 +59,7 @@ func (r *run) lag() tiercheck.Lag {
 
 func (r *run) createTopic(s *script, name string) {
 	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: 1, ReplicationFactor: int16(r.opt.Replicas)}
-	if name == events {
+	if name == eventsTopic {
 		topic.NumPartitions = r.opt.Partitions
 	}
 	for _, x := range r.settingsOf(name) {
@@ -90,7 +91,7 @@ func (r *run) setTiering(s *script, l *tiercheck.Log, on bool) {
 			{Name: "remote.log.delete.on.disable", Value: new("true")}}}}})
 }
 
-// leaderOf returns a partition's leader and epoch by the newest metadata. ok is false if it has none.
+// leaderOf returns a partition's leader and epoch according to the newest metadata. ok is false if it has no leader.
 func (r *run) leaderOf(l *tiercheck.Log) (target proto.Target, epoch int32, ok bool) {
 	t, exists := r.check.Image.TopicByID(l.ID.Topic)
 	if !exists {
@@ -100,7 +101,7 @@ func (r *run) leaderOf(l *tiercheck.Log) (target proto.Target, epoch int32, ok b
 	return proto.Broker(int32(p.Leader)), int32(p.LeaderEpoch), p.Leader != record.NoNode
 }
 
-// deleteRecords reports whether the broker has confirmed the deletion.
+// deleteRecords sends a DeleteRecords request, and reports whether the broker confirmed the deletion.
 func (r *run) deleteRecords(s *script, l *tiercheck.Log, offset record.Offset) bool {
 	target, _, ok := r.leaderOf(l)
 	if !ok {
@@ -119,8 +120,8 @@ func (r *run) deleteRecords(s *script, l *tiercheck.Log, offset record.Offset) b
 	return true
 }
 
-// move reassigns a partition to random brokers.
-func (r *run) move(s *script, l *tiercheck.Log) {
+// reassign reassigns a partition to random brokers.
+func (r *run) reassign(s *script, l *tiercheck.Log) {
 	var brokers []int32
 	for i := range r.w.Opt.BrokerCount() {
 		brokers = append(brokers, int32(i+1))
@@ -142,12 +143,14 @@ func (r *run) move(s *script, l *tiercheck.Log) {
 	}
 }
 
-// manage sends a ManageTier request to one broker, and returns its response if that has no error.
-func (s *script) manage(broker int, action tiermsg.Action) *tiermsg.ManageTierResponse {
-	return s.manageWith(broker, action, tiermsg.Options{})
+// manageTier sends a ManageTier request to one broker. It returns the response, or nil after an error.
+func (s *script) manageTier(broker int, action tiermsg.Action) *tiermsg.ManageTierResponse {
+	return s.manageTierWithOptions(broker, action, tiermsg.Options{})
 }
 
-func (s *script) manageWith(broker int, action tiermsg.Action, o tiermsg.Options) *tiermsg.ManageTierResponse {
+func (s *script) manageTierWithOptions(
+	broker int, action tiermsg.Action, o tiermsg.Options,
+) *tiermsg.ManageTierResponse {
 	resp, _ := s.Call(proto.Broker(int32(broker)),
 		&tiermsg.ManageTierRequest{Action: action, AllTopics: true, Options: o}).(*tiermsg.ManageTierResponse)
 	if resp == nil || resp.ErrorCode != errcode.None {
@@ -156,10 +159,10 @@ func (s *script) manageWith(broker int, action tiermsg.Action, o tiermsg.Options
 	return resp
 }
 
-// everyBroker reports whether the status of each broker, after an action, meets a condition.
+// everyBroker sends a ManageTier action to each broker, and reports whether all responses satisfy holds.
 func (s *script) everyBroker(action tiermsg.Action, holds func(*tiermsg.ManageTierResponse) bool) bool {
 	for broker := 1; broker <= s.w.Opt.BrokerCount(); broker++ {
-		if resp := s.manage(broker, action); resp == nil || !holds(resp) {
+		if resp := s.manageTier(broker, action); resp == nil || !holds(resp) {
 			return false
 		}
 	}
@@ -169,12 +172,12 @@ func (s *script) everyBroker(action tiermsg.Action, holds func(*tiermsg.ManageTi
 // topics returns the topics that exist throughout a run.
 func (r *run) topics() []string {
 	if r.opt.Backup {
-		return []string{events, plain, table}
+		return []string{eventsTopic, plainTopic, tableTopic}
 	}
-	return []string{events}
+	return []string{eventsTopic}
 }
 
-// anyLog returns a random partition of one of some topics, or nil.
+// anyLog returns a random partition of one of the given topics, or nil.
 func (r *run) anyLog(s *script, topics ...string) *tiercheck.Log {
 	if logs := r.check.Logs(scenario.Pick(s.rng, topics...)); len(logs) > 0 {
 		return scenario.Pick(s.rng, logs...)
@@ -182,7 +185,7 @@ func (r *run) anyLog(s *script, topics ...string) *tiercheck.Log {
 	return nil
 }
 
-// between returns a random offset from one up to another, both included.
-func (s *script) between(from, to record.Offset) record.Offset {
+// randomOffset returns a random offset in the inclusive range [from, to].
+func (s *script) randomOffset(from, to record.Offset) record.Offset {
 	return from + record.Offset(s.rng.N(uint64(max(to-from, 0)+1)))
 }

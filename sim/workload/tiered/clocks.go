@@ -18,7 +18,7 @@ func trueTime(w *cluster.World) record.UnixMillis {
 
 // jumpClocks sets the wall clock of one node at a time forward or back by days, and corrects it after a while.
 func (r *run) jumpClocks(s *script) {
-	for s.SleepUpTo(second); r.faulty(); s.SleepUpTo(second) {
+	for s.SleepUpTo(second); r.inFaultPhase(); s.SleepUpTo(second) {
 		n, days := scenario.Pick(s.rng, r.w.Nodes...), scenario.Pick[record.UnixMillis](s.rng, -30, -2, 2, 30)
 		n.Skew += days * dayMs
 		r.w.Note(n.Name, fmt.Sprintf("the wall clock jumps by %d days", days))

@@ -12,15 +12,16 @@ import (
 	"odradek/sim/mark"
 )
 
-// lockstep is how far the time of a clone may lag behind that of its original.
-const lockstep = 2 * millisecond
+// maxCloneLag is how far the virtual time of a clone may lag behind that of the original cluster.
+const maxCloneLag = 2 * millisecond
 
-// runClone starts a second cluster from copies of the disks, on the same store. The original is healthy meanwhile,
-// because nothing distinguishes a clone from an original that cannot reach the store. The clone may change only the
-// owner and conflict objects (O8). Then the operator stops it, and claims the store under faults.
+// runClone starts a second cluster from copies of the disks, which uses the same object store. The original cluster
+// stays healthy meanwhile, because a clone could not be distinguished from an original that cannot reach the store. The
+// clone may change only the owner and conflict objects (oracle O8). The operator then stops the clone, and claims the
+// store for the original while store requests fail at random.
 func (r *run) runClone(s *script) {
 	disks := r.snapshot
-	if !s.OneIn(4) { // only a recent copy has the token that is in the store
+	if !s.OneIn(4) { // only a recent copy has the ownership token that is in the store
 		disks = r.snapshotDisks()
 	}
 	c := r.newCluster("cloned", r.w.Opt.Copy(2), r.store.Objects, r.w.Now)
@@ -42,7 +43,7 @@ func (r *run) runClone(s *script) {
 		}
 	})
 	for done := c.begin(r.misuseClone); c.advance(r.w.Now, done); {
-		s.Sleep(lockstep)
+		s.Sleep(maxCloneLag)
 	}
 	r.w.Reach(mark.TierCloneRan)
 	producing = false
@@ -53,7 +54,8 @@ func (r *run) runClone(s *script) {
 	s.Insist(func() bool { return r.busy == 0 && r.store.Settled() })
 }
 
-// misuseClone does what people do on a staging cluster.
+// misuseClone performs destructive operations that are typical of a staging cluster, such as deleting topics and
+// lowering their retention.
 func (r *run) misuseClone(s *script) {
 	s.awaitBrokers()
 	for range 4 {
@@ -64,17 +66,17 @@ func (r *run) misuseClone(s *script) {
 		case 1:
 			s.Call(proto.Any(), &kmsg.IncrementalAlterConfigsRequest{
 				Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-					ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: events,
+					ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: eventsTopic,
 					Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
 						{Name: "retention.ms", Value: new("1")}, {Name: "local.retention.ms", Value: new("-2")}}}}})
 		case 2:
-			s.manage(1, tiermsg.Claim)
+			s.manageTier(1, tiermsg.Claim)
 		case 3:
-			s.manageWith(1, tiermsg.Verify, tiermsg.Options{DeleteUnknown: true})
+			s.manageTierWithOptions(1, tiermsg.Verify, tiermsg.Options{DeleteUnknown: true})
 		default:
-			l := r.anyLog(s, events)
+			l := r.anyLog(s, eventsTopic)
 			r.produceTo(s, s.leader(l.Topic, l.ID.Partition), l)
 		}
 	}
-	s.Sleep(2 * second) // longer than a new owner waits
+	s.Sleep(2 * second) // longer than a new owner waits before it changes the store
 }

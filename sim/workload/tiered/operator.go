@@ -27,18 +27,18 @@ func (r *run) operate(s *script) {
 	for _, topic := range r.topics() {
 		r.createTopic(s, topic)
 	}
-	r.store.Faulty = r.faulty()
+	r.store.Faulty = r.inFaultPhase()
 	r.background("tier-producer", r.produceAndCommit)
 	for i := range r.opt.Transactional {
 		r.background(fmt.Sprint("tier-transactional", i), r.transact)
 	}
-	r.background("tier-reader", r.readAround)
+	r.background("tier-reader", r.readAtRandom)
 	r.background("tier-store", r.disturbStore)
 	if r.opt.Scratch {
 		r.background("tier-scratch", r.churn)
 	}
 	if r.opt.RestoresHere {
-		r.background("tier-restorer", r.restoreHere)
+		r.background("tier-restorer", r.restoreIntoSameCluster)
 	}
 	r.background("tier-auditor", r.audit)
 	if r.opt.ClockJumps {
@@ -48,45 +48,45 @@ func (r *run) operate(s *script) {
 		r.background("tier-snapshot", r.takeSnapshot)
 	}
 	r.step = "changing the partitions"
-	for s.SleepUpTo(second); r.faulty(); s.SleepUpTo(second) {
-		if l := r.anyLog(s, events, events, r.topics()[len(r.topics())-1]); r.opt.Moves && s.OneIn(2) {
-			r.move(s, l)
-		} else if r.opt.Deletes && l.Topic == events && s.OneIn(2) {
-			r.deleteRecords(s, l, s.between(l.Start, l.End))
+	for s.SleepUpTo(second); r.inFaultPhase(); s.SleepUpTo(second) {
+		if l := r.anyLog(s, eventsTopic, eventsTopic, r.topics()[len(r.topics())-1]); r.opt.Moves && s.OneIn(2) {
+			r.reassign(s, l)
+		} else if r.opt.Deletes && l.Topic == eventsTopic && s.OneIn(2) {
+			r.deleteRecords(s, l, s.randomOffset(l.Start, l.End))
 		}
 	}
 	r.step = "waiting for the clients"
 	r.resolveConflict(s)
 	s.Insist(func() bool { return r.busy == 0 && r.store.Settled() && !r.w.AnyApart() })
-	r.finish(s)
+	r.runFinalChecks(s)
 	r.finished = true
 	r.w.Phases.Check()
 }
 
-// audit starts audits in a third of the runs, which race with uploads and leader changes.
+// audit repeatedly starts audits of the store, in a third of the runs. The audits race with uploads and leader changes.
 func (r *run) audit(s *script) {
 	if !s.OneIn(3) {
 		return
 	}
-	for ; r.faulty(); s.SleepUpTo(200 * millisecond) {
-		s.manage(scenario.Between(s.rng, 1, s.w.Opt.BrokerCount()), tiermsg.Verify)
+	for ; r.inFaultPhase(); s.SleepUpTo(200 * millisecond) {
+		s.manageTier(scenario.Between(s.rng, 1, s.w.Opt.BrokerCount()), tiermsg.Verify)
 	}
 }
 
 // disturbStore changes the store's condition, and removes or corrupts objects.
 func (r *run) disturbStore(s *script) {
-	for r.faulty() {
+	for r.inFaultPhase() {
 		s.SleepUpTo(max(2*r.opt.Spell, second))
-		if r.opt.LosesObjects && r.faulty() {
-			r.objects.Lose(r.anyLog(s, events), s.rng.IntN)
+		if r.opt.LosesObjects && r.inFaultPhase() {
+			r.objects.Lose(r.anyLog(s, eventsTopic), s.rng.IntN)
 		}
-		for i := 0; r.opt.DamagesObjects && r.faulty() && i < 3 && !s.OneIn(3); i++ {
+		for i := 0; r.opt.DamagesObjects && r.inFaultPhase() && i < 3 && !s.OneIn(3); i++ {
 			r.objects.Damage(s.rng.IntN)
 		}
-		if r.opt.Cloned && r.faulty() && s.OneIn(2) {
-			r.clone(s)
+		if r.opt.Cloned && r.inFaultPhase() && s.OneIn(2) {
+			r.overwriteOwner(s)
 		}
-		if r.opt.Spell > 0 && r.faulty() {
+		if r.opt.Spell > 0 && r.inFaultPhase() {
 			r.store.Condition = scenario.Pick(s.rng, objectstore.Down, objectstore.Forbidden, objectstore.Hanging,
 				objectstore.Slow)
 			s.SleepUpTo(min(r.opt.Spell, second))
@@ -95,8 +95,8 @@ func (r *run) disturbStore(s *script) {
 	}
 }
 
-// clone writes a token of another cluster to the owner object.
-func (r *run) clone(s *script) {
+// overwriteOwner simulates a clone by writing another cluster's token to the store's owner object.
+func (r *run) overwriteOwner(s *script) {
 	if !r.check.Image.TierStore().Claimed || r.clonedAt > 0 {
 		return
 	}
@@ -108,13 +108,13 @@ func (r *run) clone(s *script) {
 	r.clonedAt = s.w.Now
 }
 
-// resolveConflict does what an operator does when the health check reports a conflict. The cluster may also have
-// overwritten the clone's token first, which only the clone would notice.
+// resolveConflict claims the store, as an operator does when the health check reports an ownership conflict. There may
+// be no conflict, if the cluster overwrote the clone's token first. Only the clone would notice that.
 func (r *run) resolveConflict(s *script) {
 	if r.clonedAt == 0 {
 		return
 	}
-	// A check that has succeeded allows deletions for a second.
+	// After a successful ownership check, a broker may delete objects for one more second.
 	s.Sleep(2*second + 2*millisecond*cluster.Time(r.opt.TimeoutMs))
 	owner, _, err := object.Fetch[object.Owner](context.Background(),
 		object.NewBucket(r.store.Objects, objectstore.Keys(r.opt)), r.objects.Root().OwnerKey())
@@ -130,7 +130,7 @@ func (r *run) resolveConflict(s *script) {
 		r.store.OnDelete = check
 	}
 	s.Insist(func() bool {
-		if s.manage(1, tiermsg.Claim) == nil {
+		if s.manageTier(1, tiermsg.Claim) == nil {
 			return false
 		}
 		return s.Within(5*second, func() bool {
@@ -144,11 +144,11 @@ func (r *run) resolveConflict(s *script) {
 
 // churn creates a tiered topic, and then deletes it, or disables and enables its tiering.
 func (r *run) churn(s *script) {
-	for r.faulty() {
-		r.createTopic(s, scratch)
-		l := r.check.Logs(scratch)[0]
+	for r.inFaultPhase() {
+		r.createTopic(s, scratchTopic)
+		l := r.check.Logs(scratchTopic)[0]
 		s.Sleep(second)
-		for on := false; s.OneIn(2) && r.faulty(); on = !on {
+		for on := false; s.OneIn(2) && r.inFaultPhase(); on = !on {
 			r.setTiering(s, l, on)
 			s.SleepUpTo(second)
 		}
@@ -159,21 +159,21 @@ func (r *run) churn(s *script) {
 	}
 }
 
-// finish runs the checks of a healthy cluster.
-func (r *run) finish(s *script) {
+// runFinalChecks runs the checks of a healthy cluster.
+func (r *run) runFinalChecks(s *script) {
 	if r.opt.Outage {
 		r.step = "using the cluster while the store is down"
 		r.surviveOutage(s)
 	}
 	r.step = "waiting for the uploads and the audit"
-	r.settle(s)
+	r.awaitUploadsAndCleanup(s)
 	if r.opt.RunsClone {
 		r.step = "running a clone"
 		r.runClone(s)
-		r.settle(s)
+		r.awaitUploadsAndCleanup(s)
 	}
 	r.step = "reading the tiered topic"
-	for _, l := range r.check.Logs(events) {
+	for _, l := range r.check.Logs(eventsTopic) {
 		r.readAll(s, l, s.OneIn(2))
 		if l.Start < l.End && !s.Within(catchUpBound, func() bool {
 			return r.findTime(s, l) && r.findEpochEnd(s, l, l.Start)
@@ -190,10 +190,10 @@ func (r *run) finish(s *script) {
 	}
 }
 
-// surviveOutage checks that a store that is down delays nobody but the readers of tiered data (O5).
+// surviveOutage verifies that an outage of the store delays only the consumers that read tiered data (oracle O5).
 func (r *run) surviveOutage(s *script) {
 	r.store.Condition = scenario.Pick(s.rng, objectstore.Down, objectstore.Forbidden, objectstore.Hanging)
-	l := r.anyLog(s, events)
+	l := r.anyLog(s, eventsTopic)
 	for range 4 {
 		var next record.Offset
 		if !s.Within(3*second, func() (ok bool) {
@@ -213,8 +213,9 @@ func (r *run) surviveOutage(s *script) {
 	r.store.Condition = objectstore.Healthy
 }
 
-// settle waits until everything is uploaded, and until audits and deletions leave no orphans (O4).
-func (r *run) settle(s *script) {
+// awaitUploadsAndCleanup waits until everything is uploaded, and until audits and deletions have left no orphaned
+// objects (oracle O4).
+func (r *run) awaitUploadsAndCleanup(s *script) {
 	r.deleteUnfinishedRestores(s)
 	var last tiermsg.PartitionStatus
 	done := func(resp *tiermsg.ManageTierResponse) bool {
@@ -232,7 +233,7 @@ func (r *run) settle(s *script) {
 			r.stuck("O4", "the uploads or the audit of a partition do not finish: %+v", last)
 		}
 		if orphan != "" {
-			r.giveUpKeptPoint(s)
+			r.deleteRetainedPoint(s)
 		}
 		return s.Within(second, func() bool {
 			orphan = r.objects.Orphan(r.opt.Backup)
@@ -241,7 +242,7 @@ func (r *run) settle(s *script) {
 	}) {
 		r.stuck("O4", "audits and deletions leave an object that nothing needs: %s", orphan)
 	}
-	for _, l := range r.check.Logs(events) {
+	for _, l := range r.check.Logs(eventsTopic) {
 		if p := r.check.Image.TierPointer(l.ID.Topic, l.ID.Partition); p.Damaged > 0 && !r.objects.Removed() {
 			r.w.Fail(cluster.Correctness, "O3", fmt.Sprintf("%s-%d: %d offsets are damaged, but no object was lost",
 				l.Topic, l.ID.Partition, p.Damaged))

@@ -18,7 +18,7 @@ import (
 func (r *run) message(s *script, l *tiercheck.Log, value string) *proto.Message {
 	m := &proto.Message{Key: fmt.Append(nil, s.rng.IntN(6)), Value: []byte(value),
 		Timestamp: s.wall() - record.UnixMillis(s.rng.IntN(50))}
-	if l.Topic == table && s.OneIn(3) {
+	if l.Topic == tableTopic && s.OneIn(3) {
 		m.Value = nil
 	}
 	return m
@@ -51,22 +51,24 @@ func (r *run) produceTo(s *script, target proto.Target, l *tiercheck.Log) (next 
 	return record.Offset(resp.Topics[0].Partitions[0].BaseOffset) + record.Offset(count), true
 }
 
-// pace returns the longest pause of a client that spreads n steps over the time of faults.
-func (r *run) pace(n int) clock.Time { return 3 * (r.w.Opt.Safety - r.w.Opt.Settles) / clock.Time(2*n) }
+// maxPause returns the longest pause for a client that spreads n steps over the fault phase.
+func (r *run) maxPause(n int) clock.Time {
+	return 3 * (r.w.Opt.Safety - r.w.Opt.Settles) / clock.Time(2*n)
+}
 
 // produceAndCommit writes without transactions. With backup, it commits an offset after each acknowledgement.
 func (r *run) produceAndCommit(s *script) {
-	topics := append(r.topics(), events, scratch)
+	topics := append(r.topics(), eventsTopic, scratchTopic)
 	if r.opt.Backup {
-		topics = append(topics, table, table)
+		topics = append(topics, tableTopic, tableTopic)
 	}
 	steps := r.opt.Batches * len(topics) / 3
-	for i := 0; i < steps && (r.faulty() || i < 5); i++ {
+	for i := 0; i < steps && (r.inFaultPhase() || i < 5); i++ {
 		l := r.anyLog(s, topics...)
 		if l == nil {
 			continue
 		}
-		if next, ok := r.produce(s, l); ok && r.opt.Backup && l.Topic != scratch {
+		if next, ok := r.produce(s, l); ok && r.opt.Backup && l.Topic != scratchTopic {
 			partition := kmsg.NewOffsetCommitRequestTopicPartition()
 			partition.Partition, partition.Offset, partition.Metadata = l.ID.Partition, int64(next),
 				new(fmt.Sprint(int64(next)))
@@ -75,7 +77,7 @@ func (r *run) produceAndCommit(s *script) {
 					Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{Topic: l.Topic, TopicID: l.ID.Topic,
 						Partitions: []kmsg.OffsetCommitRequestTopicPartition{partition}}}})
 		}
-		s.SleepUpTo(r.pace(steps))
+		s.SleepUpTo(r.maxPause(steps))
 	}
 }
 
@@ -84,7 +86,7 @@ func (r *run) transact(s *script) {
 	out := s.Client().NewProducer(proto.ProducerConfig{TransactionalID: s.name, BatchSize: 800,
 		Compression:        scenario.Pick(s.rng, record.CodecNone, record.CodecSnappy),
 		TransactionTimeout: int64(3 * second)})
-	for n := 1; n <= r.opt.Batches && (r.faulty() || n == 1); n++ {
+	for n := 1; n <= r.opt.Batches && (r.inFaultPhase() || n == 1); n++ {
 		out.Begin(s.Client(), s.now())
 		start := s.Await()
 		if start.Err != nil {
@@ -95,8 +97,9 @@ func (r *run) transact(s *script) {
 		commits := !s.OneIn(3)
 		if r.opt.Backup {
 			out.SendOffsets(s.Client(), s.now(), start.ID, proto.GroupMember{Group: s.name, Generation: -1},
-				[]proto.GroupOffset{{TopicPartition: proto.TopicPartition{Topic: events}, LeaderEpoch: record.NoEpoch,
-					Metadata: fmt.Sprint(n)}})
+				[]proto.GroupOffset{{TopicPartition: proto.TopicPartition{Topic: eventsTopic},
+					LeaderEpoch: record.NoEpoch,
+					Metadata:    fmt.Sprint(n)}})
 			commits = s.Await().Err == nil && commits
 		}
 		if txn.Commits = commits; commits {
@@ -111,7 +114,7 @@ func (r *run) transact(s *script) {
 		if commits && ended.Err == nil {
 			r.points.Committed(txn)
 		}
-		s.SleepUpTo(r.pace(r.opt.Batches) / 4)
+		s.SleepUpTo(r.maxPause(r.opt.Batches) / 4)
 	}
 }
 
@@ -120,12 +123,12 @@ func (r *run) write(s *script, out *proto.Producer, txn *tiercheck.Transaction) 
 		l := r.anyLog(s, r.topics()...)
 		m := r.message(s, l, txn.Value(i))
 		if _, err := out.Send(s.Client(), s.now(), 0, l.Topic, l.ID.Partition, m); err == nil &&
-			l.Topic != table && l.Topic != r.opt.Excluded {
+			l.Topic != tableTopic && l.Topic != r.opt.Excluded {
 			txn.Wrote(l, txn.Value(i))
 		}
 		if s.OneIn(2) {
 			out.Flush(s.Client(), s.now())
-			s.SleepUpTo(r.pace(r.opt.Batches) / 2)
+			s.SleepUpTo(r.maxPause(r.opt.Batches) / 2)
 		}
 	}
 }

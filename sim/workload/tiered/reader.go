@@ -12,7 +12,8 @@ import (
 	"odradek/sim/scenario"
 )
 
-// fetchWaitMs is not below remote.fetch.max.wait.ms, so the general check of fetch times applies (O5).
+// fetchWaitMs is at least remote.fetch.max.wait.ms, so that the general check of fetch durations also applies to tiered
+// reads (oracle O5).
 const fetchWaitMs = 300
 
 func fetchRequest(topic record.UUID, partition int32, offset record.Offset, committed bool) *kmsg.FetchRequest {
@@ -27,7 +28,8 @@ func fetchRequest(topic record.UUID, partition int32, offset record.Offset, comm
 	return req
 }
 
-// fetch reads once, and returns the offset after the batches. The error is NETWORK_EXCEPTION without a response.
+// fetch sends one Fetch request, and returns the offset after the fetched batches. It returns NETWORK_EXCEPTION if
+// there is no response.
 func (r *run) fetch(s *script, l *tiercheck.Log, offset record.Offset, committed bool) (record.Offset, errcode.Code) {
 	target, epoch, ok := r.leaderOf(l)
 	if !ok {
@@ -59,7 +61,7 @@ func (r *run) findTime(s *script, l *tiercheck.Log) bool {
 	if !ok {
 		return false
 	}
-	time := l.TimeAt(s.between(l.Start, l.End-1))
+	time := l.TimeAt(s.randomOffset(l.Start, l.End-1))
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.TimeoutMillis, req.Topics = 700, []kmsg.ListOffsetsRequestTopic{{Topic: l.Topic,
 		Partitions: []kmsg.ListOffsetsRequestTopicPartition{
@@ -93,19 +95,19 @@ func (r *run) findEpochEnd(s *script, l *tiercheck.Log, offset record.Offset) bo
 	return true
 }
 
-// readAround reads short sequences at random offsets while there are faults.
-func (r *run) readAround(s *script) {
-	for r.faulty() {
+// readAtRandom reads short sequences of batches at random offsets during the fault phase.
+func (r *run) readAtRandom(s *script) {
+	for r.inFaultPhase() {
 		s.SleepUpTo(400 * millisecond)
-		l := r.anyLog(s, events, events, scratch)
+		l := r.anyLog(s, eventsTopic, eventsTopic, scratchTopic)
 		if l == nil || l.End == 0 {
 			continue
 		}
-		if s.OneIn(4) && l.Topic == events {
+		if s.OneIn(4) && l.Topic == eventsTopic {
 			r.findTime(s, l)
 			continue
 		}
-		offset, committed := s.between(max(l.Start-2, 0), l.End-1), s.OneIn(2)
+		offset, committed := s.randomOffset(max(l.Start-2, 0), l.End-1), s.OneIn(2)
 		for i, code := 0, errcode.None; i < 3 && code == errcode.None && offset < l.End; i++ {
 			offset, code = r.fetch(s, l, offset, committed)
 		}

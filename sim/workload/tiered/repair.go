@@ -17,7 +17,8 @@ func (s *script) awaitBrokers() {
 	})
 }
 
-// failStore makes single requests fail for a while. A long job may not succeed until then.
+// failStore makes individual requests to the store fail at random for six seconds. A job with many requests may not
+// succeed until then.
 func (s *script) failStore(store *objectstore.Store) {
 	store.Faulty = true
 	launch(s.w, s.rng, s.name+"-store", func(s *script) {
@@ -26,7 +27,7 @@ func (s *script) failStore(store *objectstore.Store) {
 	})
 }
 
-// claim does what odradek tier claim does, and repeats it if the store fails.
+// claim simulates `odradek tier claim`, and repeats it if the store fails.
 func (s *script) claim(o tiermsg.Options) {
 	var last *tiermsg.ManageTierResponse
 	owns := func(resp *tiermsg.ManageTierResponse) bool {
@@ -34,24 +35,24 @@ func (s *script) claim(o tiermsg.Options) {
 		return !resp.Conflict && !resp.Claiming && resp.Survey.Error == ""
 	}
 	if !s.Within(catchUpBound, func() bool {
-		return s.manageWith(1, tiermsg.Claim, o) != nil &&
+		return s.manageTierWithOptions(1, tiermsg.Claim, o) != nil &&
 			s.Within(3*second, func() bool { return s.everyBroker(tiermsg.Status, owns) })
 	}) {
 		s.w.Fail(cluster.Liveness, "O4", fmt.Sprintf("a claim does not succeed: %+v", last))
 	}
 }
 
-// verify does what odradek tier verify does. It shows each status to see, which may be nil.
-func (s *script) verify(readData bool, see func(*tiermsg.ManageTierResponse)) {
+// verify simulates `odradek tier verify`. It passes each status response to onStatus, which may be nil.
+func (s *script) verify(readData bool, onStatus func(*tiermsg.ManageTierResponse)) {
 	o := tiermsg.Options{ReadData: readData}
 	for broker := 1; broker <= s.w.Opt.BrokerCount(); broker++ {
-		s.Insist(func() bool { return s.manageWith(broker, tiermsg.Verify, o) != nil })
+		s.Insist(func() bool { return s.manageTierWithOptions(broker, tiermsg.Verify, o) != nil })
 	}
 	var last *tiermsg.ManageTierResponse
 	if !s.Within(catchUpBound, func() bool {
 		return s.everyBroker(tiermsg.Status, func(resp *tiermsg.ManageTierResponse) bool {
-			if last = resp; see != nil {
-				see(resp)
+			if last = resp; onStatus != nil {
+				onStatus(resp)
 			}
 			return !resp.Checking &&
 				!slices.ContainsFunc(resp.Partitions, func(p tiermsg.PartitionStatus) bool { return p.Auditing })
@@ -61,12 +62,13 @@ func (s *script) verify(readData bool, see func(*tiermsg.ManageTierResponse)) {
 	}
 }
 
-// awaitPoint demands a complete point that begins after the call.
-func (r *run) awaitPoint(s *script) {
+// awaitRestorePoint waits for a complete restore point that begins after the call, and fails the run if there is none
+// in time.
+func (r *run) awaitRestorePoint(s *script) {
 	number, last := r.check.Image.Backup().Number, ""
 	if !s.Within(catchUpBound, func() bool {
 		for broker := 1; broker <= s.w.Opt.BrokerCount(); broker++ {
-			if resp := s.manage(broker, tiermsg.Status); resp != nil && resp.BackupBlocked != "" {
+			if resp := s.manageTier(broker, tiermsg.Status); resp != nil && resp.BackupBlocked != "" {
 				last = resp.BackupBlocked
 			}
 		}
@@ -76,12 +78,13 @@ func (r *run) awaitPoint(s *script) {
 	}
 }
 
-// repairBackup verifies the content of a store that has lost objects, and waits for a new point. That point must be
-// restorable unless the cluster reports it as damaged, which it may do only if records have no copy (B3).
+// repairBackup verifies the content of a store that has lost objects, and waits for a new restore point. That restore
+// point must be restorable unless the cluster reports it as damaged. The cluster may do that only if some records have
+// no copy left (oracle B3).
 func (r *run) repairBackup(s *script) {
 	if !s.Within(catchUpBound, func() bool {
 		s.verify(true, nil)
-		r.awaitPoint(s)
+		r.awaitRestorePoint(s)
 		if r.check.Image.Backup().NewestIsDamaged() {
 			r.w.Reach(mark.PointDamaged)
 			return r.copies.Irreparable(r.opt.Excluded)
@@ -93,26 +96,27 @@ func (r *run) repairBackup(s *script) {
 	}
 }
 
-// awaitExpiry demands that the points which have been replaced leave the store, whatever the clocks have shown (O4).
+// awaitExpiry verifies that replaced restore points are deleted from the store, even after clock jumps (oracle O4).
 func (r *run) awaitExpiry(s *script) {
 	number := r.check.Image.Backup().Complete.Number
 	if !s.Within(catchUpBound, func() bool {
-		r.giveUpKeptPoint(s)
+		r.deleteRetainedPoint(s)
 		return s.Within(second, func() bool { return r.points.Unexpired(number) == "" })
 	}) {
 		r.stuck("O4", "%s does not expire, although point %d has replaced it", r.points.Unexpired(number), number)
 	}
 }
 
-// giveUpKeptPoint follows the manual if the cluster reports a point that does not expire, and records are lost.
-func (r *run) giveUpKeptPoint(s *script) {
+// deleteRetainedPoint follows the manual's procedure for a restore point that does not expire because it has the last
+// copy of lost records: it requests the deletion anyway.
+func (r *run) deleteRetainedPoint(s *script) {
 	kept := func(f tiermsg.Failure) bool { return strings.Contains(f.Reason, "does not expire") }
 	for broker := 1; r.objects.Removed() && broker <= s.w.Opt.BrokerCount(); broker++ {
-		resp := s.manage(broker, tiermsg.Status)
+		resp := s.manageTier(broker, tiermsg.Status)
 		if resp != nil && slices.ContainsFunc(resp.Failures, kept) && r.copies.Irreparable(r.opt.Excluded) {
 			r.copies.GivenUp = true
 			r.w.Reach(mark.PointGivenUp)
-			s.manageWith(broker, tiermsg.Verify, tiermsg.Options{DeleteUnknown: true})
+			s.manageTierWithOptions(broker, tiermsg.Verify, tiermsg.Options{DeleteUnknown: true})
 		}
 	}
 }

@@ -22,23 +22,23 @@ import (
 // restoreBound is how long a restore may take on a healthy cluster.
 const restoreBound = 30 * second
 
-// restoration restores some topics of a point into the cluster of a script.
+// restoration restores some topics of a restore point into the cluster in which its script runs.
 type restoration struct {
 	*script
 	source *run
 	point  *tiercheck.Point
 	plan   *plan.Plan
-	ids    []record.UUID // of the new topics
+	ids    []record.UUID // the IDs of the new topics
 
 	damaged *damagedBackup // nil if the backup is intact
 }
 
-// newRestoration plans a restore under new names, or returns nil if the point cannot be read any more.
+// newRestoration plans a restore under new names, or returns nil if the restore point cannot be read any more.
 func (r *run) newRestoration(s *script, x *tiercheck.Point, damaged *damagedBackup, topics ...string) *restoration {
 	if x.Expired || x.Records == nil || r.objects.Removed() {
 		return nil
 	}
-	// The topics keep their records, so that they can be compared.
+	// Disable retention, so that all restored records can be compared.
 	o := plan.Options{Brokers: s.w.Opt.BrokerCount(), Codec: s.w.Codec, Configs: []config.Entry{
 		{Key: "retention.ms", Value: "-1"}, {Key: "retention.bytes", Value: "-1"}, {Key: "flush.messages", Value: "1"},
 		{Key: "unclean.leader.election.enable", Value: "false"}}}
@@ -78,11 +78,11 @@ func (t *restoration) send(req *tiermsg.RestoreBackupRequest) (resp *tiermsg.Res
 	return resp
 }
 
-// run does what odradek restore does, and compares the result with what the oracle has read from the point. It returns
-// false if the point has expired before the restore began.
+// run simulates `odradek restore`, and compares the result with what the oracle has read from the restore point. It
+// returns false if the restore point expired before the restore began.
 func (t *restoration) run(healthy func() bool) bool {
 	if t.damaged != nil {
-		t.surveyAll()
+		t.damageAndAcceptLosses()
 	}
 	partitions := 0
 	for _, req := range t.plan.Requests() {
@@ -94,13 +94,13 @@ func (t *restoration) run(healthy func() bool) bool {
 	restored := func() bool {
 		n := 0
 		for broker := 1; broker <= t.w.Opt.BrokerCount(); broker++ {
-			resp := t.manage(broker, tiermsg.Status)
+			resp := t.manageTier(broker, tiermsg.Status)
 			for i := 0; resp != nil && i < len(resp.Partitions); i++ {
 				if p := resp.Partitions[i]; p.Restored {
 					n++
 				} else if p.Restoring {
 					last = p
-					t.examine(&p)
+					t.resumeAfterDamage(&p)
 				}
 			}
 		}
@@ -133,8 +133,9 @@ func (t *restoration) deleteTopics() {
 	}
 }
 
-// deleteUnfinishedRestores runs when the operator has finished all its restores. A delayed copy of a request can begin
-// one again after the topic's deletion, and the store keeps that topic's objects until the restore ends.
+// deleteUnfinishedRestores deletes the topics that are still being restored after the operator has finished all
+// restores. A delayed duplicate of a request can restart a restore after its topic was deleted, and the store keeps
+// that topic's objects until the restore ends.
 func (r *run) deleteUnfinishedRestores(s *script) {
 	img := r.w.Newest
 	if n := r.w.Nodes[0]; img == nil && n.Serving() { // a single node
@@ -150,7 +151,7 @@ func (r *run) deleteUnfinishedRestores(s *script) {
 	}
 }
 
-// compare reads a restored topic with read_committed.
+// compare reads the ith restored topic with read_committed, and compares its records with those of the restore point.
 func (t *restoration) compare(i int) {
 	topic := &t.plan.Topics[i]
 	if topic.Borrowed > 0 {
@@ -164,7 +165,7 @@ func (t *restoration) compare(i int) {
 		}
 		deleted := func(r tiercheck.Record) bool { return r.Offset < span.LogStart }
 		got, want = slices.DeleteFunc(got, deleted), slices.DeleteFunc(want, deleted)
-		if topic.From == table {
+		if topic.From == tableTopic {
 			got, want = tiercheck.LastValues(got), tiercheck.LastValues(want)
 		}
 		if !slices.Equal(got, want) {
@@ -217,8 +218,9 @@ func (t *restoration) readRestored(i int, index int32, offset record.Offset,
 	return got, offset
 }
 
-// restoreHere restores a topic into the same cluster, while the faults go on. The topic may have been deleted.
-func (r *run) restoreHere(s *script) {
+// restoreIntoSameCluster restores a topic into the cluster that backed it up, during the fault phase. The original
+// topic may have been deleted.
+func (r *run) restoreIntoSameCluster(s *script) {
 	s.Sleep(second)
 	s.SleepUpTo(r.w.Opt.Safety - min(s.w.Now, r.w.Opt.Safety))
 	if r.opt.LosesObjects || r.opt.DamagesObjects || len(r.points.Stored) == 0 {
@@ -226,15 +228,17 @@ func (r *run) restoreHere(s *script) {
 	}
 	stored := r.points.Stored
 	x := stored[max(len(stored)-1-s.rng.IntN(3), 0)]
-	t := r.newRestoration(s, x, nil, scenario.Pick(s.rng, events, events, scratch, table, plain))
-	if t != nil && t.run(func() bool { return !r.faulty() && r.clonedAt == 0 }) && s.OneIn(2) {
+	t := r.newRestoration(s, x, nil,
+		scenario.Pick(s.rng, eventsTopic, eventsTopic, scratchTopic, tableTopic, plainTopic))
+	if t != nil && t.run(func() bool { return !r.inFaultPhase() && r.clonedAt == 0 }) && s.OneIn(2) {
 		t.deleteTopics()
 	}
 }
 
-// finishBackup demands a new complete point, and restores points into a new cluster.
+// finishBackup runs the final backup checks. It waits for a new complete restore point, and in some runs restores into
+// a new cluster.
 func (r *run) finishBackup(s *script) {
-	if r.awaitPoint(s); r.objects.Removed() {
+	if r.awaitRestorePoint(s); r.objects.Removed() {
 		r.repairBackup(s)
 	}
 	if r.opt.ClockJumps || s.OneIn(4) {
@@ -243,6 +247,6 @@ func (r *run) finishBackup(s *script) {
 	r.points.VerifyRetained()
 	r.points.CheckDecisions()
 	if r.opt.RestoresElsewhere && !r.objects.Removed() {
-		r.restoreElsewhere()
+		r.restoreIntoNewCluster()
 	}
 }

@@ -22,7 +22,7 @@ import (
 	"odradek/sim/scenario"
 )
 
-// snapshotDisks copies what is synced on all disks at one moment.
+// snapshotDisks copies the synced contents of all disks at the same moment.
 func (r *run) snapshotDisks() (disks []memory.Backup) {
 	for _, n := range r.w.Nodes {
 		disks = append(disks, n.Disk.Snapshot(""))
@@ -38,20 +38,20 @@ func (r *run) takeSnapshot(s *script) {
 	s.w.Note(s.name, "operator: a snapshot of all disks is taken")
 }
 
-// acceptsLoss starts each node of a static quorum with --accept-data-loss.
-type acceptsLoss struct{}
+// acceptDataLossFlags is a cluster.Membership that starts each node of a static quorum with --accept-data-loss.
+type acceptDataLossFlags struct{}
 
-func (acceptsLoss) Identity(_ *cluster.Node, voters []string) []contract.KeyValue {
+func (acceptDataLossFlags) Identity(_ *cluster.Node, voters []string) []contract.KeyValue {
 	return []contract.KeyValue{{Key: "controller.quorum.voters", Value: strings.Join(voters, ",")}}
 }
 
-func (acceptsLoss) Start(*cluster.Node) contract.QuorumStart {
+func (acceptDataLossFlags) Start(*cluster.Node) contract.QuorumStart {
 	return contract.QuorumStart{AcceptsLoss: true}
 }
-func (acceptsLoss) Swaps(*cluster.Node) bool { return false }
+func (acceptDataLossFlags) Swaps(*cluster.Node) bool { return false }
 
 func (c *secondCluster) install(n *cluster.Node, disk memory.Backup) {
-	c.Cluster = c.source.w.Cluster // a node that was copied before its first start still has its CLUSTER_ID
+	c.Cluster = c.source.w.Cluster // a node that was copied before its first start still needs its CLUSTER_ID
 	if err := n.Disk.Restore("", disk); err != nil {
 		panic("invariant: " + err.Error())
 	}
@@ -73,23 +73,25 @@ func (c *secondCluster) restoreDisks(all bool) {
 		if err = errors.Join(err, dir.WriteSlot(conflict)); err != nil {
 			panic("invariant: " + err.Error())
 		}
-		c.Membership = acceptsLoss{}
+		c.Membership = acceptDataLossFlags{}
 		c.source.w.Reach(mark.TierMetadataRestored)
 	}
 }
 
-// rollback is the cluster after a restore of its earlier disks.
-type rollback struct {
+// rolledBackCluster is the cluster after its disks were restored from an earlier snapshot.
+type rolledBackCluster struct {
 	*secondCluster
-	image    *image.Image // the newest that it has committed
+	image    *image.Image // the newest metadata that it has committed
 	appended map[stream.ID]int64
 }
 
-// rollBack stops the cluster, and continues with the earlier snapshot on a copy of the store. The store has records and
-// points that the restored metadata does not know, and O8 demands that they stay.
+// rollBack stops the cluster, and continues with the earlier disk snapshot on a copy of the store. The store then has
+// records and restore points that the restored metadata does not list. Oracle O8 verifies that the cluster does not
+// delete them.
 func (r *run) rollBack() {
 	objects := r.copyOfStore()
-	b := &rollback{secondCluster: r.newCluster("restored", r.w.Opt.Copy(1), objects, r.w.Now), image: image.Empty(),
+	b := &rolledBackCluster{secondCluster: r.newCluster("restored", r.w.Opt.Copy(1), objects, r.w.Now),
+		image:    image.Empty(),
 		appended: map[stream.ID]int64{}}
 	defer b.Close()
 	b.restoreDisks(r.opt.Rollback == scenario.AllDisks)
@@ -110,7 +112,7 @@ func (r *run) rollBack() {
 	b.run(b.operate)
 }
 
-func (b *rollback) observe(_ *cluster.Node, fx *contract.Effects) {
+func (b *rolledBackCluster) observe(_ *cluster.Node, fx *contract.Effects) {
 	if img := fx.Publish; img != nil && img.Offset() > b.image.Offset() {
 		b.image = img
 	}
@@ -121,8 +123,9 @@ func (b *rollback) observe(_ *cluster.Node, fx *contract.Effects) {
 	}
 }
 
-// operate follows the manual, except that it sometimes starts the producers before the claim.
-func (b *rollback) operate(s *script) {
+// operate follows the manual's recovery procedure, except that it sometimes starts the producers before it claims the
+// store.
+func (b *rolledBackCluster) operate(s *script) {
 	r := b.source
 	s.failStore(b.store)
 	s.awaitBrokers()
@@ -142,7 +145,8 @@ func (b *rollback) operate(s *script) {
 			}
 		})
 		b.produce(s)
-		s.Sleep(millisecond * cluster.Time(1500+r.opt.RetainsPointsMs) / 2) // until the brokers may delete
+		// Wait until the brokers are allowed to delete objects.
+		s.Sleep(millisecond * cluster.Time(1500+r.opt.RetainsPointsMs) / 2)
 	}
 	b.store.Faulty = false
 	number := max(b.image.Backup().Number, r.check.Image.Backup().Newest.Number)
@@ -152,8 +156,8 @@ func (b *rollback) operate(s *script) {
 	s.verify(false, nil)
 }
 
-// electLeaders does what odradek cluster elect --accept-data-loss does, until every partition has a leader.
-func (b *rollback) electLeaders(s *script) {
+// electLeaders simulates `odradek cluster elect --accept-data-loss`, until every partition has a leader.
+func (b *rolledBackCluster) electLeaders(s *script) {
 	s.Insist(func() bool {
 		req := &kmsg.ElectLeadersRequest{ElectionType: 1, TimeoutMillis: 1000}
 		for t := range b.image.Topics() {
@@ -171,10 +175,10 @@ func (b *rollback) electLeaders(s *script) {
 	})
 }
 
-// produce gives the restored logs another history.
-func (b *rollback) produce(s *script) {
+// produce writes new records, so that the restored logs diverge from the original ones.
+func (b *rolledBackCluster) produce(s *script) {
 	for range s.rng.IntN(10) {
-		l := b.source.anyLog(s, append(b.source.topics(), events)...)
+		l := b.source.anyLog(s, append(b.source.topics(), eventsTopic)...)
 		if t, ok := b.image.TopicByID(l.ID.Topic); ok && t.Partitions[l.ID.Partition].Leader != record.NoNode {
 			b.source.produceTo(s, proto.Broker(int32(t.Partitions[l.ID.Partition].Leader)), l)
 		}

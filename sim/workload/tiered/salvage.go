@@ -19,15 +19,16 @@ import (
 	"odradek/sim/scenario"
 )
 
-// damagedBackup is the new cluster's copy of the store, in which objects of the source go missing or become corrupt.
+// damagedBackup is the new cluster's copy of the store, in which the simulator removes or corrupts objects of the
+// source cluster.
 type damagedBackup struct {
 	*memstore.Store
 	source *run
-	read   []string // the objects that surveys have read
-	began  bool     // a restore may have borrowed objects, so only packs are still damaged
+	read   []string // the objects that were read while looking for losses
+	began  bool     // a restore may already refer to segment objects, so from now on only packs are damaged
 }
 
-// Get records the objects that a restore needs.
+// Get reads an object, and records that the restore needs it.
 func (d *damagedBackup) Get(ctx context.Context, key string, offset, length int64, dst []byte) ([]byte, error) {
 	d.read = append(d.read, key)
 	return d.Store.Get(ctx, key, offset, length, dst)
@@ -53,15 +54,15 @@ func (d *damagedBackup) damage(s *script, suffixes ...string) {
 	}
 }
 
-// open reads a point with an empty cache.
+// open reads a restore point with an empty cache.
 func (d *damagedBackup) open(number int64) (*points.Point, error) {
 	reader := points.New(d, scenario.TierPrefix, objectstore.Keys(d.source.opt))
 	return reader.Open(context.Background(), d.source.objects.Root().Store, number)
 }
 
-// survey accepts what a partition has lost from an offset on, as odradek restore --allow-loss does. It reports whether
-// that is anything new.
-func (t *restoration) survey(topic *plan.Topic, partition int32, from record.Offset) bool {
+// acceptLosses finds the lost records of a partition from an offset onward and accepts their loss, as `odradek restore
+// --allow-loss` does. It reports whether it found any new loss.
+func (t *restoration) acceptLosses(topic *plan.Topic, partition int32, from record.Offset) bool {
 	var losses []plan.Loss
 	point, err := t.damaged.open(t.point.Number)
 	if err == nil {
@@ -80,12 +81,13 @@ func (t *restoration) survey(topic *plan.Topic, partition int32, from record.Off
 	return len(losses) > 0
 }
 
-// surveyAll damages the backup, and accepts the losses. More packs may be damaged just after that.
-func (t *restoration) surveyAll() {
+// damageAndAcceptLosses damages the backup, and accepts the resulting losses in all partitions. It may then damage more
+// packs, which the restore discovers later.
+func (t *restoration) damageAndAcceptLosses() {
 	all := func() {
 		for i := range t.plan.Topics {
 			for _, id := range t.plan.Topics[i].Streams {
-				t.survey(&t.plan.Topics[i], id.Partition, 0)
+				t.acceptLosses(&t.plan.Topics[i], id.Partition, 0)
 			}
 		}
 	}
@@ -101,11 +103,11 @@ func (t *restoration) surveyAll() {
 	}
 }
 
-// examine accepts the damage that has stopped a leader.
-func (t *restoration) examine(p *tiermsg.PartitionStatus) {
+// resumeAfterDamage accepts the losses that have stopped a partition's restore, and sends the restore requests again.
+func (t *restoration) resumeAfterDamage(p *tiermsg.PartitionStatus) {
 	i := slices.IndexFunc(t.plan.Topics, func(x plan.Topic) bool { return x.Name == p.Topic })
 	if t.damaged != nil && p.Error != "" && i >= 0 &&
-		t.survey(&t.plan.Topics[i], p.Partition, max(p.LogEnd, p.TierEnd)) {
+		t.acceptLosses(&t.plan.Topics[i], p.Partition, max(p.LogEnd, p.TierEnd)) {
 		for _, req := range t.plan.Requests() {
 			t.send(req)
 		}

@@ -12,8 +12,8 @@ import (
 	"odradek/sim/workload"
 )
 
-// secondBound limits the virtual time for which a second cluster runs.
-const secondBound = 120 * second
+// secondClusterTimeout limits the virtual time for which a second cluster runs.
+const secondClusterTimeout = 120 * second
 
 // secondCluster is a restore target, a restored cluster or a clone. It has its own network, disks and event queue.
 type secondCluster struct {
@@ -24,13 +24,14 @@ type secondCluster struct {
 	began  cluster.Time
 }
 
-// noPhases is the phases of a second cluster, which has only one.
+// noPhases implements cluster.Phases for a second cluster, which stays in one phase.
 type noPhases struct{}
 
 func (noPhases) Enter(cluster.Phase) {}
 func (noPhases) Check()              {}
 
-// newCluster returns a cluster with empty disks whose nodes start at the given time. Its store has faults.
+// newCluster returns a cluster with empty disks, whose nodes start at the given time. Requests to its store fail at
+// random.
 func (r *run) newCluster(name string, o scenario.Options, objects *memstore.Store, now cluster.Time) *secondCluster {
 	cfg := cluster.Config{Options: o, Codec: r.w.Codec, BlackBox: true, Shadow: r.w.Cfg.Shadow}
 	if trace := r.w.Cfg.Trace; trace != nil {
@@ -48,11 +49,11 @@ func (r *run) newCluster(name string, o scenario.Options, objects *memstore.Stor
 	return c
 }
 
-// advance handles the events up to a time, or until done is set, and reports whether the cluster is to continue.
+// advance handles the events up to a time, or until done is set. It reports whether the cluster must keep running.
 func (c *secondCluster) advance(until cluster.Time, done *bool) bool {
 	for !*done && c.Failure == nil && c.source.w.Failure == nil {
 		e, ok := c.Heap.Pop()
-		if !ok || e.At > c.began+secondBound {
+		if !ok || e.At > c.began+secondClusterTimeout {
 			c.Fail(cluster.Liveness, "B1", "the operator does not finish")
 			break
 		}
@@ -70,7 +71,7 @@ func (c *secondCluster) advance(until cluster.Time, done *bool) bool {
 	return false
 }
 
-// begin starts the cluster's operator. The result is set when that has finished.
+// begin starts the cluster's operator. It returns a flag that is set when the operator has finished.
 func (c *secondCluster) begin(operator func(*script)) (done *bool) {
 	done = new(bool)
 	launch(c.Driver, &c.source.rng, c.name+"-operator", func(s *script) {
@@ -82,10 +83,10 @@ func (c *secondCluster) begin(operator func(*script)) (done *bool) {
 
 // run runs the cluster until its operator has finished. The first cluster pauses meanwhile.
 func (c *secondCluster) run(operator func(*script)) {
-	c.advance(c.began+secondBound, c.begin(operator))
+	c.advance(c.began+secondClusterTimeout, c.begin(operator))
 }
 
-// copyOfStore returns the present content of the first cluster's store.
+// copyOfStore returns the current content of the first cluster's store.
 func (r *run) copyOfStore() *memstore.Store {
 	objects := memstore.New()
 	for _, key := range r.store.Objects.Keys() {
@@ -95,7 +96,7 @@ func (r *run) copyOfStore() *memstore.Store {
 	return objects
 }
 
-// disksOf returns a function that lists the present disks of a cluster.
+// disksOf returns a function that lists the current disks of a cluster.
 func disksOf(w *cluster.World) func() []*oracle.Disk {
 	return func() (disks []*oracle.Disk) {
 		for _, n := range w.Nodes {

@@ -14,9 +14,9 @@ import (
 	"odradek/sim/scenario"
 )
 
-// restoreElsewhere runs a second, empty cluster on a copy of the store, and restores the oldest and the newest point
-// into it.
-func (r *run) restoreElsewhere() {
+// restoreIntoNewCluster runs a second, empty cluster on a copy of the store, and restores the oldest and the newest
+// restore point into it.
+func (r *run) restoreIntoNewCluster() {
 	objects := r.copyOfStore()
 	c := r.newCluster("target", r.w.Opt.RestoreTarget(), objects, 0)
 	defer c.Close()
@@ -26,10 +26,10 @@ func (r *run) restoreElsewhere() {
 		}
 	}
 	c.store.OnWrite = func(node record.NodeID, key string, _ []byte) { c.store.OnDelete(node, key) }
-	c.run(func(s *script) { r.restoreInto(s, objects) })
+	c.run(func(s *script) { r.restoreAndCompare(s, objects) })
 }
 
-func (r *run) restoreInto(s *script, objects *memstore.Store) {
+func (r *run) restoreAndCompare(s *script, objects *memstore.Store) {
 	s.awaitBrokers()
 	retained := slices.DeleteFunc(slices.Clone(r.points.Stored), func(x *tiercheck.Point) bool {
 		return x.Expired || x.Partial
@@ -46,13 +46,14 @@ func (r *run) restoreInto(s *script, objects *memstore.Store) {
 	}
 	var done []*restoration
 	for _, x := range slices.Compact([]*tiercheck.Point{retained[0], retained[len(retained)-1]}) {
-		t := r.newRestoration(s, x, damaged, events, plain, table)
+		t := r.newRestoration(s, x, damaged, eventsTopic, plainTopic, tableTopic)
 		if t != nil && t.run(func() bool { return true }) {
 			done = append(done, t)
-			t.trimStart()
+			t.deleteFirstHalf()
 		}
 	}
-	// Once nothing is borrowed, the new cluster needs its source no more.
+	// Wait until the new cluster has copied all the objects that it initially shares with the source cluster
+	// ("borrowed" objects). It must then work without the source's objects, which are removed below.
 	s.Insist(func() bool {
 		return s.everyBroker(tiermsg.Status, func(resp *tiermsg.ManageTierResponse) bool {
 			return !slices.ContainsFunc(resp.Partitions, func(p tiermsg.PartitionStatus) bool {
@@ -62,7 +63,7 @@ func (r *run) restoreInto(s *script, objects *memstore.Store) {
 			return n.P == nil || n.P.View.Image == nil || n.P.View.Image.Borrows()
 		})
 	})
-	s.Sleep(600 * millisecond) // for a purge
+	s.Sleep(600 * millisecond) // allow time for a purge
 	for _, key := range objects.Keys() {
 		if strings.HasPrefix(key, r.objects.Root().Key()) {
 			objects.Remove(key)
@@ -73,11 +74,12 @@ func (r *run) restoreInto(s *script, objects *memstore.Store) {
 	}
 }
 
-// trimStart deletes the first half of a restored tiered partition, which may still be borrowed.
-func (t *restoration) trimStart() {
+// deleteFirstHalf deletes the first half of a restored tiered partition, whose records may still be only in the source
+// cluster's objects.
+func (t *restoration) deleteFirstHalf() {
 	topic := &t.plan.Topics[0]
 	span := &topic.Restore.Partitions[0]
-	if topic.From != events || t.OneIn(2) {
+	if topic.From != eventsTopic || t.OneIn(2) {
 		return
 	}
 	start := (span.LogStart + span.End) / 2

@@ -18,12 +18,12 @@ import (
 	"odradek/sim/workload"
 )
 
-// The topics. Only runs with backup have the last two.
+// These are the workload's topics. Only runs with backup have the last two.
 const (
-	events  = "events"  // tiered
-	scratch = "scratch" // tiered; the operator deletes it, or disables its tiering
-	plain   = "plain"
-	table   = "table" // compacted
+	eventsTopic  = "events"  // tiered
+	scratchTopic = "scratch" // tiered; the operator deletes it, or disables its tiering
+	plainTopic   = "plain"
+	tableTopic   = "table" // compacted
 )
 
 // New returns the workload.
@@ -41,11 +41,11 @@ type run struct {
 	points  *tiercheck.Points
 	copies  *tiercheck.Copies
 
-	deleted  map[stream.ID]record.Offset // confirmed by DeleteRecords
-	snapshot []memory.Backup             // of all disks, by node
+	deleted  map[stream.ID]record.Offset // for each partition, the highest offset that DeleteRecords has confirmed
+	snapshot []memory.Backup             // a snapshot of each node's disk
 	clonedAt cluster.Time
-	busy     int    // scripts that the final checks wait for
-	step     string // of the operator, for the message of a run that does not end
+	busy     int    // number of running scripts that the final checks wait for
+	step     string // the operator's current step, for the message if the run does not end
 	finished bool
 }
 
@@ -56,7 +56,8 @@ func (r *run) Prepare() {
 	w := r.w
 	r.deleted = map[stream.ID]record.Offset{}
 	r.rng, r.store = scenario.Source(w.Opt.Seed, scenario.ForTier+2), objectstore.New(w.World, memstore.New())
-	r.check = tiercheck.New(w.Findings(), w.Codec, []string{events, scratch, plain, table}, r.opt.Lossy())
+	r.check = tiercheck.New(w.Findings(), w.Codec, []string{eventsTopic, scratchTopic, plainTopic, tableTopic},
+		r.opt.Lossy())
 	r.objects = tiercheck.NewObjects(r.check, r.store.Objects, scenario.TierPrefix, objectstore.Keys(r.opt))
 	r.points = tiercheck.NewPoints(r.objects, int64(r.opt.RetainsPointsMs))
 	r.check.Lag, r.points.Excluded = r.lag(), r.opt.Excluded
@@ -74,7 +75,7 @@ func (r *run) Prepare() {
 	w.Stable = r.check.Stable
 	w.OnStep = func(n *cluster.Node, fx *contract.Effects) {
 		before := r.check.Image
-		if r.check.Observe(cluster.LastStep(n), coreOf{n}); r.check.Image != before {
+		if r.check.Observe(cluster.LastStep(n), nodeCore{n}); r.check.Image != before {
 			r.objects.CheckPointers()
 			r.points.Published(before, trueTime(w.World))
 		}
@@ -113,15 +114,15 @@ func (r *run) Enter(p cluster.Phase) {
 	}
 }
 
-func (r *run) faulty() bool { return r.w.Phase == cluster.PhaseSafety }
+func (r *run) inFaultPhase() bool { return r.w.Phase == cluster.PhaseSafety }
 
-// coreOf is a node as the oracles see it.
-type coreOf struct{ n *cluster.Node }
+// nodeCore adapts a node to the interface that the oracle uses.
+type nodeCore struct{ n *cluster.Node }
 
-func (c coreOf) Replica(id stream.ID) (tiercheck.Replica, bool) {
+func (c nodeCore) Replica(id stream.ID) (tiercheck.Replica, bool) {
 	s, ok := c.n.P.Core.LookAtLog(id)
 	return tiercheck.Replica{LogStart: s.LogStart, LocalStart: s.LocalStart, HighWatermark: s.HighWatermark,
 		LogEnd: s.LogEnd, Leading: s.Leading}, ok && !s.Failed
 }
 
-func (c coreOf) Epochs(id stream.ID) []stream.EpochStart { return c.n.P.Core.Epochs(id) }
+func (c nodeCore) Epochs(id stream.ID) []stream.EpochStart { return c.n.P.Core.Epochs(id) }
