@@ -19,20 +19,20 @@ type brokerFactory struct {
 	n                      int
 }
 
-// newBrokerFactory builds the node binary. end removes the directory if it is a temporary one.
-func newBrokerFactory(ctx context.Context, dir, kafkaDir string) (m *brokerFactory, end func(), err error) {
-	end = func() {}
+// newBrokerFactory builds the node binary. cleanup removes the directory if it is a temporary one.
+func newBrokerFactory(ctx context.Context, dir, kafkaDir string) (m *brokerFactory, cleanup func(), err error) {
+	cleanup = func() {}
 	if dir == "" {
 		if dir, err = os.MkdirTemp("", "bench-coordinators-"); err != nil {
-			return nil, end, err
+			return nil, cleanup, err
 		}
-		end = func() { _ = os.RemoveAll(dir) }
+		cleanup = func() { _ = os.RemoveAll(dir) }
 	}
 	m = &brokerFactory{dir: dir}
 	if m.binary, err = target.Build(ctx, dir); err == nil && kafkaDir != "" {
 		m.classpath, _, err = target.Classpath(kafkaDir)
 	}
-	return m, end, err
+	return m, cleanup, err
 }
 
 func (m *brokerFactory) next() string {
@@ -40,10 +40,10 @@ func (m *brokerFactory) next() string {
 	return filepath.Join(m.dir, fmt.Sprint("broker", m.n))
 }
 
-func (m *brokerFactory) node(set ...string) target.Broker {
-	return target.NewNode(m.binary, m.next(), append(set, coordinatorSettings...))
+func (m *brokerFactory) node(settings ...string) target.Broker {
+	return target.NewNode(m.binary, m.next(), append(settings, coordinatorSettings...))
 }
 
-func (m *brokerFactory) kafka(set ...string) target.Broker {
-	return target.NewKafka(m.classpath, m.next(), append(set, coordinatorSettings...), testcluster.Place{}, nil)
+func (m *brokerFactory) kafka(settings ...string) target.Broker {
+	return target.NewKafka(m.classpath, m.next(), append(settings, coordinatorSettings...), testcluster.Place{}, nil)
 }

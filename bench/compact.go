@@ -54,8 +54,8 @@ func compactCommand() *cobra.Command {
 
 // compareCompactions measures the brokers sequentially, each with an identical log.
 func compareCompactions(ctx context.Context, f *compactFlags, out io.Writer) error {
-	factory, end, err := newBrokerFactory(ctx, f.dir, f.kafkaDir)
-	defer end()
+	factory, cleanup, err := newBrokerFactory(ctx, f.dir, f.kafkaDir)
+	defer cleanup()
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func compareCompactions(ctx context.Context, f *compactFlags, out io.Writer) err
 	fmt.Fprintf(table, "%d records, %d keys\ttime\tCPU\tpeak memory\tmemory before\twritten\tlog before\tlog "+
 		"after\tproduce during compaction: p50\tp99\tp99.9\totherwise: p50\tp99\tp99.9\tp99.9 ratio\n",
 		f.plan.Records, f.plan.Keys)
-	measured := func(name string, b compaction.Broker) error {
+	measureBroker := func(name string, b compaction.Broker) error {
 		r, err := compaction.Measure(ctx, b, &f.plan)
 		_ = b.Close()
 		if err != nil {
@@ -80,12 +80,12 @@ func compareCompactions(ctx context.Context, f *compactFlags, out io.Writer) err
 		}
 		return nil
 	}
-	if err := measured("odradek", target.NewNode(factory.binary, factory.next(), settings)); err != nil {
+	if err := measureBroker("odradek", target.NewNode(factory.binary, factory.next(), settings)); err != nil {
 		return err
 	}
 	if factory.classpath != "" {
 		kafka := target.NewKafka(factory.classpath, factory.next(), settings, testcluster.Place{}, nil)
-		if err := measured("Apache Kafka", kafka); err != nil {
+		if err := measureBroker("Apache Kafka", kafka); err != nil {
 			return err
 		}
 	}

@@ -47,13 +47,13 @@ func groupsCommand() *cobra.Command {
 
 // measureGroups measures the brokers sequentially, each with a new data directory.
 func measureGroups(ctx context.Context, dir, kafkaDir string, p *groups.Plan, out io.Writer) error {
-	factory, end, err := newBrokerFactory(ctx, dir, kafkaDir)
-	defer end()
+	factory, cleanup, err := newBrokerFactory(ctx, dir, kafkaDir)
+	defer cleanup()
 	if err != nil {
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	rest := func(name string, b groups.Broker) error {
+	measureIdle := func(name string, b groups.Broker) error {
 		r, err := groups.MeasureRest(ctx, b, p, out)
 		_ = b.Close()
 		if err != nil {
@@ -74,11 +74,11 @@ func measureGroups(ctx context.Context, dir, kafkaDir string, p *groups.Plan, ou
 	}
 	fmt.Fprintf(table, "%d groups of %d\tmemory: no groups\tall groups\tCPU\theartbeats/s\trejected\ttime to "+
 		"join\tafter kill -9: first response\tall groups loaded\n", p.Size.Groups, p.Size.Members)
-	if err := rest("odradek", factory.node()); err != nil {
+	if err := measureIdle("odradek", factory.node()); err != nil {
 		return err
 	}
 	if factory.classpath != "" {
-		if err := rest("Apache Kafka", factory.kafka()); err != nil {
+		if err := measureIdle("Apache Kafka", factory.kafka()); err != nil {
 			return err
 		}
 	}

@@ -21,8 +21,8 @@ func largeGroupCommand(dir, kafkaDir *string) *cobra.Command {
 				return usageError{fmt.Errorf("--members must be at least 2, and --partitions and --connections at "+
 					"least 1; got %d, %d and %d", size.Members, size.Partitions, size.Connections)}
 			}
-			factory, end, err := newBrokerFactory(cmd.Context(), *dir, *kafkaDir)
-			defer end()
+			factory, cleanup, err := newBrokerFactory(cmd.Context(), *dir, *kafkaDir)
+			defer cleanup()
 			if err != nil {
 				return err
 			}
@@ -30,7 +30,7 @@ func largeGroupCommand(dir, kafkaDir *string) *cobra.Command {
 			fmt.Fprintf(table,
 				"%d members, %d partitions\tinitial assignment\tCPU\treassignment after a member leaves\tCPU\tmemory\n",
 				size.Members, size.Partitions)
-			measured := func(name string, b groups.Broker) error {
+			measureBroker := func(name string, b groups.Broker) error {
 				r, err := groups.MeasureLarge(cmd.Context(), b, size, cmd.OutOrStdout())
 				_ = b.Close()
 				if err != nil {
@@ -39,11 +39,11 @@ func largeGroupCommand(dir, kafkaDir *string) *cobra.Command {
 				fmt.Fprintf(table, "%s\t%.2f s\t%.2f s\t%.2f s\t%.2f s\t%d MB\n", name, r.Joined.Seconds(), r.JoinCPU, r.Again.Seconds(), r.CPU, r.Memory>>20)
 				return nil
 			}
-			if err := measured("odradek", factory.node()); err != nil {
+			if err := measureBroker("odradek", factory.node()); err != nil {
 				return err
 			}
 			if factory.classpath != "" {
-				if err := measured("Apache Kafka", factory.kafka()); err != nil {
+				if err := measureBroker("Apache Kafka", factory.kafka()); err != nil {
 					return err
 				}
 			}

@@ -42,8 +42,8 @@ file and responds, so with small batches it shows how much a broker that uses fs
 	return cmd
 }
 
-// withScratchArena sets up the arena with Kafka, a build of this source tree and a temporary directory, runs one
-// comparison, and cleans up.
+// withScratchArena prepares the benchmark environment a with Kafka, a build of this source tree and a temporary
+// directory. It then calls run and cleans up.
 func withScratchArena(ctx context.Context, a *comparison.Arena, dir, kafkaDir string, run func() error) (err error) {
 	if a.Classpath, _, err = target.Classpath(kafkaDir); err != nil {
 		return usageError{err}

@@ -45,8 +45,8 @@ kill -9. Startup time runs from process start to the first acknowledged record.`
 
 // compareRestarts measures the brokers sequentially.
 func compareRestarts(ctx context.Context, dir, kafkaDir string, p *restart.Plan, out io.Writer) error {
-	factory, end, err := newBrokerFactory(ctx, dir, kafkaDir)
-	defer end()
+	factory, cleanup, err := newBrokerFactory(ctx, dir, kafkaDir)
+	defer cleanup()
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func compareRestarts(ctx context.Context, dir, kafkaDir string, p *restart.Plan,
 	fmt.Fprintf(table,
 		"%d partitions: median (min to max)\tgraceful shutdown\tstartup after shutdown\tstartup after kill -9\n",
 		p.Partitions)
-	measured := func(name string, b target.Broker) error {
+	measureBroker := func(name string, b target.Broker) error {
 		r, err := restart.Measure(ctx, b, p)
 		_ = b.Close()
 		if err != nil {
@@ -63,14 +63,14 @@ func compareRestarts(ctx context.Context, dir, kafkaDir string, p *restart.Plan,
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", name, formatRange(r.Stops), formatRange(r.Clean), formatRange(r.Recover))
 		return nil
 	}
-	if err := measured("odradek, fsync", factory.node()); err != nil {
+	if err := measureBroker("odradek, fsync", factory.node()); err != nil {
 		return err
 	}
-	if err := measured("odradek, no fsync", factory.node("log.flush.interval.messages=10000")); err != nil {
+	if err := measureBroker("odradek, no fsync", factory.node("log.flush.interval.messages=10000")); err != nil {
 		return err
 	}
 	if factory.classpath != "" {
-		if err := measured("Apache Kafka", factory.kafka()); err != nil {
+		if err := measureBroker("Apache Kafka", factory.kafka()); err != nil {
 			return err
 		}
 	}

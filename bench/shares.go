@@ -50,8 +50,8 @@ by Apache Kafka's, with the lowest and highest round in parentheses.`,
 }
 
 func compareShares(ctx context.Context, dir, kafkaDir string, p *shares.Plan, out, progress io.Writer) error {
-	made, end, err := newBrokerFactory(ctx, dir, kafkaDir)
-	defer end()
+	factory, cleanup, err := newBrokerFactory(ctx, dir, kafkaDir)
+	defer cleanup()
 	if err != nil {
 		return err
 	}
@@ -61,20 +61,21 @@ func compareShares(ctx context.Context, dir, kafkaDir string, p *shares.Plan, ou
 		replicas = "share.coordinator.state.topic.replication.factor=1"
 		minISR   = "share.coordinator.state.topic.min.isr=1"
 	)
-	all := []*shares.Entrant{{Name: "Odradek, fsync", Broker: made.node(suspendSettings)},
-		{Name: "Odradek, no fsync", Broker: made.node(suspendSettings, noFsync)}}
-	if made.classpath != "" {
+	all := []*shares.Entrant{{Name: "Odradek, fsync", Broker: factory.node(suspendSettings)},
+		{Name: "Odradek, no fsync", Broker: factory.node(suspendSettings, noFsync)}}
+	if factory.classpath != "" {
 		all = append(all,
 			&shares.Entrant{Name: "Kafka, fsync", JVM: true,
-				Broker: made.kafka(suspendSettings, replicas, minISR, fsync)},
-			&shares.Entrant{Name: "Kafka, no fsync", JVM: true, Broker: made.kafka(suspendSettings, replicas, minISR)})
+				Broker: factory.kafka(suspendSettings, replicas, minISR, fsync)},
+			&shares.Entrant{Name: "Kafka, no fsync", JVM: true,
+				Broker: factory.kafka(suspendSettings, replicas, minISR)})
 	}
 	if err := shares.Run(ctx, all, p, progress); err != nil {
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	printShareResults(table, all)
-	if made.classpath != "" {
+	if factory.classpath != "" {
 		fmt.Fprintln(table, "\nconsumers × records\tfsync\tthroughput ratio\tCPU ratio")
 		printShareRatios(table, "both", all[0], all[2])
 		printShareRatios(table, "neither", all[1], all[3])
@@ -83,8 +84,8 @@ func compareShares(ctx context.Context, dir, kafkaDir string, p *shares.Plan, ou
 	return table.Flush()
 }
 
-// shareFigures returns each round's records per second, and its broker CPU microseconds per record.
-func shareFigures(samples []shares.Sample) (rates, costs []float64) {
+// shareRatesAndCosts returns the records per second and the broker CPU microseconds per record for each repetition.
+func shareRatesAndCosts(samples []shares.Sample) (rates, costs []float64) {
 	for _, s := range samples {
 		rates = append(rates, float64(s.Records)/s.Took.Seconds())
 		costs = append(costs, s.CPU.Seconds()*1e6/float64(s.Records))
@@ -96,7 +97,7 @@ func printShareResults(out io.Writer, all []*shares.Entrant) {
 	fmt.Fprintln(out, "consumers × records\tbroker\trecords/s\tCPU per record")
 	for _, c := range shares.Cells {
 		for _, e := range all {
-			rates, costs := shareFigures(e.Samples[c])
+			rates, costs := shareRatesAndCosts(e.Samples[c])
 			fmt.Fprintf(out, "%d × %d\t%s\t%.0f\t%.2f µs\n", c.Consumers, c.Records, e.Name,
 				measure.Bootstrap(rates).Median, measure.Bootstrap(costs).Median)
 		}
@@ -107,7 +108,7 @@ func printShareResults(out io.Writer, all []*shares.Entrant) {
 	}
 }
 
-func printShareRatios(out io.Writer, fsync string, ours, theirs *shares.Entrant) {
+func printShareRatios(out io.Writer, fsync string, odradek, kafka *shares.Entrant) {
 	ratio := func(a, b []float64) string {
 		for i := range a {
 			a[i] /= b[i]
@@ -115,9 +116,9 @@ func printShareRatios(out io.Writer, fsync string, ours, theirs *shares.Entrant)
 		return fmt.Sprintf("%.2f (%.2f to %.2f)", measure.Bootstrap(a).Median, slices.Min(a), slices.Max(a))
 	}
 	for _, c := range shares.Cells {
-		rates, costs := shareFigures(ours.Samples[c])
-		theirRates, theirCosts := shareFigures(theirs.Samples[c])
-		fmt.Fprintf(out, "%d × %d\t%s\t%s\t%s\n", c.Consumers, c.Records, fsync, ratio(rates, theirRates),
-			ratio(costs, theirCosts))
+		rates, costs := shareRatesAndCosts(odradek.Samples[c])
+		kafkaRates, kafkaCosts := shareRatesAndCosts(kafka.Samples[c])
+		fmt.Fprintf(out, "%d × %d\t%s\t%s\t%s\n", c.Consumers, c.Records, fsync, ratio(rates, kafkaRates),
+			ratio(costs, kafkaCosts))
 	}
 }

@@ -74,15 +74,15 @@ func runSiege(ctx context.Context, dir, kafkaDir string, p *siege.Plan, out, mes
 			"the open file limit of %d is too low for %d idle connections; raise it with ulimit -Hn\n",
 			files.Max, p.Idle)
 	}
-	factory, end, err := newBrokerFactory(ctx, dir, kafkaDir)
-	defer end()
+	factory, cleanup, err := newBrokerFactory(ctx, dir, kafkaDir)
+	defer cleanup()
 	if err != nil {
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintf(table, "%d idle, %d hostile\tbaseline: p50\tp99\tunder attack: p50\tp99\tp99 ratio\tidle "+
 		"memory\tpeak memory\tCPU\thostile requests/s\tlate\tlog lines\n", p.Idle, p.Enemies)
-	measured := func(name string, b target.Broker) error {
+	measureBroker := func(name string, b target.Broker) error {
 		r, err := siege.Measure(ctx, b, p)
 		_ = b.Close()
 		if err != nil {
@@ -95,11 +95,11 @@ func runSiege(ctx context.Context, dir, kafkaDir string, p *siege.Plan, out, mes
 			underAttack.Seconds()/baseline.Seconds(), r.Idle>>20, r.Most>>20, 100*r.CPU, r.Acts, r.Late, r.Logged)
 		return nil
 	}
-	if err := measured("odradek", factory.node()); err != nil {
+	if err := measureBroker("odradek", factory.node()); err != nil {
 		return err
 	}
 	if factory.classpath != "" {
-		if err := measured("Apache Kafka", factory.kafka()); err != nil {
+		if err := measureBroker("Apache Kafka", factory.kafka()); err != nil {
 			return err
 		}
 	}

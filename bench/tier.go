@@ -25,20 +25,20 @@ a count or a ratio within this run. The command marks results that miss their ta
 				return usageError{fmt.Errorf("--rounds must be positive, and --only one of %s; got %d and %q",
 					strings.Join(tier.Parts(), ", "), p.Rounds, p.Only)}
 			}
-			made, end, err := newBrokerFactory(cmd.Context(), p.Dir, "")
-			defer end()
+			factory, cleanup, err := newBrokerFactory(cmd.Context(), p.Dir, "")
+			defer cleanup()
 			if err != nil {
 				return err
 			}
-			p.Binary, p.Dir = made.binary, made.dir
+			p.Binary, p.Dir = factory.binary, factory.dir
 			results, err := tier.Run(cmd.Context(), &p, cmd.ErrOrStderr())
 			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 8, 2, ' ', 0)
 			fmt.Fprintln(table, "measure\tresult\ttarget\tdetails")
 			for _, r := range results {
 				fmt.Fprintf(table, "%s\t%.2f\t%s\t%s\n", r.Name, r.Value, r.Verdict(), r.Details)
 			}
-			if flushed := table.Flush(); err == nil {
-				err = flushed
+			if flushErr := table.Flush(); err == nil {
+				err = flushErr
 			}
 			return err
 		},

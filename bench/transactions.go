@@ -63,8 +63,8 @@ const suspendSettings = "broker.session.timeout.ms=3600000"
 func compareTransactions(
 	ctx context.Context, dir, kafkaDir string, p *transactions.Plan, out, messages io.Writer,
 ) error {
-	factory, end, err := newBrokerFactory(ctx, dir, kafkaDir)
-	defer end()
+	factory, cleanup, err := newBrokerFactory(ctx, dir, kafkaDir)
+	defer cleanup()
 	if err != nil {
 		return err
 	}
@@ -87,31 +87,34 @@ func printTransactions(
 	entrants []*transactions.Entrant, figures [][][]transactions.Figures, p *transactions.Plan, out io.Writer,
 ) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
-	median := func(of []transactions.Figures, value func(int) float64) float64 {
-		values := make([]float64, len(of))
-		for i := range of {
+	median := func(runs []transactions.Figures, value func(int) float64) float64 {
+		values := make([]float64, len(runs))
+		for i := range runs {
 			values[i] = value(i)
 		}
 		return measure.Bootstrap(values).Median
 	}
 	fmt.Fprintln(table, "producers × records\t\ttransactions/s\tOdradek speed-up\tp50\tp99\tCPU per transaction")
 	for i, c := range p.Cells() {
-		ours := figures[i][0]
-		for turn, e := range entrants {
-			of := figures[i][turn]
-			p50 := median(of, func(r int) float64 { return of[r].P50.Seconds() * 1000 })
-			p99 := medianP99(of)
+		odradek := figures[i][0]
+		for brokerIndex, e := range entrants {
+			runs := figures[i][brokerIndex]
+			p50 := median(runs, func(r int) float64 { return runs[r].P50.Seconds() * 1000 })
+			p99 := medianP99(runs)
 			if c.Producers == 0 {
 				fmt.Fprintf(table, "pipeline, %d records/s\t%s\t\t%.1f\t%.2f ms\t%s\t\n", p.Rate, e.Name,
-					median(of, func(r int) float64 { return float64(of[r].P50) / float64(ours[r].P50) }), p50, p99)
+					median(runs, func(r int) float64 { return float64(runs[r].P50) / float64(odradek[r].P50) }), p50,
+					p99)
 				continue
 			}
 			load := fmt.Sprintf("%d × %d", c.Producers, c.Records)
 			if c.Records == 0 {
 				load = "non-transactional record"
 			}
-			fmt.Fprintf(table, "%s\t%s\t%.0f\t%.1f\t%.2f ms\t%s\t%.2f ms\n", load, e.Name, median(of, func(r int) float64 { return of[r].PerSecond }),
-				median(of, func(r int) float64 { return ours[r].PerSecond / of[r].PerSecond }), p50, p99, median(of, func(r int) float64 { return of[r].CPU.Seconds() * 1000 }))
+			fmt.Fprintf(table, "%s\t%s\t%.0f\t%.1f\t%.2f ms\t%s\t%.2f ms\n", load, e.Name,
+				median(runs, func(r int) float64 { return runs[r].PerSecond }),
+				median(runs, func(r int) float64 { return odradek[r].PerSecond / runs[r].PerSecond }), p50, p99,
+				median(runs, func(r int) float64 { return runs[r].CPU.Seconds() * 1000 }))
 		}
 	}
 	return table.Flush()

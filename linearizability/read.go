@@ -39,12 +39,12 @@ func Read(r io.Reader) (History, error) {
 	return h, nil
 }
 
-func (o *Operation) ofPartition() bool { return o.Op != Client && !o.isTxnOp() }
+func (o *Operation) isPartitionOp() bool { return o.Op != Client && !o.isTxnOp() }
 
 // checkFields requires the fields that the checkers use for the operation. Other fields may be missing or null.
 func (o *Operation) checkFields(v *jsonfile.Value) error {
 	required, optional := []string{"op", "process", "call", "return"}, []string(nil)
-	if o.ofPartition() {
+	if o.isPartitionOp() {
 		required, optional = append(required, "topic"), append(optional, "partition")
 	}
 	switch o.Op {
@@ -79,8 +79,8 @@ func (o *Operation) checkFields(v *jsonfile.Value) error {
 	return v.RejectNull(optional...)
 }
 
-// partitionUse holds the first operation of each topic. A history may omit "partition" in all operations of a topic,
-// which then has the single partition 0.
+// partitionUse records the first operation on each topic. If a history omits "partition" in all operations on a topic,
+// the topic has only partition 0.
 type partitionUse map[string]firstUse
 
 type firstUse struct {
@@ -89,7 +89,7 @@ type firstUse struct {
 }
 
 func (p partitionUse) add(op *Operation, v *jsonfile.Value) error {
-	if !op.ofPartition() {
+	if !op.isPartitionOp() {
 		return nil
 	}
 	this := firstUse{v.Line, v.Member("partition") != nil}

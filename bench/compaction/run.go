@@ -54,7 +54,7 @@ type Result struct {
 const (
 	compactedTopic = "keys"
 	latencyTopic   = "beside"
-	never          = "9223372036854775807"
+	neverFlush     = "9223372036854775807"
 )
 
 // Settings returns the properties for both brokers: a deduplication buffer of mapBytes, and a short cleaner backoff.
@@ -76,7 +76,7 @@ func Measure(ctx context.Context, b Broker, p *Plan) (r Result, err error) {
 	// Only the topic that measures latency calls fsync for every write.
 	if err := conn.CreateTopic(compactedTopic, 1, 1, map[string]string{"cleanup.policy": "compact",
 		"segment.bytes": fmt.Sprint(p.Segment), "min.cleanable.dirty.ratio": "1",
-		"flush.messages": never}); err != nil {
+		"flush.messages": neverFlush}); err != nil {
 		return r, err
 	}
 	if err := conn.CreateTopic(latencyTopic, 1, 1, map[string]string{"flush.messages": "1"}); err != nil {

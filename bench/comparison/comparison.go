@@ -50,7 +50,7 @@ func (e Entrant) String() string {
 		return "odradek relaxed"
 	case KafkaFlushed:
 		return "kafka flush.messages=1"
-	case bare:
+	case minimalServer:
 		return "bare"
 	case Entrant{Earlier, true}:
 		return "earlier durable"

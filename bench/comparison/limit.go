@@ -11,30 +11,30 @@ import (
 	"odradek/bench/measure"
 )
 
-// bare is the minimal server, which only validates batches, syncs them and responds. See target.Ring.
-var bare = Entrant{Bare, true}
+// minimalServer is the minimal server, which only validates batches, syncs them and responds. See target.Ring.
+var minimalServer = Entrant{Bare, true}
 
 // LimitCells returns the benchmark cases in which Odradek with fsync should be as fast as Kafka without it.
 func LimitCells() []*Cell { return []*Cell{produce()[0], produce()[1], spread()} }
 
-// Limit runs the arena's benchmark cases on Odradek, Kafka and the minimal server, and prints their throughput ratios.
+// Limit runs the benchmark cases of a on Odradek, Kafka and the minimal server, and prints their throughput ratios.
 func Limit(ctx context.Context, a *Arena, rounds int, out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(table,
 		"cell\tOdradek (fsync) ÷ Kafka (no fsync)\tminimal server ÷ Kafka (no fsync)\tOdradek (fsync) ÷ minimal server")
 	for _, c := range a.Cells {
-		runs, err := a.runInterleaved(ctx, c, []Entrant{Durable, KafkaDefault, bare}, rounds)
+		runs, err := a.runInterleaved(ctx, c, []Entrant{Durable, KafkaDefault, minimalServer}, rounds)
 		if err != nil {
 			return err
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", c.Name, ratios(runs[Durable], runs[KafkaDefault], speed),
-			ratios(runs[bare], runs[KafkaDefault], speed), ratios(runs[Durable], runs[bare], speed))
+			ratios(runs[minimalServer], runs[KafkaDefault], speed), ratios(runs[Durable], runs[minimalServer], speed))
 	}
 	return table.Flush()
 }
 
-// runInterleaved runs one benchmark case on each entrant, reversing their order after every repetition. It returns the
-// measurements of each entrant.
+// runInterleaved runs one benchmark case on each broker configuration, and reverses their order after every repetition.
+// It returns the measurements for each configuration.
 func (a *Arena) runInterleaved(
 	ctx context.Context, c *Cell, entrants []Entrant, rounds int,
 ) (map[Entrant][]Values, error) {
@@ -72,16 +72,16 @@ func speed(v Values) float64 {
 
 // ratios formats the median ratio of a metric over the repetitions, with its confidence interval. It skips repetitions
 // that lack the metric.
-func ratios(of, to []Values, figure func(Values) float64) string {
-	var each []float64
-	for i := range of {
-		if above, below := figure(of[i]), figure(to[i]); above > 0 && below > 0 {
-			each = append(each, above/below)
+func ratios(numerators, denominators []Values, metric func(Values) float64) string {
+	var values []float64
+	for i := range numerators {
+		if numerator, denominator := metric(numerators[i]), metric(denominators[i]); numerator > 0 && denominator > 0 {
+			values = append(values, numerator/denominator)
 		}
 	}
-	if len(each) == 0 {
+	if len(values) == 0 {
 		return "–"
 	}
-	m := measure.Bootstrap(each)
+	m := measure.Bootstrap(values)
 	return fmt.Sprintf("%.2f (%.2f–%.2f)", m.Median, m.Low, m.High)
 }

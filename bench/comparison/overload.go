@@ -7,14 +7,14 @@ import (
 
 // These constants define when a load with a fixed rate counts as overloaded.
 const (
-	// KeptUpShare is the least share of the scheduled records that the broker must acknowledge in time.
+	// KeptUpShare is the minimum fraction of the scheduled records that the broker must acknowledge in time.
 	KeptUpShare = 0.95
 	// BacklogDelay is the longest that the median request may wait to be sent, in addition to linger.ms.
 	BacklogDelay = 10 * time.Millisecond
 )
 
-// Overloaded reports whether a metric of one run is a latency that mostly consists of queueing time.
-// Without a fixed rate, the load generator saturates the broker on purpose, so that is always so.
+// Overloaded reports whether a metric of one run is a latency that mostly consists of queueing time. That is always the
+// case without a fixed rate, because the load generator then saturates the broker on purpose.
 func (c *Cell) Overloaded(metric string, run Values) bool {
 	if !strings.HasPrefix(metric, "ack_") && !strings.HasPrefix(metric, "e2e_") {
 		return false

@@ -8,8 +8,8 @@ import (
 	"text/tabwriter"
 )
 
-// Since runs the arena's benchmark cases alternately on this build and an earlier one, and prints the improvement
-// factor of each metric. The cases of LimitCells also run on Kafka without fsync.
+// Since runs the benchmark cases of a alternately on this build and an earlier one, and prints the improvement factor
+// of each metric. The cases of LimitCells also run on Kafka without fsync.
 func Since(ctx context.Context, a *Arena, rounds int, out io.Writer) error {
 	for _, c := range a.Cells {
 		runs, err := a.runInterleaved(ctx, c, entrantsSince(c), c.repeated(rounds))
@@ -41,18 +41,18 @@ func printSince(out io.Writer, c *Cell, runs map[Entrant][]Values) error {
 	fmt.Fprintf(table, "%s: speed-up over the earlier build\twith fsync\twithout fsync\n", c.Name)
 	var printed []string
 	for _, q := range append(slices.Clone(c.Questions), Question{Metric: "ack_p99", Lower: true}) {
-		figure := func(v Values) float64 { return v[q.Metric] }
+		metric := func(v Values) float64 { return v[q.Metric] }
 		if slices.Contains(printed, q.Metric) || c.Load == nil && q.Ours.Side == "" {
 			continue
 		}
 		printed = append(printed, q.Metric)
 		fmt.Fprintf(table, "  %s", q.Metric)
 		for _, e := range []Entrant{Durable, Relaxed} {
-			now, then := runs[e], runs[Entrant{Earlier, e.Flushed}]
+			current, earlier := runs[e], runs[Entrant{Earlier, e.Flushed}]
 			if q.Lower {
-				now, then = then, now
+				current, earlier = earlier, current
 			}
-			fmt.Fprintf(table, "\t%s", ratios(now, then, figure))
+			fmt.Fprintf(table, "\t%s", ratios(current, earlier, metric))
 		}
 		fmt.Fprintln(table)
 	}

@@ -8,9 +8,9 @@ import (
 	"odradek/bench/measure"
 )
 
-// Sample is one window of a warm-up.
+// Sample holds the measurements from one time window of a warm-up.
 type Sample struct {
-	Rate float64       `json:"records_rate"` // throughput of the probe, which is the same load in every window
+	Rate float64       `json:"records_rate"` // throughput of the reference workload, which is the same in every window
 	CPU  time.Duration `json:"cpu_ns"`       // CPU time of the brokers during the whole window
 	JIT  time.Duration `json:"jit_ns"`       // the part of CPU that JIT compilers used
 }

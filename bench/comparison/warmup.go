@@ -14,7 +14,7 @@ import (
 	"odradek/bench/target"
 )
 
-// Warmup describes how the brokers of one side were warmed up. A resumed comparison warms them up again.
+// Warmup describes how the brokers of one product were warmed up. A resumed comparison warms them up again.
 type Warmup struct {
 	Side     Side          `json:"side"`
 	Nodes    int           `json:"nodes"`
@@ -26,7 +26,7 @@ type Warmup struct {
 }
 
 const (
-	// probeLength is how long the probe runs in each window.
+	// probeLength is how long the probe, which is the reference workload, runs in each window.
 	probeLength = 2 * time.Second
 	// kafkaWindow is the length of a window for Kafka, whose rate can rise slowly for minutes. The
 	// other loads fill the window, because the JVM compiles only the code that runs.
@@ -44,7 +44,7 @@ func (p *Plan) warm(side Side) time.Duration {
 	return min(p.Warm, nativeWarmLimit)
 }
 
-// warmer warms up the brokers of one team.
+// warmer warms up the brokers of one cluster.
 type warmer struct {
 	*Arena
 	team    team
@@ -55,7 +55,7 @@ type warmer struct {
 	until   time.Time
 }
 
-// warm puts load on a team until it is stable or the time limit has passed.
+// warm puts load on a cluster until its throughput is stable or the time limit has passed.
 func (a *Arena) warm(ctx context.Context, which team, b target.Target) (*Warmup, error) {
 	start, limit := time.Now(), a.Plan.warm(which.side)
 	w := &warmer{Arena: a, team: which, brokers: b, until: start.Add(limit)}
@@ -86,8 +86,8 @@ func (w *Warmup) Outcome() string {
 	return "not stable (" + w.Reason + ")"
 }
 
-// chooseLoads takes the loads from the benchmark cases that the team will run. The probe is the first load without a
-// schedule, because only there the broker determines the rate.
+// chooseLoads selects the warm-up workloads from the benchmark cases that the cluster will run. The probe is the first
+// workload without a fixed rate, because only such a workload measures the broker's throughput.
 func (w *warmer) chooseLoads() {
 	loads := slices.DeleteFunc(slices.Clone(w.Cells), func(c *Cell) bool {
 		return c.Load == nil || c.Nodes != w.team.nodes

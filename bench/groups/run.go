@@ -39,8 +39,8 @@ type AtRest struct {
 	Served      time.Duration // time from the kill until all groups and members are loaded
 }
 
-// MeasureRest creates the groups, measures them while they are idle, kills the broker, and waits until it serves all
-// groups again.
+// MeasureRest measures the groups at rest. It creates the groups, measures them while they are idle, kills the broker,
+// and waits until it serves all groups again.
 func MeasureRest(ctx context.Context, b Broker, p *Plan, out io.Writer) (r AtRest, err error) {
 	address, err := start(ctx, b)
 	if err != nil {

@@ -12,17 +12,17 @@ import (
 // other programs and the garbage collector, which runs only between steps while the timer is open.
 type StepTimer struct {
 	began     int64 // start of the current step
-	sampled   int64 // when cpu was read
+	sampled   int64 // time at which cpu was read
 	cpu       int64
 	heap      [1]metrics.Sample
 	collectAt uint64
 	gcPercent int
 }
 
-// sampleNanos is how long a reading of the thread's CPU time, which is a system call, is reused.
+// sampleNanos is how long a reading of the thread's CPU time is reused, because each reading takes a system call.
 const sampleNanos = 200_000
 
-// NewStepTimer locks the goroutine to its thread and takes over garbage collection until Close.
+// NewStepTimer locks the goroutine to its thread and disables automatic garbage collection until Close.
 func NewStepTimer() *StepTimer {
 	runtime.LockOSThread()
 	return &StepTimer{gcPercent: debug.SetGCPercent(-1),

@@ -49,31 +49,32 @@ func (r *Results) heatmaps() (out []heatmap) {
 }
 
 // heatmap builds one table. It returns nil if fewer than two of its entries were measured.
-func (r *Results) heatmap(title, metric string, batches []int, is func(cell.Cell) bool) *heatmap {
+func (r *Results) heatmap(title, metric string, batches []int, matches func(cell.Cell) bool) *heatmap {
 	cells := map[[2]string]heatCell{}
 	values := map[[2]string]float64{}
 	for _, s := range r.Cells {
-		at := [2]string{cell.BatchName(s.Cell.Batch), s.Cell.Codec}
+		key := [2]string{cell.BatchName(s.Cell.Batch), s.Cell.Codec}
 		switch i, ok := s.Get(metric); {
-		case !ok || i.Median <= 0 || !is(s.Cell):
+		case !ok || i.Median <= 0 || !matches(s.Cell):
 		case s.Behind():
-			cells[at] = heatCell{Text: "did not keep up", Behind: true}
+			cells[key] = heatCell{Text: "did not keep up", Behind: true}
 		default:
-			values[at] = i.Median
+			values[key] = i.Median
 		}
 	}
 	if len(values) < 2 {
 		return nil
 	}
 	sorted := slices.Sorted(maps.Values(values))
-	least, most := sorted[0], sorted[len(sorted)-1]
-	for at, v := range values { // any order: the loop only fills a map
+	lowest, highest := sorted[0], sorted[len(sorted)-1]
+	for key, v := range values { // any order: the loop only fills a map
 		share := 0.0 // position between the minimum and the maximum, on a logarithmic scale
-		if most > least {
-			share = math.Log(v/least) / math.Log(most/least)
+		if highest > lowest {
+			share = math.Log(v/lowest) / math.Log(highest/lowest)
 		}
 		// The shade ranges from almost white to a blue on which black text is still readable.
-		cells[at] = heatCell{Text: Digits(v), Style: template.CSS(fmt.Sprintf("background: hsl(210 70%% %.0f%%)", 97-35*share))}
+		cells[key] = heatCell{Text: Digits(v),
+			Style: template.CSS(fmt.Sprintf("background: hsl(210 70%% %.0f%%)", 97-35*share))}
 	}
 	out := &heatmap{Title: title, Columns: cell.Codecs()}
 	for _, batch := range batches {

@@ -15,14 +15,15 @@ import (
 )
 
 const (
-	// manyWorkers is what a node chooses with GOMAXPROCS=16.
+	// manyWorkers is the number of workers that a node uses with GOMAXPROCS=16.
 	manyWorkers = 8
-	// delayedWidth is the number of partitions and of connections: enough to keep all workers busy.
-	delayedWidth = 128
+	// delayedConcurrency is the number of partitions and of connections. It is enough to keep all workers busy.
+	delayedConcurrency = 128
 )
 
-// Delayed measures nodes in this process whose file and socket writes block for a fixed time. The wait simulates
-// work on other cores. It prints the throughput of eight workers relative to one, and relative to the inline path.
+// Delayed measures in-process nodes whose file and socket writes block for a fixed time. The delay simulates work on
+// other CPU cores. Delayed prints the throughput of eight workers relative to one worker, and relative to a node that
+// does all work inline, without workers.
 func Delayed(ctx context.Context, o *Options, out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintf(table, "load, %v per write\t8 workers, batches/s\t8 workers ÷ 1 worker\t8 workers ÷ inline\n", o.Delay)
@@ -30,7 +31,7 @@ func Delayed(ctx context.Context, o *Options, out io.Writer) error {
 		if l.Nodes > 1 || l.Consumed || l.Cell.Codec != "none" {
 			continue
 		}
-		l.Cell.Partitions, l.Cell.Producers, l.Cell.InFlight = delayedWidth, delayedWidth, 1
+		l.Cell.Partitions, l.Cell.Producers, l.Cell.InFlight = delayedConcurrency, delayedConcurrency, 1
 		var rates, overOne, overInline []float64
 		for round := range o.Rounds {
 			rate := map[int]float64{}

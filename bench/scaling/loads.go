@@ -55,7 +55,7 @@ func Loads(names []string) ([]Load, error) {
 	return slices.DeleteFunc(all, func(l Load) bool { return len(names) > 0 && !slices.Contains(names, l.Name) }), nil
 }
 
-// warmup is the load before each measurement.
+// warmup is how long the load runs before each measurement.
 const warmup = time.Second
 
 // run sends the load to a new topic, and returns the acknowledged batches per second. It calls during, if that is not

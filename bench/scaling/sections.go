@@ -20,16 +20,17 @@ const (
 	writebackFunc = "odradek/disk/store.(*lane).writebackStage"
 )
 
-// shares are the percentages of a node's CPU time in the sections that run on one goroutine at a time.
+// shares holds the percentage of a node's CPU time that is spent in each serial section. A serial section is code that
+// only one goroutine can run at a time.
 type shares struct {
-	turn   float64 // the core, and whatever runs between its steps
-	step   float64 // the part of turn in Core.Step
-	locked float64 // under the lock of a log directory
-	sync   float64 // the directory's sync stage, including its part of locked
-	behind float64 // the directory's write-back stage
+	coreLoop  float64 // the core and the work between its steps
+	step      float64 // the part of coreLoop that is spent in Core.Step
+	locked    float64 // code that holds the lock of a log directory
+	sync      float64 // the log directory's sync stage, including its time under the lock
+	writeback float64 // the log directory's writeback stage
 }
 
-func (s shares) largest() float64 { return max(s.turn, s.locked, s.sync, s.behind) }
+func (s shares) largest() float64 { return max(s.coreLoop, s.locked, s.sync, s.writeback) }
 
 // sharesOf assigns the samples of a profile to the sections.
 func sharesOf(p *profile.Summary) (s shares, err error) {
@@ -41,16 +42,16 @@ func sharesOf(p *profile.Summary) (s shares, err error) {
 				*to += percent(stack.Time)
 			}
 		}
-		if in(attendFunc) { // any goroutine that brings an event may run the core
-			s.turn += percent(stack.Time)
+		if in(attendFunc) { // any goroutine that delivers an event may run the core
+			s.coreLoop += percent(stack.Time)
 			add(&s.step, in(stepFunc))
 			continue
 		}
 		add(&s.locked, holdsLock(stack.Functions))
 		add(&s.sync, in(syncFunc))
-		add(&s.behind, in(writebackFunc))
+		add(&s.writeback, in(writebackFunc))
 	}
-	if s.turn == 0 {
+	if s.coreLoop == 0 {
 		return s, errors.New("the CPU profile has no samples of the core; raise --length")
 	}
 	return s, nil

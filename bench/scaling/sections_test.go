@@ -27,12 +27,12 @@ func TestSharesOf(t *testing.T) {
 	add(32, "fdatasync", syncFunc)
 	add(5, writebackFunc)
 	got, err := sharesOf(p)
-	if want := (shares{turn: 3, step: 1, locked: 20, sync: 48, behind: 5}); got != want || err != nil {
+	if want := (shares{coreLoop: 3, step: 1, locked: 20, sync: 48, writeback: 5}); got != want || err != nil {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 }
 
-// After a function is renamed, its section would silently have no samples.
+// TestFunctionsExist detects a renamed function, whose section would otherwise silently have no samples.
 func TestFunctionsExist(t *testing.T) {
 	for _, name := range []string{attendFunc, stepFunc, reserveFunc, executeFunc, endFunc, syncFunc, writebackFunc} {
 		parts := regexp.MustCompile(`^odradek/(.*)\.\(\*(\w+)\)\.(\w+)$`).FindStringSubmatch(name)

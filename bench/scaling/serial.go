@@ -15,18 +15,18 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// inlineProcs is a GOMAXPROCS at which a node uses the inline path.
+// inlineProcs is a GOMAXPROCS value at which a node does all work inline, without worker goroutines.
 const inlineProcs = 2
 
 // sample is one measurement of one cluster.
 type sample struct {
 	shares
 	rate float64 // batches per second
-	cpu  float64 // microseconds of the profiled node per batch
+	cpu  float64 // CPU microseconds of the profiled node per batch
 }
 
-// Serial profiles real nodes on the inline and on the parallel path, in alternating rounds, and prints the CPU share
-// of each serial section. The profiles remain in the directory profiles.
+// Serial profiles real nodes with and without worker goroutines, in alternating rounds, and prints the CPU share of
+// each serial section. It keeps the profiles in the directory profiles.
 func Serial(ctx context.Context, o *Options, profiles string, out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(table, "load\tGOMAXPROCS\tturn, %\tCore.Step, %\tdirectory lock, %\tsync stage, %\twrite-back, %\t"+
@@ -48,7 +48,7 @@ func printSamples(out io.Writer, samples []sample) {
 	var columns [8][]float64
 	for _, s := range samples {
 		largest := s.largest() / 100 * s.cpu
-		for i, v := range []float64{s.turn, s.step, s.locked, s.sync, s.behind, largest, s.cpu, s.rate} {
+		for i, v := range []float64{s.coreLoop, s.step, s.locked, s.sync, s.writeback, largest, s.cpu, s.rate} {
 			columns[i] = append(columns[i], v)
 		}
 	}

@@ -29,7 +29,7 @@ type Plan struct {
 	Lookups          int
 }
 
-// Run prints each result when it is complete.
+// Run runs the benchmarks, and prints each result as soon as it is available.
 func Run(ctx context.Context, p *Plan, out io.Writer) error {
 	for _, records := range p.BatchRecords {
 		if err := measureValidation(ctx, p, records, out); err != nil {
@@ -84,7 +84,7 @@ func (b broker) cost(work func() error) (cpu, elapsed time.Duration, err error) 
 	return after.CPU - before.CPU, elapsed, errors.Join(err, beforeErr, afterErr)
 }
 
-// createTopic takes configs as key=value.
+// createTopic creates a topic. Each element of configs has the form key=value.
 func (b broker) createTopic(ctx context.Context, name string, configs ...string) error {
 	topic := clientlib.NewTopic{Name: name}
 	for _, c := range configs {
@@ -95,7 +95,8 @@ func (b broker) createTopic(ctx context.Context, name string, configs ...string)
 	return err
 }
 
-// Schema N is the only version of the subject tN-value: an Avro record of about 700 bytes.
+// schemaFields is the number of fields in each schema. Schema N is an Avro record of about 700 bytes, and is the only
+// version of the subject tN-value.
 const schemaFields = 10
 
 func schemaText(id int) string {

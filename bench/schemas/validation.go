@@ -25,12 +25,12 @@ const (
 	validateIDs  = "confluent.value.schema.validation=true"
 )
 
-// variant is a topic whose cost is compared with that of the first one.
+// variant is a topic configuration to measure. Its cost is compared with that of the first variant.
 type variant struct {
 	name    string
 	broker  broker
 	configs []string
-	every   int // it takes part in one of this many rounds
+	every   int // the variant runs in every nth round
 
 	topic                 string
 	batch                 []byte
@@ -57,7 +57,7 @@ func measureValidation(ctx context.Context, p *Plan, batchRecords int, out io.Wr
 	if err := compare(ctx, variants, p.Rounds, batchRecords, out); err != nil || p.Baseline == "" {
 		return err
 	}
-	// A fresh pair gives both processes the same history and the same share of the load.
+	// Start two new brokers, so that both binaries have the same history and get the same load.
 	variants = []*variant{{name: "baseline binary", every: 1}, {name: "this binary", every: 1}}
 	for i, binary := range []string{p.Baseline, p.Binary} {
 		if variants[i].broker, err = startBroker(ctx, binary, p.Dir); err != nil {
@@ -102,7 +102,8 @@ func compare(ctx context.Context, variants []*variant, rounds, batchRecords int,
 	return nil
 }
 
-// prepare creates the topic of a schema ID, and verifies that it validates exactly if it should.
+// prepare creates the topic for a schema ID, and checks that the broker validates records if and only if the variant
+// enables validation.
 func (v *variant) prepare(ctx context.Context, id, batchRecords int) error {
 	v.topic = fmt.Sprint("t", id)
 	if err := v.broker.createTopic(ctx, v.topic, append(v.configs, "flush.messages=1000000000000")...); err != nil {

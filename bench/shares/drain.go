@@ -22,8 +22,8 @@ import (
 	"odradek/net/wire"
 )
 
-// reserve is how far before the end of a partition a pass stops, so that no fetch has to wait.
-const reserve = 5000
+// endMargin is the number of records before the end of a partition at which a pass stops, so that no fetch has to wait.
+const endMargin = 5000
 
 // fetchBytes is far below the clients' default of 50 MiB. That favors Kafka, which visits every batch
 // within the limit on each fetch.
@@ -73,7 +73,7 @@ func (e *Entrant) drain(ctx context.Context, c Cell, length time.Duration) (s Sa
 	for i, k := range consumers {
 		all.Go(func() {
 			for !stop.Load() {
-				if errs[i] = k.fetch(); errs[i] != nil || k.highest >= e.end-reserve || time.Since(began) >= length {
+				if errs[i] = k.fetch(); errs[i] != nil || k.highest >= e.end-endMargin || time.Since(began) >= length {
 					stop.Store(true)
 				}
 			}
@@ -89,8 +89,9 @@ func (e *Entrant) drain(ctx context.Context, c Cell, length time.Duration) (s Sa
 	return s, cmp.Or(cmp.Or(errs...), err)
 }
 
-// consumer fetches from one partition, as the group's assignor would have it do. It accepts each
-// response's records in its next fetch. It does not decode them, to leave the CPU to the broker.
+// consumer is a share consumer that fetches from one partition, which matches what the group's assignor would assign.
+// Each fetch acknowledges the records of the previous response. The consumer does not decode the records, so that the
+// broker has the CPU to itself.
 type consumer struct {
 	conn    net.Conn
 	in      *bufio.Reader
@@ -98,7 +99,7 @@ type consumer struct {
 	request kmsg.ShareFetchRequest
 
 	held, committed int64
-	highest         int64 // acquired offset
+	highest         int64 // highest acquired offset
 }
 
 func newConsumer(conn net.Conn, group string, i int, topicID [16]byte, records int) *consumer {

@@ -17,9 +17,9 @@ const (
 	topic      = "jobs"
 	partitions = 2
 	recordSize = 100
-	// MinBacklog leaves records beyond the reserve of each partition.
-	MinBacklog = 2 * partitions * reserve
-	// operationTimeout ends an operation that hangs.
+	// MinBacklog is the smallest backlog that leaves records to consume before the endMargin of each partition.
+	MinBacklog = 2 * partitions * endMargin
+	// operationTimeout limits the duration of each operation.
 	operationTimeout = time.Minute
 )
 
@@ -30,10 +30,10 @@ type Plan struct {
 	Warm, Length time.Duration
 }
 
-// Cell is one workload.
+// Cell is one benchmark case: a number of consumers and the maximum number of records per fetch.
 type Cell struct{ Consumers, Records int }
 
-// Cells are the workloads. Records is the limit of one fetch.
+// Cells lists the benchmark cases.
 var Cells = []Cell{{4, 500}, {4, 1}, {64, 1}}
 
 // Sample is one measurement.
@@ -42,11 +42,11 @@ type Sample struct {
 	Took, CPU time.Duration
 }
 
-// Entrant is a broker and its results.
+// Entrant is a broker under test, together with its results.
 type Entrant struct {
 	Name   string
 	Broker target.Broker
-	JVM    bool // it needs the whole warm-up time
+	JVM    bool // the broker runs on a JVM, and needs the full warm-up time
 
 	Samples     map[Cell][]Sample // by round
 	FirstRecord time.Duration
@@ -108,7 +108,7 @@ func (e *Entrant) prepare(ctx context.Context, p *Plan, progress io.Writer) (err
 	if err := e.produce(ctx); err != nil {
 		return err
 	}
-	const passes = 3 // a JVM compiles again when the workload changes
+	const passes = 3 // a JVM recompiles code when the workload changes
 	warm := p.Warm
 	if !e.JVM {
 		warm /= 20

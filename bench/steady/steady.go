@@ -28,9 +28,9 @@ type Produces struct {
 // Merge appends the measurements of another period.
 func (p *Produces) Merge(o *Produces) { p.All = append(p.All, o.All...) }
 
-// Percentile returns the latency at the quantile part, from 0 to 1. If there are too few samples for that quantile, it
-// returns the maximum.
-func (p *Produces) Percentile(part float64) time.Duration {
+// Percentile returns the latency at a quantile from 0 to 1. If there are too few samples for that quantile, it returns
+// the maximum.
+func (p *Produces) Percentile(quantile float64) time.Duration {
 	if len(p.All) == 0 {
 		return 0
 	}
@@ -39,7 +39,7 @@ func (p *Produces) Percentile(part float64) time.Duration {
 		took[i] = p.All[i].Took
 	}
 	slices.Sort(took)
-	return took[min(int(float64(len(took))*part), len(took)-1)]
+	return took[min(int(float64(len(took))*quantile), len(took)-1)]
 }
 
 // For returns a function that reports true until d has elapsed.
@@ -54,9 +54,11 @@ const callTimeout = time.Minute
 // Requests are spread over this many connections, so that a slow one delays few others.
 const connections = 32
 
-// Produce sends small records on a fixed schedule to a topic with one partition, for as long as wanted returns true. If
-// a record's connection is still busy, its latency counts from its scheduled send time.
-func Produce(ctx context.Context, address, topic string, every time.Duration, wanted func() bool) (*Produces, error) {
+// Produce sends small records on a fixed schedule to a topic with one partition, for as long as keepRunning returns
+// true. If a record's connection is still busy, its latency counts from its scheduled send time.
+func Produce(
+	ctx context.Context, address, topic string, every time.Duration, keepRunning func() bool,
+) (*Produces, error) {
 	frame, err := smallBatch(topic)
 	if err != nil {
 		return nil, err
@@ -74,7 +76,7 @@ func Produce(ctx context.Context, address, topic string, every time.Duration, wa
 			}
 		})
 	}
-	for ctx.Err() == nil && wanted() {
+	for ctx.Err() == nil && keepRunning() {
 		time.Sleep(10 * time.Millisecond)
 	}
 	early := ctx.Err()

@@ -11,9 +11,9 @@ import (
 	"odradek/clientlib"
 )
 
-// points counts the requests of a point after one small write to each partition, and then measures how long points
-// pause transactions.
-func (b *bench) points(ctx context.Context) error {
+// measureRestorePoints counts the object store requests for a restore point after one small write to each partition. It
+// then measures how long restore points pause transactions.
+func (b *bench) measureRestorePoints(ctx context.Context) error {
 	const brokers, points = 3, 3
 	c := b.start(ctx, brokers, slices.Concat(withBackup, defaultIntervals)...)
 	var topics []string
@@ -24,7 +24,7 @@ func (b *bench) points(ctx context.Context) error {
 			continue
 		}
 		var putsBefore, allBefore float64
-		for i := range points + 1 { // the first point also uploads the changed metadata
+		for i := range points + 1 { // not counted: the first restore point also uploads the changed metadata
 			if i == 1 {
 				putsBefore, allBefore = c.sum(ctx, puts), c.sum(ctx, "odradek_tier_requests_total")
 			}
@@ -37,16 +37,16 @@ func (b *bench) points(ctx context.Context) error {
 			brokers+2, "%d brokers; %.1f requests of all kinds", brokers,
 			(c.sum(ctx, "odradek_tier_requests_total")-allBefore)/points)
 	}
-	quiet := c.longestTransaction(ctx, topics[0], func() { time.Sleep(time.Second) })
+	baseline := c.longestTransaction(ctx, topics[0], func() { time.Sleep(time.Second) })
 	during := c.longestTransaction(ctx, topics[0], func() {
 		for range 10 {
 			c.command(ctx, "backup", "create")
 		}
 	})
-	if pauses := c.values(ctx, "/metrics", "odradek_backup_longest_pause_seconds"); c.err == nil {
+	if pauses := c.scrape(ctx, "/metrics", "odradek_backup_longest_pause_seconds"); c.err == nil {
 		b.add("longest pause of transactions, seconds", slices.Max(pauses), 1,
 			"1,000 partitions; the longest transaction took %d ms during 10 points, and %d ms without",
-			during.Milliseconds(), quiet.Milliseconds())
+			during.Milliseconds(), baseline.Milliseconds())
 	}
 	return nil
 }
@@ -99,19 +99,19 @@ func (b *bench) restore(ctx context.Context) error {
 	}
 	source.command(ctx, "backup", "create")
 	var took [2][]float64
-	var most float64
+	var maxDownloaded float64
 	for range b.Rounds {
 		for i, topic := range topics {
 			target := b.start(ctx, 1, settings[0])
 			began := time.Now()
 			target.command(ctx, "restore", "--from", source.url, "--topic", topic)
 			took[i] = append(took[i], time.Since(began).Seconds())
-			most = max(most, target.sum(ctx, downloaded))
-			target.nodes.Kill() // its copies of borrowed objects would delay the next round
+			maxDownloaded = max(maxDownloaded, target.sum(ctx, downloaded))
+			target.nodes.Kill() // stop its background copying, which would delay the next round
 		}
 	}
 	b.addRatio("restore time, 10x / 1x history", took[1], took[0], noTarget, "%.2f and %.2f s")
-	b.add("segments downloaded for a restored replica", most/segment, 2, "the highest of all restores")
+	b.add("segments downloaded for a restored replica", maxDownloaded/segment, 2, "the highest of all restores")
 	return nil
 }
 
@@ -139,22 +139,23 @@ func (b *bench) produce(ctx context.Context) error {
 			c.write(ctx, topic, 1, volume/recordBytes, recordBytes)
 			rates[i] = append(rates[i], volume/mib/time.Since(began).Seconds())
 		}
-		on.command(ctx, "backup", "create") // its remaining uploads must not slow the other broker
+		on.command(ctx, "backup", "create") // finish its uploads, so that they do not slow the other broker
 		on.awaitUploads(ctx)
 	}
 	b.addRatio("produce throughput, backup on / off", rates[1], rates[0], noTarget, "%.0f and %.0f MiB/s")
 	return nil
 }
 
-// allocationsOf returns the objects that the broker allocates during the given number of produce requests.
+// allocationsOf returns the number of heap allocations that the broker makes during the given number of produce
+// requests.
 func (c *cluster) allocationsOf(ctx context.Context, topic string, requests int) float64 {
 	const page, line = "/debug/pprof/heap?debug=1", "# Mallocs = "
-	first, second := c.values(ctx, page, line), c.values(ctx, page, line)
+	first, second := c.scrape(ctx, page, line), c.scrape(ctx, page, line)
 	for range requests {
 		c.write(ctx, topic, 1, 1, 100)
 	}
-	if third := c.values(ctx, page, line); c.err == nil {
-		return third[0] - second[0] - (second[0] - first[0]) // without what the page itself allocates
+	if third := c.scrape(ctx, page, line); c.err == nil {
+		return third[0] - second[0] - (second[0] - first[0]) // subtract the allocations of the pprof request itself
 	}
 	return 0
 }

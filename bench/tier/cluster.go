@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	hangTimeout = 3 * time.Minute // only ends a benchmark that hangs
+	hangTimeout = 3 * time.Minute // limits each operation, in case it hangs
 	mib         = 1 << 20
 )
 
@@ -43,10 +43,10 @@ const (
 	shortLocalRetention = "local.retention.bytes=1"
 )
 
-// withBackup takes points only on request.
+// withBackup enables backup with a long interval, so that restore points are created only on request.
 var withBackup = []string{"backup.enable=true", "backup.interval.ms=86400000"}
 
-// defaultIntervals keeps periodic work out of a count.
+// defaultIntervals restores the default task intervals, so that periodic work does not distort the measurements.
 var defaultIntervals = []string{"remote.log.manager.task.interval.ms=30000", "log.retention.check.interval.ms=300000"}
 
 // cluster is a set of nodes with their own prefix in the store, and a client with a producer. Its methods do nothing
@@ -80,7 +80,7 @@ func (b *bench) start(ctx context.Context, nodes int, settings ...string) *clust
 	return c
 }
 
-// removeClusters ends all clusters, and returns their failures.
+// removeClusters stops and deletes all clusters, and returns their errors.
 func (b *bench) removeClusters() (err error) {
 	for _, c := range b.clusters {
 		if c.client != nil {
@@ -126,7 +126,8 @@ func (c *cluster) create(ctx context.Context, topic string, partitions int, conf
 	c.command(ctx, args...)
 }
 
-// write produces count random records of a size, to each partition in turn, and waits for their acknowledgements.
+// write produces count random records of the given size, round-robin over the partitions, and waits for their
+// acknowledgements.
 func (c *cluster) write(ctx context.Context, topic string, partitions, count, size int) {
 	value := make([]byte, size)
 	_, _ = rand.Read(value) // it never fails
@@ -170,8 +171,8 @@ func (c *cluster) read(ctx context.Context, topic string, partition, count int) 
 	return bytes, err
 }
 
-// values returns the number after each line of an admin page that begins with prefix, for all nodes.
-func (c *cluster) values(ctx context.Context, path, prefix string) (all []float64) {
+// scrape reads an admin page from every node, and returns the number at the end of each line that begins with prefix.
+func (c *cluster) scrape(ctx context.Context, path, prefix string) (all []float64) {
 	for _, n := range c.nodes {
 		c.do(func() error {
 			_, page, err := n.Get(ctx, path)
@@ -193,7 +194,7 @@ func (c *cluster) values(ctx context.Context, path, prefix string) (all []float6
 
 // sum adds up the series that begin with prefix, over all nodes.
 func (c *cluster) sum(ctx context.Context, prefix string) (sum float64) {
-	for _, value := range c.values(ctx, "/metrics", prefix) {
+	for _, value := range c.scrape(ctx, "/metrics", prefix) {
 		sum += value
 	}
 	return sum

@@ -36,7 +36,7 @@ var noTarget = math.Inf(1)
 // Missed reports whether the result, as printed, is above its target.
 func (r *Result) Missed() bool { return math.Round(r.Value*100)/100 > r.Limit }
 
-// Verdict describes the target.
+// Verdict formats the target, and whether the result has missed it.
 func (r *Result) Verdict() string {
 	switch {
 	case r.Limit == noTarget:
@@ -51,7 +51,8 @@ var parts = []struct {
 	name    string
 	measure func(*bench, context.Context) error
 }{
-	{"uploads", (*bench).uploads}, {"cpu", (*bench).cpu}, {"memory", (*bench).memory}, {"points", (*bench).points},
+	{"uploads", (*bench).uploads}, {"cpu", (*bench).cpu}, {"memory", (*bench).memory},
+	{"points", (*bench).measureRestorePoints},
 	{"restore", (*bench).restore}, {"produce", (*bench).produce},
 }
 
@@ -67,11 +68,12 @@ type bench struct {
 	*Plan
 	endpoint string // SeaweedFS endpoint; empty for file://
 	clusters []*cluster
-	started  int // clusters so far
+	started  int // number of clusters started so far
 	results  []Result
 }
 
-// Run measures, and returns the results that it has, also with an error. It changes the process's AWS variables.
+// Run runs the benchmark. After an error, it also returns the results up to that point. It changes the AWS environment
+// variables of the process.
 func Run(ctx context.Context, p *Plan, progress io.Writer) ([]Result, error) {
 	b := &bench{Plan: p}
 	storetest.UseCredentials(func(name, value string) { _ = os.Setenv(name, value) }) // the names are valid
@@ -112,7 +114,8 @@ func (b *bench) add(name string, value, limit float64, details string, args ...a
 	b.results = append(b.results, Result{name, value, limit, fmt.Sprintf(details, args...)})
 }
 
-// addRatio adds the median of the rounds' ratios. The details format takes the medians of both sides.
+// addRatio adds a result with the median ratio over all rounds. details is a format string for the medians of the
+// numerators and of the denominators.
 func (b *bench) addRatio(name string, numerators, denominators []float64, limit float64, details string) {
 	var ratios []float64
 	for i := range numerators {

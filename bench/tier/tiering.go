@@ -15,8 +15,9 @@ import (
 
 const recordBytes = 1000
 
-// uploads counts requests and bytes while segments close one at a time, which needs the most manifests. With backup,
-// it takes four points per segment. It then adds a replica.
+// uploads counts the requests and bytes of uploads. Segments close one at a time, which is the case that writes the
+// most manifests. With backup enabled, it creates four restore points per segment. Without backup, it also measures the
+// cost of adding a replica.
 func (b *bench) uploads(ctx context.Context) error {
 	const segment, count, topic = 4 * mib, 8, "uploads"
 	for _, backup := range [][]string{nil, withBackup} {
@@ -46,7 +47,7 @@ func (b *bench) uploads(ctx context.Context) error {
 	return nil
 }
 
-// addReplica puts a partition on both brokers.
+// addReplica reassigns a partition to both brokers.
 func (c *cluster) addReplica(ctx context.Context, topic string) {
 	c.do(func() error {
 		_, err := c.client.Admin().Reassign(ctx, false, clientlib.Assignment{
@@ -59,22 +60,23 @@ func (c *cluster) addReplica(ctx context.Context, topic string) {
 	})
 }
 
-// The sizes of the part "cpu".
+// These are the data sizes for the "cpu" benchmark.
 const (
 	cpuSegment  = 32 * mib
 	cpuSegments = 3
 	cpuRecords  = cpuSegments * cpuSegment / recordBytes
 )
 
-// cpu compares the broker's CPU time for uploads and for reads of tiered data with that of the bare client. The cost
-// of reading the same records from local segments is subtracted.
+// cpu compares the broker's CPU time for uploads and for reads of tiered data with that of a plain object store client.
+// It subtracts the cost of reading the same records from local segments.
 func (b *bench) cpu(ctx context.Context) error {
 	c := b.start(ctx, 1)
 	var upload, read, bareUpload, bareRead []float64
 	for round := range b.Rounds {
 		topic := fmt.Sprint("cpu", round)
 		local, uploadCost, gib := c.fillAndUpload(ctx, topic)
-		// The read cache needs new pages, whose first use can cost a virtual machine more than the whole download.
+		// The read cache needs new memory pages. In a virtual machine, their first use can cost more than the whole
+		// download, so touch them beforehand.
 		c.do(func() error { return measure.TouchPages(c.dir, 2*cpuSegments*cpuSegment) })
 		before := c.cpu()
 		ratio := c.download(ctx, topic, 1)
@@ -95,7 +97,8 @@ func (b *bench) cpu(ctx context.Context) error {
 	return nil
 }
 
-// fillAndUpload fills a topic, reads it, and only then tiers it. It returns the broker's CPU seconds for the last two.
+// fillAndUpload fills a topic, reads it, and then enables tiered storage for it. It returns the broker's CPU seconds
+// for the read and for the upload, and the uploaded GiB.
 func (c *cluster) fillAndUpload(ctx context.Context, topic string) (localRead, upload, gib float64) {
 	c.create(ctx, topic, 1, fmt.Sprint("segment.bytes=", cpuSegment))
 	c.write(ctx, topic, 1, cpuRecords, recordBytes)
@@ -168,8 +171,8 @@ func (b *bench) memory(ctx context.Context) error {
 				return err
 			})
 		}
-		c.values(ctx, heapPage, "# HeapAlloc = ") // a second collection empties the buffer pools
-		live := c.values(ctx, heapPage, "# HeapAlloc = ")
+		c.scrape(ctx, heapPage, "# HeapAlloc = ") // a second collection empties the buffer pools
+		live := c.scrape(ctx, heapPage, "# HeapAlloc = ")
 		if c.err != nil {
 			return nil
 		}
@@ -182,5 +185,6 @@ func (b *bench) memory(ctx context.Context) error {
 	return nil
 }
 
-// heapPage collects garbage, and ends with the Go runtime's memory statistics.
+// heapPage is the URL path of a heap profile. Requesting it runs a garbage collection, and the response ends with the
+// Go runtime's memory statistics.
 const heapPage = "/debug/pprof/heap?gc=1&debug=1"

@@ -55,14 +55,14 @@ type Entrant struct {
 
 // Race runs every benchmark case on every broker, and reverses the order of the brokers in every other repetition. All
 // brokers except the measured one are suspended. The result is indexed by case, broker and repetition.
-func Race(ctx context.Context, entrants []*Entrant, p *Plan, say io.Writer) ([][][]Figures, error) {
+func Race(ctx context.Context, entrants []*Entrant, p *Plan, progress io.Writer) ([][][]Figures, error) {
 	defer func() {
 		for _, e := range entrants {
 			e.close()
 		}
 	}()
 	for _, e := range entrants {
-		fmt.Fprintf(say, "%s: warming up for %v\n", e.Name, p.Warm)
+		fmt.Fprintf(progress, "%s: warming up for %v\n", e.Name, p.Warm)
 		if err := errors.Join(e.start(ctx, p), e.Broker.Hold()); err != nil {
 			return nil, fmt.Errorf("%s: %w", e.Name, err)
 		}
@@ -73,17 +73,18 @@ func Race(ctx context.Context, entrants []*Entrant, p *Plan, say io.Writer) ([][
 		out[i] = make([][]Figures, len(entrants))
 	}
 	for round := range p.Rounds {
-		fmt.Fprintf(say, "round %d of %d\n", round+1, p.Rounds)
+		fmt.Fprintf(progress, "round %d of %d\n", round+1, p.Rounds)
 		for i, c := range cells {
-			for turn := range entrants {
+			for brokerIndex := range entrants {
 				if round%2 == 1 {
-					turn = len(entrants) - 1 - turn
+					brokerIndex = len(entrants) - 1 - brokerIndex
 				}
-				f, err := entrants[turn].measure(ctx, c, p)
+				f, err := entrants[brokerIndex].measure(ctx, c, p)
 				if err != nil {
-					return nil, fmt.Errorf("%s, %d producers, %d records in each transaction: %w", entrants[turn].Name, c.Producers, c.Records, err)
+					return nil, fmt.Errorf("%s, %d producers, %d records in each transaction: %w",
+						entrants[brokerIndex].Name, c.Producers, c.Records, err)
 				}
-				out[i][turn] = append(out[i][turn], f)
+				out[i][brokerIndex] = append(out[i][brokerIndex], f)
 			}
 		}
 	}

@@ -36,7 +36,7 @@ func (c *Comparison) Markdown(w io.Writer) error {
 	var missing error
 	for _, s := range c.sections() {
 		fmt.Fprintf(&b, "\n### %s\n\n%s\n\n", s.title, s.about)
-		switch rows := summarized(s.rows); {
+		switch rows := summaryRows(s.rows); {
 		case s.key == "8":
 			c.grid(&b)
 		case !c.From.Summary:

@@ -81,7 +81,7 @@ func (c *Comparison) draw(dir string) (names []string, err error) {
 // ratios shows how many times better ours is, answer by answer.
 func ratios(s section) *chart.Forest {
 	f := &chart.Forest{Name: s.key, Title: s.title, XLabel: "Speed-up over Kafka (orange: Kafka is better)"}
-	for _, r := range published(s.rows) {
+	for _, r := range publishedRows(s.rows) {
 		if r.against && r.hasRatio() {
 			f.Rows = append(f.Rows, chart.Ratio{Name: r.label(), Value: r.Ratio})
 		}
@@ -155,7 +155,7 @@ func (c *Comparison) percentiles(t times) *chart.Chart {
 	for _, e := range entrants {
 		s := chart.Series{Name: seriesLabel(e)}
 		if slices.ContainsFunc(c.cells, func(cell *comparison.Cell) bool {
-			return cell.Name == t.cell && len(overloaded(cell, t.of+"_p50", c.Runs, e)) > 0
+			return cell.Name == t.cell && len(overloadedBrokers(cell, t.of+"_p50", c.Runs, e)) > 0
 		}) {
 			s.Name += " *" // the margin has no room for the word
 			p.YLabel = t.label + " (* overloaded: mostly queueing time)"

@@ -8,10 +8,12 @@ import (
 	"odradek/bench/comparison"
 )
 
-// The report publishes measurements only. The project's targets appear in compare.json and on the terminal.
+// The published report contains only measurements. The project's performance targets appear in compare.json and on the
+// terminal.
 
-// overloaded returns the entrants of a question whose latency was queueing time in at least one round.
-func overloaded(cell *comparison.Cell, metric string, records []comparison.Record,
+// overloadedBrokers returns the names of the broker configurations whose latency was mostly queueing time in at least
+// one round.
+func overloadedBrokers(cell *comparison.Cell, metric string, records []comparison.Record,
 	entrants ...comparison.Entrant) (names []string) {
 	for _, e := range entrants {
 		if slices.ContainsFunc(records, func(r comparison.Record) bool {
@@ -59,9 +61,9 @@ func (r *Row) note() string {
 	return ""
 }
 
-// published returns the rows of a section with the default settings first. It omits each row that
-// exists only to hold a target, and repeats a measurement of another row.
-func published(rows []Row) (out []Row) {
+// publishedRows returns the rows of a section to publish, with those for the default settings first. It omits rows that
+// exist only to check a target and that duplicate the measurement of another row.
+func publishedRows(rows []Row) (out []Row) {
 	for _, r := range rows {
 		if r.Theirs != "" || !slices.ContainsFunc(rows, func(other Row) bool {
 			return other.Theirs != "" && other.Cell == r.Cell && other.Metric == r.Metric && other.Ours == r.Ours
@@ -73,10 +75,10 @@ func published(rows []Row) (out []Row) {
 	return out
 }
 
-// summarized returns the rows that compare with Kafka's default settings, and that the tables of headlines lack. It
-// uses Odradek's default settings too, if they were measured.
-func summarized(rows []Row) (out []Row) {
-	for _, r := range published(rows) {
+// summaryRows returns the rows that compare with Kafka's default settings and are not already in the headline tables.
+// For each metric, it prefers the row with Odradek's default settings.
+func summaryRows(rows []Row) (out []Row) {
+	for _, r := range publishedRows(rows) {
 		if rank := r.pairingRank(); rank != defaults && rank != neitherFsync || !r.hasRatio() {
 			continue
 		}
@@ -91,7 +93,7 @@ func summarized(rows []Row) (out []Row) {
 // table writes the measurements of a section.
 func table(b *strings.Builder, rows []Row) {
 	b.WriteString("| cell | metric | Odradek | baseline | ratio | note |\n|---|---|---|---|---|---|\n")
-	for _, r := range published(rows) {
+	for _, r := range publishedRows(rows) {
 		baseline := ""
 		if r.Theirs != "" {
 			baseline = text(r.TheirValue) + " " + reportName(r.Theirs)

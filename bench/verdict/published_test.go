@@ -37,7 +37,7 @@ func TestReportOrderAndWarnings(t *testing.T) {
 	}
 }
 
-// A complete run fills every headline, and neither the report nor its included prose mentions a target.
+// A complete run must fill every row of the headline tables, and the report must not mention a performance target.
 func TestCompleteReport(t *testing.T) {
 	var records []comparison.Record
 	for _, cell := range comparison.Cells() {
@@ -76,7 +76,7 @@ func TestSummaryHasOneRowPerMeasurement(t *testing.T) {
 		r.Cell, r.Metric, r.Ours, r.Theirs = cell, "cpu_per_gb", ours.String(), theirs.String()
 		return r
 	}
-	got := summarized([]Row{
+	got := summaryRows([]Row{
 		row("a", comparison.Relaxed, comparison.KafkaDefault), row("b", comparison.Relaxed, comparison.KafkaDefault),
 		row("a", comparison.Durable, comparison.KafkaFlushed), row("a", comparison.Durable, comparison.KafkaDefault)})
 	if len(got) != 2 || got[0].Cell != "a" || got[0].pairingRank() != defaults || got[1].Cell != "b" {

@@ -8,7 +8,7 @@ import (
 	"odradek/bench/comparison"
 )
 
-// headline is a line of the tables that open the report.
+// headline is a row of the summary tables at the top of the report.
 type headline struct{ label, cell, metric string }
 
 var headlines = []headline{
@@ -24,7 +24,8 @@ var headlines = []headline{
 	{"Three brokers, 1 KB records in 1 MB batches", "three/1Mx1KB", "records_rate"},
 }
 
-// The pairings, in the order of the report.
+// A pairing is a combination of the two brokers' fsync settings. These constants list the pairings in the order of the
+// report.
 const (
 	defaults = iota
 	bothFsync
@@ -44,7 +45,7 @@ func (r *Row) pairingRank() int {
 	return neitherFsync
 }
 
-// headlineRow returns the row of a headline for one pairing. It has no figures if the benchmark case did not run.
+// headlineRow returns the result for a headline and a pairing. The row is empty if the benchmark case did not run.
 func (c *Comparison) headlineRow(h headline, pairing int) (row Row, ran bool) {
 	i := slices.IndexFunc(c.Rows, func(r Row) bool {
 		return r.Cell == h.cell && r.Metric == h.metric && r.pairingRank() == pairing

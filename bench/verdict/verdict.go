@@ -68,8 +68,8 @@ func Judge(cells []*comparison.Cell, records []comparison.Record) *Comparison {
 	for _, cell := range cells {
 		for _, q := range cell.Questions {
 			if row, ok := answer(cell.Name, q, records); ok {
-				if row.Overloaded = overloaded(cell, q.Metric, records, q.Ours); q.Theirs != nil {
-					row.Overloaded = append(row.Overloaded, overloaded(cell, q.Metric, records, *q.Theirs)...)
+				if row.Overloaded = overloadedBrokers(cell, q.Metric, records, q.Ours); q.Theirs != nil {
+					row.Overloaded = append(row.Overloaded, overloadedBrokers(cell, q.Metric, records, *q.Theirs)...)
 				}
 				c.Rows = append(c.Rows, row)
 			}

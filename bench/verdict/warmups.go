@@ -19,7 +19,7 @@ func warmedBrokers(w *comparison.Warmup) string {
 	return fmt.Sprintf("%s on %d nodes", name, w.Nodes)
 }
 
-// warnUnstable names each side that was measured before it had become stable.
+// warnUnstable writes a warning for each cluster that was measured before its throughput had become stable.
 func (c *Comparison) warnUnstable(b *strings.Builder) {
 	for i := range c.Warmups {
 		if w := &c.Warmups[i]; !w.Stable {

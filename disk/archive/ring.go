@@ -53,9 +53,9 @@ func ReadOpen(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	within := PieceIn(f)
-	piece := make([]byte, within.Size())
-	n, err := within.ReadAt(piece, 0)
+	section := PieceIn(f)
+	piece := make([]byte, section.Size())
+	n, err := section.ReadAt(piece, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
@@ -66,12 +66,12 @@ func ReadOpen(path string) ([]byte, error) {
 func PieceIn(f io.ReaderAt) *io.SectionReader {
 	// The node updates the length after it writes the data. A concurrent read can see a torn length, so read until two
 	// values agree.
-	var head, again [OpenHead]byte
-	for try := 0; try == 0 || head != again && try < 1000; try++ {
+	var head, reread [OpenHead]byte
+	for try := 0; try == 0 || head != reread && try < 1000; try++ {
 		if _, err := f.ReadAt(head[:], 0); err != nil {
 			return io.NewSectionReader(f, OpenHead, 0)
 		}
-		_, _ = f.ReadAt(again[:], 0)
+		_, _ = f.ReadAt(reread[:], 0)
 	}
 	return io.NewSectionReader(f, OpenHead, int64(min(binary.LittleEndian.Uint64(head[:]), PieceMost)))
 }
@@ -118,9 +118,9 @@ func save(w io.Writer, dir string, last time.Duration, newest string) error {
 	if err != nil {
 		return err
 	}
-	var held []pinnedChunk // newest first
+	var pinned []pinnedChunk // newest first
 	defer func() {
-		for _, s := range held {
+		for _, s := range pinned {
 			s.packed.Close()
 		}
 	}()
@@ -136,18 +136,18 @@ func save(w io.Writer, dir string, last time.Duration, newest string) error {
 		if err != nil { // The chunk has not been started, was just deleted, or was lost in a power failure.
 			continue
 		}
-		if held = append(held, s); len(held) == 1 && last > 0 {
+		if pinned = append(pinned, s); len(pinned) == 1 && last > 0 {
 			since = s.endTime().Add(-last)
 		}
 		if s.head.Stands && time.UnixMilli(int64(s.head.Began.Wall)).Before(since) {
 			break
 		}
 	}
-	if len(held) == 0 {
+	if len(pinned) == 0 {
 		return ErrEmpty
 	}
-	for i := len(held) - 1; i >= 0 && err == nil; i-- {
-		if s := &held[i]; s.packed != nil {
+	for i := len(pinned) - 1; i >= 0 && err == nil; i-- {
+		if s := &pinned[i]; s.packed != nil {
 			_, err = io.Copy(w, s.packed)
 		} else {
 			packed := Pack(nil, s.piece)

@@ -11,14 +11,18 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// Marker is the end of a transaction.
+// This file defines the object formats for backup. A restore point ("point") is a consistent state of the cluster that
+// can be restored. A cut is the end offset of one partition in a restore point. A pack is an object in which a broker
+// uploads the batches below its cuts that are not yet in segment objects. A catalog holds the cluster metadata.
+
+// Marker describes a transaction marker, which commits or aborts a transaction.
 type Marker struct {
 	Offset   record.Offset
 	Producer record.ProducerID
 	Commit   bool
 }
 
-// MarkerOf returns the marker that a whole batch holds, if any.
+// MarkerOf returns the transaction marker in a complete batch, if it contains one.
 func MarkerOf(b *record.Batch) (Marker, bool) {
 	if !b.Control() || !b.Idempotent() {
 		return Marker{}, false
@@ -54,7 +58,7 @@ type PartFooter struct{}
 func (*PartFooter) kind() Kind  { return KindPart }
 func (*PartFooter) code(*coder) {}
 
-// Pack is the index of what one broker has uploaded for one point.
+// Pack is the index of the batches that one broker has uploaded for one restore point.
 type Pack struct {
 	Parts []Part
 	Cuts  []PackedCut // by stream
@@ -65,7 +69,7 @@ func (*Pack) kind() Kind { return KindPack }
 func (p *Pack) code(c *coder) {
 	list(c, &p.Parts, func(part *Part) {
 		c.random(&part.ID)
-		amount(c, &part.Size)
+		nonNegative(c, &part.Size)
 		c.fixed(part.Header[:])
 	})
 	list(c, &p.Cuts, func(k *PackedCut) {
@@ -74,7 +78,7 @@ func (p *Pack) code(c *coder) {
 		list(c, &k.Runs, func(r *Run) {
 			from := end
 			c.span(&r.From, &r.To, &end)
-			amount(c, &r.Part)
+			nonNegative(c, &r.Part)
 			c.chunks(&r.Chunks, r.From, r.To)
 			c.require(r.From == from && r.Part <= len(p.Parts))
 		})
@@ -110,19 +114,20 @@ type Catalog struct{ Records [][]byte }
 func (*Catalog) kind() Kind      { return KindCatalog }
 func (v *Catalog) code(c *coder) { list(c, &v.Records, c.bytes) }
 
-// PointCut is one partition of a point.
+// PointCut describes one partition of a restore point.
 type PointCut struct {
 	contract.Cut
-	Pack  tier.Pack // the pack that has the cut; it belongs to an earlier point if the cut was carried over
-	Bytes int64     // an estimate of the batches that the cut needs from packs
+	Pack  tier.Pack // the pack that contains the cut; from an earlier restore point if the cut was carried over
+	Bytes int64     // estimated size of the batches that a restore reads from packs
 }
 
-// PointInfo describes a point and what it needs.
+// PointInfo describes a restore point and the objects that it depends on.
 type PointInfo struct {
 	tier.Stored
-	Packs    int64 // the earliest point whose packs it needs
-	Catalogs int64 // the point that has its catalog
-	// Sources are the earlier points that its restored topics borrow objects from.
+	Packs    int64 // the earliest restore point whose packs it depends on
+	Catalogs int64 // the restore point that uploaded its catalog
+	// Sources lists the earlier restore points whose objects are still referenced by topics that were restored from
+	// them.
 	Sources []int64
 }
 
@@ -131,7 +136,7 @@ type Point struct {
 	PointInfo
 	Catalog [32]byte    // the hash of the catalog
 	Cuts    []PointCut  // by stream
-	Earlier []PointInfo // some of the points before it, oldest first
+	Earlier []PointInfo // some of the preceding restore points, oldest first
 }
 
 func (*Point) kind() Kind { return KindPoint }
@@ -142,7 +147,7 @@ func (p *Point) code(c *coder) {
 	list(c, &p.Cuts, func(k *PointCut) {
 		c.cut(&k.Cut)
 		c.pack(&k.Pack)
-		amount(c, &k.Bytes)
+		nonNegative(c, &k.Bytes)
 	})
 	list(c, &p.Earlier, c.pointInfo)
 }
@@ -173,12 +178,12 @@ func (p *Point) Info(number int64) (PointInfo, bool) {
 }
 
 func (c *coder) pointInfo(p *PointInfo) {
-	amount(c, &p.Number)
+	nonNegative(c, &p.Number)
 	number(c, &p.Time)
 	c.flag(&p.Partial)
-	amount(c, &p.Packs)
-	amount(c, &p.Catalogs)
-	list(c, &p.Sources, func(n *int64) { amount(c, n) })
+	nonNegative(c, &p.Packs)
+	nonNegative(c, &p.Catalogs)
+	list(c, &p.Sources, func(n *int64) { nonNegative(c, n) })
 }
 
 func (c *coder) pack(p *tier.Pack) {
@@ -191,9 +196,9 @@ func (c *coder) cut(k *contract.Cut) {
 	c.stream(&k.Stream)
 	c.pointer(&k.Pointer)
 	number(c, &k.Epoch)
-	amount(c, &k.LogStart)
-	amount(c, &k.From)
-	amount(c, &k.End)
+	nonNegative(c, &k.LogStart)
+	nonNegative(c, &k.From)
+	nonNegative(c, &k.End)
 	c.pack(&k.Previous)
 	number(c, &k.Since)
 }

@@ -12,11 +12,11 @@ import (
 // CacheBytes is the size of a Bucket's cache.
 const CacheBytes = 8 << 20
 
-// expansion is about how much larger a decoded footer is than its encoding.
-const expansion = 4
+// decodedSizeFactor is the approximate ratio of a decoded footer's size to its encoded size.
+const decodedSizeFactor = 4
 
-// downloads is how often an object must fail verification before it counts as corrupt.
-const downloads = 3
+// maxDownloadAttempts is the number of times that an object must fail verification before it counts as corrupt.
+const maxDownloadAttempts = 3
 
 // Missing is the error for an object that does not exist or is corrupt, and for offsets that have no object.
 type Missing struct {
@@ -55,13 +55,13 @@ type Bucket struct {
 // NewBucket returns a Bucket with an empty cache.
 func NewBucket(s Store, keys Keyring) *Bucket { return &Bucket{s, keys, NewCache(CacheBytes)} }
 
-// verified repeats a download while its data is corrupt, because the fault may be in the transfer.
-func verified(key string, lost Range, download func() error) error {
+// retryIfCorrupt repeats a download that returns corrupt data, because the corruption may have happened in transit.
+func retryIfCorrupt(key string, lost Range, download func() error) error {
 	for try := 1; ; try++ {
 		err := download()
 		var corrupt Corrupt
 		isCorrupt := errors.As(err, &corrupt)
-		if errors.Is(err, ErrNotFound) || isCorrupt && try == downloads {
+		if errors.Is(err, ErrNotFound) || isCorrupt && try == maxDownloadAttempts {
 			return &Missing{key, lost, err}
 		} else if !isCorrupt {
 			return err
@@ -69,8 +69,8 @@ func verified(key string, lost Range, download func() error) error {
 	}
 }
 
-// unreadable names the object in an error that is neither the store's nor corruption.
-func unreadable(key string, err error) error {
+// wrapReadError adds the object's key to an error, unless the error reports corruption.
+func wrapReadError(key string, err error) error {
 	var corrupt Corrupt
 	if err == nil || errors.As(err, &corrupt) {
 		return err
@@ -85,14 +85,14 @@ type content[T any] interface {
 
 // Fetch downloads an object without chunks. It does not use the cache.
 func Fetch[T any, P content[T]](ctx context.Context, b *Bucket, key string) (v P, size int, err error) {
-	err = verified(key, Range{}, func() error {
+	err = retryIfCorrupt(key, Range{}, func() error {
 		data, err := b.Store.Get(ctx, key, 0, -1, nil)
 		if err != nil {
 			return err
 		}
 		v, size = new(T), len(data)
 		_, err = b.Keys.OpenTail(data, v)
-		return unreadable(key, err)
+		return wrapReadError(key, err)
 	})
 	if err != nil {
 		return nil, 0, err
@@ -100,26 +100,26 @@ func Fetch[T any, P content[T]](ctx context.Context, b *Bucket, key string) (v P
 	return v, size, nil
 }
 
-// Load is Fetch through the cache.
+// Load is like Fetch, but uses the cache.
 func Load[T any, P content[T]](ctx context.Context, b *Bucket, key string) (P, error) {
 	if v, ok := b.Cache.Get(key).(P); ok {
 		return v, nil
 	}
 	v, size, err := Fetch[T, P](ctx, b, key)
 	if err == nil {
-		b.Cache.Put(key, v, int64(size)*expansion)
+		b.Cache.Put(key, v, int64(size)*decodedSizeFactor)
 	}
 	return v, err
 }
 
-// Save uploads an object without chunks, and enters it in the cache. It returns the object's size.
+// Save uploads an object without chunks and adds it to the cache. It returns the object's size.
 func (b *Bucket) Save(ctx context.Context, key string, v Content, random io.Reader) (int64, error) {
 	data, err := b.Keys.Marshal(v, random)
 	if err == nil {
 		err = b.Store.Put(ctx, key, bytes.NewReader(data), int64(len(data)))
 	}
 	if err == nil {
-		b.Cache.Put(key, v, int64(len(data))*expansion)
+		b.Cache.Put(key, v, int64(len(data))*decodedSizeFactor)
 	}
 	return int64(len(data)), err
 }
@@ -163,12 +163,12 @@ type Opened[T any] struct {
 	Size     int64
 }
 
-// probeBytes is the first read of an object of unknown size, which often contains all of it.
+// probeBytes is the size of the first read of an object of unknown size. That read often returns the whole object.
 const probeBytes = 32 << 10
 
 // Probe downloads the footer of an object whose layout is unknown. It does not use the cache.
 func Probe[T any, P content[T]](ctx context.Context, b *Bucket, key string) (o *Opened[T], err error) {
-	err = verified(key, Range{}, func() error {
+	err = retryIfCorrupt(key, Range{}, func() error {
 		v := P(new(T))
 		data, err := b.Store.Get(ctx, key, 0, probeBytes, nil)
 		if err != nil {
@@ -176,7 +176,7 @@ func Probe[T any, P content[T]](ctx context.Context, b *Bucket, key string) (o *
 		}
 		h, err := ParseHeader(data, v.kind())
 		if err != nil {
-			return unreadable(key, err)
+			return wrapReadError(key, err)
 		}
 		if len(data) < probeBytes {
 			data = data[min(h.Tail(), int64(len(data))):]
@@ -187,7 +187,7 @@ func Probe[T any, P content[T]](ctx context.Context, b *Bucket, key string) (o *
 		if o.Envelope, err = b.Keys.OpenTail(data, v); err == nil && o.Envelope.Header != h {
 			err = Corrupt("its two headers differ")
 		}
-		return unreadable(key, err)
+		return wrapReadError(key, err)
 	})
 	if err != nil {
 		return nil, err
@@ -202,7 +202,7 @@ func (b *Bucket) Pack(ctx context.Context, key string) (*Opened[Pack], error) {
 	}
 	o, err := Probe[Pack](ctx, b, key)
 	if err == nil {
-		b.Cache.Put(key, o, (o.Size-o.Envelope.Header.Tail())*expansion)
+		b.Cache.Put(key, o, (o.Size-o.Envelope.Header.Tail())*decodedSizeFactor)
 	}
 	return o, err
 }
@@ -215,7 +215,7 @@ func (b *Bucket) Segment(ctx context.Context, p Partition, e *Entry) (*Opened[Fo
 		return o, nil
 	}
 	o := &Opened[Footer]{Key: key, Size: e.Size}
-	err := verified(key, e.Range(), func() error {
+	err := retryIfCorrupt(key, e.Range(), func() error {
 		data, err := b.Store.Get(ctx, key, e.Tail, e.Size-e.Tail, nil)
 		if err != nil {
 			return err
@@ -224,7 +224,7 @@ func (b *Bucket) Segment(ctx context.Context, p Partition, e *Entry) (*Opened[Fo
 		if o.Envelope, err = b.Keys.OpenTail(data, o.Footer); err == nil && !o.Footer.matches(p, e) {
 			err = Corrupt("it is not the object that the manifest describes")
 		}
-		return unreadable(key, err)
+		return wrapReadError(key, err)
 	})
 	if err != nil {
 		return nil, err
@@ -238,15 +238,15 @@ func (f *Footer) matches(p Partition, e *Entry) bool {
 		(e.Restored || f.Stream.Topic == p.Topic)
 }
 
-// Chunk downloads and verifies the batches of a chunk, into the memory of buf if it is large enough. lost is what an
-// error reports as lost.
+// Chunk downloads and verifies the batches of a chunk. It reuses buf if that is large enough. If the chunk is missing
+// or corrupt, the error reports lost as the unreadable offset range.
 func (b *Bucket) Chunk(ctx context.Context, key string, e *Envelope, c *Chunk, lost Range, buf []byte) ([]byte, error) {
 	if c.Bytes == 0 {
 		return buf[:0], nil
 	}
 	size := c.Bytes + e.Overhead()
 	buf = slices.Grow(buf[:0], int(size))
-	err := verified(key, lost, func() error {
+	err := retryIfCorrupt(key, lost, func() error {
 		data, err := b.Store.Get(ctx, key, c.Pos, size, buf[:0])
 		if err == nil {
 			data, err = e.OpenChunk(data, c)

@@ -23,12 +23,12 @@ type cached struct {
 
 // loader tracks the callers of Lock for one key.
 type loader struct {
-	turn    sync.Mutex
+	mu      sync.Mutex
 	callers int // guarded by Cache.mu
 }
 
-// NewCache returns a cache of about limit bytes. An item counts as a quarter of the limit at most, so that the point
-// of a very large cluster is not downloaded again for each partition.
+// NewCache returns a cache of about limit bytes. An item is charged at most a quarter of the limit, so that the restore
+// point of a very large cluster stays cached and is not downloaded again for each partition.
 func NewCache(limit int64) *Cache {
 	c := &Cache{limit: limit, items: map[string]*cached{}, loading: map[string]*loader{}}
 	c.ring.prev, c.ring.next = &c.ring, &c.ring
@@ -89,9 +89,9 @@ func (c *Cache) Lock(key string) (unlock func()) {
 	}
 	l.callers++
 	c.mu.Unlock()
-	l.turn.Lock()
+	l.mu.Lock()
 	return func() {
-		l.turn.Unlock()
+		l.mu.Unlock()
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if l.callers--; l.callers == 0 {

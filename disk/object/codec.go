@@ -56,8 +56,8 @@ func number[T ~uint8 | ~int32 | ~int64 | ~int](c *coder, v *T) {
 	}
 }
 
-// amount codes an offset, size or count. The bound keeps sums from overflowing.
-func amount[T ~int64 | ~int](c *coder, v *T) {
+// nonNegative encodes or decodes an offset, size or count. It rejects values so large that sums could overflow.
+func nonNegative[T ~int64 | ~int](c *coder, v *T) {
 	number(c, v)
 	c.require(*v >= 0 && int64(*v) <= math.MaxInt64/2)
 }
@@ -99,7 +99,7 @@ func (c *coder) flag(v *bool) {
 
 func (c *coder) bytes(v *[]byte) {
 	n := len(*v)
-	amount(c, &n)
+	nonNegative(c, &n)
 	if c.require(n <= len(c.data)); c.decoding && !c.failed && n > 0 {
 		*v = make([]byte, n)
 	}
@@ -108,7 +108,7 @@ func (c *coder) bytes(v *[]byte) {
 
 func list[T any](c *coder, v *[]T, each func(*T)) {
 	n := len(*v)
-	amount(c, &n)
+	nonNegative(c, &n)
 	for i := 0; i < n && !c.failed; i++ {
 		if c.decoding {
 			*v = append(*v, *new(T))
@@ -122,11 +122,11 @@ func (c *coder) stream(id *stream.ID) {
 	number(c, &id.Partition)
 }
 
-// span codes a range of offsets that begins at or after *floor, and moves *floor to its end.
+// span encodes or decodes a range of offsets that begins at or after *floor, and sets *floor to the end of the range.
 func (c *coder) span(from, to, floor *record.Offset) {
 	skipped, length := *from-*floor, *to-*from
-	amount(c, &skipped)
-	amount(c, &length)
+	nonNegative(c, &skipped)
+	nonNegative(c, &length)
 	if c.decoding {
 		*from = *floor + skipped
 		*to = *from + length

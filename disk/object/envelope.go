@@ -129,7 +129,7 @@ func (k UnknownKey) Error() string {
 // IsUnknownKey reports whether err wraps an UnknownKey.
 func IsUnknownKey(err error) bool { return errors.As(err, new(UnknownKey)) }
 
-// Current reports whether an object is encrypted as a new one would be.
+// Current reports whether an object uses the same encryption key as new objects, or is unencrypted like them.
 func (k Keyring) Current(h *Header) bool {
 	if len(k) == 0 {
 		return h[posEncrypted] == 0
@@ -169,7 +169,7 @@ func (e *Envelope) Overhead() int64 {
 	return tagSize
 }
 
-// The position is unique within an object, and each object has its own key.
+// nonce derives the nonce from a position in the object. That is safe because each object has its own key.
 func nonce(pos int64) []byte { return binary.BigEndian.AppendUint64(make([]byte, 4, 12), uint64(pos)) }
 
 // Seal encrypts the chunk at a position, in place if its capacity allows.

@@ -19,8 +19,9 @@ type Chunk struct {
 	CRC          uint32 // checksum of the batches
 }
 
-// wide codes a number in eight bytes, so that an upload knows the size of its footer before it reads the batches.
-func wide[T ~int64](c *coder, v *T) {
+// fixedWidth encodes or decodes a number as eight bytes, so that an upload knows the size of its footer before it reads
+// the batches.
+func fixedWidth[T ~int64](c *coder, v *T) {
 	var p [8]byte
 	binary.BigEndian.PutUint64(p[:], uint64(*v))
 	if c.fixed(p[:]); c.decoding {
@@ -28,13 +29,13 @@ func wide[T ~int64](c *coder, v *T) {
 	}
 }
 
-// chunks codes a table that covers the offsets from base to end.
+// chunks encodes or decodes a chunk table that covers the offsets from base to end.
 func (c *coder) chunks(v *[]Chunk, base, end record.Offset) {
 	list(c, v, func(k *Chunk) {
-		wide(c, &k.Next)
-		wide(c, &k.Pos)
-		wide(c, &k.Bytes)
-		wide(c, &k.MaxTimestamp)
+		fixedWidth(c, &k.Next)
+		fixedWidth(c, &k.Pos)
+		fixedWidth(c, &k.Bytes)
+		fixedWidth(c, &k.MaxTimestamp)
 		c.checksum(&k.CRC)
 		c.require(k.Next >= base && k.Pos >= HeaderSize && k.Pos <= math.MaxInt64/2 && k.Bytes >= 0 &&
 			k.Bytes <= math.MaxUint32)
@@ -53,12 +54,12 @@ func FindChunk(chunks []Chunk, offset record.Offset) int {
 
 // Footer describes a segment object.
 type Footer struct {
-	Stream    stream.ID // the stream that uploaded it; a copy keeps the source's
+	Stream    stream.ID // the stream that uploaded the object; a copy keeps the ID of the original
 	Sequence  int64     // sequence number of the pointer for which it was uploaded
 	Uploaded  record.UnixMillis
 	Base, End record.Offset
 	Chunks    []Chunk
-	Aborted   []stream.AbortedTxn // all that overlap the object, by first offset
+	Aborted   []stream.AbortedTxn // the aborted transactions that overlap the object, sorted by first offset
 	Epochs    []stream.EpochStart // leader epochs of its offsets
 	Producers []byte              // Kafka's producer snapshot at End
 }

@@ -53,7 +53,8 @@ func (p *Page) Live(key string, ref *PageRef) ([]Entry, error) {
 	return entries, nil
 }
 
-// Borrow returns a copy of the entries of source's manifest for the manifest of a restored partition.
+// Borrow returns a copy of entries from the manifest of source, for use in the manifest of a restored partition. The
+// copies are marked as borrowed, which means that their objects are still stored under the source's keys.
 func Borrow(entries []Entry, source Origin) []Entry {
 	entries = slices.Clone(entries)
 	for i := range entries {
@@ -68,8 +69,8 @@ func findEntry(entries []Entry, offset record.Offset) int {
 	return sort.Search(len(entries), func(i int) bool { return entries[i].End > offset })
 }
 
-// From returns some consecutive entries, beginning with the first that ends after an offset. It returns none if there
-// is no such entry.
+// From returns one page of consecutive entries, beginning with the first entry that ends after offset. The result is
+// empty if there is no such entry.
 func (x *Index) From(ctx context.Context, offset record.Offset) (entries []Entry, err error) {
 	entries = x.Entries
 	if i := sort.Search(len(x.Pages), func(i int) bool { return x.Pages[i].End > offset }); i < len(x.Pages) {
@@ -90,19 +91,19 @@ func (x *Index) Find(ctx context.Context, offset record.Offset) (*Entry, error) 
 	if err := x.Intact(Range{offset, offset + 1}); err != nil {
 		return nil, err
 	}
-	return nil, x.lost(Range{offset, offset + 1})
+	return nil, x.lostRangeError(Range{offset, offset + 1})
 }
 
 // Intact returns an error for the first damaged range that overlaps r.
 func (x *Index) Intact(r Range) error {
 	for _, d := range x.Damaged {
 		if max(d.From, r.From) < min(d.To, r.To) {
-			return x.lost(d)
+			return x.lostRangeError(d)
 		}
 	}
 	return nil
 }
 
-func (x *Index) lost(r Range) error {
+func (x *Index) lostRangeError(r Range) error {
 	return &Missing{Key: "a valid segment object in " + x.Partition.Folder(), Lost: r, Err: ErrNotFound}
 }

@@ -11,7 +11,8 @@ import (
 
 const (
 	posLinked = 7
-	// summarySizeBytes precede the tail of a linked pack, and hold the stored size of its summary.
+	// summarySizeBytes is the length of the field before the tail of a linked pack that holds the stored size of the
+	// summary.
 	summarySizeBytes = 4
 )
 
@@ -28,7 +29,7 @@ type PackBody struct {
 // NewPackBody returns an empty body.
 func (k Keyring) NewPackBody() *PackBody { return &PackBody{keys: k, size: HeaderSize} }
 
-// Add appends a chunk or a block, and returns its place. Finish may overwrite plain.
+// Add appends a chunk or a block, and returns its position and size. Finish may overwrite plain.
 func (b *PackBody) Add(plain []byte) Span {
 	s := Span{b.size, int64(len(plain)) + b.keys.Overhead()}
 	b.pieces, b.size = append(b.pieces, plain), b.size+s.Size
@@ -55,7 +56,7 @@ func (b *PackBody) Finish(summary *PackSummary, index *Pack, random io.Reader) (
 
 // Header downloads only the header of an object, which shows that the object exists and that its key is configured.
 func (b *Bucket) Header(ctx context.Context, key string, kind Kind, lost Range) (e *Envelope, err error) {
-	err = verified(key, lost, func() error {
+	err = retryIfCorrupt(key, lost, func() error {
 		data, err := b.Store.Get(ctx, key, 0, HeaderSize, nil)
 		if err != nil {
 			return err
@@ -64,17 +65,17 @@ func (b *Bucket) Header(ctx context.Context, key string, kind Kind, lost Range) 
 		if err == nil {
 			e, err = b.Keys.Envelope(h)
 		}
-		return unreadable(key, err)
+		return wrapReadError(key, err)
 	})
 	return e, err
 }
 
 // PackSummary downloads the summary of a linked pack.
 func (b *Bucket) PackSummary(ctx context.Context, key string, e *Envelope) (s *PackSummary, err error) {
-	const usual = 56 // enough for a pack without parts
+	const typicalSize = 56 // enough for a pack without parts
 	end := e.Header.Tail() - summarySizeBytes
-	err = verified(key, Range{}, func() error {
-		pos := max(end-usual, 0)
+	err = retryIfCorrupt(key, Range{}, func() error {
+		pos := max(end-typicalSize, 0)
 		data, err := b.Store.Get(ctx, key, pos, end-pos+summarySizeBytes, nil)
 		if err != nil {
 			return err
@@ -99,10 +100,10 @@ func (b *Bucket) PackSummary(ctx context.Context, key string, e *Envelope) (s *P
 	return s, err
 }
 
-// ReadBlock downloads a link of the partition owner, or a directory.
+// ReadBlock downloads the Link of the partition given by owner, or a Directory if owner is zero.
 func ReadBlock[T any, P content[T]](ctx context.Context, b *Bucket, key string, e *Envelope, at Span,
 	owner stream.ID) (v P, err error) {
-	err = verified(key, Range{}, func() error {
+	err = retryIfCorrupt(key, Range{}, func() error {
 		data, err := b.Store.Get(ctx, key, at.Pos, at.Size, nil)
 		if err != nil {
 			return err
@@ -116,7 +117,7 @@ func ReadBlock[T any, P content[T]](ctx context.Context, b *Bucket, key string, 
 // PackIndex downloads the index of a pack whose header is known, and returns it with the size of the pack. It does not
 // use the cache.
 func (b *Bucket) PackIndex(ctx context.Context, key string, e *Envelope) (index *Pack, size int64, err error) {
-	err = verified(key, Range{}, func() error {
+	err = retryIfCorrupt(key, Range{}, func() error {
 		data, err := b.Store.Get(ctx, key, e.Header.Tail(), -1, nil)
 		if err != nil {
 			return err
@@ -126,7 +127,7 @@ func (b *Bucket) PackIndex(ctx context.Context, key string, e *Envelope) (index 
 		if err == nil && tail.Header != e.Header {
 			err = Corrupt("its two headers differ")
 		}
-		return unreadable(key, err)
+		return wrapReadError(key, err)
 	})
 	return index, size, err
 }

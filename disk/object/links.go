@@ -14,13 +14,13 @@ import (
 // restore needs in small blocks between its chunks and its tail: one Link for each partition with batches, then a
 // Directory, then a PackSummary. Releases that do not know these blocks ignore them.
 
-// Span is the place of a block in a pack. The zero value names none.
+// Span is the position and size of a block in a pack. The zero value means that there is no block.
 type Span struct{ Pos, Size int64 }
 
 // Link describes the batches of one partition in one pack.
 type Link struct {
 	Range
-	Runs    []Run // their chunks have no MaxTimestamp
+	Runs    []Run // the chunks of these runs omit MaxTimestamp
 	Markers []Marker
 
 	Previous tier.Pack // the pack that has the batches up to From
@@ -37,16 +37,16 @@ func (*Link) kind() Kind { return KindPack }
 func (l *Link) code(c *coder) {
 	c.pack(&l.Previous)
 	c.block(&l.Before)
-	amount(c, &l.From)
+	nonNegative(c, &l.From)
 	end := l.From
 	list(c, &l.Runs, func(r *Run) {
 		from := end
-		amount(c, &r.Part)
+		nonNegative(c, &r.Part)
 		list(c, &r.Chunks, func(k *Chunk) {
 			base, offsets := end, k.Next-k.Base
-			amount(c, &offsets)
-			amount(c, &k.Pos)
-			amount(c, &k.Bytes)
+			nonNegative(c, &offsets)
+			nonNegative(c, &k.Pos)
+			nonNegative(c, &k.Bytes)
 			c.checksum(&k.CRC)
 			if end += offsets; c.decoding {
 				k.Base, k.Next = base, end
@@ -68,12 +68,12 @@ func (l *Link) code(c *coder) {
 }
 
 func (c *coder) block(s *Span) {
-	amount(c, &s.Pos)
-	amount(c, &s.Size)
+	nonNegative(c, &s.Pos)
+	nonNegative(c, &s.Size)
 	c.require(s.Size < 1<<32)
 }
 
-// Head names the newest link of a partition, which is in the directory's own pack or in an earlier one.
+// Head references the newest link of a partition. The link is in the same pack as the directory or in an earlier pack.
 type Head struct {
 	Stream stream.ID
 	Point  int64 // the point of the pack that has the link
@@ -81,7 +81,7 @@ type Head struct {
 	Oldest record.UnixMillis // the smallest MaxTimestamp of the chain's chunks; NoTimestamp if none has one
 }
 
-// Directory has the partitions whose cuts need packs, by stream.
+// Directory lists the partitions whose cuts depend on packs, sorted by stream ID.
 type Directory struct{ Heads []Head }
 
 func (*Directory) kind() Kind { return KindPack }
@@ -99,7 +99,7 @@ func (d *Directory) code(c *coder) {
 		delta(c, &next.Stream.Partition, last.Stream.Partition)
 		delta(c, &next.Point, last.Point)
 		delta(c, &next.Link.Pos, last.Link.Pos)
-		amount(c, &next.Link.Size)
+		nonNegative(c, &next.Link.Size)
 		delta(c, &next.Oldest, last.Oldest)
 		c.require(next.Link.Pos >= 0 && next.Link.Size < 1<<32)
 		if last = next; c.decoding {
@@ -127,8 +127,8 @@ func (d *Directory) Head(id stream.ID, point int64) (Head, bool) {
 
 // PackSummary describes a linked pack as a whole.
 type PackSummary struct {
-	// Previous is the newest pack that one of the cuts continues. Following it from pack to pack visits every pack
-	// that any of the cuts needs.
+	// Previous is the newest pack that one of the cuts links to. Following this field from pack to pack visits every
+	// pack that any of the cuts depends on.
 	Previous  tier.Pack
 	Parts     []Part
 	Directory Span
@@ -141,11 +141,11 @@ func (s *PackSummary) code(c *coder) {
 	c.pack(&s.Previous)
 	list(c, &s.Parts, func(part *Part) {
 		c.random(&part.ID)
-		amount(c, &part.Size)
+		nonNegative(c, &part.Size)
 		c.fixed(part.Header[:])
 	})
 	c.block(&s.Directory)
-	amount(c, &s.TailSize)
+	nonNegative(c, &s.TailSize)
 }
 
 // blockSum is the checksum of a block. It covers the block's owner, so that a wrong Span never yields the link of
@@ -173,7 +173,7 @@ func (e *Envelope) openBlock(stored []byte, pos int64, owner stream.ID, v Conten
 	return Decode(plain[:end], v)
 }
 
-// OldestOf returns the smallest of a time and the MaxTimestamp of each chunk. It ignores NoTimestamp.
+// OldestOf returns the minimum of oldest and the MaxTimestamp of each chunk. It ignores NoTimestamp.
 func OldestOf(runs []Run, oldest record.UnixMillis) record.UnixMillis {
 	for i := range runs {
 		for _, c := range runs[i].Chunks {

@@ -14,13 +14,13 @@ type Entry struct {
 	Base, End record.Offset
 	Epoch     record.Epoch
 	Random    uint64
-	Source    Origin // zero unless the object is borrowed
-	Restored  bool   // it is borrowed or was copied, so its producers are another cluster's
+	Source    Origin // zero unless the object is borrowed, that is, stored under the keys of a restore source
+	Restored  bool   // the object was borrowed or copied, so its producer IDs belong to another cluster
 
 	Bytes        int64 // size of its batches, but at least 1, so that every borrowed object counts
 	Tail, Size   int64 // size of the object
 	MaxTimestamp record.UnixMillis
-	Time         record.UnixMillis // the time from which its age counts
+	Time         record.UnixMillis // the time from which retention measures the object's age
 }
 
 // Name returns the object's name.
@@ -37,7 +37,7 @@ type Summary struct {
 	Oldest          tier.Oldest
 }
 
-// Summarize describes at least one entry.
+// Summarize returns the summary of entries, which must not be empty.
 func Summarize(entries []Entry) Summary {
 	first := &entries[0]
 	s := Summary{Base: first.Base, End: entries[len(entries)-1].End, MaxTimestamp: record.NoTimestamp,
@@ -55,7 +55,7 @@ func Summarize(entries []Entry) Summary {
 // PageRef names a page. The page's entries below Base have been dropped, and the summary omits them.
 type PageRef struct {
 	Name   Name
-	Source Origin // zero unless the page is borrowed, and with it all of its objects
+	Source Origin // zero unless the page and all of its objects are borrowed
 	Summary
 }
 
@@ -65,9 +65,9 @@ type Manifest struct {
 	Pages   []PageRef
 	Entries []Entry
 	Epochs  []stream.EpochStart
-	Damaged []Range // ascending. They include every offset from the log start to End that no entry has
+	Damaged []Range // ascending; includes every offset from the log start to End that no entry covers
 
-	// Pending and Previous are what this manifest has superseded. They are never borrowed.
+	// Pending and Previous list the objects and the manifest that this manifest supersedes. They are never borrowed.
 	Pending  []Name
 	Previous tier.Name
 }
@@ -77,13 +77,13 @@ func (*Manifest) kind() Kind { return KindManifest }
 func (m *Manifest) code(c *coder) {
 	var end, damaged record.Offset
 	var source Origin
-	amount(c, &m.End)
+	nonNegative(c, &m.End)
 	list(c, &m.Pages, func(p *PageRef) {
 		c.name(&p.Name)
 		c.source(&p.Source, &source)
 		c.span(&p.Base, &p.End, &end)
-		amount(c, &p.Bytes)
-		amount(c, &p.Borrowed)
+		nonNegative(c, &p.Bytes)
+		nonNegative(c, &p.Borrowed)
 		number(c, &p.MaxTimestamp)
 		c.oldest(&p.Oldest)
 		c.require(p.Name.Kind == KindPage && p.Base < p.End)
@@ -110,16 +110,16 @@ func (c *coder) entries(v *[]Entry, end *record.Offset) {
 		c.random(&e.Random)
 		c.source(&e.Source, &source)
 		c.flag(&e.Restored)
-		amount(c, &e.Bytes)
-		amount(c, &e.Tail)
-		amount(c, &e.Size)
+		nonNegative(c, &e.Bytes)
+		nonNegative(c, &e.Tail)
+		nonNegative(c, &e.Size)
 		number(c, &e.MaxTimestamp)
 		number(c, &e.Time)
 		c.require(e.Base < e.End && e.Tail < e.Size)
 	})
 }
 
-// source codes an origin only if it differs from the previous one.
+// source encodes or decodes an origin. The origin is stored only if it differs from the previous one.
 func (c *coder) source(o, previous *Origin) {
 	differs := *o != *previous
 	if c.flag(&differs); differs {

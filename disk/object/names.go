@@ -11,7 +11,7 @@ import (
 	"odradek/core/tier"
 )
 
-// Kind is the format of an object. Objects store these numbers: a new kind comes last.
+// Kind identifies the format of an object. These numbers are stored in objects, so add new kinds at the end.
 type Kind uint8
 
 // The kinds of objects.
@@ -107,7 +107,7 @@ func (r Root) TopicKey(topic record.UUID) string { return r.TopicsKey() + topic.
 // TopicsKey returns the prefix of the keys of all topics.
 func (r Root) TopicsKey() string { return r.Key() + "topics/" }
 
-// PointsKey returns the prefix of the keys of all points, packs and catalogs.
+// PointsKey returns the prefix of the keys of all restore points, packs and catalogs.
 func (r Root) PointsKey() string { return r.Key() + "points/" }
 
 // PointFolder returns the prefix of the keys that were written for a point.
@@ -131,16 +131,16 @@ func (r Root) CatalogKey(c CatalogRef) string {
 	return fmt.Sprintf("%s%x.%s", r.PointFolder(c.Point), c.Hash[:8], KindCatalog)
 }
 
-// ForkKey returns the key of the object which records that the points above one number, up to another, belong to a
-// history that the cluster has left. The numbers are in the key, so that a listing shows them.
+// ForkKey returns the key of a fork marker. The marker records that the restore points from after+1 to last belong to a
+// history that the cluster has abandoned. Both numbers are part of the key, so that a listing shows them.
 func (r Root) ForkKey(after, last int64) string {
 	return fmt.Sprintf("%s%d.%s", r.PointFolder(last), after, KindFork)
 }
 
-// DamageKey returns the key of the object which records that a point was stored although it lacks records.
+// DamageKey returns the key of the marker for a restore point that was stored although it lacks records.
 func (r Root) DamageKey(number int64) string { return r.PointFolder(number) + KindDamage.String() }
 
-// ParseForkKey returns the number after which the points of a ForkKey begin.
+// ParseForkKey returns the after argument with which ForkKey built the key.
 func ParseForkKey(key string) (after int64, ok bool) {
 	after, err := strconv.ParseInt(strings.TrimSuffix(path.Base(key), "."+KindFork.String()), 10, 64)
 	return after, err == nil
@@ -175,7 +175,8 @@ func (r Root) ParseKey(key string) (id stream.ID, name Name, ok bool) {
 	return id, name, ok && r.Partition(id).Key(name) == key
 }
 
-// Origin is a topic in a cluster's part of the bucket. In a manifest, the zero value stands for the manifest's own.
+// Origin identifies a topic in a cluster's part of the bucket. In a manifest, the zero value means the manifest's own
+// topic.
 type Origin struct {
 	Root
 	Topic record.UUID
@@ -184,13 +185,13 @@ type Origin struct {
 // Borrowed reports whether o names the source of a restore.
 func (o Origin) Borrowed() bool { return o != Origin{} }
 
-// Partition is the place of one partition's objects.
+// Partition is the location of one partition's objects.
 type Partition struct {
 	Origin
 	Index int32
 }
 
-// Partition returns the place of a partition's objects.
+// Partition returns the location of a partition's objects.
 func (r Root) Partition(id stream.ID) Partition { return Partition{Origin{r, id.Topic}, id.Partition} }
 
 // Folder returns the prefix of the partition's keys.

@@ -14,27 +14,30 @@ import (
 // Creating or deleting a partition durably takes several syncs, which would block writers of other streams. Part of
 // that work can therefore run before the Create or Delete operation, concurrently with other use of the Dir.
 
-// Ahead is the work that can run before a list of operations, without exclusive use of the Dir. It creates the
-// partition directories of Creates and adds them to the stream list. It removes the streams of Deletes from that list
-// with one sync. It also prewrites the batches of replicas that are catching up (catchup.go).
+// Ahead is the preparatory work for a list of disk operations. It runs without exclusive access to the Dir, and has
+// three parts:
 //
-// If a crash interrupts a Delete after this point, recovery finds a stream that is not in the metadata.
+//   - It creates the partition directories for Create operations, and adds them to the stream list.
+//   - It removes the streams of Delete operations from the stream list, with one sync.
+//   - It writes the batches of replicas that are catching up in advance (see catchup.go).
+//
+// If a crash interrupts a Delete after this work, recovery finds a stream that is not in the metadata.
 type Ahead struct {
-	dir     *Dir // only its stream list and file system are used
-	list    []preparedDir
-	deletes []contract.DiskOp
-	placed  []catchUpWrite
-	err     error
-	steps   atomic.Int32 // number of completed steps
+	dir      *Dir // only its stream list and file system are used
+	dirs     []preparedDir
+	deletes  []contract.DiskOp
+	catchUps []catchUpWrite
+	err      error
+	steps    atomic.Int32 // number of completed steps
 }
 
 type preparedDir struct {
-	folder string
-	id     stream.ID
-	made   int32
-	topic  string
-	listed bool
-	err    error
+	folder        string
+	id            stream.ID
+	creationEpoch int32
+	topic         string
+	listed        bool
+	err           error
 }
 
 // Ahead returns the work that can run before ops, or nil if there is none. The caller must ensure that nothing else
@@ -43,7 +46,7 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 	if d.fenced != nil {
 		return nil
 	}
-	a := &Ahead{dir: d, placed: d.catchUpWrites(ops)}
+	a := &Ahead{dir: d, catchUps: d.catchUpWrites(ops)}
 	named := map[string]bool{}
 	for i := range ops {
 		op := &ops[i]
@@ -55,12 +58,13 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 			// A postponed Create is not prepared twice: a successful retry would hide an error.
 			_, tried := d.ahead[op.Stream]
 			if !tried && d.folders[folder] == nil && !named[folder] {
-				a.list = append(a.list, preparedDir{folder: folder, id: op.Stream, made: op.Made, topic: op.Topic})
+				a.dirs = append(a.dirs,
+					preparedDir{folder: folder, id: op.Stream, creationEpoch: op.Made, topic: op.Topic})
 			}
 			named[folder] = true
 		}
 	}
-	if len(a.list) == 0 && len(a.deletes) < 2 { // Batching saves no sync for a single Delete.
+	if len(a.dirs) == 0 && len(a.deletes) < 2 { // Batching saves no sync for a single Delete.
 		a.deletes = nil
 	}
 	if a.Steps() == 0 {
@@ -71,37 +75,37 @@ func (d *Dir) Ahead(ops []contract.DiskOp) *Ahead {
 
 // Steps returns the number of steps. Each must run exactly once. They may run in any order, or concurrently.
 func (a *Ahead) Steps() int {
-	return len(a.list) + min(len(a.deletes), 1) + min(len(a.placed), 1)
+	return len(a.dirs) + min(len(a.deletes), 1) + min(len(a.catchUps), 1)
 }
 
 // Step runs step i. It does not touch the state that requires exclusive use of the Dir.
 func (a *Ahead) Step(i int) {
 	switch {
-	case i < len(a.list):
-		a.createDir(&a.list[i])
-	case i == len(a.list) && len(a.deletes) > 0:
+	case i < len(a.dirs):
+		a.createDir(&a.dirs[i])
+	case i == len(a.dirs) && len(a.deletes) > 0:
 		a.removeFromStreamList()
 	default:
-		for j := range a.placed {
-			a.placed[j].write(a.dir)
+		for j := range a.catchUps {
+			a.catchUps[j].write(a.dir)
 		}
 	}
 	if int(a.steps.Add(1)) == a.Steps() && a.err == nil {
-		a.syncNames()
+		a.syncParentDir()
 		a.addToStreamList()
 	}
 }
 
-// syncNames makes the directory entries of all new partition directories durable with one sync.
-func (a *Ahead) syncNames() {
+// syncParentDir makes the directory entries of all new partition directories durable with one sync.
+func (a *Ahead) syncParentDir() {
 	isNew := func(f preparedDir) bool { return f.folder != "" && f.err == nil }
-	if !slices.ContainsFunc(a.list, isNew) {
+	if !slices.ContainsFunc(a.dirs, isNew) {
 		return
 	}
 	err := a.dir.fs.SyncDir("")
-	for i := range a.list {
-		if isNew(a.list[i]) {
-			a.list[i].err = err
+	for i := range a.dirs {
+		if isNew(a.dirs[i]) {
+			a.dirs[i].err = err
 		}
 	}
 }
@@ -112,13 +116,13 @@ func (a *Ahead) addToStreamList() {
 	l := a.dir.list
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !l.known || slices.ContainsFunc(a.list, func(f preparedDir) bool { return f.err != nil }) {
+	if !l.known || slices.ContainsFunc(a.dirs, func(f preparedDir) bool { return f.err != nil }) {
 		return
 	}
 	var lines []byte
 	var created []*preparedDir
-	for i := range a.list {
-		if f := &a.list[i]; f.folder != "" {
+	for i := range a.dirs {
+		if f := &a.dirs[i]; f.folder != "" {
 			l.streams[f.id] = f.topic
 			lines, created = formats.AppendStreamLine(lines, "+", f.id, f.topic), append(created, f)
 		}
@@ -142,7 +146,7 @@ func (a *Ahead) createDir(f *preparedDir) {
 		func() error {
 			return a.dir.writeMetadata(f.folder+"/"+formats.MetadataFile, formats.PartitionMetadata(f.id.Topic))
 		},
-		func() error { return a.dir.markCreationEpoch(f.folder, f.made) },
+		func() error { return a.dir.markCreationEpoch(f.folder, f.creationEpoch) },
 		func() error { return a.dir.fs.SyncDir(f.folder) },
 	} {
 		if f.err == nil {
@@ -151,13 +155,13 @@ func (a *Ahead) createDir(f *preparedDir) {
 	}
 }
 
-// Take records the results of a in the Dir, for the operations to use. It fences the log directory if the stream list
-// could not be synced or batches could not be written.
+// Take records the results of a in the Dir, so that the operations can use them. It takes the log directory offline if
+// the stream list could not be synced or batches could not be written.
 func (d *Dir) Take(a *Ahead, events []contract.Event) []contract.Event {
 	if d.ahead == nil {
 		d.ahead = map[stream.ID]preparedDir{}
 	}
-	for _, f := range a.list {
+	for _, f := range a.dirs {
 		if f.folder != "" {
 			d.ahead[f.id] = f
 		}
@@ -165,19 +169,19 @@ func (d *Dir) Take(a *Ahead, events []contract.Event) []contract.Event {
 	if a.err != nil {
 		return d.fence(a.deletes[0].Stream, a.err, events)
 	}
-	for i := range a.placed {
-		p := &a.placed[i]
+	for i := range a.catchUps {
+		p := &a.catchUps[i]
 		if p.Err != nil {
 			return d.fence(p.log.id, p.Err, events)
 		}
-		p.take(d)
+		p.recordInLog(d)
 	}
 	return events
 }
 
-// createAhead completes a Create whose directory was prepared, and returns false if it was not. If the preparation
-// failed, createAhead returns that error, because a failed sync must never be retried.
-func (d *Dir) createAhead(op *contract.DiskOp) (bool, error) {
+// finishPreparedCreate completes a Create whose directory was prepared, and returns false if it was not. If the
+// preparation failed, it returns that error, because a failed sync must never be retried.
+func (d *Dir) finishPreparedCreate(op *contract.DiskOp) (bool, error) {
 	f, ok := d.ahead[op.Stream]
 	if !ok {
 		return false, nil
@@ -221,7 +225,7 @@ func (a *Ahead) removeFromStreamList() {
 // been renamed, so recovery recognizes them as deleted.
 func (d *Dir) RemoveLater() { d.later = true }
 
-// Doomed returns the directories that await removal, and clears that list.
+// Doomed returns the directories of deleted streams that have not been removed yet, and clears that list.
 func (d *Dir) Doomed() []string {
 	names := d.doomed
 	d.doomed = nil
@@ -231,7 +235,7 @@ func (d *Dir) Doomed() []string {
 // Remove durably removes a directory that Doomed returned. It can run concurrently with other use of the Dir.
 func (d *Dir) Remove(name string) error { return d.removeFolder(name) }
 
-// GiveUp fences the log directory because of an error in work that ran concurrently with it.
+// GiveUp takes the log directory offline because of an error in concurrent background work.
 func (d *Dir) GiveUp(id stream.ID, err error, events []contract.Event) []contract.Event {
 	return d.fence(id, err, events)
 }

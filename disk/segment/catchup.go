@@ -43,25 +43,25 @@ func (l *Log) beginsLog(op *contract.DiskOp) bool {
 // ops.
 func (d *Dir) catchUpWrites(ops []contract.DiskOp) (found []catchUpWrite) {
 	const ended = -1
-	of := map[stream.ID]int{} // index into found
+	indexOf := map[stream.ID]int{} // index into found
 	for i := range ops {
 		op := &ops[i]
-		at, seen := of[op.Stream]
+		at, seen := indexOf[op.Stream]
 		l := d.logs[op.Stream]
 		if !seen && op.CatchesUp && l != nil && l.beginsLog(op) {
-			of[op.Stream] = len(found)
+			indexOf[op.Stream] = len(found)
 			found = append(found,
 				catchUpWrite{l, &firstSegment{l.folder, op.Base, op.Index}, prewrite.Run{Stream: l.id}})
 			continue
 		}
-		placeable := op.CatchesUp && op.Kind == contract.DiskAppend && l != nil && l.placed == 0
-		if at == ended || !placeable || !seen && l.last() == nil {
-			of[op.Stream] = ended
+		canPrewrite := op.CatchesUp && op.Kind == contract.DiskAppend && l != nil && l.placed == 0
+		if at == ended || !canPrewrite || !seen && l.last() == nil {
+			indexOf[op.Stream] = ended
 			continue
 		}
 		if !seen {
 			s := l.last()
-			at, of[op.Stream] = len(found), len(found)
+			at, indexOf[op.Stream] = len(found), len(found)
 			found = append(found,
 				catchUpWrite{log: l, Run: prewrite.Run{Stream: l.id, File: s.file, From: int64(s.size)}})
 		}
@@ -101,8 +101,8 @@ func (s *firstSegment) create(d *Dir) (vfs.File, error) {
 	return file, nil
 }
 
-// take records the prewritten batches in the log, so that the Appends skip their writes.
-func (p *catchUpWrite) take(d *Dir) {
+// recordInLog stores the end of the prewritten batches in the log, so that the Appends skip their writes.
+func (p *catchUpWrite) recordInLog(d *Dir) {
 	if s := p.first; s != nil {
 		p.log.setLimits(s.index)
 		p.log.next = s.base
@@ -113,8 +113,8 @@ func (p *catchUpWrite) take(d *Dir) {
 	}
 }
 
-// put writes the buffered batches at the end of s, unless they were prewritten.
-func (l *Log) put(s *segment, size int64) error {
+// writeBuffered writes the buffered batches at the end of s, unless they were prewritten.
+func (l *Log) writeBuffered(s *segment, size int64) error {
 	end := int64(s.size) + size
 	prewritten := end <= l.placed
 	if end >= l.placed {

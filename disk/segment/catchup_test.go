@@ -13,8 +13,9 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// catchingUp returns a Dir whose log has one batch, the Appends of the next three batches, and the bytes of all four.
-func catchingUp(t *testing.T, disk *memory.Disk) (d *Dir, ops []contract.DiskOp, all []byte) {
+// newCatchUpFixture returns a Dir whose log has one batch, the Appends of the next three batches, and the bytes of all
+// four.
+func newCatchUpFixture(t *testing.T, disk *memory.Disk) (d *Dir, ops []contract.DiskOp, all []byte) {
 	d = OpenDirWith(disk.Mount(), 0, Options{FillStep: 1 << 10})
 	for offset := range record.Offset(4) {
 		var build record.Builder
@@ -50,7 +51,7 @@ func TestPrewrittenBatchesMatchLog(t *testing.T) {
 	for placed := 1; placed <= 3; placed++ {
 		for each := 1; each <= 3; each++ {
 			disk := memory.New()
-			d, ops, want := catchingUp(t, disk)
+			d, ops, want := newCatchUpFixture(t, disk)
 			runAhead(d, ops[:placed])
 			for part := range slices.Chunk(ops, each) {
 				runAhead(d, part)
@@ -68,7 +69,7 @@ func TestPrewrittenBatchesMatchLog(t *testing.T) {
 
 func TestPrewrittenBatchesAreNotRewritten(t *testing.T) {
 	disk := memory.New()
-	d, ops, _ := catchingUp(t, disk)
+	d, ops, _ := newCatchUpFixture(t, disk)
 	runAhead(d, ops)
 	disk.Before = func(op memory.Op) error {
 		t.Errorf("unexpected I/O during the Appends: %+v", op)
@@ -83,7 +84,7 @@ func TestPrewrittenBatchesAreNotRewritten(t *testing.T) {
 // the next group commit covers them.
 func TestFirstSegmentIsPrecreated(t *testing.T) {
 	for appends := range 3 {
-		_, ops, all := catchingUp(t, memory.New())
+		_, ops, all := newCatchUpFixture(t, memory.New())
 		want := all[len(all)/4:]
 		ops = slices.Insert(ops, 0, contract.DiskOp{Kind: contract.DiskRoll, Stream: sid("a"), Base: 1,
 			CatchesUp: true})
@@ -108,7 +109,7 @@ func TestFirstSegmentIsPrecreated(t *testing.T) {
 }
 
 func TestPrewriteStopsAtOtherOperation(t *testing.T) {
-	d, ops, _ := catchingUp(t, memory.New())
+	d, ops, _ := newCatchUpFixture(t, memory.New())
 	roll := contract.DiskOp{Kind: contract.DiskRoll, Stream: sid("a"), Base: 2}
 	if found := d.catchUpWrites([]contract.DiskOp{ops[0], roll, ops[1]}); len(found) != 1 || len(found[0].Bufs) != 1 {
 		t.Errorf("want one prewritten batch, got %+v", found)
@@ -117,7 +118,7 @@ func TestPrewriteStopsAtOtherOperation(t *testing.T) {
 
 func TestFailedPrewriteFences(t *testing.T) {
 	disk := memory.New()
-	d, ops, _ := catchingUp(t, disk)
+	d, ops, _ := newCatchUpFixture(t, disk)
 	disk.Before = func(memory.Op) error { return vfs.ErrIO }
 	if events := runAhead(d, ops); len(events) != 1 || events[0].Kind != contract.EvIOFailed || d.Err() == nil {
 		t.Errorf("unexpected events %v", events)

@@ -28,10 +28,11 @@ import (
 //     records of an aborted transaction are removed.
 //   - A marker whose transaction is open in a producer snapshot (compaction.SnapshotMarkers).
 //   - Records without a key, because nothing replaces them.
-//   - The header of an emptied batch, in three cases. It is its producer's last batch, the only source of the next
-//     sequence number. It is the first batch of a leader epoch, which replicas compare. Or it is the last batch of the
-//     segments that one file replaces: without it the file would end before they did, and the recovery of an
-//     interrupted swap would keep some of them.
+//   - The header of a producer's last batch, even if the batch is empty, because it is the only source of the next
+//     sequence number.
+//   - The header of the first batch of a leader epoch, because replicas compare it.
+//   - The header of the last batch of the segments that one file replaces. Without it, the file would end before they
+//     did, and the recovery of an interrupted swap would keep some of them.
 
 const (
 	// cleanChunk is the approximate number of bytes that the cleaner reads or writes at a time.
@@ -60,19 +61,19 @@ type Cleaning struct {
 	sources []source
 	aborted []stream.AbortedTxn // aborted transactions that start in the sources, by first offset
 
-	file vfs.File // file of the source being read
-	at   int      // index of that source in sources
-	pos  int64    // read position in that file
-	buf  []byte
-	rest []byte // bytes read but not yet processed, starting at pos
+	file        vfs.File // file of the source being read
+	sourceIndex int      // index of that source in sources
+	pos         int64    // read position in that file
+	buf         []byte
+	rest        []byte // bytes read but not yet processed, starting at pos
 
-	mapping bool
-	keys    compaction.KeyMap
-	sums    []compaction.KeySum // key hashes of the current batch
-	fetched record.Offset       // result of KeyMap.Fetch, stored so that the compiler keeps its loads
-	end     record.Offset       // offset up to which the key map is complete
-	txns    compaction.TransactionsRead
-	markers compaction.SnapshotMarkers
+	mapping   bool
+	keys      compaction.KeyMap
+	keyHashes []compaction.KeySum // key hashes of the current batch
+	fetched   record.Offset       // result of KeyMap.Fetch, stored so that the compiler keeps its loads
+	end       record.Offset       // offset up to which the key map is complete
+	txns      compaction.TransactionsRead
+	markers   compaction.SnapshotMarkers
 
 	producers map[record.ProducerID]producer.Last
 	epoch     record.Epoch // leader epoch of the previous batch
@@ -152,12 +153,12 @@ func (c *Cleaning) step() error {
 	if c.flushErr != nil {
 		return c.flushErr
 	}
-	if c.at == len(c.sources) {
+	if c.sourceIndex == len(c.sources) {
 		return c.endPass()
 	}
-	s := &c.sources[c.at]
+	s := &c.sources[c.sourceIndex]
 	if c.mapping && s.next <= c.plan.From {
-		c.at, c.end = c.at+1, s.next
+		c.sourceIndex, c.end = c.sourceIndex+1, s.next
 		return nil
 	}
 	if !c.mapping && c.out == nil {
@@ -210,10 +211,10 @@ func (c *Cleaning) read(s *source) error {
 				return locate(path, c.pos, err)
 			}
 			if full {
-				c.at = len(c.sources)
+				c.sourceIndex = len(c.sources)
 				return c.endPass()
 			}
-		} else if err := c.copyBatch(&b, c.at == c.out.last && c.pos+int64(b.Size) == s.size); err != nil {
+		} else if err := c.copyBatch(&b, c.sourceIndex == c.out.last && c.pos+int64(b.Size) == s.size); err != nil {
 			return locate(path, c.pos, err)
 		}
 		c.rest = c.rest[b.Size:]
@@ -272,8 +273,8 @@ func (c *Cleaning) mapBatch(b *record.Batch) (full bool, err error) {
 		if err := c.hashKeys(b, raw); err != nil {
 			return false, err
 		}
-		for i := range c.sums {
-			if k := &c.sums[i]; k.At >= c.plan.From && !c.keys.Put(k) {
+		for i := range c.keyHashes {
+			if k := &c.keyHashes[i]; k.At >= c.plan.From && !c.keys.Put(k) {
 				return true, nil
 			}
 		}
@@ -282,16 +283,16 @@ func (c *Cleaning) mapBatch(b *record.Batch) (full bool, err error) {
 	return false, nil
 }
 
-// hashKeys stores the hashes of a batch's keys in c.sums, in record order.
+// hashKeys stores the hashes of a batch's keys in c.keyHashes, in record order.
 func (c *Cleaning) hashKeys(b *record.Batch, raw []byte) error {
-	c.sums = c.sums[:0]
+	c.keyHashes = c.keyHashes[:0]
 	it := record.Keys(raw, b.Count)
 	for it.Next() {
 		if it.Key != nil {
-			c.sums = append(c.sums, c.keys.Sum(it.Key, b.BaseOffset+record.Offset(it.OffsetDelta)))
+			c.keyHashes = append(c.keyHashes, c.keys.Sum(it.Key, b.BaseOffset+record.Offset(it.OffsetDelta)))
 		}
 	}
-	c.fetched |= c.keys.Fetch(c.sums)
+	c.fetched |= c.keys.Fetch(c.keyHashes)
 	if err := it.Err(); err != nil {
 		return batchscan.Flaw(err.Error())
 	}
@@ -303,13 +304,13 @@ func (c *Cleaning) nextSource() error {
 	if c.file != nil {
 		_ = c.file.Close() // The file was only read.
 	}
-	next := c.sources[c.at].next
-	c.file, c.rest, c.pos, c.at = nil, nil, 0, c.at+1
+	next := c.sources[c.sourceIndex].next
+	c.file, c.rest, c.pos, c.sourceIndex = nil, nil, 0, c.sourceIndex+1
 	if c.mapping {
 		c.end = next
 		return nil
 	}
-	if c.at == c.out.to {
+	if c.sourceIndex == c.out.to {
 		return c.endFile()
 	}
 	return nil
@@ -323,7 +324,8 @@ func (c *Cleaning) endPass() error {
 	if c.file != nil {
 		_ = c.file.Close()
 	}
-	c.mapping, c.file, c.rest, c.pos, c.at, c.txns = false, nil, nil, 0, 0, compaction.NewTransactionsRead(c.aborted)
+	c.mapping, c.file, c.rest, c.pos, c.sourceIndex, c.txns = false, nil, nil, 0, 0,
+		compaction.NewTransactionsRead(c.aborted)
 	if c.end <= c.plan.From {
 		return fmt.Errorf("%s: the keys of the batch at offset %d do not fit in the deduplication buffer: raise "+
 			"log.cleaner.dedupe.buffer.size", c.folder, c.end)

@@ -15,10 +15,10 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// xorBoth adds compression to xorCodec.
-type xorBoth struct{ xorCodec }
+// xorCompressor adds compression to xorCodec.
+type xorCompressor struct{ xorCodec }
 
-func (c xorBoth) Compress(dst, src []byte, id record.CodecID, _ int) ([]byte, error) {
+func (c xorCompressor) Compress(dst, src []byte, id record.CodecID, _ int) ([]byte, error) {
 	return c.Decompress(dst, src, id, len(src))
 }
 
@@ -33,29 +33,30 @@ type modelRecord struct {
 // cleanLog writes a log with few distinct keys and keeps a model of every record.
 type cleanLog struct {
 	txnLog
-	disk    *memory.Disk
-	dir     *Dir
-	codec   record.Codec
-	records map[record.Offset]modelRecord
-	ofTxn   map[record.ProducerID][]record.Offset
-	seq     map[record.ProducerID]int32
-	cleaned record.Offset
-	now     record.UnixMillis
-	passes  int
-	base    record.Offset                       // base offset of the active segment
-	gone    map[record.Offset]record.UnixMillis // tombstones, and when a pass first kept them
+	disk            *memory.Disk
+	dir             *Dir
+	codec           record.Codec
+	records         map[record.Offset]modelRecord
+	ofTxn           map[record.ProducerID][]record.Offset
+	seq             map[record.ProducerID]int32
+	cleaned         record.Offset
+	now             record.UnixMillis
+	passes          int
+	base            record.Offset                       // base offset of the active segment
+	tombstoneKeptAt map[record.Offset]record.UnixMillis // tombstones, and when a pass first kept them
 }
 
 func newCleanLog() *cleanLog {
 	w := &cleanLog{txnLog: txnLog{opened: map[record.ProducerID]record.Offset{}}, disk: memory.New(),
 		records: map[record.Offset]modelRecord{}, ofTxn: map[record.ProducerID][]record.Offset{},
-		codec: xorBoth{}, seq: map[record.ProducerID]int32{}, now: 1000, gone: map[record.Offset]record.UnixMillis{}}
+		codec: xorCompressor{}, seq: map[record.ProducerID]int32{}, now: 1000,
+		tombstoneKeptAt: map[record.Offset]record.UnixMillis{}}
 	w.dir = openDir(w.disk.Mount())
 	w.dir.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "orders"}})
 	return w
 }
 
-func (w *cleanLog) put(t *rapid.T) {
+func (w *cleanLog) writeRandomBatch(t *rapid.T) {
 	pid := record.ProducerID(rapid.IntRange(-1, 2).Draw(t, "pid"))
 	spec := record.PlainSpec(record.Attributes(rapid.SampledFrom([]int{0, 0, 1}).Draw(t, "codec")))
 	if spec.ProducerID = pid; pid >= 0 {
@@ -83,7 +84,7 @@ func (w *cleanLog) put(t *rapid.T) {
 		w.records[at] = r
 		build.Append(r.at, []byte(r.key), value, nil)
 	}
-	b, err := build.Build(xorBoth{})
+	b, err := build.Build(xorCompressor{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +95,7 @@ func (w *cleanLog) put(t *rapid.T) {
 	w.dir.writeAll([]contract.DiskOp{w.append(b)})
 }
 
-func (w *cleanLog) mark(t *rapid.T) {
+func (w *cleanLog) writeMarker(t *rapid.T) {
 	pid := record.ProducerID(rapid.IntRange(1, 2).Draw(t, "marked"))
 	commit := rapid.Bool().Draw(t, "commits")
 	for _, at := range w.ofTxn[pid] {
@@ -190,7 +191,7 @@ func (w *cleanLog) read(t *rapid.T) map[record.Offset]modelRecord {
 			if b.Control() {
 				continue
 			}
-			records := b.Records(xorBoth{}, nil)
+			records := b.Records(xorCompressor{}, nil)
 			for records.Next() {
 				r := &records.Record
 				found[b.BaseOffset+record.Offset(r.OffsetDelta)] = modelRecord{key: string(r.Key),
@@ -299,9 +300,9 @@ func TestCleanerKeepsLastRecordOfEachKey(t *testing.T) {
 		for range rapid.IntRange(5, 60).Draw(t, "steps") {
 			switch rapid.SampledFrom([]string{"put", "put", "put", "put", "mark", "roll", "roll", "clean", "restart"}).Draw(t, "step") {
 			case "put":
-				w.put(t)
+				w.writeRandomBatch(t)
 			case "mark":
-				w.mark(t)
+				w.writeMarker(t)
 			case "roll":
 				w.roll()
 			case "clean":
@@ -332,9 +333,9 @@ func TestPowerLossInASwap(t *testing.T) {
 		for range rapid.IntRange(10, 40).Draw(t, "steps") {
 			switch rapid.SampledFrom([]string{"put", "put", "put", "mark", "roll"}).Draw(t, "step") {
 			case "put":
-				w.put(t)
+				w.writeRandomBatch(t)
 			case "mark":
-				w.mark(t)
+				w.writeMarker(t)
 			case "roll":
 				w.roll()
 			}

@@ -19,32 +19,33 @@ import (
 // that the file replaces.
 func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 	out := c.out
-	aborted, idle := c.txns.Read(b)
+	aborted, orphanMarker := c.txns.Read(b)
 	startsEpoch := b.LeaderEpoch != c.epoch
 	c.epoch = b.LeaderEpoch
 	if a, ok := c.txns.Ended(); ok {
 		out.aborted = append(out.aborted, a)
 	}
 	from := len(out.buf)
-	horizon, has := b.Horizon()
-	idle = idle && (b.Count == 0 || !c.plan.Protects(b.BaseOffset)) // An empty marker batch ends no transaction.
-	needed, err := c.markers.Keeps(b, idle && has && horizon <= c.plan.Now)
+	horizon, hasHorizon := b.Horizon()
+	// A marker batch that was emptied does not end a transaction.
+	orphanMarker = orphanMarker && (b.Count == 0 || !c.plan.Protects(b.BaseOffset))
+	needed, err := c.markers.Keeps(b, orphanMarker && hasHorizon && horizon <= c.plan.Now)
 	if err != nil {
 		return err
 	}
-	var left int32
+	var keptRecords int32
 	switch {
 	case aborted && b.BaseOffset < c.end:
 	case !b.Control() && b.BaseOffset < c.end:
-		out.buf, left, err = c.filtered(out.buf, b)
-	case !idle || needed || b.BaseOffset >= c.end || b.Resets():
-		out.buf, left = append(out.buf, b.Data...), b.Count
-	case b.Count == 0, has && horizon <= c.plan.Now:
-	case has:
-		out.buf, left = append(out.buf, b.Data...), b.Count
+		out.buf, keptRecords, err = c.filtered(out.buf, b)
+	case !orphanMarker || needed || b.BaseOffset >= c.end || b.Resets():
+		out.buf, keptRecords = append(out.buf, b.Data...), b.Count
+	case b.Count == 0, hasHorizon && horizon <= c.plan.Now:
+	case hasHorizon:
+		out.buf, keptRecords = append(out.buf, b.Data...), b.Count
 	default:
 		out.buf, err = b.Marked(out.buf, c.horizon())
-		left = b.Count
+		keptRecords = b.Count
 	}
 	if err != nil {
 		return batchscan.Flaw(err.Error())
@@ -58,8 +59,8 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 			out.buf = append(out.buf, gap.Data...)
 		}
 	}
-	c.result.Removed += int64(b.Count - left)
-	if len(out.buf)-from != int(b.Size) || left != b.Count {
+	c.result.Removed += int64(b.Count - keptRecords)
+	if len(out.buf)-from != int(b.Size) || keptRecords != b.Count {
 		out.changed = true
 	}
 	if len(out.buf) == from {
@@ -75,22 +76,22 @@ func (c *Cleaning) copyBatch(b *record.Batch, last bool) error {
 }
 
 // filtered appends the retained records of a data batch.
-func (c *Cleaning) filtered(text []byte, b *record.Batch) (_ []byte, left int32, err error) {
+func (c *Cleaning) filtered(dst []byte, b *record.Batch) (_ []byte, keptRecords int32, err error) {
 	raw, err := c.filter.Raw(b)
 	if err == nil {
 		err = c.hashKeys(b, raw)
 	}
 	if err != nil {
-		return text, 0, err
+		return dst, 0, err
 	}
-	next := 0 // index into c.sums
-	return c.filter.AppendRaw(text, b, raw, c.horizon(), func(r *record.KeyIter) bool {
+	next := 0 // index into c.keyHashes
+	return c.filter.AppendRaw(dst, b, raw, c.horizon(), func(r *record.KeyIter) bool {
 		if r.Key == nil {
 			c.result.Keyless++
 			return true
 		}
 		next++
-		return c.retains(b, r, &c.sums[next-1])
+		return c.retains(b, r, &c.keyHashes[next-1])
 	})
 }
 
@@ -107,8 +108,8 @@ func (c *Cleaning) retains(b *record.Batch, r *record.KeyIter, k *compaction.Key
 	if c.keys.Replaced(k) {
 		return false
 	}
-	horizon, has := b.Horizon()
-	return r.HasValue || !has || c.plan.Now < horizon || c.plan.Protects(b.LastOffset())
+	horizon, hasHorizon := b.Horizon()
+	return r.HasValue || !hasHorizon || c.plan.Now < horizon || c.plan.Protects(b.LastOffset())
 }
 
 // isProducersLast reports whether b is the batch from which its producer's state must be recovered.
@@ -125,12 +126,12 @@ func (c *Cleaning) isProducersLast(b *record.Batch) bool {
 
 // beginFile creates the output file for the current segment and as many following ones as fit into one segment.
 func (c *Cleaning) beginFile() error {
-	first := &c.sources[c.at]
+	first := &c.sources[c.sourceIndex]
 	limits := &Options{IndexInterval: int64(c.plan.Index.Interval), IndexBytes: int64(c.plan.Index.Bytes)}
 	if c.plan.Index == (stream.IndexLimits{}) {
 		limits = &c.dir.options
 	}
-	out := &cleanedFile{from: c.at, to: c.at + 1, last: c.at}
+	out := &cleanedFile{from: c.sourceIndex, to: c.sourceIndex + 1, last: c.sourceIndex}
 	size, entries := first.size, first.entries
 	for out.to < len(c.sources) {
 		s := &c.sources[out.to]
@@ -214,11 +215,11 @@ func (c *Cleaning) endFile() error {
 			return err
 		}
 		s.txns.file = file
-		var text []byte
+		var dst []byte
 		for i := range out.aborted {
-			text = formats.AppendTxn(text, &out.aborted[i])
+			dst = formats.AppendTxn(dst, &out.aborted[i])
 		}
-		if err := errors.Join(writeWhole(file, text, 0), file.SyncData()); err != nil {
+		if err := errors.Join(writeWhole(file, dst, 0), file.SyncData()); err != nil {
 			return err
 		}
 		s.txns.count = int32(len(out.aborted))
@@ -228,7 +229,7 @@ func (c *Cleaning) endFile() error {
 	return c.dir.fs.SyncDir(c.folder)
 }
 
-// abandon closes all open files. The Dir removes the leftover files when it gets a Swap that names no file.
+// abandon closes all open files. The Dir removes the leftover files when it receives a Swap that specifies no file.
 func (c *Cleaning) abandon() {
 	if c.file != nil {
 		_ = c.file.Close()
@@ -268,15 +269,15 @@ func (d *Dir) Keep(job contract.JobID, c *Cleaning, events []contract.Event) []c
 		} else {
 			l := d.logs[c.id]
 			l.cleaned = append(l.cleaned,
-				cleaned{segment: f.segment, last: c.sources[f.to-1].base, suffix: formats.CleanedSuffix})
+				replacementFile{segment: f.segment, last: c.sources[f.to-1].base, suffix: formats.CleanedSuffix})
 			out.File, out.Done = f.segment.base, false
 		}
 	}
 	return append(events, contract.Event{Kind: contract.EvCompacted, Stream: c.id, Job: job, Compacted: &out})
 }
 
-// cleaned is a finished file that waits for its Swap.
-type cleaned struct {
+// replacementFile is a finished compacted or repaired segment that waits for its Swap.
+type replacementFile struct {
 	segment segment
 	last    record.Offset // base of the last segment that it replaces
 	suffix  string        // suffix of its file names

@@ -19,7 +19,7 @@ func TestCleanerReadsLargeBatchesInAnyOrder(t *testing.T) {
 				var builder record.Builder
 				builder.Reset(record.PlainSpec(0))
 				builder.Append(w.now, []byte("key"), make([]byte, size), nil)
-				b, err := builder.Build(xorBoth{})
+				b, err := builder.Build(xorCompressor{})
 				check(t, err)
 				b.Data = bytes.Clone(b.Data)
 				w.dir.writeAll([]contract.DiskOp{w.append(b)})

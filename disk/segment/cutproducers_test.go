@@ -12,8 +12,8 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// Retention has deleted all batches of a producer, so only snapshots know it. Its retries must still be recognized
-// after a truncation to any offset, whichever snapshots that leaves.
+// Retention has deleted all batches of a producer, so its state exists only in snapshots. The log must still recognize
+// the producer's retries after a truncation to any offset, whichever snapshots remain.
 func TestTruncationKeepsProducersOfDeletedSegments(t *testing.T) {
 	id := sid("a")
 	state := &contract.LogState{Epochs: []stream.EpochStart{{Epoch: 0, Start: 0}}, Producers: []producer.Entry{{ID: 7,

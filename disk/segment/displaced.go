@@ -11,11 +11,11 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Writes and syncs of an open file keep succeeding after another process has removed or replaced
-// it, but a restart does not find the bytes. So the store checks the journal and the active
-// segments periodically, and the Dir checks a segment at each roll and checkpoint (decision 38).
+// A file is displaced if another process has removed or replaced it. Writes and syncs of the open file keep succeeding,
+// but the data is missing after a restart. The store therefore checks the journal and the active segments periodically,
+// and the Dir checks a segment at each roll and checkpoint (decision 38).
 
-// replacedSuffix ends the name of a file that was found in the place of an active segment.
+// replacedSuffix is appended to the name of a foreign file that was found at the path of an active segment.
 const replacedSuffix = ".replaced"
 
 func displaced(file vfs.File, size int64) bool {
@@ -31,8 +31,8 @@ func (d *Dir) AppendStreams(ids []stream.ID) []stream.ID {
 	return ids
 }
 
-// CheckSegments fences the directory if the active segment of one of the streams is displaced.
-// Streams that are not in the directory are skipped.
+// CheckSegments takes the log directory offline if the active segment of one of the streams is displaced. It skips
+// streams that are not in this log directory.
 func (d *Dir) CheckSegments(ids []stream.ID, events []contract.Event) []contract.Event {
 	for _, id := range ids {
 		if l := d.logs[id]; l != nil && d.fenced == nil {
@@ -44,14 +44,14 @@ func (d *Dir) CheckSegments(ids []stream.ID, events []contract.Event) []contract
 	return events
 }
 
-// checkSegment returns an error if the active segment of a log is displaced. The caller fences the
-// directory, which closes the last descriptors. So all displaced segments are first written back.
+// checkSegment returns an error if the active segment of a log is displaced. The caller then takes the log directory
+// offline, which closes the last file descriptors, so checkSegment first restores all displaced segments.
 func (d *Dir) checkSegment(l *Log) error {
 	if !l.displaced() {
 		return nil
 	}
 	outcome := "the broker restored the segment from its open file handle: restart the node"
-	if err := d.writeBack(l); err != nil {
+	if err := d.restoreSegment(l); err != nil {
 		outcome = fmt.Sprintf("the broker could not restore the segment (%v): restart the node, which then copies "+
 			"the partition from another replica or reports it as corrupt", err)
 	}
@@ -59,7 +59,7 @@ func (d *Dir) checkSegment(l *Log) error {
 		if other := d.logs[id]; other != l && other.displaced() {
 			w := Warning{Message: "another process removed or replaced an active segment",
 				Path: other.path(other.last().base), Hint: "the broker restored the segment from its open file handle"}
-			if err := d.writeBack(other); err != nil {
+			if err := d.restoreSegment(other); err != nil {
 				w.Hint = "the broker could not restore the segment: " + err.Error()
 			}
 			d.warn(w)
@@ -73,9 +73,9 @@ func (l *Log) displaced() bool {
 	return s != nil && displaced(s.file, int64(s.size))
 }
 
-// writeBack durably copies the open file of an active segment to its path. A file that is in the
-// way is kept under another name.
-func (d *Dir) writeBack(l *Log) error {
+// restoreSegment durably copies the open file of an active segment to its path. If another file has that path,
+// restoreSegment renames that file.
+func (d *Dir) restoreSegment(l *Log) error {
 	if id, err := d.streamIn(l.folder, l.id.Partition); err != nil || id != l.id {
 		return errors.Join(fmt.Errorf("the directory %s no longer exists or belongs to another topic", l.folder), err)
 	}
@@ -104,8 +104,8 @@ func (d *Dir) writeBack(l *Log) error {
 	return d.fs.SyncDir(l.folder)
 }
 
-// CheckJournal replaces a journal that has lost one of its names: it syncs the logs that depend on the journal, and the
-// next group commit creates a new one. No group commit may be in flight.
+// CheckJournal replaces the journal if its file or its hard link has been removed. It syncs the logs that depend on the
+// journal, and the next group commit creates a new one. No group commit may be in flight.
 func (d *Dir) CheckJournal(events []contract.Event) []contract.Event {
 	j := &d.journal
 	if j.file == nil || d.fenced != nil || !j.displaced() {
@@ -124,14 +124,14 @@ func (j *journal) displaced() bool {
 		return true
 	}
 	file, ok := j.file.(vfs.Linked)
-	if !ok || !j.linked {
+	if !ok || !j.isHardLinked {
 		return false
 	}
 	links, err := file.Links()
 	return err == nil && links < 2
 }
 
-// dropJournal makes the journal unnecessary and removes it.
+// dropJournal syncs the logs that depend on the journal, and then removes the journal.
 func (d *Dir) dropJournal() error {
 	j := &d.journal
 	var logs []*Log
@@ -148,13 +148,13 @@ func (d *Dir) dropJournal() error {
 		l.since = 0
 	}
 	_ = j.file.Close() // nothing depends on it any more
-	marked := j.marked
+	marked := j.hasLinkFile
 	j.reset()
 	return d.removeJournal(marked)
 }
 
-// reset prepares for a new journal file. Part numbers move on, so that no log counts as having entries
-// in it.
+// reset prepares for a new journal file. It advances the part number, so that no log appears to have entries in the new
+// file.
 func (j *journal) reset() {
-	*j = journal{seq: j.seq, size: j.size, step: j.step, part: (j.part/journalParts + 3) * journalParts}
+	*j = journal{seq: j.seq, size: j.size, growStep: j.growStep, part: (j.part/journalParts + 3) * journalParts}
 }

@@ -8,7 +8,8 @@ import (
 	"odradek/core/record"
 )
 
-// Whatever happens to the journal's names, the logs are synced and later records go into a journal that recovery finds.
+// If the journal's file or hard link is removed or replaced, the logs must be synced, and later records must go into a
+// journal that recovery finds.
 func TestJournalDisplacedWhileRunning(t *testing.T) {
 	for _, command := range append([]string{
 		"rm " + journalLink,
@@ -16,9 +17,9 @@ func TestJournalDisplacedWhileRunning(t *testing.T) {
 		"mv " + journalFolder + " elsewhere",
 		"cp " + journalFile + " copy; mv copy " + journalFile,
 		": > " + journalFile,
-	}, cleanups...) {
+	}, cleanupCommands...) {
 		t.Run(command, func(t *testing.T) {
-			d := newRealDir(t, cached)
+			d := newRealDir(t, withFileCache)
 			if d.CheckJournal(nil); len(d.warnings) > 0 || !d.journal.hasLiveEntries() {
 				t.Fatalf("an intact journal is dropped: %+v", d.warnings)
 			}
@@ -37,8 +38,8 @@ func TestJournalDisplacedWhileRunning(t *testing.T) {
 	}
 }
 
-// A displaced active segment fences the directory, whichever check comes first. Its records survive
-// if the partition's directory is still there.
+// Each kind of check takes the log directory offline if an active segment is displaced. The segment's records survive
+// if the partition directory still exists.
 func TestSegmentDisplacedWhileRunning(t *testing.T) {
 	op := func(kind contract.DiskKind) func(*Dir) []contract.Event {
 		return func(d *Dir) []contract.Event {
@@ -62,7 +63,7 @@ func TestSegmentDisplacedWhileRunning(t *testing.T) {
 	} {
 		for name, run := range checks { // any order: independent
 			t.Run(command+"/"+name, func(t *testing.T) {
-				d := newRealDir(t, cached)
+				d := newRealDir(t, withFileCache)
 				if events := checks["periodic"](d.Dir); len(events) > 0 {
 					t.Fatalf("intact segments: %+v", events)
 				}

@@ -30,7 +30,7 @@ func TestEpochWithoutRecordsReplacesNoFile(t *testing.T) {
 			d = openDir(disk.Mount())
 			d.writeAll([]contract.DiskOp{{Kind: contract.DiskCreate, Stream: sid("a"), Topic: "a"}})
 		} else {
-			d, _, _ = catchingUp(t, disk)
+			d, _, _ = newCatchUpFixture(t, disk)
 		}
 		for _, state := range []epochs{x.was, x.now} {
 			d.writeAll([]contract.DiskOp{{Kind: contract.DiskCheckpoint, Stream: sid("a"),

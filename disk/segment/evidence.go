@@ -18,11 +18,10 @@ func (d *Dir) ReadOptional(name string) ([]byte, error) {
 	return text, err
 }
 
-// DiscardMetadata sets the metadata log aside, with its snapshots and quorum-state, and returns the
-// new name of its directory. The directory must not be recovered yet. A call that is interrupted
-// can be repeated.
+// DiscardMetadata renames the directory of the metadata log, including its snapshots and quorum-state, and returns the
+// new name. Call it before recovery. It is safe to repeat an interrupted call.
 func (d *Dir) DiscardMetadata() (aside string, err error) {
-	if err := errors.Join(d.forgetMetadataPoint(), d.readList()); err != nil {
+	if err := errors.Join(d.removeMetadataRecoveryPoint(), d.readList()); err != nil {
 		return "", err
 	}
 	if err := d.strike(&Log{id: stream.Metadata, topic: stream.MetadataName}); err != nil {
@@ -39,9 +38,9 @@ func (d *Dir) DiscardMetadata() (aside string, err error) {
 	return aside, d.fs.SyncDir("")
 }
 
-// forgetMetadataPoint removes the recovery point of the metadata log. Recovery would take a shorter
-// log for a damaged one.
-func (d *Dir) forgetMetadataPoint() error {
+// removeMetadataRecoveryPoint removes the recovery point of the metadata log. Otherwise recovery would treat a new,
+// shorter log as damaged.
+func (d *Dir) removeMetadataRecoveryPoint() error {
 	text, err := d.ReadOptional(contract.RecoveryPointCheckpoint)
 	if text == nil {
 		return err

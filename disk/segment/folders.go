@@ -60,7 +60,7 @@ func (d *Dir) Folders() ([]Folder, error) {
 	}
 	var folders []Folder
 	for _, name := range names {
-		if name == journalWitness {
+		if name == journalSentinel {
 			d.warnIfJournalLost()
 		}
 		// a Store that never finished, and may not be asked for again

@@ -30,15 +30,15 @@ func copyName(f *contract.Future, suffix string) string {
 	return fmt.Sprintf("%s.%x%s", formats.FolderName(f.Topic, f.Stream.Partition), f.Name[:], suffix)
 }
 
-// future is a copy in progress.
+// future is the copy of a log that is being moved to another log directory. Kafka calls it a future replica.
 type future struct {
 	dir       *Dir // used for its file system
 	folder    string
-	segs      []*rewritten    // sorted by base offset; all but the last are complete
+	segs      []*segmentCopy  // sorted by base offset; all but the last are complete
 	snapshots []record.Offset // producer snapshots copied with those segments
 }
 
-func (r *rewritten) ended() bool { return r.index.files != nil }
+func (r *segmentCopy) ended() bool { return r.index.files != nil }
 
 // corruptionError is the error of a step that found a corrupt range.
 type corruptionError struct{ *hole }
@@ -58,7 +58,7 @@ func (u *Upkeep) move(plan *contract.Move) (*contract.Moved, []contract.Event) {
 		}
 		return out, nil
 	}
-	u.forget(plan.Name)
+	u.closeFuture(plan.Name)
 	return out, u.reportMoveError(out, plan, u.host.Dir(plan.Dir).discard(&plan.Future, futureSuffix))
 }
 
@@ -77,8 +77,8 @@ func (u *Upkeep) reportMoveError(out *contract.Moved, plan *contract.Move, err e
 	return events
 }
 
-// forget closes the files of a copy.
-func (u *Upkeep) forget(name record.UUID) {
+// closeFuture closes the files of a copy.
+func (u *Upkeep) closeFuture(name record.UUID) {
 	if f := u.futures[name]; f != nil {
 		for _, r := range f.segs {
 			r.close()
@@ -107,7 +107,7 @@ func (u *Upkeep) copyStep(plan *contract.Move, out *contract.Moved) error {
 		}
 		u.futures[plan.Name] = f
 	}
-	err := f.follow(&v, u.host.Dir(v.dir), plan, &u.moveBuf, out)
+	err := f.copyNewData(&v, u.host.Dir(v.dir), plan, &u.moveBuf, out)
 	for _, r := range f.segs {
 		out.Size, out.End = out.Size+int64(r.size), r.next
 	}
@@ -142,8 +142,9 @@ func (f *future) createDir(topic record.UUID) error {
 	return f.dir.finishCreate(f.folder)
 }
 
-// follow brings the copy closer to view v of the log in the directory from. It copies about plan.Bytes.
-func (f *future) follow(v *View, from *Dir, plan *contract.Move, buf *[]byte, out *contract.Moved) error {
+// copyNewData copies about plan.Bytes of the log that the copy still lacks. v is a view of the log, and from is its log
+// directory.
+func (f *future) copyNewData(v *View, from *Dir, plan *contract.Move, buf *[]byte, out *contract.Moved) error {
 	out.Behind = true
 	if err := f.dropChanged(v); err != nil {
 		return err
@@ -164,7 +165,7 @@ func (f *future) follow(v *View, from *Dir, plan *contract.Move, buf *[]byte, ou
 			f.segs = append(f.segs, r)
 		}
 		r := f.segs[i]
-		w := walk{s: s, path: v.path(s), pos: int64(r.size), next: r.next, buf: buf}
+		w := segmentReader{s: s, path: v.path(s), pos: int64(r.size), next: r.next, buf: buf}
 		if err := r.copyFrom(&w, plan.Bytes, &out.Copied); err != nil || !w.ended() {
 			return err
 		}
@@ -179,7 +180,7 @@ func (f *future) follow(v *View, from *Dir, plan *contract.Move, buf *[]byte, ou
 }
 
 // copyFrom appends batches until copied reaches limit or the segment ends.
-func (r *rewritten) copyFrom(w *walk, limit int64, copied *int64) error {
+func (r *segmentCopy) copyFrom(w *segmentReader, limit int64, copied *int64) error {
 	for *copied < limit && !w.ended() {
 		batches, h, err := w.nextBatches(limit - *copied)
 		switch {
@@ -198,7 +199,7 @@ func (r *rewritten) copyFrom(w *walk, limit int64, copied *int64) error {
 
 // dropChanged keeps only those segments of the copy that match the current start of the log.
 func (f *future) dropChanged(v *View) error {
-	var kept []*rewritten
+	var kept []*segmentCopy
 	var errs []error
 	for _, r := range f.segs {
 		if n := len(kept); n < v.count() && r.isCopyOf(v.segment(n)) {
@@ -213,7 +214,7 @@ func (f *future) dropChanged(v *View) error {
 }
 
 // seal completes the copy of a closed segment, and copies the producer snapshot at its base offset.
-func (f *future) seal(r *rewritten, s *segment, from *Dir, dir string) error {
+func (f *future) seal(r *segmentCopy, s *segment, from *Dir, dir string) error {
 	paths, err := f.copySnapshots(from, dir, s.base)
 	if err == nil {
 		err = r.end(s, true, paths...)
@@ -257,8 +258,8 @@ func (d *Dir) discard(f *contract.Future, suffix string) error {
 	if d.failed.Load() {
 		return nil
 	}
-	doomed := copyName(f, formats.DeleteSuffix)
-	err := d.fs.Rename(copyName(f, suffix), doomed)
+	deleteName := copyName(f, formats.DeleteSuffix)
+	err := d.fs.Rename(copyName(f, suffix), deleteName)
 	if errors.Is(err, vfs.ErrNotExist) {
 		return nil
 	}
@@ -268,5 +269,5 @@ func (d *Dir) discard(f *contract.Future, suffix string) error {
 	if err != nil {
 		return err
 	}
-	return d.removeFolder(doomed)
+	return d.removeFolder(deleteName)
 }

@@ -13,11 +13,13 @@ import (
 	"odradek/disk/vfs"
 )
 
-// This file recovers interrupted moves at startup. The directory that has the partition's name is authoritative. A copy
-// gets that name only if the old directory's name shows that it has handed over to this exact copy.
+// This file recovers interrupted moves between log directories at startup. The directory that has the partition's name
+// is authoritative. A copy is renamed to that name only if the old directory was already renamed with the -moved suffix
+// and the ID of this copy.
 
-// copies lists the move directories that have the given suffix. The topic ID is zero if a directory does not record it.
-func (d *Dir) copies(suffix string) (list []contract.Future, err error) {
+// listMoveDirs lists the move directories that have the given suffix. The topic ID is zero if a directory does not
+// record it.
+func (d *Dir) listMoveDirs(suffix string) (list []contract.Future, err error) {
 	names, err := d.fs.List("")
 	if err != nil {
 		return nil, err
@@ -60,7 +62,7 @@ func (d *Dir) streamIn(dir string, partition int32) (stream.ID, error) {
 
 // finishMoves completes the handovers that started in this log directory. Its errors are DirErrors.
 func (d *Dir) finishMoves(dirs []*Dir) error {
-	moved, err := d.copies(movedSuffix)
+	moved, err := d.listMoveDirs(movedSuffix)
 	if err == nil && len(moved) > 0 {
 		err = d.fs.SyncDir("") // The previous process may have ended before this sync.
 	}
@@ -103,14 +105,14 @@ func (d *Dir) finishMove(f *contract.Future) (bool, error) {
 	return true, d.fs.SyncDir("")
 }
 
-// Futures returns the remaining copies. Call it after Moved and before the first Enlist.
+// Futures returns the copies that unfinished moves have left. Call it after Moved and before the first Enlist.
 //
-// If no log directory has or lists a copy's log, the copy is the only trace of it. The metadata may already name the
-// copy's log directory, where the partition would be recreated empty and in sync. That log directory therefore treats
-// the stream as one whose directory is lost.
+// If no log directory contains or lists the original log of a copy, the copy is the only evidence that the log existed.
+// The metadata may already assign the partition to the copy's log directory, where it would be recreated as an empty
+// in-sync replica. That log directory therefore treats the stream as one whose directory is lost.
 func Futures(dirs []*Dir) (all []contract.Future, err error) {
 	for _, d := range dirs {
-		list, err := d.copies(futureSuffix)
+		list, err := d.listMoveDirs(futureSuffix)
 		if err != nil {
 			return nil, &DirError{d.id, err}
 		}

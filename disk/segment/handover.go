@@ -14,16 +14,17 @@ import (
 	"odradek/disk/vfs"
 )
 
-// A copy takes over from its log in three steps, so that a power loss at any point leaves exactly one authoritative
-// directory. No operation runs on the stream during the handover.
+// A handover replaces a log with its copy in another log directory. It has three steps, so that a power loss at any
+// point leaves exactly one authoritative directory. No operation runs on the stream during the handover.
 //
-//	1. The rest of the log is copied and made durable.
-//	2. The log's directory is renamed to <…>.<32 hex>-moved, with the ID of the copy, and the rename is synced.
-//	   From here on, recovery completes the move (futures.go).
-//	3. The copy is renamed to the partition's name and added to the stream list.
+//   - Step 1: The rest of the log is copied and made durable.
+//   - Step 2: The log's directory is renamed to <…>.<32 hex>-moved, with the ID of the copy, and the rename is synced.
+//     From here on, recovery completes the move (futures.go).
+//   - Step 3: The copy is renamed to the partition's name and added to the stream list. The old directory is removed
+//     later.
 //
-// The old directory is removed later. The log's entries in the old journal have been voided beforehand. Otherwise
-// recovery would replay them into the new directory, over data written after a truncation.
+// The log's entries in the old journal are invalidated beforehand. Otherwise recovery would replay them into the new
+// directory, over data written after a truncation.
 
 // Handover is a DiskMove in progress. Its steps run concurrently with other use of both log directories.
 type Handover struct {
@@ -47,9 +48,9 @@ func (d *Dir) HandOver(op *contract.DiskOp) *Handover {
 	return h
 }
 
-// waitsToMove reports whether the log must wait for a group commit: one still involves the log, or one must end before
-// the log's journal entries can be voided.
-func (d *Dir) waitsToMove(l *Log) bool {
+// moveMustWait reports whether a move must wait for a group commit. That is the case if a group commit still involves
+// the log, or must end before the log's journal entries can be invalidated.
+func (d *Dir) moveMustWait(l *Log) bool {
 	if l.wanted || l.unsealed || d.swapping(l) {
 		return true
 	}
@@ -105,7 +106,7 @@ func (h *Handover) complete(u *Upkeep, f *future) error {
 		return fmt.Errorf("%w: %s already exists in the destination log directory", errRetryLater, l.folder)
 	}
 	h.plan.Bytes = math.MaxInt64
-	if err := f.follow(&h.view, h.from, &h.plan, &u.moveBuf, &h.out); err != nil {
+	if err := f.copyNewData(&h.view, h.from, &h.plan, &u.moveBuf, &h.out); err != nil {
 		return err
 	}
 	paths, err := f.copyState(l, h.from)
@@ -137,7 +138,7 @@ func (f *future) copyState(l *Log, from *Dir) ([]string, error) {
 		return nil, err
 	}
 	f.snapshots = slices.DeleteFunc(f.snapshots, func(at record.Offset) bool {
-		i, is := slices.BinarySearchFunc(f.segs, at, func(r *rewritten, at record.Offset) int {
+		i, is := slices.BinarySearchFunc(f.segs, at, func(r *segmentCopy, at record.Offset) int {
 			return int(r.base - at)
 		})
 		return !is || !f.segs[i].ended() || !slices.Contains(l.snapshots, at)

@@ -67,55 +67,56 @@ type journal struct {
 	size int64    // size of one part
 	// The current part. Parts are numbered from 1, and each is stored in the slot given by its number modulo
 	// journalParts.
-	part    uint64
-	at      int64                // position of the next record within the part
-	last    int64                // size of the last record
-	head    []byte               // contents of the last block, up to at
-	length  int64                // file size
-	step    int64                // number of zero bytes by which the file grows
-	linger  int                  // remaining group commits that use the journal even for few logs
-	marked  bool                 // journalLink exists
-	linked  bool                 // journalLink is a hard link
-	voids   int                  // number of void entries written
-	buf     []byte               // buffer of the last write, unless it was large
-	aligned func(int) []byte     // allocates buffers if the file uses direct I/O
-	live    [journalParts][]*Log // logs with live entries, by the slot of their Log.since
+	part           uint64
+	writePos       int64                // position of the next record within the part
+	lastRecordSize int64                // size of the last record
+	partialBlock   []byte               // contents of the last block, up to writePos
+	length         int64                // file size
+	growStep       int64                // number of zero bytes by which the file grows
+	linger         int                  // remaining group commits that use the journal even for few logs
+	hasLinkFile    bool                 // journalLink exists
+	isHardLinked   bool                 // journalLink is a hard link
+	voids          int                  // number of void entries written
+	buf            []byte               // buffer of the last write, unless it was large
+	aligned        func(int) []byte     // allocates buffers if the file uses direct I/O
+	live           [journalParts][]*Log // logs with live entries, by the slot of their Log.since
 }
 
-// journalled is one log's share of a group commit that uses the journal.
-type journalled struct {
-	log      *Log
-	id       stream.ID
-	folder   string
-	file     vfs.File
-	base     record.Offset
-	from, to int64
-	copied   *bytes.Buffer // the data, or nil if it must be read from the file
-	unread   bool
+// journalSlice is the range of one log that a group commit writes to the journal.
+type journalSlice struct {
+	log        *Log
+	id         stream.ID
+	folder     string
+	file       vfs.File
+	base       record.Offset
+	from, to   int64
+	copied     *bytes.Buffer // the data, or nil if it must be read from the file
+	unreadable bool
 }
 
-func (p *journalled) size() int64 { return entryHeader + int64(len(p.folder)) + p.to - p.from }
+func (p *journalSlice) size() int64 { return entryHeader + int64(len(p.folder)) + p.to - p.from }
 
-// journalled returns what the next group commit would journal for the log. It returns false if the log needs a real
-// sync, for example for new directory entries or for a file other than the active segment.
-func (l *Log) journalled() (part journalled, can bool) {
+// nextJournalSlice returns the range that the next group commit would journal for the log. It returns false if the log
+// needs a sync of its own files, for example for new directory entries or for a file other than the active segment.
+func (l *Log) nextJournalSlice() (part journalSlice, can bool) {
 	s := l.last()
 	if s == nil || l.id == stream.Metadata || l.names || l.checkpoint || l.unsealed || l.missing || l.presses ||
 		len(l.dirty) != 1 || l.dirty[0] != s.file || l.safeIn != s.file || int64(s.size)-l.safe > journalMaxPerLog {
 		return part, false
 	}
-	return journalled{log: l, id: l.id, folder: l.folder, file: s.file, base: s.base, from: l.safe, to: int64(s.size)}, true
+	return journalSlice{log: l, id: l.id, folder: l.folder, file: s.file, base: s.base, from: l.safe,
+		to: int64(s.size)}, true
 }
 
-// requestSyncs schedules syncs of the logs that have live entries in the next part, so that it is free when the current
-// part is full.
+// requestSyncs schedules syncs of the logs that have live entries in the next part, so that the part is free when the
+// current one is full. An entry is live until the log's own file has been synced.
 func (d *Dir) requestSyncs() {
 	j := &d.journal
 	left := j.liveLogs(j.part + 1)
-	if len(left) == 0 || j.at < j.size/4 {
+	if len(left) == 0 || j.writePos < j.size/4 {
 		return
 	}
-	rounds := max((j.size-j.at)/max(2*j.last, 1), 1)
+	rounds := max((j.size-j.writePos)/max(2*j.lastRecordSize, 1), 1)
 	for _, l := range left[:min(1+len(left)/int(rounds), len(left))] {
 		l.presses = true
 		d.wantRound(l)
@@ -133,11 +134,11 @@ func (j *journal) liveLogs(part uint64) []*Log {
 // reserve reports whether a record fits. If the current part is full, it advances to the next one, provided that it has
 // no live entries.
 func (j *journal) reserve(size int64) bool {
-	if j.at+size <= j.size {
+	if j.writePos+size <= j.size {
 		return true
 	}
 	if next := j.part + 1; len(j.liveLogs(next)) == 0 {
-		j.part, j.at, j.head = next, 0, j.head[:0]
+		j.part, j.writePos, j.partialBlock = next, 0, j.partialBlock[:0]
 		return true
 	}
 	return false
@@ -146,14 +147,15 @@ func (j *journal) reserve(size int64) bool {
 // inUse reports whether small appends currently go to the journal.
 func (j *journal) inUse() bool { return j.linger > 0 }
 
-// journalRound returns the journal write for the next group commit, or nil if using the journal would not pay off.
+// journalRound returns the journal write for the next group commit, or nil if the group commit should sync the logs
+// directly.
 func (d *Dir) journalRound() *journalWrite {
 	if d.options.JournalPart < 0 || d.closes || d.scarce {
 		return nil
 	}
 	logs, size := 0, int64(recordHeader)
 	for _, l := range d.want {
-		if part, can := l.journalled(); can {
+		if part, can := l.nextJournalSlice(); can {
 			logs++
 			size += part.size()
 		}
@@ -164,9 +166,9 @@ func (d *Dir) journalRound() *journalWrite {
 	if logs == 0 || !d.journal.inUse() || size > d.journal.size || !d.journal.reserve(size) {
 		return nil
 	}
-	w := &journalWrite{journal: &d.journal, fs: d.fs, size: size, parts: make([]journalled, 0, logs)}
+	w := &journalWrite{journal: &d.journal, fs: d.fs, size: size, parts: make([]journalSlice, 0, logs)}
 	for _, l := range d.want {
-		if part, can := l.journalled(); can {
+		if part, can := l.nextJournalSlice(); can {
 			part.copied = l.takeCopy(part.to - part.from)
 			w.parts = append(w.parts, part)
 		}
@@ -180,9 +182,9 @@ func (w *journalWrite) markDurable() {
 	for i := range w.parts { // This includes skipped logs, which at worst costs one extra void entry.
 		w.parts[i].log.entered = j.part
 	}
-	j.at += w.size
-	j.head = append(j.head[:0], w.head...)
-	j.last = w.size
+	j.writePos += w.size
+	j.partialBlock = append(j.partialBlock[:0], w.partialBlock...)
+	j.lastRecordSize = w.size
 	j.seq++
 }
 
@@ -198,27 +200,28 @@ func (j *journal) track(l *Log, upTo int64) {
 	}
 }
 
-// holds reports whether entries of the given part can still be read.
-func (j *journal) holds(part uint64) bool {
+// retainsPart reports whether entries of the given part can still be read.
+func (j *journal) retainsPart(part uint64) bool {
 	first := j.part - journalParts + 1
-	if j.at == 0 {
+	if j.writePos == 0 {
 		first-- // The oldest part has not been overwritten yet.
 	}
 	return part != 0 && part >= first
 }
 
-// void invalidates a log's journal entries before the log is truncated, so that a replay cannot restore the truncated
-// data. It must not be called while a group commit is in flight.
-func (d *Dir) void(l *Log) error {
+// voidEntries invalidates a log's journal entries before the log is truncated, so that a replay cannot restore the
+// truncated data. It must not be called while a group commit is in flight.
+func (d *Dir) voidEntries(l *Log) error {
 	l.safeIn = nil
 	j := &d.journal
-	if !j.holds(l.entered) {
+	if !j.retainsPart(l.entered) {
 		return nil
 	}
 	if err := d.seal(l); err != nil { // After this sync, the files no longer depend on the journal.
 		return err
 	}
-	w := &journalWrite{journal: j, fs: d.fs, size: recordHeader + entryHeader + int64(len(l.folder)), voids: true, parts: []journalled{{log: l, id: l.id, folder: l.folder}}}
+	w := &journalWrite{journal: j, fs: d.fs, size: recordHeader + entryHeader + int64(len(l.folder)), voids: true,
+		parts: []journalSlice{{log: l, id: l.id, folder: l.folder}}}
 	for !j.reserve(w.size) {
 		if err := d.seal(j.liveLogs(j.part + 1)[0]); err != nil {
 			return err
@@ -253,5 +256,5 @@ func (d *Dir) EndJournal() error {
 	if j.file = nil; err != nil || d.fenced != nil || j.hasLiveEntries() {
 		return err
 	}
-	return d.removeJournal(j.marked)
+	return d.removeJournal(j.hasLinkFile)
 }

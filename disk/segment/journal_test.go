@@ -228,7 +228,7 @@ func TestJournalAfterDeletes(t *testing.T) {
 		// Some commits sync the files: the first one, and those that free journal space.
 		if rounds := d.journal.seq - before; rounds < 250 {
 			t.Errorf("%s: only %d of 300 commits used the journal; part %d is full up to %d", topics, rounds,
-				d.journal.part, d.journal.at)
+				d.journal.part, d.journal.writePos)
 		}
 		for _, topic := range topics {
 			d.writeAll([]contract.DiskOp{{Kind: contract.DiskDelete, Stream: sid(topic), All: true}})

@@ -14,21 +14,22 @@ import (
 	"odradek/disk/vfs"
 )
 
-// The journal's directory is named so that other brokers remove it, but cleanup jobs remove it too. So the journal has
-// a second name that nobody else removes (decision 38). A recovery that finds only that name compares the journal with
-// the logs. It never replays what the logs lack on its own, because another broker may have truncated them on purpose.
+// The journal's directory has a name that makes other brokers delete it, but operators' cleanup jobs delete such
+// directories too. The journal therefore has a hard link with a name that nothing else deletes (decision 38). If
+// recovery finds only the link, it compares the journal with the logs. It never automatically replays data that the
+// logs lack, because another broker may have truncated them intentionally.
 const (
 	// journalLink is a hard link to journalFile, or an empty file where links are not supported.
 	journalLink = "odradek-journal"
-	// journalWitness is an empty file that exists together with journalLink. Earlier releases do not
-	// know the link, but remove a file of this name when they start.
-	journalWitness = formats.StreamsFile + formats.TmpSuffix
+	// journalSentinel is an empty file that is created together with journalLink. Earlier releases do not know the
+	// link, but they remove a file with this name at startup. Its absence therefore shows that such a release has run.
+	journalSentinel = formats.StreamsFile + formats.TmpSuffix
 )
 
 // ErrJournalRemoved is the error of a recovery that would lose the records of a removed journal.
 var ErrJournalRemoved = errors.New("the write-ahead journal directory was removed after an unclean shutdown")
 
-// link gives a new journal file its second name. The caller syncs the root.
+// link creates the hard link to a new journal file. The caller must sync the log directory.
 func (j *journal) link(fs vfs.FS) error {
 	linker, ok := fs.(vfs.Linker)
 	if !ok {
@@ -41,12 +42,12 @@ func (j *journal) link(fs vfs.FS) error {
 	if errors.Is(err, errors.ErrUnsupported) && !errors.Is(err, vfs.ErrIO) {
 		return nil
 	}
-	if j.marked, j.linked = true, err == nil; !j.linked {
+	if j.hasLinkFile, j.isHardLinked = true, err == nil; !j.isHardLinked {
 		if err := touch(fs, journalLink); err != nil {
 			return err
 		}
 	}
-	return touch(fs, journalWitness)
+	return touch(fs, journalSentinel)
 }
 
 // touch creates an empty file unless the name is taken.
@@ -60,11 +61,10 @@ func touch(fs vfs.FS, path string) error {
 	return file.Close()
 }
 
-// removeJournal durably removes what exists of the journal. marked is false if it is known to have
-// no second name.
-func (d *Dir) removeJournal(marked bool) error {
-	if marked {
-		for _, name := range []string{journalWitness, journalLink} {
+// removeJournal durably removes all files of the journal. hasLink is false if the journal is known to have no link.
+func (d *Dir) removeJournal(hasLink bool) error {
+	if hasLink {
+		for _, name := range []string{journalSentinel, journalLink} {
 			if err := d.fs.Remove(name); err != nil && !errors.Is(err, vfs.ErrNotExist) {
 				return err
 			}
@@ -76,39 +76,40 @@ func (d *Dir) removeJournal(marked bool) error {
 	return d.fs.SyncDir("")
 }
 
-// warnIfJournalLost is called if journalWitness is still there after the replay: both names of the
-// journal were removed then. The temporary file of the same name is not empty.
+// warnIfJournalLost is called if journalSentinel still exists after the replay, which means that both the journal and
+// its link were removed. It ignores a non-empty file, which is the stream list's temporary file of the same name.
 func (d *Dir) warnIfJournalLost() {
-	if text, err := readSmall(d.fs, journalWitness, false); err == nil && len(text) == 0 {
+	if text, err := readSmall(d.fs, journalSentinel, false); err == nil && len(text) == 0 {
 		d.warn(Warning{Message: "the journal was removed while the node was down", Path: journalLink,
 			Hint: "if the machine lost power or the disk failed, the last acknowledged records may be lost; " +
 				"exclude odradek-journal* from cleanup jobs"})
 	}
 }
 
-// orphanedEntries handles a journal of which only journalLink is left, given the names in the root.
-// It returns the entries that are safe to replay, or ErrJournalRemoved.
+// orphanedEntries handles a journal of which only journalLink remains. names lists the log directory. It returns the
+// entries that are safe to replay, or ErrJournalRemoved.
 func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]journalEntry, error) {
 	entries, err := d.readJournalAt(journalLink)
 	if err != nil {
 		return nil, err
 	}
-	lacking, overwritten, err := logs.compare(entries)
+	incomplete, overwritten, err := logs.compare(entries)
 	if err != nil {
 		return nil, err
 	}
 	otherBroker := overwritten || d.clean || slices.Contains(names, contract.CleanMark) ||
-		!slices.Contains(names, journalWitness)
+		!slices.Contains(names, journalSentinel)
 	w := Warning{Message: "the journal directory was removed while the node was down", Path: journalFolder}
 	switch {
-	case len(lacking) > 0 && !otherBroker:
+	case len(incomplete) > 0 && !otherBroker:
 		return nil, fmt.Errorf("%w, and the logs of %s lack acknowledged records that it held. The file %s still "+
 			"has them. If no other broker has run on this log directory since, restore them: in the log directory, "+
 			"run `mkdir -p %s && ln %s %s`. Otherwise, or to accept the loss, run `rm %s` there. Then start the "+
-			"node again, and exclude %s from cleanup jobs", ErrJournalRemoved, someOf(lacking), journalLink,
+			"node again, and exclude %s from cleanup jobs", ErrJournalRemoved, abbreviateList(incomplete), journalLink,
 			journalFolder, journalLink, journalFile, journalLink, journalFolder)
-	case len(lacking) > 0:
-		w.Hint = "another broker has run on this log directory, and the logs of " + someOf(lacking) + " differ " +
+	case len(incomplete) > 0:
+		w.Hint = "another broker has run on this log directory, and the logs of " + abbreviateList(incomplete) +
+			" differ " +
 			"from the write-ahead journal; if that broker started after a power loss without odradek recover, the " +
 			"last records of those logs are lost"
 	case otherBroker:
@@ -127,8 +128,8 @@ func (d *Dir) orphanedEntries(names []string, logs *journalTargets) ([]journalEn
 	return nil, nil
 }
 
-// someOf lists the first few names, and counts the others.
-func someOf(names []string) string {
+// abbreviateList lists the first few names, followed by the number of remaining ones.
+func abbreviateList(names []string) string {
 	const shown = 5
 	if len(names) <= shown {
 		return strings.Join(names, ", ")
@@ -136,9 +137,9 @@ func someOf(names []string) string {
 	return fmt.Sprintf("%s and %d more partitions", strings.Join(names[:shown], ", "), len(names)-shown)
 }
 
-// compare returns the partition directories whose logs lack bytes of the entries. overwritten is
-// true if a log has a different, valid batch in their place, which no power loss can cause.
-func (t *journalTargets) compare(entries []journalEntry) (lacking []string, overwritten bool, err error) {
+// compare returns the partition directories whose logs lack data that the entries contain. overwritten is true if a log
+// has a different valid batch at that position, which a power loss cannot cause.
+func (t *journalTargets) compare(entries []journalEntry) (incomplete []string, overwritten bool, err error) {
 	defer t.close()
 	err = t.each(entries, func(e *journalEntry, file vfs.File, _ bool) error {
 		size, err := file.Size()
@@ -158,11 +159,11 @@ func (t *journalTargets) compare(entries []journalEntry) (lacking []string, over
 			other, err := batchscan.New(file, e.path(), size, batchscan.ReaderChunk).Batch(e.pos + int64(at))
 			// A torn write can change the offset and the epoch, which the CRC does not cover.
 			overwritten = overwritten || err == nil && other.CRC != it.Batch.CRC
-			lacking = append(lacking, e.folder)
+			incomplete = append(incomplete, e.folder)
 			break
 		}
 		return nil
 	})
-	slices.Sort(lacking)
-	return slices.Compact(lacking), overwritten, err
+	slices.Sort(incomplete)
+	return slices.Compact(incomplete), overwritten, err
 }

@@ -37,7 +37,7 @@ func newRealDir(t *testing.T, wrap func(*osfs.FS) vfs.FS) *realDir {
 	return d
 }
 
-func cached(fs *osfs.FS) vfs.FS { return filecache.New(fs, filecache.Limits{}) }
+func withFileCache(fs *osfs.FS) vfs.FS { return filecache.New(fs, filecache.Limits{}) }
 
 // open recovers the directory as a new process would, and returns the end of log a.
 func (d *realDir) open(fs vfs.FS) (record.Offset, error) {
@@ -49,7 +49,7 @@ func (d *realDir) open(fs vfs.FS) (record.Offset, error) {
 	return d.logs[sid("a")].next, nil
 }
 
-func (d *realDir) restart() (record.Offset, error) { return d.open(cached(osfs.New(d.root))) }
+func (d *realDir) restart() (record.Offset, error) { return d.open(withFileCache(osfs.New(d.root))) }
 
 // sh runs a shell command in the directory. $A is the segment of log a.
 func (d *realDir) sh(command string) {
@@ -61,7 +61,7 @@ func (d *realDir) sh(command string) {
 	}
 }
 
-// losePower leaves of log a what its own syncs have covered, followed by other bytes.
+// losePower simulates a power loss. It cuts log a back to the data that its own syncs have covered, and appends more.
 func (d *realDir) losePower(more ...byte) {
 	first := stamped(spec{n: 1, pid: -1})
 	check(d.t, os.WriteFile(filepath.Join(d.root, "a-0", formats.LogName(0)), append(first, more...), 0o644))
@@ -75,17 +75,17 @@ func (d *realDir) wantWarning(text string) {
 	}
 }
 
-var cleanups = []string{"rm -r ./*-delete", "find . -name '*.deleted' -delete"}
+var cleanupCommands = []string{"rm -r ./*-delete", "find . -name '*.deleted' -delete"}
 
 // A cleanup after a power loss prevents startup, and both commands in the error message work as described.
 func TestCleanupAfterPowerLoss(t *testing.T) {
-	for _, cleanup := range cleanups {
+	for _, cleanup := range cleanupCommands {
 		for choice, want := range []record.Offset{3, 1} {
-			d := newRealDir(t, cached)
+			d := newRealDir(t, withFileCache)
 			d.losePower()
 			d.sh(cleanup)
 			var err error
-			for range 2 { // a supervisor's restart does not get past it
+			for range 2 { // a second start, as by a supervisor, must fail too
 				_, err = d.restart()
 				if !errors.Is(err, ErrJournalRemoved) || !strings.Contains(err.Error(), "of a-0 lack") {
 					t.Fatalf("%s: the start returns %v", cleanup, err)
@@ -104,7 +104,7 @@ type noLinks struct{ *osfs.FS }
 
 func (noLinks) Link(_, _ string) error { return vfs.ErrIO }
 
-// In other states of the journal, recovery neither fails nor undoes another broker's work.
+// For the other states of the journal, recovery must succeed and must not undo another broker's changes.
 func TestStartWithoutJournalDirectory(t *testing.T) {
 	foreign := stamped(spec{base: 1, n: 1, pid: -1, pad: 9})
 	for _, c := range []struct {
@@ -116,16 +116,18 @@ func TestStartWithoutJournalDirectory(t *testing.T) {
 		end     record.Offset
 		warning string
 	}{
-		{"cleanup after a kill", cached, false, nil, cleanups[0], 3, "no records are lost"},
-		{"only the link is removed", cached, true, nil, "rm " + journalLink, 3, ""},
-		{"both names are removed", cached, true, nil, "rm -r odradek-journal*", 1, "may be lost"},
-		{"written by an earlier release", cached, true, nil, "rm " + journalLink + " " + journalWitness, 3, ""},
-		{"an earlier release ran", cached, false, nil, "rm -r ./*-delete ./*.tmp", 3, ""},
-		{"an earlier release truncated", cached, true, nil, "rm -r ./*-delete ./*.tmp", 1, "another broker"},
-		{"Kafka truncated and stopped", cached, true, nil, cleanups[1] + "; touch " + contract.CleanMark, 1,
+		{"cleanup after a kill", withFileCache, false, nil, cleanupCommands[0], 3, "no records are lost"},
+		{"only the link is removed", withFileCache, true, nil, "rm " + journalLink, 3, ""},
+		{"both names are removed", withFileCache, true, nil, "rm -r odradek-journal*", 1, "may be lost"},
+		{"written by an earlier release", withFileCache, true, nil, "rm " + journalLink + " " + journalSentinel, 3, ""},
+		{"an earlier release ran", withFileCache, false, nil, "rm -r ./*-delete ./*.tmp", 3, ""},
+		{"an earlier release truncated", withFileCache, true, nil, "rm -r ./*-delete ./*.tmp", 1, "another broker"},
+		{"Kafka truncated and stopped", withFileCache, true, nil, cleanupCommands[1] + "; touch " + contract.CleanMark,
+			1,
 			"another broker"},
-		{"Kafka truncated and appended", cached, true, foreign, cleanups[1], 2, "another broker"},
-		{"no hard links", func(fs *osfs.FS) vfs.FS { return noLinks{fs} }, true, nil, cleanups[0], 1, "may be lost"},
+		{"Kafka truncated and appended", withFileCache, true, foreign, cleanupCommands[1], 2, "another broker"},
+		{"no hard links", func(fs *osfs.FS) vfs.FS { return noLinks{fs} }, true, nil, cleanupCommands[0], 1,
+			"may be lost"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			d := newRealDir(t, c.wrap)

@@ -22,12 +22,12 @@ const writebackStep = 256 << 10
 
 // journalWrite is the journal record of one group commit.
 type journalWrite struct {
-	journal *journal
-	fs      vfs.FS
-	parts   []journalled
-	size    int64
-	voids   bool
-	head    []byte // becomes journal.head once this record is durable
+	journal      *journal
+	fs           vfs.FS
+	parts        []journalSlice
+	size         int64
+	voids        bool
+	partialBlock []byte // becomes journal.partialBlock once this record is durable
 }
 
 // write writes the record to the journal file. The caller must sync the file afterwards.
@@ -38,9 +38,9 @@ func (w *journalWrite) write() error {
 			return err
 		}
 	}
-	head := int64(len(j.head))
-	length := head + w.end() - j.at // The length stays the same if an entry is skipped.
-	b := append(j.buffer(length), j.head...)[:head+recordHeader]
+	head := int64(len(j.partialBlock))
+	length := head + w.end() - j.writePos // The length stays the same if an entry is skipped.
+	b := append(j.buffer(length), j.partialBlock...)[:head+recordHeader]
 	for i := range w.parts {
 		b = w.appendEntry(b, &w.parts[i])
 	}
@@ -50,10 +50,10 @@ func (w *journalWrite) write() error {
 	binary.BigEndian.PutUint32(r[8:], uint32(len(r)-recordHeader))
 	binary.BigEndian.PutUint64(r[12:], j.seq)
 	binary.BigEndian.PutUint32(r[4:], crc32.Checksum(r[8:], batchscan.Castagnoli))
-	w.head = b[int64(len(b))/j.block()*j.block():]
+	w.partialBlock = b[int64(len(b))/j.block()*j.block():]
 	b = b[:length]
 	clear(b[head+w.size:])
-	at := j.partStart() + j.at - head
+	at := j.partStart() + j.writePos - head
 	n, err := j.file.WriteAt([][]byte{b}, at)
 	if err == nil && n != int64(len(b)) {
 		err = fmt.Errorf("%s: short write, %d of %d bytes written: %w", journalFile, n, len(b), vfs.ErrIO)
@@ -68,9 +68,9 @@ func (w *journalWrite) write() error {
 // zeros, like an append to a log (fill.go).
 func (w *journalWrite) end() int64 {
 	j := w.journal
-	end := j.at + w.size
-	if j.partStart()+end > j.length && w.size <= j.step/fillLarge {
-		end += j.step
+	end := j.writePos + w.size
+	if j.partStart()+end > j.length && w.size <= j.growStep/fillLarge {
+		end += j.growStep
 	}
 	return min((end+j.block()-1)/j.block()*j.block(), j.size)
 }
@@ -101,7 +101,7 @@ func (j *journal) buffer(size int64) []byte {
 
 // appendEntry appends a log's entry to the record. Data that was not copied is read back from the log's file, where it
 // was just written and is still in the page cache. If that data is not intact, the entry is skipped.
-func (w *journalWrite) appendEntry(b []byte, p *journalled) []byte {
+func (w *journalWrite) appendEntry(b []byte, p *journalSlice) []byte {
 	before := len(b)
 	b = append(b, p.id.Topic[:]...)
 	b = binary.BigEndian.AppendUint32(b, uint32(p.id.Partition))
@@ -126,7 +126,7 @@ func (w *journalWrite) appendEntry(b []byte, p *journalled) []byte {
 	at := len(b)
 	b = b[:at+int(p.to-p.from)]
 	if n, _ := p.file.ReadAt(b[at:], p.from); n < len(b)-at || !areBatches(b[at:]) {
-		p.unread = true
+		p.unreadable = true
 		return b[:before]
 	}
 	return b

@@ -17,8 +17,8 @@ type Role struct {
 	Partitions bool
 }
 
-// CheckLayout reports a directory that holds logs which its role excludes. metadataDir is the
-// configured place of the metadata log, for the message. It changes nothing.
+// CheckLayout returns an error if a directory holds logs that its role does not allow. metadataDir is the configured
+// location of the metadata log, and is used in the error message. CheckLayout changes no files.
 func CheckLayout(fs vfs.FS, role Role, metadataDir string) error {
 	if role.Metadata && role.Partitions {
 		return nil
@@ -47,7 +47,7 @@ func CheckLayout(fs vfs.FS, role Role, metadataDir string) error {
 	if len(partitions) > 0 {
 		return fmt.Errorf("the directory contains partitions (%s), but it is metadata.log.dir and is not in "+
 			"log.dirs: add it to log.dirs, or move the partition directories into one of log.dirs while the node "+
-			"is stopped", someOf(partitions))
+			"is stopped", abbreviateList(partitions))
 	}
 	return nil
 }

@@ -9,7 +9,8 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// Without this, the journal could never reuse a part, and every group commit would sync each segment.
+// The journal must release a log after its segment is synced. Otherwise it could never reuse a part, and every group
+// commit would sync each segment.
 func TestJournalReleasesSyncedLogs(t *testing.T) {
 	d := OpenDir(memory.New().Mount(), 0)
 	appendRound(d, 0, 1, "a", "b")

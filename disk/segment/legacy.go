@@ -7,9 +7,10 @@ import (
 	"odradek/disk/segment/batchscan"
 )
 
-// legacyGoesOn is goesOn for a message of format 0 or 1. It has no leader epoch, and the offsets
-// inside a wrapper look like a gap, so only the next offset can contradict it.
-func (r *recovery) legacyGoesOn(sc *batchscan.Scanner, b *record.Batch, next record.Offset) error {
+// checkLegacyContinuity checks that a message of format 0 or 1 continues the log, like goesOn for format 2. Such a
+// message has no leader epoch, and the offsets inside a compressed wrapper look like a gap, so only the offset of the
+// next batch can show that its offset is corrupt.
+func (r *recovery) checkLegacyContinuity(sc *batchscan.Scanner, b *record.Batch, next record.Offset) error {
 	if b.BaseOffset == r.log.next {
 		return nil
 	}

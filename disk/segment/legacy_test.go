@@ -16,7 +16,8 @@ import (
 	"odradek/net/codec"
 )
 
-// eachLegacySegment runs a test with each segment that Kafka's classes have written: offsets 0 to 11.
+// eachLegacySegment runs a test with each test segment in a legacy format. Kafka's classes wrote them, with offsets 0
+// to 11.
 func eachLegacySegment(t *testing.T, test func(t *testing.T, data []byte, batches []record.Batch)) {
 	paths, _ := filepath.Glob("../../core/record/testdata/legacy/*.segment")
 	if len(paths) != 8 {

@@ -12,18 +12,18 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Part is the bytes from Pos to End of one segment file: its batches that end at an offset from From up to, but not
-// including, To. A Part can outlive its View.
+// Part is the byte range from Pos to End of one segment file. It holds the batches whose last offsets are from From up
+// to, but not including, To. A Part remains valid after its View is released.
 type Part struct {
 	From, To record.Offset
-	Base     record.Offset // of the segment
+	Base     record.Offset // base offset of the segment
 	Pos, End int64
 
 	file vfs.File
 	cuts uint32
 }
 
-// Parts divides a range of offsets by segment.
+// Parts splits a range of offsets into one Part per segment.
 func (v *View) Parts(from, to record.Offset) (parts []Part, err error) {
 	if from < to && (v.count() == 0 || from < v.segment(0).base || to > v.next) {
 		return nil, fmt.Errorf("%s no longer has the offsets from %d to %d", v.folder, from, to)
@@ -48,7 +48,7 @@ func (v *View) Parts(from, to record.Offset) (parts []Part, err error) {
 	return parts, nil
 }
 
-// position returns where the first batch begins that ends at or after an offset.
+// position returns the file position of the first batch that ends at or after an offset.
 func (v *View) position(s *segment, offset record.Offset) (int64, error) {
 	if offset <= s.base {
 		return 0, nil
@@ -80,11 +80,11 @@ func (v *View) Aborted(from, to record.Offset) ([]stream.AbortedTxn, error) {
 	return v.aborted(from, to)
 }
 
-// Damage reads the segments of a range of offsets as a scrub does, and returns the first damage that touches it.
+// Damage verifies the segments of a range of offsets, and returns the first corrupt range that overlaps or adjoins it.
 func (v *View) Damage(from, to record.Offset) (lost contract.OffsetRange, found bool) {
 	for i := range v.count() {
 		s := v.segment(i)
-		w := walk{s: s, path: v.path(s), next: s.base, buf: new([]byte)}
+		w := segmentReader{s: s, path: v.path(s), next: s.base, buf: new([]byte)}
 		for s.next > from && s.base < to && !w.ended() && w.next <= to {
 			_, h, err := w.nextBatches(walkChunk)
 			if err != nil {

@@ -11,14 +11,16 @@ import (
 	"odradek/disk/vfs"
 )
 
-// After a failed fsync and a restart without a reboot, a file can read correctly from the page
-// cache although the disk lacks its bytes (decision 37). So after an unclean stop, recovery
-// reconciles each file that it keeps and that no successful sync is known to cover.
+// After a failed fsync and a process restart without a reboot, reads of a file can return correct data from the page
+// cache although that data is not on disk (decision 37). To reconcile a file is to rewrite such data, so that the next
+// sync writes it to disk. After an unclean shutdown, recovery reconciles each file that it keeps, unless the file is
+// known to have been synced.
 //
-// Files that get their name only after their sync need nothing: slots, metadata snapshots,
-// compacted segments, and every segment but the last.
+// Some files are known to be synced because they get their final name only after a successful sync: checkpoint and
+// other small state files, metadata snapshots and compacted segments. The same holds for every segment but the last,
+// which was synced before the next one got its name.
 
-// reconcile makes sure that the next sync of a file covers all that it reads from an offset on.
+// reconcile ensures that the next sync of a file makes all of its readable data durable, starting at position from.
 func (d *Dir) reconcile(file vfs.File, path string, from int64) (written bool, err error) {
 	done, err := vfs.Reconcile(file, from)
 	if done.Lost && err == nil {
@@ -43,8 +45,8 @@ func (d *Dir) reconcilePath(path string) error {
 	return err
 }
 
-// clearErrors discards the write-back errors of the previous process, given the names in the root.
-// Otherwise the first SyncAll would report them, and the directory would go offline once more.
+// clearErrors discards the writeback errors from the previous process. Otherwise the first SyncAll would report them,
+// and the log directory would go offline again. names lists the log directory.
 func (d *Dir) clearErrors(names []string) {
 	if fs, ok := d.fs.(vfs.ErrorClearer); ok && !d.clean && !d.cleared && slices.Contains(names, formats.StreamsFile) {
 		d.cleared = true
@@ -52,9 +54,9 @@ func (d *Dir) clearErrors(names []string) {
 	}
 }
 
-// reconcileTail reconciles the part of the current segment that recovery is about to scan. next is
-// the base of the following segment, or NoOffset. Apache Kafka does not sync a segment before it
-// rolls, so in a directory of Kafka's every scanned segment counts.
+// reconcileTail reconciles the part of the current segment that recovery is about to scan. next is the base offset of
+// the following segment, or NoOffset. Apache Kafka does not sync a segment before it rolls, so in a log directory that
+// Kafka wrote, every scanned segment is reconciled.
 func (r *recovery) reconcileTail(sc *batchscan.Scanner, next record.Offset) error {
 	if r.dir.clean || next != record.NoOffset && r.dir.list.known {
 		return nil
@@ -71,7 +73,7 @@ func (r *recovery) reconcileState(names []string) error {
 	if first < 0 {
 		return nil
 	}
-	if s := l.last(); r.dir.clean { // the clean stop did not cover this log, and reconcileTail skipped it
+	if s := l.last(); r.dir.clean { // the clean shutdown did not sync this log, but reconcileTail skipped it
 		if _, err := r.dir.reconcile(s.file, l.path(s.base), 0); err != nil {
 			return err
 		}

@@ -63,7 +63,7 @@ func (w *syncWorkload) do(logs []formats.ListedStream, fill func(op *contract.Di
 	}
 }
 
-func (w *syncWorkload) kind(logs []formats.ListedStream, kind contract.DiskKind) {
+func (w *syncWorkload) runOp(logs []formats.ListedStream, kind contract.DiskKind) {
 	w.do(logs, func(op *contract.DiskOp) { op.Kind = kind })
 }
 
@@ -77,7 +77,7 @@ func (w *syncWorkload) append(logs []formats.ListedStream, pad int, sync bool) {
 
 // checkpoint moves the recovery points to the log ends, and stores the quorum state.
 func (w *syncWorkload) checkpoint(logs []formats.ListedStream) {
-	w.kind(logs, contract.DiskCheckpoint)
+	w.runOp(logs, contract.DiskCheckpoint)
 	var points []contract.CheckpointEntry
 	for _, l := range logs {
 		points = append(points, contract.CheckpointEntry{Topic: l.Topic, Offset: w.next[l.ID]})
@@ -89,14 +89,14 @@ func (w *syncWorkload) checkpoint(logs []formats.ListedStream) {
 
 func (w *syncWorkload) run() {
 	all := workloadLogs
-	w.kind(all, contract.DiskCreate)
+	w.runOp(all, contract.DiskCreate)
 	for range 3 { // the first group commit syncs the segments, the others go into the journal
 		w.append(all, 100, true)
 	}
 	w.checkpoint(all[:2])
-	w.kind(all, contract.DiskRoll) // synced before the roll
+	w.runOp(all, contract.DiskRoll) // synced before the roll
 	w.append(all, 5000, false)
-	w.kind(all, contract.DiskRoll) // synced after the roll
+	w.runOp(all, contract.DiskRoll) // synced after the roll
 	w.append(all, 100, true)
 	w.append(all, 100, true)
 	w.checkpoint(all) // by SyncAll
@@ -104,7 +104,7 @@ func (w *syncWorkload) run() {
 	w.checkpoint(all[1:2])
 }
 
-// failingDirSyncFS fails one directory sync and leaves the names pending.
+// failingDirSyncFS fails one directory sync and leaves the directory entries unsynced.
 type failingDirSyncFS struct {
 	vfs.FS
 	failAt func() bool
@@ -136,13 +136,14 @@ func (w *syncWorkload) failSync(disk *memory.Disk, n int) (failed memory.Op, ok 
 	return failed, ok
 }
 
-// finish restarts, writes on, loses the power, and checks what is left.
-func (w *syncWorkload) finish(disk *memory.Disk) {
+// restartAndVerify restarts, appends more records, simulates a power loss, and checks that the acknowledged records
+// survive.
+func (w *syncWorkload) restartAndVerify(disk *memory.Disk) {
 	disk.Crash()
 	if !w.start(disk.Mount()) {
 		w.t.Fatal("the restart fails")
 	}
-	w.kind(workloadLogs, contract.DiskCreate)
+	w.runOp(workloadLogs, contract.DiskCreate)
 	w.checkpoint(workloadLogs) // before any append, so that the old snapshots are kept
 	cached := filesOf(disk, "")
 	for name, data := range cached {
@@ -194,10 +195,11 @@ func TestRestartAfterEachFailedSync(t *testing.T) {
 			}
 			t.Logf("%s %s has failed", failed.Kind, failed.Path)
 			hit = append(hit, fmt.Sprint(failed.Kind, " ", failed.Path))
-			if failed.Kind != memory.OpSyncData { // a file system that loses names shuts down until it is remounted
+			// A file system that has lost directory entries stays unusable until it is remounted.
+			if failed.Kind != memory.OpSyncData {
 				disk.PowerLoss(memory.NothingReaches)
 			}
-			w.finish(disk)
+			w.restartAndVerify(disk)
 		})
 	}
 	for _, want := range []string{"a-0/" + formats.LogName(0), stream.MetadataName + "-0/" + formats.LogName(0),
@@ -220,7 +222,7 @@ func TestRestartAfterEachFailedDirectorySync(t *testing.T) {
 				w.run()
 			}
 			more = left <= 0
-			w.finish(disk)
+			w.restartAndVerify(disk)
 		})
 	}
 }

@@ -157,7 +157,7 @@ func (r *recovery) run(names []string) error {
 	if err = r.reconcileState(names); err != nil {
 		return err
 	}
-	if err = r.settleEpochs(); err != nil {
+	if err = r.completeEpochs(); err != nil {
 		return err
 	}
 	if err = r.settleIndexes(names); err != nil {
@@ -305,7 +305,7 @@ func (r *recovery) goesOn(sc *batchscan.Scanner, b *record.Batch, next record.Of
 			b.BaseOffset, next))
 	}
 	if b.Legacy {
-		return r.legacyGoesOn(sc, b, next)
+		return r.checkLegacyContinuity(sc, b, next)
 	}
 	if b.BaseOffset >= r.from && b.LeaderEpoch < r.epoch {
 		return batchscan.Flaw(fmt.Sprintf("leader epoch %d is lower than the previous epoch %d", b.LeaderEpoch,

@@ -51,7 +51,7 @@ func (r *recovery) openAborted(names []string, next record.Offset) error {
 		return err
 	}
 	s.txns.count = int32(size / formats.TxnEntry)
-	kept, err := s.txns.below(s.base, r.from)
+	kept, err := s.txns.countBelow(s.base, r.from)
 	var damage corrupt
 	if err != nil && !errors.As(err, &damage) {
 		return err

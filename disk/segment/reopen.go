@@ -136,7 +136,7 @@ func (d *Dir) empty(l *Log, base record.Offset, aside []contract.OffsetRange, st
 
 // truncated carries a Truncate out and tells what the log is now.
 func (d *Dir) truncated(l *Log, op *contract.DiskOp) (contract.Event, error) {
-	err := d.void(l)
+	err := d.voidEntries(l)
 	if err != nil {
 		return contract.Event{}, err
 	}

@@ -21,11 +21,11 @@ const repairSuffix = ".mended" + formats.CleanedSuffix
 
 // segmentRepair is the repair of one segment in progress.
 type segmentRepair struct {
-	id   stream.ID
-	out  *rewritten
-	pos  int64 // position in the corrupt file up to which data has been copied or skipped
-	hole *hole // the range that the core must supply next, or nil
-	kept bool  // the log owns the file until its Swap
+	id         stream.ID
+	out        *segmentCopy
+	pos        int64 // position in the corrupt file up to which data has been copied or skipped
+	hole       *hole // the range that the core must supply next, or nil
+	handedOver bool  // the log owns the file until its Swap
 }
 
 // repair runs one step of a repair.
@@ -34,7 +34,7 @@ func (u *Upkeep) repair(id stream.ID, plan *contract.Mend) (*contract.Mended, []
 	if plan.Drop {
 		return out, u.abortRepair()
 	}
-	if u.activeRepair != nil && u.activeRepair.kept { // The file has been swapped in.
+	if u.activeRepair != nil && u.activeRepair.handedOver { // The file has been swapped in.
 		u.activeRepair = nil
 	}
 	v, done, ok := u.host.View(id)
@@ -54,7 +54,7 @@ func (u *Upkeep) repair(id stream.ID, plan *contract.Mend) (*contract.Mended, []
 }
 
 func (u *Upkeep) repairStep(v *View, plan *contract.Mend, out *contract.Mended) error {
-	s, bound := v.closedSegmentAt(plan.Base)
+	s, nextBase := v.closedSegmentAt(plan.Base)
 	if s == nil {
 		return fmt.Errorf("%w: %s: no closed segment begins at offset %d", errRetryLater, v.folder, plan.Base)
 	}
@@ -72,8 +72,8 @@ func (u *Upkeep) repairStep(v *View, plan *contract.Mend, out *contract.Mended) 
 	if err := m.fill(plan.Batches); err != nil {
 		return err
 	}
-	w := walk{s: s, path: v.path(s), pos: m.pos, next: m.out.next, buf: &u.repairBuf}
-	if err := m.copyIntact(&w, bound, plan.Bytes); err != nil {
+	w := segmentReader{s: s, path: v.path(s), pos: m.pos, next: m.out.next, buf: &u.repairBuf}
+	if err := m.copyIntact(&w, nextBase, plan.Bytes); err != nil {
 		return err
 	}
 	switch {
@@ -106,8 +106,8 @@ func (m *segmentRepair) fill(batches []byte) error {
 }
 
 // copyIntact copies about the given number of bytes of intact batches, and stops at a corrupt range. A gap between the
-// last batch and the next segment, which starts at bound, also counts as corrupt.
-func (m *segmentRepair) copyIntact(w *walk, bound record.Offset, bytes int64) error {
+// last batch and the next segment, which starts at nextBase, also counts as corrupt.
+func (m *segmentRepair) copyIntact(w *segmentReader, nextBase record.Offset, bytes int64) error {
 	defer func() { m.pos = w.pos }()
 	for m.hole == nil && bytes > 0 && !w.ended() {
 		batches, h, err := w.nextBatches(bytes)
@@ -127,8 +127,8 @@ func (m *segmentRepair) copyIntact(w *walk, bound record.Offset, bytes int64) er
 			bytes -= int64(len(batches))
 		}
 	}
-	if m.hole == nil && w.ended() && m.out.next < bound {
-		m.hole = &hole{OffsetRange: contract.OffsetRange{From: m.out.next, To: bound}}
+	if m.hole == nil && w.ended() && m.out.next < nextBase {
+		m.hole = &hole{OffsetRange: contract.OffsetRange{From: m.out.next, To: nextBase}}
 	}
 	return nil
 }
@@ -144,10 +144,11 @@ func (u *Upkeep) finishRepair(s *segment) error {
 	}
 	u.host.With(m.out.dir.id, m.id, func(d *Dir) {
 		if l := d.logs[m.id]; l != nil && d.fenced == nil && l.folder == m.out.folder {
-			l.mended, m.kept = &cleaned{segment: m.out.segment, last: m.out.base, suffix: repairSuffix}, true
+			l.mended, m.handedOver = &replacementFile{segment: m.out.segment, last: m.out.base, suffix: repairSuffix},
+				true
 		}
 	})
-	if !m.kept {
+	if !m.handedOver {
 		return errors.New("the log no longer exists")
 	}
 	return nil
@@ -160,15 +161,15 @@ func (u *Upkeep) abortRepair() []contract.Event {
 		return nil
 	}
 	d := m.out.dir
-	if m.kept {
+	if m.handedOver {
 		u.host.With(d.id, m.id, func(d *Dir) {
 			if l := d.logs[m.id]; l != nil && l.mended != nil {
-				l.mended, m.kept = nil, false
+				l.mended, m.handedOver = nil, false
 			}
 		})
 	}
 	switch {
-	case m.kept:
+	case m.handedOver:
 	case d.failed.Load():
 		m.out.close()
 	default:

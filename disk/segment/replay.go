@@ -56,7 +56,7 @@ func (d *Dir) Replay(others []*Dir) (bytes int64, err error) {
 	if bytes, err = logs.apply(entries); err != nil {
 		return bytes, err
 	}
-	return bytes, d.removeJournal(marked || slices.Contains(names, journalWitness))
+	return bytes, d.removeJournal(marked || slices.Contains(names, journalSentinel))
 }
 
 // readJournalAt returns the entries of the journal at a path, oldest first.

@@ -12,7 +12,8 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// The journal can have entries of several logs that have used one directory name. Only those of the last one count.
+// The journal can have entries for several logs that have used the same directory name. Replay must apply only the
+// entries of the last log.
 func TestReplayIntoAReusedDirectory(t *testing.T) {
 	for name, ids := range map[string][]stream.ID{ // any order: independent
 		"a recreated topic":             {sid("x"), sid("y")},
@@ -28,7 +29,8 @@ func TestReplayIntoAReusedDirectory(t *testing.T) {
 	}
 }
 
-// replayReused gives the directory a-0 to each of some logs in turn. growth is added to their batches' record counts.
+// replayReused creates the logs in ids one after another in the directory a-0, and checks the replay after a power
+// loss. The batches of each log have growth more records than those of the previous log.
 func replayReused(t *testing.T, ids []stream.ID, growth int) {
 	disk := memory.New()
 	d := OpenDirWith(disk.Mount(), 0, Options{JournalLeast: 1})

@@ -5,8 +5,8 @@ import (
 	"odradek/disk/segment/prewrite"
 )
 
-// Reserve assigns each run the end of its log's active segment. It skips a log that has no segment, or that still
-// has prewritten batches.
+// Reserve assigns each run a position at the end of its log's active segment. It skips a log that has no segment or
+// that still has prewritten batches.
 func (d *Dir) Reserve(runs []prewrite.Run) {
 	for i := range runs {
 		r := &runs[i]
@@ -18,7 +18,8 @@ func (d *Dir) Reserve(runs []prewrite.Run) {
 	}
 }
 
-// Confirm must follow the writes of reserved runs, before Write. A failed write takes the directory offline.
+// Confirm records the results of writing the reserved runs. Call it before Write. A failed write takes the log
+// directory offline.
 func (d *Dir) Confirm(runs []prewrite.Run, events []contract.Event) []contract.Event {
 	for i := 0; i < len(runs) && d.fenced == nil; i++ {
 		if r := &runs[i]; r.Err != nil {

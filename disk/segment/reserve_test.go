@@ -13,7 +13,7 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// Whatever else uses the directory between the steps of a prewrite, the log ends up with all batches.
+// The log must contain all batches, whichever other work runs between the steps of a prewrite.
 func TestPrewriteWithOtherWorkInBetween(t *testing.T) {
 	others := map[string]func(*Dir){
 		"nothing": func(*Dir) {},
@@ -26,7 +26,7 @@ func TestPrewriteWithOtherWorkInBetween(t *testing.T) {
 	for name, other := range others { // any order: independent
 		for after := range 3 {
 			disk := memory.New()
-			d, ops, want := catchingUp(t, disk)
+			d, ops, want := newCatchUpFixture(t, disk)
 			var set prewrite.Set
 			set.Gather(ops)
 			steps := []func(){func() { d.Reserve(set.Runs) }, set.Runs[0].Write, func() { d.Confirm(set.Runs, nil) }}
@@ -44,7 +44,7 @@ func TestPrewriteWithOtherWorkInBetween(t *testing.T) {
 }
 
 func TestFailedPrewriteTakesDirectoryOffline(t *testing.T) {
-	d, ops, _ := catchingUp(t, memory.New())
+	d, ops, _ := newCatchUpFixture(t, memory.New())
 	var set prewrite.Set
 	set.Gather(ops)
 	d.Reserve(set.Runs)

@@ -9,27 +9,28 @@ import (
 	"odradek/disk/vfs"
 )
 
-// rewritten is a new copy of a segment that is still in use. It is written to another log directory, or to replace the
-// original. Its indexes are rebuilt from its batches.
-type rewritten struct {
+// segmentCopy is a new copy of a segment that is still in use. It is written to another log directory, or to replace
+// the original. Its indexes are rebuilt from its batches.
+type segmentCopy struct {
 	segment
 	dir    *Dir // used for its file system
 	folder string
 	suffix string // suffix of its file names
 
-	// source and sourceCuts identify the original. A different file or a truncation makes it a different segment.
-	source     vfs.File
-	sourceCuts uint32
+	// source and sourceTruncations identify the original. If its file is replaced or truncated, the copy no longer
+	// matches it.
+	source            vfs.File
+	sourceTruncations uint32
 }
 
 // rewrite starts a copy of source with an empty file.
-func (d *Dir) rewrite(source *segment, dir, suffix string, x stream.IndexLimits) (*rewritten, error) {
+func (d *Dir) rewrite(source *segment, dir, suffix string, x stream.IndexLimits) (*segmentCopy, error) {
 	file, err := d.createNew(dir + "/" + formats.LogName(source.base) + suffix)
 	if err != nil {
 		return nil, err
 	}
-	r := &rewritten{segment: newSegment(source.base, file), dir: d, folder: dir, suffix: suffix,
-		source: source.file, sourceCuts: source.cuts}
+	r := &segmentCopy{segment: newSegment(source.base, file), dir: d, folder: dir, suffix: suffix,
+		source: source.file, sourceTruncations: source.cuts}
 	switch {
 	case source.limit != nil:
 		r.limit = source.limit
@@ -42,13 +43,15 @@ func (d *Dir) rewrite(source *segment, dir, suffix string, x stream.IndexLimits)
 }
 
 // isCopyOf reports whether s still starts with the data that was copied from it.
-func (r *rewritten) isCopyOf(s *segment) bool { return s.file == r.source && s.cuts == r.sourceCuts }
+func (r *segmentCopy) isCopyOf(s *segment) bool {
+	return s.file == r.source && s.cuts == r.sourceTruncations
+}
 
-func (r *rewritten) pathOf(name string) string { return r.folder + "/" + name + r.suffix }
+func (r *segmentCopy) pathOf(name string) string { return r.folder + "/" + name + r.suffix }
 
 // add appends verified batches and starts writing them to disk. Syncing everything at the end instead would delay the
 // syncs of other logs.
-func (r *rewritten) add(batches []byte) error {
+func (r *segmentCopy) add(batches []byte) error {
 	at := int64(r.size)
 	if err := writeWhole(r.file, batches, at); err != nil {
 		return err
@@ -64,7 +67,7 @@ func (r *rewritten) add(batches []byte) error {
 
 // end writes the indexes and syncs them together with the batches and the files named in more. It does not sync the
 // directory. sealed means that nothing more will be appended.
-func (r *rewritten) end(source *segment, sealed bool, more ...string) error {
+func (r *segmentCopy) end(source *segment, sealed bool, more ...string) error {
 	if r.limit = nil; sealed {
 		r.index.addTime(r.maxTS, r.maxAt)
 	}
@@ -86,7 +89,7 @@ func (r *rewritten) end(source *segment, sealed bool, more ...string) error {
 	return r.dir.syncTogether([]vfs.File{r.file, r.txns.file}, append(more, offsets, times))
 }
 
-func (r *rewritten) copyAborted(from *txnIndex) (err error) {
+func (r *segmentCopy) copyAborted(from *txnIndex) (err error) {
 	text := make([]byte, int(from.count)*formats.TxnEntry)
 	if n, err := from.file.ReadAt(text, 0); n < len(text) {
 		return sourceReadError(formats.TxnIndexName(r.base), err)
@@ -112,10 +115,11 @@ func (d *Dir) syncTogether(files []vfs.File, paths []string) error {
 	return errors.Join(vfs.SyncFiles(d.fs, files)...)
 }
 
-func (r *rewritten) close() { _ = (&cleaned{segment: r.segment}).close() } // The copy was never reported as durable.
+// The copy was never reported as durable.
+func (r *segmentCopy) close() { _ = (&replacementFile{segment: r.segment}).close() }
 
 // remove closes the copy and removes its files.
-func (r *rewritten) remove() error {
+func (r *segmentCopy) remove() error {
 	r.close()
 	return r.dir.removeIfExist(r.pathOf(formats.LogName(r.base)), r.pathOf(formats.IndexName(r.base)),
 		r.pathOf(formats.TimeIndexName(r.base)),

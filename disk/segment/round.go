@@ -78,7 +78,7 @@ func (d *Dir) BeginSync() *Round {
 		if s := l.last(); s != nil {
 			r.streams[at].file, r.streams[at].size = s.file, int64(s.size)
 		}
-		if _, can := l.journalled(); can && r.journal != nil {
+		if _, can := l.nextJournalSlice(); can && r.journal != nil {
 			r.streams[at].journalled = true
 			l.wanted, l.asked = false, false
 			continue // its file stays dirty: whoever needs that durable itself syncs it
@@ -159,7 +159,7 @@ func (r *Round) Write() bool {
 		if !s.journalled {
 			continue
 		}
-		if full || r.journal.parts[part].unread {
+		if full || r.journal.parts[part].unreadable {
 			s.journalled = false
 			r.steps = append(r.steps, roundStep{file: s.file, stream: i})
 		}

@@ -5,15 +5,15 @@ import (
 	"odradek/core/stream"
 )
 
-// While free space is scarce, a directory does without the space that only makes writes faster:
-// the journal, zero-filled steps and preallocated blocks (decision 39).
+// When free disk space is low, a log directory stops using the space that only makes writes faster: the journal,
+// zero-filled regions and preallocated blocks (decision 39).
 
-// SetScarce stops or resumes the use of the journal and of zero-filled steps.
+// SetScarce sets whether free disk space is low. While it is, the Dir uses neither the journal nor zero-filling.
 func (d *Dir) SetScarce(scarce bool) {
 	if scarce && !d.scarce {
 		d.journal.linger = 0
 		for _, l := range d.logs { // any order: independent
-			// A process that crashed may have preallocated blocks that this one does not know of.
+			// A previous process that crashed may have preallocated blocks that this process has not recorded.
 			if s := l.last(); s != nil && stream.Room(int64(s.size)) > 0 {
 				s.room = max(s.room, int64(s.size)+1)
 			}
@@ -22,9 +22,9 @@ func (d *Dir) SetScarce(scarce bool) {
 	d.scarce = scarce
 }
 
-// Reclaim frees that space. Call it repeatedly while space is scarce, and begin a group commit after each call: the
-// journal can only be removed after a group commit has synced the logs that depend on it. busy reports the streams that
-// may be written concurrently (see Ahead); these are skipped.
+// Reclaim frees the journal and the preallocated space. Call it repeatedly while disk space is low, and begin a group
+// commit after each call, because the journal can be removed only after a group commit has synced the logs that depend
+// on it. Reclaim skips the streams for which busy returns true, which may be written concurrently (see Ahead).
 func (d *Dir) Reclaim(busy func(stream.ID) bool, events []contract.Event) []contract.Event {
 	if !d.scarce || d.fenced != nil || d.closes {
 		return events

@@ -33,13 +33,13 @@ func TestNoRecordIsLostWhenTheJournalIsReclaimed(t *testing.T) {
 		}
 		for range 5 + rng.IntN(30) {
 			runRandomCommit(d, list, rng, &lost)
-			had := d.journal.file != nil
+			hadJournal := d.journal.file != nil
 			d.SetScarce(rng.IntN(3) == 0)
 			for range rng.IntN(3) {
 				d.syncAll()
 				d.Reclaim(noneBusy, nil)
 			}
-			if _, err := disk.Data(journalFile); had && err != nil {
+			if _, err := disk.Data(journalFile); hadJournal && err != nil {
 				removed++
 			}
 		}
@@ -87,7 +87,8 @@ func TestZeroFilledStepsAreReclaimed(t *testing.T) {
 	}
 }
 
-// With any other error code, the core would not compact the log again before a restart.
+// A compaction that runs out of disk space must return a retriable error. With any other error code, the core would not
+// compact the log again until a restart.
 func TestCompactionWithoutSpaceCanBeRetried(t *testing.T) {
 	w := newCleanLog()
 	var builder record.Builder
@@ -102,13 +103,13 @@ func TestCompactionWithoutSpaceCanBeRetried(t *testing.T) {
 	w.roll()
 	plan, _ := w.plan(0, 1<<20)
 	v, _ := w.dir.View(sid("a"))
-	c, err := w.dir.Clean(&v, plan, xorBoth{})
+	c, err := w.dir.Clean(&v, plan, xorCompressor{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.disk.SetQuota(w.disk.Used())
-	for tell := false; !tell; {
-		_, tell = c.Step()
+	for notify := false; !notify; {
+		_, notify = c.Step()
 	}
 	events := w.dir.Keep(1, c, nil)
 	if got := events[len(events)-1].Compacted; got.Err != errcode.OffsetNotAvailable || w.dir.Err() != nil {

@@ -17,7 +17,7 @@ func (u *Upkeep) scrub(id stream.ID, plan *contract.Scrub) *contract.Scrubbed {
 		return &contract.Scrubbed{Done: true}
 	}
 	out := &contract.Scrubbed{}
-	w := walk{s: s, path: v.path(s), pos: int64(plan.Pos), next: plan.Next, buf: &u.scrubBuf}
+	w := segmentReader{s: s, path: v.path(s), pos: int64(plan.Pos), next: plan.Next, buf: &u.scrubBuf}
 	for out.Read < plan.Bytes && !w.ended() {
 		batches, h, err := w.nextBatches(plan.Bytes - out.Read)
 		if h != nil {

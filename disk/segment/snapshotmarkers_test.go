@@ -22,7 +22,7 @@ func (w *cleanLog) writeKey(t *testing.T, pid record.ProducerID) {
 	var builder record.Builder
 	builder.Reset(spec)
 	builder.Append(w.now, []byte("key"), []byte("value"), nil)
-	b, err := builder.Build(xorBoth{})
+	b, err := builder.Build(xorCompressor{})
 	check(t, err)
 	b.Data = bytes.Clone(b.Data)
 	w.dir.writeAll([]contract.DiskOp{w.append(b)})
@@ -45,8 +45,9 @@ func (w *cleanLog) markers(t *testing.T) (count int) {
 	return count
 }
 
-// A transaction is open at the recovery point, and compaction later removes its records. Recovery must still find
-// the end of that transaction. The marker of a transaction that no snapshot knows is removed as usual.
+// A transaction is open at the recovery point, and compaction later removes its records. Recovery must still find the
+// marker that ends that transaction. Compaction removes a marker as usual if its transaction is not open in any
+// snapshot.
 func TestCompactionKeepsMarkersThatRecoveryNeeds(t *testing.T) {
 	for _, commit := range []bool{true, false} {
 		for _, rolls := range []bool{true, false} {
@@ -68,7 +69,7 @@ func TestCompactionKeepsMarkersThatRecoveryNeeds(t *testing.T) {
 				end(1)
 				w.writeKey(t, 1)
 				end(1)
-				for range 4 { // the records, then the markers' delete horizon, then the markers
+				for range 4 { // successive passes remove the records, set the delete horizon and remove the markers
 					w.writeKey(t, 0)
 					w.roll()
 					w.now += 10

@@ -30,7 +30,7 @@ func (l *Log) writePending() error {
 	}
 	l.markDirty(s.file) // Mark first, because a failed write may also have modified the file.
 	size := l.gathered()
-	if err := l.put(s, size); err != nil {
+	if err := l.writeBuffered(s, size); err != nil {
 		return err
 	}
 	l.placed = int64(s.size) + size

@@ -14,10 +14,10 @@ import (
 
 var spreadTopics = []string{"a", "b", "c"}
 
-// spreading returns a Dir that writes to its three logs in reverse order, their next Appends, and the expected contents
-// of each file.
-func spreading(t *testing.T, disk *memory.Disk) (d *Dir, ops []contract.DiskOp, want []byte) {
-	_, appends, all := catchingUp(t, memory.New())
+// newParallelWriteFixture returns a Dir that writes to its three logs in reverse order, their next Appends, and the
+// expected contents of each file.
+func newParallelWriteFixture(t *testing.T, disk *memory.Disk) (d *Dir, ops []contract.DiskOp, want []byte) {
+	_, appends, all := newCatchUpFixture(t, memory.New())
 	d = openDir(disk.Mount())
 	d.SpreadWrites(len(spreadTopics), func(n int, do func(int)) {
 		for i := n - 1; i >= 0; i-- {
@@ -36,7 +36,7 @@ func spreading(t *testing.T, disk *memory.Disk) (d *Dir, ops []contract.DiskOp, 
 
 func TestSpreadWritesEachLogOnce(t *testing.T) {
 	disk := memory.New()
-	d, ops, want := spreading(t, disk)
+	d, ops, want := newParallelWriteFixture(t, disk)
 	var written []string
 	disk.Before = func(op memory.Op) error {
 		if op.Kind == memory.OpWrite && strings.HasSuffix(op.Path, ".log") {
@@ -59,7 +59,7 @@ func TestSpreadWritesEachLogOnce(t *testing.T) {
 // A failed write is not retried, and its log's append is not reported as written.
 func TestFailedSpreadWriteFences(t *testing.T) {
 	disk := memory.New()
-	d, ops, _ := spreading(t, disk)
+	d, ops, _ := newParallelWriteFixture(t, disk)
 	failed := false
 	disk.Before = func(op memory.Op) error {
 		if !failed && strings.HasPrefix(op.Path, "b-") {

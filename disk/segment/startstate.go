@@ -11,9 +11,10 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Recovery cannot rebuild the producers and leader epochs below the first segment. This file keeps them durable.
+// Recovery cannot rebuild the producer state and the leader epochs for offsets below the first segment, so the
+// functions in this file store them durably.
 
-// writeStartState durably writes the state below the end of a log that has no segments. It may be nil.
+// writeStartState durably writes the producer state and leader epochs of a log that has no segments. state may be nil.
 func (d *Dir) writeStartState(l *Log, state *contract.LogState) error {
 	if state == nil {
 		if l.epochs != nil { // the file is empty already
@@ -44,8 +45,9 @@ func (d *Dir) removeEpochs(l *Log) error {
 	return d.fs.SyncDir(l.folder)
 }
 
-// replaceEpochs replaces the leader epoch file. It syncs the content first if the file describes offsets that only
-// the object store has. Other logs keep at most the epoch of the offset before their first segment.
+// replaceEpochs replaces the leader epoch file. It syncs the new content first if the file describes offsets that exist
+// only in tiered storage. For a log without tiered storage, the epochs begin at most one offset before the first
+// segment.
 func (d *Dir) replaceEpochs(l *Log, epochs []stream.EpochStart) error {
 	tiered := false
 	if len(epochs) > 0 && len(l.segs) > 0 {
@@ -72,9 +74,9 @@ func (d *Dir) syncEpochs(l *Log) error {
 	return d.fs.SyncDir(l.folder)
 }
 
-// settleEpochs adds the epochs below the first segment to those that recovery has read. It rewrites a file that lacks
-// epochs of closed segments, because these may be deleted before the next roll.
-func (r *recovery) settleEpochs() error {
+// completeEpochs adds the epochs below the first segment to those that recovery has read. It rewrites the leader epoch
+// file if the file lacks epochs of closed segments, because those segments may be deleted before the next roll.
+func (r *recovery) completeEpochs() error {
 	l := r.log
 	if len(l.segs) == 0 || l.id == stream.Metadata {
 		return nil

@@ -47,7 +47,8 @@ func reopenedLog(t *testing.T, disk *memory.Disk) (*Dir, *contract.Opened) {
 	return d, all[0]
 }
 
-// eachPowerLoss interrupts run before each file operation, and after the last, with several outcomes each.
+// eachPowerLoss calls run repeatedly, with a power loss before each of its file operations and after the last one. It
+// tries several random outcomes of each power loss.
 func eachPowerLoss(t *testing.T, prepare func(*memory.Disk) *Dir, run func(*Dir), verify func(*contract.Opened, bool)) {
 	for at, finished := 0, false; !finished; at++ {
 		for seed := range uint64(12) {

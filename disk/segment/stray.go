@@ -12,12 +12,12 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// Left names an entry of the log directory that looks like the node's data but that recovery did not use, and the
-// reason.
+// Left describes an entry of the log directory that looks like the node's data but that recovery did not use. Why is
+// the reason.
 type Left struct{ Name, Why string }
 
-// leftAlone collects the entries that recovery leaves for the operator.
-type leftAlone struct {
+// unusedEntries collects the entries that recovery leaves for the operator.
+type unusedEntries struct {
 	mu   sync.Mutex // partitions are recovered concurrently
 	list []Left
 }
@@ -58,9 +58,9 @@ func (d *Dir) setAsideConflicting(dir string, op *contract.DiskOp) error {
 	return errors.Join(d.fs.Rename(dir, name), d.fs.SyncDir(""))
 }
 
-// putStray removes a stream but keeps its complete directory, under Kafka's name for stray directories, which recovery
-// does not open.
-func (d *Dir) putStray(l *Log) error {
+// markStray removes a stream but keeps its complete directory. It gives the directory Kafka's name for stray
+// directories, which recovery does not open.
+func (d *Dir) markStray(l *Log) error {
 	name, err := d.strayName(l.topic, l.id)
 	if err != nil {
 		return err

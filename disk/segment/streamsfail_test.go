@@ -10,8 +10,8 @@ import (
 	"odradek/disk/vfs/memory"
 )
 
-// Several goroutines append to the list of streams. A line behind one that was not written would
-// make the list corrupt, and the next start would reject the directory.
+// Several goroutines append to the stream list. After a failed write, no further line may be appended: it would make
+// the list corrupt, and the next startup would reject the log directory.
 func TestStreamListEndsAtAFailure(t *testing.T) {
 	for name, fail := range map[string]func(*memory.Disk){
 		"short write": func(disk *memory.Disk) { disk.FailWrite(formats.StreamsFile, 3) },

@@ -34,7 +34,7 @@ import (
 // pendingSwap is a file whose Swap has been requested.
 type pendingSwap struct {
 	log  *Log
-	file cleaned
+	file replacementFile
 }
 
 // Swap is the replacement of segments by a new file, in progress.
@@ -42,7 +42,7 @@ type Swap struct {
 	dir    *Dir // only its file system and its failed flag are used
 	log    *Log
 	folder string
-	file   cleaned
+	file   replacementFile
 	old    []segment
 	step   int
 	ended  bool
@@ -54,7 +54,7 @@ var errDirFailed = errors.New("the log directory has failed")
 
 // queueSwap queues the swap of the replacement file for the segment at op.Base.
 func (d *Dir) queueSwap(l *Log, op *contract.DiskOp) error {
-	at := slices.IndexFunc(l.cleaned, func(c cleaned) bool { return c.segment.base == op.Base })
+	at := slices.IndexFunc(l.cleaned, func(c replacementFile) bool { return c.segment.base == op.Base })
 	switch {
 	case op.Mended && l.mended != nil:
 		d.coming, l.mended = append(d.coming, pendingSwap{l, *l.mended}), nil
@@ -107,7 +107,7 @@ func (d *Dir) BeginSwap() *Swap {
 }
 
 // replacedBy returns the range l.segs[from:to] of the segments that a file replaces.
-func (l *Log) replacedBy(c *cleaned) (from, to int) {
+func (l *Log) replacedBy(c *replacementFile) (from, to int) {
 	for i := range l.segs {
 		if l.segs[i].base < c.segment.base {
 			from = i + 1
@@ -124,8 +124,7 @@ func (s *Swap) Step() bool {
 	if s.err == nil {
 		s.err = s.next()
 	}
-	// After a failed sync of the directory, a successful one does not cover the changes that the failed one should
-	// have.
+	// After a failed sync of the directory, a later successful sync does not make the earlier changes durable.
 	if s.err != nil {
 		s.dir.failed.Store(true)
 	} else if s.dir.failed.Load() {
@@ -188,7 +187,7 @@ func (d *Dir) renameAll(dir string, names []string, from, to string) error {
 }
 
 // names returns the names of the segment's files, with the .log file last.
-func (c *cleaned) names() []string {
+func (c *replacementFile) names() []string {
 	base := c.segment.base
 	names := []string{formats.IndexName(base), formats.TimeIndexName(base)}
 	if c.segment.txns.file != nil {
@@ -197,7 +196,7 @@ func (c *cleaned) names() []string {
 	return append(names, formats.LogName(base))
 }
 
-func (c *cleaned) close() error {
+func (c *replacementFile) close() error {
 	return errors.Join(c.segment.file.Close(), c.segment.index.drop(), c.segment.txns.drop())
 }
 

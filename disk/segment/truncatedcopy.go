@@ -14,19 +14,19 @@ import (
 // A follower cannot always know whether the batches that it truncates were acknowledged, so it copies them to a file
 // that odradek dump can read. See design record 77.
 
-// truncatedFiles is how many such files a partition keeps.
-const truncatedFiles = 4
+// maxTruncatedFiles is the number of such files that a partition keeps.
+const maxTruncatedFiles = 4
 
-// copyTruncated durably copies the batches from an offset on, up to a number of bytes or the first corrupt batch. A
-// full disk does not hold up the truncation.
+// copyTruncated durably copies the batches starting at offset from. It stops after limit bytes or at the first corrupt
+// batch. If the disk is full, it skips the copy, so that the truncation can proceed.
 func (d *Dir) copyTruncated(l *Log, from record.Offset, limit int64) error {
 	spans, first, size, err := l.spansFrom(from, limit)
 	if err != nil || size == 0 {
 		return err
 	}
 	path := l.folder + "/" + formats.TruncatedName(first.BaseOffset, first.LeaderEpoch)
-	// A truncation that a crash has interrupted is repeated with fewer batches.
-	if had, err := d.sizeOf(path); err != nil || had >= size {
+	// Keep an existing larger copy: if a crash interrupted the truncation, the retry finds fewer batches.
+	if existingSize, err := d.sizeOf(path); err != nil || existingSize >= size {
 		return err
 	}
 	err = d.writeSpans(path+formats.TmpSuffix, spans)
@@ -37,7 +37,7 @@ func (d *Dir) copyTruncated(l *Log, from record.Offset, limit int64) error {
 		return err
 	}
 	if err == nil {
-		err = d.pruneTruncated(l, record.NoOffset, truncatedFiles-1)
+		err = d.pruneTruncated(l, record.NoOffset, maxTruncatedFiles-1)
 	}
 	if err == nil {
 		err = d.fs.Rename(path+formats.TmpSuffix, path)
@@ -54,7 +54,7 @@ type fileSpan struct {
 	from, to int64
 }
 
-// spansFrom finds the whole batches from an offset on that fit in a number of bytes.
+// spansFrom returns the file ranges of the complete batches that start at offset from and fit in limit bytes.
 func (l *Log) spansFrom(from record.Offset, limit int64) (spans []fileSpan, first record.Batch, size int64, _ error) {
 	for i := range l.segs {
 		s := &l.segs[i]
@@ -123,7 +123,8 @@ func (d *Dir) writeSpans(path string, spans []fileSpan) (err error) {
 	return file.SyncData()
 }
 
-// pruneTruncated removes the copies that begin below an offset, and all but a number of those with the latest epochs.
+// pruneTruncated removes the copies that begin below the given offset, and all copies except the keep copies with the
+// highest epochs.
 func (d *Dir) pruneTruncated(l *Log, below record.Offset, keep int) error {
 	names, err := d.fs.List(l.folder)
 	if err != nil {

@@ -93,7 +93,7 @@ func TestTruncatedCopiesAreBounded(t *testing.T) {
 	l := newTruncatedLog(t)
 	l.fill(0, 1, 0)
 	var names []string
-	for epoch := range record.Epoch(truncatedFiles + 1) {
+	for epoch := range record.Epoch(maxTruncatedFiles + 1) {
 		l.fill(1, 2, epoch)
 		l.truncate(contract.DiskOp{To: 1, CopyFrom: 1, CopyBytes: 1 << 20})
 		names = append(names, formats.TruncatedName(1, epoch))

@@ -40,9 +40,9 @@ func (x *txnIndex) entries(i, n int) ([]stream.AbortedTxn, error) {
 	return list, nil
 }
 
-// below counts the entries whose markers are below the offset to, up to which the file is durable. After them, a crash
-// may have left entries of later markers, or zeros. Anything else is corruption.
-func (x *txnIndex) below(base, to record.Offset) (int, error) {
+// countBelow counts the entries whose markers are below the offset to, up to which the file is durable. After those
+// entries, a crash may have left entries of later markers, or zeros. Anything else is corruption.
+func (x *txnIndex) countBelow(base, to record.Offset) (int, error) {
 	kept, last, pastDurable := 0, base-1, false
 	buf := make([]byte, min(int(x.count), txnChunk)*formats.TxnEntry)
 	for at := 0; at < int(x.count); at += txnChunk {
@@ -72,8 +72,8 @@ func (x *txnIndex) below(base, to record.Offset) (int, error) {
 	return kept, nil
 }
 
-// from returns the index of the first entry whose marker is at or after offset.
-func (x *txnIndex) from(offset record.Offset) (int, error) {
+// searchFrom returns the index of the first entry whose marker is at or after offset.
+func (x *txnIndex) searchFrom(offset record.Offset) (int, error) {
 	var failed error
 	i := sort.Search(int(x.count), func(i int) bool {
 		e, err := x.entries(i, 1)
@@ -116,7 +116,7 @@ func (d *Dir) truncateAborted(s *segment, to record.Offset) error {
 	if s.txns.count == 0 {
 		return nil
 	}
-	n, err := s.txns.from(to)
+	n, err := s.txns.searchFrom(to)
 	if err != nil || n == int(s.txns.count) {
 		return err
 	}
@@ -156,7 +156,7 @@ search:
 		if x.count == 0 {
 			continue
 		}
-		j, err := x.from(from)
+		j, err := x.searchFrom(from)
 		if err != nil {
 			return nil, err
 		}

@@ -183,7 +183,7 @@ func TestZerosAreNotTransactions(t *testing.T) {
 			t.Fatal(err)
 		}
 		x := txnIndex{file: file, count: int32(len(c.entries))}
-		if kept, err := x.below(0, 10); kept != c.kept || (err != nil) != c.damaged {
+		if kept, err := x.countBelow(0, 10); kept != c.kept || (err != nil) != c.damaged {
 			t.Errorf("%s: %d entries are kept, %v", name, kept, err)
 		}
 	}

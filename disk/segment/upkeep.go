@@ -58,9 +58,9 @@ func (u *Upkeep) Do(job *contract.Job) (events []contract.Event) {
 // Close closes the files of unfinished moves and repairs. No job may be running.
 func (u *Upkeep) Close() {
 	for name := range u.futures { // any order: the copies are independent
-		u.forget(name)
+		u.closeFuture(name)
 	}
-	if m := u.activeRepair; m != nil && !m.kept {
+	if m := u.activeRepair; m != nil && !m.handedOver {
 		m.out.close()
 	}
 	u.activeRepair = nil

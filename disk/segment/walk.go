@@ -12,23 +12,23 @@ import (
 )
 
 const (
-	// walkChunk is the approximate number of bytes that a walk reads at a time.
+	// walkChunk is the approximate number of bytes that a segmentReader reads at a time.
 	walkChunk = 512 << 10
 	// walkTries is the number of failed reads after which a position counts as corrupt, since one failure may be
 	// transient.
 	walkTries = 3
 )
 
-// walk reads a segment concurrently with its normal use, and returns only batches that it has verified.
-type walk struct {
+// segmentReader reads a segment concurrently with its normal use, and returns only batches that it has verified.
+type segmentReader struct {
 	s    *segment
 	path string        // for error messages
 	pos  int64         // file position of the next batch
 	next record.Offset // offset that follows the previous batch
-	buf  *[]byte       // owned by the caller, which reuses it across walks
+	buf  *[]byte       // owned by the caller, which reuses it for other readers
 }
 
-// hole is a corrupt range that a walk has found, and the position at which valid data resumes.
+// hole is a corrupt range that a segmentReader has found, and the position at which valid data resumes.
 type hole struct {
 	contract.OffsetRange
 	pos int64
@@ -40,14 +40,14 @@ func (h *hole) lost() contract.OffsetRange {
 	return contract.OffsetRange{From: h.From, To: max(h.To, h.From+1), Why: h.Why}
 }
 
-func (w *walk) ended() bool { return w.pos >= int64(w.s.size) }
+func (w *segmentReader) ended() bool { return w.pos >= int64(w.s.size) }
 
-// skip continues the walk after a hole.
-func (w *walk) skip(h *hole) { w.pos, w.next = h.pos, h.To }
+// skip continues reading after a hole.
+func (w *segmentReader) skip(h *hole) { w.pos, w.next = h.pos, h.To }
 
 // nextBatches returns about limit bytes of batches, which stay valid until the next call, or the hole at the current
 // position. An unreadable range also counts as a hole. An error means that no read could be attempted.
-func (w *walk) nextBatches(limit int64) (batches []byte, h *hole, err error) {
+func (w *segmentReader) nextBatches(limit int64) (batches []byte, h *hole, err error) {
 	limit = min(limit, walkChunk)
 	for range walkTries {
 		if batches, err = w.read(limit); err == nil || errors.Is(err, vfs.ErrTooMany) {
@@ -64,7 +64,7 @@ func (w *walk) nextBatches(limit int64) (batches []byte, h *hole, err error) {
 }
 
 // read returns at least one valid batch, or an error.
-func (w *walk) read(limit int64) ([]byte, error) {
+func (w *segmentReader) read(limit int64) ([]byte, error) {
 	sc := batchscan.New(w.s.file, w.path, int64(w.s.size), record.HeaderSize)
 	first, err := sc.Header(w.pos)
 	// Verify the batch before allocating memory for a length that may be corrupt.
@@ -98,7 +98,7 @@ func (w *walk) read(limit int64) ([]byte, error) {
 
 // check validates the batch at the start of p. The CRC does not cover the base offset. Compaction leaves gaps, so an
 // offset may skip ahead, but the batch must not overlap its successor.
-func (w *walk) check(sc *batchscan.Scanner, p []byte) (record.Batch, error) {
+func (w *segmentReader) check(sc *batchscan.Scanner, p []byte) (record.Batch, error) {
 	b, err := batchscan.ParseHeader(p, int64(len(p)))
 	if err != nil {
 		return b, err
@@ -127,7 +127,7 @@ func (w *walk) check(sc *batchscan.Scanner, p []byte) (record.Batch, error) {
 
 // resync finds the first valid batch after a corrupt range, as recovery does, or returns nil. It uses the index to get
 // past unreadable sectors.
-func (w *walk) resync() (int64, *record.Batch) {
+func (w *segmentReader) resync() (int64, *record.Batch) {
 	sc := batchscan.New(w.s.file, w.path, int64(w.s.size), batchscan.ReaderChunk)
 	r := &recovery{log: &Log{segs: []segment{{base: w.s.base}}, next: w.next}, epoch: record.NoEpoch}
 	if at, b, err := r.behind(sc, w.pos); err == nil {

@@ -1,6 +1,6 @@
 package segment
 
-// Warning is something that the Dir has handled by itself and that an operator should know.
+// Warning describes a problem that the Dir has handled automatically and that should be reported to the operator.
 type Warning struct {
 	Message string // constant for each kind of warning
 	Path    string // relative to the log directory

@@ -11,7 +11,7 @@ import (
 	"odradek/disk/segment"
 )
 
-var errGone = errors.New("the log no longer exists")
+var errLogDeleted = errors.New("the log no longer exists")
 
 // maxCompactionPause limits the pause after each written chunk, so that a disk that is slow for another reason cannot
 // stall a compaction indefinitely.
@@ -34,7 +34,7 @@ func (s *Store) compact(job *contract.Job) {
 		bytes, notify := c.Step()
 		total += bytes
 		if flushed := time.Now(); c.Flush() {
-			// Leave the disk to other work for half of the time.
+			// Pause for as long as the flush took, so that other work gets half of the disk time.
 			time.Sleep(min(time.Since(flushed), maxCompactionPause))
 		}
 		for wait := job.Compact.Rate < 1<<40; wait && !s.jobs.ended(); {
@@ -62,7 +62,7 @@ func (s *Store) compact(job *contract.Job) {
 func (s *Store) startCleaning(job *contract.Job) (*lane, *segment.Cleaning, error) {
 	of, v, ok := s.view(job.Stream)
 	if !ok {
-		return nil, nil, errGone
+		return nil, nil, errLogDeleted
 	}
 	defer s.unview(of)
 	c, err := of.lane.dir.Clean(&v, job.Compact, s.codec)

@@ -16,24 +16,25 @@ const maxDirsPerBatch = 16
 // wait for. Operations are ordered only within a stream. Appends of catching-up replicas use this queue too, because
 // they are large and no client waits for them.
 type dirQueue struct {
-	ops  []contract.DiskOp
-	head int               // index of the first operation that has not been taken
-	of   map[stream.ID]int // per stream, the operations not yet executed and reported
+	ops             []contract.DiskOp
+	head            int               // index of the first operation that has not been taken
+	pendingByStream map[stream.ID]int // per stream, the operations not yet executed and reported
 	// waits is true while the directory stage waits for the other stages.
 	waits bool
-	// blocked means that the directory stage goes first once the group commit in flight ends, and starts the next one.
+	// blocked is true while the directory stage waits for the group commit in flight. When that commit ends, the
+	// directory stage runs first and starts the next one.
 	blocked bool
 }
 
 // push queues op if it belongs in this queue, and reports whether it did.
 func (q *dirQueue) push(op *contract.DiskOp) bool {
-	if !isDirOp(op) && !op.CatchesUp && q.of[op.Stream] == 0 {
+	if !isDirOp(op) && !op.CatchesUp && q.pendingByStream[op.Stream] == 0 {
 		return false
 	}
-	if q.of == nil {
-		q.of = map[stream.ID]int{}
+	if q.pendingByStream == nil {
+		q.pendingByStream = map[stream.ID]int{}
 	}
-	q.of[op.Stream]++
+	q.pendingByStream[op.Stream]++
 	q.ops = append(q.ops, *op)
 	return true
 }
@@ -70,8 +71,8 @@ func (q *dirQueue) take(ops []contract.DiskOp) []contract.DiskOp {
 // done forgets executed operations. Later operations on their streams may use the other queue again.
 func (q *dirQueue) done(ops []contract.DiskOp) {
 	for i := range ops {
-		if q.of[ops[i].Stream]--; q.of[ops[i].Stream] == 0 {
-			delete(q.of, ops[i].Stream)
+		if q.pendingByStream[ops[i].Stream]--; q.pendingByStream[ops[i].Stream] == 0 {
+			delete(q.pendingByStream, ops[i].Stream)
 		}
 	}
 }
@@ -103,7 +104,7 @@ func (l *lane) dirStage() {
 			}
 			rest = rest[l.executeDirOps(rest[:n]):]
 		}
-		l.removeDoomed(ops[0].Stream)
+		l.removeDeletedDirs(ops[0].Stream)
 		clear(ops)
 	}
 }
@@ -121,7 +122,7 @@ func (l *lane) await(ready func() bool) {
 // queueMu.
 func (l *lane) earlierOpsDone(ops []contract.DiskOp) bool {
 	for i := range ops {
-		if id := ops[i].Stream; l.pending[id] > l.folders.of[id] {
+		if id := ops[i].Stream; l.pending[id] > l.folders.pendingByStream[id] {
 			return false
 		}
 	}
@@ -153,8 +154,8 @@ func parallel(n int, do func(i int)) {
 	wg.Wait()
 }
 
-// removeDoomed removes the directories of deleted streams without blocking other writers.
-func (l *lane) removeDoomed(of stream.ID) {
+// removeDeletedDirs removes the directories of deleted streams without blocking other writers.
+func (l *lane) removeDeletedDirs(id stream.ID) {
 	l.dirMu.Lock()
 	names := l.dir.Doomed()
 	l.dirMu.Unlock()
@@ -162,7 +163,7 @@ func (l *lane) removeDoomed(of stream.ID) {
 	parallel(len(names), func(i int) { errs[i] = l.dir.Remove(names[i]) })
 	if err := errors.Join(errs...); err != nil {
 		l.dirMu.Lock()
-		events := l.dir.GiveUp(of, err, nil)
+		events := l.dir.GiveUp(id, err, nil)
 		l.dirMu.Unlock()
 		l.tell(events)
 	}
@@ -180,7 +181,7 @@ func (l *lane) executeDirOps(ops []contract.DiskOp) (done int) {
 	l.beginSwap()
 	l.dirMu.Unlock()
 	l.releaseFrames(ops[:done])
-	l.tellWritten(events)
+	l.reportWriteEvents(events)
 	l.queueMu.Lock()
 	defer l.queueMu.Unlock()
 	// Only after the events are delivered, so that the events of later operations cannot overtake them.

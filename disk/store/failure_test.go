@@ -12,8 +12,9 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// An operation that waits for a sync must not wait forever when the write before it fails: a failed
-// directory starts no sync. The lane would never release its frames, and Close would hang.
+// An operation that waits for a sync must not wait forever if the preceding write fails, although a failed log
+// directory starts no more syncs. Otherwise the operation's request buffers would never be released, and Close would
+// hang.
 func TestFailedWriteEndsAllWaiting(t *testing.T) {
 	id := sid(0)
 	move := &contract.Move{Future: contract.Future{Stream: id, Topic: "orders", Dir: 1}, Step: contract.MoveSwap}
@@ -29,7 +30,7 @@ func TestFailedWriteEndsAllWaiting(t *testing.T) {
 		disk.FailWrite("orders-0/00000000000000000000.log", 0)
 		waiting := contract.DiskOp{Kind: contract.DiskMove, Stream: id, Move: move}
 		s.Do([]contract.DiskOp{appendOp(t, id, 0, 1, true), waiting}, nil, nil)
-		ctx, cancel := context.WithTimeout(context.Background(), seededBound)
+		ctx, cancel := context.WithTimeout(context.Background(), seededTimeout)
 		defer cancel()
 		if err := s.Close(ctx); err == nil || ctx.Err() != nil {
 			t.Errorf("Close returns %v, want the failed write", err)

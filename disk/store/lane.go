@@ -44,7 +44,7 @@ type lane struct {
 	unreported int        // results of write with a Truncated event that is not delivered yet (order.go)
 	reported   *sync.Cond // signals that it has fallen
 
-	scarcity scarcity
+	scarcity lowSpaceState
 
 	rounds    chan *segment.Round
 	unwritten chan Pin // for the write-behind stage
@@ -82,7 +82,7 @@ func (l *lane) submit() {
 		op := &l.fresh[i]
 		// FIFO: nothing of the stream is queued or being carried out, so nothing can come after this that was asked before.
 		if !l.parallel && op.Kind == contract.DiskAppend && !op.Sync && !op.CatchesUp && l.pending[op.Stream] == 0 &&
-			l.folders.of[op.Stream] == 0 {
+			l.folders.pendingByStream[op.Stream] == 0 {
 			l.inline = append(l.inline, *op)
 			continue
 		}
@@ -180,7 +180,7 @@ func (l *lane) write(ops []contract.DiskOp, events []contract.Event) (int, []con
 		}
 	}
 	l.publishOps(ops[:done])
-	l.endHolds(ops[:done])
+	l.resumeHeldStreams(ops[:done])
 	l.queueMu.Lock()
 	defer l.queueMu.Unlock()
 	if hasTruncated(events) {

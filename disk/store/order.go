@@ -14,8 +14,9 @@ func hasTruncated(events []contract.Event) bool {
 	return slices.ContainsFunc(events, func(ev contract.Event) bool { return ev.Kind == contract.EvTruncated })
 }
 
-// tellWritten reports the events that write has returned to the core, in the same way as tell.
-func (l *lane) tellWritten(events []contract.Event) []contract.Event {
+// reportWriteEvents delivers the events that write has returned to the core, like tell. It also wakes the stages that
+// wait for a truncation to be reported.
+func (l *lane) reportWriteEvents(events []contract.Event) []contract.Event {
 	truncated := hasTruncated(events)
 	events = l.tell(events)
 	if truncated {
@@ -27,7 +28,7 @@ func (l *lane) tellWritten(events []contract.Event) []contract.Event {
 	return events
 }
 
-// awaitTruncations returns when all truncations that were executed are reported.
+// awaitTruncations blocks until all executed truncations have been reported to the core.
 func (l *lane) awaitTruncations() {
 	l.queueMu.Lock()
 	defer l.queueMu.Unlock()

@@ -41,8 +41,8 @@ func TestInlineAppendKeepsItsPlace(t *testing.T) {
 	}
 }
 
-// A swap behind a catch-up append goes through the directory stage. It must begin without any further write to the
-// directory.
+// A swap that follows a catch-up append is executed by the directory stage. It must begin without any further write to
+// the log directory.
 func TestSwapBehindCatchUpBegins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k, id := newSink(t), sid(0)
@@ -62,7 +62,7 @@ func TestSwapBehindCatchUpBegins(t *testing.T) {
 func TestTruncationIsNotOvertaken(t *testing.T) {
 	id := sid(0)
 	catchingUp := appendOp(t, id, 4, 1, false)
-	catchingUp.CatchesUp = true // it takes the operations behind it to the directory stage
+	catchingUp.CatchesUp = true // routes the following operations to the directory stage too
 	for name, next := range map[string][]contract.DiskOp{
 		"truncation": {catchingUp, {Kind: contract.DiskTruncate, Stream: id, To: 3}},
 		"swap":       {{Kind: contract.DiskSwap, Stream: id}},
@@ -71,14 +71,15 @@ func TestTruncationIsNotOvertaken(t *testing.T) {
 	}
 }
 
-// truncateBefore delays the report of a truncation, behind which it issues next.
+// truncateBefore issues a truncation followed by next, delays the report of the truncation, and checks the order of
+// events.
 func truncateBefore(t *testing.T, next []contract.DiskOp) {
 	k, id := newSink(t), sid(0)
 	first := func(ev contract.Event) bool { return ev.Kind == contract.EvTruncated && ev.Opened.LogEnd == 4 }
 	s, _, err := Open(Options{Dirs: []*segment.Dir{segment.OpenDir(osfs.New(t.TempDir()), 0)},
 		Complete: func(events []contract.Event) {
 			if slices.ContainsFunc(events, first) {
-				time.Sleep(time.Minute) // virtual: until everything else has happened
+				time.Sleep(time.Minute) // virtual time: waits until all other work has finished
 			}
 			k.complete(events)
 		}})

@@ -8,12 +8,12 @@ import (
 	"odradek/disk/vfs"
 )
 
-// GuardRoot returns fs with one change: after a sync of its root directory has failed, no later or overlapping one
-// succeeds. Open the directories of a Store on it.
+// GuardRoot wraps fs so that, after a sync of its root directory has failed, all later and overlapping syncs of the
+// root fail too. Use it for the log directories of a Store.
 //
-// Several stages sync the root at the same time, each for its own names. A failed sync may drop the names of all
-// stages, and only its caller gets the error. The directory stage would then list a partition, and acknowledge its
-// records, although a power loss removes the partition's directory.
+// Several stages sync the root concurrently, each for its own directory entries. A failed sync may drop the entries of
+// all stages, but only its caller gets the error. Without the guard, the directory stage would add a partition to the
+// stream list, and its records would be acknowledged, although a power loss would remove the partition's directory.
 func GuardRoot(fs vfs.FS) vfs.FS { return &rootGuard{FS: fs, running: map[chan struct{}]bool{}} }
 
 type rootGuard struct {
@@ -55,8 +55,8 @@ func (g *rootGuard) SyncDir(path string) error {
 	return nil
 }
 
-// SyncAll covers the root too. SyncDir does not wait for it, because it can take as long as other
-// programs' writes do.
+// SyncAll also syncs the root, so its errors count too. SyncDir does not wait for it, because it also flushes the
+// writes of other programs and can take a long time.
 func (g *rootGuard) SyncAll() error { return g.recordError(g.FS.SyncAll()) }
 
 // recordError remembers an error, unless the sync was never attempted.

@@ -38,7 +38,7 @@ func TestGuardRootAfterAFailure(t *testing.T) {
 	}
 }
 
-// The sync that succeeds returns from the system first.
+// The successful sync returns first, but it must wait for the overlapping sync and report that one's failure.
 func TestGuardRootWaitsForAnOverlappingSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		results, returned := make(chan error), make(chan error)

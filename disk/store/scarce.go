@@ -8,14 +8,14 @@ import (
 	"odradek/core/stream"
 )
 
-// scarcity is a lane's state of free space.
-type scarcity struct {
+// lowSpaceState tracks whether a log directory is low on free disk space.
+type lowSpaceState struct {
 	scarce  bool        // guarded by working
-	working atomic.Bool // a goroutine is passing a measurement on
+	working atomic.Bool // a goroutine is applying a measurement
 }
 
-// spaceMeasured makes the directory free its journal and preallocated space while space is scarce.
-// It does not block: a write that waits for space holds dirMu.
+// spaceMeasured makes the log directory free its journal and preallocated space while disk space is low. It does not
+// block, because a write that waits for disk space holds dirMu.
 func (l *lane) spaceMeasured(free int64) {
 	s := &l.scarcity
 	if !s.working.CompareAndSwap(false, true) {
@@ -35,9 +35,9 @@ func (l *lane) spaceMeasured(free int64) {
 func (l *lane) reclaim(scarce bool) {
 	l.dirMu.Lock()
 	l.queueMu.Lock()
-	closing, busy := l.closing, maps.Clone(l.folders.of)
+	closing, busy := l.closing, maps.Clone(l.folders.pendingByStream)
 	l.queueMu.Unlock()
-	if closing { // otherwise lastRound is still to come, and waits for dirMu
+	if closing { // if not closing, lastRound has not run yet and will wait for dirMu
 		l.dirMu.Unlock()
 		return
 	}

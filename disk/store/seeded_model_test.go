@@ -13,25 +13,25 @@ import (
 	"odradek/internal/seeded"
 )
 
-// The model of TestSeeded. The caller of each method holds storeWorld.mu, except where noted.
+// The model of TestSeeded. The caller of each method holds storeHarness.mu, except where noted.
 
 // logModel is what one log must contain. Each batch has one record.
 type logModel struct {
-	id         stream.ID
-	topic      string
-	dir        stream.DirID
-	exists     bool
-	generation stream.Generation
-	values     []string                   // by offset, after all issued operations
-	ever       map[record.Offset][]string // all values that an offset has had
-	rolls      []record.Offset
-	exact      bool // a clean Close has made all of values durable
+	id            stream.ID
+	topic         string
+	dir           stream.DirID
+	exists        bool
+	generation    stream.Generation
+	values        []string                   // by offset, after all issued operations
+	valueHistory  map[record.Offset][]string // all values that an offset has had
+	rolls         []record.Offset
+	cleanlyClosed bool // a clean Close has made all values durable
 
 	start, deletedTo, compactedTo record.Offset
-	written, durable              record.Offset // as reported
-	asked                         record.Offset // Durable must reach it
+	written, durable              record.Offset // as reported by the store
+	syncRequested                 record.Offset // the store must report durability up to this offset
 
-	replacing  []replacement // truncations and swaps that are not yet reported, in order
+	unreported []replacement // truncations and swaps that are not yet reported, in order
 	moving     *contract.Move
 	compaction contract.JobID
 	busy       bool // a compaction or move is in progress
@@ -46,13 +46,13 @@ type replacement struct {
 func (l *logModel) end() record.Offset { return record.Offset(len(l.values)) }
 
 // stable reports whether the log is on disk, and no truncation or swap is in progress.
-func (l *logModel) stable() bool { return len(l.replacing) == 0 && l.written > 0 }
+func (l *logModel) stable() bool { return len(l.unreported) == 0 && l.written > 0 }
 
 func (l *logModel) add(value string) {
-	if l.ever == nil {
-		l.ever = map[record.Offset][]string{}
+	if l.valueHistory == nil {
+		l.valueHistory = map[record.Offset][]string{}
 	}
-	l.ever[l.end()] = append(l.ever[l.end()], value)
+	l.valueHistory[l.end()] = append(l.valueHistory[l.end()], value)
 	l.values = append(l.values, value)
 }
 
@@ -60,13 +60,13 @@ func (l *logModel) shorten(to record.Offset) {
 	l.generation++
 	l.changes++
 	l.values = l.values[:to]
-	l.written, l.durable, l.asked = min(l.written, to), min(l.durable, to), min(l.asked, to)
+	l.written, l.durable, l.syncRequested = min(l.written, to), min(l.durable, to), min(l.syncRequested, to)
 	l.rolls = slices.DeleteFunc(l.rolls, func(base record.Offset) bool { return base >= to })
 }
 
-func (l *logModel) cut(to record.Offset) {
+func (l *logModel) truncate(to record.Offset) {
 	l.shorten(to)
-	l.replacing = append(l.replacing, replacement{contract.EvTruncated, to})
+	l.unreported = append(l.unreported, replacement{contract.EvTruncated, to})
 }
 
 func (l *logModel) forget() {
@@ -78,7 +78,7 @@ func (l *logModel) forget() {
 type slotModel struct {
 	contract.Slot
 	issued, stored uint64
-	found          uint64 // by the last recovery; a power loss can still revert it
+	found          uint64 // version found by the last recovery; a power loss can still revert it
 }
 
 func (s *slotModel) recovered(text string) error {
@@ -90,25 +90,25 @@ func (s *slotModel) recovered(text string) error {
 	return nil
 }
 
-// faulty reports whether the disks give the store a reason to fail.
-func (w *storeWorld) faulty() bool {
+// faultInjected reports whether a disk fault has been injected, so that the store is allowed to fail.
+func (w *storeHarness) faultInjected() bool {
 	return w.dead || slices.ContainsFunc(w.disks, (*seeded.Disk).Failed)
 }
 
-func (w *storeWorld) expectSuccess(l *logModel, what string, code errcode.Code, why string) bool {
-	if code != errcode.None && !w.faulty() {
+func (w *storeHarness) expectSuccess(l *logModel, what string, code errcode.Code, why string) bool {
+	if code != errcode.None && !w.faultInjected() {
 		w.Errorf("%s: %s failed without a fault: %v: %s", l.topic, what, code, why)
 	}
 	return code == errcode.None
 }
 
 // observe checks one event and applies it to the model.
-func (w *storeWorld) observe(ev *contract.Event) {
+func (w *storeHarness) observe(ev *contract.Event) {
 	switch {
 	case ev.Kind == contract.EvSpace:
 	case ev.Kind == contract.EvIOFailed:
 		w.Logf("directory %d failed: %s", ev.Dir, ev.Reason)
-		if w.failed = true; !w.faulty() {
+		if w.failed = true; !w.faultInjected() {
 			w.Errorf("directory %d failed without a fault: %s", ev.Dir, ev.Reason)
 		} else if !w.dead {
 			w.Count("failed directories")
@@ -131,7 +131,7 @@ func (w *storeWorld) observe(ev *contract.Event) {
 	}
 }
 
-func (w *storeWorld) observeLog(l *logModel, ev *contract.Event) {
+func (w *storeHarness) observeLog(l *logModel, ev *contract.Event) {
 	w.Logf("%s: event %s", l.topic, ev.Append(nil))
 	current := ev.Generation == l.generation
 	if current && ev.UpTo > l.end() {
@@ -145,13 +145,13 @@ func (w *storeWorld) observeLog(l *logModel, ev *contract.Event) {
 		l.durable = max(l.durable, ev.UpTo)
 	case ev.Kind == contract.EvTruncated:
 		w.Count("truncated")
-		if w.replaced(l, replacement{ev.Kind, ev.Opened.LogEnd}); current {
+		if w.checkReplacementOrder(l, replacement{ev.Kind, ev.Opened.LogEnd}); current {
 			l.written, l.durable = max(l.written, ev.Opened.LogEnd), max(l.durable, ev.Opened.LogEnd)
 		}
 	case ev.Kind == contract.EvSwapped:
 		w.Count("swapped")
 		base := ev.Swapped.Segment.Base
-		if w.replaced(l, replacement{ev.Kind, base}); !w.stopping && l.exists && l.compactedTo > 0 {
+		if w.checkReplacementOrder(l, replacement{ev.Kind, base}); !w.stopping && l.exists && l.compactedTo > 0 {
 			w.op(l, "forget", contract.DiskOp{Kind: contract.DiskForget, Base: base, To: ev.Swapped.Last})
 		}
 	case ev.Kind == contract.EvMoved && l.moving == nil:
@@ -162,30 +162,30 @@ func (w *storeWorld) observeLog(l *logModel, ev *contract.Event) {
 		if w.expectSuccess(l, "move", ev.Moved.Err, ev.Moved.Why) && !w.stopping {
 			w.Count("moved")
 			l.dir = m.Dir
-			w.moveStep(l, m, contract.MoveClear, func() { l.busy, w.moves = false, false })
+			w.moveStep(l, m, contract.MoveClear, func() { l.busy, w.moveInProgress = false, false })
 		}
 	}
 }
 
-// replaced checks that truncations and swaps are reported in the order in which they were issued.
-func (w *storeWorld) replaced(l *logModel, got replacement) {
-	at := slices.Index(l.replacing, got)
-	if at < 0 || at > 0 && !w.faulty() {
-		w.Errorf("%s: %+v is reported, but the order of operations is %+v", l.topic, got, l.replacing)
+// checkReplacementOrder checks that truncations and swaps are reported in the order in which they were issued.
+func (w *storeHarness) checkReplacementOrder(l *logModel, got replacement) {
+	at := slices.Index(l.unreported, got)
+	if at < 0 || at > 0 && !w.faultInjected() {
+		w.Errorf("%s: %+v is reported, but the order of operations is %+v", l.topic, got, l.unreported)
 	}
-	l.replacing = l.replacing[at+1:]
+	l.unreported = l.unreported[at+1:]
 }
 
-// outstanding names work that the store has not completed. It takes the lock itself.
-func (w *storeWorld) outstanding() error {
+// outstanding returns an error that describes work that the store has not completed. It acquires the lock itself.
+func (w *storeHarness) outstanding() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.incomplete()
 }
 
-// incomplete excuses missing completions only after the store has reported a failure. Jobs always
+// incomplete returns an error if a completion is missing. After the store has reported a failure, only jobs must still
 // complete.
-func (w *storeWorld) incomplete() error {
+func (w *storeHarness) incomplete() error {
 	if len(w.jobs) > 0 {
 		return fmt.Errorf("jobs %v have not completed", slices.Sorted(maps.Keys(w.jobs)))
 	}
@@ -193,9 +193,9 @@ func (w *storeWorld) incomplete() error {
 		return nil
 	}
 	for _, l := range w.logs {
-		if l.written < l.end() || l.durable < l.asked || len(l.replacing) > 0 || l.moving != nil {
+		if l.written < l.end() || l.durable < l.syncRequested || len(l.unreported) > 0 || l.moving != nil {
 			return fmt.Errorf("%s: written %d of %d, durable %d of %d, unreported %+v, move %v", l.topic, l.written,
-				l.end(), l.durable, l.asked, l.replacing, l.moving)
+				l.end(), l.durable, l.syncRequested, l.unreported, l.moving)
 		}
 	}
 	for _, s := range w.slots {
@@ -206,9 +206,9 @@ func (w *storeWorld) incomplete() error {
 	return nil
 }
 
-// closed checks the state after Close.
-func (w *storeWorld) closed(err error) {
-	if err != nil && !w.faulty() {
+// checkAfterClose checks the state after Close.
+func (w *storeHarness) checkAfterClose(err error) {
+	if err != nil && !w.faultInjected() {
 		w.Errorf("Close failed without a fault: %v", err)
 	}
 	if len(w.frames) > 0 {
@@ -222,15 +222,15 @@ func (w *storeWorld) closed(err error) {
 		w.Errorf("after Close: %v", err)
 	}
 	for _, l := range w.logs {
-		if l.exact = !w.failed; l.exact {
+		if l.cleanlyClosed = !w.failed; l.cleanlyClosed {
 			l.durable = l.end()
 		}
-		l.replacing, l.moving, l.busy, l.rolls = nil, nil, false, nil
+		l.unreported, l.moving, l.busy, l.rolls = nil, nil, false, nil
 	}
 }
 
-// recovered compares what Open found with the model, and then adopts it.
-func (w *storeWorld) recovered(found []Recovered) {
+// checkRecovered compares the logs that Open found with the model, and then updates the model to match them.
+func (w *storeHarness) checkRecovered(found []Recovered) {
 	for _, l := range w.logs {
 		at := slices.IndexFunc(found, func(f Recovered) bool { return f.Stream == l.id })
 		if at < 0 {
@@ -243,8 +243,8 @@ func (w *storeWorld) recovered(found []Recovered) {
 		o := found[at].Opened
 		w.Logf("%s: recovered %d to %d in directory %d", l.topic, o.LogStart, o.LogEnd, o.Dir)
 		if o.LogEnd < l.durable || o.LogStart > l.deletedTo || len(o.Lost) > 0 || o.Damage != "" ||
-			l.exact && (!l.exists || o.LogEnd != l.end()) {
-			w.Errorf("%s: recovered %+v; durable %d, end %d, clean %v", l.topic, o, l.durable, l.end(), l.exact)
+			l.cleanlyClosed && (!l.exists || o.LogEnd != l.end()) {
+			w.Errorf("%s: recovered %+v; durable %d, end %d, clean %v", l.topic, o, l.durable, l.end(), l.cleanlyClosed)
 		}
 		l.values = append(l.values, make([]string, max(0, o.LogEnd-l.end()))...)[:o.LogEnd]
 		l.exists, l.dir, l.start, l.written = true, o.Dir, max(l.start, o.LogStart), o.LogEnd
@@ -255,21 +255,21 @@ func (w *storeWorld) recovered(found []Recovered) {
 	w.dropCopies(w.store.Futures())
 }
 
-func (w *storeWorld) log(id stream.ID) *logModel {
+func (w *storeHarness) log(id stream.ID) *logModel {
 	return w.logs[slices.IndexFunc(w.logs, func(l *logModel) bool { return l.id == id })]
 }
 
 // dropCopies removes what interrupted moves have left.
-func (w *storeWorld) dropCopies(left []contract.Future) {
+func (w *storeHarness) dropCopies(left []contract.Future) {
 	if len(left) > 0 {
 		l := w.log(left[0].Stream)
 		w.moveStep(l, contract.Move{Future: left[0], From: l.dir}, contract.MoveDrop, func() { w.dropCopies(left[1:]) })
 	}
 }
 
-// verify reads a recovered log. Below durable it must have the latest values. From there on, an
-// interrupted truncation or deletion may have left earlier ones.
-func (w *storeWorld) verify(l *logModel, from, durable record.Offset) {
+// verify reads a recovered log. Offsets below durable must have their latest values. At higher offsets, an interrupted
+// truncation or deletion may have left earlier values.
+func (w *storeHarness) verify(l *logModel, from, durable record.Offset) {
 	if from >= l.end() {
 		return
 	}
@@ -280,7 +280,7 @@ func (w *storeWorld) verify(l *logModel, from, durable record.Offset) {
 			return true
 		}
 		for _, value := range values {
-			if from < durable && value != l.values[from] || !slices.Contains(l.ever[from], value) {
+			if from < durable && value != l.values[from] || !slices.Contains(l.valueHistory[from], value) {
 				w.Errorf("%s: recovered %.8q at offset %d, want %.8q", l.topic, value, from, l.values[from])
 			}
 			w.Count("recovered records")

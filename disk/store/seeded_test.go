@@ -16,8 +16,8 @@ import (
 	"odradek/internal/seeded"
 )
 
-// seededBound is the virtual time in which the store must finish any work that it was given.
-const seededBound = 2 * time.Minute
+// seededTimeout is the virtual time within which the store must finish any work that it was given.
+const seededTimeout = 2 * time.Minute
 
 // TestSeeded runs the store on two directories through several restarts, and compares its events,
 // its reads and its recovered logs with a model (design record 51).
@@ -28,8 +28,8 @@ func TestSeeded(t *testing.T) {
 	}.Test(t)
 }
 
-// storeWorld takes the place of the core. Like the real mailbox, it also calls Do from Complete.
-type storeWorld struct {
+// storeHarness drives the store in place of the broker's core. Like the real core, it also calls Do from Complete.
+type storeHarness struct {
 	*seeded.Run
 	disks   []*seeded.Disk
 	options segment.Options
@@ -45,13 +45,13 @@ type storeWorld struct {
 	jobs   map[contract.JobID]func(*contract.Event) (done bool)
 	serial int // source of unique numbers
 
-	// Of the current process.
-	work      storeWork // not yet passed to Do
-	attending bool      // a goroutine is calling Do
-	stopping  bool
-	moves     bool // a move is in progress; the core runs one step of all moves at a time
-	dead      bool // the disks reject all calls
-	failed    bool // a directory has reported a failure
+	// The following fields are reset at each restart.
+	work           storeWork // not yet passed to Do
+	callingDo      bool      // a goroutine is calling Do
+	stopping       bool
+	moveInProgress bool // a move is in progress; the core runs one step of all moves at a time
+	dead           bool // the disks reject all calls
+	failed         bool // a directory has reported a failure
 }
 
 type storeWork struct {
@@ -61,7 +61,7 @@ type storeWork struct {
 }
 
 func storeScenario(r *seeded.Run) {
-	w := &storeWorld{Run: r, rng: r.Rand("workload"), frames: map[record.FrameID][]byte{},
+	w := &storeHarness{Run: r, rng: r.Rand("workload"), frames: map[record.FrameID][]byte{},
 		jobs:  map[contract.JobID]func(*contract.Event) bool{},
 		disks: []*seeded.Disk{r.NewDisk("dir0"), r.NewDisk("dir1")}}
 	w.writers = seeded.Pick(r.Rand("writers"), 0, 0, 1, 3, 8)
@@ -83,22 +83,22 @@ func storeScenario(r *seeded.Run) {
 	w.end("close")
 }
 
-func (w *storeWorld) locked(do func()) {
+func (w *storeHarness) locked(do func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	do()
 }
 
 // open starts a process and checks what it recovers.
-func (w *storeWorld) open() {
+func (w *storeHarness) open() {
 	var dirs []*segment.Dir
 	for i, d := range w.disks {
 		dirs = append(dirs, segment.OpenDirWith(GuardRoot(d.Mount()), stream.DirID(i), w.options))
 	}
-	w.stopping, w.moves, w.dead, w.failed = false, false, false, false
+	w.stopping, w.moveInProgress, w.dead, w.failed = false, false, false, false
 	var found []Recovered
 	var err error
-	w.Within(seededBound, "Open", func() {
+	w.Within(seededTimeout, "Open", func() {
 		w.store, found, err = Open(Options{Dirs: dirs, Complete: w.complete, Release: w.release, Writers: w.writers})
 	})
 	w.Must("Open", err)
@@ -106,13 +106,13 @@ func (w *storeWorld) open() {
 		text, _ := dirs[s.Dir].ReadSlot(s.Name)
 		w.Must("recovery", s.recovered(string(text)))
 	}
-	w.locked(func() { w.recovered(found) })
+	w.locked(func() { w.checkRecovered(found) })
 	w.flush()
-	w.Await(seededBound, "reading the recovered logs", w.outstanding)
+	w.Await(seededTimeout, "reading the recovered logs", w.outstanding)
 }
 
 // load issues random work, with at most one disk fault.
-func (w *storeWorld) load(plan *rand.Rand) {
+func (w *storeHarness) load(plan *rand.Rand) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var poller sync.WaitGroup
 	poller.Go(func() { w.store.PollFree(ctx, 200*time.Millisecond) })
@@ -134,13 +134,13 @@ func (w *storeWorld) load(plan *rand.Rand) {
 		case 0:
 			seeded.Pick(plan, w.disks...).SetScarce(plan.IntN(2) == 0)
 		case 1, 2, 3:
-			w.Await(seededBound, "completion of all work", w.outstanding)
+			w.Await(seededTimeout, "completion of all work", w.outstanding)
 		}
 	}
 }
 
 // end stops the process, with work in progress, and checks for leaks.
-func (w *storeWorld) end(how string) {
+func (w *storeHarness) end(how string) {
 	w.Count("end: " + how)
 	w.Logf("end: %s", how)
 	w.locked(func() { w.stopping, w.dead = true, how != "close" })
@@ -151,18 +151,18 @@ func (w *storeWorld) end(how string) {
 			d.Crash()
 		}
 	}
-	w.Await(seededBound, "Do", func() (err error) {
+	w.Await(seededTimeout, "Do", func() (err error) {
 		w.locked(func() {
-			if w.attending {
+			if w.callingDo {
 				err = errors.New("it has not returned")
 			}
 		})
 		return err
 	})
 	var err error
-	w.Within(seededBound, "Close", func() { err = w.store.Close(context.Background()) })
-	w.Within(seededBound, "release of all pins", w.readers.Wait)
-	w.locked(func() { w.closed(err) })
+	w.Within(seededTimeout, "Close", func() { err = w.store.Close(context.Background()) })
+	w.Within(seededTimeout, "release of all pins", w.readers.Wait)
+	w.locked(func() { w.checkAfterClose(err) })
 	for _, d := range w.disks {
 		w.Await(time.Second, "leak check", d.Leaks)
 		if how == "close" {
@@ -172,13 +172,13 @@ func (w *storeWorld) end(how string) {
 }
 
 // flush passes the pending work to Do, unless another goroutine is doing so already.
-func (w *storeWorld) flush() {
+func (w *storeHarness) flush() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.attending {
+	if w.callingDo {
 		return
 	}
-	w.attending = true
+	w.callingDo = true
 	for len(w.work.ops)+len(w.work.stores)+len(w.work.jobs) > 0 {
 		work := w.work
 		w.work = storeWork{}
@@ -189,10 +189,10 @@ func (w *storeWorld) flush() {
 		clear(work.jobs)
 		w.mu.Lock()
 	}
-	w.attending = false
+	w.callingDo = false
 }
 
-func (w *storeWorld) complete(events []contract.Event) {
+func (w *storeHarness) complete(events []contract.Event) {
 	w.Delay(fmt.Sprint("complete ", events[0].Kind))
 	w.locked(func() {
 		for i := range events {
@@ -203,7 +203,7 @@ func (w *storeWorld) complete(events []contract.Event) {
 }
 
 // release overwrites the batch, so that a frame that is released before its write corrupts the log.
-func (w *storeWorld) release(id record.FrameID) {
+func (w *storeHarness) release(id record.FrameID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	data, held := w.frames[id]

@@ -13,12 +13,12 @@ import (
 	"odradek/internal/seeded"
 )
 
-// The workload of TestSeeded. The caller of each method holds storeWorld.mu.
+// The workload of TestSeeded. The caller of each method holds storeHarness.mu.
 
 // issue adds one random operation that the core could issue in the log's current state.
-func (w *storeWorld) issue() {
+func (w *storeHarness) issue() {
 	l := seeded.Pick(w.rng, w.logs...)
-	settled := !l.busy && l.id != stream.Metadata
+	idle := !l.busy && l.id != stream.Metadata
 	switch n := w.rng.IntN(100); {
 	case w.failed:
 	case !l.exists:
@@ -44,30 +44,30 @@ func (w *storeWorld) issue() {
 		l.deletedTo = max(l.deletedTo, l.start)
 		l.changes++
 		w.op(l, "delete below", contract.DiskOp{Kind: contract.DiskDelete, To: l.start})
-	case n < 90 && settled:
+	case n < 90 && idle:
 		w.remove(l)
-	case n < 96 && settled && l.stable():
+	case n < 96 && idle && l.stable():
 		w.compact(l)
-	case settled && l.stable() && !w.moves:
+	case idle && l.stable() && !w.moveInProgress:
 		w.move(l)
 	}
 }
 
-func (w *storeWorld) op(l *logModel, what string, op contract.DiskOp) {
+func (w *storeHarness) op(l *logModel, what string, op contract.DiskOp) {
 	op.Stream, op.Generation = l.id, l.generation
 	w.Logf("%s: %s (generation %d, end %d, base %d, to %d, sync %v)", l.topic, what, l.generation, l.end(), op.Base,
 		op.To, op.Sync)
 	w.work.ops = append(w.work.ops, op)
 }
 
-func (w *storeWorld) job(job contract.Job, then func(*contract.Event) (done bool)) {
+func (w *storeHarness) job(job contract.Job, then func(*contract.Event) (done bool)) {
 	w.serial++
 	job.ID = contract.JobID(w.serial)
 	w.jobs[job.ID] = then
 	w.work.jobs = append(w.work.jobs, job)
 }
 
-func (w *storeWorld) create(l *logModel) {
+func (w *storeHarness) create(l *logModel) {
 	if l.exists, l.dir = true, 0; l.id != stream.Metadata {
 		l.dir = stream.DirID(w.rng.IntN(3) / 2)
 	}
@@ -76,18 +76,18 @@ func (w *storeWorld) create(l *logModel) {
 		contract.DiskOp{Kind: contract.DiskCreate, Topic: l.topic, Dir: l.dir, Made: int32(w.serial)})
 }
 
-func (w *storeWorld) remove(l *logModel) {
+func (w *storeHarness) remove(l *logModel) {
 	w.op(l, "delete", contract.DiskOp{Kind: contract.DiskDelete, All: true, Returns: true})
 	l.forget()
 }
 
-func (w *storeWorld) sync(l *logModel) {
-	l.asked = l.end()
+func (w *storeHarness) sync(l *logModel) {
+	l.syncRequested = l.end()
 	w.op(l, "sync", contract.DiskOp{Kind: contract.DiskSync})
 }
 
 // append adds a batch of one record with a unique value.
-func (w *storeWorld) append(l *logModel) {
+func (w *storeHarness) append(l *logModel) {
 	w.serial++
 	padding := strings.Repeat("x", w.rng.IntN(seeded.Pick(w.rng, 50, 50, 50, 2000, 2000, 30_000)))
 	value := fmt.Sprint(w.serial, " ", padding)
@@ -104,27 +104,28 @@ func (w *storeWorld) append(l *logModel) {
 		CatchesUp: w.rng.IntN(12) == 0 && l.id != stream.Metadata}
 	w.op(l, "append", op)
 	if l.add(value); op.Sync {
-		l.asked = l.end()
+		l.syncRequested = l.end()
 	}
 }
 
-func (w *storeWorld) truncate(l *logModel) {
-	least := max(l.start, l.compactedTo) + 1
-	if l.end() <= least {
+func (w *storeHarness) truncate(l *logModel) {
+	minOffset := max(l.start, l.compactedTo) + 1
+	if l.end() <= minOffset {
 		return
 	}
-	to := max(least, l.end()-1-record.Offset(w.rng.IntN(4)))
-	l.cut(to)
+	to := max(minOffset, l.end()-1-record.Offset(w.rng.IntN(4)))
+	l.truncate(to)
 	w.op(l, "truncate", contract.DiskOp{Kind: contract.DiskTruncate, To: to})
 }
 
 // compact merges the closed segments. Records without keys all survive.
-func (w *storeWorld) compact(l *logModel) {
+func (w *storeHarness) compact(l *logModel) {
 	at := slices.IndexFunc(l.rolls, func(base record.Offset) bool { return base >= l.durable })
 	if at < 0 {
 		at = len(l.rolls)
 	}
-	if at == 0 || l.rolls[at-1] <= l.start || l.deletedTo > 0 { // retention has no completion to wait for
+	// Skip logs with retention, whose deletions report no completion.
+	if at == 0 || l.rolls[at-1] <= l.start || l.deletedTo > 0 {
 		return
 	}
 	l.busy, l.compactedTo = true, max(l.compactedTo, l.rolls[at-1])
@@ -137,7 +138,7 @@ func (w *storeWorld) compact(l *logModel) {
 		c := ev.Compacted
 		w.expectSuccess(l, "compaction", c.Err, c.Why)
 		if c.Err == errcode.None && c.File != record.NoOffset && !w.stopping {
-			l.replacing = append(l.replacing, replacement{kind: contract.EvSwapped, offset: c.File})
+			l.unreported = append(l.unreported, replacement{kind: contract.EvSwapped, offset: c.File})
 			w.op(l, "swap", contract.DiskOp{Kind: contract.DiskSwap, Base: c.File})
 		}
 		l.busy = !c.Done
@@ -147,9 +148,9 @@ func (w *storeWorld) compact(l *logModel) {
 }
 
 // move takes the log to the other directory: copy, then DiskMove, then removal of the old files.
-func (w *storeWorld) move(l *logModel) {
+func (w *storeHarness) move(l *logModel) {
 	w.serial++
-	l.busy, w.moves = true, true
+	l.busy, w.moveInProgress = true, true
 	l.changes++
 	m := contract.Move{From: l.dir, Bytes: 20_000, Future: contract.Future{Stream: l.id, Topic: l.topic,
 		Dir: 1 - l.dir, Name: record.UUID{1, byte(w.serial), byte(w.serial >> 8)}}}
@@ -160,11 +161,12 @@ func (w *storeWorld) move(l *logModel) {
 	})
 }
 
-func (w *storeWorld) moveStep(l *logModel, m contract.Move, step contract.MoveStep, then func()) {
+func (w *storeHarness) moveStep(l *logModel, m contract.Move, step contract.MoveStep, then func()) {
 	m.Step = step
 	w.Logf("%s: move step %s", l.topic, step)
 	w.job(contract.Job{Kind: contract.JobMove, Stream: l.id, Move: &m}, func(ev *contract.Event) bool {
-		if ev.Moved.Err == errcode.OffsetNotAvailable && step == contract.MoveCopy && !w.faulty() && !w.stopping {
+		if ev.Moved.Err == errcode.OffsetNotAvailable && step == contract.MoveCopy && !w.faultInjected() &&
+			!w.stopping {
 			w.moveStep(l, m, step, then)
 		} else if w.expectSuccess(l, "move step "+step.String(), ev.Moved.Err, ev.Moved.Why) && !w.stopping {
 			then()
@@ -174,7 +176,7 @@ func (w *storeWorld) moveStep(l *logModel, m contract.Move, step contract.MoveSt
 }
 
 // read locates written records and pins their files for a while, as a Fetch does.
-func (w *storeWorld) read(l *logModel) {
+func (w *storeHarness) read(l *logModel) {
 	if l.written <= l.start {
 		return
 	}
@@ -192,7 +194,7 @@ func (w *storeWorld) read(l *logModel) {
 		}
 		unchanged := stable && l.changes == changes
 		if err != nil {
-			if unchanged && !w.faulty() && !w.stopping {
+			if unchanged && !w.faultInjected() && !w.stopping {
 				w.Errorf("%s: cannot read the written offset %d: %v", l.topic, from, err)
 			}
 			return true
@@ -205,7 +207,7 @@ func (w *storeWorld) read(l *logModel) {
 			_, err := pin.File.ReadAt(data, pin.Off)
 			got := valuesOf(data, from)
 			w.locked(func() {
-				if !unchanged || l.generation != generation || w.faulty() {
+				if !unchanged || l.generation != generation || w.faultInjected() {
 					return
 				}
 				w.Count("pinned reads")

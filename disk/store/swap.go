@@ -9,7 +9,7 @@ import (
 // beginSwap starts the next swap of a compacted file, concurrently with other writes. The caller holds dirMu and is
 // counted in lanesWG.
 func (l *lane) beginSwap() {
-	if l.swapping { // BeginSwap would release the previous swap's log before that swap is reported
+	if l.swapping { // BeginSwap would unblock the previous swap's log before that swap is reported
 		return
 	}
 	if s := l.dir.BeginSwap(); s != nil {

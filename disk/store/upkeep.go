@@ -44,9 +44,9 @@ func (s *Store) laneOf(op *contract.DiskOp) *lane {
 	return s.dirs[dir]
 }
 
-// endHolds continues the streams whose later operations were held back by one of ops, which have been executed. The
-// caller holds dirMu.
-func (l *lane) endHolds(ops []contract.DiskOp) {
+// resumeHeldStreams resumes the streams whose later operations were held back by one of the executed ops. For a move,
+// it first starts the handover. The caller holds dirMu.
+func (l *lane) resumeHeldStreams(ops []contract.DiskOp) {
 	for i := range ops {
 		switch op := &ops[i]; {
 		case op.Kind == contract.DiskMove:

@@ -16,13 +16,13 @@ import (
 	"odradek/disk/vfs/osfs"
 )
 
-// settle submits operations, and returns when the store can do nothing more.
-func settle(s *Store, ops ...contract.DiskOp) {
+// doAndWait submits operations, and waits until all goroutines of the store are blocked.
+func doAndWait(s *Store, ops ...contract.DiskOp) {
 	s.Do(ops, nil, nil)
 	synctest.Wait()
 }
 
-// A swap that waits to be reported keeps its log from being truncated, whichever stage runs meanwhile.
+// A log must not be truncated before its finished swap has been reported, whichever stage runs in the meantime.
 func TestSwapIsNotOvertaken(t *testing.T) {
 	id := sid(0)
 	catchingUp := appendOp(t, id, 3, 1, false)
@@ -43,7 +43,7 @@ func swapBefore(t *testing.T, op contract.DiskOp) {
 	s, _, err := Open(Options{Dirs: []*segment.Dir{segment.OpenDir(osfs.New(t.TempDir()), 0)}, Writers: 2,
 		Complete: func(events []contract.Event) {
 			if slices.ContainsFunc(events, swapped) {
-				time.Sleep(time.Minute) // virtual: until everything else has happened
+				time.Sleep(time.Minute) // virtual time: waits until all other work has finished
 			}
 			k.complete(events)
 		}})
@@ -51,9 +51,9 @@ func swapBefore(t *testing.T, op contract.DiskOp) {
 		t.Fatal(err)
 	}
 	compactTwoSegments(t, s, k)
-	settle(s, contract.DiskOp{Kind: contract.DiskSwap, Stream: id})
-	settle(s, op)
-	settle(s, contract.DiskOp{Kind: contract.DiskTruncate, Stream: id, To: 1, Generation: 1})
+	doAndWait(s, contract.DiskOp{Kind: contract.DiskSwap, Stream: id})
+	doAndWait(s, op)
+	doAndWait(s, contract.DiskOp{Kind: contract.DiskTruncate, Stream: id, To: 1, Generation: 1})
 	time.Sleep(2 * time.Minute)
 	closeStore(t, s)
 	order := slices.DeleteFunc(k.all, func(ev contract.Event) bool {
@@ -64,7 +64,8 @@ func swapBefore(t *testing.T, op contract.DiskOp) {
 	}
 }
 
-// gatedFS, once armed, delays the syncs of the topic "synced", and delays and then fails the writes of "failing".
+// gatedFS injects delays after armed is set. It delays the syncs of the topic "synced", and it delays and then fails
+// the writes of the topic "failing".
 type gatedFS struct {
 	vfs.FS
 	armed        atomic.Bool
@@ -100,7 +101,8 @@ func (f *gatedFile) WriteAt(bufs [][]byte, off int64) (int64, error) {
 	return f.File.WriteAt(bufs, off)
 }
 
-// No group commit begins while a writer resumes. If that writer fails, each stage that waits for one must end.
+// No group commit begins while a writer is resuming. If that writer fails, every stage that waits for a group commit
+// must stop waiting.
 func TestFailureOfResumedWriterEndsAllWaiting(t *testing.T) {
 	for _, stage := range []string{"write", "folder"} {
 		t.Run(stage, func(t *testing.T) {
@@ -121,21 +123,21 @@ func failWhileWaiting(t *testing.T, catchesUp bool) {
 		waiting.Partition++
 	}
 	for id, topic := range map[stream.ID]string{synced: "synced", waiting: "waiting", failing: "failing"} {
-		settle(s, createOp(id, topic), appendOp(t, id, 0, 1, true))
+		doAndWait(s, createOp(id, topic), appendOp(t, id, 0, 1, true))
 	}
 	fs.armed.Store(true)
-	settle(s, appendOp(t, synced, 1, 1, true))
-	settle(s, contract.DiskOp{Kind: contract.DiskTruncate, Stream: synced, To: 1, Generation: 1})
-	settle(s, appendOp(t, failing, 1, 1, true))
+	doAndWait(s, appendOp(t, synced, 1, 1, true))
+	doAndWait(s, contract.DiskOp{Kind: contract.DiskTruncate, Stream: synced, To: 1, Generation: 1})
+	doAndWait(s, appendOp(t, failing, 1, 1, true))
 	close(fs.sync)
 	synctest.Wait()
 	first := appendOp(t, waiting, 1, 1, true)
 	first.CatchesUp = catchesUp
-	settle(s, first, contract.DiskOp{Kind: contract.DiskRoll, Stream: waiting, Base: 2},
+	doAndWait(s, first, contract.DiskOp{Kind: contract.DiskRoll, Stream: waiting, Base: 2},
 		appendOp(t, waiting, 2, 1, true),
 		contract.DiskOp{Kind: contract.DiskCheckpoint, Stream: waiting, State: &contract.LogState{}})
 	close(fs.writes)
-	ctx, cancel := context.WithTimeout(context.Background(), seededBound)
+	ctx, cancel := context.WithTimeout(context.Background(), seededTimeout)
 	defer cancel()
 	if err := s.Close(ctx); err == nil || ctx.Err() != nil {
 		t.Errorf("Close returns %v, want the failed write", err)

@@ -11,9 +11,9 @@ import (
 const (
 	// watchInterval is the time between two checks for files that another process has removed.
 	watchInterval = time.Second
-	// watchLogs is how many active segments of a directory are checked per interval, in turns.
+	// watchLogs is the number of active segments per log directory that are checked in each interval, in rotation.
 	watchLogs = 128
-	// watchBatch is how many are checked while appends wait for the directory's lock.
+	// watchBatch is the number of segments that are checked at a time while holding the lock, which blocks appends.
 	watchBatch = 8
 )
 
@@ -35,7 +35,7 @@ func (s *Store) watch() {
 	}
 }
 
-// watch checks the journal and the next streams that are due. It returns those that are left.
+// watch checks the journal and the first streams in due. It returns the streams that remain to be checked.
 func (l *lane) watch(due []stream.ID) []stream.ID {
 	l.dirMu.Lock()
 	if len(due) == 0 {

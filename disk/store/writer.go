@@ -17,7 +17,7 @@ type writer struct {
 	// Guarded by queueMu.
 	wake    *sync.Cond
 	queue   []contract.DiskOp
-	blocked bool // the first of queue waits for the end of the group commit in flight, or of a swap
+	blocked bool // the first queued operation waits for a group commit or a swap to end
 
 	resumed bool // counted in lane.resuming; guarded by dirMu
 
@@ -40,7 +40,7 @@ func (l *lane) wakeWriters() {
 	}
 }
 
-// run executes the queue until the lane closes. The last writer to end has everything synced.
+// run executes queued operations until the lane closes. The last writer to exit syncs all logs.
 func (w *writer) run() {
 	var ops []contract.DiskOp
 	for {
@@ -65,7 +65,7 @@ func (w *writer) run() {
 		done, events := w.execute(ops)
 		w.appends.Reset()
 		w.releaseFrames(ops[:done])
-		w.events = w.tellWritten(events)
+		w.events = w.reportWriteEvents(events)
 		clear(ops)
 	}
 }
@@ -93,7 +93,7 @@ func (w *writer) execute(ops []contract.DiskOp) (done int, events []contract.Eve
 	w.dirMu.Lock()
 	defer w.dirMu.Unlock()
 	done, events = w.write(ops, w.dir.Confirm(w.appends.Runs, w.events[:0]))
-	if done < len(ops) { // the rest returns to the front of the queue until the group commit has ended
+	if done < len(ops) { // requeue the remaining operations until the group commit has ended
 		w.queueMu.Lock()
 		w.queue = append(append([]contract.DiskOp(nil), ops[done:]...), w.queue...)
 		w.blocked = true
@@ -108,8 +108,8 @@ func (w *writer) execute(ops []contract.DiskOp) (done int, events []contract.Eve
 	return done, events
 }
 
-// resumeWriters continues the writers that waited for a group commit or a swap. No group commit begins until each has
-// had its turn, or the other writers could block it again and again. The caller holds dirMu and queueMu.
+// resumeWriters wakes the writers that waited for a group commit or a swap. No group commit begins until each of them
+// has run, because the other writers could otherwise starve them. The caller holds dirMu and queueMu.
 func (l *lane) resumeWriters() {
 	for _, w := range l.writers {
 		if w.blocked {

@@ -48,7 +48,7 @@ func TestWritersAppendInParallel(t *testing.T) {
 func awaitDirStage(l *lane) {
 	for busy := true; busy; runtime.Gosched() {
 		l.queueMu.Lock()
-		busy = len(l.folders.of) > 0
+		busy = len(l.folders.pendingByStream) > 0
 		l.queueMu.Unlock()
 	}
 }

@@ -5,23 +5,23 @@ import (
 	"fmt"
 )
 
-// Reconciler is a File that can find bytes which are readable but will never reach the disk. After
-// a failed write-back, Linux keeps the pages in its cache and marks them clean, so a later SyncData
-// succeeds without writing them. The pages outlive the process that saw the error.
+// Reconciler is a File that can find data that is readable from the page cache but will never reach the disk. After a
+// failed writeback, Linux keeps the pages in its cache and marks them clean, so a later SyncData succeeds without
+// writing them. The pages remain cached after the process that got the error has exited.
 type Reconciler interface {
-	// Reconcile writes such bytes again, from an offset on, so that the next SyncData covers them.
-	// The content of the file does not change. No other writer may be active.
+	// Reconcile rewrites such data, starting at position from, so that the next SyncData makes it durable. The content
+	// of the file does not change. No other writer may be active.
 	Reconcile(from int64) (Reconciled, error)
 }
 
 // Reconciled is the result of Reconcile.
 type Reconciled struct {
 	Written bool // the file needs a SyncData
-	Lost    bool // the disk is known to have lacked bytes
+	Lost    bool // the data on disk was found to differ from the page cache
 }
 
-// Reconcile makes sure that the next SyncData covers all that a file reads from an offset on. A
-// file that is no Reconciler is written again.
+// Reconcile ensures that the next SyncData makes all readable data of a file durable, starting at position from. If the
+// file does not implement Reconciler, Reconcile rewrites all of that data.
 func Reconcile(file File, from int64) (Reconciled, error) {
 	if r, ok := file.(Reconciler); ok {
 		return r.Reconcile(from)
@@ -32,8 +32,8 @@ func Reconcile(file File, from int64) (Reconciled, error) {
 // rewriteChunk is how many bytes Rewrite handles at a time.
 const rewriteChunk = 64 << 10
 
-// Rewrite writes a file's own bytes over it from an offset on. It skips chunks of zeros: a lost
-// write reads as zeros anyway, and a sparse file has to stay sparse.
+// Rewrite reads a file, starting at position from, and writes the same bytes back. It skips chunks that contain only
+// zeros, because a lost write reads as zeros anyway, and a sparse file must stay sparse.
 func Rewrite(file File, from int64) (done Reconciled, err error) {
 	size, err := file.Size()
 	if err != nil || from >= size {

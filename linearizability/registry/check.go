@@ -22,9 +22,10 @@ type Operation struct {
 	Offset, NextOffset int64
 }
 
-// Check returns an error unless one sequential registry that starts empty explains the history.
+// Check returns an error unless the history is linearizable, starting from an empty registry.
 func Check(history []Operation) error {
-	// After this last operation, writes in doubt need no explanation: they never took effect.
+	// This sentinel operation comes last. Writes in doubt that are ordered after it never took effect, so they are not
+	// checked.
 	ops := []porcupine.Operation{{Call: math.MaxInt64 - 2, Return: math.MaxInt64 - 1}}
 	for _, op := range history {
 		if op.InDoubt {
@@ -63,7 +64,7 @@ func step(state, input, _ any) (bool, any) {
 	return want.Code == got.Code && want.Wrote == got.Wrote && slices.Equal(want.Versions, got.Versions), next
 }
 
-// explain names the earliest response that the longest valid order leaves out.
+// explain returns an error that describes the earliest response that is missing from the longest valid order.
 func explain(ops []porcupine.Operation, orders [][]int) error {
 	var longest []int
 	for _, order := range orders {

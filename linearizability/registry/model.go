@@ -55,9 +55,9 @@ type Response struct {
 // model is an immutable state of the sequential registry.
 type model struct {
 	versions []Version // by subject and number
-	schemas  []int     // of every ID that was ever assigned, starting with ID 1
+	schemas  []int     // the schema for each ID that was ever assigned, starting with ID 1
 	logEnd   int64     // the NextOffset of the latest write
-	ended    bool      // all responses have been explained
+	ended    bool      // the sentinel operation at the end of the history has been reached
 }
 
 func (m model) filter(keep func(Version) bool) []Version {
@@ -127,8 +127,8 @@ func (m model) delete(r Request) (Response, model) {
 	return Response{Wrote: true}, m
 }
 
-// allowsLookup checks the response to GetByID. Nodes serve hits from memory, so a hit may outlive a permanent delete,
-// but it must return the only schema that the ID has ever had.
+// allowsLookup checks the response to GetByID. Nodes serve schemas from memory, so a lookup may still succeed after a
+// permanent delete. It must then return the only schema that the ID has ever had.
 func (m model) allowsLookup(id int, got Response) bool {
 	if len(got.Versions) == 0 {
 		return got.Code == 40403 && !slices.ContainsFunc(m.versions, func(v Version) bool { return v.ID == id })

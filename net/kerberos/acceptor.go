@@ -17,7 +17,7 @@ import (
 	"odradek/core/security"
 )
 
-// maxTokenBytes is twice Active Directory's limit.
+// maxTokenBytes is twice the maximum token size of Active Directory.
 const maxTokenBytes = 128 << 10
 
 // Acceptor verifies the tickets for one service principal. It never contacts a KDC.
@@ -29,7 +29,7 @@ type Acceptor struct {
 	now          func() time.Time
 
 	keys       atomic.Pointer[[]keytab.Entry]
-	lastReload atomic.Int64 // the second in which an unknown key last caused a reload
+	lastReload atomic.Int64 // the Unix second of the last reload that an unknown key caused
 }
 
 // NewAcceptor reads a listener's keytab.
@@ -74,7 +74,7 @@ func (a *Acceptor) Accept() security.Acceptance {
 			return []byte{}, x.user, nil
 		}
 		if x.user == "" {
-			err = guarded(func() (err error) { reply, err = a.establish(&x, token); return err })
+			err = recoverMalformed(func() (err error) { reply, err = a.establish(&x, token); return err })
 			if err != nil || reply != nil {
 				return reply, "", err
 			}
@@ -100,18 +100,20 @@ func (a *Acceptor) establish(x *exchange, token []byte) ([]byte, error) {
 	if err := a.decrypt(&req.Ticket); err != nil {
 		return nil, err
 	}
-	ticket, proof := &req.Ticket.DecryptedEncPart, &req.Authenticator
+	ticket, authenticator := &req.Ticket.DecryptedEncPart, &req.Authenticator
 	client := principal{ticket.CName, ticket.CRealm}
-	if req.DecryptAuthenticator(ticket.Key) != nil || !client.is(proof.CName.NameString, proof.CRealm) ||
-		proof.Cksum.CksumType != chksumtype.GSSAPI {
+	if req.DecryptAuthenticator(ticket.Key) != nil ||
+		!client.is(authenticator.CName.NameString, authenticator.CRealm) ||
+		authenticator.Cksum.CksumType != chksumtype.GSSAPI {
 		return nil, errors.New("the authenticator does not belong to the ticket")
 	}
 	key, now := ticket.Key, a.now()
-	if len(proof.SubKey.KeyValue) > 0 {
-		key = proof.SubKey
+	if len(authenticator.SubKey.KeyValue) > 0 {
+		key = authenticator.SubKey
 	}
 	user, err := a.config.Rules.User(client.name.NameString, client.realm, a.defaultRealm)
-	err = cmp.Or(requireAES(ticket.Key.KeyType), requireAES(key.KeyType), a.checkTimes(ticket, proof.CTime, now), err)
+	err = cmp.Or(requireAES(ticket.Key.KeyType), requireAES(key.KeyType),
+		a.checkTimes(ticket, authenticator.CTime, now), err)
 	if err == nil {
 		err = replays.admit(client.String(), req.EncryptedAuthenticator.Cipher, now, a.skew)
 	}
@@ -119,11 +121,12 @@ func (a *Acceptor) establish(x *exchange, token []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%.200q: %w", client, err)
 	}
 	mutual := types.IsFlagSet(&req.APOptions, flags.APOptionMutualRequired)
-	if *x = (exchange{securityContext{key, sentByAcceptor, proof.SeqNumber}, user, false}); !mutual {
+	if *x = (exchange{securityContext{key, sentByAcceptor, authenticator.SeqNumber}, user, false}); !mutual {
 		return nil, nil
 	}
 	reply, err := messages.NewAPRep(ticket.Key,
-		messages.EncAPRepPart{CTime: proof.CTime, Cusec: proof.Cusec, SequenceNumber: proof.SeqNumber})
+		messages.EncAPRepPart{CTime: authenticator.CTime, Cusec: authenticator.Cusec,
+			SequenceNumber: authenticator.SeqNumber})
 	if err != nil {
 		return nil, err
 	}
@@ -146,12 +149,12 @@ func (a *Acceptor) decrypt(t *messages.Ticket) error {
 		return err
 	}
 	// Keytabs from Active Directory often have wrong key versions, so each key of the type is tried.
-	opens := func(e keytab.Entry) bool { return e.Key.KeyType == t.EncPart.EType && t.Decrypt(e.Key) == nil }
-	if slices.ContainsFunc(*a.keys.Load(), opens) {
+	decrypts := func(e keytab.Entry) bool { return e.Key.KeyType == t.EncPart.EType && t.Decrypt(e.Key) == nil }
+	if slices.ContainsFunc(*a.keys.Load(), decrypts) {
 		return nil
 	}
 	if second := a.now().Unix(); a.lastReload.Swap(second) != second && a.Reload() == nil &&
-		slices.ContainsFunc(*a.keys.Load(), opens) {
+		slices.ContainsFunc(*a.keys.Load(), decrypts) {
 		return nil
 	}
 	return fmt.Errorf("the broker's keytab cannot decrypt the ticket, which has key version %d and encryption type "+

@@ -20,12 +20,13 @@ import (
 )
 
 const (
-	maxFileBytes   = 16 << 20 // of a krb5.conf, a keytab or a ticket cache
+	maxFileBytes   = 16 << 20 // maximum size of a krb5.conf, a keytab or a ticket cache
 	maxConfigFiles = 1000
 	systemConfig   = "/etc/krb5.conf"
 )
 
-// profile is the content of krb5.conf. The library's parser does not follow includes, which Red Hat's file has.
+// profile is the parsed content of krb5.conf. The library's parser is not used because it ignores include directives,
+// which Red Hat's default file contains.
 type profile struct {
 	values map[string][]string // by section, subsection and name, separated by spaces
 	files  int
@@ -126,7 +127,8 @@ func (p *profile) clockSkew() time.Duration {
 func (p *profile) sessionKeyTypes() (ids []int32) {
 	names := cmp.Or(p.get("libdefaults default_tgs_enctypes"), p.get("libdefaults permitted_enctypes"))
 	for name := range strings.FieldsSeq(strings.ReplaceAll(strings.ToLower(names), ",", " ")) {
-		if slices.Contains([]string{"default", "aes", "aes-sha1", "aes-sha2"}, name) { // a family
+		// The name selects a family of types.
+		if slices.Contains([]string{"default", "aes", "aes-sha1", "aes-sha2"}, name) {
 			return aesTypes
 		}
 		if id := etypeID.ETypesByName[name]; slices.Contains(aesTypes, id) {

@@ -10,18 +10,18 @@ import (
 	"github.com/oiweiwei/gokrb5.fork/v9/types"
 )
 
-// initiation is a client's side of one exchange. It always authenticates the broker too.
+// initiation is the client side of one GSSAPI exchange. It always requests mutual authentication.
 type initiation struct {
 	securityContext
-	ticket *ticket
-	proof  types.Authenticator
-	step   int
+	ticket        *ticket
+	authenticator types.Authenticator
+	step          int
 }
 
 func (x *initiation) next(token []byte) (reply []byte, err error) {
 	switch x.step++; x.step {
 	case 1:
-		if x.proof, err = newAuthenticator(x.ticket); err != nil {
+		if x.authenticator, err = newAuthenticator(x.ticket); err != nil {
 			return nil, err
 		}
 		return x.request()
@@ -37,24 +37,24 @@ func (x *initiation) next(token []byte) (reply []byte, err error) {
 }
 
 func newAuthenticator(t *ticket) (types.Authenticator, error) {
-	proof, err := types.NewAuthenticator(t.owner.realm, t.owner.name)
+	authenticator, err := types.NewAuthenticator(t.owner.realm, t.owner.name)
 	if err == nil {
-		err = proof.GenerateSeqNumberAndSubKey(t.key.KeyType, len(t.key.KeyValue))
+		err = authenticator.GenerateSeqNumberAndSubKey(t.key.KeyType, len(t.key.KeyValue))
 	}
-	proof.SeqNumber &= 1<<30 - 1 // some implementations read it as a signed number
+	authenticator.SeqNumber &= 1<<30 - 1 // some implementations read it as a signed number
 	// RFC 4121, section 4.1.1: the length of the channel bindings, no bindings, and the flags.
-	proof.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI,
+	authenticator.Cksum = types.Checksum{CksumType: chksumtype.GSSAPI,
 		Checksum: []byte{0: 16, 20: gssapi.ContextFlagMutual | gssapi.ContextFlagInteg, 23: 0}}
-	return proof, err
+	return authenticator, err
 }
 
 func (x *initiation) request() ([]byte, error) {
-	req, err := messages.NewAPReq(x.ticket.Ticket, x.ticket.key, x.proof)
+	req, err := messages.NewAPReq(x.ticket.Ticket, x.ticket.key, x.authenticator)
 	if err != nil {
 		return nil, err
 	}
 	types.SetFlag(&req.APOptions, flags.APOptionMutualRequired)
-	x.securityContext = securityContext{key: x.proof.SubKey, sequence: x.proof.SeqNumber}
+	x.securityContext = securityContext{key: x.authenticator.SubKey, sequence: x.authenticator.SeqNumber}
 	return frame(requestToken, req.Marshal)
 }
 
@@ -64,8 +64,8 @@ func (x *initiation) verifyBroker(token []byte) error {
 		return err
 	}
 	echo := &reply.DecryptedEncPart
-	if reply.DecryptEncPart(x.ticket.key) != nil || echo.CTime.Unix() != x.proof.CTime.Unix() ||
-		echo.Cusec != x.proof.Cusec {
+	if reply.DecryptEncPart(x.ticket.key) != nil || echo.CTime.Unix() != x.authenticator.CTime.Unix() ||
+		echo.Cusec != x.authenticator.Cusec {
 		return errors.New("the broker could not prove that it has the key of its Kerberos principal")
 	}
 	if len(echo.Subkey.KeyValue) > 0 {

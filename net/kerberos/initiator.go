@@ -13,7 +13,7 @@ import (
 	"odradek/core/security"
 )
 
-// retryInterval is the least time between two requests for the same ticket.
+// retryInterval is the minimum time between two requests for the same ticket.
 const retryInterval = time.Second
 
 // Initiator keeps a client's service tickets. It implements security.Tickets.
@@ -21,29 +21,29 @@ type Initiator struct {
 	identity security.Kerberos
 
 	mu      sync.Mutex
-	brokers map[string]*slot // by address
+	brokers map[string]*brokerTicket // by address
 }
 
-// slot is the ticket for one broker.
-type slot struct {
-	ticket    *ticket
-	err       error         // of the latest request
-	pending   chan struct{} // closed when the running request ends; nil if none runs
-	requested time.Time
-	renewAt   time.Time
-	renewal   *time.Timer
-	used      bool // since the latest request
-	doubted   bool // the latest exchange has not completed, perhaps because the broker has a new key
+// brokerTicket holds the ticket for one broker, and the state of its renewal.
+type brokerTicket struct {
+	ticket      *ticket
+	err         error         // error of the latest request
+	pending     chan struct{} // closed when the running request ends; nil if none runs
+	requested   time.Time
+	renewAt     time.Time
+	renewal     *time.Timer
+	used        bool // the ticket has been used since the latest request
+	unconfirmed bool // the latest exchange has not completed, perhaps because the broker has a new key
 }
 
-func (s *slot) valid() bool { return s.ticket != nil && time.Now().Before(s.ticket.expires) }
+func (s *brokerTicket) valid() bool { return s.ticket != nil && time.Now().Before(s.ticket.expires) }
 
 // NewInitiator checks the keytab or the ticket cache. It does not contact a KDC.
 func NewInitiator(identity *security.Kerberos) (*Initiator, error) {
 	if _, err := openSession(identity); err != nil {
 		return nil, err
 	}
-	return &Initiator{identity: *identity, brokers: map[string]*slot{}}, nil
+	return &Initiator{identity: *identity, brokers: map[string]*brokerTicket{}}, nil
 }
 
 // Prepare waits for a ticket for the broker at an address. It fails only if the KDC is unreachable. Other failures
@@ -51,8 +51,8 @@ func NewInitiator(identity *security.Kerberos) (*Initiator, error) {
 func (i *Initiator) Prepare(ctx context.Context, address string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	s := i.slotOf(address)
-	if s.doubted || time.Now().After(s.renewAt) {
+	s := i.ticketFor(address)
+	if s.unconfirmed || time.Now().After(s.renewAt) {
 		i.request(address, s)
 	}
 	if pending := s.pending; pending != nil && !s.valid() {
@@ -71,22 +71,22 @@ func (i *Initiator) Prepare(ctx context.Context, address string) error {
 	return nil
 }
 
-func (i *Initiator) slotOf(address string) *slot {
+func (i *Initiator) ticketFor(address string) *brokerTicket {
 	if i.brokers[address] == nil {
-		i.brokers[address] = &slot{}
+		i.brokers[address] = &brokerTicket{}
 	}
 	return i.brokers[address]
 }
 
 // request replaces a ticket in the background. The caller holds mu.
-func (i *Initiator) request(address string, s *slot) {
+func (i *Initiator) request(address string, s *brokerTicket) {
 	if s.pending != nil || time.Since(s.requested) < retryInterval {
 		return
 	}
 	s.pending, s.used = make(chan struct{}), false
 	go func() {
 		var t *ticket
-		err := guarded(func() (err error) { t, err = i.obtain(address); return err })
+		err := recoverMalformed(func() (err error) { t, err = i.obtain(address); return err })
 		i.mu.Lock()
 		defer i.mu.Unlock()
 		close(s.pending)
@@ -98,7 +98,8 @@ func (i *Initiator) request(address string, s *slot) {
 		if s.renewal != nil {
 			s.renewal.Stop()
 		}
-		s.renewal = time.AfterFunc(wait, func() { // a re-authentication cannot wait for the KDC
+		// Renew in advance, because a re-authentication cannot wait for the KDC.
+		s.renewal = time.AfterFunc(wait, func() {
 			i.mu.Lock()
 			defer i.mu.Unlock()
 			if s.used {
@@ -120,7 +121,7 @@ func (i *Initiator) obtain(address string) (*ticket, error) {
 	forHost := func(host string) (*ticket, error) {
 		host = strings.ToLower(strings.TrimSuffix(host, "."))
 		service, _ := parsePrincipal(cmp.Or(i.identity.ServiceName, "kafka")+"/"+host,
-			cmp.Or(s.profile.realmOf(host), s.owner.realm)) // it has a realm
+			cmp.Or(s.profile.realmOf(host), s.owner.realm)) // cannot fail, because a realm is given
 		return s.serviceTicket(service)
 	}
 	host, _, _ := net.SplitHostPort(address)
@@ -137,7 +138,7 @@ func (i *Initiator) obtain(address string) (*ticket, error) {
 func (i *Initiator) Initiate(address string) security.Initiation {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	s := i.slotOf(address)
+	s := i.ticketFor(address)
 	if !s.valid() {
 		err := s.err
 		if err == nil || errors.Is(err, errUnreachable) {
@@ -145,14 +146,14 @@ func (i *Initiator) Initiate(address string) security.Initiation {
 		}
 		return func([]byte) ([]byte, error) { return nil, err }
 	}
-	s.used, s.doubted = true, true
+	s.used, s.unconfirmed = true, true
 	x := &initiation{ticket: s.ticket}
 	return func(token []byte) (reply []byte, err error) {
-		err = guarded(func() (err error) { reply, err = x.next(token); return err })
+		err = recoverMalformed(func() (err error) { reply, err = x.next(token); return err })
 		if reply == nil && err == nil {
 			i.mu.Lock()
 			defer i.mu.Unlock()
-			s.doubted = false
+			s.unconfirmed = false
 		}
 		return reply, err
 	}

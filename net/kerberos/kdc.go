@@ -25,10 +25,10 @@ import (
 
 const kdcTimeout = 5 * time.Second
 
-// errUnreachable marks the only failure that can end without an operator's help.
+// errUnreachable marks the only failure that is temporary. All others need an operator's action.
 var errUnreachable = errors.New("cannot reach a KDC over TCP")
 
-// ticket is a ticket with all that its owner needs to use it.
+// ticket is a Kerberos ticket with its owner, session key and expiration time.
 type ticket struct {
 	messages.Ticket
 	owner   principal
@@ -36,7 +36,8 @@ type ticket struct {
 	expires time.Time
 }
 
-// kdcSession obtains tickets with the files as they are now, so that a rotated keytab or a new kinit takes effect.
+// kdcSession obtains tickets from the KDC. Each session reads the credential files again, so that a rotated keytab or a
+// new kinit takes effect.
 type kdcSession struct {
 	*client.Client
 	profile *profile
@@ -44,7 +45,7 @@ type kdcSession struct {
 	cached  *ticket // the ticket-granting ticket from the ticket cache; nil with a keytab
 }
 
-// openSession reads the files. It does not contact a KDC.
+// openSession reads krb5.conf and the keytab or ticket cache. It does not contact a KDC.
 func openSession(identity *security.Kerberos) (s *kdcSession, err error) {
 	s = &kdcSession{}
 	if s.profile, err = loadProfile(); err != nil {
@@ -98,7 +99,7 @@ func (s *kdcSession) readCache(name string) error {
 		return fmt.Errorf("cannot read the Kerberos ticket cache; run kinit, or configure a keytab: %w", err)
 	}
 	var cache credentials.CCache
-	if guarded(func() error { return cache.Unmarshal(data) }) != nil {
+	if recoverMalformed(func() error { return cache.Unmarshal(data) }) != nil {
 		return fmt.Errorf("%s is not a Kerberos ticket cache: run kinit", path)
 	}
 	owner := principal{cache.GetClientPrincipalName(), cache.GetClientRealm()}
@@ -117,7 +118,7 @@ func grantingService(realm string) types.PrincipalName {
 	return types.PrincipalName{NameType: nametype.KRB_NT_SRV_INST, NameString: []string{"krbtgt", realm}}
 }
 
-// serviceTicket returns a ticket for a principal in the own realm or in one that trusts it.
+// serviceTicket returns a ticket for a service in the client's realm or in a realm that trusts it.
 func (s *kdcSession) serviceTicket(service principal) (t *ticket, err error) {
 	if t = s.cached; t == nil {
 		t, err = s.authenticate()
@@ -149,7 +150,8 @@ func (s *kdcSession) exchange(granting *ticket, service principal) (*ticket, err
 	return &ticket{reply.Ticket, s.owner, reply.DecryptedEncPart.Key, reply.DecryptedEncPart.EndTime}, err
 }
 
-// explain replaces the library's errors, which carry their causes only as text.
+// explain converts the library's errors to actionable messages. It matches on text, because the library does not expose
+// the causes in any other way.
 func explain(err error) error {
 	const (
 		outdated = "the keytab does not match the KDC's key: export it again"

@@ -34,8 +34,8 @@ func identity(kdc *testkdc.KDC, name string, options ...string) *security.Kerber
 	return &security.Kerberos{Principal: name, Keytab: kdc.Keytab(name, options...)}
 }
 
-// converse runs one exchange.
-func converse(client security.Initiation, broker security.Acceptance) (user string, err error) {
+// runExchange runs one GSSAPI exchange between a client and a broker.
+func runExchange(client security.Initiation, broker security.Acceptance) (user string, err error) {
 	for token := []byte(nil); ; {
 		if token, err = client(token); err != nil || token == nil {
 			return user, err
@@ -50,7 +50,7 @@ func connect(t *testing.T, i *Initiator, a *Acceptor) (string, error) {
 	if err := i.Prepare(t.Context(), address); err != nil {
 		return "", err
 	}
-	return converse(i.Initiate(address), a.Accept())
+	return runExchange(i.Initiate(address), a.Accept())
 }
 
 func authenticate(t *testing.T, as *security.Kerberos, a *Acceptor) (string, error) {
@@ -100,7 +100,7 @@ func TestMisconfiguredClient(t *testing.T) {
 	running := must(NewInitiator(ada))
 	must(connect(t, running, a))
 	kdc.Stop()
-	must(connect(t, running, a)) // it has its ticket
+	must(connect(t, running, a)) // succeeds without the KDC, because the ticket is cached
 	_, err := authenticate(t, ada, a)
 	wantError(t, err, "cannot reach a KDC")
 	must(0, os.WriteFile(kdc.Config, []byte("[libdefaults]\ndns_lookup_kdc = no\ndefault_realm = "+testkdc.Realm), 0))
@@ -112,10 +112,10 @@ func TestRejectedTickets(t *testing.T) {
 	kdc := testkdc.Start(t)
 	a := must(NewAcceptor(identity(kdc, "kafka/localhost")))
 	issued := must(must(NewInitiator(identity(kdc, "ada"))).obtain(address))
-	// request returns a first token, for clocks that are ahead of the KDC's.
+	// request returns an initial token. client and broker are the amounts by which their clocks are ahead of the KDC's.
 	request := func(client, broker time.Duration, claimed string) []byte {
-		x := &initiation{ticket: issued, proof: must(newAuthenticator(issued))}
-		x.proof.CTime, x.proof.CName.NameString = x.proof.CTime.Add(client), []string{claimed}
+		x := &initiation{ticket: issued, authenticator: must(newAuthenticator(issued))}
+		x.authenticator.CTime, x.authenticator.CName.NameString = x.authenticator.CTime.Add(client), []string{claimed}
 		a.now = func() time.Time { return time.Now().Add(broker) }
 		return must(x.request())
 	}
@@ -159,7 +159,7 @@ func TestEveryTokenIsVerified(t *testing.T) {
 			}
 			return token
 		}
-		user, err := converse((&initiation{ticket: issued}).next, func(token []byte) ([]byte, string, error) {
+		user, err := runExchange((&initiation{ticket: issued}).next, func(token []byte) ([]byte, string, error) {
 			reply, user, err := broker(corrupt(token))
 			return corrupt(reply), user, err
 		})

@@ -38,8 +38,9 @@ func (p principal) is(components []string, realm string) bool {
 	return p.realm == realm && slices.Equal(p.name.NameString, components)
 }
 
-// guarded turns a panic into an error. The library indexes fields of its input without checking their length.
-func guarded(f func() error) (err error) {
+// recoverMalformed calls f and converts a panic into errMalformed. The library indexes its input without checking
+// lengths.
+func recoverMalformed(f func() error) (err error) {
 	defer func() {
 		if recover() != nil {
 			err = errMalformed
@@ -55,7 +56,8 @@ func readKeys(path string, of principal) ([]keytab.Entry, error) {
 		return nil, fmt.Errorf("cannot read the keytab: %w", err)
 	}
 	var file keytab.Keytab
-	if guarded(func() error { return file.Unmarshal(data) }) != nil { // the library's error can quote keys
+	// Omit the library's error, because it can contain keys.
+	if recoverMalformed(func() error { return file.Unmarshal(data) }) != nil {
 		return nil, fmt.Errorf("%s is not a keytab, or is truncated: check it with klist -k", path)
 	}
 	var keys []keytab.Entry

@@ -8,13 +8,14 @@ import (
 	"time"
 )
 
-// The most authentications in one generation of the replay cache, which lasts twice the permitted clock skew.
+// These constants limit the authentications in one generation of the replay cache. A generation lasts twice the
+// permitted clock skew.
 const (
 	maxAuthentications             = 2_000_000
 	maxAuthenticationsPerPrincipal = 500_000
 )
 
-// replays is common to all listeners, because they may have the same principal.
+// replays is shared by all listeners, because they may have the same principal.
 var replays replayCache
 
 // replayCache remembers authenticators for at least as long as their timestamps are acceptable.

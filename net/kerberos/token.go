@@ -14,7 +14,7 @@ import (
 
 var errMalformed = errors.New("the Kerberos message is malformed")
 
-// The beginnings of the context tokens of RFC 4121: the mechanism's object identifier, and the token type.
+// These are the prefixes of the RFC 4121 context tokens: the mechanism's object identifier, followed by the token type.
 const (
 	mechanismOID = "\x06\x09\x2a\x86\x48\x86\xf7\x12\x01\x02\x02"
 	requestToken = mechanismOID + "\x01\x00"
@@ -28,7 +28,8 @@ const (
 	acceptorSubkey
 )
 
-// noSecurityLayer is the offer of the broker and the choice of the client: authentication only.
+// noSecurityLayer is the payload with which the broker offers, and the client selects, authentication without integrity
+// or confidentiality protection.
 const noSecurityLayer = "\x01\x00\x00\x00"
 
 func frame(kind string, marshal func() ([]byte, error)) ([]byte, error) {

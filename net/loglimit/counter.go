@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// counter holds the open window of each kind.
+// counter holds the current rate-limiting window for each kind of log record.
 type counter struct {
-	log *slog.Logger // not limited; receives the summaries
+	log *slog.Logger // logger without rate limiting, for the summaries
 
 	mu      sync.Mutex
 	windows map[string]*window
@@ -56,7 +56,7 @@ func (c *counter) admit(rule Rule) bool {
 // end closes a window and logs its counts. The caller holds mu, so a flush cannot return before they are logged.
 func (c *counter) end(w *window) {
 	if c.windows[w.rule.Kind] != w {
-		return // a flush overtook the timer
+		return // a flush has already closed this window
 	}
 	delete(c.windows, w.rule.Kind)
 	w.timer.Stop()

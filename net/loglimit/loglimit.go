@@ -12,7 +12,8 @@ import (
 type Rule struct {
 	// Kind names the records that share a window. They must all have the same limits.
 	Kind string
-	// Subject divides a kind, so that a flood about one subject does not hide the others. It can be empty.
+	// Subject subdivides a kind, so that many records about one subject do not suppress records about the others. It
+	// can be empty.
 	Subject string
 	// Client is true if Subject is the address of a client. Each address then gets its own summary.
 	Client bool
@@ -85,9 +86,9 @@ func (h handler) WithGroup(name string) slog.Handler {
 
 func (h handler) Handle(ctx context.Context, r slog.Record) error {
 	if filter, ok := h.Handler.(interface{ Drops(slog.Record) bool }); ok && filter.Drops(r) {
-		return nil // it must not appear in a count of suppressed records either
+		return nil // a filtered record must not be counted as suppressed either
 	}
-	if r.Level < slog.LevelInfo { // an operator has asked for every one
+	if r.Level < slog.LevelInfo { // debug records are never limited, because the operator has enabled them
 		return h.Handler.Handle(ctx, r)
 	}
 	rule, ok := ctx.Value(ruleKey{}).(Rule)

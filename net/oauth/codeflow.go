@@ -44,9 +44,9 @@ func (f *CodeFlow) RequestAudience(audience string) { f.provider.Audience = audi
 type Attempt struct{ State, Verifier string }
 
 // config returns the OAuth configuration. The first successful call discovers the issuer's endpoints.
-func (f *CodeFlow) config(ctx context.Context, back string) (*oauth2.Config, error) {
-	at := f.endpoints.Load()
-	if at == nil {
+func (f *CodeFlow) config(ctx context.Context, redirectURL string) (*oauth2.Config, error) {
+	endpoint := f.endpoints.Load()
+	if endpoint == nil {
 		address := strings.TrimSuffix(f.issuer.Name, "/") + "/.well-known/openid-configuration"
 		var metadata struct {
 			Issuer string `json:"issuer"`
@@ -62,17 +62,17 @@ func (f *CodeFlow) config(ctx context.Context, back string) (*oauth2.Config, err
 			return nil, fmt.Errorf("the OpenID configuration at %s is not valid for the issuer %s", address,
 				f.issuer.Name)
 		}
-		at = &oauth2.Endpoint{AuthURL: metadata.Auth, TokenURL: metadata.Token}
-		f.endpoints.Store(at)
+		endpoint = &oauth2.Endpoint{AuthURL: metadata.Auth, TokenURL: metadata.Token}
+		f.endpoints.Store(endpoint)
 	}
-	return &oauth2.Config{ClientID: f.provider.ClientID, ClientSecret: string(f.provider.Secret), Endpoint: *at,
-		RedirectURL: back,
+	return &oauth2.Config{ClientID: f.provider.ClientID, ClientSecret: string(f.provider.Secret), Endpoint: *endpoint,
+		RedirectURL: redirectURL,
 		Scopes:      strings.Fields(f.provider.Scope)}, nil
 }
 
-// Begin returns the URL to which to redirect the browser. The provider later redirects the browser to back.
-func (f *CodeFlow) Begin(ctx context.Context, back string) (to string, a Attempt, err error) {
-	c, err := f.config(ctx, back)
+// Begin returns the URL to which to redirect the browser. The provider later redirects the browser to redirectURL.
+func (f *CodeFlow) Begin(ctx context.Context, redirectURL string) (to string, a Attempt, err error) {
+	c, err := f.config(ctx, redirectURL)
 	if err != nil {
 		return "", a, err
 	}
@@ -86,8 +86,8 @@ func (f *CodeFlow) Begin(ctx context.Context, back string) (to string, a Attempt
 
 // Finish exchanges the authorization code from the redirect for credentials. They stay valid for as long as the
 // provider refreshes their token.
-func (f *CodeFlow) Finish(ctx context.Context, back, code string, a Attempt) (*security.Credentials, error) {
-	c, err := f.config(ctx, back)
+func (f *CodeFlow) Finish(ctx context.Context, redirectURL, code string, a Attempt) (*security.Credentials, error) {
+	c, err := f.config(ctx, redirectURL)
 	if err != nil {
 		return nil, err
 	}

@@ -19,8 +19,8 @@ import (
 // skippedKey is a member of a key set that cannot verify tokens.
 type skippedKey struct{ id, reason string }
 
-// publishedKey has the members of a JSON Web Key that verification needs. Providers often get the
-// others wrong, such as the encoding of x5t, so those are not read.
+// publishedKey holds the JSON Web Key fields that verification needs. The other fields are ignored, because providers
+// often get them wrong, for example the encoding of x5t.
 type publishedKey struct {
 	Kty, Kid, Use, Alg string
 	KeyOps             []string `json:"key_ops"`
@@ -60,7 +60,7 @@ func (p *publishedKey) signingKey() (key jose.JSONWebKey, err error) {
 		return key, fmt.Errorf("the key's \"use\" field is %.20q, but a signing key must have \"sig\"", p.Use)
 	case len(p.KeyOps) > 0 && !slices.Contains(p.KeyOps, "verify"):
 		return key, errors.New("the key's \"key_ops\" field does not include \"verify\"")
-	case slices.Contains(algorithms, jose.SignatureAlgorithm(p.Alg)): // other names, such as RSA, restrict nothing
+	case slices.Contains(algorithms, jose.SignatureAlgorithm(p.Alg)): // ignore other values, such as "RSA"
 		key.Algorithm = p.Alg
 	}
 	switch p.Kty {

@@ -25,8 +25,8 @@ import (
 	"odradek/net/wire"
 )
 
-// issue returns a token for alice, and a key set that verifies it.
-func issue(t *testing.T, keyID string) (security.Secret, []byte) {
+// issueToken returns a token for alice, and a key set that verifies it.
+func issueToken(t *testing.T, keyID string) (security.Secret, []byte) {
 	t.Helper()
 	public, private, _ := ed25519.GenerateKey(nil)
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.EdDSA, Key: jose.JSONWebKey{Key: private, KeyID: keyID}}, nil)
@@ -40,7 +40,7 @@ func issue(t *testing.T, keyID string) (security.Secret, []byte) {
 	return security.Secret(token), set
 }
 
-func running(t *testing.T, address string) *Keys {
+func startKeys(t *testing.T, address string) *Keys {
 	t.Helper()
 	k, err := NewKeys(&security.Issuer{KeysURL: address, UserClaim: "sub", RefreshMs: 3_600_000}, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -54,14 +54,14 @@ func running(t *testing.T, address string) *Keys {
 func TestUnknownKeysCostFewFetches(t *testing.T) {
 	t.Parallel()
 	var fetches atomic.Int64
-	_, set := issue(t, "known")
+	_, set := issueToken(t, "known")
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fetches.Add(1)
 		_, _ = w.Write(set)
 	}))
 	defer server.Close()
-	began, k := time.Now(), running(t, server.URL)
-	unknown, _ := issue(t, "unknown")
+	began, k := time.Now(), startKeys(t, server.URL)
+	unknown, _ := issueToken(t, "unknown")
 	var all sync.WaitGroup
 	for range 100 {
 		all.Go(func() {
@@ -80,12 +80,12 @@ func TestUnknownKeysCostFewFetches(t *testing.T) {
 func TestFiles(t *testing.T) {
 	t.Parallel()
 	keys, token := filepath.Join(t.TempDir(), "keys"), filepath.Join(t.TempDir(), "token")
-	first, set := issue(t, "first")
+	first, set := issueToken(t, "first")
 	if err := errors.Join(os.WriteFile(keys, append([]byte("\ufeff"), set...), 0o600),
 		os.WriteFile(token, []byte(string(first)+"\r\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	creds, k := &security.Credentials{Provider: &security.Provider{URL: "file:" + token}}, running(t, "file://"+keys)
+	creds, k := &security.Credentials{Provider: &security.Provider{URL: "file:" + token}}, startKeys(t, "file://"+keys)
 	if err := errors.Join(Equip(creds), creds.Tokens.(*Source).await(t.Context())); err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestFiles(t *testing.T) {
 	if user, validMs, err := k.Verify(shown); user != "alice" || validMs < 3_000_000 || err != nil {
 		t.Fatalf("%q for %d ms: %v", user, validMs, err)
 	}
-	second, set := issue(t, "second")
+	second, set := issueToken(t, "second")
 	if err := os.WriteFile(keys, set, 0o600); err != nil {
 		t.Fatal(err)
 	}

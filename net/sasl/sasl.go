@@ -11,7 +11,8 @@ import (
 	"odradek/net/oauth"
 )
 
-// Equip gives credentials their source of tokens or tickets, unless they have one. c may be nil.
+// Equip attaches a source of OAuth tokens or Kerberos tickets to the credentials, unless they already have one. c may
+// be nil.
 func Equip(c *security.Credentials) error {
 	if c == nil || c.Mechanism != security.GSSAPI || c.Kerberos == nil || c.Tickets != nil {
 		return oauth.Equip(c)
@@ -23,7 +24,7 @@ func Equip(c *security.Credentials) error {
 	return err
 }
 
-// Before makes dial wait for a token or a ticket, because the exchange itself cannot wait.
+// Before wraps dial so that it first waits for a token or a ticket, because the SASL exchange itself cannot block.
 func Before(c *security.Credentials, dial oauth.Dial) oauth.Dial {
 	if c == nil {
 		return dial

@@ -70,7 +70,7 @@ func TestCommonStoreVariants(t *testing.T) {
 // for client certificates does.
 func TestFirstExpiry(t *testing.T) {
 	a, clients := testcerts.New(t), testcerts.New(t)
-	long := func(by *testcerts.Authority, days int) string {
+	issueFor := func(by *testcerts.Authority, days int) string {
 		key, leaf := by.IssueLike(&x509.Certificate{Subject: pkix.Name{CommonName: "node"},
 			DNSNames: []string{"localhost"}, NotAfter: time.Now().AddDate(0, 0, days)})
 		k, c := by.PEM(key, leaf)
@@ -84,11 +84,13 @@ func TestFirstExpiry(t *testing.T) {
 		days    int
 		subject string
 	}{
-		{"leaf", long(a, 5), "", security.NoCertificate, 5, "CN=node"},
-		{"CA in the chain", long(a, 300), "", security.NoCertificate, 90, "CN=a test's authority"},
+		{"leaf", issueFor(a, 5), "", security.NoCertificate, 5, "CN=node"},
+		{"CA in the chain", issueFor(a, 300), "", security.NoCertificate, 90, "CN=a test's authority"},
 		{"CA in the truststore", a.Identity("alone"), a.Path("ca.pem"), security.NoCertificate, 90, ""},
-		{"client CA", long(a, 300), clients.Write("short.pem", short(clients)), security.Required, 7, "CN=short"},
-		{"client CA without client authentication", long(a, 300), clients.Path("short.pem"), security.NoCertificate, 90,
+		{"client CA", issueFor(a, 300), clients.Write("short.pem", shortLivedCA(clients)), security.Required, 7,
+			"CN=short"},
+		{"client CA without client authentication", issueFor(a, 300), clients.Path("short.pem"), security.NoCertificate,
+			90,
 			""},
 	} {
 		read := mustRead(t, security.TLS{Keys: security.Store{Location: c.keys},
@@ -100,7 +102,7 @@ func TestFirstExpiry(t *testing.T) {
 	}
 }
 
-func short(by *testcerts.Authority) []byte {
+func shortLivedCA(by *testcerts.Authority) []byte {
 	key, leaf := by.IssueLike(&x509.Certificate{Subject: pkix.Name{CommonName: "short"},
 		NotAfter: time.Now().AddDate(0, 0, 7)})
 	_, c := by.PEM(key, leaf)

@@ -7,7 +7,7 @@ import (
 	"odradek/core/security"
 )
 
-// Groups returns the groups in the certificate of the client that User has identified.
+// Groups returns the groups that a client's certificate specifies. user is the principal that User returned for it.
 func Groups(state *tls.ConnectionState, user access.Principal, reader *security.GroupReader) (access.Groups, error) {
 	if len(state.PeerCertificates) == 0 {
 		return "", nil

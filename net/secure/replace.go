@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Replacement defines what a dynamic change of a listener's stores may do.
+// Replacement specifies which changes are allowed when a listener's keystore or truststore is reconfigured dynamically.
 type Replacement struct {
 	AllowSubjectChange  bool // ssl.allow.dn.changes
 	AllowAltNameRemoval bool // ssl.allow.san.changes
@@ -16,7 +16,7 @@ type Replacement struct {
 	BetweenNodes bool
 }
 
-// CheckReplacement returns why next must not replace c.
+// CheckReplacement returns an error if next must not replace c.
 func (c *Certificates) CheckReplacement(next *Certificates, r Replacement) error {
 	before, after := c.current.Load(), next.current.Load()
 	if before.leaf == nil || after.leaf == nil {

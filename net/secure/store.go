@@ -152,12 +152,11 @@ func trustedCerts(s *security.Store) (certificates []*x509.Certificate, err erro
 // javaTrustedEntry is the OID of the attribute with which keytool marks an imported certificate.
 const javaTrustedEntry = "2.16.840.1.113894.746875.1.1"
 
-// trustedInKeystore returns the certificates that Java trusts in a PKCS #12 file with a private key:
-// the key's own certificate and the imported ones, but not the rest of the key's chain. It returns nil
-// for any other file.
+// trustedInKeystore returns the certificates that Java trusts in a PKCS #12 file with a private key: the key's own
+// certificate and the imported ones, but not the rest of the key's chain. It returns nil for any other file.
 //
-// The library does not expose attributes. It only reveals, by an error, whether any entry is imported.
-// keytool stores nothing but the chain and the imported entries, so those are what the chain leaves over.
+// The library does not expose attributes. It only reveals, by an error, whether any entry is imported. keytool stores
+// nothing but the chain and the imported entries, so every certificate outside the chain is an imported one.
 func trustedInKeystore(content []byte, password string) []*x509.Certificate {
 	key, first, others, err := pkcs12.DecodeChain(content, password)
 	signer, ok := key.(crypto.Signer)

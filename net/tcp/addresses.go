@@ -14,32 +14,31 @@ import (
 )
 
 const (
-	// nextAddressAfter is how long an attempt to connect runs alone before the next address is
-	// tried as well (RFC 8305).
+	// nextAddressAfter is the delay after which a connection attempt to the next address starts in parallel (RFC 8305).
 	nextAddressAfter = 250 * time.Millisecond
-	// lookupMax bounds the resolution of a name. A resolver waits 5 s for each name server.
-	lookupMax = 30 * time.Second
-	// lookupFresh is how long a result that no attempt has used yet stays valid.
-	lookupFresh = 10 * time.Second
+	// lookupTimeout limits the resolution of a name. A resolver waits 5 s for each name server.
+	lookupTimeout = 30 * time.Second
+	// lookupTTL is how long an unused lookup result stays valid.
+	lookupTTL = 10 * time.Second
 )
 
 // lookupFunc resolves a host name.
 type lookupFunc func(ctx context.Context, host string) ([]netip.Addr, error)
 
-// addressBook chooses the IP address for a lane's next connection. It resolves the name for every
-// connection, and prefers the address that failed longest ago, so that each gets its turn.
+// addressBook chooses the IP address for the next connection to another node. It resolves the name for every
+// connection. It prefers the address whose last failure is the oldest, so that it tries all addresses in rotation.
 type addressBook struct {
 	lookup  lookupFunc // nil: the system's resolver
 	running sync.WaitGroup
 
 	mu       sync.Mutex
 	pending  *lookup               // running, or complete and not used yet
-	failed   map[netip.Addr]uint64 // the value of failures at an address's last failure
+	failed   map[netip.Addr]uint64 // for each address, the value of failures when it last failed
 	failures uint64
 }
 
-// lookup is one resolution of a name. It outlives the attempt that started it, so that a name
-// server that is slower than the connection setup timeout serves a later attempt.
+// lookup is one resolution of a name. It continues after the connection attempt that started it has timed out, so that
+// a later attempt can use the result from a slow name server.
 type lookup struct {
 	host   string
 	cancel context.CancelFunc
@@ -58,7 +57,7 @@ func (l *lookup) complete() bool {
 	}
 }
 
-func (l *lookup) stale() bool { return l.complete() && time.Since(l.ended) > lookupFresh }
+func (l *lookup) stale() bool { return l.complete() && time.Since(l.ended) > lookupTTL }
 
 // dial connects to one of the addresses of host:port.
 func (b *addressBook) dial(ctx context.Context, addr string) (net.Conn, error) {
@@ -70,7 +69,7 @@ func (b *addressBook) dial(ctx context.Context, addr string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return b.race(ctx, b.order(addrs), port)
+	return b.dialFirst(ctx, b.order(addrs), port)
 }
 
 // resolve returns the current addresses of a host.
@@ -106,7 +105,7 @@ func (b *addressBook) resolving() bool {
 }
 
 func (b *addressBook) beginLookup(host string) *lookup {
-	ctx, cancel := context.WithTimeout(context.Background(), lookupMax)
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	l := &lookup{host: host, cancel: cancel, done: make(chan struct{})}
 	b.running.Go(func() {
 		defer close(l.done)
@@ -137,9 +136,9 @@ func (b *addressBook) order(addrs []netip.Addr) []netip.Addr {
 	return addrs
 }
 
-// race connects to the addresses in order and returns the first connection. It tries the next
+// dialFirst connects to the addresses in order and returns the first connection that succeeds. It tries the next
 // address when an attempt fails or is slow.
-func (b *addressBook) race(ctx context.Context, addrs []netip.Addr, port string) (won net.Conn, err error) {
+func (b *addressBook) dialFirst(ctx context.Context, addrs []netip.Addr, port string) (winner net.Conn, err error) {
 	type result struct {
 		conn net.Conn
 		err  error
@@ -168,16 +167,16 @@ func (b *addressBook) race(ctx context.Context, addrs []netip.Addr, port string)
 			switch running--; {
 			case r.err != nil:
 				reasons = append(reasons, r.err.Error())
-			case won != nil:
+			case winner != nil:
 				_ = r.conn.Close()
 			default:
-				won = r.conn
+				winner = r.conn
 				cancel()
 			}
 		}
 	}
-	if won != nil {
-		return won, nil
+	if winner != nil {
+		return winner, nil
 	}
 	slices.Sort(reasons)
 	return nil, errors.New(cmp.Or(strings.Join(reasons, "; "), "the connection attempt was canceled"))

@@ -30,8 +30,8 @@ func parseAddresses(text string) (addrs []netip.Addr) {
 	return addrs
 }
 
-// Every connection resolves the name again. It keeps an address that works, and gives all others
-// their turn, in whatever order the name server lists them.
+// Every connection resolves the name again. The address book keeps using an address that works and otherwise rotates
+// through the addresses, regardless of the order in which the name server lists them.
 func TestAddressBook(t *testing.T) {
 	port := listenAt(t, "127.0.2.1", "127.0.2.2", "127.0.2.3")
 	var records string
@@ -69,7 +69,7 @@ func TestAddressBook(t *testing.T) {
 	}
 }
 
-// A name server that is slower than an attempt to connect serves the next attempt.
+// If the name server responds after a connection attempt has timed out, the next attempt uses the result.
 func TestSlowNameServer(t *testing.T) {
 	port := listenAt(t, "127.0.0.1")
 	first, giveUp := context.WithCancel(t.Context())

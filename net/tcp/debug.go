@@ -11,7 +11,7 @@ import (
 	"odradek/net/wire"
 )
 
-// loggedRequest is what the request log keeps until the response. It has no payload.
+// loggedRequest holds the fields that the request log needs when the response is sent. It contains no payload.
 type loggedRequest struct {
 	key                 api.Key
 	version             int16
@@ -19,7 +19,7 @@ type loggedRequest struct {
 	arrived             time.Time
 }
 
-// describeRequest returns nil unless the request log is enabled.
+// describeRequest returns the request log entry for a request, or nil if the request log is disabled.
 func (c *conn) describeRequest(f wire.Frame, req *contract.Request, arrived time.Time) *loggedRequest {
 	if level := c.s.cfg.RequestLevel; level == nil || level.Level() > slog.LevelDebug {
 		return nil

@@ -13,8 +13,8 @@ func (s *countingSocket) write(it item) (item, bool, error) {
 	return item{}, false, nil
 }
 
-// TestLargeFileResponsesAreNotSentInline exists because the goroutine that delivers a response may be the one that runs
-// the core, which large sends must not block.
+// TestLargeFileResponsesAreNotSentInline checks that large responses are sent by the connection's goroutine. The
+// goroutine that delivers a response may also run the core, and a large send must not block it.
 func TestLargeFileResponsesAreNotSentInline(t *testing.T) {
 	for _, want := range []struct{ extents, each, inline int64 }{
 		{1, inlineMax - 1, inlineMax - 1},

@@ -59,7 +59,7 @@ type link struct {
 	stop  context.CancelFunc // ends the attempt
 	conn  net.Conn           // nil while it is being made
 	write chan []byte
-	plain *watched // below conn, from when TCP is connected
+	plain *progressConn // below conn, from when TCP is connected
 }
 
 // NewLane returns a lane that has no connection yet.
@@ -248,9 +248,9 @@ func (l *Lane) connect(ctx context.Context, k *link) (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		plain := &watched{Conn: conn,
-			reading: func() { l.doOn(k, l.machine.Reading) },
-			writing: func() { l.doOn(k, func(now contract.Instant, _ *wire.PeerEffects) { l.machine.Progress(now) }) }}
+		plain := &progressConn{Conn: conn,
+			onRead:  func() { l.doOn(k, l.machine.Reading) },
+			onWrite: func() { l.doOn(k, func(now contract.Instant, _ *wire.PeerEffects) { l.machine.Progress(now) }) }}
 		l.doOn(k, func(now contract.Instant, _ *wire.PeerEffects) {
 			k.plain = plain
 			l.machine.Progress(now)
@@ -285,7 +285,7 @@ func (l *Lane) read(k *link, conn net.Conn) error {
 	in := wire.NewAnswerReader(l.cfg.Limits.AnswerMax, l.cfg.pool())
 	defer in.Close()
 	var low lowWater
-	if plain, ok := conn.(*watched); ok && l.cfg.Frames != nil { // other lanes must see every byte arrive
+	if plain, ok := conn.(*progressConn); ok && l.cfg.Frames != nil { // other lanes must see every byte arrive
 		low.conn = plain.Conn
 	}
 	for {

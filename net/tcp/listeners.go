@@ -17,7 +17,7 @@ func (s *Server) Open(text string, by *Security) error {
 	return s.adopt(bound)
 }
 
-// Probe returns the error with which Open would fail.
+// Probe checks whether a listener can be bound. It returns the error that Open would return.
 func (s *Server) Probe(text string) error {
 	bound, err := s.bind([]string{text})
 	closeAll(bound)
@@ -34,7 +34,7 @@ func (s *Server) Remove(name string) {
 	}
 	l := s.listeners[i]
 	s.listeners = slices.Delete(s.listeners, i, i+1)
-	l.removed.Store(true) // under mu, so enter rejects every connection that each does not see
+	l.removed.Store(true) // set under mu, so that every connection is either rejected by enter or drained below
 	s.mu.Unlock()
 	_ = l.Close()
 	s.each(func(c *conn) {

@@ -123,7 +123,7 @@ func (l *loop) serve(c *conn, ready uint32) {
 	if ready&unix.EPOLLOUT != 0 {
 		c.onWritable()
 	}
-	if ready&^unix.EPOLLOUT == 0 || !c.readable(l, ready) || c.iteration == l.rounds && c.share >= shareBytes/2 {
+	if ready&^unix.EPOLLOUT == 0 || !c.readable(l, ready) || c.iteration == l.rounds && c.bytesRead >= shareBytes/2 {
 		return // of what it has sent beyond its share of the round it is told again
 	}
 	if !c.over() && l.read(c) {
@@ -139,26 +139,26 @@ func (l *loop) read(c *conn) bool {
 		return false
 	}
 	if c.iteration != l.rounds {
-		c.iteration, c.share = l.rounds, 0
+		c.iteration, c.bytesRead = l.rounds, 0
 	}
 	l.heavy = l.heavy || c.heavy
-	for c.share < shareBytes/2 { // a read for less than half of it is not worth its while
+	for c.bytesRead < shareBytes/2 { // a read for less than half of it is not worth its while
 		buf := c.in.Buffer()
-		if c.share > 0 {
-			buf = buf[:min(len(buf), shareBytes-c.share)]
+		if c.bytesRead > 0 {
+			buf = buf[:min(len(buf), shareBytes-c.bytesRead)]
 		}
 		n, err := unix.Read(c.fd, buf)
 		c.in.Filled(max(n, 0))
 		switch {
 		case err == unix.EAGAIN || err == unix.EINTR:
 			return true
-		case n == 0 && c.share > 0:
+		case n == 0 && c.bytesRead > 0:
 			return true // told again, when the core has got what came before the end
 		case n <= 0:
 			c.close(fault{}) // the peer has gone, or we closed
 			return false
 		}
-		c.share += n
+		c.bytesRead += n
 		l.round += n
 		now := time.Now()
 		c.heard.Store(clock(now))
@@ -168,7 +168,9 @@ func (l *loop) read(c *conn) bool {
 		}
 		if requests := len(l.events) - before; requests > 0 && c.weigh(each(now, n, requests)) {
 			l.moving = append(l.moving, c)
-			c.share = shareBytes // its next loop is told of what has not been read. Until then nobody may touch it: it must not go aside, too
+			// Its next loop is told of what has not been read. Until then nobody may touch it: it must not go aside,
+			// too.
+			c.bytesRead = shareBytes
 		}
 		if n < len(buf) { // no more has come: to read again would only tell that
 			return true

@@ -31,12 +31,12 @@ const (
 
 // weigh notes what each request of a read took to decode, and reports whether the connection has become heavy or light by that.
 func (c *conn) weigh(took time.Duration) bool {
-	c.weight += (min(took, heaviest) - c.weight) / recent
+	c.decodeTime += (min(took, heaviest) - c.decodeTime) / recent
 	was := c.heavy
 	switch {
-	case c.weight >= heavyFrom:
+	case c.decodeTime >= heavyFrom:
 		c.heavy = true
-	case c.weight <= lightFrom:
+	case c.decodeTime <= lightFrom:
 		c.heavy = false
 	}
 	return c.heavy != was

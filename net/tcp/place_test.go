@@ -90,7 +90,7 @@ func TestWeigh(t *testing.T) {
 		"between, was not":   {lightFrom, false, slices.Repeat([]time.Duration{(heavyFrom + lightFrom) / 2}, 1000), false},
 		"light again":        {heavyFrom, true, slices.Repeat([]time.Duration{us}, 2*recent), false},
 	} {
-		conn := conn{inLoop: inLoop{weight: c.weight, heavy: c.heavy}}
+		conn := conn{inLoop: inLoop{decodeTime: c.weight, heavy: c.heavy}}
 		changes := 0
 		for _, took := range c.took {
 			if conn.weigh(took) {

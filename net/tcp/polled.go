@@ -59,11 +59,11 @@ func (s *Server) closeLoops() {
 
 // inLoop is the state that the event loops keep for a connection.
 type inLoop struct {
-	fd        int
-	weight    time.Duration // recent time to decode a request
-	heavy     bool          // the weight is high; see weigh
-	iteration uint64        // loop iteration in which it was last read
-	share     int           // bytes read in that iteration
+	fd         int
+	decodeTime time.Duration // recent time to decode a request
+	heavy      bool          // decodeTime is high; see weigh
+	iteration  uint64        // loop iteration in which it was last read
+	bytesRead  int           // bytes read in that iteration
 
 	// The connection's mu guards these fields.
 	loop     *loop  // the loop that owns the connection, or will again
@@ -89,22 +89,22 @@ func (s *Server) plain(l listener, nc net.Conn, p place) error {
 	return nil
 }
 
-// polled is the socket of a connection that an event loop reads.
-type polled struct{ c *conn }
+// polledSocket is the socket of a connection that an event loop reads.
+type polledSocket struct{ c *conn }
 
 func polledAt(fd int) func(*conn) socket {
 	return func(c *conn) socket {
 		c.fd, c.interest = fd, unix.EPOLLIN
-		return polled{c}
+		return polledSocket{c}
 	}
 }
 
-func (p polled) write(it item) (item, bool, error) { return writeSome(p.c.fd, it) }
-func (p polled) awaitRoom()                        { p.c.watch(p.c.interest | unix.EPOLLOUT) }
-func (p polled) resume()                           { p.c.watch(p.c.interest | unix.EPOLLIN) }
-func (p polled) endReading()                       { _ = unix.Shutdown(p.c.fd, unix.SHUT_RD) }
-func (p polled) end()                              { _ = unix.Shutdown(p.c.fd, unix.SHUT_RDWR) }
-func (p polled) release()                          { _ = unix.Close(p.c.fd) }
+func (p polledSocket) write(it item) (item, bool, error) { return writeSome(p.c.fd, it) }
+func (p polledSocket) awaitRoom()                        { p.c.watch(p.c.interest | unix.EPOLLOUT) }
+func (p polledSocket) resume()                           { p.c.watch(p.c.interest | unix.EPOLLIN) }
+func (p polledSocket) endReading()                       { _ = unix.Shutdown(p.c.fd, unix.SHUT_RD) }
+func (p polledSocket) end()                              { _ = unix.Shutdown(p.c.fd, unix.SHUT_RDWR) }
+func (p polledSocket) release()                          { _ = unix.Close(p.c.fd) }
 
 // onWritable is called by the event loop when the socket can accept more data.
 func (c *conn) onWritable() {

@@ -10,7 +10,7 @@ const (
 )
 
 func descriptorOf(c *conn) (fd int) {
-	raw, _ := c.socket.(*streamed).under.(syscall.Conn).SyscallConn()
+	raw, _ := c.socket.(*streamSocket).under.(syscall.Conn).SyscallConn()
 	_ = raw.Control(func(its uintptr) { fd = int(its) })
 	return fd
 }

@@ -6,38 +6,38 @@ import (
 )
 
 const (
-	// progressEvery is the shortest time between two reports of arriving bytes: a busy lane must
-	// not take its lock for every read.
-	progressEvery = 50 * time.Millisecond
-	// writePiece is how much of a large request is written between two reports.
-	writePiece = 64 << 10
+	// progressInterval is the minimum time between two reports of received bytes, so that a busy connection does not
+	// take its lock for every read.
+	progressInterval = 50 * time.Millisecond
+	// writeChunkBytes is the number of bytes of a large request that are written between two progress reports.
+	writeChunkBytes = 64 << 10
 )
 
-// watched is a lane's TCP connection. It is the layer below TLS, and so reports the progress of handshakes and of
-// incomplete TLS records too.
-type watched struct {
+// progressConn is a TCP connection to another node that reports when bytes are read or written. It is the layer below
+// TLS, so it also reports the progress of handshakes and of incomplete TLS records.
+type progressConn struct {
 	net.Conn
-	reading, writing func()
+	onRead, onWrite func()
 
-	read  time.Time // of the last report; only the reader uses it
-	acked uint64    // bytes that the other host had acknowledged at the last lastProgress
+	lastReport time.Time // time of the last read report; only the reader uses it
+	acked      uint64    // bytes that the peer had acknowledged at the previous call of lastProgress
 }
 
-func (w *watched) Read(b []byte) (int, error) {
+func (w *progressConn) Read(b []byte) (int, error) {
 	n, err := w.Conn.Read(b)
-	if n > 0 && time.Since(w.read) >= progressEvery {
-		w.read = time.Now()
-		w.reading()
+	if n > 0 && time.Since(w.lastReport) >= progressInterval {
+		w.lastReport = time.Now()
+		w.onRead()
 	}
 	return n, err
 }
 
-func (w *watched) Write(b []byte) (written int, err error) {
+func (w *progressConn) Write(b []byte) (written int, err error) {
 	for {
-		n, err := w.Conn.Write(b[written:min(len(b), written+writePiece)])
+		n, err := w.Conn.Write(b[written:min(len(b), written+writeChunkBytes)])
 		if written += n; err != nil || written == len(b) {
 			return written, err
 		}
-		w.writing()
+		w.onWrite()
 	}
 }

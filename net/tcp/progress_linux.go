@@ -9,10 +9,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lastProgress returns how long ago the kernel last received data, or had more of its data
-// acknowledged. Reads and writes do not show either: a reader sleeps until its low-water mark is
-// reached, and a write returns as soon as the socket buffer has the bytes.
-func (w *watched) lastProgress() (ago time.Duration, ok bool) {
+// lastProgress returns the time since the kernel last received data or an acknowledgement of new data. Read and Write
+// calls do not reveal this: a reader sleeps until its low-water mark is reached, and a write returns as soon as the
+// bytes are in the socket buffer.
+func (w *progressConn) lastProgress() (ago time.Duration, ok bool) {
 	conn, ok := w.Conn.(*net.TCPConn)
 	if !ok {
 		return 0, false

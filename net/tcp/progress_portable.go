@@ -4,5 +4,5 @@ package tcp
 
 import "time"
 
-// lastProgress reports nothing here: only reads and writes show progress.
-func (w *watched) lastProgress() (ago time.Duration, ok bool) { return 0, false }
+// lastProgress is not supported on this platform, so only reads and writes count as progress.
+func (w *progressConn) lastProgress() (ago time.Duration, ok bool) { return 0, false }

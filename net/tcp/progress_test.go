@@ -15,8 +15,8 @@ import (
 	"odradek/net/wire"
 )
 
-// A request and a response that each take twice the timeout succeed, although the request fits into
-// the socket's buffer.
+// A request or response whose transfer takes twice the timeout must succeed while it makes progress. This must hold
+// even if the whole request fits into the socket buffer, so that writes show no progress.
 func TestLaneSlowTransfers(t *testing.T) {
 	const size, pieces, timeout = 400 << 10, 50, time.Second
 	for _, slowRequest := range []bool{false, true} {
@@ -62,7 +62,7 @@ func skipWithoutKernelProgress(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	if _, ok := (&watched{Conn: conn}).lastProgress(); !ok {
+	if _, ok := (&progressConn{Conn: conn}).lastProgress(); !ok {
 		t.Skip("the system does not report TCP progress")
 	}
 }

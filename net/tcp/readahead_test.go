@@ -10,8 +10,8 @@ import (
 	"odradek/net/wire"
 )
 
-// A pooled buffer is larger than requested, so one read can bring much of a request that does not
-// fit behind its predecessors. The request's next buffer must hold all of those bytes.
+// A pooled buffer is larger than requested, so one read can include a large part of a request that does not fit in the
+// rest of the buffer. The new buffer for that request must hold all the bytes that were already read.
 func TestReadAheadLosesNoBytes(t *testing.T) {
 	frame := func(key api.Key, size int) []byte {
 		b := binary.BigEndian.AppendUint16(binary.BigEndian.AppendUint32(nil, uint32(size)), uint16(key))

@@ -17,7 +17,7 @@ type responder struct {
 	ending bool
 }
 
-// delivery is a reply with the pins of its extents.
+// delivery is a reply together with the pins that keep its segment files open.
 type delivery struct {
 	reply contract.Reply
 	pins  []Pin
@@ -84,7 +84,7 @@ func (r *responder) run(s *Server) {
 	}
 }
 
-// handOver keeps a reply for the responder of its connection.
+// handOver buffers a reply for the responder of its connection.
 func (r *Replies) handOver(s *Server, reply *contract.Reply, pins []Pin) {
 	if r.server != s {
 		r.post()
@@ -94,7 +94,7 @@ func (r *Replies) handOver(s *Server, reply *contract.Reply, pins []Pin) {
 	r.outgoing[at] = append(r.outgoing[at], delivery{*reply, pins})
 }
 
-// post passes the replies of handOver to their responders.
+// post passes the replies that handOver has buffered to their responders.
 func (r *Replies) post() {
 	for i, replies := range r.outgoing {
 		if len(replies) > 0 {

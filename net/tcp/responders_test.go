@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A blocked write holds up neither the goroutine that brought the reply nor the connections of another responder.
+// A blocked write must block neither the goroutine that delivered the reply nor the connections of another responder.
 func TestRespondersWriteInParallel(t *testing.T) {
 	var writes atomic.Int64
 	proceed := make(chan struct{})

@@ -20,15 +20,15 @@ import (
 // and a socket pair.
 const securedFiles = 3
 
-// secured is a client's TLS connection. The event loop serves one end of a socket pair like any plaintext connection.
-// Two goroutines copy data between the other end and the client.
+// tlsBridge is a client's TLS connection. The event loop serves one end of a socket pair like any plaintext connection.
+// Two goroutines, in and out, copy data between the other end and the client.
 //
 //	client ═TLS═▶ in  ─▶ ours ━━ pair ━━ theirs ─▶ loop
 //	       ◀═TLS═ out ◀─                        ◀─ sender
 //
 // A close propagates in both directions. When the client disconnects, in shuts down the pair for writing and the loop
 // reads EOF. When the loop closes its end, out sends the remaining data and then close_notify.
-type secured struct {
+type tlsBridge struct {
 	tls   *tls.Conn
 	under *tlsSocket
 	ours  *os.File
@@ -42,7 +42,7 @@ func (s *Server) secure(l listener, nc net.Conn, p place, sec *Security) error {
 		return s.secureStream(l, nc, p, sec)
 	}
 	under := &tlsSocket{Conn: nc, blocking: true}
-	t := &secured{tls: tls.Server(under, sec.TLS.Server()), under: under, idle: s.cfg.Idle}
+	t := &tlsBridge{tls: tls.Server(under, sec.TLS.Server()), under: under, idle: s.cfg.Idle}
 	user, err := s.handshake(nc, t.tls, sec)
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (s *Server) setFileCount(p *place, files int) error {
 }
 
 // open creates the socket pair and returns the event loop's end.
-func (t *secured) open() (theirs int, err error) {
+func (t *tlsBridge) open() (theirs int, err error) {
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return 0, os.NewSyscallError("socketpair", err)
@@ -108,7 +108,7 @@ func (t *secured) open() (theirs int, err error) {
 }
 
 // in copies the client's data to the event loop until either side closes.
-func (t *secured) in() {
+func (t *tlsBridge) in() {
 	defer func() {
 		_ = t.raw.Control(func(fd uintptr) { _ = unix.Shutdown(int(fd), unix.SHUT_WR) })
 		t.under.release()
@@ -135,7 +135,7 @@ func (t *secured) in() {
 const recordMax = 16 << 10
 
 // decrypt reads the available plaintext while buf has space for another record.
-func (t *secured) decrypt(buf []byte) (filled int, err error) {
+func (t *tlsBridge) decrypt(buf []byte) (filled int, err error) {
 	for len(buf)-filled >= recordMax && err == nil {
 		var n int
 		n, err = t.tls.Read(buf[filled:])
@@ -145,7 +145,7 @@ func (t *secured) decrypt(buf []byte) (filled int, err error) {
 }
 
 // out copies responses to the client until the event loop closes its end or a write fails.
-func (t *secured) out() {
+func (t *tlsBridge) out() {
 	defer t.ours.Close()
 	defer t.tls.Close() // Close sends close_notify, without which OpenSSL 3 clients report an error.
 	for {

@@ -18,17 +18,17 @@ import (
 
 // The broker of TestSeeded. Each response identifies its request, so that the client can verify it.
 
-// brokerSession is what the broker knows of one connection.
+// brokerSession is the fake broker's state for one connection.
 type brokerSession struct {
 	closed           bool
-	produces, others int // in flight
+	produces, others int // number of requests in flight
 }
 
-func (w *serverWorld) Frames() *Frames { return w.frames }
-func (w *serverWorld) Env() *wire.Env  { return new(fakeBroker).Env() }
+func (w *serverHarness) Frames() *Frames { return w.frames }
+func (w *serverHarness) Env() *wire.Env  { return new(fakeBroker).Env() }
 
 // Submit responds to some requests at once, and to the others later and in any order.
-func (w *serverWorld) Submit(events []contract.Event) {
+func (w *serverHarness) Submit(events []contract.Event) {
 	w.Delay("submit")
 	var replies Replies
 	for i := range events {
@@ -51,7 +51,7 @@ func (w *serverWorld) Submit(events []contract.Event) {
 }
 
 // admit checks the order of events, and that only Produce requests of a connection overlap.
-func (w *serverWorld) admit(ev *contract.Event) {
+func (w *serverHarness) admit(ev *contract.Event) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := w.sessions[uint64(ev.Conn)]
@@ -85,7 +85,7 @@ func (s *brokerSession) count(req *contract.Request, n int) {
 	}
 }
 
-func (w *serverWorld) respond(replies *Replies, req *contract.Request) {
+func (w *serverHarness) respond(replies *Replies, req *contract.Request) {
 	reply := &contract.Reply{Conn: req.Conn, Correlation: req.Correlation, Key: req.Key}
 	var pins []Pin
 	switch {
@@ -118,14 +118,14 @@ func (w *serverWorld) respond(replies *Replies, req *contract.Request) {
 	replies.Add(w.server, reply, pins)
 }
 
-// extents returns the ranges (offset, length) of the segment that a Fetch gets. Those of a client
-// whose name ends in "truncated" can reach beyond the end of the file.
-func (w *serverWorld) extents(client string, request int32) (extents [][2]int) {
+// extents returns the ranges (offset, length) of the segment that a Fetch receives. For a client whose name ends in
+// "truncated", they can extend beyond the end of the file.
+func (w *serverHarness) extents(client string, request int32) (extents [][2]int) {
 	rng := w.Rand(fmt.Sprint(client, " fetch ", request))
 	for range rng.IntN(4) {
 		size := rng.IntN([]int{1, 500, 2 * sendfileMin, 2 * sendfileMin, seededFile}[rng.IntN(5)])
 		off := rng.IntN(seededFile - size)
-		if habitOf(client) == readsTruncatedFile && size > 0 && rng.IntN(3) == 0 {
+		if behaviorOf(client) == readsTruncatedFile && size > 0 && rng.IntN(3) == 0 {
 			off = seededFile - size/2
 		}
 		extents = append(extents, [2]int{off, size})
@@ -133,9 +133,9 @@ func (w *serverWorld) extents(client string, request int32) (extents [][2]int) {
 	return extents
 }
 
-// countedPin fails the seed if it is used after Release.
+// countedPin fails the test if it is used after Release.
 type countedPin struct {
-	w        *serverWorld
+	w        *serverHarness
 	off, n   int64
 	released atomic.Bool
 }

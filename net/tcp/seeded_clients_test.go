@@ -25,40 +25,41 @@ import (
 
 // The clients of TestSeeded.
 
-type habit string
+type behavior string
 
 const (
-	wellBehaved        habit = "well-behaved"
-	readsSlowly        habit = "slow"
-	stopsReading       habit = "stops reading"
-	stopsWriting       habit = "stops writing" // in the middle of a request
-	resets             habit = "resets"
-	hangsUp            habit = "hangs up"
-	sendsGarbage       habit = "sends garbage"
-	readsTruncatedFile habit = "truncated"
+	wellBehaved        behavior = "well-behaved"
+	readsSlowly        behavior = "slow"
+	stopsReading       behavior = "stops reading"
+	stopsWriting       behavior = "stops writing" // in the middle of a request
+	resets             behavior = "resets"
+	hangsUp            behavior = "hangs up"
+	sendsGarbage       behavior = "sends garbage"
+	readsTruncatedFile behavior = "truncated"
 )
 
-var clientHabits = []habit{wellBehaved, wellBehaved, wellBehaved, readsSlowly, readsSlowly, stopsReading, stopsReading,
+var clientBehaviors = []behavior{wellBehaved, wellBehaved, wellBehaved, readsSlowly, readsSlowly, stopsReading,
+	stopsReading,
 	stopsWriting, resets, hangsUp, sendsGarbage, readsTruncatedFile}
 
-func habitOf(client string) habit {
+func behaviorOf(client string) behavior {
 	_, h, _ := strings.Cut(client, " ")
-	return habit(h)
+	return behavior(h)
 }
 
 // seededClient pipelines its requests on one connection. Request i has the correlation ID i+1.
 type seededClient struct {
-	w        *serverWorld
+	w        *serverHarness
 	name     string
-	habit    habit
+	behavior behavior
 	requests []kmsg.Request
-	faultAt  int // index of the request at which the habit shows
-	done     int // requests for which no response is missing
+	faultAt  int // index of the request at which the client misbehaves
+	done     int // number of leading requests that are complete
 	err      error
 }
 
-func (w *serverWorld) newClient(name string, h habit) *seededClient {
-	c := &seededClient{w: w, name: name + " " + string(h), habit: h}
+func (w *serverHarness) newClient(name string, h behavior) *seededClient {
+	c := &seededClient{w: w, name: name + " " + string(h), behavior: h}
 	rng := w.Rand(name)
 	producing := seeded.Pick(rng, 3, 6, 10)
 	for range 1 + rng.IntN(seeded.Pick(rng, 10, 30, 90)) {
@@ -69,7 +70,7 @@ func (w *serverWorld) newClient(name string, h habit) *seededClient {
 			req.Topics[0].Partitions[0].Records = w.content[rng.IntN(seededFile-size):][:size]
 			c.requests = append(c.requests, req)
 		case rng.IntN(30) == 0:
-			large := fetch() // it takes its turn with the other expensive requests
+			large := fetch() // large enough to be queued with the requests that are expensive to decode
 			large.Topics = []kmsg.FetchRequestTopic{{Topic: "t"}}
 			large.Topics[0].Partitions = make([]kmsg.FetchRequestTopicPartition, 2100)
 			for i := range large.Topics[0].Partitions {
@@ -87,7 +88,8 @@ func (w *serverWorld) newClient(name string, h habit) *seededClient {
 	return c
 }
 
-// run calls finished when it expects nothing more. A stalled client stays connected until release.
+// run sends the requests, and calls finished when it expects no more responses. A client that has stopped reading stays
+// connected until release is closed.
 func (c *seededClient) run(finished func(), release <-chan struct{}) {
 	raw, err := c.w.network.Dial(context.Background(), c.name, seededAddress)
 	if c.err = err; err != nil {
@@ -107,7 +109,7 @@ func (c *seededClient) run(finished func(), release <-chan struct{}) {
 		c.err = c.read(conn)
 	}
 	c.w.Logf("%s: done with %d of %d requests: %v", c.name, c.done, len(c.requests), c.err)
-	if finished(); c.habit == stopsReading {
+	if finished(); c.behavior == stopsReading {
 		<-release
 	}
 }
@@ -130,9 +132,9 @@ func (c *seededClient) write(conn net.Conn, raw *seeded.Conn) {
 	}
 }
 
-// misbehave reports whether the client's habit ends its writing, at the request out[last:].
+// misbehave performs the client's misbehavior at the request out[last:]. It reports whether the client stops writing.
 func (c *seededClient) misbehave(conn net.Conn, raw *seeded.Conn, rng *rand.Rand, out []byte, last int) bool {
-	switch c.habit {
+	switch c.behavior {
 	case sendsGarbage:
 		at := seeded.Pick(rng, 0, 4) // the length, or the API key
 		copy(out[last+at:], []byte{0x7f, 0xff})
@@ -142,7 +144,7 @@ func (c *seededClient) misbehave(conn net.Conn, raw *seeded.Conn, rng *rand.Rand
 		return false
 	}
 	_, _ = conn.Write(out)
-	switch c.w.Sleep(time.Duration(rng.IntN(int(30 * time.Millisecond)))); c.habit {
+	switch c.w.Sleep(time.Duration(rng.IntN(int(30 * time.Millisecond)))); c.behavior {
 	case resets:
 		raw.Reset()
 	case hangsUp:
@@ -159,10 +161,10 @@ func (c *seededClient) read(conn net.Conn) error {
 		if p, ok := req.(*kmsg.ProduceRequest); ok && p.Acks == 0 {
 			continue
 		}
-		if c.habit == stopsReading && c.done >= c.faultAt {
+		if c.behavior == stopsReading && c.done >= c.faultAt {
 			return nil
 		}
-		if c.habit == readsSlowly {
+		if c.behavior == readsSlowly {
 			c.w.Sleep(time.Duration(c.w.IntN(c.name, int(50*time.Millisecond))))
 		}
 		var size [4]byte
@@ -195,10 +197,10 @@ func (c *seededClient) matches(number int32, req kmsg.Request, resp kmsg.Respons
 	return bytes.Equal(gotRecords(resp), wantExtents(c.w.content, c.w.extents(c.name, number)))
 }
 
-// checkComplete requires that other clients have cost a well-behaved client no response. A graceful
-// shutdown must respond to every request that reached the broker, except to a Fetch.
+// checkComplete checks that a well-behaved client has received all its responses, whatever other clients did. During a
+// graceful shutdown, the server must respond to every request that reached the broker, except for a Fetch.
 func (c *seededClient) checkComplete(shutdown string) {
-	if c.habit != wellBehaved && c.habit != readsSlowly || c.w.limited || shutdown == "forced" {
+	if c.behavior != wellBehaved && c.behavior != readsSlowly || c.w.limited || shutdown == "forced" {
 		return
 	}
 	want := len(c.requests)
@@ -212,9 +214,9 @@ func (c *seededClient) checkComplete(shutdown string) {
 	}
 }
 
-// runLane makes calls to the server through resets and cancellations. Each call must end exactly
-// once, and never with the response to another call.
-func (w *serverWorld) runLane() {
+// runLane sends inter-node calls to the server while it injects connection resets and cancellations. Each call must
+// complete exactly once, and never with the response to another call.
+func (w *serverHarness) runLane() {
 	rng, began := w.Rand("lane"), time.Now()
 	ended := make([]chan bool, 1+rng.IntN(30)) // by call: whether it was answered
 	for i := range ended {
@@ -257,7 +259,7 @@ func (w *serverWorld) runLane() {
 	}
 }
 
-func (w *serverWorld) laneAnswered(responses []wire.PeerAnswer, ended []chan bool) {
+func (w *serverHarness) laneAnswered(responses []wire.PeerAnswer, ended []chan bool) {
 	w.Delay("lane answer")
 	for _, a := range responses {
 		var wrong bool

@@ -18,9 +18,9 @@ import (
 const (
 	seededAddress = "127.0.0.1:9092"
 	seededIdle    = 30 * time.Second
-	// seededBound is the virtual time in which clients are served and stalled connections closed.
-	seededBound = 5 * time.Minute
-	seededFile  = 400 << 10
+	// seededTimeout is the virtual time within which the server must serve its clients and close stalled connections.
+	seededTimeout = 5 * time.Minute
+	seededFile    = 400 << 10
 )
 
 // TestSeeded runs a server with well-behaved and misbehaving clients and an inter-node lane, and
@@ -34,13 +34,13 @@ func TestSeeded(t *testing.T) {
 	}.Test(t)
 }
 
-// serverWorld is a server, its clients, and the broker behind it.
-type serverWorld struct {
+// serverHarness holds a server, its clients, and a fake broker.
+type serverHarness struct {
 	*seeded.Run
 	network *seeded.Network
 	server  *Server
 	frames  *Frames
-	file    vfs.File // the segment of all fetches
+	file    vfs.File // the segment that all fetches read
 	content []byte
 	tls     bool
 	limited bool // the configuration lets the server close connections of well-behaved clients
@@ -58,26 +58,26 @@ func serverScenario(r *seeded.Run, secured map[string]*Security) {
 	plan := r.Rand("plan")
 	w := newServerWorld(r, plan, secured)
 	var clients []*seededClient
-	var running, polite sync.WaitGroup
+	var running, pendingClients sync.WaitGroup
 	release := make(chan struct{})
 	for i := range 1 + plan.IntN(6) {
-		c := w.newClient(fmt.Sprint("client", i), seeded.Pick(plan, clientHabits...))
+		c := w.newClient(fmt.Sprint("client", i), seeded.Pick(plan, clientBehaviors...))
 		clients = append(clients, c)
-		polite.Add(1)
-		running.Go(func() { c.run(polite.Done, release) })
+		pendingClients.Add(1)
+		running.Go(func() { c.run(pendingClients.Done, release) })
 	}
 	if !w.tls {
-		polite.Go(w.runLane)
+		pendingClients.Go(w.runLane)
 	}
 	how := seeded.Pick(plan, "graceful", "forced", "idle")
 	r.Count("shutdown: " + how)
 	if how == "idle" {
-		r.Within(seededBound, "serving the clients", polite.Wait)
-		r.Await(seededBound, "closing stalled connections", w.connectionLeaks)
+		r.Within(seededTimeout, "serving the clients", pendingClients.Wait)
+		r.Await(seededTimeout, "closing stalled connections", w.connectionLeaks)
 	} else {
 		r.Sleep(time.Duration(plan.Int64N(int64(seeded.Pick(plan, 20*time.Millisecond, 300*time.Millisecond)))))
 	}
-	timeout := seededBound / 2
+	timeout := seededTimeout / 2
 	if how == "forced" {
 		timeout = time.Duration(plan.Int64N(int64(5 * time.Millisecond)))
 	}
@@ -92,15 +92,16 @@ func serverScenario(r *seeded.Run, secured map[string]*Security) {
 	r.Must("after Shutdown", w.connectionLeaks())
 	r.Must("after Shutdown", w.network.Leaks("server"))
 	close(release)
-	r.Within(seededBound, "the end of the clients", func() { running.Wait(); polite.Wait(); w.handlers.Wait() })
+	r.Within(seededTimeout, "the end of the clients",
+		func() { running.Wait(); pendingClients.Wait(); w.handlers.Wait() })
 	for _, c := range clients {
 		c.checkComplete(how)
 	}
 	w.checkLeaks()
 }
 
-func newServerWorld(r *seeded.Run, plan *rand.Rand, secured map[string]*Security) *serverWorld {
-	w := &serverWorld{Run: r, network: r.NewNetwork(), tls: plan.IntN(5) == 0, limited: plan.IntN(5) == 0,
+func newServerWorld(r *seeded.Run, plan *rand.Rand, secured map[string]*Security) *serverHarness {
+	w := &serverHarness{Run: r, network: r.NewNetwork(), tls: plan.IntN(5) == 0, limited: plan.IntN(5) == 0,
 		frames:   NewFrames(seeded.Pick[int64](plan, 0, 4<<10, 100<<10), true),
 		sessions: map[uint64]*brokerSession{}, received: map[string]int32{}, content: make([]byte, seededFile)}
 	_, _ = rand.NewChaCha8([32]byte{}).Read(w.content)
@@ -128,7 +129,7 @@ func newServerWorld(r *seeded.Run, plan *rand.Rand, secured map[string]*Security
 }
 
 // connectionLeaks returns an error while the server counts a connection against any limit.
-func (w *serverWorld) connectionLeaks() error {
+func (w *serverHarness) connectionLeaks() error {
 	s := w.server
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -139,7 +140,7 @@ func (w *serverWorld) connectionLeaks() error {
 	return nil
 }
 
-func (w *serverWorld) checkLeaks() {
+func (w *serverHarness) checkLeaks() {
 	if frames, pins, unread := w.frames.InUse(), w.pins.Load(), w.server.unread.Load(); frames|pins|unread != 0 {
 		w.Errorf("leaked: %d bytes of frames, %d pins, %d bytes of queued responses", frames, pins, unread)
 	}

@@ -7,7 +7,7 @@
 // responses wait, nothing more is read.
 //
 // Loops need Linux. Elsewhere, with the build tag portable, and for connections in memory a goroutine
-// reads each connection in the loop's place (see streamed).
+// reads each connection in the loop's place (see streamSocket).
 package tcp
 
 import (

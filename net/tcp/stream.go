@@ -24,9 +24,9 @@ const (
 // streamBuffers pools the output buffers, so that an idle stream holds none.
 var streamBuffers = sync.Pool{New: func() any { return new([streamBufferBytes]byte) }}
 
-// streamed implements socket on any net.Conn, with one goroutine that reads it. A net.Conn has no non-blocking write,
-// so write fills a buffer as the kernel would, and another goroutine drains it.
-type streamed struct {
+// streamSocket implements socket on any net.Conn, with one goroutine that reads it. A net.Conn has no non-blocking
+// write, so write fills a buffer as the kernel would, and another goroutine drains it.
+type streamSocket struct {
 	c     *conn
 	nc    net.Conn
 	under net.Conn // nc, or the connection below its TLS layer, whose Close never blocks
@@ -41,7 +41,7 @@ type streamed struct {
 }
 
 func (s *Server) plainStream(l listener, nc net.Conn, p place) error {
-	return s.serveStream(l, p, &streamed{nc: nc, under: nc}, access.Subject{Principal: access.Anonymous()})
+	return s.serveStream(l, p, &streamSocket{nc: nc, under: nc}, access.Subject{Principal: access.Anonymous()})
 }
 
 func (s *Server) secureStream(l listener, nc net.Conn, p place, sec *Security) error {
@@ -50,10 +50,10 @@ func (s *Server) secureStream(l listener, nc net.Conn, p place, sec *Security) e
 	if err != nil {
 		return err
 	}
-	return s.serveStream(l, p, &streamed{nc: t, under: nc}, user)
+	return s.serveStream(l, p, &streamSocket{nc: t, under: nc}, user)
 }
 
-func (s *Server) serveStream(l listener, p place, st *streamed, user access.Subject) error {
+func (s *Server) serveStream(l listener, p place, st *streamSocket, user access.Subject) error {
 	if t, ok := st.under.(*net.TCPConn); ok { // Ignore errors, because the socket also works with its default buffers.
 		if s.cfg.ReceiveBuffer > 0 {
 			_ = t.SetReadBuffer(s.cfg.ReceiveBuffer)
@@ -71,7 +71,7 @@ func (s *Server) serveStream(l listener, p place, st *streamed, user access.Subj
 
 // read does for one connection what an event loop does for many. Between requests, it waits with a buffer of its own,
 // because a pooled frame would count against the shared memory budget.
-func (st *streamed) read() {
+func (st *streamSocket) read() {
 	c := st.c
 	var events []contract.Event
 	first := make([]byte, streamIdleBytes)
@@ -106,7 +106,7 @@ func (st *streamed) read() {
 }
 
 // fill passes bytes to the connection: those already read, or the next part of a request from the socket.
-func (st *streamed) fill(ahead []byte, readErr error) ([]byte, error) {
+func (st *streamSocket) fill(ahead []byte, readErr error) ([]byte, error) {
 	c, n := st.c, 0
 	switch {
 	case len(ahead) > 0:
@@ -122,7 +122,7 @@ func (st *streamed) fill(ahead []byte, readErr error) ([]byte, error) {
 	return ahead, readErr
 }
 
-func (st *streamed) write(it item) (rest item, full bool, err error) {
+func (st *streamSocket) write(it item) (rest item, full bool, err error) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	if st.failed != nil {
@@ -148,7 +148,7 @@ func (st *streamed) write(it item) (rest item, full bool, err error) {
 }
 
 // startFlush starts the flush goroutine unless it is running. The caller holds mu.
-func (st *streamed) startFlush() {
+func (st *streamSocket) startFlush() {
 	if !st.flushing {
 		st.flushing = true
 		st.c.s.conns.Go(st.flush) // The WaitGroup is not zero here, because the connection's owner still counts.
@@ -156,7 +156,7 @@ func (st *streamed) startFlush() {
 }
 
 // flush writes until no output is buffered, and closes the stream if it has been released.
-func (st *streamed) flush() {
+func (st *streamSocket) flush() {
 	for {
 		st.mu.Lock()
 		buf, filled, awaited, released := st.buf, st.filled, st.awaited, st.released
@@ -182,7 +182,7 @@ func (st *streamed) flush() {
 	}
 }
 
-func (st *streamed) send(b []byte) {
+func (st *streamSocket) send(b []byte) {
 	if len(b) == 0 {
 		return
 	}
@@ -195,18 +195,18 @@ func (st *streamed) send(b []byte) {
 	}
 }
 
-func (st *streamed) awaitRoom() {
+func (st *streamSocket) awaitRoom() {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	st.awaited = true
 	st.startFlush()
 }
 
-func (st *streamed) resume() {}
+func (st *streamSocket) resume() {}
 
-func (st *streamed) endReading() { _ = st.under.SetReadDeadline(time.Unix(1, 0)) }
+func (st *streamSocket) endReading() { _ = st.under.SetReadDeadline(time.Unix(1, 0)) }
 
-func (st *streamed) end() {
+func (st *streamSocket) end() {
 	st.endReading()
 	if st.c.full != 0 { // The peer has not been reading.
 		_ = st.under.Close()
@@ -214,7 +214,7 @@ func (st *streamed) end() {
 }
 
 // release closes the stream once its output is written, or after lingerTimeout.
-func (st *streamed) release() {
+func (st *streamSocket) release() {
 	abort := func() { _ = st.under.Close() }
 	late, hurried := time.AfterFunc(lingerTimeout, abort), context.AfterFunc(st.c.s.hurried, abort)
 	st.mu.Lock()

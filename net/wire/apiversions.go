@@ -52,7 +52,8 @@ func (c *Conn) apiVersions(version int16, body []byte, env *Env) (*kmsg.ApiVersi
 		resp.ErrorCode = int16(errcode.RebootstrapRequired)
 		return resp, nil
 	}
-	c.client.Software, c.client.Version = clipped(asked.ClientSoftwareName), clipped(asked.ClientSoftwareVersion)
+	c.client.Software, c.client.Version = truncateName(asked.ClientSoftwareName),
+		truncateName(asked.ClientSoftwareVersion)
 	var f Features
 	table, features := api.Table(control), env.Features
 	if features != nil {

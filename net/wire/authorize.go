@@ -41,7 +41,7 @@ type aclCache struct {
 	authorizedBy *access.Rules
 }
 
-func (c *Conn) remembered(rules *access.Rules) *aclCache {
+func (c *Conn) aclCacheFor(rules *access.Rules) *aclCache {
 	r := &c.rights
 	if r.rules != rules || r.user != c.subject.Principal || len(r.write)+len(r.read) >= namesMax {
 		r.rules, r.user, r.write, r.read = rules, c.subject.Principal, map[string]bool{}, map[string]bool{}
@@ -51,17 +51,17 @@ func (c *Conn) remembered(rules *access.Rules) *aclCache {
 }
 
 func (c *Conn) mayWrite(rules *access.Rules, topic string) bool {
-	r := c.remembered(rules)
-	may, known := r.write[topic]
+	r := c.aclCacheFor(rules)
+	allowed, known := r.write[topic]
 	if !known {
-		may = c.may(rules, api.Produce, kmsg.ACLOperationWrite, topic)
-		r.write[topic] = may
+		allowed = c.checkTopicPermission(rules, api.Produce, kmsg.ACLOperationWrite, topic)
+		r.write[topic] = allowed
 	}
-	return may
+	return allowed
 }
 
 func (c *Conn) mayTransact(rules *access.Rules, id string) bool {
-	r := c.remembered(rules)
+	r := c.aclCacheFor(rules)
 	if id != r.txn && rules.Allows(&c.subject, kmsg.ACLOperationWrite, kmsg.ACLResourceTypeTransactionalId, id) {
 		r.txn = id
 	}
@@ -69,18 +69,18 @@ func (c *Conn) mayTransact(rules *access.Rules, id string) bool {
 }
 
 func (c *Conn) mayRead(rules *access.Rules, topic string) bool {
-	r := c.remembered(rules)
-	may, known := r.read[topic]
+	r := c.aclCacheFor(rules)
+	allowed, known := r.read[topic]
 	if !known {
-		may = c.may(rules, api.Fetch, kmsg.ACLOperationRead, topic)
-		r.read[topic] = may
+		allowed = c.checkTopicPermission(rules, api.Fetch, kmsg.ACLOperationRead, topic)
+		r.read[topic] = allowed
 	}
-	return may
+	return allowed
 }
 
-// may checks a permission on a topic and records a denial for the audit log. The callers cache the result, so a client
-// that retries is logged only once per topic.
-func (c *Conn) may(rules *access.Rules, key api.Key, operation kmsg.ACLOperation, topic string) bool {
+// checkTopicPermission checks a permission on a topic and records a denial for the audit log. The callers cache the
+// result, so a client that retries is logged only once per topic.
+func (c *Conn) checkTopicPermission(rules *access.Rules, key api.Key, operation kmsg.ACLOperation, topic string) bool {
 	if rules.Allows(&c.subject, operation, kmsg.ACLResourceTypeTopic, topic) {
 		return true
 	}
@@ -122,7 +122,8 @@ func (s *slot) applyAuthorization() {
 	}
 	for i := range s.refused {
 		if p := &s.refused[i]; s.reply.Fetch != nil {
-			s.reply.Fetch.Partitions = append(s.reply.Fetch.Partitions, unreadable(p, errcode.TopicAuthorizationFailed))
+			s.reply.Fetch.Partitions = append(s.reply.Fetch.Partitions,
+				fetchErrorResult(p, errcode.TopicAuthorizationFailed))
 		}
 	}
 }
@@ -141,7 +142,7 @@ func (c *Conn) PendingAudits() (acts []*request.Act) {
 	return acts
 }
 
-func unreadable(p *api.FetchPartition, code errcode.Code) api.FetchResult {
+func fetchErrorResult(p *api.FetchPartition, code errcode.Code) api.FetchResult {
 	return api.FetchResult{Topic: p.Topic, TopicID: p.TopicID, Partition: p.Partition, Err: code, HighWatermark: record.NoOffset, LastStable: record.NoOffset, LogStart: record.NoOffset,
 		CurrentLeader: record.NoNode, CurrentEpoch: record.NoEpoch}
 }
@@ -156,7 +157,7 @@ func (c *Conn) authorizeFetch(env *Env, req *api.FetchRequest, fromNode bool, v 
 		resp := &api.FetchResponse{Err: code, ByID: req.ByID, Isolation: req.Isolation}
 		for i := range req.Partitions {
 			if code != errcode.InvalidFetchSessionEpoch {
-				resp.Partitions = append(resp.Partitions, unreadable(&req.Partitions[i], code))
+				resp.Partitions = append(resp.Partitions, fetchErrorResult(&req.Partitions[i], code))
 			}
 		}
 		v.slot.done, v.slot.reply.Fetch = true, resp

@@ -91,7 +91,7 @@ type slot struct {
 	audit       *request.Act         // what is told to operators with the answer; nil: nothing
 	ends        string               // why the connection closes behind the answer; empty: it does not
 	envelope    *envelope            // in which the request came; nil: it came as it is
-	bill        bill                 // what quotas count of it; zero: nothing
+	bill        quotaCharge          // what quotas count of it; zero: nothing
 	reply       contract.Reply
 }
 
@@ -182,7 +182,7 @@ func (c *Conn) Decode(env *Env, f Frame) (Verdict, error) {
 		return Verdict{}, c.errorf(f, NotServedError(fmt.Sprintf("this listener supports versions %d to %d of that API",
 			max(served.Min, served.Refused), served.Max)))
 	}
-	if err := c.gate(env, f.Key); err != nil {
+	if err := c.checkSession(env, f.Key); err != nil {
 		return Verdict{}, c.errorf(f, err)
 	}
 	v := Verdict{slot: slot{number: c.number, correlation: f.Correlation, key: f.Key, version: f.Version}}
@@ -295,7 +295,7 @@ func (c *Conn) decodeApiVersions(env *Env, f Frame, v *Verdict) error {
 	if err != nil {
 		return err
 	}
-	if c.login.under != nil { // in the middle of a login
+	if c.login.exchange != nil { // in the middle of a login
 		resp = &kmsg.ApiVersionsResponse{Version: resp.Version, ErrorCode: int16(errcode.IllegalSaslState),
 			FinalizedFeaturesEpoch: -1}
 	}

@@ -22,8 +22,8 @@ type envelope struct {
 	tags        bool  // the inner response header has tagged fields
 }
 
-// forwarded reports whether a request may arrive in an Envelope.
-func forwarded(key api.Key) bool {
+// isForwardable reports whether a request may arrive in an Envelope.
+func isForwardable(key api.Key) bool {
 	switch key {
 	case api.CreateTopics, api.DeleteTopics, api.CreatePartitions, api.CreateACLs, api.DeleteACLs, api.AlterConfigs,
 		api.IncrementalAlterConfigs, api.ElectLeaders, api.AlterReassignments,
@@ -64,7 +64,7 @@ func (c *Conn) decodeEnvelope(env *Env, f Frame, v *Verdict) error {
 
 // unwrap replaces req with the request in an Envelope, and sets its subject to the original client.
 func (c *Conn) unwrap(env *Env, e *kmsg.EnvelopeRequest, req *contract.Request, v *Verdict) errcode.Code {
-	who, ok := readPrincipal(e.RequestPrincipal, env.Rules != nil && env.Rules.CredentialGroups())
+	subject, ok := readPrincipal(e.RequestPrincipal, env.Rules != nil && env.Rules.CredentialGroups())
 	if !ok {
 		return errcode.PrincipalDeserialization
 	}
@@ -77,7 +77,7 @@ func (c *Conn) unwrap(env *Env, e *kmsg.EnvelopeRequest, req *contract.Request, 
 	if cur.err != nil {
 		return errcode.UnsupportedVersion
 	}
-	if !forwarded(key) {
+	if !isForwardable(key) {
 		return errcode.InvalidRequest
 	}
 	served, ok := api.Find(api.ByController, key)
@@ -95,8 +95,8 @@ func (c *Conn) unwrap(env *Env, e *kmsg.EnvelopeRequest, req *contract.Request, 
 		return errcode.UnsupportedVersion
 	}
 	req.Key, req.Version, req.Body, req.ClientID, req.Enveloped = key, version, body, string(clientID), true
-	who.Host, who.Listener = host.Unmap().String(), c.info.Listener
-	req.Subject = who
+	subject.Host, subject.Listener = host.Unmap().String(), c.info.Listener
+	req.Subject = subject
 	v.slot.key, v.slot.version = key, version
 	v.slot.envelope = &envelope{correlation, responseTags(key, flex)}
 	return errcode.None
@@ -104,38 +104,38 @@ func (c *Conn) unwrap(env *Env, e *kmsg.EnvelopeRequest, req *contract.Request, 
 
 // readPrincipal decodes Kafka's DefaultPrincipalData, which holds a principal's type, its name and a delegation token
 // flag. If this node reads groups from credentials and the broker sends none, the groups are unknown.
-func readPrincipal(data []byte, readsGroups bool) (who access.Subject, ok bool) {
+func readPrincipal(data []byte, readsGroups bool) (subject access.Subject, ok bool) {
 	cur := cursor{b: data, flex: true}
 	version := cur.i16()
-	who.Principal = access.Principal{Type: string(cur.str()), Name: string(cur.str())}
-	if who.ByToken = cur.i8() != 0; readsGroups {
-		who.Groups = access.UnknownGroups
+	subject.Principal = access.Principal{Type: string(cur.str()), Name: string(cur.str())}
+	if subject.ByToken = cur.i8() != 0; readsGroups {
+		subject.Groups = access.UnknownGroups
 	}
 	var invalid error
 	cur.tags(func(tag uint32, data []byte) {
 		if tag == access.GroupsTag && invalid == nil {
-			who.Groups, invalid = access.ParseGroups(data)
+			subject.Groups, invalid = access.ParseGroups(data)
 		}
 	})
-	return who, cur.err == nil && invalid == nil && version == 0 && len(cur.b) == 0 && who.Principal.Type != ""
+	return subject, cur.err == nil && invalid == nil && version == 0 && len(cur.b) == 0 && subject.Principal.Type != ""
 }
 
 // wrap wraps a response in an Envelope. If this node is not the active controller, the Envelope itself gets that error,
 // so that the broker finds the controller and retries.
-func (e *envelope) wrap(answer kmsg.Response) kmsg.Response {
+func (e *envelope) wrap(resp kmsg.Response) kmsg.Response {
 	out := kmsg.NewPtrEnvelopeResponse()
-	elsewhere := errcode.NotController
-	if _, ok := answer.(*kmsg.DescribeQuorumResponse); ok {
-		elsewhere = errcode.NotLeaderOrFollower
+	notControllerCode := errcode.NotController
+	if _, ok := resp.(*kmsg.DescribeQuorumResponse); ok {
+		notControllerCode = errcode.NotLeaderOrFollower
 	}
-	request.VisitErrors(answer, func(code *int16, _ **string) {
-		if errcode.Code(*code) == elsewhere {
+	request.VisitErrors(resp, func(code *int16, _ **string) {
+		if errcode.Code(*code) == notControllerCode {
 			out.ErrorCode = int16(errcode.NotController)
 		}
 	})
 	if out.ErrorCode != 0 {
 		return out
 	}
-	out.ResponseData = answer.AppendTo(appendNoTags(appendI32(nil, e.correlation), e.tags))
+	out.ResponseData = resp.AppendTo(appendNoTags(appendI32(nil, e.correlation), e.tags))
 	return out
 }

@@ -42,7 +42,7 @@ func TestEnvelopeAuthorizesClientAndBroker(t *testing.T) {
 		t.Fatal(err)
 	}
 	env := &Env{Image: img, Rules: access.NewRules(&access.Settings{}, img, true)}
-	ask := func(from string, e *kmsg.EnvelopeRequest) (*Conn, Verdict) {
+	send := func(from string, e *kmsg.EnvelopeRequest) (*Conn, Verdict) {
 		t.Helper()
 		c := NewConn(Info{Peer: "p", Control: true,
 			Subject: access.Subject{Principal: access.Principal{Type: "User", Name: from}, Host: "10.0.0.1"}})
@@ -73,7 +73,7 @@ func TestEnvelopeAuthorizesClientAndBroker(t *testing.T) {
 		return resp.(*kmsg.CreateTopicsResponse)
 	}
 
-	c, v := ask("node", enveloped("alice", create))
+	c, v := send("node", enveloped("alice", create))
 	if r := v.Request; !v.Submit || r.Key != api.CreateTopics || r.Subject.Principal.Name != "alice" ||
 		r.Subject.Host != "10.0.0.7" || r.ClientID != "client" {
 		t.Fatalf("an authorized client is not served: %+v", r)
@@ -88,7 +88,7 @@ func TestEnvelopeAuthorizesClientAndBroker(t *testing.T) {
 		t.Fatalf("%+v", got)
 	}
 
-	c, v = ask("node", enveloped("alice", create))
+	c, v = send("node", enveloped("alice", create))
 	response = create.ResponseKind().(*kmsg.CreateTopicsResponse)
 	response.Topics = []kmsg.CreateTopicsResponseTopic{{Topic: "a", ErrorCode: int16(errcode.NotController)}}
 	if err := c.Reply(&contract.Reply{Correlation: v.Request.Correlation, Key: api.CreateTopics,
@@ -99,11 +99,11 @@ func TestEnvelopeAuthorizesClientAndBroker(t *testing.T) {
 		t.Fatalf("from a node that is not the controller: %+v", got)
 	}
 
-	elsewhere := enveloped("alice", create)
-	elsewhere.ClientHostAddress = []byte{10, 0, 0, 8}
+	otherAddress := enveloped("alice", create)
+	otherAddress.ClientHostAddress = []byte{10, 0, 0, 8}
 	for who, e := range map[string]*kmsg.EnvelopeRequest{"bob": enveloped("bob", create),
-		"alice at an address that is not hers": elsewhere} {
-		c, v = ask("node", e)
+		"alice at an address that is not hers": otherAddress} {
+		c, v = send("node", e)
 		if n := len(v.Request.Body.(*kmsg.CreateTopicsRequest).Topics); n > 0 {
 			t.Fatalf("%s has %d topics created", who, n)
 		}
@@ -116,8 +116,8 @@ func TestEnvelopeAuthorizesClientAndBroker(t *testing.T) {
 		}
 	}
 
-	nobody, nowhere := enveloped("alice", create), enveloped("alice", create)
-	nobody.RequestPrincipal, nowhere.ClientHostAddress = []byte{0, 0, 9}, []byte{1}
+	badPrincipal, badAddress := enveloped("alice", create), enveloped("alice", create)
+	badPrincipal.RequestPrincipal, badAddress.ClientHostAddress = []byte{0, 0, 9}, []byte{1}
 	newer := enveloped("alice", create)
 	newer.RequestData[3] = 99
 	for name, is := range map[string]struct {
@@ -126,14 +126,15 @@ func TestEnvelopeAuthorizesClientAndBroker(t *testing.T) {
 		want errcode.Code
 	}{
 		"of no node":          {"alice", enveloped("alice", create), errcode.ClusterAuthorizationFailed},
-		"of nobody":           {"node", nobody, errcode.PrincipalDeserialization},
-		"from nowhere":        {"node", nowhere, errcode.InvalidRequest},
+		"of nobody":           {"node", badPrincipal, errcode.PrincipalDeserialization},
+		"from nowhere":        {"node", badAddress, errcode.InvalidRequest},
 		"of a newer version":  {"node", newer, errcode.UnsupportedVersion},
 		"with another in it":  {"node", enveloped("alice", enveloped("bob", create)), errcode.InvalidRequest},
 		"of what a node does": {"node", enveloped("alice", kmsg.NewPtrBrokerHeartbeatRequest()), errcode.InvalidRequest},
-		"with nothing in it":  {"node", &kmsg.EnvelopeRequest{RequestPrincipal: nowhere.RequestPrincipal, ClientHostAddress: elsewhere.ClientHostAddress}, errcode.UnsupportedVersion},
+		"with nothing in it": {"node", &kmsg.EnvelopeRequest{RequestPrincipal: badAddress.RequestPrincipal,
+			ClientHostAddress: otherAddress.ClientHostAddress}, errcode.UnsupportedVersion},
 	} {
-		if c, v := ask(is.from, is.e); v.Submit || errcode.Code(open(c).ErrorCode) != is.want {
+		if c, v := send(is.from, is.e); v.Submit || errcode.Code(open(c).ErrorCode) != is.want {
 			t.Errorf("an envelope %s is not rejected with %v", name, is.want)
 		}
 	}
@@ -142,7 +143,7 @@ func TestEnvelopeAuthorizesClientAndBroker(t *testing.T) {
 // Every response that an Envelope can carry has an ErrorForm, so that NOT_CONTROLLER can be detected.
 func TestForwardedRequestsHaveErrorForms(t *testing.T) {
 	for _, r := range api.ByController {
-		if req := kmsg.RequestForKey(int16(r.Key)); forwarded(r.Key) &&
+		if req := kmsg.RequestForKey(int16(r.Key)); isForwardable(r.Key) &&
 			request.ErrorResponse(req, errcode.NotController, nil) == nil {
 			t.Errorf("%v has no ErrorForm", r.Key)
 		}

@@ -20,8 +20,8 @@ import (
 
 type aclRecord = image.AccessControlEntryRecord
 
-// onEverything returns entries for all operations on all topics and transactional IDs.
-func onEverything(permission kmsg.ACLPermissionType, principal string) (acls []aclRecord) {
+// aclsForAllResources returns entries for all operations on all topics and transactional IDs.
+func aclsForAllResources(permission kmsg.ACLPermissionType, principal string) (acls []aclRecord) {
 	for _, on := range []kmsg.ACLResourceType{kmsg.ACLResourceTypeTopic, kmsg.ACLResourceTypeTransactionalId} {
 		acls = append(acls, aclRecord{ResourceType: int8(on), ResourceName: "*", Principal: principal, Host: "*",
 			PatternType: int8(kmsg.ACLResourcePatternTypeLiteral), Operation: int8(kmsg.ACLOperationAll),
@@ -52,10 +52,11 @@ func withACLs(t testing.TB, before *Env, acls ...aclRecord) *Env {
 	return env
 }
 
-// engNotTemps allows everything to the group eng, and denies it to the group temps.
-func engNotTemps(t testing.TB) *Env {
-	return withACLs(t, &Env{Image: image.Empty()}, append(onEverything(kmsg.ACLPermissionTypeAllow, "Group:eng"),
-		onEverything(kmsg.ACLPermissionTypeDeny, "Group:temps")...)...)
+// allowEngDenyTemps returns an environment that allows everything to the group eng, and denies everything to the group
+// temps.
+func allowEngDenyTemps(t testing.TB) *Env {
+	return withACLs(t, &Env{Image: image.Empty()}, append(aclsForAllResources(kmsg.ACLPermissionTypeAllow, "Group:eng"),
+		aclsForAllResources(kmsg.ACLPermissionTypeDeny, "Group:temps")...)...)
 }
 
 // groupsToken is an OAuth token for alice. Its text is the value of the groups claim.
@@ -83,14 +84,14 @@ func newTokenConn(t *testing.T) *saslConn {
 		VerifyClaims: func(token security.Secret) (string, int64, map[string]any, error) {
 			return "alice", 3_600_000, map[string]any{"groups": string(token)}, nil
 		}}
-	l := &saslConn{t: t, env: engNotTemps(t)}
+	l := &saslConn{t: t, env: allowEngDenyTemps(t)}
 	l.conn = NewConn(Info{Logins: logins, Random: prng.FromNumber(2, 2), Now: func() int64 { return l.now },
 		Subject: access.Subject{Principal: access.Anonymous(), Groups: "temps"}}) // as if from a certificate
 	return l
 }
 
-// passes sends a request, and reports whether all of it reaches the core.
-func (l *saslConn) passes(req kmsg.Request) bool {
+// reachesCore sends a request, and reports whether all of it reaches the core.
+func (l *saslConn) reachesCore(req kmsg.Request) bool {
 	l.t.Helper()
 	v, err := l.conn.Frame(l.env, frameOf(1, req))
 	if err != nil {
@@ -136,11 +137,11 @@ func TestCachedDecisionsFollowGroupChanges(t *testing.T) {
 		for how, change := range changes {
 			l := newTokenConn(t)
 			l.authenticateWith("eng")
-			l.passes(fetch)
-			if l.authenticateWith("eng"); !l.passes(req) {
+			l.reachesCore(fetch)
+			if l.authenticateWith("eng"); !l.reachesCore(req) {
 				t.Fatalf("%s is denied to a member of eng", name)
 			}
-			if change(l); l.passes(req) || name == "transaction" && l.conn.mayTransact(l.env.Rules, "x") {
+			if change(l); l.reachesCore(req) || name == "transaction" && l.conn.mayTransact(l.env.Rules, "x") {
 				t.Errorf("%s is still allowed after %s", name, how)
 			}
 		}
@@ -149,7 +150,7 @@ func TestCachedDecisionsFollowGroupChanges(t *testing.T) {
 
 func TestEnvelopeCarriesGroups(t *testing.T) {
 	create := &kmsg.CreateTopicsRequest{Version: 7, Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "t"}}}
-	env := withACLs(t, engNotTemps(t), onEverything(kmsg.ACLPermissionTypeAllow, "User:own")...)
+	env := withACLs(t, allowEngDenyTemps(t), aclsForAllResources(kmsg.ACLPermissionTypeAllow, "User:own")...)
 	for _, c := range []struct {
 		user   string
 		groups *string // nil if the broker sends no groups, as Apache Kafka does
@@ -175,12 +176,12 @@ func TestEnvelopeCarriesGroups(t *testing.T) {
 	}
 }
 
-// memberOfHundred returns 10,000 ACLs, and a client with 100 groups from its token and 100 stored groups.
-func memberOfHundred(t testing.TB) (Info, *Env) {
+// clientWithManyGroups returns 10,000 ACLs, and a client with 100 groups from its token and 100 stored groups.
+func clientWithManyGroups(t testing.TB) (Info, *Env) {
 	var acls []aclRecord
 	var claimed []string
 	for i := range 5000 {
-		acls = append(acls, onEverything(kmsg.ACLPermissionTypeAllow, fmt.Sprint("Group:team-", i))...)
+		acls = append(acls, aclsForAllResources(kmsg.ACLPermissionTypeAllow, fmt.Sprint("Group:team-", i))...)
 	}
 	for i := range 100 {
 		claimed = append(claimed, fmt.Sprint("team-", i))
@@ -192,7 +193,7 @@ func memberOfHundred(t testing.TB) (Info, *Env) {
 }
 
 func TestGroupACLsAddNoAllocationToProduce(t *testing.T) {
-	info, env := memberOfHundred(t)
+	info, env := clientWithManyGroups(t)
 	if c := NewConn(info); !c.mayWrite(env.Rules, "orders") || !c.mayTransact(env.Rules, "payments") {
 		t.Fatal("the measured requests would be denied")
 	}
@@ -205,7 +206,7 @@ func TestGroupACLsAddNoAllocationToProduce(t *testing.T) {
 }
 
 func BenchmarkProduceWithGroups(b *testing.B) {
-	info, env := memberOfHundred(b)
+	info, env := clientWithManyGroups(b)
 	run := produceRoundAs(info, env, nil)
 	b.ReportAllocs()
 	for b.Loop() {

@@ -10,18 +10,18 @@ import (
 	"odradek/core/request"
 )
 
-// Client describes the other end of a connection, as its latest ApiVersions request named it.
+// Client describes the client of a connection, as identified by its latest ApiVersions request.
 type Client struct {
 	Peer              string // host:port
 	Software, Version string // empty before version 3 of ApiVersions
 }
 
-// Local serves an authorized request from the state of the process, which the core does not have. It returns either the
-// response, or nil to pass the request on. In that case it may remove parts of the request, and add their results to
-// the response in after.
+// Local handles an authorized request that needs process state that the core does not have. It returns either the
+// response, or nil to pass the request on to the core. In the second case it may remove parts of the request, and
+// return a function in after that adds their results to the response.
 type Local func(req *contract.Request, from Client) (resp kmsg.Response, after request.After)
 
-// serveLocally reports whether the request has its response.
+// serveLocally passes a request to env.Local, and reports whether that has produced the response.
 func (c *Conn) serveLocally(env *Env, req *contract.Request, v *Verdict) bool {
 	if env.Local == nil {
 		return false
@@ -43,11 +43,11 @@ func (c *Conn) serveLocally(env *Env, req *contract.Request, v *Verdict) bool {
 	return false
 }
 
-// Principal returns the authenticated client. It belongs to the reading half.
+// Principal returns the authenticated client. Only the goroutine that reads the connection may call it.
 func (c *Conn) Principal() access.Principal { return c.subject.Principal }
 
-// Reply returns the response to a request that is not submitted.
+// Reply returns the response to a request that is not submitted to the core.
 func (v *Verdict) Reply() contract.Reply { return v.slot.reply }
 
-// clipped limits what a connection keeps of a name.
-func clipped(name string) string { return strings.Clone(name[:min(len(name), 256)]) }
+// truncateName returns a copy of a client-supplied name, limited to 256 bytes.
+func truncateName(name string) string { return strings.Clone(name[:min(len(name), 256)]) }

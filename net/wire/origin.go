@@ -18,7 +18,8 @@ func (c *Conn) fromNode(env *Env, r *contract.Request) bool {
 	return c.info.Control || claimed && c.isBroker(env, sender)
 }
 
-// isBroker checks a request's claim to come from a broker. id is record.NoNode if it names none.
+// isBroker verifies that a request that claims to come from a broker may do so. id is record.NoNode if the request
+// contains no broker ID.
 func (c *Conn) isBroker(env *Env, id record.NodeID) bool {
 	if id != record.NoNode && env.Image != nil {
 		if _, registered := env.Image.Broker(id); !registered {

@@ -259,7 +259,7 @@ func (p *Peer) answered(now contract.Instant, answer *Answer, fx *PeerEffects) b
 
 // greeted takes an answer of the greeting: what the other node speaks, and then what it says to our login.
 func (p *Peer) greeted(now contract.Instant, frame []byte, fx *PeerEffects) error {
-	if p.namingUnsupported(frame) {
+	if p.idsUnsupported(frame) {
 		p.greet(p.versionsRequest(false), fx)
 		return nil
 	}
@@ -307,7 +307,7 @@ func (p *Peer) Timeout(now contract.Instant, fx *PeerEffects) { p.settle(now, fx
 // Due returns when Timeout must be called; false: not at all.
 func (p *Peer) Due() (at contract.Instant, ok bool) {
 	for i := range p.queue {
-		if due := p.dueOf(&p.queue[i]); !ok || due < at {
+		if due := p.deadlineOf(&p.queue[i]); !ok || due < at {
 			at, ok = due, true
 		}
 	}
@@ -362,15 +362,15 @@ func (p *Peer) leave(now contract.Instant, fx *PeerEffects) {
 
 // expire ends the calls whose time is up. One that was sent takes the connection with it: its answer may still come, and would be taken for another one's.
 func (p *Peer) expire(now contract.Instant, fx *PeerEffects) {
-	if p.sent && now >= p.dueOf(&p.queue[0]) {
+	if p.sent && now >= p.deadlineOf(&p.queue[0]) {
 		call := &p.queue[0]
 		reason := fmt.Sprintf("the %v request timed out: no data received for %d ms", api.Key(call.body.Key()),
-			doubled(call.timeoutMs, p.timeouts, p.limits.TimeoutMaxMs))
+			exponentialTimeout(call.timeoutMs, p.timeouts, p.limits.TimeoutMaxMs))
 		fx.Hangup = true
 		p.down(now, reason, fx)
 		p.timeouts++
 	}
-	p.endQueued(fx, func(c peerCall) bool { return now >= p.dueOf(&c) })
+	p.endQueued(fx, func(c peerCall) bool { return now >= p.deadlineOf(&c) })
 }
 
 // endQueued ends the matching calls without an answer. None of them may have been sent.

@@ -15,22 +15,24 @@ import (
 	"odradek/core/request"
 )
 
-// An address can pass to another node while DNS or the metadata still has it. A Peer therefore
-// names the cluster and the node that it wants in ApiVersions (KIP-1242). Kafka's controllers and
-// older nodes do not check that, and a bootstrap server has no known id, so a Peer also leaves a
-// connection on which its requests keep being rejected.
+// An address can be reassigned to another node while DNS or the metadata still lists it. A Peer therefore sends the
+// expected cluster ID and node ID in ApiVersions (KIP-1242). Kafka's controllers and older nodes do not check these
+// IDs, and the ID of a bootstrap server is unknown. A Peer therefore also closes a connection on which its requests
+// keep being rejected.
 
 const (
-	// The versions of ApiVersions with and without the cluster id and the node id.
-	namingVersion    = 5
-	anonymousVersion = 3
+	// These are the versions of ApiVersions with and without the cluster ID and the node ID.
+	versionWithIDs    = 5
+	versionWithoutIDs = 3
 
-	// rejectedMs is how long one connection may reject all requests before another one is tried.
-	rejectedMs = 1000
-	// bootstrapRejectedMs is the same for a bootstrap server: its name may stand for many nodes.
-	bootstrapRejectedMs = 100
-	// rejectedReport is the number of such connections in a row that is reported.
-	rejectedReport = 5
+	// rejectionTimeoutMs is how long a node may reject all requests on a connection before the Peer tries another
+	// address.
+	rejectionTimeoutMs = 1000
+	// bootstrapRejectionTimeoutMs is the same limit for a bootstrap server, whose name may resolve to many nodes.
+	bootstrapRejectionTimeoutMs = 100
+	// rejectionsToReport is the number of consecutive connections that must be closed this way before the Peer reports
+	// it.
+	rejectionsToReport = 5
 )
 
 var errWrongNode = errors.New("another node listens at this address")
@@ -39,20 +41,20 @@ var errWrongNode = errors.New("another node listens at this address")
 // stands for a bootstrap server, which can be any node.
 func (p *Peer) Expect(clusterID string, node record.NodeID) { p.cluster, p.node = clusterID, node }
 
-// versionsRequest returns the first request of a connection, with the ids if naming is set and they
+// versionsRequest returns the first request of a connection. It includes the expected IDs if withIDs is set and they
 // are known.
-func (p *Peer) versionsRequest(naming bool) kmsg.Request {
+func (p *Peer) versionsRequest(withIDs bool) kmsg.Request {
 	req := kmsg.NewPtrApiVersionsRequest()
-	req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = anonymousVersion, "odradek", "1"
-	if p.naming = naming && p.cluster != "" && p.node >= 0; p.naming {
-		req.Version, req.ClusterID, req.NodeID = namingVersion, &p.cluster, int32(p.node)
+	req.Version, req.ClientSoftwareName, req.ClientSoftwareVersion = versionWithoutIDs, "odradek", "1"
+	if p.naming = withIDs && p.cluster != "" && p.node >= 0; p.naming {
+		req.Version, req.ClusterID, req.NodeID = versionWithIDs, &p.cluster, int32(p.node)
 	}
 	return req
 }
 
-// namingUnsupported reports whether the frame rejects the version of ApiVersions that has the ids.
-// Such a response is encoded in version 0: a correlation id, then the error code.
-func (p *Peer) namingUnsupported(frame []byte) bool {
+// idsUnsupported reports whether the frame rejects the version of ApiVersions that contains the IDs. Such a response is
+// encoded in version 0: a correlation ID, followed by the error code.
+func (p *Peer) idsUnsupported(frame []byte) bool {
 	return p.naming && api.Key(p.asked.Key()) == api.ApiVersions && len(frame) >= 6 &&
 		errcode.Code(binary.BigEndian.Uint16(frame[4:])) == errcode.UnsupportedVersion
 }
@@ -72,27 +74,27 @@ func (p *Peer) versionsError(resp *kmsg.ApiVersionsResponse) error {
 
 // watchRejections closes a connection that has rejected all requests for a while.
 func (p *Peer) watchRejections(now contract.Instant, resp kmsg.Response, fx *PeerEffects) {
-	code, telling := rejection(resp)
+	code, conclusive := rejection(resp)
 	switch {
-	case !telling:
+	case !conclusive:
 	case code == errcode.None:
 		p.rejectedUntil, p.rejections = 0, 0
 	case p.rejectedUntil == 0 && p.node < 0:
-		p.rejectedUntil = after(now, bootstrapRejectedMs)
+		p.rejectedUntil = after(now, bootstrapRejectionTimeoutMs)
 	case p.rejectedUntil == 0:
-		p.rejectedUntil = after(now, rejectedMs)
+		p.rejectedUntil = after(now, rejectionTimeoutMs)
 	case now >= p.rejectedUntil:
 		p.leave(now, fx)
 		fx.Avoid = true
-		if p.rejections++; p.rejections == rejectedReport && p.node >= 0 {
+		if p.rejections++; p.rejections == rejectionsToReport && p.node >= 0 {
 			fx.Rejects = fmt.Sprintf("%v requests keep failing with %v", api.Key(resp.Key()), code)
 		}
 	}
 }
 
-// rejection returns the code with which a response indicates that the request was meant for another node, or None.
-// telling is false if the response allows no conclusion.
-func rejection(resp kmsg.Response) (code errcode.Code, telling bool) {
+// rejection returns the error code with which a response indicates that the request reached the wrong node, or None.
+// conclusive is false if the response does not show whether the node is the right one.
+func rejection(resp kmsg.Response) (code errcode.Code, conclusive bool) {
 	switch r := resp.(type) {
 	case *kmsg.FetchResponse:
 		return fetchRejection(r)
@@ -124,7 +126,7 @@ func rejection(resp kmsg.Response) (code errcode.Code, telling bool) {
 		}
 		code = request.FirstErrorCode(resp)
 		if code == errcode.UnknownTopicID || code == errcode.UnknownTopicOrPartition {
-			code = errcode.None // the active controller has decided so
+			code = errcode.None // these errors come from the active controller, so the node is the right one
 		}
 	}
 	return misdirected(code), true
@@ -140,8 +142,8 @@ var decidedByController = []api.Key{api.CreateTopics, api.DeleteTopics, api.Crea
 	api.BrokerHeartbeat, api.ControllerRegistration, api.AlterPartition, api.AllocateProducerIDs,
 	api.AssignReplicasToDirs, api.AlterTier, api.AlterMirror}
 
-// fetchRejection is rejection for a fetch, which counts only if it rejects every partition.
-func fetchRejection(r *kmsg.FetchResponse) (code errcode.Code, telling bool) {
+// fetchRejection is like rejection, but for a fetch. A fetch counts as rejected only if every partition is rejected.
+func fetchRejection(r *kmsg.FetchResponse) (code errcode.Code, conclusive bool) {
 	if r.ErrorCode != 0 {
 		return misdirected(errcode.Code(r.ErrorCode)), true
 	}

@@ -48,7 +48,7 @@ func TestPeerVerifiesNode(t *testing.T) {
 			case *kmsg.SASLAuthenticateRequest:
 				loggedIn = true
 			case *kmsg.ApiVersionsRequest:
-				resp = offering(req.Version)
+				resp = allVersionsResponse(req.Version)
 				if c.checks == atOnce || loggedIn {
 					other := &Env{ClusterID: c.cluster, Self: c.self}
 					resp, _ = NewConn(Info{Control: true}).apiVersions(req.Version, req.AppendTo(nil), other)

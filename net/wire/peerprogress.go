@@ -6,13 +6,12 @@ import (
 	"odradek/core/contract"
 )
 
-// The timeouts of a Peer limit silence, not duration: they start again whenever the connection
-// makes progress in either direction.
+// The timeouts of a Peer are idle timeouts: they restart whenever the connection makes progress in either direction.
 
 // receivingEveryMs is the shortest time between two reports that a response is arriving.
 const receivingEveryMs = 100
 
-// Progress records that the connection moved bytes at the given time, which may be in the past.
+// Progress records that the connection transferred bytes at the given time, which may be in the past.
 func (p *Peer) Progress(at contract.Instant) {
 	if p.state == peerOff || at <= p.moved {
 		return
@@ -23,8 +22,8 @@ func (p *Peer) Progress(at contract.Instant) {
 	}
 }
 
-// Reading is Progress for bytes that arrive now. If they belong to a response that has been
-// arriving for a while, and the lane reports that, fx gets the report.
+// Reading is like Progress, for bytes that are arriving now. If a response takes a long time to arrive and its call has
+// progress reports enabled, Reading adds such a report to fx.
 func (p *Peer) Reading(now contract.Instant, fx *PeerEffects) {
 	p.Progress(now)
 	switch {
@@ -37,8 +36,8 @@ func (p *Peer) Reading(now contract.Instant, fx *PeerEffects) {
 	}
 }
 
-// Cancel ends a call without a response, unless it has ended already. A call that was sent closes the connection, which
-// does not count as a failure of the other node.
+// Cancel ends a call without a response, unless it has already ended. If the call was already sent, Cancel closes the
+// connection. That does not count as a failure of the other node.
 func (p *Peer) Cancel(now contract.Instant, id contract.CallID, fx *PeerEffects) {
 	if p.sent && p.queue[0].id == id {
 		p.end(nil, fx)
@@ -48,17 +47,17 @@ func (p *Peer) Cancel(now contract.Instant, id contract.CallID, fx *PeerEffects)
 	p.settle(now, fx)
 }
 
-// dueOf returns when a call times out unless the connection makes progress.
-func (p *Peer) dueOf(c *peerCall) contract.Instant {
-	return after(max(c.began, p.moved), doubled(c.timeoutMs, p.timeouts, p.limits.TimeoutMaxMs))
+// deadlineOf returns the time at which a call times out unless the connection makes progress.
+func (p *Peer) deadlineOf(c *peerCall) contract.Instant {
+	return after(max(c.began, p.moved), exponentialTimeout(c.timeoutMs, p.timeouts, p.limits.TimeoutMaxMs))
 }
 
-// setupMs is how long a connection that is being set up may be silent.
+// setupMs returns the idle timeout during connection setup.
 func (p *Peer) setupMs() int64 {
-	return doubled(p.limits.SetupMs, p.setupTimeouts, p.limits.SetupMaxMs)
+	return exponentialTimeout(p.limits.SetupMs, p.setupTimeouts, p.limits.SetupMaxMs)
 }
 
-// doubled returns ms doubled n times, but no more than the greater of ms and limit.
-func doubled(ms int64, n int, limit int64) int64 {
+// exponentialTimeout returns ms doubled n times, but no more than the greater of ms and limit.
+func exponentialTimeout(ms int64, n int, limit int64) int64 {
 	return max(ms, min(min(ms, math.MaxInt32)<<min(n, 31), limit))
 }

@@ -10,8 +10,8 @@ import (
 	"odradek/core/contract"
 )
 
-// offering returns an ApiVersions response that supports every request in every version.
-func offering(version int16) *kmsg.ApiVersionsResponse {
+// allVersionsResponse returns an ApiVersions response that supports every request in every version.
+func allVersionsResponse(version int16) *kmsg.ApiVersionsResponse {
 	resp := &kmsg.ApiVersionsResponse{Version: version}
 	for key := range int16(kmsg.MaxKey + 1) {
 		resp.ApiKeys = append(resp.ApiKeys, kmsg.ApiVersionsResponseApiKey{ApiKey: key, MaxVersion: 99})
@@ -37,12 +37,12 @@ func (s *byHand) send(call contract.Call) {
 	}
 	if s.peer.state == peerDialing {
 		s.do(s.peer.Connected)
-		s.respond(offering(s.peer.asked.GetVersion()))
+		s.respond(allVersionsResponse(s.peer.asked.GetVersion()))
 	}
 }
 
-// silence advances the clock until the peer closes the connection, and returns the elapsed milliseconds.
-func (s *byHand) silence() int64 {
+// awaitTimeout advances the clock until the peer closes the connection, and returns the elapsed milliseconds.
+func (s *byHand) awaitTimeout() int64 {
 	for from := s.now; ; {
 		if due, _ := s.peer.Due(); s.at(int64(due / 1_000_000)).Hangup {
 			return int64(s.now-from) / 1_000_000
@@ -63,7 +63,7 @@ func TestPeerProgress(t *testing.T) {
 		}
 		s.do(s.peer.Connected)
 		var responses, reports int
-		for _, resp := range []kmsg.Response{offering(3), &kmsg.AllocateProducerIDsResponse{}} {
+		for _, resp := range []kmsg.Response{allVersionsResponse(3), &kmsg.AllocateProducerIDsResponse{}} {
 			for _, b := range AppendResponse(nil, s.peer.number, resp) {
 				if fx := s.at(int64(s.now/1_000_000) + 799); fx.Hangup || len(fx.Answers) > 0 {
 					t.Fatalf("%v: a timeout in the middle of %T: %+v", lane, resp, fx)
@@ -80,7 +80,7 @@ func TestPeerProgress(t *testing.T) {
 		if responses != 1 || (reports > 0) != (lane == contract.LaneQuorum) {
 			t.Errorf("%v: %d responses, %d reports", lane, responses, reports)
 		}
-		if ms := s.silence(); ms != 800 {
+		if ms := s.awaitTimeout(); ms != 800 {
 			t.Errorf("%v: silence is noticed after %d ms, want 800", lane, ms)
 		}
 	}
@@ -97,13 +97,13 @@ func TestPeerTimeoutsDouble(t *testing.T) {
 		if i == 4 {
 			s.respond(&kmsg.AllocateProducerIDsResponse{})
 		} else {
-			waits = append(waits, s.silence())
+			waits = append(waits, s.awaitTimeout())
 		}
 	}
 	for range 4 {
 		s.at(int64(s.peer.until / 1_000_000))
 		s.call(1, 60_000)
-		waits = append(waits, s.silence())
+		waits = append(waits, s.awaitTimeout())
 	}
 	if got := fmt.Sprint(waits); got != "[2000 4000 7000 7000 2000 1000 2000 3000 3000]" {
 		t.Errorf("timeouts of five requests, then of four attempts to connect: %s", got)

@@ -33,12 +33,12 @@ func Metered(r *contract.Request) (who quota.Who, ok bool) {
 	return quota.Who{User: r.Principal.Name, ClientID: r.ClientID}, !r.FromNode
 }
 
-// bill holds what is needed to charge a request when its response is sent.
-type bill struct {
+// quotaCharge holds the information that is needed to charge a request to a quota when its response is sent.
+type quotaCharge struct {
 	table *quota.Table
 	meter Meter
 	who   quota.Who
-	bytes int64 // of the request
+	bytes int64 // size of the request
 }
 
 // meter prepares the charge for a request, and limits the size of a fetch to the client's quota.
@@ -50,7 +50,7 @@ func (c *Conn) meter(env *Env, f Frame, v *Verdict) {
 	if !ok {
 		return
 	}
-	v.slot.bill = bill{env.Quotas, env.Meter, who, int64(len(f.Data)) + 4}
+	v.slot.bill = quotaCharge{env.Quotas, env.Meter, who, int64(len(f.Data)) + 4}
 	if fetch := v.Request.Fetch; fetch != nil {
 		fetch.MaxBytes = env.Quotas.FetchBytes(who, fetch.MaxBytes)
 	}

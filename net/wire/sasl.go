@@ -20,13 +20,13 @@ import (
 //
 // Until the client has authenticated, only ApiVersions and these two requests are served.
 type login struct {
-	under     *security.Login                  // the exchange in progress, or nil
-	mechanism string                           // empty until the client has authenticated
-	since     int64                            // the time of the last authentication
-	ends      int64                            // the deadline for re-authentication, or 0
-	looked    *image.Image                     // the image in which the credential was last checked
-	by        *image.UserScramCredentialRecord // the SCRAM credential of the user, or nil
-	token     *image.DelegationTokenRecord     // the delegation token that was used, or nil
+	exchange        *security.Login                  // the exchange in progress, or nil
+	mechanism       string                           // empty until the client has authenticated
+	authenticatedAt int64                            // the time of the last authentication
+	expiresAt       int64                            // the deadline for re-authentication, or 0
+	checkedImage    *image.Image                     // the image in which the credential was last checked
+	scramCredential *image.UserScramCredentialRecord // the SCRAM credential of the user, or nil
+	token           *image.DelegationTokenRecord     // the delegation token that was used, or nil
 }
 
 // ErrLogin is wrapped by the errors for requests from unauthenticated clients.
@@ -38,33 +38,34 @@ func (c *Conn) LoggedIn() bool { return c.info.Logins == nil || c.login.mechanis
 // minReauthInterval is the minimum time between two authentications of a connection, in nanoseconds.
 const minReauthInterval int64 = 1_000_000_000
 
-// gate rejects a request if the client has not authenticated, its session has expired, or its credential has changed.
-func (c *Conn) gate(env *Env, key api.Key) error {
+// checkSession rejects a request if the client has not authenticated, its session has expired, or its credential has
+// changed.
+func (c *Conn) checkSession(env *Env, key api.Key) error {
 	l := &c.login
 	switch {
 	case c.info.Logins == nil || key == api.ApiVersions || key == api.SASLHandshake || key == api.SASLAuthenticate:
 		return nil
-	case l.mechanism == "" || l.under != nil:
+	case l.mechanism == "" || l.exchange != nil:
 		return ErrLogin
-	case l.ends != 0 && c.info.Now() > l.ends:
+	case l.expiresAt != 0 && c.info.Now() > l.expiresAt:
 		return fmt.Errorf(
 			"%w: the client did not re-authenticate within connections.max.reauth.ms or before its token expired",
 			ErrLogin)
-	case l.looked != env.Image && l.token != nil:
-		l.looked = env.Image
+	case l.checkedImage != env.Image && l.token != nil:
+		l.checkedImage = env.Image
 		now, ok := env.Image.Token(l.token.TokenID)
 		if !ok {
 			return fmt.Errorf("%w: the client's delegation token has expired or was revoked", ErrLogin)
 		}
-		left := min(int64(security.Ends(now)-c.info.Wall()), maxSessionMs)
-		l.ends = min(l.ends, c.info.Now()+max(left, 0)*1_000_000)
-	case l.looked != env.Image && l.by != nil:
-		l.looked = env.Image
-		switch now, ok := env.Image.ScramCredential(l.by.Name, l.by.Mechanism); {
+		remainingMs := min(int64(security.Ends(now)-c.info.Wall()), maxSessionMs)
+		l.expiresAt = min(l.expiresAt, c.info.Now()+max(remainingMs, 0)*1_000_000)
+	case l.checkedImage != env.Image && l.scramCredential != nil:
+		l.checkedImage = env.Image
+		switch now, ok := env.Image.ScramCredential(l.scramCredential.Name, l.scramCredential.Mechanism); {
 		case !ok:
-			return fmt.Errorf("%w: the client's user %q was deleted", ErrLogin, l.by.Name)
-		case !bytes.Equal(now.StoredKey, l.by.StoredKey):
-			return fmt.Errorf("%w: the password of user %q has changed", ErrLogin, l.by.Name)
+			return fmt.Errorf("%w: the client's user %q was deleted", ErrLogin, l.scramCredential.Name)
+		case !bytes.Equal(now.StoredKey, l.scramCredential.StoredKey):
+			return fmt.Errorf("%w: the password of user %q has changed", ErrLogin, l.scramCredential.Name)
 		}
 	}
 	return nil
@@ -97,17 +98,18 @@ func (c *Conn) decodeSASL(env *Env, f Frame, v *Verdict) error {
 func (c *Conn) handshake(req *kmsg.SASLHandshakeRequest) (*kmsg.SASLHandshakeResponse, string) {
 	resp := req.ResponseKind().(*kmsg.SASLHandshakeResponse)
 	l := &c.login
-	if c.info.Logins == nil || l.mechanism != "" && l.ends == 0 || l.under != nil {
+	if c.info.Logins == nil || l.mechanism != "" && l.expiresAt == 0 || l.exchange != nil {
 		resp.ErrorCode = int16(errcode.IllegalSaslState)
 		return resp, ""
 	}
 	resp.SupportedMechanisms = c.info.Logins.Mechanisms
-	if l.mechanism != "" && c.info.Now()-l.since < minReauthInterval {
+	if l.mechanism != "" && c.info.Now()-l.authenticatedAt < minReauthInterval {
 		resp.ErrorCode = int16(errcode.SaslAuthenticationFailed)
 		return resp, "the client re-authenticated more than once per second"
 	}
-	if l.under = c.info.Logins.Begin(req.Mechanism); l.under == nil || l.mechanism != "" && l.mechanism != req.Mechanism {
-		l.under = nil
+	if l.exchange = c.info.Logins.Begin(req.Mechanism); l.exchange == nil ||
+		l.mechanism != "" && l.mechanism != req.Mechanism {
+		l.exchange = nil
 		resp.ErrorCode = int16(errcode.UnsupportedSaslMechanism)
 		return resp, fmt.Sprintf("the client requested SASL mechanism %.40q, which is not in sasl.enabled.mechanisms",
 			req.Mechanism)
@@ -122,7 +124,7 @@ func (c *Conn) authenticate(env *Env, req *kmsg.SASLAuthenticateRequest) (*kmsg.
 	reject := func(code errcode.Code, message string) {
 		resp.ErrorCode, resp.ErrorMessage = int16(code), &message
 	}
-	if l.under == nil {
+	if l.exchange == nil {
 		reject(errcode.IllegalSaslState, "SaslAuthenticate request received after successful authentication")
 		if !c.LoggedIn() {
 			return resp, "the client sent SaslAuthenticate without a preceding SaslHandshake"
@@ -133,13 +135,14 @@ func (c *Conn) authenticate(env *Env, req *kmsg.SASLAuthenticateRequest) (*kmsg.
 	if known.Delegation != nil {
 		known.Wall = c.info.Wall()
 	}
-	answer, done, err := l.under.Next(req.SASLAuthBytes, c.nonce(), known)
-	if err == nil && done && l.mechanism != "" && l.under.User != c.subject.Principal.Name {
+	answer, done, err := l.exchange.Next(req.SASLAuthBytes, c.nonce(), known)
+	if err == nil && done && l.mechanism != "" && l.exchange.User != c.subject.Principal.Name {
 		err = errors.New("the client tried to re-authenticate as a different user")
 	}
 	if err != nil {
-		reject(errcode.SaslAuthenticationFailed, security.Refusal(l.under.Mechanism, err))
-		return resp, fmt.Sprintf("authentication failed: %v (user %.100q, %s)", err, l.under.User, l.under.Mechanism)
+		reject(errcode.SaslAuthenticationFailed, security.Refusal(l.exchange.Mechanism, err))
+		return resp, fmt.Sprintf("authentication failed: %v (user %.100q, %s)", err, l.exchange.User,
+			l.exchange.Mechanism)
 	}
 	resp.SASLAuthBytes = answer
 	if done {
@@ -148,26 +151,28 @@ func (c *Conn) authenticate(env *Env, req *kmsg.SASLAuthenticateRequest) (*kmsg.
 	return resp, ""
 }
 
-// maxSessionMs keeps the end of a session within 63 bits of nanoseconds.
+// maxSessionMs limits the session lifetime, so that its expiration time in nanoseconds fits in an int64.
 const maxSessionMs = 1 << 40
 
 // completeAuthentication applies a successful authentication. It returns the session lifetime, or 0 if that is
 // unlimited.
 func (c *Conn) completeAuthentication() (sessionMs int64) {
 	l := &c.login
-	by := l.under
-	was := c.subject
-	c.subject.Principal, c.subject.ByToken = access.Principal{Type: "User", Name: by.User}, by.Token() != nil
-	if c.subject.Groups = by.Groups; c.subject != was {
+	exchange := l.exchange
+	previous := c.subject
+	c.subject.Principal, c.subject.ByToken = access.Principal{Type: "User", Name: exchange.User},
+		exchange.Token() != nil
+	if c.subject.Groups = exchange.Groups; c.subject != previous {
 		c.rights = aclCache{} // the cached verdicts and the fetch session depend on the groups
 	}
-	*l = login{mechanism: by.Mechanism, by: by.Credential(), token: by.Token()}
-	if sessionMs = c.info.Logins.SessionMs(l.mechanism); sessionMs == 0 || by.HoldsMs > 0 && by.HoldsMs < sessionMs {
-		sessionMs = by.HoldsMs
+	*l = login{mechanism: exchange.Mechanism, scramCredential: exchange.Credential(), token: exchange.Token()}
+	if sessionMs = c.info.Logins.SessionMs(l.mechanism); sessionMs == 0 ||
+		exchange.HoldsMs > 0 && exchange.HoldsMs < sessionMs {
+		sessionMs = exchange.HoldsMs
 	}
 	if sessionMs = min(sessionMs, maxSessionMs); sessionMs > 0 {
-		l.since = c.info.Now()
-		l.ends = l.since + sessionMs*1_000_000
+		l.authenticatedAt = c.info.Now()
+		l.expiresAt = l.authenticatedAt + sessionMs*1_000_000
 	}
 	return sessionMs
 }

@@ -18,10 +18,10 @@ import (
 type Logins struct {
 	By        *security.Credentials // nil if the client does not authenticate
 	Random    prng.Source
-	Address   string // of the broker, for its Kerberos principal
+	Address   string // address of the broker, from which its Kerberos principal is derived
 	SessionMs int64  // the lifetime of the last session, or 0 if it is unlimited
 
-	under *security.ClientLogin
+	exchange *security.ClientLogin
 }
 
 // ErrRefused is wrapped by the error for an authentication that the broker rejected. Retrying does not help.
@@ -32,16 +32,16 @@ func (l *Logins) Begin() kmsg.Request {
 	if l.By == nil {
 		return nil
 	}
-	l.under = l.By.BeginAt(l.Address)
+	l.exchange = l.By.BeginAt(l.Address)
 	req := kmsg.NewPtrSASLHandshakeRequest()
 	req.Version, req.Mechanism = 1, l.By.Mechanism
 	return req
 }
 
 // Next continues the exchange with the broker's response.
-func (l *Logins) Next(answer kmsg.Response) (kmsg.Request, error) {
+func (l *Logins) Next(response kmsg.Response) (kmsg.Request, error) {
 	var message []byte
-	switch resp := answer.(type) {
+	switch resp := response.(type) {
 	case *kmsg.SASLHandshakeResponse:
 		if code := errcode.Code(resp.ErrorCode); code == errcode.UnsupportedSaslMechanism {
 			return nil, fmt.Errorf("%w: the enabled SASL mechanisms are %s, not %s", ErrRefused,
@@ -62,7 +62,7 @@ func (l *Logins) Next(answer kmsg.Response) (kmsg.Request, error) {
 	}
 	var b [18]byte
 	l.Random.Bytes(b[:])
-	ours, err := l.under.Next(message, base64.StdEncoding.EncodeToString(b[:]))
+	reply, err := l.exchange.Next(message, base64.StdEncoding.EncodeToString(b[:]))
 	if errors.Is(err, security.ErrNoToken) || errors.Is(err, security.ErrNoTicket) {
 		return nil, err
 	}
@@ -72,16 +72,17 @@ func (l *Logins) Next(answer kmsg.Response) (kmsg.Request, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
-	if ours == nil {
-		l.under = nil
+	if reply == nil {
+		l.exchange = nil
 		return nil, nil
 	}
 	req := kmsg.NewPtrSASLAuthenticateRequest()
-	req.Version, req.SASLAuthBytes = 1, ours
+	req.Version, req.SASLAuthBytes = 1, reply
 	return req, nil
 }
 
-// kerberosFailure is as final as ErrRefused, but comes from the client or its KDC.
+// kerberosFailure is a permanent error like ErrRefused, but it comes from the client or its KDC and not from the
+// broker.
 type kerberosFailure struct{ error }
 
 func (kerberosFailure) Is(target error) bool { return target == ErrRefused }

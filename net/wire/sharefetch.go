@@ -18,7 +18,7 @@ func appendShareFetchResponse(dst []byte, cuts []cut, r *contract.Reply) ([]byte
 	dst = appendI16(appendI32(dst, r.ThrottleMs), resp.ErrorCode)
 	dst = appendI32(appendOptional(dst, resp.ErrorMessage), resp.AcquisitionLockTimeoutMillis)
 	dst = appendLength(dst, len(resp.Topics), true)
-	var beyond int64
+	var recordBytes int64
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
 		dst = appendLength(append(dst, t.TopicID[:]...), len(t.Partitions), true)
@@ -28,7 +28,7 @@ func appendShareFetchResponse(dst []byte, cuts []cut, r *contract.Reply) ([]byte
 			dst = appendOptional(appendI16(dst, p.AcknowledgeErrorCode), p.AcknowledgeErrorMessage)
 			dst = appendNoTags(appendI32(appendI32(dst, p.CurrentLeader.LeaderID), p.CurrentLeader.LeaderEpoch), true)
 			if dst = appendLength(dst, int(size), true); size > 0 {
-				cuts, beyond = append(cuts, cut{len(dst), records[j]}), beyond+size
+				cuts, recordBytes = append(cuts, cut{len(dst), records[j]}), recordBytes+size
 			}
 			dst = appendLength(dst, len(p.AcquiredRecords), true)
 			for _, a := range p.AcquiredRecords {
@@ -44,7 +44,7 @@ func appendShareFetchResponse(dst []byte, cuts []cut, r *contract.Reply) ([]byte
 		dst = appendI32(appendString(appendI32(dst, n.NodeID), n.Host, true), n.Port)
 		dst = appendNoTags(appendOptional(dst, n.Rack), true)
 	}
-	return appendNoTags(dst, true), cuts, beyond
+	return appendNoTags(dst, true), cuts, recordBytes
 }
 
 // appendOptional writes a compact nullable string.
@@ -55,7 +55,7 @@ func appendOptional(dst []byte, s *string) []byte {
 	return appendString(dst, *s, true)
 }
 
-// shareFetchedBytes is about the size of a ShareFetch response.
+// shareFetchedBytes estimates the size of a ShareFetch response.
 func shareFetchedBytes(r *contract.Reply) int64 {
 	const head, partition = 20, 40
 	sum := int64(head)

@@ -7,7 +7,7 @@ import (
 	"odradek/core/image"
 )
 
-// served returns the row of a key that this connection's listener serves.
+// served returns the supported version range of an API key, if this connection's listener serves it.
 func (c *Conn) served(env *Env, key api.Key) (api.Range, bool) {
 	if r, ok := api.Find(api.Table(c.info.Control), key); ok {
 		return r, true
@@ -18,7 +18,8 @@ func (c *Conn) served(env *Env, key api.Key) (api.Range, bool) {
 	return api.Find(api.TierTable(c.info.Control, env != nil && env.Tier), key)
 }
 
-// addOwnFeature lists a feature only while it is finalized, so that no tool raises it in a general upgrade.
+// addOwnFeature advertises an Odradek-specific feature, but only while it is finalized, so that tools that upgrade all
+// features do not enable it.
 func (f *Features) addOwnFeature(img *image.Image, name string) {
 	level := img.Feature(name)
 	if level == 0 {

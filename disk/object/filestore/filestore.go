@@ -20,11 +20,11 @@ import (
 	"odradek/disk/object/progress"
 )
 
-// maxCalls bounds the goroutines, and therefore the threads, that a hung file system can block.
+// maxCalls limits the number of goroutines, and therefore threads, that a hung file system can block.
 const maxCalls = 64
 
-// cancelGrace is how long a canceled request waits for its call. Unless the file system hangs, a node that has stopped
-// therefore changes no more files.
+// cancelGrace is how long a canceled request waits for its file system call to return. Unless the file system hangs,
+// this ensures that a node changes no files after it has stopped.
 const cancelGrace = time.Second
 
 // Store is the file system, as seen by a cluster with one base directory.
@@ -132,7 +132,7 @@ func (s *Store) Get(ctx context.Context, key string, offset, length int64, dst [
 func (s *Store) open(path string) (*os.File, int64, error) {
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = s.whyMissing(path)
+		err = s.notFoundError(path)
 	}
 	if err != nil {
 		return nil, 0, err

@@ -14,8 +14,9 @@ import (
 // A file system that is not mounted looks like one from which all objects were deleted. The store directory,
 // PREFIX/STORE-ID, distinguishes the two: it exists from the first upload on, and Delete never removes it.
 
-// The objects that a broker reads before anything else. They may be reported as missing without a store directory,
-// which a new cluster needs. A cluster that has used the store stops uploading and deleting if it finds no owner.
+// These are the objects that a broker reads first. Get reports them as not found even if the store directory does not
+// exist, because that is the normal state of a new cluster. This is safe for a cluster that has already used the store:
+// it stops uploading and deleting if the owner object is missing.
 const (
 	ownerName    = "owner"
 	conflictName = "conflict"
@@ -38,8 +39,8 @@ func (s *Store) relative(path string) string {
 	return ""
 }
 
-// whyMissing returns the error for a file that does not exist.
-func (s *Store) whyMissing(path string) error {
+// notFoundError returns the error for a file that does not exist.
+func (s *Store) notFoundError(path string) error {
 	if name := filepath.Base(path); name != ownerName && name != conflictName {
 		if err := s.checkMounted(path); err != nil {
 			return err
@@ -64,7 +65,7 @@ func (s *Store) checkMounted(path string) error {
 	return fmt.Errorf("the directory %s does not exist: check the URL, and that the file system is mounted", dir)
 }
 
-// checkWritable keeps Put from filling the mount point of a file system that has been unmounted.
+// checkWritable prevents Put from writing into the mount point of a file system that has been unmounted.
 func (s *Store) checkWritable(path string) error {
 	if _, seen := s.seen.Load(s.storeDirectory(path)); seen && filepath.Base(path) != ownerName {
 		return s.checkMounted(path)

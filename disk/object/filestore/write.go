@@ -40,8 +40,8 @@ func (s *Store) write(path string, body io.Reader, watch *progress.Watch) error 
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(fill(file, body, watch), file.Close()); err == nil {
-		err = publish(temporary, path, top)
+	if err = errors.Join(copyAndSync(file, body, watch), file.Close()); err == nil {
+		err = renameAndSync(temporary, path, top)
 	}
 	if err != nil {
 		_ = os.Remove(temporary) // removeAbandoned tries again
@@ -49,7 +49,7 @@ func (s *Store) write(path string, body io.Reader, watch *progress.Watch) error 
 	return err
 }
 
-func fill(file *os.File, body io.Reader, watch *progress.Watch) error {
+func copyAndSync(file *os.File, body io.Reader, watch *progress.Watch) error {
 	buffer := progress.Buffers.Get().(*[progress.BufferSize]byte)
 	defer progress.Buffers.Put(buffer)
 	for {
@@ -64,8 +64,8 @@ func fill(file *os.File, body io.Reader, watch *progress.Watch) error {
 	}
 }
 
-// publish renames a complete file, and syncs the directories from the file's up to top.
-func publish(temporary, path, top string) (err error) {
+// renameAndSync renames a complete file, and syncs the directories from the file's up to top.
+func renameAndSync(temporary, path, top string) (err error) {
 	for range 100 { // a concurrent Delete may remove the directory while it is empty
 		if err = os.MkdirAll(filepath.Dir(path), 0o777); err == nil {
 			err = os.Rename(temporary, path)
@@ -127,7 +127,7 @@ func (s *Store) removeAbandoned(dir string) {
 			continue
 		}
 		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > abandonedAfter {
-			_ = os.Remove(filepath.Join(dir, entry.Name())) // another broker may have been faster
+			_ = os.Remove(filepath.Join(dir, entry.Name())) // another broker may have removed it first
 		}
 	}
 }

@@ -10,19 +10,21 @@ import (
 	"odradek/disk/object"
 )
 
-// After the metadata was restored, the store has manifests that the metadata does not know. A review takes over their
-// objects as far as these continue the log. The others stay in the store as unknown objects.
+// After the cluster metadata is restored from an older copy, the store can contain manifests that the metadata does not
+// reference. They describe a different history of the log. A review, which is an audit that expects such manifests,
+// adopts their objects if these continue the current log. The other objects stay in the store as unknown (unreferenced)
+// objects.
 
-// maxLaterManifests bounds the manifests that a review reads. Each lists all objects of its history.
+// maxLaterManifests limits the number of manifests that a review reads. Each manifest lists all objects of its history.
 const maxLaterManifests = 32
 
-// laterManifest is a manifest that the metadata does not know.
+// laterManifest is a manifest that the cluster metadata does not reference.
 type laterManifest struct {
 	*object.Manifest
 	entries []object.Entry // including those of its pages
 }
 
-// start returns the offset below which the manifest's history has deleted the log on purpose.
+// start returns the manifest's log start offset. Lower offsets were deleted intentionally.
 func (m *laterManifest) start() record.Offset {
 	start := m.End
 	if len(m.entries) > 0 {
@@ -34,52 +36,53 @@ func (m *laterManifest) start() record.Offset {
 	return start
 }
 
-// after returns the index of the first entry that ends after an offset.
-func (m *laterManifest) after(offset record.Offset) int {
+// indexAfter returns the index of the first entry that ends after an offset.
+func (m *laterManifest) indexAfter(offset record.Offset) int {
 	i, _ := slices.BinarySearchFunc(m.entries, offset+1, func(e object.Entry, end record.Offset) int {
 		return cmp.Compare(e.End, end)
 	})
 	return i
 }
 
-// adopt tries the manifests from the latest on. A review raises the leader epoch above those of the objects that it
-// keeps, so the highest epoch belongs to the history that the cluster had last.
+// adopt tries to adopt the objects of the unreferenced manifests, newest first. A review raises the leader epoch above
+// the epochs of the objects that it keeps, so the manifest with the highest epoch describes the most recent history.
 func (a *auditor) adopt() error {
 	if a.job.Review == nil {
 		return nil
 	}
 	p := &a.job.Pointer
-	// A broker that was restored from a snapshot of itself may have passed the sequence of a longer history.
-	passed := func(n object.Name) bool { return n.Number <= p.Manifest.Sequence && n.Epoch >= p.Fence }
+	// A broker that was restored from a disk snapshot may already have reached a higher sequence number than the
+	// manifest of a longer history.
+	isOlder := func(n object.Name) bool { return n.Number <= p.Manifest.Sequence && n.Epoch >= p.Fence }
 	names := slices.DeleteFunc(slices.Clone(a.orphans), func(n object.Name) bool {
-		return n.Kind != object.KindManifest || passed(n) && !a.reviews(tier.ByClaim)
+		return n.Kind != object.KindManifest || isOlder(n) && !a.reviewsScope(tier.ByClaim)
 	})
 	slices.SortStableFunc(names, func(x, y object.Name) int {
 		return cmp.Or(cmp.Compare(y.Epoch, x.Epoch), cmp.Compare(y.Number, x.Number))
 	})
 	for _, name := range names[:min(len(names), maxLaterManifests)] {
-		m, err := a.readLater(name)
+		m, err := a.readLaterManifest(name)
 		switch {
-		case unreadable(err):
+		case isUnreadable(err):
 			continue
 		case err != nil:
 			return err
-		case passed(name) && m.End <= p.End:
+		case isOlder(name) && m.End <= p.End:
 			continue
 		case !a.pointer.Tiered:
-			a.release(m)
+			a.releaseBackupObjects(m)
 			return a.findOrphans()
 		}
-		if whole, err := a.continueWith(m); err != nil {
+		if done, err := a.adoptFromManifest(m); err != nil {
 			return err
-		} else if whole {
+		} else if done {
 			break
 		}
 	}
 	return a.findOrphans()
 }
 
-func (a *auditor) readLater(name object.Name) (*laterManifest, error) {
+func (a *auditor) readLaterManifest(name object.Name) (*laterManifest, error) {
 	m, _, err := object.Fetch[object.Manifest](a.ctx, a.bucket, a.partition.Key(name))
 	if err != nil {
 		return nil, err
@@ -96,9 +99,10 @@ func (a *auditor) readLater(name object.Name) (*laterManifest, error) {
 	return l, nil
 }
 
-// release drops the objects of a backup that the local log has passed, but that a later manifest still lists, without
-// making them pending deletions. The topic may have been tiered in that history, so they may be the only copy.
-func (a *auditor) release(m *laterManifest) {
+// releaseBackupObjects drops the entries of backup objects that are below the local log start but that a later manifest
+// still lists. It does not schedule the objects for deletion: the topic may have been tiered in the later history, so
+// they may be the only copy of their records.
+func (a *auditor) releaseBackupObjects(m *laterManifest) {
 	start, from := a.job.Review.Start, m.start()
 	if from >= start {
 		return
@@ -107,32 +111,32 @@ func (a *auditor) release(m *laterManifest) {
 	a.pointer.LogStart = max(a.pointer.LogStart, min(start, a.pointer.End))
 }
 
-// continueWith takes the entries of a manifest that follow the last known one, and those that precede the log. whole is
-// set if no other manifest can have more to adopt.
-func (a *auditor) continueWith(m *laterManifest) (whole bool, err error) {
-	have := a.pointer.LogStart
+// adoptFromManifest adopts the entries of m that follow the last known entry, and the entries that precede the log
+// start. done is true if no other manifest can have more entries to adopt.
+func (a *auditor) adoptFromManifest(m *laterManifest) (done bool, err error) {
+	knownEnd := a.pointer.LogStart
 	if n := len(a.all); n > 0 {
-		have = max(have, a.all[n-1].End)
+		knownEnd = max(knownEnd, a.all[n-1].End)
 	}
-	next, hadNone := m.after(have), len(a.all) == 0
-	if joins, err := a.joins(m, next, have); !joins || err != nil {
+	next, wasEmpty := m.indexAfter(knownEnd), len(a.all) == 0
+	if matches, err := a.matchesBelow(m, next, knownEnd); !matches || err != nil {
 		return false, err
 	}
 	a.expired = max(a.expired, m.start())
-	taken, whole, err := a.continuation(m, m.entries[next:])
+	accepted, done, err := a.matchingPrefix(m, m.entries[next:])
 	if err != nil {
 		return false, err
 	}
-	if len(taken) > 0 {
-		a.take(m, taken)
+	if len(accepted) > 0 {
+		a.appendAdopted(m, accepted)
 	}
-	if hadNone || a.all[0].Base == a.pointer.LogStart {
+	if wasEmpty || a.all[0].Base == a.pointer.LogStart {
 		a.prepend(m)
 	}
-	return whole, nil
+	return done, nil
 }
 
-func (a *auditor) take(m *laterManifest, entries []object.Entry) {
+func (a *auditor) appendAdopted(m *laterManifest, entries []object.Entry) {
 	end := entries[len(entries)-1].End
 	a.all, a.adopted = append(a.all, entries...), true
 	if end >= a.pointer.End {
@@ -151,7 +155,7 @@ func (a *auditor) noteAdopted(from, to record.Offset) {
 	a.done.Audit.Adopted.From, a.done.Audit.Adopted.To = from, to
 }
 
-// joinEpochs returns the leader epochs of lists that agree. Each list counts up to the start of the next.
+// joinEpochs merges lists of leader epochs that do not conflict. Each list applies up to the start of the next one.
 func joinEpochs(lists ...[]stream.EpochStart) (all stream.Epochs) {
 	for _, list := range lists {
 		if len(list) > 0 {
@@ -164,18 +168,20 @@ func joinEpochs(lists ...[]stream.EpochStart) (all stream.Epochs) {
 	return all
 }
 
-// prepend lowers the log start over unknown objects that end where the log begins. They are the records of a topic that
-// became tiered after the metadata was copied. This history has never deleted them, or they would not be unknown.
+// prepend lowers the log start offset to include unreferenced objects that end where the log begins. They hold the
+// records of a topic that became tiered after the metadata was copied. The current history cannot have deleted these
+// records, because it would then reference the objects.
 func (a *auditor) prepend(m *laterManifest) {
 	r, p, start := a.job.Review, &a.pointer, a.pointer.LogStart
 	if len(a.all) > 0 {
 		start = min(start, a.all[0].Base)
 	}
-	last := m.after(start - 1)
-	if !a.reviews(tier.ByClaim) || last == len(m.entries) || m.entries[last].End != start {
+	last := m.indexAfter(start - 1)
+	if !a.reviewsScope(tier.ByClaim) || last == len(m.entries) || m.entries[last].End != start {
 		return
 	}
-	// The records that follow must be from before the first claim, or the histories may have diverged below them.
+	// The records that follow must predate the first time that the cluster claimed the store. Otherwise the two
+	// histories may have diverged at a lower offset.
 	local := stream.NewEpochs(a.job.Epochs)
 	if r.End > start && p.Fence > 0 && local.At(start) >= p.Fence {
 		return
@@ -196,43 +202,47 @@ func (a *auditor) prepend(m *laterManifest) {
 	a.all, a.adopted, p.LogStart = slices.Concat(m.entries[first:last+1], a.all), true, start
 }
 
-// joins reports whether a manifest has the same records as this log just below an offset, where its entry next begins.
-func (a *auditor) joins(m *laterManifest, next int, have record.Offset) (bool, error) {
-	known := object.Range{To: min(have, m.End)}
+// matchesBelow reports whether m has the same records as this log just below knownEnd. next is the index of the first
+// entry of m that ends after knownEnd.
+func (a *auditor) matchesBelow(m *laterManifest, next int, knownEnd record.Offset) (bool, error) {
+	known := object.Range{To: min(knownEnd, m.End)}
 	if !sameEpochs(m.Epochs, a.job.Epochs, known) || !sameEpochs(m.Epochs, a.old.Epochs, known) {
 		return false, nil
 	}
-	if len(a.all) == 0 || a.all[len(a.all)-1].End < have {
+	if len(a.all) == 0 || a.all[len(a.all)-1].End < knownEnd {
 		return true, nil
 	}
 	last := &a.all[len(a.all)-1]
 	switch {
-	case next < len(m.entries) && m.entries[next].Base < have:
+	case next < len(m.entries) && m.entries[next].Base < knownEnd:
 		return false, nil
-	case next == 0 || m.entries[next-1].End != have || m.entries[next-1].Name() == last.Name():
+	case next == 0 || m.entries[next-1].End != knownEnd || m.entries[next-1].Name() == last.Name():
 		return true, nil
 	}
-	theirs := &m.entries[next-1]
-	if !slices.Contains(a.listed, theirs.Name()) && !theirs.Source.Borrowed() {
-		return true, nil // a sweep has found its batches in this log
+	otherEntry := &m.entries[next-1]
+	if !slices.Contains(a.listed, otherEntry.Name()) && !otherEntry.Source.Borrowed() {
+		return true, nil // a sweep has deleted the object because this log has the same batches
 	}
-	return a.sameInStore(theirs, []object.Entry{*last}, object.Range{From: max(last.Base, theirs.Base), To: have})
+	return a.sameInStore(otherEntry, []object.Entry{*last},
+		object.Range{From: max(last.Base, otherEntry.Base), To: knownEnd})
 }
 
-// continuation returns the first of some entries that agree with the local log. They end either within its stable
-// offsets, or beyond its end. whole is set unless the local log has other records.
-func (a *auditor) continuation(m *laterManifest, entries []object.Entry) (taken []object.Entry, whole bool, err error) {
+// matchingPrefix returns the leading entries that match the local log. The result ends either within the log's stable
+// offsets or beyond the log's end. done is true unless the local log has different records.
+func (a *auditor) matchingPrefix(
+	m *laterManifest, entries []object.Entry,
+) (accepted []object.Entry, done bool, err error) {
 	if len(entries) == 0 {
 		return nil, true, nil
 	}
-	r, extends := a.job.Review, a.reviews(tier.Extends)
+	r, extends := a.job.Review, a.reviewsScope(tier.Extends)
 	compared, stable, reached := r.End, 0, max(a.pointer.End, r.Start)
 	if extends && m.End > r.End {
-		if compared, err = a.comparedEnd(reached); err != nil {
+		if compared, err = a.comparisonEnd(reached); err != nil {
 			return nil, false, err
 		}
 	}
-	if first := &entries[0]; first.Base > reached && first.Base == m.start() && a.bridges(m, first.Base) {
+	if first := &entries[0]; first.Base > reached && first.Base == m.start() && a.canFillGapTo(m, first.Base) {
 		reached = first.Base
 	}
 	for _, e := range entries {
@@ -246,32 +256,33 @@ func (a *auditor) continuation(m *laterManifest, entries []object.Entry) (taken 
 			ok, err = a.sameInLog(&e, shared)
 		}
 		if !ok || err != nil {
-			return taken[:stable], false, err
+			return accepted[:stable], false, err
 		}
 		if beyond {
-			if err := a.bucket.Check(a.ctx, a.partition, &e, false); unreadable(err) {
+			if err := a.bucket.Check(a.ctx, a.partition, &e, false); isUnreadable(err) {
 				break
 			} else if err != nil {
 				return nil, false, err
 			}
-			e.Restored = true // the restored controller assigns its producer IDs again
+			e.Restored = true // the restored controller will reuse the object's producer IDs
 		}
-		taken, reached = append(taken, e), max(reached, e.End)
+		accepted, reached = append(accepted, e), max(reached, e.End)
 		if beyond || e.End <= max(min(r.Stable, compared), a.pointer.End) {
-			stable = len(taken)
+			stable = len(accepted)
 		}
 	}
-	if stable > 0 && taken[0].Base > max(r.End, a.pointer.End) {
-		gap, err := a.putGap(object.Range{From: max(r.End, a.pointer.End), To: taken[0].Base}, taken[0].Time)
-		return append([]object.Entry{gap}, taken[:stable]...), true, err
+	if stable > 0 && accepted[0].Base > max(r.End, a.pointer.End) {
+		gap, err := a.putGap(object.Range{From: max(r.End, a.pointer.End), To: accepted[0].Base}, accepted[0].Time)
+		return append([]object.Entry{gap}, accepted[:stable]...), true, err
 	}
-	return taken[:stable], true, nil
+	return accepted[:stable], true, nil
 }
 
-// comparedEnd returns the offset up to which a longer history must agree with the local log. The restored coordinator
-// aborts the transactions that were open, and the store has their real outcome. So the markers at the log's end do not
-// count, unless an object of this log already records such an abort: the transaction would be aborted only in part.
-func (a *auditor) comparedEnd(from record.Offset) (record.Offset, error) {
+// comparisonEnd returns the offset up to which a longer history must match the local log. After a restore, the
+// transaction coordinator aborts the open transactions, but the store has their real outcome. The markers at the end of
+// the log are therefore excluded from the comparison. They are included if an object of this log already records such
+// an abort, because the transaction would otherwise be only partly aborted.
+func (a *auditor) comparisonEnd(from record.Offset) (record.Offset, error) {
 	logEnd := a.job.Review.End
 	end, err := a.endOfRecords(object.Range{From: from, To: logEnd})
 	if err != nil || end == logEnd || len(a.all) == 0 {
@@ -284,16 +295,18 @@ func (a *auditor) comparedEnd(from record.Offset) (record.Offset, error) {
 	return end, nil
 }
 
-// bridges reports whether the log can continue with a history whose retention has passed the tier end, up to start. The
-// repair then uploads the local records below start, and an object without records covers what remains.
-func (a *auditor) bridges(m *laterManifest, start record.Offset) bool {
+// canFillGapTo reports whether the log can continue with a history in which retention has moved the log start beyond
+// the tier end, to start. The repair step then uploads the local records below start, and an empty object covers the
+// rest of the gap.
+func (a *auditor) canFillGapTo(m *laterManifest, start record.Offset) bool {
 	r, local := a.job.Review, stream.NewEpochs(a.job.Epochs)
 	end := min(start, r.End)
 	intact := end <= max(r.Start, a.pointer.End) || len(a.job.Ranges) > 0 && a.job.Ranges[0].To >= end
 	return intact && r.Stable >= end && (len(m.Epochs) == 0 || local.At(end-1) <= m.Epochs[0].Epoch)
 }
 
-// putGap uploads an object for offsets that no history has any more. It expires with the object after it.
+// putGap uploads an empty object for offsets that no longer exist in any history. It expires together with the next
+// object.
 func (a *auditor) putGap(r object.Range, time record.UnixMillis) (object.Entry, error) {
 	c := object.Chunk{Base: r.From, Next: r.To, MaxTimestamp: record.NoTimestamp}
 	if a.dryRun() {

@@ -16,17 +16,17 @@ import (
 type auditor struct {
 	*edit
 	listed []object.Name    // the partition's objects
-	dirs   map[string]bool  // those that have been listed
-	sizes  map[string]int64 // by key
+	dirs   map[string]bool  // the directories that have been listed
+	sizes  map[string]int64 // object sizes by key
 
 	rebuilt   bool           // the manifest is lost
-	all       []object.Entry // what the manifest is to list
+	all       []object.Entry // the entries of the new manifest
 	bad       map[record.Offset]bool
-	orphans   []object.Name // listed objects that neither the manifest nor a pending deletion names
+	orphans   []object.Name // listed objects that no manifest entry or pending deletion references
 	lostPages bool
 
-	adopted bool          // all has entries of a later manifest
-	expired record.Offset // a later manifest shows that the offsets below it were deleted on purpose
+	adopted bool          // entries of a later manifest have been added to all
+	expired record.Offset // according to a later manifest, lower offsets were deleted intentionally
 }
 
 func (t *task) newAuditor() *auditor {
@@ -36,18 +36,19 @@ func (t *task) newAuditor() *auditor {
 
 func (t *task) audit() error {
 	a := t.newAuditor()
-	err := run(a.listOwn, a.readManifest, a.readPages, a.findOrphans, a.adopt)
+	err := runSteps(a.listPartition, a.readManifest, a.readPages, a.findOrphans, a.adopt)
 	if err == nil && (t.job.Pointer.Manifest != tier.Name{} || a.adopted) {
-		err = run(a.checkEntries, a.fillGaps, a.repair, a.conclude)
+		err = runSteps(a.checkEntries, a.fillGaps, a.repair, a.finish)
 	}
-	if a.countOrphans(); err == nil && a.reviews(tier.Behind) {
+	if a.countOrphans(); err == nil && a.reviewsScope(tier.Behind) {
 		err = a.findFence()
 	}
 	return err
 }
 
-// findFence reports the offset from which unknown objects may belong to another history. An object whose key is lost is
-// no evidence of that, and may be wanted again when the key turns up.
+// findFence reports the lowest offset from which unreferenced objects may belong to another history. It ignores objects
+// whose encryption key is missing: they do not show that the histories differ, and they may be needed again if the key
+// is recovered.
 func (a *auditor) findFence() error {
 	found := &a.done.Audit
 	found.FenceFrom = math.MaxInt64
@@ -59,26 +60,26 @@ func (a *auditor) findFence() error {
 		_, err := object.Probe[object.Footer](a.ctx, a.bucket, a.partition.Key(name))
 		if err == nil {
 			found.FenceFrom = base
-		} else if !unreadable(err) {
+		} else if !isUnreadable(err) {
 			return err
 		}
 	}
 	return nil
 }
 
-func (t *task) reviews(scope tier.Scope) bool {
+func (t *task) reviewsScope(scope tier.Scope) bool {
 	return t.job.Review != nil && t.job.Review.Scope&scope != 0
 }
 
 func (t *task) dryRun() bool { return t.job.Review != nil && t.job.Review.DryRun }
 
-// isLost reports whether an error means that an object cannot be used. A key that is not configured may be a mistake in
-// the configuration, so only a claim abandons such an object.
+// isLost reports whether an error means that an object is unusable. A missing encryption key may be a configuration
+// mistake, so such an object counts as lost only when the operator claims the store.
 func (a *auditor) isLost(err error) bool {
-	return object.IsMissing(err) || object.IsUnknownKey(err) && a.reviews(tier.ByClaim)
+	return object.IsMissing(err) || object.IsUnknownKey(err) && a.reviewsScope(tier.ByClaim)
 }
 
-func (a *auditor) listOwn() error { return a.list(a.partition) }
+func (a *auditor) listPartition() error { return a.list(a.partition) }
 
 func (a *auditor) countOrphans() {
 	found := &a.done.Audit
@@ -94,7 +95,8 @@ func (a *auditor) countOrphans() {
 	}
 }
 
-// list lists the job's partition or a source of borrowed objects, once.
+// list lists the objects of the job's partition, or of a partition from which it borrows objects. It lists each
+// partition only once.
 func (a *auditor) list(p object.Partition) error {
 	dir := p.Folder()
 	if a.dirs[dir] {
@@ -110,9 +112,9 @@ func (a *auditor) list(p object.Partition) error {
 	})
 }
 
-// refresh reads a manifest or page from the store. If it is lost there but the cache has it, refresh writes it again
-// under its key, which also repairs the restore points that name it.
-func refresh[T any, P interface {
+// fetchOrRewrite reads a manifest or page from the store. If the store has lost the object but the cache still has it,
+// fetchOrRewrite uploads it again under the same key. That also repairs the restore points that reference it.
+func fetchOrRewrite[T any, P interface {
 	*T
 	object.Content
 }](t *task, key string, own bool) (P, error) {
@@ -130,7 +132,8 @@ func (a *auditor) readManifest() error {
 	if a.job.Pointer.Manifest == (tier.Name{}) {
 		return nil
 	}
-	m, err := refresh[object.Manifest](a.task, a.partition.Key(object.ManifestName(a.job.Pointer.Manifest)), true)
+	m, err := fetchOrRewrite[object.Manifest](a.task, a.partition.Key(object.ManifestName(a.job.Pointer.Manifest)),
+		true)
 	if a.rebuilt = a.isLost(err); a.rebuilt {
 		return nil
 	} else if err == nil {
@@ -144,7 +147,7 @@ func (a *auditor) readPages() error {
 	for i := range a.pages {
 		p := &a.pages[i]
 		key := a.old.PageKey(&p.ref)
-		content, err := refresh[object.Page](a.task, key, !p.ref.Source.Borrowed())
+		content, err := fetchOrRewrite[object.Page](a.task, key, !p.ref.Source.Borrowed())
 		if err == nil {
 			p.entries, err = content.Live(key, &p.ref)
 		}
@@ -171,7 +174,7 @@ func (a *auditor) findOrphans() error {
 	if a.orphans = slices.DeleteFunc(slices.Clone(a.listed), isNamed); len(a.orphans) == 0 || a.rebuilt {
 		return nil
 	}
-	chain, err := a.superseded(a.old.Previous, 0)
+	chain, err := a.pendingDeletions(a.old.Previous, 0)
 	for _, name := range slices.Concat(chain, a.old.Pending, []object.Name{object.ManifestName(a.old.Previous)}) {
 		named[name] = true
 	}
@@ -179,11 +182,12 @@ func (a *auditor) findOrphans() error {
 	return err
 }
 
-// checkEntries finds the objects that are missing or corrupt. A listing may be stale, so only a GET shows that.
+// checkEntries finds the objects that are missing or corrupt. A listing may be stale, so it confirms each suspected
+// loss with a GET request.
 func (a *auditor) checkEntries() error {
 	for i := range a.all {
 		e := &a.all[i]
-		if e.End <= a.pointer.LogStart || e.Size == 0 { // a dry run has not uploaded its gap
+		if e.End <= a.pointer.LogStart || e.Size == 0 { // a dry run does not upload the empty object for a gap
 			continue
 		}
 		place := a.partition.At(e.Source)
@@ -192,10 +196,10 @@ func (a *auditor) checkEntries() error {
 		}
 		damaged := a.old.Intact(e.Range()) != nil
 		whole := damaged || e.Base <= a.job.Offset && a.job.Offset < e.End
-		if !whole && a.sizes[place.Key(e.Name())] == e.Size && !a.reviews(tier.Rekeyed) {
+		if !whole && a.sizes[place.Key(e.Name())] == e.Size && !a.reviewsScope(tier.Rekeyed) {
 			continue
 		}
-		if err := a.bucket.Check(a.ctx, a.partition, e, whole); a.isLost(err) || damaged && unreadable(err) {
+		if err := a.bucket.Check(a.ctx, a.partition, e, whole); a.isLost(err) || damaged && isUnreadable(err) {
 			a.bad[e.Base] = true
 		} else if err != nil {
 			return err
@@ -204,13 +208,13 @@ func (a *auditor) checkEntries() error {
 	return nil
 }
 
-// gaps returns the offsets that no entry has.
+// gaps returns the offset ranges that no entry covers.
 func (a *auditor) gaps() (gaps []object.Range) {
 	var at record.Offset
 	for i := range a.all {
 		gaps, at = append(gaps, object.Range{From: at, To: a.all[i].Base}), a.all[i].End
 	}
-	return within(append(gaps, object.Range{From: at, To: a.pointer.End}), &a.pointer)
+	return clampRanges(append(gaps, object.Range{From: at, To: a.pointer.End}), &a.pointer)
 }
 
 func (a *auditor) insert(e object.Entry) {
@@ -220,20 +224,21 @@ func (a *auditor) insert(e object.Entry) {
 	a.all = slices.Insert(a.all, i, e)
 }
 
-// damage returns the offsets that no intact entry has.
-func (a *auditor) damage() []object.Range {
+// damagedRanges returns the offset ranges that no intact entry covers.
+func (a *auditor) damagedRanges() []object.Range {
 	damaged := a.gaps()
 	for i := range a.all {
 		if a.bad[a.all[i].Base] {
 			damaged = append(damaged, a.all[i].Range())
 		}
 	}
-	return within(damaged, &a.pointer)
+	return clampRanges(damaged, &a.pointer)
 }
 
-// keepAgeOfLost keeps retention from passing a gap too early after the manifest was lost with the gap's objects. If the
-// latest timestamp is in no remaining object, it is in a gap, so the next object takes over that age.
-func (a *auditor) keepAgeOfLost(damaged []object.Range) {
+// preserveLatestTimestamp prevents retention from deleting a gap too early when the manifest was lost together with the
+// gap's objects. If no remaining object has the partition's latest timestamp, a lost object had it, so the first object
+// after the gap inherits that timestamp.
+func (a *auditor) preserveLatestTimestamp(damaged []object.Range) {
 	latest := a.job.Pointer.MaxTimestamp
 	hasLatest := func(e object.Entry) bool { return e.MaxTimestamp >= latest }
 	if !a.rebuilt || len(damaged) == 0 || slices.ContainsFunc(a.all, hasLatest) {
@@ -260,17 +265,17 @@ func (a *auditor) findExpiring() {
 	}
 }
 
-// conclude reports the damage, and writes a manifest if anything has changed.
-func (a *auditor) conclude() error {
-	damaged := a.damage()
+// finish reports the damaged offsets, and writes a new manifest if anything has changed.
+func (a *auditor) finish() error {
+	damaged := a.damagedRanges()
 	if p := &a.pointer; len(damaged) > 0 && damaged[0].From == p.LogStart && a.expired > p.LogStart {
 		p.LogStart = min(damaged[0].To, a.expired)
-		damaged = within(damaged, p)
+		damaged = clampRanges(damaged, p)
 	}
-	a.keepAgeOfLost(damaged)
+	a.preserveLatestTimestamp(damaged)
 	a.findExpiring()
-	if a.dryRun() { // the local log can replace the others
-		damaged = within(damaged, &tier.Pointer{End: a.job.Review.Start})
+	if a.dryRun() { // higher offsets can be repaired from the local log
+		damaged = clampRanges(damaged, &tier.Pointer{End: a.job.Review.Start})
 	}
 	for _, r := range damaged {
 		a.done.Lost = append(a.done.Lost, contract.OffsetRange{From: r.From, To: r.To, Why: fmt.Sprintf(
@@ -285,7 +290,7 @@ func (a *auditor) conclude() error {
 		rest, kept = rest[len(p.entries):], kept+1
 	}
 	if a.dryRun() || !a.rebuilt && kept == len(a.pages) && slices.Equal(rest, a.entries) &&
-		slices.Equal(damaged, within(a.damaged, &a.pointer)) && countOffsets(damaged) == a.pointer.Damaged &&
+		slices.Equal(damaged, clampRanges(a.damaged, &a.pointer)) && countOffsets(damaged) == a.pointer.Damaged &&
 		a.pointer.LogStart == a.job.Pointer.LogStart {
 		return nil
 	}

@@ -39,7 +39,8 @@ func imageOf(t reporter, logs []*testLog, more ...image.Record) *image.Image {
 	return img
 }
 
-// cut returns the cut at the log end, continuing the packs that are still needed.
+// cut returns a cut at the log end. It links to the previous pack if that pack still has offsets that are not in
+// segment objects.
 func (l *testLog) cut(pack tier.Pack) contract.Cut {
 	c := contract.Cut{Stream: l.id, Pointer: l.pointer, Epoch: l.epoch, LogStart: l.pointer.LogStart,
 		From: l.pointer.End, End: l.next, Since: pack.Point}
@@ -52,7 +53,7 @@ func (l *testLog) cut(pack tier.Pack) contract.Cut {
 	return c
 }
 
-// packAll starts a point and uploads its pack.
+// packAll starts a restore point and uploads its pack.
 func (c *cluster) packAll(logs ...*testLog) {
 	c.backup.Number++
 	c.backup.Time = record.UnixMillis(c.backup.Number * 100)
@@ -64,7 +65,7 @@ func (c *cluster) packAll(logs ...*testLog) {
 	c.backup.Packs = []tier.Pack{job.Pack}
 }
 
-// pointJob also writes the owner object, which that job reads.
+// pointJob returns a TierWritePoint job. It also writes the owner object, because the job reads it.
 func (c *cluster) pointJob(img *image.Image, logs ...*testLog) contract.TierJob {
 	job := contract.TierJob{Kind: contract.TierWritePoint, Backup: &c.backup, Image: img, Tokens: []record.UUID{{1}}}
 	for _, l := range logs {
@@ -85,7 +86,7 @@ func (c *cluster) takePoint(logs ...*testLog) int64 {
 	return c.writePoint(imageOf(c.t, logs), logs...).Number
 }
 
-// expirePoints keeps the points from a number on.
+// expirePoints deletes the restore points with numbers below keep.
 func (c *cluster) expirePoints(keep int64) {
 	c.backup.Oldest = c.do(contract.TierJob{Kind: contract.TierExpirePoints, Backup: &c.backup, Point: keep}).Point
 }
@@ -101,8 +102,8 @@ func describeBatch(b *record.Batch) string {
 	return fmt.Sprintf("%d-%d %x", b.BaseOffset, b.LastOffset(), record.Checksum(b.Data[record.HeaderSize:]))
 }
 
-// visible returns the batches that a restore of the offsets up to a cut must keep.
-func (l *testLog) visible(from, cut record.Offset, committed []record.ProducerID) (batches []string) {
+// expectedBatches returns the batches that a restore of the offsets from from to cut must return.
+func (l *testLog) expectedBatches(from, cut record.Offset, committed []record.ProducerID) (batches []string) {
 	for i, b := range l.batches {
 		keep := b.Count > 0 && !b.Control() && b.LastOffset() >= from && b.BaseOffset < cut
 		if keep && b.Attributes&record.AttrTransactional != 0 {
@@ -121,8 +122,8 @@ func (l *testLog) visible(from, cut record.Offset, committed []record.ProducerID
 	return batches
 }
 
-// restored runs TierRestore up to the cut, and checks the form of the batches.
-func (c *cluster) restored(restore *tier.Restore, partition int32, from, cut record.Offset) (batches []string) {
+// restoreBatches runs TierRestore jobs up to the cut, validates the batches and returns them.
+func (c *cluster) restoreBatches(restore *tier.Restore, partition int32, from, cut record.Offset) (batches []string) {
 	c.t.Helper()
 	for at := from; at < cut; {
 		done := c.do(contract.TierJob{Kind: contract.TierRestore, Stream: stream.ID{Partition: partition}, Offset: at,
@@ -146,8 +147,8 @@ func (c *cluster) restored(restore *tier.Restore, partition int32, from, cut rec
 
 func (l *testLog) checkPoint(point int64, from, cut record.Offset, committed ...record.ProducerID) {
 	l.t.Helper()
-	got := l.restored(l.source(point, committed...), l.id.Partition, from, cut)
-	if want := l.visible(from, cut, committed); !slices.Equal(got, want) {
+	got := l.restoreBatches(l.source(point, committed...), l.id.Partition, from, cut)
+	if want := l.expectedBatches(from, cut, committed); !slices.Equal(got, want) {
 		l.t.Fatalf("point %d restores\n%v, want\n%v", point, got, want)
 	}
 }
@@ -162,8 +163,8 @@ func TestRequestsOfPoints(t *testing.T) {
 			l.produce(record.NoProducer, 10)
 			l.epoch++
 		}
-		taking := c.counted(func() { c.takePoint(logs...) })
-		expiring := c.counted(func() { c.expirePoints(max(1, round-1)) })
+		taking := c.countRequests(func() { c.takePoint(logs...) })
+		expiring := c.countRequests(func() { c.expirePoints(max(1, round-1)) })
 		if round > 2 && (!maps.Equal(taking, map[string]int{"PUT": 2, "GET": 3, "LIST": 1}) ||
 			!maps.Equal(expiring, map[string]int{"LIST": 1, "DELETE": 2})) {
 			t.Fatalf("round %d makes the requests %v and %v", round, taking, expiring)
@@ -172,11 +173,11 @@ func TestRequestsOfPoints(t *testing.T) {
 	for _, l := range logs {
 		l.purge(c.backup.Oldest)
 	}
-	if requests := c.counted(func() { logs[0].purge(c.backup.Oldest) }); len(requests) > 0 {
+	if requests := c.countRequests(func() { logs[0].purge(c.backup.Oldest) }); len(requests) > 0 {
 		t.Errorf("a purge without work makes the requests %v", requests)
 	}
 	var list []tier.Stored
-	requests := c.counted(func() { list, _ = c.reader().List(t.Context(), c.root.Store) })
+	requests := c.countRequests(func() { list, _ = c.reader().List(t.Context(), c.root.Store) })
 	want := []tier.Stored{{Number: 6, Time: 600}, {Number: 7, Time: 700}, {Number: 8, Time: 800}}
 	if !slices.Equal(list, want) || requests["GET"] > 2 {
 		t.Errorf("listed %v with the requests %v", list, requests)
@@ -342,11 +343,11 @@ func TestTierEndBeyondTheCut(t *testing.T) {
 	l.produce(2, 10)
 	l.produce(3, 10)
 	l.roll()
-	l.end(1, true)
+	l.endTransaction(1, true)
 	l.produce(4, 10)
 	cut := l.next
 	for id := range record.ProducerID(3) {
-		l.end(2+id, true)
+		l.endTransaction(2+id, true)
 	}
 	l.roll()
 	l.upload()
@@ -378,14 +379,14 @@ func TestBorrowedHistory(t *testing.T) {
 	source.produce(1, 10)
 	source.produce(2, 10)
 	source.roll()
-	source.end(1, true)
-	source.end(2, false)
+	source.endTransaction(1, true)
+	source.endTransaction(2, false)
 	source.upload()
 	source.pointer = source.pointer.Next().StartingAt(13)
 	c.takePoint(source)
 	before := c.keys("")
 	var first *testLog
-	requests := c.counted(func() { first = adoptFrom(source, 1, 'b') })
+	requests := c.countRequests(func() { first = adoptFrom(source, 1, 'b') })
 	if requests["PUT"] != 1 || requests["GET"] > 3 {
 		t.Errorf("adopting makes the requests %v", requests)
 	}
@@ -418,8 +419,8 @@ func TestBorrowedHistory(t *testing.T) {
 	if state := second.do(job).State; len(state.Producers) > 0 || len(state.Epochs) != 1 {
 		t.Errorf("a copied object has the state %+v", state)
 	}
-	got := second.restored(second.source(second.takePoint(second)), 0, 13, 94)
-	if want := source.visible(13, source.next, nil); !slices.Equal(got, want) {
+	got := second.restoreBatches(second.source(second.takePoint(second)), 0, 13, 94)
+	if want := source.expectedBatches(13, source.next, nil); !slices.Equal(got, want) {
 		t.Errorf("restored %v, want %v", got, want)
 	}
 }

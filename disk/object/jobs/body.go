@@ -10,7 +10,7 @@ import (
 	"odradek/disk/segment"
 )
 
-// body produces an object from pieces of local logs, one chunk at a time.
+// body generates the content of an upload from pieces of local logs, one chunk at a time.
 type body struct {
 	runner   *Runner
 	envelope *object.Envelope
@@ -23,8 +23,8 @@ type body struct {
 
 	window       []byte // the object's bytes from position at
 	at           int64
-	piece, chunk int   // the next to read
-	pos          int64 // index of that chunk within the piece
+	piece, chunk int   // indexes of the next piece and chunk to read
+	pos          int64 // position of that chunk within the piece
 }
 
 var errBodyClosed = errors.New("the upload has ended")
@@ -80,8 +80,9 @@ func (b *body) advance() error {
 		return nil
 	}
 	p := b.pieces[b.piece]
-	share := int(p.bytes()) / len(p.chunks)
-	w := fileWindow{pos: p.Pos + b.pos, data: slices.Grow((*b.buffer)[:0], share+share/4+object.HeaderSize)}
+	avgChunkSize := int(p.bytes()) / len(p.chunks)
+	w := fileWindow{pos: p.Pos + b.pos,
+		data: slices.Grow((*b.buffer)[:0], avgChunkSize+avgChunkSize/4+object.HeaderSize)}
 	if err := b.runner.withView(p.stream, p.offsets(), func(v *segment.View) (err error) {
 		if w.file, err = v.Open(&p.Part); err != nil {
 			return err
@@ -100,9 +101,9 @@ func (b *body) advance() error {
 	return nil
 }
 
-// stream uploads pieces as one object, and returns its header and size. footer must return the same number of bytes
-// before and after the chunks have been read.
-func (t *task) stream(key string, kind object.Kind, pieces []*piece,
+// uploadPieces uploads pieces as one object, and returns its header and size. footer must return the same number of
+// bytes before and after the chunks have been read.
+func (t *task) uploadPieces(key string, kind object.Kind, pieces []*piece,
 	footer func() []byte) (object.Header, int64, error) {
 	b, err := t.newBody(kind, pieces)
 	if err != nil {
@@ -111,8 +112,8 @@ func (t *task) stream(key string, kind object.Kind, pieces []*piece,
 	b.footer = footer
 	size := b.envelope.Header.Tail() + b.envelope.TailSize(len(footer()))
 	err = t.Store.Put(t.ctx, key, b, size)
-	if local := b.close(); local != nil {
-		err = local
+	if readErr := b.close(); readErr != nil {
+		err = readErr
 	}
 	return b.envelope.Header, size, err
 }

@@ -63,7 +63,8 @@ func (c *fileCache) add(f *cacheFile, data ...[]byte) (err error) {
 	if f.size, err = f.file.WriteAt(data, 0); err != nil {
 		return errors.Join(err, f.file.Close(), c.fs.Remove(path))
 	}
-	// A file with unsynced writes keeps its descriptor. Reopened, it releases the descriptor when they are scarce.
+	// The file system keeps the descriptor of a file with unsynced writes open. Reopening the file allows it to close
+	// the descriptor when descriptors run low.
 	if err = f.file.Close(); err == nil {
 		f.file, err = c.fs.Open(path)
 	}
@@ -76,7 +77,7 @@ func (c *fileCache) add(f *cacheFile, data ...[]byte) (err error) {
 	return nil
 }
 
-// remove does nothing if there is no such file.
+// remove deletes a cache file. It does nothing if the file does not exist.
 func (c *fileCache) remove(number uint32) error {
 	c.mu.Lock()
 	f := c.files[number]

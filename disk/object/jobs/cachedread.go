@@ -14,33 +14,34 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Answer executes a job for which contract.Job.ReadsCache is true, and returns its event. It makes no request.
+// Answer executes a job for which contract.Job.ReadsCache is true, and returns its event. It sends no request to the
+// object store.
 func (r *Runner) Answer(job *contract.Job) contract.Event {
 	if job.Kind != contract.JobLocate {
 		return r.answerShare(job)
 	}
 	out := &contract.Located{Partitions: make([]contract.LocatedPartition, len(job.Locate))}
-	budget, whole := job.Budget, true
+	budget, atLeastOneBatch := job.Budget, true
 	for i, q := range job.Locate {
-		out.Partitions[i] = r.locate(q, budget, whole)
+		out.Partitions[i] = r.locate(q, budget, atLeastOneBatch)
 		for _, x := range out.Partitions[i].Extents {
-			budget, whole = budget-int64(x.Len), false
+			budget, atLeastOneBatch = budget-int64(x.Len), false
 		}
 	}
 	return contract.Event{Kind: contract.EvLocated, Job: job.ID, Located: out}
 }
 
-func (r *Runner) locate(q contract.LocatePartition, budget int64, whole bool) contract.LocatedPartition {
+func (r *Runner) locate(q contract.LocatePartition, budget int64, atLeastOneBatch bool) contract.LocatedPartition {
 	if q.Cached == 0 {
 		if v, done, ok := r.Logs(q.Stream); ok {
 			defer done()
-			return v.Locate(q, budget, whole, r.Codec)
+			return v.Locate(q, budget, atLeastOneBatch, r.Codec)
 		}
 	} else if f := r.files.acquire(q.Cached, q.Stream); f != nil {
 		defer r.files.release(f)
-		return f.Locate(q, budget, whole, nil)
+		return f.Locate(q, budget, atLeastOneBatch, nil)
 	}
-	return noPartition(errcode.KafkaStorageError)
+	return emptyLocateResult(errcode.KafkaStorageError)
 }
 
 func (r *Runner) answerShare(job *contract.Job) contract.Event {
@@ -56,7 +57,7 @@ func (r *Runner) answerShare(job *contract.Job) contract.Event {
 	return ev
 }
 
-func noPartition(code errcode.Code) contract.LocatedPartition {
+func emptyLocateResult(code errcode.Code) contract.LocatedPartition {
 	return contract.LocatedPartition{Err: code, Offset: record.NoOffset, Timestamp: record.NoTimestamp,
 		Epoch: record.NoEpoch}
 }
@@ -64,8 +65,8 @@ func noPartition(code errcode.Code) contract.LocatedPartition {
 // indexInterval is the distance in bytes between the entries of a cache file's index.
 const indexInterval = 16 << 10
 
-// cacheFile holds one chunk. If compaction has removed its last offsets, a batch without records covers them, so that a
-// consumer reaches the next chunk. Only users changes once the file is in the cache.
+// cacheFile holds one chunk. If compaction has removed the chunk's last offsets, an empty batch covers them, so that a
+// consumer advances to the next chunk. After the file is added to the cache, only the users field changes.
 type cacheFile struct {
 	stream     stream.ID
 	number     uint32
@@ -74,7 +75,7 @@ type cacheFile struct {
 	places     []batchscan.Place // positions of some batches, beginning with the first
 	file       vfs.File
 	size       int64
-	users      int // the cache itself, and pins
+	users      int // reference count: one for the cache and one for each pin
 }
 
 // index fills in places, and returns the offset that follows the last batch.
@@ -116,28 +117,28 @@ func (f *cacheFile) advance(sc *batchscan.Scanner, at, limit batchscan.Place) (b
 	}
 }
 
-// Locate is segment.View.Locate by offset.
-func (f *cacheFile) Locate(q contract.LocatePartition, budget int64, whole bool,
+// Locate is like segment.View.Locate, but supports only lookups by offset.
+func (f *cacheFile) Locate(q contract.LocatePartition, budget int64, atLeastOneBatch bool,
 	_ segment.Decompressor) contract.LocatedPartition {
 	if q.From < f.base || q.From > f.next || q.ByTime {
-		return noPartition(errcode.KafkaStorageError)
+		return emptyLocateResult(errcode.KafkaStorageError)
 	}
 	sc := batchscan.New(f.file, cachePath(f.number), f.size, batchscan.ReaderChunk)
 	start, err := f.advance(sc, f.places[0], batchscan.Place{Pos: f.size, Last: q.From - 1})
-	room := min(int64(q.MaxBytes), budget)
-	if err == nil && whole && start.Pos < f.size {
+	maxBytes := min(int64(q.MaxBytes), budget)
+	if err == nil && atLeastOneBatch && start.Pos < f.size {
 		var first record.Batch
 		first, err = sc.Header(start.Pos)
-		room = max(room, int64(first.Size))
+		maxBytes = max(maxBytes, int64(first.Size))
 	}
 	end := start
 	if err == nil {
-		end, err = f.advance(sc, start, batchscan.Place{Pos: start.Pos + room, Last: q.Limit - 1})
+		end, err = f.advance(sc, start, batchscan.Place{Pos: start.Pos + maxBytes, Last: q.Limit - 1})
 	}
 	if err != nil {
-		return noPartition(errcode.KafkaStorageError)
+		return emptyLocateResult(errcode.KafkaStorageError)
 	}
-	out := noPartition(errcode.None)
+	out := emptyLocateResult(errcode.None)
 	if end.Pos == start.Pos {
 		return out
 	}
@@ -151,7 +152,7 @@ func (f *cacheFile) Locate(q contract.LocatePartition, budget int64, whole bool,
 	return out
 }
 
-// Load is segment.View.Load.
+// Load is like segment.View.Load.
 func (f *cacheFile) Load(from record.Offset, maxBytes int64) contract.Loaded {
 	found := f.Locate(contract.LocatePartition{From: from, Limit: f.next, MaxBytes: int32(maxBytes)}, maxBytes, true,
 		nil)

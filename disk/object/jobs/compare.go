@@ -13,11 +13,12 @@ import (
 	"odradek/disk/segment"
 )
 
-// Two histories of a log can use the same offsets and even the same leader epochs, so only their batches show whether
-// they are equal. An unreadable object is equal to nothing.
+// Two histories of a log can use the same offsets and even the same leader epochs, so the functions in this file
+// compare the batches themselves. A comparison with an unreadable object always reports a difference.
 
-// unreadable reports whether an error concerns one object, so that a retry would not help.
-func unreadable(err error) bool { return object.IsMissing(err) || object.IsUnknownKey(err) }
+// isUnreadable reports whether an error means that an object is missing, corrupt or encrypted with an unknown key. A
+// retry does not fix such an error.
+func isUnreadable(err error) bool { return object.IsMissing(err) || object.IsUnknownKey(err) }
 
 // sameEpochs reports whether two lists of leader epochs agree within a range, wherever both are known.
 func sameEpochs(a, b []stream.EpochStart, r object.Range) bool {
@@ -97,7 +98,7 @@ func (t *task) endOfRecords(r object.Range) (end record.Offset, err error) {
 	return end, err
 }
 
-// readLocal passes on a range of the local log, one chunk at a time.
+// readLocal calls visit for a range of the local log, one chunk at a time.
 func (t *task) readLocal(r object.Range, visit func(batches []byte)) error {
 	var pieces []*piece
 	err := t.withView(t.job.Stream, r, func(v *segment.View) (err error) {
@@ -120,17 +121,17 @@ func (t *task) readLocal(r object.Range, visit func(batches []byte)) error {
 	return err
 }
 
-// sameInStore reports whether other objects have the batches that an object has in a range.
+// sameInStore reports whether e and the other objects contain the same batches in a range.
 func (t *task) sameInStore(e *object.Entry, others []object.Entry, r object.Range) (bool, error) {
-	return t.same(e, r, func() (digest, error) { return t.storedDigest(others, r) })
+	return t.matchesDigest(e, r, func() (digest, error) { return t.storedDigest(others, r) })
 }
 
-// sameInLog reports whether the local log has the batches that an object has in a range.
+// sameInLog reports whether e and the local log contain the same batches in a range.
 func (t *task) sameInLog(e *object.Entry, r object.Range) (bool, error) {
-	return t.same(e, r, func() (digest, error) { return t.localDigest(r) })
+	return t.matchesDigest(e, r, func() (digest, error) { return t.localDigest(r) })
 }
 
-func (t *task) same(e *object.Entry, r object.Range, other func() (digest, error)) (bool, error) {
+func (t *task) matchesDigest(e *object.Entry, r object.Range, other func() (digest, error)) (bool, error) {
 	if r.From >= r.To {
 		return true, nil
 	}
@@ -139,7 +140,7 @@ func (t *task) same(e *object.Entry, r object.Range, other func() (digest, error
 	if err == nil {
 		second, err = other()
 	}
-	if local, ok := errors.AsType[*localError](err); unreadable(err) || ok && local.damage != nil {
+	if local, ok := errors.AsType[*localError](err); isUnreadable(err) || ok && local.damage != nil {
 		return false, nil
 	}
 	return err == nil && first.equal(second), err

@@ -4,8 +4,8 @@ import (
 	"odradek/disk/object"
 )
 
-// confirm reads the footers of the objects for local segments that are about to be deleted. That shows that they are
-// in the store which this broker uses now, and that it can decrypt them.
+// confirm reads the footers of the objects that replace local segments, before the broker deletes those segments. This
+// proves that the objects are in the store that the broker currently uses, and that the broker can decrypt them.
 func (t *task) confirm() error {
 	index, err := t.index()
 	if err != nil {
@@ -13,7 +13,7 @@ func (t *task) confirm() error {
 	}
 	r := t.job.Ranges[0]
 	if t.job.All {
-		return t.donate(index, object.Range{From: r.From, To: r.To})
+		return t.uploadFollowerCopy(index, object.Range{From: r.From, To: r.To})
 	}
 	at := r.From
 	for n := 0; at < r.To && n < objectsPerJob; n++ {
@@ -35,8 +35,9 @@ func (t *task) confirm() error {
 	return nil
 }
 
-// donate uploads a follower's copy of damaged offsets. Only the leader can enter them in the manifest.
-func (t *task) donate(index *object.Index, local object.Range) error {
+// uploadFollowerCopy uploads a follower's copy of damaged offsets. Only the leader can add the new objects to the
+// manifest.
+func (t *task) uploadFollowerCopy(index *object.Index, local object.Range) error {
 	for _, d := range index.Damaged {
 		d.From, d.To = max(d.From, local.From), min(d.To, local.To)
 		if d.From >= d.To {

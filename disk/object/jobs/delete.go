@@ -27,7 +27,7 @@ func (t *task) expire() error {
 	}); err != nil {
 		return err
 	}
-	if dropped == 0 && p.LogStart == t.job.Pointer.LogStart && countOffsets(within(e.damaged, p)) == p.Damaged {
+	if dropped == 0 && p.LogStart == t.job.Pointer.LogStart && countOffsets(clampRanges(e.damaged, p)) == p.Damaged {
 		return nil
 	}
 	return e.commit()
@@ -38,7 +38,7 @@ func (t *task) purge() error {
 	pointer := t.job.Pointer
 	if t.job.Point != 0 {
 		point, err := t.points(t.Prefix).Open(t.ctx, t.job.Store, t.job.Point)
-		if err != nil { // The point has expired or will expire, and the next one will be named.
+		if err != nil { // The restore point has expired or is about to. A later job will specify the next one.
 			return ignoreUnreadable(err)
 		}
 		partition, _ := point.Partition(t.job.Stream)
@@ -47,12 +47,12 @@ func (t *task) purge() error {
 	if pointer.Sequence <= t.job.Purged {
 		return nil
 	}
-	names, err := t.superseded(pointer.Manifest, t.job.Purged)
+	names, err := t.pendingDeletions(pointer.Manifest, t.job.Purged)
 	if err != nil {
 		return err
 	}
 	for _, name := range slices.Backward(names) {
-		if listed, err := t.lists(name); err != nil {
+		if listed, err := t.mustKeepObject(name); err != nil {
 			return err
 		} else if listed {
 			continue
@@ -65,12 +65,14 @@ func (t *task) purge() error {
 	return nil
 }
 
-// lists reports whether the current manifest has a segment object. An audit that rebuilds a lost manifest cannot know
-// the pending deletions of the earlier ones, and may have entered such an object in place of a lost one.
+// mustKeepObject reports whether a segment object must not be deleted although it is a pending deletion. There are two
+// cases:
 //
-// It also reports true if the object may have tiered offsets that are lost, because their replacement is. An audit then
-// finds it as an unknown object, and either enters it again or shows that it is dispensable.
-func (t *task) lists(name object.Name) (bool, error) {
+//   - The current manifest lists the object. An audit that rebuilds a lost manifest does not know the pending deletions
+//     of earlier manifests, and may have used the object to replace a lost one.
+//   - The object may contain tiered offsets whose newer object is lost. A later audit finds it as an unreferenced
+//     object, and either adds it to the manifest again or determines that it can be deleted.
+func (t *task) mustKeepObject(name object.Name) (bool, error) {
 	offset := max(record.Offset(name.Number), t.job.Pointer.LogStart)
 	if name.Kind != object.KindSegment || offset >= t.job.Pointer.End {
 		return false, nil
@@ -89,15 +91,17 @@ func (t *task) lists(name object.Name) (bool, error) {
 	return err == nil && entry.Name() == name, err
 }
 
-// superseded returns the pending deletions of a manifest and of its predecessors, newest first. Each manifest precedes
-// the other deletions of its successor, so after an interrupted purge from the end, the chain still leads to the rest.
+// pendingDeletions returns the objects that a manifest and its predecessors have superseded, newest first. Each old
+// manifest precedes the other objects that its successor superseded. A purge deletes from the end of the list, so after
+// an interruption the chain of manifests still leads to the remaining objects.
 //
-// It omits the deletions of the oldest manifest if an earlier purge has covered it. The sequence number alone does not
-// prove that, because the core may commit a manifest under a later number than the one in its name.
-func (t *task) superseded(name tier.Name, purged int64) (names []object.Name, err error) {
+// The result omits the deletions of the oldest manifest if an earlier purge has processed that manifest. The sequence
+// number alone does not prove this, because the core may commit a manifest under a higher number than the one in its
+// name.
+func (t *task) pendingDeletions(name tier.Name, purged int64) (names []object.Name, err error) {
 	for unpurged := 0; name != (tier.Name{}); {
 		m, err := t.oldManifest(name)
-		if unreadable(err) {
+		if isUnreadable(err) {
 			return names[:unpurged], nil
 		} else if err != nil {
 			return nil, err
@@ -116,7 +120,7 @@ func (t *task) superseded(name tier.Name, purged int64) (names []object.Name, er
 	return names, nil
 }
 
-// oldManifest does not add to the cache, where old manifests would only displace the current ones.
+// oldManifest reads a manifest without adding it to the cache, where it would only evict current manifests.
 func (t *task) oldManifest(name tier.Name) (*object.Manifest, error) {
 	key := t.partition.Key(object.ManifestName(name))
 	if m, cached := t.bucket.Cache.Get(key).(*object.Manifest); cached {

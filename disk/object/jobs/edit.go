@@ -10,7 +10,7 @@ import (
 	"odradek/disk/object"
 )
 
-// edit turns the manifest of a job's pointer into the next one.
+// edit builds the next version of the manifest that the job's tier pointer references.
 type edit struct {
 	*task
 	old     *object.Index
@@ -22,12 +22,12 @@ type edit struct {
 	damaged  []object.Range // in any order
 	pending  []object.Name
 	previous tier.Name
-	written  int // pages
+	written  int // number of pages written
 }
 
 type page struct {
 	ref     object.PageRef
-	entries []object.Entry // nil until they are loaded. The cache shares them unless changed is set
+	entries []object.Entry // nil until loaded; shared with the cache unless changed is set
 	changed bool
 }
 
@@ -60,14 +60,14 @@ func (e *edit) load(p *page) (err error) {
 	return err
 }
 
-// supersede lists an object as a pending deletion, unless it is borrowed.
+// supersede schedules an object for deletion, unless it is borrowed from the source of a restore.
 func (e *edit) supersede(name object.Name, source object.Origin) {
 	if !source.Borrowed() {
 		e.pending = append(e.pending, name)
 	}
 }
 
-// oldest describes the first object without a request.
+// oldest describes the first object. It sends no request to the store.
 func (e *edit) oldest() (tier.Oldest, bool) {
 	entries := e.entries
 	if len(e.pages) > 0 {
@@ -81,7 +81,7 @@ func (e *edit) oldest() (tier.Oldest, bool) {
 	return object.Summarize(entries[:1]).Oldest, true
 }
 
-// dropWhile drops objects from the first on. It calls drop once for each, until that returns false.
+// dropWhile drops objects, oldest first, for as long as drop returns true. It calls drop once for each object.
 func (e *edit) dropWhile(drop func(tier.Oldest) bool) error {
 	for o, ok := e.oldest(); ok && drop(o); o, ok = e.oldest() {
 		entries := &e.entries
@@ -113,7 +113,7 @@ func (e *edit) commit() error {
 	if err := e.dropDeleted(); err != nil {
 		return err
 	}
-	m := &object.Manifest{End: p.End, Damaged: within(e.damaged, p), Previous: e.previous}
+	m := &object.Manifest{End: p.End, Damaged: clampRanges(e.damaged, p), Previous: e.previous}
 	if err := e.writePages(m); err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (e *edit) commit() error {
 	return e.save(e.partition.Key(object.ManifestName(p.Manifest)), m)
 }
 
-// writePages writes the pages that have changed and those that have filled up, and gives m its pages and entries.
+// writePages uploads the pages that have changed or become full, and sets the pages and entries of m.
 func (e *edit) writePages(m *object.Manifest) error {
 	for _, p := range e.pages {
 		if p.changed {
@@ -182,8 +182,8 @@ func countOffsets(ranges []object.Range) (n int64) {
 	return n
 }
 
-// within sorts and merges ranges, and limits them to a pointer's offsets.
-func within(ranges []object.Range, p *tier.Pointer) (out []object.Range) {
+// clampRanges sorts and merges ranges, and limits them to the offsets of a tier pointer.
+func clampRanges(ranges []object.Range, p *tier.Pointer) (out []object.Range) {
 	byFrom := func(a, b object.Range) int { return cmp.Compare(a.From, b.From) }
 	for _, r := range slices.SortedFunc(slices.Values(ranges), byFrom) {
 		if r.From, r.To = max(r.From, p.LogStart), min(r.To, p.End); r.From >= r.To {

@@ -6,8 +6,9 @@ import (
 	"odradek/disk/object"
 )
 
-// markFork records that the points since the newest one of this history belong to another. While those points exist,
-// later points replace the marker if it is lost, because a restore would otherwise take them for this history's.
+// markFork writes a fork marker, which records that the restore points after the newest one of this history belong to
+// another history. While those restore points exist, markFork rewrites the marker if it is lost. A restore would
+// otherwise treat them as part of this history.
 func (t *task) markFork() error {
 	b := t.job.Backup
 	if !b.Forked() {
@@ -38,8 +39,9 @@ func (t *task) hasForkMarker() (found bool, err error) {
 	return found, err
 }
 
-// lastPointBeforeFork follows the links of this history back across the fork. If all of its earlier points have
-// expired, it returns a number below the oldest point.
+// lastPointBeforeFork returns the last restore point of this history that precedes the fork. It follows the references
+// from each restore point to earlier ones. If all earlier restore points have expired, it returns a number below the
+// oldest one.
 func (t *task) lastPointBeforeFork() (int64, error) {
 	b := t.job.Backup
 	for at := b.Newest.Number; ; {
@@ -52,7 +54,7 @@ func (t *task) lastPointBeforeFork() (int64, error) {
 				return at, nil
 			}
 		}
-		if at >= l.Number { // it describes no earlier point
+		if at >= l.Number { // this restore point references no earlier one
 			return b.Oldest - 1, nil
 		}
 	}

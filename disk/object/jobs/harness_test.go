@@ -31,25 +31,25 @@ type reporter interface {
 // testStore counts requests and injects faults.
 type testStore struct {
 	*memstore.Store
-	requests   map[string]int
-	downloaded int
-	failAt     int  // the request that fails, counted from 1
-	applies    bool // the failing request takes effect
-	stale      bool // listings are empty
-	flips      int  // downloads that are still to be corrupted
-	during     func(verb string)
+	requests         map[string]int
+	downloaded       int
+	failAt           int  // the request that fails, counted from 1
+	failAfterEffect  bool // the failing request takes effect
+	stale            bool // listings are empty
+	corruptDownloads int  // number of downloads that remain to be corrupted
+	onRequest        func(verb string)
 }
 
 var errInjected = errors.New("injected failure")
 
 func (s *testStore) request(verb string, do func() error) error {
-	if s.requests[verb]++; s.during != nil {
-		s.during(verb)
+	if s.requests[verb]++; s.onRequest != nil {
+		s.onRequest(verb)
 	}
 	if s.failAt--; s.failAt != 0 {
 		return do()
 	}
-	if s.applies {
+	if s.failAfterEffect {
 		_ = do()
 	}
 	return errInjected
@@ -68,8 +68,8 @@ func (s *testStore) Get(ctx context.Context, key string, offset, length int64, d
 		out, err = s.Store.Get(ctx, key, offset, length, dst)
 		return err
 	})
-	if s.downloaded += len(out); len(out) > 0 && s.flips > 0 {
-		out[len(out)/2], s.flips = ^out[len(out)/2], s.flips-1
+	if s.downloaded += len(out); len(out) > 0 && s.corruptDownloads > 0 {
+		out[len(out)/2], s.corruptDownloads = ^out[len(out)/2], s.corruptDownloads-1
 	}
 	return out, err
 }
@@ -97,9 +97,9 @@ type cluster struct {
 	disk   *memory.Disk
 	dir    *segment.Dir
 	runner *Runner
-	views  int // in use
+	views  int // number of log views in use
 	count  uint64
-	faulty bool // each job first fails at each of its requests
+	faulty bool // if set, each job is first run with a failure injected into each of its requests
 	backup tier.Backup
 }
 
@@ -120,7 +120,7 @@ func clusterOn(t reporter, store *testStore, root object.Root, scale limit.Scale
 			}
 			return v, func() { c.views-- }, ok
 		}})
-	store.during = func(verb string) {
+	store.onRequest = func(verb string) {
 		if c.views != 0 {
 			t.Fatalf("a view is held during a %s", verb)
 		}
@@ -139,7 +139,7 @@ func (c *cluster) try(job contract.TierJob) *contract.TierDone {
 		c.count++
 		job.Store, job.Random, c.store.failAt = c.root.Store, c.count<<32, 0
 		if c.faulty {
-			c.store.failAt, c.store.applies = at/2, at%2 == 1
+			c.store.failAt, c.store.failAfterEffect = at/2, at%2 == 1
 		}
 		done := c.runner.Do(context.Background(), &contract.Job{Kind: contract.JobTier, Tier: &job}).Tier
 		progress := job.Kind == contract.TierRestore && len(done.Batches) > 0 // the next job repeats the request
@@ -175,8 +175,8 @@ func (c *cluster) keys(suffix string) []string {
 	})
 }
 
-// counted returns the requests that a function makes.
-func (c *cluster) counted(run func()) map[string]int {
+// countRequests returns the number of requests of each type that run makes.
+func (c *cluster) countRequests(run func()) map[string]int {
 	c.store.requests, c.store.downloaded = map[string]int{}, 0
 	run()
 	requests := c.store.requests
@@ -198,7 +198,7 @@ type testLog struct {
 	pointer   tier.Pointer
 	purged    int64
 	packed    contract.Cut // the last cut
-	pack      tier.Pack    // the last one with batches
+	pack      tier.Pack    // the last pack that contained batches
 }
 
 func (c *cluster) newLog(topic byte, partition int32) *testLog {
@@ -220,7 +220,7 @@ func (l *testLog) append(b record.Batch) {
 	if b.Idempotent() {
 		if change := l.producers.Enter(&b); change.Kind == producer.TxnAborted {
 			op.Aborted = &stream.AbortedTxn{Producer: b.ProducerID, First: change.First, Last: change.Marker,
-				Stable: l.stable()}
+				Stable: l.lastStableOffset()}
 			l.aborted = append(l.aborted, *op.Aborted)
 		}
 	}
@@ -246,11 +246,11 @@ func (l *testLog) produce(id record.ProducerID, size int) {
 	l.append(b)
 }
 
-func (l *testLog) end(id record.ProducerID, commit bool) {
+func (l *testLog) endTransaction(id record.ProducerID, commit bool) {
 	l.append(record.NewMarker(id, 0, record.Marker{Commit: commit}, record.UnixMillis(1000+l.next)))
 }
 
-func (l *testLog) stable() record.Offset {
+func (l *testLog) lastStableOffset() record.Offset {
 	stable := l.next
 	for _, e := range l.producers.Entries() {
 		if e.Open {
@@ -279,10 +279,10 @@ func (l *testLog) fill(segments int) {
 	}
 }
 
-// closed returns the segments from an offset on that may be uploaded.
-func (l *testLog) closed(from record.Offset) (ranges []contract.OffsetRange) {
+// uploadableRanges returns the offset ranges of the closed segments, starting at from, that may be uploaded.
+func (l *testLog) uploadableRanges(from record.Offset) (ranges []contract.OffsetRange) {
 	for _, to := range l.rolls {
-		if to > from && to <= l.stable() {
+		if to > from && to <= l.lastStableOffset() {
 			ranges, from = append(ranges, contract.OffsetRange{From: from, To: to}), to
 		}
 	}
@@ -294,7 +294,7 @@ func (l *testLog) job(kind contract.TierKind) contract.TierJob {
 		Offset: record.NoOffset, Purged: l.purged, Now: 5}
 }
 
-// commit runs a job and takes over its pointer.
+// commit runs a job and stores the tier pointer that it returns.
 func (l *testLog) commit(job contract.TierJob) *contract.TierDone {
 	l.t.Helper()
 	done := l.do(job)
@@ -309,7 +309,7 @@ func (l *testLog) commit(job contract.TierJob) *contract.TierDone {
 
 func (l *testLog) upload() {
 	job := l.job(contract.TierUpload)
-	if job.Ranges = l.closed(l.pointer.End); len(job.Ranges) > 0 {
+	if job.Ranges = l.uploadableRanges(l.pointer.End); len(job.Ranges) > 0 {
 		l.commit(job)
 	}
 }
@@ -324,7 +324,7 @@ func (l *testLog) audit(local bool, offset record.Offset) *contract.TierDone {
 	l.t.Helper()
 	job := l.job(contract.TierAudit)
 	if job.Offset = offset; local {
-		job.Ranges = l.closed(0)
+		job.Ranges = l.uploadableRanges(0)
 	}
 	done := l.commit(job)
 	if done.Audit.Leftovers {

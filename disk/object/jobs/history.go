@@ -6,8 +6,9 @@ import (
 	"odradek/disk/object"
 )
 
-// Each point describes its predecessor. The first point of each block of numbers also describes the previous block, so
-// that a reader finds all points with few downloads, and each point is described three times at most.
+// Each restore point contains a description of its predecessor. Restore point numbers are grouped into blocks of these
+// sizes, and the first restore point of a block also describes all of the previous block. A reader can therefore list
+// all restore points with few downloads, and each one is described at most three times.
 var blockSizes = []int64{256, 16}
 
 // links is what a point object records about itself and about earlier points.
@@ -16,7 +17,7 @@ type links struct {
 	earlier []object.PointInfo
 }
 
-// linksOf fails for a point that does not exist or cannot be read.
+// linksOf returns the links of a restore point. It fails if the restore point does not exist or cannot be read.
 func (t *task) linksOf(number int64) (*links, error) {
 	const infoBytes = 80
 	key := t.root.PointKey(number)
@@ -32,7 +33,7 @@ func (t *task) linksOf(number int64) (*links, error) {
 	return l, nil
 }
 
-// describeEarlier returns the retained points that a new point describes, oldest first.
+// describeEarlier returns the descriptions of retained restore points to include in a new restore point, oldest first.
 func (t *task) describeEarlier(number, previous int64) (infos []object.PointInfo, err error) {
 	floor := previous
 	for _, size := range blockSizes {

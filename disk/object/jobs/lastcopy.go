@@ -8,14 +8,16 @@ import (
 	"odradek/disk/object"
 )
 
-// The packs of a point have records that later points have only in segment objects. If such an object is lost after
-// the replicas have deleted their segments, the earlier point is the last place from which the records can be restored.
+// The packs of a restore point contain records that later restore points have only in segment objects. If such a
+// segment object is lost after the replicas have deleted their local segments, the earlier restore point holds the last
+// copy of the records. The check in this file prevents it from expiring.
 
-// successorTries bounds the search for the next point. Without a successor, the check only covers more offsets.
+// successorTries limits the search for the next restore point. If none is found, the check covers more offsets than
+// necessary, which is safe.
 const successorTries = 4
 
-// keptPoint explains why an expired point stays.
-type keptPoint struct {
+// lastCopyError explains why an expired restore point is not deleted.
+type lastCopyError struct {
 	point   int64
 	stream  stream.ID
 	topic   string
@@ -23,24 +25,26 @@ type keptPoint struct {
 	cause   error
 }
 
-func (k *keptPoint) Error() string {
+func (k *lastCopyError) Error() string {
 	return fmt.Sprintf("restore point %d does not expire, because it may have the last readable copy of offsets %d "+
 		"to %d of %s-%d (%v): run odradek tier verify --read-data; if the offsets stay lost, restore the topic from "+
 		"that point, and then add --delete-unknown", k.point, k.offsets.From, k.offsets.To-1, k.topic,
 		k.stream.Partition, k.cause)
 }
 
-// expiryCheck is one execution of TierCheckExpiry. Its position is in the result.
+// expiryCheck is one execution of TierCheckExpiry. It keeps its position in the job's result: Point is the restore
+// point and Count is the index of the cut.
 type expiryCheck struct {
 	*task
 	objects int // number of objects read
 }
 
-// checkExpiry keeps its progress if a request fails. The next job then repeats that request.
+// checkExpiry executes TierCheckExpiry. If a request fails after some progress, the job reports the progress instead of
+// the error, and the next job repeats the request.
 func (t *task) checkExpiry() (err error) {
 	x := expiryCheck{task: t}
 	t.done.Point, t.done.Count = t.job.Point, t.job.Excess
-	for err == nil && t.done.Point < t.job.Purged && !x.enough() {
+	for err == nil && t.done.Point < t.job.Purged && !x.reachedJobLimit() {
 		err = x.checkCuts()
 	}
 	if t.done.Point > t.job.Point || t.done.Count > t.job.Excess {
@@ -49,20 +53,20 @@ func (t *task) checkExpiry() (err error) {
 	return err
 }
 
-func (x *expiryCheck) enough() bool {
+func (x *expiryCheck) reachedJobLimit() bool {
 	return x.objects >= objectsPerJob || x.done.Bytes >= x.Limits.Bytes(bytesPerJob)
 }
 
-// readsContent reports whether the check reads whole objects at its position. It always does in its first cut, because
-// the previous job may have found corrupt content there, and reported only its progress.
+// readsContent reports whether the check reads whole objects at its current position. It always does so for the job's
+// first cut, because the previous job may have found corrupt content there and reported only its progress.
 func (x *expiryCheck) readsContent() bool {
 	return x.job.All || x.done.Point == x.job.Point && x.done.Count == x.job.Excess
 }
 
-// checkCuts advances the position within one point, or to the next point.
+// checkCuts checks the cuts of one restore point, and advances the position.
 func (x *expiryCheck) checkCuts() error {
 	p, err := x.fetchPoint(x.done.Point)
-	if object.IsUnknownKey(err) && x.keepsKeyless() {
+	if object.IsUnknownKey(err) && x.keepsUndecryptablePoint() {
 		return fmt.Errorf("restore point %d does not expire, because it may have the last copy of tiered records, and "+
 			"cannot be checked (%w); if the key is lost, run odradek tier verify --delete-unknown", x.done.Point, err)
 	}
@@ -74,12 +78,12 @@ func (x *expiryCheck) checkCuts() error {
 		successor, err = x.successorOf(p.Number)
 	}
 	for first := true; err == nil && x.done.Count < int64(len(p.Cuts)); first = false {
-		if !first && x.enough() {
+		if !first && x.reachedJobLimit() {
 			return nil
 		}
 		c := &p.Cuts[x.done.Count]
 		if p.Number != x.job.Point || !slices.Contains(x.job.Streams, c.Stream) {
-			err = x.checkUploaded(p.Number, c, leavesPacks(c, successor.Cut(c.Stream)))
+			err = x.checkUploaded(p.Number, c, offsetsLeavingPacks(c, successor.Cut(c.Stream)))
 		}
 		if err == nil {
 			x.done.Count++
@@ -91,9 +95,9 @@ func (x *expiryCheck) checkCuts() error {
 	return err
 }
 
-// keepsKeyless reports whether a point must stay if its key is not configured. The point may be intact, and only its
-// cuts would tell which segment objects replace its packs.
-func (x *expiryCheck) keepsKeyless() bool {
+// keepsUndecryptablePoint reports whether a restore point must be kept if its encryption key is not configured. The
+// restore point may be intact, and without its cuts the check cannot determine which segment objects replace its packs.
+func (x *expiryCheck) keepsUndecryptablePoint() bool {
 	if slices.Contains(x.job.Streams, stream.ID{}) {
 		return false
 	}
@@ -107,7 +111,8 @@ func (x *expiryCheck) keepsKeyless() bool {
 	return false
 }
 
-// fetchPoint avoids the cache, which would hide that a point is lost. A point that cannot be read has no cuts.
+// fetchPoint bypasses the cache, which would hide the loss of a restore point. If the restore point cannot be read, the
+// result has no cuts.
 func (x *expiryCheck) fetchPoint(number int64) (*object.Point, error) {
 	x.objects++
 	p, _, err := object.Fetch[object.Point](x.ctx, x.bucket, x.root.PointKey(number))
@@ -126,8 +131,9 @@ func (x *expiryCheck) successorOf(number int64) (p *object.Point, err error) {
 	return p, err
 }
 
-// leavesPacks returns the offsets that a cut has in packs, and that the next cut does not have in the same packs.
-func leavesPacks(c, next *object.PointCut) object.Range {
+// offsetsLeavingPacks returns the offsets that cut c stores in packs and that the next cut no longer reads from those
+// packs.
+func offsetsLeavingPacks(c, next *object.PointCut) object.Range {
 	r := object.Range{From: max(c.LogStart, c.Pointer.End), To: c.End}
 	if next != nil && next.Epoch == c.Epoch && next.Pack.Broker == c.Pack.Broker &&
 		earliestPack(next, next.Pack.Point+1) <= c.Pack.Point {
@@ -136,8 +142,8 @@ func leavesPacks(c, next *object.PointCut) object.Range {
 	return r
 }
 
-// checkUploaded checks the segment objects of those offsets of a range that the partition still has, and that replicas
-// may have deleted.
+// checkUploaded verifies the segment objects for a range. It checks only the offsets that the partition still retains
+// and that the replicas may have deleted locally.
 func (x *expiryCheck) checkUploaded(point int64, c *object.PointCut, r object.Range) error {
 	topic, exists := x.job.Image.TopicByID(c.Stream.Topic)
 	pointer := x.job.Image.TierPointer(c.Stream.Topic, c.Stream.Partition)
@@ -163,7 +169,7 @@ func (x *expiryCheck) checkUploaded(point int64, c *object.PointCut, r object.Ra
 		}
 	}
 	if err != nil {
-		return &keptPoint{point, c.Stream, topic.Name, r, err}
+		return &lastCopyError{point, c.Stream, topic.Name, r, err}
 	}
 	return nil
 }

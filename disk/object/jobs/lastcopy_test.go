@@ -12,8 +12,8 @@ import (
 	"odradek/disk/object"
 )
 
-// uploadedAfterPoints returns a log whose offsets 0 to 9 are in the packs of points 1 and 2, and in a segment object of
-// points 3 and 4.
+// uploadedAfterPoints returns a log with four restore points. Offsets 0 to 9 are in packs for restore points 1 and 2,
+// and in a segment object for restore points 3 and 4.
 func uploadedAfterPoints(t *testing.T) *testLog {
 	l := newCluster(t, 13, object.Keyring{{1}}).newLog('a', 0)
 	l.produce(record.NoProducer, 100)
@@ -30,10 +30,11 @@ func uploadedAfterPoints(t *testing.T) *testLog {
 	return l
 }
 
-// expireAll checks and deletes all points but the newest. It returns the failure that has stopped it, if any.
-func (l *testLog) expireAll(deleted bool, givenUp ...stream.ID) *contract.TierDone {
+// expireAll checks and deletes all restore points except the newest. It returns the result of the last check, which may
+// be a failure.
+func (l *testLog) expireAll(deleted bool, discarded ...stream.ID) *contract.TierDone {
 	job := contract.TierJob{Kind: contract.TierCheckExpiry, Backup: &l.backup, Image: image.Empty(), All: true,
-		Point: l.backup.Oldest, Purged: l.backup.Newest.Number, Streams: givenUp}
+		Point: l.backup.Oldest, Purged: l.backup.Newest.Number, Streams: discarded}
 	if !deleted {
 		job.Image = imageOf(l.t, []*testLog{l}, &image.TierPointerRecord{TopicID: l.id.Topic, Pointer: l.pointer})
 	}
@@ -50,7 +51,7 @@ func (l *testLog) expireAll(deleted bool, givenUp ...stream.ID) *contract.TierDo
 	return done
 }
 
-// TestLastCopyDoesNotExpire combines each way to lose a segment object with each way in which the loss ends.
+// TestLastCopyDoesNotExpire combines each way to lose a segment object with each way to resolve the loss.
 func TestLastCopyDoesNotExpire(t *testing.T) {
 	losses := map[string]func(l *testLog, segment string){
 		"removed": func(l *testLog, segment string) { l.store.Remove(segment) },
@@ -73,14 +74,14 @@ func TestLastCopyDoesNotExpire(t *testing.T) {
 		},
 		"manifest removed": func(l *testLog, _ string) { l.store.Remove(l.keys(".manifest")[0]) },
 	}
-	ends := map[string]func(l *testLog) *contract.TierDone{
+	resolutions := map[string]func(l *testLog) *contract.TierDone{
 		"repaired":        func(l *testLog) *contract.TierDone { l.audit(true, 0); return l.expireAll(false) },
 		"records deleted": func(l *testLog) *contract.TierDone { l.pointer.LogStart = 10; return l.expireAll(false) },
 		"topic deleted":   func(l *testLog) *contract.TierDone { return l.expireAll(true) },
 		"given up":        func(l *testLog) *contract.TierDone { return l.expireAll(false, l.id) },
 	}
 	for loss, lose := range losses {
-		for name, end := range ends {
+		for name, end := range resolutions {
 			t.Run(loss+"/"+name, func(t *testing.T) {
 				l := uploadedAfterPoints(t)
 				lose(l, l.keys(".segment")[0])
@@ -102,7 +103,8 @@ func TestLastCopyDoesNotExpire(t *testing.T) {
 	}
 }
 
-// Consent to discard one point does not cover the next one, which has the last copy of other offsets.
+// The operator's consent to discard one restore point does not apply to the next one, which holds the last copy of
+// other offsets.
 func TestEachKeptPointNeedsItsOwnConsent(t *testing.T) {
 	l := uploadedAfterPoints(t)
 	l.fill(1)
@@ -118,7 +120,8 @@ func TestEachKeptPointNeedsItsOwnConsent(t *testing.T) {
 	}
 }
 
-// A job that has made progress does not report its failure. The next job does, even if it is to read only footers.
+// A job that has made progress does not report its failure. The next job must report it, even if that job would
+// normally read only footers.
 func TestCorruptionIsReportedDuringABacklog(t *testing.T) {
 	l := uploadedAfterPoints(t)
 	segment := l.keys(".segment")[0]

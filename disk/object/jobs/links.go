@@ -45,8 +45,8 @@ func (t *task) cacheDirectory(pack tier.Pack, d *object.Directory) {
 	t.bucket.Cache.Put(t.directoryKey(pack), d, int64(len(d.Heads))*headBytes)
 }
 
-// directory returns the directory of an earlier pack. It is empty if that pack has none or is damaged: a restore then
-// finds the earlier links without the help of the new pack.
+// directory returns the directory of an earlier pack. The result is empty if that pack has no directory or is damaged.
+// In that case the new pack does not reference the earlier links, and a restore has to look them up itself.
 func (t *task) directory(pack tier.Pack) (*object.Directory, error) {
 	d, cached := t.bucket.Cache.Get(t.directoryKey(pack)).(*object.Directory)
 	if cached {

@@ -6,16 +6,17 @@ import (
 	"odradek/disk/object"
 )
 
-// lister reads the sizes of the objects in some directories below one prefix. Small directories share a request.
+// lister lists the object sizes in several directories below one prefix. One LIST request can cover several small
+// directories.
 type lister struct {
 	*task
 	prefix string
-	page   []object.Info // what remains of the latest response
+	page   []object.Info // unprocessed entries of the latest response
 	ended  bool
 	pages  int
 }
 
-// sizes returns the objects of a directory by key. Directories must be asked for in ascending order.
+// sizes returns the sizes of a directory's objects by key. Callers must request directories in ascending order.
 func (l *lister) sizes(dir string) (map[string]int64, error) {
 	sizes := map[string]int64{}
 	for after := dir; ; {

@@ -32,21 +32,22 @@ func (r *Runner) withView(id stream.ID, offsets object.Range, read func(*segment
 	return &localError{error: err, stream: id}
 }
 
-// piece is the part of one segment file that goes into an object. Its number of chunks is fixed before its batches are
-// read, because the size of an upload must be known in advance. A chunk is empty if a large batch takes its place.
+// piece is the part of one segment file that goes into an object. The number of chunks is fixed before the batches are
+// read, because the size of an upload must be known in advance. A chunk is empty if a large batch in an earlier chunk
+// extends over its byte range.
 type piece struct {
 	segment.Part
-	stream  stream.ID
-	chunks  []object.Chunk
-	known   int // chunks that have been read once
-	markers []object.Marker
+	stream     stream.ID
+	chunks     []object.Chunk
+	chunksRead int // number of chunks that have been read at least once
+	markers    []object.Marker
 }
 
 func (p *piece) bytes() int64 { return p.End - p.Pos }
 
 func (p *piece) offsets() object.Range { return object.Range{From: p.From, To: p.To} }
 
-// pieces divides a range of a local log.
+// pieces splits a range of a local log into one piece per segment file.
 func (r *Runner) pieces(v *segment.View, id stream.ID, offsets object.Range) (pieces []*piece, err error) {
 	parts, err := v.Parts(offsets.From, offsets.To)
 	size := r.Limits.Bytes(chunkBytes)
@@ -71,8 +72,8 @@ type fileWindow struct {
 	data []byte
 }
 
-// need reads until the window has n bytes.
-func (w *fileWindow) need(n int64) error {
+// ensure reads from the file until the window holds n bytes.
+func (w *fileWindow) ensure(n int64) error {
 	have := len(w.data)
 	if int64(have) >= n {
 		return nil
@@ -84,12 +85,13 @@ func (w *fileWindow) need(n int64) error {
 	return nil
 }
 
-// readChunk reads chunk i, which begins where w does, into w. The first time, it verifies the batches and fills in the
-// chunk's entry. Later it insists on the same bytes, so that encryption never uses a nonce for different data.
+// readChunk reads chunk i into w, which must be positioned at the start of the chunk. On the first read, it verifies
+// the batches and fills in the chunk's entry. On later reads, it fails if the bytes have changed, so that encryption
+// never reuses a nonce for different data.
 func (p *piece) readChunk(w *fileWindow, i int) error {
 	c := &p.chunks[i]
-	if i < p.known {
-		err := w.need(c.Bytes)
+	if i < p.chunksRead {
+		err := w.ensure(c.Bytes)
 		if err == nil && record.Checksum(w.data) != c.CRC {
 			err = fmt.Errorf("the batches from offset %d on have changed during the upload", c.Base)
 		}
@@ -100,7 +102,7 @@ func (p *piece) readChunk(w *fileWindow, i int) error {
 		c.Base, c.Next = p.chunks[i-1].Next, p.chunks[i-1].Next
 	}
 	target := p.Pos + p.bytes()*int64(i+1)/int64(len(p.chunks)) - w.pos
-	if err := w.need(target); err != nil {
+	if err := w.ensure(target); err != nil {
 		return err
 	}
 	for c.Bytes < target {
@@ -118,7 +120,7 @@ func (p *piece) readChunk(w *fileWindow, i int) error {
 		c.Next = p.To
 	}
 	w.data = w.data[:c.Bytes]
-	c.CRC, p.known = record.Checksum(w.data), i+1
+	c.CRC, p.chunksRead = record.Checksum(w.data), i+1
 	return nil
 }
 
@@ -128,14 +130,14 @@ const hugeBatch = 16 << 20
 // batchAt reads and verifies the batch that follows those of c.
 func (p *piece) batchAt(w *fileWindow, c *object.Chunk) (b record.Batch, err error) {
 	pos := w.pos + c.Bytes
-	if err := w.need(c.Bytes + min(record.HeaderSize, p.End-pos)); err != nil {
+	if err := w.ensure(c.Bytes + min(record.HeaderSize, p.End-pos)); err != nil {
 		return b, err
 	}
 	if b, err = batchscan.ParseHeader(w.data[c.Bytes:], p.End-pos); err == nil && b.Size > hugeBatch {
 		_, err = batchscan.New(w.file, "", p.End, batchscan.RecoverChunk).Batch(pos)
 	}
 	if err == nil {
-		err = w.need(c.Bytes + int64(b.Size))
+		err = w.ensure(c.Bytes + int64(b.Size))
 	}
 	if err != nil {
 		return b, err
@@ -153,9 +155,9 @@ func (p *piece) batchAt(w *fileWindow, c *object.Chunk) (b record.Batch, err err
 	return b, nil
 }
 
-// producers returns the producer snapshot at an offset. Without a valid file there, it replays the log from the newest
-// earlier snapshot, or from the first segment.
-func producers(v *segment.View, at record.Offset) ([]byte, error) {
+// producerSnapshot returns the producer snapshot at an offset. If there is no valid snapshot file for that offset, it
+// replays the log from the newest earlier snapshot, or from the first segment.
+func producerSnapshot(v *segment.View, at record.Offset) ([]byte, error) {
 	state, from, err := v.Snapshot(at)
 	if err != nil {
 		return nil, err

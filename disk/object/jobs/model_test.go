@@ -28,10 +28,10 @@ func (m *model) write(t *rapid.T) {
 		id := record.ProducerID(rapid.SampledFrom([]int{-1, 1, 2, 20}).Draw(t, "producer"))
 		switch rapid.IntRange(0, 9).Draw(t, "action") {
 		case 0:
-			m.end(1, rapid.Bool().Draw(t, "commit"))
-			m.end(2, rapid.Bool().Draw(t, "commit"))
+			m.endTransaction(1, rapid.Bool().Draw(t, "commit"))
+			m.endTransaction(2, rapid.Bool().Draw(t, "commit"))
 		case 1:
-			m.end(1, rapid.Bool().Draw(t, "commit"))
+			m.endTransaction(1, rapid.Bool().Draw(t, "commit"))
 		case 2:
 			m.roll()
 		case 3: // as compaction leaves it
@@ -56,7 +56,8 @@ func (m *model) expire(t *rapid.T) {
 }
 
 func (m *model) deleteRecords(t *rapid.T) {
-	m.pointer = m.pointer.Next().StartingAt(record.Offset(rapid.Int64Range(0, int64(m.stable())).Draw(t, "start")))
+	m.pointer = m.pointer.Next().StartingAt(record.Offset(rapid.Int64Range(0, int64(m.lastStableOffset())).Draw(t,
+		"start")))
 }
 
 // trim must leave no batch below the log start in the manifest's objects.
@@ -71,7 +72,7 @@ func (m *model) trim(t *rapid.T) {
 
 func (m *model) replace(*rapid.T) {
 	job := m.job(contract.TierUpload)
-	if job.All, job.Ranges = true, m.closed(m.pointer.LogStart); len(job.Ranges) > 0 {
+	if job.All, job.Ranges = true, m.uploadableRanges(m.pointer.LogStart); len(job.Ranges) > 0 {
 		m.commit(job)
 	}
 }

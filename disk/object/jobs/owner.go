@@ -12,8 +12,9 @@ import (
 	"odradek/disk/object"
 )
 
-// check reports the conflict object if it exists, whether or not this broker can read it.
-func (t *task) check() error {
+// checkOwner reads the owner token. It also reports whether the conflict object exists, even if this broker cannot
+// decrypt it.
+func (t *task) checkOwner() error {
 	owner, _, err := object.Fetch[object.Owner](t.ctx, t.bucket, t.root.OwnerKey())
 	if err == nil {
 		t.done.Token = owner.Token
@@ -27,7 +28,7 @@ func (t *task) check() error {
 	return t.findLastPoint()
 }
 
-// inConflict takes an empty conflict object for none.
+// inConflict reports whether the conflict object exists. An empty conflict object counts as deleted.
 func (t *task) inConflict() (bool, error) {
 	data, err := t.Store.Get(t.ctx, t.root.ConflictKey(), 0, 1, nil)
 	return err == nil && len(data) > 0, ignoreNotFound(err)
@@ -39,7 +40,8 @@ func (t *task) reportKeys() {
 	}
 }
 
-// findLastPoint counts any object of a point, because a point that has a pack may be about to be written.
+// findLastPoint finds the highest restore point number in the store. Any object of a restore point counts, because a
+// pack shows that the point object may be about to be written.
 func (t *task) findLastPoint() error {
 	t.done.Point = t.job.Point
 	return t.bucket.EachAfter(t.ctx, t.root.PointsKey(), t.root.PointFolder(t.job.Point), true,
@@ -81,8 +83,9 @@ func (t *task) survey() error {
 	return t.findLastPoint()
 }
 
-// own does not encrypt the token, so that a clone with another key and its original notice each other.
-func (t *task) own() error {
+// writeOwner writes the owner object. It does not encrypt the token, so that a cluster and a clone of it detect each
+// other even if their encryption keys differ.
+func (t *task) writeOwner() error {
 	data, err := object.Keyring{}.Marshal(&object.Owner{Token: t.job.Token}, nil)
 	if err == nil {
 		err = t.Store.Put(t.ctx, t.root.OwnerKey(), bytes.NewReader(data), int64(len(data)))
@@ -99,4 +102,4 @@ func (t *task) own() error {
 	return t.Store.Put(t.ctx, t.root.ConflictKey(), bytes.NewReader(nil), 0) // the bucket may deny deletions
 }
 
-func (t *task) conflict() error { return t.save(t.root.ConflictKey(), &object.Conflict{}) }
+func (t *task) writeConflict() error { return t.save(t.root.ConflictKey(), &object.Conflict{}) }

@@ -9,8 +9,9 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// pack puts up to one chunk of batches into the object that has the index. It uploads more than that as parts first,
-// because the size of the index is unknown until all markers have been read.
+// pack uploads a pack. If the batches fit into one chunk, they go into the same object as the index. Otherwise pack
+// first uploads them as separate parts, because the size of the index is unknown until all transaction markers have
+// been read.
 func (t *task) pack() error {
 	index := &object.Pack{Cuts: make([]object.PackedCut, len(t.job.Cuts))}
 	for i, c := range t.job.Cuts {
@@ -48,7 +49,7 @@ func (t *task) putParts(index *object.Pack, pieces []*piece) error {
 			size += pieces[n].bytes()
 		}
 		part, err := object.Part{ID: t.random(len(index.Parts))}, error(nil)
-		part.Header, part.Size, err = t.stream(t.root.PartKey(t.job.Pack, part.ID), object.KindPart, pieces[:n],
+		part.Header, part.Size, err = t.uploadPieces(t.root.PartKey(t.job.Pack, part.ID), object.KindPart, pieces[:n],
 			func() []byte { return nil })
 		if err != nil {
 			return err
@@ -60,7 +61,7 @@ func (t *task) putParts(index *object.Pack, pieces []*piece) error {
 	return nil
 }
 
-// addRuns enters pieces that have been read in the index.
+// addRuns adds pieces to the index after they have been read.
 func addRuns(index *object.Pack, pieces []*piece, part int) {
 	for _, p := range pieces {
 		c := index.Cut(p.stream)

@@ -13,7 +13,7 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// loadPoint returns one of the cluster's points. That is nil if it does not exist or cannot be read.
+// loadPoint returns one of the cluster's restore points, or nil if it does not exist or cannot be read.
 func (t *task) loadPoint(number int64) (*object.Point, error) {
 	if number == 0 {
 		return nil, nil
@@ -45,18 +45,19 @@ func (t *task) writePoint() error {
 			p.Cuts, p.Packs = append(p.Cuts, *c), min(p.Packs, earliestPack(c, p.Number))
 		}
 	}
-	if p.Partial { // the cuts that it keeps may borrow
+	if p.Partial { // the cuts that were carried over may reference borrowed objects
 		p.Sources = slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.Sources, previous.Sources))))
 	}
 	if p.Earlier, err = t.describeEarlier(p.Number, backup.Newest.Number); err != nil {
 		return err
 	}
 	t.done.Stored = p.Stored
-	return run(func() error { return t.checkBeforeWriting(p) }, func() error { return t.writeCatalog(p, previous) },
+	return runSteps(func() error { return t.checkBeforeWriting(p) },
+		func() error { return t.writeCatalog(p, previous) },
 		t.markFork, t.markDamage, t.checkToken, func() error { return t.save(t.root.PointKey(p.Number), p) })
 }
 
-// markDamage lets a listing show that the point lacks records.
+// markDamage writes a marker object if the restore point lacks records, so that a listing shows the damage.
 func (t *task) markDamage() error {
 	if t.done.Count == 0 {
 		return nil
@@ -64,19 +65,20 @@ func (t *task) markDamage() error {
 	return t.save(t.root.DamageKey(t.job.Backup.Number), &object.Damage{})
 }
 
-// checkToken keeps two clusters from writing the same point. A new owner writes its token and then looks for packs.
-// This cluster has written its packs and now reads the token, so at least one of the two notices the other.
+// checkToken prevents two clusters from writing the same restore point. A new owner writes its token and then looks for
+// packs. This cluster has written its packs and now reads the token, so at least one of the two clusters detects the
+// other.
 func (t *task) checkToken() error {
 	owner, _, err := object.Fetch[object.Owner](t.ctx, t.bucket, t.root.OwnerKey())
 	if err == nil && !slices.Contains(t.job.Tokens, owner.Token) {
 		err = errors.New("the owner of the store has changed")
 	} else if object.IsMissing(err) {
-		err = errors.New(err.Error()) // the point lacks nothing, so this is no reason for a review
+		err = errors.New(err.Error()) // hide the error type: no data is missing, so the core must not start a review
 	}
 	return err
 }
 
-// packedCuts reads the indexes of the point's packs.
+// packedCuts returns the cuts from the indexes of the restore point's packs.
 func (t *task) packedCuts(previous *object.Point) (map[stream.ID]*object.PointCut, error) {
 	cuts := map[stream.ID]*object.PointCut{}
 	for _, pack := range t.job.Backup.Packs {
@@ -96,9 +98,9 @@ func (t *task) packedCuts(previous *object.Point) (map[stream.ID]*object.PointCu
 					c.Bytes += chunk.Bytes
 				}
 			}
-			if was := previous.Cut(c.Stream); was != nil && c.Previous != (tier.Pack{}) &&
-				was.Pointer.End == c.Pointer.End {
-				c.Bytes += was.Bytes
+			if previousCut := previous.Cut(c.Stream); previousCut != nil && c.Previous != (tier.Pack{}) &&
+				previousCut.Pointer.End == c.Pointer.End {
+				c.Bytes += previousCut.Bytes
 			}
 			if other := cuts[c.Stream]; other == nil || other.Epoch < c.Epoch {
 				cuts[c.Stream] = c
@@ -108,9 +110,10 @@ func (t *task) packedCuts(previous *object.Point) (map[stream.ID]*object.PointCu
 	return cuts, nil
 }
 
-// earliestPack returns the earliest point whose pack a cut needs, or none if it needs no pack.
-func earliestPack(c *object.PointCut, none int64) int64 {
-	earliest := none
+// earliestPack returns the earliest restore point whose pack a cut depends on. It returns fallback if the cut depends
+// on no pack.
+func earliestPack(c *object.PointCut, fallback int64) int64 {
+	earliest := fallback
 	if c.From < c.End {
 		earliest = c.Pack.Point
 	}
@@ -122,7 +125,8 @@ func earliestPack(c *object.PointCut, none int64) int64 {
 	return earliest
 }
 
-// writeCatalog gives a point its catalog. It uses that of the previous point if it is the same and still exists.
+// writeCatalog uploads the catalog of a restore point. It reuses the catalog of the previous restore point if that is
+// identical and still exists.
 func (t *task) writeCatalog(p, previous *object.Point) error {
 	catalog, err := points.NewCatalog(t.job.Image, t.job.Streams)
 	if err != nil {
@@ -131,7 +135,7 @@ func (t *task) writeCatalog(p, previous *object.Point) error {
 	if p.Catalog = sha256.Sum256(object.Encode(catalog)); p.Catalog == previous.Catalog &&
 		previous.Number > t.job.Backup.Damaged {
 		p.Catalogs = previous.Catalogs
-		if usable, err := t.current(t.root.CatalogKey(p.CatalogRef())); usable || err != nil {
+		if usable, err := t.catalogIsReusable(t.root.CatalogKey(p.CatalogRef())); usable || err != nil {
 			return err
 		}
 	}
@@ -139,9 +143,9 @@ func (t *task) writeCatalog(p, previous *object.Point) error {
 	return t.save(t.root.CatalogKey(p.CatalogRef()), catalog)
 }
 
-// current reports whether a catalog exists and is encrypted as a new one would be. Otherwise it would keep a retired
-// key in use, or stay unencrypted, for as long as the metadata does not change.
-func (t *task) current(key string) (bool, error) {
+// catalogIsReusable reports whether a catalog exists and is encrypted with the current key. Reusing any other catalog
+// would keep a retired key in use, or leave the catalog unencrypted, until the metadata changes.
+func (t *task) catalogIsReusable(key string) (bool, error) {
 	if t.job.All {
 		if _, _, err := object.Fetch[object.Catalog](t.ctx, t.bucket, key); err != nil {
 			return false, ignoreUnreadable(err)

@@ -11,22 +11,23 @@ import (
 	"odradek/disk/object"
 )
 
-// A listing may be stale, so only a GET shows that an object is missing.
+// A listing may be stale, so the checks in this file confirm with a GET request that an object is missing.
 
-// A periodic point checks the segment objects of as many partitions as these limits allow. The next one continues.
+// These constants limit the listing pages and the partitions that are checked for each periodic restore point. The
+// check for the next restore point continues where this one stopped.
 const (
 	pagesPerPoint      = 4
 	partitionsPerPoint = 200
 )
 
-// packSummary is what the check of a pack needs of its index.
+// packSummary holds the parts of a pack's index that are needed to check the pack.
 type packSummary struct {
 	size     int64
 	parts    []object.Part
 	previous []tier.Pack
 }
 
-// summarizePack remembers a pack's index, so that later points check the pack without a download.
+// summarizePack caches a summary of a pack's index, so that later restore points can check the pack without a download.
 func (t *task) summarizePack(o *object.Opened[object.Pack]) *packSummary {
 	const packBytes, partBytes = 24, 80
 	s, seen := &packSummary{size: o.Size, parts: o.Footer.Parts}, map[tier.Pack]bool{{}: true}
@@ -50,10 +51,11 @@ func (t *task) packSummary(pack tier.Pack) (*packSummary, error) {
 	return t.summarizePack(o), nil
 }
 
-// fresh reports whether a cut was taken for its point. A partial point guarantees nothing about the others.
-func fresh(p *object.Point, c *object.PointCut) bool { return c.Pack.Point == p.Number }
+// isOwnCut reports whether a cut was taken for restore point p and not carried over from an earlier one. A partial
+// restore point gives no guarantee for cuts that were carried over.
+func isOwnCut(p *object.Point, c *object.PointCut) bool { return c.Pack.Point == p.Number }
 
-// neededPacks returns the packs that a point needs, and possibly some more, oldest first.
+// neededPacks returns the packs that a restore point depends on, oldest first. The result may include additional packs.
 func (t *task) neededPacks(p *object.Point) (packs []tier.Pack, err error) {
 	seen, since := map[tier.Pack]bool{{}: true}, map[int32]int64{}
 	add := func(pack tier.Pack) {
@@ -62,12 +64,12 @@ func (t *task) neededPacks(p *object.Point) (packs []tier.Pack, err error) {
 		}
 	}
 	for i := range p.Cuts {
-		if c := &p.Cuts[i]; fresh(p, c) {
+		if c := &p.Cuts[i]; isOwnCut(p, c) {
 			since[int32(c.Pack.Broker)] = min(cmp.Or(since[int32(c.Pack.Broker)], p.Number), earliestPack(c, p.Number))
 		}
 	}
 	for i := range p.Cuts {
-		if c := &p.Cuts[i]; fresh(p, c) {
+		if c := &p.Cuts[i]; isOwnCut(p, c) {
 			if add(c.Previous); c.From < c.End {
 				add(c.Pack)
 			}
@@ -124,8 +126,8 @@ func (t *task) checkSize(key string, size int64, listed map[string]int64) error 
 	return err
 }
 
-// checkBeforeWriting fails if a new point would name an object that does not exist. It counts the offsets that are
-// known to be lost instead, because no later point could have them either.
+// checkBeforeWriting fails if a new restore point would reference an object that does not exist. Offsets that are
+// already known to be lost are counted and cause no failure, because no later restore point could contain them either.
 func (t *task) checkBeforeWriting(p *object.Point) error {
 	packs, err := t.neededPacks(p)
 	if err == nil { // the newest packs have just been read
@@ -134,13 +136,14 @@ func (t *task) checkBeforeWriting(p *object.Point) error {
 	var cuts []*object.PointCut
 	for i := 0; err == nil && i < len(p.Cuts); i++ {
 		c := &p.Cuts[i]
-		if !fresh(p, c) || c.Pointer.Manifest == (tier.Name{}) || c.LogStart >= min(c.Pointer.End, c.End) {
+		if !isOwnCut(p, c) || c.Pointer.Manifest == (tier.Name{}) || c.LogStart >= min(c.Pointer.End, c.End) {
 			continue
 		}
 		if cuts = append(cuts, c); c.Pointer.Damaged > 0 {
 			var index *object.Index
 			if index, err = t.bucket.Index(t.ctx, t.root.Partition(c.Stream), &c.Pointer); err == nil {
-				t.done.Count += countOffsets(within(index.Damaged, &tier.Pointer{LogStart: c.LogStart, End: c.End}))
+				t.done.Count += countOffsets(clampRanges(index.Damaged,
+					&tier.Pointer{LogStart: c.LogStart, End: c.End}))
 			}
 		}
 	}
@@ -180,7 +183,7 @@ func (t *task) checkCut(c *object.PointCut, own *lister) error {
 		return err
 	}
 	listed := map[object.Origin]map[string]int64{{}: sizes}
-	reload := func(key string) { // the next read then shows whether the store has it
+	reload := func(key string) { // evicts the object from the cache, so that the next read goes to the store
 		if t.job.All || sizes[key] == 0 {
 			t.bucket.Cache.Forget(key)
 		}

@@ -13,8 +13,8 @@ import (
 	"odradek/disk/object"
 )
 
-// backedUp returns a log with pages, segment objects, and a chain of packs with and without parts.
-func backedUp(t *testing.T) *testLog {
+// newBackedUpLog returns a log with pages, segment objects, and a chain of packs with and without parts.
+func newBackedUpLog(t *testing.T) *testLog {
 	l := newCluster(t, 13, object.Keyring{{1}}).newLog('a', 0)
 	l.fill(4)
 	l.upload()
@@ -26,8 +26,9 @@ func backedUp(t *testing.T) *testLog {
 	return l
 }
 
-// finds reports whether the checks of the newest point, or a scrub, find damage.
-func (l *testLog) finds(reads bool) bool {
+// detectsDamage reports whether the check of the newest restore point finds damage. If reads is set, the check reads
+// all data, and a scrub runs too.
+func (l *testLog) detectsDamage(reads bool) bool {
 	jobs := []contract.TierJob{{Kind: contract.TierCheckPoint, Point: l.backup.Newest.Number, All: reads}}
 	if reads {
 		jobs = append(jobs, l.job(contract.TierScrub))
@@ -47,12 +48,12 @@ func (l *testLog) finds(reads bool) bool {
 
 // TestEveryDamageIsFound damages each object of a backup in each way.
 func TestEveryDamageIsFound(t *testing.T) {
-	keys, kinds := backedUp(t).keys(""), map[string]bool{}
+	keys, kinds := newBackedUpLog(t).keys(""), map[string]bool{}
 	for _, key := range slices.DeleteFunc(keys, func(key string) bool { return strings.HasSuffix(key, "owner") }) {
 		kind := key[strings.LastIndexAny(key, "./")+1:]
 		kinds[kind] = true
 		for _, damage := range []string{"lost", "truncated", "corrupt"} {
-			l := backedUp(t)
+			l := newBackedUpLog(t)
 			data, _ := l.store.Bytes(key)
 			switch l.restart(); damage {
 			case "lost":
@@ -62,14 +63,15 @@ func TestEveryDamageIsFound(t *testing.T) {
 			default:
 				at := 70 // in the first batch, if the object has any
 				if parts := l.keys(".part"); kind == "pack" && path.Dir(parts[0]) == path.Dir(key) {
-					at = len(data) - 10 // its links only repeat its footer
+					at = len(data) - 10 // corrupt the footer, because the links only duplicate it
 				}
 				l.store.Set(key, slices.Concat(data[:at], []byte{^data[at]}, data[at+1:]))
 			}
-			if !l.finds(true) {
+			if !l.detectsDamage(true) {
 				t.Errorf("%s is %s, but a scrub does not find that", key, damage)
 			}
-			if damage == "corrupt" || kind == "point" || kind == "catalog" { // the next point does not need these two
+			// The next restore point depends on neither the old point object nor the catalog.
+			if damage == "corrupt" || kind == "point" || kind == "catalog" {
 				continue
 			}
 			l.produce(record.NoProducer, 4)
@@ -79,7 +81,7 @@ func TestEveryDamageIsFound(t *testing.T) {
 			}
 		}
 	}
-	if l := backedUp(t); l.finds(true) || l.finds(false) || len(kinds) != 7 {
+	if l := newBackedUpLog(t); l.detectsDamage(true) || l.detectsDamage(false) || len(kinds) != 7 {
 		t.Errorf("an intact backup counts as damaged, or it has only these kinds of objects: %v", kinds)
 	}
 }
@@ -128,12 +130,12 @@ func TestPointsGrowLinearly(t *testing.T) {
 		t.Error("four times as many points have more than 4.2 times the size")
 	}
 	var list []tier.Stored
-	requests := c.counted(func() { list, _ = c.reader().List(t.Context(), c.root.Store) })
+	requests := c.countRequests(func() { list, _ = c.reader().List(t.Context(), c.root.Store) })
 	if len(list) != len(c.keys("point")) || requests["GET"] > 40 {
 		t.Errorf("listed %d points with the requests %v", len(list), requests)
 	}
 	c.restart()
-	if requests = c.counted(func() { c.expirePoints(2) }); requests["GET"] > 40 {
+	if requests = c.countRequests(func() { c.expirePoints(2) }); requests["GET"] > 40 {
 		t.Errorf("an expiry makes the requests %v", requests)
 	}
 }

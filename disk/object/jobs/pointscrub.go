@@ -7,7 +7,8 @@ import (
 	"odradek/disk/object"
 )
 
-// checkPoint covers the objects of a stored point that no leader audits.
+// checkPoint verifies the objects of a stored restore point that partition leaders do not audit: the point object, the
+// catalog and the packs.
 func (t *task) checkPoint() error {
 	p, _, err := object.Fetch[object.Point](t.ctx, t.bucket, t.root.PointKey(t.job.Point))
 	var packs []tier.Pack
@@ -61,7 +62,7 @@ func (t *task) readPack(pack tier.Pack) error {
 	return err
 }
 
-// readChunks verifies chunks that ascend by position. Small ones share a request.
+// readChunks verifies chunks, which must be sorted by position. It reads several small chunks with one request.
 func (t *task) readChunks(key string, e *object.Envelope, chunks []object.Chunk) error {
 	buffer := t.buffers.Get().(*[]byte)
 	defer t.buffers.Put(buffer)
@@ -80,7 +81,7 @@ func (t *task) readChunks(key string, e *object.Envelope, chunks []object.Chunk)
 			if _, err := e.OpenChunk(data[min(c.Pos-from, size):min(end(c)-from, size)], c); err == nil {
 				continue
 			}
-			// The fault may have been in the transfer.
+			// Download the chunk again, because the corruption may have happened in transit.
 			if _, err := t.bucket.Chunk(t.ctx, key, e, c, object.Range{}, nil); err != nil {
 				return err
 			}

@@ -66,9 +66,10 @@ func (t *task) evict() error {
 	return nil
 }
 
-// findTime fails if it passes damaged offsets that may have the record.
+// findTime finds the first record at or after a timestamp. It fails if the search reaches damaged offsets that may
+// contain the record.
 func (t *task) findTime() error {
-	t.done.Found = noPartition(0)
+	t.done.Found = emptyLocateResult(0)
 	index, err := t.index()
 	if err != nil {
 		return err
@@ -97,7 +98,7 @@ func (t *task) findTime() error {
 	return nil
 }
 
-// findTimeIn searches offsets of one object.
+// findTimeIn searches a range of offsets within one object.
 func (t *task) findTimeIn(index *object.Index, r object.Range) error {
 	if err := index.Intact(r); err != nil {
 		return err

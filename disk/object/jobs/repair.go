@@ -11,14 +11,15 @@ import (
 	"odradek/disk/segment"
 )
 
-// candidate is an object that the manifest does not name, but that may belong in one of its gaps.
+// candidate is an object that the manifest does not reference, but that may fill one of its gaps.
 type candidate struct {
 	entry    object.Entry
 	sequence int64
 	epochs   []stream.EpochStart
 }
 
-// fillGaps enters unnamed objects for offsets that are damaged. Where they overlap, the latest upload wins.
+// fillGaps adds unreferenced objects to the manifest to replace damaged offsets. If candidates overlap, it prefers the
+// latest upload.
 func (a *auditor) fillGaps() error {
 	candidates, err := a.candidates()
 	if err != nil {
@@ -49,8 +50,8 @@ func overlap(a, b object.Range) bool { return max(a.From, b.From) < min(a.To, b.
 
 func covers(a, b object.Range) bool { return a.From <= b.From && b.To <= a.To }
 
-// fillWith enters an object in place of the bad ones that it overlaps. In a tiered log, which compaction has not
-// changed, it may also replace intact ones that it covers.
+// fillWith adds an object to the manifest in place of the damaged objects that it overlaps. A tiered log is never
+// compacted, so in such a log the object may also replace intact objects that it covers completely.
 func (a *auditor) fillWith(c *object.Entry) (bool, error) {
 	r := c.Range()
 	first := sort.Search(len(a.all), func(i int) bool { return a.all[i].End > r.From })
@@ -67,10 +68,11 @@ func (a *auditor) fillWith(c *object.Entry) (bool, error) {
 	if intact >= r.To-max(r.From, a.pointer.LogStart) {
 		return false, nil
 	}
-	if ours, err := a.belongs(c); !ours {
+	if ours, err := a.belongsToHistory(c); !ours {
 		return false, err
 	}
-	if len(displaced) > 0 || a.pointer.Damaged > 0 { // it may be the very object that was found to be corrupt
+	// The candidate may be the same object that was found to be corrupt.
+	if len(displaced) > 0 || a.pointer.Damaged > 0 {
 		if err := a.bucket.Check(a.ctx, a.partition, c, true); err != nil {
 			return false, ignoreUnreadable(err)
 		}
@@ -83,9 +85,9 @@ func (a *auditor) fillWith(c *object.Entry) (bool, error) {
 	return true, nil
 }
 
-// belongs reports whether an object is of this history. It must agree with the local log, and one that a review has
-// kept must be entirely within it.
-func (a *auditor) belongs(c *object.Entry) (bool, error) {
+// belongsToHistory reports whether an object belongs to the current history of the log. The object must match the local
+// log. If a review has kept it as a possible part of another history, the local log must also cover all of its offsets.
+func (a *auditor) belongsToHistory(c *object.Entry) (bool, error) {
 	p, r := &a.job.Pointer, c.Range()
 	r.From = max(r.From, p.LogStart)
 	shared := object.Range{}
@@ -98,7 +100,8 @@ func (a *auditor) belongs(c *object.Entry) (bool, error) {
 	return a.sameInLog(c, shared)
 }
 
-// drop is called for an entry that leaves the manifest. Its object is deleted only if another one replaces all of it.
+// drop handles the removal of an entry from the manifest. It schedules the object for deletion only if another object
+// replaces all of it.
 func (a *auditor) drop(e *object.Entry, replaced bool) {
 	if delete(a.bad, e.Base); replaced {
 		a.supersede(e.Name(), e.Source)
@@ -106,7 +109,7 @@ func (a *auditor) drop(e *object.Entry, replaced bool) {
 }
 
 func (a *auditor) candidates() (candidates []candidate, err error) {
-	damaged, p := a.damage(), &a.pointer
+	damaged, p := a.damagedRanges(), &a.pointer
 	for _, name := range a.orphans {
 		base := max(record.Offset(name.Number), p.LogStart)
 		if name.Kind != object.KindSegment ||
@@ -114,7 +117,7 @@ func (a *auditor) candidates() (candidates []candidate, err error) {
 			continue
 		}
 		o, err := object.Probe[object.Footer](a.ctx, a.bucket, a.partition.Key(name))
-		if unreadable(err) {
+		if isUnreadable(err) {
 			continue
 		} else if err != nil {
 			return nil, err
@@ -133,7 +136,7 @@ func (a *auditor) candidates() (candidates []candidate, err error) {
 	return candidates, nil
 }
 
-// repair uploads the bad objects and the gaps that the local log has.
+// repair uploads replacements from the local log for damaged objects and for gaps.
 func (a *auditor) repair() error {
 	var local []object.Range
 	for _, r := range a.job.Ranges {
@@ -142,7 +145,7 @@ func (a *auditor) repair() error {
 	if a.dryRun() {
 		return nil
 	}
-	// A bad object of which the local log has only a part becomes a gap.
+	// If the local log covers only part of a damaged object, treat the object as a gap.
 	a.all = slices.DeleteFunc(a.all, func(e object.Entry) bool {
 		r := object.Range{From: max(e.Base, a.pointer.LogStart), To: e.End}
 		partly := a.bad[e.Base] && len(local) == 1 && overlap(local[0], r) && !covers(local[0], r)
@@ -167,17 +170,17 @@ func (a *auditor) repair() error {
 			repaired = r.To
 		}
 	}
-	local = within(local, &a.pointer)
+	local = clampRanges(local, &a.pointer)
 	for i, e := range slices.Backward(a.all) {
 		r := object.Range{From: max(e.Base, a.pointer.LogStart), To: e.End}
 		if r.From >= r.To || !slices.ContainsFunc(local, func(l object.Range) bool { return covers(l, r) }) {
 			continue
 		}
-		again, err := a.bad[e.Base], error(nil)
-		if !again && !a.pointer.Tiered && e.End < repaired {
-			again, err = a.compactedSince(&e, r)
+		reupload, err := a.bad[e.Base], error(nil)
+		if !reupload && !a.pointer.Tiered && e.End < repaired {
+			reupload, err = a.compactedSince(&e, r)
 		}
-		if again && err == nil {
+		if reupload && err == nil {
 			a.all[i], err = a.putSegment(r)
 			a.drop(&e, true)
 			repaired = max(repaired, r.To)
@@ -204,8 +207,9 @@ func (t *task) putBySegment(r object.Range) (entries []object.Entry, err error) 
 	return entries, err
 }
 
-// compactedSince reports whether the local log has changed since an object was uploaded. Such an object must be
-// replaced together with any later one, whose new version may lack the tombstone for one of its values.
+// compactedSince reports whether the local log has changed since an object was uploaded. If a later object is replaced,
+// such an object must be replaced too, because the new version of the later object may lack the tombstone for one of
+// its values.
 func (a *auditor) compactedSince(e *object.Entry, r object.Range) (changed bool, err error) {
 	if e.Epoch == a.job.Epoch && e.Random == a.random(0) { // this job has uploaded it
 		return false, nil

@@ -27,8 +27,8 @@ func (t *task) points(prefix string) *points.Reader {
 	return &points.Reader{Bucket: t.bucket, Prefix: prefix, Decompress: t.decompress}
 }
 
-// source opens the point of the job's restore, and returns the partition's ID in it.
-func (t *task) source() (*points.Point, stream.ID, error) {
+// openSource opens the restore point that the job restores from, and returns the partition's ID in that restore point.
+func (t *task) openSource() (*points.Point, stream.ID, error) {
 	s := &t.job.Restore.Source
 	reader := t.points(s.Prefix)
 	reader.Cache, reader.Limits = t.sources, t.Limits
@@ -41,7 +41,7 @@ func (t *task) source() (*points.Point, stream.ID, error) {
 }
 
 func (t *task) restore() error {
-	p, id, err := t.source()
+	p, id, err := t.openSource()
 	if err != nil {
 		return err
 	}
@@ -55,9 +55,10 @@ func (t *task) restore() error {
 	return p.Unaccepted(id, piece.Lost)
 }
 
-// adopt borrows the source's pages too, so its work does not grow with the partition's history.
+// adopt writes a manifest that borrows (references without copying) the objects of the restore source. It borrows the
+// source's manifest pages too, so its cost does not grow with the size of the partition.
 func (t *task) adopt() error {
-	p, id, err := t.source()
+	p, id, err := t.openSource()
 	if err != nil {
 		return err
 	}
@@ -67,7 +68,7 @@ func (t *task) adopt() error {
 			"a cut at or after the tier end for partition %d in %s", id.Partition, p.Root.PointKey(p.Number))}
 	}
 	if t.job.Restore.Salvage {
-		return t.adoptRest(p, id, &cut)
+		return t.adoptDamaged(p, id, &cut)
 	}
 	place := p.Root.Partition(id)
 	source, err := t.bucket.Index(t.ctx, place, &cut.Pointer)
@@ -132,8 +133,8 @@ func (p *page) borrows() bool {
 	return object.Summarize(p.entries).Borrowed > 0
 }
 
-// copyEntries replaces the first borrowed objects of a list. It drops one that the source has lost only after an audit
-// has marked it as damaged, and then leaves a gap.
+// copyEntries replaces the first borrowed objects in entries with copies. If the source has lost an object, copyEntries
+// drops its entry and leaves a gap, but only after an audit has marked the object as damaged.
 func (e *edit) copyEntries(entries *[]object.Entry) error {
 	for copied := 0; copied < max(2, e.Limits.Of(copiesPerJob)); copied++ {
 		i := slices.IndexFunc(*entries, func(x object.Entry) bool { return x.Source.Borrowed() })

@@ -17,7 +17,8 @@ var (
 	costPoints     = flag.Int("cost-points", 60, "restore points of TestRestoreDownloads")
 )
 
-// removeLinks rewrites all packs as releases without links wrote them. They must not be encrypted.
+// removeLinks rewrites all packs in the format of older releases, which wrote no links. The packs must not be
+// encrypted.
 func (c *cluster) removeLinks() {
 	for _, key := range c.keys(".pack") {
 		o, err := object.Probe[object.Pack](context.Background(), c.runner.bucket, key)
@@ -40,13 +41,14 @@ func (c *cluster) removeLinks() {
 	c.restart()
 }
 
-// download returns the bytes that the command and three brokers download to restore some partitions.
-func (c *cluster) download(point int64, logs []*testLog) int {
+// downloadedBytes returns the number of bytes that the restore command and three brokers download to restore the given
+// partitions.
+func (c *cluster) downloadedBytes(point int64, logs []*testLog) int {
 	var ids []stream.ID
 	for _, l := range logs {
 		ids = append(ids, l.id)
 	}
-	c.counted(func() {
+	c.countRequests(func() {
 		p, err := c.reader().Open(context.Background(), c.root.Store, point)
 		if err == nil {
 			err = p.Verify(context.Background(), ids)
@@ -67,8 +69,8 @@ func (c *cluster) download(point int64, logs []*testLog) int {
 	return c.store.downloaded
 }
 
-// needed returns the size of some partitions' batches and of their entries in the indexes of packs.
-func (c *cluster) needed(logs []*testLog) (bytes int) {
+// neededBytes returns the total size of the given partitions' batches and of their entries in pack indexes.
+func (c *cluster) neededBytes(logs []*testLog) (bytes int) {
 	for _, key := range c.keys(".pack") {
 		o, _ := object.Probe[object.Pack](context.Background(), c.runner.bucket, key)
 		for _, l := range logs {
@@ -113,8 +115,8 @@ func TestRestoreDownloads(t *testing.T) {
 		point, _ := c.store.Bytes(c.root.PointKey(int64(count)))
 		catalog, _ := c.store.Bytes(c.keys(".catalog")[0])
 		for _, chosen := range [][]*testLog{logs, logs[:1]} {
-			got := c.download(int64(count), chosen)
-			need := c.needed(chosen) + len(catalog) + len(point)*(1+min(3, len(chosen)))
+			got := c.downloadedBytes(int64(count), chosen)
+			need := c.neededBytes(chosen) + len(catalog) + len(point)*(1+min(3, len(chosen)))
 			result := fmt.Sprintf("%s, %d partitions: %d bytes downloaded, %d needed", name, len(chosen), got, need)
 			if t.Log(result); 2*got > 3*need {
 				t.Error("too many downloads: " + result)
@@ -136,7 +138,7 @@ func TestEachReaderDownloadsAPackWithoutLinksOnce(t *testing.T) {
 		c.takePoint(logs...)
 	}
 	c.removeLinks()
-	if got, once := c.download(50, logs), c.needed(logs); got > 3*once {
+	if got, once := c.downloadedBytes(50, logs), c.neededBytes(logs); got > 3*once {
 		t.Errorf("four readers have downloaded %d bytes of packs with %d bytes", got, once)
 	}
 }

@@ -8,14 +8,13 @@ import (
 	"odradek/disk/object"
 )
 
-// expiry is one execution of TierExpirePoints.
-//
-// A listing may be stale, so the points are those that it has and those that later points describe.
+// expiry is one execution of TierExpirePoints. A listing may be stale, so expiry considers both the listed restore
+// points and those that later restore points describe.
 type expiry struct {
 	*task
-	points []object.PointInfo // ascending; the expired ones are removed
-	listed []pointObject      // everything but the point objects
-	seen   map[int64]bool     // the points that the listing has
+	points []object.PointInfo // ascending; deletePoints removes the expired ones
+	listed []pointObject      // all listed objects except the point objects
+	seen   map[int64]bool     // the restore points that appear in the listing
 }
 
 type pointObject struct {
@@ -33,15 +32,15 @@ func ignoreNotFound(err error) error {
 
 func (t *task) expirePoints() error {
 	x := expiry{task: t, seen: map[int64]bool{}}
-	if err := run(x.list, x.deletePoints); err != nil {
+	if err := runSteps(x.list, x.deletePoints); err != nil {
 		return err
 	}
-	// The job's Point was stored and confirmed. A later one may have been abandoned, and then does not show which
-	// objects the partial points after it need.
+	// The restore point in job.Point was stored and confirmed. A later one may have been abandoned, in which case it
+	// does not show which objects the partial restore points after it depend on.
 	if len(x.points) > 0 {
 		t.done.Point = min(x.points[0].Number, t.job.Point)
 	}
-	packs, catalogs := x.needed()
+	packs, catalogs := x.earliestNeeded()
 	for _, o := range x.listed {
 		if o.kind == object.KindCatalog && o.number < catalogs || o.kind != object.KindCatalog && o.number < packs {
 			if err := t.bucket.Delete(t.ctx, o.key); err != nil {
@@ -52,7 +51,8 @@ func (t *task) expirePoints() error {
 	return nil
 }
 
-// deletePoints deletes the expired points, oldest first, except the sources of those that remain.
+// deletePoints deletes the expired restore points, oldest first. It keeps those from which a remaining restore point
+// borrows objects.
 func (x *expiry) deletePoints() error {
 	sources := map[int64]bool{}
 	for _, p := range slices.Backward(x.points) {
@@ -67,7 +67,7 @@ func (x *expiry) deletePoints() error {
 		if p := x.points[0]; sources[p.Number] {
 			kept = append(kept, p)
 		} else if len(kept) > 0 && !x.seen[p.Number] {
-			continue // later points describe it for as long as the source stays, so it is probably deleted already
+			continue // probably already deleted: later restore points describe it for as long as the source is kept
 		} else if err := x.bucket.Delete(x.ctx, x.root.PointKey(p.Number)); err != nil {
 			return err
 		}
@@ -100,8 +100,8 @@ func insertNumber(numbers []int64, n int64) []int64 {
 	return numbers
 }
 
-// describe fills in x.points, from the newest on. It reads a point if no later one describes it, or if it is the
-// earliest that later ones describe.
+// describe fills in x.points, starting with the newest restore point. It downloads a restore point only if no later one
+// describes it, or if it is the earliest one that they describe.
 func (x *expiry) describe(numbers []int64) error {
 	known := map[int64]object.PointInfo{}
 	for len(numbers) > 0 {
@@ -121,9 +121,10 @@ func (x *expiry) describe(numbers []int64) error {
 						known[e.Number], numbers = e, insertNumber(numbers, e.Number)
 					}
 				}
-			case !unreadable(err):
+			case !isUnreadable(err):
 				return err
-			case !described && x.seen[number]: // until it expires, it may need all packs and catalogs
+			// An unreadable restore point may depend on any pack or catalog until it expires.
+			case !described && x.seen[number]:
 				info, described = object.PointInfo{}, true
 				info.Number = number
 			}
@@ -136,13 +137,13 @@ func (x *expiry) describe(numbers []int64) error {
 	return nil
 }
 
-// needed returns the earliest points whose packs and catalogs must stay.
-func (x *expiry) needed() (packs, catalogs int64) {
+// earliestNeeded returns the earliest restore points whose packs and catalogs must be kept.
+func (x *expiry) earliestNeeded() (packs, catalogs int64) {
 	started := x.job.Backup.Number
 	switch {
 	case len(x.points) == 0 && x.job.Point > started: // backup is disabled
 		return math.MaxInt64, math.MaxInt64
-	case len(x.points) == 0: // the next point may continue the packs of any abandoned one
+	case len(x.points) == 0: // the next restore point may link to the packs of any abandoned one
 		return 0, 0
 	}
 	packs, catalogs = started, started

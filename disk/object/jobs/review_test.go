@@ -10,9 +10,10 @@ import (
 	"odradek/disk/object"
 )
 
-// lostHistory is a log whose store has 50 offsets in five objects. Its metadata was copied after the first two.
+// lostHistory returns a log with 50 offsets in five objects, and a copy of its tier pointer from after the first two
+// uploads.
 func lostHistory(t *testing.T) (l *testLog, copied tier.Pointer) {
-	l = uploaded(t, 2)
+	l = newUploadedLog(t, 2)
 	copied = l.pointer
 	l.epoch++
 	l.fill(3)
@@ -21,7 +22,8 @@ func lostHistory(t *testing.T) (l *testLog, copied tier.Pointer) {
 	return l, copied
 }
 
-// restoredFrom returns a broker that has a log's batches below an offset, and an earlier pointer.
+// restoredFrom simulates a broker that was restored from a backup. It has the batches of old below end, and the given
+// earlier tier pointer.
 func restoredFrom(old *testLog, pointer tier.Pointer, end record.Offset) *testLog {
 	l := clusterOn(old.t, old.store, old.root, 13, old.runner.Keys).newLog('a', 0)
 	for _, b := range old.batches {
@@ -88,7 +90,7 @@ func TestReviewAdoptsWhatContinuesTheLog(t *testing.T) {
 			}
 			l.batches, l.next = old.batches, max(l.next, c.tierEnd)
 			l.consume(1000)
-			// Neither the log start nor any other deletion reaches the objects that were kept.
+			// Advancing the log start, expiry, purge and sweep must not delete the objects that the review kept.
 			l.pointer = l.pointer.Next().StartingAt(100)
 			l.epoch = 9
 			l.commit(l.job(contract.TierExpire))
@@ -142,10 +144,12 @@ func TestDryRunChangesNothing(t *testing.T) {
 	}
 }
 
-// TestSweepNeedsEvidence leaves an object for the offsets 10 to 19 that no manifest names.
-func TestSweepNeedsEvidence(t *testing.T) {
+// TestSweepDeletesOnlyRedundantObjects creates an unreferenced object for offsets 10 to 19, and checks when a sweep
+// deletes it.
+func TestSweepDeletesOnlyRedundantObjects(t *testing.T) {
 	for name, c := range map[string]struct {
-		other, stored, local bool // the log has other records there; they are uploaded; the sweep can read the log
+		// Other: the log has different records; stored: they are uploaded; local: the sweep can read the log.
+		other, stored, local bool
 		logStart             record.Offset
 		fence, epoch         record.Epoch
 		corrupt, deleted     bool
@@ -163,10 +167,10 @@ func TestSweepNeedsEvidence(t *testing.T) {
 		"a later leader may still commit it": {stored: true, local: true, epoch: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			old := uploaded(t, 1)
+			old := newUploadedLog(t, 1)
 			old.fill(1)
 			failed := old.job(contract.TierUpload)
-			failed.Ranges, failed.Epoch = old.closed(10), max(c.epoch, 1)
+			failed.Ranges, failed.Epoch = old.uploadableRanges(10), max(c.epoch, 1)
 			old.do(failed)
 			orphan, l := old.keys(".segment")[1], restoredFrom(old, old.pointer, 10)
 			for range 5 {
@@ -193,9 +197,9 @@ func TestSweepNeedsEvidence(t *testing.T) {
 	}
 }
 
-// Without the manifests between them, it is unknown which objects the oldest point needs.
+// If a manifest in the chain is lost, the sweep cannot determine which objects the oldest restore point depends on.
 func TestSweepWaitsForPointsAfterAManifestIsLost(t *testing.T) {
-	l := uploaded(t, 2)
+	l := newUploadedLog(t, 2)
 	point := l.takePoint(l)
 	l.pointer = l.pointer.Next().StartingAt(10)
 	l.commit(l.job(contract.TierExpire))
@@ -213,21 +217,21 @@ func TestSweepWaitsForPointsAfterAManifestIsLost(t *testing.T) {
 
 func TestFollowerSuppliesWhatTheLeaderLacks(t *testing.T) {
 	for _, from := range []record.Offset{0, 14} { // where the follower's log begins
-		l := uploaded(t, 3)
+		l := newUploadedLog(t, 3)
 		l.store.Remove(l.keys(".segment")[1])
 		confirm := l.job(contract.TierConfirm)
 		confirm.Ranges = []contract.OffsetRange{{To: 30}}
 		if done := l.do(confirm); done.Offset != 10 {
 			t.Fatalf("the offsets below %d are confirmed", done.Offset)
 		}
-		expect(t, l.audit(false, record.NoOffset), contract.TierOK, 10, 20)
+		expectResult(t, l.audit(false, record.NoOffset), contract.TierOK, 10, 20)
 		confirm.Pointer, confirm.All, confirm.Ranges[0].From = l.pointer, true, from
 		l.do(confirm)
 		if done := l.audit(false, record.NoOffset); from == 0 {
-			expect(t, done, contract.TierOK)
+			expectResult(t, done, contract.TierOK)
 			l.consume(1000)
 		} else {
-			expect(t, done, contract.TierOK, 10, 14)
+			expectResult(t, done, contract.TierOK, 10, 14)
 		}
 	}
 }
@@ -242,11 +246,11 @@ func TestOnlyAClaimAbandonsObjectsOfALostKey(t *testing.T) {
 	if done := l.try(l.job(contract.TierAudit)); !done.UnknownKey {
 		t.Fatalf("got %+v", done)
 	}
-	expect(t, l.review(claim|tier.Rekeyed, 20), contract.TierOK, 0, 20)
+	expectResult(t, l.review(claim|tier.Rekeyed, 20), contract.TierOK, 0, 20)
 	l.sweep(0)
-	l.runner.Keys = object.Keyring{{2}, {1}} // the key has turned up again
+	l.runner.Keys = object.Keyring{{2}, {1}} // the lost key has been recovered
 	l.restart()
-	expect(t, l.audit(false, record.NoOffset), contract.TierOK)
+	expectResult(t, l.audit(false, record.NoOffset), contract.TierOK)
 	if l.consume(1000); !slices.Contains(l.keys(""), objects[0]) {
 		t.Errorf("the store has %v", l.keys(""))
 	}
@@ -268,7 +272,7 @@ func diverged(t *testing.T) (l *testLog, own []string) {
 
 func TestKeptObjectsRepairNothing(t *testing.T) {
 	for _, c := range []struct {
-		manifest, segment, local bool // the first two are lost; the local log has all records
+		manifest, segment, local bool // manifest, segment: that object is lost; local: the local log has all records
 		lost                     []record.Offset
 	}{
 		{segment: true, local: true}, {segment: true, lost: []record.Offset{30, 40}},
@@ -293,7 +297,7 @@ func TestKeptObjectsRepairNothing(t *testing.T) {
 		}) {
 			t.Errorf("%+v: a restore would use %+v, %v", c, found, err)
 		}
-		if expect(t, l.audit(c.local, record.NoOffset), contract.TierOK, c.lost...); c.lost == nil {
+		if expectResult(t, l.audit(c.local, record.NoOffset), contract.TierOK, c.lost...); c.lost == nil {
 			l.consume(1000)
 		}
 	}
@@ -316,14 +320,14 @@ func TestSecondRestoreAdoptsTheLatestHistory(t *testing.T) {
 }
 
 func TestClaimIgnoresTheAbortOfARestoredCoordinator(t *testing.T) {
-	old := uploaded(t, 1)
+	old := newUploadedLog(t, 1)
 	copied := old.pointer
 	old.produce(1, 10)
-	old.end(1, true)
+	old.endTransaction(1, true)
 	old.fill(1)
 	old.upload()
 	l := restoredFrom(old, copied, 12)
-	l.end(1, false)
+	l.endTransaction(1, false)
 	if l.review(claim, 10); l.pointer.End != old.pointer.End {
 		t.Fatalf("got %+v", l.pointer)
 	}
@@ -331,7 +335,8 @@ func TestClaimIgnoresTheAbortOfARestoredCoordinator(t *testing.T) {
 	l.consume(1000)
 }
 
-// The lost history has deleted the offsets below 40. The snapshot's records stay, and the offsets in between are empty.
+// The lost history has deleted the offsets below 40. The claim keeps the records of the restored broker, and leaves the
+// offsets between them and 40 empty.
 func TestClaimBridgesWhatRetentionHasDeleted(t *testing.T) {
 	old, copied := lostHistory(t)
 	old.pointer = old.pointer.Next().StartingAt(40)
@@ -354,14 +359,14 @@ func TestClaimAdoptsWhatWasTieredAfterTheCopy(t *testing.T) {
 	l.consume(1000)
 }
 
-// A snapshot of a running broker has the owner's token, so the restored broker uploads and sweeps before the claim. The
-// snapshot has a transaction from offset 18 on, which the lost history has committed.
+// A snapshot of a running broker includes the owner token, so the restored broker uploads and sweeps before the
+// operator claims the store. In the snapshot, a transaction is open from offset 18. The lost history has committed it.
 func TestClaimAfterASnapshotOfARunningBroker(t *testing.T) {
 	for _, c := range []struct {
 		aborts, uploads bool
 		end             record.Offset
 	}{{end: 40}, {aborts: true, end: 40}, {aborts: true, uploads: true, end: 20}} {
-		old := uploaded(t, 1)
+		old := newUploadedLog(t, 1)
 		copied := old.pointer
 		for _, id := range []record.ProducerID{-1, -1, -1, -1, 1} {
 			old.produce(id, 100)
@@ -369,16 +374,16 @@ func TestClaimAfterASnapshotOfARunningBroker(t *testing.T) {
 		old.roll()
 		old.produce(1, 100)
 		l := restoredFrom(old, copied, 22)
-		old.end(1, true)
+		old.endTransaction(1, true)
 		old.produce(2, 100)
-		old.end(2, true)
+		old.endTransaction(2, true)
 		old.produce(record.NoProducer, 100)
 		old.produce(record.NoProducer, 100)
 		old.roll()
 		old.fill(1)
 		old.upload()
 		if l.epoch = 2; c.aborts {
-			l.end(1, false)
+			l.endTransaction(1, false)
 		}
 		if c.uploads {
 			l.upload()
@@ -390,7 +395,7 @@ func TestClaimAfterASnapshotOfARunningBroker(t *testing.T) {
 }
 
 func TestClaimAdoptsAfterASweep(t *testing.T) {
-	old := uploaded(t, 2)
+	old := newUploadedLog(t, 2)
 	copied := old.pointer
 	old.fill(3)
 	old.upload()

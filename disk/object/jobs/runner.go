@@ -1,6 +1,14 @@
 // Package jobs executes the core's tiered storage and backup jobs (contract.TierJob) on an object store. Production and
 // the simulator run the same code: it starts no goroutines, reads no clock, and holds no lock during a request. Start
 // reading at Runner.Do.
+//
+// The package uses these terms:
+//
+//   - A manifest lists the segment objects of one partition. The tier pointer in the cluster metadata references it.
+//   - A restore point is a consistent backup of the cluster. Its cut for a partition is the partition's end offset.
+//   - A pack holds the batches of a restore point that are not yet in segment objects.
+//   - A borrowed object belongs to the cluster from which a partition was restored, and has not been copied yet.
+//   - A claim is the operator's request that this cluster become the owner of the store.
 package jobs
 
 import (
@@ -22,7 +30,7 @@ import (
 // CacheDir is the directory of the read cache within a log directory. Apache Kafka ignores a directory of this name.
 const CacheDir = "remote-log-index-cache"
 
-// Config is what a Runner works with.
+// Config holds the dependencies and settings of a Runner.
 type Config struct {
 	Store  object.Store
 	Prefix string // prefix of all keys; empty, or it ends with a slash
@@ -48,7 +56,8 @@ const (
 	pageEntries = 1000
 )
 
-// summaryBytes holds the packs of about 100 brokers at the default intervals.
+// summaryBytes is the size of the summary cache. It is enough for the packs of about 100 brokers at the default
+// intervals.
 const summaryBytes = 16 << 20
 
 // Runner executes jobs. It is safe for concurrent use.
@@ -56,7 +65,8 @@ type Runner struct {
 	Config
 	bucket  *object.Bucket
 	sources *object.Cache // see points.Reader.Cache
-	// summaries has what the store coordinator must know about each retained point and pack, by the object's key.
+	// summaries caches, by object key, the information that the store coordinator needs about each retained restore
+	// point and pack.
 	summaries *object.Cache
 	files     fileCache
 	buffers   sync.Pool // of *[]byte, for chunks
@@ -81,8 +91,9 @@ type task struct {
 }
 
 var handlers = [...]func(*task) error{
-	contract.TierCheck: (*task).check, contract.TierOwn: (*task).own, contract.TierConflict: (*task).conflict,
-	contract.TierUpload: (*task).upload, contract.TierExpire: (*task).expire, contract.TierPurge: (*task).purge,
+	contract.TierCheck: (*task).checkOwner, contract.TierOwn: (*task).writeOwner,
+	contract.TierConflict: (*task).writeConflict,
+	contract.TierUpload:   (*task).upload, contract.TierExpire: (*task).expire, contract.TierPurge: (*task).purge,
 	contract.TierAudit: (*task).audit, contract.TierDropTopic: (*task).dropTopic,
 	contract.TierRead: (*task).read, contract.TierEvict: (*task).evict, contract.TierFindTime: (*task).findTime,
 	contract.TierLoadState: (*task).loadState,
@@ -102,7 +113,7 @@ func (r *Runner) Do(ctx context.Context, job *contract.Job) contract.Event {
 	t.partition = t.root.Partition(t.job.Stream)
 	done := contract.TierDone{Stream: t.job.Stream}
 	if err := handlers[t.job.Kind](&t); err != nil {
-		fail(&done, err)
+		setFailure(&done, err)
 	} else {
 		done, done.Stream = t.done, t.job.Stream
 	}
@@ -116,10 +127,10 @@ type localError struct {
 	damage []contract.OffsetRange
 }
 
-func fail(done *contract.TierDone, err error) {
+func setFailure(done *contract.TierDone, err error) {
 	var local *localError
 	var missing *object.Missing
-	var kept *keptPoint
+	var kept *lastCopyError
 	done.Failure, done.Reason, done.UnknownKey = contract.TierUnavailable, err.Error(), object.IsUnknownKey(err)
 	switch {
 	case errors.As(err, &local):
@@ -136,8 +147,8 @@ func fail(done *contract.TierDone, err error) {
 	}
 }
 
-// run calls the steps of a job until one fails.
-func run(steps ...func() error) error {
+// runSteps calls the steps of a job until one fails.
+func runSteps(steps ...func() error) error {
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return err

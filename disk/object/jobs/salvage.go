@@ -11,20 +11,21 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// salvage builds the manifest of a partition that borrows from a damaged point.
+// salvage builds the manifest of a partition that is restored from a damaged restore point.
 type salvage struct {
 	*edit
 	source object.Partition
 	id     stream.ID      // the stream's ID in the source
-	lost   []object.Range // losses that the restore has accepted
-	next   record.Offset  // the first offset that the entries lack
-	// oldest dates the objects without batches. Retention would otherwise move the log start under the first consumers.
+	lost   []object.Range // offset ranges whose loss the operator has accepted
+	next   record.Offset  // the first offset that the entries do not cover yet
+	// oldest is the timestamp for the empty objects that cover lost offsets. Without it, retention would advance the
+	// log start while the first consumers are reading.
 	oldest record.UnixMillis
 }
 
-// adoptRest is adopt for a damaged point. It borrows the intact objects, stores each intact chunk of a damaged object
-// as an object of its own, and covers the lost offsets with objects without batches, which consumers skip.
-func (t *task) adoptRest(p *points.Point, id stream.ID, cut *points.Partition) error {
+// adoptDamaged is like adopt, but for a damaged restore point. It borrows the intact objects and uploads each intact
+// chunk of a damaged object as a separate object. It covers the lost offsets with empty objects, which consumers skip.
+func (t *task) adoptDamaged(p *points.Point, id stream.ID, cut *points.Partition) error {
 	segments, err := p.Segments(t.ctx, id)
 	if err != nil {
 		return err
@@ -52,15 +53,15 @@ func (t *task) adoptRest(p *points.Point, id stream.ID, cut *points.Partition) e
 	return e.commit()
 }
 
-// covered reports whether all offsets of a range from next on are lost.
-func (s *salvage) covered(r object.Range) bool {
+// isAcceptedLoss reports whether all offsets of r at or above s.next are in an accepted loss.
+func (s *salvage) isAcceptedLoss(r object.Range) bool {
 	from := max(r.From, s.next)
 	return from >= r.To ||
 		slices.ContainsFunc(s.lost, func(l object.Range) bool { return l.From <= from && r.To <= l.To })
 }
 
 func (s *salvage) add(entry *object.Entry) error {
-	if s.covered(entry.Range()) {
+	if s.isAcceptedLoss(entry.Range()) {
 		return nil
 	}
 	if !slices.ContainsFunc(s.lost, func(l object.Range) bool { return l.From < entry.End && entry.Base < l.To }) {
@@ -72,7 +73,7 @@ func (s *salvage) add(entry *object.Entry) error {
 	for i := 0; err == nil && i < len(o.Footer.Chunks); i++ {
 		c := &o.Footer.Chunks[i]
 		offsets := object.Range{From: c.Base, To: c.Next}
-		if s.covered(offsets) {
+		if s.isAcceptedLoss(offsets) {
 			continue
 		}
 		var batches []byte
@@ -86,19 +87,19 @@ func (s *salvage) add(entry *object.Entry) error {
 	return err
 }
 
-// fillTo covers the offsets up to end, which must be lost.
+// fillTo uploads an empty object for the offsets up to end. It fails unless their loss has been accepted.
 func (s *salvage) fillTo(end record.Offset) error {
 	gap := object.Range{From: s.next, To: end}
 	if gap.From >= gap.To {
 		return nil
 	}
-	if !s.covered(gap) {
+	if !s.isAcceptedLoss(gap) {
 		return &object.Missing{Key: "their segment object in " + s.source.Folder(), Lost: gap, Err: object.ErrNotFound}
 	}
 	return s.put(object.Chunk{Base: gap.From, Next: gap.To, MaxTimestamp: record.NoTimestamp}, nil, nil, s.oldest)
 }
 
-// put uploads one chunk as a segment object. Its age counts from uploaded if it has no timestamp.
+// put uploads one chunk as a segment object. If the chunk has no timestamp, retention measures its age from uploaded.
 func (s *salvage) put(c object.Chunk, batches []byte, aborted []stream.AbortedTxn, uploaded record.UnixMillis) error {
 	entry, err := s.putChunk(&object.Footer{Stream: s.id, Uploaded: uploaded, Aborted: aborted,
 		Epochs: s.epochs.Entries()}, c, batches)

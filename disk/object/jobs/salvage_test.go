@@ -20,7 +20,7 @@ import (
 func transactionsOverPoints(l *testLog) (point int64) {
 	for round := range 12 {
 		if round > 0 {
-			l.end(1, round%2 == 0)
+			l.endTransaction(1, round%2 == 0)
 		}
 		l.produce(record.NoProducer, 100)
 		l.produce(1, 100)
@@ -39,8 +39,8 @@ func transactionsOverPoints(l *testLog) (point int64) {
 	return point
 }
 
-// survey returns a restore that has accepted everything that is lost.
-func (l *testLog) survey(point int64, committed ...record.ProducerID) *tier.Restore {
+// restoreAcceptingLosses returns a restore request that accepts the loss of all unreadable offsets.
+func (l *testLog) restoreAcceptingLosses(point int64, committed ...record.ProducerID) *tier.Restore {
 	l.t.Helper()
 	r := l.source(point, committed...)
 	p, err := l.reader().Open(context.Background(), l.root.Store, point)
@@ -77,8 +77,8 @@ func (l *testLog) offsetsIn(key string) object.Range {
 	return object.Range{}
 }
 
-// damages returns the ways in which an object can be damaged. Nil stands for a missing object.
-func damages(intact []byte) map[string][]byte {
+// damagedVariants returns damaged versions of an object, by name. A nil value means that the object is missing.
+func damagedVariants(intact []byte) map[string][]byte {
 	all := map[string][]byte{"missing": nil, "empty": {}, "truncated": intact[:len(intact)/2]}
 	for at := 0; at < len(intact); at += len(intact)/12 + 1 {
 		changed := slices.Clone(intact)
@@ -111,11 +111,11 @@ func TestSalvageLosesExactlyWhatItLists(t *testing.T) {
 			for _, key := range c.keys(kind) {
 				intact, _ := c.store.Bytes(key)
 				held := l.offsetsIn(key)
-				for how, data := range damages(intact) {
+				for how, data := range damagedVariants(intact) {
 					if c.store.Remove(key); data != nil {
 						c.store.Set(key, data)
 					}
-					c.t = named{t, fmt.Sprintf("%s, %s, %s: ", form, key, how)}
+					c.t = namedReporter{t, fmt.Sprintf("%s, %s, %s: ", form, key, how)}
 					l.checkSalvage(point, held)
 				}
 				c.store.Set(key, intact)
@@ -124,13 +124,13 @@ func TestSalvageLosesExactlyWhatItLists(t *testing.T) {
 	}
 }
 
-// named adds a case's name to its failure.
-type named struct {
+// namedReporter adds the name of a test case to its failure message.
+type namedReporter struct {
 	reporter
 	name string
 }
 
-func (n named) Fatalf(format string, args ...any) {
+func (n namedReporter) Fatalf(format string, args ...any) {
 	n.Helper()
 	n.reporter.Fatalf("%s%s", n.name, fmt.Sprintf(format, args...))
 }
@@ -138,7 +138,7 @@ func (n named) Fatalf(format string, args ...any) {
 // checkSalvage restores a point in which only the object with the given offsets is damaged.
 func (l *testLog) checkSalvage(point int64, held object.Range) {
 	l.restart()
-	r, all := l.survey(point, 1), l.visible(0, l.next, []record.ProducerID{1})
+	r, all := l.restoreAcceptingLosses(point, 1), l.expectedBatches(0, l.next, []record.ProducerID{1})
 	var want []string
 	for _, b := range l.batches {
 		// Apart from the object's own offsets, only a transaction whose marker it held may be lost.
@@ -150,7 +150,7 @@ func (l *testLog) checkSalvage(point int64, held object.Range) {
 			want = append(want, describeBatch(&b))
 		}
 	}
-	if got := l.restored(r, 0, 0, l.next); !slices.Equal(got, want) {
+	if got := l.restoreBatches(r, 0, 0, l.next); !slices.Equal(got, want) {
 		l.t.Fatalf("without %v, restored\n%v, want\n%v", r.Lost, got, want)
 	}
 	l.checkBorrowed(r)
@@ -192,7 +192,7 @@ func (l *testLog) checkBorrowed(r *tier.Restore) {
 			}
 		}
 	}
-	all := l.visible(0, l.next, nil)
+	all := l.expectedBatches(0, l.next, nil)
 	for _, b := range l.batches {
 		if b.BaseOffset < l.pointer.End && !isLost(r, b.BaseOffset) && slices.Contains(all, describeBatch(&b)) {
 			want = append(want, describeBatch(&b))
@@ -213,7 +213,7 @@ func TestVerifyFindsEveryObjectWithAnUnknownKey(t *testing.T) {
 	l.purge(point)
 	for _, key := range slices.Concat(c.keys(".segment"), c.keys(".page"), c.keys(".pack"), c.keys(".catalog")) {
 		intact, _ := c.store.Bytes(key)
-		foreign := damages(intact)["another key"]
+		foreign := damagedVariants(intact)["another key"]
 		if (*object.Header)(intact).Tail() > 0 { // with the size that a listing expects
 			foreign = append(foreign[:object.HeaderSize], intact[object.HeaderSize:]...)
 		}

@@ -8,13 +8,14 @@ import (
 	"odradek/disk/object"
 )
 
-// A job that reads many objects ends after this many objects or bytes, so that the core can pace it.
+// A job that reads many objects ends after this many objects or bytes, so that the core can limit its rate.
 const (
 	objectsPerJob = 64
 	bytesPerJob   = 64 << 20
 )
 
-// scrub skips the objects that are known to be damaged, which each audit reads anyway.
+// scrub reads and verifies segment objects. It skips those that are known to be damaged, because every audit reads
+// them.
 func (t *task) scrub() error {
 	index, err := t.index()
 	if err != nil {
@@ -37,7 +38,7 @@ func (t *task) scrub() error {
 	return nil
 }
 
-// countKeys reads the headers of one page of the listing.
+// countKeys counts objects by encryption key. It reads the object headers for one page of the listing.
 func (t *task) countKeys() error {
 	page, more, err := t.Store.List(t.ctx, t.root.Key(), t.job.Cursor, false)
 	for i := 0; err == nil && i < len(page); i++ {

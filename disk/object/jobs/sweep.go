@@ -8,26 +8,27 @@ import (
 	"odradek/disk/object"
 )
 
-// sweep deletes unknown objects. Most are left by uploads whose pointer was never committed. But the metadata may be
-// older than the store, so being unknown is not enough. See contract.TierSweep for the evidence that an object needs.
+// sweep deletes unknown objects, which are objects that no manifest references. Most of them come from uploads whose
+// tier pointer was never committed. However, the metadata may be older than the store, so an unknown object can hold
+// the only copy of its records. contract.TierSweep lists the conditions under which an object may be deleted.
 func (t *task) sweep() error {
 	a := t.newAuditor()
-	if err := run(a.listOwn, a.readManifest, a.readPages, a.findOrphans); err != nil {
+	if err := runSteps(a.listPartition, a.readManifest, a.readPages, a.findOrphans); err != nil {
 		return err
 	}
 	if a.rebuilt || a.lostPages {
 		return &object.Missing{Key: "the manifest in " + t.partition.Folder(), Err: object.ErrNotFound}
 	}
-	// A later leader may be about to commit its objects.
-	swept := slices.DeleteFunc(slices.Clone(a.orphans), func(n object.Name) bool { return n.Epoch > t.job.Epoch })
-	accounted, err := a.accountsForPoints(swept)
-	if t.done.Audit.Deferred = !accounted; accounted && err == nil {
-		err = a.deleteSegments(swept)
+	// Skip the objects of later leader epochs, because that leader may be about to commit them.
+	candidates := slices.DeleteFunc(slices.Clone(a.orphans), func(n object.Name) bool { return n.Epoch > t.job.Epoch })
+	chainComplete, err := a.manifestsReachOldestPoint(candidates)
+	if t.done.Audit.Deferred = !chainComplete; chainComplete && err == nil {
+		err = a.deleteSegments(candidates)
 	}
-	// Manifests and pages have no records, but a review needs them to adopt the segment objects that remain.
-	remain := slices.ContainsFunc(a.orphans, func(n object.Name) bool { return n.Kind == object.KindSegment })
-	for _, name := range swept {
-		if err == nil && accounted && name.Kind != object.KindSegment && (!remain || t.job.All) {
+	// Manifests and pages contain no records, but a review needs them to adopt any remaining segment objects.
+	segmentsRemain := slices.ContainsFunc(a.orphans, func(n object.Name) bool { return n.Kind == object.KindSegment })
+	for _, name := range candidates {
+		if err == nil && chainComplete && name.Kind != object.KindSegment && (!segmentsRemain || t.job.All) {
 			err = a.deleteOrphan(name)
 		}
 	}
@@ -36,14 +37,14 @@ func (t *task) sweep() error {
 }
 
 func (a *auditor) deleteSegments(names []object.Name) error {
-	parted := false // The histories have diverged, so the kept objects that follow need no download.
+	diverged := false // once the histories have diverged, later fenced objects are kept without a download
 	for _, name := range names {
-		kept := name.Epoch < a.job.Pointer.Fence && record.Offset(name.Number) >= a.job.Pointer.LogStart
-		if name.Kind != object.KindSegment || kept && parted {
+		fenced := name.Epoch < a.job.Pointer.Fence && record.Offset(name.Number) >= a.job.Pointer.LogStart
+		if name.Kind != object.KindSegment || fenced && diverged {
 			continue
 		}
-		dispensable, err := a.dispensable(name)
-		if parted = parted || kept && !dispensable; dispensable {
+		deletable, err := a.canDelete(name)
+		if diverged = diverged || fenced && !deletable; deletable {
 			err = a.deleteOrphan(name)
 		}
 		if err != nil {
@@ -59,10 +60,10 @@ func (a *auditor) deleteOrphan(name object.Name) error {
 	return a.bucket.Delete(a.ctx, a.partition.Key(name))
 }
 
-// accountsForPoints reports whether the chain of manifests reaches back to the oldest restore point. Only then do the
-// pending deletions name everything that the points need.
-func (a *auditor) accountsForPoints(swept []object.Name) (bool, error) {
-	if a.job.Point == 0 || len(swept) == 0 {
+// manifestsReachOldestPoint reports whether the chain of manifests reaches back to the oldest restore point. Only in
+// that case do the manifests and their pending deletions list every object that the restore points depend on.
+func (a *auditor) manifestsReachOldestPoint(candidates []object.Name) (bool, error) {
+	if a.job.Point == 0 || len(candidates) == 0 {
 		return true, nil
 	}
 	point, err := a.points(a.Prefix).Open(a.ctx, a.job.Store, a.job.Point)
@@ -87,14 +88,14 @@ func (a *auditor) accountsForPoints(swept []object.Name) (bool, error) {
 }
 
 func ignoreUnreadable(err error) error {
-	if unreadable(err) {
+	if isUnreadable(err) {
 		return nil
 	}
 	return err
 }
 
-// dispensable reports whether each batch of an unknown object has another copy, or was deleted on purpose.
-func (a *auditor) dispensable(name object.Name) (bool, error) {
+// canDelete reports whether each batch of an unknown object has another copy or was deleted intentionally.
+func (a *auditor) canDelete(name object.Name) (bool, error) {
 	if a.job.All {
 		return true, nil
 	}

@@ -22,7 +22,7 @@ import (
 	"odradek/disk/segment/sharejobs"
 )
 
-func uploaded(t *testing.T, segments int) *testLog {
+func newUploadedLog(t *testing.T, segments int) *testLog {
 	l := newCluster(t, 13, nil).newLog('a', 0)
 	l.fill(segments)
 	l.upload()
@@ -36,7 +36,7 @@ func lostOffsets(done *contract.TierDone) (offsets []record.Offset) {
 	return offsets
 }
 
-func expect(t *testing.T, done *contract.TierDone, failure contract.TierFailure, lost ...record.Offset) {
+func expectResult(t *testing.T, done *contract.TierDone, failure contract.TierFailure, lost ...record.Offset) {
 	t.Helper()
 	if done.Failure != failure || !slices.Equal(lostOffsets(done), lost) {
 		t.Fatalf("got %+v, want the failure %d and the lost offsets %v", done, failure, lost)
@@ -58,7 +58,7 @@ func TestOwnerAndConflict(t *testing.T) {
 		c.faulty = !step.job.All // a claim survives a failed deletion
 		if c.do(step.job); step.job.All {
 			c.do(contract.TierJob{Kind: contract.TierConflict})
-			c.store.during = func(verb string) {
+			c.store.onRequest = func(verb string) {
 				if verb == "DELETE" {
 					c.store.failAt = 1
 				}
@@ -78,7 +78,7 @@ func TestRequestsAndMemoryOfTiering(t *testing.T) {
 	l.fill(3)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	requests := c.counted(l.upload)
+	requests := c.countRequests(l.upload)
 	l.consume(1000)
 	if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > 200<<10 {
 		t.Errorf("three small segments need %d bytes", after.TotalAlloc-before.TotalAlloc)
@@ -94,7 +94,7 @@ func TestRequestsAndMemoryOfTiering(t *testing.T) {
 	l.pointer = l.pointer.Next().StartingAt(30)
 	l.upload()
 	c.restart()
-	requests = c.counted(func() { l.consume(5000) })
+	requests = c.countRequests(func() { l.consume(5000) })
 	if int64(c.store.downloaded) > l.pointer.Bytes*101/100 || requests["GET"] != 2+7 {
 		t.Errorf("reading %d bytes downloads %d with %v", l.pointer.Bytes, c.store.downloaded, requests)
 	}
@@ -105,10 +105,10 @@ func TestUploadFindsAnyLocalDamage(t *testing.T) {
 	l := newCluster(t, 13, nil).newLog('a', 0)
 	l.fill(2)
 	job := l.job(contract.TierUpload)
-	job.Ranges = l.closed(0)
+	job.Ranges = l.uploadableRanges(0)
 	size := int64(l.batches[0].Size)
 	for pos := range 5 * size {
-		if within := pos % size; within >= 12 && within < 16 { // nothing covers the leader epoch
+		if within := pos % size; within >= 12 && within < 16 { // no checksum covers the leader epoch
 			continue
 		}
 		_ = l.disk.Flip(path, pos, 1)
@@ -133,13 +133,13 @@ func TestUploadNoticesAChangedLog(t *testing.T) {
 		l := newCluster(t, 13, nil).newLog('a', 0)
 		l.fill(1)
 		job := l.job(contract.TierUpload)
-		job.Ranges = l.closed(0)
-		l.store.during = func(string) {
+		job.Ranges = l.uploadableRanges(0)
+		l.store.onRequest = func(string) {
 			ops[0].Stream = l.id
 			l.write(ops[0])
 		}
-		expect(t, l.try(job), contract.TierLocalError)
-		expect(t, l.try(job), contract.TierLocalError)
+		expectResult(t, l.try(job), contract.TierLocalError)
+		expectResult(t, l.try(job), contract.TierLocalError)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestUploadRebuildsTheProducerSnapshot(t *testing.T) {
 			m.roll()
 		}
 		for id := range record.ProducerID(3) {
-			m.end(id, false)
+			m.endTransaction(id, false)
 		}
 		_ = m.disk.Flip("a-0/"+formats.SnapshotName(lost[0]), 20, 1)
 		for _, at := range lost[1:] {
@@ -168,18 +168,18 @@ func TestUploadRebuildsTheProducerSnapshot(t *testing.T) {
 }
 
 func TestUploadAfterAGap(t *testing.T) {
-	l := uploaded(t, 1)
+	l := newUploadedLog(t, 1)
 	l.fill(2)
 	job := l.job(contract.TierUpload)
-	job.Ranges = l.closed(20)
+	job.Ranges = l.uploadableRanges(20)
 	if l.commit(job); l.pointer.Damaged != 10 || l.pointer.End != 30 {
 		t.Fatalf("got %+v", l.pointer)
 	}
 	_, done := l.read(15)
-	expect(t, done, contract.TierMissing, 10, 20)
+	expectResult(t, done, contract.TierMissing, 10, 20)
 	job = l.job(contract.TierFindTime)
 	job.Before, job.Offset = 1025, 30
-	expect(t, l.try(job), contract.TierMissing, 10, 20)
+	expectResult(t, l.try(job), contract.TierMissing, 10, 20)
 	l.pointer = l.pointer.Next().StartingAt(20)
 	if l.commit(l.job(contract.TierExpire)); l.pointer.Damaged != 0 {
 		t.Errorf("got %+v", l.pointer)
@@ -190,7 +190,7 @@ func TestUploadAfterAGap(t *testing.T) {
 }
 
 func TestExpireBySize(t *testing.T) {
-	l := uploaded(t, 7)
+	l := newUploadedLog(t, 7)
 	job, size := l.job(contract.TierExpire), l.pointer.Bytes/7
 	job.Excess = 4*size - 1
 	want := tier.Oldest{End: 40, Bytes: size, Time: 1039}
@@ -211,10 +211,10 @@ func TestExpireBySize(t *testing.T) {
 
 // The core commits a manifest under a later number if the log start has moved during the job.
 func TestPurgeOfARenumberedManifest(t *testing.T) {
-	l := uploaded(t, 1)
+	l := newUploadedLog(t, 1)
 	l.fill(1)
 	job := l.job(contract.TierUpload)
-	job.Ranges = l.closed(10)
+	job.Ranges = l.uploadableRanges(10)
 	next := l.do(job).Pointer
 	l.pointer = l.pointer.Next()
 	l.purge(0)
@@ -224,7 +224,8 @@ func TestPurgeOfARenumberedManifest(t *testing.T) {
 	}
 	l.fill(1)
 	l.upload()
-	if requests := l.counted(func() { l.purge(0) }); !maps.Equal(requests, map[string]int{"GET": 1, "DELETE": 1}) {
+	if requests := l.countRequests(func() { l.purge(0) }); !maps.Equal(requests,
+		map[string]int{"GET": 1, "DELETE": 1}) {
 		t.Errorf("the next purge makes the requests %v", requests)
 	}
 }
@@ -234,7 +235,7 @@ func TestBackupRestartsAfterDivergence(t *testing.T) {
 		l := newCluster(t, 0, nil).newLog('a', 0)
 		l.fill(3)
 		job := l.job(contract.TierUpload)
-		job.Ranges, job.Epochs = l.closed(0)[:2], []stream.EpochStart{{Epoch: 0}}
+		job.Ranges, job.Epochs = l.uploadableRanges(0)[:2], []stream.EpochStart{{Epoch: 0}}
 		l.commit(job)
 		job = l.job(contract.TierExpire)
 		job.All = true
@@ -246,7 +247,7 @@ func TestBackupRestartsAfterDivergence(t *testing.T) {
 }
 
 func TestAuditUploadsAGapBySegment(t *testing.T) {
-	l := uploaded(t, 3)
+	l := newUploadedLog(t, 3)
 	for _, key := range l.keys("") {
 		l.store.Remove(key)
 	}
@@ -260,16 +261,16 @@ func TestAuditUploadsAGapBySegment(t *testing.T) {
 }
 
 func TestReadRetriesCorruptDownloads(t *testing.T) {
-	l := uploaded(t, 1)
-	l.store.flips = 2
+	l := newUploadedLog(t, 1)
+	l.store.corruptDownloads = 2
 	l.consume(100)
-	l.store.flips = 3
+	l.store.corruptDownloads = 3
 	_, done := l.read(0)
-	expect(t, done, contract.TierMissing, 0, 10)
+	expectResult(t, done, contract.TierMissing, 0, 10)
 }
 
 func TestAuditMarksAndClearsDamage(t *testing.T) {
-	l := uploaded(t, 5)
+	l := newUploadedLog(t, 5)
 	keys := l.keys(".segment")
 	gone, _ := l.store.Bytes(keys[0])
 	intact, _ := l.store.Bytes(keys[2])
@@ -277,17 +278,17 @@ func TestAuditMarksAndClearsDamage(t *testing.T) {
 	corrupt[100]++
 	l.store.Remove(keys[0])
 	l.store.Set(keys[2], corrupt)
-	expect(t, l.audit(false, record.NoOffset), contract.TierOK, 0, 10)
-	expect(t, l.audit(false, 25), contract.TierOK, 0, 10, 20, 30)
+	expectResult(t, l.audit(false, record.NoOffset), contract.TierOK, 0, 10)
+	expectResult(t, l.audit(false, 25), contract.TierOK, 0, 10, 20, 30)
 	done := l.audit(false, record.NoOffset)
-	if expect(t, done, contract.TierOK, 0, 10, 20, 30); done.Pointer.Sequence != 0 || l.pointer.Damaged != 20 {
+	if expectResult(t, done, contract.TierOK, 0, 10, 20, 30); done.Pointer.Sequence != 0 || l.pointer.Damaged != 20 {
 		t.Fatalf("got %+v after %+v", done.Pointer, l.pointer)
 	}
 	_, done = l.read(29)
-	expect(t, done, contract.TierMissing, 20, 30)
+	expectResult(t, done, contract.TierMissing, 20, 30)
 	l.store.Set(keys[0], gone)
 	l.store.Set(keys[2], intact)
-	expect(t, l.audit(false, record.NoOffset), contract.TierOK)
+	expectResult(t, l.audit(false, record.NoOffset), contract.TierOK)
 	l.consume(1000)
 }
 
@@ -295,7 +296,7 @@ func TestAuditRebuildsALostManifest(t *testing.T) {
 	l := newCluster(t, 13, nil).newLog('a', 0)
 	l.fill(1)
 	stale := l.job(contract.TierUpload) // of a leader whose log has diverged
-	stale.Ranges, stale.Epochs, stale.Pointer.Sequence = l.closed(0), []stream.EpochStart{{Epoch: 0}}, 9
+	stale.Ranges, stale.Epochs, stale.Pointer.Sequence = l.uploadableRanges(0), []stream.EpochStart{{Epoch: 0}}, 9
 	l.do(stale)
 	orphan := l.keys(".segment")[0]
 	l.fill(4)
@@ -304,11 +305,11 @@ func TestAuditRebuildsALostManifest(t *testing.T) {
 	l.store.Remove(l.root.Partition(l.id).Key(object.ManifestName(want.Manifest)))
 	l.restart()
 	_, done := l.read(0)
-	expect(t, done, contract.TierMissing)
+	expectResult(t, done, contract.TierMissing)
 	l.store.stale = true
-	expect(t, l.audit(false, record.NoOffset), contract.TierOK, 0, 50)
+	expectResult(t, l.audit(false, record.NoOffset), contract.TierOK, 0, 50)
 	l.store.stale = false
-	expect(t, l.audit(false, record.NoOffset), contract.TierOK)
+	expectResult(t, l.audit(false, record.NoOffset), contract.TierOK)
 	want.Sequence, want.Manifest = l.pointer.Sequence, l.pointer.Manifest
 	if l.consume(1000); l.pointer != want || slices.Contains(l.store.Keys(), orphan) {
 		t.Errorf("got %+v and %v, want %+v", l.pointer, l.store.Keys(), want)
@@ -316,10 +317,10 @@ func TestAuditRebuildsALostManifest(t *testing.T) {
 }
 
 func TestAuditSparesLaterEpochs(t *testing.T) {
-	l := uploaded(t, 1)
+	l := newUploadedLog(t, 1)
 	l.fill(1)
 	job := l.job(contract.TierUpload)
-	job.Ranges, job.Epoch = l.closed(10), 2
+	job.Ranges, job.Epoch = l.uploadableRanges(10), 2
 	l.do(job)
 	if done := l.audit(false, record.NoOffset); done.Count != 0 {
 		t.Fatalf("deleted %d objects", done.Count)
@@ -330,7 +331,8 @@ func TestAuditSparesLaterEpochs(t *testing.T) {
 	}
 }
 
-// The new version of the lost object may lack a tombstone for a value in the old version of an earlier one.
+// The new version of the lost object may lack the tombstone for a value that the old version of an earlier object still
+// contains.
 func TestRepairOfACompactedLogReplacesEarlierObjects(t *testing.T) {
 	old := newCluster(t, 13, nil).newLog('a', 0)
 	old.pointer.Tiered = false
@@ -346,18 +348,18 @@ func TestRepairOfACompactedLogReplacesEarlierObjects(t *testing.T) {
 	}
 	l.roll()
 	l.pointer, l.count = old.pointer, old.count
-	expect(t, l.audit(true, record.NoOffset), contract.TierOK)
+	expectResult(t, l.audit(true, record.NoOffset), contract.TierOK)
 	l.consume(1000)
 }
 
 func TestCacheFiles(t *testing.T) {
-	l := uploaded(t, 1)
+	l := newUploadedLog(t, 1)
 	fs := l.disk.Mount()
 	_ = fs.Mkdir(CacheDir)
 	_, _ = fs.Create(CacheDir + "/stale")
 	l.disk.SetQuota(l.disk.Used() + 10)
 	_, done := l.read(0)
-	expect(t, done, contract.TierLocalError)
+	expectResult(t, done, contract.TierLocalError)
 	if names, _ := fs.List(CacheDir); len(names) > 0 {
 		t.Fatalf("the cache has %v", names)
 	}
@@ -385,8 +387,8 @@ func TestCacheAnswersLikeTheLog(t *testing.T) {
 	for i := range 30 {
 		l.produce(record.ProducerID(i%3-1), 300*i)
 		if i%10 == 9 {
-			l.end(0, false)
-			l.end(1, true)
+			l.endTransaction(0, false)
+			l.endTransaction(1, true)
 		}
 	}
 	l.roll()
@@ -462,16 +464,16 @@ func BenchmarkUpload(b *testing.B) {
 	l.runner.Store = discard{}
 	l.restart()
 	job := l.job(contract.TierUpload)
-	job.Ranges = l.closed(0)
+	job.Ranges = l.uploadableRanges(0)
 	b.ReportAllocs()
 	for b.Loop() {
 		b.SetBytes(l.do(job).Bytes)
 	}
 }
 
-// Timestamps need not rise, so the lost object can have the latest one.
+// Timestamps are not monotonic, so the lost object can have the latest timestamp.
 func TestRetentionWaitsForTheAgeOfLostObjects(t *testing.T) {
-	l := uploaded(t, 3)
+	l := newUploadedLog(t, 3)
 	l.pointer.MaxTimestamp = 5000
 	l.store.Remove(l.keys(".segment")[0])
 	for _, key := range l.keys(".manifest") {

@@ -10,7 +10,8 @@ import (
 	"odradek/disk/object"
 )
 
-// trim removes deleted records from the first object. They would otherwise stay until all its records have expired.
+// trim rewrites the first object without the records below the log start. They would otherwise stay in the store until
+// the whole object has expired.
 func (t *task) trim() error {
 	e, err := t.edit()
 	if err != nil {
@@ -45,14 +46,14 @@ func (t *task) putTrimmed(old *object.Entry, start record.Offset) (object.Entry,
 		return *old, err
 	}
 	f := *source.Footer
-	b := &trimmed{task: t, source: source, from: f.Chunks[object.FindChunk(f.Chunks, start):], start: start}
+	b := &trimmedBody{task: t, source: source, chunks: f.Chunks[object.FindChunk(f.Chunks, start):], start: start}
 	first, err := b.batches(0)
 	if err != nil {
 		return *old, err
 	}
 	epochs := stream.NewEpochs(f.Epochs)
 	epochs.StartAt(start)
-	f.Base, f.Sequence, f.Epochs, f.Chunks = start, t.job.Pointer.Sequence+1, epochs.Entries(), slices.Clone(b.from)
+	f.Base, f.Sequence, f.Epochs, f.Chunks = start, t.job.Pointer.Sequence+1, epochs.Entries(), slices.Clone(b.chunks)
 	f.Chunks[0].Base, f.Chunks[0].Bytes, f.Chunks[0].CRC = start, int64(len(first)), record.Checksum(first)
 	tail := int64(object.HeaderSize)
 	for i := range f.Chunks {
@@ -72,11 +73,11 @@ func (t *task) putTrimmed(old *object.Entry, start record.Offset) (object.Entry,
 	return entry, err
 }
 
-// trimmed is the body of such a copy. It downloads one chunk at a time.
-type trimmed struct {
+// trimmedBody is the upload body for putTrimmed. It downloads one chunk at a time.
+type trimmedBody struct {
 	*task
 	source   *object.Opened[object.Footer]
-	from     []object.Chunk // chunks of the source
+	chunks   []object.Chunk // chunks of the source
 	start    record.Offset
 	envelope *object.Envelope
 	tail     []byte
@@ -89,9 +90,9 @@ type trimmed struct {
 	next   int // index of the next chunk in from
 }
 
-// batches returns those of a chunk that the copy keeps.
-func (b *trimmed) batches(i int) ([]byte, error) {
-	if err := b.download(b.source, &b.from[i], &b.buffer); err != nil {
+// batches downloads chunk i and returns its batches at or above the start offset.
+func (b *trimmedBody) batches(i int) ([]byte, error) {
+	if err := b.download(b.source, &b.chunks[i], &b.buffer); err != nil {
 		return nil, err
 	}
 	skip := 0
@@ -102,7 +103,7 @@ func (b *trimmed) batches(i int) ([]byte, error) {
 }
 
 // ReadAt implements io.ReaderAt. Reading backwards starts again from the beginning.
-func (b *trimmed) ReadAt(p []byte, off int64) (n int, err error) {
+func (b *trimmedBody) ReadAt(p []byte, off int64) (n int, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if off < b.at {
@@ -112,10 +113,10 @@ func (b *trimmed) ReadAt(p []byte, off int64) (n int, err error) {
 		if skip := off + int64(n) - b.at; skip < int64(len(b.window)) {
 			n += copy(p[n:], b.window[skip:])
 			continue
-		} else if b.next > len(b.from) {
+		} else if b.next > len(b.chunks) {
 			return n, io.EOF
 		}
-		if b.at, b.window = b.at+int64(len(b.window)), b.tail; b.next < len(b.from) {
+		if b.at, b.window = b.at+int64(len(b.window)), b.tail; b.next < len(b.chunks) {
 			if b.window, b.err = b.batches(b.next); b.err == nil {
 				b.window = b.envelope.Seal(b.window, b.at)
 			}
@@ -126,7 +127,7 @@ func (b *trimmed) ReadAt(p []byte, off int64) (n int, err error) {
 }
 
 // close returns the error of a failed download.
-func (b *trimmed) close() error {
+func (b *trimmedBody) close() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	err := b.err

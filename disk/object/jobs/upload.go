@@ -49,7 +49,7 @@ func (e *edit) restart() error {
 	return nil
 }
 
-// extend moves the tier end, and takes the epochs of the new offsets from those of the local log.
+// extend advances the end of the tiered log, and copies the leader epochs of the new offsets from the local log.
 func (e *edit) extend(end record.Offset, local []stream.EpochStart) {
 	known := e.pointer.End
 	if e.epochs.Latest() == record.NoEpoch {
@@ -80,13 +80,13 @@ func (t *task) putSegment(r object.Range) (object.Entry, error) {
 		if f.Aborted, err = v.Aborted(r.From, r.To); err != nil {
 			return err
 		}
-		f.Producers, err = producers(v, r.To)
+		f.Producers, err = producerSnapshot(v, r.To)
 		return err
 	}); err != nil {
 		return object.Entry{}, err
 	}
 	name := object.Name{Kind: object.KindSegment, Epoch: t.job.Epoch, Number: int64(r.From), Random: t.random(0)}
-	header, size, err := t.stream(t.partition.Key(name), object.KindSegment, pieces, func() []byte {
+	header, size, err := t.uploadPieces(t.partition.Key(name), object.KindSegment, pieces, func() []byte {
 		f.Chunks = f.Chunks[:0]
 		for _, p := range pieces {
 			f.Chunks = append(f.Chunks, p.chunks...)

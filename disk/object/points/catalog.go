@@ -53,7 +53,7 @@ func NewCatalog(img *image.Image, streams []stream.ID) (*object.Catalog, error) 
 	}
 	catalog, level := new(object.Catalog), img.Feature(image.MetadataVersion)
 	for r := range img.Records() {
-		if r = cataloged(img, r, included); r == nil {
+		if r = catalogRecord(img, r, included); r == nil {
 			continue
 		}
 		value, err := image.AppendRecord(nil, r, image.VersionFor(r, level))
@@ -65,8 +65,8 @@ func NewCatalog(img *image.Image, streams []stream.ID) (*object.Catalog, error) 
 	return catalog, nil
 }
 
-// cataloged returns what a catalog keeps of a record, or nil.
-func cataloged(img *image.Image, r image.Record, included map[record.UUID]bool) image.Record {
+// catalogRecord returns the form in which a catalog stores a metadata record, or nil if the catalog omits it.
+func catalogRecord(img *image.Image, r image.Record, included map[record.UUID]bool) image.Record {
 	keep := false
 	switch r := r.(type) {
 	case *image.TopicRecord:

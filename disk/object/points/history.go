@@ -10,22 +10,22 @@ import (
 	"odradek/disk/object"
 )
 
-// History is the listing of a store's points.
+// History lists the restore points of a store.
 type History struct {
 	Numbers []int64 // ascending
-	Damaged []int64 // ascending: the points that lacked records when they were stored
-	// Forks are the ranges of points that are not ancestors of the newest history, latest first. The cluster has left
-	// them because its metadata was restored, or a clone has written them.
+	Damaged []int64 // ascending: the restore points that lacked records when they were stored
+	// Forks are the ranges of restore points that are not part of the newest history, latest first. Either the cluster
+	// abandoned them when its metadata was restored, or a clone of the cluster wrote them.
 	Forks []Fork
 
 	reader *Reader
 	store  record.UUID
 }
 
-// Fork is the points above After up to Last.
+// Fork is the range of restore points from After+1 to Last.
 type Fork struct{ After, Last int64 }
 
-// History lists the points of a store, and downloads none.
+// History lists the restore points of a store without downloading them.
 func (r *Reader) History(ctx context.Context, store record.UUID) (*History, error) {
 	h, root := &History{reader: r, store: store}, object.Root{Prefix: r.Prefix, Store: store}
 	var forks []Fork
@@ -43,7 +43,8 @@ func (r *Reader) History(ctx context.Context, store record.UUID) (*History, erro
 		return true, nil
 	})
 	for _, f := range slices.Backward(forks) {
-		// A history that was left may itself have left points to which the cluster has returned.
+		// Ignore a fork that an abandoned history recorded, because the cluster may have returned to those restore
+		// points.
 		if !h.Abandoned(f.Last+1) && !h.Abandoned(f.Last) {
 			h.Forks = append(h.Forks, f)
 		}
@@ -56,17 +57,18 @@ func (h *History) Abandoned(number int64) bool {
 	return slices.ContainsFunc(h.Forks, func(f Fork) bool { return f.After < number && number <= f.Last })
 }
 
-// Describe returns the points up to a number, oldest first. It begins with the newest, and ends with the first for
-// which enough is true. It downloads only those that no later point describes.
+// Describe returns the restore points with numbers up to upTo, oldest first. It searches from the newest one backwards,
+// and stops at the first one for which enough returns true. It downloads only the restore points that no later one
+// describes.
 //
-// A point that is corrupt is listed as partial, with the time NoTimestamp. So is one whose key is not configured, if a
-// later point is readable.
+// A corrupt restore point is listed as partial, with the time NoTimestamp. The same applies to one whose encryption key
+// is not configured, provided that a later one is readable.
 func (h *History) Describe(ctx context.Context, upTo int64, enough func(tier.Stored) bool) (list []tier.Stored,
 	err error) {
 	known, readable := map[int64]tier.Stored{}, false
 	for i, number := range slices.Backward(h.Numbers) {
 		stored, described := known[number]
-		// Of the points that a later one describes, the earliest one describes the most.
+		// Download the earliest restore point that a later one describes, because it describes further ones.
 		_, continued := known[h.Numbers[max(i-1, 0)]]
 		if number > upTo {
 			continue

@@ -38,7 +38,7 @@ func (p *Point) RecoverCatalog(ctx context.Context) (*image.Image, error) {
 			img, err = replay(catalog)
 		}
 		if err == nil {
-			r.take(img)
+			r.addTopicsFrom(img)
 		} else if !Damaged(err) {
 			return nil, err
 		}
@@ -60,14 +60,14 @@ func (p *Point) RecoverCatalog(ctx context.Context) (*image.Image, error) {
 const defaultReplicas = 3
 
 type recovery struct {
-	partitions     map[record.UUID]int // of the point's topics
+	partitions     map[record.UUID]int // partition count of each topic in the restore point
 	unnamed        []record.UUID
 	records        []image.Record
 	nextProducerID record.ProducerID
 }
 
-// take adds the unnamed topics that a catalog has.
-func (r *recovery) take(img *image.Image) {
+// addTopicsFrom adds the topics in r.unnamed that the catalog img describes.
+func (r *recovery) addTopicsFrom(img *image.Image) {
 	names := map[string]bool{}
 	r.nextProducerID = max(r.nextProducerID, img.NextProducerID())
 	r.unnamed = slices.DeleteFunc(r.unnamed, func(id record.UUID) bool {

@@ -8,8 +8,8 @@ import (
 	"odradek/disk/object"
 )
 
-// Oldest returns about the time from which retention counts the age of a partition's first records. That is
-// NoTimestamp if the partition is empty, or if its records have no timestamps.
+// Oldest returns the approximate time from which retention measures the age of a partition's first records. It returns
+// NoTimestamp if the partition is empty or its records have no timestamps.
 func (p *Point) Oldest(ctx context.Context, id stream.ID) (record.UnixMillis, error) {
 	c, err := p.cut(id)
 	switch {

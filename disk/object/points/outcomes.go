@@ -10,11 +10,10 @@ import (
 	"odradek/disk/segment/formats"
 )
 
-// plan is what reading a partition needs, apart from its manifest.
-//
-// The footers record how the transactions ended whose markers are below settled. For the others, the plan has all
-// markers from there to the cut.
-type plan struct {
+// readPlan holds the information, other than the manifest, that is needed to read a partition. For transactions whose
+// markers are below settled, the segment footers record the outcome. For the other transactions, the plan holds all
+// markers from settled to the cut.
+type readPlan struct {
 	*tail
 	segments *Segments // nil unless the point is salvaged
 	settled  record.Offset
@@ -26,14 +25,14 @@ func (p *Point) planKey(c *object.PointCut) string {
 }
 
 // plan returns the plan of a partition, from the cache if possible.
-func (p *Point) plan(ctx context.Context, c *object.PointCut) (*plan, error) {
+func (p *Point) plan(ctx context.Context, c *object.PointCut) (*readPlan, error) {
 	const runBytes, markerBytes, entryBytes = 100, 32, 150
-	return cached(p.reader, p.planKey(c), func() (*plan, int, error) {
+	return cached(p.reader, p.planKey(c), func() (*readPlan, int, error) {
 		t, err := p.tail(ctx, c)
 		if err != nil {
 			return nil, 0, err
 		}
-		pl := &plan{tail: t, settled: t.start, open: map[record.ProducerID]record.Offset{}}
+		pl := &readPlan{tail: t, settled: t.start, open: map[record.ProducerID]record.Offset{}}
 		size := len(t.runs) * runBytes
 		if t.start > c.LogStart && p.salvage {
 			if pl.segments, err = p.Segments(ctx, c.Stream); err != nil {
@@ -41,9 +40,9 @@ func (p *Point) plan(ctx context.Context, c *object.PointCut) (*plan, error) {
 			}
 			size += len(pl.segments.Entries) * entryBytes
 		}
-		// Without the open transactions, the footers decide all outcomes below settled.
+		// If the open transactions cannot be determined, the footers decide all outcomes below settled.
 		if t.start > c.LogStart {
-			if err := p.settle(ctx, c, pl); err != nil && !(p.salvage && Damaged(err)) {
+			if err := p.findOpenTransactions(ctx, c, pl); err != nil && !(p.salvage && Damaged(err)) {
 				return nil, 0, err
 			}
 		}
@@ -53,11 +52,12 @@ func (p *Point) plan(ctx context.Context, c *object.PointCut) (*plan, error) {
 	})
 }
 
-// settle finds the transactions that are open at the end of the last segment object that is entirely below the cut.
-func (p *Point) settle(ctx context.Context, c *object.PointCut, pl *plan) error {
+// findOpenTransactions finds the transactions that are open at the end of the last segment object that is entirely
+// below the cut.
+func (p *Point) findOpenTransactions(ctx context.Context, c *object.PointCut, pl *readPlan) error {
 	if c.Pointer.End <= c.End {
-		// The leader had durable markers below the cut for all these objects. If an unclean election has removed one
-		// since, only the footer still has the right outcome.
+		// When the leader uploaded these objects, all their transactions had durable markers below the cut. If an
+		// unclean election has since removed a marker, only the footer still has the correct outcome.
 		return nil
 	}
 	entry, o, _, err := p.segmentAt(ctx, c, pl, pl.start-1)
@@ -84,7 +84,7 @@ func (p *Point) settle(ctx context.Context, c *object.PointCut, pl *plan) error 
 }
 
 // addMarkers reads the markers of a segment object.
-func (p *Point) addMarkers(ctx context.Context, pl *plan, o *object.Opened[object.Footer]) (err error) {
+func (p *Point) addMarkers(ctx context.Context, pl *readPlan, o *object.Opened[object.Footer]) (err error) {
 	var data []byte
 	for i := range o.Footer.Chunks {
 		c := &o.Footer.Chunks[i]
@@ -104,11 +104,11 @@ func (p *Point) addMarkers(ctx context.Context, pl *plan, o *object.Opened[objec
 	return nil
 }
 
-// outcome reports whether a transactional batch is committed. An error means that damage has made that unknown.
+// outcome reports whether a transactional batch is committed. It returns an error if damage makes the outcome unknown.
 type outcome func(*record.Batch) (bool, error)
 
 // committedInTail returns the outcome of a transaction that has no marker below settled.
-func (r *reading) committedInTail(b *record.Batch) (bool, error) {
+func (r *readCall) committedInTail(b *record.Batch) (bool, error) {
 	markers, end := r.plan.markers, r.cut.End
 	i, _ := slices.BinarySearchFunc(markers, object.Marker{Producer: b.ProducerID, Offset: b.NextOffset()},
 		compareMarkers)
@@ -116,7 +116,8 @@ func (r *reading) committedInTail(b *record.Batch) (bool, error) {
 	if ended {
 		end = markers[i].Offset
 	}
-	// If the transaction has ended in a hole, the next marker and the coordinator's decision belong to a later one.
+	// If the transaction ended in a range of lost offsets, the next marker and the coordinator's decision belong to a
+	// later transaction.
 	for _, hole := range r.plan.holes {
 		if max(hole.From, b.NextOffset()) < min(hole.To, end) {
 			return false, fmt.Errorf("the outcome of their transaction is unknown: %w", hole.Err)
@@ -132,7 +133,7 @@ func (r *reading) committedInTail(b *record.Batch) (bool, error) {
 }
 
 // outcomes returns the outcomes of the batches in a chunk of a segment object.
-func (r *reading) outcomes(e *object.Entry, f *object.Footer, c *object.Chunk) outcome {
+func (r *readCall) outcomes(e *object.Entry, f *object.Footer, c *object.Chunk) outcome {
 	aborted := map[record.ProducerID][]object.Range{}
 	for _, a := range f.AbortedIn(c) {
 		aborted[a.Producer] = append(aborted[a.Producer], object.Range{From: a.First, To: a.Last})

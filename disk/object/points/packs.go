@@ -17,7 +17,7 @@ import (
 // active partitions each, and for the plans of the partitions that are being read.
 const CacheBytes = 128 << 20
 
-// cache returns the cache for what the reader knows about packs and partitions.
+// cache returns the cache for pack indexes and read plans.
 func (r *Reader) cache() *object.Cache {
 	if r.Cache != nil {
 		return r.Cache
@@ -25,7 +25,7 @@ func (r *Reader) cache() *object.Cache {
 	return r.Bucket.Cache
 }
 
-// cached returns an item of the reader's cache. If it is not there, load returns it with its size.
+// cached returns an item from the reader's cache. On a cache miss it calls load, which returns the item and its size.
 func cached[T any](r *Reader, key string, load func() (*T, int, error)) (*T, error) {
 	cache := r.cache()
 	if v, ok := cache.Get(key).(*T); ok {
@@ -89,8 +89,8 @@ func (p *Point) pack(ctx context.Context, name tier.Pack) (*pack, error) {
 	})
 }
 
-// head looks up a partition in the directory of a pack. The entry must name a link in the pack of the given point.
-// It returns the zero value if the pack has no such entry, or is damaged.
+// head looks up a partition in the directory of a pack. The entry must reference a link in the pack of the given
+// restore point. head returns the zero value if the pack has no such entry or is damaged.
 func (p *Point) head(ctx context.Context, name tier.Pack, id stream.ID, point int64) (object.Head, error) {
 	const headBytes = 56
 	d, err := cached(p.reader, p.Root.PackKey(name)+"#directory", func() (d *object.Directory, _ int, err error) {
@@ -113,7 +113,8 @@ func (p *Point) head(ctx context.Context, name tier.Pack, id stream.ID, point in
 	return head, nil
 }
 
-// index is the partitions that have batches in a pack. It keeps their links encoded, which takes a fifth of the memory.
+// index lists the partitions that have batches in a pack. It keeps their links encoded, which takes a fifth of the
+// memory.
 type index struct {
 	files   []file
 	entries []indexEntry // by stream
@@ -145,16 +146,16 @@ func (p *Point) index(ctx context.Context, k *pack) (*index, error) {
 	})
 }
 
-// linked is a partition's link with the objects that its runs name.
-type linked struct {
+// resolvedLink is a partition's link together with the objects that its runs reference.
+type resolvedLink struct {
 	*object.Link
 	files  []file
 	oldest record.UnixMillis // NoTimestamp unless the link comes from an index
 }
 
-// link returns the batches that a pack has of a partition. at is the place of the link, or zero if that is unknown.
-// The index takes the place of a link that does not exist or is corrupt.
-func (p *Point) link(ctx context.Context, name tier.Pack, id stream.ID, at object.Span) (linked, error) {
+// link returns the description of a partition's batches in a pack. at is the position of the link, or zero if that is
+// unknown. If the link does not exist or is corrupt, link reads the pack's index instead.
+func (p *Point) link(ctx context.Context, name tier.Pack, id stream.ID, at object.Span) (resolvedLink, error) {
 	k, err := p.pack(ctx, name)
 	if err == nil && k.summary != nil && at == (object.Span{}) {
 		var head object.Head
@@ -162,29 +163,29 @@ func (p *Point) link(ctx context.Context, name tier.Pack, id stream.ID, at objec
 		at = head.Link
 	}
 	if err != nil {
-		return linked{}, err
+		return resolvedLink{}, err
 	}
 	if k.summary != nil && at != (object.Span{}) {
 		link, err := object.ReadBlock[object.Link](ctx, p.reader.Bucket, k.key, k.envelope, at, id)
 		if !object.IsMissing(err) {
-			return linked{link, k.files, record.NoTimestamp}, err
+			return resolvedLink{link, k.files, record.NoTimestamp}, err
 		}
 	}
 	x, err := p.index(ctx, k)
 	if err != nil {
-		return linked{}, err
+		return resolvedLink{}, err
 	}
 	i, ok := slices.BinarySearchFunc(x.entries, id, func(e indexEntry, id stream.ID) int {
 		return formats.CompareIDs(e.stream, id)
 	})
 	if !ok {
-		return linked{}, &object.Missing{Key: k.key, Err: object.Corrupt("it lacks these offsets")}
+		return resolvedLink{}, &object.Missing{Key: k.key, Err: object.Corrupt("it lacks these offsets")}
 	}
 	e, link := &x.entries[i], new(object.Link)
-	return linked{link, x.files, e.oldest}, object.Decode(x.links[e.from:e.to], link)
+	return resolvedLink{link, x.files, e.oldest}, object.Decode(x.links[e.from:e.to], link)
 }
 
-// listing is the packs and catalogs of a store, oldest first.
+// listing holds the packs and catalogs of a store, oldest first.
 type listing struct {
 	packs    []tier.Pack
 	catalogs []string

@@ -21,7 +21,7 @@ type Reader struct {
 	Bucket *object.Bucket
 	Prefix string // empty, or it ends with a slash
 
-	// Cache holds what the reader knows about packs and partitions. If it is nil, the reader uses that of Bucket.
+	// Cache holds pack indexes and read plans. If it is nil, the reader uses the cache of Bucket.
 	Cache *object.Cache
 	// Limits scales how much one Read returns.
 	Limits limit.Scale
@@ -79,16 +79,17 @@ func (r *Reader) Open(ctx context.Context, store record.UUID, number int64) (*Po
 	return &Point{Stored: content.Stored, Root: root, reader: r, content: content}, nil
 }
 
-// Partition is what a point has of one partition: the offsets from LogStart up to, but not including, End.
+// Partition describes one partition of a restore point. It contains the offsets from LogStart up to, but not including,
+// End.
 type Partition struct {
 	LogStart, End record.Offset
 	Pointer       tier.Pointer
 	Epoch         record.Epoch // the leader epoch at the cut
 	Bytes         int64        // an estimate, including Pointer.Bytes
-	Carried       bool         // the cut is that of an earlier point
+	Carried       bool         // the partition's data was carried over from an earlier restore point
 }
 
-// Streams returns the partitions that the point has, by topic ID and index.
+// Streams returns the partitions of the restore point, sorted by topic ID and index.
 func (p *Point) Streams() []stream.ID {
 	ids := make([]stream.ID, len(p.content.Cuts))
 	for i := range ids {
@@ -114,8 +115,8 @@ func (p *Point) cut(id stream.ID) (*object.PointCut, error) {
 	return nil, &object.Missing{Key: "its cut", Err: object.ErrNotFound}
 }
 
-// describe adds the point and the partition to an error.
-func (p *Point) describe(id stream.ID, err error) error {
+// wrapError adds the restore point and the partition to an error.
+func (p *Point) wrapError(id stream.ID, err error) error {
 	if err == nil {
 		return nil
 	}

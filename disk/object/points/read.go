@@ -18,12 +18,12 @@ const (
 	readChunks = 512
 )
 
-// Read returns about one chunk of a partition from an offset on, and the offset that follows it. At the cut it returns
-// nothing.
+// Read returns about one chunk of a partition's batches, starting at from, and the offset that follows them. At the cut
+// (the partition's end offset in the restore point) it returns no batches.
 //
-// The batches are consecutive. They begin exactly at from, or below it if that is the log start. They have no
-// producer IDs. Batches without records stand for aborted transactions, markers and offsets that compaction has
-// removed. A transaction that has no marker below the cut counts as committed if its producer is in committed.
+// The batches are consecutive and have no producer IDs. The first one begins exactly at from, or may begin below it if
+// from is the log start. Empty batches replace aborted transactions, markers and offsets that compaction has removed. A
+// transaction that has no marker below the cut counts as committed if its producer is in committed.
 func (p *Point) Read(ctx context.Context, id stream.ID, from record.Offset,
 	committed []record.ProducerID) (batches []byte, next record.Offset, err error) {
 	piece, err := p.ReadRest(ctx, id, from, Salvage{Committed: committed})
@@ -36,8 +36,9 @@ func (p *Point) Read(ctx context.Context, id stream.ID, from record.Offset,
 	return piece.Batches, piece.Next, nil
 }
 
-// Salvaging returns the same point for reading what is left of it. It replaces damaged manifests and pages with
-// listings, follows a chain of packs across a lost one, and reports what ReadRest cannot read instead of failing.
+// Salvaging returns a copy of the restore point that reads whatever is still intact. The copy uses listings in place of
+// damaged manifests and pages, and skips lost packs in a chain. Its ReadRest method reports unreadable offsets instead
+// of failing.
 func (p *Point) Salvaging() *Point {
 	salvaged := *p
 	salvaged.salvage = true
@@ -48,7 +49,8 @@ func (p *Point) Salvaging() *Point {
 type Salvage struct {
 	Committed []record.ProducerID // as for Read
 	Skip      []object.Range      // offsets that become gaps, whether they are readable or not; ascending
-	// Undecided is why Committed may be incomplete, or nil. The other open transactions then count as lost.
+	// Undecided is the reason why Committed may be incomplete, or nil. If it is set, the open transactions that are not
+	// in Committed count as lost.
 	Undecided error
 }
 
@@ -75,16 +77,16 @@ type Piece struct {
 	Lost []Loss
 }
 
-// ReadRest is Read for a point that may be damaged. See Salvaging.
+// ReadRest is like Read, but for a restore point that may be damaged. See Salvaging.
 func (p *Point) ReadRest(ctx context.Context, id stream.ID, from record.Offset, s Salvage) (Piece, error) {
 	c, err := p.cut(id)
 	if err == nil && (from < c.LogStart || from > c.End) {
 		err = fmt.Errorf("offset %d is not between the log start %d and the cut %d", from, c.LogStart, c.End)
 	}
 	if err != nil || from == c.End {
-		return Piece{Next: from}, p.describe(id, err)
+		return Piece{Next: from}, p.wrapError(id, err)
 	}
-	r := reading{Point: p, Salvage: s, cut: c, next: from, written: from}
+	r := readCall{Point: p, Salvage: s, cut: c, next: from, written: from}
 	if r.plan, err = p.plan(ctx, c); err == nil {
 		err = r.read(ctx)
 	}
@@ -92,37 +94,37 @@ func (p *Point) ReadRest(ctx context.Context, id stream.ID, from record.Offset, 
 		p.reader.cache().Forget(p.planKey(c))
 	}
 	if err != nil {
-		return Piece{Next: from}, p.describe(id, err)
+		return Piece{Next: from}, p.wrapError(id, err)
 	}
 	r.fillTo(r.next)
 	return Piece{r.out, r.next, r.lost}, nil
 }
 
-// Unaccepted returns an error for the first of some losses, or nil if there is none. The next read then examines the
-// partition's objects again, because the operator may put them back.
+// Unaccepted returns an error for the first loss in lost, or nil if lost is empty. After an error, the next read
+// examines the partition's objects again, because the operator may have restored them.
 func (p *Point) Unaccepted(id stream.ID, lost []Loss) error {
 	if len(lost) == 0 {
 		return nil
 	}
 	p.reader.cache().Forget(p.planKey(p.content.Cut(id)))
-	return p.describe(id, fmt.Errorf("cannot read offsets %d to %d: %w", lost[0].From, lost[0].To-1, lost[0].Err))
+	return p.wrapError(id, fmt.Errorf("cannot read offsets %d to %d: %w", lost[0].From, lost[0].To-1, lost[0].Err))
 }
 
-// reading is one call of ReadRest.
-type reading struct {
+// readCall holds the state of one call of ReadRest.
+type readCall struct {
 	*Point
 	Salvage
 	cut  *object.PointCut
-	plan *plan
+	plan *readPlan
 
 	next    record.Offset // the first offset that has not been read
-	written record.Offset // the first offset that out lacks
+	written record.Offset // the first offset that out does not cover yet
 	out     []byte
 	buffer  []byte
 	lost    []Loss
 }
 
-func (r *reading) read(ctx context.Context) (err error) {
+func (r *readCall) read(ctx context.Context) (err error) {
 	chunks := max(4, r.reader.Limits.Of(readChunks))
 	for n := 0; r.next < r.cut.End && len(r.out) < readBytes && n < chunks; n++ {
 		skip, end, before := r.skipFrom(r.next), record.Offset(0), *r
@@ -151,7 +153,7 @@ func (r *reading) read(ctx context.Context) (err error) {
 }
 
 // skipFrom returns the first range to skip that ends after an offset, or else an empty range at the cut.
-func (r *reading) skipFrom(offset record.Offset) object.Range {
+func (r *readCall) skipFrom(offset record.Offset) object.Range {
 	if i := sort.Search(len(r.Skip), func(i int) bool { return r.Skip[i].To > offset }); i < len(r.Skip) {
 		return r.Skip[i]
 	}
@@ -159,7 +161,7 @@ func (r *reading) skipFrom(offset record.Offset) object.Range {
 }
 
 // fromSegment reads one chunk. After an error, the offsets up to end are unreadable.
-func (r *reading) fromSegment(ctx context.Context) (end record.Offset, err error) {
+func (r *readCall) fromSegment(ctx context.Context) (end record.Offset, err error) {
 	entry, o, end, err := r.segmentAt(ctx, r.cut, r.plan, r.next)
 	if err != nil {
 		return end, err
@@ -172,8 +174,8 @@ func (r *reading) fromSegment(ctx context.Context) (end record.Offset, err error
 	return chunk.Next, r.rewrite(chunk, r.outcomes(entry, o.Footer, chunk))
 }
 
-// fromPack is fromSegment for the offsets in packs.
-func (r *reading) fromPack(ctx context.Context) (end record.Offset, err error) {
+// fromPack is like fromSegment, but for offsets that are stored in packs.
+func (r *readCall) fromPack(ctx context.Context) (end record.Offset, err error) {
 	bucket, runs := r.reader.Bucket, r.plan.runs
 	i := sort.Search(len(runs), func(i int) bool { return runs[i].To > r.next })
 	if i == len(runs) || runs[i].From > r.next {
@@ -199,7 +201,7 @@ func (r *reading) fromPack(ctx context.Context) (end record.Offset, err error) {
 }
 
 // keeps reports whether a restore keeps a batch.
-func (r *reading) keeps(b *record.Batch, committed outcome) bool {
+func (r *readCall) keeps(b *record.Batch, committed outcome) bool {
 	last := b.LastOffset()
 	if last < r.next || b.Count == 0 || b.Control() || last < r.cut.End && r.skipFrom(last).From <= last {
 		return false
@@ -215,7 +217,7 @@ func (r *reading) keeps(b *record.Batch, committed outcome) bool {
 }
 
 // rewrite appends the batches of the chunk in the buffer that a restore keeps.
-func (r *reading) rewrite(chunk *object.Chunk, committed outcome) error {
+func (r *readCall) rewrite(chunk *object.Chunk, committed outcome) error {
 	it := record.StoredBatches(r.buffer)
 	for it.Next() {
 		b := it.Batch
@@ -242,7 +244,7 @@ func (r *reading) rewrite(chunk *object.Chunk, committed outcome) error {
 }
 
 // upgrade converts a legacy message to an uncompressed batch.
-func (r *reading) upgrade(b *record.Batch) error {
+func (r *readCall) upgrade(b *record.Batch) error {
 	if !b.Legacy {
 		return nil
 	}
@@ -256,7 +258,7 @@ func (r *reading) upgrade(b *record.Batch) error {
 	return err
 }
 
-func (r *reading) add(b *record.Batch) {
+func (r *readCall) add(b *record.Batch) {
 	const posAttributesLow = 22
 	if b.Idempotent() || b.Attributes&record.AttrTransactional != 0 {
 		b.Data[posAttributesLow] &^= byte(record.AttrTransactional)
@@ -269,6 +271,6 @@ func (r *reading) add(b *record.Batch) {
 	r.out, r.next, r.written = append(r.out, b.Data...), b.NextOffset(), b.NextOffset()
 }
 
-func (r *reading) fillTo(offset record.Offset) {
+func (r *readCall) fillTo(offset record.Offset) {
 	r.out = object.AppendGap(r.out, object.Range{From: r.written, To: offset}, r.cut.Epoch)
 }

@@ -12,7 +12,7 @@ import (
 	"odradek/disk/object"
 )
 
-// Segments is the segment objects of a partition, as far as they can be found.
+// Segments lists the segment objects of a partition that could be found.
 type Segments struct {
 	Entries []object.Entry      // ascending. Their objects may be damaged too
 	Epochs  []stream.EpochStart // none if the manifest is lost
@@ -50,9 +50,10 @@ func (p *Point) Segments(ctx context.Context, id stream.ID) (*Segments, error) {
 	return s, nil
 }
 
-// recoverEntries appends the objects of a source that fall into a gap. It ignores uploads after the cut, whose records
-// compaction may have removed. Where objects overlap, the latest upload wins. If an earlier leader has stored other
-// records there, its later objects may belong to another history too, so they are not used.
+// recoverEntries lists the objects of source, and appends those that fall into a gap. It ignores objects that were
+// uploaded after the cut, because compaction may have removed records from them. If objects overlap, it prefers the
+// latest upload. If an earlier leader stored different records at those offsets, that leader's later objects may also
+// belong to another history, so recoverEntries does not use them.
 func (p *Point) recoverEntries(ctx context.Context, s *Segments, c *object.PointCut, source object.Origin,
 	gap Loss) error {
 	var found []candidate
@@ -89,10 +90,10 @@ func (p *Point) recoverEntries(ctx context.Context, s *Segments, c *object.Point
 		}
 	}
 	for _, x := range found {
-		parted := slices.ContainsFunc(replaced, func(y candidate) bool {
+		diverged := slices.ContainsFunc(replaced, func(y candidate) bool {
 			return x.Epoch == y.Epoch && x.Base >= y.Base
 		})
-		if i := s.after(x.Base); !parted && (i == len(s.Entries) || s.Entries[i].Base >= x.End) {
+		if i := s.indexAfter(x.Base); !diverged && (i == len(s.Entries) || s.Entries[i].Base >= x.End) {
 			s.Entries = slices.Insert(s.Entries, i, x.Entry)
 		}
 	}
@@ -132,15 +133,15 @@ func ignoreDamage(err error) error {
 	return err
 }
 
-// after returns the index of the first entry that ends after an offset.
-func (s *Segments) after(offset record.Offset) int {
+// indexAfter returns the index of the first entry that ends after an offset.
+func (s *Segments) indexAfter(offset record.Offset) int {
 	return sort.Search(len(s.Entries), func(i int) bool { return s.Entries[i].End > offset })
 }
 
-// find returns the entry that holds an offset. Otherwise it returns why there is none, and the offset of the next
-// entry, which is at most end.
+// find returns the entry that contains an offset. If there is none, it returns an error with the cause, and the base
+// offset of the next entry, limited to end.
 func (s *Segments) find(offset, end record.Offset) (*object.Entry, record.Offset, error) {
-	if i := s.after(offset); i < len(s.Entries) && s.Entries[i].Base <= offset {
+	if i := s.indexAfter(offset); i < len(s.Entries) && s.Entries[i].Base <= offset {
 		return &s.Entries[i], s.Entries[i].End, nil
 	} else if i < len(s.Entries) {
 		end = min(end, s.Entries[i].Base)
@@ -155,7 +156,8 @@ func (s *Segments) find(offset, end record.Offset) (*object.Entry, record.Offset
 }
 
 // segmentAt returns the object that holds an offset. After an error, the offsets up to end are unreadable.
-func (p *Point) segmentAt(ctx context.Context, c *object.PointCut, pl *plan, offset record.Offset) (entry *object.Entry,
+func (p *Point) segmentAt(ctx context.Context, c *object.PointCut, pl *readPlan,
+	offset record.Offset) (entry *object.Entry,
 	o *object.Opened[object.Footer], end record.Offset, err error) {
 	bucket, place := p.reader.Bucket, p.Root.Partition(c.Stream)
 	if pl.segments != nil {

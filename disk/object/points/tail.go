@@ -11,24 +11,24 @@ import (
 	"odradek/disk/object"
 )
 
-// run is consecutive offsets in one object of a pack.
+// run is a range of consecutive offsets in one object of a pack.
 type run struct {
 	object.Range
 	*file
 	chunks []object.Chunk
 }
 
-// tail is the offsets of a partition that packs hold.
+// tail describes the last offsets of a partition, which are stored in packs.
 type tail struct {
 	start   record.Offset // the lower offsets are in segment objects
 	runs    []run         // ascending; they may overlap
-	packs   []*file       // whose runs are all in parts
+	packs   []*file       // the packs that store their runs in separate parts
 	markers []object.Marker
 	holes   []Loss            // the offsets whose runs and markers are unknown; none unless the point is salvaged
-	oldest  record.UnixMillis // see linked
+	oldest  record.UnixMillis // see resolvedLink.oldest
 }
 
-// ObjectsEnd returns the offset from which on the partition's batches are in packs, and not in segment objects.
+// ObjectsEnd returns the offset at which the partition's segment objects end. Later batches are stored in packs.
 func (p *Partition) ObjectsEnd() record.Offset { return objectsEnd(&p.Pointer, p.LogStart, p.End) }
 
 func objectsEnd(pointer *tier.Pointer, logStart, end record.Offset) record.Offset {
@@ -55,7 +55,7 @@ func (p *Point) tail(ctx context.Context, c *object.PointCut) (*tail, error) {
 	}
 	head, err := p.head(ctx, c.Pack, c.Stream, pack.Point)
 	for at := head.Link; err == nil && end > t.start; {
-		var l linked
+		var l resolvedLink
 		if l, err = p.checkedLink(ctx, pack, c, at, object.Range{From: t.start, To: end}); err == nil {
 			t.add(l, end)
 			pack, at, end = l.Previous, l.Before, min(end, l.From)
@@ -72,11 +72,11 @@ func (p *Point) tail(ctx context.Context, c *object.PointCut) (*tail, error) {
 	return t, err
 }
 
-// checkedLink returns a partition's link in a pack, which must have the end of the wanted offsets.
+// checkedLink returns a partition's link in a pack. It fails unless the link reaches the end of the wanted range.
 func (p *Point) checkedLink(ctx context.Context, pack tier.Pack, c *object.PointCut, at object.Span,
-	wanted object.Range) (linked, error) {
+	wanted object.Range) (resolvedLink, error) {
 	if pack == (tier.Pack{}) {
-		return linked{}, &object.Missing{Key: "their pack", Err: object.ErrNotFound}
+		return resolvedLink{}, &object.Missing{Key: "their pack", Err: object.ErrNotFound}
 	}
 	l, err := p.link(ctx, pack, c.Stream, at)
 	if err == nil && (l.To < wanted.To || l.Previous.Point >= pack.Point ||
@@ -86,8 +86,8 @@ func (p *Point) checkedLink(ctx context.Context, pack tier.Pack, c *object.Point
 	return l, err
 }
 
-// add enters the offsets of a link that lie below end.
-func (t *tail) add(l linked, end record.Offset) {
+// add adds the offsets of a link that are below end.
+func (t *tail) add(l resolvedLink, end record.Offset) {
 	for _, r := range slices.Backward(l.Runs) {
 		if r.To > t.start && r.From < end {
 			t.runs = append(t.runs, run{r.Range, &l.files[r.Part], r.Chunks})
@@ -101,9 +101,9 @@ func (t *tail) add(l linked, end record.Offset) {
 	}
 }
 
-// packBefore finds the pack that continues a chain below a lost one, and the offset at which its batches end. That is 0
-// if there is none. One leader writes a whole chain, so every pack of that broker with the same leader epoch has the
-// same records, even if its point was abandoned.
+// packBefore finds the pack that precedes a lost pack in a chain, and the offset at which its batches end. The offset
+// is 0 if there is no such pack. One leader writes a whole chain, so all packs of that broker with the same leader
+// epoch have the same records, even if their restore point was abandoned.
 func (p *Point) packBefore(ctx context.Context, lost tier.Pack, c *object.PointCut) (tier.Pack, record.Offset, error) {
 	l, err := p.listing(ctx)
 	if err != nil {

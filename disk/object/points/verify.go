@@ -16,12 +16,12 @@ import (
 // per line, and Damaged is true for it.
 func (p *Point) Verify(ctx context.Context, streams []stream.ID) error {
 	v := verifier{Point: p, parts: map[string]error{}, chains: map[tier.Pack]*chain{}}
-	if _, err := p.Catalog(ctx); !v.note(err) {
+	if _, err := p.Catalog(ctx); !v.recordDamage(err) {
 		return err
 	}
 	for _, id := range streams {
 		v.id, v.listed, v.sizes = id, map[string]bool{}, map[string]int64{}
-		if err := p.describe(id, v.partition(ctx)); !v.note(err) {
+		if err := p.wrapError(id, v.partition(ctx)); !v.recordDamage(err) {
 			return err
 		}
 	}
@@ -39,8 +39,9 @@ type verifier struct {
 	sizes  map[string]int64
 }
 
-// note records a damaged object. It returns false for any other error, which ends the verification.
-func (v *verifier) note(err error) bool {
+// recordDamage records the error for a damaged object. It returns false for any other error, which ends the
+// verification.
+func (v *verifier) recordDamage(err error) bool {
 	if Damaged(err) {
 		v.problems = append(v.problems, err)
 	}
@@ -52,7 +53,7 @@ func (v *verifier) partition(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := v.segments(ctx, c); !v.note(v.describe(v.id, err)) {
+	if err := v.segments(ctx, c); !v.recordDamage(v.wrapError(v.id, err)) {
 		return err
 	}
 	if intact, err := v.packsIntact(ctx, c); intact || err != nil {
@@ -66,7 +67,7 @@ func (v *verifier) partition(ctx context.Context) error {
 		t.runs = append(t.runs, run{file: f})
 	}
 	for i := range t.runs {
-		if err := v.file(ctx, t.runs[i].file, t.runs[i].Range); !v.note(v.describe(v.id, err)) {
+		if err := v.checkFileSize(ctx, t.runs[i].file, t.runs[i].Range); !v.recordDamage(v.wrapError(v.id, err)) {
 			return err
 		}
 	}
@@ -94,7 +95,7 @@ func (v *verifier) segments(ctx context.Context, c *object.PointCut) error {
 		for i := 0; i < len(entries) && at < end; i++ {
 			e := &entries[i]
 			if v.gap(at, min(e.Base, end)); e.Base < end {
-				if err := v.segment(ctx, index, e); !v.note(v.describe(v.id, err)) {
+				if err := v.segment(ctx, index, e); !v.recordDamage(v.wrapError(v.id, err)) {
 					return err
 				}
 			}
@@ -106,13 +107,14 @@ func (v *verifier) segments(ctx context.Context, c *object.PointCut) error {
 
 func (v *verifier) gap(from, to record.Offset) {
 	if from < to {
-		v.note(v.describe(v.id, &object.Missing{Key: "their segment object", Lost: object.Range{From: from, To: to},
-			Err: object.ErrNotFound}))
+		v.recordDamage(v.wrapError(v.id,
+			&object.Missing{Key: "their segment object", Lost: object.Range{From: from, To: to},
+				Err: object.ErrNotFound}))
 	}
 }
 
-// segment checks one object. A listing may be stale, so only a GET shows that the object is missing. An object that an
-// audit has found damaged is read whole, because it may have been put back since.
+// segment checks one object. A listing may be stale, so segment confirms with a GET request that the object is missing.
+// It reads the whole object if an audit has marked it as damaged, because the operator may have restored it since.
 func (v *verifier) segment(ctx context.Context, index *object.Index, e *object.Entry) error {
 	place := index.Partition.At(e.Source)
 	if dir := place.Folder(); !v.listed[dir] {
@@ -134,14 +136,14 @@ func (v *verifier) segment(ctx context.Context, index *object.Index, e *object.E
 	return index.Bucket.Check(ctx, index.Partition, e, damaged)
 }
 
-// chain is the progress of checking one broker's packs, newest first.
+// chain tracks the progress of checking one broker's packs, newest first.
 type chain struct {
-	since int64     // all packs from this point on are intact
+	since int64     // the packs of this and all later restore points are intact
 	next  tier.Pack // zero if the chain has ended, or is broken
 }
 
-// packsIntact reports whether all of the leader's packs since the first that a cut needs are intact. That takes a few
-// small requests for each pack, however many partitions it has.
+// packsIntact reports whether all of the leader's packs are intact, starting with the first one that a cut depends on.
+// The check takes a few small requests per pack, regardless of the number of partitions.
 func (v *verifier) packsIntact(ctx context.Context, c *object.PointCut) (bool, error) {
 	if objectsEnd(&c.Pointer, c.LogStart, c.End) >= c.End {
 		return true, nil
@@ -154,7 +156,7 @@ func (v *verifier) packsIntact(ctx context.Context, c *object.PointCut) (bool, e
 	for x.since > c.Since && x.next != (tier.Pack{}) {
 		k, err := v.pack(ctx, x.next)
 		for i := 0; err == nil && i < len(k.files); i++ {
-			err = v.file(ctx, &k.files[i], object.Range{})
+			err = v.checkFileSize(ctx, &k.files[i], object.Range{})
 		}
 		if x.next = (tier.Pack{}); err != nil || k.summary == nil {
 			return false, ignoreDamage(err)
@@ -166,8 +168,8 @@ func (v *verifier) packsIntact(ctx context.Context, c *object.PointCut) (bool, e
 	return x.since <= c.Since && newestPack(c) != tier.Pack{}, nil
 }
 
-// file checks that an object of a pack has its last byte.
-func (v *verifier) file(ctx context.Context, f *file, offsets object.Range) error {
+// checkFileSize checks the size of an object of a pack by reading its last byte.
+func (v *verifier) checkFileSize(ctx context.Context, f *file, offsets object.Range) error {
 	err, checked := v.parts[f.key]
 	if !checked {
 		var last []byte

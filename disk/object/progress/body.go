@@ -21,7 +21,8 @@ type Body struct {
 	err       error
 }
 
-// Pace waits until an upload may send some of the bytes that it wants to, and returns their number, at least 1.
+// Pace blocks until the rate limit allows an upload to send data. It returns the number of bytes allowed, from 1 to
+// want.
 type Pace func(ctx context.Context, want int) (int, error)
 
 type paceKey struct{}

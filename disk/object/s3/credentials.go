@@ -35,28 +35,29 @@ func newProvider(mode, region string) (provider, error) {
 	}
 	switch mode {
 	case "", "env":
-		if err := require("env", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"); err != nil {
+		if err := requireVariables("env", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"); err != nil {
 			return nil, err
 		}
 		return &credentials.Static{Value: credentials.Value{AccessKeyID: os.Getenv("AWS_ACCESS_KEY_ID"),
 			SecretAccessKey: os.Getenv("AWS_SECRET_ACCESS_KEY"), SessionToken: os.Getenv("AWS_SESSION_TOKEN"),
 			SignerType: credentials.SignatureV4}}, nil
 	case "web-identity":
-		return webIdentity(region)
+		return webIdentityProvider(region)
 	case "container":
-		return container()
+		return containerProvider()
 	case "instance":
 		if strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true") {
 			return nil, errors.New("credentials=instance needs the instance metadata service, but " +
 				"AWS_EC2_METADATA_DISABLED is true: unset the variable, or choose other credentials")
 		}
-		return instance(cmp.Or(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), credentials.DefaultIAMRoleEndpoint))
+		return instanceProvider(cmp.Or(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"),
+			credentials.DefaultIAMRoleEndpoint))
 	}
 	return nil, fmt.Errorf("credentials=%s is not supported: use env, file:PATH, web-identity, container or instance",
 		mode)
 }
 
-func require(mode string, variables ...string) error {
+func requireVariables(mode string, variables ...string) error {
 	for _, name := range variables {
 		if os.Getenv(name) == "" {
 			return fmt.Errorf("credentials=%s needs the environment variable %s: set it, or choose other "+
@@ -66,8 +67,8 @@ func require(mode string, variables ...string) error {
 	return nil
 }
 
-// exclude rejects variables with which the IAM provider would use another source than the configured one.
-func exclude(mode string, variables ...string) error {
+// rejectVariables rejects variables with which the IAM provider would use another source than the configured one.
+func rejectVariables(mode string, variables ...string) error {
 	for _, name := range variables {
 		if os.Getenv(name) != "" {
 			return fmt.Errorf("credentials=%s conflicts with the environment variable %s: unset it, or choose the "+
@@ -77,8 +78,8 @@ func exclude(mode string, variables ...string) error {
 	return nil
 }
 
-func webIdentity(region string) (provider, error) {
-	if err := require("web-identity", tokenFileVariable, "AWS_ROLE_ARN"); err != nil {
+func webIdentityProvider(region string) (provider, error) {
+	if err := requireVariables("web-identity", tokenFileVariable, "AWS_ROLE_ARN"); err != nil {
 		return nil, err
 	}
 	path := os.Getenv(tokenFileVariable)
@@ -93,23 +94,24 @@ func webIdentity(region string) (provider, error) {
 	}, nil
 }
 
-// container always sets the provider's Endpoint, without which it would fall back to the instance metadata service.
-func container() (provider, error) {
+// containerProvider always sets the provider's Endpoint, without which it would fall back to the instance metadata
+// service.
+func containerProvider() (provider, error) {
 	endpoint := os.Getenv(fullURIVariable)
 	if relative := os.Getenv(relativeURIVariable); relative != "" {
 		endpoint = credentials.DefaultECSRoleEndpoint + relative
 	}
 	if endpoint == "" {
-		return nil, require("container", relativeURIVariable+" or "+fullURIVariable)
+		return nil, requireVariables("container", relativeURIVariable+" or "+fullURIVariable)
 	}
-	if err := exclude("container", tokenFileVariable); err != nil {
+	if err := rejectVariables("container", tokenFileVariable); err != nil {
 		return nil, err
 	}
 	return &credentials.IAM{Client: &http.Client{Transport: newTransport(nil)}, Endpoint: endpoint}, nil
 }
 
-func instance(endpoint string) (provider, error) {
-	if err := exclude("instance", tokenFileVariable, relativeURIVariable, fullURIVariable); err != nil {
+func instanceProvider(endpoint string) (provider, error) {
+	if err := rejectVariables("instance", tokenFileVariable, relativeURIVariable, fullURIVariable); err != nil {
 		return nil, err
 	}
 	return &credentials.IAM{Client: &http.Client{Transport: newTransport(nil)},
@@ -120,19 +122,19 @@ func instance(endpoint string) (provider, error) {
 // cache, a request that waits for another one's refresh still ends with its context.
 type cachedCredentials struct {
 	provider provider
-	turn     chan struct{} // a lock of provider and value
+	lock     chan struct{} // guards provider and value
 	value    credentials.Value
 	valid    atomic.Bool
 }
 
 func newCachedCredentials(p provider) *cachedCredentials {
-	return &cachedCredentials{provider: p, turn: make(chan struct{}, 1)}
+	return &cachedCredentials{provider: p, lock: make(chan struct{}, 1)}
 }
 
 func (c *cachedCredentials) get(ctx context.Context) (credentials.Value, error) {
 	select {
-	case c.turn <- struct{}{}:
-		defer func() { <-c.turn }()
+	case c.lock <- struct{}{}:
+		defer func() { <-c.lock }()
 	case <-ctx.Done():
 		return credentials.Value{}, ctx.Err()
 	}

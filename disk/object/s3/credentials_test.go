@@ -61,7 +61,7 @@ func TestTemporaryCredentialsAreReloadedAfterARejection(t *testing.T) {
 				t.Setenv(fullURIVariable, endpoint+"/container")
 				p, err = newProvider(mode, "r")
 			default:
-				p, err = instance(endpoint)
+				p, err = instanceProvider(endpoint)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -106,7 +106,7 @@ func TestNoModeFallsBack(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "")
 	expect("env", "needs the environment variable AWS_SECRET_ACCESS_KEY")
 	expect("container", "conflicts with the environment variable "+tokenFileVariable)
-	if _, err := instance(endpoint); err == nil {
+	if _, err := instanceProvider(endpoint); err == nil {
 		t.Error("instance credentials accept the variables of other modes")
 	}
 }

@@ -11,8 +11,9 @@ import (
 	"odradek/disk/object"
 )
 
-// confirming returns a store whose service confirms every request with one status. It has the objects a and copy.
-func confirming(t *testing.T, status int) *Store {
+// storeWithStatus returns a store whose mock service responds to every successful request with the given status. The
+// service has the objects "a" and "copy".
+func storeWithStatus(t *testing.T, status int) *Store {
 	return mock(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
 		code, body := status, ""
@@ -41,7 +42,7 @@ func TestEverySuccessStatusConfirmsEveryVerb(t *testing.T) {
 	isolate(t)
 	ctx := t.Context()
 	for _, status := range []int{200, 201, 202, 203, 204, 206} {
-		s := confirming(t, status)
+		s := storeWithStatus(t, status)
 		data, get := s.Get(ctx, "a", 4, 4, nil)
 		page, _, list := s.List(ctx, "", "", false)
 		err := errors.Join(get, list, s.Put(ctx, "a", strings.NewReader("x"), 1), s.Delete(ctx, "a"),
@@ -54,7 +55,8 @@ func TestEverySuccessStatusConfirmsEveryVerb(t *testing.T) {
 
 func TestSuccessStatusWithoutEffectIsAnError(t *testing.T) {
 	isolate(t)
-	if err := confirming(t, 202).Copy(t.Context(), "a", "absent"); err == nil || errors.Is(err, object.ErrNotFound) {
+	if err := storeWithStatus(t, 202).Copy(t.Context(), "a", "absent"); err == nil ||
+		errors.Is(err, object.ErrNotFound) {
 		t.Errorf("a copy that created no object returned %v", err)
 	}
 	s := mock(t, Options{}, func(w http.ResponseWriter, _ *http.Request) {

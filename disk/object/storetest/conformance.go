@@ -91,7 +91,7 @@ func (c *checker) missing() error {
 		c.store.Delete(c.ctx, c.prefix+"no/such/folder"))
 }
 
-// failingReader fails when it reaches its end for the given time.
+// failingReader returns an error when a read reaches the end of the data for the nth time, where n is passes.
 type failingReader struct {
 	*bytes.Reader
 	passes int

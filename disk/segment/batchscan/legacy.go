@@ -9,7 +9,7 @@ import (
 	"odradek/core/record"
 )
 
-// parseLegacy is ParseHeader for a message of format 0 or 1.
+// parseLegacy is like ParseHeader, but for a message of format 0 or 1.
 func parseLegacy(h []byte, left int64) (record.Batch, error) {
 	b, err := record.ParseStored(h[:min(int64(len(h)), left, record.HeaderSize)])
 	switch b.Data = nil; {

@@ -58,7 +58,7 @@ func nextRecord(p []byte) (tsDelta, offsetDelta int64, rest []byte, ok bool) {
 	return tsDelta, offsetDelta, rest, n > 0
 }
 
-// CheckAll checks header and CRC of each of the batches that bytes holds end to end.
+// CheckAll verifies the header and the CRC of each batch in a sequence of consecutive batches.
 func CheckAll(bytes []byte) error {
 	for len(bytes) > 0 {
 		b, err := ParseHeader(bytes[:min(len(bytes), record.HeaderSize)], int64(len(bytes)))

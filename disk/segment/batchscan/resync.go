@@ -48,26 +48,26 @@ type Place struct {
 	Last record.Offset
 }
 
-// Resync finds where the log continues after the invalid header at the place at. That is the first batch before end
-// that has a valid CRC and is followed by its successor, or else end itself. Resync returns 0 if there is no such batch
-// and end.Pos is math.MaxInt64. Without this search, one invalid header would hide all batches up to the next index
-// entry.
+// Resync finds the position at which the log continues after the invalid header at the position at. That is the first
+// batch before end that has a valid CRC and is followed by its successor, or else end itself. Resync returns 0 if there
+// is no such batch and end.Pos is math.MaxInt64. Without this search, one invalid header would hide all batches up to
+// the next index entry.
 //
-// walked is the previous batch, or has the position -1. If that batch fails its CRC check, its length field may be the
-// corrupt part, so the search starts there.
-func Resync(sc *Scanner, walked, at, end Place) (int64, error) {
-	if walked.Pos >= 0 {
+// previous is the location of the preceding batch, or has the position -1. If that batch fails its CRC check, its
+// length field may be the corrupt part, so the search starts there.
+func Resync(sc *Scanner, previous, at, end Place) (int64, error) {
+	if previous.Pos >= 0 {
 		var f Flaw
-		if _, err := sc.Batch(walked.Pos); errors.As(err, &f) {
-			at = walked
+		if _, err := sc.Batch(previous.Pos); errors.As(err, &f) {
+			at = previous
 		} else if err != nil {
 			return 0, err
 		}
 	}
 	pos, last := at.Pos, at.Last
-	known := int64(0)
+	knownEnd := int64(0)
 	if end.Pos != math.MaxInt64 {
-		known = end.Pos
+		knownEnd = end.Pos
 	}
 	limit := min(end.Pos, sc.End, pos+resyncMax)
 	for at := pos + 1; limit-at >= record.HeaderSize; at++ {
@@ -91,14 +91,14 @@ func Resync(sc *Scanner, walked, at, end Place) (int64, error) {
 			return 0, err
 		}
 		next := at + int64(b.Size)
-		if next == known || next == sc.End {
+		if next == knownEnd || next == sc.End {
 			return at, nil
 		}
 		if follows, err := StartsAt(sc, next, b.NextOffset()); follows || err != nil {
 			return at, err
 		}
 	}
-	return known, nil
+	return knownEnd, nil
 }
 
 // resyncMax limits how many bytes Resync searches after an invalid header.

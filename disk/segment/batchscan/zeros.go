@@ -50,8 +50,8 @@ func (s *Scanner) FilledEnd(pos int64) (int64, error) {
 	return min((used+Sector-1)/Sector*Sector, s.End), err
 }
 
-// endZeros is the largest number of trailing zeros that WholeBut considers part of the last batch.
-const endZeros = 64 << 10
+// maxTrailingZeros is the largest number of trailing zeros that WholeBut considers part of the last batch.
+const maxTrailingZeros = 64 << 10
 
 // WholeBut reports whether the bytes from pos on form a batch with the given CRC, regardless of its length field, and
 // returns the end of that batch. The batch must end at the start of the file's trailing zeros or within them.
@@ -64,7 +64,7 @@ func (s *Scanner) WholeBut(pos int64, crc uint32) (bool, int64, error) {
 	if err != nil {
 		return false, 0, err
 	}
-	for last := min(s.End, end+endZeros); sum != crc && end < last; end++ {
+	for last := min(s.End, end+maxTrailingZeros); sum != crc && end < last; end++ {
 		sum = crc32.Update(sum, Castagnoli, []byte{0})
 	}
 	return sum == crc, end, nil

@@ -55,20 +55,20 @@ func (m *KeyMap) hashed(key []byte, seed uint64) uint64 {
 // from removing the loads.
 func (m *KeyMap) Fetch(sums []KeySum) (any record.Offset) {
 	for i := range sums {
-		any |= m.slots[m.home(sums[i].high)].next
+		any |= m.slots[m.startSlot(sums[i].high)].next
 	}
 	return any
 }
 
-// home returns the slot at which the probe sequence for a hash starts.
-func (m *KeyMap) home(high uint64) uint64 {
+// startSlot returns the slot at which the probe sequence for a hash starts.
+func (m *KeyMap) startSlot(high uint64) uint64 {
 	at, _ := bits.Mul64(high, uint64(len(m.slots)))
 	return at
 }
 
 // find returns the key's slot, or the free slot in which to insert the key.
 func (m *KeyMap) find(k *KeySum) *keySlot {
-	for at := m.home(k.high); ; {
+	for at := m.startSlot(k.high); ; {
 		if s := &m.slots[at]; s.next == 0 || s.high == k.high && s.low == k.low {
 			return s
 		}

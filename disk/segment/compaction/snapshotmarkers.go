@@ -9,18 +9,19 @@ import (
 	"odradek/disk/vfs"
 )
 
-// SnapshotMarkers finds the transaction markers that compaction must keep for the sake of a producer snapshot.
-// Recovery and truncation load a snapshot and replay the log from there. If the snapshot has an open transaction
-// and the log has lost its marker, that transaction stays open and blocks the last stable offset.
+// SnapshotMarkers finds the transaction markers that compaction must keep because a producer snapshot depends on them.
+// Recovery and truncation load a snapshot and replay the log from there. If the snapshot has an open transaction whose
+// marker was removed from the log, that transaction stays open and blocks the last stable offset.
 type SnapshotMarkers struct {
 	fs     vfs.FS
 	folder string
 	load   func(path string) ([]byte, error)
 
-	offsets  []record.Offset // of the snapshots, ascending; listed when the first marker is about to be removed
-	listed   bool
-	open     map[record.Offset]map[record.ProducerID]bool // by snapshot; nil if it could not be parsed
-	previous map[record.ProducerID]record.Offset          // the offset after each producer's latest marker
+	offsets []record.Offset // snapshot offsets, ascending; listed when the first marker is about to be removed
+	listed  bool
+	// Producers with an open transaction, by snapshot; nil if the snapshot is invalid.
+	open     map[record.Offset]map[record.ProducerID]bool
+	previous map[record.ProducerID]record.Offset // the offset after each producer's latest marker
 }
 
 // NewSnapshotMarkers prepares one compaction pass over the log in a directory. load reads a snapshot file.
@@ -49,7 +50,8 @@ func (s *SnapshotMarkers) Keeps(b *record.Batch, removable bool) (bool, error) {
 			break
 		}
 		open, err := s.read(at)
-		if err != nil || open == nil || open[b.ProducerID] { // a later read of an invalid snapshot may succeed
+		// Keep the marker if the snapshot is invalid, because a later read may succeed.
+		if err != nil || open == nil || open[b.ProducerID] {
 			return true, err
 		}
 	}

@@ -25,9 +25,9 @@ func NewTransactionsRead(aborted []stream.AbortedTxn) TransactionsRead {
 		data: map[record.ProducerID]bool{}}
 }
 
-// Read processes the next batch. aborted is true for data of an aborted transaction. idle is true for a marker whose
-// transaction has no data left in the log.
-func (t *TransactionsRead) Read(b *record.Batch) (aborted, idle bool) {
+// Read processes the next batch. aborted is true for data of an aborted transaction. orphanMarker is true for a marker
+// whose transaction has no data left in the log.
+func (t *TransactionsRead) Read(b *record.Batch) (aborted, orphanMarker bool) {
 	t.done = nil
 	for len(t.upcoming) > 0 && t.upcoming[0].First <= b.LastOffset() {
 		if a := t.upcoming[0]; t.aborted[a.Producer] == nil {
@@ -52,9 +52,9 @@ func (t *TransactionsRead) Read(b *record.Batch) (aborted, idle bool) {
 	case !ok: // An earlier compaction emptied this marker and kept only its header.
 		return false, true
 	case m.Commit:
-		idle = !t.data[b.ProducerID]
+		orphanMarker = !t.data[b.ProducerID]
 		delete(t.data, b.ProducerID)
-		return false, idle
+		return false, orphanMarker
 	case a == nil:
 		return false, true
 	}

@@ -46,15 +46,15 @@ type ListedStream struct {
 // ParseStreams parses StreamsFile. It returns the existing streams in sorted order, the number of valid entry lines,
 // and the length of the valid prefix of the file. A crash can leave an invalid last line whose append was never synced.
 // An error includes instructions for the operator.
-func ParseStreams(text []byte) (list []ListedStream, lines int, good int64, err error) {
-	streams, lines, good, err := ParseStreamMap(text)
+func ParseStreams(text []byte) (list []ListedStream, lines int, validBytes int64, err error) {
+	streams, lines, validBytes, err := ParseStreamMap(text)
 	for _, id := range SortedStreams(streams) {
 		list = append(list, ListedStream{id, streams[id]})
 	}
-	return list, lines, good, err
+	return list, lines, validBytes, err
 }
 
-func ParseStreamMap(text []byte) (streams map[stream.ID]string, lines int, good int64, err error) {
+func ParseStreamMap(text []byte) (streams map[stream.ID]string, lines int, validBytes int64, err error) {
 	first, _, ok := bytes.Cut(text, []byte("\n"))
 	version, is := strings.CutPrefix(string(first), StreamsHeader)
 	n, numErr := strconv.Atoi(version)
@@ -66,26 +66,26 @@ func ParseStreamMap(text []byte) (streams map[stream.ID]string, lines int, good 
 		return nil, 0, 0, fmt.Errorf("%s: the log directory has format version %d, but this release supports up to "+
 			"%d: run the newer Odradek release that wrote it", StreamsFile, n, FormatVersion)
 	}
-	streams, good = map[stream.ID]string{}, int64(len(first)+1)
-	bad := false
-	for rest := text[good:]; len(rest) > 0; {
-		line, after, whole := bytes.Cut(rest, []byte("\n"))
+	streams, validBytes = map[stream.ID]string{}, int64(len(first)+1)
+	sawInvalid := false
+	for rest := text[validBytes:]; len(rest) > 0; {
+		line, after, terminated := bytes.Cut(rest, []byte("\n"))
 		id, topic, add, err := parseStreamLine(line)
 		switch {
-		case err != nil || !whole:
-			bad = true
-		case bad:
+		case err != nil || !terminated:
+			sawInvalid = true
+		case sawInvalid:
 			return nil, 0, 0, fmt.Errorf("%s at byte %d: corrupt line followed by valid lines: restore the file, or "+
-				"remove it if no partition directory is missing", StreamsFile, good)
+				"remove it if no partition directory is missing", StreamsFile, validBytes)
 		default:
-			lines, good = lines+1, good+int64(len(line)+1)
+			lines, validBytes = lines+1, validBytes+int64(len(line)+1)
 			if delete(streams, id); add {
 				streams[id] = topic
 			}
 		}
 		rest = after
 	}
-	return streams, lines, good, nil
+	return streams, lines, validBytes, nil
 }
 
 func parseStreamLine(line []byte) (id stream.ID, topic string, add bool, err error) {

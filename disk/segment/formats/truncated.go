@@ -8,11 +8,11 @@ import (
 	"odradek/core/record"
 )
 
-// TruncatedSuffix ends the name of a file with batches that a truncation has removed. It has the format of a .log file.
-// Kafka and earlier releases ignore it.
+// TruncatedSuffix is the suffix of a file that holds batches that a truncation has removed. The file has the format of
+// a .log file. Kafka and earlier releases ignore it.
 const TruncatedSuffix = ".truncated"
 
-// TruncatedName names such a file after the offset and the leader epoch of its first batch.
+// TruncatedName returns the name of such a file, given the offset and the leader epoch of its first batch.
 func TruncatedName(base record.Offset, epoch record.Epoch) string {
 	return segmentFileName(base, fmt.Sprintf("-%010d%s", max(epoch, 0), TruncatedSuffix))
 }

@@ -8,8 +8,8 @@ import (
 	"odradek/core/stream"
 )
 
-// TxnEntry is the size of an entry in Kafka's layout: version i16, then producer id, first offset, offset of
-// the marker and last stable offset, i64 each.
+// TxnEntry is the size of a transaction index entry in Kafka's format: the version (int16), followed by the producer
+// ID, the first offset, the marker's offset and the last stable offset (int64 each).
 const TxnEntry = 34
 
 func AppendTxn(dst []byte, a *stream.AbortedTxn) []byte {

@@ -27,8 +27,8 @@ func ParseName(name string) (s contract.Snapshot, ok bool) {
 	return s, err1 == nil && err2 == nil && end >= 0 && epoch >= 0
 }
 
-// Settle makes a snapshot durable, and returns its size and the timestamp in its header. That is NoTimestamp if the
-// header cannot be read; the core reports the cause when it loads the snapshot.
+// Settle syncs a snapshot file, and returns its size and the timestamp in its header. The timestamp is NoTimestamp if
+// the header cannot be read; the core reports the cause when it loads the snapshot.
 func Settle(fs vfs.FS, path string) (size int64, last record.UnixMillis, err error) {
 	file, err := fs.Open(path)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Run is consecutive batches of one stream.
+// Run is a sequence of consecutive batches of one stream.
 type Run struct {
 	Stream stream.ID
 	Bufs   [][]byte
@@ -55,7 +55,7 @@ func (r *Run) Write() {
 	}
 }
 
-// Set is the runs of a list of operations. It reuses its memory.
+// Set holds the runs for a list of operations. It reuses its memory.
 type Set struct {
 	Runs []Run
 	open map[stream.ID]int // index in Runs, or closed
@@ -64,7 +64,8 @@ type Set struct {
 // closed marks a stream that has had an operation other than an append, which may move the end of its log.
 const closed = -1
 
-// Gather replaces the runs by the appends in ops that no other kind of operation on their stream precedes.
+// Gather replaces the set's runs with the appends in ops. For each stream, it stops at the first operation that is not
+// an append.
 func (s *Set) Gather(ops []contract.DiskOp) {
 	s.Reset()
 	if s.open == nil {

@@ -58,8 +58,9 @@ func AnswerFrom(job *contract.Job, log Log, codec segment.Decompressor) contract
 // scanChunk is the size of one read.
 const scanChunk = 64 << 10
 
-// lister describes consecutive offsets of a log. It verifies every CRC, because a client rejects
-// the records of a corrupt batch, which archives them although another replica has them intact.
+// lister describes the batches at consecutive offsets of a log. It verifies every CRC. A client would reject the
+// records of a corrupt batch, and the share partition would then archive them although another replica has an intact
+// copy.
 type lister struct {
 	view    Log
 	rest    contract.LocatePartition // the offsets and bytes that remain
@@ -107,7 +108,7 @@ func (l *lister) listRun() errcode.Code {
 		if err != nil {
 			return codeOf(err)
 		}
-		b.ExtendBack(l.rest.From) // the offsets before a legacy wrapper's can be inside it
+		b.ExtendBack(l.rest.From) // a legacy wrapper can contain offsets below its own
 		if pos == x.Pos {
 			l.addGap(b.BaseOffset)
 		} else if b.BaseOffset != l.rest.From {

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// fullBatch is the size at which a batch takes no more dead letters, whatever the topic allows.
-	fullBatch = 1 << 20
-	// maxSourceBytes bounds what one job reads and decompresses, apart from its last source batch.
+	// maxBatchBytes is the batch size at which no more dead letters are added, regardless of the topic's limit.
+	maxBatchBytes = 1 << 20
+	// maxSourceBytes limits the bytes that one job reads and decompresses. The last source batch may exceed it.
 	maxSourceBytes = 16 << 20
 )
 
@@ -48,10 +48,10 @@ type letterWriter struct {
 	out       *contract.DeadLetterBatch
 }
 
-// addRange returns false if the batch ends within the range.
+// addRange adds dead letters for a range of offsets. It returns false if it stops before the end of the range.
 func (w *letterWriter) addRange(r *contract.DeadLetterRange) bool {
 	for offset := r.First; offset < r.Next; offset++ {
-		if w.batch.Size() >= fullBatch || offset >= w.source.next && w.source.bytes >= maxSourceBytes {
+		if w.batch.Size() >= maxBatchBytes || offset >= w.source.next && w.source.bytes >= maxSourceBytes {
 			return false
 		}
 		if w.out.Err = w.source.seek(offset); w.out.Err != errcode.None {
@@ -66,8 +66,8 @@ func (w *letterWriter) addRange(r *contract.DeadLetterRange) bool {
 	return true
 }
 
-// add appends one dead letter if it fits. A record that is too large even for a batch of its own
-// gets a dead letter without a copy, as does a nil one.
+// add appends one dead letter if it fits. The dead letter omits the original key and value if original is nil, or if
+// the record is too large even for a batch of its own.
 func (w *letterWriter) add(r *contract.DeadLetterRange, offset record.Offset, original *record.Record) bool {
 	var letter record.Record
 	if original != nil {
@@ -103,7 +103,7 @@ type source struct {
 	job   *contract.DeadLetters
 
 	batch   record.Batch
-	next    record.Offset // batch is the only readable one between the last seek and this offset
+	next    record.Offset // offsets below next need no new load: they are in batch or are unreadable
 	records record.RecordIter
 	valid   bool // records has a current record
 	bytes   int
@@ -135,7 +135,7 @@ func (s *source) seek(offset record.Offset) errcode.Code {
 	return errcode.None
 }
 
-// open begins to read the batch's records, unless they decompress to more than the target takes.
+// open starts reading the batch's records, unless their decompressed size exceeds the limit of the dead letter topic.
 func (s *source) open() {
 	plain, err := record.Plain(&s.batch, func(dst, src []byte, id record.CodecID, limit int) ([]byte, error) {
 		return s.codec.Decompress(dst, src, id, min(limit, int(s.job.MaxBytes)))
@@ -145,7 +145,8 @@ func (s *source) open() {
 		return
 	}
 	if it := record.Batches(plain); it.Next() {
-		s.batch.BaseOffset, s.batch.BaseTimestamp = it.Batch.BaseOffset, it.Batch.BaseTimestamp // of a legacy wrapper
+		// Needed for a legacy wrapper.
+		s.batch.BaseOffset, s.batch.BaseTimestamp = it.Batch.BaseOffset, it.Batch.BaseTimestamp
 		s.records, s.bytes = it.Batch.Records(nil, nil), s.bytes+len(plain)
 		s.valid = s.records.Next()
 	}

@@ -14,8 +14,9 @@ func (fs *FS) Link(from, to string) error {
 	return errors.ErrUnsupported
 }
 
-// Displaced reports whether the file's path no longer names it. Renames and removals through this FS do not count. A
-// file without a descriptor is not opened again, so only its size is compared.
+// Displaced reports whether another process has removed or replaced the file at its path. Renames and removals through
+// this FS do not count. If the file currently has no descriptor, Displaced does not reopen it and compares only its
+// size.
 func (f *File) Displaced(size int64) bool {
 	under, ok := f.fs.FS.(vfs.Resolver)
 	if !ok {

@@ -6,8 +6,8 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Reconcile makes the length, and the bytes from an offset on, pending again if a sync of the file
-// has failed since the last power loss. It does not count as an operation.
+// Reconcile marks the file's length, and its bytes starting at from, as unsynced again if a sync of the file has failed
+// since the last power loss. It does not count as a disk operation.
 func (f *File) Reconcile(from int64) (vfs.Reconciled, error) {
 	n := f.node
 	if !n.failed || f.closed || f.fs.mount != f.fs.disk.mount {

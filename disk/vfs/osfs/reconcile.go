@@ -32,13 +32,13 @@ func (f *File) Reconcile(from int64) (done vfs.Reconciled, err error) {
 		return done, failed("statfs", f.path, err)
 	}
 	switch uint32(st.Type) {
-	case unix.TMPFS_MAGIC, unix.RAMFS_MAGIC: // the cache is the storage
+	case unix.TMPFS_MAGIC, unix.RAMFS_MAGIC: // these file systems store their data only in the page cache
 		return done, nil
 	case unix.FUSE_SUPER_MAGIC: // the daemon may have a cache that this process cannot evict
 		return vfs.Rewrite(f, from)
 	}
-	// Dirty pages cannot be evicted. If their write-back fails, now or under the previous process,
-	// the comparison finds them, and the next SyncData reports a disk that still fails.
+	// Dirty pages cannot be evicted, so flush them first. If their writeback fails, or has failed in the previous
+	// process, the comparison finds them. If the disk is still failing, the next SyncData reports that.
 	_ = f.Flush(0, 0)
 	for from -= from % int64(os.Getpagesize()); from < size; {
 		to := min(from-from%evictChunk+evictChunk, size)
@@ -102,8 +102,8 @@ func (f *File) cachedRange(from, to int64) (first, end int64) {
 	return from + int64(lowest*page), min(from+int64(count*page), to)
 }
 
-// ClearErrors calls syncfs and ignores the result. The kernel keeps a write-back error for the
-// first syncfs that follows it, even if an fsync has reported it and that process has exited.
+// ClearErrors calls syncfs and ignores the result. The kernel reports a writeback error to the first syncfs that
+// follows it, even if an fsync has already reported the error to a process that has since exited.
 func (f *FS) ClearErrors() {
 	if f.SyncsAll() {
 		_ = unix.Syncfs(int(f.sync.root.Fd()))

@@ -8,8 +8,8 @@ import (
 	"odradek/disk/vfs"
 )
 
-// Reconcile writes the bytes again on Linux. The other supported systems do not keep a page as
-// clean after its write-back failed.
+// Reconcile rewrites the data on Linux. It does nothing on the other supported systems, because they do not mark a page
+// as clean after its writeback has failed.
 func (f *File) Reconcile(from int64) (vfs.Reconciled, error) {
 	if runtime.GOOS != "linux" {
 		return vfs.Reconciled{}, nil

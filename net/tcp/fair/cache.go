@@ -7,8 +7,9 @@ import (
 	"sync"
 )
 
-// Cache is a bounded map. When it is full, it evicts the oldest entries of the owners that use the most. An owner
-// therefore keeps its entries while it uses less than an equal share of three quarters of the cache.
+// Cache is a size-limited map that is shared fairly among owners. When it is full, it evicts the oldest entries of the
+// owners that use the most space. An owner never loses entries while it uses less than an equal share of three quarters
+// of the limit.
 type Cache[K comparable, V any] struct {
 	limit int
 
@@ -59,19 +60,20 @@ func (c *Cache[K, V]) Put(owner string, key K, value V, cost int) V {
 	return value
 }
 
-// evict divides the capacity equally. What a small owner does not need goes to the larger ones.
-func (c *Cache[K, V]) evict(room int) {
+// evict removes entries until the total cost is at most capacity. Each owner gets an equal share, and the share that an
+// owner does not use is divided among the larger owners.
+func (c *Cache[K, V]) evict(capacity int) {
 	owners := slices.SortedFunc(maps.Keys(c.shares), func(a, b string) int {
 		return cmp.Compare(c.shares[a].used, c.shares[b].used)
 	})
 	for i, owner := range owners {
 		s := c.shares[owner]
-		for s.used > room/(len(owners)-i) {
+		for s.used > capacity/(len(owners)-i) {
 			oldest := s.entries[0]
 			delete(c.values, oldest.key)
 			s.entries, s.used, c.used = s.entries[1:], s.used-oldest.cost, c.used-oldest.cost
 		}
-		if room -= s.used; len(s.entries) == 0 {
+		if capacity -= s.used; len(s.entries) == 0 {
 			delete(c.shares, owner)
 		}
 	}

@@ -8,13 +8,14 @@ import (
 	"sync"
 )
 
-// Slots is a semaphore that no owner can exhaust. An owner gets a slot only while it holds fewer than are free, so
-// one owner gets at most half, rounded up, and a second one at most half of the rest. Waiting owners take turns.
+// Slots is a semaphore that no single owner can exhaust. An owner gets a slot only while it holds fewer slots than are
+// free. One owner therefore gets at most half of the slots, rounded up, and a second owner at most half of the rest.
+// Waiting owners are served in rotation.
 type Slots struct {
 	mu      sync.Mutex
 	free    int
-	owners  map[string]*owner // that hold a slot or wait for one
-	waiting []*owner          // the one that has gone longest without a slot is first
+	owners  map[string]*owner // the owners that hold a slot or wait for one
+	waiting []*owner          // the owner that has waited longest comes first
 }
 
 type owner struct {
@@ -57,7 +58,7 @@ func (s *Slots) Acquire(ctx context.Context, name string) error {
 	defer s.mu.Unlock()
 	i := slices.Index(o.queue, granted)
 	if i < 0 {
-		return nil // the slot arrived just in time
+		return nil // the slot was granted just before the cancellation
 	}
 	if o.queue = slices.Delete(o.queue, i, i+1); len(o.queue) == 0 {
 		s.requeue(o)
@@ -105,7 +106,8 @@ func (s *Slots) forget(o *owner) {
 	}
 }
 
-// take overtakes no waiter that could have the slot, because Release serves all of those.
+// take gives the owner a slot if it is allowed one. This is fair to the waiters, because Release has already served
+// every waiter that is allowed a slot.
 func (s *Slots) take(o *owner) bool {
 	if o.held >= s.free {
 		return false
@@ -125,7 +127,7 @@ func (s *Slots) next() (best *owner) {
 	return best
 }
 
-// requeue moves an owner to the end of the line, or removes it if it no longer waits.
+// requeue moves an owner to the end of the queue, or removes it if it no longer waits.
 func (s *Slots) requeue(o *owner) {
 	if s.waiting = slices.DeleteFunc(s.waiting, func(other *owner) bool { return other == o }); len(o.queue) > 0 {
 		s.waiting = append(s.waiting, o)
