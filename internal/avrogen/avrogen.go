@@ -33,8 +33,8 @@ type generated struct {
 
 type object = map[string]any
 
-// choose returns a number below n. It depends only on the seed and the place, so both sides agree, except that each
-// side occasionally makes its own choice.
+// choose returns a number below n. It depends only on the seed and the position in the schema, so both schemas of a
+// pair usually get the same number. Occasionally each gets its own, which creates the differences.
 func (g *generator) choose(place string, n int) int {
 	if g.own.IntN(24) == 0 {
 		return g.own.IntN(n)

@@ -24,7 +24,7 @@ const (
 	statusNotRun status = "not run"
 )
 
-// result is the outcome of one row.
+// result is the outcome of one check (one row of the table in package table).
 type result struct {
 	check     table.Check
 	status    status
@@ -34,7 +34,7 @@ type result struct {
 	output    *output
 }
 
-// complete reports whether the row passed, and none of its tests lacked a tool.
+// complete reports whether the check passed, and none of its tests was skipped because of a missing tool.
 func (res *result) complete() bool { return res.status == statusOK && !res.output.lacksTool() }
 
 // killDelay is how long a command may clean up after SIGTERM.
@@ -42,7 +42,7 @@ const killDelay = time.Minute
 
 // environment returns the variables of every command.
 func environment(root, binary string, uncached bool) []string {
-	// With -trimpath, all checkouts share the build cache, including the copies with planted bugs. Releases are
+	// With -trimpath, all checkouts share the build cache, including the copies used for mutation testing. Releases are
 	// built without cgo, so the tests are too.
 	flags := strings.TrimSpace(os.Getenv("GOFLAGS") + " -trimpath -buildvcs=false")
 	if uncached {
@@ -56,7 +56,7 @@ func environment(root, binary string, uncached bool) []string {
 	return append(os.Environ(), "GOFLAGS="+flags, "CGO_ENABLED=0", "ODRADEK="+binary, "PATH="+path)
 }
 
-// execute runs one row. It never retries.
+// execute runs one check. It never retries.
 func (r *runner) execute(ctx context.Context, c table.Check) *result {
 	res := &result{check: c, status: statusOK, output: &output{}}
 	for _, tool := range c.Needs {
@@ -71,7 +71,7 @@ func (r *runner) execute(ctx context.Context, c table.Check) *result {
 		res.output = readOutput(string(text))
 	}
 	exit, exited := errors.AsType[*exec.ExitError](err)
-	switch absent := res.output.absent(c.Tests); {
+	switch absent := res.output.missingTests(c.Tests); {
 	case exited && exit.ExitCode() == exitMissing && res.output.failed == 0:
 		res.status, res.reason = r.missingStatus(false), lastLine(res.output.text)
 	case err != nil:
@@ -83,7 +83,7 @@ func (r *runner) execute(ctx context.Context, c table.Check) *result {
 	}
 	if res.status == statusFailed && ctx.Err() == nil && os.WriteFile(log, []byte(res.output.text), 0o644) == nil {
 		res.log = log
-		_ = os.Remove(scratch) // stays if the command left files in it
+		_ = os.Remove(scratch) // fails, and keeps the directory, if it is not empty
 		return res
 	}
 	_, _ = os.Remove(log), os.RemoveAll(scratch)
@@ -115,13 +115,13 @@ func (r *runner) runCommand(ctx context.Context, res *result, log, scratch strin
 	cmd.Stdout, cmd.Stderr = file, file
 	cmd.Env = append(cmd.Env, "SCRATCH="+scratch, need.LongVariable+"=0")
 	if res.check.Tier == table.Long { // a cached result would be recorded as a new pass
-		cmd.Env = append(cmd.Env, need.LongVariable+"=1", "GOFLAGS="+variable(r.env, "GOFLAGS")+" -count=1")
+		cmd.Env = append(cmd.Env, need.LongVariable+"=1", "GOFLAGS="+lookupEnv(r.env, "GOFLAGS")+" -count=1")
 	}
 	start := time.Now()
 	err = cmd.Run()
 	if res.wall = time.Since(start); cmd.ProcessState != nil {
 		res.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-		endGroup(cmd.Process.Pid, ctx.Err() != nil)
+		killProcessGroup(cmd.Process.Pid, ctx.Err() != nil)
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return fmt.Errorf("timed out after %v", r.timeout)
@@ -138,8 +138,9 @@ func (r *runner) shell(ctx context.Context, command string) *exec.Cmd {
 	return cmd
 }
 
-// endGroup kills what a command has left running. Processes that have received SIGTERM get time to clean up first.
-func endGroup(group int, terminated bool) {
+// killProcessGroup kills what a command has left running. Processes that have received SIGTERM get time to clean up
+// first.
+func killProcessGroup(group int, terminated bool) {
 	for deadline := time.Now().Add(killDelay); terminated && time.Now().Before(deadline); {
 		if syscall.Kill(-group, 0) != nil {
 			return
@@ -169,8 +170,8 @@ func (r *runner) probe(ctx context.Context, tool *table.Tool) string {
 	return reason
 }
 
-// variable returns the last value of a variable in an environment.
-func variable(env []string, name string) (value string) {
+// lookupEnv returns the last value of a variable in an environment.
+func lookupEnv(env []string, name string) (value string) {
 	for _, entry := range env {
 		if v, ok := strings.CutPrefix(entry, name+"="); ok {
 			value = v

@@ -1,4 +1,5 @@
-// Command checks runs the rows of package table. Start it with scripts/test, from the root of the repository.
+// Command checks runs the project's checks. Each check is a row of the table in package table. Start it with
+// scripts/test, from the root of the repository.
 package main
 
 import (
@@ -18,7 +19,7 @@ import (
 	"odradek/internal/checks/table"
 )
 
-// Exit codes. A row's command uses exitMissing.
+// Exit codes. A check's command exits with exitMissing if a prerequisite is missing.
 const (
 	exitFailed      = 1
 	exitUsage       = 2
@@ -37,7 +38,7 @@ Flags:
   --for DURATION   start no further row after this time
   --jobs N         run at most N rows at the same time
   --record         ignore cached test results, and record the time of the default run, or of
-                   go-test alone, in ` + recordFile + `
+                   go-test alone, in ` + passLogFile + `
 
 Exit codes: 0 no row failed, 1 a row failed, 2 invalid arguments, 130 interrupted.
 `
@@ -63,7 +64,7 @@ func (r *runner) main(ctx context.Context, args []string, stderr io.Writer) int 
 	o, err := parseOptions(args)
 	var rows []table.Check
 	if err == nil {
-		rows, err = selectRows(r.rows, o, func() map[string]int { return r.record().ages() })
+		rows, err = selectRows(r.rows, o, func() map[string]int { return r.record().commitsSincePass() })
 	}
 	switch {
 	case errors.Is(err, flag.ErrHelp):

@@ -11,7 +11,7 @@ import (
 
 // output is what a command printed: events of go test -json, plain lines, or both.
 type output struct {
-	text           string // everything, with the events decoded
+	text           string // the full output, with the events decoded
 	failures       string // the plain lines, and the output of the tests and packages that did not succeed
 	passed, failed int
 	passedTests    map[string]bool
@@ -25,8 +25,8 @@ type event struct {
 	Action, Package, Test, Output string
 }
 
-// message matches the first line of a message from t.Log, t.Error or t.Skip.
-var message = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: (.*)$`)
+// testMessage matches the first line of a message from t.Log, t.Error or t.Skip.
+var testMessage = regexp.MustCompile(`(?m)^ +\w+\.go:\d+: (.*)$`)
 
 func readOutput(raw string) *output {
 	o := &output{passedTests: map[string]bool{}}
@@ -75,7 +75,7 @@ func (o *output) count(e event, printed string) {
 		o.failed++
 	default:
 		reason := "no reason given"
-		if found := message.FindAllStringSubmatch(printed, -1); len(found) > 0 && found[len(found)-1][1] != "" {
+		if found := testMessage.FindAllStringSubmatch(printed, -1); len(found) > 0 && found[len(found)-1][1] != "" {
 			reason = found[len(found)-1][1]
 		}
 		o.skips = append(o.skips, skip{e.Test, reason})
@@ -86,8 +86,8 @@ func (s skip) lacksTool() bool { return strings.HasPrefix(s.reason, need.Missing
 
 func (o *output) lacksTool() bool { return slices.ContainsFunc(o.skips, skip.lacksTool) }
 
-// absent returns those of the tests that neither passed nor lacked a tool.
-func (o *output) absent(tests []string) []string {
+// missingTests returns the given tests that neither passed nor were skipped because of a missing tool.
+func (o *output) missingTests(tests []string) []string {
 	return slices.DeleteFunc(slices.Clone(tests), func(test string) bool {
 		return o.passedTests[test] || slices.ContainsFunc(o.skips, func(s skip) bool {
 			return s.test == test && s.lacksTool()
@@ -102,13 +102,13 @@ const (
 	excerptColumns  = 500
 )
 
-// excerpt returns the end of the failures. The first messages of the tests come before it, because the logs of
-// their nodes can be long.
+// excerpt returns the last lines of the failure output. It puts the first test messages before them, because long
+// broker logs could otherwise hide those messages.
 func (o *output) excerpt() string {
 	lines := slices.Collect(strings.Lines(o.failures))
 	if cut := len(lines) - excerptLines; cut > 0 {
 		messages := slices.DeleteFunc(slices.Clone(lines[:cut]), func(line string) bool {
-			return !message.MatchString(line) && !strings.HasPrefix(line, "panic: ") &&
+			return !testMessage.MatchString(line) && !strings.HasPrefix(line, "panic: ") &&
 				!strings.Contains(line, "--- FAIL")
 		})
 		lines = slices.Concat(messages[:min(len(messages), excerptMessages)], []string{"..."}, lines[cut:])

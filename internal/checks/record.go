@@ -13,25 +13,27 @@ import (
 	"time"
 )
 
-// recordFile has a line for the last pass of each long row: name, commit and seconds, separated by tabs.
-const recordFile = "internal/checks/passed.tsv"
+// passLogFile records the last successful run of each long check. Each line has the name, the commit and the duration
+// in seconds, separated by tabs.
+const passLogFile = "internal/checks/passed.tsv"
 
-// plantedResults is written by the row planted.
+// plantedResults is written by the check named "planted", which runs the mutation tests.
 const plantedResults = "sim/planted/results.md"
 
-// record is the record file of a repository.
-type record struct{ root string }
+// passLog reads and updates the passLogFile of a repository.
+type passLog struct{ root string }
 
-func (r record) git(args ...string) (string, error) {
+func (r passLog) git(args ...string) (string, error) {
 	cmd := exec.Command("git", args...)
 	cmd.Dir = r.root
 	out, err := cmd.Output()
 	return strings.TrimSpace(string(out)), err
 }
 
-// cleanCommit returns the current commit, or "" if a file differs from it that the checks do not write.
-func (r record) cleanCommit() string {
-	changes, err := r.git("status", "--porcelain", "--", ".", ":!"+recordFile, ":!"+plantedResults)
+// cleanCommit returns the current commit, or "" if the working tree has changes. It ignores the files that the checks
+// write.
+func (r passLog) cleanCommit() string {
+	changes, err := r.git("status", "--porcelain", "--", ".", ":!"+passLogFile, ":!"+plantedResults)
 	if err != nil || changes != "" {
 		return ""
 	}
@@ -42,17 +44,17 @@ func (r record) cleanCommit() string {
 	return commit
 }
 
-func (r record) lines() ([]string, error) {
-	text, err := os.ReadFile(filepath.Join(r.root, recordFile))
+func (r passLog) lines() ([]string, error) {
+	text, err := os.ReadFile(filepath.Join(r.root, passLogFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
 	return strings.FieldsFunc(string(text), func(c rune) bool { return c == '\n' }), err
 }
 
-// ages returns the number of commits since each recorded pass. It omits malformed lines and commits that the clone
-// lacks, so those rows run first.
-func (r record) ages() map[string]int {
+// commitsSincePass returns, for each check, the number of commits since its last recorded pass. It omits malformed
+// lines and commits that are not in this clone, so those checks run first.
+func (r passLog) commitsSincePass() map[string]int {
 	ages := map[string]int{}
 	lines, _ := r.lines()
 	for _, line := range lines {
@@ -66,8 +68,8 @@ func (r record) ages() map[string]int {
 	return ages
 }
 
-// update replaces the line of one row. It reads the file again, because another run may have changed other lines.
-func (r record) update(name, commit string, wall time.Duration) error {
+// update replaces the line of one check. It reads the file again, because another run may have changed other lines.
+func (r passLog) update(name, commit string, wall time.Duration) error {
 	lines, err := r.lines()
 	if err != nil {
 		return err
@@ -75,5 +77,5 @@ func (r record) update(name, commit string, wall time.Duration) error {
 	lines = slices.DeleteFunc(lines, func(line string) bool { return strings.HasPrefix(line, name+"\t") })
 	lines = append(lines, fmt.Sprintf("%s\t%s\t%.0f", name, commit, wall.Seconds()))
 	slices.Sort(lines)
-	return os.WriteFile(filepath.Join(r.root, recordFile), []byte(strings.Join(lines, "\n")+"\n"), 0o644)
+	return os.WriteFile(filepath.Join(r.root, passLogFile), []byte(strings.Join(lines, "\n")+"\n"), 0o644)
 }

@@ -9,7 +9,7 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// report prints the result of each row when it ends, and then the totals.
+// report prints the result of each check when it finishes, and then the totals.
 type report struct {
 	out        io.Writer
 	results    []*result
@@ -30,8 +30,8 @@ func (r *report) printRow(res *result) {
 	}
 }
 
-// finish prints what was skipped, what failed and the totals. It returns whether no row failed. The totals count Go
-// tests, and each row without Go tests as one test.
+// finish prints the skipped tests, the failures and the totals, and reports whether all checks succeeded. The totals
+// count Go tests. A check without Go tests counts as one test.
 func (r *report) finish() bool {
 	var passed, failed, skipped int
 	var cpu time.Duration
@@ -58,7 +58,7 @@ func (r *report) finish() bool {
 
 func (r *report) printFailure(res *result) {
 	fmt.Fprintf(r.out, "FAILED: %s\n", res.check.Name)
-	if res.check.Tier != "" { // the build is not a row
+	if res.check.Tier != "" { // the build step cannot be run by name
 		fmt.Fprintf(r.out, "  repeat it with: scripts/test %s\n", res.check.Name)
 	}
 	if res.log != "" {

@@ -13,24 +13,24 @@ import (
 	"odradek/internal/checks/table"
 )
 
-// The lines of the record that stand for whole runs.
+// The names under which passLogFile records a whole test run.
 const (
 	defaultRun = "default"
 	goTestRow  = "go-test"
 )
 
-// runner runs rows in a repository.
+// runner runs checks, which are the rows of the table in package table.
 type runner struct {
 	root    string
 	rows    []table.Check
 	build   string // the command that writes $ODRADEK
 	cores   int
-	strict  bool          // a missing tool fails its row
-	timeout time.Duration // ends a default or long row that hangs
+	strict  bool          // a missing tool fails the check instead of skipping it
+	timeout time.Duration // the time limit of each default or long check
 	out     io.Writer
 
 	// Set before the first row starts.
-	dir string // holds the binary, and the output and scratch directory of each row
+	dir string // holds the binary, and each check's output and scratch directory
 	env []string
 
 	// Guarded by probeMu, which also keeps two probes from downloading into one directory.
@@ -38,9 +38,9 @@ type runner struct {
 	probed  map[*table.Tool]string // why each tool is missing; empty if it is available
 }
 
-func (r *runner) record() record { return record{root: r.root} }
+func (r *runner) record() passLog { return passLog{root: r.root} }
 
-// run builds the binary, runs the rows and prints the report. It returns whether no row failed.
+// run builds the binary, runs the checks and prints the report. It reports whether all checks succeeded.
 func (r *runner) run(ctx context.Context, rows []table.Check, o options) (passed bool, err error) {
 	if r.dir, err = os.MkdirTemp("", "odradek-checks-"); err != nil {
 		return false, err
@@ -73,12 +73,12 @@ func (r *runner) run(ctx context.Context, rows []table.Check, o options) (passed
 	return report.finish(), nil
 }
 
-// runRows calls done, on the caller's goroutine, for each row that ends. It returns the number of rows that it did
-// not start, because the time was up or the run was interrupted.
+// runRows runs the checks, and calls done on the caller's goroutine as each one finishes. It returns the number of
+// checks that were not started because the time budget ran out or the run was interrupted.
 func (r *runner) runRows(ctx context.Context, rows []table.Check, o options, done func(*result)) int {
 	s := &scheduler{cores: r.cores, jobs: o.jobs, waiting: slices.Clone(rows)}
 	if s.jobs == 0 {
-		// Long rows run many processes each, and some fail if they get too little CPU time.
+		// Long checks run many processes each, and some fail if they get too little CPU time.
 		if s.jobs = 2 * r.cores; slices.ContainsFunc(rows, func(c table.Check) bool { return c.Tier == table.Long }) {
 			s.jobs = r.cores
 		}
@@ -95,14 +95,15 @@ func (r *runner) runRows(ctx context.Context, rows []table.Check, o options, don
 		if len(s.running) == 0 {
 			return len(s.waiting)
 		}
-		res := <-results // every command ends, at the latest by its timeout or after an interrupt
+		res := <-results // cannot block forever, because commands time out or are interrupted
 		if s.finish(res.check.Name); ctx.Err() == nil {
 			done(res)
 		}
 	}
 }
 
-// recordPass records a pass if the tree was clean, and at the same commit, before and after it.
+// recordPass records a successful check, provided that the working tree was clean and at the same commit before and
+// after the check.
 func (r *runner) recordPass(name, commit string, wall time.Duration) {
 	if commit == "" || r.record().cleanCommit() != commit {
 		fmt.Fprintf(r.out, "  %s is not recorded, because the tree has uncommitted changes or has changed\n", name)
@@ -111,8 +112,8 @@ func (r *runner) recordPass(name, commit string, wall time.Duration) {
 	}
 }
 
-// cleanUp leaves only the files of the rows that failed.
+// cleanUp removes the temporary files, except for those of failed checks.
 func (r *runner) cleanUp() {
 	_ = os.Remove(filepath.Join(r.dir, "odradek"))
-	_ = os.Remove(r.dir) // fails if a row left its output
+	_ = os.Remove(r.dir) // fails if a failed check has left its output
 }

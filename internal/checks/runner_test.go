@@ -29,7 +29,7 @@ func newRepository(t *testing.T, rows ...table.Check) *repository {
 	t.Setenv("TMPDIR", t.TempDir()) // for the output of failed rows
 	r := &repository{t: t, runner: &runner{root: t.TempDir(), rows: rows, build: `echo binary >"$ODRADEK"`, cores: 2,
 		timeout: time.Minute}}
-	r.sh("git init -q && mkdir -p internal/checks && touch " + recordFile)
+	r.sh("git init -q && mkdir -p internal/checks && touch " + passLogFile)
 	r.commit()
 	return r
 }
@@ -67,7 +67,7 @@ func (r *repository) expect(args string, code int, patterns ...string) string {
 	return out.String()
 }
 
-func (r *repository) recorded() string { return r.sh("cut -f 1,2 " + recordFile) }
+func (r *repository) recorded() string { return r.sh("cut -f 1,2 " + passLogFile) }
 
 func row(name string, tier table.Tier, command string) table.Check {
 	return table.Check{Name: name, Tier: tier, Command: command}

@@ -6,16 +6,16 @@ import (
 	"odradek/internal/checks/table"
 )
 
-// scheduler decides which rows run at the same time. Only one goroutine uses it.
+// scheduler decides which checks run concurrently. It is not safe for concurrent use.
 type scheduler struct {
-	cores   int // the limit for computing rows
-	jobs    int // the limit for all rows
+	cores   int // the maximum number of concurrent CPU-bound checks
+	jobs    int // the maximum number of concurrent checks
 	waiting []table.Check
 	running []table.Check
 }
 
-// next returns the first waiting row that can start now, and counts it as running. No row overtakes one that waits
-// to run alone, which would otherwise never start.
+// next returns the first waiting check that can start now, and marks it as running. It does not skip over a check that
+// must run alone, because that check would otherwise starve.
 func (s *scheduler) next() (table.Check, bool) {
 	if len(s.running) >= s.jobs || s.count(table.Alone) > 0 {
 		return table.Check{}, false

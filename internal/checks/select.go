@@ -9,8 +9,8 @@ import (
 	"odradek/internal/checks/table"
 )
 
-// selectRows returns the rows of a run in the order in which they should start. ages returns the number of commits
-// since the last pass of each row that has one.
+// selectRows returns the checks to run, in the order in which they should start. ages returns the number of commits
+// since each check last passed.
 func selectRows(all []table.Check, o options, ages func() map[string]int) (rows []table.Check, err error) {
 	for _, name := range o.names {
 		named := func(c table.Check) bool { return c.Name == name }
@@ -42,8 +42,8 @@ func selectRows(all []table.Check, o options, ages func() map[string]int) (rows 
 	return rows, nil
 }
 
-// sortOldestFirst starts with the rows that have never passed. Among rows of the same age, the shortest comes first,
-// so that a limited time covers the most rows.
+// sortOldestFirst sorts checks by the number of commits since they last passed, starting with those that have never
+// passed. Among checks of the same age the shortest comes first, so that a time budget covers as many as possible.
 func sortOldestFirst(rows []table.Check, ages map[string]int) {
 	age := func(c table.Check) int {
 		if commits, ok := ages[c.Name]; ok {

@@ -24,7 +24,7 @@ func TestConsole(t *testing.T) {
 	needBrowser(t)
 	t.Run("ours", func(t *testing.T) {
 		n := start(t)
-		byKeyboard(t, n.address, "http://"+n.admin)
+		testConsoleWithKeyboard(t, n.address, "http://"+n.admin)
 	})
 	t.Run("kafka", func(t *testing.T) {
 		need.Long(t)
@@ -33,12 +33,12 @@ func TestConsole(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(kafka.End)
-		byKeyboard(t, kafka.Address, consoleFor(t, kafka.Address))
+		testConsoleWithKeyboard(t, kafka.Address, startConsoleProcess(t, kafka.Address))
 	})
 }
 
-// consoleFor starts odradek console, and returns its URL.
-func consoleFor(t *testing.T, bootstrap string) string {
+// startConsoleProcess starts odradek console, and returns its URL.
+func startConsoleProcess(t *testing.T, bootstrap string) string {
 	path, err := binary()
 	if err != nil {
 		t.Fatal(err)
@@ -104,7 +104,7 @@ func (h *keyboard) awaitText(want string) {
 	h.must(h.Until(h.ctx, "document.body.innerText.includes("+strconv.Quote(want)+")"))
 }
 
-func byKeyboard(t *testing.T, bootstrap, console string) {
+func testConsoleWithKeyboard(t *testing.T, bootstrap, console string) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	client, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap})
@@ -211,7 +211,7 @@ func byKeyboard(t *testing.T, bootstrap, console string) {
 	h.must(err)
 	h.must(p.Type(ctx, "7d"))
 	h.enter("7 days")
-	h.tabTo("Delete topic") // it comes before the long tables
+	h.tabTo("Delete topic") // this control precedes the long tables in the tab order
 	h.must(p.Press(ctx, "Enter"))
 	h.tabTo("Type the topic name")
 	h.must(p.Type(ctx, "refunds"))

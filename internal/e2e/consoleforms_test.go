@@ -5,11 +5,12 @@ import (
 	"fmt"
 )
 
-// markup would create elements, or leave an attribute or a text area, if a page did not escape it.
+// markup is an HTML injection payload. If a page did not escape it, it would create elements or break out of an
+// attribute or a text area.
 const markup = `"'></textarea><img src=x onerror=alert(1)>`
 
-// submit fills in the form that has a button with the given text or label, and presses that button. fields are names
-// and values. A value selects the checkbox that has it.
+// submit fills in the form that has a button with the given text or label, and presses that button. fields holds
+// alternating names and values. For checkboxes, it selects the one with the given value.
 func (h *keyboard) submit(button string, fields ...string) {
 	h.t.Helper()
 	arguments, err := json.Marshal(append([]string{button}, fields...))
@@ -31,20 +32,21 @@ func (h *keyboard) submit(button string, fields ...string) {
 	}))
 }
 
-// shows checks that the page has the texts, that no user text has become an element, and that the page fits the screen.
-func (h *keyboard) shows(name string, texts ...string) {
+// expectPageText checks that the page contains the texts, that no user input was interpreted as HTML, and that the page
+// fits the screen.
+func (h *keyboard) expectPageText(name string, texts ...string) {
 	h.t.Helper()
 	for _, text := range texts {
 		quoted, err := json.Marshal(text)
 		h.must(err)
-		h.holds(fmt.Sprintf(`document.body.innerText.replace(/\s+/g, " ").includes(%s)`, quoted))
+		h.expectTrue(fmt.Sprintf(`document.body.innerText.replace(/\s+/g, " ").includes(%s)`, quoted))
 	}
-	h.holds(`document.querySelector("img, [onerror], body script") === null`)
+	h.expectTrue(`document.querySelector("img, [onerror], body script") === null`)
 	h.checkLayout(name)
 }
 
-// holds fails at once unless an expression is true on the page that has loaded.
-func (h *keyboard) holds(expression string) {
+// expectTrue fails the test unless a JavaScript expression is true on the current page. It does not wait.
+func (h *keyboard) expectTrue(expression string) {
 	h.t.Helper()
 	result, err := h.Eval(h.ctx, expression)
 	if h.must(err); result != "true" {

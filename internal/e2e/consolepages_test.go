@@ -20,18 +20,19 @@ import (
 	"odradek/internal/e2e/browser"
 )
 
-// tour is one browser that visits the console of one secured node with backup and a schema registry.
-type tour struct {
+// consoleSession is a browser that is connected to the console of a secured node with backup and a schema registry.
+type consoleSession struct {
 	*keyboard
 	node   *node
 	store  string
-	count  int // of the generated topics, and of the generated ACLs
+	count  int // the number of generated topics, and also of generated ACLs
 	client *clientlib.Client
 	admin  *clientlib.Admin
 }
 
-// TestConsolePages uses the pages for security, schemas, records and the backup, with markup in every field. Its long
-// form has 1,000 topics and 1,000 ACLs. If SCREENSHOTS names a directory, it saves each page there.
+// TestConsolePages uses the pages for security, schemas, records and backup. It enters HTML markup in every field to
+// check that the pages escape it. With ODRADEK_LONG=1, it creates 1,000 topics and 1,000 ACLs. If SCREENSHOTS names a
+// directory, it saves a screenshot of each page there.
 func TestConsolePages(t *testing.T) {
 	t.Parallel()
 	needBrowser(t)
@@ -42,16 +43,16 @@ func TestConsolePages(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer page.Close()
-	c := startTour(&keyboard{t, ctx, page})
+	c := startConsoleSession(&keyboard{t, ctx, page})
 	c.signIn("admin", "admin", "PLAIN")
-	c.users()
-	c.acls()
-	c.quotas()
-	c.schemas()
-	c.records()
-	c.deadLetters()
-	c.backup()
-	c.lockout()
+	c.checkUserPages()
+	c.checkACLPages()
+	c.checkQuotaPages()
+	c.checkSchemaPages()
+	c.checkRecordPages()
+	c.checkDeadLetterPages()
+	c.checkBackupPage()
+	c.checkLockoutWarnings()
 	c.must(page.Close())
 	for _, e := range page.Errors {
 		if !strings.Contains(e, "the server responded with a status of 4") {
@@ -64,8 +65,8 @@ func TestConsolePages(t *testing.T) {
 	}
 }
 
-func startTour(h *keyboard) *tour {
-	c := &tour{keyboard: h, store: h.t.TempDir(), count: need.Count(101, 1000)}
+func startConsoleSession(h *keyboard) *consoleSession {
+	c := &consoleSession{keyboard: h, store: h.t.TempDir(), count: need.Count(101, 1000)}
 	c.node = start(h.t, "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "cluster.name=shop-prod",
 		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256", "sasl.mechanism.inter.broker.protocol=PLAIN",
 		`sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" `+
@@ -99,8 +100,8 @@ func startTour(h *keyboard) *tour {
 	return c
 }
 
-// open visits a page. query has names and values.
-func (c *tour) open(path string, query ...string) {
+// open visits a page. query holds alternating parameter names and values.
+func (c *consoleSession) open(path string, query ...string) {
 	c.t.Helper()
 	q := url.Values{}
 	for i := 0; i < len(query); i += 2 {
@@ -109,84 +110,85 @@ func (c *tour) open(path string, query ...string) {
 	c.must(c.Visit(c.ctx, "http://"+c.node.admin+path+"?"+q.Encode()))
 }
 
-func (c *tour) signIn(user, password, mechanism string) {
+func (c *consoleSession) signIn(user, password, mechanism string) {
 	c.open("/login", "next", "/topics")
 	c.submit("Sign in", "user", user, "password", password, "mechanism", mechanism)
 }
 
 const (
-	markedUser  = "u" + markup
-	markedGroup = "g" + markup
+	userWithMarkup  = "u" + markup
+	groupWithMarkup = "g" + markup
 )
 
-func (c *tour) users() {
-	c.shows("topics", "page 1 of")
+func (c *consoleSession) checkUserPages() {
+	c.expectPageText("topics", "page 1 of")
 	c.tabTo("Security")
 	c.enter("Create a user")
-	c.submit("Create", "name", markedUser, "password", "pw"+markup, "repeated", "other")
-	c.shows("users-rejected", "the two passwords differ")
+	c.submit("Create", "name", userWithMarkup, "password", "pw"+markup, "repeated", "other")
+	c.expectPageText("users-rejected", "the two passwords differ")
 	c.submit("Create", "password", "pw"+markup, "repeated", "pw"+markup)
-	c.shows("user-created", "The user was created.", "User "+markedUser, `odradek user add 'u"'\''></textarea>`)
-	c.submit("Add", "groups", markedGroup+"\nengineering")
+	c.expectPageText("user-created", "The user was created.", "User "+userWithMarkup,
+		`odradek user add 'u"'\''></textarea>`)
+	c.submit("Add", "groups", groupWithMarkup+"\nengineering")
 	c.submit("Remove from engineering")
-	c.shows("group-confirm", "Remove "+markedUser+" from group engineering")
+	c.expectPageText("group-confirm", "Remove "+userWithMarkup+" from group engineering")
 	c.submit("Remove")
 	c.submit("Set password…")
-	c.shows("password", "Set the password of "+markedUser)
+	c.expectPageText("password", "Set the password of "+userWithMarkup)
 	c.submit("Set password", "password", "second", "repeated", "second")
 	c.open("/users")
-	c.shows("users", "page 1 of")
+	c.expectPageText("users", "page 1 of")
 	c.submit("Apply", "q", markup)
-	c.shows("users-found", "1 user found", markedUser, markedGroup)
+	c.expectPageText("users-found", "1 user found", userWithMarkup, groupWithMarkup)
 }
 
-func (c *tour) acls() {
+func (c *consoleSession) checkACLPages() {
 	c.open("/acls")
-	c.shows("acls", "page 1 of")
+	c.expectPageText("acls", "page 1 of")
 	c.tabTo("Next")
 	c.enter("page 2 of")
-	c.submit("Create", "principal", "Group:"+markedGroup, "host", markup, "type", "GROUP", "name", markup,
+	c.submit("Create", "principal", "Group:"+groupWithMarkup, "host", markup, "type", "GROUP", "name", markup,
 		"operation", "READ")
-	c.shows("acls-rejected", "No ACL was created: invalid host")
+	c.expectPageText("acls-rejected", "No ACL was created: invalid host")
 	c.submit("Create", "host", "")
-	c.shows("acls-created", "The ACLs were created.", "1 ACL of Group:"+markedGroup)
-	c.submit("Create", "principal", markedUser, "type", "CLUSTER", "operation", "ALTER")
+	c.expectPageText("acls-created", "The ACLs were created.", "1 ACL of Group:"+groupWithMarkup)
+	c.submit("Create", "principal", userWithMarkup, "type", "CLUSTER", "operation", "ALTER")
 	c.submit("Create", "permission", "DENY", "type", "GROUP", "pattern", "PREFIXED", "name", markup+"-private",
 		"operation", "ALL")
-	c.shows("deny-confirm", "A DENY takes precedence", markup+"-private")
+	c.expectPageText("deny-confirm", "A DENY takes precedence", markup+"-private")
 	c.submit("Create")
 	c.submit("Apply", "q", markup+" deny")
-	c.shows("acls-found", "1 ACL of User:"+markedUser)
+	c.expectPageText("acls-found", "1 ACL of User:"+userWithMarkup)
 
 	c.open("/access")
-	c.submit("Check", "user", markedUser, "type", "GROUP", "name", markup)
-	c.shows("access-allowed", "Allowed.", "through the group "+markedGroup)
+	c.submit("Check", "user", userWithMarkup, "type", "GROUP", "name", markup)
+	c.expectPageText("access-allowed", "Allowed.", "through the group "+groupWithMarkup)
 	c.submit("Check", "name", markup+"-private-1", "groups", markup)
-	c.shows("access-denied", "Denied.", "DENY ALL GROUP "+markup+"-private prefix")
+	c.expectPageText("access-denied", "Denied.", "DENY ALL GROUP "+markup+"-private prefix")
 	c.submit("Check", "host", markup)
-	c.shows("access-rejected", "invalid host")
+	c.expectPageText("access-rejected", "invalid host")
 }
 
-func (c *tour) quotas() {
+func (c *consoleSession) checkQuotaPages() {
 	c.open("/quota")
-	c.submit("Save", "user", markedUser, "client-id", markup, "produce", markup, "consume", "1Gi")
-	c.shows("quota-rejected", "No quota was set: invalid produce rate")
+	c.submit("Save", "user", userWithMarkup, "client-id", markup, "produce", markup, "consume", "1Gi")
+	c.expectPageText("quota-rejected", "No quota was set: invalid produce rate")
 	c.submit("Save", "produce", "10MB/s", "request", "50%")
 	c.tabTo("user=")
-	c.enter("Quotas of user=" + markedUser + ",client-id=" + markup)
-	c.shows("quota", "10 MiB/s", "1.0 GiB/s")
+	c.enter("Quotas of user=" + userWithMarkup + ",client-id=" + markup)
+	c.expectPageText("quota", "10 MiB/s", "1.0 GiB/s")
 	c.submit("Remove Fetch rate")
-	c.shows("quota-confirm", "Fetch rate: 1.0 GiB/s")
+	c.expectPageText("quota-confirm", "Fetch rate: 1.0 GiB/s")
 	c.submit("Remove")
 	c.must(c.admin.AlterQuotas(c.ctx, clientlib.QuotaEntity{"ip": ""},
 		map[string]float64{"connection_creation_rate": 1000}))
 	c.open("/quotas")
-	c.shows("quotas", "client-id="+markup+" 10 MiB/s 50%")
-	c.open("/user", "name", markedUser)
-	c.shows("user", "Group:"+markedGroup+" ALLOW READ", "client-id="+markup)
+	c.expectPageText("quotas", "client-id="+markup+" 10 MiB/s 50%")
+	c.open("/user", "name", userWithMarkup)
+	c.expectPageText("user", "Group:"+groupWithMarkup+" ALLOW READ", "client-id="+markup)
 }
 
-func (c *tour) schemas() {
+func (c *consoleSession) checkSchemaPages() {
 	doc := strings.ReplaceAll(markup, `"`, `\"`)
 	order := func(fields string) string {
 		return `{"type":"record","name":"Order","doc":"` + doc + `","fields":[{"name":"id","type":"long"}` +
@@ -196,24 +198,25 @@ func (c *tour) schemas() {
 	c.tabTo("Register a schema")
 	c.enter("Definition")
 	c.submit("Check compatibility", "subject", markup, "schema", markup, "references", markup)
-	c.shows("schema-rejected", "invalid reference")
+	c.expectPageText("schema-rejected", "invalid reference")
 	c.submit("Check compatibility", "schema", order(""), "references", "")
-	c.shows("schema-new", "The subject is new")
+	c.expectPageText("schema-new", "The subject is new")
 	c.submit("Register")
 	c.tabTo("New version")
 	c.enter("Definition")
 	c.submit("Check compatibility", "schema", order(`,{"name":"note","type":"string"}`))
-	c.shows("schema-incompatible", "Not compatible at the level BACKWARD", "READER_FIELD_MISSING_DEFAULT_VALUE")
-	c.holds(`document.querySelector("[name=checked]") === null`)
+	c.expectPageText("schema-incompatible", "Not compatible at the level BACKWARD",
+		"READER_FIELD_MISSING_DEFAULT_VALUE")
+	c.expectTrue(`document.querySelector("[name=checked]") === null`)
 	c.submit("Check compatibility", "schema", order(`,{"name":"note","type":"string","default":"`+doc+`"}`))
-	c.shows("schema-compatible", "Compatible at the level BACKWARD")
+	c.expectPageText("schema-compatible", "Compatible at the level BACKWARD")
 	c.submit("Register")
-	c.shows("schema-registered", "The schema was registered.", "Version 2", doc)
+	c.expectPageText("schema-registered", "The schema was registered.", "Version 2", doc)
 	c.submit("Save", "level", "NONE")
-	c.shows("schema-confirm", "Turn off compatibility checks for "+markup)
+	c.expectPageText("schema-confirm", "Turn off compatibility checks for "+markup)
 }
 
-func (c *tour) produce(messages ...clientlib.Message) {
+func (c *consoleSession) produce(messages ...clientlib.Message) {
 	client, err := clientlib.New(clientlib.Config{Bootstrap: c.node.address,
 		Login: &security.Credentials{Mechanism: "PLAIN", User: "admin", Password: "admin"}})
 	c.must(err)
@@ -226,7 +229,7 @@ func (c *tour) produce(messages ...clientlib.Message) {
 	}
 }
 
-func (c *tour) records() {
+func (c *consoleSession) checkRecordPages() {
 	value := `{"id":9007199254740993,"paid":true,"note":"` + strings.ReplaceAll(markup, `"`, `\"`) +
 		`","tags":[null,-1.5e3]}`
 	long := []byte(`{"text":"` + strings.Repeat("<b>long</b> ", 500) + `"}`)
@@ -235,24 +238,24 @@ func (c *tour) records() {
 			Headers: []clientlib.Header{{Key: markup, Value: long}}},
 		clientlib.Message{Topic: "orders", Value: []byte("panic: first\n\tsecond\n\tthird\n\tfourth")})
 	c.open("/messages", "topic", "orders")
-	c.shows("messages", value, "clipped, 5.9 KiB", "third… clipped")
+	c.expectPageText("messages", value, "clipped, 5.9 KiB", "third… clipped")
 	const texts = `[...document.querySelectorAll("tbody tr:last-child .json-%s")]` +
 		`.map((e) => e.textContent).join() === %q`
-	c.holds(fmt.Sprintf(texts, "key", `"id","paid","note","tags"`))
-	c.holds(fmt.Sprintf(texts, "number", "9007199254740993,-1.5e3"))
-	c.holds(fmt.Sprintf(texts, "literal", "true,null"))
+	c.expectTrue(fmt.Sprintf(texts, "key", `"id","paid","note","tags"`))
+	c.expectTrue(fmt.Sprintf(texts, "number", "9007199254740993,-1.5e3"))
+	c.expectTrue(fmt.Sprintf(texts, "literal", "true,null"))
 	const file = `fetch(document.querySelector("a[href*='download=%s']").href).then((r) => r.text()).then((t) => %s)`
-	c.holds(fmt.Sprintf(file, "csv", `t.includes("\"'=1+1\"")`))
-	c.holds(fmt.Sprintf(file, "jsonl", `JSON.parse(t.split("\n")[1]).value.length === `+fmt.Sprint(len(long))))
+	c.expectTrue(fmt.Sprintf(file, "csv", `t.includes("\"'=1+1\"")`))
+	c.expectTrue(fmt.Sprintf(file, "jsonl", `JSON.parse(t.split("\n")[1]).value.length === `+fmt.Sprint(len(long))))
 	c.open("/record", "topic", "orders", "partition", "0", "offset", "0")
-	c.shows("record", `"id": 9007199254740993`)
-	c.holds(`document.querySelectorAll("pre .json-key").length === 4`)
+	c.expectPageText("record", `"id": 9007199254740993`)
+	c.expectTrue(`document.querySelectorAll("pre .json-key").length === 4`)
 	c.open("/record", "topic", "orders", "partition", "0", "offset", "1")
-	c.shows("record-clipped", markup)
-	c.holds(`document.querySelectorAll(".clipped").length === 2`)
+	c.expectPageText("record-clipped", markup)
+	c.expectTrue(`document.querySelectorAll(".clipped").length === 2`)
 }
 
-func (c *tour) deadLetters() {
+func (c *consoleSession) checkDeadLetterPages() {
 	c.must(c.admin.AlterConfigs(c.ctx, clientlib.GroupResource(markup), false,
 		clientlib.ConfigChange{Name: "errors.deadletterqueue.topic.name", Value: "dlq.orders"},
 		clientlib.ConfigChange{Name: "share.auto.offset.reset", Value: "earliest"}))
@@ -263,12 +266,12 @@ func (c *tour) deadLetters() {
 	queue.Reject(held[0])
 	c.must(queue.Close(c.ctx))
 	c.reloadUntil("In the topic 1", "/group", "id", markup)
-	c.shows("share-group", "Share group "+markup, "Awaiting redrive 1")
+	c.expectPageText("share-group", "Share group "+markup, "Awaiting redrive 1")
 	c.open("/groups")
-	c.shows("groups", markup, "Dead letters")
+	c.expectPageText("groups", markup, "Dead letters")
 }
 
-func (c *tour) reloadUntil(text, path string, query ...string) {
+func (c *consoleSession) reloadUntil(text, path string, query ...string) {
 	c.t.Helper()
 	need.Eventually(c.t, path+" shows "+text, func() bool {
 		c.open(path, query...)
@@ -277,7 +280,7 @@ func (c *tour) reloadUntil(text, path string, query ...string) {
 	})
 }
 
-func (c *tour) backup() {
+func (c *consoleSession) checkBackupPage() {
 	for range 6 {
 		c.produce(clientlib.Message{Topic: "history", Value: make([]byte, 3000)})
 	}
@@ -286,13 +289,14 @@ func (c *tour) backup() {
 		partitions := clientlib.TierPartitions(brokers)
 		return len(partitions) > 0 && partitions[0].LocalStart > 1
 	})
-	_, err := c.admin.CreateRestorePoint(c.ctx, nil) // waits for longer than the console does
+	_, err := c.admin.CreateRestorePoint(c.ctx, nil) // this call has a longer timeout than the console
 	c.must(err)
 	c.open("/backup")
 	c.submit("Create a restore point now")
-	c.shows("backup", "The restore point was created.", "The newest restorable point is", "Lost offsets 0", "page 1 of")
+	c.expectPageText("backup", "The restore point was created.", "The newest restorable point is", "Lost offsets 0",
+		"page 1 of")
 	c.submit("Apply", "q", markup)
-	c.shows("backup-search", "No topics match “"+markup+"”")
+	c.expectPageText("backup-search", "No topics match “"+markup+"”")
 
 	topics, err := c.admin.Topics(c.ctx, "history")
 	c.must(err)
@@ -306,26 +310,27 @@ func (c *tour) backup() {
 	_, err = c.admin.VerifyTier(c.ctx, nil, "history")
 	c.must(err)
 	c.reloadUntil("The newest complete restore point is damaged.", "/backup")
-	c.shows("backup-damaged", "The object store has lost", "partition 0: offsets 0 to", "--allow-loss")
+	c.expectPageText("backup-damaged", "The object store has lost", "partition 0: offsets 0 to", "--allow-loss")
 }
 
-// lockout signs in as a user who may manage ACLs only because of one ACL, and deletes that ACL.
-func (c *tour) lockout() {
-	c.signIn(markedUser, "second", "SCRAM-SHA-256")
-	c.open("/user", "name", markedUser)
+// checkLockoutWarnings signs in as a user whose permission to manage ACLs comes from a single ACL. It checks that the
+// console warns before that ACL is deleted.
+func (c *consoleSession) checkLockoutWarnings() {
+	c.signIn(userWithMarkup, "second", "SCRAM-SHA-256")
+	c.open("/user", "name", userWithMarkup)
 	c.submit("Set password…")
 	c.submit("Set password", "password", "third", "repeated", "third")
-	c.shows("disconnected", "Your password was changed.")
-	c.signIn(markedUser, "third", "SCRAM-SHA-256")
-	c.open("/user", "name", markedUser)
-	c.shows("user-restricted", "AUTHORIZATION_FAILED") // of the quotas
+	c.expectPageText("disconnected", "Your password was changed.")
+	c.signIn(userWithMarkup, "third", "SCRAM-SHA-256")
+	c.open("/user", "name", userWithMarkup)
+	c.expectPageText("user-restricted", "AUTHORIZATION_FAILED") // the user may not describe quotas
 	c.submit("Delete user…")
-	c.shows("user-lockout", "You will lock yourself out")
+	c.expectPageText("user-lockout", "You will lock yourself out")
 	c.open("/acls", "type", "CLUSTER")
 	c.submit("Delete…")
-	c.shows("acl-lockout", "You will lock yourself out: User:"+markedUser+" loses the ALTER permission")
-	c.submit("Delete", "typed", markedUser)
-	c.shows("acls-denied", "The ACL was deleted.", "CLUSTER_AUTHORIZATION_FAILED")
+	c.expectPageText("acl-lockout", "You will lock yourself out: User:"+userWithMarkup+" loses the ALTER permission")
+	c.submit("Delete", "typed", userWithMarkup)
+	c.expectPageText("acls-denied", "The ACL was deleted.", "CLUSTER_AUTHORIZATION_FAILED")
 	c.open("/backup")
-	c.shows("backup-denied", "AUTHORIZATION_FAILED")
+	c.expectPageText("backup-denied", "AUTHORIZATION_FAILED")
 }

@@ -52,7 +52,7 @@ func TestConsoleSchemas(t *testing.T) {
 	h.checkLayout("record")
 
 	// odradek console finds the registry through the cluster.
-	h.must(h.Visit(ctx, consoleFor(t, n.address)+"/messages?topic=orders"))
+	h.must(h.Visit(ctx, startConsoleProcess(t, n.address)+"/messages?topic=orders"))
 	h.tabTo("Filter")
 	h.must(h.Type(ctx, "$.id = 42"))
 	h.enter(`{"id":42,"note":"gift"}`)

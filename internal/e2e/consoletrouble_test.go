@@ -28,7 +28,7 @@ func TestConsoleReportsProblems(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	client := ownClient(t, c.Bootstrap()[0])
+	client := newClientlibClient(t, c.Bootstrap()[0])
 	if _, err := client.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: "orders", Partitions: 100,
 		ReplicationFactor: 3}); err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func TestConsoleReportsProblems(t *testing.T) {
 	}
 	defer p.Close()
 	h := &keyboard{t, ctx, p}
-	console := consoleFor(t, c.Bootstrap()[0])
+	console := startConsoleProcess(t, c.Bootstrap()[0])
 	h.must(p.Visit(ctx, console))
 	h.awaitText("The cluster is healthy")
 	h.awaitText("3 of 3 online")
@@ -71,7 +71,7 @@ func TestConsoleReportsProblems(t *testing.T) {
 func stallRebalance(ctx context.Context, t *testing.T, at string) {
 	t.Helper()
 	join := func() *clientlib.Group {
-		g, err := ownClient(t, at).Group(clientlib.GroupConfig{ID: "fraud", Topics: []string{"orders"},
+		g, err := newClientlibClient(t, at).Group(clientlib.GroupConfig{ID: "fraud", Topics: []string{"orders"},
 			Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}, HeartbeatInterval: 100 * time.Millisecond})
 		if err != nil {
 			t.Fatal(err)
@@ -84,7 +84,7 @@ func stallRebalance(ctx context.Context, t *testing.T, at string) {
 		_, _ = g.Poll(ctx) // the topic is empty
 	}
 	first, second := join(), join()
-	admin := ownClient(t, at).Admin()
+	admin := newClientlibClient(t, at).Admin()
 	state := func(want string) bool {
 		list, err := admin.DescribeGroups(ctx, "fraud")
 		return err == nil && list[0].State == want

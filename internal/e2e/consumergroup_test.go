@@ -22,7 +22,7 @@ func TestGroupsOfOurClient(t *testing.T) {
 	n := start(t, "auto.create.topics.enable=false", "group.initial.rebalance.delay.ms=0")
 	runGroupTests(t, n.address)
 	t.Run("restart", func(t *testing.T) {
-		groupRestart(t, n.address, func() {
+		testCoordinatorRestart(t, n.address, func() {
 			n.kill()
 			n.run()
 		})
@@ -32,15 +32,15 @@ func TestGroupsOfOurClient(t *testing.T) {
 // TestOutsideKafkaGroups runs clientlib's group consumer against Apache Kafka.
 func TestOutsideKafkaGroups(t *testing.T) {
 	need.Long(t)
-	at, kafka := kafkaForGroups(t)
-	runGroupTests(t, at)
-	t.Run("with Java", func(t *testing.T) { shareGroup(t, at, javaMember) })
-	t.Run("beside KIP-848", func(t *testing.T) { groupNextGen(t, at) })
+	address, kafka := kafkaForGroups(t)
+	runGroupTests(t, address)
+	t.Run("with Java", func(t *testing.T) { testMixedClientGroup(t, address, javaMember) })
+	t.Run("beside KIP-848", func(t *testing.T) { groupNextGen(t, address) })
 	t.Run("restart", func(t *testing.T) {
 		if kafka == nil {
 			t.Skip("an external broker cannot be restarted")
 		}
-		groupRestart(t, at, func() {
+		testCoordinatorRestart(t, address, func() {
 			if err := kafka.Restart(0); err != nil {
 				t.Fatal(err)
 			}
@@ -49,24 +49,24 @@ func TestOutsideKafkaGroups(t *testing.T) {
 }
 
 // runGroupTests runs the group tests that must pass on any broker.
-func runGroupTests(t *testing.T, at string) {
-	t.Run("rebalances", func(t *testing.T) { groupRebalances(t, at) })
-	t.Run("commits", func(t *testing.T) { groupCommits(t, at) })
-	t.Run("static", func(t *testing.T) { groupStatic(t, at) })
-	t.Run("pattern", func(t *testing.T) { groupPattern(t, at) })
-	t.Run("admin", func(t *testing.T) { groupAdmin(t, at) })
-	t.Run("closed early", func(t *testing.T) { groupClosedEarly(t, at) })
-	t.Run("crash", func(t *testing.T) { groupCrash(t, at) })
-	t.Run("with franz-go", func(t *testing.T) { shareGroup(t, at, franzGroupMember) })
-	t.Run("with librdkafka", func(t *testing.T) { shareGroup(t, at, kcatMember) })
+func runGroupTests(t *testing.T, address string) {
+	t.Run("rebalances", func(t *testing.T) { testGroupRebalances(t, address) })
+	t.Run("commits", func(t *testing.T) { testGroupCommits(t, address) })
+	t.Run("static", func(t *testing.T) { testStaticMembership(t, address) })
+	t.Run("pattern", func(t *testing.T) { testPatternSubscription(t, address) })
+	t.Run("admin", func(t *testing.T) { testGroupAdmin(t, address) })
+	t.Run("closed early", func(t *testing.T) { testCloseDuringJoin(t, address) })
+	t.Run("crash", func(t *testing.T) { testMemberCrash(t, address) })
+	t.Run("with franz-go", func(t *testing.T) { testMixedClientGroup(t, address, franzGroupMember) })
+	t.Run("with librdkafka", func(t *testing.T) { testMixedClientGroup(t, address, kcatMember) })
 }
 
 // kafkaForGroups returns the address of the Apache Kafka broker in $KAFKA. If that is unset, it starts one for the test
 // and also returns it.
 func kafkaForGroups(t *testing.T) (address string, own *brokers.Broker) {
 	t.Helper()
-	if at := os.Getenv("KAFKA"); at != "" {
-		return at, nil
+	if address := os.Getenv("KAFKA"); address != "" {
+		return address, nil
 	}
 	kafka, err := brokers.StartKafka(java(t), t.TempDir(), map[string]string{"auto.create.topics.enable": "false"})
 	if err != nil {
@@ -76,10 +76,10 @@ func kafkaForGroups(t *testing.T) (address string, own *brokers.Broker) {
 	return kafka.Address, kafka
 }
 
-// ownClient returns a clientlib client that is closed when the test ends.
-func ownClient(t *testing.T, at string) *clientlib.Client {
+// newClientlibClient returns a clientlib client that is closed when the test ends.
+func newClientlibClient(t *testing.T, address string) *clientlib.Client {
 	t.Helper()
-	c, err := clientlib.New(clientlib.Config{Bootstrap: at})
+	c, err := clientlib.New(clientlib.Config{Bootstrap: address})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,11 +87,11 @@ func ownClient(t *testing.T, at string) *clientlib.Client {
 	return c
 }
 
-// filledTopic creates a topic with the given number of distinct records, and returns its unique name.
-func filledTopic(t *testing.T, at, name string, partitions int32, records int) string {
+// createFilledTopic creates a topic with the given number of distinct records, and returns its unique name.
+func createFilledTopic(t *testing.T, address, name string, partitions int32, records int) string {
 	t.Helper()
 	ctx := deadline(t, time.Minute)
-	c := ownClient(t, at)
+	c := newClientlibClient(t, address)
 	name = fmt.Sprintf("%s-%d", name, time.Now().UnixNano())
 	if _, err := c.Admin().CreateTopics(ctx, false, clientlib.NewTopic{Name: name,
 		Partitions: partitions}); err != nil {
@@ -111,8 +111,8 @@ func filledTopic(t *testing.T, at, name string, partitions int32, records int) s
 	return name
 }
 
-// ourMember is a clientlib group member that consumes until it is stopped.
-type ourMember struct {
+// clientlibMember is a clientlib group member that consumes until it is stopped.
+type clientlibMember struct {
 	t       *testing.T
 	g       *clientlib.Group
 	cancel  context.CancelFunc
@@ -123,14 +123,14 @@ type ourMember struct {
 	events []string
 }
 
-func joinGroup(t *testing.T, at string, cfg clientlib.GroupConfig) *ourMember {
+func joinGroup(t *testing.T, address string, cfg clientlib.GroupConfig) *clientlibMember {
 	t.Helper()
-	return joinGroupOf(t, ownClient(t, at), cfg)
+	return joinGroupWithClient(t, newClientlibClient(t, address), cfg)
 }
 
-func joinGroupOf(t *testing.T, c *clientlib.Client, cfg clientlib.GroupConfig) *ourMember {
+func joinGroupWithClient(t *testing.T, c *clientlib.Client, cfg clientlib.GroupConfig) *clientlibMember {
 	t.Helper()
-	m := &ourMember{t: t, stopped: make(chan struct{})}
+	m := &clientlibMember{t: t, stopped: make(chan struct{})}
 	recordEvent := func(kind string) func(context.Context, []clientlib.TopicPartition) {
 		return func(_ context.Context, list []clientlib.TopicPartition) {
 			m.mu.Lock()
@@ -153,7 +153,7 @@ func joinGroupOf(t *testing.T, c *clientlib.Client, cfg clientlib.GroupConfig) *
 	return m
 }
 
-func (m *ourMember) run(ctx context.Context) {
+func (m *clientlibMember) run(ctx context.Context) {
 	defer close(m.stopped)
 	for {
 		records, err := m.g.Poll(ctx)
@@ -173,7 +173,7 @@ func (m *ourMember) run(ctx context.Context) {
 }
 
 // leave closes the member, and returns its assignment events.
-func (m *ourMember) leave() []string {
+func (m *clientlibMember) leave() []string {
 	m.t.Helper()
 	m.cancel()
 	<-m.stopped
@@ -183,14 +183,14 @@ func (m *ourMember) leave() []string {
 	return m.events
 }
 
-// seen returns the member's assignment events so far.
-func (m *ourMember) seen() []string {
+// eventsSoFar returns the member's assignment events so far.
+func (m *clientlibMember) eventsSoFar() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.events)
 }
 
-func (m *ourMember) values() []string {
+func (m *clientlibMember) values() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return slices.Clone(m.read)
@@ -208,17 +208,17 @@ func until(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-// groupRebalances checks, for each assignor, that every record is read once while members join and leave.
-func groupRebalances(t *testing.T, at string) {
+// testGroupRebalances checks, for each assignor, that every record is read once while members join and leave.
+func testGroupRebalances(t *testing.T, address string) {
 	for _, a := range []proto.Assignor{proto.AssignRange, proto.AssignRoundRobin, proto.AssignSticky,
 		proto.AssignCooperativeSticky} {
 		t.Run(a.String(), func(t *testing.T) {
 			const partitions, records = 6, 600
-			topic := filledTopic(t, at, "rebalances", partitions, records)
+			topic := createFilledTopic(t, address, "rebalances", partitions, records)
 			cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, Assignors: []proto.Assignor{a}}
-			first := joinGroup(t, at, cfg)
+			first := joinGroup(t, address, cfg)
 			until(t, "the first member reads all", func() bool { return len(first.values()) >= records })
-			second := joinGroup(t, at, cfg)
+			second := joinGroup(t, address, cfg)
 			until(t, "both have half", func() bool {
 				return len(first.g.Assignment()) == 3 &&
 					len(second.g.Assignment()) == 3

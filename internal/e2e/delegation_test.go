@@ -144,7 +144,8 @@ func TestOutsideDelegationTool(t *testing.T) {
 	}
 	bearer := file("SCRAM-SHA-256", "scram.Scram",
 		fmt.Sprintf("username=%q password=%q tokenauth=true", match[1], match[2]))
-	new(secured).run(t, "by a token\n", "", javaTool(t, "ConsoleProducer"), "--bootstrap-server", address, "--topic", "t",
+	new(securedNode).run(t, "by a token\n", "", javaTool(t, "ConsoleProducer"), "--bootstrap-server", address,
+		"--topic", "t",
 		"--command-config", bearer)
 	path, _ := binary()
 	out, err = exec.Command(path, "consume", "t", "--bootstrap", address, "--config", bearer, "-n", "1").Output()

@@ -133,7 +133,7 @@ func TestOutsideJavaLogDirs(t *testing.T) {
 	createTopic(t, c, "t", 1)
 	for range 40 {
 		if err := c.ProduceSync(t.Context(), &kgo.Record{Topic: "t", Value: loadValue(0, 0, 0)}, &kgo.Record{Topic: "t",
-			Value: bytes.Join(slices.Collect(noise(250)), nil)}).FirstErr(); err != nil {
+			Value: bytes.Join(slices.Collect(randomChunks(250)), nil)}).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -171,16 +171,16 @@ func TestOutsideJavaLogDirs(t *testing.T) {
 	}
 }
 
-// noise yields incompressible pieces of a few hundred bytes each.
-func noise(pieces int) func(func([]byte) bool) {
+// randomChunks yields incompressible pieces of a few hundred bytes each.
+func randomChunks(pieces int) func(func([]byte) bool) {
 	return func(yield func([]byte) bool) {
 		for i := 0; i < pieces && yield(loadValue(1, 0, int64(i))); i++ {
 		}
 	}
 }
 
-// TestScrubAndMend corrupts a closed segment on a follower, and then on the leader. The scrub must repair both without
-// any read or restart.
+// TestScrubAndMend corrupts a closed segment on a follower, and then on the leader. The background scrubber must detect
+// and repair both, without any client read or restart.
 func TestScrubAndMend(t *testing.T) {
 	t.Parallel()
 	path, err := binary()
@@ -196,7 +196,7 @@ func TestScrubAndMend(t *testing.T) {
 	}
 	k := client(t, &node{t: t, address: c.Node(1).Address}, kgo.MetadataMinAge(10*time.Millisecond))
 	createWhole(t, c, k, "t")
-	value := bytes.Join(slices.Collect(noise(100)), nil)
+	value := bytes.Join(slices.Collect(randomChunks(100)), nil)
 	for range 80 {
 		if err := k.ProduceSync(t.Context(), &kgo.Record{Topic: "t", Value: value}).FirstErr(); err != nil {
 			t.Fatal(err)
@@ -232,10 +232,10 @@ func corruptAndAwaitRepair(t *testing.T, m *brokers.Member) {
 		t.Fatal(err)
 	}
 	bad := bytes.Clone(original)
-	bad[9], bad[len(bad)/2] = ^bad[9], ^bad[len(bad)/2] // a batch length and a record
+	bad[9], bad[len(bad)/2] = ^bad[9], ^bad[len(bad)/2] // corrupt a batch length and a record
 	n := &node{t: t, admin: m.Place.Admin}
 	before := n.scrape("/metrics")
-	if err := m.Hold(); err != nil { // or the repair could finish before dump sees the corruption
+	if err := m.Hold(); err != nil { // suspend the node, so that dump runs before the repair
 		t.Fatal(err)
 	}
 	file, err := os.OpenFile(logs[1], os.O_WRONLY, 0)

@@ -68,8 +68,8 @@ func (l *steadyLoad) advance(t *testing.T) {
 	until(t, "the load advances", func() bool { return l.consumed.Load() >= goal })
 }
 
-// presents reports whether a new connection to an address gets a certificate.
-func presents(address string, secured *tls.Config, certificate *x509.Certificate) bool {
+// presentsCertificate reports whether the server at an address presents the given certificate to a new connection.
+func presentsCertificate(address string, secured *tls.Config, certificate *x509.Certificate) bool {
 	conn, err := tls.Dial("tcp", address, secured)
 	if err != nil {
 		return false
@@ -105,16 +105,16 @@ func TestOutsideJavaDynamicListeners(t *testing.T) {
 
 	broker := "--bootstrap-server " + n.address + " --entity-type brokers --entity-name 1 "
 	configs.expect(t, broker+"--alter --add-config "+store("external", "wrong"), "", 1, "wrong password")
-	if presents(external, secured, renewed) {
+	if presentsCertificate(external, secured, renewed) {
 		t.Fatal("a rejected keystore is in use")
 	}
 	configs.expect(t, broker+"--alter --add-config "+store("external", password), "", 0, "Completed updating")
-	until(t, "EXTERNAL has the new certificate", func() bool { return presents(external, secured, renewed) })
+	until(t, "EXTERNAL has the new certificate", func() bool { return presentsCertificate(external, secured, renewed) })
 	load.advance(t)
 	configs.expect(t, broker+"--alter --add-config listeners=["+listeners+",ADDED://"+added+"],"+
 		"listener.security.protocol.map=["+protocols+",ADDED:SSL],"+store("added", password),
 		"", 0, "Completed updating")
-	until(t, "ADDED has the new certificate", func() bool { return presents(added, secured, renewed) })
+	until(t, "ADDED has the new certificate", func() bool { return presentsCertificate(added, secured, renewed) })
 	load.advance(t)
 	if dropped := load.disconnects.Load(); dropped > 0 {
 		t.Errorf("the client lost %d connections", dropped)
@@ -129,7 +129,7 @@ func TestOutsideJavaDynamicListeners(t *testing.T) {
 	log := n.Said()
 	n.run()
 	for _, address := range []string{external, added} {
-		if !presents(address, secured, renewed) {
+		if !presentsCertificate(address, secured, renewed) {
 			t.Errorf("after the restart, %s does not have the new certificate", address)
 		}
 	}

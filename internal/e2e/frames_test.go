@@ -22,35 +22,36 @@ import (
 	"odradek/internal/frames"
 )
 
-// packed is a batch of one record, compressed in a frame format that some client produces.
-type packed struct {
+// compressedBatch is a batch of one record, compressed in a frame format that some client produces.
+type compressedBatch struct {
 	form    *frames.Form
 	content string
 	batch   []byte
 	value   string // the value's size and CRC-32, as JavaFrames prints them
 }
 
-func (p *packed) String() string { return p.form.Name + ", " + p.content }
+func (p *compressedBatch) String() string { return p.form.Name + ", " + p.content }
 
-// allFrames returns a third of all combinations of content and frame format, so that each of both is covered. It
-// includes rare formats only if rare is set.
-func allFrames(rare bool) (all []packed) {
+// allFrames returns one third of all combinations of content and frame format, chosen so that every content and every
+// format occurs. It includes rare formats only if rare is set.
+func allFrames(rare bool) (all []compressedBatch) {
 	contents, forms := frames.Contents(), frames.Forms()
 	for i := range forms {
 		for j := range contents {
 			if (i+j)%3 == 0 && (rare || !forms[i].Rare) {
 				c := &contents[j]
-				all = append(all, packed{&forms[i], c.Name, forms[i].Batch(record.UnixMillis(started.UnixMilli()), c.Plain), sumOf(c.Plain)})
+				all = append(all, compressedBatch{&forms[i], c.Name,
+					forms[i].Batch(record.UnixMillis(started.UnixMilli()), c.Plain), valueFingerprint(c.Plain)})
 			}
 		}
 	}
 	return all
 }
 
-func sumOf(value []byte) string { return fmt.Sprint(len(value), crc32.ChecksumIEEE(value)) }
+func valueFingerprint(value []byte) string { return fmt.Sprint(len(value), crc32.ChecksumIEEE(value)) }
 
 // produceBatches sends each batch to partition 0, and returns those that the broker accepted.
-func produceBatches(t *testing.T, n *node, topic string, all []packed) (accepted []packed) {
+func produceBatches(t *testing.T, n *node, topic string, all []compressedBatch) (accepted []compressedBatch) {
 	t.Helper()
 	r := dialRaw(t, n)
 	for i := range all {
@@ -79,8 +80,8 @@ func produceBatches(t *testing.T, n *node, topic string, all []packed) (accepted
 	return accepted
 }
 
-// compare checks the values that a client read against the accepted batches.
-func compare(t *testing.T, client string, accepted []packed, got []string) {
+// compareValues checks the values that a client read against the accepted batches.
+func compareValues(t *testing.T, client string, accepted []compressedBatch, got []string) {
 	t.Helper()
 	if len(got) != len(accepted) {
 		t.Errorf("%s read %d of %d records", client, len(got), len(accepted))
@@ -92,8 +93,8 @@ func compare(t *testing.T, client string, accepted []packed, got []string) {
 	}
 }
 
-// storedFrames starts a node with a topic that holds every frame that the node accepts.
-func storedFrames(t *testing.T, rare bool) (*node, []packed) {
+// startNodeWithFrames starts a node with a topic that holds every frame that the node accepts.
+func startNodeWithFrames(t *testing.T, rare bool) (*node, []compressedBatch) {
 	t.Helper()
 	n := start(t, "message.max.bytes=10000000")
 	createTopic(t, client(t, n), "frames", 1)
@@ -107,7 +108,7 @@ func storedFrames(t *testing.T, rare bool) (*node, []packed) {
 // TestFrames produces every frame format of every codec, and reads the accepted ones with franz-go and clientlib.
 func TestFrames(t *testing.T) {
 	t.Parallel()
-	n, accepted := storedFrames(t, false)
+	n, accepted := startNodeWithFrames(t, false)
 	var got []string
 	c := client(t, n, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{"frames": {0: kgo.NewOffset().AtStart()}}))
 	ctx := deadline(t, time.Minute)
@@ -116,13 +117,13 @@ func TestFrames(t *testing.T) {
 		if err := fetches.Err(); err != nil {
 			t.Fatalf("franz-go, after %d records: %v", len(got), err)
 		}
-		fetches.EachRecord(func(k *kgo.Record) { got = append(got, sumOf(k.Value)) })
+		fetches.EachRecord(func(k *kgo.Record) { got = append(got, valueFingerprint(k.Value)) })
 	}
-	compare(t, "franz-go", accepted, got)
-	compare(t, "odradek", accepted, readOurs(t, ctx, n, len(accepted)))
+	compareValues(t, "franz-go", accepted, got)
+	compareValues(t, "odradek", accepted, readWithClientlib(t, ctx, n, len(accepted)))
 }
 
-func readOurs(t *testing.T, ctx context.Context, n *node, count int) (got []string) {
+func readWithClientlib(t *testing.T, ctx context.Context, n *node, count int) (got []string) {
 	t.Helper()
 	c, err := clientlib.New(clientlib.Config{Bootstrap: n.address})
 	if err != nil {
@@ -140,7 +141,7 @@ func readOurs(t *testing.T, ctx context.Context, n *node, count int) (got []stri
 			t.Fatalf("odradek, after %d records: %v", len(got), err)
 		}
 		for _, r := range records {
-			got = append(got, sumOf(r.Value))
+			got = append(got, valueFingerprint(r.Value))
 		}
 	}
 	return got
@@ -182,6 +183,7 @@ func TestOutsideJavaFrames(t *testing.T) {
 			t.Errorf("Apache Kafka returned %q for %v, but the table expects %q", verdicts[i], &all[i], want)
 		}
 	}
-	n, accepted := storedFrames(t, true)
-	compare(t, "Apache Kafka's consumer", accepted, lines(nil, "read", n.address, "frames", fmt.Sprint(len(accepted))))
+	n, accepted := startNodeWithFrames(t, true)
+	compareValues(t, "Apache Kafka's consumer", accepted,
+		lines(nil, "read", n.address, "frames", fmt.Sprint(len(accepted))))
 }

@@ -15,8 +15,8 @@ import (
 )
 
 // franzTests selects franz-go's own tests of consumer groups: chains of groups whose members join and leave, with three
-// assignors and with dynamic and static membership. franzLeftOut excludes its transaction and share group tests.
-const franzTests, franzLeftOut = "Group|Consum|Poll|Commit|Coordinator", "Txn|Share"
+// assignors and with dynamic and static membership. franzExcludedTests excludes its transaction and share group tests.
+const franzTests, franzExcludedTests = "Group|Consum|Poll|Commit|Coordinator", "Txn|Share"
 
 var (
 	currentTest = regexp.MustCompile(`^=== (?:RUN|CONT|NAME) +(\S+)`)
@@ -52,7 +52,8 @@ func TestFranzGoOwnTests(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := func(t *testing.T, replicas int, at ...string) {
-		cmd := exec.CommandContext(deadline(t, 5*time.Minute), tests, "-test.v", "-test.run", franzTests, "-test.skip", franzLeftOut)
+		cmd := exec.CommandContext(deadline(t, 5*time.Minute), tests, "-test.v", "-test.run", franzTests, "-test.skip",
+			franzExcludedTests)
 		cmd.Dir = strings.TrimSpace(string(source)) // some tests read files in their directory
 		cmd.Env = append(os.Environ(), "KGO_SEEDS="+strings.Join(at, ","), fmt.Sprint("KGO_TEST_RF=", replicas), fmt.Sprint("KGO_TEST_RECORDS=", recordCount), "KGO_LOG_LEVEL=none")
 		out, err := cmd.CombinedOutput()

@@ -19,7 +19,8 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// groupCases are the users of each test. The credentials of ann and tim name groups, and sam has a stored group.
+// groupCases are the users of each test. ann and tim get their groups from their credentials, and sam's group is stored
+// in the cluster.
 var groupCases = []struct {
 	user    string
 	groups  []string
@@ -131,7 +132,7 @@ func TestOutsideGroupACLsWithLibrdkafka(t *testing.T) {
 	}
 }
 
-// TestOutsideGroupDenyBesideKafka has a Kafka node with the controller, and an Odradek broker.
+// TestOutsideGroupDenyBesideKafka tests group ACLs in a mixed cluster with a Kafka controller and an Odradek broker.
 func TestOutsideGroupDenyBesideKafka(t *testing.T) {
 	need.Long(t)
 	t.Parallel()

@@ -13,15 +13,15 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// groupCommits checks synchronous and asynchronous manual commits, and that the next member resumes from them. It also
-// checks that errors describe what a call was waiting for.
-func groupCommits(t *testing.T, at string) {
+// testGroupCommits checks synchronous and asynchronous manual commits, and that the next member resumes from them. It
+// also checks that errors describe what a call was waiting for.
+func testGroupCommits(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filledTopic(t, at, "commits", 1, 10)
+	topic := createFilledTopic(t, at, "commits", 1, 10)
 	tp := clientlib.TopicPartition{Topic: topic}
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, AutoCommit: -1,
 		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}}
-	g, err := ownClient(t, at).Group(cfg)
+	g, err := newClientlibClient(t, at).Group(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,9 +51,9 @@ func groupCommits(t *testing.T, at string) {
 	}
 	short, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
-	var of *proto.Error
-	if _, err := g.Poll(short); !errors.Is(err, context.DeadlineExceeded) || !errors.As(err, &of) ||
-		of.Topic != topic || !strings.Contains(err.Error(), "offset 10") {
+	var protoErr *proto.Error
+	if _, err := g.Poll(short); !errors.Is(err, context.DeadlineExceeded) || !errors.As(err, &protoErr) ||
+		protoErr.Topic != topic || !strings.Contains(err.Error(), "offset 10") {
 		t.Errorf("a poll at the end of the log returned %v", err)
 	}
 	if err := g.Close(ctx); err != nil {
@@ -65,7 +65,7 @@ func groupCommits(t *testing.T, at string) {
 	if err := g.Commit(context.Background(), clientlib.After(&records[0])); !errors.Is(err, proto.ErrClosed) {
 		t.Errorf("a commit after Close: %v", err)
 	}
-	next, err := ownClient(t, at).Group(cfg)
+	next, err := newClientlibClient(t, at).Group(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,19 +75,19 @@ func groupCommits(t *testing.T, at string) {
 	if err := errors.Join(next.Commit(ctx), next.Close(ctx)); err != nil {
 		t.Error(err)
 	}
-	if list, err := ownClient(t, at).Admin().GroupOffsets(ctx, cfg.ID); err != nil || list[0].Offset != 10 {
+	if list, err := newClientlibClient(t, at).Admin().GroupOffsets(ctx, cfg.ID); err != nil || list[0].Offset != 10 {
 		t.Errorf("committed offsets: %v, %v", list, err)
 	}
 }
 
-// groupStatic checks that a static member that restarts within its session gets the same partitions without a
+// testStaticMembership checks that a static member that restarts within its session gets the same partitions without a
 // rebalance, and that a member whose instance ID is taken gets an error.
-func groupStatic(t *testing.T, at string) {
-	topic := filledTopic(t, at, "static", 2, 20)
+func testStaticMembership(t *testing.T, at string) {
+	topic := createFilledTopic(t, at, "static", 2, 20)
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic},
 		Assignors: []proto.Assignor{proto.AssignRange}}
 	ids := []string{"one", "two"}
-	var members []*ourMember
+	var members []*clientlibMember
 	for _, id := range ids {
 		cfg.InstanceID = id
 		members = append(members, joinGroup(t, at, cfg))
@@ -96,21 +96,21 @@ func groupStatic(t *testing.T, at string) {
 		return len(members[0].g.Assignment()) == 1 &&
 			len(members[1].g.Assignment()) == 1
 	})
-	before := len(members[0].seen())
-	had := members[1].g.Assignment()
+	before := len(members[0].eventsSoFar())
+	oldAssignment := members[1].g.Assignment()
 	members[1].leave()
-	back := joinGroup(t, at, cfg)
-	until(t, "it is back", func() bool { return slices.Equal(back.g.Assignment(), had) })
-	if seen := members[0].seen(); len(seen) != before {
+	restarted := joinGroup(t, at, cfg)
+	until(t, "it is back", func() bool { return slices.Equal(restarted.g.Assignment(), oldAssignment) })
+	if seen := members[0].eventsSoFar(); len(seen) != before {
 		t.Errorf("the other member saw a rebalance: %v", seen)
 	}
-	back.cancel()
-	<-back.stopped
+	restarted.cancel()
+	<-restarted.stopped
 	duplicate := joinGroup(t, at, cfg)
-	until(t, "its place is taken", func() bool { return slices.Equal(duplicate.g.Assignment(), had) })
+	until(t, "its place is taken", func() bool { return slices.Equal(duplicate.g.Assignment(), oldAssignment) })
 	err, ctx := error(nil), deadline(t, time.Minute)
 	for err == nil { // prefetched records may still be returned
-		_, err = back.g.Poll(ctx)
+		_, err = restarted.g.Poll(ctx)
 	}
 	if !strings.Contains(err.Error(), "another member is using the instance ID two") {
 		t.Errorf("the fenced member got %v", err)
@@ -119,31 +119,31 @@ func groupStatic(t *testing.T, at string) {
 	members[0].leave()
 }
 
-// groupPattern checks that a pattern subscription picks up a new matching topic.
-func groupPattern(t *testing.T, at string) {
-	first := filledTopic(t, at, "pattern", 1, 3)
+// testPatternSubscription checks that a pattern subscription picks up a new matching topic.
+func testPatternSubscription(t *testing.T, at string) {
+	first := createFilledTopic(t, at, "pattern", 1, 3)
 	c, err := clientlib.New(clientlib.Config{Bootstrap: at,
 		Connection: clientlib.ConnectionConfig{MetadataMaxAge: 200 * time.Millisecond}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	m := joinGroupOf(t, c, clientlib.GroupConfig{ID: "of-" + first, Pattern: first + ".*"})
+	m := joinGroupWithClient(t, c, clientlib.GroupConfig{ID: "of-" + first, Pattern: first + ".*"})
 	until(t, "it has the first topic", func() bool { return len(m.values()) == 3 })
-	filledTopic(t, at, "x"+first, 1, 1) // does not match
-	filledTopic(t, at, first+"-more", 2, 4)
+	createFilledTopic(t, at, "x"+first, 1, 1) // does not match
+	createFilledTopic(t, at, first+"-more", 2, 4)
 	until(t, "it has the second topic", func() bool { return len(m.values()) == 7 && len(m.g.Assignment()) == 3 })
 	m.leave()
 }
 
-// groupAdmin lists, describes, resets and deletes groups, and checks that rejected requests return a hint.
-func groupAdmin(t *testing.T, at string) {
+// testGroupAdmin lists, describes, resets and deletes groups, and checks that rejected requests return a hint.
+func testGroupAdmin(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filledTopic(t, at, "admin", 2, 10)
+	topic := createFilledTopic(t, at, "admin", 2, 10)
 	id := "of-" + topic
 	m := joinGroup(t, at, clientlib.GroupConfig{ID: id, Topics: []string{topic}})
 	until(t, "all is read", func() bool { return len(m.values()) == 10 })
-	a := ownClient(t, at).Admin()
+	a := newClientlibClient(t, at).Admin()
 	if list, err := a.Groups(ctx); err != nil || !slices.ContainsFunc(list, func(g clientlib.ListedGroup) bool {
 		return g == clientlib.ListedGroup{ID: id, State: "Stable", Type: "classic", ProtocolType: "consumer",
 			Coordinator: 1}

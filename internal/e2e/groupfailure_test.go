@@ -12,13 +12,13 @@ import (
 	"odradek/clientlib/proto"
 )
 
-// groupClosedEarly checks that a member that is closed at any point of its join leaves nothing that blocks later
-// members. The session timeout is longer than the test.
-func groupClosedEarly(t *testing.T, at string) {
-	topic := filledTopic(t, at, "early", 2, 10)
+// testCloseDuringJoin closes a member at various points while it joins. Later members must not be blocked by it. The
+// session timeout is longer than the test, so an expiring session cannot hide a failure.
+func testCloseDuringJoin(t *testing.T, address string) {
+	topic := createFilledTopic(t, address, "early", 2, 10)
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, SessionTimeout: 20 * time.Minute}
 	for i := range 12 {
-		g, err := ownClient(t, at).Group(cfg)
+		g, err := newClientlibClient(t, address).Group(cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -29,21 +29,21 @@ func groupClosedEarly(t *testing.T, at string) {
 			t.Fatal(err, closing)
 		}
 	}
-	m := joinGroup(t, at, cfg)
+	m := joinGroup(t, address, cfg)
 	until(t, "a member joins", func() bool { return len(m.g.Assignment()) == 2 })
 	m.leave()
 }
 
-// groupCrash checks that when a member disappears without leaving, the others take over after its session expires, and
-// resume from its commits.
-func groupCrash(t *testing.T, at string) {
-	topic := filledTopic(t, at, "crash", 4, 40)
+// testMemberCrash checks that when a member disappears without leaving, the others take over after its session expires,
+// and resume from its commits.
+func testMemberCrash(t *testing.T, address string) {
+	topic := createFilledTopic(t, address, "crash", 4, 40)
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic}, SessionTimeout: 6 * time.Second,
 		AutoCommit: time.Hour}
-	crashes := ownClient(t, at)
-	first := joinGroupOf(t, crashes, cfg)
+	crashes := newClientlibClient(t, address)
+	first := joinGroupWithClient(t, crashes, cfg)
 	until(t, "all is read", func() bool { return len(first.values()) == 40 })
-	second := joinGroup(t, at, cfg)
+	second := joinGroup(t, address, cfg)
 	until(t, "both have half", func() bool { return len(first.g.Assignment()) == 2 && len(second.g.Assignment()) == 2 })
 	first.cancel()
 	<-first.stopped
@@ -56,12 +56,13 @@ func groupCrash(t *testing.T, at string) {
 	}
 }
 
-// groupRestart checks that members continue without losing records after the coordinator is killed and restarted.
-func groupRestart(t *testing.T, at string, restart func()) {
-	topic := filledTopic(t, at, "restart", 4, 400)
+// testCoordinatorRestart checks that members continue without losing records after the coordinator is killed and
+// restarted.
+func testCoordinatorRestart(t *testing.T, address string, restart func()) {
+	topic := createFilledTopic(t, address, "restart", 4, 400)
 	cfg := clientlib.GroupConfig{ID: "of-" + topic, Topics: []string{topic},
 		Assignors: []proto.Assignor{proto.AssignCooperativeSticky}}
-	members := []*ourMember{joinGroup(t, at, cfg), joinGroup(t, at, cfg)}
+	members := []*clientlibMember{joinGroup(t, address, cfg), joinGroup(t, address, cfg)}
 	all := func() []string {
 		list := append(members[0].values(), members[1].values()...)
 		slices.Sort(list)
@@ -70,7 +71,7 @@ func groupRestart(t *testing.T, at string, restart func()) {
 	until(t, "all is read", func() bool { return len(all()) == 400 })
 	restart()
 	ctx := deadline(t, time.Minute)
-	p, err := ownClient(t, at).NewProducer(clientlib.ProducerConfig{})
+	p, err := newClientlibClient(t, address).NewProducer(clientlib.ProducerConfig{})
 	for i := range 100 {
 		r := &clientlib.Message{Topic: topic, Partition: new(int32(i) % 4), Value: fmt.Append(nil, "later ", i)}
 		err = errors.Join(err, p.Produce(ctx, r, nil))
@@ -82,7 +83,7 @@ func groupRestart(t *testing.T, at string, restart func()) {
 	for _, m := range members {
 		m.leave()
 	}
-	offsets, err := ownClient(t, at).Admin().GroupOffsets(ctx, cfg.ID)
+	offsets, err := newClientlibClient(t, address).Admin().GroupOffsets(ctx, cfg.ID)
 	if err != nil || len(offsets) != 4 || slices.ContainsFunc(offsets,
 		func(o clientlib.CommitOffset) bool { return o.Offset != 125 }) {
 		t.Errorf("committed offsets: %+v, %v", offsets, err)

@@ -11,8 +11,8 @@ import (
 	"odradek/clientlib"
 )
 
-// TestGroupMetrics checks the group metrics of a node with more groups than it counts in one step. The number of
-// samples in /metrics must not grow with the number of groups.
+// TestGroupMetrics checks the group metrics of a node that has so many groups that it counts them in several batches.
+// The number of samples in /metrics must not grow with the number of groups.
 func TestGroupMetrics(t *testing.T) {
 	t.Parallel()
 	n := start(t, "group.initial.rebalance.delay.ms=0")
@@ -51,7 +51,7 @@ func TestGroupMetrics(t *testing.T) {
 		coordinator + "group_completed_rebalance_count": 1, coordinator + "offset_commit_count": groups, coordinator + "offset_deletion_count": 1,
 		coordinator + "offset_expiration_count": 0, coordinator + `num_partitions{state="active"}`: 50, coordinator + `num_partitions{state="loading"}`: 0,
 		coordinator + `num_partitions{state="failed"}`: 0, "odradek_group_members": 1})
-	if many, one := small.ofGroups(), few.ofGroups(); many != one || one < 10 {
+	if many, one := small.countGroupSamples(), few.countGroupSamples(); many != one || one < 10 {
 		t.Errorf("/metrics has %d samples for %d groups, but %d for one", many, groups, one)
 	}
 	if a, b := detail.matching(`odradek_group_partition_state{partition!,state=active}`), detail.matching("odradek_group_partition_load_time{partition!}"); a != 50 || b != 50 {
@@ -67,8 +67,8 @@ func TestGroupMetrics(t *testing.T) {
 	wantSamples(t, n.scrape("/metrics"), scraped{manager + "groups": groups, coordinator + "offset_commit_count": 0})
 }
 
-// ofGroups counts the samples of group metrics.
-func (s scraped) ofGroups() (n int) {
+// countGroupSamples counts the samples of group metrics.
+func (s scraped) countGroupSamples() (n int) {
 	for sample := range s { // any order: a count
 		if strings.HasPrefix(sample, "kafka_coordinator_group_") || strings.HasPrefix(sample, "kafka_server_group_") || strings.HasPrefix(sample, "odradek_group_") {
 			n++

@@ -13,8 +13,8 @@ import (
 
 const groupPartitions = 6
 
-// groupNode starts a node with short group sessions, and a producer for a topic.
-func groupNode(t *testing.T, topic string, settings ...string) (n *node, stopWriting func()) {
+// startGroupNode starts a node with short group sessions, and a producer for a topic.
+func startGroupNode(t *testing.T, topic string, settings ...string) (n *node, stopWriting func()) {
 	t.Helper()
 	n = start(t, append([]string{"group.min.session.timeout.ms=1000", "group.initial.rebalance.delay.ms=100",
 		"group.consumer.session.timeout.ms=3000", "group.consumer.heartbeat.interval.ms=300"}, settings...)...)
@@ -22,8 +22,8 @@ func groupNode(t *testing.T, topic string, settings ...string) (n *node, stopWri
 	return n, startWriting(t, []string{n.address}, topic, groupPartitions)
 }
 
-// groupKafka is like groupNode, for Apache Kafka.
-func groupKafka(t *testing.T, topic string) (address string, c *kgo.Client, stopWriting func()) {
+// startGroupKafka is like startGroupNode, for Apache Kafka.
+func startGroupKafka(t *testing.T, topic string) (address string, c *kgo.Client, stopWriting func()) {
 	t.Helper()
 	kafka, err := brokers.StartKafka(java(t), t.TempDir(), map[string]string{"group.min.session.timeout.ms": "1000", "group.initial.rebalance.delay.ms": "100",
 		"group.consumer.session.timeout.ms": "3000", "group.consumer.min.session.timeout.ms": "3000", "group.consumer.heartbeat.interval.ms": "300", "group.consumer.min.heartbeat.interval.ms": "300"})
@@ -40,12 +40,12 @@ func groupKafka(t *testing.T, topic string) (address string, c *kgo.Client, stop
 	return kafka.Address, c, startWriting(t, []string{kafka.Address}, topic, groupPartitions)
 }
 
-// losesMembers lets three members share a topic. The first is killed, and the second is suspended for longer than its
-// session. The third must take over everything, and the second must rejoin when it resumes. No record may be skipped,
-// and every member must start at a committed offset.
-func losesMembers(t *testing.T, first, second, third string, options ...string) {
+// testMemberFailures runs three members on one topic. It kills the first, and suspends the second for longer than its
+// session timeout. The third must take over all partitions, and the second must rejoin when it resumes. No record may
+// be skipped, and every member must start at a committed offset.
+func testMemberFailures(t *testing.T, first, second, third string, options ...string) {
 	t.Helper()
-	n, stopWriting := groupNode(t, "shared")
+	n, stopWriting := startGroupNode(t, "shared")
 	g := newMembership(t, []string{n.address}, "shared", "readers")
 	a, b, c := g.join(first, options...), g.join(second, options...), g.join(third, options...)
 	g.awaitReads(a, b, c)
@@ -66,23 +66,23 @@ func losesMembers(t *testing.T, first, second, third string, options ...string) 
 func TestGroups(t *testing.T) {
 	for _, client := range []string{"franz-go", "sarama", "kafka-go", "confluent-kafka-go", "kcat"} {
 		t.Run(client, func(t *testing.T) {
-			sleeper := client
-			if client == "kafka-go" { // on waking, it commits stale offsets in the new generation
-				sleeper = "franz-go"
+			suspendedClient := client
+			if client == "kafka-go" { // after resuming, it commits stale offsets in the new generation
+				suspendedClient = "franz-go"
 			}
-			losesMembers(t, client, sleeper, client)
+			testMemberFailures(t, client, suspendedClient, client)
 		})
 	}
 }
 
-// TestOutsideGroups does the same with the clients that are not Go modules.
+// TestOutsideGroups is TestGroups for the client libraries that are not written in Go.
 func TestOutsideGroups(t *testing.T) {
 	for _, client := range []string{"java", "kafka-python", "aiokafka", "kafkajs"} {
 		t.Run(client, func(t *testing.T) {
 			if client != "java" {
 				need.Long(t)
 			}
-			losesMembers(t, client, client, client)
+			testMemberFailures(t, client, client, client)
 		})
 	}
 }
@@ -91,11 +91,12 @@ func TestOutsideGroups(t *testing.T) {
 func TestOutsideMixedGroups(t *testing.T) {
 	need.Long(t)
 	for _, of := range [][3]string{{"java", "franz-go", "confluent-kafka-go"}, {"sarama", "java", "kafka-python"}, {"kcat", "aiokafka", "java"}} {
-		t.Run(of[0]+" "+of[1]+" "+of[2], func(t *testing.T) { losesMembers(t, of[0], of[1], of[2]) })
+		t.Run(of[0]+" "+of[1]+" "+of[2], func(t *testing.T) { testMemberFailures(t, of[0], of[1], of[2]) })
 	}
 }
 
-// TestGroupsCooperative checks that a joining member gets its share while the other keeps the rest throughout.
+// TestGroupsCooperative checks that a joining member gets half of the partitions, while the existing member keeps
+// consuming the other half without interruption.
 func TestGroupsCooperative(t *testing.T) { checkCooperative(t, "franz-go", "assignor=cooperative") }
 
 func TestOutsideGroupsCooperative(t *testing.T) {
@@ -106,7 +107,7 @@ func TestOutsideGroupsCooperative(t *testing.T) {
 func checkCooperative(t *testing.T, library string, options ...string) {
 	t.Helper()
 	// Disable fsync, so that disk latency is not measured as a rebalance pause.
-	n, stopWriting := groupNode(t, "shared", "log.flush.interval.messages=10000000")
+	n, stopWriting := startGroupNode(t, "shared", "log.flush.interval.messages=10000000")
 	checkCooperativeAt(t, n.address, client(t, n), stopWriting, library, options...)
 }
 
@@ -149,24 +150,25 @@ func TestOutsideGroupsStatic(t *testing.T) {
 
 func checkStaticRejoin(t *testing.T, library string) {
 	t.Helper()
-	n, stopWriting := groupNode(t, "shared")
+	n, stopWriting := startGroupNode(t, "shared")
 	g := newMembership(t, []string{n.address}, "shared", "static")
 	a, b := g.join(library, "instance=a"), g.join(library, "instance=b")
 	g.awaitReads(a, b)
-	g.until("each has its half", func() bool { return last(a.events) == "assigned 3" && last(b.events) == "assigned 3" })
+	g.until("each has its half",
+		func() bool { return lastEvent(a.events) == "assigned 3" && lastEvent(b.events) == "assigned 3" })
 	before := len(a.events)
 	b.kill()
 	again := g.join(library, "instance=b")
 	g.awaitReads(again)
 	g.awaitAllPartitions(groupPartitions, a, again)
-	if len(a.events) != before || last(again.events) != "assigned 3" {
+	if len(a.events) != before || lastEvent(again.events) != "assigned 3" {
 		t.Errorf("the other member's events are %v, the restarted member's %v", a.events[before:], again.events)
 	}
 	stopWriting()
 	g.finish(client(t, n), true)
 }
 
-func last(events []string) string {
+func lastEvent(events []string) string {
 	if len(events) == 0 {
 		return ""
 	}

@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// Every command and every node runs all package initializers. Their allocations stand in for their time, which a busy
-// machine cannot measure. To find the cause of a failure, run GODEBUG=inittrace=1 odradek version.
+// TestInitializersStaySmall limits the cost of package initializers, which run at the start of every command and every
+// node. It measures their allocations, because timings are unreliable on a busy machine. To find the cause of a
+// failure, run GODEBUG=inittrace=1 odradek version.
 func TestInitializersStaySmall(t *testing.T) {
 	t.Parallel()
 	const maxBytes, maxAllocations = 4_200_000, 42_000

@@ -28,8 +28,9 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// These tests cause failures on real nodes, and check that `odradek replay` explains each from the flight recordings
-// alone. Set INCIDENTS=DIR to keep the recordings, the explanations and the HTML pages.
+// These tests cause failures on real nodes, and check that `odradek replay` explains each failure using only the nodes'
+// flight recordings (their logs of recent inputs). Set INCIDENTS=DIR to keep the recordings, the explanations and the
+// HTML pages.
 
 // incident is a cluster with flight recorders, and the clients for one test.
 type incident struct {
@@ -40,7 +41,7 @@ type incident struct {
 	out   string
 }
 
-func beginIncident(t *testing.T, places []brokers.Place, set map[string]string) *incident {
+func startIncident(t *testing.T, places []brokers.Place, set map[string]string) *incident {
 	t.Helper()
 	path, err := binary()
 	if err != nil {
@@ -117,9 +118,9 @@ func (in *incident) odradek(args ...string) (string, int) {
 	return string(output), cmd.ProcessState.ExitCode()
 }
 
-// save collects the recordings as an operator would: through the cluster, and from the ring directories of nodes that
-// are down.
-func (in *incident) save() (files []string) {
+// saveRecordings collects the flight recordings as an operator would. It downloads them from running nodes, and reads
+// them from the recording directories of nodes that are down.
+func (in *incident) saveRecordings() (files []string) {
 	in.Helper()
 	var up []string
 	for _, m := range in.Nodes {
@@ -140,8 +141,8 @@ func (in *incident) save() (files []string) {
 	return files
 }
 
-// explains runs replay's why command, and checks that the patterns occur in its output in order.
-func (in *incident) explains(files []string, question string, patterns ...string) {
+// expectExplanation runs `odradek replay ... why QUESTION`, and checks that the patterns occur in its output in order.
+func (in *incident) expectExplanation(files []string, question string, patterns ...string) {
 	in.Helper()
 	args := append(append([]string{"replay"}, files...), strings.Fields("why "+question)...)
 	output, code := in.odradek(args...)
@@ -168,7 +169,7 @@ func (in *incident) checkGuarantees(files []string) {
 
 func TestIncidentLeaderKilled(t *testing.T) {
 	t.Parallel()
-	in := beginIncident(t, brokers.Loopback(3, t.TempDir()), nil)
+	in := startIncident(t, brokers.Loopback(3, t.TempDir()), nil)
 	three := "3"
 	leader := in.createOrders(3, map[string]*string{"min.insync.replicas": &three})
 	in.startProducer(100)
@@ -181,16 +182,17 @@ func TestIncidentLeaderKilled(t *testing.T) {
 		err := rejectedClient.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr()
 		return err != nil && strings.Contains(err.Error(), "NOT_ENOUGH_REPLICAS")
 	})
-	files, dead := in.save(), fmt.Sprint("node ", leader)
-	in.explains(files, "orders-0 refused", "NOT_ENOUGH_REPLICAS", "2 of 3 replicas are in sync", dead+" leaves the ISR",
+	files, dead := in.saveRecordings(), fmt.Sprint("node ", leader)
+	in.expectExplanation(files, "orders-0 refused", "NOT_ENOUGH_REPLICAS", "2 of 3 replicas are in sync",
+		dead+" leaves the ISR",
 		"fences "+dead, dead+" +the node's recording ends without", "troubleshooting.md#broker-down")
-	in.explains(files, "orders-0 leader", "leader changes from "+dead, "fences "+
+	in.expectExplanation(files, "orders-0 leader", "leader changes from "+dead, "fences "+
 		dead, dead+" +the node's recording ends without")
 	in.checkGuarantees(files)
 }
 
-// mounted runs shell commands that mount a file system in a new directory. It skips the test if they fail.
-func mounted(t *testing.T, commands string) (dir string) {
+// mountInTempDir runs shell commands that mount a file system in a new directory. It skips the test if they fail.
+func mountInTempDir(t *testing.T, commands string) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	cmd := exec.Command("sh", "-ec", "mkdir disk; "+commands)
@@ -204,10 +206,11 @@ func mounted(t *testing.T, commands string) (dir string) {
 
 func TestIncidentDiskFull(t *testing.T) {
 	t.Parallel()
-	disk := filepath.Join(mounted(t, "mount -t tmpfs -o size=200m incident disk"), "disk")
+	disk := filepath.Join(mountInTempDir(t, "mount -t tmpfs -o size=200m incident disk"), "disk")
 	places := brokers.Loopback(3, t.TempDir())
-	places[1].Data = disk // the recording is outside it, or a full disk would delete it
-	in := beginIncident(t, places, map[string]string{"replica.lag.time.max.ms": "2000", "recorder.max.bytes": "4194304"})
+	places[1].Data = disk // the recording is on another disk, so it is not deleted for space
+	in := startIncident(t, places,
+		map[string]string{"replica.lag.time.max.ms": "2000", "recorder.max.bytes": "4194304"})
 	in.must(in.create("orders", []int32{1, 2, 3}))
 	in.must(in.create("carts", []int32{2})) // no other replica can take over
 	_, err := in.AwaitInSync(in.ctx, clientOf(t, in.Bootstrap()), "orders", "carts")
@@ -222,10 +225,10 @@ func TestIncidentDiskFull(t *testing.T) {
 	if err := carts.ProduceSync(in.ctx, &kgo.Record{Topic: "carts", Value: make([]byte, 1000)}).FirstErr(); err == nil {
 		t.Fatal("a full disk accepted a write")
 	}
-	files := in.save()
-	in.explains(files, "carts-0", "KAFKA_STORAGE_ERROR", "KiB free", "node 2 +runs out of disk space",
+	files := in.saveRecordings()
+	in.expectExplanation(files, "carts-0", "KAFKA_STORAGE_ERROR", "KiB free", "node 2 +runs out of disk space",
 		"troubleshooting.md#disk-full")
-	in.explains(files, "orders-0", "node 2 leaves the ISR", "has a full log directory",
+	in.expectExplanation(files, "orders-0", "node 2 leaves the ISR", "has a full log directory",
 		"node 2 +runs out of disk space")
 }
 
@@ -244,7 +247,7 @@ func (in *incident) create(topic string, replicas []int32) (err error) {
 
 func TestIncidentSlowMember(t *testing.T) {
 	t.Parallel()
-	in := beginIncident(t, brokers.Loopback(1, t.TempDir()),
+	in := startIncident(t, brokers.Loopback(1, t.TempDir()),
 		map[string]string{"group.min.session.timeout.ms": "1000", "group.initial.rebalance.delay.ms": "0"})
 	in.createOrders(2, nil)
 	in.startProducer(100)
@@ -262,7 +265,7 @@ func TestIncidentSlowMember(t *testing.T) {
 			kgo.Dialer(func(ctx context.Context, network, host string) (net.Conn, error) {
 				c, err := new(net.Dialer).DialContext(ctx, network, host)
 				if err == nil && i == 1 {
-					c = freezing{c, &frozen}
+					c = pausableConn{c, &frozen}
 				}
 				return c, err
 			}))
@@ -277,34 +280,34 @@ func TestIncidentSlowMember(t *testing.T) {
 	until(t, "the first has both", func() bool { return parts[0].Load() == 2 })
 	frozen.Unlock()
 	until(t, "the second is back", shared)
-	in.explains(in.save(), "billing", `from "billing-2" in group "billing": UNKNOWN_MEMBER_ID`,
+	in.expectExplanation(in.saveRecordings(), "billing", `from "billing-2" in group "billing": UNKNOWN_MEMBER_ID`,
 		`removes member "billing-2"`,
 		`no heartbeat within session.timeout.ms \(2000 ms\)`, `the last request from member "billing-2"`,
 		"connection stayed open", `group "billing" rebalances`, "session expired")
 }
 
-// freezing is a connection whose writes can be suspended.
-type freezing struct {
+// pausableConn is a connection whose writes can be suspended.
+type pausableConn struct {
 	net.Conn
 	frozen *sync.RWMutex
 }
 
-func (c freezing) Write(p []byte) (int, error) {
+func (c pausableConn) Write(p []byte) (int, error) {
 	c.frozen.RLock()
 	defer c.frozen.RUnlock()
 	return c.Conn.Write(p)
 }
 
-// partitionProxy proxies the listeners of nodes. While off holds a node's ID, it blocks all traffic between that node
-// and the others. Clients still reach every node.
-type partitionProxy struct{ off atomic.Int32 }
+// partitionProxy simulates a network partition. While isolatedNode holds a node's ID, the proxy blocks all traffic
+// between that node and the others. Clients still reach every node.
+type partitionProxy struct{ isolatedNode atomic.Int32 }
 
 func (p *partitionProxy) proxy(t *testing.T, node int32, at *brokers.Endpoint) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { p.off.Store(0); l.Close() })
+	t.Cleanup(func() { p.isolatedNode.Store(0); l.Close() })
 	at.Told = l.Addr().String()
 	go func() {
 		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
@@ -315,7 +318,7 @@ func (p *partitionProxy) proxy(t *testing.T, node int32, at *brokers.Endpoint) {
 
 func (p *partitionProxy) connect(c net.Conn, node int32, to string) {
 	defer c.Close()
-	head := make([]byte, 14) // up to the length of the client ID
+	head := make([]byte, 14) // the request header up to the length of the client ID
 	if _, err := io.ReadFull(c, head); err != nil {
 		return
 	}
@@ -332,7 +335,8 @@ func (p *partitionProxy) connect(c net.Conn, node int32, to string) {
 		defer to.Close()
 		buf := make([]byte, 64<<10)
 		for n, err := from.Read(buf); err == nil; n, err = from.Read(buf) {
-			for off := p.off.Load(); caller != 0 && (off == caller || off == node); off = p.off.Load() {
+			for isolated := p.isolatedNode.Load(); caller != 0 &&
+				(isolated == caller || isolated == node); isolated = p.isolatedNode.Load() {
 				time.Sleep(5 * time.Millisecond)
 			}
 			_, _ = to.Write(buf[:n])
@@ -350,30 +354,31 @@ func TestIncidentNetworkPartition(t *testing.T) {
 		network.proxy(t, int32(i+1), &places[i].Clients)
 		network.proxy(t, int32(i+1), &places[i].Controllers)
 	}
-	in := beginIncident(t, places, nil)
+	in := startIncident(t, places, nil)
 	in.createOrders(3, nil)
 	cl := clientOf(t, in.Bootstrap())
 	active, err := brokers.Active(in.ctx, cl)
 	in.must(err)
 	all, err := in.AwaitInSync(in.ctx, cl, "orders")
 	in.must(err)
-	off := int32(1) // a follower that is not the controller
-	for off == active || off == all["orders"].Partitions[0].Leader {
-		off++
+	isolated := int32(1) // a follower that is not the controller
+	for isolated == active || isolated == all["orders"].Partitions[0].Leader {
+		isolated++
 	}
 	acked := in.startProducer(100)
-	network.off.Store(off)
+	network.isolatedNode.Store(isolated)
 	in.awaitLog(active, "fenced")
 	in.awaitAcks(acked)
-	in.awaitLog(off, "request timed out: no data received")
-	network.off.Store(0)
+	in.awaitLog(isolated, "request timed out: no data received")
+	network.isolatedNode.Store(0)
 	_, err = in.AwaitInSync(in.ctx, cl, "orders")
 	in.must(err)
-	files, cut := in.save(), fmt.Sprint("node ", off)
-	in.explains(files, "orders-0 slow", "to acknowledge a batch", cut+" was in the ISR when the batch arrived",
+	files, cut := in.saveRecordings(), fmt.Sprint("node ", isolated)
+	in.expectExplanation(files, "orders-0 slow", "to acknowledge a batch", cut+" was in the ISR when the batch arrived",
 		"no response from",
 		"the network between", "both nodes were running")
-	in.explains(files, "orders-0 isr", cut+" leaves the ISR", "fences "+cut, "no response from", "the network between")
+	in.expectExplanation(files, "orders-0 isr", cut+" leaves the ISR", "fences "+cut, "no response from",
+		"the network between")
 	in.checkGuarantees(files)
 }
 
@@ -385,9 +390,9 @@ const (
 
 func TestIncidentPowerLoss(t *testing.T) {
 	t.Parallel()
-	dir := mounted(t, "truncate -s 300m image; mkfs.ext4 -q image; mount -o loop image disk")
+	dir := mountInTempDir(t, "truncate -s 300m image; mkfs.ext4 -q image; mount -o loop image disk")
 	places, ring := brokers.Loopback(1, filepath.Join(dir, "disk")), t.TempDir()
-	in := beginIncident(t, places, map[string]string{"recorder.path": ring})
+	in := startIncident(t, places, map[string]string{"recorder.path": ring})
 	never := "1000000000"
 	in.createOrders(1, map[string]*string{"flush.messages": &never})
 	shop := clientOf(t, in.Bootstrap(), kgo.ClientID("shop"))
@@ -410,7 +415,8 @@ func TestIncidentPowerLoss(t *testing.T) {
 	if err := reader.PollFetches(in.ctx).Err(); !errors.Is(err, kerr.OffsetOutOfRange) {
 		t.Fatalf("a consumer at the former log end got %v", err)
 	}
-	in.explains(in.save(), "orders-0", `OFFSET_OUT_OF_RANGE to consumer "billing"`, "requested offset 50",
+	in.expectExplanation(in.saveRecordings(), "orders-0", `OFFSET_OUT_OF_RANGE to consumer "billing"`,
+		"requested offset 50",
 		"acknowledged up to 50",
 		"acknowledges without fsync", "starts after an unclean shutdown", "the node's recording ends without",
 		"guarantees.md#durability")

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestMemberBeginsBelowACommit checks that a member may not start below another member's commit. The only exception is
-// the last record that kafka-go committed.
+// TestMemberBeginsBelowACommit checks that the checker reports a member that starts reading below another member's
+// committed offset. The only exception is the last record that kafka-go committed.
 func TestMemberBeginsBelowACommit(t *testing.T) {
 	for _, c := range []struct {
 		committer string

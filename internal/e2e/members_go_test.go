@@ -120,13 +120,13 @@ func kafkaGoMember(brokers []string, topic, group string, _ []string) error {
 	for {
 		r := kafka.NewReader(kafka.ReaderConfig{Brokers: brokers, GroupID: group, Topic: topic, StartOffset: kafka.FirstOffset, SessionTimeout: groupSession, HeartbeatInterval: groupSession / 10,
 			RebalanceTimeout: groupSession, JoinGroupBackoff: 100 * time.Millisecond, MaxWait: 100 * time.Millisecond, GroupBalancers: []kafka.GroupBalancer{kafka.RangeGroupBalancer{}}})
-		fmt.Println("error:", kafkaGoReads(r))
+		fmt.Println("error:", consumeWithKafkaGo(r))
 		_ = r.Close() // this leaves the group
 	}
 }
 
-// kafkaGoReads consumes until the reader fails, and returns the error.
-func kafkaGoReads(r *kafka.Reader) error {
+// consumeWithKafkaGo consumes until the reader fails, and returns the error.
+func consumeWithKafkaGo(r *kafka.Reader) error {
 	for {
 		m, err := r.FetchMessage(context.Background())
 		if err != nil {

@@ -83,28 +83,28 @@ type membership struct {
 	group   string
 	program map[string]*program // by client
 
-	mu        sync.Mutex
-	members   []*member
-	read      map[int32]map[int64]bool
-	newest    map[int32]arrival // the highest record read in each partition
-	maxPause  time.Duration     // the longest gap between two such records
-	committed map[int32]int64   // the highest acknowledged commit
-	by        map[int32]*member // the member that made it
-	tried     map[int32]map[int64]bool
-	starts    []readStart
-	problems  []string
-	below     map[readStart]string // reads below a commit; errors unless the member turns out to be expired
+	mu               sync.Mutex
+	members          []*member
+	read             map[int32]map[int64]bool
+	newest           map[int32]timedOffset // the highest offset read in each partition
+	maxPause         time.Duration         // the longest time in which a partition's highest offset did not advance
+	committed        map[int32]int64       // the highest acknowledged commit
+	committedBy      map[int32]*member     // the member that made that commit
+	attemptedCommits map[int32]map[int64]bool
+	starts           []readStart
+	problems         []string
+	readsBelowCommit map[readStart]string // reads below a committed offset; allowed only if the member had expired
 }
 
-// arrival is the offset of a record and the time when it was read.
-type arrival struct {
+// timedOffset is the offset of a record and the time when it was read.
+type timedOffset struct {
 	offset int64
 	at     time.Time
 }
 
 // readStart is an offset at which a member started to read a partition, as opposed to continuing.
 type readStart struct {
-	by        string
+	member    string
 	partition int32
 	offset    int64
 }
@@ -126,8 +126,9 @@ type member struct {
 
 func newMembership(t *testing.T, brokers []string, topic, group string) *membership {
 	g := &membership{t: t, brokers: brokers, topic: topic, group: group, program: map[string]*program{},
-		read: map[int32]map[int64]bool{}, newest: map[int32]arrival{}, committed: map[int32]int64{},
-		by: map[int32]*member{}, tried: map[int32]map[int64]bool{}, below: map[readStart]string{}}
+		read: map[int32]map[int64]bool{}, newest: map[int32]timedOffset{}, committed: map[int32]int64{},
+		committedBy: map[int32]*member{}, attemptedCommits: map[int32]map[int64]bool{},
+		readsBelowCommit: map[readStart]string{}}
 	t.Cleanup(func() {
 		for _, m := range g.members {
 			m.kill()
@@ -189,7 +190,7 @@ func (g *membership) handleLine(m *member, line string) {
 		if last, ok := m.last[p]; !ok || at != last+1 {
 			g.starts = append(g.starts, readStart{m.name, p, at})
 			if at < g.committed[p] && !g.committedLate(m, p, at) && !m.suspended {
-				g.below[readStart{m.name, p, at}] = fmt.Sprintf(
+				g.readsBelowCommit[readStart{m.name, p, at}] = fmt.Sprintf(
 					"%s reads partition %d from %d on, and %d was committed",
 					m.name, p, at, g.committed[p])
 			}
@@ -203,27 +204,27 @@ func (g *membership) handleLine(m *member, line string) {
 			if ok {
 				g.maxPause = max(g.maxPause, now.Sub(was.at))
 			}
-			g.newest[p] = arrival{at, now}
+			g.newest[p] = timedOffset{at, now}
 		}
 		m.count++
-		put(g.read, p, at)
+		addToSet(g.read, p, at)
 	case "try":
-		put(g.tried, p, at)
+		addToSet(g.attemptedCommits, p, at)
 	case "refused":
-		for b := range g.below { // any order: independent
-			if b.by == m.name {
-				delete(g.below, b)
+		for b := range g.readsBelowCommit { // any order: independent
+			if b.member == m.name {
+				delete(g.readsBelowCommit, b)
 			}
 		}
 	case "committed":
-		for b, w := range g.below { // any order: independent
-			if b.by == m.name && b.partition == p {
+		for b, w := range g.readsBelowCommit { // any order: independent
+			if b.member == m.name && b.partition == p {
 				g.problems = append(g.problems, w)
-				delete(g.below, b)
+				delete(g.readsBelowCommit, b)
 			}
 		}
 		if at > g.committed[p] {
-			g.committed[p], g.by[p] = at, m
+			g.committed[p], g.committedBy[p] = at, m
 		}
 	}
 }
@@ -231,11 +232,11 @@ func (g *membership) handleLine(m *member, line string) {
 // committedLate reports whether the last commit may have arrived after m fetched its offset. kafka-go commits its
 // current record in the next generation, even if the partition has moved. Apache Kafka accepts that commit too.
 func (g *membership) committedLate(m *member, p int32, at int64) bool {
-	by := g.by[p]
+	by := g.committedBy[p]
 	return by.client == "kafka-go" && (by == m || at == g.committed[p]-1)
 }
 
-func put(m map[int32]map[int64]bool, p int32, at int64) {
+func addToSet(m map[int32]map[int64]bool, p int32, at int64) {
 	if m[p] == nil {
 		m[p] = map[int64]bool{}
 	}
@@ -393,13 +394,14 @@ func (g *membership) finish(c *kgo.Client, exact bool) {
 			}
 		}
 	}
-	for _, w := range g.below { // any order: used only in messages
+	for _, w := range g.readsBelowCommit { // any order: used only in messages
 		g.problems = append(g.problems, w)
 	}
 	for _, s := range g.starts {
-		if exact && s.offset != 0 && !g.tried[s.partition][s.offset] {
+		if exact && s.offset != 0 && !g.attemptedCommits[s.partition][s.offset] {
 			g.problems = append(g.problems,
-				fmt.Sprintf("%s reads partition %d from %d, which no member committed", s.by, s.partition, s.offset))
+				fmt.Sprintf("%s reads partition %d from %d, which no member committed", s.member, s.partition,
+					s.offset))
 		}
 	}
 	for _, w := range g.problems[:min(len(g.problems), 10)] {

@@ -21,7 +21,8 @@ var labelName = regexp.MustCompile(`[{,](\w+)="`)
 func TestMetricsPage(t *testing.T) {
 	t.Parallel()
 	n := start(t)
-	m := joinGroup(t, n.address, clientlib.GroupConfig{ID: "g", Topics: []string{filledTopic(t, n.address, "t", 1, 1)}})
+	m := joinGroup(t, n.address,
+		clientlib.GroupConfig{ID: "g", Topics: []string{createFilledTopic(t, n.address, "t", 1, 1)}})
 	until(t, "all is read", func() bool { return len(m.values()) == 1 })
 	m.leave()
 	resp, err := http.Get("http://" + n.admin + "/metrics/detail")

@@ -9,21 +9,25 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// TestGroupsNextGen is TestGroups with the consumer protocol (KIP-848), in which the coordinator assigns.
+// TestGroupsNextGen is TestGroups with the consumer group protocol (KIP-848), in which the coordinator computes the
+// assignment.
 
 func TestGroupsNextGen(t *testing.T) {
 	for _, client := range []string{"ours", "franz-go", "confluent-kafka-go"} {
-		t.Run(client, func(t *testing.T) { losesMembers(t, client, client, client, "protocol=consumer") })
+		t.Run(client, func(t *testing.T) { testMemberFailures(t, client, client, client, "protocol=consumer") })
 	}
 }
 
 func TestOutsideGroupsNextGen(t *testing.T) {
 	need.Long(t)
-	t.Run("java", func(t *testing.T) { losesMembers(t, "java", "java", "java", "protocol=consumer") })
-	t.Run("mixed", func(t *testing.T) { losesMembers(t, "java", "franz-go", "confluent-kafka-go", "protocol=consumer") })
+	t.Run("java", func(t *testing.T) { testMemberFailures(t, "java", "java", "java", "protocol=consumer") })
+	t.Run("mixed", func(t *testing.T) {
+		testMemberFailures(t, "java", "franz-go", "confluent-kafka-go", "protocol=consumer")
+	})
 }
 
-// TestGroupsNextGenKeep checks that a joining member gets its share while the other keeps the rest throughout.
+// TestGroupsNextGenKeep checks that a joining member gets half of the partitions, while the existing member keeps
+// consuming the other half without interruption.
 func TestGroupsNextGenKeep(t *testing.T) {
 	for _, client := range []string{"ours", "franz-go", "confluent-kafka-go"} {
 		t.Run(client, func(t *testing.T) { checkCooperative(t, client, "protocol=consumer") })
@@ -42,7 +46,7 @@ func TestOutsideKafkaNextGenKeep(t *testing.T) {
 	need.Long(t)
 	for _, client := range []string{"franz-go", "confluent-kafka-go", "java"} {
 		t.Run(client, func(t *testing.T) {
-			address, c, stopWriting := groupKafka(t, "shared")
+			address, c, stopWriting := startGroupKafka(t, "shared")
 			checkCooperativeAt(t, address, c, stopWriting, client, "protocol=consumer")
 		})
 	}
@@ -50,12 +54,12 @@ func TestOutsideKafkaNextGenKeep(t *testing.T) {
 
 // TestGroupsPattern subscribes with a pattern, which the coordinator matches.
 func TestGroupsPattern(t *testing.T) {
-	losesMembers(t, "ours", "franz-go", "confluent-kafka-go", "protocol=consumer", "pattern=^sh.*d$")
+	testMemberFailures(t, "ours", "franz-go", "confluent-kafka-go", "protocol=consumer", "pattern=^sh.*d$")
 }
 
 func TestOutsideGroupsPattern(t *testing.T) {
 	need.Long(t)
-	losesMembers(t, "java", "confluent-kafka", "java", "protocol=consumer", "pattern=^sh.*d$")
+	testMemberFailures(t, "java", "confluent-kafka", "java", "protocol=consumer", "pattern=^sh.*d$")
 }
 
 // checkNextGen checks that all members use the consumer protocol.
@@ -78,11 +82,11 @@ func (g *membership) checkNextGen(c *kgo.Client) {
 func TestOutsideProtocolChanges(t *testing.T) {
 	need.Long(t)
 	t.Run("odradek", func(t *testing.T) {
-		n, stopWriting := groupNode(t, "shared")
+		n, stopWriting := startGroupNode(t, "shared")
 		changesProtocols(t, n.address, client(t, n), stopWriting)
 	})
 	t.Run("Apache Kafka", func(t *testing.T) {
-		address, c, stopWriting := groupKafka(t, "shared")
+		address, c, stopWriting := startGroupKafka(t, "shared")
 		changesProtocols(t, address, c, stopWriting)
 	})
 }

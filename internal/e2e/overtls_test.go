@@ -27,8 +27,8 @@ import (
 const (
 	tlsConnections = 4
 	tlsInFlight    = 5
-	tlsWarm        = 60 * time.Second // CPU time for warming up, which the JVM's compiler needs
-	tlsMeasured    = 5 * time.Second
+	tlsWarmUp      = 60 * time.Second // CPU time to warm up the JVM's JIT compiler
+	tlsMeasureTime = 5 * time.Second
 	tlsRounds      = 3
 )
 
@@ -47,7 +47,7 @@ func BenchmarkOverTLS(b *testing.B) {
 	}
 	set := map[string]string{"listener.security.protocol.map": "PLAINTEXT:SSL,CONTROLLER:PLAINTEXT", "ssl.keystore.type": "PEM", "ssl.keystore.location": a.Identity("node"),
 		"ssl.truststore.type": "PEM", "ssl.truststore.location": a.Path("ca.pem"), "log.flush.interval.messages": "9223372036854775807", "log.segment.delete.delay.ms": "100"}
-	theirs, ours, end, err := brokers.StartBoth(path, java(b), b.TempDir(), set, nil)
+	kafkaBroker, odradekBroker, end, err := brokers.StartBoth(path, java(b), b.TempDir(), set, nil)
 	defer end()
 	if err != nil {
 		b.Fatal(err)
@@ -66,19 +66,20 @@ func BenchmarkOverTLS(b *testing.B) {
 		"fetch 1 MB": func(topic string, partition int32) ([]byte, int) { return fetchFrame(topic, partition), 0 },
 	} {
 		b.Run(name, func(b *testing.B) {
-			figures := map[*brokers.Broker][]float64{}
+			results := map[*brokers.Broker][]float64{}
 			for round := range tlsRounds {
-				for _, broker := range []*brokers.Broker{theirs, ours} {
-					figures[broker] = append(figures[broker], overTLS(b, broker, client, fmt.Sprintf("%s-%d", strings.ReplaceAll(name, " ", "-"), round), large, exchange))
+				for _, broker := range []*brokers.Broker{kafkaBroker, odradekBroker} {
+					results[broker] = append(results[broker], measureTLSThroughput(b, broker, client,
+						fmt.Sprintf("%s-%d", strings.ReplaceAll(name, " ", "-"), round), large, exchange))
 				}
 			}
 			median := func(broker *brokers.Broker) float64 {
-				return slices.Sorted(slices.Values(figures[broker]))[tlsRounds/2]
+				return slices.Sorted(slices.Values(results[broker]))[tlsRounds/2]
 			}
-			b.ReportMetric(median(ours), "MB/cpu-s")
-			b.ReportMetric(median(theirs), "Kafka-MB/cpu-s")
-			b.ReportMetric(median(ours)/median(theirs), "ratio")
-			b.Logf("Odradek %.0f, Apache Kafka %.0f MB per CPU second", figures[ours], figures[theirs])
+			b.ReportMetric(median(odradekBroker), "MB/cpu-s")
+			b.ReportMetric(median(kafkaBroker), "Kafka-MB/cpu-s")
+			b.ReportMetric(median(odradekBroker)/median(kafkaBroker), "ratio")
+			b.Logf("Odradek %.0f, Apache Kafka %.0f MB per CPU second", results[odradekBroker], results[kafkaBroker])
 		})
 	}
 }
@@ -119,9 +120,12 @@ func fetchFrame(topic string, partition int32) []byte {
 	return wire.AppendRequest(nil, 1, "over-tls", req)
 }
 
-// overTLS runs one type of request against a broker, and returns the megabytes of records moved per CPU second of the
-// broker.
-func overTLS(b *testing.B, broker *brokers.Broker, client *tls.Config, topic string, batch []byte, exchange func(topic string, partition int32) ([]byte, int)) float64 {
+// measureTLSThroughput runs one type of request against a broker, and returns the megabytes of records moved per CPU
+// second of the broker.
+func measureTLSThroughput(
+	b *testing.B, broker *brokers.Broker, client *tls.Config, topic string, batch []byte,
+	exchange func(topic string, partition int32) ([]byte, int),
+) float64 {
 	b.Helper()
 	setUp, err := tls.Dial("tcp", broker.Address, client)
 	if err != nil {
@@ -168,11 +172,11 @@ func overTLS(b *testing.B, broker *brokers.Broker, client *tls.Config, topic str
 		}
 		all.Wait()
 	}
-	for run(time.Second); cpuTime(b, broker) < tlsWarm; {
-		run(tlsMeasured)
+	for run(time.Second); cpuTime(b, broker) < tlsWarmUp; {
+		run(tlsMeasureTime)
 	}
 	before := cpuTime(b, broker)
-	run(tlsMeasured)
+	run(tlsMeasureTime)
 	spent := cpuTime(b, broker) - before
 	remove := kmsg.NewPtrDeleteTopicsRequest()
 	remove.SetVersion(3)
@@ -210,7 +214,7 @@ func pipeline(
 	}()
 	buf := make([]byte, 2<<20)
 	for range slots {
-		n, err := frameInto(conn, buf)
+		n, err := readFrameInto(conn, buf)
 		if err != nil {
 			return responses, bytes, err
 		}
@@ -224,11 +228,11 @@ func roundTrip(conn io.ReadWriter, frame []byte) ([]byte, error) {
 		return nil, err
 	}
 	buf := make([]byte, 64<<10)
-	n, err := frameInto(conn, buf)
+	n, err := readFrameInto(conn, buf)
 	return buf[:n], err
 }
 
-func frameInto(conn io.Reader, buf []byte) (int, error) {
+func readFrameInto(conn io.Reader, buf []byte) (int, error) {
 	if _, err := io.ReadFull(conn, buf[:4]); err != nil {
 		return 0, err
 	}

@@ -49,7 +49,7 @@ func txnTool(t *testing.T, at string, args ...string) (out, stderr string, code 
 
 func openTxnTools(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filledTopic(t, at, "open", 2, 0)
+	topic := createFilledTopic(t, at, "open", 2, 0)
 	p := txnProducer(t, at, topic, time.Minute)
 	txn := beginTxn(t, ctx, p)
 	sendIn(t, ctx, txn, topic, 1, "open")
@@ -80,7 +80,7 @@ func openTxnTools(t *testing.T, at string) {
 
 func hangingTxnTools(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filledTopic(t, at, "hanging", 1, 3)
+	topic := createFilledTopic(t, at, "hanging", 1, 3)
 	createHangingTxn(t, ctx, at, topic)
 	if out, _, _ := txnTool(t, at, "find-hanging", "--topic", topic); out != "" {
 		t.Errorf("a new transaction is reported as hanging: %q", out)
@@ -97,7 +97,7 @@ func hangingTxnTools(t *testing.T, at string) {
 	if out, stderr, code := txnTool(t, at, strings.Fields(command)...); code != 0 || out != topic+"\t0\t3" {
 		t.Errorf("abort: %q, %q, exit code %d", out, stderr, code)
 	}
-	result, err := ownClient(t, at).Admin().Producers(ctx, clientlib.TopicPartition{Topic: topic})
+	result, err := newClientlibClient(t, at).Admin().Producers(ctx, clientlib.TopicPartition{Topic: topic})
 	if err != nil || slices.ContainsFunc(result, func(p clientlib.ActiveProducer) bool { return p.TxnStart >= 0 }) {
 		t.Errorf("the transaction is still open: %+v, %v", result, err)
 	}
@@ -106,7 +106,7 @@ func hangingTxnTools(t *testing.T, at string) {
 // createHangingTxn writes a record of a transaction that its coordinator does not know of, as a delayed request would.
 func createHangingTxn(t *testing.T, ctx context.Context, at, topic string) {
 	t.Helper()
-	c := ownClient(t, at)
+	c := newClientlibClient(t, at)
 	id := topic
 	init := kmsg.NewPtrInitProducerIDRequest()
 	init.TransactionalID, init.TransactionTimeoutMillis, init.ProducerID, init.ProducerEpoch = &id, 60_000, -1, -1

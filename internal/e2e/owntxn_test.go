@@ -44,16 +44,17 @@ func TestOwnTransactionsHere(t *testing.T) {
 
 // runTxnTests checks the guarantees of clientlib's transactions on any broker.
 func runTxnTests(t *testing.T, at string) {
-	t.Run("all or nothing", func(t *testing.T) { txnAllOrNothing(t, at) })
-	t.Run("fenced", func(t *testing.T) { txnFenced(t, at) })
-	t.Run("too late", func(t *testing.T) { txnTooLate(t, at) })
-	t.Run("offsets", func(t *testing.T) { txnOffsets(t, at) })
-	t.Run("process", func(t *testing.T) { txnProcess(t, at) })
+	t.Run("all or nothing", func(t *testing.T) { testTxnAtomicity(t, at) })
+	t.Run("fenced", func(t *testing.T) { testTxnFencing(t, at) })
+	t.Run("too late", func(t *testing.T) { testTxnTimeout(t, at) })
+	t.Run("offsets", func(t *testing.T) { testTxnOffsets(t, at) })
+	t.Run("process", func(t *testing.T) { testTxnProcess(t, at) })
 }
 
 func txnProducer(t *testing.T, at, id string, timeout time.Duration) *clientlib.Producer {
 	t.Helper()
-	p, err := ownClient(t, at).NewProducer(clientlib.ProducerConfig{TransactionalID: id, TransactionTimeout: timeout})
+	p, err := newClientlibClient(t,
+		at).NewProducer(clientlib.ProducerConfig{TransactionalID: id, TransactionTimeout: timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +81,7 @@ func sendIn(t *testing.T, ctx context.Context, txn *clientlib.Txn, topic string,
 // wantCommitted reads the committed records of a topic until each partition has exactly the wanted values, in order.
 func wantCommitted(t *testing.T, ctx context.Context, at, topic string, want [][]string) {
 	t.Helper()
-	k, err := ownClient(t, at).NewConsumer(clientlib.ConsumerConfig{ReadCommitted: true})
+	k, err := newClientlibClient(t, at).NewConsumer(clientlib.ConsumerConfig{ReadCommitted: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,9 +105,9 @@ func wantCommitted(t *testing.T, ctx context.Context, at, topic string, want [][
 	}
 }
 
-func txnAllOrNothing(t *testing.T, at string) {
+func testTxnAtomicity(t *testing.T, at string) {
 	ctx := deadline(t, 2*time.Minute)
-	topic := filledTopic(t, at, "all", 3, 0)
+	topic := createFilledTopic(t, at, "all", 3, 0)
 	p := txnProducer(t, at, topic, time.Minute)
 	if err := p.Produce(ctx, &clientlib.Message{Topic: topic}, nil); err == nil ||
 		!strings.Contains(err.Error(), "only inside a transaction") {
@@ -160,9 +161,9 @@ func txnAllOrNothing(t *testing.T, at string) {
 	wantCommitted(t, ctx, at, topic, want)
 }
 
-func txnFenced(t *testing.T, at string) {
+func testTxnFencing(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filledTopic(t, at, "fenced", 1, 0)
+	topic := createFilledTopic(t, at, "fenced", 1, 0)
 	old, next := txnProducer(t, at, topic, time.Minute), txnProducer(t, at, topic, time.Minute)
 	stale := beginTxn(t, ctx, old)
 	sendIn(t, ctx, stale, topic, 0, "of the old one")
@@ -183,9 +184,9 @@ func txnFenced(t *testing.T, at string) {
 	wantCommitted(t, ctx, at, topic, [][]string{{"of the next one"}})
 }
 
-func txnTooLate(t *testing.T, at string) {
+func testTxnTimeout(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filledTopic(t, at, "late", 1, 0)
+	topic := createFilledTopic(t, at, "late", 1, 0)
 	p := txnProducer(t, at, topic, 500*time.Millisecond)
 	txn := beginTxn(t, ctx, p)
 	sendIn(t, ctx, txn, topic, 0, "late")
@@ -212,10 +213,10 @@ func txnTooLate(t *testing.T, at string) {
 	wantCommitted(t, ctx, at, topic, [][]string{{"in time"}})
 }
 
-func txnOffsets(t *testing.T, at string) {
+func testTxnOffsets(t *testing.T, at string) {
 	ctx := deadline(t, time.Minute)
-	topic := filledTopic(t, at, "offsets", 1, 10)
-	g, err := ownClient(t, at).Group(clientlib.GroupConfig{ID: topic, Topics: []string{topic}, AutoCommit: -1,
+	topic := createFilledTopic(t, at, "offsets", 1, 10)
+	g, err := newClientlibClient(t, at).Group(clientlib.GroupConfig{ID: topic, Topics: []string{topic}, AutoCommit: -1,
 		Fetch: clientlib.ConsumerConfig{Reset: proto.ResetEarliest}})
 	if err != nil {
 		t.Fatal(err)
@@ -259,13 +260,13 @@ func txnOffsets(t *testing.T, at string) {
 	}
 }
 
-// txnProcess copies a topic with two members. One of them fails repeatedly, leaves and rejoins.
-func txnProcess(t *testing.T, at string) {
+// testTxnProcess copies a topic with two members. One of them fails repeatedly, leaves and rejoins.
+func testTxnProcess(t *testing.T, at string) {
 	ctx := deadline(t, 2*time.Minute)
 	const partitions, count = 3, 600
-	from, to := filledTopic(t, at, "from", partitions, 0), filledTopic(t, at, "to", partitions, 0)
+	from, to := createFilledTopic(t, at, "from", partitions, 0), createFilledTopic(t, at, "to", partitions, 0)
 	// Small batches cause many transactions.
-	p, err := ownClient(t, at).NewProducer(clientlib.ProducerConfig{BatchSize: 100})
+	p, err := newClientlibClient(t, at).NewProducer(clientlib.ProducerConfig{BatchSize: 100})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -337,7 +338,7 @@ func copyRecords(ctx context.Context, at, from, to string, member, incarnation i
 func setTransactionVersion(t *testing.T, at string, version int16) {
 	t.Helper()
 	ctx := deadline(t, time.Minute)
-	c := ownClient(t, at)
+	c := newClientlibClient(t, at)
 	for {
 		f, err := c.Admin().Features(ctx)
 		if err != nil {

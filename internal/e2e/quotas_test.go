@@ -87,7 +87,8 @@ func TestThrottledReaders(t *testing.T) {
 	})
 	reads("rdkafka", func(t *testing.T) {
 		need.Tool(t, "kcat")
-		new(secured).run(t, "", "012", &program{args: []string{"kcat"}}, "-b", n.address, "-C", "-t", "t", "-e", "-q", "-f", "%o")
+		new(securedNode).run(t, "", "012", &program{args: []string{"kcat"}}, "-b", n.address, "-C", "-t", "t", "-e",
+			"-q", "-f", "%o")
 	})
 }
 

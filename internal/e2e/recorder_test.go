@@ -24,13 +24,13 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// Every confidential value carries a marker, and reaches the cores of three nodes by every path: in requests, in
-// forwarded and replicated data, in what a node loads after a restart, and in state snapshots. No recording may contain
-// the marker.
+// TestRecordingsKeepSecrets checks that flight recordings contain no confidential data. The test puts a marker string
+// in every confidential value. Those values reach three nodes in requests, in forwarded and replicated data, in the
+// state that a node loads after a restart, and in state snapshots. No recording may contain the marker.
 func TestRecordingsKeepSecrets(t *testing.T) {
 	t.Parallel()
 	places := brokers.Loopback(3, t.TempDir())
-	in := beginIncident(t, places, map[string]string{"recorder.max.bytes": "8388608",
+	in := startIncident(t, places, map[string]string{"recorder.max.bytes": "8388608",
 		"listener.security.protocol.map": "PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
 		"inter.broker.listener.name":     "PLAINTEXT", "sasl.mechanism.inter.broker.protocol": "PLAIN",
 		"sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-256", "super.users": "User:MARKEDadmin;User:ANONYMOUS",
@@ -51,7 +51,7 @@ func TestRecordingsKeepSecrets(t *testing.T) {
 	markGroups(in, cl)
 	markRecords(in, cl, clientOf(t, in.Bootstrap(), login, kgo.TransactionalID("till"),
 		kgo.ProducerBatchCompression(kgo.NoCompression())))
-	// The restart loads metadata and groups, and a later piece starts with a snapshot of that state.
+	// The restart loads metadata and groups, and a later chunk of the recording starts with a snapshot of that state.
 	for _, m := range in.Nodes {
 		in.must(m.Stop(time.Minute))
 		in.must(m.Again())
@@ -63,18 +63,18 @@ func TestRecordingsKeepSecrets(t *testing.T) {
 		return err == nil && offsets["orders"][0].Metadata == "MARKED note"
 	})
 	for _, m := range in.Nodes {
-		fillPiece(in, cl, m)
+		fillRecordingChunk(in, cl, m)
 	}
 	in.End()
 	for _, m := range in.Nodes {
-		for _, piece := range recordedPieces(in, m) {
+		for _, piece := range recordedChunks(in, m) {
 			for _, secret := range secrets {
 				if at := bytes.Index(piece, secret); at >= 0 {
 					t.Errorf("node %d recorded a secret: %q", m.ID, piece[max(at-60, 0):min(at+60, len(piece))])
 				}
 			}
 		}
-		in.wantReplays(m)
+		in.expectReplaySucceeds(m)
 	}
 }
 
@@ -156,8 +156,9 @@ func markRecords(in *incident, plain, transactional *kgo.Client) {
 	in.must(transactional.EndTransaction(in.ctx, kgo.TryCommit))
 }
 
-// fillPiece sends large requests to a node until the newest piece of its recording starts with a state snapshot.
-func fillPiece(in *incident, cl *kgo.Client, m *brokers.Member) {
+// fillRecordingChunk sends large requests to a node until the newest chunk of its recording starts with a state
+// snapshot.
+func fillRecordingChunk(in *incident, cl *kgo.Client, m *brokers.Member) {
 	sent := 0
 	until(in.T, "a piece with a state", func() bool {
 		for range 20 {
@@ -166,14 +167,14 @@ func fillPiece(in *incident, cl *kgo.Client, m *brokers.Member) {
 			_, err := req.RequestWith(in.ctx, cl.Broker(m.ID))
 			in.must(err)
 		}
-		pieces := recordedPieces(in, m)
+		pieces := recordedChunks(in, m)
 		r, err := recording.NewReader(pieces[len(pieces)-1])
 		return err == nil && r.State != nil
 	})
 }
 
-// recordedPieces returns the decompressed pieces of a node's flight recording.
-func recordedPieces(in *incident, m *brokers.Member) (all [][]byte) {
+// recordedChunks returns the decompressed chunks of a node's flight recording.
+func recordedChunks(in *incident, m *brokers.Member) (all [][]byte) {
 	pieces, err := archive.Open(m.Place.Data + ".recording")
 	in.must(err)
 	for _, p := range pieces {
@@ -184,10 +185,10 @@ func recordedPieces(in *incident, m *brokers.Member) (all [][]byte) {
 	return all
 }
 
-// wantReplays replays a node's whole recording, and then its last piece alone.
-func (in *incident) wantReplays(m *brokers.Member) {
+// expectReplaySucceeds replays a node's whole recording, and then only its last chunk.
+func (in *incident) expectReplaySucceeds(m *brokers.Member) {
 	in.Helper()
-	pieces, last := recordedPieces(in, m), filepath.Join(in.TempDir(), "last.odr")
+	pieces, last := recordedChunks(in, m), filepath.Join(in.TempDir(), "last.odr")
 	in.must(os.WriteFile(last, archive.Pack(nil, pieces[len(pieces)-1]), 0o600))
 	for _, path := range []string{m.Place.Data + ".recording", last} {
 		output, code := in.odradek("replay", path)
@@ -201,7 +202,7 @@ func (in *incident) wantReplays(m *brokers.Member) {
 // The recording of a killed node contains every batch that the node acknowledged.
 func TestRecordingOutlivesKill(t *testing.T) {
 	t.Parallel()
-	in := beginIncident(t, brokers.Loopback(1, t.TempDir()), nil)
+	in := startIncident(t, brokers.Loopback(1, t.TempDir()), nil)
 	never := "1000000000"
 	in.createOrders(1, map[string]*string{"flush.messages": &never})
 	cl := clientOf(t, in.Bootstrap(), kgo.ProducerLinger(0), kgo.RecordRetries(1), kgo.DisableIdempotentWrite())
@@ -218,7 +219,7 @@ func TestRecordingOutlivesKill(t *testing.T) {
 	until(t, "the node has ended", func() bool { return !in.Node(1).Running() })
 	var step recording.Step
 	written := int64(0)
-	for _, piece := range recordedPieces(in, in.Node(1)) {
+	for _, piece := range recordedChunks(in, in.Node(1)) {
 		r, err := recording.NewReader(piece)
 		in.must(err)
 		for more := true; more; more, err = r.Next(&step) {
@@ -231,5 +232,5 @@ func TestRecordingOutlivesKill(t *testing.T) {
 		t.Errorf("%d records were acknowledged, but the recording has only %d", acknowledged, written)
 	}
 	t.Logf("the last event is %d ms after the kill", int64(step.Now.Wall)-(<-killed).UnixMilli())
-	in.wantReplays(in.Node(1))
+	in.expectReplaySucceeds(in.Node(1))
 }

@@ -12,8 +12,8 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// TestRollingRestartKeepsProducerState repeats a batch after its leader has stopped, as a producer does that missed
-// the response. In TestRollingRestart that happens only by chance.
+// TestRollingRestartKeepsProducerState resends a batch after its leader has stopped, as a producer does after a lost
+// response. TestRollingRestart covers this case only by chance.
 func TestRollingRestartKeepsProducerState(t *testing.T) {
 	t.Parallel()
 	path, err := binary()

@@ -30,8 +30,9 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// secured is a node with a SASL listener at login and an mTLS listener at certified. Its ACLs let only alice produce.
-type secured struct {
+// securedNode is a node with a SASL listener at the address login, and an mTLS listener at the address certified. Its
+// ACLs let only alice produce.
+type securedNode struct {
 	*node
 	authority        *testcerts.Authority
 	login, certified string
@@ -42,9 +43,9 @@ type secured struct {
 
 const alicesPassword = "in wonder, land="
 
-func startSecured(t *testing.T) *secured {
+func startSecured(t *testing.T) *securedNode {
 	a := testcerts.New(t)
-	s := &secured{authority: a, login: freeAddress(t), certified: freeAddress(t)}
+	s := &securedNode{authority: a, login: freeAddress(t), certified: freeAddress(t)}
 	trusted := a.Path("ca.pem")
 	s.node = start(t, "listeners=SASL_SSL://"+s.login+",SSL://"+s.certified, "ssl.keystore.location="+a.Identity("node"), "ssl.truststore.location="+trusted, "listener.name.ssl.ssl.client.auth=required",
 		"ssl.principal.mapping.rules=RULE:^CN=(.*?),.*$/$1/,DEFAULT", "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "sasl.mechanism.inter.broker.protocol=PLAIN",
@@ -62,14 +63,14 @@ func startSecured(t *testing.T) *secured {
 }
 
 // properties writes a client.properties for the Java client.
-func (s *secured) properties(name, mechanism, user, password string) string {
+func (s *securedNode) properties(name, mechanism, user, password string) string {
 	module := map[bool]string{true: "plain.Plain", false: "scram.Scram"}[mechanism == "PLAIN"]
 	return s.authority.Write(name, []byte(fmt.Sprintf("security.protocol=SASL_SSL\nssl.truststore.type=PEM\nssl.truststore.location=%s\nsasl.mechanism=%s\n"+
 		"sasl.jaas.config=org.apache.kafka.common.security.%sLoginModule required username=\"%s\" password=\"%s\";\n", s.authority.Path("ca.pem"), mechanism, module, user, password)))
 }
 
 // odradek runs an odradek command as the administrator.
-func (s *secured) odradek(t *testing.T, args ...string) string {
+func (s *securedNode) odradek(t *testing.T, args ...string) string {
 	t.Helper()
 	path, err := binary()
 	if err != nil {
@@ -85,7 +86,7 @@ func (s *secured) odradek(t *testing.T, args ...string) string {
 var mechanisms = []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}
 
 // run runs a program to completion and checks that its output contains want.
-func (s *secured) run(t *testing.T, in, want string, p *program, args ...string) {
+func (s *securedNode) run(t *testing.T, in, want string, p *program, args ...string) {
 	t.Helper()
 	cmd := p.command(t, args...)
 	cmd.Stdin = strings.NewReader(in)

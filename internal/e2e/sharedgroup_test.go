@@ -39,13 +39,13 @@ func javaMember(t *testing.T, at, group string, topics []string, a proto.Assigno
 // groupNextGen joins clientlib's classic member to a KIP-848 group that Apache Kafka's consumer created. This lets a
 // group migrate between the protocols one member at a time.
 func groupNextGen(t *testing.T, at string) {
-	topic := filledTopic(t, at, "nextgen", 4, 40)
+	topic := createFilledTopic(t, at, "nextgen", 4, 40)
 	group := "of-" + topic
 	leave := startProcess(t,
 		brokers.Java(java(t), "org.apache.kafka.tools.consumer.ConsoleConsumer", "--bootstrap-server", at,
 			"--group", group, "--topic", topic, "--command-property", "group.protocol=consumer", "--command-property",
 			"client.id=z"))
-	admin := ownClient(t, at).Admin()
+	admin := newClientlibClient(t, at).Admin()
 	shares := func() (members, partitions int) {
 		groups, err := admin.DescribeGroups(t.Context(), group)
 		if err != nil || groups[0].Type != "consumer" {
@@ -124,12 +124,13 @@ func franzGroupMember(t *testing.T, at, group string, topics []string, a proto.A
 	return leave
 }
 
-// shareGroup checks that clientlib and a third-party client work in one group, whichever of them is the leader.
-func shareGroup(t *testing.T, at string, join thirdPartyMember) {
-	admin := ownClient(t, at).Admin()
+// testMixedClientGroup checks that clientlib and a third-party client work in one group, whichever of them is the group
+// leader.
+func testMixedClientGroup(t *testing.T, at string, join thirdPartyMember) {
+	admin := newClientlibClient(t, at).Admin()
 	for a := proto.AssignRange; a <= proto.AssignCooperativeSticky; a++ {
 		t.Run(a.String(), func(t *testing.T) {
-			topics := []string{filledTopic(t, at, "shared-a", 5, 5), filledTopic(t, at, "shared-b", 3, 3)}
+			topics := []string{createFilledTopic(t, at, "shared-a", 5, 5), createFilledTopic(t, at, "shared-b", 3, 3)}
 			group := "of-" + topics[0]
 			cfg := clientlib.GroupConfig{ID: group, Topics: topics, Assignors: []proto.Assignor{a}}
 			// shares waits until both members have their partitions, and returns the two assignments.

@@ -24,7 +24,7 @@ func TestOutsideStreamsOnce(t *testing.T) {
 
 func countOnce(t *testing.T, properties string) {
 	program := javaProgram(t, "JavaOnce")
-	n := start(t, append(quickStreamsGroups(), "group.initial.rebalance.delay.ms=0",
+	n := start(t, append(fastStreamsGroupSettings(), "group.initial.rebalance.delay.ms=0",
 		"group.min.session.timeout.ms=1000")...)
 	c := client(t, n)
 	createTopic(t, c, "numbers", 2)

@@ -35,7 +35,7 @@ func countInCluster(t *testing.T, properties string, length time.Duration) {
 	dir := t.TempDir()
 	set := map[string]string{"default.replication.factor": "3", "min.insync.replicas": "2",
 		"group.initial.rebalance.delay.ms": "0"}
-	for _, setting := range quickStreamsGroups() {
+	for _, setting := range fastStreamsGroupSettings() {
 		key, value, _ := strings.Cut(setting, "=")
 		set[key] = value
 	}

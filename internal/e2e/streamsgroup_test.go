@@ -20,8 +20,9 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// quickStreamsGroups are broker properties with which a killed instance loses its tasks as soon as in a classic group.
-func quickStreamsGroups() []string {
+// fastStreamsGroupSettings are broker properties that make a streams group reassign the tasks of a killed instance as
+// quickly as a classic group does.
+func fastStreamsGroupSettings() []string {
 	return []string{"group.streams.session.timeout.ms=6000", "group.streams.heartbeat.interval.ms=500",
 		"group.streams.initial.rebalance.delay.ms=0"}
 }
@@ -42,8 +43,8 @@ func withBothProtocols(t *testing.T, test func(t *testing.T, properties string))
 	}
 }
 
-// streamsRig is one node that either Apache Kafka or Odradek runs, on the same directory and address.
-type streamsRig struct {
+// switchableBroker is one node that can run either Apache Kafka or Odradek, with the same directory and address.
+type switchableBroker struct {
 	*testing.T
 	node   *brokers.Broker
 	kafka  func() *exec.Cmd
@@ -57,8 +58,8 @@ const (
 	onOdradek = "Odradek"
 )
 
-func newStreamsRig(t *testing.T, first string) *streamsRig {
-	r, dir := &streamsRig{T: t, app: javaProgram(t, "JavaOnce")}, t.TempDir()
+func newSwitchableBroker(t *testing.T, first string) *switchableBroker {
+	r, dir := &switchableBroker{T: t, app: javaProgram(t, "JavaOnce")}, t.TempDir()
 	path, err := binary()
 	r.check(err)
 	r.node, err = brokers.StartKafka(java(t), dir, nil)
@@ -81,13 +82,13 @@ func newStreamsRig(t *testing.T, first string) *streamsRig {
 	return r
 }
 
-func (r *streamsRig) check(err error) {
+func (r *switchableBroker) check(err error) {
 	if r.Helper(); err != nil {
 		r.Fatal(err)
 	}
 }
 
-func (r *streamsRig) switchTo(broker string) {
+func (r *switchableBroker) switchTo(broker string) {
 	r.check(r.node.Stop(time.Minute))
 	if r.node.Substitute = nil; broker == onKafka {
 		r.node.Substitute = r.kafka
@@ -96,7 +97,7 @@ func (r *streamsRig) switchTo(broker string) {
 }
 
 // launch starts an instance of the application, and returns its standard input and output.
-func (r *streamsRig) launch(properties ...string) (io.Writer, *bufio.Reader) {
+func (r *switchableBroker) launch(properties ...string) (io.Writer, *bufio.Reader) {
 	cmd := r.app.command(r.T, r.node.Address, r.TempDir(),
 		propertiesFile(r.T, append(properties, "group.protocol=streams")...))
 	cmd.Stderr, cmd.Cancel = &r.logs, nil // the instance runs until the end of the test
@@ -112,8 +113,8 @@ func (r *streamsRig) launch(properties ...string) (io.Writer, *bufio.Reader) {
 	return in, bufio.NewReader(out)
 }
 
-// stable waits until the group is stable with n members, and returns them with their active tasks.
-func (r *streamsRig) stable(n int) (members []string) {
+// awaitStable waits until the group is stable with n members, and returns them with their active tasks.
+func (r *switchableBroker) awaitStable(n int) (members []string) {
 	var last any
 	for ctx := deadline(r.T, 3*time.Minute); ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
 		resp, err := (&kmsg.StreamsGroupDescribeRequest{Groups: []string{"once"}}).RequestWith(ctx, r.client)
@@ -140,7 +141,7 @@ func TestOutsideStreamsDirectory(t *testing.T) {
 	need.Long(t)
 	for _, order := range [][2]string{{onKafka, onOdradek}, {onOdradek, onKafka}} {
 		t.Run(order[0]+"First", func(t *testing.T) {
-			r := newStreamsRig(t, order[0])
+			r := newSwitchableBroker(t, order[0])
 			counts, written := readCounts(t, []string{r.node.Address}, r.logs.String), 0
 			count := func() {
 				ctx := deadline(t, 3*time.Minute)
@@ -154,12 +155,12 @@ func TestOutsideStreamsDirectory(t *testing.T) {
 			}
 			for i, next := range []string{order[1], order[0]} {
 				r.launch()
-				r.stable(i + 1)
+				r.awaitStable(i + 1)
 				count()
-				before := r.stable(i + 1)
+				before := r.awaitStable(i + 1)
 				r.switchTo(next)
 				count()
-				if after := r.stable(i + 1); !slices.Equal(before, after) {
+				if after := r.awaitStable(i + 1); !slices.Equal(before, after) {
 					t.Fatalf("the members were %q, and on %s they are %q", before, next, after)
 				}
 				t.Logf("on %s, %d members have kept their tasks, and %d records were counted once", next, i+1, written)
@@ -174,7 +175,7 @@ func TestOutsideStreamsStart(t *testing.T) {
 	need.Long(t)
 	for _, broker := range []string{onKafka, onOdradek} {
 		t.Run(broker, func(t *testing.T) {
-			r := newStreamsRig(t, broker)
+			r := newSwitchableBroker(t, broker)
 			var starts [2]io.Writer
 			var times [2]*bufio.Reader
 			for i := range starts {
@@ -188,7 +189,7 @@ func TestOutsideStreamsStart(t *testing.T) {
 				r.check(err)
 				t.Logf("%s: the %s instance runs a task after %d ms", broker, which, ms)
 			}
-			r.stable(2)
+			r.awaitStable(2)
 		})
 	}
 }

@@ -19,7 +19,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func gzips() []Form {
+func gzipForms() []Form {
 	pack := func(level int, h gzip.Header) func(plain []byte) []byte {
 		return func(plain []byte) []byte {
 			var out bytes.Buffer
@@ -35,11 +35,12 @@ func gzips() []Form {
 		{Name: "gzip, stored", Codec: record.CodecGzip, Pack: pack(gzip.NoCompression, gzip.Header{})},
 		{Name: "gzip, best", Codec: record.CodecGzip, Pack: pack(gzip.BestCompression, gzip.Header{})},
 		{Name: "gzip with a name and a comment", Codec: record.CodecGzip, Pack: pack(gzip.BestSpeed, gzip.Header{Name: "orders", Comment: "of today", Extra: []byte{1, 2, 0, 0}})},
-		{Name: "gzip in two members", Codec: record.CodecGzip, Rare: true, Pack: halves(pack(gzip.DefaultCompression, gzip.Header{}))},
+		{Name: "gzip in two members", Codec: record.CodecGzip, Rare: true,
+			Pack: compressInHalves(pack(gzip.DefaultCompression, gzip.Header{}))},
 	}
 }
 
-func snappys() []Form {
+func snappyForms() []Form {
 	// java writes the framing of snappy-java's SnappyOutputStream with the given block size.
 	java := func(block int) func(plain []byte) []byte {
 		return func(plain []byte) []byte {
@@ -57,11 +58,12 @@ func snappys() []Form {
 		{Name: "snappy, Java's framing", Codec: record.CodecSnappy, Pack: java(32 << 10)},
 		{Name: "snappy, Java's framing, small blocks", Codec: record.CodecSnappy, Pack: java(1 << 10)},
 		{Name: "snappy, Java's framing, one block", Codec: record.CodecSnappy, Pack: java(1 << 30)},
-		{Name: "snappy, two streams in Java's framing", Codec: record.CodecSnappy, Rare: true, Pack: halves(java(32 << 10))},
+		{Name: "snappy, two streams in Java's framing", Codec: record.CodecSnappy, Rare: true,
+			Pack: compressInHalves(java(32 << 10))},
 	}
 }
 
-func zstds() []Form {
+func zstdForms() []Form {
 	// whole writes the content size into the frame header. stream omits it, like libzstd's streaming API, which
 	// librdkafka and the Java client use.
 	whole := func(options ...zstd.EOption) func(plain []byte) []byte {
@@ -90,8 +92,8 @@ func zstds() []Form {
 		{Name: "zstd without its size, with a checksum", Codec: record.CodecZstd, Pack: stream(sum)},
 		{Name: "zstd without its size, best", Codec: record.CodecZstd, Pack: stream(plain, zstd.WithEncoderLevel(zstd.SpeedBestCompression), zstd.WithWindowSize(8<<20))},
 		{Name: "zstd without its size, small window", Codec: record.CodecZstd, Pack: stream(plain, zstd.WithWindowSize(zstd.MinWindowSize))},
-		{Name: "zstd in two frames", Codec: record.CodecZstd, Pack: halves(whole(sum))},
-		{Name: "zstd in two frames without their sizes", Codec: record.CodecZstd, Pack: halves(stream(sum))},
+		{Name: "zstd in two frames", Codec: record.CodecZstd, Pack: compressInHalves(whole(sum))},
+		{Name: "zstd in two frames without their sizes", Codec: record.CodecZstd, Pack: compressInHalves(stream(sum))},
 		{Name: "zstd behind a frame to be skipped", Codec: record.CodecZstd, Pack: func(plain []byte) []byte { return append(bytes.Clone(skipped), stream(sum)(plain)...) }},
 	}
 }

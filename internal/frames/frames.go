@@ -22,10 +22,10 @@ type Form struct {
 // Forms returns all variants.
 func Forms() []Form {
 	var all []Form
-	all = append(all, gzips()...)
-	all = append(all, snappys()...)
-	all = append(all, lz4s()...)
-	return append(all, zstds()...)
+	all = append(all, gzipForms()...)
+	all = append(all, snappyForms()...)
+	all = append(all, lz4Forms()...)
+	return append(all, zstdForms()...)
 }
 
 // Batch returns a compressed record batch as a producer sends it, with one keyless record per value.
@@ -80,8 +80,8 @@ func Contents() []Content {
 	return append(out, Content{fmt.Sprintf("%d bytes of a log", len(log)), log}, Content{"one letter 4 million times", bytes.Repeat([]byte("a"), 4_000_000)})
 }
 
-// halves compresses the two halves of the input separately and concatenates the results.
-func halves(pack func(plain []byte) []byte) func(plain []byte) []byte {
+// compressInHalves compresses the two halves of the input separately and concatenates the results.
+func compressInHalves(pack func(plain []byte) []byte) func(plain []byte) []byte {
 	return func(plain []byte) []byte {
 		middle := (len(plain) + 1) / 2
 		return append(pack(plain[:middle]), pack(plain[middle:])...)

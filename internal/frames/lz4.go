@@ -10,7 +10,7 @@ import (
 	"odradek/core/record"
 )
 
-func lz4s() []Form {
+func lz4Forms() []Form {
 	pack := func(options ...lz4.Option) func(plain []byte) []byte {
 		return func(plain []byte) []byte {
 			var out bytes.Buffer
@@ -32,16 +32,18 @@ func lz4s() []Form {
 		{Name: "lz4 with checksums of blocks", Codec: record.CodecLZ4, Pack: pack(small, sums[1])},
 		{Name: "lz4 with all checksums", Codec: record.CodecLZ4, Pack: pack(append(sums, small)...)},
 		{Name: "lz4 with its size", Codec: record.CodecLZ4, Pack: sized},
-		{Name: "lz4, dependent blocks", Codec: record.CodecLZ4, Refused: true, Pack: func(plain []byte) []byte { return dependent(pack(small)(plain)) }},
-		{Name: "lz4, dependent blocks, with its size", Codec: record.CodecLZ4, Refused: true, Pack: func(plain []byte) []byte { return dependent(sized(plain)) }},
-		{Name: "lz4 in two frames", Codec: record.CodecLZ4, Refused: true, Pack: halves(pack(small))},
+		{Name: "lz4, dependent blocks", Codec: record.CodecLZ4, Refused: true,
+			Pack: func(plain []byte) []byte { return markBlocksDependent(pack(small)(plain)) }},
+		{Name: "lz4, dependent blocks, with its size", Codec: record.CodecLZ4, Refused: true,
+			Pack: func(plain []byte) []byte { return markBlocksDependent(sized(plain)) }},
+		{Name: "lz4 in two frames", Codec: record.CodecLZ4, Refused: true, Pack: compressInHalves(pack(small))},
 		{Name: "lz4 of before frames", Codec: record.CodecLZ4, Refused: true, Pack: pack(lz4.LegacyOption(true))},
 	}
 }
 
-// dependent marks a frame as having blocks that may refer to earlier blocks. It does not matter that none does, because
-// readers only check the flag.
-func dependent(frame []byte) []byte {
+// markBlocksDependent clears the block independence flag of an LZ4 frame. The blocks remain independent, which does not
+// matter, because readers only check the flag.
+func markBlocksDependent(frame []byte) []byte {
 	const flags, independent, hasSize = 4, 1 << 5, 1 << 3
 	frame[flags] &^= independent
 	end := flags + 2

@@ -9,8 +9,9 @@ import (
 
 const maxColumns = 120 // a tab counts as four
 
-// CheckColumns returns the lines of Go code that are too long. It accepts a line that released, the Go code of the
-// latest release, has too. The comparison ignores the amount of white space, because gofmt realigns comments.
+// CheckColumns returns the lines of Go code that are too long. It accepts a long line if it also occurs in released,
+// which is the Go code of the latest release. The comparison ignores the amount of white space, because gofmt realigns
+// comments.
 func CheckColumns(tree fs.FS, released string) (found []Finding, err error) {
 	normalize := func(line string) string { return strings.Join(strings.Fields(line), " ") }
 	known := map[string]bool{}

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// direction lists, for each top-level directory, what its packages may import from the others. "" is package main.
-var direction = map[string][]string{
+// allowedImports lists, for each top-level directory, what its packages may import from the others. "" is package main.
+var allowedImports = map[string][]string{
 	"core":            nil,
 	"linearizability": nil,
 	"disk":            {"core"},
@@ -30,8 +30,9 @@ var utilities = []string{"internal/input", "internal/allocs", "node/freeport"}
 // testUtilities may be imported by every test.
 var testUtilities = []string{"internal", "disk/vfs/memory", "disk/vfs/osfs", "net/codec"}
 
-// low are the subpackages of core that the others may import; each only those before it.
-var low = []string{
+// coreBasePackages are the subpackages of core that all others may import. Each may import only those that precede it
+// in this list.
+var coreBasePackages = []string{
 	"core/errcode", "core/fault", "core/record", "core/stream", "core/api", "core/coder", "core/streams",
 	"core/group/records", "core/limit", "core/tier", "core/mirror",
 	"core/group/progress", "core/prng", "core/mask", "core/timer", "core/image", "core/config", "core/access",
@@ -39,32 +40,34 @@ var low = []string{
 	"core/tier/tiermsg", "core/request",
 }
 
-// rooms are the components of a node, from the lowest up. Each owns its state, and may import the state machines of
-// core and the components before it.
-var rooms = []string{"core/env", "core/logdir", "core/joining", "core/metadata", "core/lifecycle", "core/replica",
+// coreComponents are the components of a node, from the lowest layer to the highest. Each owns its state, and may
+// import the state machines of core and the components that precede it in this list.
+var coreComponents = []string{"core/env", "core/logdir", "core/joining", "core/metadata", "core/lifecycle",
+	"core/replica",
 	"core/remote", "core/leader", "core/follower", "core/assignment", "core/shards", "core/sharing", "core/backup",
 	"core/recording"}
 
-// carriers run the core's state machine. Every other package imports core/contract instead of core.
-var carriers = []string{"node/runtime", "node/metrics", "node/recorder", "sim/scenario", "sim/cluster", "sim/inject",
+// coreDrivers are the packages that run the core's state machine, and may therefore import core. Every other package
+// imports core/contract instead.
+var coreDrivers = []string{"node/runtime", "node/metrics", "node/recorder", "sim/scenario", "sim/cluster", "sim/inject",
 	"sim/workload", "sim", "sim/replay", "sim/story", "sim/largecluster", "internal/sharetest"}
 
-// simLayers are the layers of the simulator, from the lowest up. Of package sim and its subpackages, each may import
-// only simShared and the layers before it.
+// simLayers are the layers of the simulator, from the lowest to the highest. Among package sim and its subpackages, a
+// layer may import only simShared and the layers that precede it.
 var (
 	simLayers = []string{"sim/scenario", "sim/cluster", "sim/inject", "sim/drill", "sim/objectstore", "sim/workload"}
 	simShared = []string{"sim/clock", "sim/mark", "sim/oracle", "sim/simnet", "sim/replay"}
 )
 
 // within reports whether a package is a directory or below it.
-func within(folder, pkg string) bool { return pkg == folder || strings.HasPrefix(pkg, folder+"/") }
+func within(dir, pkg string) bool { return pkg == dir || strings.HasPrefix(pkg, dir+"/") }
 
 // indexWithin returns the position of the first directory that contains a package, or -1.
-func indexWithin(folders []string, pkg string) int {
-	return slices.IndexFunc(folders, func(folder string) bool { return within(folder, pkg) })
+func indexWithin(dirs []string, pkg string) int {
+	return slices.IndexFunc(dirs, func(dir string) bool { return within(dir, pkg) })
 }
 
-func withinAny(folders []string, pkg string) bool { return indexWithin(folders, pkg) >= 0 }
+func withinAny(dirs []string, pkg string) bool { return indexWithin(dirs, pkg) >= 0 }
 
 func topLevel(pkg string) string {
 	top, _, _ := strings.Cut(pkg, "/")
@@ -74,9 +77,9 @@ func topLevel(pkg string) string {
 func (c *checker) imports(f *ast.File) {
 	for _, spec := range f.Imports {
 		path, _ := strconv.Unquote(spec.Path.Value)
-		if ours, ok := strings.CutPrefix(path, "odradek/"); ok {
-			if reason := c.whyNotImport(ours); reason != "" {
-				c.add(spec.Pos(), "direction", fmt.Sprintf("%s must not import %s: %s", c.name(), ours, reason))
+		if modulePath, ok := strings.CutPrefix(path, "odradek/"); ok {
+			if reason := c.whyNotImport(modulePath); reason != "" {
+				c.add(spec.Pos(), "direction", fmt.Sprintf("%s must not import %s: %s", c.name(), modulePath, reason))
 			}
 		} else if c.pure != nil && !c.test && !c.pure.allows(path) {
 			c.add(spec.Pos(), "imports", "a pure package must not import "+path)
@@ -92,9 +95,9 @@ func (c *checker) whyNotImport(path string) string {
 		return ""
 	case c.test && c.pkg == "core/group" && path == "core/sharestate":
 		return "" // the tests of share groups use the real share coordinator
-	case topLevel(path) != top && !withinAny(direction[top], path):
+	case topLevel(path) != top && !withinAny(allowedImports[top], path):
 		return "imports between top-level directories point downward"
-	case path == "core" && c.pkg != "core" && !slices.Contains(carriers, c.pkg):
+	case path == "core" && c.pkg != "core" && !slices.Contains(coreDrivers, c.pkg):
 		return "only its carriers do, others import core/contract"
 	case c.pure != nil && !c.test && pureGroupOf(path) == nil && !withinAny(deterministic, path):
 		return "a pure package imports only pure packages"
@@ -110,10 +113,11 @@ func coreOrderAllows(pkg, path string) bool {
 	if pkg == "core" || within(path, pkg) {
 		return true
 	}
-	if room, other := slices.Index(rooms, pkg), slices.Index(rooms, path); room >= 0 && other < room {
+	if componentIndex, other := slices.Index(coreComponents, pkg),
+		slices.Index(coreComponents, path); componentIndex >= 0 && other < componentIndex {
 		return true
 	}
-	to, from := slices.Index(low, path), slices.Index(low, pkg)
+	to, from := slices.Index(coreBasePackages, path), slices.Index(coreBasePackages, pkg)
 	return to >= 0 && (from < 0 || to <= from)
 }
 

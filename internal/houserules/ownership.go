@@ -12,7 +12,7 @@ import (
 // ownership reports assignments to state that another core package owns. A package must call a method of the owner
 // instead. The shared state in core/env is exempt.
 func (c *checker) ownership(f *ast.File) {
-	if c.pkg != "core" && !slices.Contains(rooms, c.pkg) {
+	if c.pkg != "core" && !slices.Contains(coreComponents, c.pkg) {
 		return
 	}
 	ast.Inspect(f, func(n ast.Node) bool {
@@ -47,7 +47,7 @@ func (c *checker) checkAssignment(e ast.Expr) {
 				return
 			}
 			owner := strings.TrimPrefix(v.Pkg().Path(), "odradek/")
-			if owner != c.pkg && owner != rooms[0] && slices.Contains(rooms, owner) {
+			if owner != c.pkg && owner != coreComponents[0] && slices.Contains(coreComponents, owner) {
 				c.add(x.Pos(), "doors", fmt.Sprintf("%s must not change %s, which is %s's: that has a method for it", c.name(), v.Name(), owner))
 				return
 			}

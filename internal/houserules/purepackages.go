@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// pureImports are the packages outside the module that all pure code may import. None of them reads a clock, waits,
-// or keeps hidden state.
+// pureImports are the packages outside the module that all pure (deterministic, I/O-free) code may import. None of them
+// reads a clock, blocks, or keeps hidden state.
 var pureImports = []string{"bytes", "cmp", "encoding/base64", "encoding/binary", "errors", "fmt", "hash", "hash/crc32",
 	"iter", "math", "math/bits", "net/netip", "regexp", "regexp/syntax", "slices", "sort", "strconv", "strings",
 	"unicode", "unicode/utf8", "unicode/utf16", "crypto/sha256", "crypto/sha512", "crypto/hmac", "crypto/pbkdf2",
@@ -14,25 +14,26 @@ var pureImports = []string{"bytes", "cmp", "encoding/base64", "encoding/binary",
 
 // pureGroup is a set of pure directories, with what they may import in addition to pureImports.
 type pureGroup struct {
-	folders string // separated by spaces
-	extra   string // separated by spaces; a final * matches any suffix
+	dirs  string // separated by spaces
+	extra string // separated by spaces; a final * matches any suffix
 }
 
 // purePackages lists the pure directories, including their subdirectories. The first match counts.
 var purePackages = []pureGroup{
-	{"core/fault", "path runtime"}, // it names the calls that led to an error
+	{"core/fault", "path runtime"}, // records the call stack of an error
 	{"disk/vfs/memory", "io"},
 	{"core disk/vfs net/wire clientlib/proto clientlib/balance clientlib/internal/retention", ""},
-	// Two Dirs share the list of streams, and a swap and a round report failures to each other.
+	// Needs sync, because two Dir values share a list of streams, and a segment swap and a write round report failures
+	// to each other.
 	{"disk/segment", "io path sync sync/atomic"},
 	{"disk/object", "io path context sync crypto/aes crypto/cipher crypto/hkdf"},
 	{"net/codec", "io sync compress/gzip github.com/klauspost/compress/* github.com/pierrec/lz4/*"},
-	// Views share digests that are computed on first use.
+	// Needs sync/atomic, because views share digests that are computed on first use.
 	{"clientlib/registry/state", "crypto/md5 encoding/hex encoding/json maps sync/atomic"},
 	{"clientlib/restore/plan clientlib/internal/apply/plan", "context maps"},
 	{"clientlib/internal/operator/planner", ""},
 	{"internal/mirroring", "maps"},
-	{"sim/drill sim/oracle/shape", "io path reflect encoding/json"}, // they check responses of any type
+	{"sim/drill sim/oracle/shape", "io path reflect encoding/json"}, // reflection checks responses of any type
 	{"sim", "io path context"},
 }
 
@@ -48,7 +49,7 @@ var deterministic = []string{"core/recording/values", "disk/object/progress", "c
 // pureGroupOf returns nil for a package that is not pure.
 func pureGroupOf(pkg string) *pureGroup {
 	for i, group := range purePackages {
-		if withinAny(strings.Fields(group.folders), pkg) && !withinAny(notPure, pkg) {
+		if withinAny(strings.Fields(group.dirs), pkg) && !withinAny(notPure, pkg) {
 			return &purePackages[i]
 		}
 	}

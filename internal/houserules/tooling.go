@@ -12,14 +12,15 @@ import (
 
 const e2eModule = "internal/e2e"
 
-// tooling is what the rules about test tooling need to know of a source tree.
+// tooling holds the facts about a source tree that CheckTooling needs.
 type tooling struct {
 	nodeDirs []string        // the packages under node
-	imported map[string]bool // packages that a file other than a test or test tooling imports
+	imported map[string]bool // the packages that production code imports
 	found    []Finding
 }
 
-// CheckTooling returns the rules about test tooling that a source tree breaks.
+// CheckTooling reports test tooling that is misplaced under node: nested modules, and packages that production code
+// does not import.
 func CheckTooling(tree fs.FS) ([]Finding, error) {
 	t := &tooling{imported: map[string]bool{}}
 	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {

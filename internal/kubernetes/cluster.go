@@ -8,11 +8,11 @@ import (
 	"odradek/clientlib"
 )
 
-// readDuties asks the cluster about all nodes. It reads the cordons first: a broker that is cordoned by then cannot
-// receive a replica that the later requests miss.
-func readDuties(ctx context.Context, admin *clientlib.Admin, replicas int32) (map[int32]duties, error) {
-	nodes := map[int32]duties{}
-	update := func(id int32, change func(*duties)) {
+// readNodeUsage queries how the cluster uses each node. It checks which brokers are cordoned before it lists the
+// replicas, so that a cordoned broker cannot receive a replica after the listing.
+func readNodeUsage(ctx context.Context, admin *clientlib.Admin, replicas int32) (map[int32]nodeUsage, error) {
+	nodes := map[int32]nodeUsage{}
+	update := func(id int32, change func(*nodeUsage)) {
 		d := nodes[id]
 		change(&d)
 		nodes[id] = d
@@ -30,7 +30,7 @@ func readDuties(ctx context.Context, admin *clientlib.Admin, replicas int32) (ma
 			return nil, err
 		}
 		open := slices.ContainsFunc(dirs, func(d clientlib.LogDir) bool { return d.Err == nil && !d.Cordoned })
-		update(b.ID, func(d *duties) { d.uncordoned = open })
+		update(b.ID, func(d *nodeUsage) { d.uncordoned = open })
 	}
 	if restricted, err := admin.Restricted(ctx); err != nil {
 		return nil, err
@@ -44,13 +44,13 @@ func readDuties(ctx context.Context, admin *clientlib.Admin, replicas int32) (ma
 	for _, t := range topics {
 		for _, p := range t.Partitions {
 			for _, id := range p.Replicas {
-				update(id, func(d *duties) { d.replicas++ })
+				update(id, func(d *nodeUsage) { d.replicas++ })
 			}
 		}
 	}
 	quorum, err := admin.Quorum(ctx)
 	for _, v := range quorum.Voters {
-		update(v.ID, func(d *duties) { d.voter = true })
+		update(v.ID, func(d *nodeUsage) { d.voter = true })
 	}
 	return nodes, err
 }

@@ -1,5 +1,6 @@
-// Package kubernetes implements the commands that the Helm chart runs in its pods. They are hidden, because the chart
-// is their only caller. The operator shares their connection to the nodes. See docs/decisions/0047-helm-chart.md.
+// Package kubernetes implements the commands that the Helm chart runs in its pods. The commands are hidden, because
+// only the chart calls them. The Kubernetes operator also uses this package to connect to the nodes. See
+// docs/decisions/0047-helm-chart.md.
 package kubernetes
 
 import (

@@ -76,7 +76,7 @@ func (n *Node) PrivilegedUsers() (users []string) {
 	for _, principal := range rules.SuperUsers {
 		users = append(users, principal.Name)
 	}
-	listeners, _ := security.Read(n.config, n.entries) // likewise
+	listeners, _ := security.Read(n.config, n.entries) // Connect reports this error too
 	for _, l := range listeners {
 		if l.Own != nil {
 			users = append(users, l.Own.User)

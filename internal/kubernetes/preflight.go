@@ -19,7 +19,7 @@ import (
 
 // preflight checks a Helm upgrade or rollback before Helm changes any resource. It changes nothing itself.
 type preflight struct {
-	name, domain string // of the StatefulSet and its headless Service
+	name, domain string // the name of the StatefulSet, and the domain of its headless Service
 	replicas     int32
 	minISR       string // min.insync.replicas, if the values set it
 	timeout      time.Duration
@@ -69,8 +69,8 @@ func resolves(ctx context.Context, host string) bool {
 	return !errors.As(err, &dns) || !dns.IsNotFound
 }
 
-// run takes the environment of pod 0. It contacts the cluster only if a check needs it, so that an upgrade with
-// allowUnready can repair a cluster that is down.
+// run runs the checks, given the environment variables of pod 0. It contacts the cluster only if a check needs it, so
+// that an upgrade with allowUnready can repair a cluster that is down.
 func (p *preflight) run(ctx context.Context, environ []string) error {
 	node, err := ReadNode(environ)
 	if err != nil {
@@ -82,7 +82,7 @@ func (p *preflight) run(ctx context.Context, environ []string) error {
 	end := p.replicas
 	if p.operator {
 		err = p.checkAdoption(ctx)
-	} else if end = p.podsEnd(ctx); !p.allowUnready {
+	} else if end = p.podOrdinalLimit(ctx); !p.allowUnready {
 		err = p.checkReadiness(ctx, node.config.AdminListener, connect)
 	}
 	if err != nil {
@@ -108,8 +108,8 @@ func (p *preflight) run(ctx context.Context, environ []string) error {
 	return p.checkScaleDown(ctx, client.Admin(), end)
 }
 
-// checkAdoption rejects the operator for a StatefulSet that Helm would delete. Argo CD runs the Job before an install
-// too, when there is no StatefulSet yet.
+// checkAdoption rejects enabling the operator if Helm would then delete the existing StatefulSet. It accepts a first
+// install, for which Argo CD also runs this Job.
 func (p *preflight) checkAdoption(ctx context.Context) error {
 	if p.installedOperator == "" && (p.installedReplicas != "" || p.resolves(ctx, p.domain)) {
 		return errors.New("operator.enabled=true would delete the running pods; first upgrade with " +
@@ -120,10 +120,10 @@ func (p *preflight) checkAdoption(ctx context.Context) error {
 
 func (p *preflight) host(pod int32) string { return fmt.Sprintf("%s-%d.%s", p.name, pod, p.domain) }
 
-// podsEnd returns the ordinal after the last pod that may exist. The installed values miss pods that kubectl scale has
-// added, and DNS misses pods that are pending, so it uses both. If the installed values are unknown and the cluster
-// exists, there is no bound.
-func (p *preflight) podsEnd(ctx context.Context) int32 {
+// podOrdinalLimit returns one more than the highest ordinal of a pod that may exist. It uses both the installed Helm
+// values and DNS, because the values miss pods that kubectl scale added, and DNS misses pending pods. It returns
+// math.MaxInt32 if the cluster exists but its installed values are unknown.
+func (p *preflight) podOrdinalLimit(ctx context.Context) int32 {
 	installed, err := strconv.ParseInt(p.installedReplicas, 10, 32)
 	if err != nil && p.resolves(ctx, p.domain) {
 		return math.MaxInt32
@@ -139,7 +139,7 @@ func (p *preflight) podsEnd(ctx context.Context) int32 {
 }
 
 func (p *preflight) checkScaleDown(ctx context.Context, admin *clientlib.Admin, end int32) error {
-	nodes, err := readDuties(ctx, admin, p.replicas)
+	nodes, err := readNodeUsage(ctx, admin, p.replicas)
 	if err != nil {
 		return fmt.Errorf("cannot verify that replicas=%d removes no node that the cluster needs: %w; repair the "+
 			"cluster, or skip the check with --no-hooks if you are not lowering replicas", p.replicas, err)

@@ -11,9 +11,9 @@ import (
 
 func TestScaleDownBlockers(t *testing.T) {
 	for bits := range 8 {
-		d := duties{replicas: bits & 1, uncordoned: bits&2 != 0, voter: bits&4 != 0}
+		d := nodeUsage{replicas: bits & 1, uncordoned: bits&2 != 0, voter: bits&4 != 0}
 		for id := range int32(7) {
-			got := strings.Join(scaleDownBlockers(map[int32]duties{id: d}, 3, 5), "\n")
+			got := strings.Join(scaleDownBlockers(map[int32]nodeUsage{id: d}, 3, 5), "\n")
 			removed := id == 3 || id == 4
 			if strings.Contains(got, "broker drain") != (removed && bits&3 != 0) ||
 				strings.Contains(got, "quorum remove") != (removed && d.voter) {
@@ -41,7 +41,7 @@ func TestPodsEnd(t *testing.T) {
 			resolves: func(_ context.Context, host string) bool {
 				return slices.Contains(c.dns, host) || slices.Contains(c.dns, "*")
 			}}
-		if got := p.podsEnd(t.Context()); got != c.want {
+		if got := p.podOrdinalLimit(t.Context()); got != c.want {
 			t.Errorf("%s: got %d, want %d", c.name, got, c.want)
 		}
 	}

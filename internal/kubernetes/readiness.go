@@ -35,8 +35,8 @@ func readyz(ctx context.Context, address string) int {
 	return 0
 }
 
-// keptPods returns how many of the existing pods remain after the upgrade. Like podsEnd, it uses both the installed
-// values and DNS.
+// keptPods returns how many of the existing pods remain after the upgrade. Like podOrdinalLimit, it uses both the
+// installed values and DNS.
 func (p *preflight) keptPods(ctx context.Context) int32 {
 	installed, _ := strconv.ParseInt(p.installedReplicas, 10, 32)
 	kept := p.replicas
@@ -46,8 +46,9 @@ func (p *preflight) keptPods(ctx context.Context) int32 {
 	return kept
 }
 
-// checkReadiness rejects an upgrade while a pod other than the highest is unready. With the Parallel policy, the
-// StatefulSet controller looks only at the pods above the one that it restarts.
+// checkReadiness rejects an upgrade while any pod other than the one with the highest ordinal is unready. Kubernetes
+// does not check this: with the Parallel policy, the StatefulSet controller waits only for pods with a higher ordinal
+// than the one that it restarts.
 func (p *preflight) checkReadiness(ctx context.Context, adminListener string,
 	connect func() (*clientlib.Client, error)) error {
 	_, port, _ := net.SplitHostPort(adminListener)

@@ -6,16 +6,16 @@ import (
 	"slices"
 )
 
-// duties is what the cluster expects of one node.
-type duties struct {
+// nodeUsage describes how the cluster still depends on one node.
+type nodeUsage struct {
 	replicas   int  // partition replicas, including those that a reassignment adds or removes
 	uncordoned bool // the broker is running and can receive new replicas
 	voter      bool
 }
 
-// scaleDownBlockers explains why the pods with ordinals from replicas to below end cannot be removed. It returns
-// nothing if they can.
-func scaleDownBlockers(nodes map[int32]duties, replicas, end int32) (blockers []string) {
+// scaleDownBlockers returns the reasons why the pods with ordinals in the range [replicas, end) cannot be removed. It
+// returns nil if they can.
+func scaleDownBlockers(nodes map[int32]nodeUsage, replicas, end int32) (blockers []string) {
 	for _, id := range slices.Sorted(maps.Keys(nodes)) {
 		if id < replicas || id >= end {
 			continue

@@ -26,19 +26,20 @@ func compareACLs(a, b acl) int {
 		cmp.Compare(a.operation, b.operation))
 }
 
-// fences reports whether an ACL denies all users to write to topics. Operators add such an ACL to the source before a
-// promotion, and its copy would lock the producers out of the new cluster too.
-func (a *acl) fences() bool {
+// isWriteFence reports whether an ACL denies all users write access to all topics. Operators add this ACL to the source
+// before a promotion. It is not copied, because it would also block producers on the promoted cluster.
+func (a *acl) isWriteFence() bool {
 	return a.kind == kmsg.ACLResourceTypeTopic && a.name == "*" && a.principal == "User:*" && a.host == "*" &&
 		a.operation == kmsg.ACLOperationWrite && a.permission == kmsg.ACLPermissionTypeDeny
 }
 
-// listACLs returns the ACLs whose principals match patterns, with or without the type User. Denials come first.
+// listACLs returns the ACLs whose principal matches one of the patterns, with or without the "User:" prefix. DENY
+// entries are sorted first.
 func (s *Session) listACLs(side Side, patterns []string) (list []acl, err error) {
 	req := kmsg.NewPtrDescribeACLsRequest()
 	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
 	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-	resp, err := ask[*kmsg.DescribeACLsResponse](s, call{side: side, to: proto.Any(), req: req})
+	resp, err := sendRequest[*kmsg.DescribeACLsResponse](s, call{side: side, to: proto.Any(), req: req})
 	if err != nil {
 		return nil, err
 	}
@@ -46,17 +47,17 @@ func (s *Session) listACLs(side Side, patterns []string) (list []acl, err error)
 		for _, e := range r.ACLs {
 			a := acl{r.ResourceType, r.ResourceName, r.ResourcePatternType, e.Principal, e.Host, e.Operation,
 				e.PermissionType}
-			if !a.fences() && (mirror.Matches(patterns, a.principal) ||
+			if !a.isWriteFence() && (mirror.Matches(patterns, a.principal) ||
 				mirror.Matches(patterns, strings.TrimPrefix(a.principal, "User:"))) {
 				list = append(list, a)
 			}
 		}
 	}
 	slices.SortFunc(list, compareACLs)
-	return list, rejected(side, "DescribeACLs", noPartition, resp.ErrorCode, text(resp.ErrorMessage))
+	return list, errorForCode(side, "DescribeACLs", noPartition, resp.ErrorCode, stringOrEmpty(resp.ErrorMessage))
 }
 
-// without returns the ACLs of one sorted list that another one lacks.
+// without returns the ACLs in list that are not in other, which must be sorted.
 func without(list, other []acl) []acl {
 	return slices.DeleteFunc(slices.Clone(list), func(a acl) bool {
 		_, found := slices.BinarySearchFunc(other, a, compareACLs)
@@ -64,24 +65,24 @@ func without(list, other []acl) []acl {
 	})
 }
 
-// aclsPerRequest stays below the limit of one metadata batch.
+// aclsPerRequest keeps each request below the record limit of one metadata batch.
 const aclsPerRequest = 1000
 
-// syncACLs makes the matching local ACLs equal to the source's. It adds denials first and removes them last, so that no
-// principal has more permissions in between than before or after.
+// syncACLs makes the matching local ACLs equal to those of the source. It adds DENY entries first and removes them
+// last, so that no principal temporarily gains permissions during the update.
 func (s *Session) syncACLs(patterns []string) error {
 	if len(patterns) == 0 {
 		return nil
 	}
-	theirs, err := s.listACLs(Source, patterns)
+	sourceACLs, err := s.listACLs(Source, patterns)
 	if err != nil {
 		return err
 	}
-	ours, err := s.listACLs(Local, patterns)
+	localACLs, err := s.listACLs(Local, patterns)
 	if err != nil {
 		return err
 	}
-	missing, extra := without(theirs, ours), without(ours, theirs)
+	missing, extra := without(sourceACLs, localACLs), without(localACLs, sourceACLs)
 	denials := func(list []acl) int {
 		n, _ := slices.BinarySearchFunc(list, kmsg.ACLPermissionTypeAllow,
 			func(a acl, p kmsg.ACLPermissionType) int { return cmp.Compare(a.permission, p) })
@@ -103,12 +104,13 @@ func (s *Session) createACLs(all []acl) (first error) {
 				ResourceName: a.name, ResourcePatternType: a.pattern, Principal: a.principal, Host: a.host,
 				Operation: a.operation, PermissionType: a.permission})
 		}
-		resp, err := ask[*kmsg.CreateACLsResponse](s, call{to: proto.Any(), req: req})
+		resp, err := sendRequest[*kmsg.CreateACLsResponse](s, call{to: proto.Any(), req: req})
 		if err != nil {
 			return err
 		}
 		for _, r := range resp.Results {
-			first = cmp.Or(first, rejected(Local, "CreateACLs", noPartition, r.ErrorCode, text(r.ErrorMessage)))
+			first = cmp.Or(first,
+				errorForCode(Local, "CreateACLs", noPartition, r.ErrorCode, stringOrEmpty(r.ErrorMessage)))
 		}
 	}
 	return first
@@ -122,12 +124,13 @@ func (s *Session) deleteACLs(all []acl) (first error) {
 				ResourceName: &a.name, ResourcePatternType: a.pattern, Principal: &a.principal, Host: &a.host,
 				Operation: a.operation, PermissionType: a.permission})
 		}
-		resp, err := ask[*kmsg.DeleteACLsResponse](s, call{to: proto.Any(), req: req})
+		resp, err := sendRequest[*kmsg.DeleteACLsResponse](s, call{to: proto.Any(), req: req})
 		if err != nil {
 			return err
 		}
 		for _, r := range resp.Results {
-			first = cmp.Or(first, rejected(Local, "DeleteACLs", noPartition, r.ErrorCode, text(r.ErrorMessage)))
+			first = cmp.Or(first,
+				errorForCode(Local, "DeleteACLs", noPartition, r.ErrorCode, stringOrEmpty(r.ErrorMessage)))
 		}
 	}
 	return first

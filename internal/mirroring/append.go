@@ -7,46 +7,49 @@ import (
 )
 
 const (
-	// appendBytes bounds a MirrorAppend of more than one partition.
+	// appendBytes is the maximum size of a MirrorAppend request that contains more than one partition.
 	appendBytes = 16 << 20
-	// appendWaitMs is how long a partition whose followers are slow delays the others.
+	// appendWaitMs is the timeout of a MirrorAppend. It limits how long a partition with slow followers can delay the
+	// other partitions.
 	appendWaitMs = 5000
-	// startRetry is the delay before the log start is moved again, because the leader could not move it far enough.
-	startRetry = 200 * millisecond
+	// logStartRetryDelay is the delay before the copier retries advancing a log start offset that the leader could not
+	// advance far enough.
+	logStartRetryDelay = 200 * millisecond
 )
 
-// sent is one partition of a MirrorAppend in flight.
-type sent struct {
-	p       *part
+// inFlightAppend is one partition of a MirrorAppend in flight.
+type inFlightAppend struct {
+	p       *partitionCopy
 	attempt uint64
-	lane    *lane
+	lane    *fetcher
 	bytes   int64
-	end     record.Offset // after the append
-	epoch   record.Epoch  // of the source's batch that ends there
+	end     record.Offset // the expected log end offset after the append
+	epoch   record.Epoch  // the source's leader epoch of the batch that ends at end
 }
 
-// enqueue has the next MirrorAppend carry the partition's batches and its source's log start.
-func (c *Copier) enqueue(p *part) {
+// enqueue schedules the partition's fetched batches and the source's log start offset for the next MirrorAppend.
+func (c *Copier) enqueue(p *partitionCopy) {
 	if !p.queued {
 		p.queued, c.ready = true, append(c.ready, p)
 	}
 }
 
-// sendAppend keeps one request in flight, so that each names the log ends that the previous one has confirmed.
+// sendAppend sends the next MirrorAppend unless one is in flight. Each request states the expected log end offsets,
+// which the previous response must have confirmed.
 func (c *Copier) sendAppend() {
-	if len(c.lagging) > 0 && c.now.Mono >= c.laggingAt {
-		for _, p := range c.lagging {
+	if len(c.logStartBehind) > 0 && c.now.Mono >= c.logStartRetryAt {
+		for _, p := range c.logStartBehind {
 			c.enqueue(p)
 		}
-		c.lagging = nil
+		c.logStartBehind = nil
 	}
 	req, size := &mirror.AppendRequest{TimeoutMs: appendWaitMs}, int64(0)
-	var list []sent
+	var list []inFlightAppend
 	limit := int64(min(appendBytes, c.cfg.Node.RequestMaxBytes/2))
 	for ; !c.appending && len(c.ready) > 0 && (size == 0 || size+c.ready[0].bytes <= limit); c.ready = c.ready[1:] {
 		p := c.ready[0]
-		if p.queued = false; p.checked {
-			a, s := p.takeAppend()
+		if p.queued = false; p.sourceConfirmed {
+			a, s := p.buildAppend()
 			req.Partitions, list, size = append(req.Partitions, a), append(list, s), size+s.bytes
 		}
 	}
@@ -56,29 +59,29 @@ func (c *Copier) sendAppend() {
 	c.appending = true
 	to := call{to: proto.Broker(int32(c.cfg.Node.NodeID)), req: req}
 	c.send(Local, to.operation(c.cfg.RequestTimeout+appendWaitMs*millisecond), func(r Result) {
-		c.appending, r.Err = false, failure(Local, r.Err)
+		c.appending, r.Err = false, classifyError(Local, r.Err)
 		for i, s := range list {
-			c.release(s.lane, s.bytes)
-			out, err := appended(r, s.p, i, len(list))
+			c.releaseBuffer(s.lane, s.bytes)
+			out, err := appendResult(r, s.p, i, len(list))
 			if c.skipped += out.Skipped; s.p.attempt == s.attempt {
-				c.takeAppended(s, out, err)
+				c.handleAppendResult(s, out, err)
 			}
 		}
 	})
 }
 
-func (p *part) takeAppend() (mirror.Append, sent) {
-	a := p.append(p.local.end)
+func (p *partitionCopy) buildAppend() (mirror.Append, inFlightAppend) {
+	a := p.appendEntry(p.local.end)
 	a.SourceEpoch, a.SourceStart, a.Batches = p.sourceEpoch, p.source.start, p.batches
-	if a.Skips = len(p.batches) == 0 && p.tip > p.local.end; a.Skips {
-		a.SourceStart = p.tip
+	if a.Skips = len(p.batches) == 0 && p.fetchedEnd > p.local.end; a.Skips {
+		a.SourceStart = p.fetchedEnd
 	}
-	s := sent{p, p.attempt, p.lane, p.bytes, p.tip, p.lastEpoch}
+	s := inFlightAppend{p, p.attempt, p.fetcher, p.bytes, p.fetchedEnd, p.lastEpoch}
 	p.batches, p.bytes = nil, 0
 	return a, s
 }
 
-func (c *Copier) takeAppended(s sent, out mirror.Appended, err error) {
+func (c *Copier) handleAppendResult(s inFlightAppend, out mirror.Appended, err error) {
 	p := s.p
 	if err != nil || out.End != s.end {
 		c.restart(p, err)
@@ -91,9 +94,9 @@ func (c *Copier) takeAppended(s sent, out mirror.Appended, err error) {
 		p.err, p.failures = nil, 0
 	}
 	if p.local.start < min(p.source.start, p.local.end) && !p.queued {
-		if len(c.lagging) == 0 {
-			c.laggingAt = c.now.Mono + startRetry
+		if len(c.logStartBehind) == 0 {
+			c.logStartRetryAt = c.now.Mono + logStartRetryDelay
 		}
-		c.lagging = append(c.lagging, p)
+		c.logStartBehind = append(c.logStartBehind, p)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"odradek/core/record"
 )
 
-// The highest versions to send. Later ones change the form of these requests.
+// The highest request versions to send. Later versions use a different request layout.
 const (
 	metadataVersion    = 12
 	listOffsetsVersion = 6
@@ -22,13 +22,13 @@ const (
 	fetchByID          = 13
 )
 
-// partition has the same name in both clusters.
+// partition identifies a topic partition. Its name and index are the same in both clusters.
 type partition struct {
 	topic string
 	index int32
 }
 
-// noPartition stands for a request as a whole.
+// noPartition marks an error that concerns a whole request.
 var noPartition = partition{index: -1}
 
 func (p partition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.index) }
@@ -47,14 +47,14 @@ func partitionsOf(topic string, n int) []partition {
 
 func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }
 
-// cluster is one response to Metadata.
+// cluster holds the contents of one Metadata response.
 type cluster struct {
 	side      Side
 	id        string
 	brokers   []int32
-	addresses []string // of the brokers
+	addresses []string // host:port of each broker, sorted
 	topics    map[string]*clusterTopic
-	errs      map[string]error // of topics that were asked for by name
+	errs      map[string]error // the errors of topics that were requested by name
 }
 
 type clusterTopic struct {
@@ -68,8 +68,8 @@ type leader struct {
 	epoch  record.Epoch
 }
 
-// replaces reports whether this is another topic than the one with a known ID.
-func (t *clusterTopic) replaces(id record.UUID) bool {
+// isRecreated reports whether the topic's ID differs from id. It returns false if either ID is unknown.
+func (t *clusterTopic) isRecreated(id record.UUID) bool {
 	return !id.IsZero() && !t.id.IsZero() && id != t.id
 }
 
@@ -77,8 +77,9 @@ func (c *cluster) topic(name string) (*clusterTopic, error) {
 	if t := c.topics[name]; t != nil {
 		return t, nil
 	}
-	return nil, cmp.Or(c.errs[name], rejected(c.side, "Metadata", partition{name, -1}, errcode.UnknownTopicOrPartition,
-		""))
+	return nil, cmp.Or(c.errs[name],
+		errorForCode(c.side, "Metadata", partition{name, -1}, errcode.UnknownTopicOrPartition,
+			""))
 }
 
 func (c *cluster) leader(p partition) (leader, error) {
@@ -87,17 +88,19 @@ func (c *cluster) leader(p partition) (leader, error) {
 	case err != nil:
 		return leader{}, err
 	case int(p.index) >= len(t.leaders):
-		return leader{}, rejected(c.side, "Metadata", p, errcode.UnknownTopicOrPartition, "")
+		return leader{}, errorForCode(c.side, "Metadata", p, errcode.UnknownTopicOrPartition, "")
 	case t.leaders[p.index].broker < 0:
-		return leader{}, rejected(c.side, "Metadata", p, errcode.LeaderNotAvailable, "")
+		return leader{}, errorForCode(c.side, "Metadata", p, errcode.LeaderNotAvailable, "")
 	}
 	return t.leaders[p.index], nil
 }
 
-// doubt makes the next Metadata request go to another broker, because the last one may have been out of date.
-func (s *Session) doubt(side Side) { s.doubts[side]++ }
+// markMetadataStale makes the next Metadata request go to another broker, because the last response may have been
+// outdated.
+func (s *Session) markMetadataStale(side Side) { s.staleCount[side]++ }
 
-// metadata describes topics, or all that the client may see if topics is nil. It creates none.
+// metadata returns the metadata of the given topics, or of all visible topics if topics is nil. It never auto-creates a
+// topic.
 func (s *Session) metadata(side Side, topics []string) (*cluster, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	if req.AllowAutoTopicCreation = false; topics != nil {
@@ -108,42 +111,44 @@ func (s *Session) metadata(side Side, topics []string) (*cluster, error) {
 	}
 	var resp *kmsg.MetadataResponse
 	var err error
-	if known := s.brokers[side]; s.rotated[side] != s.doubts[side] && len(known) > 1 {
-		s.rotated[side] = s.doubts[side]
+	if known := s.brokers[side]; s.staleCountHandled[side] != s.staleCount[side] && len(known) > 1 {
+		s.staleCountHandled[side] = s.staleCount[side]
 		again := *req
-		resp, _ = ask[*kmsg.MetadataResponse](s, call{side: side, to: proto.Broker(known[s.doubts[side]%len(known)]),
-			req: &again, version: metadataVersion})
+		resp, _ = sendRequest[*kmsg.MetadataResponse](s,
+			call{side: side, to: proto.Broker(known[s.staleCount[side]%len(known)]),
+				req: &again, version: metadataVersion})
 	}
 	if resp == nil {
-		if resp, err = ask[*kmsg.MetadataResponse](s, call{side: side, to: proto.Any(), req: req,
+		if resp, err = sendRequest[*kmsg.MetadataResponse](s, call{side: side, to: proto.Any(), req: req,
 			version: metadataVersion}); err != nil {
 			return nil, err
 		}
 	}
 	c := clusterOf(side, resp)
 	if s.brokers[side] = c.brokers; len(c.brokers) == 0 {
-		return nil, rejected(side, "Metadata", noPartition, errcode.LeaderNotAvailable, "no broker is available")
+		return nil, errorForCode(side, "Metadata", noPartition, errcode.LeaderNotAvailable, "no broker is available")
 	}
 	return c, nil
 }
 
 func clusterOf(side Side, resp *kmsg.MetadataResponse) *cluster {
-	c := &cluster{side: side, id: text(resp.ClusterID), topics: map[string]*clusterTopic{}, errs: map[string]error{}}
+	c := &cluster{side: side, id: stringOrEmpty(resp.ClusterID), topics: map[string]*clusterTopic{},
+		errs: map[string]error{}}
 	for _, b := range resp.Brokers {
 		c.brokers, c.addresses = append(c.brokers, b.NodeID), append(c.addresses, fmt.Sprintf("%s:%d", b.Host, b.Port))
 	}
 	slices.Sort(c.addresses)
 	slices.Sort(c.brokers)
 	for i := range resp.Topics {
-		told := &resp.Topics[i]
-		name := text(told.Topic)
-		if told.ErrorCode != 0 || len(told.Partitions) == 0 {
-			c.errs[name] = rejected(side, "Metadata", partition{name, -1}, told.ErrorCode, "")
+		topicMetadata := &resp.Topics[i]
+		name := stringOrEmpty(topicMetadata.Topic)
+		if topicMetadata.ErrorCode != 0 || len(topicMetadata.Partitions) == 0 {
+			c.errs[name] = errorForCode(side, "Metadata", partition{name, -1}, topicMetadata.ErrorCode, "")
 			continue
 		}
-		t := &clusterTopic{id: told.TopicID, replicas: int16(len(told.Partitions[0].Replicas)),
-			leaders: slices.Repeat([]leader{{broker: -1}}, len(told.Partitions))}
-		for _, p := range told.Partitions {
+		t := &clusterTopic{id: topicMetadata.TopicID, replicas: int16(len(topicMetadata.Partitions[0].Replicas)),
+			leaders: slices.Repeat([]leader{{broker: -1}}, len(topicMetadata.Partitions))}
+		for _, p := range topicMetadata.Partitions {
 			if p.Partition >= 0 && int(p.Partition) < len(t.leaders) {
 				t.leaders[p.Partition] = leader{p.Leader, record.Epoch(p.LeaderEpoch)}
 			}
@@ -153,8 +158,8 @@ func clusterOf(side Side, resp *kmsg.MetadataResponse) *cluster {
 	return c
 }
 
-// source is metadata for the source of a mirror. It fails if the client has reached another cluster.
-func (s *Session) source(m *mirror.Mirror, topics []string) (*cluster, error) {
+// sourceMetadata returns metadata from the mirror's source cluster. It fails if the cluster ID is not the expected one.
+func (s *Session) sourceMetadata(m *mirror.Mirror, topics []string) (*cluster, error) {
 	c, err := s.metadata(Source, topics)
 	if err == nil && c.id != m.Source {
 		return nil, errorf(Failed, "the source has the cluster ID %s, but the mirror %s copies from %s: correct "+
@@ -163,27 +168,27 @@ func (s *Session) source(m *mirror.Mirror, topics []string) (*cluster, error) {
 	return c, err
 }
 
-// position selects an offset of a log.
-type position int
+// offsetKind selects which offset ListOffsets returns.
+type offsetKind int
 
 const (
-	logStart position = iota
+	logStart offsetKind = iota
 	highWatermark
 	lastStable
 )
 
 // offsets is the result of ListOffsets.
 type offsets struct {
-	of   map[partition]record.Offset
-	errs map[partition]error
-	err  error // the first of errs
+	byPartition map[partition]record.Offset
+	errs        map[partition]error
+	err         error // the first error in errs
 }
 
 func (o *offsets) fail(p partition, err error) { o.errs[p], o.err = err, cmp.Or(o.err, err) }
 
-// listOffsets asks the leaders, in the epochs that the metadata has.
-func (s *Session) listOffsets(c *cluster, list []partition, at position) offsets {
-	o := offsets{of: map[partition]record.Offset{}, errs: map[partition]error{}}
+// listOffsets sends ListOffsets to the partition leaders, using the leader epochs from c.
+func (s *Session) listOffsets(c *cluster, list []partition, at offsetKind) offsets {
+	o := offsets{byPartition: map[partition]record.Offset{}, errs: map[partition]error{}}
 	requests := map[int32]*kmsg.ListOffsetsRequest{}
 	for _, p := range list {
 		l, err := c.leader(p)
@@ -201,16 +206,16 @@ func (s *Session) listOffsets(c *cluster, list []partition, at position) offsets
 		calls = append(calls, call{side: c.side, to: proto.Broker(broker), req: requests[broker],
 			version: listOffsetsVersion})
 	}
-	for i, r := range s.all(calls) {
-		o.take(c.side, calls[i].req.(*kmsg.ListOffsetsRequest), r)
+	for i, r := range s.sendAll(calls) {
+		o.addResponse(c.side, calls[i].req.(*kmsg.ListOffsetsRequest), r)
 	}
 	if o.err != nil {
-		s.doubt(c.side)
+		s.markMetadataStale(c.side)
 	}
 	return o
 }
 
-func addListOffsets(req *kmsg.ListOffsetsRequest, p partition, epoch record.Epoch, at position) {
+func addListOffsets(req *kmsg.ListOffsetsRequest, p partition, epoch record.Epoch, at offsetKind) {
 	q := kmsg.NewListOffsetsRequestTopicPartition()
 	q.Partition, q.CurrentLeaderEpoch, q.Timestamp = p.index, int32(epoch), -1
 	switch req.ReplicaID = -1; at {
@@ -226,15 +231,15 @@ func addListOffsets(req *kmsg.ListOffsetsRequest, p partition, epoch record.Epoc
 	t.Partitions = append(t.Partitions, q)
 }
 
-func (o *offsets) take(side Side, req *kmsg.ListOffsetsRequest, r Result) {
+func (o *offsets) addResponse(side Side, req *kmsg.ListOffsetsRequest, r Result) {
 	if resp, ok := r.Response.(*kmsg.ListOffsetsResponse); ok {
 		for _, t := range resp.Topics {
 			for _, q := range t.Partitions {
 				p := partition{t.Topic, q.Partition}
-				if err := rejected(side, "ListOffsets", p, q.ErrorCode, ""); err != nil {
+				if err := errorForCode(side, "ListOffsets", p, q.ErrorCode, ""); err != nil {
 					o.fail(p, err)
 				} else if q.Offset >= 0 {
-					o.of[p] = record.Offset(q.Offset)
+					o.byPartition[p] = record.Offset(q.Offset)
 				}
 			}
 		}
@@ -242,17 +247,17 @@ func (o *offsets) take(side Side, req *kmsg.ListOffsetsRequest, r Result) {
 	for _, t := range req.Topics {
 		for _, q := range t.Partitions {
 			p := partition{t.Topic, q.Partition}
-			if _, ok := o.of[p]; !ok && o.errs[p] == nil {
-				o.fail(p, cmp.Or(r.Err, rejected(side, "ListOffsets", p, errcode.OffsetNotAvailable, "")))
+			if _, ok := o.byPartition[p]; !ok && o.errs[p] == nil {
+				o.fail(p, cmp.Or(r.Err, errorForCode(side, "ListOffsets", p, errcode.OffsetNotAvailable, "")))
 			}
 		}
 	}
 }
 
-// span is the readable offsets of a log.
+// span is a range of offsets, from start up to but not including end.
 type span struct{ start, end record.Offset }
 
-// spans returns the readable offsets of all partitions of a topic.
+// spans returns the range from the log start offset to the high watermark for each partition of a topic.
 func (s *Session) spans(side Side, topic string) (t *clusterTopic, all []span, err error) {
 	err = s.retry(func() error {
 		c, err := s.metadata(side, []string{topic})
@@ -266,17 +271,18 @@ func (s *Session) spans(side Side, topic string) (t *clusterTopic, all []span, e
 		starts, ends := s.listOffsets(c, list, logStart), s.listOffsets(c, list, highWatermark)
 		all = nil
 		for _, p := range list {
-			all = append(all, span{starts.of[p], ends.of[p]})
+			all = append(all, span{starts.byPartition[p], ends.byPartition[p]})
 		}
 		return cmp.Or(starts.err, ends.err)
 	})
 	return t, all, err
 }
 
-// configsPerRequest bounds the topics of one DescribeConfigs.
+// configsPerRequest is the maximum number of topics in one DescribeConfigs request.
 const configsPerRequest = 200
 
-// topicConfigs returns the effective configs of topics, and the first error of those that it omits.
+// topicConfigs returns the effective configs of the topics. It omits topics that could not be described, and returns
+// the first such error.
 func (s *Session) topicConfigs(side Side, topics []string) (all map[string]map[string]string, first error) {
 	var calls []call
 	for names := range slices.Chunk(topics, configsPerRequest) {
@@ -288,12 +294,13 @@ func (s *Session) topicConfigs(side Side, topics []string) (all map[string]map[s
 		calls = append(calls, call{side: side, to: proto.Any(), req: req})
 	}
 	all = map[string]map[string]string{}
-	for _, r := range s.all(calls) {
+	for _, r := range s.sendAll(calls) {
 		if first = cmp.Or(first, r.Err); r.Err != nil {
 			continue
 		}
 		for _, t := range r.Response.(*kmsg.DescribeConfigsResponse).Resources {
-			if err := rejected(side, "DescribeConfigs", partition{t.ResourceName, -1}, t.ErrorCode, ""); err != nil {
+			if err := errorForCode(side, "DescribeConfigs", partition{t.ResourceName, -1}, t.ErrorCode,
+				""); err != nil {
 				first = cmp.Or(first, err)
 				continue
 			}

@@ -18,13 +18,14 @@ type Config struct {
 	Node *config.Node
 	// Image returns the broker's committed metadata.
 	Image func() *image.Image
-	// Poll is how often the machines look at the image. The default is 100 ms.
+	// Poll is how often the Copier and the Rounds check for new metadata. The default is 100 ms.
 	Poll int64
-	// Patience is how long the source must seem to have lost records or replaced a topic before the topic is stopped,
-	// because a broker that is cut off reports old metadata and offsets. The default is 5 s.
+	// Patience is how long the source must appear to have lost records or recreated a topic before the topic is
+	// stopped. The delay is needed because a network-partitioned broker reports stale metadata and offsets. The default
+	// is 5 s.
 	Patience int64
-	// Missing is how long a topic must be missing on the source before it is stopped, unless all brokers agree that it
-	// is. The default is 5 minutes.
+	// Missing is how long a topic must be missing on the source before it is stopped. If all source brokers report it
+	// as missing, Patience applies instead. The default is 5 minutes.
 	Missing int64
 }
 
@@ -37,21 +38,22 @@ func (c Config) withDefaults() Config {
 
 func (c *Config) interval() int64 { return c.Node.Mirror.IntervalMs * millisecond }
 
-// phase is what the copier is doing with a partition.
+// phase is the copier's current step for a partition.
 type phase uint8
 
 const (
-	waiting   phase = iota // for its next preparation
-	preparing              // the copier finds its leader, and the ends of both logs
-	comparing              // its last offsets are being fetched from the source
+	waiting   phase = iota // waiting for the next attempt
+	preparing              // looking up the source leader and the end offsets of both logs
+	comparing              // comparing the last local records with the source's
 	copying
-	stopping // the controller is being asked to stop its topic
-	sealing  // its topic is being promoted
+	stopping // asking the controller to stop the topic
+	sealing  // reporting the final offset, because the topic is being promoted
 	dropped
 )
 
-// part is a partition that this broker leads, in one leader epoch and one generation of its topic.
-type part struct {
+// partitionCopy is the copy state of a partition that this broker leads. It is valid for one leader epoch and one
+// generation of the topic's mirror state.
+type partitionCopy struct {
 	partition
 	id          record.UUID
 	leaderEpoch record.Epoch
@@ -59,71 +61,73 @@ type part struct {
 	// tombstonesMs is delete.retention.ms, or -1 if the topic is not compacted.
 	tombstonesMs int64
 
-	phase    phase
-	attempt  uint64 // increases with each restart; the results of earlier attempts are ignored
-	retryAt  int64
-	failures int
-	err      error  // of the latest restart
-	reason   string // why it is stopping
-	behindAt int64  // since when the source's log has been shorter; 0: it is not
+	phase              phase
+	attempt            uint64 // increases with each restart; the results of earlier attempts are ignored
+	retryAt            int64
+	failures           int
+	err                error  // the error that caused the last restart
+	reason             string // why the topic is being stopped
+	sourceShorterSince int64  // when the source's log was first seen to be shorter, or 0
 
-	local    span         // as the leader has last confirmed it
-	endEpoch record.Epoch // the source's epoch of the batch that ends at local.end; NoEpoch: unknown
+	local    span         // the local offset range, as last confirmed by the leader
+	endEpoch record.Epoch // the source's leader epoch of the batch that ends at local.end, or NoEpoch
 	caughtUp record.UnixMillis
 
-	lane        *lane
-	sourceID    record.UUID
-	sourceEpoch record.Epoch
-	source      span
-	tail        []digest      // while comparing: the local records that are still to compare
-	next        record.Offset // to fetch
-	lastEpoch   record.Epoch  // of the batch that ends at next; NoEpoch: unknown
-	told        bool          // the fetch session has next
-	checked     bool          // the source has accepted a fetch that continues the local log
+	fetcher          *fetcher
+	sourceID         record.UUID
+	sourceEpoch      record.Epoch
+	source           span
+	tail             []digest      // while comparing: the local records that are still to compare
+	next             record.Offset // the next offset to fetch
+	lastEpoch        record.Epoch  // the leader epoch of the batch that ends at next, or NoEpoch
+	sessionHasOffset bool          // next has been sent in the fetch session
+	sourceConfirmed  bool          // the source has accepted a fetch that continues the local log
 
-	tip     record.Offset // the log end after all fetched batches
-	batches []mirror.Batch
-	bytes   int64 // of batches
-	queued  bool  // it is in Copier.ready
+	fetchedEnd record.Offset // the log end offset once all fetched batches are appended
+	batches    []mirror.Batch
+	bytes      int64 // the total size of batches
+	queued     bool  // the partition is in Copier.ready
 }
 
-// Copier copies the partitions of one mirror that its broker leads, and reports their seals during a promotion. The
-// log end is its only progress state, so a new Copier continues wherever an earlier one has stopped.
+// Copier copies the partitions of one mirror that its broker leads. During a promotion it reports each partition's
+// final offset (its mirror.Seal) to the controller. The log end offset is the only progress state, so a new Copier
+// resumes where the previous one stopped.
 type Copier struct {
 	loop
 	cfg    Config
 	img    *image.Image
 	mirror *mirror.Mirror
-	parts  map[partition]*part
+	parts  map[partition]*partitionCopy
 
-	waiting   []*part
-	prepareAt int64
-	chores    bool // a partition is stopping or sealing
+	waiting               []*partitionCopy
+	prepareAt             int64
+	needsControllerReport bool // a partition is stopping or sealing
 
-	lanes     []*lane
-	buffered  int64 // bytes that are fetched and not appended
-	fetchAt   int64 // by the throttle
-	throttle  int64 // that fetchAt is based on
-	ready     []*part
-	appending bool
-	lagging   []*part // their log start is below the source's
-	laggingAt int64
+	fetchers        []*fetcher
+	buffered        int64 // bytes that are fetched but not yet appended
+	fetchAt         int64 // the earliest time at which the throttle allows a fetch
+	throttle        int64 // the rate that was used to compute fetchAt
+	ready           []*partitionCopy
+	appending       bool
+	logStartBehind  []*partitionCopy // partitions whose log start offset is below the source's
+	logStartRetryAt int64
 
 	bytes, skipped int64
 }
 
 // NewCopier returns the copier of a mirror.
 func NewCopier(cfg Config) *Copier {
-	c := &Copier{cfg: cfg.withDefaults(), parts: map[partition]*part{}, prepareAt: never}
-	c.start(c.cfg.Options, c.prepareForever)
-	c.start(c.cfg.Options, c.doChoresForever) // apart, because a failover must not wait for the source
+	c := &Copier{cfg: cfg.withDefaults(), parts: map[partition]*partitionCopy{}, prepareAt: never}
+	c.start(c.cfg.Options, c.prepareLoop)
+	// A separate session, so that a failover does not wait for the source.
+	c.start(c.cfg.Options, c.controllerReportLoop)
 	return c
 }
 
 // Step implements Machine.
 func (c *Copier) Step(now Now, results []Result) []Call {
 	c.now = now
-	c.follow(c.cfg.Image())
+	c.applyImage(c.cfg.Image())
 	c.deliver(now, results)
 	c.runSessions()
 	c.sendAppend()
@@ -142,13 +146,13 @@ func (c *Copier) Deadline() (int64, bool) {
 	return at, true
 }
 
-// follow makes the parts match an image.
-func (c *Copier) follow(img *image.Image) {
+// applyImage adds and removes partitions to match a new metadata image.
+func (c *Copier) applyImage(img *image.Image) {
 	if img == c.img {
 		return
 	}
 	old := c.parts
-	c.img, c.mirror, c.parts = img, img.Mirror(c.cfg.Name), make(map[partition]*part, len(old))
+	c.img, c.mirror, c.parts = img, img.Mirror(c.cfg.Name), make(map[partition]*partitionCopy, len(old))
 	node := c.cfg.Node.At(img)
 	for t, state := range img.MirroredTopics(c.cfg.Name) {
 		if state.State != mirror.Promoting && (state.State != mirror.Copying || c.mirror.Paused) {
@@ -167,61 +171,66 @@ func (c *Copier) follow(img *image.Image) {
 			if p != nil && p.id == t.ID && p.leaderEpoch == led.LeaderEpoch && p.state.Generation == state.Generation {
 				delete(old, at)
 			} else {
-				p = c.newPart(at, t.ID, led.LeaderEpoch, state)
+				p = c.newPartitionCopy(at, t.ID, led.LeaderEpoch, state)
 			}
 			p.state, p.tombstonesMs, c.parts[at] = state, tombstonesMs, p
 		}
 	}
-	for _, p := range old { // any order: each only leaves its lane
-		c.leave(p, dropped)
+	for _, p := range old { // any order: each is only removed from its fetcher
+		c.endAttempt(p, dropped)
 	}
 }
 
-func (c *Copier) newPart(at partition, id record.UUID, epoch record.Epoch, state *mirror.Topic) *part {
-	p := &part{partition: at, id: id, leaderEpoch: epoch, endEpoch: record.NoEpoch,
+func (c *Copier) newPartitionCopy(
+	at partition, id record.UUID, epoch record.Epoch, state *mirror.Topic,
+) *partitionCopy {
+	p := &partitionCopy{partition: at, id: id, leaderEpoch: epoch, endEpoch: record.NoEpoch,
 		source: span{end: record.NoOffset}}
 	if state.State == mirror.Promoting {
-		p.phase, c.chores = sealing, true
+		p.phase, c.needsControllerReport = sealing, true
 	} else {
 		c.waiting, c.prepareAt = append(c.waiting, p), c.now.Mono
 	}
 	return p
 }
 
-// inPhase returns the parts in a phase, in order.
-func (c *Copier) inPhase(in ...phase) []*part {
+// inPhase returns the partitions that are in one of the given phases, sorted.
+func (c *Copier) inPhase(in ...phase) []*partitionCopy {
 	list := slices.DeleteFunc(slices.Collect(maps.Values(c.parts)),
-		func(p *part) bool { return !slices.Contains(in, p.phase) })
-	slices.SortFunc(list, compareParts)
+		func(p *partitionCopy) bool { return !slices.Contains(in, p.phase) })
+	slices.SortFunc(list, comparePartitionCopies)
 	return list
 }
 
-func compareParts(a, b *part) int { return comparePartitions(a.partition, b.partition) }
+func comparePartitionCopies(a, b *partitionCopy) int {
+	return comparePartitions(a.partition, b.partition)
+}
 
-// leave ends the current attempt, and discards what it has fetched.
-func (c *Copier) leave(p *part, next phase) {
-	if p.checked && p.tip > p.local.end {
-		p.caughtUp = 0 // it counted records that are not appended
-	} else if p.checked {
+// endAttempt ends the partition's current copy attempt, and discards the batches that were fetched but not appended.
+func (c *Copier) endAttempt(p *partitionCopy, next phase) {
+	if p.sourceConfirmed && p.fetchedEnd > p.local.end {
+		p.caughtUp = 0 // caughtUp included records that are now discarded
+	} else if p.sourceConfirmed {
 		p.noteCaughtUp()
 	}
-	if l := p.lane; l != nil {
-		c.release(l, p.bytes)
+	if l := p.fetcher; l != nil {
+		c.releaseBuffer(l, p.bytes)
 		l.remove(p)
 	}
-	p.phase, p.lane, p.tail, p.batches, p.bytes, p.told, p.checked = next, nil, nil, nil, 0, false, false
+	p.phase, p.fetcher, p.tail, p.batches, p.bytes, p.sessionHasOffset, p.sourceConfirmed = next, nil, nil, nil, 0,
+		false, false
 	p.attempt++
 }
 
-func (c *Copier) release(l *lane, bytes int64) {
+func (c *Copier) releaseBuffer(l *fetcher, bytes int64) {
 	l.buffered -= bytes
 	c.buffered -= bytes
 }
 
-// restart prepares a partition again after a delay. Every error ends here, so the copier never continues a log
-// without comparing it with the source's. err is nil if nothing has failed.
-func (c *Copier) restart(p *part, err error) {
-	c.leave(p, waiting)
+// restart schedules a new copy attempt, with a backoff if err is not nil. All errors lead to a restart, so the copier
+// always compares the local log with the source's before it continues.
+func (c *Copier) restart(p *partitionCopy, err error) {
+	c.endAttempt(p, waiting)
 	if p.retryAt = c.now.Mono; err != nil {
 		p.err, p.retryAt = err, c.now.Mono+backoff(p.failures, min(c.cfg.interval(), 5*second))
 		p.failures++
@@ -229,26 +238,27 @@ func (c *Copier) restart(p *part, err error) {
 	c.waiting, c.prepareAt = append(c.waiting, p), min(c.prepareAt, p.retryAt)
 }
 
-// stop has the partition's topic stopped. A mirror never truncates, because it may have the only copy of the records.
-func (c *Copier) stop(p *part, reason string) {
-	c.leave(p, stopping)
-	p.reason, c.chores = reason, true
+// stop asks the controller to stop mirroring the partition's topic. The copier never truncates a diverged log, because
+// that log may hold the only copy of the records.
+func (c *Copier) stop(p *partitionCopy, reason string) {
+	c.endAttempt(p, stopping)
+	p.reason, c.needsControllerReport = reason, true
 }
 
-// quietFailures is how many temporary errors in a row a partition has before its error is reported.
-const quietFailures = 5
+// failuresBeforeReport is the number of consecutive temporary errors after which a partition's error is reported.
+const failuresBeforeReport = 5
 
 // Report returns the copier's state. Its cost grows with the number of partitions.
 func (c *Copier) Report() *Report {
 	r := &Report{Bytes: c.bytes, Skipped: c.skipped}
-	var failing *part
-	for _, p := range c.parts { // any order: sums, and the least partition
+	var failing *partitionCopy
+	for _, p := range c.parts { // any order: computes sums and a minimum
 		if p.source.end >= 0 {
 			r.setSourceEnd(p.id, p.index, p.source.end)
 			r.Lag += int64(max(p.source.end-p.local.end, 0))
 		}
-		if p.err != nil && (p.failures >= quietFailures || !temporary(p.err)) &&
-			(failing == nil || compareParts(p, failing) < 0) {
+		if p.err != nil && (p.failures >= failuresBeforeReport || !isTemporary(p.err)) &&
+			(failing == nil || comparePartitionCopies(p, failing) < 0) {
 			failing = p
 		}
 	}

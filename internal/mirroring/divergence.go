@@ -6,29 +6,30 @@ import (
 	"odradek/core/record"
 )
 
-// search finds the offset up to which the two logs of a partition agree.
-type search struct {
+// divergenceSearch finds the offset at which the local log of a partition diverges from the source's log.
+type divergenceSearch struct {
 	s       *Session
 	p       partition
-	fetches int  // from the source
-	sparse  bool // compaction has removed records, so a window may have nothing to compare
+	fetches int  // the number of Fetch requests sent to the source
+	sparse  bool // compaction has removed records, so a binary search is not reliable
 }
 
-func (x *search) readers(within span, size int32) (local, source *reader) {
-	return &reader{s: x.s, side: Local, p: x.p, span: within, size: size},
-		&reader{s: x.s, side: Source, p: x.p, span: within, size: size, fetches: &x.fetches}
+func (x *divergenceSearch) readers(within span, size int32) (local, source *reader) {
+	return &reader{s: x.s, side: Local, p: x.p, span: within, fetchBytes: size},
+		&reader{s: x.s, side: Source, p: x.p, span: within, fetchBytes: size, fetches: &x.fetches}
 }
 
-// probe compares a window. It returns the first differing offset, or the window's end.
-func (x *search) probe(within span) (record.Offset, error) {
+// compareWindow compares the records in an offset range. It returns the first offset that differs, or the end of the
+// range.
+func (x *divergenceSearch) compareWindow(within span) (record.Offset, error) {
 	next := within.start
 	local, source := x.readers(within, windowBytes)
 	differs := false
-	err := merge(local, source, func(ours, theirs *digest) bool {
-		if x.sparse = x.sparse || ours == nil || theirs == nil || ours.offset != next; x.sparse {
+	err := mergeLogs(local, source, func(localRecord, sourceRecord *digest) bool {
+		if x.sparse = x.sparse || localRecord == nil || sourceRecord == nil || localRecord.offset != next; x.sparse {
 			return false
 		}
-		if differs = ours.sum != theirs.sum; !differs {
+		if differs = localRecord.sum != sourceRecord.sum; !differs {
 			next++
 		}
 		return !differs
@@ -37,20 +38,21 @@ func (x *search) probe(within span) (record.Offset, error) {
 	return next, err
 }
 
-// stepGrowth makes the search backwards reach any offset in a few probes.
+// stepGrowth is the factor by which the step of a backward search grows, so that a few steps reach any offset.
 const stepGrowth = 8
 
-// bisect goes backwards in growing steps until a whole window is equal, and then halves the distance. Its result is
-// invalid if it sets sparse.
-func (x *search) bisect(within span) (record.Offset, error) {
+// bisect searches backwards in growing steps until it finds a window in which both logs are equal, and then continues
+// with a binary search. The result is invalid if x.sparse is set afterwards.
+func (x *divergenceSearch) bisect(within span) (record.Offset, error) {
 	good, bad := within.start, within.end
-	for step, backwards := record.Offset(window), true; good < bad && !x.sparse; step = min(step, 1<<58) * stepGrowth {
+	for step, backwards := record.Offset(compareWindowSize), true; good < bad &&
+		!x.sparse; step = min(step, 1<<58) * stepGrowth {
 		from := max(good, bad-step)
 		if !backwards {
-			from = good + max(bad-good-window, 0)/2
+			from = good + max(bad-good-compareWindowSize, 0)/2
 		}
-		to := min(from+window, bad)
-		switch next, err := x.probe(span{from, to}); {
+		to := min(from+compareWindowSize, bad)
+		switch next, err := x.compareWindow(span{from, to}); {
 		case err != nil:
 			return 0, err
 		case next == to:
@@ -64,8 +66,9 @@ func (x *search) bisect(within span) (record.Offset, error) {
 	return bad, nil
 }
 
-// align lowers an offset until it lies inside a batch of neither log, because replicas truncate whole batches.
-func (x *search) align(offset, lowest record.Offset, logs [2]span) (record.Offset, error) {
+// alignToBatch lowers an offset until it is a batch boundary in both logs, because replicas truncate only whole
+// batches.
+func (x *divergenceSearch) alignToBatch(offset, lowest record.Offset, logs [2]span) (record.Offset, error) {
 	for moved := true; moved && offset > lowest; {
 		moved = false
 		local, source := x.readers(span{offset, offset + 1}, 1)
@@ -84,8 +87,8 @@ func (x *search) align(offset, lowest record.Offset, logs [2]span) (record.Offse
 	return offset, nil
 }
 
-// firstBatch returns the base offset of the source's first batch, or its log end if it has none.
-func (x *search) firstBatch(log span) (base record.Offset, err error) {
+// firstBatchOffset returns the base offset of the source's first batch, or its log end if it has none.
+func (x *divergenceSearch) firstBatchOffset(log span) (base record.Offset, err error) {
 	base = log.end
 	_, source := x.readers(span{log.start, min(log.start+1, log.end)}, 1)
 	err = source.each(func(b *record.Batch) bool {
@@ -95,15 +98,15 @@ func (x *search) firstBatch(log span) (base record.Offset, err error) {
 	return base, err
 }
 
-// scan reads both logs in full, and returns the offset after the last equal record before the first difference. A later
-// record that only one side has may have diverged, so it does not count as agreed.
-func (x *search) scan(within span) (record.Offset, error) {
+// scan compares both logs in full, and returns the offset after the last equal record that precedes the first
+// difference. Later records that exist in only one log count as diverged.
+func (x *divergenceSearch) scan(within span) (record.Offset, error) {
 	agreed, complete := within.start, true
 	local, source := x.readers(within, scanBytes)
-	err := merge(local, source, func(ours, theirs *digest) bool {
-		both := ours != nil && theirs != nil
-		if complete = both && ours.sum == theirs.sum; complete {
-			agreed = cmp.Or(ours, theirs).offset + 1
+	err := mergeLogs(local, source, func(localRecord, sourceRecord *digest) bool {
+		both := localRecord != nil && sourceRecord != nil
+		if complete = both && localRecord.sum == sourceRecord.sum; complete {
+			agreed = cmp.Or(localRecord, sourceRecord).offset + 1
 		}
 		return complete || !both
 	})
@@ -113,8 +116,8 @@ func (x *search) scan(within span) (record.Offset, error) {
 	return agreed, err
 }
 
-// compacted reports whether compaction has removed any of the source's records in a span.
-func (x *search) compacted(within span) (removed bool, err error) {
+// hasCompactedRecords reports whether compaction has removed any of the source's records in a span.
+func (x *divergenceSearch) hasCompactedRecords(within span) (removed bool, err error) {
 	_, source := x.readers(within, scanBytes)
 	next := within.start
 	err = source.each(func(b *record.Batch) bool {

@@ -15,32 +15,32 @@ import (
 	"odradek/core/record"
 )
 
-// The highest versions to send. Later ones change the form of these requests.
+// The highest request versions to send. Later versions use a different request layout.
 const (
 	listGroupsVersion   = 4
 	offsetFetchVersion  = 7
 	offsetCommitVersion = 8
 )
 
-// committed is a group's offset in one partition.
-type committed struct {
+// committedOffset is a group's committed offset for one partition.
+type committedOffset struct {
 	offset   record.Offset
 	epoch    record.Epoch
 	metadata string
 }
 
 // groupOffsets are committed offsets, by group.
-type groupOffsets map[string]map[partition]committed
+type groupOffsets map[string]map[partition]committedOffset
 
-func (g groupOffsets) set(group string, p partition, c committed) {
+func (g groupOffsets) set(group string, p partition, c committedOffset) {
 	if g[group] == nil {
-		g[group] = map[partition]committed{}
+		g[group] = map[partition]committedOffset{}
 	}
 	g[group][p] = c
 }
 
 // each visits all offsets in order.
-func (g groupOffsets) each(visit func(group string, p partition, c committed)) {
+func (g groupOffsets) each(visit func(group string, p partition, c committedOffset)) {
 	for _, group := range sortedKeys(g) {
 		for _, p := range slices.SortedFunc(maps.Keys(g[group]), comparePartitions) {
 			visit(group, p, g[group][p])
@@ -48,19 +48,20 @@ func (g groupOffsets) each(visit func(group string, p partition, c committed)) {
 	}
 }
 
-// within returns the offsets of the partitions that have an end, lowered to that end and without leader epochs. The
-// epochs of one cluster mean nothing in the other.
-func (g groupOffsets) within(ends map[partition]record.Offset) groupOffsets {
+// clampTo returns the offsets of the partitions in ends, each limited to the partition's end offset. It removes the
+// leader epochs, because the epochs of one cluster are not valid in the other.
+func (g groupOffsets) clampTo(ends map[partition]record.Offset) groupOffsets {
 	out := groupOffsets{}
-	g.each(func(group string, p partition, c committed) {
+	g.each(func(group string, p partition, c committedOffset) {
 		if end, ok := ends[p]; ok {
-			out.set(group, p, committed{min(c.offset, end), record.NoEpoch, c.metadata})
+			out.set(group, p, committedOffset{min(c.offset, end), record.NoEpoch, c.metadata})
 		}
 	})
 	return out
 }
 
-// listGroups returns the coordinators of the share groups, or of all other groups, that match patterns.
+// listGroups returns the coordinator of each group that matches patterns. It lists only share groups if share is set,
+// and only other groups otherwise.
 func (s *Session) listGroups(c *cluster, patterns []string, share bool) (map[string]proto.Target, error) {
 	var calls []call
 	for _, broker := range c.brokers {
@@ -68,13 +69,13 @@ func (s *Session) listGroups(c *cluster, patterns []string, share bool) (map[str
 			version: listGroupsVersion})
 	}
 	groups := map[string]proto.Target{}
-	for i, r := range s.all(calls) {
+	for i, r := range s.sendAll(calls) {
 		resp, _ := r.Response.(*kmsg.ListGroupsResponse)
 		if r.Err == nil {
-			r.Err = rejected(c.side, "ListGroups", noPartition, resp.ErrorCode, "")
+			r.Err = errorForCode(c.side, "ListGroups", noPartition, resp.ErrorCode, "")
 		}
 		if r.Err != nil {
-			s.doubt(c.side)
+			s.markMetadataStale(c.side)
 			return nil, r.Err
 		}
 		for _, g := range resp.Groups {
@@ -94,8 +95,8 @@ func setOf(partitions iter.Seq[partition]) map[partition]bool {
 	return set
 }
 
-// allOffsets returns the offsets of all groups that match patterns. It fails while a transaction has offsets pending
-// in one of the stable partitions, and may omit pending offsets of other partitions.
+// allOffsets returns the committed offsets of all groups that match patterns. It fails if an open transaction has
+// pending offsets for a partition in stable. For other partitions, it may omit offsets that have a pending commit.
 func (s *Session) allOffsets(c *cluster, patterns []string, stable map[partition]bool) (groupOffsets, error) {
 	groups, err := s.listAllGroups(c, patterns)
 	if err != nil {
@@ -106,7 +107,7 @@ func (s *Session) allOffsets(c *cluster, patterns []string, stable map[partition
 		fetch := call{side: c.side, to: groups[group], version: offsetFetchVersion,
 			req: &kmsg.OffsetFetchRequest{Group: group, RequireStable: len(stable) > 0}}
 		if fetch.to == proto.Coordinator(proto.GroupCoordinator, group) {
-			fetch.refused = offsetFetchCode // Otherwise the client would keep asking a former coordinator.
+			fetch.retryCode = offsetFetchCode // makes the client rediscover a coordinator that has moved
 		}
 		calls = append(calls, fetch)
 	}
@@ -122,7 +123,7 @@ func (s *Session) localOffsets(groups []string) (groupOffsets, error) {
 	var calls []call
 	for _, group := range groups {
 		calls = append(calls, call{to: proto.Coordinator(proto.GroupCoordinator, group), version: offsetFetchVersion,
-			req: &kmsg.OffsetFetchRequest{Group: group}, refused: offsetFetchCode})
+			req: &kmsg.OffsetFetchRequest{Group: group}, retryCode: offsetFetchCode})
 	}
 	return s.fetchOffsets(calls, nil)
 }
@@ -133,21 +134,22 @@ func offsetFetchCode(r kmsg.Response) errcode.Code {
 
 func (s *Session) fetchOffsets(calls []call, stable map[partition]bool) (groupOffsets, error) {
 	all := groupOffsets{}
-	for i, r := range s.all(calls) {
+	for i, r := range s.sendAll(calls) {
 		if r.Err != nil {
 			return nil, r.Err
 		}
 		group, side := calls[i].req.(*kmsg.OffsetFetchRequest).Group, calls[i].side
 		resp := r.Response.(*kmsg.OffsetFetchResponse)
-		err := rejected(side, "OffsetFetch "+group, noPartition, resp.ErrorCode, "")
+		err := errorForCode(side, "OffsetFetch "+group, noPartition, resp.ErrorCode, "")
 		for _, t := range resp.Topics {
 			for _, q := range t.Partitions {
 				p := partition{t.Topic, q.Partition}
 				if errcode.Code(q.ErrorCode) == errcode.UnstableOffsetCommit && len(stable) > 0 && !stable[p] {
 					continue
 				}
-				if err = cmp.Or(err, rejected(side, "OffsetFetch "+group, p, q.ErrorCode, "")); q.Offset >= 0 {
-					all.set(group, p, committed{record.Offset(q.Offset), record.Epoch(q.LeaderEpoch), text(q.Metadata)})
+				if err = cmp.Or(err, errorForCode(side, "OffsetFetch "+group, p, q.ErrorCode, "")); q.Offset >= 0 {
+					all.set(group, p, committedOffset{record.Offset(q.Offset), record.Epoch(q.LeaderEpoch),
+						stringOrEmpty(q.Metadata)})
 				}
 			}
 		}
@@ -158,18 +160,18 @@ func (s *Session) fetchOffsets(calls []call, stable map[partition]bool) (groupOf
 	return all, nil
 }
 
-// commit stores offsets in the local cluster, and returns the groups that have rejected them because they have members.
-// With copied, the brokers accept them only for topics that are being copied.
+// commit commits offsets in the local cluster, and returns the groups that rejected the commit because they have active
+// members. If copied is set, the brokers accept the offsets only for topics that are still being mirrored.
 func (s *Session) commit(offsets groupOffsets, copied bool) (active []string, first error) {
 	var calls []call
-	offsets.each(func(group string, p partition, c committed) {
+	offsets.each(func(group string, p partition, c committedOffset) {
 		if n := len(calls); n == 0 || calls[n-1].req.(*kmsg.OffsetCommitRequest).Group != group {
 			req := kmsg.NewPtrOffsetCommitRequest()
 			if req.Group = group; copied {
 				req.UnknownTags.Set(api.TagMirrorCommit, nil)
 			}
 			calls = append(calls, call{to: proto.Coordinator(proto.GroupCoordinator, group), req: req,
-				version: offsetCommitVersion, refused: commitCode})
+				version: offsetCommitVersion, retryCode: commitCode})
 		}
 		req := calls[len(calls)-1].req.(*kmsg.OffsetCommitRequest)
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != p.topic {
@@ -180,7 +182,7 @@ func (s *Session) commit(offsets groupOffsets, copied bool) (active []string, fi
 		t := &req.Topics[len(req.Topics)-1]
 		t.Partitions = append(t.Partitions, q)
 	})
-	for i, r := range s.all(calls) {
+	for i, r := range s.sendAll(calls) {
 		if first = cmp.Or(first, r.Err); r.Err != nil {
 			continue
 		}
@@ -188,7 +190,7 @@ func (s *Session) commit(offsets groupOffsets, copied bool) (active []string, fi
 		case errcode.UnknownMemberID, errcode.IllegalGeneration, errcode.RebalanceInProgress, errcode.StaleMemberEpoch:
 			active = append(active, group)
 		default:
-			first = cmp.Or(first, rejected(Local, "OffsetCommit "+group, noPartition, code, ""))
+			first = cmp.Or(first, errorForCode(Local, "OffsetCommit "+group, noPartition, code, ""))
 		}
 	}
 	return active, first
@@ -205,20 +207,22 @@ func commitCode(r kmsg.Response) errcode.Code {
 	return errcode.None
 }
 
-// copyOffsets commits the wanted offsets that differ from the local ones, and returns the groups with members that are
-// behind. It moves an offset backwards only if rewinds allows that, because a consumer may have moved here already.
+// copyOffsets commits the wanted offsets that differ from the local ones. It returns the groups that are behind but
+// could not be updated because they have active members. It lowers an offset only if rewinds returns true, because a
+// consumer may already have migrated to this cluster.
 func (s *Session) copyOffsets(wanted groupOffsets,
-	rewinds func(group string, p partition, local committed) bool) (behind []string, err error) {
+	rewinds func(group string, p partition, local committedOffset) bool) (behind []string, err error) {
 	local, err := s.localOffsets(sortedKeys(wanted))
 	if err != nil {
 		return nil, err
 	}
 	changes, forward := groupOffsets{}, map[string]bool{}
-	wanted.each(func(group string, p partition, c committed) {
-		switch has, ok := local[group][p]; {
-		case !ok || has.offset < c.offset:
+	wanted.each(func(group string, p partition, c committedOffset) {
+		switch current, ok := local[group][p]; {
+		case !ok || current.offset < c.offset:
 			forward[group] = true
-		case has.offset == c.offset && has.metadata == c.metadata, has.offset > c.offset && !rewinds(group, p, has):
+		case current.offset == c.offset && current.metadata == c.metadata, current.offset > c.offset &&
+			!rewinds(group, p, current):
 			return
 		}
 		changes.set(group, p, c)

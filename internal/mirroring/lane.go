@@ -13,106 +13,107 @@ import (
 )
 
 const (
-	// brokerBytes bounds what the copiers of one broker have fetched and not appended, apart from one large batch for
-	// each source broker.
-	brokerBytes   = 128 << 20
-	maxFetchBytes = 8 << 20
-	minFetchBytes = 16 << 10
-	fetchWaitMs   = 500
+	// maxBufferedBytes limits the data that all copiers of a broker have fetched but not yet appended. One oversized
+	// batch per source broker may exceed the limit.
+	maxBufferedBytes = 128 << 20
+	maxFetchBytes    = 8 << 20
+	minFetchBytes    = 16 << 10
+	fetchWaitMs      = 500
 )
 
-// The ends of the reasons for which a topic stops.
+// Messages that explain why a topic was stopped.
 const (
-	diverged  = ": the source has lost or replaced records; run odradek mirror rejoin, or odradek mirror failover"
-	recreated = "the topic was deleted and created again on the source; run odradek mirror rejoin"
+	divergedHint    = ": the source has lost or replaced records; run odradek mirror rejoin, or odradek mirror failover"
+	recreatedReason = "the topic was deleted and created again on the source; run odradek mirror rejoin"
 )
 
-// lane is the fetch session with one broker of the source. Its cost per fetch depends only on the partitions that have
-// changed.
-type lane struct {
+// fetcher is an incremental fetch session with one broker of the source. The cost of a fetch depends only on the number
+// of partitions that have changed.
+type fetcher struct {
 	broker  int32
-	parts   map[partition]*part
-	names   map[record.UUID]string // of the source's topic IDs
-	changed []*part                // the session does not have their next offset
-	byName  bool                   // a topic has no ID
+	parts   map[partition]*partitionCopy
+	names   map[record.UUID]string // topic names by the source's topic ID
+	changed []*partitionCopy       // partitions whose fetch offset must be sent in the next request
+	byName  bool                   // fetch by topic name, because a topic has no ID
 
 	session, epoch int32
 	full           bool // the next fetch starts a new session
-	turn           int
+	rotation       int
 	busy           bool
 	buffered       int64
-	// quietAt is when the latest successful fetch was sent. A partition that it did not return had no further records.
-	quietAt record.UnixMillis
-	sentAt  record.UnixMillis // of the latest fetch
+	// lastSuccessSentAt is when the last successful fetch was sent. A partition that was absent from its response had
+	// no new records at that time.
+	lastSuccessSentAt record.UnixMillis
+	sentAt            record.UnixMillis // when the last fetch was sent
 }
 
-func (c *Copier) laneOf(broker int32) *lane {
-	for _, l := range c.lanes {
+func (c *Copier) fetcherFor(broker int32) *fetcher {
+	for _, l := range c.fetchers {
 		if l.broker == broker {
 			return l
 		}
 	}
-	l := &lane{broker: broker, parts: map[partition]*part{}, names: map[record.UUID]string{}, full: true}
-	c.lanes = append(c.lanes, l)
+	l := &fetcher{broker: broker, parts: map[partition]*partitionCopy{}, names: map[record.UUID]string{}, full: true}
+	c.fetchers = append(c.fetchers, l)
 	return l
 }
 
-func (l *lane) add(p *part) {
-	p.lane, l.parts[p.partition], l.names[p.sourceID] = l, p, p.topic
+func (l *fetcher) add(p *partitionCopy) {
+	p.fetcher, l.parts[p.partition], l.names[p.sourceID] = l, p, p.topic
 	if l.changed = append(l.changed, p); p.sourceID.IsZero() && !l.byName {
 		l.byName, l.full = true, true
 	}
 }
 
-func (l *lane) remove(p *part) {
+func (l *fetcher) remove(p *partitionCopy) {
 	delete(l.parts, p.partition)
 	l.full = true
 }
 
-func (l *lane) sorted() []*part {
-	list := make([]*part, 0, len(l.parts))
+func (l *fetcher) sorted() []*partitionCopy {
+	list := make([]*partitionCopy, 0, len(l.parts))
 	for _, p := range l.parts { // any order: sorted below
 		list = append(list, p)
 	}
-	slices.SortFunc(list, compareParts)
+	slices.SortFunc(list, comparePartitionCopies)
 	return list
 }
 
-// moveTo sets the offset to fetch next.
-func (p *part) moveTo(next record.Offset, lastEpoch record.Epoch) {
-	if p.next, p.lastEpoch = next, lastEpoch; p.told {
-		p.told, p.lane.changed = false, append(p.lane.changed, p)
+// setFetchOffset sets the offset to fetch next.
+func (p *partitionCopy) setFetchOffset(next record.Offset, lastEpoch record.Epoch) {
+	if p.next, p.lastEpoch = next, lastEpoch; p.sessionHasOffset {
+		p.sessionHasOffset, p.fetcher.changed = false, append(p.fetcher.changed, p)
 	}
 }
 
 func (c *Copier) sendFetches() {
-	c.lanes = slices.DeleteFunc(c.lanes, func(l *lane) bool { return len(l.parts) == 0 && !l.busy })
-	if len(c.lanes) == 0 || c.mirror == nil {
+	c.fetchers = slices.DeleteFunc(c.fetchers, func(l *fetcher) bool { return len(l.parts) == 0 && !l.busy })
+	if len(c.fetchers) == 0 || c.mirror == nil {
 		return
 	}
-	// A lane has one fetch in flight while the previous one is appended.
-	budget := int64(brokerBytes / max(c.img.MirrorCount(), 1))
-	size := min(budget/int64(2*len(c.lanes)), maxFetchBytes, int64(c.cfg.Node.RequestMaxBytes/4))
+	// Each fetcher needs two buffers: one for the fetch in flight, and one for the data that is being appended.
+	budget := int64(maxBufferedBytes / max(c.img.MirrorCount(), 1))
+	size := min(budget/int64(2*len(c.fetchers)), maxFetchBytes, int64(c.cfg.Node.RequestMaxBytes/4))
 	if rate := c.mirror.Spec.Throttle; rate != c.throttle {
 		c.throttle, c.fetchAt = rate, 0
 	}
 	if c.throttle > 0 {
-		size = min(size, c.throttle/int64(len(c.lanes)))
+		size = min(size, c.throttle/int64(len(c.fetchers)))
 	}
 	size = max(size, minFetchBytes)
-	for _, l := range c.lanes {
+	for _, l := range c.fetchers {
 		if !l.busy && l.buffered <= size && c.buffered < budget && c.now.Mono >= c.fetchAt {
 			c.sendFetch(l, int32(size))
 		}
 	}
 }
 
-func (c *Copier) sendFetch(l *lane, size int32) {
-	list := slices.DeleteFunc(l.changed, func(p *part) bool { return p.lane != l })
+func (c *Copier) sendFetch(l *fetcher, size int32) {
+	list := slices.DeleteFunc(l.changed, func(p *partitionCopy) bool { return p.fetcher != l })
 	if l.full {
-		// Without a session, the first partitions of the request would always fill the response.
-		list, l.turn, l.epoch, l.full = l.sorted(), l.turn+1, 0, false
-		list = slices.Concat(list[l.turn%len(list):], list[:l.turn%len(list)])
+		// Rotate the partitions. Otherwise, without a fetch session, the first ones would always fill the response.
+		list, l.rotation, l.epoch, l.full = l.sorted(), l.rotation+1, 0, false
+		list = slices.Concat(list[l.rotation%len(list):], list[:l.rotation%len(list)])
 	}
 	req, version, sentAt := newFetch(size, fetchWaitMs), int16(fetchByID), c.now.Wall
 	if req.SessionID, req.SessionEpoch = l.session, l.epoch; l.byName {
@@ -123,7 +124,7 @@ func (c *Copier) sendFetch(l *lane, size int32) {
 		if q.CurrentLeaderEpoch, q.LastFetchedEpoch = int32(p.sourceEpoch), int32(p.lastEpoch); p.phase == comparing {
 			q.PartitionMaxBytes = min(size, windowBytes)
 		}
-		if p.told = true; !p.checked {
+		if p.sessionHasOffset = true; !p.sourceConfirmed {
 			req.MaxWaitMillis = 0
 		}
 	}
@@ -131,28 +132,28 @@ func (c *Copier) sendFetch(l *lane, size int32) {
 	fetching := call{to: proto.Broker(l.broker), req: req, version: version}
 	op := fetching.operation(max(c.cfg.RequestTimeout, 30*second))
 	c.send(Source, op, func(r Result) {
-		if l.busy = false; c.fetched(l, r) {
-			c.confirm(l, list)
-			l.quietAt = sentAt
+		if l.busy = false; c.handleFetchResponse(l, r) {
+			c.confirmEmptyFetches(l, list)
+			l.lastSuccessSentAt = sentAt
 		}
 	})
 }
 
-// fetched takes the result of a fetch, and reports whether that has succeeded.
-func (c *Copier) fetched(l *lane, r Result) bool {
+// handleFetchResponse processes the result of a fetch, and reports whether the fetch succeeded.
+func (c *Copier) handleFetchResponse(l *fetcher, r Result) bool {
 	resp, _ := r.Response.(*kmsg.FetchResponse)
-	err := failure(Source, r.Err)
+	err := classifyError(Source, r.Err)
 	if err == nil {
-		err = rejected(Source, "Fetch", noPartition, resp.ErrorCode, "")
+		err = errorForCode(Source, "Fetch", noPartition, resp.ErrorCode, "")
 	}
 	if err != nil {
 		l.session, l.full = 0, true
-		// Without topic IDs, only a restart notices that the address now belongs to another cluster.
+		// Without topic IDs, only restarting the partitions detects that the address now belongs to another cluster.
 		code := codeOf(err)
 		if !l.byName && (code == errcode.FetchSessionIDNotFound || code == errcode.InvalidFetchSessionEpoch) {
 			return false
 		}
-		for _, p := range l.sorted() { // the broker may come back with another log
+		for _, p := range l.sorted() { // the source broker may restart with a different log
 			c.restart(p, err)
 		}
 		return false
@@ -166,8 +167,8 @@ func (c *Copier) fetched(l *lane, r Result) bool {
 		}
 		for j := range t.Partitions {
 			bytes += int64(len(t.Partitions[j].RecordBatches))
-			if p := l.parts[partition{t.Topic, t.Partitions[j].Partition}]; p != nil && p.told {
-				c.takePartition(p, &t.Partitions[j])
+			if p := l.parts[partition{t.Topic, t.Partitions[j].Partition}]; p != nil && p.sessionHasOffset {
+				c.handlePartitionResponse(p, &t.Partitions[j])
 			}
 		}
 	}
@@ -177,32 +178,33 @@ func (c *Copier) fetched(l *lane, r Result) bool {
 	return true
 }
 
-// confirm notes that the source has accepted the first fetch of partitions that it returned no records for.
-func (c *Copier) confirm(l *lane, sent []*part) {
+// confirmEmptyFetches sets sourceConfirmed for the partitions whose first fetch succeeded without returning records.
+func (c *Copier) confirmEmptyFetches(l *fetcher, sent []*partitionCopy) {
 	for _, p := range sent {
-		if p.lane != l || !p.told || p.phase != copying || p.checked {
+		if p.fetcher != l || !p.sessionHasOffset || p.phase != copying || p.sourceConfirmed {
 			continue
 		}
-		if p.checked = true; p.tip < p.next && p.source.end <= p.next { // the source has deleted all its records
-			p.tip = p.next
+		// The source has deleted all its records.
+		if p.sourceConfirmed = true; p.fetchedEnd < p.next && p.source.end <= p.next {
+			p.fetchedEnd = p.next
 		}
 		c.enqueue(p)
 	}
 }
 
-func (c *Copier) takePartition(p *part, q *kmsg.FetchResponseTopicPartition) {
+func (c *Copier) handlePartitionResponse(p *partitionCopy, q *kmsg.FetchResponseTopicPartition) {
 	if code := errcode.Code(q.ErrorCode); code != errcode.None {
 		if code == errcode.OffsetOutOfRange {
 			p.endEpoch = record.NoEpoch // the source may not know that epoch
 			code = errcode.OffsetNotAvailable
 		}
-		c.sessions[0].doubt(Source)
-		c.restart(p, rejected(Source, "Fetch", p.partition, code, ""))
+		c.sessions[0].markMetadataStale(Source)
+		c.restart(p, errorForCode(Source, "Fetch", p.partition, code, ""))
 		return
 	}
 	if d := q.DivergingEpoch; d.EndOffset >= 0 && p.lastEpoch >= 0 {
 		c.stop(p, fmt.Sprintf("the source has truncated %v to offset %d, but the mirror has copied it up to %d%s",
-			p.partition, d.EndOffset, p.next, diverged))
+			p.partition, d.EndOffset, p.next, divergedHint))
 		return
 	}
 	batches, err := wholeBatches(Source, p.partition, q.RecordBatches, c.cfg.Codec)
@@ -210,7 +212,7 @@ func (c *Copier) takePartition(p *part, q *kmsg.FetchResponseTopicPartition) {
 		c.restart(p, err)
 		return
 	}
-	if p.checked {
+	if p.sourceConfirmed {
 		p.noteCaughtUp()
 	}
 	start := record.Offset(q.LogStartOffset)
@@ -218,71 +220,72 @@ func (c *Copier) takePartition(p *part, q *kmsg.FetchResponseTopicPartition) {
 	p.source = span{max(start, p.source.start), record.Offset(q.HighWatermark)}
 	switch {
 	case p.phase == comparing:
-		c.compare(p, batches)
+		c.compareWithTail(p, batches)
 	case len(batches) > 0:
-		c.accept(p, batches)
-	case moved && p.checked:
+		c.queueBatches(p, batches)
+	case moved && p.sourceConfirmed:
 		c.enqueue(p)
 	}
 }
 
 // noteCaughtUp records when the partition last had all of the source's records.
-func (p *part) noteCaughtUp() {
+func (p *partitionCopy) noteCaughtUp() {
 	if p.next >= p.source.end {
-		p.caughtUp = max(p.caughtUp, p.lane.quietAt)
+		p.caughtUp = max(p.caughtUp, p.fetcher.lastSuccessSentAt)
 	}
 }
 
-// compare checks the source's records against the local tail. An offset that either side has compacted proves nothing.
-func (c *Copier) compare(p *part, batches []record.Batch) {
+// compareWithTail compares fetched source records with the last local records, and stops the topic if they differ. It
+// skips offsets that compaction has removed from either log.
+func (c *Copier) compareWithTail(p *partitionCopy, batches []record.Batch) {
 	for i := range batches {
 		b := &batches[i]
-		theirs, _ := appendDigests(nil, b, span{p.next, p.local.end}, c.cfg.Codec)
-		for _, d := range theirs {
+		sourceDigests, _ := appendDigests(nil, b, span{p.next, p.local.end}, c.cfg.Codec)
+		for _, d := range sourceDigests {
 			for len(p.tail) > 0 && p.tail[0].offset < d.offset {
 				p.tail = p.tail[1:]
 			}
 			if len(p.tail) > 0 && p.tail[0].offset == d.offset && p.tail[0].sum != d.sum {
-				c.stop(p, fmt.Sprintf("the record at offset %d of %v differs%s", d.offset, p.partition, diverged))
+				c.stop(p, fmt.Sprintf("the record at offset %d of %v differs%s", d.offset, p.partition, divergedHint))
 				return
 			}
 		}
 		if b.NextOffset() < p.local.end {
-			p.moveTo(max(p.next, b.NextOffset()), record.NoEpoch)
+			p.setFetchOffset(max(p.next, b.NextOffset()), record.NoEpoch)
 			continue
 		}
 		if b.NextOffset() == p.local.end && b.Count > 0 && p.endEpoch == record.NoEpoch {
 			p.endEpoch = max(b.LeaderEpoch, record.NoEpoch)
 		}
-		p.beginCopying() // later batches are fetched again, with the epoch that the source must confirm
+		p.beginCopying() // later batches are fetched again, so that the source validates the epoch
 		return
 	}
 }
 
-func (p *part) beginCopying() {
+func (p *partitionCopy) beginCopying() {
 	if p.phase, p.tail = copying, nil; p.next > p.local.end {
-		p.moveTo(p.next, record.NoEpoch)
+		p.setFetchOffset(p.next, record.NoEpoch)
 	} else {
-		p.moveTo(p.local.end, p.endEpoch)
+		p.setFetchOffset(p.local.end, p.endEpoch)
 	}
 }
 
-// accept queues fetched batches for their append.
-func (c *Copier) accept(p *part, batches []record.Batch) {
-	if p.tip <= max(p.local.start, p.source.start) { // without records, no earlier tombstone or marker matters
-		p.caughtUp = max(p.caughtUp, p.lane.sentAt)
+// queueBatches queues fetched batches to be appended to the local log.
+func (c *Copier) queueBatches(p *partitionCopy, batches []record.Batch) {
+	if p.fetchedEnd <= max(p.local.start, p.source.start) { // no earlier records are kept, so no tombstone is needed
+		p.caughtUp = max(p.caughtUp, p.fetcher.sentAt)
 	}
 	for i := range batches {
 		b, epoch := &batches[i], record.NoEpoch
 		switch {
-		case b.NextOffset() <= p.tip:
+		case b.NextOffset() <= p.fetchedEnd:
 			continue
-		case b.BaseOffset < p.tip && b.Count > 0:
+		case b.BaseOffset < p.fetchedEnd && b.Count > 0:
 			c.stop(p, fmt.Sprintf("the source's batch at offset %d of %v overlaps the end of the local log%s",
-				b.BaseOffset, p.partition, diverged))
+				b.BaseOffset, p.partition, divergedHint))
 			return
-		case b.BaseOffset < p.tip:
-			*b = record.Gap(p.tip, b.NextOffset(), b.LeaderEpoch)
+		case b.BaseOffset < p.fetchedEnd:
+			*b = record.Gap(p.fetchedEnd, b.NextOffset(), b.LeaderEpoch)
 		case b.Count > 0:
 			epoch = max(b.LeaderEpoch, record.NoEpoch)
 		}
@@ -293,20 +296,21 @@ func (c *Copier) accept(p *part, batches []record.Batch) {
 				"resume", p.partition, p.next, p.tombstonesMs))
 			return
 		}
-		p.batches, p.tip = append(p.batches, mirror.Batch(*b)), b.NextOffset()
+		p.batches, p.fetchedEnd = append(p.batches, mirror.Batch(*b)), b.NextOffset()
 		p.bytes += int64(b.Size)
-		p.lane.buffered += int64(b.Size)
+		p.fetcher.buffered += int64(b.Size)
 		c.buffered += int64(b.Size)
-		p.moveTo(max(p.next, p.tip), epoch)
+		p.setFetchOffset(max(p.next, p.fetchedEnd), epoch)
 	}
-	p.checked = true
+	p.sourceConfirmed = true
 	c.enqueue(p)
 }
 
-// mayHaveLostTombstones reports whether the source may have removed a tombstone or a marker that the copied records
-// need. It cannot have done so within delete.retention.ms of a time at which the partition was complete.
-func (c *Copier) mayHaveLostTombstones(p *part) bool {
+// mayHaveLostTombstones reports whether compaction on the source may have removed a tombstone or transaction marker
+// that applies to records that were already copied. That is possible only if the partition was last caught up more than
+// delete.retention.ms ago.
+func (c *Copier) mayHaveLostTombstones(p *partitionCopy) bool {
 	complete := max(p.state.Since, p.state.RecoveryPoint(c.mirror), p.caughtUp)
-	return p.tombstonesMs >= 0 && p.tip > max(p.local.start, p.source.start) &&
+	return p.tombstonesMs >= 0 && p.fetchedEnd > max(p.local.start, p.source.start) &&
 		int64(c.now.Wall-complete) > p.tombstonesMs
 }

@@ -10,11 +10,12 @@ import (
 )
 
 // ListGroups silently omits the groups of a coordinator that is down or is moving to another broker. A round would then
-// store its recovery point without their offsets, and a promotion would leave them behind.
+// store a recovery point without their offsets, and a promotion would not copy those offsets. This file detects
+// incomplete lists.
 
-// listAllGroups returns the coordinators of the groups that match patterns, apart from share groups. It fails if the
-// list may be incomplete. That proof needs the metadata of __consumer_offsets, which a source may hide. The groups that
-// this session has seen before are therefore always included.
+// listAllGroups returns the coordinator of each group that matches patterns, excluding share groups. It fails if the
+// list may be incomplete. That check needs the metadata of __consumer_offsets, which the source may not expose, so the
+// result also includes every group that this session has seen before.
 func (s *Session) listAllGroups(c *cluster, patterns []string) (map[string]proto.Target, error) {
 	before, err := s.offsetLeaders(c)
 	if err != nil {
@@ -29,11 +30,12 @@ func (s *Session) listAllGroups(c *cluster, patterns []string) (map[string]proto
 		return nil, err
 	}
 	for i, l := range after {
-		// A topic that is new has no offsets from before the listing.
+		// If __consumer_offsets was created during the listing, before is empty, and no earlier offsets can be missing.
 		if l.broker < 0 || i < len(before) && before[i] != l {
-			s.doubt(c.side)
-			return nil, failure(c.side, &proto.Error{Op: "ListGroups", Topic: config.GroupsTopic, Partition: int32(i),
-				Code: errcode.CoordinatorNotAvailable})
+			s.markMetadataStale(c.side)
+			return nil, classifyError(c.side,
+				&proto.Error{Op: "ListGroups", Topic: config.GroupsTopic, Partition: int32(i),
+					Code: errcode.CoordinatorNotAvailable})
 		}
 	}
 	for _, group := range s.knownGroups[c.side] {
@@ -44,12 +46,13 @@ func (s *Session) listAllGroups(c *cluster, patterns []string) (map[string]proto
 	return groups, nil
 }
 
-// offsetLeaders asks all brokers for the leaders of __consumer_offsets. A partition has a leader only if that broker
-// itself reports so, in the latest epoch that any of them knows. The list is empty if no broker shows the topic.
+// offsetLeaders asks all brokers for the partition leaders of __consumer_offsets. A broker counts as leader only if it
+// reports itself as leader in the highest epoch that any broker knows. The result is empty if no broker returns the
+// topic.
 func (s *Session) offsetLeaders(c *cluster) (leaders []leader, _ error) {
 	for i, r := range s.askBrokersAbout(c, config.GroupsTopic) {
 		if r.Err != nil {
-			s.doubt(c.side)
+			s.markMetadataStale(c.side)
 			return nil, r.Err
 		}
 		t := clusterOf(c.side, r.Response.(*kmsg.MetadataResponse)).topics[config.GroupsTopic]
@@ -76,5 +79,5 @@ func (s *Session) askBrokersAbout(c *cluster, topic string) []Result {
 		req.AllowAutoTopicCreation, req.Topics = false, []kmsg.MetadataRequestTopic{{Topic: &topic}}
 		calls = append(calls, call{side: c.side, to: proto.Broker(broker), req: req, version: metadataVersion})
 	}
-	return s.all(calls)
+	return s.sendAll(calls)
 }

@@ -12,14 +12,15 @@ import (
 	"odradek/core/record"
 )
 
-// lowerOffsets moves local groups back to where their logs will end. It also moves them back to the source's offsets,
-// because rounds do not, and the output of the records in between may be among the diverged ones.
+// lowerOffsets prepares a truncation by lowering the local groups' offsets to the future log end offsets. It also
+// lowers them to the source's committed offsets. Records that a consumer processed after those offsets must be
+// processed again, because their output may be truncated. The periodic rounds do not lower these offsets.
 func (s *Session) lowerOffsets(m *mirror.Mirror, ends map[partition]record.Offset) error {
-	source, err := s.source(m, []string{})
+	source, err := s.sourceMetadata(m, []string{})
 	if err != nil {
 		return err
 	}
-	theirs, err := s.allOffsets(source, m.Spec.Groups, nil)
+	sourceOffsets, err := s.allOffsets(source, m.Spec.Groups, nil)
 	if err != nil {
 		return err
 	}
@@ -27,22 +28,22 @@ func (s *Session) lowerOffsets(m *mirror.Mirror, ends map[partition]record.Offse
 	if err != nil {
 		return err
 	}
-	ours, err := s.allOffsets(local, []string{"*"}, setOf(maps.Keys(ends))) // any order: fills a map
+	localOffsets, err := s.allOffsets(local, []string{"*"}, setOf(maps.Keys(ends))) // any order: fills a map
 	if err != nil {
 		return err
 	}
 	changes := groupOffsets{}
-	ours.within(ends).each(func(group string, p partition, c committed) {
-		if other, ok := theirs[group][p]; ok && other.offset < c.offset {
+	localOffsets.clampTo(ends).each(func(group string, p partition, c committedOffset) {
+		if other, ok := sourceOffsets[group][p]; ok && other.offset < c.offset {
 			c.offset, c.metadata = other.offset, other.metadata
 		}
-		if c.offset < ours[group][p].offset {
+		if c.offset < localOffsets[group][p].offset {
 			changes.set(group, p, c)
 		}
 	})
 	active, err := s.commit(changes, false)
 	if len(active) > 0 {
-		return hasMembers(active[0])
+		return activeMembersError(active[0])
 	}
 	if err != nil {
 		return err
@@ -50,20 +51,21 @@ func (s *Session) lowerOffsets(m *mirror.Mirror, ends map[partition]record.Offse
 	return s.lowerShareGroups(local, ends)
 }
 
-func hasMembers(group string) error {
+func activeMembersError(group string) error {
 	return errorf(Failed, "cannot lower the offsets of group %s, because it has members: stop its consumers in this "+
 		"cluster, and repeat the command", group)
 }
 
-// lowerShareGroups resets the delivery state of share groups, which may have acknowledged offsets that will hold other
-// records. Acknowledged records above a group's start offset are therefore delivered again.
+// lowerShareGroups resets the delivery state of share groups, because offsets that they have acknowledged may hold
+// different records after the truncation. Acknowledged records above a group's start offset are therefore delivered
+// again.
 func (s *Session) lowerShareGroups(local *cluster, ends map[partition]record.Offset) error {
 	groups, err := s.listGroups(local, []string{"*"}, true)
 	if err != nil {
 		return err
 	}
 	for _, group := range sortedKeys(groups) {
-		described, err := ask[*kmsg.DescribeShareGroupOffsetsResponse](s, call{to: groups[group],
+		described, err := sendRequest[*kmsg.DescribeShareGroupOffsetsResponse](s, call{to: groups[group],
 			req: &kmsg.DescribeShareGroupOffsetsRequest{
 				Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: group}}}})
 		if err != nil {
@@ -71,13 +73,13 @@ func (s *Session) lowerShareGroups(local *cluster, ends map[partition]record.Off
 		}
 		req := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group}
 		for _, g := range described.Groups {
-			err = cmp.Or(err, rejected(Local, "DescribeShareGroupOffsets "+group, noPartition, g.ErrorCode, ""))
+			err = cmp.Or(err, errorForCode(Local, "DescribeShareGroupOffsets "+group, noPartition, g.ErrorCode, ""))
 			for _, t := range g.Topics {
 				topic := kmsg.AlterShareGroupOffsetsRequestTopic{Topic: t.Topic}
 				for _, p := range t.Partitions {
 					at := partition{t.Topic, p.Partition}
 					if end, ok := ends[at]; ok {
-						err = cmp.Or(err, rejected(Local, "DescribeShareGroupOffsets "+group, at, p.ErrorCode, ""))
+						err = cmp.Or(err, errorForCode(Local, "DescribeShareGroupOffsets "+group, at, p.ErrorCode, ""))
 						if p.StartOffset >= 0 {
 							topic.Partitions = append(topic.Partitions,
 								kmsg.AlterShareGroupOffsetsRequestTopicPartition{
@@ -101,7 +103,7 @@ func (s *Session) lowerShareGroups(local *cluster, ends map[partition]record.Off
 }
 
 func (s *Session) alterShareGroup(to proto.Target, req *kmsg.AlterShareGroupOffsetsRequest) error {
-	resp, err := ask[*kmsg.AlterShareGroupOffsetsResponse](s, call{to: to, req: req})
+	resp, err := sendRequest[*kmsg.AlterShareGroupOffsetsResponse](s, call{to: to, req: req})
 	if err != nil {
 		return err
 	}
@@ -112,7 +114,7 @@ func (s *Session) alterShareGroup(to proto.Target, req *kmsg.AlterShareGroupOffs
 		}
 	}
 	if errcode.Code(code) == errcode.NonEmptyGroup {
-		return hasMembers(req.GroupID)
+		return activeMembersError(req.GroupID)
 	}
-	return rejected(Local, "AlterShareGroupOffsets "+req.GroupID, noPartition, code, "")
+	return errorForCode(Local, "AlterShareGroupOffsets "+req.GroupID, noPartition, code, "")
 }

@@ -1,8 +1,10 @@
-// Package mirroring makes all decisions of cluster mirroring outside the broker's core: the copier, the rounds, and
-// the procedures of the commands. It is pure, so the simulator runs the same code as production.
+// Package mirroring implements the cluster mirroring logic that runs outside the broker's core. The [Copier] copies
+// records, [Rounds] periodically copies topics, configs, ACLs and committed offsets, and procedures such as [Promote]
+// implement the CLI commands. The package does no I/O itself, so the simulator runs the same code as production.
 //
-// Everything is a [Machine], which asks its host to send requests to the local cluster or the source. The [Copier] is
-// driven by events. The rest is sequential code on a [Session], which a [Task] turns into a Machine.
+// Each component is a [Machine]: a state machine that returns requests for its caller (the host) to send to the local
+// cluster or to the source cluster. The Copier is event-driven. The other components are sequential code that runs on a
+// [Session], and a [Task] wraps such code in a Machine.
 package mirroring
 
 import (
@@ -15,37 +17,37 @@ import (
 	"odradek/core/record"
 )
 
-// Durations count nanoseconds.
+// All durations are in nanoseconds.
 const (
 	millisecond int64 = 1_000_000
 	second            = 1000 * millisecond
 	never       int64 = math.MaxInt64
 )
 
-// Side is one of the two clusters.
+// Side selects the local cluster or the source cluster.
 type Side uint8
 
-// The sides.
+// The values of Side.
 const (
 	Local Side = iota
 	Source
 )
 
-// Now is the time of a step.
+// Now holds the current monotonic and wall-clock times.
 type Now struct {
 	Mono int64 // nanoseconds; it never decreases
 	Wall record.UnixMillis
 }
 
-// Call is an operation for the host's client of one side. Each machine needs its own two clients, because a waiting
-// fetch delays the other requests of its connection.
+// Call is a request that the host must send to one of the clusters. The host must give each machine its own client for
+// each cluster, because a long-polling fetch blocks other requests on its connection.
 type Call struct {
 	ID   uint64
 	Side Side
 	proto.Operation
 }
 
-// Result ends a Call. The machine keeps the response, so it must not alias memory that the host reuses.
+// Result is the outcome of a Call. The machine retains the response, so the host must not reuse its memory.
 type Result struct {
 	ID       uint64
 	Response kmsg.Response
@@ -64,28 +66,28 @@ type Machine interface {
 
 // loop matches results with calls, and resumes sessions.
 type loop struct {
-	now      Now
-	last     uint64
-	calls    []Call
-	pending  map[uint64]func(Result)
-	sessions []*Session
+	now        Now
+	lastCallID uint64
+	calls      []Call
+	pending    map[uint64]func(Result)
+	sessions   []*Session
 }
 
 func (l *loop) send(side Side, op proto.Operation, then func(Result)) {
-	if l.last++; l.pending == nil {
+	if l.lastCallID++; l.pending == nil {
 		l.pending = map[uint64]func(Result){}
 	}
-	l.pending[l.last], l.calls = then, append(l.calls, Call{l.last, side, op})
+	l.pending[l.lastCallID], l.calls = then, append(l.calls, Call{l.lastCallID, side, op})
 }
 
-// closed unwinds the coroutine of a session whose machine is closed.
-type closed struct{}
+// machineClosed is the panic value that unwinds a session's coroutine when its machine is closed.
+type machineClosed struct{}
 
 func (l *loop) start(o Options, body func(*Session)) {
 	s := &Session{loop: l, Options: o.withDefaults()}
 	s.resume, s.stop = iter.Pull(func(yield func(struct{}) bool) {
 		defer func() {
-			if cause := recover(); cause != nil && cause != (closed{}) {
+			if cause := recover(); cause != nil && cause != (machineClosed{}) {
 				panic(cause)
 			}
 		}()

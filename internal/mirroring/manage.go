@@ -14,7 +14,8 @@ import (
 	"odradek/core/record"
 )
 
-// Create has every broker test the source, and then creates a mirror. probe must be a new, non-zero number.
+// Create asks every broker to test its connection to the source, and then creates a mirror. probe is the ID of that
+// test, and must be unique and non-zero.
 func Create(s *Session, name string, spec mirror.Spec, probe int64, dryRun bool) error {
 	req := &mirror.AlterRequest{Action: mirror.Create, Name: name, Spec: spec, ValidateOnly: true}
 	if err := s.retry(func() error { return s.alter(req) }); err != nil {
@@ -56,12 +57,13 @@ func Change(s *Session, name string, action mirror.Action, dryRun bool) error {
 	})
 }
 
-// probeWait is how long a broker may take to test a source.
-const probeWait = 120 * second
+// probeTimeout is how long a broker may take to test a source.
+const probeTimeout = 120 * second
 
-// probeBrokers returns the cluster ID of the source that all brokers reach.
+// probeBrokers asks every broker to test the source, and returns the source's cluster ID. It fails if the brokers reach
+// different clusters.
 func (s *Session) probeBrokers(name string, spec mirror.Spec, probe int64) (source string, err error) {
-	err = s.poll(probeWait, func() (string, error) {
+	err = s.poll(probeTimeout, func() (string, error) {
 		responses, err := s.askBrokers(mirror.DescribeRequest{Name: name, Probe: probe, Spec: spec})
 		for _, r := range responses {
 			if r.ProbeError != "" {
@@ -97,8 +99,8 @@ func SetProbe(resp *mirror.DescribeResponse, source string, err error) {
 	}
 }
 
-// Probe checks that the source has the named topics and grants all permissions, and returns its cluster ID. It ignores
-// the topics that the mirror has already.
+// Probe checks that the named topics exist on the source and that the mirror has all required permissions. It returns
+// the source's cluster ID. It skips the topics that are already mirrored, as reported by has.
 func Probe(s *Session, spec *mirror.Spec, has func(topic string) bool) (string, error) {
 	source, err := s.metadata(Source, nil)
 	if err != nil {
@@ -123,15 +125,17 @@ func Probe(s *Session, spec *mirror.Spec, has func(topic string) bool) (string, 
 		return !spec.Selects(name) || has(name)
 	})
 	_, err = s.topicConfigs(Source, names)
-	if err = cmp.Or(s.probeReading(source, names), err, s.probeGroups(source, spec.Groups)); err == nil &&
+	if err = cmp.Or(s.probeReadPermission(source, names), err,
+		s.probeGroupPermissions(source, spec.Groups)); err == nil &&
 		len(spec.ACLs) > 0 {
 		_, err = s.listACLs(Source, spec.ACLs)
 	}
 	return source.id, err
 }
 
-// probeReading fetches from an impossible offset. Any broker checks the permission first.
-func (s *Session) probeReading(source *cluster, topics []string) error {
+// probeReadPermission checks the READ permission on topics by fetching from an out-of-range offset. Any broker can
+// respond, because brokers check authorization before leadership.
+func (s *Session) probeReadPermission(source *cluster, topics []string) error {
 	if len(topics) == 0 {
 		return nil
 	}
@@ -139,7 +143,7 @@ func (s *Session) probeReading(source *cluster, topics []string) error {
 	for _, name := range topics {
 		addFetch(req, partition{name, 0}, record.UUID{}, 1<<62, 1)
 	}
-	resp, err := ask[*kmsg.FetchResponse](s, call{side: Source, to: proto.Broker(source.brokers[0]), req: req,
+	resp, err := sendRequest[*kmsg.FetchResponse](s, call{side: Source, to: proto.Broker(source.brokers[0]), req: req,
 		version: fetchByName})
 	if err != nil {
 		return err
@@ -147,16 +151,16 @@ func (s *Session) probeReading(source *cluster, topics []string) error {
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			if errcode.Code(p.ErrorCode) == errcode.TopicAuthorizationFailed {
-				return rejected(Source, "Fetch", partition{t.Topic, -1}, p.ErrorCode, "")
+				return errorForCode(Source, "Fetch", partition{t.Topic, -1}, p.ErrorCode, "")
 			}
 		}
 	}
 	return nil
 }
 
-// probeGroups finds a pattern for which the user may describe no group. The source would list none, and the mirror
-// would silently copy no offsets.
-func (s *Session) probeGroups(source *cluster, patterns []string) error {
+// probeGroupPermissions fails if the mirror's user may not describe any group that matches one of the patterns. The
+// source would omit those groups from ListGroups, and the mirror would silently copy no offsets.
+func (s *Session) probeGroupPermissions(source *cluster, patterns []string) error {
 	listed, err := s.listGroups(source, patterns, false)
 	if err != nil {
 		return err
@@ -171,13 +175,13 @@ func (s *Session) probeGroups(source *cluster, patterns []string) error {
 	if len(req.Groups) == 0 {
 		return nil
 	}
-	resp, err := ask[*kmsg.DescribeGroupsResponse](s, call{side: Source, to: proto.Any(), req: req})
+	resp, err := sendRequest[*kmsg.DescribeGroupsResponse](s, call{side: Source, to: proto.Any(), req: req})
 	if err != nil {
 		return err
 	}
 	for _, g := range resp.Groups {
 		if errcode.Code(g.ErrorCode) == errcode.GroupAuthorizationFailed {
-			return rejected(Source, "DescribeGroups "+g.Group, noPartition, g.ErrorCode, "")
+			return errorForCode(Source, "DescribeGroups "+g.Group, noPartition, g.ErrorCode, "")
 		}
 	}
 	return nil

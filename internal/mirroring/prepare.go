@@ -13,14 +13,14 @@ import (
 	"odradek/core/record"
 )
 
-// prepareForever starts and restarts partitions. Once per interval it also looks for new leaders on the source, because
-// a leader that is cut off keeps responding without records.
-func (c *Copier) prepareForever(s *Session) {
+// prepareLoop starts the copy attempts that are due. Once per interval it also checks for leader changes on the source,
+// because a network-partitioned leader keeps returning empty responses.
+func (c *Copier) prepareLoop(s *Session) {
 	for refreshAt := int64(0); ; {
 		s.wait(func() bool { return c.prepareAt <= c.now.Mono }, max(refreshAt, c.now.Mono+1))
 		if c.now.Mono >= refreshAt {
 			refreshAt = c.now.Mono + c.cfg.interval()
-			if len(c.lanes) > 0 {
+			if len(c.fetchers) > 0 {
 				c.refreshLeaders(s)
 			}
 		}
@@ -30,9 +30,9 @@ func (c *Copier) prepareForever(s *Session) {
 	}
 }
 
-func (c *Copier) takeDue() (due []*part) {
+func (c *Copier) takeDue() (due []*partitionCopy) {
 	c.prepareAt = never
-	c.waiting = slices.DeleteFunc(c.waiting, func(p *part) bool {
+	c.waiting = slices.DeleteFunc(c.waiting, func(p *partitionCopy) bool {
 		switch {
 		case p.phase != waiting:
 		case p.retryAt > c.now.Mono:
@@ -43,11 +43,11 @@ func (c *Copier) takeDue() (due []*part) {
 		}
 		return true
 	})
-	slices.SortFunc(due, compareParts)
+	slices.SortFunc(due, comparePartitionCopies)
 	return due
 }
 
-func topicsOf(list []*part) (names []string) {
+func topicsOf(list []*partitionCopy) (names []string) {
 	for _, p := range list {
 		names = append(names, p.topic)
 	}
@@ -59,24 +59,25 @@ func (c *Copier) refreshLeaders(s *Session) {
 	if len(list) == 0 {
 		return
 	}
-	source, err := s.source(c.mirror, topicsOf(list))
+	source, err := s.sourceMetadata(c.mirror, topicsOf(list))
 	for _, p := range list {
-		if p.lane == nil {
+		if p.fetcher == nil {
 			continue
 		}
-		if err != nil && !temporary(err) {
+		if err != nil && !isTemporary(err) {
 			c.restart(p, err)
 		} else if err == nil {
 			if l, err := source.leader(p.partition); err == nil &&
-				(l.epoch > p.sourceEpoch || source.topics[p.topic].replaces(p.sourceID)) {
+				(l.epoch > p.sourceEpoch || source.topics[p.topic].isRecreated(p.sourceID)) {
 				c.restart(p, nil)
 			}
 		}
 	}
 }
 
-// keep returns the parts that are still being prepared and pass a check, and restarts those that fail it.
-func (c *Copier) keep(list []*part, check func(*part) error) (kept []*part) {
+// filterPrepared returns the partitions that are still in the preparing phase and pass check. It restarts those that
+// fail it.
+func (c *Copier) filterPrepared(list []*partitionCopy, check func(*partitionCopy) error) (kept []*partitionCopy) {
 	for _, p := range list {
 		if p.phase != preparing {
 			continue
@@ -90,15 +91,17 @@ func (c *Copier) keep(list []*part, check func(*part) error) (kept []*part) {
 	return kept
 }
 
-// prepare reads the local log ends before those of the source, so that a shorter source log means a truncation.
-func (c *Copier) prepare(s *Session, list []*part) {
+// prepare reads the end offsets of both logs and assigns each partition to a fetcher. It reads the local offsets first,
+// so that a shorter source log indicates a truncation and not a race.
+func (c *Copier) prepare(s *Session, list []*partitionCopy) {
 	m := c.mirror
-	probed := c.probe(s, list)
-	if list = c.keep(list, func(p *part) error { return p.takeProbe(probed(p)) }); len(list) == 0 {
+	probed := c.queryLocalOffsets(s, list)
+	if list = c.filterPrepared(list,
+		func(p *partitionCopy) error { return p.applyLocalOffsets(probed(p)) }); len(list) == 0 {
 		return
 	}
-	source, err := s.source(m, topicsOf(list))
-	list = c.keep(list, func(p *part) error {
+	source, err := s.sourceMetadata(m, topicsOf(list))
+	list = c.filterPrepared(list, func(p *partitionCopy) error {
 		if err != nil {
 			return err
 		}
@@ -112,57 +115,58 @@ func (c *Copier) prepare(s *Session, list []*part) {
 		names = append(names, p.partition)
 	}
 	starts, ends := s.listOffsets(source, names, logStart), s.listOffsets(source, names, highWatermark)
-	list = c.keep(list, func(p *part) error {
+	list = c.filterPrepared(list, func(p *partitionCopy) error {
 		if err := cmp.Or(starts.errs[p.partition], ends.errs[p.partition]); err != nil {
 			return err
 		}
-		p.source = span{starts.of[p.partition], ends.of[p.partition]}
-		p.next = max(p.local.start, p.local.end-window, p.source.start)
+		p.source = span{starts.byPartition[p.partition], ends.byPartition[p.partition]}
+		p.next = max(p.local.start, p.local.end-compareWindowSize, p.source.start)
 		return c.checkLength(s, p)
 	})
 	errs := c.readTails(s, list)
-	for _, p := range c.keep(list, func(p *part) error { return errs[p] }) {
+	for _, p := range c.filterPrepared(list, func(p *partitionCopy) error { return errs[p] }) {
 		l, _ := source.leader(p.partition)
-		if p.phase, p.tip, p.lastEpoch = comparing, p.local.end, record.NoEpoch; p.next >= p.local.end {
+		if p.phase, p.fetchedEnd, p.lastEpoch = comparing, p.local.end, record.NoEpoch; p.next >= p.local.end {
 			p.beginCopying()
 		}
-		c.laneOf(l.broker).add(p)
+		c.fetcherFor(l.broker).add(p)
 	}
 }
 
-func (p *part) append(end record.Offset) mirror.Append {
+func (p *partitionCopy) appendEntry(end record.Offset) mirror.Append {
 	return mirror.Append{TopicID: p.id, Partition: p.index, LeaderEpoch: p.leaderEpoch,
 		Generation: p.state.Generation, End: end}
 }
 
-// probe asks the broker for the offsets of partitions, and returns a function that looks up each result.
-func (c *Copier) probe(s *Session, list []*part) func(*part) (mirror.Appended, error) {
-	req, places := &mirror.AppendRequest{}, map[*part]int{}
+// queryLocalOffsets sends an empty MirrorAppend to get the local offsets of partitions. It returns a function that
+// looks up the result for one partition.
+func (c *Copier) queryLocalOffsets(s *Session, list []*partitionCopy) func(*partitionCopy) (mirror.Appended, error) {
+	req, places := &mirror.AppendRequest{}, map[*partitionCopy]int{}
 	for i, p := range list {
-		req.Partitions, places[p] = append(req.Partitions, p.append(record.NoOffset)), i
+		req.Partitions, places[p] = append(req.Partitions, p.appendEntry(record.NoOffset)), i
 	}
-	r := s.all([]call{{to: proto.Broker(int32(c.cfg.Node.NodeID)), req: req}})[0]
-	return func(p *part) (mirror.Appended, error) { return appended(r, p, places[p], len(list)) }
+	r := s.sendAll([]call{{to: proto.Broker(int32(c.cfg.Node.NodeID)), req: req}})[0]
+	return func(p *partitionCopy) (mirror.Appended, error) { return appendResult(r, p, places[p], len(list)) }
 }
 
-// appended returns the result of one of n partitions of a MirrorAppend.
-func appended(r Result, p *part, i, n int) (mirror.Appended, error) {
+// appendResult returns the result for partition i of a MirrorAppend request that had n partitions.
+func appendResult(r Result, p *partitionCopy, i, n int) (mirror.Appended, error) {
 	resp, ok := r.Response.(*mirror.AppendResponse)
 	if !ok {
 		return mirror.Appended{}, r.Err
 	}
 	if resp.ErrorCode != errcode.None || len(resp.Partitions) != n {
-		return mirror.Appended{}, rejected(Local, "MirrorAppend", noPartition,
+		return mirror.Appended{}, errorForCode(Local, "MirrorAppend", noPartition,
 			cmp.Or(resp.ErrorCode, errcode.UnknownServerError), resp.Message)
 	}
 	out, message := resp.Partitions[i], ""
 	if out.ErrorCode == errcode.KafkaStorageError {
 		message = "the log directory is nearly full or offline: add space"
 	}
-	return out, rejected(Local, "MirrorAppend", p.partition, out.ErrorCode, message)
+	return out, errorForCode(Local, "MirrorAppend", p.partition, out.ErrorCode, message)
 }
 
-func (p *part) takeProbe(out mirror.Appended, err error) error {
+func (p *partitionCopy) applyLocalOffsets(out mirror.Appended, err error) error {
 	if err != nil {
 		return err
 	}
@@ -170,51 +174,53 @@ func (p *part) takeProbe(out mirror.Appended, err error) error {
 		p.endEpoch = record.NoEpoch
 	}
 	if p.local = (span{out.Start, out.End}); out.HighWatermark < out.End {
-		return rejected(Local, "MirrorAppend", p.partition, errcode.NotEnoughReplicas,
+		return errorForCode(Local, "MirrorAppend", p.partition, errcode.NotEnoughReplicas,
 			"the followers have not replicated the log yet")
 	}
 	return nil
 }
 
-func (p *part) findLeader(s *Session, source *cluster) error {
+func (p *partitionCopy) findLeader(s *Session, source *cluster) error {
 	l, err := source.leader(p.partition)
-	if t := source.topics[p.topic]; t != nil && t.replaces(p.state.SourceID) {
-		err = errorf(Failed, "%s", recreated) // the rounds stop the topic
+	if t := source.topics[p.topic]; t != nil && t.isRecreated(p.state.SourceID) {
+		err = errorf(Failed, "%s", recreatedReason) // Rounds will stop the topic
 	}
 	if err != nil {
-		s.doubt(Source)
+		s.markMetadataStale(Source)
 		return err
 	}
 	p.sourceID, p.sourceEpoch = source.topics[p.topic].id, l.epoch
 	return nil
 }
 
-// checkLength stops a topic if the source's log stays shorter than the local one.
-func (c *Copier) checkLength(s *Session, p *part) error {
+// checkLength stops a topic if the source's log stays shorter than the local log for Config.Patience.
+func (c *Copier) checkLength(s *Session, p *partitionCopy) error {
 	if p.source.end >= p.local.end {
-		p.behindAt = 0
+		p.sourceShorterSince = 0
 		return nil
 	}
 	reason := fmt.Sprintf("the source's log of %v ends at offset %d, but the mirror has copied it up to %d",
 		p.partition, p.source.end, p.local.end)
-	if p.behindAt = cmp.Or(p.behindAt, c.now.Mono+1); c.now.Mono-p.behindAt >= c.cfg.Patience {
-		c.stop(p, reason+diverged)
+	if p.sourceShorterSince = cmp.Or(p.sourceShorterSince,
+		c.now.Mono+1); c.now.Mono-p.sourceShorterSince >= c.cfg.Patience {
+		c.stop(p, reason+divergedHint)
 		return nil
 	}
-	s.doubt(Source)
+	s.markMetadataStale(Source)
 	return errorf(Unreachable, "%s", reason)
 }
 
-// readTails reads the digests of the local records from each part's next offset on, and returns the errors.
-func (c *Copier) readTails(s *Session, list []*part) map[*part]error {
-	errs, next := map[*part]error{}, map[partition]record.Offset{}
-	byName := map[partition]*part{}
+// readTails reads the local records of each partition from p.next to the log end, and stores their digests in p.tail.
+// It returns the errors by partition.
+func (c *Copier) readTails(s *Session, list []*partitionCopy) map[*partitionCopy]error {
+	errs, next := map[*partitionCopy]error{}, map[partition]record.Offset{}
+	byName := map[partition]*partitionCopy{}
 	for _, p := range list {
 		next[p.partition], byName[p.partition] = p.next, p
 	}
 	for progressAt := c.now.Mono; ; {
 		req := newFetch(maxFetchBytes, fetchWaitMs)
-		list = slices.DeleteFunc(slices.Clone(list), func(p *part) bool {
+		list = slices.DeleteFunc(slices.Clone(list), func(p *partitionCopy) bool {
 			return p.phase != preparing || errs[p] != nil || next[p.partition] >= p.local.end
 		})
 		for _, p := range list {
@@ -223,10 +229,10 @@ func (c *Copier) readTails(s *Session, list []*part) map[*part]error {
 		if len(list) == 0 {
 			return errs
 		}
-		resp, err := ask[*kmsg.FetchResponse](s, call{to: proto.Broker(int32(c.cfg.Node.NodeID)), req: req,
+		resp, err := sendRequest[*kmsg.FetchResponse](s, call{to: proto.Broker(int32(c.cfg.Node.NodeID)), req: req,
 			version: fetchByName})
 		if err == nil && (resp.ErrorCode != 0 || c.now.Mono-progressAt > s.RequestTimeout) {
-			err = rejected(Local, "Fetch", noPartition, cmp.Or(resp.ErrorCode, int16(errcode.RequestTimedOut)), "")
+			err = errorForCode(Local, "Fetch", noPartition, cmp.Or(resp.ErrorCode, int16(errcode.RequestTimedOut)), "")
 		}
 		if err != nil {
 			for _, p := range list {
@@ -238,7 +244,7 @@ func (c *Copier) readTails(s *Session, list []*part) map[*part]error {
 			for i := range t.Partitions {
 				if p := byName[partition{t.Topic, t.Partitions[i].Partition}]; p != nil && p.phase == preparing {
 					from := next[p.partition]
-					next[p.partition], errs[p] = p.takeTail(&t.Partitions[i], from, s.Codec)
+					next[p.partition], errs[p] = p.addToTail(&t.Partitions[i], from, s.Codec)
 					if next[p.partition] > from {
 						progressAt = c.now.Mono
 					}
@@ -248,31 +254,32 @@ func (c *Copier) readTails(s *Session, list []*part) map[*part]error {
 	}
 }
 
-// takeTail adds fetched local records to the tail, and returns the offset after them.
-func (p *part) takeTail(q *kmsg.FetchResponseTopicPartition, from record.Offset,
+// addToTail adds fetched local records to the tail, and returns the offset after them.
+func (p *partitionCopy) addToTail(q *kmsg.FetchResponseTopicPartition, from record.Offset,
 	codec record.Codec) (record.Offset, error) {
 	if q.ErrorCode != 0 {
-		return from, rejected(Local, "Fetch", p.partition, q.ErrorCode, "")
+		return from, errorForCode(Local, "Fetch", p.partition, q.ErrorCode, "")
 	}
 	batches, err := wholeBatches(Local, p.partition, q.RecordBatches, codec)
 	for i := range batches {
-		// Records that cannot be decoded are not compared. They must not keep the later ones from being copied.
+		// Skip records that cannot be decoded, so that they do not block the copying of later records.
 		p.tail, _ = appendDigests(p.tail, &batches[i], span{from, p.local.end}, codec)
 		from = max(from, batches[i].NextOffset())
 	}
 	return from, err
 }
 
-// doChoresForever reports stopped topics and seals to the controller, until the image shows them.
-func (c *Copier) doChoresForever(s *Session) {
+// controllerReportLoop reports topics that must be stopped, and the final offsets of promoted partitions, to the
+// controller. It retries until the metadata image reflects them.
+func (c *Copier) controllerReportLoop(s *Session) {
 	for attempts := 0; ; attempts++ {
-		if !c.chores {
-			s.wait(func() bool { return c.chores }, never)
+		if !c.needsControllerReport {
+			s.wait(func() bool { return c.needsControllerReport }, never)
 			attempts = 0
 		}
 		m, stops, seals := c.mirror, c.inPhase(stopping), c.inPhase(sealing)
-		c.chores = len(stops)+len(seals) > 0
-		for _, p := range slices.CompactFunc(stops, func(a, b *part) bool { return a.topic == b.topic }) {
+		c.needsControllerReport = len(stops)+len(seals) > 0
+		for _, p := range slices.CompactFunc(stops, func(a, b *partitionCopy) bool { return a.topic == b.topic }) {
 			p.err = s.stopTopic(m, mirror.TopicChange{Name: p.topic, Generation: p.state.Generation}, p.reason)
 		}
 		if len(seals) > 0 {
@@ -287,8 +294,8 @@ func (s *Session) stopTopic(m *mirror.Mirror, change mirror.TopicChange, reason 
 	return s.alterTopics(m, mirror.AlterRequest{Action: mirror.Stop}, []mirror.TopicChange{change})
 }
 
-func (c *Copier) reportSeals(s *Session, m *mirror.Mirror, list []*part) {
-	probed := c.probe(s, list)
+func (c *Copier) reportSeals(s *Session, m *mirror.Mirror, list []*partitionCopy) {
+	probed := c.queryLocalOffsets(s, list)
 	var changes []mirror.TopicChange
 	for _, p := range list {
 		out, err := probed(p)

@@ -13,25 +13,25 @@ import (
 // Promotion describes a planned cutover.
 type Promotion struct {
 	Name    string
-	Topics  []string // patterns; none: all topics, which also ends the copying of new topics and ACLs
+	Topics  []string // topic patterns; empty selects all, and stops mirroring new topics and ACLs
 	Idle    int64    // how long the source must be unchanged
-	Timeout int64    // of the wait before anything is changed; 0: none
+	Timeout int64    // how long to wait for the source to become idle; 0 means no limit
 }
 
-// sourceState is what must be constant on the source before a promotion.
+// sourceState holds the source's end offsets and committed offsets. They must stop changing before a promotion.
 type sourceState struct {
 	ends    map[partition]record.Offset
 	offsets groupOffsets
 }
 
-// change says how the source has changed since an earlier state, or returns "".
-func (now *sourceState) change(before *sourceState) (change string) {
+// describeChange describes how the source has changed since an earlier state, or returns "" if it is unchanged.
+func (now *sourceState) describeChange(before *sourceState) (change string) {
 	for _, p := range slices.SortedFunc(maps.Keys(now.ends), comparePartitions) {
 		if end, ok := before.ends[p]; !ok || end != now.ends[p] {
 			return fmt.Sprintf("a producer still writes to %v on the source", p)
 		}
 	}
-	now.offsets.each(func(group string, p partition, c committed) {
+	now.offsets.each(func(group string, p partition, c committedOffset) {
 		if before.offsets[group][p] != c && change == "" {
 			change = fmt.Sprintf("the group %s still commits offsets of %v on the source", group, p)
 		}
@@ -42,7 +42,7 @@ func (now *sourceState) change(before *sourceState) (change string) {
 // Promote waits until the source is idle and the mirror has all its records and committed offsets, and then makes the
 // topics writable. It returns the final status, which reports any write to the source during the cutover.
 func Promote(s *Session, p Promotion) (*Status, error) {
-	var v *view
+	var v *mirrorView
 	var last *sourceState
 	var idleSince int64
 	var lastChange string
@@ -55,13 +55,13 @@ func Promote(s *Session, p Promotion) (*Status, error) {
 		}
 		if last == nil {
 			idleSince, lastChange = s.now.Mono, "the source has not been idle for long enough"
-		} else if change := state.change(last); change != "" {
+		} else if change := state.describeChange(last); change != "" {
 			idleSince, lastChange = s.now.Mono, change
 		}
 		if last = state; waitsFor != "" || began < idleSince+p.Idle {
 			return cmp.Or(waitsFor, lastChange), nil
 		}
-		return s.copyRemainder(v, source, state, len(p.Topics) == 0)
+		return s.finalSync(v, source, state, len(p.Topics) == 0)
 	})
 	if err != nil {
 		return nil, err
@@ -77,17 +77,17 @@ func Promote(s *Session, p Promotion) (*Status, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v.status(), s.readFinalEnds(v, p.Topics)
+	return v.status(), s.checkSourceHasNotGrown(v, p.Topics)
 }
 
-// inspectPromotion reads both clusters once, and says what the promotion has to wait for. The state is nil after an
-// error, and if no chosen topic is still being copied.
-func (s *Session) inspectPromotion(p *Promotion) (v *view, source *cluster, _ *sourceState, waitsFor string,
+// inspectPromotion reads the state of both clusters, and returns in waitsFor what still blocks the promotion. The
+// returned state is nil after an error, or if none of the selected topics is being copied.
+func (s *Session) inspectPromotion(p *Promotion) (v *mirrorView, source *cluster, _ *sourceState, waitsFor string,
 	err error) {
 	if v, err = s.describe(p.Name); err != nil {
 		return nil, nil, nil, "", err
 	}
-	if source, err = s.source(&v.Mirror, nil); err != nil {
+	if source, err = s.sourceMetadata(&v.Mirror, nil); err != nil {
 		return nil, nil, nil, "", err
 	}
 	for _, name := range v.newTopics(source) {
@@ -95,7 +95,7 @@ func (s *Session) inspectPromotion(p *Promotion) (v *view, source *cluster, _ *s
 			return v, source, nil, cmp.Or(v.Error, "the topic "+name+" has not been created yet"), nil
 		}
 	}
-	list, err := v.promotable(p.Topics, source)
+	list, err := v.partitionsToPromote(p.Topics, source)
 	if err != nil || len(list) == 0 {
 		return v, source, nil, "", err
 	}
@@ -109,10 +109,12 @@ func (s *Session) inspectPromotion(p *Promotion) (v *view, source *cluster, _ *s
 	}
 	for _, at := range list {
 		l, _ := source.leader(at)
-		if waitsFor = v.lacks(at, target{end: ends.of[at], epoch: l.epoch}); stable.of[at] < ends.of[at] {
+		if waitsFor = v.whyBehind(at,
+			copyTarget{end: ends.byPartition[at], epoch: l.epoch}); stable.byPartition[at] < ends.byPartition[at] {
 			waitsFor = fmt.Sprintf("%v has an open transaction or an active producer on the source", at)
-		} else if log := v.logs[at]; waitsFor == "" && log.End != ends.of[at] {
-			waitsFor = fmt.Sprintf("%v ends at offset %d here, but at %d on the source", at, log.End, ends.of[at])
+		} else if log := v.logs[at]; waitsFor == "" && log.End != ends.byPartition[at] {
+			waitsFor = fmt.Sprintf("%v ends at offset %d here, but at %d on the source", at, log.End,
+				ends.byPartition[at])
 		}
 		if waitsFor != "" {
 			break
@@ -121,30 +123,30 @@ func (s *Session) inspectPromotion(p *Promotion) (v *view, source *cluster, _ *s
 	if waitsFor != "" && v.Paused {
 		waitsFor += ", and the mirror is paused"
 	}
-	return v, source, &sourceState{ends.of, offsets.within(ends.of)}, waitsFor, nil
+	return v, source, &sourceState{ends.byPartition, offsets.clampTo(ends.byPartition)}, waitsFor, nil
 }
 
-// promotable returns the source's partitions of the chosen topics that are still being copied.
-func (v *view) promotable(patterns []string, source *cluster) (list []partition, err error) {
-	for _, t := range v.chosen(patterns) {
-		theirs, err := source.topic(t.Name)
+// partitionsToPromote returns the source's partitions of the chosen topics that are still being copied.
+func (v *mirrorView) partitionsToPromote(patterns []string, source *cluster) (list []partition, err error) {
+	for _, t := range v.selectTopics(patterns) {
+		sourceTopic, err := source.topic(t.Name)
 		switch {
 		case t.State == mirror.Stopped || t.State == mirror.Conflict:
 			return nil, errorf(Unmet, "cannot promote topic %s (%v): %s", t.Name, t.State, v.topicStatus(t).Reason)
 		case t.State != mirror.Copying:
 		case err != nil:
 			return nil, err
-		case theirs.replaces(t.SourceID):
-			return nil, errorf(Unmet, "cannot promote topic %s: %s", t.Name, recreated)
+		case sourceTopic.isRecreated(t.SourceID):
+			return nil, errorf(Unmet, "cannot promote topic %s: %s", t.Name, recreatedReason)
 		default:
-			list = append(list, partitionsOf(t.Name, max(len(theirs.leaders), len(t.Epochs)))...)
+			list = append(list, partitionsOf(t.Name, max(len(sourceTopic.leaders), len(t.Epochs)))...)
 		}
 	}
 	return list, v.requireMatches(patterns)
 }
 
-// copyRemainder does what the next full round would do, because none follows the promotion.
-func (s *Session) copyRemainder(v *view, source *cluster, state *sourceState, all bool) (waitsFor string, err error) {
+// finalSync copies topic configs, ACLs and committed offsets one last time, because no round runs after the promotion.
+func (s *Session) finalSync(v *mirrorView, source *cluster, state *sourceState, all bool) (waitsFor string, err error) {
 	if _, err := s.syncTopics(v, source, true, nil); err != nil {
 		return "", err
 	}
@@ -153,8 +155,9 @@ func (s *Session) copyRemainder(v *view, source *cluster, state *sourceState, al
 			return "", err
 		}
 	}
-	// A higher local offset without a leader epoch may be an earlier copy, from before the source's group was reset.
-	behind, err := s.copyOffsets(state.offsets, func(_ string, _ partition, local committed) bool {
+	// A higher local offset without a leader epoch may have been copied before the group was reset on the source, so it
+	// may be lowered.
+	behind, err := s.copyOffsets(state.offsets, func(_ string, _ partition, local committedOffset) bool {
 		return local.epoch == record.NoEpoch
 	})
 	if len(behind) > 0 {
@@ -164,32 +167,32 @@ func (s *Session) copyRemainder(v *view, source *cluster, state *sourceState, al
 	return waitsFor, err
 }
 
-// readFinalEnds fails if the source has more than the promoted topics have copied.
-func (s *Session) readFinalEnds(v *view, patterns []string) error {
+// checkSourceHasNotGrown fails if the source has records that the promoted topics did not copy.
+func (s *Session) checkSourceHasNotGrown(v *mirrorView, patterns []string) error {
 	return s.retry(func() error {
-		source, err := s.source(&v.Mirror, nil)
+		source, err := s.sourceMetadata(&v.Mirror, nil)
 		if err != nil {
 			return err
 		}
 		var list []partition
-		for _, t := range v.chosen(patterns) {
-			if theirs := source.topics[t.Name]; theirs != nil {
-				list = append(list, partitionsOf(t.Name, len(theirs.leaders))...)
+		for _, t := range v.selectTopics(patterns) {
+			if sourceTopic := source.topics[t.Name]; sourceTopic != nil {
+				list = append(list, partitionsOf(t.Name, len(sourceTopic.leaders))...)
 			}
 		}
 		ends := s.listOffsets(source, list, highWatermark)
 		for _, p := range list {
-			if copied := v.topic(p.topic).Partition(p.index).Seal.Copied; ends.of[p] > copied {
+			if copied := v.topic(p.topic).Partition(p.index).Seal.Copied; ends.byPartition[p] > copied {
 				return errorf(Unmet, "the topics are promoted, but the source has grown: it has the offsets %d to %d "+
-					"of %v, which were not copied", copied, ends.of[p]-1, p)
+					"of %v, which were not copied", copied, ends.byPartition[p]-1, p)
 			}
 		}
 		return ends.err
 	})
 }
 
-// Failover makes the chosen topics writable as they are. It needs no source, and waits until every partition has a
-// leader that has committed its reset marker.
+// Failover makes the selected topics writable with the records that they have. It does not contact the source. It waits
+// until the leader of every partition has committed the reset marker that ends the mirrored records.
 func Failover(s *Session, name string, topics []string) (*Status, error) {
 	if err := s.poll(0, func() (string, error) { return "", s.applyOverrides(name, topics) }); err != nil {
 		return nil, err
@@ -201,15 +204,16 @@ func Failover(s *Session, name string, topics []string) (*Status, error) {
 	return v.status(), nil
 }
 
-// applyOverrides sets the mirror's own configs on the chosen topics, because rounds do so only while the source
-// responds. Retention begins at the failover, and would otherwise delete records that an override protects.
+// applyOverrides applies the mirror's config overrides to the selected topics. Rounds does that only while the source
+// is reachable. Retention starts at the failover, so without the overrides it could delete records that the operator
+// wants to keep.
 func (s *Session) applyOverrides(name string, patterns []string) error {
 	v, err := s.describe(name)
 	if err != nil || len(v.Spec.Configs) == 0 {
 		return err
 	}
 	var changes []mirror.TopicChange
-	for _, t := range v.chosen(patterns) {
+	for _, t := range v.selectTopics(patterns) {
 		if t.State == mirror.Copying || t.State == mirror.Stopped && !t.Held {
 			changes = append(changes, mirror.TopicChange{Name: t.Name, Generation: t.Generation,
 				Configs: v.Spec.Configs})
@@ -218,9 +222,12 @@ func (s *Session) applyOverrides(name string, patterns []string) error {
 	return s.alterTopics(&v.Mirror, mirror.AlterRequest{Action: mirror.Sync}, changes)
 }
 
-// promote promotes the chosen read-only topics that allow accepts, and waits until all brokers accept writes.
-func (s *Session) promote(name string, patterns []string, allow func(*mirror.TopicDescription) error) (*view, error) {
-	var v *view
+// promote makes the selected read-only topics writable, and waits until all brokers accept writes. It fails if allow
+// returns an error for a topic.
+func (s *Session) promote(
+	name string, patterns []string, allow func(*mirror.TopicDescription) error,
+) (*mirrorView, error) {
+	var v *mirrorView
 	err := s.poll(0, func() (waitsFor string, err error) {
 		if v, err = s.describe(name); err != nil {
 			return "", err
@@ -229,7 +236,7 @@ func (s *Session) promote(name string, patterns []string, allow func(*mirror.Top
 			return "", err
 		}
 		var changes []mirror.TopicChange
-		for _, t := range v.chosen(patterns) {
+		for _, t := range v.selectTopics(patterns) {
 			switch t.State {
 			case mirror.Copying, mirror.Stopped:
 				if err := allow(t); err != nil {

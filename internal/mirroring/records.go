@@ -13,23 +13,23 @@ import (
 	"odradek/core/record"
 )
 
-// window is how many offsets one comparison covers.
-const window = 100
+// compareWindowSize is the number of offsets that one comparison covers.
+const compareWindowSize = 100
 
-// Sizes of fetches.
+// The fetch sizes for comparing one window and for scanning a whole log.
 const (
 	windowBytes = 256 << 10
 	scanBytes   = 4 << 20
 )
 
-// wholeBatches returns the valid batches at the start of fetched data, with formats 0 and 1 converted. It returns an
-// error only if the first batch is invalid.
+// wholeBatches returns the valid batches at the start of fetched data, converting message formats v0 and v1 to v2. It
+// returns an error only if the first batch is invalid.
 func wholeBatches(side Side, p partition, data []byte, codec record.Codec) (batches []record.Batch, err error) {
 	it, next := record.StoredBatches(data), record.Offset(0)
 	for err == nil && it.Next() {
 		b := it.Batch
 		if b.Legacy {
-			b, err = converted(&b, codec)
+			b, err = convertLegacyBatch(&b, codec)
 		}
 		if err == nil {
 			err = mirror.CheckBatch(&b, next)
@@ -49,7 +49,7 @@ func undecodable(side Side, p partition, offset record.Offset, err error) error 
 		offset, p, err)
 }
 
-func converted(legacy *record.Batch, codec record.Codec) (record.Batch, error) {
+func convertLegacyBatch(legacy *record.Batch, codec record.Codec) (record.Batch, error) {
 	if err := legacy.CheckCRC(); err != nil {
 		return *legacy, err
 	}
@@ -60,15 +60,16 @@ func converted(legacy *record.Batch, codec record.Codec) (record.Batch, error) {
 	return record.ParseHeader(data)
 }
 
-// digest stands for one record, including a marker. It is the same before and after compaction has rewritten its batch.
+// digest is a fingerprint of one record or transaction marker. Its sum does not change when compaction rewrites the
+// record's batch.
 type digest struct {
 	offset record.Offset
 	sum    uint64
-	base   record.Offset // of its batch
+	base   record.Offset // the base offset of the record's batch
 
 	key                    uint64
 	time                   record.UnixMillis
-	producer               record.ProducerID // NoProducer unless it belongs to a transaction
+	producer               record.ProducerID // NoProducer unless the record is transactional
 	keyless, tombstone     bool
 	marker, commit, resets bool
 }
@@ -117,7 +118,7 @@ func appendDigests(dst []digest, b *record.Batch, within span, codec record.Code
 	return dst, records.Err()
 }
 
-// newFetch returns a request for uncommitted records, without a fetch session.
+// newFetch returns a read_uncommitted Fetch request without a fetch session.
 func newFetch(maxBytes, waitMs int32) *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
 	req.ReplicaID, req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.SessionEpoch = -1, waitMs, 1, maxBytes, -1
@@ -145,19 +146,19 @@ func onlyPartition(resp kmsg.Response) (*kmsg.FetchResponseTopicPartition, errco
 		return nil, errcode.LeaderNotAvailable
 	}
 	q := &r.Topics[0].Partitions[0]
-	if q.ErrorCode == 0 && len(q.RecordBatches) == 0 { // a new leader is behind, or tiered records are on their way
+	if q.ErrorCode == 0 && len(q.RecordBatches) == 0 { // a new leader is behind, or tiered records are still loading
 		return nil, errcode.OffsetNotAvailable
 	}
 	return q, errcode.Code(q.ErrorCode)
 }
 
-// reader reads the batches of a span of one log.
+// reader reads the batches in an offset range of one log.
 type reader struct {
-	s    *Session
-	side Side
-	p    partition
-	span       // that is not fetched yet
-	size int32 // of a fetch
+	s          *Session
+	side       Side
+	p          partition
+	span             // the offsets that remain to be fetched
+	fetchBytes int32 // the maximum size of one fetch
 
 	fetches *int // counts requests; may be nil
 	digests []digest
@@ -171,16 +172,21 @@ func (r *reader) fetch() ([]record.Batch, error) {
 	if r.fetches != nil {
 		*r.fetches++
 	}
-	req := newFetch(r.size, fetchWaitMs)
-	addFetch(req, r.p, record.UUID{}, r.start, r.size)
-	resp, err := ask[*kmsg.FetchResponse](r.s, call{side: r.side, to: proto.Leader(r.p.topic, r.p.index), req: req,
-		version: fetchByName, refused: func(resp kmsg.Response) errcode.Code { _, c := onlyPartition(resp); return c }})
+	req := newFetch(r.fetchBytes, fetchWaitMs)
+	addFetch(req, r.p, record.UUID{}, r.start, r.fetchBytes)
+	resp, err := sendRequest[*kmsg.FetchResponse](r.s,
+		call{side: r.side, to: proto.Leader(r.p.topic, r.p.index), req: req,
+			version: fetchByName, retryCode: func(resp kmsg.Response) errcode.Code {
+				_,
+					c := onlyPartition(resp)
+				return c
+			}})
 	if err != nil {
 		return nil, err
 	}
 	q, code := onlyPartition(resp)
 	if code != errcode.None {
-		return nil, rejected(r.side, "Fetch", r.p, code, "")
+		return nil, errorForCode(r.side, "Fetch", r.p, code, "")
 	}
 	batches, err := wholeBatches(r.side, r.p, q.RecordBatches, r.s.Codec)
 	if err == nil && (len(batches) == 0 || batches[len(batches)-1].NextOffset() <= r.start) {
@@ -230,29 +236,30 @@ func (r *reader) peek() (*digest, error) {
 	return &r.digests[0], nil
 }
 
-// merge visits each offset that either log has a record at, until visit returns false. The other side's digest is nil.
-func merge(local, source *reader, visit func(local, source *digest) bool) error {
+// mergeLogs calls visit for each offset at which either log has a record, until visit returns false. The digest of a
+// log that has no record at that offset is nil.
+func mergeLogs(local, source *reader, visit func(local, source *digest) bool) error {
 	for {
-		ours, err := local.peek()
+		localRecord, err := local.peek()
 		if err != nil {
 			return err
 		}
-		theirs, err := source.peek()
+		sourceRecord, err := source.peek()
 		switch {
-		case err != nil || ours == nil && theirs == nil:
+		case err != nil || localRecord == nil && sourceRecord == nil:
 			return err
-		case ours != nil && theirs != nil && ours.offset < theirs.offset:
-			theirs = nil
-		case ours != nil && theirs != nil && ours.offset > theirs.offset:
-			ours = nil
+		case localRecord != nil && sourceRecord != nil && localRecord.offset < sourceRecord.offset:
+			sourceRecord = nil
+		case localRecord != nil && sourceRecord != nil && localRecord.offset > sourceRecord.offset:
+			localRecord = nil
 		}
-		if !visit(ours, theirs) {
+		if !visit(localRecord, sourceRecord) {
 			return nil
 		}
-		if ours != nil {
+		if localRecord != nil {
 			local.digests = local.digests[1:]
 		}
-		if theirs != nil {
+		if sourceRecord != nil {
 			source.digests = source.digests[1:]
 		}
 	}

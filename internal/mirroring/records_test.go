@@ -33,7 +33,7 @@ func TestOldMessageFormatsKeepTheirOffsets(t *testing.T) {
 
 func TestCorruptBatchEndsTheFetchedData(t *testing.T) {
 	good, bad := record.NewReset(1).Data, record.NewReset(1).Data
-	bad[7], bad[30] = 1, bad[30]+1 // the offset, and a byte that the CRC covers
+	bad[7], bad[30] = 1, bad[30]+1 // set the base offset, and corrupt a byte that the CRC covers
 	if batches, err := wholeBatches(Source, partition{}, append(good, bad...), nil); len(batches) != 1 || err != nil {
 		t.Errorf("after a valid batch: %d batches, %v", len(batches), err)
 	}
@@ -50,8 +50,8 @@ func TestVerifyAcceptsOnlyWhatCompactionRemoves(t *testing.T) {
 		"-x -a": true, "-x c": false, "-x": false, "-x r c": true, "x -r c": false,
 	} {
 		got := true
-		k := compaction{now: 1000, latest: map[uint64]record.Offset{}, missing: map[uint64][]record.Offset{},
-			open: map[record.ProducerID][]keyed{}, differs: func(record.Offset) { got = false }}
+		k := compactionChecker{now: 1000, latest: map[uint64]record.Offset{}, missing: map[uint64][]record.Offset{},
+			open: map[record.ProducerID][]keyedRecord{}, differs: func(record.Offset) { got = false }}
 		for i, word := range strings.Fields(log) {
 			kind, missing := strings.CutPrefix(word, "-")
 			d := digest{offset: record.Offset(i), producer: record.NoProducer, tombstone: kind == "t" || kind == "T",
@@ -62,7 +62,7 @@ func TestVerifyAcceptsOnlyWhatCompactionRemoves(t *testing.T) {
 			if kind == "x" || d.marker {
 				d.producer = 1
 			}
-			k.take(&d, missing, 100)
+			k.addRecord(&d, missing, 100)
 		}
 		if k.finish(); got != equal {
 			t.Errorf("%s: equal: %t", log, got)

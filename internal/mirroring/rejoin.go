@@ -8,7 +8,8 @@ import (
 	"odradek/core/record"
 )
 
-// RejoinPlan says how the conflicting and stopped topics of a mirror become copies of the source's again.
+// RejoinPlan describes how to truncate or recreate the conflicting and stopped topics of a mirror, so that they can be
+// mirrored from the source again.
 type RejoinPlan struct {
 	Name   string         `json:"name"`
 	Topics []*RejoinTopic `json:"topics"`
@@ -17,7 +18,7 @@ type RejoinPlan struct {
 // RejoinTopic is one topic of a RejoinPlan.
 type RejoinTopic struct {
 	Name string `json:"name"`
-	// Recreate says why the topic is deleted and copied again. It is empty if a truncation is enough.
+	// Recreate is the reason why the topic must be deleted and copied again. It is empty if a truncation is enough.
 	Recreate   string            `json:"recreate"`
 	Partitions []RejoinPartition `json:"partitions"`
 
@@ -29,31 +30,33 @@ type RejoinTopic struct {
 // RejoinPartition is one partition of a RejoinTopic.
 type RejoinPartition struct {
 	Partition int32 `json:"partition"`
-	// From is the first local offset that the source is not known to have. The records from there to End are saved.
+	// From is the first local offset that is not known to exist on the source. The records from From to End are saved
+	// to a file before the truncation.
 	From record.Offset `json:"from"`
 	End  record.Offset `json:"end"`
-	// Saved counts the committed records in the partition's file, and Undecided those of transactions without a marker.
+	// Saved is the number of committed records that were saved. Undecided is the number of saved records whose
+	// transaction has no commit or abort marker.
 	Saved     int64 `json:"saved"`
 	Undecided int64 `json:"undecided"`
-	Fetches   int   `json:"fetches"` // from the source, to find From
+	Fetches   int   `json:"fetches"` // the number of source fetches needed to find From
 
 	local    mirror.Log
 	source   span
-	expired  bool // the source has deleted all local offsets, so they need no truncation
+	expired  bool // the source's log starts after the local end, so no truncation is needed
 	recreate string
 }
 
-// planWait is how long PlanRejoin waits for the first round, and for leaders.
-const planWait = 60 * second
+// planTimeout is how long PlanRejoin waits for the first round, and for leaders.
+const planTimeout = 60 * second
 
 // PlanRejoin compares the chosen topics with the source's. It changes nothing.
 func PlanRejoin(s *Session, name string, patterns []string) (*RejoinPlan, error) {
-	var v *view
-	err := s.poll(planWait, func() (waitsFor string, err error) {
+	var v *mirrorView
+	err := s.poll(planTimeout, func() (waitsFor string, err error) {
 		if v, err = s.describe(name); err != nil {
 			return "", err
 		}
-		source, err := s.source(&v.Mirror, nil)
+		source, err := s.sourceMetadata(&v.Mirror, nil)
 		if err != nil {
 			return "", err
 		}
@@ -62,15 +65,15 @@ func PlanRejoin(s *Session, name string, patterns []string) (*RejoinPlan, error)
 				return cmp.Or(v.Error, "the mirror has not looked at the topic "+topic+" yet"), nil
 			}
 		}
-		for _, t := range v.chosen(patterns) {
-			if !rejoins(t) {
+		for _, t := range v.selectTopics(patterns) {
+			if !needsRejoin(t) {
 				continue
 			}
 			if source.topics[t.Name] == nil {
 				return "", errorf(NotFound, "the source has no topic %s: delete it here, keep it with odradek mirror "+
 					"failover --topic %[1]s, or choose other topics with --topic", t.Name)
 			}
-			waitsFor = cmp.Or(waitsFor, v.unsettled(t, false))
+			waitsFor = cmp.Or(waitsFor, v.whyUnsettled(t, false))
 		}
 		return waitsFor, v.requireMatches(patterns)
 	})
@@ -78,8 +81,8 @@ func PlanRejoin(s *Session, name string, patterns []string) (*RejoinPlan, error)
 		return nil, err
 	}
 	plan := &RejoinPlan{Name: name, Topics: []*RejoinTopic{}}
-	for _, t := range v.chosen(patterns) {
-		if rejoins(t) {
+	for _, t := range v.selectTopics(patterns) {
+		if needsRejoin(t) {
 			topic := &RejoinTopic{Name: t.Name}
 			if err := s.planTopic(v, t, topic); err != nil {
 				return nil, err
@@ -90,12 +93,13 @@ func PlanRejoin(s *Session, name string, patterns []string) (*RejoinPlan, error)
 	return plan, nil
 }
 
-func rejoins(t *mirror.TopicDescription) bool {
+func needsRejoin(t *mirror.TopicDescription) bool {
 	return t.State == mirror.Conflict || t.State == mirror.Stopped
 }
 
-// unsettled says why a topic's logs are not known or, with final, may still change. Otherwise it returns "".
-func (v *view) unsettled(t *mirror.TopicDescription, final bool) string {
+// whyUnsettled explains why the offsets of a topic's logs are unknown or, if final is set, why they may still change.
+// It returns "" if there is no such reason.
+func (v *mirrorView) whyUnsettled(t *mirror.TopicDescription, final bool) string {
 	for _, p := range partitionsOf(t.Name, len(t.Epochs)) {
 		switch log, ok := v.logs[p]; {
 		case !ok:
@@ -111,19 +115,19 @@ func (v *view) unsettled(t *mirror.TopicDescription, final bool) string {
 }
 
 // planTopic fills in a topic's plan. It keeps the results of partitions that have not changed since an earlier call.
-func (s *Session) planTopic(v *view, t *mirror.TopicDescription, plan *RejoinTopic) error {
+func (s *Session) planTopic(v *mirrorView, t *mirror.TopicDescription, plan *RejoinTopic) error {
 	s.Progress("comparing " + t.Name)
 	now := v.now
-	theirs, spans, err := s.spans(Source, t.Name)
+	sourceTopic, spans, err := s.spans(Source, t.Name)
 	if err != nil {
 		return err
 	}
 	earlier := plan.Partitions
-	if plan.id != t.ID || plan.sourceID != theirs.id {
+	if plan.id != t.ID || plan.sourceID != sourceTopic.id {
 		earlier, plan.planned = nil, now
 	}
-	plan.id, plan.sourceID, plan.sourceCount, plan.Partitions, plan.Recreate = t.ID, theirs.id, len(spans), nil, ""
-	if theirs.replaces(t.SourceID) {
+	plan.id, plan.sourceID, plan.sourceCount, plan.Partitions, plan.Recreate = t.ID, sourceTopic.id, len(spans), nil, ""
+	if sourceTopic.isRecreated(t.SourceID) {
 		plan.Recreate = "the source has recreated the topic"
 	} else if len(spans) < len(t.Epochs) {
 		plan.Recreate = "the source has fewer partitions"
@@ -146,31 +150,32 @@ func (s *Session) planTopic(v *view, t *mirror.TopicDescription, plan *RejoinTop
 	return nil
 }
 
-// planPartition counts a local record as agreed only if it, or a later record, is equal on the source.
+// planPartition finds the offset at which a partition diverges from the source. A local record counts as matching only
+// if it, or a later record, is equal on the source.
 func (s *Session) planPartition(at partition, t *mirror.TopicDescription, p *RejoinPartition) error {
 	local := span{p.local.Start, p.End}
-	x := search{s: s, p: at, sparse: t.Compacted}
+	x := divergenceSearch{s: s, p: at, sparse: t.Compacted}
 	if p.expired = local.end <= p.source.start; p.expired {
-		// DeleteRecords can leave the source's log start inside a batch, which cannot be appended in part.
-		first, err := x.firstBatch(p.source)
+		// DeleteRecords can leave the source's log start offset inside a batch, and a partial batch cannot be appended.
+		first, err := x.firstBatchOffset(p.source)
 		if first < local.end || t.State == mirror.Stopped && !t.Held && local.end > 0 {
 			p.recreate = fmt.Sprintf("the source has deleted all offsets that %v has", at)
 		}
 		return err
 	}
-	both := span{max(local.start, p.source.start), min(local.end, p.source.end)}
-	agreed, err := x.bisect(both)
+	overlap := span{max(local.start, p.source.start), min(local.end, p.source.end)}
+	agreed, err := x.bisect(overlap)
 	if err == nil && x.sparse {
-		agreed, err = x.scan(both)
+		agreed, err = x.scan(overlap)
 	} else if err == nil && agreed < local.end {
-		agreed, err = x.align(agreed, both.start, [2]span{local, p.source})
+		agreed, err = x.alignToBatch(agreed, overlap.start, [2]span{local, p.source})
 	}
-	if agreed > both.start {
+	if agreed > overlap.start {
 		p.From = agreed
 	}
 	truncates, compacted := p.From < local.end, false
 	if err == nil && x.sparse && !truncates {
-		compacted, err = x.compacted(span{local.end, p.source.end})
+		compacted, err = x.hasCompactedRecords(span{local.end, p.source.end})
 	}
 	switch p.Fetches = x.fetches; {
 	case compacted:
@@ -185,13 +190,13 @@ func (s *Session) planPartition(at partition, t *mirror.TopicDescription, p *Rej
 	return err
 }
 
-// Rejoin carries out a plan, and updates it with what it has done. It removes no record before all committed records
-// that it removes are saved.
+// Rejoin executes a plan, and updates the plan with the results. It saves all committed records that it will remove
+// before it removes any record.
 func Rejoin(s *Session, plan *RejoinPlan, files Saver) error {
 	if len(plan.Topics) == 0 {
 		return nil
 	}
-	v, err := s.hold(plan)
+	v, err := s.makeReadOnly(plan)
 	if err != nil {
 		return err
 	}
@@ -222,8 +227,8 @@ func Rejoin(s *Session, plan *RejoinPlan, files Saver) error {
 	return nil
 }
 
-// hold makes the plan's topics read-only, and returns a view in which their logs no longer change.
-func (s *Session) hold(plan *RejoinPlan) (v *view, err error) {
+// makeReadOnly makes the plan's topics read-only, and returns a view in which their logs no longer change.
+func (s *Session) makeReadOnly(plan *RejoinPlan) (v *mirrorView, err error) {
 	before := map[string]record.Offset{}
 	err = s.poll(0, func() (waitsFor string, err error) {
 		if v, err = s.describe(plan.Name); err != nil {
@@ -232,14 +237,14 @@ func (s *Session) hold(plan *RejoinPlan) (v *view, err error) {
 		var changes []mirror.TopicChange
 		for _, planned := range plan.Topics {
 			t := v.topic(planned.Name)
-			if t == nil || t.ID != planned.id || !rejoins(t) {
+			if t == nil || t.ID != planned.id || !needsRejoin(t) {
 				return "", errorf(Failed, "the topic %s has changed since the plan: repeat the command", planned.Name)
 			}
 			if before[t.Name] = cmp.Or(before[t.Name], t.Generation); t.Generation == before[t.Name] ||
 				t.State == mirror.Conflict {
 				changes = append(changes, changeOf(t))
 			}
-			waitsFor = cmp.Or(waitsFor, v.unsettled(t, true))
+			waitsFor = cmp.Or(waitsFor, v.whyUnsettled(t, true))
 		}
 		if len(changes) > 0 {
 			return "the topics are becoming read-only", s.alterTopics(&v.Mirror,
@@ -250,8 +255,8 @@ func (s *Session) hold(plan *RejoinPlan) (v *view, err error) {
 	return v, err
 }
 
-// truncate has the controller record the truncation of a topic that is still in the state of the view.
-func (s *Session) truncate(v *view, plan *RejoinTopic) error {
+// truncate asks the controller to truncate a topic. It fails if the topic's mirror state has changed since v was read.
+func (s *Session) truncate(v *mirrorView, plan *RejoinTopic) error {
 	held := v.topic(plan.Name)
 	change := changeOf(held)
 	change.SourceID, change.Since, change.Recreate = plan.sourceID, plan.planned, plan.Recreate != ""
@@ -259,7 +264,7 @@ func (s *Session) truncate(v *view, plan *RejoinTopic) error {
 		change.Partitions = int32(plan.sourceCount)
 	}
 	for _, p := range plan.Partitions {
-		// A partition without diverged records gets a cut too, because a replica that is down may have some.
+		// Also truncate partitions without diverged records, because a replica that is down may have some.
 		to := p.From
 		if p.expired {
 			to = p.End

@@ -14,19 +14,20 @@ import (
 	"odradek/core/record"
 )
 
-// fullRounds is how many rounds pass between two updates of configs and ACLs.
-const fullRounds = 6
+// roundsPerFullSync is the number of rounds between two updates of topic configs and ACLs.
+const roundsPerFullSync = 6
 
-// Rounds copies the topics, configs, ACLs and committed offsets of one mirror, and stores its recovery points. Every
-// broker has one, and that of the unfenced broker with the lowest ID is active.
+// Rounds periodically copies the topics, configs, ACLs and committed offsets of one mirror. Each successful pass,
+// called a round, stores a recovery point: a time up to which everything has been copied. Every broker has an instance,
+// but only the one on the unfenced broker with the lowest ID is active.
 type Rounds struct {
 	loop
 	cfg Config
 
-	syncs    int
-	spec     mirror.Spec      // of the latest full update
-	previous groupOffsets     // the source's, as of the latest round
-	suspects map[string]int64 // since when topics have been missing or replaced on the source
+	syncs        int
+	spec         mirror.Spec      // the mirror's settings at the last topic sync
+	previous     groupOffsets     // the source's committed offsets in the previous round
+	missingSince map[string]int64 // when each topic was first seen missing or recreated on the source
 
 	err, warning error
 	aclErr       error
@@ -35,10 +36,10 @@ type Rounds struct {
 	ends         Report
 }
 
-// NewRounds returns the rounds of a mirror.
+// NewRounds returns the Rounds machine for a mirror.
 func NewRounds(cfg Config) *Rounds {
 	r := &Rounds{cfg: cfg.withDefaults()}
-	r.start(r.cfg.Options, r.runForever)
+	r.start(r.cfg.Options, r.roundLoop)
 	return r
 }
 
@@ -49,10 +50,10 @@ func (r *Rounds) Step(now Now, results []Result) []Call {
 	return r.takeCalls()
 }
 
-// Report returns the state of the rounds.
+// Report returns the current status and errors.
 func (r *Rounds) Report() *Report {
 	report := &Report{Waiting: r.waiting, SourceEnds: r.ends.SourceEnds}
-	if r.err != nil && temporary(r.err) && r.failures < 2 { // such as a leader election
+	if r.err != nil && isTemporary(r.err) && r.failures < 2 { // such as a leader election
 		report.Waiting = r.err.Error()
 	} else if err := cmp.Or(r.err, r.aclErr, r.warning); err != nil {
 		report.Error = err.Error()
@@ -60,7 +61,7 @@ func (r *Rounds) Report() *Report {
 	return report
 }
 
-// active returns the mirror if this broker runs its rounds, or nil.
+// active returns the mirror if this broker is responsible for running its rounds, or nil.
 func (r *Rounds) active() *mirror.Mirror {
 	img := r.cfg.Image()
 	m, lowest := img.Mirror(r.cfg.Name), record.NoNode
@@ -75,11 +76,11 @@ func (r *Rounds) active() *mirror.Mirror {
 	return m
 }
 
-func (r *Rounds) runForever(s *Session) {
+func (r *Rounds) roundLoop(s *Session) {
 	for {
 		m, next := r.active(), r.now.Mono+r.cfg.interval()
 		if m == nil {
-			r.syncs, r.suspects, r.failures, r.ends = 0, nil, 0, Report{}
+			r.syncs, r.missingSince, r.failures, r.ends = 0, nil, 0, Report{}
 			r.err, r.warning, r.aclErr = nil, nil, nil
 			s.sleep(r.cfg.Poll)
 			continue
@@ -94,18 +95,19 @@ func (r *Rounds) runForever(s *Session) {
 	}
 }
 
-// target is what a partition must reach in a round.
-type target struct {
+// copyTarget is the offset up to which a partition must be copied before a round can finish.
+type copyTarget struct {
 	generation record.Offset
 	end        record.Offset
-	epoch      record.Epoch // of the source's leader that has reported the end
+	epoch      record.Epoch // the epoch of the source leader that reported end
 }
 
-// round reads the committed offsets before the high watermarks, and commits them after the local logs have reached
-// those. An input offset therefore never arrives before the output that preceded it.
+// round runs one round. It reads the source's committed offsets, then the source's high watermarks, and commits the
+// offsets locally once the local logs have reached those high watermarks. A consumer's offset is therefore never copied
+// before the records that the consumer produced earlier.
 func (r *Rounds) round(s *Session, m *mirror.Mirror) error {
 	point := mirror.Point{Time: r.now.Wall, Sequence: m.Point.Sequence + 1}
-	source, err := s.source(m, []string{})
+	source, err := s.sourceMetadata(m, []string{})
 	if err != nil {
 		return err
 	}
@@ -128,7 +130,7 @@ func (r *Rounds) round(s *Session, m *mirror.Mirror) error {
 	if ends == nil {
 		return err
 	}
-	if err := r.copyOffsets(s, offsets.within(ends)); err != nil {
+	if err := r.copyOffsets(s, offsets.clampTo(ends)); err != nil {
 		return err
 	}
 	return s.alter(&mirror.AlterRequest{Action: mirror.SetPoint, Name: m.Name, Generation: m.Generation, Point: point})
@@ -143,10 +145,10 @@ func hasCopyingTopics(img *image.Image, m *mirror.Mirror) bool {
 	return false
 }
 
-// syncTopics makes the mirror's topics follow the source's. Without an error, the view has all selected topics and
-// partitions of the returned metadata.
-func (r *Rounds) syncTopics(s *Session, m *mirror.Mirror) (*view, *cluster, error) {
-	source, err := s.source(m, nil)
+// syncTopics creates and updates local topics to match the source. If it succeeds, the returned view has all selected
+// topics and partitions of the returned source metadata.
+func (r *Rounds) syncTopics(s *Session, m *mirror.Mirror) (*mirrorView, *cluster, error) {
+	source, err := s.sourceMetadata(m, nil)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -154,8 +156,8 @@ func (r *Rounds) syncTopics(s *Session, m *mirror.Mirror) (*view, *cluster, erro
 	if err != nil {
 		return nil, nil, err
 	}
-	r.watch(s, v, source)
-	full := r.syncs%fullRounds == 0 || !r.spec.Equal(&v.Spec)
+	r.readUncopiedEnds(s, v, source)
+	full := r.syncs%roundsPerFullSync == 0 || !r.spec.Equal(&v.Spec)
 	r.syncs, r.spec = r.syncs+1, v.Spec
 	if v.Closed {
 		r.aclErr = nil
@@ -164,9 +166,9 @@ func (r *Rounds) syncTopics(s *Session, m *mirror.Mirror) (*view, *cluster, erro
 	}
 	changed, err := s.syncTopics(v, source, full, r.cfg.Image())
 	if err != nil && full {
-		r.syncs = 0 // the error must not disappear until the next full update
+		r.syncs = 0 // repeat the full sync next round, so that the error stays visible
 	}
-	if err = cmp.Or(err, r.checkIdentities(s, v, source)); err != nil {
+	if err = cmp.Or(err, r.checkSourceTopicIDs(s, v, source)); err != nil {
 		return nil, nil, err
 	}
 	err = s.retry(func() (err error) {
@@ -182,7 +184,7 @@ func (r *Rounds) syncTopics(s *Session, m *mirror.Mirror) (*view, *cluster, erro
 }
 
 // requireTopics fails while the view lacks a topic or a partition of the source.
-func (r *Rounds) requireTopics(v *view, source *cluster) error {
+func (r *Rounds) requireTopics(v *mirrorView, source *cluster) error {
 	for _, name := range v.newTopics(source) {
 		other := otherMirror(r.cfg.Image(), v, name)
 		if other == "" {
@@ -191,48 +193,50 @@ func (r *Rounds) requireTopics(v *view, source *cluster) error {
 		r.warning = errorf(Failed, "the topic %s belongs to the mirror %s: delete that mirror, or exclude the topic "+
 			"with odradek mirror alter", name, other)
 	}
-	for _, t := range v.chosen(nil) {
-		if theirs := source.topics[t.Name]; t.State == mirror.Copying && theirs != nil &&
-			len(theirs.leaders) > len(t.Epochs) {
+	for _, t := range v.selectTopics(nil) {
+		if sourceTopic := source.topics[t.Name]; t.State == mirror.Copying && sourceTopic != nil &&
+			len(sourceTopic.leaders) > len(t.Epochs) {
 			return errorf(Unreachable, "the new partitions of topic %s have not been created yet", t.Name)
 		}
 	}
 	return nil
 }
 
-// watch reads the source's log ends of the topics that no copier fetches. They reveal a forgotten producer.
-func (r *Rounds) watch(s *Session, v *view, source *cluster) {
+// readUncopiedEnds reads the source's end offsets of the topics that are not being copied. If they grow, a producer is
+// still writing to the source.
+func (r *Rounds) readUncopiedEnds(s *Session, v *mirrorView, source *cluster) {
 	var list []partition
-	for _, t := range v.chosen(nil) {
-		if theirs := source.topics[t.Name]; t.State != mirror.Copying && theirs != nil {
-			list = append(list, partitionsOf(t.Name, len(theirs.leaders))...)
+	for _, t := range v.selectTopics(nil) {
+		if sourceTopic := source.topics[t.Name]; t.State != mirror.Copying && sourceTopic != nil {
+			list = append(list, partitionsOf(t.Name, len(sourceTopic.leaders))...)
 		}
 	}
 	ends, report := s.listOffsets(source, list, highWatermark), Report{}
 	for _, p := range list {
 		id := v.topic(p.topic).ID
-		if end, ok := ends.of[p]; ok {
+		if end, ok := ends.byPartition[p]; ok {
 			report.setSourceEnd(id, p.index, end)
 		} else if known := r.ends.SourceEnds[id]; int(p.index) < len(known) {
 			report.setSourceEnd(id, p.index, known[p.index])
 		}
 	}
-	if r.ends, r.warning = report, nil; ends.err != nil && !temporary(ends.err) {
+	if r.ends, r.warning = report, nil; ends.err != nil && !isTemporary(ends.err) {
 		r.warning = ends.err
 	}
 }
 
-// checkIdentities fails while a copying topic is missing or replaced on the source, and stops it if that lasts.
-func (r *Rounds) checkIdentities(s *Session, v *view, source *cluster) (first error) {
+// checkSourceTopicIDs fails if a topic that is being copied is missing or has been recreated on the source. It stops
+// the topic if that persists.
+func (r *Rounds) checkSourceTopicIDs(s *Session, v *mirrorView, source *cluster) (first error) {
 	suspects := map[string]int64{}
-	for _, t := range v.chosen(nil) {
-		theirs, reason, patience := source.topics[t.Name], recreated, r.cfg.Patience
-		if t.State != mirror.Copying || theirs != nil && !theirs.replaces(t.SourceID) {
+	for _, t := range v.selectTopics(nil) {
+		sourceTopic, reason, patience := source.topics[t.Name], recreatedReason, r.cfg.Patience
+		if t.State != mirror.Copying || sourceTopic != nil && !sourceTopic.isRecreated(t.SourceID) {
 			continue
 		}
-		if s.doubt(Source); theirs == nil {
-			// A list of all topics also omits those that the user may not describe.
-			named, err := s.source(&v.Mirror, []string{t.Name})
+		if s.markMetadataStale(Source); sourceTopic == nil {
+			// A listing of all topics also omits topics that the user may not describe, so request this one by name.
+			named, err := s.sourceMetadata(&v.Mirror, []string{t.Name})
 			if err == nil {
 				_, err = named.topic(t.Name)
 			}
@@ -242,17 +246,17 @@ func (r *Rounds) checkIdentities(s *Session, v *view, source *cluster) (first er
 			}
 			reason, patience = "the topic no longer exists on the source; delete it here, or keep it with odradek "+
 				"mirror failover --topic "+t.Name, r.cfg.Missing
-			if s.unknownToAllBrokers(source, t.Name) { // The wait delays the recovery point of all other topics.
+			if s.unknownToAllBrokers(source, t.Name) { // stop sooner, because waiting blocks the recovery point
 				patience = r.cfg.Patience
 			}
 		}
-		suspects[t.Name] = cmp.Or(r.suspects[t.Name], r.now.Mono+1)
+		suspects[t.Name] = cmp.Or(r.missingSince[t.Name], r.now.Mono+1)
 		if r.now.Mono-suspects[t.Name] >= patience {
 			first = cmp.Or(first, s.stopTopic(&v.Mirror, changeOf(t), reason))
 		}
 		first = cmp.Or(first, errorf(Unreachable, "topic %s: %s", t.Name, reason))
 	}
-	r.suspects = suspects
+	r.missingSince = suspects
 	return first
 }
 
@@ -267,23 +271,23 @@ func (s *Session) unknownToAllBrokers(c *cluster, topic string) bool {
 	})
 }
 
-func (r *Rounds) readTargets(s *Session, v *view, source *cluster) (map[partition]target, error) {
+func (r *Rounds) readTargets(s *Session, v *mirrorView, source *cluster) (map[partition]copyTarget, error) {
 	var list []partition
-	for _, t := range v.chosen(nil) {
+	for _, t := range v.selectTopics(nil) {
 		if t.State == mirror.Copying {
 			list = append(list, partitionsOf(t.Name, len(t.Epochs))...)
 		}
 	}
-	ends, targets := s.listOffsets(source, list, highWatermark), map[partition]target{}
+	ends, targets := s.listOffsets(source, list, highWatermark), map[partition]copyTarget{}
 	for _, p := range list {
 		l, _ := source.leader(p)
-		targets[p] = target{v.topic(p.topic).Generation, ends.of[p], l.epoch}
+		targets[p] = copyTarget{v.topic(p.topic).Generation, ends.byPartition[p], l.epoch}
 	}
 	return targets, ends.err
 }
 
-// lacks says why a partition has not reached a target, or returns "".
-func (v *view) lacks(p partition, t target) string {
+// whyBehind explains why a partition has not reached its target, or returns "" if it has.
+func (v *mirrorView) whyBehind(p partition, t copyTarget) string {
 	switch log, ok := v.logs[p]; {
 	case !ok:
 		return fmt.Sprintf("%v has no leader", p)
@@ -297,20 +301,23 @@ func (v *view) lacks(p partition, t target) string {
 	return ""
 }
 
-// awaitTargets returns the ends of the partitions that are still being copied, once all have reached them. It returns
-// nil if the round must be abandoned. A long wait does not delay new topics.
-func (r *Rounds) awaitTargets(s *Session, v *view, targets map[partition]target) (map[partition]record.Offset, error) {
+// awaitTargets waits until all partitions have reached their targets, and returns the end offsets of those that are
+// still being copied. It returns nil if the round must be abandoned. During a long wait it keeps creating new topics.
+func (r *Rounds) awaitTargets(
+	s *Session, v *mirrorView, targets map[partition]copyTarget,
+) (map[partition]record.Offset, error) {
 	m, pending := &v.Mirror, slices.SortedFunc(maps.Keys(targets), comparePartitions)
-	left := func(p partition) bool {
+	removed := func(p partition) bool {
 		t := v.topic(p.topic)
 		return t == nil || t.Generation != targets[p].generation
 	}
 	for n, syncAt := 0, r.now.Mono+r.cfg.interval(); ; n++ {
-		pending = slices.DeleteFunc(pending, func(p partition) bool { return left(p) || v.lacks(p, targets[p]) == "" })
+		pending = slices.DeleteFunc(pending,
+			func(p partition) bool { return removed(p) || v.whyBehind(p, targets[p]) == "" })
 		if len(pending) == 0 {
 			break
 		}
-		r.waiting, r.err = v.lacks(pending[0], targets[pending[0]]), nil
+		r.waiting, r.err = v.whyBehind(pending[0], targets[pending[0]]), nil
 		if s.sleep(backoff(n, min(second, r.cfg.interval()))); r.active() == nil {
 			return nil, nil
 		}
@@ -322,7 +329,7 @@ func (r *Rounds) awaitTargets(s *Session, v *view, targets map[partition]target)
 			syncAt = r.now.Mono + r.cfg.interval()
 			if v, source, err = r.syncTopics(s, m); err == nil && slices.ContainsFunc(pending, func(p partition) bool {
 				l, err := source.leader(p)
-				return err == nil && l.epoch != targets[p].epoch // the new leader may never reach the end
+				return err == nil && l.epoch != targets[p].epoch // a new leader may never reach the target
 			}) {
 				return nil, nil
 			}
@@ -333,23 +340,24 @@ func (r *Rounds) awaitTargets(s *Session, v *view, targets map[partition]target)
 	}
 	ends := map[partition]record.Offset{}
 	for p, t := range targets { // any order: fills a map
-		if !left(p) {
+		if !removed(p) {
 			ends[p] = t.end
 		}
 	}
 	return ends, nil
 }
 
-// copyOffsets moves an offset backwards only if the source's has done so since the previous round. Without a previous
-// round, an offset without a leader epoch counts as an earlier copy, from before a reset on the source.
+// copyOffsets commits the source's offsets locally. It lowers a local offset only if the source's offset has decreased
+// since the previous round. If there is no previous round, it lowers offsets that have no leader epoch, assuming that
+// they were copied before the group was reset on the source.
 func (r *Rounds) copyOffsets(s *Session, offsets groupOffsets) error {
 	changed := maps.Clone(offsets)
-	if r.syncs%fullRounds != 1 { // a full round also restores offsets that have expired locally
-		maps.DeleteFunc(changed, func(group string, of map[partition]committed) bool {
+	if r.syncs%roundsPerFullSync != 1 { // a full round also restores offsets that have expired locally
+		maps.DeleteFunc(changed, func(group string, of map[partition]committedOffset) bool {
 			return maps.Equal(of, r.previous[group])
 		})
 	}
-	active, err := s.copyOffsets(changed, func(group string, p partition, local committed) bool {
+	active, err := s.copyOffsets(changed, func(group string, p partition, local committedOffset) bool {
 		if before, known := r.previous[group][p]; known {
 			return offsets[group][p].offset < before.offset
 		}

@@ -9,8 +9,8 @@ import (
 
 // Saver stores the records that a rejoin removes.
 type Saver interface {
-	// Create begins the file of a partition's committed records or, with undecided, that of the records of transactions
-	// without a marker. It is called only if there is such a record.
+	// Create creates the file for a partition's committed records. If undecided is set, it creates the file for records
+	// whose transaction has no marker. It is called only if there is a record to write.
 	Create(topic string, partition int32, undecided bool) (RecordFile, error)
 }
 
@@ -22,45 +22,47 @@ type RecordFile interface {
 	Commit() error
 }
 
-// ending is the marker of a transaction.
-type ending struct {
+// txnMarker is a commit or abort marker.
+type txnMarker struct {
 	offset record.Offset
 	commit bool
 }
 
-// saving finds the records of one partition that must be saved.
-type saving struct {
-	s      *Session
-	at     partition
-	plan   *RejoinPartition
-	endsOf map[record.ProducerID][]ending // from plan.From on
-	resets []record.Offset
-	// earlier has the first offset of each transaction that was open at plan.From and is committed only here.
-	earlier map[record.ProducerID]record.Offset
+// partitionSaver finds and saves the records of one partition that a rejoin will remove.
+type partitionSaver struct {
+	s       *Session
+	at      partition
+	plan    *RejoinPartition
+	markers map[record.ProducerID][]txnMarker // the markers at or after plan.From, by producer
+	resets  []record.Offset
+	// openTxnStarts has the first offset of each transaction that was open at plan.From and is committed only in the
+	// local log.
+	openTxnStarts map[record.ProducerID]record.Offset
 }
 
-func (x *saving) read(side Side, within span, visit func(*record.Batch) bool) error {
-	return (&reader{s: x.s, side: side, p: x.at, span: within, size: scanBytes}).each(visit)
+func (x *partitionSaver) read(side Side, within span, visit func(*record.Batch) bool) error {
+	return (&reader{s: x.s, side: side, p: x.at, span: within, fetchBytes: scanBytes}).each(visit)
 }
 
-// save writes the committed records from p.From on, and the earlier records of transactions that only this log commits.
+// save saves the committed records at or after p.From. It also saves earlier records whose transaction is committed
+// only in the local log.
 func (s *Session) save(at partition, p *RejoinPartition, files Saver) error {
 	if p.Saved, p.Undecided = 0, 0; p.From >= p.End {
 		return nil
 	}
 	s.Progress("saving the records of " + at.String())
-	x := saving{s: s, at: at, plan: p, endsOf: map[record.ProducerID][]ending{},
-		earlier: map[record.ProducerID]record.Offset{}}
+	x := partitionSaver{s: s, at: at, plan: p, markers: map[record.ProducerID][]txnMarker{},
+		openTxnStarts: map[record.ProducerID]record.Offset{}}
 	err := x.read(Local, span{p.From, p.End}, func(b *record.Batch) bool {
 		if m, ok := b.Marker(); b.Resets() {
 			x.resets = append(x.resets, b.BaseOffset)
 		} else if ok {
-			x.endsOf[b.ProducerID] = append(x.endsOf[b.ProducerID], ending{b.BaseOffset, m.Commit})
+			x.markers[b.ProducerID] = append(x.markers[b.ProducerID], txnMarker{b.BaseOffset, m.Commit})
 		}
 		return true
 	})
 	if err == nil {
-		err = x.findEarlier()
+		err = x.findOpenTxnStarts()
 	}
 	if err == nil {
 		err = x.dropCommittedOnSource()
@@ -71,10 +73,12 @@ func (s *Session) save(at partition, p *RejoinPartition, files Saver) error {
 	return x.write(files)
 }
 
-// outcome returns how the transaction that a producer has open at an offset ends.
-func (x *saving) outcome(id record.ProducerID, at record.Offset) (commit, decided bool) {
-	ends := x.endsOf[id]
-	i, _ := slices.BinarySearchFunc(ends, at, func(e ending, at record.Offset) int { return cmp.Compare(e.offset, at) })
+// outcome reports whether the producer's transaction that is open at the given offset commits, and whether its outcome
+// is known.
+func (x *partitionSaver) outcome(id record.ProducerID, at record.Offset) (commit, decided bool) {
+	ends := x.markers[id]
+	i, _ := slices.BinarySearchFunc(ends, at,
+		func(e txnMarker, at record.Offset) int { return cmp.Compare(e.offset, at) })
 	j, _ := slices.BinarySearch(x.resets, at)
 	if j < len(x.resets) && (i == len(ends) || x.resets[j] < ends[i].offset) {
 		return false, true
@@ -82,17 +86,17 @@ func (x *saving) outcome(id record.ProducerID, at record.Offset) (commit, decide
 	return i < len(ends) && ends[i].commit, i < len(ends)
 }
 
-// findEarlier reads backwards until it has seen where each transaction begins whose commit marker is the first marker
-// of its producer among the diverged offsets.
-func (x *saving) findEarlier() error {
+// findOpenTxnStarts finds the transactions that begin before plan.From and commit after it. It reads the log backwards
+// until it has found the first offset of each.
+func (x *partitionSaver) findOpenTxnStarts() error {
 	unknown := map[record.ProducerID]bool{}
-	for id := range x.endsOf { // any order: fills a map
+	for id := range x.markers { // any order: fills a map
 		if commit, _ := x.outcome(id, x.plan.From); commit {
 			unknown[id] = true
 		}
 	}
 	to := x.plan.From
-	for step := record.Offset(window); len(unknown) > 0 && to > x.plan.local.Start; step *= stepGrowth {
+	for step := record.Offset(compareWindowSize); len(unknown) > 0 && to > x.plan.local.Start; step *= stepGrowth {
 		from := max(to-step, x.plan.local.Start)
 		first, ended, reset := map[record.ProducerID]record.Offset{}, map[record.ProducerID]bool{}, false
 		if err := x.read(Local, span{from, to}, func(b *record.Batch) bool {
@@ -113,7 +117,7 @@ func (x *saving) findEarlier() error {
 		}
 		for id := range unknown { // any order: producers are independent
 			if offset, open := first[id]; open {
-				x.earlier[id] = offset
+				x.openTxnStarts[id] = offset
 			}
 			if reset || ended[id] {
 				delete(unknown, id)
@@ -124,10 +128,10 @@ func (x *saving) findEarlier() error {
 	return nil
 }
 
-// dropCommittedOnSource forgets the earlier transactions that the source commits too.
-func (x *saving) dropCommittedOnSource() error {
+// dropCommittedOnSource removes the transactions that are also committed on the source from openTxnStarts.
+func (x *partitionSaver) dropCommittedOnSource() error {
 	unknown := map[record.ProducerID]bool{}
-	for id := range x.earlier { // any order: fills a map
+	for id := range x.openTxnStarts { // any order: fills a map
 		unknown[id] = true
 	}
 	if len(unknown) == 0 || x.plan.From < x.plan.source.start {
@@ -140,7 +144,7 @@ func (x *saving) dropCommittedOnSource() error {
 		}
 		if m, ok := b.Marker(); ok && unknown[b.ProducerID] {
 			if delete(unknown, b.ProducerID); m.Commit {
-				delete(x.earlier, b.ProducerID)
+				delete(x.openTxnStarts, b.ProducerID)
 			}
 		}
 		next = b.NextOffset()
@@ -148,22 +152,22 @@ func (x *saving) dropCommittedOnSource() error {
 	})
 }
 
-func (x *saving) write(files Saver) error {
+func (x *partitionSaver) write(files Saver) error {
 	p, from := x.plan, x.plan.From
-	for _, first := range x.earlier { // any order: the lowest
+	for _, first := range x.openTxnStarts { // any order: computes a minimum
 		from = min(from, first)
 	}
-	var open [2]RecordFile // of committed and of undecided records
-	var failed error
+	var open [2]RecordFile // the files for committed and for undecided records
+	var writeErr error
 	err := x.read(Local, span{max(from, p.local.Start), p.End}, func(b *record.Batch) bool {
-		commit, decided, least := true, true, p.From
+		commit, decided, lowestToSave := true, true, p.From
 		if b.Attributes&record.AttrTransactional != 0 {
 			commit, decided = x.outcome(b.ProducerID, max(b.BaseOffset, p.From))
-			if first, ok := x.earlier[b.ProducerID]; ok && b.BaseOffset >= first {
-				least = p.local.Start
+			if first, ok := x.openTxnStarts[b.ProducerID]; ok && b.BaseOffset >= first {
+				lowestToSave = p.local.Start
 			}
 		}
-		if b.Control() || decided && !commit || b.NextOffset() <= least {
+		if b.Control() || decided && !commit || b.NextOffset() <= lowestToSave {
 			return true
 		}
 		file, count := &open[0], &p.Saved
@@ -171,23 +175,23 @@ func (x *saving) write(files Saver) error {
 			file, count = &open[1], &p.Undecided
 		}
 		records := b.Records(x.s.Codec, nil)
-		for failed == nil && records.Next() {
+		for writeErr == nil && records.Next() {
 			offset := b.BaseOffset + record.Offset(records.Record.OffsetDelta)
-			if offset >= least && *file == nil {
-				*file, failed = files.Create(x.at.topic, x.at.index, !decided)
+			if offset >= lowestToSave && *file == nil {
+				*file, writeErr = files.Create(x.at.topic, x.at.index, !decided)
 			}
-			if offset >= least && failed == nil {
-				failed = (*file).Write(offset, b.Timestamp(&records.Record), &records.Record)
+			if offset >= lowestToSave && writeErr == nil {
+				writeErr = (*file).Write(offset, b.Timestamp(&records.Record), &records.Record)
 				*count++
 			}
 		}
 		if records.Err() != nil {
-			failed = undecodable(Local, x.at, b.BaseOffset, records.Err())
+			writeErr = undecodable(Local, x.at, b.BaseOffset, records.Err())
 		}
-		return failed == nil
+		return writeErr == nil
 	})
 	for _, file := range open {
-		if err = cmp.Or(err, failed); err == nil && file != nil {
+		if err = cmp.Or(err, writeErr); err == nil && file != nil {
 			err = file.Commit()
 		}
 	}

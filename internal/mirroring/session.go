@@ -16,7 +16,7 @@ import (
 type Options struct {
 	Codec          record.Codec
 	RequestTimeout int64 // default: 10 s
-	// Progress receives what a procedure is waiting for. It is optional.
+	// Progress is called with a description of what the procedure is waiting for. It is optional.
 	Progress func(text string)
 }
 
@@ -34,20 +34,20 @@ type Session struct {
 	resume func() (struct{}, bool)
 	stop   func()
 	yield  func(struct{}) bool
-	ready  func() bool // ends the current wait; may be nil
-	until  int64       // also ends it
+	ready  func() bool // the current wait ends when this returns true; may be nil
+	until  int64       // the monotonic deadline of the current wait
 
-	brokers [2][]int32 // of each side, as of its latest metadata
-	doubts  [2]int     // how often the metadata of each side was followed by an error
-	rotated [2]int
+	brokers           [2][]int32 // the broker IDs of each cluster, from its last metadata
+	staleCount        [2]int     // how often each cluster's metadata was marked as stale
+	staleCountHandled [2]int
 
-	knownGroups [2][]string // that had offsets at the latest complete reading of each side
+	knownGroups [2][]string // the groups that had offsets in the last complete listing
 }
 
-// wait returns when ready, which may be nil, returns true, and at the latest at a monotonic time.
+// wait suspends the session until ready returns true or the monotonic time until is reached. ready may be nil.
 func (s *Session) wait(ready func() bool, until int64) {
 	if s.ready, s.until = ready, until; !s.yield(struct{}{}) {
-		panic(closed{})
+		panic(machineClosed{})
 	}
 }
 
@@ -56,34 +56,35 @@ func (s *Session) sleep(d int64) { s.wait(nil, s.now.Mono+max(d, 1)) }
 // backoff returns the delay after a number of attempts.
 func backoff(attempts int, limit int64) int64 { return min(20*millisecond<<min(attempts, 10), limit) }
 
-// call is a request of a session.
+// call is one request that a session sends.
 type call struct {
 	side    Side
 	to      proto.Target
 	req     kmsg.Request
-	version int16 // the highest; 0: any
-	// refused makes the client retry until its timeout, instead of failing at the first error.
-	refused func(kmsg.Response) errcode.Code
+	version int16 // the highest version to use; 0 means any
+	// retryCode, if set, extracts an error code from the response. The client then retries until its timeout, instead
+	// of failing at the first error.
+	retryCode func(kmsg.Response) errcode.Code
 }
 
 func (c *call) operation(timeout int64) proto.Operation {
 	return proto.Operation{Request: c.req, Target: c.to, MaxVersion: cmp.Or(c.version, -1), Timeout: timeout,
-		OneTry: c.refused == nil && c.to != proto.Any(), Refused: c.refused}
+		OneTry: c.retryCode == nil && c.to != proto.Any(), Refused: c.retryCode}
 }
 
-// callsAtOnce bounds the requests that a session has in flight.
-const callsAtOnce = 64
+// maxCallsInFlight bounds the requests that a session has in flight.
+const maxCallsInFlight = 64
 
-// all sends requests concurrently, and returns their results in the same order.
-func (s *Session) all(calls []call) []Result {
+// sendAll sends requests concurrently, and returns their results in the same order.
+func (s *Session) sendAll(calls []call) []Result {
 	results, open := make([]Result, len(calls)), 0
 	for i := range calls {
-		if open == callsAtOnce {
-			s.wait(func() bool { return open < callsAtOnce }, never)
+		if open == maxCallsInFlight {
+			s.wait(func() bool { return open < maxCallsInFlight }, never)
 		}
 		open++
 		s.send(calls[i].side, calls[i].operation(s.RequestTimeout), func(r Result) {
-			r.Err = failure(calls[i].side, r.Err)
+			r.Err = classifyError(calls[i].side, r.Err)
 			results[i] = r
 			open--
 		})
@@ -94,19 +95,19 @@ func (s *Session) all(calls []call) []Result {
 	return results
 }
 
-func ask[R kmsg.Response](s *Session, c call) (R, error) {
-	r := s.all([]call{c})[0]
+func sendRequest[R kmsg.Response](s *Session, c call) (R, error) {
+	r := s.sendAll([]call{c})[0]
 	resp, _ := r.Response.(R)
 	return resp, r.Err
 }
 
-// poll repeats an attempt until it waits for nothing. It continues after temporary errors. If the timeout is not 0 and
-// expires, it returns an Unmet error that says what the last attempt was waiting for.
+// poll repeats attempt until it returns an empty waitsFor. It also retries after temporary errors. If timeout is not 0
+// and expires, poll returns an Unmet error that includes the last waitsFor.
 func (s *Session) poll(timeout int64, attempt func() (waitsFor string, err error)) error {
 	for n, start := 0, s.now.Mono; ; n++ {
 		waitsFor, err := attempt()
 		switch {
-		case err != nil && !temporary(err):
+		case err != nil && !isTemporary(err):
 			return err
 		case err != nil:
 			waitsFor = err.Error()
@@ -124,7 +125,7 @@ func (s *Session) poll(timeout int64, attempt func() (waitsFor string, err error
 // retry repeats an attempt after temporary errors, for one request timeout.
 func (s *Session) retry(attempt func() error) error {
 	for n, start := 0, s.now.Mono; ; n++ {
-		if err := attempt(); err == nil || !temporary(err) || s.now.Mono-start >= s.RequestTimeout {
+		if err := attempt(); err == nil || !isTemporary(err) || s.now.Mono-start >= s.RequestTimeout {
 			return err
 		}
 		s.sleep(backoff(n, 500*millisecond))
@@ -134,7 +135,7 @@ func (s *Session) retry(attempt func() error) error {
 // Kind classifies an Error. Its value is the exit code of the CLI.
 type Kind int
 
-// The kinds.
+// The values of Kind.
 const (
 	Failed      Kind = 1
 	Unreachable Kind = 3
@@ -147,9 +148,10 @@ const (
 // Error is an error of a procedure.
 type Error struct {
 	Kind Kind
-	Code errcode.Code // of a broker; may be None
+	Code errcode.Code // the broker's error code, or None
 	Text string
-	// cause is set only for the local cluster, so that no advice about a source's error names the wrong cluster.
+	// cause is set only for errors from the local cluster. Otherwise the CLI would add advice that refers to the wrong
+	// cluster.
 	cause error
 }
 
@@ -171,15 +173,15 @@ func codeOf(err error) errcode.Code {
 	return errcode.None
 }
 
-// temporary reports whether repeating the operation may succeed without an operator.
-func temporary(err error) bool {
+// isTemporary reports whether repeating the operation may succeed without an operator.
+func isTemporary(err error) bool {
 	var e *Error
 	return errors.As(err, &e) && (e.Kind == Unreachable || proto.Retriable(e.Code) ||
 		e.Code == errcode.FencedStateEpoch)
 }
 
-// failure classifies the error of a client, and names its side.
-func failure(side Side, err error) error {
+// classifyError converts a client error to an *Error, and prefixes errors from the source cluster with "source: ".
+func classifyError(side Side, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -206,16 +208,16 @@ func failure(side Side, err error) error {
 	return e
 }
 
-// rejected returns the error for a code in a response, or nil.
-func rejected[C ~int16](side Side, op string, at partition, code C, message string) error {
+// errorForCode returns the error for a code in a response, or nil.
+func errorForCode[C ~int16](side Side, op string, at partition, code C, message string) error {
 	if code == 0 {
 		return nil
 	}
-	return failure(side, &proto.Error{Op: op, Topic: at.topic, Partition: at.index, Code: errcode.Code(code),
+	return classifyError(side, &proto.Error{Op: op, Topic: at.topic, Partition: at.index, Code: errcode.Code(code),
 		Message: message})
 }
 
-func text(s *string) string {
+func stringOrEmpty(s *string) string {
 	if s == nil {
 		return ""
 	}

@@ -8,7 +8,7 @@ import (
 	"odradek/core/record"
 )
 
-// Status is the state of a mirror, in the form of odradek mirror status -o json.
+// Status is the state of a mirror, as printed by odradek mirror status -o json.
 type Status struct {
 	Name   string `json:"name"`
 	Source string `json:"source"`
@@ -45,7 +45,8 @@ type PartitionStatus struct {
 	OpenTransactions int32         `json:"openTransactions"`
 }
 
-// Lag returns how many of the source's offsets the topic lacks, as far as both ends are known.
+// Lag returns the number of offsets by which the topic is behind the source. It ignores partitions with unknown end
+// offsets.
 func (t *TopicStatus) Lag() (lag int64) {
 	for _, p := range t.Partitions {
 		if p.End >= 0 {
@@ -78,7 +79,7 @@ func (s *Status) State() string {
 	return "promoted"
 }
 
-// Uncopied returns how many offsets the source has beyond those that a promoted topic has copied.
+// Uncopied returns the number of offsets that were written to the source after a promoted topic's last copied offset.
 func Uncopied(t *mirror.Topic, sourceEnds []record.Offset) (n int64) {
 	for i := 0; i < len(sourceEnds) && t.State == mirror.Promoted; i++ {
 		n += int64(max(sourceEnds[i]-t.Partition(int32(i)).Seal.Copied, 0))
@@ -96,7 +97,7 @@ func (s *Status) Active() bool {
 	return !s.Closed
 }
 
-// Problems returns what needs an operator.
+// Problems returns the errors that need an operator's attention.
 func (s *Status) Problems() (problems []string) {
 	if s.Error != "" {
 		problems = append(problems, s.Error)
@@ -116,7 +117,7 @@ func timeOrNull(t record.UnixMillis) *record.UnixMillis {
 	return &t
 }
 
-func (v *view) status() *Status {
+func (v *mirrorView) status() *Status {
 	s := &Status{Name: v.Name, Source: v.Source, Paused: v.Paused, RecoveryPoint: timeOrNull(v.Point.Time),
 		Error: v.Error, Waiting: v.Waiting, Topics: []TopicStatus{}, Spec: v.Spec, Closed: v.Closed,
 		AgeMs: int64(v.now - cmp.Or(v.Point.Time, v.Created))}
@@ -126,7 +127,7 @@ func (v *view) status() *Status {
 	return s
 }
 
-func (v *view) topicStatus(t *mirror.TopicDescription) TopicStatus {
+func (v *mirrorView) topicStatus(t *mirror.TopicDescription) TopicStatus {
 	s := TopicStatus{Name: t.Name, State: t.State.String(), Reason: t.Reason, ReadOnly: t.ReadOnly(),
 		RecoveryPoint: timeOrNull(t.RecoveryPoint(&v.Mirror))}
 	for i := range int32(max(len(t.Epochs), len(t.SourceEnds))) {
@@ -140,7 +141,7 @@ func (v *view) topicStatus(t *mirror.TopicDescription) TopicStatus {
 		if t.State == mirror.Promoted {
 			p.End, p.OpenTransactions = t.Partition(i).Seal.Copied, 0
 		} else if t.State == mirror.Copying && p.SourceEnd >= 0 {
-			p.SourceEnd = max(p.SourceEnd, p.End) // brokers publish it with a short delay
+			p.SourceEnd = max(p.SourceEnd, p.End) // the reported source end offset can be slightly stale
 		}
 		s.Partitions = append(s.Partitions, p)
 	}
@@ -156,14 +157,14 @@ func (v *view) topicStatus(t *mirror.TopicDescription) TopicStatus {
 
 // Describe returns the status of one mirror, or of all for an empty name.
 func Describe(s *Session, name string) (all []*Status, err error) {
-	var views []*view
+	var views []*mirrorView
 	err = s.retry(func() error {
 		if name == "" {
 			views, err = s.describeAll("")
 			return err
 		}
 		v, err := s.describe(name)
-		views = []*view{v}
+		views = []*mirrorView{v}
 		return err
 	})
 	if err != nil {
@@ -196,18 +197,18 @@ func AwaitRecoveryPoint(s *Session, name string, timeout int64) (status *Status,
 	return status, err
 }
 
-// Report is what a Copier or Rounds knows in addition to the broker's core.
+// Report is the part of a mirror's status that only the Copier or Rounds knows.
 type Report struct {
 	Error, Waiting      string
 	SourceEnds          map[record.UUID][]record.Offset // by local topic ID
 	Lag, Bytes, Skipped int64
 }
 
-// Annotate adds a report to the response that its broker's core has built.
+// Annotate adds the report to a mirror description that the broker's core has built.
 func (r *Report) Annotate(d *mirror.Description) {
 	d.Error, d.Waiting = cmp.Or(d.Error, r.Error), cmp.Or(d.Waiting, r.Waiting)
 	for i := range d.Topics {
-		d.Topics[i].SourceEnds = highest(d.Topics[i].SourceEnds, r.SourceEnds[d.Topics[i].ID])
+		d.Topics[i].SourceEnds = maxOffsets(d.Topics[i].SourceEnds, r.SourceEnds[d.Topics[i].ID])
 	}
 }
 

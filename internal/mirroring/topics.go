@@ -9,8 +9,8 @@ import (
 	"odradek/core/mirror"
 )
 
-// copiedConfigs are the topic properties whose effective values follow the source's. A shorter local default would
-// otherwise delete records at the promotion.
+// copiedConfigs are the topic configs whose effective values are copied from the source. If only explicit values were
+// copied, a shorter local default retention would delete records after a promotion.
 var copiedConfigs = []string{"cleanup.policy", "compression.type", "delete.retention.ms", "max.compaction.lag.ms",
 	"max.message.bytes", "message.timestamp.after.max.ms", "message.timestamp.before.max.ms", "message.timestamp.type",
 	"min.compaction.lag.ms", "retention.bytes", "retention.ms"}
@@ -18,7 +18,7 @@ var copiedConfigs = []string{"cleanup.policy", "compression.type", "delete.reten
 // configsFor returns the configs of a mirrored topic.
 func configsFor(spec *mirror.Spec, source map[string]string) (configs []mirror.Config) {
 	values := map[string]string{}
-	if both, ok := source["message.timestamp.difference.max.ms"]; ok { // the only limit before Kafka 3.6
+	if both, ok := source["message.timestamp.difference.max.ms"]; ok { // the only timestamp limit before Kafka 3.6
 		values["message.timestamp.after.max.ms"], values["message.timestamp.before.max.ms"] = both, both
 	}
 	for _, name := range copiedConfigs {
@@ -35,8 +35,9 @@ func configsFor(spec *mirror.Spec, source map[string]string) (configs []mirror.C
 	return configs
 }
 
-// tombstonesOverride returns the mirror's delete.retention.ms if it has one, and otherwise the topic's. A stopped topic
-// gets an override only some rounds after it is resumed, and the copier would stop it again before that.
+// tombstonesOverride returns the mirror's override of delete.retention.ms, or topicMs if there is none. The copier
+// cannot rely on the topic config, because a resumed topic receives the override only several rounds later, and would
+// be stopped again in the meantime.
 func tombstonesOverride(spec *mirror.Spec, topicMs int64) int64 {
 	for _, c := range spec.Configs {
 		if c.Name == "delete.retention.ms" {
@@ -48,8 +49,8 @@ func tombstonesOverride(spec *mirror.Spec, topicMs int64) int64 {
 	return topicMs
 }
 
-// newTopics returns the source's topics that the mirror should have, and does not.
-func (v *view) newTopics(source *cluster) (names []string) {
+// newTopics returns the source topics that match the mirror's patterns but are not mirrored yet.
+func (v *mirrorView) newTopics(source *cluster) (names []string) {
 	for _, name := range sortedKeys(source.topics) {
 		if !v.Closed && v.Spec.Selects(name) && v.topic(name) == nil {
 			names = append(names, name)
@@ -58,31 +59,32 @@ func (v *view) newTopics(source *cluster) (names []string) {
 	return names
 }
 
-// syncTopics creates new topics and partitions and, with all, updates the configs of all copying topics. It reports
-// whether it has asked for a change. img is optional, and saves requests that would change nothing.
-func (s *Session) syncTopics(v *view, source *cluster, all bool, img *image.Image) (changed bool, first error) {
+// syncTopics creates new topics and partitions. If all is set, it also updates the configs of all topics that are being
+// copied. It reports whether it requested any change. If img is not nil, it is used to skip requests that would change
+// nothing.
+func (s *Session) syncTopics(v *mirrorView, source *cluster, all bool, img *image.Image) (changed bool, first error) {
 	names := slices.DeleteFunc(v.newTopics(source), func(name string) bool { return otherMirror(img, v, name) != "" })
 	var unselected []mirror.TopicChange
-	for _, t := range v.chosen(nil) {
-		switch theirs := source.topics[t.Name]; {
-		case t.State == mirror.Conflict && (theirs == nil || !v.Spec.Selects(t.Name)):
+	for _, t := range v.selectTopics(nil) {
+		switch sourceTopic := source.topics[t.Name]; {
+		case t.State == mirror.Conflict && (sourceTopic == nil || !v.Spec.Selects(t.Name)):
 			unselected = append(unselected, changeOf(t))
-		case t.State != mirror.Copying || theirs == nil || theirs.replaces(t.SourceID):
-		case all || len(theirs.leaders) > len(t.Epochs):
+		case t.State != mirror.Copying || sourceTopic == nil || sourceTopic.isRecreated(t.SourceID):
+		case all || len(sourceTopic.leaders) > len(t.Epochs):
 			names = append(names, t.Name)
 		}
 	}
 	configs, first := s.topicConfigs(Source, names)
 	var changes []mirror.TopicChange
 	for _, name := range names {
-		theirs, t := source.topics[name], v.topic(name)
-		change := mirror.TopicChange{Name: name, SourceID: theirs.id, Partitions: int32(len(theirs.leaders)),
-			Replicas: theirs.replicas, Configs: configsFor(&v.Spec, configs[name])}
+		sourceTopic, t := source.topics[name], v.topic(name)
+		change := mirror.TopicChange{Name: name, SourceID: sourceTopic.id, Partitions: int32(len(sourceTopic.leaders)),
+			Replicas: sourceTopic.replicas, Configs: configsFor(&v.Spec, configs[name])}
 		if t != nil {
 			change.Generation = t.Generation
 		}
-		if configs[name] != nil && (t == nil || img == nil || len(theirs.leaders) > len(t.Epochs) ||
-			t.SourceID.IsZero() && !theirs.id.IsZero() || lacksConfigs(img, &change)) {
+		if configs[name] != nil && (t == nil || img == nil || len(sourceTopic.leaders) > len(t.Epochs) ||
+			t.SourceID.IsZero() && !sourceTopic.id.IsZero() || lacksConfigs(img, &change)) {
 			changes = append(changes, change)
 		}
 	}
@@ -102,7 +104,7 @@ func lacksConfigs(img *image.Image, change *mirror.TopicChange) bool {
 }
 
 // otherMirror returns the name of another mirror that has a topic, or "". img may be nil.
-func otherMirror(img *image.Image, v *view, topic string) string {
+func otherMirror(img *image.Image, v *mirrorView, topic string) string {
 	if img == nil {
 		return ""
 	}

@@ -21,7 +21,7 @@ type Comparison struct {
 	FirstDifference *record.Offset `json:"firstDifference"`
 }
 
-// Verify compares every record of the matching topics that both clusters have. It needs no mirror.
+// Verify compares every record of the matching topics that exist in both clusters. It works without a mirror.
 func Verify(s *Session, patterns []string) (all []Comparison, err error) {
 	var clusters [2]*cluster
 	for side := range clusters {
@@ -45,7 +45,7 @@ func Verify(s *Session, patterns []string) (all []Comparison, err error) {
 		s.Progress("comparing " + name)
 		compared, err := s.verifyTopic(name)
 		for attempt := 0; codeOf(err) == errcode.OffsetOutOfRange && attempt < 3; attempt++ {
-			compared, err = s.verifyTopic(name) // retention has moved a log start
+			compared, err = s.verifyTopic(name) // retry, because retention advanced a log start offset
 		}
 		if all = append(all, compared...); err != nil {
 			return all, err
@@ -99,7 +99,7 @@ func (s *Session) verifyPartition(c *Comparison, logs [2]span, retention [2]int6
 	var readers [2]*reader
 	for side := range Side(2) {
 		readers[side] = &reader{s: s, side: side, p: partition{c.Topic, c.Partition}, span: span{c.From, c.To},
-			size: scanBytes}
+			fetchBytes: scanBytes}
 		if compacted && c.From < c.To { // a later record may supersede a missing one
 			readers[side].end = logs[side].end
 		}
@@ -109,19 +109,20 @@ func (s *Session) verifyPartition(c *Comparison, logs [2]span, retention [2]int6
 			c.FirstDifference = &offset
 		}
 	}
-	k := compaction{now: s.now.Wall, latest: map[uint64]record.Offset{}, missing: map[uint64][]record.Offset{},
-		open: map[record.ProducerID][]keyed{}, differs: differs}
-	err := merge(readers[Local], readers[Source], func(ours, theirs *digest) bool {
-		d, lacking := cmp.Or(ours, theirs), Source
-		if ours == nil {
+	k := compactionChecker{now: s.now.Wall, latest: map[uint64]record.Offset{}, missing: map[uint64][]record.Offset{},
+		open: map[record.ProducerID][]keyedRecord{}, differs: differs}
+	err := mergeLogs(readers[Local], readers[Source], func(localRecord, sourceRecord *digest) bool {
+		d, lacking := cmp.Or(localRecord, sourceRecord), Source
+		if localRecord == nil {
 			lacking = Local
 		}
-		missing := (ours == nil || theirs == nil) && d.offset < c.To
-		if missing && retention[lacking] < 0 || ours != nil && theirs != nil && ours.sum != theirs.sum {
+		missing := (localRecord == nil || sourceRecord == nil) && d.offset < c.To
+		if missing && retention[lacking] < 0 ||
+			localRecord != nil && sourceRecord != nil && localRecord.sum != sourceRecord.sum {
 			differs(d.offset)
 		}
 		if compacted {
-			k.take(d, missing, retention[lacking])
+			k.addRecord(d, missing, retention[lacking])
 		}
 		return compacted || c.FirstDifference == nil
 	})
@@ -129,25 +130,26 @@ func (s *Session) verifyPartition(c *Comparison, logs [2]span, retention [2]int6
 	return err
 }
 
-// compaction decides whether compaction explains the records that only one side has.
-type compaction struct {
+// compactionChecker determines whether log compaction explains the records that exist in only one of the logs.
+type compactionChecker struct {
 	now     record.UnixMillis
 	latest  map[uint64]record.Offset   // the last committed record of each key
 	missing map[uint64][]record.Offset // the missing records of each key that nothing has superseded yet
-	open    map[record.ProducerID][]keyed
+	open    map[record.ProducerID][]keyedRecord
 	differs func(record.Offset)
 }
 
-// keyed is a record with a key. suspect is set if one side lacks it, and it is not an expired tombstone.
-type keyed struct {
+// keyedRecord is a record with a key. suspect is set if the record is missing from one log and is not an expired
+// tombstone.
+type keyedRecord struct {
 	key     uint64
 	offset  record.Offset
 	suspect bool
 }
 
-func (k *compaction) take(d *digest, missing bool, retentionMs int64) {
+func (k *compactionChecker) addRecord(d *digest, missing bool, retentionMs int64) {
 	expired := int64(k.now-d.time) >= retentionMs
-	r := keyed{d.key, d.offset, missing && !(d.tombstone && expired)}
+	r := keyedRecord{d.key, d.offset, missing && !(d.tombstone && expired)}
 	switch {
 	case d.marker:
 		if missing && (!expired || d.resets) {
@@ -159,7 +161,7 @@ func (k *compaction) take(d *digest, missing bool, retentionMs int64) {
 			}
 		}
 		delete(k.open, d.producer)
-	case d.keyless: // Kafka's cleaner drops these
+	case d.keyless: // Kafka's log cleaner drops records without a key
 	case d.producer != record.NoProducer:
 		k.open[d.producer] = append(k.open[d.producer], r)
 	default:
@@ -167,7 +169,7 @@ func (k *compaction) take(d *digest, missing bool, retentionMs int64) {
 	}
 }
 
-func (k *compaction) commit(r keyed) {
+func (k *compactionChecker) commit(r keyedRecord) {
 	latest := max(k.latest[r.key], r.offset)
 	missing := k.missing[r.key]
 	if r.suspect {
@@ -181,13 +183,13 @@ func (k *compaction) commit(r keyed) {
 	}
 }
 
-func (k *compaction) finish() {
+func (k *compactionChecker) finish() {
 	for _, offsets := range k.missing { // any order: the lowest offset counts
 		k.differs(slices.Min(offsets))
 	}
 	for _, records := range k.open { // any order: the lowest offset counts
 		for _, r := range records {
-			if r.suspect { // compaction never reaches an open transaction
+			if r.suspect { // compaction never removes records of an open transaction
 				k.differs(r.offset)
 			}
 		}

@@ -11,15 +11,15 @@ import (
 	"odradek/core/record"
 )
 
-// view is a mirror as the brokers of the local cluster describe it together.
-type view struct {
-	mirror.Description // from the broker with the latest metadata; the errors and source ends are those of all brokers
+// mirrorView is the state of a mirror, merged from the responses of all local brokers.
+type mirrorView struct {
+	mirror.Description // from the broker with the newest metadata, plus all brokers' errors and source offsets
 	newest, oldest     record.Offset
-	now                record.UnixMillis // of the broker with the lowest ID, which runs the rounds
+	now                record.UnixMillis // the time on the broker with the lowest ID, which runs the rounds
 	logs               map[partition]mirror.Log
 }
 
-func (v *view) topic(name string) *mirror.TopicDescription {
+func (v *mirrorView) topic(name string) *mirror.TopicDescription {
 	i, ok := slices.BinarySearchFunc(v.Topics, name, func(t mirror.TopicDescription, name string) int {
 		return strings.Compare(t.Name, name)
 	})
@@ -29,8 +29,8 @@ func (v *view) topic(name string) *mirror.TopicDescription {
 	return &v.Topics[i]
 }
 
-// chosen returns the topics that patterns select, or all topics if there are no patterns.
-func (v *view) chosen(patterns []string) (topics []*mirror.TopicDescription) {
+// selectTopics returns the topics that patterns select, or all topics if there are no patterns.
+func (v *mirrorView) selectTopics(patterns []string) (topics []*mirror.TopicDescription) {
 	for i := range v.Topics {
 		if len(patterns) == 0 || mirror.MatchesTopic(patterns, v.Topics[i].Name) {
 			topics = append(topics, &v.Topics[i])
@@ -40,9 +40,9 @@ func (v *view) chosen(patterns []string) (topics []*mirror.TopicDescription) {
 }
 
 // requireMatches rejects a pattern that selects no topic, which is probably a typing mistake.
-func (v *view) requireMatches(patterns []string) error {
+func (v *mirrorView) requireMatches(patterns []string) error {
 	for _, p := range patterns {
-		if len(v.chosen([]string{p})) == 0 {
+		if len(v.selectTopics([]string{p})) == 0 {
 			return errorf(NotFound, "the mirror %s has no topic that matches %s", v.Name, p)
 		}
 	}
@@ -60,32 +60,32 @@ func (s *Session) askBrokers(req mirror.DescribeRequest) (responses []*mirror.De
 		own := req
 		calls = append(calls, call{to: proto.Broker(broker), req: &own})
 	}
-	for _, r := range s.all(calls) {
+	for _, r := range s.sendAll(calls) {
 		resp, _ := r.Response.(*mirror.DescribeResponse)
 		if r.Err == nil {
-			r.Err = rejected(Local, "DescribeMirrors", noPartition, resp.ErrorCode, resp.Message)
+			r.Err = errorForCode(Local, "DescribeMirrors", noPartition, resp.ErrorCode, resp.Message)
 		}
 		if first = cmp.Or(first, r.Err); r.Err == nil {
 			responses = append(responses, resp)
 		}
 	}
 	if first != nil {
-		s.doubt(Local)
+		s.markMetadataStale(Local)
 	}
 	return responses, first
 }
 
 // describeAll describes one mirror, or all for an empty name. It tolerates brokers that do not respond.
-func (s *Session) describeAll(name string) ([]*view, error) {
+func (s *Session) describeAll(name string) ([]*mirrorView, error) {
 	responses, err := s.askBrokers(mirror.DescribeRequest{Name: name})
 	if len(responses) == 0 {
 		return nil, err
 	}
 	byOffset := func(a, b *mirror.DescribeResponse) int { return cmp.Compare(a.Offset, b.Offset) }
 	newest := slices.MaxFunc(responses, byOffset)
-	var views []*view
+	var views []*mirrorView
 	for _, d := range newest.Mirrors {
-		v := &view{Description: d, newest: newest.Offset, oldest: slices.MinFunc(responses, byOffset).Offset,
+		v := &mirrorView{Description: d, newest: newest.Offset, oldest: slices.MinFunc(responses, byOffset).Offset,
 			now: responses[0].Now, logs: map[partition]mirror.Log{}}
 		v.Error, v.Waiting = "", ""
 		for _, resp := range responses {
@@ -97,30 +97,31 @@ func (s *Session) describeAll(name string) ([]*view, error) {
 		}
 		views = append(views, v)
 	}
-	slices.SortFunc(views, func(a, b *view) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(views, func(a, b *mirrorView) int { return strings.Compare(a.Name, b.Name) })
 	return views, nil
 }
 
-// merge takes a log only from the current leader, and only if that knows the topic's current state.
-func (v *view) merge(d *mirror.Description) {
+// merge adds one broker's description to the view. It accepts the offsets of a partition only from the current leader,
+// and only if that broker has the topic's current generation.
+func (v *mirrorView) merge(d *mirror.Description) {
 	v.Error, v.Waiting = cmp.Or(v.Error, d.Error), cmp.Or(v.Waiting, d.Waiting)
 	for i := range d.Topics {
-		theirs := &d.Topics[i]
-		t := v.topic(theirs.Name)
-		if t == nil || t.ID != theirs.ID || t.Generation != theirs.Generation {
+		reported := &d.Topics[i]
+		t := v.topic(reported.Name)
+		if t == nil || t.ID != reported.ID || t.Generation != reported.Generation {
 			continue
 		}
-		for _, log := range theirs.Logs {
+		for _, log := range reported.Logs {
 			if p := int(log.Partition); p >= 0 && p < len(t.Epochs) && log.LeaderEpoch == t.Epochs[p] {
 				v.logs[partition{t.Name, log.Partition}] = log
 			}
 		}
-		t.SourceEnds = highest(t.SourceEnds, theirs.SourceEnds)
+		t.SourceEnds = maxOffsets(t.SourceEnds, reported.SourceEnds)
 	}
 }
 
-// highest returns the larger offset of each partition.
-func highest(a, b []record.Offset) []record.Offset {
+// maxOffsets returns the larger offset of each partition.
+func maxOffsets(a, b []record.Offset) []record.Offset {
 	if len(a) < len(b) {
 		a, b = b, a
 	}
@@ -131,7 +132,7 @@ func highest(a, b []record.Offset) []record.Offset {
 	return a
 }
 
-func (s *Session) describe(name string) (*view, error) {
+func (s *Session) describe(name string) (*mirrorView, error) {
 	views, err := s.describeAll(name)
 	if err == nil && len(views) == 0 {
 		err = errorf(NotFound, "the mirror %s does not exist: odradek mirror status lists the mirrors", name)
@@ -143,17 +144,17 @@ func (s *Session) describe(name string) (*view, error) {
 }
 
 func (s *Session) alter(req *mirror.AlterRequest) error {
-	resp, err := ask[*mirror.AlterResponse](s, call{to: proto.Any(), req: req})
+	resp, err := sendRequest[*mirror.AlterResponse](s, call{to: proto.Any(), req: req})
 	if err != nil {
 		return err
 	}
 	if resp.ErrorCode == errcode.RequestTimedOut {
-		s.doubt(Local)
+		s.markMetadataStale(Local)
 	}
-	return rejected(Local, "AlterMirror", noPartition, resp.ErrorCode, resp.Message)
+	return errorForCode(Local, "AlterMirror", noPartition, resp.ErrorCode, resp.Message)
 }
 
-// alterTopics sends changes in as many requests as their weight needs, and at least one. It returns the first error.
+// alterTopics sends the changes in one or more requests, each limited to mirror.MaxWeight. It returns the first error.
 func (s *Session) alterTopics(m *mirror.Mirror, req mirror.AlterRequest, changes []mirror.TopicChange) (first error) {
 	req.Name, req.Generation = m.Name, m.Generation
 	for again := true; again; again = len(changes) > 0 {
@@ -168,7 +169,7 @@ func (s *Session) alterTopics(m *mirror.Mirror, req mirror.AlterRequest, changes
 	return first
 }
 
-// changeOf returns the change of a topic that applies only to its current state.
+// changeOf returns a TopicChange that the controller applies only if the topic's generation is unchanged.
 func changeOf(t *mirror.TopicDescription) mirror.TopicChange {
 	return mirror.TopicChange{Name: t.Name, Generation: t.Generation, Partitions: int32(len(t.Epochs))}
 }

@@ -31,7 +31,7 @@ func (r *release) kitVersion() string {
 }
 
 // writeKits writes a directory per platform with the packages for pip and npm, and a Maven repository.
-func (r *release) writeKits(out folder, chosen []platform, classes string) error {
+func (r *release) writeKits(out outputDir, chosen []platform, classes string) error {
 	v := r.kitVersion()
 	for _, p := range chosen {
 		binary, err := r.compile(p)
@@ -146,7 +146,7 @@ func (r *release) npmBinary(p platform, binary []byte) ([]byte, error) {
 
 // deploy writes a file of an artifact to its path in the Maven repository, together with the checksum that Maven
 // requests.
-func (r *release) deploy(out folder, artifact, extension string, make func() ([]byte, error)) error {
+func (r *release) deploy(out outputDir, artifact, extension string, make func() ([]byte, error)) error {
 	name := fmt.Sprintf("maven/odradek/%s/%s/%[1]s-%[2]s%s", artifact, r.kitVersion(), extension)
 	content, err := make()
 	if err := out.put(name, func() ([]byte, error) { return content, err }); err != nil {

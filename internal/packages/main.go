@@ -64,16 +64,16 @@ func run() error {
 		return err
 	}
 	if *kits {
-		return r.writeKits(folder(flag.Arg(0)), chosen, *classes)
+		return r.writeKits(outputDir(flag.Arg(0)), chosen, *classes)
 	}
-	return r.writePackages(folder(flag.Arg(0)), chosen)
+	return r.writePackages(outputDir(flag.Arg(0)), chosen)
 }
 
-// folder is the output directory.
-type folder string
+// outputDir is the directory to which the packages are written.
+type outputDir string
 
 // put writes the file that make returns, and prints its path.
-func (f folder) put(name string, make func() ([]byte, error)) error {
+func (f outputDir) put(name string, make func() ([]byte, error)) error {
 	content, err := make()
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
@@ -89,7 +89,7 @@ func (f folder) put(name string, make func() ([]byte, error)) error {
 	return nil
 }
 
-func (r *release) writePackages(out folder, chosen []platform) error {
+func (r *release) writePackages(out outputDir, chosen []platform) error {
 	linux, err := choose("linux-" + r.arch)
 	if err != nil {
 		return fmt.Errorf("invalid -arch %s; expected amd64 or arm64", r.arch)

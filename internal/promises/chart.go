@@ -15,20 +15,20 @@ import (
 
 const (
 	chartDir = "internal/packages/files/chart"
-	// valuesDir has a file for each release. Each line has values with which that release's chart ran a cluster.
+	// valuesDir has a file for each release. Each line is a set of Helm values that worked with that release's chart.
 	valuesDir = "internal/promises/values"
 )
 
 var (
-	brokerVariable = regexp.MustCompile(`\{name: (KAFKA_[^,]+), value: (".*")\}`)
-	deletesData    = regexp.MustCompile(`RETENTION|CLEANUP_POLICY`)
-	kindAndName    = regexp.MustCompile(`(?m)^kind: (\w+)\nmetadata:\s+\{?name: "?([^",}\n]+)`)
-	ofOperator     = regexp.MustCompile(`operator\.odradek|-operator|_OPERATOR|resource-policy|OnDelete`)
+	brokerVariable       = regexp.MustCompile(`\{name: (KAFKA_[^,]+), value: (".*")\}`)
+	dataDeletingProperty = regexp.MustCompile(`RETENTION|CLEANUP_POLICY`)
+	kindAndName          = regexp.MustCompile(`(?m)^kind: (\w+)\nmetadata:\s+\{?name: "?([^",}\n]+)`)
+	operatorPattern      = regexp.MustCompile(`operator\.odradek|-operator|_OPERATOR|resource-policy|OnDelete`)
 )
 
 // checkChart renders the stored values of a release with its chart and with the current one. The current chart must
-// accept them and pass the same properties to the nodes, and an upgrade must add no property that deletes data. It must
-// also render the same resources, without a trace of the operator.
+// accept them and pass the same properties to the nodes, and an upgrade must not add a property that deletes data. The
+// current chart must also render the same resources, and nothing that belongs to the operator.
 func checkChart(ctx context.Context, r *run) error {
 	if !r.released.has(chartDir) {
 		return nil
@@ -68,7 +68,7 @@ func checkChart(ctx context.Context, r *run) error {
 			}
 		}
 		for name, value := range upgraded {
-			if deletesData.MatchString(name) && before[name] == "" {
+			if dataDeletingProperty.MatchString(name) && before[name] == "" {
 				r.broken("chart", "with the values %s, an upgrade sets %s to %s", values, name, value)
 			}
 		}
@@ -87,8 +87,9 @@ func resourcesOf(manifests string) map[string][]string {
 	return resources
 }
 
-// compareResources lists what the current manifests have lost. It compares the lines too if byLine is set, because only
-// the first chart has had another layout. New lines are allowed, unless they belong to the operator.
+// compareResources lists the released resources that are missing from the current manifests. If byLine is set, it also
+// lists missing lines. That is not possible for the first chart, which had a different layout. New lines are allowed,
+// unless they belong to the operator.
 func compareResources(released, current string, byLine bool) (problems []string) {
 	before, after := resourcesOf(released), resourcesOf(current)
 	if before["StatefulSet shop"] == nil {
@@ -104,7 +105,7 @@ func compareResources(released, current string, byLine bool) (problems []string)
 			problems = append(problems, "the "+name+" lacks "+strings.TrimSpace(before[name][lost]))
 		}
 	}
-	if trace := ofOperator.FindString(current); trace != "" {
+	if trace := operatorPattern.FindString(current); trace != "" {
 		problems = append(problems, "the manifests contain "+trace+" although the operator is disabled")
 	}
 	return problems

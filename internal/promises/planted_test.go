@@ -10,7 +10,8 @@ import (
 	"odradek/internal/checks/table"
 )
 
-// scripts/promises -planted takes many minutes to reach a change that no longer applies.
+// TestPlantedChangesApply checks that each mutation of scripts/promises -planted still applies to the source. The
+// script itself would take many minutes to find that out.
 func TestPlantedChangesApply(t *testing.T) {
 	for _, p := range plants {
 		for _, e := range p.edits {

@@ -13,14 +13,14 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// storeCheck is one object store on its way from a release to the current build and back.
+// storeCheck tests that an earlier release and the current build can both use the same object store.
 type storeCheck struct {
-	nodes    testcluster.Cluster
-	settings []string
-	from     []string            // the flags that name the backup
-	points   []string            // the numbers of the points so far
-	records  map[string][]string // for each point, the records of storeTopics
-	copies   int
+	nodes         testcluster.Cluster
+	settings      []string
+	backupFlags   []string            // the flags that name the backup
+	restorePoints []string            // the IDs of the restore points created so far
+	records       map[string][]string // the expected records of storeTopics for each restore point
+	copies        int
 }
 
 // storeTopics are a tiered topic, and two that are only backed up.
@@ -30,11 +30,11 @@ var storeTopics = map[string][]string{
 	"compacted": {"-c", "cleanup.policy=compact"},
 }
 
-// checkStore has the release write objects and restore points, and the current build read, verify and restore them. The
-// release must then also restore what the current build has added.
+// checkStore lets the earlier release write objects and restore points, and checks that the current build can read,
+// verify and restore them. The earlier release must then restore what the current build has added.
 func checkStore(ctx context.Context, r *run) error {
 	if _, err := os.Stat(filepath.Join(r.released.dir, "disk/object")); errors.Is(err, os.ErrNotExist) {
-		return nil // it has only format version 1
+		return nil // this release has no object store support
 	}
 	n, err := single(filepath.Join(r.work, "store-1"), 1)
 	if err != nil {
@@ -42,7 +42,7 @@ func checkStore(ctx context.Context, r *run) error {
 	}
 	store, keys := filepath.Join(filepath.Dir(n.File), "store"), filepath.Join(filepath.Dir(n.File), "keys")
 	s := &storeCheck{nodes: testcluster.Cluster{n}, records: map[string][]string{},
-		from: []string{"--from", "file://" + store, "--key-file", keys},
+		backupFlags: []string{"--from", "file://" + store, "--key-file", keys},
 		settings: []string{"tier.url=file://" + store, "remote.log.storage.system.enable=true", "backup.enable=true",
 			"backup.interval.ms=3600000", "remote.log.manager.task.interval.ms=100", "tier.segment.bytes=65536",
 			"tier.encryption.key.file=" + keys}}
@@ -52,22 +52,23 @@ func checkStore(ctx context.Context, r *run) error {
 	if err := errors.Join(errOld, errNew, errKeys); err != nil {
 		return err
 	}
-	if err := s.with(ctx, old, s.create, s.write, s.write); err != nil {
+	if err := s.runSteps(ctx, old, s.create, s.writeAndBackUp, s.writeAndBackUp); err != nil {
 		return fmt.Errorf("previous release: %w", err)
 	}
 	verify := func(ctx context.Context) error {
 		_, err := s.nodes.Command(ctx, "", "tier", "verify", "--read-data")
 		return err
 	}
-	if err := s.with(ctx, current, s.compare, verify, s.write, s.write, s.compare); err != nil {
+	if err := s.runSteps(ctx, current, s.verifyTopicsAndRestores, verify, s.writeAndBackUp, s.writeAndBackUp,
+		s.verifyTopicsAndRestores); err != nil {
 		r.broken("store", "the current build cannot use the objects of the previous release: %v", err)
-	} else if err := s.with(ctx, old, s.compare); err != nil {
+	} else if err := s.runSteps(ctx, old, s.verifyTopicsAndRestores); err != nil {
 		r.broken("store", "the previous release cannot use the objects of the current build: %v", err)
 	}
 	return nil
 }
 
-func (s *storeCheck) with(ctx context.Context, program string, steps ...func(context.Context) error) error {
+func (s *storeCheck) runSteps(ctx context.Context, program string, steps ...func(context.Context) error) error {
 	s.nodes[0].Binary = program
 	return s.nodes.RunWith(ctx, s.settings, func() error {
 		for _, step := range steps {
@@ -89,12 +90,13 @@ func (s *storeCheck) create(ctx context.Context) error {
 	return nil
 }
 
-// write closes some segments, and then takes two points, so that the second continues the packs of the first.
-func (s *storeCheck) write(ctx context.Context) error {
+// writeAndBackUp produces enough records to close some segments, and creates two restore points. The second is
+// incremental, and reuses the objects of the first.
+func (s *storeCheck) writeAndBackUp(ctx context.Context) error {
 	for _, count := range []int{150, 5} {
 		var lines string
 		for i := range count {
-			lines += fmt.Sprintf("%d-%d:%01000d\n", len(s.points), i, i)
+			lines += fmt.Sprintf("%d-%d:%01000d\n", len(s.restorePoints), i, i)
 		}
 		for topic := range storeTopics {
 			if _, err := s.nodes.Command(ctx, lines, "produce", topic, "-k", ":", "-z", "none"); err != nil {
@@ -109,7 +111,7 @@ func (s *storeCheck) write(ctx context.Context) error {
 		if s.records[point], err = s.read(ctx, ""); err != nil {
 			return err
 		}
-		s.points = append(s.points, point)
+		s.restorePoints = append(s.restorePoints, point)
 	}
 	return nil
 }
@@ -127,15 +129,16 @@ func (s *storeCheck) read(ctx context.Context, suffix string) (records []string,
 	return records, nil
 }
 
-// compare reads the topics, and restores each point.
-func (s *storeCheck) compare(ctx context.Context) error {
+// verifyTopicsAndRestores checks the records of the topics, and then restores and checks each restore point.
+func (s *storeCheck) verifyTopicsAndRestores(ctx context.Context) error {
 	got, err := s.read(ctx, "")
-	if want := s.records[s.points[len(s.points)-1]]; err != nil || len(got) == 0 || !slices.Equal(got, want) {
+	if want := s.records[s.restorePoints[len(s.restorePoints)-1]]; err != nil || len(got) == 0 ||
+		!slices.Equal(got, want) {
 		return fmt.Errorf("the topics have %d records, and had %d: %v", len(got), len(want), err)
 	}
-	for _, point := range s.points {
+	for _, point := range s.restorePoints {
 		s.copies++
-		suffix, args := fmt.Sprint("-", s.copies), append([]string{"restore", "--point", point}, s.from...)
+		suffix, args := fmt.Sprint("-", s.copies), append([]string{"restore", "--point", point}, s.backupFlags...)
 		for topic := range storeTopics {
 			args = append(args, "--topic", topic+"="+topic+suffix)
 		}

@@ -12,11 +12,12 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// checkTier takes directories of format 1 to format 2, which has used tiered storage and backup, and back.
+// checkTier enables tiered storage and backup, which upgrades the data directories from format 1 to format 2. It then
+// disables both, and checks that the earlier release can open the directories again.
 func checkTier(ctx context.Context, r *run) error {
 	n, err := single(filepath.Join(r.work, "tier-1"), 1)
 	if err == nil {
-		err = tierAndBack(ctx, r, "tiered storage, one node", n)
+		err = checkTierRollback(ctx, r, "tiered storage, one node", n)
 	}
 	if err != nil || !r.whole {
 		return err
@@ -25,10 +26,10 @@ func checkTier(ctx context.Context, r *run) error {
 	if err != nil {
 		return err
 	}
-	return tierAndBack(ctx, r, "tiered storage, three nodes", nodes...)
+	return checkTierRollback(ctx, r, "tiered storage, three nodes", nodes...)
 }
 
-func tierAndBack(ctx context.Context, r *run, name string, nodes ...*node) error {
+func checkTierRollback(ctx context.Context, r *run, name string, nodes ...*node) error {
 	u := &upgrade{run: r, of: &directory{name: name}, nodes: nodes, where: bootstrap(nodes)}
 	defer testcluster.Cluster(nodes).Kill()
 	var errOld, errNew, errWitness error
@@ -50,7 +51,7 @@ func tierAndBack(ctx context.Context, r *run, name string, nodes ...*node) error
 	if err != nil {
 		return err
 	}
-	u.returnToRelease(ctx, "with a tier.url that was never used", first)
+	u.checkRollback(ctx, "with a tier.url that was never used", first)
 	for _, n := range nodes {
 		n.Binary = u.new
 	}
@@ -58,8 +59,9 @@ func tierAndBack(ctx context.Context, r *run, name string, nodes ...*node) error
 		u.broken("tier", "%s: %v", name, err)
 		return nil
 	}
-	// Nothing else may run between disabling the feature and starting the release.
-	last := u.returnToRelease(ctx, "after disabling tiered storage and backup", first)
+	// Start the earlier release directly after disabling the feature. Another start of the current build could hide a
+	// problem.
+	last := u.checkRollback(ctx, "after disabling tiered storage and backup", first)
 	if now, err := u.readWith(ctx, u.new); err != nil || last != nil && !slices.Equal(recordsOf(now), last) {
 		u.broken("tier", "%s: the previous release and the current build do not have the same records: %v", name, err)
 	}
@@ -78,9 +80,9 @@ func (u *upgrade) readWith(ctx context.Context, program string, settings ...stri
 	return lines, errors.Join(err, endAll(syscall.SIGTERM, u.nodes...))
 }
 
-// returnToRelease expects the release to open the directories and to have the records of before. It returns all
-// records.
-func (u *upgrade) returnToRelease(ctx context.Context, when string, before []string) []string {
+// checkRollback checks that the earlier release can open the directories and has all records in before. It returns the
+// records that the release has.
+func (u *upgrade) checkRollback(ctx context.Context, when string, before []string) []string {
 	after, err := u.readWith(ctx, u.old)
 	if err != nil {
 		u.broken("tier", "%s: the previous release cannot open the directories %s: %v", u.of.name, when, err)

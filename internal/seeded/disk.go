@@ -17,32 +17,32 @@ import (
 // Fault is a failure of a disk.
 type Fault string
 
-// The faults that Disk.Arm takes.
+// The faults that you can pass to Disk.Arm.
 const (
 	FailedCall Fault = "failed call" // any call that changes the disk fails once
 	FailedSync Fault = "failed sync" // a sync fails once, and its data never reaches the disk
-	ShortWrite Fault = "short write" // a write fails once, after a part of its bytes
+	ShortWrite Fault = "short write" // a write fails once, after writing some of its bytes
 	NoSpace    Fault = "ENOSPC"      // files cannot grow any more
 )
 
 // Faults lists all disk faults.
 var Faults = []Fault{FailedCall, FailedSync, ShortWrite, NoSpace}
 
-// Disk is a memory.Disk for concurrent use. It delays every call, injects faults, and fails the
-// seed if a file is used after Close.
+// Disk wraps a memory.Disk for concurrent use. It delays every call, injects faults, and fails the run if a file is
+// used after Close.
 type Disk struct {
 	run      *Run
 	name     string
 	slow     memory.OpKind // calls of this kind take ten times as long
 	syncsAll bool
 
-	mu     sync.Mutex
-	memory *memory.Disk
-	open   map[any]string // files and mappings, with their paths
-	armed  Fault
-	after  int
-	failed bool
-	scarce bool
+	mu              sync.Mutex
+	memory          *memory.Disk
+	open            map[any]string // files and mappings, with their paths
+	pendingFault    Fault
+	callsUntilFault int
+	failed          bool
+	lowOnSpace      bool
 }
 
 // NewDisk returns an empty disk.
@@ -54,18 +54,18 @@ func (r *Run) NewDisk(name string) *Disk {
 	return d
 }
 
-// Mount returns the disk as one process sees it, until the next Crash or PowerLoss.
+// Mount returns a file system handle for one process. It is valid until the next Crash or PowerLoss.
 func (d *Disk) Mount() vfs.FS {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return &mount{d, d.memory.Mount()}
 }
 
-// Arm injects a fault after that many more calls to which the fault applies.
+// Arm schedules a fault. The given number of calls to which the fault applies succeed first.
 func (d *Disk) Arm(f Fault, after int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.armed, d.after = f, after
+	d.pendingFault, d.callsUntilFault = f, after
 }
 
 // Failed reports whether a fault was injected since the last power loss.
@@ -79,14 +79,14 @@ func (d *Disk) Failed() bool {
 func (d *Disk) SetScarce(scarce bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.scarce = scarce
+	d.lowOnSpace = scarce
 }
 
 // Crash makes all further calls of the current process fail. The page cache survives.
 func (d *Disk) Crash() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.armed = ""
+	d.pendingFault = ""
 	d.memory.Crash()
 }
 
@@ -94,7 +94,7 @@ func (d *Disk) Crash() {
 func (d *Disk) PowerLoss() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.armed, d.failed, d.scarce = "", false, false
+	d.pendingFault, d.failed, d.lowOnSpace = "", false, false
 	d.memory.SetQuota(-1)
 	survivors := func(n int) int { return d.run.IntN(d.name+" power", n) }
 	if survivors(2) == 0 {
@@ -118,20 +118,20 @@ func (d *Disk) inject(op memory.Op) error {
 	applies := false
 	switch op.Kind {
 	case memory.OpWrite:
-		applies = d.armed != "" && d.armed != FailedSync
+		applies = d.pendingFault != "" && d.pendingFault != FailedSync
 	case memory.OpSyncData, memory.OpSyncDir, memory.OpSyncAll:
-		applies = d.armed == FailedSync || d.armed == FailedCall
+		applies = d.pendingFault == FailedSync || d.pendingFault == FailedCall
 	case memory.OpCreate, memory.OpMkdir, memory.OpRename, memory.OpRemove, memory.OpTruncate:
-		applies = d.armed == FailedCall
+		applies = d.pendingFault == FailedCall
 	}
 	if !applies {
 		return nil
 	}
-	if d.after--; d.after >= 0 {
+	if d.callsUntilFault--; d.callsUntilFault >= 0 {
 		return nil
 	}
-	fault := d.armed
-	d.armed, d.failed = "", true
+	fault := d.pendingFault
+	d.pendingFault, d.failed = "", true
 	d.run.Count("disk fault: " + string(fault))
 	d.run.Logf("%s: %s at %s %s", d.name, fault, op.Kind, op.Path)
 	switch fault {
@@ -145,12 +145,11 @@ func (d *Disk) inject(op memory.Op) error {
 	return nil
 }
 
-// call runs one operation between two delays, so that other goroutines can overtake both the
-// operation and its result.
+// call delays the caller before and after it runs an operation, so that other goroutines can run at both points.
 func (d *Disk) call(kind memory.OpKind, path string, do func() error) error {
 	seam := d.name + " " + string(kind) + " " + path
 	if kind == "close" {
-		seam = "close" // the store closes the files of all disks in map order
+		seam = "close" // omit the path, because files are closed in map order
 	}
 	wait := d.run.latency(seam)
 	if kind == d.slow {
@@ -165,11 +164,11 @@ func (d *Disk) call(kind memory.OpKind, path string, do func() error) error {
 	return err
 }
 
-// lockFree are the functions of disk/store that hold no mutex during any disk call. Timers fire
-// during their calls. A missing entry only loses schedules; a wrong entry makes a seed hang.
+// lockFree lists the functions of disk/store that hold no mutex during disk calls, so timers may fire during those
+// calls. A missing entry only reduces the interleavings that are explored. A wrong entry makes a run hang.
 var lockFree = []string{"runSteps", "(*lane).storeStage", "(*lane).writebackStage"}
 
-// mayHoldMutex looks at the innermost caller in disk/store.
+// mayHoldMutex reports whether the goroutine may hold a mutex, based on its innermost caller in disk/store.
 func mayHoldMutex() bool {
 	var pcs [24]uintptr
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs[:])])

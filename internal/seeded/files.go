@@ -56,7 +56,7 @@ func (m *mount) List(path string) (names []string, err error) {
 
 func (m *mount) Free() (free int64, err error) {
 	err = m.d.call("free", "", func() error {
-		if free, err = m.fs.Free(); m.d.scarce {
+		if free, err = m.fs.Free(); m.d.lowOnSpace {
 			free = min(free, 1<<20)
 		}
 		return err

@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// Network is TCP in memory, with bounded socket buffers, delays, partial reads and resets. Every
-// listener and connection has an owner, such as a node or a client.
+// Network simulates TCP in memory, with bounded socket buffers, delays, partial reads and resets. Every listener and
+// connection has an owner, such as a node or a client.
 type Network struct {
 	run *Run
 
@@ -97,15 +97,15 @@ func (nw *Network) Dial(ctx context.Context, owner, address string) (net.Conn, e
 	l := nw.listeners[at]
 	nw.dials[owner]++
 	name := fmt.Sprintf("%s#%d", owner, nw.dials[owner])
-	k := &link{window: 4 << 10 << nw.run.IntN(name, 7)}
+	k := &sharedState{window: 4 << 10 << nw.run.IntN(name, 7)}
 	k.changed.L = &k.mu
 	from := &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 32768 + nw.run.IntN(name, 32768)}
-	ours := &Conn{link: k, nw: nw, owner: owner, name: name + " client", local: from}
-	theirs := &Conn{link: k, nw: nw, owner: l.owner, name: name + " server", local: l.addr, peer: ours}
-	ours.peer = theirs
-	nw.conns = append(nw.conns, ours, theirs)
-	l.backlog <- theirs
-	return ours, nil
+	clientEnd := &Conn{sharedState: k, nw: nw, owner: owner, name: name + " client", local: from}
+	serverEnd := &Conn{sharedState: k, nw: nw, owner: l.owner, name: name + " server", local: l.addr, peer: clientEnd}
+	clientEnd.peer = serverEnd
+	nw.conns = append(nw.conns, clientEnd, serverEnd)
+	l.backlog <- serverEnd
+	return clientEnd, nil
 }
 
 // Reset resets each connection of an owner with a probability of one in oneIn.
@@ -140,8 +140,8 @@ func (nw *Network) Leaks(owner string) error {
 	return nil
 }
 
-// link is the state that both ends of a connection share. Its mutex guards both ends.
-type link struct {
+// sharedState is the state that both ends of a connection share. Its mutex guards both ends.
+type sharedState struct {
 	mu      sync.Mutex
 	changed sync.Cond
 	window  int // unread bytes per direction at which Write blocks
@@ -150,15 +150,15 @@ type link struct {
 
 // Conn is one end of a connection.
 type Conn struct {
-	*link
+	*sharedState
 	nw          *Network
 	owner, name string
 	local       net.Addr
 	peer        *Conn
 
-	unread          []byte
-	closed          bool
-	readBy, writeBy time.Time
+	unread                      []byte
+	closed                      bool
+	readDeadline, writeDeadline time.Time
 }
 
 // failure returns why a call with that deadline cannot proceed. The caller holds mu.
@@ -174,7 +174,7 @@ func (c *Conn) failure(deadline time.Time) error {
 	return nil
 }
 
-// Read returns some of the bytes that have arrived, at times only a few.
+// Read returns bytes that have arrived. It sometimes returns fewer than are available, to simulate partial reads.
 func (c *Conn) Read(p []byte) (int, error) {
 	seam := c.name + " read"
 	if c.nw.run.IntN(seam, 6) == 0 {
@@ -184,7 +184,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for ; ; c.changed.Wait() {
-		switch err := c.failure(c.readBy); {
+		switch err := c.failure(c.readDeadline); {
 		case err != nil:
 			return 0, err
 		case len(c.unread) > 0:
@@ -204,7 +204,7 @@ func (c *Conn) Write(p []byte) (written int, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for ; ; c.changed.Wait() {
-		if err := c.failure(c.writeBy); err != nil {
+		if err := c.failure(c.writeDeadline); err != nil {
 			return written, err
 		}
 		if c.peer.closed {
@@ -221,7 +221,7 @@ func (c *Conn) Write(p []byte) (written int, err error) {
 	}
 }
 
-func (c *Conn) change(do func()) {
+func (c *Conn) updateAndNotify(do func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	do()
@@ -229,11 +229,11 @@ func (c *Conn) change(do func()) {
 }
 
 // Reset makes all further reads and writes of both ends fail. Both ends must still be closed.
-func (c *Conn) Reset() { c.change(func() { c.reset = true }) }
+func (c *Conn) Reset() { c.updateAndNotify(func() { c.reset = true }) }
 
 // Close closes this end. The peer can still read what was written.
 func (c *Conn) Close() error {
-	c.change(func() { c.closed = true })
+	c.updateAndNotify(func() { c.closed = true })
 	c.nw.mu.Lock()
 	defer c.nw.mu.Unlock()
 	c.nw.conns = slices.DeleteFunc(c.nw.conns, func(o *Conn) bool { return o == c })
@@ -241,9 +241,9 @@ func (c *Conn) Close() error {
 }
 
 func (c *Conn) setDeadline(field *time.Time, t time.Time) error {
-	c.change(func() { *field = t })
+	c.updateAndNotify(func() { *field = t })
 	if wait := time.Until(t); wait > 0 {
-		time.AfterFunc(wait, func() { c.change(func() {}) })
+		time.AfterFunc(wait, func() { c.updateAndNotify(func() {}) })
 	}
 	return nil
 }
@@ -255,10 +255,10 @@ func (c *Conn) SetDeadline(t time.Time) error {
 }
 
 // SetReadDeadline implements net.Conn.
-func (c *Conn) SetReadDeadline(t time.Time) error { return c.setDeadline(&c.readBy, t) }
+func (c *Conn) SetReadDeadline(t time.Time) error { return c.setDeadline(&c.readDeadline, t) }
 
 // SetWriteDeadline implements net.Conn.
-func (c *Conn) SetWriteDeadline(t time.Time) error { return c.setDeadline(&c.writeBy, t) }
+func (c *Conn) SetWriteDeadline(t time.Time) error { return c.setDeadline(&c.writeDeadline, t) }
 
 // LocalAddr implements net.Conn.
 func (c *Conn) LocalAddr() net.Addr { return c.local }

@@ -12,29 +12,28 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// scheduler parks goroutines at I/O seams and resumes them one at a time, in the order of their
-// deadlines.
+// scheduler parks goroutines at I/O calls and resumes them one at a time, in the order of their deadlines. Each place
+// where a goroutine can be parked has a name, which is called a seam.
 //
-// time.Sleep is not enough for that. The bubble's clock stops while any goroutine waits for a
-// mutex, so a goroutine that sleeps with a contended mutex never wakes up. While a parked goroutine
-// may hold a mutex, the scheduler therefore advances only its own clock. The bubble's clock catches
-// up afterwards.
+// time.Sleep cannot be used for this. The fake clock of a testing/synctest bubble stops while any goroutine waits for a
+// mutex, so a goroutine that sleeps while holding a contended mutex never wakes up. While a parked goroutine may hold a
+// mutex, the scheduler therefore advances only its own clock. The fake clock catches up afterwards.
 type scheduler struct {
-	queueMu sync.Mutex
-	queue   []*parked // by deadline
-	holders int       // parked goroutines that may hold a mutex
-	now     time.Time // the latest deadline that has passed
-	changed chan struct{}
+	queueMu      sync.Mutex
+	queue        []*parkedGoroutine // sorted by deadline
+	mutexHolders int                // parked goroutines that may hold a mutex
+	now          time.Time          // the latest deadline that has passed
+	changed      chan struct{}
 
-	digest uint64 // of the seams in the order of resumption
+	digest uint64 // a hash of the seams, in the order in which they resumed
 	steps  int
 }
 
-type parked struct {
-	seam     string
-	deadline time.Time
-	holder   bool
-	resume   chan struct{}
+type parkedGoroutine struct {
+	seam         string
+	deadline     time.Time
+	mayHoldMutex bool
+	resume       chan struct{}
 }
 
 // Sleep parks the caller, which must hold no mutex, for d.
@@ -43,12 +42,12 @@ func (r *Run) Sleep(d time.Duration) { r.park("sleep", d, false) }
 // Delay parks the caller, which must hold no mutex, for a time that the seed decides.
 func (r *Run) Delay(seam string) { r.park(seam, r.latency(seam), false) }
 
-// DelayLocked is Delay for a caller that may hold a mutex. Other seams proceed meanwhile, but no
-// timer fires.
+// DelayLocked is like Delay, for a caller that may hold a mutex. Other parked goroutines resume meanwhile, but no timer
+// fires.
 func (r *Run) DelayLocked(seam string) { r.park(seam, r.latency(seam), true) }
 
-// latency is mostly short, with a long tail. Even half of it is never zero: calls that do not park
-// run in the order that Go's scheduler chooses.
+// latency returns a random delay that is usually short, with a long tail. It is at least 2 ns, so that it is still
+// non-zero when halved. A call with no delay would not park, and Go's scheduler would then decide the order.
 func (r *Run) latency(seam string) time.Duration {
 	limit := 100 * time.Millisecond
 	switch n := r.IntN(seam, 200); {
@@ -69,7 +68,7 @@ func (s *scheduler) park(seam string, d time.Duration, holder bool) {
 	if d <= 0 {
 		return
 	}
-	p := &parked{seam: seam, holder: holder, resume: make(chan struct{})}
+	p := &parkedGoroutine{seam: seam, mayHoldMutex: holder, resume: make(chan struct{})}
 	s.queueMu.Lock()
 	if now := time.Now(); now.After(s.now) {
 		s.now = now
@@ -78,7 +77,7 @@ func (s *scheduler) park(seam string, d time.Duration, holder bool) {
 	at := sort.Search(len(s.queue), func(i int) bool { return s.queue[i].deadline.After(p.deadline) })
 	s.queue = slices.Insert(s.queue, at, p)
 	if holder {
-		s.holders++
+		s.mutexHolders++
 	}
 	s.queueMu.Unlock()
 	select {
@@ -88,8 +87,8 @@ func (s *scheduler) park(seam string, d time.Duration, holder bool) {
 	<-p.resume
 }
 
-// startScheduler returns the function that stops the scheduler. Goroutines that are parked then
-// stay parked, and count as leaked.
+// startScheduler starts the scheduler, and returns a function that stops it. Goroutines that are still parked at that
+// point never resume, and are reported as leaked.
 func (s *scheduler) startScheduler() (stop func()) {
 	s.changed = make(chan struct{}, 1)
 	quit, done := make(chan struct{}), make(chan struct{})
@@ -109,7 +108,7 @@ func (s *scheduler) schedule(quit <-chan struct{}) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
-		settle(active)
+		waitUntilOthersBlock(active)
 		timer.Reset(s.resumeNext())
 		select {
 		case <-quit:
@@ -120,9 +119,9 @@ func (s *scheduler) schedule(quit <-chan struct{}) {
 	}
 }
 
-// settle yields until all other goroutines are blocked. Unlike synctest.Wait, it accepts goroutines
-// that wait for a mutex. Only the repeatability of a seed depends on it, so it may give up.
-func settle(active []metrics.Sample) {
+// waitUntilOthersBlock yields until all other goroutines are blocked. Unlike synctest.Wait, it treats a goroutine that
+// waits for a mutex as blocked. It gives up after 100 attempts, which affects only how repeatable a run is.
+func waitUntilOthersBlock(active []metrics.Sample) {
 	for range 100 {
 		runtime.Gosched()
 		if metrics.Read(active); active[0].Value.Uint64()+active[1].Value.Uint64() <= 1 {
@@ -139,12 +138,12 @@ func (s *scheduler) resumeNext() time.Duration {
 		return time.Hour
 	}
 	p := s.queue[0]
-	if wait := time.Until(p.deadline); wait > 0 && s.holders == 0 {
+	if wait := time.Until(p.deadline); wait > 0 && s.mutexHolders == 0 {
 		return wait
 	}
 	s.queue = slices.Delete(s.queue, 0, 1)
-	if p.holder {
-		s.holders--
+	if p.mayHoldMutex {
+		s.mutexHolders--
 	}
 	if p.deadline.After(s.now) {
 		s.now = p.deadline

@@ -1,5 +1,6 @@
-// Package seeded runs concurrent code in a testing/synctest bubble, where a seed decides the
-// workload, the faults and the delay of every I/O call (design record 51). Only tests import it.
+// Package seeded runs concurrent code in a testing/synctest bubble, which has a fake clock. A random seed determines
+// the workload, the faults and the delay of every I/O call, so you can repeat a failed run with the same seed (design
+// record 51). Only tests import it.
 package seeded
 
 import (
@@ -32,24 +33,24 @@ var (
 )
 
 const (
-	// hangAfter is the real time after which a seed counts as deadlocked. The virtual clock stops
-	// while a goroutine waits for a mutex, so a virtual timeout cannot detect that.
-	hangAfter = 3 * time.Minute
-	// logKept is how many of its last log lines a failed seed prints.
-	logKept = 60
+	// deadlockTimeout is the real time after which a run counts as deadlocked. The fake clock stops while a goroutine
+	// waits for a mutex, so a timeout on that clock cannot detect a deadlock.
+	deadlockTimeout = 3 * time.Minute
+	// logLinesOnFailure is the number of final log lines that a failed run prints.
+	logLinesOnFailure = 60
 )
 
 // Suite is one seeded test.
 type Suite struct {
-	Package  string     // as go test takes it, for the replay command
+	Package  string     // the package path for go test, printed in the replay command
 	Short    int        // number of seeds that run without -seeds
 	Scenario func(*Run) // returns when all that it started has ended
-	// Reaches names counters that the default seeds must raise, so that the test cannot pass by
-	// doing nothing.
+	// Reaches lists counters that the default seeds must increment, so that the test cannot pass without exercising
+	// anything.
 	Reaches []string
 }
 
-// Run is one seed. Any goroutine of the bubble may call its methods, except where noted.
+// Run is one run of a Suite with one seed. Any goroutine of the bubble may call its methods, except where noted.
 type Run struct {
 	Seed uint64
 	t    *testing.T
@@ -110,7 +111,7 @@ func parseSeeds(text string, short int) (first, last uint64, err error) {
 
 func (r *Run) bubble(t *testing.T, scenario func(*Run), replay string) {
 	cryptotest.SetGlobalRandom(t, r.Seed)
-	hang := time.AfterFunc(hangAfter, func() {
+	hang := time.AfterFunc(deadlockTimeout, func() {
 		panic(fmt.Sprintf("seed %d hangs; repeat it with: %s\n%s", r.Seed, replay, stacks()))
 	})
 	defer hang.Stop()
@@ -121,7 +122,7 @@ func (r *Run) bubble(t *testing.T, scenario func(*Run), replay string) {
 		}
 		t.Logf("schedule %016x, %d steps", r.digest, r.steps)
 		if t.Failed() {
-			t.Logf("last log lines:\n%s", strings.Join(r.log[max(0, len(r.log)-logKept):], "\n"))
+			t.Logf("last log lines:\n%s", strings.Join(r.log[max(0, len(r.log)-logLinesOnFailure):], "\n"))
 			t.Logf("seed %d failed; repeat it with: %s", r.Seed, replay)
 		}
 	}()
@@ -147,8 +148,8 @@ func (r *Run) Rand(name string) *rand.Rand {
 	return rand.New(rand.NewPCG(r.Seed, xxhash.Sum64String(name)))
 }
 
-// IntN returns the next number below n of the named sequence. Each I/O seam has its own sequence,
-// so an additional call at one seam does not change the numbers of the others.
+// IntN returns the next random number in [0, n) from the named sequence. Each I/O call site has its own sequence, so an
+// additional call at one site does not change the numbers at the others.
 func (r *Run) IntN(name string, n int) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -166,14 +167,14 @@ func (r *Run) IntN(name string, n int) int {
 // Pick returns one of the choices.
 func Pick[T any](rng *rand.Rand, choices ...T) T { return choices[rng.IntN(len(choices))] }
 
-// Count raises a counter that go test -v prints for all seeds together.
+// Count increments a counter. go test -v prints its total over all seeds.
 func (r *Run) Count(name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.counts[name]++
 }
 
-// Logf adds a line to the log that a failed seed prints.
+// Logf adds a line to the log that is printed if the run fails.
 func (r *Run) Logf(format string, args ...any) {
 	line := time.Now().Format("04:05.000000 ") + fmt.Sprintf(format, args...)
 	if *traceFlag {
@@ -186,7 +187,7 @@ func (r *Run) Logf(format string, args ...any) {
 	}
 }
 
-// LogWriter returns the destination for a logger of the code under test. Each write is an I/O seam.
+// LogWriter returns a writer for the logger of the code under test. The scheduler delays each write like other I/O.
 func (r *Run) LogWriter(name string) io.Writer { return logWriter{r, name} }
 
 type logWriter struct {
@@ -200,7 +201,7 @@ func (w logWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// Errorf fails the seed. It prints only the first few errors, because the rest follow from them.
+// Errorf marks the run as failed. It prints only the first few errors, because later ones are usually consequences.
 func (r *Run) Errorf(format string, args ...any) {
 	r.t.Helper()
 	r.mu.Lock()
@@ -210,7 +211,7 @@ func (r *Run) Errorf(format string, args ...any) {
 	}
 }
 
-// Must ends the seed if err is not nil. Only the scenario's own goroutine may call it.
+// Must aborts the run if err is not nil. Only the scenario's own goroutine may call it.
 func (r *Run) Must(what string, err error) {
 	r.t.Helper()
 	if err != nil {
@@ -219,8 +220,7 @@ func (r *Run) Must(what string, err error) {
 	}
 }
 
-// Within ends the seed if do takes more virtual time than bound. Only the scenario's own goroutine
-// may call it.
+// Within aborts the run if do takes longer than bound on the fake clock. Only the scenario's own goroutine may call it.
 func (r *Run) Within(bound time.Duration, what string, do func()) {
 	r.t.Helper()
 	done := make(chan struct{})
@@ -235,8 +235,8 @@ func (r *Run) Within(bound time.Duration, what string, do func()) {
 	}
 }
 
-// Await ends the seed if check still returns an error after bound of virtual time. Only the
-// scenario's own goroutine may call it.
+// Await aborts the run if check still returns an error after bound has passed on the fake clock. Only the scenario's
+// own goroutine may call it.
 func (r *Run) Await(bound time.Duration, what string, check func() error) {
 	r.t.Helper()
 	end := time.Now().Add(bound)

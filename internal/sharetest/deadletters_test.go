@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	letterTopic = "dlq.jobs"
-	useLetters  = "errors.deadletterqueue.topic.name=" + letterTopic
-	copyRecords = "errors.deadletterqueue.copy.record.enable=true"
-	takeLetters = "errors.deadletterqueue.group.enable=true"
+	deadLetterTopic = "dlq.jobs"
+	useLetters      = "errors.deadletterqueue.topic.name=" + deadLetterTopic
+	copyRecords     = "errors.deadletterqueue.copy.record.enable=true"
+	takeLetters     = "errors.deadletterqueue.group.enable=true"
 )
 
-// letters waits until all records are finished, and returns at least n dead letters.
-func (r *rig) letters(n int) (all []clientlib.Consumed) {
+// awaitDeadLetters waits until all records are finished, and returns at least n dead letters.
+func (r *fixture) awaitDeadLetters(n int) (all []clientlib.Consumed) {
 	r.await("all records are finished", func() bool { return r.detail().Lag == 0 })
 	c, err := r.client().NewConsumer(clientlib.ConsumerConfig{})
 	r.must(err)
-	c.Assign(letterTopic, 0, proto.Earliest())
+	c.Assign(deadLetterTopic, 0, proto.Earliest())
 	ctx, cancel := context.WithTimeout(r.Context(), hangTimeout)
 	defer cancel()
 	for len(all) < n {
@@ -45,8 +45,8 @@ func describe(c clientlib.Consumed) string {
 }
 
 func TestDeadLettersOnAnotherBroker(t *testing.T) {
-	r := newRig(t, 3)
-	r.createTopic(letterTopic, 2, takeLetters)
+	r := newFixture(t, 3)
+	r.createTopic(deadLetterTopic, 2, takeLetters)
 	r.configure(useLetters, copyRecords, "share.delivery.count.limit=2")
 	r.produce(2, 0)
 	a := r.member("a")
@@ -55,7 +55,7 @@ func TestDeadLettersOnAnotherBroker(t *testing.T) {
 	a.ack(1, 1, share.AckRelease)
 	r.equal(a.fetch(2), "1-1#2")
 	a.disconnect() // the broker writes the dead letter although no member is left
-	letters := r.letters(2)
+	letters := r.awaitDeadLetters(2)
 	r.equal(describe(letters[0]), "key=value trace=7 .topic=jobs .partition=0 .offset=0 .group=workers "+
 		".delivery.count=1 .message=Offset rejected by client.")
 	r.equal(describe(letters[len(letters)-1]), "key=value trace=7 .topic=jobs .partition=0 .offset=1 .group=workers "+
@@ -63,17 +63,17 @@ func TestDeadLettersOnAnotherBroker(t *testing.T) {
 }
 
 func TestDeadLetterTopicIsCreated(t *testing.T) {
-	r := newRig(t, 1, "errors.deadletterqueue.auto.create.topics.enable=true")
+	r := newFixture(t, 1, "errors.deadletterqueue.auto.create.topics.enable=true")
 	r.configure(useLetters)
 	r.produce(1, 0)
 	a := r.member("a")
 	r.equal(a.fetch(1), "0-0#1")
 	a.ack(0, 0, share.AckReject)
-	r.equal(describe(r.letters(1)[0])[:13], "= .topic=jobs")
+	r.equal(describe(r.awaitDeadLetters(1)[0])[:13], "= .topic=jobs")
 }
 
 func TestMisconfiguredDeadLetterTopic(t *testing.T) {
-	r := newRig(t, 1)
+	r := newFixture(t, 1)
 	r.configure(useLetters)
 	r.produce(3, 0)
 	a := r.member("a")
@@ -88,16 +88,16 @@ func TestMisconfiguredDeadLetterTopic(t *testing.T) {
 	a.ack(2, 2, share.AckReject)
 	d = r.detail()
 	r.equal([]any{d.DeadLettersLost, d.DeadLettersBlocked, d.DeadLettersPending}, "[2 true 1]")
-	r.createTopic(letterTopic, 1, takeLetters)
-	r.equal(strings.Contains(describe(r.letters(1)[0]), ".offset=2 "), true)
+	r.createTopic(deadLetterTopic, 1, takeLetters)
+	r.equal(strings.Contains(describe(r.awaitDeadLetters(1)[0]), ".offset=2 "), true)
 	r.equal(r.detail().DeadLettersBlocked, false)
 }
 
 // KAFKA-20771 and KAFKA-20723: the target's max.message.bytes bounds batches and decompression, and
 // each record still gets a dead letter. The target is remote, so its leader enforces that limit.
 func TestOversizedAndHighlyCompressedDeadLetters(t *testing.T) {
-	r := newRig(t, 3)
-	r.createTopic(letterTopic, 2, takeLetters, "max.message.bytes=4096")
+	r := newFixture(t, 3)
+	r.createTopic(deadLetterTopic, 2, takeLetters, "max.message.bytes=4096")
 	r.configure(useLetters, copyRecords)
 	for _, batch := range []struct {
 		codec record.CodecID
@@ -115,7 +115,7 @@ func TestOversizedAndHighlyCompressedDeadLetters(t *testing.T) {
 	r.equal(a.fetch(7), "0-6#1")
 	a.ack(0, 6, share.AckReject)
 	sizes := map[string]int{} // by offset, because a retry can duplicate a dead letter
-	for _, letter := range r.letters(7) {
+	for _, letter := range r.awaitDeadLetters(7) {
 		sizes[string(letter.Headers[2].Value)] = len(letter.Value)
 	}
 	r.equal(sizes, "map[0:3000 1:3000 2:0 3:10 4:0 5:0 6:30]")

@@ -12,11 +12,11 @@ import (
 )
 
 func TestClosedConnectionReleasesRecords(t *testing.T) {
-	r := newRig(t, 1)
+	r := newFixture(t, 1)
 	a, b := r.member("a"), r.member("b")
 	a.park()
 	r.produce(10, time.Hour)
-	r.equal(a.fetched(), "0-9#1")
+	r.equal(a.formatFetch(), "0-9#1")
 	a.ack(3, 5, share.AckAccept)
 	r.equal(b.poll(), "")
 	r.equal(b.tryAck(0, 0, share.AckAccept), errcode.InvalidRecordState)
@@ -25,11 +25,11 @@ func TestClosedConnectionReleasesRecords(t *testing.T) {
 	a.park()
 	b.park()
 	a.disconnect()
-	r.equal(b.fetched(), "0-2#2 6-9#2")
+	r.equal(b.formatFetch(), "0-2#2 6-9#2")
 }
 
 func TestSessionErrors(t *testing.T) {
-	r := newRig(t, 1, "group.share.max.share.sessions=1", "group.share.max.size=1")
+	r := newFixture(t, 1, "group.share.max.share.sessions=1", "group.share.max.size=1")
 	a, b := r.member("a"), r.member("b")
 	r.equal(a.poll(), "")
 	r.equal(b.poll(), errcode.ShareSessionLimitReached)
@@ -40,24 +40,24 @@ func TestSessionErrors(t *testing.T) {
 	req := a.request(1)
 	req.Topics[0].Partitions = make([]kmsg.ShareFetchRequestTopicPartition, 2000)
 	a.send(req)
-	r.equal(a.fetched(), errcode.InvalidRequest)
+	r.equal(a.formatFetch(), errcode.InvalidRequest)
 }
 
 // A fetch that finds all sessions taken gets the first one that is freed while it waits.
 func TestWaitingFetchGetsFreedSession(t *testing.T) {
-	r := newRig(t, 1, "group.share.max.share.sessions=1", "group.share.max.size=1")
+	r := newFixture(t, 1, "group.share.max.share.sessions=1", "group.share.max.size=1")
 	a, b := r.member("a"), r.member("b")
 	a.park()
 	r.produce(3, 0)
-	r.equal(a.fetched(), "0-2#1")
+	r.equal(a.formatFetch(), "0-2#1")
 	b.park()
 	r.must(a.conn.Close())
-	r.equal(b.fetched(), "0-2#2")
+	r.equal(b.formatFetch(), "0-2#2")
 }
 
 // KAFKA-19567: a parked fetch must not outlive the leadership.
 func TestParkedFetchEndsWithLeadership(t *testing.T) {
-	r := newRig(t, 3)
+	r := newFixture(t, 3)
 	a := r.member("a")
 	r.produce(3, 0)
 	r.equal(a.fetch(3), "0-2#1")
@@ -73,17 +73,17 @@ func TestParkedFetchEndsWithLeadership(t *testing.T) {
 }
 
 func TestParkedFetchEndsWithTopic(t *testing.T) {
-	r := newRig(t, 1)
+	r := newFixture(t, 1)
 	a := r.member("a")
 	a.park()
 	_, err := r.admin.DeleteTopics(t.Context(), topic)
 	r.must(err)
-	r.equal(a.fetched(), errcode.UnknownTopicID)
+	r.equal(a.formatFetch(), errcode.UnknownTopicID)
 }
 
 // A session of a member that has left the group must not hide a reset.
 func TestResetReachesLoadedPartition(t *testing.T) {
-	r := newRig(t, 1)
+	r := newFixture(t, 1)
 	a := r.member("a")
 	r.produce(5, 0)
 	r.equal(a.fetch(5), "0-4#1")
@@ -93,7 +93,7 @@ func TestResetReachesLoadedPartition(t *testing.T) {
 }
 
 func TestAutoOffsetResetIsStored(t *testing.T) {
-	r := newRig(t, 1)
+	r := newFixture(t, 1)
 	r.produce(2, 3*time.Hour)
 	r.produce(2, time.Hour)
 	for reset, want := range map[string]int{"earliest": 0, "by_duration:PT2H": 2, "by_duration:PT1M": 4, "latest": 4} {
@@ -103,7 +103,7 @@ func TestAutoOffsetResetIsStored(t *testing.T) {
 		req := a.request(1)
 		req.MinBytes = 0
 		a.send(req)
-		a.fetched()
+		a.formatFetch()
 		offsets, err := r.admin.ShareOffsets(t.Context(), group)
 		r.must(err)
 		r.equal([]any{reset, offsets[0].StartOffset}, []any{reset, want})
@@ -114,7 +114,7 @@ func TestAutoOffsetResetIsStored(t *testing.T) {
 }
 
 func TestReadCommittedSkipsAbortedRecords(t *testing.T) {
-	r := newRig(t, 1)
+	r := newFixture(t, 1)
 	r.configure("share.isolation.level=read_committed")
 	p, err := r.client().NewProducer(clientlib.ProducerConfig{TransactionalID: "t"})
 	r.must(err)
@@ -127,11 +127,11 @@ func TestReadCommittedSkipsAbortedRecords(t *testing.T) {
 	r.equal(a.poll(), "")
 	a.park()
 	r.must(txn.Abort(t.Context()))
-	r.equal(a.fetched(), "1-3#1") // with the marker
+	r.equal(a.formatFetch(), "1-3#1") // with the marker
 }
 
 func TestRevokedTopicAccessStopsSession(t *testing.T) {
-	r := newRig(t, 1, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+	r := newFixture(t, 1, "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 		"allow.everyone.if.no.acl.found=true")
 	a := r.member("a")
 	r.produce(2, 0)
@@ -146,7 +146,7 @@ func TestRevokedTopicAccessStopsSession(t *testing.T) {
 }
 
 func TestFetchQuotaApplies(t *testing.T) {
-	r := newRig(t, 1)
+	r := newFixture(t, 1)
 	r.produceBatches(2, 1000, 0)
 	r.must(r.admin.AlterQuotas(t.Context(), clientlib.QuotaEntity{"client-id": "a"},
 		map[string]float64{"consumer_byte_rate": 1000}))
@@ -157,7 +157,7 @@ func TestFetchQuotaApplies(t *testing.T) {
 }
 
 func TestSlowRecordAndWindow(t *testing.T) {
-	r := newRig(t, 1)
+	r := newFixture(t, 1)
 	r.configure("share.partition.max.record.locks=100")
 	r.produceBatches(20, 10, 0)
 	a := r.member("a")
@@ -170,7 +170,7 @@ func TestSlowRecordAndWindow(t *testing.T) {
 }
 
 func TestRedeliveryBackoff(t *testing.T) {
-	r := newRig(t, 1)
+	r := newFixture(t, 1)
 	r.configure("odradek.share.redelivery.backoff.ms=3600000")
 	r.produce(2, 0)
 	a, b := r.member("a"), r.member("b")
@@ -188,7 +188,7 @@ func TestRedeliveryBackoff(t *testing.T) {
 }
 
 func TestDeliveryDelay(t *testing.T) {
-	r := newRig(t, 1)
+	r := newFixture(t, 1)
 	r.configure("odradek.share.delivery.delay.ms=3600000")
 	r.produce(2, 0)
 	produced := time.Now()

@@ -12,13 +12,13 @@ import (
 	"odradek/disk/archive"
 )
 
-// A client would reject a corrupt batch, and a corrupt base offset looks like a gap. Neither may
-// archive records.
+// TestCorruptBatchIsNotDelivered checks that corruption does not make the broker archive records. That could happen
+// because a client rejects a corrupt batch, or because a corrupt base offset looks like a gap in the log.
 func TestCorruptBatchIsNotDelivered(t *testing.T) {
 	for name, position := range map[string]int64{"base offset": 7, "record": record.HeaderSize + 10} {
 		t.Run(name, func(t *testing.T) {
-			r := newRig(t, 1)
-			r.produceBatches(100, 2, 0) // more than the tail ring holds
+			r := newFixture(t, 1)
+			r.produceBatches(100, 2, 0) // more than the in-memory cache of the log's tail holds
 			path := r.dir + "/data/jobs-0/00000000000000000000.log"
 			log, err := os.ReadFile(path)
 			r.must(err)
@@ -39,8 +39,8 @@ func TestCorruptBatchIsNotDelivered(t *testing.T) {
 }
 
 func TestRecordingOmitsDeadLetters(t *testing.T) {
-	r := newRig(t, 1)
-	r.createTopic(letterTopic, 1, takeLetters)
+	r := newFixture(t, 1)
+	r.createTopic(deadLetterTopic, 1, takeLetters)
 	r.configure(useLetters, copyRecords)
 	secret := []byte("confidential")
 	var b record.Builder
@@ -50,7 +50,7 @@ func TestRecordingOmitsDeadLetters(t *testing.T) {
 	a := r.member("a")
 	r.equal(a.fetch(1), "0-0#1")
 	a.ack(0, 0, share.AckReject)
-	r.equal(r.letters(1)[0].Value, secret)
+	r.equal(r.awaitDeadLetters(1)[0].Value, secret)
 	r.must(r.nodes[0].Stop())
 	pieces, err := archive.Open(r.dir + "/recording1")
 	r.must(err)

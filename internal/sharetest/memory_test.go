@@ -37,7 +37,7 @@ func shareHeap() (bytes int64) {
 // between two final states, so that Kafka's merge rule cannot join them.
 func TestMemoryIsBoundedByWindow(t *testing.T) {
 	const backlog, limit = 200_000, 1 << 20
-	r := newRig(t, 1, "log.flush.interval.messages=1000000", "group.share.max.record.lock.duration.ms=3600000")
+	r := newFixture(t, 1, "log.flush.interval.messages=1000000", "group.share.max.record.lock.duration.ms=3600000")
 	r.configure("odradek.share.window=unfinished", "share.record.lock.duration.ms=3600000")
 	for range backlog / 4000 {
 		r.produceBatches(1000, 4, 0)
@@ -63,7 +63,7 @@ func TestMemoryIsBoundedByWindow(t *testing.T) {
 				AcknowledgementBatches: []kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch{
 					{FirstOffset: next, LastOffset: last, AcknowledgeTypes: types}}}}}}
 		a.send(req)
-		if r.equal(a.fetched(), ""); last < 3*measured && last < backlog-1 {
+		if r.equal(a.formatFetch(), ""); last < 3*measured && last < backlog-1 {
 			continue
 		}
 		bytes := shareHeap() - before

@@ -29,8 +29,8 @@ const (
 	group       = "workers"
 )
 
-// rig is a cluster with one partition, led by node 1, and a share group that starts at offset 0.
-type rig struct {
+// fixture is a cluster with one partition, led by node 1, and a share group that starts at offset 0.
+type fixture struct {
 	*testing.T
 	dir     string
 	nodes   testcluster.LocalCluster
@@ -39,8 +39,8 @@ type rig struct {
 	control *member
 }
 
-func newRig(t *testing.T, nodes int, settings ...string) *rig {
-	r := &rig{T: t, dir: t.TempDir()}
+func newFixture(t *testing.T, nodes int, settings ...string) *fixture {
+	r := &fixture{T: t, dir: t.TempDir()}
 	recorded := func(id int, o *runtime.Options) { o.Recorder = recorder.In(fmt.Sprint(r.dir, "/recording", id)) }
 	r.nodes = testcluster.InProcess(t, testcluster.Config{Nodes: nodes, Dir: r.dir + "/data", Settings: append(settings,
 		"offsets.topic.num.partitions=1", "share.coordinator.state.topic.num.partitions=1",
@@ -54,19 +54,19 @@ func newRig(t *testing.T, nodes int, settings ...string) *rig {
 	return r
 }
 
-func (r *rig) must(err error) {
+func (r *fixture) must(err error) {
 	if r.Helper(); err != nil {
 		r.Fatal(err)
 	}
 }
 
-func (r *rig) equal(got, want any) {
+func (r *fixture) equal(got, want any) {
 	if r.Helper(); fmt.Sprint(got) != fmt.Sprint(want) {
 		r.Fatalf("got %v, want %v", got, want)
 	}
 }
 
-func (r *rig) await(what string, done func() bool) {
+func (r *fixture) await(what string, done func() bool) {
 	r.Helper()
 	for end := time.Now().Add(hangTimeout); !done(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -75,7 +75,7 @@ func (r *rig) await(what string, done func() bool) {
 	}
 }
 
-func (r *rig) client() *clientlib.Client {
+func (r *fixture) client() *clientlib.Client {
 	c, err := clientlib.New(clientlib.Config{Bootstrap: r.nodes[0].Address()})
 	r.must(err)
 	r.Cleanup(c.Close)
@@ -83,14 +83,14 @@ func (r *rig) client() *clientlib.Client {
 }
 
 // sync waits until node 1 has all committed metadata.
-func (r *rig) sync() {
+func (r *fixture) sync() {
 	for _, n := range r.nodes {
 		offset := n.Image().Offset()
 		r.await("node 1 has the metadata", func() bool { return r.nodes[0].Image().Offset() >= offset })
 	}
 }
 
-func (r *rig) createTopic(name string, node int32, configs ...string) {
+func (r *fixture) createTopic(name string, node int32, configs ...string) {
 	t := clientlib.NewTopic{Name: name, Assignment: [][]int32{{node}}}
 	for _, c := range configs {
 		key, value, _ := strings.Cut(c, "=")
@@ -103,7 +103,7 @@ func (r *rig) createTopic(name string, node int32, configs ...string) {
 	}
 }
 
-func (r *rig) configure(configs ...string) {
+func (r *fixture) configure(configs ...string) {
 	var changes []clientlib.ConfigChange
 	for _, c := range configs {
 		key, value, _ := strings.Cut(c, "=")
@@ -113,15 +113,15 @@ func (r *rig) configure(configs ...string) {
 	r.sync()
 }
 
-func (r *rig) reset(offset int64) {
+func (r *fixture) reset(offset int64) {
 	r.must(r.admin.AlterShareOffsets(r.Context(), group,
 		clientlib.ShareOffset{TopicPartition: clientlib.TopicPartition{Topic: topic}, StartOffset: offset}))
 }
 
-// produce appends a batch of n records with an age.
-func (r *rig) produce(n int, age time.Duration) { r.produceBatches(1, n, age) }
+// produce appends a batch of n records whose timestamps have the given age.
+func (r *fixture) produce(n int, age time.Duration) { r.produceBatches(1, n, age) }
 
-func (r *rig) produceBatches(batches, n int, age time.Duration) {
+func (r *fixture) produceBatches(batches, n int, age time.Duration) {
 	var b record.Builder
 	b.Reset(record.PlainSpec(0))
 	for range n {
@@ -132,7 +132,7 @@ func (r *rig) produceBatches(batches, n int, age time.Duration) {
 }
 
 // produceBuilt appends copies of a batch.
-func (r *rig) produceBuilt(b *record.Builder, batches int) {
+func (r *fixture) produceBuilt(b *record.Builder, batches int) {
 	batch, err := b.Build(new(codec.Codec))
 	r.must(err)
 	t := kmsg.ProduceRequestTopic{Topic: topic}
@@ -144,14 +144,14 @@ func (r *rig) produceBuilt(b *record.Builder, batches int) {
 	r.equal(r.control.receive().(*kmsg.ProduceResponse).Topics[0].Partitions[batches-1].ErrorCode, 0)
 }
 
-func (r *rig) detail() clientlib.ShareDetail {
+func (r *fixture) detail() clientlib.ShareDetail {
 	details, err := r.admin.ShareDetails(r.Context(), group)
 	r.must(err)
 	r.equal(len(details), 1)
 	return details[0]
 }
 
-func (r *rig) stats() core.ShareStats {
+func (r *fixture) stats() core.ShareStats {
 	look, err := r.nodes[0].Inspect(r.Context())
 	r.must(err)
 	return look.ShareStats
@@ -159,18 +159,18 @@ func (r *rig) stats() core.ShareStats {
 
 // member is a share consumer's connection to node 1.
 type member struct {
-	*rig
+	*fixture
 	id    string
 	conn  net.Conn
 	epoch int32
 	last  kmsg.Request
 }
 
-func (r *rig) member(id string) *member {
+func (r *fixture) member(id string) *member {
 	conn, err := net.Dial("tcp", r.nodes[0].Address())
 	r.must(err)
 	r.Cleanup(func() { conn.Close() })
-	return &member{rig: r, id: id, conn: conn}
+	return &member{fixture: r, id: id, conn: conn}
 }
 
 func (m *member) send(req kmsg.Request) {
@@ -202,8 +202,8 @@ func (m *member) request(records int32) *kmsg.ShareFetchRequest {
 	return req
 }
 
-// fetched prints a ShareFetch response: its errors, and its ranges as "first-last#count".
-func (m *member) fetched() string {
+// formatFetch formats a ShareFetch response as its errors and its acquired ranges, each as "first-last#count".
+func (m *member) formatFetch() string {
 	resp := m.receive().(*kmsg.ShareFetchResponse)
 	if resp.ErrorCode != 0 {
 		return errcode.Code(resp.ErrorCode).String()
@@ -231,7 +231,7 @@ func (m *member) fetched() string {
 
 func (m *member) fetch(records int32) string {
 	m.send(m.request(records))
-	return m.fetched()
+	return m.formatFetch()
 }
 
 // poll fetches without waiting for records.
@@ -239,10 +239,10 @@ func (m *member) poll() string {
 	req := m.request(500)
 	req.MaxWaitMillis = 0
 	m.send(req)
-	return m.fetched()
+	return m.formatFetch()
 }
 
-// park sends a fetch and waits until the broker has it.
+// park sends a fetch, and waits until it is blocked in the broker.
 func (m *member) park() {
 	before := m.stats().Fetches
 	m.send(m.request(500))

@@ -48,8 +48,8 @@ func (d *Generator) Request() kmsg.Request {
 // Learn remembers values from a response for use in later requests.
 func (d *Generator) Learn(resp kmsg.Response) { d.learn(reflect.ValueOf(resp).Elem(), "") }
 
-// one picks one of its arguments with equal probability.
-func one[T any](d *Generator, of ...T) T { return of[d.rng.IntN(len(of))] }
+// pickOne picks one of its arguments with equal probability.
+func pickOne[T any](d *Generator, of ...T) T { return of[d.rng.IntN(len(of))] }
 
 func (d *Generator) fill(v reflect.Value, name, key string) {
 	if known := d.known[name]; len(known) > 0 && d.rng.IntN(3) > 0 {
@@ -75,7 +75,7 @@ func (d *Generator) fill(v reflect.Value, name, key string) {
 			v.SetBytes(d.bytes(name))
 			return
 		}
-		n := one(d, 0, 1, 1, 1, 1, 2, 3)
+		n := pickOne(d, 0, 1, 1, 1, 1, 2, 3)
 		v.Set(reflect.MakeSlice(v.Type(), n, n))
 		for i := range n {
 			d.fill(v.Index(i), name, key)
@@ -95,8 +95,8 @@ func (d *Generator) fill(v reflect.Value, name, key string) {
 	}
 }
 
-// texts are the candidate values of string fields, by field name.
-var texts = map[string][]string{
+// stringCandidates are the candidate values of string fields, by field name.
+var stringCandidates = map[string][]string{
 	"Group": {"g", "h", "i"}, "Groups": {"g", "h", "i", "s"},
 	"CoordinatorKey": {"g", "x"}, "CoordinatorKeys": {"g", "x"},
 	"GroupID": {"s", "s", "t", "g"}, "GroupIDs": {"s", "t", "g"},
@@ -111,19 +111,19 @@ var texts = map[string][]string{
 func (d *Generator) text(name string) string {
 	switch {
 	case d.rng.IntN(30) == 0:
-		return one(d, "", "é", strings.Repeat("l", 300), "_", "-")
-	case texts[name] != nil:
-		return one(d, texts[name]...)
+		return pickOne(d, "", "é", strings.Repeat("l", 300), "_", "-")
+	case stringCandidates[name] != nil:
+		return pickOne(d, stringCandidates[name]...)
 	case strings.Contains(name, "Topic"):
-		return one(d, d.topics...)
+		return pickOne(d, d.topics...)
 	case name == "MemberID" && d.rng.IntN(2) == 0:
 		return ""
 	}
-	return one(d, "a", "m1", "m2", "")
+	return pickOne(d, "a", "m1", "m2", "")
 }
 
-// numbers are the candidate values of integer fields, by field name. They keep timeouts short and sizes small.
-var numbers = map[string][]int64{
+// intCandidates are the candidate values of integer fields, by field name. They keep timeouts short and sizes small.
+var intCandidates = map[string][]int64{
 	"TimeoutMillis": {0, 200, 1000}, "TimeoutMs": {0, 200, 1000}, "MaxWaitMillis": {0, 50}, "MaxBytes": {1, 1 << 20}, "PartitionMaxBytes": {1, 1 << 20},
 	"SessionTimeoutMillis": {6000, 10000}, "RebalanceTimeoutMillis": {50, 200}, "TransactionTimeoutMillis": {1000, 60000},
 	"NumPartitions": {-1, 1, 2}, "ReplicationFactor": {-1, 1}, "Count": {2, 3, 5}, "Acks": {-1, 1, 1}, "ReplicaID": {-1}, "SessionEpoch": {-1, 0, 1, 2},
@@ -137,15 +137,15 @@ var numbers = map[string][]int64{
 func (d *Generator) number(name, key string) int64 {
 	switch {
 	case d.rng.IntN(40) == 0 && !strings.Contains(name, "Millis") && !strings.Contains(name, "NumPartitions") && name != "Count":
-		return one(d, int64(-5), 1<<15-1, 1<<31-1, 1<<62)
-	case numbers[name] != nil:
-		return one(d, numbers[name]...)
+		return pickOne(d, int64(-5), 1<<15-1, 1<<31-1, 1<<62)
+	case intCandidates[name] != nil:
+		return pickOne(d, intCandidates[name]...)
 	case strings.Contains(name, "Offset"):
-		return one(d, int64(-1), 0, 1, 5)
+		return pickOne(d, int64(-1), 0, 1, 5)
 	case strings.Contains(name, "Epoch"):
-		return one(d, int64(-1), 0, 1)
+		return pickOne(d, int64(-1), 0, 1)
 	}
-	return one(d, int64(-1), 0, 1, 2, 3)
+	return pickOne(d, int64(-1), 0, 1, 2, 3)
 }
 
 // bytes returns a record batch, a subscription or assignment of the classic group protocol, or arbitrary bytes,
@@ -155,12 +155,14 @@ func (d *Generator) bytes(name string) []byte {
 	case "Records":
 		return d.batch()
 	case "Metadata", "ProtocolMetadata":
-		return (&kmsg.ConsumerMemberMetadata{Version: one(d, int16(0), 1, 3), Topics: []string{one(d, d.topics...), one(d, d.topics...)}}).AppendTo(nil)
+		return (&kmsg.ConsumerMemberMetadata{Version: pickOne(d, int16(0), 1, 3),
+			Topics: []string{pickOne(d, d.topics...), pickOne(d, d.topics...)}}).AppendTo(nil)
 	case "MemberAssignment", "Assignment":
-		a := &kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: one(d, d.topics...), Partitions: []int32{0, 1}}}}
+		a := &kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: pickOne(d,
+			d.topics...), Partitions: []int32{0, 1}}}}
 		return a.AppendTo(nil)
 	}
-	return one(d, nil, []byte{}, []byte{0}, []byte("n,,n=a,r=b"), []byte{0, 1, 0xff, 0xff})
+	return pickOne(d, nil, []byte{}, []byte{0}, []byte("n,,n=a,r=b"), []byte{0, 1, 0xff, 0xff})
 }
 
 func (d *Generator) batch() []byte {
@@ -172,13 +174,14 @@ func (d *Generator) batch() []byte {
 		d.fill(reflect.ValueOf(&epoch).Elem(), "ProducerEpoch", "")
 		if id >= 0 && epoch >= 0 {
 			spec.ProducerID, spec.ProducerEpoch, spec.BaseSequence = record.ProducerID(id), epoch, int32(d.rng.IntN(3))
-			spec.Attributes = one(d, 0, record.AttrTransactional)
+			spec.Attributes = pickOne(d, 0, record.AttrTransactional)
 		}
 	}
 	var b record.Builder
 	b.Reset(spec)
-	for range one(d, 1, 1, 2, 5) {
-		b.Append(record.UnixMillis(1_700_000_000_000+d.rng.Int64N(1000)), []byte(one(d, "k", "l")), []byte("value"), nil)
+	for range pickOne(d, 1, 1, 2, 5) {
+		b.Append(record.UnixMillis(1_700_000_000_000+d.rng.Int64N(1000)), []byte(pickOne(d, "k", "l")), []byte("value"),
+			nil)
 	}
 	batch, err := b.Build(nil)
 	if err != nil {
@@ -187,8 +190,9 @@ func (d *Generator) batch() []byte {
 	return batch.Data
 }
 
-// learned lists the response fields that also occur in requests.
-var learned = map[string]bool{"MemberID": true, "MemberEpoch": true, "Generation": true, "ProducerID": true, "ProducerEpoch": true, "TopicID": true, "SessionID": true, "LeaderEpoch": true,
+// learnedFields lists the response fields that also occur in requests.
+var learnedFields = map[string]bool{"MemberID": true, "MemberEpoch": true, "Generation": true, "ProducerID": true,
+	"ProducerEpoch": true, "TopicID": true, "SessionID": true, "LeaderEpoch": true,
 	"BrokerEpoch": true, "InstanceID": true, "LeaderID": true}
 
 func (d *Generator) learn(v reflect.Value, name string) {
@@ -208,7 +212,7 @@ func (d *Generator) learn(v reflect.Value, name string) {
 			d.learn(v.Index(i), name)
 		}
 	default:
-		if !learned[name] || v.IsZero() {
+		if !learnedFields[name] || v.IsZero() {
 			return
 		}
 		kept := reflect.New(v.Type()).Elem()

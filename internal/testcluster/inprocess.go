@@ -25,7 +25,7 @@ type TB interface {
 	Fatal(args ...any)
 }
 
-// hangTimeout only ends a wait that hangs. No test depends on its value.
+// hangTimeout limits every wait, so that a test that hangs fails. No test depends on its exact value.
 const hangTimeout = 2 * time.Minute
 
 // LocalNode is a node that runs inside the test's process.

@@ -7,11 +7,11 @@ import (
 	"odradek/node/runtime"
 )
 
-// Path selects which goroutines of a node write its responses and appends.
+// Path selects the I/O path of a node, which determines the goroutines that write responses and append to logs.
 type Path int
 
 const (
-	// Parallel uses workers, as a node with four or more cores does.
+	// Parallel uses worker goroutines, as a node with four or more cores does.
 	Parallel Path = iota
 	// Inline uses the goroutine that runs the core, as a node with fewer cores does.
 	Inline
@@ -30,8 +30,8 @@ func (p Path) workers() int {
 	return 0
 }
 
-// environment returns the variables that put a process on the path. If you set GOMAXPROCS for a test, that value
-// applies to all of its processes instead.
+// environment returns the environment variables that make a process use this I/O path. If you set GOMAXPROCS for a
+// test, that value applies to all of its processes instead.
 func (p Path) environment() []string {
 	switch {
 	case os.Getenv("GOMAXPROCS") != "":

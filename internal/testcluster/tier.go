@@ -12,12 +12,12 @@ import (
 	"time"
 )
 
-// tierTimeout only ends a wait that hangs.
+// tierTimeout limits every wait, so that a test that hangs fails.
 const tierTimeout = 2 * time.Minute
 
-// TryTiering takes stopped nodes through the manual's procedures: it enables tiered storage and backup with a store in
-// dir, tiers a new topic, and disables both again. It leaves the nodes stopped and with their original settings. The
-// topic, "tiered", keeps the records that were still on disk.
+// TryTiering follows the manual's procedures on stopped nodes. It enables tiered storage and backup with an object
+// store in dir, uploads the segments of a new topic named "tiered", and disables both features again. It leaves the
+// nodes stopped and with their original settings. The topic keeps the records that were still on local disk.
 func (c Cluster) TryTiering(ctx context.Context, dir string) error {
 	const topic = "tiered"
 	settings := []string{"tier.url=file://" + dir, "remote.log.storage.system.enable=true",

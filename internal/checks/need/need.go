@@ -1,7 +1,6 @@
-// Package need lets a test declare its tier and its prerequisites in its own text.
-//
-// Every test runs in its short form by default. With ODRADEK_LONG=1, the long tests run too, and Count returns the
-// long counts. The long rows of scripts/test set that variable.
+// Package need lets a test declare whether it is a long test and which tools it needs. By default, tests run in their
+// short form. With ODRADEK_LONG=1, the long tests run too, and Count returns the larger counts. scripts/test --long
+// sets that variable.
 package need
 
 import (
@@ -57,7 +56,7 @@ func NoRace(t TB) {
 	}
 }
 
-// hangTimeout only ends a wait that hangs. No test depends on its value.
+// hangTimeout limits every wait, so that a test that hangs fails. No test depends on its exact value.
 const hangTimeout = 2 * time.Minute
 
 // Eventually waits until the condition holds. It fails the test after two minutes. what describes the condition,

@@ -48,8 +48,8 @@ func Tool(t TB, program string) string {
 	return ""
 }
 
-// Missing skips a test that lacks something that .ci/run installs, and fails it under .ci/run. For what cannot be
-// installed, such as root privileges or a kernel feature, call t.Skip.
+// Missing reports that a prerequisite that .ci/run installs is missing. It skips the test, or fails it under .ci/run.
+// For a prerequisite that cannot be installed, such as root privileges or a kernel feature, call t.Skip instead.
 func Missing(t TB, reason string) {
 	t.Helper()
 	if IsStrict() {

@@ -1,7 +1,8 @@
 package table
 
-// defaultRows give each feature one short run. Together they take at most 12 minutes on two cores. If they take
-// longer, move repetition to a long row, never the only test of a feature.
+// defaultRows are the checks of the default tier, which run one short test of each feature. Together they must take at
+// most 12 minutes on two cores. If they take longer, move repetitions to a long row, but keep at least one test of each
+// feature here.
 var defaultRows = []Check{
 	{Name: "go-test", Quick: true, Features: features("unit", "architecture"), Load: Computes, Takes: 5 * minute,
 		Command: goTest + "./...", Tests: []string{"TestHouseRules", "TestPlannerIsSafeAndConverges"}},

@@ -211,7 +211,8 @@ var longReleaseRows = []Check{
 		Takes: 5 * minute, Command: "scripts/package-check"},
 }
 
-// plantedBreaks returns a row that plants the breaks of a promise that some checks of scripts/promises must find.
+// plantedBreaks returns a mutation test for scripts/promises. It injects changes that break backward compatibility, and
+// the given compatibility checks must detect them.
 func plantedBreaks(name, checks string) Check {
 	return Check{Name: "compatibility-planted-" + name, Features: features("compatibility", "mutation"),
 		Needs: needs(releases), Load: Computes, Takes: 8 * minute,

@@ -1,6 +1,6 @@
-// Package table lists every check of the project. scripts/test runs the rows.
-//
-// A Go test needs no row: the rows that run whole packages include it, and it chooses its tier with package need.
+// Package table lists every check of the project. Each row of the table is a Check, and scripts/test runs them. You do
+// not need to add a row for a Go test: the rows that test whole packages include it, and the test selects its tier with
+// package need.
 package table
 
 import (
@@ -14,9 +14,9 @@ type Tier string
 
 // The tiers.
 const (
-	Default Tier = "default" // on every commit
-	Long    Tier = "long"    // in turns, with the long forms of the tests
-	Manual  Tier = "manual"  // only by name
+	Default Tier = "default" // runs on every commit
+	Long    Tier = "long"    // runs in rotation, with the long forms of the tests
+	Manual  Tier = "manual"  // runs only when you select it by name
 )
 
 // Load tells the scheduler what may run at the same time as a row.
@@ -40,11 +40,11 @@ type Check struct {
 	// $SCRATCH is an empty directory. Exit code 3 means that a prerequisite is missing. Pass -json to go test, so
 	// that the runner can count the tests.
 	Command string
-	// Tests are Go tests that the command must run. They keep a feature from dropping out of a row that runs whole
-	// packages, if its test is renamed or becomes a long test.
+	// Tests lists Go tests that the command must run. If one of them is renamed or becomes a long test, the check fails
+	// instead of silently losing coverage.
 	Tests []string
 	Load  Load
-	// Takes is roughly the duration on two idle cores. It only decides the order of the rows.
+	// Takes is the approximate duration on two idle cores. It is used only to order the checks.
 	Takes  time.Duration
 	Reason string // why a manual row cannot run unattended
 }

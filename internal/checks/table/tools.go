@@ -9,8 +9,8 @@ type Tool struct {
 	// .clients, so that no test spends its timeout on that.
 	Probe   string
 	Install string // how to get the tool
-	// Machine marks a property of the machine or the clone, which .ci/run cannot install. Without it, the row is
-	// reported as not run, also under .ci/run.
+	// Machine is set for a property of the machine or the Git clone, which .ci/run cannot install. If that property is
+	// missing, the row is reported as not run, even under .ci/run.
 	Machine bool
 }
 

@@ -34,19 +34,19 @@ public class JavaGroups {
         }
     }
 
-    interface Begin {
-        void on(KafkaConsumer<byte[], byte[]> consumer);
+    interface Setup {
+        void apply(KafkaConsumer<byte[], byte[]> consumer);
     }
 
     /**
      * Produces two records, the second after the first was consumed and an auto-commit was due. Returns the consumed
      * offsets. Closing the consumer commits the second.
      */
-    static Object read(Properties p, Callable<Object> write, Begin begin) throws Exception {
+    static Object read(Properties p, Callable<Object> write, Setup setup) throws Exception {
         write.call();
         List<Long> read = new ArrayList<>();
         try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(p, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
-            begin.on(consumer);
+            setup.apply(consumer);
             while (read.size() < 1) {
                 consumer.poll(Duration.ofSeconds(1)).forEach(r -> read.add(r.offset()));
             }

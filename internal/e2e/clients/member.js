@@ -3,7 +3,7 @@
 const { Kafka, logLevel } = require('kafkajs')
 
 const [, , brokers, topic, groupId] = process.argv
-const say = (...words) => console.log(...words)
+const emit = (...words) => console.log(...words)
 
 async function main() {
   const kafka = new Kafka({ brokers: brokers.split(','), logLevel: logLevel.ERROR })
@@ -17,18 +17,18 @@ async function main() {
     eachBatch: async ({ batch, resolveOffset, heartbeat, isRunning, isStale }) => {
       if (!isRunning() || isStale()) return
       for (const m of batch.messages) {
-        say('read', batch.partition, m.offset)
+        emit('read', batch.partition, m.offset)
         resolveOffset(m.offset)
       }
       const offset = String(BigInt(batch.lastOffset()) + 1n)
-      say('try', batch.partition, offset)
+      emit('try', batch.partition, offset)
       try {
         await consumer.commitOffsets([{ topic, partition: batch.partition, offset }])
       } catch (e) {
-        say('refused', batch.partition, offset)
+        emit('refused', batch.partition, offset)
         throw e
       }
-      say('committed', batch.partition, offset)
+      emit('committed', batch.partition, offset)
       await heartbeat()
     },
   })

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// Env is what a running subcommand gets from the program.
+// Env is the environment that the harness passes to a running subcommand.
 type Env struct {
 	Flags *flag.FlagSet
 	Dir   string // an empty temporary directory, removed when the subcommand returns
@@ -31,7 +31,7 @@ func NewFlags() *flag.FlagSet {
 	return flags
 }
 
-// Many is the upper limit for any number of arguments.
+// Many is the value to pass to Parse as the maximum if any number of arguments is allowed.
 const Many = 1 << 30
 
 // Parse parses the flags, which may appear anywhere, and returns the other arguments.

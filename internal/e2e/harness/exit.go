@@ -43,7 +43,7 @@ func Missingf(format string, args ...any) error {
 	return &exitError{ExitMissing, fmt.Sprintf(format, args...)}
 }
 
-// Verdict converts the result of a check that prints its own findings.
+// Verdict converts the result of a check that has printed its own findings into the subcommand's error.
 func Verdict(passed bool, err error) error {
 	if err == nil && !passed {
 		return &exitError{code: ExitFailed}
@@ -51,7 +51,8 @@ func Verdict(passed bool, err error) error {
 	return err
 }
 
-// Forward makes the exit code of a child process, which has printed its reason, the program's own.
+// Forward returns an error that makes this program exit with the exit code of a child process. It prints nothing,
+// because the child has printed the reason.
 func Forward(err error) error {
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() > 0 {
 		return &exitError{code: exit.ExitCode()}

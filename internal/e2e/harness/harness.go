@@ -28,7 +28,7 @@ type Command struct {
 	KeepOnFailure bool
 }
 
-// Grace is enough time for a subcommand that watches its context to stop its nodes and clients.
+// Grace is a default for Command.Grace. It gives a subcommand enough time to stop its nodes and clients.
 const Grace = time.Minute
 
 // Program is a set of subcommands in a source tree.
@@ -73,7 +73,8 @@ func (p *Program) Run(ctx context.Context, args []string) int {
 	return code
 }
 
-// interruptible runs a subcommand, and abandons it if it outlasts its grace period after a signal.
+// interruptible runs a subcommand. After a signal, it stops waiting for the subcommand once the grace period has
+// expired.
 func interruptible(ctx context.Context, c *Command, env *Env) error {
 	done := make(chan error, 1)
 	go func() { done <- c.Run(ctx, env) }()

@@ -24,12 +24,12 @@ type Host struct {
 	Programs []Mount
 
 	binary string
-	claims string // has the persistent volumes; the balancer moves no replica to a disk that is nearly full
+	claims string // the directory of persistent volumes, on a disk with enough free space
 	image  image
 	thread thread
 
 	mu        sync.Mutex
-	count     int // of pods, directories and logs so far
+	count     int // the number of pods, directories and logs created so far
 	pods      int
 	processes []*Process
 }
@@ -52,7 +52,8 @@ func newHost(dir, binary, imageFile string) (*Host, error) {
 	if err := unix.Mount("", "/", "", unix.MS_PRIVATE|unix.MS_REC, ""); err != nil {
 		return nil, err
 	}
-	// A bridge without a fixed MAC address takes that of a port, and changes it when a pod starts or ends.
+	// Without a fixed MAC address, a bridge uses the address of one of its ports, which would change when a pod starts
+	// or stops.
 	err = h.thread.ip("link set lo up\nlink add name pods address 02:00:00:00:00:01 type bridge\n"+
 		"address add %s/16 dev pods\nlink set pods up", HostIP)
 	if err != nil {
@@ -87,7 +88,7 @@ func WriteFile(path string, content []byte) error {
 	return os.WriteFile(path, content, 0o644)
 }
 
-// Await calls check until it succeeds. The time limit only ends a check that hangs.
+// Await calls check until it succeeds, or until a generous timeout expires.
 func Await(ctx context.Context, what string, check func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 	defer cancel()

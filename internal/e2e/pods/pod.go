@@ -50,7 +50,7 @@ func (h *Host) NewPod(name string, search ...string) (*Pod, error) {
 
 // Close removes the pod's address and kills its containers.
 func (p *Pod) Close() {
-	_ = p.thread.ip("link delete eth0") // it also ends with the namespace, but later
+	_ = p.thread.ip("link delete eth0") // the namespace's teardown would remove it too, but later
 	close(p.thread)
 }
 

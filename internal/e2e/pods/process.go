@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Process is a container or a daemon. It ends with the sandbox at the latest.
+// Process is a running container or daemon. It is killed when the sandbox exits, if it is still running.
 type Process struct {
 	Done chan struct{} // closed when the process has exited
 

@@ -12,20 +12,20 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// The addresses of two nodes lead to each other for a while, as with outdated DNS records.
-// Connections that were made meanwhile must not be kept.
+// TestSwappedAddresses temporarily routes the address of each of two nodes to the other node, as outdated DNS records
+// would. Once the routing is correct again, the nodes must not keep connections to the wrong peer.
 func TestSwappedAddresses(t *testing.T) {
 	t.Parallel()
 	all := []int{1, 2, 3}
-	for name, of := range map[string]func(nodeLinks) *link{
+	for name, selectLink := range map[string]func(nodeLinks) *link{
 		"controllers": func(l nodeLinks) *link { return l.controller },
 		"brokers":     func(l nodeLinks) *link { return l.broker },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, links := linkedCluster(t, layout{controllers: all, brokers: all,
+			c, links := newLinkedCluster(t, layout{controllers: all, brokers: all,
 				settings: []string{"broker.session.timeout.ms=6000", "min.insync.replicas=3"}})
-			a, b := of(links[2]), of(links[3])
+			a, b := selectLink(links[2]), selectLink(links[3])
 			swap := func() { a.target.Store(b.target.Swap(a.target.Load())) }
 			swap()
 			c.start(all...)
@@ -42,8 +42,9 @@ func TestSwappedAddresses(t *testing.T) {
 	}
 }
 
-// One name stands for all controllers, and its first addresses lead to nodes that know no leader.
-// No node may take the name for its own and start a second cluster.
+// TestBootstrapNameWithSeveralAddresses uses one host name that resolves to all controllers. Its first addresses belong
+// to nodes that do not know the quorum leader. No node may conclude that the name refers only to itself and start a
+// second cluster.
 func TestBootstrapNameWithSeveralAddresses(t *testing.T) {
 	t.Parallel()
 	hosts := filepath.Join(t.TempDir(), "hosts")
@@ -77,7 +78,8 @@ func TestBootstrapNameWithSeveralAddresses(t *testing.T) {
 	})
 }
 
-// With --no-initial-controllers, a node whose bootstrap servers lead only to itself waits.
+// TestNoInitialControllers checks that a node with --no-initial-controllers does not form a quorum, even if its only
+// bootstrap server is the node itself.
 func TestNoInitialControllers(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}, dynamic: true})
@@ -86,5 +88,5 @@ func TestNoInitialControllers(t *testing.T) {
 	n.set("controller.quorum.bootstrap.servers=" + strings.Replace(n.Controllers, "127.0.0.1", "localhost", 1))
 	n.start()
 	n.awaitLog("node connected")
-	n.neverLogged("msg=voters")
+	n.expectNotLogged("msg=voters")
 }

@@ -10,20 +10,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// copyOf is an earlier state of a directory.
-type copyOf struct{ of, at string }
+// dirCopy is a saved copy of a directory. An empty copyPath means that restoring it deletes the directory.
+type dirCopy struct{ originalPath, copyPath string }
 
-func (n *node) copyDir(dir string) copyOf {
+func (n *node) copyDir(dir string) dirCopy {
 	n.t.Helper()
-	c := copyOf{dir, filepath.Join(n.t.TempDir(), "copy")}
-	if out, err := exec.Command("cp", "-a", "--sparse=always", c.of, c.at).CombinedOutput(); err != nil {
+	c := dirCopy{dir, filepath.Join(n.t.TempDir(), "copy")}
+	if out, err := exec.Command("cp", "-a", "--sparse=always", c.originalPath,
+		c.copyPath).CombinedOutput(); err != nil {
 		n.t.Fatalf("%s%v", out, err)
 	}
 	return c
 }
 
 // backup copies a directory while the node is stopped, and starts the node again.
-func (n *node) backup(dir string) copyOf {
+func (n *node) backup(dir string) dirCopy {
 	n.t.Helper()
 	n.stop()
 	c := n.copyDir(dir)
@@ -32,8 +33,8 @@ func (n *node) backup(dir string) copyOf {
 	return c
 }
 
-// snapshot copies a directory while the node is frozen, as a disk snapshot does.
-func (n *node) snapshot(dir string) copyOf {
+// snapshot copies a directory while the node is suspended with SIGSTOP, which simulates a disk snapshot.
+func (n *node) snapshot(dir string) dirCopy {
 	n.t.Helper()
 	if err := n.Hold(); err != nil {
 		n.t.Skip(err)
@@ -46,11 +47,11 @@ func (n *node) snapshot(dir string) copyOf {
 }
 
 // restore replaces a directory with its copy, or removes it if there is none. The node must be down.
-func (n *node) restore(c copyOf) {
+func (n *node) restore(c dirCopy) {
 	n.t.Helper()
-	err := os.RemoveAll(c.of)
-	if err == nil && c.at != "" {
-		err = os.Rename(c.at, c.of)
+	err := os.RemoveAll(c.originalPath)
+	if err == nil && c.copyPath != "" {
+		err = os.Rename(c.copyPath, c.originalPath)
 	}
 	if err != nil {
 		n.t.Fatal(err)
@@ -58,9 +59,9 @@ func (n *node) restore(c copyOf) {
 }
 
 // wipe removes the node's directory.
-func (n *node) wipe() { n.t.Helper(); n.restore(copyOf{of: n.Data}) }
+func (n *node) wipe() { n.t.Helper(); n.restore(dirCopy{originalPath: n.Data}) }
 
-// startOnceWith starts the node with flags that its next start does not have.
+// startOnceWith starts the node with additional flags that apply to this start only.
 func (n *node) startOnceWith(flags ...string) {
 	n.t.Helper()
 	before := n.Flags
@@ -69,7 +70,7 @@ func (n *node) startOnceWith(flags ...string) {
 	n.Flags = before
 }
 
-// awaitExit waits until the process has ended, and checks its log for a text.
+// awaitExit waits until the process has exited, and checks that its log contains text.
 func (n *node) awaitExit(text string) {
 	n.t.Helper()
 	eventually(n.t, n.Name+" exits", func() bool { return !n.Running() })
@@ -96,7 +97,7 @@ func (n *node) expectOffline(topic string) {
 	}
 }
 
-// awaitHealth waits until `cluster health` exits with 10 and prints a text.
+// awaitHealth waits until `cluster health` exits with code 10 and its output contains text.
 func (n *node) awaitHealth(text string) {
 	n.t.Helper()
 	eventually(n.t, "cluster health prints "+text, func() bool {
@@ -105,8 +106,8 @@ func (n *node) awaitHealth(text string) {
 	})
 }
 
-// expectIntact fails the test if one of the nodes has exited or has truncated committed records.
-func (c *cluster) expectIntact(ids ...int) {
+// expectNoExitOrTruncation fails the test if one of the nodes has exited or has truncated committed records.
+func (c *cluster) expectNoExitOrTruncation(ids ...int) {
 	c.t.Helper()
 	c.each(ids, func(n *node) {
 		if !n.Running() || strings.Contains(n.Said(), "committed-cut") || strings.Contains(n.Said(), "scope=node") {

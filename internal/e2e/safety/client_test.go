@@ -124,8 +124,8 @@ func (c *cluster) consume(topic string) []string {
 	return values
 }
 
-// expect fails the test unless partition 0 holds exactly these values.
-func (c *cluster) expect(topic string, values ...string) {
+// expectValues fails the test unless partition 0 contains exactly the given values.
+func (c *cluster) expectValues(topic string, values ...string) {
 	c.t.Helper()
 	if got := c.consume(topic); !slices.Equal(got, values) {
 		c.t.Fatalf("%s holds %q, want %q", topic, got, values)

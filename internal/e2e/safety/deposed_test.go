@@ -11,24 +11,26 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// oneTransactionLog gives all transactions one coordinator.
-var oneTransactionLog = []string{"transaction.state.log.num.partitions=1",
+// singleTxnCoordinatorSettings give the transaction state topic one partition, so all transactions have the same
+// coordinator.
+var singleTxnCoordinatorSettings = []string{"transaction.state.log.num.partitions=1",
 	"transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1"}
 
-// endlessRequests makes a test hang unless pending requests are canceled.
-var endlessRequests = []string{"request.timeout.ms=600000", "controller.socket.timeout.ms=600000",
+// longRequestTimeouts exceed the test's own timeout. A test that uses them passes only if the nodes cancel pending
+// requests when the leader changes.
+var longRequestTimeouts = []string{"request.timeout.ms=600000", "controller.socket.timeout.ms=600000",
 	"controller.quorum.request.timeout.ms=600000", "replica.socket.timeout.ms=600000"}
 
-// transactions is a transactional producer.
-type transactions struct {
+// txnProducer is a transactional producer.
+type txnProducer struct {
 	t           *testing.T
 	client      *kgo.Client
 	coordinator *node
 }
 
-func (c *cluster) newTransactions() *transactions {
+func (c *cluster) newTxnProducer() *txnProducer {
 	c.t.Helper()
-	x := &transactions{t: c.t, client: c.client(kgo.TransactionalID("app"), kgo.UnknownTopicRetries(-1),
+	x := &txnProducer{t: c.t, client: c.client(kgo.TransactionalID("app"), kgo.UnknownTopicRetries(-1),
 		kgo.RequestTimeoutOverhead(3*time.Second))}
 	c.t.Cleanup(x.client.Close)
 	eventually(c.t, "transactions have a coordinator", func() bool {
@@ -39,7 +41,7 @@ func (c *cluster) newTransactions() *transactions {
 	return x
 }
 
-func (x *transactions) must(what string, do func(context.Context) error) {
+func (x *txnProducer) must(what string, do func(context.Context) error) {
 	x.t.Helper()
 	ctx, cancel := context.WithTimeout(x.t.Context(), hangTimeout)
 	defer cancel()
@@ -48,8 +50,8 @@ func (x *transactions) must(what string, do func(context.Context) error) {
 	}
 }
 
-// write begins a transaction with one record.
-func (x *transactions) write(topic string) {
+// beginAndProduce begins a transaction and produces one record in it.
+func (x *txnProducer) beginAndProduce(topic string) {
 	x.t.Helper()
 	x.must("begin", func(context.Context) error { return x.client.BeginTransaction() })
 	x.must("produce", func(ctx context.Context) error {
@@ -57,13 +59,13 @@ func (x *transactions) write(topic string) {
 	})
 }
 
-func (x *transactions) commit() {
+func (x *txnProducer) commit() {
 	x.t.Helper()
 	x.must("commit", func(ctx context.Context) error { return x.client.EndTransaction(ctx, kgo.TryCommit) })
 }
 
-// awaitStable waits until this broker leads partition 0 with this last stable offset.
-func (n *node) awaitStable(topic string, offset int64) {
+// awaitLastStableOffset waits until this broker leads partition 0 and its last stable offset has reached offset.
+func (n *node) awaitLastStableOffset(topic string, offset int64) {
 	n.t.Helper()
 	req, p := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopicPartition()
 	req.IsolationLevel, p.Timestamp = 1, -1
@@ -74,50 +76,54 @@ func (n *node) awaitStable(topic string, offset int64) {
 	})
 }
 
-// A marker that waits for a frozen partition leader goes to the new leader.
+// TestMarkerLeavesFrozenLeader suspends a partition leader. The transaction coordinator must resend its pending commit
+// marker to the new leader without waiting for a timeout.
 func TestMarkerLeavesFrozenLeader(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{1}, brokers: []int{2, 3, 4},
-		settings: slices.Concat(oneTransactionLog, endlessRequests, []string{"broker.session.timeout.ms=3000"})})
-	x := c.newTransactions()
+		settings: slices.Concat(singleTxnCoordinatorSettings, longRequestTimeouts,
+			[]string{"broker.session.timeout.ms=3000"})})
+	x := c.newTxnProducer()
 	others := slices.DeleteFunc([]int32{2, 3, 4}, func(id int32) bool { return int(id) == x.coordinator.ID })
 	c.createTopic("orders", others...)
-	x.write("orders")
+	x.beginAndProduce("orders")
 	x.commit()
-	x.write("orders")
+	x.beginAndProduce("orders")
 	c.nodes[int(others[0])].freeze()
 	x.commit()
-	c.nodes[int(others[1])].awaitStable("orders", 4)
-	x.coordinator.neverLogged("WriteTxnMarkers request timed out")
+	c.nodes[int(others[1])].awaitLastStableOffset("orders", 4)
+	x.coordinator.expectNotLogged("WriteTxnMarkers request timed out")
 }
 
-// A batch that waits for a frozen transaction coordinator is verified by the new one.
+// TestVerificationLeavesFrozenCoordinator suspends a transaction coordinator. The partition leader must verify a
+// pending transactional batch with the new coordinator without waiting for a timeout.
 func TestVerificationLeavesFrozenCoordinator(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{1}, brokers: []int{2, 3},
-		settings: slices.Concat(oneTransactionLog, endlessRequests, []string{"broker.session.timeout.ms=3000",
-			"transaction.state.log.replication.factor=2"})})
-	x := c.newTransactions()
+		settings: slices.Concat(singleTxnCoordinatorSettings, longRequestTimeouts,
+			[]string{"broker.session.timeout.ms=3000",
+				"transaction.state.log.replication.factor=2"})})
+	x := c.newTxnProducer()
 	leader := c.nodes[5-x.coordinator.ID]
 	c.createTopic("orders", int32(leader.ID))
-	x.write("orders")
+	x.beginAndProduce("orders")
 	x.commit()
-	leader.awaitStable("orders", 2)
+	leader.awaitLastStableOffset("orders", 2)
 	x.coordinator.freeze()
-	x.write("orders")
-	leader.neverLogged("AddPartitionsToTxn request timed out")
+	x.beginAndProduce("orders")
+	leader.expectNotLogged("AddPartitionsToTxn request timed out")
 }
 
-// A broker whose metadata fetch and forwarded request wait for a frozen controller finds the new
-// controller, which gets the request.
+// TestRequestsLeaveFrozenController suspends the active controller. A broker must send its metadata fetch and a
+// forwarded request to the new controller without waiting for a timeout.
 func TestRequestsLeaveFrozenController(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, layout{controllers: []int{1, 2, 3}, brokers: []int{4}, settings: endlessRequests})
+	c := startCluster(t, layout{controllers: []int{1, 2, 3}, brokers: []int{4}, settings: longRequestTimeouts})
 	broker := c.nodes[4]
 	leader, _ := broker.metadataLeader()
 	c.nodes[leader].freeze()
 	c.createTopic("orders", 4)
 	c.produce("orders", "a")
-	broker.neverLogged("CreateTopics request timed out")
-	broker.neverLogged("Fetch request timed out")
+	broker.expectNotLogged("CreateTopics request timed out")
+	broker.expectNotLogged("Fetch request timed out")
 }

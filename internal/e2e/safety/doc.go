@@ -1,5 +1,4 @@
-// Package safety tests, on real processes, that acknowledged data survives what operators, disks
-// and networks do: restores, full disks, slow links and rolling restarts.
-//
-// The tests run the binary that $ODRADEK names, or build one from the tree.
+// Package safety uses real broker processes to test that acknowledged data survives operator actions and hardware
+// faults: restores from backups, full disks, slow network links and rolling restarts. The tests run the binary in
+// $ODRADEK. If that variable is unset, they build one from the source tree.
 package safety

@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// thinDisk is a file system at $D/disk on a thin-provisioned loop device. While its pool is
-// exhausted, the write-back of new blocks fails, and the kernel keeps their pages as clean.
+// thinDisk is a file system at $D/disk on a thin-provisioned loop device. When the backing pool has no space,
+// write-back of new blocks fails, and the kernel marks the unwritten pages as clean in the page cache.
 type thinDisk struct{ *privateMounts }
 
 func newThinDisk(t *testing.T, fs string) thinDisk {
@@ -27,18 +27,18 @@ func newThinDisk(t *testing.T, fs string) thinDisk {
 	if out, err := d.command("mount -o loop $D/pool/image $D/disk").CombinedOutput(); err != nil {
 		t.Skipf("cannot mount %s: %s", fs, out)
 	}
-	d.sh("fstrim $D/disk") // now, because a later fstrim skips blocks that are preallocated for files
+	d.sh("fstrim $D/disk") // trim now, because a later fstrim skips preallocated blocks
 	return d
 }
 
-func (d thinDisk) exhaust() {
+func (d thinDisk) exhaustPool() {
 	d.sh("cd $D; sync -f disk; fstrim disk; cat /dev/zero > pool/filler 2>/dev/null || true")
 }
 
-func (d thinDisk) refill() { d.sh("rm $D/pool/filler") }
+func (d thinDisk) freePool() { d.sh("rm $D/pool/filler") }
 
-// reboot empties the page cache. Dirty pages are written first.
-func (d thinDisk) reboot() { d.sh("umount $D/disk; mount -o loop $D/pool/image $D/disk") }
+// remount flushes dirty pages and drops the page cache, as a reboot would.
+func (d thinDisk) remount() { d.sh("umount $D/disk; mount -o loop $D/pool/image $D/disk") }
 
 // produceOnce sends one value to each of the first partitions of a topic in one request, without
 // retries.
@@ -58,22 +58,22 @@ func (c *cluster) produceOnce(topic string, partitions int32, value string) erro
 	return first.Err()
 }
 
-func (n *node) startReady() {
+func (n *node) startAndAwaitReady() {
 	n.t.Helper()
 	n.start()
 	n.awaitReady()
 }
 
-// An fsync fails, and the node restarts without a reboot. All that it acknowledges before and
-// afterwards is on the disk.
+// TestRestartAfterFailedFsync makes an fsync fail, and restarts the node without dropping the page cache. Every record
+// that the node acknowledged before or after the failure must be on disk.
 func TestRestartAfterFailedFsync(t *testing.T) {
 	t.Parallel()
 	large := strings.Repeat(rand.Text(), 4000)
 	for _, f := range []struct {
-		name, fs   string
-		partitions int32
-		second     bool // the disk is the second log directory, so the node survives and stops gracefully
-		fail       func(c *cluster)
+		name, fs       string
+		partitions     int32
+		isSecondLogDir bool // if set, the node survives the failure and shuts down gracefully
+		triggerFailure func(c *cluster)
 	}{
 		{"segment", "ext4", 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
 		{"segment on XFS", "xfs", 1, false, func(c *cluster) { _ = c.produceOnce("orders", 1, large) }},
@@ -89,12 +89,12 @@ func TestRestartAfterFailedFsync(t *testing.T) {
 			disk := newThinDisk(t, f.fs)
 			c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}})
 			n := c.nodes[1]
-			n.Prefix = disk.enter
-			if n.set("log.dirs=" + disk.dir + "/disk/data"); f.second {
+			n.Prefix = disk.commandPrefix
+			if n.set("log.dirs=" + disk.dir + "/disk/data"); f.isSecondLogDir {
 				n.set("log.dirs="+n.Data+","+disk.dir+"/disk/data", "cordoned.log.dirs="+n.Data)
 			}
 			n.set("recorder.path=" + t.TempDir())
-			n.startReady()
+			n.startAndAwaitReady()
 			n.mustCLI("topic", "create", "orders", "-p", fmt.Sprint(f.partitions))
 			for range 3 {
 				eventually(t, "a record is acknowledged", func() bool {
@@ -102,27 +102,27 @@ func TestRestartAfterFailedFsync(t *testing.T) {
 				})
 			}
 			c.produce("orders", "before")
-			disk.exhaust()
-			f.fail(c)
+			disk.exhaustPool()
+			f.triggerFailure(c)
 			n.awaitLog("given up")
-			disk.refill()
-			if f.second {
+			disk.freePool()
+			if f.isSecondLogDir {
 				n.stop()
 			} else {
 				n.awaitExit("")
 			}
-			n.startReady()
+			n.startAndAwaitReady()
 			c.createTopic("later", 1)
 			c.produce("orders", "after", "last")
 			c.produce("later", "a")
 			n.kill()
-			disk.reboot()
-			n.startReady()
+			disk.remount()
+			n.startAndAwaitReady()
 			got := slices.DeleteFunc(c.consume("orders"), func(v string) bool { return v == large || v == "x" })
 			if !slices.Equal(got, []string{"before", "after", "last"}) || strings.Contains(n.log(), "damaged") {
 				t.Errorf("orders holds %q", got)
 			}
-			c.expect("later", "a")
+			c.expectValues("later", "a")
 		})
 	}
 }

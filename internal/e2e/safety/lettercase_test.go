@@ -22,8 +22,8 @@ func caseInsensitiveDisk(t *testing.T) *privateMounts {
 	return m
 }
 
-// Wherever the case-insensitive directory is, Orders is rejected beside orders: when the directory
-// is new, and after a restart.
+// TestCaseInsensitiveLogDirectory checks that a node with a case-insensitive log directory rejects the topic "Orders"
+// if "orders" exists, both at its first start and after a restart.
 func TestCaseInsensitiveLogDirectory(t *testing.T) {
 	t.Parallel()
 	for name, dirs := range map[string]string{"mount point": "$D/disk", "below a mount point": "$D/disk/1",
@@ -33,10 +33,10 @@ func TestCaseInsensitiveLogDirectory(t *testing.T) {
 			m := caseInsensitiveDisk(t)
 			c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}})
 			n := c.nodes[1]
-			n.Prefix = m.enter
+			n.Prefix = m.commandPrefix
 			n.set("log.dirs="+strings.ReplaceAll(dirs, "$D", m.dir), "recorder.path="+t.TempDir())
 			for range 2 {
-				n.startReady()
+				n.startAndAwaitReady()
 				n.mustCLI("topic", "create", "orders", "--if-not-exists")
 				if code, out := n.cli("topic", "create", "Orders"); code == 0 || !strings.Contains(out, "collides") {
 					t.Fatalf("exit code %d: %s", code, out)
@@ -47,13 +47,14 @@ func TestCaseInsensitiveLogDirectory(t *testing.T) {
 	}
 }
 
-// A controller on another disk accepts Orders. The broker keeps it offline until orders is deleted.
+// TestCaseInsensitiveBroker runs the controller on a case-sensitive disk, so it accepts the topic "Orders". A broker on
+// a case-insensitive disk must keep that topic offline until "orders" is deleted.
 func TestCaseInsensitiveBroker(t *testing.T) {
 	t.Parallel()
 	m := caseInsensitiveDisk(t)
 	c := newCluster(t, layout{controllers: []int{1}, brokers: []int{2}})
 	n := c.nodes[2]
-	n.Prefix = m.enter
+	n.Prefix = m.commandPrefix
 	n.set("log.dirs="+m.dir+"/disk", "recorder.path="+t.TempDir())
 	c.start(1, 2)
 	n.awaitReady()
@@ -62,11 +63,11 @@ func TestCaseInsensitiveBroker(t *testing.T) {
 	c.createTopic("Orders", 2)
 	n.awaitLog("case-collision")
 	n.stop()
-	n.startReady()
-	c.expect("orders", "a")
+	n.startAndAwaitReady()
+	c.expectValues("orders", "a")
 	n.mustCLI("topic", "delete", "orders")
 	c.produce("Orders", "b")
 	n.stop()
-	n.startReady()
-	c.expect("Orders", "b")
+	n.startAndAwaitReady()
+	c.expectValues("Orders", "b")
 }

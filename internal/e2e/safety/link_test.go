@@ -10,12 +10,12 @@ import (
 	"time"
 )
 
-// link is a TCP proxy on loopback that stands for the network in front of one listener.
+// link is a loopback TCP proxy that simulates the network path to one listener.
 type link struct {
 	addr   string
 	target atomic.Value // host:port to which new connections are forwarded
-	rate   atomic.Int64 // bytes per second of each connection's responses; 0: unlimited
-	delay  atomic.Int64 // nanoseconds for which each piece of a response is held
+	rate   atomic.Int64 // response bandwidth per connection in bytes per second; 0 means unlimited
+	delay  atomic.Int64 // delay in nanoseconds that is added to each chunk of a response
 }
 
 func newLink(t *testing.T, target string) *link {
@@ -33,41 +33,41 @@ func newLink(t *testing.T, target string) *link {
 	})
 	running.Go(func() {
 		for {
-			near, err := listener.Accept()
+			clientConn, err := listener.Accept()
 			if err != nil {
 				return
 			}
-			running.Go(func() { l.forward(t, near) })
+			running.Go(func() { l.forward(t, clientConn) })
 		}
 	})
 	return l
 }
 
 // forward copies both directions until one side closes or the test ends.
-func (l *link) forward(t *testing.T, near net.Conn) {
-	defer near.Close()
-	far, err := net.Dial("tcp", l.target.Load().(string))
+func (l *link) forward(t *testing.T, clientConn net.Conn) {
+	defer clientConn.Close()
+	serverConn, err := net.Dial("tcp", l.target.Load().(string))
 	if err != nil {
 		return
 	}
-	defer far.Close()
+	defer serverConn.Close()
 	ended := make(chan struct{}, 2)
-	pump := func(to, from net.Conn, shape *link) {
+	copyData := func(to, from net.Conn, limits *link) {
 		defer func() { ended <- struct{}{} }()
 		buf := make([]byte, 8<<10)
 		for {
 			n, err := from.Read(buf)
-			time.Sleep(time.Duration(shape.delay.Load()))
-			if r := shape.rate.Load(); r > 0 {
+			time.Sleep(time.Duration(limits.delay.Load()))
+			if r := limits.rate.Load(); r > 0 {
 				time.Sleep(time.Duration(n) * time.Second / time.Duration(r))
 			}
-			if _, failed := to.Write(buf[:n]); err != nil || failed != nil {
+			if _, writeErr := to.Write(buf[:n]); err != nil || writeErr != nil {
 				return
 			}
 		}
 	}
-	go pump(far, near, new(link))
-	go pump(near, far, l)
+	go copyData(serverConn, clientConn, new(link))
+	go copyData(clientConn, serverConn, l)
 	select {
 	case <-ended:
 	case <-t.Context().Done():
@@ -77,16 +77,16 @@ func (l *link) forward(t *testing.T, near net.Conn) {
 // nodeLinks are the links through which other nodes reach one node. Clients connect directly.
 type nodeLinks struct{ broker, controller *link }
 
-// linkedCluster prepares a cluster with a static quorum in which all traffic between nodes crosses
-// links. It does not start the nodes.
-func linkedCluster(t *testing.T, l layout) (*cluster, map[int]nodeLinks) {
+// newLinkedCluster prepares a cluster with a static quorum in which all traffic between nodes passes through link
+// proxies. It does not start the nodes.
+func newLinkedCluster(t *testing.T, l layout) (*cluster, map[int]nodeLinks) {
 	c, links := newCluster(t, l), map[int]nodeLinks{}
 	listeners, advertised := map[int][]string{}, map[int][]string{}
 	var voters []string
 	for _, id := range l.brokers {
-		n, inside := c.nodes[id], newNode(t, id).Clients
-		links[id] = nodeLinks{broker: newLink(t, inside)}
-		listeners[id] = []string{"PLAINTEXT://" + n.Clients, "NODES://" + inside}
+		n, internalAddr := c.nodes[id], newNode(t, id).Clients
+		links[id] = nodeLinks{broker: newLink(t, internalAddr)}
+		listeners[id] = []string{"PLAINTEXT://" + n.Clients, "NODES://" + internalAddr}
 		advertised[id] = []string{"PLAINTEXT://" + n.Clients, "NODES://" + links[id].broker.addr}
 		n.set("inter.broker.listener.name=NODES")
 	}
@@ -113,8 +113,8 @@ func (n *node) freeze() {
 	}
 }
 
-// neverLogged fails the test if the latest process has logged a text.
-func (n *node) neverLogged(text string) {
+// expectNotLogged fails the test if the node has logged text since its last start.
+func (n *node) expectNotLogged(text string) {
 	n.t.Helper()
 	for line := range strings.Lines(n.log()) {
 		if strings.Contains(line, text) {

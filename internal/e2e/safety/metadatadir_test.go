@@ -23,8 +23,8 @@ func (n *node) setDirs(metadata string, dirs ...string) {
 	n.set("metadata.log.dir="+n.Data+"/"+metadata, "log.dirs="+n.Data+"/"+strings.Join(dirs, ","+n.Data+"/"))
 }
 
-// holding returns the directories that have an entry which matches a pattern.
-func (n *node) holding(pattern string) (dirs []string) {
+// dirsContaining returns the node's directories that contain an entry matching pattern.
+func (n *node) dirsContaining(pattern string) (dirs []string) {
 	found, _ := filepath.Glob(filepath.Join(n.Data, "*", pattern))
 	for _, path := range found {
 		dirs = append(dirs, filepath.Base(filepath.Dir(path)))
@@ -47,7 +47,7 @@ func (n *node) registeredDirs(metadata string) (dirs []string) {
 		n.t.Fatal(err)
 	}
 	registration := regexp.MustCompile(`(?i).*register_?broker.*`).Find(dump)
-	for _, dir := range n.holding("meta.properties") {
+	for _, dir := range n.dirsContaining("meta.properties") {
 		text, _ := os.ReadFile(filepath.Join(n.Data, dir, "meta.properties"))
 		_, id, _ := strings.Cut(string(text), "directory.id=")
 		if strings.Contains(string(registration), strings.TrimSpace(id)) {
@@ -63,12 +63,12 @@ func TestMetadataLogDir(t *testing.T) {
 		t.Run(metadata, func(t *testing.T) {
 			t.Parallel()
 			c, n := newNodeWithDirs(t, metadata, "a", "b")
-			n.startReady()
+			n.startAndAwaitReady()
 			n.mustCLI("topic", "create", "orders", "-p", "6")
 			c.produce("orders", "x")
 			n.kill()
-			n.startReady()
-			c.expect("orders", "x")
+			n.startAndAwaitReady()
+			c.expectValues("orders", "x")
 			resp, err := n.request(kmsg.NewPtrDescribeLogDirsRequest())
 			if err != nil {
 				t.Fatal(err)
@@ -87,13 +87,13 @@ func TestMetadataLogDir(t *testing.T) {
 				t.Errorf("a move to m: %+v, %v", resp, err)
 			}
 			n.stop()
-			for what, dirs := range map[string][]string{"with partitions": n.holding("orders-*"),
+			for what, dirs := range map[string][]string{"with partitions": n.dirsContaining("orders-*"),
 				"described": described, "registered": n.registeredDirs(metadata)} {
 				if !slices.Equal(dirs, []string{"a", "b"}) {
 					t.Errorf("directories %s: %v", what, dirs)
 				}
 			}
-			if dirs := n.holding("__cluster_metadata-0"); !slices.Equal(dirs, []string{metadata}) {
+			if dirs := n.dirsContaining("__cluster_metadata-0"); !slices.Equal(dirs, []string{metadata}) {
 				t.Errorf("the metadata log is in %v", dirs)
 			}
 			if out := n.doctor(); !strings.Contains(out, n.Data+"/"+metadata+" has") {
@@ -103,14 +103,15 @@ func TestMetadataLogDir(t *testing.T) {
 	}
 }
 
-// A changed metadata.log.dir never hides logs: serve and doctor explain, and the advice works.
+// TestMetadataLogDirChanged checks that a node does not silently ignore existing logs after metadata.log.dir or
+// log.dirs changes. The node must fail to start and log the cause, and must start again after the files are moved.
 func TestMetadataLogDirChanged(t *testing.T) {
 	t.Parallel()
 	c, n := newNodeWithDirs(t, "a", "a")
-	n.startReady()
+	n.startAndAwaitReady()
 	c.createTopic("orders", 1)
 	c.produce("orders", "x")
-	for _, step := range []struct{ metadata, dir, refusal, fix string }{
+	for _, step := range []struct{ metadata, dir, wantError, fix string }{
 		{"a", "b", "the directory contains partitions (orders-0)", "mkdir -p b; mv a/orders-0 b/"},
 		{"m", "b", "the metadata log is empty", "rm -r m/*; mv a/* m/"},
 		{"n", "m", "the directory contains the metadata log", ""},
@@ -118,54 +119,56 @@ func TestMetadataLogDirChanged(t *testing.T) {
 		n.stop()
 		n.setDirs(step.metadata, step.dir)
 		out := n.doctor()
-		if strings.HasPrefix(step.refusal, "the directory contains") && !strings.Contains(out, step.refusal) {
-			t.Errorf("doctor does not report %q:\n%s", step.refusal, out)
+		if strings.HasPrefix(step.wantError, "the directory contains") && !strings.Contains(out, step.wantError) {
+			t.Errorf("doctor does not report %q:\n%s", step.wantError, out)
 		}
 		n.start()
-		n.awaitLog(step.refusal)
+		n.awaitLog(step.wantError)
 		if n.awaitExit(""); step.fix != "" {
-			n.inData(step.fix)
-			n.startReady()
-			c.expect("orders", "x")
+			n.runInDataDir(step.fix)
+			n.startAndAwaitReady()
+			c.expectValues("orders", "x")
 		}
 	}
 }
 
-// A directory that is added in front of log.dirs does not stop a node that has no metadata.log.dir.
+// TestDirectoryAddedInFront checks that a node without metadata.log.dir still finds its metadata log after a new
+// directory is prepended to log.dirs.
 func TestDirectoryAddedInFront(t *testing.T) {
 	t.Parallel()
 	c, n := newNodeWithDirs(t, "a", "a")
-	n.startReady()
+	n.startAndAwaitReady()
 	c.createTopic("orders", 1)
 	c.produce("orders", "x")
 	n.stop()
 	n.setDirs("b", "b", "a")
 	n.set("metadata.log.dir=")
-	n.startReady()
+	n.startAndAwaitReady()
 	n.awaitLog("the metadata log is not in the first of log.dirs")
 	n.stop()
-	n.inData("cd a/__cluster_metadata-0; rm quorum-state; mv ./* ../../b/__cluster_metadata-0; rmdir $PWD")
-	n.startReady()
-	c.expect("orders", "x")
+	n.runInDataDir("cd a/__cluster_metadata-0; rm quorum-state; mv ./* ../../b/__cluster_metadata-0; rmdir $PWD")
+	n.startAndAwaitReady()
+	c.expectValues("orders", "x")
 	if strings.Contains(n.log(), "not in the first") {
 		t.Error("the node still warns")
 	}
 }
 
-// Like Kafka, a broker halts when only its metadata directory is left, and does not start that way.
+// TestOnlyMetadataLogDirLeft checks that a broker halts, as Kafka does, when all directories in log.dirs have failed
+// and only the metadata directory works. It must also fail to start in that state.
 func TestOnlyMetadataLogDirLeft(t *testing.T) {
 	t.Parallel()
 	c, n := newNodeWithDirs(t, "m", "a")
-	n.startReady()
+	n.startAndAwaitReady()
 	c.createTopic("orders", 1)
 	c.produce("orders", "x")
-	n.inData("mv a gone; touch a")
+	n.runInDataDir("mv a gone; touch a")
 	n.awaitLog("all directories in log.dirs have failed")
 	n.awaitExit("")
 	n.start()
 	n.awaitLog("no directory in log.dirs is usable")
 	n.awaitExit("")
-	n.inData("rm a; mv gone a")
-	n.startReady()
-	c.expect("orders", "x")
+	n.runInDataDir("rm a; mv gone a")
+	n.startAndAwaitReady()
+	c.expectValues("orders", "x")
 }

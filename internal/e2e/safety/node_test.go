@@ -15,7 +15,7 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// hangTimeout bounds every wait. It only ends a test that hangs; no test depends on its value.
+// hangTimeout limits every wait, so that a test that hangs fails. No test depends on its exact value.
 const hangTimeout = 90 * time.Second
 
 // binary is the program under test.
@@ -42,9 +42,9 @@ func run(m *testing.M) int {
 }
 
 // eventually waits until a condition holds.
-func eventually(t *testing.T, what string, holds func() bool) {
+func eventually(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	for end := time.Now().Add(hangTimeout); !holds(); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(hangTimeout); !condition(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("timed out waiting until %s", what)
 		}
@@ -55,7 +55,7 @@ func eventually(t *testing.T, what string, holds func() bool) {
 type node struct {
 	*testcluster.Node
 	t        *testing.T
-	logStart int // where the output of the latest process begins
+	logStart int // the offset in the collected output at which the last start begins
 }
 
 // newNode prepares a node with free ports and an empty directory. It does not start the node.
@@ -108,10 +108,10 @@ func (n *node) stop() {
 // kill sends SIGKILL, if the process is running.
 func (n *node) kill() { _ = n.Kill() }
 
-// log returns the output of the latest process.
+// log returns the node's output since its last start.
 func (n *node) log() string { return n.Said()[n.logStart:] }
 
-// awaitLog waits until the latest process has logged a text.
+// awaitLog waits until the node has logged text since its last start.
 func (n *node) awaitLog(text string) {
 	n.t.Helper()
 	eventually(n.t, fmt.Sprintf("%s logs %q", n.Name, text), func() bool { return strings.Contains(n.log(), text) })

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// Each static setting that a dynamic one overrides gets a warning, whose command ends the override.
+// TestOverriddenSettings checks that a node logs a warning for each static setting that a dynamic config overrides.
+// Each warning includes a command, and running that command must remove the override.
 func TestOverriddenSettings(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{1}, brokers: []int{2}})

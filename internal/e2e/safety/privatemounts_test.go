@@ -9,11 +9,11 @@ import (
 	"testing"
 )
 
-// privateMounts is a mount namespace that ends with the test, together with its mounts.
+// privateMounts is a mount namespace. The namespace and its mounts are removed when the test ends.
 type privateMounts struct {
-	t     *testing.T
-	dir   string   // an empty directory, which scripts know as $D
-	enter []string // runs a command in the namespace
+	t             *testing.T
+	dir           string   // an empty directory, passed to scripts as $D
+	commandPrefix []string // the nsenter arguments that run a command in the namespace
 }
 
 // newPrivateMounts skips the test unless it runs as root and finds the tools.
@@ -33,7 +33,7 @@ func newPrivateMounts(t *testing.T, tools ...string) *privateMounts {
 	}
 	t.Cleanup(func() {
 		_ = stdin.Close()
-		_ = holder.Wait() // its exit code is that of read
+		_ = holder.Wait() // ignore the exit code, because read fails at the end of its input
 	})
 	if _, err := bufio.NewReader(stdout).ReadString('\n'); err != nil {
 		t.Skip("needs root, to create a mount namespace")
@@ -42,13 +42,13 @@ func newPrivateMounts(t *testing.T, tools ...string) *privateMounts {
 }
 
 func (m *privateMounts) command(script string) *exec.Cmd {
-	line := slices.Concat(m.enter, []string{"sh", "-ec", script})
+	line := slices.Concat(m.commandPrefix, []string{"sh", "-ec", script})
 	cmd := exec.Command(line[0], line[1:]...)
 	cmd.Env = append(os.Environ(), "D="+m.dir)
 	return cmd
 }
 
-// sh runs a script in the namespace that has to succeed.
+// sh runs a script in the namespace, and fails the test if the script fails.
 func (m *privateMounts) sh(script string) {
 	m.t.Helper()
 	if out, err := m.command(script).CombinedOutput(); err != nil {

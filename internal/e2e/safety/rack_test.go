@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// servedBy fetches offset 0 from the leader like a consumer in a rack, and follows one redirect. It
-// returns the broker that has sent records, or 0.
+// servedBy fetches offset 0 from the leader as a consumer in the given rack, and follows one redirect to a preferred
+// read replica. It returns the ID of the broker that returned records, or 0.
 func (c *cluster) servedBy(leader int, topic, rack string) int {
 	metadata := kmsg.NewPtrMetadataRequest()
 	metadata.Topics = []kmsg.MetadataRequestTopic{{Topic: &topic}}
@@ -40,10 +40,11 @@ func (c *cluster) servedBy(leader int, topic, rack string) int {
 	return 0
 }
 
-// The leader sends a consumer only to a follower that serves it.
+// TestRackConsumerIsServed checks that the leader redirects a consumer to a follower only if that follower can serve
+// the consumer's fetches.
 func TestRackConsumerIsServed(t *testing.T) {
 	t.Parallel()
-	c, _ := linkedCluster(t, layout{controllers: []int{9}, brokers: []int{1, 2, 3},
+	c, _ := newLinkedCluster(t, layout{controllers: []int{9}, brokers: []int{1, 2, 3},
 		settings: []string{"broker.session.timeout.ms=4000"}})
 	for _, id := range c.brokers {
 		c.nodes[id].set(fmt.Sprint("broker.rack=r", id))
@@ -52,7 +53,7 @@ func TestRackConsumerIsServed(t *testing.T) {
 	c.nodes[3].set("listeners=NODES://"+c.nodes[3].Clients, "advertised.listeners=NODES://"+c.nodes[3].Clients)
 	c.start(c.ids()...)
 	c.awaitReady(c.ids()...)
-	c.brokers = []int{1, 2} // for clients
+	c.brokers = []int{1, 2} // broker 3 has no client listener
 	c.createTopic("orders", 1, 2, 3)
 	c.produce("orders", "a")
 	expect := func(what, rack string, broker int) {

@@ -5,13 +5,14 @@ import (
 	"testing"
 )
 
-// `cluster health` reports a voter that has stopped or that runs without the controller role.
+// TestHealthCountsVoters checks that `cluster health` reports a voter that is down or that runs without the controller
+// role.
 func TestHealthCountsVoters(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, layout{controllers: three, brokers: []int{4}, dynamic: true})
+	c := startCluster(t, layout{controllers: threeNodes, brokers: []int{4}, dynamic: true})
 	broker := c.nodes[4]
 	broker.mustCLI("cluster", "health", "--wait")
-	for _, id := range three {
+	for _, id := range threeNodes {
 		c.stop(id)
 		broker.awaitHealth(fmt.Sprint("controller ", id))
 		c.start(id)
@@ -26,19 +27,20 @@ func TestHealthCountsVoters(t *testing.T) {
 	broker.awaitHealth("controller 3 cannot vote")
 }
 
-// A rolling restart that waits for /readyz keeps the quorum, although each node returns with an empty
-// disk.
+// TestRollingReplacementKeepsQuorum restarts each node with an empty disk, and waits for /readyz before it continues
+// with the next node. The cluster must keep its quorum and its records.
 func TestRollingReplacementKeepsQuorum(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, layout{controllers: three, brokers: three, settings: []string{"min.insync.replicas=2"}})
+	c := startCluster(t,
+		layout{controllers: threeNodes, brokers: threeNodes, settings: []string{"min.insync.replicas=2"}})
 	c.createTopic("orders", 1, 2, 3)
-	c.produce("orders", whole...)
-	for _, id := range three {
+	c.produce("orders", allValues...)
+	for _, id := range threeNodes {
 		c.stop(id)
 		c.nodes[id].wipe()
 		c.start(id)
 		c.awaitReady(id)
 	}
-	c.expect("orders", whole...)
-	c.expectIntact(three...)
+	c.expectValues("orders", allValues...)
+	c.expectNoExitOrTruncation(threeNodes...)
 }

@@ -2,7 +2,7 @@ package safety
 
 import "testing"
 
-// After all nodes crash at once, the cluster recovers without an operator.
+// TestAllNodesCrash checks that the cluster recovers without manual intervention after all nodes crash at once.
 func TestAllNodesCrash(t *testing.T) {
 	t.Parallel()
 	all := []int{1, 2, 3}
@@ -13,32 +13,35 @@ func TestAllNodesCrash(t *testing.T) {
 	c.start(all...)
 	c.awaitReady(all...)
 	c.nodes[1].awaitISR("orders", 1, 2, 3)
-	c.expect("orders", "a", "b")
+	c.expectValues("orders", "a", "b")
 	c.nodes[1].mustCLI("cluster", "health", "--wait")
 }
 
-// It also recovers if one of the nodes does not return, provided that the others are eligible leaders.
+// TestAllNodesCrashAndOneStaysDown checks that the cluster also recovers if one node stays down, provided that the
+// others are eligible leader replicas.
 func TestAllNodesCrashAndOneStaysDown(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, layout{controllers: three, brokers: three, settings: []string{"min.insync.replicas=2"}})
+	c := startCluster(t,
+		layout{controllers: threeNodes, brokers: threeNodes, settings: []string{"min.insync.replicas=2"}})
 	c.createTopic("orders", 1, 2, 3)
-	c.produce("orders", early...)
-	c.kill(three...)
+	c.produce("orders", earlyValues...)
+	c.kill(threeNodes...)
 	c.start(1, 2)
-	c.produce("orders", late...)
-	c.expect("orders", whole...)
+	c.produce("orders", lateValues...)
+	c.expectValues("orders", allValues...)
 }
 
-// The last in-sync replica does not wait after a crash for a broker that had left the ISR before.
+// TestLastReplicaCrashes checks that the last in-sync replica becomes leader again after a crash, without waiting for a
+// broker that had already left the ISR.
 func TestLastReplicaCrashes(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2}})
 	c.createTopic("orders", 1, 2)
-	c.produce("orders", early...)
+	c.produce("orders", earlyValues...)
 	c.kill(2)
 	c.nodes[1].awaitISR("orders", 1)
-	c.produce("orders", late...)
+	c.produce("orders", lateValues...)
 	c.kill(1)
 	c.start(1)
-	c.expect("orders", whole...)
+	c.expectValues("orders", allValues...)
 }

@@ -14,28 +14,29 @@ import (
 var allRestores = flag.Bool("all-restores", need.IsLong(), "run every combination of TestRestoredBroker")
 
 var (
-	early = []string{"a", "b"}
-	late  = []string{"c", "d"}
-	whole = []string{"a", "b", "c", "d"}
-	three = []int{1, 2, 3}
+	earlyValues = []string{"a", "b"}
+	lateValues  = []string{"c", "d"}
+	allValues   = []string{"a", "b", "c", "d"}
+	threeNodes  = []int{1, 2, 3}
 )
 
-// separateRoles is one controller with three brokers.
+// separateRoles returns a layout with one dedicated controller and three brokers.
 func separateRoles(settings ...string) layout {
-	return layout{controllers: []int{100}, brokers: three, settings: settings}
+	return layout{controllers: []int{100}, brokers: threeNodes, settings: settings}
 }
 
-// restoreCase is one way in which broker 1 comes to have older state than the cluster believes.
+// restoreCase describes how broker 1 is reset to outdated data without the cluster's knowledge.
 type restoreCase struct {
-	combined bool   // the brokers are the controllers, too
-	minISR   int    // with 1, broker 1 may have acknowledged records by itself
-	source   string // backup, snapshot, wiped, one-directory or partition-directory
-	crash    bool   // the brokers are killed instead of stopped
-	first    bool   // broker 1 starts before the others
+	combined    bool   // the brokers are the controllers, too
+	minISR      int    // if 1, broker 1 may have the only copy of acknowledged records
+	source      string // backup, snapshot, wiped, one-directory or partition-directory
+	crash       bool   // the brokers are killed instead of stopped
+	startsFirst bool   // broker 1 starts before the others
 }
 
 func (r restoreCase) String() string {
-	return fmt.Sprintf("%s combined=%t minISR=%d crash=%t first=%t", r.source, r.combined, r.minISR, r.crash, r.first)
+	return fmt.Sprintf("%s combined=%t minISR=%d crash=%t first=%t", r.source, r.combined, r.minISR, r.crash,
+		r.startsFirst)
 }
 
 // restoreCases returns all combinations, or a sample that has each value of each dimension.
@@ -53,8 +54,8 @@ func restoreCases() (all []restoreCase) {
 	return all
 }
 
-// older returns the state that the case restores later.
-func (r restoreCase) older(n *node, second string) copyOf {
+// takeCopy copies the node's data in the way that r.source specifies. The test restores this copy later.
+func (r restoreCase) takeCopy(n *node, second string) dirCopy {
 	switch r.source {
 	case "backup":
 		return n.backup(n.Data)
@@ -65,11 +66,11 @@ func (r restoreCase) older(n *node, second string) copyOf {
 	case "partition-directory":
 		return n.backup(filepath.Join(n.Data, "orders-0"))
 	}
-	return copyOf{of: n.Data}
+	return dirCopy{originalPath: n.Data}
 }
 
-// Whatever broker 1 is restored from, and whenever it starts, no acknowledged record is lost. Only with
-// min.insync.replicas=1 may the partition wait for the operator.
+// TestRestoredBroker checks that no acknowledged record is lost when broker 1 is restored from outdated data, for each
+// kind of copy and each start order. The partition may need a manual leader election only if min.insync.replicas is 1.
 func TestRestoredBroker(t *testing.T) {
 	t.Parallel()
 	for _, r := range restoreCases() {
@@ -77,7 +78,7 @@ func TestRestoredBroker(t *testing.T) {
 			t.Parallel()
 			l := separateRoles(fmt.Sprint("min.insync.replicas=", r.minISR))
 			if r.combined {
-				l.controllers = three
+				l.controllers = threeNodes
 			}
 			c := newCluster(t, l)
 			restored, second := c.nodes[1], filepath.Join(t.TempDir(), "second")
@@ -87,50 +88,50 @@ func TestRestoredBroker(t *testing.T) {
 			c.start(c.ids()...)
 			c.awaitReady(c.ids()...)
 			c.createTopic("orders", 1, 2, 3)
-			if c.produce("orders", early...); r.source == "one-directory" {
+			if c.produce("orders", earlyValues...); r.source == "one-directory" {
 				restored.mustCLI("broker", "move", "1", "orders-0", "--to", second)
 			}
-			older := r.older(restored, second)
+			oldCopy := r.takeCopy(restored, second)
 			c.nodes[2].awaitISR("orders", 1, 2, 3)
-			c.produce("orders", late...)
-			r.restart(c, older)
+			c.produce("orders", lateValues...)
+			r.restoreAndRestart(c, oldCopy)
 			eventually(t, "orders has a leader", func() bool {
 				p, ok := c.nodes[2].partition("orders")
-				if ok && p.Leader < 0 && r.minISR == 1 && c.allReport("orders") {
+				if ok && p.Leader < 0 && r.minISR == 1 && c.isOfflineOnAllBrokers("orders") {
 					c.nodes[2].cli("cluster", "elect", "--accept-data-loss", "orders-0")
 				}
 				return ok && p.Leader >= 0
 			})
 			c.nodes[2].awaitISR("orders", 1, 2, 3)
-			c.expect("orders", whole...)
-			c.expectIntact(c.ids()...)
+			c.expectValues("orders", allValues...)
+			c.expectNoExitOrTruncation(c.ids()...)
 			c.nodes[2].mustCLI("cluster", "health", "--wait")
 		})
 	}
 }
 
-// restart takes all brokers down, broker 1 last, restores broker 1 and starts them again.
-func (r restoreCase) restart(c *cluster, older copyOf) {
+// restoreAndRestart stops or kills all brokers, broker 1 last. It then restores broker 1 and starts all of them again.
+func (r restoreCase) restoreAndRestart(c *cluster, oldCopy dirCopy) {
 	if r.crash {
 		c.kill(3, 2, 1)
 	} else {
 		c.stop(3, 2, 1)
 	}
-	c.nodes[1].restore(older)
+	c.nodes[1].restore(oldCopy)
 	order := [][]int{{2, 3}, {1}}
-	if r.first {
+	if r.startsFirst {
 		order = [][]int{{1}, {2, 3}}
 	}
 	for _, ids := range order {
-		if c.start(ids...); !r.combined || len(ids) > 1 { // a combined node alone has no quorum
+		if c.start(ids...); !r.combined || len(ids) > 1 { // a single combined node has no quorum
 			c.each(ids, (*node).awaitServing)
 		}
 	}
-	c.each(three, (*node).awaitServing)
+	c.each(threeNodes, (*node).awaitServing)
 }
 
-// allReport reports whether every broker knows that the topic has no leader.
-func (c *cluster) allReport(topic string) bool {
+// isOfflineOnAllBrokers reports whether every broker knows that the topic has no leader.
+func (c *cluster) isOfflineOnAllBrokers(topic string) bool {
 	for _, id := range c.brokers {
 		if p, ok := c.nodes[id].partition(topic); !ok || p.Leader >= 0 {
 			return false
@@ -139,21 +140,21 @@ func (c *cluster) allReport(topic string) bool {
 	return true
 }
 
-// The only replica of a partition is not served from a backup or an empty disk until the operator
-// accepts the loss.
+// TestRestoredOnlyReplica restores the only replica of a partition from a backup or wipes it. The partition must stay
+// offline until the operator accepts the data loss.
 func TestRestoredOnlyReplica(t *testing.T) {
 	t.Parallel()
-	for source, left := range map[string][]string{"backup": early, "wiped": nil} {
+	for source, survivingValues := range map[string][]string{"backup": earlyValues, "wiped": nil} {
 		t.Run(source, func(t *testing.T) {
 			t.Parallel()
 			c := startCluster(t, layout{controllers: []int{100}, brokers: []int{1}})
 			n := c.nodes[1]
 			c.createTopic("orders", 1)
-			c.produce("orders", early...)
-			older := restoreCase{source: source}.older(n, "")
-			c.produce("orders", late...)
+			c.produce("orders", earlyValues...)
+			oldCopy := restoreCase{source: source}.takeCopy(n, "")
+			c.produce("orders", lateValues...)
 			n.stop()
-			n.restore(older)
+			n.restore(oldCopy)
 			n.start()
 			n.awaitServing()
 			n.expectOffline("orders")
@@ -164,44 +165,47 @@ func TestRestoredOnlyReplica(t *testing.T) {
 			n.expectOffline("orders")
 			n.mustCLI("cluster", "elect", "--accept-data-loss")
 			c.produce("orders", "x")
-			c.expect("orders", append(left[:len(left):len(left)], "x")...)
+			c.expectValues("orders", append(survivingValues[:len(survivingValues):len(survivingValues)], "x")...)
 		})
 	}
 }
 
-// A start on the wrong, empty volume costs nothing once the right one is back.
+// TestVolumeComesBack starts a broker on an empty volume by mistake. No data may be lost once the original volume is
+// mounted again.
 func TestVolumeComesBack(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{100}, brokers: []int{1}})
 	n := c.nodes[1]
 	c.createTopic("orders", 1)
-	c.produce("orders", whole...)
+	c.produce("orders", allValues...)
 	n.stop()
-	right := n.copyDir(n.Data)
+	originalVolume := n.copyDir(n.Data)
 	n.wipe()
 	n.start()
 	n.awaitServing()
 	n.stop()
-	n.restore(right)
+	n.restore(originalVolume)
 	n.start()
-	c.expect("orders", whole...)
+	c.expectValues("orders", allValues...)
 }
 
-// A wiped broker copies a partition again although it was an eligible leader of it.
+// TestWipedEligibleReplica checks that a wiped broker replicates a partition again, even though it was an eligible
+// leader replica of that partition.
 func TestWipedEligibleReplica(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2},
 		settings: []string{"min.insync.replicas=2"}})
 	c.createTopic("orders", 1, 2)
-	c.produce("orders", early...)
+	c.produce("orders", earlyValues...)
 	c.stop(1)
 	c.nodes[1].wipe()
 	c.start(1)
-	c.produce("orders", late...)
-	c.expect("orders", whole...)
+	c.produce("orders", lateValues...)
+	c.expectValues("orders", allValues...)
 }
 
-// An outdated copy in a directory that was offline does not lead while the current copy is offline.
+// TestOutdatedPartitionDirectory leaves an outdated copy of a partition in a log directory that was offline. That copy
+// must not become leader while the log directory with the current copy is offline.
 func TestOutdatedPartitionDirectory(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2}})
@@ -217,24 +221,24 @@ func TestOutdatedPartitionDirectory(t *testing.T) {
 		}
 		c.nodes[2].mustCLI("cluster", "balance", "--apply", plan, "--throttle", "off")
 	}
-	restartWithout := func(offline string, back ...copyOf) (away copyOf) {
+	restartWithout := func(offline string, toRestore ...dirCopy) (savedCopy dirCopy) {
 		n.stop()
-		for _, dir := range back {
+		for _, dir := range toRestore {
 			n.restore(dir)
 		}
-		if offline != "" { // a file takes its place
-			away = n.copyDir(offline)
-			n.restore(copyOf{of: offline})
+		if offline != "" { // replace the directory with a file to take it offline
+			savedCopy = n.copyDir(offline)
+			n.restore(dirCopy{originalPath: offline})
 			if err := os.WriteFile(offline, nil, 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
 		n.start()
 		n.awaitServing()
-		return away
+		return savedCopy
 	}
 	c.createTopic("orders", 1)
-	c.produce("orders", early...)
+	c.produce("orders", earlyValues...)
 	n.mustCLI("broker", "move", "1", "orders-0", "--to", a)
 	reassign("2,1")
 	oldA := restartWithout(a)
@@ -242,24 +246,24 @@ func TestOutdatedPartitionDirectory(t *testing.T) {
 	reassign("2,1")
 	n.mustCLI("broker", "move", "1", "orders-0", "--to", b)
 	reassign("1")
-	c.produce("orders", late...)
+	c.produce("orders", lateValues...)
 	oldB := restartWithout(b, oldA)
 	n.expectOffline("orders")
 	n.awaitLog("msg=replica-withheld")
 	restartWithout("", oldB)
-	c.expect("orders", whole...)
+	c.expectValues("orders", allValues...)
 }
 
-// hiddenRestore restores brokers 1 and 2 from snapshots while broker 3 is down, so that nothing shows
-// the restore. It returns when broker 3 is back and refuses to truncate.
-func hiddenRestore(t *testing.T) *cluster {
+// startUndetectedRestore restores brokers 1 and 2 from snapshots while broker 3 is down, so the cluster cannot detect
+// the restore. It returns after broker 3 has restarted and has refused to truncate its committed records.
+func startUndetectedRestore(t *testing.T) *cluster {
 	c := startCluster(t, separateRoles("min.insync.replicas=2"))
 	c.createTopic("orders", 1, 2, 3)
-	c.produce("orders", early...)
+	c.produce("orders", earlyValues...)
 	first, second := c.nodes[1].snapshot(c.nodes[1].Data), c.nodes[2].snapshot(c.nodes[2].Data)
 	c.nodes[3].awaitISR("orders", 1, 2, 3)
-	c.produce("orders", late...)
-	c.produce("orders", "e") // broker 3 now knows that the records before it are committed
+	c.produce("orders", lateValues...)
+	c.produce("orders", "e") // this tells broker 3 that the earlier records are committed
 	c.stop(3)
 	c.kill(2, 1)
 	c.nodes[1].restore(first)
@@ -269,16 +273,17 @@ func hiddenRestore(t *testing.T) *cluster {
 	c.start(3)
 	c.nodes[3].awaitLog("level=ERROR msg=truncation-refused")
 	c.nodes[1].awaitHealth("broker 3 has committed records that a leader lacks")
-	if c.expectIntact(3); c.nodes[3].Ready(t.Context()) {
+	if c.expectNoExitOrTruncation(3); c.nodes[3].Ready(t.Context()) {
 		t.Error("broker 3 is ready although it cannot follow")
 	}
 	return c
 }
 
-// A follower truncates committed records only when the operator accepts that, and reports it.
+// TestFollowerGivesUpCommittedRecords checks that a follower truncates committed records only with --accept-data-loss,
+// and that it reports the truncation.
 func TestFollowerGivesUpCommittedRecords(t *testing.T) {
 	t.Parallel()
-	c := hiddenRestore(t)
+	c := startUndetectedRestore(t)
 	healthy := c.nodes[3]
 	healthy.stop()
 	healthy.startOnceWith("--accept-data-loss")
@@ -291,15 +296,16 @@ func TestFollowerGivesUpCommittedRecords(t *testing.T) {
 	})
 }
 
-// The operator can instead make the follower lead, which gives up what was written since the restore.
+// TestFollowerKeepsCommittedRecords checks the alternative: the operator elects the follower as leader, which discards
+// the records that were written after the restore.
 func TestFollowerKeepsCommittedRecords(t *testing.T) {
 	t.Parallel()
-	c := hiddenRestore(t)
+	c := startUndetectedRestore(t)
 	c.stop(1, 2)
 	c.nodes[3].awaitHealth("no leader for orders-0,")
 	c.nodes[3].mustCLI("cluster", "elect", "--accept-data-loss", "orders-0")
 	c.start(1, 2)
 	c.nodes[3].awaitISR("orders", 1, 2, 3)
-	c.expect("orders", "a", "b", "c", "d", "e")
-	c.expectIntact(3)
+	c.expectValues("orders", "a", "b", "c", "d", "e")
+	c.expectNoExitOrTruncation(3)
 }

@@ -11,75 +11,75 @@ import (
 	"odradek/internal/testcluster"
 )
 
-const forked = "this controller started with outdated metadata"
+const outdatedMetadataMessage = "this controller started with outdated metadata"
 
-// grow adds state that the copies taken before it lack: a topic, and records.
-func (c *cluster) grow(replicas ...int32) {
+// addTopicAndRecords creates a topic and produces records, so that earlier copies of the nodes become outdated.
+func (c *cluster) addTopicAndRecords(replicas ...int32) {
 	c.t.Helper()
 	c.createTopic("later", replicas...)
 	c.produce("later", "z")
-	c.produce("orders", late...)
+	c.produce("orders", lateValues...)
 }
 
-// When the only controller starts from older state, it stops with instructions and the brokers keep
-// running. With its right directory the cluster continues without loss.
+// TestOnlyControllerRestored starts the only controller from outdated data. The controller must exit with instructions
+// while the brokers keep running. After its current data is restored, the cluster must continue without data loss.
 func TestOnlyControllerRestored(t *testing.T) {
 	t.Parallel()
-	for _, r := range []restoreCase{{source: "backup"}, {source: "snapshot", first: true}, {source: "wiped"},
-		{source: "wiped", first: true}} {
-		t.Run(fmt.Sprintf("%s,first=%t", r.source, r.first), func(t *testing.T) {
+	for _, r := range []restoreCase{{source: "backup"}, {source: "snapshot", startsFirst: true}, {source: "wiped"},
+		{source: "wiped", startsFirst: true}} {
+		t.Run(fmt.Sprintf("%s,first=%t", r.source, r.startsFirst), func(t *testing.T) {
 			t.Parallel()
 			c := startCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2}})
 			controller := c.nodes[100]
 			c.createTopic("orders", 1, 2)
-			c.produce("orders", early...)
-			older := r.older(controller, "")
-			if c.grow(1, 2); r.first {
+			c.produce("orders", earlyValues...)
+			oldCopy := r.takeCopy(controller, "")
+			if c.addTopicAndRecords(1, 2); r.startsFirst {
 				c.stop(1, 2)
 			}
 			controller.kill()
-			right := controller.copyDir(controller.Data)
-			controller.restore(older)
-			if controller.start(); r.first {
+			currentCopy := controller.copyDir(controller.Data)
+			controller.restore(oldCopy)
+			if controller.start(); r.startsFirst {
 				controller.awaitReady()
 				c.start(1, 2)
 			}
-			controller.awaitExit(forked)
+			controller.awaitExit(outdatedMetadataMessage)
 			controller.start() // as systemd would
-			controller.awaitExit(forked)
-			c.expectIntact(1, 2)
+			controller.awaitExit(outdatedMetadataMessage)
+			c.expectNoExitOrTruncation(1, 2)
 
-			controller.restore(right)
+			controller.restore(currentCopy)
 			controller.start()
 			c.awaitReady(c.ids()...)
-			c.expect("orders", whole...)
-			c.expect("later", "z")
+			c.expectValues("orders", allValues...)
+			c.expectValues("later", "z")
 		})
 	}
 }
 
-// The operator continues with the backup of the only controller. The brokers give up their newer
-// metadata only on request, and keep the records of the topics that the backup knows.
+// TestContinueWithOlderMetadata forces the only controller to continue from a backup. The brokers must discard their
+// newer metadata only with --discard-metadata, and must keep the records of the topics that exist in the backup.
 func TestContinueWithOlderMetadata(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{100}, brokers: []int{1, 2}})
 	controller := c.nodes[100]
 	c.createTopic("orders", 1, 2)
-	c.produce("orders", early...)
-	older := controller.backup(controller.Data)
-	for _, id := range []int{1, 2, 1, 2} { // the logs get leader epochs that the backup does not know
+	c.produce("orders", earlyValues...)
+	oldCopy := controller.backup(controller.Data)
+	for _, id := range []int{1, 2, 1, 2} { // create leader epochs that are newer than the backup
 		c.stop(id)
 		c.start(id)
 		c.awaitReady(id)
 	}
-	c.grow(1, 2)
+	c.addTopicAndRecords(1, 2)
 	controller.stop()
-	controller.restore(older)
+	controller.restore(oldCopy)
 	controller.startOnceWith("--accept-data-loss")
 	for _, id := range []int{1, 2} {
 		n := c.nodes[id]
 		n.awaitLog("level=ERROR msg=metadata-conflict")
-		if c.expectIntact(id); n.Ready(t.Context()) {
+		if c.expectNoExitOrTruncation(id); n.Ready(t.Context()) {
 			t.Fatalf("%s is ready although it does not follow the controller", n.Name)
 		}
 	}
@@ -90,80 +90,82 @@ func TestContinueWithOlderMetadata(t *testing.T) {
 	c.stop(1, 2)
 	c.start(1, 2)
 	c.nodes[1].awaitISR("orders", 1, 2)
-	c.expect("orders", append(slices.Clone(whole), "x")...)
-	c.expectIntact(c.ids()...)
+	c.expectValues("orders", append(slices.Clone(allValues), "x")...)
+	c.expectNoExitOrTruncation(c.ids()...)
 	if kept, _ := filepath.Glob(filepath.Join(c.nodes[1].Data, "later-0.*-stray")); len(kept) != 1 {
 		t.Errorf("the partition of the topic that the backup lacks is kept as %q", kept)
 	}
 }
 
-// Two of three combined nodes are restored or wiped. They never make the third one exit or truncate,
-// and the documented procedure recovers all records from it.
+// TestMajorityRestored restores or wipes two of three combined nodes. They must not cause the third node to exit or
+// truncate its logs, and the documented procedure must recover all records from the third node.
 func TestMajorityRestored(t *testing.T) {
 	t.Parallel()
-	cases := []restoreCase{{source: "backup", first: true}, {source: "wiped"}}
+	cases := []restoreCase{{source: "backup", startsFirst: true}, {source: "wiped"}}
 	if *allRestores {
-		cases = append(cases, restoreCase{source: "backup"}, restoreCase{source: "wiped", first: true},
-			restoreCase{source: "backup", first: true, crash: true}, restoreCase{source: "backup", crash: true},
-			restoreCase{source: "wiped", first: true, crash: true}, restoreCase{source: "snapshot", first: true},
+		cases = append(cases, restoreCase{source: "backup"}, restoreCase{source: "wiped", startsFirst: true},
+			restoreCase{source: "backup", startsFirst: true, crash: true}, restoreCase{source: "backup", crash: true},
+			restoreCase{source: "wiped", startsFirst: true, crash: true},
+			restoreCase{source: "snapshot", startsFirst: true},
 			restoreCase{source: "snapshot"})
 	}
 	for _, r := range cases {
-		t.Run(fmt.Sprintf("%s,first=%t,crash=%t", r.source, r.first, r.crash), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%s,first=%t,crash=%t", r.source, r.startsFirst, r.crash), func(t *testing.T) {
 			t.Parallel()
-			c := startCluster(t, layout{controllers: three, brokers: three,
+			c := startCluster(t, layout{controllers: threeNodes, brokers: threeNodes,
 				settings: []string{"min.insync.replicas=2"}})
 			c.createTopic("orders", 1, 2, 3)
-			c.produce("orders", early...)
-			copies := r.olderPair(c)
+			c.produce("orders", earlyValues...)
+			copies := r.takeTwoCopies(c)
 			c.nodes[3].awaitISR("orders", 1, 2, 3)
-			c.grow(1, 2, 3)
+			c.addTopicAndRecords(1, 2, 3)
 			c.kill(1, 2)
-			if r.first && r.crash {
+			if r.startsFirst && r.crash {
 				c.kill(3)
-			} else if r.first {
+			} else if r.startsFirst {
 				c.stop(3)
 			}
 			c.nodes[1].restore(copies[0])
 			c.nodes[2].restore(copies[1])
-			if c.start(1, 2); r.first {
+			if c.start(1, 2); r.startsFirst {
 				c.each([]int{1, 2}, (*node).awaitServing)
 				c.start(3)
 			}
 			c.recoverMajority(1, 2)
-			c.expect("orders", whole...)
-			c.expect("later", "z")
-			c.expectIntact(3)
+			c.expectValues("orders", allValues...)
+			c.expectValues("later", "z")
+			c.expectNoExitOrTruncation(3)
 		})
 	}
 }
 
-// olderPair returns the states of nodes 1 and 2 at one point in time.
-func (r restoreCase) olderPair(c *cluster) []copyOf {
+// takeTwoCopies copies the data of nodes 1 and 2 at the same point in time.
+func (r restoreCase) takeTwoCopies(c *cluster) []dirCopy {
 	if r.source != "backup" {
-		return []copyOf{r.older(c.nodes[1], ""), r.older(c.nodes[2], "")}
+		return []dirCopy{r.takeCopy(c.nodes[1], ""), r.takeCopy(c.nodes[2], "")}
 	}
 	c.stop(1, 2)
-	copies := []copyOf{c.nodes[1].copyDir(c.nodes[1].Data), c.nodes[2].copyDir(c.nodes[2].Data)}
+	copies := []dirCopy{c.nodes[1].copyDir(c.nodes[1].Data), c.nodes[2].copyDir(c.nodes[2].Data)}
 	c.start(1, 2)
-	c.awaitReady(three...)
+	c.awaitReady(threeNodes...)
 	return copies
 }
 
-// recoverMajority waits until all replicas are in sync. If a node logs that it needs the operator, it
-// follows the documented procedure.
+// recoverMajority waits until all replicas are in sync. If a node logs that it needs manual intervention,
+// recoverMajority follows the documented recovery procedure.
 func (c *cluster) recoverMajority(stale ...int) {
 	c.t.Helper()
 	discarded := false
 	eventually(c.t, "all replicas are in sync", func() bool {
 		logs := c.nodes[1].log() + c.nodes[2].log() + c.nodes[3].log()
-		if !discarded && (strings.Contains(logs, forked) || strings.Contains(logs, "msg=metadata-conflict") ||
-			strings.Contains(logs, "msg=voter-behind")) {
+		if !discarded &&
+			(strings.Contains(logs, outdatedMetadataMessage) || strings.Contains(logs, "msg=metadata-conflict") ||
+				strings.Contains(logs, "msg=voter-behind")) {
 			c.kill(stale...)
 			c.each(stale, func(n *node) { n.startOnceWith("--discard-metadata", "--accept-data-loss") })
 			discarded = true
 		}
-		if c.expectIntact(3); c.allReport("orders") || c.allReport("later") {
+		if c.expectNoExitOrTruncation(3); c.isOfflineOnAllBrokers("orders") || c.isOfflineOnAllBrokers("later") {
 			c.nodes[3].cli("cluster", "elect", "--accept-data-loss")
 		}
 		for _, n := range c.nodes {
@@ -176,8 +178,8 @@ func (c *cluster) recoverMajority(stale ...int) {
 	})
 }
 
-// A restored or wiped voter does not help a lagging one to become leader while the voter with the
-// newest metadata is down.
+// TestStaleVoterAbstains checks that a restored or wiped voter does not vote for a lagging voter while the voter with
+// the newest metadata is down.
 func TestStaleVoterAbstains(t *testing.T) {
 	t.Parallel()
 	for _, r := range []struct {
@@ -186,41 +188,42 @@ func TestStaleVoterAbstains(t *testing.T) {
 	}{{"backup", true}, {"wiped", false}} {
 		t.Run(r.source, func(t *testing.T) {
 			t.Parallel()
-			c := startCluster(t, layout{controllers: three, brokers: []int{4}, dynamic: r.dynamic})
+			c := startCluster(t, layout{controllers: threeNodes, brokers: []int{4}, dynamic: r.dynamic})
 			c.nodes[4].mustCLI("cluster", "health", "--wait")
-			older := restoreCase{source: r.source}.older(c.nodes[1], "")
-			c.createTopic("orders", 4) // behind the registration of controller 1 in the log
+			oldCopy := restoreCase{source: r.source}.takeCopy(c.nodes[1], "")
+			c.createTopic("orders", 4) // this follows controller 1's registration in the metadata log
 			c.nodes[2].awaitLog("topic=orders")
 			c.stop(2)
 			c.createTopic("later", 4)
 			c.produce("later", "z")
 			c.kill(3, 1)
-			c.nodes[1].restore(older)
+			c.nodes[1].restore(oldCopy)
 			c.start(1, 2)
 			c.nodes[1].awaitLog("msg=voter-behind")
 			c.start(3)
 			c.awaitReady(c.ids()...)
-			c.expect("later", "z")
-			c.expectIntact(c.ids()...)
+			c.expectValues("later", "z")
+			c.expectNoExitOrTruncation(c.ids()...)
 		})
 	}
 }
 
-// A wiped node that still has its first-boot flag never serves a second cluster beside the first.
+// TestWipedNodeKeepsStandalone checks that a wiped node that is still started with --standalone does not keep running
+// as a second, separate cluster.
 func TestWipedNodeKeepsStandalone(t *testing.T) {
 	t.Parallel()
 	for _, order := range []string{"last", "first", "first and restarted"} {
 		t.Run(order, func(t *testing.T) {
 			t.Parallel()
 			first := order != "last"
-			c := newCluster(t, layout{controllers: three, brokers: three, dynamic: true,
+			c := newCluster(t, layout{controllers: threeNodes, brokers: threeNodes, dynamic: true,
 				settings: []string{"min.insync.replicas=2"}})
 			wiped := c.nodes[1]
 			wiped.Flags = []string{"--cluster-id", testcluster.ClusterID, "--standalone"}
-			c.start(three...)
-			c.awaitReady(three...)
+			c.start(threeNodes...)
+			c.awaitReady(threeNodes...)
 			c.createTopic("orders", 2, 3, 1)
-			c.produce("orders", whole...)
+			c.produce("orders", allValues...)
 			if wiped.kill(); first {
 				c.kill(2, 3)
 			}
@@ -232,7 +235,7 @@ func TestWipedNodeKeepsStandalone(t *testing.T) {
 					wiped.awaitReady()
 				}
 				c.start(2, 3)
-				wiped.awaitExit(forked)
+				wiped.awaitExit(outdatedMetadataMessage)
 			} else {
 				wiped.awaitISR("orders", 1, 2, 3)
 				if status, text, _ := wiped.Get(t.Context(), "/readyz"); status != http.StatusServiceUnavailable {
@@ -243,13 +246,14 @@ func TestWipedNodeKeepsStandalone(t *testing.T) {
 				wiped.awaitReady()
 			}
 			c.brokers = []int{2, 3}
-			c.expect("orders", whole...)
-			c.expectIntact(2, 3)
+			c.expectValues("orders", allValues...)
+			c.expectNoExitOrTruncation(2, 3)
 		})
 	}
 }
 
-// A single node whose metadata directory alone is restored stops with instructions.
+// TestMetadataDirectoryAloneRestored restores only the metadata directory of a single-node cluster. The node must exit
+// with instructions.
 func TestMetadataDirectoryAloneRestored(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, layout{controllers: []int{1}, brokers: []int{1}})
@@ -258,28 +262,28 @@ func TestMetadataDirectoryAloneRestored(t *testing.T) {
 	n.start()
 	n.awaitReady()
 	c.createTopic("orders", 1)
-	c.produce("orders", early...)
+	c.produce("orders", earlyValues...)
 	n.mustCLI("broker", "move", "1", "orders-0", "--to", second)
-	older := n.backup(n.Data)
+	oldCopy := n.backup(n.Data)
 	for range 2 {
 		n.stop()
 		n.start()
 		n.awaitReady()
 	}
-	c.produce("orders", late...)
+	c.produce("orders", lateValues...)
 	n.stop()
-	n.restore(older)
+	n.restore(oldCopy)
 	n.start()
 	n.awaitExit("the metadata log is older than this node's log directories")
 	n.startOnceWith("--accept-data-loss")
 	c.produce("orders", "x")
 	n.stop()
 	n.start()
-	c.expect("orders", append(slices.Clone(whole), "x")...)
+	c.expectValues("orders", append(slices.Clone(allValues), "x")...)
 }
 
-// A node that starts on its own directory with another role never begins a second cluster, and returns
-// without loss when it gets its role back.
+// TestChangedRole starts a node on its existing data with different process.roles. The node must not start a second
+// cluster, and must rejoin without data loss once its original roles are restored.
 func TestChangedRole(t *testing.T) {
 	t.Parallel()
 	for _, dynamic := range []bool{false, true} {
@@ -287,14 +291,14 @@ func TestChangedRole(t *testing.T) {
 			t.Parallel()
 			c := startCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2}, dynamic: dynamic})
 			c.createTopic("orders", 2, 1)
-			c.produce("orders", early...)
+			c.produce("orders", earlyValues...)
 			broker := c.nodes[2]
 			settings := broker.Settings
 
-			broker.stop() // a broker gets the defaults of a single-node cluster
+			broker.stop() // restart the broker with the defaults of a single-node cluster
 			broker.Settings = []string{"node.id=2"}
 			broker.start()
-			c.produce("orders", late...)
+			c.produce("orders", lateValues...)
 			c.createTopic("later", 1)
 			eventually(t, "the broker exits or follows the cluster", func() bool {
 				_, follows := broker.partition("later")
@@ -305,7 +309,7 @@ func TestChangedRole(t *testing.T) {
 			broker.start()
 			broker.awaitISR("orders", 1, 2)
 
-			c.stop(1) // a combined node runs as controller only
+			c.stop(1) // restart the combined node as a controller only
 			c.nodes[1].setRoles(false, true)
 			c.start(1)
 			c.produce("orders", "x")
@@ -313,8 +317,8 @@ func TestChangedRole(t *testing.T) {
 			c.nodes[1].setRoles(true, true)
 			c.start(1)
 			broker.awaitISR("orders", 1, 2)
-			c.expect("orders", append(slices.Clone(whole), "x")...)
-			c.expectIntact(1)
+			c.expectValues("orders", append(slices.Clone(allValues), "x")...)
+			c.expectNoExitOrTruncation(1)
 		})
 	}
 }

@@ -33,7 +33,8 @@ func (n *node) metadataLeader() (id int, epoch int32) {
 	return id, epoch
 }
 
-// addMetadata commits about so many kilobytes of client quotas with one request.
+// addMetadata grows the metadata log by approximately the given number of kilobytes, using one AlterClientQuotas
+// request.
 func (n *node) addMetadata(kilobytes int) {
 	n.t.Helper()
 	req := kmsg.NewPtrAlterClientQuotasRequest()
@@ -57,11 +58,11 @@ func (n *node) addMetadata(kilobytes int) {
 	}
 }
 
-// One batch takes longer than the first attempt's timeout, both for a follower in the ISR and for
-// one that catches up.
+// TestSlowLinkReplication limits the bandwidth so that fetching one batch takes longer than the initial request
+// timeout. Replication must succeed both for a follower in the ISR and for a follower that is catching up.
 func TestSlowLinkReplication(t *testing.T) {
 	t.Parallel()
-	c, links := linkedCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2, 3},
+	c, links := newLinkedCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2, 3},
 		settings: []string{"broker.session.timeout.ms=6000", "replica.lag.time.max.ms=15000"}})
 	c.start(1, 2, 3)
 	c.awaitReady(1, 2, 3)
@@ -71,15 +72,16 @@ func TestSlowLinkReplication(t *testing.T) {
 	value := make([]byte, 900_000)
 	_, _ = rand.Read(value)
 	c.produce("orders", string(value))
-	c.nodes[2].neverLogged("Fetch request timed out")
+	c.nodes[2].expectNotLogged("Fetch request timed out")
 	c.start(3)
 	c.nodes[1].awaitISR("orders", 1, 2, 3)
 }
 
-// The handshakes of a connection together take longer than the connection setup timeout.
+// TestSlowLinkHandshake checks that brokers can connect even if all handshakes of a connection together take longer
+// than the connection setup timeout.
 func TestSlowLinkHandshake(t *testing.T) {
 	t.Parallel()
-	c, links := linkedCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2}})
+	c, links := newLinkedCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2}})
 	for _, n := range c.nodes {
 		n.set("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,NODES:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
 			"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN",
@@ -95,12 +97,13 @@ func TestSlowLinkHandshake(t *testing.T) {
 	c.produce("orders", "a")
 }
 
-// A metadata fetch takes longer than the followers' fetch timeout and the leader's check-quorum
-// timeout. The change commits without an election, and the broker that forwards it waits for it.
+// TestSlowLinkMetadata makes a metadata fetch take longer than the followers' fetch timeout and the leader's
+// check-quorum timeout. The metadata change must commit without an election, and the forwarded request must not time
+// out.
 func TestSlowLinkMetadata(t *testing.T) {
 	t.Parallel()
 	all := []int{1, 2, 3}
-	c, links := linkedCluster(t, layout{controllers: all, brokers: all,
+	c, links := newLinkedCluster(t, layout{controllers: all, brokers: all,
 		settings: []string{"broker.session.timeout.ms=6000", "controller.quorum.fetch.timeout.ms=2500"}})
 	c.start(all...)
 	c.awaitReady(all...)
@@ -113,13 +116,14 @@ func TestSlowLinkMetadata(t *testing.T) {
 	if _, now := follower.metadataLeader(); now != epoch {
 		t.Errorf("the quorum's epoch has changed from %d to %d", epoch, now)
 	}
-	follower.neverLogged("AlterClientQuotas request timed out")
+	follower.expectNotLogged("AlterClientQuotas request timed out")
 }
 
-// A new broker fetches a snapshot whose pieces take longer than all of the quorum's timeouts.
+// TestSlowLinkSnapshot checks that a new broker can fetch a metadata snapshot even if each chunk takes longer than all
+// quorum timeouts.
 func TestSlowLinkSnapshot(t *testing.T) {
 	t.Parallel()
-	c, links := linkedCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2},
+	c, links := newLinkedCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2},
 		settings: []string{"internal.metadata.log.segment.bytes=16384", "metadata.max.retention.bytes=1",
 			"metadata.log.max.record.bytes.between.snapshots=1000"}})
 	c.start(1)
@@ -138,20 +142,20 @@ func TestSlowLinkSnapshot(t *testing.T) {
 	c.nodes[2].awaitISR("orders", 1)
 }
 
-// Each timeout key decides how long a node waits for a frozen peer.
+// TestTimeoutKeys checks that each timeout property controls how long a node waits for a suspended peer.
 func TestTimeoutKeys(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{1}, brokers: []int{2, 3}, settings: append([]string{
 		"broker.session.timeout.ms=60000", "controller.quorum.fetch.timeout.ms=60000",
 		"replica.socket.timeout.ms=1101", "request.timeout.ms=1102", "controller.quorum.request.timeout.ms=1103",
 		"controller.socket.timeout.ms=1104", "socket.connection.setup.timeout.ms=505",
-		"socket.connection.setup.timeout.max.ms=906"}, oneTransactionLog...)})
-	x := c.newTransactions()
+		"socket.connection.setup.timeout.max.ms=906"}, singleTxnCoordinatorSettings...)})
+	x := c.newTxnProducer()
 	other := c.nodes[5-x.coordinator.ID]
 	c.createTopic("orders", int32(other.ID), int32(x.coordinator.ID))
-	x.write("orders")
+	x.beginAndProduce("orders")
 	x.commit()
-	x.write("orders")
+	x.beginAndProduce("orders")
 	other.freeze()
 	x.commit()
 	c.nodes[1].freeze()

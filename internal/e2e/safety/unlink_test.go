@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// inData runs a shell script in the node's data directory.
-func (n *node) inData(script string) {
+// runInDataDir runs a shell script in the node's data directory.
+func (n *node) runInDataDir(script string) {
 	n.t.Helper()
 	cmd := exec.Command("sh", "-ec", script)
 	cmd.Dir = n.Data
@@ -16,7 +16,8 @@ func (n *node) inData(script string) {
 	}
 }
 
-// writeThroughJournal writes to orders until the node has a journal, and then once more.
+// writeThroughJournal produces to the topic orders until the node has created its write-ahead journal, and then
+// produces one more time.
 func writeThroughJournal(c *cluster, last string) {
 	c.t.Helper()
 	eventually(c.t, "the node has a journal", func() bool {
@@ -39,16 +40,17 @@ func (c *cluster) expectLast(topic, value string) {
 	}
 }
 
-// A cleanup job removes *-delete: first while the node runs, then after a power loss.
+// TestJournalCleanup simulates a cleanup job that removes files named *-delete, first while the node is running and
+// then after a power loss.
 func TestJournalCleanup(t *testing.T) {
 	t.Parallel()
 	c, n := startWithOrders(t)
 	writeThroughJournal(c, "first")
-	n.inData("rm -r ./*-delete")
+	n.runInDataDir("rm -r ./*-delete")
 	n.awaitLog("another process removed or replaced the journal")
 	writeThroughJournal(c, "second")
 	n.kill()
-	n.inData("truncate -s -10 orders-0/*.log; rm -r ./*-delete") // only the journal had synced the last record
+	n.runInDataDir("truncate -s -10 orders-0/*.log; rm -r ./*-delete") // the last record was synced only in the journal
 	n.start()
 	n.awaitExit("")
 	_, advice, _ := strings.Cut(n.log(), "`")
@@ -56,24 +58,26 @@ func TestJournalCleanup(t *testing.T) {
 	if !found || !strings.Contains(n.log(), n.Data) {
 		t.Fatal("the error names no directory or no command")
 	}
-	n.inData(restore)
-	n.startReady()
+	n.runInDataDir(restore)
+	n.startAndAwaitReady()
 	c.expectLast("orders", "second")
 }
 
-// The node notices that an active segment is gone, and loses none of its records.
+// TestActiveSegmentRemoved checks that the node detects the deletion of an active segment file, and loses none of its
+// records.
 func TestActiveSegmentRemoved(t *testing.T) {
 	t.Parallel()
 	c, n := startWithOrders(t)
 	c.produce("orders", "a", "b")
-	n.inData("rm orders-0/*.log")
+	n.runInDataDir("rm orders-0/*.log")
 	n.awaitLog("another process removed or replaced the active segment orders-0/")
 	n.awaitExit("")
-	n.startReady()
-	c.expect("orders", "a", "b")
+	n.startAndAwaitReady()
+	c.expectValues("orders", "a", "b")
 }
 
-// A broker whose partition directory is removed halts, and copies it again after its restart.
+// TestPartitionDirectoryRemoved checks that a broker halts if a partition directory is deleted, and replicates the
+// partition again after a restart.
 func TestPartitionDirectoryRemoved(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, layout{controllers: []int{1}, brokers: []int{1, 2},
@@ -81,11 +85,11 @@ func TestPartitionDirectoryRemoved(t *testing.T) {
 	c.createTopic("orders", 2, 1)
 	c.produce("orders", "a", "b")
 	n := c.nodes[2]
-	n.inData("rm -r orders-0")
+	n.runInDataDir("rm -r orders-0")
 	n.awaitLog("could not restore the segment")
 	n.awaitExit("")
-	n.startReady()
+	n.startAndAwaitReady()
 	c.produce("orders", "c")
 	n.awaitISR("orders", 1, 2)
-	c.expect("orders", "a", "b", "c")
+	c.expectValues("orders", "a", "b", "c")
 }

@@ -1,4 +1,4 @@
-// Package host runs the machines of package mirroring on real clients and clocks.
+// Package host runs the state machines of package mirroring with real Kafka clients and the system clock.
 package host
 
 import (
@@ -17,34 +17,35 @@ import (
 	"odradek/net/codec"
 )
 
-// clients returns the current client of a side.
-type clients func(mirroring.Side) (*clientlib.Client, error)
+// clientFunc returns the current client for the local or the source cluster.
+type clientFunc func(mirroring.Side) (*clientlib.Client, error)
 
-// until gives an operation a deadline without ending its context, so that the client reports why it has timed out.
-type until struct {
+// deadlineContext reports a deadline but is not canceled when it passes. The client then returns its own, more specific
+// timeout error.
+type deadlineContext struct {
 	context.Context
 	at time.Time
 }
 
-func (u until) Deadline() (time.Time, bool) { return u.at, true }
+func (u deadlineContext) Deadline() (time.Time, bool) { return u.at, true }
 
-func do(ctx context.Context, of clients, call *mirroring.Call) mirroring.Result {
-	client, err := of(call.Side)
+func sendCall(ctx context.Context, clientFor clientFunc, call *mirroring.Call) mirroring.Result {
+	client, err := clientFor(call.Side)
 	if err != nil {
 		return mirroring.Result{ID: call.ID, Err: err}
 	}
-	resp, err := client.Do(until{ctx, time.Now().Add(time.Duration(call.Timeout))}, clientlib.Operation{
+	resp, err := client.Do(deadlineContext{ctx, time.Now().Add(time.Duration(call.Timeout))}, clientlib.Operation{
 		Request: call.Request, Target: call.Target, MaxVersion: call.MaxVersion, Refused: call.Refused,
 		OneTry: call.OneTry})
-	if errors.Is(err, proto.ErrClosed) { // the source's file has changed
+	if errors.Is(err, proto.ErrClosed) { // the client was replaced, because its properties file changed
 		err = fmt.Errorf("%w: %w", proto.ErrUnreachable, err)
 	}
 	return mirroring.Result{ID: call.ID, Response: resp, Err: err}
 }
 
-// drive steps a machine until the context ends, or until stepped returns false after a step. If stepped returns a
-// delay, the next step follows within it.
-func drive(ctx context.Context, m mirroring.Machine, of clients, stepped func() (time.Duration, bool)) {
+// drive runs a machine until ctx ends. It calls stepped after each step, and returns if stepped returns false. If
+// stepped returns a non-zero delay, the next step runs within that delay.
+func drive(ctx context.Context, m mirroring.Machine, clientFor clientFunc, stepped func() (time.Duration, bool)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var calls sync.WaitGroup
 	defer func() { cancel(); calls.Wait(); m.Close() }()
@@ -61,14 +62,14 @@ func drive(ctx context.Context, m mirroring.Machine, of clients, stepped func() 
 				results = append(results, <-arrived)
 			}
 		}
-		if ctx.Err() != nil { // the results may be its errors
+		if ctx.Err() != nil { // the results may only be cancellation errors
 			return
 		}
 		now := time.Now()
 		for _, call := range m.Step(mirroring.Now{Mono: int64(now.Sub(began)), Wall: wall(now)}, results) {
 			calls.Go(func() {
 				select {
-				case arrived <- do(ctx, of, &call):
+				case arrived <- sendCall(ctx, clientFor, &call):
 				case <-ctx.Done():
 				}
 			})
@@ -109,7 +110,7 @@ func Describe(ctx context.Context, client *clientlib.Client, name string,
 	return all, err
 }
 
-// NewProbe returns a number for mirroring.Create and mirroring.Alter.
+// NewProbe returns a random, non-zero probe ID for mirroring.Create and mirroring.Alter.
 func NewProbe() int64 {
 	var b [8]byte
 	_, _ = rand.Read(b[:]) // it never fails

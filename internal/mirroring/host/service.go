@@ -25,7 +25,7 @@ const pollInterval = 100 * time.Millisecond
 
 func wall(t time.Time) record.UnixMillis { return record.UnixMillis(t.UnixMilli()) }
 
-// Broker is what a Service needs of its broker.
+// Broker holds the dependencies that a Service gets from its broker.
 type Broker struct {
 	Config *config.Node
 	Image  func() *image.Image
@@ -38,7 +38,7 @@ type Broker struct {
 	Patience, Missing time.Duration
 }
 
-// Service runs the copier and the rounds of every mirror on one broker.
+// Service runs a mirroring.Copier and a mirroring.Rounds for every mirror on one broker.
 type Service struct {
 	broker  Broker
 	ctx     context.Context
@@ -50,12 +50,12 @@ type Service struct {
 	probes  map[int64]*probe
 }
 
-// running is one mirror.
+// running is the state of a mirror whose machines have been started.
 type running struct {
 	generation record.Offset
 	stop       context.CancelFunc
-	reports    [2]atomic.Pointer[mirroring.Report] // of the copier and the rounds
-	failing    bool                                // owned by Service.follow
+	reports    [2]atomic.Pointer[mirroring.Report] // the last reports of the Copier and the Rounds
+	failing    bool                                // used only by Service.reconcile
 }
 
 // Start starts a service. It opens no connection until the cluster has a mirror.
@@ -65,7 +65,7 @@ func Start(b Broker) *Service {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.running.Go(func() {
 		for ticks := time.Tick(pollInterval); ; {
-			s.follow()
+			s.reconcile()
 			select {
 			case <-ticks:
 			case <-s.ctx.Done():
@@ -88,8 +88,8 @@ func (s *Service) sourceFile(name string) string {
 	return filepath.Join(s.broker.Config.Mirror.Dir, name+".properties")
 }
 
-// follow starts and stops machines to match the metadata, and logs errors.
-func (s *Service) follow() {
+// reconcile starts and stops machines to match the metadata, and logs errors.
+func (s *Service) reconcile() {
 	img := s.broker.Image()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -115,7 +115,7 @@ func (s *Service) follow() {
 	}
 }
 
-// reporter is a copier or the rounds.
+// reporter is implemented by mirroring.Copier and mirroring.Rounds.
 type reporter interface {
 	mirroring.Machine
 	Report() *mirroring.Report
@@ -187,8 +187,8 @@ func (r *running) annotate(d *mirror.Description) {
 	}
 }
 
-// Annotate adds the state of the copiers, the rounds and a probe to the response of the broker's core. It does not
-// block.
+// Annotate adds the reports of the running machines, and the result of a requested probe, to a DescribeMirrors
+// response. It does not block.
 func (s *Service) Annotate(req *mirror.DescribeRequest, resp *mirror.DescribeResponse) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -202,7 +202,7 @@ func (s *Service) Annotate(req *mirror.DescribeRequest, resp *mirror.DescribeRes
 	}
 }
 
-// reportsOf returns the latest reports of a mirror's copier and rounds.
+// reportsOf returns the latest reports of a mirror's Copier and Rounds.
 func (s *Service) reportsOf(name string) (copier, rounds *mirroring.Report) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -215,8 +215,8 @@ func (s *Service) reportsOf(name string) (copier, rounds *mirroring.Report) {
 // Stats are the metrics of one mirror on this broker.
 type Stats struct {
 	Name                string
-	Active              bool          // it is not completely promoted
-	Age                 time.Duration // of the recovery point, or of a mirror that has none
+	Active              bool          // the mirror is not fully promoted
+	Age                 time.Duration // the age of the recovery point, or of the mirror if it has none
 	Lag, Bytes, Skipped int64
 	Problems            int // topics that are stopped or in conflict, or whose source has grown
 }

@@ -17,13 +17,14 @@ import (
 const clientID = "odradek-mirror"
 
 const (
-	// checkInterval is how often a source's file is checked for changes.
+	// checkInterval is how often the source's client properties file is checked for changes.
 	checkInterval = time.Second
-	// reloadInterval is how often it is read again while the mirror fails, because a keystore may have changed.
+	// reloadInterval is how often the file is reloaded while the mirror is failing, because a keystore that it names
+	// may have changed.
 	reloadInterval = 30 * time.Second
 )
 
-// source is the client of a source. It is replaced when its file changes.
+// source holds the client for a source cluster, and replaces it when the client properties file changes.
 type source struct {
 	path string
 	read func(path string) (clientlib.Config, error)
@@ -70,22 +71,22 @@ func (s *source) close() {
 const (
 	// maxProbes bounds the probes that are running or remembered.
 	maxProbes = 64
-	// probeMemory is how long a probe is kept after its latest request.
-	probeMemory = 10 * time.Second
+	// probeRetention is how long a probe is kept after its latest request.
+	probeRetention = 10 * time.Second
 )
 
-// probe is a test of a source. Service.mu guards its fields.
+// probe is one test of the connection to a source cluster. Service.mu guards its fields.
 type probe struct {
-	asked  time.Time
-	done   bool
-	source string
-	err    error
+	lastRequested   time.Time
+	done            bool
+	sourceClusterID string
+	err             error
 }
 
 // probe starts a probe, or adds its result to the response. The caller holds mu.
 func (s *Service) probe(req *mirror.DescribeRequest, resp *mirror.DescribeResponse) {
 	for id, p := range s.probes {
-		if p.done && time.Since(p.asked) > probeMemory && id != req.Probe {
+		if p.done && time.Since(p.lastRequested) > probeRetention && id != req.Probe {
 			delete(s.probes, id)
 		}
 	}
@@ -95,7 +96,7 @@ func (s *Service) probe(req *mirror.DescribeRequest, resp *mirror.DescribeRespon
 	}
 	p := s.probes[req.Probe]
 	if p == nil && (len(s.probes) >= maxProbes || s.ctx.Err() != nil) {
-		return // the client asks again
+		return // the client will retry
 	}
 	if p == nil {
 		p = &probe{}
@@ -104,11 +105,11 @@ func (s *Service) probe(req *mirror.DescribeRequest, resp *mirror.DescribeRespon
 			id, err := s.testSource(s.ctx, req.Name, req.Spec)
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			p.done, p.source, p.err = true, id, err
+			p.done, p.sourceClusterID, p.err = true, id, err
 		})
 	}
-	if p.asked = time.Now(); p.done {
-		mirroring.SetProbe(resp, p.source, p.err)
+	if p.lastRequested = time.Now(); p.done {
+		mirroring.SetProbe(resp, p.sourceClusterID, p.err)
 	}
 }
 

@@ -65,28 +65,28 @@ func Run(binary, kafkaAddress, dir string, topics int) error {
 	}
 	defer node.End()
 	c := &check{binary: binary, dir: dir}
-	kafka, ours := broker{"Kafka", kafkaAddress}, broker{"Odradek", node.Address}
+	kafka, odradek := broker{"Kafka", kafkaAddress}, broker{"Odradek", node.Address}
 	var input strings.Builder
 	input.WriteString(resources)
 	for i := range topics {
 		fmt.Fprintf(&input, "---\nkind: Topic\nname: apply.bulk-%d\npartitions: 1\nconfig: {segment.ms: %dh}\n", i, i+1)
 	}
-	c.converge(kafka, input.String(), "")
+	c.applyTwice(kafka, input.String(), "")
 	exported := c.run(kafka, "", 0, "export")
 	c.writePasswords(exported)
-	c.run(ours, exported, exitDiffers, "apply -f - --check")
-	c.run(ours, "", 0, "cluster features upgrade metadata.version=32") // for the ACL with an address range
-	c.converge(ours, exported, " --secrets secrets")
-	for _, b := range []broker{kafka, ours} {
+	c.run(odradek, exported, exitDiffers, "apply -f - --check")
+	c.run(odradek, "", 0, "cluster features upgrade metadata.version=32") // for the ACL with an address range
+	c.applyTwice(odradek, exported, " --secrets secrets")
+	for _, b := range []broker{kafka, odradek} {
 		c.run(b, exported, 0, "apply -f - --check --prune --scope topics=* --scope users=* "+
 			"--scope acls=* --scope quotas=*")
 		c.run(b, input.String(), 0, "apply -f - --check")
 	}
-	if again := c.run(ours, "", 0, "export"); c.err == nil && again != exported {
+	if again := c.run(odradek, "", 0, "export"); c.err == nil && again != exported {
 		return fmt.Errorf("the exports differ\nKafka:\n%.5000s\nOdradek:\n%.5000s", exported, again)
 	}
-	for _, b := range []broker{kafka, ours} {
-		c.change(b)
+	for _, b := range []broker{kafka, odradek} {
+		c.checkUpdateAndPrune(b)
 	}
 	return c.err
 }
@@ -124,8 +124,8 @@ func (c *check) run(b broker, stdin string, want int, line string) string {
 	return string(stdout)
 }
 
-// converge applies an input twice. Only the first run may have a plan.
-func (c *check) converge(b broker, input, flags string) {
+// applyTwice applies an input twice. The first run must make changes, and the second must make none.
+func (c *check) applyTwice(b broker, input, flags string) {
 	first, second := c.run(b, input, 0, "apply -f -"+flags), c.run(b, input, 0, "apply -f -"+flags)
 	if c.err == nil && (first == "" || second != "") {
 		c.err = fmt.Errorf("%s: the first plan is\n%.2000s\nand the second is\n%.2000s", b.name, first, second)
@@ -142,8 +142,8 @@ func (c *check) writePasswords(exported string) {
 	}
 }
 
-// change updates and prunes every kind of resource, after inputs that the broker must reject whole.
-func (c *check) change(b broker) {
+// checkUpdateAndPrune checks that invalid inputs change nothing, and then updates and prunes every kind of resource.
+func (c *check) checkUpdateAndPrune(b broker) {
 	const smaller = `
 {kind: Topic, name: apply.orders, partitions: 3, config: {retention.ms: 1h}}
 ---
@@ -165,5 +165,5 @@ func (c *check) change(b broker) {
 	if after := c.run(b, "", 0, "export"); c.err == nil && after != before {
 		c.err = fmt.Errorf("%s: a rejected input changed the cluster", b.name)
 	}
-	c.converge(b, smaller, prune)
+	c.applyTwice(b, smaller, prune)
 }

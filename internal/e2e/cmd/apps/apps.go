@@ -19,7 +19,7 @@ const (
 	outputTopic = "output"
 	partitions  = 3
 	batchSize   = 500
-	// hangTimeout only ends a step that hangs.
+	// hangTimeout limits every step, so that a step that hangs fails.
 	hangTimeout = 5 * time.Minute
 )
 
@@ -29,8 +29,8 @@ type application interface {
 	start(ctx context.Context, c *check) error
 	// feed supplies the inputs from first up to, but not including, end.
 	feed(ctx context.Context, first, end int) error
-	// number returns the input that an output record stands for.
-	number(value []byte) (int, error)
+	// inputNumber returns the number of the input from which an output record was produced.
+	inputNumber(value []byte) (int, error)
 }
 
 // check is one run of an application on three nodes.
@@ -40,8 +40,8 @@ type check struct {
 	client  *kgo.Client
 	process testcluster.Broker
 
-	committed, written *reader // with read_committed and read_uncommitted
-	fed                int     // the number of inputs so far
+	committed, written *reader // read the output with read_committed and read_uncommitted
+	inputCount         int     // the number of inputs so far
 }
 
 // parseArguments returns the binary and the number of rounds.
@@ -71,11 +71,11 @@ func run(ctx context.Context, dir, binary string, rounds int, app application) (
 	if err := c.createTopic(ctx, outputTopic); err != nil {
 		return err
 	}
-	if c.committed, err = newReader(seeds, kgo.ReadCommitted(), app.number); err != nil {
+	if c.committed, err = newReader(seeds, kgo.ReadCommitted(), app.inputNumber); err != nil {
 		return err
 	}
 	defer c.committed.client.Close()
-	if c.written, err = newReader(seeds, kgo.ReadUncommitted(), app.number); err != nil {
+	if c.written, err = newReader(seeds, kgo.ReadUncommitted(), app.inputNumber); err != nil {
 		return err
 	}
 	defer c.written.client.Close()
@@ -87,7 +87,7 @@ func run(ctx context.Context, dir, binary string, rounds int, app application) (
 		return fmt.Errorf("%w\nthe output of the application ends with:\n%s", err, c.process.Tail())
 	}
 	fmt.Printf("%d inputs were committed exactly once each, with %d brokers killed; %d records were aborted\n",
-		c.fed, rounds, c.written.total-c.committed.total)
+		c.inputCount, rounds, c.written.total-c.committed.total)
 	return nil
 }
 
@@ -100,14 +100,15 @@ func (c *check) createTopic(ctx context.Context, topic string) error {
 	}), err)
 }
 
-// killBrokers kills each broker in turn. A last batch without a fault reveals duplicates that come late.
+// killBrokers kills one broker per round. It then sends a final batch without a fault, to detect duplicates that arrive
+// late.
 func (c *check) killBrokers(ctx context.Context, app application, rounds int) error {
 	for round := range rounds {
 		victim := c.cluster.Nodes[round%len(c.cluster.Nodes)]
-		if err := c.round(ctx, app, victim); err != nil {
+		if err := c.runRound(ctx, app, victim); err != nil {
 			return fmt.Errorf("round %d, with broker %d killed: %w", round+1, victim.ID, err)
 		}
-		fmt.Printf("round %d: killed broker %d, %d inputs committed\n", round+1, victim.ID, c.fed)
+		fmt.Printf("round %d: killed broker %d, %d inputs committed\n", round+1, victim.ID, c.inputCount)
 	}
 	if err := c.feed(ctx, app); err != nil {
 		return err
@@ -118,13 +119,13 @@ func (c *check) killBrokers(ctx context.Context, app application, rounds int) er
 	if err := c.awaitAll(ctx, c.written); err != nil {
 		return err
 	}
-	return c.committed.exactlyOnce(c.fed)
+	return c.committed.checkExactlyOnce(c.inputCount)
 }
 
-// round kills a broker as soon as the application has begun to write a batch, so usually inside a transaction. The
+// runRound kills a broker as soon as the application has begun to write a batch, so usually inside a transaction. The
 // application must commit that batch and another one while the broker is down.
-func (c *check) round(ctx context.Context, app application, victim *brokers.Member) error {
-	before := c.fed
+func (c *check) runRound(ctx context.Context, app application, victim *brokers.Member) error {
+	before := c.inputCount
 	if err := c.feed(ctx, app); err != nil {
 		return err
 	}
@@ -156,17 +157,17 @@ func (c *check) round(ctx context.Context, app application, victim *brokers.Memb
 func (c *check) feed(ctx context.Context, app application) error {
 	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
-	c.fed += batchSize
-	return app.feed(ctx, c.fed-batchSize, c.fed)
+	c.inputCount += batchSize
+	return app.feed(ctx, c.inputCount-batchSize, c.inputCount)
 }
 
 func (c *check) awaitAll(ctx context.Context, r *reader) error {
 	err := c.await(ctx, "every input has an output", func(ctx context.Context) (bool, error) {
 		err := r.poll(ctx)
-		return len(r.counts) >= c.fed, err
+		return len(r.counts) >= c.inputCount, err
 	})
 	if err != nil {
-		return fmt.Errorf("%w (%d of %d have one)", err, len(r.counts), c.fed)
+		return fmt.Errorf("%w (%d of %d have one)", err, len(r.counts), c.inputCount)
 	}
 	return nil
 }
@@ -176,7 +177,7 @@ func (c *check) awaitAll(ctx context.Context, r *reader) error {
 func (c *check) await(ctx context.Context, what string, step func(context.Context) (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
-	for started := c.fed > 0 || c.process.Running(); ; {
+	for started := c.inputCount > 0 || c.process.Running(); ; {
 		if done, err := step(ctx); done || err != nil {
 			return err
 		}

@@ -135,7 +135,7 @@ func (d *debezium) feed(ctx context.Context, first, end int) error {
 	return err
 }
 
-func (*debezium) number(value []byte) (int, error) {
+func (*debezium) inputNumber(value []byte) (int, error) {
 	var change struct {
 		Op    string
 		After struct {

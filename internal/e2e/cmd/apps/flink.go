@@ -29,7 +29,8 @@ Exit code 3: the Java compiler or Flink's jars are not available.`,
 
 const inputTopic = "input"
 
-// failEvery makes a task fail once in each round, in the middle of the batch that is sent while a broker is down.
+// failEvery and failAt make a Flink task fail once in each round, in the middle of the batch that is sent while a
+// broker is down.
 const failEvery, failAt = 2 * batchSize, batchSize * 3 / 2
 
 type flink struct {
@@ -82,4 +83,4 @@ func (f *flink) feed(ctx context.Context, first, end int) error {
 	return f.client.ProduceSync(ctx, records...).FirstErr()
 }
 
-func (*flink) number(value []byte) (int, error) { return strconv.Atoi(string(value)) }
+func (*flink) inputNumber(value []byte) (int, error) { return strconv.Atoi(string(value)) }

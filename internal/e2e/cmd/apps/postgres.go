@@ -16,7 +16,8 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// nobody is the user and group id of the server if the check runs as root, which PostgreSQL rejects.
+// nobody is the user and group ID under which the server runs if the check runs as root, because PostgreSQL does not
+// run as root.
 const nobody = 65534
 
 // postgres is a PostgreSQL server on loopback, with logical replication and without passwords.
@@ -34,7 +35,7 @@ func findPostgres() (string, error) {
 	if len(found) == 0 {
 		return "", harness.Missingf("PostgreSQL is missing; get it with: apt-get install postgresql")
 	}
-	initdb, err := filepath.EvalSymlinks(found[len(found)-1]) // a link may not have the other programs next to it
+	initdb, err := filepath.EvalSymlinks(found[len(found)-1]) // the other programs are next to the link's target
 	return filepath.Dir(initdb), err
 }
 

@@ -20,7 +20,7 @@ func TestExactlyOnce(t *testing.T) {
 		for _, n := range c.outputs {
 			r.counts[n]++
 		}
-		if got := fmt.Sprint(r.exactlyOnce(3)); !strings.HasPrefix(got, c.want) {
+		if got := fmt.Sprint(r.checkExactlyOnce(3)); !strings.HasPrefix(got, c.want) {
 			t.Errorf("outputs %v: %s, want %s", c.outputs, got, c.want)
 		}
 	}

@@ -16,11 +16,11 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// apps are the Java clients that run throughout the rolling replacement, in one process. See JavaRoll.java.
-type apps struct {
+// javaClients are the Java clients that run, in one process, throughout the rolling replacement. See JavaRoll.java.
+type javaClients struct {
 	ledger *ledger
-	groups *groups
-	counts *counts
+	groups *groupChecker
+	counts *streamsCountChecker
 	java   *exec.Cmd
 	stdin  io.Closer
 	stderr testcluster.Output
@@ -30,10 +30,10 @@ type apps struct {
 // catchUpTimeout limits how long the clients may take to catch up with the load.
 const catchUpTimeout = 2 * time.Minute
 
-func startApps(ctx context.Context, c *cluster, l *ledger) (*apps, error) {
-	a := &apps{ledger: l, groups: newGroups(), ended: make(chan struct{})}
+func startJavaClients(ctx context.Context, c *cluster, l *ledger) (*javaClients, error) {
+	a := &javaClients{ledger: l, groups: newGroupChecker(), ended: make(chan struct{})}
 	for _, name := range []string{"transactions", "numbers", "out"} {
-		if err := c.create(ctx, name, transactionPartitions); err != nil {
+		if err := c.createTopicAndWait(ctx, name, transactionPartitions); err != nil {
 			return a, err
 		}
 	}
@@ -65,18 +65,18 @@ func startApps(ctx context.Context, c *cluster, l *ledger) (*apps, error) {
 		_ = a.java.Wait()
 		close(a.ended)
 	}()
-	if a.counts, err = startCounts(c); err != nil {
+	if a.counts, err = startStreamsCountChecker(c); err != nil {
 		return a, err
 	}
 	return a, a.catchUp(ctx)
 }
 
-func (a *apps) end() {
+func (a *javaClients) kill() {
 	if a == nil {
 		return
 	}
 	if a.counts != nil {
-		a.counts.end()
+		a.counts.close()
 	}
 	if a.java != nil && a.java.Process != nil {
 		_ = a.java.Process.Kill()
@@ -84,19 +84,20 @@ func (a *apps) end() {
 	}
 }
 
-// catchUp waits until each client has processed everything written so far, and a little more.
-func (a *apps) catchUp(ctx context.Context) error {
-	written, ends, counted := a.groups.written(), a.ledger.ends(), a.counts.written.Load()
+// catchUp waits until each client has processed all records written so far and at least 10 more.
+func (a *javaClients) catchUp(ctx context.Context) error {
+	written, ends, counted := a.groups.written(), a.ledger.ackedOffsets(), a.counts.written.Load()
 	return a.await(ctx, func() string {
 		if now := a.groups.written(); now < written+10 {
 			return fmt.Sprintf("%d transactions, %d before", now, written)
 		}
-		return cmp.Or(a.groups.missing(ends), a.groups.missingTransaction(written), a.counts.missing(counted+10))
+		return cmp.Or(a.groups.describeMissing(ends), a.groups.missingTransaction(written),
+			a.counts.describeMissing(counted+10))
 	})
 }
 
 // await polls until missing returns "".
-func (a *apps) await(ctx context.Context, missing func() string) error {
+func (a *javaClients) await(ctx context.Context, missing func() string) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	for {
@@ -113,7 +114,7 @@ func (a *apps) await(ctx context.Context, missing func() string) error {
 }
 
 // failure returns an error if a client has exited or has read wrong data.
-func (a *apps) failure() error {
+func (a *javaClients) failure() error {
 	select {
 	case <-a.ended:
 		return fmt.Errorf("a client has failed\n%s", tail(a.stderr.String()))
@@ -125,16 +126,16 @@ func (a *apps) failure() error {
 func tail(s string) string { return s[max(0, len(s)-6000):] }
 
 // check stops the writers, and verifies that each client has read everything.
-func (a *apps) check(ctx context.Context) error {
+func (a *javaClients) check(ctx context.Context) error {
 	_ = a.stdin.Close()
 	a.counts.stop()
-	ends, counted := a.ledger.ends(), a.counts.written.Load()
+	ends, counted := a.ledger.ackedOffsets(), a.counts.written.Load()
 	if err := a.await(ctx, func() string {
 		if !a.groups.finished() {
 			return "the last transaction"
 		}
-		return cmp.Or(a.groups.missing(ends), a.groups.missingTransaction(a.groups.written()),
-			a.counts.missing(counted))
+		return cmp.Or(a.groups.describeMissing(ends), a.groups.missingTransaction(a.groups.written()),
+			a.counts.describeMissing(counted))
 	}); err != nil {
 		return err
 	}

@@ -1,5 +1,5 @@
 // Package beside tests mixed clusters of Odradek and Apache Kafka nodes under load. It replaces nodes one by one
-// (roll.go), and changes the voters of the quorum (voters.go).
+// (roll.go), and changes the voters of the controller quorum (voters.go).
 package beside
 
 import (
@@ -16,7 +16,7 @@ const (
 
 // plan specifies which nodes are replaced, how, and which checks run meanwhile.
 type plan struct {
-	nodes                        int // 0 means all
+	nodes                        int // the number of nodes to replace; 0 means all
 	kill                         bool
 	kafkaOnly                    bool
 	dedicatedControllers, secure bool
@@ -24,7 +24,7 @@ type plan struct {
 	share                        bool
 	dir                          string
 	binary                       string
-	classpath, versions          string // the class paths of the clients and tools, and of the Kafka nodes
+	classpath, nodeClasspath     string // the class paths of the clients and tools, and of the Kafka nodes
 	scenario, example            string // the voter scenario, and the path of the Kubernetes example
 	dynamic                      bool
 	release                      string // the release version that the cluster is formatted for
@@ -38,12 +38,12 @@ func (c *cluster) rollUnderLoad(ctx context.Context) error {
 	}
 	all := load{ledger: l}
 	if c.clients {
-		all.apps, err = startApps(ctx, c, l)
-		defer all.apps.end()
+		all.apps, err = startJavaClients(ctx, c, l)
+		defer all.apps.kill()
 	}
 	if err == nil && c.share {
-		all.shares, err = startShares(ctx, c)
-		defer all.shares.end()
+		all.shares, err = startShareLoad(ctx, c)
+		defer all.shares.cancel()
 	}
 	if err == nil {
 		err = c.roll(ctx, all)
@@ -56,7 +56,7 @@ func (c *cluster) rollUnderLoad(ctx context.Context) error {
 	}
 	if err == nil && c.share {
 		err = all.shares.check(ctx, l)
-		all.shares.end()
+		all.shares.cancel()
 	}
 	if err == nil {
 		err = l.check(ctx, c)

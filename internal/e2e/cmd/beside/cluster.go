@@ -39,7 +39,7 @@ func (c *cluster) newMember(at testcluster.Place, roles string) (*member, error)
 func (c *cluster) launch(m *member, flags ...string) error {
 	m.Flags, m.Substitute = flags, nil
 	if !m.isOdradek {
-		m.Substitute = func() *exec.Cmd { return c.kafka("kafka.Kafka", m.Properties) }
+		m.Substitute = func() *exec.Cmd { return c.kafkaCommand("kafka.Kafka", m.Properties) }
 	}
 	return m.Start()
 }
@@ -48,16 +48,16 @@ func (m *member) hasRole(role string) bool { return strings.Contains(m.roles, ro
 
 type cluster struct {
 	plan
-	members  []*member
-	security *clusterSecurity // nil without authentication
-	client   *kgo.Client      // a superuser client for checks, not part of the load
-	initial  []string         // the kafka-storage flags for the initial voters
-	waited   string           // the last condition that awaitInSync waited for
+	members           []*member
+	security          *clusterSecurity // nil without authentication
+	client            *kgo.Client      // a superuser client for checks, not part of the load
+	initialVoterFlags []string         // the kafka-storage flags for the initial voters
+	lastWaitReason    string           // the last condition that awaitInSync waited for
 }
 
-// kafka returns a command that runs a class of the Kafka version under test.
-func (c *cluster) kafka(class string, args ...string) *exec.Cmd {
-	return brokers.Java(c.versions, class, args...)
+// kafkaCommand returns a command that runs a class of the Kafka version under test.
+func (c *cluster) kafkaCommand(class string, args ...string) *exec.Cmd {
+	return brokers.Java(c.nodeClasspath, class, args...)
 }
 
 // formatCommand returns the command that formats a node's directory.
@@ -65,8 +65,8 @@ func (c *cluster) formatCommand(class string, args ...string) *exec.Cmd {
 	if c.release != "" {
 		args = append(args, "--release-version", c.release)
 	}
-	args = append(args, c.initial...)
-	return c.kafka(class, args...)
+	args = append(args, c.initialVoterFlags...)
+	return c.kafkaCommand(class, args...)
 }
 
 // startKafka starts a Kafka cluster that Kafka's own tools have formatted: three combined nodes, or three brokers and
@@ -85,7 +85,7 @@ func startKafka(ctx context.Context, p plan) (*cluster, error) {
 	if c.client, err = c.connect(administrator, kgo.MetadataMinAge(10*time.Millisecond), kgo.MetadataMaxAge(time.Second)); err != nil {
 		return c, err
 	}
-	if err := c.create(ctx, topic, partitions); err != nil {
+	if err := c.createTopicAndWait(ctx, topic, partitions); err != nil {
 		return c, err
 	}
 	if err := c.grant(ctx); err != nil || !c.tools {
@@ -104,7 +104,7 @@ func (c *cluster) format() error {
 	if err != nil {
 		return err
 	}
-	places, between := places[:len(roles)], places[len(roles):]
+	places, interBrokerPlaces := places[:len(roles)], places[len(roles):]
 	if c.secure {
 		c.security = newClusterSecurity(filepath.Join(c.dir, "certificates"))
 	}
@@ -122,7 +122,7 @@ func (c *cluster) format() error {
 			"offsets.topic.replication.factor=3", "transaction.state.log.replication.factor=3",
 			"transaction.state.log.min.isr=2", "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3",
 			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-		}, c.security.settings(m, between[i].Clients))
+		}, c.security.settings(m, interBrokerPlaces[i].Clients))
 		if c.share {
 			settings = append(settings, shareSettings(3)...)
 		}
@@ -144,8 +144,8 @@ func (c *cluster) dynamicQuorumSettings(m *member, voters []testcluster.Place) [
 	for _, v := range voters {
 		servers = append(servers, v.Controllers)
 	}
-	if c.initial = nil; m.hasRole("controller") {
-		c.initial = initialControllers(voters)
+	if c.initialVoterFlags = nil; m.hasRole("controller") {
+		c.initialVoterFlags = initialControllers(voters)
 	}
 	return []string{"controller.quorum.voters=", "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")}
 }
@@ -177,8 +177,8 @@ func (c *cluster) connect(as user, opts ...kgo.Opt) (*kgo.Client, error) {
 		c.security.clientOptions(as))...)
 }
 
-// create creates a topic, retrying until three brokers are available.
-func (c *cluster) create(ctx context.Context, name string, partitions int32) error {
+// createTopicAndWait creates a topic, retrying until three brokers are available.
+func (c *cluster) createTopicAndWait(ctx context.Context, name string, partitions int32) error {
 	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	for {
@@ -193,7 +193,7 @@ func (c *cluster) create(ctx context.Context, name string, partitions int32) err
 	}
 }
 
-func (c *cluster) end() {
+func (c *cluster) killAll() {
 	if c.client != nil {
 		c.client.Close()
 	}

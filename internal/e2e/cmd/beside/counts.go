@@ -12,32 +12,33 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// counts drives a Kafka Streams application that counts the records of "numbers" by key, exactly once, and writes each
-// new count to "out".
-type counts struct {
+// streamsCountChecker feeds and checks a Kafka Streams application. The application counts the records of the topic
+// "numbers" by key with exactly-once semantics, and writes each new count to the topic "out".
+type streamsCountChecker struct {
 	client  *kgo.Client
 	cancel  context.CancelFunc
 	done    sync.WaitGroup
 	written atomic.Int64
 	total   atomic.Int64 // the number of records counted
 
-	byKey map[string]int // the last count of each key; only read uses it
+	byKey map[string]int // the last count of each key; accessed only by the read method
 
 	mu  sync.Mutex
 	err error
 }
 
-// maxBacklog limits how many uncounted records are written. An application that is far behind would not expose faults.
+// maxBacklog limits how far the producer may run ahead of the application. An application that lags far behind would
+// not expose faults.
 const maxBacklog = 200
 
-func startCounts(c *cluster) (*counts, error) {
+func startStreamsCountChecker(c *cluster) (*streamsCountChecker, error) {
 	client, err := c.connect(worker, kgo.ConsumeTopics("out"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ProducerLinger(0))
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &counts{client: client, cancel: cancel, byKey: map[string]int{}}
+	s := &streamsCountChecker{client: client, cancel: cancel, byKey: map[string]int{}}
 	s.done.Go(func() {
 		for i := 0; ctx.Err() == nil; i++ {
 			r := &kgo.Record{Topic: "numbers", Key: fmt.Append(nil, i%12), Value: []byte("x")}
@@ -55,7 +56,7 @@ func startCounts(c *cluster) (*counts, error) {
 }
 
 // read consumes the counts until the client is closed. Each count must be one more than the previous one of its key.
-func (s *counts) read() {
+func (s *streamsCountChecker) read() {
 	for {
 		fetches := s.client.PollFetches(context.Background())
 		if fetches.IsClientClosed() {
@@ -74,37 +75,37 @@ func (s *counts) read() {
 	}
 }
 
-func (s *counts) fail(err error) {
+func (s *streamsCountChecker) fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.err = errors.Join(s.err, err)
 }
 
-func (s *counts) failure() error {
+func (s *streamsCountChecker) failure() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.err
 }
 
 // stop stops the producer.
-func (s *counts) stop() {
+func (s *streamsCountChecker) stop() {
 	s.cancel()
 	s.done.Wait()
 }
 
-func (s *counts) end() {
+func (s *streamsCountChecker) close() {
 	s.stop()
 	s.client.Close()
 }
 
-// missing describes the shortfall if fewer than written records have been counted.
-func (s *counts) missing(written int64) string {
+// describeMissing describes the shortfall if fewer than written records have been counted.
+func (s *streamsCountChecker) describeMissing(written int64) string {
 	if total := s.total.Load(); total < written {
 		return fmt.Sprintf("Kafka Streams has counted %d of %d records", total, written)
 	}
 	return ""
 }
 
-func (s *counts) report() {
+func (s *streamsCountChecker) report() {
 	fmt.Printf("Kafka Streams has counted all %d records once\n", s.total.Load())
 }

@@ -15,27 +15,27 @@ const (
 	transactionGroup = "transactions"
 )
 
-// groups checks the records that the Java clients report having read.
-type groups struct {
-	mu     sync.Mutex
-	byName map[string]*groupReads
-	wrote  int // the number of committed transactions
-	ended  bool
-	other  []string // rejected commits and retried transactions
-	err    error
+// groupChecker checks the records that the Java clients report having read.
+type groupChecker struct {
+	mu            sync.Mutex
+	byName        map[string]*groupReads
+	committedTxns int // the number of committed transactions
+	ended         bool
+	otherLines    []string // rejected commits and retried transactions
+	err           error
 }
 
 // groupReads records what one group has read.
 type groupReads struct {
-	times     [partitions][]uint8 // deliveries by offset
-	count     [partitions]int     // distinct records
-	committed [partitions]int64
-	twice     int
-	numbers   [partitions]map[string]bool // the transaction numbers seen
+	deliveries  [partitions][]uint8 // deliveries by offset
+	count       [partitions]int     // distinct records
+	committed   [partitions]int64
+	redelivered int
+	txnNumbers  [partitions]map[string]bool // the transaction numbers seen
 }
 
-func newGroups() *groups {
-	g := &groups{byName: map[string]*groupReads{}}
+func newGroupChecker() *groupChecker {
+	g := &groupChecker{byName: map[string]*groupReads{}}
 	for _, name := range []string{"classic", "consumer", transactionGroup} {
 		g.byName[name] = &groupReads{}
 	}
@@ -43,7 +43,7 @@ func newGroups() *groups {
 }
 
 // handleLine processes one line of JavaRoll's output.
-func (g *groups) handleLine(line string) {
+func (g *groupChecker) handleLine(line string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	what, rest, _ := strings.Cut(line, " ")
@@ -60,22 +60,22 @@ func (g *groups) handleLine(line string) {
 			g.err = errors.Join(g.err, fmt.Errorf("group %s, partition %d, offset %d: %w", words[0], p, offset, err))
 		}
 	case "wrote":
-		g.wrote++
+		g.committedTxns++
 	case "ended":
 		g.ended = true
 	default:
-		g.other = append(g.other, line)
+		g.otherLines = append(g.otherLines, line)
 	}
 }
 
 // read counts a record. A record may be delivered again only if its offset was not committed.
 func (r *groupReads) read(p int, offset int64, value string, transactional bool) error {
-	for int64(len(r.times[p])) <= offset {
-		r.times[p] = append(r.times[p], 0)
+	for int64(len(r.deliveries[p])) <= offset {
+		r.deliveries[p] = append(r.deliveries[p], 0)
 	}
-	r.times[p][offset]++
-	if r.times[p][offset] > 1 {
-		r.twice++
+	r.deliveries[p][offset]++
+	if r.deliveries[p][offset] > 1 {
+		r.redelivered++
 		if offset < r.committed[p] {
 			return fmt.Errorf("redelivered although offset %d was committed", r.committed[p])
 		}
@@ -85,23 +85,23 @@ func (r *groupReads) read(p int, offset int64, value string, transactional bool)
 	if !transactional {
 		return nil
 	}
-	if r.numbers[p] == nil {
-		r.numbers[p] = map[string]bool{}
+	if r.txnNumbers[p] == nil {
+		r.txnNumbers[p] = map[string]bool{}
 	}
-	if value == "aborted" || r.numbers[p][value] {
+	if value == "aborted" || r.txnNumbers[p][value] {
 		return fmt.Errorf("%q is aborted or a duplicate", value)
 	}
-	r.numbers[p][value] = true
+	r.txnNumbers[p][value] = true
 	return nil
 }
 
-// missing describes an acknowledged record that a group has not read, or returns "".
-func (g *groups) missing(ends [partitions][]int64) string {
+// describeMissing describes an acknowledged record that a group has not read, or returns "".
+func (g *groupChecker) describeMissing(ends [partitions][]int64) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, name := range []string{"classic", "consumer"} {
 		for p, acked := range ends {
-			times := g.byName[name].times[p]
+			times := g.byName[name].deliveries[p]
 			for _, offset := range slices.Backward(acked) { // the newest are the most likely to be missing
 				if offset >= int64(len(times)) || times[offset] == 0 {
 					return fmt.Sprintf("group %s has read %d records of partition %d and lacks offset %d", name,
@@ -113,39 +113,40 @@ func (g *groups) missing(ends [partitions][]int64) string {
 	return ""
 }
 
-// missingTransaction describes one of the first transactions that has not been read, or returns "".
-func (g *groups) missingTransaction(first int) string {
+// missingTransaction describes an unread transaction whose number is below first, or returns "" if all of them have
+// been read.
+func (g *groupChecker) missingTransaction(first int) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for p := range transactionPartitions {
 		for n := first - 1; n >= 0; n-- {
-			if !g.byName[transactionGroup].numbers[p][strconv.Itoa(n)] {
-				return fmt.Sprintf("transaction %d of %d is not read from partition %d", n, g.wrote, p)
+			if !g.byName[transactionGroup].txnNumbers[p][strconv.Itoa(n)] {
+				return fmt.Sprintf("transaction %d of %d is not read from partition %d", n, g.committedTxns, p)
 			}
 		}
 	}
 	return ""
 }
 
-func (g *groups) written() int {
+func (g *groupChecker) written() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.wrote
+	return g.committedTxns
 }
 
-func (g *groups) finished() bool {
+func (g *groupChecker) finished() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.ended
 }
 
-func (g *groups) failure() error {
+func (g *groupChecker) failure() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.err
 }
 
-func (g *groups) report() {
+func (g *groupChecker) report() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, name := range []string{"classic", "consumer", transactionGroup} {
@@ -153,10 +154,11 @@ func (g *groups) report() {
 		for _, n := range r.count {
 			total += n
 		}
-		fmt.Printf("group %s has read all %d records, %d of them again before their offsets were committed\n", name, total, r.twice)
+		fmt.Printf("group %s has read all %d records, %d of them again before their offsets were committed\n", name,
+			total, r.redelivered)
 	}
-	fmt.Printf("%d transactions committed, each there once\n", g.wrote)
-	for _, line := range g.other {
+	fmt.Printf("%d transactions committed, each there once\n", g.committedTxns)
+	for _, line := range g.otherLines {
 		fmt.Println(" ", line)
 	}
 }

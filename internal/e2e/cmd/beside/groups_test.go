@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// Which records a group may read again, and which it must have read, depends on its commits.
+// TestGroups checks that the checker reports missing records, duplicates, and records that are redelivered after their
+// offset was committed.
 func TestGroups(t *testing.T) {
 	for name, c := range map[string]struct {
 		lines   string
@@ -19,11 +20,11 @@ func TestGroups(t *testing.T) {
 		"aborted":          {"read transactions 1 0 aborted", "classic", "aborted"},
 		"written twice":    {"read transactions 1 0 7\nread transactions 1 1 7", "classic", "duplicate"},
 	} { // any order: independent
-		g := newGroups()
+		g := newGroupChecker()
 		for line := range strings.SplitSeq(c.lines, "\n") {
 			g.handleLine(line)
 		}
-		got := g.missing([partitions][]int64{1: {0, 2}})
+		got := g.describeMissing([partitions][]int64{1: {0, 2}})
 		if (got == "") != (c.missing == "") || !strings.Contains(got, c.missing) {
 			t.Errorf("%s: missing %q, want %q", name, got, c.missing)
 		}

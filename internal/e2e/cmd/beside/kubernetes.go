@@ -63,18 +63,18 @@ func readExample(path string) (map[string]*statefulSet, error) {
 	return sets, err
 }
 
-// pod starts the process of a pod. Only its name, addresses, volumes and secrets are replaced with local ones.
-func (q *quorum) pod(s *statefulSet, ordinal int) error {
-	m := q.all[ordinal]
+// startPod starts the process of a pod. Only its name, addresses, volumes and secrets are replaced with local ones.
+func (q *quorum) startPod(s *statefulSet, ordinal int) error {
+	m := q.nodesByID[ordinal]
 	line := exec.Command(q.binary, s.args...)
-	line.Env = []string{"KAFKA_LOG_DIRS=" + q.data(ordinal), "KAFKA_ADMIN_LISTENER=" + m.Admin}
+	line.Env = []string{"KAFKA_LOG_DIRS=" + q.dataDir(ordinal), "KAFKA_ADMIN_LISTENER=" + m.Admin}
 	own := strings.NewReplacer("$(POD)", fmt.Sprintf("%s-%d", s.name, ordinal), "=hostname", fmt.Sprint("=", ordinal),
 		"://:9093", "://"+m.Controllers, "://:9092", "://"+m.Clients, "$(NAMESPACE)", "shop")
 	for _, variable := range s.env {
 		line.Env = append(line.Env, podAddress.ReplaceAllStringFunc(own.Replace(variable), func(address string) string {
 			parts := podAddress.FindStringSubmatch(address)
 			id, _ := strconv.Atoi(parts[1])
-			return map[string]string{"9092": q.all[id].Clients, "9093": q.all[id].Controllers}[parts[2]]
+			return map[string]string{"9092": q.nodesByID[id].Clients, "9093": q.nodesByID[id].Controllers}[parts[2]]
 		}))
 	}
 	q.members = append(q.members, m)
@@ -85,14 +85,14 @@ func (q *quorum) pod(s *statefulSet, ordinal int) error {
 // probes, or sends SIGTERM to all surplus pods.
 func (q *quorum) scale(ctx context.Context, s *statefulSet, from, to int) error {
 	for i := from; i < to; i++ {
-		if err := q.pod(s, s.first+i); err != nil {
+		if err := q.startPod(s, s.first+i); err != nil {
 			return err
 		}
 	}
 	errs := make([]error, max(from, to))
 	var all sync.WaitGroup
 	for i := from; i < to; i++ {
-		m := q.all[s.first+i]
+		m := q.nodesByID[s.first+i]
 		all.Go(func() { errs[i] = m.Await(ctx, recoveryTimeout, m.Ready) })
 	}
 	for i := to; i < from; i++ {
@@ -126,7 +126,8 @@ func (q *quorum) scaleControllers(ctx context.Context, loseVolume bool) error {
 	}
 	applied := func(n int) step {
 		return step{fmt.Sprint("kubectl apply, with replicas: ", n), sequence(scaled(n).do,
-			func() error { return q.scale(ctx, brokers, 0, 3) }, func() error { return q.load(ctx) }), ordinals[:n]}
+			func() error { return q.scale(ctx, brokers, 0, 3) }, func() error { return q.startLoad(ctx) }),
+			ordinals[:n]}
 	}
 	if loseVolume {
 		return q.runSteps(ctx, new(int), applied(3), step{"pod 0 loses its volume", sequence(
@@ -136,7 +137,7 @@ func (q *quorum) scaleControllers(ctx context.Context, loseVolume bool) error {
 	restart := step{"kubectl rollout restart", func() (err error) {
 		for i := 2; i >= 0 && err == nil; i-- {
 			err = q.scale(ctx, controllers, i+1, i)
-			if strings.Contains(q.all[i].Tail(), "msg=left-quorum") {
+			if strings.Contains(q.nodesByID[i].Tail(), "msg=left-quorum") {
 				err = fmt.Errorf("pod %d left the voter set during a routine restart", i)
 			}
 			err = errors.Join(err, q.scale(ctx, controllers, i, i+1))

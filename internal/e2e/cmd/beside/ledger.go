@@ -14,7 +14,7 @@ import (
 // ledger records the acknowledged offset of every produced record, in order, for each partition.
 type ledger struct {
 	client *kgo.Client
-	end    context.CancelFunc
+	cancel context.CancelFunc
 	done   sync.WaitGroup
 
 	mu         sync.Mutex
@@ -33,7 +33,7 @@ func startLedger(ctx context.Context, on *cluster) (*ledger, error) {
 		return nil, err
 	}
 	ctx, end := context.WithCancel(ctx)
-	l := &ledger{client: c, end: end}
+	l := &ledger{client: c, cancel: end}
 	for p := range int32(partitions) {
 		l.done.Go(func() { l.write(ctx, p) })
 	}
@@ -63,8 +63,8 @@ func (l *ledger) longestLatency() time.Duration {
 	return l.maxLatency
 }
 
-// ends returns the offsets that have been acknowledged so far.
-func (l *ledger) ends() [partitions][]int64 {
+// ackedOffsets returns the offsets that have been acknowledged so far.
+func (l *ledger) ackedOffsets() [partitions][]int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.acked // later appends do not affect this copy
@@ -96,7 +96,7 @@ func (l *ledger) awaitProgress(ctx context.Context) error {
 }
 
 func (l *ledger) stop() error {
-	l.end()
+	l.cancel()
 	l.done.Wait()
 	l.client.Close()
 	return l.failed

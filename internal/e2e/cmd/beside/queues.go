@@ -14,17 +14,18 @@ import (
 )
 
 const (
-	jobs        = "jobs"
-	deadLetters = "dlq.jobs"
+	jobsTopic       = "jobs"
+	deadLetterTopic = "dlq.jobs"
 	// In each round, every partition gets jobsPerRound records. Each group releases one of them, rejects one and
-	// accepts the others, so the stored state has a gap, a delivery count and both kinds of finished records.
+	// accepts the others. The stored share state therefore has a gap, a delivery count, and both acknowledged and
+	// archived records.
 	jobsPerRound = 8
 	releasedJob  = 2
 	rejectedJob  = 5
 )
 
-// queueGroups hash to different partitions of __consumer_offsets.
-var queueGroups = []string{"queue-0", "queue-1", "queue-2"}
+// shareGroups are group IDs that hash to different partitions of __consumer_offsets.
+var shareGroups = []string{"queue-0", "queue-1", "queue-2"}
 
 // shareSettings make the brokers write snapshots and prune the state topic within a short run.
 func shareSettings(replicas int) []string {
@@ -35,7 +36,8 @@ func shareSettings(replicas int) []string {
 		fmt.Sprint("share.coordinator.state.topic.min.isr=", min(replicas, 2))}
 }
 
-// queues checks in rounds that share groups continue exactly where the previous round has left them.
+// queues runs rounds of share group traffic. Each round checks that the groups resume exactly where the previous round
+// stopped.
 type queues struct {
 	bootstrap []string
 	rounds    int64
@@ -55,8 +57,8 @@ func eventually(ctx context.Context, try func() error) (last error) {
 	}
 }
 
-// with runs a function with a new client and a time limit.
-func (q *queues) with(ctx context.Context, use func(context.Context, *clientlib.Client) error) error {
+// withClient runs a function with a new client and a time limit.
+func (q *queues) withClient(ctx context.Context, use func(context.Context, *clientlib.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	client, err := clientlib.New(clientlib.Config{Bootstrap: strings.Join(q.bootstrap, ",")})
@@ -68,24 +70,24 @@ func (q *queues) with(ctx context.Context, use func(context.Context, *clientlib.
 }
 
 func (q *queues) create(ctx context.Context, replicas int16) error {
-	err := q.with(ctx, func(ctx context.Context, c *clientlib.Client) error {
+	err := q.withClient(ctx, func(ctx context.Context, c *clientlib.Client) error {
 		_, err := c.Admin().CreateTopics(ctx, false,
-			clientlib.NewTopic{Name: jobs, Partitions: partitions, ReplicationFactor: replicas},
-			clientlib.NewTopic{Name: deadLetters, Partitions: 3, ReplicationFactor: replicas,
+			clientlib.NewTopic{Name: jobsTopic, Partitions: partitions, ReplicationFactor: replicas},
+			clientlib.NewTopic{Name: deadLetterTopic, Partitions: 3, ReplicationFactor: replicas,
 				Configs: []clientlib.ConfigValue{{Name: "errors.deadletterqueue.group.enable", Value: "true"}}})
 		return err
 	})
-	return errors.Join(err, q.configure(ctx, queueGroups, config.ShareOffsetReset, "earliest",
-		config.ShareDeadLetterTopic, deadLetters))
+	return errors.Join(err, q.configure(ctx, shareGroups, config.ShareOffsetReset, "earliest",
+		config.ShareDeadLetterTopic, deadLetterTopic))
 }
 
-// configure sets pairs of names and values.
+// configure sets group configs. pairs holds alternating names and values.
 func (q *queues) configure(ctx context.Context, groups []string, pairs ...string) error {
 	var changes []clientlib.ConfigChange
 	for i := 0; i < len(pairs); i += 2 {
 		changes = append(changes, clientlib.ConfigChange{Name: pairs[i], Value: pairs[i+1]})
 	}
-	return q.with(ctx, func(ctx context.Context, c *clientlib.Client) (err error) {
+	return q.withClient(ctx, func(ctx context.Context, c *clientlib.Client) (err error) {
 		for _, group := range groups {
 			err = errors.Join(err, c.Admin().AlterConfigs(ctx, clientlib.GroupResource(group), false, changes...))
 		}
@@ -93,41 +95,41 @@ func (q *queues) configure(ctx context.Context, groups []string, pairs ...string
 	})
 }
 
-// extend sets the group configs that Kafka does not know.
-func (q *queues) extend(ctx context.Context) error {
-	return q.configure(ctx, queueGroups, config.ShareBackoff, "10", config.ShareBackoffMax, "20",
+// setOdradekOnlyConfigs sets the group configs that Kafka does not support.
+func (q *queues) setOdradekOnlyConfigs(ctx context.Context) error {
+	return q.configure(ctx, shareGroups, config.ShareBackoff, "10", config.ShareBackoffMax, "20",
 		config.ShareWindow, "unfinished", config.ShareDeadLetterRequired, "true", config.ShareDeliveryDelay, "1")
 }
 
-func (q *queues) round(ctx context.Context) error {
+func (q *queues) runRound(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	client, err := kgo.NewClient(kgo.SeedBrokers(q.bootstrap...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ConsumeTopics(deadLetters), kgo.MetadataMinAge(50*time.Millisecond))
+		kgo.ConsumeTopics(deadLetterTopic), kgo.MetadataMinAge(50*time.Millisecond))
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 	var records []*kgo.Record
 	for i := range int32(partitions * jobsPerRound) {
-		records = append(records, &kgo.Record{Topic: jobs, Partition: i % partitions, Value: []byte("job")})
+		records = append(records, &kgo.Record{Topic: jobsTopic, Partition: i % partitions, Value: []byte("job")})
 	}
 	if err := client.ProduceSync(ctx, records...).FirstErr(); err != nil {
 		return err
 	}
 	q.rounds++
 	results := make(chan error)
-	for _, group := range queueGroups {
+	for _, group := range shareGroups {
 		go func() {
-			results <- q.with(ctx, func(ctx context.Context, c *clientlib.Client) error {
-				if err := q.work(ctx, c, group); err != nil {
+			results <- q.withClient(ctx, func(ctx context.Context, c *clientlib.Client) error {
+				if err := q.consumeRound(ctx, c, group); err != nil {
 					return fmt.Errorf("round %d of share group %s: %w", q.rounds, group, err)
 				}
-				return q.administer(ctx, c.Admin(), "reset-"+group)
+				return q.checkAdminOperations(ctx, c.Admin(), "reset-"+group)
 			})
 		}()
 	}
-	for range queueGroups {
+	for range shareGroups {
 		err = errors.Join(err, <-results)
 	}
 	if err != nil {
@@ -142,8 +144,9 @@ type position struct {
 	offset    int64
 }
 
-// work expects the round's new records and the released ones of the previous round, and nothing else.
-func (q *queues) work(ctx context.Context, c *clientlib.Client, group string) error {
+// consumeRound consumes one round as a share group. The group must receive exactly the new records and the records that
+// it released in the previous round.
+func (q *queues) consumeRound(ctx context.Context, c *clientlib.Client, group string) error {
 	first, counts := (q.rounds-1)*jobsPerRound, map[position]int{}
 	for p := range int32(partitions) {
 		for i := range int64(jobsPerRound) {
@@ -153,7 +156,7 @@ func (q *queues) work(ctx context.Context, c *clientlib.Client, group string) er
 			counts[position{p, first - jobsPerRound + releasedJob}] = 2
 		}
 	}
-	share, err := c.Share(clientlib.ShareConfig{ID: group, Topics: []string{jobs}})
+	share, err := c.Share(clientlib.ShareConfig{ID: group, Topics: []string{jobsTopic}})
 	if err != nil {
 		return err
 	}
@@ -185,7 +188,7 @@ func (q *queues) work(ctx context.Context, c *clientlib.Client, group string) er
 	if err := share.Commit(ctx); err != nil {
 		return err
 	}
-	// Kafka finishes dead letters only while the group has a session.
+	// Kafka completes the dead-letter writes only while the group has a share session, so check the lag before closing.
 	return errors.Join(eventually(ctx, func() error { return expectLag(ctx, c.Admin(), group, partitions, 1) }),
 		share.Close(ctx))
 }
@@ -202,12 +205,13 @@ func expectLag(ctx context.Context, admin *clientlib.Admin, group string, partit
 	return err
 }
 
-// administer checks and deletes the group that the previous round has left, and creates it again with a reset.
-func (q *queues) administer(ctx context.Context, admin *clientlib.Admin, group string) error {
+// checkAdminOperations checks the lag of the group from the previous round, and deletes the group or its offsets. It
+// then creates the group again by altering its offsets.
+func (q *queues) checkAdminOperations(ctx context.Context, admin *clientlib.Admin, group string) error {
 	if q.rounds > 1 {
 		err := eventually(ctx, func() error { return expectLag(ctx, admin, group, partitions, jobsPerRound+3) })
 		if err == nil && q.rounds%2 == 0 {
-			err = admin.DeleteShareOffsets(ctx, group, jobs)
+			err = admin.DeleteShareOffsets(ctx, group, jobsTopic)
 		} else if err == nil {
 			_, err = admin.DeleteGroups(ctx, group)
 		}
@@ -217,7 +221,7 @@ func (q *queues) administer(ctx context.Context, admin *clientlib.Admin, group s
 	}
 	offsets := make([]clientlib.ShareOffset, partitions)
 	for p := range offsets {
-		offsets[p].Topic, offsets[p].Partition, offsets[p].StartOffset = jobs, int32(p), q.rounds*jobsPerRound-3
+		offsets[p].Topic, offsets[p].Partition, offsets[p].StartOffset = jobsTopic, int32(p), q.rounds*jobsPerRound-3
 	}
 	if err := admin.AlterShareOffsets(ctx, group, offsets...); err != nil {
 		return err
@@ -227,7 +231,7 @@ func (q *queues) administer(ctx context.Context, admin *clientlib.Admin, group s
 
 func (q *queues) awaitDeadLetters(ctx context.Context, client *kgo.Client) error {
 	missing := map[string]bool{}
-	for _, group := range queueGroups {
+	for _, group := range shareGroups {
 		for i := range q.rounds * partitions {
 			missing[fmt.Sprintf("%s %d %d", group, i%partitions, i/partitions*jobsPerRound+rejectedJob)] = true
 		}

@@ -11,8 +11,8 @@ import (
 // load is the workload that runs while nodes are replaced.
 type load struct {
 	ledger *ledger
-	apps   *apps   // may be nil
-	shares *shares // may be nil
+	apps   *javaClients // may be nil
+	shares *shareLoad   // may be nil
 }
 
 // roll replaces the Kafka nodes with Odradek one by one, and then with Kafka again.
@@ -24,7 +24,7 @@ func (c *cluster) roll(ctx context.Context, l load) error {
 	for _, odradek := range []bool{true, false} {
 		for i, m := range replaced {
 			if l.shares != nil && odradek {
-				if err := l.shares.doctor(ctx, m); err != nil {
+				if err := l.shares.runDoctor(ctx, m); err != nil {
 					return err
 				}
 			}
@@ -33,7 +33,8 @@ func (c *cluster) roll(ctx context.Context, l load) error {
 				return err
 			}
 			fmt.Printf("node %d (%s) is %s, and in sync after %.1f s; longest wait of a producer so far %.1f s\n  last came: %s\n", m.ID, m.roles,
-				m.implementation(), time.Since(started).Seconds(), l.ledger.longestLatency().Seconds(), c.waited)
+				m.implementation(), time.Since(started).Seconds(), l.ledger.longestLatency().Seconds(),
+				c.lastWaitReason)
 			if err := errors.Join(l.ledger.awaitProgress(ctx), c.checkAdminRequests(ctx)); err != nil {
 				return err
 			}
@@ -43,7 +44,7 @@ func (c *cluster) roll(ctx context.Context, l load) error {
 				}
 			}
 			if l.shares != nil {
-				if err := l.shares.follow(ctx); err != nil {
+				if err := l.shares.rebalanceAndRunRound(ctx); err != nil {
 					return err
 				}
 			}

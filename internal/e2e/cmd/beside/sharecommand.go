@@ -41,7 +41,7 @@ Exit code 3: Kafka's jars or the commit of the release are not available.`,
 	KeepOnFailure: true,
 }
 
-// releaseWithoutShares registers share.version but does not implement it.
+// releaseWithoutShares is a release that advertises share.version but does not implement share groups.
 const releaseWithoutShares = "cc21c4b2"
 
 func shareCommand(ctx context.Context, env *harness.Env) error {
@@ -56,7 +56,7 @@ func shareCommand(ctx context.Context, env *harness.Env) error {
 		if err != nil {
 			return err
 		}
-		return moveShareDirectory(ctx, plan{binary: binary, versions: classpath, dir: env.Dir}, *short)
+		return moveShareDirectory(ctx, plan{binary: binary, nodeClasspath: classpath, dir: env.Dir}, *short)
 	case "release":
 		released := filepath.Join(env.Dir, "released")
 		source, err := env.Extract(ctx, releaseWithoutShares)
@@ -71,13 +71,13 @@ func shareCommand(ctx context.Context, env *harness.Env) error {
 	return harness.Usagef("unknown check %q; expected directory or release", args[0])
 }
 
-// A phase is part of a check. Its name is printed when it has passed.
+// A phase is a named sequence of steps. Its name is printed when all steps have passed.
 type phase struct {
 	name string
 	run  []func() error
 }
 
-func phaseOf(name string, run ...func() error) phase { return phase{name, run} }
+func newPhase(name string, run ...func() error) phase { return phase{name, run} }
 
 func runPhases(list ...phase) error {
 	for _, s := range list {
@@ -93,7 +93,7 @@ func runPhases(list ...phase) error {
 
 func moveShareDirectory(ctx context.Context, p plan, short bool) error {
 	c := &cluster{plan: p}
-	defer c.end()
+	defer c.killAll()
 	places, err := testcluster.Places(1)
 	if err != nil {
 		return err
@@ -102,7 +102,8 @@ func moveShareDirectory(ctx context.Context, p plan, short bool) error {
 	if err != nil {
 		return err
 	}
-	if m.Properties, err = testcluster.FormatKafka(c.kafka, c.dir, places[0], nil, shareSettings(1)...); err != nil {
+	if m.Properties, err = testcluster.FormatKafka(c.kafkaCommand, c.dir, places[0], nil,
+		shareSettings(1)...); err != nil {
 		return err
 	}
 	c.members = []*member{m}
@@ -112,22 +113,22 @@ func moveShareDirectory(ctx context.Context, p plan, short bool) error {
 			return fmt.Errorf("%s does not start", m.implementation())
 		}
 		return m.Await(ctx, recoveryTimeout, func(ctx context.Context) bool {
-			return q.with(ctx, func(ctx context.Context, c *clientlib.Client) error {
+			return q.withClient(ctx, func(ctx context.Context, c *clientlib.Client) error {
 				_, err := c.Admin().Features(ctx)
 				return err
 			}) == nil
 		})
 	}
 	kafka, odradek := func() error { return start(false) }, func() error { return start(true) }
-	stop, round := func() error { return m.Stop(time.Minute) }, func() error { return q.round(ctx) }
-	extend := func() error { return q.extend(ctx) }
-	reconfigure := func() error { return q.configure(ctx, queueGroups, config.ShareDeliveryLimit, "7") }
+	stop, round := func() error { return m.Stop(time.Minute) }, func() error { return q.runRound(ctx) }
+	extend := func() error { return q.setOdradekOnlyConfigs(ctx) }
+	reconfigure := func() error { return q.configure(ctx, shareGroups, config.ShareDeliveryLimit, "7") }
 	list := []phase{
-		phaseOf("Kafka creates the share groups", kafka, func() error { return q.create(ctx, 1) }, round, round),
-		phaseOf("Odradek continues them and sets its own group configs", stop, odradek, round, extend, round),
-		phaseOf("Kafka continues them and changes their configs", stop, kafka, round, reconfigure, c.checkLogs),
-		phaseOf("Odradek continues them after Kafka was killed", m.Kill, odradek, extend, round),
-		phaseOf("Kafka continues them after Odradek was killed", m.Kill, kafka, round, c.checkLogs),
+		newPhase("Kafka creates the share groups", kafka, func() error { return q.create(ctx, 1) }, round, round),
+		newPhase("Odradek continues them and sets its own group configs", stop, odradek, round, extend, round),
+		newPhase("Kafka continues them and changes their configs", stop, kafka, round, reconfigure, c.checkLogs),
+		newPhase("Odradek continues them after Kafka was killed", m.Kill, odradek, extend, round),
+		newPhase("Kafka continues them after Odradek was killed", m.Kill, kafka, round, c.checkLogs),
 	}
 	if short {
 		list = list[:3]
@@ -135,7 +136,9 @@ func moveShareDirectory(ctx context.Context, p plan, short bool) error {
 	return runPhases(list...)
 }
 
-// upgradeToShares uses one controller, so that only the marker shows which release broker 3 runs.
+// upgradeToShares upgrades a cluster from a release without share groups, and rolls it back. Only node 1 is a
+// controller, so the controller can learn which release broker 3 runs only from the marker in the broker's
+// registration.
 func upgradeToShares(ctx context.Context, released, current, dir string) error {
 	nodes, err := testcluster.Processes(released, testcluster.Config{Nodes: 3, Voters: []int{1}, Dir: dir,
 		Settings: append(shareSettings(3), "offsets.topic.num.partitions=3")})
@@ -167,9 +170,9 @@ func upgradeToShares(ctx context.Context, released, current, dir string) error {
 			}), last.Kill())
 	}
 	firstUse := func() error { // at least one of the groups has an upgraded coordinator
-		return q.with(ctx, func(ctx context.Context, c *clientlib.Client) (all error) {
-			start := clientlib.ShareOffset{TopicPartition: clientlib.TopicPartition{Topic: jobs}}
-			for _, group := range queueGroups {
+		return q.withClient(ctx, func(ctx context.Context, c *clientlib.Client) (all error) {
+			start := clientlib.ShareOffset{TopicPartition: clientlib.TopicPartition{Topic: jobsTopic}}
+			for _, group := range shareGroups {
 				err := c.Admin().AlterShareOffsets(ctx, group, start)
 				if all = errors.Join(all, err); err == nil {
 					return nil
@@ -178,20 +181,20 @@ func upgradeToShares(ctx context.Context, released, current, dir string) error {
 			return all
 		})
 	}
-	round := func() error { return q.round(ctx) }
+	round := func() error { return q.runRound(ctx) }
 	return runPhases(
-		phaseOf("the release starts a cluster", func() error { return nodes.Start(ctx, recoveryTimeout) }),
-		phaseOf("share.version cannot be raised while broker 3 runs the release", restart(1, current),
+		newPhase("the release starts a cluster", func() error { return nodes.Start(ctx, recoveryTimeout) }),
+		newPhase("share.version cannot be raised while broker 3 runs the release", restart(1, current),
 			restart(2, current), blocked(level(2))),
-		phaseOf("it can be raised after the upgrade", restart(3, current), level(2),
+		newPhase("it can be raised after the upgrade", restart(3, current), level(2),
 			func() error { return q.create(ctx, 3) }),
-		phaseOf("broker 3 can roll back before the first use, which it then blocks", restart(3, released),
+		newPhase("broker 3 can roll back before the first use, which it then blocks", restart(3, released),
 			blocked(firstUse)),
-		phaseOf("share groups work after its upgrade", restart(3, current), round),
-		phaseOf("the controller now rejects the release, and share groups continue", rejected, round),
-		phaseOf("all nodes can roll back at share.version 0", level(0), restart(3, released), restart(2, released),
+		newPhase("share groups work after its upgrade", restart(3, current), round),
+		newPhase("the controller now rejects the release, and share groups continue", rejected, round),
+		newPhase("all nodes can roll back at share.version 0", level(0), restart(3, released), restart(2, released),
 			restart(1, released)),
-		phaseOf("the share groups continue after another upgrade", restart(1, current), restart(2, current),
+		newPhase("the share groups continue after another upgrade", restart(1, current), restart(2, current),
 			restart(3, current), level(2), round))
 }
 

@@ -20,27 +20,27 @@ import (
 // ledgerGroup is the share group that reads the ledger while nodes are replaced.
 const ledgerGroup = "ledger-workers"
 
-// shares is the load of -share.
-type shares struct {
+// shareLoad is the share group workload that the -share flag enables.
+type shareLoad struct {
 	queues
 	on *cluster
-	// roles has the combinations that rounds have used: whether Odradek was the group coordinator, the share
-	// coordinator and the partition leader.
-	roles map[[3]bool]bool
-	end   context.CancelFunc
+	// seenRoles records which combinations have been tested. The three values state whether Odradek was the group
+	// coordinator, the share coordinator and the partition leader.
+	seenRoles map[[3]bool]bool
+	cancel    context.CancelFunc
 
 	mu        sync.Mutex
 	delivered map[position]bool // true once the acknowledgement is committed
 	failed    error
 }
 
-func startShares(ctx context.Context, c *cluster) (*shares, error) {
-	s := &shares{queues: queues{bootstrap: c.bootstrap()}, on: c, roles: map[[3]bool]bool{{}: true},
+func startShareLoad(ctx context.Context, c *cluster) (*shareLoad, error) {
+	s := &shareLoad{queues: queues{bootstrap: c.bootstrap()}, on: c, seenRoles: map[[3]bool]bool{{}: true},
 		delivered: map[position]bool{}}
-	ctx, s.end = context.WithCancel(ctx)
+	ctx, s.cancel = context.WithCancel(ctx)
 	err := errors.Join(s.configure(ctx, []string{ledgerGroup}, config.ShareOffsetReset, "earliest"), s.create(ctx, 3))
 	if err == nil {
-		err = s.round(ctx)
+		err = s.runRound(ctx)
 	}
 	if err != nil {
 		return s, err
@@ -54,8 +54,8 @@ func startShares(ctx context.Context, c *cluster) (*shares, error) {
 	return s, nil
 }
 
-// doctor runs odradek doctor --join with the configuration of the node that is replaced next.
-func (s *shares) doctor(ctx context.Context, m *member) error {
+// runDoctor runs odradek doctor --join with the configuration of the node that is replaced next.
+func (s *shareLoad) runDoctor(ctx context.Context, m *member) error {
 	out, err := exec.CommandContext(ctx, s.on.binary, "doctor", "--join", m.Clients, m.Properties).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("doctor --join for node %d: %w\n%s", m.ID, err, out)
@@ -64,7 +64,7 @@ func (s *shares) doctor(ctx context.Context, m *member) error {
 	return nil
 }
 
-func (s *shares) consumeLedger(ctx context.Context) error {
+func (s *shareLoad) consumeLedger(ctx context.Context) error {
 	client, err := clientlib.New(clientlib.Config{Bootstrap: strings.Join(s.bootstrap, ",")})
 	if err != nil {
 		return err
@@ -89,10 +89,10 @@ func (s *shares) consumeLedger(ctx context.Context) error {
 	return err
 }
 
-// follow spreads the leaderships over all brokers and runs a round.
-func (s *shares) follow(ctx context.Context) error {
+// rebalanceAndRunRound elects the preferred leaders, so that all brokers lead partitions, and then runs a round.
+func (s *shareLoad) rebalanceAndRunRound(ctx context.Context) error {
 	var topics kadm.TopicDetails
-	err := s.with(ctx, func(ctx context.Context, c *clientlib.Client) error {
+	err := s.withClient(ctx, func(ctx context.Context, c *clientlib.Client) error {
 		return eventually(ctx, func() (err error) {
 			topics, err = kadm.NewClient(s.on.client).ListTopicsWithInternal(ctx)
 			var moved []clientlib.TopicPartition
@@ -109,7 +109,7 @@ func (s *shares) follow(ctx context.Context) error {
 		})
 	})
 	if err == nil && !slices.ContainsFunc(s.on.members, func(m *member) bool { return !m.isOdradek }) {
-		err = s.extend(ctx)
+		err = s.setOdradekOnlyConfigs(ctx)
 	}
 	if err != nil {
 		return err
@@ -118,18 +118,18 @@ func (s *shares) follow(ctx context.Context) error {
 	coordinates := func(topic, key string) bool {
 		return ours(topic, coordinator.PartitionFor(key, int32(len(topics[topic].Partitions))))
 	}
-	for _, group := range queueGroups {
+	for _, group := range shareGroups {
 		for p := range int32(partitions) {
-			key := coordinator.ShareKey(group, record.UUID(topics[jobs].ID), p)
-			s.roles[[3]bool{coordinates(config.GroupsTopic, group), coordinates(config.ShareStateTopic, key),
-				ours(jobs, p)}] = true
+			key := coordinator.ShareKey(group, record.UUID(topics[jobsTopic].ID), p)
+			s.seenRoles[[3]bool{coordinates(config.GroupsTopic, group), coordinates(config.ShareStateTopic, key),
+				ours(jobsTopic, p)}] = true
 		}
 	}
-	return s.round(ctx)
+	return s.runRound(ctx)
 }
 
-// check waits until the group has received every record of the stopped ledger.
-func (s *shares) check(ctx context.Context, l *ledger) error {
+// check waits until the share group has received every acknowledged record. The ledger's producer must have stopped.
+func (s *shareLoad) check(ctx context.Context, l *ledger) error {
 	ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
 	defer cancel()
 	return eventually(ctx, func() error {
@@ -147,7 +147,8 @@ func (s *shares) check(ctx context.Context, l *ledger) error {
 			}
 		}
 		fmt.Printf("share groups: %d records under load, none lost, none redelivered after a commit; %d rounds with "+
-			"%d of 8 combinations of Kafka and Odradek in the three roles\n", len(s.delivered), s.rounds, len(s.roles))
+			"%d of 8 combinations of Kafka and Odradek in the three roles\n", len(s.delivered), s.rounds,
+			len(s.seenRoles))
 		return nil
 	})
 }

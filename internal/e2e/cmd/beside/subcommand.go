@@ -76,8 +76,8 @@ func rollCommand(ctx context.Context, env *harness.Env) (err error) {
 	if p.classpath, err = env.Classpath(ctx); err != nil {
 		return err
 	}
-	if p.versions = p.classpath; *version != "" {
-		if p.versions, err = env.Classpath(ctx, "-version", *version); err != nil {
+	if p.nodeClasspath = p.classpath; *version != "" {
+		if p.nodeClasspath, err = env.Classpath(ctx, "-version", *version); err != nil {
 			return err
 		}
 	}
@@ -88,7 +88,7 @@ func rollCommand(ctx context.Context, env *harness.Env) (err error) {
 		p.dir = env.Dir
 	}
 	c, err := startKafka(ctx, p)
-	defer c.end()
+	defer c.killAll()
 	if err != nil {
 		return err
 	}

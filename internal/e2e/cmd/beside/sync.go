@@ -31,7 +31,7 @@ func (c *cluster) awaitInSync(ctx context.Context) error {
 		if last == "" {
 			return nil
 		}
-		c.waited = last
+		c.lastWaitReason = last
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("not in sync: %s", last)

@@ -50,7 +50,7 @@ var toolCommands = []string{
 
 // prepareTools creates the resources that the tools describe.
 func (c *cluster) prepareTools(ctx context.Context) error {
-	if err := c.create(ctx, idleName, 2); err != nil {
+	if err := c.createTopicAndWait(ctx, idleName, 2); err != nil {
 		return err
 	}
 	admin := kadm.NewClient(c.client)

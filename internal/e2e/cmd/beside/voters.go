@@ -24,8 +24,8 @@ import (
 // quorum is a cluster of three brokers whose controllers are added and removed. See scripts/e2e voters-check.
 type quorum struct {
 	*cluster
-	all    map[int]*member // every node by node.id; cluster.members has those that are running
-	ledger *ledger
+	nodesByID map[int]*member // every node by node.id; cluster.members has those that are running
+	ledger    *ledger
 }
 
 // firstBroker is the ID of the first broker. Controllers have the IDs 0 to 5.
@@ -36,7 +36,7 @@ var scenarios = map[string]func(*quorum, context.Context) error{
 	"ours":          func(q *quorum, ctx context.Context) error { return q.growAndShrink(ctx) },
 	"kafka-first":   func(q *quorum, ctx context.Context) error { return q.growAndShrink(ctx, 1, 4, firstBroker) },
 	"ours-first":    func(q *quorum, ctx context.Context) error { return q.growAndShrink(ctx, 2, 5, firstBroker) },
-	"formats":       (*quorum).crossFormat,
+	"formats":       (*quorum).testCrossFormatting,
 	"static":        func(q *quorum, ctx context.Context) error { return q.upgradeStaticQuorum(ctx) },
 	"static-mix":    func(q *quorum, ctx context.Context) error { return q.upgradeStaticQuorum(ctx, 3) },
 	"lost-majority": (*quorum).recoverLostMajority,
@@ -51,8 +51,8 @@ func runOnQuorum(ctx context.Context, p plan) error {
 	if !ok {
 		return fmt.Errorf("unknown scenario %q: scripts/e2e voters-check lists them", p.scenario)
 	}
-	q := &quorum{cluster: &cluster{plan: p}, all: map[int]*member{}}
-	defer q.end()
+	q := &quorum{cluster: &cluster{plan: p}, nodesByID: map[int]*member{}}
+	defer q.killAll()
 	places, err := testcluster.Places(9)
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func runOnQuorum(ctx context.Context, p plan) error {
 		if err != nil {
 			return err
 		}
-		m.isOdradek, q.all[place.ID] = true, m
+		m.isOdradek, q.nodesByID[place.ID] = true, m
 	}
 	if err := scenario(q, ctx); err != nil {
 		return err
@@ -83,21 +83,22 @@ func (q *quorum) verify(ctx context.Context) error {
 		return err
 	}
 	ran := &cluster{}
-	for _, m := range q.all { // any order: one error is enough
+	for _, m := range q.nodesByID { // any order: one error is enough
 		ran.members = append(ran.members, m)
 	}
 	return ran.checkLogs()
 }
 
-func (q *quorum) data(id int) string { return filepath.Join(q.dir, fmt.Sprint("n", id), "data") }
+func (q *quorum) dataDir(id int) string { return filepath.Join(q.dir, fmt.Sprint("n", id), "data") }
 
 // configure writes the server.properties of all nodes. The nodes in kafkaIDs run Apache Kafka.
 func (q *quorum) configure(quorumProperty string, kafkaIDs ...int) error {
-	for id, m := range q.all { // any order: independent
+	for id, m := range q.nodesByID { // any order: independent
 		m.isOdradek, m.Properties = !slices.Contains(kafkaIDs, id),
 			filepath.Join(q.dir, fmt.Sprintf("n%d.properties", id))
 		lines := slices.Concat(plainListeners(m), []string{"process.roles=" + m.roles, fmt.Sprint("node.id=", id),
-			"controller.listener.names=CONTROLLER", "log.dirs=" + q.data(id), "min.insync.replicas=2", quorumProperty,
+			"controller.listener.names=CONTROLLER", "log.dirs=" + q.dataDir(id), "min.insync.replicas=2",
+			quorumProperty,
 			""})
 		if err := os.WriteFile(m.Properties, []byte(strings.Join(lines, "\n")), 0o644); err != nil {
 			return err
@@ -106,11 +107,11 @@ func (q *quorum) configure(quorumProperty string, kafkaIDs ...int) error {
 	return nil
 }
 
-// servers returns the controller.quorum.bootstrap.servers property for the given nodes.
-func (q *quorum) servers(ids ...int) string {
+// bootstrapServersProperty returns the controller.quorum.bootstrap.servers property for the given nodes.
+func (q *quorum) bootstrapServersProperty(ids ...int) string {
 	var list []string
 	for _, id := range ids {
-		list = append(list, q.all[id].Controllers)
+		list = append(list, q.nodesByID[id].Controllers)
 	}
 	return "controller.quorum.bootstrap.servers=" + strings.Join(list, ",")
 }
@@ -124,25 +125,26 @@ func (q *quorum) java(class string, args ...string) (string, error) {
 	return string(out), nil
 }
 
-// storage formats the directory of a node with kafka-storage.
-func (q *quorum) storage(id int, how ...string) error {
+// formatWithKafka formats the directory of a node with kafka-storage.
+func (q *quorum) formatWithKafka(id int, formatFlags ...string) error {
 	_, err := q.java("kafka.tools.StorageTool", append([]string{"format", "--cluster-id",
-		testcluster.ClusterID, "--config", q.all[id].Properties}, how...)...)
+		testcluster.ClusterID, "--config", q.nodesByID[id].Properties}, formatFlags...)...)
 	return err
 }
 
-// start starts a node. how holds the flags for a new directory, for odradek serve or kafka-storage format.
-func (q *quorum) start(id int, how ...string) error {
-	m := q.all[id]
+// start starts a node. formatFlags are used to format a new directory, and are passed to odradek serve or kafka-storage
+// format.
+func (q *quorum) start(id int, formatFlags ...string) error {
+	m := q.nodesByID[id]
 	if m.isOdradek {
-		return q.run(m, append([]string{"--cluster-id", testcluster.ClusterID}, how...)...)
+		return q.run(m, append([]string{"--cluster-id", testcluster.ClusterID}, formatFlags...)...)
 	}
-	if _, err := os.Stat(q.data(id)); err != nil {
+	if _, err := os.Stat(q.dataDir(id)); err != nil {
 		config, _ := os.ReadFile(m.Properties)
-		if len(how) == 0 && m.roles == "controller" && !strings.Contains(string(config), "quorum.voters") {
-			how = []string{"--no-initial-controllers"}
+		if len(formatFlags) == 0 && m.roles == "controller" && !strings.Contains(string(config), "quorum.voters") {
+			formatFlags = []string{"--no-initial-controllers"}
 		}
-		if err := q.storage(id, how...); err != nil {
+		if err := q.formatWithKafka(id, formatFlags...); err != nil {
 			return err
 		}
 	}
@@ -157,12 +159,12 @@ func (q *quorum) run(m *member, flags ...string) error {
 // removeMember removes a node from the running members, and returns it so that the caller can stop it.
 func (q *quorum) removeMember(id int) *member {
 	q.members = slices.DeleteFunc(q.members, func(m *member) bool { return m.ID == id })
-	return q.all[id]
+	return q.nodesByID[id]
 }
 
 // loseDisk kills a node and deletes its data directory.
 func (q *quorum) loseDisk(id int) error {
-	return errors.Join(q.removeMember(id).Kill(), os.RemoveAll(q.data(id)))
+	return errors.Join(q.removeMember(id).Kill(), os.RemoveAll(q.dataDir(id)))
 }
 
 // startBrokers starts the brokers and the load.
@@ -172,13 +174,13 @@ func (q *quorum) startBrokers(ctx context.Context) error {
 			return err
 		}
 	}
-	return q.load(ctx)
+	return q.startLoad(ctx)
 }
 
-func (q *quorum) load(ctx context.Context) (err error) {
+func (q *quorum) startLoad(ctx context.Context) (err error) {
 	q.client, err = q.connect(administrator, kgo.MetadataMinAge(10*time.Millisecond), kgo.MetadataMaxAge(time.Second))
 	if err == nil {
-		err = q.create(ctx, topic, partitions)
+		err = q.createTopicAndWait(ctx, topic, partitions)
 	}
 	if err == nil {
 		err = q.grant(ctx)
@@ -191,7 +193,7 @@ func (q *quorum) load(ctx context.Context) (err error) {
 
 // odradek runs an odradek command against a broker.
 func (q *quorum) odradek(args ...string) error {
-	line := append(args, "--bootstrap", q.all[firstBroker+1].Clients, "--timeout", "90s")
+	line := append(args, "--bootstrap", q.nodesByID[firstBroker+1].Clients, "--timeout", "90s")
 	if out, err := exec.Command(q.binary, line...).CombinedOutput(); err != nil {
 		return fmt.Errorf("odradek %s: %w\n%s", strings.Join(args, " "), err, out)
 	}
@@ -242,9 +244,9 @@ func (q *quorum) await(ctx context.Context, what string,
 	}
 }
 
-// directory returns a node's current directory ID.
-func (q *quorum) directory(id int) string {
-	text, _ := os.ReadFile(filepath.Join(q.data(id), "meta.properties"))
+// directoryID returns a node's current directory ID.
+func (q *quorum) directoryID(id int) string {
+	text, _ := os.ReadFile(filepath.Join(q.dataDir(id), "meta.properties"))
 	_, rest, _ := strings.Cut(string(text), "directory.id=")
 	line, _, _ := strings.Cut(rest, "\n")
 	return line
@@ -253,7 +255,7 @@ func (q *quorum) directory(id int) string {
 // isReplicaOf reports whether r is the given node with its current directory ID, or with none as in a static quorum.
 func (q *quorum) isReplicaOf(id int, r replicaState) bool {
 	directory := record.UUID(r.ReplicaDirectoryID)
-	return int(r.ReplicaID) == id && (directory.IsZero() || directory.String() == q.directory(id))
+	return int(r.ReplicaID) == id && (directory.IsZero() || directory.String() == q.directoryID(id))
 }
 
 // awaitVoters waits until exactly the given nodes are voters and one of them leads. It then checks that writes are
@@ -280,12 +282,12 @@ func (q *quorum) awaitVoters(ctx context.Context, after string, ids ...int) (lea
 		return 0, fmt.Errorf("after %q: %w", after, err)
 	}
 	leader = int(p.LeaderID)
-	fmt.Printf("%-62s voters %v, led by %d (%s)\n", after, ids, leader, q.all[leader].implementation())
+	fmt.Printf("%-62s voters %v, led by %d (%s)\n", after, ids, leader, q.nodesByID[leader].implementation())
 	return leader, nil
 }
 
-// add promotes a running controller to a voter, with Kafka's tool or with odradek quorum add.
-func (q *quorum) add(ctx context.Context, id int, kafkaIDs bool) error {
+// addVoter promotes a running controller to a voter, with Kafka's tool or with odradek quorum add.
+func (q *quorum) addVoter(ctx context.Context, id int, kafkaIDs bool) error {
 	p, err := q.await(ctx, fmt.Sprintf("node %d has caught up", id), func(p *description) bool {
 		return !kafkaIDs || slices.ContainsFunc(p.Observers, func(r replicaState) bool {
 			return q.isReplicaOf(id, r) && r.LastCaughtUpTimestamp > 0
@@ -294,19 +296,19 @@ func (q *quorum) add(ctx context.Context, id int, kafkaIDs bool) error {
 	switch {
 	case err != nil:
 	case kafkaIDs:
-		_, err = q.java(quorumTool, "--command-config", q.all[id].Properties, "--bootstrap-server",
-			q.all[firstBroker].Clients, "add-controller")
-	case q.all[int(p.LeaderID)].isOdradek:
+		_, err = q.java(quorumTool, "--command-config", q.nodesByID[id].Properties, "--bootstrap-server",
+			q.nodesByID[firstBroker].Clients, "add-controller")
+	case q.nodesByID[int(p.LeaderID)].isOdradek:
 		err = q.odradek("quorum", "add", strconv.Itoa(id))
 	default:
-		err = q.odradek("quorum", "add", strconv.Itoa(id), "--address", q.all[id].Controllers)
+		err = q.odradek("quorum", "add", strconv.Itoa(id), "--address", q.nodesByID[id].Controllers)
 	}
 	return err
 }
 
-// removeByKafka removes a voter with Kafka's tool, which connects to a controller.
-func (q *quorum) removeByKafka(id int, directory string, at int) error {
-	_, err := q.java(quorumTool, "--bootstrap-controller", q.all[at].Controllers, "remove-controller",
+// removeWithKafkaTool removes a voter with Kafka's tool, which connects to a controller.
+func (q *quorum) removeWithKafkaTool(id int, directory string, at int) error {
+	_, err := q.java(quorumTool, "--bootstrap-controller", q.nodesByID[at].Controllers, "remove-controller",
 		"--controller-id", strconv.Itoa(id), "--controller-directory-id", directory)
 	return err
 }

@@ -45,57 +45,59 @@ func sequence(all ...func() error) func() error {
 	}
 }
 
-func (q *quorum) starts(id int, how ...string) func() error {
-	return func() error { return q.start(id, how...) }
+func (q *quorum) startAction(id int, formatFlags ...string) func() error {
+	return func() error { return q.start(id, formatFlags...) }
 }
 
-func (q *quorum) stops(id int) func() error {
+func (q *quorum) stopAction(id int) func() error {
 	return func() error { return q.removeMember(id).Stop(time.Minute) }
 }
 
-func (q *quorum) runsCommand(args ...string) func() error {
+func (q *quorum) commandAction(args ...string) func() error {
 	return func() error { return q.odradek(args...) }
 }
 
-// joins returns an action that starts a controller and adds it as a voter.
-func (q *quorum) joins(ctx context.Context, id int, byKafka bool) func() error {
-	return sequence(q.starts(id), func() error { return q.add(ctx, id, byKafka) })
+// joinAction returns an action that starts a controller and adds it as a voter.
+func (q *quorum) joinAction(ctx context.Context, id int, byKafka bool) func() error {
+	return sequence(q.startAction(id), func() error { return q.addVoter(ctx, id, byKafka) })
 }
 
-// leaderKilled returns a step that kills the current leader and restarts it.
-func (q *quorum) leaderKilled(leader *int, voters ...int) step {
+// killLeaderStep returns a step that kills the current leader and restarts it.
+func (q *quorum) killLeaderStep(leader *int, voters ...int) step {
 	return step{"the leader is killed, and starts again", func() error {
 		return errors.Join(q.removeMember(*leader).Kill(), q.start(*leader))
 	}, voters}
 }
 
-// growAndShrink goes from one voter to three and five, removes the first two, and replaces two disks. It alternates
-// between Kafka's tool and Odradek's.
+// growAndShrink grows the quorum from one voter to five, removes the first two voters, and replaces the disks of two
+// others. It alternates between Kafka's tool and odradek quorum.
 func (q *quorum) growAndShrink(ctx context.Context, kafkaIDs ...int) error {
-	if err := q.configure(q.servers(1, 2, 3, 4, 5), kafkaIDs...); err != nil {
+	if err := q.configure(q.bootstrapServersProperty(1, 2, 3, 4, 5), kafkaIDs...); err != nil {
 		return err
 	}
 	var leader int
 	var lost string
 	err := q.runSteps(ctx, &leader,
-		step{"one node begins, with --standalone", sequence(q.starts(1, "--standalone"),
+		step{"one node begins, with --standalone", sequence(q.startAction(1, "--standalone"),
 			func() error { return q.startBrokers(ctx) }), []int{1}},
-		step{"kafka-metadata-quorum add-controller", q.joins(ctx, 2, true), []int{1, 2}},
-		step{"odradek quorum add 3", q.joins(ctx, 3, false), []int{1, 2, 3}},
-		step{"kafka-metadata-quorum add-controller", q.joins(ctx, 4, true), []int{1, 2, 3, 4}},
-		step{"odradek quorum add 5", q.joins(ctx, 5, false), []int{1, 2, 3, 4, 5}},
-		step{"odradek quorum remove 1", sequence(q.runsCommand("quorum", "remove", "1"), q.stops(1)),
+		step{"kafka-metadata-quorum add-controller", q.joinAction(ctx, 2, true), []int{1, 2}},
+		step{"odradek quorum add 3", q.joinAction(ctx, 3, false), []int{1, 2, 3}},
+		step{"kafka-metadata-quorum add-controller", q.joinAction(ctx, 4, true), []int{1, 2, 3, 4}},
+		step{"odradek quorum add 5", q.joinAction(ctx, 5, false), []int{1, 2, 3, 4, 5}},
+		step{"odradek quorum remove 1", sequence(q.commandAction("quorum", "remove", "1"), q.stopAction(1)),
 			[]int{2, 3, 4, 5}},
 		step{"kafka-metadata-quorum remove-controller", sequence(
-			func() error { return q.removeByKafka(2, q.directory(2), 3) }, q.stops(2)), []int{3, 4, 5}},
-		step{"a disk is lost: odradek quorum replace 3", sequence(func() error { return q.loseDisk(3) }, q.starts(3),
-			q.runsCommand("quorum", "replace", "3")), []int{3, 4, 5}},
+			func() error { return q.removeWithKafkaTool(2, q.directoryID(2), 3) }, q.stopAction(2)), []int{3, 4, 5}},
+		step{"a disk is lost: odradek quorum replace 3",
+			sequence(func() error { return q.loseDisk(3) }, q.startAction(3),
+				q.commandAction("quorum", "replace", "3")), []int{3, 4, 5}},
 		step{"a disk is lost: remove-controller, add-controller", sequence(
-			func() error { lost = q.directory(4); return q.loseDisk(4) },
-			func() error { return q.removeByKafka(4, lost, 5) }, q.joins(ctx, 4, true)), []int{3, 4, 5}},
-		q.leaderKilled(&leader, 3, 4, 5),
-		step{"a broker and the first node start again", sequence(q.stops(firstBroker+2), q.starts(firstBroker+2),
-			q.starts(1, "--standalone")), []int{3, 4, 5}})
+			func() error { lost = q.directoryID(4); return q.loseDisk(4) },
+			func() error { return q.removeWithKafkaTool(4, lost, 5) }, q.joinAction(ctx, 4, true)), []int{3, 4, 5}},
+		q.killLeaderStep(&leader, 3, 4, 5),
+		step{"a broker and the first node start again",
+			sequence(q.stopAction(firstBroker+2), q.startAction(firstBroker+2),
+				q.startAction(1, "--standalone")), []int{3, 4, 5}})
 	if err != nil {
 		return err
 	}
@@ -104,15 +106,16 @@ func (q *quorum) growAndShrink(ctx context.Context, kafkaIDs ...int) error {
 
 // checkKafkaTools checks the description of the quorum that Kafka's tools print.
 func (q *quorum) checkKafkaTools(voters ...int) error {
-	at := q.all[firstBroker+1].Clients
+	at := q.nodesByID[firstBroker+1].Clients
 	out, err := q.java(quorumTool, "--bootstrap-server", at, "describe", "--replication")
 	if err != nil {
 		return err
 	}
 	for _, id := range voters {
-		if !regexp.MustCompile(fmt.Sprintf(`(?m)^%d\s+%s\s.*(Leader|Follower)`, id, q.directory(id))).MatchString(out) {
+		if !regexp.MustCompile(fmt.Sprintf(`(?m)^%d\s+%s\s.*(Leader|Follower)`, id,
+			q.directoryID(id))).MatchString(out) {
 			return fmt.Errorf("describe --replication lacks voter %d with the directory %s:\n%s", id,
-				q.directory(id), out)
+				q.directoryID(id), out)
 		}
 	}
 	fmt.Print(out)
@@ -127,7 +130,7 @@ func (q *quorum) checkKafkaTools(voters ...int) error {
 func (q *quorum) initialVotersFlag(ids ...int) []string {
 	var places []testcluster.Place
 	for _, id := range ids {
-		places = append(places, q.all[id].Place)
+		places = append(places, q.nodesByID[id].Place)
 	}
 	return initialControllers(places)
 }
@@ -135,7 +138,7 @@ func (q *quorum) initialVotersFlag(ids ...int) []string {
 // bootstrapStep returns the step in which several voters form a new quorum.
 func (q *quorum) bootstrapStep(ctx context.Context, ids ...int) step {
 	return step{"voters begin, with --initial-controllers", func() error {
-		err := q.configure(q.servers(0, 1, 2, 3, 4, 5))
+		err := q.configure(q.bootstrapServersProperty(0, 1, 2, 3, 4, 5))
 		for _, id := range ids {
 			err = errors.Join(err, q.start(id, q.initialVotersFlag(ids...)...))
 		}
@@ -147,13 +150,14 @@ func (q *quorum) bootstrapStep(ctx context.Context, ids ...int) step {
 func (q *quorum) recoverLostMajority(ctx context.Context) error {
 	return q.runSteps(ctx, new(int), q.bootstrapStep(ctx, 1, 2, 3),
 		step{"two disks are lost: --initial-controllers, quorum replace", func() error {
-			matches := regexp.MustCompile(`msg=voters voters=(\S+)`).FindAllStringSubmatch(q.all[3].Said(), -1)
+			matches := regexp.MustCompile(`msg=voters voters=(\S+)`).FindAllStringSubmatch(q.nodesByID[3].Said(), -1)
 			if len(matches) == 0 {
-				return fmt.Errorf("node 3 has not logged the voters:\n%s", q.all[3].Tail())
+				return fmt.Errorf("node 3 has not logged the voters:\n%s", q.nodesByID[3].Tail())
 			}
 			return sequence(func() error { return errors.Join(q.loseDisk(1), q.loseDisk(2)) },
-				q.starts(1, "--initial-controllers", matches[len(matches)-1][1], "--accept-data-loss"), q.starts(2),
-				q.runsCommand("quorum", "replace", "2"))()
+				q.startAction(1, "--initial-controllers", matches[len(matches)-1][1], "--accept-data-loss"),
+				q.startAction(2),
+				q.commandAction("quorum", "replace", "2"))()
 		}, []int{1, 2, 3}})
 }
 
@@ -162,7 +166,8 @@ func (q *quorum) measureElections(ctx context.Context) error {
 	var leader int
 	var medians []time.Duration
 	for _, s := range []step{q.bootstrapStep(ctx, 1, 2, 3, 4, 5), {"one voter is added, one removed",
-		sequence(q.joins(ctx, 0, false), q.runsCommand("quorum", "remove", "5"), q.stops(5)), []int{0, 1, 2, 3, 4}}} {
+		sequence(q.joinAction(ctx, 0, false), q.commandAction("quorum", "remove", "5"), q.stopAction(5)),
+		[]int{0, 1, 2, 3, 4}}} {
 		if err := q.runSteps(ctx, &leader, s); err != nil {
 			return err
 		}
@@ -188,9 +193,9 @@ func (q *quorum) measureElections(ctx context.Context) error {
 	return nil
 }
 
-// crossFormat starts each implementation on directories that the other has formatted: one voter with --standalone, and
-// three with --initial-controllers.
-func (q *quorum) crossFormat(ctx context.Context) error {
+// testCrossFormatting starts each implementation on directories that the other has formatted: one voter with
+// --standalone, and three with --initial-controllers.
+func (q *quorum) testCrossFormatting(ctx context.Context) error {
 	several := q.initialVotersFlag(1, 2, 3)
 	for i, c := range []struct {
 		byKafka bool
@@ -203,7 +208,7 @@ func (q *quorum) crossFormat(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := q.configure(q.servers(1, 2, 3)); err != nil {
+		if err := q.configure(q.bootstrapServersProperty(1, 2, 3)); err != nil {
 			return err
 		}
 		what := "Kafka on odradek serve " + c.how[0]
@@ -222,17 +227,17 @@ func (q *quorum) crossFormat(ctx context.Context) error {
 
 // formatAndStart formats directories with one implementation, and starts the other on them. Odradek formats while it
 // starts, so its nodes run one at a time, which prevents an election.
-func (q *quorum) formatAndStart(ctx context.Context, byKafka bool, how []string, ids []int) error {
+func (q *quorum) formatAndStart(ctx context.Context, byKafka bool, formatFlags []string, ids []int) error {
 	for _, id := range ids {
-		m, err := q.all[id], error(nil)
+		m, err := q.nodesByID[id], error(nil)
 		if byKafka {
-			err = q.storage(id, how...)
-		} else if err = q.start(id, how...); err == nil {
+			err = q.formatWithKafka(id, formatFlags...)
+		} else if err = q.start(id, formatFlags...); err == nil {
 			err = m.Await(ctx, recoveryTimeout, func(ctx context.Context) bool {
-				_, missing := os.Stat(q.data(id) + "/__cluster_metadata-0/quorum-state")
+				_, missing := os.Stat(q.dataDir(id) + "/__cluster_metadata-0/quorum-state")
 				return missing == nil && (len(ids) > 1 || m.Ready(ctx))
 			})
-			err = errors.Join(err, q.stops(id)())
+			err = errors.Join(err, q.stopAction(id)())
 		}
 		if m.isOdradek = byKafka; err != nil {
 			return err
@@ -260,31 +265,32 @@ func (q *quorum) clear() (err error) {
 func (q *quorum) upgradeStaticQuorum(ctx context.Context, kafkaIDs ...int) error {
 	var named []string
 	for id := 1; id <= 3; id++ {
-		named = append(named, fmt.Sprintf("%d@%s", id, q.all[id].Controllers))
+		named = append(named, fmt.Sprintf("%d@%s", id, q.nodesByID[id].Controllers))
 	}
 	if err := q.configure("controller.quorum.voters="+strings.Join(named, ","), kafkaIDs...); err != nil {
 		return err
 	}
 	var leader int
 	err := q.runSteps(ctx, &leader,
-		step{"three static voters", sequence(q.starts(1), q.starts(2), q.starts(3),
+		step{"three static voters", sequence(q.startAction(1), q.startAction(2), q.startAction(3),
 			func() error { return q.startBrokers(ctx) }), []int{1, 2, 3}},
 		step{"a disk is lost: serve --replace",
-			sequence(func() error { return q.loseDisk(2) }, q.starts(2, "--replace"),
+			sequence(func() error { return q.loseDisk(2) }, q.startAction(2, "--replace"),
 				func() error {
-					return q.all[2].Await(ctx, recoveryTimeout, func(context.Context) bool {
-						return strings.Contains(q.all[2].Said(), "votes-again")
+					return q.nodesByID[2].Await(ctx, recoveryTimeout, func(context.Context) bool {
+						return strings.Contains(q.nodesByID[2].Said(), "votes-again")
 					})
 				}), []int{1, 2, 3}},
-		q.leaderKilled(&leader, 1, 2, 3))
+		q.killLeaderStep(&leader, 1, 2, 3))
 	// Get a Kafka controller elected, so that it receives the Odradek voters' updates and performs the upgrade.
-	for tries := 0; err == nil && len(kafkaIDs) > 0 && q.all[leader].isOdradek; tries++ {
+	for tries := 0; err == nil && len(kafkaIDs) > 0 && q.nodesByID[leader].isOdradek; tries++ {
 		if tries == 30 {
 			return errors.New("no Kafka controller became the leader")
 		}
 		other := 3 - leader // the other Odradek voter, so that neither log is ahead of Kafka's
 		err = q.runSteps(ctx, &leader, step{"ours stop, and start again",
-			sequence(q.stops(other), q.stops(leader), q.starts(other), q.starts(leader)), []int{1, 2, 3}})
+			sequence(q.stopAction(other), q.stopAction(leader), q.startAction(other), q.startAction(leader)),
+			[]int{1, 2, 3}})
 	}
 	if err != nil {
 		return err
@@ -297,10 +303,12 @@ func (q *quorum) upgradeStaticQuorum(ctx context.Context, kafkaIDs ...int) error
 			}
 			return q.upgradeKRaftVersion(ctx)
 		}, []int{1, 2, 3}},
-		step{"odradek quorum add 4", sequence(func() error { return q.configure(q.servers(1, 2, 3, 4), kafkaIDs...) },
-			q.joins(ctx, 4, false)), []int{1, 2, 3, 4}},
-		step{"odradek quorum remove 1", sequence(q.runsCommand("quorum", "remove", "1"), q.stops(1)), []int{2, 3, 4}},
-		q.leaderKilled(&leader, 2, 3, 4))
+		step{"odradek quorum add 4",
+			sequence(func() error { return q.configure(q.bootstrapServersProperty(1, 2, 3, 4), kafkaIDs...) },
+				q.joinAction(ctx, 4, false)), []int{1, 2, 3, 4}},
+		step{"odradek quorum remove 1", sequence(q.commandAction("quorum", "remove", "1"), q.stopAction(1)),
+			[]int{2, 3, 4}},
+		q.killLeaderStep(&leader, 2, 3, 4))
 	if err != nil {
 		return err
 	}

@@ -74,7 +74,7 @@ func runScenario(ctx context.Context, env *harness.Env, binary, name string) (er
 			return err
 		}
 	}
-	p.versions = p.classpath
+	p.nodeClasspath = p.classpath
 	if err = runOnQuorum(ctx, p); err != nil {
 		fmt.Println("FAILED:", name)
 	}

@@ -14,17 +14,18 @@ import (
 
 const pollInterval = 250 * time.Millisecond
 
-// agent replaces the kubelets: it runs the pods that the scheduler has assigned, and reports their status.
-type agent struct {
+// fakeKubelet takes the place of all kubelets. It runs the pods that the scheduler has assigned, and reports their
+// status.
+type fakeKubelet struct {
 	host *pods.Host
 	api  *controlPlane
-	fail context.CancelCauseFunc // ends the check
+	fail context.CancelCauseFunc // aborts the check
 
-	crashOperator chan struct{} // a running operator receives from it, and is killed and restarted
-	held          sync.Map      // the names of pods that stay pending
+	crashOperator chan struct{} // a send on this channel kills and restarts the operator
+	heldPods      sync.Map      // the names of pods that must stay Pending
 
 	mu      sync.Mutex
-	deleted map[string]context.CancelFunc // by UID: tells a pod that it has been deleted
+	deleted map[string]context.CancelFunc // by UID: stops a pod that was deleted
 	running map[string]*pods.Running      // by NAMESPACE/NAME: the latest pod whose main container has started
 }
 
@@ -37,7 +38,7 @@ func poll(ctx context.Context, fail context.CancelCauseFunc, sync func() error) 
 	}
 }
 
-func (a *agent) sync(ctx context.Context) error {
+func (a *fakeKubelet) sync(ctx context.Context) error {
 	var list struct{ Items []pods.Manifest }
 	if err := a.api.do("GET", "/api/v1/pods", nil, &list); err != nil {
 		return err
@@ -64,14 +65,14 @@ func (a *agent) sync(ctx context.Context) error {
 }
 
 // pod returns the latest pod with a name, or nil.
-func (a *agent) pod(namespace, name string) *pods.Running {
+func (a *fakeKubelet) pod(namespace, name string) *pods.Running {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.running[namespace+"/"+name]
 }
 
 // runPod runs a pod until ctx ends. A real kubelet would restart a failed container; here, that fails the check.
-func (a *agent) runPod(ctx context.Context, m *pods.Manifest) error {
+func (a *fakeKubelet) runPod(ctx context.Context, m *pods.Manifest) error {
 	pod, err := a.host.Admit(m, a.api)
 	if err != nil {
 		return err
@@ -106,17 +107,17 @@ func (a *agent) runPod(ctx context.Context, m *pods.Manifest) error {
 	return a.api.do("DELETE", path+"?gracePeriodSeconds=0", nil, nil)
 }
 
-// start runs a pod as soon as it is not held.
-func (a *agent) start(ctx context.Context, pod *pods.Running) error {
+// start waits until the pod is not in heldPods, and then runs it.
+func (a *fakeKubelet) start(ctx context.Context, pod *pods.Running) error {
 	for ; ctx.Err() == nil; time.Sleep(pollInterval) {
-		if _, held := a.held.Load(pod.Name); !held {
+		if _, held := a.heldPods.Load(pod.Name); !held {
 			return pod.Run(ctx)
 		}
 	}
 	return ctx.Err()
 }
 
-func (a *agent) probeUntilDeleted(ctx context.Context, pod *pods.Running,
+func (a *fakeKubelet) probeUntilDeleted(ctx context.Context, pod *pods.Running,
 	report func(phase string, ready bool) error) error {
 	if err := report("Running", false); err != nil {
 		return err
@@ -135,7 +136,7 @@ func (a *agent) probeUntilDeleted(ctx context.Context, pod *pods.Running,
 			if err := pod.Crash(); err != nil {
 				return err
 			}
-			// SIGTERM would kill a process that has not installed its handler yet.
+			// Wait for readiness, because SIGTERM would kill a process that has not installed its signal handler yet.
 			_ = pods.Await(context.WithoutCancel(ctx), "the operator", func() error {
 				return pod.Probe(pod.Spec.ReadinessProbe)
 			})
@@ -156,7 +157,7 @@ func (a *agent) probeUntilDeleted(ctx context.Context, pod *pods.Running,
 }
 
 // ServeHTTP is the kubelet's endpoint for kubectl logs: /containerLogs/NAMESPACE/POD/CONTAINER.
-func (a *agent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (a *fakeKubelet) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if parts := strings.Split(r.URL.Path, "/"); len(parts) == 5 && a.pod(parts[2], parts[3]) != nil {
 		fmt.Fprint(w, a.pod(parts[2], parts[3]).Log())
 	} else {

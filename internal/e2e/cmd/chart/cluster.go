@@ -12,15 +12,15 @@ import (
 
 const chartDir = "internal/packages/files/chart"
 
-// cluster has the operations of a user of the Kubernetes cluster.
+// cluster runs helm, kubectl and odradek commands against the test Kubernetes cluster.
 type cluster struct {
 	env   *harness.Env
 	api   *controlPlane
 	helm  *helm
-	agent *agent
+	agent *fakeKubelet
 
-	namespace string   // of the current scenario
-	cliFlags  []string // of odradek commands in pod 0
+	namespace string   // the namespace of the current scenario
+	cliFlags  []string // extra flags for odradek commands in pod 0
 }
 
 // createNamespace creates the scenario's namespace with the Secrets. level is the Pod Security Standard to enforce.
@@ -63,7 +63,7 @@ func (c *cluster) upgrade(ctx context.Context, set string) error {
 	return c.runHelm(ctx, "", "upgrade", release, c.helm.chart, "--reuse-values", "--set", set)
 }
 
-// uninstall also waits until the pods have stopped.
+// uninstall removes the Helm release and waits until its pods have stopped.
 func (c *cluster) uninstall(ctx context.Context) error {
 	if _, err := c.helm.run(ctx, "", "uninstall", release, "--namespace", c.namespace); err != nil {
 		return err
@@ -95,8 +95,8 @@ func (c *cluster) awaitPods(ctx context.Context, count int) error {
 	})
 }
 
-// keepsPods fails if change restarts or removes one of the first count pods.
-func (c *cluster) keepsPods(count int, change func() error) error {
+// expectNoRestart fails if change restarts or removes one of the first count pods.
+func (c *cluster) expectNoRestart(count int, change func() error) error {
 	before, err := c.nodePods()
 	if err = errors.Join(err, change()); err != nil {
 		return err
@@ -111,13 +111,14 @@ func (c *cluster) keepsPods(count int, change func() error) error {
 	return err
 }
 
-// rejected fails unless the preflight Job stops a change, logs each of the reasons, and all pods continue to run.
-func (c *cluster) rejected(ctx context.Context, change func() error, reasons ...string) error {
+// expectPreflightRejection checks that the preflight Job rejects a change and logs each of the reasons, and that no pod
+// is restarted.
+func (c *cluster) expectPreflightRejection(ctx context.Context, change func() error, reasons ...string) error {
 	running, err := c.nodePods()
 	if err != nil {
 		return err
 	}
-	return c.keepsPods(len(running), func() error {
+	return c.expectNoRestart(len(running), func() error {
 		if err := change(); err == nil || !strings.Contains(err.Error(), "preflight") {
 			return fmt.Errorf("expected the preflight Job to fail, got: %v", err)
 		}

@@ -23,17 +23,17 @@ import (
 
 const apiAddress = "127.0.0.1:6443" // in the sandbox's network namespace
 
-// controlPlane is etcd, kube-apiserver, kube-controller-manager and kube-scheduler.
+// controlPlane runs etcd, kube-apiserver, kube-controller-manager and kube-scheduler.
 type controlPlane struct {
 	ca         *testcerts.Authority
 	kubeconfig string
-	token      string // of an administrator
+	token      string // an administrator's bearer token
 	http       *http.Client
 
 	host      *pods.Host
 	data      string // the directory of etcd
 	processes []*pods.Process
-	outage    sync.RWMutex // the requests of the check wait while the control plane is stopped
+	outageMu  sync.RWMutex // locked during a restart, to block API requests
 }
 
 const kubeconfigFormat = `apiVersion: v1
@@ -44,7 +44,8 @@ users: [{name: test, user: {token: %s}}]
 contexts: [{name: test, context: {cluster: test, user: test}}]
 `
 
-// controllers omits those that would evict pods from nodes without a real kubelet.
+// controllers lists the Kubernetes controllers to enable. It omits those that would evict pods from nodes without a
+// real kubelet.
 const controllers = "statefulset,job,endpointslice,serviceaccount,root-ca-cert-publisher,garbagecollector,namespace," +
 	"persistentvolume-binder,pvc-protection,disruption,validatingadmissionpolicy-status-controller," +
 	"deployment,replicaset"
@@ -56,7 +57,7 @@ func startControlPlane(ctx context.Context, host *pods.Host) (*controlPlane, err
 		return nil, err
 	}
 	c := &controlPlane{ca: ca, token: rand.Text(), http: &http.Client{Timeout: time.Minute,
-		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: rootsOf(ca)}}}}
+		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: certPool(ca)}}}}
 	c.kubeconfig = ca.Write("kubeconfig", fmt.Appendf(nil, kubeconfigFormat, apiAddress, ca.Path("ca.pem"), c.token))
 	keyPEM, certPEM := ca.PEM(ca.IssueLike(&x509.Certificate{
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1), net.ParseIP(pods.HostIP)}}))
@@ -73,8 +74,8 @@ func startControlPlane(ctx context.Context, host *pods.Host) (*controlPlane, err
 
 // restart kills the control plane, calls meanwhile, and starts the control plane again.
 func (c *controlPlane) restart(ctx context.Context, meanwhile func() error) error {
-	c.outage.Lock()
-	defer c.outage.Unlock()
+	c.outageMu.Lock()
+	defer c.outageMu.Unlock()
 	for _, p := range slices.Backward(c.processes) {
 		p.Kill()
 	}
@@ -115,8 +116,8 @@ func (c *controlPlane) start(ctx context.Context) error {
 
 // do sends a request to the API server. A string body is JSON text. PATCH sends a JSON merge patch.
 func (c *controlPlane) do(method, path string, body, result any) error {
-	c.outage.RLock()
-	defer c.outage.RUnlock()
+	c.outageMu.RLock()
+	defer c.outageMu.RUnlock()
 	return c.send(method, path, body, result)
 }
 

@@ -12,7 +12,7 @@ import (
 const (
 	workerNodes      = 3 // one in each zone
 	maxLoadBalancers = 16
-	externalPrefix   = "127.1." // of the addresses that clients outside the Kubernetes cluster can reach
+	externalPrefix   = "127.1." // the prefix of addresses that external clients can reach
 )
 
 func nodeIP(i int) string         { return fmt.Sprint(externalPrefix, "1.", i+1) }
@@ -39,7 +39,7 @@ func registerNodes(api *controlPlane) (err error) {
 	return err
 }
 
-// infrastructure replaces cluster DNS, kube-proxy, the load balancer controller and the volume provisioner.
+// infrastructure simulates cluster DNS, kube-proxy, the load balancer controller and the volume provisioner.
 type infrastructure struct {
 	host *pods.Host
 	api  *controlPlane
@@ -127,7 +127,7 @@ func (f *infrastructure) externalAddresses(s *serviceObject) (addresses []string
 	return addresses, err
 }
 
-// forward listens on exactly the addresses of backends.
+// forward opens and closes listeners so that there is one for each address in backends.
 func (f *infrastructure) forward(backends map[string][]string) (err error) {
 	f.mu.Lock()
 	f.backends = backends

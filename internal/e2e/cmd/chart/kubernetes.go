@@ -42,9 +42,10 @@ Exit code 3: a program, the Git history or user namespaces are not available.`,
 }
 
 var scenarios = map[string]func(*cluster, context.Context) error{
-	"loadbalancer": (*cluster).loadBalancer, "nodeport": (*cluster).nodePort,
-	"released": (*cluster).released, "manifest": (*cluster).manifest,
-	"operator": (*cluster).operator, "resources": (*cluster).resources, "recovery": (*cluster).recovery,
+	"loadbalancer": (*cluster).loadBalancerScenario, "nodeport": (*cluster).nodePortScenario,
+	"released": (*cluster).releasedChartScenario, "manifest": (*cluster).manifestScenario,
+	"operator": (*cluster).operatorScenario, "resources": (*cluster).resourcesScenario,
+	"recovery": (*cluster).recoveryScenario,
 }
 
 func runKubernetes(ctx context.Context, env *harness.Env) error {
@@ -108,7 +109,7 @@ func startCluster(ctx context.Context, fail context.CancelCauseFunc, env *harnes
 		return nil, err
 	}
 	h.kubeconfig = api.kubeconfig
-	a := &agent{host: host, api: api, fail: fail, deleted: map[string]context.CancelFunc{},
+	a := &fakeKubelet{host: host, api: api, fail: fail, deleted: map[string]context.CancelFunc{},
 		running: map[string]*pods.Running{}, crashOperator: make(chan struct{})}
 	f := &infrastructure{host: host, api: api, volumes: map[string]bool{}, balancers: map[string]string{},
 		listeners: map[string]io.Closer{}}

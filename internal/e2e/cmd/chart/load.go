@@ -33,11 +33,11 @@ type load struct {
 	writers         sync.WaitGroup
 	acked, consumed [loadPartitions]atomic.Int64
 
-	mu      sync.Mutex
-	longest time.Duration // of the waits for an acknowledgement
+	mu            sync.Mutex
+	maxAckLatency time.Duration // the longest wait for an acknowledgement
 }
 
-// startLoad connects with TLS and SCRAM if config is not nil.
+// startLoad starts the producer and the consumer. They use TLS and SCRAM if config is not nil.
 func startLoad(ctx context.Context, fail context.CancelCauseFunc, bootstrap string, config *tls.Config) (*load, error) {
 	options := []kgo.Opt{kgo.SeedBrokers(bootstrap), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerLinger(0), kgo.MetadataMinAge(200 * time.Millisecond),
@@ -83,7 +83,7 @@ func (l *load) write(ctx context.Context, p int32) {
 		}
 		l.acked[p].Add(1)
 		l.mu.Lock()
-		l.longest = max(l.longest, time.Since(started))
+		l.maxAckLatency = max(l.maxAckLatency, time.Since(started))
 		l.mu.Unlock()
 		time.Sleep(50 * time.Millisecond) // limits the rate
 	}
@@ -106,7 +106,8 @@ func (l *load) read(ctx context.Context) {
 	}
 }
 
-// awaitConsumed waits until the consumer has read the acknowledged records of each partition, and some more.
+// awaitConsumed waits until the consumer has read all records acknowledged so far in each partition, plus the given
+// number of further records.
 func (l *load) awaitConsumed(ctx context.Context, more int64) (total int64, err error) {
 	for p := range l.acked {
 		goal := l.acked[p].Load() + more
@@ -130,7 +131,7 @@ func (l *load) finish(ctx context.Context) error {
 	total, err := l.awaitConsumed(ctx, 0)
 	if err == nil {
 		fmt.Printf("the external client produced and consumed %d records in order; longest wait for an "+
-			"acknowledgement: %.1f s\n", total, l.longest.Seconds())
+			"acknowledgement: %.1f s\n", total, l.maxAckLatency.Seconds())
 	}
 	return err
 }

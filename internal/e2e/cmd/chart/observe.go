@@ -12,8 +12,8 @@ import (
 	"odradek/internal/e2e/pods"
 )
 
-// checkProperties compares the configuration of node 0 with the values. The node hides passwords, so it only checks
-// that they are set.
+// checkProperties compares the configuration of node 0 with the Helm values. The node does not show passwords, so for
+// those it only checks that they are set.
 func (r *staticRelease) checkProperties() error {
 	out, err := r.nodes[0].Exec("", "odradek", "config", "show", "--origin", "-o", "json")
 	if err != nil {
@@ -32,7 +32,7 @@ func (r *staticRelease) checkProperties() error {
 	}
 	given, err := r.config()
 	for key, value := range given {
-		want := intended(key, value)
+		want := expectedPropertyValue(key, value)
 		if merged, ok := r.Merged[key]; ok {
 			want = strings.ReplaceAll(merged, "NAMESPACE", r.namespace)
 		}
@@ -48,8 +48,8 @@ func (r *staticRelease) checkProperties() error {
 	return err
 }
 
-// intended returns a YAML value as you would write it in the server.properties of node 0.
-func intended(key string, value any) string {
+// expectedPropertyValue returns a YAML value as you would write it in the server.properties of node 0.
+func expectedPropertyValue(key string, value any) string {
 	if key == "node.id" {
 		return "0"
 	}
@@ -109,7 +109,7 @@ func (r *staticRelease) checkScrapes() error {
 
 func (r *staticRelease) scrape(scheme, port, path, serverName, authorization string) error {
 	url := fmt.Sprintf("%s://%s:%s%s", scheme, r.nodes[0].IP, port, path)
-	body, err := pods.Get(url, &tls.Config{RootCAs: rootsOf(r.ca), ServerName: serverName}, authorization)
+	body, err := pods.Get(url, &tls.Config{RootCAs: certPool(r.ca), ServerName: serverName}, authorization)
 	if err == nil && !strings.Contains(body, "\nodradek_") {
 		err = fmt.Errorf("%s returned no metrics", url)
 	}

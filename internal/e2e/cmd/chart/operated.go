@@ -15,7 +15,7 @@ import (
 	"odradek/internal/e2e/pods"
 )
 
-// This file has the operations on a release with the operator.
+// This file has helpers for Helm releases that the Kubernetes operator manages.
 
 const operatorProgram = "odradek-operator"
 
@@ -33,7 +33,8 @@ type customResource struct {
 	}
 }
 
-// condition returns "REASON: MESSAGE" of the condition Ready, or "" if that is about an earlier generation.
+// condition returns the resource's Ready condition as "REASON: MESSAGE", or "" if the condition refers to an earlier
+// generation.
 func (r *customResource) condition() string {
 	for _, c := range r.Status.Conditions {
 		if c.ObservedGeneration == r.Metadata.Generation {
@@ -47,8 +48,8 @@ func (c *cluster) resourcePath(kind, name string) string {
 	return path.Join("/apis/operator.odradek/v1/namespaces", c.namespace, "odradek"+kind+"s", name)
 }
 
-// awaitCondition waits until the condition of a cluster, topic or user contains some texts. The time limit starts again
-// whenever the condition has a new reason or message, because a scale-down has many steps.
+// awaitCondition waits until the Ready condition of a cluster, topic or user resource contains all texts. The timeout
+// restarts whenever the condition changes, because a scale-down has many steps.
 func (c *cluster) awaitCondition(ctx context.Context, kind, name string, texts ...string) (err error) {
 	const maxChanges = 200 // ends a check in which the operator never converges
 	var seen []string
@@ -89,32 +90,32 @@ func (c *cluster) applyDefinitions(ctx context.Context) error {
 	return err
 }
 
-// submit runs a Helm command, and does not wait for the operator.
-func (c *cluster) submit(ctx context.Context, values string, args ...string) error {
+// runHelmNoWait runs a Helm command, and does not wait for the operator.
+func (c *cluster) runHelmNoWait(ctx context.Context, values string, args ...string) error {
 	_, err := c.helm.run(ctx, values, append(args, "--namespace", c.namespace)...)
 	return err
 }
 
-func (c *cluster) set(ctx context.Context, values string) error {
-	return c.submit(ctx, "", "upgrade", release, c.helm.chart, "--reuse-values", "--set", values)
+func (c *cluster) upgradeValues(ctx context.Context, values string) error {
+	return c.runHelmNoWait(ctx, "", "upgrade", release, c.helm.chart, "--reuse-values", "--set", values)
 }
 
-func (c *cluster) setAndWait(ctx context.Context, values string) error {
-	if err := c.set(ctx, values); err != nil {
+func (c *cluster) upgradeAndWait(ctx context.Context, values string) error {
+	if err := c.upgradeValues(ctx, values); err != nil {
 		return err
 	}
 	return c.awaitReady(ctx)
 }
 
 func (c *cluster) installWithOperator(ctx context.Context, values string) error {
-	if err := c.submit(ctx, values, "install", release, c.helm.chart, "--values", "-", "--wait",
+	if err := c.runHelmNoWait(ctx, values, "install", release, c.helm.chart, "--values", "-", "--wait",
 		"--set", setClusterID+",operator.enabled=true"); err != nil {
 		return err
 	}
 	return c.awaitReady(ctx)
 }
 
-// expectOutput waits until the output of a command contains some texts.
+// expectOutput waits until the output of a command contains all texts.
 func expectOutput(ctx context.Context, command func() (string, error), texts ...string) error {
 	return pods.Await(ctx, fmt.Sprintf("the output %q", texts), func() error {
 		out, err := command()
@@ -137,7 +138,7 @@ func (c *cluster) expectCommand(ctx context.Context, command string, texts ...st
 	return expectOutput(ctx, func() (string, error) { return c.odradek(command) }, texts...)
 }
 
-// samples are metrics by name and labels.
+// samples holds Prometheus sample values, keyed by metric name and labels.
 type samples map[string]float64
 
 func scrapeSamples(url string) (samples, error) {
@@ -151,8 +152,8 @@ func scrapeSamples(url string) (samples, error) {
 	return all, err
 }
 
-// since returns the increases of the samples of one metric, by the value of its only label.
-func (s samples) since(before samples, metric string) samples {
+// increasesSince returns the increases of the samples of one metric, by the value of its only label.
+func (s samples) increasesSince(before samples, metric string) samples {
 	increases := samples{}
 	for _, key := range slices.Sorted(maps.Keys(s)) {
 		if strings.HasPrefix(key, metric+"{") && s[key] > before[key] {
@@ -162,7 +163,7 @@ func (s samples) since(before samples, metric string) samples {
 	return increases
 }
 
-// operatorPod fails unless there is exactly one.
+// operatorPod returns the operator's pod. It fails unless there is exactly one.
 func (c *cluster) operatorPod() (*pods.Running, error) {
 	var list struct{ Items []pods.Manifest }
 	err := c.api.do("GET", corePath(c.namespace, "pods", "")+"?labelSelector=app.kubernetes.io/name="+operatorProgram,
@@ -185,7 +186,8 @@ func (c *cluster) operatorSamples() (samples, error) {
 	return scrapeSamples("http://" + pod.IP + ":9645/metrics")
 }
 
-// awaitPasses waits until one operator process has finished some more passes of a loop, and returns its metrics then.
+// awaitPasses waits until one operator process has finished count more passes of a reconcile loop, and returns its
+// metrics at that point.
 func (c *cluster) awaitPasses(ctx context.Context, loop string, count float64) (now samples, err error) {
 	key, first := `odradek_operator_passes_total{loop="`+loop+`"}`, -1.0
 	err = pods.Await(ctx, "passes of the operator", func() (err error) {

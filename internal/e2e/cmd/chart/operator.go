@@ -20,15 +20,15 @@ import (
 
 const storageClassPath = "/apis/storage.k8s.io/v1/storageclasses"
 
-// operator is the scenario in which the operator takes over a cluster under load, and manages it until its uninstall.
-func (c *cluster) operator(ctx context.Context) error {
+// operatorScenario lets the operator adopt a cluster under load, and then upgrades, scales and uninstalls the cluster.
+func (c *cluster) operatorScenario(ctx context.Context) error {
 	c.cliFlags = []string{"-X", "sasl.password=" + adminPassword}
 	values := strings.Replace(everyFeature, "storage:\n", "storage:\n  className: disks\n", 1)
 	if err := errors.Join(c.applyDefinitions(ctx), c.api.do("POST", storageClassPath,
 		`{"metadata": {"name": "disks"}, "provisioner": "example.test/disks"}`, nil)); err != nil {
 		return err
 	}
-	l, err := c.installUnderLoad(ctx, values, &tls.Config{RootCAs: rootsOf(c.api.ca)})
+	l, err := c.installUnderLoad(ctx, values, &tls.Config{RootCAs: certPool(c.api.ca)})
 	if err != nil {
 		return err
 	}
@@ -39,14 +39,15 @@ func (c *cluster) operator(ctx context.Context) error {
 	var checks, kills atomic.Int64
 	go l.watchPartitions(watching, &checks)
 	go c.killOperator(killing, &kills)
-	if err := take(ctx, l, slices.Concat(c.adoption(ctx), c.updates(ctx), c.scaling(ctx))...); err != nil {
+	if err := runSteps(ctx, l,
+		slices.Concat(c.adoptionSteps(ctx), c.updateSteps(ctx), c.scalingSteps(ctx))...); err != nil {
 		return err
 	}
 	stopWatching()
 	if err := l.finish(ctx); err != nil {
 		return err
 	}
-	if err := take(ctx, nil, step{"helm uninstall removes the pods and keeps the volumes", func() error {
+	if err := runSteps(ctx, nil, step{"helm uninstall removes the pods and keeps the volumes", func() error {
 		return errors.Join(c.uninstall(ctx),
 			c.expectObjects(ctx, "statefulsets,services,poddisruptionbudgets,leases", "{.items[*].metadata.name}", ""))
 	}}); err != nil {
@@ -58,7 +59,7 @@ func (c *cluster) operator(ctx context.Context) error {
 	if kills.Load() == 0 || checks.Load() == 0 {
 		return errors.New("the check has not killed the operator, or has not seen the partitions")
 	}
-	return take(ctx, nil, step{"a new install with the operator has every acknowledged record", func() error {
+	return runSteps(ctx, nil, step{"a new install with the operator has every acknowledged record", func() error {
 		if err := c.installWithOperator(ctx, values); err != nil {
 			return err
 		}
@@ -78,7 +79,7 @@ func (c *cluster) killOperator(ctx context.Context, kills *atomic.Int64) {
 	}
 }
 
-// watchPartitions ends the check if a partition of any topic is offline or below min.insync.replicas.
+// watchPartitions fails the check if any partition is offline or below min.insync.replicas.
 func (l *load) watchPartitions(ctx context.Context, checks *atomic.Int64) {
 	for ; ctx.Err() == nil; time.Sleep(pollInterval) {
 		response, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, l.client)
@@ -109,9 +110,9 @@ func (c *cluster) expectRecords(l *load) error {
 	return err
 }
 
-func (c *cluster) adoption(ctx context.Context) []step {
+func (c *cluster) adoptionSteps(ctx context.Context) []step {
 	rejected := func(values, reason string) error {
-		if err := c.set(ctx, values); !strings.Contains(fmt.Sprint(err), reason) {
+		if err := c.upgradeValues(ctx, values); !strings.Contains(fmt.Sprint(err), reason) {
 			return fmt.Errorf("expected a rejection of %s, got: %v", values, err)
 		}
 		return nil
@@ -128,11 +129,11 @@ func (c *cluster) adoption(ctx context.Context) []step {
 		{"the adoption restarts no pod and replaces no Service", func() error {
 			const query = "{.items[*].metadata.uid}"
 			services, err := c.kubectl(ctx, "get", "services", "--output", "jsonpath="+query)
-			return errors.Join(err, c.keepsPods(3, func() error {
-				if err := c.set(ctx, "operator.adopt=true"); err != nil {
+			return errors.Join(err, c.expectNoRestart(3, func() error {
+				if err := c.upgradeValues(ctx, "operator.adopt=true"); err != nil {
 					return err
 				}
-				return c.setAndWait(ctx, "operator.enabled=true,operator.adopt=false")
+				return c.upgradeAndWait(ctx, "operator.enabled=true,operator.adopt=false")
 			}), c.expectObjects(ctx, "services", query, services))
 		}},
 	}
@@ -143,11 +144,11 @@ func (c *cluster) evict(pod string) error {
 		`{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "`+pod+`"}}`, nil)
 }
 
-func (c *cluster) updates(ctx context.Context) []step {
+func (c *cluster) updateSteps(ctx context.Context) []step {
 	const retention = "config describe --topic " + loadTopic + " retention.ms"
 	return []step{
 		{"pod 0 is evicted and stays down, and the eviction of pod 1 is denied", func() error {
-			c.agent.held.Store(release+"-0", true)
+			c.agent.heldPods.Store(release+"-0", true)
 			if err := pods.Await(ctx, "the eviction", func() error { return c.evict(release + "-0") }); err != nil {
 				return err
 			}
@@ -156,14 +157,14 @@ func (c *cluster) updates(ctx context.Context) []step {
 			}
 			return c.expectObjects(ctx, "poddisruptionbudgets", "{.items[*].spec.maxUnavailable}", "0")
 		}},
-		{"an upgrade waits while pod 0 is down", func() error { return c.blockedUpgrade(ctx) }},
+		{"an upgrade waits while pod 0 is down", func() error { return c.checkBlockedUpgrade(ctx) }},
 		{"the upgrade finishes when pod 0 is back", func() error {
-			c.agent.held.Clear()
+			c.agent.heldPods.Clear()
 			return errors.Join(c.awaitReady(ctx), c.expectRetention(ctx, "720 720 720"),
 				c.expectCommand(ctx, retention, "2592000000"))
 		}},
 		{"helm rollback", func() error {
-			if err := c.submit(ctx, "", "rollback", release); err != nil {
+			if err := c.runHelmNoWait(ctx, "", "rollback", release); err != nil {
 				return err
 			}
 			return errors.Join(c.awaitReady(ctx), c.expectRetention(ctx, ""),
@@ -178,9 +179,9 @@ func (c *cluster) expectRetention(ctx context.Context, want string) error {
 		`{.items[*].spec.containers[?(@.name=="odradek")].env[?(@.name=="KAFKA_LOG_RETENTION_HOURS")].value}`, want)
 }
 
-func (c *cluster) blockedUpgrade(ctx context.Context) error {
+func (c *cluster) checkBlockedUpgrade(ctx context.Context) error {
 	before, err := c.nodePods()
-	if err = errors.Join(err, c.set(ctx, "config.log.retention.hours=720")); err != nil {
+	if err = errors.Join(err, c.upgradeValues(ctx, "config.log.retention.hours=720")); err != nil {
 		return err
 	}
 	if err := c.awaitCondition(ctx, "cluster", release, "RestartBlocked", "pod shop-0 is not ready"); err != nil {
@@ -202,21 +203,21 @@ func (c *cluster) blockedUpgrade(ctx context.Context) error {
 	return errors.Join(err, tableErr)
 }
 
-func (c *cluster) scaling(ctx context.Context) []step {
-	keeping := func(change func() error) func() error { return func() error { return c.keepsPods(3, change) } }
+func (c *cluster) scalingSteps(ctx context.Context) []step {
+	keeping := func(change func() error) func() error { return func() error { return c.expectNoRestart(3, change) } }
 	return []step{
 		{"a storage class without expansion is reported", keeping(func() error {
-			return errors.Join(c.set(ctx, "storage.size=30Gi"),
+			return errors.Join(c.upgradeValues(ctx, "storage.size=30Gi"),
 				c.awaitCondition(ctx, "cluster", release, "cannot grow claim data-shop-0", "allowVolumeExpansion"),
 				c.api.do("PATCH", storageClassPath+"/disks", `{"allowVolumeExpansion": true}`, nil))
 		})},
 		{"replicas=5 fills the new brokers and grows their volumes", keeping(func() error {
-			return errors.Join(c.setAndWait(ctx, "replicas=5"), c.expectNodes(ctx, 5),
+			return errors.Join(c.upgradeAndWait(ctx, "replicas=5"), c.expectNodes(ctx, 5),
 				c.expectObjects(ctx, "pvc", `{.items[?(@.spec.storageClassName)].spec.resources.requests.storage}`,
 					"30Gi 30Gi 30Gi 30Gi 30Gi"))
 		})},
 		{"replicas=3 drains and removes two nodes", keeping(func() error {
-			return errors.Join(c.setAndWait(ctx, "replicas=3"), c.expectNodes(ctx, 3),
+			return errors.Join(c.upgradeAndWait(ctx, "replicas=3"), c.expectNodes(ctx, 3),
 				c.expectObjects(ctx, "services", "{.items[*].metadata.name}",
 					"shop shop-0-external shop-1-external shop-2-external shop-external"))
 		})},
@@ -230,7 +231,7 @@ func (c *cluster) scaling(ctx context.Context) []step {
 	}
 }
 
-var leftover = regexp.MustCompile(`throttled\.rate|cordoned\.log\.dirs`)
+var leftoverConfig = regexp.MustCompile(`throttled\.rate|cordoned\.log\.dirs`)
 
 // expectNodes checks that exactly count nodes are registered, vote and hold replicas, and that none is cordoned or
 // throttled.
@@ -247,12 +248,13 @@ func (c *cluster) expectNodes(ctx context.Context, count int) error {
 	}
 	brokers := 0
 	for _, n := range status.Nodes {
-		if n.State == "controller" && n.Quorum == "observer" { // the leader lists a removed node for a while
+		// The quorum leader still lists a removed node for a while.
+		if n.State == "controller" && n.Quorum == "observer" {
 			continue
 		}
 		brokers++
 		configs, err := c.odradek(fmt.Sprint("config describe --given --broker ", n.ID))
-		votes, left := n.Quorum == "voter" || n.Quorum == "leader", leftover.FindString(configs)
+		votes, left := n.Quorum == "voter" || n.Quorum == "leader", leftoverConfig.FindString(configs)
 		if err != nil || n.Replicas == 0 || !votes || left != "" {
 			return errors.Join(err, fmt.Errorf("node %+v has the property %q", n, left))
 		}

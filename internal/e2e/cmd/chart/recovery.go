@@ -17,47 +17,50 @@ import (
 const recoveryValues = `{tls: {secret: certificate}, users: {secret: users}, operator: {interval: 10s},
 	external: {enabled: true, type: LoadBalancer, tlsSecret: external-certificate}}`
 
-// recovery is the scenario in which the environment of the operator fails.
-func (c *cluster) recovery(ctx context.Context) error {
+// recoveryScenario checks that the operator recovers from control plane outages, an etcd restore, a CA rotation and a
+// lost volume.
+func (c *cluster) recoveryScenario(ctx context.Context) error {
 	c.cliFlags = []string{"-X", "sasl.password=" + adminPassword}
 	install := func() error {
 		return errors.Join(c.createNamespace("restricted"), c.installWithOperator(ctx, recoveryValues))
 	}
-	if err := take(ctx, nil, step{"helm install with the operator", func() error {
+	if err := runSteps(ctx, nil, step{"helm install with the operator", func() error {
 		return errors.Join(c.applyDefinitions(ctx), install())
 	}}); err != nil {
 		return err
 	}
-	l, err := c.startLoad(ctx, &tls.Config{RootCAs: rootsOf(c.api.ca)})
+	l, err := c.startLoad(ctx, &tls.Config{RootCAs: certPool(c.api.ca)})
 	if err != nil {
 		return err
 	}
 	watching, stopWatching := context.WithCancel(ctx)
 	defer stopWatching()
 	go l.watchPartitions(watching, new(atomic.Int64))
-	if err := take(ctx, l, slices.Concat([]step{{"the topic and the user of the manual", func() error {
+	if err := runSteps(ctx, l, slices.Concat([]step{{"the topic and the user of the manual", func() error {
 		return c.applyExamples(ctx, "Applied")
-	}}}, c.restoreSteps(ctx), c.nodeFailures(ctx))...); err != nil {
+	}}}, c.restoreSteps(ctx), c.nodeFailureSteps(ctx))...); err != nil {
 		return err
 	}
 	stopWatching()
 	if err := l.finish(ctx); err != nil {
 		return err
 	}
-	return take(ctx, nil, step{"a recreated namespace with the old volumes has all records and users", func() error {
-		if _, err := c.kubectl(ctx, "delete", "namespace", c.namespace, "--timeout=5m"); err != nil {
-			return err
-		} else if err := install(); err != nil {
-			return err
-		}
-		return errors.Join(c.expectRecords(l), c.applyExamples(ctx, "the Secret billing is missing"),
-			c.expectCommand(ctx, "acl list", "billing"))
-	}})
+	return runSteps(ctx, nil,
+		step{"a recreated namespace with the old volumes has all records and users", func() error {
+			if _, err := c.kubectl(ctx, "delete", "namespace", c.namespace, "--timeout=5m"); err != nil {
+				return err
+			} else if err := install(); err != nil {
+				return err
+			}
+			return errors.Join(c.expectRecords(l), c.applyExamples(ctx, "the Secret billing is missing"),
+				c.expectCommand(ctx, "acl list", "billing"))
+		}})
 }
 
 var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 
-// applyExamples applies the resources of the manual, and waits for a condition of its user.
+// applyExamples applies the example resources from the manual, and waits until the example user has the given
+// condition.
 func (c *cluster) applyExamples(ctx context.Context, condition string) error {
 	page, err := os.ReadFile(c.env.Tree("docs/operations/kubernetes-operator.md"))
 	block := yamlBlock.FindSubmatch(page)
@@ -72,8 +75,9 @@ func (c *cluster) applyExamples(ctx context.Context, condition string) error {
 		c.awaitCondition(ctx, "user", "billing", condition))
 }
 
-// outage stops the control plane until the operator has lost its Lease, and calls change before the restart.
-func (c *cluster) outage(ctx context.Context, change func() error) error {
+// restartControlPlane stops the control plane until the operator has lost its Lease, and calls change before the
+// restart.
+func (c *cluster) restartControlPlane(ctx context.Context, change func() error) error {
 	pod, err := c.operatorPod()
 	if err != nil {
 		return err
@@ -85,7 +89,8 @@ func (c *cluster) outage(ctx context.Context, change func() error) error {
 	})
 }
 
-// restoreSteps take a snapshot of etcd that has a confirmation which the operator has not used yet.
+// restoreSteps returns steps that snapshot etcd while a topic deletion is confirmed but not yet executed. After that
+// snapshot is restored, the stale confirmation must not delete a recreated topic.
 func (c *cluster) restoreSteps(ctx context.Context) []step {
 	snapshot := c.api.data + ".snapshot"
 	pause := func(paused bool) error {
@@ -95,19 +100,19 @@ func (c *cluster) restoreSteps(ctx context.Context) []step {
 	await := func(texts ...string) error { return c.awaitCondition(ctx, "topic", "scratch", texts...) }
 	return []step{
 		{"the operator resumes after an outage of the control plane", func() error {
-			return c.keepsPods(3, func() error {
-				return errors.Join(c.create("topic", "scratch", inShop), await("Applied"), pause(true),
+			return c.expectNoRestart(3, func() error {
+				return errors.Join(c.createResource("topic", "scratch", clusterField), await("Applied"), pause(true),
 					c.api.do("PATCH", c.resourcePath("topic", "scratch"),
 						`{"metadata": {"annotations": {"odradek/confirm": "2"}}, "spec": {"absent": true}}`, nil),
 					await("Paused"),
-					c.outage(ctx, func() error { return os.CopyFS(snapshot, os.DirFS(c.api.data)) }),
+					c.restartControlPlane(ctx, func() error { return os.CopyFS(snapshot, os.DirFS(c.api.data)) }),
 					pause(false), await("Applied"), c.awaitReady(ctx))
 			})
 		}},
-		c.commands("topic create scratch"),
+		c.commandStep("topic create scratch"),
 		{"a confirmation in a restored etcd does not delete a recreated topic", func() error {
-			return c.keepsPods(3, func() error {
-				return errors.Join(c.outage(ctx, func() error {
+			return c.expectNoRestart(3, func() error {
+				return errors.Join(c.restartControlPlane(ctx, func() error {
 					return errors.Join(os.Rename(c.api.data, c.api.data+".lost"), os.Rename(snapshot, c.api.data))
 				}), pause(false), await("NeedsConfirmation", "odradek/confirm=2.1"), c.awaitReady(ctx),
 					c.expectCommand(ctx, "topic list", "scratch"))
@@ -116,12 +121,12 @@ func (c *cluster) restoreSteps(ctx context.Context) []step {
 	}
 }
 
-func (c *cluster) nodeFailures(ctx context.Context) []step {
+func (c *cluster) nodeFailureSteps(ctx context.Context) []step {
 	const lost = release + "-1"
 	return []step{
 		{"the nodes and the operator get a certificate of a new CA", func() error { return c.rotateCA(ctx) }},
 		{"with two operators, a restart waits for a node that has lost its volume", func() error {
-			c.agent.held.Store(lost, true)
+			c.agent.heldPods.Store(lost, true)
 			_, scaleErr := c.kubectl(ctx, "scale", "deployment", release+"-operator", "--replicas=2")
 			_, deleteErr := c.kubectl(ctx, "delete", "pod", lost)
 			_, restartErr := c.kubectl(ctx, "rollout", "restart", "statefulset/"+release)
@@ -129,7 +134,7 @@ func (c *cluster) nodeFailures(ctx context.Context) []step {
 				c.awaitCondition(ctx, "cluster", release, "RestartBlocked", "pod "+lost+" is not ready"))
 		}},
 		{"the restart finishes when that node has recovered", func() error {
-			c.agent.held.Clear()
+			c.agent.heldPods.Clear()
 			return errors.Join(c.awaitReady(ctx), c.expectNodes(ctx, 3), expectOutput(ctx, func() (string, error) {
 				out, err := c.kubectl(ctx, "events", "--for", "odradekcluster/"+release)
 				return fmt.Sprint("<", strings.Count(out, "RestartPod"), " restarts>\n", out), err
@@ -157,7 +162,7 @@ func (c *cluster) rotateCA(ctx context.Context) error {
 	for _, pod := range running {
 		err = errors.Join(err, pod.UpdateSecrets())
 	}
-	dialer := &tls.Dialer{Config: &tls.Config{RootCAs: rootsOf(ca), ServerName: release + "." + c.namespace + ".svc"}}
+	dialer := &tls.Dialer{Config: &tls.Config{RootCAs: certPool(ca), ServerName: release + "." + c.namespace + ".svc"}}
 	for _, pod := range running[1:] {
 		err = errors.Join(err, pods.Await(ctx, "the new certificate of "+pod.Name, func() error {
 			conn, err := dialer.DialContext(ctx, "tcp", pod.IP+":9092")

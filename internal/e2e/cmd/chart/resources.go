@@ -15,17 +15,18 @@ const (
 		external: {enabled: true, type: NodePort, firstNodePort: 30100}, config: {num.io.threads: 8}}`
 )
 
-// resources is the scenario with topics and users. It also installs with the operator, and leaves it.
-func (c *cluster) resources(ctx context.Context) error {
+// resourcesScenario tests the topic and user resources. It also tests a fresh install with the operator, and handing
+// the cluster back to Helm.
+func (c *cluster) resourcesScenario(ctx context.Context) error {
 	c.cliFlags = []string{"-X", "sasl.password=" + adminPassword}
-	return take(ctx, nil, slices.Concat([]step{{"helm install with the operator", func() error {
+	return runSteps(ctx, nil, slices.Concat([]step{{"helm install with the operator", func() error {
 		return errors.Join(c.applyDefinitions(ctx), c.createNamespace("restricted"),
 			c.installWithOperator(ctx, resourcesValues))
-	}}}, c.topicSteps(ctx), c.userSteps(ctx), c.leaving(ctx), []step{
+	}}}, c.topicSteps(ctx), c.userSteps(ctx), c.operatorRemovalSteps(ctx), []step{
 		{fmt.Sprint("apply ", manyTopics, " topics"), func() error { return c.applyManyTopics(ctx) }},
 		{"an idle pass writes nothing", func() error { return c.measureIdlePass(ctx) }},
 		{"deleting the OdradekCluster keeps the pods", func() error {
-			return c.keepsPods(1, func() error {
+			return c.expectNoRestart(1, func() error {
 				_, err := c.kubectl(ctx, "delete", "odradekcluster", release, "--cascade=foreground")
 				return err
 			})
@@ -33,14 +34,14 @@ func (c *cluster) resources(ctx context.Context) error {
 		{"helm uninstall", func() error { return c.uninstall(ctx) }}})...)
 }
 
-// create creates a topic or a user. fields are those of its spec, as JSON.
-func (c *cluster) create(kind, name, fields string) error {
+// createResource creates a topic or user resource. fields is the JSON content of its spec.
+func (c *cluster) createResource(kind, name, fields string) error {
 	return c.api.do("POST", c.resourcePath(kind, ""), fmt.Sprintf(`{"apiVersion": "operator.odradek/v1",
 		"kind": "Odradek%s", "metadata": {"name": %q}, "spec": {%s}}`, strings.ToUpper(kind[:1])+kind[1:], name,
 		fields), nil)
 }
 
-const inShop = `"cluster": "` + release + `"`
+const clusterField = `"cluster": "` + release + `"`
 
 func (c *cluster) topicSteps(ctx context.Context) []step {
 	edit := func(patch string, condition ...string) error {
@@ -50,9 +51,10 @@ func (c *cluster) topicSteps(ctx context.Context) []step {
 	const retention = "config describe --topic orders retention.ms"
 	return []step{
 		{"invalid topics name the field, and block no other", func() error {
-			return errors.Join(c.create("topic", "a-typo", inShop+`, "partition": 3`),
-				c.create("topic", "elsewhere", `"cluster": "shopp"`),
-				c.create("topic", "kept", inShop), c.create("topic", "orders", inShop+`, "partitions": 3`),
+			return errors.Join(c.createResource("topic", "a-typo", clusterField+`, "partition": 3`),
+				c.createResource("topic", "elsewhere", `"cluster": "shopp"`),
+				c.createResource("topic", "kept", clusterField),
+				c.createResource("topic", "orders", clusterField+`, "partitions": 3`),
 				c.awaitCondition(ctx, "topic", "a-typo", `InvalidSpec: spec: unknown field "partition"`),
 				c.awaitCondition(ctx, "topic", "elsewhere", "InvalidSpec: spec.cluster"),
 				c.awaitCondition(ctx, "topic", "kept", "Applied"), c.awaitCondition(ctx, "topic", "orders", "Applied"))
@@ -90,9 +92,10 @@ func (c *cluster) userSteps(ctx context.Context) []step {
 	const denied = "incorrect user name or password"
 	return []step{
 		{"a user gets a generated password and its ACLs", func() error {
-			err := errors.Join(c.create("user", "admin", inShop), c.create("user", "node", inShop),
-				c.create("user", "ann",
-					inShop+`, "rules": [{"resource": "topic", "name": "kept", "operations": ["read"]}]`),
+			err := errors.Join(c.createResource("user", "admin", clusterField),
+				c.createResource("user", "node", clusterField),
+				c.createResource("user", "ann",
+					clusterField+`, "rules": [{"resource": "topic", "name": "kept", "operations": ["read"]}]`),
 				c.awaitCondition(ctx, "user", "admin", "super user"),
 				c.awaitCondition(ctx, "user", "node", "super user"),
 				c.awaitCondition(ctx, "user", "ann", "Applied"))
@@ -110,15 +113,15 @@ func (c *cluster) userSteps(ctx context.Context) []step {
 	}
 }
 
-func (c *cluster) leaving(ctx context.Context) []step {
+func (c *cluster) operatorRemovalSteps(ctx context.Context) []step {
 	const variable = `{.items[*].spec.template.spec.containers[*].env[?(@.name=="KAFKA_NUM_IO_THREADS")].value}`
 	return []step{
 		{"an invalid spec names the field", func() error {
-			return errors.Join(c.set(ctx, "operator.throttle=fast"),
+			return errors.Join(c.upgradeValues(ctx, "operator.throttle=fast"),
 				c.awaitCondition(ctx, "cluster", release, "InvalidSpec: spec.throttle"))
 		}},
 		{"operator.enabled=false returns the pods to Helm", func() error {
-			return c.keepsPods(1, func() error {
+			return c.expectNoRestart(1, func() error {
 				return errors.Join(c.upgrade(ctx, "operator.enabled=false,operator.throttle="),
 					c.expectObjects(ctx, "statefulsets,deployments", "{.items[*].spec.updateStrategy.type}",
 						"RollingUpdate"),
@@ -131,13 +134,14 @@ func (c *cluster) leaving(ctx context.Context) []step {
 					c.helm.chart, "--values", "-", "--set", setClusterID+",operator.adopt=true"),
 				c.expectObjects(ctx, "statefulsets", variable, ""))
 		}},
-		{"a second adoption", func() error { return c.setAndWait(ctx, "operator.enabled=true") }},
+		{"a second adoption", func() error { return c.upgradeAndWait(ctx, "operator.enabled=true") }},
 	}
 }
 
 func (c *cluster) applyManyTopics(ctx context.Context) error {
 	if err := inParallel(make([]struct{}, manyTopics), 4, func(i int, _ *struct{}) error {
-		return c.create("topic", fmt.Sprintf("many-%04d", i), inShop+`, "config": {"retention.ms": "30d"}`)
+		return c.createResource("topic", fmt.Sprintf("many-%04d", i),
+			clusterField+`, "config": {"retention.ms": "30d"}`)
 	}); err != nil {
 		return err
 	}
@@ -159,7 +163,7 @@ func (c *cluster) applyManyTopics(ctx context.Context) error {
 	return err
 }
 
-// measureIdlePass counts the requests from the end of one pass over the resources to the end of the third after it.
+// measureIdlePass counts the requests that the operator sends during three reconcile passes in which nothing changes.
 // The operator is the node's only client.
 func (c *cluster) measureIdlePass(ctx context.Context) error {
 	var operator, node [2]samples
@@ -171,10 +175,10 @@ func (c *cluster) measureIdlePass(ctx context.Context) error {
 			return err
 		}
 	}
-	api := operator[1].since(operator[0], "odradek_operator_api_requests_total")
-	kafka := node[1].since(node[0], "kafka_network_requestmetrics_totaltimems_count")
+	api := operator[1].increasesSince(operator[0], "odradek_operator_api_requests_total")
+	kafka := node[1].increasesSince(node[0], "kafka_network_requestmetrics_totaltimems_count")
 	fmt.Printf("passes: %v\nKubernetes requests, without the Lease: %v\nKafka requests: %v\n",
-		operator[1].since(operator[0], "odradek_operator_passes_total"), api, kafka)
+		operator[1].increasesSince(operator[0], "odradek_operator_passes_total"), api, kafka)
 	cpu := operator[1]["process_cpu_seconds_total"] - operator[0]["process_cpu_seconds_total"]
 	fmt.Printf("the operator used %.1f s of CPU time, and has %.0f MiB of resident memory\n", cpu,
 		operator[1]["process_resident_memory_bytes"]/(1<<20))

@@ -19,8 +19,8 @@ type step struct {
 	run  func() error
 }
 
-// take runs steps. After each one, the load must make progress, unless it is nil.
-func take(ctx context.Context, l *load, steps ...step) error {
+// runSteps runs the steps in order. If l is not nil, the client load must make progress after each step.
+func runSteps(ctx context.Context, l *load, steps ...step) error {
 	for _, s := range steps {
 		begun := time.Now()
 		err := s.run()
@@ -35,8 +35,8 @@ func take(ctx context.Context, l *load, steps ...step) error {
 	return nil
 }
 
-// commands is a step that runs odradek commands in pod 0.
-func (c *cluster) commands(commands ...string) step {
+// commandStep is a step that runs odradek commands in pod 0.
+func (c *cluster) commandStep(commands ...string) step {
 	return step{"odradek " + strings.Join(commands, "; "), func() (err error) {
 		for _, command := range commands {
 			if err == nil {
@@ -49,13 +49,13 @@ func (c *cluster) commands(commands ...string) step {
 
 func (c *cluster) rejectedUpgrade(ctx context.Context, set string, reasons ...string) step {
 	return step{fmt.Sprintf("helm upgrade --set %s is rejected: %s", set, strings.Join(reasons, "; ")), func() error {
-		return c.rejected(ctx, func() error { return c.upgrade(ctx, set) }, reasons...)
+		return c.expectPreflightRejection(ctx, func() error { return c.upgrade(ctx, set) }, reasons...)
 	}}
 }
 
-func (c *cluster) scale(ctx context.Context, replicas int) step {
+func (c *cluster) scaleStep(ctx context.Context, replicas int) step {
 	return step{fmt.Sprint("helm upgrade --set replicas=", replicas), func() error {
-		return c.keepsPods(3, func() error {
+		return c.expectNoRestart(3, func() error {
 			if err := c.upgrade(ctx, fmt.Sprint("replicas=", replicas)); err != nil {
 				return err
 			}
@@ -66,8 +66,8 @@ func (c *cluster) scale(ctx context.Context, replicas int) step {
 
 const awaitHealth = "cluster health --wait --timeout 2m"
 
-// lifecycle upgrades a release of three nodes, and scales it to five nodes and back as the manual describes.
-func (c *cluster) lifecycle(ctx context.Context) []step {
+// lifecycleSteps upgrades a release of three nodes, and scales it to five nodes and back as the manual describes.
+func (c *cluster) lifecycleSteps(ctx context.Context) []step {
 	return []step{
 		{"helm upgrade --set config.log.retention.hours=720", func() error {
 			if err := c.upgrade(ctx, "config.log.retention.hours=720"); err != nil {
@@ -79,30 +79,30 @@ func (c *cluster) lifecycle(ctx context.Context) []step {
 			}
 			return err
 		}},
-		c.scale(ctx, 5),
-		c.commands("broker add 3 4 --sample 0", awaitHealth),
+		c.scaleStep(ctx, 5),
+		c.commandStep("broker add 3 4 --sample 0", awaitHealth),
 		c.rejectedUpgrade(ctx, "replicas=3", "broker 3 holds", "broker 4 holds", "node 4 is a voter"),
 		{"helm rollback to three replicas is rejected", func() error {
 			rollback := func() error { return c.runHelm(ctx, "", "rollback", release, "2") }
-			return c.rejected(ctx, rollback, "broker 3 holds")
+			return c.expectPreflightRejection(ctx, rollback, "broker 3 holds")
 		}},
 		{"delete the revision in the state pending-rollback", func() error {
 			_, err := c.kubectl(ctx, "delete", "secret", "-l", "owner=helm,name="+release+",status=pending-rollback")
 			return err
 		}},
-		c.commands("broker drain 3 4"),
+		c.commandStep("broker drain 3 4"),
 		c.rejectedUpgrade(ctx, "replicas=3", "node 3 is a voter"),
-		c.commands("quorum remove 4", "quorum remove 3", "broker undrain 4"),
+		c.commandStep("quorum remove 4", "quorum remove 3", "broker undrain 4"),
 		c.rejectedUpgrade(ctx, "replicas=3", "broker 4 can receive new partitions"),
-		c.commands("broker drain 4"),
-		c.scale(ctx, 3),
-		c.commands("broker remove 3 4", awaitHealth),
+		c.commandStep("broker drain 4"),
+		c.scaleStep(ctx, 3),
+		c.commandStep("broker remove 3 4", awaitHealth),
 	}
 }
 
 // installUnderLoad installs the chart, and starts a client that knows only the bootstrap Service.
 func (c *cluster) installUnderLoad(ctx context.Context, values string, config *tls.Config) (*load, error) {
-	if err := take(ctx, nil, step{"helm install", func() error {
+	if err := runSteps(ctx, nil, step{"helm install", func() error {
 		return errors.Join(c.createNamespace("restricted"), c.install(ctx, c.helm.chart, values))
 	}}); err != nil {
 		return nil, err
@@ -123,15 +123,15 @@ func (c *cluster) startLoad(ctx context.Context, config *tls.Config) (*load, err
 	return startLoad(ctx, c.agent.fail, bootstrap, config)
 }
 
-func (c *cluster) loadBalancer(ctx context.Context) error {
+func (c *cluster) loadBalancerScenario(ctx context.Context) error {
 	c.cliFlags = []string{"-X", "sasl.password=" + adminPassword}
-	l, err := c.installUnderLoad(ctx, everyFeature, &tls.Config{RootCAs: rootsOf(c.api.ca)})
+	l, err := c.installUnderLoad(ctx, everyFeature, &tls.Config{RootCAs: certPool(c.api.ca)})
 	if err != nil {
 		return err
 	}
 	steps := append([]step{{"each broker is in another zone, which is its rack", func() error {
 		return c.checkRacks(ctx, l)
-	}}}, c.lifecycle(ctx)...)
+	}}}, c.lifecycleSteps(ctx)...)
 	steps = append(steps,
 		step{"kubectl scale --replicas=2 is denied", func() error {
 			_, err := c.kubectl(ctx, "scale", "statefulset", release, "--replicas=2")
@@ -143,11 +143,11 @@ func (c *cluster) loadBalancer(ctx context.Context) error {
 		}},
 		c.rejectedUpgrade(ctx, "config.sasl.mechanism.controller.protocol=SCRAM-SHA-512", "would not start"),
 		c.rejectedUpgrade(ctx, "config.min.insync.replicas=1", "would have no effect"),
-		c.commands("config alter --brokers min.insync.replicas=1"),
+		c.commandStep("config alter --brokers min.insync.replicas=1"),
 		step{"helm upgrade --set config.min.insync.replicas=1", func() error {
 			return c.upgrade(ctx, "config.min.insync.replicas=1")
 		}})
-	if err := take(ctx, l, steps...); err != nil {
+	if err := runSteps(ctx, l, steps...); err != nil {
 		return err
 	}
 	return errors.Join(l.finish(ctx), c.uninstall(ctx))
@@ -172,24 +172,24 @@ func (c *cluster) checkRacks(ctx context.Context, l *load) error {
 	return nil
 }
 
-func (c *cluster) nodePort(ctx context.Context) error {
+func (c *cluster) nodePortScenario(ctx context.Context) error {
 	c.cliFlags = nil
 	l, err := c.installUnderLoad(ctx, `{external: {enabled: true, type: NodePort},
 		tolerations: [{key: dedicated, operator: Exists}], config: {offsets.topic.num.partitions: 5}}`, nil)
 	if err != nil {
 		return err
 	}
-	steps := append(c.lifecycle(ctx), c.scale(ctx, 4),
-		c.commands("broker undrain 3", "broker add 3 --sample 0", awaitHealth),
+	steps := append(c.lifecycleSteps(ctx), c.scaleStep(ctx, 4),
+		c.commandStep("broker undrain 3", "broker add 3 --sample 0", awaitHealth),
 		c.rejectedUpgrade(ctx, "replicas=3", "broker 3 holds", "node 3 is a voter"))
-	if err := take(ctx, l, steps...); err != nil {
+	if err := runSteps(ctx, l, steps...); err != nil {
 		return err
 	}
 	return errors.Join(l.finish(ctx), c.uninstall(ctx))
 }
 
-// released upgrades from the chart of the latest release. Both charts run the binary under test.
-func (c *cluster) released(ctx context.Context) error {
+// releasedChartScenario upgrades from the chart of the latest release. Both charts run the binary under test.
+func (c *cluster) releasedChartScenario(ctx context.Context) error {
 	commits, err := c.env.Releases()
 	if err != nil {
 		return err
@@ -203,7 +203,7 @@ func (c *cluster) released(ctx context.Context) error {
 		return err
 	}
 	c.cliFlags = []string{"-X", "sasl.password=" + adminPassword}
-	return take(ctx, nil,
+	return runSteps(ctx, nil,
 		step{"helm install of the released chart", func() error {
 			return errors.Join(c.createNamespace("baseline"), c.install(ctx, old.chart,
 				"{tls: {secret: combined}, users: {secret: users}, config: {num.partitions: 3}}"))
@@ -230,8 +230,8 @@ func (c *cluster) released(ctx context.Context) error {
 		step{"helm uninstall", func() error { return c.uninstall(ctx) }})
 }
 
-func (c *cluster) manifest(ctx context.Context) error {
-	return take(ctx, nil,
+func (c *cluster) manifestScenario(ctx context.Context) error {
+	return runSteps(ctx, nil,
 		step{"kubectl apply -f kubernetes.yaml", func() error {
 			err := c.createNamespace("baseline")
 			for _, args := range [][]string{

@@ -19,24 +19,24 @@ const (
 	adminToken    = "a-token-of-sufficient-length"
 )
 
-// noTest lets testcerts work outside a test.
-type noTest struct {
+// standaloneTB implements the parts of testing.TB that package testcerts needs outside a test.
+type standaloneTB struct {
 	testing.TB
 	dir string
 }
 
-func (n noTest) TempDir() string   { return n.dir }
-func (n noTest) Helper()           {}
-func (n noTest) Fatal(args ...any) { panic(fmt.Sprint(args...)) }
+func (n standaloneTB) TempDir() string   { return n.dir }
+func (n standaloneTB) Helper()           {}
+func (n standaloneTB) Fatal(args ...any) { panic(fmt.Sprint(args...)) }
 
 func newAuthority(dir string) (*testcerts.Authority, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
-	return testcerts.New(noTest{dir: dir}), nil
+	return testcerts.New(standaloneTB{dir: dir}), nil
 }
 
-func rootsOf(ca *testcerts.Authority) *x509.CertPool {
+func certPool(ca *testcerts.Authority) *x509.CertPool {
 	roots := x509.NewCertPool()
 	roots.AddCert(ca.Leaf)
 	return roots

@@ -24,7 +24,8 @@ type settingCase struct {
 	Merged               map[string]string
 }
 
-// needsCase matches the properties that affect listeners, security or the location of data.
+// needsCase matches the properties that must have their own case in cases/settings.yaml, because they affect listeners,
+// security or the location of data.
 var needsCase = regexp.MustCompile(`listener|^(ssl|sasl|admin|security|delegation|console)\.|authorizer|super\.users|` +
 	`\.acl\.|\.dirs?$|\.path$|^controller\.quorum\.(voters|bootstrap|auto)|^(process\.roles|node\.id|broker\.id)$`)
 

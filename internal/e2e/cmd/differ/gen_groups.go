@@ -10,12 +10,12 @@ import (
 // group is the generator's model of a consumer group. Requests are sent one at a time, so none may wait for another
 // member. A group therefore has at most one member, and the generator avoids joins that could block.
 type group struct {
-	name      string
-	member    string // the member ID; empty if the group has no member
-	instance  *string
-	joined    int32 // the generation; 0 if the group is new or was deleted
-	pending   string
-	protocols []kmsg.JoinGroupRequestProtocol
+	name       string
+	member     string // the member ID; empty if the group has no member
+	instance   *string
+	generation int32 // the generation; 0 if the group is new or was deleted
+	pending    string
+	protocols  []kmsg.JoinGroupRequestProtocol
 }
 
 const (
@@ -80,7 +80,7 @@ func (g *generator) joinGroup() *op {
 	if req.Protocols == nil || g.chance(3) {
 		req.Protocols = g.protocolList()
 	}
-	return g.joining(req, group)
+	return g.joinOp(req, group)
 }
 
 // invalidJoin returns a JoinGroup request that is rejected at once.
@@ -104,10 +104,10 @@ func (g *generator) invalidJoin(req *kmsg.JoinGroupRequest, group *group) *op {
 			req.InstanceID = kmsg.StringPtr(pick(g, "instance one", "instance two", "instance three"))
 		}
 	}
-	return g.joining(req, group)
+	return g.joinOp(req, group)
 }
 
-func (g *generator) joining(req *kmsg.JoinGroupRequest, group *group) *op {
+func (g *generator) joinOp(req *kmsg.JoinGroupRequest, group *group) *op {
 	return &op{req: req, stays: true, then: func(resp kmsg.Response) {
 		switch r := resp.(*kmsg.JoinGroupResponse); r.ErrorCode {
 		case 79: // MEMBER_ID_REQUIRED
@@ -116,10 +116,11 @@ func (g *generator) joining(req *kmsg.JoinGroupRequest, group *group) *op {
 			if group.pending == r.MemberID {
 				group.pending = ""
 			}
-			group.member, group.instance, group.joined, group.protocols = r.MemberID, req.InstanceID, r.Generation, req.Protocols
+			group.member, group.instance, group.generation, group.protocols = r.MemberID, req.InstanceID, r.Generation,
+				req.Protocols
 			delete(g.known.simple, group.name)
 		default: // Kafka may have created the group before it rejected the join
-			if group.joined == 0 && req.MemberID == "" {
+			if group.generation == 0 && req.MemberID == "" {
 				g.known.simple[group.name] = true
 			}
 		}
@@ -128,7 +129,7 @@ func (g *generator) joining(req *kmsg.JoinGroupRequest, group *group) *op {
 
 // identity returns the member ID, generation and instance ID for a request. Sometimes one of them is wrong.
 func (g *generator) identity(group *group) (member string, generation int32, instance *string) {
-	member, generation, instance = group.member, group.joined, group.instance
+	member, generation, instance = group.member, group.generation, group.instance
 	if !g.chance(4) {
 		return member, generation, instance
 	}
@@ -194,7 +195,7 @@ func (g *generator) leaveGroup() *op {
 	g.version(req)
 	req.Group = group.name
 	leaving := group.member
-	if group.pending != "" { // first, or the empty group would wait for it
+	if group.pending != "" { // remove it first, or the empty group would wait for it
 		leaving = group.pending
 	}
 	if g.chance(5) {
@@ -265,8 +266,8 @@ func (g *generator) offsetCommit() *op {
 	return &op{req: req, stays: true, then: func(resp kmsg.Response) {
 		for _, t := range resp.(*kmsg.OffsetCommitResponse).Topics {
 			for _, p := range t.Partitions {
-				// Even if the metadata was too long.
-				if (p.ErrorCode == 0 || p.ErrorCode == 12) && (req.Group == "" || group.joined == 0) {
+				// Kafka creates the group even if it rejects the offset metadata as too long (error 12).
+				if (p.ErrorCode == 0 || p.ErrorCode == 12) && (req.Group == "" || group.generation == 0) {
 					g.known.simple[req.Group] = true
 				}
 			}
@@ -344,7 +345,7 @@ func (g *generator) deleteGroups() *op {
 				delete(g.known.simple, deleted.Group)
 				for _, group := range g.groups {
 					if group.name == deleted.Group {
-						group.joined = 0
+						group.generation = 0
 					}
 				}
 			}

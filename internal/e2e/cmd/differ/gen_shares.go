@@ -8,11 +8,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// The requests of share groups have a sequence of their own (-share), on one topic with well-formed batches. Whatever
-// a broker does in the background would make responses depend on timing, so each role has its own groups:
-//   - Members join groups whose partitions are already initialized.
-//   - Sessions fetch for a group without members. Leaders do not check membership.
-//   - Requests to the share coordinator name a group that the group coordinator does not know.
+// With -share, the generator sends only share group requests, for one topic with well-formed batches. Background work
+// in a broker would make the responses depend on timing, so each kind of request uses a different group:
+//   - Heartbeats use a group whose partitions are already initialized.
+//   - Fetches use a group without members. Partition leaders do not check membership.
+//   - Share coordinator requests use a group that the group coordinator does not know.
 const (
 	queueTopic   = "queue"
 	membersGroup = "g-members"
@@ -33,12 +33,12 @@ var shareSettings = map[string]string{
 
 // shareModel is what the generator has learned about share groups from Kafka's responses.
 type shareModel struct {
-	epochs      map[string]int32 // of members
+	epochs      map[string]int32 // the epoch of each member
 	sessions    map[string]int32 // the next epoch of each member's session
 	held        map[string][]acknowledgement
 	stateEpochs [defaultPartitions]int32
 	leaderEpoch int32
-	read        [defaultPartitions]bool // since the last initialization
+	read        [defaultPartitions]bool // the state was read since its last initialization
 }
 
 type acknowledgement = kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch
@@ -68,7 +68,7 @@ var shareKinds = []kind{
 	}},
 }
 
-// shareSetup returns request i of those that start the sequence, or nil after the last one.
+// shareSetup returns setup request number i, or nil after the last one.
 func (g *generator) shareSetup(i int) *op {
 	switch i {
 	case 0:
@@ -87,16 +87,16 @@ func (g *generator) shareOp(req kmsg.Request) *op {
 	return &op{req: req}
 }
 
-// add appends an element with its default values to a list of a request.
-func add[T any](list *[]T) *T {
+// addEntry appends an element with its default values to a list of a request.
+func addEntry[T any](list *[]T) *T {
 	*list = append(*list, *new(T))
 	element := &(*list)[len(*list)-1]
 	any(element).(interface{ Default() }).Default()
 	return element
 }
 
-// rarely returns the usual value, and one of the others once in ten times.
-func rarely[T any](g *generator, usual T, others ...T) T {
+// usuallyOr returns the usual value, and one of the others once in ten times.
+func usuallyOr[T any](g *generator, usual T, others ...T) T {
 	if g.chance(10) {
 		return pick(g, others...)
 	}
@@ -109,19 +109,19 @@ func (g *generator) produceToQueue() *op {
 		records[i] = rec{offsetDelta: int64(i), value: fmt.Append(nil, g.IntN(100))}
 	}
 	req := &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 10_000}
-	t := add(&req.Topics)
-	t.Topic, add(&t.Partitions).Records = queueTopic, newBatch(g.now, records).encode()
+	t := addEntry(&req.Topics)
+	t.Topic, addEntry(&t.Partitions).Records = queueTopic, newBatch(g.now, records).encode()
 	return &op{req: req}
 }
 
 func (g *generator) shareHeartbeat() *op {
-	member := rarely(g, pick(g, "a", "b", "c"), "", "an ID that has more than 36 characters")
+	member := usuallyOr(g, pick(g, "a", "b", "c"), "", "an ID that has more than 36 characters")
 	epoch := g.shares.epochs[member]
-	req := &kmsg.ShareGroupHeartbeatRequest{GroupID: rarely(g, membersGroup, ""), MemberID: member,
-		MemberEpoch: rarely(g, pick(g, epoch, epoch, epoch, -1), 0, -2, epoch+1),
-		RackID:      rarely(g, nil, new(""), new("r"))}
+	req := &kmsg.ShareGroupHeartbeatRequest{GroupID: usuallyOr(g, membersGroup, ""), MemberID: member,
+		MemberEpoch: usuallyOr(g, pick(g, epoch, epoch, epoch, -1), 0, -2, epoch+1),
+		RackID:      usuallyOr(g, nil, new(""), new("r"))}
 	if req.MemberEpoch == 0 || g.chance(4) { // only one member reads the topic, so the assignment is determined
-		req.SubscribedTopicNames = rarely(g, []string{pick(g, "never", "never.made")}, []string{})
+		req.SubscribedTopicNames = usuallyOr(g, []string{pick(g, "never", "never.made")}, []string{})
 		if member == "a" && !g.chance(4) {
 			req.SubscribedTopicNames = []string{queueTopic}
 		}
@@ -140,45 +140,48 @@ func (g *generator) shareDescribe() *op {
 		IncludeAuthorizedOperations: g.chance(2)})
 }
 
-// idleGroup returns a group for an administrative request. It has members only if the request must fail.
+// idleGroup returns a group ID for an admin request. It occasionally returns a group with members, for which the
+// request must fail.
 func (g *generator) idleGroup() string {
 	if g.shares.epochs["a"] > 0 && g.chance(4) {
 		return membersGroup
 	}
-	return rarely(g, pick(g, "g-idle", "g-ünused"), "")
+	return usuallyOr(g, pick(g, "g-idle", "g-ünused"), "")
 }
 
 func alterOp(group, topic string, start int64, partitions ...int32) *op {
 	req := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group}
-	t := add(&req.Topics)
+	t := addEntry(&req.Topics)
 	for _, partition := range partitions {
-		p := add(&t.Partitions)
+		p := addEntry(&t.Partitions)
 		t.Topic, p.Partition, p.StartOffset = topic, partition, start
 	}
 	return &op{req: req, changes: true} // Kafka records the partitions as initialized after it has responded
 }
 
 func (g *generator) alterShareOffsets() *op {
-	return alterOp(g.idleGroup(), rarely(g, queueTopic, "never"), pick(g, int64(-1), 0, 3), 0, rarely(g, int32(1), 7))
+	return alterOp(g.idleGroup(), usuallyOr(g, queueTopic, "never"), pick(g, int64(-1), 0, 3), 0,
+		usuallyOr(g, int32(1), 7))
 }
 
 func (g *generator) deleteShareOffsets() *op {
 	req := &kmsg.DeleteShareGroupOffsetsRequest{GroupID: g.idleGroup()}
-	add(&req.Topics).Topic = rarely(g, queueTopic, "never")
+	addEntry(&req.Topics).Topic = usuallyOr(g, queueTopic, "never")
 	return g.shareOp(req)
 }
 
 func (g *generator) describeShareOffsets() *op {
 	req := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
-	group := add(&req.Groups)
+	group := addEntry(&req.Groups)
 	if group.GroupID = pick(g, "g-idle", "g-ünused", fetchGroup, "never"); g.chance(2) {
-		t := add(&group.Topics)
-		t.Topic, t.Partitions = rarely(g, queueTopic, "never"), []int32{0, 1}
+		t := addEntry(&group.Topics)
+		t.Topic, t.Partitions = usuallyOr(g, queueTopic, "never"), []int32{0, 1}
 	}
 	return g.shareOp(req)
 }
 
-// acknowledgements takes some of the ranges that a member holds, and rarely an invalid one.
+// acknowledgements returns acknowledgements for some of the offset ranges that a member has acquired. It occasionally
+// returns an invalid one.
 func (g *generator) acknowledgements(member string, types ...int8) []acknowledgement {
 	held := g.shares.held[member]
 	slices.SortFunc(held, func(a, b acknowledgement) int { return int(a.FirstOffset - b.FirstOffset) })
@@ -202,10 +205,10 @@ func (g *generator) shareFetch() *op {
 	next := g.shares.sessions[member]
 	req := &kmsg.ShareFetchRequest{GroupID: new(fetchGroup), MemberID: &member, MaxWaitMillis: 150, MinBytes: 1,
 		MaxBytes: roomy, MaxRecords: pick(g, int32(1), 3, 500), BatchSize: 500, ShareAcquireMode: int8(g.IntN(2)),
-		ShareSessionEpoch: rarely(g, next, next+5)}
-	t := add(&req.Topics)
+		ShareSessionEpoch: usuallyOr(g, next, next+5)}
+	t := addEntry(&req.Topics)
 	t.TopicID = queueID
-	if p := add(&t.Partitions); next > 0 && req.ShareSessionEpoch == next {
+	if p := addEntry(&t.Partitions); next > 0 && req.ShareSessionEpoch == next {
 		p.AcknowledgementBatches = g.acknowledgements(member, 1, 1, 3) // a release would race with the fetch
 	}
 	o := g.shareOp(req)
@@ -231,13 +234,13 @@ func (g *generator) shareAcknowledge() *op {
 	member := pick(g, "a", "b")
 	next := g.shares.sessions[member]
 	req := &kmsg.ShareAcknowledgeRequest{GroupID: new(fetchGroup), MemberID: &member,
-		ShareSessionEpoch: rarely(g, next, 0, next+5)}
+		ShareSessionEpoch: usuallyOr(g, next, 0, next+5)}
 	if req.ShareSessionEpoch == next {
-		t := add(&req.Topics)
-		p := add(&t.Partitions)
+		t := addEntry(&req.Topics)
+		p := addEntry(&t.Partitions)
 		t.TopicID = queueID
 		for _, a := range g.acknowledgements(member, 0, 1, 1, 2, 2, 3) {
-			*add(&p.AcknowledgementBatches) = kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch(a)
+			*addEntry(&p.AcknowledgementBatches) = kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch(a)
 		}
 	}
 	o := g.shareOp(req)
@@ -270,7 +273,7 @@ func keepAcquired(r *kmsg.ShareFetchResponse) {
 	}
 }
 
-// shareRules explain the differences of the sequence of -share.
+// shareRules list the expected differences between Kafka and Odradek with -share.
 var shareRules = []rule{
 	{name: "share-start-offset", rare: true, holds: func(o *op, d *difference, _ kmsg.Response) bool {
 		req, ok := o.req.(*kmsg.DescribeShareGroupOffsetsRequest)

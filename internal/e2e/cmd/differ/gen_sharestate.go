@@ -12,10 +12,10 @@ func (s *side) awaitShareCoordinators() error {
 	find := &kmsg.FindCoordinatorRequest{Version: 6, CoordinatorType: 2,
 		CoordinatorKeys: []string{"g:AAAAAAAAAAAAAAAAAAAAAg:0"}}
 	read := &kmsg.ReadShareGroupStateSummaryRequest{GroupID: "g"}
-	t := add(&read.Topics)
+	t := addEntry(&read.Topics)
 	t.TopicID = queueID
 	for partition := range int32(2) { // consecutive numbers have different coordinators
-		add(&t.Partitions).Partition = partition
+		addEntry(&t.Partitions).Partition = partition
 	}
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
 		if _, err := s.call(find); err != nil {
@@ -36,18 +36,18 @@ func (s *side) awaitShareCoordinators() error {
 
 // statePartitions returns the topic and the partitions of a request to the share coordinator.
 func (g *generator) statePartitions() ([16]byte, []int32) {
-	return rarely(g, queueID, topicName("never", neverLived)),
-		rarely(g, pick(g, []int32{0}, []int32{1}, []int32{0, 1}), []int32{-1}, []int32{0, 8}, nil)
+	return usuallyOr(g, queueID, topicName("never", neverLived)),
+		usuallyOr(g, pick(g, []int32{0}, []int32{1}, []int32{0, 1}), []int32{-1}, []int32{0, 8}, nil)
 }
 
 func (g *generator) initializeState() *op {
-	req := &kmsg.InitializeShareGroupStateRequest{GroupID: rarely(g, stateGroup, "")}
+	req := &kmsg.InitializeShareGroupStateRequest{GroupID: usuallyOr(g, stateGroup, "")}
 	id, partitions := g.statePartitions()
-	t := add(&req.Topics)
+	t := addEntry(&req.Topics)
 	t.TopicID = id
-	epoch := max(g.shares.stateEpochs[0], g.shares.stateEpochs[1]) + rarely(g, int32(2), 0, 1)
+	epoch := max(g.shares.stateEpochs[0], g.shares.stateEpochs[1]) + usuallyOr(g, int32(2), 0, 1)
 	for _, partition := range partitions {
-		p := add(&t.Partitions)
+		p := addEntry(&t.Partitions)
 		p.Partition, p.StateEpoch, p.StartOffset = partition, epoch, g.Int64N(4)-1
 	}
 	o := g.shareOp(req)
@@ -64,22 +64,23 @@ func (g *generator) initializeState() *op {
 	return o
 }
 
-// leaderEpoch returns no old epoch between an initialization and the next read. Only Kafka would fence it, from memory.
+// leaderEpoch returns a leader epoch for a request. It avoids stale epochs between an initialization and the next read,
+// because only Kafka would reject them, based on its in-memory state.
 func (g *generator) leaderEpoch(partition int32) int32 {
 	if !g.shares.read[partition&1] {
-		return rarely(g, g.shares.leaderEpoch, -1)
+		return usuallyOr(g, g.shares.leaderEpoch, -1)
 	}
-	return rarely(g, g.shares.leaderEpoch, -1, 0)
+	return usuallyOr(g, g.shares.leaderEpoch, -1, 0)
 }
 
 func (g *generator) readState() *op {
 	req := &kmsg.ReadShareGroupStateRequest{GroupID: stateGroup}
 	id, partitions := g.statePartitions()
-	t := add(&req.Topics)
+	t := addEntry(&req.Topics)
 	t.TopicID = id
 	g.shares.leaderEpoch += g.Int32N(2)
 	for _, partition := range partitions {
-		p := add(&t.Partitions)
+		p := addEntry(&t.Partitions)
 		p.Partition, p.LeaderEpoch = partition, g.leaderEpoch(partition)
 		if id == queueID && partition == partition&1 && p.LeaderEpoch > 0 {
 			g.shares.read[partition] = true
@@ -91,15 +92,15 @@ func (g *generator) readState() *op {
 func (g *generator) writeState() *op {
 	req := &kmsg.WriteShareGroupStateRequest{GroupID: stateGroup}
 	id, partitions := g.statePartitions()
-	t := add(&req.Topics)
+	t := addEntry(&req.Topics)
 	t.TopicID = id
 	for _, partition := range partitions {
-		p := add(&t.Partitions)
+		p := addEntry(&t.Partitions)
 		p.Partition, p.LeaderEpoch = partition, g.leaderEpoch(partition)
-		p.StateEpoch = rarely(g, g.shares.stateEpochs[partition&1], -1, 0)
+		p.StateEpoch = usuallyOr(g, g.shares.stateEpochs[partition&1], -1, 0)
 		p.StartOffset, p.DeliveryCompleteCount = g.Int64N(12)-1, g.Int32N(9)
 		for range g.IntN(4) {
-			b := add(&p.StateBatches)
+			b := addEntry(&p.StateBatches)
 			b.FirstOffset = g.Int64N(30)
 			b.DeliveryState, b.DeliveryCount = pick(g, int8(0), 2, 3, 4), int16(1+g.IntN(3))
 			b.LastOffset = b.FirstOffset + g.Int64N(8)
@@ -111,10 +112,10 @@ func (g *generator) writeState() *op {
 func (g *generator) deleteState() *op {
 	req := &kmsg.DeleteShareGroupStateRequest{GroupID: stateGroup}
 	id, partitions := g.statePartitions()
-	t := add(&req.Topics)
+	t := addEntry(&req.Topics)
 	t.TopicID = id
 	for _, partition := range partitions {
-		add(&t.Partitions).Partition = partition
+		addEntry(&t.Partitions).Partition = partition
 	}
 	return g.shareOp(req)
 }
@@ -122,10 +123,10 @@ func (g *generator) deleteState() *op {
 func (g *generator) readSummary() *op {
 	req := &kmsg.ReadShareGroupStateSummaryRequest{GroupID: stateGroup}
 	id, partitions := g.statePartitions()
-	t := add(&req.Topics)
+	t := addEntry(&req.Topics)
 	t.TopicID = id
 	for _, partition := range partitions {
-		add(&t.Partitions).Partition = partition
+		addEntry(&t.Partitions).Partition = partition
 	}
 	return g.shareOp(req)
 }

@@ -48,7 +48,7 @@ func recordLine(r *kgo.Record) string {
 // see reads everything, control records and what transactions aborted too. A broker of Apache Kafka is asked for configs besides.
 func see(ctx context.Context, address string, kafka bool) (*contents, error) {
 	return seeWith(ctx, address, func(c *contents, admin *kadm.Client) (err error) {
-		if c.offsets, err = committed(ctx, admin); err != nil || !kafka {
+		if c.offsets, err = committedOffsets(ctx, admin); err != nil || !kafka {
 			return err
 		}
 		return c.askConfigs(ctx, admin)

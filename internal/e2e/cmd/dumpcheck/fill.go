@@ -76,7 +76,7 @@ func fillKafka(ctx context.Context, address string, compact bool) error {
 	if err := consumeSome(ctx, address, groupName, readTopic, nil); err != nil {
 		return err
 	}
-	if err := newProtocol(ctx, address); err != nil {
+	if err := writeConsumerProtocolGroup(ctx, address); err != nil {
 		return err
 	}
 	return access(ctx, admin)
@@ -256,11 +256,12 @@ func fillOurs(ctx context.Context, address string, before *contents) error {
 		if err := consumeSome(ctx, address, groupName, readTopic, before.offsets); err != nil {
 			return err
 		}
-		if err := consumeSome(ctx, address, newGroup, "plain", before.offsets); err != nil { // by the protocol that is served here
+		// By the protocol that is served here.
+		if err := consumeSome(ctx, address, consumerProtocolGroup, "plain", before.offsets); err != nil {
 			return err
 		}
 	}
-	if err := consumeSome(ctx, address, ourGroup, "plain", nil); err != nil {
+	if err := consumeSome(ctx, address, odradekGroup, "plain", nil); err != nil {
 		return err
 	}
 	if err := endTransactions(ctx, address, "dumpcheck"); err != nil { // the id goes on where it was

@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	groupName = "readers"   // consumes from both brokers in turn
-	newGroup  = "newcomers" // uses KIP-848, and is created on Kafka
-	ourGroup  = "ours"      // is created on Odradek
-	readTopic = "transactional"
+	groupName             = "readers"   // consumes from both brokers in turn
+	consumerProtocolGroup = "newcomers" // uses KIP-848, and is created on Kafka
+	odradekGroup          = "ours"      // is created on Odradek
+	readTopic             = "transactional"
 )
 
-// committed returns the offsets of all groups, keyed by "GROUP TOPIC-PARTITION".
-func committed(ctx context.Context, admin *kadm.Client) (map[string]int64, error) {
+// committedOffsets returns the offsets of all groups, keyed by "GROUP TOPIC-PARTITION".
+func committedOffsets(ctx context.Context, admin *kadm.Client) (map[string]int64, error) {
 	out := map[string]int64{}
-	for _, group := range []string{groupName, newGroup, ourGroup} {
+	for _, group := range []string{groupName, consumerProtocolGroup, odradekGroup} {
 		offsets, err := admin.FetchOffsets(ctx, group)
 		if err == nil {
 			err = offsets.Error()
@@ -57,16 +57,16 @@ func consumeSome(ctx context.Context, address, group, topic string, before map[s
 	return client.CommitUncommittedOffsets(ctx)
 }
 
-// newProtocol writes the records of a KIP-848 group: a member joins, commits and leaves. It does nothing on older
-// releases, which lack that protocol.
-func newProtocol(ctx context.Context, address string) error {
+// writeConsumerProtocolGroup writes the records of a KIP-848 group: a member joins, commits and leaves. It does nothing
+// on older releases, which lack that protocol.
+func writeConsumerProtocolGroup(ctx context.Context, address string) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(address))
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 	beat := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-	beat.Group, beat.MemberID, beat.RebalanceTimeoutMillis = newGroup, "AAAAAAAAAAAAAAAAAAAAAQ", 10_000
+	beat.Group, beat.MemberID, beat.RebalanceTimeoutMillis = consumerProtocolGroup, "AAAAAAAAAAAAAAAAAAAAAQ", 10_000
 	beat.SubscribedTopicNames, beat.Topics = []string{"plain"}, []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	joined, err := beat.RequestWith(ctx, client)
 	if err == nil {
@@ -83,7 +83,7 @@ func newProtocol(ctx context.Context, address string) error {
 		return err
 	}
 	commit := kmsg.NewPtrOffsetCommitRequest()
-	commit.Group, commit.Generation, commit.MemberID = newGroup, joined.MemberEpoch, *joined.MemberID
+	commit.Group, commit.Generation, commit.MemberID = consumerProtocolGroup, joined.MemberEpoch, *joined.MemberID
 	commit.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: "plain", TopicID: topics["plain"].ID, Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: 1, Offset: 321, LeaderEpoch: -1}}}}
 	resp, err := commit.RequestWith(ctx, client)
 	if err == nil {
@@ -93,7 +93,7 @@ func newProtocol(ctx context.Context, address string) error {
 		return fmt.Errorf("committing with the consumer protocol: %w", err)
 	}
 	leave := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-	leave.Group, leave.MemberID, leave.MemberEpoch = newGroup, *joined.MemberID, -1
+	leave.Group, leave.MemberID, leave.MemberEpoch = consumerProtocolGroup, *joined.MemberID, -1
 	left, err := leave.RequestWith(ctx, client)
 	if err == nil {
 		err = kerr.ErrorForCode(left.ErrorCode)

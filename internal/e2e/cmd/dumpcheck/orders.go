@@ -17,19 +17,21 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// The case "orders" hands one data directory from implementation to implementation. A leftover, such as a journal, may
-// cause damage only after a second implementation has run, so every sequence of three is tested.
+// The "orders" case passes one data directory between the current build, an earlier release and Apache Kafka. A
+// leftover file, such as a journal, may cause damage only after a second implementation has run, so the test covers
+// every sequence of three implementations.
 
-// The implementations. succession contains every sequence of three in which none follows itself.
+// The broker implementations. handoverOrder contains every sequence of three in which neighbors differ.
 const (
-	current = iota
-	released
-	apache
+	implCurrent = iota
+	implReleased
+	implKafka
 )
 
-var succession = []int{current, released, current, released, apache, current, apache, released, apache, released,
-	current,
-	apache, current, released}
+var handoverOrder = []int{implCurrent, implReleased, implCurrent, implReleased, implKafka, implCurrent, implKafka,
+	implReleased, implKafka, implReleased,
+	implCurrent,
+	implKafka, implCurrent, implReleased}
 
 // server is one implementation that runs on the directory.
 type server struct {
@@ -39,7 +41,7 @@ type server struct {
 	start   func() error
 }
 
-// checkOrders runs the succession for each release, once with kills and once with graceful shutdowns.
+// checkOrders runs handoverOrder for each release, once with kills and once with graceful shutdowns.
 func checkOrders(binary, releasedDir string, tool *tool, root string) error {
 	releases, _ := os.ReadDir(releasedDir)
 	if len(releases) == 0 {
@@ -49,7 +51,7 @@ func checkOrders(binary, releasedDir string, tool *tool, root string) error {
 		release := filepath.Join(releasedDir, entry.Name())
 		for _, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 			dir := filepath.Join(root, fmt.Sprintf("%s-%d", filepath.Base(release), signal))
-			if err := runSuccession(binary, release, tool, dir, signal); err != nil {
+			if err := runHandovers(binary, release, tool, dir, signal); err != nil {
 				return fmt.Errorf("with %s, each %s: %w", filepath.Base(release), signal, err)
 			}
 		}
@@ -57,7 +59,7 @@ func checkOrders(binary, releasedDir string, tool *tool, root string) error {
 	return nil
 }
 
-func runSuccession(binary, release string, tool *tool, dir string, signal syscall.Signal) error {
+func runHandovers(binary, release string, tool *tool, dir string, signal syscall.Signal) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -73,13 +75,14 @@ func runSuccession(binary, release string, tool *tool, dir string, signal syscal
 	if err != nil {
 		return err
 	}
-	ours := func(name string, n *node) server { return server{name, &n.Broker, n.Clients, n.start} }
-	servers := []server{current: ours("today", now), released: ours(filepath.Base(release), old),
-		apache: {"Kafka", &k.Broker, k.address, k.start}}
+	odradekServer := func(name string, n *node) server { return server{name, &n.Broker, n.Clients, n.start} }
+	servers := []server{implCurrent: odradekServer("today", now),
+		implReleased: odradekServer(filepath.Base(release), old),
+		implKafka:    {"Kafka", &k.Broker, k.address, k.start}}
 	var seen *contents
 	var names []string
 	journals := 0
-	for _, which := range succession {
+	for _, which := range handoverOrder {
 		s := servers[which]
 		names = append(names, s.name)
 		var err error
@@ -87,7 +90,7 @@ func runSuccession(binary, release string, tool *tool, dir string, signal syscal
 			return fmt.Errorf("in the order %v: %w\n%s", names, err, tail(s.broker.Said()))
 		}
 		left, _ := filepath.Glob(filepath.Join(k.data(), "odradek-journal-*", "journal.deleted"))
-		if which == current {
+		if which == implCurrent {
 			journals += len(left)
 		}
 	}
@@ -98,7 +101,7 @@ func runSuccession(binary, release string, tool *tool, dir string, signal syscal
 		return fmt.Errorf("%d graceful shutdowns left a journal", journals)
 	}
 	fmt.Printf("  %s, each %s: %d starts, %d journals left, %d records\n", filepath.Base(release), signal,
-		len(succession),
+		len(handoverOrder),
 		journals, countRecords(seen))
 	return verify(binary, k.data(), "the directory at the end")
 }
@@ -112,25 +115,25 @@ func (s server) takeOver(before *contents, signal syscall.Signal) (*contents, er
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), roundTimeout)
 	defer cancel()
-	var had int
+	var recordsBefore int
 	if before != nil {
-		now, err := s.see(ctx, before)
+		now, err := s.readContents(ctx, before)
 		if err == nil {
 			err = now.same(before, true)
 		}
 		if err != nil {
 			return nil, err
 		}
-		had = countRecords(before)
+		recordsBefore = countRecords(before)
 	}
 	if err := s.write(ctx, before == nil); err != nil {
 		return nil, err
 	}
-	after, err := s.see(ctx, before)
+	after, err := s.readContents(ctx, before)
 	if err != nil {
 		return nil, err
 	}
-	if want := had + len(handoverTopics)*handoverRecords; countRecords(after) != want {
+	if want := recordsBefore + len(handoverTopics)*handoverRecords; countRecords(after) != want {
 		return nil, fmt.Errorf("%d records are readable, but %d were acknowledged", countRecords(after), want)
 	}
 	return after, end(s.broker, signal)
@@ -151,11 +154,11 @@ func countRecords(c *contents) (n int) {
 	return n
 }
 
-// withoutGroups is the release that does not support groups. It must preserve their offsets for its successor.
-const withoutGroups = "f86c9a9"
+// releaseWithoutGroups is the release that does not support groups. It must preserve their offsets for its successor.
+const releaseWithoutGroups = "f86c9a9"
 
-func (s server) see(ctx context.Context, before *contents) (*contents, error) {
-	if s.name != withoutGroups {
+func (s server) readContents(ctx context.Context, before *contents) (*contents, error) {
+	if s.name != releaseWithoutGroups {
 		return see(ctx, s.address, false)
 	}
 	return seeWith(ctx, s.address, func(c *contents, _ *kadm.Client) error {
@@ -184,12 +187,12 @@ func (s server) write(ctx context.Context, create bool) error {
 		wg.Go(func() { errs[i] = produceSome(ctx, s.address, topic, handoverRecords) })
 	}
 	wg.Wait()
-	if err := errors.Join(errs...); err != nil || s.name == withoutGroups {
+	if err := errors.Join(errs...); err != nil || s.name == releaseWithoutGroups {
 		return err
 	}
 	ends, err := admin.ListEndOffsets(ctx, handoverTopics...)
 	if err = errors.Join(err, ends.Error()); err != nil {
 		return err
 	}
-	return admin.CommitAllOffsets(ctx, ourGroup, ends.Offsets())
+	return admin.CommitAllOffsets(ctx, odradekGroup, ends.Offsets())
 }

@@ -4,8 +4,8 @@ import "testing"
 
 func TestSuccessionCoversAllTriples(t *testing.T) {
 	seen := map[[3]int]bool{}
-	for i := range len(succession) - 2 {
-		if three := [3]int(succession[i:]); three[0] != three[1] && three[1] != three[2] {
+	for i := range len(handoverOrder) - 2 {
+		if three := [3]int(handoverOrder[i:]); three[0] != three[1] && three[1] != three[2] {
 			seen[three] = true
 		}
 	}

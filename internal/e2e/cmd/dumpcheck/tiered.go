@@ -10,8 +10,9 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// afterTiering enables and disables tiered storage and backup, and hands the directory to Kafka. The node has the
-// default retention of the metadata log, so only lowering the feature removes the records that Kafka cannot read.
+// afterTiering enables and then disables tiered storage and backup, and starts Kafka on the directory. The node uses
+// the default metadata log retention. The metadata records that Kafka cannot read therefore disappear only if the
+// feature downgrade removes them.
 func (c *dirCase) afterTiering(k *kafka, binary string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), roundTimeout)
 	defer cancel()
@@ -19,20 +20,20 @@ func (c *dirCase) afterTiering(k *kafka, binary string) error {
 	if err == nil {
 		err = testcluster.Cluster{n.Node}.TryTiering(ctx, filepath.Join(k.dir, "store"))
 	}
-	// The expected contents come from a copy, so that no further start changes what Kafka opens.
+	// Read the expected contents from a copy, so that this extra start does not modify the directory that Kafka opens.
 	copied := filepath.Join(k.dir, "copy")
 	if err = errors.Join(err, os.CopyFS(copied, os.DirFS(k.data()))); err != nil {
 		return err
 	}
-	witness, err := newNode(binary, copied)
+	copyNode, err := newNode(binary, copied)
 	if err != nil {
 		return err
 	}
 	var after *contents
-	if err = witness.start(); err == nil {
-		after, err = see(ctx, witness.Clients, false)
+	if err = copyNode.start(); err == nil {
+		after, err = see(ctx, copyNode.Clients, false)
 	}
-	if err = errors.Join(err, end(&witness.Broker, syscall.SIGKILL)); err != nil {
+	if err = errors.Join(err, end(&copyNode.Broker, syscall.SIGKILL)); err != nil {
 		return err
 	}
 	return c.backToKafka(k, n, nil, after)

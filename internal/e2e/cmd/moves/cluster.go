@@ -17,12 +17,12 @@ import (
 
 // layout describes the cluster to start.
 type layout struct {
-	kafka  bool    // run Apache Kafka instead of Odradek
-	nodes  int     // numbered from 1
-	later  int     // the number of nodes at the end that are not started
-	voters []int32 // the controllers, which are also brokers
-	dirs   int     // log directories per node; 0 means one
-	set    func(n *node) []string
+	kafka         bool    // run Apache Kafka instead of Odradek
+	nodes         int     // numbered from 1
+	notStarted    int     // the number of nodes, with the highest IDs, that are not started
+	voters        []int32 // the controllers, which are also brokers
+	dirs          int     // log directories per node; 0 means one
+	extraSettings func(n *node) []string
 }
 
 type node struct {
@@ -38,10 +38,10 @@ type cluster struct {
 	admin *clientlib.Admin
 }
 
-// cluster starts a cluster, and waits until its brokers are serving.
-func (r *run) cluster(l layout) *cluster {
+// startCluster starts a cluster, and waits until its brokers are serving.
+func (r *run) startCluster(l layout) *cluster {
 	c := &cluster{run: r, layout: l, dir: must(os.MkdirTemp(r.dir, "cluster-"))}
-	r.atEnd(c.end)
+	r.addCleanup(c.killAll)
 	config := testcluster.Config{Nodes: l.nodes, Dir: c.dir, Directories: max(l.dirs, 1),
 		Settings: []string{"auto.create.topics.enable=false"}}
 	for _, id := range l.voters {
@@ -50,11 +50,11 @@ func (r *run) cluster(l layout) *cluster {
 	for _, process := range must(testcluster.Processes(c.binary, config)) {
 		c.all = append(c.all, c.prepareNode(process))
 	}
-	for _, n := range c.all[:l.nodes-l.later] {
+	for _, n := range c.all[:l.nodes-l.notStarted] {
 		check(n.Start())
 	}
 	client := must(clientlib.New(clientlib.Config{Bootstrap: c.bootstrap(), Timeout: 10 * time.Second}))
-	r.atEnd(client.Close)
+	r.addCleanup(client.Close)
 	c.admin = client.Admin()
 	c.awaitBrokers()
 	return c
@@ -64,8 +64,8 @@ func (c *cluster) prepareNode(process *testcluster.Node) *node {
 	n := &node{Node: process, id: int32(process.ID)}
 	check(os.Mkdir(n.Data, 0o755))
 	n.File = n.Data + ".log"
-	if c.set != nil {
-		n.Settings = append(n.Settings, c.set(n)...)
+	if c.extraSettings != nil {
+		n.Settings = append(n.Settings, c.extraSettings(n)...)
 	}
 	if c.kafka {
 		config := must(testcluster.FormatKafka(c.java, n.Data, n.Place, n.Voters, n.AllSettings()...))
@@ -78,7 +78,7 @@ func (r *run) java(class string, args ...string) *exec.Cmd {
 	return brokers.Java(r.classpath+":"+r.dir, class, args...)
 }
 
-func (c *cluster) end() {
+func (c *cluster) killAll() {
 	for _, n := range c.all {
 		if n.Running() {
 			_ = n.Kill()
@@ -135,8 +135,8 @@ func (c *cluster) stop(id int32) {
 	c.awaitBrokers()
 }
 
-// striped assigns partitions to the given brokers round-robin.
-func striped(partitions, replicas int, ids ...int32) (out [][]int32) {
+// roundRobinAssignment assigns partitions to the given brokers round-robin.
+func roundRobinAssignment(partitions, replicas int, ids ...int32) (out [][]int32) {
 	for p := range partitions {
 		out = append(out, slices.Concat(ids, ids)[p%len(ids):][:replicas])
 	}

@@ -10,7 +10,7 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// command is a program that runs concurrently with a test part.
+// command is a child process that runs in the background during a scenario.
 type command struct {
 	cmd            *exec.Cmd
 	stdout, stderr testcluster.Output
@@ -26,11 +26,11 @@ func (r *run) startCommand(cmd *exec.Cmd) *command {
 		_ = cmd.Wait() // ProcessState has the result
 		close(k.ended)
 	}()
-	r.atEnd(k.end)
+	r.addCleanup(k.kill)
 	return k
 }
 
-func (k *command) end() {
+func (k *command) kill() {
 	_ = k.cmd.Process.Kill()
 	<-k.ended
 }
@@ -95,7 +95,7 @@ type plan struct {
 	Seconds    int64
 }
 
-func planOf(printed string) (p plan) {
+func parsePlan(printed string) (p plan) {
 	check(json.Unmarshal([]byte(printed), &p))
 	return p
 }

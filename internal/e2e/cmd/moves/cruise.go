@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// cruisePart sends the requests of Cruise Control and Strimzi, using Kafka's Admin client.
-func cruisePart(r *run) {
+// testCruiseControl sends the requests of Cruise Control and Strimzi, using Kafka's Admin client.
+func testCruiseControl(r *run) {
 	if out, err := exec.Command("javac", "-nowarn", "-cp", r.classpath, "-d", r.dir, "clients/JavaCruise.java").
 		CombinedOutput(); err != nil {
 		fail("javac: %v\n%s", err, out)
 	}
-	c, l := r.loadedCluster(1)
+	c, l := r.startLoadedCluster(1)
 	cruise := func(args ...string) *command {
 		return c.startCommand(c.java("JavaCruise", append([]string{c.bootstrap()}, args...)...))
 	}
@@ -26,17 +26,17 @@ func cruisePart(r *run) {
 	c.awaitOutput("cluster moves", "broker 2 is fenced")
 	l.awaitProgress()
 	c.start(2)
-	passed("remove_broker, while another broker is killed and comes back: %s",
+	printPassed("remove_broker, while another broker is killed and comes back: %s",
 		strings.TrimSpace(removal.wantExit(0, "moved 9")))
 	c.awaitNoThrottles()
 	c.awaitEmpty(c.node(4).LogDirs[0])
-	passed("Strimzi's question: %s",
+	printPassed("Strimzi's question: %s",
 		strings.TrimSpace(cruise("in_use", "4").wantExit(0,
 			"replicas: none; in its directories: none; cordoned: true")))
 
 	c.odradek("config alter --broker 4 --delete cordoned.log.dirs").wantExit(0)
 	c.awaitHealthy()
-	passed("rebalance: %s", strings.TrimSpace(cruise("rebalance", "4", "50000000").
+	printPassed("rebalance: %s", strings.TrimSpace(cruise("rebalance", "4", "50000000").
 		wantExit(0, "leaders {1=3, 2=3, 3=3, 4=3}")))
 	c.awaitNoThrottles()
 	if on := c.replicasOn(4); len(on) != 9 {
@@ -44,7 +44,8 @@ func cruisePart(r *run) {
 	}
 	cruise("remove_broker", "4", "50000000").wantExit(0, "moved 9")
 	c.stop(4)
-	passed("after a scale-down: %s", strings.TrimSpace(cruise("unregister", "4").wantExit(0, "registered: [1, 2, 3]")))
+	printPassed("after a scale-down: %s",
+		strings.TrimSpace(cruise("unregister", "4").wantExit(0, "registered: [1, 2, 3]")))
 	c.awaitHealthy()
 	l.stopAndVerify()
 }
@@ -60,5 +61,5 @@ func (c *cluster) checkRecordingRules() {
 			fail("the recording rules read %s, which a node does not have", name)
 		}
 	}
-	passed("the recording rules read our metrics in %d places, and a node has each", len(read))
+	printPassed("the recording rules read our metrics in %d places, and a node has each", len(read))
 }

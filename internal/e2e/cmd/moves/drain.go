@@ -14,18 +14,18 @@ import (
 	"odradek/core/record"
 )
 
-// loadedCluster starts four nodes with data and running producers.
-func (r *run) loadedCluster(dirs int) (*cluster, *ledger) {
-	c := r.cluster(layout{nodes: 4, voters: []int32{1, 2, 3}, dirs: dirs})
-	c.create("ledger", striped(4, 3, 1, 2, 3, 4), "min.insync.replicas=2")
-	c.create("bulk", striped(8, 3, 1, 2, 3, 4), "min.insync.replicas=2")
+// startLoadedCluster starts four nodes with data and running producers.
+func (r *run) startLoadedCluster(dirs int) (*cluster, *ledger) {
+	c := r.startCluster(layout{nodes: 4, voters: []int32{1, 2, 3}, dirs: dirs})
+	c.create("ledger", roundRobinAssignment(4, 3, 1, 2, 3, 4), "min.insync.replicas=2")
+	c.create("bulk", roundRobinAssignment(8, 3, 1, 2, 3, 4), "min.insync.replicas=2")
 	c.fill("bulk", 32, slices.Repeat([]int{2048}, 8)...)
-	return c, c.ledger("ledger", 4)
+	return c, c.startLedger("ledger", 4)
 }
 
-// drainPart drains one of four nodes under load while another is killed, and then undoes the drain.
-func drainPart(r *run) {
-	c, l := r.loadedCluster(1)
+// testDrain drains one of four nodes under load while another is killed, and then undoes the drain.
+func testDrain(r *run) {
+	c, l := r.startLoadedCluster(1)
 	before := c.assignment()
 	c.odradek("broker remove 4").wantExit(1, "has replicas", "odradek broker drain 4")
 	c.odradek("broker drain 4 --dry-run").wantExit(0, "at 10 MiB/s per broker (change the rate with --throttle")
@@ -35,7 +35,7 @@ func drainPart(r *run) {
 	c.awaitOutput("cluster moves", "the throttle of broker")
 	c.odradek("cluster health").wantExit(0, "healthy", "in progress")
 	c.odradek("cluster status").wantExit(0)
-	passed("while replicas move the cluster is healthy, and cluster moves names the throttle")
+	printPassed("while replicas move the cluster is healthy, and cluster moves names the throttle")
 
 	c.kill(2)
 	c.awaitOutput("cluster moves", "broker 2 is fenced")
@@ -45,7 +45,7 @@ func drainPart(r *run) {
 	if len(c.throttles()) == 0 {
 		fail("the throttles are gone while replicas move")
 	}
-	passed("a broker that copies is killed: cluster moves names it, producers continue")
+	printPassed("a broker that copies is killed: cluster moves names it, producers continue")
 
 	c.start(2)
 	c.odradek("broker drain 4 --throttle 100MB").wantExit(0, "drained\tbroker 4")
@@ -55,7 +55,7 @@ func drainPart(r *run) {
 	if on := c.replicasOn(4); len(on) > 0 {
 		fail("broker 4 has %v", on)
 	}
-	passed("drained: no replica, no directory and no throttle is left, and a new topic avoids the broker")
+	printPassed("drained: no replica, no directory and no throttle is left, and a new topic avoids the broker")
 
 	c.odradek("cluster balance --apply before.json").wantExit(1, "odradek broker undrain 4")
 	c.odradek("broker undrain 4").wantExit(0, "undrained")
@@ -65,7 +65,7 @@ func drainPart(r *run) {
 	if !maps.EqualFunc(before, after, slices.Equal) {
 		fail("the assignment after the undo is %v, want %v", after, before)
 	}
-	passed("the undo file puts every partition back")
+	printPassed("the undo file puts every partition back")
 	c.checkStaleProducer()
 
 	c.kill(4)
@@ -73,7 +73,7 @@ func drainPart(r *run) {
 	c.odradek("broker remove 4").wantExit(0, "removed")
 	c.awaitHealthy()
 	c.odradek("broker remove 4").wantExit(5)
-	passed("a dead broker is drained and removed: the cluster is healthy without it")
+	printPassed("a dead broker is drained and removed: the cluster is healthy without it")
 	l.stopAndVerify()
 }
 
@@ -114,5 +114,5 @@ func (c *cluster) checkStaleProducer() {
 	if err := send(); err != kerr.NotLeaderForPartition {
 		fail("the former leader responded to acks=1 with %v", err)
 	}
-	passed("a producer with old metadata and acks=1 gets NOT_LEADER_OR_FOLLOWER from the former leader")
+	printPassed("a producer with old metadata and acks=1 gets NOT_LEADER_OR_FOLLOWER from the former leader")
 }

@@ -9,9 +9,10 @@ import (
 	"odradek/clientlib"
 )
 
-// faultsPart runs the three reassignment cases that the controller of Apache Kafka 4.3.1 handles incorrectly.
-func faultsPart(r *run) {
-	c := r.cluster(layout{nodes: 7, voters: []int32{5}})
+// testKafkaControllerBugs runs the three reassignment cases that the controller of Apache Kafka 4.3.1 handles
+// incorrectly.
+func testKafkaControllerBugs(r *run) {
+	c := r.startCluster(layout{nodes: 7, voters: []int32{5}})
 	c.stop(6) // a move to an offline broker stays in progress
 	c.stop(7)
 	inSync := func(topic string, ids ...int32) {
@@ -32,7 +33,7 @@ func faultsPart(r *run) {
 	c.reassign("changed", 0)
 	nothingMoves()
 	c.awaitReplicas("changed", 0, 1, 2, 3)
-	passed("1,2,3 to 4,5,6, changed to 4,5,7, cancelled: three replicas, 1,2,3")
+	printPassed("1,2,3 to 4,5,6, changed to 4,5,7, cancelled: three replicas, 1,2,3")
 
 	c.create("back", [][]int32{{1, 2, 3}})
 	c.reassign("back", 0, 1, 4, 6)
@@ -40,7 +41,7 @@ func faultsPart(r *run) {
 	c.reassign("back", 0, 1, 2, 3)
 	nothingMoves()
 	c.awaitReplicas("back", 0, 1, 2, 3)
-	passed("1,2,3 to 1,4,6, asked back to 1,2,3: the move is over")
+	printPassed("1,2,3 to 1,4,6, asked back to 1,2,3: the move is over")
 
 	c.checkEligibleLeaders(inSync)
 }
@@ -50,7 +51,7 @@ func faultsPart(r *run) {
 func (c *cluster) checkEligibleLeaders(inSync func(topic string, ids ...int32)) {
 	const topic = "eligible"
 	c.create(topic, [][]int32{{1, 2, 3}}, "min.insync.replicas=2")
-	l := c.ledger(topic, 1)
+	l := c.startLedger(topic, 1)
 	l.stop()
 	checkELR := func() {
 		p := c.partition(topic, 0)
@@ -68,7 +69,7 @@ func (c *cluster) checkEligibleLeaders(inSync func(topic string, ids ...int32)) 
 		fail("the move has ended with one replica in sync: %+v", c.partition(topic, 0))
 	}
 	c.odradek("cluster moves").wantExit(0, "broker 2 is fenced")
-	passed("1,2,3 to 4,2,3 with 2 and 3 down: the move does not end with one copy, and reports the offline broker")
+	printPassed("1,2,3 to 4,2,3 with 2 and 3 down: the move does not end with one copy, and reports the offline broker")
 
 	c.start(2)
 	c.awaitPartition(topic, 0, "leaves broker 1", func(p clientlib.Partition) bool {
@@ -84,6 +85,6 @@ func (c *cluster) checkEligibleLeaders(inSync func(topic string, ids ...int32)) 
 	checkELR()
 	c.start(2, 3, 4)
 	c.awaitReplicas(topic, 0, 2, 3, 4)
-	passed("broker 1 comes back empty and 4 dies: 1 is neither eligible nor elected; all %d records are there",
+	printPassed("broker 1 comes back empty and 4 dies: 1 is neither eligible nor elected; all %d records are there",
 		l.verify())
 }

@@ -10,24 +10,24 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// kafkaPart balances and drains an Apache Kafka cluster with the odradek commands.
-func kafkaPart(r *run) {
-	c := r.cluster(layout{kafka: true, nodes: 3, voters: []int32{1}})
-	c.create("ledger", striped(3, 2, 1, 2))
-	c.create("bulk", striped(18, 2, 1, 2))
+// testAgainstKafka balances and drains an Apache Kafka cluster with the odradek commands.
+func testAgainstKafka(r *run) {
+	c := r.startCluster(layout{kafka: true, nodes: 3, voters: []int32{1}})
+	c.create("ledger", roundRobinAssignment(3, 2, 1, 2))
+	c.create("bulk", roundRobinAssignment(18, 2, 1, 2))
 	var sizes []int
 	for p := range 18 {
 		sizes = append(sizes, 1024+p*512)
 	}
 	c.fill("bulk", 64, sizes...)
-	l := c.ledger("ledger", 3)
+	l := c.startLedger("ledger", 3)
 	before, uneven := c.assignment(), c.brokerSizes()
 
 	c.odradek("cluster balance --apply --sample 1s --throttle 20MB --undo-file before.json").
 		wantExit(0, "all reassignments are complete")
-	c.awaitEven(uneven, "odradek cluster balance --apply")
+	c.awaitBalanced(uneven, "odradek cluster balance --apply")
 	c.awaitNoThrottles()
-	if again := planOf(c.odradek("cluster balance --sample 0 -o json").wantExit(0)); again.Bytes > 0 {
+	if again := parsePlan(c.odradek("cluster balance --sample 0 -o json").wantExit(0)); again.Bytes > 0 {
 		fail("a second plan copies %d bytes", again.Bytes)
 	}
 	c.odradek("cluster balance --apply before.json").wantExit(0, "all reassignments are complete")
@@ -37,7 +37,7 @@ func kafkaPart(r *run) {
 		}
 		return ""
 	})
-	passed("no throttle is left, a second plan copies nothing, and the undo file puts every partition back")
+	printPassed("no throttle is left, a second plan copies nothing, and the undo file puts every partition back")
 
 	c.await("broker 3 is empty", func() string {
 		if has := c.brokerSizes()[2]; has > 0 {
@@ -51,7 +51,7 @@ func kafkaPart(r *run) {
 		file)).
 		wantExit(0, "Successfully started")
 	c.odradek("cluster moves --wait").wantExit(0)
-	c.awaitEven(uneven, "our plan, carried out by kafka-reassign-partitions")
+	c.awaitBalanced(uneven, "our plan, carried out by kafka-reassign-partitions")
 
 	c.odradek("broker drain 3 --throttle 20KB --no-wait --undo-file drain.json").wantExit(0,
 		"the reassignments continue")
@@ -64,7 +64,7 @@ func kafkaPart(r *run) {
 	c.odradek("broker remove 3").wantExit(0, "removed")
 	c.awaitHealthy()
 	c.awaitNoThrottles()
-	passed("a broker of Kafka's is drained, undrained on the way, drained and removed")
+	printPassed("a broker of Kafka's is drained, undrained on the way, drained and removed")
 	l.stopAndVerify()
 }
 
@@ -81,8 +81,8 @@ func (c *cluster) brokerSizes() (out []int64) {
 	return out
 }
 
-// awaitEven waits until the broker sizes differ by at most 10%.
-func (c *cluster) awaitEven(before []int64, after string) {
+// awaitBalanced waits until the broker sizes differ by at most 10%.
+func (c *cluster) awaitBalanced(before []int64, after string) {
 	var now []int64
 	c.await("even brokers", func() string {
 		if now = c.brokerSizes(); slices.Min(now)*10 < slices.Max(now)*9 {
@@ -90,5 +90,5 @@ func (c *cluster) awaitEven(before []int64, after string) {
 		}
 		return ""
 	})
-	passed("%s: the brokers had %v MiB, and have %v", after, before, now)
+	printPassed("%s: the brokers had %v MiB, and have %v", after, before, now)
 }

@@ -20,7 +20,7 @@ func (c *cluster) client(opts ...kgo.Opt) *kgo.Client {
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MetadataMinAge(20 * time.Millisecond),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond })}, opts...)...))
-	c.atEnd(client.Close)
+	c.addCleanup(client.Close)
 	return client
 }
 
@@ -41,10 +41,10 @@ func (c *cluster) fill(topic string, batch int, kib ...int) {
 // ledger records the acknowledged offset of every produced record, in order, for each partition. Each value is the
 // record's sequence number.
 type ledger struct {
-	c     *cluster
-	topic string
-	end   context.CancelFunc
-	done  sync.WaitGroup
+	c      *cluster
+	topic  string
+	cancel context.CancelFunc
+	done   sync.WaitGroup
 
 	mu     sync.Mutex
 	acked  [][]int64
@@ -54,12 +54,12 @@ type ledger struct {
 // ledgerPause is the delay between two records of a partition, which leaves CPU time for the nodes.
 const ledgerPause = 10 * time.Millisecond
 
-// ledger starts to produce to each partition, one record at a time, with acks=all.
-func (c *cluster) ledger(topic string, partitions int) *ledger {
+// startLedger starts to produce to each partition, one record at a time, with acks=all.
+func (c *cluster) startLedger(topic string, partitions int) *ledger {
 	ctx, end := context.WithCancel(c.ctx)
-	l := &ledger{c: c, topic: topic, end: end, acked: make([][]int64, partitions)}
+	l := &ledger{c: c, topic: topic, cancel: end, acked: make([][]int64, partitions)}
 	client := c.client()
-	c.atEnd(end)
+	c.addCleanup(end)
 	for p := range int32(partitions) {
 		l.done.Go(func() {
 			for n := 0; ctx.Err() == nil && l.write(client, p, n); n++ {
@@ -109,7 +109,7 @@ func (l *ledger) awaitProgress() {
 
 func (l *ledger) stop() {
 	l.awaitProgress()
-	l.end()
+	l.cancel()
 	l.done.Wait()
 }
 
@@ -151,5 +151,5 @@ func (l *ledger) verify() (total int) {
 // stopAndVerify stops the load, and checks that no record was lost.
 func (l *ledger) stopAndVerify() {
 	l.stop()
-	passed("%d records acknowledged meanwhile: each is there once, at its offset", l.verify())
+	printPassed("%d records acknowledged meanwhile: each is there once, at its offset", l.verify())
 }

@@ -33,18 +33,18 @@ func readManual() map[string][]string {
 	return sections
 }
 
-var service = regexp.MustCompile(`^systemctl (start|stop) odradek +# on broker-(\d)`)
+var systemctlLine = regexp.MustCompile(`^systemctl (start|stop) odradek +# on broker-(\d)`)
 
-// follow runs the commands of one section. It maps the manual's disks to those of broker 2.
-func (r *manualRunner) follow(title string) {
+// runSection runs the commands of one section. It maps the manual's disks to those of broker 2.
+func (r *manualRunner) runSection(title string) {
 	if len(r.sections[title]) == 0 {
 		fail("the manual has no commands under %q", title)
 	}
 	for _, line := range r.sections[title] {
 		line = strings.ReplaceAll(line, "/disk2/odradek", r.node(2).LogDirs[1])
-		inShell, ours := strings.CutPrefix(line, "odradek ")
-		switch m := service.FindStringSubmatch(line); {
-		case ours:
+		inShell, isOdradekCommand := strings.CutPrefix(line, "odradek ")
+		switch m := systemctlLine.FindStringSubmatch(line); {
+		case isOdradekCommand:
 			inShell, file, saved := strings.Cut(inShell, " > ")
 			if printed := r.odradek(inShell).wantExit(0); saved {
 				check(os.WriteFile(filepath.Join(r.run.dir, file), []byte(printed), 0o644))
@@ -76,20 +76,21 @@ func (r *manualRunner) wantReplicas(title string, want ...int) {
 	if !slices.EqualFunc(got, want, func(a, b int) bool { return a == b || b > 0 && max(a-b, b-a) <= 2 }) {
 		fail("%s: the brokers have %v replicas, want about %v", title, got, want)
 	}
-	passed("%s: the brokers have %v replicas", title, got)
+	printPassed("%s: the brokers have %v replicas", title, got)
 }
 
-// manualPart runs each section of the manual on one cluster under load.
-func manualPart(run *run) {
-	c := run.cluster(layout{nodes: 5, later: 2, voters: []int32{1, 2, 3}, dirs: 2, set: func(*node) []string {
-		return []string{"broker.rack=zone-b", selector}
-	}})
-	c.create("ledger", striped(4, 3, 1, 2, 3), "min.insync.replicas=2")
-	c.create("orders", striped(12, 3, 1, 2, 3), "min.insync.replicas=2")
+// testManual runs each section of the manual on one cluster under load.
+func testManual(run *run) {
+	c := run.startCluster(layout{nodes: 5, notStarted: 2, voters: []int32{1, 2, 3}, dirs: 2,
+		extraSettings: func(*node) []string {
+			return []string{"broker.rack=zone-b", rackSelectorSetting}
+		}})
+	c.create("ledger", roundRobinAssignment(4, 3, 1, 2, 3), "min.insync.replicas=2")
+	c.create("orders", roundRobinAssignment(12, 3, 1, 2, 3), "min.insync.replicas=2")
 	c.fill("orders", 64, slices.Repeat([]int{4096}, 12)...)
-	l := c.ledger("ledger", 4)
+	l := c.startLedger("ledger", 4)
 	r := &manualRunner{c, readManual()}
-	r.disks()
+	r.runDiskSections()
 	for _, s := range []struct {
 		title string
 		has   []int
@@ -103,7 +104,7 @@ func manualPart(run *run) {
 		if s.title == "Rebalance partitions" || s.title == "Reassignment plan files" {
 			r.unbalance()
 		}
-		r.follow(s.title)
+		r.runSection(s.title)
 		r.wantReplicas(s.title, s.has...)
 	}
 	for title := range r.sections { // any order: one failure is enough
@@ -118,17 +119,17 @@ func (r *manualRunner) unbalance() {
 	r.odradek("broker undrain 5").wantExit(0)
 }
 
-func (r *manualRunner) disks() {
+func (r *manualRunner) runDiskSections() {
 	second := r.node(2).LogDirs[1]
-	had := len(partitionDirs(second))
-	r.follow("Replace a disk")
-	if had == 0 || len(partitionDirs(second)) > 0 || len(partitionDirs(r.node(2).LogDirs[0])) != 16 {
-		fail("the old disk had %d replicas, the new one has %v", had, partitionDirs(second))
+	replicasBefore := len(partitionDirs(second))
+	r.runSection("Replace a disk")
+	if replicasBefore == 0 || len(partitionDirs(second)) > 0 || len(partitionDirs(r.node(2).LogDirs[0])) != 16 {
+		fail("the old disk had %d replicas, the new one has %v", replicasBefore, partitionDirs(second))
 	}
-	passed("Replace a disk: its %d replicas are on the other disk, and the cluster is healthy", had)
-	r.follow("Move replicas off a nearly full disk")
+	printPassed("Replace a disk: its %d replicas are on the other disk, and the cluster is healthy", replicasBefore)
+	r.runSection("Move replicas off a nearly full disk")
 	if has := fmt.Sprint(partitionDirs(second)); has != "[orders-1 orders-2]" {
 		fail("the second disk has %s", has)
 	}
-	passed("Move replicas off a nearly full disk: the second disk has %v", partitionDirs(second))
+	printPassed("Move replicas off a nearly full disk: the second disk has %v", partitionDirs(second))
 }

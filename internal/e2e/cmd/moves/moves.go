@@ -1,4 +1,4 @@
-// Package moves tests and measures partition reassignment, under load and with faults. Each entry of parts is one
+// Package moves tests and measures partition reassignment, under load and with faults. Each entry of scenarios is one
 // independent test, so start reading there.
 package moves
 
@@ -11,20 +11,21 @@ import (
 	"time"
 )
 
-type part struct {
-	name string
-	java bool
-	run  func(*run)
+type scenario struct {
+	name      string
+	needsJava bool
+	run       func(*run)
 }
 
-var parts = []part{
-	{"drain", false, drainPart}, {"manual", false, manualPart}, {"faults", false, faultsPart},
-	{"tool", true, toolPart}, {"cruise", true, cruisePart}, {"kafka", true, kafkaPart}, {"racks", true, racksPart},
-	{"latency", false, latencyPart}, {"kill", false, killPart}, {"beside", true, comparePart},
-	{"floor", false, floorPart}, {"throttle", false, throttlePart}, {"copyrate", false, copyRatePart},
+var scenarios = []scenario{
+	{"drain", false, testDrain}, {"manual", false, testManual}, {"faults", false, testKafkaControllerBugs},
+	{"tool", true, testReassignTool}, {"cruise", true, testCruiseControl}, {"kafka", true, testAgainstKafka},
+	{"racks", true, testRackAwareFetch},
+	{"latency", false, measureDrainLatency}, {"kill", false, measureDrainWithKill}, {"beside", true, compareWithKafka},
+	{"floor", false, measureBaseline}, {"throttle", false, measureThrottle}, {"copyrate", false, measureCopyRate},
 }
 
-// run is the state of a running part. Any error ends the part through fail.
+// run is the state of a running scenario. Any error aborts the scenario through fail.
 type run struct {
 	ctx               context.Context
 	binary, classpath string
@@ -32,10 +33,10 @@ type run struct {
 	cleanups          []func()
 }
 
-// failure is the panic value that ends a part.
+// failure is the panic value that aborts a scenario.
 type failure struct{ error }
 
-// fail ends the part. Only the part's own goroutine may call it.
+// fail aborts the scenario. Only the scenario's own goroutine may call it.
 func fail(format string, args ...any) { panic(failure{fmt.Errorf(format, args...)}) }
 
 func check(err error) {
@@ -49,8 +50,8 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// passed prints a check that has passed.
-func passed(format string, args ...any) { fmt.Printf("  ok  "+format+"\n", args...) }
+// printPassed prints a check that has passed.
+func printPassed(format string, args ...any) { fmt.Printf("  ok  "+format+"\n", args...) }
 
 // waitTimeout limits every wait. It exists only to end a test that hangs.
 const waitTimeout = 2 * time.Minute
@@ -68,10 +69,10 @@ func (r *run) await(what string, missing func() string) {
 	}
 }
 
-// atEnd registers a cleanup function, which runs however the part ends.
-func (r *run) atEnd(do func()) { r.cleanups = append(r.cleanups, do) }
+// addCleanup registers a function that runs when the scenario ends, even if it fails.
+func (r *run) addCleanup(do func()) { r.cleanups = append(r.cleanups, do) }
 
-func (r *run) runPart(p part, parent string) (err error) {
+func (r *run) runScenario(p scenario, parent string) (err error) {
 	defer func() {
 		for _, do := range slices.Backward(r.cleanups) {
 			do()

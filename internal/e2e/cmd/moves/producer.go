@@ -12,19 +12,19 @@ import (
 	"odradek/bench/measure"
 )
 
-// phase holds the produce latencies measured during one or more runs of an operation.
-type phase struct {
+// latencySample holds the produce latencies measured during one or more runs of an operation.
+type latencySample struct {
 	latencies []time.Duration
-	took      time.Duration
+	duration  time.Duration
 	stolen    float64 // the fraction of CPU time stolen by the hypervisor, for a single run
 }
 
-func (p *phase) add(more phase) {
-	p.latencies, p.took = append(p.latencies, more.latencies...), p.took+more.took
+func (p *latencySample) add(more latencySample) {
+	p.latencies, p.duration = append(p.latencies, more.latencies...), p.duration+more.duration
 }
 
-// ms returns a latency percentile in milliseconds.
-func (p *phase) ms(percent int) float64 {
+// percentileMs returns a latency percentile in milliseconds.
+func (p *latencySample) percentileMs(percent int) float64 {
 	slices.Sort(p.latencies)
 	return p.latencies[(len(p.latencies)-1)*percent/100].Seconds() * 1000
 }
@@ -39,18 +39,18 @@ type producer struct {
 }
 
 type sample struct {
-	due  time.Time // the scheduled send time
-	took time.Duration
+	scheduledAt time.Time // the scheduled send time
+	duration    time.Duration
 }
 
 func (c *cluster) producer() *producer {
 	ctx, cancel := context.WithCancel(c.ctx)
-	c.atEnd(cancel)
+	c.addCleanup(cancel)
 	client, value := c.client(), make([]byte, 1<<10)
 	p := &producer{stop: func() { cancel(); client.Close() }}
 	go func() {
 		for n, start := 0, time.Now(); ctx.Err() == nil; n++ {
-			due := start.Add(time.Duration(n) * time.Second / hotRate)
+			due := start.Add(time.Duration(n) * time.Second / produceRate)
 			time.Sleep(time.Until(due))
 			client.Produce(ctx, &kgo.Record{Topic: "hot", Partition: int32(n % partitions), Value: value},
 				func(_ *kgo.Record, err error) {
@@ -63,13 +63,13 @@ func (c *cluster) producer() *producer {
 	return p
 }
 
-// during runs do, and returns the latencies of the records scheduled in that time.
-func (p *producer) during(do func()) phase {
+// measureDuring runs do, and returns the latencies of the records scheduled in that time.
+func (p *producer) measureDuring(do func()) latencySample {
 	start, steal := time.Now(), measure.WatchSteal()
 	do()
 	ended, stolen := time.Now(), steal.Stolen()
 	var took []time.Duration
-	for want := int(ended.Sub(start).Seconds()*hotRate) - 1; len(took) < want; time.Sleep(100 * time.Millisecond) {
+	for want := int(ended.Sub(start).Seconds()*produceRate) - 1; len(took) < want; time.Sleep(100 * time.Millisecond) {
 		p.mu.Lock()
 		samples, failed := p.samples, p.failed
 		p.mu.Unlock()
@@ -78,10 +78,10 @@ func (p *producer) during(do func()) phase {
 		}
 		took = took[:0]
 		for _, a := range samples {
-			if !a.due.Before(start) && a.due.Before(ended) {
-				took = append(took, a.took)
+			if !a.scheduledAt.Before(start) && a.scheduledAt.Before(ended) {
+				took = append(took, a.duration)
 			}
 		}
 	}
-	return phase{took, ended.Sub(start), stolen}
+	return latencySample{took, ended.Sub(start), stolen}
 }

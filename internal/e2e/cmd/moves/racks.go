@@ -18,58 +18,58 @@ import (
 	"odradek/internal/testcluster"
 )
 
-const selector = "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector"
+const rackSelectorSetting = "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector"
 
 // consumers lists the clients under test. Each reads a topic of its own name.
 var consumers = []string{"java", "librdkafka", "franz-go", "odradek"}
 
-// racksPart lets consumers in rack b read partitions whose leader is broker 1 in rack a, and whose follower is broker 2
-// in rack b. Broker 2 then falls behind in the first pass, and is killed in the second.
-func racksPart(r *run) {
-	fmt.Println("  kcat with librdkafka", librdkafka())
-	between := r.gate(brokers.FreeAddress())
-	c := r.cluster(layout{nodes: 2, voters: []int32{1}, set: func(n *node) []string {
-		set := []string{selector, "replica.lag.time.max.ms=3000", "inter.broker.listener.name=BETWEEN",
+// testRackAwareFetch runs consumers in rack b. The partition leader is broker 1 in rack a, and the follower is broker 2
+// in rack b. The consumers must read from broker 2, and switch to the leader when broker 2 falls behind or is killed.
+func testRackAwareFetch(r *run) {
+	fmt.Println("  kcat with librdkafka", librdkafkaVersion())
+	interBrokerProxy := r.startProxy(brokers.FreeAddress())
+	c := r.startCluster(layout{nodes: 2, voters: []int32{1}, extraSettings: func(n *node) []string {
+		set := []string{rackSelectorSetting, "replica.lag.time.max.ms=3000", "inter.broker.listener.name=BETWEEN",
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,BETWEEN:PLAINTEXT"}
 		clients := "PLAINTEXT://" + n.Clients + ",BETWEEN://"
 		if n.id == 2 {
 			return append(set, "broker.rack=b", "listeners="+clients+brokers.FreeAddress())
 		}
-		return append(set, "broker.rack=a", "advertised.listeners="+clients+between.Addr().String(),
-			"listeners="+clients+between.to+",CONTROLLER://"+n.Controllers)
+		return append(set, "broker.rack=a", "advertised.listeners="+clients+interBrokerProxy.Addr().String(),
+			"listeners="+clients+interBrokerProxy.target+",CONTROLLER://"+n.Controllers)
 	}})
 	var ledgers []*ledger
 	for _, name := range consumers {
 		c.create(name, [][]int32{{1, 2}})
-		ledgers = append(ledgers, c.ledger(name, 1))
+		ledgers = append(ledgers, c.startLedger(name, 1))
 	}
 	for _, fault := range []struct {
 		name string
 		do   func()
-	}{{"falls behind", between.shut}, {"dies", func() { c.kill(2) }}} {
+	}{{"falls behind", interBrokerProxy.block}, {"dies", func() { c.kill(2) }}} {
 		var readers []*rackReader
 		for i, name := range consumers {
 			c.awaitReplicas(name, 0, 1, 2)
 			readers = append(readers, c.consume(name, ledgers[i]))
 		}
 		for _, k := range readers {
-			k.readsFrom(2)
+			k.expectReadsFrom(2)
 		}
 		fault.do()
 		for _, k := range readers {
 			c.awaitPartition(k.topic, 0, "loses broker 2", func(p clientlib.Partition) bool { return len(p.ISR) == 1 })
-			k.readsFrom(1)
-			passed("%s reads from its rack alone, and from the leader when that replica %s: %d records, each once",
+			k.expectReadsFrom(1)
+			printPassed("%s reads from its rack alone, and from the leader when that replica %s: %d records, each once",
 				k.topic,
 				fault.name, k.read())
 			k.end()
 		}
-		between.open()
+		interBrokerProxy.unblock()
 	}
 }
 
-// librdkafka returns the version of librdkafka that kcat uses.
-func librdkafka() string {
+// librdkafkaVersion returns the version of librdkafka that kcat uses.
+func librdkafkaVersion() string {
 	output, err := exec.Command("kcat", "-V").Output()
 	m := regexp.MustCompile(`librdkafka (\d\S*)`).FindSubmatch(output)
 	if err != nil || m == nil {
@@ -105,9 +105,9 @@ func (c *cluster) consume(name string, l *ledger) *rackReader {
 		k = c.odradek("consume odradek --follow -X client.rack=b")
 	default:
 		out := new(testcluster.Output)
-		// With default settings.
+		// Use the client's default settings.
 		client := must(kgo.NewClient(kgo.SeedBrokers(at), kgo.Rack("b"), kgo.ConsumeTopics(name)))
-		c.atEnd(client.Close)
+		c.addCleanup(client.Close)
 		go func() {
 			for f := (kgo.Fetches{}); !f.IsClientClosed(); f = client.PollFetches(context.Background()) {
 				f.EachRecord(func(r *kgo.Record) { fmt.Fprintf(out, "%s\n", r.Value) })
@@ -115,12 +115,12 @@ func (c *cluster) consume(name string, l *ledger) *rackReader {
 		}()
 		return &rackReader{l, out, client.Close}
 	}
-	return &rackReader{l, &k.stdout, k.end}
+	return &rackReader{l, &k.stdout, k.kill}
 }
 
-// read returns the number of records that the consumer has printed. It fails the part if they are out of order.
+// read returns the number of records that the consumer has printed. It fails the scenario if they are out of order.
 func (k *rackReader) read() (n int) {
-	for line := range strings.Lines(logged.ReplaceAllString(k.out.String(), "")) {
+	for line := range strings.Lines(logLines.ReplaceAllString(k.out.String(), "")) {
 		if !strings.HasSuffix(line, "\n") {
 			break
 		}
@@ -143,8 +143,8 @@ func (k *rackReader) catchUp() {
 	})
 }
 
-// readsFrom checks that new records reach the consumer from the given broker only.
-func (k *rackReader) readsFrom(id int32) {
+// expectReadsFrom checks that new records reach the consumer from the given broker only.
+func (k *rackReader) expectReadsFrom(id int32) {
 	k.catchUp()
 	before := k.bytesOut()
 	k.catchUp()
@@ -173,45 +173,45 @@ func (k *rackReader) bytesOut() (out []int64) {
 	return out
 }
 
-// gate is a TCP proxy that can be opened and shut.
-type gate struct {
+// switchableProxy is a TCP proxy that can block and unblock all traffic.
+type switchableProxy struct {
 	net.Listener
-	to string
+	target string
 
 	mu     sync.Mutex
 	closed bool
 	conns  []net.Conn
 }
 
-func (r *run) gate(to string) *gate {
-	g := &gate{Listener: must(net.Listen("tcp", "127.0.0.1:0")), to: to}
-	r.atEnd(func() { g.Close(); g.shut() })
+func (r *run) startProxy(to string) *switchableProxy {
+	g := &switchableProxy{Listener: must(net.Listen("tcp", "127.0.0.1:0")), target: to}
+	r.addCleanup(func() { g.Close(); g.block() })
 	go func() {
 		for {
 			conn, err := g.Accept()
 			if err != nil {
 				return
 			}
-			g.pass(conn)
+			g.forward(conn)
 		}
 	}()
 	return g
 }
 
-func (g *gate) pass(near net.Conn) {
+func (g *switchableProxy) forward(clientConn net.Conn) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.closed {
-		near.Close()
+		clientConn.Close()
 		return
 	}
-	far, err := net.Dial("tcp", g.to)
+	serverConn, err := net.Dial("tcp", g.target)
 	if err != nil {
-		near.Close()
+		clientConn.Close()
 		return
 	}
-	g.conns = append(g.conns, near, far)
-	for _, pair := range [][2]net.Conn{{near, far}, {far, near}} {
+	g.conns = append(g.conns, clientConn, serverConn)
+	for _, pair := range [][2]net.Conn{{clientConn, serverConn}, {serverConn, clientConn}} {
 		go func() {
 			_, _ = io.Copy(pair[0], pair[1]) // an error only ends this connection
 			pair[0].Close()
@@ -219,7 +219,7 @@ func (g *gate) pass(near net.Conn) {
 	}
 }
 
-func (g *gate) shut() {
+func (g *switchableProxy) block() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, conn := range g.conns {
@@ -228,7 +228,7 @@ func (g *gate) shut() {
 	g.closed, g.conns = true, nil
 }
 
-func (g *gate) open() {
+func (g *switchableProxy) unblock() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.closed = false

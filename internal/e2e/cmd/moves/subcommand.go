@@ -49,8 +49,8 @@ var (
 	measurements = []string{"latency", "floor", "kill", "beside", "throttle", "copyrate"}
 )
 
-// choose returns the parts with the given names.
-func choose(names []string) (chosen []part, err error) {
+// choose returns the scenarios with the given names.
+func choose(names []string) (chosen []scenario, err error) {
 	if len(names) == 0 {
 		names = tests
 	}
@@ -60,11 +60,11 @@ func choose(names []string) (chosen []part, err error) {
 			group = measurements
 		}
 		for _, name := range group {
-			i := slices.IndexFunc(parts, func(p part) bool { return p.name == name })
+			i := slices.IndexFunc(scenarios, func(p scenario) bool { return p.name == name })
 			if i < 0 {
 				return nil, harness.Usagef("unknown part %q", name)
 			}
-			chosen = append(chosen, parts[i])
+			chosen = append(chosen, scenarios[i])
 		}
 	}
 	return chosen, nil
@@ -80,7 +80,7 @@ func subcommand(ctx context.Context, env *harness.Env) error {
 		return err
 	}
 	classpath := ""
-	if slices.ContainsFunc(chosen, func(p part) bool { return p.java }) {
+	if slices.ContainsFunc(chosen, func(p scenario) bool { return p.needsJava }) {
 		if classpath, err = env.Classpath(ctx, "-before"); err != nil {
 			return err
 		}
@@ -96,7 +96,7 @@ func subcommand(ctx context.Context, env *harness.Env) error {
 		if slices.Contains(tests, p.name) {
 			dir = roomy
 		}
-		if err := r.runPart(p, dir); err != nil {
+		if err := r.runScenario(p, dir); err != nil {
 			fmt.Printf("  FAILED: %v\n", err)
 			passed = false
 		}

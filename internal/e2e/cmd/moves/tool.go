@@ -17,7 +17,7 @@ const reassignTool = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand"
 type toolStep struct {
 	args, file string
 	wantText   string // text that the output must contain
-	retry      bool   // repeat the step until it does
+	retry      bool   // repeat the step until the output contains wantText
 }
 
 func planFile(entries ...string) string {
@@ -63,14 +63,15 @@ func toolSteps() []toolStep {
 	}
 }
 
-// toolPart runs the same kafka-reassign-partitions steps on Kafka and on Odradek, and checks that the output is
+// testReassignTool runs the same kafka-reassign-partitions steps on Kafka and on Odradek, and checks that the output is
 // identical.
-func toolPart(r *run) {
+func testReassignTool(r *run) {
 	var sides [2]*cluster
 	for i := range sides {
-		c := r.cluster(layout{kafka: i == 0, nodes: 3, voters: []int32{1}, dirs: 2, set: func(*node) []string {
-			return []string{"replica.fetch.max.bytes=65536"} // the first fetch is never throttled
-		}})
+		c := r.startCluster(layout{kafka: i == 0, nodes: 3, voters: []int32{1}, dirs: 2,
+			extraSettings: func(*node) []string {
+				return []string{"replica.fetch.max.bytes=65536"} // the first fetch is never throttled
+			}})
 		c.create("t", [][]int32{{1, 2}, {2, 3}})
 		c.create("u", [][]int32{{1}})
 		c.useFirstDirs()
@@ -94,7 +95,7 @@ func toolPart(r *run) {
 		if printed[0] != printed[1] {
 			fail("%s %s\nof Apache Kafka:\n%s\nof ours:\n%s", step.args, step.file, printed[0], printed[1])
 		}
-		passed("%s: the same %d lines (%s)", step.args, strings.Count(printed[0], "\n"), step.wantText)
+		printPassed("%s: the same %d lines (%s)", step.args, strings.Count(printed[0], "\n"), step.wantText)
 	}
 	for _, c := range sides {
 		c.awaitNoThrottles()
@@ -102,7 +103,7 @@ func toolPart(r *run) {
 			fail("the second directory of broker 1 has %v", has)
 		}
 	}
-	passed("no throttle is left, and the replicas are in the requested directory")
+	printPassed("no throttle is left, and the replicas are in the requested directory")
 }
 
 // useFirstDirs moves all replicas into the first log directories, so that both clusters start alike.
@@ -114,9 +115,9 @@ func (c *cluster) useFirstDirs() {
 }
 
 var (
-	proposed = regexp.MustCompile(`(?s)Proposed partition.*`)
-	numbers  = regexp.MustCompile(`"replicas":\[\d,\d\]`)
-	logged   = regexp.MustCompile(`(?m)^(SLF4J|\[\d{4}-|\d{4}-\d\d-\d\dT).*\n`)
+	proposalText = regexp.MustCompile(`(?s)Proposed partition.*`)
+	replicaList  = regexp.MustCompile(`"replicas":\[\d,\d\]`)
+	logLines     = regexp.MustCompile(`(?m)^(SLF4J|\[\d{4}-|\d{4}-\d\d-\d\dT).*\n`)
 )
 
 // tool runs one step, and returns its output and exit code with cluster-specific details masked.
@@ -141,9 +142,9 @@ func (c *cluster) tool(n int, step toolStep) string {
 	k := c.startCommand(c.java(reassignTool, args...))
 	code := k.wait()
 	time.Sleep(time.Second - time.Since(start)) // let the brokers apply the change
-	text := strings.NewReplacer(mask...).Replace(logged.ReplaceAllString(k.stdout.String()+k.stderr.String(), ""))
-	text = proposed.ReplaceAllStringFunc(text, func(s string) string { // the proposal is random
-		return numbers.ReplaceAllString(s, `"replicas":[N,N]`)
+	text := strings.NewReplacer(mask...).Replace(logLines.ReplaceAllString(k.stdout.String()+k.stderr.String(), ""))
+	text = proposalText.ReplaceAllStringFunc(text, func(s string) string { // the proposal is random
+		return replicaList.ReplaceAllString(s, `"replicas":[N,N]`)
 	})
 	return fmt.Sprintf("%sexit code %d\n", text, code)
 }

@@ -22,12 +22,12 @@ import (
 )
 
 const (
-	pairs    = 21
-	turn     = 400 * time.Millisecond
-	inFlight = 8 // concurrent requests
+	pairs       = 21
+	runDuration = 400 * time.Millisecond
+	inFlight    = 8 // concurrent requests
 	// The profile is long, because the recorder accounts for only a few hundred samples, and compresses a segment about
 	// once a minute.
-	profiled = 90 * time.Second
+	profileDuration = 90 * time.Second
 )
 
 // load describes a topic and the batches produced to it.
@@ -39,7 +39,7 @@ type load struct {
 var loads = []load{{"16KB-durable", "1", 16, 1000}, {"16KB-relaxed", "1000000000", 16, 1000},
 	{"one-record-relaxed", "1000000000", 1, 100}}
 
-type side struct {
+type benchNode struct {
 	*brokers.Member
 	client *kgo.Client
 }
@@ -47,7 +47,7 @@ type side struct {
 // measureCost produces alternately to a node with the flight recorder and to one without. A profile then shows the
 // recorder's share of the CPU time.
 func measureCost(binary, parent string) error {
-	var sides [2]side // without and with the recorder
+	var sides [2]benchNode // without and with the recorder
 	for i, maxBytes := range []string{"0", "268435456"} {
 		dir, err := os.MkdirTemp(parent, "node")
 		if err != nil {
@@ -74,7 +74,7 @@ func measureCost(binary, parent string) error {
 	return nil
 }
 
-func compare(sides *[2]side, l load) error {
+func compare(sides *[2]benchNode, l load) error {
 	for _, s := range sides {
 		admin, flush := kadm.NewClient(s.client), map[string]*string{"flush.messages": &l.flush}
 		if _, err := admin.CreateTopic(context.Background(), 1, 1, flush, l.name); err != nil {
@@ -87,7 +87,7 @@ func compare(sides *[2]side, l load) error {
 		var took [2][]time.Duration
 		for _, with := range []int{i % 2, 1 - i%2} {
 			var err error
-			if took[with], err = sides[with].produce(l, turn); err != nil {
+			if took[with], err = sides[with].produce(l, runDuration); err != nil {
 				return err
 			}
 			all[with] = append(all[with], took[with]...)
@@ -95,10 +95,11 @@ func compare(sides *[2]side, l load) error {
 		rates = append(rates, float64(len(took[1]))/float64(len(took[0])))
 		tails = append(tails, float64(quantile(took[1], 0.99))/float64(quantile(took[0], 0.99)))
 	}
-	share, err := sides[1].share(l)
+	share, err := sides[1].recorderCPUShare(l)
 	fmt.Printf("%s, %d batches a second: the recorder has %.1f %% of the processor time\n", l.name,
-		len(all[1])*int(time.Second)/int(pairs*turn), share)
-	fmt.Printf("  with it, by without (median of %d pairs, quartiles): rate %s, p99 %s\n", pairs, spread(rates), spread(tails))
+		len(all[1])*int(time.Second)/int(pairs*runDuration), share)
+	fmt.Printf("  with it, by without (median of %d pairs, quartiles): rate %s, p99 %s\n", pairs,
+		formatQuartiles(rates), formatQuartiles(tails))
 	fmt.Printf("  p99.9 %v with, %v without; longest %v, %v\n", quantile(all[1], 0.999), quantile(all[0], 0.999),
 		quantile(all[1], 1), quantile(all[0], 1))
 	return err
@@ -109,12 +110,12 @@ func quantile[T time.Duration | float64](values []T, q float64) T {
 	return values[int(q*float64(len(values)-1))]
 }
 
-func spread(ratios []float64) string {
+func formatQuartiles(ratios []float64) string {
 	return fmt.Sprintf("%.3f (%.3f, %.3f)", quantile(ratios, 0.5), quantile(ratios, 0.25), quantile(ratios, 0.75))
 }
 
 // produce sends batches for the given time, and returns the latency of each.
-func (s side) produce(l load, length time.Duration) (took []time.Duration, err error) {
+func (s benchNode) produce(l load, length time.Duration) (took []time.Duration, err error) {
 	var build record.Builder
 	build.Reset(record.PlainSpec(0))
 	for range l.records {
@@ -147,20 +148,21 @@ func (s side) produce(l load, length time.Duration) (took []time.Duration, err e
 	return took, err
 }
 
-// shown matches the percentage of samples that pprof reports.
-var shown = regexp.MustCompile(`accounting for \S+, ([0-9.]+)% of`)
+// pprofPercentage matches the percentage of samples that pprof reports.
+var pprofPercentage = regexp.MustCompile(`accounting for \S+, ([0-9.]+)% of`)
 
-// share returns the percentage of the node's CPU samples with the recorder on the stack, including its goroutine and
-// its page faults.
-func (s side) share(l load) (float64, error) {
+// recorderCPUShare returns the percentage of the node's CPU samples with the recorder on the stack, including its
+// goroutine and its page faults.
+func (s benchNode) recorderCPUShare(l load) (float64, error) {
 	done := make(chan error, 1)
 	go func() {
-		_, err := s.produce(l, profiled+time.Second)
+		_, err := s.produce(l, profileDuration+time.Second)
 		done <- err
 	}()
 	output, err := exec.Command("go", "tool", "pprof", "-top", "-nodefraction=0", "-focus=odradek/node/recorder",
-		fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", s.Place.Admin, profiled/time.Second)).CombinedOutput()
-	found := shown.FindSubmatch(output)
+		fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", s.Place.Admin,
+			profileDuration/time.Second)).CombinedOutput()
+	found := pprofPercentage.FindSubmatch(output)
 	if err = errors.Join(err, <-done); err != nil || found == nil {
 		return 0, fmt.Errorf("profiling: %v: %s", err, output)
 	}

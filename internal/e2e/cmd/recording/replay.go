@@ -22,8 +22,8 @@ const (
 // hangTimeout only ends a start or a stop that hangs.
 const hangTimeout = time.Minute
 
-// incident starts a node of a binary, produces to it, and kills it.
-func (c *check) incident(ctx context.Context, binary string) (*testcluster.Node, error) {
+// recordIncident starts a node of a binary, produces to it, and kills it.
+func (c *check) recordIncident(ctx context.Context, binary string) (*testcluster.Node, error) {
 	n, err := testcluster.Process(binary, testcluster.Config{Dir: filepath.Join(c.Dir, "data")})
 	if err != nil {
 		return nil, err
@@ -74,14 +74,15 @@ func (c *check) expect(ctx context.Context, code, lines int, line ...string) (st
 	return string(out), nil
 }
 
-// planted records an incident of a binary with a planted bug.
-func (c *check) planted(ctx context.Context) error {
+// checkPlantedBug builds a binary with a deliberately injected bug, records a run of it, and checks that the simulator
+// reproduces the bug from the recording.
+func (c *check) checkPlantedBug(ctx context.Context) error {
 	broken := filepath.Join(c.Dir, "broken")
 	if err := c.Command(ctx, "go", "-C", c.Tree("."), "run", "./sim/planted", "--only", "own-end-is-the-written-end",
 		"--build", broken, "--node").Run(); err != nil {
 		return fmt.Errorf("planting the bug: %w", err)
 	}
-	n, err := c.incident(ctx, broken)
+	n, err := c.recordIncident(ctx, broken)
 	if err != nil {
 		return err
 	}
@@ -126,8 +127,8 @@ func (c *check) reproduce(ctx context.Context, broken, recording string) error {
 	return err
 }
 
-// released checks that this build replays a new recording of the first release that has a recorder.
-func (c *check) released(ctx context.Context) error {
+// checkReleasedRecording checks that this build replays a new recording of the first release that has a recorder.
+func (c *check) checkReleasedRecording(ctx context.Context) error {
 	tree, err := c.Extract(ctx, "cc21c4b2")
 	if err != nil {
 		return err
@@ -136,7 +137,7 @@ func (c *check) released(ctx context.Context) error {
 	if err := c.Build(ctx, tree, old); err != nil {
 		return err
 	}
-	n, err := c.incident(ctx, old)
+	n, err := c.recordIncident(ctx, old)
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,8 @@ func command(ctx context.Context, env *harness.Env) error {
 		return err
 	}
 	c := &check{Env: env}
-	parts := map[string]func(context.Context) error{"planted": c.planted, "released": c.released, "cost": c.cost}
+	parts := map[string]func(context.Context) error{"planted": c.checkPlantedBug, "released": c.checkReleasedRecording,
+		"cost": c.cost}
 	if len(args) == 2 {
 		parts = map[string]func(context.Context) error{"incidents": func(ctx context.Context) error {
 			return gotests.Run(ctx, env, "^TestIncident", "INCIDENTS="+env.Path(args[1]), "ODRADEK="+c.binary)

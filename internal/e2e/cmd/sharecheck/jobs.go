@@ -30,17 +30,18 @@ func (c *check) produce(ctx context.Context) (jobs []string) {
 	return jobs
 }
 
-// verify waits until the group has finished all jobs, and checks what became of each.
+// verify waits until the group has finished all jobs. It then checks that each was processed, and that exactly the
+// poison jobs are in the dead-letter topic.
 func (c *check) verify(ctx context.Context, jobs []string) error {
 	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	if err := c.client.Flush(ctx); err != nil {
 		return fmt.Errorf("producing the last jobs: %w", err)
 	}
-	if err := c.await(ctx, func() error { return c.unfinished(ctx, len(jobs)) }); err != nil {
+	if err := c.await(ctx, func() error { return c.checkAllFinished(ctx, len(jobs)) }); err != nil {
 		return err
 	}
-	if err := c.await(ctx, func() error { return c.unprocessed(jobs) }); err != nil {
+	if err := c.await(ctx, func() error { return c.checkAllProcessed(jobs) }); err != nil {
 		return err
 	}
 	letters, total, err := c.deadLetters(ctx)
@@ -65,7 +66,7 @@ func (c *check) verify(ctx context.Context, jobs []string) error {
 	return nil
 }
 
-func (c *check) unfinished(ctx context.Context, jobs int) error {
+func (c *check) checkAllFinished(ctx context.Context, jobs int) error {
 	offsets, err := c.admin.ShareOffsets(ctx, group)
 	finished, lag := int64(0), int64(0)
 	for _, o := range offsets {
@@ -79,7 +80,7 @@ func (c *check) unfinished(ctx context.Context, jobs int) error {
 
 var processedLine = regexp.MustCompile(`processed (\w+-\d+);`)
 
-func (c *check) unprocessed(jobs []string) error {
+func (c *check) checkAllProcessed(jobs []string) error {
 	processed := map[string]bool{}
 	for _, w := range c.workers {
 		for _, m := range processedLine.FindAllStringSubmatch(w.Said(), -1) {

@@ -16,12 +16,12 @@ type position struct {
 	offset    int64
 }
 
-// ledger records deliveries and acknowledgements in the order in which the taps see them.
+// ledger records deliveries and acknowledgements in the order in which the proxies (see tap) observe them.
 type ledger struct {
 	mu          sync.Mutex
 	clock       int64
-	committedAt map[position]int64 // when an accept or reject first succeeded
-	counts      map[string]int     // how many of those each client library and each partition has
+	committedAt map[position]int64 // the value of clock when an accept or reject first succeeded
+	counts      map[string]int     // committed acknowledgements by client library and by partition
 	deliveries  int
 	err         error // the first violation
 }
@@ -30,27 +30,27 @@ func newLedger() *ledger {
 	return &ledger{committedAt: map[position]int64{}, counts: map[string]int{}}
 }
 
-// exchange is a request that waits for its response.
-type exchange struct {
-	client   string
-	request  kmsg.Request
-	sentAt   int64
-	finishes map[int32][]int64 // the offsets that it accepts or rejects, by partition
+// pendingRequest is a request whose response has not arrived yet.
+type pendingRequest struct {
+	client          string
+	request         kmsg.Request
+	sentAt          int64
+	finishedOffsets map[int32][]int64 // the offsets that it accepts or rejects, by partition
 }
 
-func (x *exchange) add(partition int32, first, last int64, types []int8) {
+func (x *pendingRequest) add(partition int32, first, last int64, types []int8) {
 	for offset := first; offset <= last; offset++ {
 		if t := share.AckType(types[int(offset-first)%len(types)]); t == share.AckAccept || t == share.AckReject {
-			x.finishes[partition] = append(x.finishes[partition], offset)
+			x.finishedOffsets[partition] = append(x.finishedOffsets[partition], offset)
 		}
 	}
 }
 
-func (l *ledger) begin(client string, req kmsg.Request) *exchange {
+func (l *ledger) onRequest(client string, req kmsg.Request) *pendingRequest {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.clock++
-	x := &exchange{client, req, l.clock, map[int32][]int64{}}
+	x := &pendingRequest{client, req, l.clock, map[int32][]int64{}}
 	switch req := req.(type) {
 	case *kmsg.ShareFetchRequest:
 		for _, t := range req.Topics {
@@ -72,7 +72,7 @@ func (l *ledger) begin(client string, req kmsg.Request) *exchange {
 	return x
 }
 
-func (l *ledger) end(x *exchange, resp kmsg.Response) {
+func (l *ledger) onResponse(x *pendingRequest, resp kmsg.Response) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch resp := resp.(type) {
@@ -94,8 +94,8 @@ func (l *ledger) end(x *exchange, resp kmsg.Response) {
 	}
 }
 
-func (l *ledger) acknowledged(x *exchange, partition int32, code int16) {
-	for _, offset := range x.finishes[partition] {
+func (l *ledger) acknowledged(x *pendingRequest, partition int32, code int16) {
+	for _, offset := range x.finishedOffsets[partition] {
 		if at := (position{partition, offset}); code == 0 && l.committedAt[at] == 0 {
 			l.committedAt[at] = l.clock
 			l.counts[x.client]++
@@ -104,7 +104,7 @@ func (l *ledger) acknowledged(x *exchange, partition int32, code int16) {
 	}
 }
 
-func (l *ledger) delivered(x *exchange, partition int32, first, last int64) {
+func (l *ledger) delivered(x *pendingRequest, partition int32, first, last int64) {
 	for offset := first; offset <= last; offset++ {
 		l.deliveries++
 		if at := l.committedAt[position{partition, offset}]; at > 0 && at < x.sentAt && l.err == nil {

@@ -12,8 +12,8 @@ import (
 	"odradek/net/wire"
 )
 
-// tap forwards a listener's connections to a broker, and enters their share requests in a ledger.
-// Clients fetch ahead, so only the wire shows whether a delivery followed a commit.
+// tap is a TCP proxy in front of a broker that records share requests and responses in a ledger. Clients prefetch
+// records, so only the network traffic shows whether a delivery came after a committed acknowledgement.
 func tap(listener net.Listener, broker string, l *ledger) {
 	for {
 		client, err := listener.Accept()
@@ -30,28 +30,28 @@ func tapConnection(client net.Conn, address string, l *ledger) {
 	if err != nil {
 		return
 	}
-	var pending sync.Map // of *exchange, by correlation ID
+	var pending sync.Map // values are *pendingRequest, keyed by correlation ID
 	go forward(client, broker, func(frame []byte) {
 		if key := api.Key(binary.BigEndian.Uint16(frame)); key != api.ShareFetch && key != api.ShareAcknowledge {
 			return
 		}
 		correlation, clientID, req, err := wire.DecodeRequest(frame)
 		if l.fail(err); err == nil {
-			pending.Store(uint32(correlation), l.begin(clientID, req))
+			pending.Store(uint32(correlation), l.onRequest(clientID, req))
 		}
 	})
 	forward(broker, client, func(frame []byte) {
 		if x, ok := pending.LoadAndDelete(binary.BigEndian.Uint32(frame)); ok {
 			var resp kmsg.Response
-			_, resp, err = wire.DecodeResponse(x.(*exchange).request, frame)
+			_, resp, err = wire.DecodeResponse(x.(*pendingRequest).request, frame)
 			if l.fail(err); err == nil {
-				l.end(x.(*exchange), resp)
+				l.onResponse(x.(*pendingRequest), resp)
 			}
 		}
 	})
 }
 
-// forward copies frames until a connection ends. It shows each to observe first.
+// forward copies frames until a connection ends. It calls observe with each frame before it forwards the frame.
 func forward(from, to net.Conn, observe func(frame []byte)) {
 	defer to.Close()
 	for {

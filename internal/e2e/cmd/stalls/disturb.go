@@ -18,47 +18,47 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// perTopic is the partition count of each generated topic.
-const perTopic = 5
+// partitionsPerTopic is the partition count of each generated topic.
+const partitionsPerTopic = 5
 
-// perRequest is the number of topics per create or delete request. Kafka's controller allows at most 10,000 records per
-// request.
-const perRequest = 1000
+// topicsPerRequest is the number of topics per create or delete request. Kafka's controller allows at most 10,000
+// records per request.
+const topicsPerRequest = 1000
 
-// singleNodeStage returns the disturbances for a single node.
-func singleNodeStage(partitions int) *stage {
-	return &stage{nodes: 1, partitions: partitions, disturbances: []disturbance{
-		{fmt.Sprintf("%d partitions are made", partitions), (*stage).createTopics},
-		{"all topics are described, again and again", (*stage).describe},
-		{"all metrics are scraped, again and again", (*stage).scrape},
-		{"a default of all topics changes", (*stage).alter},
-		{"clients ask for much and read nothing", (*stage).fetchWithoutReading},
-		{"much is logged, and nobody reads the log", (*stage).floodLog},
-		{fmt.Sprintf("%d partitions are deleted", partitions), (*stage).deleteTopics},
+// singleNodeScenario returns the disturbances for a single node.
+func singleNodeScenario(partitions int) *scenario {
+	return &scenario{nodes: 1, partitions: partitions, disturbances: []disturbance{
+		{fmt.Sprintf("%d partitions are made", partitions), (*scenario).createTopics},
+		{"all topics are described, again and again", (*scenario).describe},
+		{"all metrics are scraped, again and again", (*scenario).scrape},
+		{"a default of all topics changes", (*scenario).alter},
+		{"clients ask for much and read nothing", (*scenario).fetchWithoutReading},
+		{"much is logged, and nobody reads the log", (*scenario).floodLog},
+		{fmt.Sprintf("%d partitions are deleted", partitions), (*scenario).deleteTopics},
 	}}
 }
 
-// clusterStage returns the disturbances for three nodes. The measured topic has two replicas, so the third node can
+// clusterScenario returns the disturbances for three nodes. The measured topic has two replicas, so the third node can
 // restart without affecting it.
-func clusterStage(partitions int) *stage {
-	return &stage{nodes: 3, partitions: partitions / 2, disturbances: []disturbance{
-		{fmt.Sprintf("%d partitions of 3 replicas are made", partitions/2), (*stage).createTopics},
-		{"the node that has no part in it restarts", (*stage).restart},
+func clusterScenario(partitions int) *scenario {
+	return &scenario{nodes: 3, partitions: partitions / 2, disturbances: []disturbance{
+		{fmt.Sprintf("%d partitions of 3 replicas are made", partitions/2), (*scenario).createTopics},
+		{"the node that has no part in it restarts", (*scenario).restart},
 	}}
 }
 
 func topicName(i int) string { return fmt.Sprintf("many-%d", i) }
 
-func (s *stage) topicNames() (names []string) {
-	for i := range s.partitions / perTopic {
+func (s *scenario) topicNames() (names []string) {
+	for i := range s.partitions / partitionsPerTopic {
 		names = append(names, topicName(i))
 	}
 	return names
 }
 
-func (s *stage) createTopics(ctx context.Context) error {
-	for names := range slices.Chunk(s.topicNames(), perRequest) {
-		created, err := s.admin.CreateTopics(ctx, perTopic, int16(s.nodes), nil, names...)
+func (s *scenario) createTopics(ctx context.Context) error {
+	for names := range slices.Chunk(s.topicNames(), topicsPerRequest) {
+		created, err := s.admin.CreateTopics(ctx, partitionsPerTopic, int16(s.nodes), nil, names...)
 		if err = errors.Join(err, created.Error()); err != nil {
 			return err
 		}
@@ -66,8 +66,8 @@ func (s *stage) createTopics(ctx context.Context) error {
 	return s.awaitDirs(ctx, s.partitions)
 }
 
-func (s *stage) deleteTopics(ctx context.Context) error {
-	for names := range slices.Chunk(s.topicNames(), perRequest) {
+func (s *scenario) deleteTopics(ctx context.Context) error {
+	for names := range slices.Chunk(s.topicNames(), topicsPerRequest) {
 		deleted, err := s.admin.DeleteTopics(ctx, names...)
 		if err = errors.Join(err, deleted.Error()); err != nil {
 			return err
@@ -78,7 +78,7 @@ func (s *stage) deleteTopics(ctx context.Context) error {
 
 // awaitDirs waits until every node has the given number of partition directories, which it creates or deletes after it
 // has responded.
-func (s *stage) awaitDirs(ctx context.Context, want int) error {
+func (s *scenario) awaitDirs(ctx context.Context, want int) error {
 	for _, n := range s.cluster.Nodes {
 		for {
 			list, err := filepath.Glob(filepath.Join(n.Place.Data, "many-*"))
@@ -106,7 +106,7 @@ func repeatForAWhile(ctx context.Context, do func() error) error {
 	return nil
 }
 
-func (s *stage) describe(ctx context.Context) error {
+func (s *scenario) describe(ctx context.Context) error {
 	return repeatForAWhile(ctx, func() error {
 		if _, err := s.admin.ListTopics(ctx); err != nil {
 			return err
@@ -122,7 +122,7 @@ func (s *stage) describe(ctx context.Context) error {
 	})
 }
 
-func (s *stage) scrape(ctx context.Context) error {
+func (s *scenario) scrape(ctx context.Context) error {
 	return repeatForAWhile(ctx, func() error {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.cluster.Nodes[0].Place.Admin+"/metrics/detail", nil)
 		if err != nil {
@@ -140,17 +140,17 @@ func (s *stage) scrape(ctx context.Context) error {
 	})
 }
 
-func (s *stage) alter(ctx context.Context) error {
+func (s *scenario) alter(ctx context.Context) error {
 	for _, value := range []string{"1000000", "2000000", "1000000"} {
 		done, err := s.admin.AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "log.retention.ms", Value: new(value + "000")}})
-		if err = errors.Join(err, firstOf(done)); err != nil {
+		if err = errors.Join(err, firstError(done)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func firstOf(done kadm.AlterConfigsResponses) error {
+func firstError(done kadm.AlterConfigsResponses) error {
 	for _, r := range done {
 		if r.Err != nil {
 			return fmt.Errorf("%w: %s", r.Err, r.ErrMessage)
@@ -160,11 +160,11 @@ func firstOf(done kadm.AlterConfigsResponses) error {
 }
 
 // floodLog makes many config changes, each of which the node logs.
-func (s *stage) floodLog(ctx context.Context) error {
+func (s *scenario) floodLog(ctx context.Context) error {
 	for i := range 1000 {
 		done, err := s.admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "max.message.bytes",
 			Value: new(fmt.Sprint(1_000_000 + i))}}, topicName(0))
-		if err = errors.Join(err, firstOf(done)); err != nil {
+		if err = errors.Join(err, firstError(done)); err != nil {
 			return err
 		}
 	}
@@ -172,7 +172,7 @@ func (s *stage) floodLog(ctx context.Context) error {
 }
 
 // fetchWithoutReading makes clients request several hundred megabytes and read none of it.
-func (s *stage) fetchWithoutReading(ctx context.Context) error {
+func (s *scenario) fetchWithoutReading(ctx context.Context) error {
 	big := kgo.SliceRecord([]byte(strings.Repeat("much ", 100_000)))
 	big.Topic = topicName(0)
 	for range 40 {
@@ -184,7 +184,7 @@ func (s *stage) fetchWithoutReading(ctx context.Context) error {
 	req.Version, req.MaxWaitMillis, req.MaxBytes, req.ReplicaID = 11, 100, 50<<20, -1
 	topic := kmsg.NewFetchRequestTopic()
 	topic.Topic = topicName(0)
-	for i := range int32(perTopic) {
+	for i := range int32(partitionsPerTopic) {
 		p := kmsg.NewFetchRequestTopicPartition()
 		p.Partition, p.PartitionMaxBytes, p.CurrentLeaderEpoch = i, 50<<20, -1
 		topic.Partitions = append(topic.Partitions, p)
@@ -209,7 +209,7 @@ func (s *stage) fetchWithoutReading(ctx context.Context) error {
 }
 
 // restart kills and restarts the node that has no replica of the measured topic.
-func (s *stage) restart(ctx context.Context) error {
+func (s *scenario) restart(ctx context.Context) error {
 	all, err := s.admin.ListTopics(ctx, measuredTopic)
 	if err != nil {
 		return err

@@ -1,5 +1,5 @@
-// Package stalls measures produce latency during disruptive operations. Start reading at stage.run. The operations are
-// in disturb.go.
+// Package stalls measures produce latency during disruptive operations. Start reading at scenario.run. The operations
+// are in disturb.go.
 package stalls
 
 import (
@@ -18,11 +18,11 @@ import (
 	"odradek/internal/e2e/brokers"
 )
 
-// stageTimeout ends a run that hangs.
-const stageTimeout = 10 * time.Minute
+// scenarioTimeout ends a run that hangs.
+const scenarioTimeout = 10 * time.Minute
 
-// stage is a cluster size and the disturbances to run on it.
-type stage struct {
+// scenario is a cluster size and the disturbances to run on it.
+type scenario struct {
 	nodes        int
 	partitions   int
 	disturbances []disturbance
@@ -36,12 +36,12 @@ type stage struct {
 // disturbance is an operation that must not stall producers.
 type disturbance struct {
 	name string
-	do   func(*stage, context.Context) error
+	do   func(*scenario, context.Context) error
 }
 
-// run starts the nodes, and produces during each disturbance. It reports whether the longest latency stayed within
-// maxExtra of the undisturbed one.
-func (s *stage) run(ctx context.Context, binary, parent, only string, maxExtra time.Duration) (bool, error) {
+// run starts the nodes, and produces during each disturbance. It reports whether the maximum latency exceeded that of
+// an idle cluster by at most maxExtra.
+func (s *scenario) run(ctx context.Context, binary, parent, only string, maxExtra time.Duration) (bool, error) {
 	var err error
 	if s.dir, err = os.MkdirTemp(parent, "stage"); err != nil {
 		return false, err

@@ -33,10 +33,10 @@ func command(ctx context.Context, env *harness.Env) error {
 	if *partitions < 10 {
 		return harness.Usagef("-partitions is %d; expected at least 10", *partitions)
 	}
-	ctx, cancel := context.WithTimeout(ctx, stageTimeout)
+	ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)
 	defer cancel()
 	passed := true
-	for _, s := range []*stage{singleNodeStage(*partitions), clusterStage(*partitions)} {
+	for _, s := range []*scenario{singleNodeScenario(*partitions), clusterScenario(*partitions)} {
 		if *nodes != 0 && *nodes != s.nodes {
 			continue
 		}

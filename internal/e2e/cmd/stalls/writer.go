@@ -25,7 +25,7 @@ type writer struct {
 	err  error
 }
 
-func newWriter(ctx context.Context, s *stage) (*writer, error) {
+func newWriter(ctx context.Context, s *scenario) (*writer, error) {
 	if _, err := s.admin.CreateTopic(ctx, 1, int16(min(s.nodes, 2)),
 		map[string]*string{"min.insync.replicas": new("1")}, measuredTopic); err != nil {
 		return nil, err

@@ -9,11 +9,11 @@ import (
 	"strings"
 )
 
-// A part consists of the tests in one of Kafka's jars.
-type part struct{ name, jar, title string }
+// A component consists of the tests in one of Kafka's jars.
+type component struct{ name, jar, title string }
 
-// parts lists the parts in the order in which they run.
-var parts = []part{
+// components lists the components in the order in which they run.
+var components = []component{
 	{"clients", "kafka-clients-integration-tests-", "clients"},
 	{"tools", "kafka-tools-", "tools"},
 	{"core", "kafka_2.13-", "requests and security"},
@@ -27,14 +27,15 @@ var parts = []part{
 
 // A class is a Kafka test class that starts servers.
 type class struct {
-	part, version string
-	full          string   // the fully qualified name
-	name          string   // the simple name, prefixed with the part if it is ambiguous
-	only          []string // patterns of the selected tests; empty selects all
+	component, version string
+	fullName           string   // the fully qualified name
+	name               string   // the simple name, prefixed with the component if it is ambiguous
+	testPatterns       []string // patterns of the selected tests; empty selects all
 }
 
-func (c class) wants(test string) bool {
-	return len(c.only) == 0 || slices.ContainsFunc(c.only, func(only string) bool { return matches(only, test) })
+func (c class) isSelected(test string) bool {
+	return len(c.testPatterns) == 0 ||
+		slices.ContainsFunc(c.testPatterns, func(only string) bool { return matches(only, test) })
 }
 
 // readClasses reads the output of Prepare.java, which has a jar and a class on each line.
@@ -45,7 +46,7 @@ func readClasses(file string) ([]class, error) {
 	}
 	var all []class
 	count := map[string]int{}
-	for _, p := range parts {
+	for _, p := range components {
 		for _, line := range slices.Sorted(strings.Lines(string(text))) {
 			jar, full, _ := strings.Cut(strings.TrimSpace(line), "\t")
 			if version, ok := strings.CutPrefix(jar, p.jar); ok {
@@ -57,14 +58,14 @@ func readClasses(file string) ([]class, error) {
 	}
 	for i, c := range all {
 		if count[c.name] > 1 {
-			all[i].name = c.part + "/" + c.name
+			all[i].name = c.component + "/" + c.name
 		}
 	}
 	return all, nil
 }
 
-// choose returns the classes that names select, in that order. A name is a part, Class or Class.test, and may contain
-// *.
+// choose returns the classes that names select, in that order. A name is a component, Class or Class.test, and may
+// contain *.
 func choose(all []class, names []string) ([]class, error) {
 	if len(names) == 0 {
 		return all, nil
@@ -74,15 +75,15 @@ func choose(all []class, names []string) ([]class, error) {
 		pattern, test, _ := strings.Cut(name, ".")
 		found := false
 		for _, c := range all {
-			if c.part != name && !matches(pattern, c.name) && !matches(pattern, path.Base(c.name)) {
+			if c.component != name && !matches(pattern, c.name) && !matches(pattern, path.Base(c.name)) {
 				continue
 			}
 			found = true
-			at := slices.IndexFunc(chosen, func(have class) bool { return have.full == c.full })
+			at := slices.IndexFunc(chosen, func(have class) bool { return have.fullName == c.fullName })
 			if at < 0 {
 				at, chosen = len(chosen), append(chosen, c)
 			}
-			chosen[at].only = append(chosen[at].only, cmp.Or(test, "*"))
+			chosen[at].testPatterns = append(chosen[at].testPatterns, cmp.Or(test, "*"))
 		}
 		if !found {
 			return nil, fmt.Errorf("%q is neither a class that starts a server nor one of the parts: "+
@@ -90,8 +91,8 @@ func choose(all []class, names []string) ([]class, error) {
 		}
 	}
 	for i, c := range chosen {
-		if slices.Contains(c.only, "*") {
-			chosen[i].only = nil
+		if slices.Contains(c.testPatterns, "*") {
+			chosen[i].testPatterns = nil
 		}
 	}
 	return chosen, nil

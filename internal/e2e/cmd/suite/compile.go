@@ -47,7 +47,8 @@ func compile(ctx context.Context, env *harness.Env, jars string) (string, error)
 	if err := compileInto(ctx, env, sources, jars, part); err != nil {
 		return "", err
 	}
-	if err := os.Rename(part, built); err != nil && !errors.Is(err, os.ErrExist) { // another run may be faster
+	// A concurrent run may have created it first.
+	if err := os.Rename(part, built); err != nil && !errors.Is(err, os.ErrExist) {
 		return "", err
 	}
 	return built, nil

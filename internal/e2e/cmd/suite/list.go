@@ -87,7 +87,7 @@ func matches(pattern, name string) bool {
 // unexpectedResults returns a line for each test that fails but is not listed, or is listed but passes.
 func unexpectedResults(chosen []class, l list, results *results) (problems []string) {
 	for _, c := range chosen {
-		for _, r := range results.of(c) {
+		for _, r := range results.forClass(c) {
 			switch e := l.find(r.name()); {
 			case r.outcome == failed && e == nil:
 				problems = append(problems, fmt.Sprintf("FAILS %s: %.300s (%s)", r.name(), r.why, r.logs))
@@ -104,7 +104,7 @@ func unused(all []class, l list, results *results) (problems []string) {
 	for _, e := range l {
 		classes, _, _ := strings.Cut(e.pattern, ".")
 		if !slices.ContainsFunc(all, func(c class) bool {
-			return matches(classes, c.name) && (!results.complete(c) || slices.ContainsFunc(results.of(c),
+			return matches(classes, c.name) && (!results.complete(c) || slices.ContainsFunc(results.forClass(c),
 				func(r result) bool { return r.outcome == failed && matches(e.pattern, r.name()) }))
 		}) {
 			problems = append(problems, fmt.Sprintf("UNUSED %s: take line %d out", e.pattern, e.line))

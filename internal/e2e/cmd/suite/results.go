@@ -84,12 +84,12 @@ func (rs *results) has(c class, test string) bool {
 // complete reports whether all tests of the class have run.
 func (rs *results) complete(c class) bool { return rs.has(c, "") }
 
-// of returns the results of the selected tests of a class, sorted by name.
-func (rs *results) of(c class) (out []result) {
+// forClass returns the results of the selected tests of a class, sorted by name.
+func (rs *results) forClass(c class) (out []result) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	for _, test := range slices.Sorted(maps.Keys(rs.byClass[c.name])) {
-		if test != "" && c.wants(test) {
+		if test != "" && c.isSelected(test) {
 			out = append(out, rs.byClass[c.name][test])
 		}
 	}
@@ -99,10 +99,10 @@ func (rs *results) of(c class) (out []result) {
 // forget discards the matching results, and returns the classes that had any.
 func (rs *results) forget(classes []class, which func(result) bool) (of []class) {
 	for _, c := range classes {
-		if slices.ContainsFunc(rs.of(c), which) {
+		if slices.ContainsFunc(rs.forClass(c), which) {
 			of = append(of, c)
 		}
-		for _, r := range rs.of(c) {
+		for _, r := range rs.forClass(c) {
 			if which(r) {
 				rs.add(result{class: r.class, test: r.test, outcome: forgotten})
 			}

@@ -30,13 +30,13 @@ Exit code 3: Kafka's jars or the Java compiler are not available.`,
 func command(ctx context.Context, env *harness.Env) (err error) {
 	o, f := options{root: env.Tree(".")}, env.Flags
 	f.StringVar(&o.results, "results", "", "keep results and logs in this `directory`; a second run resumes the first")
-	f.StringVar(&o.again, "again", "", "rerun the tests whose line in results.tsv matches this `regexp`")
+	f.StringVar(&o.rerunPattern, "again", "", "rerun the tests whose line in results.tsv matches this `regexp`")
 	f.IntVar(&o.jobs, "jobs", 4, "number of test classes that run in parallel")
-	f.DurationVar(&o.limit, "limit", 6*time.Minute, "timeout of one test; a listed test gets an eighth of it")
-	f.BoolVar(&o.kafka, "kafka", false, "run the tests with Kafka's own servers, and list the failures")
-	f.BoolVar(&o.once, "once", false, "do not retry an unlisted test that fails")
-	f.BoolVar(&o.look, "look", false, "run nothing; evaluate the existing results")
-	f.BoolVar(&o.write, "write", false, "update the table in the docs and the figure in README.md")
+	f.DurationVar(&o.testTimeout, "limit", 6*time.Minute, "timeout of one test; a listed test gets an eighth of it")
+	f.BoolVar(&o.useKafka, "kafka", false, "run the tests with Kafka's own servers, and list the failures")
+	f.BoolVar(&o.noRetry, "once", false, "do not retry an unlisted test that fails")
+	f.BoolVar(&o.evaluateOnly, "look", false, "run nothing; evaluate the existing results")
+	f.BoolVar(&o.writeDocs, "write", false, "update the table in the docs and the figure in README.md")
 	var names []string
 	if o.binary, names, err = env.ParseBinary(0, harness.Many); err != nil {
 		return err
@@ -49,7 +49,7 @@ func command(ctx context.Context, env *harness.Env) (err error) {
 		return err
 	}
 	o.jars, _, _ = strings.Cut(classpath, "/*:")
-	if o.built, err = compile(ctx, env, o.jars); err != nil {
+	if o.classDir, err = compile(ctx, env, o.jars); err != nil {
 		return err
 	}
 	if o.results = env.Path(o.results); o.results == "" {

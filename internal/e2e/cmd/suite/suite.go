@@ -11,11 +11,11 @@ import (
 )
 
 type options struct {
-	binary, built, jars, root string
-	results, again            string
-	jobs                      int
-	limit                     time.Duration
-	kafka, once, look, write  bool
+	binary, classDir, jars, root               string
+	results, rerunPattern                      string
+	jobs                                       int
+	testTimeout                                time.Duration
+	useKafka, noRetry, evaluateOnly, writeDocs bool
 }
 
 func run(ctx context.Context, o *options, names []string) error {
@@ -23,10 +23,10 @@ func run(ctx context.Context, o *options, names []string) error {
 	if err != nil {
 		return err
 	}
-	if o.kafka {
+	if o.useKafka {
 		list = nil
 	}
-	all, err := readClasses(filepath.Join(o.built, "classes"))
+	all, err := readClasses(filepath.Join(o.classDir, "classes"))
 	if err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func run(ctx context.Context, o *options, names []string) error {
 	if err != nil {
 		return err
 	}
-	if !o.look {
+	if !o.evaluateOnly {
 		if err := runAll(ctx, o, chosen, list, results); err != nil {
 			return err
 		}
@@ -54,7 +54,7 @@ func run(ctx context.Context, o *options, names []string) error {
 	if len(problems) > 0 {
 		return fmt.Errorf("%d results differ from not-passing.txt; logs are in %s", len(problems), o.results)
 	}
-	if o.write {
+	if o.writeDocs {
 		err = writeDocs(o.root, all, list, results)
 	}
 	return err
@@ -63,14 +63,14 @@ func run(ctx context.Context, o *options, names []string) error {
 // runAll runs the tests that have no result yet. It then reruns unexpected failures one at a time, because Kafka's
 // tests depend on timing and some fail on a busy machine.
 func runAll(ctx context.Context, o *options, chosen []class, list list, results *results) error {
-	if o.again != "" {
-		again, err := regexp.Compile(o.again)
+	if o.rerunPattern != "" {
+		again, err := regexp.Compile(o.rerunPattern)
 		if err != nil {
 			return fmt.Errorf("-again: %w", err)
 		}
 		results.forget(chosen, func(r result) bool { return again.MatchString(r.line()) })
 	}
-	if err := runClasses(ctx, o, o.jobs, chosen, list, results); err != nil || o.once {
+	if err := runClasses(ctx, o, o.jobs, chosen, list, results); err != nil || o.noRetry {
 		return err
 	}
 	unexpected := func(r result) bool { return r.outcome == failed && list.find(r.name()) == nil }

@@ -33,7 +33,7 @@ func TestReadList(t *testing.T) {
 
 // Both unexpected failures and unexpected passes are reported, and results persist between runs.
 func TestUnexpectedResults(t *testing.T) {
-	dir, classes := t.TempDir(), []class{{part: "tools", version: "1", name: "A"}}
+	dir, classes := t.TempDir(), []class{{component: "tools", version: "1", name: "A"}}
 	first, err := openResults(dir)
 	if err != nil {
 		t.Fatal(err)

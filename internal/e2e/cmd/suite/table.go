@@ -10,21 +10,22 @@ import (
 	"strings"
 )
 
-// counts covers the tests that ran a node, or that failed before one could start.
+// counts holds the totals for one row of the table. It includes only tests that started a node, or that failed before a
+// node could start.
 type counts struct {
-	classes, whole int
-	tests, passed  int
-	byKind         map[string]int // an unlisted failure counts as "fault"
-	lacking        map[string]int // failures for missing features, by reason
+	classes, completeClasses int
+	tests, passed            int
+	byKind                   map[string]int // an unlisted failure counts as "fault"
+	missingByFeature         map[string]int // failures for missing features, by reason
 }
 
 func count(classes []class, l list, results *results) counts {
-	n := counts{classes: len(classes), byKind: map[string]int{}, lacking: map[string]int{}}
+	n := counts{classes: len(classes), byKind: map[string]int{}, missingByFeature: map[string]int{}}
 	for _, c := range classes {
 		if results.complete(c) {
-			n.whole++
+			n.completeClasses++
 		}
-		for _, r := range results.of(c) {
+		for _, r := range results.forClass(c) {
 			switch e := l.find(r.name()); {
 			case r.outcome == passed:
 				n.passed++
@@ -34,7 +35,7 @@ func count(classes []class, l list, results *results) counts {
 				n.byKind["fault"]++
 			default:
 				if n.byKind[e.kind]++; e.kind == "lacks" {
-					n.lacking[e.reason]++
+					n.missingByFeature[e.reason]++
 				}
 			}
 			n.tests++
@@ -45,8 +46,8 @@ func count(classes []class, l list, results *results) counts {
 
 func (n counts) row(title string) string {
 	classes := fmt.Sprint(n.classes)
-	if n.whole < n.classes {
-		classes = fmt.Sprintf("%d of %d", n.whole, n.classes)
+	if n.completeClasses < n.classes {
+		classes = fmt.Sprintf("%d of %d", n.completeClasses, n.classes)
 	}
 	row := fmt.Sprintf("| %s | %s | %d | %d |", title, classes, n.tests, n.passed)
 	for _, k := range kinds {
@@ -61,8 +62,8 @@ func table(classes []class, l list, results *results) string {
 		out += " " + k.title + " |"
 	}
 	out += "\n|---" + strings.Repeat("|--:", 3+len(kinds)) + "|\n"
-	for _, p := range parts {
-		of := slices.DeleteFunc(slices.Clone(classes), func(c class) bool { return c.part != p.name })
+	for _, p := range components {
+		of := slices.DeleteFunc(slices.Clone(classes), func(c class) bool { return c.component != p.name })
 		if len(of) > 0 {
 			out += count(of, l, results).row(p.title + ", " + of[0].version)
 		}
@@ -72,10 +73,10 @@ func table(classes []class, l list, results *results) string {
 
 // missingFeatures lists the unsupported features, sorted by the number of tests that need them.
 func (n counts) missingFeatures() string {
-	reasons := slices.Sorted(maps.Keys(n.lacking))
-	slices.SortStableFunc(reasons, func(a, b string) int { return n.lacking[b] - n.lacking[a] })
+	reasons := slices.Sorted(maps.Keys(n.missingByFeature))
+	slices.SortStableFunc(reasons, func(a, b string) int { return n.missingByFeature[b] - n.missingByFeature[a] })
 	for i, reason := range reasons {
-		reasons[i] = fmt.Sprintf("%s (%d)", reason, n.lacking[reason])
+		reasons[i] = fmt.Sprintf("%s (%d)", reason, n.missingByFeature[reason])
 	}
 	return "\nUnsupported features that these tests need, with the number of tests: " + strings.Join(reasons, ", ") +
 		".\n"

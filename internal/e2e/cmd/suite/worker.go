@@ -49,15 +49,15 @@ func startWorker(o *options) (w *worker, err error) {
 		return nil, err
 	}
 	defer log.Close()
-	path := o.built + "/suite:" + o.jars + "/*"
-	if !o.kafka {
-		path = o.built + "/front:" + path
+	path := o.classDir + "/suite:" + o.jars + "/*"
+	if !o.useKafka {
+		path = o.classDir + "/front:" + path
 	}
 	logs, _ := filepath.Abs(w.logs)
 	args := append(append([]string{}, loopbackOnly()...), "java", "-Xmx1g", "-Xms128m", "-XX:+UseSerialGC",
 		"-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-XX:+UnlockDiagnosticVMOptions",
 		"-XX:-BytecodeVerificationRemote", "-Djava.io.tmpdir="+w.tmp, "-Dsuite.logs="+logs, "-Dsuite.binary="+o.binary,
-		"-Dsuite.kafka="+fmt.Sprint(o.kafka), "-Dlog4j2.configurationFile="+o.built+"/suite/log4j2.properties",
+		"-Dsuite.kafka="+fmt.Sprint(o.useKafka), "-Dlog4j2.configurationFile="+o.classDir+"/suite/log4j2.properties",
 		"-Dkeystore.pkcs12.keyPbeIterationCount=1", "-Dkeystore.pkcs12.certPbeIterationCount=1",
 		"-Dkeystore.pkcs12.macIterationCount=1",
 		"--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED", // for Kafka's MiniKdc
@@ -103,16 +103,16 @@ const grace = 30 * time.Second
 // which case a new JVM continues with the rest.
 func (w *worker) run(ctx context.Context, o *options, c class, l list, results *results) (ended bool) {
 	test, start, interrupted := "", time.Now(), false
-	timer := time.NewTimer(o.limit)
+	timer := time.NewTimer(o.testTimeout)
 	defer timer.Stop()
 	record := func(test, outcome, why string) {
 		w.failures = w.failures || outcome == failed
-		if c.wants(test) || test == "(class)" {
+		if c.isSelected(test) || test == "(class)" {
 			seconds := fmt.Sprintf("%.1f", time.Since(start).Seconds())
 			results.add(result{c.name, test, outcome, seconds, filepath.Base(w.logs), fmt.Sprintf("%.1000s", why)})
 		}
 	}
-	fmt.Fprintln(w.in, c.full)
+	fmt.Fprintln(w.in, c.fullName)
 	for {
 		var message []string
 		select {
@@ -132,7 +132,7 @@ func (w *worker) run(ctx context.Context, o *options, c class, l list, results *
 			w.tainted = true
 			return test == ""
 		}
-		timer.Reset(o.limit)
+		timer.Reset(o.testTimeout)
 		test, interrupted = "", false
 		switch what, name, why := message[0], message[1], message[2]; {
 		case what == done:
@@ -142,11 +142,11 @@ func (w *worker) run(ctx context.Context, o *options, c class, l list, results *
 			if !results.has(c, name) {
 				record(name, what, why)
 			}
-		case results.has(c, name) || !c.wants(name):
+		case results.has(c, name) || !c.isSelected(name):
 			fmt.Fprintln(w.in, "no")
 		default:
 			if test, start = name, time.Now(); l.find(c.name+"."+name) != nil {
-				timer.Reset(o.limit / 8)
+				timer.Reset(o.testTimeout / 8)
 			}
 			fmt.Fprintln(w.in, "yes")
 		}
@@ -196,7 +196,7 @@ func runQueue(ctx context.Context, o *options, todo <-chan class, l list, result
 				w = nil
 			}
 		}
-		if len(c.only) == 0 {
+		if len(c.testPatterns) == 0 {
 			results.add(result{class: c.name, outcome: done})
 		}
 		n := count([]class{c}, l, results)

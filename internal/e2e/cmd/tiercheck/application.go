@@ -15,12 +15,13 @@ import (
 
 const inputTopic, outputTopic, stateTopic = "input", "output", "state"
 
-// application is the load of the drill. A feeder writes inputs in transactions, and aborts some. Two processors copy
-// each input to the output topic, and record the latest one of each partition in a compacted topic.
+// application is the workload of the backup drill. A producer (the feeder) writes input records in transactions, and
+// aborts some of them. Two processors copy each input to the output topic, and write the latest input of each partition
+// to a compacted topic.
 type application struct {
 	input, output        *ledger
-	committed, processed atomic.Int64 // inputs
-	fed                  []string     // the committed inputs, in order; the feeder owns it while it runs
+	committed, processed atomic.Int64 // the numbers of committed and of processed inputs
+	committedValues      []string     // the committed inputs in order; only the feeder uses it while running
 
 	endFeeding  atomic.Bool
 	feederEnded chan struct{}
@@ -33,8 +34,8 @@ func newApplication() *application {
 	return &application{input: &ledger{topic: inputTopic}, output: &ledger{topic: outputTopic}, cancel: func() {}}
 }
 
-// batchOf returns unique values.
-func batchOf(kind string, count, size int) (values []string) {
+// uniqueValues returns unique values.
+func uniqueValues(kind string, count, size int) (values []string) {
 	for range count {
 		values = append(values, kind+"-"+randomText(size))
 	}
@@ -83,15 +84,15 @@ func (a *application) feed(ctx context.Context, _ *clientlib.Client, p *clientli
 		<-pace.C
 		kind := "input"
 		if i%5 == 4 {
-			kind = abortedMark
+			kind = abortedPrefix
 		}
-		values := batchOf(kind, 6*partitions, 400)
+		values := uniqueValues(kind, 6*partitions, 400)
 		if err := a.input.transact(ctx, p, time.Now(), values); err != nil {
 			return err
 		}
-		if kind != abortedMark {
-			a.fed = append(a.fed, values...)
-			a.committed.Store(int64(len(a.fed)))
+		if kind != abortedPrefix {
+			a.committedValues = append(a.committedValues, values...)
+			a.committed.Store(int64(len(a.committedValues)))
 		}
 	}
 	return nil
@@ -117,7 +118,7 @@ func (a *application) process(ctx context.Context, client *clientlib.Client, p *
 	})
 }
 
-// awaitProgress waits until so many more inputs have been processed.
+// awaitProgress waits until the given number of additional inputs has been processed.
 func (a *application) awaitProgress(ctx context.Context, inputs int64) error {
 	target := a.processed.Load() + inputs
 	err := await(ctx, func() error {
@@ -132,15 +133,16 @@ func (a *application) awaitProgress(ctx context.Context, inputs int64) error {
 	return err
 }
 
-// rewind checks a restored cluster, and forgets the records that followed the restore point. The cluster must have at
-// least the first safe inputs, only whole transactions, and each record at its original offset.
-func (a *application) rewind(ctx context.Context, c *cluster, safe int64) (inputs, outputs int, err error) {
+// verifyRestore checks a restored cluster, and removes the records after the restore point from the ledgers. The
+// cluster must have at least the first minInputs inputs and only complete transactions, and each record must be at its
+// original offset.
+func (a *application) verifyRestore(ctx context.Context, c *cluster, minInputs int64) (inputs, outputs int, err error) {
 	for _, l := range []*ledger{a.input, a.output} {
-		got, err := c.read(ctx, l.topic, pass{committed: true})
+		got, err := c.read(ctx, l.topic, readMode{committed: true})
 		if err != nil {
 			return 0, 0, err
 		}
-		original := l.expected(pass{committed: true})
+		original := l.expected(readMode{committed: true})
 		for _, e := range got {
 			if i, ok := slices.BinarySearchFunc(original, e, compareEntries); !ok || original[i] != e {
 				return 0, 0, fmt.Errorf("%s has a record that was not acknowledged there: %v", l.topic, e)
@@ -152,17 +154,17 @@ func (a *application) rewind(ctx context.Context, c *cluster, safe int64) (input
 	}
 	restored := valuesOf(a.input.entries)
 	// The last transaction may have committed although the feeder received no response.
-	known := min(len(restored), len(a.fed))
-	if len(restored) < int(safe) || len(restored)%(6*partitions) != 0 {
+	known := min(len(restored), len(a.committedValues))
+	if len(restored) < int(minInputs) || len(restored)%(6*partitions) != 0 {
 		return 0, 0, fmt.Errorf("%d inputs were restored: expected whole transactions, and at least %d", len(restored),
-			safe)
+			minInputs)
 	}
-	for _, value := range a.fed[:known] {
+	for _, value := range a.committedValues[:known] {
 		if _, ok := slices.BinarySearch(restored, value); !ok {
 			return 0, 0, fmt.Errorf("the input %.24q is missing, but later ones were restored", value)
 		}
 	}
-	a.fed = restored
+	a.committedValues = restored
 	a.committed.Store(int64(len(restored)))
 	return len(restored), len(a.output.entries), nil
 }
@@ -181,15 +183,17 @@ func (a *application) finish(ctx context.Context, c *cluster) (int, error) {
 	<-a.feederEnded
 	var outputs []entry
 	err := await(ctx, func() (err error) {
-		if outputs, err = c.read(ctx, outputTopic, pass{committed: true}); err == nil && len(outputs) < len(a.fed) {
-			err = fmt.Errorf("%d inputs have only %d outputs", len(a.fed), len(outputs))
+		if outputs, err = c.read(ctx, outputTopic, readMode{committed: true}); err == nil &&
+			len(outputs) < len(a.committedValues) {
+			err = fmt.Errorf("%d inputs have only %d outputs", len(a.committedValues), len(outputs))
 		}
 		return err
 	})
-	if err = errors.Join(err, a.stop(), c.verify(ctx, a.input, []reader{goReader}, pass{committed: true})); err != nil {
+	if err = errors.Join(err, a.stop(),
+		c.verify(ctx, a.input, []reader{goReader}, readMode{committed: true})); err != nil {
 		return 0, err
 	}
-	inputs := a.input.expected(pass{committed: true})
+	inputs := a.input.expected(readMode{committed: true})
 	if !slices.Equal(valuesOf(outputs), valuesOf(inputs)) {
 		return 0, fmt.Errorf("the %d outputs are not the %d inputs", len(outputs), len(inputs))
 	}
@@ -199,7 +203,7 @@ func (a *application) finish(ctx context.Context, c *cluster) (int, error) {
 // checkState expects the latest input of each partition in the compacted topic.
 func checkState(ctx context.Context, c *cluster, inputs []entry) error {
 	return await(ctx, func() error { // the last transaction's markers may still be in flight
-		state, err := c.read(ctx, stateTopic, pass{committed: true})
+		state, err := c.read(ctx, stateTopic, readMode{committed: true})
 		values := valuesOf(state)
 		for i, e := range inputs {
 			last := i+1 == len(inputs) || inputs[i+1].partition != e.partition

@@ -36,7 +36,7 @@ func (c *check) replaceBroker(ctx context.Context) error {
 		return fmt.Errorf("the new broker copied %.2f segments per tiered partition, expected at most 2", segments)
 	}
 	if err := errors.Join(c.verify(ctx, c.history, []reader{goReader}, c.passes...),
-		c.verify(ctx, c.live, []reader{goReader}, pass{})); err != nil {
+		c.verify(ctx, c.live, []reader{goReader}, readMode{})); err != nil {
 		return fmt.Errorf("after replacing a broker: %w", err)
 	}
 	report("replaced broker %d: it copied %.2f segments per tiered partition, and serves all records", n.ID, segments)
@@ -85,11 +85,12 @@ func (c *check) checkShutdown(ctx context.Context) error {
 	defer cancel()
 	n := c.nodes[len(c.nodes)-1]
 	n.Settings = append(n.Settings, fmt.Sprint("tier.request.timeout.ms=", time.Hour.Milliseconds()))
-	if err := errors.Join(n.Stop(hangTimeout), c.store.set(storetest.Hanging), start(ctx, n), c.awaitInSync(ctx),
+	if err := errors.Join(n.Stop(hangTimeout), c.store.injectFault(storetest.Hanging), start(ctx, n),
+		c.awaitInSync(ctx),
 		c.moveLeadersTo(ctx, int32(n.ID))); err != nil {
 		return err
 	}
-	go c.read(ctx, c.live.topic, pass{})
+	go c.read(ctx, c.live.topic, readMode{})
 	if _, err := c.measureLocalTraffic(ctx); err != nil {
 		return err
 	}

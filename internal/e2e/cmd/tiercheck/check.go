@@ -38,9 +38,9 @@ Exit code 1: the check failed.`,
 
 const (
 	segmentBytes = 512 << 10
-	localBytes   = 3 * segmentBytes // more than a new replica may copy
+	localBytes   = 3 * segmentBytes // local retention; more than a new replica is allowed to copy
 	valueBytes   = 4 << 10
-	steps        = 100 // of 63 records each, 8 MiB per partition in all
+	historySteps = 100 // each step writes 63 records, 8 MiB per partition in total
 )
 
 type check struct {
@@ -49,7 +49,7 @@ type check struct {
 	store         *objectStore
 	readers       []reader
 	history, live *ledger
-	passes        []pass
+	passes        []readMode
 }
 
 func runCheck(ctx context.Context, env *harness.Env) error {
@@ -80,14 +80,14 @@ func runCheck(ctx context.Context, env *harness.Env) error {
 	if err == nil {
 		c.readers, err = availableReaders(ctx, env)
 	}
-	stages := []func(context.Context) error{c.fill, c.checkOutageReport, c.awaitUpload,
+	stages := []func(context.Context) error{c.produceHistory, c.checkOutageReport, c.awaitUpload,
 		func(ctx context.Context) error { return c.checkObjects(ctx, *encrypt) }}
 	if *short {
-		stages = append(stages, c.round(0, storetest.Hanging, storetest.Failing))
+		stages = append(stages, c.faultRound(0, storetest.Hanging, storetest.Failing))
 	} else {
-		stages = append(stages, c.readHealthy, c.round(0, storetest.Stopped, storetest.Healthy),
-			c.round(1, storetest.Slow, storetest.Slow), c.round(2, storetest.Hanging, storetest.Healthy),
-			c.round(0, storetest.Failing, storetest.Failing))
+		stages = append(stages, c.readHealthy, c.faultRound(0, storetest.Stopped, storetest.Healthy),
+			c.faultRound(1, storetest.Slow, storetest.Slow), c.faultRound(2, storetest.Hanging, storetest.Healthy),
+			c.faultRound(0, storetest.Failing, storetest.Failing))
 	}
 	stages = append(stages, c.checkShareConsumer, c.replaceBroker, c.checkConfigurationErrors, c.checkMissingObject,
 		c.checkShutdown)
@@ -102,11 +102,11 @@ func runStages(ctx context.Context, err error, stages []func(context.Context) er
 	return err
 }
 
-var began = time.Now()
+var startTime = time.Now()
 
 // report prints a result with the time since the start.
 func report(format string, args ...any) {
-	fmt.Printf("%5.1fs  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, args...))
+	fmt.Printf("%5.1fs  %s\n", time.Since(startTime).Seconds(), fmt.Sprintf(format, args...))
 }
 
 func randomText(n int) string {
@@ -115,8 +115,9 @@ func randomText(n int) string {
 	return base64.RawURLEncoding.EncodeToString(data)[:n]
 }
 
-// fill produces the history while the store is still stopped: plain batches, and transactions that commit or abort.
-func (c *check) fill(ctx context.Context) error {
+// produceHistory fills the topic "history" while the object store is still stopped. It writes plain batches, committed
+// transactions and aborted transactions.
+func (c *check) produceHistory(ctx context.Context) error {
 	tiered := []string{"remote.storage.enable=true", fmt.Sprint("local.retention.bytes=", localBytes)}
 	if err := errors.Join(c.createTopic(ctx, c.history.topic, tiered...),
 		c.createTopic(ctx, c.live.topic, tiered...)); err != nil {
@@ -135,9 +136,9 @@ func (c *check) fill(ctx context.Context) error {
 		}
 		producers = append(producers, p)
 	}
-	first := time.Now().Add(30 * time.Minute) // so that no transaction marker is found by these timestamps
-	for step := range steps {
-		at, kind := first.Add(time.Duration(step)*time.Second), []string{"plain", "committed", abortedMark}[step%3]
+	first := time.Now().Add(30 * time.Minute) // in the future, so that lookups by timestamp find no marker
+	for step := range historySteps {
+		at, kind := first.Add(time.Duration(step)*time.Second), []string{"plain", "committed", abortedPrefix}[step%3]
 		values := make([]string, 21*partitions)
 		for i := range values {
 			values[i] = kind + "-" + randomText(valueBytes)
@@ -155,8 +156,8 @@ func (c *check) fill(ctx context.Context) error {
 			return err
 		}
 	}
-	c.passes = []pass{{offset: 7}, {timestamp: first.UnixMilli() + 40_500}, {committed: true}}
-	report("produced %d records while the store was stopped", len(c.history.expected(pass{})))
+	c.passes = []readMode{{offset: 7}, {timestamp: first.UnixMilli() + 40_500}, {committed: true}}
+	report("produced %d records while the store was stopped", len(c.history.expected(readMode{})))
 	return c.history.err
 }
 
@@ -177,12 +178,12 @@ func (c *check) awaitUpload(ctx context.Context) error {
 func (c *check) readHealthy(ctx context.Context) error {
 	err := c.verify(ctx, c.history, c.readers, c.passes...)
 	if err == nil {
-		report("healthy store: %s", c.whoRead())
+		report("healthy store: %s", c.describeReaders())
 	}
 	return err
 }
 
-func (c *check) whoRead() string {
+func (c *check) describeReaders() string {
 	var names []string
 	for _, r := range c.readers {
 		names = append(names, r.name)
@@ -190,13 +191,13 @@ func (c *check) whoRead() string {
 	return strings.Join(names, ", ") + " read the history by offset, by timestamp and with read_committed"
 }
 
-// round starts the readers and measures local traffic during one fault. It then kills a node, and lets the readers
-// finish during a second fault.
-func (c *check) round(node int, first, second storetest.Fault) func(context.Context) error {
+// faultRound returns a stage that injects the first fault into the store, starts the readers and measures the latency
+// of local reads. The stage then kills and restarts a node, and lets the readers finish during the second fault.
+func (c *check) faultRound(node int, first, second storetest.Fault) func(context.Context) error {
 	return func(ctx context.Context) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		if err := c.store.set(first); err != nil {
+		if err := c.store.injectFault(first); err != nil {
 			return err
 		}
 		read := make(chan error, 1)
@@ -207,14 +208,14 @@ func (c *check) round(node int, first, second storetest.Fault) func(context.Cont
 		}
 		report("%v store: %s", first, latencies)
 		n := c.nodes[node]
-		if err := errors.Join(n.Kill(), start(ctx, n), c.store.set(second)); err != nil {
+		if err := errors.Join(n.Kill(), start(ctx, n), c.store.injectFault(second)); err != nil {
 			return err
 		}
 		if err := <-read; err != nil {
 			return fmt.Errorf("%v store: %w", second, err)
 		}
-		report("killed and restarted broker %d; %v store: %s", n.ID, second, c.whoRead())
-		return errors.Join(c.store.set(storetest.Healthy), c.awaitInSync(ctx))
+		report("killed and restarted broker %d; %v store: %s", n.ID, second, c.describeReaders())
+		return errors.Join(c.store.injectFault(storetest.Healthy), c.awaitInSync(ctx))
 	}
 }
 
@@ -229,7 +230,7 @@ func (c *check) measureLocalTraffic(ctx context.Context) (string, error) {
 	}
 	defer client.Close()
 	producer, errProducer := client.NewProducer(clientlib.ProducerConfig{Linger: -1})
-	consumer, errConsumer := follow(ctx, client, c.live.topic)
+	consumer, errConsumer := newTailConsumer(ctx, client, c.live.topic)
 	var times []time.Duration
 	for err = errors.Join(errProducer, errConsumer); err == nil && len(times) < records; {
 		sent := time.Now()
@@ -251,11 +252,11 @@ func (c *check) measureLocalTraffic(ctx context.Context) (string, error) {
 }
 
 func (c *check) checkShareConsumer(ctx context.Context) error {
-	want := c.history.expected(pass{})
+	want := c.history.expected(readMode{})
 	got, err := c.readShared(ctx, c.history.topic, len(want))
 	if err == nil {
 		slices.SortFunc(got, compareEntries)
-		err = same(got, want)
+		err = compareRecords(got, want)
 	}
 	if err != nil {
 		return fmt.Errorf("share consumer: %w", err)

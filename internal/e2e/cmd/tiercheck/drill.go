@@ -30,7 +30,7 @@ Exit code 1: the check failed.`,
 }
 
 type drill struct {
-	*cluster   // the current one
+	*cluster   // the current cluster
 	binary     string
 	dir        string
 	store      *objectStore
@@ -59,7 +59,7 @@ func runDrill(ctx context.Context, env *harness.Env) error {
 	for range rounds {
 		stages = append(stages, d.destroyAndRestore)
 	}
-	return runStages(ctx, err, append(stages, d.undelete, d.checkExactlyOnce))
+	return runStages(ctx, err, append(stages, d.restoreDeletedTopic, d.checkExactlyOnce))
 }
 
 func (d *drill) url() string { return d.store.url(fmt.Sprint("cluster", d.generation)) }
@@ -77,26 +77,28 @@ func (d *drill) startApplication(ctx context.Context) error {
 		d.app.start(ctx, d.cluster))
 }
 
-// point is an element of the output of odradek backup list.
-type point struct {
+// restorePoint is an element of the output of odradek backup list.
+type restorePoint struct {
 	Point   int64
 	Partial bool
 }
 
-// destroyAndRestore kills all nodes under load, deletes their disks, and restores the newest point into a new cluster.
+// destroyAndRestore kills all nodes under load, deletes their disks, and restores the newest restore point into a new
+// cluster.
 func (d *drill) destroyAndRestore(ctx context.Context) error {
 	if err := d.app.awaitProgress(ctx, 1500); err != nil {
 		return err
 	}
-	// The next restore must not depend on the cluster before this one.
+	// Wait until this cluster has copied all objects from the previous cluster's store, so that the next restore does
+	// not depend on that store.
 	_, err := d.awaitStatus(ctx, inputTopic, func(s *tierStatus) bool {
 		return s.LocalStart > 0 && s.BorrowedBytes == 0
 	})
 	if err != nil {
 		return err
 	}
-	safe := d.app.committed.Load()
-	var created point
+	minInputs := d.app.committed.Load()
+	var created restorePoint
 	if err := d.command(ctx, &created, "backup", "create"); err != nil || created.Partial {
 		return fmt.Errorf("backup create returned %+v, %v", created, err)
 	}
@@ -117,7 +119,7 @@ func (d *drill) destroyAndRestore(ctx context.Context) error {
 		return err
 	}
 	took := time.Since(restoring).Round(time.Millisecond)
-	inputs, outputs, err := d.app.rewind(ctx, d.cluster, safe)
+	inputs, outputs, err := d.app.verifyRestore(ctx, d.cluster, minInputs)
 	if err != nil {
 		return fmt.Errorf("after the restore: %w", err)
 	}
@@ -126,8 +128,9 @@ func (d *drill) destroyAndRestore(ctx context.Context) error {
 	return d.app.start(ctx, d.cluster)
 }
 
-// undelete restores a deleted topic under another name, without the records that followed the chosen time.
-func (d *drill) undelete(ctx context.Context) error {
+// restoreDeletedTopic restores a deleted topic under another name, without the records that were written after the
+// chosen time.
+func (d *drill) restoreDeletedTopic(ctx context.Context) error {
 	orders := &ledger{topic: "orders"}
 	client, err := d.connect()
 	if err != nil {
@@ -140,14 +143,14 @@ func (d *drill) undelete(ctx context.Context) error {
 	}
 	write := func(kinds ...string) (err error) {
 		for _, kind := range kinds {
-			err = errors.Join(err, orders.transact(ctx, producer, time.Now(), batchOf(kind, 300, 1000)))
+			err = errors.Join(err, orders.transact(ctx, producer, time.Now(), uniqueValues(kind, 300, 1000)))
 		}
 		return errors.Join(err, d.command(ctx, nil, "backup", "create"))
 	}
-	if err := write("good", abortedMark, "good"); err != nil {
+	if err := write("good", abortedPrefix, "good"); err != nil {
 		return err
 	}
-	at, want := time.Now(), orders.expected(pass{committed: true})
+	at, want := time.Now(), orders.expected(readMode{committed: true})
 	if err := write("bad"); err != nil {
 		return err
 	}
@@ -161,9 +164,9 @@ func (d *drill) undelete(ctx context.Context) error {
 		return err
 	}
 	meanwhile := d.app.processed.Load() - before
-	got, err := d.read(ctx, "orders-restored", pass{committed: true})
+	got, err := d.read(ctx, "orders-restored", readMode{committed: true})
 	if err == nil {
-		err = same(got, want)
+		err = compareRecords(got, want)
 	}
 	if err != nil {
 		return fmt.Errorf("restoring a deleted topic: %w", err)

@@ -18,7 +18,7 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// checkOutageReport expects cluster health to name the cause while the store is stopped.
+// checkOutageReport checks that odradek cluster health reports the cause while the object store is stopped.
 func (c *check) checkOutageReport(ctx context.Context) error {
 	return await(ctx, func() error {
 		line, err := expectFailure(ctx, c.binary, []string{"cluster", "health", "--bootstrap", c.bootstrap},
@@ -62,7 +62,7 @@ func (c *check) checkConfigurationErrors(ctx context.Context) error {
 	return nil
 }
 
-// firstObject returns the store, and the key of the first segment object of the history's partition 0.
+// firstObject returns the object store, and the key of the first segment object of partition 0 of the topic "history".
 func (c *check) firstObject(ctx context.Context) (object.Store, string, error) {
 	store, prefix, err := connect.Open(c.store.url("check"), hangTimeout)
 	if err != nil {
@@ -82,20 +82,22 @@ func (c *check) firstObject(ctx context.Context) (object.Store, string, error) {
 	return nil, "", errors.Join(err, fmt.Errorf("none of the %d objects has %s in its key", len(page), part))
 }
 
-// checkObjects expects the first record's value in its object exactly if encryption is off.
+// checkObjects checks that the first segment object contains the first record's value in plain text if and only if
+// encryption is off.
 func (c *check) checkObjects(ctx context.Context, encrypted bool) error {
 	store, key, err := c.firstObject(ctx)
 	if err != nil {
 		return err
 	}
 	data, err := store.Get(ctx, key, 0, -1, nil)
-	if err == nil && bytes.Contains(data, []byte(c.history.expected(pass{})[0].value)) == encrypted {
+	if err == nil && bytes.Contains(data, []byte(c.history.expected(readMode{})[0].value)) == encrypted {
 		err = fmt.Errorf("encryption is %v, but the plain text in %s says otherwise", encrypted, key)
 	}
 	return err
 }
 
-// checkMissingObject deletes an object whose records no broker has any more.
+// checkMissingObject deletes an object whose records are no longer on any broker, and checks that tier verify and a
+// consumer report an error.
 func (c *check) checkMissingObject(ctx context.Context) error {
 	store, key, err := c.firstObject(ctx)
 	if err == nil {
@@ -109,7 +111,7 @@ func (c *check) checkMissingObject(ctx context.Context) error {
 		return err
 	}
 	report("tier verify: %s", line)
-	if _, err = c.read(ctx, c.history.topic, pass{}); clientlib.Code(err) != errcode.CorruptMessage {
+	if _, err = c.read(ctx, c.history.topic, readMode{}); clientlib.Code(err) != errcode.CorruptMessage {
 		return fmt.Errorf("reading a missing object returned %v, expected CORRUPT_MESSAGE", err)
 	}
 	report("consumer: %v", err)

@@ -13,7 +13,7 @@ import (
 	"odradek/clientlib"
 )
 
-// entry is a record.
+// entry identifies a record by its position, timestamp and value.
 type entry struct {
 	partition int32
 	offset    int64
@@ -34,8 +34,8 @@ func entryOf(r *clientlib.Consumed) entry {
 	return entry{r.Partition, r.Offset, r.Timestamp.UnixMilli(), string(r.Value)}
 }
 
-// abortedMark begins the value of each record whose transaction is aborted.
-const abortedMark = "aborted"
+// abortedPrefix begins the value of each record whose transaction is aborted.
+const abortedPrefix = "aborted"
 
 // ledger holds the acknowledged records of a topic.
 type ledger struct {
@@ -43,7 +43,7 @@ type ledger struct {
 
 	mu      sync.Mutex
 	entries []entry
-	err     error // of the first record that failed
+	err     error // the first produce error
 }
 
 // sender is a Producer or a Txn.
@@ -51,7 +51,7 @@ type sender interface {
 	Produce(context.Context, *clientlib.Message, func(clientlib.Sent, error)) error
 }
 
-// send produces a record, and enters it when it is acknowledged.
+// send produces a record, and adds it to the ledger when it is acknowledged.
 func (l *ledger) send(ctx context.Context, via sender, partition int32, at time.Time, value string) error {
 	m := &clientlib.Message{Topic: l.topic, Partition: &partition, Timestamp: at, Value: []byte(value)}
 	return via.Produce(ctx, m, func(sent clientlib.Sent, err error) {
@@ -63,8 +63,8 @@ func (l *ledger) send(ctx context.Context, via sender, partition int32, at time.
 	})
 }
 
-// transact sends one value to each partition in turn, in one transaction. It aborts the transaction, after the records
-// have reached the log, if they have the abortedMark.
+// transact produces the values round-robin to the partitions in one transaction. If the values start with
+// abortedPrefix, it flushes them and then aborts the transaction.
 func (l *ledger) transact(ctx context.Context, p *clientlib.Producer, at time.Time, values []string) error {
 	txn, err := p.Begin(ctx)
 	for i := 0; err == nil && i < len(values); i++ {
@@ -73,20 +73,20 @@ func (l *ledger) transact(ctx context.Context, p *clientlib.Producer, at time.Ti
 	if err != nil {
 		return err
 	}
-	if strings.HasPrefix(values[0], abortedMark) {
+	if strings.HasPrefix(values[0], abortedPrefix) {
 		return errors.Join(p.Flush(ctx), txn.Abort(ctx))
 	}
 	return txn.Commit(ctx)
 }
 
-// pass is one way to read a topic to its end.
-type pass struct {
-	offset    int64 // the first one in each partition
-	timestamp int64 // if not 0, it selects the first offset instead
+// readMode specifies the start position and isolation level for one pass over a topic.
+type readMode struct {
+	offset    int64 // the start offset in each partition
+	timestamp int64 // if not 0, start at this timestamp instead
 	committed bool
 }
 
-func (p pass) isolation() string {
+func (p readMode) isolation() string {
 	if p.committed {
 		return "read_committed"
 	}
@@ -94,11 +94,11 @@ func (p pass) isolation() string {
 }
 
 // expected returns the records that a pass must read, sorted. Timestamps do not decrease within a partition.
-func (l *ledger) expected(p pass) (out []entry) {
+func (l *ledger) expected(p readMode) (out []entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, e := range l.entries {
-		aborted := p.committed && strings.HasPrefix(e.value, abortedMark)
+		aborted := p.committed && strings.HasPrefix(e.value, abortedPrefix)
 		if e.offset >= p.offset && e.timestamp >= p.timestamp && !aborted {
 			out = append(out, e)
 		}
@@ -107,8 +107,8 @@ func (l *ledger) expected(p pass) (out []entry) {
 	return out
 }
 
-// same compares records in the order in which a client received them with the expected ones.
-func same(got, want []entry) error {
+// compareRecords checks that a client received exactly the expected records, in order within each partition.
+func compareRecords(got, want []entry) error {
 	slices.SortStableFunc(got, func(a, b entry) int { return cmp.Compare(a.partition, b.partition) })
 	for i := range min(len(got), len(want)) {
 		if got[i] != want[i] {

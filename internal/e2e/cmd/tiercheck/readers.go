@@ -16,16 +16,16 @@ import (
 	"odradek/internal/e2e/harness"
 )
 
-// reader is a client library. read returns the records of each pass.
+// reader reads a topic with one client library. read returns one list of records for each pass.
 type reader struct {
 	name string
-	read func(ctx context.Context, c *cluster, topic string, passes []pass) ([][]entry, error)
+	read func(ctx context.Context, c *cluster, topic string, passes []readMode) ([][]entry, error)
 }
 
-// eachPass makes a reader's function from one that reads a single pass.
-func eachPass(read func(*cluster, context.Context, string, pass) ([]entry, error)) func(context.Context, *cluster,
-	string, []pass) ([][]entry, error) {
-	return func(ctx context.Context, c *cluster, topic string, passes []pass) (all [][]entry, err error) {
+// eachPass adapts a function that reads a single pass to the signature of reader.read.
+func eachPass(read func(*cluster, context.Context, string, readMode) ([]entry, error)) func(context.Context, *cluster,
+	string, []readMode) ([][]entry, error) {
+	return func(ctx context.Context, c *cluster, topic string, passes []readMode) (all [][]entry, err error) {
 		for i := 0; err == nil && i < len(passes); i++ {
 			var got []entry
 			got, err = read(c, ctx, topic, passes[i])
@@ -58,7 +58,7 @@ func availableReaders(ctx context.Context, env *harness.Env) ([]reader, error) {
 }
 
 // read reads a topic to its end with the Go client. A position outside the log is an error.
-func (c *cluster) read(ctx context.Context, topic string, p pass) (got []entry, err error) {
+func (c *cluster) read(ctx context.Context, topic string, p readMode) (got []entry, err error) {
 	ctx, cancel := context.WithTimeout(ctx, hangTimeout)
 	defer cancel()
 	client, err := c.connect()
@@ -94,7 +94,7 @@ func (c *cluster) read(ctx context.Context, topic string, p pass) (got []entry, 
 	return got, err
 }
 
-func (c *cluster) readWithKcat(ctx context.Context, topic string, p pass) ([]entry, error) {
+func (c *cluster) readWithKcat(ctx context.Context, topic string, p readMode) ([]entry, error) {
 	from := fmt.Sprint(p.offset)
 	if p.timestamp != 0 {
 		from = fmt.Sprint("s@", p.timestamp)
@@ -109,7 +109,7 @@ func (c *cluster) readWithKcat(ctx context.Context, topic string, p pass) ([]ent
 }
 
 func javaReader(classpath string) reader {
-	return reader{"Java", func(ctx context.Context, c *cluster, topic string, passes []pass) ([][]entry, error) {
+	return reader{"Java", func(ctx context.Context, c *cluster, topic string, passes []readMode) ([][]entry, error) {
 		args := brokers.Java(classpath, "JavaTierReader", c.bootstrap, topic).Args
 		for _, p := range passes {
 			args = append(args, fmt.Sprint(p.offset), fmt.Sprint(p.timestamp), p.isolation())
@@ -152,13 +152,13 @@ func parseEntries(text string) (out []entry, err error) {
 }
 
 // verify reads a topic with all readers at once, and compares each pass with the ledger.
-func (c *cluster) verify(ctx context.Context, l *ledger, readers []reader, passes ...pass) (err error) {
+func (c *cluster) verify(ctx context.Context, l *ledger, readers []reader, passes ...readMode) (err error) {
 	results := make(chan error)
 	for _, r := range readers {
 		go func() {
 			all, err := r.read(ctx, c, l.topic, passes)
 			for i := 0; err == nil && i < len(passes); i++ {
-				if err = same(all[i], l.expected(passes[i])); err != nil {
+				if err = compareRecords(all[i], l.expected(passes[i])); err != nil {
 					err = fmt.Errorf("pass %+v: %w", passes[i], err)
 				}
 			}
@@ -201,8 +201,8 @@ func (c *cluster) readShared(ctx context.Context, topic string, count int) (got 
 	return got, err
 }
 
-// follow returns a consumer at the current end of a topic.
-func follow(ctx context.Context, client *clientlib.Client, topic string) (*clientlib.Consumer, error) {
+// newTailConsumer returns a consumer at the current end of a topic.
+func newTailConsumer(ctx context.Context, client *clientlib.Client, topic string) (*clientlib.Consumer, error) {
 	consumer, err := client.NewConsumer(clientlib.ConsumerConfig{})
 	if err != nil {
 		return nil, err

@@ -11,14 +11,15 @@ import (
 	"odradek/disk/object/storetest"
 )
 
-// objectStore is SeaweedFS behind a fault proxy, or else a directory.
+// objectStore is SeaweedFS behind a fault-injecting proxy, or a local directory if SeaweedFS is not used.
 type objectStore struct {
 	server *storetest.SeaweedFS
 	proxy  *storetest.Proxy
 	dir    string
 }
 
-// startStore starts a store that is stopped until ready is called. The server's warm-up then overlaps with other work.
+// startStore starts an object store that is unreachable until you call ready. The server can therefore warm up while
+// the test does other work.
 func startStore(dir string, files bool) (*objectStore, error) {
 	storetest.UseCredentials(func(name, value string) { _ = os.Setenv(name, value) }) // the names are valid
 	s := &objectStore{dir: filepath.Join(dir, "store")}
@@ -36,7 +37,7 @@ func startStore(dir string, files bool) (*objectStore, error) {
 		err = os.Mkdir(s.dir, 0o777)
 	}
 	if err == nil {
-		err = s.set(storetest.Stopped)
+		err = s.injectFault(storetest.Stopped)
 	}
 	return s, err
 }
@@ -47,7 +48,7 @@ func (s *objectStore) ready(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.set(storetest.Healthy)
+	return s.injectFault(storetest.Healthy)
 }
 
 func (s *objectStore) url(prefix string) string {
@@ -57,8 +58,9 @@ func (s *objectStore) url(prefix string) string {
 	return storetest.URL(s.proxy.Endpoint, prefix)
 }
 
-// set injects a fault. A directory has only one, for Stopped and Hanging: a file takes its place.
-func (s *objectStore) set(fault storetest.Fault) error {
+// injectFault sets the store's current fault. For a local directory, Stopped and Hanging both replace the directory
+// with a file, and other faults have no effect.
+func (s *objectStore) injectFault(fault storetest.Fault) error {
 	if s.server != nil {
 		return s.proxy.Set(fault)
 	}

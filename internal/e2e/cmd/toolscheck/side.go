@@ -120,8 +120,8 @@ func (s *side) run(c *command) (o output, err error) {
 	timer := time.AfterFunc(commandTime, func() { _ = s.tools.Process.Kill() })
 	defer timer.Stop()
 	if c.tool == groupsTool && s.members == nil {
-		if err := errors.Join(s.startStableGroup(standing, kgo.Balancers(kgo.RangeBalancer())),
-			s.startStableGroup(modern, byConsumerProtocol())); err != nil {
+		if err := errors.Join(s.startStableGroup(classicGroup, kgo.Balancers(kgo.RangeBalancer())),
+			s.startStableGroup(consumerProtocolGroup, byConsumerProtocol())); err != nil {
 			return o, err
 		}
 	}

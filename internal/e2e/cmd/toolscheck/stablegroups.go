@@ -9,9 +9,9 @@ import (
 
 const (
 	groupsTool = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"
-	// standing names a classic group and the client ID of its only member. modern does the same for a group with the
-	// consumer protocol.
-	standing, modern = "standing", "modern"
+	// classicGroup is the ID of a classic group, and the client ID of its only member. consumerProtocolGroup is the
+	// same for a group that uses the consumer protocol.
+	classicGroup, consumerProtocolGroup = "standing", "modern"
 )
 
 // startStableGroup starts a group with one member, and waits until the member has its partition, so that its
