@@ -55,7 +55,7 @@ func TestSchemasTopic(t *testing.T) {
 	t.Run("protection", func(t *testing.T) { testSchemasProtection(t, c, topic.ID) })
 }
 
-func testConditionalAppends(t *testing.T, c, unannounced *Client) {
+func testConditionalAppends(t *testing.T, c, withoutConditionalAppends *Client) {
 	appendAt := func(c *Client, offset int64, spec record.Spec) (errcode.Code, error) {
 		var b record.Builder
 		b.Reset(spec)
@@ -66,7 +66,7 @@ func testConditionalAppends(t *testing.T, c, unannounced *Client) {
 			Refused: o.Refused})
 		return errcode.Code(proto.AppendResult(resp).ErrorCode), err
 	}
-	if _, err := appendAt(unannounced, 0, record.PlainSpec(0)); !errors.Is(err, proto.ErrUnsupported) {
+	if _, err := appendAt(withoutConditionalAppends, 0, record.PlainSpec(0)); !errors.Is(err, proto.ErrUnsupported) {
 		t.Errorf("on a connection without the announcement: %v", err)
 	}
 	if code, err := appendAt(c, 0, record.Spec{ProducerID: 1}); code != errcode.InvalidRequest {

@@ -8,13 +8,13 @@ import (
 	"k8s.io/client-go/util/retry"
 )
 
-// evictable is also true if there is no budget.
+// evictable reports whether the PodDisruptionBudget allows an eviction. It also returns true if there is no budget.
 func (p *clusterPass) evictable() bool {
 	limit := p.budget.Spec.MaxUnavailable
 	return limit == nil || *limit != intstr.FromInt32(0)
 }
 
-// setBudget allows the eviction of one pod, or of none.
+// setBudget sets maxUnavailable in the PodDisruptionBudget to 1 if evictable is true, and otherwise to 0.
 func (p *clusterPass) setBudget(ctx context.Context, evictable bool) error {
 	limit, changes := intstr.FromInt32(0), evictable != p.evictable()
 	if evictable {
@@ -33,12 +33,13 @@ func (p *clusterPass) setBudget(ctx context.Context, evictable bool) error {
 		return fmt.Errorf("cannot update the PodDisruptionBudget: %w", err)
 	}
 	if changes {
-		p.announce(ctx, "DisruptionBudget", "set maxUnavailable to "+limit.String())
+		p.recordEvent(ctx, "DisruptionBudget", "set maxUnavailable to "+limit.String())
 	}
 	return nil
 }
 
-// releaseBudget restores the chart's budget, in case the operator has closed it after Helm had taken it back.
+// releaseBudget sets maxUnavailable back to the Helm chart's value of 1. The operator may have set it to 0 just after
+// Helm resumed managing the budget.
 func (p *clusterPass) releaseBudget(ctx context.Context) error {
 	if p.evictable() {
 		return nil

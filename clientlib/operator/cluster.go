@@ -21,24 +21,24 @@ const (
 	surveyTimeout = 30 * time.Second
 )
 
-// clusterPass reads the cluster, and takes at most one step of the planner. It does not use the cache, because an
-// outdated pod status could make a restart look safe.
+// clusterPass is one reconciliation of the OdradekCluster. It reads the cluster state and executes at most one action
+// of the planner. It bypasses the informer cache, because an outdated pod status could make a restart look safe.
 type clusterPass struct {
 	*operator
 	nodes    *connection
 	resource *resource
 	spec     clusterSpec
 
-	owner  core.Service // the headless Service
-	set    apps.StatefulSet
-	budget policy.PodDisruptionBudget
-	pods   map[int32]*core.Pod // by ordinal
-	state  planner.State
-	survey *brokers.Survey
-	read   time.Time // when the survey has ended
+	owner      core.Service // the headless Service
+	set        apps.StatefulSet
+	budget     policy.PodDisruptionBudget
+	pods       map[int32]*core.Pod // by ordinal
+	state      planner.State
+	survey     *brokers.Survey
+	observedAt time.Time // when the cluster state was read
 
-	obstacles []error // they keep the cluster from being ready, but block no step
-	warnings  []string
+	problems []error // errors that make Ready false but do not block any action
+	warnings []string
 }
 
 func (o *operator) syncCluster(ctx context.Context, nodes *connection) (time.Duration, error) {
@@ -53,9 +53,9 @@ func (o *operator) syncCluster(ctx context.Context, nodes *connection) (time.Dur
 		return 0, ctx.Err()
 	} else if err != nil {
 		d.Wait = planner.Wait{Reason: "Failed", Message: err.Error()}
-	} else if len(p.obstacles) > 0 {
+	} else if len(p.problems) > 0 {
 		d.Reason = "Blocked"
-		d.Message = strings.TrimSuffix(errors.Join(p.obstacles...).Error()+"; "+d.Message, "; ")
+		d.Message = strings.TrimSuffix(errors.Join(p.problems...).Error()+"; "+d.Message, "; ")
 	}
 	pause, ready := busyPause, d.Reason == ""
 	if ready {
@@ -96,7 +96,7 @@ func (p *clusterPass) run(ctx context.Context) (d planner.Decision, err error) {
 		return waiting("ServiceMissing", "the headless Service %s is missing; run helm upgrade", p.cluster), nil
 	case p.set.DeletionTimestamp != nil:
 		return waiting("Deleting", "the StatefulSet %s is being deleted", p.cluster), nil
-	case hasSet && !p.onDelete() && statusOf(p.resource).Replicas > 0: // Helm is taking it back
+	case hasSet && !p.onDelete() && statusOf(p.resource).Replicas > 0: // Helm is resuming control of the StatefulSet
 		return waiting("NotManaged", "the operator has stopped, because the updateStrategy of the StatefulSet %s has "+
 			"changed; to resume, set it to OnDelete", p.cluster), p.releaseBudget(ctx)
 	}
@@ -107,8 +107,9 @@ func (p *clusterPass) run(ctx context.Context) (d planner.Decision, err error) {
 	if err := p.observe(ctx, hold.Wait); err != nil {
 		return d, err
 	}
-	// A slow request must not separate the removal of a pod or a vote from the state that has allowed it.
-	fresh, cancel := context.WithDeadline(ctx, p.read.Add(requestTimeout))
+	// Remove a pod or a voter only shortly after reading the state that showed it to be safe. The deadline prevents a
+	// slow request from acting on outdated state.
+	fresh, cancel := context.WithDeadline(ctx, p.observedAt.Add(requestTimeout))
 	defer cancel()
 	d = planner.Next(&p.state)
 	if err := p.setBudget(fresh, d.Evictable); err != nil {
@@ -125,7 +126,8 @@ func (p *clusterPass) run(ctx context.Context) (d planner.Decision, err error) {
 	return d, p.act(ctx, d)
 }
 
-// syncSpec creates or updates the StatefulSet. It returns why the operator must not act on the spec, if it must not.
+// syncSpec creates or updates the StatefulSet. If the spec is invalid, is paused or cannot be applied, it returns a
+// decision with the reason.
 func (p *clusterPass) syncSpec(ctx context.Context) planner.Decision {
 	var err error
 	if p.spec, err = parseSpec(p.resource); err == nil && p.set.UID != "" {
@@ -141,7 +143,8 @@ func (p *clusterPass) syncSpec(ctx context.Context) planner.Decision {
 	return planner.Decision{}
 }
 
-// observe fills the planner's state. It reads the pods last, because they show a failure before the survey does.
+// observe builds the planner's input. It reads the pods last, because Kubernetes reports a failed node earlier than the
+// cluster metadata does.
 func (p *clusterPass) observe(ctx context.Context, hold planner.Wait) error {
 	p.state = planner.State{Name: p.cluster, Desired: p.spec.Replicas, Replicas: *p.set.Spec.Replicas,
 		Progress: progressOf(&p.set), Evictable: p.evictable(), Hold: hold}
@@ -150,7 +153,8 @@ func (p *clusterPass) observe(ctx context.Context, hold planner.Wait) error {
 	} else if p.set.Status.ObservedGeneration != p.set.Generation {
 		p.state.Hold = planner.Wait{Reason: "Updating", Message: "waiting for the StatefulSet controller"}
 	}
-	if p.state.Hold.Reason != "" && p.set.Status.ReadyReplicas == 0 { // a survey would delay the pods' Services
+	// Waiting for the brokers would delay the pods' Services.
+	if p.state.Hold.Reason != "" && p.set.Status.ReadyReplicas == 0 {
 		return p.observePods(ctx)
 	}
 	surveying, cancel := context.WithTimeout(ctx, surveyTimeout)
@@ -184,13 +188,13 @@ func (p *clusterPass) act(ctx context.Context, d planner.Decision) (err error) {
 	if err != nil {
 		return fmt.Errorf("%s: %w", d.Message, err)
 	}
-	p.announce(ctx, d.Reason, d.Message)
+	p.recordEvent(ctx, d.Reason, d.Message)
 	if d.Action.Kind == planner.Restart && len(d.Warnings) > 0 {
 		_ = p.event(ctx, p.resource, core.EventTypeWarning, "RestartPod", strings.Join(d.Warnings, "; "))
 	}
 	return nil
 }
 
-func (p *clusterPass) announce(ctx context.Context, reason, message string) {
+func (p *clusterPass) recordEvent(ctx context.Context, reason, message string) {
 	_ = p.event(ctx, p.resource, core.EventTypeNormal, reason, message)
 }

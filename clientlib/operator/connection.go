@@ -11,11 +11,12 @@ import (
 
 const (
 	requestTimeout = 10 * time.Second
-	// connectionAge limits how long the operator keeps credentials that may have been renewed.
+	// connectionAge is how long the operator uses a client before it reconnects. Reconnecting picks up renewed
+	// credentials.
 	connectionAge = 10 * time.Minute
 )
 
-// nodeAccess is how the operator reaches the nodes.
+// nodeAccess holds the settings with which the operator connects to the Odradek nodes.
 type nodeAccess struct {
 	connect  func() (*clientlib.Client, error)
 	reserved []string // the super users and the user of the nodes

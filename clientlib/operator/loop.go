@@ -21,17 +21,18 @@ const (
 	checkPause = 5 * time.Second        // between two checks of the disruption budget
 )
 
-// trigger requests a pass. It holds at most one request.
+// trigger is a channel that requests a pass, which is one run of a reconciliation loop. It buffers at most one request.
 type trigger chan struct{}
 
-func (t trigger) pull() {
+func (t trigger) fire() {
 	select {
 	case t <- struct{}{}:
 	default:
 	}
 }
 
-// loop runs a pass after each change, and after the pause that the last pass has returned, until ctx ends.
+// loop calls pass repeatedly until ctx is canceled. The next pass starts when an object changes, or after the delay
+// that the previous pass returned.
 func (o *operator) loop(ctx context.Context, name string, changed trigger,
 	pass func(context.Context, *connection) (time.Duration, error)) {
 	nodes := &connection{access: o.nodes}
@@ -60,17 +61,17 @@ func metadataOf(kind string) *meta.PartialObjectMetadata {
 		TypeMeta: meta.TypeMeta{APIVersion: core.SchemeGroupVersion.String(), Kind: kind}}
 }
 
-// shrink removes the metadata that the operator does not read from a cached object. The annotations of a Secret can
-// contain its data.
-func shrink(object any) (any, error) {
+// trimMetadata removes the metadata that the operator does not need from an object before it is cached. This includes
+// annotations, because those of a Secret can contain the Secret's data.
+func trimMetadata(object any) (any, error) {
 	if o, ok := object.(client.Object); ok {
 		o.SetManagedFields(nil)
-		o.SetAnnotations(pick(o.GetAnnotations(), resources.ConfirmAnnotation))
+		o.SetAnnotations(selectKeys(o.GetAnnotations(), resources.ConfirmAnnotation))
 	}
 	return object, nil
 }
 
-// watch requests passes when objects change. The operator's own updates of a status request none.
+// watch triggers a pass whenever a relevant object changes. The operator's own status updates do not trigger a pass.
 func (o *operator) watch(ctx context.Context, cluster, topicsAndUsers trigger) error {
 	for _, w := range []struct {
 		object   client.Object
@@ -87,7 +88,7 @@ func (o *operator) watch(ctx context.Context, cluster, topicsAndUsers trigger) e
 		notify := func(object any) {
 			if named, ok := object.(client.Object); !ok || strings.HasPrefix(named.GetName(), w.prefix) {
 				for _, t := range w.triggers {
-					t.pull()
+					t.fire()
 				}
 			}
 		}
@@ -95,7 +96,7 @@ func (o *operator) watch(ctx context.Context, cluster, topicsAndUsers trigger) e
 		if err == nil {
 			_, err = informer.AddEventHandler(informers.ResourceEventHandlerFuncs{AddFunc: notify, DeleteFunc: notify,
 				UpdateFunc: func(before, after any) {
-					if anyChange || intent(before.(client.Object)) != intent(after.(client.Object)) {
+					if anyChange || editFingerprint(before.(client.Object)) != editFingerprint(after.(client.Object)) {
 						notify(after)
 					}
 				}})
@@ -108,7 +109,7 @@ func (o *operator) watch(ctx context.Context, cluster, topicsAndUsers trigger) e
 	return nil
 }
 
-// intent changes when a user edits a custom resource.
-func intent(o client.Object) string {
+// editFingerprint returns a string that changes when a user edits a custom resource, but not when its status changes.
+func editFingerprint(o client.Object) string {
 	return fmt.Sprint(o.GetUID(), "/", o.GetGeneration(), "/", o.GetAnnotations()[resources.ConfirmAnnotation])
 }

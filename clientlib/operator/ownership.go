@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// checksumAnnotation identifies the spec from which an object was last written. The API server adds defaults, so a
-	// comparison of the fields would always find a difference.
+	// checksumAnnotation holds a checksum of the spec from which the operator last wrote an object. A direct comparison
+	// of the fields would always find a difference, because the API server adds default values.
 	checksumAnnotation = "odradek/checksum"
 	helmRelease        = "meta.helm.sh/release-name"
 )
@@ -29,8 +29,8 @@ func checksum(value any) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256(text))
 }
 
-// pick returns the entries with some keys.
-func pick(all map[string]string, keys ...string) map[string]string {
+// selectKeys returns a copy of a map that has only the given keys.
+func selectKeys(all map[string]string, keys ...string) map[string]string {
 	picked := maps.Clone(all)
 	maps.DeleteFunc(picked, func(key, _ string) bool { return !slices.Contains(keys, key) })
 	return picked
@@ -44,16 +44,16 @@ func merged(all ...map[string]string) map[string]string {
 	return result
 }
 
-// save creates next, or updates it if it differs from current. It reports whether it has written.
-//
-// The headless Service becomes the owner, so that the object ends with the Helm release and not with the custom
-// resource. The object also gets the marks with which Helm can take it back when the operator is disabled.
+// save creates next, or updates it if it differs from current. It reports whether it wrote the object. It makes the
+// headless Service the object's owner, so that Kubernetes deletes the object with the Helm release and not with the
+// custom resource. It also adds the labels and annotations that let Helm adopt the object when the operator is
+// disabled.
 func (p *clusterPass) save(ctx context.Context, current, next client.Object) (written bool, err error) {
 	next.SetOwnerReferences([]meta.OwnerReference{
 		{APIVersion: "v1", Kind: "Service", Name: p.owner.Name, UID: p.owner.UID}})
-	next.SetLabels(merged(next.GetLabels(), pick(p.resource.GetLabels(), "app.kubernetes.io/managed-by")))
+	next.SetLabels(merged(next.GetLabels(), selectKeys(p.resource.GetLabels(), "app.kubernetes.io/managed-by")))
 	next.SetAnnotations(merged(next.GetAnnotations(),
-		pick(p.resource.GetAnnotations(), helmRelease, "meta.helm.sh/release-namespace")))
+		selectKeys(p.resource.GetAnnotations(), helmRelease, "meta.helm.sh/release-namespace")))
 	if current.GetUID() == "" {
 		written, err = true, p.api.Create(ctx, next)
 	} else if !equality.Semantic.DeepEqual(current, next) {
@@ -62,12 +62,12 @@ func (p *clusterPass) save(ctx context.Context, current, next client.Object) (wr
 	if err != nil || next.GetAnnotations()[helmRelease] == "" {
 		return written && err == nil, err
 	}
-	return written, p.yieldFields(ctx, next)
+	return written, p.transferFieldsToHelm(ctx, next)
 }
 
-// yieldFields records the operator's fields as Helm's. Otherwise a later server-side apply by Helm would conflict with
-// them, and could never remove one.
-func (p *clusterPass) yieldFields(ctx context.Context, object client.Object) error {
+// transferFieldsToHelm makes Helm the field manager of the fields that the operator has written. Otherwise, a later
+// server-side apply by Helm would conflict with those fields and could not remove them.
+func (p *clusterPass) transferFieldsToHelm(ctx context.Context, object client.Object) error {
 	patch, err := csaupgrade.UpgradeManagedFieldsPatch(object, sets.New(fieldManager), "helm")
 	if err != nil || patch == nil {
 		return err

@@ -35,7 +35,7 @@ func (p *clusterPass) listPods(ctx context.Context, set *apps.StatefulSetSpec) e
 }
 
 func (p *clusterPass) observePods(ctx context.Context) error {
-	p.read = time.Now()
+	p.observedAt = time.Now()
 	err := p.listPods(ctx, &p.set.Spec)
 	for _, id := range slices.Sorted(maps.Keys(p.pods)) {
 		pod := p.pods[id]
@@ -52,8 +52,8 @@ func isReady(pod *core.Pod) bool {
 	})
 }
 
-// mayBeRunning is false only if the kubelet has not started the node's container, or reports that it has stopped. A
-// pod is still pending if only a sidecar has not started.
+// mayBeRunning returns false only if the kubelet has not started the node's container, or reports that it has stopped.
+// The pod phase alone is not enough, because a pod stays Pending while a sidecar has not started.
 func mayBeRunning(pod *core.Pod) bool {
 	for _, c := range pod.Status.ContainerStatuses {
 		if c.Name == "odradek" {
@@ -63,7 +63,7 @@ func mayBeRunning(pod *core.Pod) bool {
 	return pod.Status.Phase != core.PodPending
 }
 
-// deletePod never deletes a later pod with the same name.
+// deletePod deletes a pod. The UID precondition prevents it from deleting a newer pod with the same name.
 func (p *clusterPass) deletePod(ctx context.Context, id int32) error {
 	pod := p.pods[id]
 	return p.api.Delete(ctx, pod, client.Preconditions{UID: &pod.UID})

@@ -20,8 +20,8 @@ import (
 type resourcePass struct {
 	*operator
 	resource *resource // the OdradekCluster
-	clusters []string  // the names of all in the namespace
-	users    []string  // those that the cluster's status lists
+	clusters []string  // the names of all OdradekClusters in the namespace
+	users    []string  // the managed users, from the cluster's status
 	sources  map[*resources.Resource]*resource
 }
 
@@ -30,7 +30,8 @@ func (o *operator) syncResources(ctx context.Context, nodes *connection) (time.D
 		return 0, ctx.Err()
 	}
 	p := &resourcePass{operator: o, resource: newResource(kindCluster), sources: map[*resources.Resource]*resource{}}
-	// Without the OdradekCluster, the release or the namespace is being removed. That must revoke no user.
+	// If the OdradekCluster does not exist, the Helm release or the namespace is being deleted. The operator must not
+	// revoke any user in that case.
 	if found, err := o.get(ctx, o.cluster, p.resource); !found {
 		return o.interval, err
 	}
@@ -44,7 +45,7 @@ func (o *operator) syncResources(ctx context.Context, nodes *connection) (time.D
 		return 0, err
 	}
 	applier := &resources.Applier{Client: kafka, Kubernetes: p, Reserved: o.nodes.reserved}
-	// Users come first, so that thousands of new topics do not delay a revocation.
+	// Process users first, so that creating thousands of topics does not delay a revocation.
 	err = errors.Join(p.revoke(ctx, applier), p.apply(ctx, kindUser, applier.Users),
 		p.apply(ctx, kindTopic, applier.Topics))
 	if err != nil {
@@ -58,8 +59,9 @@ func (p *resourcePass) paused() bool {
 	return paused
 }
 
-// convert returns the resources of this cluster. It also returns those that name no existing cluster, as invalid.
-func (p *resourcePass) convert(list []resource) (own, stray []*resources.Resource) {
+// convert returns the resources that belong to this cluster. It separately returns the resources that name a cluster
+// that does not exist, and marks them as invalid.
+func (p *resourcePass) convert(list []resource) (own, unknownCluster []*resources.Resource) {
 	for i := range list {
 		source := &list[i]
 		spec, _ := source.Object["spec"].(map[string]any)
@@ -70,12 +72,12 @@ func (p *resourcePass) convert(list []resource) (own, stray []*resources.Resourc
 		if cluster, _ := spec["cluster"].(string); cluster == p.cluster {
 			own = append(own, r)
 		} else if !slices.Contains(p.clusters, cluster) {
-			r.Reason, stray = resources.Invalid, append(stray, r)
+			r.Reason, unknownCluster = resources.Invalid, append(unknownCluster, r)
 			r.Message = fmt.Sprintf("spec.cluster: this namespace has no OdradekCluster %.100q; use the name of the "+
 				"Helm release", cluster)
 		}
 	}
-	return own, stray
+	return own, unknownCluster
 }
 
 func (p *resourcePass) apply(ctx context.Context, kind string,
@@ -84,21 +86,22 @@ func (p *resourcePass) apply(ctx context.Context, kind string,
 	if err != nil {
 		return err
 	}
-	own, stray := p.convert(list)
+	own, unknownCluster := p.convert(list)
 	reason, message := "Paused", "the OdradekCluster is paused"
 	if !p.paused() {
 		err = pass(ctx, own)
 		reason, message = "ClusterUnreachable", fmt.Sprint("cannot read the cluster: ", err)
 	}
-	// A used confirmation is stored first, so that it cannot count twice.
+	// Write the status of resources that have used a confirmation first, so that an interruption does not let the
+	// confirmation be used twice.
 	rank := func(r *resources.Resource) int { return min(len(r.Changes), 1) * len(r.Confirmation) }
 	slices.SortFunc(own, func(a, b *resources.Resource) int {
 		return cmp.Or(rank(b)-rank(a), cmp.Compare(a.Name, b.Name))
 	})
-	for _, r := range slices.Concat(own, stray) {
+	for _, r := range slices.Concat(own, unknownCluster) {
 		source := p.sources[r]
 		if r.Reason == "" && statusOf(source).ObservedGeneration == r.Generation {
-			continue // an outage or a pause does not rewrite thousands of resources
+			continue // do not update every status during an outage or a pause
 		} else if r.Reason == "" {
 			r.Reason, r.Message = reason, message
 		}
@@ -108,7 +111,7 @@ func (p *resourcePass) apply(ctx context.Context, kind string,
 		}
 		if writeErr = client.IgnoreNotFound(writeErr); errors.Is(writeErr, context.DeadlineExceeded) ||
 			ctx.Err() != nil {
-			return writeErr // each further request would wait as long
+			return writeErr // each further request would also time out
 		} else if err == nil {
 			err = writeErr
 		}
@@ -116,12 +119,12 @@ func (p *resourcePass) apply(ctx context.Context, kind string,
 	return err
 }
 
-// orphans returns the managed users that no resource names.
+// orphans returns the managed users that no OdradekUser refers to any longer.
 func (p *resourcePass) orphans(ctx context.Context, from client.Reader) ([]string, error) {
 	list, err := listResources(ctx, from, kindUser)
-	own, stray := p.convert(list)
+	own, unknownCluster := p.convert(list)
 	named := map[string]bool{}
-	for _, r := range slices.Concat(own, stray) { // a mistake in spec.cluster revokes nothing
+	for _, r := range slices.Concat(own, unknownCluster) { // a typo in spec.cluster must not revoke a user
 		for _, name := range r.Names() {
 			named[name] = true
 		}
@@ -140,7 +143,8 @@ func (p *resourcePass) revoke(ctx context.Context, applier *resources.Applier) e
 		return err
 	}
 	for _, user := range orphans {
-		// A namespace that is being deleted accepts no Event, so its deletion revokes no user.
+		// Create the Event first. A namespace that is being deleted rejects new Events, so deleting the namespace does
+		// not revoke any user.
 		if err := p.event(ctx, p.resource, core.EventTypeNormal, "RevokeUser", "revoking user "+user); err != nil {
 			return err
 		} else if err := applier.Revoke(ctx, user); err != nil {
@@ -200,7 +204,7 @@ func (p *resourcePass) Password(ctx context.Context, name string) (password, ver
 	return string(secret.Data["password"]), versionOf(&secret), err
 }
 
-// CreateSecret sets no owner: like the volumes, a password must outlast an uninstall.
+// CreateSecret creates a Secret without an owner reference. Like the volumes, a password must survive an uninstall.
 func (p *resourcePass) CreateSecret(ctx context.Context, name, password string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

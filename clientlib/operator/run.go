@@ -30,7 +30,7 @@ import (
 
 const fieldManager = "odradek-operator"
 
-// operator is what the two loops share. It does not change while they run.
+// operator holds the state that the two reconciliation loops share. It does not change while they run.
 type operator struct {
 	options
 	api   client.Client // reads from the API server, in the namespace
@@ -55,12 +55,13 @@ func run(ctx context.Context, flags options) error {
 	if err := serve(flags.listen); err != nil {
 		return err
 	}
-	return o.lead(ctx, config, o.work)
+	return o.runAsLeader(ctx, config, o.runLoops)
 }
 
-// work runs the loops during one term as the leader. Each term fills a new cache: after a restore of etcd, a watch
-// would wait for resource versions that do not exist yet, and would miss all changes until then.
-func (o *operator) work(ctx context.Context) (err error) {
+// runLoops runs the reconciliation loops while this process is the leader. Each leadership term uses a new cache. After
+// a restore of etcd, an old watch would wait for resource versions that do not exist yet, and would miss all changes in
+// the meantime.
+func (o *operator) runLoops(ctx context.Context) (err error) {
 	if o.cache, err = o.newCache(); err != nil {
 		return err
 	}
@@ -76,7 +77,8 @@ func (o *operator) work(ctx context.Context) (err error) {
 	return nil
 }
 
-// restConfig never falls back to the user's kubeconfig, which could name any cluster.
+// restConfig returns the Kubernetes client configuration. It never falls back to the user's default kubeconfig, which
+// could point to an unrelated cluster.
 func restConfig(kubeconfig string) (config *rest.Config, err error) {
 	if kubeconfig != "" {
 		config, err = clientcmd.BuildConfigFromFlags("", kubeconfig)
@@ -104,28 +106,30 @@ func newOperator(flags options, config *rest.Config) (*operator, error) {
 	o := &operator{options: flags, api: client.NewNamespacedClient(api, flags.namespace)}
 	o.newCache = func() (cache.Cache, error) {
 		return cache.New(config, cache.Options{Scheme: scheme, Mapper: api.RESTMapper(),
-			DefaultNamespaces: map[string]cache.Config{flags.namespace: {}}, DefaultTransform: shrink,
+			DefaultNamespaces: map[string]cache.Config{flags.namespace: {}}, DefaultTransform: trimMetadata,
 			DefaultUnsafeDisableDeepCopy: new(true)})
 	}
 	o.nodes, err = newNodeAccess(flags)
 	return o, err
 }
 
-// lead calls work whenever this process holds the Lease, until ctx ends. After an outage of the API server, it resumes
-// without the delay of a container restart.
-func (o *operator) lead(ctx context.Context, config *rest.Config, work func(context.Context) error) error {
+// runAsLeader calls work whenever this process holds the Lease, until ctx is canceled. After an outage of the API
+// server, it acquires the Lease again instead of exiting, which avoids the delay of a container restart.
+func (o *operator) runAsLeader(ctx context.Context, config *rest.Config, work func(context.Context) error) error {
 	config = rest.CopyConfig(config)
 	config.Timeout = 5 * time.Second
 	leases, err := coordination.NewForConfig(config)
 	if err != nil {
 		return err
 	}
-	// A pod runs one operator at a time, so its restarted container need not wait for the Lease to expire.
+	// Use the pod name as the identity. A pod runs only one operator at a time, so a restarted container does not need
+	// to wait for the Lease to expire.
 	identity := cmp.Or(os.Getenv("OPERATOR_POD"), rand.Text())
 	lock := &resourcelock.LeaseLock{Client: leases, LockConfig: resourcelock.ResourceLockConfig{Identity: identity},
 		LeaseMeta: meta.ObjectMeta{Namespace: o.namespace, Name: o.cluster + "-operator"}}
 	for ctx.Err() == nil && err == nil {
-		// The election ends after the work, so that it releases the Lease only when no request is in progress.
+		// Cancel the election only after work has returned, so that the Lease is not released while a request is in
+		// progress.
 		election, resign := context.WithCancel(context.WithoutCancel(ctx))
 		elected, over := make(chan context.Context, 1), make(chan struct{})
 		go func() {

@@ -16,14 +16,16 @@ import (
 	"odradek/clientlib/internal/operator/planner"
 )
 
-// keysAnnotation lists the annotations from the spec, so that the operator can remove them and keep all others.
+// keysAnnotation lists the keys of the annotations that came from the spec. The operator uses it to remove those
+// annotations later without touching any others.
 const keysAnnotation = "odradek/annotations"
 
-// syncServices gives each pod its external Service. It deletes a Service only after the pod that advertises it.
+// syncServices creates an external Service for each pod. It deletes a Service only when no pod advertises its address
+// any longer.
 func (p *clusterPass) syncServices(ctx context.Context) {
 	var list core.ServiceList
 	if err := p.api.List(ctx, &list, client.MatchingLabels(p.set.Spec.Selector.MatchLabels)); err != nil {
-		p.obstacles = append(p.obstacles, fmt.Errorf("cannot list the Services: %w", err))
+		p.problems = append(p.problems, fmt.Errorf("cannot list the Services: %w", err))
 		return
 	}
 	existing := map[int32]core.Service{}
@@ -41,20 +43,20 @@ func (p *clusterPass) syncServices(ctx context.Context) {
 	}
 	for id := range wanted {
 		if err := p.saveService(ctx, id, existing[id]); err != nil {
-			p.obstacles = append(p.obstacles, fmt.Errorf("cannot apply spec.podService to pod %d: %w", id, err))
+			p.problems = append(p.problems, fmt.Errorf("cannot apply spec.podService to pod %d: %w", id, err))
 		}
 	}
 	for id, service := range existing {
 		owned := slices.ContainsFunc(service.OwnerReferences, func(o meta.OwnerReference) bool {
 			return o.UID == p.owner.UID
-		}) || service.Annotations["helm.sh/resource-policy"] == "keep" // handed over, and not in the spec
+		}) || service.Annotations["helm.sh/resource-policy"] == "keep" // Helm has handed this Service over
 		if id < wanted || updating || !owned || service.DeletionTimestamp != nil {
 			continue
 		}
 		if err := p.api.Delete(ctx, &service, client.Preconditions{UID: &service.UID}); err != nil {
-			p.obstacles = append(p.obstacles, fmt.Errorf("cannot delete the Service %s: %w", service.Name, err))
+			p.problems = append(p.problems, fmt.Errorf("cannot delete the Service %s: %w", service.Name, err))
 		} else {
-			p.announce(ctx, "Service", "deleted the Service "+service.Name)
+			p.recordEvent(ctx, "Service", "deleted the Service "+service.Name)
 		}
 	}
 }
@@ -87,7 +89,7 @@ func (p *clusterPass) saveService(ctx context.Context, id int32, current core.Se
 	}
 	written, err := p.save(ctx, &current, next)
 	if written {
-		p.announce(ctx, "Service", "applied the Service "+next.Name)
+		p.recordEvent(ctx, "Service", "applied the Service "+next.Name)
 	}
 	return err
 }

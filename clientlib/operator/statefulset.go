@@ -27,7 +27,8 @@ func (p *clusterPass) managed() bool {
 	return p.onDelete() && p.set.Annotations[checksumAnnotation] != ""
 }
 
-// progressOf assumes that no scaling is unfinished if the annotation is missing or invalid.
+// progressOf reads the scaling progress from the StatefulSet's annotation. If the annotation is missing or invalid, it
+// assumes that no scaling is in progress.
 func progressOf(set *apps.StatefulSet) (progress planner.Progress) {
 	err := json.Unmarshal([]byte(set.Annotations[progressAnnotation]), &progress)
 	if err != nil || progress.Settled < 1 || progress.Settled > progress.Registered {
@@ -43,7 +44,8 @@ func setProgress(set *apps.StatefulSet, replicas int32, progress planner.Progres
 		map[string]string{progressAnnotation: string(text), replicasAnnotation: fmt.Sprint(replicas)})
 }
 
-// syncStatefulSet creates or adopts the StatefulSet, and updates its pod template. That restarts no pod.
+// syncStatefulSet creates or adopts the StatefulSet, and updates its pod template. The update does not restart any pod,
+// because the update strategy is OnDelete.
 func (p *clusterPass) syncStatefulSet(ctx context.Context) error {
 	spec, next := p.spec.StatefulSet.DeepCopy(), p.set.DeepCopy()
 	message := "updated the pod template"
@@ -56,10 +58,10 @@ func (p *clusterPass) syncStatefulSet(ctx context.Context) error {
 		next.Spec.Replicas, message = &replicas, "created the StatefulSet"
 	} else if !p.managed() {
 		message = "adopted the StatefulSet"
-		delete(next.Annotations, progressAnnotation) // of an earlier adoption
+		delete(next.Annotations, progressAnnotation) // left over from an earlier adoption
 	}
 	if sum := checksum(spec); !p.managed() || next.Annotations[checksumAnnotation] != sum {
-		spec.Template.Annotations = merged(pick(next.Spec.Template.Annotations, restartAnnotation),
+		spec.Template.Annotations = merged(selectKeys(next.Spec.Template.Annotations, restartAnnotation),
 			spec.Template.Annotations)
 		next.Spec.Template, next.Spec.MinReadySeconds = spec.Template, spec.MinReadySeconds
 		next.Annotations = merged(next.Annotations, map[string]string{checksumAnnotation: sum})
@@ -68,7 +70,7 @@ func (p *clusterPass) syncStatefulSet(ctx context.Context) error {
 	setProgress(next, *next.Spec.Replicas, progressOf(next))
 	written, err := p.save(ctx, &p.set, next)
 	if written && next.Generation != p.set.Generation {
-		p.announce(ctx, "StatefulSet", message)
+		p.recordEvent(ctx, "StatefulSet", message)
 	}
 	if written || err == nil {
 		p.set = *next
@@ -76,8 +78,8 @@ func (p *clusterPass) syncStatefulSet(ctx context.Context) error {
 	return err
 }
 
-// initialReplicas is the size of a new StatefulSet. If an earlier one was deleted, the new one starts with its size,
-// so that no node is removed without a drain.
+// initialReplicas returns the number of pods for a new StatefulSet. If an earlier StatefulSet was deleted, the new one
+// starts with the same number, so that no node is removed without being drained.
 func (p *clusterPass) initialReplicas(ctx context.Context) (int32, error) {
 	err := p.listPods(ctx, &p.spec.StatefulSet)
 	earlier := statusOf(p.resource).Replicas

@@ -29,7 +29,8 @@ const (
 
 var groupVersion = schema.GroupVersion{Group: "operator.odradek", Version: "v1"}
 
-// resource is a custom resource. It is untyped, so that one with a wrong field cannot break the list of all.
+// resource is a custom resource. It is unstructured, so that one resource with an invalid field does not make the whole
+// list request fail.
 type resource = unstructured.Unstructured
 
 func newResource(kind string) *resource {
@@ -45,18 +46,19 @@ func listResources(ctx context.Context, from client.Reader, kind string) ([]reso
 	return list.Items, err
 }
 
-// status is the status of any of the kinds.
+// status is the status of an OdradekCluster, an OdradekTopic or an OdradekUser.
 type status struct {
 	ObservedGeneration int64            `json:"observedGeneration"`
 	Conditions         []meta.Condition `json:"conditions"`
-	Replicas           int32            `json:"replicas,omitempty"` // of a cluster whose StatefulSet the operator has
-	Users              []string         `json:"users,omitempty"`    // of a cluster
-	resources.Memory   `json:",inline"`
+	// OdradekCluster only: size of the managed StatefulSet.
+	Replicas         int32    `json:"replicas,omitempty"`
+	Users            []string `json:"users,omitempty"` // OdradekCluster only: the managed users
+	resources.Memory `json:",inline"`
 }
 
 func statusOf(r *resource) (s status) {
 	fields, _ := r.Object["status"].(map[string]any)
-	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &s) // the next update replaces an invalid one
+	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &s) // the next update replaces an invalid status
 	return s
 }
 
@@ -79,7 +81,7 @@ func (o *operator) report(ctx context.Context, r *resource, ready bool, reason, 
 	if !changed && next.Replicas == current.Replicas && next.Memory == current.Memory {
 		return nil
 	}
-	if next.Memory == current.Memory { // r may be outdated, and must not restore a confirmation that has been used
+	if next.Memory == current.Memory { // omit it: r may be outdated and could make a used confirmation valid again
 		next.Memory = resources.Memory{}
 	}
 	next.ObservedGeneration, next.Conditions, next.Users = r.GetGeneration(), current.Conditions, nil

@@ -8,12 +8,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// syncVolumes raises the request of each pod's claims. The claim templates of a StatefulSet are immutable, so the claim
-// of a new pod starts at the original size.
+// syncVolumes increases the storage request of each pod's PersistentVolumeClaims to the size in the spec. The claim
+// templates of a StatefulSet are immutable, so the claims of a new pod start at the original size.
 func (p *clusterPass) syncVolumes(ctx context.Context) {
 	var claims core.PersistentVolumeClaimList
 	if err := p.api.List(ctx, &claims, client.MatchingLabels(p.set.Spec.Selector.MatchLabels)); err != nil {
-		p.obstacles = append(p.obstacles, fmt.Errorf("cannot list the volume claims: %w", err))
+		p.problems = append(p.problems, fmt.Errorf("cannot list the volume claims: %w", err))
 		return
 	}
 	for _, template := range p.spec.StatefulSet.VolumeClaimTemplates {
@@ -31,10 +31,10 @@ func (p *clusterPass) syncVolumes(ctx context.Context) {
 				patch := client.MergeFromWithOptions(claim.DeepCopy(), client.MergeFromWithOptimisticLock{})
 				claim.Spec.Resources.Requests[core.ResourceStorage] = *size
 				if err := p.api.Patch(ctx, claim, patch); err == nil {
-					p.announce(ctx, "GrowVolume", fmt.Sprintf("raised claim %s to %s", claim.Name, size))
+					p.recordEvent(ctx, "GrowVolume", fmt.Sprintf("raised claim %s to %s", claim.Name, size))
 				} else if !failed {
 					failed = true
-					p.obstacles = append(p.obstacles, fmt.Errorf("cannot grow claim %s to %s: %w; use a storage class "+
+					p.problems = append(p.problems, fmt.Errorf("cannot grow claim %s to %s: %w; use a storage class "+
 						"with allowVolumeExpansion, or restore the size", claim.Name, size, err))
 				}
 			}

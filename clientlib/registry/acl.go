@@ -48,8 +48,8 @@ func resourceOf(subject string) (kmsg.ACLResourceType, string) {
 
 // topicAccess implements state.Access for one request.
 type topicAccess struct {
-	caller *httpapi.Caller
-	lacks  string
+	caller            *httpapi.Caller
+	missingPermission string
 }
 
 func (a *topicAccess) Allows(permission state.Permission, subject string) bool {
@@ -59,12 +59,12 @@ func (a *topicAccess) Allows(permission state.Permission, subject string) bool {
 
 func (a *topicAccess) Denial(permission state.Permission, subject string) string {
 	on, name := resourceOf(subject)
-	a.lacks = fmt.Sprintf("%s %s %s", permission, on, name)
+	a.missingPermission = fmt.Sprintf("%s %s %s", permission, on, name)
 	return fmt.Sprintf("%s lacks %s permission on the %s %s; grant it with odradek acl add.", a.caller.Principal,
 		permission, strings.ToLower(on.String()), name)
 }
 
-// audit logs a denial or an attempted change. Registering an existing version is not a change.
+// audit logs a denied request or an attempted change. Registering a version that already exists is not a change.
 func (a *topicAccess) audit(c *call, appended bool) {
 	changes := c.route.kind == state.Register || c.route.method == http.MethodPut || c.route.method == http.MethodDelete
 	switch err := c.response.Err; {
@@ -72,7 +72,7 @@ func (a *topicAccess) audit(c *call, appended bool) {
 		a.caller.AuditChange(c.route.name, c.describeChange(), "done")
 	case err == nil:
 	case err.Code == state.Forbidden:
-		a.caller.AuditDenial(c.route.name, cmp.Or(a.lacks, "DESCRIBE on a topic that uses the schema"))
+		a.caller.AuditDenial(c.route.name, cmp.Or(a.missingPermission, "DESCRIBE on a topic that uses the schema"))
 	case err.Code == state.Timeout && appended:
 		a.caller.AuditChange(c.route.name, c.describeChange(), "unknown")
 	case changes:

@@ -11,7 +11,8 @@ import (
 	"odradek/clientlib/registry/state"
 )
 
-// maxReferenceBytes bounds the JSON of a reference list before it is decoded, because "{}" takes 40 bytes in memory.
+// maxReferenceBytes limits the JSON size of a reference list before it is decoded, because even an empty reference
+// ("{}") takes 40 bytes in memory.
 const maxReferenceBytes = 256 << 10
 
 // decodeBody ignores unknown fields, because clients add new ones. wrongType is the code for a field of the wrong type.

@@ -14,7 +14,7 @@ import (
 	"odradek/core/image"
 )
 
-// confirmLeader asks the in-sync followers whether the leader has a successor; see state.Confirmations.
+// confirmLeader checks with the in-sync followers that no newer leader has been elected; see state.Confirmations.
 func (s *Store) confirmLeader(ctx context.Context, leader leadership) error {
 	img := s.node.Image()
 	topic, exists := img.Topic(s.cfg.Topic)
@@ -66,11 +66,12 @@ func (s *Store) partitionAt(ctx context.Context, broker int32) (*kmsg.MetadataRe
 	return nil, nil
 }
 
-// minISR returns the min.insync.replicas that every possible leader applies, or 0 if only their files define it.
+// minISR returns the value of min.insync.replicas that applies on every broker. It returns 0 if the value is set only
+// in the brokers' configuration files.
 func minISR(img *image.Image, topic string) int {
 	const key = "min.insync.replicas"
 	value, ok := img.ConfigValue(image.ResourceTopic, topic, key)
-	if !ok && img.Feature(image.EligibleLeaders) > 0 { // the feature forbids values for single brokers
+	if !ok && img.Feature(image.EligibleLeaders) > 0 { // this feature forbids per-broker values
 		value, _ = img.ConfigValue(image.ResourceBroker, "", key)
 	}
 	n, _ := strconv.Atoi(value)

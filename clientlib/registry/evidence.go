@@ -12,8 +12,9 @@ import (
 	"odradek/core/image"
 )
 
-// evidence returns what the cluster's metadata knows about IDs that the topic may have lost.
-func evidence(img *image.Image, now time.Time) state.Evidence {
+// readEvidence collects the information about assigned schema IDs from the cluster metadata. The registry uses it to
+// avoid reusing IDs that the schemas topic has lost.
+func readEvidence(img *image.Image, now time.Time) state.Evidence {
 	e := state.Evidence{NowMillis: now.UnixMilli()}
 	for _, broker := range img.Configured(image.ResourceBroker) {
 		text, _ := img.ConfigValue(image.ResourceBroker, broker, config.RegistryAssignedKey)
@@ -22,34 +23,37 @@ func evidence(img *image.Image, now time.Time) state.Evidence {
 		}
 	}
 	e.Restore, _ = img.ConfigValue(image.ResourceBroker, "", config.RegistryRestoredKey)
-	// After a restore from disk snapshots, the object store is claimed again, or has points of a later history.
+	// A restore from disk snapshots leaves one of two traces in the metadata: the operator has run odradek tier claim,
+	// or the object store has restore points that are newer than the snapshot.
 	if claim, fork := img.TierStore().Claim, img.Backup().Fork; !claim.IsZero() || fork > 0 {
 		e.Restore += fmt.Sprintf("/%s/%d", claim, fork)
 	}
 	return e
 }
 
-// checkStoreOwner finds out whether the object store has a later history than the metadata, or a clone. After a restore
-// from disk snapshots, that is the only evidence until the operator claims the store.
+// checkStoreOwner checks whether the object store is newer than the cluster metadata, or is also used by a clone of the
+// cluster. Until the operator runs odradek tier claim, such a conflict is the only sign of a restore from disk
+// snapshots.
 func (s *Store) checkStoreOwner(ctx context.Context) {
 	const pollInterval = 20 * time.Millisecond
 	if s.node.Image().TierStore().ID.IsZero() {
 		return
 	}
-	for !s.askStoreOwner(ctx) && s.firstOwnerCheckPending() && sleep(ctx, pollInterval) {
+	for !s.queryStoreOwner(ctx) && s.firstOwnerCheckPending() && sleep(ctx, pollInterval) {
 	}
 }
 
-// firstOwnerCheckPending reports whether the brokers may not have read the store since this node started. They commit
-// a new token once they have found the store to be theirs.
+// firstOwnerCheckPending reports whether the brokers may not have checked the object store's owner since this node
+// started. They commit a new ownership token once they have verified that the store belongs to this cluster.
 func (s *Store) firstOwnerCheckPending() bool {
 	token := s.node.ReadyToken()
 	return !token.IsZero() && s.node.Image().TierStore().Newest() == token &&
 		time.Since(s.started) < s.ownerCheckTimeout
 }
 
-// askStoreOwner updates storeConflict. It returns true if the brokers report a conflict or cannot use the store.
-func (s *Store) askStoreOwner(ctx context.Context) (unowned bool) {
+// queryStoreOwner requests the status of the object store and updates storeConflict. It returns true if the brokers
+// report a conflict or cannot use the store.
+func (s *Store) queryStoreOwner(ctx context.Context) (unowned bool) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	status, err := s.reads.Admin().BrokerTierStatus(ctx, s.nodeID, s.cfg.Topic)
@@ -63,9 +67,10 @@ func (s *Store) askStoreOwner(ctx context.Context) (unowned bool) {
 	return status.Conflict || status.StoreError != "" || status.URL == ""
 }
 
-// recordAssigned stores a summary of the assigned IDs in the cluster's metadata, which outlasts a loss of the topic.
-// A failure does not fail the request, whose change is already visible; the next registration makes up for it.
-func (s *Store) recordAssigned() {
+// recordAssignedIDs stores a summary of the assigned schema IDs in the cluster metadata, where it survives a loss of
+// the schemas topic. A failure here does not fail the request, because its change is already visible. The next
+// registration stores the summary again.
+func (s *Store) recordAssignedIDs() {
 	ctx, cancel := context.WithTimeout(s.ctx, s.catchUpTimeout)
 	defer cancel()
 	select {
@@ -77,7 +82,7 @@ func (s *Store) recordAssigned() {
 	view := s.View()
 	text, _ := s.node.Image().ConfigValue(image.ResourceBroker, strconv.Itoa(int(s.nodeID)), config.RegistryAssignedKey)
 	stored, _ := state.ParseAssigned(text)
-	if view.Assigned() == stored || !view.Covers(stored) { // the evidence of a loss stays until the floor is raised
+	if view.Assigned() == stored || !view.Covers(stored) { // keep a summary that proves lost IDs until they are skipped
 		return
 	}
 	err := s.writes.Admin().AlterConfigs(ctx, clientlib.BrokerResource(s.nodeID), false,

@@ -8,7 +8,8 @@ import (
 	"odradek/core/config"
 )
 
-// In each case the topic loses ID 2, and the broker that assigned it forgets it too.
+// In each case, the schemas topic loses ID 2. The broker that assigned the ID then restarts, so it loses its in-memory
+// copy too.
 func TestLostIDsAreNotReusedAfterARestart(t *testing.T) {
 	elect := func(t *testing.T, k *odradektest.Broker) {
 		k.Kill(2)

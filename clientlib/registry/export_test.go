@@ -11,8 +11,8 @@ import (
 )
 
 // NewTestStore returns a store that connects through the given listener, with timeouts that only end a hanging test.
-func NewTestStore(t testing.TB, node *runtime.Node, door runtime.LocalEndpoint, log *slog.Logger) *Store {
-	store, err := newStore(node, door, node.Config().Registry, log)
+func NewTestStore(t testing.TB, node *runtime.Node, endpoint runtime.LocalEndpoint, log *slog.Logger) *Store {
+	store, err := newStore(node, endpoint, node.Config().Registry, log)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ type sourceDigest [sha256.Size]byte
 type formatCache struct {
 	workers *fair.Slots
 	parsed  *fair.Cache[sourceDigest, schema.Parsed]
-	owner   string // whose share of both this copy uses
+	owner   string // the user or topic charged for workers and cache space
 }
 
 func newFormatCache() *formatCache {
@@ -34,8 +34,8 @@ func newFormatCache() *formatCache {
 		parsed: fair.NewCache[sourceDigest, schema.Parsed](cacheBytes)}
 }
 
-// as returns a copy that uses the given owner's share.
-func (c formatCache) as(owner string) *formatCache {
+// forOwner returns a copy that charges its use of the workers and the cache to the given owner.
+func (c formatCache) forOwner(owner string) *formatCache {
 	c.owner = owner
 	return &c
 }

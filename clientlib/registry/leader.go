@@ -34,7 +34,8 @@ func (s *Store) leader() (leadership, error) {
 	return leadership{int32(topic.Partitions[0].Leader), int32(topic.Partitions[0].LeaderEpoch)}, nil
 }
 
-// send makes one attempt at a request. It gives up when the leader changes, because the old one may never respond.
+// send sends a request to the leader once, without retries. It cancels the request if the leader changes, because the
+// old leader may never respond.
 func (s *Store) send(
 	ctx context.Context, client *clientlib.Client, to leadership, request kmsg.Request, maxVersion int16,
 ) (kmsg.Response, error) {
@@ -73,7 +74,7 @@ func (s *Store) partitionError(request string, code int16, message *string) erro
 // listOffset returns the earliest or the latest offset. Unlike a fetch, ListOffsets fails while the high watermark of a
 // new leader is still behind that of its predecessor.
 func (s *Store) listOffset(ctx context.Context, to leadership, which clientlib.OffsetSpec) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, 3*s.catchUpTimeout) // the response is small, so silence means a dead link
+	ctx, cancel := context.WithTimeout(ctx, 3*s.catchUpTimeout) // a small response needs less time
 	defer cancel()
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: s.cfg.Topic,
@@ -114,7 +115,8 @@ func (s *Store) fetch(
 	return topics[0].Partitions[0].RecordBatches, s.partitionError("Fetch", topics[0].Partitions[0].ErrorCode, nil)
 }
 
-// confirmAbsent checks that no other broker knows the topic. This node's metadata may lag behind the first write.
+// confirmAbsent checks that the schemas topic does not exist according to the other brokers either. This node's
+// metadata may not include a topic that was just created.
 func (s *Store) confirmAbsent(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()

@@ -118,7 +118,7 @@ func (m *metrics) Describe(out chan<- *prometheus.Desc) {
 
 func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	if _, exists := m.store.node.Image().Topic(m.store.cfg.Topic); exists && m.store.View().End() == 0 {
-		m.store.requestRound() // another node created the topic, and this one has had no request since
+		m.store.requestRound() // another node created the topic, and this node has not loaded it yet
 	}
 	for _, sample := range m.requestSamples() {
 		out <- sample

@@ -23,20 +23,20 @@ import (
 // badLink is a slow connection to the broker that loses the response to every other append.
 type badLink struct {
 	net.Conn
-	appends *atomic.Int32
-	doomed  atomic.Bool
+	appends      *atomic.Int32
+	dropResponse atomic.Bool
 }
 
 func (l *badLink) Write(p []byte) (int, error) {
 	if bytes.Contains(p, []byte(state.WriteIDHeader)) && l.appends.Add(1)%2 == 1 {
-		l.doomed.Store(true)
+		l.dropResponse.Store(true)
 	}
 	return l.Conn.Write(p)
 }
 
 func (l *badLink) Read(p []byte) (int, error) {
 	n, err := l.Conn.Read(p[:min(len(p), 256)])
-	if time.Sleep(time.Millisecond); l.doomed.Load() {
+	if time.Sleep(time.Millisecond); l.dropResponse.Load() {
 		return 0, net.ErrClosed
 	}
 	return n, err
@@ -86,22 +86,22 @@ func TestCompetingWritersOverASlowLinkThatLosesResponses(t *testing.T) {
 	})
 }
 
-// A leader that reaches no follower cannot tell whether one of them has taken over and accepted writes.
+// A leader that cannot reach any follower cannot rule out that one of them has become leader and accepted writes.
 func TestCatchUpNeedsTheFollowers(t *testing.T) {
 	nodes := testcluster.InProcess(t, testcluster.Config{Nodes: 3, Settings: []string{"default.replication.factor=3"}})
 	serveOverBadLink(t, nodes.Node(1).Node, new(atomic.Int32)).run(registerInt)
 	topic, _ := nodes.Node(1).Image().Topic("_schemas")
 	leader := nodes.Node(int(topic.Partitions[0].Leader))
-	door, _ := leader.BrokerEndpoint()
+	endpoint, _ := leader.BrokerEndpoint()
 	var healed atomic.Bool
-	dial := door.Dial
-	door.Dial = func(ctx context.Context, address string) (net.Conn, error) {
-		if address != door.Address && address != leader.Address() && !healed.Load() {
+	dial := endpoint.Dial
+	endpoint.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+		if address != endpoint.Address && address != leader.Address() && !healed.Load() {
 			return nil, net.ErrClosed
 		}
 		return dial(ctx, address)
 	}
-	store := registry.NewTestStore(t, leader.Node, door, slog.New(slog.DiscardHandler))
+	store := registry.NewTestStore(t, leader.Node, endpoint, slog.New(slog.DiscardHandler))
 	eventually(t, "the catch-up fails for lack of confirmations", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()

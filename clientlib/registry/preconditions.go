@@ -47,7 +47,9 @@ func (s *Store) prepareWrite(ctx context.Context) error {
 	return err
 }
 
-// checkYieldGroup rejects writes while another registry is running, because that one appends without a condition.
+// checkYieldGroup rejects writes while another schema registry uses the topic, which it detects by the members of the
+// group schema.registry.yield.group. That registry does not use conditional appends, so concurrent writes could
+// conflict.
 func (s *Store) checkYieldGroup(ctx context.Context) error {
 	group := s.cfg.YieldGroup
 	if _, exists := s.node.Image().Topic(config.GroupsTopic); !exists || group == "" {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// burstWindow is for how long a user can save up unused requests.
+// burstWindow limits bursts: an idle user accumulates at most this much time's worth of requests.
 const burstWindow = 10 * time.Second
 
 // rateLimit is a token bucket for each user, stored as the time at which the bucket is full again.

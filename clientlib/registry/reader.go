@@ -14,18 +14,19 @@ import (
 
 const fetchBytes = 1 << 20
 
-// reader applies the schemas topic to the state, and starts again if the topic no longer matches what it has read.
+// reader applies the records of the schemas topic to the state. It reloads the topic from the beginning if the log no
+// longer matches the records that it has applied.
 type reader struct {
 	store *Store
 	state *state.State
 	codec codec.Codec
 
 	topicID   record.UUID
-	verified  leadership // whose log is known to contain the last batch
+	verified  leadership // the leader whose log is known to contain the last batch
 	last      batchID
 	next      int64
 	complete  bool // the reader has reached the end since it last started from the beginning
-	changed   bool // since the last published view
+	changed   bool // the state has changed since the last published view
 	following bool
 }
 
@@ -54,9 +55,10 @@ func (r *reader) readToEnd(ctx context.Context) error {
 		r.restart("the topic was recreated")
 		r.topicID = topic.ID
 	}
-	// Compaction may replace a record with one beyond the end while the reader is loading, so a second pass follows.
+	// During the initial load, compaction can remove a record that was superseded after the reader fetched the end
+	// offset. The reader therefore reads to the end a second time.
 	for done := false; !done; done, r.complete = r.complete, true {
-		if err := r.pass(ctx); err != nil {
+		if err := r.readToCurrentEnd(ctx); err != nil {
 			return err
 		}
 	}
@@ -65,13 +67,13 @@ func (r *reader) readToEnd(ctx context.Context) error {
 		r.following = true
 		s.running.Go(s.follow)
 		if s.cfg.Listener != "" { // an earlier release or another registry may have assigned the IDs
-			s.running.Go(s.recordAssigned)
+			s.running.Go(s.recordAssignedIDs)
 		}
 	}
 	return nil
 }
 
-func (r *reader) pass(ctx context.Context) error {
+func (r *reader) readToCurrentEnd(ctx context.Context) error {
 	leader, err := r.store.leader()
 	if err != nil {
 		return err

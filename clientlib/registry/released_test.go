@@ -11,9 +11,9 @@ import (
 	"odradek/clientlib/schema/formats"
 )
 
-// released is what the release f2c5dfca wrote: its schemas topic, its responses to registrations of each Protobuf
-// schema as text and as a descriptor, and the records that odradek produce encoded.
-type released struct {
+// releasedData is data that release f2c5dfca produced: its schemas topic, its responses when each Protobuf schema was
+// registered as text and as a descriptor, and the records that odradek produce encoded.
+type releasedData struct {
 	Topic         []struct{ Key, Value string }
 	Registrations []struct {
 		Subject, Query, GUID, Served string
@@ -26,8 +26,8 @@ type released struct {
 	}
 }
 
-func withReleasedData(t *testing.T, test func(*testing.T, released, api)) {
-	var data released
+func withReleasedData(t *testing.T, test func(*testing.T, releasedData, api)) {
+	var data releasedData
 	must(t, json.Unmarshal([]byte(readFile(t, "testdata/f2c5dfca.json")), &data))
 	inMemory(t, func(t *testing.T, k *odradektest.Broker, a api) {
 		for _, r := range data.Topic {
@@ -38,7 +38,7 @@ func withReleasedData(t *testing.T, test func(*testing.T, released, api)) {
 }
 
 func TestReleasedSchemasKeepIDsAndVersions(t *testing.T) {
-	withReleasedData(t, func(t *testing.T, data released, a api) {
+	withReleasedData(t, func(t *testing.T, data releasedData, a api) {
 		for i, r := range data.Registrations {
 			var got schema.Schema
 			stored := a.send(fmt.Sprintf("GET /subjects/%s/versions/%d", r.Subject, r.Version))
@@ -48,7 +48,7 @@ func TestReleasedSchemasKeepIDsAndVersions(t *testing.T) {
 			}
 			response := a.send("POST /subjects/" + r.Subject + "/versions" + r.Query + " " + string(r.Request))
 			same := strings.HasPrefix(response, fmt.Sprintf(`{"id":%d,"version":%d,`, r.ID, r.Version))
-			// The producer of this descriptor wrote indexes that contradict the stored text.
+			// The producer of this descriptor wrote message indexes that do not match the stored text.
 			isDescriptor := !strings.Contains(string(r.Request), ";") && strings.Contains(string(r.Request), "PROTOBUF")
 			if r.Subject == "map-first-value" && isDescriptor {
 				if !strings.Contains(response, `"version":2,`) || !strings.Contains(response, "map_entry") {
@@ -59,7 +59,8 @@ func TestReleasedSchemasKeepIDsAndVersions(t *testing.T) {
 			if !same {
 				t.Errorf("%s: registering %s again gives %s", r.Subject, r.Request, response)
 			}
-			// The text of map-first equals that of map-last now, and a descriptor's group has an index of its own.
+			// Skip two cases: the schema map-first now has the same text as map-last, and a group in a descriptor has
+			// its own message index.
 			if r.Query == "" && r.Subject != "map-first-value" && !(r.Subject == "group-last-value" && isDescriptor) {
 				response = a.send(fmt.Sprintf("POST /subjects/copy%d/versions %s", i, r.Request))
 				if !strings.HasPrefix(response, fmt.Sprintf(`{"id":%d,`, r.ID)) {
@@ -71,13 +72,13 @@ func TestReleasedSchemasKeepIDsAndVersions(t *testing.T) {
 }
 
 func TestReleasedRecordsStayReadable(t *testing.T) {
-	withReleasedData(t, func(t *testing.T, data released, a api) {
+	withReleasedData(t, func(t *testing.T, data releasedData, a api) {
 		client, err := schema.NewClient(schema.ClientConfig{URL: a.url, HTTPClient: a.client})
 		must(t, err)
 		serde := schema.NewSerde(client, formats.Parse)
 		for _, r := range data.Records {
 			want := r.JSON
-			if r.Topic == "map-first" && want == `{"item":"x"}` { // the two meanings conflict, and Java's applies
+			if r.Topic == "map-first" && want == `{"item":"x"}` { // the index is ambiguous, so Java's numbering applies
 				want = `{"reason":"x"}`
 			}
 			if got, err := serde.ForSubject(r.Topic+"-value").Decode(t.Context(), r.Value, nil); string(got) != want {

@@ -10,7 +10,7 @@ import (
 	"odradek/clientlib/registry/state"
 )
 
-// call is one HTTP request on its way through the server.
+// call holds the state of one HTTP request while the server handles it.
 type call struct {
 	store         *Store
 	route         *route

@@ -88,7 +88,8 @@ func renderRegistered(c *call) any {
 	return c.renderOne(func(b schemaBody) any { b.Subject = ""; return b })
 }
 
-// renderSchema names a subject only if the request does, and the caller may see it.
+// renderSchema renders a schema that was requested by ID or GUID. It includes a subject only if the request names one
+// and the caller may describe it.
 func renderSchema(c *call) any {
 	return c.renderOne(func(b schemaBody) any {
 		b.Subject, b.ID, b.Version, b.Deleted, b.MaxID = "", nil, 0, false, c.response.MaxID

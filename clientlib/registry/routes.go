@@ -64,7 +64,8 @@ var routes = []route{
 	{"GET", "associations/resources/*", "ListAssociations", 0, nil, constant([]string{})},
 }
 
-// findRoute does not use http.ServeMux, which redirects paths that clients send and answers errors in plain text.
+// findRoute returns the route for a request. It does not use http.ServeMux, which would redirect some paths that
+// clients send and would return errors as plain text.
 func findRoute(method string, segments []string) (*route, *state.Error) {
 	if method == http.MethodHead {
 		method = http.MethodGet

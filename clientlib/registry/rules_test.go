@@ -70,7 +70,7 @@ func (w withClientVersion) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.RoundTripper.RoundTrip(r)
 }
 
-func (a api) as(version string) api {
+func (a api) withVersion(version string) api {
 	a.client = &http.Client{Transport: withClientVersion{a.client.Transport, version}}
 	return a
 }
@@ -87,7 +87,7 @@ func TestClientsGetTheIndexesThatTheyWrite(t *testing.T) {
 	descriptor := descriptorOf(t, entryFirst)
 	body := `{"schemaType":"PROTOBUF","schema":"` + descriptor + `"`
 	inMemory(t, func(_ *testing.T, _ *odradektest.Broker, a api) {
-		python, javaScript := a.as("python/2.16.2"), a.as("javascript/1.10.1")
+		python, javaScript := a.withVersion("python/2.16.2"), a.withVersion("javascript/1.10.1")
 		a.run(`POST /subjects/s/versions ` + body + `} => {"id":1,*map_entry*`)
 		javaScript.run(`POST /subjects/s/versions ` + body + `} => {"id":2,*map<*`)
 		python.run(`POST /subjects/t/versions?normalize=true ` + body + `} => {"id":1,*

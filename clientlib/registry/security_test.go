@@ -26,8 +26,8 @@ var secured = []string{"listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,
 		`username="admin" password="pw" user_admin="pw" user_reader="pw" user_writer="pw";`,
 	"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:admin"}
 
-func grant(t *testing.T, door runtime.LocalEndpoint, user string, operation kmsg.ACLOperation, topic string) {
-	client, err := clientlib.New(clientlib.Config{Bootstrap: door.Address, Login: door.Login})
+func grant(t *testing.T, endpoint runtime.LocalEndpoint, user string, operation kmsg.ACLOperation, topic string) {
+	client, err := clientlib.New(clientlib.Config{Bootstrap: endpoint.Address, Login: endpoint.Login})
 	must(t, err)
 	defer client.Close()
 	_, err = client.Do(t.Context(), clientlib.Operation{Target: proto.Any(), Request: &kmsg.CreateACLsRequest{

@@ -23,7 +23,7 @@ const (
 
 	maxBodyBytes   = 4 << 20
 	smallBodyBytes = 64 << 10
-	maxLargeBodies = 16 // in memory at the same time
+	maxLargeBodies = 16 // the number of large request bodies in memory at the same time
 )
 
 // Server serves the REST API. It must run behind httpapi.Endpoint.Guard, which authenticates the callers.

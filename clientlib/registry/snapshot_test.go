@@ -17,7 +17,7 @@ import (
 	"odradek/node/httpapi"
 )
 
-// ownerObject changes each time a broker starts.
+// ownerObject returns the content of the object store's owner object, which changes each time a broker starts.
 func ownerObject(store string) string {
 	paths, _ := filepath.Glob(filepath.Join(store, "*", "*owner*"))
 	for _, path := range paths {
@@ -28,7 +28,8 @@ func ownerObject(store string) string {
 	return ""
 }
 
-// delayOwnerCheck makes the next check of the store's owner take a second. An empty conflict object counts as none.
+// delayOwnerCheck delays the next check of the store's owner by one second. It replaces the conflict object with a
+// named pipe that yields no data, which the broker treats as no conflict.
 func delayOwnerCheck(t *testing.T, store string) {
 	owners, _ := filepath.Glob(filepath.Join(store, "*", "owner"))
 	path := filepath.Join(filepath.Dir(owners[0]), "conflict")
@@ -42,7 +43,8 @@ func delayOwnerCheck(t *testing.T, store string) {
 
 func TestARestoredSnapshotSkipsIDsBeforeTheStoreIsClaimed(t *testing.T) {
 	original, fast, slow, store := t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()
-	// run starts a node and registers a schema. The original also waits until it has written the owner object.
+	// run starts a node and registers a schema. In the original directory, it first waits until the node has written
+	// the owner object.
 	run := func(dir, subject string) string {
 		before := ownerObject(store)
 		n := testcluster.InProcess(t, testcluster.Config{Dir: dir,

@@ -133,7 +133,8 @@ func TestFullDisk(t *testing.T) {
 	})
 }
 
-// placeTopic keeps the topic off broker 1, which serves the test's requests.
+// placeTopic creates the schemas topic on the given replicas. The tests keep it off broker 1, which serves their
+// requests.
 func placeTopic(t *testing.T, k *odradektest.Broker, replicas ...int32) {
 	_, err := k.Client().Do(t.Context(), clientlib.Operation{Target: proto.Broker(1),
 		Request: &kmsg.CreateTopicsRequest{TimeoutMillis: 10_000, Topics: []kmsg.CreateTopicsRequestTopic{{
@@ -183,7 +184,7 @@ func TestKnownIDsWaitOnlyOnceInAnOutage(t *testing.T) {
 
 // An unclean election has the same effect on the topic as a restore from an old backup.
 func TestLostRecordsAreForgottenButTheirIDsAreNotReused(t *testing.T) {
-	for _, regrown := range []int{0, 1, 3} { // the new log is shorter than the old one, as long, or longer
+	for _, newRecords := range []int{0, 1, 3} { // the new log is shorter than the old one, as long, or longer
 		inMemory(t, func(t *testing.T, k *odradektest.Broker, a api) {
 			placeTopic(t, k, 2, 3)
 			a.run(registerInt)
@@ -193,7 +194,7 @@ func TestLostRecordsAreForgottenButTheirIDsAreNotReused(t *testing.T) {
 			k.Start(3)
 			k.Cut(1, 3)
 			must(t, k.Client().Admin().ElectUnclean(t.Context(), clientlib.TopicPartition{Topic: "_schemas"}))
-			for range regrown {
+			for range newRecords {
 				k.Send("_schemas", odradektest.Message{Key: []byte(`{"keytype":"NOOP","magic":0}`)})
 			}
 			k.Heal()

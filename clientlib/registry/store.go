@@ -38,17 +38,17 @@ type Store struct {
 	reads, polls, writes *clientlib.Client
 
 	catchUpTimeout, writeTimeout time.Duration
-	ownerCheckTimeout            time.Duration // counts from started
+	ownerCheckTimeout            time.Duration // measured from the time in started
 
 	started time.Time
 
 	view      atomic.Pointer[state.View]
 	loaded    atomic.Bool   // the store has reached the end of the topic at least once
 	conflicts atomic.Int64  // appends whose condition failed
-	inOutage  atomic.Bool   // a catch-up has timed out since the latest round that succeeded
+	inOutage  atomic.Bool   // a catch-up has timed out since the last successful round
 	wake      chan struct{} // signals that requested has increased
 	writing   *fair.Slots   // held while a request appends, so that this node's writes do not conflict
-	recording chan struct{} // held during recordAssigned
+	recording chan struct{} // held during recordAssignedIDs
 	reader    *reader       // owned by the goroutine that runs the rounds
 
 	storeConflict atomic.Bool // the latest result of checkStoreOwner
@@ -58,30 +58,33 @@ type Store struct {
 	running sync.WaitGroup
 
 	mu                   sync.Mutex
-	requested, completed uint64        // catch-up calls that have started, and that a round has satisfied
+	requested, completed uint64        // the numbers of requested and of completed catch-ups
 	progress             chan struct{} // closed when completed increases
-	failure              error         // of the latest round
+	failure              error         // the error of the latest round
 }
 
 // NewStore returns the store of a running broker. It connects as the node's own principal.
 func NewStore(node *runtime.Node, log *slog.Logger) (*Store, error) {
 	cfg := node.Config().Registry
-	door, ok := node.BrokerEndpoint()
+	endpoint, ok := node.BrokerEndpoint()
 	if !ok {
 		return nil, fmt.Errorf("cannot read the topic %s: %w", cfg.Topic, runtime.ErrNoOwnCredentials)
 	}
-	return newStore(node, door, cfg, log)
+	return newStore(node, endpoint, cfg, log)
 }
 
-func newStore(node *runtime.Node, door runtime.LocalEndpoint, cfg config.Registry, log *slog.Logger) (*Store, error) {
-	s := &Store{node: node, nodeID: door.NodeID, cfg: cfg, log: log, formats: newFormatCache(),
+func newStore(
+	node *runtime.Node, endpoint runtime.LocalEndpoint, cfg config.Registry, log *slog.Logger,
+) (*Store, error) {
+	s := &Store{node: node, nodeID: endpoint.NodeID, cfg: cfg, log: log, formats: newFormatCache(),
 		catchUpTimeout: 5 * time.Second, writeTimeout: 10 * time.Second, ownerCheckTimeout: 5 * time.Second,
 		started: time.Now(),
 		wake:    make(chan struct{}, 1), writing: fair.NewSlots(1), recording: make(chan struct{}, 1),
 		progress: make(chan struct{})}
 	for _, client := range []**clientlib.Client{&s.reads, &s.polls, &s.writes} {
 		var err error
-		*client, err = clientlib.New(clientlib.Config{Bootstrap: door.Address, Login: door.Login, Dial: door.Dial,
+		*client, err = clientlib.New(clientlib.Config{Bootstrap: endpoint.Address, Login: endpoint.Login,
+			Dial:     endpoint.Dial,
 			ClientID: "odradek-schema-registry", ConditionalAppends: true, Timeout: transferTimeout,
 			Connection: clientlib.ConnectionConfig{RequestTimeout: transferTimeout}})
 		if err != nil {
@@ -113,7 +116,7 @@ func (s *Store) View() *state.View { return s.view.Load() }
 // Parsed parses a version of the given view, or returns it from a bounded cache.
 func (s *Store) Parsed(view *state.View, version *state.Version) (schema.Parsed, error) {
 	_, topic := resourceOf(version.Subject)
-	return s.formats.as("topic "+topic).parse(view, version.Subject, &version.Schema, true)
+	return s.formats.forOwner("topic "+topic).parse(view, version.Subject, &version.Schema, true)
 }
 
 // CatchUp waits, for at most five seconds, until View includes every change that any node acknowledged before the
@@ -157,7 +160,8 @@ func (s *Store) requestRound() (ticket uint64) {
 	return s.requested
 }
 
-// runRounds catches up whenever a caller asks, and retries until it succeeds.
+// runRounds is the background loop that serves CatchUp calls. Each round reads the schemas topic to its end. The loop
+// retries a failed round until it succeeds.
 func (s *Store) runRounds() {
 	for {
 		select {
@@ -167,7 +171,7 @@ func (s *Store) runRounds() {
 		}
 		started, warned := time.Now(), false
 		for backoff := 5 * time.Millisecond; ; backoff = min(2*backoff, 500*time.Millisecond) {
-			err := s.round()
+			err := s.runRound()
 			if err == nil || !sleep(s.ctx, backoff) {
 				break
 			}
@@ -179,8 +183,9 @@ func (s *Store) runRounds() {
 	}
 }
 
-// round satisfies only the callers that arrived before it began. Later ones may know of a later write.
-func (s *Store) round() error {
+// runRound reads the schemas topic to its end. It completes only the CatchUp calls that began before the round, because
+// a later caller may have seen a write that the round misses.
+func (s *Store) runRound() error {
 	s.mu.Lock()
 	tickets := s.requested
 	s.mu.Unlock()
@@ -196,7 +201,8 @@ func (s *Store) round() error {
 	return err
 }
 
-// follow starts a round whenever the topic grows, so that deletions reach a node that only serves hits from memory.
+// follow starts a round whenever the topic grows. Otherwise, a node that serves all its requests from memory would
+// never apply deletions.
 func (s *Store) follow() {
 	for s.ctx.Err() == nil {
 		_, err := s.fetch(s.ctx, s.polls, s.View().End(), 1, pollWait)

@@ -50,12 +50,12 @@ func awaitWaiting(t *testing.T, slots *fair.Slots, want int) {
 	}
 }
 
-func fixed(name string, padding int) string {
+func fixedSchema(name string, padding int) string {
 	return fmt.Sprintf(`{"type":"fixed","name":%q,"size":1,"doc":%q}`, name, strings.Repeat("x", padding))
 }
 
 func register(subject string, padding int) string {
-	return fmt.Sprintf(`POST /subjects/%s/versions {"schema":%q}`, subject, fixed(subject, padding))
+	return fmt.Sprintf(`POST /subjects/%s/versions {"schema":%q}`, subject, fixedSchema(subject, padding))
 }
 
 func TestNoUserTakesAllSlots(t *testing.T) {
@@ -95,7 +95,8 @@ func TestNoUserEvictsTheParsedSchemasOfAnother(t *testing.T) {
 	for n := range 6 {
 		busy.run(register(fmt.Sprint("busy", n), 900_000) + ` => {"id":*`)
 	}
-	if kept, first := server.Cached(fixed("other", 0)), server.Cached(fixed("busy0", 900_000)); !kept || first {
+	if kept, first := server.Cached(fixedSchema("other", 0)), server.Cached(fixedSchema("busy0", 900_000)); !kept ||
+		first {
 		t.Errorf("the other user's schema is cached: %t; the first large one: %t", kept, first)
 	}
 }

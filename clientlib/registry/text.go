@@ -41,7 +41,8 @@ func clientLanguage(r *http.Request) string {
 	return language
 }
 
-// translateRequest gives the messages of a descriptor the indexes that its sender will write. An import keeps its text.
+// translateRequest adapts a Protobuf schema to the client's language, so that each message has the index that the
+// client will write in records. It does not change a schema that is being imported.
 func (c *call) translateRequest() {
 	r := &c.request
 	if schema.Type(r.Schema.Type) != schema.Protobuf || r.ID > 0 {
@@ -53,8 +54,8 @@ func (c *call) translateRequest() {
 	}
 }
 
-// formatText returns a version's text in the requested format. It ignores a format that the schema's type lacks.
-// After an error, it returns the stored text.
+// formatText returns a version's text in the requested format. It ignores a format that the schema type does not
+// support. After an error, it returns the stored text.
 func (c *call) formatText(v *state.Version) (string, *state.Error) {
 	format, isProtobuf := strings.ToLower(c.query.Get("format")), schema.Type(v.Type) == schema.Protobuf
 	converts := isProtobuf && (format == "serialized" || format == "ignore_extensions") ||
@@ -75,7 +76,8 @@ func (c *call) formatText(v *state.Version) (string, *state.Error) {
 		text, _ := parsed.(schema.Formatter).Formatted(format)
 		return text, nil
 	case c.language == javaScriptClient && protobuf.RenumberedByNormalizing(parsed) && parsed.Canonical() == v.Text:
-		// Another registry's text may stem from a JavaScript producer, whose records need no translation.
+		// Only canonical text is translated. Text that another registry stored may come from a JavaScript producer,
+		// whose message indexes need no translation.
 		return protobuf.ForJavaScript(parsed.Serialized()), nil
 	}
 	return parsed.Serialized(), nil

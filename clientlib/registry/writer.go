@@ -22,10 +22,11 @@ const compressAbove = 512 << 10
 func (s *Store) execute(ctx context.Context, principal string, request state.Request) (
 	_ state.Response, appended bool) {
 	op := state.NewOperation(request, rand.Text())
-	formats := s.formats.as("user " + principal)
-	step := op.Start(s.View().For(formats, state.Evidence{})) // it only looks for an existing ID
+	formats := s.formats.forOwner("user " + principal)
+	step := op.Start(s.View().For(formats, state.Evidence{})) // Start needs no evidence
 	if step.Action == state.CatchUp && request.Kind == state.GetByID && s.inOutage.Load() {
-		// The catch-up would only rule out that another context has the ID, and would time out like the previous one.
+		// During an outage, skip the catch-up for a known ID. It would only rule out that another context has the same
+		// ID, and it would time out like the previous one.
 		if known := op.Unavailable(s.viewFor(formats), "a catch-up timed out"); known.Response.Err == nil {
 			s.requestRound()
 			step = known
@@ -42,20 +43,21 @@ func (s *Store) execute(ctx context.Context, principal string, request state.Req
 	}
 	response, appended := s.write(ctx, principal, op, step)
 	if appended && request.Kind == state.Register {
-		s.recordAssigned()
+		s.recordAssignedIDs()
 	}
 	return response, appended
 }
 
 func (s *Store) viewFor(formats *formatCache) *state.View {
-	known := evidence(s.node.Image(), time.Now())
+	known := readEvidence(s.node.Image(), time.Now())
 	if s.storeConflict.Load() {
 		known.Restore += "/conflict"
 	}
 	return s.View().For(formats, known)
 }
 
-// write performs the steps from the first append on. Principals take turns.
+// write performs the remaining steps of an operation, starting with its first append. Only one request writes at a
+// time, and waiting principals are served in turn.
 func (s *Store) write(ctx context.Context, principal string, op *state.Operation, step state.Step) (
 	_ state.Response, appended bool) {
 	ctx, cancel := context.WithTimeout(ctx, s.writeTimeout)
@@ -65,8 +67,8 @@ func (s *Store) write(ctx context.Context, principal string, op *state.Operation
 		return op.Expire().Response, false
 	}
 	defer s.writing.Release(principal)
-	formats := s.formats.as("writer") // all writes wait for this one, so it must not queue behind its user's parsing
-	// The writes ahead of this one, or new evidence of a restore, may have outdated its decision.
+	formats := s.formats.forOwner("writer") // not the user's share: other writes wait for this one
+	// Evaluate the request again if other writes were applied while it waited, or if there is a new sign of a restore.
 	if s.View().End() != step.Offset || s.storeConflict.Load() {
 		step = op.CaughtUp(s.viewFor(formats))
 	}
@@ -143,7 +145,7 @@ func (s *Store) classify(ctx context.Context, err error, fallback state.Outcome)
 	case errors.Is(err, proto.ErrUnsupported), code > errcode.None && !proto.Retriable(code):
 		return state.Rejected, cause
 	case ctx.Err() != nil:
-		return fallback, nil // the cause of an earlier attempt explains more than the timeout
+		return fallback, nil // keep the more specific error of an earlier attempt
 	}
 	return fallback, cause
 }

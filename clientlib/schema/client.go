@@ -74,8 +74,8 @@ func NewClient(config ClientConfig) (*Client, error) {
 	return c, nil
 }
 
-// Do sends a request for which the client has no method. The path is escaped and may have a query. Do sends body as
-// JSON unless it is nil, and decodes the response into result unless that is nil.
+// Do sends a request for which the client has no dedicated method. The path must already be escaped, and may include a
+// query. Do sends body as JSON unless it is nil, and decodes the response into result unless that is nil.
 func (c *Client) Do(ctx context.Context, method, path string, body, result any) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.config.Timeout, 30*time.Second))
 	defer cancel()

@@ -14,7 +14,8 @@ type referenceLimits struct{ direct, total, depth, bytes int }
 
 var (
 	newSchemaLimits = referenceLimits{direct: 100, total: 1000, depth: 32, bytes: 16 << 20}
-	// Another registry may have stored more. These limits only stop a server that returns references without end.
+	// Another registry may have stored schemas that exceed the limits for new schemas. These higher limits only protect
+	// against a server that returns an endless chain of references.
 	storedSchemaLimits = referenceLimits{direct: 100_000, total: 100_000, depth: 1000, bytes: 512 << 20}
 )
 

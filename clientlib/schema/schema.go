@@ -50,7 +50,7 @@ type Parsed interface {
 	Type() Type
 	// Canonical returns the text that a registry stores. Equal canonical text means an equal schema.
 	Canonical() string
-	// Normalized returns the canonical text, with the parts sorted whose order has no meaning.
+	// Normalized returns the canonical text with all order-independent elements sorted.
 	Normalized() string
 	// Serialized returns a base64 FileDescriptorProto for Protobuf, and the canonical text for the other formats.
 	Serialized() string
@@ -74,7 +74,7 @@ type Parsed interface {
 	Validate(payload []byte, index []int) error
 }
 
-// Matcher is implemented by a [Parsed] schema that a lookup can find under other spellings than its canonical text.
+// Matcher is implemented by a [Parsed] schema that can be equivalent to a schema with a different canonical text.
 type Matcher interface {
 	// LookupKeys returns texts that identify the schema. Two schemas match if they have a key in common.
 	LookupKeys(normalize bool) []string
@@ -86,7 +86,8 @@ type Formatter interface {
 	Formatted(format string) (string, bool)
 }
 
-// KeyEncoder is implemented by a [Parsed] schema whose Encode method preserves the spelling of its input.
+// KeyEncoder is implemented by a [Parsed] schema whose Encode method preserves details of its input, such as the order
+// of keys, so that equal values can have different payloads.
 type KeyEncoder interface {
 	// EncodeKey is like Encode, but returns equal payloads for equal values.
 	EncodeKey(json []byte) ([]byte, error)

@@ -24,8 +24,9 @@ func NewSerde(client *Client, format Format) *Serde {
 	return &Serde{client: client, format: format, schemas: new(cache)}
 }
 
-// ForSubject returns a Serde that shares the cache, and that looks up an ID in the context where the subject has it.
-// Each context counts IDs from 1, so use it whenever you know the topic of the data.
+// ForSubject returns a Serde that resolves schema IDs in the context in which the given subject uses them. It shares
+// the cache of s. Each context assigns its own IDs starting at 1, so use ForSubject whenever you know the topic of the
+// data.
 func (s *Serde) ForSubject(subject string) *Serde {
 	return &Serde{client: s.client, format: s.format, schemas: s.schemas, subject: subject}
 }
@@ -34,7 +35,7 @@ func (s *Serde) ForSubject(subject string) *Serde {
 // [ValueHeader], or nil. Decode returns [ErrNoID] for null and for data that is not in the wire format.
 func (s *Serde) Decode(ctx context.Context, data, header []byte) ([]byte, error) {
 	frame, err := ParseFrame(data, header)
-	// Registries assign IDs from 1. Five zero bytes are how a small 64-bit integer starts.
+	// Registries assign IDs starting at 1. Data that starts with five zero bytes is more likely a small 64-bit integer.
 	if data == nil || err == nil && !frame.HasGUID && frame.ID <= 0 {
 		err = ErrNoID
 	}
@@ -128,7 +129,8 @@ func (s *Serde) request(ctx context.Context, key schemaKey) (Schema, error) {
 	}
 	path := "/schemas/ids/" + key.String()
 	if key.subject != "" {
-		// If the URL selects a context, the registry finds the ID only if that very subject has it.
+		// If the URL selects a context, the registry finds the ID only if this exact subject uses it. After a 404
+		// response, retry without the subject.
 		found, err := s.client.getSchema(ctx, path+"?subject="+url.QueryEscape(key.subject))
 		if failure, ok := errors.AsType[*Error](err); !ok || failure.Status != http.StatusNotFound {
 			return found, err

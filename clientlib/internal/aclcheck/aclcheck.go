@@ -91,7 +91,7 @@ func (c *Checker) Check(r Request) (d Decision, err error) {
 	}
 	for _, r.Operation = range operations {
 		if d = c.decide(s, &r); !d.Allowed {
-			d = c.orOnCluster(s, r, d)
+			d = c.checkClusterPermission(s, r, d)
 		}
 		if !d.Allowed {
 			break
@@ -100,9 +100,10 @@ func (c *Checker) Check(r Request) (d Decision, err error) {
 	return d, nil
 }
 
-// orOnCluster replaces a denial if the user may create or delete topics through the same operation on the cluster.
-// Odradek and Apache Kafka then ignore the topic's ACLs, including a DENY.
-func (c *Checker) orOnCluster(s *access.Subject, r Request, denial Decision) Decision {
+// checkClusterPermission checks whether a denied topic creation or deletion is allowed by the same operation on the
+// cluster resource. In that case, Odradek and Apache Kafka ignore the topic's ACLs, including a DENY. Otherwise, it
+// returns the denial unchanged.
+func (c *Checker) checkClusterPermission(s *access.Subject, r Request, denial Decision) Decision {
 	if r.Type != kmsg.ACLResourceTypeTopic ||
 		r.Operation != kmsg.ACLOperationCreate && r.Operation != kmsg.ACLOperationDelete {
 		return denial

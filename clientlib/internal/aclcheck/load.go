@@ -25,7 +25,8 @@ const (
 type Authorizer struct {
 	access.Settings
 
-	// Apache Kafka reports that super.users or allow.everyone.if.no.acl.found is set, but not its value.
+	// These fields are set if the broker reports that super.users or allow.everyone.if.no.acl.found is configured but
+	// hides the value, as Apache Kafka does.
 	SuperUsersUnknown, EveryoneUnknown bool
 }
 
@@ -57,8 +58,8 @@ func Load(ctx context.Context, admin *clientlib.Admin) (*Checker, error) {
 	return c, err
 }
 
-// FindGroupSupport returns a broker that enforces ACLs for groups, or else any broker. ignored reports that every
-// broker is known to ignore them.
+// FindGroupSupport returns the ID of a broker that enforces ACLs for groups, or of any broker if none does. ignored is
+// true if every broker is known to ignore those ACLs.
 func FindGroupSupport(ctx context.Context, admin *clientlib.Admin) (broker int32, ignored bool, err error) {
 	cluster, err := admin.Cluster(ctx)
 	if err != nil {
@@ -118,7 +119,8 @@ func authorizerOf(configs []clientlib.ConfigEntry) (*Authorizer, error) {
 	return &Authorizer{*settings, hidden[superUsersKey], hidden[everyoneKey]}, nil
 }
 
-// firstResponse asks the brokers in turn, because the metadata lists a failed broker until the controller fences it.
+// firstResponse queries the brokers one after another and returns the first usable response. One broker is not enough,
+// because the metadata lists a failed broker until the controller fences it.
 func firstResponse(ctx context.Context, brokers []clientlib.Broker,
 	ask func(context.Context, int32) ([]clientlib.ConfigEntry, error),
 ) ([]clientlib.ConfigEntry, error) {

@@ -95,7 +95,8 @@ func DeleteInternalTopics() subcommand.Command {
 	return subcommand.Command{Command: cmd, Arguments: "an application ID", Action: action}
 }
 
-// checkHiddenGroups makes a user who may not see all groups check the list, because it can have their topics.
+// checkHiddenGroups warns a user whose ACLs may hide some groups, because the list could then include topics of other
+// applications. It rejects --yes for such a user, unless the user has named the topics.
 func checkHiddenGroups(ctx context.Context, s *subcommand.Session, named bool) error {
 	if named {
 		return nil
@@ -112,7 +113,7 @@ func checkHiddenGroups(ctx context.Context, s *subcommand.Session, named bool) e
 	return nil
 }
 
-// requireStopped accepts a group that has no members or does not exist.
+// requireStopped returns an error if the application's group has active members.
 func requireStopped(ctx context.Context, s *subcommand.Session, application string) error {
 	groups, err := s.Admin().DescribeGroups(ctx, application)
 	if clientlib.Code(err) == errcode.GroupIDNotFound {
@@ -157,7 +158,8 @@ func internalTopics(ctx context.Context, s *subcommand.Session, application stri
 	return names, s.RequireVisibleTopics(ctx, len(topics))
 }
 
-// foreignTopics returns the topics that are not internal to an application, whatever their names, with the reason.
+// foreignTopics returns the topics that are not internal topics of the application, even if their names look like it.
+// The map's values are the reasons.
 func foreignTopics(ctx context.Context, admin *clientlib.Admin, application string, groups []clientlib.ListedGroup) (
 	map[string]string, error) {
 	const isInput = "is an input of the application"

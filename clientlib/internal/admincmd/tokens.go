@@ -110,8 +110,8 @@ func expireToken() subcommand.Command {
 		"how long the token stays valid from now (default: it is revoked immediately)")
 }
 
-// changeExpiry completes a command that takes a token ID and a duration. The command looks up the HMAC, so that the
-// secret is never on a command line.
+// changeExpiry adds the flag and the action to a command that takes a token ID and a duration. The command looks up the
+// HMAC, so that the secret never appears on a command line.
 func changeExpiry(cmd *cobra.Command,
 	change func(*clientlib.Admin, context.Context, []byte, time.Duration) (time.Time, error), flag, usage string,
 ) subcommand.Command {
@@ -127,7 +127,7 @@ func changeExpiry(cmd *cobra.Command,
 			return err
 		}
 		i := slices.IndexFunc(tokens, func(t clientlib.DelegationToken) bool { return t.ID == args[0] })
-		if i < 0 { // without the argument, which may be an HMAC
+		if i < 0 { // the error omits the argument, which may be an HMAC
 			return subcommand.NotFoundf("no token that you can describe has this ID: odradek token list shows the IDs")
 		}
 		if tokens[i].Expires, err = change(s.Admin(), ctx, tokens[i].HMAC, period); err != nil {

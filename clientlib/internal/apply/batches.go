@@ -9,7 +9,7 @@ const (
 	// recordsPerRequest stays below the 10,000 metadata records that a controller accepts at once.
 	recordsPerRequest = 9000
 
-	// The bytes that a request needs for a topic or a change in addition to its name.
+	// The number of bytes that each topic or change adds to a request, in addition to its name.
 	describeOverhead = 6
 	metadataOverhead = 20
 	changeOverhead   = 24
@@ -43,7 +43,7 @@ func cost(c plan.Change, defaultPartitions int) (records, bytes int) {
 	return records, bytes
 }
 
-// sameRequest reports whether one kind of request carries both changes.
+// sameRequest reports whether two changes can be sent in the same request.
 func sameRequest(a, b plan.Change) bool {
 	setsBoth := a.Kind != plan.KindTopic && a.Action != plan.Delete && b.Action != plan.Delete
 	return a.Kind == b.Kind && (a.Action == b.Action || setsBoth)

@@ -18,9 +18,9 @@ import (
 // Cluster is the cluster that a command works on.
 type Cluster struct {
 	Client *clientlib.Client
-	// Timeout limits each wait for the brokers to show a change.
+	// Timeout limits each wait for a change to become visible on the brokers.
 	Timeout time.Duration
-	// Warn reports a limit of the result that is not an error.
+	// Warn reports a warning, for example that a result may be incomplete.
 	Warn func(message string)
 
 	defaultPartitions int // the broker's num.partitions; set by Validate if a change depends on it
@@ -47,12 +47,12 @@ func brokerError(request, topic string, code int16, message *string) error {
 	return err
 }
 
-// without removes the errors with one of the codes from joined errors.
-func without(err error, codes ...errcode.Code) error {
+// ignoreCodes removes the errors that have one of the given codes from a joined error.
+func ignoreCodes(err error, codes ...errcode.Code) error {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		var rest []error
 		for _, one := range joined.Unwrap() {
-			rest = append(rest, without(one, codes...))
+			rest = append(rest, ignoreCodes(one, codes...))
 		}
 		return errors.Join(rest...)
 	}

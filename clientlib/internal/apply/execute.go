@@ -25,14 +25,14 @@ type ChangeError struct {
 func (e *ChangeError) Error() string { return e.ID.String() + ": " + e.Err.Error() }
 func (e *ChangeError) Unwrap() error { return e.Err }
 
-// throttleLimit is how long a request is repeated while a mutation quota rejects all of it.
+// throttleLimit is how long a request is retried while the controller mutation quota rejects all of its changes.
 const throttleLimit = 5 * time.Minute
 
-// step is a request, and the errors that it returns if an earlier attempt has already succeeded.
-// The client repeats a request whose response was lost; Await detects a change that is missing.
+// step is one request, together with the error codes to ignore. The client retries a request whose response was lost,
+// and the retry returns these codes if the first attempt succeeded. Await detects a change that was not applied.
 type step struct {
-	send     request
-	repeated []errcode.Code
+	send         request
+	ignoredCodes []errcode.Code
 }
 
 func (c *Cluster) steps(change plan.Change, passwords Passwords) []step {
@@ -79,8 +79,8 @@ func (c *Cluster) Validate(ctx context.Context, changes []plan.Change) (errs []e
 	return errs
 }
 
-// learnDefaultPartitions validates one topic without a partition count, if there is one. The response
-// has the broker's num.partitions, which determines how many such topics fit into a request.
+// learnDefaultPartitions finds the broker's num.partitions by validating one topic that has no partition count. That
+// value determines how many such topics fit into a request.
 func (c *Cluster) learnDefaultPartitions(ctx context.Context, changes []plan.Change) error {
 	i := slices.IndexFunc(changes, func(change plan.Change) bool {
 		return change.Kind == plan.KindTopic && change.Action == plan.Create && change.Partitions == 0
@@ -102,7 +102,7 @@ func (c *Cluster) learnDefaultPartitions(ctx context.Context, changes []plan.Cha
 
 func changeErrors(batch []plan.Change, rejected rejections, ignored ...errcode.Code) (errs []error) {
 	for _, change := range batch {
-		if err := without(rejected[change.Name], ignored...); err != nil {
+		if err := ignoreCodes(rejected[change.Name], ignored...); err != nil {
 			errs = append(errs, &ChangeError{change.ID, err})
 		}
 	}
@@ -124,7 +124,8 @@ func (c *Cluster) Execute(ctx context.Context, changes []plan.Change, passwords 
 	return done, nil
 }
 
-// executeStep repeats the changes that the quota controller_mutation_rate rejects.
+// executeStep sends one step for a batch of changes. It retries the changes that the controller_mutation_rate quota
+// rejects.
 func (c *Cluster) executeStep(ctx context.Context, s step, batch []plan.Change) []error {
 	for progress := time.Now(); ; {
 		rejected, err := s.send(ctx, batch, false)
@@ -137,7 +138,7 @@ func (c *Cluster) executeStep(ctx context.Context, s step, batch []plan.Change) 
 		if len(throttled) < len(batch) {
 			progress = time.Now()
 		}
-		ignored := s.repeated
+		ignored := s.ignoredCodes
 		if time.Since(progress) < throttleLimit {
 			ignored = append(slices.Clone(ignored), errcode.ThrottlingQuotaExceeded)
 		}
@@ -152,13 +153,13 @@ func (c *Cluster) executeStep(ctx context.Context, s step, batch []plan.Change) 
 	}
 }
 
-// Await waits until the cluster has the desired state. Brokers learn of a change shortly after the
-// controller confirms it, so a plan made at once could repeat the change.
+// Await waits until the cluster has the desired state. Brokers receive a change shortly after the controller confirms
+// it, so a plan that is computed immediately could repeat the change.
 func (c *Cluster) Await(ctx context.Context, desired plan.State, options plan.Options) error {
 	options.Rotate = nil
 	deadline := time.Now().Add(c.Timeout)
 	for delay := 20 * time.Millisecond; ; delay = min(2*delay, time.Second) {
-		expired := time.Now().After(deadline) // checked first, so that one slow read is not the last
+		expired := time.Now().After(deadline) // checked before the read, so that a slow read is retried
 		actual, err := c.Read(ctx, desired, options.Prune)
 		if err != nil {
 			return fmt.Errorf("the brokers accepted all changes, but the result cannot be verified: %w", err)

@@ -97,8 +97,8 @@ func (j *Job) Source(id plan.ID) string {
 	return ""
 }
 
-// located adds the file and line to the errors of single changes.
-func (j *Job) located(errs []error) []error {
+// withPositions adds the file name and line number to the errors that belong to a single change.
+func (j *Job) withPositions(errs []error) []error {
 	for i, err := range errs {
 		if change := (*ChangeError)(nil); errors.As(err, &change) {
 			if at, found := j.input.Locate(change.ID, change.Err.Error()); found {
@@ -114,12 +114,12 @@ func (j *Job) Problems() (errs []error) {
 	for _, problem := range j.Plan.Problems {
 		errs = append(errs, &ChangeError{problem.ID, errors.New(problem.Text)})
 	}
-	return j.located(errs)
+	return j.withPositions(errs)
 }
 
-// Prepare reads the passwords that the plan needs, and has the brokers validate the changes. It
-// returns every reason not to run the job. In a dry run, which often has neither the secrets nor
-// write permissions, the lack of those is only a warning.
+// Prepare reads the passwords that the plan needs, and asks the brokers to validate the changes. It returns all errors
+// that prevent the job from running. A dry run often has neither the secrets nor write permissions, so it reports
+// missing ones only as warnings.
 func (j *Job) Prepare(ctx context.Context, secretsDir string, dryRun bool) []error {
 	var unavailable, errs []error
 	j.passwords = Passwords{}
@@ -138,18 +138,18 @@ func (j *Job) Prepare(ctx context.Context, secretsDir string, dryRun bool) []err
 			errs = append(errs, err)
 		}
 	}
-	if unavailable = j.located(unavailable); dryRun {
+	if unavailable = j.withPositions(unavailable); dryRun {
 		for _, err := range unavailable {
 			j.cluster.Warn("applying this plan would fail: " + err.Error())
 		}
 		unavailable = nil
 	}
-	return slices.Concat(j.Problems(), j.located(errs), unavailable)
+	return slices.Concat(j.Problems(), j.withPositions(errs), unavailable)
 }
 
 // Run applies a prepared job and verifies the result. It returns the number of completed changes.
 func (j *Job) Run(ctx context.Context) (int, error) {
-	// Odradek closes a user's connections when the password changes, so the caller's is set last.
+	// Odradek closes a user's connections when the password changes, so change the caller's own password last.
 	changes, desired, options := slices.Clone(j.Plan.Changes), j.input.State, j.options
 	var own []plan.Change
 	self := plan.ID{Kind: plan.KindUser, Name: options.Self}
@@ -161,7 +161,7 @@ func (j *Job) Run(ctx context.Context) (int, error) {
 	}
 	done, errs := j.cluster.Execute(ctx, changes, j.passwords)
 	if len(errs) > 0 {
-		return done, errors.Join(j.located(errs)...)
+		return done, errors.Join(j.withPositions(errs)...)
 	}
 	if err := j.cluster.Await(ctx, desired, options); err != nil {
 		return done, err

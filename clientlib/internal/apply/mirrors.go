@@ -13,8 +13,8 @@ import (
 	"odradek/internal/mirroring/host"
 )
 
-// readMirrors reads the mirrors and their read-only topics. Unless they are required, it does without them if the
-// cluster or the user's permissions have none.
+// readMirrors reads the mirrors and their read-only topics. It ignores the error if the cluster does not support
+// mirrors. Unless required is set, it also ignores an authorization error.
 func (c *Cluster) readMirrors(ctx context.Context, state plan.State, required bool) error {
 	all, err := host.Describe(ctx, c.Client, "", c.Timeout)
 	for _, m := range all {
@@ -31,7 +31,7 @@ func (c *Cluster) readMirrors(ctx context.Context, state plan.State, required bo
 	return err
 }
 
-// alterMirrors is the request for all changes of mirrors.
+// alterMirrors creates, alters or deletes mirrors.
 func (c *Cluster) alterMirrors(ctx context.Context, changes []plan.Change, validate bool) (rejections, error) {
 	rejected := rejections{}
 	for _, change := range changes {

@@ -46,8 +46,9 @@ func (c *Cluster) Read(ctx context.Context, desired plan.State, prune plan.Scope
 	return state, errors.Join(errs...)
 }
 
-// onlyRejections reports whether the cluster is responding. If so, further requests can find all
-// missing permissions in one run; if not, each of them would wait for the timeout.
+// onlyRejections reports whether all errors are error codes from a broker, which shows that the cluster is responding.
+// The caller then continues, so that one run finds all missing permissions. Otherwise, each further request would wait
+// for the timeout.
 func onlyRejections(errs []error) bool {
 	return !slices.ContainsFunc(errs, func(err error) bool { return err != nil && clientlib.Code(err) == errcode.None })
 }
@@ -60,7 +61,7 @@ func (c *Cluster) Export(ctx context.Context, scope plan.Scope) (plan.State, err
 	others := maps.Clone(scope)
 	delete(others, plan.KindTopic)
 	state, err := c.Read(ctx, plan.State{}, others)
-	if rest := without(err, errcode.SecurityDisabled); rest != nil {
+	if rest := ignoreCodes(err, errcode.SecurityDisabled); rest != nil {
 		return state, rest
 	} else if err != nil {
 		c.Warn("authorization is disabled on this cluster, so the export has no ACLs")
@@ -104,7 +105,7 @@ func (c *Cluster) readTopics(ctx context.Context, state plan.State, required []s
 	unlisted := slices.DeleteFunc(required, func(name string) bool { return state.Topics[name].Partitions > 0 })
 	for _, batch := range nameBatches(unlisted, metadataOverhead) {
 		topics, err := c.Client.Admin().Topics(ctx, batch...)
-		if err = without(err, errcode.UnknownTopicOrPartition); err != nil {
+		if err = ignoreCodes(err, errcode.UnknownTopicOrPartition); err != nil {
 			return err
 		}
 		add(topics)
@@ -181,7 +182,7 @@ func (c *Cluster) readACLs(ctx context.Context, state plan.State) error {
 	return err
 }
 
-// readQuotas does not use Admin.Quotas, which reports the empty name as the default entity.
+// readQuotas reads all quotas. It does not use Admin.Quotas, which reports an empty entity name as the default entity.
 func (c *Cluster) readQuotas(ctx context.Context, state plan.State) error {
 	resp, err := send[*kmsg.DescribeClientQuotasResponse](ctx, c, kmsg.NewPtrDescribeClientQuotasRequest())
 	if err != nil {

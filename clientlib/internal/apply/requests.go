@@ -124,7 +124,7 @@ func (c *Cluster) createPartitions(ctx context.Context, changes []plan.Change, v
 	})
 }
 
-// deleteTopics validates by checking permissions, because DeleteTopics has no validation mode.
+// deleteTopics deletes topics. DeleteTopics has no validate-only mode, so validation only checks the permissions.
 func (c *Cluster) deleteTopics(ctx context.Context, changes []plan.Change, validate bool) (rejections, error) {
 	var names []string
 	req := &kmsg.MetadataRequest{IncludeTopicAuthorizedOperations: true}
@@ -241,7 +241,8 @@ func (c *Cluster) deleteACLs(ctx context.Context, changes []plan.Change, validat
 
 const alterUsers = "AlterUserScramCredentials"
 
-// deleteCredentials returns the request for one mechanism: a request can name a user only once.
+// deleteCredentials returns a request that deletes the credentials of one SCRAM mechanism. Each mechanism needs its own
+// request, because a request can name a user only once.
 func (c *Cluster) deleteCredentials(mechanism string) request {
 	return func(ctx context.Context, changes []plan.Change, validate bool) (rejections, error) {
 		req := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
@@ -264,7 +265,8 @@ func (c *Cluster) deleteCredentials(mechanism string) request {
 	}
 }
 
-// setPasswords sends requests for each user, which take less time than hashing the password.
+// setPasswords returns a request that sets the passwords one user at a time. Batching would gain little, because
+// hashing a password takes longer than a request.
 func (c *Cluster) setPasswords(passwords Passwords) request {
 	return func(ctx context.Context, changes []plan.Change, validate bool) (rejections, error) {
 		if validate {

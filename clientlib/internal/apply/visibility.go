@@ -19,10 +19,10 @@ import (
 // probeSuffix turns a prefix into a topic name that only the ACLs for that prefix match.
 const probeSuffix = "-odradek-probe"
 
-// RequireVisible fails if ACLs can hide a topic in the scope from a listing. Brokers filter a
-// listing silently, but reject a request for a name, whether or not the topic exists. A broker's
-// decision depends only on the ACLs that match the name, so one name for each ACL and for each
-// pattern of the scope covers all topics. Users, ACLs and quotas are never filtered.
+// RequireVisible returns an error if ACLs could hide a topic in the scope from the caller. Brokers silently omit such
+// topics from a listing, but they reject a request for a specific name, whether or not the topic exists. Authorization
+// depends only on the ACLs that match the name. It is therefore enough to request one name for each ACL and for each
+// pattern of the scope. Brokers never filter lists of users, ACLs or quotas.
 func (c *Cluster) RequireVisible(ctx context.Context, scope plan.Scope) error {
 	if len(scope[plan.KindTopic]) == 0 {
 		return nil
@@ -30,7 +30,7 @@ func (c *Cluster) RequireVisible(ctx context.Context, scope plan.Scope) error {
 	acls, unreadable := c.Client.Admin().ACLs(ctx, clientlib.ACLFilter{Type: kmsg.ACLResourceTypeTopic})
 	if clientlib.Code(unreadable) == errcode.SecurityDisabled {
 		return nil
-	} else if err := without(unreadable, errcode.ClusterAuthorizationFailed); err != nil {
+	} else if err := ignoreCodes(unreadable, errcode.ClusterAuthorizationFailed); err != nil {
 		return err
 	}
 	probes := probesFor(scope, acls)

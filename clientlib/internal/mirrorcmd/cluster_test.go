@@ -26,10 +26,10 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// hang ends a test that waits for a state which never comes.
-const hang = time.Minute
+// waitTimeout limits each wait, so that a failing test does not hang.
+const waitTimeout = time.Minute
 
-// cluster runs nodes and their copiers in this process. Node 1 is the only controller.
+// cluster runs nodes and their mirroring services in this process. Node 1 is the only controller.
 type cluster struct {
 	t        *testing.T
 	nodes    testcluster.LocalCluster
@@ -87,9 +87,9 @@ func (c *cluster) write(path, text string) { c.check(os.WriteFile(path, []byte(t
 
 func (c *cluster) startService(id int) {
 	node := c.nodes.Node(id)
-	door, _ := node.BrokerEndpoint()
+	endpoint, _ := node.BrokerEndpoint()
 	c.services[id] = host.Start(host.Broker{Config: node.Config(), Image: node.Image, ReadSource: cli.ReadClientFile,
-		Client: clientlib.Config{Bootstrap: door.Address, Dial: door.Dial}, Log: slog.New(slog.DiscardHandler),
+		Client: clientlib.Config{Bootstrap: endpoint.Address, Dial: endpoint.Dial}, Log: slog.New(slog.DiscardHandler),
 		Patience: 300 * time.Millisecond, Missing: 300 * time.Millisecond})
 	node.SetMirrorAnnotator(c.services[id].Annotate)
 }
@@ -104,7 +104,7 @@ func (c *cluster) restart(id int) {
 	c.startService(id)
 }
 
-// mirror creates the mirror m of another cluster.
+// mirror creates a mirror named m that copies from the source cluster.
 func (c *cluster) mirror(source *cluster, flags string) {
 	c.t.Helper()
 	c.write(filepath.Join(c.sources, "m.properties"), "bootstrap.servers="+source.nodes.Node(1).Address()+"\n")
@@ -124,7 +124,7 @@ func (c *cluster) try(line, stdin string) (code int, stdout, stderr string) {
 	root.SetIn(strings.NewReader(stdin))
 	root.SetOut(&out)
 	root.SetErr(&log)
-	ctx, cancel := context.WithTimeout(c.t.Context(), hang)
+	ctx, cancel := context.WithTimeout(c.t.Context(), waitTimeout)
 	defer cancel()
 	if err := root.ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(&log, err)
@@ -145,15 +145,15 @@ func (c *cluster) run(line string) string {
 	return stdout
 }
 
-// fails checks the exit code of a command, and that its output has a text.
-func (c *cluster) fails(line string, want int, text string) {
+// expectExit runs a command and checks that it exits with the given code and that its output contains the text.
+func (c *cluster) expectExit(line string, want int, text string) {
 	c.t.Helper()
 	if code, stdout, stderr := c.try(line, ""); code != want || !strings.Contains(stdout+stderr, text) {
 		c.t.Fatalf("%s: exit code %d, want %d and %q\n%s%s", line, code, want, text, stdout, stderr)
 	}
 }
 
-// produce writes each word as a batch of its own. A word may be KEY=VALUE.
+// produce writes each word as a separate batch. A word may have the form KEY=VALUE.
 func (c *cluster) produce(topic string, partition int32, words string) {
 	c.t.Helper()
 	for _, word := range strings.Fields(words) {
@@ -163,7 +163,7 @@ func (c *cluster) produce(topic string, partition int32, words string) {
 	}
 }
 
-// produceAs writes the words as one batch, which is the first of a producer.
+// produceAs writes the words as one batch with the given producer ID and sequence number 0.
 func (c *cluster) produceAs(topic string, partition int32, id record.ProducerID, words ...string) errcode.Code {
 	c.t.Helper()
 	spec := record.PlainSpec(0)
@@ -189,7 +189,7 @@ func (c *cluster) produceAs(topic string, partition int32, id record.ProducerID,
 	return code(resp)
 }
 
-// transaction is an open transaction of a producer of its own.
+// transaction is an open transaction with a dedicated producer.
 type transaction struct {
 	c   *cluster
 	txn *clientlib.Txn
@@ -227,7 +227,7 @@ func (c *cluster) values(topic string) string {
 
 func (c *cluster) awaitValues(topic, want string) {
 	c.t.Helper()
-	for deadline := time.Now().Add(hang / 2); c.values(topic) != want; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(waitTimeout / 2); c.values(topic) != want; time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			_, stdout, stderr := c.try("mirror status -o json", "")
 			c.t.Fatalf("%s has %q, want %q\n%s%s", topic, c.values(topic), want, stdout, stderr)
@@ -264,7 +264,7 @@ func (c *cluster) status() (s mirroring.Status) {
 	return s
 }
 
-// await waits until a topic of the mirror m meets a condition.
+// await waits until the status of a topic in the mirror named m meets a condition.
 func (c *cluster) await(topic, what string, holds func(*mirroring.TopicStatus) bool) {
 	c.t.Helper()
 	need.Eventually(c.t, topic+" "+what, func() bool {
@@ -291,7 +291,8 @@ func (c *cluster) awaitEnd(topic string, end record.Offset) {
 	})
 }
 
-// sync waits for a recovery point. An earlier error may be reported for a moment after it.
+// sync waits until the mirror has a new recovery point. It accepts exit code 10, because the status can briefly keep
+// reporting an earlier error.
 func (c *cluster) sync() {
 	c.t.Helper()
 	code, _, stderr := c.try("mirror status m --wait", "")
@@ -310,7 +311,8 @@ func (c *cluster) promote(source *cluster) {
 	c.run("mirror promote m --idle 50ms --source " + source.file)
 }
 
-// rejoin runs a rejoin, and returns its plan and the values in the file of the first topic's first partition.
+// rejoin runs odradek mirror rejoin. It returns the plan, and the record values that the command saved for partition 0
+// of the first topic.
 func (c *cluster) rejoin(source *cluster) (plan mirroring.RejoinPlan, saved string) {
 	c.t.Helper()
 	dir := filepath.Join(c.t.TempDir(), "saved")

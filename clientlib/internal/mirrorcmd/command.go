@@ -38,7 +38,7 @@ const (
 	Waits = "mirror timeout"
 )
 
-// DefaultWait is the default of --timeout for a command that Waits.
+// DefaultWait is the default value of --timeout for commands that have the annotation Waits.
 const DefaultWait = 5 * time.Minute
 
 func waitLimit(s *subcommand.Session) int64 {
@@ -65,7 +65,7 @@ func (f topicFlag) check() error {
 	return nil
 }
 
-// sourceFlag is --source.
+// sourceFlag holds the value of --source, the client properties file of the source cluster.
 type sourceFlag struct {
 	read ReadSource
 	path string
@@ -91,13 +91,14 @@ func (f *sourceFlag) connect() (*clientlib.Client, error) {
 	return client, nil
 }
 
-// Work that ends within firstReport prints no progress.
+// A command prints its first progress message after firstReport, and further messages at intervals of laterReport.
 const (
 	firstReport = 2 * time.Second
 	laterReport = 5 * time.Second
 )
 
-// run runs a procedure. source may be nil.
+// run runs a procedure of package mirroring and logs its progress. source is nil if the procedure does not use the
+// source cluster.
 func run(ctx context.Context, s *subcommand.Session, source *clientlib.Client,
 	procedure func(*mirroring.Session) error) error {
 	next := time.Now().Add(firstReport)
@@ -109,8 +110,8 @@ func run(ctx context.Context, s *subcommand.Session, source *clientlib.Client,
 	}}, procedure)
 }
 
-// named returns a command whose only argument is the name of a mirror.
-func named(cmd *cobra.Command,
+// commandWithMirrorName returns a command whose only argument is the name of a mirror.
+func commandWithMirrorName(cmd *cobra.Command,
 	action func(ctx context.Context, s *subcommand.Session, name string) error) subcommand.Command {
 	cmd.Args = cobra.ExactArgs(1)
 	return subcommand.Command{Command: cmd, Arguments: "the name of a mirror",
@@ -137,7 +138,7 @@ func showDone(s *subcommand.Session, name, result string) error {
 
 func change(use, short, long string, action mirror.Action, result string) subcommand.Command {
 	cmd := &cobra.Command{Use: use + " NAME", Short: short, Long: long, Example: "  odradek mirror " + use + " east"}
-	return named(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
+	return commandWithMirrorName(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
 		if err := run(ctx, s, nil, func(m *mirroring.Session) error {
 			return mirroring.Change(m, name, action, false)
 		}); err != nil {
@@ -147,7 +148,7 @@ func change(use, short, long string, action mirror.Action, result string) subcom
 	})
 }
 
-func unmet(format string, args ...any) error {
+func unmetConditionError(format string, args ...any) error {
 	return &mirroring.Error{Kind: mirroring.Unmet, Text: fmt.Sprintf(format, args...)}
 }
 
@@ -166,7 +167,7 @@ func (c *confirmation) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&c.yes, "yes", "y", false, "confirm the plan without a prompt")
 }
 
-// ask returns nil if the command may act.
+// ask prompts for confirmation unless --yes is set. It returns nil if the command may proceed.
 func (c *confirmation) ask(ctx context.Context, s *subcommand.Session, summary string) error {
 	if c.yes {
 		return nil

@@ -58,7 +58,7 @@ func (f *specFlags) applyTo(cmd *cobra.Command, spec *mirror.Spec) (err error) {
 				f.throttle)
 		}
 	}
-	if spec.Configs, err = merged(spec.Configs, f.configs); err != nil {
+	if spec.Configs, err = mergeConfigs(spec.Configs, f.configs); err != nil {
 		return err
 	}
 	if err := spec.Check(); err != nil {
@@ -67,8 +67,8 @@ func (f *specFlags) applyTo(cmd *cobra.Command, spec *mirror.Spec) (err error) {
 	return nil
 }
 
-// merged sets configs from key=value. An empty value removes the key.
-func merged(configs []mirror.Config, given []string) (result []mirror.Config, err error) {
+// mergeConfigs applies key=value arguments to a list of configs. An empty value removes the key.
+func mergeConfigs(configs []mirror.Config, given []string) (result []mirror.Config, err error) {
 	values := map[string]string{}
 	for _, c := range configs {
 		values[c.Name] = c.Value
@@ -100,7 +100,7 @@ func create() subcommand.Command {
 			"  odradek mirror create east --topic 'orders*' --group 'orders-*' --throttle 50MB -r 3"}
 	var f specFlags
 	f.add(cmd)
-	return named(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
+	return commandWithMirrorName(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
 		if len(f.topics) == 0 {
 			return subcommand.Usagef("--topic is missing: name the topics to copy, such as --topic '*'")
 		}
@@ -125,7 +125,7 @@ func alter() subcommand.Command {
 		Example: "  odradek mirror alter east --throttle off\n  odradek mirror alter east --exclude 'test-*'"}
 	var f specFlags
 	f.add(cmd)
-	return named(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
+	return commandWithMirrorName(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
 		old, err := describe(ctx, s, name)
 		if err != nil {
 			return err

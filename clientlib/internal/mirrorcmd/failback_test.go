@@ -26,34 +26,34 @@ func TestFailoverAndFailback(t *testing.T) {
 	a, b := start(t, "a", 3, "offsets.topic.replication.factor=3"), start(t, "b", 1)
 	a.run("topic create t --replica-assignment 2:3")
 	a.produce("t", 0, "both")
-	straddling := a.begin("straddling").send("t", "s1")
+	openAtFailover := a.begin("straddling").send("t", "s1")
 	b.mirror(a, "--topic *")
 	b.awaitEnd("t", 2)
-	b.fails("mirror failover m --dry-run", 0, "t-0 has 1 open transaction")
+	b.expectExit("mirror failover m --dry-run", 0, "t-0 has 1 open transaction")
 	b.run("mirror failover m -y")
 	b.run("mirror failover m")
 	b.produce("t", 0, "new1 new2")
 	b.commitOffset("g", "t", 1)
 	equal(t, "values", b.values("t"), "both new1 new2")
 
-	straddling.send("t", "s2").commit()
+	openAtFailover.send("t", "s2").commit()
 	a.begin("aborted").send("t", "aborted").abort()
 	a.produce("t", 0, "old1 old2 old3 old4 old5")
 	a.commitOffset("g", "t", 9)
 	a.commitOffset("only-here", "t", 9)
 	b.run("mirror delete m")
-	a.stop(3) // it misses the truncation
+	a.stop(3) // broker 3 misses the truncation
 
 	a.mirror(b, "--topic *")
-	a.fails("mirror rejoin m --dry-run --save x --source "+b.file, 0, "t\t0\ttruncate\t2\t11")
+	a.expectExit("mirror rejoin m --dry-run --save x --source "+b.file, 0, "t\t0\ttruncate\t2\t11")
 	equal(t, "produce after a dry run", a.produceAs("t", 0, record.NoProducer, "old6"), errcode.None)
 	dir := t.TempDir()
 	a.write(filepath.Join(dir, "t-0.jsonl"), "other\n")
-	a.fails("mirror rejoin m -y --save "+dir+" --source "+b.file, 1, "has other records")
+	a.expectExit("mirror rejoin m -y --save "+dir+" --source "+b.file, 1, "has other records")
 	if kept, _ := os.ReadFile(filepath.Join(dir, "t-0.jsonl")); string(kept) != "other\n" {
 		t.Fatalf("the file was overwritten: %s", kept)
 	}
-	a.run("mirror resume m") // it must not copy onto the diverged log
+	a.run("mirror resume m") // resuming must not append to the diverged log
 	a.awaitState("t", "stopped", "has not finished")
 	equal(t, "produce", a.produceAs("t", 0, record.NoProducer, "no"), errcode.PolicyViolation)
 	plan, saved := a.rejoin(b)
@@ -65,11 +65,11 @@ func TestFailoverAndFailback(t *testing.T) {
 	a.verify(b)
 	a.promote(b)
 	a.run("mirror delete m")
-	a.fails("cluster features downgrade odradek.mirror.version=0", 1, "missed a truncation")
+	a.expectExit("cluster features downgrade odradek.mirror.version=0", 1, "missed a truncation")
 
 	a.restart(3)
 	a.awaitISR("t", 2, 3)
-	a.run("cluster health") // no alarm about committed records
+	a.run("cluster health") // no lost committed records are reported
 	a.stop(2)
 	equal(t, "values on the late replica", a.values("t"), "both new1 new2")
 	a.restart(2)
@@ -79,8 +79,8 @@ func TestFailoverAndFailback(t *testing.T) {
 	equal(t, "values after a restart", a.values("t"), "both new1 new2 back")
 }
 
-// A replica that has missed the truncation and the promotion must not bring back the diverged records, even as the
-// leader after an unclean election. It must also end the transaction that is open at the cut.
+// A replica that was offline during the truncation and the promotion must not bring back the diverged records, even if
+// it becomes leader in an unclean election. It must also end the transaction that is open at the truncation offset.
 func TestLateReplicaLeads(t *testing.T) {
 	t.Parallel()
 	a, b := start(t, "a", 3), start(t, "b", 1)
@@ -194,7 +194,7 @@ func TestFailedRejoinNamesItsFiles(t *testing.T) {
 	a.produce("second", 0, "diverged")
 	a.mirror(b, "--topic *")
 	a.write(filepath.Join(dir, "second-0.jsonl"), "other\n")
-	a.fails("mirror rejoin m -y --save "+dir+" --source "+b.file, 1, "saved "+filepath.Join(dir, "first-0.jsonl"))
+	a.expectExit("mirror rejoin m -y --save "+dir+" --source "+b.file, 1, "saved "+filepath.Join(dir, "first-0.jsonl"))
 }
 
 func TestRejoinResetsShareGroups(t *testing.T) {

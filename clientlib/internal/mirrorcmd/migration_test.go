@@ -42,9 +42,9 @@ func TestMigration(t *testing.T) {
 	equal(t, "clamped offset", b.offset("beyond", "orders").Offset, 6)
 
 	equal(t, "produce", b.produceAs("orders", 0, record.NoProducer, "no"), errcode.PolicyViolation)
-	b.fails("topic alter orders -p 5", 1, "read-only copy")
-	b.fails("topic delete-records orders:0 --before 1 -y", 1, "POLICY_VIOLATION")
-	b.fails("mirror delete m", 1, "read-only topics")
+	b.expectExit("topic alter orders -p 5", 1, "read-only copy")
+	b.expectExit("topic delete-records orders:0 --before 1 -y", 1, "POLICY_VIOLATION")
+	b.expectExit("mirror delete m", 1, "read-only topics")
 
 	a.run("topic alter orders -p 3")
 	a.run("topic create later")
@@ -60,7 +60,8 @@ func TestMigration(t *testing.T) {
 		t.Fatalf("the promotion has not copied the configs:\n%s", configs)
 	}
 
-	// The same producer ID and sequence are no duplicate, also after recovery on the other replica.
+	// The promoted topic must not treat a batch with the source's producer ID and sequence number as a duplicate, even
+	// after the other replica has restarted and recovered its log.
 	b.stop(2)
 	b.restart(2)
 	equal(t, "produce", b.produceAs("orders", 0, 77, "second"), errcode.None)
@@ -69,10 +70,10 @@ func TestMigration(t *testing.T) {
 	b.run("mirror status m")
 	a.produce("orders", 0, "forgotten")
 	b.awaitState("orders", "promoted", "has grown by 1")
-	b.fails("mirror status", 10, "has grown")
-	b.fails("cluster health", 10, "has grown")
-	b.fails("mirror verify --source "+a.file, 10, "offset 6 of orders-0")
-	b.fails("cluster features downgrade odradek.mirror.version=0", 1, "mirror m exists")
+	b.expectExit("mirror status", 10, "has grown")
+	b.expectExit("cluster health", 10, "has grown")
+	b.expectExit("mirror verify --source "+a.file, 10, "offset 6 of orders-0")
+	b.expectExit("cluster features downgrade odradek.mirror.version=0", 1, "mirror m exists")
 	b.run("mirror delete m")
 	b.run("cluster features downgrade odradek.mirror.version=0")
 	equal(t, "values", b.values("orders"), "c1 c2 first second")
@@ -92,12 +93,12 @@ func TestRecoveryPointWaitsForOutput(t *testing.T) {
 		return strings.Contains(b.status().Waiting, "out-0 has an open")
 	})
 	equal(t, "the input offset before its output", b.offset("app", "in").Offset, 1)
-	b.fails("mirror promote m --idle 10ms --timeout 1s --source "+a.file, 10, "open transaction")
+	b.expectExit("mirror promote m --idle 10ms --timeout 1s --source "+a.file, 10, "open transaction")
 
-	a.run("topic create meanwhile") // a waiting round does not delay new topics
+	a.run("topic create meanwhile") // the blocked recovery point must not delay new topics
 	b.awaitState("meanwhile", "copying", "")
 
-	// A local coordinator's marker must not end the source's transaction.
+	// A transaction marker from the local coordinator must not end a transaction that was copied from the source.
 	producers, err := b.client.Admin().Producers(t.Context(), clientlib.TopicPartition{Topic: "out"})
 	b.check(err)
 	_, err = b.client.Do(t.Context(), clientlib.Operation{Target: proto.Any(), MaxVersion: 1,
@@ -110,7 +111,7 @@ func TestRecoveryPointWaitsForOutput(t *testing.T) {
 	b.awaitValues("out", "result")
 	equal(t, "the input offset", b.offset("app", "in").Offset, 3)
 
-	// An offset moves backwards only with the source's.
+	// A committed offset on the mirror decreases only when the offset on the source decreases.
 	a.commitOffset("app", "in", 1)
 	b.sync()
 	equal(t, "the offset after a reset", b.offset("app", "in").Offset, 1)
@@ -135,7 +136,7 @@ func TestLogStartFollowsTheSource(t *testing.T) {
 	a.run("topic create t empty")
 	a.produceAs("t", 0, record.NoProducer, "0", "1", "2")
 	a.produce("empty", 0, "gone")
-	a.run("topic delete-records t:0 --before 1 -y") // within a batch
+	a.run("topic delete-records t:0 --before 1 -y") // the new log start is inside a batch
 	a.run("topic delete-records empty:0 --before 1 -y")
 	b.mirror(a, "--topic * -c retention.ms=1 -c segment.ms=1")
 	b.sync()
@@ -144,12 +145,13 @@ func TestLogStartFollowsTheSource(t *testing.T) {
 	a.run("topic delete-records t --before 2 -y")
 	b.awaitValues("t", "2")
 
-	// The gap has room for one marker, but two transactions are open, of which one has ended in it.
+	// Two transactions are open on the mirror. The source then deletes a range that the mirror has not copied. That
+	// range has only one offset, which holds the commit marker of one of the two transactions.
 	ended, continues := a.begin("ended").send("t", "e"), a.begin("continues").send("t", "c1")
 	b.awaitEnd("t", 5)
 	b.run("mirror pause m")
 	ended.commit()
-	a.awaitValues("t", "2 e") // its marker is written
+	a.awaitValues("t", "2 e") // waits until the commit marker is written
 	continues.send("t", "c2")
 	continues.commit()
 	a.awaitValues("t", "2 e c1 c2")
@@ -162,14 +164,14 @@ func TestLogStartFollowsTheSource(t *testing.T) {
 	b.awaitValues("t", "c2")
 	b.verify(a)
 
-	b.promote(a) // retention begins
+	b.promote(a) // retention applies after the promotion
 	need.Eventually(t, "the records expire", func() bool {
 		code, stdout, _ := b.try("consume t --from earliest", "")
 		return code == 0 && stdout == ""
 	})
 }
 
-// snapshot stops a cluster of one node, and returns a function that restores its present state.
+// snapshot copies the data directory of a single-node cluster, and returns a function that restores the copy.
 func (c *cluster) snapshot() (restore func()) {
 	dir, kept := c.nodes.Node(1).Dir(), filepath.Join(c.t.TempDir(), "copy")
 	c.stop(1)
@@ -201,7 +203,7 @@ func TestSourceChangesItsHistory(t *testing.T) {
 	a.run("topic delete recreated deleted")
 	a.run("topic create recreated")
 	a.produce("recreated", 0, "other1 other2")
-	for range 2 { // resume checks again
+	for range 2 { // each resume compares the logs again
 		b.run("mirror resume m")
 		b.awaitState("replaced", "stopped", "offset 1 of replaced-0 differs")
 		b.awaitState("shorter", "stopped", "ends at offset 1")
@@ -209,8 +211,8 @@ func TestSourceChangesItsHistory(t *testing.T) {
 		b.awaitState("deleted", "stopped", "no longer exists")
 	}
 	equal(t, "the only copy", b.values("replaced")+" "+b.values("shorter"), "kept lost1 lost2 kept lost")
-	b.fails("mirror promote m --source "+a.file, 10, "cannot promote")
-	b.fails("mirror rejoin m -y --save "+t.TempDir()+" --source "+a.file, 5, "no topic deleted")
+	b.expectExit("mirror promote m --source "+a.file, 10, "cannot promote")
+	b.expectExit("mirror rejoin m -y --save "+t.TempDir()+" --source "+a.file, 5, "no topic deleted")
 	b.run("mirror failover m --topic deleted -y")
 
 	plan, saved := b.rejoin(a)
@@ -222,7 +224,7 @@ func TestSourceChangesItsHistory(t *testing.T) {
 	equal(t, "values", b.values("replaced")+" "+b.values("recreated"), "kept new1 new2 new3 other1 other2")
 }
 
-// compact waits until the first partition of a topic has only some values.
+// compact waits until compaction has reduced the topic's first partition to the given values.
 func (c *cluster) compact(topic, want string) {
 	c.t.Helper()
 	need.Eventually(c.t, topic+" is compacted to "+want, func() bool {
@@ -263,7 +265,8 @@ func TestCompactedTopics(t *testing.T) {
 	b.sync()
 	b.verify(a)
 
-	// Compaction keeps the reset marker, so recovery still forgets the source's producers.
+	// Compaction keeps the marker that resets the producer state at the promotion, so log recovery still discards the
+	// state of the source's producers.
 	a.produceAs("t", 0, 77, "d=1")
 	b.promote(a)
 	b.run("config alter --topic t segment.ms=1 min.cleanable.dirty.ratio=0 delete.retention.ms=0 -y")
@@ -290,30 +293,30 @@ func TestBadInputChangesNothing(t *testing.T) {
 	b.run("topic create taken")
 	b.produce("taken", 0, "mine")
 	file := filepath.Join(b.sources, "m.properties")
-	b.fails("mirror create m --topic t", 1, "m.properties")
-	b.fails("mirror create ../m --topic t", 2, "invalid mirror name")
-	b.fails("mirror create m --topic a.*b", 2, "only at the end")
-	b.fails("mirror create m --topic t -r 2", 1, "eplication factor")
-	b.fails("mirror create m --topic t -c no.such=1", 1, "no.such")
-	other.fails("mirror create m --topic t", 1, "mirror.sources.dir")
+	b.expectExit("mirror create m --topic t", 1, "m.properties")
+	b.expectExit("mirror create ../m --topic t", 2, "invalid mirror name")
+	b.expectExit("mirror create m --topic a.*b", 2, "only at the end")
+	b.expectExit("mirror create m --topic t -r 2", 1, "eplication factor")
+	b.expectExit("mirror create m --topic t -c no.such=1", 1, "no.such")
+	other.expectExit("mirror create m --topic t", 1, "mirror.sources.dir")
 	b.write(file, "client.id=x\n")
-	b.fails("mirror create m --topic t", 1, "no bootstrap.servers")
+	b.expectExit("mirror create m --topic t", 1, "no bootstrap.servers")
 	b.write(file, "bootstrap.servers="+b.nodes.Node(1).Address())
-	b.fails("mirror create m --topic taken", 1, "cannot mirror itself")
+	b.expectExit("mirror create m --topic taken", 1, "cannot mirror itself")
 	b.write(file, "\ufeffbootstrap.servers="+a.nodes.Node(1).Address()+"\r\n")
-	b.fails("mirror create m --topic tpyo", 5, "tpyo")
+	b.expectExit("mirror create m --topic tpyo", 5, "tpyo")
 	equal(t, "the feature", b.nodes.Node(1).Image().Feature(mirror.Feature), 0)
 
 	b.run("mirror create m --topic t*")
 	b.run("mirror create m --topic t*")
-	b.fails("mirror create m --topic t", 6, "already exists")
-	b.fails("mirror status nope", 5, "does not exist")
-	b.fails("mirror status m --wait", 10, "taken (conflict)")
-	b.fails("mirror promote m --source "+a.file, 10, "taken")
-	b.fails("mirror promote m --topic t --source "+other.file, 1, "cluster ID")
-	b.fails("mirror failover m --topic nope -y", 5, "no topic that matches")
-	b.fails("mirror failover m", 2, "--yes")
-	b.fails("mirror verify --source "+b.file, 1, "is this cluster")
+	b.expectExit("mirror create m --topic t", 6, "already exists")
+	b.expectExit("mirror status nope", 5, "does not exist")
+	b.expectExit("mirror status m --wait", 10, "taken (conflict)")
+	b.expectExit("mirror promote m --source "+a.file, 10, "taken")
+	b.expectExit("mirror promote m --topic t --source "+other.file, 1, "cluster ID")
+	b.expectExit("mirror failover m --topic nope -y", 5, "no topic that matches")
+	b.expectExit("mirror failover m", 2, "--yes")
+	b.expectExit("mirror verify --source "+b.file, 1, "is this cluster")
 	b.produce("taken", 0, "writable")
 	b.run("mirror alter m --exclude taken")
 	b.sync()
@@ -372,7 +375,7 @@ func TestApplyAndExport(t *testing.T) {
 	}
 	const manifest = "kind: Mirror\nname: m\ntopics: ['*']\nthrottle: 1MB\nconfig: {retention.ms: 1d}\n"
 	apply("--dry-run", manifest, 0)
-	b.fails("mirror status m", 5, "")
+	b.expectExit("mirror status m", 5, "")
 	apply("", manifest, 0)
 	b.sync()
 	exported := b.run("export")
@@ -404,8 +407,8 @@ func TestTieringAndBackup(t *testing.T) {
 	topic, _ := b.nodes.Node(1).Image().Topic("t")
 	need.Eventually(t, "an upload", func() bool { return b.nodes.Node(1).Image().TierPointer(topic.ID, 0).End >= 40 })
 	b.run("backup create")
-	b.fails("restore --from file://"+store+" --topic t=copy --dry-run", 5, "t")
-	b.stop(1) // the comparison reads the tail from the store
+	b.expectExit("restore --from file://"+store+" --topic t=copy --dry-run", 5, "t")
+	b.stop(1) // after a restart, the last batch is read from the object store
 	b.restart(1)
 	a.run("topic delete-records t --before 30 -y")
 	a.produce("t", 0, "last")
@@ -426,10 +429,10 @@ func TestThrottle(t *testing.T) {
 		a.produce("t", 0, "k="+strings.Repeat("x", 900_000))
 	}
 	b.mirror(a, "--topic t --throttle 1kB")
-	b.awaitEnd("t", 1) // a batch is copied whole
-	b.fails("mirror promote m --idle 10ms --timeout 1s --source "+a.file, 10, "t-0")
+	b.awaitEnd("t", 1) // the throttle does not split a batch
+	b.expectExit("mirror promote m --idle 10ms --timeout 1s --source "+a.file, 10, "t-0")
 	b.awaitEnd("t", 1)
-	b.run("mirror alter m --throttle 2kB") // the wait for the earlier rate no longer applies
+	b.run("mirror alter m --throttle 2kB") // a new rate cancels the current throttle delay
 	b.awaitEnd("t", 2)
 	b.run("mirror alter m --throttle off")
 	b.awaitEnd("t", 3)

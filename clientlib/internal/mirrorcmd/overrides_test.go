@@ -64,7 +64,7 @@ func TestReadOnlyTopicKeepsItsCleanupPolicy(t *testing.T) {
 	a.run("topic create t")
 	b.mirror(a, "--topic t")
 	b.sync()
-	b.fails("config alter --topic t cleanup.policy=compact -y", 1, "read-only copy")
+	b.expectExit("config alter --topic t cleanup.policy=compact -y", 1, "read-only copy")
 	a.run("config alter --topic t cleanup.policy=compact -y")
 	b.promote(a)
 	if configs := b.run("config describe --topic t"); !strings.Contains(configs, "compact") {

@@ -45,7 +45,8 @@ func TestPendingOffsetsDelayOnlyTheirTopics(t *testing.T) {
 	a.pendOffset("g", "busy")
 	b.mirror(a, "--topic *")
 	b.sync()
-	b.fails("mirror promote m --topic busy --idle 10ms --timeout 1s --source "+a.file, 10, "UNSTABLE_OFFSET_COMMIT")
+	b.expectExit("mirror promote m --topic busy --idle 10ms --timeout 1s --source "+a.file, 10,
+		"UNSTABLE_OFFSET_COMMIT")
 	b.run("mirror promote m --topic idle --idle 10ms --timeout 20s --source " + a.file)
 
 	a.mirror(b, "--topic idle")

@@ -26,7 +26,7 @@ func promote(read ReadSource) subcommand.Command {
 	from.add(cmd)
 	topics.add(cmd, "promote")
 	cmd.Flags().Var(quantity.DurationFlag(&idle, 10*time.Second), "idle", "time for which the source must be unchanged")
-	return named(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
+	return commandWithMirrorName(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
 		if limit := waitLimit(s); idle < 0 || limit > 0 && int64(idle) >= limit {
 			return subcommand.Usagef("invalid --idle %v: it must be at least 0 and shorter than --timeout", idle)
 		}
@@ -62,7 +62,7 @@ func failover() subcommand.Command {
 	var confirm confirmation
 	topics.add(cmd, "make writable")
 	confirm.add(cmd)
-	return named(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
+	return commandWithMirrorName(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
 		if err := topics.check(); err != nil {
 			return err
 		}

@@ -23,7 +23,7 @@ func rejoin(read ReadSource) subcommand.Command {
 	dir := cmd.Flags().String("save", "", "directory for the removed records (required)")
 	topics.add(cmd, "rejoin")
 	confirm.add(cmd)
-	return named(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
+	return commandWithMirrorName(cmd, func(ctx context.Context, s *subcommand.Session, name string) error {
 		if *dir == "" {
 			return subcommand.Usagef("--save is missing: name a directory for the records that the rejoin removes")
 		}
@@ -54,7 +54,7 @@ func rejoin(read ReadSource) subcommand.Command {
 		}
 		defer files.discard()
 		err = run(ctx, s, source, func(m *mirroring.Session) error { return mirroring.Rejoin(m, plan, files) })
-		for _, path := range files.saved { // also after an error, because a repetition omits the finished topics
+		for _, path := range files.saved { // also after an error, because a retry skips the finished topics
 			s.Log("saved %s", path)
 		}
 		if err != nil {

@@ -20,14 +20,15 @@ import (
 	"odradek/internal/mirroring"
 )
 
-// saver writes the files of a rejoin into a directory.
+// saver writes the records that odradek mirror rejoin removes to files in a directory.
 type saver struct {
 	dir       string
 	temporary []*os.File
 	saved     []string
 }
 
-// newSaver checks that it can create files, so that a wrong directory is found before a topic becomes read-only.
+// newSaver returns a saver for a directory. It checks that it can create files there, so that the command fails before
+// it makes any topic read-only.
 func newSaver(dir string) (*saver, error) {
 	s := &saver{dir: dir}
 	err := os.MkdirAll(dir, 0o700)
@@ -60,7 +61,8 @@ func (s *saver) discard() {
 // maxFileName is the limit of common file systems. A topic name alone can have 249 bytes.
 const maxFileName = 255
 
-// fileName replaces the end of a topic name that is too long with a tilde, which no topic name has, and a hash.
+// fileName returns the file name for a partition's records. If the name would be too long, it replaces the end of the
+// topic name with a tilde and a hash. A topic name cannot contain a tilde, so the result is unambiguous.
 func fileName(topic string, partition int32, undecided bool) string {
 	suffix := fmt.Sprintf("-%d.jsonl", partition)
 	if undecided {
@@ -134,7 +136,7 @@ func (f *savedFile) Commit() error {
 	for err == nil && dir != filepath.Dir(dir) { // the command may have created these directories
 		dir = filepath.Dir(dir)
 		if syncDir(dir) != nil {
-			break // it has not created a directory that it cannot open
+			break // the command did not create a directory that it cannot open
 		}
 	}
 	return err
@@ -152,7 +154,7 @@ func checksum(path string) ([]byte, error) {
 }
 
 func syncDir(path string) error {
-	if runtime.GOOS == "windows" { // it cannot sync a directory
+	if runtime.GOOS == "windows" { // Windows cannot sync a directory
 		return nil
 	}
 	dir, err := os.Open(path)

@@ -64,7 +64,7 @@ func problems(all ...*mirroring.Status) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	return unmet("%s", strings.Join(lines, "\n"))
+	return unmetConditionError("%s", strings.Join(lines, "\n"))
 }
 
 func timestamp(t *record.UnixMillis) string {
@@ -134,8 +134,9 @@ func verify(read ReadSource) subcommand.Command {
 			result := "equal"
 			if c.FirstDifference != nil {
 				result = fmt.Sprintf("differs at %d", *c.FirstDifference)
-				err = cmp.Or(err, unmet("the clusters differ at offset %d of %s-%d", *c.FirstDifference, c.Topic,
-					c.Partition))
+				err = cmp.Or(err,
+					unmetConditionError("the clusters differ at offset %d of %s-%d", *c.FirstDifference, c.Topic,
+						c.Partition))
 			}
 			lines = append(lines, []string{c.Topic, fmt.Sprint(c.Partition), fmt.Sprint(c.From), fmt.Sprint(c.To),
 				result})

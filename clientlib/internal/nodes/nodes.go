@@ -38,7 +38,8 @@ func Client(t *testing.T, at string) *clientlib.Client {
 	return client
 }
 
-// Fill creates a topic with one partition of 2 MiB, which takes minutes to move at the lowest throttle.
+// Fill creates a topic with one partition and writes 2 MiB to it. At the lowest throttle, reassigning that partition
+// takes minutes.
 func Fill(t *testing.T, client *clientlib.Client, topic string, replicas ...int32) {
 	t.Helper()
 	_, err := client.Admin().CreateTopics(t.Context(), false,
@@ -47,8 +48,8 @@ func Fill(t *testing.T, client *clientlib.Client, topic string, replicas ...int3
 		t.Fatal(err)
 	}
 	cluster, _ := client.Admin().Cluster(t.Context())
-	own := Client(t, cluster.Brokers[0].Address) // a client can have only one producer
-	p, err := own.NewProducer(clientlib.ProducerConfig{})
+	producerClient := Client(t, cluster.Brokers[0].Address) // a client can have only one producer
+	p, err := producerClient.NewProducer(clientlib.ProducerConfig{})
 	value := []byte(strings.Repeat(rand.Text(), 1260))
 	for i := 0; err == nil && i < 64; i++ {
 		_, err = p.ProduceWait(t.Context(), &clientlib.Message{Topic: topic, Value: value})
@@ -59,15 +60,15 @@ func Fill(t *testing.T, client *clientlib.Client, topic string, replicas ...int3
 }
 
 // Await polls until missing returns "". After a minute, it fails the test with the last result.
-func Await(t *testing.T, missing func() string) {
+func Await(t *testing.T, pending func() string) {
 	t.Helper()
 	for start := time.Now(); ; time.Sleep(20 * time.Millisecond) {
-		why := missing()
-		if why == "" {
+		reason := pending()
+		if reason == "" {
 			return
 		}
 		if time.Since(start) > time.Minute {
-			t.Fatal(why)
+			t.Fatal(reason)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 type planJSON struct {
 	*moves.File
 	Bytes     int64       `json:"bytes"`
-	Seconds   int64       `json:"seconds"` // at the throttle; -1: there is none
+	Seconds   int64       `json:"seconds"` // estimated duration; -1 without a throttle
 	Brokers   []loadsJSON `json:"brokers"`
 	Unmovable []stuckJSON `json:"unmovable"`
 }
@@ -39,8 +39,8 @@ type stuckJSON struct {
 }
 
 // JSON returns the value that -o json prints for a plan.
-func JSON(look *moves.Survey, c *moves.Change, throttle int64) any {
-	reported := planJSON{c.File(look), c.Copied(), -1, []loadsJSON{}, []stuckJSON{}}
+func JSON(survey *moves.Survey, c *moves.Change, throttle int64) any {
+	reported := planJSON{c.File(survey), c.Copied(), -1, []loadsJSON{}, []stuckJSON{}}
 	if throttle > 0 {
 		reported.Seconds = c.Takes(throttle)
 	}

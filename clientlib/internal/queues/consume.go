@@ -13,7 +13,8 @@ import (
 const (
 	pollRecords  = 100
 	pollInterval = 200 * time.Millisecond
-	// idleLimit ends the wait for unfinished records that are not delivered, because other members hold them.
+	// idleLimit is how long the consumer waits for unfinished records that it does not receive because other members
+	// have acquired them.
 	idleLimit    = 5 * time.Second
 	closeTimeout = 5 * time.Second
 )
@@ -28,11 +29,11 @@ type Consumption struct {
 	Ack     string
 	Count   int64 // 0: no limit
 	Follow  bool
-	Timeout time.Duration // how long an obstacle may last, without Follow
+	Timeout time.Duration // without Follow: how long to wait while fetching fails or nothing is assigned
 
 	// Print must have written the records when it returns nil. Only then are they acknowledged.
 	Print func([]*clientlib.Delivery) error
-	// Waiting is called with the obstacles whenever no records arrive.
+	// Waiting is called whenever a poll returns no records, with the reasons why the consumer is waiting.
 	Waiting func([]clientlib.Waiting)
 
 	admin *clientlib.Admin
@@ -91,10 +92,11 @@ func (c *Consumption) consume(ctx context.Context) error {
 			c.share.Reject(deliveries...)
 		case c.Follow:
 			c.share.Release(deliveries...)
-		default: // Close releases them. An earlier release would bring them back until they reach the delivery limit.
+		default: // Close releases them. An earlier release would redeliver them until the delivery limit.
 			c.held = done
 		}
-		// A lost lock only causes a redelivery, which a member that keeps running receives.
+		// With Follow, ignore an expired acquisition lock. It only causes a redelivery, which the running consumer
+		// receives.
 		if err := c.share.Commit(ctx); err != nil && !(c.Follow && errors.Is(err, clientlib.ErrLockLost)) {
 			return err
 		}
@@ -102,7 +104,7 @@ func (c *Consumption) consume(ctx context.Context) error {
 	return nil
 }
 
-// poll returns no records when the consumption is complete.
+// poll returns the next records, or no records if the consumer should stop.
 func (c *Consumption) poll(ctx context.Context, limit int) ([]*clientlib.Delivery, error) {
 	start := time.Now()
 	for unblocked := start; ; {

@@ -17,8 +17,8 @@ type Origin struct {
 	Group string
 }
 
-// OriginOf returns nil unless a record is a dead letter. If a header occurs twice, the later one counts: the source
-// record was itself a dead letter.
+// OriginOf returns the origin of a dead letter, or nil if the record is not a dead letter. A header occurs twice if the
+// source record was itself a dead letter. In that case, OriginOf uses the later header.
 func OriginOf(r *clientlib.Consumed) *Origin {
 	values := map[string]string{}
 	for _, h := range r.Headers {

@@ -16,8 +16,8 @@ type Offsets struct {
 	Share bool
 }
 
-// OffsetsOf finds the type of a group. A group that cannot be described counts as a consumer group, whose requests
-// then report the cause.
+// OffsetsOf determines whether a group is a share group. If the group cannot be described, OffsetsOf treats it as a
+// consumer group, and the later requests report the error.
 func OffsetsOf(ctx context.Context, admin *clientlib.Admin, group string) (Offsets, error) {
 	_, err := admin.DescribeShareGroups(ctx, group)
 	if errors.Is(err, proto.ErrUnreachable) || errors.Is(err, proto.ErrTimeout) || errors.Is(err, proto.ErrLogin) {

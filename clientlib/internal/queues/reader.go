@@ -12,15 +12,15 @@ import (
 	"odradek/core/record"
 )
 
-// extent is the range of offsets that a log had when it was first read.
-type extent struct{ start, end int64 }
+// offsetRange holds the start and end offsets that a partition had when the reader first queried them.
+type offsetRange struct{ start, end int64 }
 
 // reader reads records by offset, from one partition at a time.
 type reader struct {
-	admin    *clientlib.Admin
-	consumer *clientlib.Consumer
-	timeout  time.Duration
-	extents  map[clientlib.TopicPartition]extent
+	admin        *clientlib.Admin
+	consumer     *clientlib.Consumer
+	timeout      time.Duration
+	offsetRanges map[clientlib.TopicPartition]offsetRange
 
 	// The result of the latest lookup: all records from a position up to an offset.
 	cachedFrom clientlib.LogPosition
@@ -29,24 +29,25 @@ type reader struct {
 }
 
 func newReader(client *clientlib.Client, timeout time.Duration) (*reader, error) {
-	// Without a wait, a fetch at the end of one log does not delay the next read from the same broker.
+	// Set no fetch wait time, so that a fetch at the end of one partition does not delay the next fetch from the same
+	// broker.
 	consumer, err := client.NewConsumer(clientlib.ConsumerConfig{Reset: proto.ResetNone, MaxWait: -1, NoSessions: true})
 	return &reader{admin: client.Admin(), consumer: consumer, timeout: cmp.Or(timeout, 30*time.Second),
-		extents: map[clientlib.TopicPartition]extent{}}, err
+		offsetRanges: map[clientlib.TopicPartition]offsetRange{}}, err
 }
 
-// measure records the current extents of logs.
-func (r *reader) measure(ctx context.Context, parts ...clientlib.TopicPartition) error {
+// loadOffsetRanges queries and stores the current start and end offsets of partitions.
+func (r *reader) loadOffsetRanges(ctx context.Context, parts ...clientlib.TopicPartition) error {
 	starts, err := r.admin.Offsets(ctx, clientlib.OffsetEarliest, false, parts...)
 	if err != nil {
 		return err
 	}
 	ends, err := r.admin.Offsets(ctx, clientlib.OffsetLatest, false, parts...)
 	for _, o := range starts {
-		r.extents[o.TopicPartition] = extent{start: o.Offset}
+		r.offsetRanges[o.TopicPartition] = offsetRange{start: o.Offset}
 	}
 	for _, o := range ends {
-		r.extents[o.TopicPartition] = extent{r.extents[o.TopicPartition].start, o.Offset}
+		r.offsetRanges[o.TopicPartition] = offsetRange{r.offsetRanges[o.TopicPartition].start, o.Offset}
 	}
 	return err
 }
@@ -65,14 +66,15 @@ func (r *reader) read(ctx context.Context, at clientlib.LogPosition) ([]clientli
 	return fetched.Records, next, nil
 }
 
-// lookup returns one record, or nil if retention or compaction has removed it. Ascending lookups share fetches.
+// lookup returns the record at a position, or nil if retention or compaction has removed it. Lookups in ascending
+// offset order reuse the records of the previous fetch.
 func (r *reader) lookup(ctx context.Context, at clientlib.LogPosition) (_ *clientlib.Consumed, err error) {
-	if _, known := r.extents[at.TopicPartition]; !known {
-		if err := r.measure(ctx, at.TopicPartition); err != nil {
+	if _, known := r.offsetRanges[at.TopicPartition]; !known {
+		if err := r.loadOffsetRanges(ctx, at.TopicPartition); err != nil {
 			return nil, err
 		}
 	}
-	if log := r.extents[at.TopicPartition]; at.Offset < log.start || at.Offset >= log.end {
+	if log := r.offsetRanges[at.TopicPartition]; at.Offset < log.start || at.Offset >= log.end {
 		return nil, nil
 	}
 	if at.TopicPartition != r.cachedFrom.TopicPartition || at.Offset < r.cachedFrom.Offset || at.Offset >= r.cachedTo {

@@ -43,7 +43,7 @@ type Redriven struct {
 // ProgressGroup returns the consumer group whose offsets record the progress of a share group's redrives.
 func ProgressGroup(group string) string { return group + ".redrive" }
 
-type redriving struct {
+type redriveRun struct {
 	*Redrive
 	*reader
 	producer *clientlib.Producer
@@ -52,22 +52,22 @@ type redriving struct {
 	result   Redriven
 }
 
-// Run performs the redrive, with the producer and the consumer of a client that has neither yet. The timeout applies
-// to each read and write.
+// Run performs the redrive. It creates a producer and a consumer on the client, so the client must not have either yet.
+// The timeout applies to each read and write.
 func (r *Redrive) Run(ctx context.Context, client *clientlib.Client, timeout time.Duration) (_ Redriven, err error) {
-	run := &redriving{Redrive: r, visible: map[string]bool{}, result: Redriven{Group: r.Group}}
+	run := &redriveRun{Redrive: r, visible: map[string]bool{}, result: Redriven{Group: r.Group}}
 	if run.reader, err = newReader(client, timeout); err != nil {
 		return run.result, err
 	}
 	run.producer, err = client.NewProducer(clientlib.ProducerConfig{MaxRequestSize: maxRecordBytes,
 		BufferMemory: maxRecordBytes, DeliveryTimeout: run.timeout})
 	if err == nil {
-		err = run.all(ctx)
+		err = run.republishAll(ctx)
 	}
 	return run.result, err
 }
 
-func (r *redriving) all(ctx context.Context) error {
+func (r *redriveRun) republishAll(ctx context.Context) error {
 	parts, err := r.prepare(ctx)
 	if err != nil {
 		return err
@@ -81,7 +81,7 @@ func (r *redriving) all(ctx context.Context) error {
 		progress[o.TopicPartition] = o.Offset
 	}
 	for _, tp := range parts {
-		log, at := r.extents[tp], clientlib.LogPosition{TopicPartition: tp, Offset: progress[tp]}
+		log, at := r.offsetRanges[tp], clientlib.LogPosition{TopicPartition: tp, Offset: progress[tp]}
 		if at.Offset < log.start || at.Offset > log.end { // retention, or a restore of the dead-letter topic
 			at.Offset = log.start
 		}
@@ -89,7 +89,7 @@ func (r *redriving) all(ctx context.Context) error {
 			if !r.Until.IsZero() && time.Now().After(r.Until) {
 				return nil
 			}
-			if at.Offset, err = r.chunk(ctx, at, log.end); err != nil {
+			if at.Offset, err = r.processFetch(ctx, at, log.end); err != nil {
 				return err
 			}
 		}
@@ -98,9 +98,9 @@ func (r *redriving) all(ctx context.Context) error {
 	return nil
 }
 
-// prepare returns the partitions of the dead-letter topic. It fixes their ends first, so that a record that fails
-// again waits for the next redrive.
-func (r *redriving) prepare(ctx context.Context) (parts []clientlib.TopicPartition, err error) {
+// prepare returns the partitions of the dead-letter topic and records their end offsets. The redrive stops at those
+// offsets, so a record that fails again is left for the next redrive.
+func (r *redriveRun) prepare(ctx context.Context) (parts []clientlib.TopicPartition, err error) {
 	r.result.Topic, err = Config(ctx, r.admin, r.Group, config.ShareDeadLetterTopic)
 	switch {
 	case err != nil:
@@ -121,7 +121,7 @@ func (r *redriving) prepare(ctx context.Context) (parts []clientlib.TopicPartiti
 	for _, p := range topics[0].Partitions {
 		parts = append(parts, clientlib.TopicPartition{Topic: r.result.Topic, Partition: p.Partition})
 	}
-	if err := r.measure(ctx, parts...); err != nil {
+	if err := r.loadOffsetRanges(ctx, parts...); err != nil {
 		return nil, err
 	}
 	offsets, err := r.admin.ShareOffsets(ctx, r.Group)
@@ -132,28 +132,29 @@ func (r *redriving) prepare(ctx context.Context) (parts []clientlib.TopicPartiti
 	return parts, err
 }
 
-type letter struct {
+type deadLetter struct {
 	*clientlib.Consumed
 	origin clientlib.LogPosition
 }
 
-// chunk handles the dead letters of one fetch, and returns the offset that it has committed.
-func (r *redriving) chunk(ctx context.Context, at clientlib.LogPosition, end int64) (next int64, err error) {
+// processFetch republishes the dead letters of one fetch, and returns the offset that it has committed.
+func (r *redriveRun) processFetch(ctx context.Context, at clientlib.LogPosition, end int64) (next int64, err error) {
 	records, next, err := r.read(ctx, at)
 	if err != nil {
 		return 0, err
 	}
-	var letters []letter
+	var letters []deadLetter
 	for i := range records {
 		if o := OriginOf(&records[i]); o != nil && o.Group == r.Group && records[i].Offset < end {
-			letters = append(letters, letter{&records[i], o.LogPosition})
+			letters = append(letters, deadLetter{&records[i], o.LogPosition})
 		}
 	}
-	slices.SortStableFunc(letters, func(a, b letter) int { // so that each source is read in one pass
+	slices.SortStableFunc(letters, func(a, b deadLetter) int { // so that each source is read in one pass
 		return cmp.Or(cmp.Compare(a.origin.Topic, b.origin.Topic), cmp.Compare(a.origin.Partition, b.origin.Partition),
 			cmp.Compare(a.origin.Offset, b.origin.Offset))
 	})
-	// The commit of the unchanged offset fails before anything is copied if the user may not record progress.
+	// Commit the current offset first. If the user lacks permission to commit offsets, the redrive then fails before it
+	// copies any record.
 	if err := r.commit(ctx, at.TopicPartition, at.Offset); err != nil {
 		return 0, err
 	}
@@ -168,7 +169,7 @@ func (r *redriving) chunk(ctx context.Context, at clientlib.LogPosition, end int
 	return next, err
 }
 
-func (r *redriving) commit(ctx context.Context, tp clientlib.TopicPartition, offset int64) error {
+func (r *redriveRun) commit(ctx context.Context, tp clientlib.TopicPartition, offset int64) error {
 	if r.DryRun {
 		return nil
 	}
@@ -176,7 +177,7 @@ func (r *redriving) commit(ctx context.Context, tp clientlib.TopicPartition, off
 		clientlib.CommitOffset{TopicPartition: tp, Offset: offset, LeaderEpoch: -1})
 }
 
-func (r *redriving) republish(ctx context.Context, letters []letter) (skipped int64, err error) {
+func (r *redriveRun) republish(ctx context.Context, letters []deadLetter) (skipped int64, err error) {
 	var rejected error // Flush waits for the callbacks that write it
 	for _, l := range letters {
 		m, cause, err := r.message(ctx, l)
@@ -199,9 +200,10 @@ func (r *redriving) republish(ctx context.Context, letters []letter) (skipped in
 }
 
 // message rebuilds the original record, or returns the cause that prevents it.
-func (r *redriving) message(ctx context.Context, l letter) (m *clientlib.Message, cause string, err error) {
+func (r *redriveRun) message(ctx context.Context, l deadLetter) (m *clientlib.Message, cause string, err error) {
 	from, copied := l.origin, l.Key != nil || l.Value != nil
-	// Any producer can write these headers. They must not direct an administrator's access to unrelated topics.
+	// Any producer can forge these headers. They must not make the redrive read or write unrelated topics with the
+	// administrator's permissions.
 	if !r.sources[from.TopicPartition] && (r.To == "" || !copied) {
 		if err := r.checkVisible(ctx, from.Topic); err != nil {
 			return nil, "", err
@@ -227,8 +229,9 @@ func (r *redriving) message(ctx context.Context, l letter) (m *clientlib.Message
 	return m, "", nil
 }
 
-// checkVisible fails if the user may not describe a topic, because the group's offsets then omit it.
-func (r *redriving) checkVisible(ctx context.Context, topic string) error {
+// checkVisible returns an error if the user may not describe a topic. The group's offsets omit such a topic, so it
+// would wrongly appear that the group does not consume it.
+func (r *redriveRun) checkVisible(ctx context.Context, topic string) error {
 	if r.visible[topic] || config.CheckTopicName(topic) != nil {
 		return nil
 	}

@@ -1,4 +1,4 @@
-// Package queues has the operations on share groups that the CLI and the console have in common.
+// Package queues implements the share group operations that both the CLI and the console use.
 package queues
 
 import (
@@ -9,7 +9,8 @@ import (
 	"odradek/clientlib"
 )
 
-// detailsTimeout limits the wait for a broker that does not respond. The status is useful without its details.
+// detailsTimeout limits the wait for the partition details from a broker that does not respond. Status then returns the
+// offsets without the details.
 const detailsTimeout = 3 * time.Second
 
 // Partition is the progress of a share group in one partition.

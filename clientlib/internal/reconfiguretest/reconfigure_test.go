@@ -124,7 +124,7 @@ func (b *broker) try(validateOnly bool, settings ...string) error {
 	return b.client.Admin().AlterConfigs(b.t.Context(), clientlib.BrokerResource(1), validateOnly, changes(settings)...)
 }
 
-// alter makes a change and returns when it is in force.
+// alter changes broker configs and returns when the change has taken effect.
 func (b *broker) alter(settings ...string) {
 	b.t.Helper()
 	if err := b.try(false, settings...); err != nil {
@@ -142,7 +142,7 @@ func (b *broker) describe() []clientlib.ConfigEntry {
 	return entries
 }
 
-// issue writes a keystore that is like the node's, apart from what change does.
+// issue writes a keystore with a certificate like the node's. If change is not nil, it modifies the certificate first.
 func issue(ca *testcerts.Authority, file string, change func(*x509.Certificate)) (path, serial string) {
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: "node"}, DNSNames: []string{"localhost"},
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}}
@@ -383,7 +383,8 @@ func TestAddedListener(t *testing.T) {
 	}
 }
 
-// A stored listener whose port is taken at startup costs only that listener, and opens when the port is free.
+// If the port of a dynamically added listener is in use at startup, only that listener fails. It opens when the port
+// becomes free.
 func TestStoredListenerThatCannotBind(t *testing.T) {
 	b := newBroker(t)
 	path, serial := issue(b.ca, "next.pem", nil)
@@ -404,7 +405,8 @@ func TestStoredListenerThatCannotBind(t *testing.T) {
 	}
 }
 
-// Metadata that is restored on another machine names addresses that the configuration file no longer has.
+// If the metadata is restored on another machine, its stored listeners have addresses that differ from those in the
+// configuration file.
 func TestStoredListenersOfAnotherMachine(t *testing.T) {
 	b := newBroker(t)
 	b.alter(b.listeners)

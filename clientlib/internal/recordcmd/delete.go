@@ -110,8 +110,8 @@ func (d *deleter) run(ctx context.Context, s *subcommand.Session, selections []s
 	return d.execute(ctx, s, deletions, total, ids)
 }
 
-// requireDeletePolicy prevents a plan that the brokers would execute only in part. They check the topics whose
-// configuration the user may not read.
+// requireDeletePolicy returns an error if a topic has cleanup.policy=compact, because the brokers would then execute
+// only a part of the plan. It skips topics whose configuration the user may not read; the brokers check those.
 func requireDeletePolicy(ctx context.Context, admin *clientlib.Admin, deletions []clientlib.DeleteTo) error {
 	var names []string
 	for _, d := range deletions {
@@ -137,7 +137,7 @@ func (d *deleter) execute(ctx context.Context, s *subcommand.Session, deletions 
 		return nil
 	}
 	partitions := trouble.Plural(len(deletions), "partition")
-	// Compaction and transaction markers make the number of records lower than that of offsets.
+	// The number of records can be lower than the number of offsets, because of compaction and transaction markers.
 	summary := fmt.Sprintf("the plan permanently deletes up to %s from %s", countRecords(total), partitions)
 	if allowed, err := d.Allows(ctx, s, summary); !allowed {
 		return err
@@ -155,7 +155,7 @@ func (d *deleter) execute(ctx context.Context, s *subcommand.Session, deletions 
 
 // resolveFlag returns the selected logs and their new start offsets.
 func (d *deleter) resolveFlag(ctx context.Context, s *subcommand.Session, selections []string) (
-	[]extent, []int64, error) {
+	[]offsetRange, []int64, error) {
 	before, err := parsePosition("before", d.before, nil)
 	if err != nil {
 		return nil, nil, err
@@ -168,7 +168,7 @@ func (d *deleter) resolveFlag(ctx context.Context, s *subcommand.Session, select
 	if err != nil {
 		return nil, nil, err
 	}
-	logs, err := logExtents(ctx, s.Admin(), false, partitions)
+	logs, err := logRanges(ctx, s.Admin(), false, partitions)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -181,7 +181,7 @@ func (d *deleter) resolveFlag(ctx context.Context, s *subcommand.Session, select
 }
 
 // resolveFile returns the logs of the offset file and their new start offsets.
-func (d *deleter) resolveFile(ctx context.Context, s *subcommand.Session, _ []string) ([]extent, []int64, error) {
+func (d *deleter) resolveFile(ctx context.Context, s *subcommand.Session, _ []string) ([]offsetRange, []int64, error) {
 	text, err := textfile.Read(d.path, maxOffsetFile)
 	if err != nil {
 		return nil, nil, subcommand.Usagef("%w", err)
@@ -194,7 +194,7 @@ func (d *deleter) resolveFile(ctx context.Context, s *subcommand.Session, _ []st
 	for partition := range wanted {
 		partitions = append(partitions, partition)
 	}
-	logs, err := logExtents(ctx, s.Admin(), false, partitions)
+	logs, err := logRanges(ctx, s.Admin(), false, partitions)
 	offsets := make([]int64, len(logs))
 	for i, log := range logs {
 		if offsets[i] = wanted[log.TopicPartition]; offsets[i] < 0 {

@@ -83,7 +83,7 @@ func (e *exporter) run(ctx context.Context, s *subcommand.Session, args []string
 		err = e.exportRange(ctx, ranges[i])
 	}
 	e.progress.finish()
-	if err == nil { // the consumer continues at its offset in a new topic of the same name
+	if err == nil { // the consumer does not notice a recreated topic
 		err = requireSameTopics(ctx, s.Admin(), ids)
 	}
 	if err == nil {
@@ -98,7 +98,9 @@ func (e *exporter) run(ctx context.Context, s *subcommand.Session, args []string
 }
 
 // ranges returns the offsets to read, and their number.
-func (e *exporter) ranges(ctx context.Context, topic string, committed bool) (ranges []extent, total int64, _ error) {
+func (e *exporter) ranges(
+	ctx context.Context, topic string, committed bool,
+) (ranges []offsetRange, total int64, _ error) {
 	if len(e.partitions) > 0 {
 		var numbers []string
 		for _, n := range e.partitions {
@@ -110,7 +112,7 @@ func (e *exporter) ranges(ctx context.Context, topic string, committed bool) (ra
 	if err != nil {
 		return nil, 0, err
 	}
-	logs, err := logExtents(ctx, e.s.Admin(), committed, partitions)
+	logs, err := logRanges(ctx, e.s.Admin(), committed, partitions)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -124,7 +126,7 @@ func (e *exporter) ranges(ctx context.Context, topic string, committed bool) (ra
 			return nil, 0, fmt.Errorf("offset %d of %s-%d is already deleted: the log starts at %d, which "+
 				"--from earliest selects", from[i], log.Topic, log.Partition, log.start)
 		}
-		if r := (extent{log.TopicPartition, from[i], min(until[i], log.end)}); r.start < r.end {
+		if r := (offsetRange{log.TopicPartition, from[i], min(until[i], log.end)}); r.start < r.end {
 			ranges, total = append(ranges, r), total+r.end-r.start
 		}
 	}
@@ -135,12 +137,12 @@ func (e *exporter) ranges(ctx context.Context, topic string, committed bool) (ra
 }
 
 // noteOpenTransactions warns of partitions whose export ends early.
-func (e *exporter) noteOpenTransactions(ctx context.Context, logs []extent, until []int64) error {
+func (e *exporter) noteOpenTransactions(ctx context.Context, logs []offsetRange, until []int64) error {
 	ends, err := offsetsOf(ctx, e.s.Admin(), clientlib.OffsetLatest, false, logs)
 	if err != nil {
 		return err
 	}
-	// A last stable offset that is read after the end offset is lower only because of a transaction.
+	// The last stable offset is read after the end offset, so it can be lower only because of an open transaction.
 	stable, err := offsetsOf(ctx, e.s.Admin(), clientlib.OffsetLatest, true, logs)
 	for i := range stable {
 		if log := logs[i]; stable[i] < ends[i] && until[i] >= log.end {
@@ -151,7 +153,7 @@ func (e *exporter) noteOpenTransactions(ctx context.Context, logs []extent, unti
 	return err
 }
 
-func (e *exporter) exportRange(ctx context.Context, r extent) error {
+func (e *exporter) exportRange(ctx context.Context, r offsetRange) error {
 	if e.isFull(e.progress.records.Load()) {
 		return nil
 	}
@@ -183,10 +185,11 @@ func (e *exporter) exportRange(ctx context.Context, r extent) error {
 	return nil
 }
 
-// skipDeleted handles a next offset that is no longer in the log. An export from the log start continues at the new
-// log start, which it returns, unless that would leave a gap after records of the same partition.
-func (e *exporter) skipDeleted(ctx context.Context, r extent, next int64) (int64, error) {
-	starts, err := offsetsOf(ctx, e.s.Admin(), clientlib.OffsetEarliest, false, []extent{r})
+// skipDeleted handles the case that the next offset was deleted during the export. If the export began at the log start
+// and has not advanced in this partition yet, skipDeleted continues at the new log start and returns that offset.
+// Otherwise it returns an error, because the export would have a gap.
+func (e *exporter) skipDeleted(ctx context.Context, r offsetRange, next int64) (int64, error) {
+	starts, err := offsetsOf(ctx, e.s.Admin(), clientlib.OffsetEarliest, false, []offsetRange{r})
 	if err != nil {
 		return 0, err
 	}
@@ -231,7 +234,7 @@ func (e *exporter) write(records []clientlib.Consumed, end int64) (full bool, _ 
 	return false, nil
 }
 
-func (e *exporter) stalled(r extent, next int64) error {
+func (e *exporter) stalled(r offsetRange, next int64) error {
 	causes := []error{fmt.Errorf("%s-%d: %w: received no records from offset %d for %v; check odradek cluster health, "+
 		"or raise --timeout", r.Topic, r.Partition, proto.ErrTimeout, next, e.s.StallTimeout)}
 	for _, w := range e.consumer.Waiting() {

@@ -38,7 +38,8 @@ type headerJSON struct {
 }
 
 const (
-	// absent is the partition or offset of a line without that field, and Kafka's timestamp of a record without one.
+	// absent is the partition or offset of a line that omits the field. It is also the timestamp that Kafka uses for a
+	// record without a timestamp.
 	absent = -1
 	// zeroTimeMillis is what odradek consume prints for a record without a timestamp.
 	zeroTimeMillis = -62135596800000
@@ -104,7 +105,7 @@ func parseLine(line []byte) (*clientlib.Consumed, error) {
 		}
 	}
 	r := &clientlib.Consumed{Topic: j.Topic}
-	if err := j.readPlace(r); err != nil {
+	if err := j.readPosition(r); err != nil {
 		return nil, err
 	}
 	if r.Key, err = joinBytes("key", j.Key, j.KeyBase64); err != nil {
@@ -123,8 +124,8 @@ func parseLine(line []byte) (*clientlib.Consumed, error) {
 	return r, nil
 }
 
-// readPlace sets the partition, offset and timestamp of a record.
-func (j *recordJSON) readPlace(r *clientlib.Consumed) error {
+// readPosition sets the partition, offset and timestamp of a record.
+func (j *recordJSON) readPosition(r *clientlib.Consumed) error {
 	r.Partition, r.Offset = absent, absent
 	if j.Partition != nil {
 		if r.Partition = *j.Partition; r.Partition < 0 {

@@ -11,7 +11,7 @@ import (
 )
 
 // topicIDs returns the ID of each topic of the logs.
-func topicIDs(ctx context.Context, admin *clientlib.Admin, logs []extent) (map[string][16]byte, error) {
+func topicIDs(ctx context.Context, admin *clientlib.Admin, logs []offsetRange) (map[string][16]byte, error) {
 	ids := map[string][16]byte{}
 	if len(logs) == 0 {
 		return ids, nil
@@ -27,8 +27,8 @@ func topicIDs(ctx context.Context, admin *clientlib.Admin, logs []extent) (map[s
 	return ids, err
 }
 
-// requireSameTopics returns an error if one of the names now belongs to another topic, to which the offsets of the old
-// one do not apply.
+// requireSameTopics returns an error if one of the topics was deleted and recreated with the same name. Offsets from
+// the old topic do not apply to the new one.
 func requireSameTopics(ctx context.Context, admin *clientlib.Admin, ids map[string][16]byte) error {
 	if len(ids) == 0 {
 		return nil

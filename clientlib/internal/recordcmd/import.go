@@ -148,8 +148,9 @@ func section(source io.Reader, file *os.File, size int64) io.Reader {
 	return io.NewSectionReader(file, 0, size)
 }
 
-// each calls visit for each selected record. It returns the line up to which it has handled all lines.
-func (m *importer) each(ctx context.Context, source io.Reader, visit func(*clientlib.Message, int64) error) (
+// forEachRecord calls visit for each selected record. It returns the number of the last line that it has fully
+// processed.
+func (m *importer) forEachRecord(ctx context.Context, source io.Reader, visit func(*clientlib.Message, int64) error) (
 	handled int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -219,7 +220,7 @@ func (m *importer) isInRange(r *clientlib.Consumed) (bool, error) {
 func (m *importer) validate(ctx context.Context, source io.Reader, size int64) (int64, error) {
 	p := startProgress(m.s, "validated", size)
 	defer p.finish()
-	_, err := m.each(ctx, &countingReader{source, &p.done}, func(*clientlib.Message, int64) error {
+	_, err := m.forEachRecord(ctx, &countingReader{source, &p.done}, func(*clientlib.Message, int64) error {
 		p.records.Add(1)
 		return nil
 	})
@@ -237,21 +238,21 @@ func (m *importer) send(ctx context.Context, source io.Reader, total int64) (int
 	}
 	sending, stop := context.WithCancel(ctx)
 	defer stop()
-	p, pace, results := startProgress(m.s, "imported", total), pacer{rate: m.rate}, &receipts{}
-	handled, err := m.each(sending, source, func(message *clientlib.Message, line int64) error {
+	p, pace, results := startProgress(m.s, "imported", total), pacer{rate: m.rate}, &ackTracker{}
+	handled, err := m.forEachRecord(sending, source, func(message *clientlib.Message, line int64) error {
 		if err := pace.wait(sending); err != nil {
 			return err
 		}
-		sequence := results.expect(line)
+		sequence := results.register(line)
 		err := producer.Produce(sending, message, func(_ clientlib.Sent, err error) {
-			if results.settle(sequence, err); err != nil {
+			if results.complete(sequence, err); err != nil {
 				stop()
 			} else {
 				p.done.Store(p.records.Add(1))
 			}
 		})
 		if err != nil {
-			results.withdraw()
+			results.unregisterLast()
 			return fmt.Errorf("%s, line %d: %w", m.name, line, err)
 		}
 		return nil
@@ -264,7 +265,7 @@ func (m *importer) send(ctx context.Context, source io.Reader, total int64) (int
 		err = fmt.Errorf("%s, %w", m.name, o.failure)
 	}
 	if err = cmp.Or(err, flushErr); err != nil {
-		m.s.Log("odradek: the import is incomplete: %s", o.advice(m.count))
+		m.s.Log("odradek: the import is incomplete: %s", o.resumeHint(m.count))
 	}
 	return o.stored, err
 }

@@ -19,7 +19,7 @@ type recordReader struct {
 	skip    int64 // the lines to ignore at the start
 	line    int64 // the number of the latest line
 
-	searched int // the length of the start of the next line that has no line ending
+	searched int // bytes of the next line that were already searched for a line ending
 }
 
 // newRecordReader returns a reader whose reads end with ctx, even if the source blocks. The caller must cancel ctx.

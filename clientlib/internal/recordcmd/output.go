@@ -58,7 +58,8 @@ func createOutput(ctx context.Context, path string, overwrite bool, stdout io.Wr
 // writeGrace is how long an interrupted export waits for the reader of a pipe. It is a variable for the tests.
 var writeGrace = time.Second
 
-// interruptible lets an interrupt end a write to a pipe whose reader has stopped. Do not use it after an error.
+// interruptible is a writer whose Write returns after an interrupt, even if the reader of the pipe has stopped reading.
+// Do not use it after an error.
 type interruptible struct {
 	ctx  context.Context
 	pipe io.Writer
@@ -122,7 +123,7 @@ func (o *output) publish() error {
 	if err := os.Rename(o.file.Name(), o.path); err != nil {
 		return err
 	}
-	// The user may delete the records next, so the name must survive a power failure.
+	// The user may delete the exported records next, so the rename must survive a power failure.
 	if dir, err := os.Open(filepath.Dir(o.path)); err == nil {
 		_ = dir.Sync() // not all file systems can sync a directory
 		_ = dir.Close()
@@ -130,7 +131,7 @@ func (o *output) publish() error {
 	return nil
 }
 
-// abandon ends an incomplete output, and returns a description of what is left.
+// abandon cleans up an incomplete output. It returns a message that tells the user what remains.
 func (o *output) abandon() string {
 	if !o.temporary {
 		_ = o.buffer.Flush() // ends the last line, unless the output itself has failed

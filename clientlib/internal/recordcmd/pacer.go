@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// maxBurst is how much time a paced import makes up for after a delay.
+// maxBurst limits how much lost time a rate-limited import makes up for with a burst of records.
 const maxBurst = 100 * time.Millisecond
 
 // pacer limits the rate of records.

@@ -31,8 +31,8 @@ type position struct {
 	value int64 // an offset, a distance from the end, or Unix milliseconds
 }
 
-// parsePosition parses the argument of a flag. If zone is nil, the command deletes records and accepts nothing that
-// has two readings: a time needs a zone, and Unix milliseconds need their @.
+// parsePosition parses the argument of a flag. Commands that delete records pass a nil zone, which rejects ambiguous
+// input: a time must include its zone, and Unix milliseconds must start with @.
 func parsePosition(flag, text string, zone *time.Location) (position, error) {
 	text = strings.TrimSpace(text)
 	n, err := strconv.ParseInt(text, 10, 64)
@@ -55,23 +55,23 @@ func parsePosition(flag, text string, zone *time.Location) (position, error) {
 	return position{atTime, max(at.UnixMilli(), 0)}, nil
 }
 
-// extent is a range of offsets of a partition. It excludes end.
-type extent struct {
+// offsetRange is a range of offsets in a partition. It includes start and excludes end.
+type offsetRange struct {
 	clientlib.TopicPartition
 	start, end int64
 }
 
-// logExtents returns the range of each log, sorted by topic and partition. With committed, a log ends at its last
+// logRanges returns the range of each log, sorted by topic and partition. With committed, a log ends at its last
 // stable offset.
-func logExtents(ctx context.Context, admin *clientlib.Admin, committed bool, partitions []clientlib.TopicPartition) (
-	[]extent, error) {
+func logRanges(ctx context.Context, admin *clientlib.Admin, committed bool, partitions []clientlib.TopicPartition) (
+	[]offsetRange, error) {
 	starts, err := admin.Offsets(ctx, clientlib.OffsetEarliest, false, partitions...)
 	if err != nil {
 		return nil, err
 	}
-	logs := make([]extent, len(starts))
+	logs := make([]offsetRange, len(starts))
 	for i, start := range starts {
-		logs[i] = extent{TopicPartition: start.TopicPartition, start: start.Offset}
+		logs[i] = offsetRange{TopicPartition: start.TopicPartition, start: start.Offset}
 	}
 	ends, err := offsetsOf(ctx, admin, clientlib.OffsetLatest, committed, logs)
 	for i, end := range ends {
@@ -81,7 +81,8 @@ func logExtents(ctx context.Context, admin *clientlib.Admin, committed bool, par
 }
 
 // offsetsOf returns one offset for each log, in the same order.
-func offsetsOf(ctx context.Context, admin *clientlib.Admin, spec clientlib.OffsetSpec, committed bool, logs []extent) (
+func offsetsOf(ctx context.Context, admin *clientlib.Admin, spec clientlib.OffsetSpec, committed bool,
+	logs []offsetRange) (
 	[]int64, error) {
 	partitions := make([]clientlib.TopicPartition, len(logs))
 	for i, log := range logs {
@@ -102,7 +103,9 @@ func offsetsOf(ctx context.Context, admin *clientlib.Admin, spec clientlib.Offse
 }
 
 // resolve returns the offset of the position in each log. Only an explicit offset can be outside its log.
-func (p position) resolve(ctx context.Context, admin *clientlib.Admin, logs []extent) (offsets []int64, err error) {
+func (p position) resolve(
+	ctx context.Context, admin *clientlib.Admin, logs []offsetRange,
+) (offsets []int64, err error) {
 	offsets = make([]int64, len(logs))
 	if p.kind == atTime {
 		if offsets, err = offsetsOf(ctx, admin, clientlib.OffsetSpec(p.value), false, logs); err != nil {

@@ -5,19 +5,20 @@ import (
 	"sync"
 )
 
-// receipts tracks which records of an import the brokers have stored. Its size is bounded by the producer's buffer.
-type receipts struct {
+// ackTracker tracks which records of an import the brokers have acknowledged. Its size is bounded by the producer's
+// buffer.
+type ackTracker struct {
 	mu sync.Mutex
 	// Guarded by mu.
 	unstored   map[int64]int64 // the lines of the records that are in flight or have failed, by sequence number
 	sent       int64           // the next sequence number
 	stored     int64
-	failure    error // of the record with the lowest line
+	failure    error // the error of the failed record with the lowest line number
 	failedLine int64
 }
 
-// expect registers the record of a line, and returns its sequence number.
-func (r *receipts) expect(line int64) int64 {
+// register adds the record of a line before it is sent, and returns its sequence number.
+func (r *ackTracker) register(line int64) int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.unstored == nil {
@@ -28,16 +29,16 @@ func (r *receipts) expect(line int64) int64 {
 	return r.sent - 1
 }
 
-// withdraw forgets the latest record, which the producer has not accepted.
-func (r *receipts) withdraw() {
+// unregisterLast removes the latest record, which the producer has not accepted.
+func (r *ackTracker) unregisterLast() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sent--
 	delete(r.unstored, r.sent)
 }
 
-// settle records the result of a record.
-func (r *receipts) settle(sequence int64, err error) {
+// complete stores the produce result of a record.
+func (r *ackTracker) complete(sequence int64, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err == nil {
@@ -58,7 +59,7 @@ type outcome struct {
 }
 
 // outcome returns the current state. handled is the line up to which all selected records were sent.
-func (r *receipts) outcome(handled int64) outcome {
+func (r *ackTracker) outcome(handled int64) outcome {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	o := outcome{stored: r.stored, resumeAfter: handled, unconfirmed: int64(len(r.unstored))}
@@ -73,8 +74,8 @@ func (r *receipts) outcome(handled int64) outcome {
 	return o
 }
 
-// advice describes how to continue an incomplete import. count is the value of -n, or 0.
-func (o outcome) advice(count int64) string {
+// resumeHint describes how to continue an incomplete import. count is the value of -n, or 0.
+func (o outcome) resumeHint(count int64) string {
 	text := fmt.Sprintf("to continue, run the command again on identical input with --skip-lines %d", o.resumeAfter)
 	if left := count - (o.stored - o.storedLater); left > 0 {
 		text += fmt.Sprintf(" -n %d", left)

@@ -24,7 +24,7 @@ const (
 	defaultBatchSize = 16384
 )
 
-// target is the topic of an import, with the properties that decide whether the import is exact.
+// target is the topic that an import writes to, with the configs that can make the broker reject or change a record.
 type target struct {
 	s          *subcommand.Session
 	name       string
@@ -87,8 +87,9 @@ func (t *target) batchSize(wanted int) int {
 	return min(cmp.Or(wanted, defaultBatchSize), max(t.maxBatch/2, 1))
 }
 
-// check rejects a record that the topic cannot store, and warns of one that it will change or delete. A broker would
-// reject the record's whole batch and store the later ones, which leaves a gap.
+// check returns an error for a record that the topic cannot store, and warns about a record that the broker will change
+// or delete. Without this check, the broker would reject the record's whole batch but store later batches, which would
+// leave a gap.
 func (t *target) check(m *clientlib.Message) error {
 	switch {
 	case m.Partition != nil && int(*m.Partition) >= t.partitions:

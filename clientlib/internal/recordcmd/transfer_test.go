@@ -36,15 +36,15 @@ func TestPacer(t *testing.T) {
 }
 
 func TestResumePoint(t *testing.T) {
-	var r receipts
+	var r ackTracker
 	for _, line := range []int64{2, 5, 6, 9, 10, 11} {
-		r.expect(line)
+		r.register(line)
 	}
-	r.withdraw()
-	r.settle(0, nil)
-	r.settle(3, errors.New("later"))
-	r.settle(2, nil)
-	r.settle(1, errors.New("earlier"))
+	r.unregisterLast()
+	r.complete(0, nil)
+	r.complete(3, errors.New("later"))
+	r.complete(2, nil)
+	r.complete(1, errors.New("earlier"))
 	o := r.outcome(10)
 	got := fmt.Sprint(o.stored, o.resumeAfter, o.storedLater, o.unconfirmed, o.failure)
 	if got != "2 4 1 3 line 5: earlier" {
@@ -102,7 +102,7 @@ func TestOutputKeepsAFileThatAppearsDuringTheExport(t *testing.T) {
 	}
 }
 
-// The range has an offset that the broker never returns.
+// The range to export includes an offset that the broker never returns, so the export must time out.
 func TestStalledExport(t *testing.T) {
 	client := odradektest.Start(t, odradektest.Topic("orders", 1)).Client()
 	consumer, err := client.NewConsumer(clientlib.ConsumerConfig{})
@@ -114,7 +114,7 @@ func TestStalledExport(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	start := time.Now()
-	err = e.exportRange(ctx, extent{clientlib.TopicPartition{Topic: "orders"}, 0, 1})
+	err = e.exportRange(ctx, offsetRange{clientlib.TopicPartition{Topic: "orders"}, 0, 1})
 	if !errors.Is(err, proto.ErrTimeout) || !strings.Contains(err.Error(), "no records from offset 0 for 100ms") ||
 		time.Since(start) < e.s.StallTimeout {
 		t.Errorf("after %v: %v", time.Since(start), err)

@@ -37,13 +37,14 @@ func BrokerKeys() (names []string) {
 	return names
 }
 
-// Setting is the value that one source gives to a topic property or to a broker property.
+// Setting is the value of a topic property or a broker property at one config level (its source).
 type Setting struct {
 	Name, Value string
 	Source      config.Source
 }
 
-// Config holds the settings that apply to one topic on one broker, including those that others override.
+// Config holds the settings that apply to one topic on one broker, including settings that are overridden at a more
+// specific level.
 type Config []Setting
 
 // Op is a kind of edit, numbered as in IncrementalAlterConfigs.
@@ -64,7 +65,8 @@ type Edit struct {
 	Value string
 }
 
-// Matters reports whether any of the edits of a source can affect which records a broker deletes.
+// Matters reports whether any of the edits can affect which records a broker deletes. source is the config level at
+// which the edits apply.
 func Matters(source config.Source, edits []Edit) bool {
 	keys := BrokerKeys()
 	if source == config.FromTopic {
@@ -73,7 +75,7 @@ func Matters(source config.Source, edits []Edit) bool {
 	return slices.ContainsFunc(edits, func(e Edit) bool { return slices.Contains(keys, e.Name) })
 }
 
-// Apply returns the config after edits of one source.
+// Apply returns a copy of the config with the edits applied at the given config level.
 func (c Config) Apply(source config.Source, edits []Edit) Config {
 	c = slices.Clone(c)
 	for _, e := range edits {
@@ -98,8 +100,9 @@ func (c Config) Apply(source config.Source, edits []Edit) Config {
 	return c
 }
 
-// defaultPolicies returns the worst case of the list that an append or a subtraction edits if the source has none.
-// Kafka edits the built-in default, and Odradek edits the default of the controller's node.
+// defaultPolicies returns the cleanup policies that an append or a subtraction starts from if the edited level sets no
+// value. Kafka starts from the built-in default, and Odradek from the default of the controller node. The result
+// combines both, as the worst case.
 func (c Config) defaultPolicies() []string {
 	list := "delete"
 	for _, s := range c {

@@ -8,7 +8,7 @@ import (
 	"odradek/core/config"
 )
 
-// Loss is a change of the value in effect that lets brokers delete records that they kept before.
+// Loss is a change to the effective value of a config that allows brokers to delete records that they previously kept.
 type Loss struct {
 	Key      string // a topic property
 	From, To string // with units
@@ -29,8 +29,8 @@ var limits = []struct{ key, policy, effect string }{
 	{tombstonesKey, "compact", "compaction can remove tombstones before consumers have read them"},
 }
 
-// Losses returns the reasons why a topic can lose records when its config changes. An unknown value counts as keeping
-// everything before the change, and as keeping nothing after it.
+// Losses returns the reasons why a topic can lose records when its config changes. For unknown values, it assumes the
+// worst case: the old value kept all records, and the new value keeps none.
 func Losses(before, after Config) (losses []Loss) {
 	add := func(key, effect string) {
 		if from, to := before.value(key), after.value(key); from != to {

@@ -21,7 +21,8 @@ type archive struct {
 	Schemas  []archivedVersion `json:"schemas"`
 }
 
-// settings are those that a subject, a context or the registry has itself. The empty subject is the registry.
+// settings holds the config and the mode that are set directly on a subject, a context or the registry. An empty
+// Subject means the registry.
 type settings struct {
 	Subject string         `json:"subject"`
 	Config  map[string]any `json:"config,omitempty"`

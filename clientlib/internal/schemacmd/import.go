@@ -40,7 +40,8 @@ func importCommand() Command {
 		}
 		err = job.apply(ctx)
 		for _, wanted := range content.Settings {
-			// The registry keeps its global mode, because the source is often read-only just for the migration.
+			// Do not import the global mode, because the source registry is often read-only only for the duration of
+			// the migration.
 			if err == nil && wanted.Mode != "" && wanted.Subject != "" {
 				job.finalModes[wanted.Subject] = wanted.Mode
 			}

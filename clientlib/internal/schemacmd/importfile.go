@@ -30,7 +30,8 @@ func (a *archive) index() map[versionKey]*archivedVersion {
 	return index
 }
 
-// readArchive reads and checks a whole export, so that a mistake in it changes nothing.
+// readArchive reads and validates a whole export file, so that an error in the file is found before anything is
+// imported.
 func readArchive(cmd *cobra.Command, path string) (*archive, error) {
 	text, err := textfile.ReadArgument(path, cmd.InOrStdin())
 	if err != nil {

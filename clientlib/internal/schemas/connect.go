@@ -25,8 +25,8 @@ import (
 var ErrNoRegistry = errors.New("the cluster has no schema registry: set schema.registry.listener on the brokers, " +
 	"or specify another registry with --registry URL")
 
-// Connect returns a client. It takes what the configuration lacks from the cluster and its client configuration: the
-// URL, the TLS settings, the credentials and the timeout.
+// Connect returns a schema registry client. If config does not set the URL, Connect asks the cluster for it. The TLS
+// settings, the credentials and the timeout default to those of the Kafka client.
 func Connect(
 	ctx context.Context, config schema.ClientConfig, admin *clientlib.Admin, cluster *clientlib.Config,
 ) (*schema.Client, error) {
@@ -50,7 +50,8 @@ func Connect(
 	return schema.NewClient(config)
 }
 
-// checkAdvertised keeps a command for a remote cluster from using an unrelated registry on this machine.
+// checkAdvertised rejects a loopback registry URL that a remote cluster advertises, because it would reach an unrelated
+// registry on this machine.
 func checkAdvertised(advertised, bootstrap string) error {
 	if advertised == "" {
 		return ErrNoRegistry
@@ -69,7 +70,8 @@ func HTTPClient(config *tls.Config) *http.Client {
 		MaxIdleConnsPerHost: Concurrency, IdleConnTimeout: 30 * time.Second}}
 }
 
-// kafkaCredentials sends the SASL password or token, but never unencrypted over a network.
+// kafkaCredentials returns a function that adds the SASL password or token to a request. It adds them only for HTTPS or
+// a loopback address.
 func kafkaCredentials(login *security.Credentials) func(*http.Request) error {
 	return func(r *http.Request) error {
 		switch {

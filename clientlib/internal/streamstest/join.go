@@ -14,8 +14,9 @@ import (
 	"odradek/core/errcode"
 )
 
-// Join adds a member in a process of its own to a group, whose one subtopology reads a topic into a table. The topic is
-// its own changelog, so the group needs no internal topics. The member sends no further heartbeats.
+// Join adds a member with its own process ID to a streams group. The topology has one subtopology, which reads a topic
+// into a table. The topic is also the table's changelog, so the group needs no internal topics. The member sends only
+// one heartbeat.
 func Join(t testing.TB, bootstrap, group, member, topic string) {
 	t.Helper()
 	client, err := clientlib.New(clientlib.Config{Bootstrap: bootstrap, ClientID: member})

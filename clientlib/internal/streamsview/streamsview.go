@@ -15,7 +15,7 @@ type Status struct {
 	Detail string `json:"detail"`
 }
 
-// Statuses returns those of a group.
+// Statuses returns the statuses of a streams group.
 func Statuses(g *clientlib.DescribedGroup) (list []Status) {
 	for _, s := range g.Statuses {
 		list = append(list, Status(s))
@@ -33,7 +33,7 @@ type Member struct {
 	TargetStandby []string `json:"targetStandby"`
 }
 
-// MemberOf returns nil for nil.
+// MemberOf converts a streams member for output. It returns nil if m is nil.
 func MemberOf(m *clientlib.StreamsMember) *Member {
 	if m == nil {
 		return nil
@@ -42,7 +42,7 @@ func MemberOf(m *clientlib.StreamsMember) *Member {
 		m.TargetStandby.Names()}
 }
 
-// Only reports whether there are groups, and all are streams groups.
+// Only reports whether the list is not empty and contains only streams groups.
 func Only(groups []clientlib.DescribedGroup) bool {
 	other := func(g clientlib.DescribedGroup) bool { return g.Type != clientlib.StreamsGroupType }
 	return len(groups) > 0 && !slices.ContainsFunc(groups, other)

@@ -69,11 +69,12 @@ func List() Command {
 		for _, p := range list {
 			lines = append(lines, pointLine(p))
 		}
-		s.noteRuns(list, "belong to a history that the cluster has left after a restore of its metadata, or that a "+
-			"clone has written", func(p clientlib.RestorePoint) bool { return p.Abandoned })
-		s.noteRuns(list, "are damaged: they lack records whose objects were lost",
+		s.logPointRanges(list,
+			"belong to a history that the cluster has left after a restore of its metadata, or that a "+
+				"clone has written", func(p clientlib.RestorePoint) bool { return p.Abandoned })
+		s.logPointRanges(list, "are damaged: they lack records whose objects were lost",
 			func(p clientlib.RestorePoint) bool { return p.Damaged })
-		s.noteRuns(list, "are corrupt, or need an encryption key that --key-file does not have",
+		s.logPointRanges(list, "are corrupt, or need an encryption key that --key-file does not have",
 			func(p clientlib.RestorePoint) bool { return p.Time.UnixMilli() == 0 })
 		if len(list) == 0 {
 			s.Log("no restore points: the cluster needs backup.enable=true")
@@ -83,8 +84,8 @@ func List() Command {
 	return Command{Command: cmd, Arguments: "no arguments", Offline: true, Action: action}
 }
 
-// noteRuns prints one line for each run of points that meet a condition.
-func (s *Session) noteRuns(list []clientlib.RestorePoint, text string, holds func(clientlib.RestorePoint) bool) {
+// logPointRanges prints one line for each range of consecutive restore points that meet a condition.
+func (s *Session) logPointRanges(list []clientlib.RestorePoint, text string, holds func(clientlib.RestorePoint) bool) {
 	for i, first := 0, 0; i < len(list); i++ {
 		if !holds(list[i]) {
 			first = i + 1

@@ -21,12 +21,12 @@ type claimJSON struct {
 	UnknownPartitions []string         `json:"unknownPartitions,omitempty"`
 }
 
-// differenceJSON is a partition whose objects differed from the metadata.
+// differenceJSON describes a partition whose objects in the store differ from the cluster metadata.
 type differenceJSON struct {
 	Topic       string      `json:"topic"`
 	Partition   int32       `json:"partition"`
 	Adopted     *rangeJSON  `json:"adopted,omitempty"`
-	Expiring    *rangeJSON  `json:"expiring,omitempty"` // of the adopted offsets
+	Expiring    *rangeJSON  `json:"expiring,omitempty"` // adopted offsets that retention will delete
 	KeptObjects int64       `json:"keptObjects"`
 	Missing     []rangeJSON `json:"missing"`
 }
@@ -71,7 +71,8 @@ func Claim() Command {
 	return Command{Command: cmd, Arguments: "no arguments", Action: action}
 }
 
-// describeClaim prints the difference, and returns it for JSON output.
+// describeClaim prints the differences between the object store and the cluster metadata, and returns them for JSON
+// output.
 func (s *Session) describeClaim(r *clientlib.ClaimReport, dryRun bool) claimJSON {
 	out := claimJSON{Store: r.StoreID, Claimed: !dryRun, Partitions: []differenceJSON{}, UnknownTopics: r.UnknownTopics,
 		UnknownPartitions: r.UnknownPartitions}
@@ -81,7 +82,7 @@ func (s *Session) describeClaim(r *clientlib.ClaimReport, dryRun bool) claimJSON
 	}
 	for i := range r.Partitions {
 		p := &r.Partitions[i]
-		missing, text := missingOf(p)
+		missing, text := missingRanges(p)
 		d := differenceJSON{Topic: p.Topic, Partition: p.Partition, KeptObjects: p.UnknownObjects, Missing: missing}
 		if p.Adopted.From < p.Adopted.To {
 			d.Adopted = &rangeJSON{p.Adopted.From, p.Adopted.To - 1}
@@ -129,7 +130,8 @@ func (s *Session) describeClaim(r *clientlib.ClaimReport, dryRun bool) claimJSON
 	return out
 }
 
-// finishClaim creates a point that is known to be in this store, and reports what the claim could not repair.
+// finishClaim creates a new restore point if backups are enabled, so that the claimed store has a current one. It
+// returns an error if the claim found lost records.
 func (s *Session) finishClaim(ctx context.Context, r *clientlib.ClaimReport) error {
 	admin := s.Client.Admin()
 	brokers, _ := admin.TierStatus(ctx)
@@ -139,9 +141,9 @@ func (s *Session) finishClaim(ctx context.Context, r *clientlib.ClaimReport) err
 			return fmt.Errorf("the store is claimed, but there is no new restore point yet: %w", err)
 		}
 	}
-	if topics, err := admin.Topics(ctx); err == nil && offline(topics) > 0 {
+	if topics, err := admin.Topics(ctx); err == nil && countOffline(topics) > 0 {
 		s.Log("odradek: %s without a leader will be compared with the store after an election",
-			trouble.Plural(offline(topics), "partition"))
+			trouble.Plural(countOffline(topics), "partition"))
 	}
-	return lossOf(r.Partitions)
+	return lossError(r.Partitions)
 }

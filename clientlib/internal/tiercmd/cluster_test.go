@@ -20,19 +20,19 @@ import (
 	"odradek/internal/testcluster"
 )
 
-// hang ends a test that waits for a state which never comes.
-const hang = time.Minute
+// waitTimeout limits each wait, so that a failing test does not hang.
+const waitTimeout = time.Minute
 
 // cluster runs commands against nodes in this process.
 type cluster struct {
 	t     *testing.T
 	nodes testcluster.LocalCluster
-	dir   string // of the nodes
+	dir   string // the data directory of the nodes
 	store string // the directory of tier.url
 	admin *clientlib.Admin
 }
 
-// start runs nodes that use a store, unless that is empty.
+// start starts nodes that use the directory store as their object store. If store is empty, they use none.
 func start(t *testing.T, nodes int, store string, settings ...string) *cluster {
 	return startIn(t, t.TempDir(), nodes, store, settings...)
 }
@@ -72,7 +72,7 @@ func (c *cluster) exec(ctx context.Context, line, stdin string, stdout, stderr i
 	root.SetIn(strings.NewReader(stdin))
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	ctx, cancel := context.WithTimeout(ctx, hang)
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
 	err := root.ExecuteContext(ctx)
 	if err == nil {
@@ -92,8 +92,8 @@ func (c *cluster) try(line string) (code int, stdout, stderr string) {
 	return code, out.String(), log.String()
 }
 
-// want checks the exit code, and that stderr contains a text. It returns stdout.
-func (c *cluster) want(code int, text, line string) string {
+// expect runs a command, and checks its exit code and that stderr contains the text. It returns stdout.
+func (c *cluster) expect(code int, text, line string) string {
 	c.t.Helper()
 	got, stdout, stderr := c.try(line)
 	if got != code || !strings.Contains(stderr, text) {
@@ -104,7 +104,7 @@ func (c *cluster) want(code int, text, line string) string {
 
 func (c *cluster) run(line string) string {
 	c.t.Helper()
-	return c.want(0, "", line)
+	return c.expect(0, "", line)
 }
 
 func decode[T any](c *cluster, line string) (v T) {
@@ -115,7 +115,7 @@ func decode[T any](c *cluster, line string) (v T) {
 	return v
 }
 
-func (c *cluster) point() clientlib.RestorePoint {
+func (c *cluster) createRestorePoint() clientlib.RestorePoint {
 	c.t.Helper()
 	return decode[clientlib.RestorePoint](c, "backup create")
 }
@@ -143,9 +143,9 @@ func (c *cluster) records(topic string) []string {
 	return lines
 }
 
-func (c *cluster) until(what string, reached func() bool) {
+func (c *cluster) waitUntil(what string, reached func() bool) {
 	c.t.Helper()
-	for end := time.Now().Add(hang); !reached(); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(waitTimeout); !reached(); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
 			_, status, log := c.try("tier status -o json")
 			c.t.Fatalf("timed out waiting for %s\n%s%s", what, status, log)
@@ -159,10 +159,11 @@ type status struct {
 	StoredBytes, PendingBytes, BorrowedBytes, LocalBytes, Partition int64
 }
 
-// untilTiered waits until the first segments of a partition are only in the store, and no upload is pending.
-func (c *cluster) untilTiered(topic string) (s status) {
+// waitUntilTiered waits until the first segments of a partition exist only in the object store, and no upload is
+// pending.
+func (c *cluster) waitUntilTiered(topic string) (s status) {
 	c.t.Helper()
-	c.until("tiering of "+topic, func() bool {
+	c.waitUntil("tiering of "+topic, func() bool {
 		list := decode[[]status](c, "tier status "+topic)
 		if len(list) > 0 {
 			s = list[0]
@@ -172,8 +173,8 @@ func (c *cluster) untilTiered(topic string) (s status) {
 	return s
 }
 
-// files returns the files below a directory whose names end with a suffix, sorted.
-func files(t *testing.T, dir, suffix string) (paths []string) {
+// findFiles returns the files below a directory whose names end with a suffix, sorted.
+func findFiles(t *testing.T, dir, suffix string) (paths []string) {
 	if err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		if err == nil && strings.HasSuffix(path, suffix) {
 			paths = append(paths, path)

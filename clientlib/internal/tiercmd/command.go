@@ -64,7 +64,7 @@ func rejectEmpty(cmd *cobra.Command, names ...string) error {
 	return nil
 }
 
-// Work that ends within firstReport prints no progress.
+// A command prints its first progress message after firstReport, and further messages at intervals of laterReport.
 const (
 	firstReport = time.Second
 	laterReport = 5 * time.Second

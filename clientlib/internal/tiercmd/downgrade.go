@@ -13,7 +13,7 @@ import (
 	"odradek/core/tier"
 )
 
-type loweredJSON struct {
+type downgradeJSON struct {
 	Name string `json:"name"`
 	From int16  `json:"from"`
 	To   int16  `json:"to"`
@@ -31,25 +31,25 @@ func Downgrade() Command {
 			"  odradek cluster features downgrade " + tier.Feature + "=0",
 		Args: cobra.ExactArgs(1),
 	}
-	dry := cmd.Flags().Bool("dry-run", false, "validate the change without applying it")
+	dryRun := cmd.Flags().Bool("dry-run", false, "validate the change without applying it")
 	action := func(ctx context.Context, s *Session, args []string) error {
 		name, text, _ := strings.Cut(args[0], "=")
 		level, err := strconv.ParseUint(text, 10, 15)
 		if name == "" || err != nil {
 			return usagef("invalid argument %s: expected NAME=LEVEL, such as %s=0", args[0], tier.Feature)
 		}
-		has, err := s.Client.Admin().Features(ctx)
+		features, err := s.Client.Admin().Features(ctx)
 		if err != nil {
 			return err
 		}
-		change := loweredJSON{Name: name, To: int16(level)}
-		if i := slices.IndexFunc(has.List, func(f clientlib.Feature) bool { return f.Name == name }); i >= 0 {
-			change.From = has.List[i].Level
+		change := downgradeJSON{Name: name, To: int16(level)}
+		if i := slices.IndexFunc(features.List, func(f clientlib.Feature) bool { return f.Name == name }); i >= 0 {
+			change.From = features.List[i].Level
 		}
-		if err := s.Client.Admin().LowerFeatures(ctx, *dry, map[string]int16{name: change.To}); err != nil {
+		if err := s.Client.Admin().LowerFeatures(ctx, *dryRun, map[string]int16{name: change.To}); err != nil {
 			return err
 		}
-		return s.Show([]loweredJSON{change}, []string{"FEATURE", "FROM", "TO"},
+		return s.Show([]downgradeJSON{change}, []string{"FEATURE", "FROM", "TO"},
 			[][]string{{name, fmt.Sprint(change.From), fmt.Sprint(change.To)}}, nil)
 	}
 	return Command{Command: cmd, Arguments: "NAME=LEVEL", Action: action}

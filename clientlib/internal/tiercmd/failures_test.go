@@ -33,7 +33,7 @@ func (b *bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	} else if _, source, _ = strings.Cut(strings.TrimPrefix(source, "/"), "/"); source != "" {
 		verb = "COPY"
 	}
-	body, _ := io.ReadAll(r.Body) // a short body fails the reader's checksum
+	body, _ := io.ReadAll(r.Body) // a truncated body fails the checksum later
 	data, exists := b.Bytes(key)
 	switch denied := b.denied.Load(); {
 	case denied != nil && denied.MatchString(verb+" "+key):
@@ -80,7 +80,7 @@ func TestEachOperationHasItsOwnFailure(t *testing.T) {
 	for _, topic := range []string{"a", "short"} {
 		c.run("topic create " + topic + tiered)
 		c.produce(topic, 0, 8)
-		c.untilTiered(topic)
+		c.waitUntilTiered(topic)
 	}
 	failure := func(operation string) (f clientlib.StoreFailure) {
 		brokers, _ := c.admin.TierStatus(t.Context())
@@ -90,7 +90,7 @@ func TestEachOperationHasItsOwnFailure(t *testing.T) {
 		}
 		return f
 	}
-	giveUp := func(line string) func() { return func() { c.want(1, "access denied", line+" --timeout 1s") } }
+	expectDenied := func(line string) func() { return func() { c.expect(1, "access denied", line+" --timeout 1s") } }
 	for _, x := range []struct {
 		operation, denied string
 		cause             func()
@@ -100,11 +100,11 @@ func TestEachOperationHasItsOwnFailure(t *testing.T) {
 			c.try("consume a --from 2001-01-01T00:00:00Z -n 1 --timeout 1s")
 		}},
 		{"audit", `LIST .*/topics/.`, func() {
-			giveUp("tier verify")()
+			expectDenied("tier verify")()
 			c.produce("a", 0, 3)
-			c.untilUploaded("a")
+			c.waitUntilUploaded("a")
 		}},
-		{"point", `PUT .*\.pack`, giveUp("backup create")},
+		{"point", `PUT .*\.pack`, expectDenied("backup create")},
 		{"owner", `GET .*/owner`, func() {}},
 		{"retention", `PUT .*\.manifest`, func() { c.deleteRecords("short", 25) }},
 		{"delete", `DELETE`, func() { c.deleteRecords("short", 45) }},
@@ -112,17 +112,18 @@ func TestEachOperationHasItsOwnFailure(t *testing.T) {
 	} {
 		b.denied.Store(regexp.MustCompile("^" + x.denied))
 		x.cause()
-		// The owner checks and the points succeed several times in between.
-		c.until("a lasting failure of "+x.operation, func() bool { return failure(x.operation).For > time.Second })
+		// Meanwhile, ownership checks and restore points succeed several times. They must not clear the failure.
+		c.waitUntil("a lasting failure of "+x.operation, func() bool { return failure(x.operation).For > time.Second })
 		if _, out, _ := c.try("cluster health -o json"); !strings.Contains(out, "access denied") {
 			t.Errorf("while %s fails, health prints %q", x.operation, out)
 		}
 		b.denied.Store(nil)
-		c.until("the recovery of "+x.operation, func() bool { return failure(x.operation).Operation == "" })
+		c.waitUntil("the recovery of "+x.operation, func() bool { return failure(x.operation).Operation == "" })
 	}
 }
 
-// TestVerifyNamesThePointThatItReleases keeps a point by denying reads of the segment object that replaces its pack.
+// TestVerifyNamesThePointThatItReleases prevents a restore point from expiring. It denies reads of the segment object
+// that replaces the restore point's pack object.
 func TestVerifyNamesThePointThatItReleases(t *testing.T) {
 	b := &bucket{Store: memstore.New()}
 	server := httptest.NewServer(b)
@@ -133,21 +134,21 @@ func TestVerifyNamesThePointThatItReleases(t *testing.T) {
 		"backup.retention.ms=400")
 	c.run("topic create a-1" + tiered)
 	c.run("topic create b" + tiered)
-	c.point()
-	c.want(0, "releasing no restore point", "tier verify b --delete-unknown")
+	c.createRestorePoint()
+	c.expect(0, "releasing no restore point", "tier verify b --delete-unknown")
 	c.produce("a-1", 0, 1)
-	c.point()
+	c.createRestorePoint()
 	b.denied.Store(regexp.MustCompile(`^GET .*\.segment`))
 	kept := func() bool {
 		brokers, _ := c.admin.TierStatus(t.Context())
 		return slices.ContainsFunc(brokers[0].Failures,
 			func(f clientlib.StoreFailure) bool { return f.Operation == "expiry" })
 	}
-	c.until("a kept point", kept)
-	c.want(0, "stays, because it may have the last copy of offsets 0 to ", "tier verify b --delete-unknown")
+	c.waitUntil("a kept point", kept)
+	c.expect(0, "stays, because it may have the last copy of offsets 0 to ", "tier verify b --delete-unknown")
 	_, _, log := c.try("tier verify a-1 --delete-unknown --timeout 1s")
 	if !regexp.MustCompile(`releasing restore point \d+, .* of a-1-0\n`).MatchString(log) {
 		t.Errorf("the command prints %q, want the released point", log)
 	}
-	c.until("the release of the point", func() bool { return !kept() })
+	c.waitUntil("the release of the point", func() bool { return !kept() })
 }

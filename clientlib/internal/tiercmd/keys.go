@@ -11,8 +11,8 @@ import (
 	"odradek/node/runtime/trouble"
 )
 
-// countedKeys returns the status of the broker that has counted the objects of each key, or nil.
-func countedKeys(brokers []clientlib.TierStatus) *clientlib.TierStatus {
+// brokerWithKeyCounts returns the status of the broker that has counted the objects for each encryption key, or nil.
+func brokerWithKeyCounts(brokers []clientlib.TierStatus) *clientlib.TierStatus {
 	if i := slices.IndexFunc(brokers, func(b clientlib.TierStatus) bool { return len(b.Keys) > 0 }); i >= 0 {
 		return &brokers[i]
 	}
@@ -20,9 +20,9 @@ func countedKeys(brokers []clientlib.TierStatus) *clientlib.TierStatus {
 }
 
 func (s *Session) showKeys(brokers []clientlib.TierStatus, err error) error {
-	b := countedKeys(brokers)
+	b := brokerWithKeyCounts(brokers)
 	if b == nil {
-		s.warnOfBrokers(brokers)
+		s.logBrokerWarnings(brokers)
 		return cmp.Or(err, errors.New("there is no count of the keys: the brokers have no tier.encryption.key.file, "+
 			"have not finished counting, or still borrow objects from the source of a restore"))
 	}
@@ -39,9 +39,9 @@ func (s *Session) showKeys(brokers []clientlib.TierStatus, err error) error {
 	return s.Show(b.Keys, []string{"KEY", "LINE", "OBJECTS"}, lines, err)
 }
 
-// noteKeys prints which keys are still needed.
-func (s *Session) noteKeys(brokers []clientlib.TierStatus) {
-	b := countedKeys(brokers)
+// logKeyUsage prints which encryption keys are still needed.
+func (s *Session) logKeyUsage(brokers []clientlib.TierStatus) {
+	b := brokerWithKeyCounts(brokers)
 	for i := 0; b != nil && i < len(b.Keys); i++ {
 		k := b.Keys[i]
 		switch objects := trouble.Plural(int(k.Objects), "object"); {

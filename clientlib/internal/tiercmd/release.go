@@ -8,15 +8,16 @@ import (
 	"odradek/internal/input/lazyregexp"
 )
 
-// The reasons for which the store coordinator keeps an expired restore point. It reports them only as text.
+// These patterns match the reasons why the broker that coordinates the object store keeps an expired restore point. The
+// broker reports the reasons only as text.
 var (
 	keptForOffsets = lazyregexp.New(`^restore point (\d+) does not expire, .*? (offsets \d+ to \d+ of (\S+)-\d+) `)
 	keptForKey     = lazyregexp.New(`^restore point (\d+) does not expire, .*? and cannot be checked `)
 )
 
-// logRelease prints what --delete-unknown is about to do to the expired restore points.
+// logRelease prints which expired restore points --delete-unknown will allow the brokers to delete.
 func (s *Session) logRelease(ctx context.Context, topics []string) {
-	brokers, _ := s.Client.Admin().TierStatus(ctx) // the verification reports such an error
+	brokers, _ := s.Client.Admin().TierStatus(ctx) // the verification that follows reports any error
 	for i := range brokers {
 		b := &brokers[i]
 		if b.Broker != b.Coordinator || b.Backup.Newest.Number == 0 {
@@ -32,7 +33,8 @@ func (s *Session) logRelease(ctx context.Context, topics []string) {
 	}
 }
 
-// describeRelease returns the effect of --delete-unknown for some topics, or for all if there are none.
+// describeRelease describes the effect of --delete-unknown on the expired restore points. An empty list of topics means
+// all topics.
 func describeRelease(reason string, topics []string) string {
 	if m := keptForKey().FindStringSubmatch(reason); m != nil {
 		if len(topics) > 0 {

@@ -114,7 +114,7 @@ func (f *restoreFlags) options(cmd *cobra.Command) (o restore.Options, err error
 	return o, err
 }
 
-// topicConfigs reads -c. The last value of a key counts.
+// topicConfigs parses the -c flags. If a key is repeated, its last value applies.
 func topicConfigs(given []string) (entries []config.Entry, err error) {
 	for _, text := range given {
 		key, value, ok := strings.Cut(text, "=")

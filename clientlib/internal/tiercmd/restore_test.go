@@ -45,26 +45,26 @@ func TestRestoreDeletedTopicAtATime(t *testing.T) {
 	c.produce("orders", 0, 5)
 	c.produce("orders", 1, 1)
 	c.commit("billing", "orders", 7)
-	early, records := c.point(), c.records("orders")
+	early, records := c.createRestorePoint(), c.records("orders")
 	c.produce("orders", 0, 1)
 	c.commit("billing", "orders", 55)
-	c.point()
-	c.want(6, "never overwrites", "restore FROM --topic orders=free --topic orders")
-	c.want(5, "", "topic describe free")
+	c.createRestorePoint()
+	c.expect(6, "never overwrites", "restore FROM --topic orders=free --topic orders")
+	c.expect(5, "", "topic describe free")
 	c.run("topic delete orders")
-	last := c.point()
+	last := c.createRestorePoint()
 	if list := decode[[]clientlib.RestorePoint](c, "backup list FROM"); !slices.Contains(list, early) ||
 		list[len(list)-1] != last {
 		t.Fatalf("listed %v, created %v and %v", list, early, last)
 	}
-	c.want(5, "--at selects an earlier one", "restore FROM --topic orders")
-	c.want(5, "no restore point matches", "restore FROM --topic orders --at 2001-01-01T00:00:00Z")
-	c.want(2, "bucket", "restore --from s3://other?region=a&endpoint=http://127.0.0.1:1")
+	c.expect(5, "--at selects an earlier one", "restore FROM --topic orders")
+	c.expect(5, "no restore point matches", "restore FROM --topic orders --at 2001-01-01T00:00:00Z")
+	c.expect(2, "bucket", "restore --from s3://other?region=a&endpoint=http://127.0.0.1:1")
 
 	restore := "restore FROM --topic orders=old --offsets -c retention.ms=2d --at " +
 		early.Time.Format(time.RFC3339Nano)
-	c.want(0, "would restore 1 topic, the offsets of 1 group", restore+" --dry-run")
-	c.want(5, "", "topic describe old")
+	c.expect(0, "would restore 1 topic, the offsets of 1 group", restore+" --dry-run")
+	c.expect(5, "", "topic describe old")
 	if got := decode[clientlib.RestorePoint](c, restore); got != early {
 		t.Errorf("restored %v, want %v", got, early)
 	}
@@ -75,7 +75,7 @@ func TestRestoreDeletedTopicAtATime(t *testing.T) {
 		t.Errorf("configs: %v", values)
 	}
 	c.produce("old", 0, 1)
-	c.want(6, "already exists", restore)
+	c.expect(6, "already exists", restore)
 }
 
 func TestRestoreClusterOfAnotherSize(t *testing.T) {
@@ -94,9 +94,9 @@ func TestRestoreClusterOfAnotherSize(t *testing.T) {
 	}
 	old.produce("history", 0, 8)
 	old.produce("plain", 1, 3)
-	old.untilTiered("history")
+	old.waitUntilTiered("history")
 	old.commit("billing", "history", 33)
-	old.point()
+	old.createRestorePoint()
 	if rows := old.run("tier status"); !strings.HasPrefix(rows, "empty\t") || !strings.Contains(rows, "\n__consumer") {
 		t.Errorf("tier status does not list the internal topics last:\n%s", rows)
 	}
@@ -107,7 +107,7 @@ func TestRestoreClusterOfAnotherSize(t *testing.T) {
 	for _, line := range lists {
 		settings = append(settings, old.run(line))
 	}
-	source := filepath.Dir(files(t, store, "/owner")[0])
+	source := filepath.Dir(findFiles(t, store, "/owner")[0])
 	for _, n := range old.nodes {
 		if err := n.Stop(); err != nil {
 			t.Fatal(err)
@@ -115,15 +115,15 @@ func TestRestoreClusterOfAnotherSize(t *testing.T) {
 	}
 
 	c := start(t, 2, store, append(secured, "offsets.topic.replication.factor=2")...)
-	c.point()
-	c.want(0, "restoring from store "+filepath.Base(source), "restore FROM --dry-run")
-	c.want(2, "(this cluster)", "restore FROM --security-only")
+	c.createRestorePoint()
+	c.expect(0, "restoring from store "+filepath.Base(source), "restore FROM --dry-run")
+	c.expect(2, "(this cluster)", "restore FROM --security-only")
 	c.run("topic create deleted")
-	c.point()
+	c.createRestorePoint()
 	c.run("topic delete deleted")
-	c.point()
-	c.want(2, "(this cluster)", "restore FROM")
-	c.want(0, "topic history is reduced to 2", "restore FROM --source "+filepath.Base(source))
+	c.createRestorePoint()
+	c.expect(2, "(this cluster)", "restore FROM")
+	c.expect(0, "topic history is reduced to 2", "restore FROM --source "+filepath.Base(source))
 	c.wantRecords("history", history)
 	c.wantRecords("plain", plain)
 	c.wantOffsets("billing", "[{{history 0} 33 -1 note}]")
@@ -132,7 +132,7 @@ func TestRestoreClusterOfAnotherSize(t *testing.T) {
 			t.Errorf("%s prints %q, want %q", line, got, settings[i])
 		}
 	}
-	c.until("the copies", func() bool { return decode[[]status](c, "tier status history")[0].BorrowedBytes == 0 })
+	c.waitUntil("the copies", func() bool { return decode[[]status](c, "tier status history")[0].BorrowedBytes == 0 })
 	if err := os.RemoveAll(source); err != nil {
 		t.Fatal(err)
 	}
@@ -154,31 +154,31 @@ func TestRestoreChecksBeforeItChanges(t *testing.T) {
 	c := start(t, 1, t.TempDir(), backup, "tier.encryption.key.file="+key)
 	c.run("topic create a" + tiered)
 	c.produce("a", 0, 8)
-	c.untilTiered("a")
+	c.waitUntilTiered("a")
 	c.commit("readers", "a", 1)
-	c.point()
+	c.createRestorePoint()
 	const restore = "restore FROM --topic a=b --offsets --key-file "
-	c.want(1, "add that key to the key file", "backup list FROM")
-	c.want(1, "add that key to the key file", restore+keyFile(t, 2))
-	c.want(1, "replication factor", restore+key+" -r 2")
+	c.expect(1, "add that key to the key file", "backup list FROM")
+	c.expect(1, "add that key to the key file", restore+keyFile(t, 2))
+	c.expect(1, "replication factor", restore+key+" -r 2")
 
-	ctx, leave := context.WithCancel(t.Context())
-	left := make(chan int)
-	go func() { left <- c.exec(ctx, "consume a --group readers --follow", "", io.Discard, io.Discard) }()
-	c.until("the member", func() bool { return strings.Contains(c.run("group list"), "Stable") })
-	c.want(1, "group readers, because it has active members", restore+key)
-	leave()
-	<-left
+	ctx, stopConsumer := context.WithCancel(t.Context())
+	consumerDone := make(chan int)
+	go func() { consumerDone <- c.exec(ctx, "consume a --group readers --follow", "", io.Discard, io.Discard) }()
+	c.waitUntil("the member", func() bool { return strings.Contains(c.run("group list"), "Stable") })
+	c.expect(1, "group readers, because it has active members", restore+key)
+	stopConsumer()
+	<-consumerDone
 
 	topics, _ := c.admin.Topics(t.Context(), "a")
 	dir := base64.RawURLEncoding.EncodeToString(topics[0].ID[:])
-	lost := slices.DeleteFunc(files(t, c.store, ".segment"),
+	lost := slices.DeleteFunc(findFiles(t, c.store, ".segment"),
 		func(p string) bool { return !strings.Contains(p, dir) })[1]
 	if err := os.Remove(lost); err != nil {
 		t.Fatal(err)
 	}
-	c.want(1, "partition 0 of topic a: offsets", restore+key)
-	c.want(5, "", "topic describe b")
+	c.expect(1, "partition 0 of topic a: offsets", restore+key)
+	c.expect(5, "", "topic describe b")
 }
 
 // interrupter cancels a command when it logs a text.
@@ -201,7 +201,7 @@ func TestInterruptedRestoreContinues(t *testing.T) {
 	old.run("topic create a")
 	old.produce("a", 0, 5)
 	old.commit("billing", "a", 9)
-	point, records := old.point(), old.records("a")
+	point, records := old.createRestorePoint(), old.records("a")
 	restore := "restore FROM --key-file " + key
 
 	// The target's brokers lack the key, so the restore waits until it is interrupted.
@@ -212,15 +212,15 @@ func TestInterruptedRestoreContinues(t *testing.T) {
 		!strings.Contains(log.String(), "run the same command again") {
 		t.Fatalf("exit code %d\n%s", code, log.String())
 	}
-	c.want(0, "a restore of 1 topic is in progress", "cluster health")
+	c.expect(0, "a restore of 1 topic is in progress", "cluster health")
 	old.produce("a", 0, 1)
-	c.want(6, "is being restored from point", fmt.Sprint(restore, " --point ", old.point().Number))
+	c.expect(6, "is being restored from point", fmt.Sprint(restore, " --point ", old.createRestorePoint().Number))
 	if err := c.nodes.Node(1).Stop(); err != nil {
 		t.Fatal(err)
 	}
 
 	c = startIn(t, c.dir, 1, old.store, "tier.encryption.key.file="+key)
-	c.want(0, fmt.Sprint("continuing the interrupted restore of point ", point.Number), restore)
+	c.expect(0, fmt.Sprint("continuing the interrupted restore of point ", point.Number), restore)
 	c.wantRecords("a", records)
 	c.wantOffsets("billing", "[{{a 0} 9 -1 note}]")
 }

@@ -14,8 +14,8 @@ import (
 	"odradek/clientlib"
 )
 
-// quickTakeover shortens the time for which a restarted broker deletes nothing.
-const quickTakeover = "tier.request.timeout.ms=5000"
+// shortStoreTimeout shortens the period after a restart during which a broker does not delete objects.
+const shortStoreTimeout = "tier.request.timeout.ms=5000"
 
 func (c *cluster) restart(settings ...string) *cluster {
 	if err := c.nodes.Node(1).Stop(); err != nil {
@@ -24,15 +24,15 @@ func (c *cluster) restart(settings ...string) *cluster {
 	return startIn(c.t, c.dir, 1, c.store, settings...)
 }
 
-func (c *cluster) untilUploaded(topic string) {
+func (c *cluster) waitUntilUploaded(topic string) {
 	c.t.Helper()
-	c.until("the upload of "+topic, func() bool {
+	c.waitUntil("the upload of "+topic, func() bool {
 		list := decode[[]status](c, "tier status "+topic)
 		return len(list) > 0 && list[0].TierEnd > 0 && list[0].PendingBytes == 0
 	})
 }
 
-// expectRestorable restores the newest point of topic a.
+// expectRestorable restores topic a from the newest restore point, and checks that the copy has all records.
 func (c *cluster) expectRestorable(flags string) {
 	c.t.Helper()
 	c.run("restore FROM --topic a=copy" + flags)
@@ -52,7 +52,8 @@ func largest(t *testing.T, paths []string) (path string, data []byte) {
 	return path, data
 }
 
-// TestDamageIsRepaired damages each kind of object that the newest point needs, while the broker has all records.
+// TestDamageIsRepaired deletes or corrupts each kind of object that the newest restore point references, while the
+// broker still has all records on disk.
 func TestDamageIsRepaired(t *testing.T) {
 	for _, kind := range []string{".segment", ".manifest", ".pack", ".catalog", "/point"} {
 		for _, x := range []struct{ damage, remedy, setting string }{
@@ -63,14 +64,14 @@ func TestDamageIsRepaired(t *testing.T) {
 				c := start(t, 1, t.TempDir(), append(strings.Fields(x.setting), backup)...)
 				c.run("topic create a")
 				c.produce("a", 0, 5)
-				c.untilUploaded("a")
-				point := c.point()
-				paths := files(t, c.store, kind)
+				c.waitUntilUploaded("a")
+				point := c.createRestorePoint()
+				paths := findFiles(t, c.store, kind)
 				if kind != ".segment" && kind != ".pack" {
 					paths = paths[len(paths)-1:]
 				} else if kind == ".pack" {
-					points := files(t, c.store, "/point")
-					paths = files(t, filepath.Dir(points[len(points)-1]), kind)
+					points := findFiles(t, c.store, "/point")
+					paths = findFiles(t, filepath.Dir(points[len(points)-1]), kind)
 				}
 				path, data := largest(t, paths)
 				err := os.Remove(path)
@@ -83,7 +84,7 @@ func TestDamageIsRepaired(t *testing.T) {
 				if x.remedy != "" {
 					c.run(x.remedy)
 				} else {
-					c.until("a repair", func() bool {
+					c.waitUntil("a repair", func() bool {
 						now, _ := os.ReadFile(path) // a manifest is repaired in place
 						brokers, _ := c.admin.TierStatus(t.Context())
 						return brokers[0].Backup.Newest.Number > point.Number && !brokers[0].Backup.Newest.Damaged ||
@@ -101,19 +102,19 @@ func TestLossWithoutACopyIsReportedEverywhere(t *testing.T) {
 	c := start(t, 1, t.TempDir(), backup)
 	c.run("topic create a" + tiered)
 	c.produce("a", 0, 8)
-	c.untilTiered("a")
-	c.point()
-	if err := os.Remove(files(t, c.store, ".segment")[0]); err != nil {
+	c.waitUntilTiered("a")
+	c.createRestorePoint()
+	if err := os.Remove(findFiles(t, c.store, ".segment")[0]); err != nil {
 		t.Fatal(err)
 	}
-	c.want(10, "lacks records", "backup create")
-	if out := c.want(10, "not healthy", "cluster health"); !strings.Contains(out, "the newest restore point") {
+	c.expect(10, "lacks records", "backup create")
+	if out := c.expect(10, "not healthy", "cluster health"); !strings.Contains(out, "the newest restore point") {
 		t.Errorf("health printed %q", out)
 	}
-	c.want(10, "topic a, partition 0: offsets 0-", "tier verify")
-	c.want(0, "are damaged", "backup list FROM")
+	c.expect(10, "topic a, partition 0: offsets 0-", "tier verify")
+	c.expect(0, "are damaged", "backup list FROM")
 	c.deleteRecords("a", 40)
-	c.until("a good point", func() bool { code, _, _ := c.try("tier verify"); return code == 0 })
+	c.waitUntil("a good point", func() bool { code, _, _ := c.try("tier verify"); return code == 0 })
 	c.run("cluster health")
 	c.expectRestorable("")
 }
@@ -128,7 +129,8 @@ func (c *cluster) deleteRecords(topic string, offset int64) {
 
 func (c *cluster) storeHas(text string) bool {
 	found := false
-	_ = filepath.Walk(c.store, func(path string, _ os.FileInfo, _ error) error { // objects come and go
+	// Objects can be deleted during the walk.
+	_ = filepath.Walk(c.store, func(path string, _ os.FileInfo, _ error) error {
 		data, _ := os.ReadFile(path)
 		found = found || bytes.Contains(data, []byte(text))
 		return nil
@@ -136,7 +138,8 @@ func (c *cluster) storeHas(text string) bool {
 	return found
 }
 
-// TestRemovedRecordsLeaveTheStore removes a record in each way, while others in the same objects remain.
+// TestRemovedRecordsLeaveTheStore removes a record through topic deletion, retention, DeleteRecords and compaction. It
+// checks that the record disappears from the object store, although other records in the same objects remain.
 func TestRemovedRecordsLeaveTheStore(t *testing.T) {
 	c := start(t, 1, t.TempDir(), backup, "backup.interval.ms=100", "backup.retention.ms=300",
 		"backup.exclude.topics=excluded.*", "log.cleaner.backoff.ms=50")
@@ -165,7 +168,7 @@ func TestRemovedRecordsLeaveTheStore(t *testing.T) {
 		}},
 		{"compacted", compact, func(topic string) {
 			write(topic, "key:new")
-			for i := range 3 { // compaction leaves the newest segments alone
+			for i := range 3 { // compaction skips the newest segments
 				write(topic, fmt.Sprintf("later%d:%02000d", i, 0))
 			}
 		}},
@@ -180,14 +183,14 @@ func TestRemovedRecordsLeaveTheStore(t *testing.T) {
 		}
 	}
 	for _, x := range cases {
-		c.untilUploaded(x.topic)
+		c.waitUntilUploaded(x.topic)
 		if !c.storeHas("secret-of-" + x.topic + ".") {
 			t.Fatalf("the record of %s was never stored", x.topic)
 		}
 		x.remove(x.topic)
 	}
 	for _, x := range cases {
-		c.until("the removal from "+x.topic, func() bool { return !c.storeHas("secret-of-" + x.topic + ".") })
+		c.waitUntil("the removal from "+x.topic, func() bool { return !c.storeHas("secret-of-" + x.topic + ".") })
 	}
 	if !c.storeHas("stays") || len(c.records("tiered-truncated")) != 3 {
 		t.Error("records that were not removed are missing")
@@ -208,25 +211,25 @@ func writeKeys(t *testing.T, keys ...byte) string {
 
 func TestKeyThatIsRemovedTooEarly(t *testing.T) {
 	with := func(keys ...byte) []string {
-		return []string{backup, quickTakeover, "tier.encryption.key.file=" + writeKeys(t, keys...)}
+		return []string{backup, shortStoreTimeout, "tier.encryption.key.file=" + writeKeys(t, keys...)}
 	}
 	c := start(t, 1, t.TempDir(), with(1)...)
 	c.run("topic create a")
 	c.produce("a", 0, 5)
-	c.untilUploaded("a")
+	c.waitUntilUploaded("a")
 	c = c.restart(with(2, 1)...)
 	c.run("tier verify")
-	c.until("the count of the keys", func() bool { code, _, _ := c.try("tier status --keys"); return code == 0 })
+	c.waitUntil("the count of the keys", func() bool { code, _, _ := c.try("tier status --keys"); return code == 0 })
 	if keys := decode[[]clientlib.EncryptionKey](c, "tier status --keys"); len(keys) != 2 || keys[1].Objects == 0 {
 		t.Fatalf("got %+v", keys)
 	}
-	c.want(0, "(key 2 in the key file) is needed by", "tier status")
-	c.point()
+	c.expect(0, "(key 2 in the key file) is needed by", "tier status")
+	c.createRestorePoint()
 
 	c = c.restart(with(2)...)
-	c.want(1, "start a new backup with: odradek tier claim", "tier verify --timeout 1s")
-	c.want(1, "which is not configured", "backup create --timeout 1s")
-	c.want(10, "not healthy", "cluster health")
+	c.expect(1, "start a new backup with: odradek tier claim", "tier verify --timeout 1s")
+	c.expect(1, "which is not configured", "backup create --timeout 1s")
+	c.expect(10, "not healthy", "cluster health")
 	c.run("tier claim")
 	c.run("cluster health")
 	c.expectRestorable(" --key-file " + writeKeys(t, 2))
@@ -236,30 +239,31 @@ func TestNewLocation(t *testing.T) {
 	c := start(t, 1, t.TempDir(), backup)
 	c.run("topic create a")
 	c.produce("a", 0, 5)
-	c.untilUploaded("a")
-	c.point()
-	old := files(t, c.store, "")
+	c.waitUntilUploaded("a")
+	c.createRestorePoint()
+	old := findFiles(t, c.store, "")
 	oldStore := c.store
 	c.store = filepath.Join(t.TempDir(), "new")
 	c = c.restart(backup)
-	c.want(1, "--allow-empty", "tier claim")
-	c.want(0, "the store is empty", "tier claim --allow-empty --dry-run")
-	c.want(1, "no owner object", "backup create --timeout 1s")
-	c.want(10, "not healthy", "cluster health")
+	c.expect(1, "--allow-empty", "tier claim")
+	c.expect(0, "the store is empty", "tier claim --allow-empty --dry-run")
+	c.expect(1, "no owner object", "backup create --timeout 1s")
+	c.expect(10, "not healthy", "cluster health")
 	if _, err := os.Stat(c.store); err == nil {
 		t.Fatal("the broker has written to the new location without consent")
 	}
 	c.run("tier claim --allow-empty")
 	c.run("cluster health")
 	c.expectRestorable("")
-	if now := files(t, oldStore, ""); len(now) < len(old) {
+	if now := findFiles(t, oldStore, ""); len(now) < len(old) {
 		t.Errorf("the old location has only %v", now)
 	}
 
-	// The old location still has a token of this cluster, but not its newer objects.
+	// The old location still has an ownership token of this cluster, but lacks the objects that the cluster wrote
+	// later.
 	c.store = oldStore
 	c = c.restart(backup)
-	c.want(1, "odradek tier claim", "backup create --timeout 1s")
+	c.expect(1, "odradek tier claim", "backup create --timeout 1s")
 }
 
 func TestRestoreShowsBothHistories(t *testing.T) {
@@ -267,29 +271,29 @@ func TestRestoreShowsBothHistories(t *testing.T) {
 	c.run("topic create a")
 	c.run("topic create many -p 12") // more than a broker compares at once
 	c.produce("a", 0, 1)
-	c.point()
+	c.createRestorePoint()
 	copied := t.TempDir()
 	if err := c.nodes.Node(1).Stop(); err != nil || os.CopyFS(copied, os.DirFS(c.dir)) != nil {
 		t.Fatal(err)
 	}
 	c = startIn(t, c.dir, 1, c.store, backup)
 	c.produce("a", 0, 5)
-	left := c.point()
+	abandoned := c.createRestorePoint()
 	c.dir = copied
 	c = c.restart(backup, "remote.log.manager.task.interval.ms=1000")
-	c.want(0, "would keep restore points", "tier claim --dry-run --timeout 2s")
-	c.want(0, "kept restore points", "tier claim")
+	c.expect(0, "would keep restore points", "tier claim --dry-run --timeout 2s")
+	c.expect(0, "kept restore points", "tier claim")
 	c.produce("a", 0, 1)
-	if next := c.point(); next.Number <= left.Number {
-		t.Fatalf("point %d follows point %d", next.Number, left.Number)
+	if next := c.createRestorePoint(); next.Number <= abandoned.Number {
+		t.Fatalf("point %d follows point %d", next.Number, abandoned.Number)
 	}
-	c.want(0, "belong to a history that the cluster has left", "backup list FROM")
-	at := " --at " + left.Time.Format("2006-01-02T15:04:05.000Z")
-	c.want(2, fmt.Sprintf("--point %d ", left.Number), "restore FROM --topic a=old"+at)
-	c.run(fmt.Sprint("restore FROM --topic a=old --point ", left.Number))
+	c.expect(0, "belong to a history that the cluster has left", "backup list FROM")
+	at := " --at " + abandoned.Time.Format("2006-01-02T15:04:05.000Z")
+	c.expect(2, fmt.Sprintf("--point %d ", abandoned.Number), "restore FROM --topic a=old"+at)
+	c.run(fmt.Sprint("restore FROM --topic a=old --point ", abandoned.Number))
 	if n := len(c.records("old")); n != 60 {
 		t.Errorf("the abandoned point has %d records", n)
 	}
-	c.want(0, "two histories", "restore FROM --topic a=copy --dry-run")
+	c.expect(0, "two histories", "restore FROM --topic a=copy --dry-run")
 	c.expectRestorable("")
 }

@@ -13,7 +13,7 @@ func TestWhichRestoresMakeTheRegistrySkipIDs(t *testing.T) {
 	old := start(t, 1, store, backup)
 	old.run("topic create plain")
 	old.run("topic create own-schemas -c cleanup.policy=compact")
-	old.point()
+	old.createRestorePoint()
 	for _, c := range []struct {
 		setting, flags string
 		skips          bool

@@ -16,17 +16,17 @@ func TestShareGroupReadsTieredRecords(t *testing.T) {
 	c.run("topic create jobs" + tiered)
 	c.run("topic create dlq.jobs -c errors.deadletterqueue.group.enable=true")
 	c.produce("jobs", 0, 8)
-	c.untilTiered("jobs")
+	c.waitUntilTiered("jobs")
 	want := c.records("jobs")
 	for i, reset := range []string{"earliest", "by_duration:PT1H"} {
 		group := fmt.Sprint("workers", i)
 		c.run("config alter --group " + group + " share.auto.offset.reset=" + reset +
 			" errors.deadletterqueue.topic.name=dlq.jobs errors.deadletterqueue.copy.record.enable=true")
-		if got := c.work(group, "jobs", len(want)); !slices.Equal(got, want) {
+		if got := c.consumeShared(group, "jobs", len(want)); !slices.Equal(got, want) {
 			t.Fatalf("%s: got %v, want %v", reset, got, want)
 		}
 	}
-	c.until("the dead letters", func() bool { return len(c.records("dlq.jobs")) == 2 })
+	c.waitUntil("the dead letters", func() bool { return len(c.records("dlq.jobs")) == 2 })
 	for _, letter := range c.records("dlq.jobs") {
 		if value := letter[len("0/0/"):]; "0/0/"+value != want[0] {
 			t.Errorf("a dead letter has the value %q, want that of %q", value, want[0])
@@ -34,8 +34,9 @@ func TestShareGroupReadsTieredRecords(t *testing.T) {
 	}
 }
 
-// work returns the first n records that a share group receives, in the form of records. It rejects offset 0.
-func (c *cluster) work(group, topic string, n int) (lines []string) {
+// consumeShared returns the first n records that a share group receives, in the same format as cluster.records. It
+// rejects the record at offset 0.
+func (c *cluster) consumeShared(group, topic string, n int) (lines []string) {
 	client, err := clientlib.New(clientlib.Config{Bootstrap: c.nodes.Node(1).Address()})
 	if err != nil {
 		c.t.Fatal(err)
@@ -45,7 +46,7 @@ func (c *cluster) work(group, topic string, n int) (lines []string) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(c.t.Context(), hang)
+	ctx, cancel := context.WithTimeout(c.t.Context(), waitTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	err = queue.Process(ctx, 1, func(_ context.Context, d *clientlib.Delivery) error {

@@ -56,16 +56,16 @@ func Status() Command {
 		}
 		partitions := clientlib.TierPartitions(brokers)
 		list, lines := []statusJSON{}, [][]string{}
-		for _, p := range s.listed(partitions, *internal || len(names) > 0) {
+		for _, p := range s.partitionsToList(partitions, *internal || len(names) > 0) {
 			list = append(list, statusJSON{p.Topic, p.Partition, p.LogStart, p.LocalStart, p.TierEnd, p.LogEnd,
 				p.StoredBytes, p.PendingBytes, p.BorrowedBytes, p.LocalBytes, p.Tiered, p.Error, p.UnknownObjects})
 			lines = append(lines, []string{p.Topic, fmt.Sprint(p.Partition), fmt.Sprint(p.LogStart),
 				fmt.Sprint(p.LocalStart), fmt.Sprint(p.TierEnd), fmt.Sprint(p.LogEnd), s.Bytes(p.StoredBytes),
 				s.Bytes(p.PendingBytes), s.Bytes(p.BorrowedBytes)})
 		}
-		s.warnOfBrokers(brokers)
-		s.noteKeys(brokers)
-		if n := offline(topics); n > 0 {
+		s.logBrokerWarnings(brokers)
+		s.logKeyUsage(brokers)
+		if n := countOffline(topics); n > 0 {
 			s.Log("odradek: the list omits %s without a leader", trouble.Plural(n, "partition"))
 		} else if err == nil {
 			s.explainAbsent(names, partitions)
@@ -75,8 +75,9 @@ func Status() Command {
 	}}
 }
 
-// listed moves the partitions of internal topics to the end. It omits them from a table, unless all are wanted.
-func (s *Session) listed(partitions []clientlib.TierPartition, all bool) (list []clientlib.TierPartition) {
+// partitionsToList moves the partitions of internal topics to the end. It omits them from a terminal table unless all
+// is set.
+func (s *Session) partitionsToList(partitions []clientlib.TierPartition, all bool) (list []clientlib.TierPartition) {
 	var internal []clientlib.TierPartition
 	for _, p := range partitions {
 		if strings.HasPrefix(p.Topic, "__") {
@@ -93,7 +94,7 @@ func (s *Session) listed(partitions []clientlib.TierPartition, all bool) (list [
 	return list
 }
 
-func (s *Session) warnOfBrokers(brokers []clientlib.TierStatus) {
+func (s *Session) logBrokerWarnings(brokers []clientlib.TierStatus) {
 	for _, b := range brokers {
 		if b.Conflict {
 			s.Log("odradek: broker %d has stopped uploading, because the cluster was restored or another one uses "+
@@ -107,7 +108,7 @@ func (s *Session) warnOfBrokers(brokers []clientlib.TierStatus) {
 	}
 }
 
-// explainAbsent says why a list is empty, or lacks a topic that was named.
+// explainAbsent logs why the list is empty, or why it lacks a topic that the user named.
 func (s *Session) explainAbsent(names []string, partitions []clientlib.TierPartition) {
 	const enable = "set remote.storage.enable=true on the topic, or backup.enable=true on the brokers"
 	if len(names)+len(partitions) == 0 {
@@ -120,7 +121,7 @@ func (s *Session) explainAbsent(names []string, partitions []clientlib.TierParti
 	}
 }
 
-func offline(topics []clientlib.Topic) (n int) {
+func countOffline(topics []clientlib.Topic) (n int) {
 	for i := range topics {
 		for j := range topics[i].Partitions {
 			if topics[i].Partitions[j].Leader < 0 {

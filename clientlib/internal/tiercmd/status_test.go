@@ -23,7 +23,7 @@ func TestInternalTopicsComeLastOrAreOmitted(t *testing.T) {
 	} {
 		got := ""
 		s := Session{Table: c.table, Log: func(format string, args ...any) { got += fmt.Sprintf(format+"; ", args...) }}
-		for _, p := range s.listed(partitions, c.all) {
+		for _, p := range s.partitionsToList(partitions, c.all) {
 			got += p.Topic + " "
 		}
 		if got != c.want {

@@ -15,10 +15,10 @@ func TestWithoutAStore(t *testing.T) {
 	c := start(t, 1, "")
 	c.store = t.TempDir()
 	for _, line := range []string{"tier status", "tier verify", "tier claim", "backup create", "restore FROM"} {
-		c.want(1, "set tier.url on all brokers", line)
+		c.expect(1, "set tier.url on all brokers", line)
 	}
-	c.want(1, "remote.log.storage.system.enable=true", "topic create a"+tiered)
-	c.want(5, "there is no backup at --from", "backup list FROM")
+	c.expect(1, "remote.log.storage.system.enable=true", "topic create a"+tiered)
+	c.expect(5, "there is no backup at --from", "backup list FROM")
 	if out := c.run("cluster features"); strings.Contains(out, "tier") {
 		t.Errorf("features:\n%s", out)
 	}
@@ -31,30 +31,30 @@ func TestWithoutAStore(t *testing.T) {
 		"backup list FROM --key-file /none": "--key-file", "backup list FROM -o xml": "invalid -o",
 		"cluster features downgrade x": "NAME=LEVEL", "restore FROM -c retention.ms=6M": "months",
 	} {
-		c.want(2, text, line)
+		c.expect(2, text, line)
 	}
 }
 
 func TestVerifyFindsLostObjects(t *testing.T) {
 	c := start(t, 1, t.TempDir())
-	c.want(1, "nothing to claim", "tier claim")
-	c.want(1, "backup.enable=true", "backup create")
+	c.expect(1, "nothing to claim", "tier claim")
+	c.expect(1, "backup.enable=true", "backup create")
 	c.run("topic create plain")
 	c.run("topic create a" + tiered)
-	c.want(0, "topic plain does not use the object store", "tier status plain")
-	c.want(5, "missing", "tier status missing")
+	c.expect(0, "topic plain does not use the object store", "tier status plain")
+	c.expect(5, "missing", "tier status missing")
 	c.produce("a", 0, 8)
-	if s := c.untilTiered("a"); s.LogStart != 0 || s.LogEnd != 80 || s.StoredBytes == 0 {
+	if s := c.waitUntilTiered("a"); s.LogStart != 0 || s.LogEnd != 80 || s.StoredBytes == 0 {
 		t.Fatalf("%+v", s)
 	}
 	if out := c.run("tier verify") + c.run("tier claim"); !strings.HasPrefix(out, "a\t0\tok\t-\n") {
 		t.Fatalf("verify and claim printed %q", out)
 	}
-	if err := os.Remove(files(t, c.store, ".segment")[0]); err != nil {
+	if err := os.Remove(findFiles(t, c.store, ".segment")[0]); err != nil {
 		t.Fatal(err)
 	}
-	c.want(10, "topic a, partition 0: offsets 0-", "tier verify a")
-	if out := c.want(10, "not healthy", "cluster health"); !strings.Contains(out, "the object store has lost") {
+	c.expect(10, "topic a, partition 0: offsets 0-", "tier verify a")
+	if out := c.expect(10, "not healthy", "cluster health"); !strings.Contains(out, "the object store has lost") {
 		t.Errorf("health printed %q", out)
 	}
 }
@@ -64,7 +64,7 @@ func TestDrainCopiesOnlyWhatTheStoreLacks(t *testing.T) {
 	c.run("topic create a -r 1 -c remote.storage.enable=true")
 	c.produce("a", 0, 12)
 	var s status
-	c.until("the uploads", func() bool {
+	c.waitUntil("the uploads", func() bool {
 		s = decode[[]status](c, "tier status a")[0]
 		return s.TierEnd > 0 && s.PendingBytes == 0
 	})
@@ -89,7 +89,7 @@ func TestDrainCopiesOnlyWhatTheStoreLacks(t *testing.T) {
 
 // tierRecords counts the records of tiered storage in the nodes' metadata logs and snapshots.
 func (c *cluster) tierRecords() (n int) {
-	for _, path := range append(files(c.t, c.dir, ".log"), files(c.t, c.dir, ".checkpoint")...) {
+	for _, path := range append(findFiles(c.t, c.dir, ".log"), findFiles(c.t, c.dir, ".checkpoint")...) {
 		data, _ := os.ReadFile(path) // it may just have been deleted
 		for it := record.Batches(data); strings.Contains(path, "__cluster_metadata") && it.Next(); {
 			for records := it.Batch.Records(nil, nil); !it.Batch.Control() && records.Next(); {
@@ -113,28 +113,28 @@ func TestDowngradeRemovesAllTierRecords(t *testing.T) {
 	}
 	c.run("topic create a" + tiered)
 	c.produce("a", 0, 8)
-	c.untilTiered("a")
-	c.want(1, "Topic a uses tiered storage", downgrade)
+	c.waitUntilTiered("a")
+	c.expect(1, "Topic a uses tiered storage", downgrade)
 	if c.tierRecords() == 0 {
 		t.Fatal("the test finds no tier records")
 	}
 	c.run("topic delete a")
-	c.until("the downgrade", func() bool { code, _, _ := c.try(downgrade); return code == 0 })
-	c.until("the removal of the records", func() bool { return c.tierRecords() == 0 })
-	if left := files(t, c.store, ".segment"); len(left) > 0 {
+	c.waitUntil("the downgrade", func() bool { code, _, _ := c.try(downgrade); return code == 0 })
+	c.waitUntil("the removal of the records", func() bool { return c.tierRecords() == 0 })
+	if left := findFiles(t, c.store, ".segment"); len(left) > 0 {
 		t.Errorf("objects remain: %v", left)
 	}
 	c.run("topic create b" + tiered)
 	c.produce("b", 0, 8)
-	c.untilTiered("b")
+	c.waitUntilTiered("b")
 }
 
 func TestCommandsNameMissingPermissions(t *testing.T) {
 	c := start(t, 1, t.TempDir(), backup, authorizer, "allow.everyone.if.no.acl.found=true")
-	c.point()
+	c.createRestorePoint()
 	c.run("acl add --allow ANONYMOUS --operation describe --cluster")
 	c.run("tier status")
 	for _, line := range []string{"tier verify", "tier claim", "backup create", "restore FROM --dry-run"} {
-		c.want(4, "--operation alter --cluster", line)
+		c.expect(4, "--operation alter --cluster", line)
 	}
 }

@@ -19,7 +19,7 @@ type verifiedJSON struct {
 	UnknownObjects int64       `json:"unknownObjects"`
 }
 
-// rangeJSON includes both ends.
+// rangeJSON is a range of offsets or restore point numbers that includes both First and Last.
 type rangeJSON struct {
 	First int64 `json:"first"`
 	Last  int64 `json:"last"`
@@ -59,13 +59,13 @@ func Verify() Command {
 			s.Log("the newest restore point lacked objects, so point %d has replaced it; earlier points may be "+
 				"incomplete", point.Number)
 		}
-		switch err = lossOf(report.Partitions); {
+		switch err = lossError(report.Partitions); {
 		case err != nil:
 		case point.Damaged:
 			err = damagedPoint(point)
-		case offline(topics) > 0:
+		case countOffline(topics) > 0:
 			err = fmt.Errorf("%s without a leader could not be verified: see odradek cluster health",
-				trouble.Plural(offline(topics), "partition"))
+				trouble.Plural(countOffline(topics), "partition"))
 		default:
 			s.explainAbsent(names, report.Partitions)
 		}
@@ -76,7 +76,7 @@ func Verify() Command {
 func (s *Session) describeVerified(partitions []clientlib.TierPartition, deleted bool) ([]verifiedJSON, [][]string) {
 	list, lines := []verifiedJSON{}, [][]string{}
 	for _, p := range partitions {
-		ranges, text := missingOf(&p)
+		ranges, text := missingRanges(&p)
 		list = append(list, verifiedJSON{p.Topic, p.Partition, p.DamagedOffsets, ranges, p.UnknownObjects})
 		state := "ok"
 		if p.DamagedOffsets > 0 {
@@ -96,11 +96,11 @@ func (s *Session) describeVerified(partitions []clientlib.TierPartition, deleted
 	return list, lines
 }
 
-// lossOf returns the error for the partitions whose objects are lost, or nil.
-func lossOf(partitions []clientlib.TierPartition) error {
+// lossError returns an error that lists the partitions with missing or corrupt objects, or nil if there are none.
+func lossError(partitions []clientlib.TierPartition) error {
 	var losses []string
 	for _, p := range partitions {
-		if _, text := missingOf(&p); p.DamagedOffsets > 0 {
+		if _, text := missingRanges(&p); p.DamagedOffsets > 0 {
 			losses = append(losses, fmt.Sprintf("topic %s, partition %d: offsets %s", p.Topic, p.Partition, text))
 		}
 	}
@@ -117,7 +117,7 @@ func damagedPoint(p clientlib.RestorePoint) error {
 		p.Number), exitDamaged}
 }
 
-func missingOf(p *clientlib.TierPartition) (ranges []rangeJSON, text string) {
+func missingRanges(p *clientlib.TierPartition) (ranges []rangeJSON, text string) {
 	ranges = []rangeJSON{}
 	var parts []string
 	for _, m := range p.Missing {

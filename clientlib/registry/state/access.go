@@ -31,29 +31,30 @@ func (d *decision) require(permission Permission, subject string) *Error {
 }
 
 // readable reports whether the caller may describe the version's subject, or a subject that references the version
-// directly or indirectly. A consumer needs those references to decode its own topic.
+// directly or indirectly. A consumer needs the referenced schemas to decode records from a topic that it may read.
 func (d *decision) readable(version *Version) bool {
 	if d.allows(Describe, version.Subject) {
 		return true
 	}
-	if d.hidden == nil {
-		d.hidden = map[*Version]bool{}
+	if d.unreadable == nil {
+		d.unreadable = map[*Version]bool{}
 	}
 	for queue := []*Version{version}; len(queue) > 0; queue = queue[1:] {
 		for dependent := range d.view.dependents(queue[0]) {
-			if referrer := dependent.referrer; !d.hidden[referrer] {
+			if referrer := dependent.referrer; !d.unreadable[referrer] {
 				if d.allows(Describe, referrer.Subject) {
-					d.hidden = nil // it includes the path to this referrer
+					d.unreadable = nil // reset the cache, which now lists readable versions
 					return true
 				}
-				d.hidden[referrer], queue = true, append(queue, referrer)
+				d.unreadable[referrer], queue = true, append(queue, referrer)
 			}
 		}
 	}
 	return false
 }
 
-// schemaForbidden does not name the schema's subjects, which the caller may not list.
+// schemaForbidden returns the error for a schema that the caller may not read. The message omits the schema's subjects,
+// because the caller is not allowed to list them.
 func schemaForbidden(id any) *Error {
 	return Errorf(Forbidden, "Reading schema %v requires DESCRIBE permission on the topic of a subject that uses or "+
 		"references it; grant it with odradek acl add.", id)

@@ -21,7 +21,8 @@ func TestConfirmationsRevealEverySuccessor(t *testing.T) {
 	}
 }
 
-// canMiss reports whether a successor can commit a write while that many followers know nothing of it.
+// canMiss reports whether a new leader can commit a write while the given number of in-sync followers have not received
+// it.
 func canMiss(replicas, inSync, minISR, confirmations int) bool {
 	followers := uint(1)<<inSync - 2
 	for written := uint(0); written < 1<<replicas; written += 2 {

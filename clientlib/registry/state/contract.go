@@ -101,7 +101,7 @@ func (s *ruleSet) rules() []rule {
 	return slices.Concat(s.MigrationRules, s.DomainRules, s.EncodingRules)
 }
 
-// versionProperty is the metadata property that repeats a version's number.
+// versionProperty is the metadata property that contains the version's own number.
 const versionProperty = "confluent:version"
 
 // metadataFor returns metadata for the version with the given number. It updates versionProperty, and adds that

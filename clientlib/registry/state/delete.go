@@ -26,7 +26,8 @@ func (d *decision) deleteSubject() *Error {
 	}
 	d.removeOrphans()
 	if !r.Permanent {
-		// Compaction removes the previous DELETE_SUBJECT record, so this one covers the deleted versions too.
+		// Compaction will remove the previous DELETE_SUBJECT record, so the new record must also cover the versions
+		// that were deleted earlier.
 		d.write(recordKey{kind: keyDeleteSubject, subject: r.Subject},
 			marshal(deleteSubjectValue{r.Subject, last(all).Number}))
 		return nil
@@ -62,8 +63,8 @@ func (d *decision) deleteVersion() *Error {
 	return nil
 }
 
-// requireDeletable checks the mode and the references. A soft-deleted schema still resolves by ID, so its references
-// prevent a permanent delete.
+// requireDeletable returns an error if the subject is read-only or another version references this one. Clients can
+// still fetch a soft-deleted schema by ID, so a reference from such a schema prevents a permanent delete.
 func (d *decision) requireDeletable(version *Version) *Error {
 	if err := d.requireWritable(); err != nil {
 		return err
@@ -87,7 +88,8 @@ func (d *decision) requireDeletable(version *Version) *Error {
 	return nil
 }
 
-// removeVersions writes tombstones, and the highest IDs so that none is reused after compaction.
+// removeVersions writes a tombstone for each version. It first records the highest assigned IDs, so that the registry
+// does not reuse an ID after compaction.
 func (d *decision) removeVersions(versions []*Version) {
 	highest := d.view.highestIDs()
 	d.write(recordKey{kind: keyNoop}, marshal(highest))
@@ -96,10 +98,10 @@ func (d *decision) removeVersions(versions []*Version) {
 	}
 }
 
-// removeOrphans writes tombstones for the subject's versions that another registry removed without them. Those versions
-// would return once compaction removes the DELETE_SUBJECT record that this request replaces.
+// removeOrphans writes tombstones for the subject's versions that another registry removed without writing tombstones.
+// Those versions would reappear once compaction removes the DELETE_SUBJECT record that this request replaces.
 func (d *decision) removeOrphans() {
-	for form := range d.view.forms.within(func(f keyForm) int {
+	for form := range d.view.keyEncodings.within(func(f keyEncoding) int {
 		return f.key.compare(recordKey{keySchema, d.request.Subject, f.key.version})
 	}) {
 		if d.view.Version(form.key.subject, form.key.version) == nil {

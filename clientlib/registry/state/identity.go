@@ -78,7 +78,8 @@ func (d *decision) hasOversizedVersion() bool {
 	})
 }
 
-// hasVersionWith reports whether the subject has a version with these references, which may exceed today's limits.
+// hasVersionWith reports whether the subject already has a version with these references. Such a version may exceed the
+// current limits.
 func (d *decision) hasVersionWith(references []Reference) bool {
 	return len(references) > 0 && slices.ContainsFunc(d.view.history(d.request.Subject, true), func(v *Version) bool {
 		return slices.Equal(v.References, references)
@@ -120,7 +121,8 @@ func (v *View) parse(version *Version) (Parsed, error) {
 	return v.options.Formats.Parse(v, version.Subject, &version.Schema, true)
 }
 
-// sameDefinition compares type, references and text. It parses the stored text only if no cheaper test decides.
+// sameDefinition reports whether a stored version and a candidate have the same type, references and text. It parses
+// the stored text only if a direct comparison is inconclusive.
 func (v *View) sameDefinition(stored *Version, c *candidate, normalize bool) bool {
 	references := stored.References
 	if normalize {
@@ -150,7 +152,8 @@ func (v *View) sameText(stored *Version, c *candidate, normalize bool) bool {
 	return *cached.Load() == c.digest
 }
 
-// findEqual returns a version in the subject's context whose ID stands for the candidate, or nil.
+// findEqual returns a version in the subject's context that has the same schema as the candidate, so that its ID can be
+// reused. It returns nil if there is none.
 func (v *View) findEqual(subject string, c *candidate) *Version {
 	context := contextOf(subject)
 	equal := func(stored *Version, normalize bool) bool {

@@ -6,29 +6,33 @@ import (
 	"strings"
 )
 
-// The highest IDs have two kinds of entries that are not contexts. Earlier releases preserve them too,
-// and would list an entry named "*" as a context.
+// The map of highest IDs is keyed by context, except for the following two kinds of keys. Earlier releases preserve
+// these keys too. Neither is named "*", because earlier releases would list that key as a context.
 const (
-	floorEntry   = "floor"    // no context may assign this ID or a lower one
-	restoreEntry = "restore " // followed by an Evidence.Restore for which the floor has been raised
+	floorEntry   = "floor"    // key of the ID floor: all new IDs must be above this value
+	restoreEntry = "restore " // key prefix for each Evidence.Restore that has raised the floor
 )
 
 const (
-	// maxTenantID is the highest ID that a user who cannot configure the registry may import. Half of the IDs remain.
+	// maxTenantID is the highest ID that a user without permission to configure the registry may import. It leaves half
+	// of the ID range for other users.
 	maxTenantID = 1 << 30
-	// maxFloor keeps a context with a very high ID from using up the IDs of all others.
+	// maxFloor limits the ID floor, which applies to all contexts. Without the limit, one context with a very high ID
+	// could exhaust the IDs of all others.
 	maxFloor = 3 << 29
-	// restoreMargin is how many IDs may have been assigned after a backup was made.
+	// restoreMargin is the number of IDs to skip after a restore, because they may have been assigned after the backup
+	// was made.
 	restoreMargin = 1 << 20
-	// After a restore, the clock selects the first ID within restoreWindow. Two restores of one backup so continue at
-	// different IDs, which are one apart for every millisPerID between them.
+	// After a restore, the current time selects the first new ID within a range of restoreWindow IDs. Two restores of
+	// the same backup therefore continue at different IDs: the first ID advances by one every millisPerID milliseconds.
 	restoreWindow = 1 << 24
 	millisPerID   = 16
 )
 
-// Assigned summarizes the IDs that a registry has assigned. Sum never falls, so a lower one proves a loss.
+// Assigned summarizes the schema IDs that a registry has assigned. Sum never decreases in normal operation, so a lower
+// Sum proves that the schemas topic has lost records.
 type Assigned struct {
-	Sum     int64 // of the highest IDs of all contexts
+	Sum     int64 // the sum of the highest IDs of all contexts
 	Highest int32
 }
 
@@ -40,14 +44,15 @@ func ParseAssigned(text string) (a Assigned, err error) {
 	return a, err
 }
 
-// Evidence is what the cluster knows about schema IDs apart from the schemas topic.
+// Evidence is the information about assigned schema IDs that is stored outside the schemas topic. The registry uses it
+// to detect that the topic has lost records, so that it does not assign their IDs again.
 type Evidence struct {
-	Assigned  []Assigned // as each broker has last recorded it
+	Assigned  []Assigned // the latest summary that each broker has recorded
 	Restore   string     // identifies the latest restore; empty if there was none
 	NowMillis int64
 }
 
-// For returns a copy of the view that decides with the given formats and evidence.
+// For returns a copy of the view that uses the given formats and evidence to evaluate requests.
 func (v *View) For(formats Formats, evidence Evidence) *View {
 	view := *v
 	view.options.Formats, view.evidence = formats, evidence
@@ -75,7 +80,7 @@ func (v *View) usedContexts() iter.Seq[contextID] {
 	}
 }
 
-// Covers reports whether the view can no longer assign any of the IDs of a summary.
+// Covers reports whether the view accounts for all IDs in the summary, so that it cannot assign any of them again.
 func (v *View) Covers(a Assigned) bool {
 	return v.Assigned().Sum >= a.Sum || v.maxID(floorEntry) >= a.Highest
 }
@@ -89,7 +94,8 @@ func (v *View) highestIDs() noopValue {
 	return highest
 }
 
-// skipLostIDs returns the floor for new IDs. If the topic may have lost IDs, it first raises the floor above them.
+// skipLostIDs returns the ID floor: every new ID must be higher. If the schemas topic may have lost records, it first
+// raises the floor above the IDs that those records may have had.
 func (d *decision) skipLostIDs() int32 {
 	evidence, stored := &d.view.evidence, d.view.maxID(floorEntry)
 	floor := stored
@@ -113,11 +119,11 @@ func (d *decision) skipLostIDs() int32 {
 	return floor
 }
 
-// requireImportableID keeps one user from using up the IDs of a context, and from taking an ID that the lost schema of
-// another user may have had.
+// requireImportableID restricts the IDs that a user who is not an administrator may import. Such a user must not
+// exhaust the IDs of a context, or import an ID that may have belonged to another user's lost schema.
 func (d *decision) requireImportableID(context string, floor int32) *Error {
 	switch id := d.request.ID; {
-	case d.administers():
+	case d.isAdministrator():
 	case id <= floor:
 		return Errorf(Forbidden, "ID %d may belong to a schema that the registry has lost; import as a user with "+
 			"ALTER_CONFIGS permission on the cluster.", id)

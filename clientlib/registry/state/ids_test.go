@@ -9,20 +9,21 @@ import (
 	"pgregory.net/rapid"
 )
 
-// doWith is do with evidence. It returns the summary that a broker would record.
-func (l *testLog) doWith(e Evidence, request Request) (Response, Assigned) {
+// doWithEvidence is like do, but evaluates the request with the given evidence. It also returns the summary of assigned
+// IDs that a broker would record.
+func (l *testLog) doWithEvidence(e Evidence, request Request) (Response, Assigned) {
 	response, records := l.View().For(&l.format, e).Decide(request)
 	_ = l.append(records...)
 	return response, l.View().Assigned()
 }
 
-// Brokers register and delete schemas in three contexts, while the topic loses any part and every broker restarts. The
-// metadata either survives, or returns to an earlier state with a new restore mark.
+// Brokers register and delete schemas in three contexts. At random points, the topic is truncated and every broker
+// restarts. The cluster metadata either survives, or is restored to an earlier state with a new Evidence.Restore.
 func TestAnIDNeverMeansTwoSchemas(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		l, meanings := newLog(Options{Level: "NONE"}), map[string]string{}
+		l, schemaByID := newLog(Options{Level: "NONE"}), map[string]string{}
 		evidence := Evidence{Assigned: make([]Assigned, 3)}
-		ends := []int{0} // of the batches
+		ends := []int{0} // the end offset of each batch
 		for step := range rapid.IntRange(1, 40).Draw(t, "steps") {
 			subject := rapid.SampledFrom([]string{"a", "b", ":.x:a", ":.y:a"}).Draw(t, "subject")
 			evidence.NowMillis += 1000
@@ -30,17 +31,17 @@ func TestAnIDNeverMeansTwoSchemas(t *testing.T) {
 				"restore"}).Draw(t, "event"); event {
 			case "register":
 				text := fmt.Sprint("w", rapid.IntRange(0, step).Draw(t, "schema"))
-				response, assigned := l.doWith(evidence, registration(subject, text))
+				response, assigned := l.doWithEvidence(evidence, registration(subject, text))
 				if response.Err != nil {
 					t.Fatal(response.Err)
 				} else if response.Changed {
 					evidence.Assigned[rapid.IntRange(0, 2).Draw(t, "broker")] = assigned
 				}
 				id := fmt.Sprint(contextOf(subject), response.Version.ID)
-				if was, used := meanings[id]; used && was != text {
+				if was, used := schemaByID[id]; used && was != text {
 					t.Fatalf("ID %s was %s and is %s", id, was, text)
 				}
-				meanings[id] = text
+				schemaByID[id] = text
 			case "delete":
 				l.do(Request{Kind: DeleteSubject, Subject: subject})
 				l.do(Request{Kind: DeleteSubject, Subject: subject, Permanent: true})
@@ -61,7 +62,7 @@ func TestIDsSkipOnlyOnceAndOnlyAfterALoss(t *testing.T) {
 	l, evidence := newLog(Options{}), Evidence{Assigned: make([]Assigned, 1)}
 	register := func(subject string) int32 {
 		var response Response
-		response, evidence.Assigned[0] = l.doWith(evidence, registration(subject, subject))
+		response, evidence.Assigned[0] = l.doWithEvidence(evidence, registration(subject, subject))
 		return response.Version.ID
 	}
 	if a, b, x := register("a"), register("b"), register(":.x:a"); a != 1 || b != 2 || x != 1 {
@@ -80,7 +81,8 @@ func TestIDsSkipOnlyOnceAndOnlyAfterALoss(t *testing.T) {
 func TestTheEntriesOfARestoreAreNotContexts(t *testing.T) {
 	l := newLog(Options{})
 	for _, subject := range []string{":.x:b", ":" + floorEntry + ":a", ":" + restoreEntry + "1:a"} {
-		if response, _ := l.doWith(Evidence{Restore: "1"}, registration(subject, subject)); response.Err != nil {
+		if response, _ := l.doWithEvidence(Evidence{Restore: "1"},
+			registration(subject, subject)); response.Err != nil {
 			t.Fatal(response.Err)
 		}
 	}
@@ -92,7 +94,7 @@ func TestTheEntriesOfARestoreAreNotContexts(t *testing.T) {
 	}
 }
 
-// team may do everything with the subjects whose name or context starts with its own.
+// team is an Access that grants all permissions on the subjects whose name or context starts with the team's name.
 type team string
 
 func (n team) Allows(_ Permission, subject string) bool {
@@ -110,17 +112,18 @@ func TestOnlyAnAdministratorImportsALostID(t *testing.T) {
 		l.do(Request{Kind: SetMode, Subject: "a", Mode: modeImport})
 		request := registration("a", "w")
 		request.ID, request.Access = 9, team("a")
-		if response, _ := l.doWith(evidence, request); response.Err == nil || response.Err.Code != Forbidden {
+		if response, _ := l.doWithEvidence(evidence, request); response.Err == nil || response.Err.Code != Forbidden {
 			t.Errorf("after %s, a user who imports ID 9 gets the error %v", name, response.Err)
 		}
 		request.Access = nil
-		if response, _ := l.doWith(evidence, request); response.Err != nil {
+		if response, _ := l.doWithEvidence(evidence, request); response.Err != nil {
 			t.Errorf("after %s, an administrator gets the error %v", name, response.Err)
 		}
 	}
 }
 
-// Each case uses as much as it can of something that all users share. Another user and an administrator still get some.
+// In each case, one user consumes as much as possible of a resource that all users share. Requests from another user
+// and from an administrator must still succeed.
 func TestNoUserExhaustsTheRegistry(t *testing.T) {
 	for _, c := range []struct {
 		name, rejection string

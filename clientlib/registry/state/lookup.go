@@ -7,20 +7,21 @@ import (
 	"strings"
 )
 
-// This file finds the version of a subject that a schema stands for. The rules are listed in
+// This file finds the version of a subject that matches the schema in a request. The matching rules are listed in
 // docs/reference/schema-registry-api.md.
 
 func (d *decision) lookup() *Error {
-	err := d.inAnyContext((*decision).lookupOwn)
+	err := d.inAnyContext((*decision).lookupInSubject)
 	if err != nil && err.Code == SchemaNotFound && d.request.KeepIndexes {
-		// Top-level messages, which most producers write, keep their indexes in a normalized version.
+		// Retry with normalization enabled. Most producers write top-level Protobuf messages, and normalization does
+		// not change the indexes of those messages.
 		d.request.KeepIndexes = false
-		return d.inAnyContext((*decision).lookupOwn)
+		return d.inAnyContext((*decision).lookupInSubject)
 	}
 	return err
 }
 
-func (d *decision) lookupOwn() *Error {
+func (d *decision) lookupInSubject() *Error {
 	r := &d.request
 	if err := d.require(Describe, r.Subject); err != nil {
 		return err
@@ -43,7 +44,8 @@ func (d *decision) lookupOwn() *Error {
 	return nil
 }
 
-// reuseLatestText completes a registration that changes only the metadata or the rule set.
+// reuseLatestText copies the schema of the subject's latest version into a registration request that contains only
+// metadata or a rule set.
 func (d *decision) reuseLatestText() {
 	s := &d.request.Schema
 	if strings.TrimSpace(s.Text) != "" || s.Metadata == "" && s.RuleSet == "" || d.request.ID > 0 {
@@ -54,7 +56,8 @@ func (d *decision) reuseLatestText() {
 	}
 }
 
-// requestedVersions returns the versions that a registration can return instead of adding one.
+// requestedVersions returns the live versions that match the ID and the version number of a registration request. If
+// one of them has the same schema, the registry returns it instead of adding a version.
 func (d *decision) requestedVersions() []*Version {
 	r := &d.request
 	live := d.view.history(r.Subject, false)
@@ -66,8 +69,9 @@ func (d *decision) requestedVersions() []*Version {
 	})
 }
 
-// match returns the one of a subject's versions that the candidate stands for, or nil. If none has the candidate's
-// contract, it tries the contract that a new version would inherit.
+// match returns the version in history that matches the candidate, or nil. If no version has the candidate's data
+// contract (metadata and rule set), match tries again with the contract that a new version would inherit from the
+// latest version.
 func (v *View) match(history []*Version, c *candidate) *Version {
 	found := v.matchContract(history, c, &c.Schema)
 	if found != nil || len(history) == 0 {
@@ -84,7 +88,8 @@ func (v *View) match(history []*Version, c *candidate) *Version {
 	return v.matchContract(history, c, &inherited)
 }
 
-// matchContract prefers an identical version to an equivalent one, and a later version to an earlier one.
+// matchContract returns the version in history that has the candidate's schema and the given metadata and rule set, or
+// nil. It prefers an identical version to an equivalent one, and a later version to an earlier one.
 func (v *View) matchContract(history []*Version, c *candidate, contract *Schema) *Version {
 	for _, stored := range slices.Backward(history) {
 		if stored.sameContract(contract) && v.sameDefinition(stored, c, c.normalized) {
@@ -99,8 +104,8 @@ func (v *View) matchContract(history []*Version, c *candidate, contract *Schema)
 	return nil
 }
 
-// hasMetadata compares metadata. It ignores a versionProperty that only one side has, unless that contradicts the
-// version's number.
+// hasMetadata reports whether the version has the given metadata. If only one of the two has a versionProperty, that
+// property is ignored, unless it contradicts the version's number.
 func (v *Version) hasMetadata(text string) bool {
 	if v.Metadata == text {
 		return true
@@ -110,20 +115,20 @@ func (v *Version) hasMetadata(text string) bool {
 	return own == other && ownHasNumber != otherHasNumber && (ownHasNumber || number == int(v.Number))
 }
 
-// equivalent reports whether a candidate is another spelling of a version. A candidate without references can have
-// the definitions of the version's references inline.
+// equivalent reports whether a candidate defines the same schema as a stored version, even if their texts differ. For
+// example, a candidate without references can define the referenced types inline.
 func (v *View) equivalent(stored *Version, c *candidate) bool {
 	references := stored.References
 	if c.normalized {
 		references = sortedReferences(references)
 	}
-	// Only a strict parse of a JSON Schema notices that it lacks references.
+	// For JSON Schema, only a strict parse detects unresolved references, so the candidate must have passed it.
 	inline := len(c.References) == 0 && (c.Type != jsonType || c.rejected == nil)
 	if stored.Type != c.Type || !inline && !slices.Equal(references, c.References) {
 		return false
 	}
 	matcher, ok := c.parsed.(Matcher)
-	if !ok || !hasSpellings(stored, c) {
+	if !ok || !needsLookupKeys(stored, c) {
 		return v.sameText(stored, c, c.normalized)
 	}
 	if c.keys == nil {
@@ -134,7 +139,7 @@ func (v *View) equivalent(stored *Version, c *candidate) bool {
 		cached = &stored.digests.normalizedKeys
 	}
 	if cached.Load() == nil {
-		var keys [][sha256.Size]byte // an invalid schema has none
+		var keys [][sha256.Size]byte // stays empty for an invalid schema
 		if parsed, err := v.parse(stored); err == nil && (!c.normalized || keepsIndexes(parsed)) {
 			keys = lookupKeys(parsed.(Matcher), c.normalized)
 		}
@@ -143,13 +148,15 @@ func (v *View) equivalent(stored *Version, c *candidate) bool {
 	return slices.ContainsFunc(*cached.Load(), func(key [sha256.Size]byte) bool { return slices.Contains(c.keys, key) })
 }
 
-// hasSpellings is false if the canonical texts decide, which spares parsing every version of a subject.
-func hasSpellings(stored *Version, c *candidate) bool {
+// needsLookupKeys reports whether the two schemas can be equivalent although their canonical texts differ. If they
+// cannot, the caller compares only the texts and avoids parsing every version of the subject.
+func needsLookupKeys(stored *Version, c *candidate) bool {
 	return c.Type == defaultType || c.Type == protobufType &&
 		(!stored.canonical || strings.Contains(stored.Text, "group") || strings.Contains(c.Text, "group"))
 }
 
-// keepsIndexes is false for a stored version that a normalizing producer must not use: it would write other indexes.
+// keepsIndexes reports whether normalization preserves the Protobuf message indexes of a schema. If it does not, a
+// producer that normalizes must not use the stored version, because the producer would write different indexes.
 func keepsIndexes(parsed Parsed) bool {
 	matcher, ok := parsed.(Matcher)
 	return !ok || matcher.KeepsIndexes()

@@ -2,7 +2,7 @@ package state
 
 import "cmp"
 
-// Action is the work that the host performs next for an Operation.
+// Action is the I/O that the caller of an Operation performs next.
 type Action int
 
 const (
@@ -16,11 +16,11 @@ const (
 	Append
 )
 
-// Step tells the host what to do next.
+// Step describes what the caller of an Operation must do next.
 type Step struct {
 	Action Action
-	// BackoffMillis is positive for a retry. The host first waits for a random time up to this limit, or calls Expire
-	// if the operation has run out of time.
+	// BackoffMillis is positive for a retry. The caller first waits for a random time up to this limit, or calls Expire
+	// if the operation has timed out.
 	BackoffMillis int
 	Offset        int64
 	Records       []Record
@@ -41,8 +41,8 @@ const (
 	Rejected
 )
 
-// Operation runs one request against a log that several nodes write. Call Start, perform each Step and report its
-// result, until the action is Respond.
+// Operation executes one request against the schemas topic, to which several nodes can append. Call Start, then perform
+// each Step and report its result, until the action is Respond.
 type Operation struct {
 	request Request
 	writeID string
@@ -51,7 +51,7 @@ type Operation struct {
 	inDoubt   bool // an attempt to append the pending batch had an unknown outcome
 	committed bool
 	retries   int
-	cause     *Error // of the latest failed attempt
+	cause     *Error // the error of the latest failed attempt
 }
 
 // NewOperation returns an operation. The write ID must be unique among the operations of all nodes, and not empty.
@@ -59,8 +59,8 @@ func NewOperation(request Request, writeID string) *Operation {
 	return &Operation{request: request, writeID: writeID}
 }
 
-// Start returns the first step, given the node's current view. An ID or a GUID never changes its meaning, so a hit
-// needs no catch-up. Every other result could be outdated.
+// Start returns the first step, given the node's current view. An ID or a GUID always identifies the same schema, so a
+// successful lookup by ID or GUID needs no catch-up. Any other result could be outdated.
 func (o *Operation) Start(view *View) Step {
 	if r := &o.request; r.Kind == GetByGUID || r.Kind == GetByID && !r.FetchMaxID {
 		if response, hit := o.fromMemory(view); hit && !response.provisional {
@@ -75,7 +75,8 @@ func (o *Operation) fromMemory(view *View) (response Response, hit bool) {
 	if response.Err != nil || response.Changed {
 		return response, false
 	}
-	// A match in another context is valid only if the requested context really lacks one.
+	// A match in another context is valid only if the requested context has no match, which requires a catch-up to
+	// confirm.
 	return response, !response.provisional || response.Version.context == defaultContext
 }
 
@@ -85,15 +86,15 @@ func (o *Operation) CaughtUp(view *View) Step {
 		return Step{Response: o.pending.Response}
 	}
 	if o.inDoubt {
-		switch winner, known := view.writeIDAt(o.pending.Offset); {
+		switch storedWriteID, known := view.writeIDAt(o.pending.Offset); {
 		case view.end == o.pending.Offset: // no batch is committed there yet
 			return o.retry(o.pending)
 		case !known:
 			return o.Expire()
-		case winner == o.writeID:
+		case storedWriteID == o.writeID:
 			return Step{Response: o.pending.Response}
 		}
-		o.inDoubt = false // another batch has the offset, so no copy of this one can be appended
+		o.inDoubt = false // another batch took the offset, so the pending batch can no longer be appended
 	}
 	response, records := view.Decide(o.request)
 	if len(records) == 0 {
@@ -104,8 +105,8 @@ func (o *Operation) CaughtUp(view *View) Step {
 	return o.pending
 }
 
-// Unavailable continues after a CatchUp step has timed out. Lookups that hit in the given view still succeed, so that
-// running applications outlast the outage.
+// Unavailable continues after a CatchUp step has timed out. Lookups that the given view can satisfy still succeed, so
+// that running applications keep working during the outage.
 func (o *Operation) Unavailable(view *View, reason string) Step {
 	o.cause = Errorf(Timeout, "The schemas topic is unavailable: %s.", reason)
 	switch kind := o.request.Kind; {
@@ -131,7 +132,7 @@ func (o *Operation) Appended(outcome Outcome, cause *Error) Step {
 		return Step{Action: CatchUp}
 	case outcome == Unknown:
 		o.inDoubt = true
-		return o.retry(o.pending) // the condition makes a second copy harmless
+		return o.retry(o.pending) // the offset condition prevents a duplicate
 	case outcome == Rejected && !o.inDoubt:
 		return Step{Response: Response{Err: cause}}
 	}

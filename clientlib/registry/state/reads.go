@@ -21,11 +21,11 @@ func (d *decision) findVersion(deleted bool) (*Version, *Error) {
 	return nil, versionNotFound(r.Subject, r.Version)
 }
 
-func (d *decision) getVersion() *Error { return d.inAnyContext((*decision).getOwnVersion) }
+func (d *decision) getVersion() *Error { return d.inAnyContext((*decision).getSubjectVersion) }
 
-func (d *decision) getOwnVersion() *Error {
+func (d *decision) getSubjectVersion() *Error {
 	version, err := d.findVersion(d.request.Deleted && d.request.Version != Latest)
-	if err != nil && d.request.Deleted { // the latest version is a deleted one only if all are deleted
+	if err != nil && d.request.Deleted { // the latest version is a deleted one only if all versions are deleted
 		version, err = d.findVersion(true)
 	}
 	if err != nil || !d.readable(version) {
@@ -39,7 +39,7 @@ func (d *decision) getOwnVersion() *Error {
 
 func (d *decision) getByID() *Error {
 	r := &d.request
-	owner, use := d.findID()
+	owner, version := d.findID()
 	if owner == nil {
 		return Errorf(SchemaNotFound, "Schema %d not found.", r.ID)
 	}
@@ -47,14 +47,14 @@ func (d *decision) getByID() *Error {
 	if r.FetchMaxID {
 		d.response.MaxID = d.view.maxID(owner.context)
 	}
-	if use != nil && d.allows(Describe, use.Subject) {
-		d.response.Use = use
+	if version != nil && d.allows(Describe, version.Subject) {
+		d.response.Use = version
 		return nil
 	}
-	for use := range d.view.withID(owner.context, r.ID) {
-		if d.readable(use) {
-			if r.Subject != "" && d.allows(Describe, use.Subject) {
-				d.response.Use = use
+	for version := range d.view.withID(owner.context, r.ID) {
+		if d.readable(version) {
+			if r.Subject != "" && d.allows(Describe, version.Subject) {
+				d.response.Use = version
 			}
 			return nil
 		}
@@ -65,9 +65,9 @@ func (d *decision) getByID() *Error {
 // readableWithGUID returns one version for each context that has the request's GUID. The default context is first.
 func (d *decision) readableWithGUID() (versions []*Version) {
 	seen := map[string]bool{}
-	for use := range d.view.withGUID(d.request.GUID) {
-		if !seen[use.context] && d.readable(use) {
-			seen[use.context], versions = true, append(versions, use)
+	for version := range d.view.withGUID(d.request.GUID) {
+		if !seen[version.context] && d.readable(version) {
+			seen[version.context], versions = true, append(versions, version)
 		}
 	}
 	slices.SortFunc(versions, func(a, b *Version) int { return strings.Compare(a.context, b.context) })
@@ -111,8 +111,8 @@ func (d *decision) getByMetadata() *Error {
 	return schemaNotFound(r.Subject)
 }
 
-// visible returns the versions that match the request's prefix and whose subject the caller may describe.
-func (d *decision) visible(deleted, latestOnly bool) (versions []*Version) {
+// visibleVersions returns the versions that match the request's prefix and whose subject the caller may describe.
+func (d *decision) visibleVersions(deleted, latestOnly bool) (versions []*Version) {
 	var previous *Version
 	allowed := false
 	for version := range d.view.withPrefix(d.request.Prefix) {
@@ -133,7 +133,7 @@ func (d *decision) visible(deleted, latestOnly bool) (versions []*Version) {
 
 func (d *decision) listSubjects() *Error {
 	r := &d.request
-	for _, version := range d.visible(r.Deleted || r.DeletedOnly, true) {
+	for _, version := range d.visibleVersions(r.Deleted || r.DeletedOnly, true) {
 		if !r.DeletedOnly || d.view.Version(version.Subject, Latest) == nil {
 			d.response.Names = append(d.response.Names, version.Subject)
 		}
@@ -143,7 +143,7 @@ func (d *decision) listSubjects() *Error {
 
 func (d *decision) listSchemas() *Error {
 	r := &d.request
-	versions := d.visible(r.Deleted, r.LatestOnly)
+	versions := d.visibleVersions(r.Deleted, r.LatestOnly)
 	if r.Aliases {
 		versions = d.addAliased(versions)
 	}
@@ -203,22 +203,22 @@ func (d *decision) listVersions() *Error {
 	return nil
 }
 
-func (d *decision) listUses() *Error {
+func (d *decision) listVersionsWithID() *Error {
 	if err := d.getByID(); err != nil {
 		return err
 	}
-	for use := range d.view.withID(d.response.Version.context, d.request.ID) {
-		if (d.request.Deleted || !use.Deleted) && d.allows(Describe, use.Subject) {
-			d.response.Versions = append(d.response.Versions, use)
+	for version := range d.view.withID(d.response.Version.context, d.request.ID) {
+		if (d.request.Deleted || !version.Deleted) && d.allows(Describe, version.Subject) {
+			d.response.Versions = append(d.response.Versions, version)
 		}
 	}
 	slices.SortFunc(d.response.Versions, compareVersions)
 	return nil
 }
 
-func (d *decision) listReferrers() *Error { return d.inAnyContext((*decision).listOwnReferrers) }
+func (d *decision) listReferrers() *Error { return d.inAnyContext((*decision).listSubjectReferrers) }
 
-func (d *decision) listOwnReferrers() *Error {
+func (d *decision) listSubjectReferrers() *Error {
 	if err := d.require(Describe, d.request.Subject); err != nil {
 		return err
 	}

@@ -45,8 +45,9 @@ func (k recordKey) compare(other recordKey) int {
 		cmp.Compare(k.version, other.version))
 }
 
-// keyForm is one byte form of a key. Compaction compares bytes, so it treats each form as a separate key.
-type keyForm struct {
+// keyEncoding is one serialized form of a key. Registries serialize the same key differently. Compaction compares
+// bytes, so it treats each encoding as a separate key.
+type keyEncoding struct {
 	key   recordKey
 	bytes string
 }
@@ -115,10 +116,10 @@ type schemaValue struct {
 	ProtobufForm int `json:"odradekProtobufForm,omitempty"`
 }
 
-// protobufForm numbers the rules for canonical Protobuf text.
+// protobufForm is the version number of the rules that produce canonical Protobuf text.
 const protobufForm = 2
 
-// isCanonical reports whether a stored text is known to be canonical. The first form of Protobuf text ordered some
+// isCanonical reports whether a stored text is known to be canonical. Version 1 of the Protobuf rules ordered some
 // declarations differently.
 func (s *schemaValue) isCanonical() bool {
 	if s.Type != protobufType {

@@ -47,7 +47,8 @@ func (d *decision) register() *Error {
 	return nil
 }
 
-// assignNew checks compatibility, and sets the schema and the ID of a new version. A new ID is above the floor.
+// assignNew checks compatibility, and sets the schema and the ID of a new version. A newly assigned ID is higher than
+// floor; see skipLostIDs.
 func (d *decision) assignNew(version *Version, c *candidate, floor int32) *Error {
 	r := &d.request
 	switch {
@@ -64,7 +65,7 @@ func (d *decision) assignNew(version *Version, c *candidate, floor int32) *Error
 	if err != nil {
 		return err
 	}
-	if len(differences) > 0 { // clients match the first words
+	if len(differences) > 0 { // clients match the start of this message
 		return Errorf(Incompatible, "Schema being registered is incompatible with an earlier schema of subject '%s' "+
 			"(compatibility level %s): %s", r.Subject, config.Level, strings.Join(differences, "; "))
 	}
@@ -133,14 +134,14 @@ func (d *decision) checkCapacity(version *Version, versions int) *Error {
 	return cmp.Or(d.checkSize(&version.Schema), d.checkVersionShare(version), d.checkContextShare())
 }
 
-// writeVersion stores a version. If the version defines an ID that other schemas claim too, their records are written
-// again after it, so that it remains the first claim in the compacted log.
+// writeVersion stores a version. If the version defines an ID that conflicting schemas also use, writeVersion rewrites
+// their records after it. The version then remains the first record with that ID in the compacted log.
 func (d *decision) writeVersion(version *Version) {
 	d.write(version.key(), version.encode())
 	if owner := d.view.owner(version.context, version.ID); owner != nil && owner.key() == version.key() {
-		for rival := range d.view.withID(version.context, version.ID) {
-			if !rival.equal(&owner.Schema) {
-				d.write(rival.key(), rival.encode())
+		for conflicting := range d.view.withID(version.context, version.ID) {
+			if !conflicting.equal(&owner.Schema) {
+				d.write(conflicting.key(), conflicting.encode())
 			}
 		}
 	}

@@ -8,7 +8,8 @@ const Latest = -1
 // Kind is the type of a request.
 type Kind int
 
-// The kinds of request. Each comment names the fields of the Request, and then the fields of the Response.
+// The kinds of requests. In each comment, the Request fields that the kind uses come before the colon, and the Response
+// fields that it sets come after it.
 const (
 	Register           Kind = iota + 1 // Subject, Schema, Normalize, ID, Version: Version
 	Lookup                             // Subject, Schema, Normalize, Deleted: Version
@@ -72,17 +73,18 @@ type Response struct {
 
 	Changed bool // the request appended records
 	Stale   bool // the node could not catch up, and responded from memory
-	// provisional is set if the response is valid only while the requested subject lacks a better match.
+	// provisional is set if the response came from a fallback search in other contexts. It is valid only if the
+	// requested subject has no match of its own.
 	provisional bool
 }
 
-// decision holds one evaluation of a request.
+// decision holds the state of one call to View.Decide: the request, the response and the records to append.
 type decision struct {
-	view     *View
-	request  Request
-	response Response
-	records  []Record
-	hidden   map[*Version]bool // versions that readable has found to be unreadable
+	view       *View
+	request    Request
+	response   Response
+	records    []Record
+	unreadable map[*Version]bool // caches negative results of the method readable
 }
 
 // handlers describes each kind of request.
@@ -101,7 +103,7 @@ var handlers = map[Kind]struct {
 	ListSubjects:       {(*decision).listSubjects, "", false},
 	ListVersions:       {(*decision).listVersions, Describe, true},
 	ListSchemas:        {(*decision).listSchemas, "", false},
-	ListUses:           {(*decision).listUses, "", true},
+	ListUses:           {(*decision).listVersionsWithID, "", true},
 	ListReferrers:      {(*decision).listReferrers, "", true},
 	ListIDs:            {(*decision).listIDs, "", false},
 	ListContexts:       {(*decision).listContexts, "", false},
@@ -147,10 +149,11 @@ func (d *decision) run() *Error {
 	return handler.run(d)
 }
 
-// write adds a record for every form of the key. Otherwise, compaction would keep an outdated record of another form.
+// write adds a record for every known encoding of the key. Otherwise, compaction would keep an outdated record whose
+// key is encoded differently.
 func (d *decision) write(key recordKey, value []byte) {
 	standard := key.encode()
-	for form := range d.view.forms.within(func(f keyForm) int { return f.key.compare(key) }) {
+	for form := range d.view.keyEncodings.within(func(f keyEncoding) int { return f.key.compare(key) }) {
 		if other := []byte(form.bytes); !slices.Equal(other, standard) {
 			d.records = append(d.records, Record{Key: other, Value: value})
 		}

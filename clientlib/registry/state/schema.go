@@ -24,7 +24,7 @@ type Reference struct {
 	Version int32  `json:"version"`
 }
 
-// Schema is everything that a schema ID stands for.
+// Schema is the content that a schema ID identifies.
 type Schema struct {
 	Type       string // empty in a request means AVRO
 	Text       string
@@ -68,13 +68,13 @@ type Formats interface {
 type Parsed interface {
 	// Canonical returns the text to store. Two schemas are equal if their canonical texts are.
 	Canonical() string
-	// Normalized returns the canonical text, with the parts sorted whose order has no meaning.
+	// Normalized returns the canonical text with all order-independent elements sorted.
 	Normalized() string
 	// Differences returns the reasons why this schema cannot read the writer's data under a compatibilityPolicy.
 	Differences(writer Parsed, policy string) ([]string, error)
 }
 
-// Matcher is implemented by a Parsed schema that a lookup can find under other spellings than its canonical text.
+// Matcher is implemented by a Parsed schema that can be equivalent to a schema with a different canonical text.
 type Matcher interface {
 	// LookupKeys returns texts that identify the schema. Two schemas match if they have a key in common.
 	LookupKeys(normalize bool) []string

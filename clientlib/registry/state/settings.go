@@ -145,7 +145,7 @@ func (d *decision) setConfig() *Error {
 	type object = map[string]json.RawMessage
 	fields := object{}
 	if own := d.view.setting(keyConfig, subject); own != nil {
-		maps.Copy(fields, decoded[object](own.raw)) // another registry's fields survive for a rollback
+		maps.Copy(fields, decoded[object](own.raw)) // keep unknown fields, for a rollback to another registry
 	}
 	maps.Copy(fields, decoded[object](string(marshal(update))))
 	if !update.hasAlias() && update.Alias != nil {

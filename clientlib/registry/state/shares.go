@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Amounts that users share, apart from Options.MaxTotalBytes.
+// Limits on the resources that all users share, in addition to Options.MaxTotalBytes.
 const (
 	sharedVersions = 500_000
 	sharedSettings = 100_000
@@ -14,10 +14,10 @@ const (
 	contextOverhead    = 16
 )
 
-// administers reports whether the caller may configure the whole registry.
-func (d *decision) administers() bool { return d.allows(AlterConfigs, "") }
+// isAdministrator reports whether the caller may configure the whole registry.
+func (d *decision) isAdministrator() bool { return d.allows(AlterConfigs, "") }
 
-// usage is how much of a shared amount all users have, and how much of that the caller can change.
+// usage measures the use of a shared resource: by all users together, and by the subjects that the caller can modify.
 type usage struct{ all, own int64 }
 
 func (u *usage) add(amount int64, own bool) {
@@ -26,8 +26,9 @@ func (u *usage) add(amount int64, own bool) {
 	}
 }
 
-// admit lets a user have no more than remains free for the others, which is at most half.
-func (u usage) admit(more, limit int64, what, fix string) *Error {
+// checkLimit returns an error if the caller's usage would exceed the amount that is currently free. A single user can
+// therefore use about half of the limit at most.
+func (u usage) checkLimit(more, limit int64, what, fix string) *Error {
 	if u.own+more > limit-u.all {
 		return Errorf(NotPermitted, "Your subjects have used their share of the registry's %s: they have %d, and "+
 			"%d of %d remain for all users. %s", what, u.own, max(limit-u.all, 0), limit, fix)
@@ -35,10 +36,11 @@ func (u usage) admit(more, limit int64, what, fix string) *Error {
 	return nil
 }
 
-// checkVersionShare limits the versions and the text of the subjects that the caller may write.
+// checkVersionShare enforces the caller's share of the limits on versions and schema text. It counts the subjects that
+// the caller may write.
 func (d *decision) checkVersionShare(version *Version) *Error {
 	stats, limit, size := d.view.stats, d.view.options.MaxTotalBytes, int64(version.size())
-	if stats.Bytes+size <= limit/2 && stats.Versions < sharedVersions/2 || d.administers() {
+	if stats.Bytes+size <= limit/2 && stats.Versions < sharedVersions/2 || d.isAdministrator() {
 		return nil
 	}
 	var bytes, versions usage
@@ -51,14 +53,15 @@ func (d *decision) checkVersionShare(version *Version) *Error {
 		versions.add(1, own)
 	}
 	const fix = "Delete unused versions permanently."
-	return cmp.Or(bytes.admit(size, limit, "bytes of schema text", fix),
-		versions.admit(1, sharedVersions, "versions", fix))
+	return cmp.Or(bytes.checkLimit(size, limit, "bytes of schema text", fix),
+		versions.checkLimit(1, sharedVersions, "versions", fix))
 }
 
-// checkContextShare limits the contexts in which the caller may write a subject of the requested name.
+// checkContextShare enforces the caller's share of the limit on contexts. It counts the contexts in which the caller
+// may write a subject with the requested name.
 func (d *decision) checkContextShare() *Error {
 	context, name := SplitSubject(d.request.Subject)
-	if d.view.maxID(context) > 0 || d.administers() {
+	if d.view.maxID(context) > 0 || d.isAdministrator() {
 		return nil
 	}
 	var bytes usage
@@ -66,13 +69,14 @@ func (d *decision) checkContextShare() *Error {
 		bytes.add(int64(len(used.context)+contextOverhead),
 			strings.HasPrefix(used.context, ".") && d.allows(Write, joinSubject(used.context, name)))
 	}
-	return bytes.admit(int64(len(context)+contextOverhead), sharedContextBytes, "bytes of context names",
+	return bytes.checkLimit(int64(len(context)+contextOverhead), sharedContextBytes, "bytes of context names",
 		"Use an existing context.")
 }
 
-// checkSettingShare limits the configs and modes of the subjects that the caller may configure.
+// checkSettingShare enforces the caller's share of the limit on configs and modes. It counts the subjects that the
+// caller may configure.
 func (d *decision) checkSettingShare(kind string) *Error {
-	if d.view.setting(kind, d.request.Subject) != nil || d.administers() {
+	if d.view.setting(kind, d.request.Subject) != nil || d.isAdministrator() {
 		return nil
 	}
 	var settings usage
@@ -87,5 +91,5 @@ func (d *decision) checkSettingShare(kind string) *Error {
 			settings.own++
 		}
 	}
-	return settings.admit(1, sharedSettings, "configs and modes", "Delete those of unused subjects.")
+	return settings.checkLimit(1, sharedSettings, "configs and modes", "Delete those of unused subjects.")
 }

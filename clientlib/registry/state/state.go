@@ -78,7 +78,7 @@ func (s *State) Apply(offset int64, record Record) error {
 		v.stats.Skipped++
 		return err
 	}
-	s.trackForm(key, record)
+	s.trackKeyEncoding(key, record)
 	switch err = s.applyValue(key, offset, record.Value); {
 	case errors.Is(err, ErrIDConflict):
 		v.stats.Conflicts++
@@ -89,13 +89,13 @@ func (s *State) Apply(offset int64, record Record) error {
 	return err
 }
 
-func (s *State) trackForm(key recordKey, record Record) {
+func (s *State) trackKeyEncoding(key recordKey, record Record) {
 	switch {
 	case key.kind == keyNoop || key.kind == keyClearSubject:
 	case len(record.Value) == 0:
-		s.draft.forms.remove(s.generation, keyForm{key, string(record.Key)})
+		s.draft.keyEncodings.remove(s.generation, keyEncoding{key, string(record.Key)})
 	case key.kind == keyDeleteSubject || !slices.Equal(record.Key, key.encode()):
-		s.draft.forms.put(s.generation, keyForm{key, string(record.Key)})
+		s.draft.keyEncodings.put(s.generation, keyEncoding{key, string(record.Key)})
 	}
 }
 
@@ -177,7 +177,7 @@ func (s *State) applyClearSubject(scope string) {
 	for _, version := range slices.Collect(s.draft.inScope(scope)) {
 		if version.Deleted {
 			s.remove(version)
-			s.draft.forms.put(s.generation, keyForm{version.key(), string(version.key().encode())})
+			s.draft.keyEncodings.put(s.generation, keyEncoding{version.key(), string(version.key().encode())})
 		}
 	}
 }
@@ -219,7 +219,8 @@ func (s *State) indexes(version *Version) []*tree[*Version] {
 	return indexes
 }
 
-// count updates the totals while the version is not in the indexes.
+// count adds a version to the statistics (delta 1) or subtracts it (delta -1). The version must not be in the indexes
+// during the call.
 func (s *State) count(version *Version, delta int) {
 	s.draft.stats.Versions += delta
 	s.draft.stats.Bytes += int64(delta * version.size())

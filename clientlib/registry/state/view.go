@@ -16,15 +16,15 @@ type View struct {
 
 	evidence Evidence // set by For
 
-	versions   tree[*Version]    // by subject and number
-	byID       tree[*Version]    // by ID, context and offset, so the first claim of an ID sorts first
-	byGUID     tree[*Version]    // by GUID, subject and number
-	unverified tree[*Version]    // the versions whose text may not be canonical
-	references tree[dependency]  // by referenced version
-	settings   tree[*setting]    // configs, modes and declared contexts
-	maxIDs     tree[contextID]   // by context
-	forms      tree[keyForm]     // keys in the log that cannot be derived from the other trees
-	recent     []appliedRecordID // the latest records; only ever appended to, so views can share it
+	versions     tree[*Version]    // by subject and number
+	byID         tree[*Version]    // by ID, context and offset, so the first claim of an ID sorts first
+	byGUID       tree[*Version]    // by GUID, subject and number
+	unverified   tree[*Version]    // the versions whose text may not be canonical
+	references   tree[dependency]  // by referenced version
+	settings     tree[*setting]    // configs, modes and declared contexts
+	maxIDs       tree[contextID]   // by context
+	keyEncodings tree[keyEncoding] // serialized keys in the log that the other trees do not imply
+	recent       []appliedRecordID // the latest records; only ever appended to, so views can share it
 }
 
 // Stats are the totals of a view.
@@ -68,7 +68,9 @@ func emptyView(options Options) View {
 	}
 	v.settings.compare = func(a, b *setting) int { return a.key.compare(b.key) }
 	v.maxIDs.compare = func(a, b contextID) int { return strings.Compare(a.context, b.context) }
-	v.forms.compare = func(a, b keyForm) int { return cmp.Or(a.key.compare(b.key), strings.Compare(a.bytes, b.bytes)) }
+	v.keyEncodings.compare = func(a, b keyEncoding) int {
+		return cmp.Or(a.key.compare(b.key), strings.Compare(a.bytes, b.bytes))
+	}
 	return v
 }
 
@@ -142,7 +144,8 @@ func (v *View) Version(subject string, number int32) *Version {
 	return v.versions.first(func(x *Version) int { return x.compareName(subject, number) })
 }
 
-// owner returns the version that defines an ID: the one whose record is first in the compacted log.
+// owner returns the version that defines a schema ID. If several versions have the ID, that is the one whose record is
+// first in the compacted log.
 func (v *View) owner(context string, id int32) *Version {
 	return v.byID.first(func(x *Version) int { return x.compareID(context, id) })
 }

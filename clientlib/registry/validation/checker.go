@@ -19,28 +19,28 @@ type checker struct {
 	deadline time.Time // for payload checks
 }
 
-func invalid(format string, args ...any) record.SchemaVerdict {
+func invalidVerdict(format string, args ...any) record.SchemaVerdict {
 	return record.SchemaVerdict{Problem: fmt.Sprintf(format, args...)}
 }
 
-func unknown(format string, args ...any) record.SchemaVerdict {
+func unknownVerdict(format string, args ...any) record.SchemaVerdict {
 	return record.SchemaVerdict{Problem: fmt.Sprintf(format, args...), Unknown: true}
 }
 
-func (u use) String() string {
+func (u schemaUse) String() string {
 	if u.hasGUID {
 		return u.guid.String()
 	}
 	return strconv.Itoa(int(u.id))
 }
 
-// CheckSchema does not allocate for an ID that it has accepted before.
+// CheckSchema validates one key or value. It does not allocate for a schema ID that it has accepted before.
 func (c *checker) CheckSchema(p record.SchemaPolicy, f record.SchemaField) (verdict record.SchemaVerdict) {
 	frame, err := schema.ParseFrame(f.Data, f.Header)
 	if err != nil {
-		return invalid("%v; use a schema registry serializer", err)
+		return invalidVerdict("%v; use a schema registry serializer", err)
 	}
-	u := use{topic: p.Topic, strategy: p.Value, isKey: f.IsKey, hasGUID: frame.HasGUID, id: int32(frame.ID),
+	u := schemaUse{topic: p.Topic, strategy: p.Value, isKey: f.IsKey, hasGUID: frame.HasGUID, id: int32(frame.ID),
 		guid: state.GUID(frame.GUID)}
 	if f.IsKey {
 		u.strategy = p.Key
@@ -57,34 +57,35 @@ func (c *checker) CheckSchema(p record.SchemaPolicy, f record.SchemaField) (verd
 			verdict = c.checkPayload(u.topic, version, frame)
 		}
 	}); bug != nil {
-		return invalid("internal error with schema %s: %s (%s)", u, bug.Reason, bug.Where)
+		return invalidVerdict("internal error with schema %s: %s (%s)", u, bug.Reason, bug.Where)
 	}
 	return verdict
 }
 
 // checkSubject returns the schema if it is a live version of the record's subject, and otherwise nil.
-func (c *checker) checkSubject(u use, frame schema.Frame) (*state.Version, record.SchemaVerdict) {
+func (c *checker) checkSubject(u schemaUse, frame schema.Frame) (*state.Version, record.SchemaVerdict) {
 	version := c.view.ByID(u.id)
 	if u.hasGUID {
 		version = c.view.ByGUID(u.guid)
 	}
 	switch {
 	case version == nil:
-		return nil, unknown("schema %s is not registered; check that the producer uses this cluster's registry", u)
+		return nil, unknownVerdict("schema %s is not registered; check that the producer uses this cluster's registry",
+			u)
 	case u.strategy != record.TopicName && !c.mayParse && c.cachedSchema(version) == nil:
-		return nil, unknown("schema %s is not parsed yet", u)
+		return nil, unknownVerdict("schema %s is not parsed yet", u)
 	}
 	subject, err := c.subject(u, version, frame)
 	if err != nil {
-		return nil, invalid("cannot determine the record name of schema %s: %v", u, err)
+		return nil, invalidVerdict("cannot determine the record name of schema %s: %v", u, err)
 	}
 	live := c.view.LiveID(subject, u.id)
 	if u.hasGUID {
 		live = c.view.Live(subject, u.guid)
 	}
 	if live == nil || strings.HasPrefix(subject, ":.") { // a JSON Schema title could name another context
-		return nil, unknown("schema %s is not a live version of the subject %q; register it there, or change the "+
-			"topic's subject name strategy", u, subject)
+		return nil, unknownVerdict("schema %s is not a live version of the subject %q; register it there, or "+
+			"change the topic's subject name strategy", u, subject)
 	}
 	// One Protobuf schema can define several messages, each with its own subject.
 	byID := u.strategy == record.TopicName || schema.Type(version.Type) != schema.Protobuf
@@ -94,14 +95,14 @@ func (c *checker) checkSubject(u use, frame schema.Frame) (*state.Version, recor
 	return live, record.SchemaVerdict{ByID: byID}
 }
 
-func (c *checker) subject(u use, version *state.Version, frame schema.Frame) (string, error) {
+func (c *checker) subject(u schemaUse, version *state.Version, frame schema.Frame) (string, error) {
 	switch {
 	case u.strategy == record.TopicName && u.isKey:
 		return u.topic + "-key", nil
 	case u.strategy == record.TopicName:
 		return u.topic + "-value", nil
 	}
-	parsed, _, index, err := c.open(u.topic, version, frame)
+	parsed, _, index, err := c.parseFrame(u.topic, version, frame)
 	if err != nil {
 		return "", err
 	}
@@ -112,8 +113,10 @@ func (c *checker) subject(u use, version *state.Version, frame schema.Frame) (st
 	return name, err
 }
 
-// open parses a frame's schema, and splits the frame into the payload and the message index.
-func (c *checker) open(topic string, version *state.Version, frame schema.Frame) (schema.Parsed, []byte, []int, error) {
+// parseFrame parses a frame's schema, and splits the frame into the payload and the message index.
+func (c *checker) parseFrame(
+	topic string, version *state.Version, frame schema.Frame,
+) (schema.Parsed, []byte, []int, error) {
 	parsed, err := c.parse(topic, version)
 	if err != nil {
 		return nil, nil, nil, err
@@ -124,14 +127,14 @@ func (c *checker) open(topic string, version *state.Version, frame schema.Frame)
 
 func (c *checker) checkPayload(topic string, version *state.Version, frame schema.Frame) record.SchemaVerdict {
 	if time.Until(c.deadline) < 0 {
-		return invalid("checking the batch took more than %s; send smaller batches", batchTimeout)
+		return invalidVerdict("checking the batch took more than %s; send smaller batches", batchTimeout)
 	}
-	parsed, payload, index, err := c.open(topic, version, frame)
+	parsed, payload, index, err := c.parseFrame(topic, version, frame)
 	if err == nil {
 		err = parsed.Validate(payload, index)
 	}
 	if err != nil {
-		return invalid("the data does not match schema %d: %v", version.ID, err)
+		return invalidVerdict("the data does not match schema %d: %v", version.ID, err)
 	}
 	return record.SchemaVerdict{}
 }

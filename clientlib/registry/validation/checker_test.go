@@ -136,18 +136,18 @@ func TestNoTopicEvictsTheCachedResultsOfAnother(t *testing.T) {
 	small, first := version(0), version(maxParsedBytes/5)
 	_, err := s.parse("other", small)
 	must(t, err)
-	s.accept(use{topic: "other"}, small)
+	s.accept(schemaUse{topic: "other"}, small)
 	for _, large := range []*state.Version{first, version(maxParsedBytes * 3 / 5), version(maxParsedBytes / 2)} {
 		_, err := s.parse("busy", large)
 		must(t, err)
 	}
 	for id := range int32(2 * maxAccepted) {
-		s.accept(use{topic: "busy", id: id}, small)
+		s.accept(schemaUse{topic: "busy", id: id}, small)
 	}
-	if s.cachedSchema(small) == nil || s.acceptedVersion(use{topic: "other"}) == nil {
+	if s.cachedSchema(small) == nil || s.acceptedVersion(schemaUse{topic: "other"}) == nil {
 		t.Error("the other topic has lost an entry")
 	}
-	if s.cachedSchema(first) != nil || s.acceptedVersion(use{topic: "busy"}) != nil {
+	if s.cachedSchema(first) != nil || s.acceptedVersion(schemaUse{topic: "busy"}) != nil {
 		t.Error("the busy topic has kept its oldest entry")
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"odradek/net/tcp/fair"
 )
 
-// The topics share each cache equally.
+// Each cache is shared fairly among the topics.
 const (
 	maxAccepted    = 1 << 16
 	maxParsedBytes = 4 << 20 // of schema text
@@ -15,18 +15,18 @@ const (
 	referenceCost  = 4 << 10 // charged for each of its references
 )
 
-// snapshot caches the results that follow from one view of the registry.
+// snapshot caches the validation results and parsed schemas for one view of the registry.
 type snapshot struct {
 	store Store
 	view  *state.View
 	quick checker
 
-	accepted *fair.Cache[use, *state.Version]
+	accepted *fair.Cache[schemaUse, *state.Version]
 	parsed   *fair.Cache[*state.Version, schema.Parsed]
 }
 
-// use is a schema ID or GUID in the keys or the values of a topic.
-type use struct {
+// schemaUse identifies the use of one schema ID or GUID in the keys or the values of a topic.
+type schemaUse struct {
 	topic    string
 	strategy record.SubjectStrategy
 	isKey    bool
@@ -36,15 +36,17 @@ type use struct {
 }
 
 func newSnapshot(store Store, view *state.View) *snapshot {
-	s := &snapshot{store: store, view: view, accepted: fair.NewCache[use, *state.Version](maxAccepted),
+	s := &snapshot{store: store, view: view, accepted: fair.NewCache[schemaUse, *state.Version](maxAccepted),
 		parsed: fair.NewCache[*state.Version, schema.Parsed](maxParsedBytes)}
 	s.quick.snapshot = s
 	return s
 }
 
-func (s *snapshot) acceptedVersion(u use) *state.Version { return s.accepted.Get(u) }
+func (s *snapshot) acceptedVersion(u schemaUse) *state.Version { return s.accepted.Get(u) }
 
-func (s *snapshot) accept(u use, version *state.Version) { s.accepted.Put(u.topic, u, version, 1) }
+func (s *snapshot) accept(u schemaUse, version *state.Version) {
+	s.accepted.Put(u.topic, u, version, 1)
+}
 
 func (s *snapshot) cachedSchema(version *state.Version) schema.Parsed { return s.parsed.Get(version) }
 

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// failureTTL keeps a request with many partitions from waiting for one failing catch-up after another.
+	// failureTTL is how long a failed catch-up is cached. Without the cache, a request with many partitions would wait
+	// for one failing catch-up per partition.
 	failureTTL = time.Second
 	// batchTimeout bounds the payload checks of a batch. The formats bound only the work for one record.
 	batchTimeout = 30 * time.Second
@@ -48,7 +49,8 @@ type failure struct {
 	at  time.Time
 }
 
-// Attach takes the results of registry.NewStore. Producers to validated topics receive the error, if any.
+// Attach sets the store and the error that registry.NewStore returned. If there is an error, producers to validated
+// topics receive it.
 func (v *Validator) Attach(store Store, err error) { v.source.Store(&source{store, err}) }
 
 func (v *Validator) store() (Store, error) {
@@ -94,5 +96,5 @@ func (v *Validator) CatchUp() error {
 type unavailable struct{}
 
 func (unavailable) CheckSchema(record.SchemaPolicy, record.SchemaField) record.SchemaVerdict {
-	return unknown("the schemas are not loaded")
+	return unknownVerdict("the schemas are not loaded")
 }

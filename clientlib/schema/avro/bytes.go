@@ -9,7 +9,7 @@ import (
 	"odradek/clientlib/schema/internal/walk"
 )
 
-// bytesValue converts the value of a bytes or a fixed. In a string, each character stands for one byte.
+// bytesValue converts a JSON value to the Avro type bytes or fixed. Each character of a string represents one byte.
 func bytesValue(n *node, v *jsontree.Value, inDefault bool, at *walk.Path) ([]byte, *mismatch) {
 	if v.Is(jsontree.Number) {
 		return n.decimalBytes(n.logical.parseDecimal(v.Text), v, at)
@@ -22,10 +22,11 @@ func bytesValue(n *node, v *jsontree.Value, inDefault bool, at *walk.Path) ([]by
 			return nil, notUUID(v, at)
 		}
 	case inDefault && v.Text != "" && !strings.ContainsAny(v.Text, "0123456789"):
-		// Tools write the default 1.00 as "d", and every consumer reads it so. People write "0" or "" for zero.
-	case name == "decimal" && readsAsText(v.Text):
+		// Accept a default without digits as raw bytes. Tools encode the decimal 1.00 as "d", and all consumers decode
+		// it that way. In contrast, "0" and "" are usually written by a person who means zero.
+	case name == "decimal" && looksLikeText(v.Text):
 		return nil, mismatchf(at, "write the decimal %s as a number, without quotes", v)
-	case name == opaque && readsAsText(v.Text):
+	case name == opaque && looksLikeText(v.Text):
 		return nil, mismatchf(at, `%s looks like text, but this logical type accepts only its encoded bytes, `+
 			`from \u0000 to \u00ff`, v)
 	}
@@ -45,9 +46,9 @@ func bytesValue(n *node, v *jsontree.Value, inDefault bool, at *walk.Path) ([]by
 	return data, nil
 }
 
-// readsAsText reports whether a person could have written a string as text, such as "12", "£5", "½" or "n/a".
-// Its characters are also the bytes of an unrelated value.
-func readsAsText(text string) bool {
+// looksLikeText reports whether a string was probably meant as text, such as "12", "£5", "½" or "n/a". Interpreting its
+// characters as bytes would produce an unrelated value.
+func looksLikeText(text string) bool {
 	control := func(r rune) bool { return unicode.IsControl(r) && r != '\t' && r != '\n' && r != '\r' }
 	return printableASCII(text) || strings.ContainsFunc(text, unicode.IsNumber) && !strings.ContainsFunc(text, control)
 }

@@ -40,7 +40,7 @@ func (c *comparison) compare(reader, writer *node, at *walk.Path) (found walk.Fi
 		return c.union(reader, writer, at)
 	case !readable(reader.kind, writer.kind):
 		return walk.Found("TYPE_MISMATCH", at, "the reader type %s cannot read the writer type %s",
-			describe{reader}, describe{writer})
+			typeDescription{reader}, typeDescription{writer})
 	case reader.element != nil:
 		return c.compare(reader.element, writer.element, at.Child(reader.elementKey()))
 	case reader.kind.named():
@@ -79,7 +79,7 @@ func (c *comparison) union(reader, writer *node, at *walk.Path) walk.Findings {
 		return closest
 	}
 	return walk.Found("MISSING_UNION_BRANCH", at, "the reader's %s has no branch for the writer type %s",
-		describe{reader}, describe{writer})
+		typeDescription{reader}, typeDescription{writer})
 }
 
 func (c *comparison) named(reader, writer *node, at *walk.Path) (found walk.Findings) {

@@ -43,7 +43,7 @@ type decoder struct {
 	printing  bool
 	out       []byte
 	maxOutput int
-	trials    walk.Budget // of looksWrapped
+	trials    walk.Budget // the budget for the trial encodings in looksWrapped
 	failedIn  string      // the path of the field that caused the error
 }
 
@@ -97,7 +97,7 @@ func (d *decoder) take(length int64) (data []byte) {
 func (d *decoder) choice(n *node, count int) (int64, bool) {
 	i := d.long()
 	if i < 0 || i >= int64(count) {
-		d.fail(fmt.Errorf("the index %d is out of range for the %s", i, describe{n}))
+		d.fail(fmt.Errorf("the index %d is out of range for the %s", i, typeDescription{n}))
 	}
 	return i, d.Err == nil
 }
@@ -151,7 +151,8 @@ func (d *decoder) value(n *node, depth int) {
 	}
 }
 
-// branch prints the value of a union. It wraps the value only if the encoder would take it for a wrapped one.
+// branch prints the value of a union. It adds the wrapper {"TYPE": value} only if the encoder would otherwise mistake
+// the value itself for such a wrapper.
 func (d *decoder) branch(union, n *node, depth int) {
 	start := len(d.out)
 	if d.value(n, depth); d.printing && d.Err == nil && d.looksWrapped(union, d.out[start:]) {

@@ -19,7 +19,7 @@ func (c *defaultChecker) checkFields(record *node) error {
 	for _, f := range record.fields {
 		if f.defaultValue != nil && !c.valid(f.node, f.defaultValue, 0) {
 			return cmp.Or(c.Err, fmt.Errorf("record %q: field %.100q: the default is %s, which is not a valid %s",
-				record, f.name, f.defaultValue, describe{f.node}))
+				record, f.name, f.defaultValue, typeDescription{f.node}))
 		}
 	}
 	return nil

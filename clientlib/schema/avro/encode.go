@@ -30,7 +30,8 @@ type mismatch struct {
 	at     *walk.Path
 	format string
 	args   []any
-	// ambiguous is set if the value has several meanings. A union must not pick another branch instead.
+	// ambiguous is set if the value has several interpretations. A union must then fail instead of trying another
+	// branch.
 	ambiguous bool
 }
 
@@ -39,7 +40,7 @@ func mismatchf(at *walk.Path, format string, args ...any) *mismatch {
 }
 
 func unexpected(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
-	return mismatchf(at, "expected %s, but found %s", describe{n}, v)
+	return mismatchf(at, "expected %s, but found %s", typeDescription{n}, v)
 }
 
 func (m *mismatch) Error() string {
@@ -74,7 +75,7 @@ func (e *encoder) value(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
 		return unexpected(n, v, at)
 	case n.kind == kindUnion:
 		return e.union(n, v, at)
-	case !n.takes(v):
+	case !n.acceptsJSONKind(v):
 		return unexpected(n, v, at)
 	}
 	switch n.kind {
@@ -112,8 +113,8 @@ func (e *encoder) value(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
 	return nil
 }
 
-// takes reports whether a type other than a union has a form of the value's JSON type.
-func (n *node) takes(v *jsontree.Value) bool {
+// acceptsJSONKind reports whether a type other than a union can be written as the given kind of JSON value.
+func (n *node) acceptsJSONKind(v *jsontree.Value) bool {
 	switch {
 	case v.Kind == jsonKinds[n.kind]:
 		return true
@@ -122,7 +123,7 @@ func (n *node) takes(v *jsontree.Value) bool {
 	case n.kind == kindFloat || n.kind == kindDouble:
 		return v.Kind == jsontree.String && nonFinite(v)
 	}
-	return v.Kind == jsontree.String && n.logical.calendar()
+	return v.Kind == jsontree.String && n.logical.isDateOrTimestamp()
 }
 
 // float rounds a number to the nearest value of the type, but neither to infinity nor to zero.

@@ -8,10 +8,10 @@ import (
 	"odradek/clientlib/schema/internal/jsontree"
 )
 
-// maxPrecision keeps decimal arithmetic cheap. Larger decimals are opaque.
+// maxPrecision limits the cost of decimal arithmetic. Decimals with a higher precision are treated as raw bytes.
 const maxPrecision = 1000
 
-// opaque stands for the logical types whose values have no JSON form other than their bytes.
+// opaque is the name used for logical types whose values appear in JSON only as raw bytes.
 const opaque = "opaque"
 
 // timeUnits holds the unit of each logical type that counts time.
@@ -28,12 +28,12 @@ type logicalType struct {
 	precision, scale int
 }
 
-func (l logicalType) decimal() bool   { return l.name == "decimal" }
-func (l logicalType) timeOfDay() bool { return strings.HasPrefix(l.name, "time-") }
-func (l logicalType) calendar() bool  { return timeUnits[l.name] != 0 && !l.timeOfDay() }
+func (l logicalType) decimal() bool           { return l.name == "decimal" }
+func (l logicalType) timeOfDay() bool         { return strings.HasPrefix(l.name, "time-") }
+func (l logicalType) isDateOrTimestamp() bool { return timeUnits[l.name] != 0 && !l.timeOfDay() }
 
-// logicalTypeOf ignores invalid logical types, as the specification requires. An invalid decimal is opaque instead,
-// because its author does not mean the characters of "12" either.
+// logicalTypeOf returns the logical type of a node. It ignores invalid logical types, as the specification requires. An
+// invalid decimal becomes opaque instead, so that a string such as "12" is rejected and not stored as two characters.
 func logicalTypeOf(n *node, v *jsontree.Value) logicalType {
 	text, hasBytes := v.GetString("logicalType"), n.kind == kindBytes || n.kind == kindFixed
 	switch narrow := text == "date" || text == "time-millis"; {

@@ -115,10 +115,10 @@ type field struct {
 	properties   []*jsontree.Value
 }
 
-// describe formats a type for a message.
-type describe struct{ *node }
+// typeDescription formats a type for an error message.
+type typeDescription struct{ *node }
 
-func (d describe) String() string {
+func (d typeDescription) String() string {
 	if d.kind.named() {
 		return d.kind.String() + " " + d.name.String()
 	}

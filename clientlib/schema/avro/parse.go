@@ -21,8 +21,8 @@ var (
 	fieldAttributes = strings.Fields("name type doc default order aliases")
 )
 
-// parser builds the nodes of a schema and its references. The codec's own model cannot be used, because it does not
-// keep the order of properties.
+// parser builds the nodes of a schema and its references. It cannot use the schema model of the Avro codec library,
+// because that model does not keep the order of properties.
 type parser struct {
 	lenient           bool
 	documents         int

@@ -48,7 +48,8 @@ func appendDatum(dst []byte, n *node, random *rand.Rand, depth int) []byte {
 	return dst
 }
 
-// The codec's schema resolution is an independent check that a compatible reader can read the writer's data.
+// The schema resolution of the Avro codec library is an independent check that a compatible reader can read the
+// writer's data.
 func TestCompatibleReaderDecodesWriterData(t *testing.T) {
 	compatible, roundTrips := 0, 0
 	for seed := range uint64(400) {

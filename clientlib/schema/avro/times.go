@@ -31,7 +31,7 @@ func (l logicalType) parseTime(v *jsontree.Value, at *walk.Path) (int64, *mismat
 	layout, text, example := time.RFC3339, v.Text, "2030-01-31T12:00:00Z"
 	if l.name == "date" {
 		layout, example = time.DateOnly, "2030-01-31"
-	} else if strings.HasPrefix(l.name, "local-") { // with an offset, the text could mean either of two clocks
+	} else if strings.HasPrefix(l.name, "local-") { // a UTC offset would make a local timestamp ambiguous
 		layout, example = "2006-01-02T15:04:05", "2030-01-31T12:00:00"
 		text = strings.TrimSuffix(strings.TrimSuffix(text, "+00:00"), "Z")
 	}

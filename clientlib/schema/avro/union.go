@@ -7,22 +7,24 @@ import (
 	"odradek/clientlib/schema/internal/walk"
 )
 
-// reading is one way to understand the value of a union.
-type reading struct {
+// interpretation is one possible way to map a JSON value to a branch of a union.
+type interpretation struct {
 	branch  int
 	wrapped bool // the value has the form {"TYPE": value}
 	loss    int
 }
 
-// wrappedLoss ranks Avro's own JSON encoding first. Otherwise a union with a map would have no way to name a branch.
+// wrappedLoss gives the form {"TYPE": value} of Avro's JSON encoding the highest priority. Otherwise, a value could not
+// select a branch of a union that contains a map.
 const wrappedLoss = -1
 
-// union encodes the reading that fits best. It rejects a value that fits equally well with two meanings.
+// union encodes a value with the branch that fits best. It rejects a value that fits two branches equally well, if they
+// would store different data.
 func (e *encoder) union(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
-	var best, rival *reading
-	var closest, undecided *mismatch
+	var best, tied *interpretation
+	var closest, ambiguous *mismatch
 	start, wrapped := len(e.out), false
-	for _, r := range e.readings(n, v) {
+	for _, r := range e.interpretations(n, v) {
 		if best != nil && (r.loss > best.loss || r.loss == best.loss && e.inDefault) {
 			continue
 		}
@@ -35,49 +37,49 @@ func (e *encoder) union(n *node, v *jsontree.Value, at *walk.Path) *mismatch {
 		case e.Err != nil:
 			return unexpected(n, v, at)
 		case failure == nil && (best == nil || r.loss < best.loss):
-			best, rival, e.out = &r, nil, append(e.out[:start], e.out[end:]...)
+			best, tied, e.out = &r, nil, append(e.out[:start], e.out[end:]...)
 			continue
 		case failure == nil:
 			if best.wrapped || !sameMeaning(n.branches[best.branch], n.branches[r.branch]) {
-				rival = &r
+				tied = &r
 			}
 		case failure.ambiguous:
-			undecided = failure
+			ambiguous = failure
 		case closest == nil || !wrapped && failure.at.Depth() > closest.at.Depth():
 			closest, wrapped = failure, r.wrapped
 		}
 		e.out = e.out[:end]
 	}
 	switch {
-	case undecided != nil:
-		return undecided
-	case rival != nil:
-		return ambiguity(n, v, best, rival, at)
+	case ambiguous != nil:
+		return ambiguous
+	case tied != nil:
+		return ambiguityError(n, v, best, tied, at)
 	case best == nil:
 		return cmp.Or(closest, unexpected(n, v, at))
 	}
 	return nil
 }
 
-func (e *encoder) readings(n *node, v *jsontree.Value) (readings []reading) {
+func (e *encoder) interpretations(n *node, v *jsontree.Value) (readings []interpretation) {
 	e.Spend(len(n.branches) / 16)
 	if v.Is(jsontree.Object) && len(v.Children) == 1 && !e.inDefault {
 		for _, branch := range n.branchesNamed(v.Children[0].Key) {
-			readings = append(readings, reading{branch: branch, wrapped: true, loss: wrappedLoss})
+			readings = append(readings, interpretation{branch: branch, wrapped: true, loss: wrappedLoss})
 		}
 	}
 	for i, branch := range n.branches {
-		if branch.takes(v) {
-			readings = append(readings, reading{branch: i, loss: loss(branch, v)})
+		if branch.acceptsJSONKind(v) {
+			readings = append(readings, interpretation{branch: i, loss: conversionLoss(branch, v)})
 		}
 	}
 	return readings
 }
 
-func ambiguity(n *node, v *jsontree.Value, best, rival *reading, at *walk.Path) *mismatch {
-	first, second := n.branches[best.branch], n.branches[rival.branch]
-	failure := mismatchf(at, `%s fits both %s and %s; write {"%s": VALUE} or {"%s": VALUE}`, v, describe{first},
-		describe{second}, first, second)
+func ambiguityError(n *node, v *jsontree.Value, best, tied *interpretation, at *walk.Path) *mismatch {
+	first, second := n.branches[best.branch], n.branches[tied.branch]
+	failure := mismatchf(at, `%s fits both %s and %s; write {"%s": VALUE} or {"%s": VALUE}`, v, typeDescription{first},
+		typeDescription{second}, first, second)
 	failure.ambiguous = true
 	return failure
 }
@@ -93,8 +95,8 @@ func (n *node) plainNumber() bool {
 	return n.logical.decimal() || jsonKinds[n.kind] == jsontree.Number && n.logical.name == ""
 }
 
-// loss ranks how much a branch that accepts a value might round or reinterpret it. It is 0 for an exact fit.
-func loss(branch *node, v *jsontree.Value) int {
+// conversionLoss ranks how much a branch that accepts a value might round or reinterpret it. It is 0 for an exact fit.
+func conversionLoss(branch *node, v *jsontree.Value) int {
 	switch {
 	case v.Is(jsontree.String) && (branch.logical.decimal() || jsonKinds[branch.kind] == jsontree.Number):
 		return 3

@@ -36,7 +36,8 @@ const (
 	twelveRaw = `"\u0001\u0000\u0000\u0000\u0002\u0000\u0000\u0000\u0003\u0000\u0000\u0000"`
 )
 
-// jsonForms is given to every type. A type must reject each form that its row in meanings does not list.
+// jsonForms are the JSON inputs that the test encodes with every type. A type must reject each input that acceptedForms
+// does not list for it.
 var jsonForms = []string{`null`, `true`, `12`, `-5`, `12.5`, `12.345`, `1e2`, `86400000`, `2147483648`, `1e-400`,
 	`1e400`, `9223372036854775808`, `[]`, `{}`, `""`, `"12"`, `"-5"`, `"12.50"`, `"1e2"`, `" 12"`, `"12\n"`, `"1,5"`,
 	`"£5"`, `"true"`, `"NaN"`, `"n/a"`, `"1234"`, `"\u0004\u00d2"`, `"\u0000\u0000\u0004\u00d2"`,
@@ -44,8 +45,8 @@ var jsonForms = []string{`null`, `true`, `12`, `-5`, `12.5`, `12.345`, `1e2`, `8
 	`"1970-01-03"`, `"1970-02-30"`, `"12:00:00"`, oneSecond, zoned, unzoned, withMilli, withMicro, withNano,
 	`"1970-01-01T00:00:00.0000000001Z"`, `"1970-01-01T00:00:00,0000000001Z"`, farFuture, `"½"`}
 
-// with returns accepted forms: those of a base, and pairs of an input and its decoded output.
-func with(base map[string]string, pairs ...string) map[string]string {
+// withForms returns a copy of base with additional pairs of a JSON input and its decoded output.
+func withForms(base map[string]string, pairs ...string) map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, base)
 	for pair := range slices.Chunk(pairs, 2) {
@@ -54,46 +55,49 @@ func with(base map[string]string, pairs ...string) map[string]string {
 	return all
 }
 
-func meanings() map[string]map[string]string {
-	ints := with(nil, `12`, `12`, `-5`, `-5`, `86400000`, `86400000`)
-	longs := with(ints, `2147483648`, `2147483648`)
-	floats := with(longs, `12.5`, `12.5`, `12.345`, `12.345`, `1e2`, `100`, `"NaN"`, `"NaN"`)
-	decimals := with(nil, `12`, `12.00`, `-5`, `-5.00`, `12.5`, `12.50`, `1e2`, `100.00`,
+func acceptedForms() map[string]map[string]string {
+	ints := withForms(nil, `12`, `12`, `-5`, `-5`, `86400000`, `86400000`)
+	longs := withForms(ints, `2147483648`, `2147483648`)
+	floats := withForms(longs, `12.5`, `12.5`, `12.345`, `12.345`, `1e2`, `100`, `"NaN"`, `"NaN"`)
+	decimals := withForms(nil, `12`, `12.00`, `-5`, `-5.00`, `12.5`, `12.50`, `1e2`, `100.00`,
 		`"\u0000\u0000\u0004\u00d2"`, `12.34`)
-	raw := with(nil, twelveRaw, twelveRaw)
+	raw := withForms(nil, twelveRaw, twelveRaw)
 	for _, form := range []string{`"\u0004\u00d2"`, `"\u0000\u0000\u0004\u00d2"`, `"\u007f\u00ff\u00ff\u00ff"`} {
 		raw[form] = form
 	}
 	all := map[string]map[string]string{
-		`"null"`: with(nil, `null`, `null`), `"boolean"`: with(nil, `true`, `true`), `"int"`: ints, `"long"`: longs,
-		`"float"`:  with(floats, `2147483648`, `2147483600`, `9223372036854775808`, `9223372000000000000`),
-		`"double"`: with(floats, `9223372036854775808`, `9223372036854776000`),
+		`"null"`: withForms(nil, `null`, `null`), `"boolean"`: withForms(nil, `true`, `true`), `"int"`: ints,
+		`"long"`:   longs,
+		`"float"`:  withForms(floats, `2147483648`, `2147483600`, `9223372036854775808`, `9223372000000000000`),
+		`"double"`: withForms(floats, `9223372036854775808`, `9223372036854776000`),
 
-		money: with(decimals, `"\u0004\u00d2"`, `12.34`),
+		money: withForms(decimals, `"\u0004\u00d2"`, `12.34`),
 		fixed(4, `,"logicalType":"decimal","precision":9,"scale":2`):       decimals,
 		`{"type":"bytes","logicalType":"decimal","precision":1,"scale":2}`: raw,
 		logical("bytes", "big-decimal"):                                    raw,
-		fixed(12, `,"logicalType":"duration"`):                             with(nil, twelveRaw, twelveRaw),
-		logical("string", "uuid"):                                          with(nil, uuidText, uuidText),
-		fixed(16, `,"logicalType":"uuid"`):                                 with(nil, uuidText, `"0123456789abcdef"`),
+		fixed(12, `,"logicalType":"duration"`):                             withForms(nil, twelveRaw, twelveRaw),
+		logical("string", "uuid"):                                          withForms(nil, uuidText, uuidText),
+		fixed(16, `,"logicalType":"uuid"`): withForms(nil, uuidText,
+			`"0123456789abcdef"`),
 
-		logical("int", "date"):         with(ints, `"1970-01-03"`, `2`),
-		logical("int", "time-millis"):  with(nil, `12`, `12`),
-		logical("long", "time-micros"): with(nil, `12`, `12`, `86400000`, `86400000`, `2147483648`, `2147483648`),
+		logical("int", "date"):         withForms(ints, `"1970-01-03"`, `2`),
+		logical("int", "time-millis"):  withForms(nil, `12`, `12`),
+		logical("long", "time-micros"): withForms(nil, `12`, `12`, `86400000`, `86400000`, `2147483648`, `2147483648`),
 	}
 	for unit, forms := range map[string]map[string]string{
-		"millis": with(longs, oneSecond, `1000`, withMilli, `1`, farFuture, `253370764800000`),
-		"micros": with(longs, oneSecond, `1000000`, withMilli, `1000`, withMicro, `1`, farFuture, `253370764800000000`),
-		"nanos":  with(longs, oneSecond, `1000000000`, withMilli, `1000000`, withMicro, `1000`, withNano, `1`),
+		"millis": withForms(longs, oneSecond, `1000`, withMilli, `1`, farFuture, `253370764800000`),
+		"micros": withForms(longs, oneSecond, `1000000`, withMilli, `1000`, withMicro, `1`, farFuture,
+			`253370764800000000`),
+		"nanos": withForms(longs, oneSecond, `1000000000`, withMilli, `1000000`, withMicro, `1000`, withNano, `1`),
 	} {
-		all[logical("long", "timestamp-"+unit)] = with(forms, zoned, forms[oneSecond])
-		all[logical("long", "local-timestamp-"+unit)] = with(forms, unzoned, forms[oneSecond])
+		all[logical("long", "timestamp-"+unit)] = withForms(forms, zoned, forms[oneSecond])
+		all[logical("long", "local-timestamp-"+unit)] = withForms(forms, unzoned, forms[oneSecond])
 	}
 	return all
 }
 
 func TestEveryFormKeepsItsMeaningOrIsRejected(t *testing.T) {
-	for text, accepted := range meanings() {
+	for text, accepted := range acceptedForms() {
 		alone, nullable := format.Must(t, text), format.Must(t, `[`+text+`,{"type":"array","items":"null"}]`)
 		for _, form := range jsonForms {
 			want, ok := accepted[form]
@@ -108,7 +112,7 @@ func TestEveryFormKeepsItsMeaningOrIsRejected(t *testing.T) {
 		}
 	}
 	for name := range timeUnits {
-		if all := meanings(); all[logical("int", name)] == nil && all[logical("long", name)] == nil {
+		if all := acceptedForms(); all[logical("int", name)] == nil && all[logical("long", name)] == nil {
 			t.Errorf("the logical type %s has no row", name)
 		}
 	}
@@ -118,25 +122,25 @@ func TestUnionsAndObjects(t *testing.T) {
 	named := func(name string) string {
 		return `{"type":"record","name":"` + name + `","fields":[{"name":"f","type":"int","default":0}]}`
 	}
-	twins, stringMap := `[`+named("a.S")+`,`+named("b.S")+`]`, `{"type":"map","values":"string"}`
+	sameShortName, stringMap := `[`+named("a.S")+`,`+named("b.S")+`]`, `{"type":"map","values":"string"}`
 	for _, c := range [][3]string{ // the payload, or a part of the error
 		{`["int","long"]`, `1`, "\x00\x02"},
 		{`["double","int"]`, `1`, "\x02\x02"},
 		{`["bytes","string"]`, `"a"`, "\x02\x02a"},
 		{`[` + money + `,"string"]`, `"12"`, "\x02\x0412"},
 		{`[{"type":"enum","name":"E","symbols":["A"]},"string"]`, `"A"`, "\x00\x00"},
-		{twins, `{"b.S":{"f":1}}`, "\x02\x02"},
-		{twins, `{"f":1}`, `fits both record a.S and record b.S; write {"a.S": VALUE}`},
-		{twins, `{"S":{"f":1}}`, `fits both record a.S and record b.S`},
+		{sameShortName, `{"b.S":{"f":1}}`, "\x02\x02"},
+		{sameShortName, `{"f":1}`, `fits both record a.S and record b.S; write {"a.S": VALUE}`},
+		{sameShortName, `{"S":{"f":1}}`, `fits both record a.S and record b.S`},
 		{`[` + named("S") + `,{"type":"map","values":"int"}]`, `{"f":1}`, `fits both record S and map`},
 		{`["string",` + stringMap + `]`, `{"string":"a"}`, "\x00\x02a"},
 		{`["int","long",{"type":"map","values":"long"}]`, `{"long":1}`, "\x02\x02"},
 		{`["string",` + stringMap + `]`, `{"map":{"string":"a"}}`, "\x02\x02\x0cstring\x02a\x00"},
 		{`["int",` + logical("long", "timestamp-millis") + `]`, `1`, `fits both int and long (timestamp-millis)`},
 		{`["string",` + fixed(1, "") + `]`, `"a"`, `fits both string and fixed F`},
-		{`[` + withType(twins) + `,{"type":"map","values":{"type":"map","values":"int"}}]`, `{"f":{"f":1}}`,
+		{`[` + withType(sameShortName) + `,{"type":"map","values":{"type":"map","values":"int"}}]`, `{"f":{"f":1}}`,
 			`field "f": an object fits both`},
-		{withType(twins + `,"default":{}`), `{}`, "\x00\x00"},
+		{withType(sameShortName + `,"default":{}`), `{}`, "\x00\x00"},
 		{withType(logical("string", "uuid") + `,"default":""`), `{}`, "\x00"},
 		{withType(money + `,"default":"0"`), `{}`, `its default is unusable: write the decimal "0" as a number`},
 		{withType(money + `,"default":""`), `{}`, `its default is unusable`},
@@ -177,7 +181,7 @@ func TestADecodedUnionKeepsItsBranch(t *testing.T) {
 }
 
 func TestEqualValuesHaveEqualBytes(t *testing.T) {
-	for text, spellings := range map[string][]string{
+	for text, variants := range map[string][]string{
 		`{"type":"map","values":{"type":"map","values":"int"}}`: {
 			`{"a":{"x":1,"y":2,"z":3},"b":{},"c":{}}`, `{"c":{}, "b":{}, "\u0061":{"z":3,"x":1,"y":2}}`},
 		record(`{"name":"a","type":"int","default":1},{"name":"b","type":["null","int"]}`): {
@@ -187,16 +191,17 @@ func TestEqualValuesHaveEqualBytes(t *testing.T) {
 		logical("long", "timestamp-millis"): {`1000`, oneSecond, zoned},
 	} {
 		s := format.Must(t, text)
-		want, _ := s.Encode([]byte(spellings[0]), nil)
-		for _, spelling := range slices.Repeat(spellings, 10) {
-			if got, err := s.Encode([]byte(spelling), nil); err != nil || !bytes.Equal(got, want) {
-				t.Errorf("%s: got %q, %v, want %q", spelling, got, err, want)
+		want, _ := s.Encode([]byte(variants[0]), nil)
+		for _, variant := range slices.Repeat(variants, 10) {
+			if got, err := s.Encode([]byte(variant), nil); err != nil || !bytes.Equal(got, want) {
+				t.Errorf("%s: got %q, %v, want %q", variant, got, err, want)
 			}
 		}
 	}
 }
 
-// An independent library must give a decimal the same bytes, or a key would move to another partition.
+// The encoding of a decimal must match that of an independent library. Otherwise, the same key would be assigned to
+// different partitions.
 func TestDecimalsMatchLibrary(t *testing.T) {
 	for _, text := range []string{money, fixed(5, `,"logicalType":"decimal","precision":9,"scale":2`)} {
 		ours, library := format.Must(t, text), codec.MustParse(text)

@@ -29,11 +29,12 @@ type comparison struct {
 	lenient bool
 	depth   int
 	parts   map[*node][]*part
-	results map[pair]walk.Findings // a pair in progress counts as compatible
+	results map[pair]walk.Findings // a pair that is being compared is assumed to be compatible
 	assumed []pair                 // the compatible pairs, which may depend on a pair in progress
 }
 
-// pair is a part of the reader, and a writer of which only the values of the given types count.
+// pair is one comparison of a part of the reader schema with a writer schema. It considers only the writer's values
+// that have one of the given types.
 type pair struct {
 	reader   *part
 	writer   *node
@@ -47,33 +48,33 @@ func (c *comparison) accepts(reader, writer *node, at *walk.Path) walk.Findings 
 
 func (c *comparison) acceptsTypes(reader, writer *node, types typeSet, at *walk.Path) (found walk.Findings) {
 	for _, r := range c.partsOf(reader) {
-		found.Add(c.remember(pair{r, writer, types, false}, at))
+		found.Add(c.compareCached(pair{r, writer, types, false}, at))
 	}
 	return found
 }
 
-func (c *comparison) remember(p pair, at *walk.Path) walk.Findings {
-	// A remembered pair counts as several nodes, which bounds the memory.
+func (c *comparison) compareCached(p pair, at *walk.Path) walk.Findings {
+	// Charge several nodes for each cached result, so that the budget also limits memory.
 	if found, seen := c.results[p]; !c.Visit(c.depth) || seen || !c.Spend(3) {
 		return found
 	}
 	mark := len(c.assumed)
 	c.results[p], c.assumed = nil, append(c.assumed, p)
 	c.depth++
-	found := c.implied(p, at)
+	found := c.compareParts(p, at)
 	c.depth--
 	if found != nil {
-		for _, doubtful := range c.assumed[mark:] {
-			delete(c.results, doubtful)
+		for _, dependent := range c.assumed[mark:] {
+			delete(c.results, dependent)
 		}
 		c.results[p], c.assumed = found, c.assumed[:mark]
 	}
 	return found
 }
 
-// implied checks that at least one part of the writer implies the reader's part. Otherwise it returns the findings of
-// the first attempt.
-func (c *comparison) implied(p pair, at *walk.Path) (first walk.Findings) {
+// compareParts checks that at least one part of the writer is at least as strict as the reader's part. If none is, it
+// returns the findings of the first attempt.
+func (c *comparison) compareParts(p pair, at *walk.Path) (first walk.Findings) {
 	if p.types &= c.typesOf(p.writer); p.types == 0 {
 		return nil
 	}
@@ -119,7 +120,7 @@ func (c *comparison) candidates(r *part, parts []*part) (related []*part) {
 
 func (c *comparison) everyBranch(p pair, w *part, at *walk.Path) (found walk.Findings) {
 	for _, branch := range w.branches {
-		found.Add(c.remember(pair{p.reader, branch, p.types, p.inBranch || w.keyword == "oneOf"}, at))
+		found.Add(c.compareCached(pair{p.reader, branch, p.types, p.inBranch || w.keyword == "oneOf"}, at))
 	}
 	return found
 }
@@ -139,8 +140,8 @@ func (c *comparison) overlap(branches []*node) bool {
 	})
 }
 
-// someBranch looks for a branch of the reader for each type that the writer allows. The search starts at the last
-// match, so that it takes linear time if the branches have kept their order.
+// someBranch checks that, for each type that the writer allows, one branch of the reader accepts all values of that
+// type. The search starts at the last match, so that it takes linear time if the branches have kept their order.
 func (c *comparison) someBranch(p pair, at *walk.Path) walk.Findings {
 	r, missing, start := p.reader, p.types, p.reader.lastMatch
 	var details []walk.Findings

@@ -16,8 +16,8 @@ import (
 // node is a compiled schema or subschema. The nil node accepts every value.
 type node = lib.Schema
 
-// The library identifies documents by URL, but loads them only through loader.Load. It does not check documents below
-// json-schema.org against their metaschema, which is what lenient parsing needs.
+// The library identifies documents by URL, but loads them only through loader.Load. It does not check documents under
+// json-schema.org against their metaschema, so lenient parsing uses a base URL there.
 const (
 	strictBase  = "https://registry.invalid/"
 	lenientBase = "https://json-schema.org/registry.invalid/"
@@ -30,7 +30,8 @@ type compiled struct {
 	negated *node
 	// dynamic holds the possible targets of $dynamicRef by anchor, and those of $recursiveRef under "".
 	dynamic map[string][]*node
-	// invalid prevents every validation, and an error in undecided prevents those that reach its node.
+	// invalid is an error that fails every validation. An error in undecided fails only the validations that reach its
+	// node.
 	invalid   error
 	undecided map[*node]error
 }
@@ -154,8 +155,8 @@ func references(n *node) (targets []*node) {
 	return targets
 }
 
-// inPlace returns the subschemas, other than references, that can apply to the same value as their parent.
-func inPlace(n *node) []*node {
+// sameValueSubschemas returns the subschemas, other than references, that can apply to the same value as their parent.
+func sameValueSubschemas(n *node) []*node {
 	children := slices.Concat(n.AllOf, n.AnyOf, n.OneOf)
 	if n.Not != nil || n.If != nil {
 		children = append(children, n.Not, n.If, n.Then, n.Else)
@@ -178,7 +179,7 @@ func reachable(pending []*node) (nodes []*node) {
 		}
 		seen[n], nodes = true, append(nodes, n)
 		prefix, rest := itemsOf(n)
-		pending = append(pending, slices.Concat(inPlace(n), references(n), prefix)...)
+		pending = append(pending, slices.Concat(sameValueSubschemas(n), references(n), prefix)...)
 		pending = append(pending, rest, n.Contains, n.UnevaluatedItems, n.PropertyNames, n.UnevaluatedProperties,
 			asNode(n.AdditionalProperties))
 		pending = slices.AppendSeq(pending, maps.Values(n.Properties))

@@ -7,9 +7,9 @@ import (
 	"odradek/clientlib/schema/internal/walk"
 )
 
-// estimate computes an upper bound for the nodes that a validation visits. The library cannot be interrupted, and a
-// few references that each use the next one twice make it take exponential time and memory. The estimate
-// also fails if the validation could reach a keyword that the library cannot evaluate.
+// estimate computes an upper bound for the number of nodes that a validation visits. The validation library cannot be
+// interrupted, and it needs exponential time and memory for a chain of schemas that each reference the next one twice.
+// The estimate also fails if the validation could reach a keyword that the library cannot evaluate.
 type estimate struct {
 	walk.Budget
 	*compiled
@@ -48,7 +48,7 @@ func (e *estimate) cost(n *node, v *jsontree.Value, depth int) int {
 			e.Err = p.unsupported(n, "pattern")
 		}
 	}
-	for _, child := range inPlace(n) {
+	for _, child := range sameValueSubschemas(n) {
 		e.Spend(1)
 		e.add(&total, e.cost(child, v, depth+1))
 	}
@@ -71,7 +71,7 @@ func (e *estimate) cost(n *node, v *jsontree.Value, depth int) int {
 	return total
 }
 
-// equalityCost returns the time to compare or hash a value, in 64ths of a node.
+// equalityCost returns the cost of comparing or hashing a value, where 64 is the cost of visiting one node.
 func (e *estimate) equalityCost(v *jsontree.Value) int {
 	if v.Is(jsontree.Number) {
 		return 64

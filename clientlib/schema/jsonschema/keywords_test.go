@@ -21,7 +21,8 @@ func validateStored(t *testing.T, text, value string) error {
 	return s.Validate([]byte(value), nil)
 }
 
-// The metaschema decides which values are invalid, so this test finds an assertion that has no row in assertions.
+// The metaschema determines which values are invalid, so this test detects a keyword that is missing from the table
+// assertions.
 func TestInvalidKeywordStopsValidation(t *testing.T) {
 	keywords := strings.Fields(`type enum multipleOf maximum exclusiveMaximum minimum exclusiveMinimum maxLength
 		minLength pattern maxItems minItems uniqueItems maxContains minContains maxProperties minProperties required
@@ -49,7 +50,7 @@ func TestInvalidKeywordStopsValidation(t *testing.T) {
 }
 
 func TestKeywordOfAnotherDraftStopsValidation(t *testing.T) {
-	for _, keyword := range otherDrafts {
+	for _, keyword := range newerKeywords {
 		for declaration, stops := range map[string]bool{
 			`"title":"none"`: true, `"$schema":"http://json-schema.org/draft-03/schema#"`: true,
 			`"$schema":"http://json-schema.org/draft-07/schema#"`: false,

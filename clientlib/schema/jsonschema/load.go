@@ -21,7 +21,7 @@ const (
 	maxValues      = 60_000 // outside enums; each can cause an error that the library keeps
 	resourceWeight = 20
 	maxPathBytes   = 16 << 20
-	storedFactor   = 10 // stored schemas get this much more time and memory
+	storedFactor   = 10 // the limits are this many times higher for stored schemas
 )
 
 var (
@@ -30,7 +30,7 @@ var (
 	errNumber = fmt.Errorf("%w: a number has more than 400 digits or an exponent beyond 400", schema.ErrLimit)
 )
 
-// loader gives the library the schema and its imports, and nothing else.
+// loader provides the schema and its imports to the validation library. It never reads a URL or a file.
 type loader struct {
 	source  schema.Source
 	root    *jsontree.Value
@@ -81,7 +81,7 @@ func (l *loader) Load(address string) (document any, err error) {
 			return nil, fmt.Errorf("referenced schema: %w", err)
 		}
 	}
-	if document, err = native(tree); err != nil {
+	if document, err = toNative(tree); err != nil {
 		return nil, err
 	}
 	l.hasDraft = knownDraft(tree.GetString("$schema"))
@@ -182,8 +182,8 @@ func (l *loader) scanKeywords(object map[string]any, location string) {
 	}
 }
 
-// native converts a value to the types of encoding/json.
-func native(v *jsontree.Value) (_ any, err error) {
+// toNative converts a value to the types that encoding/json uses.
+func toNative(v *jsontree.Value) (_ any, err error) {
 	switch v.Kind {
 	case jsontree.Bool:
 		return v.Text == "true", nil
@@ -198,13 +198,13 @@ func native(v *jsontree.Value) (_ any, err error) {
 	case jsontree.Array:
 		elements := make([]any, len(v.Children))
 		for i := 0; i < len(elements) && err == nil; i++ {
-			elements[i], err = native(v.Children[i])
+			elements[i], err = toNative(v.Children[i])
 		}
 		return elements, err
 	case jsontree.Object:
 		members := make(map[string]any, len(v.Children))
 		for i := 0; i < len(v.Children) && err == nil; i++ {
-			members[v.Children[i].Key], err = native(v.Children[i])
+			members[v.Children[i].Key], err = toNative(v.Children[i])
 		}
 		return members, err
 	}

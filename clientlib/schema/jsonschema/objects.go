@@ -34,7 +34,8 @@ func (k *keywordCheck) objects() {
 	k.dependencies()
 }
 
-// writerPart finds a part of the writer, preferring the current one. All of its parts apply to each value.
+// writerPart returns a part of the writer for which match is true, or nil. It prefers the current part. Any part will
+// do, because a value must satisfy all of the writer's parts.
 func (k *keywordCheck) writerPart(match func(*part) bool) *part {
 	if match(k.w) {
 		return k.w
@@ -72,8 +73,8 @@ func additional(p *part) *node {
 	return asNode(p.AdditionalProperties)
 }
 
-// governing returns the schemas that a part applies to a property.
-func (c *comparison) governing(p *part, name string) (nodes []*node) {
+// schemasForProperty returns the schemas that a part applies to a property.
+func (c *comparison) schemasForProperty(p *part, name string) (nodes []*node) {
 	if declared := p.Properties[name]; declared != nil {
 		nodes = append(nodes, declared)
 	}
@@ -88,10 +89,11 @@ func (c *comparison) governing(p *part, name string) (nodes []*node) {
 	return nodes
 }
 
-// property checks that each of the reader's schemas for a property accepts one of the writer's.
+// property checks that each of the reader's schemas for a property accepts all values of at least one of the writer's
+// schemas for that property.
 func (k *keywordCheck) property(name string, writer *part, at *walk.Path) (found walk.Findings) {
-	written := k.governing(writer, name)
-	for _, read := range k.governing(k.r, name) {
+	written := k.schemasForProperty(writer, name)
+	for _, read := range k.schemasForProperty(k.r, name) {
 		if !slices.ContainsFunc(written, func(n *node) bool { return k.accepts(read, n, at) == nil }) {
 			found.Add(k.accepts(read, written[0], at))
 		}
@@ -104,7 +106,7 @@ func (k *keywordCheck) readerProperty(name string, at *walk.Path) {
 	case declaring != nil:
 		k.found.Add(k.property(name, declaring, at))
 	case k.lenient || k.property(name, k.w, at) == nil:
-	case len(k.partsOf(k.governing(k.w, name)[0])) == 0:
+	case len(k.partsOf(k.schemasForProperty(k.w, name)[0])) == 0:
 		k.found.Add(walk.Found("PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL", at,
 			"the reader adds the property %q, for which "+
 				"the writer allows any value; use additionalProperties: false from the first version, "+
@@ -132,7 +134,7 @@ func (k *keywordCheck) writerProperties() {
 			}
 			at := k.at.Child("properties").Child(name)
 			rule := "PROPERTY_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL"
-			if k.typesOf(k.governing(k.r, name)[0]) == 0 {
+			if k.typesOf(k.schemasForProperty(k.r, name)[0]) == 0 {
 				rule = "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL"
 			}
 			if k.property(name, w, at) != nil {
@@ -182,7 +184,7 @@ func (k *keywordCheck) dependencies() {
 	for _, name := range slices.Compact(names) {
 		readNames, readSchema := dependency(k.r.node, name)
 		writtenNames, writtenSchema := dependency(k.w.node, name)
-		if !k.Spend(1+len(readNames)+len(writtenNames)) || k.typesOf(k.governing(k.w, name)[0]) == 0 {
+		if !k.Spend(1+len(readNames)+len(writtenNames)) || k.typesOf(k.schemasForProperty(k.w, name)[0]) == 0 {
 			continue // the writer never has the property
 		}
 		guaranteed := setOf(writtenNames)

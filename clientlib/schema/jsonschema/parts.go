@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// part is one of the conditions that a schema combines through $ref and allOf: either the branches of an anyOf or
-// oneOf, or the other keywords of one node.
+// part is one of the conditions that a value must satisfy to match a schema. A schema combines several parts through
+// $ref and allOf. A part is either the branches of an anyOf or oneOf, or all other keywords of one node.
 type part struct {
 	*node
 	types    typeSet
@@ -20,10 +20,10 @@ type part struct {
 	required map[string]bool
 	patterns []*pattern // of patternProperties, sorted
 
-	keyword   string
-	branches  []*node
-	lastMatch int
-	typed     bool // types has been narrowed to those of the branches
+	keyword       string
+	branches      []*node
+	lastMatch     int
+	typesNarrowed bool // types has been narrowed to those of the branches
 }
 
 // partsOf returns the parts of a schema. A schema without parts accepts every value.

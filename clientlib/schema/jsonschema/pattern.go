@@ -63,7 +63,7 @@ func (c *patternCompiler) compile(text string) (lib.Regexp, error) {
 	if tree, err := syntax.Parse(translated, syntax.Perl); err == nil {
 		p.weight = programSize(tree)
 		c.Spend(p.weight)
-		if strings.HasPrefix(text, "^") { // a counted repetition is typically at one position at a time
+		if strings.HasPrefix(text, "^") { // an anchored pattern tracks few states at a time
 			p.weight = min(p.weight, len(text))
 		}
 		p.regexp = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(translated) })

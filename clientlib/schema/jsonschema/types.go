@@ -54,8 +54,8 @@ func typeOf(value any) typeSet {
 func (c *comparison) typesOf(n *node) typeSet {
 	types := allTypes
 	for _, p := range c.partsOf(n) {
-		if p.branches != nil && !p.typed && c.Visit(c.depth) {
-			p.typed = true
+		if p.branches != nil && !p.typesNarrowed && c.Visit(c.depth) {
+			p.typesNarrowed = true
 			c.depth++
 			var union typeSet
 			for _, branch := range p.branches {

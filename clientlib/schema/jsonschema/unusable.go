@@ -9,14 +9,15 @@ import (
 	"strings"
 )
 
-// This file finds the keywords that the library would skip. A validation fails with the reason instead, because it
-// can neither accept nor reject the value.
+// This file finds the keywords that the validation library would silently skip. A validation that needs such a keyword
+// fails with an explanation, because its result would be unreliable.
 
-// otherDrafts holds the assertions that draft 7 lacks. Without a known $schema, validators disagree about them.
-var otherDrafts = strings.Fields(`prefixItems unevaluatedItems unevaluatedProperties dependentRequired dependentSchemas
-	minContains maxContains $dynamicRef $recursiveRef divisibleBy disallow extends`)
+// newerKeywords lists the validation keywords that draft 7 lacks. Validators handle them differently if the schema has
+// no known $schema.
+var newerKeywords = strings.Fields(`prefixItems unevaluatedItems unevaluatedProperties dependentRequired
+	dependentSchemas minContains maxContains $dynamicRef $recursiveRef divisibleBy disallow extends`)
 
-// assertion describes the valid values of keywords, from a draft on.
+// assertion describes the valid values of some validation keywords, starting with the draft in since.
 type assertion struct {
 	keywords string
 	since    int
@@ -97,7 +98,7 @@ func (c *compiled) findUnusable(n *node, source subschema) {
 			}
 		}
 	}
-	for _, keyword := range otherDrafts {
+	for _, keyword := range newerKeywords {
 		if _, present := source.keywords[keyword]; present && !source.hasDraft && n.DraftVersion < 2019 {
 			c.undecided[n] = cannotEvaluate(n, keyword, `draft 7 does not have it; name a draft from 4 to 2020-12 in `+
 				`"$schema"`)

@@ -15,7 +15,8 @@ import (
 	"odradek/clientlib/schema/internal/walk"
 )
 
-// maxExplained is the largest check whose error names the field. Details need memory for every failed node.
+// maxExplained is the highest estimated validation cost for which the error names the invalid field. Detailed errors
+// need memory for every node that fails.
 const maxExplained = 50_000
 
 func (s *parsed) Validate(payload []byte, _ []int) error {
@@ -49,7 +50,7 @@ func (s *parsed) validate(tree *jsontree.Value) (err error) {
 	if e.Err != nil {
 		return e.Err
 	}
-	value, err := native(tree)
+	value, err := toNative(tree)
 	switch {
 	case err != nil:
 		return err

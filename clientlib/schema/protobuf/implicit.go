@@ -10,10 +10,11 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 )
 
-// This file handles the messages that map fields and groups imply, as other tools spell them.
+// This file handles implicit messages, which the compiler generates for map fields and groups. Other tools declare
+// these messages explicitly, in several ways.
 
-// groupMark is the comment on a message declaration that stands for a group. The syntax of a group cannot give it an
-// index, and the syntax of a message cannot select its encoding.
+// groupMark is the comment that marks a message declaration as a group. The comment is needed because the group syntax
+// does not assign a message index, and the message syntax cannot select the group encoding.
 const groupMark = "Encoded as a group."
 
 // entryName returns the name of the message that a map field implies.
@@ -62,7 +63,7 @@ func hasGroups(file protoreflect.FileDescriptor) bool {
 	}) != nil
 }
 
-// mayBeGroup reports whether a field is a group, or looks as Java's serializer registers one.
+// mayBeGroup reports whether a field is a group, or has the form in which Java's serializer registers a group.
 func mayBeGroup(field protoreflect.FieldDescriptor) bool {
 	message := field.Message()
 	return message != nil && field.Syntax() == protoreflect.Proto2 && message.Parent() == field.Parent() &&

@@ -15,8 +15,9 @@ var moneyFiles = []schema.Import{
 	{Name: "four.proto", Text: "package four; message Money { optional int64 cents = 1; message Part {} }"},
 }
 
-// Confluent does not compare the types of a field that enters or leaves a oneof, or of a group. The data of such a
-// field is as unreadable as that of any other, so the registry reports these rules too.
+// stricterThanJava reports whether the differences are a known deviation from Confluent's registry. That registry does
+// not compare the types of a group, or of a field that moves into or out of a oneof. Such a type change still makes
+// data unreadable, so this package reports it.
 func stricterThanJava(reader, writer string, found []schema.Difference) bool {
 	for _, d := range found {
 		if !strings.HasSuffix(d.Rule, "KIND_CHANGED") && d.Rule != "FIELD_NAMED_TYPE_CHANGED" {

@@ -9,8 +9,9 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 )
 
-// Confluent's JavaScript serializers exchange descriptors, but unlike generated code in other languages they skip map
-// entries when they count messages. These functions translate, and return any other text unchanged.
+// Confluent's JavaScript serializers exchange descriptors. Unlike generated code in other languages, they skip map
+// entries when they compute message indexes. The functions in this file convert descriptors between the two numberings.
+// They return input that is not a descriptor unchanged.
 
 // FromJavaScript returns a base64 descriptor in which each message has the index that JavaScript gives it.
 func FromJavaScript(descriptor string) string {

@@ -35,7 +35,7 @@ func (s *parsed) Encode(text []byte, index []int) (payload []byte, err error) {
 		return nil, err
 	}
 	payload, err = proto.MarshalOptions{Deterministic: true}.Marshal(message)
-	return payload, plain(err)
+	return payload, cleanError(err)
 }
 
 // checkClosedEnums rejects a number that a closed enum lacks. Consumers would read the field's default instead.
@@ -75,7 +75,7 @@ func nameField(err error, text []byte) error {
 	_, cause, _ := strings.Cut(located, "): ")
 	var line, column int
 	if n, _ := fmt.Sscanf(located, "%d:%d", &line, &column); n < 2 || strings.Contains(cause, " field ") {
-		return plain(err)
+		return cleanError(err)
 	}
 	rest := text
 	for ; line > 1; line-- {
@@ -107,11 +107,11 @@ func (s *parsed) Decode(payload []byte, index []int) (_ []byte, err error) {
 	message := dynamicpb.NewMessage(descriptor)
 	options := proto.UnmarshalOptions{Resolver: s.types, DiscardUnknown: true}
 	if err := options.Unmarshal(payload, message); err != nil {
-		return nil, plain(err)
+		return nil, cleanError(err)
 	}
 	text, err := protojson.MarshalOptions{Resolver: s.types}.Marshal(message)
 	if err != nil {
-		return nil, plain(err)
+		return nil, cleanError(err)
 	}
 	var compact bytes.Buffer // the library varies its spacing on purpose
 	err = json.Compact(&compact, text)

@@ -23,7 +23,8 @@ type loader struct {
 	loaded  map[string]compiledFile
 	files   *protoregistry.Files // the same files as in loaded
 	visible map[string]*visibleFile
-	// missing holds the imports without a reference. They are empty files, which is enough if nothing uses them.
+	// missing lists the imports that have no reference. The loader treats them as empty files, which works if the
+	// schema uses none of their types.
 	missing []string
 }
 
@@ -49,7 +50,7 @@ func (l *loader) load(path string) (protoreflect.FileDescriptor, error) {
 		return nil, err
 	}
 	l.loaded[path] = file
-	return file.FileDescriptor, plain(l.files.RegisterFile(file.FileDescriptor))
+	return file.FileDescriptor, cleanError(l.files.RegisterFile(file.FileDescriptor))
 }
 
 func (l *loader) find(path string) (file compiledFile, err error) {
@@ -76,7 +77,7 @@ func (l *loader) find(path string) (file compiledFile, err error) {
 		l.missing = append(l.missing, path)
 		file.FileDescriptor, err = protodesc.NewFile(&descriptorpb.FileDescriptorProto{Name: &path}, nil)
 	}
-	return file, plain(err)
+	return file, cleanError(err)
 }
 
 func (l *loader) replacesConfluentFile() bool {
@@ -88,8 +89,8 @@ func (l *loader) replacesConfluentFile() bool {
 	return false
 }
 
-// blameMissing adds the likely cause to the error of a compilation.
-func (l *loader) blameMissing(err error) error {
+// addMissingImportHint adds the first unresolved import to a compilation error, because it is the likely cause.
+func (l *loader) addMissingImportHint(err error) error {
 	if len(l.missing) == 0 {
 		return err
 	}
@@ -106,7 +107,7 @@ func (l *loader) typesWith(file protoreflect.FileDescriptor) (*dynamicpb.Types, 
 			err = all.RegisterFile(imported)
 		}
 	}
-	return dynamicpb.NewTypes(all), plain(err)
+	return dynamicpb.NewTypes(all), cleanError(err)
 }
 
 func (l *loader) compile(path, text string, lenient bool) (file compiledFile, err error) {
@@ -143,7 +144,7 @@ func (l *loader) link(
 			return nil, false, errBrackets
 		}
 		return nil, false, fmt.Errorf("the schema is neither .proto text nor a base64 FileDescriptorProto: %w",
-			plain(err))
+			cleanError(err))
 	}
 	discarded = proto.Size(descriptor) != len(data)
 	descriptor.Name, descriptor.SourceCodeInfo = &path, nil
@@ -157,11 +158,12 @@ func (l *loader) link(
 		}
 	}
 	file, err := protodesc.NewFile(descriptor, l.files)
-	return file, discarded, plain(err)
+	return file, discarded, cleanError(err)
 }
 
-// plain removes the prefix from an error of the Protobuf library, whose spacing varies between builds.
-func plain(err error) error {
+// cleanError removes the prefix from an error of the Protobuf library. The spacing of that prefix varies between
+// builds.
+func cleanError(err error) error {
 	if !errors.Is(err, proto.Error) {
 		return err
 	}

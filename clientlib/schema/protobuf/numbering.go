@@ -12,12 +12,12 @@ import (
 	"odradek/clientlib/schema"
 )
 
-// A record identifies its message by position, and there are two ways to count. Java's deserializer counts the
-// message declarations in the schema's text. Generated code counts the messages of a descriptor, which include one
-// for each map and group. The text decides, and the canonical text of a descriptor declares whatever it must so that
-// both agree.
+// A record identifies its message type by an index, and clients compute that index in two ways. Java's deserializer
+// counts the message declarations in the schema's text. Generated code counts the messages in the descriptor, which has
+// an additional message for each map field and group. This package uses the numbering of the text. When it prints a
+// descriptor as canonical text, it adds the declarations that make both numberings agree.
 
-// compiledFile is a file, and what its text adds to its descriptor.
+// compiledFile is a file descriptor, together with the information that only the .proto text has.
 type compiledFile struct {
 	protoreflect.FileDescriptor
 	// implicit holds the messages of map fields and groups that the text does not declare with the keyword message.
@@ -68,8 +68,9 @@ func reexported(file protoreflect.FileDescriptor) string {
 	return file.Imports().Get(0).Path()
 }
 
-// follow returns the message at an index, or nil. It counts as the text does, or else as generated code does.
-func (n numbering) follow(index []int, byText bool) (message protoreflect.MessageDescriptor) {
+// messageAt returns the message at an index, or nil. It uses the numbering of the text if byText is set, and otherwise
+// the numbering of generated code.
+func (n numbering) messageAt(index []int, byText bool) (message protoreflect.MessageDescriptor) {
 	var parent container = n.root
 	for _, i := range index {
 		declared, differs := n.declared[parent]
@@ -86,8 +87,8 @@ func (n numbering) follow(index []int, byText bool) (message protoreflect.Messag
 	return message
 }
 
-// message returns the message that an index selects. An index that the text leaves unused can only come from a
-// producer that counted as generated code does.
+// message returns the message that an index selects. If the index is not valid in the numbering of the text, it falls
+// back to the numbering of generated code, because only such a producer can have written that index.
 func (n numbering) message(index []int) (protoreflect.MessageDescriptor, error) {
 	if n.root.Messages().Len() == 0 {
 		return nil, errors.New("the Protobuf schema defines no message")
@@ -95,9 +96,9 @@ func (n numbering) message(index []int) (protoreflect.MessageDescriptor, error) 
 	if len(index) == 0 {
 		index = firstMessage
 	}
-	message := n.follow(index, true)
+	message := n.messageAt(index, true)
 	if message == nil {
-		message = n.follow(index, false)
+		message = n.messageAt(index, false)
 	}
 	if message == nil || message.IsMapEntry() {
 		return nil, fmt.Errorf("the Protobuf schema has no message at the index %v", index)
@@ -107,7 +108,8 @@ func (n numbering) message(index []int) (protoreflect.MessageDescriptor, error) 
 
 var firstMessage = []int{0}
 
-// indexOf returns the index of a message. It counts as the text does if it can, or else as generated code does.
+// indexOf returns the index of a message. It uses the numbering of the text if byText is set and the text declares the
+// message. Otherwise, it uses the numbering of generated code.
 func (n numbering) indexOf(message protoreflect.MessageDescriptor, byText bool) (index []int) {
 	for d := message; d != nil; d, _ = d.Parent().(protoreflect.MessageDescriptor) {
 		i := d.Index()
@@ -150,12 +152,13 @@ func (s *parsed) MessageIndex(name string) ([]int, error) {
 	return index, nil
 }
 
-// Renumbered is a message that code generated from a schema's text identifies by another index than Java does.
+// Renumbered is a message that has one index in generated code and a different index in Java's deserializer.
 type Renumbered struct {
 	// Message is the full name.
 	Message string
-	// ReadAs is the message that consumers take for it if a record has the index of generated code. It is empty if
-	// that index is unused in the text; Java then fails, and this package reads the right message.
+	// ReadAs is the message that consumers decode instead if a record has the index from generated code. It is empty if
+	// no declaration in the text has that index. In that case, Java's deserializer fails, and this package decodes the
+	// correct message.
 	ReadAs string
 }
 
@@ -172,7 +175,7 @@ func FindRenumbered(p schema.Parsed) (found []Renumbered) {
 			return nil
 		}
 		generated := s.indexOf(message, false)
-		switch other := s.follow(generated, true); {
+		switch other := s.messageAt(generated, true); {
 		case other != nil && other != message:
 			found = append(found, Renumbered{string(message.FullName()), string(other.FullName())})
 		case !slices.Equal(generated, s.indexOf(message, true)):

@@ -126,7 +126,7 @@ func TestEveryOrderOfDeclarationsKeepsMessageIndexes(t *testing.T) {
 		orders = slices.AppendSeq(orders, permutations(append(slices.Clone(parts), last)))
 	}
 	for i, order := range orders {
-		if i%2 == 0 { // so that some orders give every message one index
+		if i%2 == 0 { // so that both numberings agree in some cases
 			order = strings.Split(strings.Replace(strings.Join(order, "\n"), " message C {}", "", 1), "\n")
 		}
 		text := "enum E { X = 0; } message M { " + strings.Join(order, " ") + " optional E e = 9; } message Last {}"

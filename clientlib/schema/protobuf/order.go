@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 )
 
-// This file orders declarations as Confluent's canonical and normalized texts do. Java's serializer sends a schema in
-// that order, and other serializers send it in the order of the .proto file.
+// This file sorts declarations in the same order as Confluent's canonical and normalized texts. Java's serializer sends
+// a schema in that order, whereas other serializers use the order of the .proto file.
 
 func orderImports(file *descriptorpb.FileDescriptorProto, normalize bool) {
 	editImports(file, func(imports []fileImport) []fileImport {
@@ -28,20 +28,21 @@ func inOneof(field *fieldProto) bool { return field.OneofIndex != nil && !field.
 
 func byNumber(a, b *fieldProto) int { return cmp.Compare(a.GetNumber(), b.GetNumber()) }
 
-// gather makes the fields that have the same key adjacent, in the order in which the keys first appear.
-func gather[K comparable](fields []*fieldProto, key func(*fieldProto) K, then func(a, b *fieldProto) int) {
+// groupAdjacent makes the fields that have the same key adjacent, in the order in which the keys first appear.
+func groupAdjacent[K comparable](fields []*fieldProto, key func(*fieldProto) K, tieBreak func(a, b *fieldProto) int) {
 	rank := map[K]int{}
 	for i, field := range slices.Backward(fields) {
 		rank[key(field)] = i
 	}
-	slices.SortStableFunc(fields, func(a, b *fieldProto) int { return cmp.Or(rank[key(a)]-rank[key(b)], then(a, b)) })
+	slices.SortStableFunc(fields,
+		func(a, b *fieldProto) int { return cmp.Or(rank[key(a)]-rank[key(b)], tieBreak(a, b)) })
 }
 
 // orderDeclarations puts oneofs after the other fields, and merges the extensions of each message.
 func orderDeclarations(s scope, normalize bool) {
-	fields, then := s.message.GetField(), func(_, _ *fieldProto) int { return 0 }
+	fields, tieBreak := s.message.GetField(), func(_, _ *fieldProto) int { return 0 }
 	if normalize {
-		then = byNumber
+		tieBreak = byNumber
 		slices.SortFunc(fields, byNumber)
 		sortRanges(s.message.GetReservedRange())
 		sortRanges(s.message.GetExtensionRange())
@@ -52,9 +53,9 @@ func orderDeclarations(s scope, normalize bool) {
 	}
 	stablePartition(fields, inOneof)
 	if first := slices.IndexFunc(fields, inOneof); first >= 0 {
-		gather(fields[first:], (*fieldProto).GetOneofIndex, then)
+		groupAdjacent(fields[first:], (*fieldProto).GetOneofIndex, tieBreak)
 	}
-	gather(*s.extensions, (*fieldProto).GetExtendee, then)
+	groupAdjacent(*s.extensions, (*fieldProto).GetExtendee, tieBreak)
 }
 
 func sortRanges[R interface{ GetStart() int32 }](ranges []R) {

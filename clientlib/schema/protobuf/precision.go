@@ -16,8 +16,8 @@ import (
 // fraction only after a period.
 var belowNanosecond = regexp.MustCompile(`,\d{9}0*[1-9]`)
 
-// checkPrecision rejects the values that the JSON mapping has accepted but changed: a number that it has rounded to
-// zero, and a timestamp whose digits after a comma it has cut.
+// checkPrecision rejects the values that the JSON mapping silently changes: a number that underflows to zero, and a
+// timestamp that has a decimal comma and more than nanosecond precision.
 func (s *parsed) checkPrecision(message protoreflect.MessageDescriptor, v *jsontree.Value) error {
 	switch message.FullName() {
 	case "google.protobuf.FloatValue":

@@ -15,7 +15,8 @@ import (
 
 // form selects a way to print a schema. The zero value is the canonical text.
 type form struct {
-	// normalize also removes map entries from the numbering, as Java's serializer expects with normalize.schemas.
+	// normalize selects the normalized text. It also excludes map entries from the message indexes, as Java's
+	// serializer expects with normalize.schemas.
 	normalize      bool
 	dropExtensions bool
 	groups         groupForm
@@ -45,7 +46,7 @@ func (s *parsed) print(f form) (_ string, err error) {
 	descriptor.SourceCodeInfo = &descriptorpb.SourceCodeInfo{Location: l.locations}
 	file, err := protodesc.NewFile(descriptor, s.loader.files)
 	if err != nil {
-		return "", plain(err)
+		return "", cleanError(err)
 	}
 	printer := protoprint.Printer{Compact: true, ForceFullyQualifiedNames: true}
 	text, err := printer.PrintProtoToString(file)
@@ -69,8 +70,9 @@ func fixExtensionNames(text string) string {
 	return regexp.MustCompile(`("(?:[^"\\]|\\.)*")|(\[)\.`).ReplaceAllString(text, "$1$2")
 }
 
-// layout decides which messages the text declares, and assigns the source positions that determine the printer's
-// order. The declarations precede all map fields and groups, so that every way to count them gives the same indexes.
+// layout decides which messages the text declares, and assigns the source positions that determine the printer's order.
+// It places the declarations before all map fields and groups, so that the text and generated code have the same
+// message indexes.
 type layout struct {
 	form
 	implicit  map[protoreflect.FullName]bool
@@ -96,7 +98,7 @@ func (l *layout) arrange(s scope) {
 			owner.Type = descriptorpb.FieldDescriptorProto_TYPE_MESSAGE.Enum()
 			marked[message] = l.groups != unmarkedGroups
 		} else if isEntry(message) {
-			spellOutEntry(message)
+			makeEntryExplicit(message)
 		}
 	}
 	fields := s.message.GetField()
@@ -142,8 +144,8 @@ func (l *layout) split(s scope, owners map[string]*fieldProto) (declared []*mess
 	return declared, inline
 }
 
-// spellOutEntry makes the printer treat a map entry as an ordinary message that has the option map_entry.
-func spellOutEntry(entry *messageProto) {
+// makeEntryExplicit makes the printer treat a map entry as an ordinary message that has the option map_entry.
+func makeEntryExplicit(entry *messageProto) {
 	entry.Options.MapEntry = nil
 	name := &descriptorpb.UninterpretedOption_NamePart{NamePart: new("map_entry"), IsExtension: new(false)}
 	entry.Options.UninterpretedOption = []*descriptorpb.UninterpretedOption{{

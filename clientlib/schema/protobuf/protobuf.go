@@ -26,7 +26,7 @@ func Parse(source schema.Source) (_ schema.Parsed, err error) {
 	l := newLoader(source.Imports)
 	file, err := l.compile(fileName, source.Text, source.Lenient)
 	if err != nil {
-		return nil, l.blameMissing(err)
+		return nil, l.addMissingImportHint(err)
 	}
 	s := &parsed{file: file, loader: l, source: source.Text, numbering: newNumbering(file)}
 	if path := reexported(file); path != "" {
@@ -61,7 +61,7 @@ func (s *parsed) Type() schema.Type  { return schema.Protobuf }
 func (s *parsed) Canonical() string  { return s.orSource(s.canonical()) }
 func (s *parsed) Normalized() string { return s.orSource(s.print(form{normalize: true})) }
 
-// LookupKeys implements [schema.Matcher]. A schema with groups has two more spellings: Java's serializer declares a
+// LookupKeys implements [schema.Matcher]. A schema with groups has two equivalent texts: Java's serializer declares a
 // group as an ordinary message, and a .proto file declares it together with its field.
 func (s *parsed) LookupKeys(normalize bool) []string {
 	switch {

@@ -25,7 +25,8 @@ func (s *parsed) Validate(payload []byte, index []int) error {
 type checker struct {
 	walk.Budget
 	types *dynamicpb.Types
-	// decoding skips unknown fields, as consumers do, and also counts what a conversion to JSON costs.
+	// decoding is set if the payload will be converted to JSON. The checker then skips unknown fields, as consumers do,
+	// and charges the cost of the conversion to the budget.
 	decoding bool
 	// undeclaredGroups is set if the payload has a group where the schema has a message. See mayBeGroup.
 	undeclaredGroups bool
@@ -44,7 +45,7 @@ func (c *checker) message(descriptor protoreflect.MessageDescriptor, data []byte
 	for len(data) > 0 && c.Spend(1) {
 		number, wireType, size := protowire.ConsumeField(data)
 		if size < 0 {
-			return fmt.Errorf("invalid message %s: %w", descriptor.FullName(), plain(protowire.ParseError(size)))
+			return fmt.Errorf("invalid message %s: %w", descriptor.FullName(), cleanError(protowire.ParseError(size)))
 		}
 		_, _, tagSize := protowire.ConsumeTag(data)
 		if field := c.find(descriptor, number); field != nil {
@@ -67,7 +68,8 @@ func (c *checker) message(descriptor protoreflect.MessageDescriptor, data []byte
 	return c.Err
 }
 
-// countDecoding counts the allocations for a message, and the content of an Any, which the JSON mapping expands.
+// countDecoding charges the cost of decoding a message to the budget. For an Any, it also checks the embedded message,
+// because the JSON mapping expands it.
 func (c *checker) countDecoding(descriptor protoreflect.MessageDescriptor, data []byte, depth int) error {
 	if !c.Spend(3+descriptor.Fields().Len()/64) || descriptor.FullName() != "google.protobuf.Any" {
 		return c.Err
@@ -128,7 +130,7 @@ func (c *checker) field(field protoreflect.FieldDescriptor, wireType protowire.T
 	return c.Err
 }
 
-// countSymbol counts the name that an enum value expands to.
+// countSymbol charges the length of an enum value's name to the budget, because the JSON output contains the name.
 func (c *checker) countSymbol(field protoreflect.FieldDescriptor, data []byte) {
 	if c.decoding && field.Enum() != nil {
 		number, _ := protowire.ConsumeVarint(data)

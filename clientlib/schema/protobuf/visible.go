@@ -6,9 +6,10 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 )
 
-// visibleFile is an import as the linker needs it. For each file, the linker indexes the names in all direct and
-// indirect imports, although a file cannot use the private imports of another. Most of that time goes to
-// descriptor.proto, which every file with custom options imports.
+// visibleFile wraps an imported file and hides the declarations of its private imports from the linker, to save time.
+// For each file, the linker indexes the names in all direct and indirect imports, although a file cannot use the
+// private imports of another file. Most of that time is spent on descriptor.proto, which every file with custom options
+// imports.
 type visibleFile struct {
 	protoreflect.FileDescriptor
 	imports visibleImports
@@ -23,7 +24,8 @@ type visibleImports struct {
 
 func (v visibleImports) Get(i int) protoreflect.FileImport { return v.files[i] }
 
-// visiblePart returns the same value for each use of a file, because the linker compares files by identity.
+// visiblePart wraps a file in a visibleFile. It returns the same value for each use of a file, because the linker
+// compares files by identity.
 func (l *loader) visiblePart(file protoreflect.FileDescriptor) (_ protoreflect.FileDescriptor, err error) {
 	if known := l.visible[file.Path()]; known != nil {
 		return known, nil

@@ -14,8 +14,8 @@ import (
 
 var extensions = []string{".yaml", ".yml", ".json"}
 
-// Load reads files, directories and, for the path "-", stdin. It fails unless it has read all of
-// them, because a partial input would prune resources that the rest defines.
+// Load reads files, directories and, for the path "-", standard input. It fails unless it can read all of them. With a
+// partial input, --prune would delete the resources that the unread part defines.
 func Load(paths []string, stdin io.Reader) (*Manifest, error) {
 	l := loader{Manifest: newManifest(), stdin: stdin, visited: map[string]bool{}}
 	for _, path := range paths {
@@ -23,7 +23,7 @@ func Load(paths []string, stdin io.Reader) (*Manifest, error) {
 		if err := l.load(path, true); err != nil {
 			return nil, errors.Join(append(l.errs, err)...)
 		}
-		if l.matched == before && !l.stopped() {
+		if l.matched == before && !l.limitReached() {
 			l.errs = append(l.errs, fmt.Errorf("directory %s has no file that ends in %s", path,
 				strings.Join(extensions, ", ")))
 		}
@@ -90,7 +90,7 @@ func (l *loader) firstVisit(key string) bool {
 func (l *loader) loadDirectory(dir string) error {
 	entries, err := os.ReadDir(dir)
 	for _, entry := range entries {
-		if err == nil && !strings.HasPrefix(entry.Name(), ".") && !l.stopped() {
+		if err == nil && !strings.HasPrefix(entry.Name(), ".") && !l.limitReached() {
 			err = l.load(filepath.Join(dir, entry.Name()), false)
 		}
 	}

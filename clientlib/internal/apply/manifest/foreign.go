@@ -15,8 +15,9 @@ var (
 		nativeKinds...)
 )
 
-// isForeign reports whether a document belongs to another program. A document that could be a misspelled topic, user,
-// ACL or quota is not foreign, because skipping it would prune its resource.
+// isForeign reports whether a document is a Kubernetes resource of an unrelated application, which odradek apply skips.
+// It returns false for a document that could be a misspelled topic, user, ACL or quota, because skipping that document
+// would prune its resource.
 func isForeign(kind, version string) bool {
 	m := groupVersion().FindStringSubmatch(version)
 	if m == nil {

@@ -46,7 +46,8 @@ func groupDocuments(acls map[plan.ACL]bool) (list []*document) {
 	return list
 }
 
-// keepPrefix protects a name that itself starts with the optional prefix, which reading removes.
+// keepPrefix adds the optional prefix to a name that already starts with it. The parser removes one prefix, so the name
+// would otherwise change when it is read back.
 func keepPrefix(prefix, name string) string {
 	if strings.HasPrefix(name, prefix) {
 		return prefix + name

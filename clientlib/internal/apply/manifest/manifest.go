@@ -94,8 +94,8 @@ func (m *Manifest) finish() (*Manifest, error) {
 	return m, nil
 }
 
-// stopped reports whether further input would only cost time.
-func (m *Manifest) stopped() bool {
+// limitReached reports whether the input has exceeded a limit or has too many errors, so that parsing should stop.
+func (m *Manifest) limitReached() bool {
 	return len(m.errs) >= maxErrors || m.documents > maxDocuments || m.aliasCost > maxAliasCost ||
 		m.aclBytes > maxTotalBytes
 }
@@ -115,13 +115,13 @@ func (m *Manifest) parse(file, dir, text string) {
 		return nil
 	}))
 	loader, err := yaml.NewLoader(strings.NewReader(text), yaml.WithPlugin(limits))
-	for err == nil && !m.stopped() {
+	for err == nil && !m.limitReached() {
 		var document yaml.Node
 		if err = loader.Load(&document); err != nil {
 			break
 		}
 		for _, root := range document.Content {
-			if r.count(root) && r.withinLimits(root, 0, nil) && !isNull(root) {
+			if r.countDocument(root) && r.withinLimits(root, 0, nil) && !isNull(root) {
 				r.document(root)
 			}
 		}
@@ -169,12 +169,12 @@ func (r *reader) syntaxError(err error) {
 	r.fail(at, "invalid YAML: %s; %s", plan.Printable(message), hint)
 }
 
-// count enforces maxDocuments.
-func (r *reader) count(n *yaml.Node) bool {
+// countDocument counts one document against maxDocuments, and reports whether parsing may continue.
+func (r *reader) countDocument(n *yaml.Node) bool {
 	if r.documents++; r.documents == maxDocuments+1 {
 		r.fail(n, "the input has more than %d documents; apply it in parts", maxDocuments)
 	}
-	return !r.stopped()
+	return !r.limitReached()
 }
 
 // withinLimits checks a node as if its aliases were expanded, so that later code can follow them

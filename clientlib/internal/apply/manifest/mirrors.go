@@ -56,7 +56,7 @@ func mirrorDocuments(mirrors map[string]mirror.Spec) (list []*document) {
 			configs[c.Name] = c.Value
 		}
 		d := &document{Kind: "Mirror", Name: name, Topics: spec.Topics, Exclude: spec.Exclude, Groups: spec.Groups,
-			ACLs: spec.ACLs, ReplicationFactor: spec.Replicas, Config: typed(configs)}
+			ACLs: spec.ACLs, ReplicationFactor: spec.Replicas, Config: typedValues(configs)}
 		if spec.Throttle > 0 {
 			d.Throttle = strconv.FormatInt(spec.Throttle, 10)
 		}

@@ -37,22 +37,22 @@ func (r *reader) document(n *yaml.Node) {
 	if slices.Contains(nativeKinds, kind) || kind == "KafkaTopic" || kind == "KafkaUser" {
 		r.resources++
 	}
-	switch o.what = "a document of kind " + kind; kind {
+	switch o.description = "a document of kind " + kind; kind {
 	case "": // already reported
 	case "Topic":
-		o.only("apiVersion", "kind", "name", "partitions", "replicationFactor", "config").require("name")
+		o.allowOnly("apiVersion", "kind", "name", "partitions", "replicationFactor", "config").require("name")
 		r.addTopic(o.node, o.text("name"), o, "replicationFactor")
 	case "User":
-		r.user(o.only("apiVersion", "kind", "name", "mechanisms", "password").require("name"))
+		r.user(o.allowOnly("apiVersion", "kind", "name", "mechanisms", "password").require("name"))
 	case "ACL":
-		r.acl(o.only("apiVersion", "kind", "principal", "rules").require("principal", "rules"))
+		r.acl(o.allowOnly("apiVersion", "kind", "principal", "rules").require("principal", "rules"))
 	case "UserGroup":
-		r.group(o.only("apiVersion", "kind", "name", "members").require("name", "members"))
+		r.group(o.allowOnly("apiVersion", "kind", "name", "members").require("name", "members"))
 	case "Mirror":
-		r.mirror(o.only("apiVersion", "kind", "name", "topics", "exclude", "groups", "acls", "throttle",
+		r.mirror(o.allowOnly("apiVersion", "kind", "name", "topics", "exclude", "groups", "acls", "throttle",
 			"replicationFactor", "config").require("name", "topics"))
 	case "Quota":
-		r.quota(o.only("apiVersion", "kind", "user", "clientId", "ip", "limits").require("limits"))
+		r.quota(o.allowOnly("apiVersion", "kind", "user", "clientId", "ip", "limits").require("limits"))
 	default:
 		r.kubernetes(o, kind, version)
 	}
@@ -88,7 +88,8 @@ func (r *reader) acl(o *object) {
 			access.CertificateName(name))
 	}
 	for _, n := range o.list("rules") {
-		rule := r.object(n, "an ACL rule").only("resource", "name", "patternType", "operations", "permission", "host")
+		rule := r.object(n, "an ACL rule").allowOnly("resource", "name", "patternType", "operations", "permission",
+			"host")
 		rule.require("resource")
 		r.addACLs(rule, rule, plan.ACL{
 			Principal:  principal,

@@ -52,16 +52,16 @@ func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag(
 // object is a mapping with its merge keys resolved.
 type object struct {
 	*reader
-	node    *yaml.Node
-	what    string // its name in errors
-	keys    []*yaml.Node
-	values  map[string]*yaml.Node
-	invalid bool // an error explains why fields are missing
+	node        *yaml.Node
+	description string // names the mapping in error messages
+	keys        []*yaml.Node
+	values      map[string]*yaml.Node
+	invalid     bool // suppresses further errors about missing fields
 }
 
 // object reads a mapping. A null is an empty mapping.
 func (r *reader) object(n *yaml.Node, what string) *object {
-	o := &object{reader: r, node: resolve(n), what: what, values: map[string]*yaml.Node{}}
+	o := &object{reader: r, node: resolve(n), description: what, values: map[string]*yaml.Node{}}
 	if !isNull(o.node) {
 		o.merge(o.node)
 	}
@@ -71,7 +71,7 @@ func (r *reader) object(n *yaml.Node, what string) *object {
 // merge adds the fields of a mapping that the object does not have yet.
 func (o *object) merge(n *yaml.Node) {
 	if n.Kind != yaml.MappingNode {
-		o.fail(n, "%s must be a mapping of field names to values", o.what)
+		o.fail(n, "%s must be a mapping of field names to values", o.description)
 		o.invalid = true
 		return
 	}
@@ -81,7 +81,7 @@ func (o *object) merge(n *yaml.Node) {
 		key, value := resolve(pair[0]), resolve(pair[1])
 		switch {
 		case key.Kind != yaml.ScalarNode:
-			o.fail(key, "a field name in %s is not text; render templates before you apply them", o.what)
+			o.fail(key, "a field name in %s is not text; render templates before you apply them", o.description)
 		case key.ShortTag() == "!!merge" && value.Kind == yaml.SequenceNode:
 			merged = append(merged, value.Content...)
 		case key.ShortTag() == "!!merge":
@@ -99,20 +99,20 @@ func (o *object) merge(n *yaml.Node) {
 	}
 }
 
-// only rejects all other fields.
-func (o *object) only(fields ...string) *object {
+// allowOnly reports an error for each field that is not in the given list.
+func (o *object) allowOnly(fields ...string) *object {
 	for _, key := range o.keys {
-		if slices.Contains(fields, key.Value) || o.stopped() {
+		if slices.Contains(fields, key.Value) || o.limitReached() {
 			continue
 		}
-		o.fail(key, "unknown field %.100q in %s; %s", key.Value, o.what, expected(key.Value, fields))
+		o.fail(key, "unknown field %.100q in %s; %s", key.Value, o.description, suggest(key.Value, fields))
 		o.invalid = true
 	}
 	return o
 }
 
-// expected suggests the closest of the valid words, or lists all of them.
-func expected(given string, valid []string) string {
+// suggest returns a hint that names the closest valid word, or lists all valid words.
+func suggest(given string, valid []string) string {
 	if near := config.Near(given[:min(len(given), 100)], valid); near != "" {
 		return "did you mean " + near + "?"
 	}
@@ -126,7 +126,7 @@ func (o *object) has(field string) bool { return o.values[field] != nil && !isNu
 func (o *object) require(fields ...string) *object {
 	for _, field := range fields {
 		if !o.has(field) && !o.invalid {
-			o.fail(o.node, "field %q is missing in %s", field, o.what)
+			o.fail(o.node, "field %q is missing in %s", field, o.description)
 		}
 	}
 	return o
@@ -135,7 +135,7 @@ func (o *object) require(fields ...string) *object {
 // child returns the mapping in a field, or an empty one.
 func (o *object) child(field string) *object {
 	if !o.has(field) {
-		return &object{reader: o.reader, node: o.node, what: field, invalid: true}
+		return &object{reader: o.reader, node: o.node, description: field, invalid: true}
 	}
 	return o.object(o.values[field], field)
 }
@@ -216,12 +216,12 @@ func (r *reader) choice(n *yaml.Node, what string, names []string) int8 {
 		valid = append(valid, name)
 	}
 	if ok {
-		r.fail(n, "invalid %s %.100q; %s", what, text, expected(text, valid))
+		r.fail(n, "invalid %s %.100q; %s", what, text, suggest(text, valid))
 	}
 	return 0
 }
 
-// option is choice for a field that has a default.
+// option is like choice, but returns the value absent if the field is not set.
 func (o *object) option(field string, names []string, absent int8) int8 {
 	if o.values[field] == nil {
 		return absent

@@ -36,8 +36,8 @@ type passwordSource struct {
 // defaultSecret is where Strimzi stores the password that it generates for a user.
 func defaultSecret(user string) secretKey { return secretKey{user, "password"} }
 
-// passwordFields returns the mapping in the field password, which must have exactly one of the
-// given fields. Its error repeats no input, because the input may be the password itself.
+// passwordFields returns the mapping in the field password, which must have exactly one of the given fields. Its error
+// message does not quote the input, because the input may be the password itself.
 func (r *reader) passwordFields(o *object, hint string, fields ...string) *object {
 	n := o.values["password"]
 	if n.Kind != yaml.MappingNode || len(n.Content) != 2 || !slices.Contains(fields, n.Content[0].Value) {
@@ -63,8 +63,8 @@ func (r *reader) strimziPassword(authentication *object, meta metadata) password
 	source := passwordSource{secret: defaultSecret(meta.name), namespace: meta.namespace}
 	if authentication.has("password") {
 		from := r.passwordFields(authentication, "use valueFrom.secretKeyRef", "valueFrom").require("valueFrom").
-			child("valueFrom").only("secretKeyRef").require("secretKeyRef")
-		reference := from.child("secretKeyRef").only("name", "key", "optional").require("name", "key")
+			child("valueFrom").allowOnly("secretKeyRef").require("secretKeyRef")
+		reference := from.child("secretKeyRef").allowOnly("name", "key", "optional").require("name", "key")
 		source.secret = secretKey{reference.text("name"), reference.text("key")}
 	}
 	return source

@@ -129,12 +129,12 @@ func (r *reader) addACLs(rule, resource *object, a plan.ACL, operations []*yaml.
 }
 
 func (r *reader) addACL(at *yaml.Node, a plan.ACL) {
-	if r.State.ACLs[a] || r.stopped() { // rules may overlap
+	if r.State.ACLs[a] || r.limitReached() { // rules may overlap
 		return
 	}
 	id := plan.ID{Kind: plan.KindACL, Name: a.String()}
 	r.State.ACLs[a], r.Positions[id] = true, r.position(at)
-	// A rule repeats its principal and name for each operation, as an alias would.
+	// A rule repeats its principal and name for each operation, so a small input can expand to a large size.
 	if r.aclBytes += len(id.Name); r.aclBytes > maxTotalBytes {
 		r.fail(at, "the ACLs expand to more than %d MiB; apply them in parts", maxTotalBytes>>20)
 	}
@@ -142,7 +142,7 @@ func (r *reader) addACL(at *yaml.Node, a plan.ACL) {
 
 // addQuota adds the quotas of an entity. fields holds the field name of each kind of quota.
 func (r *reader) addQuota(at *yaml.Node, e plan.Entity, values *object, fields []string) {
-	values.only(fields...)
+	values.allowOnly(fields...)
 	set := map[string]string{}
 	for kind, field := range fields {
 		text := values.text(field)

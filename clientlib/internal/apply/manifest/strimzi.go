@@ -16,8 +16,8 @@ const clusterLabel = "strimzi.io/cluster"
 var (
 	strimziVersions = []string{"kafka.strimzi.io/v1", "kafka.strimzi.io/v1beta2", "kafka.strimzi.io/v1beta1",
 		"kafka.strimzi.io/v1alpha1"}
-	// skippedKinds usually share a file or a directory with topics and users. Any other kind that is not
-	// foreign is an error, because skipping a misspelled kind would prune its resource.
+	// skippedKinds are Kubernetes kinds that are often stored together with topics and users. Any other unknown kind is
+	// an error unless isForeign accepts it, because skipping a misspelled kind would prune its resource.
 	skippedKinds = []string{"Kafka", "KafkaNodePool", "KafkaConnect", "KafkaConnector", "KafkaBridge",
 		"KafkaMirrorMaker", "KafkaMirrorMaker2", "KafkaRebalance", "StrimziPodSet", "Kustomization", "Namespace",
 		"ConfigMap"}
@@ -35,15 +35,15 @@ var (
 func (r *reader) kubernetes(o *object, kind, version string) {
 	switch kind {
 	case "List", "KafkaTopicList", "KafkaUserList":
-		for _, item := range o.only("apiVersion", "kind", "metadata", "items").list("items") {
-			if r.count(item) {
+		for _, item := range o.allowOnly("apiVersion", "kind", "metadata", "items").list("items") {
+			if r.countDocument(item) {
 				r.document(item)
 			}
 		}
 	case "Secret":
-		r.secret(o.only("apiVersion", "kind", "metadata", "type", "immutable", "data", "stringData"))
+		r.secret(o.allowOnly("apiVersion", "kind", "metadata", "type", "immutable", "data", "stringData"))
 	case "KafkaTopic", "KafkaUser":
-		o.only("apiVersion", "kind", "metadata", "spec", "status").require("apiVersion", "metadata")
+		o.allowOnly("apiVersion", "kind", "metadata", "spec", "status").require("apiVersion", "metadata")
 		if version != "" && !slices.Contains(strimziVersions, version) {
 			r.fail(o.values["apiVersion"], "unsupported apiVersion %.100q for kind %s: expected %s", version, kind,
 				strings.Join(strimziVersions, ", "))
@@ -58,7 +58,7 @@ func (r *reader) kubernetes(o *object, kind, version string) {
 			return
 		}
 		r.fail(o.values["kind"], "unknown kind %.100q; %s", kind,
-			expected(kind, append(slices.Clone(nativeKinds), "KafkaTopic", "KafkaUser", "Secret", "List")))
+			suggest(kind, append(slices.Clone(nativeKinds), "KafkaTopic", "KafkaUser", "Secret", "List")))
 	}
 }
 
@@ -69,7 +69,7 @@ type metadata struct {
 }
 
 func (r *reader) metadata(o *object) metadata {
-	fields := o.child("metadata").only(metadataFields...).require("name")
+	fields := o.child("metadata").allowOnly(metadataFields...).require("name")
 	annotations := fields.child("annotations")
 	annotated := func(key, value string) bool {
 		return annotations.has(key) && strings.EqualFold(annotations.values[key].Value, value)
@@ -92,7 +92,7 @@ func (r *reader) skipUnmanaged(o *object, id plan.ID) {
 
 func (r *reader) kafkaTopic(o *object) {
 	meta := r.metadata(o)
-	spec := o.child("spec").only("topicName", "partitions", "replicas", "config")
+	spec := o.child("spec").allowOnly("topicName", "partitions", "replicas", "config")
 	if name := cmp.Or(spec.text("topicName"), meta.name); meta.unmanaged {
 		r.skipUnmanaged(o, plan.ID{Kind: plan.KindTopic, Name: name})
 	} else {
@@ -103,8 +103,8 @@ func (r *reader) kafkaTopic(o *object) {
 func (r *reader) kafkaUser(o *object) {
 	const tls, externalTLS, scram, none = 0, 1, 2, 3
 	meta := r.metadata(o)
-	spec := o.child("spec").only("authentication", "authorization", "quotas", "template")
-	authentication := spec.child("authentication").only("type", "password", "validityDays", "renewalDays")
+	spec := o.child("spec").allowOnly("authentication", "authorization", "quotas", "template")
+	authentication := spec.child("authentication").allowOnly("type", "password", "validityDays", "renewalDays")
 	method := authentication.require("type").option("type", []string{"tls", "tls-external", "scram-sha-512"}, none)
 	name := meta.name
 	if method == tls || method == externalTLS {
@@ -122,17 +122,17 @@ func (r *reader) kafkaUser(o *object) {
 		r.warn(o.node, "odradek apply does not issue certificates; the user needs one with the subject %s",
 			plan.Printable(name))
 	}
-	authorization := spec.child("authorization").only("type", "acls").require("type")
+	authorization := spec.child("authorization").allowOnly("type", "acls").require("type")
 	authorization.option("type", []string{"simple"}, 0)
 	for _, n := range authorization.list("acls") {
-		rule := r.object(n, "an ACL rule").only("resource", "operations", "operation", "type", "host")
+		rule := r.object(n, "an ACL rule").allowOnly("resource", "operations", "operation", "type", "host")
 		r.strimziRule(rule.require("resource"), "User:"+name)
 	}
 	r.addQuota(o.node, plan.Entity{User: name}, spec.child("quotas"), strimziQuotas)
 }
 
 func (r *reader) strimziRule(rule *object, principal string) {
-	resource := rule.child("resource").only("type", "name", "patternType").require("type")
+	resource := rule.child("resource").allowOnly("type", "name", "patternType").require("type")
 	if rule.has("operation") && rule.has("operations") {
 		r.fail(rule.node, "the ACL rule has both operation and operations; keep only operations")
 	}

@@ -84,7 +84,7 @@ func documents(state plan.State) []*document {
 	for _, name := range slices.Sorted(maps.Keys(state.Topics)) {
 		t := state.Topics[name]
 		list = append(list, &document{Kind: "Topic", Name: name, Partitions: t.Partitions,
-			ReplicationFactor: t.ReplicationFactor, Config: typed(t.Config)})
+			ReplicationFactor: t.ReplicationFactor, Config: typedValues(t.Config)})
 	}
 	for _, name := range slices.Sorted(maps.Keys(state.Users)) {
 		list = append(list, &document{Kind: "User", Name: name, Mechanisms: state.Users[name]})
@@ -92,7 +92,7 @@ func documents(state plan.State) []*document {
 	list = append(append(list, groupDocuments(state.ACLs)...), aclDocuments(state.ACLs)...)
 	for _, e := range plan.SortedKeys(state.Quotas) {
 		list = append(list, &document{Kind: "Quota", User: e.User, ClientID: e.ClientID, IP: e.IP,
-			Limits: typed(state.Quotas[e])})
+			Limits: typedValues(state.Quotas[e])})
 	}
 	list = append(list, mirrorDocuments(state.Mirrors)...)
 	for _, d := range list {
@@ -140,8 +140,9 @@ func newRule(a plan.ACL) *rule {
 	return r
 }
 
-// typed converts values to numbers and booleans where their text stays the same, to avoid quotes.
-func typed(values map[string]string) map[string]any {
+// typedValues converts strings to numbers and booleans if that does not change their text, so that the output has no
+// unnecessary quotes.
+func typedValues(values map[string]string) map[string]any {
 	out := make(map[string]any, len(values))
 	for key, text := range values {
 		out[key] = text

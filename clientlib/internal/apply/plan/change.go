@@ -43,13 +43,15 @@ type Field struct {
 	To   *string `json:"to"`
 }
 
-func (f Field) String() string { return word(f.Name) + ": " + plain(f.From) + " -> " + plain(f.To) }
+func (f Field) String() string {
+	return quoteIfNeeded(f.Name) + ": " + formatValue(f.From) + " -> " + formatValue(f.To)
+}
 
-func plain(value *string) string {
+func formatValue(value *string) string {
 	if value == nil {
 		return "(not set)"
 	}
-	return word(*value)
+	return quoteIfNeeded(*value)
 }
 
 // Destructive reports whether a change can lose data or access.
@@ -102,11 +104,11 @@ func (c Change) Details() string {
 	for _, f := range c.Fields() {
 		switch c.Action {
 		case Create:
-			parts = append(parts, word(f.Name)+"="+word(*f.To))
+			parts = append(parts, quoteIfNeeded(f.Name)+"="+quoteIfNeeded(*f.To))
 		case Update:
 			parts = append(parts, f.String())
 		case Delete:
-			parts = append(parts, word(f.Name)+"="+word(*f.From))
+			parts = append(parts, quoteIfNeeded(f.Name)+"="+quoteIfNeeded(*f.From))
 		}
 	}
 	return strings.Join(parts, "; ")

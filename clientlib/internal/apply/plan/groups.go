@@ -33,8 +33,9 @@ func (a ACL) owner() string {
 	return a.Principal
 }
 
-// inSafeOrder sorts entries so that an interrupted plan never leaves an ALLOW without the DENY that narrows it. DENY
-// entries are created first and deleted last. Next to them are the memberships through which they apply.
+// inSafeOrder sorts ACLs so that an interrupted plan never leaves an ALLOW in place without the DENY that restricts it.
+// DENY entries are created first and deleted last. Memberships in groups that have a DENY are created right after them,
+// and deleted right before them.
 func (p *planner) inSafeOrder(action Action, acls map[ACL]bool) []ACL {
 	denied := map[string]bool{}
 	for _, all := range []map[ACL]bool{p.actual.ACLs, p.desired.ACLs} {
@@ -61,8 +62,9 @@ func (p *planner) inSafeOrder(action Action, acls map[ACL]bool) []ACL {
 	return sorted
 }
 
-// isOwnGroup reports whether a principal is a stored group of the applying user, now or after the plan. A user whose
-// name is known has authenticated without a token or certificate, and so has no other groups.
+// isOwnGroup reports whether a principal is a stored group of the user who applies the plan, before or after the plan.
+// If that user's name is known, the user authenticated without a token or certificate, and therefore has only stored
+// groups.
 func (p *planner) isOwnGroup(principal string) bool {
 	name, isGroup := strings.CutPrefix(principal, access.GroupType+":")
 	if own := MembershipACL(p.Self, name); !isGroup || name != "*" {
@@ -78,8 +80,9 @@ func (p *planner) isOwnGroup(principal string) bool {
 	return false
 }
 
-// undeclaredDeniedGroups returns a test for the principals of groups that keep a DENY after the plan, while the files
-// list none of their members. Such files do not manage the members, and pruning those would grant access.
+// undeclaredDeniedGroups returns a predicate for group principals. It is true for a group that still has a DENY after
+// the plan, but for which the files list no members. The files do not manage the members of such a group, and pruning
+// the memberships would grant access.
 func (p *planner) undeclaredDeniedGroups() func(principal string) bool {
 	denied, declared := map[string]bool{}, map[string]bool{}
 	for a := range p.actual.ACLs { // any order: fills a set

@@ -80,53 +80,55 @@ func (p *planner) topics() {
 	}
 	var updates []Change
 	for _, name := range sortedNames(p.desired.Topics) {
-		id, want := ID{KindTopic, name}, p.desired.Topics[name]
+		id, desired := ID{KindTopic, name}, p.desired.Topics[name]
 		if owner := p.actual.ReadOnly[name]; owner != "" {
 			p.warn(id, "skipped, because it is a read-only copy in the mirror %s", owner)
-		} else if has, exists := p.actual.Topics[name]; exists {
-			if c := p.updateTopic(id, has, want); c.Partitions != 0 || len(c.Values) > 0 {
+		} else if current, exists := p.actual.Topics[name]; exists {
+			if c := p.updateTopic(id, current, desired); c.Partitions != 0 || len(c.Values) > 0 {
 				updates = append(updates, c)
 			}
 		} else if other := taken[metricName(name)]; other != "" {
 			p.problem(id, "the name collides with topic %s, because brokers treat . and _ as equal; rename one", other)
 		} else {
 			taken[metricName(name)] = name
-			p.add(Change{Action: Create, ID: id, Partitions: want.Partitions, ReplicationFactor: want.ReplicationFactor,
-				Values: diff(nil, want.Config)})
+			p.add(Change{Action: Create, ID: id, Partitions: desired.Partitions,
+				ReplicationFactor: desired.ReplicationFactor,
+				Values:            diff(nil, desired.Config)})
 		}
 	}
 	p.Changes = append(p.Changes, updates...)
 }
 
-func (p *planner) updateTopic(id ID, has, want Topic) Change {
+func (p *planner) updateTopic(id ID, current, desired Topic) Change {
 	c := Change{Action: Update, ID: id}
-	if want.Partitions > has.Partitions {
-		c.OldPartitions, c.Partitions = has.Partitions, want.Partitions
-	} else if want.Partitions != 0 && want.Partitions < has.Partitions {
+	if desired.Partitions > current.Partitions {
+		c.OldPartitions, c.Partitions = current.Partitions, desired.Partitions
+	} else if desired.Partitions != 0 && desired.Partitions < current.Partitions {
 		p.problem(id, "cannot reduce the partition count from %d to %d; set it to at least %[1]d, or create a new "+
-			"topic", has.Partitions, want.Partitions)
+			"topic", current.Partitions, desired.Partitions)
 	}
-	if want.ReplicationFactor != 0 && want.ReplicationFactor != has.ReplicationFactor {
+	if desired.ReplicationFactor != 0 && desired.ReplicationFactor != current.ReplicationFactor {
 		p.problem(id, "cannot change the replication factor from %d to %d; reassign the partitions first with "+
-			"odradek cluster balance --apply FILE, or set it to %[1]d", has.ReplicationFactor, want.ReplicationFactor)
+			"odradek cluster balance --apply FILE, or set it to %[1]d", current.ReplicationFactor,
+			desired.ReplicationFactor)
 	}
-	c.Values = slices.DeleteFunc(diff(has.Config, want.Config), func(f Field) bool {
+	c.Values = slices.DeleteFunc(diff(current.Config, desired.Config), func(f Field) bool {
 		return f.To == nil && Transient(f.Name) || f.From != nil && f.To != nil && SameValue(f.Name, *f.From, *f.To)
 	})
 	return c
 }
 
 // diff returns the keys whose values differ, sorted.
-func diff(has, want map[string]string) (fields []Field) {
-	for key, value := range has { // any order: sorted below
-		if wanted, kept := want[key]; !kept {
+func diff(current, desired map[string]string) (fields []Field) {
+	for key, value := range current { // any order: sorted below
+		if desiredValue, stillSet := desired[key]; !stillSet {
 			fields = append(fields, Field{key, &value, nil})
-		} else if wanted != value {
-			fields = append(fields, Field{key, &value, &wanted})
+		} else if desiredValue != value {
+			fields = append(fields, Field{key, &value, &desiredValue})
 		}
 	}
-	for key, value := range want { // any order: sorted below
-		if _, exists := has[key]; !exists {
+	for key, value := range desired { // any order: sorted below
+		if _, exists := current[key]; !exists {
 			fields = append(fields, Field{key, nil, &value})
 		}
 	}
@@ -143,8 +145,8 @@ func createOrUpdate(exists bool) Action {
 
 func (p *planner) quotas() {
 	for _, e := range SortedKeys(p.desired.Quotas) {
-		has, exists := p.actual.Quotas[e]
-		if values := diff(has, p.desired.Quotas[e]); len(values) > 0 {
+		current, exists := p.actual.Quotas[e]
+		if values := diff(current, p.desired.Quotas[e]); len(values) > 0 {
 			p.add(Change{Action: createOrUpdate(exists), ID: ID{KindQuota, e.String()}, Entity: e, Values: values})
 		}
 	}
@@ -156,10 +158,10 @@ func except(list, others []string) []string {
 
 func (p *planner) users() {
 	for _, name := range sortedNames(p.desired.Users) {
-		has, exists := p.actual.Users[name]
+		current, exists := p.actual.Users[name]
 		set := p.desired.Users[name]
 		if !slices.ContainsFunc(p.Rotate, func(r Pattern) bool { return r.Matches(name) }) {
-			set = except(set, has)
+			set = except(set, current)
 		}
 		if len(set) > 0 {
 			p.add(Change{Action: createOrUpdate(exists), ID: ID{KindUser, name}, Mechanisms: set})
@@ -191,7 +193,7 @@ func (p *planner) pruneACLs() {
 	for a := range p.desired.ACLs { // any order: fills a set
 		declared[a.owner()] = true
 	}
-	extra, liftsDeny := maps.Clone(p.actual.ACLs), p.undeclaredDeniedGroups()
+	extra, removalGrantsAccess := maps.Clone(p.actual.ACLs), p.undeclaredDeniedGroups()
 	maps.DeleteFunc(extra, func(a ACL, _ bool) bool { return p.desired.ACLs[a] })
 	for _, a := range p.inSafeOrder(Delete, extra) {
 		id, allows := ID{KindACL, a.String()}, a.Permission == kmsg.ACLPermissionTypeAllow
@@ -205,7 +207,7 @@ func (p *planner) pruneACLs() {
 			}
 		case isMembership && member == p.Self:
 			p.warn(id, "not pruned, because your own access may depend on it; use odradek user groups remove")
-		case isMembership && liftsDeny(a.Name):
+		case isMembership && removalGrantsAccess(a.Name):
 			p.warn(id, "not pruned, because that would lift a DENY, and the files list no member of the group; list "+
 				"the members in a UserGroup, or use odradek user groups remove")
 		case allows && (p.Self != "" && a.Principal == "User:"+p.Self || p.controlsOwnAccess(a)):

@@ -11,8 +11,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// spellings lists, for some topic configs, groups of equal values. Brokers return the first of a group.
-var spellings = map[string][][]string{
+// equivalentValues lists groups of equivalent values for some topic configs. Brokers return the first value of each
+// group.
+var equivalentValues = map[string][][]string{
 	"retention.ms":                          {{"7", "007", " +7"}, {"-1"}},
 	"cleanup.policy":                        {{"compact,delete", "delete, compact"}, {"delete"}, {""}},
 	"min.cleanable.dirty.ratio":             {{"1.0E-4", "0.0001"}, {"1.0", "1"}},
@@ -20,8 +21,8 @@ var spellings = map[string][][]string{
 	"leader.replication.throttled.replicas": {{"*"}, {"0:1"}},
 }
 
-func brokerSpelling(key, value string) string {
-	for _, group := range spellings[key] {
+func normalizedValue(key, value string) string {
+	for _, group := range equivalentValues[key] {
 		if slices.Contains(group, value) {
 			return group[0]
 		}
@@ -44,9 +45,9 @@ func randomState(t *rapid.T, desired bool) State {
 		if desired {
 			topic.Partitions, topic.ReplicationFactor = pick[int32](t, 0, 2, 3), pick[int16](t, 0, 1)
 		}
-		for _, key := range subset(t, sortedNames(spellings)...) {
-			if topic.Config[key] = pick(t, pick(t, spellings[key]...)...); !desired {
-				topic.Config[key] = brokerSpelling(key, topic.Config[key])
+		for _, key := range subset(t, sortedNames(equivalentValues)...) {
+			if topic.Config[key] = pick(t, pick(t, equivalentValues[key]...)...); !desired {
+				topic.Config[key] = normalizedValue(key, topic.Config[key])
 			}
 		}
 		s.Topics[name] = topic
@@ -83,7 +84,7 @@ func withValues(values map[string]string, fields []Field) map[string]string {
 	maps.Copy(out, values)
 	for _, f := range fields {
 		if delete(out, f.Name); f.To != nil {
-			out[f.Name] = brokerSpelling(f.Name, *f.To)
+			out[f.Name] = normalizedValue(f.Name, *f.To)
 		}
 	}
 	return out
@@ -137,10 +138,10 @@ func requireContains(t *rapid.T, s, desired State) {
 		if got.Partitions == 0 || want.Partitions != 0 && got.Partitions != want.Partitions {
 			t.Fatalf("topic %s is %v, want %v", name, got, want)
 		}
-		for key := range spellings {
+		for key := range equivalentValues {
 			value, set := got.Config[key]
 			wanted, declared := want.Config[key]
-			if (declared || !Transient(key)) && (set != declared || value != brokerSpelling(key, wanted)) {
+			if (declared || !Transient(key)) && (set != declared || value != normalizedValue(key, wanted)) {
 				t.Fatalf("topic %s has %v, want %v", name, got.Config, want.Config)
 			}
 		}

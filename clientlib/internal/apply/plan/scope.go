@@ -68,7 +68,8 @@ func (s Scope) HasACL(a ACL) bool {
 	return s.Has(KindACL, a.owner()) || isUser && s.Has(KindACL, user)
 }
 
-// HasQuota reports whether the scope selects the user of an entity, or else its only name.
+// HasQuota reports whether the scope selects a quota entity. It matches the user name, or the client ID or IP address
+// if the entity has no user.
 func (s Scope) HasQuota(e Entity) bool { return s.Has(KindQuota, cmp.Or(e.User, e.ClientID, e.IP)) }
 
 // Select returns the resources of a state that are in the scope, without transient topic configs and read-only

@@ -64,14 +64,14 @@ type Topic struct {
 	Config            map[string]string // overrides only
 }
 
-// Transient reports whether partition reassignments own a topic config. Plans leave it alone,
+// Transient reports whether a topic config is managed by partition reassignments. A plan does not change such a config
 // unless the desired state sets it.
 func Transient(key string) bool {
 	return key == config.LeaderThrottledReplicas || key == config.FollowerThrottledReplicas
 }
 
-// SameValue reports whether two spellings of a topic config have the same effect. Brokers return a
-// value in their own spelling: 0.5 for 0.50, and true for TRUE.
+// SameValue reports whether two values of a topic config are equivalent. Brokers normalize values: they return 0.5 for
+// 0.50, and true for TRUE.
 func SameValue(key, a, b string) bool { return canonical(key, a) == canonical(key, b) }
 
 func canonical(key, value string) string {
@@ -96,19 +96,19 @@ type ACL struct {
 	Name       string
 }
 
-// String returns a text that no other ACL has, such as "User:ann allow read on topic orders".
+// String returns a unique description of the ACL, such as "User:ann allow read on topic orders".
 func (a ACL) String() string {
 	if user, _, ok := a.Membership(); ok {
-		return word(a.Name) + " has member " + word("User:"+user)
+		return quoteIfNeeded(a.Name) + " has member " + quoteIfNeeded("User:"+user)
 	}
-	text := fmt.Sprintf("%s %s %s on %s", word(a.Principal), NameOf(Permissions, a.Permission),
+	text := fmt.Sprintf("%s %s %s on %s", quoteIfNeeded(a.Principal), NameOf(Permissions, a.Permission),
 		NameOf(Operations, a.Operation), NameOf(ResourceTypes, a.Type))
 	if a.Pattern != kmsg.ACLResourcePatternTypeLiteral {
 		text += " " + NameOf(PatternTypes, a.Pattern)
 	}
-	text += " " + word(a.Name)
+	text += " " + quoteIfNeeded(a.Name)
 	if a.Host != "*" {
-		text += " from " + word(a.Host)
+		text += " from " + quoteIfNeeded(a.Host)
 	}
 	return text
 }
@@ -136,12 +136,12 @@ const Default = "<default>"
 // Entity is the subject of quotas. An empty field is not part of the entity.
 type Entity struct{ User, ClientID, IP string }
 
-// String returns a text that no other entity has, such as "user=ann client-id=<default>".
+// String returns a unique description of the entity, such as "user=ann client-id=<default>".
 func (e Entity) String() string {
 	var parts []string
 	for _, part := range [][2]string{{"user", e.User}, {"client-id", e.ClientID}, {"ip", e.IP}} {
 		if part[1] != "" {
-			parts = append(parts, part[0]+"="+word(part[1]))
+			parts = append(parts, part[0]+"="+quoteIfNeeded(part[1]))
 		}
 	}
 	return strings.Join(parts, " ")
@@ -155,8 +155,8 @@ func Printable(text string) string {
 	return text
 }
 
-// word also quotes a text that would not read as one word.
-func word(text string) string {
+// quoteIfNeeded is like Printable, but also quotes a string that is empty or contains a space or a quote.
+func quoteIfNeeded(text string) string {
 	if text == "" || strings.ContainsAny(text, ` "`) {
 		return strconv.Quote(text)
 	}

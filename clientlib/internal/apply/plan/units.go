@@ -16,9 +16,10 @@ func (c Change) InUnits() string {
 		switch {
 		case from+to == "":
 		case c.Action == Update:
-			parts = append(parts, word(f.Name)+": "+cmp.Or(from, plain(f.From))+" -> "+cmp.Or(to, plain(f.To)))
+			parts = append(parts,
+				quoteIfNeeded(f.Name)+": "+cmp.Or(from, formatValue(f.From))+" -> "+cmp.Or(to, formatValue(f.To)))
 		default:
-			parts = append(parts, word(f.Name)+": "+from+to)
+			parts = append(parts, quoteIfNeeded(f.Name)+": "+from+to)
 		}
 	}
 	return strings.Join(parts, "; ")

@@ -19,10 +19,10 @@ func (s *Survey) Execute(ctx context.Context, a planner.Action, throttle string)
 	mover := &moves.Mover{Admin: s.admin}
 	switch a.Kind {
 	case planner.Undrain:
-		_, err := mover.Undrain(ctx, s.look, s.look.Broker(a.Nodes[0]), "")
+		_, err := mover.Undrain(ctx, s.placement, s.placement.Broker(a.Nodes[0]), "")
 		return err
 	case planner.Fill:
-		return s.move(ctx, &moves.Change{Plan: balance.Add(s.look.Cluster(), a.Nodes...)}, throttle)
+		return s.move(ctx, &moves.Change{Plan: balance.Add(s.placement.Cluster(), a.Nodes...)}, throttle)
 	case planner.Drain:
 		if err := s.cordon(ctx, a.Nodes); err != nil {
 			return err
@@ -39,14 +39,15 @@ func (s *Survey) Execute(ctx context.Context, a planner.Action, throttle string)
 	return fmt.Errorf("unknown action %q", a.Kind)
 }
 
-// cordon skips the brokers that are offline. It fails if another one cannot be cordoned.
+// cordon cordons the given brokers, except those that are offline. It returns an error if an online broker cannot be
+// cordoned.
 func (s *Survey) cordon(ctx context.Context, nodes []int32) error {
 	var notes []error
 	mover := &moves.Mover{Admin: s.admin, Note: func(text string) { notes = append(notes, errors.New(text)) }}
 	online := slices.DeleteFunc(slices.Clone(nodes), func(id int32) bool {
-		return s.look.Broker(id) == nil || s.look.Broker(id).Fenced
+		return s.placement.Broker(id) == nil || s.placement.Broker(id).Fenced
 	})
-	err := (&moves.Drain{Brokers: online}).Cordon(ctx, mover, s.look)
+	err := (&moves.Drain{Brokers: online}).Cordon(ctx, mover, s.placement)
 	return errors.Join(append(notes, err)...)
 }
 
@@ -57,17 +58,17 @@ func (s *Survey) move(ctx context.Context, c *moves.Change, throttle string) err
 	mover := &moves.Mover{Admin: s.admin}
 	rate, err := moves.ReadThrottle(throttle)
 	if throttle == "" {
-		rate, err = mover.UsualThrottle(ctx, s.look, c)
+		rate, err = mover.UsualThrottle(ctx, s.placement, c)
 	}
 	if err != nil {
 		return err
 	}
-	return mover.Apply(ctx, s.look, c, rate)
+	return mover.Apply(ctx, s.placement, c, rate)
 }
 
 func (s *Survey) finishMoves(ctx context.Context, mover *moves.Mover) error {
 	var elect []clientlib.TopicPartition
-	for _, t := range s.look.Topics {
+	for _, t := range s.placement.Topics {
 		for _, p := range t.Partitions {
 			if p.Healthy() && p.Leader != p.Replicas[0] {
 				elect = append(elect, clientlib.TopicPartition{Topic: t.Name, Partition: p.Partition})
@@ -82,7 +83,7 @@ func (s *Survey) finishMoves(ctx context.Context, mover *moves.Mover) error {
 }
 
 func (s *Survey) unregister(ctx context.Context, id int32) error {
-	if s.look.Broker(id) != nil {
+	if s.placement.Broker(id) != nil {
 		if err := s.admin.Unregister(ctx, id); err != nil {
 			return err
 		}

@@ -1,5 +1,5 @@
-// Package brokers is the Kubernetes operator's access to the nodes: it surveys them for the planner, and executes the
-// planner's actions that use the Kafka protocol.
+// Package brokers connects the Kubernetes operator to the Odradek nodes. It reads the cluster state for the planner,
+// and executes the planner's actions that use the Kafka protocol.
 package brokers
 
 import (
@@ -18,17 +18,18 @@ import (
 // maxVoterLag is the number of milliseconds after which a voter no longer counts as caught up.
 const maxVoterLag = 5000
 
-// Survey is the state of a cluster at one time.
+// Survey is a snapshot of the cluster state: its brokers, partitions, quorum and reassignments.
 type Survey struct {
 	planner.Survey
 
-	admin  *clientlib.Admin
-	quorum clientlib.Quorum
-	look   *moves.Survey // only during a scaling
-	drain  *moves.Change // only while nodes are leaving
+	admin     *clientlib.Admin
+	quorum    clientlib.Quorum
+	placement *moves.Survey // set only while the cluster is scaling
+	drain     *moves.Change // set only while nodes are being removed
 }
 
-// Read surveys a cluster. It reads the log directories only during a scaling, because that slows producers down.
+// Read takes a snapshot of the cluster state. It describes the log directories only while the cluster is scaling,
+// because that request slows down producers.
 func Read(ctx context.Context, admin *clientlib.Admin, state *planner.State) (*Survey, error) {
 	s := &Survey{admin: admin}
 	if restricted, err := admin.Restricted(ctx); err != nil {
@@ -36,7 +37,8 @@ func Read(ctx context.Context, admin *clientlib.Admin, state *planner.State) (*S
 	} else if restricted {
 		return nil, errors.New("the principal of the nodes cannot describe all topics; add it to super.users")
 	}
-	// The cordons come first: a broker that is cordoned by then cannot receive a replica that the survey misses.
+	// Read which brokers are cordoned before reading the partitions. A broker that is already cordoned cannot receive a
+	// new replica, so the snapshot includes all of its replicas.
 	if state.Scaling() {
 		if err := s.readMoves(ctx, state.Leaving()); err != nil {
 			return nil, err
@@ -52,10 +54,10 @@ func Read(ctx context.Context, admin *clientlib.Admin, state *planner.State) (*S
 
 func (s *Survey) readMoves(ctx context.Context, leaving []int32) (err error) {
 	mover := &moves.Mover{Admin: s.admin}
-	if s.look, err = mover.Survey(ctx); err != nil {
+	if s.placement, err = mover.Survey(ctx); err != nil {
 		return err
 	}
-	if list := new(moves.Watcher).Progress(ctx, mover, s.look); len(list) > 0 {
+	if list := new(moves.Watcher).Progress(ctx, mover, s.placement); len(list) > 0 {
 		if s.Moves = moves.Sum(list); list[0].Blocked {
 			s.Moves += fmt.Sprintf("; %s-%d: %s", list[0].Topic, list[0].Partition, list[0].WaitsFor)
 		}
@@ -63,7 +65,7 @@ func (s *Survey) readMoves(ctx context.Context, leaving []int32) (err error) {
 	if len(leaving) == 0 {
 		return nil
 	}
-	if s.drain, err = (&moves.Drain{Brokers: leaving}).Plan(ctx, mover, s.look); err != nil {
+	if s.drain, err = (&moves.Drain{Brokers: leaving}).Plan(ctx, mover, s.placement); err != nil {
 		return err
 	}
 	if s.NeedsDrain = len(s.drain.Moves) > 0; len(s.drain.Stuck) > 0 {
@@ -105,13 +107,14 @@ func (s *Survey) readPartitions(ctx context.Context) error {
 func (s *Survey) readBrokers(ctx context.Context) error {
 	registered, err := s.admin.Registered(ctx)
 	for _, b := range registered {
-		cordoned := s.look != nil && s.look.Broker(b.ID) != nil && s.look.Broker(b.ID).Cordoned()
+		cordoned := s.placement != nil && s.placement.Broker(b.ID) != nil && s.placement.Broker(b.ID).Cordoned()
 		s.Brokers = append(s.Brokers, planner.Broker{ID: b.ID, Online: !b.Fenced, Cordoned: cordoned})
 	}
 	return err
 }
 
-// readQuorum compares times only with the clock of the active controller.
+// readQuorum reads the state of the controller quorum. To avoid clock skew, it measures each voter's lag against the
+// latest timestamp from the active controller, not against the local clock.
 func (s *Survey) readQuorum(ctx context.Context) (err error) {
 	if s.quorum, err = s.admin.Quorum(ctx); err != nil {
 		return err

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Kind is the kind of an action, and the reason of its Event.
+// Kind is the kind of an action. It is also the reason in the Kubernetes Event for the action.
 type Kind string
 
 // The kinds of actions.
@@ -15,14 +15,14 @@ const (
 	Replace     Kind = "ReplacePod"  // delete a pod that is not ready
 	Restart     Kind = "RestartPod"  // delete a pod that is ready
 	Undrain     Kind = "Undrain"     // uncordon a broker, and cancel the reassignments that empty it
-	Fill        Kind = "Fill"        // start the reassignments that give new brokers their share
+	Fill        Kind = "Fill"        // start reassigning replicas to new brokers
 	Drain       Kind = "Drain"       // cordon brokers, and start the reassignments that empty them
 	RemoveVoter Kind = "RemoveVoter" // remove a node from the quorum
 	Unregister  Kind = "Unregister"  // unregister a removed node
 	FinishMoves Kind = "FinishMoves" // elect the planned leaders, and remove the throttles
 )
 
-// Action is one step. Each is safe to repeat.
+// Action is one step for the operator to execute. Every action is safe to repeat.
 type Action struct {
 	Kind  Kind // empty if there is nothing to do now
 	Nodes []int32
@@ -31,23 +31,25 @@ type Action struct {
 	Progress Progress
 }
 
-// Wait is the reason and the message of a condition Ready that is false.
+// Wait explains why the cluster is not ready. It provides the reason and the message of the Ready condition.
 type Wait struct{ Reason, Message string }
 
 // Decision is the result of Next. The cluster is ready if Wait is empty.
 type Decision struct {
-	Evictable bool // what the disruption budget must allow; it is set before the action
+	Evictable bool // whether the disruption budget may allow an eviction; applied before the action
 	Action    Action
-	Wait      // describes the action, or else the obstacle
+	Wait      // describes the action, or why no action is possible
 	Warnings  []string
 }
 
 // Next returns the next step.
 func Next(s *State) Decision {
 	d := s.step()
-	// An eviction must not coincide with a disruption. Close the budget first, and then decide again with a new state.
+	// A pod eviction must not overlap with a restart or a voter removal. The operator first sets the disruption budget
+	// to zero, and takes the action in a later decision with fresh state.
 	disrupts := d.Action.Kind == Restart || d.Action.Kind == RemoveVoter
-	// Kubernetes counts a ready pod above the StatefulSet's size as a spare, and would allow a second eviction.
+	// Kubernetes counts a ready pod whose ordinal is beyond the StatefulSet's size as a spare pod, and would allow a
+	// second eviction.
 	size := s.Replicas
 	if d.Action.Kind == Resize {
 		size = min(size, d.Action.Replicas)
@@ -68,7 +70,7 @@ func (s *State) step() Decision {
 	if s.Progress.Registered < s.Replicas { // kubectl scale has added pods
 		return s.resize(s.Replicas, "recording the added pods")
 	}
-	if i := slices.IndexFunc(s.Pods, s.broken); i >= 0 {
+	if i := slices.IndexFunc(s.Pods, s.canReplaceUnready); i >= 0 {
 		id := s.Pods[i].ID
 		return s.act(Replace, []int32{id}, "replacing pod %s-%d, which is outdated and not ready", s.Name, id)
 	}
@@ -78,7 +80,7 @@ func (s *State) step() Decision {
 	if s.Survey == nil {
 		return s.withoutSurvey()
 	}
-	// A scaling that waits must not hold up an upgrade, which could be what it waits for.
+	// A blocked scaling operation must not delay an upgrade, because the upgrade may be what unblocks it.
 	steps := []Decision{s.scale(), s.restart(), s.verify()}
 	if i := slices.IndexFunc(steps, func(d Decision) bool { return d.Action.Kind != "" }); i >= 0 {
 		return steps[i]
@@ -106,7 +108,8 @@ func (s *State) resize(replicas int32, message string) Decision {
 }
 
 func (s *State) withoutSurvey() Decision {
-	// A pod that restarts just before its removal regains its vote, and the quorum may need it.
+	// A pod that restarts just before it is removed becomes a voter again, and the quorum may then need it for a
+	// majority.
 	if s.Progress.Registered > s.Replicas && !slices.ContainsFunc(ids(0, s.Replicas), s.up) {
 		return s.resize(s.Progress.Registered, "starting the removed pods again, because the cluster is down")
 	}
@@ -117,7 +120,7 @@ func (s *State) withoutSurvey() Decision {
 	return d
 }
 
-// verify finds the problems that no action repairs.
+// verify reports the problems that the operator cannot fix with any action.
 func (s *State) verify() Decision {
 	if why := s.whyNotAllReady(); why != "" {
 		return wait("PodNotReady", "%s", why)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestMessages checks that a condition names its obstacle. It also covers the states that the model lacks.
+// TestMessages checks that the Ready condition states why the operator is blocked. It also covers states that the model
+// of the property test cannot reach.
 func TestMessages(t *testing.T) {
 	outdated := func(s *State) { s.Pods[1].Outdated, s.Pods[2].Outdated = true, true }
 	for want, change := range map[string]func(*State){

@@ -25,14 +25,14 @@ type node struct {
 	hasPod, terminating bool
 	template            template
 	phase               int
-	lagging             bool // its controller has fallen behind, which its readiness does not show
-	leftQuorum          bool // it does not ask for a vote until it restarts
+	lagging             bool // its controller is lagging, but the pod is still ready
+	leftQuorum          bool // it does not rejoin the quorum until it restarts
 
-	// The cluster's metadata. It is stale from the time that the process stops until notice is called.
+	// The node's state in the cluster metadata. After the process stops, it is stale until detectStop is called.
 	registered, online, cordoned, voter, caughtUp bool
 
 	drainedByUser bool
-	needsShare    bool // it is new, or the operator has drained it
+	needsShare    bool // it needs replicas, because it is new or the operator drained it
 }
 
 type partition struct {
@@ -41,7 +41,7 @@ type partition struct {
 	minISR        int
 }
 
-// model is a Kubernetes cluster with an Odradek cluster in it. It shares no logic with the planner.
+// model simulates a Kubernetes cluster that runs an Odradek cluster. It shares no logic with the planner.
 type model struct {
 	desired, replicas int32
 	template          template
@@ -60,7 +60,7 @@ func newModel(size int32) *model {
 	return m
 }
 
-func (m *model) where(test func(id int32, n *node) bool) (list []int32) {
+func (m *model) nodesWhere(test func(id int32, n *node) bool) (list []int32) {
 	for id := range int32(maxNodes) {
 		if test(id, &m.nodes[id]) {
 			list = append(list, id)
@@ -73,11 +73,11 @@ func except(list []int32, id int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(list), func(other int32) bool { return other == id })
 }
 
-func (m *model) voters() []int32 { return m.where(func(_ int32, n *node) bool { return n.voter }) }
+func (m *model) voters() []int32 { return m.nodesWhere(func(_ int32, n *node) bool { return n.voter }) }
 
-// activeVoters are the voters that really acknowledge metadata.
+// activeVoters returns the voters that are running and acknowledge metadata records.
 func (m *model) activeVoters() []int32 {
-	return m.where(func(_ int32, n *node) bool { return n.voter && n.phase >= voting && !n.lagging })
+	return m.nodesWhere(func(_ int32, n *node) bool { return n.voter && n.phase >= voting && !n.lagging })
 }
 
 func (m *model) hasQuorum() bool { return 2*len(m.activeVoters()) > len(m.voters()) }
@@ -92,7 +92,7 @@ func (p *partition) holds(id int32) bool {
 	return slices.Contains(p.replicas, id) || slices.Contains(p.target, id)
 }
 
-func (p *partition) goal() []int32 {
+func (p *partition) finalReplicas() []int32 {
 	if p.target != nil {
 		return p.target
 	}
@@ -103,8 +103,8 @@ func (m *model) holdsReplicas(id int32) bool {
 	return slices.ContainsFunc(m.partitions, func(p *partition) bool { return p.holds(id) })
 }
 
-// notice updates the metadata about a node that has stopped.
-func (m *model) notice(id int32) {
+// detectStop updates the cluster metadata if the node has stopped.
+func (m *model) detectStop(id int32) {
 	if n := &m.nodes[id]; n.phase < voting {
 		n.online, n.caughtUp = false, false
 		for _, p := range m.partitions {
@@ -126,7 +126,7 @@ func (m *model) advance(id int32) {
 	case n.phase == stopped:
 		n.phase, n.leftQuorum, n.lagging = started, false, false
 	case n.phase == started:
-		m.notice(id)
+		m.detectStop(id)
 		n.phase, n.caughtUp = voting, true
 	case n.lagging:
 		n.lagging, n.caughtUp = false, true
@@ -152,13 +152,13 @@ func (m *model) finishMove(p *partition) {
 	}
 }
 
-func (m *model) accepting() []int32 {
-	return m.where(func(_ int32, n *node) bool { return n.online && !n.cordoned })
+func (m *model) acceptingBrokers() []int32 {
+	return m.nodesWhere(func(_ int32, n *node) bool { return n.online && !n.cordoned })
 }
 
 // createPartition can also choose a fenced broker, as Kafka does.
 func (m *model) createPartition(first, factor, minISR int) {
-	brokers := m.where(func(_ int32, n *node) bool { return n.registered && !n.cordoned })
+	brokers := m.nodesWhere(func(_ int32, n *node) bool { return n.registered && !n.cordoned })
 	if len(brokers) < factor || !m.hasQuorum() {
 		return
 	}
@@ -176,12 +176,12 @@ func (m *model) createPartition(first, factor, minISR int) {
 func (m *model) planDrain() (targets map[*partition][]int32, possible bool) {
 	targets = map[*partition][]int32{}
 	for _, p := range m.partitions {
-		target := slices.Clone(p.goal())
+		target := slices.Clone(p.finalReplicas())
 		for i, from := range target {
 			if from < m.desired || from >= m.replicas {
 				continue
 			}
-			free := slices.DeleteFunc(m.accepting(), func(id int32) bool {
+			free := slices.DeleteFunc(m.acceptingBrokers(), func(id int32) bool {
 				return id >= m.desired || slices.Contains(target, id)
 			})
 			if len(free) == 0 {
@@ -193,13 +193,13 @@ func (m *model) planDrain() (targets map[*partition][]int32, possible bool) {
 	return targets, true
 }
 
-// state is what the operator reads. It includes nothing that an earlier operator process had in memory.
+// state returns the input of the planner. It contains nothing from the memory of an earlier operator process.
 func (m *model) state(surveyFails bool) *State {
 	s := &State{Name: "shop", Desired: m.desired, Replicas: m.replicas, Progress: m.progress, Evictable: m.evictable}
 	if m.paused {
 		s.Hold = Wait{"Paused", "paused"}
 	}
-	for _, id := range m.where(func(_ int32, n *node) bool { return n.hasPod }) {
+	for _, id := range m.nodesWhere(func(_ int32, n *node) bool { return n.hasPod }) {
 		n := &m.nodes[id]
 		s.Pods = append(s.Pods, Pod{id, n.phase > stopped, m.ready(id), n.terminating, n.template != m.template})
 	}
@@ -210,7 +210,7 @@ func (m *model) state(surveyFails bool) *State {
 	for _, id := range m.voters() {
 		v.Voters = append(v.Voters, Voter{id, m.nodes[id].caughtUp})
 	}
-	for _, id := range m.where(func(_ int32, n *node) bool { return n.registered }) {
+	for _, id := range m.nodesWhere(func(_ int32, n *node) bool { return n.registered }) {
 		v.Brokers = append(v.Brokers, Broker{id, m.nodes[id].online, m.nodes[id].cordoned && s.Scaling()})
 	}
 	for i, p := range m.partitions {

@@ -13,7 +13,8 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// plantedMistakes are edits of the planner that the property test must detect.
+// plantedMistakes are deliberate bugs, written as edits of the planner's source code. The property test must detect
+// each of them.
 var plantedMistakes = []struct{ name, file, old, new string }{
 	{"ignores the quorum", "safety.go", "cmp.Or(s.quorumNeeds(id), ", "cmp.Or("},
 	{"ignores the ISR", "safety.go", "slices.Contains(p.ISR, other) && s.up(other)", "s.up(other)"},
@@ -58,7 +59,8 @@ func TestPlantedMistakes(t *testing.T) {
 	}
 }
 
-// TestPlantedMistakesApply keeps the edits up to date between the long runs.
+// TestPlantedMistakesApply checks that each edit still matches the source code. Unlike TestPlantedMistakes, it is fast
+// enough for the default test run.
 func TestPlantedMistakesApply(t *testing.T) {
 	for _, m := range plantedMistakes {
 		overlay(t, m.file, m.old, m.new)

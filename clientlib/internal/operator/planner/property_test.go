@@ -11,7 +11,7 @@ import (
 	"odradek/internal/checks/need"
 )
 
-// run applies the planner's decisions to a model, and checks each against the true state.
+// run applies the planner's decisions to a model, and checks each decision against the model's actual state.
 type run struct {
 	*model
 	t *rapid.T
@@ -23,7 +23,8 @@ func (r *run) require(condition bool, format string, args ...any) {
 	}
 }
 
-// requireHarmless fails if stopping a node costs the quorum or a partition more than its size makes unavoidable.
+// requireHarmless fails the test if stopping the node makes the quorum or a partition unavailable, unless it has too
+// few replicas to avoid that.
 func (r *run) requireHarmless(id int32, what string) {
 	serving := func(ids []int32) int {
 		return len(slices.DeleteFunc(except(ids, id), func(other int32) bool {
@@ -40,8 +41,8 @@ func (r *run) requireHarmless(id int32, what string) {
 	}
 }
 
-// pass runs the operator once. If killed is set, the operator dies before it has stored its progress.
-func (r *run) pass(surveyFails, killed bool) Decision {
+// reconcile runs the operator once. If killed is set, the operator crashes before it has stored its progress.
+func (r *run) reconcile(surveyFails, killed bool) Decision {
 	d := Next(r.state(surveyFails))
 	a := d.Action
 	r.t.Logf("%+v", d)
@@ -118,7 +119,7 @@ func (r *run) fill(id int32) {
 	r.nodes[id].needsShare, r.throttled = false, true
 	if i := slices.IndexFunc(r.partitions, func(p *partition) bool { return !p.holds(id) }); i >= 0 {
 		p := r.partitions[i]
-		p.target = append(slices.Clone(p.goal()[1:]), id)
+		p.target = append(slices.Clone(p.finalReplicas()[1:]), id)
 	}
 }
 
@@ -137,7 +138,7 @@ func (r *run) resize(replicas int32) {
 		r.require(id >= r.desired, "node %d is removed although the spec has it", id)
 		r.require(!r.holdsReplicas(id), "node %d is removed with replicas", id)
 		r.require(!r.nodes[id].voter, "node %d is removed with its vote", id)
-		r.require(!slices.Contains(r.accepting(), id), "node %d is removed while it accepts replicas", id)
+		r.require(!slices.Contains(r.acceptingBrokers(), id), "node %d is removed while it accepts replicas", id)
 	}
 	lowered := replicas < r.replicas
 	r.replicas = replicas
@@ -146,10 +147,10 @@ func (r *run) resize(replicas int32) {
 	}
 }
 
-// tick lets everything except the operator make progress.
+// tick advances Kubernetes, the nodes and the reassignments by one step. It does not run the operator.
 func (r *run) tick() {
 	for id := range int32(maxNodes) {
-		r.notice(id)
+		r.detectStop(id)
 		r.advance(id)
 	}
 	for _, p := range r.partitions {
@@ -159,8 +160,8 @@ func (r *run) tick() {
 
 func (r *run) number(least, most int) int { return rapid.IntRange(least, most).Draw(r.t, "number") }
 
-// disturb applies a failure, or a change by a user.
-func (r *run) disturb() {
+// injectEvent injects a random failure or a random change by a user.
+func (r *run) injectEvent() {
 	id := int32(r.number(0, int(r.replicas)-1))
 	n := &r.nodes[id]
 	switch rapid.SampledFrom([]string{"scale", "update", "crash", "replica lags", "voter lags", "topic", "bad update",
@@ -197,7 +198,7 @@ func (r *run) disturb() {
 	}
 }
 
-// repair ends the disturbances, and does what the manual asks of a user.
+// repair ends the injected failures, and takes the manual recovery steps that the documentation describes.
 func (r *run) repair() {
 	r.paused, r.template = false, template{number: r.template.number + 1}
 	for _, p := range r.partitions {
@@ -208,8 +209,8 @@ func (r *run) repair() {
 			n.cordoned, n.drainedByUser = false, false
 		}
 	}
-	// Several unready nodes that still serve can depend on each other.
-	bad := r.where(func(_ int32, n *node) bool { return n.hasPod && n.template.neverReady })
+	// Several nodes that are running but not ready can block each other's replacement, so the user deletes their pods.
+	bad := r.nodesWhere(func(_ int32, n *node) bool { return n.hasPod && n.template.neverReady })
 	for _, id := range bad {
 		r.nodes[id].terminating = r.nodes[id].terminating || len(bad) > 1
 	}
@@ -220,7 +221,7 @@ func (r *run) requireConvergence() {
 	for round, quiet := 0, 0; quiet < 2*synced; round++ {
 		r.require(round < 400, "no convergence: %s", d.Message)
 		r.tick()
-		if d, quiet = r.pass(false, false), quiet+1; d.Reason != "" {
+		if d, quiet = r.reconcile(false, false), quiet+1; d.Reason != "" {
 			quiet = 0
 		}
 	}
@@ -247,21 +248,21 @@ func TestPlannerIsSafeAndConverges(t *testing.T) {
 			r.createPartition(r.number(0, maxNodes), 3-r.number(0, 2), 2-r.number(0, 1))
 		}
 		for range r.number(1, 12) {
-			r.disturb()
+			r.injectEvent()
 			for range r.number(0, 25) {
 				switch id := int32(r.number(0, maxNodes-1)); r.number(0, 8) {
 				case 0, 1, 2:
-					r.pass(false, false)
+					r.reconcile(false, false)
 				case 3, 4:
 					r.tick()
 				case 5:
 					r.advance(id)
 				case 6:
-					r.notice(id)
+					r.detectStop(id)
 				case 7:
-					r.pass(true, false)
+					r.reconcile(true, false)
 				case 8:
-					r.pass(false, true)
+					r.reconcile(false, true)
 				}
 			}
 		}

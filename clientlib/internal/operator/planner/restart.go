@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// broken reports whether a pod is outdated and unready, and deleting it does no harm. Such a pod does not wait for the
-// others, because the update may be its repair.
-func (s *State) broken(p Pod) bool {
+// canReplaceUnready reports whether a pod is outdated, not ready, and safe to delete. The operator replaces such a pod
+// without waiting for the other pods, because the update may fix it.
+func (s *State) canReplaceUnready(p Pod) bool {
 	switch {
 	case !p.Outdated || p.Ready || p.Terminating || p.ID >= s.Replicas:
 		return false
@@ -20,9 +20,10 @@ func (s *State) broken(p Pod) bool {
 	return !slices.Contains(s.Survey.Voters, Voter{p.ID, true}) || s.quorumNeeds(p.ID) == ""
 }
 
-// restart restarts one outdated pod: the highest that is safe to stop, and the active controller last.
+// restart restarts one outdated pod. It selects the pod with the highest ordinal that is safe to stop, and restarts the
+// active controller last.
 func (s *State) restart() Decision {
-	end := s.Desired // a leaving pod needs no update, unless it cannot leave
+	end := s.Desired // skip pods that are being removed, unless the scale-down is blocked
 	if s.whyCannotScaleDown() != "" {
 		end = s.Replicas
 	}

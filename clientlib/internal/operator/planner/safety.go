@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// up reports whether Kubernetes confirms that a node is serving. For a node of another deployment, only the survey
-// counts.
+// up reports whether Kubernetes considers a node's pod ready. It returns true for a node that belongs to another
+// deployment, because only the cluster itself has information about such a node.
 func (s *State) up(id int32) bool {
 	if id >= max(s.Replicas, s.Progress.Registered) {
 		return true
@@ -31,7 +31,7 @@ func (s *State) otherVoters(id int32) (others, caughtUp int) {
 	return others, caughtUp
 }
 
-// whyUnsafe returns "" if a node is safe to stop.
+// whyUnsafe returns the reason why stopping a node is unsafe, or "" if it is safe.
 func (s *State) whyUnsafe(id int32) string {
 	if s.Survey == nil {
 		return "the state of the cluster is unknown"
@@ -39,8 +39,9 @@ func (s *State) whyUnsafe(id int32) string {
 	return cmp.Or(s.quorumNeeds(id), s.partitionNeeds(id))
 }
 
-// quorumNeeds returns "" if a majority remains without a node. One or two voters can never keep a majority, so it is
-// enough that the other voter is caught up.
+// quorumNeeds returns the reason why the quorum needs a node, or "" if a majority of voters is caught up without it. A
+// quorum of one or two voters always loses its majority in a restart, so in that case it is enough that any other voter
+// is caught up.
 func (s *State) quorumNeeds(id int32) string {
 	others, caughtUp := s.otherVoters(id)
 	if caughtUp < min(majority(len(s.Survey.Voters)), others) {
@@ -49,8 +50,9 @@ func (s *State) quorumNeeds(id int32) string {
 	return ""
 }
 
-// partitionNeeds returns "" if each partition of a node keeps min.insync.replicas without it. If a partition has too
-// few replicas for that, it is enough that all its other replicas are in sync.
+// partitionNeeds returns the reason why a partition needs a node, or "" if all of the node's partitions keep
+// min.insync.replicas without it. If a partition has too few replicas for that, it is enough that all its other
+// replicas are in sync.
 func (s *State) partitionNeeds(id int32) string {
 	for i := range s.Survey.Partitions {
 		p := &s.Survey.Partitions[i]
@@ -78,7 +80,8 @@ func (s *State) allSafe() bool {
 	return !slices.ContainsFunc(ids(0, s.Replicas), func(id int32) bool { return s.whyUnsafe(id) != "" })
 }
 
-// warnings lists an empty broker, and what is unavailable even during a safe restart.
+// warnings reports a broker without replicas, and a quorum or a topic that has too few replicas to stay available
+// during a restart.
 func (s *State) warnings() (list []string) {
 	if s.Survey == nil {
 		return nil

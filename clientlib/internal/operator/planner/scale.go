@@ -5,10 +5,10 @@ import (
 	"slices"
 )
 
-// scale continues a scaling. It requires that Replicas is at least Desired.
+// scale returns the next step of a scaling operation. It requires that Replicas is at least Desired.
 func (s *State) scale() Decision {
 	if s.Progress.Registered > s.Replicas {
-		return s.forget(s.Progress.Registered - 1)
+		return s.unregisterRemoved(s.Progress.Registered - 1)
 	}
 	joining := ids(s.Progress.Settled, s.Desired)
 	for _, id := range joining {
@@ -34,15 +34,16 @@ func (s *State) scale() Decision {
 		return d
 	}
 	if !s.Progress.Moving {
-		return s.announceMoves()
+		return s.recordMovesStarted()
 	}
 	d := s.act(Fill, joining, "moving replicas to the new brokers %v", joining)
 	d.Action.Progress.Settled = s.Desired
 	return d
 }
 
-// announceMoves stores what a later step must undo, before the first cordon or throttle exists.
-func (s *State) announceMoves() Decision {
+// recordMovesStarted returns an action that only stores the progress. It runs before the operator cordons a broker or
+// sets a throttle, so that a restarted operator knows that it must undo them.
+func (s *State) recordMovesStarted() Decision {
 	d := s.act(Record, nil, "preparing to move replicas")
 	d.Action.Progress.Moving, d.Action.Progress.Settled = true, min(s.Progress.Settled, s.Desired)
 	return d
@@ -55,13 +56,14 @@ func (s *State) whyCannotScaleDown() string {
 	return s.Survey.DrainObstacle
 }
 
-// scaleDown drains all leaving nodes together, so that no replica moves twice. It then removes the highest.
+// scaleDown drains all nodes that are being removed at the same time, so that no replica is moved twice. It then
+// removes the node with the highest ID.
 func (s *State) scaleDown() Decision {
 	if why := s.whyCannotScaleDown(); why != "" {
 		return wait("ScaleDownBlocked", "cannot scale down to %d nodes: %s", s.Desired, why)
 	}
 	if !s.Progress.Moving || s.Progress.Settled > s.Desired {
-		return s.announceMoves()
+		return s.recordMovesStarted()
 	}
 	leaving, id := s.Leaving(), s.Replicas-1
 	accepts := func(id int32) bool { return s.Survey.broker(id).Online && !s.Survey.broker(id).Cordoned }
@@ -85,9 +87,9 @@ func (s *State) removeVoter(id int32) Decision {
 	return s.act(RemoveVoter, []int32{id}, "removing node %d from the quorum", id)
 }
 
-// forget unregisters a node whose pod has been removed. The node may have gained a replica or a vote since the last
-// check, or kubectl scale may have removed it without any check.
-func (s *State) forget(id int32) Decision {
+// unregisterRemoved unregisters a node whose pod has been removed. It repeats the safety checks, because the node may
+// have received a replica or become a voter since the last check, and kubectl scale removes pods without any check.
+func (s *State) unregisterRemoved(id int32) Decision {
 	keepsVote := s.Survey.votes(id) && (s.Survey.StaticQuorum || s.removeVoter(id).Action.Kind == "")
 	if s.Survey.replicasOn(id) > 0 || keepsVote {
 		return s.resize(id+1, fmt.Sprintf("starting pod %s-%d again, because the cluster needs it", s.Name, id))

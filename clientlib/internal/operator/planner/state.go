@@ -11,22 +11,22 @@ type State struct {
 	Replicas  int32  // the number of pods in the StatefulSet's spec
 	Progress  Progress
 	Evictable bool // the disruption budget allows an eviction
-	Hold      Wait // if set, the only step is to maintain the disruption budget
+	Hold      Wait // if set, the operator only maintains the disruption budget
 	Pods      []Pod
 
-	Survey      *Survey // nil if the survey has failed
+	Survey      *Survey // nil if the cluster state could not be read
 	SurveyError string
 }
 
 // Progress is what the operator stores on the StatefulSet, so that it can resume a scaling after a restart.
 type Progress struct {
-	// Settled is the ID of the first node that may lack its share of the replicas, or that the operator may have
-	// cordoned. The operator does not undo a drain of a lower node.
+	// Settled is the lowest ID of a node that may still need replicas reassigned to it, or that the operator may have
+	// cordoned. The operator never undoes the drain of a node with a lower ID.
 	Settled int32 `json:"settled"`
-	// Registered is the ID after the last node that has had a pod and may still be registered. The operator never
-	// removes a higher node, which belongs to another deployment.
+	// Registered is one more than the highest ID of a node that has had a pod and may still be registered. The operator
+	// never removes a node with an ID from Registered on, because that node belongs to another deployment.
 	Registered int32 `json:"registered"`
-	// Moving is set while reassignments of the operator may be running, or may have left throttles.
+	// Moving is set while reassignments that the operator started may be running, or their throttles may still be set.
 	Moving bool `json:"moving"`
 }
 
@@ -37,7 +37,8 @@ type Pod struct {
 	Outdated                    bool // it was created from an earlier template
 }
 
-// Survey is what the cluster reports about itself. It can list a node as healthy for some seconds after it has stopped.
+// Survey is the state that the cluster reports through the Kafka protocol. It can still list a node as healthy for a
+// few seconds after the node has stopped.
 type Survey struct {
 	Leader       int32 // the active controller
 	StaticQuorum bool

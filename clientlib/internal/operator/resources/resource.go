@@ -1,5 +1,6 @@
 // Package resources applies the Kubernetes operator's OdradekTopic and OdradekUser resources to a cluster. It converts
-// each to the documents of odradek apply, and plans it separately, so that one mistake blocks no other resource.
+// each resource to the documents of odradek apply and plans it separately, so that one invalid resource does not block
+// the others. A pass is one reconciliation of all resources of a kind.
 package resources
 
 import (
@@ -21,10 +22,11 @@ import (
 	"odradek/clientlib/internal/apply/plan"
 )
 
-// ConfirmAnnotation allows the destructive changes of a resource, once.
+// ConfirmAnnotation is the annotation with which a user confirms the destructive changes of a resource. Each value is
+// valid for one use.
 const ConfirmAnnotation = "odradek/confirm"
 
-// The reasons of the condition Ready. Only Applied makes it true.
+// The reasons of the Ready condition. The condition is true only with the reason Applied.
 const (
 	Applied           = "Applied"
 	Invalid           = "InvalidSpec"
@@ -40,7 +42,7 @@ type Resource struct {
 	Generation   int64
 	Spec         map[string]any
 	Confirmation string // the value of ConfirmAnnotation
-	Memory       Memory // a pass updates it
+	Memory       Memory // updated by each pass
 
 	// The result of a pass. Reason stays empty if the cluster cannot be read.
 	Reason, Message string
@@ -49,24 +51,24 @@ type Resource struct {
 	desired plan.State
 }
 
-// Memory is the part of a resource's status that later passes read.
+// Memory is the state that the operator stores in a resource's status, so that later passes can read it.
 type Memory struct {
 	Confirmed     string `json:"confirmed,omitempty"`     // the last confirmation that has been used
 	SecretVersion string `json:"secretVersion,omitempty"` // identifies the Secret whose password has been set
 	Subject       string `json:"subject,omitempty"`       // the topic ID or user name to which a confirmation applies
-	User          string `json:"user,omitempty"`          // the user that the resource has last taken over
+	User          string `json:"user,omitempty"`          // the Kafka user that the resource most recently managed
 }
 
 // Kubernetes is what a pass needs from the API server.
 type Kubernetes interface {
-	// Unchanged fails unless the API server still has the resource as the pass has read it.
+	// Unchanged returns an error if the resource has changed on the API server since the pass read it.
 	Unchanged(ctx context.Context, r *Resource) error
-	// SecretVersion identifies the content of a Secret, from a cache. It returns "" for a missing Secret.
+	// SecretVersion returns the version of a Secret from a cache. It returns "" if the Secret does not exist.
 	SecretVersion(ctx context.Context, name string) (string, error)
-	// Password returns the key password of a Secret. The version is "" for a missing Secret.
+	// Password returns the value of the key "password" in a Secret. The version is "" if the Secret does not exist.
 	Password(ctx context.Context, secret string) (password, version string, err error)
 	CreateSecret(ctx context.Context, name, password string) (version string, err error)
-	// Manage stores that a user must be revoked when its resource is deleted.
+	// Manage records that the operator manages a user, so that it revokes the user when its resource is deleted.
 	Manage(ctx context.Context, user string) error
 }
 
@@ -85,7 +87,7 @@ func (a *Applier) cluster() *apply.Cluster {
 func (r *Resource) Target() string { return cmp.Or(r.text("name"), r.Name) }
 
 func (r *Resource) text(field string) string {
-	text, _ := r.Spec[field].(string) // the definition of the resource enforces the type
+	text, _ := r.Spec[field].(string) // the CRD schema enforces the type
 	return text
 }
 
@@ -96,7 +98,8 @@ func (r *Resource) fail(reason, format string, args ...any) {
 	}
 }
 
-// succeed marks a resource as applied, unless it has failed. That also uses up a confirmation that was not needed.
+// succeed marks a resource as applied, unless it has failed. It also marks a valid confirmation as used, even if no
+// change required it.
 func (r *Resource) succeed() {
 	if r.Reason != "" {
 		return
@@ -106,9 +109,10 @@ func (r *Resource) succeed() {
 	}
 }
 
-// token returns the confirmation that counts now: the generation, and then GENERATION.1, GENERATION.2 and so on. A used
-// one never counts again, so a topic that someone has recreated, or whose retention someone has raised, is safe.
-func (r *Resource) token() string {
+// expectedConfirmation returns the value of ConfirmAnnotation that is currently valid: first the resource's generation,
+// then GENERATION.1, GENERATION.2 and so on. A used value never becomes valid again. An old annotation therefore cannot
+// delete a topic that was recreated, or lower a retention that was raised in the meantime.
+func (r *Resource) expectedConfirmation() string {
 	generation := strconv.FormatInt(r.Generation, 10)
 	used, count, _ := strings.Cut(r.Memory.Confirmed, ".")
 	if used != generation {
@@ -118,23 +122,26 @@ func (r *Resource) token() string {
 	return fmt.Sprintf("%s.%d", generation, n+1)
 }
 
-func (r *Resource) confirmed() bool { return r.Confirmation == r.token() }
+func (r *Resource) confirmed() bool { return r.Confirmation == r.expectedConfirmation() }
 
-// bind records the topic or user that a pass has found. It uses up a confirmation that was written for something else:
-// for an earlier topic with the same name, or for an earlier resource, whose generations have started again at 1.
-func (r *Resource) bind(subject string) {
+// setSubject records the topic ID or the user name that the resource currently refers to. It invalidates a confirmation
+// that was meant for an earlier topic with the same name, or for an earlier resource with the same name. A recreated
+// resource starts again at generation 1.
+func (r *Resource) setSubject(subject string) {
 	text, _, _ := strings.Cut(r.Confirmation, ".")
-	generation, _ := strconv.ParseInt(text, 10, 64) // any other text never counts
+	generation, _ := strconv.ParseInt(text, 10, 64) // a value that is not a number is never valid
 	if generation > r.Generation || r.confirmed() && subject != r.Memory.Subject {
 		r.Memory.Confirmed = r.Confirmation
 	}
 	r.Memory.Subject = subject
 }
 
-// allow reports whether a destructive step may be taken. If not, it records why.
-func (a *Applier) allow(ctx context.Context, r *Resource, what string) bool {
+// checkConfirmed reports whether the user has confirmed a destructive change. If not, it records the reason on the
+// resource.
+func (a *Applier) checkConfirmed(ctx context.Context, r *Resource, what string) bool {
 	if !r.confirmed() {
-		r.fail(NeedsConfirmation, "%s; to confirm, set the annotation %s=%s", what, ConfirmAnnotation, r.token())
+		r.fail(NeedsConfirmation, "%s; to confirm, set the annotation %s=%s", what, ConfirmAnnotation,
+			r.expectedConfirmation())
 		return false
 	}
 	if err := a.Kubernetes.Unchanged(ctx, r); err != nil {
@@ -144,9 +151,9 @@ func (a *Applier) allow(ctx context.Context, r *Resource, what string) bool {
 	return true
 }
 
-// permits reports whether a plan is harmless or confirmed. One confirmation covers the given risks too, so its request
-// lists them all.
-func (a *Applier) permits(ctx context.Context, r *Resource, changes []plan.Change, risks ...string) bool {
+// mayApply reports whether the changes are harmless or confirmed. One confirmation covers both the changes and the
+// additional risks, so the message that asks for it lists all of them.
+func (a *Applier) mayApply(ctx context.Context, r *Resource, changes []plan.Change, risks ...string) bool {
 	for _, c := range changes {
 		if c.Action == plan.Delete {
 			risks = append(risks, "this deletes "+c.ID.String())
@@ -158,10 +165,11 @@ func (a *Applier) permits(ctx context.Context, r *Resource, changes []plan.Chang
 	if len(risks) > maxRisks {
 		risks = append(risks[:maxRisks], fmt.Sprintf("and %d more", len(risks)-maxRisks))
 	}
-	return len(risks) == 0 || a.allow(ctx, r, shorten(strings.Join(risks, "; ")))
+	return len(risks) == 0 || a.checkConfirmed(ctx, r, shorten(strings.Join(risks, "; ")))
 }
 
-// The limits of a request for confirmation. The annotation at its end must fit into a condition.
+// Size limits for the message that asks for confirmation. The message ends with the annotation to set, which must not
+// be cut off in the Ready condition.
 const (
 	maxRisks     = 10
 	maxRiskBytes = 900
@@ -178,9 +186,9 @@ func describe(c plan.Change) string {
 	return strings.TrimSuffix(fmt.Sprintf("%s %s: %s", c.Action, c.ID, c.Details()), ": ")
 }
 
-// owners parses the resources, and returns the valid ones. Of several with one target, the oldest counts, even if it is
-// invalid.
-func owners(list []*Resource, parse func(*Resource) error) (valid []*Resource) {
+// parseResources parses the resources and returns the valid ones. If several resources name the same topic or user,
+// only the oldest one manages it, even if that resource is invalid.
+func parseResources(list []*Resource, parse func(*Resource) error) (valid []*Resource) {
 	list = slices.SortedFunc(slices.Values(list), func(a, b *Resource) int {
 		return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
 	})
@@ -212,7 +220,8 @@ func (r *Resource) checkFields(known ...string) error {
 
 var position = regexp.MustCompile(`(?m)^resource:\d+: `)
 
-// parse reads a document of odradek apply that has one field of the spec. Its errors start with that field.
+// parse copies one field of the spec into a document of odradek apply and parses the document. Each error message
+// starts with the name of that field.
 func (r *Resource) parse(field string, document map[string]any) (plan.State, error) {
 	if value, set := r.Spec[field]; set {
 		document[field] = value

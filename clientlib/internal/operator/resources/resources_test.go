@@ -82,7 +82,8 @@ func (f *fixture) must(err error) {
 	}
 }
 
-// expect runs a pass. The reason, the message and the changes of each resource must contain the texts between " … ".
+// expect runs a pass and checks the reason, the message and the changes of each resource. The expected text is a list
+// of substrings separated by " … ".
 func (f *fixture) expect(pass func(context.Context, []*Resource) error, want map[*Resource]string) {
 	f.Helper()
 	var list []*Resource
@@ -136,7 +137,7 @@ func TestConfirmationCountsOnce(t *testing.T) {
 		t.Helper()
 		f.expect(f.Topics, map[*Resource]string{r: want})
 	}
-	r.Confirmation = "1" // not needed, so it must not stay armed
+	r.Confirmation = "1" // an unneeded confirmation must not stay valid
 	expect("Applied: [create")
 	for i, spec := range []string{`{"config": {"retention.ms": 1000}}`, `{}`,
 		`{"config": {"retention.ms": -1, "cleanup.policy": "compact"}}`, `{"absent": true}`} {
@@ -205,8 +206,8 @@ func TestUsers(t *testing.T) {
 	}
 }
 
-// TestConfirmationAppliesToOneTopic lists the ways in which an annotation outlives the topic or the resource for which
-// it was written. None may delete the topic.
+// TestConfirmationAppliesToOneTopic covers the cases in which a confirmation annotation outlives the topic or the
+// resource for which it was set. In none of them may the operator delete the topic.
 func TestConfirmationAppliesToOneTopic(t *testing.T) {
 	f := start(t)
 	const absent = `{"absent": true}`

@@ -42,16 +42,16 @@ func parseTopic(r *Resource) error {
 	return err
 }
 
-// Topics applies OdradekTopic resources. Its requests grow only with batches of topics.
+// Topics applies OdradekTopic resources. It batches its requests instead of sending one for each topic.
 func (a *Applier) Topics(ctx context.Context, list []*Resource) error {
-	valid, named := owners(list, parseTopic), plan.NewState()
+	valid, named := parseResources(list, parseTopic), plan.NewState()
 	for _, r := range valid {
 		named.Topics[r.Target()] = plan.Topic{}
 	}
 	cluster := a.cluster()
 	actual, err := cluster.Read(ctx, named, nil)
 	if err == nil {
-		err = a.bindTopics(ctx, valid)
+		err = a.recordTopicIDs(ctx, valid)
 	}
 	if err != nil {
 		return err
@@ -69,19 +69,19 @@ func (a *Applier) Topics(ctx context.Context, list []*Resource) error {
 	if err != nil {
 		return err
 	}
-	// Requests carry runs of the same action.
+	// Group the changes by action, because one request carries only consecutive changes with the same action.
 	slices.SortStableFunc(planned, func(a, b plan.Change) int {
 		return strings.Compare(string(a.Action), string(b.Action))
 	})
 	var changes []plan.Change
 	for _, c := range withoutFailed(planned, cluster.Validate(ctx, planned), owner) {
-		if c.Losses = losses[c.Name]; a.permits(ctx, owner[c.Name], []plan.Change{c}) {
+		if c.Losses = losses[c.Name]; a.mayApply(ctx, owner[c.Name], []plan.Change{c}) {
 			changes = append(changes, c)
 		}
 	}
 	await(ctx, cluster, execute(ctx, cluster, changes, owner), owner)
 	if len(changes) > 0 {
-		_ = a.bindTopics(ctx, valid) // for the new topics; the next pass tries again
+		_ = a.recordTopicIDs(ctx, valid) // records the IDs of new topics; the next pass retries
 	}
 	for _, r := range valid {
 		r.succeed()
@@ -89,8 +89,9 @@ func (a *Applier) Topics(ctx context.Context, list []*Resource) error {
 	return nil
 }
 
-// bindTopics binds each resource to the ID of its topic. The resource of a missing topic keeps the last ID.
-func (a *Applier) bindTopics(ctx context.Context, list []*Resource) error {
+// recordTopicIDs records the ID of each resource's topic. If the topic does not exist, the resource keeps the ID that
+// was recorded last.
+func (a *Applier) recordTopicIDs(ctx context.Context, list []*Resource) error {
 	if len(list) == 0 {
 		return nil
 	}
@@ -103,7 +104,7 @@ func (a *Applier) bindTopics(ctx context.Context, list []*Resource) error {
 		ids[t.Name] = base64.RawURLEncoding.EncodeToString(t.ID[:])
 	}
 	for _, r := range list {
-		r.bind(cmp.Or(ids[r.Target()], r.Memory.Subject))
+		r.setSubject(cmp.Or(ids[r.Target()], r.Memory.Subject))
 	}
 	return nil
 }
@@ -129,8 +130,8 @@ func planTopic(r *Resource, actual plan.State) []plan.Change {
 	return nil
 }
 
-// withoutFailed records errors on their resources, and returns the changes of the others. An error that belongs to no
-// change fails them all.
+// withoutFailed records each error on its resource, and returns the changes of the resources that have not failed. An
+// error that is not specific to one change fails all resources.
 func withoutFailed(changes []plan.Change, errs []error, owner map[string]*Resource) []plan.Change {
 	for _, err := range errs {
 		if one := (*apply.ChangeError)(nil); errors.As(err, &one) {
@@ -144,7 +145,7 @@ func withoutFailed(changes []plan.Change, errs []error, owner map[string]*Resour
 	return slices.DeleteFunc(slices.Clone(changes), func(c plan.Change) bool { return owner[c.Name].Reason != "" })
 }
 
-// execute continues after a change that fails. It returns those that have succeeded.
+// execute applies the changes, and continues after one fails. It returns the changes that succeeded.
 func execute(ctx context.Context, cluster *apply.Cluster, changes []plan.Change, owner map[string]*Resource) (
 	succeeded []plan.Change) {
 	for len(changes) > 0 {
@@ -155,7 +156,7 @@ func execute(ctx context.Context, cluster *apply.Cluster, changes []plan.Change,
 	return succeeded
 }
 
-// await waits until the brokers show the changes, so that the next pass does not repeat them.
+// await waits until the brokers' metadata includes the changes, so that the next pass does not repeat them.
 func await(ctx context.Context, cluster *apply.Cluster, changes []plan.Change, owner map[string]*Resource) {
 	desired, deleted := plan.NewState(), plan.Scope{}
 	for _, c := range changes {

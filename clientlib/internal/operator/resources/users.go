@@ -43,7 +43,8 @@ func (a *Applier) parseUser(r *Resource) error {
 	return nil
 }
 
-// readUsers returns the credentials, the ACLs and the quota of each user. Group memberships belong to their groups.
+// readUsers returns a function that looks up a user's credentials, ACLs and quota. It excludes group memberships, which
+// belong to the group and not to the user.
 func readUsers(ctx context.Context, cluster *apply.Cluster) (func(user string) plan.State, error) {
 	all, err := cluster.Read(ctx, plan.State{}, plan.Scope{plan.KindUser: {"*"}, plan.KindQuota: {"*"}})
 	if err != nil {
@@ -74,8 +75,8 @@ func readUsers(ctx context.Context, cluster *apply.Cluster) (func(user string) p
 	}, nil
 }
 
-// planUser compares two states that have only one user. Self is a name that no user has, because with an empty one the
-// plan would keep every ACL that could be the caller's own.
+// planUser computes the changes between two states of a single user. It sets Options.Self to a name that no user can
+// have. With an empty name, the plan would keep every ACL that might apply to the operator itself.
 func planUser(actual, desired plan.State, rotate bool) []plan.Change {
 	options := plan.Options{Prune: plan.Everything(), Self: plan.Default}
 	if rotate {
@@ -86,7 +87,7 @@ func planUser(actual, desired plan.State, rotate bool) []plan.Change {
 
 // Users applies OdradekUser resources.
 func (a *Applier) Users(ctx context.Context, list []*Resource) error {
-	valid := owners(list, a.parseUser)
+	valid := parseResources(list, a.parseUser)
 	if len(valid) == 0 {
 		return nil
 	}
@@ -105,21 +106,22 @@ func (a *Applier) Users(ctx context.Context, list []*Resource) error {
 }
 
 func (a *Applier) applyUser(ctx context.Context, cluster *apply.Cluster, r *Resource, actual plan.State) error {
-	name, prefix := r.Target(), r.Target()+"/" // with the prefix, a renamed user gets the password too
-	r.bind(name)
+	name, prefix := r.Target(), r.Target()+"/" // includes the name, so that a rename sets the password
+	r.setSubject(name)
 	password, version, err := a.password(ctx, r, prefix, actual.Users[name])
 	if err != nil || r.Reason != "" {
 		return err
 	}
 	var risks []string
-	// After a lost Secret or a recreated namespace, the clients may still be using the old password.
+	// If the Secret was deleted or the namespace was recreated, clients may still be using the old password.
 	if version == "" && len(actual.Users[name]) > 0 {
 		risks = append(risks, "spec.secret: the Secret "+r.secret()+" is missing; restore it, because a new password "+
 			"would lock out the clients of this user")
 	}
 	changes := planUser(actual, r.desired, prefix+version != r.Memory.SecretVersion)
-	if !a.permits(ctx, r, changes, risks...) {
-		// An unconfirmed resource does not take over an existing user, because deleting it would revoke that user.
+	if !a.mayApply(ctx, r, changes, risks...) {
+		// Without a confirmation, a resource does not start to manage an existing user, because deleting the resource
+		// would then revoke that user.
 		if version == "" || r.Memory.User != name {
 			return nil
 		}
@@ -154,7 +156,8 @@ func (a *Applier) applyUser(ctx context.Context, cluster *apply.Cluster, r *Reso
 
 func (r *Resource) secret() string { return cmp.Or(r.text("secret"), r.Name) }
 
-// password reads a user's Secret, unless the user already has its password. The version is "" for a missing Secret.
+// password reads the password from a user's Secret. It skips the read if that version of the Secret has already been
+// applied. The version is "" if the Secret does not exist.
 func (a *Applier) password(ctx context.Context, r *Resource, prefix string, mechanisms []string) (
 	password, version string, err error) {
 	secret := r.secret()
@@ -173,8 +176,9 @@ func (a *Applier) password(ctx context.Context, r *Resource, prefix string, mech
 	return password, version, err
 }
 
-// Names returns the users that must not be revoked while a resource exists. A mistake in spec.name therefore revokes
-// nothing, and a renamed user stays until the new one exists.
+// Names returns the users that must not be revoked while the resource exists: the user in the spec, and the user that
+// the resource managed last. A typo in spec.name therefore revokes no user, and a renamed user is kept until the new
+// user exists.
 func (r *Resource) Names() []string { return []string{r.Target(), r.Memory.User} }
 
 // Revoke deletes the credentials, the ACLs and the quota of a user, unless it is reserved.
@@ -187,7 +191,7 @@ func (a *Applier) Revoke(ctx context.Context, user string) error {
 	if err != nil {
 		return err
 	}
-	// The password goes first: a user that has lost a DENY but can still authenticate would gain access.
+	// Delete the credentials first. A user who can still authenticate would gain access when a DENY ACL is deleted.
 	own := stateOf(user)
 	credentials := planUser(plan.State{Users: own.Users}, plan.State{}, false)
 	own.Users = nil

@@ -26,8 +26,8 @@ func TopicLosses(ctx context.Context, client *clientlib.Client, edits map[string
 	if err != nil {
 		return nil, err
 	}
-	// Only a broker's own config reveals log.retention.hours behind an override, and reading it needs a permission on
-	// the cluster. Without that, the losses stay those of the worst case.
+	// If a topic overrides the retention, only the broker's own config shows the log.retention.hours that would apply
+	// after a reset. Reading it requires a permission on the cluster. Without that permission, assume the worst case.
 	brokers := sync.OnceValues(func() (map[int32]retention.Config, error) { return describeBrokers(ctx, client) })
 	losses := map[string][]retention.Loss{}
 	for _, name := range names {
@@ -81,8 +81,8 @@ func lossesOnBrokers(brokers map[int32]retention.Config, topic retention.Config,
 	return losses
 }
 
-// matters reports whether changes of a resource can affect which records the brokers delete.
-func matters(of clientlib.Resource, changes []clientlib.ConfigChange) bool {
+// affectsRetention reports whether the config changes can affect which records the brokers delete.
+func affectsRetention(of clientlib.Resource, changes []clientlib.ConfigChange) bool {
 	return !of.Group && !of.Loggers && !of.ClientMetrics && retention.Matters(sourceOf(of), editsOf(changes))
 }
 
@@ -107,7 +107,7 @@ func editsOf(changes []clientlib.ConfigChange) (edits []retention.Edit) {
 // It returns an error only if the broker rejects the changes. If it cannot read the configs, that is a warning.
 func Warnings(ctx context.Context, client *clientlib.Client, of clientlib.Resource,
 	changes []clientlib.ConfigChange) (warnings []string, err error) {
-	if !matters(of, changes) {
+	if !affectsRetention(of, changes) {
 		return nil, nil
 	}
 	if err := client.Admin().AlterConfigs(ctx, of, true, changes...); err != nil {
@@ -167,7 +167,8 @@ func defaultWarnings(ctx context.Context, client *clientlib.Client, of clientlib
 	return warnings, nil
 }
 
-// describeAllTopics also reports whether the result is certain to have every topic.
+// describeAllTopics returns the configs of all topics. It also reports whether the result is known to be complete,
+// which it is not if ACLs may hide topics.
 func describeAllTopics(ctx context.Context, client *clientlib.Client) (map[string]retention.Config, bool, error) {
 	restricted, err := client.Admin().Restricted(ctx)
 	if err != nil {

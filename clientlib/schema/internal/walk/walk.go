@@ -1,5 +1,5 @@
-// Package walk holds what the formats share when they traverse schemas and payloads: the limits, the current path
-// and the differences found.
+// Package walk contains the helpers that all schema formats use to traverse schemas and payloads: resource limits, the
+// current path, and the list of differences.
 package walk
 
 import (
